@@ -7,12 +7,14 @@
 #include "output/output.h"
 #include "view/plan_text.h"
 #include "request/query.h"
+#include "request/timestamp.h"
 #include "request/wait.h"
 #include "common/units.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 static int run_list(struct cli *c)
 {
@@ -78,11 +80,27 @@ static struct json_object *plan_args(struct cli *c)
     return args;
 }
 
+/* Reads --until, which counts from the start of the drain. */
+static int parse_end_of_window(struct cli *c, int64_t *until_ms)
+{
+    const char *until = cli_value(c, "until");
+    int64_t start_ms = cli_flag(c, "at") ? cli_number(c, "at") : (int64_t)time(NULL) * 1000;
+
+    if (until != NULL && (!timestamp_parse(until, (time_t)(start_ms / 1000), TENSE_FUTURE, until_ms) ||
+                          *until_ms <= start_ms)) {
+        return cli_refuse(c, RC_USAGE, "use a time such as 04:00, 'Sun 04:00' or 6h",
+                          "--until '%.64s' is not a time after the start of the drain", until);
+    }
+    return exclusive(c, "until", "until-boot");
+}
+
 static int run_drain(struct cli *c)
 {
     struct batch b;
+    int64_t until_ms = 0;
     int rc = exclusive(c, "live", "quick");
 
+    rc = rc != 0 ? rc : parse_end_of_window(c, &until_ms);
     if (rc != 0 || cli_flag(c, "dry-run")) {
         return rc != 0 ? rc : plan_print(c, "node drain plan", plan_args(c), "plan the drain");
     }
@@ -96,6 +114,9 @@ static int run_drain(struct cli *c)
 
         put_text(args, "node", c->arg[i]);
         query_option(c, "at", args);
+        if (until_ms != 0) {
+            put_int(args, "until_ms", until_ms);
+        }
         if (cli_flag(c, "until-boot")) {
             put_text(args, "until", "boot");
         }

@@ -102,8 +102,12 @@ void outcome_print_submitted(struct batch *b)
         char what[256];
 
         progress_describe_operation(op, what, sizeof what);
-        printf("%s: %s%s (operation %s)\n", what, later ? "scheduled for " : "submitted",
-               later ? out_when(out_text(op, "scheduled")) : "", out_text(op, "id"));
+        printf("%s: %s%s", what, later ? "scheduled for " : "submitted",
+               later ? out_when(out_text(op, "scheduled")) : "");
+        if (!out_is_null(op, "resumes")) {
+            printf(", until %s", out_when(out_text(op, "resumes")));
+        }
+        printf(" (operation %s)\n", out_text(op, "id"));
     }
 }
 

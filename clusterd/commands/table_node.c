@@ -36,8 +36,11 @@ const struct command node_commands[] = {
                       "are shut down"},
              {.option = "at", .value = "TIME", .type = ARG_FUTURE, .key = "at_ms",
               .help = "start at this time, such as 22:00 or 'Sat 22:00', and return immediately"},
+             {.option = "until", .value = "TIME", .type = ARG_TEXT,
+              .help = "resume the node at this time, such as 04:00, even if the drain has not finished"},
              {.option = "dry-run", .help = "only show where each VM would go"},
-             /* request members that clusterctl derives from --live, --quick and --until-boot: */
+             /* request members that clusterctl derives from --live, --quick, --until and --until-boot: */
+             {.key = "until_ms", .type = ARG_NUMBER},
              {.key = "mode", .type = ARG_WORD, .choices = "live|quick"},
              {.key = "until", .type = ARG_WORD, .choices = "boot"}}},
     {.name = "node resume",

@@ -762,6 +762,7 @@ struct op {
     int64_t job_ms;    /* wall clock of its last job's decision */
     uint32_t stood_ms; /* for so long its VM has stood still */
     int64_t at_ms;     /* wall clock until which it stays queued; 0: it began at once; level 7 */
+    int64_t until_ms;  /* drain: wall clock at which the node is resumed; 0: never; level 8 */
 #define X(key, job, ops, since, size) char key[size]; /* empty: no agent has reported it */
     OPERATION_RESULTS(X)
 #undef X

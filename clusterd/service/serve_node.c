@@ -45,7 +45,14 @@ static int handle_drain_resume_or_fence_command(struct call *c, struct json_obje
     if ((rc = fill_by(c)) != 0 || (rc = fill_word(c, "mode")) != 0 || (rc = fill_word(c, "blocked")) != 0) {
         return rc;
     }
-    rc = fill_word(c, "until");
+    if (arg_get(c, "until_ms") != NULL && c->view.s->level < 8) { /* older nodes would ignore it */
+        return refuse_level(c->err, "--until", 8, c->view.s->level);
+    }
+    if (arg_get(c, "until_ms") != NULL && arg_get(c, "at_ms") == NULL) {
+        rc = event_put(&c->event, "at_ms", "0"); /* as soon as possible */
+    }
+    rc = rc != 0 ? rc : fill_number(c, "until_ms");
+    rc = rc != 0 ? rc : fill_word(c, "until");
     rc = rc != 0 ? rc : fill_start_time(c);
     return rc != 0 ? rc : fill_word(c, "failback");
 }

@@ -331,6 +331,9 @@ struct json_object *view_operation(const struct view *v, const struct op *op, bo
     if (op->at_ms != 0) {
         view_put_time(o, "scheduled", op->at_ms);
     }
+    if (op->until_ms != 0) {
+        view_put_time(o, "resumes", op->until_ms);
+    }
     if (op->kind == OP_ROLLING) {
         view_update(v, op, o, full);
     } else if (op->kind == OP_TOGETHER) {

@@ -169,7 +169,7 @@ static int64_t stalled_since(const struct view *v, const struct scan *scan, cons
     int64_t since = later_time(op->started_ms, op->job_ms), patience = WAIT_STALL_MS;
     const struct job *j;
 
-    if (op->state >= OPS_DONE || since == 0 || scan->now_ms - since < JOB_STALL_MS) {
+    if (op->state >= OPS_DONE || op_is_scheduled(op) || since == 0 || scan->now_ms - since < JOB_STALL_MS) {
         return 0;
     }
     /* Stalls of these kinds of operation are reported as separate problems, with better hints. */

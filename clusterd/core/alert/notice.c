@@ -172,8 +172,10 @@ static void fill_rolling_update_or_drain_notice(const struct apply *a, const str
 
         set_notice_node(a->s, n, o->node);
         set_notice(n, ALERT_NODE | (failed ? ALERT_PROBLEM : 0), !failed, "the %s %s%s",
-                   o->kind == OP_ROLLING ? "rolling update" : "scheduled drain", failed ? "failed: " : "is ",
-                   failed ? o->error : op_state_key(o->state));
+                   o->kind == OP_ROLLING  ? "rolling update"
+                   : o->kind == OP_RESUME ? "scheduled resume"
+                                          : "scheduled drain",
+                   failed ? "failed: " : "is ", failed ? o->error : op_state_key(o->state));
     }
 }
 

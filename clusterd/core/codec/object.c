@@ -45,6 +45,9 @@ void serialize_op(struct codec *c, struct op *o)
     if (c->level >= ROLLING_LEVEL) {
         serialize_i64(c, &o->at_ms);
     }
+    if (c->level >= 8) {
+        serialize_i64(c, &o->until_ms);
+    }
 #define X(key, job, ops, since, size)                                                                        \
     if (c->level >= (since)) {                                                                               \
         C_STR(c, o->key);                                                                                    \

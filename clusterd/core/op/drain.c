@@ -64,20 +64,28 @@ static void read_drain_settings(const struct event *e, struct op *o, int64_t sta
 static void start_scheduled_drain(struct apply *a, struct op *o, const char *why_too_late)
 {
     struct node *n = state_node(a->s, o->node);
+    uint64_t id = o->id;
 
+    if (o->until_ms != 0 && a->e->time_ms >= o->until_ms) {
+        why_too_late = "the maintenance window ended before the drain could start";
+    }
     if (why_too_late != NULL || n == NULL || n->op != 0 ||
         (rolling_pending_nodes(a->s) & NODE_BIT(n->id)) != 0) {
         op_finish(a, o, OPS_FAILED,
                   why_too_late != NULL ? why_too_late : "the node is busy with another operation");
-    } else {
-        drain_start(a, n, o, false);
+        return;
     }
+    if (o->until_ms != 0) {
+        resume_schedule_end_of_window(a, n, o);
+    }
+    drain_start(a, n, state_op(a->s, id), false);
 }
 
 /* Schedules a drain for the time given with --at. The node is unaffected until then (REQ-F12). */
 static int schedule_drain(struct apply *a, const struct node *n)
 {
     uint64_t at_ms = event_get_u64(a->e, "at_ms", 0);
+    uint64_t until_ms = a->s->level >= 8 ? event_get_u64(a->e, "until_ms", 0) : 0;
     struct op *o;
 
     if (a->s->level < ROLLING_LEVEL) {
@@ -88,16 +96,28 @@ static int schedule_drain(struct apply *a, const struct node *n)
         return reject(a, RC_USAGE, "at most %u drains can be scheduled, and none with --until-boot",
                       SCHEDULED_MAX);
     }
+    if (until_ms != 0 &&
+        (until_ms <= at_ms || until_ms > INT64_MAX / 2 || (int64_t)until_ms <= a->e->time_ms)) {
+        return reject(a, RC_USAGE,
+                      "the end (--until) must be in the future, and after the start of the drain");
+    }
     o = op_new(a, OP_DRAIN, "");
     if (o == NULL) {
         return a->out->rc;
     }
     o->node = n->id;
-    read_drain_settings(a->e, o, (int64_t)at_ms);
-    if (!schedule_op_if_time_given(a, o)) {
-        op_become(a, o, OPS_RUNNING);
-        start_scheduled_drain(a, o, NULL);
+    read_drain_settings(a->e, o, at_ms == 0 && until_ms != 0 ? a->e->time_ms : (int64_t)at_ms);
+    o->until_ms = (int64_t)until_ms;
+    if (schedule_op_if_time_given(a, o)) {
+        return 0;
     }
+    /* The start creates the resume operation, which needs a journal entry of its own for its ID. */
+    if (until_ms != 0) {
+        schedule_op(a, o, a->e->time_ms > 0 ? a->e->time_ms : 1);
+        return 0;
+    }
+    op_become(a, o, OPS_RUNNING);
+    start_scheduled_drain(a, o, NULL);
     return 0;
 }
 
@@ -214,6 +234,7 @@ static int drain_cancel(struct apply *a, struct op *o)
     if (n != NULL && !n->update.changed) { /* a partly updated host stays drained (N8) */
         n->mode = MODE_ACTIVE;
         n->update.held = false;
+        resume_cancel_scheduled(a, n, "the drain was cancelled");
     }
     return 0;
 }

@@ -254,6 +254,8 @@ void decide_assign(struct decide *d, const struct vm *vm, const struct op *o, ui
 
 /* Schedules a new node operation if the command's at_ms is in the future. Returns whether it did. */
 bool schedule_op_if_time_given(struct apply *a, struct op *o);
+/* Keeps a new node operation queued until the wall clock time at_ms. */
+void schedule_op(struct apply *a, struct op *o, int64_t at_ms);
 void schedule_list_deadlines(const struct state *s, void (*cb)(void *ctx, const struct deadline *d),
                              void *ctx);
 int apply_scheduled_op_timeout(struct apply *a);
@@ -367,6 +369,10 @@ void drain_suggest_remedy(const struct decide *d, const struct vm *vm, char out[
 /* Lets the node accept VMs again. With keep_homes, the VMs that were drained from it remain eligible for
  * failback. */
 void resume_node(const struct apply *a, struct node *n, bool keep_failback_pending);
+/* For a drain with --until that is about to start: schedules the node's resume, in place of an earlier one.
+ * Invalidates pointers to operations. */
+void resume_schedule_end_of_window(struct apply *a, const struct node *n, const struct op *drain);
+void resume_cancel_scheduled(struct apply *a, const struct node *n, const char *why);
 /* Whether a failback skips the VM, because it is running and cannot or should not migrate back. */
 bool failback_skips_vm(const struct decide *d, const struct vm *vm);
 /* Begins the node's postponed failback (--failback later) during the quiet hours. */

@@ -106,6 +106,7 @@ static int begin_node_resume(struct apply *a)
     /* The operator has dealt with the failed update. */
     a->s->rolling.failed_ms = n->update.held ? 0 : a->s->rolling.failed_ms;
     resume_node(a, n, now || later);
+    resume_cancel_scheduled(a, n, "the node was resumed");
     return 0;
 }
 
@@ -135,6 +136,9 @@ static void handle_node_resume_end(struct apply *a, const struct op *o)
 {
     struct node *n = state_node(a->s, o->node);
 
+    if (o->at_ms != 0) {
+        return; /* the end of a maintenance window fails nothing back, and leaves that to the operator */
+    }
     if (n != NULL && (o->state != OPS_CANCELLED || o->cancel)) {
         n->home_later = false;
     }
@@ -143,6 +147,74 @@ static void handle_node_resume_end(struct apply *a, const struct op *o)
             a->s->vm[i]->home = 0;
         }
     }
+}
+
+/* ---- the end of a maintenance window (REQ-F12) ---- */
+
+static struct op *find_scheduled_resume(const struct state *s, const struct node *n)
+{
+    for (unsigned i = 0; i < s->ops && s->scheduled > 0; i++) {
+        if (s->op[i].kind == OP_RESUME && s->op[i].node == n->id && op_is_scheduled(&s->op[i])) {
+            return &s->op[i];
+        }
+    }
+    return NULL;
+}
+
+void resume_cancel_scheduled(struct apply *a, const struct node *n, const char *why)
+{
+    struct op *o = find_scheduled_resume(a->s, n);
+
+    if (o != NULL) {
+        op_finish(a, o, OPS_CANCELLED, why);
+    }
+}
+
+void resume_schedule_end_of_window(struct apply *a, const struct node *n, const struct op *drain)
+{
+    const struct op window = *drain;
+    bool has_no_end = n->mode != MODE_ACTIVE && !n->until_boot && find_scheduled_resume(a->s, n) == NULL;
+    struct op *o;
+
+    resume_cancel_scheduled(a, n, "a later drain has set another end");
+    o = op_new(a, OP_RESUME, "");
+    if (o == NULL) {
+        return;
+    }
+    a->out->op = window.id;
+    o->node = n->id;
+    text_copy(o->by, sizeof o->by, window.by);
+    schedule_op(a, o, window.until_ms);
+    if (has_no_end) {
+        op_finish(a, o, OPS_FAILED,
+                  "the node was already in maintenance without an end, so it stays drained");
+    }
+}
+
+/* Resumes the node however late it is, because the window is over in any case. */
+static void resume_at_end_of_window(struct apply *a, struct op *o, const char *missed)
+{
+    struct node *n = state_node(a->s, o->node);
+    struct op *other = n != NULL ? state_op(a->s, n->op) : NULL;
+
+    (void)missed;
+    if (n == NULL || node_is_leaving(a->s, n)) {
+        op_finish(a, o, OPS_FAILED, "the node is being removed");
+        return;
+    }
+    if (n->update.held || n->update.changed || (rolling_pending_nodes(a->s) & NODE_BIT(n->id)) != 0) {
+        op_finish(a, o, OPS_FAILED, "an update of the node has not finished, so it stays drained"); /* N8 */
+        return;
+    }
+    if (other != NULL && other->kind == OP_DRAIN &&
+        (other->phase != DRAIN_HOST_STAYS || (other->flags & EVF_LOSS) != 0)) {
+        n->until_boot = true; /* the host is going down, so its drain must continue */
+    } else if (n->mode != MODE_ACTIVE && !n->until_boot) {
+        op_end_of_node(a, n->id, OP_DRAIN, OPS_CANCELLED, "the maintenance window has ended");
+        resume_node(a, n, true);
+    }
+    state_touch(a->s, NULL);
+    op_finish(a, o, OPS_DONE, NULL);
 }
 
 /* ---- failback of one VM ---- */
@@ -238,5 +310,6 @@ static void decide_node_resume_step(struct decide *d, const struct op *o)
 const struct op_driver op_resume = {.command = EV_CMD_NODE_RESUME,
                                     .begin = begin_node_resume,
                                     .decided = begin_deferred_failback,
+                                    .due = resume_at_end_of_window,
                                     .ended = handle_node_resume_end,
                                     .next = decide_node_resume_step};

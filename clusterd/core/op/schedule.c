@@ -4,6 +4,13 @@
 #define WAIT_MAX_MS (6 * 3600000) /* keeps the duration within 32 bits; the shell watches the wall clock */
 #define LATE_MAX_MS 3600000
 
+void schedule_op(struct apply *a, struct op *o, int64_t at_ms)
+{
+    o->at_ms = at_ms;
+    a->s->node_ops--;
+    a->s->scheduled++;
+}
+
 bool schedule_op_if_time_given(struct apply *a, struct op *o)
 {
     int64_t at_ms = (int64_t)(event_get_u64(a->e, "at_ms", 0) & INT64_MAX);
@@ -11,9 +18,7 @@ bool schedule_op_if_time_given(struct apply *a, struct op *o)
     if (at_ms == 0 || at_ms <= a->e->time_ms) {
         return false;
     }
-    o->at_ms = at_ms;
-    a->s->node_ops--;
-    a->s->scheduled++;
+    schedule_op(a, o, at_ms);
     return true;
 }
 
