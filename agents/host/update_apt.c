@@ -18,7 +18,10 @@
 
 #define APT_DIR     CLUSTERD_CACHE_DIR "/apt"
 #define OWN_INDEXES "-oDir::State::Lists=" APT_DIR "/lists"
-#define OWN_FILES   OWN_INDEXES, "-oDir::Cache=" APT_DIR, "-oDir::Cache::Archives=" APT_DIR "/archives"
+/* apt's cache misses a change of the installed packages that is made within the same second. */
+#define FRESH_STATUS "-oDir::Cache::pkgcache="
+#define OWN_FILES                                                                                            \
+    OWN_INDEXES, FRESH_STATUS, "-oDir::Cache=" APT_DIR, "-oDir::Cache::Archives=" APT_DIR "/archives"
 
 #define OPTIONS_MAX  20
 #define LOCK_WAIT_US INT64_C(600000000)
@@ -149,7 +152,8 @@ static int run_apt_install(struct json_object *packages, const char *apt_option,
 
 int apt_list_upgrades(struct json_object **list, struct json_object **kept_back, struct err *err)
 {
-    static const char *const upgrade[] = {"apt-get", "upgrade", "--simulate", "--with-new-pkgs", NULL};
+    static const char *const upgrade[] = {"apt-get",         "upgrade",    "--simulate",
+                                          "--with-new-pkgs", FRESH_STATUS, NULL};
 
     return run_apt_simulation(upgrade, list, kept_back, err);
 }
