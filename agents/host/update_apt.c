@@ -17,11 +17,11 @@
 #include "host/update.h"
 
 #define APT_DIR     CLUSTERD_CACHE_DIR "/apt"
-#define OWN_INDEXES "-oDir::State::Lists=" APT_DIR "/lists"
+#define OWN_INDEXES ("-oDir::State::Lists=" APT_DIR "/lists")
 /* apt's cache misses a change of the installed packages that is made within the same second. */
 #define FRESH_STATUS "-oDir::Cache::pkgcache="
 #define OWN_FILES                                                                                            \
-    OWN_INDEXES, FRESH_STATUS, "-oDir::Cache=" APT_DIR, "-oDir::Cache::Archives=" APT_DIR "/archives"
+    OWN_INDEXES, FRESH_STATUS, ("-oDir::Cache=" APT_DIR), ("-oDir::Cache::Archives=" APT_DIR "/archives")
 
 #define OPTIONS_MAX  20
 #define LOCK_WAIT_US INT64_C(600000000)
