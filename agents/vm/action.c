@@ -82,8 +82,8 @@ static int connect_libvirt_and_find_domain(struct action *a)
     if (action_has_requirement(a, NEEDS_LIVE_NAME)) {
         (void)snprintf(vm.name, sizeof vm.name, "%s", virDomainGetName(a->dom));
     }
-    if (action_has_requirement(a, NEEDS_LOCK)) { /* any change to the VM can make QEMU reopen its files */
-        vm_take_images(a->dom);
+    if (action_has_requirement(a, NEEDS_LOCK) && !a->row.avoids_storage) {
+        vm_take_images(a->dom); /* most changes to the VM can make QEMU reopen its files */
     }
     if (action_has_requirement(a, NEEDS_LIVE_XML) && vm_load_live(a->dom, &a->live, &a->error) != RC_OK) {
         return handle_unmet_precondition(a, UNMET_LIVE_XML);

@@ -95,6 +95,8 @@ struct action_row {
     unsigned needs;                        /* enum action_needs */
     const char *params[ACTION_PARAMS_MAX]; /* parameters that must be set */
     const struct action_remote *remote;
+    /* The action must work while the VM's storage hangs, so the owner of its files is not repaired first. */
+    bool avoids_storage;
 
     /* The name of what the action can hang on, such as "libvirtd", for the timeout message. With
      * NEEDS_LOCK, it is used only if the child process prints nothing for silence_ms. */

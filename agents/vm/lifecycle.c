@@ -662,6 +662,7 @@ const struct action_row action_pause = {
     .description = "pauses a running VM after a loss of quorum, and records this in the domain's metadata. A "
                    "VM that is already paused is not changed.",
     .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_RUNNING,
+    .avoids_storage = true,
     .run = halt,
 };
 
@@ -675,6 +676,7 @@ const struct action_row action_reset = {
     .timeout_s = 30,
     .description = "hard-resets a running VM, like a reset button.",
     .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_RUNNING,
+    .avoids_storage = true,
     .run = reset,
 };
 
