@@ -1,5 +1,6 @@
 """What the tests of disks that move share: guests that write all the time, and the moments of a move to strike at."""
 
+import contextlib
 import os
 import pathlib
 import re
@@ -97,11 +98,12 @@ class Disks(Cluster):
                 host.cgroup.thaw()
         self.note(f"struck at the {moment}{'' if is_now(was) else ', or just after it'}")
 
-    def kill(self, node, program):
+    def kill(self, node, *programs):
         """As a crash would: at once, and init starts it again. Its host may be frozen."""
         for pid in self.host(node).cgroup.pids():
-            if read(f"/proc/{pid}/comm").strip() == program:
-                os.kill(pid, signal.SIGKILL)
+            if read(f"/proc/{pid}/comm").strip() in programs:
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGKILL)
 
     def keeps_all(self, one, lives=1, deadline_s=90):
         """Nothing is lost, by the guest's own word, which it goes on giving."""

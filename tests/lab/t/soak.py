@@ -3,12 +3,10 @@
 A seed decides everything that a round does, but not the state that it starts from, nor the speed of the machine.
 """
 
-import os
 import random
-import signal
 import time
 
-from disks import Order, read
+from disks import Order
 from vms import check, wait_until
 
 RECOVERY_S = 180
@@ -54,17 +52,6 @@ COMMANDS = {live: 4, quick: 4, storage: 3, storage_and_node: 1, save: 1, drain: 
 
 # ---- faults: each gets the affected hosts ----
 
-def kill(hosts, *programs):
-    """The hosts' init restarts a service that dies this way."""
-    for host in hosts:
-        for pid in host.cgroup.pids():
-            if read(f"/proc/{pid}/comm").strip() in programs:
-                try:
-                    os.kill(pid, signal.SIGKILL)
-                except ProcessLookupError:
-                    pass
-
-
 def stop_for_a_while(hosts, service, rng):
     for host in hosts:
         host.init("kill", service)
@@ -73,24 +60,28 @@ def stop_for_a_while(hosts, service, rng):
         host.init("start", service)
 
 
-def clusterd_killed(_t, _rng, hosts):
-    kill(hosts, "clusterd")
+def clusterd_killed(t, _rng, hosts):
+    for host in hosts:
+        t.kill(host.name, "clusterd")
 
 
 def clusterd_down(_t, rng, hosts):
     stop_for_a_while(hosts, "clusterd", rng)
 
 
-def agents_killed(_t, _rng, hosts):
-    kill(hosts, *AGENTS)
+def agents_killed(t, _rng, hosts):
+    for host in hosts:
+        t.kill(host.name, *AGENTS)
 
 
-def clusterd_and_agents_killed(_t, _rng, hosts):
-    kill(hosts, "clusterd", *AGENTS)
+def clusterd_and_agents_killed(t, _rng, hosts):
+    for host in hosts:
+        t.kill(host.name, "clusterd", *AGENTS)
 
 
-def libvirtd_killed(_t, _rng, hosts):
-    kill(hosts, "libvirtd")
+def libvirtd_killed(t, _rng, hosts):
+    for host in hosts:
+        t.kill(host.name, "libvirtd")
 
 
 def libvirtd_down(_t, rng, hosts):
