@@ -341,6 +341,25 @@ static bool guest_agent_is_connected(virDomainPtr dom)
     return xml != NULL && strstr(xml, GUEST_AGENT_CONNECTED) != NULL;
 }
 
+/* Returns when the guest agent was first seen to have disconnected, or 0 if it is connected or never was. */
+static long long track_guest_agent(virDomainPtr dom, const char *uuid)
+{
+    char note[32];
+
+    if (guest_agent_is_connected(dom)) {
+        write_note(uuid, "agent", "connected");
+        return 0;
+    }
+    if (!read_note(uuid, "agent", note, sizeof note)) {
+        return 0;
+    }
+    if (strcmp(note, "connected") == 0) {
+        (void)snprintf(note, sizeof note, "%lld", (long long)time(NULL));
+        write_note(uuid, "agent", note);
+    }
+    return strtoll(note, NULL, 10);
+}
+
 /*
  * Prepares to notice a shutdown, while the check passes. libvirt keeps no record of a press of the power
  * button, so QEMU is told once to log it. Any other shutdown shows when the guest agent disconnects.
@@ -351,7 +370,7 @@ static void watch_for_shutdown(virDomainPtr dom, const char *uuid)
     char path[PATH_MAX], traced[32];
     struct qmp qmp;
 
-    write_note(uuid, "agent", guest_agent_is_connected(dom) ? "connected" : "");
+    (void)track_guest_agent(dom, uuid);
     (void)snprintf(path, sizeof path, "%s/%s.pid", ocf_get("libvirt_run_dir"), virDomainGetName(dom));
     if (files_read(path, sizeof traced - 1, &pid, NULL) != RC_OK ||
         (read_note(uuid, "traced", traced, sizeof traced) && strcmp(traced, (const char *)pid.data) == 0)) {
@@ -367,16 +386,10 @@ static void watch_for_shutdown(virDomainPtr dom, const char *uuid)
 /* Returns for how many seconds the guest seems to have been shutting down, or -1. */
 static long long seconds_in_shutdown(virDomainPtr dom, const char *uuid)
 {
-    char log[128], agent[32];
-    long long since = 0, now = time(NULL);
+    long long since = track_guest_agent(dom, uuid), now = time(NULL);
+    char log[128];
     time_t written;
 
-    if (read_note(uuid, "agent", agent, sizeof agent) && !guest_agent_is_connected(dom)) {
-        since = strtoll(agent, NULL, 10);
-        since = since != 0 ? since : now; /* the note says "connected" until the first failure */
-        (void)snprintf(agent, sizeof agent, "%lld", since);
-        write_note(uuid, "agent", agent);
-    }
     if (ending_tail(virDomainGetName(dom), log, sizeof log, &written) &&
         strstr(log, POWER_BUTTON_TRACE) != NULL && written > since) {
         since = written;
