@@ -463,6 +463,7 @@ const struct action_row action_migrate_to = {
     .name = "migrate_to",
     .timeout_s = 600,
     .needs = NEEDS_UUID | NEEDS_NO_PENDING_STOP | NEEDS_LOCK | NEEDS_RUNNING | NEEDS_LIVE_NAME,
+    .passes_files_on = true,
     .prepare = prepare_migrate_to,
     .unmet = unmet_migrate_to,
     .run = migrate_to,

@@ -141,7 +141,8 @@ static int switch_disk(const struct mirrors *m, const struct qmp *q, const struc
     int rc;
 
     (void)snprintf(id, sizeof id, "clusterd-undo-%s", v->disk);
-    ownership_repair_file(v->to, m->pace.qemu); /* libvirt has given it back to root */
+    /* libvirt has given the file back to root. */
+    ownership_repair_file(v->to, ownership_get_user(m->pace.qemu));
     rc = complete_job_if_ready(q, id, &exists, e);
     if (rc == RC_OK && !exists) {
         rc = qmp_call(q, "blockdev-mirror",

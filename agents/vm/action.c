@@ -10,6 +10,7 @@
 
 #include "base/files.h"
 #include "vm/images.h"
+#include "vm/ownership.h"
 #include "volume/volume_id.h"
 
 #define ROWS_MAX        64
@@ -66,6 +67,12 @@ static int handle_unmet_precondition(struct action *a, enum action_unmet what)
     return rc;
 }
 
+/* A VM that is paused by an I/O error must be able to leave a host that has lost its storage (D8). */
+static bool may_open_vm_files(const struct action *a)
+{
+    return !a->row.avoids_storage && !virt_has_io_error(a->dom);
+}
+
 static int connect_libvirt_and_find_domain(struct action *a)
 {
     if (action_has_requirement(a, NEEDS_LIBVIRT) &&
@@ -82,7 +89,7 @@ static int connect_libvirt_and_find_domain(struct action *a)
     if (action_has_requirement(a, NEEDS_LIVE_NAME)) {
         (void)snprintf(vm.name, sizeof vm.name, "%s", virDomainGetName(a->dom));
     }
-    if (action_has_requirement(a, NEEDS_LOCK) && !a->row.avoids_storage) {
+    if (action_has_requirement(a, NEEDS_LOCK) && may_open_vm_files(a)) {
         vm_take_images(a->dom); /* most changes to the VM can make QEMU reopen its files */
     }
     if (action_has_requirement(a, NEEDS_LIVE_XML) && vm_load_live(a->dom, &a->live, &a->error) != RC_OK) {
@@ -107,6 +114,28 @@ static int run_with_external_host_connection(struct action *a)
     return rc;
 }
 
+/* libvirt gives the files back to root when this host's QEMU exits. Undoes that before the action ends. */
+static int run_and_pass_files_on(struct action *a)
+{
+    CLEANUP(domain_fini) struct domain live = {.n_disks = 0};
+    struct file_user user = ownership_get_user(qemu_find(vm.uuid));
+    bool has_files = vm_parse_live(a->dom, &live, NULL) == RC_OK;
+    int rc = a->row.run(a);
+
+    if (rc == OCF_SUCCESS && has_files) {
+        ownership_repair(&live, user);
+    }
+    return rc;
+}
+
+static int run_row(struct action *a)
+{
+    if (a->row.remote != NULL) {
+        return run_with_external_host_connection(a);
+    }
+    return a->row.passes_files_on && may_open_vm_files(a) ? run_and_pass_files_on(a) : a->row.run(a);
+}
+
 static int report_error(const struct action *a)
 {
     const struct err *e = &a->error;
@@ -124,7 +153,7 @@ static int execute_action(void)
     int rc = connect_libvirt_and_find_domain(a);
 
     if (rc == OCF_SUCCESS) {
-        rc = a->row.remote != NULL ? run_with_external_host_connection(a) : a->row.run(a);
+        rc = run_row(a);
     }
     if (rc < 0) {
         rc = report_error(a);

@@ -97,6 +97,8 @@ struct action_row {
     const struct action_remote *remote;
     /* The action must work while the VM's storage hangs, so the owner of its files is not repaired first. */
     bool avoids_storage;
+    /* After a success, a QEMU on another host has the VM's files open (ownership.h). Needs NEEDS_RUNNING. */
+    bool passes_files_on;
 
     /* The name of what the action can hang on, such as "libvirtd", for the timeout message. With
      * NEEDS_LOCK, it is used only if the child process prints nothing for silence_ms. */

@@ -455,7 +455,7 @@ static int report_running_vm_images(struct images_scan *c, bool only_if_image_lo
     }
     rc = rc == RC_OK ? find_overlays(c, true) : rc;
     if (rc == RC_OK) {
-        ownership_repair(&vm.domain, pid);
+        ownership_repair(&vm.domain, ownership_get_user(pid));
         record_obsolete_overlays(c, pid);
         rc = print_image_record(c, "running");
     }

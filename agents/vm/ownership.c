@@ -26,27 +26,32 @@ static bool is_denied_to_user(const char *path, uid_t uid, gid_t gid)
     return fd < 0 && (error == EACCES || error == EPERM);
 }
 
-void ownership_repair_file(const char *path, pid_t qemu)
+struct file_user ownership_get_user(pid_t qemu)
 {
-    uid_t uid;
-    gid_t gid;
+    struct file_user user = {.known = false};
 
-    if (*path == '/' && qemu_user(qemu, &uid, &gid) == RC_OK && is_denied_to_user(path, uid, gid) &&
-        chown(path, uid, gid) < 0) {
+    user.known = qemu_user(qemu, &user.uid, &user.gid) == RC_OK;
+    return user;
+}
+
+void ownership_repair_file(const char *path, struct file_user user)
+{
+    if (*path == '/' && user.known && is_denied_to_user(path, user.uid, user.gid) &&
+        chown(path, user.uid, user.gid) < 0) {
         ocf_say("note: the QEMU user cannot write to '%s', and changing the file's owner failed: %s", path,
                 strerror(errno));
     }
 }
 
-void ownership_repair(const struct domain *d, pid_t qemu)
+void ownership_repair(const struct domain *d, struct file_user user)
 {
     /* libvirt leaves the owner of read-only and shared files alone when a QEMU exits. */
     for (size_t i = 0; i < d->n_disks; i++) {
         const struct domain_disk *disk = &d->disks[i];
 
         if (disk->writable && !disk->shareable && strcmp(disk->type, "file") == 0) {
-            ownership_repair_file(disk->source, qemu);
+            ownership_repair_file(disk->source, user);
         }
     }
-    ownership_repair_file(*d->nvram.source != '\0' ? d->nvram.source : d->nvram_text, qemu);
+    ownership_repair_file(*d->nvram.source != '\0' ? d->nvram.source : d->nvram_text, user);
 }

@@ -12,10 +12,18 @@
 
 #include "domain/domain.h"
 
-/* Gives the file to the user of process `qemu`, unless that user can already write to it. Prints a note
- * after a failure. */
-void ownership_repair_file(const char *path, pid_t qemu);
+/* The user that a QEMU process runs as. */
+struct file_user {
+    bool known;
+    uid_t uid;
+    gid_t gid;
+};
+
+struct file_user ownership_get_user(pid_t qemu);
+/* Gives the file to the user, unless the user is unknown or can already write to it. Prints a note after a
+ * failure. */
+void ownership_repair_file(const char *path, struct file_user user);
 /* Does the same for each file that the VM writes to. */
-void ownership_repair(const struct domain *d, pid_t qemu);
+void ownership_repair(const struct domain *d, struct file_user user);
 
 #endif

@@ -306,7 +306,7 @@ void vm_take_images(virDomainPtr dom)
     CLEANUP(domain_fini) struct domain live = {.n_disks = 0};
 
     if (vm_parse_live(dom, &live, NULL) == RC_OK) {
-        ownership_repair(&live, qemu_find(vm.uuid));
+        ownership_repair(&live, ownership_get_user(qemu_find(vm.uuid)));
     }
 }
 
