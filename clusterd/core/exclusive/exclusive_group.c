@@ -169,12 +169,49 @@ static bool has_firmware_on_exclusive_volume(const struct state *s, const struct
     return false;
 }
 
+/* Whether the path at `at` in a domain XML belongs to an element that names a file other than a disk. */
+static bool is_non_disk_path(const char *xml, const char *at)
+{
+    static const char *const tags[] = {"<kernel", "<initrd", "<dtb", "<loader",      "<table",
+                                       "<entry",  "<rom",    "<log", "<source path", "<qemu:arg"};
+
+    while (at > xml && *at != '<') {
+        at--;
+    }
+    for (size_t i = 0; i < sizeof tags / sizeof *tags; i++) {
+        if (strncmp(at, tags[i], strlen(tags[i])) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether the definition names a file such as a kernel or a log on one of the group's volumes. The target's
+ * libvirt needs it when the VM arrives, and only disks have placeholders. */
+static bool has_non_disk_file_on_volume_group(const struct volume_group *g, const struct vm *vm)
+{
+    for (unsigned i = 0; i < g->volumes; i++) {
+        const char *path = g->volume[i]->path;
+        size_t length = strlen(path);
+
+        for (const char *at = vm->xml; at != NULL && (at = strstr(at, path)) != NULL; at += length) {
+            if (at[length] == '/' && is_non_disk_path(vm->xml, at)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* Returns why the VM cannot migrate live, as the end of the sentence "VM 'NAME' …", or NULL. */
-static const char *live_migration_obstacle(const struct state *s, const struct vm *vm,
-                                           enum migration_mode mode)
+static const char *live_migration_obstacle(const struct state *s, const struct volume_group *g,
+                                           const struct vm *vm, enum migration_mode mode)
 {
     if (has_firmware_on_exclusive_volume(s, vm)) {
         return "stores UEFI variables or TPM state on the volume, which both nodes would have to open";
+    }
+    if (s->level >= FILE_LIST_LEVEL && has_non_disk_file_on_volume_group(g, vm)) {
+        return "uses a file on the volume that is not a disk, such as a kernel or a log";
     }
     if (vm->claim[0].obs == OBS_PAUSED) {
         return "is paused";
@@ -205,7 +242,7 @@ bool exclusive_prevents_live_migration(const struct state *s, const struct vm *v
         const struct vm *one = s->vm[i];
         const char *reason =
             one->claims != 0 && !vm_is_on_placeholders(one) && volume_group_is_used_by_vm(&g, one)
-                ? live_migration_obstacle(s, one, mode)
+                ? live_migration_obstacle(s, &g, one, mode)
                 : NULL;
 
         if (reason != NULL && why != NULL) {
