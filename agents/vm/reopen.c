@@ -13,6 +13,7 @@
 #include "common/rc.h"
 #include "base/qmp.h"
 #include "domain/xml_read.h"
+#include "vm/ownership.h"
 #include "vm/vm.h"
 #include "volume/mounts.h"
 #include "volume/placeholder_file.h"
@@ -47,8 +48,6 @@ static int check_and_chown_image(const xmlNode *image, pid_t qemu, struct err *e
     const char *path = placeholder_attribute(image, "path"), *volume = placeholder_attribute(image, "volume");
     bool writable = *placeholder_attribute(image, "writable") != '\0';
     struct stat st;
-    uid_t uid;
-    gid_t gid;
 
     if (mounts_at(volume) != 1) {
         return err_set(e, RC_REFUSED, "its exclusive volume is not mounted at '%s'", volume);
@@ -59,10 +58,8 @@ static int check_and_chown_image(const xmlNode *image, pid_t qemu, struct err *e
     if (st.st_ino != strtoull(placeholder_attribute(image, "inode"), NULL, 10)) {
         return err_set(e, RC_REFUSED, "image '%s' is not the file that the VM used on the source node", path);
     }
-    /* The source host's libvirt has changed the file's owner back from QEMU's user. */
-    if (qemu_user(qemu, &uid, &gid) == RC_OK && st.st_uid != uid &&
-        (writable || (st.st_mode & S_IROTH) == 0) && chown(path, uid, gid) < 0) {
-        return err_set(e, RC_DENIED, "cannot give image '%s' to the QEMU user: %s", path, strerror(errno));
+    if (writable || (st.st_mode & S_IROTH) == 0) {
+        ownership_repair_file(path, ownership_get_user(qemu));
     }
     return RC_OK;
 }

@@ -327,7 +327,7 @@ static void a_voter_that_has_not_joined_since_its_boot_does_not_answer_on_the_wi
     (void)state;
     receive_heartbeats(&k);
     joined_len = own_note(&k).len;
-    strcpy(st->node[1].boot, "earlier");
+    (void)snprintf(st->node[1].boot, sizeof st->node[1].boot, "earlier");
     assert_int_equal(own_note(&k).len, joined_len - 2 * answer_len);
     kit_close(&k);
 }

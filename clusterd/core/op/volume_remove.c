@@ -5,14 +5,8 @@
 
 #include <string.h>
 
-static int volume_remove_begin(struct apply *a)
+static int check_no_vm_uses_volume(struct apply *a, const struct volume *v)
 {
-    struct volume *v = state_volume(a->s, a->e->subject);
-    struct op *o;
-
-    if (v == NULL) {
-        return reject(a, RC_NOT_FOUND, "volume '%s' does not exist", a->e->subject);
-    }
     for (unsigned i = 0; i < a->s->vms; i++) {
         if (copy_vm_has_files_on_volume(a->s, a->s->vm[i], v)) {
             (void)reject(a, RC_REFUSED, "volume '%s' still holds a disk of VM '%s'", v->name,
@@ -43,6 +37,20 @@ static int volume_remove_begin(struct apply *a)
                    vm->name);
             return RC_REFUSED;
         }
+    }
+    return 0;
+}
+
+static int volume_remove_begin(struct apply *a)
+{
+    struct volume *v = state_volume(a->s, a->e->subject);
+    struct op *o;
+
+    if (v == NULL) {
+        return reject(a, RC_NOT_FOUND, "volume '%s' does not exist", a->e->subject);
+    }
+    if (check_no_vm_uses_volume(a, v) != 0) {
+        return RC_REFUSED;
     }
     if (strcmp(a->s->witness.volume, v->name) == 0) { /* the cluster needs the witness (A12) */
         (void)reject(a, RC_REFUSED, "the witness is on volume '%s'", v->name);
