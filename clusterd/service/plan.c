@@ -6,6 +6,7 @@
 
 #include "common/rc.h"
 #include "core/exclusive/exclusive.h"
+#include "core/explain/explain.h"
 #include "core/op/op.h"
 #include "core/volume/volume_identity.h"
 
@@ -209,13 +210,20 @@ static void add_rows_for_vms_that_cannot_leave(struct plan *p, node_set drained)
 
     for (unsigned i = 0; i < p->s->vms; i++) {
         const struct vm *vm = p->s->vm[i];
+        const char *why, *hint;
 
-        if (vm->owner != 0 && (drained & NODE_BIT(vm->owner)) != 0 && !plan_has_row_for_vm(p, vm->name)) {
-            const char *why = core_waits_of(waits, vm), *hint = core_remedy_of(waits, vm);
-
-            add_vm_row_with_hint(p, vm->name, vm->owner, 0, NULL,
-                                 why[0] ? why : "the VM cannot leave the node", hint[0] ? hint : NULL);
+        if (vm->owner == 0 || (drained & NODE_BIT(vm->owner)) == 0 || plan_has_row_for_vm(p, vm->name)) {
+            continue;
         }
+        if (explain_vm_follows_its_volume(waits, vm)) { /* a dry run finishes no job, so it never unmounts */
+            add_vm_row(p, vm->name, vm->owner, 0, "move",
+                       "the VM is stopped, so only its owner node changes; it follows its exclusive volume");
+            continue;
+        }
+        why = core_waits_of(waits, vm);
+        hint = core_remedy_of(waits, vm);
+        add_vm_row_with_hint(p, vm->name, vm->owner, 0, NULL, why[0] ? why : "the VM cannot leave the node",
+                             hint[0] ? hint : NULL);
     }
     core_waits_free(waits);
 }

@@ -1,6 +1,7 @@
 /* explain.c - what explain_vm.c and explain_node.c share, and what many VMs wait for at a time. */
 #include "core/explain/explain.h"
 
+#include "core/exclusive/exclusive.h"
 #include "core/op/op.h"
 
 #include <stdarg.h>
@@ -95,6 +96,17 @@ const char *core_waits_of(struct waits *r, const struct vm *vm)
     mine->plan = plan;
     r->now.note[strcspn(r->now.note, "\n")] = '\0';
     return r->now.note;
+}
+
+bool explain_vm_follows_its_volume(struct waits *r, const struct vm *vm)
+{
+    const struct op *drain = r != NULL ? decide_node_op(&r->round, vm->owner, OP_DRAIN) : NULL;
+
+    if (drain == NULL || vm->claims != 0 || vm_exclusive(r->round.s, vm) == NULL) {
+        return false;
+    }
+    r->now = r->round;
+    return !drain_vm_is_blocked(&r->now, vm, drain);
 }
 
 const char *core_remedy_of(struct waits *r, const struct vm *vm)

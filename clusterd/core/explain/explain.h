@@ -63,4 +63,7 @@ bool explain_confirm_hint(const struct decide *d, const struct node *n, char hin
  * it. */
 #define EXPLAIN_WAITS "waits: "
 
+/* Whether the VM is stopped, and will leave its draining node once its exclusive volume has moved. */
+bool explain_vm_follows_its_volume(struct waits *r, const struct vm *vm);
+
 #endif
