@@ -16,10 +16,14 @@
 #include "request/wait.h"
 #include "common/units.h"
 
+#include <errno.h>
 #include <inttypes.h>
+#include <libgen.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 static int run_list(struct cli *c)
 {
@@ -170,6 +174,21 @@ static void find_firmware(struct json_object *vm, char folder[FIRMWARE_PATH_SIZE
     }
 }
 
+/* The VM's next start would have deleted these files, which hold the guest's memory (S7). Returns false if
+ * they may still exist, for example on an exclusive volume that another node has mounted. */
+static bool delete_discarded_state(const char *path)
+{
+    static const char *const suffixes[] = {"", ".meta", ".tmp", ".told"};
+    char file[PATH_MAX];
+    bool deleted = true;
+
+    for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++) {
+        (void)snprintf(file, sizeof file, "%s%s", path, suffixes[i]);
+        deleted = (unlink(file) == 0 || errno == ENOENT) && deleted;
+    }
+    return deleted && access(dirname(file), F_OK) == 0;
+}
+
 static int run_remove(struct cli *c)
 {
     struct json_object *vm = NULL; /* what the cluster knows of it until then */
@@ -186,12 +205,18 @@ static int run_remove(struct cli *c)
     rc = rc != 0 ? rc : plain(c, "vm remove", client_args("vm", c->arg[0], NULL), "remove");
     if (rc == 0) {
         AUTO_JSON struct json_object *document = client_args("removed", c->arg[0], NULL);
+        bool state_is_left =
+            !out_is_null(vm, "discarded_state") && !delete_discarded_state(out_text(vm, "discarded_state"));
 
         if (!output_document(c, document, NULL)) {
             printf("%s: removed from the cluster; its disks and their snapshots were kept\n", c->arg[0]);
             if (folder[0] != '\0') {
                 printf("%s: its firmware state (UEFI variables, TPM) was kept in '%s'\n", c->arg[0],
                        out_clean(folder));
+            }
+            if (state_is_left) {
+                printf("%s: its discarded saved state could not be deleted from this node; delete '%s*'\n",
+                       c->arg[0], out_clean(out_text(vm, "discarded_state")));
             }
             storage_print_leftover_files(
                 vm, "is left over from a storage migration and could not be deleted; delete it manually");

@@ -182,6 +182,9 @@ static void put_vm_show_details(const struct view *v, const struct vm *vm, struc
     view_put(o, "home", view_node_name(v, vm->home));
     view_put(o, "claims", vm_claims_to_json(v, vm));
     view_put_text(o, "saved_state", vm->saved.tag ? vm->saved.path : NULL);
+    if (vm->saved.tag == 0 && vm->saved.path[0] != '\0' && vm->claims == 0) {
+        view_put_text(o, "discarded_state", vm->saved.path);
+    }
     view_put(o, "moving_files", moving_files_to_json(vm->copy));
     view_put_text(o, "abroad", vm->abroad != ABROAD_NO ? vm->abroad_uri : NULL);
     view_put_text(o, "abroad_why", vm->abroad_text);
