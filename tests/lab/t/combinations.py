@@ -27,7 +27,8 @@ from lablib.relay import Relay  # noqa: I001 - vms knows where it is
 
 TARGET = "vol3"
 BACKUPS = "/run/backups"
-RECORDS = re.compile(r"/\.clusterd/(?!.*\.save)[^/]*$")  # the volume's own files, which a saved state is not
+# The volume's own files, which a saved state is not, and a replica's index.
+RECORDS = re.compile(r"/\.clusterd/(?!.*\.save)[^/]*$|/replicas/.*\.(json|lock)$")
 
 # Patterns of SHAPE:OPERATION, with the reason.
 REFUSED = {

@@ -51,10 +51,13 @@ class Monitor:
         self.lines.close()
         self.socket.close()
 
+    def answers(self, request):
+        self.socket.sendall(request.encode())
+        return self.lines
+
     def call(self, command, **arguments):
         arguments = {key.replace("_", "-"): value for key, value in arguments.items()}
-        self.socket.sendall(json.dumps({"execute": command, "arguments": arguments}).encode())
-        for answer in map(json.loads, self.lines):
+        for answer in map(json.loads, self.answers(json.dumps({"execute": command, "arguments": arguments}))):
             check("error" not in answer, f"QEMU refuses {command} {arguments}: {answer}")
             if "return" in answer:
                 return answer["return"]
@@ -69,11 +72,25 @@ class Monitor:
                 if "ua-" in drive.get("qdev", "") and "inserted" in drive}
 
 
+class LibvirtMonitor(Monitor):
+    """For a VM at the replica site, whose definition has lost its QEMU arguments."""
+
+    def __init__(self, host, name):
+        self.host, self.name = host, name
+
+    def __exit__(self, *_):
+        pass
+
+    def answers(self, request):
+        return [self.host.run("virsh", "-q", "qemu-monitor-command", self.name, request, deadline_s=60).stdout]
+
+
 class Vm:
     """A VM under construction, and then what the test expects of it."""
 
     def __init__(self, site, name, volume, node):
         self.site, self.name, self.volume, self.node = site, name, volume, node
+        self.first_site = site
         self.uuid = str(uuid.uuid4())
         self.directory = f"{VOLUMES}/{volume}/{name}"
         self.xml = {"loader": f"<loader type='rom'>{FIRMWARE}/halt.rom</loader>", "os": "", "top": "", "devices": ""}
@@ -181,7 +198,7 @@ class Vm:
     # ---- the guest's view ----
 
     def monitor(self):
-        return Monitor(self.host, self.name)
+        return (Monitor if self.site is self.first_site else LibvirtMonitor)(self.host, self.name)
 
     def has_its_memory(self):
         with self.monitor() as qemu:
