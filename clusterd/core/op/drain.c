@@ -362,7 +362,7 @@ static void decide_drain_step(struct decide *d, const struct op *o)
     if (o->phase == DRAIN_HOST_DOWN && node_holds_mounts(d->s, n->id)) {
         return; /* a host can leave without being fenced only after unmounting exclusive volumes (D5) */
     }
-    if (o->phase == DRAIN_HOST_STAYS && !exclusive_release_drained_node(d, n->id, why)) {
+    if (o->phase != DRAIN_HOST_DOWN && !exclusive_release_drained_node(d, n->id, why)) {
         if (why[0] != '\0') {
             decide_op_end(d, o, OPS_FAILED, why);
         }
