@@ -12,11 +12,12 @@
 #include "common/rc.h"
 #include "host/read.h"
 
-#define DRY_RUN    "dry-run" /* DRY_RUN and PLANNED name the package lists stored in UPDATE_DIR */
-#define PLANNED    "planned"
-#define ANSWER_MS  12000 /* wait for the package list; clusterd gives the action `packages` 24 s */
-#define STEP_MS    (115L * 60 * 1000) /* slightly less than clusterd's timeout for a step */
-#define INHIBIT_MS 300000L /* how long an installation then waits for programs that block a shutdown */
+#define DRY_RUN      "dry-run" /* DRY_RUN and PLANNED name the package lists stored in UPDATE_DIR */
+#define PLANNED      "planned"
+#define ANSWER_MS    12000 /* wait for the package list; clusterd gives the action `packages` 24 s */
+#define STEP_MS      (115L * 60 * 1000) /* slightly less than clusterd's timeout for a step */
+#define INHIBIT_MS   300000L /* how long an installation then waits for programs that block a shutdown */
+#define DRY_RUN_DAYS 14      /* a dry run keeps newer updates out for this long */
 
 /* ---- the tasks, which run in a separate process (update_task.c) ---- */
 
@@ -62,8 +63,17 @@ static int plan_all_upgrades(struct json_object *stored, struct json_object *upg
 static int plan_upgrades_of_dry_run(struct json_object *stored, struct json_object *upgrades,
                                     struct json_object *result, struct err *err)
 {
+    int64_t age_ms = (int64_t)time(NULL) * 1000 - json_object_get_int64(get_json(stored, "time_ms"));
     struct err cause = ERR_INIT;
 
+    /* Do not plan again instead: that would install packages that nobody has reviewed. */
+    if (age_ms > DRY_RUN_DAYS * INT64_C(86400000) &&
+        count_upgrades_missing_from_plan(upgrades, get_json(stored, "packages")) > 0) {
+        return err_set(err, RC_FAILED,
+                       "the last dry run is more than %d days old, and lacks newer updates; repeat it: "
+                       "clusterctl update --dry-run",
+                       DRY_RUN_DAYS);
+    }
     if (check_and_download_packages(stored, &cause) != 0) {
         return err_set(err, RC_FAILED,
                        "the last dry run is outdated; repeat it: clusterctl update --dry-run; cause: %.200s",
