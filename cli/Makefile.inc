@@ -94,6 +94,7 @@ libcli_a_SOURCES = \
 	cli/replica/replica_storage.c cli/replica/replica_storage.h \
 	cli/replica/switch.c cli/replica/switch.h \
 	cli/replica/to_site.c cli/replica/to_site.h \
+	cli/request/advice.c cli/request/advice.h \
 	cli/request/client.c cli/request/client.h \
 	cli/request/names.c cli/request/names.h \
 	cli/request/outcome.c cli/request/outcome.h \

@@ -1,9 +1,11 @@
 /* config.c - the whole configuration as one XML document. */
 #include "cli.h"
+#include "request/advice.h"
 #include "request/client.h"
 #include "config/diff.h"
 #include "config/model.h"
 #include "vm/disk_images.h"
+#include "vm/reservations.h"
 #include "import/import.h"
 #include "output/output.h"
 #include "request/query.h"
@@ -253,10 +255,31 @@ static void check_images(struct cli *c, struct changes *d)
     images_bulk_check_for_staleness(c, adds, harmless);
     for (unsigned i = 0, k = 0; i < d->n; i++) {
         if (adds_vm(&d->v[i]) && !harmless[k++]) {
-            d->v[i].stale = images_collect_staleness_warnings(c, d->v[i].args);
+            d->v[i].warnings = images_collect_staleness_warnings(c, d->v[i].args);
         }
     }
     free(harmless);
+}
+
+/* Only warns, because an export of an earlier release may have such a VM, and must still apply. */
+static void check_reservations(struct change *x, struct json_object *now)
+{
+    CLEANUP(domain_fini) struct domain wanted = {.tree = NULL};
+    CLEANUP(domain_fini) struct domain previous = {.tree = NULL};
+    const char *xml = get_text(x->args, "xml"), *old = get_text(out_get(out_get(now, "vms"), x->name), "xml");
+    struct errs all = {.n = 0};
+    bool existed;
+
+    if (xml == NULL || strstr(xml, "reservations") == NULL ||
+        domain_load(xml, strlen(xml), "the definition", &wanted, NULL) != 0) {
+        return;
+    }
+    existed = old != NULL && domain_load(old, strlen(old), "the definition", &previous, NULL) == 0;
+    reservations_refuse_on_multipath("", &wanted, existed ? &previous : NULL, &all);
+    for (unsigned i = 0; i < all.n; i++) {
+        x->warnings = x->warnings != NULL ? x->warnings : json_object_new_array();
+        append_text(x->warnings, cli_format("%.300s; %.200s", all.v[i].msg, all.v[i].hint).text);
+    }
 }
 
 /* 0 and the difference (diff_fini), or a code with the error printed. apply: it is to be made. */
@@ -285,6 +308,11 @@ static int make_diff(struct cli *c, struct changes *d, bool apply)
         rc = d->n > 0 ? config_try(c, now, d) : 0;
     }
     check_images(c, d);
+    for (unsigned i = 0; i < d->n; i++) {
+        if (adds_vm(&d->v[i])) {
+            check_reservations(&d->v[i], now);
+        }
+    }
     return rc;
 }
 
@@ -301,8 +329,8 @@ static void print_change(const struct change *x)
     for (size_t i = 0; i < out_length(x->adapted); i++) {
         printf("    %s\n", out_clean(text_at(x->adapted, i)));
     }
-    for (size_t i = 0; i < out_length(x->stale); i++) {
-        printf("    warning: %s\n", text_at(x->stale, i));
+    for (size_t i = 0; i < out_length(x->warnings); i++) {
+        printf("    warning: %s\n", text_at(x->warnings, i));
     }
     if (x->refusal[0] != '\0') {
         printf("    cannot be applied: %s\n", out_clean(x->refusal));
@@ -324,8 +352,8 @@ static struct json_object *changes_document(const struct changes *d)
         if (d->v[i].adapted != NULL) {
             put_json(o, "adapted", json_object_get(d->v[i].adapted));
         }
-        if (out_length(d->v[i].stale) > 0) {
-            put_json(o, "warnings", json_object_get(d->v[i].stale));
+        if (out_length(d->v[i].warnings) > 0) {
+            put_json(o, "warnings", json_object_get(d->v[i].warnings));
         }
         append_json(list, o);
     }
@@ -428,7 +456,7 @@ static int confirm_images(struct cli *c, const struct changes *d)
     int rc = 0;
 
     for (unsigned i = 0; i < d->n && rc == 0 && !c->yes; i++) { /* with --yes each change prints them */
-        rc = images_confirm_stale_disk_use(c, d->v[i].name, d->v[i].stale);
+        rc = images_confirm_stale_disk_use(c, d->v[i].name, d->v[i].warnings);
     }
     return rc;
 }
@@ -479,6 +507,7 @@ static unsigned apply_group(struct batch *b, struct change *x, unsigned n, unsig
         json_object_put(r[i].adapted);
         if (r[i].rc == 0 && !b->quiet) {
             print_change(&x[i]);
+            advice_print(b->c, x[i].command, x[i].args);
         }
         *applied += r[i].rc == 0;
     }

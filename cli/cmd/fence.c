@@ -1,18 +1,16 @@
 /* fence.c - fence devices: how a lost node is switched off. */
 #include "cli.h"
+#include "request/advice.h"
 #include "request/client.h"
 #include "fence_agent.h"
 #include "output/output.h"
 #include "parameters.h"
 #include "request/query.h"
 #include "request/wait.h"
-#include "read_file.h"
 
 #include "common/cleanup.h"
-#include "common/dns_name.h"
 #include "core/fence/fence.h"
 
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -125,28 +123,6 @@ static void tell_reach(struct cli *c, struct json_object *pairs)
     }
 }
 
-static void warn_of_names_that_need_dns(struct cli *c, struct json_object *pairs)
-{
-    AUTO_CLOSE int fd = open(HOSTS_FILE, O_RDONLY | O_CLOEXEC);
-    size_t len;
-    AUTO_FREE char *hosts = fd >= 0 ? read_all(fd, HOSTS_FILE_MAX, &len) : NULL;
-
-    JSON_EACH(pairs, it)
-    {
-        const char *key = json_object_iter_peek_name(&it), *value = get_text(pairs, key);
-
-        if (value != NULL && dns_is_fence_address_key(key) &&
-            dns_is_needed_for(value, hosts != NULL ? hosts : "")) {
-            cli_note(c,
-                     "warning: '%s' is not in " HOSTS_FILE
-                     ", so fencing fails while DNS is down, for example "
-                     "if the name server ran on the lost host. Add the name to " HOSTS_FILE " on every node, "
-                     "or use the IP address",
-                     value);
-        }
-    }
-}
-
 /* Whether it works, and how fast, is said at once. It is added all the same: the device may come later. */
 static void try_out(struct cli *c)
 {
@@ -196,9 +172,9 @@ static int run_add(struct cli *c)
     query_fields(c, &fence_type, args);
     if (!c->json && !c->xml) {
         tell_reach(c, pairs);
-        warn_of_names_that_need_dns(c, pairs);
     }
     put_json(args, "set", STEAL(pairs));
+    advice_print(c, "fence add", args);
     put_bool(args, "replace", cli_flag(c, "replace"));
     (void)snprintf(what, sizeof what, "add fence device '%.64s'", c->arg[0]);
     rc = query_get(c, "fence add", STEAL(args), &result, what);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cli.h"
+#include "request/advice.h"
 #include "request/client.h"
 #include "common/units.h"
 #include "output/output.h"
@@ -69,10 +70,15 @@ static int run_network_list(struct cli *c)
 static int run_network_add(struct cli *c)
 {
     AUTO_JSON struct json_object *args = client_args("network", c->arg[0], NULL);
+    int rc;
 
     query_fields(c, &network_type, args);
-    return query_change(c, "network add", STEAL(args), "network", NULL,
-                        "added; to see which nodes have this network: clusterctl network list");
+    rc = query_change(c, "network add", json_object_get(args), "network", NULL,
+                      "added; to see which nodes have this network: clusterctl network list");
+    if (rc == 0) {
+        advice_print(c, "network add", args);
+    }
+    return rc;
 }
 
 static int run_network_remove(struct cli *c)

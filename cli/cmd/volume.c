@@ -1,6 +1,7 @@
 /* volume.c - shared volumes. */
 #include "available.h"
 #include "cli.h"
+#include "request/advice.h"
 #include "request/client.h"
 #include "common/rate.h"
 #include "view/lists.h"
@@ -221,8 +222,12 @@ static int run_add(struct cli *c)
     if (cli_flag(c, "force")) {
         put_bool(args, "force", true);
     }
-    rc = query_get(c, "volume add", STEAL(args), &result, what);
-    rc = rc != 0 ? rc : wait_online(c, c->arg[0], &volume);
+    rc = query_get(c, "volume add", json_object_get(args), &result, what);
+    if (rc != 0) {
+        return rc;
+    }
+    advice_print(c, "volume add", args);
+    rc = wait_online(c, c->arg[0], &volume);
     if (rc == 0) {
         document = json_object_new_object();
         put_json(document, "volume", json_object_get(volume));

@@ -38,7 +38,7 @@ void diff_fini(struct changes *d)
     for (unsigned i = 0; i < d->n; i++) {
         json_object_put(d->v[i].args);
         json_object_put(d->v[i].adapted);
-        json_object_put(d->v[i].stale);
+        json_object_put(d->v[i].warnings);
         free(d->v[i].key);
     }
     free(d->v);

@@ -20,7 +20,7 @@ struct change {
     char hint[512]; /* for the refusal; may be empty */
     bool tolerated; /* a cluster may have such an object, so an export may, although no command can add it */
     char *key;      /* owned; of a rule: its name in the model */
-    struct json_object *stale; /* owned; why the disks of a VM are not its newest state (D10); may be NULL */
+    struct json_object *warnings; /* owned; risks of a VM's disks, such as stale data (D10); may be NULL */
 };
 
 struct changes {

@@ -1,7 +1,6 @@
 /* judge_dns.c - warns if fencing, quorum or storage depend on a name server, which may itself be a VM. */
 #include "judge.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "common/dns_name.h"
@@ -54,21 +53,13 @@ static void check_corosync(struct search *s, struct json_object *corosync)
     check_name(s, judge_get_text_or_dash(corosync, "qnetd"), "corosync-qnetd");
 }
 
-/* Checks the servers in a mount's source: "SERVER:/PATH", "SERVER:PORT,SERVER:PORT:/PATH" or
- * "//SERVER/SHARE". */
 static void check_mount_source(struct search *s, const char *source)
 {
-    const char *at = strncmp(source, "//", 2) == 0 ? source + 2 : source;
     char server[DNS_NAME_SIZE];
 
-    if (at == source && strchr(source, ':') == NULL) {
-        return;
-    }
-    do {
-        (void)snprintf(server, sizeof server, "%.*s", (int)strcspn(at, ":,/"), at);
+    for (const char *cursor = dns_servers_of_mount(source); dns_next_mount_server(&cursor, server);) {
         check_name(s, server, "storage");
-        at += strcspn(at, ",/");
-    } while (*at++ == ',');
+    }
 }
 
 /* Checks the mounts of the cluster's volumes. Without volumes, any network mount might become one. */

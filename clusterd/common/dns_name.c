@@ -1,5 +1,6 @@
 #include "common/dns_name.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define BLANKS " \t\r"
@@ -56,5 +57,26 @@ bool dns_is_needed_for(const char *text, const char *hosts_file)
             return false;
         }
     }
+    return true;
+}
+
+const char *dns_servers_of_mount(const char *source)
+{
+    if (source != NULL && strncmp(source, "//", 2) == 0) {
+        return source + 2;
+    }
+    return source != NULL && strchr(source, ':') != NULL ? source : NULL;
+}
+
+bool dns_next_mount_server(const char **cursor, char server[DNS_NAME_SIZE])
+{
+    const char *end;
+
+    if (*cursor == NULL) {
+        return false;
+    }
+    (void)snprintf(server, DNS_NAME_SIZE, "%.*s", (int)strcspn(*cursor, ":,/"), *cursor);
+    end = *cursor + strcspn(*cursor, ",/");
+    *cursor = *end == ',' ? end + 1 : NULL;
     return true;
 }

@@ -21,5 +21,10 @@ bool dns_is_fence_address_key(const char *key);
 bool dns_next_hosts_file_name(const char **cursor, char name[DNS_NAME_SIZE]);
 /* Whether `text` is a name that the text of a hosts file does not list. */
 bool dns_is_needed_for(const char *text, const char *hosts_file);
+/* Returns the cursor for dns_next_mount_server(), which is NULL if the mount has no server. `source` is NULL
+ * or a mount's source: "SERVER:/PATH", "SERVER:PORT,SERVER:PORT:/PATH", "//SERVER/SHARE" or a device. */
+const char *dns_servers_of_mount(const char *source);
+/* Copies the next server's name or address, and advances *cursor. Returns false at the end. */
+bool dns_next_mount_server(const char **cursor, char server[DNS_NAME_SIZE]);
 
 #endif

@@ -1,4 +1,4 @@
-/* Any text as /etc/hosts: a name that it lists needs no name server. */
+/* Any text as /etc/hosts: a name that it lists needs no name server. Also as a mount's source. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>
@@ -14,6 +14,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     for (const char *cursor = text; text != NULL && dns_next_hosts_file_name(&cursor, name);) {
         assert(name[0] != '\0' && strpbrk(name, " \t\n#:") == NULL);
         assert(!dns_is_needed_for(name, text) && dns_is_needed_for(name, ""));
+    }
+    for (const char *cursor = dns_servers_of_mount(text); dns_next_mount_server(&cursor, name);) {
+        assert(strpbrk(name, ":,/") == NULL && strlen(name) <= size);
     }
     free(text);
     return 0;

@@ -1,0 +1,111 @@
+#include "request/advice.h"
+
+#include <fcntl.h>
+#include <limits.h>
+#include <mntent.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/cleanup.h"
+#include "common/dns_name.h"
+#include "common/net_disk.h"
+#include "output/output.h"
+#include "read_file.h"
+
+#define VOLUME_FAILS "a host cannot connect to the volume"
+
+static void warn_if_name_needs_dns(const struct cli *c, const char *address, const char *consequence)
+{
+    AUTO_CLOSE int fd = open(HOSTS_FILE, O_RDONLY | O_CLOEXEC);
+    size_t len;
+    AUTO_FREE char *hosts = fd >= 0 ? read_all(fd, HOSTS_FILE_MAX, &len) : NULL;
+
+    if (dns_is_needed_for(address, hosts != NULL ? hosts : "")) {
+        cli_note(c,
+                 "warning: '%s' is not in " HOSTS_FILE ", so %s while DNS is down, for example if the name "
+                 "server ran on the lost host. Add the name to " HOSTS_FILE
+                 " on every node, or use the IP address",
+                 address, consequence);
+    }
+}
+
+static void advise_on_fence_device(const struct cli *c, struct json_object *args)
+{
+    struct json_object *parameters = out_get(args, "set");
+
+    JSON_EACH(parameters, it)
+    {
+        const char *key = json_object_iter_peek_name(&it), *value = get_text(parameters, key);
+
+        if (value != NULL && dns_is_fence_address_key(key)) {
+            warn_if_name_needs_dns(c, value, "fencing fails");
+        }
+    }
+}
+
+/* Gets the source of the mount that contains `path` on this host, or "" for the root file system. Reads only
+ * the mount table, because the storage itself might hang. */
+static void find_mount_source(const char *path, char source[PATH_MAX])
+{
+    FILE *table = setmntent("/proc/self/mounts", "re");
+    const struct mntent *m;
+    size_t longest = 0;
+
+    source[0] = '\0';
+    if (table == NULL) {
+        return;
+    }
+    while ((m = getmntent(table)) != NULL) {
+        size_t len = strlen(m->mnt_dir);
+
+        if (len >= longest && strncmp(path, m->mnt_dir, len) == 0 &&
+            (path[len] == '/' || path[len] == '\0')) {
+            longest = len;
+            (void)snprintf(source, PATH_MAX, "%s", m->mnt_fsname);
+        }
+    }
+    (void)endmntent(table);
+}
+
+static void advise_on_volume(const struct cli *c, struct json_object *args)
+{
+    const char *source = out_text(args, "source");
+    char mounted_from[PATH_MAX], canonical[NET_DISK_SIZE], server[DNS_NAME_SIZE];
+    struct net_disk disk;
+
+    if (net_source_normalize(source, canonical) == NULL && net_disk_parse_name(canonical, &disk)) {
+        warn_if_name_needs_dns(c, disk.host, VOLUME_FAILS);
+    }
+    find_mount_source(source, mounted_from);
+    for (const char *cursor = dns_servers_of_mount(mounted_from); dns_next_mount_server(&cursor, server);) {
+        warn_if_name_needs_dns(c, server, VOLUME_FAILS);
+    }
+}
+
+static void advise_on_network(const struct cli *c, struct json_object *args)
+{
+    if (strstr(out_text(args, "roles"), "migration") != NULL) {
+        cli_note(
+            c,
+            "note: each host's firewall must allow TCP ports 49152 to 49215 on network '%s'; to open them "
+            "in ufw or firewalld, repeat: clusterctl cluster setup NAME HOST…",
+            out_text(args, "network"));
+    }
+}
+
+void advice_print(const struct cli *c, const char *command, struct json_object *args)
+{
+    static const struct {
+        const char *command;
+        void (*advise)(const struct cli *c, struct json_object *args);
+    } rows[] = {{"fence add", advise_on_fence_device},
+                {"volume add", advise_on_volume},
+                {"network add", advise_on_network}};
+
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        if (strcmp(command, rows[i].command) == 0) {
+            rows[i].advise(c, args);
+        }
+    }
+}
