@@ -280,7 +280,7 @@ static int check_method(void)
 }
 
 /* D13. *xml is the caller's. */
-static int plan_placeholders(char **xml)
+static int plan_placeholders(const char *target, char **xml)
 {
     struct err e = ERR_INIT;
 
@@ -288,10 +288,10 @@ static int plan_placeholders(char **xml)
         return OCF_SUCCESS;
     }
     ocf_say("begun: no");
+    /* Keep this short: an event's text is limited, and the command at its end must not be cut off. */
     return ocf_fail(
-        OCF_ERR_GENERIC,
-        "cannot live-migrate VM '%s' with its exclusive volume: %s; %s: clusterctl vm migrate %s --quick",
-        vm.name, e.msg, e.rc == RC_BUSY && e.hint[0] != '\0' ? e.hint : "for quick migration, run", vm.name);
+        OCF_ERR_GENERIC, "cannot move its exclusive volume: %s; %s: clusterctl vm migrate %s --quick --to %s",
+        e.msg, e.rc == RC_BUSY && e.hint[0] != '\0' ? e.hint : "for quick migration, run", vm.name, target);
 }
 
 /* libvirt moves no VM that has snapshots or checkpoints. */
@@ -380,7 +380,7 @@ static int migrate_dom(const char *source, const char *target)
     rc = rc == OCF_SUCCESS ? check_method() : rc;
     if (rc == OCF_SUCCESS) {
         media_make_optional(m.dom);
-        rc = plan_placeholders(&on_placeholders);
+        rc = plan_placeholders(target, &on_placeholders);
     }
     rc = rc == OCF_SUCCESS ? take_snapshots() : rc;
     rc = rc == OCF_SUCCESS ? take_firmware() : rc;

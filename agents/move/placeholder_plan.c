@@ -218,7 +218,7 @@ static bool is_qemu_process(pid_t pid, void *arg)
 static int check_only_migratable_vms_use_volume(virConnectPtr conn, const char *volume, struct err *e)
 {
     struct qemus all = {NULL, 0};
-    char who[200];
+    char who[80];
     int rc;
 
     all.n = qemu_scan(&all.v);
@@ -227,7 +227,7 @@ static int check_only_migratable_vms_use_volume(virConnectPtr conn, const char *
         rc = check_vm_using_volume_can_migrate(conn, &all.v[i], volume, e);
     }
     if (rc == RC_OK && mounts_users_except(volume, is_qemu_process, &all, who, sizeof who) != 0) {
-        rc = err_set(e, RC_BUSY, "'%s' could not be unmounted, because it is in use by %s", volume, who);
+        rc = err_set(e, RC_BUSY, "'%s' is in use by %s", basename(volume), who);
         err_hint(e, "stop those processes or leave that directory, then retry; quick migration kills them");
     }
     free(all.v);

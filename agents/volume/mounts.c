@@ -159,9 +159,9 @@ size_t mounts_users_except(const char *path, bool (*skip)(pid_t pid, void *arg),
                            size_t size)
 {
     AUTO_CLOSEDIR DIR *proc = opendir("/proc");
-    size_t n = 0, at = 0;
+    size_t n = 0, named = 0, at = 0;
     struct dirent *de;
-    char name[64];
+    char name[64], entry[96];
 
     *out = '\0';
     while (proc && (de = readdir(proc))) {
@@ -170,13 +170,17 @@ size_t mounts_users_except(const char *path, bool (*skip)(pid_t pid, void *arg),
                                  : -1;
 
         if (dir >= 0 && (skip == NULL || !skip((pid_t)strtol(de->d_name, NULL, 10), arg)) &&
-            uses(dir, path) && n++ < NAMED_MAX && at < size) {
+            uses(dir, path) && n++ < NAMED_MAX) {
             process_name(dir, name, sizeof name);
-            at += (size_t)snprintf(out + at, size - at, "%s%s (%s)", at ? ", " : "", name, de->d_name);
+            (void)snprintf(entry, sizeof entry, "%s%s (%.16s)", at ? ", " : "", name, de->d_name);
+            if (at + strlen(entry) + sizeof ", and 999 more" <= size) { /* half a PID names another process */
+                at += (size_t)snprintf(out + at, size - at, "%s", entry);
+                named++;
+            }
         }
     }
-    if (n > NAMED_MAX && at < size) {
-        (void)snprintf(out + at, size - at, ", and %zu more", n - NAMED_MAX);
+    if (n > named) {
+        (void)snprintf(out + at, size - at, ", and %zu more", n - named);
     }
     return n;
 }
