@@ -41,7 +41,7 @@ static int find_disk_block_node(struct json_object *query_block_result, struct m
             (void)snprintf(d->node, sizeof d->node, "%s", qmp_get_member_text(in, "node-name"));
             d->size = (uint64_t)json_object_get_int64(qmp_get_member(in, "image.virtual-size"));
             /* A version 2 qcow2 image cannot store bitmaps. */
-            d->keeps = !d->no_file && strcmp(qmp_get_member_text(in, "drv"), "qcow2") == 0 &&
+            d->keeps = !d->no_file && !d->read_only && strcmp(qmp_get_member_text(in, "drv"), "qcow2") == 0 &&
                        strcmp(qmp_get_member_text(in, "image.format-specific.data.compat"), "0.10") != 0;
             return RC_OK;
         }

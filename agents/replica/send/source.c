@@ -133,11 +133,8 @@ static bool has_connected_guest_agent(const struct domain *d)
     return false;
 }
 
-/* Fills s->disks with the writable disks to copy. If the VM is stopped (`vm_is_stopped`), read-only disks
- * count too: the domain is then the helper from make_disks_only_domain_xml(), which opens some of the VM's
- * writable disks read-only. */
-static int collect_disks_to_copy(struct source *s, const char *selected_disks, bool vm_is_stopped,
-                                 struct err *e)
+/* Fills s->disks with the disks to copy. Read-only disks count too, because the VM needs them to run. */
+static int collect_disks_to_copy(struct source *s, const char *selected_disks, struct err *e)
 {
     AUTO_FREE char *live = virDomainGetXMLDesc(s->dom, 0);
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
@@ -147,14 +144,12 @@ static int collect_disks_to_copy(struct source *s, const char *selected_disks, b
     for (size_t i = 0; i < d.n_disks && rc == RC_OK; i++) {
         const struct domain_disk *disk = &d.disks[i];
 
-        if (is_regular_unshared_disk(disk) && (disk->writable || vm_is_stopped) &&
-            is_disk_selected(selected_disks, disk->target)) {
+        if (is_regular_unshared_disk(disk) && is_disk_selected(selected_disks, disk->target)) {
             rc = add_disk_to_replication_list(s, disk, e);
         }
     }
     if (rc == RC_OK && s->disks.disks == 0) {
-        rc = err_set(e, RC_REFUSED,
-                     "the VM has no writable disk to replicate (disks selected with --disks: %s)",
+        rc = err_set(e, RC_REFUSED, "the VM has no disk to replicate (disks selected with --disks: %s)",
                      *selected_disks != '\0' ? selected_disks : "all");
     }
     s->agent = rc == RC_OK && has_connected_guest_agent(&d);
@@ -243,7 +238,7 @@ static int open_domain_for_capture(struct source *s, const char *uuid, const cha
         (struct capture){.qmp = &s->qmp, .disks = &s->disks, .socket = s->socket, .folder = spool_dir};
     s->capture.uuid = s->uuid;
     s->capture.leaving = ignore_vm_lock;
-    rc = collect_disks_to_copy(s, selected_disks, s->offline != NULL, e);
+    rc = collect_disks_to_copy(s, selected_disks, e);
     rc = rc == RC_OK ? read_portable_vm_definition(s, e) : rc;
     rc = rc == RC_OK ? find_qemu_user(s, e) : rc;
     return rc == RC_OK ? make_socket_dir(s, uuid, e) : rc;
@@ -362,7 +357,7 @@ static void copy_disk_element(xmlNode *devices, const struct domain_disk *disk)
             xml_remove_element(n);
         }
     }
-    if (copy != NULL && !is_file_backed_disk(disk) && disk->format[0] != '\0' &&
+    if (copy != NULL && disk->writable && !is_file_backed_disk(disk) && disk->format[0] != '\0' &&
         strcmp(disk->format, "raw") != 0) {
         make_disk_read_only(copy, disk->target);
     }
@@ -394,7 +389,7 @@ static char *make_disks_only_domain_xml(const struct domain *d)
         }
         devices = xmlNewChild(root, NULL, X("devices"), NULL);
         for (size_t i = 0; i < d->n_disks; i++) {
-            if (is_regular_unshared_disk(&d->disks[i]) && d->disks[i].writable) {
+            if (is_regular_unshared_disk(&d->disks[i])) {
                 copy_disk_element(devices, &d->disks[i]);
             }
         }
