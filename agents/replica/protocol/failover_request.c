@@ -1,6 +1,7 @@
 #include "replica/protocol/failover_request.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -129,13 +130,17 @@ bool failover_request_is_active(const char *site_dir, const char *uuid, long max
 
 void failover_request_set_status(const char *site_dir, const char *uuid, const char *text)
 {
-    char path[4096];
+    char path[4096], request[4096];
 
     request_file_path(site_dir, uuid, ".said", path);
     if (text == NULL) {
         (void)utimensat(AT_FDCWD, path, NULL, AT_SYMLINK_NOFOLLOW);
     } else {
         (void)files_replace(path, text, strlen(text), FILE_MODE, NULL);
+    }
+    request_file_path(site_dir, uuid, "", request);
+    if (access(request, F_OK) < 0 && errno == ENOENT) { /* the command has ended, and cleaned up before */
+        (void)unlink(path);
     }
 }
 
