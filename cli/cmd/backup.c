@@ -10,6 +10,7 @@
 
 #include "replica/arrival.h"
 #include "cli.h"
+#include "request/advice.h"
 #include "request/client.h"
 #include "output/output.h"
 #include "request/query.h"
@@ -200,6 +201,7 @@ static int try_backup(struct cli *c, struct json_object *volumes, const char *di
     }
     if (first) {
         warn_about_backup_location(c, dir, volumes, out_get(vm, "disks"));
+        advice_print_uncopied_files(c, vm);
     }
     request = build_backup_request(c, vm, dir, scratch);
     rc = replica_runner_run_action(c, "backup", request,

@@ -5,10 +5,12 @@
 
 #include "replica/arrival.h"
 #include "cli.h"
+#include "request/advice.h"
 #include "request/client.h"
 #include "core/site/site.h"
 #include "common/guest_address.h"
 #include "common/rate_hours.h"
+#include "domain/domain.h"
 #include "output/output.h"
 #include "request/query.h"
 #include "replica/replica_runner.h"
@@ -297,21 +299,56 @@ static int put_replication_options(struct cli *c, struct json_object *args)
     return put_guest_address_option(c, args);
 }
 
+static bool definition_has_no_disks(struct json_object *vm)
+{
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+    const char *xml = out_text(vm, "xml");
+
+    if (domain_load(xml, strlen(xml), "the definition", &d, NULL) != 0) {
+        return false;
+    }
+    for (size_t i = 0; i < d.n_disks; i++) {
+        if (!domain_disk_is_removable(&d.disks[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static struct cli_text describe_initial_copy(struct cli *c, const char *vm_state)
+{
+    if (strcmp(vm_state, "paused") == 0 || strcmp(vm_state, "saved") == 0) {
+        return cli_format("the VM is %s, so the initial copy waits until it runs: clusterctl vm start %s",
+                          vm_state, c->arg[0]);
+    }
+    if (cli_value(c, "at") != NULL) {
+        return cli_format("initial copy scheduled; to start it now: clusterctl replica sync %s", c->arg[0]);
+    }
+    return cli_format("initial copy started; to see its progress: clusterctl replica list");
+}
+
 static int run_replica_add(struct cli *c)
 {
     AUTO_JSON struct json_object *args =
         client_args("vm", c->arg[0], "site", cli_value(c, "to"), "disks", cli_value(c, "disks"), NULL);
+    AUTO_JSON struct json_object *query = client_args("vm", c->arg[0], NULL), *vm = NULL;
+    struct err err = ERR_INIT;
     int rc = put_replication_options(c, args);
 
     if (rc != 0) {
         return rc;
     }
-    return send_replica_change_command(
-        c, "replica add", STEAL(args), "replicate the VM",
-        cli_value(c, "at") != NULL
-            ? cli_format("initial copy scheduled; to start it now: clusterctl replica sync %s", c->arg[0])
-                  .text
-            : "initial copy started; to see its progress: clusterctl replica list");
+    put_bool(query, "xml", true);
+    if (client_call(c, "vm show", STEAL(query), &vm, &err) == 0) { /* else `replica add` reports the error */
+        if (definition_has_no_disks(vm)) {
+            return cli_refuse(c, RC_REFUSED,
+                              "add its definition at the other site instead: clusterctl vm add FILE",
+                              "cannot replicate VM '%s': it has no disk", c->arg[0]);
+        }
+        advice_print_uncopied_files(c, vm);
+    }
+    return send_replica_change_command(c, "replica add", STEAL(args), "replicate the VM",
+                                       describe_initial_copy(c, out_text(vm, "state")).text);
 }
 
 static int run_replica_set(struct cli *c)

@@ -10,6 +10,7 @@
 #include "common/cleanup.h"
 #include "common/dns_name.h"
 #include "common/net_disk.h"
+#include "domain/needs.h"
 #include "output/output.h"
 #include "read_file.h"
 
@@ -106,6 +107,27 @@ void advice_print(const struct cli *c, const char *command, struct json_object *
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         if (strcmp(command, rows[i].command) == 0) {
             rows[i].advise(c, args);
+        }
+    }
+}
+
+void advice_print_uncopied_files(const struct cli *c, struct json_object *vm)
+{
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+    CLEANUP(domain_needs_fini) struct domain_needs needs = {.n = 0};
+    const char *xml = out_text(vm, "xml");
+
+    if (domain_load(xml, strlen(xml), "the definition", &d, NULL) != 0 || domain_needs(&d, &needs) != 0) {
+        return;
+    }
+    for (size_t i = 0; i < needs.n; i++) {
+        const struct domain_need *need = &needs.v[i];
+
+        if (need->kind == NEED_FILE && !need_path_is_provided_by_distribution(need->name)) {
+            cli_note(c,
+                     "warning: %s '%s' is not copied. Keep a copy, and add it again after a failover or "
+                     "restore: clusterctl vm edit %s",
+                     need->what, out_clean(need->name), d.name);
         }
     }
 }

@@ -1,4 +1,4 @@
-/* advice.h - warns of what a new fence device, volume or network needs from the hosts. */
+/* advice.h - warns of what a new fence device, volume, network or copy of a VM needs from the hosts. */
 #ifndef CLI_REQUEST_ADVICE_H
 #define CLI_REQUEST_ADVICE_H
 
@@ -6,5 +6,8 @@
 
 /* Prints the advice for a request, such as "volume add" with its arguments. Most commands have none. */
 void advice_print(const struct cli *c, const char *command, struct json_object *args);
+/* Warns of each file, such as a kernel, that a replica or backup of the VM lacks. `vm` is the reply to
+ * `vm show`, with the definition. */
+void advice_print_uncopied_files(const struct cli *c, struct json_object *vm);
 
 #endif

@@ -27,8 +27,8 @@ from lablib.relay import Relay  # noqa: I001 - vms knows where it is
 
 TARGET = "vol3"
 BACKUPS = "/run/backups"
-# The volume's own files, which a saved state is not, and a replica's index.
-RECORDS = re.compile(r"/\.clusterd/(?!.*\.save)[^/]*$|/replicas/.*\.(json|lock)$")
+# The volume's own files, which a saved state is not, and a replica's index and firmware state.
+RECORDS = re.compile(r"/\.clusterd/(?!.*\.save)[^/]*$|/replicas/.*(\.json|\.lock|/(uefi|tpm2)\.\d+\.qcow2)$")
 
 # Patterns of SHAPE:OPERATION, with the reason.
 REFUSED = {
@@ -44,6 +44,8 @@ REFUSED = {
     "serial-log:external": "the external host lacks the log's directory",
     "uefi-tpm:external": "the TPM state cannot leave the cluster",
     "*-snapshot:external": "the snapshots would be lost",
+    "no-disk:replica": "there is nothing to copy",
+    "no-disk:backup": "there is nothing to copy",
     "no-disk:*storage*": "nothing can move",
 }
 
@@ -146,6 +148,7 @@ def back_up_and_restore(vm):
     shutil.rmtree(vm.host.file(BACKUPS), ignore_errors=True)
     vm.host.file(BACKUPS).mkdir()
     command(vm, "vm", "backup", vm.name, "--to", BACKUPS, dry_run=False)
+    check_boot_files_were_named(vm)
     vm.stop()
     vm.ctl("vm", "remove", vm.name)
     for path, seen in vm.site.files().items():
@@ -160,10 +163,19 @@ def replicate(vm):
     paris, berlin = vm.site, vm.site.replica_site
     vm.ctl("vm", "set", vm.name, "stop_timeout_ms=1000")  # the guest ignores the power button
     command(vm, "replica", "add", vm.name, "--to", "berlin", dry_run=False)
+    check_boot_files_were_named(vm)
+    if vm.state != "running":
+        check(f"clusterctl vm start {vm.name}" in vm.told, f"the command says what the copy waits for:\n{vm.told}")
+        vm.start()
     wait_until("the replica is complete", lambda: paris.ctl("replica", "list")["replicas"][0]["state"] == "ok", 90, 0.5)
     berlin.ctl("replica", "failover", vm.name, deadline_s=180)
     vm.site, vm.node, vm.state, vm.snapshots = berlin, "node1", "restarted", []
     eject(vm)
+
+
+def check_boot_files_were_named(vm):
+    """Neither a replica nor a backup has them."""
+    check(all(path in vm.told for path in vm.boot_files), f"no warning about {vm.boot_files}:\n{vm.told}")
 
 
 def eject(vm):

@@ -98,6 +98,7 @@ class Vm:
         self.writable = []  # targets
         self.media = {}  # target: path
         self.foreign = {}  # path: contents of a file that is not this VM's alone, and must never change
+        self.boot_files = []  # paths
         self.others = []  # VMs that share a file with this one
         self.after_start = []  # functions that complete the shape
         self.snapshots = []
@@ -292,6 +293,7 @@ def boot_files(vm):
     table = b"SSDT" + (36).to_bytes(4, "little") + bytes(28)
     files = {name: vm.file(f"../library/{vm.name}.{name}", bytes(data), foreign=True) for name, data in
              {"kernel": kernel, "initrd": bytes(512), "acpi": table, "config": b"{}", "bios": HALT}.items()}
+    vm.boot_files = list(files.values())
     vm.xml["loader"] = f"<loader type='rom'>{files['bios']}</loader>"
     vm.xml["os"] = (f"<kernel>{files['kernel']}</kernel><initrd>{files['initrd']}</initrd>"
                     f"<acpi><table type='slic'>{files['acpi']}</table></acpi>")
