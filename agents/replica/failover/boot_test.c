@@ -122,17 +122,17 @@ static struct json_object *fetch_test_vm_status(const struct copy *c)
 {
     AUTO_JSON struct json_object *vm = NULL;
     struct json_object *disks;
-    const char *disk;
 
     if (run_cluster_command_for_test_vm(c, "vm show", json_object_new_object(), &vm, NULL) != RC_OK) {
         return NULL;
     }
     disks = get_json(vm, "disks");
-    disk = list_length(disks) > 0 ? text_at(disks, 0) : "";
-    if (strncmp(disk, c->folder, strlen(c->folder)) != 0) {
-        return NULL;
+    for (size_t i = 0; i < list_length(disks); i++) { /* the list begins with any firmware state */
+        if (strncmp(text_at(disks, i), c->folder, strlen(c->folder)) == 0) {
+            return STEAL(vm);
+        }
     }
-    return STEAL(vm);
+    return NULL;
 }
 
 static bool vm_has_active_operation(struct json_object *vm)
