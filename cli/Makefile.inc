@@ -89,6 +89,7 @@ libcli_a_SOURCES = \
 	cli/recoveries/recoveries.c cli/recoveries/recoveries.h \
 	cli/recoveries/text.c \
 	cli/replica/arrival.c cli/replica/arrival.h \
+	cli/replica/devices.c cli/replica/devices.h \
 	cli/replica/received.c cli/replica/received.h \
 	cli/replica/replica_runner.c cli/replica/replica_runner.h \
 	cli/replica/replica_storage.c cli/replica/replica_storage.h \

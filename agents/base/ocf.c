@@ -48,7 +48,7 @@ const char *ocf_meta(const char *name)
 
 const char *ocf_get(const char *name)
 {
-    const struct ocf_param *p = find_param(name);
+    const struct ocf_param *p = agent != NULL ? find_param(name) : NULL; /* helper programs are no agents */
     const char *v = raw("", name);
 
     if (v && *v) {

@@ -24,9 +24,12 @@
 
 static int held = -1;
 
-void program_inherit_fd(int fd)
+int program_inherit_fd(int fd)
 {
+    int before = held;
+
     held = fd;
+    return before;
 }
 
 static void exec_child(const char *const *args, char *const *env, int stdout_fd, int stderr_fd)

@@ -39,8 +39,8 @@ int program_run_with_progress(const char *const *args, bool (*on_progress)(const
 
 /*
  * Makes all programs started from now on inherit fd (-1: none). A lock on fd then lasts until the program
- * exits, even if this process is killed first.
+ * exits, even if this process is killed first. Returns the descriptor that they inherited until now.
  */
-void program_inherit_fd(int fd);
+int program_inherit_fd(int fd);
 
 #endif

@@ -2,6 +2,8 @@ libagents_a_SOURCES += \
 	agents/move/converge.c agents/move/converge.h \
 	agents/move/growing.c agents/move/growing.h \
 	agents/move/precopy.c agents/move/precopy.h \
+	agents/move/target.c agents/move/target.h \
+	agents/move/target_drivers.c \
 	agents/move/transport.c agents/move/transport.h
 
 agents_VirtualMachine_SOURCES += \
@@ -29,6 +31,4 @@ agents_VirtualMachine_SOURCES += \
 	agents/move/save.c \
 	agents/move/save_files.c agents/move/save_files.h \
 	agents/move/steer.c agents/move/steer.h \
-	agents/move/target.c agents/move/target.h \
-	agents/move/target_drivers.c \
 	agents/move/warm.c agents/move/warm.h

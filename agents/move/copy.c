@@ -759,7 +759,7 @@ static int prepare_all_target_disks(struct action *a, const struct domain *d)
             rc = get_disk_size(a->dom, k, &bytes, &a->error);
             rc = rc == RC_OK ? check_target_disks_distinct(&a->paths, to, &a->error) : rc;
             rc = rc == RC_OK ? target_prepare_disk_for_copy(
-                                   to, bytes, estimate_bytes_written_by_copy(k, bytes), &a->error)
+                                   to, vm.uuid, bytes, estimate_bytes_written_by_copy(k, bytes), &a->error)
                              : rc;
         }
     }

@@ -231,7 +231,7 @@ static void delete_candidate_file(struct delete_candidate *w)
     int rc = RC_OK;
 
     if (disk_is_device_or_network(w->path)) {
-        rc = target_delete_disk(w->path, &w->why);
+        rc = target_delete_disk(w->path, vm.uuid, &w->why);
     } else if (w->there && S_ISDIR(w->st.st_mode)) {
         rc = firmware_dir_delete(w->path, &w->why);
     } else if (w->there) {

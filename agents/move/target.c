@@ -290,7 +290,8 @@ static int prepare_user_chosen_target_disk(const char *disk, uint64_t needed_byt
 
 /* ---- all destination disks, whether created here or named by the operator ---- */
 
-int target_prepare_disk_for_copy(const char *disk, uint64_t virtual_size, uint64_t data_bytes, struct err *e)
+int target_prepare_disk_for_copy(const char *disk, const char *vm_uuid, uint64_t virtual_size,
+                                 uint64_t data_bytes, struct err *e)
 {
     const struct target_driver *driver = target_find_driver_for_disk(disk);
     /* Checks that libvirt can use the disk. */
@@ -304,7 +305,7 @@ int target_prepare_disk_for_copy(const char *disk, uint64_t virtual_size, uint64
     if (disk_is_user_named_device_or_network(disk)) {
         return prepare_user_chosen_target_disk(disk, virtual_size, e);
     }
-    rc = driver->create != NULL ? driver->create(disk, virtual_size, data_bytes, e)
+    rc = driver->create != NULL ? driver->create(disk, vm_uuid, virtual_size, data_bytes, e)
                                 : fail_unsupported_storage_type(disk, e);
     if (rc == RC_OK) {
         ocf_say("made: %s: %" PRIu64 " bytes", disk, virtual_size);
@@ -329,11 +330,11 @@ int target_verify_disk_before_copy(const char *disk, uint64_t needed_bytes, stru
     return rc;
 }
 
-int target_delete_disk(const char *disk, struct err *e)
+int target_delete_disk(const char *disk, const char *vm_uuid, struct err *e)
 {
     const struct target_driver *driver = target_find_driver_for_disk(disk);
 
     return driver != NULL && driver->remove != NULL
-               ? driver->remove(disk, e)
+               ? driver->remove(disk, vm_uuid, e)
                : err_set(e, RC_REFUSED, "the cluster does not delete disks on this type of storage");
 }

@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
+#include "common/net_disk.h"
 #include "domain/domain.h"
 #include "volume/disk_id.h"
 
@@ -25,10 +26,10 @@ struct target_driver {
     const char *xml_type; /* libvirt's <disk type> */
     /* Optional. Creates a disk of `bytes` bytes for this VM. `data` is how many bytes the copy will write
      * to it. */
-    int (*create)(const char *disk, uint64_t bytes, uint64_t data, struct err *e);
+    int (*create)(const char *disk, const char *vm_uuid, uint64_t bytes, uint64_t data, struct err *e);
     /* Optional. Deletes the disk. Returns RC_OK if it is already gone, and RC_REFUSED if it was not
      * created for this VM (D3). */
-    int (*remove)(const char *disk, struct err *e);
+    int (*remove)(const char *disk, const char *vm_uuid, struct err *e);
     /* Checks that an existing disk can be the destination of a copy on this host (D12). Sets `id` to an
      * identifier of the disk that is the same on every host. */
     int (*check)(const char *disk, char id[DISK_ID_SIZE], struct err *e);
@@ -38,7 +39,25 @@ struct target_driver {
     int (*describe)(const char *disk, xmlNode *source, struct err *e);
     /* Fills in the block options with which QEMU's tools open the disk. */
     void (*locate)(const char *disk, json_object *options);
+
+    /* A driver that has create() also has the following. */
+
+    /* Returns RC_REFUSED unless the storage that the disk's name refers to has space for `bytes`
+     * more bytes of disks, of which `data` will be written. */
+    int (*check_space)(const char *disk, uint64_t bytes, uint64_t data, struct err *e);
+    /* Gets the size of the disk, which need not be active, or 0 if the disk does not exist. */
+    int (*get_size)(const char *disk, uint64_t *bytes, struct err *e);
+    /* Enlarges the disk to at least `bytes`. The contents of the added part are undefined. */
+    int (*grow)(const char *disk, uint64_t bytes, struct err *e);
 };
+
+/* What the drivers need to access the storage. Each member is like the agent's parameter of that name. */
+struct target_access {
+    char secrets[NET_DISK_SIZE + 40], hypervisor[32], lvm_lock_volume[4096];
+};
+
+/* Makes the drivers use these settings instead of the agent's parameters, outside an agent. */
+void target_set_access(const struct target_access *settings);
 
 /* Returns the driver for this disk name, or NULL if there is none. */
 const struct target_driver *target_find_driver_for_disk(const char *disk);
@@ -65,7 +84,8 @@ void target_deactivate_logical_volume(const char *disk, bool was_activated_here)
 /* Creates the destination disk before a copy; `virtual_size` is its size, and `data_bytes` how much will be
  * written. An existing disk that the operator named is checked instead (D12), and reported in a "checked:"
  * line. */
-int target_prepare_disk_for_copy(const char *disk, uint64_t virtual_size, uint64_t data_bytes, struct err *e);
+int target_prepare_disk_for_copy(const char *disk, const char *vm_uuid, uint64_t virtual_size,
+                                 uint64_t data_bytes, struct err *e);
 /*
  * Checks the destination disk immediately before the first write; a logical volume must already be active.
  * For an existing disk that the operator named, repeats the checks of target_prepare_disk_for_copy(). If
@@ -77,6 +97,6 @@ int target_verify_disk_before_copy(const char *disk, uint64_t needed_bytes, stru
  * file. The caller frees it. On failure, returns NULL and sets e. */
 xmlNode *target_build_disk_xml(const char *disk, struct slice part, struct err *e);
 /* Deletes the disk through its driver's remove(). */
-int target_delete_disk(const char *disk, struct err *e);
+int target_delete_disk(const char *disk, const char *vm_uuid, struct err *e);
 
 #endif

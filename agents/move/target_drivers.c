@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/files.h"
 #include "base/ocf.h"
 #include "base/program.h"
 #include "base/virt.h"
@@ -17,7 +18,6 @@
 #include "common/net_disk.h"
 #include "common/rc.h"
 #include "common/units.h"
-#include "vm/vm.h"
 #include "volume/lvm.h"
 #include "volume/server.h"
 #include "volume/volume.h"
@@ -25,6 +25,16 @@
 #define X(text)    ((const xmlChar *)(text))
 #define OPEN_TRIES 10
 #define PAUSE_MS   20
+#define LOCK_MS    60000
+
+static struct target_access given_access;
+static bool has_given_access;
+
+void target_set_access(const struct target_access *settings)
+{
+    given_access = *settings;
+    has_given_access = true;
+}
 
 static void set_qemu_block_option(json_object *options, const char *key, const char *value)
 {
@@ -48,17 +58,78 @@ static void file_set_qemu_options(const char *disk, json_object *options)
 
 /* ---- block devices: LUNs and logical volumes ---- */
 
-static int device_create_logical_volume(const char *disk, uint64_t virtual_size, uint64_t data_bytes,
-                                        struct err *e)
+/* D6: the journal orders the jobs that change a volume group, but not the changes by replication. In a
+ * group that holds replicas, each change therefore takes this lock. LVM's programs inherit it. */
+struct lvm_lock {
+    int fd, inherited_before;
+};
+
+static int lvm_lock_take(struct lvm_lock *lock, struct err *e)
 {
-    (void)data_bytes;
-    return lvm_volume_create(disk, vm.uuid, virtual_size, e);
+    const char *volume = has_given_access ? given_access.lvm_lock_volume : ocf_get("lvm_lock_volume");
+    char folder[PATH_MAX + 16];
+    int fd;
+
+    if (volume[0] == '\0') {
+        return RC_OK;
+    }
+    if (!volume_is_mounted(volume)) {
+        return err_set(e, RC_IO,
+                       "cannot lock the LVM volume group, because volume '%.200s' is not mounted on this "
+                       "host (D6)",
+                       volume);
+    }
+    (void)snprintf(folder, sizeof folder, "%s/.clusterd", volume);
+    fd = lock_take(folder, "lvm", LOCK_MS, e);
+    if (fd < 0) {
+        err_wrap(e, "cannot lock the LVM volume group (D6)");
+        return fd;
+    }
+    *lock = (struct lvm_lock){fd, program_inherit_fd(fd)};
+    return RC_OK;
 }
 
-static int device_remove_logical_volume(const char *disk, struct err *e)
+static void lvm_lock_release(struct lvm_lock *lock)
 {
-    int rc = lvm_is_volume_path(disk) ? lvm_volume_remove(disk, vm.uuid, e) : RC_NOT_FOUND;
+    if (lock->fd >= 0) {
+        (void)program_inherit_fd(lock->inherited_before);
+        (void)close(lock->fd);
+    }
+}
 
+static int device_create_logical_volume(const char *disk, const char *vm_uuid, uint64_t virtual_size,
+                                        uint64_t data_bytes, struct err *e)
+{
+    CLEANUP(lvm_lock_release) struct lvm_lock lock = {.fd = -1};
+    int rc = lvm_lock_take(&lock, e);
+
+    (void)data_bytes;
+    return rc == RC_OK ? lvm_volume_create(disk, vm_uuid, virtual_size, e) : rc;
+}
+
+static int device_check_space(const char *disk, uint64_t virtual_size, uint64_t data_bytes, struct err *e)
+{
+    (void)data_bytes;
+    return lvm_check_space_for_volume(disk, virtual_size, e);
+}
+
+static int device_grow_logical_volume(const char *disk, uint64_t bytes, struct err *e)
+{
+    CLEANUP(lvm_lock_release) struct lvm_lock lock = {.fd = -1};
+    int rc = lvm_lock_take(&lock, e);
+
+    return rc == RC_OK ? lvm_volume_grow(disk, bytes, e) : rc;
+}
+
+static int device_remove_logical_volume(const char *disk, const char *vm_uuid, struct err *e)
+{
+    CLEANUP(lvm_lock_release) struct lvm_lock lock = {.fd = -1};
+    int rc = lvm_lock_take(&lock, e);
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    rc = lvm_is_volume_path(disk) ? lvm_volume_remove(disk, vm_uuid, e) : RC_NOT_FOUND;
     /* A path /dev/NAME/DISK looks like a logical volume, but /dev/NAME might be a directory of LUNs, and
      * LVM then fails. So if the cluster did not generate the name, refuse instead of failing: a retry
      * would not help. */
@@ -248,12 +319,17 @@ static void iscsi_set_qemu_options(const char *disk, json_object *options)
 #define USER_SIZE 128
 #define CREATE_S  30
 #define REMOVE_S  "240" /* timeout for `rbd rm`, in seconds; a later attempt continues the removal */
+#define INFO_S    "30"
+
+#define CEPH_TOOLS_HINT "this host needs the package ceph-common, and the Ceph user's keyring in /etc/ceph"
 
 /* Gets the UUID of the libvirt secret for the disk's volume, or "" if it has none. */
 static void find_disk_secret_uuid(const char *disk, char uuid[VIR_UUID_STRING_BUFLEN])
 {
+    const char *secrets = has_given_access ? given_access.secrets : ocf_get("secrets");
+
     uuid[0] = '\0';
-    for (const char *at = ocf_get("secrets"); *at != '\0'; at += strspn(at, " ")) {
+    for (const char *at = secrets; *at != '\0'; at += strspn(at, " ")) {
         size_t len = strcspn(at, " ");
         const char *equals = memrchr(at, '=', len);
 
@@ -269,7 +345,7 @@ static void find_disk_secret_uuid(const char *disk, char uuid[VIR_UUID_STRING_BU
 static int ceph_user_from_secret(const char *secret_uuid, char user[USER_SIZE], struct err *e)
 {
     AUTO_CONNECTION virConnectPtr conn = NULL;
-    int rc = virt_open(ocf_get("hypervisor"), false, &conn, e);
+    int rc = virt_open(has_given_access ? given_access.hypervisor : ocf_get("hypervisor"), false, &conn, e);
     virSecretPtr secret = rc == RC_OK ? virSecretLookupByUUIDString(conn, secret_uuid) : NULL;
     const char *name = secret != NULL ? virSecretGetUsageID(secret) : NULL;
 
@@ -344,23 +420,64 @@ static int check_ceph_pool_free_space(const char *disk, const char *ceph_user, u
     return RC_OK;
 }
 
-static int rbd_create_disk(const char *disk, uint64_t virtual_size, uint64_t data_bytes, struct err *e)
+static int rbd_create_disk(const char *disk, const char *vm_uuid, uint64_t virtual_size, uint64_t data_bytes,
+                           struct err *e)
 {
     char user[USER_SIZE], size[24];
     const char *const args[] = {"rbd", "create",           "--id", user, "--size", size,
                                 "--",  disk + strlen(RBD), NULL};
     int rc;
 
+    (void)vm_uuid; /* it is part of the name */
     choose_ceph_user_for_cli_tools(disk, user);
     (void)snprintf(size, sizeof size, "%" PRIu64 "B", virtual_size);
     rc = check_ceph_pool_free_space(disk, user, data_bytes, e);
     if (rc == RC_OK && (rc = program_run_with_timeout(args, CREATE_S, e)) != RC_OK) {
-        err_hint(e, "this host needs the package ceph-common, and the Ceph user's keyring in /etc/ceph");
+        err_hint(e, CEPH_TOOLS_HINT);
     }
     return rc;
 }
 
-static int rbd_remove_disk(const char *disk, struct err *e)
+static int rbd_check_space(const char *disk, uint64_t virtual_size, uint64_t data_bytes, struct err *e)
+{
+    char user[USER_SIZE];
+
+    (void)virtual_size;
+    choose_ceph_user_for_cli_tools(disk, user);
+    return check_ceph_pool_free_space(disk, user, data_bytes, e);
+}
+
+static int rbd_get_size(const char *disk, uint64_t *bytes, struct err *e)
+{
+    char user[USER_SIZE];
+    const char *image = disk + strlen(RBD);
+    const char *const args[] = {"timeout", "-k1", INFO_S, "rbd", "info", "--id", user, "--", image, NULL};
+    int status;
+
+    *bytes = 0;
+    choose_ceph_user_for_cli_tools(disk, user);
+    status = program_run_for_exit_status(args, environ, e); /* rbd exits with an errno */
+    if (status != 0 && status != ENOENT) {
+        err_wrap(e, "'rbd info' failed with status %d", status);
+        err_hint(e, CEPH_TOOLS_HINT);
+        return RC_FAILED;
+    }
+    return status == 0 ? target_get_virtual_size(disk, (struct slice){0, 0}, "raw", bytes, e) : RC_OK;
+}
+
+static int rbd_grow_disk(const char *disk, uint64_t bytes, struct err *e)
+{
+    char user[USER_SIZE], size[24];
+    const char *image = disk + strlen(RBD);
+    const char *const args[] = {"rbd", "resize", "--no-progress", "--id", user, "--size",
+                                size,  "--",     image,           NULL};
+
+    choose_ceph_user_for_cli_tools(disk, user);
+    (void)snprintf(size, sizeof size, "%" PRIu64 "B", bytes);
+    return program_run_with_timeout(args, CREATE_S, e);
+}
+
+static int rbd_remove_disk(const char *disk, const char *vm_uuid, struct err *e)
 {
     char user[USER_SIZE];
     const char *image = disk + strlen(RBD);
@@ -368,7 +485,7 @@ static int rbd_remove_disk(const char *disk, struct err *e)
                                 user,      "--no-progress", "--",     image, NULL};
     int status;
 
-    if (!disk_name_is_cluster_generated(disk) || strstr(disk, vm.uuid) == NULL) {
+    if (!disk_name_is_cluster_generated(disk) || strstr(disk, vm_uuid) == NULL) {
         return err_set(e, RC_REFUSED, "the cluster deletes only Ceph images that it created for this VM");
     }
     choose_ceph_user_for_cli_tools(disk, user);
@@ -439,14 +556,15 @@ static void rbd_set_qemu_options(const char *disk, json_object *options)
 
 static const struct target_driver drivers[] = {
     {"/dev/", "block", device_create_logical_volume, device_remove_logical_volume, device_check_and_get_id,
-     device_is_same_disk, device_fill_source_xml, device_set_qemu_options},
-    {"/", "file", NULL, NULL, NULL, NULL, file_fill_source_xml, file_set_qemu_options},
+     device_is_same_disk, device_fill_source_xml, device_set_qemu_options, device_check_space,
+     lvm_volume_get_size, device_grow_logical_volume},
+    {"/", "file", NULL, NULL, NULL, NULL, file_fill_source_xml, file_set_qemu_options, NULL, NULL, NULL},
     {RBD, "network", rbd_create_disk, rbd_remove_disk, rbd_check_and_get_id, NULL, rbd_fill_source_xml,
-     rbd_set_qemu_options},
+     rbd_set_qemu_options, rbd_check_space, rbd_get_size, rbd_grow_disk},
     {"nbd:", "network", NULL, NULL, network_disk_check_and_get_id, network_disk_is_same_disk,
-     network_disk_fill_source_xml, nbd_set_qemu_options},
+     network_disk_fill_source_xml, nbd_set_qemu_options, NULL, NULL, NULL},
     {"iscsi:", "network", NULL, NULL, iscsi_check_and_get_id, network_disk_is_same_disk,
-     network_disk_fill_source_xml, iscsi_set_qemu_options},
+     network_disk_fill_source_xml, iscsi_set_qemu_options, NULL, NULL, NULL},
 };
 
 const struct target_driver *target_find_driver_for_disk(const char *disk)

@@ -30,6 +30,7 @@ libreplica_a_SOURCES = \
 	agents/replica/store/store.c agents/replica/store/store.h \
 	agents/replica/store/store_apply.c \
 	agents/replica/store/store_copy.c \
+	agents/replica/store/store_device.c \
 	agents/replica/store/store_impl.h \
 	agents/replica/store/store_switchover.c \
 	agents/replica/store/store_take.c

@@ -141,6 +141,7 @@ static int open_store(struct receiver *r, const struct request *q, bool create_i
     }
     if (rc == RC_OK) {
         s->limit = r->site->share;
+        s->on_progress = task_reset_hang_timer;
     }
     return rc;
 }
@@ -391,6 +392,7 @@ static int accept_file_offer(struct receiver *r, const struct request *q, char p
     CLEANUP(store_close) struct store s = STORE_INIT;
     int rc = open_store(r, q, q->kind == REQUEST_OFFER, &s, e);
 
+    rc = rc == RC_OK ? store_choose_storage(&s, r->site->storage, r->site->storage_secret, e) : rc;
     if (rc == RC_OK) {
         rc =
             q->kind != REQUEST_OFFER

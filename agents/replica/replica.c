@@ -26,6 +26,7 @@
 #include "replica/send/schedule.h"
 #include "replica/failover/switchover.h"
 #include "replica/send/tasks.h"
+#include "replica/store/store.h"
 #include "replica/protocol/work.h"
 
 #define TICK_MS  2000
@@ -312,7 +313,8 @@ static void sleep_between_boot_polls(void)
     (void)sleep(BOOT_TEST_POLL_S);
 }
 
-/* Runs boot tests of the replicas that are stored here, one at a time. */
+/* Runs boot tests of the replicas that are stored here, one at a time. First deactivates their logical
+ * volumes that were left active on this host (D6). */
 static int run_boot_tests(struct task *t, void *ctx)
 {
     struct replicator *r = ctx;
@@ -320,6 +322,9 @@ static int run_boot_tests(struct task *t, void *ctx)
     int rc = RC_OK;
 
     close_inherited_fds(r);
+    for (unsigned i = 0; i < r->work.sites; i++) {
+        store_deactivate_leftovers(r->work.site[i].folder, r->work.site[i].name, r->work.site[i].storage);
+    }
     for (unsigned i = 0; i < r->work.sites && rc == RC_OK; i++) {
         if (r->work.site[i].prove) {
             rc = boot_test_run_next_due(&p, &r->work.site[i], &t->news.err);
@@ -335,7 +340,7 @@ static void start_boot_test_task(struct replicator *r)
     struct task *t;
 
     for (unsigned i = 0; i < r->work.sites; i++) {
-        wanted = wanted || r->work.site[i].prove;
+        wanted = wanted || r->work.site[i].prove || r->work.site[i].storage[0] == '/';
     }
     if (!wanted || now < r->prove || has_task_of_kind(r, TASK_PROVE)) {
         return;

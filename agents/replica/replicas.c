@@ -18,6 +18,7 @@
 #include "common/json_access.h"
 #include "common/rc.h"
 #include "domain/domain.h"
+#include "domain/firmware.h"
 #include "replica/failover/address.h"
 #include "replica/backup.h"
 #include "replica/failover/compatibility.h"
@@ -27,6 +28,7 @@
 #include "replica/protocol/message.h"
 #include "replica/protocol/notes.h"
 #include "replica/store/store_impl.h"
+#include "volume/volume.h"
 
 #define REQUEST_MAX (1u << 20) /* large enough for a request that contains a stopped VM's definition */
 
@@ -46,6 +48,26 @@ static void add_vm_statistics(const char *volume, const char *uuid, struct json_
     }
 }
 
+/* Adds the LVM volume group or Ceph pool of a replica that has one, and its devices there. */
+static void put_storage_and_devices(const struct store *s, struct json_object *o)
+{
+    struct json_object *devices = json_object_new_array();
+    char name[NET_DISK_SIZE];
+
+    for (unsigned i = 0; i < s->has->layers; i++) {
+        const struct layer *l = s->has->layer[i];
+
+        for (unsigned k = 0; k < l->disks; k++) {
+            if (l->disk[k].device) {
+                store_device_name(s, &l->disk[k], name);
+                append_text(devices, name);
+            }
+        }
+    }
+    put_text(o, "storage", s->has->storage);
+    put_json(o, "devices", devices);
+}
+
 static struct json_object *describe_replica(const struct store *s)
 {
     struct json_object *o = json_object_new_object(), *points = json_object_new_array();
@@ -56,6 +78,9 @@ static struct json_object *describe_replica(const struct store *s)
     put_text(o, "uuid", s->uuid);
     put_text(o, "site", s->site);
     put_text(o, "folder", s->folder);
+    if (store_is_on_devices(s)) {
+        put_storage_and_devices(s, o);
+    }
     put_text(o, "state",
              s->state == STORE_TAKEN_OVER ? "taken-over"
              : s->wanted == WANTED_GIVEN  ? "given"
@@ -150,12 +175,32 @@ static int put_adapted_definition(struct json_object *request, struct json_objec
     return RC_OK;
 }
 
-/* Copies the replicated firmware state (UEFI variables and TPM) to the VM's firmware directory, where a
- * start expects it (D4). */
-static int install_replicated_firmware(struct store *s, const char *xml, struct err *err)
+/* Puts the firmware directory of a VM without disk files on the volume at `volume_path`. */
+static int assign_firmware_directory(struct domain *d, const char *volume_path, const char *volume_dir,
+                                     struct json_object *result, struct err *err)
+{
+    CLEANUP(buf_fini) struct buf ignored = BUF_INIT;
+    char folder[FIRMWARE_PATH_SIZE];
+    AUTO_FREE char *xml = NULL;
+
+    if (!firmware_build_dir_path_on_volume(volume_path, d->name, d->uuid, folder)) {
+        return err_set(err, RC_BAD_INPUT, "volume path '%.200s…' is too long", volume_path);
+    }
+    firmware_assign_paths_in_dir(d, d->name, folder, volume_dir, true, &ignored);
+    if (domain_renew(d) != RC_OK || (xml = serialize_domain_xml(d->tree, err)) == NULL) {
+        return err_set(err, RC_NO_MEMORY, "out of memory");
+    }
+    put_text(result, "xml", xml);
+    return RC_OK;
+}
+
+/* Copies the replicated firmware state (UEFI variables and TPM) to the VM's firmware directory on the volume
+ * at `volume_path`, where a start expects it (D4). */
+static int install_replicated_firmware(struct store *s, const char *volume_path, struct json_object *result,
+                                       struct err *err)
 {
     struct placed_disk *image = calloc(DELTA_DISKS_MAX, sizeof *image);
-    const char *of_volume = strstr(s->folder, "/replicas/"), *unused;
+    const char *xml = message_get_text(result, "xml"), *unused;
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
     char volumes[STORE_PATH];
     unsigned images;
@@ -163,21 +208,22 @@ static int install_replicated_firmware(struct store *s, const char *xml, struct 
                            : err_set(err, RC_NO_MEMORY, "out of memory");
 
     rc = rc == RC_OK ? store_get_recovery_point_images(s, 0, image, &images, &unused, err) : rc;
-    if (rc == RC_OK && of_volume != NULL) {
-        (void)snprintf(volumes, sizeof volumes, "%.*s", (int)(of_volume - s->folder), s->folder);
-        *strrchr(volumes, '/') = '\0';
-        rc = store_restore_firmware(image, images, &d, volumes, err);
+    store_site_dir(volume_path, volumes); /* its parent, in which all volumes are mounted */
+    if (rc == RC_OK && store_is_on_devices(s)) {
+        rc = assign_firmware_directory(&d, volume_path, volumes, result, err);
     }
+    rc = rc == RC_OK ? store_restore_firmware(image, images, &d, volumes, err) : rc;
     free(image);
     return rc;
 }
 
 /* Installs the memory received from the primary site as the VM's saved state, so that the VM resumes from
  * it (H1). After a forced failover, the memory is not used. */
-static int install_received_memory(struct store *s, struct json_object *result, struct err *err)
+static int install_received_memory(struct store *s, const char *volume_path, struct json_object *result,
+                                   struct err *err)
 {
     uint64_t tag = 0;
-    int rc = store_install_received_memory(s, message_get_text(result, "xml"), &tag, err);
+    int rc = store_install_received_memory(s, volume_path, message_get_text(result, "xml"), &tag, err);
 
     if (tag != 0) {
         put_int(result, "saved", (int64_t)tag);
@@ -219,17 +265,32 @@ static int add_guest_address_disk_if_configured(const char *folder, struct json_
     return RC_OK;
 }
 
+/* Gets the path of the volume for the VM's firmware state and saved state. */
+static void choose_home_volume(const struct store *s, struct json_object *request, char out[STORE_PATH])
+{
+    const char *home = message_get_text(request, "home");
+
+    if (store_is_on_devices(s) && volume_is_mounted(home)) {
+        (void)snprintf(out, STORE_PATH, "%s", home);
+    } else {
+        store_volume_path(s, out);
+    }
+}
+
 /* Takes the VM over, so that it belongs to this site (H1, H2). Repeating the action gives the same result.
  * - Request: "folder" (the replica), "point", "networks" ({OLD: NEW}), and "wish" (the number of the
- *   planned failover request, or 0 for a forced failover).
+ *   planned failover request, or 0 for a forced failover). For a replica on LVM or Ceph, "home" is the
+ *   path of the volume on which the cluster keeps the saved state of a VM without files.
  * - Result: "xml", "settings", and "saved" (the ID of the saved memory, if the VM is to resume from it). */
 static int take_over_replica(struct json_object *request, struct json_object *result, struct err *err)
 {
     struct store s;
     AUTO_FREE char *xml = NULL;
+    char home[STORE_PATH];
     int rc = store_open(&s, message_get_text(request, "folder"), false, err);
 
     if (rc == RC_OK) {
+        choose_home_volume(&s, request, home);
         rc = requested_failover_id(request) != 0
                  ? store_check_vm_handed_over(&s, requested_failover_id(request), err)
              : s.state == STORE_TAKEN_OVER ? RC_OK
@@ -238,8 +299,8 @@ static int take_over_replica(struct json_object *request, struct json_object *re
                                            : store_cancel_failover(&s, err);
         rc = rc == RC_OK ? store_fail_over_to_point(&s, requested_recovery_point(request), &xml, err) : rc;
         rc = rc == RC_OK ? put_adapted_definition(request, result, xml, false, err) : rc;
-        rc = rc == RC_OK ? install_replicated_firmware(&s, message_get_text(result, "xml"), err) : rc;
-        rc = rc == RC_OK ? install_received_memory(&s, result, err) : rc;
+        rc = rc == RC_OK ? install_replicated_firmware(&s, home, result, err) : rc;
+        rc = rc == RC_OK ? install_received_memory(&s, home, result, err) : rc;
         store_close(&s);
     }
     put_saved_vm_settings(message_get_text(request, "folder"), result);
@@ -309,6 +370,16 @@ static int move_replica(struct json_object *request, struct json_object *result,
     return rc == RC_OK ? store_move_to_volume(&s, message_get_text(request, "volume"),
                                               message_get_text(request, "home"), err)
                        : rc;
+}
+
+/* Deletes the replica. The request is {"folder"}. */
+static int delete_replica(struct json_object *request, struct json_object *result, struct err *err)
+{
+    CLEANUP(store_close) struct store s = STORE_INIT;
+    int rc = store_open(&s, message_get_text(request, "folder"), false, err);
+
+    (void)result;
+    return rc == RC_OK ? store_delete_replica(&s, err) : rc;
 }
 
 /* Resumes replication after the VM has failed back. The request is {"folder"}. */
@@ -437,6 +508,7 @@ static const struct {
                {"test-end", delete_test_copy},
                {"seed", seed_replica},
                {"move", move_replica},
+               {"delete", delete_replica},
                {"receive", resume_receiving_replica},
                {"fits", check_vm_can_resume_here},
                {"wish", request_failover},
@@ -492,9 +564,10 @@ int main(int argc, char **argv)
     struct err err = ERR_INIT;
     int rc = RC_USAGE;
 
-    (void)err_set(&err, RC_USAGE,
-                  "usage: replicas look|take-over|test|test-end|seed|move|receive|fits|wish|await|unwish|"
-                  "backup|backups|restore <REQUEST");
+    (void)err_set(
+        &err, RC_USAGE,
+        "usage: replicas look|take-over|test|test-end|seed|move|delete|receive|fits|wish|await|unwish|"
+        "backup|backups|restore <REQUEST");
     for (size_t i = 0; argc == 2 && i < sizeof actions / sizeof *actions; i++) {
         if (strcmp(argv[1], actions[i].name) == 0) {
             request = read_request(&err);

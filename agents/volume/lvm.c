@@ -272,6 +272,50 @@ int lvm_volume_create(const char *path, const char *vm_uuid, uint64_t bytes, str
     return rc;
 }
 
+int lvm_check_space_for_volume(const char *path, uint64_t bytes, struct err *e)
+{
+    char group[256];
+    const char *name;
+
+    split_volume_path(path, group, &name);
+    return check_free_space(group, bytes, e);
+}
+
+int lvm_volume_get_size(const char *path, uint64_t *bytes, struct err *e)
+{
+    char group[256], select[300];
+    const char *const args[] = {"lvs",     "--noheadings", "--nosuffix", "--units", "b",   "-o",
+                                "lv_size", "--select",     select,       "--",      group, NULL};
+    CLEANUP(buf_fini) struct buf said = BUF_INIT;
+    const char *name;
+    int rc;
+
+    split_volume_path(path, group, &name);
+    (void)snprintf(select, sizeof select, "lv_name=\"%.200s\"", name);
+    rc = program_capture_output(args, &said, e);
+    buf_u8(&said, 0);
+    if (rc == RC_OK && said.failed) {
+        rc = err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    *bytes = rc == RC_OK ? strtoull((const char *)said.data, NULL, 10) : 0;
+    return rc;
+}
+
+int lvm_volume_grow(const char *path, uint64_t bytes, struct err *e)
+{
+    char size[32];
+    const char *const args[] = {"lvextend", "--size", size, "--", lvm_name_of_path(path), NULL};
+    uint64_t has;
+    int rc = lvm_volume_get_size(path, &has, e);
+
+    if (rc != RC_OK || has >= bytes) {
+        return rc;
+    }
+    (void)snprintf(size, sizeof size, "%" PRIu64 "k", (bytes + 1023) / 1024);
+    rc = lvm_check_space_for_volume(path, bytes - has, e);
+    return rc == RC_OK ? program_run(args, e) : rc;
+}
+
 /* Finds out whether the logical volume exists (*there), has this VM's tag (*ours) and is open (*open). */
 static int query_logical_volume_state(const char *path, const char *vm_uuid, bool *exists, bool *has_vm_tag,
                                       bool *is_open, struct err *e)
@@ -309,6 +353,11 @@ int lvm_volume_activate(const char *path, bool active, struct err *e)
         args[2] = lvm_group_activation_mode(group);
     }
     return program_run(args, e);
+}
+
+int lvm_volume_refresh(const char *path, struct err *e)
+{
+    return program_run((const char *const[]){"lvchange", "--refresh", lvm_name_of_path(path), NULL}, e);
 }
 
 int lvm_volume_remove(const char *path, const char *vm_uuid, struct err *e)

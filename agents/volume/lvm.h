@@ -50,7 +50,7 @@ int lvm_disk_id(const char *sysfs_root, const char *path, char out[DISK_ID_SIZE]
  * volume without that tag.
  *
  * LVM does not know that other hosts see the group, so no other host must change the group at the same
- * time. Call these functions only from a job committed to the journal, which guarantees that.
+ * time. Change it only through the driver in agents/move/target_drivers.c, which explains the locking.
  */
 
 /* Whether the path has the form /dev/GROUP/NAME. The volume need not exist or be active. */
@@ -58,10 +58,18 @@ bool lvm_is_volume_path(const char *path);
 /* Creates an inactive logical volume of `bytes`, rounded up to whole extents. Returns RC_OK, RC_REFUSED if
  * the group lacks free space, or LVM's error, for example if the name is in use. */
 int lvm_volume_create(const char *path, const char *vm_uuid, uint64_t bytes, struct err *e);
+/* Returns RC_REFUSED unless the group of the logical volume at `path` has `bytes` free. */
+int lvm_check_space_for_volume(const char *path, uint64_t bytes, struct err *e);
+/* Gets the size of a logical volume, or 0 if the group has none of that name. */
+int lvm_volume_get_size(const char *path, uint64_t *bytes, struct err *e);
+/* Enlarges a logical volume to `bytes`, rounded up to whole extents, unless it is large enough. */
+int lvm_volume_grow(const char *path, uint64_t bytes, struct err *e);
 /* Removes a logical volume. Returns RC_OK also if it does not exist, RC_REFUSED if it was not created for
  * this VM, or RC_BUSY if it is open on this host. */
 int lvm_volume_remove(const char *path, const char *vm_uuid, struct err *e);
 /* Rereads the group's metadata, and activates or deactivates the logical volume on this host. */
 int lvm_volume_activate(const char *path, bool active, struct err *e);
+/* Updates a logical volume that is active on this host, because another host might have changed it. */
+int lvm_volume_refresh(const char *path, struct err *e);
 
 #endif

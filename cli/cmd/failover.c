@@ -11,10 +11,12 @@
 #include "request/client.h"
 #include "output/output.h"
 #include "request/query.h"
+#include "replica/devices.h"
 #include "replica/received.h"
 #include "replica/switch.h"
 #include "request/wait.h"
 #include "common/units.h"
+#include "domain/firmware.h"
 
 #define ALIVE_MS 600000 /* a site that sent data this recently might still be up */
 
@@ -36,14 +38,23 @@ static void format_local_time(int64_t ms, char *out, size_t size)
     }
 }
 
-/* Whether the VM's first disk is in this replica directory, which means that an earlier failover added the
- * VM. */
-static bool vm_uses_replica_directory(struct json_object *vm, const char *folder)
+/* Whether the VM's disks are this replica's images, which means that an earlier failover added the VM. */
+static bool vm_runs_from_replica(struct json_object *vm, struct json_object *replica)
 {
     struct json_object *disks = out_get(vm, "disks");
-    const char *disk = out_length(disks) > 0 ? text_at(disks, 0) : NULL;
+    const char *folder = out_text(replica, "folder");
 
-    return disk != NULL && strncmp(disk, folder, strlen(folder)) == 0 && disk[strlen(folder)] == '/';
+    if (replica_is_on_devices(replica)) {
+        return replica_devices_are_used_by_vm(replica, vm);
+    }
+    for (size_t i = 0; i < out_length(disks); i++) { /* the list begins with any firmware state */
+        const char *disk = text_at(disks, i);
+
+        if (strncmp(disk, folder, strlen(folder)) == 0 && disk[strlen(folder)] == '/') {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* ---- failover ---- */
@@ -91,7 +102,7 @@ static int confirm_data_loss(struct failover *f, struct json_object *replica, st
     struct json_object *points = out_get(replica, "points");
     int64_t newest = out_int(json_object_array_get_idx(points, out_length(points) - 1), "time_ms");
     int64_t lost = now_ms() - out_int(point, "time_ms");
-    char when[64], bytes[100], alive[100] = "", text[640];
+    char when[64], bytes[100], alive[100] = "", text[720];
     int rc;
 
     if (now_ms() - newest < ALIVE_MS) {
@@ -106,6 +117,10 @@ static int confirm_data_loss(struct failover *f, struct json_object *replica, st
                    "can still run VMs.%s",
                    out_text(replica, "vm"), when, duration_text(lost).text, bytes, out_text(replica, "site"),
                    alive);
+    if (replica_is_on_devices(replica) && out_length(points) > 1) {
+        (void)snprintf(text + strlen(text), sizeof text - strlen(text),
+                       " All other recovery points of the VM are deleted.");
+    }
     if (f->vouched || cli_flag(f->c, "unplanned")) {
         cli_note(f->c, "%s", text);
         return 0;
@@ -144,6 +159,21 @@ static int request_handover_from_primary(struct failover *f, struct json_object 
     return confirm_data_loss(f, replica, point);
 }
 
+/* Omits the firmware state, because the failover has replaced it and the VM uses it again. */
+static void report_old_disks(struct cli *c, const char *name, struct json_object *paths)
+{
+    AUTO_JSON struct json_object *disks = json_object_new_array();
+    char folder[FIRMWARE_PATH_SIZE];
+
+    for (size_t i = 0; i < out_length(paths); i++) {
+        if (!firmware_dir_from_path(text_at(paths, i), folder)) {
+            append_text(disks, text_at(paths, i));
+        }
+    }
+    cli_note(c, "%s: the VM's old disks were kept; delete them after you have checked the VM: %s", name,
+             out_join(disks));
+}
+
 /* Removes the VM's old definition, left from before another site took the VM over. Keeps the old disks. */
 static int remove_old_definition(struct cli *c, const char *name, struct json_object *existing_vm)
 {
@@ -157,8 +187,7 @@ static int remove_old_definition(struct cli *c, const char *name, struct json_ob
                    "remove the VM's old definition from this cluster");
     json_object_put(result);
     if (rc == 0) {
-        cli_note(c, "%s: the VM's old disks were kept; delete them after you have checked the VM: %s", name,
-                 out_join(out_get(existing_vm, "disks")));
+        report_old_disks(c, name, out_get(existing_vm, "disks"));
     }
     return rc;
 }
@@ -189,14 +218,18 @@ static void set_signals_ignored(bool ignore)
     }
 }
 
-/* Tells the operator that the VM's disks are now the replica's image files. The block devices and storage
+/* Tells the operator that the VM's disks are now the replica's images. The block devices and storage
  * servers that it used at the other site are not valid here (H3). */
-static void report_new_disk_location(struct cli *c, const char *name, const char *folder)
+static void report_new_disk_location(struct cli *c, const char *name, struct json_object *replica)
 {
+    if (replica_is_on_devices(replica)) {
+        cli_note(c, "%s: the VM's disks are now in '%s'", name, out_text(replica, "storage"));
+        return;
+    }
     cli_note(c,
              "%s: the VM's disks are now qcow2 files in '%s'; to move them to other storage: clusterctl vm "
              "migrate %s --storage VOLUME",
-             name, folder, name);
+             name, out_text(replica, "folder"), name);
 }
 
 /* Fails the replica over to this site, and adds its VM to this cluster. `handover` is the primary site's
@@ -214,6 +247,9 @@ static int take_over_vm_from_replica(struct cli *c, struct json_object *replica,
                                 "use the form OLD=NEW, for example --network br0=lan", args);
     bool taken;
 
+    if (rc == 0) {
+        replica_devices_prepare_failover(c, replica, args);
+    }
     set_signals_ignored(true);
     put_int(args, "wish", handover->wish);
     if (rc == 0 && switch_run_action_retry_if_busy(c, "take-over", args, &answer, &err) != 0) {
@@ -227,7 +263,7 @@ static int take_over_vm_from_replica(struct cli *c, struct json_object *replica,
     settings = choose_failover_vm_settings(replica, answer, existing_vm);
     rc = rc != 0 ? rc : arrival_add_vm_to_cluster(c, name, answer, settings);
     if (rc == 0) {
-        report_new_disk_location(c, name, out_text(replica, "folder"));
+        report_new_disk_location(c, name, replica);
     }
     return rc;
 }
@@ -262,14 +298,13 @@ static int fail_over_vm(struct failover *f, const char *name, bool *should_start
 
     set_signals_ignored(false);
     old = rc == 0 ? arrival_fetch_cluster_vm(c, name) : NULL;
-    if (rc == 0 && vm_uses_replica_directory(old, out_text(replica, "folder")) &&
-        was_vm_taken_over_by_other_site(old)) {
+    if (rc == 0 && vm_runs_from_replica(old, replica) && was_vm_taken_over_by_other_site(old)) {
         rc = cli_refuse(c, RC_REFUSED,
                         "wait until the replica's state is 'receiving': clusterctl replica list",
                         "site '%s' has taken over VM '%s' and is not replicating it back to this site yet",
                         out_text(replica, "site"), name);
     }
-    if (rc == 0 && !vm_uses_replica_directory(old, out_text(replica, "folder"))) {
+    if (rc == 0 && !vm_runs_from_replica(old, replica)) {
         rc = check_name_conflict(c, name, old);
         rc = rc != 0 ? rc : request_handover_from_primary(f, replica, point, &got);
         if (rc == 0 && cli_flag(c, "dry-run")) {

@@ -207,6 +207,9 @@ static void print_incoming_replica_details(struct json_object *replica)
     printf("  guest IP     %s\n",
            address[0] != '\0' && address[0] != '-' ? address : "unchanged after a failover");
     printf("  directory    %s\n", out_text(replica, "folder"));
+    for (size_t i = 0; i < out_length(out_get(replica, "devices")); i++) {
+        printf("  disk         %s\n", text_at(out_get(replica, "devices"), i));
+    }
 }
 
 /* Shows the named VM's received replica. Returns 0, or RC_NOT_FOUND without printing anything. */

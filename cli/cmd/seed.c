@@ -1,7 +1,7 @@
 /*
  * seed.c - `replica seed` and `replica receive`: base a replica's initial copy on disks that this site
  * already has. These are either images that the operator copied to this site, or the disks that the VM
- * used when it ran at this site.
+ * used when it ran at this site. Also `replica delete`, which frees a received replica's space.
  */
 #include <string.h>
 
@@ -10,12 +10,14 @@
 #include "output/output.h"
 #include "request/query.h"
 #include "replica/received.h"
+#include "replica/switch.h"
 
 #define SEED_MS 172800000 /* two days, for copying large disks from slow media */
 
 /* Finds the directory of the only replica with the given name. Returns 0 and sets `*folder` (owned by the
- * caller), or returns the code of the printed error. */
-static int find_replica_directory(struct cli *c, struct json_object **folder)
+ * caller), or returns the code of the printed error. `hint` replaces the usual advice for a missing replica,
+ * unless it is NULL. */
+static int find_replica_directory(struct cli *c, const char *hint, struct json_object **folder)
 {
     struct json_object *sites = NULL, *received, *found = NULL;
     const char *from = cli_value(c, "from");
@@ -38,6 +40,9 @@ static int find_replica_directory(struct cli *c, struct json_object **folder)
     *folder = n == 1 ? json_object_get(found) : NULL;
     json_object_put(received);
     json_object_put(sites);
+    if (n == 0 && hint != NULL) {
+        return cli_refuse(c, RC_NOT_FOUND, hint, "this site has no replica of VM '%s'", c->arg[0]);
+    }
     if (n == 0) {
         return cli_refuse(
             c, RC_NOT_FOUND,
@@ -74,7 +79,7 @@ static int run_replica_seed(struct cli *c)
     int rc = query_option_pairs(c, "disk", "disks",
                                 "use the form DISK=PATH, for example --disk vda=/mnt/web1.img", args);
 
-    rc = rc == 0 ? find_replica_directory(c, &folder) : rc;
+    rc = rc == 0 ? find_replica_directory(c, NULL, &folder) : rc;
     JSON_EACH(out_get(args, "disks"), it)
     {
         rc = rc == 0 ? seed_replica_disk_from_image(c, folder, json_object_iter_peek_name(&it),
@@ -112,7 +117,7 @@ static int run_resume_receiving_replica(struct cli *c)
     struct err err = ERR_INIT;
     int rc = check_vm_is_removed(c);
 
-    rc = rc == 0 ? find_replica_directory(c, &folder) : rc;
+    rc = rc == 0 ? find_replica_directory(c, NULL, &folder) : rc;
     if (rc != 0) {
         return rc;
     }
@@ -131,8 +136,30 @@ static int run_resume_receiving_replica(struct cli *c)
     return rc;
 }
 
+static int run_replica_delete(struct cli *c)
+{
+    AUTO_JSON struct json_object *folder = NULL, *args = NULL, *result = NULL;
+    struct err err = ERR_INIT;
+    int rc = find_replica_directory(c, "to list the replicas: clusterctl replica list", &folder);
+
+    rc = rc != 0
+             ? rc
+             : cli_confirm(c, "This deletes the replica of VM '%s' and all its recovery points.", c->arg[0]);
+    if (rc != 0) {
+        return rc;
+    }
+    args = client_args("folder", json_object_get_string(folder), NULL);
+    if (switch_run_action_retry_if_busy(c, "delete", args, &result, &err) != 0) {
+        return cli_fail(c, &err, "cannot delete the replica of VM '%s'", c->arg[0]);
+    }
+    cli_note(c, "%s: replica deleted; if the primary site still replicates the VM, it sends a full copy",
+             c->arg[0]);
+    return 0;
+}
+
 const struct cli_handler cmd_seed[] = {
     {"replica seed", run_replica_seed},
     {"replica receive", run_resume_receiving_replica},
+    {"replica delete", run_replica_delete},
     {NULL, NULL},
 };

@@ -8,6 +8,7 @@
 #include "common/rate.h"
 #include "common/units.h"
 #include "output/output.h"
+#include "replica/devices.h"
 #include "request/query.h"
 
 #define KEY_MS          20000
@@ -118,17 +119,24 @@ static void print_site_pairing_instructions(struct cli *c, struct json_object *l
     }
 }
 
-/* Whether the site's certificate authority is already known, in which case the site needs no pairing key. */
-static bool is_site_paired(struct json_object *sites, const char *name)
+/* Returns the site's entry in the reply to `site list`, or NULL. */
+static struct json_object *find_site(struct json_object *list, const char *name)
 {
+    struct json_object *sites = out_get(list, "sites");
+
     for (size_t i = 0; i < out_length(sites); i++) {
         struct json_object *o = json_object_array_get_idx(sites, i);
 
         if (strcmp(out_text(o, "name"), name) == 0) {
-            return !out_is_null(o, "authority");
+            return o;
         }
     }
-    return false;
+    return NULL;
+}
+
+static bool changes_setting(struct json_object *args, struct json_object *site, const char *key)
+{
+    return site != NULL && !out_is_null(args, key) && strcmp(out_text(args, key), out_text(site, key)) != 0;
 }
 
 static int run_site_accept(struct cli *c)
@@ -136,14 +144,20 @@ static int run_site_accept(struct cli *c)
     AUTO_JSON struct json_object *args = client_args("site", c->arg[0], NULL);
     AUTO_JSON struct json_object *list = NULL, *result = NULL, *request = json_object_new_object();
     struct asked key = {.host = "this host", .way = ASK_HERE, .request = request};
-    bool known = false;
-    int rc = query_get(c, "site list", NULL, &list, "list the sites");
+    struct json_object *site;
+    bool known; /* the site's certificate authority is known, so the site needs no pairing key */
+    int rc;
 
     query_fields(c, &site_type, args);
+    rc = query_get(c, "site list", NULL, &list, "list the sites");
+    site = find_site(list, c->arg[0]);
+    known = !out_is_null(site, "authority");
+    if (rc == 0 && (changes_setting(args, site, "volume") || changes_setting(args, site, "index_volume"))) {
+        rc = replica_devices_check_site_has_none(c, site);
+    }
     if (rc == 0) {
         ask_hosts_in_parallel("site-key", &key, 1, KEY_MS);
         rc = key.result != NULL ? 0 : cli_fail(c, &key.err, "cannot generate a site key");
-        known = is_site_paired(out_get(list, "sites"), c->arg[0]);
     }
     if (rc == 0 && !known) {
         put_text(args, "hash", out_text(key.result, "hash"));
@@ -184,6 +198,15 @@ static int run_site_add(struct cli *c)
 
 static int run_site_remove(struct cli *c)
 {
+    AUTO_JSON struct json_object *list = NULL;
+    struct err ignored = ERR_INIT; /* the removal reports the same error */
+    struct json_object *site =
+        client_call(c, "site list", NULL, &list, &ignored) == 0 ? find_site(list, c->arg[0]) : NULL;
+    int rc = site != NULL ? replica_devices_check_site_has_none(c, site) : 0;
+
+    if (rc != 0) {
+        return rc;
+    }
     return query_change(c, "site remove", client_args("site", c->arg[0], NULL), "removed", "remove the site",
                         "removed; replicas received from that site remain on their volume");
 }

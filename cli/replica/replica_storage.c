@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "arrival.h"
+#include "devices.h"
 #include "request/client.h"
 #include "output/output.h"
 #include "request/query.h"
@@ -57,6 +58,24 @@ static void default_replica_directory(struct cli *c, struct json_object *replica
     json_object_put(result);
 }
 
+static int check_replica_and_volume_are_files(struct cli *c, struct json_object *replica,
+                                              struct json_object *volume)
+{
+    const char *type = out_text(volume, "type");
+
+    if (!replica_is_on_devices(replica) && strcmp(type, "device") != 0 && strcmp(type, "network") != 0) {
+        return 0;
+    }
+    return cli_refuse(c, RC_REFUSED,
+                      cli_format("pause the replication, delete the replica (clusterctl replica delete %s), "
+                                 "and change the site's volume (clusterctl site accept %s --volume %s); "
+                                 "resuming the replication then sends a full copy",
+                                 out_text(replica, "vm"), out_text(replica, "site"), out_text(volume, "name"))
+                          .text,
+                      "cannot move the replica of VM '%s': replicas can move only between directory volumes",
+                      out_text(replica, "vm"));
+}
+
 int replica_storage_move_to_volume(struct cli *c)
 {
     const char *name = c->arg[0], *volume = cli_value(c, "storage");
@@ -69,6 +88,7 @@ int replica_storage_move_to_volume(struct cli *c)
     rc = rc != 0
              ? rc
              : query_get(c, "volume show", client_args("volume", volume, NULL), &found, "look up the volume");
+    rc = rc != 0 ? rc : check_replica_and_volume_are_files(c, replica, found);
     if (rc == 0 && cli_flag(c, "dry-run")) {
         cli_note(c, "%s: the replica from site '%s' would be moved to volume '%s'", name,
                  out_text(replica, "site"), volume);

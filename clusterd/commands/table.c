@@ -40,7 +40,7 @@ const struct command_group command_groups[] = {
 
     {.topic = "Replication to other sites", .name = "site", .summary = "other clusters",
      .commands = site_commands},
-    {.name = "replica", .summary = "copies of VMs at another site", .commands = replica_commands},
+    {.name = "replica", .summary = "remote copies of VMs", .commands = replica_commands},
 
     {.topic = "Monitoring", .name = "alert", .summary = "event notifications", .commands = alert_commands},
     {.commands = metrics_commands},

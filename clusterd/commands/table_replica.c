@@ -36,7 +36,7 @@ const struct command site_commands[] = {
     {.name = "site remove",
      .summary = "remove a site",
      .details = "The site can no longer send replicas to this cluster. The files of its existing replicas "
-                "are kept.",
+                "are kept. Replicas on LVM or Ceph must be deleted first.",
      .arg = {{.word = "NAME", .type = ARG_SITE, .key = "site", .needed = ALWAYS}}},
     {.name = NULL},
 };
@@ -196,10 +196,19 @@ const struct command replica_commands[] = {
      .arg = {{.word = "VM", .type = ARG_TEXT, .needed = ON_LINE},
              {.option = "from", .value = "SITE", .type = ARG_SITE,
               .help = "the VM's primary site; needed only if several sites replicate a VM with this name"}}},
+    {.name = "replica delete",
+     .summary = "delete a replica that this site has received",
+     .details = "Run this on a node of the replica site, after `clusterctl replica remove VM` at the primary "
+                "site. It deletes the replica's files, logical volumes and Ceph images. If the command is "
+                "interrupted, run it again.",
+     .local = true,
+     .arg = {{.word = "VM", .type = ARG_TEXT, .needed = ON_LINE},
+             {.option = "from", .value = "SITE", .type = ARG_SITE,
+              .help = "the VM's primary site; needed only if several sites replicate a VM with this name"}}},
     {.name = "replica remove",
      .summary = "stop replicating a VM",
-     .details = "The replica's files are kept at the replica site. To free the space, delete the directory "
-                "that `clusterctl replica show VM` prints at that site.",
+     .details = "The replica's files are kept at the replica site. To free the space, run `clusterctl "
+                "replica delete VM` at that site.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
              {.option = "force", .key = "force",
               .help = "stop replicating even though the replica site may have taken over the VM; you confirm "

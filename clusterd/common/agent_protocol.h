@@ -136,6 +136,9 @@
       "delete.")                                                                                              \
     X(secrets, OCF_STRING, "", false, false, "libvirt secrets of the network volumes in a disk copy",         \
       "SOURCE=UUID SOURCE=UUID ...: the libvirt secret for each Ceph pool that the action uses.")             \
+    X(lvm_lock_volume, OCF_STRING, "", false, false, "volume with the lock for LVM volume groups",            \
+      "Path of a directory volume. Set if replication also creates logical volumes in a volume group that "   \
+      "the action changes.")                                                                                  \
     X(checked, OCF_STRING, "", false, false, "existing target disks that were found empty for this VM",       \
       "Space-separated numbers, as printed by the 'make_disks' action. That action accepts such a disk "      \
       "even if it holds a partial copy. If set, 'mirror' and 'copy' write to no other existing disk.")        \

@@ -681,9 +681,11 @@ struct site {
     /* Until both know each other: of the key that it has given us, and a hash of that which we gave it. */
     char secret[SITE_TEXT], secret_hash[SITE_TEXT];
     char volume[NAME_SIZE]; /* takes its replicas; empty: none are taken */
-    uint64_t share;         /* bytes that they may take there; 0: any */
-    bool prove;             /* a copy of each is started once a day, to see that it comes up */
-    bool moves;             /* its operators may move running VMs here */
+    /* Level 8: if `volume` is LVM or Ceph, the directory volume for the replicas' other files; else empty. */
+    char index_volume[NAME_SIZE];
+    uint64_t share; /* bytes that they may take there; 0: any */
+    bool prove;     /* a copy of each is started once a day, to see that it comes up */
+    bool moves;     /* its operators may move running VMs here */
     /* What has come of that: how many replicas there are, how many of them did not come up the last time, and
      * one of them with the reason. */
     uint32_t received, unproven;

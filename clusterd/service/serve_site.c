@@ -8,6 +8,7 @@
 #include "core/exclusive/exclusive.h"
 #include "core/vm/images.h"
 #include "core/site/site.h"
+#include "core/volume/storage_driver.h"
 #include "service/view_impl.h"
 #include "core/volume/volume_identity.h"
 
@@ -26,6 +27,17 @@ static void add_node_addresses_to_json(const struct view *v, struct json_object 
         }
     }
     view_put(o, "addresses", list);
+}
+
+/* Returns the volume that stores the saved state and firmware state of a VM without files, or NULL. */
+static const struct volume *first_directory_volume(const struct state *s)
+{
+    for (unsigned i = 0; i < s->volumes; i++) {
+        if (volume_has_files(s->volume[i]) && !volume_is_exclusive(s->volume[i]) && !s->volume[i]->removing) {
+            return s->volume[i];
+        }
+    }
+    return NULL;
 }
 
 static int handle_site_list(struct call *c, struct json_object **result)
@@ -61,12 +73,80 @@ static int add_default_replica_volume_to_event(struct call *c)
     return event_put(&c->event, "volume", name) != 0 ? err_set(c->err, RC_NO_MEMORY, "out of memory") : 0;
 }
 
+/* Chooses the directory volume that accompanies an LVM or Ceph volume. Returns NULL if there is none. */
+static const struct volume *default_index_volume(const struct state *s, const struct site *site,
+                                                 const struct volume *disks)
+{
+    const struct site *other = site_storing_replicas_on_lvm(s, site);
+
+    if (site != NULL && site->volume[0] != '\0') { /* where the site's existing replicas are */
+        return site_directory_volume(s, site);
+    }
+    if (other != NULL && storage_has_capabilities(disks, STORAGE_ACTIVATE)) {
+        return site_directory_volume(s, other);
+    }
+    return first_directory_volume(s);
+}
+
+/* D6: a file lock on the index volume keeps two nodes from changing the volume group at the same time. */
+static int check_locks_are_verified(struct call *c, const struct volume *v)
+{
+    node_set nodes = v->online & view_nodes_online(c->view.s);
+
+    /* `config apply`, which names the peer, may have just added the volume, so only a failure counts. */
+    if (arg_text(c, "peer") != NULL && (nodes & v->unproven) == 0) {
+        return 0;
+    }
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if ((nodes & NODE_BIT(id)) != 0 && (nodes & ~NODE_BIT(id) & ~v->proven[id]) != 0) {
+            (void)err_set(c->err, RC_REFUSED,
+                          "replicas on LVM need working file locks, but those of volume '%s' are not "
+                          "verified (D6)",
+                          v->name);
+            err_hint(c->err,
+                     "wait until the locks are verified (clusterctl volume show %s), or choose another "
+                     "directory volume with --index-volume",
+                     v->name);
+            return RC_REFUSED;
+        }
+    }
+    return 0;
+}
+
+/* If the replicas are to be stored on LVM or Ceph, completes the event with their index volume. */
+static int add_index_volume_to_event(struct call *c)
+{
+    const struct state *s = c->view.s;
+    const struct volume *disks = state_volume(s, event_get(&c->event, "volume")), *index;
+    const char *given = arg_text(c, "index_volume");
+
+    if (disks == NULL || volume_has_files(disks) || !storage_has_capabilities(disks, STORAGE_CREATE)) {
+        return 0;
+    }
+    if (s->level < REPLICA_DEVICES_LEVEL) {
+        return refuse_level(c->err, "site accept with an LVM or Ceph volume", REPLICA_DEVICES_LEVEL,
+                            s->level);
+    }
+    index = given != NULL ? state_volume(s, given)
+                          : default_index_volume(s, state_site(s, c->event.subject), disks);
+    if (index == NULL) {
+        return given != NULL ? refuse_unknown(c, "volume", given) : 0;
+    }
+    if (given == NULL && event_put(&c->event, "index_volume", index->name) != 0) {
+        return err_set(c->err, RC_NO_MEMORY, "out of memory");
+    }
+    return storage_has_capabilities(disks, STORAGE_ACTIVATE) && volume_has_files(index)
+               ? check_locks_are_verified(c, index)
+               : 0;
+}
+
 static int handle_site_accept(struct call *c, struct json_object **result)
 {
     int rc = fill_subject(c, result);
 
     rc = rc != 0 ? rc : fill_fields(c, &site_type);
     rc = rc != 0 || arg_text(c, "volume") != NULL ? rc : add_default_replica_volume_to_event(c);
+    rc = rc != 0 ? rc : add_index_volume_to_event(c);
     rc = rc != 0 ? rc : fill_word(c, "peer");
     return rc != 0 ? rc : add_secret_arg_to_event(c, "hash", "param.hash");
 }
@@ -205,11 +285,22 @@ static bool capacity_is_free_for_replica_test(const struct state *s)
     return true;
 }
 
-/* Returns true if this node should run the boot tests of the site's replicas. Of the online nodes that
- * have the volume, only the one with the lowest ID does, so that tests run one at a time. */
-static bool should_test_replicas(const struct view *v, const struct site *site, const struct volume *vol)
+static node_set nodes_with_replica_storage(const struct state *s, const struct site *site)
 {
-    node_set earlier = volume_verified_nodes(vol) & view_nodes_online(v->s) & (NODE_BIT(v->world.self) - 1);
+    const struct volume *disks = state_volume(s, site->volume), *files = site_directory_volume(s, site);
+
+    if (disks == NULL || files == NULL || files->removing) {
+        return 0;
+    }
+    return volume_verified_nodes(disks) & volume_verified_nodes(files);
+}
+
+/* Returns true if this node should run the boot tests of the site's replicas. Of the online nodes that
+ * have their storage, only the one with the lowest ID does, so that tests run one at a time. */
+static bool should_test_replicas(const struct view *v, const struct site *site)
+{
+    node_set earlier =
+        nodes_with_replica_storage(v->s, site) & view_nodes_online(v->s) & (NODE_BIT(v->world.self) - 1);
 
     return site->prove && v->quorate && earlier == 0 && capacity_is_free_for_replica_test(v->s);
 }
@@ -225,8 +316,8 @@ static void add_site_to_replication_work_list(const struct view *v, const struct
                                               struct json_object *list)
 {
     struct json_object *o = json_object_new_object();
-    const struct volume *vol = state_volume(v->s, site->volume);
-    bool here = vol != NULL && !vol->removing && (volume_verified_nodes(vol) & NODE_BIT(v->world.self)) != 0;
+    const struct volume *disks = state_volume(v->s, site->volume), *vol = site_directory_volume(v->s, site);
+    bool here = (nodes_with_replica_storage(v->s, site) & NODE_BIT(v->world.self)) != 0;
 
     view_put(o, "name", json_object_new_string(site->name));
     view_put(o, "addresses", json_object_new_string(site->addresses));
@@ -234,9 +325,13 @@ static void add_site_to_replication_work_list(const struct view *v, const struct
     view_put(o, "secret", json_object_new_string(site->secret));
     view_put(o, "secret_hash", json_object_new_string(site->secret_hash));
     view_put(o, "folder", json_object_new_string(here ? vol->path : ""));
+    if (here && disks != vol) {
+        view_put_text(o, "storage", disks->source);
+        view_put_text(o, "storage_secret", disks->secret);
+    }
     view_put_int(o, "share", site->share);
     view_put_bool(o, "hears", polls_for_failover_requests(v) && replicates_to_site(v->s, site));
-    view_put_bool(o, "prove", here && should_test_replicas(v, site, vol));
+    view_put_bool(o, "prove", here && should_test_replicas(v, site));
     view_put_bool(o, "moves", here && site->moves);
     append_json(list, o);
 }

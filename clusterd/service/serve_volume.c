@@ -6,6 +6,7 @@
 #include "common/json_access.h"
 #include "common/ocf_agents.h"
 #include "core/op/op.h"
+#include "core/site/site.h"
 #include "core/storage_move/copy.h"
 #include "domain/domain.h"
 
@@ -23,9 +24,7 @@ static bool volume_is_unused(const struct state *s, const struct volume *v)
 {
     bool used = v->removing || strcmp(s->witness.volume, v->name) == 0;
 
-    for (unsigned i = 0; i < s->sites; i++) {
-        used = used || strcmp(s->site[i]->volume, v->name) == 0;
-    }
+    used = used || site_storing_replicas_on_volume(s, v->name) != NULL;
     for (unsigned i = 0; i < s->vms && !used; i++) {
         used = vm_has_files_on_volume(s, s->vm[i], v);
     }

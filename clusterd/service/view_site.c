@@ -28,7 +28,7 @@ static void put_outgoing_replica_summary(const struct view *v, const struct site
 struct json_object *view_site(const struct view *v, const struct site *site)
 {
     struct json_object *o = json_object_new_object();
-    const struct volume *vol = state_volume(v->s, site->volume);
+    const struct volume *vol = site_directory_volume(v->s, site);
 
     view_put_text(o, "name", site->name);
     view_put_text(o, "authority", site->peer); /* a known CA replaces the pairing key */

@@ -46,10 +46,18 @@ tests_replica_test_store_xml_SOURCES = tests/replica/test_store_xml.c
 tests_replica_test_store_xml_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_replica_test_store_xml_LDADD = $(store_test_libs)
 
+fake_storage_sources = tests/replica/fake_storage.c tests/replica/fake_storage.h tests/replica/model.c tests/replica/model.h
+
+check_PROGRAMS += tests/replica/test_store_devices
+tests_replica_test_store_devices_SOURCES = tests/replica/test_store_devices.c $(fake_storage_sources)
+tests_replica_test_store_devices_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS)
+tests_replica_test_store_devices_LDFLAGS = -Wl,--wrap=target_find_driver_for_disk
+tests_replica_test_store_devices_LDADD = $(store_test_libs)
+
 check_PROGRAMS += tests/replica/test_store_killed
-tests_replica_test_store_killed_SOURCES = tests/replica/test_store_killed.c tests/replica/model.c tests/replica/model.h
-tests_replica_test_store_killed_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(NBD_CFLAGS)
-tests_replica_test_store_killed_LDFLAGS = -Wl,--wrap=rename,--wrap=unlink,--wrap=nbd_pwrite,--wrap=nbd_flush,--wrap=program_run
+tests_replica_test_store_killed_SOURCES = tests/replica/test_store_killed.c $(fake_storage_sources)
+tests_replica_test_store_killed_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(NBD_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS)
+tests_replica_test_store_killed_LDFLAGS = -Wl,--wrap=rename,--wrap=unlink,--wrap=nbd_pwrite,--wrap=nbd_flush,--wrap=program_run,--wrap=target_find_driver_for_disk
 tests_replica_test_store_killed_LDADD = $(store_test_libs)
 
 check_PROGRAMS += tests/replica/test_prove

@@ -18,6 +18,7 @@
 
 #include "agents/base/program.h"
 #include "common/rc.h"
+#include "fake_storage.h"
 #include "model.h"
 
 #define MIB (1ull << 20)
@@ -25,6 +26,7 @@
 static struct model m;
 static struct err e;
 static unsigned stride = 7;
+static bool fails_over; /* the work is a failover instead */
 
 static void ok(int rc)
 {
@@ -125,23 +127,29 @@ int __wrap_program_run(const char *const *args, struct err *err)
 static int work(void)
 {
     struct store s;
+    AUTO_FREE char *xml = NULL;
     int rc = store_open(&s, m.folder, false, &e);
 
     if (rc == RC_OK && s.newest < m.point) {
         rc = model_send(&m, &s, s.newest, &e);
     }
-    rc = rc == RC_OK ? store_apply_deltas_and_prune(&s, &e) : rc;
+    if (rc == RC_OK) {
+        rc = fails_over ? store_fail_over_to_point(&s, 0, &xml, &e) : store_apply_deltas_and_prune(&s, &e);
+    }
     store_close(&s);
     return rc;
 }
 
-static void prepare(void)
+static void prepare(bool on_devices)
 {
+    char storage[300];
     struct store s;
 
     model_begin(&m, 3, 2 * MIB);
     model_add_disk(&m, "vdb", MIB);
     ok(store_open(&s, m.folder, true, &e));
+    (void)snprintf(storage, sizeof storage, FAKE_STORAGE "%s", m.folder); /* copy() includes the devices */
+    ok(store_choose_storage(&s, on_devices ? storage : "", "", &e));
     s.keep = 2;
     for (unsigned i = 0; i < 5; i++) {
         uint64_t base = s.newest;
@@ -216,7 +224,7 @@ static void whoever_dies_each_point_is_whole(void **unused)
     unsigned n = 1, files;
 
     (void)unused;
-    prepare();
+    prepare(false);
     (void)snprintf(before, sizeof before, "%s.before", m.folder);
     copy(m.folder, before);
     ok(work());
@@ -234,9 +242,49 @@ static void whoever_dies_each_point_is_whole(void **unused)
     model_end(&m);
 }
 
+/* Kills the work at its steps, and checks what the next attempt makes of it. */
+static void kill_work_on_devices(void (*check)(unsigned files))
+{
+    char before[300];
+    unsigned files;
+
+    (void)snprintf(before, sizeof before, "%s.before", m.folder);
+    copy(m.folder, before);
+    ok(work());
+    files = images();
+    copy(before, m.folder);
+    for (unsigned n = 2; die_at(n); n += stride > 1 ? 3 * stride : 1, copy(before, m.folder)) {
+        check(files);
+    }
+    copy(before, m.folder);
+}
+
+static void repeat_failover(unsigned files)
+{
+    struct store s;
+
+    ok(work());
+    ok(store_open(&s, m.folder, false, &e));
+    assert_int_equal(s.has->layers, 1);
+    model_check(&m, &s, m.point);
+    store_close(&s);
+    assert_int_equal(images(), files);
+}
+
+static void no_death_damages_or_leaves_a_device(void **unused)
+{
+    (void)unused;
+    prepare(true);
+    kill_work_on_devices(go_on);
+    fails_over = true;
+    kill_work_on_devices(repeat_failover);
+    model_end(&m);
+}
+
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(whoever_dies_each_point_is_whole)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(whoever_dies_each_point_is_whole),
+                                       cmocka_unit_test(no_death_damages_or_leaves_a_device)};
 
     stride = argc > 1 && strcmp(argv[1], "all") == 0 ? 1 : stride;
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -26,6 +26,11 @@ struct disk {
     bool zero;
 };
 
+static const char *format_of(const char *image)
+{
+    return image != NULL && strncmp(image, "json:", strlen("json:")) == 0 ? "raw" : "qcow2";
+}
+
 static int fail_nbd(const struct disk *d, const char *failed_verb, struct err *e)
 {
     int why = nbd_get_errno();
@@ -59,7 +64,7 @@ static int start_qemu_nbd(struct disk *d, struct err *e)
                                 us,
                                 "qemu-nbd",
                                 "-f",
-                                "qcow2",
+                                format_of(d->path),
                                 d->write ? "--discard=unmap" : "--read-only",
                                 d->path,
                                 NULL};
@@ -213,7 +218,7 @@ int image_create(const char *path, uint64_t size, const char *backing_file, stru
         return err_set(e, RC_IO, "cannot create '%s': %s", path, strerror(errno));
     }
     (void)close(fd);
-    rc = qcow2_create_image(path, &like, backing_file, "qcow2", e);
+    rc = qcow2_create_image(path, &like, backing_file, format_of(backing_file), e);
     return rc == RC_OK ? image_sync(path, e) : rc;
 }
 
@@ -235,9 +240,19 @@ int image_commit_to_backing_file(const char *path, struct err *e)
 
 int image_rebase(const char *path, const char *new_backing_file, struct err *e)
 {
-    int rc = program_run((const char *const[]){"qemu-img", "rebase", "-q", "-u", "-f", "qcow2", "-F", "qcow2",
-                                               "-b", new_backing_file, path, NULL},
-                         e);
+    int rc =
+        program_run((const char *const[]){"qemu-img", "rebase", "-q", "-u", "-f", "qcow2", "-F",
+                                          format_of(new_backing_file), "-b", new_backing_file, path, NULL},
+                    e);
+
+    return rc == RC_OK ? image_sync(path, e) : rc;
+}
+
+int image_absorb_backing_files(const char *path, const char *bottom_image, struct err *e)
+{
+    const char *const args[] = {"qemu-img", "rebase",     "-q", "-f", "qcow2", "-F", format_of(bottom_image),
+                                "-b",       bottom_image, path, NULL};
+    int rc = program_run(args, e);
 
     return rc == RC_OK ? image_sync(path, e) : rc;
 }

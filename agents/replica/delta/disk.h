@@ -1,6 +1,8 @@
 /*
  * disk.h - reads and writes the guest-visible contents of a qcow2 image through a private qemu-nbd, so
  * that this code need not parse the format.
+ *
+ * An image or backing file can also be a raw device, which is named in QEMU's "json:" syntax.
  */
 #ifndef CLUSTERD_REPLICA_DISK_H
 #define CLUSTERD_REPLICA_DISK_H
@@ -35,5 +37,8 @@ int image_commit_to_backing_file(const char *path, struct err *e);
 /* Changes the image's backing file to `new_backing_file`, which must have the same contents as the old one.
  */
 int image_rebase(const char *path, const char *new_backing_file, struct err *e);
+/* Makes `bottom_image`, from the image's backing chain, its backing file. Copies the data of the images in
+ * between. */
+int image_absorb_backing_files(const char *path, const char *bottom_image, struct err *e);
 
 #endif

@@ -124,6 +124,7 @@ int compatibility_check_vm_can_resume(struct store *s, struct json_object *netwo
     int rc = image != NULL ? store_get_recovery_point_images(s, 0, image, &images, &raw, e)
                            : err_set(e, RC_NO_MEMORY, "out of memory");
 
+    rc = rc == RC_OK ? store_check_devices_allow_saved_state(s, e) : rc;
     rc = rc == RC_OK ? store_sanitize_definition(raw, image, images, &judged, e) : rc;
     if (rc == RC_OK && raw != NULL) {
         xml = adapt_definition_to_site(judged, network_map, false, "", e);

@@ -631,6 +631,7 @@ static int start_seeding_replica_from_old_disks(struct store *s, struct json_obj
     if (pid == 0) {
         seed_replica_from_old_disks(s, message_get_text(vm, "xml"));
         (void)files_replace(done, "", 0, 0600, NULL);
+        store_close(s);
         _exit(0);
     }
     return pid < 0 ? err_set(e, RC_FAILED,
@@ -650,6 +651,7 @@ int switchover_prepare_failback(const struct daemon *d, const struct work_site *
     int rc = vm != NULL ? check_vm_taken_over_by_site(vm, q->vm, site->name, e) : RC_NOT_FOUND;
 
     rc = rc == RC_OK ? store_open(&s, folder, true, e) : rc;
+    rc = rc == RC_OK ? store_choose_storage(&s, site->storage, site->storage_secret, e) : rc;
     if (rc == RC_OK) {
         s.limit = site->share;
         rc = s.state == STORE_RECEIVING ? start_seeding_replica_from_old_disks(&s, vm, e)

@@ -35,6 +35,8 @@ static bool parse_site_entry(struct json_object *o, struct work_site *s)
            copy_json_string_member(o, "peer", s->peer, sizeof s->peer) &&
            copy_json_string_member(o, "secret", s->secret, sizeof s->secret) &&
            copy_json_string_member(o, "secret_hash", s->secret_hash, sizeof s->secret_hash) &&
+           copy_json_string_member(o, "storage", s->storage, sizeof s->storage) &&
+           copy_json_string_member(o, "storage_secret", s->storage_secret, sizeof s->storage_secret) &&
            copy_json_string_member(o, "folder", s->folder, sizeof s->folder);
 }
 

@@ -11,6 +11,8 @@
  *   "secret"       the secret in the access key that the site gave us, or ""
  *   "secret_hash"  SHA-256 of the secret that we gave the site, or ""
  *   "folder"       the volume for the site's replicas; "" if we accept none
+ *   "storage"      the LVM volume group or Ceph pool for the disks of its replicas, if they are not files
+ *   "storage_secret"  the libvirt secret of that pool
  *   "share"        the bytes that its replicas can use on that volume; 0 for no limit
  *   "hears"        this node polls the site for failover requests (H1)
  *   "moves"        the site's operators are allowed to migrate VMs to this cluster
@@ -75,7 +77,7 @@
 struct work_site {
     char name[NAME_SIZE], addresses[512], peer[WIRE_FINGERPRINT];
     char secret[WORK_SECRET], secret_hash[WIRE_FINGERPRINT];
-    char folder[4096];
+    char folder[4096], storage[256], storage_secret[40];
     uint64_t share;
     bool hears, prove, moves;
 };

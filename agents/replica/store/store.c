@@ -26,6 +26,8 @@
 #define UUID_LENGTH 36
 #define HOUR_MS     3600000
 #define BUSY_MS     2000
+#define INDEX       "replica.json"
+#define LOCK        "store.lock"
 
 void store_site_dir(const char *replica_dir, char out[STORE_PATH])
 {
@@ -45,9 +47,32 @@ void store_format_file_path(const struct store *s, char out[STORE_PATH], const c
     va_end(ap);
 }
 
+void store_volume_path(const struct store *s, char out[STORE_PATH])
+{
+    char *end;
+
+    store_site_dir(s->folder, out);
+    for (int i = 0; i < 2 && (end = strrchr(out, '/')) != NULL; i++) { /* cut off /replicas/SITE */
+        *end = '\0';
+    }
+}
+
 void store_image_path(const struct store *s, const struct layer_disk *d, char out[STORE_PATH])
 {
-    store_format_file_path(s, out, "%s.%u.qcow2", d->name, d->image);
+    if (d->device) {
+        store_device_qemu_filename(s, d, out);
+    } else {
+        store_format_file_path(s, out, "%s.%u.qcow2", d->name, d->image);
+    }
+}
+
+void store_backing_name(const struct store *s, const struct layer_disk *d, char out[STORE_PATH])
+{
+    if (d->device) {
+        store_device_qemu_filename(s, d, out);
+    } else {
+        (void)snprintf(out, STORE_PATH, "%s.%u.qcow2", d->name, d->image);
+    }
 }
 
 bool store_times_in_different_hours(int64_t previous_ms, int64_t time_ms)
@@ -72,6 +97,26 @@ int store_check_writable(const struct store *s, struct err *e)
             "VM '%s' was failed over to the replica site, so its replica no longer accepts changes", s->name);
     }
     return RC_OK;
+}
+
+int store_check_not_in_use(const struct store *s, struct err *e)
+{
+    int rc = store_check_writable(s, e);
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    if (s->tests > 0) {
+        (void)err_set(e, RC_REFUSED, "a test copy of VM '%s' is using the replica", s->name);
+        err_hint(
+            e, "stop the test (clusterctl replica test --end %s), or wait for the daily boot test to finish",
+            s->name);
+        return RC_REFUSED;
+    }
+    return s->wanted == WANTED_NOT
+               ? RC_OK
+               : err_set(e, RC_REFUSED, "a planned failover of VM '%s' to this site is in progress (H1)",
+                         s->name);
 }
 
 /* ---- points ---- */
@@ -223,24 +268,31 @@ static bool layer_has_disk_image(const struct layer *l, const char *disk_name, u
     return d != NULL && d->image == image_number;
 }
 
+/* Parses a file name of the form DISK.NUMBER followed by `suffix`. */
+static bool parse_image_file_name(const char *file_name, const char *suffix, struct layer_disk *d)
+{
+    int end = 0;
+
+    return sscanf(file_name, "%31[^.].%" SCNu32 "%n", d->name, &d->image, &end) == 2 &&
+           strcmp(file_name + end, suffix) == 0;
+}
+
 static bool is_file_needed(const struct store *s, const char *file_name)
 {
     const struct store_index *h = s->has;
     struct pending_delta w = {.point = 0};
-    char disk[32];
-    uint32_t image;
+    struct layer_disk d;
     int end = 0;
 
-    if (sscanf(file_name, "%31[^.].%" SCNu32 ".qcow2%n", disk, &image, &end) == 2 && end > 0 &&
-        !file_name[end]) {
+    if (parse_image_file_name(file_name, ".qcow2", &d) ||
+        parse_image_file_name(file_name, STORE_DEVICE_SUFFIX, &d)) {
         for (unsigned i = 0; i < h->layers; i++) {
-            if (layer_has_disk_image(h->layer[i], disk, image)) {
+            if (layer_has_disk_image(h->layer[i], d.name, d.image)) {
                 return true;
             }
         }
-        return layer_has_disk_image(h->own, disk, image);
+        return layer_has_disk_image(h->own, d.name, d.image);
     }
-    end = 0;
     if (sscanf(file_name, "%" SCNu64 ".%" SCNu32 ".%*u.delta%n", &w.point, &w.part, &end) == 2 && end > 0) {
         return !is_delta_applied(s, &w);
     }
@@ -254,18 +306,89 @@ static bool is_file_needed(const struct store *s, const char *file_name)
     return true;
 }
 
+/* Deletes a file of the replica, and first the device that the file stands for, if any. */
+static int delete_file(struct store *s, const char *file_name, struct err *e)
+{
+    struct layer_disk d = {.device = true};
+    char path[STORE_PATH];
+
+    if (store_is_on_devices(s) && parse_image_file_name(file_name, STORE_DEVICE_SUFFIX, &d)) {
+        return store_delete_device(s, &d, e);
+    }
+    store_format_file_path(s, path, "%s", file_name);
+    return unlink(path) == 0 || errno == ENOENT
+               ? RC_OK
+               : err_set(e, RC_IO, "cannot remove '%s': %s", path, strerror(errno));
+}
+
 void store_delete_unused_files(struct store *s)
 {
-    AUTO_CLOSEDIR DIR *d = opendir(s->folder);
+    AUTO_CLOSEDIR DIR *d = s->has->lost ? NULL : opendir(s->folder);
     const struct dirent *f;
-    char path[STORE_PATH];
+    struct err ignored = ERR_INIT;
 
     while (d != NULL && (f = readdir(d)) != NULL) {
         if (!is_file_needed(s, f->d_name)) {
-            store_format_file_path(s, path, "%s", f->d_name);
-            (void)unlink(path); /* on failure, the next call retries */
+            (void)delete_file(s, f->d_name, &ignored);
         }
     }
+}
+
+/* ---- deleting the replica ---- */
+
+static int check_replica_can_be_deleted(const struct store *s, struct err *e)
+{
+    if (s->state == STORE_TAKEN_OVER) {
+        (void)err_set(e, RC_REFUSED, "VM '%s' has failed over to this site, and the replica holds its disks",
+                      s->name);
+        err_hint(e,
+                 "if you no longer need the VM here, remove it (clusterctl vm remove %s), then run: "
+                 "clusterctl replica receive %s",
+                 s->name, s->name);
+        return RC_REFUSED;
+    }
+    return store_check_not_in_use(s, e);
+}
+
+/* Makes the replica an empty one, in which all pending deltas count as applied. */
+static int forget_all_points(struct store *s, struct err *e)
+{
+    struct layer *empty = calloc(1, sizeof *empty);
+
+    if (empty == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    empty->coming = (s->newest > s->coming ? s->newest : s->coming) + 1;
+    empty->parts = 1;
+    while (s->has->layers > 0) {
+        store_drop_layer(s, s->has->layers - 1);
+    }
+    s->has->layer[s->has->layers++] = empty;
+    return store_save_index(s, e);
+}
+
+int store_delete_replica(struct store *s, struct err *e)
+{
+    AUTO_CLOSEDIR DIR *d = NULL;
+    const struct dirent *f;
+    int rc = check_replica_can_be_deleted(s, e);
+
+    rc = rc == RC_OK ? forget_all_points(s, e) : rc;
+    if (rc == RC_OK && (d = opendir(s->folder)) == NULL) {
+        rc = err_set(e, RC_IO, "cannot read '%s': %s", s->folder, strerror(errno));
+    }
+    while (rc == RC_OK && d != NULL && (f = readdir(d)) != NULL) {
+        if (f->d_name[0] != '.' && strcmp(f->d_name, INDEX) != 0 && strcmp(f->d_name, LOCK) != 0) {
+            rc = delete_file(s, f->d_name, e);
+        }
+    }
+    rc = rc == RC_OK ? delete_file(s, INDEX, e) : rc;
+    rc = rc == RC_OK ? delete_file(s, LOCK, e) : rc;
+    if (rc == RC_OK) {
+        store_close(s); /* NFS keeps an open file under another name */
+        (void)rmdir(s->folder);
+    }
+    return rc;
 }
 
 /* ---- layers ---- */
@@ -338,6 +461,7 @@ static bool parse_layer_disks(struct layer *l, struct json_object *o)
         to->size = get_uint_member(d, "size");
         to->image = (uint32_t)get_uint_member(d, "image");
         to->below = get_bool(d, "below");
+        to->device = get_bool(d, "device");
     }
     return true;
 }
@@ -397,6 +521,35 @@ static void parse_failover_state(struct store *s, struct json_object *doc)
     s->terms.limit = get_uint_member(doc, "limit");
 }
 
+static bool layer_has_devices(const struct layer *l)
+{
+    for (unsigned i = 0; l != NULL && i < l->disks; i++) {
+        if (l->disk[i].device) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Call this after the layers have been parsed. */
+static bool parse_storage(struct store_index *h, struct json_object *doc)
+{
+    const char *storage = message_get_text(doc, "storage");
+
+    if (storage[0] != '\0' && (!store_is_valid_storage(storage) || (h->own != NULL && h->layers == 0))) {
+        return false;
+    }
+    for (unsigned i = 0; i < h->layers && storage[0] == '\0'; i++) {
+        if (layer_has_devices(h->layer[i])) {
+            return false;
+        }
+    }
+    (void)snprintf(h->storage, sizeof h->storage, "%s", storage);
+    (void)snprintf(h->secret, sizeof h->secret, "%s", message_get_text(doc, "secret"));
+    h->created = get_uint_member(doc, "created");
+    return !layer_has_devices(h->own);
+}
+
 static bool parse_index(struct store *s, struct json_object *doc)
 {
     struct json_object *own = get_json(doc, "own");
@@ -419,7 +572,7 @@ static bool parse_index(struct store *s, struct json_object *doc)
         h->layers++;
     }
     h->own = own != NULL ? parse_layer(own) : NULL;
-    return (own == NULL) == (h->own == NULL) && parse_test_copies(h, doc, &s->tests);
+    return (own == NULL) == (h->own == NULL) && parse_test_copies(h, doc, &s->tests) && parse_storage(h, doc);
 }
 
 /* Returns RC_NOT_FOUND if replica.json does not exist. */
@@ -430,7 +583,7 @@ static int load_replica_index(struct store *s, struct err *e)
     char path[STORE_PATH];
     int rc;
 
-    store_format_file_path(s, path, "replica.json");
+    store_format_file_path(s, path, INDEX);
     rc = files_read(path, DOC_MAX, &b, e);
     if (rc == RC_OK) {
         doc = json_tokener_parse((const char *)b.data);
@@ -493,6 +646,7 @@ static struct json_object *serialize_layer(const struct layer *l)
         put_number(d, "size", l->disk[i].size);
         put_number(d, "image", l->disk[i].image);
         put_flag_if_true(d, "below", l->disk[i].below);
+        put_flag_if_true(d, "device", l->disk[i].device);
         append_json(disks, d);
     }
     put_json(o, "disks", disks);
@@ -524,7 +678,12 @@ static struct json_object *serialize_index(const struct store *s)
     struct json_object *doc = json_object_new_object(), *layers = json_object_new_array(),
                        *tests = json_object_new_array();
 
-    put_number(doc, "version", STORE_VERSION);
+    put_number(doc, "version", store_is_on_devices(s) ? STORE_VERSION : STORE_VERSION_FILES);
+    if (store_is_on_devices(s)) {
+        put_text(doc, "storage", h->storage);
+        put_text(doc, "secret", h->secret);
+        put_number(doc, "created", h->created);
+    }
     put_text(doc, "state", s->state == STORE_TAKEN_OVER ? "taken-over" : "receiving");
     put_number(doc, "keep", s->keep);
     put_failover_state(s, doc);
@@ -553,7 +712,7 @@ int store_save_index(struct store *s, struct err *e)
     const char *text_of = json_object_to_json_string_ext(doc, JSON_C_TO_STRING_PRETTY);
     char path[STORE_PATH];
 
-    store_format_file_path(s, path, "replica.json");
+    store_format_file_path(s, path, INDEX);
     return text_of != NULL ? files_replace(path, text_of, strlen(text_of), 0600, e)
                            : err_set(e, RC_NO_MEMORY, "out of memory");
 }
@@ -664,6 +823,7 @@ void store_close(struct store *s)
         layer_free(s->has->layer[i]);
     }
     if (s->has != NULL) {
+        store_deactivate_devices(s);
         layer_free(s->has->own);
     }
     free(s->has);

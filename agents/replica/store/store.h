@@ -6,6 +6,7 @@
  *   POINT.PART.BYTES.delta  validated but not yet applied; BYTES is the space that it will need
  *   POINT.PART.part         being received
  *   DISK.N.qcow2            the images
+ *   DISK.N.device           stands for an image that is a logical volume or RBD image (store_device.c)
  *   store.lock              held by any process that changes the directory
  *
  * A point exists as soon as its last delta is stored, which takes a single rename. The deltas are applied
@@ -78,7 +79,8 @@ struct store {
     /* The number of test copies (temporary VMs on overlays of the replica's images). The images that they
      * use as backing files are not changed. */
     unsigned tests;
-    int lock; /* the descriptor of store.lock, or -1 if the store is read-only */
+    void (*on_progress)(void); /* called while a device is zeroed; the caller is allowed to set it */
+    int lock;                  /* the descriptor of store.lock, or -1 if the store is read-only */
     struct store_index *has;
 };
 
@@ -91,6 +93,17 @@ int store_open(struct store *s, const char *folder, bool create_if_missing, stru
 /* Opens a replica read-only, without taking its lock. */
 int store_open_readonly(struct store *s, const char *folder, struct err *e);
 void store_close(struct store *s);
+
+/* Makes a replica that is still empty keep its disks in the LVM volume group or Ceph pool `storage`, which
+ * is a volume's source. `secret` is that volume's libvirt secret, or "". Does nothing if `storage` is "". */
+int store_choose_storage(struct store *s, const char *storage, const char *secret, struct err *e);
+/* True if the replica keeps its disks on LVM or Ceph. */
+bool store_is_on_devices(const struct store *s);
+/* Deactivates the logical volumes of the site's replicas that a killed process has left active on this host
+ * (D6). `volume_path` is the site's directory volume. */
+void store_deactivate_leftovers(const char *volume_path, const char *site, const char *storage);
+/* Deletes the replica with all its images and devices. Safe to repeat. Close the store afterwards. */
+int store_delete_replica(struct store *s, struct err *e);
 
 /*
  * Prepares to receive one delta file of `bytes` bytes, resuming an interrupted upload. With RC_OK, the
@@ -155,6 +168,9 @@ int store_delete_test_copy(struct store *s, const char *folder, struct err *e);
  * Fails the VM over to this site, so that nothing more is received (H2). The VM continues from `point` (0
  * for the newest); later points are kept but not used. *xml receives the VM's definition with its images
  * as disks, and is owned by the caller. Safe to repeat.
+ *
+ * On LVM or Ceph, the VM runs from the devices themselves. The point is merged into them, and all other
+ * points and test copies are deleted. Returns RC_BUSY while a test copy runs.
  */
 int store_fail_over_to_point(struct store *s, uint64_t point, char **xml, struct err *e);
 /* Records a failover request, unless one is pending (H1). `s->wish` is its number. */
@@ -177,8 +193,9 @@ int store_commit_received_memory(struct store *s, uint64_t request_number, const
                                  struct err *e);
 /* After a failover, moves the received memory to the path from which this site's agents restore it. It is
  * restored only once. `xml` is the VM's definition at this site. *tag identifies the saved state, or is 0
- * if there is none and the VM must boot. */
-int store_install_received_memory(struct store *s, const char *xml, uint64_t *saved_state_tag, struct err *e);
+ * if there is none and the VM must boot. `volume_path` is the volume for the VM's saved state. */
+int store_install_received_memory(struct store *s, const char *volume_path, const char *xml,
+                                  uint64_t *saved_state_tag, struct err *e);
 /* Cancels the failover request, so that the primary site is allowed to start the VM again. Returns
  * RC_REFUSED if the VM has already failed over. */
 int store_cancel_failover(struct store *s, struct err *e);

@@ -114,26 +114,48 @@ static bool layer_has_same_disks_as_delta(const struct layer *l, const struct de
     return same;
 }
 
+static int resize_image(struct store *s, struct layer_disk *d, uint64_t size, struct err *e)
+{
+    uint64_t old_size = d->size;
+    char path[STORE_PATH];
+
+    d->size = size;
+    if (d->device) {
+        return store_extend_device(s, d, old_size, e);
+    }
+    store_image_path(s, d, path);
+    return size == old_size ? RC_OK : image_resize(path, size, e);
+}
+
 /* A disk that the layer already has keeps its image, resized if needed. A new disk gets an empty image,
  * backed by the lower layer's image if that layer has the disk. */
-static int prepare_disk_image(const struct store *s, const struct layer *l, const struct layer *lower_layer,
+static int prepare_disk_image(struct store *s, const struct layer *l, const struct layer *lower_layer,
                               const struct delta_disk *d, struct layer_disk *out, struct err *e)
 {
     const struct layer_disk *own = layer_find_disk(l, d->name),
                             *under = layer_find_disk(lower_layer, d->name);
-    char path[STORE_PATH], base[64];
+    const struct layer_disk *before = own != NULL ? own : under;
+    const struct layer_disk *device = before != NULL ? store_find_device_below(s, l, d->name) : NULL;
+    char path[STORE_PATH], base[STORE_PATH];
+    /* An overlay is merged into its device by a failover at the latest, which must not fail for space. */
+    int rc = device != NULL && d->size > before->size ? store_reserve_device(s, device, d->size, e) : RC_OK;
 
+    if (rc != RC_OK) {
+        return rc;
+    }
     if (own != NULL) {
         *out = *own;
-        out->size = d->size;
-        store_image_path(s, out, path);
-        return own->size == d->size ? RC_OK : image_resize(path, d->size, e);
+        return resize_image(s, out, d->size, e);
     }
     *out = (struct layer_disk){.size = d->size, .image = s->has->image++, .below = under != NULL};
     memcpy(out->name, d->name, sizeof out->name);
+    out->device = under == NULL && store_disk_needs_device(s, d->name);
+    if (out->device) {
+        return store_extend_device(s, out, 0, e);
+    }
     store_image_path(s, out, path);
-    if (under != NULL) { /* a relative path, so that it stays valid if the directory is moved */
-        (void)snprintf(base, sizeof base, "%s.%" PRIu32 ".qcow2", under->name, under->image);
+    if (under != NULL) {
+        store_backing_name(s, under, base);
     }
     return image_create(path, d->size, under != NULL ? base : NULL, e);
 }
@@ -263,6 +285,7 @@ int store_flush(struct store *s, struct err *e)
         bytes += h->waiting[i].bytes;
     }
     rc = store_check_volume_space(s, bytes, e); /* no quota check: that was done on arrival */
+    rc = rc == RC_OK ? store_activate_devices(s, e) : rc;
     for (unsigned i = 0; i < h->waitings && rc == RC_OK; i++) {
         rc = apply_pending_delta(&w, &h->waiting[i], e);
     }
@@ -324,23 +347,51 @@ static unsigned next_layer_to_merge(const struct store *s)
     return h->layers;
 }
 
-static int merge_overlay_into_lower_image(const struct store *s, const struct layer_disk *upper,
+static int rebase_overlay(const struct store *s, const struct layer_disk *overlay,
+                          const struct layer_disk *backing, struct err *e)
+{
+    char path[STORE_PATH], name[STORE_PATH];
+
+    store_image_path(s, overlay, path);
+    store_backing_name(s, backing, name);
+    return image_rebase(path, name, e);
+}
+
+/* A commit cannot grow a device. The new size is saved, so that a repeated merge zeroes nothing that has
+ * been committed. */
+static int grow_devices_for_merge(struct store *s, struct layer *lower, const struct layer *upper,
+                                  struct err *e)
+{
+    int rc = RC_OK;
+
+    for (unsigned i = 0; i < lower->disks && rc == RC_OK; i++) {
+        struct layer_disk *device = &lower->disk[i];
+        const struct layer_disk *overlay = layer_find_disk(upper, device->name);
+
+        if (device->device && overlay != NULL && overlay->below && overlay->size > device->size) {
+            rc = resize_image(s, device, overlay->size, e);
+            rc = rc == RC_OK ? rebase_overlay(s, overlay, device, e) : rc;
+            rc = rc == RC_OK ? store_save_index(s, e) : rc;
+        }
+    }
+    return rc;
+}
+
+static int merge_overlay_into_lower_image(struct store *s, const struct layer_disk *upper,
                                           const struct layer_disk *lower,
                                           const struct layer_disk *overlay_of_upper, struct err *e)
 {
-    char path[STORE_PATH], name[64];
+    struct layer_disk merged = *lower;
+    char path[STORE_PATH];
     int rc;
 
     store_image_path(s, upper, path);
     rc = image_commit_to_backing_file(path, e);
-    store_image_path(s, lower, path);
     if (rc == RC_OK && upper->size < lower->size) { /* a commit grows the image, but never shrinks it */
-        rc = image_resize(path, upper->size, e);
+        rc = resize_image(s, &merged, upper->size, e);
     }
     if (rc == RC_OK && overlay_of_upper != NULL && overlay_of_upper->below) {
-        store_image_path(s, overlay_of_upper, path);
-        (void)snprintf(name, sizeof name, "%s.%u.qcow2", lower->name, lower->image);
-        rc = image_rebase(path, name, e);
+        rc = rebase_overlay(s, overlay_of_upper, &merged, e);
     }
     return rc;
 }
@@ -349,8 +400,9 @@ static int merge_layer_with_next_above(struct store *s, unsigned layer_index, st
 {
     struct layer *lower = s->has->layer[layer_index], *upper = s->has->layer[layer_index + 1];
     const struct layer *above = layer_index + 2 < s->has->layers ? s->has->layer[layer_index + 2] : NULL;
-    int rc = RC_OK;
+    int rc = store_activate_devices(s, e);
 
+    rc = rc == RC_OK ? grow_devices_for_merge(s, lower, upper, e) : rc;
     for (unsigned d = 0; d < upper->disks && rc == RC_OK; d++) {
         struct layer_disk *k = &upper->disk[d];
 
@@ -366,6 +418,7 @@ static int merge_layer_with_next_above(struct store *s, unsigned layer_index, st
 
         if (k->below) {
             k->image = layer_find_disk(lower, k->name)->image;
+            k->device = layer_find_disk(lower, k->name)->device;
             k->below = layer_find_disk(lower, k->name)->below;
         }
     }
@@ -393,11 +446,9 @@ static int expire_recovery_points(struct store *s, struct err *e)
     return store_save_index(s, e);
 }
 
-/* Expires recovery points until only s->keep remain, then merges each layer that neither a recovery point
- * nor a test copy needs with the layer above. */
-static int expire_points_and_merge_layers(struct store *s, struct err *e)
+int store_merge_unneeded_layers(struct store *s, struct err *e)
 {
-    int rc = expire_recovery_points(s, e);
+    int rc = RC_OK;
 
     for (unsigned i; rc == RC_OK && (i = next_layer_to_merge(s)) < s->has->layers;) {
         rc = merge_layer_with_next_above(s, i, e);
@@ -473,6 +524,7 @@ int store_compute_block_checksums(struct store *s, const char *disk, uint64_t fi
 
     memset(out, 0, n * sizeof *out);
     rc = rc == RC_OK ? store_flush(s, e) : rc;
+    rc = rc == RC_OK ? store_activate_devices(s, e) : rc;
     k = s->has->layers > 0 ? layer_find_disk(s->has->layer[s->has->layers - 1], disk) : NULL;
     if (rc != RC_OK || k == NULL) {
         return rc;
@@ -493,5 +545,13 @@ int store_apply_deltas_and_prune(struct store *s, struct err *e)
     int rc = store_check_writable(s, e);
 
     rc = rc == RC_OK ? store_flush(s, e) : rc;
-    return rc == RC_OK ? expire_points_and_merge_layers(s, e) : rc;
+    if (rc != RC_OK) {
+        return rc;
+    }
+    rc = expire_recovery_points(s, e);
+    if (rc != RC_OK) {
+        store_reload_index(s);
+        return rc;
+    }
+    return store_merge_unneeded_layers(s, e);
 }

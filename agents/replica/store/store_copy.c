@@ -47,10 +47,16 @@ static int find_recovery_point_layer(const struct store *s, uint64_t point, stru
     return RC_NOT_FOUND;
 }
 
+/* Returns the layer whose images the VM uses after a failover, or NULL before. */
+static struct layer *layer_of_running_vm(const struct store *s)
+{
+    return s->has->own != NULL && store_is_on_devices(s) ? s->has->layer[s->has->layers - 1] : s->has->own;
+}
+
 int store_get_recovery_point_images(struct store *s, uint64_t point, struct placed_disk *images,
                                     unsigned *image_count, const char **xml, struct err *e)
 {
-    struct layer *l = s->has->own;
+    struct layer *l = layer_of_running_vm(s);
     int rc = RC_OK;
 
     if (l == NULL && s->lock < 0 && s->has->waitings > 0) {
@@ -81,8 +87,36 @@ static void test_image_path(const char *folder, const char *disk, char path[STOR
     (void)snprintf(path, STORE_PATH, "%s/%s.qcow2", folder, disk);
 }
 
-static int create_test_overlays(const struct store *s, const struct layer *l, const char *folder,
-                                char **out_xml, struct err *e)
+/* A test copy's definition must list the whole backing chain down to a device, and can list only a few
+ * images. The overlay therefore gets a copy of the data in the replica's overlays. */
+static int put_overlay_directly_on_device(struct store *s, const struct layer *l, const struct layer_disk *d,
+                                          const char *overlay, struct err *e)
+{
+    const struct layer_disk *device = store_find_device_below(s, l, d->name);
+    char path[STORE_PATH];
+    uint64_t bytes = 0;
+    struct stat st;
+    int rc;
+
+    if (device == NULL || device == d) {
+        return RC_OK;
+    }
+    for (unsigned i = 0; i < s->has->layers; i++) {
+        const struct layer_disk *k = layer_find_disk(s->has->layer[i], d->name);
+
+        if (k != NULL && k->below) {
+            store_image_path(s, k, path);
+            bytes += stat(path, &st) == 0 ? (uint64_t)st.st_blocks * 512 : 0;
+        }
+    }
+    store_image_path(s, device, path);
+    rc = store_check_volume_space(s, bytes < d->size ? bytes : d->size, e);
+    rc = rc == RC_OK ? store_activate_devices(s, e) : rc;
+    return rc == RC_OK ? image_absorb_backing_files(overlay, path, e) : rc;
+}
+
+static int create_test_overlays(struct store *s, const struct layer *l, const char *folder, char **out_xml,
+                                struct err *e)
 {
     struct placed_disk *to = calloc(DELTA_DISKS_MAX, sizeof *to);
     const char *from = store_domain_xml_for_layer(s, l);
@@ -98,8 +132,12 @@ static int create_test_overlays(const struct store *s, const struct layer *l, co
         test_image_path(folder, to[i].name, to[i].path);
         store_image_path(s, &l->disk[i], below);
         rc = image_create(to[i].path, l->disk[i].size, below, e);
+        rc = rc == RC_OK ? put_overlay_directly_on_device(s, l, &l->disk[i], to[i].path, e) : rc;
     }
     rc = rc == RC_OK ? store_sanitize_definition(from, to, l->disks, out_xml, e) : rc;
+    if (rc == RC_OK && store_is_on_devices(s)) {
+        rc = store_put_devices_in_definition(s, l, true, out_xml, e);
+    }
     free(to);
     return rc;
 }
@@ -124,6 +162,9 @@ int store_create_test_copy(struct store *s, uint64_t point, const char *folder, 
     rc = rc == RC_OK ? find_recovery_point_layer(s, point, &l, e) : rc;
     if (rc == RC_OK && (folder[0] != '/' || strlen(folder) >= STORE_PATH - 64)) {
         rc = err_set(e, RC_BAD_INPUT, "'%.200s' is not a valid directory for a test copy", folder);
+    }
+    if (rc == RC_OK && store_is_on_devices(s) && s->wanted != WANTED_NOT) { /* it needs the devices */
+        rc = err_set(e, RC_BUSY, "a planned failover of VM '%s' to this site is in progress (H1)", s->name);
     }
     if (rc == RC_OK && (s->tests == STORE_TESTS_MAX || find_test_copy_index(s, folder) >= 0)) {
         rc = err_set(e, RC_REFUSED,
@@ -190,28 +231,66 @@ int store_delete_test_copy(struct store *s, const char *folder, struct err *e)
 
 /* ---- failover ---- */
 
-static int create_failover_layer(struct store *s, const struct layer *base_layer, struct err *e)
+static int create_failover_overlays(struct store *s, const struct layer *base_layer, struct layer *own,
+                                    struct err *e)
 {
-    struct layer *own = calloc(1, sizeof *own);
-    char path[STORE_PATH], below[64];
-    const char *xml = store_domain_xml_for_layer(s, base_layer);
+    char path[STORE_PATH], below[STORE_PATH];
     int rc = RC_OK;
 
-    if (own == NULL || (xml != NULL && (own->xml = strdup(xml)) == NULL)) {
-        layer_free(own);
-        return err_set(e, RC_NO_MEMORY, "out of memory");
-    }
-    own->at = base_layer->at;
     own->disks = base_layer->disks;
     for (unsigned i = 0; i < base_layer->disks && rc == RC_OK; i++) {
         own->disk[i] = base_layer->disk[i];
         own->disk[i].below = true;
         own->disk[i].image = s->has->image++;
         store_image_path(s, &own->disk[i], path);
-        (void)snprintf(below, sizeof below, "%s.%u.qcow2", base_layer->disk[i].name,
-                       base_layer->disk[i].image);
+        store_backing_name(s, &base_layer->disk[i], below);
         rc = image_create(path, base_layer->disk[i].size, below, e);
     }
+    return rc;
+}
+
+/* The VM will write to the devices, which ends all test copies and all other points. The layers that remain
+ * are merged after the failover has been recorded. */
+static int release_devices_for_vm(struct store *s, const struct layer *base_layer, struct layer *own,
+                                  struct err *e)
+{
+    struct store_index *h = s->has;
+    int rc = RC_OK;
+
+    while (s->tests > 0 && rc == RC_OK) {
+        struct test_copy t = h->test[0];
+
+        rc = store_delete_test_copy(s, t.folder, e);
+    }
+    /* A device that cannot be used must stop the failover while it can still be cancelled. */
+    rc = rc == RC_OK ? store_activate_devices(s, e) : rc;
+    if (rc != RC_OK) {
+        return rc;
+    }
+    store_delete_unused_files(s); /* deltas of the dropped points would count as pending */
+    own->coming = s->newest > s->coming ? s->newest : s->coming;
+    while (h->layer[h->layers - 1] != base_layer) {
+        store_drop_layer(s, h->layers - 1);
+    }
+    for (unsigned i = 0; i < h->layers; i++) {
+        h->layer[i]->at.kept = false;
+    }
+    return RC_OK;
+}
+
+static int create_failover_layer(struct store *s, const struct layer *base_layer, struct err *e)
+{
+    struct layer *own = calloc(1, sizeof *own);
+    const char *xml = store_domain_xml_for_layer(s, base_layer);
+    int rc;
+
+    if (own == NULL || (xml != NULL && (own->xml = strdup(xml)) == NULL)) {
+        layer_free(own);
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    own->at = base_layer->at;
+    rc = store_is_on_devices(s) ? release_devices_for_vm(s, base_layer, own, e)
+                                : create_failover_overlays(s, base_layer, own, e);
     if (rc != RC_OK) {
         layer_free(own);
         return rc;
@@ -227,7 +306,7 @@ static int create_failover_layer(struct store *s, const struct layer *base_layer
 
 static int build_failover_definition(const struct store *s, char **xml, struct err *e)
 {
-    const struct layer *own = s->has->own;
+    const struct layer *own = layer_of_running_vm(s);
     struct placed_disk *to = calloc(DELTA_DISKS_MAX, sizeof *to);
     int rc;
 
@@ -238,9 +317,18 @@ static int build_failover_definition(const struct store *s, char **xml, struct e
         to[i].name = own->disk[i].name;
         store_image_path(s, &own->disk[i], to[i].path);
     }
-    rc = store_sanitize_definition(own->xml, to, own->disks, xml, e);
+    rc = store_sanitize_definition(s->has->own->xml, to, own->disks, xml, e);
     free(to);
-    return rc;
+    return rc == RC_OK && store_is_on_devices(s) ? store_put_devices_in_definition(s, own, false, xml, e)
+                                                 : rc;
+}
+
+/* No VM gets the definition before the merge is complete, so a repeated call never overwrites its data. */
+static int finish_failover(struct store *s, char **xml, struct err *e)
+{
+    int rc = store_is_on_devices(s) ? store_merge_unneeded_layers(s, e) : RC_OK;
+
+    return rc == RC_OK ? build_failover_definition(s, xml, e) : rc;
 }
 
 int store_fail_over_to_point(struct store *s, uint64_t point, char **xml, struct err *e)
@@ -253,7 +341,7 @@ int store_fail_over_to_point(struct store *s, uint64_t point, char **xml, struct
             return err_set(e, RC_REFUSED, "VM '%s' was already failed over to recovery point %" PRIu64,
                            s->name, s->has->own->at.point);
         }
-        return build_failover_definition(s, xml, e);
+        return finish_failover(s, xml, e);
     }
     rc = rc == RC_OK ? store_flush(s, e) : rc;
     rc = rc == RC_OK ? find_recovery_point_layer(s, point, &l, e) : rc;
@@ -267,7 +355,7 @@ int store_fail_over_to_point(struct store *s, uint64_t point, char **xml, struct
     }
     store_rebuild_recovery_point_list(s);
     store_delete_unused_files(s);
-    return build_failover_definition(s, xml, e);
+    return finish_failover(s, xml, e);
 }
 
 static int check_images_unused(const struct store *s, const struct layer *failover_layer, struct err *e)
@@ -290,7 +378,7 @@ static int check_images_unused(const struct store *s, const struct layer *failov
 static int recreate_missing_overlays(const struct store *s, const struct layer *failover_layer, struct err *e)
 {
     const struct layer *l = store_find_layer_for_point(s, failover_layer->at.point);
-    char path[STORE_PATH], below[64];
+    char path[STORE_PATH], below[STORE_PATH];
     int rc = RC_OK;
 
     for (unsigned i = 0; i < failover_layer->disks && rc == RC_OK; i++) {
@@ -298,7 +386,7 @@ static int recreate_missing_overlays(const struct store *s, const struct layer *
 
         store_image_path(s, &failover_layer->disk[i], path);
         if (base != NULL && access(path, F_OK) < 0 && errno == ENOENT) {
-            (void)snprintf(below, sizeof below, "%s.%u.qcow2", base->name, base->image);
+            store_backing_name(s, base, below);
             rc = image_create(path, failover_layer->disk[i].size, below, e);
         }
     }
@@ -307,17 +395,13 @@ static int recreate_missing_overlays(const struct store *s, const struct layer *
 
 /* The overlays that the VM wrote to after the failover are kept as an incomplete point, which the next
  * replication completes. Points newer than the one that the VM failed over to are dropped. */
-int store_revert_to_replica(struct store *s, struct err *e)
+static int revert_overlays(struct store *s, struct err *e)
 {
     struct store_index *h = s->has;
     struct layer *own = h->own;
     uint64_t highest = 0;
-    int rc;
+    int rc = check_images_unused(s, own, e);
 
-    if (own == NULL || s->lock < 0 || h->lost) {
-        return store_check_writable(s, e);
-    }
-    rc = check_images_unused(s, own, e);
     rc = rc == RC_OK ? recreate_missing_overlays(s, own, e) : rc;
     if (rc != RC_OK) {
         return rc;
@@ -331,8 +415,62 @@ int store_revert_to_replica(struct store *s, struct err *e)
     own->at = (struct store_point){.point = 0};
     h->layer[h->layers++] = own;
     h->own = NULL;
-    s->state = STORE_RECEIVING;
-    rc = store_save_index(s, e);
+    return RC_OK;
+}
+
+/* Keeps those of the layer's disks whose images still exist: a storage migration deletes the devices. */
+static int drop_deleted_devices(const struct store *s, struct layer *l, struct err *e)
+{
+    unsigned kept = 0;
+
+    for (unsigned i = 0; i < l->disks; i++) {
+        uint64_t bytes = l->disk[i].size;
+        int rc = l->disk[i].device ? store_get_device_size(s, &l->disk[i], &bytes, e) : RC_OK;
+
+        if (rc == RC_OK && l->disk[i].device && bytes > 0) {
+            rc = store_check_device_unused(s, &l->disk[i], e);
+        }
+        if (rc != RC_OK) {
+            return rc;
+        }
+        if (bytes >= l->disk[i].size) {
+            l->disk[kept++] = l->disk[i];
+        }
+    }
+    l->disks = kept;
+    return RC_OK;
+}
+
+/* The devices that the VM wrote to become an incomplete point. No complete point remains. */
+static int revert_devices(struct store *s, struct err *e)
+{
+    struct store_index *h = s->has;
+    int rc = store_merge_unneeded_layers(s, e); /* in case the failover was interrupted */
+
+    rc = rc == RC_OK ? drop_deleted_devices(s, h->layer[0], e) : rc;
+    if (rc != RC_OK) {
+        return rc;
+    }
+    h->layer[0]->at = (struct store_point){.point = 0};
+    h->layer[0]->coming = h->own->coming + 1; /* point numbers are never reused */
+    h->layer[0]->parts = 1;
+    layer_free(h->own);
+    h->own = NULL;
+    return RC_OK;
+}
+
+int store_revert_to_replica(struct store *s, struct err *e)
+{
+    int rc;
+
+    if (s->has->own == NULL || s->lock < 0 || s->has->lost) {
+        return store_check_writable(s, e);
+    }
+    rc = store_is_on_devices(s) ? revert_devices(s, e) : revert_overlays(s, e);
+    if (rc == RC_OK) {
+        s->state = STORE_RECEIVING;
+        rc = store_save_index(s, e);
+    }
     if (rc != RC_OK) {
         store_reload_index(s);
         return rc;
@@ -377,22 +515,43 @@ static int get_image_format_and_allocated_size(const char *file, const char **fo
     return rc;
 }
 
-static int convert_seed_to_qcow2(const struct store *s, const char *source_path, const char *format,
-                                 const char *target_path, struct err *e)
+static int get_seed_size(const char *source_path, const char *format, uint64_t *bytes, struct err *e)
 {
-    uint64_t bytes = 0;
-    bool known = true;
-    int rc = format == NULL ? get_image_format_and_allocated_size(source_path, &format, &bytes, e)
-                            : image_virtual_size(source_path, format, &bytes, &known, e);
+    bool known;
+    int rc = image_virtual_size(source_path, format, bytes, &known, e);
 
-    if (rc == RC_OK && !known) {
-        rc = err_set(e, RC_FAILED, "qemu-img did not report the size of disk '%s'", source_path);
-    }
+    return rc == RC_OK && (!known || *bytes == 0)
+               ? err_set(e, RC_FAILED, "qemu-img did not report the size of disk '%s'", source_path)
+               : rc;
+}
+
+/* Creates the image `to` from the seed, and sets its size. */
+static int convert_seed_to_qcow2(const struct store *s, const char *source_path, const char *format,
+                                 struct layer_disk *to, struct err *e)
+{
+    char path[STORE_PATH];
+    uint64_t bytes = 0;
+    struct qcow2 q = {.size = 0};
+    int rc = format == NULL ? get_image_format_and_allocated_size(source_path, &format, &bytes, e)
+                            : get_seed_size(source_path, format, &bytes, e);
+    const char *const args[] = {"qemu-img", "convert", "-q",        "-f", format,
+                                "-O",       "qcow2",   source_path, path, NULL};
+
+    store_image_path(s, to, path);
     rc = rc == RC_OK ? store_check_quota_and_space(s, bytes, e) : rc;
-    return rc != RC_OK ? rc
-                       : program_run((const char *const[]){"qemu-img", "convert", "-q", "-f", format, "-O",
-                                                           "qcow2", source_path, target_path, NULL},
-                                     e);
+    rc = rc == RC_OK ? program_run(args, e) : rc;
+    rc = rc == RC_OK ? qcow2_read_header(path, &q, e) : rc;
+    to->size = q.size;
+    return rc;
+}
+
+static int copy_seed_to_device(struct store *s, const char *source_path, const char *format,
+                               struct layer_disk *to, struct err *e)
+{
+    int rc = format == NULL ? detect_standalone_image_format(source_path, &format, e) : RC_OK;
+
+    rc = rc == RC_OK ? get_seed_size(source_path, format, &to->size, e) : rc;
+    return rc == RC_OK ? store_copy_to_device(s, to, source_path, format, e) : rc;
 }
 
 /* Returns the top layer of images if its point is still incomplete, and otherwise adds a new top layer. */
@@ -406,13 +565,12 @@ static struct layer *ensure_unfinished_layer(const struct store *s)
     return l;
 }
 
-static int register_precopied_disk_image(struct store *s, const char *name, uint32_t image_number,
-                                         uint64_t size, struct err *e)
+static int register_precopied_disk_image(struct store *s, const struct layer_disk *image, struct err *e)
 {
     struct layer *l = ensure_unfinished_layer(s);
     unsigned i = 0;
 
-    while (l != NULL && i < l->disks && strcmp(l->disk[i].name, name) != 0) {
+    while (l != NULL && i < l->disks && strcmp(l->disk[i].name, image->name) != 0) {
         i++;
     }
     if (l == NULL) {
@@ -423,8 +581,7 @@ static int register_precopied_disk_image(struct store *s, const char *name, uint
                        "cannot add a disk: the replica already has the maximum number of disks");
     }
     l->disks += i == l->disks;
-    l->disk[i] = (struct layer_disk){.size = size, .image = image_number};
-    (void)snprintf(l->disk[i].name, sizeof l->disk[i].name, "%s", name);
+    l->disk[i] = *image;
     l->coming++; /* a new point number, so that a transfer begun before the seeding is refused */
     l->parts = 1;
     return store_save_index(s, e);
@@ -445,8 +602,6 @@ int store_seed_disk_from_trusted_file(struct store *s, const char *disk, const c
                                       struct err *e)
 {
     struct layer_disk to = {.size = 0};
-    char path[STORE_PATH];
-    struct qcow2 q;
     int rc = store_check_writable(s, e);
 
     if (rc == RC_OK && s->newest != 0) {
@@ -464,10 +619,10 @@ int store_seed_disk_from_trusted_file(struct store *s, const char *disk, const c
     }
     to.image = s->has->image++;
     (void)snprintf(to.name, sizeof to.name, "%s", disk);
-    store_image_path(s, &to, path);
-    rc = convert_seed_to_qcow2(s, file, format, path, e);
-    rc = rc == RC_OK ? qcow2_read_header(path, &q, e) : rc;
-    rc = rc == RC_OK ? register_precopied_disk_image(s, disk, to.image, q.size, e) : rc;
+    to.device = store_disk_needs_device(s, disk);
+    rc = to.device ? copy_seed_to_device(s, file, format, &to, e)
+                   : convert_seed_to_qcow2(s, file, format, &to, e);
+    rc = rc == RC_OK ? register_precopied_disk_image(s, &to, e) : rc;
     if (rc != RC_OK) {
         store_reload_index(s);
     }
@@ -541,23 +696,16 @@ static int check_replica_can_move(const struct store *s, const char *volume, con
     if (rc != RC_OK) {
         return rc;
     }
+    if (store_is_on_devices(s)) {
+        return err_set(e, RC_REFUSED, "a replica on LVM or Ceph cannot be moved");
+    }
     if (!volume_is_mounted(volume)) {
         return err_set(e, RC_REFUSED, "no directory volume is mounted at '%.200s' on this host", volume);
     }
     if (strcmp(s->folder, new_replica_dir) == 0) {
         return err_set(e, RC_REFUSED, "the replica of VM '%s' is already on the target volume", s->name);
     }
-    if (s->tests > 0) {
-        (void)err_set(e, RC_REFUSED, "a test copy of VM '%s' is using the replica", s->name);
-        err_hint(
-            e, "stop the test (clusterctl replica test --end %s), or wait for the daily boot test to finish",
-            s->name);
-        return RC_REFUSED;
-    }
-    return s->wanted == WANTED_NOT
-               ? RC_OK
-               : err_set(e, RC_REFUSED, "a planned failover of VM '%s' to this site is in progress (H1)",
-                         s->name);
+    return store_check_not_in_use(s, e);
 }
 
 static int copy_replica_directory(const struct store *s, const char *to, struct err *e)

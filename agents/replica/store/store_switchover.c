@@ -12,10 +12,12 @@
 #include <unistd.h>
 
 #include "base/files.h"
+#include "base/program.h"
 #include "common/cleanup.h"
 #include "common/rc.h"
 #include "disk/state.h"
 #include "domain/domain.h"
+#include "replica/delta/disk.h"
 #include "replica/protocol/clock.h"
 #include "replica/store/store_impl.h"
 
@@ -105,13 +107,12 @@ static void delete_received_memory(struct store *s)
 /* ---- installing the memory after a failover ---- */
 
 /* Builds the path VOLUME/.clusterd/UUID.save, and creates its directory. */
-static int prepare_saved_state_path(const struct store *s, char out[STORE_PATH], struct err *e)
+static int prepare_saved_state_path(const struct store *s, const char *volume_path, char out[STORE_PATH],
+                                    struct err *e)
 {
-    const char *of_volume = strstr(s->folder, "/replicas/");
     int rc;
 
-    (void)snprintf(out, STORE_PATH, "%.*s" PLACE, of_volume != NULL ? (int)(of_volume - s->folder) : 0,
-                   s->folder);
+    (void)snprintf(out, STORE_PATH, "%s" PLACE, volume_path);
     rc = files_mkdirs(out, 0711, e);
     (void)snprintf(out + strlen(out), STORE_PATH - strlen(out), "/%s.save", s->uuid);
     return rc;
@@ -165,7 +166,30 @@ static bool is_saved_state_installed(const struct store *s, const char *save_fil
            strtoull(st.tag, NULL, 10) == s->wish;
 }
 
-int store_install_received_memory(struct store *s, const char *xml, uint64_t *saved_state_tag, struct err *e)
+/* Renames the file, or copies it if `to` is on another volume. `to` appears only when it is complete. */
+static int move_file(const char *from, const char *to, struct err *e)
+{
+    char copy[STORE_PATH + 8];
+    int rc;
+
+    if (rename(from, to) == 0) {
+        return RC_OK;
+    }
+    if (errno != EXDEV) {
+        return err_set(e, RC_IO, "cannot move '%s' to '%s': %s", from, to, strerror(errno));
+    }
+    (void)snprintf(copy, sizeof copy, "%s.tmp", to);
+    rc = program_run((const char *const[]){"cp", "-p", "--reflink=auto", "--", from, copy, NULL}, e);
+    rc = rc == RC_OK ? image_sync(copy, e) : rc;
+    if (rc == RC_OK && (rename(copy, to) < 0 || unlink(from) < 0)) {
+        rc = err_set(e, RC_IO, "cannot move '%s' to '%s': %s", from, to, strerror(errno));
+    }
+    (void)unlink(copy);
+    return rc;
+}
+
+int store_install_received_memory(struct store *s, const char *volume_path, const char *xml,
+                                  uint64_t *saved_state_tag, struct err *e)
 {
     char path[STORE_PATH], place[STORE_PATH];
     CLEANUP(state_fini) struct state st = {0};
@@ -176,16 +200,14 @@ int store_install_received_memory(struct store *s, const char *xml, uint64_t *sa
         return RC_OK;
     }
     memory_file_path(s, "", path);
-    rc = prepare_saved_state_path(s, place, e);
+    rc = prepare_saved_state_path(s, volume_path, place, e);
     if (rc != RC_OK || access(path, F_OK) < 0) {
         *saved_state_tag = rc == RC_OK && is_saved_state_installed(s, place) ? s->wish : 0;
         return rc;
     }
     rc = fill_saved_state_meta(s, path, xml, &st, e);
     rc = rc == RC_OK ? write_saved_state_metadata(&st, place, e) : rc;
-    if (rc == RC_OK && rename(path, place) < 0) {
-        rc = err_set(e, RC_IO, "cannot move '%s' to '%s': %s", path, place, strerror(errno));
-    }
+    rc = rc == RC_OK ? move_file(path, place, e) : rc;
     *saved_state_tag = rc == RC_OK ? s->wish : 0;
     return rc;
 }

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -35,6 +36,20 @@
 #define PART_OF_TIME 100
 #define LEAST_MS     5000
 
+/* Returns the size of the device that the file stands for, or 0 if it is another kind of file. */
+static uint64_t recorded_device_size(int folder_fd, const char *name)
+{
+    const char *suffix = strrchr(name, '.');
+    AUTO_CLOSE int fd = -1;
+    char text[24] = "";
+
+    if (suffix == NULL || strcmp(suffix, STORE_DEVICE_SUFFIX) != 0) {
+        return 0;
+    }
+    fd = openat(folder_fd, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    return fd >= 0 && read(fd, text, sizeof text - 1) > 0 ? strtoull(text, NULL, 10) : 0;
+}
+
 static uint64_t directory_size(int parent_fd, const char *name)
 {
     int fd = openat(parent_fd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
@@ -49,6 +64,7 @@ static uint64_t directory_size(int parent_fd, const char *name)
             continue;
         }
         sum += S_ISDIR(st.st_mode) ? directory_size(fd, f->d_name) : (uint64_t)st.st_blocks * 512;
+        sum += recorded_device_size(fd, f->d_name);
     }
     return sum;
 }
@@ -107,7 +123,7 @@ int store_check_volume_space(const struct store *s, uint64_t bytes, struct err *
     return RC_REFUSED;
 }
 
-int store_check_quota_and_space(const struct store *s, uint64_t bytes, struct err *e)
+int store_check_quota(const struct store *s, uint64_t bytes, struct err *e)
 {
     uint64_t takes = s->limit != 0 ? get_and_increase_site_usage(s, bytes) : 0;
 
@@ -119,7 +135,44 @@ int store_check_quota_and_space(const struct store *s, uint64_t bytes, struct er
                     "accept NAME --volume VOLUME --share SIZE");
         return RC_REFUSED;
     }
-    return store_check_volume_space(s, bytes, e);
+    return RC_OK;
+}
+
+int store_check_quota_and_space(const struct store *s, uint64_t bytes, struct err *e)
+{
+    int rc = store_check_quota(s, bytes, e);
+
+    return rc == RC_OK ? store_check_volume_space(s, bytes, e) : rc;
+}
+
+/* Checks that the devices can be created or enlarged for the delta's disks, and can take its data. */
+static int check_space_for_devices(const struct store *s, const struct delta_head *h, uint64_t data_bytes,
+                                   struct err *e)
+{
+    const struct layer *top = s->has->layers > 0 ? s->has->layer[s->has->layers - 1] : NULL;
+    uint64_t added = 0;
+    int rc;
+
+    for (unsigned i = 0; i < h->disks; i++) {
+        const struct layer_disk *known = layer_find_disk(top, h->disk[i].name);
+        uint64_t has = known != NULL ? known->size : 0;
+
+        if (store_disk_needs_device(s, h->disk[i].name) && h->disk[i].size > has) {
+            added += h->disk[i].size - has;
+        }
+    }
+    if (!store_is_on_devices(s) || (added == 0 && data_bytes < STORE_DUE_BYTES)) {
+        return RC_OK;
+    }
+    rc = store_check_device_space(s, added, data_bytes, e);
+    return rc == RC_OK ? store_check_quota(s, added, e) : rc;
+}
+
+/* Deltas are applied to devices without delay, so that the primary site learns of a storage failure. While
+ * a test copy exists, they are batched as usual, because its start must not race with a deactivation (D6). */
+static bool must_apply_immediately(const struct store *s)
+{
+    return store_is_on_devices(s) && s->tests == 0 && s->has->waitings > 0;
 }
 
 /* ---- the order of deltas ---- */
@@ -184,7 +237,7 @@ int store_prepare_delta_upload(struct store *s, uint64_t point, uint64_t base_po
     if (rc != RC_OK) {
         return rc;
     }
-    if (s->has->waitings == STORE_WAITING_MAX) { /* the queue is full, because an earlier apply failed */
+    if (s->has->waitings == STORE_WAITING_MAX || must_apply_immediately(s)) { /* an earlier apply failed */
         rc = store_flush(s, e);
         if (rc != RC_OK) {
             return rc;
@@ -274,6 +327,7 @@ static int validate_delta(const struct store *s, int fd, uint64_t point, uint32_
     rc = rc == RC_OK ? check_delta_order(s, h.point, h.base, h.part, e) : rc;
     rc = rc == RC_OK ? validate_delta_disks(&h, e) : rc;
     rc = rc == RC_OK ? validate_extents(r, &h, &w->bytes, e) : rc;
+    rc = rc == RC_OK ? check_space_for_devices(s, &h, w->bytes, e) : rc;
     return rc == RC_OK ? store_check_quota_and_space(s, w->bytes, e) : rc;
 }
 
@@ -351,5 +405,5 @@ bool store_should_apply_deltas(const struct store *s)
         }
         bytes += w->bytes;
     }
-    return bytes >= STORE_DUE_BYTES || s->has->waitings >= DUE_WAITING;
+    return bytes >= STORE_DUE_BYTES || s->has->waitings >= DUE_WAITING || must_apply_immediately(s);
 }

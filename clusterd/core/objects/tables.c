@@ -262,7 +262,12 @@ static const struct field site_fields[] = {
     {MEMBER(site, secret_hash)},
     {MEMBER(site, volume), .use = SETTING, .command = "site accept",
      .arg = {.option = "volume", .value = "VOLUME", .type = ARG_VOLUME, .key = "volume",
-             .help = "the volume that stores the replicas from this site (default: option default_volume)"}},
+             .help = "the directory, LVM or Ceph volume that stores the replicas from this site (default: "
+                     "option default_volume)"}},
+    {MEMBER(site, index_volume), .level = 8, .use = SETTING, .command = "site accept",
+     .arg = {.option = "index-volume", .value = "VOLUME", .type = ARG_VOLUME, .key = "index_volume",
+             .help = "with LVM or Ceph: the directory volume for the replicas' index and recovery points "
+                     "(default: the site's current one, or else the first)"}},
     {MEMBER(site, share), .use = SETTING, .command = "site accept",
      .arg = {.option = "share", .value = "SIZE", .type = ARG_SIZE, .key = "share",
              .help = "maximum space for the site's replicas, such as 500G (default: no limit)"}},

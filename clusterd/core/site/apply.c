@@ -1,6 +1,8 @@
 /* apply.c - applies the `site` commands, which register other clusters and pair with them. */
 #include "core/site/site.h"
 
+#include "core/volume/storage_driver.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -120,6 +122,62 @@ static void set_test_boot_results(struct site *site, uint32_t replica_count, uin
     text_copy(site->unproven_text, sizeof site->unproven_text, failure_text);
 }
 
+/* Checks the directory volume for the files of replicas whose disks are on the LVM or Ceph volume `disks`. */
+static int check_index_volume(struct apply *a, const struct volume *disks, const char *name)
+{
+    const struct volume *v = name != NULL ? state_volume(a->s, name) : NULL;
+    const struct site *other = site_storing_replicas_on_lvm(a->s, state_site(a->s, a->e->subject));
+
+    if (v == NULL || v->removing) {
+        (void)reject(a, RC_REFUSED,
+                     "replicas on volume '%s' also need a directory volume, for their index and recovery "
+                     "points",
+                     disks->name);
+        advise(a, "add a small shared directory (clusterctl volume add NAME --source DIRECTORY), then repeat "
+                  "the command");
+        return RC_REFUSED;
+    }
+    if (check_has_files(a, v) != 0 || check_shared(a, v) != 0) {
+        return a->out->rc;
+    }
+    if (storage_has_capabilities(disks, STORAGE_ACTIVATE) && other != NULL &&
+        strcmp(other->index_volume, v->name) != 0) {
+        (void)reject(a, RC_REFUSED,
+                     "all sites with replicas on LVM must have the same index volume, and site '%s' has "
+                     "volume '%s' (D6)",
+                     other->name, other->index_volume);
+        advise(a, "repeat the command with --index-volume %s", other->index_volume);
+        return RC_REFUSED;
+    }
+    return 0;
+}
+
+static int check_volume_can_store_replicas(struct apply *a, const struct volume *v)
+{
+    const char *index_volume = event_get(a->e, "index_volume");
+
+    if (a->s->level < REPLICA_DEVICES_LEVEL) {
+        return check_has_files(a, v) != 0 ? a->out->rc : check_shared(a, v);
+    }
+    if (volume_has_files(v) && index_volume != NULL) {
+        return reject(a, RC_USAGE, "--index-volume is only for LVM and Ceph, but volume '%s' holds files",
+                      v->name);
+    }
+    if (volume_has_files(v)) {
+        return check_shared(a, v);
+    }
+    /* The size of a directory of LUNs, unlike that of a volume group, is unknown. */
+    if (!storage_has_capabilities(v, STORAGE_CREATE) ||
+        (storage_has_capabilities(v, STORAGE_ACTIVATE) && v->online != 0 && v->size_bytes == 0)) {
+        (void)reject(a, RC_REFUSED,
+                     "volume '%s' cannot store replicas, because the cluster cannot create disks on it",
+                     v->name);
+        advise(a, "choose a directory volume, an LVM volume group or a Ceph pool: clusterctl volume list");
+        return RC_REFUSED;
+    }
+    return check_index_volume(a, v, index_volume);
+}
+
 int cmd_site_accept(struct apply *a)
 {
     const char *volume = event_get(a->e, "volume"), *hash = event_get(a->e, "param.hash");
@@ -133,7 +191,7 @@ int cmd_site_accept(struct apply *a)
         advise(a, "list the volumes: clusterctl volume list");
         return a->out->rc;
     }
-    if (check_has_files(a, v) != 0 || check_shared(a, v) != 0) {
+    if (check_volume_can_store_replicas(a, v) != 0) {
         return a->out->rc;
     }
     if (peer == NULL && !is_paired(site) && !is_sha256_hex(hash)) {
@@ -239,7 +297,24 @@ int cmd_site_report(struct apply *a)
 const struct site *site_storing_replicas_on_volume(const struct state *s, const char *volume)
 {
     for (unsigned i = 0; i < s->sites; i++) {
-        if (strcmp(s->site[i]->volume, volume) == 0) {
+        if (strcmp(s->site[i]->volume, volume) == 0 || strcmp(s->site[i]->index_volume, volume) == 0) {
+            return s->site[i];
+        }
+    }
+    return NULL;
+}
+
+const struct volume *site_directory_volume(const struct state *s, const struct site *site)
+{
+    return state_volume(s, site->index_volume[0] != '\0' ? site->index_volume : site->volume);
+}
+
+const struct site *site_storing_replicas_on_lvm(const struct state *s, const struct site *except)
+{
+    for (unsigned i = 0; i < s->sites; i++) {
+        const struct volume *v = state_volume(s, s->site[i]->volume);
+
+        if (s->site[i] != except && v != NULL && storage_has_capabilities(v, STORAGE_ACTIVATE)) {
             return s->site[i];
         }
     }

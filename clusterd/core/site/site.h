@@ -22,6 +22,7 @@
 #define REPLICA_POINTS_MAX     500
 #define REPLICA_ANY_DISK_LEVEL 7 /* below this level, only files on shared file systems are replicated */
 #define REPLICA_LIVE_LEVEL     7 /* the level for live failover; older nodes would pause the VM */
+#define REPLICA_DEVICES_LEVEL  8 /* the level for storing replicas on LVM and Ceph */
 /* The directory for temporary replication files on the host's own disk, used if no volume is suitable. No
  * volume can have this path, but the AppArmor rules for volumes match it. */
 #define REPLICA_LOCAL_SCRATCH "/var/lib/clusterd/volumes/.local"
@@ -49,8 +50,13 @@ int cmd_site_add(struct apply *a);
 int cmd_site_remove(struct apply *a);
 int cmd_site_pair(struct apply *a);
 int cmd_site_report(struct apply *a);
-/* Returns a site whose replicas are stored on the volume, or NULL. */
+/* Returns a site whose replicas are stored on the volume, wholly or in part, or NULL. */
 const struct site *site_storing_replicas_on_volume(const struct state *s, const char *volume);
+/* Returns the directory volume with the index of the site's replicas, or NULL if none are accepted. */
+const struct volume *site_directory_volume(const struct state *s, const struct site *site);
+/* Returns a site other than `except` whose replicas are stored on LVM, or NULL. All such sites have the same
+ * index volume, because it holds the lock for changes to their volume groups (D6). */
+const struct site *site_storing_replicas_on_lvm(const struct state *s, const struct site *except);
 
 /* ---- replica_apply.c ---- */
 

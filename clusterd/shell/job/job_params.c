@@ -13,6 +13,7 @@
 #include "core/vm/images.h"
 #include "core/network/network.h"
 #include "core/site/site.h"
+#include "core/volume/storage_driver.h"
 #include "core/volume/volume_identity.h"
 #include "shell/vm/images.h"
 
@@ -383,12 +384,28 @@ static void put_external_host_params(struct vm_call *c)
 
 /* ---- disks ---- */
 
+/* D6: replication changes its volume group without jobs, so there a job must also take a file lock. */
+static void put_lvm_lock_param(struct vm_call *c)
+{
+    for (unsigned i = 0; i < c->st->volumes; i++) {
+        const struct volume *v = c->st->volume[i];
+        const struct site *site = site_storing_replicas_on_volume(c->st, v->name);
+
+        if (site != NULL && storage_has_capabilities(v, STORAGE_ACTIVATE) &&
+            copy_involves_volume(c->vm->copy, v)) {
+            params_put(&c->param, VM_PARAM(lvm_lock_volume), "%s", site_directory_volume(c->st, site)->path);
+            return;
+        }
+    }
+}
+
 /* Passes what the agent needs to access the block devices and network disks of the VM's storage migration. */
 static void put_target_disk_access_params(struct vm_call *c)
 {
     char secrets[EVENT_VALUE_MAX], checked[TARGETS_MAX * 22];
     size_t len = 0;
 
+    put_lvm_lock_param(c);
     for (unsigned i = 0; i < c->st->volumes; i++) {
         const struct volume *v = c->st->volume[i];
 

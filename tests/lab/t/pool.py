@@ -15,7 +15,7 @@ PLANT = """set -e
 mkdir -p "/dev/$1" /run/lvm
 mount -t tmpfs none "/dev/$1"
 echo "/dev/$1.pool" >/run/lvm/pool
-for program in vgs lvs lvcreate lvremove lvchange; do ln -sf "$2" "/run/lvm/$program"; done
+for program in vgs lvs lvcreate lvextend lvremove lvchange; do ln -sf "$2" "/run/lvm/$program"; done
 mount --bind /run/lvm /usr/local/sbin"""
 
 
