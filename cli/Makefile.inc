@@ -34,6 +34,7 @@ libcli_a_SOURCES = \
 	cli/cmd/rule.c \
 	cli/cmd/seed.c \
 	cli/cmd/site.c \
+	cli/cmd/site_host.c cli/cmd/site_host.h \
 	cli/cmd/status.c \
 	cli/cmd/trial.c \
 	cli/cmd/update.c \
@@ -42,7 +43,7 @@ libcli_a_SOURCES = \
 	cli/cmd/vm_add.c \
 	cli/cmd/vm_console.c \
 	cli/cmd/vm_edit.c \
-	cli/cmd/volume.c \
+	cli/cmd/volume.c cli/cmd/volume.h \
 	cli/cmd/volume_agents.c cli/cmd/volume_agents.h \
 	cli/cmd/witness.c cli/cmd/witness.h \
 	cli/cmd/witness_place.c \

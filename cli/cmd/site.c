@@ -10,6 +10,7 @@
 #include "output/output.h"
 #include "replica/devices.h"
 #include "request/query.h"
+#include "site_host.h"
 
 #define KEY_MS          20000
 #define FINGERPRINT_LEN 64 /* a pairing key is FINGERPRINT-SECRET; this is the CA fingerprint's length */
@@ -139,6 +140,28 @@ static bool changes_setting(struct json_object *args, struct json_object *site, 
     return site != NULL && !out_is_null(args, key) && strcmp(out_text(args, key), out_text(site, key)) != 0;
 }
 
+/* Carries out --directory, and puts the resulting volume in `args`. */
+static int prepare_directory(struct cli *c, struct json_object *args)
+{
+    const char *directory = cli_value(c, "directory");
+    char volume[NAME_SIZE];
+    int rc;
+
+    if (directory == NULL) {
+        return cli_flag(c, "force") ? cli_refuse(c, RC_USAGE, NULL, "--force works only with --directory")
+                                    : 0;
+    }
+    if (cli_flag(c, "volume") || cli_flag(c, "index-volume")) {
+        return cli_refuse(c, RC_USAGE, NULL,
+                          "--directory cannot be combined with --volume or --index-volume");
+    }
+    rc = site_host_prepare(c, directory, volume);
+    if (rc == 0) {
+        put_text(args, "volume", volume);
+    }
+    return rc;
+}
+
 static int run_site_accept(struct cli *c)
 {
     AUTO_JSON struct json_object *args = client_args("site", c->arg[0], NULL);
@@ -149,7 +172,8 @@ static int run_site_accept(struct cli *c)
     int rc;
 
     query_fields(c, &site_type, args);
-    rc = query_get(c, "site list", NULL, &list, "list the sites");
+    rc = prepare_directory(c, args);
+    rc = rc != 0 ? rc : query_get(c, "site list", NULL, &list, "list the sites");
     site = find_site(list, c->arg[0]);
     known = !out_is_null(site, "authority");
     if (rc == 0 && (changes_setting(args, site, "volume") || changes_setting(args, site, "index_volume"))) {

@@ -8,6 +8,7 @@
 #include "common/units.h"
 #include "output/output.h"
 #include "request/query.h"
+#include "volume.h"
 #include "volume_agents.h"
 #include "request/wait.h"
 
@@ -142,7 +143,7 @@ static int refuse_owned(struct cli *c, const char *name, struct json_object *vol
 
 /* Each node mounts the volume by itself; waits until all have, or one says why it cannot. A drained host may
  * lack the storage, for it may be off its cables: it does not need it yet. */
-static int wait_online(struct cli *c, const char *name, struct json_object **volume)
+int volume_wait_until_online(struct cli *c, const char *name, struct json_object **volume)
 {
     long max = c->timeout_ms >= 0 ? c->timeout_ms : ONLINE_MAX_MS;
     size_t missing, active;
@@ -227,7 +228,7 @@ static int run_add(struct cli *c)
         return rc;
     }
     advice_print(c, "volume add", args);
-    rc = wait_online(c, c->arg[0], &volume);
+    rc = volume_wait_until_online(c, c->arg[0], &volume);
     if (rc == 0) {
         document = json_object_new_object();
         put_json(document, "volume", json_object_get(volume));

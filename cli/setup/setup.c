@@ -1,6 +1,7 @@
 #include "setup.h"
 
 #include "address.h"
+#include "core/event.h"
 #include "core/options.h"
 #include "host/ask.h"
 #include "next.h"
@@ -24,6 +25,7 @@ struct setup {
     struct json_object *new_networks; /* owned; the `network add` requests for --roles */
     char **host;                      /* owned, including the strings; this host is first */
     unsigned hosts;
+    bool quiet; /* do not print the result */
 };
 
 static bool add_host(struct setup *s, const char *host)
@@ -38,26 +40,36 @@ static bool add_host(struct setup *s, const char *host)
     return grown != NULL && s->hosts > 0;
 }
 
+/* Returns the summary of this host's corosync.conf, owned by the caller, or NULL if the host is in no
+ * cluster. */
+static struct json_object *read_own_membership(const char *host)
+{
+    AUTO_JSON struct json_object *request = json_tokener_parse("{\"topics\": [\"membership\"]}");
+    struct asked own = {.host = host, .way = ASK_HERE, .request = request};
+    struct json_object *conf;
+
+    ask_hosts_in_parallel("inspect", &own, 1, INSPECT_MS);
+    conf = out_get(out_get(own.result, "membership"), "corosync");
+    conf = out_bool(conf, "free") ? NULL : json_object_get(conf);
+    json_object_put(own.result);
+    return conf;
+}
+
 /* If this host already belongs to the named cluster, adds that cluster's other nodes. Used when no other
  * hosts were listed. */
 static bool add_existing_cluster_nodes(struct setup *s, const char *cluster)
 {
-    struct json_object *request = json_tokener_parse("{\"topics\": [\"membership\"]}"), *conf, *nodes;
-    struct asked own = {.host = s->host[0], .way = ASK_HERE, .request = request};
+    AUTO_JSON struct json_object *conf = read_own_membership(s->host[0]);
+    struct json_object *nodes = out_get(conf, "nodes");
     bool fine = true;
 
-    ask_hosts_in_parallel("inspect", &own, 1, INSPECT_MS);
-    conf = out_get(out_get(own.result, "membership"), "corosync");
-    nodes = out_get(conf, "nodes");
-    if (conf != NULL && !out_bool(conf, "free") && strcmp(out_text(conf, "cluster"), cluster) == 0) {
+    if (conf != NULL && strcmp(out_text(conf, "cluster"), cluster) == 0) {
         for (size_t i = 0; i < out_length(nodes) && fine; i++) {
             const char *name = out_text(json_object_array_get_idx(nodes, i), "name");
 
             fine = ask_is_local_host(name) || add_host(s, name);
         }
     }
-    json_object_put(own.result);
-    json_object_put(request);
     return fine;
 }
 
@@ -180,16 +192,17 @@ static int configure_cluster(struct cli *c, struct setup *s)
     }
     rc = rc != 0 ? rc : setup_address_set_and_wait_until_held(c);
     rc = rc != 0 ? rc : setup_roles_add_cluster_networks(c, s->new_networks);
-    if (rc == 0) {
+    if (rc == 0 && !s->quiet) {
         setup_print_result(c, &s->plan, &s->v.in, s->report, quorum);
     }
     json_object_put(quorum);
     return rc;
 }
 
-int setup_cluster(struct cli *c)
+static int run_setup(struct cli *c, bool quiet)
 {
-    struct setup s = {.report = json_object_new_array(), .new_networks = json_object_new_array()};
+    struct setup s = {
+        .quiet = quiet, .report = json_object_new_array(), .new_networks = json_object_new_array()};
     int rc = geteuid() == 0 ? collect_hosts(c, &s)
                             : cli_refuse(c, RC_DENIED, NULL, "you must be root to set up a cluster");
 
@@ -207,5 +220,35 @@ int setup_cluster(struct cli *c)
     free(s.host);
     json_object_put(s.report);
     json_object_put(s.new_networks);
+    return rc;
+}
+
+int setup_cluster(struct cli *c)
+{
+    return run_setup(c, false);
+}
+
+int setup_lone_host(struct cli *c)
+{
+    char name[256] = "", *words[] = {name};
+    struct cli step = *c; /* its options are those of `c`, so only --force applies */
+    AUTO_JSON struct json_object *conf = NULL;
+    int rc;
+
+    (void)gethostname(name, sizeof name - 1);
+    conf = read_own_membership(name);
+    name[strcspn(name, ".")] = '\0';
+    if (conf != NULL &&
+        (strcmp(out_text(conf, "cluster"), name) != 0 || out_length(out_get(conf, "nodes")) > 1)) {
+        return 0;
+    }
+    cli_note(c, "setting up this host as cluster '%s'", name);
+    step.arg = words;
+    step.args = 1;
+    rc = run_setup(&step, true);
+    c->client = step.client;
+    if (rc == 0) {
+        setup_wait_for_feature_level(c, FEATURE_LEVEL);
+    }
     return rc;
 }

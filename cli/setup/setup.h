@@ -9,6 +9,9 @@
 /* Implement `cluster setup` and `cluster join`. Both return 0, or the code of the printed error. */
 int setup_cluster(struct cli *c);
 int setup_join_host_to_cluster(struct cli *c);
+/* Runs `cluster setup` for this host alone, as a step of another command, and prints no result. The cluster
+ * is named after the host. Does nothing if the host is in a cluster that was not created this way. */
+int setup_lone_host(struct cli *c);
 
 /* The steps that `cluster setup` and `cluster join` share. */
 

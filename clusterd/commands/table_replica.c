@@ -13,10 +13,15 @@ const struct command site_commands[] = {
      .details = "NAME is the local name for the other cluster. The command prints a key, the command to run "
                 "on the other cluster, and the firewall rule that this cluster needs. The key is shown only "
                 "once, and only one cluster can use it.\n\n"
+                "With --directory, a host that is in no cluster first becomes a one-node cluster named after "
+                "the host, as with `clusterctl cluster setup`. If that is interrupted, run the command again.\n\n"
                 "Run the command again for an existing site to change --volume, --share, --prove and "
                 "--moves. See docs/replicas.md.",
      .arg = {{.word = "NAME", .type = ARG_NAME, .key = "site", .needed = ALWAYS},
              {.fields = &site_type},
+             {.option = "directory", .value = "DIRECTORY", .type = ARG_PATH,
+              .help = "instead of --volume: store the replicas in DIRECTORY, and add it as a volume"},
+             {.option = "force", .help = "with --directory: set up the host even if its validation fails"},
              /* Request members that clusterctl fills in. "hash" is the hash of the key that it generated
               * for the other site. "peer" is the fingerprint of that site's CA, from a configuration file. */
              {.key = "hash", .type = ARG_TEXT},
