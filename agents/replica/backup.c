@@ -471,6 +471,11 @@ static int assign_new_uuid_and_drop_macs(struct domain *d, struct err *e)
     return rc;
 }
 
+static bool is_disk_in_backup(void *restore, const struct domain_disk *k)
+{
+    return k->below == 0 && find_backup_image_of_disk(restore, k->target) != NULL;
+}
+
 /* Removes the disks that are not in the backup, such as host-local ones, from the definition. */
 static void drop_disks_not_in_backup(struct restore *r)
 {
@@ -492,11 +497,11 @@ static void drop_disks_not_in_backup(struct restore *r)
 
 /* Removes the disks' <auth> elements, because a network disk is restored as a file and needs no
  * credentials. */
-static void drop_disk_auth_elements(const struct restore *r)
+static void drop_disk_auth_elements(struct restore *r)
 {
     for (size_t i = 0; i < r->domain.n_disks; i++) {
         const struct domain_disk *k = &r->domain.disks[i];
-        xmlNode *auth = k->below == 0 && k->writable ? xml_child(k->node, "auth", true) : NULL;
+        xmlNode *auth = is_disk_in_backup(r, k) ? xml_child(k->node, "auth", true) : NULL;
 
         if (auth != NULL) {
             xml_remove_element(auth);
@@ -507,7 +512,7 @@ static void drop_disk_auth_elements(const struct restore *r)
 /* Builds the restored VM's definition, with new paths for its disks. */
 static int build_restored_definition(struct restore *r, struct err *e)
 {
-    struct domain_arrival to = {.folder = r->volume};
+    struct domain_arrival to = {.folder = r->volume, .is_copied = is_disk_in_backup, .context = r};
     char *xml = r->copy ? adapt_definition_to_site(r->xml, NULL, true, "", e) : strdup(r->xml);
     int rc = xml != NULL ? domain_load(xml, strlen(xml), "the definition in the backup", &r->domain, e)
                          : err_set(e, RC_NO_MEMORY, "out of memory");
@@ -612,7 +617,7 @@ static int restore_disk_images(struct restore *r, struct err *e)
     for (size_t i = 0; i < r->domain.n_disks && rc == RC_OK; i++) {
         const struct domain_disk *k = &r->domain.disks[i];
 
-        if (k->below == 0 && k->writable && find_backup_image_of_disk(r, k->target) != NULL) {
+        if (is_disk_in_backup(r, k)) {
             rc = restore_disk_image(r, k, e);
         }
     }

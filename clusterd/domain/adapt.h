@@ -33,6 +33,8 @@ struct domain_arrival {
     /* May be NULL. If the external host's image is a file that is already on a cluster volume, returns its
      * path on that volume. Otherwise returns NULL. */
     const char *(*shared)(void *context, const struct domain_disk *image);
+    /* May be NULL. Returns true if a read-only disk is copied too, like the writable ones. */
+    bool (*is_copied)(void *context, const struct domain_disk *read_only_disk);
     void *context;
 };
 

@@ -180,8 +180,9 @@ void adapt_imported_vm_definition(struct domain *d, const char *vm_name, const s
     for (size_t i = d->n_disks;
          i-- > 0;) { /* backwards: editing a disk frees the XML of its backing files, which follow it */
         const struct domain_disk *k = &d->disks[i];
+        bool arrives = k->writable || (in->is_copied != NULL && in->is_copied(in->context, k));
 
-        if (k->below == 0 && k->writable && k->source_node != NULL &&
+        if (k->below == 0 && arrives && k->source_node != NULL &&
             !point_disk_at_shared_files(d, k, in, change_log)) {
             assign_disk_path_on_target_volume(d, k, vm_name, in, change_log);
         }
