@@ -449,6 +449,30 @@ static void who_has_hung_listens_before_it_fences(void **state)
     kit_close(&k);
 }
 
+/* N2, A15: the node might have come back, but cannot say so while the ring is stalled. */
+static void no_grace_ends_while_no_majority_answers(void **state)
+{
+    const struct node *n;
+    struct kit k;
+
+    (void)state;
+    n = two_nodes(&k);
+    shell_view(k.sh, 1, 3, true, 3);
+    kit_pass(&k, 2000);
+    k.sh->replica.j->members.v[1].votes = 1; /* a majority now needs node 2, which answers nothing */
+    k.sh->replica.j->progress[0].stamp_ms = k.now;
+    for (unsigned i = 0; i < k.sh->deadlines.watches; i++) {
+        k.sh->deadlines.watched[i].due_ms = k.now + 100;
+    }
+    kit_pass(&k, 200);
+    assert_null(journal_entry_at(k.sh->replica.j, k.sh->replica.applied + 1));
+    assert_int_equal(n->state, NODE_GRACE);
+    k.sh->replica.j->members.v[1].votes = 0;
+    kit_pass(&k, 200);
+    assert_int_equal(n->state, NODE_UNCLEAN);
+    kit_close(&k);
+}
+
 /* A15: just before the grace ends, the coordinator reads the observer's message and then a late one of its
  * own. */
 static void a_late_own_message_does_not_hide_an_observer(void **state)
@@ -1456,6 +1480,7 @@ int main(void)
         cmocka_unit_test(a_daemon_that_only_observes_is_not_fenced),
         cmocka_unit_test(a_daemon_that_cannot_store_is_not_fenced),
         cmocka_unit_test(who_has_hung_listens_before_it_fences),
+        cmocka_unit_test(no_grace_ends_while_no_majority_answers),
         cmocka_unit_test(a_late_own_message_does_not_hide_an_observer),
         cmocka_unit_test(who_hangs_often_fences_all_the_same),
         cmocka_unit_test(who_has_hung_listens_before_it_gives_up),

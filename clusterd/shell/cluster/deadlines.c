@@ -7,6 +7,7 @@
 
 #define RETRY_RARE_MS  120000
 #define RETRY_FRESH_MS (RETRY_RARE_MS + 60000) /* the backoff restarts after this long without a retry */
+#define RING_POLL_MS   50
 #define WALL_CLOCK_MS  30000 /* how often a scheduled operation checks the wall clock, which may be set */
 
 void deadlines_fini(struct deadlines *dl)
@@ -188,6 +189,7 @@ static void rebuild_timers(struct deadlines *dl)
 
         if (old != NULL) {
             c.v[i].due_ms = old->due_ms;
+            c.v[i].expired_ms = old->expired_ms;
             c.v[i].put_off = old->put_off;
         }
     }
@@ -209,6 +211,21 @@ static bool postpone_until_scheduled_time(const struct deadlines *dl, struct dea
         return false;
     }
     w->due_ms = dl->base->now + (uint64_t)(left_ms < WALL_CLOCK_MS ? left_ms : WALL_CLOCK_MS);
+    return true;
+}
+
+/* Restarts the timer of a grace period, and returns true, until a majority has answered a message that was
+ * sent after the period ended. While the ring is stalled, a node cannot say that it is back (N2, A15). */
+static bool postpone_until_ring_works(const struct deadlines *dl, struct deadline_timer *w)
+{
+    if (w->kind != DL_GRACE) {
+        return false;
+    }
+    w->expired_ms = w->expired_ms != 0 ? w->expired_ms : dl->base->now;
+    if (journal_heard_ms(dl->local->j) >= w->expired_ms) {
+        return false;
+    }
+    w->due_ms = dl->base->now + RING_POLL_MS;
     return true;
 }
 
@@ -234,6 +251,7 @@ bool deadlines_propose_expired(struct deadlines *dl)
              * so that the host is not fenced for a crash loop, a full disk, or the daemon restart that
              * fixes them (A15). */
             w->due_ms = dl->base->now + dl->local->st->opt.restart_grace_ms;
+            w->expired_ms = 0;
             continue;
         }
         if (!w->put_off && w->due_ms < lease_catch_up_after_hang_end_ms(dl->lease)) {
@@ -241,7 +259,8 @@ bool deadlines_propose_expired(struct deadlines *dl)
             w->due_ms = lease_catch_up_after_hang_end_ms(dl->lease);
             w->put_off = true; /* only once, or a slow disk could postpone it forever */
         }
-        if (dl->base->now < w->due_ms || postpone_until_scheduled_time(dl, w)) {
+        if (dl->base->now < w->due_ms || postpone_until_scheduled_time(dl, w) ||
+            postpone_until_ring_works(dl, w)) {
             continue;
         }
         event_init(&e, EV_DEADLINE);

@@ -18,8 +18,9 @@ struct deadlines {
         enum deadline_kind kind;
         uint64_t id, n;
         uint64_t due_ms;
-        bool put_off; /* already postponed once because this daemon hung */
-    } * watched;      /* owned; sorted */
+        uint64_t expired_ms; /* when a grace period was first found to be over, or 0 */
+        bool put_off;        /* already postponed once because this daemon hung */
+    } * watched;             /* owned; sorted */
     unsigned watches;
     struct volume_backoff { /* backoff for a volume whose start on a node keeps failing */
         uint64_t id, at_ms;
