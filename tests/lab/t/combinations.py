@@ -45,6 +45,7 @@ REFUSED = {
     "uefi-tpm:external": "the TPM state cannot leave the cluster",
     "*-snapshot:external": "the snapshots would be lost",
     "no-disk:replica": "there is nothing to copy",
+    "no-disk:*quick": "no volume would hold the saved state",
     "no-disk:backup": "there is nothing to copy",
     "no-disk:*storage*": "nothing can move",
 }
