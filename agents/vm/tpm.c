@@ -25,6 +25,7 @@
 
 #define LOG_DIR      "/var/log/swtpm/libvirt/qemu" /* where libvirt puts its own swtpm logs */
 #define QEMU_DIR     "/var/lib/libvirt/qemu"       /* owned by the user that libvirt runs QEMU as */
+#define CA_DIR       "/var/lib/swtpm-localca"
 #define ARGS_MAX     24
 #define CTRL_FD      3
 #define LOG_FD       4 /* must match QEMU_TPM_LOG */
@@ -190,6 +191,22 @@ static int spawn_detached(const char *const *args, struct owner who, int control
 
 /* ---- the TPM ---- */
 
+/* The first swtpm_setup on a host creates a certificate authority, without syncing it. A power failure would
+ * leave its key empty, and the host could never create a TPM again. */
+static void sync_certificate_authority(void)
+{
+    AUTO_CLOSEDIR DIR *dir = opendir(CA_DIR);
+    const struct dirent *entry;
+
+    while (dir != NULL && (entry = readdir(dir)) != NULL) {
+        AUTO_CLOSE int fd = openat(dirfd(dir), entry->d_name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+
+        if (fd >= 0) {
+            (void)fsync(fd);
+        }
+    }
+}
+
 int tpm_create_state(const struct domain *d, const char *state_dir, struct err *e)
 {
     static const char *const rest[] = {"--createek", "--create-ek-cert", "--create-platform-cert",
@@ -213,7 +230,9 @@ int tpm_create_state(const struct domain *d, const char *state_dir, struct err *
         add_arg(args, &n, rest[i]);
     }
     rc = chown_tpm_state(state_dir, who, e);
-    return rc == RC_OK ? run_as_user(args, who, d->name, e) : rc;
+    rc = rc == RC_OK ? run_as_user(args, who, d->name, e) : rc;
+    sync_certificate_authority();
+    return rc;
 }
 
 /* Creates the emulator's listening socket, accessible only to QEMU's user. Returns its descriptor, or
