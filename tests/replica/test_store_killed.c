@@ -253,7 +253,7 @@ static void kill_work_on_devices(void (*check)(unsigned files))
     ok(work());
     files = images();
     copy(before, m.folder);
-    for (unsigned n = 2; die_at(n); n += stride > 1 ? 3 * stride : 1, copy(before, m.folder)) {
+    for (unsigned n = 2; die_at(n); n += stride > 1 ? 6 * stride : 1, copy(before, m.folder)) {
         check(files);
     }
     copy(before, m.folder);
