@@ -172,9 +172,12 @@ static bool has_firmware_on_exclusive_volume(const struct state *s, const struct
 /* Whether the path at `at` in a domain XML belongs to an element that names a file other than a disk. */
 static bool is_non_disk_path(const char *xml, const char *at)
 {
-    static const char *const tags[] = {"<kernel", "<initrd", "<dtb", "<loader",      "<table",
-                                       "<entry",  "<rom",    "<log", "<source path", "<qemu:arg"};
+    static const char *const tags[] = {"<kernel", "<initrd", "<dtb", "<loader",  "<table",
+                                       "<entry",  "<rom",    "<log", "<qemu:arg"};
 
+    if (at - xml > 6 && strncmp(at - 6, "path=", 5) == 0) { /* the <source> of a serial port */
+        return true;
+    }
     while (at > xml && *at != '<') {
         at--;
     }
