@@ -33,6 +33,7 @@ RECORDS = re.compile(r"/\.clusterd/(?!.*\.save)[^/]*$|/replicas/.*(\.json|\.lock
 # Patterns of SHAPE:OPERATION, with the reason.
 REFUSED = {
     "paused:*live": "only a running VM migrates live",
+    "paused:storage-and-node": "only a running VM migrates live",
     "saved*:*live": "only a running VM migrates live",
     "saved*:exclusive-quick": "a saved VM has nothing to migrate; a drain moves its volume",
     "saved*:external": "only a running VM migrates live",
