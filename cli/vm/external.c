@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/image_list.h"
 #include "request/client.h"
 #include "host/libvirt.h"
 #include "output/output.h"
@@ -147,17 +148,39 @@ static struct json_object *survey_migration_destination(struct cli *c, const cha
     return report;
 }
 
+/* The cluster deletes a copied disk, but never a backing file, which could be a template (D3). */
+static void name_backing_files(struct cli *c, struct json_object *vm)
+{
+    struct json_object *args = client_args("uuid", out_text(vm, "uuid"), NULL);
+    AUTO_JSON struct json_object *record = NULL;
+    struct image_entry entry;
+
+    put_bool(args, "own", true);
+    record = request_without_printing_errors(c, "vm images", args);
+    for (const char *at = get_text(record, "images"); image_list_parse_next_entry(&at, &entry);) {
+        if (entry.kind == IMAGE_BACKING) {
+            cli_note(c,
+                     "%s: the backing file '%s' is kept; delete it afterwards if no VM on any host uses it",
+                     out_text(vm, "name"), out_clean(entry.path));
+        }
+    }
+}
+
 void external_prepare_outgoing_migration(struct cli *c)
 {
-    for (unsigned i = 0;
-         i < c->args && cli_flag(c, "to-host") && !cli_flag(c, "to-site") && can_prompt_user(c); i++) {
+    for (unsigned i = 0; i < c->args && cli_flag(c, "to-host") && !cli_flag(c, "to-site"); i++) {
         struct json_object *args = client_args("vm", c->arg[i], NULL);
         AUTO_JSON struct json_object *vm = NULL;
 
         put_bool(args, "xml", true);
         vm = request_without_printing_errors(c, "vm show", args);
-        json_object_put(survey_migration_destination(
-            c, c->arg[i], get_text(vm, "xml"), client_args("hypervisor", cli_value(c, "to-host"), NULL)));
+        if (vm != NULL) {
+            name_backing_files(c, vm);
+        }
+        if (can_prompt_user(c)) {
+            json_object_put(survey_migration_destination(
+                c, c->arg[i], get_text(vm, "xml"), client_args("hypervisor", cli_value(c, "to-host"), NULL)));
+        }
     }
 }
 

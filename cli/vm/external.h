@@ -17,7 +17,7 @@ bool external_prompt_network_mapping(struct cli *c, const char *vm, struct json_
  * still apply. */
 
 /* Before `vm migrate --to-host`, asks the operator to choose a replacement for each network that the
- * target host lacks. */
+ * target host lacks. Also names the backing files that will stay behind. */
 void external_prepare_outgoing_migration(struct cli *c);
 /* Before `vm add --from URI`, checks the VM's disks and networks with the agent's action `survey`, and
  * prompts for missing networks. Returns the agent's report (owned by the caller), or NULL. */

@@ -36,6 +36,7 @@ REFUSED = {
     "paused:storage-and-node": "only a running VM migrates live",
     "saved*:*live": "only a running VM migrates live",
     "saved*:exclusive-quick": "a saved VM has nothing to migrate; a drain moves its volume",
+    "paused:external": "only a running VM migrates live",
     "saved*:external": "only a running VM migrates live",
     "saved*:backup": "the disks are consistent only with the saved state",
     "uefi-tpm:exclusive-live": "both nodes would have to open the firmware's files",
@@ -44,6 +45,7 @@ REFUSED = {
     "boot-files:external": "only the kernel and the initrd are copied",
     "serial-log:external": "the external host lacks the log's directory",
     "uefi-tpm:external": "the TPM state cannot leave the cluster",
+    "read-only-disk:external": "libvirt copies only writable disks",
     "*-snapshot:external": "the snapshots would be lost",
     "no-disk:replica": "there is nothing to copy",
     "no-disk:*quick": "no volume would hold the saved state",
@@ -218,7 +220,8 @@ def export_and_apply(vm):
     vm.stop()
     vm.ctl("vm", "remove", vm.name)
     command(vm, "config", "apply", "/run/cluster.xml")
-    check("".join(vm.definition().split()) == "".join(definition.split()), "the definition has changed")
+    check("".join(vm.definition().split()) == "".join(definition.split()),
+          f"the definition has changed:\n{definition}\n{vm.definition()}")
     vm.stop()
 
 
