@@ -154,16 +154,16 @@ static void summarize_network_for_corosync_conf(struct cli *c, struct setup *s)
     }
 }
 
-/* K1: chooses no_quorum=keep for a new cluster. The built-in default stays `stop`, so that an upgrade
- * changes nothing. A failure is only a warning, because the cluster works. */
-static void keep_vms_running_without_quorum(struct cli *c)
+/* Chooses no_quorum=keep (K1) and faster recovery for a new cluster. The built-in defaults stay, so that an
+ * upgrade changes nothing. A failure is only a warning, because the cluster works. */
+static void set_options_of_new_cluster(struct cli *c)
 {
     AUTO_JSON struct json_object *result = NULL;
     struct json_object *args = json_object_new_object();
     struct err err = ERR_INIT;
 
     setup_wait_for_feature_level(c, KEEP_LEVEL);
-    put_json(args, "set", client_args("no_quorum", "keep", NULL));
+    put_json(args, "set", client_args("no_quorum", "keep", "starts_per_volume_max", "256", NULL));
     if (client_call(c, "option set", args, &result, &err) != 0) {
         cli_note(c,
                  "warning: a network outage will stop the VMs, because no_quorum=keep could not be set: %s",
@@ -188,7 +188,7 @@ static int configure_cluster(struct cli *c, struct setup *s)
     cli_note(c, "waiting for quorum");
     rc = setup_wait_for_nodes_and_quorum(c, &s->plan, &quorum);
     if (rc == 0 && s->plan.empty) {
-        keep_vms_running_without_quorum(c);
+        set_options_of_new_cluster(c);
     }
     rc = rc != 0 ? rc : setup_address_set_and_wait_until_held(c);
     rc = rc != 0 ? rc : setup_roles_add_cluster_networks(c, s->new_networks);

@@ -81,7 +81,9 @@
     X(rejoin_grace_ms, 120000, 0, 86400000, KEEP_LEVEL,                                                      \
       "with no_quorum=keep, the delay before fencing a node that is slow to return after an outage or "      \
       "still "                                                                                               \
-      "writes to the witness, in milliseconds; 0: no delay")
+      "writes to the witness, in milliseconds; 0: no delay")                                                 \
+    X(starts_per_volume_max, 0, 0, 65536, 8,                                                                 \
+      "limit to which starts_per_volume can rise while a file volume stays fast; 0: it never rises")
 /* X(field, default, "choice|choice", level, help) for words; the field holds the choice's number, from 0 */
 #define OPTION_WORDS(X)                                                                                      \
     X(no_quorum, 0, "stop|pause|reset|keep", 1,                                                              \

@@ -613,6 +613,8 @@ struct volume {
     uint32_t slow;       /* level 7: how often starts_per_volume is halved for its latency (order.c) … */
     uint32_t latency_ms; /* … and the latency that changed this last */
     uint32_t error_node; /* the node on which `error` occurred; 0 below level 8 */
+    /* Level 8: starts beyond starts_per_volume that fast writes have allowed in the current time window. */
+    uint32_t extra_starts;
     /* Derived: … that are being started from it, as the round of decisions counts them. */
     uint32_t booting;
 };

@@ -95,12 +95,9 @@ static void note_luns(struct apply *a, struct volume *v, uint32_t node)
 static void note_latency(struct apply *a, struct volume *v)
 {
     uint64_t ms = event_get_u64(a->e, "latency_ms", UINT64_MAX);
-    uint32_t slow = ms <= UINT32_MAX ? order_next_start_throttle_level(a->s, v, ms) : v->slow;
 
-    if (slow != v->slow) {
-        v->slow = slow;
-        v->latency_ms = (uint32_t)ms;
-        state_touch_cluster(a->s);
+    if (ms <= UINT32_MAX) {
+        order_apply_latency(a, v, (uint32_t)ms);
     }
 }
 

@@ -172,6 +172,7 @@ static const struct field volume_fields[] = {
     {MEMBER(volume, slow), .level = 7, .range = VOLUME_SLOW_MAX + 1},
     {MEMBER(volume, latency_ms), .level = 7},
     {MEMBER(volume, error_node), .level = 8, .range = NODES_MAX + 1},
+    {MEMBER(volume, extra_starts), .level = 8},
 };
 const struct object_type volume_type = {"volume add", volume_fields, sizeof volume_fields / sizeof volume_fields[0]};
 

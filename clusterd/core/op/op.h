@@ -152,9 +152,9 @@ uint32_t order_volume_start_delay_ms(const struct state *s, const struct volume 
 #define BOOT_MS 20000
 /* Returns how many VMs are allowed to start from the volume within BOOT_MS, or 0 if there is no limit. */
 uint32_t order_volume_start_limit(const struct state *s, const struct volume *v);
-/* Returns the new value of v->slow, the number of times that the volume's start limit is halved, after a
- * write with this latency. */
-uint32_t order_next_start_throttle_level(const struct state *s, const struct volume *v, uint64_t latency_ms);
+/* Whether a write with this latency lowers or raises that limit, and must therefore be recorded. */
+bool order_latency_changes_start_limit(const struct state *s, const struct volume *v, uint64_t latency_ms);
+void order_apply_latency(struct apply *a, struct volume *v, uint32_t latency_ms);
 /* Counts the VMs that are booting from each volume, at the start of a round of decisions. */
 void order_count_booting_vms_per_volume(const struct state *s);
 /* order_allows_start() says whether start_after and the volumes' start limits allow the VM to start now.

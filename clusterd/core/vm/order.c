@@ -10,6 +10,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/units.h"
 
@@ -323,13 +324,16 @@ uint32_t order_volume_start_limit(const struct state *s, const struct volume *v)
     uint32_t most = configured_start_limit(s),
              throttled = s->opt.start_latency_ms != 0 ? most >> v->slow : most;
 
+    if (most != 0 && s->opt.starts_per_volume_max > most && s->opt.start_latency_ms != 0 && v->slow == 0) {
+        return MIN(most + v->extra_starts, s->opt.starts_per_volume_max);
+    }
     return most != 0 && throttled == 0 ? 1 : throttled;
 }
 
 /* Returns the new value of v->slow, the number of times that the volume's start limit is halved. It
  * changes by one at most, and falls only if the latency is at most half of start_latency_ms, so that a
  * single write has little effect. */
-uint32_t order_next_start_throttle_level(const struct state *s, const struct volume *v, uint64_t latency_ms)
+static uint32_t next_throttle_level(const struct state *s, const struct volume *v, uint64_t latency_ms)
 {
     uint32_t limit_ms = s->level >= 7 && configured_start_limit(s) != 0 ? s->opt.start_latency_ms : 0;
 
@@ -337,6 +341,39 @@ uint32_t order_next_start_throttle_level(const struct state *s, const struct vol
         return v->slow + (v->slow < VOLUME_SLOW_MAX);
     }
     return limit_ms == 0 ? 0 : v->slow - (v->slow > 0 && latency_ms <= limit_ms / 2);
+}
+
+/* Returns the new value of v->extra_starts. It grows only while the allowed starts are all in use, so that
+ * the write was timed under their load. One slow write ends it. */
+static uint32_t next_extra_starts(const struct state *s, const struct volume *v, uint64_t latency_ms)
+{
+    uint32_t limit = order_volume_start_limit(s, v);
+
+    if (latency_ms > s->opt.start_latency_ms) {
+        return 0;
+    }
+    if (latency_ms > s->opt.start_latency_ms / 2 || s->opt.start_latency_ms == 0 || v->slow != 0 ||
+        limit == 0 || v->starts < limit || limit >= s->opt.starts_per_volume_max) {
+        return v->extra_starts;
+    }
+    return v->extra_starts + s->opt.starts_per_volume;
+}
+
+bool order_latency_changes_start_limit(const struct state *s, const struct volume *v, uint64_t latency_ms)
+{
+    return next_throttle_level(s, v, latency_ms) != v->slow ||
+           next_extra_starts(s, v, latency_ms) != v->extra_starts;
+}
+
+void order_apply_latency(struct apply *a, struct volume *v, uint32_t latency_ms)
+{
+    if (!order_latency_changes_start_limit(a->s, v, latency_ms)) {
+        return;
+    }
+    v->extra_starts = next_extra_starts(a->s, v, latency_ms);
+    v->slow = next_throttle_level(a->s, v, latency_ms);
+    v->latency_ms = latency_ms;
+    state_touch_cluster(a->s);
 }
 
 static int64_t start_window_remaining_ms(const struct state *s, const struct volume *v)
@@ -351,6 +388,7 @@ static int64_t start_window_remaining_ms(const struct state *s, const struct vol
 static void begin_start_count_window(struct apply *a, struct volume *v)
 {
     v->starts = count_running_starts(a->s, v);
+    v->extra_starts = 0;
     v->starts_since = a->index;
     v->starts_ms = a->s->time_ms;
 }

@@ -405,8 +405,7 @@ static bool has_changes_to_report(const struct volumes *vs, const struct volume 
     }
     return this_node_reports_volume_usage(vs, v) &&
            ((event_get(e, "latency_ms") != NULL &&
-             order_next_start_throttle_level(vs->local->st, v, event_get_u64(e, "latency_ms", 0)) !=
-                 v->slow) ||
+             order_latency_changes_start_limit(vs->local->st, v, event_get_u64(e, "latency_ms", 0))) ||
             measurement_differs_notably(v->size_bytes, size, size / 1024) ||
             free_space_differs(v->free_bytes, event_get_u64(e, "free_bytes", v->free_bytes), size));
 }
