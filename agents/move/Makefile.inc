@@ -2,6 +2,8 @@ libagents_a_SOURCES += \
 	agents/move/converge.c agents/move/converge.h \
 	agents/move/growing.c agents/move/growing.h \
 	agents/move/precopy.c agents/move/precopy.h \
+	agents/move/save_pace.c agents/move/save_pace.h \
+	agents/move/save_watch.c agents/move/save_watch.h \
 	agents/move/target.c agents/move/target.h \
 	agents/move/target_drivers.c \
 	agents/move/transport.c agents/move/transport.h
@@ -24,8 +26,10 @@ agents_VirtualMachine_SOURCES += \
 	agents/move/placeholder.h \
 	agents/move/placeholder_create.c \
 	agents/move/placeholder_plan.c \
+	agents/move/receive.c agents/move/receive.h \
 	agents/move/relocate.c agents/move/relocate.h \
 	agents/move/restore.c \
+	agents/move/restore_pipe.c agents/move/restore_pipe.h \
 	agents/move/reuse.c agents/move/reuse.h \
 	agents/move/route.c agents/move/route.h \
 	agents/move/save.c \

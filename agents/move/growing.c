@@ -21,6 +21,9 @@
 /* Offset of data_len (uint32_t, host byte order): the bytes between header and QEMU's data. */
 #define DATA_LEN_AT  20
 #define DATA_LEN_MAX (64u << 20)
+/* Offset of the format (uint32_t). Up to zstd, all formats are streams; the next one, "sparse", is not. */
+#define FORMAT_AT   28
+#define FORMAT_ZSTD 5
 
 static const char *const words[] = {"grows", "whole", "given-up"};
 
@@ -102,11 +105,11 @@ int growing_read_progress(const char *path, struct growing *g, struct err *e)
 }
 
 void growing_write_reader_reply(const char *progress_file_path, const char *save_id,
-                                enum growing_status reader_status)
+                                enum growing_status reader_status, uint64_t bytes_read)
 {
     _Alignas(GROWING_BLOCK) uint8_t block[GROWING_BLOCK];
     AUTO_CLOSE int fd = files_open(progress_file_path, O_WRONLY | O_DIRECT | O_NOFOLLOW | O_CLOEXEC);
-    struct growing reply = {.is = reader_status};
+    struct growing reply = {.is = reader_status, .bytes = bytes_read};
 
     if (fd >= 0) {
         (void)snprintf(reply.tag, sizeof reply.tag, "%s", save_id);
@@ -115,17 +118,12 @@ void growing_write_reader_reply(const char *progress_file_path, const char *save
     }
 }
 
-bool growing_read_reply(int progress_fd, const char *save_id, enum growing_status *reader_status)
+bool growing_read_reply(int progress_fd, const char *save_id, struct growing *reply)
 {
     _Alignas(GROWING_BLOCK) uint8_t block[GROWING_BLOCK];
-    struct growing reply;
 
-    if (pread(progress_fd, block, sizeof block, GROWING_BLOCK) != (ssize_t)sizeof block ||
-        growing_parse_progress(block, &reply) != RC_OK || strcmp(reply.tag, save_id) != 0) {
-        return false;
-    }
-    *reader_status = reply.is;
-    return true;
+    return pread(progress_fd, block, sizeof block, GROWING_BLOCK) == (ssize_t)sizeof block &&
+           growing_parse_progress(block, reply) == RC_OK && strcmp(reply->tag, save_id) == 0;
 }
 
 /* ---- the checksum ---- */
@@ -173,6 +171,17 @@ bool growing_mark_header_complete(uint8_t *data, size_t len)
     }
     memcpy(data, WHOLE, sizeof WHOLE - 1);
     return true;
+}
+
+bool growing_save_file_is_stream(const uint8_t *data, size_t len)
+{
+    uint32_t format;
+
+    if (growing_save_file_header_size(data, len) == 0 || memcmp(data, WHOLE, sizeof WHOLE - 1) != 0) {
+        return false;
+    }
+    memcpy(&format, data + FORMAT_AT, sizeof format);
+    return format <= FORMAT_ZSTD;
 }
 
 void growing_build_save_file_header(const char *domain_xml, const char *cpu_xml, struct buf *out)

@@ -4,7 +4,7 @@
  * In a separate progress file, the writer keeps a block with the number of bytes that have reached the
  * storage, and their checksum. The reader never reads further, because NFS writes pages in any order and a
  * hole would read as zeros. Both hosts bypass their page caches, which might be stale. In a second block,
- * the reader replies whether it is loading the memory. That reply affects only speed, not correctness.
+ * the reader replies how much it has loaded. That reply affects only speed, not correctness.
  */
 #ifndef CLUSTERD_AGENTS_GROWING_H
 #define CLUSTERD_AGENTS_GROWING_H
@@ -51,12 +51,12 @@ int growing_write_progress(int fd, const struct growing *g, struct err *e);
  * during a write. */
 int growing_read_progress(const char *path, struct growing *g, struct err *e);
 /* Called by the reader, to tell the writer through the progress file that its QEMU is loading the memory
- * (GROWING_ON), or never will. Errors are ignored. */
+ * (GROWING_ON) and has got `bytes_read` of the file, or never will. Errors are ignored. */
 void growing_write_reader_reply(const char *progress_file_path, const char *save_id,
-                                enum growing_status reader_status);
+                                enum growing_status reader_status, uint64_t bytes_read);
 /* Reads the reply through the descriptor from growing_create_progress_file(). Returns false if this save has
- * no reply yet. */
-bool growing_read_reply(int progress_fd, const char *save_id, enum growing_status *reader_status);
+ * no reply yet. A reader of an older release replies only once, with 0 bytes. */
+bool growing_read_reply(int progress_fd, const char *save_id, struct growing *reply);
 
 /* An incremental checksum. Over a whole file it equals the result of state_checksum(). */
 struct growing_sum;
@@ -68,6 +68,8 @@ struct hash growing_checksum_value(const struct growing_sum *s);
 /* Replaces libvirt's magic string for an incomplete save file with the one for a complete file. Returns
  * false if data starts with neither. */
 bool growing_mark_header_complete(uint8_t *data, size_t len);
+/* Whether the data starts with libvirt's header for a format that is written and read in one pass. */
+bool growing_save_file_is_stream(const uint8_t *data, size_t len);
 /* Appends the header of a complete save file of a running VM. cpu is the VM's <cpu> element, or "". */
 void growing_build_save_file_header(const char *domain_xml, const char *cpu_xml, struct buf *out);
 /* Returns the size of libvirt's header and domain XML, which precede QEMU's data, or 0 if the header is

@@ -6,6 +6,8 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -36,6 +38,7 @@
 #include "move/media.h"
 #include "move/precopy.h"
 #include "move/save_files.h"
+#include "move/save_watch.h"
 #include "move/warm.h"
 
 #define ABORTED_MS   200 /* time for libvirt to roll back an aborted save */
@@ -491,6 +494,11 @@ static bool save_memory_while_running(enum job_end *end)
 
     s.warm = (struct warm){.file = files.tmp, .most = used + used / 2, .saved = commit_saved_state_files};
     s.warm.until = ocf_now_ms() + ocf_left_ms() / 2; /* leaves time for a save with the VM paused */
+    if (ocf_bool("pause_first")) {
+        s.warm.pause_first = true;
+        s.warm.most = used;
+        s.warm.until = ocf_now_ms() + ocf_left_ms() * 3 / 4;
+    }
     if (rc == RC_OK && !has_free_space(s.warm.most, &room)) {
         rc = err_set(&e, RC_REFUSED,
                      "the VM must be paused while its memory is saved, because the volume has too little "
@@ -509,6 +517,45 @@ static bool save_memory_while_running(enum job_end *end)
     tell_target_node_save_result(false);
     (void)unlink(files.tmp);
     return false;
+}
+
+struct watched_save {
+    struct save_watch watch;
+    atomic_bool ended;
+};
+
+static void *run_watch_thread(void *arg)
+{
+    struct watched_save *w = arg;
+
+    while (!w->ended) {
+        if (!save_watch_advance(&w->watch, true)) {
+            ocf_sleep_ms(POLL_MS);
+        }
+    }
+    return NULL;
+}
+
+/* An ordinary (cold) save, for which libvirt pauses the guest. */
+static enum job_end save_memory_while_paused(void)
+{
+    struct watched_save w = {.ended = false};
+    long long remaining;
+    enum job_end end;
+    pthread_t watcher;
+    bool watched;
+
+    save_watch_init(&w.watch, files.tmp);
+    watched = pthread_create(&watcher, NULL, run_watch_thread, &w) == 0;
+    s.warm.stopped = s.state.was_running ? ocf_now_ms() : 0;
+    end = job_run(s.dom, call_libvirt_save, NULL, ocf_now_ms() + ocf_left_ms() * 3 / 4, &remaining);
+    w.ended = true;
+    if (watched) {
+        (void)pthread_join(watcher, NULL);
+    }
+    s.warm.summed = end == JOB_DONE && save_watch_finish(&w.watch, &s.warm.bytes, &s.warm.sum);
+    save_watch_fini(&w.watch);
+    return end;
 }
 
 /* Deletes old state files, because a running VM has no saved state (S7). Creates the progress file with
@@ -583,7 +630,6 @@ static int save_domain(void)
     struct err e = ERR_INIT;
     long began = ocf_now_ms();
     time_t since = time(NULL);
-    long long remaining;
     enum job_end end;
     int rc;
 
@@ -622,8 +668,7 @@ static int save_domain(void)
     }
     (void)snprintf(s.why, sizeof s.why, "cannot start a thread");
     if (!ocf_bool("warm") || !s.state.was_running || !save_memory_while_running(&end)) {
-        s.warm.stopped = s.state.was_running ? ocf_now_ms() : 0;
-        end = job_run(s.dom, call_libvirt_save, NULL, ocf_now_ms() + ocf_left_ms() * 3 / 4, &remaining);
+        end = save_memory_while_paused();
     }
     s.save_ms = ocf_now_ms() - began;
     return end == JOB_DONE ? commit_and_report_saved_state() : handle_failed_save(end, since);

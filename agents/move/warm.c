@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -21,6 +22,8 @@
 #include "base/virt.h"
 #include "vm/vm.h"
 #include "move/growing.h"
+#include "move/save_pace.h"
+#include "move/save_watch.h"
 
 #define X(s)      ((const xmlChar *)(s))
 #define POLL_MS   10
@@ -29,11 +32,13 @@
 #define PAUSE_MAX 1000
 #define EXIT_MS   2000 /* how long to wait for QEMU to exit if libvirtd died after signalling it */
 
+#define PAUSED_BACKLOG  (96u << 20)
 #define SLOW_MIB_S      32
 #define UNLIMITED_MIB_S ((unsigned long)(INT64_MAX >> 20)) /* libvirt's maximum */
 /* The save is slowed for at most this long while it waits for the target's reply, because a target that
  * runs an older release never replies. */
-#define SLOW_MAX_MS 3000
+#define SLOW_MAX_MS      3000
+#define TARGET_SILENT_MS 3000 /* a target that loads nothing for this long no longer slows the save */
 
 #if LIBVIR_CHECK_VERSION(8, 9, 0)
 #define UNDEFINE                                                                                             \
@@ -50,21 +55,22 @@ static struct {
     struct warm *w;
     char *xml; /* the snapshot's XML */
     atomic_bool begun, ended;
-    int file, told;
+    int told;
     struct growing g;
-    struct growing_sum *sum;
-    uint8_t *chunk;
-    uint8_t head[GROWING_BLOCK]; /* the file's first block, as it was added to the checksum */
-    bool failed;                 /* reporting progress to the target failed; the save continues */
-    bool suspended;
+    struct save_watch watch;
+    atomic_bool failed;  /* reporting progress to the target failed; the save continues */
     atomic_long stopped; /* ocf_now_ms() when the guest paused; 0: it runs */
-    uint64_t seen;
-    long began, pause_ms;
+    int qemu;            /* a pidfd */
+
+    /* For the thread that sets the speed. */
     atomic_bool copying; /* QEMU has begun to write the memory */
-    long slowed_at;      /* ocf_now_ms() when the save was slowed for the target; 0: not yet */
-    bool slow, replied, target_loads;
-    int qemu; /* a pidfd */
-} t = {.file = -1, .told = -1, .qemu = -1};
+    atomic_bool target_loads;
+    bool replied, suspended;
+    uint64_t loaded; /* bytes that the target has loaded, or 0 if unknown */
+    long began, pause_ms, copying_since, target_active_at;
+    unsigned long speed; /* the current limit in MiB/s */
+    struct save_pace pace;
+} t = {.told = -1, .qemu = -1, .speed = UNLIMITED_MIB_S};
 
 int warm_check_live_save_possible(const struct domain *live, struct err *e)
 {
@@ -86,52 +92,6 @@ int warm_check_live_save_possible(const struct domain *live, struct err *e)
 
 /* ---- reporting progress to the target ---- */
 
-static bool checksum_save_file_up_to(uint64_t end_offset)
-{
-    while (t.g.bytes < end_offset) {
-        uint64_t left = end_offset - t.g.bytes;
-        ssize_t n = pread(t.file, t.chunk, left < GROWING_CHUNK ? left : GROWING_CHUNK, (off_t)t.g.bytes);
-
-        if (n <= 0) {
-            return false;
-        }
-        if (t.g.bytes == 0) {
-            if (n < GROWING_BLOCK || !growing_mark_header_complete(t.chunk, (size_t)n)) {
-                return false;
-            }
-            memcpy(t.head, t.chunk, sizeof t.head);
-        }
-        growing_checksum_add_data(t.sum, t.chunk, (size_t)n);
-        t.g.bytes += (uint64_t)n;
-    }
-    t.g.sum = growing_checksum_value(t.sum);
-    return true;
-}
-
-/* Syncs the save file and adds its new data to the checksum. Unless the file is complete (`file_complete`),
- * leaves out its last GROWING_HELD bytes, so that the target does not load them yet. Returns false on
- * failure. */
-static bool sync_and_checksum_save_file(bool file_complete)
-{
-    uint64_t upto;
-    struct stat st;
-
-    if (t.file < 0) {
-        t.file = open(t.w->file, O_RDONLY | O_CLOEXEC);
-    }
-    if (t.file < 0) {
-        return !file_complete && errno == ENOENT;
-    }
-    if (fstat(t.file, &st) < 0 || fdatasync(t.file) < 0) {
-        return false;
-    }
-    t.seen = (uint64_t)st.st_size;
-    upto = file_complete            ? t.seen
-           : t.seen <= GROWING_HELD ? 0
-                                    : (t.seen - GROWING_HELD) / GROWING_BLOCK * GROWING_BLOCK;
-    return upto <= t.g.bytes ? upto == t.g.bytes || !file_complete : checksum_save_file_up_to(upto);
-}
-
 static void write_save_progress(enum growing_status status)
 {
     struct err e = ERR_INIT;
@@ -140,21 +100,6 @@ static void write_save_progress(enum growing_status status)
     t.g.beat++;
     if (growing_write_progress(t.told, &t.g, &e) != RC_OK) {
         t.failed = true;
-    }
-}
-
-/* Makes the save finish even if the guest dirties memory faster than the storage writes it: raises the
- * downtime limit, and finally pauses the guest. */
-static void force_save_to_converge(void)
-{
-    long now = ocf_now_ms();
-
-    if (!t.suspended && (t.seen > t.w->most || now > t.began + (t.w->until - t.began) / 2)) {
-        t.suspended = virDomainSuspend(t.beside) == 0;
-    } else if (now > t.began + SLOWER_MS && t.pause_ms < PAUSE_MAX) {
-        t.pause_ms *= 2;
-        t.began = now; /* restart the interval */
-        (void)virDomainMigrateSetMaxDowntime(t.beside, (unsigned long long)t.pause_ms, 0);
     }
 }
 
@@ -194,33 +139,6 @@ static void open_libvirt_connection_per_thread(virDomainPtr dom)
         VIR_DOMAIN_EVENT_CALLBACK((void (*)(void))on_migration_iteration), NULL, NULL);
 }
 
-static void remove_speed_limit(void)
-{
-    t.slow = t.slow && virDomainMigrateSetMaxSpeed(t.beside, UNLIMITED_MIB_S, 0) < 0;
-}
-
-/*
- * Slows the save until the target reports that its QEMU is loading the memory. Otherwise a small VM would
- * be saved before the target has started QEMU, and would stay paused until it has. The speed limit is set
- * only after the copy has begun, because libvirt clears any earlier limit.
- */
-static void throttle_until_target_ready(void)
-{
-    enum growing_status reply;
-
-    if (!t.replied && growing_read_reply(t.told, t.g.tag, &reply)) {
-        t.replied = true;
-        t.target_loads = reply == GROWING_ON;
-    }
-    if (t.replied || t.failed || t.stopped != 0 ||
-        (t.slowed_at != 0 && ocf_now_ms() - t.slowed_at > SLOW_MAX_MS)) {
-        remove_speed_limit();
-    } else if (t.copying && t.slowed_at == 0) {
-        t.slowed_at = ocf_now_ms();
-        t.slow = virDomainMigrateSetMaxSpeed(t.beside, SLOW_MIB_S, 0) == 0;
-    }
-}
-
 /* Waits up to `timeout_ms` milliseconds for QEMU to exit. Returns true if it has exited after a complete
  * save; later calls then return false. */
 static bool await_save_completion(int timeout_ms)
@@ -238,53 +156,123 @@ static bool await_save_completion(int timeout_ms)
     return t.w->complete;
 }
 
-/* Completes the checksum of the finished file. The checksum is valid only if the header, which libvirt
- * rewrites at the end, matches the one that was checksummed. */
 static void finish_save_file_checksum(void)
 {
-    uint8_t head[GROWING_BLOCK];
-
-    t.w->summed = !t.failed && sync_and_checksum_save_file(true) &&
-                  pread(t.file, head, sizeof head, 0) == (ssize_t)sizeof head &&
-                  memcmp(head, t.head, sizeof head) == 0;
-    t.w->bytes = t.g.bytes;
-    t.w->sum = t.g.sum;
+    t.w->summed = save_watch_finish(&t.watch, &t.w->bytes, &t.w->sum);
 }
 
 static void *run_save_progress_thread(void *unused)
 {
-    uint64_t before = 0;
-
     while (!t.ended) {
-        throttle_until_target_ready();
-        if (!t.failed && !sync_and_checksum_save_file(false)) {
+        bool advanced = save_watch_advance(&t.watch, t.stopped != 0);
+
+        t.begun = t.begun || t.watch.file >= 0;
+        if (!t.failed && t.watch.failed) {
             t.failed = true;
             write_save_progress(GROWING_GIVEN_UP);
-        }
-        t.begun = t.begun || t.file >= 0;
-        if (!t.failed) {
+        } else if (!t.failed) {
+            t.g.bytes = t.watch.bytes;
+            t.g.sum = growing_checksum_value(t.watch.sum);
             write_save_progress(GROWING_ON);
         }
-        force_save_to_converge();
-        if (await_save_completion(t.seen == before ? POLL_MS : 0) && t.target_loads && !t.failed) {
+        if (await_save_completion(advanced ? 0 : POLL_MS) && t.target_loads && !t.failed) {
             finish_save_file_checksum();
             t.w->saved();
-            return unused;
+            break;
         }
-        before = t.seen;
     }
-    remove_speed_limit();
     return unused;
+}
+
+/* ---- the speed ---- */
+
+/* Makes the save finish even if the guest dirties memory faster than the storage writes it: raises the
+ * downtime limit, and finally pauses the guest. */
+static void force_save_to_converge(uint64_t written)
+{
+    long now = ocf_now_ms();
+
+    if (!t.suspended && (written > t.w->most || now > t.began + (t.w->until - t.began) / 2)) {
+        t.suspended = virDomainSuspend(t.beside) == 0;
+    } else if (now > t.began + SLOWER_MS && t.pause_ms < PAUSE_MAX) {
+        t.pause_ms *= 2;
+        t.began = now; /* restart the interval */
+        (void)virDomainMigrateSetMaxDowntime(t.beside, (unsigned long long)t.pause_ms, 0);
+    }
+}
+
+static void read_target_reply(int progress_fd)
+{
+    struct growing reply;
+
+    if (!growing_read_reply(progress_fd, ocf_get("tag"), &reply)) {
+        return;
+    }
+    if (reply.bytes != t.loaded || reply.bytes + GROWING_HELD + GROWING_BLOCK >= t.watch.stored) {
+        t.target_active_at = ocf_now_ms();
+    }
+    t.replied = true;
+    t.loaded = reply.bytes;
+    t.target_loads = reply.is == GROWING_ON;
+}
+
+/* Returns how much of the file the guest's pause would no longer have to wait for. */
+static uint64_t consumed_bytes(void)
+{
+    bool target_counts = t.loaded != 0 && ocf_now_ms() - t.target_active_at < TARGET_SILENT_MS;
+
+    return target_counts ? MIN(t.watch.stored, t.loaded + GROWING_HELD) : t.watch.stored;
+}
+
+static unsigned long choose_speed(uint64_t written)
+{
+    unsigned long speed;
+
+    if (t.failed || !t.copying) { /* libvirt clears a limit that is set before the copy */
+        return UNLIMITED_MIB_S;
+    }
+    if (t.stopped != 0) { /* the progress would otherwise wait behind all the unwritten memory */
+        return written > t.watch.stored + PAUSED_BACKLOG ? SLOW_MIB_S : UNLIMITED_MIB_S;
+    }
+    t.copying_since = t.copying_since != 0 ? t.copying_since : ocf_now_ms();
+    speed = save_pace_choose_speed(&t.pace, ocf_now_ms(), written, consumed_bytes());
+    /* A small VM would be saved before the target has started QEMU, and would stay paused until it has. */
+    return t.replied || ocf_now_ms() - t.copying_since > SLOW_MAX_MS ? speed : MIN(speed, SLOW_MIB_S);
+}
+
+static void set_speed(unsigned long speed)
+{
+    if (speed != t.speed && virDomainMigrateSetMaxSpeed(t.beside, speed, 0) == 0) {
+        t.speed = speed;
+    }
+}
+
+/* A thread of its own, because the progress thread waits for the storage. It has its own descriptor for the
+ * progress file, because that thread closes t.told when the save is complete. */
+static void *run_speed_thread(void *progress_fd)
+{
+    while (!t.ended) {
+        struct stat st;
+        uint64_t written = stat(t.w->file, &st) == 0 ? (uint64_t)st.st_size : 0;
+
+        read_target_reply(*(int *)progress_fd);
+        set_speed(choose_speed(written));
+        if (!t.w->pause_first) {
+            force_save_to_converge(written);
+        }
+        ocf_sleep_ms(t.stopped != 0 || !t.copying ? POLL_MS : SAVE_PACE_MS);
+    }
+    set_speed(UNLIMITED_MIB_S);
+    return NULL;
 }
 
 /* ---- libvirt calls ---- */
 
 static int take_memory_snapshot(void *unused)
 {
-    virDomainSnapshotPtr s =
-        virDomainSnapshotCreateXML(t.dom, t.xml,
-                                   VIR_DOMAIN_SNAPSHOT_CREATE_LIVE | VIR_DOMAIN_SNAPSHOT_CREATE_HALT |
-                                       VIR_DOMAIN_SNAPSHOT_CREATE_NO_METADATA);
+    unsigned flags = VIR_DOMAIN_SNAPSHOT_CREATE_HALT | VIR_DOMAIN_SNAPSHOT_CREATE_NO_METADATA |
+                     (t.w->pause_first ? 0 : VIR_DOMAIN_SNAPSHOT_CREATE_LIVE);
+    virDomainSnapshotPtr s = virDomainSnapshotCreateXML(t.dom, t.xml, flags);
 
     (void)unused;
     if (s == NULL) {
@@ -350,20 +338,19 @@ static char *build_memory_snapshot_xml(const struct domain *live, const char *fi
 static bool prepare_warm_save(const struct domain *live)
 {
     t.xml = build_memory_snapshot_xml(live, t.w->file);
-    t.sum = growing_checksum_new();
-    t.chunk = aligned_alloc(GROWING_BLOCK, GROWING_CHUNK);
+    save_watch_init(&t.watch, t.w->file);
     (void)snprintf(t.w->why, sizeof t.w->why, "%s",
                    t.told < 0 ? "the volume does not support direct I/O" : "out of memory");
-    return t.told >= 0 && t.xml != NULL && t.sum != NULL && t.chunk != NULL &&
-           define_domain_temporarily() == 0;
+    return t.told >= 0 && t.xml != NULL && !t.watch.failed && define_domain_temporarily() == 0;
 }
 
 enum job_end warm_save_running_vm_memory(virDomainPtr dom, const struct domain *live, struct warm *w)
 {
-    pthread_t teller, undefiner;
+    AUTO_CLOSE int replies = fcntl(t.told, F_DUPFD_CLOEXEC, 0);
+    pthread_t teller, pacer, undefiner;
     enum job_end end = JOB_FAILED;
     long long remaining;
-    bool told, undefined;
+    bool told, paced, undefined;
 
     t.dom = dom;
     t.w = w;
@@ -381,14 +368,19 @@ enum job_end warm_save_running_vm_memory(virDomainPtr dom, const struct domain *
     }
     (void)virDomainMigrateSetMaxDowntime(dom, PAUSE_MS, 0);
     told = pthread_create(&teller, NULL, run_save_progress_thread, NULL) == 0;
+    paced = pthread_create(&pacer, NULL, run_speed_thread, &replies) == 0;
     undefined = pthread_create(&undefiner, NULL, run_undefine_domain_thread, NULL) == 0;
     (void)snprintf(w->why, sizeof w->why, "cannot start a thread");
-    if (told && undefined) {
+    if (told && paced && undefined) {
+        t.stopped = w->pause_first ? ocf_now_ms() : 0;
         end = job_run(dom, take_memory_snapshot, NULL, w->until, &remaining);
     }
     t.ended = true;
     if (told) {
         (void)pthread_join(teller, NULL);
+    }
+    if (paced) {
+        (void)pthread_join(pacer, NULL);
     }
     if (undefined) {
         (void)pthread_join(undefiner, NULL);
@@ -405,6 +397,7 @@ enum job_end warm_save_running_vm_memory(virDomainPtr dom, const struct domain *
     } else if (end != JOB_DONE && t.suspended) {
         (void)virDomainResume(dom); /* undo our pause, which would look like an operator's */
     }
+    save_watch_fini(&t.watch);
     return end;
 }
 

@@ -21,8 +21,10 @@
 
 struct warm {
     const char *file; /* the memory file; must not exist yet */
-    uint64_t most;    /* pause the guest once the file exceeds this size */
-    long until;       /* deadline, in ocf_now_ms() time */
+    bool
+        pause_first; /* the guest is paused for the whole save, but the target still reads at the same time */
+    uint64_t most;   /* pause the guest once the file exceeds this size */
+    long until;      /* deadline, in ocf_now_ms() time */
     /*
      * If the target is loading the memory, this is called as soon as QEMU has exited and the file is
      * complete. That saves time, because libvirt's call does not return until 200 ms after it has

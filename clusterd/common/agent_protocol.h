@@ -211,6 +211,8 @@
     X(warm, OCF_BOOLEAN, "0", false, false, "save the memory while the guest runs",                           \
       "If set, the 'save' action saves the VM's memory while the guest keeps running. On the target node, "   \
       "'receive' loads that memory in advance, and 'restore' then uses it.")                                  \
+    X(pause_first, OCF_BOOLEAN, "0", false, false, "with warm, pause the guest for the whole save",           \
+      "The target node still loads the memory while it is being saved.")                                      \
     X(force, OCF_BOOLEAN, "0", false, false, "power off immediately",                                         \
       "Power the VM off without a guest shutdown.")                                                           \
     X(grace_ms, OCF_INTEGER, "0", false, false, "time for the guest to shut down, ms",                        \

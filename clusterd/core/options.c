@@ -326,6 +326,9 @@ static int check_choice(unsigned level, const char *key, const char *value, stru
     if (strcmp(key, "no_quorum") == 0 && strcmp(value, "keep") == 0 && level < KEEP_LEVEL) {
         return refuse_level(err, "no_quorum=keep", KEEP_LEVEL, level);
     }
+    if (strcmp(key, "quick_method") == 0 && strcmp(value, "sequential") == 0 && level < QUICK_OVERLAP_LEVEL) {
+        return refuse_level(err, "quick_method=sequential", QUICK_OVERLAP_LEVEL, level);
+    }
     return newer && level < NO_QUORUM_LEVEL ? refuse_level(err, value, NO_QUORUM_LEVEL, level) : 0;
 }
 

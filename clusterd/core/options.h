@@ -94,9 +94,10 @@
     X(live_arrival, 0, "direct|paused", 2,                                                                   \
       "the point at which a live-migrated VM resumes on the target; direct: immediately, if disk image "     \
       "locks are known to work between the nodes; paused: only after the source has stopped")                \
-    X(quick_method, 2, "cold|warm|auto", 6,                                                                  \
+    X(quick_method, 2, "cold|warm|auto|sequential", 6,                                                       \
       "when quick migration pauses the guest; cold: before saving its memory; warm: after saving most of "   \
-      "it; auto: warm if the VM and its volume allow it")                                                    \
+      "it; auto: warm if the VM and its volume allow it; sequential: cold, and the target waits for the "    \
+      "save")                                                                                                \
     X(storage_loss, 0, "wait|move", 6,                                                                       \
       "what happens to VMs whose node loses a volume that other nodes can still use; wait: they stay on "    \
       "the node; move: they move to other nodes, which may require fencing the node")                        \
@@ -203,6 +204,8 @@
 #define NO_QUORUM_LEVEL 6
 /* The feature level of no_quorum=keep (K1). */
 #define KEEP_LEVEL 8
+/* From this feature level on, the target of a quick migration loads the memory during a cold save too. */
+#define QUICK_OVERLAP_LEVEL 8
 
 #define OPTION_TEXT_SIZE 256 /* any value as text, with its NUL */
 

@@ -179,7 +179,7 @@ static inline bool node_is_isolated(const struct node *n)
 enum vm_wanted { WANT_STOPPED, WANT_RUNNING, WANT_SAVED, WANT_PAUSED };
 enum priority { PRIO_NONE, PRIO_LOW, PRIO_MEDIUM, PRIO_HIGH };
 enum live_arrival { ARRIVE_DIRECT, ARRIVE_PAUSED }; /* the option's choices */
-enum quick_method { QUICK_COLD, QUICK_WARM };
+enum quick_method { QUICK_COLD, QUICK_WARM, QUICK_AUTO, QUICK_SEQUENTIAL };
 #define QUICK_WARM_LEVEL 6
 enum no_quorum { NO_QUORUM_STOP, NO_QUORUM_PAUSE, NO_QUORUM_RESET, NO_QUORUM_KEEP };
 enum vm_cpu { CPU_DEFINITION, CPU_CLUSTER };                          /* the setting's */

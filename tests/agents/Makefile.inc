@@ -40,6 +40,11 @@ tests_agents_test_converge_SOURCES = tests/agents/test_converge.c
 tests_agents_test_converge_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_agents_test_converge_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/agents/test_save_pace
+tests_agents_test_save_pace_SOURCES = tests/agents/test_save_pace.c
+tests_agents_test_save_pace_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_agents_test_save_pace_LDADD = libagents.a $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/agents/test_channel
 tests_agents_test_channel_SOURCES = tests/agents/test_channel.c
 tests_agents_test_channel_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(VIRT_CFLAGS)

@@ -55,6 +55,21 @@ def a_guest_is_received_while_it_is_saved():
 
 
 @test
+def a_paused_guest_is_received_while_it_is_saved():
+    vm = begun()
+    before = vm.evidence()
+    with receiving(vm) as (process, _):
+        answer = vm.ok(1, "save", warm="1", pause_first="1")
+        expect(not [line for line in answer.out if line.startswith("cold:")], answer)
+        expect(vm.finish(process).rc == 0)
+    expect("restored: while it was written" in vm.ok(2, "restore", warm="1").out)
+    vm.ok(2, "resume")
+    until("its ticks go on", lambda: vm.evidence()["ticks"] > before["ticks"] + 50)
+    vm.kept_all(before)
+    vm.ok(2, "stop", **QUICK_STOP)
+
+
+@test
 def a_save_is_slow_until_the_target_replies():
     """Here it never does, like a node of an older release."""
     vm = begun()

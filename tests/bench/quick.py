@@ -9,8 +9,9 @@ import threading
 from collections.abc import Iterator
 
 from downtimes import SMALL_MIB, downtime_ms, wait_for_lock_test
-from figures import compare, row
+from figures import compare, p50, row
 from storage import alternate, move, turns
+from trial import Guest
 from vms import Cluster
 
 FULL_MIB = (512, 1024, 2048)
@@ -18,7 +19,9 @@ SYSTEM_MIB = 384
 RATE = 10  # MiB that it changes each second
 # REQ-Q4: each link's bytes per second, and the downtimes in seconds that were published for Hyper-V by MiB of memory.
 LINKS = {"1 GbE": (125_000_000, {512: 8, 1024: 16, 2048: 32, 4096: 64, 8192: 120}),
+         "2 Gb FC": (250_000_000, {512: 4, 1024: 8, 2048: 16, 4096: 32, 8192: 64}),
          "4 Gb FC": (500_000_000, {512: 2, 1024: 4, 2048: 8, 4096: 16, 8192: 32})}
+SIZES = list(LINKS["1 GbE"][1])
 KERNEL_SHARE = 0.08  # of a guest's memory, plus KERNEL_MIB, cannot be filled
 KERNEL_MIB = 96
 
@@ -105,22 +108,33 @@ def mib_read_and_written(device: str) -> tuple[int, int]:
     return int(fields[2]) // 2048, int(fields[6]) // 2048
 
 
-def on_links() -> None:
-    """Guests with full memory on a volume as slow as a storage link, beside the published times. One run each."""
+def migrate_on_link(t: Cluster, guest: Guest, target: str, rate: int) -> tuple[float, int, int]:
+    """Returns the downtime in seconds, and the MiB that were read from and written to the volume."""
+    device, = t.lab.volume_devices()
+    before = mib_read_and_written(device)
+    with throttled(device, rate), uncached_restore(t, target):
+        ms = downtime_ms(guest, functools.partial(move, t, guest.name, "--quick", "--to", target))
+    read, written = (now - old for now, old in zip(mib_read_and_written(device), before))
+    return ms / 1000, read, written
+
+
+def on_links(sizes: list[int]) -> None:
+    """Guests with full memory on a volume as slow as a storage link, beside the published times."""
     with Cluster(nodes=2) as t:
         wait_for_lock_test(t)
-        device, = t.lab.volume_devices()
-        for mib in LINKS["1 GbE"][1]:
+        for mib in sizes:
             guest = t.add(f"full{mib}", node="node1", memory=mib, dirty_rate=RATE,
                           full_mib=int(mib * (1 - KERNEL_SHARE)) - KERNEL_MIB)
             guest.wait_boots(1, 600)
             targets = turns("node2", "node1")
-            for (link, (rate, published)), method in itertools.product(LINKS.items(), ("cold", "auto")):
-                t.ctl("option", "set", f"quick_method={method}")
-                target, before = targets(), mib_read_and_written(device)
-                with throttled(device, rate), uncached_restore(t, target):
-                    ms = downtime_ms(guest, functools.partial(move, t, guest.name, "--quick", "--to", target))
-                read, written = (now - old for now, old in zip(mib_read_and_written(device), before))
-                row(f"quick migration, {mib} MiB, {link}, {method}", f"{ms / 1000:.1f} s",
-                    f"published: {published[mib]} s", f"{written} MiB written, {read} MiB read")
+            for link, (rate, published) in LINKS.items():
+                runs: dict[str, list[tuple[float, int, int]]] = {"cold": [], "auto": []}
+                for _, method in itertools.product(range(3 if mib <= 2048 else 1), runs):
+                    t.ctl("option", "set", f"quick_method={method}")
+                    runs[method].append(migrate_on_link(t, guest, targets(), rate))
+                for method, results in runs.items():
+                    seconds, read, written = map(p50, zip(*results))
+                    row(f"quick migration, {mib} MiB, {link}, {method}",
+                        f"{seconds:.1f} s: {seconds / published[mib]:.2f} x published",
+                        f"<= {1.0 if method == 'cold' else 0.15} x", f"{written} MiB written, {read} MiB read")
             t.ctl("vm", "stop", guest.name, "--force")

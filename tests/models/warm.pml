@@ -18,7 +18,7 @@
  *   NAMES, TOLD         agents/move/save.c: publish_saved_state(); NAMED: it is synced, and has its checksum. Only then `told`: warm_write_save_status()
  *   BACK, GOES          agents/move/save.c: restore_vm_after_failed_save()
  *   again, AGAIN        shell/job/job_result.c: take_over_killed_save(); agents/move/save.c: recover_interrupted_save()
- *   INCOMING, told      agents/move/restore.c: feed_available_memory_to_libvirt(), finish_receiving_memory()
+ *   INCOMING, told      agents/move/receive.c: feed_available_memory_to_libvirt(), finish_receiving_memory()
  *   restore()           agents/move/restore.c: check_vm_absent_or_preloaded(), lock_and_restore_vm()
  *
  * Budgets: OFFS power-offs, KILLS of an agent, RESTARTS of a daemon, LOSSES of a node that lives.

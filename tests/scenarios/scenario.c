@@ -403,7 +403,8 @@ static void prelude(struct rig *r, unsigned nodes)
                                         "do volume-add vol1 type=directory source=/srv/vol1",
                                         "well",
                                         "do fence-add ipmi@ agent=fence_ipmilan nodes=@",
-                                        "do option-set quick_method=cold"};
+                                        "do option-set quick_method=cold",
+                                        "do option-set quick_method=sequential"}; /* if the level allows it */
     char text[128] = "quietly open 1";
 
     r->w.members = (NODE_BIT(nodes) << 1) - 1;

@@ -32,6 +32,7 @@ static unsigned starts_per_volume(void)
 static void wish_option(struct event *e)
 {
     static const unsigned percents[] = {25, 50, 100, 1600};
+    static const char *const methods[] = {"warm", "warm", "warm", "cold", "sequential"};
 
     e->kind = EV_CMD_OPTION_SET;
     switch (draw(FEATURE_LEVEL >= 6 ? 7 : 5)) {
@@ -59,7 +60,7 @@ static void wish_option(struct event *e)
         event_putf(e, "start_after_timeout_ms", "%u", (unsigned)between(1000, 60000));
         break;
     case 6:
-        event_put(e, "quick_method", chance(800) ? "warm" : "cold");
+        event_put(e, "quick_method", methods[draw(FEATURE_LEVEL >= QUICK_OVERLAP_LEVEL ? 5 : 4)]);
         break;
     default:
         event_put(e, "live_arrival", chance(500) ? "paused" : "direct");

@@ -19,11 +19,19 @@ static int check_quick_migration_allowed(struct apply *a, const struct vm *vm)
                         a->s->node[(uint32_t)__builtin_ctzll(vm->unseen) + 1].name, vm->name);
 }
 
-/* Whether saving a VM while it keeps running (a warm save) is disabled. It needs QUICK_WARM_LEVEL, because
- * older nodes ignore the claim that such a save creates on the target node. */
+/* Whether the guest is paused for the whole save. A warm save needs QUICK_WARM_LEVEL, because older nodes
+ * ignore the claim that it creates on the target node. */
 static bool warm_save_disabled(const struct state *s)
 {
-    return s->opt.quick_method == QUICK_COLD || s->level < QUICK_WARM_LEVEL;
+    return s->opt.quick_method == QUICK_COLD || s->opt.quick_method == QUICK_SEQUENTIAL ||
+           s->level < QUICK_WARM_LEVEL;
+}
+
+/* Below QUICK_OVERLAP_LEVEL, an agent that the target reads from would let the guest run. */
+static bool is_sequential(const struct state *s)
+{
+    return s->opt.quick_method == QUICK_SEQUENTIAL ||
+           (warm_save_disabled(s) && s->level < QUICK_OVERLAP_LEVEL);
 }
 
 /* Whether the target node might read outdated disk data after a save during which the VM kept running.
@@ -34,10 +42,10 @@ static bool target_might_read_stale_data(const struct state *s, const struct vm 
     return s->opt.quick_method != QUICK_WARM && !vm_locks_proven(s, vm, vm->claim[0].node, to);
 }
 
-/* Returns why the VM must be paused for the whole save, or NULL if it can keep running while it is saved. */
-static const char *why_save_must_pause_vm(const struct decide *d, const struct vm *vm, uint32_t to)
+/* Returns why the target cannot load the memory while it is being saved, or NULL if it can. */
+static const char *why_target_must_wait(const struct decide *d, const struct vm *vm, uint32_t to)
 {
-    return warm_save_disabled(d->s)          ? "quick_method=cold"
+    return is_sequential(d->s)               ? "quick_method=cold"
            : vm_exclusive(d->s, vm) != NULL  ? "only one node at a time can mount the VM's volume"
            : vm->claim[0].obs != OBS_RUNNING ? "the VM was already paused"
            /* Such a VM's writes might stay in the host's page cache, unseen by the target (C4). */
@@ -51,25 +59,28 @@ static const char *why_save_must_pause_vm(const struct decide *d, const struct v
 
 bool quick_can_save_while_running(const struct decide *d, const struct vm *vm)
 {
-    node_set to = vm->claims == 1 ? d->open & ~NODE_BIT(vm->claim[0].node) : 0;
+    node_set to = vm->claims == 1 && !warm_save_disabled(d->s) ? d->open & ~NODE_BIT(vm->claim[0].node) : 0;
 
     for (; to != 0; to &= to - 1) {
-        if (why_save_must_pause_vm(d, vm, (uint32_t)__builtin_ctzll(to) + 1) == NULL) {
+        if (why_target_must_wait(d, vm, (uint32_t)__builtin_ctzll(to) + 1) == NULL) {
             return true;
         }
     }
     return false;
 }
 
-/* Schedules the save. If the VM keeps running meanwhile, the target node gets a claim and reads the save
- * file while it is being written (C1). */
+/* Schedules the save. Where possible, the target node gets a claim and reads the save file while it is
+ * being written (C1). */
 static void emit_save_job(struct decide *d, const struct vm *vm, uint32_t to, const char *why)
 {
-    const char *cold = why_save_must_pause_vm(d, vm, to);
+    const char *cold = why_target_must_wait(d, vm, to);
     char text[TEXT_SIZE];
     struct event *e;
 
-    if (warm_save_disabled(d->s) || vm_exclusive(d->s, vm) != NULL) {
+    if (warm_save_disabled(d->s) && cold == NULL) {
+        text_format(text, sizeof text,
+                    "%.300s; the VM is paused, and the target loads its memory during the save", why);
+    } else if (warm_save_disabled(d->s) || vm_exclusive(d->s, vm) != NULL) {
         text_copy(text, sizeof text, why);
     } else {
         text_format(text, sizeof text, "%.300s; the VM %s%s", why,

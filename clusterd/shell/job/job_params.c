@@ -143,6 +143,9 @@ static void put_save_params(struct vm_call *c)
     params_put(&c->param, VM_PARAM(tag), "%llu", (unsigned long long)c->r->job.id);
     params_put(&c->param, VM_PARAM(warm), "%d",
                job_has_flag(c, EVF_WARM) || vm_is_failing_over_live(c->st, c->vm));
+    if (job_has_flag(c, EVF_WARM) && c->st->opt.quick_method == QUICK_COLD) {
+        params_put(&c->param, VM_PARAM(pause_first), "1");
+    }
     params_put(&c->param, VM_PARAM(again), "%d", c->r->save_taken_over);
     put_last_replica_cycle_param(c);
 }

@@ -126,7 +126,7 @@ class Round:
 
     def give_commands(self):
         t, rng = self.t, self.rng
-        t.ctl("option", "set", f"quick_method={rng.choice(['auto', 'auto', 'cold'])}")
+        t.ctl("option", "set", f"quick_method={rng.choice(['auto', 'auto', 'cold', 'sequential'])}")
         self.commands = [choose(rng, COMMANDS)(t, rng, vm) for vm in rng.sample(self.vms, rng.randint(1, 3))]
         return [Order(t, words, rng.choice(t.lab.hosts).name) for words in self.commands]
 
