@@ -191,7 +191,7 @@ struct stats {
 };
 
 /* Which rows of the transition tables were reached; those that sim_rules.inc does not know by name. */
-#define COVER_RULES  800
+#define COVER_RULES  1024
 #define COVER_OTHERS 400
 #define COVER_KEY    512
 struct cover {
