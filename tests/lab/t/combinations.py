@@ -14,6 +14,7 @@ import re
 import shutil
 import stat
 import time
+from xml.etree.ElementTree import canonicalize
 
 import exclusive
 from disks import OUTSIDE
@@ -220,7 +221,7 @@ def export_and_apply(vm):
     vm.stop()
     vm.ctl("vm", "remove", vm.name)
     command(vm, "config", "apply", "/run/cluster.xml")
-    check("".join(vm.definition().split()) == "".join(definition.split()),
+    check(canonicalize(vm.definition(), strip_text=True) == canonicalize(definition, strip_text=True),
           f"the definition has changed:\n{definition}\n{vm.definition()}")
     vm.stop()
 
