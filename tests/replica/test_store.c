@@ -285,17 +285,18 @@ static void a_vm_that_went_home_is_received_again(void **unused)
     model_check(&m, &s, 7);
 }
 
-static void a_vm_whose_disks_were_moved_is_received_again(void **unused)
+static void move_disk_away_and_receive_again(bool with_backing_file)
 {
     static struct block_sum sums[64];
     char *xml = NULL, path[STORE_PATH];
 
-    (void)unused;
     step(10, 30);
     ok(store_fail_over_to_point(&s, 0, &xml, &e));
     free(xml);
     store_image_path(&s, &s.has->own->disk[0], path);
     assert_int_equal(unlink(path), 0);
+    store_image_path(&s, &s.has->layer[0]->disk[0], path);
+    assert_true(!with_backing_file || unlink(path) == 0);
     ok(store_revert_to_replica(&s, &e));
     reopen_store();
     ok(store_compute_block_checksums(&s, "vda", 0, 64, sums, &e));
@@ -303,6 +304,18 @@ static void a_vm_whose_disks_were_moved_is_received_again(void **unused)
     model_step(&m, 10, 60);
     ok(model_send_compared(&m, &s, sums, &e));
     model_check(&m, &s, m.point);
+}
+
+static void a_vm_whose_disks_were_moved_is_received_again(void **unused)
+{
+    (void)unused;
+    move_disk_away_and_receive_again(false);
+}
+
+static void a_vm_whose_backing_files_were_moved_is_received_again(void **unused)
+{
+    (void)unused;
+    move_disk_away_and_receive_again(true);
 }
 
 /* The volume is a mount, as it is for the agents: here any folder counts that is one. */
@@ -607,6 +620,7 @@ int main(void)
         T(memory_comes_by_the_wish_that_stands),
         T(a_vm_that_went_home_is_received_again),
         T(a_vm_whose_disks_were_moved_is_received_again),
+        T(a_vm_whose_backing_files_were_moved_is_received_again),
         T(a_replica_goes_to_another_volume),
         T(who_works_there_is_named),
         T(nothing_stays_of_damaged_changes),

@@ -374,6 +374,24 @@ static int check_images_unused(const struct store *s, const struct layer *failov
     return RC_OK;
 }
 
+/* A storage migration takes the backing files along, unless the cluster is below feature level 8. */
+static bool recovery_point_images_are_missing(const struct store *s)
+{
+    char path[STORE_PATH];
+
+    for (unsigned i = 0; i < s->has->layers; i++) {
+        const struct layer *l = s->has->layer[i];
+
+        for (unsigned k = 0; k < l->disks; k++) {
+            store_image_path(s, &l->disk[k], path);
+            if (access(path, F_OK) < 0 && errno == ENOENT) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* Recreates overlays that a storage migration has deleted. Their backing recovery point is still here. */
 static int recreate_missing_overlays(const struct store *s, const struct layer *failover_layer, struct err *e)
 {
@@ -394,19 +412,22 @@ static int recreate_missing_overlays(const struct store *s, const struct layer *
 }
 
 /* The overlays that the VM wrote to after the failover are kept as an incomplete point, which the next
- * replication completes. Points newer than the one that the VM failed over to are dropped. */
+ * replication completes. Points newer than the one that the VM failed over to are dropped. If images of the
+ * points are missing, the incomplete point starts empty, and all others are dropped. */
 static int revert_overlays(struct store *s, struct err *e)
 {
     struct store_index *h = s->has;
     struct layer *own = h->own;
     uint64_t highest = 0;
+    bool starts_empty = recovery_point_images_are_missing(s);
     int rc = check_images_unused(s, own, e);
 
-    rc = rc == RC_OK ? recreate_missing_overlays(s, own, e) : rc;
+    rc = rc == RC_OK && !starts_empty ? recreate_missing_overlays(s, own, e) : rc;
     if (rc != RC_OK) {
         return rc;
     }
-    for (; h->layers > 0 && h->layer[h->layers - 1]->at.point != own->at.point;
+    own->disks = starts_empty ? 0 : own->disks;
+    for (; h->layers > 0 && (starts_empty || h->layer[h->layers - 1]->at.point != own->at.point);
          store_drop_layer(s, h->layers - 1)) {
         highest = highest > 0 ? highest : h->layer[h->layers - 1]->at.point;
     }
