@@ -137,10 +137,10 @@ static int read_and_checksum(uint8_t *data, size_t len, struct growing_sum *sum,
 /* Passes the file to QEMU, reading it only once. QEMU gets the end only if the checksum is right. */
 static int feed_verified_memory(struct err *e)
 {
-    AUTO_FREE uint8_t *data = malloc(GROWING_HELD + GROWING_CHUNK);
+    static uint8_t data[GROWING_HELD + GROWING_CHUNK];
     struct growing_sum *sum = growing_checksum_new();
     uint64_t left = m.state->bytes;
-    int rc = data != NULL && sum != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
+    int rc = sum != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
 
     (void)posix_fadvise(m.file, 0, 0, POSIX_FADV_SEQUENTIAL);
     for (; rc == RC_OK && left > GROWING_HELD + GROWING_CHUNK; left -= GROWING_CHUNK) {
