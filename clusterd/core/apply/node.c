@@ -341,7 +341,11 @@ int apply_node_up(struct apply *a)
     if (evicted) {
         await_inventory(a, n);
     }
-    exclusive_assume_held_by_node(a->s, n->id);
+    /* D5: a node that is being removed had no volume mounted, and gets no job that could mount or check one.
+     */
+    if (a->s->level < 8 || !node_is_leaving(a->s, n)) {
+        exclusive_assume_held_by_node(a->s, n->id);
+    }
     return 0;
 }
 
