@@ -5,5 +5,8 @@ libagents_a_SOURCES += \
 	agents/disk/image.c agents/disk/image.h \
 	agents/disk/backing_cache.c agents/disk/backing_cache.h \
 	agents/disk/image_set.c agents/disk/image_set.h \
+	agents/disk/untrusted_files.c agents/disk/untrusted_files.h \
+	agents/disk/untrusted_image.c agents/disk/untrusted_image.h \
+	agents/disk/vmdk_descriptor.c agents/disk/vmdk_descriptor.h \
 	agents/disk/qcow2_walk.c agents/disk/qcow2_walk.h \
 	agents/disk/state.c agents/disk/state.h

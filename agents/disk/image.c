@@ -82,8 +82,8 @@ static void resolve_backing_path(const char *image_path, const char *name_in_hea
     }
 }
 
-static void parse_qcow2_header_extensions(const char *path, const uint8_t *header, size_t len,
-                                          size_t extensions_offset, struct image_backing *out)
+static void parse_qcow2_header_extensions(const uint8_t *header, size_t len, size_t extensions_offset,
+                                          struct qcow2_names *out)
 {
     while (extensions_offset + 8 <= len) {
         uint32_t kind = (uint32_t)read_big_endian(header + extensions_offset, 4),
@@ -99,27 +99,41 @@ static void parse_qcow2_header_extensions(const char *path, const uint8_t *heade
         if (kind == EXT_FORMAT) {
             (void)snprintf(out->format, sizeof out->format, "%.31s", text);
         } else if (kind == EXT_DATA_FILE) {
-            resolve_backing_path(path, text, out->data);
+            memcpy(out->data, text, sizeof text);
         }
         extensions_offset += (size + 7) & ~(size_t)7;
+    }
+}
+
+void qcow2_parse_names(const uint8_t *header_bytes, size_t len, struct qcow2_names *out)
+{
+    uint64_t at = read_big_endian(header_bytes + 8, 8);
+    uint32_t size = (uint32_t)read_big_endian(header_bytes + 16, 4),
+             version = (uint32_t)read_big_endian(header_bytes + 4, 4),
+             header = version >= 3 ? (uint32_t)read_big_endian(header_bytes + 100, 4) : V2_HEADER_SIZE;
+
+    memset(out, 0, sizeof *out);
+    out->has_backing = at != 0;
+    parse_qcow2_header_extensions(header_bytes, len, header, out);
+    if (at != 0 && size <= NAME_LEN_MAX && at <= len && size <= len - at) {
+        (void)snprintf(out->backing, sizeof out->backing, "%.*s", (int)size, (const char *)header_bytes + at);
     }
 }
 
 static void parse_qcow2_backing_info(const char *path, const uint8_t *header_bytes, size_t len,
                                      struct image_backing *out)
 {
-    uint64_t at = read_big_endian(header_bytes + 8, 8);
-    uint32_t size = (uint32_t)read_big_endian(header_bytes + 16, 4),
-             version = (uint32_t)read_big_endian(header_bytes + 4, 4),
-             header = version >= 3 ? (uint32_t)read_big_endian(header_bytes + 100, 4) : V2_HEADER_SIZE;
-    char name[NAME_LEN_MAX + 1];
+    struct qcow2_names names;
 
-    out->whole = at == 0;
-    parse_qcow2_header_extensions(path, header_bytes, len, header, out);
-    if (at != 0 && size <= NAME_LEN_MAX && at <= len && size <= len - at) {
-        (void)snprintf(name, sizeof name, "%.*s", (int)size, (const char *)header_bytes + at);
-        resolve_backing_path(path, name, out->backing);
-        out->by_path = strncmp(name, "json:", 5) != 0;
+    qcow2_parse_names(header_bytes, len, &names);
+    out->whole = !names.has_backing;
+    out->by_path = names.backing[0] != '\0' && strncmp(names.backing, "json:", 5) != 0;
+    memcpy(out->format, names.format, sizeof out->format);
+    if (names.backing[0] != '\0') {
+        resolve_backing_path(path, names.backing, out->backing);
+    }
+    if (names.data[0] != '\0') {
+        resolve_backing_path(path, names.data, out->data);
     }
 }
 
@@ -224,7 +238,6 @@ int image_virtual_size(const char *source, const char *format, uint64_t *bytes, 
 /* ---- qcow2 options ---- */
 
 /* See QEMU's docs/interop/qcow2.txt. */
-#define OPTIONS_SIZE 112
 #define DATA_FILE    (1u << 2)
 #define COMPRESSION  (1u << 3)
 #define EXTENDED_L2  (1u << 4)
@@ -233,10 +246,11 @@ int image_virtual_size(const char *source, const char *format, uint64_t *bytes, 
 #define TYPE_ZSTD    1
 #define ARGS         16
 
-static void parse_qcow2_header_options(const uint8_t *header, struct qcow2 *out)
+void qcow2_parse_options(const uint8_t *header, struct qcow2 *out)
 {
     uint64_t incompatible;
 
+    memset(out, 0, sizeof *out);
     out->version = (unsigned)read_big_endian(header + 4, 4);
     out->cluster_bits = (unsigned)read_big_endian(header + 20, 4);
     out->size = read_big_endian(header + 24, 8);
@@ -256,7 +270,7 @@ static void parse_qcow2_header_options(const uint8_t *header, struct qcow2 *out)
 
 int qcow2_read_header(const char *path, struct qcow2 *out, struct err *e)
 {
-    uint8_t h[OPTIONS_SIZE] = {0};
+    uint8_t h[QCOW2_HEADER_MIN] = {0};
     ssize_t n = read_first_bytes_of_image(path, 0, h, sizeof h);
 
     memset(out, 0, sizeof *out);
@@ -266,7 +280,7 @@ int qcow2_read_header(const char *path, struct qcow2 *out, struct err *e)
     if (n < V2_HEADER_SIZE || memcmp(h, magic, sizeof magic) != 0) {
         return err_set(e, RC_BAD_INPUT, "'%s' is not a qcow2 image", path);
     }
-    parse_qcow2_header_options(h, out);
+    qcow2_parse_options(h, out);
     return RC_OK;
 }
 

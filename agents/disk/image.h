@@ -7,6 +7,7 @@
 
 #include <limits.h>
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "common/err.h"
@@ -52,6 +53,17 @@ struct qcow2 {
     bool lazy_refcounts, extended_l2, zstd;
     bool encrypted, data_file;
 };
+
+/* The file names in a qcow2 header, exactly as they are stored. */
+struct qcow2_names {
+    bool has_backing; /* even if `backing` is "" because the header is damaged */
+    char backing[1024], format[32], data[1024];
+};
+
+/* Both parse the start of a qcow2 image, of which `header` holds at least QCOW2_HEADER_MIN bytes. */
+#define QCOW2_HEADER_MIN 112
+void qcow2_parse_options(const uint8_t *header, struct qcow2 *out);
+void qcow2_parse_names(const uint8_t *header, size_t len, struct qcow2_names *out);
 
 /* Reads the header of an image, even while it is in use. Returns RC_OK, RC_BAD_INPUT (not qcow2) or RC_IO. */
 int qcow2_read_header(const char *path, struct qcow2 *out, struct err *e);

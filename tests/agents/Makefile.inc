@@ -164,3 +164,8 @@ check_PROGRAMS += tests/agents/test_disk_lock
 tests_agents_test_disk_lock_SOURCES = tests/agents/test_disk_lock.c tests/agents/shell.h
 tests_agents_test_disk_lock_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_agents_test_disk_lock_LDADD = libagents.a libdomain.a libcommon.a $(CMOCKA_LIBS) $(XML_LIBS) $(VIRT_LIBS) $(XXHASH_LIBS)
+
+check_PROGRAMS += tests/agents/test_untrusted_image
+tests_agents_test_untrusted_image_SOURCES = tests/agents/test_untrusted_image.c tests/agents/folder.c tests/agents/folder.h tests/agents/shell.h
+tests_agents_test_untrusted_image_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_agents_test_untrusted_image_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS) $(JSON_LIBS)

@@ -191,5 +191,11 @@ tests_fuzz_fuzz_roles_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_roles_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_roles_LDADD = $(clusterctl_LDADD)
 
+noinst_PROGRAMS += tests/fuzz/fuzz_untrusted_image
+tests_fuzz_fuzz_untrusted_image_SOURCES = tests/fuzz/fuzz_untrusted_image.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_untrusted_image_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
+tests_fuzz_fuzz_untrusted_image_LDFLAGS = $(FUZZ_FLAGS)
+tests_fuzz_fuzz_untrusted_image_LDADD = libagents.a libcommon.a $(JSON_LIBS)
+
 # The script replay is not made from replay.c, as a built-in rule of make assumes when that file is newer.
 tests/fuzz/replay: ;

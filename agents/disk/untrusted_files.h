@@ -1,0 +1,59 @@
+/*
+ * untrusted_files.h - the files of one import: those in one directory, or the members of one archive.
+ *
+ * Images and VM descriptions come from strangers, and refer to other files by name. A name is accepted only
+ * if it is that of a regular file of the import. Subdirectories and hidden files are not part of an import,
+ * because a download in /root could otherwise refer to .ssh/id_rsa.
+ */
+#ifndef CLUSTERD_AGENTS_UNTRUSTED_FILES_H
+#define CLUSTERD_AGENTS_UNTRUSTED_FILES_H
+
+#include <limits.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/err.h"
+
+struct archive_member {
+    char name[NAME_MAX + 1];
+    uint64_t offset, size;
+    bool regular;
+};
+
+struct untrusted_files {
+    char path[PATH_MAX];                  /* absolute: the directory or the archive */
+    const struct archive_member *members; /* borrowed; NULL for a directory */
+    size_t member_count;
+};
+
+/* `size` bytes at `offset` of the file `path`. */
+struct untrusted_file {
+    char name[NAME_MAX + 1];
+    char path[PATH_MAX];
+    uint64_t offset, size;
+    bool in_archive;
+};
+
+/*
+ * Begins with the file that the operator named, which must be a regular file and not a symbolic link. Its
+ * directory becomes the import. Returns RC_OK, RC_NOT_FOUND, RC_REFUSED or RC_IO.
+ */
+int untrusted_files_begin(const char *path, struct untrusted_files *files, struct untrusted_file *first,
+                          struct err *e);
+/*
+ * Finds the file that an untrusted `name` refers to. If none has exactly this name, one that differs only in
+ * letter case is accepted, because Windows and macOS ignore case. Returns like untrusted_files_begin().
+ */
+int untrusted_files_find(const struct untrusted_files *files, const char *name, struct untrusted_file *out,
+                         struct err *e);
+/* Reads `len` bytes at offset `at`. Bytes beyond the end of the file are zeros. Returns RC_OK or RC_IO. */
+int untrusted_file_read(const struct untrusted_file *file, uint64_t at, void *out, size_t len, struct err *e);
+
+/* Untrusted text for a message: shortened, and with '?' for each control character and invalid UTF-8 byte. */
+struct printable {
+    char text[160];
+};
+struct printable printable(const char *text);
+
+#endif

@@ -1,0 +1,430 @@
+#include "disk/untrusted_image.h"
+
+#include <string.h>
+
+#include "base/program.h"
+#include "common/json_access.h"
+#include "common/rc.h"
+#include "disk/image.h"
+#include "disk/vmdk_descriptor.h"
+
+#define SECTOR             512
+#define HEAD_SIZE          65536 /* holds a qcow2 header with its file names */
+#define LAYERS_MAX         64    /* VMware allows 32 snapshots in a chain */
+#define EMBEDDED_TEXT_SIZE (20 * SECTOR)
+#define VHD_TYPE_OFFSET    63
+#define VHD_DIFFERENCING   4
+
+/* One image of a backing chain. */
+struct layer {
+    const struct untrusted_files *files;
+    struct untrusted_file file;
+    const char *format;       /* NULL until it is known */
+    struct json_object *node; /* borrowed: QEMU's options for this layer */
+    uint32_t expected_id;     /* the CID that a VMDK's child has recorded */
+
+    /* Set by the format's check. */
+    char backing[1024];
+    const char *backing_format;
+    uint32_t backing_id;
+};
+
+#define MAGIC(offset, bytes) offset, bytes, sizeof(bytes) - 1
+
+static const struct signature {
+    size_t offset;
+    const char *bytes;
+    size_t len;
+    const char *format; /* NULL: refused, because it would otherwise pass as a raw disk */
+    const char *what, *remedy;
+} signatures[] = {
+    {MAGIC(0, "QFI\xfb\0\0\0\2"), .format = "qcow2"},
+    {MAGIC(0, "QFI\xfb\0\0\0\3"), .format = "qcow2"},
+    {MAGIC(0, "KDMV"), .format = "vmdk"},
+    {MAGIC(0, "vhdxfile"), .format = "vhdx"},
+    {MAGIC(0, "conectix"), .format = "vpc"},
+    {MAGIC(64, "\x7f\x10\xda\xbe"), .format = "vdi"},
+    {MAGIC(0, "COWD"), NULL, "one extent of a VMDK", "name the small .vmdk file that describes the disk"},
+    {MAGIC(0, "\xbe\xba\xfe\xca\0\0\0\0"), NULL, "one extent of a VMDK",
+     "name the small .vmdk file that describes the disk"},
+    {MAGIC(0, "QFI\xfb"), NULL, "an unsupported version of qcow", "convert it to qcow2"},
+    {MAGIC(0, "QED\0"), NULL, "a QED image", "convert it to qcow2"},
+    {MAGIC(0, "WithoutFreeSpace"), NULL, "a Parallels image", "convert it to qcow2"},
+    {MAGIC(0, "WithouFreSpacExt"), NULL, "a Parallels image", "convert it to qcow2"},
+    {MAGIC(0, "\x1f\x8b\x08"), NULL, "compressed with gzip", "decompress it with gunzip"},
+    {MAGIC(0, "\3757zXZ\0"), NULL, "compressed with xz", "decompress it with unxz"},
+    {MAGIC(0, "\x28\xb5\x2f\xfd"), NULL, "compressed with zstd", "decompress it with unzstd"},
+    {MAGIC(0, "BZh"), NULL, "compressed with bzip2", "decompress it with bunzip2"},
+    {MAGIC(0, "PK\3\4"), NULL, "a ZIP archive", "unpack it"},
+    {MAGIC(0, "7z\xbc\xaf"), NULL, "a 7-Zip archive", "unpack it"},
+    {MAGIC(257, "ustar"), NULL, "a tar archive", "unpack it, or use clusterctl vm import for an OVA"},
+};
+
+static int reject(const char *cause, const char *remedy, struct err *e)
+{
+    (void)err_set(e, RC_BAD_INPUT, "%s", cause);
+    err_hint(e, "%s", remedy);
+    return RC_BAD_INPUT;
+}
+
+/* `head` is NUL-terminated. */
+static int detect_format(struct layer *layer, const uint8_t *head, struct err *e)
+{
+    for (size_t i = 0; i < sizeof signatures / sizeof *signatures; i++) {
+        const struct signature *s = &signatures[i];
+
+        if (memcmp(head + s->offset, s->bytes, s->len) != 0) {
+            continue;
+        }
+        if (s->format == NULL) {
+            (void)err_set(e, RC_BAD_INPUT, "the file is %s", s->what);
+            err_hint(e, "%s", s->remedy);
+            return RC_BAD_INPUT;
+        }
+        layer->format = s->format;
+        return RC_OK;
+    }
+    layer->format = strstr((const char *)head, "createType") != NULL ? "vmdk" : "raw";
+    return RC_OK;
+}
+
+static struct json_object *file_node(const struct untrusted_file *file)
+{
+    struct json_object *whole = json_object_new_object(), *part;
+
+    put_text(whole, "driver", "file");
+    put_text(whole, "filename", file->path);
+    if (!file->in_archive) {
+        return whole;
+    }
+    part = json_object_new_object();
+    put_text(part, "driver", "raw");
+    put_int(part, "offset", (int64_t)file->offset);
+    put_int(part, "size", (int64_t)((file->size + SECTOR - 1) / SECTOR * SECTOR)); /* as tar pads it */
+    put_json(part, "file", whole);
+    return part;
+}
+
+/* ---- qcow2 ---- */
+
+static int pin_data_file(struct layer *layer, const char *name, struct err *e)
+{
+    struct untrusted_file data;
+    int rc = untrusted_files_find(layer->files, name, &data, e);
+
+    if (rc != RC_OK) {
+        err_wrap(e, "data file");
+        return rc;
+    }
+    put_json(layer->node, "data-file", file_node(&data));
+    return RC_OK;
+}
+
+static int check_qcow2(struct layer *layer, const uint8_t *head, struct err *e)
+{
+    struct qcow2_names names;
+    struct qcow2 options;
+
+    qcow2_parse_options(head, &options);
+    qcow2_parse_names(head, HEAD_SIZE, &names);
+    if (options.encrypted) {
+        return reject("the image is encrypted", "decrypt it with qemu-img convert", e);
+    }
+    if (names.has_backing && names.backing[0] == '\0') {
+        return reject("the name of the backing file is damaged", "copy the image again", e);
+    }
+    memcpy(layer->backing, names.backing, sizeof layer->backing);
+    /* A guest can write any header into a raw disk. Other formats are recognized by their headers. */
+    layer->backing_format = strcmp(names.format, "raw") == 0 ? "raw" : NULL;
+    return options.data_file ? pin_data_file(layer, names.data, e) : RC_OK;
+}
+
+/* ---- VMDK ---- */
+
+/* QEMU takes a sparse file without capacity for a descriptor, and opens the extents that it lists. */
+static int check_sparse_header(const uint8_t *head, struct err *e)
+{
+    static const uint8_t no_capacity[8];
+
+    if (memcmp(head, "KDMV", 4) == 0 && memcmp(head + 12, no_capacity, sizeof no_capacity) == 0) {
+        return err_set(e, RC_REFUSED, "the sparse file has no capacity, and may refer to other files");
+    }
+    return RC_OK;
+}
+
+static int check_extent_contents(const struct vmdk_extent *extent, const struct untrusted_file *file,
+                                 struct err *e)
+{
+    uint8_t head[SECTOR];
+    int rc;
+
+    /* QEMU opens an extent by the name in the descriptor. */
+    if (strcmp(file->name, extent->name + (strncmp(extent->name, "./", 2) == 0 ? 2 : 0)) != 0) {
+        return reject("the file's name differs in letter case", "rename the file as the descriptor spells it",
+                      e);
+    }
+    if (extent->flat) {
+        return file->size / SECTOR >= extent->first_sector + extent->sectors
+                   ? RC_OK
+                   : reject("the file is shorter than the descriptor states", "copy the file again", e);
+    }
+    rc = untrusted_file_read(file, 0, head, sizeof head, e);
+    return rc != RC_OK ? rc : check_sparse_header(head, e);
+}
+
+static int check_extent(void *context, const struct vmdk_extent *extent, struct err *e)
+{
+    const struct layer *layer = context;
+    struct untrusted_file file;
+    int rc = untrusted_files_find(layer->files, extent->name, &file, e);
+
+    if (rc != RC_OK) {
+        err_wrap(e, "extent");
+        return rc;
+    }
+    if (file.in_archive) {
+        return reject("a disk that consists of several files cannot be read inside an archive",
+                      "unpack the archive with tar, and import the .ovf file", e);
+    }
+    rc = check_extent_contents(extent, &file, e);
+    if (rc != RC_OK) {
+        err_wrap(e, "extent '%s'", printable(extent->name).text);
+    }
+    return rc;
+}
+
+static int read_embedded_descriptor(const uint8_t *head, struct vmdk_descriptor *out, struct err *e)
+{
+    char text[EMBEDDED_TEXT_SIZE + 1] = "";
+    int rc = check_sparse_header(head, e);
+
+    memcpy(text, head + SECTOR, EMBEDDED_TEXT_SIZE); /* QEMU reads it here, whatever the header states */
+    if (rc == RC_OK) {
+        rc = vmdk_descriptor_parse(text, NULL, NULL, out, e);
+    }
+    if (rc == RC_OK && !out->has_id) {
+        return reject("the file is one extent of a VMDK", "name the small .vmdk file that describes the disk",
+                      e);
+    }
+    return rc;
+}
+
+static int read_descriptor_file(struct layer *layer, struct vmdk_descriptor *out, struct err *e)
+{
+    AUTO_FREE char *text = NULL;
+    int rc;
+
+    if (layer->file.size > VMDK_DESCRIPTOR_MAX) {
+        return err_set(e, RC_BAD_INPUT, "the VMDK descriptor is larger than 1 MiB");
+    }
+    text = calloc(1, layer->file.size + 1);
+    if (text == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    rc = untrusted_file_read(&layer->file, 0, text, layer->file.size, e);
+    if (rc == RC_OK) {
+        rc = vmdk_descriptor_parse(text, check_extent, layer, out, e);
+    }
+    if (rc == RC_OK && out->extent_count == 0) {
+        return reject("the VMDK descriptor lists no extent", "copy the file again, without changing it", e);
+    }
+    return rc;
+}
+
+static int check_vmdk(struct layer *layer, const uint8_t *head, struct err *e)
+{
+    struct vmdk_descriptor descriptor = {0};
+    int rc = memcmp(head, "KDMV", 4) == 0 ? read_embedded_descriptor(head, &descriptor, e)
+                                          : read_descriptor_file(layer, &descriptor, e);
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    if (layer->expected_id != VMDK_NO_PARENT && descriptor.id != layer->expected_id) {
+        return reject("the disk has changed since its snapshot was taken (the CID differs)",
+                      "shut the VM down, and copy all its files again", e);
+    }
+    if (descriptor.parent_id != VMDK_NO_PARENT && descriptor.parent[0] == '\0') {
+        return reject("the disk holds only the changes to a parent that it does not name",
+                      "export the VM as an OVF or OVA, and import that", e);
+    }
+    memcpy(layer->backing, descriptor.parent, sizeof layer->backing);
+    layer->backing_id = descriptor.parent_id;
+    return RC_OK;
+}
+
+/* ---- formats that QEMU reads from a single file ---- */
+
+static int check_vhd(struct layer *layer, const uint8_t *head, struct err *e)
+{
+    /* QEMU would silently read zeros instead of the parent. */
+    if (head[VHD_TYPE_OFFSET] == VHD_DIFFERENCING) {
+        return reject("the VHD is a differencing disk",
+                      "merge it with its parent, for example with Merge-VHD", e);
+    }
+    put_text(layer->node, "force_size_calc", "current_size"); /* the geometry may cover less */
+    return RC_OK;
+}
+
+/* `recognized`: no header has stated that the file is raw. */
+static int check_raw(struct layer *layer, bool recognized, struct err *e)
+{
+    uint8_t footer[SECTOR];
+    int rc;
+
+    if (layer->file.size == 0 || layer->file.size % SECTOR != 0) {
+        return reject("the file is not a disk image, or is incomplete",
+                      "use a raw, qcow2, VMDK, VHDX, VHD or VDI image", e);
+    }
+    rc = untrusted_file_read(&layer->file, layer->file.size - SECTOR, footer, sizeof footer, e);
+    if (rc == RC_OK && recognized && memcmp(footer, "conectix", 8) == 0) {
+        put_int(layer->node, "size", (int64_t)(layer->file.size - SECTOR)); /* a fixed VHD */
+    }
+    return rc;
+}
+
+/* ---- the chain ---- */
+
+static int check_layer(struct layer *layer, struct err *e)
+{
+    uint8_t head[HEAD_SIZE + 1] = {0};
+    bool recognized = layer->format == NULL;
+    int rc = untrusted_file_read(&layer->file, 0, head, HEAD_SIZE, e);
+
+    if (rc == RC_OK && recognized) {
+        rc = detect_format(layer, head, e);
+    }
+    if (rc != RC_OK) {
+        return rc;
+    }
+    put_text(layer->node, "driver", layer->format);
+    put_json(layer->node, "file", file_node(&layer->file));
+    put_json(layer->node, "backing", NULL);
+    if (strcmp(layer->format, "vmdk") == 0) {
+        return check_vmdk(layer, head, e);
+    }
+    if (layer->expected_id != VMDK_NO_PARENT) {
+        return reject("the parent of a VMDK is not a VMDK", "copy all files of the VM again", e);
+    }
+    if (strcmp(layer->format, "qcow2") == 0) {
+        return check_qcow2(layer, head, e);
+    }
+    if (strcmp(layer->format, "vpc") == 0) {
+        return check_vhd(layer, head, e);
+    }
+    /* QEMU refuses a VHDX or VDI that has a parent, without opening the parent. */
+    return strcmp(layer->format, "raw") == 0 ? check_raw(layer, recognized, e) : RC_OK;
+}
+
+/* Replaces `layer` with its backing file. */
+static int descend(struct layer *layer, struct err *e)
+{
+    struct layer below = {.files = layer->files,
+                          .format = layer->backing_format,
+                          .expected_id = layer->backing_id,
+                          .backing_id = VMDK_NO_PARENT};
+    int rc = untrusted_files_find(layer->files, layer->backing, &below.file, e);
+
+    if (rc != RC_OK) {
+        err_wrap(e, "backing file");
+        return rc;
+    }
+    below.node = json_object_new_object();
+    put_json(layer->node, "backing", below.node);
+    *layer = below;
+    return RC_OK;
+}
+
+static int check_chain(struct layer *layer, struct untrusted_image *out, struct err *e)
+{
+    for (out->layers = 1; out->layers <= LAYERS_MAX; out->layers++) {
+        int rc = check_layer(layer, e);
+
+        if (out->layers == 1) {
+            out->format = layer->format;
+        }
+        if (rc != RC_OK || layer->backing[0] == '\0') {
+            return rc;
+        }
+        rc = descend(layer, e);
+        if (rc != RC_OK) {
+            return rc;
+        }
+    }
+    return err_set(e, RC_BAD_INPUT, "the backing chain is circular, or has more than %d images", LAYERS_MAX);
+}
+
+int untrusted_image_check_file(const struct untrusted_files *files, const struct untrusted_file *file,
+                               struct untrusted_image *out, struct err *e)
+{
+    AUTO_JSON struct json_object *top = json_object_new_object();
+    struct layer layer = {.files = files,
+                          .file = *file,
+                          .node = top,
+                          .expected_id = VMDK_NO_PARENT,
+                          .backing_id = VMDK_NO_PARENT};
+    int rc;
+
+    memset(out, 0, sizeof *out);
+    rc = check_chain(&layer, out, e);
+    if (rc != RC_OK) {
+        err_wrap(e, "image '%s'", printable(layer.file.name).text);
+        return rc;
+    }
+    if (asprintf(&out->source, "json:%s",
+                 json_object_to_json_string_ext(top, JSON_C_TO_STRING_NOSLASHESCAPE)) < 0) {
+        out->source = NULL;
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    return RC_OK;
+}
+
+int untrusted_image_check(const char *path, struct untrusted_image *out, struct err *e)
+{
+    struct untrusted_files files;
+    struct untrusted_file file;
+    int rc = untrusted_files_begin(path, &files, &file, e);
+
+    memset(out, 0, sizeof *out);
+    return rc != RC_OK ? rc : untrusted_image_check_file(&files, &file, out, e);
+}
+
+/* QEMU's message repeats the whole "json:" name, and the cause follows it. */
+static int explain_qemu_error(const struct untrusted_image *image, const struct err *from_qemu, struct err *e)
+{
+    const char *name_end = strstr(from_qemu->msg, "}': ");
+
+    (void)err_set(e, RC_BAD_INPUT, "QEMU cannot read the %s image: %s", image->format,
+                  printable(name_end != NULL ? name_end + 4 : from_qemu->msg).text);
+    if (strcmp(image->format, "vhdx") == 0 || strcmp(image->format, "vdi") == 0) {
+        err_hint(e, "shut the VM down, delete its checkpoints or snapshots, and copy the disk again");
+    } else {
+        err_hint(e, "shut the VM down, and copy the disk again");
+    }
+    return RC_BAD_INPUT;
+}
+
+int untrusted_image_virtual_size(const struct untrusted_image *image, uint64_t *bytes, struct err *e)
+{
+    /* The limit ends a QEMU that a crafted image keeps busy. */
+    const char *const args[] = {"prlimit", "--cpu=60", "qemu-img",    "measure", "--output=json",
+                                "-O",      "raw",      image->source, NULL};
+    CLEANUP(buf_fini) struct buf output = BUF_INIT;
+    AUTO_JSON struct json_object *answer = NULL;
+    struct err from_qemu = ERR_INIT;
+    int rc = program_capture_output(args, &output, &from_qemu);
+
+    if (rc != RC_OK) {
+        return explain_qemu_error(image, &from_qemu, e);
+    }
+    buf_u8(&output, 0);
+    answer = output.failed ? NULL : json_tokener_parse((const char *)output.data);
+    *bytes = json_object_get_uint64(get_typed(answer, "fully-allocated", json_type_int));
+    return *bytes > 0 ? RC_OK : reject("the image has a size of 0", "copy the disk again", e);
+}
+
+void untrusted_image_fini(struct untrusted_image *image)
+{
+    free(image->source);
+    image->source = NULL;
+}

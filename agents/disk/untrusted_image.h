@@ -1,0 +1,42 @@
+/*
+ * untrusted_image.h - checks a stranger's disk image before QEMU opens it.
+ *
+ * An image can name any file or server as its backing file, data file, extent or parent. QEMU opens them with
+ * our rights, some even for `qemu-img info`, and would copy their contents into the guest's disk. So the
+ * check reads the headers itself, and accepts only files of the import (untrusted_files.h).
+ *
+ * The result is a QEMU "json:" name that states each layer's format and file. With it, QEMU probes no format
+ * and follows no name in a header, except for the checked extents of a VMDK descriptor. The check does not
+ * protect against a local user who can change the files while they are imported.
+ */
+#ifndef CLUSTERD_AGENTS_UNTRUSTED_IMAGE_H
+#define CLUSTERD_AGENTS_UNTRUSTED_IMAGE_H
+
+#include <stdint.h>
+
+#include "common/err.h"
+#include "disk/untrusted_files.h"
+
+struct untrusted_image {
+    const char *format; /* static: "raw", "qcow2", "vmdk", "vhdx", "vdi" or "vpc" */
+    char *source;       /* owned. Give QEMU this name, never the file's path. */
+    unsigned layers;    /* 1, plus the number of backing files */
+};
+
+/*
+ * Checks the image at `path`, which may refer to files in the same directory. Starts no program. Returns
+ * RC_OK, RC_REFUSED, RC_BAD_INPUT, RC_NOT_FOUND, RC_IO or RC_NO_MEMORY. untrusted_image_fini() is safe after
+ * any result.
+ */
+int untrusted_image_check(const char *path, struct untrusted_image *out, struct err *e);
+/* The same for one file of an import. */
+int untrusted_image_check_file(const struct untrusted_files *files, const struct untrusted_file *file,
+                               struct untrusted_image *out, struct err *e);
+/*
+ * Asks qemu-img for the size that a guest sees. image_virtual_size() cannot do that, because `qemu-img info`
+ * refuses a name that states a backing file. Returns RC_OK or RC_BAD_INPUT.
+ */
+int untrusted_image_virtual_size(const struct untrusted_image *image, uint64_t *bytes, struct err *e);
+void untrusted_image_fini(struct untrusted_image *image);
+
+#endif
