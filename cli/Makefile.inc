@@ -41,7 +41,9 @@ libcli_a_SOURCES = \
 	cli/cmd/validate.c \
 	cli/cmd/vm.c \
 	cli/cmd/vm_add.c \
+	cli/cmd/vm_clone.c \
 	cli/cmd/vm_console.c \
+	cli/cmd/vm_create.c \
 	cli/cmd/vm_edit.c \
 	cli/cmd/volume.c cli/cmd/volume.h \
 	cli/cmd/volume_agents.c cli/cmd/volume_agents.h \
@@ -148,14 +150,19 @@ libcli_a_SOURCES = \
 	cli/view/metrics.c cli/view/metrics.h \
 	cli/view/plan_text.c cli/view/plan_text.h \
 	cli/view/update_text.c cli/view/update_text.h \
+	cli/vm/clone.c cli/vm/clone.h \
+	cli/vm/cloud_init.c cli/vm/cloud_init.h \
 	cli/vm/copy_method.c cli/vm/copy_method.h \
 	cli/vm/disk_images.c cli/vm/disk_images.h \
 	cli/vm/editor.c cli/vm/editor.h \
 	cli/vm/external.c cli/vm/external.h \
 	cli/vm/from_host.c cli/vm/from_host.h \
+	cli/vm/hardware.c cli/vm/hardware.h \
 	cli/vm/install.c cli/vm/install.h \
 	cli/vm/local_disks.c cli/vm/local_disks.h \
 	cli/vm/measure.c cli/vm/measure.h \
+	cli/vm/new_disks.c cli/vm/new_disks.h \
+	cli/vm/new_vm.c cli/vm/new_vm.h \
 	cli/vm/reservations.c cli/vm/reservations.h \
 	cli/vm/storage.c cli/vm/storage.h
 nodist_libcli_a_SOURCES = cli/configuration_rng.h

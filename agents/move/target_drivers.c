@@ -58,8 +58,8 @@ static void file_set_qemu_options(const char *disk, json_object *options)
 
 /* ---- block devices: LUNs and logical volumes ---- */
 
-/* D6: the journal orders the jobs that change a volume group, but not the changes by replication. In a
- * group that holds replicas, each change therefore takes this lock. LVM's programs inherit it. */
+/* D6: the journal orders the jobs that change a volume group, but not the changes by replication or
+ * `vm create`. Each change therefore takes this lock. LVM's programs inherit it. */
 struct lvm_lock {
     int fd, inherited_before;
 };

@@ -2,6 +2,7 @@
 
 noinst_LIBRARIES += libreplica.a
 libreplica_a_SOURCES = \
+	agents/replica/clone.c agents/replica/clone.h \
 	agents/replica/delta/delta.c agents/replica/delta/delta.h \
 	agents/replica/delta/delta_format.h \
 	agents/replica/delta/disk.c agents/replica/delta/disk.h \

@@ -1,7 +1,8 @@
 /*
  * replica.c - the replicator, a service that runs next to clusterd on each node. It asks clusterd what to
  * replicate, starts the cycles of this node's VMs when they are due, serves the sites whose replicas are
- * stored here, and reports changes to clusterd.
+ * stored here, and reports changes to clusterd. It also deletes the disks that interrupted commands have
+ * left.
  */
 #include <errno.h>
 #include <netinet/in.h>
@@ -19,6 +20,7 @@
 #include "common/call.h"
 #include "common/cleanup.h"
 #include "common/rc.h"
+#include "replica/clone.h"
 #include "replica/failover/boot_test.h"
 #include "replica/protocol/clock.h"
 #include "replica/send/cycle.h"
@@ -32,6 +34,7 @@
 #define TICK_MS  2000
 #define HURRY_MS 200
 #define PROVE_MS 20000
+#define CLEAN_MS 20000
 
 /* ---- connections to sites ---- */
 
@@ -165,6 +168,8 @@ struct replicator {
     char deaf[512];    /* the last pairing error */
     int64_t prove;     /* time of the next check for a due boot test */
     char unable[512];  /* the last error in running a boot test */
+    int64_t clean;     /* time of the next search for abandoned disks */
+    char unclean[512]; /* the last error in deleting them */
 };
 
 /* Logs to stderr, with a level prefix that journald understands. */
@@ -352,6 +357,26 @@ static void start_boot_test_task(struct replicator *r)
     }
 }
 
+static int delete_abandoned_disks(struct task *t, void *ctx)
+{
+    close_inherited_fds(ctx);
+    return clone_settle_all_disks(&t->news.err);
+}
+
+static void start_cleanup_task(struct replicator *r)
+{
+    struct task *t;
+
+    if (monotonic_ms() < r->clean || has_task_of_kind(r, TASK_CLEAN)) {
+        return;
+    }
+    r->clean = monotonic_ms() + CLEAN_MS;
+    t = tasks_allocate_slot(&r->tasks, TASK_CLEAN);
+    if (t != NULL) {
+        (void)tasks_run_in_child(t, delete_abandoned_disks, r, NULL);
+    }
+}
+
 static void start_vm_task(struct replicator *r, enum task_kind kind, const struct work_vm *vm)
 {
     struct task *t = tasks_allocate_slot(&r->tasks, kind);
@@ -470,6 +495,9 @@ static void handle_finished_task(struct replicator *r, struct task *t)
     if (t->kind == TASK_GREET || t->kind == TASK_PROVE) {
         log_task_error_once(t, t->kind == TASK_GREET ? r->deaf : r->unable);
     }
+    if (t->kind == TASK_CLEAN) {
+        log_task_error_once(t, r->unclean);
+    }
     if (t->taken_over || (t->kind == TASK_ASK && t->rc == RC_OK && t->asked != 0 && !t->open)) {
         report_vm_takeover_status(r, t);
     }
@@ -585,6 +613,7 @@ static void run_periodic_work(struct replicator *r)
         supervise_running_cycles(r);
         update_site_tasks(&r->sites, monotonic_ms());
         start_boot_test_task(r);
+        start_cleanup_task(r);
         start_due_tasks(r);
         report_replica_health(r);
     }

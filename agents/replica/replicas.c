@@ -1,6 +1,6 @@
 /*
  * replicas.c - the helper program `replicas`. It manages the replicas stored on a volume for `clusterctl
- * replica`, and backups for `clusterctl vm backup` (backup.h).
+ * replica`, and backups for `clusterctl vm backup` (backup.h). It also creates disks (clone.h).
  *
  *     replicas ACTION <REQUEST >ANSWER
  *
@@ -21,6 +21,7 @@
 #include "domain/firmware.h"
 #include "replica/failover/address.h"
 #include "replica/backup.h"
+#include "replica/clone.h"
 #include "replica/failover/compatibility.h"
 #include "replica/store/definition.h"
 #include "replica/protocol/failover_request.h"
@@ -516,7 +517,9 @@ static const struct {
                {"unwish", withdraw_failover_request},
                {"backup", backup_create},
                {"backups", backup_list},
-               {"restore", backup_restore}};
+               {"restore", backup_restore},
+               {"create-disks", clone_create_disks},
+               {"settle-disks", clone_settle_disks}};
 
 static struct json_object *read_request(struct err *err)
 {
@@ -567,7 +570,7 @@ int main(int argc, char **argv)
     (void)err_set(
         &err, RC_USAGE,
         "usage: replicas look|take-over|test|test-end|seed|move|delete|receive|fits|wish|await|unwish|"
-        "backup|backups|restore <REQUEST");
+        "backup|backups|restore|create-disks|settle-disks <REQUEST");
     for (size_t i = 0; argc == 2 && i < sizeof actions / sizeof *actions; i++) {
         if (strcmp(argv[1], actions[i].name) == 0) {
             request = read_request(&err);

@@ -370,9 +370,7 @@ static int check_argument_is_xml_file(struct cli *c, const char *path)
         return 0;
     }
     (void)snprintf(hint, sizeof hint,
-                   "to define a VM with this disk: virt-install --import --name NAME --memory 2048 --disk "
-                   "%.255s --osinfo detect=on,require=off --print-xml | clusterctl vm add -",
-                   path);
+                   "to create a VM with a copy of it: clusterctl vm create NAME --image %.255s", path);
     return cli_refuse(c, RC_BAD_INPUT, hint, "'%s' is a disk image, not a domain XML file", path);
 }
 

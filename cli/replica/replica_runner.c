@@ -14,8 +14,9 @@
 #include "output/output.h"
 #include "read_file.h"
 
-#define ANSWER_MAX (4u << 20)
-#define POLL_MS    500
+#define ANSWER_MAX    (4u << 20)
+#define POLL_MS       500
+#define FIRST_POLL_MS 5 /* many actions take no time */
 
 extern char **environ;
 
@@ -57,6 +58,7 @@ static bool wait_for_action(struct cli *c, pid_t pid, bool (*should_continue)(st
     const struct sigaction ignore = {.sa_handler = SIG_IGN};
     struct sigaction old;
     bool ended = false;
+    int pause_ms = FIRST_POLL_MS;
 
     (void)sigaction(SIGINT, &ignore, &old);
     while (waitpid(pid, wait_status, WNOHANG) == 0) {
@@ -64,7 +66,8 @@ static bool wait_for_action(struct cli *c, pid_t pid, bool (*should_continue)(st
             (void)kill(pid, SIGKILL);
             ended = true;
         }
-        client_pause(c, POLL_MS);
+        client_pause(c, pause_ms);
+        pause_ms = pause_ms < POLL_MS ? pause_ms + FIRST_POLL_MS : POLL_MS;
     }
     (void)sigaction(SIGINT, &old, NULL);
     return ended;

@@ -111,10 +111,8 @@ static void print_add_first_vm_step(const struct setup_plan *plan, const struct 
             }
         }
     }
-    printf("\n%u. Add the first VM. Copy a disk image to the volume, then define the VM with virt-install "
-           "(package virtinst):\n\n   virt-install --name web1 --memory 2048 --import --osinfo "
-           "detect=on,require=off \\\n       --disk /var/lib/clusterd/volumes/vol1/web1.qcow2 --print-xml "
-           ">web1.xml\n   clusterctl vm add web1.xml --start\n",
+    printf("\n%u. Create the first VM from a disk image, or with --iso from an installation medium:\n\n"
+           "   clusterctl vm create web1 --image debian.qcow2 --ssh-key ~/.ssh/id_ed25519.pub --start\n",
            step_number);
 }
 

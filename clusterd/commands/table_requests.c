@@ -16,6 +16,15 @@ const struct command command_requests[] = {
     {.name = "vm images",
      .arg = {{.key = "uuid", .type = ARG_TEXT, .needed = IN_REQUEST}, /* see cli/vm/disk_images.h */
              {.key = "own", .type = ARG_FLAG}}}, /* return only this VM's images, not other VMs' disks */
+    /* Requests of commands that create disks, and of the cleanup after them (agents/create/pending.h). */
+    {.name = "disks target", .arg = {{.key = "volume", .type = ARG_VOLUME}, {.key = "near", .type = ARG_VM}}},
+    {.name = "disks volumes"},
+    {.name = "disks pending",
+     .arg = {{.key = "uuid", .type = ARG_TEXT, .needed = IN_REQUEST},
+             {.key = "node", .type = ARG_NUMBER, .needed = IN_REQUEST},
+             {.key = "boot", .type = ARG_TEXT, .needed = IN_REQUEST},
+             {.key = "index", .type = ARG_NUMBER, .needed = IN_REQUEST},
+             {.key = "disks", .type = ARG_TEXTS, .needed = IN_REQUEST}}},
     {.name = "balance plan", .look = true},
     {.name = "update plan",
      .arg = {{.key = "nodes", .type = ARG_NODES},

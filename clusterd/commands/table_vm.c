@@ -5,6 +5,28 @@
 
 /* clang-format off */
 
+/* The options that `vm create` and `vm clone` have in common. */
+#define NEW_VM_OPTIONS \
+    {.option = "linked", \
+     .help = "store only the differences from the template, which then cannot be changed or removed"}, \
+    {.option = "storage", .value = "VOLUME", .type = ARG_VOLUME, \
+     .help = "the volume for the disks (default: the original's volume, else default_volume, else the " \
+             "only volume)"}, \
+    {.option = "disk", .value = "SIZE", .type = ARG_TEXT, .help = "size of the first disk, such as 20G"}, \
+    {.option = "memory", .value = "SIZE", .type = ARG_TEXT, .help = "memory size, such as 4G"}, \
+    {.option = "cpus", .value = "N", .type = ARG_NUMBER, .help = "number of vCPUs"}, \
+    {.option = "network", .value = "BRIDGE", .type = ARG_TEXT, \
+     .help = "a bridge or libvirt network for the first interface, or 'none'"}, \
+    {.option = "user", .value = "NAME", .type = ARG_TEXT, \
+     .help = "the user that cloud-init creates for --ssh-key (default: the image's own)"}, \
+    {.option = "ssh-key", .value = "FILE", .type = ARG_PATH, .help = "public SSH keys that may log in"}, \
+    {.option = "user-data", .value = "FILE", .type = ARG_PATH, \
+     .help = "user data for cloud-init, instead of --user and --ssh-key"}, \
+    {.option = "priority", .value = "P", .type = ARG_WORD, .choices = "high|medium|low|none", \
+     .help = "VMs with a higher priority are restarted and migrated first"}, \
+    {.option = "start", .help = "start the new VM"}, \
+    {.option = "dry-run", .help = "only check the free space, and show the disks and the domain XML"}
+
 const struct command vm_commands[] = {
     {.name = "vm list", .look = true, .summary = "list the VMs"},
     {.name = "vm show", .look = true,
@@ -18,6 +40,42 @@ const struct command vm_commands[] = {
               .help = "print only the domain XML; with --json or --xml, add the domain XML to the normal "
                       "output"},
              {.key = "brief", .type = ARG_FLAG}}}, /* omit "why", which is expensive to compute */
+    {.name = "vm create",
+     .summary = "create a VM from a disk image, a template or an installation medium",
+     .details = "--image copies a disk image (qcow2, raw, VMDK, VHDX, VHD or VDI) to a volume, or clones a "
+                "template. cloud-init gives a Linux guest the VM's name as its host name. --iso creates an "
+                "empty disk, and the VM boots from the medium until a system is installed. A medium that is "
+                "not on a directory volume is copied.\n\n"
+                "By default, a VM has 2 vCPUs, 2 GiB of memory, and for --iso a disk of 20 GiB; Windows gets "
+                "4 GiB and 64 GiB. Its network is the one that most VMs use, or else this host's only bridge. "
+                "It has the setting cpu=cluster, a serial console, a VNC socket and a channel for the guest "
+                "agent. With a template, the defaults are those of the template.\n\n"
+                "Ctrl-C cancels the copy. The cluster deletes the disks of a command that was interrupted. See "
+                "docs/create-vms.md.",
+     .local = true,
+     .arg = {{.word = "NAME", .type = ARG_NAME, .needed = ON_LINE},
+             {.option = "image", .value = "FILE|TEMPLATE", .type = ARG_PATH,
+              .help = "a disk image on this host, or a template"},
+             {.option = "iso", .value = "FILE", .type = ARG_PATH, .help = "an installation medium on this host"},
+             {.option = "os", .value = "OS", .type = ARG_WORD, .choices = "linux|windows",
+              .help = "linux (the default): virtio devices; windows: SATA, e1000e, Secure Boot, a TPM and the "
+                      "Hyper-V features"},
+             {.option = "firmware", .value = "TYPE", .type = ARG_WORD, .choices = "bios|uefi|secure-boot",
+              .help = "the firmware (default: bios for Linux, secure-boot for Windows)"},
+             NEW_VM_OPTIONS}},
+    {.name = "vm clone",
+     .summary = "copy a VM or a template",
+     .details = "The clone gets a new UUID, new MAC addresses and a new cloud-init identity. It keeps the "
+                "original's UEFI variables, TPM state, user data and settings, except for its application "
+                "check. Media and read-only disks are shared, and snapshots are not copied.\n\n"
+                "To clone a running VM, run the command on its node. All disks are read at one point in time, "
+                "as for a backup. The command fails if that VM migrates, or if a stopped VM starts.\n\n"
+                "Ctrl-C cancels the copy. The cluster deletes the disks of a command that was interrupted. See "
+                "docs/create-vms.md.",
+     .local = true,
+     .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE},
+             {.word = "NEW", .type = ARG_NAME, .needed = ON_LINE},
+             NEW_VM_OPTIONS}},
     {.name = "vm add",
      .summary = "put a VM under cluster control, from a domain XML file or from libvirt",
      .details = "FILE is a libvirt domain XML, as printed by `virsh dumpxml --inactive VM` or `virt-install "

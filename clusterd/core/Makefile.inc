@@ -158,6 +158,7 @@ libcore_a_SOURCES = \
 	clusterd/core/vm/order.c \
 	clusterd/core/vm/pending_definition.c \
 	clusterd/core/vm/processor.c clusterd/core/vm/processor.h \
+	clusterd/core/vm/new_disks.c clusterd/core/vm/new_disks.h \
 	clusterd/core/vm/open_save.c clusterd/core/vm/open_save.h \
 	clusterd/core/vm/resume.c clusterd/core/vm/resume.h \
 	clusterd/core/volume/default_volume.c clusterd/core/volume/default_volume.h \

@@ -10,6 +10,7 @@ libdomain_a_SOURCES = \
 	clusterd/domain/agent.c \
 	clusterd/domain/blockers.c clusterd/domain/blockers.h \
 	clusterd/domain/change.c clusterd/domain/change.h \
+	clusterd/domain/clone.c clusterd/domain/clone.h \
 	clusterd/domain/domain.h \
 	clusterd/domain/features.c clusterd/domain/features.h \
 	clusterd/domain/firmware.c clusterd/domain/firmware.h \
@@ -28,6 +29,7 @@ libdomain_a_SOURCES = \
 	clusterd/domain/rename_disks.c \
 	clusterd/domain/restart.c clusterd/domain/restart.h \
 	clusterd/domain/size.c clusterd/domain/size.h \
+	clusterd/domain/spec.c clusterd/domain/spec.h \
 	clusterd/domain/warn.c clusterd/domain/warn.h \
 	clusterd/domain/xml_edit.c clusterd/domain/xml_edit.h \
 	clusterd/domain/xml_read.c clusterd/domain/xml_read.h clusterd/domain/xpath.h

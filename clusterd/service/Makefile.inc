@@ -20,6 +20,7 @@ libservice_a_SOURCES = \
 	clusterd/service/view_update.c clusterd/service/view_guest.c \
 	clusterd/service/serve_metrics.c \
 	clusterd/service/serve_network.c \
+	clusterd/service/serve_new_disks.c \
 	clusterd/service/serve_node.c \
 	clusterd/service/serve_ops.c \
 	clusterd/service/serve_plan.c \

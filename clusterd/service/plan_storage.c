@@ -38,11 +38,12 @@ static const char *how_to_remove_source_disk_manually(const struct vm *vm, const
     if (from == NULL || volume_has_files(from) || vm->copy->keep) {
         return NULL;
     }
+    if (storage_has_capabilities(from, STORAGE_CREATE) && disk_name_is_cluster_generated(path) &&
+        strstr(path, vm->uuid) != NULL) {
+        return NULL;
+    }
     if (!storage_has_capabilities(from, STORAGE_ACTIVATE)) {
-        return storage_has_capabilities(from, STORAGE_CREATE) && disk_name_is_cluster_generated(path) &&
-                       strstr(path, vm->uuid) != NULL
-                   ? NULL
-                   : "use your storage system's management tools";
+        return "use your storage system's management tools";
     }
     (void)snprintf(out, PATH_SIZE + 16, "lvremove %s", path + sizeof "/dev/" - 1);
     return strncmp(path + strlen(from->path), ours, strlen(ours)) == 0 ? NULL : out;

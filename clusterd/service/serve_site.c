@@ -29,17 +29,6 @@ static void add_node_addresses_to_json(const struct view *v, struct json_object 
     view_put(o, "addresses", list);
 }
 
-/* Returns the volume that stores the saved state and firmware state of a VM without files, or NULL. */
-static const struct volume *first_directory_volume(const struct state *s)
-{
-    for (unsigned i = 0; i < s->volumes; i++) {
-        if (volume_has_files(s->volume[i]) && !volume_is_exclusive(s->volume[i]) && !s->volume[i]->removing) {
-            return s->volume[i];
-        }
-    }
-    return NULL;
-}
-
 static int handle_site_list(struct call *c, struct json_object **result)
 {
     struct json_object *here = json_object_new_object();

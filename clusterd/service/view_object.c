@@ -255,9 +255,7 @@ node_set volume_missing(const struct state *s, const struct volume *vol)
     return volume_is_exclusive(vol) ? 0 : view_nodes_online(s) & ~volume_verified_nodes(vol);
 }
 
-/* Returns true if the volume's image locks were verified in both directions between all pairs of online
- * nodes (C5, C7). */
-static bool volume_locks_verified(const struct volume *vol, node_set online)
+bool volume_locks_verified(const struct volume *vol, node_set online)
 {
     if (online == 0) {
         return false;

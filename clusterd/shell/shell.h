@@ -88,6 +88,10 @@ const struct journal *shell_journal(const struct shell *sh);
 void shell_world(const struct shell *sh, struct world *w);
 /* True while commands can be taken here: an open term that was heard lately. why says what is missing. */
 bool shell_quorate(const struct shell *sh, char *why, size_t size);
+/* True if the state has all that was committed before this daemon joined. */
+bool shell_is_up_to_date(const struct shell *sh);
+/* True while a command of this node that adds or edits a VM may still be committed. */
+bool shell_has_queued_definition(const struct shell *sh);
 /* What an operator must look at, though the cluster may be quorate: the states of the nodes differ (A14).
  * Empty: nothing. */
 const char *shell_alarm(const struct shell *sh);

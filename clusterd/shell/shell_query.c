@@ -44,6 +44,18 @@ bool shell_quorate(const struct shell *sh, char *why, size_t size)
     return status_has_quorum(&sh->status, why, size);
 }
 
+bool shell_is_up_to_date(const struct shell *sh)
+{
+    const struct node *self = state_node(sh->replica.st, sh->base.cfg.self);
+
+    return self != NULL && self->session == sh->base.cfg.session;
+}
+
+bool shell_has_queued_definition(const struct shell *sh)
+{
+    return proposal_waits(&sh->proposals, EV_CMD_VM_ADD) || proposal_waits(&sh->proposals, EV_CMD_VM_EDIT);
+}
+
 const char *shell_alarm(const struct shell *sh)
 {
     return sh->digest.why;

@@ -259,6 +259,18 @@ bool shell_is_removed(const struct shell *sh)
     return false;
 }
 
+bool shell_is_up_to_date(const struct shell *sh)
+{
+    (void)sh;
+    return true;
+}
+
+bool shell_has_queued_definition(const struct shell *sh)
+{
+    (void)sh;
+    return false;
+}
+
 bool shell_has_arbiter(const struct shell *sh)
 {
     (void)sh;

@@ -308,11 +308,13 @@ static int start_bitmaps_and_copy_before_write(const struct capture *c, struct e
     char job[64];
     int rc;
 
-    if (c->point == 0) {
+    if (c->point == 0 && !c->unmarked) {
         return RC_OK;
     }
     steps = json_object_new_array();
-    marks_add_bitmap_create_actions(c->disks, c->since, c->point, steps);
+    if (!c->unmarked) {
+        marks_add_bitmap_create_actions(c->disks, c->since, c->point, steps);
+    }
     for (unsigned i = 0; c->moment && i < c->disks->disks; i++) {
         const struct mark_disk *d = &c->disks->disk[i];
 

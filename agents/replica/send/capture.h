@@ -30,7 +30,8 @@ struct capture {
     uint64_t since; /* read the changes since this mark; 0 to read everything */
     /* The number of the mark to create, or 0 to create none, as when continuing an earlier read. */
     uint64_t point;
-    bool moment; /* read a point-in-time view, instead of the live disks */
+    bool moment;   /* read a point-in-time view, instead of the live disks */
+    bool unmarked; /* begin such a view although `point` is 0, as for a clone */
     /* The VM's UUID, used to check whether a migrating agent holds the VM's lock. If NULL, no lock is
      * checked or taken. */
     const char *uuid;

@@ -16,7 +16,16 @@
 #define TASKS_CONNECTIONS 128 /* maximum tasks for incoming connections */
 #define TASK_SILENT_S     600 /* a task without progress for this long is killed */
 
-enum task_kind { TASK_NONE, TASK_CONNECTION, TASK_CYCLE, TASK_ASK, TASK_GREET, TASK_HEAR, TASK_PROVE };
+enum task_kind {
+    TASK_NONE,
+    TASK_CONNECTION,
+    TASK_CYCLE,
+    TASK_ASK,
+    TASK_GREET,
+    TASK_HEAR,
+    TASK_PROVE,
+    TASK_CLEAN
+};
 
 /* A task's state, in memory shared with its process. */
 struct task {

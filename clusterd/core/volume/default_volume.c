@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "common/new_disks.h"
+#include "core/site/site.h"
 #include "core/storage_move/copy.h"
 
 const char *default_volume(const struct state *s, uint32_t node)
@@ -11,6 +13,26 @@ const char *default_volume(const struct state *s, uint32_t node)
     const char *name = n != NULL && n->default_volume[0] != '\0' ? n->default_volume : s->opt.default_volume;
 
     return name[0] != '\0' ? name : NULL;
+}
+
+const struct volume *first_directory_volume(const struct state *s)
+{
+    for (unsigned i = 0; i < s->volumes; i++) {
+        if (volume_has_files(s->volume[i]) && !volume_is_exclusive(s->volume[i]) && !s->volume[i]->removing) {
+            return s->volume[i];
+        }
+    }
+    return NULL;
+}
+
+const struct volume *lvm_lock_volume(const struct state *s, const struct volume *group)
+{
+    const struct site *site = site_storing_replicas_on_volume(s, group->name);
+
+    if (site != NULL) {
+        return site_directory_volume(s, site);
+    }
+    return s->level >= NEW_DISKS_LEVEL ? first_directory_volume(s) : NULL;
 }
 
 int default_volume_check_new_value(struct apply *a, const char *old_name, const char *new_name)

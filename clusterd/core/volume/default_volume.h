@@ -11,5 +11,10 @@ int default_volume_check_new_value(struct apply *a, const char *old_name, const 
 int default_volume_set(struct apply *a, struct node *n, const char *value);
 /* Clears every setting that names this volume, because the volume is removed. */
 void default_volume_clear_references(struct state *s, const char *name);
+/* Returns the volume that stores the saved state and firmware state of a VM without files, or NULL. */
+const struct volume *first_directory_volume(const struct state *s);
+/* D6: replication and `vm create` change an LVM volume group without jobs, so every change to the group takes
+ * a file lock on this volume. NULL: only jobs can change the group. */
+const struct volume *lvm_lock_volume(const struct state *s, const struct volume *group);
 
 #endif

@@ -13,6 +13,7 @@
 #include "core/vm/images.h"
 #include "core/network/network.h"
 #include "core/site/site.h"
+#include "core/volume/default_volume.h"
 #include "core/volume/storage_driver.h"
 #include "core/volume/volume_identity.h"
 #include "shell/vm/images.h"
@@ -387,16 +388,16 @@ static void put_external_host_params(struct vm_call *c)
 
 /* ---- disks ---- */
 
-/* D6: replication changes its volume group without jobs, so there a job must also take a file lock. */
+/* D6: other programs change volume groups without jobs, so a job must also take a file lock. */
 static void put_lvm_lock_param(struct vm_call *c)
 {
     for (unsigned i = 0; i < c->st->volumes; i++) {
         const struct volume *v = c->st->volume[i];
-        const struct site *site = site_storing_replicas_on_volume(c->st, v->name);
+        const struct volume *lock =
+            storage_has_capabilities(v, STORAGE_ACTIVATE) ? lvm_lock_volume(c->st, v) : NULL;
 
-        if (site != NULL && storage_has_capabilities(v, STORAGE_ACTIVATE) &&
-            copy_involves_volume(c->vm->copy, v)) {
-            params_put(&c->param, VM_PARAM(lvm_lock_volume), "%s", site_directory_volume(c->st, site)->path);
+        if (lock != NULL && copy_involves_volume(c->vm->copy, v)) {
+            params_put(&c->param, VM_PARAM(lvm_lock_volume), "%s", lock->path);
             return;
         }
     }

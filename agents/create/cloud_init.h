@@ -1,0 +1,13 @@
+/* cloud_init.h - writes the ISO image from which cloud-init configures a guest (its data source NoCloud). */
+#ifndef CLUSTERD_CREATE_CLOUD_INIT_H
+#define CLUSTERD_CREATE_CLOUD_INIT_H
+
+#include <json-c/json.h>
+
+#include "common/err.h"
+
+/* The request has the text "meta_data", and either the text "user_data" or the path "source" of another such
+ * image to take it from. The file at `path` must exist. */
+int cloud_init_write_image(struct json_object *request, const char *path, struct err *e);
+
+#endif

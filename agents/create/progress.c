@@ -1,0 +1,137 @@
+#include "create/progress.h"
+
+#include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/ocf.h"
+#include "base/program.h"
+#include "common/rc.h"
+
+#define TERMINAL_MS 500 /* between updates on a terminal */
+#define LOG_MS      10000
+#define WATCH_MS    2000
+
+static const int cancelling[] = {SIGINT, SIGTERM, SIGHUP};
+static volatile sig_atomic_t cancelled;
+
+static struct {
+    const char *vm_name;
+    char step[128];
+    bool quiet, is_terminal, drawn;
+    long shown_ms, watched_ms;
+    pid_t parent;
+    int (*watch)(void *ctx, struct err *e);
+    void *ctx;
+    struct err stopped; /* why the work must stop */
+} now;
+
+static void on_signal(int number)
+{
+    (void)number;
+    cancelled = 1;
+}
+
+void progress_init(const char *vm_name, bool quiet, int (*watch)(void *ctx, struct err *e), void *ctx)
+{
+    const struct sigaction action = {.sa_handler = on_signal, .sa_flags = SA_RESTART};
+
+    now.vm_name = vm_name;
+    now.quiet = quiet;
+    now.is_terminal = isatty(STDERR_FILENO) == 1;
+    now.parent = getppid();
+    now.watch = watch;
+    now.ctx = ctx;
+    now.watched_ms = ocf_now_ms();
+    for (size_t i = 0; i < sizeof cancelling / sizeof *cancelling; i++) {
+        (void)sigaction(cancelling[i], &action, NULL);
+    }
+    (void)signal(SIGPIPE, SIG_IGN);
+}
+
+void progress_begin_step(const char *fmt, ...)
+{
+    va_list ap;
+
+    progress_end_step();
+    va_start(ap, fmt);
+    (void)vsnprintf(now.step, sizeof now.step, fmt, ap);
+    va_end(ap);
+    now.shown_ms = ocf_now_ms();
+    if (!now.quiet) {
+        (void)fprintf(stderr, "%s: %s%s", now.vm_name, now.step, now.is_terminal ? "" : "\n");
+        now.drawn = now.is_terminal;
+    }
+}
+
+void progress_show(double fraction)
+{
+    if (now.quiet || now.step[0] == '\0' ||
+        ocf_now_ms() - now.shown_ms < (now.is_terminal ? TERMINAL_MS : LOG_MS)) {
+        return;
+    }
+    now.shown_ms = ocf_now_ms();
+    (void)fprintf(stderr, "%s%s: %s: %.0f %%%s", now.is_terminal ? "\r" : "", now.vm_name, now.step,
+                  100 * fraction, now.is_terminal ? "\033[K" : "\n");
+}
+
+void progress_end_step(void)
+{
+    if (now.drawn) {
+        (void)fputs("\r\033[K", stderr);
+    }
+    now.drawn = false;
+    now.step[0] = '\0';
+}
+
+/* A point-in-time read of a running VM blocks the signals, so they are only pending. */
+static bool is_cancelled(void)
+{
+    sigset_t pending;
+
+    (void)sigpending(&pending);
+    for (size_t i = 0; i < sizeof cancelling / sizeof *cancelling; i++) {
+        cancelled = cancelled || sigismember(&pending, cancelling[i]) == 1;
+    }
+    return cancelled || getppid() != now.parent;
+}
+
+int progress_check(struct err *e)
+{
+    if (now.stopped.rc == RC_OK && is_cancelled()) {
+        (void)err_set(&now.stopped, RC_FAILED, "the command was cancelled");
+    }
+    if (now.stopped.rc == RC_OK && ocf_now_ms() - now.watched_ms >= WATCH_MS) {
+        struct err problem = ERR_INIT;
+
+        if (now.watch(now.ctx, &problem) != RC_OK) {
+            now.stopped = problem;
+        }
+        now.watched_ms = ocf_now_ms();
+    }
+    if (now.stopped.rc != RC_OK && e != NULL) {
+        *e = now.stopped;
+    }
+    return now.stopped.rc;
+}
+
+/* qemu-img reports "    (24.00/100%)". */
+static bool on_qemu_img_report(const char *report)
+{
+    const char *at = strrchr(report, '(');
+
+    if (at != NULL && strstr(at, "/100%)") != NULL) {
+        progress_show(strtod(at + 1, NULL) / 100);
+    }
+    return progress_check(NULL) == RC_OK;
+}
+
+int progress_run_qemu_img(const char *const *args, struct err *e)
+{
+    int rc = program_run_with_progress(args, on_qemu_img_report, e);
+
+    return progress_check(e) != RC_OK ? now.stopped.rc : rc;
+}

@@ -1,0 +1,209 @@
+/* vm_create.c - `vm create`: makes a new VM from a disk image, a template or an installation medium. */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "cli.h"
+#include "config/model.h"
+#include "output/output.h"
+#include "request/client.h"
+#include "request/query.h"
+#include "vm/clone.h"
+#include "vm/cloud_init.h"
+#include "vm/hardware.h"
+#include "vm/new_vm.h"
+
+#define GIB                  (UINT64_C(1) << 30)
+#define ISO_SIGNATURE_OFFSET 32769
+
+/* Windows has no virtio drivers of its own. Linux kernels for clouds have no SATA driver. */
+static const struct profile {
+    enum spec_os os;
+    enum spec_firmware firmware;
+    const char *disk_bus, *cloud_init_bus, *nic_model;
+    struct hardware defaults; /* the disk size applies to an empty disk */
+} linux_profile = {SPEC_LINUX, SPEC_BIOS, "virtio", "scsi", "virtio", {20 * GIB, 2048, 2}},
+  windows_profile = {SPEC_WINDOWS, SPEC_SECURE_BOOT, "sata", "sata", "e1000e", {64 * GIB, 4096, 2}};
+
+struct creation {
+    struct new_disks disks;
+    struct domain_spec spec;
+    const struct profile *profile;
+    struct hardware wanted;
+    char network[NEW_VM_NETWORK_SIZE], iso[PATH_MAX];
+};
+
+/* ---- the image or medium ---- */
+
+static bool is_iso_image(const char *path)
+{
+    AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    char signature[6] = "";
+
+    return fd >= 0 && pread(fd, signature, sizeof signature - 1, ISO_SIGNATURE_OFFSET) > 0 &&
+           (strcmp(signature, "CD001") == 0 || strcmp(signature, "BEA01") == 0); /* ISO 9660 or UDF */
+}
+
+static int add_disk_from_image(struct creation *v, const char *path)
+{
+    struct spec_drive *drive = spec_add_drive(&v->spec, v->profile->disk_bus, false);
+    const struct new_disk disk = {
+        .kind = "image", .target = drive->target, .source = path, .size = v->wanted.disk_bytes};
+
+    if (is_iso_image(path)) {
+        return cli_refuse(v->disks.c, RC_BAD_INPUT, "to install from it, use --iso instead of --image",
+                          "'%s' is an ISO image, not a disk image", path);
+    }
+    drive->boot_order = 1;
+    put_bool(new_disks_add(&v->disks, &disk), "untrusted", true);
+    return 0;
+}
+
+/* Rewrites the path of a file on a directory volume as all nodes see it. Other files are left alone. */
+static bool map_path_to_shared_volume(struct json_object *volumes, char path[PATH_MAX])
+{
+    for (size_t i = 0; i < out_length(volumes); i++) {
+        struct json_object *o = json_object_array_get_idx(volumes, i);
+        const char *roots[] = {out_text(o, "path"), out_text(o, "source")};
+
+        for (size_t k = 0; k < 2 && strcmp(out_text(o, "type"), "directory") == 0; k++) {
+            if (strncmp(path, roots[k], strlen(roots[k])) == 0 && path[strlen(roots[k])] == '/') {
+                const struct cli_text mapped = cli_format("%s%s", roots[0], path + strlen(roots[k]));
+
+                (void)snprintf(path, PATH_MAX, "%s", mapped.text);
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* The firmware skips the empty disk, so the VM boots from the medium until a system is installed. */
+static int add_empty_disk_and_medium(struct creation *v, const char *path)
+{
+    struct cli *c = v->disks.c;
+    struct spec_drive *disk = spec_add_drive(&v->spec, v->profile->disk_bus, false);
+    struct spec_drive *medium = spec_add_drive(&v->spec, "sata", true);
+    uint64_t size = v->wanted.disk_bytes != 0 ? v->wanted.disk_bytes : v->profile->defaults.disk_bytes;
+    AUTO_JSON struct json_object *volumes = NULL;
+    int rc;
+
+    if (realpath(path, v->iso) == NULL) {
+        return cli_refuse(c, RC_BAD_INPUT, NULL, "cannot read '%s': %s", path, strerror(errno));
+    }
+    if (!is_iso_image(v->iso)) {
+        return cli_refuse(c, RC_BAD_INPUT, "for a disk image, use --image instead of --iso",
+                          "'%s' is not an ISO image", path);
+    }
+    rc = query_get(c, "volume list", NULL, &volumes, "list the volumes");
+    disk->boot_order = 1;
+    medium->boot_order = 2;
+    (void)new_disks_add(&v->disks, &(struct new_disk){.kind = "empty", .target = disk->target, .size = size});
+    if (map_path_to_shared_volume(out_get(volumes, "volumes"), v->iso)) {
+        medium->file = v->iso;
+    } else {
+        (void)new_disks_add(&v->disks,
+                            &(struct new_disk){.kind = "file", .target = medium->target, .source = v->iso});
+    }
+    return rc;
+}
+
+/* ---- the VM ---- */
+
+static int describe_machine(struct creation *v)
+{
+    struct cli *c = v->disks.c;
+    const char *os = cli_value(c, "os"), *firmware = cli_value(c, "firmware");
+    int rc = hardware_read_options(c, &v->wanted);
+
+    v->profile = os != NULL && strcmp(os, "windows") == 0 ? &windows_profile : &linux_profile;
+    v->spec.os = v->profile->os;
+    v->spec.firmware = firmware == NULL                ? v->profile->firmware
+                       : strcmp(firmware, "bios") == 0 ? SPEC_BIOS
+                       : strcmp(firmware, "uefi") == 0 ? SPEC_UEFI
+                                                       : SPEC_SECURE_BOOT;
+    v->spec.has_tpm = v->spec.os == SPEC_WINDOWS && v->spec.firmware != SPEC_BIOS;
+    v->spec.memory_mib = v->wanted.memory_mib != 0 ? v->wanted.memory_mib : v->profile->defaults.memory_mib;
+    v->spec.cpus = v->wanted.cpus != 0 ? v->wanted.cpus : v->profile->defaults.cpus;
+    rc = rc != 0 ? rc : new_vm_choose_network(&v->disks, cli_value(c, "network"), v->network);
+    if (rc == 0 && v->network[0] != '\0') {
+        v->spec.nic[v->spec.nics++] =
+            (struct spec_nic){.network = v->network, .model = v->profile->nic_model};
+    }
+    return rc;
+}
+
+static int create_from_file(struct cli *c)
+{
+    const char *image = cli_value(c, "image");
+    struct creation v = {.disks = NEW_DISKS_INIT};
+    int rc = new_vm_begin(&v.disks, c, c->arg[0], cli_value(c, "storage"), NULL);
+
+    rc = rc != 0 ? rc : describe_machine(&v);
+    if (rc == 0) {
+        rc = image != NULL ? add_disk_from_image(&v, image)
+                           : add_empty_disk_and_medium(&v, cli_value(c, "iso"));
+    }
+    if (rc == 0 && (cloud_init_is_requested(c) || (image != NULL && v.spec.os == SPEC_LINUX))) {
+        rc = cloud_init_add_image(&v.disks, spec_add_drive(&v.spec, v.profile->cloud_init_bus, true)->target,
+                                  NULL);
+    }
+    rc = rc != 0 ? rc : new_vm_create(&v.disks, &v.spec);
+    new_disks_fini(&v.disks);
+    return rc;
+}
+
+/* A file of that name takes precedence. */
+static int create_from_template(struct cli *c, const char *name)
+{
+    AUTO_JSON struct json_object *vm = NULL;
+    struct err err = ERR_INIT;
+    int rc = client_call(c, "vm show", client_args("vm", name, NULL), &vm, &err);
+
+    if (rc == RC_NOT_FOUND) {
+        return cli_refuse(c, RC_NOT_FOUND, "list the VMs and templates: clusterctl vm list",
+                          "there is no file or template '%s'", name);
+    }
+    if (rc != 0) {
+        return cli_fail(c, &err, "cannot create VM '%s'", c->arg[0]);
+    }
+    if (strcmp(out_text(out_get(vm, "settings"), "template"), "yes") != 0) {
+        return cli_refuse(c, RC_REFUSED,
+                          cli_format("to copy it: clusterctl vm clone %s %s", name, c->arg[0]).text,
+                          "VM '%s' is not a template", name);
+    }
+    if (cli_flag(c, "os") || cli_flag(c, "firmware")) {
+        return cli_refuse(c, RC_USAGE, NULL,
+                          "--os and --firmware do not apply to a template, which has its own devices");
+    }
+    return clone_vm(c, name, c->arg[0]);
+}
+
+static int run_create(struct cli *c)
+{
+    const char *image = cli_value(c, "image");
+    struct stat st;
+
+    if (cli_flag(c, "image") == cli_flag(c, "iso")) {
+        return cli_refuse(c, RC_USAGE, "for example: clusterctl vm create web1 --image debian.qcow2",
+                          "give either --image or --iso");
+    }
+    if (image != NULL && name_valid(image) && (stat(image, &st) < 0 || S_ISDIR(st.st_mode))) {
+        return create_from_template(c, image);
+    }
+    if (cli_flag(c, "linked")) {
+        return cli_refuse(
+            c, RC_USAGE,
+            "create a VM from the file, then make it a template: clusterctl vm set VM template=yes",
+            "--linked needs a template, not a file");
+    }
+    return create_from_file(c);
+}
+
+const struct cli_handler cmd_vm_create[] = {
+    {"vm create", run_create},
+    {NULL, NULL},
+};

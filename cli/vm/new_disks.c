@@ -1,0 +1,166 @@
+#include "new_disks.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/random.h>
+#include <unistd.h>
+
+#include "common/new_disks.h"
+#include "common/units.h"
+#include "output/output.h"
+#include "replica/replica_runner.h"
+#include "request/client.h"
+
+#define UUID_BYTES 16
+
+static void write_random_hex(char *out, size_t bytes)
+{
+    uint8_t random[UUID_BYTES];
+
+    if (getrandom(random, bytes, 0) != (ssize_t)bytes) {
+        abort();
+    }
+    for (size_t i = 0; i < bytes; i++) {
+        (void)snprintf(out + 2 * i, 3, "%02x", random[i]);
+    }
+}
+
+static void generate_uuid(char out[40])
+{
+    char hex[2 * UUID_BYTES + 1];
+
+    write_random_hex(hex, UUID_BYTES);
+    hex[12] = '4'; /* version 4, variant 1 */
+    hex[16] = "89ab"[hex[16] % 4];
+    (void)domain_uuid(hex, out);
+}
+
+static int fail(const struct new_disks *n, const struct err *err)
+{
+    return cli_fail(n->c, err, "cannot create disks for VM '%s'", out_text(n->request, "vm"));
+}
+
+int new_disks_init(struct new_disks *n, struct cli *c, const char *vm_name, const char *uuid,
+                   const char *volume, const char *near_vm)
+{
+    char id[NEW_DISKS_ID_LENGTH + 1];
+    struct err err = ERR_INIT;
+
+    n->c = c;
+    if (uuid != NULL) {
+        (void)snprintf(n->uuid, sizeof n->uuid, "%s", uuid);
+    } else {
+        generate_uuid(n->uuid);
+    }
+    write_random_hex(id, NEW_DISKS_ID_LENGTH / 2);
+    n->request = client_args("id", id, "vm", vm_name, "uuid", n->uuid, NULL);
+    put_bool(n->request, "quiet", c->json || c->xml);
+    put_bool(n->request, "dry_run", cli_flag(c, "dry-run"));
+    put_json(n->request, "disks", json_object_new_array());
+    if (client_call(c, "disks target", client_args("volume", volume, "near", near_vm, NULL), &n->place,
+                    &err) != 0) {
+        return fail(n, &err);
+    }
+    put_json(n->request, "place", json_object_get(n->place));
+    return 0;
+}
+
+struct json_object *new_disks_add(struct new_disks *n, const struct new_disk *disk)
+{
+    struct json_object *o = client_args("kind", disk->kind, "target", disk->target, "source", disk->source,
+                                        "format", disk->format, NULL);
+
+    put_int(o, "size", (int64_t)disk->size);
+    append_json(get_json(n->request, "disks"), o);
+    return o;
+}
+
+static int take_lock(struct new_disks *n, struct err *err)
+{
+    const struct cli_text path = cli_format(NEW_DISKS_LOCK, out_text(n->request, "id"));
+
+    n->lock = open(path.text, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    return n->lock >= 0 && flock(n->lock, LOCK_SH | LOCK_NB) == 0
+               ? 0
+               : err_set(err, RC_IO, "cannot lock '%s': %s", path.text, strerror(errno));
+}
+
+static void print_plan(const struct new_disks *n)
+{
+    struct json_object *disks = out_get(n->result, "disks");
+    const char *vm = out_text(n->request, "vm");
+
+    for (size_t i = 0; i < out_length(disks); i++) {
+        struct json_object *o = json_object_array_get_idx(disks, i);
+        uint64_t size = (uint64_t)out_int(o, "size");
+
+        printf("%s: would create %s%s\n", vm, out_text(o, "path"),
+               size > 0 ? cli_format(" (%s)", size_text(size).text).text : "");
+    }
+    printf("%s: needs up to %s now, which volume '%s' has\n", vm,
+           size_text((uint64_t)out_int(n->result, "bytes")).text, out_text(n->place, "volume"));
+}
+
+int new_disks_create(struct new_disks *n)
+{
+    bool is_dry_run = out_bool(n->request, "dry_run");
+    struct err err = ERR_INIT;
+
+    if (out_length(out_get(n->request, "disks")) == 0) {
+        return 0;
+    }
+    if ((!is_dry_run && take_lock(n, &err) != 0) ||
+        replica_runner_run_action(n->c, "create-disks", n->request, NULL, &n->result, &err) != 0) {
+        return fail(n, &err);
+    }
+    if (is_dry_run && !out_bool(n->request, "quiet")) {
+        print_plan(n);
+    }
+    return 0;
+}
+
+bool new_disks_describe(const struct new_disks *n, struct spec_drive *drive)
+{
+    struct json_object *o = out_find(out_get(n->result, "disks"), "target", drive->target);
+
+    if (o != NULL) {
+        drive->file = get_text(o, "path");
+        drive->format = get_text(o, "format");
+        drive->source_xml = get_text(o, "source_xml");
+    }
+    return o != NULL;
+}
+
+static int run_settle_action(const struct new_disks *n, bool keep, struct err *err)
+{
+    AUTO_JSON struct json_object *result = NULL;
+    AUTO_JSON struct json_object *request =
+        client_args("home", get_text(n->place, "home"), "id", get_text(n->request, "id"), NULL);
+
+    put_bool(request, "keep", keep);
+    return replica_runner_run_action(n->c, "settle-disks", request, NULL, &result, err);
+}
+
+int new_disks_keep(struct new_disks *n)
+{
+    struct err err = ERR_INIT;
+
+    return n->lock < 0 || run_settle_action(n, true, &err) == 0 ? 0 : fail(n, &err);
+}
+
+void new_disks_fini(struct new_disks *n)
+{
+    struct err err = ERR_INIT;
+
+    if (n->lock >= 0 && close(n->lock) == 0 && run_settle_action(n, false, &err) != 0) {
+        cli_note(n->c, "%s: %s; the cluster deletes them later unless a VM uses them",
+                 out_text(n->request, "vm"), out_clean(err.msg));
+    }
+    json_object_put(n->place);
+    json_object_put(n->request);
+    json_object_put(n->result);
+    *n = (struct new_disks)NEW_DISKS_INIT;
+}

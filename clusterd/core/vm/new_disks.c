@@ -1,0 +1,54 @@
+#include "core/vm/new_disks.h"
+
+#include <string.h>
+
+#include "core/vm/images.h"
+
+static bool record_has_image(const char *record, const char *path)
+{
+    struct image_entry entry;
+
+    while (image_list_parse_next_entry(&record, &entry)) {
+        if (strcmp(entry.path, path) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool vm_has_disk(const struct vm *vm, const char *path)
+{
+    for (unsigned i = 0; vm->copy != NULL && i < vm->copy->files; i++) {
+        if (strcmp(vm->copy->file[i].from, path) == 0) {
+            return true;
+        }
+    }
+    return disks_have(vm->disk, vm->disks, path) ||
+           (vm->next != NULL && disks_have(vm->next->disk, vm->next->disks, path));
+}
+
+bool new_disk_is_used(const struct state *s, const char *vm_uuid, const char *path)
+{
+    const struct vm *vm = state_vm_by_uuid(s, vm_uuid);
+    const struct removed_vm *removed = images_find_removed_vm_record(s, vm_uuid);
+
+    for (unsigned i = 0; i < s->vms; i++) {
+        if (vm_has_disk(s->vm[i], path)) {
+            return true;
+        }
+    }
+    return (vm != NULL && record_has_image(vm->images.record, path)) ||
+           (removed != NULL &&
+            (strstr(removed->xml, path) != NULL || record_has_image(removed->record, path)));
+}
+
+bool new_disks_creator_has_ended(const struct state *s, const struct disk_creator *creator, uint32_t self)
+{
+    const struct node *n = state_node(s, creator->node);
+
+    if (n == NULL || s->index < creator->index) { /* an older state shows an earlier boot or fence */
+        return false;
+    }
+    /* A node that has only left the cluster is still running its processes. */
+    return n->id == self || strcmp(n->boot, creator->boot) != 0 || (n->state == NODE_OFFLINE && n->fenced);
+}

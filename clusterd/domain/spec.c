@@ -1,0 +1,329 @@
+#include "domain/spec.h"
+
+#include <inttypes.h>
+#include <libxml/tree.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/rc.h"
+#include "domain/xml_edit.h"
+#include "domain/xml_read.h"
+
+#define X(text)    ((const xmlChar *)(text))
+#define LETTERS    26
+#define ROOT_PORTS 14 /* on q35, each device that is added to a running VM needs a free port */
+
+/* ---- elements ---- */
+
+/* Appends an element. Its attributes follow as names and values; one whose value is NULL is left out. */
+static xmlNode *__attribute__((sentinel)) add(xmlNode *parent, const char *name, ...)
+{
+    xmlNode *n = xmlNewChild(parent, NULL, X(name), NULL);
+    const char *key;
+    va_list ap;
+
+    va_start(ap, name);
+    while ((key = va_arg(ap, const char *)) != NULL) {
+        const char *value = va_arg(ap, const char *);
+
+        if (value != NULL) {
+            (void)xmlSetProp(n, X(key), X(value));
+        }
+    }
+    va_end(ap);
+    return n;
+}
+
+static void set_number(xmlNode *n, const char *attribute_or_null, uint64_t number)
+{
+    char text[24];
+
+    (void)snprintf(text, sizeof text, "%" PRIu64, number);
+    if (attribute_or_null != NULL) {
+        (void)xmlSetProp(n, X(attribute_or_null), X(text));
+    } else {
+        xmlNodeAddContent(n, X(text));
+    }
+}
+
+/* ---- drives ---- */
+
+static bool is_virtio(const char *bus)
+{
+    return strcmp(bus, "virtio") == 0;
+}
+
+void spec_format_target(const char *bus, unsigned index, char out[SPEC_TARGET_SIZE])
+{
+    const char first[2] = {index >= LETTERS ? (char)('a' + (index / LETTERS - 1) % LETTERS) : '\0', '\0'};
+
+    (void)snprintf(out, SPEC_TARGET_SIZE, "%s%s%c", is_virtio(bus) ? "vd" : "sd", first,
+                   (char)('a' + index % LETTERS));
+}
+
+struct spec_drive *spec_add_drive(struct domain_spec *spec, const char *bus, bool is_cdrom)
+{
+    struct spec_drive *drive;
+    unsigned index = 0;
+
+    if (spec->drives == SPEC_DRIVES_MAX) {
+        return NULL;
+    }
+    for (unsigned i = 0; i < spec->drives; i++) {
+        index += is_virtio(spec->drive[i].bus) == is_virtio(bus);
+    }
+    drive = &spec->drive[spec->drives++];
+    *drive = (struct spec_drive){.bus = bus, .is_cdrom = is_cdrom, .format = "raw"};
+    spec_format_target(bus, index, drive->target);
+    return drive;
+}
+
+static int copy_source_element(xmlNode *disk, xmlNode *after, const char *source_xml, struct err *e)
+{
+    AUTO_XML_DOC xmlDoc *doc = xml_read(source_xml, strlen(source_xml), "the description of a disk", e);
+    xmlNode *described = doc != NULL ? xmlDocGetRootElement(doc) : NULL;
+    xmlNode *source = xml_child(described, "source", true);
+    AUTO_XML_TEXT xmlChar *type = source != NULL ? xmlGetNoNsProp(described, X("type")) : NULL;
+
+    if (type == NULL) {
+        return err_set(e, RC_BAD_INPUT, "the description of a disk has no type or no <source>");
+    }
+    (void)xmlSetProp(disk, X("type"), type);
+    (void)xmlAddNextSibling(after, xmlDocCopyNode(source, disk->doc, 1));
+    return RC_OK;
+}
+
+int spec_set_drive_image(xmlNode *disk, const struct spec_drive *drive, struct err *e)
+{
+    static const char *const of_old_image[] = {"source", "backingStore", "mirror", "auth"};
+    xmlNode *driver = xml_child(disk, "driver", true);
+
+    for (size_t i = 0; i < sizeof of_old_image / sizeof *of_old_image; i++) {
+        xml_remove_first_child_named(disk, of_old_image[i]);
+    }
+    driver = driver != NULL ? driver : add(disk, "driver", "name", "qemu", NULL);
+    (void)xmlSetProp(driver, X("type"), X(drive->format));
+    if (strcmp(drive->format, "qcow2") != 0) {
+        xml_remove_first_child_named(driver, "metadata_cache");
+    }
+    if (drive->source_xml != NULL) {
+        return copy_source_element(disk, driver, drive->source_xml, e);
+    }
+    (void)xmlSetProp(disk, X("type"), X("file"));
+    if (drive->file != NULL) {
+        (void)xmlAddNextSibling(driver, add(disk, "source", "file", drive->file, NULL));
+    }
+    return RC_OK;
+}
+
+int spec_append_drive(xmlNode *devices, const struct spec_drive *drive, struct err *e)
+{
+    xmlNode *disk = add(devices, "disk", "type", "file", "device", drive->is_cdrom ? "cdrom" : "disk", NULL);
+
+    if (disk == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    (void)add(disk, "driver", "name", "qemu", "type", drive->format, "cache", drive->is_cdrom ? NULL : "none",
+              "discard", drive->is_cdrom ? NULL : "unmap", NULL);
+    (void)add(disk, "target", "dev", drive->target, "bus", drive->bus, NULL);
+    if (drive->is_cdrom) {
+        (void)add(disk, "readonly", NULL);
+    }
+    if (drive->boot_order != 0) {
+        set_number(add(disk, "boot", NULL), "order", drive->boot_order);
+    }
+    return spec_set_drive_image(disk, drive, e);
+}
+
+/* ---- other devices ---- */
+
+void spec_ensure_controller(xmlNode *devices, const char *bus, const char *scsi_model)
+{
+    if (strcmp(bus, "scsi") != 0) {
+        return; /* libvirt adds a suitable one */
+    }
+    for (const xmlNode *n = devices->children; n != NULL; n = n->next) {
+        AUTO_XML_TEXT xmlChar *type =
+            xmlStrEqual(n->name, X("controller")) ? xmlGetNoNsProp(n, X("type")) : NULL;
+
+        if (xmlStrEqual(type, X("scsi"))) {
+            return;
+        }
+    }
+    (void)add(devices, "controller", "type", "scsi", "model", scsi_model != NULL ? scsi_model : "virtio-scsi",
+              NULL);
+}
+
+static void add_controllers(xmlNode *devices, const struct domain_spec *spec)
+{
+    (void)add(devices, "controller", "type", "pci", "model", "pcie-root", NULL);
+    for (unsigned i = 0; i < ROOT_PORTS; i++) {
+        (void)add(devices, "controller", "type", "pci", "model", "pcie-root-port", NULL);
+    }
+    (void)add(devices, "controller", "type", "usb", "model", "qemu-xhci", NULL);
+    for (unsigned i = 0; i < spec->drives; i++) {
+        spec_ensure_controller(devices, spec->drive[i].bus, spec->scsi_model);
+    }
+}
+
+void spec_set_nic_network(xmlNode *interface, const char *network)
+{
+    const char *type = strncmp(network, "network:", strlen("network:")) == 0 ? "network" : "bridge";
+    const char *colon = strchr(network, ':');
+
+    xml_remove_first_child_named(interface, "source");
+    (void)xmlSetProp(interface, X("type"), X(type));
+    (void)add(interface, "source", type, colon != NULL ? colon + 1 : network, NULL);
+}
+
+void spec_append_nic(xmlNode *devices, const struct spec_nic *nic)
+{
+    xmlNode *interface = add(devices, "interface", NULL);
+
+    if (nic->mac != NULL) {
+        (void)add(interface, "mac", "address", nic->mac, NULL);
+    }
+    spec_set_nic_network(interface, nic->network);
+    (void)add(interface, "model", "type", nic->model, NULL);
+}
+
+static void add_console_and_display(xmlNode *devices)
+{
+    (void)add(devices, "serial", "type", "pty", NULL);
+    (void)add(add(devices, "channel", "type", "unix", NULL), "target", "type", "virtio", "name",
+              "org.qemu.guest_agent.0", NULL);
+    (void)add(devices, "input", "type", "tablet", "bus", "usb", NULL);
+    (void)add(add(devices, "graphics", "type", "vnc", NULL), "listen", "type", "socket", NULL);
+    (void)add(add(devices, "video", NULL), "model", "type", "vga", NULL);
+}
+
+static int add_devices(xmlNode *root, const struct domain_spec *spec, struct err *e)
+{
+    xmlNode *devices = add(root, "devices", NULL);
+    int rc = RC_OK;
+
+    for (unsigned i = 0; i < spec->drives && rc == RC_OK; i++) {
+        rc = spec_append_drive(devices, &spec->drive[i], e);
+    }
+    add_controllers(devices, spec);
+    for (unsigned i = 0; i < spec->nics; i++) {
+        spec_append_nic(devices, &spec->nic[i]);
+    }
+    add_console_and_display(devices);
+    if (spec->has_tpm) {
+        (void)add(add(devices, "tpm", "model", "tpm-crb", NULL), "backend", "type", "emulator", "version",
+                  "2.0", NULL);
+    }
+    if (spec->os == SPEC_LINUX) {
+        xmlNodeAddContent(
+            add(add(devices, "rng", "model", "virtio", NULL), "backend", "model", "random", NULL),
+            X("/dev/urandom"));
+    }
+    return rc;
+}
+
+/* ---- the machine ---- */
+
+static void add_os(xmlNode *root, enum spec_firmware firmware)
+{
+    xmlNode *os = add(root, "os", "firmware", firmware != SPEC_BIOS ? "efi" : NULL, NULL);
+    const char *is_secure = firmware == SPEC_SECURE_BOOT ? "yes" : "no";
+
+    /* The cluster replaces the alias q35 with the newest version that all nodes have. */
+    xmlNodeAddContent(add(os, "type", "arch", "x86_64", "machine", "q35", NULL), X("hvm"));
+    if (firmware != SPEC_BIOS) {
+        xmlNode *features = add(os, "firmware", NULL);
+
+        (void)add(features, "feature", "enabled", is_secure, "name", "enrolled-keys", NULL);
+        (void)add(features, "feature", "enabled", is_secure, "name", "secure-boot", NULL);
+    }
+}
+
+/* None of these features depends on the host's CPU or its TSC frequency, which would restrict migration. */
+static void add_hyperv_features(xmlNode *features, bool has_kvm)
+{
+    static const char *const need_kvm[] = {"vpindex", "runtime", "synic", "stimer"};
+    xmlNode *hyperv = add(features, "hyperv", NULL);
+
+    (void)add(hyperv, "relaxed", "state", "on", NULL);
+    (void)add(hyperv, "vapic", "state", "on", NULL);
+    (void)add(hyperv, "spinlocks", "state", "on", "retries", "8191", NULL);
+    for (size_t i = 0; i < sizeof need_kvm / sizeof *need_kvm && has_kvm; i++) {
+        (void)add(hyperv, need_kvm[i], "state", "on", NULL);
+    }
+}
+
+static void add_features(xmlNode *root, const struct domain_spec *spec)
+{
+    xmlNode *features = add(root, "features", NULL);
+
+    (void)add(features, "acpi", NULL);
+    (void)add(features, "apic", NULL);
+    if (spec->os == SPEC_WINDOWS) {
+        add_hyperv_features(features, strcmp(spec->type, "kvm") == 0);
+    }
+    if (spec->firmware == SPEC_SECURE_BOOT) {
+        (void)add(features, "smm", "state", "on", NULL);
+    }
+}
+
+static void add_clock(xmlNode *root, enum spec_os os)
+{
+    xmlNode *clock = add(root, "clock", "offset", os == SPEC_WINDOWS ? "localtime" : "utc", NULL);
+
+    (void)add(clock, "timer", "name", "rtc", "tickpolicy", "catchup", NULL);
+    (void)add(clock, "timer", "name", "pit", "tickpolicy", "delay", NULL);
+    (void)add(clock, "timer", "name", "hpet", "present", "no", NULL);
+    if (os == SPEC_WINDOWS) {
+        (void)add(clock, "timer", "name", "hypervclock", "present", "yes", NULL);
+    }
+}
+
+static void add_machine(xmlNode *root, const struct domain_spec *spec)
+{
+    xmlNode *cpu, *power;
+
+    (void)xmlNewTextChild(root, NULL, X("name"), X(spec->name));
+    (void)xmlNewTextChild(root, NULL, X("uuid"), X(spec->uuid));
+    set_number(add(root, "memory", "unit", "MiB", NULL), NULL, spec->memory_mib);
+    set_number(add(root, "vcpu", NULL), NULL, spec->cpus);
+    add_os(root, spec->firmware);
+    add_features(root, spec);
+    cpu = add(root, "cpu", "mode", "host-model", NULL);
+    if (spec->os == SPEC_WINDOWS) { /* its desktop editions use at most two sockets */
+        set_number(add(cpu, "topology", "sockets", "1", "threads", "1", NULL), "cores", spec->cpus);
+    }
+    add_clock(root, spec->os);
+    power = add(root, "pm", NULL); /* a suspended guest cannot be migrated */
+    (void)add(power, "suspend-to-mem", "enabled", "no", NULL);
+    (void)add(power, "suspend-to-disk", "enabled", "no", NULL);
+}
+
+char *spec_write_xml(const struct domain_spec *spec, struct err *e)
+{
+    AUTO_XML_DOC xmlDoc *doc = xmlNewDoc(X("1.0"));
+    xmlNode *root = doc != NULL ? xmlNewDocNode(doc, NULL, X("domain"), NULL) : NULL;
+    xmlBuffer *text;
+    char *xml;
+
+    if (root == NULL) {
+        (void)err_set(e, RC_NO_MEMORY, "out of memory");
+        return NULL;
+    }
+    (void)xmlDocSetRootElement(doc, root);
+    (void)xmlSetProp(root, X("type"), X(spec->type));
+    add_machine(root, spec);
+    if (add_devices(root, spec, e) != RC_OK) {
+        return NULL;
+    }
+    text = xmlBufferCreate();
+    xml = text != NULL && xmlNodeDump(text, doc, root, 0, 1) >= 0 && xmlBufferCCat(text, "\n") == 0
+              ? strdup((const char *)xmlBufferContent(text))
+              : NULL;
+    xmlBufferFree(text);
+    if (xml == NULL) {
+        (void)err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    return xml;
+}

@@ -1,0 +1,73 @@
+/*
+ * spec.h - writes the domain XML of a new VM from a plain description.
+ *
+ * Every such VM can migrate: it names nothing of one host. It has a channel for the guest agent, a serial
+ * console, and a VNC display on a socket.
+ */
+#ifndef CLUSTERD_DOMAIN_SPEC_H
+#define CLUSTERD_DOMAIN_SPEC_H
+
+#include <stdint.h>
+
+#include "domain/domain.h"
+
+#define SPEC_DRIVES_MAX  48
+#define SPEC_NICS_MAX    16
+#define SPEC_TARGET_SIZE 8
+
+enum spec_os { SPEC_LINUX, SPEC_WINDOWS };
+enum spec_firmware { SPEC_BIOS, SPEC_UEFI, SPEC_SECURE_BOOT };
+
+struct spec_drive {
+    char target[SPEC_TARGET_SIZE]; /* such as vda */
+    const char *bus;               /* virtio, sata or scsi */
+    bool is_cdrom;
+    unsigned boot_order; /* from 1; 0: the VM does not boot from this drive */
+    const char *format;  /* of the image */
+    const char *file;    /* the image's path; NULL for an empty CD drive, or if there is `source_xml` */
+    /* For an image that is not a file: <disk type='…'><source …/></disk> */
+    const char *source_xml;
+};
+
+struct spec_nic {
+    const char *network; /* "bridge:NAME" or "network:NAME" */
+    const char *model;
+    const char *mac; /* NULL: the cluster assigns one */
+};
+
+/* All texts are borrowed. */
+struct domain_spec {
+    const char *name, *uuid;
+    const char *type; /* kvm or qemu */
+    uint64_t memory_mib;
+    unsigned cpus;
+    enum spec_os os; /* Windows gets the Hyper-V features and a clock in local time */
+    enum spec_firmware firmware;
+    bool has_tpm;
+    const char *scsi_model; /* of the controller for the bus "scsi"; NULL: virtio-scsi */
+    struct spec_drive drive[SPEC_DRIVES_MAX];
+    unsigned drives;
+    struct spec_nic nic[SPEC_NICS_MAX];
+    unsigned nics;
+};
+
+/* Appends a drive with the next free target name of its bus. Returns NULL if there are too many. */
+struct spec_drive *spec_add_drive(struct domain_spec *spec, const char *bus, bool is_cdrom);
+/* Returns the domain XML, owned by the caller, or NULL with e set. */
+char *spec_write_xml(const struct domain_spec *spec, struct err *e);
+
+/* ---- for changes to an existing definition; call domain_renew() afterwards ---- */
+
+/* Writes the name of a bus's drive number `index`, counted from 0: vda, vdb, …, vdaa. */
+void spec_format_target(const char *bus, unsigned index, char out[SPEC_TARGET_SIZE]);
+/* Appends a <disk> element to <devices>. Returns RC_OK, or sets e. */
+int spec_append_drive(struct _xmlNode *devices, const struct spec_drive *drive, struct err *e);
+/* Gives a <disk> element the drive's image and format, and removes what described its old image. */
+int spec_set_drive_image(struct _xmlNode *disk, const struct spec_drive *drive, struct err *e);
+/* Adds a controller for the bus unless <devices> has one. `scsi_model` is as in struct domain_spec. */
+void spec_ensure_controller(struct _xmlNode *devices, const char *bus, const char *scsi_model);
+void spec_append_nic(struct _xmlNode *devices, const struct spec_nic *nic);
+/* Connects an <interface> element to "bridge:NAME" or "network:NAME". */
+void spec_set_nic_network(struct _xmlNode *interface, const char *network);
+
+#endif

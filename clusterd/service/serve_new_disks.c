@@ -1,0 +1,267 @@
+/* serve_new_disks.c - handles the requests of commands that create disks, and of the cleanup after them. */
+#include "service/handler.h"
+
+#include <string.h>
+
+#include "common/new_disks.h"
+#include "core/site/site.h"
+#include "core/vm/new_disks.h"
+#include "core/vm/processor.h"
+#include "core/volume/default_volume.h"
+#include "core/volume/storage_driver.h"
+#include "core/volume/volume_identity.h"
+#include "domain/features.h"
+#include "service/view_impl.h"
+
+/* ---- where the disks go ---- */
+
+static bool takes_new_disks(const struct volume *v)
+{
+    return storage_has_capabilities(v, STORAGE_CREATE) && !v->removing;
+}
+
+static bool is_usable_here(const struct view *view, const struct volume *v)
+{
+    return (volume_verified_nodes(v) & NODE_BIT(view->world.self)) != 0;
+}
+
+static const struct volume *find_volume_of_first_disk(const struct state *s, const struct vm *vm)
+{
+    for (unsigned i = 0; vm != NULL && i < vm->disks; i++) {
+        const struct volume *v = vm_volume(s, vm->disk[i]);
+
+        if (v != NULL && takes_new_disks(v) && !path_is_firmware_state(vm->disk[i])) {
+            return v;
+        }
+    }
+    return NULL;
+}
+
+static const struct volume *find_only_volume(struct call *c)
+{
+    const struct state *s = c->view.s;
+    const struct volume *found = NULL;
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < s->volumes; i++) {
+        found = takes_new_disks(s->volume[i]) ? s->volume[i] : found;
+        count += takes_new_disks(s->volume[i]);
+    }
+    if (count == 0) {
+        (void)err_set(c->err, RC_REFUSED, "the cluster has no volume on which it can create disks");
+        err_hint(c->err, "add one; to find storage for it: clusterctl volume list --available");
+    } else if (count > 1) {
+        (void)err_set(c->err, RC_USAGE, "the cluster has several volumes, and none is the default");
+        err_hint(c->err,
+                 "add --storage VOLUME, or choose a default: clusterctl option set default_volume=VOLUME");
+    }
+    return count == 1 ? found : NULL;
+}
+
+/* Returns NULL with c->err set. */
+static const struct volume *choose_volume(struct call *c)
+{
+    const struct state *s = c->view.s;
+    const char *name = arg_text(c, "volume"), *near = arg_text(c, "near");
+    const struct volume *v =
+        name == NULL && near != NULL ? find_volume_of_first_disk(s, state_vm(s, near)) : NULL;
+
+    name = name != NULL ? name : default_volume(s, c->view.world.self);
+    if (v != NULL || name == NULL) {
+        return v != NULL ? v : find_only_volume(c);
+    }
+    v = state_volume(s, name);
+    if (v == NULL) {
+        (void)refuse_unknown(c, "volume", name);
+    }
+    return v;
+}
+
+static int check_volume(struct call *c, const struct volume *v)
+{
+    uint32_t elsewhere = node_set_first(volume_verified_nodes(v) & view_nodes_online(c->view.s));
+
+    if (v->removing || v->drains_to[0] != '\0') {
+        return err_set(c->err, RC_REFUSED, "volume '%s' is being %s", v->name,
+                       v->removing ? "removed" : "drained");
+    }
+    if (!takes_new_disks(v)) {
+        (void)err_set(c->err, RC_REFUSED, "the cluster cannot create disks on volume '%s', which holds %s",
+                      v->name, volume_has(v));
+        err_hint(c->err, "choose a directory, exclusive, LVM or Ceph volume with --storage VOLUME");
+        return RC_REFUSED;
+    }
+    if (is_usable_here(&c->view, v)) {
+        return 0;
+    }
+    (void)err_set(c->err, RC_REFUSED, "volume '%s' is not available on this node", v->name);
+    if (elsewhere != 0) {
+        err_hint(c->err, "run the command on node '%s'", c->view.s->node[elsewhere].name);
+    } else {
+        err_hint(c->err, "for details: clusterctl volume show %s", v->name);
+    }
+    return RC_REFUSED;
+}
+
+static void put_storage_access(const struct state *s, const struct volume *v, struct json_object *o)
+{
+    const struct volume *lock = storage_has_capabilities(v, STORAGE_ACTIVATE) ? lvm_lock_volume(s, v) : NULL;
+
+    put_text(o, "storage", v->source);
+    put_text(o, "secret", v->secret);
+    put_text(o, "lock_volume", lock != NULL ? lock->path : NULL);
+}
+
+/* Chooses the volume for the VM's files, and for the record of the creation. Returns NULL with c->err set. */
+static const struct volume *choose_home_volume(struct call *c, const struct volume *v)
+{
+    const struct volume *home = volume_has_files(v) ? v : first_directory_volume(c->view.s);
+
+    if (home == NULL) {
+        (void)err_set(c->err, RC_REFUSED,
+                      "to create disks on volume '%s', the cluster also needs a directory volume", v->name);
+        err_hint(c->err, "add one: clusterctl volume add NAME --source PATH");
+        return NULL;
+    }
+    if (storage_has_capabilities(v, STORAGE_ACTIVATE) &&
+        !volume_locks_verified(lvm_lock_volume(c->view.s, v),
+                               lvm_lock_volume(c->view.s, v)->online & view_nodes_online(c->view.s))) {
+        (void)err_set(c->err, RC_BUSY,
+                      "creating logical volumes needs working file locks, but those of volume '%s' are not "
+                      "verified (D6)",
+                      lvm_lock_volume(c->view.s, v)->name);
+        err_hint(c->err, "wait until the locks are verified: clusterctl volume show %s",
+                 lvm_lock_volume(c->view.s, v)->name);
+        return NULL;
+    }
+    return home == v || is_usable_here(&c->view, home) || check_volume(c, home) == 0 ? home : NULL;
+}
+
+/* ---- defaults for a new VM ---- */
+
+/* Software emulation is the last resort, for a cluster in which no node has reported KVM. */
+static const char *choose_domain_type(const struct state *s)
+{
+    bool has_qemu = false;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const char *offers = node_reported_host_features(s, id);
+
+        if (offers_contain_key_value(offers, "guest", "x86_64/kvm")) {
+            return "kvm";
+        }
+        has_qemu = has_qemu || offers_contain_key_value(offers, "guest", "x86_64/qemu");
+    }
+    return has_qemu ? "qemu" : "kvm";
+}
+
+static bool have_nodes_reported_features(const struct state *s)
+{
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if ((view_nodes_online(s) & NODE_BIT(id)) != 0 && node_reported_host_features(s, id)[0] == '\0') {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Maps each network, such as "bridge:br0", to the number of VMs that use it. */
+static struct json_object *count_vms_by_network(const struct state *s)
+{
+    struct json_object *counts = json_object_new_object();
+
+    for (unsigned i = 0; i < s->vms; i++) {
+        for (unsigned k = 0; k < s->vm[i]->networks; k++) {
+            const char *network = s->vm[i]->network[k];
+
+            put_int(counts, network, json_object_get_int64(get_json(counts, network)) + 1);
+        }
+    }
+    return counts;
+}
+
+static int handle_disks_target(struct call *c, struct json_object **result)
+{
+    const struct state *s = c->view.s;
+    const struct node *self = state_node(s, c->view.world.self);
+    const struct volume *v, *home;
+
+    if (!c->view.quorate || self == NULL) {
+        (void)err_set(c->err, RC_NO_QUORUM, "no quorum: %s", c->view.problem);
+        err_hint(c->err, "to see the votes: clusterctl quorum");
+        return RC_NO_QUORUM;
+    }
+    if (s->level < NEW_DISKS_LEVEL) {
+        return refuse_level(c->err, "creating disks", NEW_DISKS_LEVEL, s->level);
+    }
+    if (!shell_is_up_to_date(c->ctx->shell)) {
+        return err_set(c->err, RC_BUSY, "this node is still joining the cluster");
+    }
+    v = choose_volume(c);
+    home = v != NULL && check_volume(c, v) == 0 ? choose_home_volume(c, v) : NULL;
+    if (home == NULL) {
+        return c->err->rc;
+    }
+    *result = answer_wrap("volume", json_object_new_string(v->name));
+    put_text(*result, "home", home->path);
+    if (home != v) {
+        put_storage_access(s, v, *result);
+    }
+    put_int(*result, "node", self->id);
+    put_text(*result, "node_name", self->name);
+    put_text(*result, "boot", self->boot);
+    put_int(*result, "index", (int64_t)s->index);
+    put_text(*result, "domain_type", choose_domain_type(s));
+    put_bool(*result, "features_known", have_nodes_reported_features(s));
+    put_json(*result, "networks", count_vms_by_network(s));
+    return 0;
+}
+
+/* ---- the cleanup (agents/create/pending.h) ---- */
+
+static int handle_disks_volumes(struct call *c, struct json_object **result)
+{
+    const struct state *s = c->view.s;
+    struct json_object *paths = json_object_new_array();
+
+    for (unsigned i = 0; i < s->volumes && s->level >= NEW_DISKS_LEVEL; i++) {
+        if (volume_has_files(s->volume[i]) && is_usable_here(&c->view, s->volume[i])) {
+            append_text(paths, s->volume[i]->path);
+        }
+    }
+    *result = answer_wrap("volumes", paths);
+    return 0;
+}
+
+/* D14. The caller has made sure that no process on this host is working on the disks. */
+static int handle_disks_pending(struct call *c, struct json_object **result)
+{
+    const struct state *s = c->view.s;
+    const struct disk_creator creator = {(uint32_t)arg_number(c, "node", 0), arg_text(c, "boot"),
+                                         arg_number(c, "index", 0)};
+    struct json_object *disks = arg_get(c, "disks");
+    const struct volume *v = list_length(disks) > 0 ? vm_volume(s, text_at(disks, 0)) : NULL;
+    bool used = false;
+    /* A command that this node has queued might still give the disks to a VM. */
+    bool is_known =
+        c->view.quorate && shell_is_up_to_date(c->ctx->shell) && !shell_has_queued_definition(c->ctx->shell);
+
+    for (size_t i = 0; i < list_length(disks) && !used; i++) {
+        used = new_disk_is_used(s, arg_text(c, "uuid"), text_at(disks, i));
+    }
+    *result = answer_wrap("used", json_object_new_boolean(used));
+    put_bool(*result, "abandoned",
+             !used && is_known && v != NULL && is_usable_here(&c->view, v) &&
+                 new_disks_creator_has_ended(s, &creator, c->view.world.self));
+    if (v != NULL && !volume_has_files(v)) {
+        put_storage_access(s, v, *result);
+    }
+    return 0;
+}
+
+const struct handler new_disks_handlers[] = {
+    {"disks target", EV_NONE, handle_disks_target},
+    {"disks volumes", EV_NONE, handle_disks_volumes},
+    {"disks pending", EV_NONE, handle_disks_pending},
+    {.name = NULL},
+};
