@@ -15,6 +15,7 @@
 
 #include "common/rc.h"
 #include "domain/firmware.h"
+#include "domain/xpath.h"
 #include "domain/xml_read.h"
 #include "base/bounded.h"
 #include "base/ocf.h"
@@ -72,8 +73,22 @@ static struct {
     struct save_pace pace;
 } t = {.told = -1, .qemu = -1, .speed = UNLIMITED_MIB_S};
 
+/* QEMU aborts if it saves this controller while the completion of a request is still queued. A live migration
+ * is safe, because libvirt has QEMU wait between the pause and the save. A live save has no such step. */
+static bool has_pvscsi(const struct domain *live)
+{
+    AUTO_XPATH xmlXPathObject *found =
+        xpath_evaluate(live->tree, "boolean(/domain/devices/controller[@model='vmpvscsi'])");
+
+    return found == NULL || found->boolval != 0;
+}
+
 int warm_check_live_save_possible(const struct domain *live, struct err *e)
 {
+    if (has_pvscsi(live)) {
+        return err_set(e, RC_REFUSED,
+                       "the VM must be paused while its memory is saved, because it has a pvscsi controller");
+    }
     if (firmware_find_emulated_tpm(live) != NULL) {
         return err_set(e, RC_REFUSED,
                        "the VM must be paused while its memory is saved, because only one host at a time can "
