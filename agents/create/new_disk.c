@@ -58,6 +58,7 @@ static int check_untrusted_source(struct new_disk *d, struct err *e)
     CLEANUP(untrusted_image_fini) struct untrusted_image image = {.source = NULL};
     int rc = untrusted_image_check(d->source, &image, e);
 
+    rc = rc == RC_OK ? untrusted_image_examine(&image, &d->source_size, e) : rc;
     if (rc == RC_OK) {
         free(d->source);
         d->source = STEAL(image.source);

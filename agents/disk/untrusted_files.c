@@ -196,7 +196,8 @@ int untrusted_files_find(const struct untrusted_files *files, const char *name, 
 
 int untrusted_file_read(const struct untrusted_file *file, uint64_t at, void *out, size_t len, struct err *e)
 {
-    AUTO_CLOSE int fd = open(file->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    AUTO_CLOSE int fd =
+        open(file->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | (file->is_scratch ? 0 : O_NOFOLLOW));
     uint64_t left = at < file->size ? file->size - at : 0;
     size_t wanted = left < len ? (size_t)left : len;
     ssize_t got = fd < 0 ? -1 : 0;

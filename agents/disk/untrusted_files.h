@@ -32,7 +32,8 @@ struct untrusted_file {
     char name[NAME_MAX + 1];
     char path[PATH_MAX];
     uint64_t offset, size;
-    bool in_archive;
+    bool in_archive; /* or unpacked; either way, QEMU cannot find other files next to it */
+    bool is_scratch; /* `path` is a link in /proc to a temporary file of ours */
 };
 
 /*

@@ -14,6 +14,7 @@
 #define EMBEDDED_TEXT_SIZE (20 * SECTOR)
 #define VHD_TYPE_OFFSET    63
 #define VHD_DIFFERENCING   4
+#define CHECK_ONLY_LEAKS   3 /* an exit status of qemu-img check */
 
 /* One image of a backing chain. */
 struct layer {
@@ -94,7 +95,7 @@ static struct json_object *file_node(const struct untrusted_file *file)
 
     put_text(whole, "driver", "file");
     put_text(whole, "filename", file->path);
-    if (!file->in_archive) {
+    if (!file->in_archive || file->is_scratch) {
         return whole;
     }
     part = json_object_new_object();
@@ -182,7 +183,7 @@ static int check_extent(void *context, const struct vmdk_extent *extent, struct 
         err_wrap(e, "extent");
         return rc;
     }
-    if (file.in_archive) {
+    if (layer->file.in_archive) {
         return reject("a disk that consists of several files cannot be read inside an archive",
                       "unpack the archive with tar, and import the .ovf file", e);
     }
@@ -404,7 +405,7 @@ static int explain_qemu_error(const struct untrusted_image *image, const struct 
     return RC_BAD_INPUT;
 }
 
-int untrusted_image_virtual_size(const struct untrusted_image *image, uint64_t *bytes, struct err *e)
+static int measure(const struct untrusted_image *image, uint64_t *bytes, struct err *e)
 {
     /* The limit ends a QEMU that a crafted image keeps busy. */
     const char *const args[] = {"prlimit", "--cpu=60", "qemu-img",    "measure", "--output=json",
@@ -421,6 +422,31 @@ int untrusted_image_virtual_size(const struct untrusted_image *image, uint64_t *
     answer = output.failed ? NULL : json_tokener_parse((const char *)output.data);
     *bytes = json_object_get_uint64(get_typed(answer, "fully-allocated", json_type_int));
     return *bytes > 0 ? RC_OK : reject("the image has a size of 0", "copy the disk again", e);
+}
+
+/* QEMU reads the missing end of a truncated qcow2 or VMDK file as zeros, without an error. */
+static int check_consistency(const struct untrusted_image *image, struct err *e)
+{
+    const char *const args[] = {"prlimit", "--cpu=600", "qemu-img", "check", "-q", image->source, NULL};
+    struct err from_qemu = ERR_INIT;
+    int status;
+
+    if (strcmp(image->format, "qcow2") != 0 && strcmp(image->format, "vmdk") != 0) {
+        return RC_OK;
+    }
+    status = program_run_for_exit_status(args, environ, &from_qemu);
+    if (status == 0 || status == CHECK_ONLY_LEAKS) {
+        return RC_OK;
+    }
+    return reject("the image is incomplete or damaged",
+                  "copy it again, or repair a copy of it with qemu-img check -r all", e);
+}
+
+int untrusted_image_examine(const struct untrusted_image *image, uint64_t *virtual_size, struct err *e)
+{
+    int rc = measure(image, virtual_size, e);
+
+    return rc != RC_OK ? rc : check_consistency(image, e);
 }
 
 void untrusted_image_fini(struct untrusted_image *image)

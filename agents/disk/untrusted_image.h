@@ -32,11 +32,9 @@ int untrusted_image_check(const char *path, struct untrusted_image *out, struct 
 /* The same for one file of an import. */
 int untrusted_image_check_file(const struct untrusted_files *files, const struct untrusted_file *file,
                                struct untrusted_image *out, struct err *e);
-/*
- * Asks qemu-img for the size that a guest sees. image_virtual_size() cannot do that, because `qemu-img info`
- * refuses a name that states a backing file. Returns RC_OK or RC_BAD_INPUT.
- */
-int untrusted_image_virtual_size(const struct untrusted_image *image, uint64_t *bytes, struct err *e);
+/* Has qemu-img check that the image is complete, and report the size that a guest sees. Returns RC_OK or
+ * RC_BAD_INPUT. */
+int untrusted_image_examine(const struct untrusted_image *image, uint64_t *virtual_size, struct err *e);
 void untrusted_image_fini(struct untrusted_image *image);
 
 #endif

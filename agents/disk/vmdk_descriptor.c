@@ -96,7 +96,10 @@ int vmdk_descriptor_parse(const char *text, vmdk_extent_fn *visit, void *context
 
         memcpy(line, start, kept);
         line[kept] = '\0';
-        if (visit == NULL || !is_extent(line)) {
+        if (strncasecmp(line, "encryption", strlen("encryption")) == 0) {
+            rc = err_set(e, RC_BAD_INPUT, "the disk is encrypted");
+            err_hint(e, "remove the encryption in VMware, and copy the VM again");
+        } else if (visit == NULL || !is_extent(line)) {
             parse_setting(line, out);
         } else if (kept < len || !parse_extent(line, &extent)) {
             rc = refuse_extent(line, e);

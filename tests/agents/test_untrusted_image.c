@@ -26,7 +26,7 @@ static void assert_reads_data(const struct untrusted_image *image)
     struct err e = ERR_INIT;
     uint64_t size = 0;
 
-    if (untrusted_image_virtual_size(image, &size, &e) != RC_OK) {
+    if (untrusted_image_examine(image, &size, &e) != RC_OK) {
         fail_msg("%s: %s", image->source, e.msg);
     }
     assert_int_equal(size, 1 << 20);
@@ -109,6 +109,7 @@ static void other_images_are_refused(void **state)
         {"cp ../data b; " DESCRIPTOR("RDONLY 1 VMFS \"b\"\\nRW 1 VMFS \"b\""), "cannot read the extent"},
         {"cp ../data b; " DESCRIPTOR("RW 1 ZERO\\nRW 1 VMFS \"b\""), "cannot read the extent"},
         {"cp ../data b; " DESCRIPTOR("\\nRW 1 VMFS \"b\""), "twice"},
+        {DESCRIPTOR("encryption.keySafe = \"x\""), "is encrypted"},
         {DESCRIPTOR("RW 2048 VMFSRDM \"b\""), "raw device mapping"},
         {"printf KDMV >image; truncate -s 1M image", "no capacity"},
         {"printf KDMV >b; truncate -s 1M b; " DESCRIPTOR("RW 1 SPARSE \"b\""), "no capacity"},
@@ -133,6 +134,24 @@ static void other_images_are_refused(void **state)
             fail_msg("%s: expected '%s', got '%s'", cases[i].command, cases[i].message, e.msg);
         }
         assert_null(image.source);
+    }
+}
+
+static void a_truncated_image_is_refused(void **state)
+{
+    static const char *const commands[] = {"qemu-img convert -O qcow2 ../data image; truncate -s -512K image",
+                                           "qemu-img convert -O vmdk ../data image; truncate -s -512K image"};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof commands / sizeof *commands; i++) {
+        CLEANUP(untrusted_image_fini) struct untrusted_image image = {0};
+        struct err e = ERR_INIT;
+        uint64_t size;
+
+        prepare(commands[i]);
+        assert_int_equal(untrusted_image_check(in_dir("import/image"), &image, &e), RC_OK);
+        assert_int_equal(untrusted_image_examine(&image, &size, &e), RC_BAD_INPUT);
+        assert_non_null(strstr(e.msg, "incomplete"));
     }
 }
 
@@ -181,6 +200,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(accepted_images_have_their_contents),
         cmocka_unit_test(other_images_are_refused),
+        cmocka_unit_test(a_truncated_image_is_refused),
         cmocka_unit_test(a_raw_backing_file_is_not_probed),
         cmocka_unit_test(a_member_is_read_inside_its_archive),
         cmocka_unit_test(messages_hold_no_control_characters),
