@@ -34,4 +34,5 @@ include agents/move/Makefile.inc
 include agents/create/Makefile.inc
 include agents/external/Makefile.inc
 include agents/host/Makefile.inc
+include agents/import/Makefile.inc
 include agents/replica/Makefile.inc

@@ -1,6 +1,6 @@
 sbin_PROGRAMS += clusterctl
 clusterctl_SOURCES = cli/main.c
-clusterctl_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_HOST_PROGRAM='"$(pkglibexecdir)/host"' -DCLUSTERD_REPLICAS_PROGRAM='"$(pkglibexecdir)/replicas"' -DCLUSTERD_REPLICA_PROGRAM='"$(pkglibexecdir)/replica"' -DCLUSTERD_PAGE_PROGRAM='"$(pkglibexecdir)/page"' -DCLUSTERD_OCF_ROOT='"$(ocfrootdir)"' -I$(top_srcdir)/cli -I$(top_builddir) -I$(top_builddir)/cli
+clusterctl_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_HOST_PROGRAM='"$(pkglibexecdir)/host"' -DCLUSTERD_REPLICAS_PROGRAM='"$(pkglibexecdir)/replicas"' -DCLUSTERD_REPLICA_PROGRAM='"$(pkglibexecdir)/replica"' -DCLUSTERD_IMPORT_PROGRAM='"$(pkglibexecdir)/import"' -DCLUSTERD_PAGE_PROGRAM='"$(pkglibexecdir)/page"' -DCLUSTERD_OCF_ROOT='"$(ocfrootdir)"' -I$(top_srcdir)/cli -I$(top_builddir) -I$(top_builddir)/cli
 clusterctl_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(QB_CFLAGS) $(XML_CFLAGS)
 clusterctl_LDADD = libcli.a libservice.a libjson.a libcommands.a libdomain.a libadapters.a libshell.a libjournal.a libcore.a libcommon.a \
 	$(JSON_LIBS) $(QB_LIBS) $(XML_LIBS)
@@ -45,6 +45,7 @@ libcli_a_SOURCES = \
 	cli/cmd/vm_console.c \
 	cli/cmd/vm_create.c \
 	cli/cmd/vm_edit.c \
+	cli/cmd/vm_import.c \
 	cli/cmd/volume.c cli/cmd/volume.h \
 	cli/cmd/volume_agents.c cli/cmd/volume_agents.h \
 	cli/cmd/witness.c cli/cmd/witness.h \
@@ -158,6 +159,8 @@ libcli_a_SOURCES = \
 	cli/vm/external.c cli/vm/external.h \
 	cli/vm/from_host.c cli/vm/from_host.h \
 	cli/vm/hardware.c cli/vm/hardware.h \
+	cli/vm/import_devices.c cli/vm/import_devices.h \
+	cli/vm/import_reader.c cli/vm/import_reader.h \
 	cli/vm/install.c cli/vm/install.h \
 	cli/vm/local_disks.c cli/vm/local_disks.h \
 	cli/vm/measure.c cli/vm/measure.h \

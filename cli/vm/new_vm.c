@@ -244,17 +244,11 @@ static void wait_for_host_features(struct new_disks *n)
     }
 }
 
-int new_vm_create(struct new_disks *n, struct domain_spec *spec)
+int new_vm_define(struct new_disks *n, struct domain_spec *spec, struct domain *d)
 {
-    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
     AUTO_FREE char *xml = NULL;
-    struct json_object *request;
     struct err err = ERR_INIT;
-    int rc = new_disks_create(n);
 
-    if (rc != 0) {
-        return rc;
-    }
     wait_for_host_features(n);
     spec->name = vm_name(n);
     spec->uuid = n->uuid;
@@ -263,17 +257,28 @@ int new_vm_create(struct new_disks *n, struct domain_spec *spec)
         (void)new_disks_describe(n, &spec->drive[i]);
     }
     xml = spec_write_xml(spec, &err);
-    if (xml == NULL || domain_load(xml, strlen(xml), "the new definition", &d, &err) != 0) {
+    if (xml == NULL || domain_load(xml, strlen(xml), "the new definition", d, &err) != 0) {
         return fail(n, &err);
     }
-    rc = new_vm_place_firmware(n, &d);
-    if (rc != 0) {
-        return rc;
+    return new_vm_place_firmware(n, d);
+}
+
+int new_vm_add_defined(struct new_disks *n, const struct domain *d)
+{
+    struct json_object *request = new_vm_build_request(n, d);
+
+    if (strcmp(d->type, "kvm") != 0) {
+        cli_note(n->c, "%s: warning: no node has KVM, so the VM is emulated and will be slow", d->name);
     }
-    if (strcmp(spec->type, "kvm") != 0) {
-        cli_note(n->c, "%s: warning: no node has KVM, so the VM is emulated and will be slow", spec->name);
-    }
-    request = new_vm_build_request(n, &d);
     put_text(get_json(request, "set"), "cpu", "cluster");
     return new_vm_add(n, request);
+}
+
+int new_vm_create(struct new_disks *n, struct domain_spec *spec)
+{
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+    int rc = new_disks_create(n);
+
+    rc = rc != 0 ? rc : new_vm_define(n, spec, &d);
+    return rc != 0 ? rc : new_vm_add_defined(n, &d);
 }

@@ -20,6 +20,9 @@ int new_vm_begin(struct new_disks *n, struct cli *c, const char *name, const cha
 int new_vm_choose_network(const struct new_disks *n, const char *given, char out[NEW_VM_NETWORK_SIZE]);
 /* Completes `spec` with the VM's name, UUID and domain type, creates the disks in n, and adds the VM. */
 int new_vm_create(struct new_disks *n, struct domain_spec *spec);
+/* The steps of new_vm_create() after new_disks_create(), for a caller that changes `d` between them. */
+int new_vm_define(struct new_disks *n, struct domain_spec *spec, struct domain *d);
+int new_vm_add_defined(struct new_disks *n, const struct domain *d);
 
 /* ---- the last steps of new_vm_create(), for a VM with another definition ---- */
 

@@ -76,6 +76,44 @@ const struct command vm_commands[] = {
      .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE},
              {.word = "NEW", .type = ARG_NAME, .needed = ON_LINE},
              NEW_VM_OPTIONS}},
+    {.name = "vm import",
+     .summary = "create a VM from an export of VMware or another hypervisor",
+     .details = "FILE is an OVA, OVF or VMX, or a disk image (VMDK, VHDX, VHD, VDI, qcow2 or raw). The disks "
+                "are copied to a volume, and the originals stay unchanged. All files that FILE refers to must "
+                "be regular files in its directory or archive. Links, paths and URLs are refused.\n\n"
+                "The guest gets devices like those it had, so that it boots unchanged and keeps the names of "
+                "its network interfaces. A single disk image gets 2 vCPUs and 2 GiB of memory (Windows: 4 "
+                "GiB), and the firmware that its partitions suggest.\n\n"
+                "Compressed or split disks, and the changes of virt-v2v, need temporary space in $TMPDIR or "
+                "/var/tmp. Ctrl-C cancels the import. See docs/from-vmware.md.\n\n"
+                "clusterctl vm import erp1.ova --network 'VM Network=br0' --start",
+     .local = true,
+     .arg = {{.word = "FILE", .type = ARG_PATH, .needed = ON_LINE},
+             {.option = "name", .value = "NAME", .type = ARG_NAME,
+              .help = "the VM's name (default: derived from its old name)"},
+             {.option = "storage", .value = "VOLUME", .type = ARG_VOLUME,
+              .help = "the volume for the disks (default: default_volume, else the only volume)"},
+             {.option = "network", .value = "OLD=NEW,…", .type = ARG_TEXT, .many = true,
+              .help = "the bridge or libvirt network for the old network OLD, or without "
+                      "OLD= for all; 'none' omits the "
+                      "interface"},
+             {.option = "memory", .value = "SIZE", .type = ARG_TEXT, .help = "memory size, such as 4G"},
+             {.option = "cpus", .value = "N", .type = ARG_NUMBER, .help = "number of vCPUs"},
+             {.option = "os", .value = "OS", .type = ARG_WORD, .choices = "linux|windows",
+              .help = "the guest's operating system, if it is not recognized"},
+             {.option = "firmware", .value = "TYPE", .type = ARG_WORD, .choices = "bios|uefi|secure-boot",
+              .help = "the firmware, if it is not recognized"},
+             {.option = "bus", .value = "BUS", .type = ARG_WORD, .choices = "scsi|sata|virtio",
+              .help = "attach all disks to this bus; scsi is VMware's pvscsi"},
+             {.option = "virtio",
+              .help = "use the faster virtio devices; unless the guest is Debian, Ubuntu or FreeBSD, "
+                      "virt-v2v adds the drivers"},
+             {.option = "virt-v2v", .help = "like --virtio, but run virt-v2v for any guest"},
+             {.option = "priority", .value = "P", .type = ARG_WORD, .choices = "high|medium|low|none",
+              .help = "VMs with a higher priority are restarted and migrated first"},
+             {.option = "start", .help = "start the new VM"},
+             {.option = "dry-run",
+              .help = "only check the files and the free space, and show the disks and the domain XML"}}},
     {.name = "vm add",
      .summary = "put a VM under cluster control, from a domain XML file or from libvirt",
      .details = "FILE is a libvirt domain XML, as printed by `virsh dumpxml --inactive VM` or `virt-install "

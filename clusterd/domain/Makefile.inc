@@ -30,6 +30,7 @@ libdomain_a_SOURCES = \
 	clusterd/domain/restart.c clusterd/domain/restart.h \
 	clusterd/domain/size.c clusterd/domain/size.h \
 	clusterd/domain/spec.c clusterd/domain/spec.h \
+	clusterd/domain/vmware_devices.c clusterd/domain/vmware_devices.h \
 	clusterd/domain/warn.c clusterd/domain/warn.h \
 	clusterd/domain/xml_edit.c clusterd/domain/xml_edit.h \
 	clusterd/domain/xml_read.c clusterd/domain/xml_read.h clusterd/domain/xpath.h

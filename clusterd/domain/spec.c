@@ -16,8 +16,9 @@
 
 /* ---- elements ---- */
 
-/* Appends an element. Its attributes follow as names and values; one whose value is NULL is left out. */
-static xmlNode *__attribute__((sentinel)) add(xmlNode *parent, const char *name, ...)
+#define add(...) spec_add_element(__VA_ARGS__)
+
+xmlNode *spec_add_element(xmlNode *parent, const char *name, ...)
 {
     xmlNode *n = xmlNewChild(parent, NULL, X(name), NULL);
     const char *key;

@@ -58,6 +58,8 @@ char *spec_write_xml(const struct domain_spec *spec, struct err *e);
 
 /* ---- for changes to an existing definition; call domain_renew() afterwards ---- */
 
+/* Appends an element. Its attributes follow as names and values; one whose value is NULL is left out. */
+struct _xmlNode *spec_add_element(struct _xmlNode *parent, const char *name, ...) __attribute__((sentinel));
 /* Writes the name of a bus's drive number `index`, counted from 0: vda, vdb, …, vdaa. */
 void spec_format_target(const char *bus, unsigned index, char out[SPEC_TARGET_SIZE]);
 /* Appends a <disk> element to <devices>. Returns RC_OK, or sets e. */

@@ -163,8 +163,7 @@ static const char *is_utf16(const char *text, size_t len, size_t *mark)
     return len >= 2 && (memcmp(text, "\xfe\xff", 2) == 0 || memcmp(text, "\0<", 2) == 0) ? "UTF-16BE" : NULL;
 }
 
-/* NULL: it is not in that encoding. */
-static char *convert(const char *from, const char *text, size_t *len)
+char *xml_convert_to_utf8(const char *from, const char *text, size_t *len)
 {
     iconv_t cd = iconv_open("UTF-8", from);
     size_t in_left = *len, size = 4 * *len, out_left = size;
@@ -199,7 +198,7 @@ char *xml_to_utf8(const char *text, size_t *len)
         from = xmlCheckUTF8((const unsigned char *)text) != 0 ? "UTF-8" : name;
     }
     n = *len - mark;
-    out = convert(from, text + mark, &n);
+    out = xml_convert_to_utf8(from, text + mark, &n);
     if (out == NULL) {
         return NULL;
     }

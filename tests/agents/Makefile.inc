@@ -169,3 +169,8 @@ check_PROGRAMS += tests/agents/test_untrusted_image
 tests_agents_test_untrusted_image_SOURCES = tests/agents/test_untrusted_image.c tests/agents/folder.c tests/agents/folder.h tests/agents/shell.h
 tests_agents_test_untrusted_image_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_agents_test_untrusted_image_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS) $(JSON_LIBS)
+
+check_PROGRAMS += tests/agents/test_import
+tests_agents_test_import_SOURCES = tests/agents/test_import.c tests/agents/folder.c tests/agents/folder.h tests/agents/shell.h
+tests_agents_test_import_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) -DSAMPLES='"$(abs_top_srcdir)/tests/fuzz/corpus"'
+tests_agents_test_import_LDADD = $(import_libraries) $(CMOCKA_LIBS)

@@ -197,5 +197,23 @@ tests_fuzz_fuzz_untrusted_image_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_untrusted_image_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_untrusted_image_LDADD = libagents.a libcommon.a $(JSON_LIBS)
 
+noinst_PROGRAMS += tests/fuzz/fuzz_ovf
+tests_fuzz_fuzz_ovf_SOURCES = tests/fuzz/fuzz_ovf.c tests/fuzz/fuzz_foreign_vm.h $(FUZZ_MAIN)
+tests_fuzz_fuzz_ovf_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS) $(FUZZ_FLAGS)
+tests_fuzz_fuzz_ovf_LDFLAGS = $(FUZZ_FLAGS)
+tests_fuzz_fuzz_ovf_LDADD = $(import_libraries)
+
+noinst_PROGRAMS += tests/fuzz/fuzz_vmx
+tests_fuzz_fuzz_vmx_SOURCES = tests/fuzz/fuzz_vmx.c tests/fuzz/fuzz_foreign_vm.h $(FUZZ_MAIN)
+tests_fuzz_fuzz_vmx_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS) $(FUZZ_FLAGS)
+tests_fuzz_fuzz_vmx_LDFLAGS = $(FUZZ_FLAGS)
+tests_fuzz_fuzz_vmx_LDADD = $(import_libraries)
+
+noinst_PROGRAMS += tests/fuzz/fuzz_ova
+tests_fuzz_fuzz_ova_SOURCES = tests/fuzz/fuzz_ova.c tests/fuzz/fuzz_file.h $(FUZZ_MAIN)
+tests_fuzz_fuzz_ova_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS) $(FUZZ_FLAGS)
+tests_fuzz_fuzz_ova_LDFLAGS = $(FUZZ_FLAGS)
+tests_fuzz_fuzz_ova_LDADD = $(import_libraries)
+
 # The script replay is not made from replay.c, as a built-in rule of make assumes when that file is newer.
 tests/fuzz/replay: ;

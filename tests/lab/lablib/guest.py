@@ -111,23 +111,28 @@ TPM = """
 
 def kernel():
     """The folder with vmlinuz and the modules, unpacked (not installed) from the distribution's package."""
-    target = CACHE / "kernel-5"  # another one when _pick() changes
+    return cached_kernel("kernel-5", PACKAGE, _pick)  # another name when _pick() changes
+
+
+def cached_kernel(name, package, pick):
+    """Returns the directory NAME in the cache, which pick(unpacked package, directory) creates the first time."""
+    target = CACHE / name
     CACHE.mkdir(parents=True, exist_ok=True)
     with locked(CACHE):
         if not target.exists():
-            _fetch_kernel(target)
+            _fetch_kernel(target, package, pick)
     return target
 
 
-def _fetch_kernel(target):
-    found = re.search(r"Depends: (linux-image-\S+)", run("apt-cache", "depends", PACKAGE).stdout)
+def _fetch_kernel(target, metapackage, pick):
+    found = re.search(r"Depends: (linux-image-\S+)", run("apt-cache", "depends", metapackage).stdout)
     if not found:
-        raise LabError(f"apt knows no package {PACKAGE} (apt-get update?)")
+        raise LabError(f"apt knows no package {metapackage} (apt-get update?)")
     with tempfile.TemporaryDirectory(dir=CACHE) as work:
         run("apt-get", "download", "-q", found[1], cwd=work, deadline_s=300)
         package, = pathlib.Path(work).glob("*.deb")
         run("dpkg", "-x", package, f"{work}/all")
-        _pick(pathlib.Path(work) / "all", pathlib.Path(work) / "kernel")
+        pick(pathlib.Path(work) / "all", pathlib.Path(work) / "kernel")
         os.rename(f"{work}/kernel", target)
 
 

@@ -1,0 +1,22 @@
+# The program that reads other hypervisors' VMs for `clusterctl vm import`.
+noinst_LIBRARIES += libimport.a
+libimport_a_SOURCES = \
+	agents/import/describe.c agents/import/describe.h \
+	agents/import/foreign_vm.c agents/import/foreign_vm.h \
+	agents/import/manifest.c agents/import/manifest.h \
+	agents/import/ovf.c agents/import/ovf.h \
+	agents/import/package.c agents/import/package.h \
+	agents/import/partitions.c agents/import/partitions.h \
+	agents/import/report.c agents/import/report.h \
+	agents/import/scratch.c agents/import/scratch.h \
+	agents/import/tar.c agents/import/tar.h \
+	agents/import/unpack.c agents/import/unpack.h \
+	agents/import/v2v.c agents/import/v2v.h \
+	agents/import/vmx.c agents/import/vmx.h
+libimport_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS) $(GNUTLS_CFLAGS) $(ZLIB_CFLAGS)
+import_libraries = libimport.a libagents.a libdomain.a libcommon.a $(JSON_LIBS) $(XML_LIBS) $(GNUTLS_LIBS) $(ZLIB_LIBS)
+
+pkglibexec_PROGRAMS += agents/import/import
+agents_import_import_SOURCES = agents/import/import.c
+agents_import_import_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS)
+agents_import_import_LDADD = $(import_libraries)

@@ -1,0 +1,103 @@
+/*
+ * import.c - main() of the program `import`, which reads another hypervisor's VM for `clusterctl vm import`.
+ *
+ * Each line of standard input is a JSON request with a "step", and gets one result or error (report.h). The
+ * program runs until its input ends, because the sources that it has named may be its scratch files.
+ *
+ *   open      opens the package "file". The result is that of describe.h.
+ *   virtio    checks that the guest can be converted, and unless "dry_run" converts it if necessary or if
+ *             "force" is set. The result is that of describe.h, with "converted".
+ *   verify    verifies the manifest, while clusterctl copies the disks.
+ */
+#include <signal.h>
+#include <string.h>
+#include <sys/prctl.h>
+
+#include "common/rc.h"
+#include "import/describe.h"
+#include "import/report.h"
+#include "import/v2v.h"
+
+static struct package package;
+
+static int open_package(struct json_object *request, struct json_object **result, struct err *e)
+{
+    const char *file = get_text(request, "file");
+    int rc = package_open(&package, file != NULL ? file : "", e);
+
+    *result = rc == RC_OK ? describe_package(&package) : NULL;
+    return rc;
+}
+
+static int prepare_for_virtio(struct json_object *request, struct json_object **result, struct err *e)
+{
+    bool converts;
+    int rc;
+
+    package.is_windows = get_bool(request, "windows");
+    converts = get_bool(request, "force") || v2v_is_needed(&package);
+    rc = converts ? v2v_check_installed(&package, e) : RC_OK;
+    if (rc == RC_OK && converts && !get_bool(request, "dry_run")) {
+        rc = v2v_convert(&package, e);
+    }
+    if (rc == RC_OK) {
+        *result = describe_package(&package);
+        put_bool(*result, "converted", converts);
+    }
+    return rc;
+}
+
+static int verify_package(struct json_object *request, struct json_object **result, struct err *e)
+{
+    (void)request;
+    (void)result;
+    return package_verify(&package, e);
+}
+
+static void answer(const char *line)
+{
+    static const struct {
+        const char *name;
+        int (*run)(struct json_object *request, struct json_object **result, struct err *e);
+    } steps[] = {{"open", open_package}, {"virtio", prepare_for_virtio}, {"verify", verify_package}};
+    AUTO_JSON struct json_object *request = json_tokener_parse(line);
+    const char *step = get_text(request, "step");
+    struct json_object *result = NULL;
+    struct err e = ERR_INIT;
+    int rc = err_set(&e, RC_USAGE, "the request has no valid step");
+
+    for (size_t i = 0; step != NULL && i < sizeof steps / sizeof *steps; i++) {
+        if (strcmp(step, steps[i].name) == 0) {
+            rc = steps[i].run(request, &result, &e);
+        }
+    }
+    if (rc == RC_OK) {
+        report_result(result != NULL ? result : json_object_new_object());
+    } else {
+        e.rc = rc;
+        report_error(&e);
+    }
+}
+
+static void terminate_process_group(int number)
+{
+    (void)signal(number, SIG_DFL);
+    (void)kill(0, number);
+}
+
+int main(void)
+{
+    AUTO_FREE char *line = NULL;
+    size_t size = 0;
+
+    /* This program and those that it runs end with clusterctl. */
+    if (setpgid(0, 0) == 0) {
+        (void)signal(SIGTERM, terminate_process_group);
+    }
+    (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
+    while (getline(&line, &size, stdin) > 0) {
+        answer(line);
+    }
+    package_fini(&package);
+    return 0;
+}

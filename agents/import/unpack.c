@@ -1,0 +1,195 @@
+#include "import/unpack.h"
+
+#include <string.h>
+#include <zlib.h>
+
+#include "common/rc.h"
+#include "import/report.h"
+#include "import/scratch.h"
+
+#define PIECE_SIZE       (1024 * 1024)
+#define GZIP_WINDOW_BITS (16 + MAX_WBITS)
+#define METADATA_BYTES   (UINT64_C(1) << 30) /* an image may exceed its capacity by this much, and a tenth */
+
+struct unpacking {
+    int fd;
+    uint64_t written, limit;
+    bool gzip, stream_ended;
+    z_stream stream;
+};
+
+/* An OVF should escape a name as in a URL, but not all exporters do. */
+static int find_file(const struct untrusted_files *files, const char *name, struct untrusted_file *out,
+                     struct err *e)
+{
+    char unescaped[PATH_MAX];
+    int rc = untrusted_files_find(files, name, out, e);
+
+    if (rc != RC_NOT_FOUND || strchr(name, '%') == NULL) {
+        return rc;
+    }
+    (void)snprintf(unescaped, sizeof unescaped, "%s", name);
+    foreign_unescape(unescaped, '%');
+    return untrusted_files_find(files, unescaped, out, e);
+}
+
+static int reject_incomplete(struct err *e)
+{
+    (void)err_set(e, RC_BAD_INPUT, "the file is incomplete");
+    err_hint(e, "copy or export the VM again");
+    return RC_BAD_INPUT;
+}
+
+static int append(struct unpacking *u, const uint8_t *data, size_t len, struct err *e)
+{
+    bool is_hole = len == 0 || (data[0] == 0 && memcmp(data, data + 1, len - 1) == 0);
+    int rc = is_hole ? RC_OK : scratch_check_space(u->fd, len, e);
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    if (u->written + len > u->limit) {
+        return err_set(e, RC_BAD_INPUT, "the file unpacks to much more than the disk's capacity");
+    }
+    if (!is_hole && pwrite(u->fd, data, len, (off_t)u->written) != (ssize_t)len) {
+        return err_set(e, RC_IO, "cannot write a temporary file: %s", strerror(errno));
+    }
+    u->written += len;
+    return RC_OK;
+}
+
+static int inflate_piece(struct unpacking *u, uint8_t *data, size_t len, struct err *e)
+{
+    static uint8_t plain[PIECE_SIZE];
+    int rc;
+
+    u->stream.next_in = data;
+    u->stream.avail_in = (uInt)len;
+    do {
+        int status;
+
+        if (u->stream_ended) { /* gzip files can be concatenated */
+            (void)inflateReset(&u->stream);
+        }
+        u->stream.next_out = plain;
+        u->stream.avail_out = sizeof plain;
+        status = inflate(&u->stream, Z_NO_FLUSH);
+        if (status != Z_OK && status != Z_STREAM_END && status != Z_BUF_ERROR) {
+            (void)err_set(e, RC_BAD_INPUT, "the gzip data is damaged: %s",
+                          u->stream.msg != NULL ? u->stream.msg : "");
+            err_hint(e, "copy or export the VM again");
+            return RC_BAD_INPUT;
+        }
+        u->stream_ended = status == Z_STREAM_END;
+        rc = append(u, plain, sizeof plain - u->stream.avail_out, e);
+    } while (rc == RC_OK && (u->stream.avail_in > 0 || (u->stream.avail_out == 0 && !u->stream_ended)));
+    return rc;
+}
+
+static int unpack_part(struct unpacking *u, const struct untrusted_file *part, struct err *e)
+{
+    static uint8_t piece[PIECE_SIZE];
+    int rc = scratch_check_space(u->fd, part->size, e);
+
+    for (uint64_t at = 0; at < part->size && rc == RC_OK; at += PIECE_SIZE) {
+        size_t len = part->size - at < PIECE_SIZE ? (size_t)(part->size - at) : PIECE_SIZE;
+
+        rc = untrusted_file_read(part, at, piece, len, e);
+        if (rc == RC_OK) {
+            rc = u->gzip ? inflate_piece(u, piece, len, e) : append(u, piece, len, e);
+        }
+        report_progress("unpacking '%s': %u %%", printable(part->name).text,
+                        (unsigned)(at * 100 / part->size));
+    }
+    return rc;
+}
+
+/* The chunks of NAME are NAME.000000000, NAME.000000001 and so on. */
+static int unpack_chunks(struct unpacking *u, const struct untrusted_files *files,
+                         const struct foreign_disk *disk, struct err *e)
+{
+    uint64_t total = 0;
+
+    for (unsigned i = 0;; i++) {
+        struct untrusted_file chunk;
+        char name[PATH_MAX];
+        int rc;
+
+        (void)snprintf(name, sizeof name, "%s.%09u", disk->file, i);
+        rc = find_file(files, name, &chunk, e);
+        if (rc == RC_NOT_FOUND && i > 0 && total >= disk->file_size) {
+            return RC_OK;
+        }
+        rc = rc != RC_OK ? rc : unpack_part(u, &chunk, e);
+        if (rc != RC_OK) {
+            return rc;
+        }
+        total += chunk.size;
+    }
+}
+
+/* `whole` is NULL if the file is split. */
+static int unpack_to_scratch(const struct untrusted_files *files, const struct foreign_disk *disk,
+                             const struct untrusted_file *whole, struct untrusted_file *out, struct err *e)
+{
+    uint64_t capacity = disk->capacity != 0 ? disk->capacity : FOREIGN_DISK_BYTES_MAX;
+    struct unpacking u = {.gzip = disk->gzip, .limit = capacity + capacity / 10 + METADATA_BYTES};
+    int rc;
+
+    *out = (struct untrusted_file){.in_archive = true, .is_scratch = true};
+    (void)snprintf(out->name, sizeof out->name, "%.*s", NAME_MAX, disk->file);
+    u.fd = scratch_create(out->path, e);
+    if (u.fd < 0) {
+        return u.fd;
+    }
+    if (inflateInit2(&u.stream, GZIP_WINDOW_BITS) != Z_OK) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    rc = whole != NULL ? unpack_part(&u, whole, e) : unpack_chunks(&u, files, disk, e);
+    (void)inflateEnd(&u.stream);
+    if (rc == RC_OK && u.gzip && !u.stream_ended) {
+        return reject_incomplete(e);
+    }
+    if (rc == RC_OK && ftruncate(u.fd, (off_t)u.written) != 0) {
+        return err_set(e, RC_IO, "cannot write a temporary file: %s", strerror(errno));
+    }
+    out->size = u.written;
+    return rc;
+}
+
+/* Some exporters compress a file without saying so, and browsers decompress a download. */
+static int unpack_whole_file(const struct untrusted_files *files, const struct foreign_disk *disk,
+                             const struct untrusted_file *file, struct untrusted_file *out, struct err *e)
+{
+    struct foreign_disk actual = *disk;
+    uint8_t magic[3];
+    int rc = file->size < disk->file_size ? reject_incomplete(e)
+                                          : untrusted_file_read(file, 0, magic, sizeof magic, e);
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    *out = *file;
+    actual.gzip = memcmp(magic, "\x1f\x8b\x08", sizeof magic) == 0;
+    return actual.gzip ? unpack_to_scratch(files, &actual, file, out, e) : RC_OK;
+}
+
+int unpack_disk(const struct untrusted_files *files, const struct foreign_disk *disk,
+                struct untrusted_file *out, struct err *e)
+{
+    struct untrusted_file file;
+    int rc = find_file(files, disk->file, &file, e);
+
+    if (rc == RC_NOT_FOUND && disk->chunk_size != 0) {
+        rc = unpack_to_scratch(files, disk, NULL, out, e);
+    } else if (rc == RC_OK) {
+        rc = unpack_whole_file(files, disk, &file, out, e);
+    } else {
+        err_wrap(e, "disk");
+        return rc;
+    }
+    if (rc != RC_OK) {
+        err_wrap(e, "disk '%s'", printable(disk->file).text);
+    }
+    return rc;
+}

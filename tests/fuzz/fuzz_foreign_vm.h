@@ -1,0 +1,49 @@
+/* fuzz_foreign_vm.h - what holds for every VM that a VMX or OVF parser accepts. */
+#ifndef TESTS_FUZZ_FUZZ_FOREIGN_VM_H
+#define TESTS_FUZZ_FUZZ_FOREIGN_VM_H
+
+#include <assert.h>
+#include <libxml/xmlstring.h>
+#include <string.h>
+
+#include "common/cleanup.h"
+#include "common/rc.h"
+#include "import/foreign_vm.h"
+
+static inline void assert_printable(const char *text)
+{
+    assert(xmlCheckUTF8((const unsigned char *)text) != 0 && strpbrk(text, "\n\r\x1b") == NULL);
+}
+
+static inline void fuzz_foreign_vm(int (*parse)(const char *, size_t, struct foreign_vm *, struct err *),
+                                   const uint8_t *data, size_t size)
+{
+    static struct foreign_vm vm;
+    AUTO_FREE char *text = calloc(1, size + 1);
+    struct err e = ERR_INIT;
+    bool boots = false;
+
+    assert(text != NULL);
+    memcpy(text, data, size);
+    if (parse(text, size, &vm, &e) != RC_OK) {
+        assert(e.msg[0] != '\0');
+        return;
+    }
+    assert(vm.cpus <= FOREIGN_CPUS_MAX && vm.memory_mib <= FOREIGN_MEMORY_MIB_MAX);
+    assert_printable(vm.name.text);
+    for (unsigned i = 0; i < vm.disks; i++) {
+        assert(vm.disk[i].capacity <= FOREIGN_DISK_BYTES_MAX);
+        assert(vm.disk[i].file[0] != '\0' || vm.disk[i].capacity > 0);
+        boots = boots || vm.disk[i].boots;
+    }
+    assert(boots);
+    for (unsigned i = 0; i < vm.nics; i++) {
+        assert(vm.nic[i].model != NULL && vm.nic[i].mac[strspn(vm.nic[i].mac, "0123456789abcdef:")] == '\0');
+        assert_printable(vm.nic[i].network.text);
+    }
+    for (unsigned i = 0; i < vm.notes; i++) {
+        assert_printable(vm.note[i]);
+    }
+}
+
+#endif
