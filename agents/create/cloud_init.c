@@ -4,14 +4,18 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/files.h"
 #include "base/program.h"
 #include "common/json_access.h"
 #include "common/rc.h"
+#include "move/target.h"
+#include "volume/lvm.h"
 
 /* User data can hold passwords, so it is kept in memory, where only root can read it. */
 #define TEMPORARY "/run/clusterd/cloud-init.XXXXXX"
+#define ALIGNMENT 65536
 
 static int run_xorriso(const char *const *args, struct err *e)
 {
@@ -23,16 +27,37 @@ static int run_xorriso(const char *const *args, struct err *e)
     return rc;
 }
 
-static int extract_user_data(const char *image, const char *to, struct err *e)
+/* After a storage migration or a failover, the image can be a device or a qcow2 file. */
+static int copy_as_raw_file(const char *disk, const char *format, const char *to, struct err *e)
 {
+    AUTO_FREE char *source = target_build_qemu_filename(disk, (struct slice){0, 0}, e);
+    const char *const args[] = {"qemu-img", "convert", "--force-share", "-f", format, "-O",
+                                "raw",      "--",      source,          to,   NULL};
+    bool activated = false;
+    int rc = source != NULL ? target_activate_logical_volume(disk, &activated, e) : e->rc;
+
+    rc = rc == RC_OK ? program_run(args, e) : rc;
+    if (activated) {
+        (void)lvm_volume_activate(disk, false, NULL);
+    }
+    return rc;
+}
+
+static int extract_user_data(struct json_object *request, const char *to, struct err *e)
+{
+    char image[PATH_MAX + 8];
     const char *const args[] = {"xorriso", "-no_rc",   "-osirrox",   "on", "-indev",
                                 image,     "-extract", "/user-data", to,   NULL};
     CLEANUP(buf_fini) struct buf text = BUF_INIT;
-    int rc = run_xorriso(args, e);
+    int rc;
 
+    (void)snprintf(image, sizeof image, "%s.iso", to);
+    rc = copy_as_raw_file(get_text(request, "source"), get_text(request, "format"), image, e);
+    rc = rc == RC_OK ? run_xorriso(args, e) : rc;
+    (void)unlink(image);
     rc = rc == RC_OK ? files_read(to, 1u << 20, &text, e) : rc; /* refuses what is not a regular file */
     if (rc != RC_OK && e->hint[0] == '\0') {
-        err_wrap(e, "cannot read the user data in '%s'", image);
+        err_wrap(e, "cannot read the user data in '%s'", get_text(request, "source"));
         err_hint(e, "give the new VM its own with --ssh-key FILE or --user-data FILE");
     }
     return rc;
@@ -41,6 +66,16 @@ static int extract_user_data(const char *image, const char *to, struct err *e)
 static int write_text(const char *path, const char *text, struct err *e)
 {
     return files_replace(path, text != NULL ? text : "", text != NULL ? strlen(text) : 0, 0600, e);
+}
+
+/* QEMU cannot migrate a raw image that ends within a block of its storage. */
+static int pad_image(const char *path, struct err *e)
+{
+    struct stat st;
+
+    return stat(path, &st) == 0 && truncate(path, (st.st_size + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT) == 0
+               ? RC_OK
+               : err_set(e, RC_IO, "cannot enlarge '%s': %s", path, strerror(errno));
 }
 
 int cloud_init_write_image(struct json_object *request, const char *path, struct err *e)
@@ -56,10 +91,11 @@ int cloud_init_write_image(struct json_object *request, const char *path, struct
     }
     (void)snprintf(meta, sizeof meta, "%s/meta-data", dir);
     (void)snprintf(user, sizeof user, "%s/user-data", dir);
-    rc = source != NULL ? extract_user_data(source, user, e)
+    rc = source != NULL ? extract_user_data(request, user, e)
                         : write_text(user, get_text(request, "user_data"), e);
     rc = rc == RC_OK ? write_text(meta, get_text(request, "meta_data"), e) : rc;
     rc = rc == RC_OK ? run_xorriso(args, e) : rc;
+    rc = rc == RC_OK ? pad_image(path, e) : rc;
     (void)remove(meta);
     (void)remove(user);
     (void)rmdir(dir);

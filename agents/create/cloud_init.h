@@ -6,8 +6,8 @@
 
 #include "common/err.h"
 
-/* The request has the text "meta_data", and either the text "user_data" or the path "source" of another such
- * image to take it from. The file at `path` must exist. */
+/* The request has the text "meta_data", and either the text "user_data" or "source" and "format" of another
+ * such image to take it from. The file at `path` must exist. */
 int cloud_init_write_image(struct json_object *request, const char *path, struct err *e);
 
 #endif

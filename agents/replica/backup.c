@@ -233,6 +233,7 @@ static int parse_backup_request(struct backup *b, struct json_object *request, s
         .work = &b->work, .site = &b->site, .vm = &b->vm, .backup = true, .alive = show_progress};
     b->to.definition = message_get_text(request, "definition");
     b->to.definition = b->to.definition[0] != '\0' ? b->to.definition : NULL;
+    b->to.is_template = strcmp(message_get_text(get_json(request, "settings"), "template"), "yes") == 0;
     now.name = b->vm.name;
     now.quiet = message_get_bool(request, "quiet");
     if (dir[0] != '/' || stat(dir, &st) < 0 || !S_ISDIR(st.st_mode)) {

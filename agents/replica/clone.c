@@ -210,9 +210,10 @@ static int open_source(struct clone *c, struct json_object *request, const char 
                    message_get_text(request, "id"));
     c->home = message_get_text(get_json(request, "place"), "home");
     (void)snprintf(c->scratch_path, sizeof c->scratch_path, "%s/%s", c->home, c->scratch);
-    rc = definition != NULL ? source_open_stopped_vm(&c->source, definition, targets, c->scratch_path, e)
-                            : source_open_running_vm(&c->source, message_get_text(vm, "uuid"), targets,
-                                                     c->scratch_path, false, e);
+    rc = definition != NULL
+             ? source_open_stopped_vm(&c->source, definition, targets, c->scratch_path, true, e)
+             : source_open_running_vm(&c->source, message_get_text(vm, "uuid"), targets, c->scratch_path,
+                                      false, e);
     rc = rc == RC_OK ? marks_query_dirty_bitmaps(&c->source.qmp, &c->source.disks, e) : rc;
     return rc == RC_OK ? put_sizes(c, get_json(request, "disks"), e) : rc;
 }

@@ -111,6 +111,9 @@ static void print_vm(struct json_object *vm)
     load_print_current_and_long_term(vm);
     printf("  disks        %s\n", out_join(out_get(vm, "disks")));
     print_moving(out_get(vm, "moving_files"));
+    if (out_length(out_get(vm, "linked_clones")) > 0) {
+        printf("  template of  %s\n", out_join(out_get(vm, "linked_clones")));
+    }
     printf("  networks     %s\n", out_join(out_get(vm, "networks")));
     if (!out_is_null(vm, "saved_state")) {
         printf("  saved state  %s\n", out_text(vm, "saved_state"));
@@ -235,7 +238,7 @@ typedef bool (*wants_fn)(struct json_object *vm);
 static bool to_start(struct json_object *vm)
 {
     return (is_down(vm) || (strcmp(out_text(vm, "state"), "paused") == 0 && !is_suspended(vm))) &&
-           out_is_null(vm, "operation");
+           out_is_null(vm, "operation") && !out_bool(vm, "template");
 }
 
 /* Also what is still to be started, or is busy: it would run once the others are off. */

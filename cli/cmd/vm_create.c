@@ -19,14 +19,14 @@
 #define GIB                  (UINT64_C(1) << 30)
 #define ISO_SIGNATURE_OFFSET 32769
 
-/* Windows has no virtio drivers of its own. Linux kernels for clouds have no SATA driver. */
+/* Windows has no virtio drivers of its own. */
 static const struct profile {
     enum spec_os os;
     enum spec_firmware firmware;
-    const char *disk_bus, *cloud_init_bus, *nic_model;
+    const char *disk_bus, *nic_model;
     struct hardware defaults; /* the disk size applies to an empty disk */
-} linux_profile = {SPEC_LINUX, SPEC_BIOS, "virtio", "scsi", "virtio", {20 * GIB, 2048, 2}},
-  windows_profile = {SPEC_WINDOWS, SPEC_SECURE_BOOT, "sata", "sata", "e1000e", {64 * GIB, 4096, 2}};
+} linux_profile = {SPEC_LINUX, SPEC_BIOS, "virtio", "virtio", {20 * GIB, 2048, 2}},
+  windows_profile = {SPEC_WINDOWS, SPEC_SECURE_BOOT, "sata", "e1000e", {64 * GIB, 4096, 2}};
 
 struct creation {
     struct new_disks disks;
@@ -111,6 +111,16 @@ static int add_empty_disk_and_medium(struct creation *v, const char *path)
     return rc;
 }
 
+static int add_cloud_init_drive(struct creation *v)
+{
+    struct spec_drive wanted = spec_cloud_init_drive(v->spec.os);
+    struct spec_drive *drive = spec_add_drive(&v->spec, wanted.bus, wanted.is_cdrom);
+
+    memcpy(wanted.target, drive->target, sizeof wanted.target);
+    *drive = wanted;
+    return cloud_init_add_image(&v->disks, drive->target, NULL);
+}
+
 /* ---- the VM ---- */
 
 static int describe_machine(struct creation *v)
@@ -148,8 +158,7 @@ static int create_from_file(struct cli *c)
                            : add_empty_disk_and_medium(&v, cli_value(c, "iso"));
     }
     if (rc == 0 && (cloud_init_is_requested(c) || (image != NULL && v.spec.os == SPEC_LINUX))) {
-        rc = cloud_init_add_image(&v.disks, spec_add_drive(&v.spec, v.profile->cloud_init_bus, true)->target,
-                                  NULL);
+        rc = add_cloud_init_drive(&v);
     }
     rc = rc != 0 ? rc : new_vm_create(&v.disks, &v.spec);
     new_disks_fini(&v.disks);
@@ -170,7 +179,7 @@ static int create_from_template(struct cli *c, const char *name)
     if (rc != 0) {
         return cli_fail(c, &err, "cannot create VM '%s'", c->arg[0]);
     }
-    if (strcmp(out_text(out_get(vm, "settings"), "template"), "yes") != 0) {
+    if (!out_bool(vm, "template")) {
         return cli_refuse(c, RC_REFUSED,
                           cli_format("to copy it: clusterctl vm clone %s %s", name, c->arg[0]).text,
                           "VM '%s' is not a template", name);

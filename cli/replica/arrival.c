@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/options.h"
 #include "request/client.h"
 #include "output/output.h"
 #include "request/query.h"
@@ -103,8 +104,26 @@ struct json_object *arrival_fetch_cluster_vm(struct cli *c, const char *name)
     return vm;
 }
 
-/* Returns a copy of the settings without the null values, owned by the caller. */
-static struct json_object *copy_non_null_settings(struct json_object *settings)
+static bool is_default_setting(const char *key, const char *value)
+{
+    struct vm_settings defaults;
+    char text[OPTION_TEXT_SIZE];
+    unsigned n;
+    const struct option_row *rows = vm_setting_rows(&n);
+
+    vm_settings_init(&defaults);
+    for (unsigned i = 0; i < n; i++) {
+        option_text(&rows[i], &defaults, text, sizeof text);
+        if (strcmp(rows[i].key, key) == 0) {
+            return strcmp(text, value) == 0;
+        }
+    }
+    return false;
+}
+
+/* Returns a copy of the settings, owned by the caller. Leaves out the defaults, because a cluster at a lower
+ * feature level refuses a newer setting. */
+static struct json_object *copy_changed_settings(struct json_object *settings)
 {
     struct json_object *set = json_object_new_object();
 
@@ -112,7 +131,8 @@ static struct json_object *copy_non_null_settings(struct json_object *settings)
     {
         struct json_object *value = json_object_iter_peek_value(&it);
 
-        if (value != NULL) {
+        if (value != NULL &&
+            !is_default_setting(json_object_iter_peek_name(&it), json_object_get_string(value))) {
             put_json(set, json_object_iter_peek_name(&it), json_object_get(value));
         }
     }
@@ -127,7 +147,7 @@ int arrival_add_vm_to_cluster(struct cli *c, const char *name, struct json_objec
     struct err err = ERR_INIT;
     int rc;
 
-    put_json(args, "set", copy_non_null_settings(settings));
+    put_json(args, "set", copy_changed_settings(settings));
     if (out_get(definition_reply, "saved") != NULL) { /* the VM resumes from saved memory */
         put_json(args, "saved", json_object_get(out_get(definition_reply, "saved")));
     } else {

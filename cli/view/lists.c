@@ -49,6 +49,9 @@ static const char *vm_state(struct json_object *vm)
 {
     const char *state = out_text(vm, "state");
 
+    if (strcmp(state, "stopped") == 0 && out_bool(vm, "template")) {
+        return "template";
+    }
     return strcmp(state, "paused") == 0 && json_object_get_boolean(out_get(vm, "suspended")) ? "suspended"
                                                                                              : state;
 }

@@ -3,6 +3,7 @@
 #include <libxml/tree.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "cloud_init.h"
 #include "common/image_list.h"
@@ -54,7 +55,7 @@ static int check_state_of_original(const struct clone *k, struct err *err)
                         : strcmp(out_text(k->vm, "wanted"), "running") == 0)) {
         (void)err_set(err, RC_BUSY, "the VM is busy, or is neither running nor stopped");
         err_hint(err, "see what it is waiting for: clusterctl explain vm %s", k->original);
-    } else if (k->is_linked && strcmp(out_text(out_get(k->vm, "settings"), "template"), "yes") != 0) {
+    } else if (k->is_linked && !out_bool(k->vm, "template")) {
         (void)err_set(err, RC_REFUSED,
                       "--linked needs a template, because the original's disks must never change");
         err_hint(err, "leave out --linked, or stop the VM and run: clusterctl vm set %s template=yes",
@@ -202,7 +203,7 @@ static void choose_drive_for_cloud_init(struct clone *k)
         xml_child(xml_child(xmlDocGetRootElement(k->old.tree), "features", true), "hyperv", true) != NULL;
     unsigned index = 0;
 
-    k->new_drive = (struct spec_drive){.bus = is_windows ? "sata" : "scsi", .is_cdrom = true};
+    k->new_drive = spec_cloud_init_drive(is_windows ? SPEC_WINDOWS : SPEC_LINUX);
     do {
         spec_format_target(k->new_drive.bus, index++, k->new_drive.target);
     } while (domain_disk(&k->old, k->new_drive.target) != NULL);
@@ -214,8 +215,8 @@ static int add_cloud_init_image(struct clone *k)
     for (size_t i = 0; i < k->old.n_disks; i++) {
         const struct domain_disk *disk = &k->old.disks[i];
 
-        if (disk->below == 0 && !disk->writable && cloud_init_is_image(disk->file)) {
-            return cloud_init_add_image(&k->disks, disk->target, disk->file);
+        if (cloud_init_is_drive(disk)) {
+            return cloud_init_add_image(&k->disks, disk->target, disk);
         }
     }
     if (!cloud_init_is_requested(k->c)) {
@@ -293,7 +294,6 @@ static int put_new_images_in_definition(struct clone *k)
         }
     }
     if (rc == 0 && new_disks_describe(&k->disks, &k->new_drive)) {
-        spec_ensure_controller(devices, k->new_drive.bus, NULL);
         rc = spec_append_drive(devices, &k->new_drive, &err);
     }
     if (rc == 0 && domain_renew(&k->copy) != 0) {
@@ -323,8 +323,15 @@ static void put_backing_files(const struct clone *k, struct json_object *request
     CLEANUP(buf_fini) struct buf list = BUF_INIT;
 
     for (size_t i = 0; i < k->old.n_disks; i++) {
-        if (has_own_image(&k->old.disks[i])) {
-            image_list_add_path(&list, IMAGE_BACKING, k->old.disks[i].file);
+        const struct domain_disk *disk = &k->old.disks[i];
+        struct image_entry entry = {.kind = IMAGE_BACKING};
+        struct stat st;
+
+        if (has_own_image(disk)) {
+            (void)snprintf(entry.target, sizeof entry.target, "%s", disk->target);
+            (void)snprintf(entry.path, sizeof entry.path, "%s", disk->file);
+            entry.inode = stat(disk->file, &st) == 0 ? st.st_ino : 0;
+            image_list_add(&list, &entry);
         }
     }
     if (list.failed) {

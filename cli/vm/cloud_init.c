@@ -22,13 +22,19 @@ bool cloud_init_is_requested(const struct cli *c)
     return cli_flag(c, "user") || cli_flag(c, "ssh-key") || cli_flag(c, "user-data");
 }
 
-bool cloud_init_is_image(const char *path)
+static bool has_cloud_init_label(const char *path)
 {
     static const char wanted[] = "cidata ";
     AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     char label[sizeof wanted] = "";
 
     return fd >= 0 && pread(fd, label, sizeof label - 1, LABEL_OFFSET) > 0 && strcasecmp(label, wanted) == 0;
+}
+
+bool cloud_init_is_drive(const struct domain_disk *disk)
+{
+    return spec_is_cloud_init_drive(disk) ||
+           (disk->below == 0 && !disk->writable && has_cloud_init_label(disk->file));
 }
 
 /* ---- SSH keys ---- */
@@ -196,14 +202,14 @@ static void put_meta_data(const struct new_disks *n, struct json_object *disk)
     put_text(disk, "meta_data", format_as_yaml(meta));
 }
 
-int cloud_init_add_image(struct new_disks *n, const char *target, const char *earlier)
+int cloud_init_add_image(struct new_disks *n, const char *target, const struct domain_disk *earlier)
 {
-    bool inherits = earlier != NULL && !cloud_init_is_requested(n->c);
-    struct json_object *disk = new_disks_add(
-        n, &(struct new_disk){.kind = "cloud-init", .target = target, .source = inherits ? earlier : NULL});
+    struct json_object *disk = new_disks_add(n, &(struct new_disk){.kind = "cloud-init", .target = target});
 
     put_meta_data(n, disk);
-    if (inherits) {
+    if (earlier != NULL && !cloud_init_is_requested(n->c)) {
+        put_text(disk, "source", earlier->source);
+        put_text(disk, "format", earlier->format[0] != '\0' ? earlier->format : "raw");
         return 0;
     }
     return cli_flag(n->c, "user-data") ? put_given_user_data(n->c, disk)

@@ -7,11 +7,11 @@
 
 /* Whether any of these options was given. */
 bool cloud_init_is_requested(const struct cli *c);
-/* Whether the file is an ISO image with cloud-init's label. */
-bool cloud_init_is_image(const char *path);
-/* Requests the image for the CD drive `target`. If no option was given, the user data comes from the image
+/* Whether the drive has an image for cloud-init, from this program or from another one. */
+bool cloud_init_is_drive(const struct domain_disk *disk);
+/* Requests the image for the drive `target`. If no option was given, the user data comes from the drive
  * `earlier`, unless that is NULL. Returns 0, or the code of the printed error. */
-int cloud_init_add_image(struct new_disks *n, const char *target, const char *earlier);
+int cloud_init_add_image(struct new_disks *n, const char *target, const struct domain_disk *earlier);
 
 /* Returns the public keys in a file like authorized_keys, as an array owned by the caller; NULL with err set.
  * The error never quotes the file. */

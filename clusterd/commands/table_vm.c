@@ -163,6 +163,7 @@ const struct command vm_commands[] = {
              {.key = "shared", .type = ARG_PAIRS}, /* images of an imported VM that are already on a volume */
              {.key = "saved", .type = ARG_NUMBER}, /* ID of the VM's saved memory, sent by another site */
              {.key = "images", .type = ARG_TEXT}, /* overlay images that the operator has accepted (D10) */
+             {.key = "linked_to", .type = ARG_VM}, /* the template whose disks "images" lists as backing files */
              {.key = "install", .type = ARG_FLAG}, /* the XML has an installation and a final definition */
              /* the VM settings that clusterctl derives from --priority and --host-cache: */
              {.key = "set", .type = ARG_SETTINGS}}},

@@ -161,6 +161,7 @@ libcore_a_SOURCES = \
 	clusterd/core/vm/new_disks.c clusterd/core/vm/new_disks.h \
 	clusterd/core/vm/open_save.c clusterd/core/vm/open_save.h \
 	clusterd/core/vm/resume.c clusterd/core/vm/resume.h \
+	clusterd/core/vm/template.c clusterd/core/vm/template.h \
 	clusterd/core/volume/default_volume.c clusterd/core/volume/default_volume.h \
 	clusterd/core/volume/lost_path.h \
 	clusterd/core/volume/lost_path_apply.c \

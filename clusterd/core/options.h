@@ -183,7 +183,9 @@
       "action when the application check has failed; restart: shut the VM down and start it; move: the "     \
       "same, on another node if possible")                                                                   \
     X(network_loss, 0, "default|wait|move", 7,                                                               \
-      "action when the VM's bridge loses its uplink on its node; default: use the cluster option")
+      "action when the VM's bridge loses its uplink on its node; default: use the cluster option")           \
+    X(template, 0, "no|yes", 8,                                                                              \
+      "whether the VM is a template, which never starts and from which VMs are cloned")
 
 /* X(field, level, help) for lists of VMs; the field holds their names, with commas */
 #define VM_LISTS(X)                                                                                          \

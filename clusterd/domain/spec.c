@@ -80,6 +80,26 @@ struct spec_drive *spec_add_drive(struct domain_spec *spec, const char *bus, boo
     return drive;
 }
 
+/* Unlike a medium, a disk follows the VM in storage migrations, backups and replicas. But a SATA disk cannot
+ * be read-only, and Windows has no virtio driver. */
+struct spec_drive spec_cloud_init_drive(enum spec_os os)
+{
+    return (struct spec_drive){.bus = os == SPEC_WINDOWS ? "sata" : "virtio",
+                               .is_cdrom = os == SPEC_WINDOWS,
+                               .is_read_only = true,
+                               .serial = SPEC_CLOUD_INIT_SERIAL,
+                               .format = "raw"};
+}
+
+bool spec_is_cloud_init_drive(const struct domain_disk *disk)
+{
+    const xmlNode *serial =
+        disk->below == 0 && !disk->writable ? xml_child(disk->node, "serial", true) : NULL;
+    AUTO_XML_TEXT xmlChar *text = serial != NULL ? xmlNodeGetContent(serial) : NULL;
+
+    return disk->source[0] != '\0' && xmlStrEqual(text, X(SPEC_CLOUD_INIT_SERIAL));
+}
+
 static int copy_source_element(xmlNode *disk, xmlNode *after, const char *source_xml, struct err *e)
 {
     AUTO_XML_DOC xmlDoc *doc = xml_read(source_xml, strlen(source_xml), "the description of a disk", e);
@@ -126,10 +146,13 @@ int spec_append_drive(xmlNode *devices, const struct spec_drive *drive, struct e
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     (void)add(disk, "driver", "name", "qemu", "type", drive->format, "cache", drive->is_cdrom ? NULL : "none",
-              "discard", drive->is_cdrom ? NULL : "unmap", NULL);
+              "discard", drive->is_cdrom || drive->is_read_only ? NULL : "unmap", NULL);
     (void)add(disk, "target", "dev", drive->target, "bus", drive->bus, NULL);
-    if (drive->is_cdrom) {
+    if (drive->is_cdrom || drive->is_read_only) {
         (void)add(disk, "readonly", NULL);
+    }
+    if (drive->serial != NULL) {
+        (void)xmlNewTextChild(disk, NULL, X("serial"), X(drive->serial));
     }
     if (drive->boot_order != 0) {
         set_number(add(disk, "boot", NULL), "order", drive->boot_order);

@@ -11,9 +11,10 @@
 
 #include "domain/domain.h"
 
-#define SPEC_DRIVES_MAX  48
-#define SPEC_NICS_MAX    16
-#define SPEC_TARGET_SIZE 8
+#define SPEC_DRIVES_MAX        48
+#define SPEC_NICS_MAX          16
+#define SPEC_TARGET_SIZE       8
+#define SPEC_CLOUD_INIT_SERIAL "cloud-init"
 
 enum spec_os { SPEC_LINUX, SPEC_WINDOWS };
 enum spec_firmware { SPEC_BIOS, SPEC_UEFI, SPEC_SECURE_BOOT };
@@ -22,6 +23,8 @@ struct spec_drive {
     char target[SPEC_TARGET_SIZE]; /* such as vda */
     const char *bus;               /* virtio, sata or scsi */
     bool is_cdrom;
+    bool is_read_only;   /* of a disk */
+    const char *serial;  /* may be NULL */
     unsigned boot_order; /* from 1; 0: the VM does not boot from this drive */
     const char *format;  /* of the image */
     const char *file;    /* the image's path; NULL for an empty CD drive, or if there is `source_xml` */
@@ -53,6 +56,10 @@ struct domain_spec {
 
 /* Appends a drive with the next free target name of its bus. Returns NULL if there are too many. */
 struct spec_drive *spec_add_drive(struct domain_spec *spec, const char *bus, bool is_cdrom);
+/* Describes the drive for a cloud-init image, apart from its target and image. */
+struct spec_drive spec_cloud_init_drive(enum spec_os os);
+/* Whether the disk is such a drive. Its image belongs to the VM, although it is read-only. */
+bool spec_is_cloud_init_drive(const struct domain_disk *disk);
 /* Returns the domain XML, owned by the caller, or NULL with e set. */
 char *spec_write_xml(const struct domain_spec *spec, struct err *e);
 

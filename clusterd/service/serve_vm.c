@@ -9,6 +9,7 @@
 
 #include "core/guest/guest.h"
 #include "core/vm/images.h"
+#include "core/vm/template.h"
 #include "domain/admit.h"
 #include "domain/firmware.h"
 #include "domain/mac.h"
@@ -150,6 +151,35 @@ static int validate_vm_settings(struct call *c, struct err *err)
     return rc;
 }
 
+static bool has_setting(const struct call *c, const char *key, const char *value)
+{
+    const char *given = get_text(arg_get(c, "set"), key);
+
+    return given != NULL && strcmp(given, value) == 0;
+}
+
+static bool might_be_top_image(const char *xml, const char *path)
+{
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+    bool found = domain_load(xml, strlen(xml), "the VM's domain XML", &d, NULL) != 0;
+
+    for (size_t i = 0; i < d.n_disks && !found; i++) {
+        found = d.disks[i].below == 0 && strcmp(d.disks[i].source, path) == 0;
+    }
+    return found;
+}
+
+/* The disks of a linked clone can include its backing file, which is its template's disk (D10). */
+static bool is_template_disk_below(const struct call *c, const char *vm_name, const char *path,
+                                   const struct vm *clone)
+{
+    const struct vm *vm = state_vm(c->view.s, vm_name);
+
+    return (vm != NULL ? vm_is_template(vm) : has_setting(c, "template", "yes")) &&
+           !might_be_top_image(clone->xml, path) &&
+           (clone->next == NULL || !might_be_top_image(clone->next->xml, path));
+}
+
 /* Refuses a disk that another VM writes to (S8). Otherwise QEMU's image locks would reject the second VM
  * only when it starts. */
 static int refuse_disk_used_by_other_vm(const struct call *c, const char *vm_name,
@@ -171,7 +201,8 @@ static int refuse_disk_used_by_other_vm(const struct call *c, const char *vm_nam
                    (vm->next != NULL && disks_have(vm->next->disk, vm->next->disks, path));
 
         if (strcmp(vm->name, vm_name) != 0 && has &&
-            !(disk->shared && vm_shares_or_will_share_disk(vm, path))) {
+            !(disk->shared && vm_shares_or_will_share_disk(vm, path)) &&
+            !is_template_disk_below(c, vm_name, path, vm)) {
             (void)err_set(err, RC_REFUSED, "disk '%s' already belongs to VM '%s'", path, vm->name);
             err_hint(err, "two VMs must not write to the same disk image; give this VM its own copy%s",
                      disk->shared || vm_shares_or_will_share_disk(vm, path)
@@ -181,15 +212,6 @@ static int refuse_disk_used_by_other_vm(const struct call *c, const char *vm_nam
         }
     }
     return 0;
-}
-
-/* Returns true if the request's settings include host_cache=accept. */
-static bool accepts_host_cache(const struct call *c)
-{
-    struct json_object *set = arg_get(c, "set"), *word;
-
-    return json_object_object_get_ex(set, "host_cache", &word) &&
-           strcmp(json_object_get_string(word), "accept") == 0;
 }
 
 /* Collects the cluster's volumes and VMs, against which a new domain is checked. Call admission_fini()
@@ -204,7 +226,7 @@ static int admission_init(struct admission *in, const struct call *c)
     const char **other = calloc(2 * (size_t)vms + 1, sizeof *other);
 
     *in = (struct admission){.name = arg_text(c, "name"),
-                             .host_cache = accepts_host_cache(c),
+                             .host_cache = has_setting(c, "host_cache", "accept"),
                              .volume_dir = c->ctx->volume_dir,
                              .volume = volume,
                              .volumes = s->volumes,
@@ -443,6 +465,7 @@ static int handle_vm_add(struct call *c, struct json_object **result)
 
     (void)result;
     rc = rc == 0 && c->view.s->level >= IMAGES_LEVEL ? fill_word(c, "images") : rc;
+    rc = rc != 0 ? rc : fill_word(c, "linked_to");
     return rc != 0 || arg_number(c, "saved", 0) == 0 ? rc : fill_number(c, "saved");
 }
 

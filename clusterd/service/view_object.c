@@ -6,6 +6,7 @@
 #include "service/view_impl.h"
 #include "service/view_load.h"
 #include "core/volume/volume_identity.h"
+#include "core/vm/template.h"
 
 #include <string.h>
 
@@ -168,6 +169,18 @@ static struct json_object *moving_files_to_json(const struct vm_copy *c)
     return list;
 }
 
+static struct json_object *linked_clones_to_json(const struct state *s, const struct vm *vm)
+{
+    struct json_object *names = json_object_new_array();
+
+    for (unsigned i = 0; i < s->vms; i++) {
+        if (vm_is_linked_clone_of(s->vm[i], vm)) {
+            append_text(names, s->vm[i]->name);
+        }
+    }
+    return names;
+}
+
 static void put_vm_show_details(const struct view *v, const struct vm *vm, struct json_object *o)
 {
     const struct option_row *rows;
@@ -179,6 +192,9 @@ static void put_vm_show_details(const struct view *v, const struct vm *vm, struc
              strings_to_json_array(vm->network ? vm->network[0] : NULL, sizeof vm->network[0], vm->networks));
     rows = vm_setting_rows(&n);
     view_put(o, "settings", settings_to_json(rows, n, &vm->set));
+    if (vm_is_template(vm)) {
+        view_put(o, "linked_clones", linked_clones_to_json(v->s, vm));
+    }
     view_put(o, "home", view_node_name(v, vm->home));
     view_put(o, "claims", vm_claims_to_json(v, vm));
     view_put_text(o, "saved_state", vm->saved.tag ? vm->saved.path : NULL);
@@ -218,6 +234,9 @@ struct json_object *view_vm(const struct view *v, const struct vm *vm, bool full
     view_put_int(o, "cpus", vm->cpus);
     view_put_id(o, "operation", vm->op);
     view_put_text(o, "error", vm->error);
+    if (vm_is_template(vm)) {
+        view_put_bool(o, "template", true);
+    }
     put_vm_health_and_restart_status(v, vm, o);
     if (full) {
         put_vm_show_details(v, vm, o);

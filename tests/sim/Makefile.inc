@@ -44,7 +44,7 @@ simulated_world = \
 	tests/sim/sim_network.c tests/sim/sim_network.h \
 	tests/sim/sim_operator.c tests/sim/sim_operator.h \
 	tests/sim/sim_commands.c tests/sim/sim_repair.c tests/sim/sim_setup.c \
-	tests/sim/sim_path.c tests/sim/sim_path.h tests/sim/sim_path_fault.c tests/sim/sim_sweep.c \
+	tests/sim/sim_path.c tests/sim/sim_path.h tests/sim/sim_path_fault.c tests/sim/sim_sweep.c tests/sim/sim_template.c \
 	tests/sim/sim_place.c \
 	tests/sim/sim_qnetd.c \
 	tests/sim/sim_quorum.c \

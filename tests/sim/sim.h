@@ -611,4 +611,11 @@ bool raft_led_in_earlier_boot(const struct host *h, uint64_t term);
 void raft_stored(const struct host *h, const struct journal_persist *p); /* its disk has it */
 void raft_step(struct host *h);                                          /* after each call into its shell */
 
+/* ---- sim_template.c ---- */
+
+void template_toggle(struct event *e, const struct vm *vm);
+/* Makes the VM that the event adds a linked clone, if there is a template. */
+void template_link_new_vm(struct event *e, const struct state *st);
+void template_check_state(const struct state *st);
+
 #endif

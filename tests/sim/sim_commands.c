@@ -20,6 +20,7 @@ static void op_add(struct event *e, const struct state *st, int vm)
         world_start_by_hand(vm, (int)node - 1);
     }
     setup_vm(e, vm);
+    template_link_new_vm(e, st);
 }
 
 /* He changes the definition as he sees it: its disk is where it was, whatever has moved since he looked. */
@@ -91,6 +92,8 @@ static void op_vm(struct event *e, const struct state *st)
         return;
     } else if (there == NULL && chance(500)) {
         op_add(e, st, vm);
+    } else if (st->level >= 8 && there != NULL && chance(there->claims == 0 ? 200 : 20)) {
+        template_toggle(e, there);
         /* NOLINTNEXTLINE(bugprone-branch-clone): a VM that can be removed is removed more often */
     } else if (there != NULL && there->claims == 0 && there->op == 0 && chance(150)) {
         e->kind = EV_CMD_VM_REMOVE;

@@ -461,6 +461,7 @@ void effect_state(const struct host *h)
     check_live(st);
     check_locked(st);
     check_shut_down(st);
+    template_check_state(st);
     check_cold(h);
     for (int i = 0; i < sim.n; i++) {
         const struct node *n = state_node(st, (uint32_t)i + 1);

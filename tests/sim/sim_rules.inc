@@ -4,6 +4,7 @@
  * not rare (seen less than 40 times in 2,000 seeds). A * stands for anything, and | separates alternatives, such as
  * the two texts of a WORDING(). The first row that fits counts.
  */
+{"* rejected: *template*", true},
 {"deadline: guest-cluster timer expired *", false},
 {"deadline rejected: the timer is obsolete, because the guest cluster member has changed since", true},
 {"op-begin live-migrate: # members of the guest cluster *", true},

@@ -66,6 +66,11 @@ tests_unit_test_features_SOURCES = tests/unit/test_features.c
 tests_unit_test_features_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_features_LDADD = libdomain.a libcommon.a $(CMOCKA_LIBS) $(XML_LIBS)
 
+check_PROGRAMS += tests/unit/test_new_disks
+tests_unit_test_new_disks_SOURCES = tests/unit/test_new_disks.c
+tests_unit_test_new_disks_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_new_disks_LDADD = libcore.a libcommon.a $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/test_core
 tests_unit_test_core_SOURCES = tests/unit/test_core.c
 tests_unit_test_core_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

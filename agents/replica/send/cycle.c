@@ -646,9 +646,10 @@ static int open_vm_and_run_cycle(struct cycle *c, struct err *e)
 {
     const struct work_vm *vm = c->to->vm;
     const char *definition = c->to->definition; /* NULL if the VM is running */
-    int rc = definition != NULL
-                 ? source_open_stopped_vm(c->vm, definition, vm->disks, c->spool.folder, e)
-                 : source_open_running_vm(c->vm, vm->uuid, vm->disks, c->spool.folder, vm->leaving, e);
+    int rc =
+        definition != NULL
+            ? source_open_stopped_vm(c->vm, definition, vm->disks, c->spool.folder, c->to->is_template, e)
+            : source_open_running_vm(c->vm, vm->uuid, vm->disks, c->spool.folder, vm->leaving, e);
     int64_t still;
     int told;
 

@@ -22,6 +22,7 @@ struct sender {
     const char *pki;
     const char *definition;    /* the VM's definition if it is stopped (source.h), or NULL if it runs */
     bool backup;               /* the target is a backup directory (backup.c), not a site */
+    bool is_template;          /* its disks must not be opened for writing (D10) */
     bool precopy;              /* the VM's memory is being saved and sent while it runs (move/precopy.h) */
     struct wire *wire;         /* NULL if not connected */
     bool paired;               /* the other site has accepted our pairing secret, which is no longer needed */

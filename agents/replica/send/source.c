@@ -344,7 +344,7 @@ static void make_disk_read_only(xmlNode *disk, const char *disk_name)
 
 /* Copies a <disk> into the helper domain that opens a stopped VM's disks, keeping only its location and
  * how QEMU opens it. */
-static void copy_disk_element(xmlNode *devices, const struct domain_disk *disk)
+static void copy_disk_element(xmlNode *devices, const struct domain_disk *disk, bool read_only)
 {
     static const char *const gone[] = {"address", "boot", "alias",  "iotune",
                                        "serial",  "wwn",  "vendor", "product"};
@@ -357,8 +357,9 @@ static void copy_disk_element(xmlNode *devices, const struct domain_disk *disk)
             xml_remove_element(n);
         }
     }
-    if (copy != NULL && disk->writable && !is_file_backed_disk(disk) && disk->format[0] != '\0' &&
-        strcmp(disk->format, "raw") != 0) {
+    read_only = read_only ||
+                (!is_file_backed_disk(disk) && disk->format[0] != '\0' && strcmp(disk->format, "raw") != 0);
+    if (copy != NULL && disk->writable && read_only) {
         make_disk_read_only(copy, disk->target);
     }
     if (copy != NULL) {
@@ -368,7 +369,7 @@ static void copy_disk_element(xmlNode *devices, const struct domain_disk *disk)
 
 /* Returns the XML of a helper domain that has only the VM's disks. The caller owns it; NULL if out of
  * memory. */
-static char *make_disks_only_domain_xml(const struct domain *d)
+static char *make_disks_only_domain_xml(const struct domain *d, bool read_only)
 {
     xmlDoc *doc = xmlNewDoc(X("1.0"));
     xmlNode *root = xmlNewNode(NULL, X("domain")), *os, *type, *devices;
@@ -390,7 +391,7 @@ static char *make_disks_only_domain_xml(const struct domain *d)
         devices = xmlNewChild(root, NULL, X("devices"), NULL);
         for (size_t i = 0; i < d->n_disks; i++) {
             if (is_regular_unshared_disk(&d->disks[i])) {
-                copy_disk_element(devices, &d->disks[i]);
+                copy_disk_element(devices, &d->disks[i], read_only);
             }
         }
         out = xmlNodeDump(text, doc, root, 0, 0) >= 0 ? strdup((const char *)xmlBufferContent(text)) : NULL;
@@ -432,7 +433,7 @@ bool source_image_locks_cannot_block_start(const char *definition)
 }
 
 int source_open_stopped_vm(struct source *s, const char *definition, const char *selected_disks,
-                           const char *spool_dir, struct err *e)
+                           const char *spool_dir, bool read_only, struct err *e)
 {
     struct offline *offline = NULL;
     char *xml = NULL;
@@ -441,7 +442,7 @@ int source_open_stopped_vm(struct source *s, const char *definition, const char 
     int rc = domain_load(definition, strlen(definition), "the VM's definition", &d, e);
 
     memset(s, 0, sizeof *s);
-    if (rc == RC_OK && ((xml = make_disks_only_domain_xml(&d)) == NULL ||
+    if (rc == RC_OK && ((xml = make_disks_only_domain_xml(&d, read_only)) == NULL ||
                         (offline = record_mtimes_and_create_markers(&d)) == NULL)) {
         rc = err_set(e, RC_NO_MEMORY, "out of memory");
     }

@@ -55,9 +55,10 @@ int source_check_no_shared_or_lun_disk(const struct source *s, const char *selec
  * start. */
 bool source_image_locks_cannot_block_start(const char *definition);
 /* Like source_open_running_vm(), for a stopped VM with this definition. Starts a paused QEMU to open the
- * disks. Always call source_close(), which stops it. */
+ * disks. With `read_only`, it writes no bitmaps to them, and linked clones can use them meanwhile (D10).
+ * Always call source_close(), which stops it. */
 int source_open_stopped_vm(struct source *s, const char *definition, const char *selected_disks,
-                           const char *spool_dir, struct err *e);
+                           const char *spool_dir, bool read_only, struct err *e);
 
 /* ---- freezing the guest ---- */
 

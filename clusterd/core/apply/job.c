@@ -18,6 +18,7 @@
 #include "core/rolling/rolling.h"
 #include "core/site/site.h"
 #include "core/volume/volume_identity.h"
+#include "core/vm/template.h"
 
 #include <string.h>
 
@@ -411,6 +412,9 @@ static int check_vm_job(struct apply *a, enum job_kind kind, const struct vm *vm
                       vm->name);
     }
     if (launch && check_claims(a, vm, row) != 0) { /* of several reasons this is the one to tell */
+        return a->out->rc;
+    }
+    if (row->brings_up && template_check_vm_may_start(a, vm) != 0) {
         return a->out->rc;
     }
     if (check_abroad(a, vm, row) != 0 || check_settled(a, vm) != 0 ||

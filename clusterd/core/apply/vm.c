@@ -4,6 +4,7 @@
 #include "core/vm/images.h"
 #include "core/op/op.h"
 #include "core/site/site.h"
+#include "core/vm/template.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +17,7 @@ int settings_take(struct apply *a, struct vm_settings *set)
         if (!definition_has_key(e->kv[i].key) && strcmp(e->kv[i].key, "start") != 0 &&
             (a->s->level < IMAGES_LEVEL || strcmp(e->kv[i].key, "images") != 0) &&
             (a->s->level < 7 || e->kind != EV_CMD_VM_ADD || strcmp(e->kv[i].key, "lacks") != 0) &&
+            (a->s->level < 8 || e->kind != EV_CMD_VM_ADD || strcmp(e->kv[i].key, "linked_to") != 0) &&
             strcmp(e->kv[i].key, "wanted") != 0) {
             int rc = vm_settings_set(set, a->s->level, e->kv[i].key, e->kv[i].value, &a->out->err);
 
@@ -56,7 +58,8 @@ static struct vm *vm_read(struct apply *a)
     text_copy(vm->name, sizeof vm->name, a->e->subject);
     text_copy(vm->uuid, sizeof vm->uuid, event_get(a->e, "uuid"));
     definition_take(vm, d);
-    if (given_later(a, vm) != 0 || images_init_record_of_added_vm(a, vm) != 0 || vm_host_added(a, vm) != 0) {
+    if (given_later(a, vm) != 0 || images_init_record_of_added_vm(a, vm) != 0 || vm_host_added(a, vm) != 0 ||
+        template_check_new_vm(a, vm) != 0) {
         vm_free(vm);
         return NULL;
     }
@@ -170,6 +173,9 @@ int cmd_vm_remove(struct apply *a)
         advise(a, "remove the replica first: clusterctl replica remove %s", vm->name);
         return RC_REFUSED;
     }
+    if (template_check_no_linked_clones(a, vm) != 0) {
+        return RC_REFUSED;
+    }
     if (vm->saved.tag != 0) {
         (void)reject(a, RC_REFUSED, "VM '%s' has a saved state, which would be lost", vm->name);
         advise(a, "start the VM, or discard its saved state: clusterctl vm stop --force %s", vm->name);
@@ -203,6 +209,9 @@ int cmd_vm_set(struct apply *a)
                      "using the host's page cache (C4)",
                      vm->name);
         advise(a, "stop the VM before you set host_cache=refuse: clusterctl vm stop %s", vm->name);
+        return RC_REFUSED;
+    }
+    if (template_check_settings(a, vm, &set) != 0) {
         return RC_REFUSED;
     }
     if (strcmp(set.start_after, vm->set.start_after) != 0 &&

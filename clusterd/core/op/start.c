@@ -4,6 +4,7 @@
 #include "core/vm/resume.h"
 #include "core/op/op.h"
 #include "core/site/site.h"
+#include "core/vm/template.h"
 
 #include <string.h>
 
@@ -57,7 +58,7 @@ static int begin_requested_vm_start(struct apply *a)
 {
     struct vm *vm = require_vm(a);
 
-    if (vm == NULL || check_vm_not_busy(a, vm) != 0) {
+    if (vm == NULL || check_vm_not_busy(a, vm) != 0 || template_check_vm_may_start(a, vm) != 0) {
         return a->out->rc;
     }
     if (vm->claims == 1 && vm->claim[0].obs == OBS_RUNNING && vm->wanted == WANT_RUNNING) {

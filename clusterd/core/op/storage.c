@@ -10,6 +10,7 @@
 #include "core/op/op.h"
 #include "core/op/storage_firmware.h"
 #include "core/volume/storage_driver.h"
+#include "core/vm/template.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -644,8 +645,8 @@ static struct op *begin_storage_migration(struct apply *a)
     struct op *o;
 
     if (vm == NULL || check_vm_not_busy(a, vm) != 0 || check_vm_disks_can_move(a, vm) != 0 ||
-        check_block_devices_identified(a, vm) != 0 || check_requested_targets(a, vm) != 0 ||
-        check_move_to_target_node(a, vm) != 0) {
+        template_check_no_linked_clones(a, vm) != 0 || check_block_devices_identified(a, vm) != 0 ||
+        check_requested_targets(a, vm) != 0 || check_move_to_target_node(a, vm) != 0) {
         return NULL;
     }
     c = create_copy_plan(a, vm);

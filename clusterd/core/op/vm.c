@@ -4,6 +4,7 @@
 #include "core/op/op.h"
 #include "core/volume/volume_identity.h"
 #include "core/vm/processor.h"
+#include "core/vm/template.h"
 
 struct vm *require_vm(struct apply *a)
 {
@@ -198,6 +199,9 @@ struct op *vm_begin_op(struct apply *a, struct vm *vm, enum op_kind kind)
 
 void vm_set_wanted_running(struct vm *vm)
 {
+    if (vm_is_template(vm)) { /* D10: a template that is found running is stopped */
+        return;
+    }
     vm->wanted = WANT_RUNNING;
     vm->stop = (struct vm_stop){.time_ms = 0};
 }

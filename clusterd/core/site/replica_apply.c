@@ -5,6 +5,7 @@
 #include "core/site/site.h"
 #include "core/volume/storage_driver.h"
 #include "core/volume/volume_identity.h"
+#include "core/vm/template.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -145,6 +146,12 @@ static int check_replica_add(struct apply *a, const struct vm *vm)
     const char *name = event_get(a->e, "site"), *disks = event_get(a->e, "disks");
     const struct site *site = name != NULL ? state_site(a->s, name) : NULL;
 
+    if (vm_is_template(vm)) {
+        (void)reject(a, RC_REFUSED, "VM '%s' is a template, which cannot be replicated", vm->name);
+        advise(a, "to copy it to another site, restore a backup there: clusterctl vm backup %s --to DIR",
+               vm->name);
+        return RC_REFUSED;
+    }
     if (vm->replica != NULL) {
         (void)reject(a, RC_REFUSED, "VM '%s' is already replicated to site '%s'", vm->name,
                      vm->replica->site);

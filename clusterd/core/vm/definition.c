@@ -14,6 +14,7 @@
 #include "common/net_disk.h"
 #include "core/vm/blocker.h"
 #include "core/vm/images.h"
+#include "core/vm/template.h"
 
 /* ---- reading a definition from an event ---- */
 
@@ -280,7 +281,8 @@ int cmd_vm_edit(struct apply *a)
     }
     set = vm->set;
     d = definition_read(a);
-    if (d == NULL || definition_check(a, d) != 0 || settings_take(a, &set) != 0) {
+    if (d == NULL || definition_check(a, d) != 0 || settings_take(a, &set) != 0 ||
+        template_check_settings(a, vm, &set) != 0 || template_check_definition(a, vm, d) != 0) {
         next_free(d);
         return a->out->rc;
     }

@@ -47,6 +47,8 @@ REFUSED = {
     "serial-log:external": "the external host lacks the log's directory",
     "uefi-tpm:external": "the TPM state cannot leave the cluster",
     "read-only-disk:external": "libvirt copies only writable disks",
+    "created:external": "libvirt copies only writable disks, and cloud-init's is read-only",
+    "cloned:external": "libvirt copies only writable disks, and cloud-init's is read-only",
     "*-snapshot:external": "the snapshots would be lost",
     "no-disk:replica": "there is nothing to copy",
     "no-disk:*quick": "no volume would hold the saved state",

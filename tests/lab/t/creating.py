@@ -21,7 +21,7 @@ SMALL = ("--memory", "64M", "--cpus", "1")
 KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIPYP1FnnVvpOMvS5cBjyvrMvtUOWEIaxM0Yf8kqiQ1vM bob's \"key\": #1"
 # These copy slowly, so that a test can act during a copy.
 SLOW_QEMU_IMG = """#!/bin/sh
-[ "$1" != convert ] || { shift; set -- convert -r 1M "$@"; }
+[ "$1 $2" != "convert -n" ] || { shift; set -- convert -r 1M "$@"; }
 exec /usr/bin/qemu-img "$@"
 """
 SLOW_QEMU_NBD = """#!/bin/sh
@@ -130,7 +130,7 @@ class Creating(Cluster):
 
     def cloud_init(self, name, file):
         """Parses a file on the VM's cloud-init image."""
-        image, = [path for path in self.show(name)["disks"] if "/cloud-init-" in path]
+        image, = [path for path in self.show(name)["disks"] if path.endswith(".iso")]
         host = self.host("node1")
         host.run("xorriso", "-osirrox", "on", "-indev", image, "-extract", f"/{file}", f"/run/{file}")
         return json.loads(host.file(f"/run/{file}").read_text(encoding="utf-8").removeprefix("#cloud-config\n"))

@@ -5,6 +5,8 @@ monitor, and keeps a mark in their CMOS memory, which shows whether a guest has 
 
 import json
 import os
+import re
+import shutil
 import socket
 import uuid
 from xml.sax.saxutils import escape
@@ -21,15 +23,17 @@ CMOS_CELL, CMOS_MARK = 0x70, 0xA5
 # Each is unaligned for some cluster size. The last one covers the others, because discarded data is undefined.
 TRIMS = ("discard 64k 4M", "discard 512 16k", "write -z 1k 8k", "write -z 64k 4M", "write -z 512 4160k")
 
+MONITORS = """<qemu:commandline>
+<qemu:arg value='-qmp'/><qemu:arg value='unix:/run/lab/qmp-{name},server=on,wait=off'/>
+<qemu:arg value='-qmp'/><qemu:arg value='unix:/run/lab/test-{name},server=on,wait=off'/>
+</qemu:commandline>"""
+QEMU_NAMESPACE = "xmlns:qemu='http://libvirt.org/schemas/domain/qemu/1.0'"
 XML = """<domain type='qemu' xmlns:qemu='http://libvirt.org/schemas/domain/qemu/1.0'>
 <name>{name}</name><uuid>{uuid}</uuid><memory unit='MiB'>16</memory>
 <os><type arch='x86_64' machine='pc'>hvm</type>{loader}{os}</os>{top}
 <features><acpi/><tcg><tb-cache unit='MiB'>1</tb-cache></tcg></features>
 <devices>{devices}<controller type='usb' model='none'/><memballoon model='none'/></devices>
-<qemu:commandline>
-<qemu:arg value='-qmp'/><qemu:arg value='unix:/run/lab/qmp-{name},server=on,wait=off'/>
-<qemu:arg value='-qmp'/><qemu:arg value='unix:/run/lab/test-{name},server=on,wait=off'/>
-</qemu:commandline></domain>"""
+""" + MONITORS + "</domain>"
 DISK = """<disk type='file' device='{device}'><driver name='qemu' type='{form}' cache='none'{discard}/>
 <source file="{path}"/><target dev='{target}' bus='{bus}'/><alias name='ua-{target}'/>{more}</disk>"""
 
@@ -101,6 +105,7 @@ class Vm:
         self.boot_files = []  # paths
         self.others = []  # VMs that share a file with this one
         self.after_start = []  # functions that complete the shape
+        self.exists = False  # a command has already added it to the cluster
         self.snapshots = []
         self.state = "running"
         self.told = ""  # the output of the operation's commands
@@ -164,8 +169,9 @@ class Vm:
         return self.others[-1]
 
     def add(self):
-        self.host.file("/run/new.xml").write_text(XML.format(name=self.name, uuid=self.uuid, **self.xml), "utf-8")
-        self.ctl("vm", "add", "/run/new.xml")
+        if not self.exists:
+            self.host.file("/run/new.xml").write_text(XML.format(name=self.name, uuid=self.uuid, **self.xml), "utf-8")
+            self.ctl("vm", "add", "/run/new.xml")
         self.ctl("vm", "start", self.name, "--node", self.node)
         with self.monitor() as qemu:
             qemu.human(f"o /b 0x70 {CMOS_CELL}")
@@ -331,6 +337,25 @@ def uefi_tpm(vm):
     vm.disk("qcow2")
 
 
+def created(vm, cloned=False):
+    """The definition is that of `vm create`, with the test's firmware, monitors and aliases."""
+    data = bytes(512) + os.urandom(DISK_BYTES - 512)
+    vm.host.file("/run/image.raw").write_bytes(data)
+    first = f"{vm.name}-original" if cloned else vm.name
+    vm.ctl("vm", "create", first, "--image", "/run/image.raw", "--storage", vm.volume, "--memory", "32M", "--cpus", "1")
+    if cloned:
+        vm.ctl("vm", "clone", first, vm.name)
+        vm.ctl("vm", "remove", first)
+        shutil.rmtree(vm.host.file(f"{VOLUMES}/{vm.volume}/{first}"))
+    text = re.sub(r'<target dev="(vd.)"[^>]*>', r'\g<0><alias name="ua-\1"/>', vm.definition())
+    text = text.replace("<domain ", f"<domain {QEMU_NAMESPACE} ").replace("</os>", vm.xml["loader"] + "</os>")
+    vm.host.file("/run/new.xml").write_text(text.replace("</domain>", MONITORS.format(name=vm.name) + "</domain>"))
+    vm.ctl("vm", "edit", vm.name, "--file", "/run/new.xml")
+    seen = vm.show()
+    vm.exists, vm.uuid, vm.writable = True, seen["uuid"], ["vda"]
+    vm.contents = {"vda": bytearray(data), "vdb": vm.host.file(seen["disks"][1]).read_bytes()}
+
+
 def pause(vm):
     vm.virsh("suspend")
     vm.state = "paused"
@@ -370,6 +395,8 @@ SHAPES = {
     "internal-snapshot": snapshot,
     "external-snapshot": lambda vm: snapshot(vm, "--disk-only"),
     "uefi-tpm": uefi_tpm,
+    "created": created,
+    "cloned": lambda vm: created(vm, cloned=True),
     "no-disk": lambda vm: None,
     "paused": then(lambda vm: vm.disk("qcow2"), pause),
     "saved": then(lambda vm: vm.disk("qcow2"), save),

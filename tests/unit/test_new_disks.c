@@ -1,0 +1,58 @@
+/* When the disks of an interrupted command may be deleted (D14). */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "core/vm/new_disks.h"
+
+static struct state cluster;
+
+static void only_a_fence_or_a_reboot_ends_another_nodes_work(void **unused)
+{
+    const struct disk_creator creator = {.node = 2, .boot = "first", .index = 100};
+    struct node *n = &cluster.node[2];
+
+    (void)unused;
+    cluster.index = 100;
+    *n = (struct node){.id = 2, .boot = "first"};
+    for (n->state = 0; n->state < NODE_STATES; n->state++) {
+        assert_false(new_disks_creator_has_ended(&cluster, &creator, 1));
+    }
+    assert_true(new_disks_creator_has_ended(&cluster, &creator, 2));
+    *n = (struct node){.id = 2, .boot = "first", .state = NODE_OFFLINE, .fenced = true};
+    assert_true(new_disks_creator_has_ended(&cluster, &creator, 1));
+    *n = (struct node){.id = 2, .boot = "second", .state = NODE_ONLINE};
+    assert_true(new_disks_creator_has_ended(&cluster, &creator, 1));
+    cluster.index = 99; /* "second" is then an earlier boot */
+    assert_false(new_disks_creator_has_ended(&cluster, &creator, 1));
+}
+
+static void a_disk_is_used_in_any_role(void **unused)
+{
+    static char now[][PATH_SIZE] = {"/v/now"}, next[][PATH_SIZE] = {"/v/next"};
+    static char record[] = "backing,vda,1,1,/v/backing;", xml[] = "<source file='/v/kept'/>";
+    static struct vm_next pending = {.disk = next, .disks = 1};
+    static struct vm vm = {.uuid = "a", .disk = now, .disks = 1, .next = &pending, .images.record = record};
+    static struct vm *vms[] = {&vm};
+
+    (void)unused;
+    cluster.vm = cluster.by_uuid = vms;
+    cluster.vms = 1;
+    cluster.removed[cluster.removeds++] = (struct removed_vm){.uuid = "b", .xml = xml};
+    assert_true(new_disk_is_used(&cluster, "other", "/v/now"));
+    assert_true(new_disk_is_used(&cluster, "a", "/v/next"));
+    assert_true(new_disk_is_used(&cluster, "a", "/v/backing"));
+    assert_true(new_disk_is_used(&cluster, "b", "/v/kept"));
+    assert_false(new_disk_is_used(&cluster, "a", "/v/new"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(only_a_fence_or_a_reboot_ends_another_nodes_work),
+                                       cmocka_unit_test(a_disk_is_used_in_any_role)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
