@@ -32,6 +32,7 @@ include agents/disk/Makefile.inc
 include agents/vm/Makefile.inc
 include agents/move/Makefile.inc
 include agents/create/Makefile.inc
+include agents/change/Makefile.inc
 include agents/external/Makefile.inc
 include agents/host/Makefile.inc
 include agents/import/Makefile.inc

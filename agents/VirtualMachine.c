@@ -43,6 +43,7 @@ static const struct ocf_param params[] = {VM_AGENT_PARAMS(OCF_PARAM, OCF_PARAM) 
     X(copy)                                                                                                  \
     X(make_disks)                                                                                            \
     X(delete)                                                                                                \
+    X(change_disks)                                                                                          \
     X(hand_over)                                                                                             \
     X(ask)                                                                                                   \
     X(release)                                                                                               \

@@ -44,8 +44,10 @@ libcli_a_SOURCES = \
 	cli/cmd/vm_clone.c \
 	cli/cmd/vm_console.c \
 	cli/cmd/vm_create.c \
-	cli/cmd/vm_edit.c \
+	cli/cmd/vm_device.c \
+	cli/cmd/vm_edit.c cli/cmd/vm_edit.h \
 	cli/cmd/vm_import.c \
+	cli/cmd/vm_snapshot.c \
 	cli/cmd/volume.c cli/cmd/volume.h \
 	cli/cmd/volume_agents.c cli/cmd/volume_agents.h \
 	cli/cmd/witness.c cli/cmd/witness.h \
@@ -154,6 +156,8 @@ libcli_a_SOURCES = \
 	cli/vm/clone.c cli/vm/clone.h \
 	cli/vm/cloud_init.c cli/vm/cloud_init.h \
 	cli/vm/copy_method.c cli/vm/copy_method.h \
+	cli/vm/disk_change.c cli/vm/disk_change.h \
+	cli/vm/cluster_backup.c cli/vm/cluster_backup.h \
 	cli/vm/disk_images.c cli/vm/disk_images.h \
 	cli/vm/editor.c cli/vm/editor.h \
 	cli/vm/external.c cli/vm/external.h \

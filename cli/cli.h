@@ -42,6 +42,7 @@ extern const struct cli_handler cmd_alert[], cmd_arm[], cmd_load[], cmd_cluster[
     cmd_quorum[], cmd_rule[], cmd_status[], cmd_validate[], cmd_vm[], cmd_vm_adding[], cmd_vm_console[],
     cmd_vm_editing[], cmd_vm_import[], cmd_volume[], cmd_witness[], cmd_site[], cmd_network[], cmd_replica[],
     cmd_failover[], cmd_seed[], cmd_trial[], cmd_backup[], cmd_update[], cmd_vm_create[], cmd_vm_clone[];
+extern const struct cli_handler cmd_vm_disks[], cmd_vm_devices[];
 extern const struct cli_handler *const cli_handlers[]; /* all these lists (handlers.c); ends with NULL */
 /* NULL when there is none. */
 const struct cli_handler *cli_handler_find(const char *name);
@@ -91,6 +92,12 @@ int cli_confirm(struct cli *c, const char *fmt, ...) __attribute__((format(print
 unsigned find_command(struct cli *c, char **word, unsigned n, bool help, int *rc);
 /* The command's name without its group's. */
 const char *find_word_of(const struct command_group *g, const struct command *command);
+#define COMMAND_WORD_SIZE 32
+/* Writes and returns the first word of that: "disk" for `vm disk add`. Returns NULL if the previous command
+ * has the same one. */
+const char *find_first_word_of(const struct command_group *g, const struct command *m,
+                               char out[COMMAND_WORD_SIZE]);
+bool find_begins_with_word(const char *name, const char *word);
 /* The known word nearest to `word`, or NULL when none is near (nearest.c). */
 const char *nearest(const char *word, const char *const *known, unsigned n);
 /* Whether two names differ at most in case, or in that only one has a domain. */
@@ -117,6 +124,8 @@ void line_fini(struct cli *c);
 void help_main(void);
 void help_command(const struct command *command);
 void help_group(const struct command_group *group);
+/* Lists the n commands from `first` on, which share their first two words. */
+void help_subcommands(const struct command *first, unsigned n);
 /* The usage line of a command, without "usage: ". */
 void help_usage(const struct command *command, char *out, size_t size);
 /* The words of that line after the command's name: "VM KEY=VALUE…". */

@@ -8,7 +8,8 @@ const struct cli_handler *const cli_handlers[] = {
     cmd_fence_agents, cmd_metrics,  cmd_node,    cmd_ops,       cmd_option,     cmd_quorum,     cmd_rule,
     cmd_status,       cmd_validate, cmd_vm,      cmd_vm_adding, cmd_vm_console, cmd_vm_editing, cmd_vm_import,
     cmd_volume,       cmd_witness,  cmd_site,    cmd_network,   cmd_replica,    cmd_failover,   cmd_seed,
-    cmd_trial,        cmd_backup,   cmd_load,    cmd_update,    cmd_vm_create,  cmd_vm_clone,   NULL,
+    cmd_trial,        cmd_backup,   cmd_load,    cmd_update,    cmd_vm_create,  cmd_vm_clone,   cmd_vm_disks,
+    cmd_vm_devices,   NULL,
 };
 
 const struct cli_handler *cli_handler_find(const char *name)

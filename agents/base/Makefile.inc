@@ -1,6 +1,7 @@
 libagents_a_SOURCES += \
 	agents/base/bounded.c agents/base/bounded.h \
 	agents/base/files.c agents/base/files.h \
+	agents/base/freeze.c agents/base/freeze.h \
 	agents/base/job.c agents/base/job.h \
 	agents/base/ocf.c agents/base/ocf.h \
 	agents/base/pause.c agents/base/pause.h \

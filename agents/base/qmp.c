@@ -124,3 +124,30 @@ const char *qmp_get_member_text(struct json_object *o, const char *member)
 
     return value != NULL ? json_object_get_string(value) : "";
 }
+
+/* `qdev` is a path such as "/machine/peripheral/virtio-disk0/virtio-backend", or just the device's name. */
+static bool qdev_path_names_device(const char *qdev, const char *device_alias)
+{
+    size_t n = strlen(device_alias);
+
+    for (const char *at = strstr(qdev, device_alias); n > 0 && at != NULL;
+         at = strstr(at + 1, device_alias)) {
+        if ((at == qdev || at[-1] == '/') && (at[n] == '\0' || at[n] == '/')) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct json_object *qmp_find_inserted_image(struct json_object *query_block_result, const char *device_alias)
+{
+    for (size_t i = 0; i < json_object_array_length(query_block_result); i++) {
+        struct json_object *b = json_object_array_get_idx(query_block_result, i);
+        struct json_object *inserted = qmp_get_member(b, "inserted");
+
+        if (inserted != NULL && qdev_path_names_device(qmp_get_member_text(b, "qdev"), device_alias)) {
+            return inserted;
+        }
+    }
+    return NULL;
+}

@@ -39,5 +39,7 @@ struct json_object *qmp_build_transaction_action(const char *type, struct json_o
 const char *qmp_get_member_text(struct json_object *o, const char *member);
 /* Returns the member at a dotted path such as "inserted.image", or NULL if it is missing. */
 struct json_object *qmp_get_member(struct json_object *o, const char *dotted_path);
+/* Returns the member "inserted" (borrowed) of the disk with this libvirt alias, or NULL. */
+struct json_object *qmp_find_inserted_image(struct json_object *query_block_result, const char *device_alias);
 
 #endif

@@ -22,6 +22,7 @@ agents_host_host_SOURCES = \
 	agents/host/probe.c agents/host/probe.h \
 	agents/host/probe_path.c \
 	agents/host/read.c agents/host/read.h \
+	agents/host/snapshots.c \
 	agents/host/update.c agents/host/update.h \
 	agents/host/update_apt.c \
 	agents/host/update_list.c \

@@ -35,6 +35,7 @@ static const struct action {
     {"site-key", make_site_pairing_credentials, F_UNLCK},
     {"life", find_node_activity_on_volumes, F_UNLCK},
     {"packages", update_list_planned_packages, F_UNLCK},
+    {"snapshots", list_vm_snapshots, F_UNLCK},
 };
 
 /* Only root can open the lock file. Other users run without it, so they cannot block a setup. */
@@ -147,8 +148,8 @@ int main(int argc, char **argv)
     }
     result = json_object_new_object();
     (void)err_set(&err, RC_USAGE,
-                  "usage: host inspect|probe|configure|issue|fence-agents|ocf-agents|site-key|life|packages "
-                  "<REQUEST");
+                  "usage: host inspect|probe|configure|issue|fence-agents|ocf-agents|site-key|life|packages|"
+                  "snapshots <REQUEST");
     for (size_t i = 0; argc == 2 && i < sizeof actions / sizeof *actions; i++) {
         if (strcmp(argv[1], actions[i].name) == 0) {
             request = read_request(&err);

@@ -116,4 +116,7 @@ struct json_object *network_list_active_firewalls(void);
  * the value. Returns the status that the child should exit with. */
 int print_and_release_json(struct json_object *value);
 
+/* snapshots.c: {"xml", "volume_dir"} gives {"snapshots"}, with parents before their children. */
+int list_vm_snapshots(struct json_object *request, struct json_object *result, struct err *err);
+
 #endif

@@ -500,7 +500,7 @@ static void remove_created_file_copies(struct copy_files *c)
         struct copy_file *f = &c->v[i];
 
         if (f->made && f->folder) {
-            (void)firmware_dir_delete(f->to, NULL);
+            (void)firmware_dir_delete(f->to, false, NULL);
         } else if (f->made) {
             (void)unlink(f->to);
             reuse_delete_kept_file_record(f->to);

@@ -9,6 +9,7 @@
 #include "common/net_disk.h"
 #include "common/rc.h"
 #include "domain/firmware.h"
+#include "domain/snapshot.h"
 #include "base/files.h"
 #include "base/ocf.h"
 #include "volume/imagelock.h"
@@ -52,6 +53,11 @@ static void exclude_candidate_from_deletion(struct delete_candidate *w, int rc, 
     if (w->why.rc == RC_OK) {
         (void)err_set(&w->why, rc, "%s", why);
     }
+}
+
+static bool vm_is_being_removed(void)
+{
+    return strcmp(ocf_get("change"), "delete") == 0;
 }
 
 /* ---- files that the VM still uses ---- */
@@ -110,11 +116,12 @@ static void keep_firmware_dir_containing_file(const char *path)
 }
 
 /* True if `k` is the obsolete original of a disk: the VM has moved to an external host permanently, and
- * uses a copy there (H1). Such a disk is deleted although the definition names it. Disks that both hosts
- * share are not listed for deletion, so they and their backing files are kept. */
-static bool is_obsolete_after_move_to_external_host(const struct domain_disk *k)
+ * uses a copy there (H1), or it is being removed with its disks. Such a disk is deleted although the
+ * definition names it. Disks that both hosts share are not listed for deletion, so they and their backing
+ * files are kept. */
+static bool is_obsolete_disk(const struct domain_disk *k)
 {
-    for (size_t i = 0; ocf_bool("gone") && i < n_waste; i++) {
+    for (size_t i = 0; (ocf_bool("gone") || vm_is_being_removed()) && i < n_waste; i++) {
         if (strcmp(candidates[i].path, k->source) == 0) {
             return true;
         }
@@ -127,7 +134,7 @@ static void keep_files_in_definition(const struct domain *d)
     const struct domain_device *tpm = firmware_find_emulated_tpm(d);
 
     for (size_t i = 0; i < d->n_disks; i++) {
-        if (!is_obsolete_after_move_to_external_host(&d->disks[i])) {
+        if (!is_obsolete_disk(&d->disks[i])) {
             keep_disk_and_backing_chain(&d->disks[i]);
         }
     }
@@ -233,7 +240,7 @@ static void delete_candidate_file(struct delete_candidate *w)
     if (disk_is_device_or_network(w->path)) {
         rc = target_delete_disk(w->path, vm.uuid, &w->why);
     } else if (w->there && S_ISDIR(w->st.st_mode)) {
-        rc = firmware_dir_delete(w->path, &w->why);
+        rc = firmware_dir_delete(w->path, false, &w->why);
     } else if (w->there) {
         rc = unlink(w->path) == 0 || errno == ENOENT
                  ? files_sync_folder(w->path, &w->why)
@@ -290,12 +297,78 @@ static void list_deletion_candidates(const struct paths *paths)
     }
 }
 
+/* ---- `vm remove --disks` ---- */
+
+static bool was_deleted(const char *path)
+{
+    for (size_t i = 0; i < n_waste; i++) {
+        if (strcmp(candidates[i].path, path) == 0) {
+            return candidates[i].why.rc == RC_OK;
+        }
+    }
+    return false;
+}
+
+static int delete_firmware_dir(const char *path, struct err *e)
+{
+    int rc = firmware_is_dir_of_current_vm(path) ? firmware_dir_delete(path, true, e) : RC_OK;
+
+    if (rc == RC_OK) {
+        volume_remove_empty_dirs(path);
+    }
+    return rc;
+}
+
+/* Deletes the firmware state and snapshot metadata, unless a disk stays: its keys may be in the TPM. */
+static int finish_vm_removal(const struct delete_candidate *first_kept, struct err *e)
+{
+    const struct domain *d = &vm.domain;
+    char folder[FIRMWARE_PATH_SIZE];
+    unsigned disks = 0, deleted = 0;
+    int rc = RC_OK;
+
+    for (size_t i = 0; i < d->n_disks; i++) {
+        disks += disk_is_writable_image(&d->disks[i]);
+        deleted += disk_is_writable_image(&d->disks[i]) && was_deleted(d->disks[i].source);
+    }
+    if (deleted == disks && firmware_dir_of(d, folder)) {
+        rc = delete_firmware_dir(folder, e);
+    }
+    if (rc == RC_OK && deleted == disks &&
+        firmware_choose_dir(d, d->name, d->uuid, ocf_get("volume_dir"), folder)) {
+        rc = delete_firmware_dir(folder, e);
+    }
+    if (first_kept != NULL) {
+        ocf_say("summary: deleted %u of %u disks; kept '%.120s': %.140s", deleted, disks, first_kept->path,
+                first_kept->why.msg);
+    } else {
+        ocf_say("summary: deleted %u of %u disk%s", deleted, disks, disks == 1 ? "" : "s");
+    }
+    return rc;
+}
+
+/* Deletes none of the disks while one is open, as it is for a moment by a backup that is being cancelled. */
+static int wait_until_disks_are_closed(struct action *a)
+{
+    action_pass_lock_to_programs();
+    for (size_t i = 0; i < a->paths.n; i++) {
+        if (imagelock_wait_until_unused(a->paths.v[i], &a->error) != RC_OK) {
+            ocf_say("begun: no");
+            return a->error.rc;
+        }
+    }
+    return RC_OK;
+}
+
 static int delete_files(struct action *a)
 {
     const struct delete_candidate *first = NULL;
     bool has_files = false;
     size_t n = 0;
 
+    if (vm_is_being_removed() && wait_until_disks_are_closed(a) != RC_OK) {
+        return a->error.rc;
+    }
     list_deletion_candidates(&a->paths);
     for (size_t i = 0; i < n_waste; i++) {
         keep_candidate_unless_deletable(&candidates[i]);
@@ -317,6 +390,9 @@ static int delete_files(struct action *a)
             first = first == NULL || first->why.rc == RC_REFUSED ? w : first;
             n++;
         }
+    }
+    if ((first == NULL || first->why.rc == RC_REFUSED) && vm_is_being_removed()) {
+        return finish_vm_removal(first, &a->error);
     }
     if (first == NULL || first->why.rc == RC_REFUSED) {
         print_state_if_running();

@@ -50,7 +50,10 @@ agents_replica_replicas_LDADD = libreplica.a libagents.a libdomain.a libpki.a li
 
 # The replication service, which runs on each node alongside clusterd.
 pkglibexec_PROGRAMS += agents/replica/replica
-agents_replica_replica_SOURCES = agents/replica/replica.c
+agents_replica_replica_SOURCES = \
+	agents/replica/backup_runner.c agents/replica/backup_runner.h \
+	agents/replica/replica.c
+agents_replica_replica_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_REPLICAS_PROGRAM='"$(pkglibexecdir)/replicas"'
 agents_replica_replica_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(GNUTLS_CFLAGS) $(VIRT_CFLAGS) $(QB_CFLAGS) -pthread
 agents_replica_replica_LDADD = libreplica.a libagents.a libdomain.a libpki.a libjson.a libcommon.a $(replica_libs)
 EXTRA_DIST += agents/replica/README.md agents/replica/file-formats.md

@@ -130,6 +130,7 @@ int send_block_checksums_request(struct sender *s, const char *disk, uint64_t fi
 
 #define LOCKS   "/run/clusterd/backups"
 #define AGAIN_S 2
+#define PRUNE_S 86400 /* merging recovery points reports no progress */
 #define BAR_MS  500   /* progress update interval on a terminal */
 #define LINE_MS 30000 /* progress update interval if stderr is not a terminal */
 
@@ -140,7 +141,8 @@ static struct {
     const char *name;
     bool quiet, drawn;
     int64_t said_ms;
-} now; /* global, because the callback sender.alive() that prints it takes no argument */
+    unsigned hang_s; /* SIGALRM ends the process after this long without progress; 0: never */
+} now;               /* global, because the callback sender.alive() that prints it takes no argument */
 
 static void clear_progress_line(void)
 {
@@ -154,6 +156,7 @@ static void show_progress(void)
 {
     bool bar = isatty(STDERR_FILENO) == 1;
 
+    (void)alarm(now.hang_s);
     if (now.quiet || !now.news.copying || monotonic_ms() - now.said_ms < (bar ? BAR_MS : LINE_MS)) {
         return;
     }
@@ -219,6 +222,16 @@ static int check_vm_stayed_off(const struct backup *b, struct err *e)
     return RC_BUSY;
 }
 
+/* Backups to an empty mount point would fill the host's system disk, and be scattered over the nodes. */
+static bool is_on_root_mount(const char *dir)
+{
+    struct statx here, root;
+
+    return statx(AT_FDCWD, dir, 0, STATX_MNT_ID, &here) == 0 &&
+           statx(AT_FDCWD, "/", 0, STATX_MNT_ID, &root) == 0 &&
+           (here.stx_mask & root.stx_mask & STATX_MNT_ID) != 0 && here.stx_mnt_id == root.stx_mnt_id;
+}
+
 static int parse_backup_request(struct backup *b, struct json_object *request, struct err *e)
 {
     const char *dir = message_get_text(request, "dir");
@@ -236,9 +249,16 @@ static int parse_backup_request(struct backup *b, struct json_object *request, s
     b->to.is_template = strcmp(message_get_text(get_json(request, "settings"), "template"), "yes") == 0;
     now.name = b->vm.name;
     now.quiet = message_get_bool(request, "quiet");
+    now.hang_s = (unsigned)message_get_number(request, "hang_s");
+    (void)alarm(now.hang_s);
     if (dir[0] != '/' || stat(dir, &st) < 0 || !S_ISDIR(st.st_mode)) {
         (void)err_set(e, RC_NOT_FOUND, "directory '%s' does not exist on this host", dir);
         err_hint(e, "mount the backup storage first; clusterd does not create this directory");
+        return RC_NOT_FOUND;
+    }
+    if (message_get_bool(request, "must_be_mounted") && is_on_root_mount(dir)) {
+        (void)err_set(e, RC_NOT_FOUND, "no file system is mounted at '%s' on this host", dir);
+        err_hint(e, "mount the backup storage on every node");
         return RC_NOT_FOUND;
     }
     if (b->to.definition != NULL && source_image_locks_cannot_block_start(b->to.definition)) {
@@ -287,6 +307,7 @@ static int apply_deltas_and_prune_backup(const struct backup *b, struct json_obj
     if (!now.quiet && s.points > s.keep) {
         (void)fprintf(stderr, "%s: removing old recovery points, keeping the newest %u\n", now.name, s.keep);
     }
+    (void)alarm(now.hang_s != 0 ? PRUNE_S : 0);
     rc = store_apply_deltas_and_prune(&s, e);
     if (rc == RC_OK && s.points > 0) {
         const struct store_point *p = &s.point[s.points - 1];

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/freeze.h"
 #include "common/json_access.h"
 #include "common/rc.h"
 #include "create/new_disks.h"

@@ -20,6 +20,7 @@
 #include "common/call.h"
 #include "common/cleanup.h"
 #include "common/rc.h"
+#include "replica/backup_runner.h"
 #include "replica/clone.h"
 #include "replica/failover/boot_test.h"
 #include "replica/protocol/clock.h"
@@ -161,6 +162,7 @@ struct replicator {
     struct schedule schedule;
     struct tasks tasks;
     struct sites sites;
+    struct backup_runner backups;
     bool soon; /* call run_periodic_work() again without waiting */
     int listener, port, signals;
     int quiet;         /* the last result of fetching clusterd's work list, to log an error only once */
@@ -501,6 +503,10 @@ static void handle_finished_task(struct replicator *r, struct task *t)
     if (t->taken_over || (t->kind == TASK_ASK && t->rc == RC_OK && t->asked != 0 && !t->open)) {
         report_vm_takeover_status(r, t);
     }
+    if (t->kind == TASK_BACKUP) {
+        backup_runner_handle_task_end(&r->backups, t);
+        r->soon = true;
+    }
     if (t->kind == TASK_ASK && turn != NULL) {
         schedule_record_takeover_answer(turn, vm, t->rc, &t->news.err, monotonic_ms());
         r->soon = r->soon || (t->open && !turn->wanted && vm != NULL && vm->off && !turn->whole);
@@ -616,6 +622,7 @@ static void run_periodic_work(struct replicator *r)
         start_cleanup_task(r);
         start_due_tasks(r);
         report_replica_health(r);
+        r->soon = backup_runner_update(&r->backups, &r->work) || r->soon;
     }
 }
 
@@ -711,6 +718,7 @@ int main(int argc, char **argv)
     r.signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
     r.daemon = (struct daemon){call_clusterd_and_disconnect, &r.client};
     r.sites = (struct sites){&r.tasks, &r.work, &r.daemon, close_inherited_fds, &r, 0};
+    r.backups = (struct backup_runner){.tasks = &r.tasks, .daemon = &r.daemon};
     if (r.signals < 0 || tasks_init_table(&r.tasks, &e) != RC_OK) {
         log_message(LOG_ERR, "cannot start the replication service: %s",
                     e.msg[0] != '\0' ? e.msg : strerror(errno));

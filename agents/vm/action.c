@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/files.h"
+#include "base/program.h"
 #include "vm/images.h"
 #include "vm/ownership.h"
 #include "volume/volume_id.h"
@@ -163,6 +164,11 @@ static int execute_action(void)
 }
 
 /* ---- the VM's lock ---- */
+
+void action_pass_lock_to_programs(void)
+{
+    (void)program_inherit_fd(lock_fd);
+}
 
 void action_record_action_in_lock_file(void)
 {

@@ -145,6 +145,9 @@ int action_report_unmet_precondition(struct action *a, enum action_unmet what);
  */
 int action_report_launch_not_possible(struct action *a, enum action_unmet what);
 
+/* Makes the programs that this action runs hold the VM's lock too. The VM's state then stays unknown to the
+ * cluster until they have exited, even if this agent is killed (C3). */
+void action_pass_lock_to_programs(void);
 /* Records this action and the current time in the VM's lock file. Later agents read that to detect a
  * pending shutdown (NEEDS_NO_PENDING_STOP) and to tell why the VM stopped (cause.h). */
 void action_record_action_in_lock_file(void);

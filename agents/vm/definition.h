@@ -41,16 +41,6 @@ int vm_report_renamed_files(const char *const *from_to_paths, size_t n,
 /* Writes a second version of the snapshot metadata, with the paths of the copied images, for a running VM
  * that is about to switch to them. `from_to_paths` holds n paths in FROM, TO pairs. */
 int snapshots_rename_disk_paths(const char *const *from_to_paths, size_t n, struct err *e);
-/* Returns true if a storage migration has changed the disk paths in definition d, but the snapshot
- * metadata file at `metadata_path` still has the old paths. */
-bool snapshots_have_moved_metadata(const char *metadata_path, const struct domain *d);
-/* snapshots_read_metadata() reads the snapshot metadata that is valid for definition d. Call
- * snapshot_list_fini() even after a failure. */
-struct snapshot_list;
-int snapshots_read_metadata(const char *path, const struct domain *d, struct snapshot_list *k, struct err *e);
-/* If snapshots_have_moved_metadata() is true, replaces the snapshot metadata file with the prepared
- * version that has the new disk paths. */
-int snapshots_commit_moved_metadata(const char *metadata_path, const struct domain *d, struct err *e);
 
 /* ---- definition_report.c ---- */
 

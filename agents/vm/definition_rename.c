@@ -5,7 +5,6 @@
  * The new snapshot metadata goes to a separate ".moved" file, which becomes valid once the VM's definition
  * has one of the new paths.
  */
-#include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,91 +15,12 @@
 #include "base/ocf.h"
 #include "common/rc.h"
 #include "disk/image.h"
-#include "domain/firmware.h"
 #include "domain/rename.h"
 #include "vm/definition.h"
-#include "vm/snapshot_list.h"
+#include "vm/snapshot_file.h"
 #include "vm/vm.h"
-#include "volume/volume.h"
 
 /* ---- the snapshots ---- */
-
-/* Returns true if one of the definition's disks has this path, which is len bytes long. */
-static bool definition_has_disk(const struct domain *d, const char *path, size_t len)
-{
-    for (size_t i = 0; i < d->n_disks; i++) {
-        if (strlen(d->disks[i].source) == len && memcmp(d->disks[i].source, path, len) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static void format_moved_metadata_path(const char *metadata_path, char out[PATH_MAX])
-{
-    (void)snprintf(out, PATH_MAX, "%.4000s.moved", metadata_path);
-}
-
-/* Reads PATH.moved, the snapshot metadata with the new paths of a storage migration, into b. Its first
- * line is the new path of one disk, and the metadata follows (snapshot_list.h). *rest points to that
- * metadata, or is NULL if the file is missing or d does not have that disk yet. */
-static int read_moved_snapshot_metadata(const char *metadata_path, const struct domain *d, struct buf *b,
-                                        const char **metadata_start, struct err *e)
-{
-    char moved[PATH_MAX];
-    const char *end;
-    int rc;
-
-    format_moved_metadata_path(metadata_path, moved);
-    *metadata_start = NULL;
-    rc = access(moved, F_OK) == 0 ? files_read(moved, SNAPSHOT_FILE_MAX, b, e) : RC_NOT_FOUND;
-    if (rc == RC_OK && (end = memchr(b->data, '\n', b->len)) != NULL &&
-        definition_has_disk(d, (const char *)b->data, (size_t)(end - (const char *)b->data))) {
-        *metadata_start = end + 1;
-    }
-    return rc == RC_NOT_FOUND ? RC_OK : rc;
-}
-
-bool snapshots_have_moved_metadata(const char *metadata_path, const struct domain *d)
-{
-    CLEANUP(buf_fini) struct buf b = BUF_INIT;
-    const char *rest;
-
-    return read_moved_snapshot_metadata(metadata_path, d, &b, &rest, NULL) == RC_OK && rest != NULL;
-}
-
-int snapshots_commit_moved_metadata(const char *metadata_path, const struct domain *d, struct err *e)
-{
-    char moved[PATH_MAX];
-    CLEANUP(buf_fini) struct buf b = BUF_INIT;
-    const char *rest;
-    int rc = read_moved_snapshot_metadata(metadata_path, d, &b, &rest, e);
-
-    if (rc == RC_OK && rest != NULL) {
-        format_moved_metadata_path(metadata_path, moved);
-        rc = files_replace(metadata_path, rest, b.len - (size_t)(rest - (const char *)b.data), 0600, e);
-        if (rc == RC_OK && unlink(moved) < 0) {
-            rc = err_set(e, RC_IO, "cannot remove '%s': %s", moved, strerror(errno));
-        }
-    }
-    return rc;
-}
-
-int snapshots_read_metadata(const char *path, const struct domain *d, struct snapshot_list *k, struct err *e)
-{
-    CLEANUP(buf_fini) struct buf b = BUF_INIT;
-    const char *rest;
-    int rc = read_moved_snapshot_metadata(path, d, &b, &rest, e);
-
-    snapshot_list_init(k);
-    if (rc == RC_OK && rest != NULL) {
-        rc = snapshot_list_parse(rest, b.len - (size_t)(rest - (const char *)b.data), k, e);
-    } else if (rc == RC_OK && access(path, F_OK) == 0) {
-        rc = files_read(path, SNAPSHOT_FILE_MAX, &b, e);
-        rc = rc == RC_OK ? snapshot_list_parse(b.data, b.len, k, e) : rc;
-    }
-    return rc;
-}
 
 static int rename_paths_in_snapshots(struct snapshot_list *k, const char *const *from_to_paths, size_t n,
                                      struct err *e)
@@ -117,44 +37,13 @@ static int rename_paths_in_snapshots(struct snapshot_list *k, const char *const 
     return RC_OK;
 }
 
-/* Writes the snapshot metadata k to PATH.moved. That file becomes valid once the VM's definition has the
- * disk `new_disk_path`, which is the new path of a copied image. */
-static int write_moved_snapshot_metadata(const char *metadata_path, const char *new_disk_path,
-                                         const struct snapshot_list *k, struct err *e)
-{
-    CLEANUP(buf_fini) struct buf b = BUF_INIT;
-    CLEANUP(buf_fini) struct buf text = BUF_INIT;
-    char moved[PATH_MAX];
-    int rc = volume_make_parent_dirs(metadata_path, e);
-
-    format_moved_metadata_path(metadata_path, moved);
-    snapshot_list_serialize(k, &text);
-    buf_raw(&b, new_disk_path, strlen(new_disk_path));
-    buf_u8(&b, '\n');
-    buf_raw(&b, text.data, text.len);
-    if (rc == RC_OK) {
-        rc = b.failed || text.failed ? err_set(e, RC_NO_MEMORY, "out of memory")
-                                     : files_replace(moved, b.data, b.len, 0600, e);
-    }
-    return rc;
-}
-
-static bool snapshots_file_path(const struct domain *d, char out[PATH_MAX])
-{
-    char folder[FIRMWARE_PATH_SIZE];
-    bool has = firmware_choose_dir(d, d->name, d->uuid, ocf_get("volume_dir"), folder);
-
-    (void)snprintf(out, PATH_MAX, "%s/snapshots", has ? folder : "");
-    return has;
-}
-
 /* Returns the first TO path in the FROM, TO `from_to_paths` that is a disk in the definition
  * `new_definition`, or NULL if there is none. */
 static const char *find_copied_disk_path(const struct domain *new_definition,
                                          const char *const *from_to_paths, size_t n)
 {
     for (size_t i = 1; i < n; i += 2) {
-        if (definition_has_disk(new_definition, from_to_paths[i], strlen(from_to_paths[i]))) {
+        if (snapshots_definition_has_disk(new_definition, from_to_paths[i], strlen(from_to_paths[i]))) {
             return from_to_paths[i];
         }
     }
@@ -173,13 +62,15 @@ static int write_snapshot_metadata_for_copies(const struct domain *new_definitio
     CLEANUP(snapshot_list_fini) struct snapshot_list k = {.n = 0};
     int rc;
 
-    if (copy == NULL || !snapshots_file_path(new_definition, to)) {
+    if (copy == NULL || !snapshots_file_path(new_definition, ocf_get("volume_dir"), to)) {
         return RC_OK;
     }
-    rc = snapshots_file_path(&vm.domain, from) ? snapshots_read_metadata(from, &vm.domain, &k, e) : RC_OK;
+    rc = snapshots_file_path(&vm.domain, ocf_get("volume_dir"), from)
+             ? snapshots_read_metadata(from, &vm.domain, &k, e)
+             : RC_OK;
     rc = rc == RC_OK ? rename_paths_in_snapshots(&k, from_to_paths, n, e) : rc;
     if (rc == RC_OK && (k.n > 0 || access(to, F_OK) == 0)) { /* an empty list must replace a stale file */
-        rc = write_moved_snapshot_metadata(to, copy, &k, e);
+        rc = snapshots_write_moved_metadata(to, copy, &k, e);
     }
     return rc;
 }

@@ -111,7 +111,7 @@ static int copy_tpm_state(const char *source_dir, const char *state_file, const 
 /* ---- collecting the files of a newly added VM ---- */
 
 /* Gets the VM's firmware directory. Returns false if it has none. */
-static bool firmware_dir_of(const struct domain *d, char out[FIRMWARE_PATH_SIZE])
+bool firmware_dir_of(const struct domain *d, char out[FIRMWARE_PATH_SIZE])
 {
     const struct domain_device *tpm = firmware_find_emulated_tpm(d);
 
@@ -574,7 +574,7 @@ void firmware_mark_started(void)
     }
 }
 
-/* ---- copying and deleting the firmware directory ---- */
+/* ---- copying the firmware directory ---- */
 
 #define FDS 8
 
@@ -608,7 +608,7 @@ static int copy_firmware_file(const char *source_dir, const char *target_dir, co
 }
 
 /* Volatile TPM state is not copied, because it is useless after a restart. */
-int firmware_dir_copy(const char *from, const char *to, struct err *e)
+static int copy_firmware_state(const char *from, const char *to, struct err *e)
 {
     int rc = copy_firmware_file(from, to, "new", e);
 
@@ -617,6 +617,109 @@ int firmware_dir_copy(const char *from, const char *to, struct err *e)
     }
     return rc;
 }
+
+static void delete_state_files(const char *dir)
+{
+    char path[PATH_MAX];
+
+    for (size_t i = 0; i < sizeof state_files / sizeof *state_files; i++) {
+        (void)snprintf(path, sizeof path, "%.2000s/%s", dir, state_files[i]);
+        (void)unlink(path);
+    }
+}
+
+/* ---- the firmware state of snapshots: each has a subdirectory of the firmware directory ---- */
+
+#define SNAPSHOT_PREFIX "snapshot-"
+
+static void format_snapshot_dir(const char *dir, const char *name, char out[PATH_MAX])
+{
+    (void)snprintf(out, PATH_MAX, "%.2000s/" SNAPSHOT_PREFIX "%.255s", dir, name);
+}
+
+bool firmware_has_snapshot(const char *dir, const char *name)
+{
+    char path[PATH_MAX];
+
+    format_snapshot_dir(dir, name, path);
+    files_look_anew(path);
+    return access(path, F_OK) == 0;
+}
+
+int firmware_snapshot_add(const char *dir, const char *name, struct err *e)
+{
+    char path[PATH_MAX];
+    int rc;
+
+    format_snapshot_dir(dir, name, path);
+    rc = files_mkdirs(path, 0700, e);
+    return rc == RC_OK ? copy_firmware_state(dir, path, e) : rc;
+}
+
+int firmware_snapshot_revert(const char *dir, const char *name, struct err *e)
+{
+    char path[PATH_MAX];
+
+    format_snapshot_dir(dir, name, path);
+    return copy_firmware_state(path, dir, e);
+}
+
+void firmware_snapshot_remove(const char *dir, const char *name)
+{
+    char snapshot[PATH_MAX], path[PATH_MAX + 8];
+
+    format_snapshot_dir(dir, name, snapshot);
+    delete_state_files(snapshot);
+    (void)snprintf(path, sizeof path, "%s/new", snapshot);
+    (void)unlink(path);
+    (void)snprintf(path, sizeof path, "%s" FIRMWARE_TPM, snapshot);
+    (void)rmdir(path);
+    (void)rmdir(snapshot);
+}
+
+/* Returns the name of the next snapshot in a firmware directory, or NULL. d may be NULL. */
+static const char *next_snapshot(DIR *d)
+{
+    for (const struct dirent *f = d != NULL ? readdir(d) : NULL; f != NULL; f = readdir(d)) {
+        if (strncmp(f->d_name, SNAPSHOT_PREFIX, strlen(SNAPSHOT_PREFIX)) == 0) {
+            return f->d_name + strlen(SNAPSHOT_PREFIX);
+        }
+    }
+    return NULL;
+}
+
+static int copy_snapshots(const char *from, const char *to, struct err *e)
+{
+    AUTO_CLOSEDIR DIR *d = opendir(from);
+    char source[PATH_MAX], target[PATH_MAX];
+    int rc = d != NULL || errno == ENOENT ? RC_OK : err_set(e, RC_IO, "'%s': %s", from, strerror(errno));
+
+    for (const char *name = next_snapshot(d); name != NULL && rc == RC_OK; name = next_snapshot(d)) {
+        format_snapshot_dir(from, name, source);
+        format_snapshot_dir(to, name, target);
+        rc = files_mkdirs(target, 0700, e);
+        rc = rc == RC_OK ? copy_firmware_state(source, target, e) : rc;
+    }
+    return rc;
+}
+
+static void delete_snapshots(const char *dir)
+{
+    AUTO_CLOSEDIR DIR *d = opendir(dir);
+
+    for (const char *name = next_snapshot(d); name != NULL; name = next_snapshot(d)) {
+        firmware_snapshot_remove(dir, name);
+    }
+}
+
+int firmware_dir_copy(const char *from, const char *to, struct err *e)
+{
+    int rc = copy_firmware_state(from, to, e);
+
+    return rc == RC_OK ? copy_snapshots(from, to, e) : rc;
+}
+
+/* ---- deleting the firmware directory ---- */
 
 /* Global state for the nftw() callbacks, which take no context argument. */
 static char in_the_way[PATH_MAX];
@@ -650,7 +753,7 @@ static int delete_walked_file(const char *path, const struct stat *st, int kind,
     return -1;
 }
 
-int firmware_dir_delete(const char *path, struct err *e)
+int firmware_dir_delete(const char *path, bool vm_is_removed, struct err *e)
 {
     char place[FIRMWARE_PATH_SIZE];
     int used;
@@ -659,7 +762,8 @@ int firmware_dir_delete(const char *path, struct err *e)
         return RC_OK;
     }
     in_the_way[0] = '\0';
-    in_part = firmware_choose_dir(&vm.domain, vm.domain.name, vm.domain.uuid, ocf_get("volume_dir"), place) &&
+    in_part = !vm_is_removed &&
+              firmware_choose_dir(&vm.domain, vm.domain.name, vm.domain.uuid, ocf_get("volume_dir"), place) &&
               strcmp(path, place) == 0;
     used = nftw(path, check_walked_file_unused, FDS, FTW_PHYS);
     if (used > 0) {
@@ -751,6 +855,7 @@ int firmware_move_begin(virDomainPtr dom, char **target_xml, struct err *e)
              i++) {
             rc = copy_file_for_migration_target(from, to, state_files[i], e);
         }
+        rc = rc == RC_OK && *target_xml != NULL ? copy_snapshots(from, to, e) : rc;
     }
     if (rc != RC_OK) {
         firmware_move_undo();
@@ -782,11 +887,9 @@ int firmware_move_finish(struct err *e)
 
 void firmware_move_undo(void)
 {
-    char path[PATH_MAX];
-
-    for (size_t i = 0; i < sizeof state_files / sizeof *state_files && made[0] != '\0'; i++) {
-        (void)snprintf(path, sizeof path, "%s/%s", made, state_files[i]);
-        (void)unlink(path);
+    if (made[0] != '\0') {
+        delete_state_files(made);
+        delete_snapshots(made);
     }
     made[0] = '\0';
 }

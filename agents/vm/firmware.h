@@ -13,7 +13,7 @@
 #include <stdbool.h>
 
 #include "common/err.h"
-#include "domain/domain.h"
+#include "domain/firmware.h"
 
 /*
  * Prepares a start, under the VM's lock: checks that the firmware files exist, starts swtpm, and adapts d
@@ -54,19 +54,29 @@ void firmware_mark_started(void);
 
 /* ---- the VM's firmware directory, which moves with the VM's first disk ---- */
 
+/* Gets the firmware directory that the definition names. Returns false if it names none. */
+bool firmware_dir_of(const struct domain *d, char out[FIRMWARE_PATH_SIZE]);
 /* Returns true if path is this VM's firmware directory on any volume. */
 bool firmware_is_dir_of_current_vm(const char *path);
 /*
- * Copies the files that the VM's next start needs, replacing any old ones in `to`. Snapshot metadata is
- * not included; snapshots.h copies it.
+ * Copies the firmware state of the VM and of its snapshots, replacing any old files in `to`. Snapshot
+ * metadata is not included; snapshots.h copies it.
  */
 int firmware_dir_copy(const char *from, const char *to, struct err *e);
 /*
  * Deletes a firmware directory and its contents, unless one of its files is in use. On the volume of the
- * VM's first disk, the snapshot metadata is kept. Returns RC_OK (also if the directory is missing),
- * RC_BUSY or RC_IO.
+ * VM's first disk, the snapshot metadata is kept unless the VM is being removed. Returns RC_OK (also if the
+ * directory is missing), RC_BUSY or RC_IO.
  */
-int firmware_dir_delete(const char *path, struct err *e);
+int firmware_dir_delete(const char *path, bool vm_is_removed, struct err *e);
+
+/* ---- the firmware state of a snapshot, which is kept in the firmware directory `dir` ---- */
+
+bool firmware_has_snapshot(const char *dir, const char *name);
+int firmware_snapshot_add(const char *dir, const char *name, struct err *e);
+/* Neither QEMU nor swtpm may be running. */
+int firmware_snapshot_revert(const char *dir, const char *name, struct err *e);
+void firmware_snapshot_remove(const char *dir, const char *name);
 
 /*
  * ---- live migration to another volume (D4) ----

@@ -15,7 +15,7 @@
 #include "common/rc.h"
 #include "domain/firmware.h"
 #include "vm/definition.h"
-#include "vm/snapshot_list.h"
+#include "vm/snapshot_file.h"
 #include "vm/vm.h"
 
 #define TAKE_MS 5000 /* maximum wait for the lock; longer than a synchronisation takes */
@@ -258,7 +258,6 @@ static int read_snapshot_metadata_file(struct snapshot_sync *s, struct err *e)
  * redefine. Deletes the file if there is nothing to store. */
 static int write_snapshot_metadata_file(struct snapshot_sync *s, struct err *e)
 {
-    char folder[PATH_MAX];
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     int rc = RC_OK;
 
@@ -277,13 +276,9 @@ static int write_snapshot_metadata_file(struct snapshot_sync *s, struct err *e)
     }
     snapshot_list_serialize(&s->libvirt, &b);
     rc = rc == RC_OK && b.failed ? err_set(e, RC_NO_MEMORY, "out of memory") : rc;
-    if (rc == RC_OK && s->libvirt.n == 0) {
-        rc = unlink(s->path) < 0 && errno != ENOENT ? err_set(e, RC_IO, "'%s': %s", s->path, strerror(errno))
-                                                    : files_sync_folder(s->path, e);
-    } else if (rc == RC_OK && (b.len != s->text.len || memcmp(b.data, s->text.data, b.len) != 0)) {
-        (void)snprintf(folder, sizeof folder, "%.*s", (int)(strrchr(s->path, '/') - s->path), s->path);
-        rc = files_mkdirs(folder, 0711, e);
-        rc = rc == RC_OK ? files_replace(s->path, b.data, b.len, 0600, e) : rc;
+    if (rc == RC_OK &&
+        (s->libvirt.n == 0 || b.len != s->text.len || memcmp(b.data, s->text.data, b.len) != 0)) {
+        rc = snapshots_write_metadata(s->path, &s->libvirt, e);
     }
     return rc;
 }

@@ -3,9 +3,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/rc.h"
 
 #define USED     100
 #define UNSHARED 200
@@ -105,4 +107,20 @@ int imagelock_is_written(const char *path)
 bool imagelock_conflicts(const char *path)
 {
     return probe(path, USED + WRITE) == 1 && probe(path, UNSHARED + WRITE) == 0;
+}
+
+int imagelock_wait_until_unused(const char *path, struct err *e)
+{
+    enum { WAIT_MS = 20000, POLL_MS = 100 };
+    struct stat st;
+
+    for (int waited = 0; stat(path, &st) == 0 && S_ISREG(st.st_mode) && imagelock_is_used(path) == 1;
+         waited += POLL_MS) {
+        if (waited >= WAIT_MS) {
+            return err_set(e, RC_BUSY, "image '%s' is open in a QEMU process, qemu-img or qemu-nbd (C7)",
+                           path);
+        }
+        (void)usleep(POLL_MS * 1000);
+    }
+    return RC_OK;
 }

@@ -8,6 +8,8 @@
 
 #include <stdbool.h>
 
+#include "common/err.h"
+
 /* Takes the lock of an image's writer on an open file. 1 granted, 0 refused (nothing is held), -1 with errno.
  */
 int imagelock_take(int fd);
@@ -16,6 +18,8 @@ int imagelock_take(int fd);
 int imagelock_take_to_read(int fd);
 /* Whether a process on any host has locked the regular file, to write or to read: 1, 0, or -1 with errno. */
 int imagelock_is_used(const char *path);
+/* Waits up to 20 s until imagelock_is_used() is not 1 for a regular file. Returns RC_OK or RC_BUSY. */
+int imagelock_wait_until_unused(const char *path, struct err *e);
 /* Gives it back. 0, or -1 with errno. */
 int imagelock_drop(int fd);
 

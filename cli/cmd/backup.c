@@ -1,4 +1,4 @@
-/* backup.c - `vm backup` and `vm restore`: back up VMs to a directory on this host, and restore them. */
+/* backup.c - `vm backup` and `vm restore`: back up VMs to a directory, and restore them. */
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -16,6 +16,7 @@
 #include "request/query.h"
 #include "replica/received.h"
 #include "replica/replica_runner.h"
+#include "vm/cluster_backup.h"
 
 #define WAIT_MS         600000 /* default wait for other operations on the VM; see --timeout */
 #define LIST_TIMEOUT_MS 30000
@@ -64,6 +65,11 @@ static struct json_object *find_volume_containing_path(struct json_object *volum
 }
 
 /* ---- vm backup ---- */
+
+static int64_t busy_wait_ms(const struct cli *c)
+{
+    return c->timeout_ms >= 0 ? c->timeout_ms : WAIT_MS;
+}
 
 static int fetch_vm_with_xml(struct cli *c, struct json_object **vm)
 {
@@ -133,7 +139,7 @@ static struct json_object *build_backup_request(struct cli *c, struct json_objec
 
     put_int(o, "keep", keep != NULL ? strtol(keep, NULL, 10) : 0);
     put_int(o, "off_since", out_int(scratch_volume_reply, "off_since"));
-    put_int(o, "wait_ms", c->timeout_ms >= 0 ? c->timeout_ms : WAIT_MS);
+    put_int(o, "wait_ms", busy_wait_ms(c));
     put_bool(o, "quiet", c->json || c->xml);
     put_json(o, "settings", json_object_get(out_get(vm, "settings")));
     return o;
@@ -179,8 +185,9 @@ static void print_backup_result(struct cli *c, struct json_object *result)
     char when[64];
 
     format_local_time(out_int(result, "time_ms"), when);
-    printf("%s: backup as of %s complete%s; '%s' on this host holds %lld recovery point%s\n", c->arg[0], when,
+    printf("%s: backup as of %s complete%s; '%s' on %s holds %lld recovery point%s\n", c->arg[0], when,
            out_bool(result, "quiesced") ? " (file systems quiesced)" : "", out_text(result, "folder"),
+           out_is_null(result, "node") ? "this host" : cli_format("node %s", out_text(result, "node")).text,
            (long long)out_int(result, "points"), out_int(result, "points") == 1 ? "" : "s");
 }
 
@@ -227,14 +234,13 @@ static int check_keep_option(struct cli *c)
                             POINTS_KEPT_MAX);
 }
 
-static int run_backup(struct cli *c)
+static int back_up_on_this_host(struct cli *c)
 {
     AUTO_JSON struct json_object *volumes = NULL;
     char dir[PATH_MAX];
     bool again = false;
-    int rc = check_keep_option(c);
+    int rc = resolve_directory(c, cli_value(c, "to"), dir);
 
-    rc = rc != 0 ? rc : resolve_directory(c, cli_value(c, "to"), dir);
     rc = rc != 0 ? rc : query_get(c, "volume list", NULL, &volumes, "list the volumes");
     if (rc == 0) {
         do {
@@ -243,6 +249,63 @@ static int run_backup(struct cli *c)
                 cli_note(c, "%s: the VM is starting; the backup continues once it is running", c->arg[0]);
             }
         } while (again);
+    }
+    return rc;
+}
+
+/* Asks which node makes the backup. *plan is NULL if an older clusterd leaves it to this host. */
+static int plan_backup(struct cli *c, struct json_object **plan)
+{
+    const char *to = cli_value(c, "to");
+    struct err err = ERR_INIT;
+    char dir[PATH_MAX];
+    int rc = to != NULL && to[0] != '/' ? resolve_directory(c, to, dir) : 0;
+
+    if (rc != 0) {
+        return rc;
+    }
+    rc = client_call(c, "vm backup plan",
+                     client_args("vm", c->arg[0], "to", to != NULL && to[0] != '/' ? dir : to, NULL), plan,
+                     &err);
+    if (rc == RC_USAGE && to != NULL && !cli_flag(c, "dry-run")) {
+        json_object_put(*plan);
+        *plan = NULL;
+        return 0;
+    }
+    return rc != 0 ? cli_fail(c, &err, "cannot back up VM '%s'", c->arg[0]) : 0;
+}
+
+static int print_backup_plan(struct cli *c, struct json_object *plan)
+{
+    json_object_object_del(plan, "scratch");
+    if (!output_document(c, plan, "backup_plan")) {
+        printf("%s: node %s would make the backup in '%s'\n", c->arg[0], out_text(plan, "node"),
+               out_text(plan, "to"));
+    }
+    return 0;
+}
+
+static int run_backup(struct cli *c)
+{
+    AUTO_JSON struct json_object *plan = NULL, *result = NULL;
+    int rc;
+
+    if (cli_flag(c, "cancel")) {
+        return cli_flag(c, "to") || cli_flag(c, "keep") || cli_flag(c, "dry-run")
+                   ? cli_refuse(c, RC_USAGE, NULL, "--cancel cannot be combined with other options")
+                   : cluster_backup_cancel(c);
+    }
+    rc = check_keep_option(c);
+    rc = rc != 0 ? rc : plan_backup(c, &plan);
+    if (rc != 0 || cli_flag(c, "dry-run")) {
+        return rc != 0 ? rc : print_backup_plan(c, plan);
+    }
+    if (plan == NULL || out_bool(plan, "local")) {
+        return back_up_on_this_host(c);
+    }
+    rc = cluster_backup_run(c, plan, busy_wait_ms(c), &result);
+    if (result != NULL && !output_document(c, result, "backup")) {
+        print_backup_result(c, result);
     }
     return rc;
 }

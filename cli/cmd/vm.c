@@ -1,6 +1,8 @@
 /* vm.c - virtual machines. */
 #include "cli.h"
 #include "request/client.h"
+#include "vm/cluster_backup.h"
+#include "vm/disk_change.h"
 #include "vm/external.h"
 #include "vm/from_host.h"
 #include "view/lists.h"
@@ -115,6 +117,7 @@ static void print_vm(struct json_object *vm)
         printf("  template of  %s\n", out_join(out_get(vm, "linked_clones")));
     }
     printf("  networks     %s\n", out_join(out_get(vm, "networks")));
+    cluster_backup_print_status(out_get(vm, "backup"));
     if (!out_is_null(vm, "saved_state")) {
         printf("  saved state  %s\n", out_text(vm, "saved_state"));
     }
@@ -192,7 +195,7 @@ static bool delete_discarded_state(const char *path)
     return deleted && access(dirname(file), F_OK) == 0;
 }
 
-static int run_remove(struct cli *c)
+static int remove_and_keep_disks(struct cli *c)
 {
     struct json_object *vm = NULL; /* what the cluster knows of it until then */
     struct err err = ERR_INIT;
@@ -227,6 +230,14 @@ static int run_remove(struct cli *c)
     }
     json_object_put(vm);
     return rc;
+}
+
+static int run_remove(struct cli *c)
+{
+    if (cli_flag(c, "dry-run") && !cli_flag(c, "disks")) {
+        return cli_refuse(c, RC_USAGE, NULL, "--dry-run requires --disks");
+    }
+    return cli_flag(c, "disks") ? disk_change_remove_vm(c) : remove_and_keep_disks(c);
 }
 
 /* ---- moving ---- */

@@ -13,6 +13,7 @@
 #include "request/query.h"
 #include "vm/clone.h"
 #include "vm/cloud_init.h"
+#include "vm/disk_images.h"
 #include "vm/hardware.h"
 #include "vm/new_vm.h"
 
@@ -62,25 +63,6 @@ static int add_disk_from_image(struct creation *v, const char *path)
     return 0;
 }
 
-/* Rewrites the path of a file on a directory volume as all nodes see it. Other files are left alone. */
-static bool map_path_to_shared_volume(struct json_object *volumes, char path[PATH_MAX])
-{
-    for (size_t i = 0; i < out_length(volumes); i++) {
-        struct json_object *o = json_object_array_get_idx(volumes, i);
-        const char *roots[] = {out_text(o, "path"), out_text(o, "source")};
-
-        for (size_t k = 0; k < 2 && strcmp(out_text(o, "type"), "directory") == 0; k++) {
-            if (strncmp(path, roots[k], strlen(roots[k])) == 0 && path[strlen(roots[k])] == '/') {
-                const struct cli_text mapped = cli_format("%s%s", roots[0], path + strlen(roots[k]));
-
-                (void)snprintf(path, PATH_MAX, "%s", mapped.text);
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
 /* The firmware skips the empty disk, so the VM boots from the medium until a system is installed. */
 static int add_empty_disk_and_medium(struct creation *v, const char *path)
 {
@@ -102,7 +84,7 @@ static int add_empty_disk_and_medium(struct creation *v, const char *path)
     disk->boot_order = 1;
     medium->boot_order = 2;
     (void)new_disks_add(&v->disks, &(struct new_disk){.kind = "empty", .target = disk->target, .size = size});
-    if (map_path_to_shared_volume(out_get(volumes, "volumes"), v->iso)) {
+    if (images_map_path_to_volume(out_get(volumes, "volumes"), "directory", v->iso)) {
         medium->file = v->iso;
     } else {
         (void)new_disks_add(&v->disks,

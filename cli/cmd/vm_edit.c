@@ -1,5 +1,6 @@
 /* vm_edit.c - `vm set` and `vm edit`: change a VM's settings and definition, also while the VM runs. */
-#include "cli.h"
+#include "vm_edit.h"
+
 #include "request/client.h"
 #include "config/model.h"
 #include "vm/editor.h"
@@ -25,8 +26,7 @@
 
 /* ---- reporting the changes ---- */
 
-/* Fetches the VM and its definition into *vm (owned by the caller). Prints the error on failure. */
-static int fetch_vm_with_xml(struct cli *c, struct json_object **vm)
+int vm_edit_fetch(struct cli *c, struct json_object **vm)
 {
     struct json_object *args = client_args("vm", c->arg[0], NULL);
     char what[128];
@@ -36,24 +36,23 @@ static int fetch_vm_with_xml(struct cli *c, struct json_object **vm)
     return query_get(c, "vm show", args, vm, what);
 }
 
-/* Like fetch_vm_with_xml(), but if the VM has changes pending for its next start, retries for up to 2 s
+/* Like vm_edit_fetch(), but if the VM has changes pending for its next start, retries for up to 2 s
  * until the daemon also reports the XML for that start ("next_xml"). */
 static int fetch_vm_once_pending_xml_is_current(struct cli *c, struct json_object **vm)
 {
-    int rc = fetch_vm_with_xml(c, vm);
+    int rc = vm_edit_fetch(c, vm);
 
     for (int i = 0; i < SETTLE_TRIES && rc == 0 && !out_is_null(*vm, "next") && out_is_null(*vm, "next_xml");
          i++) {
         client_pause(c, SETTLE_MS);
         json_object_put(*vm);
-        rc = fetch_vm_with_xml(c, vm);
+        rc = vm_edit_fetch(c, vm);
     }
     return rc;
 }
 
-/* Returns the definition for the VM's next start. Reads it with get_text(), because out_text() would mask
- * carriage returns and other control characters. */
-static const char *newest_definition(struct json_object *vm)
+/* Uses get_text(), because out_text() would mask carriage returns and other control characters. */
+const char *vm_edit_definition(struct json_object *vm)
 {
     const char *xml = get_text(vm, out_is_null(vm, "next_xml") ? "xml" : "next_xml");
 
@@ -91,7 +90,7 @@ static void print_definition_changes(const char *name, struct json_object *vm_be
     struct domain a, b;
 
     (void)compare_definitions(out_is_null(vm_before, "xml") ? "" : get_text(vm_before, "xml"),
-                              newest_definition(vm_after), &a, &b, &all);
+                              vm_edit_definition(vm_after), &a, &b, &all);
     for (unsigned i = 0; i < all->n; i++) {
         bool waits = change_is_listed(next, all->v[i].text, why);
 
@@ -169,7 +168,7 @@ static int run_change_vm_settings(struct cli *c)
                    json_object_object_get_ex(pairs, "cpus", NULL) ||
                    json_object_object_get_ex(pairs, "machine", NULL);
     char what[128];
-    int rc = pairs == NULL ? RC_USAGE : resized ? fetch_vm_with_xml(c, &was) : 0;
+    int rc = pairs == NULL ? RC_USAGE : resized ? vm_edit_fetch(c, &was) : 0;
 
     if (rc != 0) {
         json_object_put(pairs);
@@ -244,7 +243,7 @@ static int refuse_new_unsafe_disks(struct cli *c, const char *old_xml, const cha
 static int send_edited_definition(struct cli *c, struct json_object *vm, const char *xml, size_t len,
                                   bool *accepted)
 {
-    const char *was = newest_definition(vm);
+    const char *was = vm_edit_definition(vm);
     struct json_object *args, *answer = NULL;
     struct err err = ERR_INIT;
     char hash[33], what[128];
@@ -270,6 +269,38 @@ static int send_edited_definition(struct cli *c, struct json_object *vm, const c
     return rc;
 }
 
+static int print_planned_changes(struct cli *c, struct json_object *vm, const char *xml)
+{
+    AUTO_JSON struct json_object *document = json_object_new_object();
+    struct json_object *list = json_object_new_array();
+    struct domain_changes *all;
+    struct domain a, b;
+
+    (void)compare_definitions(vm_edit_definition(vm), xml, &a, &b, &all);
+    for (unsigned i = 0; i < all->n; i++) {
+        append_text(list, all->v[i].text);
+    }
+    put_json(document, "planned", list);
+    if (!output_document(c, document, NULL)) {
+        for (size_t i = 0; i < out_length(list); i++) {
+            printf("%s: %s\n", c->arg[0], out_clean(text_at(list, i)));
+        }
+        printf("%s: dry run; nothing was changed\n", c->arg[0]);
+    }
+    domain_fini(&a);
+    domain_fini(&b);
+    free(all);
+    return 0;
+}
+
+int vm_edit_apply(struct cli *c, struct json_object *vm, const char *xml)
+{
+    bool accepted;
+
+    return cli_flag(c, "dry-run") ? print_planned_changes(c, vm, xml)
+                                  : send_edited_definition(c, vm, xml, strlen(xml), &accepted);
+}
+
 static int report_definition_unchanged(struct cli *c, struct json_object *vm)
 {
     if (!output_document(c, vm, "vm")) {
@@ -285,7 +316,7 @@ static int apply_definition_from_file(struct cli *c, struct json_object *vm, con
     char *xml = read_xml(c, path, ADMIT_XML_MAX, "a domain XML", &len);
     int rc = RC_BAD_INPUT;
 
-    *accepted = xml != NULL && strcmp(xml, newest_definition(vm)) == 0;
+    *accepted = xml != NULL && strcmp(xml, vm_edit_definition(vm)) == 0;
     if (*accepted) {
         rc = report_definition_unchanged(c, vm);
     } else if (xml != NULL) {
@@ -306,7 +337,7 @@ static bool ask_to_edit_again(struct cli *c, struct json_object *vm)
     if (c->json || c->xml || !isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
         return false;
     }
-    same = fetch_vm_with_xml(c, &now) == 0 && strcmp(newest_definition(now), newest_definition(vm)) == 0;
+    same = vm_edit_fetch(c, &now) == 0 && strcmp(vm_edit_definition(now), vm_edit_definition(vm)) == 0;
     json_object_put(now);
     if (same) {
         (void)fprintf(stderr, "Edit the XML again? [Y/n] ");
@@ -318,7 +349,7 @@ static int edit_definition_in_editor(struct cli *c, struct json_object *vm)
 {
     struct draft d;
     bool taken = false;
-    int rc = draft_init(&d, c, c->arg[0], newest_definition(vm));
+    int rc = draft_init(&d, c, c->arg[0], vm_edit_definition(vm));
 
     if (rc != 0) {
         return rc;
@@ -343,7 +374,7 @@ static int run_vm_edit(struct cli *c)
 {
     AUTO_JSON struct json_object *vm = NULL;
     bool taken;
-    int rc = fetch_vm_with_xml(c, &vm);
+    int rc = vm_edit_fetch(c, &vm);
 
     if (rc == 0) {
         rc = cli_flag(c, "file") ? apply_definition_from_file(c, vm, cli_value(c, "file"), &taken)

@@ -26,7 +26,8 @@ static const char *item_name(const char *list)
         {"recoveries", "recovery"}, {"metrics", "metric"},
         {"samples", "sample"},      {"alerts", "alert"},
         {"remarks", "remark"},      {"sites", "site"},
-        {"replicas", "replica"},    {"networks", "network"},
+        {"snapshots", "snapshot"},  {"replicas", "replica"},
+        {"networks", "network"},
     };
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {

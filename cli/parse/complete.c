@@ -92,6 +92,28 @@ static void complete_command_arguments(struct cli *c, const struct command *m, c
     }
 }
 
+/* `word` holds the n words after the group's name. */
+static void complete_command(struct cli *c, const struct command_group *g, const struct command *m,
+                             char **word, unsigned n)
+{
+    const char *second = strchr(find_word_of(g, m), ' ');
+    char first[COMMAND_WORD_SIZE];
+
+    if (n == 1 && find_first_word_of(g, m, first) != NULL) {
+        print_completion_if_prefix_matches(first, word[0], "");
+    }
+    if (n == 1 || !find_begins_with_word(find_word_of(g, m), word[0])) {
+        return;
+    }
+    if (second == NULL) {
+        complete_command_arguments(c, m, word + 1, n - 1);
+    } else if (n == 2) {
+        print_completion_if_prefix_matches(second + 1, word[1], "");
+    } else if (strcmp(second + 1, word[1]) == 0) {
+        complete_command_arguments(c, m, word + 2, n - 2);
+    }
+}
+
 int complete_line(struct cli *c, char **word, unsigned n)
 {
     while (n > 1 && strncmp(word[0], "--", 2) == 0) {
@@ -107,10 +129,8 @@ int complete_line(struct cli *c, char **word, unsigned n)
             continue;
         }
         for (const struct command *m = g->commands; m->name != NULL; m++) {
-            if (n == words) {
-                print_completion_if_prefix_matches(find_word_of(g, m), word[n - 1], "");
-            } else if (n > words && strcmp(find_word_of(g, m), word[words - 1]) == 0) {
-                complete_command_arguments(c, m, word + words, n - words);
+            if (n >= words) {
+                complete_command(c, g, m, word + words - 1, n - words + 1);
             }
         }
     }

@@ -11,6 +11,22 @@ const char *find_word_of(const struct command_group *g, const struct command *co
     return g->name ? command->name + strlen(g->name) + 1 : command->name;
 }
 
+bool find_begins_with_word(const char *name, const char *word)
+{
+    size_t len = strcspn(name, " ");
+
+    return strlen(word) == len && strncmp(name, word, len) == 0;
+}
+
+const char *find_first_word_of(const struct command_group *g, const struct command *m,
+                               char out[COMMAND_WORD_SIZE])
+{
+    const char *name = find_word_of(g, m);
+
+    (void)snprintf(out, COMMAND_WORD_SIZE, "%.*s", (int)strcspn(name, " "), name);
+    return m != g->commands && find_begins_with_word(find_word_of(g, m - 1), out) ? NULL : out;
+}
+
 /* Commands that users of Pacemaker's tools pcs and crm might type, each with its clusterctl equivalent. */
 static const struct {
     const char *theirs, *ours;
@@ -25,6 +41,7 @@ static const struct {
  * commands if `group` is NULL. Returns their number. */
 static unsigned list_command_words(const char *group, const char *known[WORDS_MAX])
 {
+    static char words[WORDS_MAX][COMMAND_WORD_SIZE];
     unsigned n = 0;
 
     for (const struct command_group *g = command_groups; g->commands != NULL; g++) {
@@ -34,7 +51,8 @@ static unsigned list_command_words(const char *group, const char *known[WORDS_MA
             known[n++] = g->name;
         }
         for (const struct command *m = g->commands; inside && m->name != NULL && n < WORDS_MAX; m++) {
-            known[n++] = find_word_of(g, m);
+            known[n] = find_first_word_of(g, m, words[n]);
+            n += known[n] != NULL;
         }
     }
     return n;
@@ -96,6 +114,38 @@ static bool is_top_level_command(const char *word)
     return false;
 }
 
+/* Finds a command of three words, such as `vm disk add`. `first` is the first one with word[1] in its name.
+ */
+static unsigned find_third_word(struct cli *c, const struct command_group *g, const struct command *first,
+                                char **word, unsigned n, bool help, int *rc)
+{
+    struct cli_text hint = cli_format("list the subcommands: clusterctl %s %s --help", word[0], word[1]);
+    const char *known[WORDS_MAX], *near;
+    unsigned count = 0;
+
+    for (const struct command *m = first;
+         m->name != NULL && find_begins_with_word(find_word_of(g, m), word[1]); m++) {
+        known[count] = strrchr(m->name, ' ') + 1;
+        if (n > 2 && strcmp(known[count], word[2]) == 0) {
+            c->command = m;
+            return 3;
+        }
+        count++;
+    }
+    if (n > 2 ? line_is_help(word[2]) : help) {
+        help_subcommands(first, count);
+        *rc = 0;
+    } else if (n < 3 || word[2][0] == '-') {
+        *rc = cli_refuse(c, RC_USAGE, hint.text, "'%s %s' requires a subcommand", word[0], word[1]);
+    } else {
+        near = names_find_known_synonym(word[2], known, count);
+        near = near != NULL || names_is_synonym_or_opposite(word[2]) ? near : nearest(word[2], known, count);
+        *rc = cli_refuse(c, RC_USAGE, near != NULL ? cli_format("did you mean '%s'?", near).text : hint.text,
+                         "unknown command '%s %s %s'", word[0], word[1], word[2]);
+    }
+    return 0;
+}
+
 unsigned find_command(struct cli *c, char **word, unsigned n, bool help, int *rc)
 {
     *rc = RC_USAGE;
@@ -119,10 +169,14 @@ unsigned find_command(struct cli *c, char **word, unsigned n, bool help, int *rc
             return 0;
         }
         for (const struct command *m = g->commands; m->name != NULL; m++) {
-            if (strcmp(find_word_of(g, m), word[words - 1]) == 0) {
-                c->command = m;
-                return words;
+            if (!find_begins_with_word(find_word_of(g, m), word[words - 1])) {
+                continue;
             }
+            if (strchr(find_word_of(g, m), ' ') != NULL) {
+                return find_third_word(c, g, m, word, n, help, rc);
+            }
+            c->command = m;
+            return words;
         }
         if (g->name != NULL) {
             *rc = refuse_unknown_command(c, g->name, word[1]);

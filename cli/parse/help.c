@@ -158,7 +158,7 @@ void help_key(const struct option_row *row, char *out, size_t size)
 
     out[0] = '\0';
     append_format(out, size, "%s", row->help);
-    if (row->list || row->hours || row->address || row->check || row->volume) {
+    if (row->list || row->hours || row->address || row->validate != NULL || row->volume) {
         return;
     }
     memcpy((char *)&at_default + row->offset, &row->dflt, sizeof row->dflt);
@@ -215,7 +215,11 @@ static void print_group_overview(const struct command_group *g)
     append_format(label, sizeof label, "%s …", g->name);
     append_format(text, sizeof text, "%s:", g->summary);
     for (const struct command *m = g->commands; m->name != NULL; m++) {
-        append_format(text, sizeof text, "%s %s", m == g->commands ? "" : ",", find_word_of(g, m));
+        char word[COMMAND_WORD_SIZE];
+
+        if (find_first_word_of(g, m, word) != NULL) {
+            append_format(text, sizeof text, "%s %s", m == g->commands ? "" : ",", word);
+        }
     }
     print_help_entry(label, text, OVERVIEW_INDENT);
 }
@@ -246,6 +250,15 @@ void help_group(const struct command_group *g)
     printf("%s: %s\n\n", g->name, g->summary);
     print_commands(g);
     printf("\nShow the help for a command: clusterctl %s COMMAND --help\n", g->name);
+}
+
+void help_subcommands(const struct command *first, unsigned n)
+{
+    for (unsigned i = 0; i < n; i++) {
+        print_help_entry(first[i].name, first[i].summary, INDENT);
+    }
+    printf("\nShow the help for a command: clusterctl %.*s COMMAND --help\n",
+           (int)(strrchr(first->name, ' ') - first->name), first->name);
 }
 
 /* Prints a command's long description. A paragraph that begins with "clusterctl " is an example: it is

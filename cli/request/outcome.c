@@ -40,7 +40,11 @@ void outcome_report_error(struct batch *b, const char *object_name, const struct
 
 bool outcome_start_needs_image_confirmation(struct json_object *op)
 {
-    return strcmp(out_text(op, "kind"), "start") == 0 && strcmp(out_text(op, "state"), "failed") == 0 &&
+    /* After a revert has a summary, the error is that of the VM's start. */
+    bool changes_disks = strcmp(out_text(op, "kind"), "disk-change") == 0 && out_is_null(op, "summary");
+
+    return (strcmp(out_text(op, "kind"), "start") == 0 || changes_disks) &&
+           strcmp(out_text(op, "state"), "failed") == 0 &&
            image_error_needs_confirmation(out_text(op, "error"));
 }
 
@@ -56,7 +60,15 @@ void outcome_report_failures(struct batch *b)
         }
         (void)err_set(&err, RC_FAILED, "%s",
                       out_is_null(op, "error") ? out_text(op, "state") : out_text(op, "error"));
-        if (outcome_start_needs_image_confirmation(op)) {
+        if (outcome_start_needs_image_confirmation(op) && !out_is_null(op, "action")) {
+            err.rc = RC_REFUSED;
+            err_hint(&err, "to accept the current disk image, repeat the command with --yes");
+        } else if (!out_is_null(op, "summary")) {
+            err_hint(&err, "the disks were changed (%s), but the VM did not start: clusterctl explain vm %s",
+                     out_text(op, "summary"), out_text(op, "vm"));
+        } else if (!out_is_null(op, "action")) {
+            err.hint[0] = '\0'; /* the agent's error has its own remedy */
+        } else if (outcome_start_needs_image_confirmation(op)) {
             err.rc = RC_REFUSED;
             err_hint(&err, "to start the VM from its current disk image anyway: clusterctl --yes vm start %s",
                      out_text(op, "vm"));

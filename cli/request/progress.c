@@ -59,7 +59,8 @@ void progress_describe_operation(struct json_object *op, char *out, size_t size)
                 : !out_is_null(op, "volume") ? out_text(op, "volume")
                                              : out_text(op, "fence");
     }
-    n = (size_t)snprintf(out, size, "%s: %s", about, out_text(op, "kind"));
+    n = (size_t)snprintf(out, size, "%s: %s", about,
+                         out_text(op, out_is_null(op, "action") ? "kind" : "action"));
     if (n < size && !out_is_null(op, "from") && !out_is_null(op, "to")) {
         (void)snprintf(out + n, size - n, " %s -> %s", out_text(op, "from"), out_text(op, "to"));
     } else if (n < size && !out_is_null(op, "to")) {
@@ -79,6 +80,8 @@ static void print_operation_result(struct json_object *op, const char *indent)
            out_lasted(out_text(op, "started"), out_text(op, "ended")));
     if (indent[0] != '\0' && !out_is_null(op, "error")) {
         printf(": %s", out_text(op, "error"));
+    } else if (!out_is_null(op, "summary")) {
+        printf(": %s", out_text(op, "summary"));
     }
     printf("\n");
 }

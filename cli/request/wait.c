@@ -519,6 +519,14 @@ static int watch_operations(struct watch *w)
     }
 }
 
+static struct json_object *build_repeated_start(struct json_object *op)
+{
+    struct json_object *args = client_args("vm", out_text(op, "vm"), "node", get_text(op, "to"), NULL);
+
+    put_bool(args, "use_spare", true); /* the refused start had passed the spare capacity check */
+    return args;
+}
+
 /* Asks the user to confirm each VM start that was refused because a disk image was replaced or is
  * outdated, and then repeats that start (D10). Returns true if any start was repeated. */
 static bool confirm_and_retry_vm_starts(struct batch *b)
@@ -530,16 +538,17 @@ static bool confirm_and_retry_vm_starts(struct batch *b)
         struct err err = ERR_INIT;
 
         if (!outcome_start_needs_image_confirmation(op) ||
+            (!out_is_null(op, "action") && b->repeat == NULL) ||
             cli_confirm(b->c, "VM '%s': %s.", out_text(op, "vm"), out_text(op, "error")) != 0) {
             continue;
         }
-        args = client_args("vm", out_text(op, "vm"), "node", get_text(op, "to"), NULL);
+        args = b->repeat != NULL ? json_object_get(b->repeat) : build_repeated_start(op);
         put_bool(args, "confirm_images", true);
-        put_bool(args, "use_spare", true); /* the refused start had passed the spare capacity check */
         if (b->c->yes) {
             cli_note(b->c, "warning: VM '%s': %s", out_text(op, "vm"), out_text(op, "error"));
         }
-        if (client_call(b->c, "vm start", args, &result, &err) == 0) {
+        if (client_call(b->c, b->repeat != NULL ? b->c->command->name : "vm start", args, &result, &err) ==
+            0) {
             (void)json_object_array_put_idx(b->ops, i, json_object_get(out_get(result, "operation")));
             again = true;
         } else {

@@ -18,6 +18,9 @@ struct batch {
     /* Set after batch_init(): a VM that refuses is asked again once it is not busy, if that is still true of
      * it (as `vm list` has it). NULL: a refusal is an error at once, as it is with --no-wait. */
     bool (*wants)(struct json_object *vm);
+    /* Set after batch_init(), borrowed: the request of a disk change, to repeat once the operator has
+     * confirmed the VM's images (D10). */
+    struct json_object *repeat;
     struct json_object *later;   /* owned; what to ask again: {"command", "name", "args"} */
     bool cut;                    /* Ctrl-C came before all was sent */
     struct json_object *adapted; /* owned; the "adapted" texts of the last answer; NULL: it had none */

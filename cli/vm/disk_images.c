@@ -38,6 +38,24 @@ static void rewrite_disk_paths_to_volumes(struct domain *d, struct json_object *
     free(volume);
 }
 
+bool images_map_path_to_volume(struct json_object *volumes, const char *type, char path[PATH_MAX])
+{
+    for (size_t i = 0; i < out_length(volumes); i++) {
+        struct json_object *o = json_object_array_get_idx(volumes, i);
+        const char *roots[] = {out_text(o, "path"), out_text(o, "source")};
+
+        for (size_t k = 0; k < 2 && strcmp(out_text(o, "type"), type) == 0; k++) {
+            if (strncmp(path, roots[k], strlen(roots[k])) == 0 && path[strlen(roots[k])] == '/') {
+                const struct cli_text mapped = cli_format("%s%s", roots[0], path + strlen(roots[k]));
+
+                (void)snprintf(path, PATH_MAX, "%s", mapped.text);
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 int images_rewrite_paths_to_volumes(struct cli *c, struct domain *d)
 {
     AUTO_JSON struct json_object *result = NULL;

@@ -2,9 +2,14 @@
 #ifndef CLI_IMAGES_H
 #define CLI_IMAGES_H
 
+#include <limits.h>
+
 #include "cli.h"
 #include "domain/domain.h"
 
+/* Rewrites the path of a file on one of `volumes` (from `volume list`) that has this type, as all nodes see
+ * it. Returns false, and leaves the path alone, for any other file. */
+bool images_map_path_to_volume(struct json_object *volumes, const char *type, char path[PATH_MAX]);
 /* Rewrites each image path that is below a volume's source directory to the equivalent path below
  * VOLUME_DIR, as the cluster does. Returns 0, or the code of the printed error. */
 int images_rewrite_paths_to_volumes(struct cli *c, struct domain *d);

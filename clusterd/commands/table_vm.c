@@ -169,9 +169,14 @@ const struct command vm_commands[] = {
              {.key = "set", .type = ARG_SETTINGS}}},
     {.name = "vm remove",
      .summary = "remove a stopped VM from the cluster",
-     .details = "The VM's domain XML and settings are deleted. Its disks are kept. To keep the domain XML, "
-                "save it first (`clusterctl vm show --domain VM`). Asks for confirmation.",
-     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
+     .details = "The VM's domain XML and settings are deleted. By default, its disks are kept. To keep the domain XML, "
+                "save it first (`clusterctl vm show --domain VM`). Asks for confirmation.\n\n"
+                "With --disks, the images that only this VM writes to are listed and then deleted, with their "
+                "snapshots and the firmware state. Media, backing files, shared disks, and block devices or "
+                "network disks that the cluster did not create are always kept.",
+     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
+             {.option = "disks", .key = "disks", .help = "also delete the VM's own disks"},
+             {.option = "dry-run", .help = "with --disks: only show which images would be deleted"}}},
     {.name = "vm set",
      .summary = "change a VM's settings, memory size or number of vCPUs",
      .details = "If one change is refused, none is applied. `clusterctl vm show VM` shows the current "
@@ -302,23 +307,125 @@ const struct command vm_commands[] = {
              /* the space needed on each target volume, so that the move can be refused early */
              {.key = "bytes", .type = ARG_PAIRS},
              {.key = "check", .type = ARG_FLAG}}}, /* --dry-run with --to-host */
+    {.name = "vm snapshot add",
+     .summary = "take a snapshot of a running or stopped VM",
+     .details = "The snapshot contains all writable disks at one instant, the UEFI variables and the TPM state, "
+                "but not the memory. It is stored inside the disks, which must be qcow2 files, so it does not "
+                "replace a backup. If the guest runs qemu-guest-agent, its file systems are briefly frozen. "
+                "The default name is the date and time.",
+     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
+             {.word = "[NAME]", .type = ARG_NAME, .key = "name"},
+             {.option = "description", .value = "TEXT", .type = ARG_TEXT, .key = "description",
+              .help = "a text to store with the snapshot"},
+             {.option = "dry-run", .help = "only show which images would get the snapshot"},
+             {.key = "confirm_images", .type = ARG_FLAG}}}, /* even if the disks may be outdated (D10) */
+    {.name = "vm snapshot list",
+     .summary = "list a VM's snapshots",
+     .details = "Snapshots that were taken with virsh are listed too. The current snapshot is the one that was "
+                "last taken or reverted to.",
+     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
+    {.name = "vm snapshot revert",
+     .summary = "return a VM's disks to a snapshot",
+     .details = "The default is the current snapshot. A running VM is powered off, and then boots from the "
+                "reverted disks. The domain XML stays as it is. The next backup or replication reads the "
+                "whole disks. Asks for confirmation.",
+     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
+             {.word = "[NAME]", .type = ARG_TEXT, .key = "name", .needed = IN_REQUEST},
+             {.option = "dry-run", .help = "only show which images would be reverted"},
+             {.key = "confirm_images", .type = ARG_FLAG}}},
+    {.name = "vm snapshot remove",
+     .summary = "delete a snapshot",
+     .details = "The VM's current data and its other snapshots do not change. Asks for confirmation.",
+     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
+             {.word = "NAME", .type = ARG_TEXT, .key = "name", .needed = ALWAYS},
+             {.option = "dry-run", .help = "only show which images would lose the snapshot"},
+             {.key = "confirm_images", .type = ARG_FLAG}}},
+    {.name = "vm disk add",
+     .summary = "create an empty disk and attach it to a VM",
+     .details = "SIZE is a size such as 50G. A running VM gets a virtio or SCSI disk immediately, and a SATA "
+                "disk at its next cold start.",
+     .local = true,
+     .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE},
+             {.word = "SIZE", .type = ARG_TEXT, .needed = ON_LINE},
+             {.option = "storage", .value = "VOLUME", .type = ARG_VOLUME,
+              .help = "the volume for the disk (default: that of the VM's first disk)"},
+             {.option = "bus", .value = "BUS", .type = ARG_WORD, .choices = "virtio|scsi|sata",
+              .help = "how the disk is attached (default: like the VM's first disk)"},
+             {.option = "dry-run", .help = "only show the disk, and check the free space"}}},
+    {.name = "vm disk resize",
+     .summary = "enlarge a disk of a running or stopped VM",
+     .details = "DISK is a name such as vda. SIZE is the new size, such as 50G, or the increase, such as +10G. "
+                "Files, logical volumes and Ceph images are enlarged. A LUN must first be enlarged on its "
+                "storage. Partitions and file systems in the guest do not change.",
+     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
+             {.word = "DISK", .type = ARG_TEXT, .key = "name", .needed = ALWAYS},
+             {.word = "SIZE", .type = ARG_TEXT, .needed = ON_LINE},
+             {.option = "dry-run", .help = "only show which image would be enlarged"},
+             {.key = "bytes", .type = ARG_NUMBER, .needed = IN_REQUEST},
+             {.key = "relative", .type = ARG_FLAG}, /* `bytes` is the increase */
+             {.key = "confirm_images", .type = ARG_FLAG}}},
+    {.name = "vm disk remove",
+     .summary = "detach a disk or drive from a VM",
+     .details = "DISK is a name such as vdb. Its image is kept. If the guest does not release the disk, it "
+                "stays attached until the VM stops. Asks for confirmation.",
+     .local = true,
+     .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE},
+             {.word = "DISK", .type = ARG_TEXT, .needed = ON_LINE},
+             {.option = "dry-run", .help = "only show the change"}}},
+    {.name = "vm media insert",
+     .summary = "insert an ISO image into a VM's CD drive",
+     .details = "FILE must be on a cluster volume. A VM without a CD drive gets one at its next cold start.",
+     .local = true,
+     .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE},
+             {.word = "FILE", .type = ARG_PATH, .needed = ON_LINE},
+             {.option = "drive", .value = "DRIVE", .type = ARG_TEXT,
+              .help = "use this drive, such as sda, and replace its medium (default: the first empty one)"},
+             {.option = "dry-run", .help = "only show the change"}}},
+    {.name = "vm media eject",
+     .summary = "eject the medium from a VM's CD drive",
+     .local = true,
+     .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE},
+             {.option = "drive", .value = "DRIVE", .type = ARG_TEXT,
+              .help = "the drive, such as sda; needed if several hold a medium"},
+             {.option = "dry-run", .help = "only show the change"}}},
+    {.name = "vm nic add",
+     .summary = "add a network interface to a VM",
+     .details = "NETWORK is the name of a bridge or libvirt network. If this host does not have it, write "
+                "bridge:NAME or network:NAME.",
+     .local = true,
+     .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE},
+             {.word = "NETWORK", .type = ARG_TEXT, .needed = ON_LINE},
+             {.option = "model", .value = "MODEL", .type = ARG_WORD, .choices = "virtio|e1000e|e1000|rtl8139|vmxnet3",
+              .help = "the emulated card (default: like the VM's first interface, or virtio)"},
+             {.option = "mac", .value = "ADDRESS", .type = ARG_TEXT,
+              .help = "the MAC address (default: generated)"},
+             {.option = "dry-run", .help = "only show the change"}}},
+    {.name = "vm nic remove",
+     .summary = "remove a network interface from a VM",
+     .details = "Name the interface by its MAC address, or by its bridge or network. If the guest does not "
+                "release the interface, it stays attached until the VM stops.",
+     .local = true,
+     .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE},
+             {.word = "MAC|NETWORK", .type = ARG_TEXT, .needed = ON_LINE},
+             {.option = "dry-run", .help = "only show the change"}}},
     {.name = "vm backup",
-     .summary = "back up a running or stopped VM to a directory on this host",
-     .details = "Run this on the node where the VM is running. DIR can be on any mounted file system. The "
+     .summary = "back up a running or stopped VM to a directory",
+     .details = "The VM's node makes the backup, so DIR must be mounted there. The "
                 "first backup is full; later backups to the same directory are incremental. Each backup is a "
                 "recovery point for `clusterctl vm restore`. It contains all disks at one point in time, the "
                 "domain XML, the UEFI variables and the TPM state. The disks are stored as standard qcow2 "
                 "images in DIR/NAME-UUID.\n\n"
                 "If the VM is busy, the command waits for up to 10 minutes, or for --timeout. An interrupted "
-                "backup does not affect earlier recovery points, and the next backup continues it. See "
-                "docs/backups.md.",
-     .local = true,
-     .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE},
-             {.option = "to", .value = "DIR", .type = ARG_PATH, .needed = ON_LINE,
-              .help = "an existing directory on this host"},
-             {.option = "keep", .value = "N", .type = ARG_NUMBER,
-              .help = "number of recovery points to keep, up to 255 (default: same as the previous backup, "
-                      "or 7 in a new directory)"}}},
+                "backup does not affect earlier recovery points, and the next backup continues it. For regular "
+                "backups, use the VM settings backup and backup_to. See docs/backups.md.",
+     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
+             {.option = "to", .value = "DIR", .type = ARG_PATH, .key = "to",
+              .help = "an existing directory (default: the VM setting backup_to)"},
+             {.option = "keep", .value = "N", .type = ARG_NUMBER, .key = "keep",
+              .help = "number of recovery points to keep, up to 255 (default: backup_keep in backup_to; "
+                      "elsewhere the same as the previous backup, or 7 in a new directory)"},
+             {.option = "cancel", .key = "cancel", .help = "cancel a backup that was requested with --no-wait"},
+             {.option = "dry-run", .help = "only show the node and the directory"}}},
     {.name = "vm restore",
      .summary = "restore a VM from a backup",
      .details = "The disks are restored to a volume as new files, and the VM is added to the cluster but not "

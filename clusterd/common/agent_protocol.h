@@ -250,7 +250,16 @@
     X(checks, OCF_STRING, "", false, false, "application checks to run",                                      \
       "One line for each VM: its UUID, a space, and its check, such as tcp:5432.")                            \
     X(domain, OCF_STRING, NULL, false, false, "name or UUID of a libvirt domain",                             \
-      "Name or UUID of the domain whose XML the dump action prints.")
+      "Name or UUID of the domain whose XML the dump action prints.")                                         \
+    X(change, OCF_STRING, "", false, false, "the change to make to the VM's disks",                           \
+      "For the 'change_disks' action: snapshot-add, snapshot-revert, snapshot-remove or resize. For the "     \
+      "'delete' action, 'delete' means that the VM is being removed together with its disks.")                \
+    X(change_name, OCF_STRING, "", false, false, "name of the snapshot or disk to change",                    \
+      "The name of the snapshot or, for a resize, the disk's target, such as vda.")                           \
+    X(description, OCF_STRING, "", false, false, "description of a new snapshot",                             \
+      "A text that is stored with the snapshot.")                                                             \
+    X(size, OCF_STRING, "", false, false, "new size of a disk, in bytes",                                     \
+      "The new size of the disk in bytes or, after a plus sign, the number of bytes to add.")
 
 #define VOLUME_AGENT_PARAMS(X)                                                                               \
     X(name, OCF_STRING, NULL, true, true, "name of the volume",                                              \
@@ -501,7 +510,9 @@ struct result_row {
  */
 #define OPERATION_RESULTS(X)                                                                                 \
     /* how the VM's memory was sent: tls, plain or ssh */                                                    \
-    X(transport, JOB_MIGRATE, OP_BIT(OP_LIVE) | OP_BIT(OP_QUICK), 6, 8)
+    X(transport, JOB_MIGRATE, OP_BIT(OP_LIVE) | OP_BIT(OP_QUICK), 6, 8)                                      \
+    /* what was done to the VM's disks, for people */                                                        \
+    X(summary, JOB_CHANGE_DISKS, OP_BIT(OP_DISK_CHANGE), 8, 320)
 
 #define X(key, ...) RESULT_##key,
 enum agent_result { AGENT_RESULTS(X) OPERATION_RESULTS(X) RESULT_COUNT };

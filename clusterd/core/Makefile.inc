@@ -83,6 +83,7 @@ libcore_a_SOURCES = \
 	clusterd/core/op/arrive.c \
 	clusterd/core/op/cancel.c clusterd/core/op/cancel.h \
 	clusterd/core/op/confirm.c \
+	clusterd/core/op/disk_change.c clusterd/core/op/disk_change.h \
 	clusterd/core/op/drain.c \
 	clusterd/core/op/drain_remedy.c \
 	clusterd/core/op/drain_time.c \
@@ -151,6 +152,7 @@ libcore_a_SOURCES = \
 	clusterd/core/tally.c clusterd/core/tally.h \
 	clusterd/core/timing.c clusterd/core/timing.h \
 	clusterd/core/transition.c clusterd/core/transition.h \
+	clusterd/core/vm/backup.c clusterd/core/vm/backup.h \
 	clusterd/core/vm/blocker.c clusterd/core/vm/blocker.h \
 	clusterd/core/vm/definition.c \
 	clusterd/core/vm/images.c clusterd/core/vm/images.h \

@@ -148,6 +148,10 @@ void claim_seen(struct apply *a, struct vm *vm, struct claim *c, enum obs_state 
         c->halted = false;
         c->stale_resumes = c->failed_resumes = 0;
     }
+    if (obs == OBS_RUNNING || obs == OBS_PAUSED) {
+        memset(vm->reverting, 0,
+               sizeof vm->reverting); /* D15: a revert stops the VM before it changes a disk */
+    }
     processor_record_vm_host_cpu(a->s, vm, c);
     if (obs != OBS_UNKNOWN) {
         c->arrived = 0;

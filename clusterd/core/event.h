@@ -252,7 +252,14 @@
     /* K2: node has applied the options and fence devices up to entry `index` */                             \
     X(EV_NODE_POLICY, "node-policy", 'F', 8)                                                                 \
     /* node had no quorum for num ms: text = when, and what it did; subject = a VM, or none */               \
-    X(EV_QUORUM_OUTAGE, "quorum-outage", 'F', 8)
+    X(EV_QUORUM_OUTAGE, "quorum-outage", 'F', 8)                                                             \
+    /* D15: subject, text = description; kv action name bytes relative confirm_images, and each disk */      \
+    X(EV_CMD_VM_DISK_CHANGE, "vm-disk-change", 'C', 8)                                                       \
+    X(EV_CMD_VM_BACKUP, "vm-backup", 'C', 8) /* subject; kv dir keep, or cancel */                           \
+    /* subject, text = error; kv state, dir, and the new recovery point; id = request or, if overdue,        \
+     * done_ms                                                                                               \
+     */                                                                                                      \
+    X(EV_CMD_BACKUP_REPORT, "backup-report", 'C', 8)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"

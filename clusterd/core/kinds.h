@@ -72,7 +72,9 @@ struct op_row {
     /* N7: a sleeping node is powered on; its tries are 15 s apart */                                        \
     X(OP_WAKE, 23, op_wake, .word = "wake", .subject = OF_NODE, .since = 7, .tries = 60)                     \
     /* N8: core/rolling/rolling.h; its node is the host that is being updated, or 0 */                       \
-    X(OP_ROLLING, 24, op_rolling, .word = "rolling-update", .subject = OF_NODE, .since = 7)
+    X(OP_ROLLING, 24, op_rolling, .word = "rolling-update", .subject = OF_NODE, .since = 7)                  \
+    /* D15: op/disk_change.h; only a revert is tried more than once */                                       \
+    X(OP_DISK_CHANGE, 25, op_disk_change, .word = "disk-change", .subject = OF_VM, .since = 8, .tries = 6)
 
 enum op_kind {
     OP_NONE = 0,
@@ -226,7 +228,10 @@ struct job_row {
       .time = TIME_UPDATE)                                                                                   \
     /* C6: completes or aborts a JOB_SAVE whose result was lost */                                           \
     X(JOB_FINISH_SAVE, 37, .word = "finish-save", .noun = "save recovery", .action = "save",                 \
-      .state = "saving", .subject = OF_VM, .since = 8, .time = TIME_MOVE, .needs = NEEDS_NOT_AWAY)
+      .state = "saving", .subject = OF_VM, .since = 8, .time = TIME_MOVE, .needs = NEEDS_NOT_AWAY)           \
+    /* D15: does what op->change says; a stopped VM has a claim on the executor meanwhile */                 \
+    X(JOB_CHANGE_DISKS, 38, .word = "change-disks", .noun = "disk change", .action = "change_disks",         \
+      .subject = OF_VM, .since = 8, .time = TIME_MOVE, .needs = NEEDS_NOT_AWAY)
 
 enum job_kind {
 #define X(kind, number, ...) kind = number,

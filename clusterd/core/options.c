@@ -32,6 +32,43 @@ static const struct option_row option_table[] = {
 #undef X
 };
 
+static int validate_app_check(const char *key, const char *value, struct err *err)
+{
+    struct app_check parsed;
+
+    _Static_assert(APP_CHECK_SIZE <= OPTION_TEXT_SIZE, "APP_CHECK_SIZE");
+    if (app_check_parse_setting(value, &parsed)) {
+        return 0;
+    }
+    (void)err_set(err, RC_USAGE, "invalid value '%.200s' for %s: expected " APP_CHECK_FORMS, value, key);
+    err_hint(err,
+             "examples: tcp:5432, tcp:[fd00::5]:5432, http:10.0.0.5:8080/health, agent:/usr/bin/pg_isready");
+    return RC_USAGE;
+}
+
+static int validate_backup_schedule(const char *key, const char *value, struct err *err)
+{
+    struct backup_schedule parsed;
+
+    if (strlen(value) < OPTION_TEXT_SIZE && backup_schedule_parse(value, &parsed)) {
+        return 0;
+    }
+    (void)err_set(err, RC_USAGE, "invalid value '%.200s' for %s: expected " BACKUP_SCHEDULE_FORMS, value,
+                  key);
+    err_hint(err, "examples: backup='daily 02:00', backup='weekly sun 03:30', backup='every 4h'");
+    return RC_USAGE;
+}
+
+static int validate_backup_directory(const char *key, const char *value, struct err *err)
+{
+    if (value[0] == '/' && strlen(value) < OPTION_TEXT_SIZE) {
+        return 0;
+    }
+    return err_set(err, RC_USAGE,
+                   "invalid value '%.200s' for %s: expected an absolute path of at most %d characters", value,
+                   key, OPTION_TEXT_SIZE - 1);
+}
+
 static const struct option_row vm_table[] = {
 #define X(field, dflt, min, max, level, help)                                                                \
     {#field, NULL, help, dflt, min, max, level, .offset = offsetof(struct vm_settings, field)},
@@ -45,13 +82,13 @@ static const struct option_row vm_table[] = {
     {#field, NULL, help, 0, 0, 0, level, .offset = offsetof(struct vm_settings, field), .list = true},
             VM_LISTS(X)
 #undef X
-#define X(field, since, text)                                                                                \
+#define X(field, since, function, text)                                                                      \
     {.key = #field,                                                                                          \
      .help = text,                                                                                           \
      .level = since,                                                                                         \
      .offset = offsetof(struct vm_settings, field),                                                          \
-     .check = true},
-                VM_CHECKS(X)
+     .validate = function},
+                VM_TEXTS(X)
 #undef X
 };
 
@@ -82,7 +119,7 @@ static char *list_of(const struct option_row *row, void *base)
 static void rows_init(const struct option_row *rows, unsigned n, void *base)
 {
     for (unsigned i = 0; i < n; i++) {
-        if (rows[i].list || rows[i].check) {
+        if (rows[i].list || rows[i].validate != NULL) {
             memset(list_of(&rows[i], base), 0, OPTION_TEXT_SIZE);
         } else if (rows[i].address || rows[i].volume) {
             memset(list_of(&rows[i], base), 0, rows[i].volume ? NAME_SIZE : SUBNET_ADDRESS);
@@ -227,18 +264,10 @@ static int list_set(const struct option_row *row, void *base, const char *value,
     return 0;
 }
 
-static int check_set(const struct option_row *row, void *base, const char *value, struct err *err)
+static int text_set(const struct option_row *row, void *base, const char *value, struct err *err)
 {
-    struct app_check parsed;
-
-    _Static_assert(APP_CHECK_SIZE <= OPTION_TEXT_SIZE, "APP_CHECK_SIZE");
     value = strcmp(value, "none") == 0 ? "" : value;
-    if (*value != '\0' && !app_check_parse_setting(value, &parsed)) {
-        (void)err_set(err, RC_USAGE, "invalid value '%.200s' for %s: expected " APP_CHECK_FORMS, value,
-                      row->key);
-        err_hint(
-            err,
-            "examples: tcp:5432, tcp:[fd00::5]:5432, http:10.0.0.5:8080/health, agent:/usr/bin/pg_isready");
+    if (*value != '\0' && row->validate(row->key, value, err) != 0) {
         return RC_USAGE;
     }
     memset(list_of(row, base), 0, OPTION_TEXT_SIZE);
@@ -261,8 +290,8 @@ static int row_set(const struct option_row *row, void *base, const char *value, 
 {
     uint32_t v = 0;
 
-    if (row->check) {
-        return check_set(row, base, value, err);
+    if (row->validate != NULL) {
+        return text_set(row, base, value, err);
     }
     if (row->volume) {
         return option_volume_parse(value, list_of(row, base), err);
@@ -352,7 +381,7 @@ void option_text(const struct option_row *row, const void *base, char *out, size
     uint32_t v;
     const char *c = row->choices;
 
-    if (row->list || row->address || row->check || row->volume) {
+    if (row->list || row->address || row->validate != NULL || row->volume) {
         const char *text = (const char *)base + row->offset;
 
         (void)snprintf(out, size, "%s", (row->address || row->volume) && text[0] == '\0' ? "none" : text);

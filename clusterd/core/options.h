@@ -6,6 +6,7 @@
 #define CLUSTERD_CORE_OPTIONS_H
 
 #include "common/app_check.h"
+#include "common/backup_schedule.h"
 #include "common/buf.h"
 #include "common/cluster_address.h"
 #include "common/err.h"
@@ -83,7 +84,8 @@
       "still "                                                                                               \
       "writes to the witness, in milliseconds; 0: no delay")                                                 \
     X(starts_per_volume_max, 0, 0, 65536, 8,                                                                 \
-      "limit to which starts_per_volume can rise while a file volume stays fast; 0: it never rises")
+      "limit to which starts_per_volume can rise while a file volume stays fast; 0: it never rises")         \
+    X(parallel_backups, 2, 1, 256, BACKUP_LEVEL, "maximum simultaneous scheduled backups in the cluster")
 /* X(field, default, "choice|choice", level, help) for words; the field holds the choice's number, from 0 */
 #define OPTION_WORDS(X)                                                                                      \
     X(no_quorum, 0, "stop|pause|reset|keep", 1,                                                              \
@@ -153,7 +155,8 @@
     X(check_failures, 3, 2, 1000, 7, "consecutive failures after which the application check has failed")    \
     X(check_grace_ms, 120000, 0, 86400000, 7,                                                                \
       "time after a start or migration in which failures of the application check are ignored, in "          \
-      "milliseconds")
+      "milliseconds")                                                                                        \
+    X(backup_keep, 7, 1, 255, BACKUP_LEVEL, "number of recovery points to keep in backup_to")
 #define VM_WORDS(X)                                                                                          \
     X(priority, 2, "none|low|medium|high", 1,                                                                \
       "VMs of higher priority are restarted and migrated first; none: never restarted automatically")        \
@@ -192,8 +195,14 @@
     X(start_after, 6,                                                                                        \
       "VMs that must be running, with their guest agents responding, before this VM starts: NAME[,NAME]")
 
-/* X(field, level, help) for application checks; the field holds the text, empty for none */
-#define VM_CHECKS(X) X(check, 7, "application check: " APP_CHECK_FORMS ", or none")
+/* X(field, level, validate, help) for texts; the field is empty for none. options.c has the functions. */
+#define VM_TEXTS(X)                                                                                          \
+    X(check, 7, validate_app_check, "application check: " APP_CHECK_FORMS ", or none")                       \
+    X(backup, BACKUP_LEVEL, validate_backup_schedule, "backup schedule: " BACKUP_SCHEDULE_FORMS ", or none") \
+    X(backup_to, BACKUP_LEVEL, validate_backup_directory,                                                    \
+      "directory for the VM's backups, which must be mounted on every node, or none")
+
+#define BACKUP_LEVEL 8 /* of scheduled backups, and of `vm backup` through the cluster */
 
 /* migrations_per_node=auto: clusterd chooses by what it has measured. */
 #define MOVES_AUTO       0
@@ -238,7 +247,9 @@ struct vm_settings {
 #undef X
 #define X(field, level, help) char field[OPTION_TEXT_SIZE];
     VM_LISTS(X)
-    VM_CHECKS(X)
+#undef X
+#define X(field, level, validate, help) char field[OPTION_TEXT_SIZE];
+    VM_TEXTS(X)
 #undef X
 };
 
@@ -250,8 +261,8 @@ struct option_row {
     bool list;     /* by default empty */
     bool hours;
     bool address;
-    bool check; /* by default empty */
     bool volume;
+    int (*validate)(const char *key, const char *value, struct err *err); /* of a text; by default empty */
 };
 /* This minute of the day is among those hours. */
 bool hours_have(uint32_t hours, unsigned minute);

@@ -47,6 +47,7 @@ void vm_free(struct vm *vm)
         copy_free(vm->copy);
         free(vm->away);
         free(vm->replica);
+        free(vm->backup.request);
         free(vm->files);
         for (uint32_t id = 1; id <= NODES_MAX && vm->lacks_why != NULL; id++) {
             free(vm->lacks_why[id]);

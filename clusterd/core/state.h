@@ -418,6 +418,31 @@ struct vm_images {
     char refusal[TEXT_SIZE]; /* why its last start was refused; empty: it was not */
 };
 
+/* The last `vm backup` that was requested through the cluster, and its result. */
+struct backup_request {
+    uint64_t id; /* index of the command */
+    char to[PATH_SIZE];
+    uint32_t keep; /* 0: as many recovery points as before */
+    bool finished;
+    char error[TEXT_SIZE]; /* empty: it succeeded, and the members below describe the new recovery point */
+    char folder[TEXT_SIZE];
+    int64_t time_ms;
+    uint32_t points;
+    bool quiesced, copied;
+};
+
+/* The state of a VM's backups to backup_to (vm/backup.h). All times are wall clock; 0: never. Level 8. */
+struct vm_backup {
+    int64_t since_ms;  /* when the schedule or the directory was set */
+    int64_t done_ms;   /* of the newest recovery point */
+    int64_t began_ms;  /* when `node` began the backup that is in progress */
+    int64_t failed_ms; /* of the last failure since the last success, whose message is `error` */
+    uint32_t node;
+    bool overdue; /* alerts know it */
+    char error[TEXT_SIZE];
+    struct backup_request *request; /* owned; NULL: there was none */
+};
+
 /* D10: a VM that was removed may be added again with older disks. */
 #define REMOVED_KEPT 64
 struct removed_vm {
@@ -514,6 +539,9 @@ struct vm {
     bool has_host_cpu;  /* the guest gets the CPU of each host that it moves to, as with host-passthrough */
     char blocker[TEXT_SIZE]; /* what the running VM's node has reported (vm/blocker.h) */
     bool fixed_by_blocker;   /* `fixed` is a copy of it, because the definition gives no reason */
+    /* D15: a revert to this snapshot has begun and not finished, so the disks may not match each other. */
+    char reverting[NAME_SIZE];
+    struct vm_backup backup;
 
     /* Derived from the above and from the operation; neither written nor part of the digest. */
     struct rule **rule; /* owned array: the rules that name it, by id */
@@ -736,6 +764,18 @@ enum drain_phase {
 #define START_WAS_OFF   2u
 #define START_CONFIRMED 4u
 
+/* D15: what an OP_DISK_CHANGE does (op/disk_change.h). */
+enum disk_action { SNAPSHOT_ADD, SNAPSHOT_REVERT, SNAPSHOT_REMOVE, DISK_RESIZE, DISKS_DELETE, DISK_ACTIONS };
+#define DESCRIPTION_SIZE 201
+struct disk_change {
+    uint64_t disks; /* a bit for each of vm->disk that it changes */
+    uint64_t bytes; /* the new size or, with `relative`, the increase */
+    enum disk_action action;
+    bool relative;
+    char name[NAME_SIZE]; /* of the snapshot, or of the drive, such as vda */
+    char description[DESCRIPTION_SIZE];
+};
+
 struct op {
     uint64_t id; /* index of the entry that began it */
     enum op_kind kind;
@@ -760,13 +800,14 @@ struct op {
     uint64_t limit;          /* bytes a second that its VM's memory may take; 0: any; level 6 */
     char network[NAME_SIZE]; /* that the memory takes, or has taken; empty: corosync's; level 6 */
     /* Level 6. */
-    int64_t by_ms;     /* drain: wall clock at which the node is to be empty; 0: whenever that is */
-    uint32_t ends_ms;  /* foreseen when it began: so long until its VM has left; 0: nothing was */
-    uint32_t still_ms; /* … and for so long that stands still */
-    int64_t job_ms;    /* wall clock of its last job's decision */
-    uint32_t stood_ms; /* for so long its VM has stood still */
-    int64_t at_ms;     /* wall clock until which it stays queued; 0: it began at once; level 7 */
-    int64_t until_ms;  /* drain: wall clock at which the node is resumed; 0: never; level 8 */
+    int64_t by_ms;             /* drain: wall clock at which the node is to be empty; 0: whenever that is */
+    uint32_t ends_ms;          /* foreseen when it began: so long until its VM has left; 0: nothing was */
+    uint32_t still_ms;         /* … and for so long that stands still */
+    int64_t job_ms;            /* wall clock of its last job's decision */
+    uint32_t stood_ms;         /* for so long its VM has stood still */
+    int64_t at_ms;             /* wall clock until which it stays queued; 0: it began at once; level 7 */
+    int64_t until_ms;          /* drain: wall clock at which the node is resumed; 0: never; level 8 */
+    struct disk_change change; /* level 8 */
 #define X(key, job, ops, since, size) char key[size]; /* empty: no agent has reported it */
     OPERATION_RESULTS(X)
 #undef X

@@ -1,6 +1,7 @@
 /* state_key.c - what people and programs see of a state: its words. */
 #include <string.h>
 
+#include "core/op/disk_change.h"
 #include "core/state.h"
 
 static const char *const mode_keys[] = {"active", "draining", "drained"};
@@ -80,7 +81,7 @@ static const char *vm_job_state(const struct state *s, const struct vm *vm)
     if (j->kind == JOB_RESUME && o != NULL && o->kind == OP_LIVE) {
         return "migrating"; /* it has arrived paused */
     }
-    return job_row(j->kind)->state;
+    return disk_change_job_is_offline(vm, j) ? "stopped" : job_row(j->kind)->state;
 }
 
 const char *vm_state_key(const struct state *s, const struct vm *vm)

@@ -27,6 +27,7 @@ libdomain_a_SOURCES = \
 	clusterd/domain/read.c \
 	clusterd/domain/rename.c clusterd/domain/rename.h \
 	clusterd/domain/rename_disks.c \
+	clusterd/domain/snapshot.c clusterd/domain/snapshot.h \
 	clusterd/domain/restart.c clusterd/domain/restart.h \
 	clusterd/domain/size.c clusterd/domain/size.h \
 	clusterd/domain/spec.c clusterd/domain/spec.h \

@@ -12,7 +12,9 @@ libservice_a_SOURCES = \
 	clusterd/service/request.c clusterd/service/request.h clusterd/service/request_check.c \
 	clusterd/service/serve_alert.c \
 	clusterd/service/serve_arrival.c \
+	clusterd/service/serve_backup.c clusterd/service/view_backup.c clusterd/service/backup.h \
 	clusterd/service/serve_cluster.c \
+	clusterd/service/serve_disks.c \
 	clusterd/service/serve_explain.c \
 	clusterd/service/serve_fence.c \
 	clusterd/service/serve_load.c \

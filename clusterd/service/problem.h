@@ -76,6 +76,7 @@
     X(VM_ON_WRONG_STORAGE, "vm-on-wrong-storage") /* its node has mounted the wrong storage */ \
     X(VM_IMAGE_OUTDATED, "vm-image-outdated") /* a disk image is outdated, so the VM stays off (D10) */ \
     X(VM_IMAGE_DELETED, "vm-image-deleted") /* an image of a stopped VM was deleted */ \
+    X(VM_REVERT_UNFINISHED, "vm-revert-unfinished") /* its disks may not match each other (D15) */ \
     X(VM_HOLDS_LAST_COPY, "vm-holds-last-copy") /* runs from a deleted image; a stop loses it (D11) */ \
     X(VM_AT_BOTH_SITES, "vm-at-both-sites") /* runs here, but has failed over to another site (H2) */ \
     X(MORE_VM_PROBLEMS, "more-vm-problems") /* the number of further VMs with problems */ \
@@ -87,6 +88,8 @@
     /* Other problems. */ \
     X(REPLICA_BEHIND, "replica-behind") /* replication lags or fails */ \
     X(REPLICA_TEST_FAILED, "replica-test-failed") \
+    X(BACKUP_FAILED, "backup-failed") /* the last scheduled backup */ \
+    X(BACKUP_OVERDUE, "backup-overdue") \
     X(SITE_FAILOVER_STUCK, "site-failover-stuck") /* the VM waits for the other site's answer (H1) */ \
     X(NETWORK_DOWN, "network-down") \
     X(NETWORK_MISSING, "network-missing") /* a node has no address in a migration network */ \

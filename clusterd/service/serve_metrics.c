@@ -10,6 +10,7 @@
 #include "core/fence/verify.h"
 #include "core/state_edit.h"
 #include "service/handler.h"
+#include "service/backup.h"
 #include "service/view_impl.h"
 #include "service/view_load.h"
 
@@ -457,6 +458,30 @@ static uint64_t metric_volume_missing_node_count(const struct volume *vol, node_
                                     : (uint64_t)__builtin_popcountll(online & ~volume_verified_nodes(vol));
 }
 
+static void add_backup_metrics(struct families *f)
+{
+    const struct state *s = f->v->s;
+    int64_t now_ms = view_now_ms();
+
+    begin_metric_family(f, "clusterd_vm_backup_ok", "gauge",
+                        "0 if the VM's last scheduled backup failed or the next is overdue, otherwise 1. VMs "
+                        "without a backup schedule have no sample.");
+    for (unsigned i = 0; i < s->vms; i++) {
+        const struct vm *vm = s->vm[i];
+
+        if (vm->set.backup[0] != '\0') {
+            add_sample(f, vm->backup.failed_ms == 0 && !backup_is_overdue(vm, now_ms), "vm", vm->name, NULL);
+        }
+    }
+    begin_metric_family(f, "clusterd_vm_backup_timestamp_seconds", "gauge",
+                        "Time of the VM's newest recovery point in its backup_to directory.");
+    for (unsigned i = 0; i < s->vms; i++) {
+        if (s->vm[i]->backup.done_ms != 0) {
+            add_sample(f, (uint64_t)s->vm[i]->backup.done_ms / 1000, "vm", s->vm[i]->name, NULL);
+        }
+    }
+}
+
 static void add_volume_metrics(struct families *f)
 {
     add_volume_gauge(f, "clusterd_volume_size_bytes", "Size of the volume's file system.",
@@ -519,6 +544,7 @@ static void add_cluster_wide_metrics(struct families *f)
     add_node_metrics(f);
     add_node_loads(f);
     add_vm_metrics(f);
+    add_backup_metrics(f);
     add_volume_metrics(f);
     add_fence_device_metrics(f);
     add_operation_metrics(f);

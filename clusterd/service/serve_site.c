@@ -9,6 +9,7 @@
 #include "core/vm/images.h"
 #include "core/site/site.h"
 #include "core/volume/storage_driver.h"
+#include "service/backup.h"
 #include "service/view_impl.h"
 #include "core/volume/volume_identity.h"
 
@@ -340,7 +341,8 @@ static bool is_off_and_idle(const struct vm *vm)
     if (vm->saved.tag != 0 && !failover_includes_saved_memory(vm)) {
         return false;
     }
-    return vm->copy == NULL && vm->abroad == ABROAD_NO && vm->wanted != WANT_RUNNING;
+    return vm->copy == NULL && vm->abroad == ABROAD_NO && vm->wanted != WANT_RUNNING &&
+           vm->reverting[0] == '\0';
 }
 
 /* Returns false if the VM is on an exclusive volume that is not mounted on this node, or is about to be
@@ -349,6 +351,12 @@ static bool disks_are_accessible(const struct view *v, const struct vm *vm)
 {
     return vm_exclusive(v->s, vm) == NULL ||
            (vm_nodes_with_volumes_online(v->s, vm) & NODE_BIT(v->world.self)) != 0;
+}
+
+/* Without quorum the VM does not count as off, because another node might have started it. */
+uint64_t vm_readable_while_off_since(const struct view *v, const struct vm *vm)
+{
+    return v->quorate && is_off_and_idle(vm) && disks_are_accessible(v, vm) ? vm->changed : 0;
 }
 
 /* Returns true while this node's agent saves the VM and waits for the last changes to reach the other site
@@ -421,6 +429,7 @@ static int handle_replication_work_query(struct call *c, struct json_object **re
     view_put(*result, "vms", vms);
     view_put_text(*result, "cluster", c->view.cluster);
     view_put_int(*result, "port", c->ctx->replica_port);
+    backup_put_work(&c->view, *result);
     return 0;
 }
 
@@ -442,9 +451,7 @@ static int handle_backup_scratch_dir_query(struct call *c, struct json_object **
     }
     *result =
         answer_wrap("folder", json_object_new_string(vm_replication_scratch_dir(v->s, vm, v->world.self)));
-    /* Without quorum the VM is not reported as off, because another node might have started it. */
-    view_put_int(*result, "off_since",
-                 v->quorate && is_off_and_idle(vm) && disks_are_accessible(v, vm) ? vm->changed : 0);
+    view_put_int(*result, "off_since", vm_readable_while_off_since(v, vm));
     return 0;
 }
 

@@ -598,7 +598,6 @@ const struct handler vm_handlers[] = {
     {"vm show", EV_NONE, handle_vm_show},
     {"vm images", EV_NONE, handle_recorded_disk_images_query},
     {"vm add", EV_CMD_VM_ADD, handle_vm_add},
-    {"vm remove", EV_CMD_VM_REMOVE, fill_subject},
     {"vm start", EV_CMD_VM_START, handle_vm_start_or_migrate},
     {"vm stop", EV_CMD_VM_STOP, handle_vm_stop},
     {"vm reset", EV_CMD_VM_RESET, fill_subject},

@@ -3,6 +3,7 @@
 #include "core/volume/default_volume.h"
 #include "core/vm/processor.h"
 #include "service/view_fence.h"
+#include "service/backup.h"
 #include "service/view_impl.h"
 #include "service/view_load.h"
 #include "core/volume/volume_identity.h"
@@ -183,6 +184,7 @@ static struct json_object *linked_clones_to_json(const struct state *s, const st
 
 static void put_vm_show_details(const struct view *v, const struct vm *vm, struct json_object *o)
 {
+    struct json_object *backup = view_backup(v, vm);
     const struct option_row *rows;
     unsigned n;
 
@@ -205,6 +207,9 @@ static void put_vm_show_details(const struct view *v, const struct vm *vm, struc
     view_put_text(o, "abroad", vm->abroad != ABROAD_NO ? vm->abroad_uri : NULL);
     view_put_text(o, "abroad_why", vm->abroad_text);
     view_put(o, "replica", view_replica(v, vm));
+    if (backup != NULL) {
+        view_put(o, "backup", backup);
+    }
     view_put_recent_and_long_term_load(o, view_vm_load_series(v, vm), false);
     view_put_fields(v, o, &vm_type, vm);
 }

@@ -1,4 +1,5 @@
 /* view_op.c - builds the JSON documents for operations. */
+#include "core/op/disk_change.h"
 #include "service/view_impl.h"
 
 #include <stdio.h>
@@ -92,6 +93,10 @@ static void put_operation_results(const struct op *op, struct json_object *o)
     }
     OPERATION_RESULTS(X)
 #undef X
+    if (op->kind == OP_DISK_CHANGE) {
+        view_put_text(o, "action", disk_action_key(op->change.action));
+        view_put_text(o, "name", op->change.name);
+    }
 }
 
 /* Returns the name of the operation's subject if it is of the given kind, otherwise NULL. */

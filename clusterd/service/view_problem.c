@@ -4,6 +4,7 @@
  */
 #include "service/address.h"
 #include "service/view_fence.h"
+#include "service/backup.h"
 #include "service/view_impl.h"
 #include "service/view_network.h"
 
@@ -547,6 +548,7 @@ struct json_object *view_problems(const struct view *v)
     view_update_problem(v, list);
     view_stall_problems(v, list);
     view_image_problems(v, list);
+    view_backup_problems(v, list);
     view_uplink_problems(v, list);
     report_vm_problems(v, list);
     return list;

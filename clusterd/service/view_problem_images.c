@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/op/disk_change.h"
 #include "core/vm/images.h"
 
 bool view_start_is_refused(const struct vm *vm)
@@ -113,6 +114,17 @@ static void report_invalid_overlay(const struct view *v, const struct vm *vm, st
     }
 }
 
+static void report_unfinished_revert(const struct vm *vm, struct json_object *list)
+{
+    char why[TEXT_SIZE], hint[TEXT_SIZE];
+
+    if (vm->reverting[0] != '\0' && vm->op == 0) {
+        disk_change_describe_open_revert(vm, why, hint);
+        view_put_problem(list, PROBLEM_VM_REVERT_UNFINISHED, vm->name, hint, "VM '%s' cannot start: %s",
+                         vm->name, why);
+    }
+}
+
 void view_image_problems(const struct view *v, struct json_object *list)
 {
     size_t most = json_object_array_length(list) + VM_PROBLEMS_MAX;
@@ -121,6 +133,7 @@ void view_image_problems(const struct view *v, struct json_object *list)
     for (unsigned i = 0; i < v->s->vms; i++) {
         report_vm_running_from_deleted_image(v, v->s->vm[i], list);
         report_deleted_image(v->s->vm[i], list);
+        report_unfinished_revert(v->s->vm[i], list);
     }
     for (unsigned i = 0; i < v->s->vms; i++) {
         const struct vm *vm = v->s->vm[i];

@@ -285,3 +285,11 @@ node_set view_nodes_online(const struct state *s)
     }
     return set;
 }
+
+int64_t view_now_ms(void)
+{
+    struct timespec now;
+
+    (void)clock_gettime(CLOCK_REALTIME, &now);
+    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}

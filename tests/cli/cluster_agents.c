@@ -8,6 +8,7 @@
 #define COPY_BYTES      104857600u /* of each VM whose disks move */
 
 struct agent {
+    char change[32]; /* the parameter of that name */
     struct host *host;
     uint64_t id;
     char name[64], action[32], uuid[40];
@@ -199,6 +200,15 @@ static void say_offers(const struct agent *a, GString *out)
     }
 }
 
+static void change_disks(const struct agent *a, GString *out)
+{
+    struct guest *g = guest_of(a->uuid);
+
+    g->node = strcmp(a->change, "snapshot-revert") == 0 ? 0 : g->node;
+    g_string_append_printf(out, "summary: the agent's summary of %s\nstate: %s\n", a->change,
+                           g->node != 0 ? "running" : "absent");
+}
+
 static void vm_action(const struct agent *a, GString *out)
 {
     struct guest *g = guest_of(a->uuid);
@@ -284,6 +294,13 @@ static void act(struct agent *a, struct run_result *r, GString *out)
         script.garbage = false;
     } else if (strcmp(a->action, "packages") == 0) {
         g_string_append_printf(out, "{\"rc\": 0, \"result\": {%s}}\n", script.packages);
+    } else if (strcmp(a->action, "snapshots") == 0) {
+        g_string_append(out,
+                        "{\"rc\": 0, \"result\": {\"snapshots\": [{\"name\": \"first\", \"time_ms\": 1000, "
+                        "\"kind\": \"internal\", \"memory\": false, \"current\": true, \"parent\": null, "
+                        "\"description\": \"R&D <1>\"}]}}\n");
+    } else if (a->change[0] != '\0') {
+        change_disks(a, out);
     } else if (g_str_has_prefix(a->action, "update-") || strcmp(a->action, "canary") == 0) {
         r->code = strcmp(a->action, "update-install") == 0 && a->fails_update;
         (void)snprintf(r->reason, sizeof r->reason, "%s",
@@ -371,6 +388,7 @@ int begin_agent(void *self, const struct run_spec *spec)
     (void)snprintf(a->name, sizeof a->name, "%s", spec->agent);
     (void)snprintf(a->action, sizeof a->action, "%s", spec->action);
     (void)snprintf(a->uuid, sizeof a->uuid, "%s", param(spec, "uuid"));
+    (void)snprintf(a->change, sizeof a->change, "%s", param(spec, "change"));
     a->exclusive = strcmp(param(spec, "type"), "exclusive") == 0;
     a->fails_update = spec->request != NULL && strstr(spec->request, " /bin/false") != NULL;
     a->target = node_of(param(spec, spec->fence ? "host" : "CRM_meta_migrate_target"));

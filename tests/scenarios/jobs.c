@@ -1,4 +1,5 @@
 /* jobs.c - how the agents of jobs end, and times that are over. */
+#include "core/op/disk_change.h"
 #include "core/exclusive/exclusive.h"
 #include "rig.h"
 
@@ -178,6 +179,9 @@ static enum obs_state good_end(const struct job *j, const struct vm *vm)
         [JOB_COPY] = OBS_ABSENT,      [JOB_FINISH_SAVE] = OBS_ABSENT,
     };
 
+    if (j->kind == JOB_CHANGE_DISKS) {
+        return disk_change_job_is_offline(vm, j) || vm->reverting[0] != '\0' ? OBS_ABSENT : vm->claim[0].obs;
+    }
     if (j->kind == JOB_DELETE || j->kind == JOB_MAKE_DISKS) { /* wherever the VM is */
         return vm_claim(vm, j->node) != NULL ? vm_claim(vm, j->node)->obs : OBS_ABSENT;
     }

@@ -252,6 +252,10 @@ static void event_word(const struct rig *r, struct event *e, char *word)
     } else if (strcmp(word, "text") == 0) {
         event_set_text(e, value);
     } else {
+        for (char *plus = strchr(value, '+'); plus != NULL && strcmp(word, "backup") == 0;
+             plus = strchr(plus, '+')) {
+            *plus = ' ';
+        }
         event_put(e, word, value);
     }
 }

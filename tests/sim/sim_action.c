@@ -50,6 +50,10 @@ static void vm_start(struct agent *a)
         trace("%s: %s is not there", sim.hosts[a->host].name, w->files[a->defined.of[0]].path);
         agent_failed(a, "its disk is not there");
     } else if (!image_locked(a)) {
+        if (w->half_reverted && !w->lied) {
+            fail("D15: %s starts on %s from disks of which only some are reverted", w->name,
+                 sim.hosts[a->host].name);
+        }
         sim.stats.starts++;
         w->image[a->host] = a->defined;
         check_images(a->vm, a->host);
@@ -361,6 +365,35 @@ static void vm_update(struct agent *a)
     }
 }
 
+/* D15: nobody else may have the disks open. A revert powers the VM off, and may fail between two disks. */
+static void change_disks(struct agent *a)
+{
+    struct vm_world *w = &sim.vm[a->vm];
+
+    if (!images_mounted(w, a->defined, &sim.hosts[a->host])) {
+        agent_say(a, "begun: no\n");
+        agent_failed(a, "its disk is not there");
+        return;
+    }
+    for (int i = 0; i < sim.n; i++) {
+        if (i != a->host && w->q[i] == Q_RUNNING && !w->lied &&
+            ((w->by_hand | w->stray) & NODE_BIT(i + 1)) == 0) {
+            fail("D15: %s changes the disks of %s, which runs on %s", sim.hosts[a->host].name, w->name,
+                 sim.hosts[i].name);
+        }
+    }
+    sim.stats.disk_changes++;
+    if (a->reverts) {
+        tell_disks(a, a->vm);
+        world_set(a->vm, a->host, Q_NONE);
+        w->half_reverted = chaos() && chance(400);
+        sim.stats.half_reverts += w->half_reverted;
+    }
+    if (a->reverts && w->half_reverted) {
+        agent_failed(a, "qemu-img has failed");
+    }
+}
+
 static void vm_adopt(struct agent *a)
 {
     sim.vm[a->vm].unmarked &= ~NODE_BIT(a->host + 1);
@@ -444,6 +477,7 @@ const struct action acts[ACTS] = {
     [ACT_PAUSE] = {"VirtualMachine", "pause", 10, 60, true, vm_pause},
     [ACT_RESET] = {"VirtualMachine", "reset", 10, 60, true, vm_reset},
     [ACT_UPDATE] = {"VirtualMachine", "update", 10, 400, true, vm_update},
+    [ACT_CHANGE_DISKS] = {"VirtualMachine", "change_disks", 50, 3000, true, change_disks},
     [ACT_MIGRATE] = {"VirtualMachine", "migrate_to", 200, 3000, true, migrate_switch},
     [ACT_MIRROR] = {"VirtualMachine", "mirror", 200, 4000, true, copy_mirror_ends},
     [ACT_SETTLE] = {"VirtualMachine", "settle", 10, 200, true, copy_settle},

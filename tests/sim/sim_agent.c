@@ -644,6 +644,7 @@ static void read_params(struct agent *a, const struct run_spec *spec)
     a->brings_volume = param(spec, "exclusive_volumes")[0] != '\0';
     a->warm = strcmp(param(spec, "warm"), "1") == 0;
     a->again = strcmp(param(spec, "again"), "1") == 0;
+    a->reverts = strcmp(param(spec, "change"), "snapshot-revert") == 0;
     snprintf(a->state_file, sizeof a->state_file, "%s", param(spec, "state_file"));
     a->mistyped = strcmp(param(spec, "plug"), "mistyped") == 0;
     a->off = strcmp(param(spec, "off"), "1") == 0;

@@ -101,6 +101,10 @@ static void op_vm(struct event *e, const struct state *st)
         op_edit(e, there);
     } else if (there != NULL && chance(150)) {
         op_storage(e, there);
+    } else if (there != NULL && st->level >= 8 && chance(there->reverting[0] != '\0' ? 600 : 100)) {
+        e->kind = EV_CMD_VM_DISK_CHANGE;
+        event_put(e, "action", chance(600) ? "snapshot-revert" : "snapshot-add");
+        event_put(e, "name", "before");
     } else if (there != NULL && chance(60)) {
         e->kind = EV_CMD_VM_LEAVE;
         event_put(e, "uri", "qemu+ssh://other/system");

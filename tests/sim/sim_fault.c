@@ -640,8 +640,9 @@ void drive_name_vm(int vm)
 
 void drive_init(void)
 {
-    static const enum act never_works[] = {ACT_START, ACT_STOP,    ACT_SAVE,   ACT_RESTORE, ACT_RESUME,
-                                           ACT_RESET, ACT_MIGRATE, ACT_UPDATE, ACT_MIRROR,  ACT_COPY};
+    static const enum act never_works[] = {ACT_START,  ACT_STOP,  ACT_SAVE,        ACT_RESTORE,
+                                           ACT_RESUME, ACT_RESET, ACT_MIGRATE,     ACT_UPDATE,
+                                           ACT_MIRROR, ACT_COPY,  ACT_CHANGE_DISKS};
     uint64_t rng = stream(STREAM_CHARACTER, 0), devices = stream(STREAM_CHARACTER, 1);
     uint64_t ring = stream(STREAM_CHARACTER, 2), dog = stream(STREAM_CHARACTER, 7);
     uint64_t alone = stream(STREAM_CHARACTER, 9);

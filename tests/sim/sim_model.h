@@ -322,6 +322,7 @@ struct vm_world {
     uint64_t lockless;     /* the life of a QEMU whose open files fail for good; 0: none */
     bool hangs;            /* the guest is unresponsive until the VM is reset or restarted */
     bool app_hangs;        /* the same for only its application */
+    bool half_reverted;    /* D15: a revert has changed only some of its disks */
 
     unsigned disks, n_files;
     struct image *files;            /* owned; by number, newer ones have higher ones */
@@ -355,6 +356,7 @@ enum act {
     ACT_RESET,
     ACT_PAUSE,
     ACT_UPDATE,
+    ACT_CHANGE_DISKS,
     ACT_MIGRATE,
     ACT_MIRROR,
     ACT_SETTLE,
@@ -422,6 +424,7 @@ struct agent {
     enum agent_phase phase;
     int vm, target; /* -1: none */
     unsigned volume;
+    bool reverts;  /* ACT_CHANGE_DISKS: to a snapshot */
     bool off;      /* it is to come, and to be off */
     bool stays;    /* it is to come no more */
     bool mistyped; /* N5: its fence device does not know the plug */

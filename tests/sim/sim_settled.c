@@ -253,6 +253,9 @@ static bool its_own_fault(const struct vm *vm, const struct vm_world *w)
     if (vm->replica != NULL && vm->replica->taken_over) {
         return true; /* H2: it is not this site's any more */
     }
+    if (vm->reverting[0] != '\0' && vm->claims == 0) {
+        return true; /* D15: it waits for an operator to repeat the revert */
+    }
     return vm->wanted == WANT_RUNNING &&
            (w->fails == ACT_START || w->fails == ACT_RESTORE || w->fails == ACT_RESUME ||
             (vm->set.priority == PRIO_NONE && !saved) ||

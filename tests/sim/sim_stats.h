@@ -27,6 +27,8 @@
     X(stops)                                                                                                 \
     X(saves)                                                                                                 \
     X(restores)                                                                                              \
+    X(disk_changes)                                                                                          \
+    X(half_reverts)                                                                                          \
     X(received)                                                                                              \
     X(received_taken)                                                                                        \
     X(saves_taken_up)                                                                                        \

@@ -488,11 +488,13 @@ static void the_digest_covers_every_field(void **unused)
     vm->next->xml = strdup("<domain/>");
     FILL(vm->name), FILL(vm->uuid), FILL(vm->saved.path), FILL(vm->error);
     FILL(vm->set.start_after), FILL(vm->set.check), FILL(vm->unclear_why);
+    FILL(vm->set.backup), FILL(vm->set.backup_to);
     FILL(vm->restart), FILL(vm->end.cause), FILL(vm->end.text), FILL(vm->lacks_what), FILL(vm->tied);
     FLIP(s, vm, struct vm, END(struct vm, name), END(struct vm, uuid), FIELD(struct vm, xml),
          GAP(struct vm, cpus, disks), FIELD(struct vm, disks), FIELD(struct vm, networks),
          FIELD(struct vm, disk), FIELD(struct vm, network), GAP(struct vm, networks, disk),
-         END(struct vm, set.start_after), END(struct vm, set.check), GAP(struct vm, home, claim),
+         END(struct vm, set.start_after), END(struct vm, set.check), END(struct vm, set.backup),
+         END(struct vm, set.backup_to), GAP(struct vm, home, claim),
          GAP(struct vm, claim[0].node, claim[0].index), GAP(struct vm, claim[0].ran, claim[0].arrived),
          GAP(struct vm, claim[1].node, claim[1].index), GAP(struct vm, claim[1].ran, claim[1].arrived),
          GAP(struct vm, claim[2].node, claim[2].index), GAP(struct vm, claim[2].ran, claim[2].arrived),
@@ -504,6 +506,13 @@ static void the_digest_covers_every_field(void **unused)
          END(struct vm, restart), GAP(struct vm, suspended, end), GAP(struct vm, end.node, end.cause),
          END(struct vm, end.cause), END(struct vm, end.text), GAP(struct vm, end.text, lacks),
          END(struct vm, lacks_what), END(struct vm, tied), TAIL(struct vm, tied));
+    vm->backup.request = calloc(1, sizeof *vm->backup.request);
+    FILL(vm->backup.error), FILL(vm->backup.request->to), FILL(vm->backup.request->error);
+    FILL(vm->backup.request->folder);
+    FLIP(s, &vm->backup, struct vm_backup, END(struct vm_backup, error), TAIL(struct vm_backup, error));
+    FLIP(s, vm->backup.request, struct backup_request, END(struct backup_request, to),
+         END(struct backup_request, error), END(struct backup_request, folder),
+         GAP(struct backup_request, folder, time_ms), TAIL(struct backup_request, copied));
     FILL(vm->next->left);
     FLIP(s, vm->next, struct vm_next, FIELD(struct vm_next, xml), GAP(struct vm_next, cpus, based_on),
          END(struct vm_next, left), TAIL(struct vm_next, after));
@@ -529,6 +538,10 @@ static void the_digest_covers_every_field(void **unused)
          FIELD(struct op, blocked), END(struct op, method), GAP(struct op, cancel, started_ms),
          END(struct op, by), END(struct op, why), END(struct op, error), GAP(struct op, error, limit),
          END(struct op, network), TAIL(struct op, network));
+    o->kind = OP_DISK_CHANGE;
+    FILL(o->change.name), FILL(o->change.description);
+    FLIP(s, &o->change, struct disk_change, END(struct disk_change, name),
+         END(struct disk_change, description), TAIL(struct disk_change, description));
     o->kind = OP_DRAIN;
     before = state_digest(s);
     FILL(o->blocked);

@@ -105,8 +105,6 @@ static int create_copy_before_write_image(const char *path, uint64_t size, uid_t
 
 #define JOB_MS  30000 /* a cancelled job stops within this time unless its disk hangs */
 #define POLL_NS 2000000
-#define TURNS   "/run/clusterd/captures"
-#define TURN_MS 60000
 
 static void capture_job_name(char out[64], const struct mark_disk *d)
 {
@@ -161,7 +159,7 @@ static int check_vm_not_migrating(const struct capture *c, struct err *e)
  * capture at the same time. */
 static int take_vm_capture_lock(struct capture *c, struct err *e)
 {
-    c->turn = c->uuid != NULL ? lock_take(TURNS, c->uuid, TURN_MS, e) : -1;
+    c->turn = c->uuid != NULL ? lock_take(VM_CAPTURE_LOCKS, c->uuid, VM_CAPTURE_WAIT_MS, e) : -1;
     return c->uuid == NULL || c->turn >= 0 ? RC_OK : c->turn;
 }
 

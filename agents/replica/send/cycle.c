@@ -9,6 +9,7 @@
 
 #include "base/files.h"
 #include "base/virt.h"
+#include "base/freeze.h"
 #include "common/buf.h"
 #include "common/cleanup.h"
 #include "common/rc.h"

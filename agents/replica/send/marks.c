@@ -17,36 +17,19 @@ void mark_format_bitmap_name(char out[80], uint64_t number, const struct mark_di
 
 /* ---- querying the bitmaps ---- */
 
-/* `qdev` is a path such as "/machine/peripheral/virtio-disk0/virtio-backend", or just the device's name. */
-static bool qdev_path_names_device(const char *qdev, const char *device_alias)
-{
-    size_t n = strlen(device_alias);
-
-    for (const char *at = strstr(qdev, device_alias); n > 0 && at != NULL;
-         at = strstr(at + 1, device_alias)) {
-        if ((at == qdev || at[-1] == '/') && (at[n] == '\0' || at[n] == '/')) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static int find_disk_block_node(struct json_object *query_block_result, struct mark_disk *d, struct err *e)
 {
-    for (size_t i = 0; i < json_object_array_length(query_block_result); i++) {
-        struct json_object *b = json_object_array_get_idx(query_block_result, i);
-        struct json_object *in = qmp_get_member(b, "inserted");
+    struct json_object *in = qmp_find_inserted_image(query_block_result, d->device);
 
-        if (in != NULL && qdev_path_names_device(qmp_get_member_text(b, "qdev"), d->device)) {
-            (void)snprintf(d->node, sizeof d->node, "%s", qmp_get_member_text(in, "node-name"));
-            d->size = (uint64_t)json_object_get_int64(qmp_get_member(in, "image.virtual-size"));
-            /* A version 2 qcow2 image cannot store bitmaps. */
-            d->keeps = !d->no_file && !d->read_only && strcmp(qmp_get_member_text(in, "drv"), "qcow2") == 0 &&
-                       strcmp(qmp_get_member_text(in, "image.format-specific.data.compat"), "0.10") != 0;
-            return RC_OK;
-        }
+    if (in == NULL) {
+        return err_set(e, RC_NOT_FOUND, "the VM's QEMU process does not report a disk named %s", d->name);
     }
-    return err_set(e, RC_NOT_FOUND, "the VM's QEMU process does not report a disk named %s", d->name);
+    (void)snprintf(d->node, sizeof d->node, "%s", qmp_get_member_text(in, "node-name"));
+    d->size = (uint64_t)json_object_get_int64(qmp_get_member(in, "image.virtual-size"));
+    /* A version 2 qcow2 image cannot store bitmaps. */
+    d->keeps = !d->no_file && !d->read_only && strcmp(qmp_get_member_text(in, "drv"), "qcow2") == 0 &&
+               strcmp(qmp_get_member_text(in, "image.format-specific.data.compat"), "0.10") != 0;
+    return RC_OK;
 }
 
 /* Parses a bitmap's name. Returns its disk and sets *number, or returns NULL if the bitmap is not ours. */

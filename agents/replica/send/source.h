@@ -60,24 +60,4 @@ bool source_image_locks_cannot_block_start(const char *definition);
 int source_open_stopped_vm(struct source *s, const char *definition, const char *selected_disks,
                            const char *spool_dir, bool read_only, struct err *e);
 
-/* ---- freezing the guest ---- */
-
-/*
- * QEMU's guest agent freezes the guest's file systems at the moment that a recovery point is captured.
- *
- * A guest that stays frozen is unusable, so a separate process thaws it: on request, when the caller has
- * died, or after a few seconds. That process repeats the thaw until it succeeds.
- */
-
-struct freeze {
-    const char *uuid; /* of the VM */
-    bool held;        /* the last freeze succeeded */
-    pid_t pid;
-    int until; /* closing this pipe thaws the guest */
-};
-
-/* The freeze callback of struct capture; `ctx` is a struct freeze. With `should_freeze`, freezes the guest
- * and sets `held` on success. Otherwise thaws it. */
-void freeze_or_thaw_guest(void *ctx, bool should_freeze);
-
 #endif

@@ -23,6 +23,7 @@ enum task_kind {
     TASK_ASK,
     TASK_GREET,
     TASK_HEAR,
+    TASK_BACKUP,
     TASK_PROVE,
     TASK_CLEAN
 };

@@ -81,6 +81,7 @@ struct notice_baseline {
     /* `spent` is true if all fence devices of the node have been tried. `broken` is true if the volume has
      * an error. */
     bool spent, broken;
+    bool backup_failed, backup_overdue;
     uint32_t unproven; /* number of the site's replicas that failed their test boot */
     node_set lost;     /* nodes that have lost the volume */
     char subject[NAME_SIZE], node[NAME_SIZE];

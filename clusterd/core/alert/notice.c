@@ -70,6 +70,8 @@ void notice_capture_baseline(const struct apply *a, struct notice_baseline *b)
     vm = state_vm(a->s, b->subject);
     b->op = vm != NULL ? vm->op : 0;
     b->end_ms = vm != NULL ? vm->end.time_ms : 0;
+    b->backup_failed = vm != NULL && vm->backup.failed_ms != 0;
+    b->backup_overdue = vm != NULL && vm->backup.overdue;
     v = state_volume(a->s, b->subject);
     b->broken = v != NULL && v->error[0] != '\0';
     b->lost = v != NULL ? v->lost : 0;
@@ -269,6 +271,22 @@ static void fill_replica_notice(const struct event *e, const struct vm *vm, stru
     }
 }
 
+/* Reports when scheduled backups begin to fail, become overdue, or work again. Retries cause no notices. */
+static void fill_backup_notice(const struct notice_baseline *b, const struct vm *vm, struct notice *n)
+{
+    bool failed = vm->backup.failed_ms != 0;
+
+    if (failed && !b->backup_failed) {
+        set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "the scheduled backup of VM '%s' failed: %s", vm->name,
+                   vm->backup.error);
+    } else if (vm->backup.overdue && !b->backup_overdue) {
+        set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "the scheduled backup of VM '%s' is overdue",
+                   vm->name);
+    } else if (!failed && !vm->backup.overdue && (b->backup_failed || b->backup_overdue)) {
+        set_notice(n, ALERT_VM | ALERT_PROBLEM, true, "the backup of VM '%s' is up to date again", vm->name);
+    }
+}
+
 static void fill_vm_notice(const struct apply *a, const struct notice_baseline *b, struct notice *n)
 {
     struct vm *vm = state_vm(a->s, b->subject);
@@ -303,6 +321,8 @@ static void fill_vm_notice(const struct apply *a, const struct notice_baseline *
                    "VM '%s' will lose all data on disk %s when it stops: %s", vm->name, lost.target, why);
     } else if (a->e->kind == EV_CMD_REPLICA_REPORT) {
         fill_replica_notice(a->e, vm, n);
+    } else if (a->e->kind == EV_CMD_BACKUP_REPORT) {
+        fill_backup_notice(b, vm, n);
     } else if (vm->end.time_ms != 0 && vm->end.time_ms != b->end_ms) {
         bool missed = vm->wanted == WANT_RUNNING;
 

@@ -226,7 +226,7 @@ int cmd_vm_set(struct apply *a);
 int cmd_vm_reclaim(struct apply *a);
 /* The settings among a command's pairs, besides those of a definition. 0, or rejected. */
 int settings_take(struct apply *a, struct vm_settings *set);
-void settings_put(struct vm *vm, const struct vm_settings *set);
+void settings_put(const struct apply *a, struct vm *vm, const struct vm_settings *set);
 int apply_consume(struct apply *a);
 int apply_void(struct apply *a);
 int apply_assign(struct apply *a);

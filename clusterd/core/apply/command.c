@@ -7,6 +7,7 @@
 #include "core/network/network.h"
 #include "core/rolling/rolling.h"
 #include "core/site/site.h"
+#include "core/vm/backup.h"
 #include "core/volume/volume_identity.h"
 
 #include <string.h>
@@ -118,6 +119,8 @@ int apply_command(struct apply *a)
         [EV_CMD_VM_SET] = cmd_vm_set,
         [EV_CMD_VM_RECLAIM] = cmd_vm_reclaim,
         [EV_CMD_VM_EDIT] = cmd_vm_edit,
+        [EV_CMD_VM_BACKUP] = cmd_vm_backup,
+        [EV_CMD_BACKUP_REPORT] = cmd_backup_report,
         [EV_CMD_VOLUME_ADD] = cmd_volume_add,
         [EV_CMD_FENCE_ADD] = change_policy,
         [EV_CMD_FENCE_REMOVE] = change_policy,

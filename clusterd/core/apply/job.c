@@ -12,6 +12,7 @@
 #include "core/vm/images.h"
 #include "core/vm/open_save.h"
 #include "core/network/network.h"
+#include "core/op/disk_change.h"
 #include "core/op/op.h"
 #include "core/op/storage_firmware.h"
 #include "core/vm/processor.h"
@@ -210,6 +211,9 @@ static int check_launch(struct apply *a, const struct vm *vm)
         return reject(a, RC_REFUSED, "VM '%s' cannot be cold-started until its saved state is discarded (S7)",
                       vm->name);
     }
+    if (disk_change_check_vm_may_start(a, vm) != 0) {
+        return a->out->rc;
+    }
     return takes_received(a, vm) ? 0 : check_place(a, vm, a->e->node); /* it has its place there */
 }
 
@@ -390,6 +394,7 @@ static int check_vm_job(struct apply *a, enum job_kind kind, const struct vm *vm
         [JOB_RELEASE] = check_external_job,
         [JOB_MAKE_DISKS] = check_copy,
         [JOB_FINISH_SAVE] = open_save_check_job,
+        [JOB_CHANGE_DISKS] = disk_change_check_job,
     };
     const struct job_row *row = job_row(kind);
     const struct op *o = state_op(a->s, vm->op);
@@ -472,6 +477,8 @@ static void enter_claims(struct apply *a, struct vm *vm, enum claim_entry enters
     } else if (e->num == JOB_FINISH_SAVE) {
         claim_enter(a, vm,
                     vm->open_save.node); /* C1: the agent restores the VM if it cannot store the state */
+    } else if (e->num == JOB_CHANGE_DISKS && vm->claims == 0) {
+        claim_enter(a, vm, e->node); /* D15: it starts nowhere while this node may write to its disks */
     } else if (enters == ENTERS_TARGET) {
         claim_enter(a, vm, e->to); /* C5: both ends hold claims until the committed end */
         vm_claim(vm, e->to)->from = e->node;
@@ -523,6 +530,9 @@ static int apply_vm_job(struct apply *a, enum job_kind kind)
     copy_begins(a, vm, kind);
     images_count_vm_launch(a, vm, kind);
     external_record_job_start(a, vm, kind);
+    if (kind == JOB_CHANGE_DISKS) {
+        disk_change_record_job_start(a, vm);
+    }
     o = state_op(a->s, vm->op);
     if (o != NULL) {
         op_become(a, o, OPS_RUNNING);

@@ -8,6 +8,7 @@
 #include "core/vm/resume.h"
 #include "core/volume/lost_path.h"
 #include "core/network/network.h"
+#include "core/op/disk_change.h"
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
 #include "core/vm/processor.h"
@@ -296,6 +297,10 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
     }
     if (a->e->obs == OBS_RUNNING && vm->claims == 1) {
         vm->owner = j->node;
+    }
+    if (j->kind == JOB_CHANGE_DISKS) {
+        disk_change_apply_job_result(a, vm, j);
+        return;
     }
     if (copy_result(a, vm, j) || images_handle_job_result(a, vm, j) ||
         resume_handle_crashed_guest(a, vm, j)) {

@@ -1,6 +1,7 @@
 /* vm.c - VMs are added, removed and set. */
 #include "core/storage_move/copy.h"
 #include "core/guest/guest.h"
+#include "core/vm/backup.h"
 #include "core/vm/images.h"
 #include "core/op/op.h"
 #include "core/site/site.h"
@@ -26,11 +27,12 @@ int settings_take(struct apply *a, struct vm_settings *set)
             }
         }
     }
-    return 0;
+    return backup_check_settings(a, set);
 }
 
-void settings_put(struct vm *vm, const struct vm_settings *set)
+void settings_put(const struct apply *a, struct vm *vm, const struct vm_settings *set)
 {
+    backup_note_settings(a, vm, set);
     if (strcmp(set->check, vm->set.check) != 0) { /* G3: the new check must pass before it can act */
         memset(&vm->check, 0, sizeof vm->check);
     }
@@ -58,6 +60,7 @@ static struct vm *vm_read(struct apply *a)
     text_copy(vm->name, sizeof vm->name, a->e->subject);
     text_copy(vm->uuid, sizeof vm->uuid, event_get(a->e, "uuid"));
     definition_take(vm, d);
+    vm->backup.since_ms = vm->set.backup_to[0] != '\0' ? a->e->time_ms : 0;
     if (given_later(a, vm) != 0 || images_init_record_of_added_vm(a, vm) != 0 || vm_host_added(a, vm) != 0 ||
         template_check_new_vm(a, vm) != 0) {
         vm_free(vm);
@@ -144,19 +147,8 @@ static void clear_failures(struct state *s, const struct vm *vm)
     }
 }
 
-int cmd_vm_remove(struct apply *a)
+int check_vm_can_be_removed(struct apply *a, const struct vm *vm)
 {
-    struct vm *vm = require_vm(a);
-
-    if (vm != NULL && vm_abandon_import(a, vm)) {
-        return 0;
-    }
-    if (vm != NULL) {
-        external_cancel_op_for_removed_vm(a, vm);
-    }
-    if (vm == NULL || check_vm_not_busy(a, vm) != 0) {
-        return a->out->rc;
-    }
     if (vm->claims == 0 && vm->copy != NULL && !vm->copy->wait &&
         copy_list_deletable(a->s, vm, NULL) > 0) { /* else nobody would know */
         (void)reject(a, RC_REFUSED, "old disk files of VM '%s' are still waiting to be deleted", vm->name);
@@ -181,9 +173,30 @@ int cmd_vm_remove(struct apply *a)
         advise(a, "start the VM, or discard its saved state: clusterctl vm stop --force %s", vm->name);
         return RC_REFUSED;
     }
-    clear_failures(a->s, vm);
-    images_keep_record_of_removed_vm(a->s, vm);
-    state_remove_vm(a->s, vm);
+    return 0;
+}
+
+void vm_remove_from_cluster(struct state *s, struct vm *vm)
+{
+    clear_failures(s, vm);
+    images_keep_record_of_removed_vm(s, vm);
+    state_remove_vm(s, vm);
+}
+
+int cmd_vm_remove(struct apply *a)
+{
+    struct vm *vm = require_vm(a);
+
+    if (vm != NULL && vm_abandon_import(a, vm)) {
+        return 0;
+    }
+    if (vm != NULL) {
+        external_cancel_op_for_removed_vm(a, vm);
+    }
+    if (vm == NULL || check_vm_not_busy(a, vm) != 0 || check_vm_can_be_removed(a, vm) != 0) {
+        return a->out->rc;
+    }
+    vm_remove_from_cluster(a->s, vm);
     return 0;
 }
 
@@ -218,7 +231,10 @@ int cmd_vm_set(struct apply *a)
         order_check_start_after_list(a, vm->name, set.start_after) != 0) {
         return a->out->rc;
     }
-    settings_put(vm, &set);
+    if (backup_check_settings(a, &set) != 0) {
+        return a->out->rc;
+    }
+    settings_put(a, vm, &set);
     return 0;
 }
 

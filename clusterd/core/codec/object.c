@@ -6,6 +6,16 @@
 #include "core/vm/processor.h"
 #include "core/rolling/rolling.h"
 
+static void serialize_disk_change(struct codec *c, struct disk_change *change)
+{
+    serialize_u64(c, &change->disks);
+    serialize_u64(c, &change->bytes);
+    C_ENUM(c, change->action, enum disk_action, DISK_ACTIONS);
+    serialize_bool(c, &change->relative);
+    C_STR(c, change->name);
+    C_STR(c, change->description);
+}
+
 void serialize_op(struct codec *c, struct op *o)
 {
     serialize_u64(c, &o->id);
@@ -47,6 +57,9 @@ void serialize_op(struct codec *c, struct op *o)
     }
     if (c->level >= 8) {
         serialize_i64(c, &o->until_ms);
+    }
+    if (o->kind == OP_DISK_CHANGE) {
+        serialize_disk_change(c, &o->change);
     }
 #define X(key, job, ops, since, size)                                                                        \
     if (c->level >= (since)) {                                                                               \

@@ -5,6 +5,7 @@
 #include "core/exclusive/exclusive.h"
 #include "core/fence/disk_fence.h"
 #include "core/volume/lost_path.h"
+#include "core/op/disk_change.h"
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
 #include "core/site/site.h"
@@ -215,6 +216,13 @@ struct event *decide_emit_job(struct decide *d, const struct vm *vm, enum job_ki
     }
     if (o != NULL && kind == JOB_START && vm->abroad != ABROAD_NO) { /* H1, L2: it would be rejected */
         text_format(text, sizeof text, "the VM may be running on external host '%s' (H1)", vm->abroad_uri);
+        decide_op_failed(d, o, text);
+        return NULL;
+    }
+    if (o != NULL && kind == JOB_START && vm->reverting[0] != '\0') { /* D15, L2: it would be rejected */
+        char hint[TEXT_SIZE];
+
+        disk_change_describe_open_revert(vm, text, hint);
         decide_op_failed(d, o, text);
         return NULL;
     }

@@ -79,6 +79,7 @@ static const char *job_verb_phrase(enum job_kind kind)
         [JOB_VOLUME_LOOK] = "check the status of volume",
         [JOB_MAKE_DISKS] = "prepare target disks for",
         [JOB_FINISH_SAVE] = "check the interrupted save of",
+        [JOB_CHANGE_DISKS] = "change the disks of",
         [JOB_POWER_OFF] = "shut down host",
         [JOB_POWER_ON] = "power a host on with device",
         [JOB_WAKE_ON_LAN] = "send a Wake-on-LAN packet to",
@@ -157,8 +158,9 @@ static void describe_command(const struct state *s, const struct event *e, char 
         }
     }
     len = strlen(out);
-    if ((e->kind == EV_CMD_REPLICA_REPORT || e->kind == EV_CMD_SITE_REPORT) && e->text != NULL &&
-        len + 1 < size) {
+    if ((e->kind == EV_CMD_REPLICA_REPORT || e->kind == EV_CMD_SITE_REPORT ||
+         e->kind == EV_CMD_BACKUP_REPORT) &&
+        e->text != NULL && len + 1 < size) {
         (void)snprintf(out + len, size - len, ": %s", e->text);
     }
 }

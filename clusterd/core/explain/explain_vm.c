@@ -321,7 +321,7 @@ static void format_unready_node_hint(const struct decide *d, const struct vm *vm
 static bool needs_manual_start(const struct vm *vm)
 {
     return vm->claims == 0 && vm->op == 0 && vm->wanted == WANT_RUNNING && vm->abroad == ABROAD_NO &&
-           !vm_may_be_at_site(vm) && !vm_comes_back(vm);
+           !vm_may_be_at_site(vm) && vm->reverting[0] == '\0' && !vm_comes_back(vm);
 }
 
 /* Whether the VM's job is running on a healthy node, so that the VM is waiting but not blocked. */

@@ -24,7 +24,9 @@ static void serialize_vm_settings(struct codec *c, void *object)
 #undef X
 #define X(field, level, help) serialize_text_setting(c, set->field, level);
     VM_LISTS(X)
-    VM_CHECKS(X)
+#undef X
+#define X(field, level, validate, help) serialize_text_setting(c, set->field, level);
+    VM_TEXTS(X)
 #undef X
     if (set->priority > PRIO_HIGH || set->migration > MIG_NONE) {
         if (c->r != NULL) {
@@ -248,6 +250,26 @@ static void serialize_replica(struct codec *c, void *object)
     }
 }
 
+static void serialize_backup_request(struct codec *c, void *object)
+{
+    struct vm_backup *b = &((struct vm *)object)->backup;
+    struct backup_request *r = b->request = serialize_whether_struct_exists(c, b->request, sizeof *r);
+
+    if (r == NULL) {
+        return;
+    }
+    serialize_u64(c, &r->id);
+    C_STR(c, r->to);
+    serialize_u32(c, &r->keep);
+    serialize_bool(c, &r->finished);
+    C_STR(c, r->error);
+    C_STR(c, r->folder);
+    serialize_i64(c, &r->time_ms);
+    serialize_u32(c, &r->points);
+    serialize_bool(c, &r->quiesced);
+    serialize_bool(c, &r->copied);
+}
+
 static void serialize_last_used_disk_images(struct codec *c, void *object)
 {
     struct vm *vm = object;
@@ -359,6 +381,15 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, open_save.job), .level = 8},
     {MEMBER(vm, open_save.node), .level = 8, .range = NODES_MAX + 1},
     {MEMBER(vm, unclear_why), .level = 8},
+    {MEMBER(vm, reverting), .level = 8},
+    {MEMBER(vm, backup.since_ms), .level = BACKUP_LEVEL},
+    {MEMBER(vm, backup.done_ms), .level = BACKUP_LEVEL},
+    {MEMBER(vm, backup.began_ms), .level = BACKUP_LEVEL},
+    {MEMBER(vm, backup.failed_ms), .level = BACKUP_LEVEL},
+    {MEMBER(vm, backup.node), .level = BACKUP_LEVEL, .range = NODES_MAX + 1},
+    {MEMBER(vm, backup.overdue), .level = BACKUP_LEVEL},
+    {MEMBER(vm, backup.error), .level = BACKUP_LEVEL},
+    {.codec = serialize_backup_request, .level = BACKUP_LEVEL},
 };
 const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};
 

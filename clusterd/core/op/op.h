@@ -64,6 +64,9 @@ bool op_is_spent(const struct op *o);
 /* Returns the VM that the command names. If it does not exist, rejects the command and returns NULL. */
 struct vm *require_vm(struct apply *a);
 int check_vm_not_busy(struct apply *a, const struct vm *vm);
+/* apply/vm.c: the checks of `vm remove` for a VM without an operation, and the removal, which frees vm. */
+int check_vm_can_be_removed(struct apply *a, const struct vm *vm);
+void vm_remove_from_cluster(struct state *s, struct vm *vm);
 #define STUCK         "live migration is not possible%s: %.250s"
 #define WHY_STUCK(vm) (vm)->stuck_live ? " until the VM is restarted" : "", vm_stuck_live(vm)
 /* These reject the command, with a reason, if the node accepts no VMs now, or cannot take this VM. */

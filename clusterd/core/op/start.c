@@ -2,6 +2,7 @@
 #include "core/guest/guest.h"
 #include "core/vm/images.h"
 #include "core/vm/resume.h"
+#include "core/op/disk_change.h"
 #include "core/op/op.h"
 #include "core/site/site.h"
 #include "core/vm/template.h"
@@ -73,7 +74,7 @@ static int begin_requested_vm_start(struct apply *a)
         advise(a, "for details: clusterctl explain vm %s", vm->name);
         return RC_REFUSED;
     }
-    if (replica_check_vm_may_start(a, vm) != 0 ||
+    if (replica_check_vm_may_start(a, vm) != 0 || disk_change_check_vm_may_start(a, vm) != 0 ||
         (vm->claims == 0 && shared_disk_check_vm_start(a, vm) != 0)) {
         return a->out->rc;
     }

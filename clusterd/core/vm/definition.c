@@ -286,7 +286,7 @@ int cmd_vm_edit(struct apply *a)
         next_free(d);
         return a->out->rc;
     }
-    settings_put(vm, &set);
+    settings_put(a, vm, &set);
     d->based_on = vm->xml_hash;
     text_copy(d->left, sizeof d->left, left);
     drop_pending_definition(vm);

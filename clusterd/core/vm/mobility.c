@@ -13,6 +13,7 @@
 #include "core/vm/open_save.h"
 #include "core/vm/resume.h"
 #include "core/volume/lost_path.h"
+#include "core/op/disk_change.h"
 #include "core/op/op.h"
 #include "core/site/site.h"
 
@@ -303,7 +304,7 @@ bool vm_comes_back(const struct vm *vm)
 {
     return vm->wanted == WANT_RUNNING && (vm->set.priority != PRIO_NONE || vm_is_saved(vm)) &&
            vm->restarts <= vm->set.restart_limit && vm->nodes_lost_in_start < NODES_LOST_MAX &&
-           !vm_may_be_at_site(vm);
+           !vm_may_be_at_site(vm) && vm->reverting[0] == '\0';
 }
 
 /* The feature level may have risen since the text was stored, so both wordings count. */
@@ -329,6 +330,10 @@ static void recover(struct decide *d, const struct vm *vm)
         if (vm->replica->health == REPLICA_FAILED) { /* else its site answers in a moment */
             decide_vm_down_alert(d, vm, why);
         }
+    } else if (vm->reverting[0] != '\0') {
+        disk_change_describe_open_revert(vm, why, text);
+        decide_note(d, "%s; %s", why, text);
+        decide_vm_down_alert(d, vm, why);
     } else if (vm->set.priority == PRIO_NONE && !vm_is_saved(vm)) {
         decide_note(d, "priority=none: the VM is never restarted automatically");
     } else if (vm->restarts > vm->set.restart_limit) {

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/image_list.h"
+#include "core/op/disk_change.h"
 #include "core/op/op.h"
 
 /* ---- linked clones ---- */
@@ -148,5 +149,5 @@ int template_check_settings(struct apply *a, const struct vm *vm, const struct v
         advise(a, "remove the replica first: clusterctl replica remove %s", vm->name);
         return RC_REFUSED;
     }
-    return 0;
+    return disk_change_check_vm_may_start(a, vm); /* D15: its clones would start from the same disks */
 }

@@ -104,7 +104,8 @@ bool vm_has_different_storage_on_node(const struct state *s, const struct vm *vm
  * meanwhile, the agent would open them on the newly mounted storage. */
 static bool job_opens_files(const struct job *j, const struct vm *vm, const struct volume *v)
 {
-    if (j->kind == JOB_START || j->kind == JOB_RESTORE || j->kind == JOB_TAKE_OVER) {
+    if (j->kind == JOB_START || j->kind == JOB_RESTORE || j->kind == JOB_TAKE_OVER ||
+        j->kind == JOB_CHANGE_DISKS) {
         return vm_uses_volume(vm, v);
     }
     return (j->kind == JOB_MIRROR || j->kind == JOB_COPY || j->kind == JOB_MAKE_DISKS ||

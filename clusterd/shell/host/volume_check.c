@@ -65,9 +65,9 @@ void volume_checks_put_vm_params(struct volume_checks *vc, const struct vm *vm, 
                                  struct params *param)
 {
     static const bool uses_disks[JOB_KINDS] = {
-        [JOB_START] = true, [JOB_RESTORE] = true,   [JOB_RESUME] = true,
-        [JOB_SAVE] = true,  [JOB_MIGRATE] = true,   [JOB_MIRROR] = true,
-        [JOB_COPY] = true,  [JOB_HAND_OVER] = true, [JOB_FINISH_SAVE] = true};
+        [JOB_START] = true,       [JOB_RESTORE] = true,     [JOB_RESUME] = true, [JOB_SAVE] = true,
+        [JOB_MIGRATE] = true,     [JOB_MIRROR] = true,      [JOB_COPY] = true,   [JOB_HAND_OVER] = true,
+        [JOB_FINISH_SAVE] = true, [JOB_CHANGE_DISKS] = true};
     const struct state *st = vc->local->st;
     char list[EVENT_VALUE_MAX];
     size_t len = 0;

@@ -12,6 +12,7 @@
 #include "core/guest/guest.h"
 #include "core/vm/images.h"
 #include "core/network/network.h"
+#include "core/op/disk_change.h"
 #include "core/site/site.h"
 #include "core/volume/default_volume.h"
 #include "core/volume/storage_driver.h"
@@ -388,6 +389,22 @@ static void put_external_host_params(struct vm_call *c)
 
 /* ---- disks ---- */
 
+/* Returns the change that a JOB_CHANGE_DISKS makes, or NULL for any other job. */
+static const struct disk_change *find_disk_change(const struct state *st, const struct job *j)
+{
+    const struct op *o = j->kind == JOB_CHANGE_DISKS ? state_op(st, j->op) : NULL;
+
+    return o != NULL ? &o->change : NULL;
+}
+
+static bool job_involves_volume(const struct vm_call *c, const struct volume *v)
+{
+    const struct disk_change *change = find_disk_change(c->st, &c->r->job);
+
+    return change != NULL ? disk_change_involves_volume(c->st, c->vm, change, v)
+                          : copy_involves_volume(c->vm->copy, v);
+}
+
 /* D6: other programs change volume groups without jobs, so a job must also take a file lock. */
 static void put_lvm_lock_param(struct vm_call *c)
 {
@@ -396,7 +413,7 @@ static void put_lvm_lock_param(struct vm_call *c)
         const struct volume *lock =
             storage_has_capabilities(v, STORAGE_ACTIVATE) ? lvm_lock_volume(c->st, v) : NULL;
 
-        if (lock != NULL && copy_involves_volume(c->vm->copy, v)) {
+        if (lock != NULL && job_involves_volume(c, v)) {
             params_put(&c->param, VM_PARAM(lvm_lock_volume), "%s", lock->path);
             return;
         }
@@ -413,7 +430,7 @@ static void put_target_disk_access_params(struct vm_call *c)
     for (unsigned i = 0; i < c->st->volumes; i++) {
         const struct volume *v = c->st->volume[i];
 
-        if (v->secret[0] != '\0' && copy_involves_volume(c->vm->copy, v) &&
+        if (v->secret[0] != '\0' && job_involves_volume(c, v) &&
             len + strlen(v->source) + sizeof v->secret + 2 < sizeof secrets) {
             len += (size_t)snprintf(secrets + len, sizeof secrets - len, "%s%s=%s", len > 0 ? " " : "",
                                     v->source, v->secret);
@@ -449,6 +466,48 @@ static void put_disk_copy_params(struct vm_call *c)
         params_put(&c->param, VM_PARAM(quick), "%d", c->vm->copy->quick);
         params_put(&c->param, VM_PARAM(keep), "%d", c->vm->copy->keep && c->st->level >= TARGETS_LEVEL);
     }
+}
+
+static void put_disk_change_params(struct vm_call *c)
+{
+    const struct disk_change *change = find_disk_change(c->st, &c->r->job);
+
+    if (change == NULL) {
+        return;
+    }
+    put_target_disk_access_params(c);
+    params_put(&c->param, VM_PARAM(change), "%s", disk_action_key(change->action));
+    params_put(&c->param, VM_PARAM(change_name), "%s", change->name);
+    params_put(&c->param, VM_PARAM(description), "%s", change->description);
+    params_put(&c->param, VM_PARAM(size), "%s%llu", change->relative ? "+" : "",
+               (unsigned long long)change->bytes);
+    if (change->action == DISKS_DELETE) {
+        c->spec.action = job_row(JOB_DELETE)->action;
+    }
+}
+
+static void append_line(struct buf *b, const char *text)
+{
+    buf_raw(b, text, strlen(text));
+    buf_u8(b, '\n');
+}
+
+/* Lists the files that are deleted together with the VM. Returns false for any other job. */
+static bool list_files_of_removed_vm(const struct disk_change *change, const struct vm *vm, struct buf *b)
+{
+    if (change == NULL || change->action != DISKS_DELETE) {
+        return false;
+    }
+    for (unsigned i = 0; i < vm->disks; i++) {
+        if (disk_change_has_disk(change, i)) {
+            append_line(b, vm->disk[i]);
+        }
+    }
+    if (vm->saved.path[0] != '\0') { /* a discarded saved state */
+        append_line(b, vm->saved.path);
+    }
+    buf_u8(b, 0);
+    return true;
 }
 
 /* Lists the files that the job moves or deletes, one path per line. Returns false if the job has no such
@@ -493,16 +552,19 @@ static bool list_disks_in_use_and_their_users(const struct state *st, const stru
     return true;
 }
 
-/* Lists the images that the agent checks before a start or stop (D10, D11). Returns false if no check
- * applies. */
+/* Lists the images that the agent checks before a start, a stop or a change to a stopped VM's disks (D10,
+ * D11). Returns false if no check applies. */
 static bool list_images_to_check(const struct jobs *js, const struct run *r, const struct vm *vm,
                                  struct buf *b, struct params *param)
 {
     const struct state *st = js->local->st;
     const struct op *o = state_op(st, r->job.op);
     uint32_t self = js->base->cfg.self;
-    bool starts =
-        r->job.kind == JOB_START || (r->job.kind == JOB_RESTORE && o != NULL && o->kind == OP_START);
+    bool starts = r->job.kind == JOB_START ||
+                  (r->job.kind == JOB_RESTORE && o != NULL && o->kind == OP_START) ||
+                  disk_change_job_is_offline(vm, &r->job);
+    bool confirmed =
+        o != NULL && (o->kind == OP_START || o->kind == OP_DISK_CHANGE) && (o->phase & START_CONFIRMED) != 0;
     bool asked = o != NULL && !o->recovery && o->parent == 0;
     bool stops = (r->job.kind == JOB_STOP || r->job.kind == JOB_SAVE) && vm->claims > 0 &&
                  vm->claim[0].node == self && !vm->claim[0].half &&
@@ -516,9 +578,9 @@ static bool list_images_to_check(const struct jobs *js, const struct run *r, con
         images_list_disks_of_other_vms(st, vm, self, asked, b);
         images_put_cache_validity_param(js->local, o != NULL ? o->id : r->job.id, param);
         params_put(param, VM_PARAM(image_check), "%s",
-                   o != NULL && o->kind == OP_START && (o->phase & START_CONFIRMED) != 0 ? "confirmed"
-                   : vm->images.record == NULL                                           ? "first"
-                                                                                         : "start");
+                   confirmed                   ? "confirmed"
+                   : vm->images.record == NULL ? "first"
+                                               : "start");
         params_put(param, VM_PARAM(images_sealed), "%d", vm->images.sealed && vm->images.launches == 1);
     } else if (images_job_could_destroy_last_copy(st, vm, r->job.kind, self)) {
         params_put(param, VM_PARAM(image_check), "guard");
@@ -545,6 +607,7 @@ static void (*const put_by_kind[JOB_KINDS])(struct vm_call *c) = {
     [JOB_MIRROR] = put_disk_copy_params,
     [JOB_COPY] = put_disk_copy_params,
     [JOB_MAKE_DISKS] = put_target_disk_access_params,
+    [JOB_CHANGE_DISKS] = put_disk_change_params,
 };
 
 int job_run_vm_agent(struct jobs *js, struct run *r)
@@ -570,7 +633,8 @@ int job_run_vm_agent(struct jobs *js, struct run *r)
     if (put_by_kind[r->job.kind] != NULL) {
         put_by_kind[r->job.kind](&c);
     }
-    if (list_files_to_move_or_delete(c.st, r, vm, &paths)) {
+    if (list_files_to_move_or_delete(c.st, r, vm, &paths) ||
+        list_files_of_removed_vm(find_disk_change(c.st, &r->job), vm, &paths)) {
         c.spec.paths = (const char *)paths.data;
     }
     if (list_images_to_check(js, r, vm, &images, &c.param)) {

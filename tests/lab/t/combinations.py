@@ -5,6 +5,7 @@ restart, and no file may be left over, missing or unreadable for QEMU. A pair in
 anything changes, also by the dry run."""
 
 import contextlib
+import copy
 import fnmatch
 import functools
 import html
@@ -54,6 +55,12 @@ REFUSED = {
     "no-disk:*quick": "no volume would hold the saved state",
     "no-disk:backup": "there is nothing to copy",
     "no-disk:*storage*": "nothing can move",
+    "no-disk:resize*": "there is no disk",
+    "no-disk:disk-add": "no volume is the default",
+    "saved*:snapshot": "the saved state is valid only with unchanged disks",
+    "saved*:resize": "the saved state is valid only with unchanged disks",
+    **{f"{shape}:*snapshot*": "only qcow2 files hold snapshots" for shape in (
+        "raw", "two-volumes", "*cd", "floppy", "empty-drive", "read-only-disk", "boot-files", "serial-log", "no-disk")},
 }
 
 
@@ -211,6 +218,57 @@ def edit(vm):
         vm.stop()
 
 
+def snapshot_and_revert(vm):
+    """A stopped VM is started for the write in between."""
+    state, contents = vm.state, copy.deepcopy(vm.contents)
+    command(vm, "vm", "snapshot", "add", vm.name, "mine")
+    if state != "running":
+        vm.start()
+    vm.write("write -P 51 1M 200k", 1 << 20, bytes([51]) * (200 << 10))
+    if state == "stopped":
+        vm.stop()
+    command(vm, "vm", "snapshot", "revert", vm.name, "mine")
+    command(vm, "vm", "snapshot", "remove", vm.name, "mine")
+    vm.contents, vm.state = contents, "stopped" if state == "stopped" else "restarted"
+    vm.node = vm.show()["node"] or vm.node
+
+
+def resize(vm):
+    command(vm, "vm", "disk", "resize", vm.name, "vda", "+2M")
+    vm.contents["vda"] += bytes(2 << 20)
+
+
+def add_disk(vm):
+    command(vm, "vm", "disk", "add", vm.name, "6M")
+    target = f"vd{'abcdef'[sum(target.startswith('vd') for target in vm.contents)]}"
+    if vm.state == "saved":  # the saved state has no such disk
+        vm.start()
+    vm.stop()
+    # The test finds a drive by its alias.
+    text = re.sub(f"<target dev=.{target}. bus=.virtio./>", rf"\g<0><alias name='ua-{target}'/>", vm.definition())
+    vm.host.file("/run/edit.xml").write_text(text, "utf-8")
+    command(vm, "vm", "edit", vm.name, "--file", "/run/edit.xml", dry_run=False)
+    vm.contents[target] = bytearray(6 << 20)
+    vm.writable.append(target)
+
+
+def remove_with_disks(vm):
+    """Another VM of that name takes its place, so that the checks afterwards show what was left or lost."""
+    vm.stop()
+    command(vm, "vm", "remove", vm.name, "--disks")
+    kept = re.findall(r"(?:keeps|kept) '(.*?)'[,:]", vm.told)
+    check(all(os.path.lexists(vm.host.file(path)) for path in kept), f"deleted all the same:\n{vm.told}")
+    check(not [path for path in vm.site.files() if "/firmware/" in path] or "deleted 0 of" in vm.told, "firmware is left")
+    for path in ("console.log", "real.qcow2"):  # no disks of the definition
+        vm.host.file(f"{vm.directory}/{path}").unlink(missing_ok=True)
+    for path in set(kept) - set(vm.foreign):
+        vm.host.file(path).unlink()
+    foreign, others = vm.foreign, vm.others
+    vm.__init__(vm.site, vm.name, vm.volume, vm.node)
+    vm.foreign, vm.others = foreign, others
+    vm.add()
+
+
 def export_and_apply(vm):
     def export():
         return vm.host.run("clusterctl", "config", "export").stdout
@@ -244,6 +302,13 @@ OPERATIONS = {
     "volume-drain-stopped": ("vol1", stopped(drain_volume)),
     "backup": ("vol1", back_up_and_restore),
     "edit": ("vol1", edit),
+    "snapshot": ("vol1", snapshot_and_revert),
+    "snapshot-stopped": ("vol1", stopped(snapshot_and_revert)),
+    "exclusive-snapshot": (exclusive.NAME, stopped(snapshot_and_revert)),
+    "resize": ("vol1", resize),
+    "resize-stopped": ("vol1", stopped(resize)),
+    "disk-add": ("vol1", add_disk),
+    "remove-disks": ("vol1", remove_with_disks),
     "export": ("vol1", export_and_apply),
     "external": ("vol1", leave_and_return),
     "replica": ("vol1", replicate),

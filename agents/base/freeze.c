@@ -1,0 +1,144 @@
+#include "base/freeze.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/files.h"
+#include "base/ocf.h"
+#include "base/qemu.h"
+#include "base/virt.h"
+#include "common/rc.h"
+
+#define LOCKS        "/run/clusterd/freezes"
+#define LOCK_MS      2000
+#define FREEZE_MS    10000 /* timeout for a freeze; guest applications might need time to flush */
+#define HOLD_MS      5000
+#define THAW_MS      (24L * 3600 * 1000)
+#define PAUSE_MAX_MS 5000
+
+enum { SAID_FD = 3, UNTIL_FD };
+
+/* Closes all descriptors except the two pipes to the caller, `result_fd` and `thaw_request_fd`, which become
+ * SAID_FD and UNTIL_FD. The process that freezes the guest can outlive the caller, so it must not keep the
+ * caller's locks and other pipes open. */
+static bool close_other_fds(int result_fd, int thaw_request_fd)
+{
+    int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+    int fds[] = {null, null, null, result_fd, thaw_request_fd};
+
+    for (int i = 0; i <= UNTIL_FD; i++) {
+        fds[i] = fcntl(fds[i], F_DUPFD, UNTIL_FD + 1);
+    }
+    for (int i = 0; i <= UNTIL_FD; i++) {
+        if (dup2(fds[i], i) < 0) {
+            return false;
+        }
+    }
+    (void)close_range(UNTIL_FD + 1, ~0U, 0);
+    return true;
+}
+
+/* Opens a new libvirt connection for each attempt, because libvirtd might have restarted. */
+static bool thaw_guest(const char *uuid)
+{
+    virConnectPtr conn;
+    virDomainPtr dom;
+    bool thawed = false;
+
+    if (virt_open("qemu:///system", false, &conn, NULL) != RC_OK) {
+        return false;
+    }
+    if (virt_find(conn, uuid, &dom) == 1) {
+        thawed = virDomainFSThaw(dom, NULL, 0, 0) >= 0;
+        (void)virDomainFree(dom);
+    }
+    (void)virConnectClose(conn);
+    return thawed;
+}
+
+static void retry_thawing_guest(const char *uuid)
+{
+    long until = ocf_now_ms() + THAW_MS, pause_ms = 500;
+
+    while (!thaw_guest(uuid) && qemu_find(uuid) != 0 && ocf_now_ms() < until) {
+        ocf_sleep_ms(pause_ms);
+        pause_ms = pause_ms * 2 < PAUSE_MAX_MS ? pause_ms * 2 : PAUSE_MAX_MS;
+    }
+}
+
+/* Runs in its own process: freezes the guest's file systems, writes the result to the pipe `result_fd`, and
+ * thaws them when the pipe `thaw_request_fd` closes or after HOLD_MS. A per-VM lock keeps a delayed thaw from
+ * undoing the next freeze. */
+static void freeze_and_thaw_guest(const char *uuid, int result_fd, int thaw_request_fd)
+{
+    struct pollfd end = {.fd = UNTIL_FD, .events = POLLIN};
+    virConnectPtr conn;
+    virDomainPtr dom;
+    bool held, refused;
+
+    (void)setsid();
+    (void)signal(SIGTERM, SIG_IGN);
+    (void)signal(SIGPIPE, SIG_IGN);
+    if (!close_other_fds(result_fd, thaw_request_fd) || lock_take(LOCKS, uuid, LOCK_MS, NULL) < 0 ||
+        virt_open("qemu:///system", false, &conn, NULL) != RC_OK || virt_find(conn, uuid, &dom) != 1) {
+        _exit(1);
+    }
+    held = virDomainFSFreeze(dom, NULL, 0, 0) >= 0;
+    refused = !held && guest_agent_failure(virGetLastError()) == GUEST_AGENT_REFUSED;
+    if (write(SAID_FD, held ? "y" : "n", 1) == 1 && held) {
+        (void)poll(&end, 1, HOLD_MS);
+    }
+    /* Thaw even after an error: some file systems might be frozen, and a freeze request that timed out
+     * might still take effect. */
+    if (virDomainFSThaw(dom, NULL, 0, 0) < 0 &&
+        !(refused && guest_agent_failure(virGetLastError()) == GUEST_AGENT_REFUSED)) {
+        retry_thawing_guest(uuid);
+    }
+    _exit(0);
+}
+
+static void start_guest_freeze_process(struct freeze *f)
+{
+    int said[2], until[2];
+    struct pollfd heard;
+    char word = 'n';
+
+    if (pipe(said) < 0) {
+        return;
+    }
+    if (pipe(until) < 0) {
+        (void)close(said[0]);
+        (void)close(said[1]);
+        return;
+    }
+    f->pid = fork();
+    if (f->pid == 0) {
+        (void)close(said[0]);
+        (void)close(until[1]);
+        freeze_and_thaw_guest(f->uuid, said[1], until[0]);
+    }
+    (void)close(said[1]);
+    (void)close(until[0]);
+    f->until = until[1];
+    heard = (struct pollfd){.fd = said[0], .events = POLLIN};
+    f->held = f->pid > 0 && poll(&heard, 1, FREEZE_MS) == 1 && read(said[0], &word, 1) == 1 && word == 'y';
+    (void)close(said[0]);
+}
+
+void freeze_or_thaw_guest(void *ctx, bool should_freeze)
+{
+    struct freeze *f = ctx;
+
+    if (should_freeze) {
+        f->held = false;
+        f->pid = -1;
+        start_guest_freeze_process(f);
+    } else if (f->pid > 0) {
+        (void)close(f->until);
+        (void)waitpid(f->pid, NULL, WNOHANG); /* do not block: the guest agent may hang */
+        f->pid = -1;
+    }
+}

@@ -1,0 +1,5 @@
+agents_VirtualMachine_SOURCES += \
+	agents/change/change.c agents/change/change.h \
+	agents/change/qcow2_tool.c \
+	agents/change/resize.c \
+	agents/change/snapshot.c

@@ -1,0 +1,131 @@
+/* change.c - the action `change_disks`: runs one change to the disks of a running or stopped VM (D15). */
+#include "change/change.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "common/units.h"
+#include "domain/snapshot.h"
+#include "vm/images.h"
+#include "volume/imagelock.h"
+#include "volume/volume.h"
+
+int change_check_space(const char *path, struct err *e)
+{
+    unsigned long long available = 0;
+    int rc = volume_check_space(path, 0, &available);
+
+    if (rc == RC_REFUSED) {
+        (void)err_set(e, rc, "the volume of '%s' has only %s free", path, size_text(available).text);
+        err_hint(e, "free some space on the volume");
+    } else if (rc != RC_OK) {
+        (void)err_set(e, rc, "cannot access '%s': %s", path, strerror(errno));
+    }
+    return rc;
+}
+
+int change_begin(struct change *c)
+{
+    for (size_t i = 0; c->dom == NULL && i < c->d->n_disks; i++) {
+        if (disk_is_writable_image(&c->d->disks[i]) &&
+            imagelock_wait_until_unused(c->d->disks[i].source, c->e) != RC_OK) {
+            return c->e->rc;
+        }
+    }
+    if (c->dom == NULL && images_check_before_vm_start() != OCF_SUCCESS) {
+        return OCF_ERR_GENERIC; /* the reason is printed */
+    }
+    if (bounded_cancelled()) {
+        return err_set(c->e, RC_FAILED, "the change was cancelled");
+    }
+    c->has_begun = true;
+    return RC_OK;
+}
+
+static int check_vm_is_idle(const struct change *c)
+{
+    virDomainJobInfo job;
+
+    if (c->dom == NULL) {
+        return vm_is_gone(c->conn) == 1
+                   ? RC_OK
+                   : err_set(c->e, RC_BUSY,
+                             "the VM may have a QEMU process that libvirt does not manage (S1)");
+    }
+    if (virt_state(c->dom) != VIRT_RUNNING && virt_state(c->dom) != VIRT_PAUSED) {
+        return err_set(c->e, RC_BUSY, "the VM is %s", virt_state_word(virt_state(c->dom)));
+    }
+    if (virDomainGetJobInfo(c->dom, &job) == 0 && job.type != VIR_DOMAIN_JOB_NONE) {
+        return err_set(c->e, RC_BUSY, "another program's libvirt job, such as a backup, is using the VM");
+    }
+    return RC_OK;
+}
+
+static int run_change(struct change *c)
+{
+    static const struct {
+        const char *key;
+        int (*run)(struct change *c);
+    } changes[] = {{"snapshot-add", change_add_snapshot},
+                   {"snapshot-revert", change_revert_to_snapshot},
+                   {"snapshot-remove", change_remove_snapshot},
+                   {"resize", change_resize_disk}};
+
+    for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) {
+        if (strcmp(changes[i].key, ocf_get("change")) == 0) {
+            return changes[i].run(c);
+        }
+    }
+    return err_set(c->e, RC_USAGE, "'%s' is not a known change", ocf_get("change"));
+}
+
+/* A backup or replication gives up its capture of the disks when it sees the VM's lock. Waits for that. */
+static int take_capture_lock(const struct change *c)
+{
+    int fd = lock_take(VM_CAPTURE_LOCKS, vm.uuid, VM_CAPTURE_WAIT_MS, c->e);
+
+    if (fd < 0) {
+        err_wrap(c->e, "a backup or replication is still reading the disks");
+    }
+    return fd;
+}
+
+static int change_disks(struct action *a)
+{
+    struct change c = {.conn = a->conn,
+                       .dom = a->dom,
+                       .d = a->dom != NULL ? &a->live : &vm.domain,
+                       .name = ocf_get("change_name"),
+                       .e = &a->error};
+    AUTO_CLOSE int capture = take_capture_lock(&c);
+    int rc = capture >= 0 ? check_vm_is_idle(&c) : capture;
+
+    action_pass_lock_to_programs();
+    rc = rc == RC_OK ? run_change(&c) : rc;
+    if (rc != RC_OK && !c.has_begun) {
+        ocf_say("begun: no");
+    } else if (rc == RC_OK && c.dom != NULL) {
+        ocf_say("state: %s", virt_state_word(virt_state(c.dom)));
+    } else if (rc == RC_OK) {
+        vm_say_gone(c.conn);
+    }
+    return rc;
+}
+
+static int report_nothing_changed(struct action *a, enum action_unmet what)
+{
+    ocf_say("begun: no");
+    return action_report_unmet_precondition(a, what);
+}
+
+const struct action_row action_change_disks = {
+    .name = "change_disks",
+    .timeout_s = 600,
+    .description =
+        "adds, reverts to or removes an internal snapshot of the VM's disks and firmware state, or "
+        "enlarges a disk. A revert powers a running VM off.",
+    .needs = NEEDS_DEFINITION | NEEDS_LOCK | NEEDS_LIVE_XML,
+    .params = {"change", "change_name"},
+    .unmet = report_nothing_changed,
+    .run = change_disks,
+};

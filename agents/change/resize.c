@@ -1,0 +1,165 @@
+/* resize.c - enlarges a disk of a running or stopped VM. */
+#include "change/change.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/program.h"
+#include "common/units.h"
+#include "disk/image_set.h"
+#include "domain/snapshot.h"
+#include "move/target.h"
+#include "volume/lvm.h"
+#include "volume/volume.h"
+
+#define SECTOR   512
+#define SIZE_TOP (UINT64_C(1) << 53)
+
+struct resize {
+    struct change *c;
+    const struct domain_disk *disk;
+    const struct target_driver *driver;
+    bool is_file, is_logical_volume;
+    uint64_t old_size, new_size;
+};
+
+static int read_size(struct resize *r)
+{
+    virDomainBlockInfo info;
+    uint64_t bytes = 0;
+
+    /* A directory of LUNs has paths of the same form, but LVM does not know them. */
+    r->is_logical_volume = lvm_is_volume_path(r->disk->source) &&
+                           lvm_volume_get_size(r->disk->source, &bytes, NULL) == RC_OK && bytes > 0;
+    if (r->c->dom != NULL) {
+        if (virDomainGetBlockInfo(r->c->dom, r->disk->target, &info, 0) < 0) {
+            return err_set(r->c->e, RC_FAILED, "cannot get the size of disk %s: %s", r->disk->target,
+                           virt_why());
+        }
+        r->old_size = info.capacity;
+        return RC_OK;
+    }
+    r->old_size = bytes;
+    return r->is_logical_volume ? RC_OK
+                                : target_get_virtual_size(r->disk->source, (struct slice){0, 0},
+                                                          image_format(r->disk), &r->old_size, r->c->e);
+}
+
+static int compute_new_size(struct resize *r)
+{
+    const char *text = ocf_get("size");
+    uint64_t bytes = strtoull(text, NULL, 10);
+
+    if (bytes == 0 || bytes > SIZE_TOP) {
+        return err_set(r->c->e, RC_USAGE, "'%s' is not a valid size", text);
+    }
+    r->new_size = ((text[0] == '+' ? r->old_size : 0) + bytes + SECTOR - 1) / SECTOR * SECTOR;
+    if (r->new_size < r->old_size) {
+        return err_set(r->c->e, RC_REFUSED, "disk %s has %s, and shrinking it to %s would destroy data",
+                       r->disk->target, size_text(r->old_size).text, size_text(r->new_size).text);
+    }
+    return RC_OK;
+}
+
+/* Whether the cluster can enlarge the storage. A LUN must have been enlarged by its administrator. */
+static bool storage_can_grow(const struct resize *r)
+{
+    return r->is_file || r->is_logical_volume || strncmp(r->disk->source, "rbd:", 4) == 0;
+}
+
+static int check_space(const struct resize *r)
+{
+    if (r->is_file) {
+        return change_check_space(r->disk->source, r->c->e);
+    }
+    return storage_can_grow(r)
+               ? r->driver->check_space(r->disk->source, r->new_size - r->old_size, 0, r->c->e)
+               : RC_OK;
+}
+
+/* A logical volume grows by whole extents, and the guest gets all of it. */
+static int grow_logical_volume(struct resize *r)
+{
+    int rc = r->driver->grow(r->disk->source, r->new_size, r->c->e);
+
+    return rc == RC_OK ? lvm_volume_get_size(r->disk->source, &r->new_size, r->c->e) : rc;
+}
+
+static int resize_in_qemu(const struct resize *r)
+{
+    if (virDomainBlockResize(r->c->dom, r->disk->target, r->new_size, VIR_DOMAIN_BLOCK_RESIZE_BYTES) < 0) {
+        return err_set(r->c->e, RC_FAILED, "%s", virt_why());
+    }
+    return RC_OK;
+}
+
+static int resize_with_qemu_img(const struct resize *r)
+{
+    AUTO_FREE char *image = target_build_qemu_filename(r->disk->source, (struct slice){0, 0}, r->c->e);
+    const char *format = image_format(r->disk);
+    char size[24];
+    const char *const args[] = {"qemu-img", "resize", "-q", "-f", format, image, size, NULL};
+
+    /* QEMU refuses to resize an image with an inconsistent bitmap, which is useless anyway. */
+    if (image == NULL ||
+        (strcmp(format, "qcow2") == 0 && qcow2_remove_bitmaps(image, true, r->c->e) != RC_OK)) {
+        return r->c->e->rc;
+    }
+    (void)snprintf(size, sizeof size, "%" PRIu64, r->new_size);
+    return program_run(args, r->c->e);
+}
+
+static int resize(struct resize *r)
+{
+    int rc = r->is_logical_volume ? grow_logical_volume(r) : RC_OK;
+
+    if (rc == RC_OK && r->c->dom != NULL) {
+        rc = resize_in_qemu(r);
+    } else if (rc == RC_OK && !r->is_logical_volume) {
+        rc = resize_with_qemu_img(r);
+    }
+    if (rc != RC_OK && !storage_can_grow(r)) {
+        err_hint(r->c->e, "first enlarge the LUN or export on its storage, and rescan it on every node");
+    }
+    return rc;
+}
+
+static void print_summary(const struct resize *r)
+{
+    unsigned long long available = 0;
+    bool overcommits = r->is_file && volume_check_space(r->disk->source, r->new_size - r->old_size,
+                                                        &available) == RC_REFUSED;
+
+    ocf_say(
+        "summary: disk %s grew from %s to %s%s%s%s; now enlarge its partition and file system in the guest",
+        r->disk->target, size_text(r->old_size).text, size_text(r->new_size).text,
+        overcommits ? ", although its volume has only " : "", overcommits ? size_text(available).text : "",
+        overcommits ? " free" : "");
+}
+
+int change_resize_disk(struct change *c)
+{
+    struct resize r = {.c = c, .disk = disk_find_resizable(c->d, c->name, c->e)};
+    int rc;
+
+    if (r.disk == NULL) {
+        return c->e->rc;
+    }
+    r.driver = target_find_driver_for_disk(r.disk->source);
+    r.is_file = strcmp(r.disk->type, "file") == 0;
+    rc = read_size(&r);
+    rc = rc == RC_OK ? compute_new_size(&r) : rc;
+    if (rc == RC_OK && r.new_size == r.old_size) {
+        ocf_say("summary: disk %s already has %s", r.disk->target, size_text(r.old_size).text);
+        return RC_OK;
+    }
+    rc = rc == RC_OK ? check_space(&r) : rc;
+    rc = rc == RC_OK ? change_begin(c) : rc;
+    rc = rc == RC_OK ? resize(&r) : rc;
+    if (rc == RC_OK) {
+        print_summary(&r);
+    }
+    return rc;
+}

@@ -1,0 +1,547 @@
+/*
+ * snapshot.c - adds, reverts to and removes internal snapshots of a VM's disks and firmware state.
+ *
+ * QEMU or qemu-img does the work, because libvirt refuses such snapshots for UEFI and does not know a stopped
+ * VM. The metadata is edited in its file (vm/snapshots.h), and a running VM's libvirt then loads it again.
+ *
+ * The metadata is written first and deleted last. So what a crash leaves behind is listed, and can be
+ * removed. A revert refuses a snapshot that one of the disks lacks.
+ */
+#include "change/change.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/freeze.h"
+#include "base/qmp.h"
+#include "common/json_access.h"
+#include "disk/image.h"
+#include "domain/snapshot.h"
+#include "domain/xml_read.h"
+#include "vm/definition.h"
+#include "vm/firmware.h"
+#include "vm/snapshot_file.h"
+#include "vm/snapshots.h"
+#include "vm/tpm.h"
+
+#define END_MS 30000 /* for QEMU to exit after libvirt has powered the VM off */
+
+struct snapshot_change {
+    struct change *c;
+    char path[PATH_MAX];               /* of the metadata */
+    char firmware[FIRMWARE_PATH_SIZE]; /* the firmware directory; "" if the VM has no firmware state */
+    struct snapshot_list list;         /* all snapshots and checkpoints */
+    struct snapshot snapshot;          /* the named one; its tree is NULL if the list lacks it */
+    const struct domain_disk *disk[DOMAIN_DISKS_MAX]; /* the writable qcow2 files */
+    char id[DOMAIN_DISKS_MAX][SNAPSHOT_ID_SIZE];      /* of the snapshot in each of them; "" if it lacks it */
+    size_t disks;
+};
+
+/* ---- reading the current state ---- */
+
+static int find_snapshot_in_disks(struct snapshot_change *s)
+{
+    const struct domain *d = s->c->d;
+    int rc = RC_OK;
+
+    s->disks = 0;
+    for (size_t i = 0; i < d->n_disks && s->disks < DOMAIN_DISKS_MAX && rc == RC_OK; i++) {
+        const struct domain_disk *disk = &d->disks[i];
+
+        if (disk_is_writable_image(disk) && strcmp(disk->type, "file") == 0 &&
+            strcmp(disk->format, "qcow2") == 0) {
+            s->disk[s->disks] = disk;
+            rc = qcow2_find_snapshot(disk->source, s->c->name, s->id[s->disks++], s->c->e);
+        }
+    }
+    return rc;
+}
+
+static bool any_disk_has_snapshot(const struct snapshot_change *s)
+{
+    for (size_t i = 0; i < s->disks; i++) {
+        if (s->id[i][0] != '\0') {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct snapshot_list_item *find_item(const struct snapshot_change *s)
+{
+    return snapshot_list_find(&s->list, KIND_SNAPSHOT, s->c->name);
+}
+
+static int read_state(struct snapshot_change *s)
+{
+    struct err *e = s->c->e;
+    int rc;
+
+    if (!snapshots_file_path(&vm.domain, ocf_get("volume_dir"), s->path)) {
+        return err_set(e, RC_REFUSED, "none of the VM's disks is a file on a cluster volume");
+    }
+    if (!firmware_dir_of(&vm.domain, s->firmware) || strchr(s->c->name, '/') != NULL) {
+        s->firmware[0] = '\0';
+    }
+    snapshots_refresh_file(s->path);
+    rc = s->c->dom != NULL ? snapshots_save_and_unload(s->c->dom, e)
+                           : snapshots_commit_moved_metadata(s->path, &vm.domain, e);
+    rc = rc == RC_OK ? snapshots_read_metadata(s->path, &vm.domain, &s->list, e) : rc;
+    if (rc == RC_OK && find_item(s) != NULL) {
+        rc = snapshot_parse(find_item(s)->xml, &s->snapshot, e);
+    }
+    return rc == RC_OK ? find_snapshot_in_disks(s) : rc;
+}
+
+static int with_snapshots(struct change *c, int (*run)(struct snapshot_change *s))
+{
+    static struct snapshot_change s;
+    int rc;
+
+    s.c = c;
+    rc = read_state(&s);
+    rc = rc == RC_OK ? run(&s) : rc;
+    if (c->dom != NULL) {
+        snapshots_reload_into_libvirt(c->dom);
+        snapshots_sync_and_report(c->dom);
+    }
+    snapshot_list_fini(&s.list);
+    snapshot_fini(&s.snapshot);
+    return rc;
+}
+
+static int refuse_unknown_snapshot(const struct change *c)
+{
+    (void)err_set(c->e, RC_NOT_FOUND, "the VM has no snapshot '%s'", c->name);
+    err_hint(c->e, "list the snapshots: clusterctl vm snapshot list %s", vm.name);
+    return RC_NOT_FOUND;
+}
+
+static int refuse_external_snapshot(const struct change *c)
+{
+    (void)err_set(c->e, RC_REFUSED, "snapshot '%s' is an external snapshot, which only libvirt manages",
+                  c->name);
+    err_hint(c->e, "use virsh blockcommit and virsh snapshot-delete on the VM's node");
+    return RC_REFUSED;
+}
+
+/* ---- the metadata ---- */
+
+static const char *current_snapshot_name(const struct snapshot_list *list)
+{
+    for (size_t i = 0; i < list->n; i++) {
+        if (list->item[i].kind == KIND_SNAPSHOT && list->item[i].current) {
+            return list->item[i].name;
+        }
+    }
+    return "";
+}
+
+static void set_current_snapshot(struct snapshot_list *list, const char *name)
+{
+    for (size_t i = 0; i < list->n; i++) {
+        list->item[i].current = list->item[i].kind == KIND_SNAPSHOT && strcmp(list->item[i].name, name) == 0;
+    }
+}
+
+static int add_to_metadata(struct snapshot_change *s)
+{
+    const struct change *c = s->c;
+    AUTO_FREE char *xml = snapshot_build_xml(c->d, &vm.domain, c->name, ocf_get("description"),
+                                             current_snapshot_name(&s->list), (int64_t)time(NULL) * 1000);
+
+    if (xml == NULL || snapshot_list_add(&s->list, KIND_SNAPSHOT, c->name, xml) == NULL) {
+        return err_set(c->e, RC_NO_MEMORY, "out of memory, or the VM has too many snapshots");
+    }
+    set_current_snapshot(&s->list, c->name);
+    return snapshot_parse(xml, &s->snapshot, c->e) == RC_OK
+               ? snapshots_write_metadata(s->path, &s->list, c->e)
+               : c->e->rc;
+}
+
+static int give_to_grandparent(struct snapshot_list_item *item, const struct snapshot *removed, struct err *e)
+{
+    CLEANUP(snapshot_fini) struct snapshot child = {.tree = NULL};
+    int rc = snapshot_parse(item->xml, &child, e);
+    char *xml;
+
+    if (rc != RC_OK || strcmp(child.parent, removed->name) != 0) {
+        return rc;
+    }
+    xml = snapshot_change_parent(&child, removed->parent);
+    if (xml == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    free(item->xml);
+    item->xml = xml;
+    return RC_OK;
+}
+
+static int remove_from_metadata(struct snapshot_change *s, struct err *e)
+{
+    struct snapshot_list_item *item = find_item(s);
+    int rc = RC_OK;
+
+    if (item == NULL || s->snapshot.tree == NULL) {
+        return RC_OK;
+    }
+    if (item->current) {
+        set_current_snapshot(&s->list, s->snapshot.parent);
+    }
+    snapshot_list_remove(&s->list, item);
+    for (size_t i = 0; i < s->list.n && rc == RC_OK; i++) {
+        rc = s->list.item[i].kind == KIND_SNAPSHOT ? give_to_grandparent(&s->list.item[i], &s->snapshot, e)
+                                                   : rc;
+    }
+    return rc == RC_OK ? snapshots_write_metadata(s->path, &s->list, e) : rc;
+}
+
+static unsigned drop_checkpoints(struct snapshot_list *list)
+{
+    unsigned dropped = 0;
+
+    for (size_t i = list->n; i-- > 0;) {
+        if (list->item[i].kind == KIND_CHECKPOINT) {
+            snapshot_list_remove(list, &list->item[i]);
+            dropped++;
+        }
+    }
+    return dropped;
+}
+
+/* ---- the disks of a running VM ---- */
+
+/* Builds the arguments that name the snapshot of one disk. Returns NULL after an error. */
+static struct json_object *build_qmp_arguments(const struct qmp *q, const struct domain_disk *disk,
+                                               const char *name, struct err *e)
+{
+    xmlNode *element = xml_child(disk->node, "alias", true);
+    AUTO_XML_TEXT xmlChar *alias = element != NULL ? xmlGetNoNsProp(element, (const xmlChar *)"name") : NULL;
+    AUTO_JSON struct json_object *blocks = NULL;
+    struct json_object *image;
+
+    if (qmp_call(q, "query-block", NULL, &blocks, e) != RC_OK) {
+        return NULL;
+    }
+    image = alias != NULL ? qmp_find_inserted_image(blocks, (const char *)alias) : NULL;
+    if (image == NULL) {
+        (void)err_set(e, RC_NOT_FOUND, "the VM's QEMU process does not report a disk named %s", disk->target);
+        return NULL;
+    }
+    return qmp_build_object("device:s name:s", qmp_get_member_text(image, "node-name"), name);
+}
+
+static bool guest_agent_is_usable(const struct change *c)
+{
+    return virt_state(c->dom) == VIRT_RUNNING && strstr(c->d->xml, GUEST_AGENT_CONNECTED) != NULL;
+}
+
+/* One transaction takes the snapshot of all disks at the same instant, or of none. */
+static int snapshot_running_disks(const struct snapshot_change *s, bool *quiesced)
+{
+    const struct change *c = s->c;
+    AUTO_JSON struct json_object *actions = json_object_new_array();
+    struct freeze freeze = {.uuid = vm.uuid, .pid = -1};
+    struct qmp q;
+    int rc;
+
+    qmp_init_for_domain(&q, c->dom);
+    for (size_t i = 0; i < s->disks; i++) {
+        struct json_object *args = build_qmp_arguments(&q, s->disk[i], c->name, c->e);
+
+        if (args == NULL) {
+            return c->e->rc;
+        }
+        append_json(actions, qmp_build_transaction_action("blockdev-snapshot-internal-sync", args));
+    }
+    if (guest_agent_is_usable(c)) {
+        freeze_or_thaw_guest(&freeze, true);
+    }
+    rc = qmp_call(&q, "transaction", qmp_build_object("actions:o", json_object_get(actions)), NULL, c->e);
+    freeze_or_thaw_guest(&freeze, false);
+    *quiesced = freeze.held;
+    return rc;
+}
+
+static int delete_from_running_disk(const struct change *c, const struct domain_disk *disk, struct err *e)
+{
+    struct json_object *args;
+    struct qmp q;
+
+    qmp_init_for_domain(&q, c->dom);
+    args = build_qmp_arguments(&q, disk, c->name, e);
+    return args != NULL ? qmp_call(&q, "blockdev-snapshot-delete-internal-sync", args, NULL, e) : e->rc;
+}
+
+/* ---- remove ---- */
+
+static int delete_snapshot(struct snapshot_change *s, struct err *e)
+{
+    const struct change *c = s->c;
+    int rc = RC_OK;
+
+    for (size_t i = 0; i < s->disks && rc == RC_OK; i++) {
+        if (s->id[i][0] != '\0') {
+            rc = c->dom != NULL ? delete_from_running_disk(c, s->disk[i], e)
+                                : qcow2_run_snapshot_command(s->disk[i]->source, "-d", c->name, e);
+        }
+    }
+    if (rc == RC_OK && s->firmware[0] != '\0') {
+        firmware_snapshot_remove(s->firmware, c->name);
+    }
+    return rc == RC_OK ? remove_from_metadata(s, e) : rc;
+}
+
+static int remove_snapshot(struct snapshot_change *s)
+{
+    int rc;
+
+    if (s->snapshot.tree == NULL && !any_disk_has_snapshot(s)) {
+        return refuse_unknown_snapshot(s->c);
+    }
+    rc = s->snapshot.is_external ? refuse_external_snapshot(s->c) : change_begin(s->c);
+    rc = rc == RC_OK ? delete_snapshot(s, s->c->e) : rc;
+    if (rc == RC_OK) {
+        ocf_say("summary: removed snapshot '%s'", s->c->name);
+    }
+    return rc;
+}
+
+int change_remove_snapshot(struct change *c)
+{
+    return with_snapshots(c, remove_snapshot);
+}
+
+/* ---- add ---- */
+
+static int check_firmware_is_on_volume(const struct change *c)
+{
+    if (!firmware_is_host_local(&vm.domain)) {
+        return RC_OK;
+    }
+    (void)err_set(c->e, RC_REFUSED, "the VM's UEFI variables or TPM state are still on this host's own disk");
+    err_hint(c->e,
+             "a restart moves them to the VM's volume: clusterctl vm stop %s; then: clusterctl vm start %s",
+             vm.name, vm.name);
+    return RC_REFUSED;
+}
+
+static int check_image_takes_snapshots(const struct domain_disk *disk, struct err *e)
+{
+    struct qcow2 header;
+    int rc = qcow2_read_header(disk->source, &header, e);
+
+    if (rc == RC_OK && (header.encrypted || header.data_file)) {
+        return err_set(e, RC_REFUSED, "the image of disk %s %s, so the cluster cannot take snapshots of it",
+                       disk->target, header.encrypted ? "is encrypted" : "has an external data file");
+    }
+    return rc == RC_OK ? change_check_space(disk->source, e) : rc;
+}
+
+static int check_snapshot_can_be_added(const struct snapshot_change *s)
+{
+    const struct change *c = s->c;
+    int rc = snapshot_check_domain(c->d, c->e);
+
+    if (rc == RC_OK && (s->snapshot.tree != NULL || any_disk_has_snapshot(s))) {
+        (void)err_set(c->e, RC_REFUSED, "snapshot '%s' already exists", c->name);
+        err_hint(c->e, "choose another name, or remove it: clusterctl vm snapshot remove %s %s", vm.name,
+                 c->name);
+        return RC_REFUSED;
+    }
+    for (size_t i = 0; i < s->disks && rc == RC_OK; i++) {
+        rc = check_image_takes_snapshots(s->disk[i], c->e);
+    }
+    return rc == RC_OK ? check_firmware_is_on_volume(c) : rc;
+}
+
+static int take_snapshot(struct snapshot_change *s, bool *quiesced)
+{
+    const struct change *c = s->c;
+    int rc = add_to_metadata(s);
+
+    rc = rc == RC_OK && s->firmware[0] != '\0' ? firmware_snapshot_add(s->firmware, c->name, c->e) : rc;
+    if (rc == RC_OK && c->dom != NULL) {
+        return snapshot_running_disks(s, quiesced);
+    }
+    for (size_t i = 0; i < s->disks && rc == RC_OK; i++) {
+        rc = qcow2_run_snapshot_command(s->disk[i]->source, "-c", c->name, c->e);
+    }
+    return rc;
+}
+
+static void undo_failed_snapshot(struct snapshot_change *s)
+{
+    struct err cause = *s->c->e, e = ERR_INIT;
+    bool undone = find_snapshot_in_disks(s) == RC_OK && delete_snapshot(s, &e) == RC_OK;
+
+    *s->c->e = cause;
+    if (!undone) {
+        err_hint(s->c->e, "remove the incomplete snapshot: clusterctl vm snapshot remove %s %s", vm.name,
+                 s->c->name);
+    }
+}
+
+static int add_snapshot(struct snapshot_change *s)
+{
+    bool quiesced = false;
+    int rc = check_snapshot_can_be_added(s);
+
+    rc = rc == RC_OK ? change_begin(s->c) : rc;
+    if (rc != RC_OK) {
+        return rc;
+    }
+    rc = take_snapshot(s, &quiesced);
+    if (rc != RC_OK) {
+        undo_failed_snapshot(s);
+        return rc;
+    }
+    ocf_say("summary: added snapshot '%s' of %zu disk%s%s%s", s->c->name, s->disks, s->disks == 1 ? "" : "s",
+            s->firmware[0] != '\0' ? " and the firmware state" : "",
+            s->c->dom == NULL ? ""
+            : quiesced        ? " (file systems quiesced)"
+                              : " (crash-consistent)");
+    return RC_OK;
+}
+
+int change_add_snapshot(struct change *c)
+{
+    return with_snapshots(c, add_snapshot);
+}
+
+/* ---- revert ---- */
+
+static bool snapshot_contains(const struct snapshot_change *s, size_t disk)
+{
+    return snapshot_has_disk(&s->snapshot, s->disk[disk]->target);
+}
+
+static bool disk_has_snapshot(const struct snapshot_change *s, const struct domain_disk *disk)
+{
+    for (size_t i = 0; i < s->disks; i++) {
+        if (s->disk[i] == disk) {
+            return s->id[i][0] != '\0';
+        }
+    }
+    return false;
+}
+
+static int check_snapshot_is_complete(const struct snapshot_change *s)
+{
+    const struct change *c = s->c;
+    AUTO_FREE char *missing = snapshot_find_missing_disk(&s->snapshot, c->d);
+
+    if (missing != NULL) {
+        (void)err_set(c->e, RC_REFUSED, "snapshot '%s' includes disk %s, which the VM no longer has", c->name,
+                      missing);
+        err_hint(c->e, "attach that disk's image again: clusterctl vm edit %s", vm.name);
+        return RC_REFUSED;
+    }
+    for (size_t i = 0; i < c->d->n_disks; i++) {
+        const struct domain_disk *disk = &c->d->disks[i];
+
+        if (disk->below == 0 && snapshot_has_disk(&s->snapshot, disk->target) &&
+            !disk_has_snapshot(s, disk)) {
+            return err_set(c->e, RC_REFUSED,
+                           "the image of disk %s does not contain snapshot '%s': the snapshot is incomplete, "
+                           "or the image was replaced or has got an overlay",
+                           disk->target, c->name);
+        }
+    }
+    return RC_OK;
+}
+
+static int check_snapshot_can_be_reverted(const struct snapshot_change *s)
+{
+    int rc;
+
+    if (s->snapshot.tree == NULL) {
+        return refuse_unknown_snapshot(s->c);
+    }
+    rc = s->snapshot.is_external ? refuse_external_snapshot(s->c) : check_snapshot_is_complete(s);
+    for (size_t i = 0; i < s->disks && rc == RC_OK; i++) {
+        rc = snapshot_contains(s, i) ? check_image_takes_snapshots(s->disk[i], s->c->e) : RC_OK;
+    }
+    return rc == RC_OK ? check_firmware_is_on_volume(s->c) : rc;
+}
+
+/* A guest shutdown would be pointless for the reverted disks, and a guest that needs a revert often hangs. */
+static int power_off(struct change *c)
+{
+    vm_report_final_changes(c->dom);
+    action_record_stop_in_lock_file();
+    if (virDomainDestroy(c->dom) < 0 || qemu_wait_end(vm.uuid, END_MS) != 0) {
+        return err_set(c->e, RC_FAILED, "cannot power the VM off: %s", virt_why());
+    }
+    c->dom = NULL;
+    tpm_stop_if_unused(vm.uuid);
+    return RC_OK;
+}
+
+/* QEMU would not record the revert in the dirty bitmaps, so the next incremental backup would miss it. They
+ * go first: without them, backups and replicas compare the whole disks. */
+static int forget_tracked_changes(struct snapshot_change *s, unsigned *checkpoints)
+{
+    int rc;
+
+    *checkpoints = drop_checkpoints(&s->list);
+    rc = snapshots_write_metadata(s->path, &s->list, s->c->e);
+    for (size_t i = 0; i < s->disks && rc == RC_OK; i++) {
+        rc = qcow2_remove_bitmaps(s->disk[i]->source, false, s->c->e);
+    }
+    return rc;
+}
+
+static int apply_snapshot(struct snapshot_change *s, bool with_firmware)
+{
+    const struct change *c = s->c;
+    int rc = RC_OK;
+
+    for (size_t i = 0; i < s->disks && rc == RC_OK; i++) {
+        /* By its ID, because qemu-img would take a name that is a number for another snapshot's ID. */
+        rc = snapshot_contains(s, i) ? qcow2_run_snapshot_command(s->disk[i]->source, "-a", s->id[i], c->e)
+                                     : rc;
+    }
+    rc = rc == RC_OK && with_firmware ? firmware_snapshot_revert(s->firmware, c->name, c->e) : rc;
+    set_current_snapshot(&s->list, c->name);
+    return rc == RC_OK ? snapshots_write_metadata(s->path, &s->list, c->e) : rc;
+}
+
+static bool has_disk_outside_snapshot(const struct snapshot_change *s)
+{
+    for (size_t i = 0; i < s->c->d->n_disks; i++) {
+        const struct domain_disk *disk = &s->c->d->disks[i];
+
+        if (disk_is_writable_image(disk) && !snapshot_has_disk(&s->snapshot, disk->target)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int revert_to_snapshot(struct snapshot_change *s)
+{
+    bool with_firmware = s->firmware[0] != '\0' && firmware_has_snapshot(s->firmware, s->c->name);
+    unsigned checkpoints = 0;
+    int rc = check_snapshot_can_be_reverted(s);
+
+    rc = rc == RC_OK ? change_begin(s->c) : rc;
+    rc = rc == RC_OK && s->c->dom != NULL ? power_off(s->c) : rc;
+    rc = rc == RC_OK ? forget_tracked_changes(s, &checkpoints) : rc;
+    rc = rc == RC_OK ? apply_snapshot(s, with_firmware) : rc;
+    if (rc == RC_OK) {
+        ocf_say("summary: reverted to snapshot '%s'%s%s%s%s", s->c->name,
+                s->snapshot.has_memory ? ", without its memory" : "",
+                has_disk_outside_snapshot(s) ? "; disks that are not in the snapshot are unchanged" : "",
+                s->firmware[0] != '\0' && !with_firmware ? "; the firmware state is unchanged" : "",
+                checkpoints > 0 ? "; libvirt's checkpoints were dropped" : "");
+    }
+    return rc;
+}
+
+int change_revert_to_snapshot(struct change *c)
+{
+    return with_snapshots(c, revert_to_snapshot);
+}

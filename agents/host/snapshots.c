@@ -1,0 +1,60 @@
+/* snapshots.c - the action `snapshots`: lists a VM's snapshots from the metadata on its volume. */
+#include "host/host.h"
+
+#include <string.h>
+
+#include "common/rc.h"
+#include "domain/snapshot.h"
+#include "domain/xml_read.h"
+#include "vm/snapshot_file.h"
+
+static void put_printable(struct json_object *o, const char *key, char *text)
+{
+    xml_printable(text);
+    put_json(o, key, text[0] != '\0' ? json_object_new_string(text) : NULL);
+}
+
+static int append_snapshot(struct json_object *list, const struct snapshot_list_item *item, struct err *err)
+{
+    CLEANUP(snapshot_fini) struct snapshot s = {.tree = NULL};
+    int rc = snapshot_parse(item->xml, &s, err);
+    struct json_object *o;
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    o = json_object_new_object();
+    put_printable(o, "name", s.name);
+    put_int(o, "time_ms", s.time_ms);
+    put_text(o, "kind", s.is_external ? "external" : "internal");
+    put_bool(o, "memory", s.has_memory);
+    put_bool(o, "current", item->current);
+    put_printable(o, "parent", s.parent);
+    put_printable(o, "description", s.description);
+    append_json(list, o);
+    return RC_OK;
+}
+
+int list_vm_snapshots(struct json_object *request, struct json_object *result, struct err *err)
+{
+    const char *xml = get_text(request, "xml"), *volume_dir = get_text(request, "volume_dir");
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+    CLEANUP(snapshot_list_fini) struct snapshot_list all = {.n = 0};
+    struct json_object *list = json_object_new_array();
+    char path[PATH_MAX];
+    int rc;
+
+    put_json(result, "snapshots", list);
+    if (xml == NULL || volume_dir == NULL) {
+        return err_set(err, RC_BAD_INPUT, "the request lacks the VM's definition or the volume directory");
+    }
+    rc = domain_parse(xml, strlen(xml), "the VM's definition", &d, err);
+    if (rc == RC_OK && snapshots_file_path(&d, volume_dir, path)) {
+        snapshots_refresh_file(path);
+        rc = snapshots_read_metadata(path, &d, &all, err);
+    }
+    for (size_t i = 0; i < all.n && rc == RC_OK; i++) {
+        rc = all.item[i].kind == KIND_SNAPSHOT ? append_snapshot(list, &all.item[i], err) : RC_OK;
+    }
+    return rc;
+}

@@ -1,0 +1,442 @@
+/*
+ * vm_device.c - `vm disk add|remove`, `vm media insert|eject` and `vm nic add|remove`. Each edits one element
+ * of the domain XML, keeps the rest of its text, and applies the result as `vm edit` does.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+
+#include "domain/xml_edit.h"
+#include "domain/xml_read.h"
+#include "output/output.h"
+#include "request/query.h"
+#include "vm/disk_change.h"
+#include "vm/disk_images.h"
+#include "vm/new_vm.h"
+#include "vm_edit.h"
+
+#define X(text) ((const xmlChar *)(text))
+
+struct device_edit {
+    struct cli *c;
+    struct json_object *vm; /* owned */
+    struct domain d;
+    struct xml_edit text;
+    xmlNode *devices;
+    xmlNode *draft; /* owned; a copy of <devices> that receives new elements */
+};
+
+static void device_edit_fini(struct device_edit *e)
+{
+    xmlFreeNode(e->draft);
+    xml_edit_fini(&e->text);
+    domain_fini(&e->d);
+    json_object_put(e->vm);
+}
+
+static int fail(const struct device_edit *e, const struct err *err)
+{
+    return cli_fail(e->c, err, "cannot change VM '%.64s'", e->c->arg[0]);
+}
+
+static int load_definition(struct device_edit *e)
+{
+    struct err err = ERR_INIT;
+    int rc = vm_edit_fetch(e->c, &e->vm);
+    const char *xml = vm_edit_definition(e->vm);
+
+    if (rc != 0 || domain_load(xml, strlen(xml), "the VM's definition", &e->d, &err) != 0) {
+        return rc != 0 ? rc : fail(e, &err);
+    }
+    xml_edit_init(&e->text, xml, strlen(xml));
+    e->devices = xml_child(xmlDocGetRootElement(e->d.tree), "devices", true);
+    e->draft = e->devices != NULL ? xmlDocCopyNode(e->devices, e->d.tree, 1) : NULL;
+    return e->draft != NULL ? 0
+                            : cli_refuse(e->c, RC_REFUSED, NULL, "the definition of VM '%s' has no <devices>",
+                                         e->c->arg[0]);
+}
+
+/* Adds the elements that were appended to the draft, and sends the edited definition. */
+static int apply(struct device_edit *e)
+{
+    unsigned long known = xmlChildElementCount(e->devices);
+    AUTO_FREE char *xml = NULL;
+
+    for (xmlNode *n = xmlFirstElementChild(e->draft); n != NULL; n = xmlNextElementSibling(n)) {
+        if (known > 0) {
+            known--;
+        } else {
+            xml_edit_append(&e->text, e->devices, n);
+        }
+    }
+    xml = xml_edit_apply(&e->text);
+    return xml != NULL ? vm_edit_apply(e->c, e->vm, xml)
+                       : cli_refuse(e->c, RC_NO_MEMORY, NULL, "out of memory");
+}
+
+static int run_edit(struct cli *c, int (*edit)(struct device_edit *e))
+{
+    CLEANUP(device_edit_fini) struct device_edit e = {.c = c};
+    int rc = load_definition(&e);
+
+    return rc != 0 ? rc : edit(&e);
+}
+
+/* Returns an attribute of a child element, or "". */
+static struct cli_text child_attribute(const xmlNode *parent, const char *child, const char *name)
+{
+    const xmlNode *n = xml_child(parent, child, true);
+    AUTO_XML_TEXT xmlChar *value = n != NULL ? xmlGetNoNsProp(n, X(name)) : NULL;
+
+    return cli_format("%s", value != NULL ? (const char *)value : "");
+}
+
+static void append_word(struct cli_text *list, const char *word)
+{
+    *list = cli_format("%s%s%s", list->text, list->text[0] != '\0' ? ", " : "", word);
+}
+
+/* ---- disks ---- */
+
+static void choose_target(const struct domain *d, struct spec_drive *drive)
+{
+    unsigned index = 0;
+
+    do {
+        spec_format_target(drive->bus, index++, drive->target);
+    } while (domain_disk(d, drive->target) != NULL && index <= DOMAIN_DISKS_MAX);
+}
+
+/* The guest is known to have a driver for the bus of its first disk. IDE has too few ports for more. */
+static const char *choose_bus(const struct device_edit *e)
+{
+    static const char *const buses[] = {"virtio", "scsi", "sata"};
+
+    for (size_t i = 0; i < e->d.n_disks && !cli_flag(e->c, "bus"); i++) {
+        if (e->d.disks[i].below == 0 && !domain_disk_is_removable(&e->d.disks[i])) {
+            const struct cli_text bus = child_attribute(e->d.disks[i].node, "target", "bus");
+
+            for (size_t k = 0; k < sizeof buses / sizeof *buses; k++) {
+                if (strcmp(bus.text, buses[k]) == 0) {
+                    return buses[k];
+                }
+            }
+            return strcmp(bus.text, "ide") == 0 ? "sata" : "virtio";
+        }
+    }
+    return cli_flag(e->c, "bus") ? cli_value(e->c, "bus") : "virtio";
+}
+
+static int add_disk(struct device_edit *e)
+{
+    struct cli *c = e->c;
+    CLEANUP(new_disks_fini) struct new_disks disks = NEW_DISKS_INIT;
+    struct spec_drive drive = {.bus = choose_bus(e)};
+    struct new_disk disk = {.kind = "empty", .target = drive.target};
+    struct err err = ERR_INIT;
+    int rc = disk_size_parse(c, c->arg[1], &disk.size);
+
+    choose_target(&e->d, &drive);
+    rc = rc != 0 ? rc
+                 : new_disks_init(&disks, c, c->arg[0], out_text(e->vm, "uuid"), cli_value(c, "storage"),
+                                  c->arg[0]);
+    if (rc != 0) {
+        return rc;
+    }
+    (void)new_disks_add(&disks, &disk);
+    rc = new_disks_create(&disks);
+    if (rc != 0) {
+        return rc;
+    }
+    (void)new_disks_describe(&disks, &drive);
+    spec_ensure_controller(e->draft, drive.bus, NULL);
+    return spec_append_drive(e->draft, &drive, &err) == 0 ? apply(e) : fail(e, &err);
+}
+
+/* Returns NULL after printing an error. */
+static const struct domain_disk *find_drive(const struct device_edit *e, const char *target)
+{
+    const struct domain_disk *disk = domain_disk(&e->d, target);
+    struct cli_text names = {""};
+
+    for (size_t i = 0; i < e->d.n_disks && disk == NULL; i++) {
+        if (e->d.disks[i].below == 0) {
+            append_word(&names, e->d.disks[i].target);
+        }
+    }
+    if (disk == NULL) {
+        (void)cli_refuse(e->c, RC_NOT_FOUND,
+                         names.text[0] != '\0' ? cli_format("its drives are: %s", names.text).text : NULL,
+                         "VM '%s' has no drive '%.64s'", e->c->arg[0], target);
+    }
+    return disk;
+}
+
+static int remove_disk(struct device_edit *e)
+{
+    struct cli *c = e->c;
+    const struct domain_disk *disk = find_drive(e, c->arg[1]);
+    int rc = disk != NULL ? 0 : RC_NOT_FOUND;
+
+    if (disk != NULL && !cli_flag(c, "dry-run")) {
+        rc =
+            cli_confirm(c, "This detaches %s from VM '%s'; unmount it in the guest first. Its image is kept.",
+                        disk->target, c->arg[0]);
+    }
+    if (disk == NULL || rc != 0) {
+        return rc;
+    }
+    xml_edit_remove(&e->text, disk->node);
+    rc = apply(e);
+    if (rc == 0 && disk->source[0] != '\0' && !cli_flag(c, "dry-run") && !c->json && !c->xml) {
+        printf("%s: its image '%s' was kept\n", c->arg[0], out_clean(disk->source));
+    }
+    return rc;
+}
+
+/* ---- media ---- */
+
+static bool is_cd_drive(const struct domain_disk *disk)
+{
+    return disk->below == 0 && strcmp(disk->device, "cdrom") == 0;
+}
+
+/* Finds the drive that --drive names, or else the first CD drive that is empty, or the only one that is not.
+ * Sets *drive to NULL if the VM has no CD drive. */
+static int choose_cd_drive(const struct device_edit *e, bool wants_empty, const struct domain_disk **drive)
+{
+    const char *name = cli_value(e->c, "drive");
+    struct cli_text names = {""};
+    unsigned matches = 0;
+
+    *drive = name != NULL ? find_drive(e, name) : NULL;
+    if (name != NULL) {
+        return *drive == NULL ? RC_NOT_FOUND
+               : domain_disk_is_removable(*drive)
+                   ? 0
+                   : cli_refuse(e->c, RC_REFUSED, NULL, "%s is not a CD or floppy drive", name);
+    }
+    for (size_t i = 0; i < e->d.n_disks; i++) {
+        const struct domain_disk *disk = &e->d.disks[i];
+
+        if (is_cd_drive(disk)) {
+            append_word(&names, disk->target);
+        }
+        if (is_cd_drive(disk) && (disk->source[0] == '\0') == wants_empty && matches++ == 0) {
+            *drive = disk;
+        }
+    }
+    if (wants_empty ? matches == 0 && names.text[0] != '\0' : matches > 1) {
+        return cli_refuse(e->c, RC_USAGE, cli_format("choose a drive with --drive: %s", names.text).text,
+                          wants_empty ? "each CD drive of VM '%s' already holds a medium"
+                                      : "several CD drives of VM '%s' hold a medium",
+                          e->c->arg[0]);
+    }
+    return 0;
+}
+
+/* `file` is NULL to empty the drive. */
+static int replace_medium(struct device_edit *e, const struct domain_disk *drive, const char *file)
+{
+    xmlNode *copy = xmlDocCopyNode(drive->node, e->d.tree, 1);
+    struct err err = ERR_INIT;
+    int rc = spec_set_drive_image(copy, &(struct spec_drive){.format = "raw", .file = file}, &err);
+
+    if (rc == 0) {
+        xml_edit_replace(&e->text, drive->node, copy);
+    }
+    xmlFreeNode(copy);
+    return rc == 0 ? apply(e) : fail(e, &err);
+}
+
+/* A medium on one host's own disk would keep the VM from migrating and from restarting elsewhere. */
+static int find_medium_on_volume(struct cli *c, const char *given, char path[PATH_MAX])
+{
+    AUTO_JSON struct json_object *answer = NULL;
+    int rc = query_get(c, "volume list", NULL, &answer, "list the volumes");
+    int error = realpath(given, path) != NULL ? 0 : errno;
+    struct stat st;
+
+    if (error != 0) {
+        (void)snprintf(path, PATH_MAX, "%s", given);
+    }
+    /* Only the VM's node may be able to see an exclusive volume. */
+    if (rc != 0 || images_map_path_to_volume(out_get(answer, "volumes"), "exclusive", path)) {
+        return rc;
+    }
+    if (error != 0 || stat(path, &st) < 0 || !S_ISREG(st.st_mode)) {
+        return cli_refuse(c, RC_BAD_INPUT, NULL, "cannot use '%s': %s", given,
+                          error != 0 ? strerror(error) : "it is not a regular file");
+    }
+    return images_map_path_to_volume(out_get(answer, "volumes"), "directory", path)
+               ? 0
+               : cli_refuse(c, RC_REFUSED,
+                            "copy the file to a volume; to list their paths: clusterctl volume list",
+                            "'%s' is not on a cluster volume, so other nodes cannot read it", given);
+}
+
+static int insert_medium(struct device_edit *e)
+{
+    char path[PATH_MAX];
+    struct spec_drive added = {.bus = "sata", .is_cdrom = true, .format = "raw", .file = path};
+    const struct domain_disk *drive = NULL;
+    struct err err = ERR_INIT;
+    int rc = find_medium_on_volume(e->c, e->c->arg[1], path);
+
+    rc = rc != 0 ? rc : choose_cd_drive(e, true, &drive);
+    if (rc != 0 || drive != NULL) {
+        return rc != 0 ? rc : replace_medium(e, drive, path);
+    }
+    choose_target(&e->d, &added);
+    return spec_append_drive(e->draft, &added, &err) == 0 ? apply(e) : fail(e, &err);
+}
+
+static int eject_medium(struct device_edit *e)
+{
+    const struct domain_disk *drive;
+    int rc = choose_cd_drive(e, false, &drive);
+
+    if (rc != 0) {
+        return rc;
+    }
+    if (drive == NULL || drive->source[0] == '\0') {
+        return cli_refuse(e->c, RC_NOT_FOUND, NULL, "VM '%s' has no medium to eject", e->c->arg[0]);
+    }
+    return replace_medium(e, drive, NULL);
+}
+
+/* ---- network interfaces ---- */
+
+static bool is_interface(const struct domain_device *device)
+{
+    return strcmp(device->kind, "interface") == 0;
+}
+
+static struct cli_text mac_of(const struct domain_device *nic)
+{
+    return child_attribute(nic->node, "mac", "address");
+}
+
+/* Whether this is the interface's MAC address or network, also written as "bridge:NAME". */
+static bool nic_matches(const struct domain_device *nic, const char *name)
+{
+    return strcasecmp(mac_of(nic).text, name) == 0 || strcmp(nic->source, name) == 0 ||
+           strcmp(cli_format("%s:%s", nic->type, nic->source).text, name) == 0;
+}
+
+static bool is_unicast_mac(const char *text)
+{
+    static const char digits[] = "0123456789abcdefABCDEF";
+
+    for (unsigned i = 0; i < 6; i++) {
+        if (strspn(text + 3 * (size_t)i, digits) != 2 || text[3 * i + 2] != (i < 5 ? ':' : '\0')) {
+            return false;
+        }
+    }
+    return strchr("02468aceACE", text[1]) != NULL;
+}
+
+static int add_nic(struct device_edit *e)
+{
+    struct cli *c = e->c;
+    char network[NEW_VM_NETWORK_SIZE];
+    struct cli_text model = cli_format("%s", cli_flag(c, "model") ? cli_value(c, "model") : "");
+    struct spec_nic nic = {.network = network, .mac = cli_value(c, "mac")};
+    int rc = new_vm_choose_network(&(struct new_disks){.c = c}, c->arg[1], network);
+
+    if (rc != 0 || network[0] == '\0') {
+        return rc != 0 ? rc : cli_refuse(c, RC_USAGE, NULL, "a network interface needs a bridge or network");
+    }
+    if (nic.mac != NULL && !is_unicast_mac(nic.mac)) {
+        return cli_refuse(c, RC_USAGE, "for example: 52:54:00:12:34:56",
+                          "'%.64s' is not a unicast MAC address", nic.mac);
+    }
+    for (size_t i = 0; i < e->d.n_devices; i++) {
+        const struct domain_device *other = &e->d.devices[i];
+
+        if (is_interface(other) && nic.mac != NULL && nic_matches(other, nic.mac)) {
+            return cli_refuse(c, RC_REFUSED, NULL, "VM '%s' already has an interface with address %s",
+                              c->arg[0], nic.mac);
+        }
+        if (is_interface(other) && model.text[0] == '\0') { /* the guest has a driver for it */
+            model = child_attribute(other->node, "model", "type");
+        }
+    }
+    nic.model = model.text[0] != '\0' ? model.text : "virtio";
+    nic.mac = nic.mac == NULL && cli_flag(c, "dry-run") ? "with a generated address" : nic.mac;
+    spec_append_nic(e->draft, &nic);
+    return apply(e);
+}
+
+static int remove_nic(struct device_edit *e)
+{
+    struct cli *c = e->c;
+    const struct domain_device *found = NULL;
+    struct cli_text all = {""};
+    unsigned matches = 0;
+
+    for (size_t i = 0; i < e->d.n_devices; i++) {
+        const struct domain_device *nic = &e->d.devices[i];
+
+        if (is_interface(nic)) {
+            append_word(&all, cli_format("%s (%s)", mac_of(nic).text,
+                                         nic->source[0] != '\0' ? nic->source : nic->type)
+                                  .text);
+            found = nic_matches(nic, c->arg[1]) && matches++ == 0 ? nic : found;
+        }
+    }
+    if (found == NULL || matches > 1) {
+        return cli_refuse(c, matches > 1 ? RC_USAGE : RC_NOT_FOUND,
+                          all.text[0] != '\0' ? cli_format("name one by its MAC address: %s", all.text).text
+                                              : NULL,
+                          "VM '%s' has %s network interface%s '%.64s'", c->arg[0],
+                          matches > 1 ? "several" : "no", matches > 1 ? "s on" : "", c->arg[1]);
+    }
+    xml_edit_remove(&e->text, found->node);
+    return apply(e);
+}
+
+/* ---- the commands ---- */
+
+static int run_disk_add(struct cli *c)
+{
+    return run_edit(c, add_disk);
+}
+
+static int run_disk_remove(struct cli *c)
+{
+    return run_edit(c, remove_disk);
+}
+
+static int run_media_insert(struct cli *c)
+{
+    return run_edit(c, insert_medium);
+}
+
+static int run_media_eject(struct cli *c)
+{
+    return run_edit(c, eject_medium);
+}
+
+static int run_nic_add(struct cli *c)
+{
+    return run_edit(c, add_nic);
+}
+
+static int run_nic_remove(struct cli *c)
+{
+    return run_edit(c, remove_nic);
+}
+
+const struct cli_handler cmd_vm_devices[] = {
+    {"vm disk add", run_disk_add},
+    {"vm disk remove", run_disk_remove},
+    {"vm media insert", run_media_insert},
+    {"vm media eject", run_media_eject},
+    {"vm nic add", run_nic_add},
+    {"vm nic remove", run_nic_remove},
+    {NULL, NULL},
+};

@@ -1,0 +1,194 @@
+#include "vm/cluster_backup.h"
+
+#include <limits.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/units.h"
+#include "output/output.h"
+#include "request/client.h"
+#include "request/query.h"
+
+#define POLL_MS 500
+#define LINE_MS 30000 /* between two lines of progress if stderr is not a terminal */
+
+static volatile sig_atomic_t interrupted;
+
+static void note_interrupt(int sig)
+{
+    (void)sig;
+    interrupted = 1;
+}
+
+struct backup_wait {
+    struct cli *c;
+    struct json_object *plan;
+    char id[32];      /* of the request */
+    int64_t until_ms; /* deadline for the backup to begin, or to continue on another node */
+    int64_t printed_ms;
+    bool has_bar;
+};
+
+static struct json_object *build_cancellation(struct cli *c)
+{
+    struct json_object *args = client_args("vm", c->arg[0], NULL);
+
+    put_bool(args, "cancel", true);
+    return args;
+}
+
+int cluster_backup_cancel(struct cli *c)
+{
+    return query_change(c, "vm backup", build_cancellation(c), "cancelled", "cancel the backup",
+                        "the backup was cancelled");
+}
+
+/* The node writes its progress to a file on a shared volume, because the journal is not meant for that. */
+static void print_progress(struct backup_wait *w, struct json_object *vm)
+{
+    bool bar = isatty(STDERR_FILENO) == 1;
+    AUTO_JSON struct json_object *stats = NULL;
+    char path[PATH_MAX];
+
+    if (w->c->json || w->c->xml || (!bar && client_now_ms() - w->printed_ms < LINE_MS)) {
+        return;
+    }
+    (void)snprintf(path, sizeof path, "%s/.clusterd/replica/%s/backup.json", out_text(w->plan, "scratch"),
+                   out_text(vm, "uuid"));
+    stats = json_object_from_file(path);
+    if (out_int(stats, "copy_bytes") > 0) {
+        (void)fprintf(stderr, "%s%s: read %s of %s from the disks%s", bar ? "\r" : "", w->c->arg[0],
+                      size_text((uint64_t)out_int(stats, "copied_bytes")).text,
+                      size_text((uint64_t)out_int(stats, "copy_bytes")).text, bar ? "\033[K" : "\n");
+        w->printed_ms = client_now_ms();
+        w->has_bar = bar;
+    }
+}
+
+static int cancel_and_fail(struct backup_wait *w, struct err *err)
+{
+    AUTO_JSON struct json_object *answer = NULL;
+    struct err ignored = ERR_INIT;
+
+    (void)client_call(w->c, "vm backup", build_cancellation(w->c), &answer, &ignored);
+    if (interrupted) {
+        return err_set(err, RC_FAILED, "the backup was cancelled");
+    }
+    (void)err_set(err, RC_BUSY, "timed out waiting for node '%s' to begin the backup",
+                  out_text(w->plan, "node"));
+    err_hint(err,
+             "check that clusterd-replica.service runs there, and see what the VM is doing: clusterctl "
+             "explain vm %s",
+             w->c->arg[0]);
+    return RC_BUSY;
+}
+
+static struct json_object *copy_result(struct json_object *request, const char *node)
+{
+    static const char *const members[] = {"folder", "time_ms", "quiesced", "copied", "points"};
+    struct json_object *result = json_object_new_object();
+
+    for (size_t i = 0; i < sizeof members / sizeof *members; i++) {
+        put_json(result, members[i], json_object_get(out_get(request, members[i])));
+    }
+    put_text(result, "node", node);
+    return result;
+}
+
+/* Returns 0 and sets *result once the backup has succeeded, and returns 0 while it is in progress. */
+static int poll_backup(struct backup_wait *w, int64_t begin_ms, struct json_object **result, struct err *err)
+{
+    AUTO_JSON struct json_object *vm = NULL;
+    struct json_object *args = client_args("vm", w->c->arg[0], NULL), *backup, *request;
+    int rc;
+
+    put_bool(args, "brief", true);
+    rc = client_call(w->c, "vm show", args, &vm, err);
+    if (rc != 0) {
+        return rc;
+    }
+    backup = out_get(vm, "backup");
+    request = out_get(backup, "request");
+    if (w->id[0] == '\0') {
+        (void)snprintf(w->id, sizeof w->id, "%s", out_text(request, "id"));
+    }
+    if (strcmp(w->id, out_text(request, "id")) != 0) {
+        return err_set(err, RC_FAILED,
+                       "the result is unknown, because another backup was requested meanwhile");
+    }
+    if (out_bool(request, "finished") && !out_is_null(request, "error")) {
+        return err_set(err, RC_FAILED, "%s", out_text(request, "error"));
+    }
+    if (out_bool(request, "finished")) {
+        *result = copy_result(request, out_text(w->plan, "node"));
+        return 0;
+    }
+    if (!out_is_null(backup, "node")) {
+        put_text(w->plan, "node", out_text(backup, "node")); /* the VM may have moved */
+        w->until_ms = client_now_ms() + begin_ms;
+        print_progress(w, vm);
+    }
+    return interrupted || client_now_ms() > w->until_ms ? cancel_and_fail(w, err) : 0;
+}
+
+static int wait_for_backup(struct cli *c, struct json_object *plan, int64_t begin_ms,
+                           struct json_object **result)
+{
+    struct backup_wait w = {
+        .c = c, .plan = plan, .until_ms = client_now_ms() + begin_ms, .printed_ms = client_now_ms()};
+    struct err err = ERR_INIT;
+    int rc;
+
+    (void)sigaction(SIGINT, &(struct sigaction){.sa_handler = note_interrupt}, NULL);
+    while ((rc = poll_backup(&w, begin_ms, result, &err)) == 0 && *result == NULL) {
+        client_pause(c, POLL_MS);
+    }
+    if (w.has_bar) {
+        (void)fprintf(stderr, "\r\033[K");
+    }
+    return rc != 0 ? cli_fail(c, &err, "cannot back up VM '%s'", c->arg[0]) : 0;
+}
+
+int cluster_backup_run(struct cli *c, struct json_object *plan, int64_t begin_ms, struct json_object **result)
+{
+    struct json_object *args =
+        client_args("vm", c->arg[0], "to", get_text(plan, "to"), "keep", cli_value(c, "keep"), NULL);
+    struct cli_text what = cli_format("back up VM '%.64s'", c->arg[0]);
+    AUTO_JSON struct json_object *answer = NULL;
+    int rc;
+
+    *result = NULL;
+    if (c->no_wait) {
+        return query_change(
+            c, "vm backup", args, "requested", what.text,
+            cli_format("backup requested; to see its result: clusterctl vm show %s", c->arg[0]).text);
+    }
+    rc = query_get(c, "vm backup", args, &answer, what.text);
+    return rc != 0 ? rc : wait_for_backup(c, plan, begin_ms, result);
+}
+
+void cluster_backup_print_status(struct json_object *backup)
+{
+    struct json_object *request = out_get(backup, "request");
+
+    if (!out_is_null(backup, "last") || !out_is_null(backup, "next")) {
+        printf("  backup       last %s",
+               out_is_null(backup, "last") ? "never" : out_when(out_text(backup, "last")));
+        if (!out_is_null(backup, "node")) {
+            printf(", in progress on node %s", out_text(backup, "node"));
+        } else if (!out_is_null(backup, "next")) {
+            printf(", next %s", out_when(out_text(backup, "next")));
+        }
+        printf("%s%s%s\n", out_bool(backup, "overdue") ? " (overdue)" : "",
+               out_is_null(backup, "error") ? "" : "; failed: ",
+               out_is_null(backup, "error") ? "" : out_text(backup, "error"));
+    }
+    if (request != NULL) {
+        printf("  backup       requested to %s: %s\n", out_text(request, "to"),
+               !out_bool(request, "finished")  ? "not finished"
+               : out_is_null(request, "error") ? "done"
+                                               : out_text(request, "error"));
+    }
+}

@@ -1,0 +1,19 @@
+/* backup_schedule.h - the VM setting `backup`: when a VM is backed up. */
+#ifndef CLUSTERD_COMMON_BACKUP_SCHEDULE_H
+#define CLUSTERD_COMMON_BACKUP_SCHEDULE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define BACKUP_SCHEDULE_FORMS "'daily HH:MM', 'weekly DAY HH:MM' or 'every DURATION' (1 min to 365 d)"
+
+struct backup_schedule {
+    int64_t period_ms;
+    int minute;  /* of the day, in local time; -1: the next backup is due period_ms after the last one */
+    int weekday; /* 0 is Sunday; -1: any day */
+};
+
+/* Returns false if the text matches none of BACKUP_SCHEDULE_FORMS. */
+bool backup_schedule_parse(const char *text, struct backup_schedule *out);
+
+#endif

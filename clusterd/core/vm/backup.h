@@ -1,0 +1,29 @@
+/*
+ * backup.h - the state of scheduled backups, and of backups that an operator requests through the cluster.
+ *
+ * A backup only reads the VM's disks, so it is not an operation and delays none. The replication service of
+ * vm_replicating_node() makes it, and gives it up when the VM starts or leaves. The core limits how many run
+ * simultaneously, and records their results.
+ */
+#ifndef CLUSTERD_CORE_VM_BACKUP_H
+#define CLUSTERD_CORE_VM_BACKUP_H
+
+#include "core/state.h"
+
+struct apply;
+
+int cmd_vm_backup(struct apply *a);
+int cmd_backup_report(struct apply *a);
+/* Rejects a schedule without a directory. */
+int backup_check_settings(struct apply *a, const struct vm_settings *set);
+/* Must be called before `set` replaces the VM's settings. */
+void backup_note_settings(const struct apply *a, struct vm *vm, const struct vm_settings *set);
+
+/* Returns the operator's unfinished request, or NULL. */
+const struct backup_request *backup_open_request(const struct vm *vm);
+/* Returns the node that is backing the VM up, or 0. */
+uint32_t backup_running_on(const struct state *s, const struct vm *vm);
+/* Returns how many more scheduled backups may begin at this time (parallel_backups). */
+unsigned backup_free_slots(const struct state *s, int64_t now_ms);
+
+#endif

@@ -1,0 +1,218 @@
+/* serve_backup.c - `vm backup` through the cluster, and the requests of the service that makes backups. */
+#include "service/backup.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "core/site/site.h"
+#include "core/state_edit.h"
+#include "core/vm/backup.h"
+#include "core/vm/images.h"
+#include "service/handler.h"
+#include "service/view_impl.h"
+
+/* ---- this node's work ---- */
+
+/* Returns why the VM cannot be backed up until an operator acts, or NULL. */
+static const char *find_lasting_obstacle(const struct vm *vm)
+{
+    if (vm->claims != 0 || vm->op != 0) {
+        return NULL;
+    }
+    if (vm->reverting[0] != '\0') {
+        return "a revert to a snapshot did not finish, so the VM's disks may not match each other (D15)";
+    }
+    if (vm_is_saved(vm) && vm->wanted != WANT_RUNNING) {
+        return "the VM is saved, and its disks are consistent only together with its saved memory";
+    }
+    return NULL;
+}
+
+static bool can_begin(const struct view *v, const struct vm *vm)
+{
+    const struct claim *c = vm_claim(vm, v->world.self);
+    bool is_active = vm->claims == 1 && c != NULL && (c->obs == OBS_RUNNING || c->obs == OBS_PAUSED);
+
+    return (is_active && vm->op == 0 && vm->job == 0) || vm_readable_while_off_since(v, vm) != 0 ||
+           find_lasting_obstacle(vm) != NULL;
+}
+
+static void append_work(const struct view *v, const struct vm *vm, bool begin, struct json_object *list)
+{
+    const struct backup_request *r = backup_open_request(vm);
+    const char *dir = r != NULL ? r->to : vm->set.backup_to;
+    struct json_object *o = json_object_new_object();
+
+    put_text(o, "name", vm->name);
+    put_text(o, "uuid", vm->uuid);
+    put_text(o, "dir", dir);
+    put_text(o, "volume", vm_replication_scratch_dir(v->s, vm, v->world.self));
+    put_text(o, "obstacle", find_lasting_obstacle(vm));
+    view_put_int(o, "request", r != NULL ? r->id : 0);
+    view_put_int(o, "keep", r != NULL ? r->keep : vm->set.backup_keep);
+    view_put_int(o, "off_since", vm_readable_while_off_since(v, vm));
+    view_put_int(o, "changed", vm->changed);
+    view_put_bool(o, "must_be_mounted", strcmp(dir, vm->set.backup_to) == 0);
+    view_put_bool(o, "scheduled", vm->set.backup[0] != '\0');
+    view_put_bool(o, "running", vm->backup.node == v->world.self);
+    view_put_bool(o, "begin", begin);
+    append_json(list, o);
+}
+
+/* Lists this node's backups that are running or requested, and the scheduled one that has waited longest. */
+static void list_work(const struct view *v, int64_t now_ms, struct json_object *list)
+{
+    const struct vm *first = NULL;
+    int64_t first_due = INT64_MAX;
+
+    for (unsigned i = 0; i < v->s->vms; i++) {
+        const struct vm *vm = v->s->vm[i];
+        bool is_running = vm->backup.node == v->world.self, is_requested = backup_open_request(vm) != NULL;
+
+        if ((!is_running && !is_requested && vm->set.backup[0] == '\0') ||
+            vm_replicating_node(v->s, vm) != v->world.self) {
+            continue;
+        }
+        if (is_running || is_requested) {
+            append_work(v, vm, !is_running && can_begin(v, vm), list);
+        } else if (backup_attempt_time(vm) <= now_ms && backup_attempt_time(vm) < first_due &&
+                   can_begin(v, vm)) {
+            first = vm;
+            first_due = backup_attempt_time(vm);
+        }
+    }
+    if (first != NULL && backup_free_slots(v->s, now_ms) > 0) {
+        append_work(v, first, true, list);
+    }
+}
+
+/* Every node reports overdue backups, because the service of the VM's own node may be the cause. */
+static struct json_object *find_unreported_overdue_backup(const struct view *v, int64_t now_ms)
+{
+    for (unsigned i = 0; i < v->s->vms; i++) {
+        const struct vm *vm = v->s->vm[i];
+
+        if (!vm->backup.overdue && backup_is_overdue(vm, now_ms)) {
+            struct json_object *o = json_object_new_object();
+
+            put_text(o, "vm", vm->name);
+            put_text(o, "state", "overdue");
+            put_int(o, "id", vm->backup.done_ms);
+            return o;
+        }
+    }
+    return NULL;
+}
+
+void backup_put_work(const struct view *v, struct json_object *answer)
+{
+    struct json_object *list = json_object_new_array();
+
+    if (v->quorate) { /* otherwise another node might be running the VMs */
+        list_work(v, view_now_ms(), list);
+        view_put(answer, "overdue", find_unreported_overdue_backup(v, view_now_ms()));
+    }
+    view_put(answer, "backups", list);
+}
+
+/* ---- requests ---- */
+
+static int fill_flag(struct call *c, const char *arg)
+{
+    return arg_flag(c, arg) ? event_put(&c->event, arg, "yes") : 0;
+}
+
+static int fill_directory(struct call *c)
+{
+    return arg_text(c, "to") != NULL ? event_put(&c->event, "dir", arg_text(c, "to")) : 0;
+}
+
+static int handle_backup_report(struct call *c, struct json_object **result)
+{
+    int rc = fill_subject(c, result);
+
+    c->event.id = arg_number(c, "id", 0);
+    rc = rc != 0 ? rc : fill_word(c, "state");
+    rc = rc != 0 ? rc : fill_directory(c);
+    rc = rc != 0 ? rc : fill_word(c, "folder");
+    rc = rc != 0 ? rc : fill_number(c, "time_ms");
+    rc = rc != 0 ? rc : fill_number(c, "points");
+    rc = rc != 0 ? rc : fill_flag(c, "quiesced");
+    rc = rc != 0 ? rc : fill_flag(c, "copied");
+    return rc != 0 || arg_text(c, "text") == NULL ? rc : event_set_text(&c->event, arg_text(c, "text"));
+}
+
+/* Checks the arguments like the settings that they replace. */
+static int check_backup_arguments(struct call *c)
+{
+    const char *to = arg_text(c, "to");
+    char keep[24];
+    struct vm_settings set;
+
+    text_format(keep, sizeof keep, "%" PRIu64, arg_number(c, "keep", 1));
+    if (to != NULL && (to[0] != '/' || strlen(to) >= PATH_SIZE)) {
+        return err_set(c->err, RC_USAGE, "the directory must be an absolute path of at most %d bytes",
+                       PATH_SIZE - 1);
+    }
+    return vm_settings_set(&set, c->view.s->level, "backup_keep", keep, c->err);
+}
+
+static int handle_vm_backup(struct call *c, struct json_object **result)
+{
+    int rc = c->view.s->level < BACKUP_LEVEL
+                 ? refuse_level(c->err, "a backup through the cluster", BACKUP_LEVEL, c->view.s->level)
+                 : check_backup_arguments(c);
+
+    rc = rc != 0 ? rc : fill_subject(c, result);
+    rc = rc != 0 ? rc : fill_directory(c);
+    rc = rc != 0 ? rc : fill_number(c, "keep");
+    return rc != 0 ? rc : fill_flag(c, "cancel");
+}
+
+/* Whether clusterctl makes the backup itself, which works even without quorum. A backup to backup_to goes
+ * through the cluster, so that it counts for the schedule. */
+static bool is_local_backup(const struct view *v, const struct vm *vm, const char *to)
+{
+    node_set able = vm->claims != 0 ? vm_claim_set(vm) : vm_nodes_with_volumes_online(v->s, vm);
+
+    if (to == NULL) {
+        return false;
+    }
+    if (!v->quorate || v->s->level < BACKUP_LEVEL) {
+        return true;
+    }
+    return strcmp(to, vm->set.backup_to) != 0 && (able == 0 || (able & NODE_BIT(v->world.self)) != 0);
+}
+
+static int handle_backup_plan(struct call *c, struct json_object **result)
+{
+    const struct view *v = &c->view;
+    const struct vm *vm = state_vm(v->s, arg_text(c, "vm"));
+    const char *to = arg_text(c, "to");
+    bool is_local;
+    uint32_t node;
+
+    if (vm == NULL) {
+        return refuse_unknown(c, "VM", arg_text(c, "vm"));
+    }
+    if (to == NULL && vm->set.backup_to[0] == '\0') {
+        (void)err_set(c->err, RC_USAGE, "VM '%s' has no backup directory", vm->name);
+        err_hint(c->err, "add --to DIR, or set a directory: clusterctl vm set %s backup_to=DIR", vm->name);
+        return RC_USAGE;
+    }
+    is_local = is_local_backup(v, vm, to);
+    node = is_local ? v->world.self : vm_replicating_node(v->s, vm);
+    *result = answer_wrap("vm", json_object_new_string(vm->name));
+    view_put(*result, "node", view_node_name(v, node));
+    view_put_text(*result, "to", to != NULL ? to : vm->set.backup_to);
+    view_put_bool(*result, "local", is_local);
+    view_put_text(*result, "scratch", node != 0 ? vm_replication_scratch_dir(v->s, vm, node) : NULL);
+    return 0;
+}
+
+const struct handler backup_handlers[] = {
+    {"vm backup", EV_CMD_VM_BACKUP, handle_vm_backup},
+    {"vm backup plan", EV_NONE, handle_backup_plan},
+    {"backup report", EV_CMD_BACKUP_REPORT, handle_backup_report},
+    {.name = NULL},
+};

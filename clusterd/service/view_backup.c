@@ -1,0 +1,165 @@
+/* view_backup.c - when scheduled backups are due, and how `vm show` and `status` present them. */
+#include "service/backup.h"
+
+#include <time.h>
+
+#include "common/units.h"
+#include "core/state_edit.h"
+#include "core/vm/backup.h"
+#include "service/view_impl.h"
+
+#define MINUTE_MS  INT64_C(60000)
+#define RETRY_MS   (10 * MINUTE_MS)
+#define OVERDUE_MS (360 * MINUTE_MS)
+
+static struct tm local_time(int64_t ms)
+{
+    time_t seconds = (time_t)(ms / 1000);
+    struct tm tm = {.tm_gmtoff = 0};
+
+    (void)localtime_r(&seconds, &tm);
+    return tm;
+}
+
+/* Does without mktime(), which checks the time zone's file at each call: this runs for every VM. */
+int64_t backup_next_time(const struct backup_schedule *schedule, int64_t after_ms)
+{
+    struct tm tm = local_time(after_ms);
+    int days = schedule->weekday >= 0 ? schedule->weekday - tm.tm_wday : 0;
+    int64_t minutes = days * 1440 + schedule->minute - (tm.tm_hour * 60 + tm.tm_min);
+    int64_t at = after_ms - after_ms % 1000 - tm.tm_sec * INT64_C(1000) + minutes * MINUTE_MS;
+
+    if (schedule->minute < 0) {
+        return after_ms + schedule->period_ms;
+    }
+    for (;; at += schedule->period_ms) {
+        int64_t shifted = at + (tm.tm_gmtoff - local_time(at).tm_gmtoff) * 1000; /* daylight saving time */
+
+        if (at > after_ms && shifted > after_ms) {
+            return shifted;
+        }
+    }
+}
+
+static bool read_schedule(const struct vm *vm, struct backup_schedule *schedule)
+{
+    return vm->set.backup[0] != '\0' && backup_schedule_parse(vm->set.backup, schedule);
+}
+
+static int64_t due_time(const struct vm_backup *b, const struct backup_schedule *schedule)
+{
+    if (schedule->minute < 0) {
+        int64_t next = b->done_ms != 0 ? backup_next_time(schedule, b->done_ms) : 0;
+
+        return next > b->since_ms ? next : b->since_ms;
+    }
+    return backup_next_time(schedule, b->done_ms > b->since_ms ? b->done_ms : b->since_ms);
+}
+
+int64_t backup_due_time(const struct vm *vm)
+{
+    struct backup_schedule schedule;
+
+    return read_schedule(vm, &schedule) ? due_time(&vm->backup, &schedule) : 0;
+}
+
+static int64_t at_most_one_period(const struct backup_schedule *schedule, int64_t ms)
+{
+    return ms < schedule->period_ms ? ms : schedule->period_ms;
+}
+
+int64_t backup_attempt_time(const struct vm *vm)
+{
+    struct backup_schedule schedule;
+
+    if (!read_schedule(vm, &schedule)) {
+        return 0;
+    }
+    return vm->backup.failed_ms != 0 ? vm->backup.failed_ms + at_most_one_period(&schedule, RETRY_MS)
+                                     : due_time(&vm->backup, &schedule);
+}
+
+bool backup_is_overdue(const struct vm *vm, int64_t now_ms)
+{
+    struct backup_schedule schedule;
+
+    return read_schedule(vm, &schedule) &&
+           now_ms > due_time(&vm->backup, &schedule) + at_most_one_period(&schedule, OVERDUE_MS);
+}
+
+/* ---- documents ---- */
+
+static struct json_object *view_backup_request(const struct backup_request *r)
+{
+    struct json_object *o = json_object_new_object();
+
+    view_put_id(o, "id", r->id);
+    view_put_text(o, "to", r->to);
+    view_put_bool(o, "finished", r->finished);
+    view_put_text(o, "error", r->error);
+    view_put_text(o, "folder", r->folder);
+    view_put_int(o, "time_ms", (uint64_t)r->time_ms);
+    view_put_bool(o, "quiesced", r->quiesced);
+    view_put_bool(o, "copied", r->copied);
+    view_put_int(o, "points", r->points);
+    return o;
+}
+
+struct json_object *view_backup(const struct view *v, const struct vm *vm)
+{
+    const struct vm_backup *b = &vm->backup;
+    struct json_object *o;
+
+    if (vm->set.backup_to[0] == '\0' && b->request == NULL) {
+        return NULL;
+    }
+    o = json_object_new_object();
+    view_put_time(o, "last", b->done_ms);
+    view_put_time(o, "next", backup_attempt_time(vm));
+    view_put(o, "node", view_node_name(v, backup_running_on(v->s, vm)));
+    view_put_bool(o, "overdue", backup_is_overdue(vm, view_now_ms()));
+    view_put_text(o, "error", b->error);
+    if (b->request != NULL) {
+        view_put(o, "request", view_backup_request(b->request));
+    }
+    return o;
+}
+
+static void report_backup_problem(const struct vm *vm, struct json_object *list)
+{
+    char hint[TEXT_SIZE], last[32] = "";
+    bool has_one = view_local_time(vm->backup.done_ms, last);
+
+    if (vm->backup.failed_ms != 0) {
+        text_format(hint, sizeof hint,
+                    "the backup is retried automatically; to retry now: clusterctl vm backup %s", vm->name);
+        view_put_problem(list, PROBLEM_BACKUP_FAILED, vm->name, hint,
+                         "the scheduled backup of VM '%s' failed: %s", vm->name, vm->backup.error);
+        return;
+    }
+    text_format(hint, sizeof hint,
+                "check that clusterd-replica.service runs on the VM's node, and that the option "
+                "parallel_backups is high enough; to back up now: clusterctl vm backup %s",
+                vm->name);
+    view_put_problem(list, PROBLEM_BACKUP_OVERDUE, vm->name, hint,
+                     "the scheduled backup of VM '%s' is overdue; %s%s", vm->name,
+                     has_one ? "its last backup is from " : "it has no backup yet", has_one ? last : "");
+}
+
+void view_backup_problems(const struct view *v, struct json_object *list)
+{
+    int64_t now_ms = view_now_ms();
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < v->s->vms; i++) {
+        const struct vm *vm = v->s->vm[i];
+
+        if ((vm->backup.failed_ms != 0 || backup_is_overdue(vm, now_ms)) && ++n <= VM_PROBLEMS_MAX) {
+            report_backup_problem(vm, list);
+        }
+    }
+    if (n > VM_PROBLEMS_MAX) {
+        view_put_problem(list, PROBLEM_BACKUP_OVERDUE, NULL, NULL,
+                         "the backups of %u more VMs have failed or are overdue", n - VM_PROBLEMS_MAX);
+    }
+}
