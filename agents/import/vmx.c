@@ -18,37 +18,57 @@ struct vmx {
     char *text; /* owned; the settings point into it */
     struct setting {
         const char *key, *value;
-    } * setting; /* owned */
+    } setting[SETTINGS_MAX];
     size_t settings;
 };
 
 static void vmx_fini(struct vmx *vmx)
 {
     free(vmx->text);
-    free(vmx->setting);
 }
 
 /* ---- the text ---- */
 
-/* Returns the text in UTF-8, or NULL. An editor may have saved it as UTF-8 without updating `.encoding`. */
-static char *to_utf8(const char *text, size_t len)
+/* An editor may have saved the file as UTF-8 without updating `.encoding`. */
+static void detect_encoding(const char *text, size_t len, char encoding[32])
 {
     const char *declared = strcasestr(text, ".encoding");
-    char encoding[32] = "windows-1252";
+    const char *found = "windows-1252";
 
     if (strncmp(text, "\xff\xfe", 2) == 0 || strncmp(text, "\xfe\xff", 2) == 0) {
-        return xml_convert_to_utf8("UTF-16", text, &len);
+        found = "UTF-16";
+    } else if (len >= 2 && (text[0] == '\0') != (text[1] == '\0')) {
+        found = text[0] == '\0' ? "UTF-16BE" : "UTF-16LE";
+    } else if (xmlCheckUTF8((const unsigned char *)text) != 0) {
+        found = "UTF-8";
+    } else if (declared != NULL &&
+               sscanf(declared + strlen(".encoding"), " = \"%31[A-Za-z0-9_-]", encoding) == 1 &&
+               strcasecmp(encoding, "UTF-8") != 0) {
+        return;
     }
-    if (len >= 2 && (text[0] == '\0') != (text[1] == '\0')) {
-        return xml_convert_to_utf8(text[0] == '\0' ? "UTF-16BE" : "UTF-16LE", text, &len);
+    (void)snprintf(encoding, 32, "%s", found);
+}
+
+static int decode(struct vmx *vmx, const char *text, size_t len, struct err *e)
+{
+    char encoding[32];
+
+    detect_encoding(text, len, encoding);
+    vmx->text = xml_convert_to_utf8(encoding, text, &len);
+    if (vmx->text == NULL) {
+        (void)err_set(e, RC_BAD_INPUT, "the file is not valid %s", encoding);
+        err_hint(e, "save it as UTF-8");
+        return RC_BAD_INPUT;
     }
-    if (xmlCheckUTF8((const unsigned char *)text) != 0) {
-        return strdup(text + (strncmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0));
+    while (len > 0 && vmx->text[len - 1] == '\0') { /* padding */
+        len--;
     }
-    if (declared != NULL) {
-        (void)sscanf(declared + strlen(".encoding"), " = \"%31[A-Za-z0-9_-]", encoding);
+    if (len == 0 || strlen(vmx->text) != len) {
+        (void)err_set(e, RC_BAD_INPUT, len == 0 ? "the file is empty" : "the file contains a NUL byte");
+        err_hint(e, "copy the file again");
+        return RC_BAD_INPUT;
     }
-    return xml_convert_to_utf8(strcasecmp(encoding, "UTF-8") == 0 ? "windows-1252" : encoding, text, &len);
+    return RC_OK;
 }
 
 static char *trim(char *text)
@@ -105,7 +125,7 @@ static int parse_line(struct vmx *vmx, char *line, unsigned number, struct err *
 
 static int parse_settings(struct vmx *vmx, struct err *e)
 {
-    char *line = vmx->text;
+    char *line = vmx->text + (strncmp(vmx->text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0);
     int rc = RC_OK;
 
     for (unsigned number = 1; *line != '\0' && rc == RC_OK; number++) {
@@ -324,19 +344,9 @@ static int read_vm(const struct vmx *vmx, struct foreign_vm *vm, struct err *e)
 int vmx_parse(const char *text, size_t len, struct foreign_vm *out, struct err *e)
 {
     CLEANUP(vmx_fini) struct vmx vmx = {0};
-    int rc;
+    int rc = decode(&vmx, text, len, e);
 
     memset(out, 0, sizeof *out);
-    vmx.text = to_utf8(text, len);
-    if (vmx.text == NULL) {
-        (void)err_set(e, RC_BAD_INPUT, "the file is not in the encoding that it declares");
-        err_hint(e, "save it as UTF-8");
-        return RC_BAD_INPUT;
-    }
-    vmx.setting = calloc(SETTINGS_MAX, sizeof *vmx.setting);
-    if (vmx.setting == NULL) {
-        return err_set(e, RC_NO_MEMORY, "out of memory");
-    }
-    rc = parse_settings(&vmx, e);
+    rc = rc != RC_OK ? rc : parse_settings(&vmx, e);
     return rc != RC_OK ? rc : read_vm(&vmx, out, e);
 }

@@ -8,7 +8,7 @@
 
 #define VMX_SIZE_MAX (1024 * 1024)
 
-/* A NUL follows the `len` bytes of text. Returns RC_OK, RC_BAD_INPUT or RC_NO_MEMORY. */
+/* A NUL follows the `len` bytes of text. Returns RC_OK or RC_BAD_INPUT. */
 int vmx_parse(const char *text, size_t len, struct foreign_vm *out, struct err *e);
 
 #endif

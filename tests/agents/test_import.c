@@ -10,6 +10,10 @@
 #include "import/vmx.h"
 #include "tests/agents/shell.h"
 
+#ifndef SAMPLES
+#define SAMPLES "tests/fuzz/corpus"
+#endif
+
 typedef int parser(const char *text, size_t len, struct foreign_vm *out, struct err *e);
 
 static struct foreign_vm vm;
@@ -58,6 +62,7 @@ static void a_vmx_is_read_however_it_is_saved(void **state)
         "iconv -f UTF-8 -t UTF-16BE",
         "sed s/UTF-8/windows-1252/ | iconv -f UTF-8 -t windows-1252",
         "sed s/UTF-8/windows-1252/",
+        "cat; head -c 9 /dev/zero",
         "sed 's/^[^=]*/\\U&/; s/TRUE/true/; s/ = /=/'",
         "sed 's/\"\\([0-9]*\\)\"$/\\1 # unquoted/; s/^/ \t/'",
         "echo '#!/usr/bin/vmware'; echo 'numvcpus = \"1\"'; echo; cat",
@@ -91,6 +96,7 @@ static void a_faulty_vmx_is_refused(void **state)
         {"sed 's/\"19\"/\"19/; s/$/\r/'", "line 3 "},
         {"sed 's/00-50-56-00/01-50-56-00/'", "not a unicast MAC"},
         {"grep -v '^scsi0:0.fileName'", "scsi0:0 has no fileName"},
+        {"sed '20s/$/@/' | tr @ '\\0'", "NUL byte"},
         {"grep -v '^scsi'", "has no disk"},
         {"echo 'encryption.data = \"x\"'", "is encrypted"},
         {"sed s/debian12/arm-debian12/", "ARM"},
@@ -115,8 +121,8 @@ static void an_ovf_is_read_however_it_is_saved(void **state)
         "iconv -f UTF-8 -t UTF-16",
         "sed s/UTF-8/ISO-8859-1/ | iconv -f UTF-8 -t ISO-8859-1",
         "sed 's/VmxNet3/VMXNET3/; s/InstanceID/InstanceId/g; s/<\\(\\/*\\)Item/<\\1ovf:Item/g'",
-        "sed 's/<VirtualSystem /<VirtualSystemCollection>&/; "
-        "s/<.VirtualSystem>/&<\\/VirtualSystemCollection>/'",
+        ("sed 's/<VirtualSystem /<VirtualSystemCollection>&/; "
+         "s/<.VirtualSystem>/&<\\/VirtualSystemCollection>/'"),
     };
 
     (void)state;

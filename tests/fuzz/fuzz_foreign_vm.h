@@ -4,9 +4,9 @@
 
 #include <assert.h>
 #include <libxml/xmlstring.h>
+#include <stdlib.h>
 #include <string.h>
 
-#include "common/cleanup.h"
 #include "common/rc.h"
 #include "import/foreign_vm.h"
 
@@ -19,13 +19,16 @@ static inline void fuzz_foreign_vm(int (*parse)(const char *, size_t, struct for
                                    const uint8_t *data, size_t size)
 {
     static struct foreign_vm vm;
-    AUTO_FREE char *text = calloc(1, size + 1);
+    char *text = calloc(1, size + 1);
     struct err e = ERR_INIT;
     bool boots = false;
+    int rc;
 
     assert(text != NULL);
     memcpy(text, data, size);
-    if (parse(text, size, &vm, &e) != RC_OK) {
+    rc = parse(text, size, &vm, &e);
+    free(text);
+    if (rc != RC_OK) {
         assert(e.msg[0] != '\0');
         return;
     }

@@ -31,13 +31,12 @@ static void list_members(const uint8_t *data, size_t size)
 {
     static struct archive_member members[TAR_MEMBERS_MAX];
     struct untrusted_file archive = {.size = size, .is_scratch = true};
-    AUTO_CLOSE int fd = fuzz_file(data, size, archive.path);
+    int fd = fuzz_file(data, size, archive.path);
     size_t count;
+    int rc = tar_list(&archive, members, &count, NULL);
 
-    if (tar_list(&archive, members, &count, NULL) != RC_OK) {
-        return;
-    }
-    for (size_t i = 0; i < count; i++) {
+    (void)close(fd);
+    for (size_t i = 0; rc == RC_OK && i < count; i++) {
         assert(members[i].offset <= size && members[i].size <= size - members[i].offset);
         assert(strchr(members[i].name, '/') == NULL);
     }

@@ -63,7 +63,6 @@ static void assert_extents_are_inside(const char *text)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     CLEANUP(untrusted_image_fini) struct untrusted_image image = {0};
-    AUTO_FREE char *text = strndup((const char *)data, size);
     struct err e = ERR_INIT;
     char path[64];
 
@@ -82,8 +81,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         at += strlen(directory);
         assert(strncmp(at, "/image\"", 7) == 0 || strncmp(at, "/base\"", 6) == 0);
     }
-    if (strcmp(image.format, "vmdk") == 0 && strncmp(text, "KDMV", 4) != 0) {
+    if (strcmp(image.format, "vmdk") == 0 && memcmp(data, "KDMV", 4) != 0) {
+        char *text = strndup((const char *)data, size);
+
         assert_extents_are_inside(text);
+        free(text);
     }
     return 0;
 }
