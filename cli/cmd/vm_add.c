@@ -18,6 +18,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -358,6 +359,10 @@ static int check_argument_is_xml_file(struct cli *c, const char *path)
 
     if (strcmp(path, "-") == 0 || strcasestr(path, ".xml") != NULL) {
         return 0;
+    }
+    if (fnmatch("*.ov[af]", path, FNM_CASEFOLD) == 0 || fnmatch("*.vmx", path, FNM_CASEFOLD) == 0) {
+        return cli_refuse(c, RC_BAD_INPUT, cli_format("to import it: clusterctl vm import %.255s", path).text,
+                          "'%s' is another hypervisor's VM, not a domain XML file", path);
     }
     if (name_valid(path) && access(path, F_OK) != 0 && errno == ENOENT) {
         (void)snprintf(
