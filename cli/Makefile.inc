@@ -165,6 +165,8 @@ libcli_a_SOURCES = \
 	cli/vm/hardware.c cli/vm/hardware.h \
 	cli/vm/import_devices.c cli/vm/import_devices.h \
 	cli/vm/import_reader.c cli/vm/import_reader.h \
+	cli/vm/import_steps.c cli/vm/import_steps.h \
+	cli/vm/import_warm.c cli/vm/import_warm.h \
 	cli/vm/install.c cli/vm/install.h \
 	cli/vm/local_disks.c cli/vm/local_disks.h \
 	cli/vm/measure.c cli/vm/measure.h \

@@ -30,6 +30,7 @@ libjson_a_SOURCES = \
 	clusterd/common/call.c clusterd/common/call.h \
 	clusterd/common/json.c clusterd/common/json.h clusterd/common/json_access.h \
 	clusterd/common/new_disks.h \
+	clusterd/common/warm_import.h \
 	clusterd/common/origin.c clusterd/common/origin.h
 libjson_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(QB_CFLAGS)
 

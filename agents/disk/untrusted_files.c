@@ -54,7 +54,7 @@ static int refuse(const char *name, const char *reason, struct err *e)
     return RC_REFUSED;
 }
 
-static int check_name(const char *name, struct err *e)
+int untrusted_name_check(const char *name, struct err *e)
 {
     if (*name == '\0' || strlen(name) > NAME_MAX) {
         return refuse(name, "is not a file name", e);
@@ -186,7 +186,7 @@ int untrusted_files_find(const struct untrusted_files *files, const char *name, 
     if (strncmp(name, "./", 2) == 0) {
         name += 2;
     }
-    rc = check_name(name, e);
+    rc = untrusted_name_check(name, e);
     if (rc != RC_OK) {
         return rc;
     }

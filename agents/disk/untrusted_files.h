@@ -48,6 +48,8 @@ int untrusted_files_begin(const char *path, struct untrusted_files *files, struc
  */
 int untrusted_files_find(const struct untrusted_files *files, const char *name, struct untrusted_file *out,
                          struct err *e);
+/* Returns RC_REFUSED unless the name is that of a visible file in the same directory. */
+int untrusted_name_check(const char *name, struct err *e);
 /* Reads `len` bytes at offset `at`. Bytes beyond the end of the file are zeros. Returns RC_OK or RC_IO. */
 int untrusted_file_read(const struct untrusted_file *file, uint64_t at, void *out, size_t len, struct err *e);
 

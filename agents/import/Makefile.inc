@@ -2,7 +2,10 @@
 noinst_LIBRARIES += libimport.a
 libimport_a_SOURCES = \
 	agents/import/describe.c agents/import/describe.h \
+	agents/import/esxi.c agents/import/esxi.h \
+	agents/import/esxi_answers.c agents/import/esxi_answers.h \
 	agents/import/foreign_vm.c agents/import/foreign_vm.h \
+	agents/import/layer.c agents/import/layer.h \
 	agents/import/manifest.c agents/import/manifest.h \
 	agents/import/ovf.c agents/import/ovf.h \
 	agents/import/package.c agents/import/package.h \
@@ -12,11 +15,12 @@ libimport_a_SOURCES = \
 	agents/import/tar.c agents/import/tar.h \
 	agents/import/unpack.c agents/import/unpack.h \
 	agents/import/v2v.c agents/import/v2v.h \
-	agents/import/vmx.c agents/import/vmx.h
-libimport_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS) $(GNUTLS_CFLAGS) $(ZLIB_CFLAGS)
+	agents/import/vmx.c agents/import/vmx.h \
+	agents/import/warm.c agents/import/warm.h
+libimport_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS) $(GNUTLS_CFLAGS) $(ZLIB_CFLAGS) $(NBD_CFLAGS)
 import_libraries = libimport.a libagents.a libdomain.a libcommon.a $(JSON_LIBS) $(XML_LIBS) $(GNUTLS_LIBS) $(ZLIB_LIBS)
 
 pkglibexec_PROGRAMS += agents/import/import
 agents_import_import_SOURCES = agents/import/import.c
 agents_import_import_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS)
-agents_import_import_LDADD = $(import_libraries)
+agents_import_import_LDADD = $(import_libraries) $(NBD_LIBS) $(XXHASH_LIBS)

@@ -78,6 +78,11 @@ void foreign_unescape(char *text, char escape)
     *to = '\0';
 }
 
+bool foreign_os_is_windows(const char *os)
+{
+    return strncasecmp(os, "win", 3) == 0 || strcasestr(os, "windows") != NULL;
+}
+
 void foreign_set_model(struct foreign_nic *nic, const char *name)
 {
     /* An OVF may list several. Guests with older models, such as vlance, also have a driver for e1000. */

@@ -63,6 +63,7 @@ void foreign_note(struct foreign_vm *vm, const char *format, ...) __attribute__(
 bool foreign_parse_number(const char *text, uint64_t max, uint64_t *out);
 /* Replaces each `escape` character that two hexadecimal digits follow, as in %20, with that byte. */
 void foreign_unescape(char *text, char escape);
+bool foreign_os_is_windows(const char *os);
 /* Sets the model from VMware's or VirtualBox's name for it. */
 void foreign_set_model(struct foreign_nic *nic, const char *name);
 /* Sets the address, which may have any separators. Returns RC_OK or RC_BAD_INPUT. "" is accepted. */

@@ -8,6 +8,7 @@
  *   virtio    checks that the guest can be converted, and unless "dry_run" converts it if necessary or if
  *             "force" is set. The result is that of describe.h, with "converted".
  *   verify    verifies the manifest, while clusterctl copies the disks.
+ *   warm-…    the steps of warm.h
  */
 #include <signal.h>
 #include <string.h>
@@ -17,6 +18,7 @@
 #include "import/describe.h"
 #include "import/report.h"
 #include "import/v2v.h"
+#include "import/warm.h"
 
 static struct package package;
 
@@ -59,7 +61,18 @@ static void answer(const char *line)
     static const struct {
         const char *name;
         int (*run)(struct json_object *request, struct json_object **result, struct err *e);
-    } steps[] = {{"open", open_package}, {"virtio", prepare_for_virtio}, {"verify", verify_package}};
+    } steps[] = {
+        {"open", open_package},
+        {"virtio", prepare_for_virtio},
+        {"verify", verify_package},
+        {"warm-lock", warm_lock},
+        {"warm-open", warm_open},
+        {"warm-store", warm_store},
+        {"warm-copy", warm_copy},
+        {"warm-finish", warm_finish},
+        {"warm-restore-source", warm_restore_source},
+        {"warm-remove", warm_remove},
+    };
     AUTO_JSON struct json_object *request = json_tokener_parse(line);
     const char *step = get_text(request, "step");
     struct json_object *result = NULL;

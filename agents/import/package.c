@@ -202,6 +202,7 @@ static struct partition_facts inspect_partitions(const char *source)
     (void)snprintf(output, sizeof output, "of=/proc/%d/fd/%d", (int)getpid(), fd);
     (void)snprintf(block_size, sizeof block_size, "bs=%d", PARTITIONS_SIZE);
     if (source == NULL || fd < 0 || asprintf(&input, "if=%s", source) < 0) {
+        input = NULL;
         return (struct partition_facts){0};
     }
     if (program_run_with_timeout(
@@ -228,8 +229,7 @@ static void complete_description(struct package *p)
     if (!is_os_known || p->vm.firmware == FOREIGN_FIRMWARE_UNKNOWN) {
         facts = inspect_partitions(p->image[boot].source);
     }
-    p->is_windows =
-        is_os_known ? strncasecmp(os, "win", 3) == 0 || strcasestr(os, "windows") != NULL : facts.is_windows;
+    p->is_windows = is_os_known ? foreign_os_is_windows(os) : facts.is_windows;
     if (p->vm.firmware == FOREIGN_FIRMWARE_UNKNOWN) {
         p->vm.firmware = facts.needs_uefi ? FOREIGN_UEFI : FOREIGN_BIOS;
     }

@@ -56,3 +56,17 @@ int scratch_check_space(int fd, uint64_t bytes, struct err *e)
     }
     return RC_OK;
 }
+
+int scratch_write(int fd, uint64_t at, const uint8_t *data, size_t len, struct err *e)
+{
+    int rc;
+
+    if (len == 0 || (data[0] == 0 && memcmp(data, data + 1, len - 1) == 0)) {
+        return RC_OK;
+    }
+    rc = scratch_check_space(fd, len, e);
+    if (rc == RC_OK && pwrite(fd, data, len, (off_t)at) != (ssize_t)len) {
+        return err_set(e, RC_IO, "cannot write a temporary file: %s", strerror(errno));
+    }
+    return rc;
+}

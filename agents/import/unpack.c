@@ -42,20 +42,11 @@ static int reject_incomplete(struct err *e)
 
 static int append(struct unpacking *u, const uint8_t *data, size_t len, struct err *e)
 {
-    bool is_hole = len == 0 || (data[0] == 0 && memcmp(data, data + 1, len - 1) == 0);
-    int rc = is_hole ? RC_OK : scratch_check_space(u->fd, len, e);
-
-    if (rc != RC_OK) {
-        return rc;
-    }
     if (u->written + len > u->limit) {
         return err_set(e, RC_BAD_INPUT, "the file unpacks to much more than the disk's capacity");
     }
-    if (!is_hole && pwrite(u->fd, data, len, (off_t)u->written) != (ssize_t)len) {
-        return err_set(e, RC_IO, "cannot write a temporary file: %s", strerror(errno));
-    }
     u->written += len;
-    return RC_OK;
+    return scratch_write(u->fd, u->written - len, data, len, e);
 }
 
 static int inflate_piece(struct unpacking *u, uint8_t *data, size_t len, struct err *e)

@@ -57,8 +57,8 @@ int v2v_check_installed(const struct package *p, struct err *e)
     if (find_program() == NULL) {
         (void)err_set(e, RC_NOT_FOUND,
                       "the guest may lack virtio drivers, and virt-v2v is not installed to add them");
-        err_hint(e,
-                 "apt install virt-v2v; or omit --virtio; or use --bus virtio if the guest has the drivers");
+        err_hint(e, "apt install virt-v2v nbdkit; or omit --virtio; or use --bus virtio if the guest has the "
+                    "drivers");
         return RC_NOT_FOUND;
     }
     /* Without them, virt-v2v only warns, and Windows would not boot. */

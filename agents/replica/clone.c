@@ -265,10 +265,12 @@ static int end_abandoned_capture(const char *vm_uuid, const char *scratch_dir, s
 int clone_settle_disks(struct json_object *request, struct json_object *result, struct err *e)
 {
     const char *home = message_get_text(request, "home"), *id = message_get_text(request, "id");
-    int rc = message_get_bool(request, "keep") ? pending_remove(home, id, e) : RC_OK;
 
     (void)result;
-    return rc == RC_OK ? pending_settle(home, id, end_abandoned_capture, e) : rc;
+    if (message_get_bool(request, "keep")) { /* the caller still holds the lock */
+        return pending_remove(home, id, e);
+    }
+    return pending_settle(home, id, end_abandoned_capture, e);
 }
 
 int clone_settle_all_disks(struct err *e)

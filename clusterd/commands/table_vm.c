@@ -86,9 +86,14 @@ const struct command vm_commands[] = {
                 "GiB), and the firmware that its partitions suggest.\n\n"
                 "Compressed or split disks, and the changes of virt-v2v, need temporary space in $TMPDIR or "
                 "/var/tmp. Ctrl-C cancels the import. See docs/from-vmware.md.\n\n"
+                "Experimental: --from with --warm copies a running VM from an ESXi host to a directory volume, "
+                "using snapshots. Repeat the command to copy further changes. --finish shuts the VM down there, "
+                "copies the rest and unregisters it. Only then is the VM added, and started if it was running. "
+                "The options of the earlier commands still apply. --cancel deletes the copy and the import's "
+                "snapshots.\n\n"
                 "clusterctl vm import erp1.ova --network 'VM Network=br0' --start",
      .local = true,
-     .arg = {{.word = "FILE", .type = ARG_PATH, .needed = ON_LINE},
+     .arg = {{.word = "FILE", .type = ARG_PATH},
              {.option = "name", .value = "NAME", .type = ARG_NAME,
               .help = "the VM's name (default: derived from its old name)"},
              {.option = "storage", .value = "VOLUME", .type = ARG_VOLUME,
@@ -112,6 +117,12 @@ const struct command vm_commands[] = {
              {.option = "priority", .value = "P", .type = ARG_WORD, .choices = "high|medium|low|none",
               .help = "VMs with a higher priority are restarted and migrated first"},
              {.option = "start", .help = "start the new VM"},
+             {.option = "from", .value = "URI", .type = ARG_TEXT,
+              .help = "with --warm: a VM on an ESXi host, as ssh://[USER@]HOST[:PORT]/VM"},
+             {.option = "warm", .help = "copy the VM while it keeps running (experimental)"},
+             {.option = "finish", .value = "NAME", .type = ARG_NAME, .help = "complete this warm import"},
+             {.option = "cancel", .value = "NAME", .type = ARG_NAME, .help = "cancel this warm import"},
+             {.option = "force", .help = "with --cancel: delete the copy even if the ESXi host fails"},
              {.option = "dry-run",
               .help = "only check the files and the free space, and show the disks and the domain XML"}}},
     {.name = "vm add",

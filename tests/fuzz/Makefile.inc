@@ -215,5 +215,11 @@ tests_fuzz_fuzz_ova_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_ova_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_ova_LDADD = $(import_libraries)
 
+noinst_PROGRAMS += tests/fuzz/fuzz_esxi
+tests_fuzz_fuzz_esxi_SOURCES = tests/fuzz/fuzz_esxi.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_esxi_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
+tests_fuzz_fuzz_esxi_LDFLAGS = $(FUZZ_FLAGS)
+tests_fuzz_fuzz_esxi_LDADD = libimport.a
+
 # The script replay is not made from replay.c, as a built-in rule of make assumes when that file is newer.
 tests/fuzz/replay: ;
