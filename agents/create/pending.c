@@ -44,8 +44,13 @@ static bool is_id(const char *text)
 
 static bool is_own_name(struct json_object *record, const char *name)
 {
-    return name != NULL && strlen(name) < NET_DISK_SIZE && strstr(name, "/../") == NULL &&
-           strncmp(name, "../", 3) != 0 &&
+    char enclosed[NET_DISK_SIZE + 2];
+
+    if (name == NULL || strlen(name) >= NET_DISK_SIZE) {
+        return false;
+    }
+    (void)snprintf(enclosed, sizeof enclosed, "/%s/", name);
+    return strstr(enclosed, "/../") == NULL &&
            (strstr(name, text_of(record, "id")) != NULL || strstr(name, text_of(record, "uuid")) != NULL);
 }
 
@@ -256,8 +261,11 @@ static bool began_in_this_boot(struct json_object *record)
 {
     CLEANUP(buf_fini) struct buf boot = BUF_INIT;
 
-    return files_read(BOOT_ID, 64, &boot, NULL) == RC_OK &&
-           strncmp((const char *)boot.data, text_of(record, "boot"), UUID_LENGTH) == 0;
+    if (files_read(BOOT_ID, 64, &boot, NULL) != RC_OK) {
+        return false;
+    }
+    boot.data[strcspn((const char *)boot.data, "\n")] = '\0';
+    return strcmp((const char *)boot.data, text_of(record, "boot")) == 0;
 }
 
 static int end_abandoned_read(const char *volume, struct json_object *record, pending_end_read *end_read,

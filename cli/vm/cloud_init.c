@@ -68,9 +68,12 @@ static void append_key(struct json_object *keys, char *line)
 struct json_object *cloud_init_parse_ssh_keys(const char *text, size_t length, struct err *err)
 {
     AUTO_JSON struct json_object *keys = json_object_new_array();
-    AUTO_FREE char *copy = strdup(skip_byte_order_mark(text));
-    char *rest = copy, *line;
+    CLEANUP(buf_fini) struct buf copy = BUF_INIT;
+    const bool has_nul = strlen(text) != length;
+    char *rest, *line;
 
+    buf_raw(&copy, skip_byte_order_mark(text), strlen(skip_byte_order_mark(text)) + 1);
+    rest = (char *)copy.data;
     if (strstr(text, "PRIVATE KEY") != NULL || strstr(text, "PuTTY-User-Key-File") != NULL) {
         (void)err_set(err, RC_BAD_INPUT, "the file holds a private key");
         err_hint(err, "give the public key, whose file name ends with .pub");
@@ -78,7 +81,7 @@ struct json_object *cloud_init_parse_ssh_keys(const char *text, size_t length, s
     }
     for (unsigned number = 1; (line = strsep(&rest, "\n")) != NULL; number++) {
         line += strspn(line, BLANKS);
-        if (strlen(text) != length || (line[0] != '\0' && line[0] != '#' && !is_public_key(line))) {
+        if (has_nul || (line[0] != '\0' && line[0] != '#' && !is_public_key(line))) {
             (void)err_set(err, RC_BAD_INPUT, "line %u is not a public key in OpenSSH's format", number);
             err_hint(
                 err,

@@ -267,7 +267,7 @@ int new_vm_add_defined(struct new_disks *n, const struct domain *d)
 {
     struct json_object *request = new_vm_build_request(n, d);
 
-    if (strcmp(d->type, "kvm") != 0) {
+    if (strcmp(out_text(n->place, "domain_type"), "qemu") == 0) {
         cli_note(n->c, "%s: warning: no node has KVM, so the VM is emulated and will be slow", d->name);
     }
     put_text(get_json(request, "set"), "cpu", "cluster");

@@ -274,11 +274,11 @@ struct offline {
     } image[];
 };
 
-static struct offline *record_mtimes_and_create_markers(const struct domain *d)
+static struct offline *record_mtimes_and_create_markers(const struct domain *d, bool read_only)
 {
     struct offline *r = calloc(1, sizeof *r + d->n_disks * sizeof r->image[0]);
 
-    for (size_t i = 0; r != NULL && i < d->n_disks; i++) {
+    for (size_t i = 0; r != NULL && i < d->n_disks && !read_only; i++) {
         struct offline_image *image = &r->image[r->n];
         struct stat st;
         AUTO_CLOSE int fd = -1;
@@ -379,7 +379,11 @@ static char *make_disks_only_domain_xml(const struct domain *d, bool read_only)
     if (doc != NULL && root != NULL && text != NULL) {
         (void)xmlDocSetRootElement(doc, root);
         (void)xmlNewProp(root, X("type"), X(d->type));
-        (void)snprintf(name, sizeof name, "%.200s" NAME_ENDS, d->name);
+        if (read_only) { /* several readers can have the disks open */
+            (void)snprintf(name, sizeof name, "%.200s-%d" NAME_ENDS, d->name, (int)getpid());
+        } else {
+            (void)snprintf(name, sizeof name, "%.200s" NAME_ENDS, d->name);
+        }
         (void)xmlNewTextChild(root, NULL, X("name"), X(name));
         (void)xmlNewProp(xmlNewTextChild(root, NULL, X("memory"), X(MEMORY)), X("unit"), X("MiB"));
         (void)xmlNewTextChild(root, NULL, X("vcpu"), X("1"));
@@ -443,7 +447,7 @@ int source_open_stopped_vm(struct source *s, const char *definition, const char 
 
     memset(s, 0, sizeof *s);
     if (rc == RC_OK && ((xml = make_disks_only_domain_xml(&d, read_only)) == NULL ||
-                        (offline = record_mtimes_and_create_markers(&d)) == NULL)) {
+                        (offline = record_mtimes_and_create_markers(&d, read_only)) == NULL)) {
         rc = err_set(e, RC_NO_MEMORY, "out of memory");
     }
     rc = rc == RC_OK ? virt_open("qemu:///system", false, &conn, e) : rc;
