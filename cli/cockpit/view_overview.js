@@ -51,8 +51,8 @@ function next() {
             !live.volumes.size && step("Add a volume for VM disks.",
                 "Use a directory that all nodes mount at the same path, such as an NFS share.",
                 "clusterctl volume add vol1 --source /mnt/vol1"),
-            step("Add the first VM.", "Import a libvirt VM from a node, or use domain XML from virt-install.",
-                "clusterctl vm add NAME --from NODE", "clusterctl vm add web1.xml --start"))];
+            step("Add the first VM.", "Import a libvirt VM from a node, or create one from a disk image.",
+                "clusterctl vm add NAME --from NODE", "clusterctl vm create NAME --image FILE --start"))];
 }
 
 function operation() {
