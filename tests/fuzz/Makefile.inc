@@ -191,6 +191,19 @@ tests_fuzz_fuzz_roles_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_roles_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_roles_LDADD = $(clusterctl_LDADD)
 
+noinst_PROGRAMS += tests/fuzz/fuzz_ssh_keys
+tests_fuzz_fuzz_ssh_keys_SOURCES = tests/fuzz/fuzz_ssh_keys.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_ssh_keys_CPPFLAGS = $(clusterctl_CPPFLAGS)
+tests_fuzz_fuzz_ssh_keys_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(FUZZ_FLAGS)
+tests_fuzz_fuzz_ssh_keys_LDFLAGS = $(FUZZ_FLAGS)
+tests_fuzz_fuzz_ssh_keys_LDADD = $(clusterctl_LDADD)
+
+noinst_PROGRAMS += tests/fuzz/fuzz_pending_disks
+tests_fuzz_fuzz_pending_disks_SOURCES = tests/fuzz/fuzz_pending_disks.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_pending_disks_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(FUZZ_FLAGS)
+tests_fuzz_fuzz_pending_disks_LDFLAGS = $(FUZZ_FLAGS)
+tests_fuzz_fuzz_pending_disks_LDADD = libagents.a libdomain.a libjson.a libcommon.a $(replica_libs)
+
 noinst_PROGRAMS += tests/fuzz/fuzz_untrusted_image
 tests_fuzz_fuzz_untrusted_image_SOURCES = tests/fuzz/fuzz_untrusted_image.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_untrusted_image_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)

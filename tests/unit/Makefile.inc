@@ -31,6 +31,11 @@ tests_unit_test_subnet_SOURCES = tests/unit/test_subnet.c
 tests_unit_test_subnet_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_subnet_LDADD = libcommon.a $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/test_clone
+tests_unit_test_clone_SOURCES = tests/unit/test_clone.c
+tests_unit_test_clone_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_clone_LDADD = libdomain.a libcommon.a $(CMOCKA_LIBS) $(XML_LIBS)
+
 check_PROGRAMS += tests/unit/test_follow
 tests_unit_test_follow_SOURCES = tests/unit/test_follow.c
 tests_unit_test_follow_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) -DDUMPS='"$(abs_top_srcdir)/tests/unit/follow"'
