@@ -213,8 +213,8 @@ static int begin_disk_change(struct apply *a)
 
 /* ---- the job ---- */
 
-/* Whether the node sees the VM's volumes and devices, and no copies of them (D1, D9). */
-static bool node_has_disks(const struct state *s, const struct vm *vm, uint32_t node)
+/* Whether the node is in service and sees the VM's volumes, and no copies of them (D9). */
+static bool node_has_volumes(const struct state *s, const struct vm *vm, uint32_t node)
 {
     for (unsigned i = 0; i < vm->disks; i++) {
         const struct volume *v = vm_volume(s, vm->disk[i]);
@@ -223,12 +223,12 @@ static bool node_has_disks(const struct state *s, const struct vm *vm, uint32_t 
             return false;
         }
     }
-    return vm_missing_disk(s, vm, node) == NULL && copy_vm_block_devices_are_identified(s, vm, node);
+    return s->node[node].mode == MODE_ACTIVE && vm_missing_disk(s, vm, node) == NULL;
 }
 
 static bool node_can_change_stopped_vm(const struct state *s, const struct vm *vm, uint32_t node)
 {
-    return s->node[node].mode == MODE_ACTIVE && node_has_disks(s, vm, node);
+    return node_has_volumes(s, vm, node) && copy_vm_block_devices_are_identified(s, vm, node); /* D1 */
 }
 
 static bool is_active_and_whole(const struct claim *c)
@@ -338,6 +338,21 @@ static uint32_t choose_node_for_stopped_vm(const struct decide *d, const struct 
     return vm->owner != 0 && (able & NODE_BIT(vm->owner)) != 0 ? vm->owner : node_set_first(able);
 }
 
+/* After an edit, the nodes need a moment to report which block devices they see (D1). Returns 0 if no
+ * suitable node has yet to report. */
+static uint32_t find_node_yet_to_report(const struct decide *d, const struct vm *vm)
+{
+    node_set silent = vm_hosts_silent(d->s, vm);
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if ((silent & NODE_BIT(id)) != 0 && decide_ready(d, id) && core_ailment(d->w, id) == NULL &&
+            node_has_volumes(d->s, vm, id)) {
+            return id;
+        }
+    }
+    return 0;
+}
+
 /* Returns why disk_change_check_job() would reject the job on any node, or NULL (L2). */
 static const char *find_obstacle(const struct state *s, const struct vm *vm, const struct op *o)
 {
@@ -359,12 +374,18 @@ static const char *find_obstacle(const struct state *s, const struct vm *vm, con
 static void decide_job(struct decide *d, const struct vm *vm, const struct op *o)
 {
     uint32_t node = vm->claims != 0 ? vm->claim[0].node : choose_node_for_stopped_vm(d, vm, o);
+    uint32_t awaited = node == 0 ? find_node_yet_to_report(d, vm) : 0;
     const char *obstacle = find_obstacle(d->s, vm, o);
     char why[TEXT_SIZE];
 
     if (vm->unseen != 0 && decide_ready(d, node_set_first(vm->unseen))) { /* the VM was added a moment ago */
         decide_note(d, "node '%s' has not yet reported whether it is already running the VM (C1)",
                     decide_node_name(d, node_set_first(vm->unseen)));
+        return;
+    }
+    if (obstacle == NULL && awaited != 0) {
+        decide_note(d, "node '%s' has not yet reported which block devices of the VM it sees (D1)",
+                    decide_node_name(d, awaited));
         return;
     }
     if (obstacle != NULL || node == 0) {
