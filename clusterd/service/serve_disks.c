@@ -13,6 +13,7 @@
 #include "core/vm/images.h"
 #include "core/volume/storage_driver.h"
 #include "domain/snapshot.h"
+#include "domain/spec.h"
 #include "service/plan.h"
 #include "service/view_impl.h"
 
@@ -75,8 +76,10 @@ static bool find_reason_to_keep(const struct selection *s, const struct domain_d
 {
     const struct volume *v = vm_volume(s->c->view.s, disk->source);
     const struct vm *other = disk_change_find_other_user(s->c->view.s, s->vm, disk->source);
+    bool is_own_cloud_init =
+        spec_is_cloud_init_drive(disk) && disks_have(s->vm->disk, s->vm->disks, disk->source);
 
-    if (!disk_is_writable_image(disk)) {
+    if (!disk_is_writable_image(disk) && !is_own_cloud_init) {
         text_copy(why, TEXT_SIZE,
                   disk->below > 0                  ? "it is a backing file"
                   : domain_disk_is_removable(disk) ? "it is a removable medium"
