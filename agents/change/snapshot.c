@@ -16,6 +16,7 @@
 
 #include "base/freeze.h"
 #include "base/qmp.h"
+#include "change/snapshot_tree.h"
 #include "common/json_access.h"
 #include "disk/image.h"
 #include "domain/snapshot.h"
@@ -129,86 +130,31 @@ static int refuse_external_snapshot(const struct change *c)
 
 /* ---- the metadata ---- */
 
-static const char *current_snapshot_name(const struct snapshot_list *list)
-{
-    for (size_t i = 0; i < list->n; i++) {
-        if (list->item[i].kind == KIND_SNAPSHOT && list->item[i].current) {
-            return list->item[i].name;
-        }
-    }
-    return "";
-}
-
-static void set_current_snapshot(struct snapshot_list *list, const char *name)
-{
-    for (size_t i = 0; i < list->n; i++) {
-        list->item[i].current = list->item[i].kind == KIND_SNAPSHOT && strcmp(list->item[i].name, name) == 0;
-    }
-}
-
 static int add_to_metadata(struct snapshot_change *s)
 {
     const struct change *c = s->c;
     AUTO_FREE char *xml = snapshot_build_xml(c->d, &vm.domain, c->name, ocf_get("description"),
-                                             current_snapshot_name(&s->list), (int64_t)time(NULL) * 1000);
+                                             snapshot_tree_current(&s->list), (int64_t)time(NULL) * 1000);
 
     if (xml == NULL || snapshot_list_add(&s->list, KIND_SNAPSHOT, c->name, xml) == NULL) {
         return err_set(c->e, RC_NO_MEMORY, "out of memory, or the VM has too many snapshots");
     }
-    set_current_snapshot(&s->list, c->name);
+    snapshot_tree_set_current(&s->list, c->name);
     return snapshot_parse(xml, &s->snapshot, c->e) == RC_OK
                ? snapshots_write_metadata(s->path, &s->list, c->e)
                : c->e->rc;
 }
 
-static int give_to_grandparent(struct snapshot_list_item *item, const struct snapshot *removed, struct err *e)
-{
-    CLEANUP(snapshot_fini) struct snapshot child = {.tree = NULL};
-    int rc = snapshot_parse(item->xml, &child, e);
-    char *xml;
-
-    if (rc != RC_OK || strcmp(child.parent, removed->name) != 0) {
-        return rc;
-    }
-    xml = snapshot_change_parent(&child, removed->parent);
-    if (xml == NULL) {
-        return err_set(e, RC_NO_MEMORY, "out of memory");
-    }
-    free(item->xml);
-    item->xml = xml;
-    return RC_OK;
-}
-
 static int remove_from_metadata(struct snapshot_change *s, struct err *e)
 {
     struct snapshot_list_item *item = find_item(s);
-    int rc = RC_OK;
+    int rc;
 
     if (item == NULL || s->snapshot.tree == NULL) {
         return RC_OK;
     }
-    if (item->current) {
-        set_current_snapshot(&s->list, s->snapshot.parent);
-    }
-    snapshot_list_remove(&s->list, item);
-    for (size_t i = 0; i < s->list.n && rc == RC_OK; i++) {
-        rc = s->list.item[i].kind == KIND_SNAPSHOT ? give_to_grandparent(&s->list.item[i], &s->snapshot, e)
-                                                   : rc;
-    }
+    rc = snapshot_tree_remove(&s->list, item, &s->snapshot, e);
     return rc == RC_OK ? snapshots_write_metadata(s->path, &s->list, e) : rc;
-}
-
-static unsigned drop_checkpoints(struct snapshot_list *list)
-{
-    unsigned dropped = 0;
-
-    for (size_t i = list->n; i-- > 0;) {
-        if (list->item[i].kind == KIND_CHECKPOINT) {
-            snapshot_list_remove(list, &list->item[i]);
-            dropped++;
-        }
-    }
-    return dropped;
 }
 
 /* ---- the disks of a running VM ---- */
@@ -486,7 +432,7 @@ static int forget_tracked_changes(struct snapshot_change *s, unsigned *checkpoin
 {
     int rc;
 
-    *checkpoints = drop_checkpoints(&s->list);
+    *checkpoints = snapshot_tree_drop_checkpoints(&s->list);
     rc = snapshots_write_metadata(s->path, &s->list, s->c->e);
     for (size_t i = 0; i < s->disks && rc == RC_OK; i++) {
         rc = qcow2_remove_bitmaps(s->disk[i]->source, false, s->c->e);
@@ -505,7 +451,7 @@ static int apply_snapshot(struct snapshot_change *s, bool with_firmware)
                                      : rc;
     }
     rc = rc == RC_OK && with_firmware ? firmware_snapshot_revert(s->firmware, c->name, c->e) : rc;
-    set_current_snapshot(&s->list, c->name);
+    snapshot_tree_set_current(&s->list, c->name);
     return rc == RC_OK ? snapshots_write_metadata(s->path, &s->list, c->e) : rc;
 }
 

@@ -20,6 +20,14 @@ static char *copy_content(const xmlNode *element)
     return strdup(text != NULL ? (const char *)text : "");
 }
 
+static int64_t read_time_ms(const xmlNode *element)
+{
+    AUTO_XML_TEXT xmlChar *text = element != NULL ? xmlNodeGetContent(element) : NULL;
+    long long seconds = text != NULL ? strtoll((const char *)text, NULL, 10) : 0;
+
+    return seconds > 0 && seconds < INT64_C(1) << 36 ? seconds * 1000 : 0;
+}
+
 static bool attribute_is(const xmlNode *element, const char *name, const char *value)
 {
     AUTO_XML_TEXT xmlChar *text = element != NULL ? xmlGetNoNsProp(element, X(name)) : NULL;
@@ -34,9 +42,7 @@ static xmlNode *first_disk(const struct snapshot *s)
 
 int snapshot_parse(const char *xml, struct snapshot *out, struct err *e)
 {
-    AUTO_FREE char *seconds = NULL;
     const xmlNode *root, *memory;
-    long long n;
 
     *out = (struct snapshot){.tree = xml_read(xml, strlen(xml), "snapshot XML", e)};
     if (out->tree == NULL) {
@@ -46,12 +52,10 @@ int snapshot_parse(const char *xml, struct snapshot *out, struct err *e)
     out->name = copy_content(xml_child(root, "name", true));
     out->description = copy_content(xml_child(root, "description", true));
     out->parent = copy_content(xml_child(xml_child(root, "parent", true), "name", true));
-    seconds = copy_content(xml_child(root, "creationTime", true));
-    if (out->name == NULL || out->description == NULL || out->parent == NULL || seconds == NULL) {
+    out->time_ms = read_time_ms(xml_child(root, "creationTime", true));
+    if (out->name == NULL || out->description == NULL || out->parent == NULL) {
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
-    n = strtoll(seconds, NULL, 10);
-    out->time_ms = n > 0 && n < INT64_C(1) << 36 ? n * 1000 : 0;
     memory = xml_child(root, "memory", true);
     out->is_external = attribute_is(memory, "snapshot", "external");
     out->has_memory = out->is_external || attribute_is(memory, "snapshot", "internal");

@@ -107,7 +107,7 @@ check_PROGRAMS += tests/agents/test_imagelock
 tests_agents_test_imagelock_SOURCES = tests/agents/test_imagelock.c
 tests_agents_test_imagelock_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_agents_test_imagelock_LDFLAGS = -Wl,--wrap=fcntl
-tests_agents_test_imagelock_LDADD = libagents.a $(CMOCKA_LIBS)
+tests_agents_test_imagelock_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/agents/test_guest_agent
 tests_agents_test_guest_agent_SOURCES = tests/agents/test_guest_agent.c

@@ -1,9 +1,10 @@
-/* Any bytes as a duration, size, rate, time and subnet: what is accepted is within its bounds. */
+/* Any bytes as a duration, size, rate, time, schedule and subnet: what is accepted is within its bounds. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>
 #include <string.h>
 
+#include "common/backup_schedule.h"
 #include "common/rate.h"
 #include "common/subnet.h"
 #include "request/timestamp.h"
@@ -14,6 +15,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char text[128] = "", canonical[SUBNET_SIZE];
+    struct backup_schedule schedule;
     struct subnet subnet, again;
     uint64_t bytes = 0;
     int64_t ms = 0;
@@ -27,6 +29,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     if (size_parse(text, 1, RATE_MAX, &bytes) || rate_parse(text, &bytes)) {
         assert(bytes <= RATE_MAX);
+    }
+    if (backup_schedule_parse(text, &schedule)) {
+        assert(schedule.period_ms >= 60000 && schedule.period_ms <= 365 * DAY_MS);
+        assert(schedule.minute >= -1 && schedule.minute < 24 * 60 && schedule.weekday < 7);
     }
     if (subnet_parse(text, &subnet)) {
         subnet_format(&subnet, canonical);

@@ -9,6 +9,8 @@
 #include "sim_guest.h"
 #include "sim_update.h"
 
+#include "core/vm/backup.h"
+
 /* One that was removed comes back; it may run already (REQ-F7). */
 static void op_add(struct event *e, const struct state *st, int vm)
 {
@@ -82,6 +84,21 @@ static void op_order(struct event *e)
     }
 }
 
+/* No backup runs here. The requests and reports show that one holds up nothing else. */
+static void op_backup(struct event *e, const struct vm *vm)
+{
+    const struct backup_request *r = backup_open_request(vm);
+
+    if (r == NULL) {
+        e->kind = EV_CMD_VM_BACKUP;
+        event_put(e, "dir", "/backups");
+        return;
+    }
+    e->kind = EV_CMD_BACKUP_REPORT;
+    e->id = r->id;
+    event_put(e, "state", chance(500) ? "running" : chance(500) ? "done" : "failed");
+}
+
 static void op_vm(struct event *e, const struct state *st)
 {
     int vm = (int)draw((uint64_t)sim.vms);
@@ -105,6 +122,8 @@ static void op_vm(struct event *e, const struct state *st)
         e->kind = EV_CMD_VM_DISK_CHANGE;
         event_put(e, "action", chance(600) ? "snapshot-revert" : "snapshot-add");
         event_put(e, "name", "before");
+    } else if (there != NULL && st->level >= 8 && chance(backup_open_request(there) != NULL ? 300 : 60)) {
+        op_backup(e, there);
     } else if (there != NULL && chance(60)) {
         e->kind = EV_CMD_VM_LEAVE;
         event_put(e, "uri", "qemu+ssh://other/system");

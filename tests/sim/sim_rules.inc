@@ -5,6 +5,14 @@
  * the two texts of a WORDING(). The first row that fits counts.
  */
 {"* rejected: *template*", true},
+{"job change: snapshot-add *: requested by an operator", false},
+{"job change: snapshot-revert *: requested by an operator", false},
+{"job change: snapshot-revert *: the previous attempt did not finish", false},
+{"job-result: change the disks of _ on node _ done*", false},
+{"job-result: change the disks of _ on node _ *", false},
+{"vm-disk-change rejected: *|*the revert *|*whether the disks were changed*|*the disks are reverted*", true},
+{"op-end operation: no active node has access to *|op-end operation: a node has not yet reported whether *", true},
+{"vm-backup rejected: *|backup-report rejected: *", true},
 {"deadline: guest-cluster timer expired *", false},
 {"deadline rejected: the timer is obsolete, because the guest cluster member has changed since", true},
 {"op-begin live-migrate: # members of the guest cluster *", true},

@@ -11,6 +11,11 @@ tests_unit_test_forecast_SOURCES = tests/unit/test_forecast.c
 tests_unit_test_forecast_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_forecast_LDADD = libcore.a libcommon.a $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/test_backup_schedule
+tests_unit_test_backup_schedule_SOURCES = tests/unit/test_backup_schedule.c
+tests_unit_test_backup_schedule_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
+tests_unit_test_backup_schedule_LDADD = $(tests_cli_test_command_LDADD)
+
 check_PROGRAMS += tests/unit/test_secret
 tests_unit_test_secret_SOURCES = tests/unit/test_secret.c
 tests_unit_test_secret_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)

@@ -258,7 +258,8 @@ def remove_with_disks(vm):
     command(vm, "vm", "remove", vm.name, "--disks")
     kept = re.findall(r"(?:keeps|kept) '(.*?)'[,:]", vm.told)
     check(all(os.path.lexists(vm.host.file(path)) for path in kept), f"deleted all the same:\n{vm.told}")
-    check(not [path for path in vm.site.files() if "/firmware/" in path] or "deleted 0 of" in vm.told, "firmware is left")
+    firmware = [path for path in vm.site.files() if "/firmware/" in path]
+    check(not firmware or "deleted 0 of" in vm.told, "firmware is left")
     for path in ("console.log", "real.qcow2"):  # no disks of the definition
         vm.host.file(f"{vm.directory}/{path}").unlink(missing_ok=True)
     for path in set(kept) - set(vm.foreign):

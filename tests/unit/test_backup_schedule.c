@@ -1,0 +1,79 @@
+/* When a scheduled backup is due, also on the days when the clocks change. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <setjmp.h>
+#include <cmocka.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "service/backup.h"
+
+#define FORMAT "%Y-%m-%d %H:%M %z"
+
+static void assert_next(const char *text, const char *after, const char *expected)
+{
+    struct backup_schedule schedule;
+    struct tm tm = {0};
+    char next[32];
+    time_t t;
+
+    assert_true(backup_schedule_parse(text, &schedule));
+    assert_non_null(strptime(after, FORMAT, &tm));
+    t = -tm.tm_gmtoff; /* timegm() clears it */
+    t += timegm(&tm);
+    t = (time_t)(backup_next_time(&schedule, t * INT64_C(1000)) / 1000);
+    assert_int_not_equal(strftime(next, sizeof next, FORMAT, localtime_r(&t, &tm)), 0);
+    assert_string_equal(next, expected);
+}
+
+static void ordinary_days(void **unused)
+{
+    (void)unused;
+    assert_next("daily 02:00", "2026-01-10 01:59 +0100", "2026-01-10 02:00 +0100");
+    assert_next("daily 2:00", "2026-01-10 02:00 +0100", "2026-01-11 02:00 +0100");
+    assert_next("weekly sun 03:30", "2026-01-10 12:00 +0100", "2026-01-11 03:30 +0100");
+    assert_next("weekly Monday 03:30", "2026-01-12 03:31 +0100", "2026-01-19 03:30 +0100");
+    assert_next("every 4h", "2026-01-10 23:10 +0100", "2026-01-11 03:10 +0100");
+}
+
+static void a_skipped_hour_skips_no_backup(void **unused)
+{
+    (void)unused;
+    assert_next("daily 12:00", "2026-03-28 12:01 +0100", "2026-03-29 12:00 +0200");
+    assert_next("daily 02:30", "2026-03-28 02:31 +0100", "2026-03-29 01:30 +0100");
+    assert_next("daily 02:30", "2026-03-29 01:31 +0100", "2026-03-30 02:30 +0200");
+}
+
+static void a_repeated_hour_repeats_no_backup(void **unused)
+{
+    (void)unused;
+    assert_next("daily 12:00", "2026-10-24 12:01 +0200", "2026-10-25 12:00 +0100");
+    assert_next("daily 02:30", "2026-10-24 02:31 +0200", "2026-10-25 02:30 +0200");
+    assert_next("daily 02:30", "2026-10-25 02:31 +0200", "2026-10-26 02:30 +0100");
+}
+
+static void bad_schedules(void **unused)
+{
+    static const char *const bad[] = {"",         "daily",     "daily 24:00",    "daily 2:60",  "daily 2",
+                                      "every 5s", "every 2y5", "weekly su 2:00", "weekly 02:00"};
+    struct backup_schedule schedule;
+
+    (void)unused;
+    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
+        assert_false(backup_schedule_parse(bad[i], &schedule));
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(ordinary_days),
+        cmocka_unit_test(a_skipped_hour_skips_no_backup),
+        cmocka_unit_test(a_repeated_hour_repeats_no_backup),
+        cmocka_unit_test(bad_schedules),
+    };
+
+    setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1);
+    tzset();
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
