@@ -50,7 +50,7 @@ static void vm_start(struct agent *a)
         trace("%s: %s is not there", sim.hosts[a->host].name, w->files[a->defined.of[0]].path);
         agent_failed(a, "its disk is not there");
     } else if (!image_locked(a)) {
-        if (w->half_reverted && !w->lied) {
+        if (w->half_reverted && !w->lied && !sim.forced) {
             fail("D15: %s starts on %s from disks of which only some are reverted", w->name,
                  sim.hosts[a->host].name);
         }

@@ -358,6 +358,7 @@ static void check_claims(struct host *h)
         note_by_hand(h->sh->replica.st, &sim.vm[i], claims, vm != NULL && !sim.vm[i].known);
         if (vm == NULL && sim.vm[i].known) {
             images_left(&sim.vm[i]);
+            sim.vm[i].half_reverted = false; /* removing the VM gives up the revert */
         }
         sim.vm[i].known = vm != NULL;
         sim.vm[i].abroad = vm != NULL ? vm->abroad : ABROAD_NO;
