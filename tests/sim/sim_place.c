@@ -313,8 +313,9 @@ void place_check(struct host *h, uint64_t before)
             enum job_kind job = c->index > before ? by_decision(h, c->index) : JOB_NONE;
 
             check_drained(h, vm, c);
-            /* An interrupted save is finished where the VM was, as a failed migration leaves it there. */
-            if (job == JOB_NONE || job == JOB_FINISH_SAVE || only_looks(st, c)) {
+            /* An interrupted save is finished where the VM was, as a failed migration leaves it there.
+             * A change to the disks of a stopped VM starts no QEMU. */
+            if (job == JOB_NONE || job == JOB_FINISH_SAVE || job == JOB_CHANGE_DISKS || only_looks(st, c)) {
                 continue;
             }
             sim.stats.placed++;
