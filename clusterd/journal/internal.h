@@ -315,6 +315,11 @@ struct journal {
     uint64_t admitted, admitted_term; /* JOURNAL_EV_ADMIT: its nodes, and the term for which they count */
     bool members_due;                 /* look whether the members need a change */
     bool foreign_alarmed;
+    struct {
+        uint64_t from, upto;              /* the entries from + 1 … upto */
+        uint64_t ms;                      /* when the first of them was sent; 0: none */
+        bool complete;                    /* the ordinary multicasts continue from there */
+    } resent;                             /* to one member that catches up, and taken by all that do */
     uint64_t snapshot_asked, bytes_since; /* TAKE_SNAPSHOT was said at; payload bytes since the snapshot */
     uint64_t waiting_bytes;               /* payload of what the coordinator has not committed yet */
 

@@ -4,6 +4,7 @@
  * What the coordinator appends goes out by one multicast; the members that have all before it need nothing
  * else (FEED_LIVE). A member that cannot fit a message in says where it stands, and is fed by messages
  * addressed to it (FEED_LOG), or by a snapshot when the log does not reach back so far (FEED_SNAPSHOT).
+ * All nodes receive those messages too, so in a large cluster the lagging members share one copy.
  */
 #include "journal/internal.h"
 
@@ -108,7 +109,7 @@ void jrepl_lead(struct journal *j)
     j->coordinator = j->config.node;
     j->coordinator_session = j->config.session;
     j->sent = jlog_last(&j->log);
-    j->announced = 0;
+    j->announced = j->resent.ms = 0;
     j->heartbeat_ms = j->now_ms + j->config.heartbeat_ms;
     j->members_due = true;
     j->opened = false;
@@ -186,9 +187,48 @@ void jrepl_heartbeat(struct journal *j, uint32_t to)
     }
 }
 
+/* Whether a message that was sent at this time may still be on its way, or its answer. */
+static bool sent_lately(const struct journal *j, uint64_t ms)
+{
+    return ms > 0 && j->now_ms - ms < j->config.election_ms / 2 + 2 * jtime_delay_ms(j);
+}
+
+/* Something was sent to it a short while ago: its complaints are about what came before. */
+static bool fed_lately(const struct journal *j, const struct jprogress *p)
+{
+    return sent_lately(j, p->fed_ms);
+}
+
+/* Counts the resent entries as sent to this member, if they continue its log. Should it have missed them, or
+ * run a release that ignores them, it asks again. */
+static bool share_resent_entries(const struct journal *j, struct jprogress *p, uint64_t from)
+{
+    if (p->feed != FEED_LOG || p->next <= from || p->next > j->resent.upto) {
+        return false;
+    }
+    p->next = j->resent.upto + 1;
+    p->fed_ms = j->now_ms;
+    p->feed = j->resent.complete ? FEED_LIVE : FEED_LOG;
+    return true;
+}
+
+static void note_resent_entries(struct journal *j, uint64_t from, uint64_t upto)
+{
+    if (from != j->resent.upto || !sent_lately(j, j->resent.ms)) {
+        j->resent.from = from;
+        j->resent.ms = j->now_ms;
+    }
+    j->resent.upto = upto;
+    j->resent.complete = upto >= j->sent;
+    for (size_t i = 0; i < j->n_progress; i++) {
+        (void)share_resent_entries(j, &j->progress[i], from);
+    }
+}
+
 /* FEED_LOG: the next window. At the end of it the multicasts do again. */
 static void feed_log(struct journal *j, struct jprogress *p)
 {
+    const uint64_t first = p->next;
     uint64_t bytes = 0;
 
     if (p->next <= j->log.prev_index) {
@@ -205,12 +245,9 @@ static void feed_log(struct journal *j, struct jprogress *p)
     if (p->next > j->sent) {
         p->feed = FEED_LIVE;
     }
-}
-
-/* Something was sent to it a short while ago: its complaints are about what came before. */
-static bool fed_lately(const struct journal *j, const struct jprogress *p)
-{
-    return p->fed_ms > 0 && j->now_ms - p->fed_ms < j->config.election_ms / 2 + 2 * jtime_delay_ms(j);
+    if (journal_is_large(j) && p->next > first) {
+        note_resent_entries(j, first - 1, p->next - 1);
+    }
 }
 
 static bool chain_is(const struct journal *j, uint64_t index, struct hash chain)
@@ -250,7 +287,11 @@ static void feed_start(struct journal *j, struct jprogress *p, const struct jmsg
         return;
     }
     p->feed = FEED_LOG;
-    feed_log(j, p);
+    /* If it answers an earlier message, it was there to receive what has been resent since. */
+    if (!sent_lately(j, j->resent.ms) || m->ack.stamp > j->resent.ms ||
+        !share_resent_entries(j, p, j->resent.from)) {
+        feed_log(j, p);
+    }
 }
 
 /* The value that the members with a majority of the votes reach: their match, or their newest answer. */
@@ -646,6 +687,7 @@ void jrepl_on_append(struct journal *j, const struct jmsg *m)
 {
     uint64_t last = m->append.prev_index + m->append.n;
     struct jpeer *p = journal_peer(j, m->from);
+    bool overheard = m->to != 0 && m->to != j->config.node;
     int skip;
 
     if (!jrepl_follow(j, m)) {
@@ -655,11 +697,11 @@ void jrepl_on_append(struct journal *j, const struct jmsg *m)
         jelect_note(p, m, m->append.commit); /* it commits nothing that it does not have on its own disk */
     }
     jrepl_mark(j, m);
-    if ((m->to != 0 && m->to != j->config.node) || !unpack(j, m)) {
+    if ((overheard && last <= j->matched) || !unpack(j, m)) {
         return;
     }
     skip = connect(j, m);
-    if (skip == -1) {
+    if (skip == -1 && !overheard) {
         jrepl_answer(j, false, 0, m->append.stamp);
     }
     if (skip < 0) {
@@ -678,7 +720,7 @@ void jrepl_on_append(struct journal *j, const struct jmsg *m)
     }
     /* What is new is answered when it is on the disk; a heartbeat at once, although the disk may be busy: the
      * coordinator shall know that we hear it; a mere commit mark not at all. */
-    if (m->append.stamp != 0) {
+    if (m->append.stamp != 0 && !overheard) {
         j->ack_stamp = m->append.stamp;
         j->ack_due = j->ack_due || m->append.n == 0 || j->store.durable >= j->matched;
     }

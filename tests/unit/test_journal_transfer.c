@@ -1,4 +1,4 @@
-/* test_journal_transfer.c - several lagging members share one transfer of a snapshot (A7). */
+/* test_journal_transfer.c - several lagging members share one transfer of entries or of a snapshot (A7). */
 #include "journal_kit.h"
 
 #define PIECE ((size_t)48 * 1024)
@@ -106,12 +106,71 @@ static void a_silent_member_loses_its_turn(void **unused)
     kit_end(&k);
 }
 
+/* Node 1 coordinates 16 nodes, and has committed ten entries without nodes 15 and 16. */
+static void leave_two_behind(struct kit *k)
+{
+    kit_begin(k, 1, 16);
+    kit_elect(k, false);
+    for (uint64_t last = 1; last <= 10; last++) {
+        assert_int_equal(last == 1 ? RC_OK : kit_propose(k, "x"), RC_OK);
+        for (uint32_t node = 2; node <= 14; node++) {
+            kit_forget(k);
+            kit_ack(k, node, 1, last);
+        }
+    }
+    assert_int_equal(k->j->commit, 10);
+}
+
+/* The node answers the message of that time with an empty log. Returns the number of entries sent in reply.
+ */
+static unsigned ask_for_entries(struct kit *k, uint32_t node, uint64_t stamp)
+{
+    struct jmsg ack = kit_from(k, node, JMSG_ACK, 1, 1), append;
+
+    ack.ack.stamp = stamp;
+    ack.ack.last_chain = ack.ack.commit_chain = k->j->log.prev_chain;
+    kit_forget(k);
+    kit_hear(k, &ack);
+    if (!kit_sent(k, JMSG_APPEND, &append)) {
+        return 0;
+    }
+    assert_int_equal(append.to, node);
+    return append.append.n;
+}
+
+static void missing_entries_are_sent_once_for_all(void **unused)
+{
+    struct kit k;
+
+    (void)unused;
+    leave_two_behind(&k);
+    assert_int_equal(ask_for_entries(&k, 15, k.now), 10);
+    assert_int_equal(ask_for_entries(&k, 16, k.now), 0);
+    kit_wait(&k, k.j->config.election_ms); /* but node 16 has missed them */
+    assert_int_equal(ask_for_entries(&k, 16, k.now), 10);
+    kit_end(&k);
+}
+
+static void a_member_that_came_later_gets_them_again(void **unused)
+{
+    struct kit k;
+
+    (void)unused;
+    leave_two_behind(&k);
+    assert_int_equal(ask_for_entries(&k, 15, k.now), 10);
+    kit_wait(&k, 1);
+    assert_int_equal(ask_for_entries(&k, 16, k.now), 10);
+    kit_end(&k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_member_collects_the_pieces_for_another),
         cmocka_unit_test(one_member_at_a_time_gets_pieces),
         cmocka_unit_test(a_silent_member_loses_its_turn),
+        cmocka_unit_test(missing_entries_are_sent_once_for_all),
+        cmocka_unit_test(a_member_that_came_later_gets_them_again),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
