@@ -89,6 +89,7 @@ struct recoveries {
     unsigned n;
     struct known_vm *vm;
     unsigned vms;
+    struct json_object *vm_positions; /* in `vm`, by name */
     struct known_node *node;
     unsigned nodes;
     bool cut;
@@ -208,11 +209,12 @@ static void *grow_array_by_one(void *list, unsigned current_count, size_t elemen
 
 static struct known_vm *find_or_add_known_vm(struct recoveries *r, const char *name)
 {
-    for (unsigned i = 0; i < r->vms; i++) {
-        if (strcmp(r->vm[i].vm, name) == 0) {
-            return &r->vm[i];
-        }
+    struct json_object *position = out_get(r->vm_positions, name);
+
+    if (position != NULL) {
+        return &r->vm[json_object_get_int(position)];
     }
+    put_int(r->vm_positions, name, r->vms);
     r->vm = grow_array_by_one(r->vm, r->vms, sizeof *r->vm);
     copy_text(r->vm[r->vms].vm, NAME_SIZE, name);
     return &r->vm[r->vms++];
@@ -300,11 +302,12 @@ static struct recovered *pending_recovered_vm(struct recoveries *r, const char *
 static void add_interrupted_vm_starts(struct recoveries *r, struct recovery *v)
 {
     for (unsigned i = 0; i < r->vms; i++) {
-        struct recovered *old = pending_recovered_vm(r, r->vm[i].vm);
+        struct recovered *old;
 
         if (strcmp(r->vm[i].starts_on, v->node) != 0) {
             continue;
         }
+        old = pending_recovered_vm(r, r->vm[i].vm);
         if (old != NULL) {
             old->state = RECOVERED_FAILED;
             old->closed = true;
@@ -732,6 +735,7 @@ struct recoveries *recoveries_new(bool older_rows_omitted)
         abort();
     }
     r->cut = older_rows_omitted;
+    r->vm_positions = json_object_new_object();
     return r;
 }
 
@@ -743,6 +747,7 @@ void recoveries_free(struct recoveries *r)
     }
     free(r->all);
     free(r->vm);
+    json_object_put(r->vm_positions);
     free(r->node);
     free(r);
 }

@@ -194,6 +194,36 @@ static void recoveries_are_found_in_an_old_trail(void **state)
     store_free(st);
 }
 
+static void starts_long_before_any_failure_are_not_read(void **state)
+{
+    struct store_port port;
+    struct store *st = start_store(&port);
+    struct history_row r;
+    uint64_t more = 0;
+    struct history_filter f = {.limit = 2, .recoveries = true, .more = &more};
+
+    (void)state;
+    for (uint64_t i = 1; i <= 10; i++) {
+        r = told(i, "job", "start 'web1' on node 'node1'");
+        r.time_ms = (int64_t)i * 86400000;
+        assert_int_equal(port.history_add(port.ctx, &r), 0);
+    }
+    assert_int_equal(look(&port, &f).n, 2);
+    assert_int_equal(more, 0);
+
+    for (uint64_t i = 11; i <= 14; i++) {
+        r = told(i, i == 11 ? "node-lost" : "node-up", "x");
+        r.time_ms = 10 * 86400000 + (int64_t)i;
+        assert_int_equal(port.history_add(port.ctx, &r), 0);
+    }
+    for (uint64_t first = 13; first >= 9; first -= 2) { /* the failure, and the start just before it */
+        f.before_index = more;
+        assert_int_equal(look(&port, &f).first, first);
+        assert_int_equal(more, first > 9 ? first : 0);
+    }
+    store_free(st);
+}
+
 /* clusterd begins while an operator reads the trail with another tool: the journal is well. */
 static void a_trail_that_is_read_keeps_nobody_out(void **state)
 {
@@ -334,6 +364,7 @@ int main(void)
         T(the_trail_is_searched_in_pieces),
         T(rows_about_recoveries_are_found_by_themselves),
         T(recoveries_are_found_in_an_old_trail),
+        T(starts_long_before_any_failure_are_not_read),
         T(a_trail_that_is_read_keeps_nobody_out),
         T(the_trail_is_trimmed_by_size),
         T(a_damaged_trail_is_begun_anew),

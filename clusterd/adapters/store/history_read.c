@@ -15,7 +15,7 @@
  * An SQL condition that matches the few rows about a recovery from a failure (read by
  * cli/recoveries/recoveries.c). Two in-memory tables index these rows. Table `told` has their IDs: new
  * rows are added as they are inserted, and older rows in batches on demand. Table `listed` has one row ID,
- * above which `told` is complete.
+ * above which `told` is complete. Column `failure` marks the rows with which a recovery can begin.
  */
 #define IS_RECOVERY_ROW(row)                                                                                 \
     "(" row "kind IN ('node-lost', 'node-fence', 'node-up', 'node-confirmed-down', 'vm-ended', 'vm-stop',"   \
@@ -24,15 +24,21 @@
     " (substr(" row "text, 1, 6) IN ('start ', 'fence ') OR substr(" row "text, 1, 8) = 'restore ' OR"       \
     " instr(" row "text, ' done: the VM is running') > 0 OR instr(" row "text, ' done: it runs') > 0)))"
 
+#define IS_FAILURE_ROW(row) "(" row "kind IN ('node-lost', 'node-fence', 'vm-ended', 'op-begin'))"
+
+/* Older rows cannot explain a failure. This exceeds LATE_MS in cli/recoveries/recoveries.c. */
+#define BEFORE_FAILURE_MS (2 * HISTORY_SKEW_MS)
+
 int history_list(struct history *h)
 {
     /* clang-format off */
     static const char sql[] =
         "PRAGMA temp_store = MEMORY;"
-        "CREATE TEMP TABLE told (id INTEGER PRIMARY KEY);"
+        "CREATE TEMP TABLE told (id INTEGER PRIMARY KEY, failure INTEGER);"
+        "CREATE INDEX temp.failures ON told (id) WHERE failure;"
         "CREATE TEMP TABLE listed AS SELECT ifnull(max(id), 0) AS id FROM main.history;"
         "CREATE TEMP TRIGGER tell AFTER INSERT ON main.history WHEN " IS_RECOVERY_ROW("new.")
-        " BEGIN INSERT OR REPLACE INTO told VALUES (new.id); END;"
+        " BEGIN INSERT OR REPLACE INTO told VALUES (new.id, " IS_FAILURE_ROW("new.") "); END;"
         "CREATE TEMP TRIGGER forget AFTER DELETE ON main.history"
         " BEGIN DELETE FROM told WHERE id = old.id; END;";
     /* clang-format on */
@@ -46,11 +52,13 @@ static int index_older_recovery_rows(struct history *h, int64_t highest_unindexe
 {
     char sql[1024];
 
-    (void)snprintf(sql, sizeof sql,
-                   "INSERT OR REPLACE INTO told SELECT id FROM history WHERE id > %lld AND id <= %lld"
-                   " AND " IS_RECOVERY_ROW("") "; UPDATE listed SET id = %lld",
-                   (long long)highest_unindexed_id - HISTORY_LOOKS_MAX, (long long)highest_unindexed_id,
-                   (long long)highest_unindexed_id - HISTORY_LOOKS_MAX);
+    (void)snprintf(
+        sql, sizeof sql,
+        "INSERT OR REPLACE INTO told SELECT id, " IS_FAILURE_ROW(
+            "") " FROM history"
+                " WHERE id > %lld AND id <= %lld AND " IS_RECOVERY_ROW("") "; UPDATE listed SET id = %lld",
+        (long long)highest_unindexed_id - HISTORY_LOOKS_MAX, (long long)highest_unindexed_id,
+        (long long)highest_unindexed_id - HISTORY_LOOKS_MAX);
     return db_exec(&h->db, sql);
 }
 
@@ -152,6 +160,25 @@ static int find_start_of_older_page(struct history *h, int64_t newest_row_id, ui
     return code;
 }
 
+/* Ends the search for recoveries, by setting *before_index to 0, if no older row can be part of one. That is
+ * known once the in-memory index is complete. */
+static int stop_paging_before_first_failure(struct history *h, uint64_t *before_index)
+{
+    char sql[512];
+    int64_t useless = 0;
+    int code;
+
+    (void)snprintf(sql, sizeof sql,
+                   "SELECT (SELECT id FROM listed) < (SELECT min(id) FROM history) AND NOT EXISTS ("
+                   "SELECT * FROM history AS page, history AS failure WHERE page.idx > 0 AND page.idx = %lld"
+                   " AND failure.id = (SELECT min(id) FROM told WHERE failure)"
+                   " AND (failure.id < page.id OR failure.time_ms < page.time_ms + %d))",
+                   (long long)*before_index, BEFORE_FAILURE_MS);
+    code = db_get_number(&h->db, sql, &useless);
+    *before_index = useless ? 0 : *before_index;
+    return code;
+}
+
 struct page {
     struct history_row *row;
     size_t n, cap;
@@ -233,6 +260,11 @@ int history_read(struct history *h, const struct history_filter *f,
     }
     if (f->more && f->recoveries && !p.more && code == SQLITE_DONE) {
         int look = find_start_of_older_page(h, from, f->more);
+
+        code = look == SQLITE_OK ? code : look;
+    }
+    if (f->more && *f->more != 0 && f->recoveries && code == SQLITE_DONE) {
+        int look = stop_paging_before_first_failure(h, f->more);
 
         code = look == SQLITE_OK ? code : look;
     }
