@@ -8,16 +8,22 @@
 
 #include "common/cleanup.h"
 
-DEFINE_CLEANUP(cleanup_xpath_context, xmlXPathContext *, xmlXPathFreeContext)
 DEFINE_CLEANUP(cleanup_xpath_object, xmlXPathObject *, xmlXPathFreeObject)
 #define AUTO_XPATH CLEANUP(cleanup_xpath_object)
 
 /* Returns the result, owned by the caller, or NULL if memory is exhausted. */
 static inline xmlXPathObject *xpath_evaluate(xmlDoc *document, const char *path)
 {
-    CLEANUP(cleanup_xpath_context) xmlXPathContext *context = xmlXPathNewContext(document);
+    /* Creating a context takes longer than evaluating most expressions. */
+    static _Thread_local xmlXPathContext *context;
 
-    return context != NULL ? xmlXPathEval((const xmlChar *)path, context) : NULL;
+    context = context != NULL ? context : xmlXPathNewContext(NULL);
+    if (context == NULL) {
+        return NULL;
+    }
+    context->doc = document;
+    context->node = NULL;
+    return xmlXPathEval((const xmlChar *)path, context);
 }
 
 #endif
