@@ -6,6 +6,7 @@ agents_VirtualMachine_SOURCES += \
 	agents/external/arrival.c agents/external/arrival.h \
 	agents/external/discard.c agents/external/discard.h \
 	agents/external/hand_over.c agents/external/hand_over.h \
+	agents/external/remote_volume.c agents/external/remote_volume.h \
 	agents/external/share.c agents/external/share.h \
 	agents/external/source_host.c agents/external/source_host.h \
 	agents/external/survey.c \

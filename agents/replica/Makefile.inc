@@ -30,7 +30,8 @@ libreplica_a_SOURCES = \
 	agents/replica/store/firmware_disks.c agents/replica/store/firmware_disks.h \
 	agents/replica/store/store.c agents/replica/store/store.h \
 	agents/replica/store/store_apply.c \
-	agents/replica/store/store_copy.c \
+	agents/replica/store/store_copy.c agents/replica/store/store_index.c \
+	agents/replica/store/store_move.c agents/replica/store/store_seed.c \
 	agents/replica/store/store_device.c \
 	agents/replica/store/store_impl.h \
 	agents/replica/store/store_switchover.c \

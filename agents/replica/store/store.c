@@ -26,8 +26,6 @@
 #define UUID_LENGTH 36
 #define HOUR_MS     3600000
 #define BUSY_MS     2000
-#define INDEX       "replica.json"
-#define LOCK        "store.lock"
 
 void store_site_dir(const char *replica_dir, char out[STORE_PATH])
 {
@@ -378,12 +376,13 @@ int store_delete_replica(struct store *s, struct err *e)
         rc = err_set(e, RC_IO, "cannot read '%s': %s", s->folder, strerror(errno));
     }
     while (rc == RC_OK && d != NULL && (f = readdir(d)) != NULL) {
-        if (f->d_name[0] != '.' && strcmp(f->d_name, INDEX) != 0 && strcmp(f->d_name, LOCK) != 0) {
+        if (f->d_name[0] != '.' && strcmp(f->d_name, STORE_INDEX_FILE) != 0 &&
+            strcmp(f->d_name, STORE_LOCK_FILE) != 0) {
             rc = delete_file(s, f->d_name, e);
         }
     }
-    rc = rc == RC_OK ? delete_file(s, INDEX, e) : rc;
-    rc = rc == RC_OK ? delete_file(s, LOCK, e) : rc;
+    rc = rc == RC_OK ? delete_file(s, STORE_INDEX_FILE, e) : rc;
+    rc = rc == RC_OK ? delete_file(s, STORE_LOCK_FILE, e) : rc;
     if (rc == RC_OK) {
         store_close(s); /* NFS keeps an open file under another name */
         (void)rmdir(s->folder);
@@ -392,8 +391,6 @@ int store_delete_replica(struct store *s, struct err *e)
 }
 
 /* ---- layers ---- */
-
-#define DOC_MAX (32u << 20)
 
 void layer_free(struct layer *l)
 {
@@ -422,299 +419,6 @@ void store_drop_layer(struct store *s, unsigned layer_index)
     memmove(h->layer + layer_index, h->layer + layer_index + 1,
             (h->layers - layer_index) * sizeof(struct layer *));
     h->layer[h->layers] = NULL;
-}
-
-/* ---- reading replica.json (see docs/dev/data-formats.md) ---- */
-
-static uint64_t get_uint_member(struct json_object *o, const char *name)
-{
-    struct json_object *v = get_json(o, name);
-
-    return json_object_is_type(v, json_type_int) ? json_object_get_uint64(v) : 0;
-}
-
-static struct json_object *get_list_member(struct json_object *o, const char *name, size_t *n)
-{
-    struct json_object *v = get_json(o, name);
-
-    *n = list_length(v);
-    return v;
-}
-
-static bool parse_layer_disks(struct layer *l, struct json_object *o)
-{
-    size_t n;
-    struct json_object *all = get_list_member(o, "disks", &n);
-
-    if (n > DELTA_DISKS_MAX) {
-        return false;
-    }
-    for (size_t i = 0; i < n; i++) {
-        struct json_object *d = json_object_array_get_idx(all, i);
-        struct layer_disk *to = &l->disk[l->disks++];
-        const char *name = message_get_text(d, "name");
-
-        if (*name == '\0' || strchr(name, '/') != NULL || strlen(name) >= sizeof to->name) {
-            return false;
-        }
-        memcpy(to->name, name, strlen(name) + 1);
-        to->size = get_uint_member(d, "size");
-        to->image = (uint32_t)get_uint_member(d, "image");
-        to->below = get_bool(d, "below");
-        to->device = get_bool(d, "device");
-    }
-    return true;
-}
-
-static struct layer *parse_layer(struct json_object *o)
-{
-    struct layer *l = calloc(1, sizeof *l);
-    const char *xml = message_get_text(o, "xml");
-
-    if (l == NULL) {
-        return NULL;
-    }
-    l->at = (struct store_point){.point = get_uint_member(o, "point"),
-                                 .time_ms = (int64_t)get_uint_member(o, "time_ms"),
-                                 .quiesced = get_bool(o, "quiesced"),
-                                 .kept = get_bool(o, "kept")};
-    l->coming = get_uint_member(o, "coming");
-    l->parts = (uint32_t)get_uint_member(o, "parts");
-    l->xml = *xml ? strdup(xml) : NULL;
-    if (!parse_layer_disks(l, o) || (*xml && l->xml == NULL)) {
-        layer_free(l);
-        return NULL;
-    }
-    return l;
-}
-
-static bool parse_test_copies(struct store_index *h, struct json_object *doc, unsigned *test_count)
-{
-    size_t n;
-    struct json_object *all = get_list_member(doc, "tests", &n);
-
-    for (size_t i = 0; i < n && n <= STORE_TESTS_MAX; i++) {
-        struct json_object *t = json_object_array_get_idx(all, i);
-        const char *folder = message_get_text(t, "folder");
-
-        if (strlen(folder) >= STORE_PATH) {
-            return false;
-        }
-        memcpy(h->test[i].folder, folder, strlen(folder) + 1);
-        h->test[i].point = get_uint_member(t, "point");
-        *test_count = (unsigned)i + 1;
-    }
-    return n <= STORE_TESTS_MAX;
-}
-
-static void parse_failover_state(struct store *s, struct json_object *doc)
-{
-    const char *wanted = message_get_text(doc, "wanted");
-
-    s->wanted = strcmp(wanted, "given") == 0 ? WANTED_GIVEN : *wanted != '\0' ? WANTED : WANTED_NOT;
-    s->wish = get_uint_member(doc, "wish");
-    s->ran = get_bool(doc, "ran");
-    s->still_ms = (int64_t)get_uint_member(doc, "still_ms");
-    (void)snprintf(s->memory, sizeof s->memory, "%s", message_get_text(doc, "memory"));
-    (void)snprintf(s->terms.priority, sizeof s->terms.priority, "%s", message_get_text(doc, "priority"));
-    s->terms.every_ms = (uint32_t)get_uint_member(doc, "every_ms");
-    s->terms.limit = get_uint_member(doc, "limit");
-}
-
-static bool layer_has_devices(const struct layer *l)
-{
-    for (unsigned i = 0; l != NULL && i < l->disks; i++) {
-        if (l->disk[i].device) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Call this after the layers have been parsed. */
-static bool parse_storage(struct store_index *h, struct json_object *doc)
-{
-    const char *storage = message_get_text(doc, "storage");
-
-    if (storage[0] != '\0' && (!store_is_valid_storage(storage) || (h->own != NULL && h->layers == 0))) {
-        return false;
-    }
-    for (unsigned i = 0; i < h->layers && storage[0] == '\0'; i++) {
-        if (layer_has_devices(h->layer[i])) {
-            return false;
-        }
-    }
-    (void)snprintf(h->storage, sizeof h->storage, "%s", storage);
-    (void)snprintf(h->secret, sizeof h->secret, "%s", message_get_text(doc, "secret"));
-    h->created = get_uint_member(doc, "created");
-    return !layer_has_devices(h->own);
-}
-
-static bool parse_index(struct store *s, struct json_object *doc)
-{
-    struct json_object *own = get_json(doc, "own");
-    struct store_index *h = s->has;
-    size_t n;
-    struct json_object *layers = get_list_member(doc, "layers", &n);
-
-    if (n > STORE_LAYERS_MAX || get_uint_member(doc, "version") == 0) {
-        return false;
-    }
-    s->state = strcmp(message_get_text(doc, "state"), "taken-over") == 0 ? STORE_TAKEN_OVER : STORE_RECEIVING;
-    s->keep = (uint32_t)get_uint_member(doc, "keep");
-    parse_failover_state(s, doc);
-    h->image = (uint32_t)get_uint_member(doc, "image");
-    for (size_t i = 0; i < n; i++) {
-        h->layer[i] = parse_layer(json_object_array_get_idx(layers, i));
-        if (h->layer[i] == NULL) {
-            return false;
-        }
-        h->layers++;
-    }
-    h->own = own != NULL ? parse_layer(own) : NULL;
-    return (own == NULL) == (h->own == NULL) && parse_test_copies(h, doc, &s->tests) && parse_storage(h, doc);
-}
-
-/* Returns RC_NOT_FOUND if replica.json does not exist. */
-static int load_replica_index(struct store *s, struct err *e)
-{
-    CLEANUP(buf_fini) struct buf b = BUF_INIT;
-    AUTO_JSON struct json_object *doc = NULL;
-    char path[STORE_PATH];
-    int rc;
-
-    store_format_file_path(s, path, INDEX);
-    rc = files_read(path, DOC_MAX, &b, e);
-    if (rc == RC_OK) {
-        doc = json_tokener_parse((const char *)b.data);
-        if (get_uint_member(doc, "version") > STORE_VERSION) {
-            rc =
-                err_set(e, RC_REFUSED, "'%s' has format version %" PRIu64 ", which requires a newer clusterd",
-                        path, get_uint_member(doc, "version"));
-        } else if (!parse_index(s, doc)) {
-            rc = err_set(e, RC_CORRUPT, "'%s' is damaged", path);
-            err_hint(e, "move the replica's directory to another location; replication then restarts with a "
-                        "full copy");
-        }
-    }
-    return rc;
-}
-
-void store_reload_index(struct store *s)
-{
-    struct store_index *h = s->has;
-
-    while (h->layers > 0) {
-        store_drop_layer(s, h->layers - 1);
-    }
-    layer_free(h->own);
-    h->own = NULL;
-    h->lost = load_replica_index(s, NULL) != RC_OK;
-    store_rebuild_recovery_point_list(s);
-}
-
-/* ---- writing replica.json ---- */
-
-static void put_number(struct json_object *o, const char *name, uint64_t n)
-{
-    put_json(o, name, json_object_new_uint64(n));
-}
-
-static void put_flag_if_true(struct json_object *o, const char *name, bool value)
-{
-    if (value) {
-        put_bool(o, name, true);
-    }
-}
-
-static struct json_object *serialize_layer(const struct layer *l)
-{
-    struct json_object *o = json_object_new_object(), *disks = json_object_new_array();
-
-    put_number(o, "point", l->at.point);
-    put_number(o, "time_ms", (uint64_t)l->at.time_ms);
-    put_flag_if_true(o, "quiesced", l->at.quiesced);
-    put_flag_if_true(o, "kept", l->at.kept);
-    if (l->coming != 0) {
-        put_number(o, "coming", l->coming);
-        put_number(o, "parts", l->parts);
-    }
-    for (unsigned i = 0; i < l->disks; i++) {
-        struct json_object *d = json_object_new_object();
-
-        put_text(d, "name", l->disk[i].name);
-        put_number(d, "size", l->disk[i].size);
-        put_number(d, "image", l->disk[i].image);
-        put_flag_if_true(d, "below", l->disk[i].below);
-        put_flag_if_true(d, "device", l->disk[i].device);
-        append_json(disks, d);
-    }
-    put_json(o, "disks", disks);
-    if (l->xml != NULL) {
-        put_text(o, "xml", l->xml);
-    }
-    return o;
-}
-
-static void put_failover_state(const struct store *s, struct json_object *doc)
-{
-    if (s->wanted != WANTED_NOT) {
-        put_text(doc, "wanted", s->wanted == WANTED_GIVEN ? "given" : "yes");
-    }
-    put_number(doc, "wish", s->wish);
-    put_flag_if_true(doc, "ran", s->ran);
-    if (s->memory[0] != '\0') {
-        put_number(doc, "still_ms", (uint64_t)s->still_ms);
-        put_text(doc, "memory", s->memory);
-    }
-    put_text(doc, "priority", s->terms.priority);
-    put_number(doc, "every_ms", s->terms.every_ms);
-    put_number(doc, "limit", s->terms.limit);
-}
-
-static struct json_object *serialize_index(const struct store *s)
-{
-    const struct store_index *h = s->has;
-    struct json_object *doc = json_object_new_object(), *layers = json_object_new_array(),
-                       *tests = json_object_new_array();
-
-    put_number(doc, "version", store_is_on_devices(s) ? STORE_VERSION : STORE_VERSION_FILES);
-    if (store_is_on_devices(s)) {
-        put_text(doc, "storage", h->storage);
-        put_text(doc, "secret", h->secret);
-        put_number(doc, "created", h->created);
-    }
-    put_text(doc, "state", s->state == STORE_TAKEN_OVER ? "taken-over" : "receiving");
-    put_number(doc, "keep", s->keep);
-    put_failover_state(s, doc);
-    put_number(doc, "image", h->image);
-    for (unsigned i = 0; i < h->layers; i++) {
-        append_json(layers, serialize_layer(h->layer[i]));
-    }
-    put_json(doc, "layers", layers);
-    if (h->own != NULL) {
-        put_json(doc, "own", serialize_layer(h->own));
-    }
-    for (unsigned i = 0; i < s->tests; i++) {
-        struct json_object *t = json_object_new_object();
-
-        put_text(t, "folder", h->test[i].folder);
-        put_number(t, "point", h->test[i].point);
-        append_json(tests, t);
-    }
-    put_json(doc, "tests", tests);
-    return doc;
-}
-
-int store_save_index(struct store *s, struct err *e)
-{
-    AUTO_JSON struct json_object *doc = serialize_index(s);
-    const char *text_of = json_object_to_json_string_ext(doc, JSON_C_TO_STRING_PRETTY);
-    char path[STORE_PATH];
-
-    store_format_file_path(s, path, INDEX);
-    return text_of != NULL ? files_replace(path, text_of, strlen(text_of), 0600, e)
-                           : err_set(e, RC_NO_MEMORY, "out of memory");
 }
 
 /* ---- opening ---- */
@@ -750,7 +454,7 @@ static int init_store_from_path(struct store *s, const char *folder, struct err 
 
 static int load_index_and_pending_deltas(struct store *s, struct err *e)
 {
-    int rc = load_replica_index(s, e);
+    int rc = store_load_index(s, e);
 
     rc = rc == RC_OK ? list_pending_deltas(s, e) : rc;
     if (rc == RC_OK) {

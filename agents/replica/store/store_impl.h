@@ -15,6 +15,8 @@
 #define STORE_WAITING_MAX   64
 #define STORE_TESTS_MAX     8
 #define STORE_PATH          4096
+#define STORE_INDEX_FILE    "replica.json"
+#define STORE_LOCK_FILE     "store.lock"
 #define STORE_FOLDER_MODE   0711 /* QEMU runs as a different user */
 
 struct layer_disk {
@@ -75,10 +77,13 @@ struct placed_disk {
     char path[STORE_PATH];
 };
 
-/* ---- store.c ---- */
+/* ---- store_index.c ---- */
+int store_load_index(struct store *s, struct err *e);
 int store_save_index(struct store *s, struct err *e);
 /* Reloads replica.json after an error, which discards all unsaved changes. */
 void store_reload_index(struct store *s);
+
+/* ---- store.c ---- */
 void store_drop_layer(struct store *s, unsigned layer_index); /* does not delete its images */
 void layer_free(struct layer *l);
 const struct layer_disk *layer_find_disk(const struct layer *l, const char *disk);
@@ -162,6 +167,8 @@ uint64_t store_dir_bytes(const char *folder);
  * the store. */
 int store_get_recovery_point_images(struct store *s, uint64_t point, struct placed_disk *images,
                                     unsigned *image_count, const char **xml, struct err *e);
+
+/* ---- store_move.c ---- */
 /* Gets the new location of a replica that has moved out of `old_dir`. Returns false if it has not moved. */
 bool store_find_moved_dir(const char *old_dir, char new_dir[STORE_PATH]);
 
