@@ -8,6 +8,7 @@
 #include "vm/reservations.h"
 #include "import/import.h"
 #include "output/output.h"
+#include "replica/devices.h"
 #include "request/query.h"
 #include "validate/listing.h"
 #include "request/wait.h"
@@ -282,6 +283,33 @@ static void check_reservations(struct change *x, struct json_object *now)
     }
 }
 
+static bool differs(struct json_object *args, struct json_object *site, const char *key)
+{
+    return !out_is_null(args, key) && strcmp(out_text(args, key), out_text(site, key)) != 0;
+}
+
+/* Refuses what `site remove` and `site accept` refuse, because it would leave replicas on devices behind. */
+static void check_site_change(struct cli *c, struct change *x)
+{
+    AUTO_JSON struct json_object *list = NULL;
+    struct err err = ERR_INIT;
+
+    if (strcmp(x->object, "site") != 0 || x->refusal[0] != '\0' ||
+        client_call(c, "site list", NULL, &list, NULL) != 0) {
+        return;
+    }
+    for (size_t i = 0; i < out_length(out_get(list, "sites")); i++) {
+        struct json_object *site = json_object_array_get_idx(out_get(list, "sites"), i);
+
+        if (strcmp(out_text(site, "name"), x->name) == 0 &&
+            (x->sign == '-' || differs(x->args, site, "volume") || differs(x->args, site, "index_volume")) &&
+            replica_devices_check_site_has_none(site, &err) != 0) {
+            (void)snprintf(x->refusal, sizeof x->refusal, "%.511s", err.msg);
+            (void)snprintf(x->hint, sizeof x->hint, "%.511s", err.hint);
+        }
+    }
+}
+
 /* 0 and the difference (diff_fini), or a code with the error printed. apply: it is to be made. */
 static int make_diff(struct cli *c, struct changes *d, bool apply)
 {
@@ -312,6 +340,7 @@ static int make_diff(struct cli *c, struct changes *d, bool apply)
         if (adds_vm(&d->v[i])) {
             check_reservations(&d->v[i], now);
         }
+        check_site_change(c, &d->v[i]);
     }
     return rc;
 }

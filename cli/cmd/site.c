@@ -140,6 +140,15 @@ static bool changes_setting(struct json_object *args, struct json_object *site, 
     return site != NULL && !out_is_null(args, key) && strcmp(out_text(args, key), out_text(site, key)) != 0;
 }
 
+static int refuse_if_replicas_on_devices(struct cli *c, struct json_object *site)
+{
+    struct err err = ERR_INIT;
+
+    return replica_devices_check_site_has_none(site, &err) != 0
+               ? cli_refuse(c, err.rc, err.hint, "%s", err.msg)
+               : 0;
+}
+
 /* Carries out --directory, and puts the resulting volume in `args`. */
 static int prepare_directory(struct cli *c, struct json_object *args)
 {
@@ -177,7 +186,7 @@ static int run_site_accept(struct cli *c)
     site = find_site(list, c->arg[0]);
     known = !out_is_null(site, "authority");
     if (rc == 0 && (changes_setting(args, site, "volume") || changes_setting(args, site, "index_volume"))) {
-        rc = replica_devices_check_site_has_none(c, site);
+        rc = refuse_if_replicas_on_devices(c, site);
     }
     if (rc == 0) {
         ask_hosts_in_parallel("site-key", &key, 1, KEY_MS);
@@ -226,7 +235,7 @@ static int run_site_remove(struct cli *c)
     struct err ignored = ERR_INIT; /* the removal reports the same error */
     struct json_object *site =
         client_call(c, "site list", NULL, &list, &ignored) == 0 ? find_site(list, c->arg[0]) : NULL;
-    int rc = site != NULL ? replica_devices_check_site_has_none(c, site) : 0;
+    int rc = site != NULL ? refuse_if_replicas_on_devices(c, site) : 0;
 
     if (rc != 0) {
         return rc;

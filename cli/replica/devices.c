@@ -74,7 +74,7 @@ void replica_devices_prepare_failover(struct cli *c, struct json_object *replica
     }
 }
 
-int replica_devices_check_site_has_none(struct cli *c, struct json_object *site)
+int replica_devices_check_site_has_none(struct json_object *site, struct err *err)
 {
     AUTO_JSON struct json_object *sites = json_object_new_array(), *received = NULL;
 
@@ -85,13 +85,13 @@ int replica_devices_check_site_has_none(struct cli *c, struct json_object *site)
         const char *vm = out_text(replica, "vm");
 
         if (replica_is_on_devices(replica) && strcmp(out_text(replica, "state"), "taken-over") != 0) {
-            return cli_refuse(c, RC_REFUSED,
-                              cli_format("pause or remove the replication at that site, then delete the "
-                                         "replica here: clusterctl replica delete %s",
-                                         vm)
-                                  .text,
-                              "site '%s' still has a replica of VM '%s' on volume '%s'",
-                              out_text(site, "name"), vm, out_text(site, "volume"));
+            (void)err_set(err, RC_REFUSED, "site '%s' still has a replica of VM '%s' on volume '%s'",
+                          out_text(site, "name"), vm, out_text(site, "volume"));
+            err_hint(err,
+                     "pause or remove the replication at that site, then delete the "
+                     "replica here: clusterctl replica delete %s",
+                     vm);
+            return RC_REFUSED;
         }
     }
     return 0;

@@ -12,7 +12,7 @@ bool replica_devices_are_used_by_vm(struct json_object *replica, struct json_obj
 void replica_devices_prepare_failover(struct cli *c, struct json_object *replica,
                                       struct json_object *request);
 /* Refuses to change the volumes of a site, or to remove it, while it has replicas on devices, because these
- * would be left behind. `site` is its entry in `site list`. Returns 0, or the code of the printed error. */
-int replica_devices_check_site_has_none(struct cli *c, struct json_object *site);
+ * would be left behind. `site` is its entry in `site list`. Returns 0, or sets err. */
+int replica_devices_check_site_has_none(struct json_object *site, struct err *err);
 
 #endif

@@ -1,5 +1,6 @@
 """What the tests of replicas on LVM and Ceph share. Berlin has three hosts, and stores replicas on the volume `san`."""
 
+import re
 import time
 
 from sites import PORT, arrived, check, wait_until
@@ -82,6 +83,9 @@ class ReplicasOnDevices:
         self.refused("replica delete off1", "vm", "migrate", "off1", "--storage", "vol1")
         self.refused("replica delete off1", "site", "accept", "paris", "--volume", "vol1")
         self.refused("replica delete off1", "site", "remove", "paris")
+        exported = berlin.host("node1").run("clusterctl", "config", "export").stdout
+        berlin.host("node1").file("/run/no-sites.xml").write_text(re.sub(r"(?s)<sites>.*</sites>", "", exported))
+        self.refused("replica delete off1", "config", "apply", "/run/no-sites.xml")
         berlin.ctl("replica", "delete", "off1", "--yes", node="node3", deadline_s=120)
         check(not self.devices() and not berlin.ctl("replica", "list")["received"], "nothing of the replica is left")
         berlin.note("a replica was seeded and deleted")
