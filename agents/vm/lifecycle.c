@@ -16,6 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/state_files.h"
 #include "base/files.h"
 #include "disk/disk_keeper.h"
 #include "disk/image_set.h"
@@ -211,14 +212,8 @@ static void clock_set(virDomainPtr dom)
  */
 static void spent(void)
 {
-    static const char *const ends[] = {"", ".meta", ".tmp", ".told"};
-    const char *file = ocf_get("state_file");
-    char path[PATH_MAX];
-
-    for (size_t i = 0; *file == '/' && i < sizeof ends / sizeof *ends; i++) {
-        if (snprintf(path, sizeof path, "%s%s", file, ends[i]) < (int)sizeof path) {
-            (void)unlink(path);
-        }
+    if (*ocf_get("state_file") == '/') {
+        (void)state_files_delete(ocf_get("state_file"));
     }
 }
 

@@ -1,5 +1,6 @@
 /* vm.c - virtual machines. */
 #include "cli.h"
+#include "common/state_files.h"
 #include "request/client.h"
 #include "vm/cluster_backup.h"
 #include "vm/disk_change.h"
@@ -184,15 +185,10 @@ static void find_firmware(struct json_object *vm, char folder[FIRMWARE_PATH_SIZE
  * they may still exist, for example on an exclusive volume that another node has mounted. */
 static bool delete_discarded_state(const char *path)
 {
-    static const char *const suffixes[] = {"", ".meta", ".tmp", ".told"};
-    char file[PATH_MAX];
-    bool deleted = true;
+    char directory[PATH_MAX];
 
-    for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++) {
-        (void)snprintf(file, sizeof file, "%s%s", path, suffixes[i]);
-        deleted = (unlink(file) == 0 || errno == ENOENT) && deleted;
-    }
-    return deleted && access(dirname(file), F_OK) == 0;
+    (void)snprintf(directory, sizeof directory, "%s", path);
+    return state_files_delete(path) && access(dirname(directory), F_OK) == 0;
 }
 
 static int remove_and_keep_disks(struct cli *c)
