@@ -6,12 +6,14 @@ import itertools
 import os
 import pathlib
 import threading
+import time
 from collections.abc import Iterator
 
 from downtimes import SMALL_MIB, downtime_ms, wait_for_lock_test
 from figures import compare, p50, row
 from storage import alternate, move, turns
 from trial import Guest
+from lablib.shell import run
 from vms import Cluster
 
 FULL_MIB = (512, 1024, 2048)
@@ -118,10 +120,21 @@ def migrate_on_link(t: Cluster, guest: Guest, target: str, rate: int) -> tuple[f
     return ms / 1000, read, written
 
 
+def dump_seconds(t: Cluster, guest: Guest) -> float:
+    """How long libvirt alone needs to write the paused guest's memory to the volume, without a limit."""
+    host, path = t.host(t.vm(guest.name)["node"]), "/srv/vol1/memory.dump"
+    begin = time.monotonic()
+    host.run("sh", "-c", f"virsh dump {guest.name} {path} && sync {path}", deadline_s=600)
+    seconds = time.monotonic() - begin
+    host.file(path).unlink()
+    return seconds
+
+
 def on_links(sizes: list[int]) -> None:
     """Guests with full memory on a volume as slow as a storage link, beside the published times."""
     with Cluster(nodes=2) as t:
         wait_for_lock_test(t)
+        run("losetup", "--direct-io=on", *t.lab.volume_devices())  # or this machine caches the storage's side too
         for mib in sizes:
             guest = t.add(f"full{mib}", node="node1", memory=mib, dirty_rate=RATE,
                           full_mib=int(mib * (1 - KERNEL_SHARE)) - KERNEL_MIB)
@@ -137,4 +150,5 @@ def on_links(sizes: list[int]) -> None:
                     row(f"quick migration, {mib} MiB, {link}, {method}",
                         f"{seconds:.1f} s: {seconds / published[mib]:.2f} x published",
                         f"<= {1.0 if method == 'cold' else 0.15} x", f"{written} MiB written, {read} MiB read")
+            row(f"virsh dump, {mib} MiB, no limit", f"{dump_seconds(t, guest):.1f} s", "", "")
             t.ctl("vm", "stop", guest.name, "--force")

@@ -5,7 +5,6 @@ return stay empty, so each row says how many VMs were affected."""
 
 import argparse
 import collections
-import concurrent.futures
 import contextlib
 import importlib
 import json
@@ -48,12 +47,12 @@ class ScaleLab(Lab):
 class Run(Trial):
     """A cluster of one size. One node, the observer, answers all queries and never crashes alone."""
 
-    def __init__(self, nodes, options, table):
+    def __init__(self, nodes, vms, options, table):
         super().__init__(nodes=nodes, stand_in=True, real=options.real)
         self.lab = ScaleLab(lambda: first_quorum(self))
         self.lab.progress = self.note
-        self.nodes, self.vms, self.idle_s, self.table = nodes, nodes * options.vms_per_node, options.idle, table
-        self.meter = Meter(self.lab)
+        self.nodes, self.vms, self.idle_s, self.table = nodes, vms, options.idle, table
+        self.meter, self.cost = Meter(self.lab), None
         self.deadline_s = 60 + 10 * nodes
         self.observer, self.seen = f"node{nodes}", None
 
@@ -155,7 +154,8 @@ class Run(Trial):
         starts = self.jobs(since, "start '")
         check(len({vm for vm, _ in starts}) == restarts, f"{restarts} VMs are started, not {len(starts)}: {starts[:5]}")
         if len(starts) > restarts:
-            notes.append(f"{len(starts) - restarts} starts were repeated")
+            failures = [event["text"] for event in self.events(since, "' failed (") if event["kind"] == "job-result"]
+            notes.append(f"{len(starts) - restarts} starts were repeated; first failure: {failures[:1]}")
         self.record(name, seconds, cost, entries, notes)
 
     def record(self, name, seconds, cost, entries, notes):
@@ -164,6 +164,7 @@ class Run(Trial):
                  f"{cost['clusterd_kib'] / 1024:.0f} / {cost['corosync_kib'] / 1024:.0f}", f"{cost['messages']:,}",
                  f"{cost['bytes'] / 2**20:.1f}", f"{entries:,}", "; ".join(notes))
         self.table.append(cells)
+        self.cost = cost
         print(markdown(cells), flush=True)
 
     def victims(self, count):
@@ -207,20 +208,13 @@ def add_vms(t):
 
 
 def first_start(t):
-    """Several nodes submit the starts, because a commit takes a second when 64 nodes share two cores."""
     for host in t.lab.hosts[:t.lab.real]:
         t.ask("vm", "add", t.guest(f"real{host.number}", pace=10).xml)
         t.ask("rule", "add", "owners", f"real{host.number}", "--possible", host.name)
     t.observe(t.observer)
-    names, clients = sorted(t.placement()), t.lab.hosts[::8]
-
-    def start(number):
-        t.ctl("--no-wait", "vm", "start", *names[number::len(clients)], node=clients[number].name,
-              deadline_s=t.deadline_s + t.vms // 4, check=False)
-
+    names = sorted(t.placement())
     with t.step("first start", restarts=len(names)) as notes:
-        with concurrent.futures.ThreadPoolExecutor(len(clients)) as pool:
-            list(pool.map(start, range(len(clients))))
+        t.ask("--no-wait", "vm", "start", "--all", check=False)
         t.wait("the starts", lambda: not t.seen.now()["operations"], t.vms // 2)
         if left := [vm["name"] for vm in t.ask("vm", "list")["vms"] if vm["wanted"] != "running"]:
             notes.append(f"{len(left)} commands failed and were repeated")
@@ -458,7 +452,7 @@ def scale(options):
     try:
         for nodes in options.nodes:
             try:
-                with Run(nodes, options, table) as t:
+                with Run(nodes, nodes * options.vms_per_node, options, table) as t:
                     add_vms(t)
                     first_start(t)
                     for name in options.steps:
@@ -471,3 +465,17 @@ def scale(options):
         print("", head, *map(markdown, sorted(table, key=lambda cells: order.index(cells[0]))), sep="\n")
     if failed:
         sys.exit(f"a step failed with {', '.join(map(str, failed))} nodes")
+
+
+def start_cost(options):
+    """Whether a start costs the same in a cluster with few VMs and in one with many."""
+    milliseconds = {}
+    for vms in (500, 8000):
+        with Run(8, vms, options, []) as t:
+            standin.define_vms(t.lab, vms, memory_mib=(1024,))
+            t.note(f"added {vms} VMs")
+            first_start(t)
+            milliseconds[vms] = {key: t.cost[key] / vms * 1000 for key in ("clusterd", "agents")}
+    for vms, cost in milliseconds.items():
+        print(f"{vms:,} VMs: {cost['clusterd']:.1f} ms in clusterd and {cost['agents']:.1f} ms in agents per start")
+    print(f"ratio: {sum(milliseconds[8000].values()) / sum(milliseconds[500].values()):.2f}")

@@ -6,6 +6,9 @@ tests_lab_lab_power_SOURCES = tests/lab/host/power.c
 tests_lab_lab_pki_SOURCES = tests/lab/host/pki.c
 tests_lab_lab_pki_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS)
 tests_lab_lab_pki_LDADD = libpki.a libcommon.a $(JSON_LIBS) $(GNUTLS_LIBS)
+noinst_PROGRAMS += tests/lab/lab-totem
+tests_lab_lab_totem_SOURCES = tests/lab/host/totem.c
+tests_lab_lab_totem_LDADD = libcli.a libcommon.a
 tests_lab_lab_guest_SOURCES = tests/lab/guest/guest.c
 # Preloaded into a host's bindfs.
 noinst_PROGRAMS += tests/lab/lab-lost

@@ -28,7 +28,6 @@ VOLUMES = {"ext4": ("ext4", 16384), "xfs": ("xfs", 16384), "small": ("ext4", 256
 COROSYNC_CONF = """totem {{
   version: 2
   cluster_name: {name}
-  token_coefficient: 0
   seqno_unchanged_const: 10
 {transport}}}
 quorum {{
@@ -47,6 +46,7 @@ nodelist {{
 
 FAST = """  transport: knet
   token: TOKEN_MS
+  token_coefficient: 0
   interface {
     linknumber: 0
     knet_ping_interval: 200
@@ -61,12 +61,22 @@ LARGE = """  transport: udpu
   netmtu: 8982
   window_size: 150
   token: {token}
+  token_coefficient: 0
   join: {join}
   send_join: {send_join}
 }}
 system {{
   sched_rr: no
 """
+
+# `cluster setup` writes these beside the settings that it derives.
+FROM_SETUP = """  transport: knet
+  crypto_cipher: aes256
+  crypto_hash: sha256
+  key: {key}
+{derived}"""
+TIMES = re.compile(r"\b(token|token_coefficient|join|send_join|merge|knet_ping_interval|knet_ping_timeout): (\d+)")
+DEFAULT_TIMES = {"join": 50, "merge": 200}
 LARGE_FROM = 10
 NODES_MAX = 64
 BOOTS_AT_ONCE = 8
@@ -153,7 +163,17 @@ class Lab:
             lines.append(f"{net.bmc_address(host.number)} bmc{host.number}")
         return "\n".join(lines) + "\n"
 
+    def _transport_from_setup(self, slowdown):
+        derived = run(self.tool("lab-totem"), len(self.hosts)).stdout
+        if slowdown > 1:
+            derived += "".join(f"  {key}: {ms}\n" for key, ms in DEFAULT_TIMES.items() if f" {key}:" not in derived)
+            derived = TIMES.sub(lambda setting: f"{setting[1]}: {int(setting[2]) * slowdown}", derived)
+        scheduling = "}\nsystem {\n  sched_rr: no\n" if self.very_large else ""
+        return FROM_SETUP.format(key="lab-" * 32, derived=derived) + scheduling
+
     def _transport(self):
+        if self.settings.get("from_setup"):
+            return self._transport_from_setup(self.settings["from_setup"])
         if not self.large:
             return FAST.replace("TOKEN_MS", os.environ.get("LAB_TOKEN_MS", "300"))
         # corosync.conf(5): above 32 nodes, join messages must be spread out. 50 and 0 are the defaults.
@@ -180,12 +200,13 @@ class Lab:
     # ---- up and down ----
 
     def up(self, nodes, volumes=1, vms=True, clusterd=True, spare=0, absent=0, plain=0, arbiter=False, watchdog=0,
-           stand_in=False, real=0):
+           stand_in=False, real=0, from_setup=0):
         """VOLUMES: how many, or a list of their kinds. SPARE hosts are prepared and no members; the last ABSENT nodes
         stay off, and nothing is configured then. PLAIN hosts have libvirt alone. ARBITER: one more has corosync-qnetd.
         WATCHDOG: so many ms after its last petting a host is reset; 0: they have none.
         STAND_IN: libvirt and QEMU are replaced on all nodes but the first REAL. VMS: whether the hosts have libvirt,
-        or, with STAND_IN, the number of stopped VMs to add to the cluster."""
+        or, with STAND_IN, the number of stopped VMs to add to the cluster.
+        FROM_SETUP: corosync gets the settings of `cluster setup`, with all times multiplied by this number."""
         count, vms = 0 if isinstance(vms, bool) else vms, bool(vms) or stand_in
         if not 1 <= nodes <= NODES_MAX or not 0 <= real <= nodes or count < 0:
             raise LabError(f"--nodes must be 1 to {NODES_MAX}, --real at most --nodes, and --vms not negative")
@@ -202,7 +223,7 @@ class Lab:
         CACHE.mkdir(parents=True, exist_ok=True)
         self._configure({"nodes": nodes, "spare": spare, "absent": absent, "plain": plain, "vms": vms, "kvm": False,
                          "arbiter": arbiter, "stand_in": stand_in, "real": real,
-                         "watchdog": watchdog,
+                         "watchdog": watchdog, "from_setup": from_setup,
                          "volumes": ["ext4"] * volumes if isinstance(volumes, int) else volumes,
                          "build": str(build), "clusterd": clusterd and self._installed("sbin/clusterd")})
         self.kvm = self.settings["kvm"] = self._has_real_qemu() and guest.kvm_works(self)

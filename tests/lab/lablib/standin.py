@@ -79,13 +79,13 @@ def write_vm(lab, name, memory_mib, cpus=2):
     return f"/srv/vol1/{name}/domain.xml"
 
 
-def define_vms(lab, count):
+def define_vms(lab, count, memory_mib=MEMORY_MIB):
     """Adds COUNT stopped VMs to a cluster that has none, with one `config apply`."""
     host = lab.any_host()
     volumes = host.file("/srv")
     vms = []
     for number in range(1, count + 1):
-        xml = make_vm(volumes, vm_name(number), MEMORY_MIB[number % len(MEMORY_MIB)],
+        xml = make_vm(volumes, vm_name(number), memory_mib[number % len(memory_mib)],
                       volume=1 + number % len(lab.volumes))
         vms.append(f'<vm name="{vm_name(number)}" wanted="stopped">\n'
                    f'<setting name="priority" value="{PRIORITIES[number % len(PRIORITIES)]}"/>\n{xml}</vm>\n')
