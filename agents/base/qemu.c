@@ -22,6 +22,9 @@
 #include "common/rc.h"
 
 #define ARGS_MAX (2u << 20) /* more than the kernel lets a process have */
+#define RUN_DIR  "/run/libvirt/qemu"
+
+static char likely_pid_file[PATH_MAX];
 
 bool qemu_uuid(const char *s, char out[QEMU_UUID_SIZE])
 {
@@ -133,7 +136,7 @@ static bool is_exiting(int dir, struct buf *b)
 
 bool qemu_pidfile(const char *link, char *name, size_t size)
 {
-    static const char run[] = "/run/libvirt/qemu/";
+    static const char run[] = RUN_DIR "/";
     const char *file = link + sizeof run - 1, *end;
 
     if (strncmp(link, run, sizeof run - 1) != 0 || strchr(file, '/') != NULL) {
@@ -221,9 +224,20 @@ static int look(int proc, const char *pid, struct buf *b, struct qemu *q)
     } else {
         rc = is_exiting(dir, b) ? look_at_threads(dir, b, q) : 0;
     }
-    q->pid = (pid_t)strtol(pid, NULL, 10);
     q->exits = rc == 1 && (q->emulates_tpm || is_exiting(dir, b));
     return rc;
+}
+
+/* A shortcut for look(), which reads more files: whether the arguments show that the process is not this
+ * VM's. */
+static bool has_other_arguments(int proc, const char *pid, const char *uuid, struct buf *b)
+{
+    char name[300];
+    struct qemu q;
+
+    (void)snprintf(name, sizeof name, "%s/cmdline", pid);
+    return slurp(proc, name, b) == 0 && b->len > 0 &&
+           (!qemu_parse((const char *)b->data, b->len, &q) || strcmp(q.uuid, uuid) != 0);
 }
 
 static int add(struct qemu **list, int n, const struct qemu *q)
@@ -273,8 +287,14 @@ int qemu_scan_in(const char *path, const char *uuid, struct qemu **out)
         return RC_IO;
     }
     while (n >= 0 && (de = readdir(proc))) {
-        int is = isdigit((unsigned char)de->d_name[0]) ? look(dirfd(proc), de->d_name, &b, &q) : 0;
+        int is;
 
+        if (!isdigit((unsigned char)de->d_name[0]) ||
+            (uuid && has_other_arguments(dirfd(proc), de->d_name, uuid, &b))) {
+            continue;
+        }
+        q.pid = (pid_t)strtol(de->d_name, NULL, 10);
+        is = look(dirfd(proc), de->d_name, &b, &q);
         if (is < 0) {
             blind = true;
         } else if (is && (!uuid || strcmp(uuid, q.uuid) == 0)) {
@@ -297,11 +317,39 @@ int qemu_scan(struct qemu **out)
     return qemu_scan_in("/proc", NULL, out);
 }
 
+void qemu_set_likely_name(const char *name)
+{
+    (void)snprintf(likely_pid_file, sizeof likely_pid_file, RUN_DIR "/%s.pid", name);
+}
+
+/* libvirt's pid file can show that a VM is here, but never that it is not (S1). */
+static bool get_by_pid_file(const char *uuid, struct qemu *out)
+{
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    char process[40];
+
+    if (likely_pid_file[0] == '\0' || slurp(AT_FDCWD, likely_pid_file, &b) < 0) {
+        return false;
+    }
+    buf_u8(&b, 0);
+    if (b.failed) {
+        return false;
+    }
+    out->pid = (pid_t)strtol((const char *)b.data, NULL, 10);
+    (void)snprintf(process, sizeof process, "/proc/%d", (int)out->pid);
+    return look(AT_FDCWD, process, &b, out) == 1 && !out->exits && strcmp(out->uuid, uuid) == 0;
+}
+
 int qemu_get(const char *uuid, struct qemu *out)
 {
-    struct qemu *list;
-    int n = qemu_scan_in("/proc", uuid, &list);
+    struct qemu *list, likely;
+    int n;
 
+    if (get_by_pid_file(uuid, &likely)) {
+        *out = likely;
+        return 1;
+    }
+    n = qemu_scan_in("/proc", uuid, &list);
     if (n > 0) {
         *out = list[0];
         free(list);
@@ -476,7 +524,6 @@ void qemu_signal(const char *uuid, int sig)
 /* ---- libvirt's log of a QEMU process ---- */
 
 #define LOG_DIR        "/var/log/libvirt/qemu"
-#define RUN_DIR        "/run/libvirt/qemu"
 #define LOG_MAX        (16u << 20) /* virtlogd begins another one after 2 MiB */
 #define SIGNAL_DELAY_S 2
 #define SHUT           ": shutting down, reason="

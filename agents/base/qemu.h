@@ -32,6 +32,9 @@ int qemu_scan(struct qemu **out);
  * process of which nothing tells whose QEMU it is, unless that VM's own was found.
  */
 int qemu_scan_in(const char *path, const char *uuid, struct qemu **out);
+/* Names the VM that this program is about, so that its running QEMU is found without reading all processes.
+ */
+void qemu_set_likely_name(const char *name);
 /* The QEMU of that VM: 1 and *out, 0 when there is none, or RC_IO, RC_NO_MEMORY. */
 int qemu_get(const char *uuid, struct qemu *out);
 /* Its pid, 0 when there is none, or RC_IO, RC_NO_MEMORY. */

@@ -11,6 +11,7 @@
 
 #define NAME        "backing-files"
 #define RECORDS_MAX 262144 /* a cache file with more records is ignored, and replaced */
+#define WAIT_MS     15000  /* the other agent might hang on a volume that this one does not need */
 
 struct record {
     uint64_t key;   /* hash of the image's path and clusterd's session */
@@ -52,30 +53,46 @@ static struct record *find_record(const struct buf *records, uint64_t key)
                : NULL;
 }
 
-void backing_cache_open(struct backing_cache *c, const char *directory, const char *session_now_since)
+static void load_records(struct backing_cache *c)
 {
-    char *end;
-
-    *c = (struct backing_cache){.directory = directory, .stored = BUF_INIT, .added = BUF_INIT};
-    c->session = strtoull(session_now_since, &end, 10);
-    c->now = strtoull(end, &end, 10);
-    c->since = strtoull(end, &end, 10);
-    if (c->now == 0 || *end != '\0' ||
-        snprintf(c->file, sizeof c->file, "%s/" NAME, directory) >= (int)sizeof c->file) {
-        c->file[0] = '\0';
-    } else if (files_read(c->file, RECORDS_MAX * sizeof(struct record), &c->stored, NULL) != RC_OK ||
-               c->stored.len % sizeof(struct record) != 0) {
+    if (files_read(c->file, RECORDS_MAX * sizeof(struct record), &c->stored, NULL) != RC_OK ||
+        c->stored.len % sizeof(struct record) != 0) {
         buf_reset(&c->stored);
     }
 }
 
-bool backing_cache_get(const struct backing_cache *c, const char *image, uint64_t *chain_bloom_bits)
+void backing_cache_open(struct backing_cache *c, const char *directory, const char *session_now_since)
 {
-    const struct record *r = find_record(&c->stored, cache_key_for_image(c, image));
+    char *end;
 
+    *c = (struct backing_cache){.directory = directory, .stored = BUF_INIT, .added = BUF_INIT, .lock = -1};
+    c->session = strtoull(session_now_since, &end, 10);
+    c->oldest = c->now = strtoull(end, &end, 10);
+    c->since = strtoull(end, &end, 10);
+    if (c->now == 0 || *end != '\0' ||
+        snprintf(c->file, sizeof c->file, "%s/" NAME, directory) >= (int)sizeof c->file) {
+        c->file[0] = '\0';
+    }
+}
+
+void backing_cache_wait_for_other_agents(struct backing_cache *c)
+{
+    c->lock = c->file[0] != '\0' ? lock_take(c->directory, NAME, WAIT_MS, NULL) : -1;
+}
+
+bool backing_cache_get(struct backing_cache *c, const char *image, uint64_t *chain_bloom_bits)
+{
+    const struct record *r;
+
+    if (!c->loaded && c->file[0] != '\0') {
+        load_records(c);
+    }
+    c->loaded = true;
+    r = find_record(&c->stored, cache_key_for_image(c, image));
     if (r == NULL || r->index < c->since) {
         return false;
     }
+    c->oldest = r->index < c->oldest ? r->index : c->oldest;
     *chain_bloom_bits = r->chain;
     return true;
 }
@@ -115,9 +132,9 @@ static void save_records(struct backing_cache *c)
 void backing_cache_close(struct backing_cache *c)
 {
     bool changed = c->file[0] != '\0' && c->added.len > 0 && !c->added.failed;
-    AUTO_CLOSE int lock = changed ? lock_take(c->directory, NAME, 0, NULL) : -1;
+    AUTO_CLOSE int lock = changed && c->lock < 0 ? lock_take(c->directory, NAME, 0, NULL) : c->lock;
 
-    if (lock >= 0) {
+    if (changed && lock >= 0) {
         save_records(c);
     }
     buf_fini(&c->stored);

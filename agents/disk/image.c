@@ -13,11 +13,13 @@
 #include "base/program.h"
 
 #define HEADER_MAX     65536 /* a qcow2 header fits in one qcow2 cluster (512 bytes or more) */
+#define HEADER_FIRST   4096  /* enough for a header that names no other file */
 #define NAME_LEN_MAX   1023  /* qcow2's limit for a backing file name */
 #define EXT_FORMAT     0xe2792acau
 #define EXT_DATA_FILE  0x44415441u
 #define EXT_ENDS       0u
 #define V2_HEADER_SIZE 72
+#define DATA_FILE      (1u << 2) /* among the incompatible features */
 
 static const uint8_t magic[] = {'Q', 'F', 'I', 0xfb};
 
@@ -120,6 +122,14 @@ void qcow2_parse_names(const uint8_t *header_bytes, size_t len, struct qcow2_nam
     }
 }
 
+/* Whether the header is that of a qcow2 image with a backing file or a data file. */
+static bool qcow2_names_other_files(const uint8_t *header)
+{
+    return memcmp(header, magic, sizeof magic) == 0 &&
+           (read_big_endian(header + 8, 8) != 0 ||
+            (read_big_endian(header + V2_HEADER_SIZE, 8) & DATA_FILE) != 0);
+}
+
 static void parse_qcow2_backing_info(const char *path, const uint8_t *header_bytes, size_t len,
                                      struct image_backing *out)
 {
@@ -204,7 +214,10 @@ int image_read_backing_info(const char *path, const char *format, struct image_b
     if (*format != '\0' && strcmp(format, "qcow2") != 0) {
         return RC_OK;
     }
-    n = read_first_bytes_of_image(path, O_NONBLOCK, h, HEADER_MAX);
+    n = read_first_bytes_of_image(path, O_NONBLOCK, h, HEADER_FIRST);
+    if (n == HEADER_FIRST && qcow2_names_other_files(h)) {
+        n = read_first_bytes_of_image(path, O_NONBLOCK, h, HEADER_MAX);
+    }
     if (n < 0) {
         return RC_IO;
     }
@@ -238,7 +251,6 @@ int image_virtual_size(const char *source, const char *format, uint64_t *bytes, 
 /* ---- qcow2 options ---- */
 
 /* See QEMU's docs/interop/qcow2.txt. */
-#define DATA_FILE    (1u << 2)
 #define COMPRESSION  (1u << 3)
 #define EXTENDED_L2  (1u << 4)
 #define LAZY         (1u << 0)

@@ -301,17 +301,20 @@ static bool compute_chain_bloom_filter(const char *image, uint64_t *bloom_bits)
     return true;
 }
 
-static bool image_might_be_overlay(const struct image_set *vm_files, const char *image,
+static bool image_might_be_overlay(const struct image_set *vm_files, struct image_file *candidate,
                                    struct backing_cache *cache)
 {
+    const char *image = candidate->entry.path;
     uint64_t chain;
 
+    candidate->layered = true;
     if (!backing_cache_get(cache, image, &chain)) {
         if (!compute_chain_bloom_filter(image, &chain)) {
             return true;
         }
         backing_cache_put(cache, image, chain);
     }
+    candidate->layered = chain != 0;
     for (size_t i = 0; i < vm_files->n && chain != 0; i++) {
         uint64_t bits = backing_file_bloom_bits(vm_files->v[i].dev, vm_files->v[i].entry.inode);
 
@@ -322,7 +325,7 @@ static bool image_might_be_overlay(const struct image_set *vm_files, const char 
     return false;
 }
 
-int image_set_find_overlays(const struct image_set *vm_files, const struct image_set *candidates,
+int image_set_find_overlays(const struct image_set *vm_files, struct image_set *candidates,
                             bool search_disk_dirs, struct backing_cache *cache, struct image_set *out,
                             struct err *e)
 {
@@ -336,7 +339,7 @@ int image_set_find_overlays(const struct image_set *vm_files, const struct image
         const struct image_entry *entry = &candidates->v[i].entry;
 
         if (entry->kind < IMAGE_OTHER ||
-            (entry->kind == IMAGE_OTHER && image_might_be_overlay(vm_files, entry->path, cache))) {
+            (entry->kind == IMAGE_OTHER && image_might_be_overlay(vm_files, &candidates->v[i], cache))) {
             rc = add_image_if_overlay(vm_files, entry->path,
                                       entry->kind == IMAGE_OTHER ||
                                           image_set_find(candidates, entry->path, IMAGE_OTHER, IMAGE_OTHER),

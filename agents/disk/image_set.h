@@ -28,6 +28,7 @@ struct image_file {
     /* For an overlay: the index, in the set of the VM's own files, of the disk that backs it. */
     size_t base;
     bool foreign; /* the file is an overlay that another VM uses as a disk */
+    bool layered; /* for a candidate of kind IMAGE_OTHER: it has a backing file, or cannot be read */
 };
 
 struct image_set {
@@ -51,10 +52,10 @@ int image_set_collect_from_domain(const struct domain *d, const char *volume_dir
                                   struct err *e);
 /*
  * Finds the images that have one of the writable disks in `vm_files` in their backing chain. Searches the
- * files in `candidates` and, if `search_disk_dirs` is true, the disks' directories. Returns RC_OK or
- * RC_NO_MEMORY.
+ * files in `candidates` and, if `search_disk_dirs` is true, the disks' directories. Sets `layered` in the
+ * candidates. Returns RC_OK or RC_NO_MEMORY.
  */
-int image_set_find_overlays(const struct image_set *vm_files, const struct image_set *candidates,
+int image_set_find_overlays(const struct image_set *vm_files, struct image_set *candidates,
                             bool search_disk_dirs, struct backing_cache *cache, struct image_set *out,
                             struct err *e);
 /*

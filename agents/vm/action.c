@@ -87,10 +87,11 @@ static int connect_libvirt_and_find_domain(struct action *a)
         return action_has_requirement(a, NEEDS_RUNNING) ? handle_unmet_precondition(a, UNMET_RUNNING)
                                                         : OCF_SUCCESS;
     }
+    qemu_set_likely_name(virDomainGetName(a->dom));
     if (action_has_requirement(a, NEEDS_LIVE_NAME)) {
         (void)snprintf(vm.name, sizeof vm.name, "%s", virDomainGetName(a->dom));
     }
-    if (action_has_requirement(a, NEEDS_LOCK) && may_open_vm_files(a)) {
+    if (action_has_requirement(a, NEEDS_LOCK) && !a->row.passes_files_on && may_open_vm_files(a)) {
         vm_take_images(a->dom); /* most changes to the VM can make QEMU reopen its files */
     }
     if (action_has_requirement(a, NEEDS_LIVE_XML) && vm_load_live(a->dom, &a->live, &a->error) != RC_OK) {
@@ -121,8 +122,12 @@ static int run_and_pass_files_on(struct action *a)
     CLEANUP(domain_fini) struct domain live = {.n_disks = 0};
     struct file_user user = ownership_get_user(qemu_find(vm.uuid));
     bool has_files = vm_parse_live(a->dom, &live, NULL) == RC_OK;
-    int rc = a->row.run(a);
+    int rc;
 
+    if (has_files) {
+        ownership_repair(&live, user);
+    }
+    rc = a->row.run(a);
     if (rc == OCF_SUCCESS && has_files) {
         ownership_repair(&live, user);
     }

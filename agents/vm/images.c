@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -49,12 +50,39 @@ static int load_recorded_and_current_images(struct images_scan *c)
                        : rc;
 }
 
+/* Tells clusterd which of the other VMs' disks have a backing file, unless they are too many. */
+static void print_survey(const struct image_set *given, uint64_t index)
+{
+    CLEANUP(buf_fini) struct buf list = BUF_INIT;
+
+    for (size_t i = 0; i < given->n && list.len <= IMAGE_SURVEY_MAX; i++) {
+        if (given->v[i].layered) {
+            image_list_add_path(&list, IMAGE_OTHER, given->v[i].entry.path);
+        }
+    }
+    if (list.failed || list.len > IMAGE_SURVEY_MAX) {
+        return;
+    }
+    for (const char *at = image_list_text(&list); *at != '\0'; at += strcspn(at, ";") + 1) {
+        ocf_say("layered: %.*s;", (int)strcspn(at, ";"), at);
+    }
+    ocf_say("surveyed: %" PRIu64, index);
+}
+
 static int find_overlays(struct images_scan *c, bool search_disk_dirs)
 {
     CLEANUP(backing_cache_close) struct backing_cache cache;
+    int rc;
 
     backing_cache_open(&cache, ocf_get("lock_dir"), ocf_get("images_time"));
-    return image_set_find_overlays(&c->files, &c->given, search_disk_dirs, &cache, &c->overlays, &c->e);
+    if (ocf_bool("images_survey")) {
+        backing_cache_wait_for_other_agents(&cache);
+    }
+    rc = image_set_find_overlays(&c->files, &c->given, search_disk_dirs, &cache, &c->overlays, &c->e);
+    if (rc == RC_OK && ocf_bool("images_survey")) {
+        print_survey(&c->given, cache.oldest);
+    }
+    return rc;
 }
 
 /* Frees the scan, and returns the OCF code for rc. */

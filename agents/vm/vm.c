@@ -61,6 +61,7 @@ int vm_configure(void)
     vm.domain.may_share = ocf_bool("shared_disks");
     memcpy(vm.uuid, vm.domain.uuid, sizeof vm.uuid);
     (void)snprintf(vm.name, sizeof vm.name, "%s", vm.domain.name);
+    qemu_set_likely_name(vm.name);
     return OCF_SUCCESS;
 }
 

@@ -361,6 +361,17 @@ static struct json_object *independent_starts(struct cli *c, struct json_object 
     return set;
 }
 
+/* Marks many starts as one command, so that each node reads the stopped VMs' disks only once for them (D10).
+ */
+static void put_request_index(struct cli *c, struct json_object *options)
+{
+    AUTO_JSON struct json_object *quorum = NULL;
+
+    if (client_call(c, "quorum", NULL, &quorum, NULL) == 0 && out_int(quorum, "feature_level") >= 8) {
+        put_int(options, "requested_at", out_int(quorum, "index"));
+    }
+}
+
 /* One command for each name, and their end; names and options are taken over. */
 static int for_each(struct cli *c, const char *command, const char *verb, struct json_object *names,
                     struct json_object *options, struct json_object *independent)
@@ -398,11 +409,12 @@ static int run_start(struct cli *c)
         add_names(names, out_get(list, "vms"), to_start);
     }
     names = order_sort_by_listed_start_after(names, out_get(list, "vms"));
+    options = client_args("node", cli_value(c, "node"), NULL);
     if (out_length(names) >= BATCH_GROUPS_FROM) {
         independent = independent_starts(c, out_get(list, "vms"));
+        put_request_index(c, options);
     }
     json_object_put(list);
-    options = client_args("node", cli_value(c, "node"), NULL);
     if (cli_flag(c, "use-spare")) { /* a clusterd of an older version does not know it */
         put_bool(options, "use_spare", true);
     }

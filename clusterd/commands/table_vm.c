@@ -225,6 +225,7 @@ const struct command vm_commands[] = {
      .arg = {{.word = "VM…|--all", .type = ARG_VM, .many = true, .key = "vm", .needed = IN_REQUEST},
              {.option = "all", .help = "start all stopped VMs"},
              {.key = "confirm_images", .type = ARG_FLAG}, /* start even if the disks may be outdated */
+             {.key = "requested_at", .type = ARG_NUMBER}, /* journal index before a command's first start */
              {.option = "node", .value = "NODE", .type = ARG_NODE, .key = "node",
               .help = "start on this node (default: chosen by the cluster)"},
              {.option = "use-spare", .key = "use_spare",

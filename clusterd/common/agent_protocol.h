@@ -130,6 +130,8 @@
     X(images_time, OCF_STRING, "", false, false, "when the disks of other VMs need to be read again",         \
       "SESSION NOW SINCE: clusterd's session, and two positions in its journal. The agent does not read a "   \
       "disk of another VM again if it has done so since SINCE. If unset, it reads them all.")                 \
+    X(images_survey, OCF_BOOLEAN, "0", false, false, "whether to report other VMs' overlays",                 \
+      "If set, the agent prints which disks of other VMs in the 'images' file have a backing file.")          \
     X(paths, OCF_STRING, NULL, false, false, "path of a list of files",                                       \
       "Path of a file with one path on each line. For the 'mirror', 'settle' and 'copy' actions, each "       \
       "source file is followed by its destination. For the 'delete' action, the lines are the files to "      \
@@ -472,6 +474,8 @@ struct result_row {
     X(record, .to = TO_SHELL)   /* a piece of the VM's image list (common/image_list.h) */                   \
     X(recorded, .to = TO_SHELL) /* ends the record */                                                        \
     X(changed, .to = TO_SHELL)  /* a VM whose image files may differ from its recorded list */               \
+    X(layered, .to = TO_SHELL)  /* another VM's disk that has a backing file */                              \
+    X(surveyed, .to = TO_SHELL) /* ends those: the journal index after which all disks were read */          \
     /* Results of `processors`. */                                                                           \
     X(features, .to = TO_SHELL)                                                                              \
     X(host_cpu, .to = TO_SHELL) /* the VM's CPU model is copied from whichever host it moves to */           \

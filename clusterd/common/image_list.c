@@ -112,27 +112,34 @@ static void append_percent_encoded_text(struct buf *b, const char *text)
     }
 }
 
-void image_list_add(struct buf *b, const struct image_entry *entry)
+static void append_entry(struct buf *b, enum image_kind kind, const char *target, const char *numbers,
+                         const char *path)
 {
-    char numbers[48];
-
-    append_percent_encoded_text(b, kinds[entry->kind]);
+    append_percent_encoded_text(b, kinds[kind]);
     buf_u8(b, ',');
-    append_percent_encoded_text(b, entry->target);
-    buf_raw(b, numbers,
-            (size_t)snprintf(numbers, sizeof numbers, ",%" PRIu64 ",%" PRIu64 ",", entry->inode,
-                             entry->mtime_ns));
-    append_percent_encoded_text(b, entry->path);
+    append_percent_encoded_text(b, target);
+    buf_raw(b, numbers, strlen(numbers));
+    append_percent_encoded_text(b, path);
     buf_raw(b, ";", 2);
     b->len -= b->failed ? 0 : 1;
 }
 
+void image_list_add(struct buf *b, const struct image_entry *entry)
+{
+    char numbers[48];
+
+    (void)snprintf(numbers, sizeof numbers, ",%" PRIu64 ",%" PRIu64 ",", entry->inode, entry->mtime_ns);
+    append_entry(b, entry->kind, entry->target, numbers, entry->path);
+}
+
 void image_list_add_path(struct buf *b, enum image_kind kind, const char *path)
 {
-    struct image_entry entry = {.kind = kind};
+    char limited[IMAGE_PATH_SIZE];
+    size_t len = strnlen(path, sizeof limited - 1);
 
-    (void)snprintf(entry.path, sizeof entry.path, "%s", path);
-    image_list_add(b, &entry);
+    memcpy(limited, path, len);
+    limited[len] = '\0';
+    append_entry(b, kind, "", ",0,0,", limited);
 }
 
 const char *image_list_text(const struct buf *b)

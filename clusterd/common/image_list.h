@@ -17,7 +17,9 @@
 /* The size limit for a path. It ensures that an escaped entry fits in one line of agent output. */
 #define IMAGE_PATH_SIZE  300
 #define IMAGE_RECORD_MAX (32 * 1024) /* bytes recorded for one VM */
-#define IMAGE_RULE       " (D10)"    /* ends the error of a start that was refused for outdated images */
+#define IMAGE_SURVEY_MAX                                                                                     \
+    (128 * 1024)            /* bytes of other VMs' disks that the agent reports as having backing files */
+#define IMAGE_RULE " (D10)" /* ends the error of a start that was refused for outdated images */
 /* Suffix of the marker file that exists while a backup or replication has the image open. */
 #define IMAGE_OPEN_MARK ".clusterd-open"
 

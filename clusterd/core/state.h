@@ -551,14 +551,17 @@ struct vm {
     uint64_t reserved_mib;      /* what it needs there */
     uint64_t reserved_huge_mib; /* the part of it that is in huge pages */
     uint32_t reserved_cpus;
-    uint64_t walked;      /* the last entry that followed start_after by way of it, in vain (order.c) */
-    uint64_t touched;     /* the last entry that put it among s->touched */
-    uint32_t queued;      /* node where its queued start has its place; 0: it has none */
-    bool planned;         /* the last round kept a place for it, which nothing else has recorded yet */
-    uint64_t stuck;       /* nothing could be done for it when s->room was this */
-    bool looked_at;       /* in s->look */
-    unsigned subsets;     /* in these s->subset, a bit each */
-    node_set on;          /* in these s->on: has a claim there, or is unseen there */
+    bool has_backing_files; /* according to its image record */
+    uint64_t
+        directories;  /* of its disks, as a Bloom filter: two VMs that share one have its bits in common */
+    uint64_t walked;  /* the last entry that followed start_after by way of it, in vain (order.c) */
+    uint64_t touched; /* the last entry that put it among s->touched */
+    uint32_t queued;  /* node where its queued start has its place; 0: it has none */
+    bool planned;     /* the last round kept a place for it, which nothing else has recorded yet */
+    uint64_t stuck;   /* nothing could be done for it when s->room was this */
+    bool looked_at;   /* in s->look */
+    unsigned subsets; /* in these s->subset, a bit each */
+    node_set on;      /* in these s->on: has a claim there, or is unseen there */
     uint64_t inventoried; /* index of the last inventory that was asked about it */
     uint32_t plan;        /* where the round of decisions that runs will put it; 0: nothing (placement.c) */
     uint32_t unit;        /* its unit in that round, from 1; 0: it is not placed in it */

@@ -3,6 +3,7 @@
  * and whom core_decide has to look at. It follows what an entry has touched.
  */
 #include "core/op/storage_firmware.h"
+#include "core/vm/images.h"
 #include "core/vm/processor.h"
 #include "core/state_edit.h"
 
@@ -104,6 +105,7 @@ void state_account_vm(struct state *s, struct vm *vm)
     vm->reserved_mib = vm->memory_mib + s->opt.vm_overhead_mib;
     vm->reserved_huge_mib = vm_huge_mib(vm);
     vm->reserved_cpus = vm->cpus;
+    images_summarize(vm);
     spend(s, vm, false);
     vm->queued = o != NULL && o->kind == OP_START && o->state == OPS_QUEUED && vm->claims == 0 ? o->to : 0;
     s->room += vm->queued != 0; /* whom it gives way to is looked at */

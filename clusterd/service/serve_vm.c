@@ -73,7 +73,7 @@ static int handle_recorded_disk_images_query(struct call *c, struct json_object 
         image_list_add(&list, &entry);
     }
     if (!arg_flag(c, "own")) {
-        images_list_disks_of_other_vms(s, vm, c->view.world.self, true, &list);
+        images_list_disks_of_other_vms(s, vm, c->view.world.self, true, (struct images_survey){0}, &list);
     }
     rc = list.failed ? err_set(c->err, RC_NO_MEMORY, "out of memory") : 0;
     if (rc == 0) {
@@ -536,7 +536,7 @@ static int handle_vm_start_or_migrate(struct call *c, struct json_object **resul
         return c->err->rc != 0 ? c->err->rc
                                : refuse_level(c->err, "--method", event_level(EV_VM_STEP), c->view.s->level);
     }
-    return fill_word(c, "mode");
+    return fill_number(c, "requested_at") != 0 ? RC_NO_MEMORY : fill_word(c, "mode");
 }
 
 /* Handles a migration to an external host. */

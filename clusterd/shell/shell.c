@@ -93,6 +93,7 @@ static void on_event_applied(void *ctx, const struct event *e, const struct appl
     inventory_on_event_applied(&sh->inventory, e, a);
     volume_checks_on_event_applied(&sh->volume_checks, e, a);
     volumes_on_event_applied(&sh->volumes, e, a);
+    other_disks_on_event_applied(&sh->other_disks, e);
     notify_probes_of_applied_event(sh, e);
     intake_on_event_applied(&sh->intake, e, a);
     decider_on_event_applied(&sh->decider, e, a);
@@ -108,6 +109,7 @@ static void on_state_replaced(void *ctx)
     struct shell *sh = ctx;
 
     sh->replica.renewals++;
+    sh->other_disks.requested_at = 0; /* it has missed commands */
     counts_on_state_replaced(&sh->counts);
     digest_on_state_replaced(&sh->digest);
     decider_wake(&sh->decider);
@@ -182,11 +184,13 @@ static void init_reporting_modules(struct shell *sh)
         .base = &sh->base, .presence = &sh->presence, .outbox = &sh->outbox, .runs = &sh->runs};
     sh->follow = (struct follow){
         .base = &sh->base, .local = &sh->replica, .proposals = &sh->proposals, .runs = &sh->runs};
+    sh->other_disks = (struct other_disks){.local = &sh->replica};
     sh->images = (struct image_watch){.base = &sh->base,
                                       .local = &sh->replica,
                                       .proposals = &sh->proposals,
                                       .runs = &sh->runs,
-                                      .follow = &sh->follow};
+                                      .follow = &sh->follow,
+                                      .other_disks = &sh->other_disks};
     sh->firmware = (struct firmware){.base = &sh->base, .local = &sh->replica, .runs = &sh->runs};
     sh->writes = (struct writes){.base = &sh->base, .local = &sh->replica, .runs = &sh->runs};
     sh->volume_checks = (struct volume_checks){
@@ -254,6 +258,7 @@ static void init_acting_modules(struct shell *sh)
                              .runs = &sh->runs,
                              .volumes = &sh->volumes,
                              .places = &sh->places,
+                             .other_disks = &sh->other_disks,
                              .inventory = &sh->inventory};
     sh->libvirt_watch = (struct libvirt_watch){.base = &sh->base,
                                                .local = &sh->replica,
@@ -370,6 +375,7 @@ void shell_free(struct shell *sh)
         remote_fini(&sh->remote);
         follow_records_fini(&sh->follow);
         probes_fini(sh);
+        other_disks_fini(&sh->other_disks);
         firmware_fini(&sh->firmware);
         volume_checks_fini(&sh->volume_checks);
         fence_probe_fini(&sh->fence_probe);

@@ -220,6 +220,9 @@ static void dispatch_agent_result(struct shell *sh, struct run *r, const struct 
          * again. */
         r->told = follow_report_definition_changes(&sh->follow, r, res->output) == 0 || r->told;
     }
+    if (r->purpose == RUN_JOB && res->started) {
+        other_disks_on_agent_done(&sh->other_disks, r, res->output);
+    }
     images_on_agent_done(&sh->images, r, res);
     switch (r->purpose) {
     case RUN_JOB:

@@ -65,6 +65,7 @@ struct shell {
     struct runs runs;
     struct remote remote;
     struct follow follow;
+    struct other_disks other_disks;
     struct image_watch images;
     struct firmware firmware;
     struct writes writes;

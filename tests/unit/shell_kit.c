@@ -118,6 +118,7 @@ static int kit_run(void *ctx, const struct run_spec *spec)
     r->goes_on = spec->goes_on;
     r->urgent = spec->urgent;
     snprintf(r->serial, sizeof r->serial, "%s", spec->serial != NULL ? spec->serial : "");
+    snprintf(r->images, sizeof r->images, "%s", spec->images != NULL ? spec->images : "");
     snprintf(r->agent, sizeof r->agent, "%s", spec->agent);
     snprintf(r->action, sizeof r->action, "%s", spec->action);
     for (unsigned i = 0; i < spec->params; i++) {

@@ -19,7 +19,7 @@ struct kit_run { /* a program that the shell asked for */
     uint64_t id;
     char agent[NAME_SIZE], action[NAME_SIZE];
     uint32_t timeout_ms;
-    char serial[PATH_SIZE];
+    char serial[PATH_SIZE], images[PATH_SIZE];
     bool goes_on, urgent; /* as run_spec says */
     struct event param;   /* its kv */
     bool cancelled, over;

@@ -3,6 +3,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <stdint.h>
@@ -98,6 +99,84 @@ static void other_disks_are_read_after_the_request(void **state)
     kit_close(&k);
 }
 
+#define OTHER(name) "other,,0,0,/var/lib/clusterd/volumes/v/" name "/disk;"
+
+static void add_vm(struct kit *k, const char *name, char digit)
+{
+    char uuid[] = "00000000-0000-4000-8000-000000000000", disk[80];
+
+    uuid[0] = digit;
+    (void)snprintf(disk, sizeof disk, "/var/lib/clusterd/volumes/v/%s/disk", name);
+    assert_int_equal(kit_command(k, EV_CMD_VM_ADD, name, "<domain/>", "uuid", uuid, "memory_mib", "64",
+                                 "disk", disk, NULL),
+                     0);
+}
+
+/* Ends the oldest start with a survey as of this journal index, in which only `clone` has a backing file. */
+static void end_start_with_survey(struct kit *k, uint64_t index)
+{
+    char output[200];
+
+    (void)snprintf(output, sizeof output, "layered: " OTHER("clone") "\nsurveyed: %llu\nstate: running\n",
+                   (unsigned long long)index);
+    kit_end(k, kit_find(k, "start"), 0, output);
+}
+
+static void add_five_vms_that_start_in_turn(struct kit *k)
+{
+    static const char *const names[] = {"a", "b", "c", "clone", "plain"};
+
+    stopped(k);
+    assert_int_equal(kit_command(k, EV_CMD_OPTION_SET, "", NULL, "starts_per_node", "1", NULL), 0);
+    for (unsigned i = 0; i < 5; i++) {
+        add_vm(k, names[i], (char)('1' + i));
+    }
+    for (struct kit_run *r; (r = kit_find(k, "inventory")) != NULL;) {
+        kit_end(k, r, 0, NOTHING);
+    }
+}
+
+static void a_survey_serves_all_starts_of_one_command(void **state)
+{
+    char before[24];
+    uint64_t surveyed;
+    struct kit k;
+
+    (void)state;
+    add_five_vms_that_start_in_turn(&k);
+    (void)snprintf(before, sizeof before, "%llu", (unsigned long long)k.sh->replica.applied);
+    assert_int_equal(kit_command(&k, EV_CMD_VM_START, "a", NULL, "requested_at", before, NULL), 0);
+    surveyed = k.sh->replica.applied;
+    assert_int_equal(kit_command(&k, EV_CMD_VM_START, "b", NULL, "requested_at", before, NULL), 0);
+    assert_int_equal(kit_command(&k, EV_CMD_VM_START, "c", NULL, "requested_at", before, NULL), 0);
+    end_start_with_survey(&k, surveyed);
+    assert_string_equal(kit_find(&k, "start")->images, OTHER("clone"));
+    kit_close(&k);
+}
+
+static void a_survey_serves_the_starts_that_were_requested_before(void **state)
+{
+    uint64_t surveyed;
+    struct kit k;
+
+    (void)state;
+    add_five_vms_that_start_in_turn(&k);
+    assert_int_equal(kit_command(&k, EV_CMD_VM_START, "a", NULL, NULL), 0);
+    assert_int_equal(kit_command(&k, EV_CMD_VM_START, "b", NULL, NULL), 0);
+    assert_string_equal(param(&k, "start", "images_survey"), "1");
+    assert_non_null(strstr(kit_find(&k, "start")->images, OTHER("plain")));
+    surveyed = k.sh->replica.applied;
+    assert_int_equal(kit_command(&k, EV_CMD_VM_START, "c", NULL, NULL), 0);
+
+    end_start_with_survey(&k, surveyed); /* b gets the overlay, and the VM that has changed since */
+    assert_string_equal(kit_find(&k, "start")->images, OTHER("c") OTHER("clone"));
+    assert_string_equal(param(&k, "start", "images_survey"), "");
+
+    kit_end(&k, kit_find(&k, "start"), 0, "state: running\n"); /* c was requested after the survey */
+    assert_non_null(strstr(kit_find(&k, "start")->images, OTHER("plain")));
+    kit_close(&k);
+}
+
 static void a_stop_that_finds_a_lost_image_fails(void **state)
 {
     struct kit k;
@@ -134,6 +213,8 @@ int main(void)
         cmocka_unit_test(only_an_operator_confirms_an_image),
         cmocka_unit_test(final_times_count_until_the_files_are_opened),
         cmocka_unit_test(other_disks_are_read_after_the_request),
+        cmocka_unit_test(a_survey_serves_the_starts_that_were_requested_before),
+        cmocka_unit_test(a_survey_serves_all_starts_of_one_command),
         cmocka_unit_test(a_stop_that_finds_a_lost_image_fails),
         cmocka_unit_test(an_accepted_volume_needs_no_second_confirmation),
     };

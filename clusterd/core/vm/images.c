@@ -215,15 +215,33 @@ node_set vm_nodes_with_volumes_online(const struct state *s, const struct vm *vm
 
 /* ---- disks of other VMs ---- */
 
+#define DIRECTORY_BITS 4 /* one in each quarter of the filter */
+
+static size_t directory_length(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+
+    return slash != NULL ? (size_t)(slash + 1 - path) : 0;
+}
+
+void images_summarize(struct vm *vm)
+{
+    vm->has_backing_files = vm->images.record != NULL && strstr(vm->images.record, "backing,") != NULL;
+    vm->directories = 0;
+    for (unsigned i = 0; i < vm->disks; i++) {
+        uint64_t hash = hash_bytes((struct hash){0, 0}, vm->disk[i], directory_length(vm->disk[i])).lo;
+
+        for (unsigned quarter = 0; quarter < DIRECTORY_BITS; quarter++, hash /= 16) {
+            vm->directories |= UINT64_C(1) << (16 * quarter + hash % 16);
+        }
+    }
+}
+
 static bool vm_is_overlay_on_disk_of_other_vm(const struct vm *overlay_vm, const struct vm *base_vm)
 {
     const char *at = overlay_vm->images.record;
     struct image_entry entry;
 
-    /* Search the text before parsing it, because each VM start runs this function for every other VM. */
-    if (at == NULL || strstr(at, "backing,") == NULL) {
-        return false;
-    }
     while (image_list_parse_next_entry(&at, &entry)) {
         if (entry.kind == IMAGE_BACKING && disks_have(base_vm->disk, base_vm->disks, entry.path)) {
             return true;
@@ -232,44 +250,65 @@ static bool vm_is_overlay_on_disk_of_other_vm(const struct vm *overlay_vm, const
     return false;
 }
 
-/* Whether a disk of the VM is in the same directory as this file or, with any_directory, on the same
- * volume. */
-static bool has_disk_in_same_dir_or_volume(const struct state *s, const struct vm *vm, const char *path,
-                                           bool whole_volume)
+static bool has_disk_in_same_directory(const struct vm *vm, const char *path)
 {
-    const char *slash = strrchr(path, '/');
+    for (unsigned i = 0; i < vm->disks; i++) {
+        size_t length = directory_length(vm->disk[i]);
 
-    for (unsigned i = 0; i < vm->disks && slash != NULL; i++) {
-        if (whole_volume ? vm_volume(s, vm->disk[i]) == vm_volume(s, path)
-                         : strncmp(vm->disk[i], path, (size_t)(slash + 1 - path)) == 0) {
+        if (strncmp(vm->disk[i], path, length) == 0 && strchr(path + length, '/') == NULL) {
             return true;
         }
     }
     return false;
 }
 
+static bool has_disk_on_same_volume(const struct state *s, const struct vm *vm, const char *path)
+{
+    for (unsigned i = 0; i < vm->disks; i++) {
+        if (vm_volume(s, vm->disk[i]) == vm_volume(s, path)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_file_readable_on_node(const struct state *s, const char *path, uint32_t node)
+{
+    const struct volume *v = vm_volume(s, path);
+
+    return v != NULL && volume_has_files(v) && (v->online & NODE_BIT(node)) != 0;
+}
+
+static bool is_surveyed(const struct vm *vm, const struct images_survey *survey)
+{
+    return survey->index != 0 && (vm->changed <= survey->index ||
+                                  (vm->op != 0 && vm->op >= survey->first_op && vm->op <= survey->last_op));
+}
+
 /* Without `include_all_stopped_vms`, as in an automatic start, the stored image records say which disks of
  * other VMs might be overlays, because reading every image's header would slow down a recovery. */
 void images_list_disks_of_other_vms(const struct state *s, const struct vm *vm, uint32_t node,
-                                    bool include_all_stopped_vms, struct buf *out)
+                                    bool include_all_stopped_vms, struct images_survey survey,
+                                    struct buf *out)
 {
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *other = s->vm[i];
-        bool clone = vm == NULL || (other != vm && vm_is_overlay_on_disk_of_other_vm(other, vm));
+        bool clone = vm == NULL || (other->has_backing_files && vm_is_overlay_on_disk_of_other_vm(other, vm));
+        bool unread = other->claims == 0 && (include_all_stopped_vms || !other->images.learned) &&
+                      !is_surveyed(other, &survey);
 
-        for (unsigned k = 0; k < other->disks && other != vm; k++) {
+        if (other == vm || (!clone && !unread &&
+                            __builtin_popcountll(other->directories & vm->directories) < DIRECTORY_BITS)) {
+            continue;
+        }
+        for (unsigned k = 0; k < other->disks; k++) {
             const char *path = other->disk[k];
-            const struct volume *v = vm_volume(s, path);
+            bool suspect =
+                clone || (unread && (include_all_stopped_vms || has_disk_on_same_volume(s, vm, path)));
 
-            if (v == NULL || !volume_has_files(v) || (v->online & NODE_BIT(node)) == 0) {
-                continue;
-            }
-            if (clone || (other->claims == 0 &&
-                          (include_all_stopped_vms ||
-                           (!other->images.learned && has_disk_in_same_dir_or_volume(s, vm, path, true))))) {
-                image_list_add_path(out, IMAGE_OTHER, path);
-            } else if (has_disk_in_same_dir_or_volume(s, vm, path, false)) {
-                image_list_add_path(out, IMAGE_SKIP, path);
+            if ((suspect || has_disk_in_same_directory(vm, path)) &&
+                is_file_readable_on_node(s, path, node)) {
+                image_list_add_path(out, suspect ? IMAGE_OTHER : IMAGE_SKIP, path);
             }
         }
     }

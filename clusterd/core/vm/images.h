@@ -55,12 +55,23 @@ bool images_handle_job_result(struct apply *a, struct vm *vm, const struct job *
 /* Whether the job must leave the VM running if one of its images has been deleted or replaced (D11). */
 bool images_job_could_destroy_last_copy(const struct state *s, const struct vm *vm, enum job_kind kind,
                                         uint32_t node);
+/* Derives vm->has_backing_files and vm->directories. */
+void images_summarize(struct vm *vm);
+
+/* What the caller already knows about the disks of stopped VMs. */
+struct images_survey {
+    uint64_t index; /* it has read those of the VMs that have not changed since this entry; 0: none */
+    /* The operations with these IDs are starts by the same command, and do not count as a change. */
+    uint64_t first_op, last_op;
+};
+
 /* Appends the disks of other VMs that might be overlays of this VM's disks (IMAGE_OTHER), and disks in the
  * same directories that are known not to be (IMAGE_SKIP). vm is NULL for a VM that is not added yet. With
  * `include_all_stopped_vms`, used for an operator's command, the disks of all stopped VMs count as possible
  * overlays. */
 void images_list_disks_of_other_vms(const struct state *s, const struct vm *vm, uint32_t node,
-                                    bool include_all_stopped_vms, struct buf *out);
+                                    bool include_all_stopped_vms, struct images_survey survey,
+                                    struct buf *out);
 
 /* ---- the last copy of a deleted image (D11) ---- */
 

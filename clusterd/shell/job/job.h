@@ -7,6 +7,7 @@
 
 #include "shell/consensus/digest.h"
 #include "shell/vm/inventory.h"
+#include "shell/vm/other_disks.h"
 #include "shell/vm/places.h"
 #include "shell/host/volumes.h"
 
@@ -24,6 +25,7 @@ struct jobs {
     struct runs *runs;
     struct volumes *volumes;
     struct places *places;
+    const struct other_disks *other_disks;
     struct inventory *inventory;
     struct progress *progress;
 };

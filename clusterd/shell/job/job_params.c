@@ -17,7 +17,6 @@
 #include "core/volume/default_volume.h"
 #include "core/volume/storage_driver.h"
 #include "core/volume/volume_identity.h"
-#include "shell/vm/images.h"
 
 #define CANARY_UUID "c1a57e4d-ca4a-4400-8000-000000000001"
 #define WAYS_SIZE   (NETWORKS_KEPT * (NAME_SIZE + SUBNET_ADDRESS + 16))
@@ -554,8 +553,8 @@ static bool list_disks_in_use_and_their_users(const struct state *st, const stru
 
 /* Lists the images that the agent checks before a start, a stop or a change to a stopped VM's disks (D10,
  * D11). Returns false if no check applies. */
-static bool list_images_to_check(const struct jobs *js, const struct run *r, const struct vm *vm,
-                                 struct buf *b, struct params *param)
+static bool list_images_to_check(const struct jobs *js, struct run *r, const struct vm *vm, struct buf *b,
+                                 struct params *param)
 {
     const struct state *st = js->local->st;
     const struct op *o = state_op(st, r->job.op);
@@ -575,8 +574,7 @@ static bool list_images_to_check(const struct jobs *js, const struct run *r, con
     }
     images_list_recorded_files(vm, b);
     if (starts) {
-        images_list_disks_of_other_vms(st, vm, self, asked, b);
-        images_put_cache_validity_param(js->local, o != NULL ? o->id : r->job.id, param);
+        other_disks_list(js->other_disks, vm, asked, o != NULL ? o->id : r->job.id, r, b, param);
         params_put(param, VM_PARAM(image_check), "%s",
                    confirmed                   ? "confirmed"
                    : vm->images.record == NULL ? "first"

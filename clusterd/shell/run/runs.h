@@ -69,10 +69,11 @@ struct run {
     /* Hash of the VM definition that was given to the agent. Once `told` is set, it is the hash of the
      * definition that the agent reported. */
     struct hash xml_hash;
-    bool told;             /* the agent has reported which definition the VM has */
-    struct hash next_hash; /* hash of the VM's pending edit, as given to the agent */
-    struct hash ways;      /* for JOB_MIGRATE, hash of the network list last given to the agent */
-    struct event result;   /* the future EV_JOB_RESULT, which collects the agent's results */
+    bool told;                /* the agent has reported which definition the VM has */
+    struct hash next_hash;    /* hash of the VM's pending edit, as given to the agent */
+    struct hash ways;         /* for JOB_MIGRATE, hash of the network list last given to the agent */
+    struct hash survey_basis; /* set if the agent was asked for a survey (shell/vm/other_disks.h) */
+    struct event result;      /* the future EV_JOB_RESULT, which collects the agent's results */
 };
 
 struct runs {

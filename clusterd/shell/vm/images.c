@@ -83,14 +83,6 @@ static unsigned count_running_image_agents(const struct image_watch *im, const c
     return n;
 }
 
-void images_put_cache_validity_param(const struct local_state *r, uint64_t min_journal_index,
-                                     struct params *param)
-{
-    params_put(param, VM_PARAM(images_time), "%llu %llu %llu",
-               (unsigned long long)r->base->cfg.session + r->renewals, (unsigned long long)r->applied,
-               (unsigned long long)min_journal_index);
-}
-
 static void examine_vm_images(struct image_watch *im, const struct vm *vm)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "images", .timeout_ms = AGENT_MS};
@@ -103,9 +95,8 @@ static void examine_vm_images(struct image_watch *im, const struct vm *vm)
     }
     images_list_recorded_files(vm, &list);
     if (vm->claims != 0) {
-        images_list_disks_of_other_vms(im->local->st, vm, im->base->cfg.self, false, &list);
-        /* Cached results suffice, as each start checks again. */
-        images_put_cache_validity_param(im->local, 0, &param);
+        /* Results of any age suffice, as each start checks again. */
+        other_disks_list(im->other_disks, vm, false, 0, r, &list, &param);
     }
     spec.images = image_list_text(&list);
     params_put(&param, VM_PARAM(image_check), "%s", vm->claims != 0 ? "running" : "stopped");

@@ -9,6 +9,7 @@
 #define CLUSTERD_SHELL_IMAGES_H
 
 #include "shell/vm/follow.h"
+#include "shell/vm/other_disks.h"
 #include "shell/host/probe.h"
 
 struct image_watch {
@@ -17,6 +18,7 @@ struct image_watch {
     struct proposals *proposals;
     struct runs *runs;
     const struct follow *follow;
+    const struct other_disks *other_disks;
     /* The value of hash_of_reasons_to_recheck_images() when each VM was last examined. */
     struct noted examined;
     uint64_t look_ms;  /* when to look for VMs that are due */
@@ -28,9 +30,5 @@ extern const struct probe images_probe;
 /* Call when any agent exits, before its job's result is reported. If a job's agent printed a list of the
  * VM's image files, proposes that list. */
 void images_on_agent_done(struct image_watch *im, const struct run *r, const struct run_result *res);
-/* Adds the parameter that tells the agent how recent its cached data about other VMs' disks must be. The
- * agent reads those disks again if it last did so before journal entry `min_journal_index` (D10). */
-void images_put_cache_validity_param(const struct local_state *r, uint64_t min_journal_index,
-                                     struct params *param);
 
 #endif

@@ -7,6 +7,7 @@
 
 #define MIN_INTERVAL_MS 100  /* minimum interval of requested inventories */
 #define BUSY_DELAY_MS   1000 /* delay of an inventory while VM jobs run; their results report most changes */
+#define BUSY_VM_MS      10 /* … or this long for each VM on the node, because each inventory reads them all */
 #define HANGS_MS        2000 /* an inventory that takes this long is blocked in libvirt */
 #define PAUSE_MIN_MS    1000
 #define PAUSE_MAX_MS    10000
@@ -107,6 +108,14 @@ void inventory_start(struct inventory *inv)
     }
 }
 
+static uint64_t busy_delay_ms(const struct inventory *inv)
+{
+    unsigned vms;
+
+    (void)state_on(inv->local->st, inv->base->cfg.self, &vms);
+    return vms > BUSY_DELAY_MS / BUSY_VM_MS ? (uint64_t)vms * BUSY_VM_MS : BUSY_DELAY_MS;
+}
+
 /* Returns when the next inventory is due: immediately for a term's first, soon after a request, after the
  * retry delay if the last one was inconclusive, and otherwise at the regular interval. */
 static uint64_t next_inventory_due_ms(const struct inventory *inv)
@@ -118,7 +127,7 @@ static uint64_t next_inventory_due_ms(const struct inventory *inv)
 
     regular = deferred < regular ? deferred : regular;
     if (inv->again) {
-        uint64_t asked = inv->asked_ms + (inv->asked_ms && has_vm_jobs(inv) ? BUSY_DELAY_MS : 0);
+        uint64_t asked = inv->asked_ms + (inv->asked_ms && has_vm_jobs(inv) ? busy_delay_ms(inv) : 0);
         uint64_t at = inv->last_ms + MIN_INTERVAL_MS > asked ? inv->last_ms + MIN_INTERVAL_MS : asked;
 
         return at < regular ? at : regular;
