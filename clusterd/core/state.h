@@ -866,6 +866,7 @@ struct usage {
     uint64_t mib[NODES_MAX + 1];
     uint64_t huge_mib[NODES_MAX + 1]; /* the part of mib that is in huge pages */
     uint32_t cpus[NODES_MAX + 1];
+    uint32_t vms[NODES_MAX + 1];
 };
 
 /* What the coordinator has reported about the floating address (core/network/address.h). Level 7. */

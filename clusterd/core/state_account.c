@@ -73,6 +73,7 @@ static void spend(struct state *s, const struct vm *vm, bool back)
         s->used.mib[id] += back ? -vm->reserved_mib : vm->reserved_mib;
         s->used.huge_mib[id] += back ? -vm->reserved_huge_mib : vm->reserved_huge_mib;
         s->used.cpus[id] += back ? -vm->reserved_cpus : vm->reserved_cpus;
+        s->used.vms[id] = back ? s->used.vms[id] - 1 : s->used.vms[id] + 1;
     }
 }
 
@@ -105,7 +106,8 @@ void state_account_vm(struct state *s, struct vm *vm)
     vm->reserved_mib = vm->memory_mib + s->opt.vm_overhead_mib;
     vm->reserved_huge_mib = vm_huge_mib(vm);
     vm->reserved_cpus = vm->cpus;
-    images_summarize(vm);
+    vm->has_backing_files = images_record_has_backing_files(vm);
+    vm->directories = images_directory_filter(vm);
     spend(s, vm, false);
     vm->queued = o != NULL && o->kind == OP_START && o->state == OPS_QUEUED && vm->claims == 0 ? o->to : 0;
     s->room += vm->queued != 0; /* whom it gives way to is looked at */
@@ -268,20 +270,23 @@ void state_account(struct state *s)
 
 bool state_accounts(const struct state *s)
 {
-    struct usage u = {{0}, {0}, {0}};
+    struct usage u = {.mib = {0}};
     unsigned ended = 0, node_ops = 0;
 
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *vm = s->vm[i];
 
         if (vm->reserved_on != reserves_on(vm, vm->op ? state_op(s, vm->op) : NULL) ||
-            vm->on != (vm_claim_set(vm) | vm->unseen) || vm->subsets != subsets_of(vm)) {
+            vm->on != (vm_claim_set(vm) | vm->unseen) || vm->subsets != subsets_of(vm) ||
+            vm->has_backing_files != images_record_has_backing_files(vm) ||
+            vm->directories != images_directory_filter(vm)) {
             return false;
         }
         for (node_set left = vm->reserved_on; left != 0; left &= left - 1) {
             u.mib[__builtin_ctzll(left) + 1] += vm->memory_mib + s->opt.vm_overhead_mib;
             u.huge_mib[__builtin_ctzll(left) + 1] += vm_huge_mib(vm);
             u.cpus[__builtin_ctzll(left) + 1] += vm->cpus;
+            u.vms[__builtin_ctzll(left) + 1]++;
         }
     }
     for (unsigned i = 0; i < s->ops; i++) {

@@ -95,6 +95,28 @@ static void what_greedy_leaves_out_finds_a_place(void **unused)
     state_free(s);
 }
 
+static void a_node_gets_no_more_vms_than_it_can_report(void **unused)
+{
+    struct state *s = cluster(1, 100000);
+    struct decisions out = {NULL, 0, 0};
+    struct vm *last = NULL;
+    char name[16], why[TEXT_SIZE];
+    struct decide d;
+
+    (void)unused;
+    for (int i = 0; i <= NODE_VMS_MAX; i++) {
+        snprintf(name, sizeof name, "vm%04d", i);
+        last = vm_add(s, name, 1, i < NODE_VMS_MAX ? PRIO_MEDIUM : PRIO_LOW);
+    }
+    place(&d, s, &out);
+    assert_int_equal(d.used.vms[1], NODE_VMS_MAX);
+    assert_int_equal(last->plan, 0);
+    assert_int_equal(place_barred(s, &d.used, last, 1, why), BAR_ROOM);
+    assert_string_equal(why, "the node already has 1000 VMs, which is the limit");
+    decide_fini(&d);
+    state_free(s);
+}
+
 static void a_chain_moves_aside_among_many(void **unused)
 {
     struct state *s = cluster(3, 100);
@@ -506,6 +528,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_greedy_leaves_out_finds_a_place),
+        cmocka_unit_test(a_node_gets_no_more_vms_than_it_can_report),
         cmocka_unit_test(a_chain_moves_aside_among_many),
         cmocka_unit_test(the_lowest_priority_stays_out),
         cmocka_unit_test(brute_force_finds_no_more),

@@ -59,6 +59,11 @@ static uint32_t own_free_vcpus(const struct state *s, const struct usage *u, con
     return total == UINT32_MAX ? total : used < total ? total - used : 0;
 }
 
+bool place_within_vm_limit(const struct state *s, uint32_t vms)
+{
+    return vms <= NODE_VMS_MAX || s->level < 8; /* A13: an older node would decide otherwise */
+}
+
 static enum place_bar barred(const struct state *s, const struct usage *u, const struct vm *vm, uint32_t node,
                              bool alone, char why[TEXT_SIZE])
 {
@@ -94,6 +99,12 @@ static enum place_bar barred(const struct state *s, const struct usage *u, const
                         "not enough vCPUs: the VM needs %u, but the node has %u free (%u in total: %u CPUs, "
                         "cpu_overcommit_percent=%u)",
                         vm->cpus, cpus, node_vcpus(s, n), n->cpus, s->opt.cpu_overcommit_percent);
+        }
+        return BAR_ROOM;
+    }
+    if (!place_within_vm_limit(s, u->vms[node] + ((place_occupied(vm) & NODE_BIT(node)) == 0))) {
+        if (why != NULL) {
+            text_format(why, TEXT_SIZE, "the node already has %d VMs, which is the limit", NODE_VMS_MAX);
         }
         return BAR_ROOM;
     }
@@ -584,6 +595,7 @@ void place_take(struct decide *d, const struct vm *vm, uint32_t node)
         d->used.mib[node] += place_need_mib(d->s, vm);
         d->used.huge_mib[node] += vm->reserved_huge_mib;
         d->used.cpus[node] += vm->cpus;
+        d->used.vms[node]++;
         rating_count(d, vm, node, 1);
         if (vm->unit == 0 && vm->plan == 0) {
             d->placed[d->placed_n++] = mine;

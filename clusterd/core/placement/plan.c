@@ -38,7 +38,8 @@ static bool has_room(const struct decide *d, const struct unit *u, uint32_t node
     uint64_t idle = node_idle_huge_mib(&d->s->node[node], d->used.huge_mib[node] + u->huge_mib);
 
     return d->used.mib[node] + u->mib + idle <= d->total.mib[node] &&
-           (uint64_t)d->used.cpus[node] + u->cpus <= d->total.cpus[node];
+           (uint64_t)d->used.cpus[node] + u->cpus <= d->total.cpus[node] &&
+           place_within_vm_limit(d->s, d->used.vms[node] + u->vms);
 }
 
 static bool unit_fits(struct decide *d, const struct unit *u, uint32_t node)
@@ -52,6 +53,7 @@ static void unit_put(struct decide *d, struct unit *u, uint32_t node)
     d->used.mib[node] += u->mib;
     d->used.huge_mib[node] += u->huge_mib;
     d->used.cpus[node] += u->cpus;
+    d->used.vms[node] += u->vms;
     d->expected.cpu[node] += u->demand;
     d->expected.starts[node] += u->starts;
     u->choice.node = node;
@@ -65,6 +67,7 @@ static void unit_lift(struct decide *d, struct unit *u)
     d->used.mib[u->choice.node] -= u->mib;
     d->used.huge_mib[u->choice.node] -= u->huge_mib;
     d->used.cpus[u->choice.node] -= u->cpus;
+    d->used.vms[u->choice.node] -= u->vms;
     d->expected.cpu[u->choice.node] -= u->demand;
     d->expected.starts[u->choice.node] -= u->starts;
     u->choice.node = 0;
@@ -292,6 +295,7 @@ static void give_back(struct decide *d, const struct vm *vm)
         d->used.mib[id] -= vm->reserved_mib;
         d->used.huge_mib[id] -= vm->reserved_huge_mib;
         d->used.cpus[id] -= vm->reserved_cpus;
+        d->used.vms[id]--;
         rating_count(d, vm, id, -1);
     }
 }
@@ -478,6 +482,7 @@ static void clear_way(struct decide *d, const struct unit *u, uint32_t node)
             d->used.mib[node] -= vm->reserved_mib;
             d->used.huge_mib[node] -= vm->reserved_huge_mib;
             d->used.cpus[node] -= vm->reserved_cpus;
+            d->used.vms[node]--;
             rating_count(d, vm, node, -1);
             vm->unit = UNIT_NONE;
             d->placed[d->placed_n++] = vm;

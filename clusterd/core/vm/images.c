@@ -224,17 +224,23 @@ static size_t directory_length(const char *path)
     return slash != NULL ? (size_t)(slash + 1 - path) : 0;
 }
 
-void images_summarize(struct vm *vm)
+bool images_record_has_backing_files(const struct vm *vm)
 {
-    vm->has_backing_files = vm->images.record != NULL && strstr(vm->images.record, "backing,") != NULL;
-    vm->directories = 0;
+    return vm->images.record != NULL && strstr(vm->images.record, "backing,") != NULL;
+}
+
+uint64_t images_directory_filter(const struct vm *vm)
+{
+    uint64_t filter = 0;
+
     for (unsigned i = 0; i < vm->disks; i++) {
         uint64_t hash = hash_bytes((struct hash){0, 0}, vm->disk[i], directory_length(vm->disk[i])).lo;
 
         for (unsigned quarter = 0; quarter < DIRECTORY_BITS; quarter++, hash /= 16) {
-            vm->directories |= UINT64_C(1) << (16 * quarter + hash % 16);
+            filter |= UINT64_C(1) << (16 * quarter + hash % 16);
         }
     }
+    return filter;
 }
 
 static bool vm_is_overlay_on_disk_of_other_vm(const struct vm *overlay_vm, const struct vm *base_vm)

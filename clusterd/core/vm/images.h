@@ -55,8 +55,9 @@ bool images_handle_job_result(struct apply *a, struct vm *vm, const struct job *
 /* Whether the job must leave the VM running if one of its images has been deleted or replaced (D11). */
 bool images_job_could_destroy_last_copy(const struct state *s, const struct vm *vm, enum job_kind kind,
                                         uint32_t node);
-/* Derives vm->has_backing_files and vm->directories. */
-void images_summarize(struct vm *vm);
+/* These derive vm->has_backing_files and vm->directories. */
+bool images_record_has_backing_files(const struct vm *vm);
+uint64_t images_directory_filter(const struct vm *vm);
 
 /* What the caller already knows about the disks of stopped VMs. */
 struct images_survey {
