@@ -24,6 +24,7 @@ PRIORITIES = ("high", "medium", "low")
 PROGRESS_S = 15
 QUERIES = 10
 RACK = 8
+FROM_SETUP_MAX = 16  # nodes that two cores can run with the corosync settings of `cluster setup`
 COLUMNS = ("Step", "Nodes", "Time, s", "CPU clusterd, s", "CPU corosync, s", "CPU agents, s", "CPU other, s",
            "Peak RSS clusterd / corosync, MiB", "Messages", "Sent, MiB", "Journal entries", "Notes")
 
@@ -47,8 +48,8 @@ class ScaleLab(Lab):
 class Run(Trial):
     """A cluster of one size. One node, the observer, answers all queries and never crashes alone."""
 
-    def __init__(self, nodes, vms, options, table):
-        super().__init__(nodes=nodes, stand_in=True, real=options.real)
+    def __init__(self, nodes, vms, options, table, from_setup=False):
+        super().__init__(nodes=nodes, stand_in=True, real=options.real, from_setup=int(from_setup))
         self.lab = ScaleLab(lambda: first_quorum(self))
         self.lab.progress = self.note
         self.nodes, self.vms, self.idle_s, self.table = nodes, vms, options.idle, table
@@ -452,7 +453,7 @@ def scale(options):
     try:
         for nodes in options.nodes:
             try:
-                with Run(nodes, nodes * options.vms_per_node, options, table) as t:
+                with Run(nodes, nodes * options.vms_per_node, options, table, nodes <= FROM_SETUP_MAX) as t:
                     add_vms(t)
                     first_start(t)
                     for name in options.steps:
