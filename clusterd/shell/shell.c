@@ -412,6 +412,9 @@ void shell_run_pending_work(struct shell *sh)
     bool more = true;
 
     load_update_table_clocks(&sh->load);
+    if (local_state_is_coordinator(&sh->replica) && load_has_expired_sample(&sh->load)) {
+        sh->decider.dirty = true; /* like a new sample, this might change a queued migration's target */
+    }
     for (unsigned turn = 0; turn < TURNS_MAX && more && !sh->base.failed; turn++) {
         persist_reload_journal_if_due(&sh->persist);
         witness_open_or_close_as_needed(&sh->witness);

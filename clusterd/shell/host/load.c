@@ -53,6 +53,17 @@ bool load_on_message(struct load_watch *w, uint32_t from, struct rd *r)
     return rd_done(r);
 }
 
+bool load_has_expired_sample(struct load_watch *w)
+{
+    node_set before = w->measured;
+
+    w->measured = 0;
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        w->measured |= load_of_node(&w->table, &w->local->st->opt, id) != NULL ? NODE_BIT(id) : 0;
+    }
+    return (before & ~w->measured) != 0;
+}
+
 static uint64_t load_next_wakeup_ms(const void *module)
 {
     const struct load_watch *w = module;

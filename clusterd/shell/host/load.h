@@ -13,6 +13,7 @@ struct load_watch {
     struct outbox *outbox;
     struct runs *runs;
     struct loads table;
+    node_set measured; /* the nodes with a current sample, at the last call of load_has_expired_sample() */
     struct load_counters counters; /* from the last reading */
     uint64_t read_ms;              /* when the last reading began */
     bool failing;
@@ -22,6 +23,8 @@ extern const struct probe load_probe;
 
 /* Sets the current monotonic and wall clock time in w->table, which holds the load samples of all nodes. */
 void load_update_table_clocks(struct load_watch *w);
+/* Whether a node's load has become unknown since the last call. */
+bool load_has_expired_sample(struct load_watch *w);
 /* Handles a SHELL_LOAD message. Returns false if it is malformed. */
 bool load_on_message(struct load_watch *w, uint32_t from, struct rd *r);
 
