@@ -498,7 +498,7 @@ const struct command load_commands[] = {
              {.option = "node", .value = "NODE", .type = ARG_NODE, .key = "node",
               .help = "show this node's last day, in half hours"}}},
     {.name = "balance",
-     .summary = "live-migrate the VM that best relieves a node whose VMs wait for CPU or memory",
+     .summary = "live-migrate a VM off a node whose VMs wait for CPU or memory",
      .details = "Unlike the cluster option balance, this does not wait for the shortage to last for "
                 "balance_window_ms. If no migration helps, the command says why and exits with 0.",
      .arg = {{.option = "dry-run", .help = "only show the migration and its expected gain"}}},

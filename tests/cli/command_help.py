@@ -19,16 +19,16 @@ def output(*words):
     return done.stdout
 
 
-def command_help():
+def command_help(*group):
     """Maps the name of each command to the text of its --help."""
-    names = []
-    for word in dict.fromkeys(output("_complete", "").split()):
-        text = output("--help", word)
+    commands = {}
+    for word in dict.fromkeys(output("_complete", *group, "").split()):
+        text = output("--help", *group, word)
         if text.startswith("usage:"):
-            names.append(word)
+            commands[" ".join([*group, word])] = text
         if not text.startswith("usage:") or "\nsubcommands:\n" in text:
-            names += [f"{word} {verb}" for verb in output("_complete", word, "").split()]
-    return {name: output("--help", *name.split()) for name in names}
+            commands |= command_help(*group, word)
+    return commands
 
 
 def entries(text, title):
