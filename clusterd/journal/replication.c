@@ -683,6 +683,12 @@ void jrepl_mark(struct journal *j, const struct jmsg *m)
     }
 }
 
+/* A16: a node that a forced quorum has left out is fed nothing, and must not catch up by listening either. */
+static bool takes_entries_for_others(const struct journal *j, uint64_t last)
+{
+    return journal_is_large(j) && last > j->matched && !jforce_superseded(j);
+}
+
 void jrepl_on_append(struct journal *j, const struct jmsg *m)
 {
     uint64_t last = m->append.prev_index + m->append.n;
@@ -697,7 +703,7 @@ void jrepl_on_append(struct journal *j, const struct jmsg *m)
         jelect_note(p, m, m->append.commit); /* it commits nothing that it does not have on its own disk */
     }
     jrepl_mark(j, m);
-    if ((overheard && last <= j->matched) || !unpack(j, m)) {
+    if ((overheard && !takes_entries_for_others(j, last)) || !unpack(j, m)) {
         return;
     }
     skip = connect(j, m);
