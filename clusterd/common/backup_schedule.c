@@ -1,18 +1,28 @@
 #include "common/backup_schedule.h"
 
 #include <string.h>
-#include <strings.h>
 
 #include "common/units.h"
 
 #define MINUTE_MS INT64_C(60000)
+
+/* Unlike strncasecmp(), this does not depend on the node's locale. */
+static bool equals_in_lower_case(const char *text, const char *word, size_t len)
+{
+    for (size_t i = 0; i < len; i++) {
+        if ((text[i] >= 'A' && text[i] <= 'Z' ? text[i] - 'A' + 'a' : text[i]) != word[i]) {
+            return false;
+        }
+    }
+    return true;
+}
 
 /* If the text starts with this word and a space, skips both. The word may be shortened to `min_len`. */
 static bool skip_word(const char **at, const char *word, size_t min_len)
 {
     size_t len = strcspn(*at, " ");
 
-    if (len < min_len || len > strlen(word) || (*at)[len] != ' ' || strncasecmp(*at, word, len) != 0) {
+    if (len < min_len || len > strlen(word) || (*at)[len] != ' ' || !equals_in_lower_case(*at, word, len)) {
         return false;
     }
     *at += len + strspn(*at + len, " ");
