@@ -326,6 +326,7 @@ static void on_request(void *ctx, const char *data, size_t len, uint64_t request
     struct json_object *answer;
 
     d->command.looks = looks;
+    d->command.uid = ipc_uid(d->ipc, request);
     (void)g_snprintf(d->command.by, sizeof d->command.by, "%s@%s", ipc_user(d->ipc, request), d->info.name);
     answer = handle(ctx, data, len, request);
 

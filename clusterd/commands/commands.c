@@ -117,3 +117,13 @@ bool command_choice(const struct command_arg *a, const char *value)
     }
     return word_is_in_choices(a->choices, value, strlen(value));
 }
+
+const char *access_level_word(enum access_level level)
+{
+    return level == ACCESS_VIEW ? "view" : level == ACCESS_OPERATE ? "operate" : "admin";
+}
+
+bool access_level_includes(enum access_level held, enum access_level needed)
+{
+    return held <= needed;
+}

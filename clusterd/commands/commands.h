@@ -45,7 +45,7 @@ struct command {
     const char *summary; /* one line */
     const char *details; /* paragraphs, or NULL; one that begins with "clusterctl " is an example */
     bool local;          /* clusterctl makes it of other requests; there is none of this name */
-    bool look;           /* members of the group IPC_LOOKERS may ask for it, too: it changes nothing */
+    enum access_level level;
     struct command_arg arg[COMMAND_ARGS_MAX];
 };
 
@@ -79,5 +79,10 @@ const struct command_arg *command_key(const struct command *command, const char 
 const struct command_arg *command_word(const struct command *command, unsigned i);
 /* Whether a word is one of the argument's choices; of one that may be repeated, each in "a,b". */
 bool command_choice(const struct command_arg *a, const char *value);
+
+/* "view", "operate" or "admin". */
+const char *access_level_word(enum access_level level);
+/* Whether a user with the level `held` may do what requires the level `needed`. */
+bool access_level_includes(enum access_level held, enum access_level needed);
 
 #endif

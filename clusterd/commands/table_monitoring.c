@@ -6,11 +6,11 @@
 /* clang-format off */
 
 const struct command alert_commands[] = {
-    {.name = "alert list", .look = true,
+    {.name = "alert list", .level = ACCESS_VIEW,
      .summary = "list the alerts, their recipients and their delivery status",
      .details = "Only parameter values that are known to be safe to display are shown; the others appear as "
                 "asterisks. `clusterctl config export` shows all values.",
-     .arg = {{.key = "secrets", .secret = true}}},
+     .arg = {{.key = "secrets"}}},
     {.name = "alert add",
      .summary = "add an alert that reports events by email or through a program",
      .details = "Each event is delivered by one node, not by every node. If the delivery fails, the cluster "
@@ -41,13 +41,13 @@ const struct command alert_commands[] = {
 };
 
 const struct command metrics_commands[] = {
-    {.name = "metrics", .look = true,
+    {.name = "metrics", .level = ACCESS_VIEW,
      .summary = "print this node's metrics in the Prometheus text format",
      .details = "Each node reports its own metrics. The coordinator also reports those of all nodes, VMs and "
                 "volumes. If clusterd does not answer, the output contains clusterd_up 0 and the exit status "
                 "is 6. clusterd-metrics.timer passes the metrics to the Prometheus node exporter. See "
                 "docs/monitoring.md.",
-     .arg = {{.option = "output", .value = "FILE", .type = ARG_PATH,
+     .arg = {{.option = "output", .value = "FILE", .type = ARG_PATH, .level = ACCESS_VIEW,
               .help = "write the metrics to FILE instead, atomically"}}},
     {.name = NULL},
 };

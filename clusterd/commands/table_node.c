@@ -6,10 +6,10 @@
 /* clang-format off */
 
 const struct command node_commands[] = {
-    {.name = "node list", .look = true, .summary = "list the nodes"},
-    {.name = "node show", .look = true,
+    {.name = "node list", .level = ACCESS_VIEW, .summary = "list the nodes"},
+    {.name = "node show", .level = ACCESS_VIEW,
      .summary = "show details of a node",
-     .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS}}},
+     .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS, .level = ACCESS_VIEW}}},
     {.name = "node drain",
      .summary = "move all VMs off nodes, for maintenance",
      .details = "Running VMs are live-migrated. Quick migration (save and restore) is used if live migration "
@@ -151,22 +151,22 @@ const struct command update_commands[] = {
 };
 
 const struct command fence_commands[] = {
-    {.name = "fence list", .look = true,
+    {.name = "fence list", .level = ACCESS_VIEW,
      .summary = "list the fence devices",
      .details = "Only parameters that are known to be non-secret are shown with their values; all other "
                 "values appear as asterisks. `clusterctl config export` shows all values. In the source "
                 "tree, clusterd/common/secret.c lists the non-secret parameters.",
-     .arg = {{.key = "secrets", .secret = true}}},
-    {.name = "fence agents",
+     .arg = {{.key = "secrets"}}},
+    {.name = "fence agents", .level = ACCESS_VIEW,
      .summary = "list the fence agents that are installed on this host",
      .details = "Use fence_ipmilan for BMCs with IPMI (iLO, iDRAC, XCC and most others), fence_redfish for "
                 "BMCs with Redfish, and fence_apc_snmp for APC switched PDUs. For hosts that are themselves "
                 "VMs, use fence_virsh or fence_vmware_rest.",
      .local = true},
-    {.name = "fence describe",
+    {.name = "fence describe", .level = ACCESS_VIEW,
      .summary = "show the parameters of a fence agent",
      .local = true,
-     .arg = {{.word = "AGENT", .type = ARG_TEXT, .needed = ON_LINE}}},
+     .arg = {{.word = "AGENT", .type = ARG_TEXT, .needed = ON_LINE, .level = ACCESS_VIEW}}},
     {.name = "fence add",
      .summary = "add a fence device",
      .details = "KEY=VALUE sets a parameter of the agent. `clusterctl fence agents` lists the agents, and "
@@ -245,7 +245,7 @@ const struct command quorum_group_commands[] = {
 };
 
 const struct command quorum_commands[] = {
-    {.name = "quorum", .look = true,
+    {.name = "quorum", .level = ACCESS_VIEW,
      .summary = "show the votes, and which failures the quorum can survive"},
     {.name = NULL},
 };

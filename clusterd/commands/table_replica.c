@@ -6,7 +6,7 @@
 /* clang-format off */
 
 const struct command site_commands[] = {
-    {.name = "site list", .look = true,
+    {.name = "site list", .level = ACCESS_VIEW,
      .summary = "list the other clusters that send or receive replicas"},
     {.name = "site accept",
      .summary = "allow another cluster to send replicas to this cluster",
@@ -47,11 +47,11 @@ const struct command site_commands[] = {
 };
 
 const struct command replica_commands[] = {
-    {.name = "replica list", .look = true,
+    {.name = "replica list", .level = ACCESS_VIEW,
      .summary = "list the replicated VMs and the age of their replicas"},
-    {.name = "replica show", .look = true,
+    {.name = "replica show", .level = ACCESS_VIEW,
      .summary = "show a replica's recovery points, and the size and duration of its updates",
-     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
+     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS, .level = ACCESS_VIEW}}},
     {.name = "replica add",
      .summary = "replicate a VM to another site",
      .details = "The VM's disks are copied to the site while the VM runs. After that, changed blocks are "

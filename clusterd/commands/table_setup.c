@@ -61,7 +61,7 @@ const struct command cluster_commands[] = {
 };
 
 const struct command option_commands[] = {
-    {.name = "option list", .look = true,
+    {.name = "option list", .level = ACCESS_VIEW,
      .summary = "list the cluster options with their values and descriptions"},
     {.name = "option set",
      .summary = "change cluster options",
@@ -89,7 +89,7 @@ const struct command config_commands[] = {
      .local = true,
      .arg = {{.option = "output", .value = "FILE", .type = ARG_PATH,
               .help = "write to FILE, with mode 0600"}}},
-    {.name = "config import",
+    {.name = "config import", .level = ACCESS_VIEW,
      .summary = "convert a Pacemaker configuration",
      .details = "FILE is the output of `cibadmin --query`, or /var/lib/pacemaker/cib/cib.xml. The domain XML "
                 "files that its resources refer to must be readable. The converted configuration is printed "
@@ -97,19 +97,20 @@ const struct command config_commands[] = {
                 "standard error, with what to do. Neither this cluster nor Pacemaker is changed. See "
                 "docs/from-pacemaker.md.",
      .local = true,
-     .arg = {{.word = "pacemaker", .type = ARG_WORD, .choices = "pacemaker", .needed = ALWAYS},
-             {.word = "FILE", .type = ARG_FILE, .needed = ALWAYS},
-             {.option = "root", .value = "DIR", .type = ARG_PATH,
+     .arg = {{.word = "pacemaker", .type = ARG_WORD, .choices = "pacemaker", .needed = ALWAYS,
+              .level = ACCESS_VIEW},
+             {.word = "FILE", .type = ARG_FILE, .needed = ALWAYS, .level = ACCESS_VIEW},
+             {.option = "root", .value = "DIR", .type = ARG_PATH, .level = ACCESS_VIEW,
               .help = "look for the VMs' domain XML files under DIR, as if DIR were the root directory"},
-             {.option = "output", .value = "FILE", .type = ARG_PATH,
+             {.option = "output", .value = "FILE", .type = ARG_PATH, .level = ACCESS_VIEW,
               .help = "write to FILE, with mode 0600"}}},
-    {.name = "config check",
+    {.name = "config check", .level = ACCESS_VIEW,
      .summary = "check a configuration file; no cluster is needed",
      .details = "Validates FILE against the schema configuration.rng, and tries it on an empty cluster with "
                 "the checks and limits of the individual commands. Node names are checked only by `clusterctl "
                 "config diff` and `clusterctl config apply`. Examples are in xml/examples in the source tree.",
      .local = true,
-     .arg = {{.word = "FILE", .type = ARG_FILE, .needed = ALWAYS}}},
+     .arg = {{.word = "FILE", .type = ARG_FILE, .needed = ALWAYS, .level = ACCESS_VIEW}}},
     {.name = "config diff",
      .summary = "show what applying a configuration file would change",
      .details = "The file's domain XML first gets the same automatic changes that `clusterctl vm add` makes. "

@@ -4,39 +4,40 @@
 /* clang-format off */
 
 const struct command status_commands[] = {
-    {.name = "status", .look = true,
+    {.name = "status", .level = ACCESS_VIEW,
      .summary = "show the cluster: problems first, then nodes, VMs, volumes and operations",
      .details = "The output is the same on every node. A node without quorum shows the last state that it "
                 "knew, and marks it as such.\n\n"
                 "Only the first 50 VMs with a problem are listed; the rest are counted. `clusterctl vm list` "
                 "shows all VMs, and `clusterctl explain vm VM` shows why a VM is waiting. "
                 "docs/troubleshooting.md explains each problem.",
-     .arg = {{.option = "watch", .help = "refresh every second until Ctrl-C"},
-             {.option = "changes",
+     .arg = {{.option = "watch", .level = ACCESS_VIEW,
+              .help = "refresh every second until Ctrl-C"},
+             {.option = "changes", .level = ACCESS_VIEW,
               .help = "with --json: print the status once, then each change as one JSON object per line, "
                       "until interrupted"}}},
     {.name = NULL},
 };
 
 const struct command explain_commands[] = {
-    {.name = "explain vm", .look = true,
+    {.name = "explain vm", .level = ACCESS_VIEW,
      .summary = "explain a VM's placement, which nodes can run it, and what it is waiting for",
      .details = "Also lists the nodes where a start or an incoming migration of the VM failed in the last "
                 "ten minutes, with the reason. The cluster may still try these nodes.",
-     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
-             {.option = "where",
+     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS, .level = ACCESS_VIEW},
+             {.option = "where", .level = ACCESS_VIEW,
               .help = "instead, rank all nodes for the VM, with the figures that decide (see docs/load.md)"}}},
-    {.name = "explain node", .look = true,
+    {.name = "explain node", .level = ACCESS_VIEW,
      .summary = "explain what a node is doing, what it is waiting for, and what is waiting for the node",
-     .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS},
-             {.option = "if-lost",
+     .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS, .level = ACCESS_VIEW},
+             {.option = "if-lost", .level = ACCESS_VIEW,
               .help = "instead, show where each VM would restart if the node failed, and how long it would "
                       "be down"}}},
     {.name = NULL},
 };
 
 const struct command events_commands[] = {
-    {.name = "events", .look = true,
+    {.name = "events", .level = ACCESS_VIEW,
      .summary = "show the audit trail: commands, decisions, their reasons and results",
      .details = "Shows the latest 500 matching events. With --since, all matches are shown. With --json, "
                 "each event is one JSON object per line.\n\n"
@@ -46,34 +47,37 @@ const struct command events_commands[] = {
                 "for other VMs to start (starts_per_node), and START is the time to start QEMU. TOTAL runs "
                 "from the loss of the node until QEMU was running, and GUEST BOOT from then until the guest "
                 "agent answered.",
-     .arg = {{.option = "recoveries", .key = "recoveries",
+     .arg = {{.option = "recoveries", .key = "recoveries", .level = ACCESS_VIEW,
               .help = "show recoveries instead: when each lost node was confirmed off, and how its VMs were "
                       "restarted"},
-             {.option = "follow", .help = "keep printing new events until Ctrl-C"},
-             {.option = "since", .value = "T", .type = ARG_TIME, .key = "since_ms",
+             {.option = "follow", .level = ACCESS_VIEW,
+              .help = "keep printing new events until Ctrl-C"},
+             {.option = "since", .value = "T", .type = ARG_TIME, .key = "since_ms", .level = ACCESS_VIEW,
               .help = "only events after T: 10m, 2h or 3d (ago), 08:00, yesterday, or '2026-01-31 14:00'"},
-             {.option = "vm", .value = "VM", .type = ARG_VM, .key = "vm",
+             {.option = "vm", .value = "VM", .type = ARG_VM, .key = "vm", .level = ACCESS_VIEW,
               .help = "only events about this VM"},
-             {.option = "node", .value = "NODE", .type = ARG_ANY_NODE, .key = "node",
+             {.option = "node", .value = "NODE", .type = ARG_ANY_NODE, .key = "node", .level = ACCESS_VIEW,
               .help = "only events about this node"},
-             {.option = "search", .value = "TEXT", .type = ARG_TEXT, .key = "search",
+             {.option = "search", .value = "TEXT", .type = ARG_TEXT, .key = "search", .level = ACCESS_VIEW,
               .help = "only events whose message, reason, kind, node or VM contains TEXT (case-insensitive)"},
-             {.key = "after_index", .type = ARG_NUMBER},
-             {.key = "before_index", .type = ARG_NUMBER},
-             {.key = "limit", .type = ARG_NUMBER}}},
+             {.key = "after_index", .type = ARG_NUMBER, .level = ACCESS_VIEW},
+             {.key = "before_index", .type = ARG_NUMBER, .level = ACCESS_VIEW},
+             {.key = "limit", .type = ARG_NUMBER, .level = ACCESS_VIEW}}},
     {.name = NULL},
 };
 
 const struct command ops_commands[] = {
-    {.name = "ops list", .look = true,
+    {.name = "ops list", .level = ACCESS_VIEW,
      .summary = "list the operations in progress",
-     .arg = {{.option = "all", .key = "all", .help = "also list recently finished operations"}}},
-    {.name = "ops wait",
+     .arg = {{.option = "all", .key = "all", .level = ACCESS_VIEW,
+              .help = "also list recently finished operations"}}},
+    {.name = "ops wait", .level = ACCESS_VIEW,
      .summary = "wait for operations to finish, and show their progress",
      .details = "The exit status is the same as if the command that started the operation had waited for it.",
      .local = true,
-     .arg = {{.word = "ID…|--all", .type = ARG_OP, .many = true},
-             {.option = "all", .help = "wait for all operations in progress"}}},
+     .arg = {{.word = "ID…|--all", .type = ARG_OP, .many = true, .level = ACCESS_VIEW},
+             {.option = "all", .level = ACCESS_VIEW,
+              .help = "wait for all operations in progress"}}},
     {.name = "ops cancel",
      .summary = "cancel an operation as soon as it is safe",
      .details = "A cancelled drain moves no more VMs. A cancelled start, shutdown, save, restore, migration "

@@ -6,13 +6,14 @@
 /* clang-format off */
 
 const struct command volume_commands[] = {
-    {.name = "volume list", .look = true, .summary = "list the shared volumes",
-     .arg = {{.option = "available", .key = "available",
+    {.name = "volume list", .level = ACCESS_VIEW, .summary = "list the shared volumes",
+     .arg = {{.option = "available", .key = "available", .level = ACCESS_VIEW,
               .help = "instead list unused network mounts, shared block devices and volume groups, each with "
                       "the command that adds it, and the cluster's volumes and LUNs that no VM uses (needs root)"}}},
-    {.name = "volume show", .look = true,
+    {.name = "volume show", .level = ACCESS_VIEW,
      .summary = "show a volume, the nodes where it is online, and its contents",
-     .arg = {{.word = "VOLUME", .type = ARG_VOLUME, .key = "volume", .needed = ALWAYS}}},
+     .arg = {{.word = "VOLUME", .type = ARG_VOLUME, .key = "volume", .needed = ALWAYS,
+              .level = ACCESS_VIEW}}},
     {.name = "volume add",
      .summary = "add a shared volume",
      .details = "By default, PATH is a directory on a shared file system. Each node mounts it at "
@@ -81,7 +82,7 @@ const struct command volume_commands[] = {
 };
 
 const struct command network_commands[] = {
-    {.name = "network list", .look = true,
+    {.name = "network list", .level = ACCESS_VIEW,
      .summary = "list the networks, and which nodes are connected to each"},
     {.name = "network add",
      .summary = "declare a subnet that connects the hosts, and set its roles, such as migration or storage",

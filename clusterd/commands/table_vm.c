@@ -28,18 +28,19 @@
     {.option = "dry-run", .help = "only check the free space, and show the disks and the domain XML"}
 
 const struct command vm_commands[] = {
-    {.name = "vm list", .look = true, .summary = "list the VMs"},
-    {.name = "vm show", .look = true,
+    {.name = "vm list", .level = ACCESS_VIEW, .summary = "list the VMs"},
+    {.name = "vm show", .level = ACCESS_VIEW,
      .summary = "show a VM's details, settings and the reason for its placement",
      .details = "The stored domain XML tracks changes to the running VM: attached devices, media, memory, "
                 "vCPUs, and disk images changed by a snapshot or `virsh blockcommit --pivot`. A change is "
                 "stored within a second, provided that the node has quorum. If the VM crashes before that, "
                 "it restarts with its previous definition.",
-     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
-             {.option = "domain", .key = "xml", .secret = true,
+     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS, .level = ACCESS_VIEW},
+             {.option = "domain", .key = "xml",
               .help = "print only the domain XML; with --json or --xml, add the domain XML to the normal "
                       "output"},
-             {.key = "brief", .type = ARG_FLAG}}}, /* omit "why", which is expensive to compute */
+             {.key = "brief", .type = ARG_FLAG,
+              .level = ACCESS_VIEW}}}, /* omit "why", which is expensive to compute */
     {.name = "vm create",
      .summary = "create a VM from a disk image, a template or an installation medium",
      .details = "--image copies a disk image (qcow2, raw, VMDK, VHDX, VHD or VDI) to a volume, or clones a "
@@ -217,16 +218,19 @@ const struct command vm_commands[] = {
      .local = true,
      .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE},
              {.option = "force", .help = "disconnect an existing console session"}}},
-    {.name = "vm start",
+    {.name = "vm start", .level = ACCESS_OPERATE,
      .summary = "start VMs, or resume them from their saved state",
      .details = "Asks for confirmation if a disk may not hold the VM's latest data. This happens if the "
                 "disk's file was replaced or modified while the VM was stopped. It also happens if the disk "
                 "is the backing file of a newer image or of another VM's disk.",
-     .arg = {{.word = "VM…|--all", .type = ARG_VM, .many = true, .key = "vm", .needed = IN_REQUEST},
-             {.option = "all", .help = "start all stopped VMs"},
+     .arg = {{.word = "VM…|--all", .type = ARG_VM, .many = true, .key = "vm", .needed = IN_REQUEST,
+              .level = ACCESS_OPERATE},
+             {.option = "all", .level = ACCESS_OPERATE,
+              .help = "start all stopped VMs"},
              {.key = "confirm_images", .type = ARG_FLAG}, /* start even if the disks may be outdated */
-             {.key = "requested_at", .type = ARG_NUMBER}, /* journal index before a command's first start */
-             {.option = "node", .value = "NODE", .type = ARG_NODE, .key = "node",
+             {.key = "requested_at", .type = ARG_NUMBER,
+              .level = ACCESS_OPERATE}, /* journal index before a command's first start */
+             {.option = "node", .value = "NODE", .type = ARG_NODE, .key = "node", .level = ACCESS_OPERATE,
               .help = "start on this node (default: chosen by the cluster)"},
              {.option = "use-spare", .key = "use_spare",
               .help = "start the VM even if it needs memory that is reserved for failover (cluster option "
@@ -234,25 +238,26 @@ const struct command vm_commands[] = {
              {.option = "force", .key = "force",
               .help = "start even though the replica site may have taken over the VM; you confirm that the "
                       "VM is not running at that site"}}},
-    {.name = "vm stop",
+    {.name = "vm stop", .level = ACCESS_OPERATE,
      .summary = "shut down VMs",
      .details = "The guest is asked to shut down. If it does not do so within the VM setting "
                 "stop_timeout_ms, the VM is powered off.",
-     .arg = {{.word = "VM…|--all", .type = ARG_VM, .many = true, .key = "vm", .needed = IN_REQUEST},
-             {.option = "all",
+     .arg = {{.word = "VM…|--all", .type = ARG_VM, .many = true, .key = "vm", .needed = IN_REQUEST,
+              .level = ACCESS_OPERATE},
+             {.option = "all", .level = ACCESS_OPERATE,
               .help = "stop all VMs that are running or should be running; a VM with an operation in "
                       "progress is stopped after that operation"},
              {.option = "force", .key = "force",
               .help = "power off immediately and discard any saved state; asks for confirmation. If the VM "
                       "is still using a deleted disk image, the data in that image is lost"},
-             {.option = "save", .key = "save",
+             {.option = "save", .key = "save", .level = ACCESS_OPERATE,
               .help = "save the VM's memory to its shared volume; the next start resumes from this saved "
                       "state"}}},
-    {.name = "vm reset",
+    {.name = "vm reset", .level = ACCESS_OPERATE,
      .summary = "reset a VM, like pressing its reset button",
      .details = "Data that the guest has not written to disk is lost. Asks for confirmation.",
-     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
-    {.name = "vm migrate",
+     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS, .level = ACCESS_OPERATE}}},
+    {.name = "vm migrate", .level = ACCESS_OPERATE,
      .summary = "move VMs to another node, or their disks to another volume",
      .details = "A running VM is live-migrated. If it has the setting migration=quick, it is saved and then "
                 "restored on the target node (quick migration). A stopped VM is only assigned to the target "
@@ -276,8 +281,9 @@ const struct command vm_commands[] = {
                 "--to-site moves a running VM to another cluster without a reboot. Its replica at that site "
                 "is created or updated first. The VM is paused while its memory is transferred; with --live, "
                 "the memory is sent while the VM runs. A stopped VM stays stopped. See docs/replicas.md.",
-     .arg = {{.word = "VM…", .type = ARG_VM, .many = true, .key = "vm", .needed = ALWAYS},
-             {.option = "to", .value = "NODE", .type = ARG_NODE, .key = "to",
+     .arg = {{.word = "VM…", .type = ARG_VM, .many = true, .key = "vm", .needed = ALWAYS,
+              .level = ACCESS_OPERATE},
+             {.option = "to", .value = "NODE", .type = ARG_NODE, .key = "to", .level = ACCESS_OPERATE,
               .help = "the target node; by default the cluster chooses one, but with --storage or --disk the "
                       "VM stays on its current node"},
              {.option = "storage", .value = "VOLUME", .type = ARG_VOLUME, .key = "storage",
@@ -296,46 +302,49 @@ const struct command vm_commands[] = {
                       "target's (NEW)"},
              {.option = "pool", .value = "POOL", .type = ARG_TEXT, .key = "pool",
               .help = "with --to-host or --from-host: the storage pool or directory for the copied disks"},
-             {.option = "live", .help = "use only live migration; fail if it is not possible"},
+             {.option = "live", .level = ACCESS_OPERATE,
+              .help = "use only live migration; fail if it is not possible"},
              {.option = "method", .value = "METHOD", .type = ARG_WORD, .key = "method",
-              .choices = "auto|single|parallel|compressed|rdma",
+              .choices = "auto|single|parallel|compressed|rdma", .level = ACCESS_OPERATE,
               .help = "how a live migration transfers the VM's memory (default: cluster option "
                       "migration_method)"},
-             {.option = "quick",
+             {.option = "quick", .level = ACCESS_OPERATE,
               .help = "save the VM and restore it on the target node (quick migration). When moving disks "
                       "(--storage or --disk): pause the VM for the last part of the disk copy"},
-             {.option = "restart", .key = "restart",
+             {.option = "restart", .key = "restart", .level = ACCESS_OPERATE,
               .help = "allow shutting down a VM that can be neither live-migrated nor saved, to start it on "
                       "the target node; --yes does not allow this"},
              {.option = "keep", .key = "keep", .help = "keep the old files of moved disks"},
-             {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit",
+             {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit", .level = ACCESS_OPERATE,
               .help = "bandwidth limit for copying memory or disks, such as 100M (100 MiB/s), 1G or "
                       "800Mbit/s"},
-             {.option = "dry-run",
+             {.option = "dry-run", .level = ACCESS_OPERATE,
               .help = "only show the plan; when moving disks, also show the required space and the estimated "
                       "time"},
              /* the request member that clusterctl derives from --live and --quick: */
-             {.key = "mode", .type = ARG_WORD, .choices = "live|quick"},
+             {.key = "mode", .type = ARG_WORD, .choices = "live|quick", .level = ACCESS_OPERATE},
              /* the space needed on each target volume, so that the move can be refused early */
              {.key = "bytes", .type = ARG_PAIRS},
              {.key = "check", .type = ARG_FLAG}}}, /* --dry-run with --to-host */
-    {.name = "vm snapshot add",
+    {.name = "vm snapshot add", .level = ACCESS_OPERATE,
      .summary = "take a snapshot of a running or stopped VM",
      .details = "The snapshot contains all writable disks at one instant, the UEFI variables and the TPM state, "
                 "but not the memory. It is stored inside the disks, which must be qcow2 files, so it does not "
                 "replace a backup. If the guest runs qemu-guest-agent, its file systems are briefly frozen. "
                 "The default name is the date and time.",
-     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
-             {.word = "[NAME]", .type = ARG_NAME, .key = "name"},
+     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS, .level = ACCESS_OPERATE},
+             {.word = "[NAME]", .type = ARG_NAME, .key = "name", .level = ACCESS_OPERATE},
              {.option = "description", .value = "TEXT", .type = ARG_TEXT, .key = "description",
+              .level = ACCESS_OPERATE,
               .help = "a text to store with the snapshot"},
-             {.option = "dry-run", .help = "only show which images would get the snapshot"},
+             {.option = "dry-run", .level = ACCESS_OPERATE,
+              .help = "only show which images would get the snapshot"},
              {.key = "confirm_images", .type = ARG_FLAG}}}, /* even if the disks may be outdated (D10) */
-    {.name = "vm snapshot list",
+    {.name = "vm snapshot list", .level = ACCESS_OPERATE,
      .summary = "list a VM's snapshots",
      .details = "Snapshots that were taken with virsh are listed too. The current snapshot is the one that was "
                 "last taken or reverted to.",
-     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
+     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS, .level = ACCESS_OPERATE}}},
     {.name = "vm snapshot revert",
      .summary = "return a VM's disks to a snapshot",
      .details = "The default is the current snapshot. A running VM is powered off, and then boots from the "
@@ -420,7 +429,7 @@ const struct command vm_commands[] = {
      .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE},
              {.word = "MAC|NETWORK", .type = ARG_TEXT, .needed = ON_LINE},
              {.option = "dry-run", .help = "only show the change"}}},
-    {.name = "vm backup",
+    {.name = "vm backup", .level = ACCESS_OPERATE,
      .summary = "back up a running or stopped VM to a directory",
      .details = "The VM's node makes the backup, so DIR must be mounted there. The "
                 "first backup is full; later backups to the same directory are incremental. Each backup is a "
@@ -430,14 +439,15 @@ const struct command vm_commands[] = {
                 "If the VM is busy, the command waits for up to 10 minutes, or for --timeout. An interrupted "
                 "backup does not affect earlier recovery points, and the next backup continues it. For regular "
                 "backups, use the VM settings backup and backup_to. See docs/backups.md.",
-     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
+     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS, .level = ACCESS_OPERATE},
              {.option = "to", .value = "DIR", .type = ARG_PATH, .key = "to",
               .help = "an existing directory (default: the VM setting backup_to)"},
              {.option = "keep", .value = "N", .type = ARG_NUMBER, .key = "keep",
               .help = "number of recovery points to keep, up to 255 (default: backup_keep in backup_to; "
                       "elsewhere the same as the previous backup, or 7 in a new directory)"},
              {.option = "cancel", .key = "cancel", .help = "cancel a backup that was requested with --no-wait"},
-             {.option = "dry-run", .help = "only show the node and the directory"}}},
+             {.option = "dry-run", .level = ACCESS_OPERATE,
+              .help = "only show the node and the directory"}}},
     {.name = "vm restore",
      .summary = "restore a VM from a backup",
      .details = "The disks are restored to a volume as new files, and the VM is added to the cluster but not "
@@ -469,7 +479,7 @@ const struct command vm_commands[] = {
 };
 
 const struct command rule_commands[] = {
-    {.name = "rule list", .look = true, .summary = "list the placement rules"},
+    {.name = "rule list", .level = ACCESS_VIEW, .summary = "list the placement rules"},
     {.name = "rule add",
      .summary = "add a placement rule",
      .details = "'apart' keeps the VMs on different nodes (anti-affinity). 'together' keeps them on the same "
@@ -490,12 +500,12 @@ const struct command rule_commands[] = {
 };
 
 const struct command load_commands[] = {
-    {.name = "load", .look = true,
+    {.name = "load", .level = ACCESS_VIEW,
      .summary = "show the measured load of all nodes and running VMs",
      .details = "The figures are averages over balance_window_ms. See docs/load.md.",
-     .arg = {{.option = "vm", .value = "VM", .type = ARG_VM, .key = "vm",
+     .arg = {{.option = "vm", .value = "VM", .type = ARG_VM, .key = "vm", .level = ACCESS_VIEW,
               .help = "show this VM's last day, in half hours"},
-             {.option = "node", .value = "NODE", .type = ARG_NODE, .key = "node",
+             {.option = "node", .value = "NODE", .type = ARG_NODE, .key = "node", .level = ACCESS_VIEW,
               .help = "show this node's last day, in half hours"}}},
     {.name = "balance",
      .summary = "live-migrate a VM off a node whose VMs wait for CPU or memory",

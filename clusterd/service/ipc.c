@@ -26,6 +26,7 @@ struct client {
     int setup;     /* the socket that shows whether the client is still connected */
     bool answered; /* at least one response was sent */
     bool looks;    /* not root, so read-only */
+    uid_t uid;
     char user[LOGIN_SIZE];
     unsigned flight;
     GQueue out; /* of GBytes: response fragments waiting to be sent */
@@ -203,6 +204,7 @@ static void on_connection_created(qb_ipcs_connection_t *c)
     cl->c = c;
     cl->setup = the_ipc->polled; /* the client's setup socket is the last one that libqb 2 asked to watch */
     cl->looks = the_ipc->looks;  /* set by the preceding on_connection_accept() */
+    cl->uid = get_peer_credentials(cl->setup).uid;
     if (!cl->looks) {
         login_get_process_user_name(get_peer_credentials(cl->setup).pid, cl->user);
     }
@@ -362,6 +364,13 @@ const char *ipc_user(const struct ipc *ipc, uint64_t request)
     const struct client *cl = g_hash_table_lookup(ipc->pending, &request);
 
     return cl != NULL ? cl->user : "";
+}
+
+uid_t ipc_uid(const struct ipc *ipc, uint64_t request)
+{
+    const struct client *cl = g_hash_table_lookup(ipc->pending, &request);
+
+    return cl != NULL ? cl->uid : (uid_t)-1;
 }
 
 static int32_t on_client_request(qb_ipcs_connection_t *c, void *data, size_t size)

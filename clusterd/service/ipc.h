@@ -31,6 +31,8 @@ struct ipc *ipc_new(const struct ipc_config *c, struct err *err);
 void ipc_free(struct ipc *ipc);
 /* Who sent this unanswered request (login.h); empty for a read-only client. Borrowed. */
 const char *ipc_user(const struct ipc *ipc, uint64_t request);
+/* The user ID of the client that sent this unanswered request. */
+uid_t ipc_uid(const struct ipc *ipc, uint64_t request);
 /* Answers a request; one that nobody waits for any more is ignored. text is borrowed. */
 void ipc_answer(struct ipc *ipc, uint64_t request, const char *text);
 

@@ -162,13 +162,13 @@ static const struct handler *find_handler_for_request(struct call *c, struct jso
 /* Allows a non-root client only read-only commands, without arguments that reveal secrets. */
 static int check_permission(struct call *c)
 {
-    bool may = c->command->look;
+    bool may = c->command->level == ACCESS_VIEW;
 
     JSON_EACH(c->args, it)
     {
         const struct command_arg *a = command_key(c->command, json_object_iter_peek_name(&it));
 
-        may = may && a != NULL && !a->secret;
+        may = may && a != NULL && a->level == ACCESS_VIEW;
     }
     if (may || !c->ctx->looks) {
         return 0;

@@ -13,6 +13,7 @@
 #include "shell/shell.h"
 
 #include <json-c/json.h>
+#include <sys/types.h>
 
 struct request_ctx {
     struct shell *shell;            /* borrowed */
@@ -20,6 +21,7 @@ struct request_ctx {
     const char *volume_dir;         /* borrowed; /var/lib/clusterd/volumes */
     unsigned replica_port;          /* where this cluster's nodes take replicas */
     char by[NAME_SIZE];             /* who asks; the server sets it before each call ("root@node1") */
+    uid_t uid;                      /* of the client's socket; set likewise */
     bool looks;                     /* who asks may only look; set likewise */
     struct json_object *adapted; /* {request id: what `vm add` has changed}, until its answer; NULL: none */
     /* How libvirt is reached, borrowed: the program that asks it, its URI here, and with %s for a name the

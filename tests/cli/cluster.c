@@ -54,6 +54,7 @@ static void handle(void *unused, const char *data, size_t len, uint64_t request,
 
     (void)unused;
     ctx.looks = looks;
+    ctx.uid = ipc_uid(ipc, request);
     if (script.dies) {
         _exit(0);
     }

@@ -30,6 +30,7 @@ enum arg_type {
     ARG_FENCE,
     ARG_ALERT,
     ARG_SITE,
+    ARG_ROLE,
     ARG_NETWORK,
     ARG_VMS,      /* one or more VM names */
     ARG_NODE,     /* the name of a cluster node */
@@ -45,6 +46,10 @@ enum arg_type {
 
 /* Where an argument is mandatory: on the command line, in the request, or both. */
 enum arg_needed { ON_LINE = 1, IN_REQUEST = 2, ALWAYS = ON_LINE | IN_REQUEST };
+
+/* The lowest level of a role that may use a command or an argument. Zero is admin, so a row without a level
+ * is denied to everyone else. */
+enum access_level { ACCESS_ADMIN, ACCESS_OPERATE, ACCESS_VIEW };
 
 /* One argument of a command. It appears on the command line (if `word` or `option` is set), in the request
  * to the daemon (if `key` is set), or in both. */
@@ -64,8 +69,8 @@ struct command_arg {
     bool many;
     /* If true, the option's value is also added to the positional arguments, in command-line order. */
     bool among;
-    unsigned needed; /* enum arg_needed */
-    bool secret;     /* only root may send this argument */
+    unsigned needed;         /* enum arg_needed */
+    enum access_level level; /* needed in addition to the command's level */
     /* If set, this entry is not an argument itself: it stands for all of the command's arguments in this
      * object type's field table (field.h). */
     const struct object_type *fields;
