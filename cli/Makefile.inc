@@ -31,6 +31,7 @@ libcli_a_SOURCES = \
 	cli/cmd/quorum.c \
 	cli/cmd/signs_of_life.c cli/cmd/signs_of_life.h \
 	cli/cmd/replica.c \
+	cli/cmd/role.c \
 	cli/cmd/rule.c \
 	cli/cmd/seed.c \
 	cli/cmd/site.c \
@@ -105,6 +106,7 @@ libcli_a_SOURCES = \
 	cli/request/client.c cli/request/client.h \
 	cli/request/names.c cli/request/names.h \
 	cli/request/outcome.c cli/request/outcome.h \
+	cli/request/permission.c cli/request/permission.h \
 	cli/request/progress.c cli/request/progress.h \
 	cli/request/query.c cli/request/query.h \
 	cli/request/timestamp.c cli/request/timestamp.h \

@@ -43,6 +43,7 @@ extern const struct cli_handler cmd_alert[], cmd_arm[], cmd_load[], cmd_cluster[
     cmd_vm_editing[], cmd_vm_import[], cmd_volume[], cmd_witness[], cmd_site[], cmd_network[], cmd_replica[],
     cmd_failover[], cmd_seed[], cmd_trial[], cmd_backup[], cmd_update[], cmd_vm_create[], cmd_vm_clone[];
 extern const struct cli_handler cmd_vm_disks[], cmd_vm_devices[];
+extern const struct cli_handler cmd_role[];
 extern const struct cli_handler *const cli_handlers[]; /* all these lists (handlers.c); ends with NULL */
 /* NULL when there is none. */
 const struct cli_handler *cli_handler_find(const char *name);
@@ -130,6 +131,8 @@ void help_subcommands(const struct command *first, unsigned n);
 void help_usage(const struct command *command, char *out, size_t size);
 /* The words of that line after the command's name: "VM KEY=VALUE…". */
 void help_words(const struct command *command, char *out, size_t size);
+/* A sentence that says which level the command and its options need, and what needs root. */
+void help_level(const struct command *command, char *out, size_t size);
 /* The options of the cluster, or the settings of a VM, where the command takes them as KEY=VALUE; else NULL.
  */
 const struct option_row *help_keys(const struct command *command, unsigned *n);

@@ -4,6 +4,7 @@
 #include "host/ask.h"
 #include "cli.h"
 #include "request/names.h"
+#include "request/permission.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -56,6 +57,7 @@ static int run_command_line(struct cli *c, char **word, unsigned n)
         return 0;
     }
     rc = rc != 0 ? rc : line_check(c);
+    rc = rc != 0 ? rc : permission_check_root(c);
     rc = rc != 0 ? rc : names_check_arguments_exist(c);
     handler = cli_handler_find(c->command->name);
     assert(handler != NULL); /* checked by tests/cli/test_table */

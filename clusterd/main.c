@@ -8,6 +8,7 @@
 #include "adapters/corosync/corosync.h"
 #include "adapters/net/floating.h"
 #include "adapters/host.h"
+#include "service/identity.h"
 #include "service/ipc.h"
 #include "adapters/log.h"
 #include "adapters/corosync/members.h"
@@ -30,7 +31,6 @@
 #include <getopt.h>
 #include <glib-unix.h>
 #include <glib.h>
-#include <grp.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
@@ -67,6 +67,7 @@ struct daemon {
     struct floating *floating;
     struct runner *runner;
     struct watchdog_device *watchdog;
+    struct identity *identity;
     struct ipc *ipc;
     struct watch *watch;
     struct shell *shell; /* NULL while we wait for corosync */
@@ -320,14 +321,19 @@ static struct json_object *handle(struct daemon *d, const char *data, size_t len
     return answer;
 }
 
-static void on_request(void *ctx, const char *data, size_t len, uint64_t request, bool looks)
+static int on_admit(void *ctx, const struct ipc_peer *peer)
+{
+    struct daemon *d = ctx;
+
+    return identity_admit(d->identity, d->shell, peer);
+}
+
+static void on_request(void *ctx, const char *data, size_t len, uint64_t request, const struct ipc_peer *peer)
 {
     struct daemon *d = ctx;
     struct json_object *answer;
 
-    d->command.looks = looks;
-    d->command.uid = ipc_uid(d->ipc, request);
-    (void)g_snprintf(d->command.by, sizeof d->command.by, "%s@%s", ipc_user(d->ipc, request), d->info.name);
+    identity_fill_context(d->identity, peer, d->info.name, &d->command);
     answer = handle(ctx, data, len, request);
 
     if (answer) {
@@ -642,15 +648,14 @@ static void finish(struct daemon *d)
     watchdog_close(d->watchdog);
     floating_free(d->floating);
     ipc_free(d->ipc);
+    identity_free(d->identity);
     g_main_loop_unref(d->loop);
 }
 
 /* Everything before the loop; errors go to the terminal as far as there is one. */
 static int prepare(struct daemon *d, struct err *err)
 {
-    const struct group *lookers = getgrnam(IPC_LOOKERS);
-    struct ipc_config ipc = {
-        .name = IPC_NAME, .lookers = lookers ? lookers->gr_gid : 0, .handle = on_request, .ctx = d};
+    struct ipc_config ipc = {.name = IPC_NAME, .admit = on_admit, .handle = on_request, .ctx = d};
     char path[PATH_MAX];
     int rc = conf_load(&d->conf, d->conf_path, !d->conf_given, err);
 
@@ -669,6 +674,7 @@ static int prepare(struct daemon *d, struct err *err)
         for (unsigned i = 0; i < d->conf.warnings; i++) {
             log_warning("%s", d->conf.warning[i]);
         }
+        d->identity = identity_new();
         d->ipc = ipc_new(&ipc, err);
         rc = d->ipc ? 0 : err->rc;
     }

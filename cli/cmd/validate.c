@@ -5,6 +5,7 @@
 #include "validate/timing.h"
 
 #include <stdio.h>
+#include <unistd.h>
 
 static int print_validation_report(struct cli *c, const struct validation *v)
 {
@@ -43,6 +44,9 @@ static int run_host_validation(struct cli *c)
     struct validation v;
     int rc;
 
+    if (geteuid() != 0) {
+        cli_note(c, "warning: some tests of this host require root, and may fail without it");
+    }
     if (cli_flag(c, "timing")) {
         return run_timing_validation(c);
     }

@@ -12,6 +12,7 @@
 #include "config/order.h"
 #include "output/output.h"
 #include "view/plan_text.h"
+#include "request/permission.h"
 #include "request/query.h"
 #include "replica/replica_storage.h"
 #include "vm/storage.h"
@@ -362,12 +363,13 @@ static struct json_object *independent_starts(struct cli *c, struct json_object 
 }
 
 /* Marks many starts as one command, so that each node reads the stopped VMs' disks only once for them (D10).
- */
+ * Operators may not do that. */
 static void put_request_index(struct cli *c, struct json_object *options)
 {
     AUTO_JSON struct json_object *quorum = NULL;
 
-    if (client_call(c, "quorum", NULL, &quorum, NULL) == 0 && out_int(quorum, "feature_level") >= 8) {
+    if (geteuid() == 0 && client_call(c, "quorum", NULL, &quorum, NULL) == 0 &&
+        out_int(quorum, "feature_level") >= 8) {
         put_int(options, "requested_at", out_int(quorum, "index"));
     }
 }
@@ -378,15 +380,18 @@ static int for_each(struct cli *c, const char *command, const char *verb, struct
 {
     size_t n = out_length(names);
     struct batch b;
-    int rc;
+    bool chooses_nodes = strcmp(command, "vm migrate") == 0 || out_get(options, "node") != NULL;
+    int rc = permission_check_vms(c, names, chooses_nodes, command + strlen("vm "));
 
-    batch_init(&b, c, verb);
-    send_each(&b, command, names, options, independent);
-    if (n == 0) {
-        cli_note(c, "no VMs match; nothing to do");
+    if (rc == 0) {
+        batch_init(&b, c, verb);
+        send_each(&b, command, names, options, independent);
+        if (n == 0) {
+            cli_note(c, "no VMs match; nothing to do");
+        }
+        rc = batch_finish(&b, cli_flag(c, "all") || n != 1, NULL);
+        batch_fini(&b);
     }
-    rc = batch_finish(&b, cli_flag(c, "all") || n != 1, NULL);
-    batch_fini(&b);
     json_object_put(names);
     json_object_put(options);
     return rc;
@@ -435,7 +440,9 @@ static struct json_object *stop_options(bool force, bool save)
 {
     struct json_object *options = json_object_new_object();
 
-    put_bool(options, "force", force);
+    if (force) { /* operators may not send it at all */
+        put_bool(options, "force", true);
+    }
     put_bool(options, "save", save);
     return options;
 }
@@ -456,6 +463,7 @@ static int stop_all(struct cli *c, bool force, bool save)
     if (rc == 0 && out_length(all) == 0) {
         cli_note(c, "no VMs match; nothing to do");
     }
+    rc = rc != 0 ? rc : permission_check_vms(c, all, false, "stop");
     if (rc == 0 && force && out_length(all) > 0) {
         rc = confirm_force(c, all);
     }

@@ -148,8 +148,7 @@ int witness_check_location(struct cli *c, const char *volume_or_device)
         const char *name = get_text(n, "name");
 
         if (strcmp(out_text(n, "state"), "online") == 0) {
-            p.asked[p.n++] = (struct asked){
-                .host = name, .way = ask_is_local_host(name) ? ASK_HERE : ASK_CLUSTER, .request = request};
+            p.asked[p.n++] = (struct asked){.host = name, .way = ask_way_to_node(name), .request = request};
         }
     }
     if (rc == 0 && p.n > 0) {

@@ -185,6 +185,7 @@ int config_from_cluster(struct cli *c, struct json_object *states, struct json_o
     rc = rc != 0 ? rc : fetch_config_section(c, m, &config_sites);
     rc = rc != 0 ? rc : fetch_config_section(c, m, &config_replicas);
     rc = rc != 0 ? rc : fetch_config_section(c, m, &config_networks);
+    rc = rc != 0 ? rc : fetch_config_section(c, m, &config_roles);
     *model = rc == 0 ? STEAL(m) : NULL;
     return rc;
 }

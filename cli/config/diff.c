@@ -8,6 +8,7 @@
 #include "request/client.h"
 #include "core/alert/alert.h"
 #include "core/options.h"
+#include "core/role.h"
 #include "order.h"
 #include "output/output.h"
 
@@ -195,7 +196,7 @@ static void diff_pairs(struct changes *d, const char *vm, struct json_object *no
     diff_rows(d, vm, now, wanted, false);
 }
 
-/* ---- volumes, networks, fence devices and alerts ---- */
+/* ---- volumes, networks, fence devices, alerts and roles ---- */
 
 static void volume_add(struct changes *d, const char *name, struct json_object *v)
 {
@@ -312,6 +313,15 @@ static void diff_alerts(struct changes *d, struct json_object *now, struct json_
     if (together > ALERTS_MAX) {
         diff_added(d, now, wanted, "alerts", alert_add);
     }
+}
+
+static void role_add(struct changes *d, const char *name, struct json_object *r, bool replace)
+{
+    struct json_object *args = diff_with_fields(client_args("role", name, NULL), &role_type, "role add", r);
+
+    put_bool(args, "replace", replace);
+    say(diff_change(d, replace ? '~' : '+', "role", name, "role add", args), "%s on %s for group %s",
+        out_text(r, "level"), out_is_null(r, "vms") ? "all VMs" : out_text(r, "vms"), out_text(r, "group"));
 }
 
 /* ---- VMs ---- */
@@ -613,6 +623,9 @@ void diff_make(struct changes *d, struct json_object *now, struct json_object *w
                     strtoul(out_text(out_get(wanted, "options"), "spare_nodes"), NULL, 10) != 0);
     diff_removed(d, now, wanted, &config_sites, "site", "site remove");
     diff_removed(d, now, wanted, &config_fences, "fence device", "fence remove");
-    /* Last: the VMs have left the volumes by then. */
+    /* The VMs have left the volumes by then. */
     diff_removed(d, now, wanted, &config_volumes, "volume", "volume remove");
+    /* Last, because the user who applies the file may lose the role that allows it. */
+    diff_added(d, now, wanted, "roles", role_add);
+    diff_removed(d, now, wanted, &config_roles, "role", "role remove");
 }

@@ -517,9 +517,13 @@ static void load_object(struct loader *l, xmlNode *n)
         void (*finish)(struct loader *l, xmlNode *n, struct json_object *o); /* its own defaults and checks */
         const char *object;                                                  /* as a change calls it */
     } kinds[] = {
-        {&config_volumes, finish_volume, "volume"},    {&config_fences, finish_fence, "fence device"},
-        {&config_alerts, finish_alert, "alert"},       {&config_sites, finish_site, "site"},
-        {&config_replicas, finish_replica, "replica"}, {&config_networks, NULL, "network"},
+        {&config_volumes, finish_volume, "volume"},
+        {&config_fences, finish_fence, "fence device"},
+        {&config_alerts, finish_alert, "alert"},
+        {&config_sites, finish_site, "site"},
+        {&config_replicas, finish_replica, "replica"},
+        {&config_networks, NULL, "network"},
+        {&config_roles, NULL, "role"},
     };
     AUTO_ATTRIBUTE char *name = attribute(n, "name");
     size_t before = out_length(l->file->faults);

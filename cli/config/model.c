@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/role.h"
 #include "output/output.h"
 #include "replica/replica_runner.h"
 
@@ -18,11 +19,12 @@ const struct config_part config_sites = {&site_type, "sites", "site", .optional 
 const struct config_part config_replicas = {&replica_type, "replicas", "replica", .optional = true,
                                             .first = "site,every_ms,points,limit,disks,paused"};
 const struct config_part config_networks = {&network_type, "networks", "network", .optional = true};
+const struct config_part config_roles = {&role_type, "roles", "role", .optional = true};
 
 struct json_object *config_new(void)
 {
-    static const char *const parts[] = {"options", "volumes", "fences",   "vms",     "rules",
-                                        "alerts",  "sites",   "replicas", "networks"};
+    static const char *const parts[] = {"options", "volumes", "fences",   "vms",      "rules",
+                                        "alerts",  "sites",   "replicas", "networks", "roles"};
     struct json_object *model = json_object_new_object();
 
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {

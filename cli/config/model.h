@@ -2,7 +2,7 @@
  * config/model.h - a configuration as a JSON object, whether it comes from a file or from the cluster:
  *
  *   {"options": {KEY: VALUE},                                       those that differ from their default
- *    "volumes", "fences", "alerts", "sites", "networks": {NAME: OBJECT},
+ *    "volumes", "fences", "alerts", "sites", "networks", "roles": {NAME: OBJECT},
  *    "replicas": {VM: OBJECT},
  *    "rules":   {"KIND VM…": OBJECT},
  *    "witness": a volume's name, or a device's path;                 where there is one
@@ -42,7 +42,7 @@ struct config_part {
     const char *first;   /* "a,b": attributes that are written before the others, which are in table order */
 };
 extern const struct config_part config_volumes, config_fences, config_rules, config_alerts, config_sites,
-    config_replicas, config_networks;
+    config_replicas, config_networks, config_roles;
 
 /* The key of a rule in a model; owned by the caller. */
 char *config_rule_name(struct json_object *rule);

@@ -264,6 +264,11 @@ bool ask_is_local_host(const char *host)
            (strlen(host) == len && strncmp(host, name, len) == 0) || is_own_address(host);
 }
 
+enum ask_way ask_way_to_node(const char *node)
+{
+    return geteuid() == 0 && ask_is_local_host(node) ? ASK_HERE : ASK_CLUSTER;
+}
+
 int ask_exec_host_program(struct cli *c, const char *action)
 {
     (void)execl(CLUSTERD_HOST_PROGRAM, CLUSTERD_HOST_PROGRAM, action, (char *)NULL);

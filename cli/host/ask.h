@@ -29,6 +29,8 @@ struct asked {
 void ask_hosts_in_parallel(const char *action, struct asked *asked, unsigned n, long timeout_ms);
 /* Whether this host name or address refers to the local host. */
 bool ask_is_local_host(const char *host);
+/* How to reach a node of this cluster. A user other than root needs clusterd even for the local node. */
+enum ask_way ask_way_to_node(const char *node);
 /* Implements `clusterctl _host ACTION` by executing the program `host`. Returns only on failure, with the
  * code of the printed error. */
 int ask_exec_host_program(struct cli *c, const char *action);

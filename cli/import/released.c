@@ -94,8 +94,7 @@ static void find_hosts_still_managed_by_pacemaker(struct json_object *hosts,
         const char *host = json_object_iter_peek_name(&it);
 
         if (json_object_get_boolean(json_object_iter_peek_value(&it))) {
-            asked[n++] = (struct asked){
-                .host = host, .way = ask_is_local_host(host) ? ASK_HERE : ASK_CLUSTER, .request = request};
+            asked[n++] = (struct asked){.host = host, .way = ask_way_to_node(host), .request = request};
         } else {
             append_text(unchecked_hosts_out, host);
         }

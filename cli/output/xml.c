@@ -27,7 +27,8 @@ static const char *item_name(const char *list)
         {"samples", "sample"},      {"alerts", "alert"},
         {"remarks", "remark"},      {"sites", "site"},
         {"snapshots", "snapshot"},  {"replicas", "replica"},
-        {"networks", "network"},
+        {"networks", "network"},    {"roles", "role"},
+        {"grants", "grant"},
     };
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {

@@ -74,6 +74,42 @@ void help_usage(const struct command *m, char *out, size_t size)
     }
 }
 
+static bool option_needs_higher_level(const struct command *m, const struct command_arg *a)
+{
+    return !access_level_includes(m->level, a->level);
+}
+
+static bool option_needs_root(const struct command *m, const struct command_arg *a)
+{
+    (void)m;
+    return a->root;
+}
+
+/* Appends, for example, "; admin for --force, --keep". */
+static void append_options_needing(const struct command *m, const char *what,
+                                   bool (*needs)(const struct command *m, const struct command_arg *a),
+                                   char *out, size_t size)
+{
+    const char *separator = what;
+
+    EACH_ARG(m, a)
+    {
+        if (a->option != NULL && needs(m, a)) {
+            append_format(out, size, "%s --%s", separator, a->option);
+            separator = ",";
+        }
+    }
+}
+
+void help_level(const struct command *m, char *out, size_t size)
+{
+    out[0] = '\0';
+    append_format(out, size, "Level: %s%s", access_level_word(m->level), m->root ? ", as root" : "");
+    append_options_needing(m, "; admin for", option_needs_higher_level, out, size);
+    append_options_needing(m, "; root for", option_needs_root, out, size);
+    append_format(out, size, ".");
+}
+
 /* Returns the number of characters in `len` bytes of UTF-8. */
 static size_t utf8_width(const char *text, size_t len)
 {
@@ -294,6 +330,8 @@ void help_command(const struct command *m)
     (void)print_wrapped(line, 7 + 4, 7, "");
     printf("\n%c%s.\n", toupper((unsigned char)m->summary[0]), m->summary + 1);
     print_command_details(m->details);
+    help_level(m, line, sizeof line);
+    print_command_details(line);
     print_subcommands(m);
     print_setting_keys(m);
     print_options("\noptions:\n", m, INDENT);

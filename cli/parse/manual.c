@@ -84,7 +84,7 @@ static void print_man_setting_keys(const struct command *m)
 
 static void print_man_command(const struct command *m)
 {
-    char usage[COMMAND_LINE_SIZE];
+    char usage[COMMAND_LINE_SIZE], level[COMMAND_LINE_SIZE];
 
     help_usage(m, usage, sizeof usage);
     printf(".TP\n.B ");
@@ -96,6 +96,9 @@ static void print_man_command(const struct command *m)
         printf(".IP\n");
         print_troff_escaped_line(m->details);
     }
+    help_level(m, level, sizeof level);
+    printf(".IP\n");
+    print_troff_escaped_line(level);
     print_man_setting_keys(m);
     print_man_options(m);
 }

@@ -7,6 +7,7 @@
 #include "devices.h"
 #include "request/client.h"
 #include "output/output.h"
+#include "request/permission.h"
 #include "request/query.h"
 #include "received.h"
 
@@ -83,8 +84,9 @@ int replica_storage_move_to_volume(struct cli *c)
     struct json_object *point;
     struct err err = ERR_INIT;
     char home[4200];
-    int rc = arrival_find_replica_and_point(c, name, &replica, &point);
+    int rc = permission_require_root(c, "moving a replica");
 
+    rc = rc != 0 ? rc : arrival_find_replica_and_point(c, name, &replica, &point);
     rc = rc != 0
              ? rc
              : query_get(c, "volume show", client_args("volume", volume, NULL), &found, "look up the volume");

@@ -16,6 +16,7 @@
 #include "output/output.h"
 #include "progress.h"
 
+#define USER_GROUP_MAX  8 /* half of the clients that clusterd takes from a user other than root */
 #define POLL_MIN_MS     5
 #define POLL_MAX_MS     500
 #define LOST_MAX_MS     60000 /* how long to wait for a restarting daemon */
@@ -386,6 +387,7 @@ unsigned batch_send_group(struct batch *b, struct batch_request *r, unsigned n)
     struct err err = ERR_INIT;
     unsigned sent = 0;
 
+    n = geteuid() != 0 && n > USER_GROUP_MAX ? USER_GROUP_MAX : n;
     if (n > 1 && !interrupted && client_now_ms() >= b->watch->groups_ms) {
         record_sent_requests(b, n);
         sent = send_request_group(b, r, n, &err);

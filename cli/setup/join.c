@@ -101,9 +101,6 @@ int setup_join_host_to_cluster(struct cli *c)
     struct validation v;
     int rc;
 
-    if (geteuid() != 0) {
-        return cli_refuse(c, RC_DENIED, NULL, "you must be root to add a host to the cluster");
-    }
     (void)gethostname(here, sizeof here - 1);
     if (ask_is_local_host(host[1])) {
         return cli_refuse(c, RC_BAD_INPUT,

@@ -203,8 +203,7 @@ static int run_setup(struct cli *c, bool quiet)
 {
     struct setup s = {
         .quiet = quiet, .report = json_object_new_array(), .new_networks = json_object_new_array()};
-    int rc = geteuid() == 0 ? collect_hosts(c, &s)
-                            : cli_refuse(c, RC_DENIED, NULL, "you must be root to set up a cluster");
+    int rc = collect_hosts(c, &s);
 
     if (rc == 0) {
         validate_inspect_hosts(c, &s.v, s.host, s.hosts);

@@ -153,8 +153,8 @@ static int wait_for_backup(struct cli *c, struct json_object *plan, int64_t begi
 
 int cluster_backup_run(struct cli *c, struct json_object *plan, int64_t begin_ms, struct json_object **result)
 {
-    struct json_object *args =
-        client_args("vm", c->arg[0], "to", get_text(plan, "to"), "keep", cli_value(c, "keep"), NULL);
+    const char *to = cli_flag(c, "to") ? get_text(plan, "to") : NULL; /* operators may not send it */
+    struct json_object *args = client_args("vm", c->arg[0], "to", to, "keep", cli_value(c, "keep"), NULL);
     struct cli_text what = cli_format("back up VM '%.64s'", c->arg[0]);
     AUTO_JSON struct json_object *answer = NULL;
     int rc;

@@ -26,13 +26,14 @@ int disk_size_parse(struct cli *c, const char *text, uint64_t *bytes)
 static int fetch_plan(struct cli *c, const struct disk_change_command *command, struct json_object *args,
                       struct json_object **plan)
 {
-    struct json_object *request = client_args("action", command->action, NULL);
+    bool adds_snapshot = strcmp(command->action, "snapshot-add") == 0; /* which operators may do, too */
+    struct json_object *request = client_args("action", adds_snapshot ? NULL : command->action, NULL);
 
     JSON_EACH(args, it)
     {
         put_json(request, json_object_iter_peek_name(&it), json_object_get(json_object_iter_peek_value(&it)));
     }
-    return query_get(c, "vm disk plan", request, plan,
+    return query_get(c, adds_snapshot ? "vm snapshot plan" : "vm disk plan", request, plan,
                      cli_format("%s '%.64s'", command->verb, c->arg[0]).text);
 }
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "request/client.h"
 #include "common/image_list.h"
@@ -156,6 +157,9 @@ struct json_object *images_collect_staleness_warnings(struct cli *c, struct json
     if (domain_load(xml, strlen(xml), "the definition", &d, NULL) != 0) {
         return reasons;
     }
+    if (geteuid() != 0) { /* the agent could not read the images */
+        add_reason(reasons, "only root can check whether its disks hold the latest data");
+    }
     /* An older daemon rejects this request. It has recorded no images, so the check is skipped. */
     if (client_call(c, "vm images", client_args("uuid", d.uuid, NULL), &last, &err) == 0 &&
         images_rewrite_paths_to_volumes(c, &d) == 0 && domain_renew(&d) == 0) {
@@ -226,7 +230,7 @@ void images_bulk_check_for_staleness(struct cli *c, struct json_object *add_requ
     int64_t said_ms = client_now_ms();
     char *output = NULL;
 
-    if (n >= SCREEN_MIN && client_call(c, "volume list", NULL, &volumes, &err) == 0) {
+    if (n >= SCREEN_MIN && geteuid() == 0 && client_call(c, "volume list", NULL, &volumes, &err) == 0) {
         s.volumes = out_get(volumes, "volumes");
     }
     for (size_t i = 0; i < n && s.volumes != NULL; i++) {

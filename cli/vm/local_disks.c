@@ -200,7 +200,7 @@ static int check_cluster_would_accept_vm(struct cli *c, const struct plan *p)
     return all.n > 0 ? cli_fail_errs(c, &all, "cannot add VM '%s'", c->arg[0]) : 0;
 }
 
-static int check_is_root_on_source_node(struct cli *c)
+static int check_is_on_source_node(struct cli *c)
 {
     const char *node = cli_value(c, "from");
 
@@ -209,7 +209,7 @@ static int check_is_root_on_source_node(struct cli *c)
                           "cannot move the disks of VM '%s' from here, because they are local to node '%s'",
                           c->arg[0], node);
     }
-    return geteuid() == 0 ? 0 : cli_refuse(c, RC_DENIED, NULL, "you must be root to move a VM's local disks");
+    return 0;
 }
 
 static int copy_disks(struct cli *c, const struct plan *p, const char *xml)
@@ -242,7 +242,7 @@ int local_disks_move_to_volume(struct cli *c, char **xml, size_t *len)
     if (rc != 0 || out_length(p.paths) == 0) {
         return rc;
     }
-    rc = check_is_root_on_source_node(c);
+    rc = check_is_on_source_node(c);
     rc = rc != 0 ? rc : copy_disks(c, &p, *xml);
     if (rc != 0) {
         return rc;

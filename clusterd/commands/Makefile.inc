@@ -7,6 +7,7 @@ libcommands_a_SOURCES = \
 	clusterd/commands/table_node.c \
 	clusterd/commands/table_replica.c \
 	clusterd/commands/table_requests.c \
+	clusterd/commands/table_role.c \
 	clusterd/commands/table_setup.c \
 	clusterd/commands/table_status.c \
 	clusterd/commands/table_storage.c \

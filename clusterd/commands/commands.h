@@ -14,6 +14,8 @@
  *                 {.option = "by", .value = "MIB", .type = ARG_NUMBER, .key = "mib", .needed = ALWAYS,
  *                  .help = "by so much"}}},
  *
+ *    The command and each argument are for admins unless they have a `.level` (service/access.h).
+ *
  * 2. What clusterctl does: a function in cli/cmd/volume.c, and a line in the list at that file's end. It
  *    sends the request "volume grow" with the members "volume" and "mib", and prints what comes back.
  * 3. What clusterd does: a function in clusterd/service/serve_volume.c, and a line in the list at that
@@ -45,6 +47,7 @@ struct command {
     const char *summary; /* one line */
     const char *details; /* paragraphs, or NULL; one that begins with "clusterctl " is an example */
     bool local;          /* clusterctl makes it of other requests; there is none of this name */
+    bool root;           /* clusterctl does work on this host that requires root */
     enum access_level level;
     struct command_arg arg[COMMAND_ARGS_MAX];
 };

@@ -48,6 +48,7 @@ const struct command_group command_groups[] = {
     {.topic = "Setup and configuration", .name = "cluster", .summary = "cluster setup",
      .commands = cluster_commands},
     {.name = "option", .summary = "cluster-wide options", .commands = option_commands},
+    {.name = "role", .summary = "access rights", .commands = role_commands},
     {.name = "config", .summary = "the configuration as XML", .commands = config_commands},
     {.commands = NULL},
 };

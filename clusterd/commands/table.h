@@ -42,6 +42,9 @@ extern const struct command replica_commands[];
 extern const struct command alert_commands[];
 extern const struct command metrics_commands[];
 
+/* table_role.c */
+extern const struct command role_commands[];
+
 /* table_setup.c */
 extern const struct command cluster_commands[];
 extern const struct command option_commands[];

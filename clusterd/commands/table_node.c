@@ -252,7 +252,7 @@ const struct command quorum_commands[] = {
 
 const struct command arm_commands[] = {
     {.name = "disarm",
-     .summary = "pause high availability: no automatic fencing, recovery or restarts",
+     .summary = "pause high availability: no automatic fencing or restarts",
      .details = "Use this during work on the network, the power supply or the cluster software. Manual "
                 "commands still work. The command is refused while a node is unclean (lost but not yet "
                 "fenced). Running it again can only extend the pause.\n\n"

@@ -8,7 +8,7 @@
 const struct command site_commands[] = {
     {.name = "site list", .level = ACCESS_VIEW,
      .summary = "list the other clusters that send or receive replicas"},
-    {.name = "site accept",
+    {.name = "site accept", .root = true,
      .summary = "allow another cluster to send replicas to this cluster",
      .details = "NAME is the local name for the other cluster. The command prints a key, the command to run "
                 "on the other cluster, and the firewall rule that this cluster needs. The key is shown only "
@@ -103,7 +103,7 @@ const struct command replica_commands[] = {
     {.name = "replica resume",
      .summary = "resume the replication of a VM",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
-    {.name = "replica failover",
+    {.name = "replica failover", .root = true,
      .summary = "take over VMs from their primary site",
      .details = "Run this on a node of the replica site. If the primary site answers, it shuts the VM down "
                 "and sends the last changes. The VM then starts here, and no data is lost.\n\n"
@@ -136,7 +136,7 @@ const struct command replica_commands[] = {
               .help = "with --live: only check whether the running VM could be resumed on this host; do not "
                       "move it"},
              {.option = "no-start", .help = "add the VM to this cluster, but do not start it"}}},
-    {.name = "replica failback",
+    {.name = "replica failback", .root = true,
      .summary = "move VMs back to their original site after a failover",
      .details = "Run this at the site that the VM returns to. The other site must already be replicating the "
                 "VM to this site. The command works like `clusterctl replica failover`. It replaces this "
@@ -165,7 +165,7 @@ const struct command replica_commands[] = {
               .help = "with --live: only check whether the running VM could be resumed on this host; do not "
                       "move it"},
              {.option = "no-start", .help = "add the VM to this cluster, but do not start it"}}},
-    {.name = "replica test",
+    {.name = "replica test", .root = true,
      .summary = "start an isolated copy of a replica to test it",
      .details = "Run this on a node of the replica site. Replication continues during the test. The copy is "
                 "a VM named NAME-test. Its network interfaces are disconnected unless you use --network. "
@@ -179,7 +179,7 @@ const struct command replica_commands[] = {
              {.option = "network", .value = "NAME", .type = ARG_TEXT,
               .help = "connect the test VM to this isolated libvirt network"},
              {.option = "end", .help = "stop and delete the copy"}}},
-    {.name = "replica seed",
+    {.name = "replica seed", .root = true,
      .summary = "load a replica's initial copy from local disk images instead of sending it over the network",
      .details = "At the primary site, add the replica. Pause it when `clusterctl replica list` at the replica "
                 "site shows the VM. Then run this command on a node of the replica site. Finally, resume the replica. The "
@@ -192,7 +192,7 @@ const struct command replica_commands[] = {
                       "or a block device"},
              {.option = "from", .value = "SITE", .type = ARG_SITE,
               .help = "the VM's primary site; needed only if several sites replicate a VM with this name"}}},
-    {.name = "replica receive",
+    {.name = "replica receive", .root = true,
      .summary = "make this site receive a VM's replica again after the VM has returned to its original site",
      .details = "After a failback, run this at the site that the VM has just left. The VM must be running at "
                 "its original site again, and must have been removed from this cluster. The disks at both "
@@ -201,7 +201,7 @@ const struct command replica_commands[] = {
      .arg = {{.word = "VM", .type = ARG_TEXT, .needed = ON_LINE},
              {.option = "from", .value = "SITE", .type = ARG_SITE,
               .help = "the VM's primary site; needed only if several sites replicate a VM with this name"}}},
-    {.name = "replica delete",
+    {.name = "replica delete", .root = true,
      .summary = "delete a replica that this site has received",
      .details = "Run this on a node of the replica site, after `clusterctl replica remove VM` at the primary "
                 "site. It deletes the replica's files, logical volumes and Ceph images. If the command is "

@@ -4,7 +4,7 @@
 /* clang-format off */
 
 const struct command cluster_commands[] = {
-    {.name = "cluster setup",
+    {.name = "cluster setup", .root = true,
      .summary = "configure hosts as a new cluster",
      .details = "Creates the cluster NAME from this host and each HOST. clusterd must be installed on all of "
                 "them. The hosts are validated first. Each host then gets the corosync configuration and "
@@ -35,7 +35,7 @@ const struct command cluster_commands[] = {
               .help = "replace the cluster's CA and the certificates of all hosts; VMs keep running and can "
                       "migrate"},
              {.option = "force", .help = "continue even if validation fails"}}},
-    {.name = "cluster join",
+    {.name = "cluster join", .root = true,
      .summary = "add a host to this cluster",
      .details = "Run this on a node of the cluster. It validates HOST, adds it as a node and configures it "
                 "like the other nodes. HOST needs clusterd installed and is accessed as root over SSH. All "
@@ -82,8 +82,8 @@ const struct command config_commands[] = {
     {.name = "config export",
      .summary = "print the whole cluster configuration as XML",
      .details = "The document contains the cluster options, volumes, witness, networks, fence devices, "
-                "alerts, sites, replicas, VMs and placement rules. Each VM has its domain XML, settings and "
-                "desired state. Options and settings with default values are omitted.\n\n"
+                "alerts, sites, replicas, roles, VMs and placement rules. Each VM has its domain XML, "
+                "settings and desired state. Options and settings with default values are omitted.\n\n"
                 "The document includes the passwords of fence devices and alerts. Store it with mode 0600, "
                 "as --output does.",
      .local = true,

@@ -38,7 +38,7 @@ const struct command explain_commands[] = {
 
 const struct command events_commands[] = {
     {.name = "events", .level = ACCESS_VIEW,
-     .summary = "show the audit trail: commands, decisions, their reasons and results",
+     .summary = "show the audit trail: commands, decisions, reasons and results",
      .details = "Shows the latest 500 matching events. With --since, all matches are shown. With --json, "
                 "each event is one JSON object per line.\n\n"
                 "--recoveries shows at least the latest 10 recoveries, including those after a VM crash or a "
@@ -78,12 +78,13 @@ const struct command ops_commands[] = {
      .arg = {{.word = "ID…|--all", .type = ARG_OP, .many = true, .level = ACCESS_VIEW},
              {.option = "all", .level = ACCESS_VIEW,
               .help = "wait for all operations in progress"}}},
-    {.name = "ops cancel",
+    {.name = "ops cancel", .level = ACCESS_OPERATE,
      .summary = "cancel an operation as soon as it is safe",
      .details = "A cancelled drain moves no more VMs. A cancelled start, shutdown, save, restore, migration "
                 "or copy is interrupted. If the current step cannot be interrupted safely, the command "
-                "prints the reason and when that step will time out.",
-     .arg = {{.word = "ID", .type = ARG_OP, .key = "op", .needed = ALWAYS}}},
+                "prints the reason and when that step will time out. Only admins can cancel the operations of "
+                "others.",
+     .arg = {{.word = "ID", .type = ARG_OP, .key = "op", .needed = ALWAYS, .level = ACCESS_OPERATE}}},
     {.name = "ops pause",
      .summary = "pause a rolling update after its current step",
      .arg = {{.word = "ID", .type = ARG_OP, .key = "op", .needed = ALWAYS}}},

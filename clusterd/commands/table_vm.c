@@ -41,7 +41,7 @@ const struct command vm_commands[] = {
                       "output"},
              {.key = "brief", .type = ARG_FLAG,
               .level = ACCESS_VIEW}}}, /* omit "why", which is expensive to compute */
-    {.name = "vm create",
+    {.name = "vm create", .root = true,
      .summary = "create a VM from a disk image, a template or an installation medium",
      .details = "--image copies a disk image (qcow2, raw, VMDK, VHDX, VHD or VDI) to a volume, or clones a "
                 "template. cloud-init gives a Linux guest the VM's name as its host name. --iso creates an "
@@ -64,7 +64,7 @@ const struct command vm_commands[] = {
              {.option = "firmware", .value = "TYPE", .type = ARG_WORD, .choices = "bios|uefi|secure-boot",
               .help = "the firmware (default: bios for Linux, secure-boot for Windows)"},
              NEW_VM_OPTIONS}},
-    {.name = "vm clone",
+    {.name = "vm clone", .root = true,
      .summary = "copy a VM or a template",
      .details = "The clone gets a new UUID, new MAC addresses and a new cloud-init identity. It keeps the "
                 "original's UEFI variables, TPM state, user data and settings, except for its application "
@@ -77,7 +77,7 @@ const struct command vm_commands[] = {
      .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE},
              {.word = "NEW", .type = ARG_NAME, .needed = ON_LINE},
              NEW_VM_OPTIONS}},
-    {.name = "vm import",
+    {.name = "vm import", .root = true,
      .summary = "create a VM from an export of VMware or another hypervisor",
      .details = "FILE is an OVA, OVF or VMX, or a disk image (VMDK, VHDX, VHD, VDI, qcow2 or raw). The disks "
                 "are copied to a volume, and the originals stay unchanged. All files that FILE refers to must "
@@ -148,7 +148,7 @@ const struct command vm_commands[] = {
                 "host may use them. Disks that are kept are listed. If the migration fails, the VM stays on "
                 "that host.",
      .arg = {{.word = "FILE|VM", .type = ARG_FILE, .key = "xml", .needed = ALWAYS},
-             {.option = "from", .value = "NODE|URI", .type = ARG_NODE,
+             {.option = "from", .value = "NODE|URI", .type = ARG_NODE, .root = true,
               .help = "add an existing libvirt VM (given by name or UUID) from NODE, or from a host outside "
                       "the cluster at URI"},
              {.option = "storage", .value = "VOLUME", .type = ARG_VOLUME, .key = "storage",
@@ -228,8 +228,7 @@ const struct command vm_commands[] = {
              {.option = "all", .level = ACCESS_OPERATE,
               .help = "start all stopped VMs"},
              {.key = "confirm_images", .type = ARG_FLAG}, /* start even if the disks may be outdated */
-             {.key = "requested_at", .type = ARG_NUMBER,
-              .level = ACCESS_OPERATE}, /* journal index before a command's first start */
+             {.key = "requested_at", .type = ARG_NUMBER}, /* journal index before a command's first start */
              {.option = "node", .value = "NODE", .type = ARG_NODE, .key = "node", .level = ACCESS_OPERATE,
               .help = "start on this node (default: chosen by the cluster)"},
              {.option = "use-spare", .key = "use_spare",
@@ -295,7 +294,7 @@ const struct command vm_commands[] = {
               .help = "move a VM that no cluster manages from this libvirt host; needs --to-host or --pool"},
              {.option = "to-host", .value = "URI", .type = ARG_TEXT, .key = "to_host",
               .help = "move the VM to a libvirt host outside the cluster: qemu+ssh://HOST/system"},
-             {.option = "to-site", .value = "SITE", .type = ARG_SITE,
+             {.option = "to-site", .value = "SITE", .type = ARG_SITE, .root = true,
               .help = "move the VM to another cluster without rebooting it"},
              {.option = "network", .value = "OLD=NEW,…", .type = ARG_PAIRS, .many = true, .key = "networks",
               .help = "with --to-host or --to-site: map this cluster's networks or bridges (OLD) to the "
@@ -305,7 +304,7 @@ const struct command vm_commands[] = {
              {.option = "live", .level = ACCESS_OPERATE,
               .help = "use only live migration; fail if it is not possible"},
              {.option = "method", .value = "METHOD", .type = ARG_WORD, .key = "method",
-              .choices = "auto|single|parallel|compressed|rdma", .level = ACCESS_OPERATE,
+              .choices = "auto|single|parallel|compressed|rdma",
               .help = "how a live migration transfers the VM's memory (default: cluster option "
                       "migration_method)"},
              {.option = "quick", .level = ACCESS_OPERATE,
@@ -361,7 +360,7 @@ const struct command vm_commands[] = {
              {.word = "NAME", .type = ARG_TEXT, .key = "name", .needed = ALWAYS},
              {.option = "dry-run", .help = "only show which images would lose the snapshot"},
              {.key = "confirm_images", .type = ARG_FLAG}}},
-    {.name = "vm disk add",
+    {.name = "vm disk add", .root = true,
      .summary = "create an empty disk and attach it to a VM",
      .details = "SIZE is a size such as 50G. A running VM gets a virtio or SCSI disk immediately, and a SATA "
                 "disk at its next cold start.",
@@ -445,10 +444,11 @@ const struct command vm_commands[] = {
              {.option = "keep", .value = "N", .type = ARG_NUMBER, .key = "keep",
               .help = "number of recovery points to keep, up to 255 (default: backup_keep in backup_to; "
                       "elsewhere the same as the previous backup, or 7 in a new directory)"},
-             {.option = "cancel", .key = "cancel", .help = "cancel a backup that was requested with --no-wait"},
+             {.option = "cancel", .key = "cancel", .level = ACCESS_OPERATE,
+              .help = "cancel a backup that was requested with --no-wait"},
              {.option = "dry-run", .level = ACCESS_OPERATE,
               .help = "only show the node and the directory"}}},
-    {.name = "vm restore",
+    {.name = "vm restore", .root = true,
      .summary = "restore a VM from a backup",
      .details = "The disks are restored to a volume as new files, and the VM is added to the cluster but not "
                 "started. Existing files and VMs are never overwritten. If the VM still exists, use --name "

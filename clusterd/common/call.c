@@ -31,7 +31,7 @@ static int report_unreachable(struct err *err, int error)
         (void)err_set(err, RC_DENIED, "permission denied by clusterd");
         err_hint(
             err,
-            "run the command as root (with sudo); members of the group '%s' may use the read-only commands",
+            "use sudo, or ask an administrator for a role; members of the group '%s' have the level view",
             IPC_LOOKERS);
         return RC_DENIED;
     }

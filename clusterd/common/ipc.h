@@ -9,7 +9,7 @@
 #define CLUSTERD_COMMON_IPC_H
 
 #define IPC_NAME        "clusterd"    /* libqb service, QB_IPC_SOCKET */
-#define IPC_LOOKERS     "clusterd"    /* the group whose members may look, and change nothing */
+#define IPC_LOOKERS     "clusterd"    /* the group whose members have the level view */
 #define IPC_VERSION     1             /* "v" of a request */
 #define IPC_MESSAGE_MAX (1024 * 1024) /* bytes of a request, header included */
 #define IPC_PIECE_MAX   (64 * 1024)   /* bytes of a piece, header included */

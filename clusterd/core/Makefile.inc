@@ -142,6 +142,8 @@ libcore_a_SOURCES = \
 	clusterd/core/state_account.c \
 	clusterd/core/state_edit.c clusterd/core/state_edit.h \
 	clusterd/core/state_find.c \
+	clusterd/core/role.c \
+	clusterd/core/role.h \
 	clusterd/core/state_key.c \
 	clusterd/core/state_query.c \
 	clusterd/core/storage_move/apply.c \

@@ -259,7 +259,9 @@
     /* subject, text = error; kv state, dir, and the new recovery point; id = request or, if overdue,        \
      * done_ms                                                                                               \
      */                                                                                                      \
-    X(EV_CMD_BACKUP_REPORT, "backup-report", 'C', 8)
+    X(EV_CMD_BACKUP_REPORT, "backup-report", 'C', 8)                                                         \
+    X(EV_CMD_ROLE_ADD, "role-add", 'C', 8)       /* subject; kv group level vms; flag force: replace it */   \
+    X(EV_CMD_ROLE_REMOVE, "role-remove", 'C', 8) /* subject */
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"

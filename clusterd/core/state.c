@@ -134,12 +134,16 @@ void state_free(struct state *s)
     for (unsigned i = 0; i < s->networks; i++) {
         free(s->network[i]);
     }
+    for (unsigned i = 0; i < s->roles; i++) {
+        free(s->role[i]);
+    }
     processors_free(s);
     images_free_removed_vm_records(s);
     free(s->alert);
     free(s->notice);
     free(s->site);
     free(s->network);
+    free(s->role);
     free(s->vm);
     free(s->by_uuid);
     free(s->volume);

@@ -421,6 +421,7 @@ struct vm_images {
 /* The last `vm backup` that was requested through the cluster, and its result. */
 struct backup_request {
     uint64_t id; /* index of the command */
+    char by[NAME_SIZE];
     char to[PATH_SIZE];
     uint32_t keep; /* 0: as many recovery points as before */
     bool finished;
@@ -980,6 +981,8 @@ struct state {
     char revoked[16384]; /* serial numbers of certificates that all hosts refuse (certificate.h); level 6 */
     struct network **network; /* level 6 */
     unsigned networks;
+    struct role **role; /* role.h; level 8 */
+    unsigned roles;
     struct removed_vm removed[REMOVED_KEPT]; /* the oldest first; level 7 */
     unsigned removeds;
     /* Derived; neither written nor part of the digest. */

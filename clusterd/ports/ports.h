@@ -22,6 +22,9 @@ struct message_port {
     uint32_t (*ring_ms)(void *ctx);
 };
 
+/* How the `why` of a command's row begins. "USER@NODE" follows. */
+#define HISTORY_REQUESTED_BY "requested by "
+
 /* One row of the audit trail. */
 struct history_row {
     int64_t time_ms;

@@ -1,9 +1,12 @@
 # The request handlers, which translate between the clients' JSON and the shell.
 noinst_LIBRARIES += libservice.a
 libservice_a_SOURCES = \
+	clusterd/service/access.c clusterd/service/access.h clusterd/service/access_vms.c \
 	clusterd/service/address.c clusterd/service/address.h \
+	clusterd/service/directory.c clusterd/service/directory.h \
 	clusterd/service/handler.c clusterd/service/handler.h \
 	clusterd/service/handlers.c \
+	clusterd/service/identity.c clusterd/service/identity.h \
 	clusterd/service/ipc.c clusterd/service/ipc.h \
 	clusterd/service/keep_times.c \
 	clusterd/service/login.c clusterd/service/login.h \
@@ -26,6 +29,7 @@ libservice_a_SOURCES = \
 	clusterd/service/serve_node.c \
 	clusterd/service/serve_ops.c \
 	clusterd/service/serve_plan.c \
+	clusterd/service/serve_role.c \
 	clusterd/service/serve_rule.c \
 	clusterd/service/serve_site.c \
 	clusterd/service/serve_storage.c \

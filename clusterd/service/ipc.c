@@ -3,7 +3,6 @@
 #include "adapters/log.h"
 #include "common/ipc.h"
 #include "common/rc.h"
-#include "service/login.h"
 
 #include <errno.h>
 #include <glib-unix.h>
@@ -14,9 +13,11 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#define IPC_CLIENTS_MAX  64
-#define IPC_NON_ROOT_MAX 16 /* sockets of non-root users, including those not yet authenticated */
-#define IPC_PENDING_MAX  16 /* unanswered requests per client; a read-only client is limited to 1 */
+#define IPC_ROOT_MAX 64 /* clients */
+/* Sockets of other users, including those without a handshake. Users who are not admitted count as one. */
+#define IPC_USER_MAX     16
+#define IPC_ADMITTED_MAX 128
+#define IPC_PENDING_MAX  16 /* unanswered requests per client of root; other clients are limited to 1 */
 #define IPC_RETRY_MS     2
 #define IPC_RETRIES_MAX  15000 /* send retries before a client that does not read is disconnected */
 
@@ -25,9 +26,7 @@ struct client {
     qb_ipcs_connection_t *c;
     int setup;     /* the socket that shows whether the client is still connected */
     bool answered; /* at least one response was sent */
-    bool looks;    /* not root, so read-only */
-    uid_t uid;
-    char user[LOGIN_SIZE];
+    struct ipc_peer peer;
     unsigned flight;
     GQueue out; /* of GBytes: response fragments waiting to be sent */
     guint retry;
@@ -35,15 +34,17 @@ struct client {
     guint drop; /* ID of the GLib idle callback that will disconnect the client, or 0 */
 };
 
+#define STRANGER ((uid_t)-1) /* any user who is not admitted */
+
 struct ipc {
     struct ipc_config c;
     qb_ipcs_service_t *service;
     GHashTable *polls;   /* descriptor -> struct poll_fd */
     int polled;          /* the descriptor that libqb most recently asked to watch */
     int ready;           /* the descriptor that libqb is dispatching */
-    bool looks;          /* the most recently accepted client is read-only */
+    GHashTable *owners;  /* descriptor of a user other than root -> that user's ID, or STRANGER */
     GHashTable *pending; /* request -> struct client */
-    unsigned clients;
+    unsigned root_clients;
     uint64_t requests;
 };
 
@@ -65,51 +66,72 @@ static gboolean dispatch_ready_fd(gint fd, GIOCondition cond, gpointer data)
     return p->fn(fd, (int32_t)cond, p->data) == 0 ? G_SOURCE_CONTINUE : G_SOURCE_REMOVE;
 }
 
-/* Returns the peer's credentials; pid is 0 if the socket has no peer. */
+/* Returns the peer's credentials. The uid is STRANGER if the socket has no peer. */
 static struct ucred get_peer_credentials(int fd)
 {
-    struct ucred peer = {.pid = 0};
+    struct ucred peer = {.uid = STRANGER, .gid = (gid_t)-1};
     socklen_t len = sizeof peer;
 
     (void)getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len);
     return peer;
 }
 
-static bool is_non_root_peer(int fd)
+/* The caller frees the result's `group`. */
+static struct ipc_peer read_peer(int fd)
 {
-    const struct ucred peer = get_peer_credentials(fd);
+    const struct ucred credentials = get_peer_credentials(fd);
+    struct ipc_peer peer = {.uid = credentials.uid, .groups = 1};
+    socklen_t len = 0;
 
-    return peer.pid > 0 && peer.uid != 0;
+    (void)getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, NULL, &len); /* fails, but reports the size needed */
+    peer.group = g_malloc0(sizeof *peer.group + len);
+    peer.group[0] = credentials.gid;
+    if (len > 0 && getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, peer.group + 1, &len) == 0) {
+        peer.groups += len / sizeof *peer.group;
+    }
+    return peer;
+}
+
+static int admit_peer(int fd)
+{
+    struct ipc_peer peer = read_peer(fd);
+    int rc = the_ipc->c.admit(the_ipc->c.ctx, &peer);
+
+    g_free(peer.group);
+    return rc;
 }
 
 /* Limits the sockets of non-root users. libqb waits indefinitely for a client's handshake before it calls
- * on_connection_accept(). Unauthorized users could otherwise exhaust the daemon's descriptors, so that no
- * agent could start. */
-static bool exceeds_non_root_socket_limit(int fd)
+ * on_connection_accept(). A user could otherwise lock out the others, or exhaust the daemon's descriptors so
+ * that no agent could start. */
+static bool reserve_socket(int fd)
 {
-    unsigned strangers = 0;
+    const struct ucred peer = get_peer_credentials(fd);
+    unsigned own = 0, admitted = 0;
     GHashTableIter i;
     gpointer other;
+    uid_t owner;
 
-    if (is_non_root_peer(fd)) {
-        g_hash_table_iter_init(&i, the_ipc->polls);
-        while (g_hash_table_iter_next(&i, &other, NULL)) {
-            strangers += is_non_root_peer(GPOINTER_TO_INT(other));
-        }
+    if (peer.uid == 0 || peer.uid == STRANGER) {
+        return true;
     }
-    return strangers >= IPC_NON_ROOT_MAX;
+    owner = admit_peer(fd) == 0 ? peer.uid : STRANGER;
+    g_hash_table_iter_init(&i, the_ipc->owners);
+    while (g_hash_table_iter_next(&i, NULL, &other)) {
+        own += GPOINTER_TO_UINT(other) == owner;
+        admitted += GPOINTER_TO_UINT(other) != STRANGER;
+    }
+    if (own >= IPC_USER_MAX || (owner != STRANGER && admitted >= IPC_ADMITTED_MAX)) {
+        return false;
+    }
+    (void)g_hash_table_insert(the_ipc->owners, GINT_TO_POINTER(fd), GUINT_TO_POINTER(owner));
+    return true;
 }
 
-static int32_t add_fd_watch(enum qb_loop_priority priority, int32_t fd, int32_t events, void *data,
-                            qb_ipcs_dispatch_fn_t fn)
+static void watch_fd(int32_t fd, int32_t events, void *data, qb_ipcs_dispatch_fn_t fn)
 {
-    struct poll_fd *p;
+    struct poll_fd *p = g_new0(struct poll_fd, 1);
 
-    (void)priority;
-    if (exceeds_non_root_socket_limit(fd)) {
-        return -EAGAIN;
-    }
-    p = g_new0(struct poll_fd, 1);
     p->fn = fn;
     p->data = data;
     /* The GLib source owns p, because the table entry might be removed while the callback runs. */
@@ -117,10 +139,9 @@ static int32_t add_fd_watch(enum qb_loop_priority priority, int32_t fd, int32_t 
         g_unix_fd_add_full(G_PRIORITY_DEFAULT, fd, (GIOCondition)events, dispatch_ready_fd, p, g_free);
     (void)g_hash_table_insert(the_ipc->polls, GINT_TO_POINTER(fd), GUINT_TO_POINTER(p->source));
     the_ipc->polled = fd;
-    return 0;
 }
 
-static int32_t remove_fd_watch(int32_t fd)
+static void unwatch_fd(int32_t fd)
 {
     guint source = GPOINTER_TO_UINT(g_hash_table_lookup(the_ipc->polls, GINT_TO_POINTER(fd)));
     GSource *s = source ? g_main_context_find_source_by_id(NULL, source) : NULL;
@@ -129,14 +150,33 @@ static int32_t remove_fd_watch(int32_t fd)
     if (s) {
         g_source_destroy(s);
     }
+}
+
+static int32_t add_fd_watch(enum qb_loop_priority priority, int32_t fd, int32_t events, void *data,
+                            qb_ipcs_dispatch_fn_t fn)
+{
+    (void)priority;
+    if (!reserve_socket(fd)) {
+        return -EAGAIN;
+    }
+    watch_fd(fd, events, data, fn);
+    return 0;
+}
+
+static int32_t remove_fd_watch(int32_t fd)
+{
+    unwatch_fd(fd);
+    (void)g_hash_table_remove(the_ipc->owners, GINT_TO_POINTER(fd));
     return 0;
 }
 
 static int32_t modify_fd_watch(enum qb_loop_priority priority, int32_t fd, int32_t events, void *data,
                                qb_ipcs_dispatch_fn_t fn)
 {
-    (void)remove_fd_watch(fd);
-    return add_fd_watch(priority, fd, events, data, fn);
+    (void)priority;
+    unwatch_fd(fd);
+    watch_fd(fd, events, data, fn);
+    return 0;
 }
 
 struct job {
@@ -165,35 +205,21 @@ static int32_t queue_libqb_idle_job(enum qb_loop_priority priority, void *data, 
 
 /* ---- clients ---- */
 
-/* Checks the groups that the kernel recorded when the client connected. The client cannot forge them, and
- * no user database lookup can block the daemon. */
-static bool peer_is_in_group(int fd, gid_t peer_primary_gid, gid_t required_gid)
-{
-    socklen_t len = 0;
-    gid_t *groups;
-    bool found = peer_primary_gid == required_gid;
-
-    (void)getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, NULL, &len); /* fails, but reports the size needed */
-    groups = g_malloc0(len);
-    if (len > 0 && getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, &len) == 0) {
-        for (size_t i = 0; i < len / sizeof *groups && !found; i++) {
-            found = groups[i] == required_gid;
-        }
-    }
-    g_free(groups);
-    return found;
-}
-
 /* libqb calls this after the client's handshake on its first socket. */
 static int32_t on_connection_accept(qb_ipcs_connection_t *c, uid_t uid, gid_t gid)
 {
-    (void)c;
-    the_ipc->looks = uid != 0;
-    if (uid != 0 && (the_ipc->c.lookers == 0 || !peer_is_in_group(the_ipc->ready, gid, the_ipc->c.lookers))) {
-        log_notice("refused a client connection from unauthorized user ID %u", (unsigned)uid);
-        return -EACCES;
+    int rc;
+
+    (void)c, (void)gid;
+    uid = get_peer_credentials(the_ipc->ready).uid; /* as for requests; libqb passes the real user ID */
+    if (uid == 0) {
+        return the_ipc->root_clients < IPC_ROOT_MAX ? 0 : -EAGAIN;
     }
-    return the_ipc->clients < IPC_CLIENTS_MAX ? 0 : -EAGAIN;
+    rc = admit_peer(the_ipc->ready);
+    if (rc == -EACCES) {
+        log_notice("refused a client connection from unauthorized user ID %u", (unsigned)uid);
+    }
+    return rc;
 }
 
 static void on_connection_created(qb_ipcs_connection_t *c)
@@ -203,13 +229,12 @@ static void on_connection_created(qb_ipcs_connection_t *c)
     cl->ipc = the_ipc;
     cl->c = c;
     cl->setup = the_ipc->polled; /* the client's setup socket is the last one that libqb 2 asked to watch */
-    cl->looks = the_ipc->looks;  /* set by the preceding on_connection_accept() */
-    cl->uid = get_peer_credentials(cl->setup).uid;
-    if (!cl->looks) {
-        login_get_process_user_name(get_peer_credentials(cl->setup).pid, cl->user);
+    cl->peer = read_peer(cl->setup);
+    if (cl->peer.uid == 0) {
+        login_get_process_user_name(get_peer_credentials(cl->setup).pid, cl->peer.login);
+        cl->ipc->root_clients++;
     }
     g_queue_init(&cl->out);
-    cl->ipc->clients++;
     qb_ipcs_context_set(c, cl);
 }
 
@@ -232,7 +257,8 @@ static int32_t on_connection_closed(qb_ipcs_connection_t *c)
             (void)g_source_remove(cl->drop);
         }
         g_queue_clear_full(&cl->out, (GDestroyNotify)g_bytes_unref);
-        cl->ipc->clients--;
+        cl->ipc->root_clients -= cl->peer.uid == 0;
+        g_free(cl->peer.group);
         g_free(cl);
         qb_ipcs_context_set(c, NULL);
     }
@@ -359,20 +385,6 @@ void ipc_answer(struct ipc *ipc, uint64_t request, const char *text)
 
 /* ---- requests ---- */
 
-const char *ipc_user(const struct ipc *ipc, uint64_t request)
-{
-    const struct client *cl = g_hash_table_lookup(ipc->pending, &request);
-
-    return cl != NULL ? cl->user : "";
-}
-
-uid_t ipc_uid(const struct ipc *ipc, uint64_t request)
-{
-    const struct client *cl = g_hash_table_lookup(ipc->pending, &request);
-
-    return cl != NULL ? cl->uid : (uid_t)-1;
-}
-
 static int32_t on_client_request(qb_ipcs_connection_t *c, void *data, size_t size)
 {
     struct client *cl = qb_ipcs_context_get(c);
@@ -384,7 +396,7 @@ static int32_t on_client_request(qb_ipcs_connection_t *c, void *data, size_t siz
         return 0;
     }
     if (size < sizeof *head || head->id != IPC_REQUEST_ID || head->size < (int32_t)sizeof *head ||
-        (size_t)head->size > size || cl->flight >= (cl->looks ? 1 : IPC_PENDING_MAX)) {
+        (size_t)head->size > size || cl->flight >= (cl->peer.uid == 0 ? IPC_PENDING_MAX : 1)) {
         log_info("disconnected a client that sent an invalid request or too many requests at a time");
         schedule_disconnect(cl); /* rather than return an error, which would only make libqb retry */
         return 0;
@@ -393,7 +405,7 @@ static int32_t on_client_request(qb_ipcs_connection_t *c, void *data, size_t siz
     *request = id = ++ipc->requests;
     (void)g_hash_table_insert(ipc->pending, request, cl);
     cl->flight++;
-    ipc->c.handle(ipc->c.ctx, (const char *)(head + 1), (size_t)head->size - sizeof *head, id, cl->looks);
+    ipc->c.handle(ipc->c.ctx, (const char *)(head + 1), (size_t)head->size - sizeof *head, id, &cl->peer);
     return 0;
 }
 
@@ -416,6 +428,7 @@ struct ipc *ipc_new(const struct ipc_config *c, struct err *err)
 
     ipc->c = *c;
     ipc->polls = g_hash_table_new(g_direct_hash, g_direct_equal);
+    ipc->owners = g_hash_table_new(g_direct_hash, g_direct_equal);
     ipc->pending = g_hash_table_new_full(g_int64_hash, g_int64_equal, g_free, NULL);
     the_ipc = ipc;
     ipc->service = qb_ipcs_create(c->name, 0, QB_IPC_SOCKET, &handlers);
@@ -445,6 +458,7 @@ void ipc_free(struct ipc *ipc)
         qb_ipcs_destroy(ipc->service);
     }
     g_hash_table_destroy(ipc->pending);
+    g_hash_table_destroy(ipc->owners);
     g_hash_table_destroy(ipc->polls);
     the_ipc = NULL;
     g_free(ipc);

@@ -25,13 +25,14 @@ static unsigned long login_uid(pid_t pid)
 }
 
 /* Avoids getpwuid(), which could block the main loop while it waits for an LDAP server. */
-static void find_local_user(unsigned long uid, char name[LOGIN_SIZE])
+bool login_find_local_user(uid_t uid, char name[LOGIN_SIZE])
 {
     FILE *f = fopen("/etc/passwd", "re");
     const struct passwd *user;
 
+    (void)snprintf(name, LOGIN_SIZE, "uid-%lu", (unsigned long)uid);
     if (f == NULL) {
-        return;
+        return false;
     }
     do {
         user = fgetpwent(f);
@@ -40,6 +41,7 @@ static void find_local_user(unsigned long uid, char name[LOGIN_SIZE])
         (void)snprintf(name, LOGIN_SIZE, "%s", user->pw_name);
     }
     (void)fclose(f);
+    return user != NULL;
 }
 
 void login_get_process_user_name(pid_t pid, char name[LOGIN_SIZE])
@@ -50,6 +52,12 @@ void login_get_process_user_name(pid_t pid, char name[LOGIN_SIZE])
         (void)snprintf(name, LOGIN_SIZE, "root");
         return;
     }
-    (void)snprintf(name, LOGIN_SIZE, "uid-%lu", uid);
-    find_local_user(uid, name);
+    (void)login_find_local_user((uid_t)uid, name);
+}
+
+void login_get_requester(const char *by, size_t length, char name[LOGIN_SIZE])
+{
+    const char *at = memrchr(by, '@', length);
+
+    (void)snprintf(name, LOGIN_SIZE, "%.*s", at != NULL ? (int)(at - by) : 0, by);
 }

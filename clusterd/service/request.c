@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "common/ipc.h"
+#include "service/access.h"
 #include "service/view_secret.h"
 
 #define DEPTH_MAX 8 /* maximum JSON nesting; valid requests need 4 */
@@ -159,26 +160,6 @@ static const struct handler *find_handler_for_request(struct call *c, struct jso
     return handler;
 }
 
-/* Allows a non-root client only read-only commands, without arguments that reveal secrets. */
-static int check_permission(struct call *c)
-{
-    bool may = c->command->level == ACCESS_VIEW;
-
-    JSON_EACH(c->args, it)
-    {
-        const struct command_arg *a = command_key(c->command, json_object_iter_peek_name(&it));
-
-        may = may && a != NULL && a->level == ACCESS_VIEW;
-    }
-    if (may || !c->ctx->looks) {
-        return 0;
-    }
-    (void)err_set(c->err, RC_DENIED, "only root may do this; members of the group '%s' have read-only access",
-                  IPC_LOOKERS);
-    err_hint(c->err, "run the command again with sudo");
-    return RC_DENIED;
-}
-
 /* Passes the command's event, c->event, to the shell, which takes ownership and proposes it to the
  * journal. */
 static int submit_command_event_to_shell(struct call *c, uint64_t request_id)
@@ -207,8 +188,9 @@ static int dispatch_request(struct call *c, struct json_object *request, uint64_
         return err_set(c->err, RC_USAGE, "'args' of '%s' is not a JSON object", c->command->name);
     }
     c->args = args ? json_object_get(args) : json_object_new_object();
-    rc = check_permission(c);
+    rc = access_check_level(c);
     rc = rc != 0 ? rc : request_check(c);
+    rc = rc != 0 ? rc : access_check_vms(c);
     if (rc != 0) {
         return rc;
     }
@@ -235,7 +217,7 @@ int request_handle(struct request_ctx *ctx, struct json_object *request, uint64_
 
     *answer = NULL;
     view_init(&c.view, ctx->shell);
-    c.view.read_only = ctx->looks;
+    c.view.read_only = !access_allows(&c, ACCESS_ADMIN, NULL);
     event_init(&c.event, EV_NONE);
     rc = dispatch_request(&c, request, request_id, &result);
     event_fini(&c.event);

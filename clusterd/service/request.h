@@ -20,9 +20,10 @@ struct request_ctx {
     const struct store_port *store; /* borrowed; the audit trail */
     const char *volume_dir;         /* borrowed; /var/lib/clusterd/volumes */
     unsigned replica_port;          /* where this cluster's nodes take replicas */
-    char by[NAME_SIZE];             /* who asks; the server sets it before each call ("root@node1") */
-    uid_t uid;                      /* of the client's socket; set likewise */
-    bool looks;                     /* who asks may only look; set likewise */
+    /* The client; the server sets these before each call (identity.h). */
+    char by[NAME_SIZE]; /* "root@node1" */
+    uid_t uid;
+    const char *const *groups;   /* borrowed; unless uid is 0, its groups that grant something, and NULL */
     struct json_object *adapted; /* {request id: what `vm add` has changed}, until its answer; NULL: none */
     /* How libvirt is reached, borrowed: the program that asks it, its URI here, and with %s for a name the
      * other nodes'; NULL: it cannot be. */

@@ -200,7 +200,7 @@ static int handle_backup_plan(struct call *c, struct json_object **result)
         err_hint(c->err, "add --to DIR, or set a directory: clusterctl vm set %s backup_to=DIR", vm->name);
         return RC_USAGE;
     }
-    is_local = is_local_backup(v, vm, to);
+    is_local = c->ctx->uid == 0 && is_local_backup(v, vm, to);
     node = is_local ? v->world.self : vm_replicating_node(v->s, vm);
     *result = answer_wrap("vm", json_object_new_string(vm->name));
     view_put(*result, "node", view_node_name(v, node));

@@ -253,11 +253,11 @@ static struct json_object *describe_selection(const struct selection *s)
 }
 
 /* Tries the command on a copy of the state, and lists the images that it would change. */
-static int handle_disk_change_plan(struct call *c, struct json_object **result)
+static int plan_disk_change(struct call *c, enum disk_action action, struct json_object **result)
 {
     CLEANUP(selection_fini) struct selection s = {.c = c};
     struct plan p;
-    int rc = fill_disk_change(&s, c, disk_action_from_key(arg_text(c, "action")));
+    int rc = fill_disk_change(&s, c, action);
 
     rc = rc != 0 ? rc : plan_init(&p, &c->view, c->err);
     if (rc != 0) {
@@ -267,6 +267,16 @@ static int handle_disk_change_plan(struct call *c, struct json_object **result)
     plan_fini(&p);
     *result = rc == 0 ? describe_selection(&s) : NULL;
     return rc;
+}
+
+static int handle_disk_change_plan(struct call *c, struct json_object **result)
+{
+    return plan_disk_change(c, disk_action_from_key(arg_text(c, "action")), result);
+}
+
+static int handle_snapshot_plan(struct call *c, struct json_object **result)
+{
+    return plan_disk_change(c, SNAPSHOT_ADD, result);
 }
 
 /* Prefers the VM's own node, which has the latest metadata in its cache. Returns 0 if no node can read it. */
@@ -313,6 +323,7 @@ static int handle_snapshot_list(struct call *c, struct json_object **result)
 
 const struct handler disk_handlers[] = {
     {"vm snapshot add", EV_CMD_VM_DISK_CHANGE, handle_snapshot_add},
+    {"vm snapshot plan", EV_NONE, handle_snapshot_plan},
     {"vm snapshot list", EV_NONE, handle_snapshot_list},
     {"vm snapshot revert", EV_CMD_VM_DISK_CHANGE, handle_snapshot_revert},
     {"vm snapshot remove", EV_CMD_VM_DISK_CHANGE, handle_snapshot_remove},

@@ -19,16 +19,20 @@ static int handle_ops_list(struct call *c, struct json_object **result)
     return 0;
 }
 
+int refuse_unknown_operation(struct call *c)
+{
+    (void)err_set(c->err, RC_NOT_FOUND, "operation %" PRIu64 " does not exist", arg_number(c, "op", 0));
+    err_hint(c->err, "only the last %d finished operations are kept; for older ones: clusterctl events",
+             OPS_KEPT);
+    return RC_NOT_FOUND;
+}
+
 static int handle_ops_show(struct call *c, struct json_object **result)
 {
-    uint64_t id = arg_number(c, "op", 0);
-    const struct op *op = state_op(c->view.s, id);
+    const struct op *op = state_op(c->view.s, arg_number(c, "op", 0));
 
     if (op == NULL) {
-        (void)err_set(c->err, RC_NOT_FOUND, "operation %" PRIu64 " does not exist", id);
-        err_hint(c->err, "only the last %d finished operations are kept; for older ones: clusterctl events",
-                 OPS_KEPT);
-        return RC_NOT_FOUND;
+        return refuse_unknown_operation(c);
     }
     *result = view_operation(&c->view, op, true);
     return 0;

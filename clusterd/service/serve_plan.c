@@ -107,8 +107,8 @@ static int handle_node_drain_dry_run(struct call *c, struct json_object **result
     return rc;
 }
 
-/* Returns the encoded state in hexadecimal, for trial.h. It contains secrets, so only root is allowed to
- * request it. */
+/* Returns the encoded state in hexadecimal, for trial.h. It contains secrets, so only admins may request
+ * it. */
 static int handle_state_copy_query(struct call *c, struct json_object **result)
 {
     CLEANUP(buf_fini) struct buf state = BUF_INIT;

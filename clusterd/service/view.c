@@ -1,5 +1,6 @@
 /* view.c - builds the cluster-wide JSON documents: status, votes, options and events. */
 #include "service/address.h"
+#include "service/login.h"
 #include "service/view_impl.h"
 #include "service/view_load.h"
 #include "service/view_network.h"
@@ -161,10 +162,26 @@ struct json_object *view_options(const struct view *v)
     return list;
 }
 
+/* Gets the user from the row's texts, so that rows which older versions wrote have one too. */
+static void find_user_of_event(const struct history_row *row, char user[LOGIN_SIZE])
+{
+    const char *forced = strstr(row->text, " forced quorum;");
+    const size_t prefix = strlen(HISTORY_REQUESTED_BY);
+
+    user[0] = '\0';
+    if (strncmp(row->why, HISTORY_REQUESTED_BY, prefix) == 0) {
+        login_get_requester(row->why + prefix, strcspn(row->why + prefix, ":"), user);
+    } else if (forced != NULL && strcmp(row->kind, event_key(EV_QUORUM_FORCED)) == 0) {
+        login_get_requester(row->text, (size_t)(forced - row->text), user);
+    }
+}
+
 struct json_object *view_event(const struct history_row *row)
 {
     struct json_object *o = json_object_new_object();
+    char user[LOGIN_SIZE];
 
+    find_user_of_event(row, user);
     view_put_time(o, "time", row->time_ms);
     view_put_int(o, "term", row->term);
     view_put_int(o, "index", row->index);
@@ -174,5 +191,6 @@ struct json_object *view_event(const struct history_row *row)
     view_put_id(o, "op", row->op);
     view_put_text(o, "text", row->text);
     view_put_text(o, "why", row->why);
+    view_put_text(o, "user", user);
     return o;
 }

@@ -18,7 +18,7 @@ struct view {
     const char *cluster; /* its name */
     struct world world;
     bool quorate;
-    bool read_only;                /* the client is not root, and sees no secrets */
+    bool read_only;                /* the client is not an admin, and sees no secrets */
     char problem[TEXT_SIZE];       /* why it is not quorate */
     const struct journal *journal; /* may be NULL (tests): no votes are shown then */
     const struct shell *shell;     /* for progress; may be NULL */

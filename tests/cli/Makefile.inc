@@ -11,7 +11,7 @@ tests_cli_check_xml_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS)
 tests_cli_check_xml_LDADD = $(XML_LIBS)
 
 TESTS += tests/cli/scenarios.py tests/cli/inspect tests/cli/issue tests/cli/looker tests/cli/mail tests/cli/man tests/cli/network
-EXTRA_DIST += tests/cli/inspect tests/cli/issue tests/cli/looker tests/cli/looker.txt tests/cli/mail tests/cli/man tests/cli/network tests/cli/scenarios.py tests/cli/scenarios tests/cli/domains tests/cli/mkdomain tests/cli/merge
+EXTRA_DIST += tests/cli/inspect tests/cli/issue tests/cli/looker tests/cli/looker.txt tests/cli/roles.txt tests/cli/mail tests/cli/man tests/cli/network tests/cli/scenarios.py tests/cli/scenarios tests/cli/domains tests/cli/mkdomain tests/cli/merge
 TESTS += tests/cli/quoted
 EXTRA_DIST += tests/cli/quoted tests/cli/command_help.py
 
@@ -39,6 +39,11 @@ tests_cli_test_command_SOURCES = tests/cli/test_command.c tests/cli/shell_double
 tests_cli_test_command_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
 tests_cli_test_command_LDADD = libservice.a libjson.a libcommands.a libdomain.a libadapters.a libjournal.a libcore.a libcommon.a \
 	$(CMOCKA_LIBS) $(JSON_LIBS) $(XML_LIBS)
+
+check_PROGRAMS += tests/cli/test_access
+tests_cli_test_access_SOURCES = tests/cli/test_access.c tests/cli/shell_double.c tests/cli/shell_double.h
+tests_cli_test_access_CFLAGS = $(tests_cli_test_command_CFLAGS)
+tests_cli_test_access_LDADD = $(tests_cli_test_command_LDADD)
 
 check_PROGRAMS += tests/cli/test_table
 tests_cli_test_table_SOURCES = tests/cli/test_table.c tests/cli/shell_double.c tests/cli/shell_double.h

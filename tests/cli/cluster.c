@@ -8,13 +8,13 @@
  * cluster_orders.c drive it.
  */
 #include <glib.h>
-#include <grp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "service/request.h"
+#include "service/identity.h"
 #include "service/ipc.h"
 #include "common/ipc.h"
 #include "common/json_access.h"
@@ -23,6 +23,7 @@
 
 GHashTable *guests;
 const char *dir;
+static struct identity *identity;
 static struct ipc *ipc;
 static struct request_ctx ctx;
 static char vm_agent[4096]; /* what a transcript puts there */
@@ -47,14 +48,21 @@ void told(void *self, uint64_t request, const char *text)
     ipc_answer(ipc, request, text);
 }
 
-static void handle(void *unused, const char *data, size_t len, uint64_t request, bool looks)
+static int admit(void *unused, const struct ipc_peer *peer)
 {
+    (void)unused;
+    return identity_admit(identity, ctx.shell, peer);
+}
+
+static void handle(void *unused, const char *data, size_t len, uint64_t request, const struct ipc_peer *peer)
+{
+    struct ipc_peer client = *peer;
     struct err err = ERR_INIT;
     struct json_object *o = request_parse(data, len, &err), *reply = NULL;
 
     (void)unused;
-    ctx.looks = looks;
-    ctx.uid = ipc_uid(ipc, request);
+    (void)g_strlcpy(client.login, "root", sizeof client.login); /* whoever runs the tests */
+    identity_fill_context(identity, &client, "node1", &ctx);
     if (script.dies) {
         _exit(0);
     }
@@ -113,9 +121,7 @@ static gboolean flush_stores(gpointer unused)
 
 int main(int argc, char **argv)
 {
-    const struct group *lookers = getgrnam(IPC_LOOKERS);
-    const struct ipc_config config = {
-        .name = IPC_NAME, .lookers = lookers ? lookers->gr_gid : 0, .handle = handle};
+    const struct ipc_config config = {.name = IPC_NAME, .admit = admit, .handle = handle};
     struct err err = ERR_INIT;
     GMainLoop *loop;
     GIOChannel *in;
@@ -135,10 +141,10 @@ int main(int argc, char **argv)
     ctx = (struct request_ctx){.shell = hosts[1].sh,
                                .store = &hosts[1].port,
                                .volume_dir = "/var/lib/clusterd/volumes",
-                               .by = "root@node1",
                                .vm_agent = vm_agent,
                                .hypervisor = "test:///",
                                .migration_uri = "test://%s/"};
+    identity = identity_new();
     ipc = ipc_new(&config, &err);
     if (ipc == NULL) {
         (void)fprintf(stderr, "%s\n", err.msg);
@@ -152,6 +158,7 @@ int main(int argc, char **argv)
     g_main_loop_run(loop);
     g_io_channel_unref(in);
     ipc_free(ipc);
+    identity_free(identity);
     for (int i = 1; i <= HOSTS_MAX; i++) {
         shell_free(hosts[i].sh);
         store_free(hosts[i].store);

@@ -9,6 +9,7 @@
 #include "cli/cli.h"
 #include "common/json.h"
 #include "core/codec/codec.h"
+#include "core/role.h"
 #include "service/handler.h"
 #include "service/view_impl.h"
 #include "tests/cli/shell_double.h"
@@ -82,6 +83,9 @@ static void check_row(const struct command *m, const char *group)
             (a->help == NULL || a->word != NULL || (a->value == NULL) != (a->type == ARG_FLAG))) {
             fail_msg("--%s of '%s' lacks its help, or the name or type of its value", name, m->name);
         }
+        if (a->root && a->option == NULL) {
+            fail_msg("'%s' of '%s': only an option can require root", name, m->name);
+        }
         if ((a->type == ARG_WORD) != (a->choices != NULL)) {
             fail_msg("'%s' of '%s': choices belong to words", name, m->name);
         }
@@ -150,9 +154,9 @@ static void check_field(const struct object_type *type, const struct field *f)
 
 static void fields_are_complete(void **unused)
 {
-    static const struct object_type *const types[] = {&network_type, &volume_type, &fence_type,
-                                                      &alert_type,   &rule_type,   &site_type,
-                                                      &node_type,    &vm_type,     &replica_type};
+    static const struct object_type *const types[] = {&network_type, &volume_type, &fence_type, &alert_type,
+                                                      &rule_type,    &site_type,   &node_type,  &vm_type,
+                                                      &replica_type, &role_type};
 
     (void)unused;
     for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {

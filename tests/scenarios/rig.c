@@ -245,7 +245,7 @@ static void event_word(const struct rig *r, struct event *e, char *word)
         e->index = strcmp(value, "loss") == 0  ? r->s->node[e->to].loss
                    : strcmp(value, "now") == 0 ? r->index
                                                : number(value);
-    } else if (strcmp(word, "num") == 0 || strcmp(word, "level") == 0) {
+    } else if (strcmp(word, "num") == 0 || (strcmp(word, "level") == 0 && e->kind != EV_CMD_ROLE_ADD)) {
         e->num = number(value);
     } else if (strcmp(word, "job") == 0) {
         e->num = job_named(value);

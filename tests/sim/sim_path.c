@@ -16,7 +16,7 @@ static struct {
     uint64_t poll_at;
 } run;
 
-struct host *path_host(enum role role)
+struct host *path_host(enum path_role role)
 {
     return run.host[role];
 }
@@ -138,7 +138,7 @@ bool path_is_over(const struct path *p)
 
 /* ---- commands ---- */
 
-static uint32_t node(enum role role)
+static uint32_t node(enum path_role role)
 {
     return (uint32_t)run.host[role]->id + 1;
 }

@@ -4,7 +4,7 @@
 
 #include "sim.h"
 
-enum role { ROLE_SOURCE, ROLE_TARGET, ROLE_THIRD, ROLES };
+enum path_role { ROLE_SOURCE, ROLE_TARGET, ROLE_THIRD, ROLES };
 
 enum path_flag {
     PATH_EXCLUSIVE = 1 << 0, /* the VMs are on an exclusive volume */
@@ -27,7 +27,7 @@ struct path {
 
 struct step_fault {
     const char *name;
-    enum role role;
+    enum path_role role;
     void (*inject)(struct host *h, uint64_t us);
     uint64_t us;              /* how long it lasts */
     bool (*applies)(void);    /* NULL: always */
@@ -39,7 +39,7 @@ struct step_fault {
 extern const struct path paths[];
 /* Sets up a cluster of three nodes, and begins the path. The seed chooses which role the coordinator has. */
 void path_begin(const struct path *p);
-struct host *path_host(enum role role);
+struct host *path_host(enum path_role role);
 struct host *path_coordinator(void); /* when the path began */
 /* Handles the next item. Returns true five times a second, when it is time to check the state. */
 bool path_advance(void);

@@ -187,8 +187,8 @@ static unsigned print_missing(const struct record *r)
     FAULTS(X)
 #undef X
     for (int k = EV_OPEN; k < EV_COUNT; k++) {
-        /* The counts come from the audit trail, which omits EV_NODE_POLICY. */
-        if (r->applied[k] == 0 && k != EV_NODE_POLICY) {
+        /* The counts come from the audit trail, which omits EV_NODE_POLICY. No decision reads roles. */
+        if (r->applied[k] == 0 && k != EV_NODE_POLICY && k != EV_CMD_ROLE_ADD && k != EV_CMD_ROLE_REMOVE) {
             printf("never reached: %s\n", event_key((enum event_kind)k));
             missing++;
         }

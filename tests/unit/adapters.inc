@@ -35,6 +35,11 @@ check_PROGRAMS += tests/unit/test_ipc
 tests_unit_test_ipc_SOURCES = tests/unit/test_ipc.c
 tests_unit_test_ipc_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(GLIB_CFLAGS) $(QB_CFLAGS)
 tests_unit_test_ipc_LDADD = libservice.a libjson.a libadapters.a libcommon.a $(CMOCKA_LIBS) $(GLIB_LIBS) $(QB_LIBS) $(JSON_LIBS)
+check_PROGRAMS += tests/unit/test_directory
+tests_unit_test_directory_SOURCES = tests/unit/test_directory.c
+tests_unit_test_directory_LDFLAGS = -Wl,--wrap=getgrnam_r,--wrap=getpwuid_r
+tests_unit_test_directory_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(GLIB_CFLAGS)
+tests_unit_test_directory_LDADD = libservice.a $(CMOCKA_LIBS) $(GLIB_LIBS)
 check_PROGRAMS += tests/unit/test_members
 tests_unit_test_members_SOURCES = tests/unit/test_members.c
 tests_unit_test_members_LDFLAGS = -Wl,--wrap=votequorum_initialize,--wrap=votequorum_getinfo \

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/rc.h"
+#include "core/role.h"
 #include "core/alert/alert.h"
 #include "core/storage_move/copy.h"
 #include "core/core.h"
@@ -508,11 +509,12 @@ static void the_digest_covers_every_field(void **unused)
          END(struct vm, lacks_what), END(struct vm, tied), TAIL(struct vm, tied));
     vm->backup.request = calloc(1, sizeof *vm->backup.request);
     FILL(vm->backup.error), FILL(vm->backup.request->to), FILL(vm->backup.request->error);
-    FILL(vm->backup.request->folder);
+    FILL(vm->backup.request->folder), FILL(vm->backup.request->by);
     FLIP(s, &vm->backup, struct vm_backup, END(struct vm_backup, error), TAIL(struct vm_backup, error));
-    FLIP(s, vm->backup.request, struct backup_request, END(struct backup_request, to),
-         END(struct backup_request, error), END(struct backup_request, folder),
-         GAP(struct backup_request, folder, time_ms), TAIL(struct backup_request, copied));
+    FLIP(s, vm->backup.request, struct backup_request, END(struct backup_request, by),
+         END(struct backup_request, to), END(struct backup_request, error),
+         END(struct backup_request, folder), GAP(struct backup_request, folder, time_ms),
+         TAIL(struct backup_request, copied));
     FILL(vm->next->left);
     FLIP(s, vm->next, struct vm_next, FIELD(struct vm_next, xml), GAP(struct vm_next, cpus, based_on),
          END(struct vm_next, left), TAIL(struct vm_next, after));
@@ -609,6 +611,26 @@ static void alerts_survive_in_a_snapshot(void **unused)
     assert_string_equal(back->notice[0]->text, "node 'node3' is lost");
     n->text[0] = 'N';
     assert_true(hash_eq(state_digest(s), state_digest(back)));
+    state_free(back);
+    state_free(s);
+    buf_fini(&b);
+}
+
+static void roles_survive_in_a_snapshot(void **unused)
+{
+    struct state *s = cluster(), *back;
+    struct role *r = calloc(1, sizeof *r);
+    struct buf b = BUF_INIT;
+
+    (void)unused;
+    s->level = FEATURE_LEVEL;
+    FILL(r->name), FILL(r->group), FILL(r->vms);
+    assert_int_equal(state_add_role(s, r), 0);
+    FLIP(s, r, struct role, END(struct role, name), END(struct role, group), END(struct role, vms));
+    state_encode(s, &b);
+    back = state_decode(b.data, b.len, NULL);
+    assert_non_null(back);
+    assert_memory_equal(state_role(back, r->name), r, sizeof *r);
     state_free(back);
     state_free(s);
     buf_fini(&b);
@@ -1126,6 +1148,7 @@ int main(void)
         cmocka_unit_test(a_key_of_name_size_bytes_is_refused),
         cmocka_unit_test(the_digest_covers_every_field),
         cmocka_unit_test(alerts_survive_in_a_snapshot),
+        cmocka_unit_test(roles_survive_in_a_snapshot),
         cmocka_unit_test(notices_are_bounded),
         cmocka_unit_test(copies_have_new_names),
         cmocka_unit_test(what_is_refused_by_level_and_pause),

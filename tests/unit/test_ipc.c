@@ -45,7 +45,7 @@ static gboolean answer_later(gpointer data)
     return G_SOURCE_REMOVE;
 }
 
-static void on_request(void *ctx, const char *data, size_t len, uint64_t request, bool looks)
+static void on_request(void *ctx, const char *data, size_t len, uint64_t request, const struct ipc_peer *peer)
 {
     bool longer = len > 5 && memcmp(data, "long ", 5) == 0;
     size_t n = longer ? (size_t)strtoul(data + 5, NULL, 10) : len;
@@ -54,11 +54,11 @@ static void on_request(void *ctx, const char *data, size_t len, uint64_t request
     (void)ctx;
     handled++;
     if (len == 3 && memcmp(data, "who", 3) == 0) {
-        ipc_answer(ipc, request, looks ? "looks" : "root");
+        ipc_answer(ipc, request, peer->uid != 0 ? "looks" : "root");
         return;
     }
     if (len == 4 && memcmp(data, "user", 4) == 0) {
-        ipc_answer(ipc, request, ipc_user(ipc, request));
+        ipc_answer(ipc, request, peer->login);
         return;
     }
     if (len == 5 && memcmp(data, "later", 5) == 0) {
@@ -78,9 +78,20 @@ static void on_request(void *ctx, const char *data, size_t len, uint64_t request
     free(answer);
 }
 
+static int admit(void *ctx, const struct ipc_peer *peer)
+{
+    (void)ctx;
+    for (size_t i = 0; i < peer->groups; i++) {
+        if (peer->group[i] == LOOKERS) {
+            return 0;
+        }
+    }
+    return -EACCES;
+}
+
 static int setup(void **state)
 {
-    struct ipc_config c = {.name = name, .lookers = LOOKERS, .handle = on_request};
+    struct ipc_config c = {.name = name, .admit = admit, .handle = on_request};
     struct err err = ERR_INIT;
 
     (void)state;
@@ -335,6 +346,49 @@ static int strangers_keep_silent(void)
     return refused >= 20 && refused < 40 ? 0 : 3;
 }
 
+static bool become(uid_t uid, gid_t gid)
+{
+    return seteuid(0) == 0 && setgroups(0, NULL) == 0 && setgid(gid) == 0 && setresuid(uid, uid, 0) == 0;
+}
+
+/* Opens sockets without a handshake, and leaves them open. */
+static bool holds_sockets(uid_t uid, gid_t gid, int n)
+{
+    struct sockaddr_un sa = {.sun_family = AF_UNIX};
+    bool good = become(uid, gid);
+
+    (void)snprintf(sa.sun_path + 1, sizeof sa.sun_path - 1, "%s", name);
+    for (int i = 0; i < n && good; i++) {
+        good = connect(socket(AF_UNIX, SOCK_STREAM, 0), (struct sockaddr *)&sa, sizeof sa) == 0;
+    }
+    return good;
+}
+
+/* Strangers and one member use up their sockets, and then many members use up those of all users. */
+static int crowds_leave_room(void)
+{
+    for (uid_t uid = 60000; uid < 60010; uid++) {
+        if (!holds_sockets(uid, 65534, 20)) {
+            return 1;
+        }
+    }
+    if (!holds_sockets(61000, LOOKERS, 20) || is("looks")) {
+        return 2;
+    }
+    if (!become(61001, LOOKERS) || !is("looks")) {
+        return 3;
+    }
+    for (uid_t uid = 62000; uid < 62010; uid++) {
+        if (!holds_sockets(uid, LOOKERS, 16)) {
+            return 4;
+        }
+    }
+    if (!become(61002, LOOKERS) || is("looks")) {
+        return 5;
+    }
+    return become(0, 0) && is("root") ? 0 : 6;
+}
+
 /* In a network namespace of its own, because call_send_request() uses the daemon's socket name. */
 static int times_out_while_connecting(void)
 {
@@ -473,6 +527,12 @@ static void bounds_hold(void **state)
     finish(begin(talk));
 }
 
+static void users_lock_out_neither_each_other_nor_root(void **state)
+{
+    (void)state;
+    finish(begin(crowds_leave_room));
+}
+
 static void many_at_once(void **state)
 {
     pid_t pid[20];
@@ -505,6 +565,7 @@ int main(void)
         T(who_is_gone_at_once_holds_up_nobody),
         T(the_login_user_is_known),
         T(bounds_hold),
+        T(users_lock_out_neither_each_other_nor_root),
         T(many_at_once),
         T(a_timed_out_connection_is_closed),
     };

@@ -5,6 +5,7 @@
 #include "core/volume/default_volume.h"
 #include "core/op/op.h"
 #include "core/network/network.h"
+#include "core/role.h"
 #include "core/rolling/rolling.h"
 #include "core/site/site.h"
 #include "core/vm/backup.h"
@@ -150,6 +151,8 @@ int apply_command(struct apply *a)
         [EV_CMD_SITE_REPORT] = cmd_site_report,
         [EV_CMD_NETWORK_ADD] = cmd_network_add,
         [EV_CMD_NETWORK_REMOVE] = cmd_network_remove,
+        [EV_CMD_ROLE_ADD] = cmd_role_add,
+        [EV_CMD_ROLE_REMOVE] = cmd_role_remove,
     };
 
     if (commands[a->e->kind] != NULL) {

@@ -7,6 +7,7 @@
  * are the same.
  */
 #include "core/codec/codec.h"
+#include "core/role.h"
 #include "core/vm/processor.h"
 
 #include <stdlib.h>
@@ -84,6 +85,12 @@ static void encode(const struct state *s, struct buf *b, struct hash *digest)
         buf_u32(b, s->networks);
         for (unsigned i = 0; i < s->networks; i++) {
             c_fields(&c, &network_type, s->network[i]);
+        }
+    }
+    if (c.level >= ROLES_FEATURE_LEVEL) {
+        buf_u32(b, s->roles);
+        for (unsigned i = 0; i < s->roles; i++) {
+            c_fields(&c, &role_type, s->role[i]);
         }
     }
     digest_piece(b, digest);
@@ -291,6 +298,21 @@ static void read_networks(struct state *s, struct codec *c)
     }
 }
 
+static void read_roles(struct state *s, struct codec *c)
+{
+    unsigned n = c->level >= ROLES_FEATURE_LEVEL ? read_count(c->r) : 0;
+
+    for (unsigned i = 0; i < n && !c->r->bad; i++) {
+        struct role *r = read_object(c, &role_type, sizeof *r);
+
+        if (c->r->bad || s->roles == ROLES_MAX || state_role(s, r->name) != NULL ||
+            state_add_role(s, r) != 0) {
+            free(r);
+            c->r->bad = true;
+        }
+    }
+}
+
 static void read_processors(struct state *s, struct codec *c)
 {
     unsigned n = c->level >= 6 ? read_count(c->r) : 0;
@@ -340,6 +362,7 @@ struct state *state_decode(const void *data, size_t len, struct err *err)
         read_sites(s, &c);
         read_processors(s, &c);
         read_networks(s, &c);
+        read_roles(s, &c);
         state_account(s);
     }
     if (!rd_done(&r)) {

@@ -127,10 +127,11 @@ static void describe_job(const struct state *s, const struct event *e, char *out
 
 static void describe_command(const struct state *s, const struct event *e, char *out, size_t size)
 {
+    bool replaces = e->kind == EV_CMD_FENCE_ADD || e->kind == EV_CMD_ROLE_ADD;
     const char *how = (e->flags & EVF_SAVE) != 0    ? " --save"
                       : (e->flags & EVF_SLEEP) != 0 ? " to save power"
                       : (e->flags & EVF_FORCE) == 0 ? ""
-                      : e->kind == EV_CMD_FENCE_ADD ? " --replace"
+                      : replaces                    ? " --replace"
                                                     : " --force";
     bool names_node = e->node != 0 && e->subject[0] == '\0';
     const char *object = names_node ? node_name(s, e->node) : e->subject;

@@ -71,6 +71,7 @@ struct command_arg {
     bool among;
     unsigned needed;         /* enum arg_needed */
     enum access_level level; /* needed in addition to the command's level */
+    bool root;               /* with this option, clusterctl does work on this host that requires root */
     /* If set, this entry is not an argument itself: it stands for all of the command's arguments in this
      * object type's field table (field.h). */
     const struct object_type *fields;

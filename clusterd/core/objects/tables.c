@@ -1,7 +1,8 @@
-/* tables.c - the fields of networks, volumes, fence devices, alerts, rules, sites and nodes (field.h). */
+/* tables.c - the fields of networks, volumes, fence devices, alerts, rules, sites, roles and nodes. */
 #include "core/codec/codec.h"
 #include "core/guest/guest.h"
 #include "core/network/network.h"
+#include "core/role.h"
 #include "core/vm/processor.h"
 
 /* ---- fields that are lists ---- */
@@ -285,6 +286,20 @@ static const struct field site_fields[] = {
     {MEMBER(site, proven_ms)},
 };
 const struct object_type site_type = {"site add", site_fields, sizeof site_fields / sizeof site_fields[0]};
+
+static const struct field role_fields[] = {
+    {MEMBER(role, name), .use = IN_JSON, .name = "name"},
+    {MEMBER(role, group), .use = SETTING, .min = 1, .max = ROLE_GROUP_SIZE - 1,
+     .arg = {.option = "group", .value = "GROUP", .type = ARG_TEXT, .key = "group", .needed = ALWAYS,
+             .help = "the local or directory group whose members get the role"}},
+    {MEMBER(role, level), .range = ROLE_LEVEL_COUNT, .use = SETTING,
+     .arg = {.option = "level", .value = "LEVEL", .type = ARG_WORD, .choices = ROLE_LEVELS, .key = "level",
+             .needed = ALWAYS, .help = "what the members may do"}},
+    {MEMBER(role, vms), .use = SETTING, .min = 1, .max = ROLE_VMS_SIZE - 1,
+     .arg = {.option = "vms", .value = "PATTERN,…", .type = ARG_TEXT, .many = true, .key = "vms",
+             .help = "with the level operate: only the VMs whose names match, such as 'web*,db1' (default: all)"}},
+};
+const struct object_type role_type = {"role add", role_fields, sizeof role_fields / sizeof role_fields[0]};
 
 /* The IN_JSON fields appear in `node show`. */
 static const struct field node_fields[] = {

@@ -259,6 +259,7 @@ static void serialize_backup_request(struct codec *c, void *object)
         return;
     }
     serialize_u64(c, &r->id);
+    C_STR(c, r->by);
     C_STR(c, r->to);
     serialize_u32(c, &r->keep);
     serialize_bool(c, &r->finished);

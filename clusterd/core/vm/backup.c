@@ -94,6 +94,7 @@ int cmd_vm_backup(struct apply *a)
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
     r->id = a->index;
+    text_copy(r->by, sizeof r->by, a->e->by);
     text_copy(r->to, sizeof r->to, to != NULL ? to : vm->set.backup_to);
     r->keep = (uint32_t)event_get_u64(a->e, "keep",
                                       strcmp(r->to, vm->set.backup_to) == 0 ? vm->set.backup_keep : 0);

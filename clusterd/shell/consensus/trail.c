@@ -80,7 +80,8 @@ void trail_begin_history_row(const struct trail *t, const struct event *e, struc
     memset(row, 0, sizeof *row);
     snprintf(row->kind, sizeof row->kind, "%s", event_key(e->kind));
     if (event_who(e->kind) == 'C' && e->by[0] != '\0') {
-        text_format(row->why, sizeof row->why, "requested by %s%s%s", e->by, e->why[0] ? ": " : "", e->why);
+        text_format(row->why, sizeof row->why, HISTORY_REQUESTED_BY "%s%s%s", e->by, e->why[0] ? ": " : "",
+                    e->why);
     } else {
         snprintf(row->why, sizeof row->why, "%s", e->why);
     }

@@ -1,0 +1,120 @@
+/* role.c - applies `role add` and `role remove`. */
+#include "core/role.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/apply/apply.h"
+
+struct role *state_role(const struct state *s, const char *name)
+{
+    bool found;
+    unsigned at = list_position((void *const *)s->role, s->roles, offsetof(struct role, name), name, &found);
+
+    return found ? s->role[at] : NULL;
+}
+
+int state_add_role(struct state *s, struct role *r)
+{
+    if (list_insert((void ***)(void *)&s->role, s->roles, offsetof(struct role, name), r) != 0) {
+        return RC_NO_MEMORY;
+    }
+    s->roles++;
+    return 0;
+}
+
+/* A pattern is a VM name in which * and ? may take the place of letters. */
+static bool patterns_are_valid(const char *list)
+{
+    size_t length = strlen(list);
+    char name[NAME_SIZE];
+
+    if (length == 0 || length >= ROLE_VMS_SIZE || list[length - 1] == ',') {
+        return false;
+    }
+    while (list_next(&list, name)) {
+        for (char *at = name; *at != '\0'; at++) {
+            if (*at == '*' || *at == '?') {
+                *at = 'x';
+            }
+        }
+        if (!name_valid(name)) {
+            return false;
+        }
+    }
+    return *list == '\0';
+}
+
+static int check_patterns(struct apply *a, const struct role *r, const char *patterns)
+{
+    if (r->level != ROLE_LEVEL_OPERATE) {
+        (void)reject(a, RC_USAGE, "--vms applies only to the level operate, because %s",
+                     r->level == ROLE_LEVEL_ADMIN ? "an admin can run any program as root on every node"
+                                                  : "every role can view all VMs");
+        advise(a, "use --level operate, or omit --vms");
+        return RC_USAGE;
+    }
+    if (!patterns_are_valid(patterns)) {
+        (void)reject(a, RC_USAGE, "'%.100s' is not a valid list of VM patterns", patterns);
+        advise(a, "separate VM names with commas and no spaces; * matches any text, and ? one character: "
+                  "--vms 'web*,db1'");
+        return RC_USAGE;
+    }
+    return 0;
+}
+
+static int read_role(struct apply *a, struct role *r)
+{
+    const char *patterns = event_get(a->e, "vms");
+
+    text_copy(r->name, sizeof r->name, a->e->subject);
+    fields_set_from_event(&role_type, role_type.command, a->e, a->s->level, r);
+    if (!name_valid(r->name) || r->group[0] == '\0') {
+        return reject(a, RC_USAGE, "a role needs a name and a group");
+    }
+    return patterns != NULL ? check_patterns(a, r, patterns) : 0;
+}
+
+int cmd_role_add(struct apply *a)
+{
+    struct role wanted = {.level = ROLE_LEVEL_VIEW}, *r = state_role(a->s, a->e->subject);
+
+    if (read_role(a, &wanted) != 0) {
+        return a->out->rc;
+    }
+    if (r != NULL && (a->e->flags & EVF_FORCE) == 0) {
+        (void)reject(a, RC_REFUSED, "role '%s' already exists", r->name);
+        advise(a, "to change the role, repeat the command with --replace");
+        return RC_REFUSED;
+    }
+    if (r != NULL) {
+        *r = wanted;
+        return 0;
+    }
+    if (a->s->roles == ROLES_MAX) {
+        return reject(a, RC_REFUSED, "the limit of %d roles is reached", ROLES_MAX);
+    }
+    r = malloc(sizeof *r);
+    if (r != NULL) {
+        *r = wanted;
+    }
+    if (r == NULL || state_add_role(a->s, r) != 0) {
+        free(r);
+        return reject(a, RC_NO_MEMORY, "out of memory");
+    }
+    return 0;
+}
+
+int cmd_role_remove(struct apply *a)
+{
+    struct role *r = state_role(a->s, a->e->subject);
+
+    if (r == NULL) {
+        (void)reject(a, RC_NOT_FOUND, "role '%s' does not exist", a->e->subject);
+        advise(a, "list the roles: clusterctl role list");
+        return RC_NOT_FOUND;
+    }
+    list_drop((void **)a->s->role, a->s->roles--, r);
+    free(r);
+    return 0;
+}

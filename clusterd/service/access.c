@@ -1,0 +1,137 @@
+#include "service/access.h"
+
+#include <fnmatch.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/ipc.h"
+
+bool access_is_in_group(const struct call *c, const char *group)
+{
+    for (const char *const *own = c->ctx->groups; own != NULL && *own != NULL; own++) {
+        if (strcmp(*own, group) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void access_get_user(const struct call *c, char name[LOGIN_SIZE])
+{
+    login_get_requester(c->ctx->by, strlen(c->ctx->by), name);
+}
+
+enum access_level access_level_of_role(const struct role *r)
+{
+    return r->level == ROLE_LEVEL_ADMIN     ? ACCESS_ADMIN
+           : r->level == ROLE_LEVEL_OPERATE ? ACCESS_OPERATE
+                                            : ACCESS_VIEW;
+}
+
+/* Only a pattern such as "*" matches ACCESS_ALL_VMS. */
+static bool role_covers_vm(const struct role *r, const char *vm)
+{
+    char pattern[NAME_SIZE];
+
+    for (const char *at = r->vms; list_next(&at, pattern);) {
+        if (fnmatch(pattern, vm, 0) == 0) {
+            return true;
+        }
+    }
+    return r->vms[0] == '\0';
+}
+
+static bool role_allows(const struct role *r, enum access_level level, const char *vm)
+{
+    return access_level_includes(access_level_of_role(r), level) && (vm == NULL || role_covers_vm(r, vm));
+}
+
+bool access_allows(const struct call *c, enum access_level level, const char *vm)
+{
+    const struct state *s = c->view.s;
+
+    if (c->ctx->uid == 0 || (level == ACCESS_VIEW && access_is_in_group(c, IPC_LOOKERS))) {
+        return true;
+    }
+    for (unsigned i = 0; i < s->roles; i++) {
+        if (access_is_in_group(c, s->role[i]->group) && role_allows(s->role[i], level, vm)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Names a role that has exactly this level, or else the command that adds one. */
+static void suggest_role(struct call *c, enum access_level level, const char *vm)
+{
+    const struct state *s = c->view.s;
+    bool has_vm = vm != NULL && vm[0] != '\0';
+
+    for (unsigned i = 0; i < s->roles; i++) {
+        const struct role *r = s->role[i];
+
+        if (access_level_of_role(r) == level && role_allows(r, level, vm)) {
+            err_hint(c->err, "use sudo, or ask an administrator to add you to the group '%s' (role '%s')",
+                     r->group, r->name);
+            return;
+        }
+    }
+    err_hint(c->err,
+             "use sudo, or ask an administrator for such a role: clusterctl role add NAME --group GROUP "
+             "--level %s%s%s",
+             access_level_word(level), has_vm ? " --vms " : "", has_vm ? vm : "");
+}
+
+int access_require(struct call *c, enum access_level level, const char *vm, const char *detail)
+{
+    char user[LOGIN_SIZE], scope[NAME_SIZE + 16] = "";
+
+    if (access_allows(c, level, vm)) {
+        return 0;
+    }
+    access_get_user(c, user);
+    if (vm != NULL) {
+        (void)snprintf(scope, sizeof scope, vm[0] != '\0' ? " for VM '%s'" : " for all VMs%s", vm);
+    }
+    (void)err_set(c->err, RC_DENIED, "user '%s' has no role with the level %s%s%s", user,
+                  access_level_word(level), scope, detail);
+    suggest_role(c, level, vm);
+    return RC_DENIED;
+}
+
+enum access_level access_needed_level(const struct call *c, const struct command_arg **reason)
+{
+    enum access_level needed = c->command->level;
+    int known = 0;
+
+    EACH_ARG(c->command, a)
+    {
+        if (a->key == NULL || !json_object_object_get_ex(c->args, a->key, NULL)) {
+            continue;
+        }
+        known++;
+        if (!access_level_includes(needed, a->level)) {
+            needed = a->level;
+            if (reason != NULL) {
+                *reason = a;
+            }
+        }
+    }
+    return known == json_object_object_length(c->args) ? needed : ACCESS_ADMIN;
+}
+
+int access_check_level(struct call *c)
+{
+    const struct command_arg *reason = NULL;
+    enum access_level needed = access_needed_level(c, &reason);
+    bool names_vm =
+        needed == ACCESS_OPERATE && arg_is_value(arg_get(c, "vm")) && name_valid(arg_text(c, "vm"));
+    char detail[TEXT_SIZE] = "";
+
+    if (reason != NULL && reason->option != NULL) {
+        (void)snprintf(detail, sizeof detail, ", which --%s requires", reason->option);
+    } else if (reason != NULL && c->command->level == ACCESS_OPERATE) {
+        (void)snprintf(detail, sizeof detail, ", which the argument '%s' requires", reason->key);
+    }
+    return access_require(c, needed, names_vm ? arg_text(c, "vm") : NULL, detail);
+}

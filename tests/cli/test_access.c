@@ -1,0 +1,570 @@
+/*
+ * Who may do what. Every request of the command table is tried with each of its arguments, by each kind of
+ * user, on a VM inside and a VM outside the operator's patterns. The expected rights are written down here,
+ * so a wrong level in the table fails.
+ */
+#include <stdarg.h>
+#include <stddef.h>
+#include <setjmp.h>
+#include <cmocka.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/ipc.h"
+#include "core/state_edit.h"
+#include "service/access.h"
+#include "tests/cli/shell_double.h"
+
+/* Requests and keys that are not listed are for admins. "key=a|b" lists all choices of a word. */
+static const struct right {
+    const char *command;
+    enum access_level level;
+    const char *keys;
+} rights[] = {
+    {"alert list", ACCESS_VIEW, ""},
+    {"balance plan", ACCESS_VIEW, ""},
+    {"events", ACCESS_VIEW, "recoveries since_ms vm node search after_index before_index limit"},
+    {"explain loss", ACCESS_VIEW, "node"},
+    {"explain node", ACCESS_VIEW, "node"},
+    {"explain vm", ACCESS_VIEW, "vm"},
+    {"explain where", ACCESS_VIEW, "vm"},
+    {"fence list", ACCESS_VIEW, ""},
+    {"load", ACCESS_VIEW, "vm node"},
+    {"metrics", ACCESS_VIEW, ""},
+    {"network list", ACCESS_VIEW, ""},
+    {"node drain plan", ACCESS_VIEW, "nodes by_ms mode=live|quick blocked=wait|quick|shutdown"},
+    {"node list", ACCESS_VIEW, ""},
+    {"node show", ACCESS_VIEW, "node"},
+    {"ops list", ACCESS_VIEW, "all"},
+    {"ops show", ACCESS_VIEW, "op"},
+    {"option list", ACCESS_VIEW, ""},
+    {"quorum", ACCESS_VIEW, ""},
+    {"replica list", ACCESS_VIEW, ""},
+    {"replica show", ACCESS_VIEW, "vm"},
+    {"role list", ACCESS_VIEW, ""},
+    {"role mine", ACCESS_VIEW, ""},
+    {"rule list", ACCESS_VIEW, ""},
+    {"site list", ACCESS_VIEW, ""},
+    {"status", ACCESS_VIEW, ""},
+    {"status news", ACCESS_VIEW, "after"},
+    {"vm list", ACCESS_VIEW, ""},
+    {"vm migrate plan", ACCESS_VIEW, "vms to storage disks keep limit mode=live|quick"},
+    {"vm show", ACCESS_VIEW, "vm brief"},
+    {"volume list", ACCESS_VIEW, "available"},
+    {"volume show", ACCESS_VIEW, "volume"},
+
+    {"ops cancel", ACCESS_OPERATE, "op"},
+    {"vm access", ACCESS_OPERATE, "vms place"},
+    {"vm backup", ACCESS_OPERATE, "vm cancel"},
+    {"vm backup plan", ACCESS_OPERATE, "vm"},
+    {"vm migrate", ACCESS_OPERATE, "vm to restart limit mode=live|quick"},
+    {"vm reset", ACCESS_OPERATE, "vm"},
+    {"vm snapshot add", ACCESS_OPERATE, "vm name description"},
+    {"vm snapshot list", ACCESS_OPERATE, "vm"},
+    {"vm snapshot plan", ACCESS_OPERATE, "vm name description"},
+    {"vm start", ACCESS_OPERATE, "vm node"},
+    {"vm stop", ACCESS_OPERATE, "vm save"},
+};
+
+enum { ROOT, ADMIN, ANY_OPERATOR, WEB_OPERATOR, DB_OPERATOR, BOTH_OPERATOR, VIEWER, LOOKER, NOBODY, USERS };
+
+static const struct user {
+    const char *name, *groups[3];
+    int level;        /* enum access_level, or one more than ACCESS_VIEW */
+    const char *only; /* the one of web1 and db1 that the user may operate; NULL: both */
+} users[USERS] = {
+    [ROOT] = {"root", {NULL}, ACCESS_ADMIN, NULL},
+    [ADMIN] = {"adam", {"admins"}, ACCESS_ADMIN, NULL},
+    [ANY_OPERATOR] = {"anna", {"operators"}, ACCESS_OPERATE, NULL},
+    [WEB_OPERATOR] = {"wendy", {"webops", "viewers"}, ACCESS_OPERATE, "web1"},
+    [DB_OPERATOR] = {"dave@example.org", {"dbops"}, ACCESS_OPERATE, "db1"},
+    [BOTH_OPERATOR] = {"bea", {"webops", "dbops"}, ACCESS_OPERATE, NULL},
+    [VIEWER] = {"vera", {"viewers"}, ACCESS_VIEW, NULL},
+    [LOOKER] = {"olga", {IPC_LOOKERS}, ACCESS_VIEW, NULL},
+    [NOBODY] = {"otto", {"users"}, ACCESS_VIEW + 1, NULL},
+};
+
+static struct json_object *answer;
+static unsigned attempts;
+
+/* ---- requests ---- */
+
+/* Returns the rc of the answer, even if that comes after the event is applied. Takes `args`. */
+static int send_request(int user, const char *command, struct json_object *args)
+{
+    AUTO_JSON struct json_object *request = json_object_new_object();
+    struct request_ctx ctx = double_ctx();
+    int rc;
+
+    ctx.uid = user == ROOT ? 0 : 1000;
+    ctx.groups = users[user].groups;
+    (void)snprintf(ctx.by, sizeof ctx.by, "%s@node1", users[user].name);
+    put_int(request, "v", IPC_VERSION);
+    put_text(request, "command", command);
+    put_json(request, "args", args);
+    json_object_put(answer);
+    event_fini(&double_event);
+    double_applied = (struct applied){.rc = 0};
+    if (request_handle(&ctx, request, 1, &answer) == REQUEST_DEFERRED) {
+        answer = request_answer(&ctx, 1, double_applied.rc, &double_applied.err, double_applied.op);
+    }
+    rc = json_object_get_int(get_json(answer, "rc"));
+    assert_true(rc != RC_DENIED || double_event.kind == EV_NONE);
+    return rc;
+}
+
+static int ask(int user, const char *command, const char *args)
+{
+    struct json_object *parsed = json_tokener_parse(args);
+
+    assert_non_null(parsed);
+    return send_request(user, command, parsed);
+}
+
+static const char *error_text(const char *key)
+{
+    const char *text = get_text(get_json(answer, "error"), key);
+
+    return text != NULL ? text : "";
+}
+
+#define succeeds(...) (ask(__VA_ARGS__), assert_string_equal(error_text("message"), ""))
+
+static void assert_denied_for(int rc, const char *text)
+{
+    assert_int_equal(rc, RC_DENIED);
+    if (strstr(error_text("message"), text) == NULL) {
+        fail_msg("'%s' is not in '%s'", text, error_text("message"));
+    }
+}
+
+/* ---- the cluster ---- */
+
+/* Applies a decision, or a command or report of the node. */
+static void apply(struct event *e, uint32_t node)
+{
+    struct state *s = double_state();
+    struct applied out;
+
+    e->origin = node;
+    e->session = s->node[node].session;
+    e->seq = s->node[node].seq + 1;
+    core_apply(s, e, s->term, s->index + 1, &out);
+    assert_string_equal(out.err.msg, "");
+    event_fini(e);
+}
+
+/* Adds a stopped VM. */
+static struct vm *add_vm(const char *name, unsigned uuid, const char *volume, unsigned memory_mib)
+{
+    struct event e;
+
+    event_init(&e, EV_CMD_VM_ADD);
+    text_copy(e.subject, sizeof e.subject, name);
+    (void)event_set_text(&e, "<domain/>");
+    (void)event_putf(&e, "uuid", "00000000-0000-0000-0000-%012u", uuid);
+    (void)event_putf(&e, "memory_mib", "%u", memory_mib);
+    (void)event_putf(&e, "disk", "/var/lib/clusterd/volumes/%s/%u.img", volume, uuid);
+    apply(&e, 1);
+    for (uint32_t node = 1; node <= 3; node++) {
+        event_init(&e, EV_INVENTORY);
+        e.node = node;
+        e.num = 1;
+        e.index = double_state()->index;
+        e.flags = EVF_COMPLETE;
+        if (node == 1) {
+            (void)event_put(&e, state_vm(double_state(), "web1")->uuid, "running");
+        }
+        apply(&e, node);
+    }
+    return state_vm(double_state(), name);
+}
+
+/* web1 runs on node1, and db1 is stopped. */
+static int setup(void **unused)
+{
+    (void)unused;
+    double_reset();
+    double_state()->level = FEATURE_LEVEL;
+    (void)add_vm("db1", 2, "vol1", 512);
+    succeeds(ROOT, "role add", "{'role': 'admin', 'group': 'admins', 'level': 'admin'}");
+    succeeds(ROOT, "role add", "{'role': 'web', 'group': 'webops', 'level': 'operate', 'vms': 'mail,web*'}");
+    succeeds(ROOT, "role add", "{'role': 'db', 'group': 'dbops', 'level': 'operate', 'vms': 'db?'}");
+    succeeds(ROOT, "role add", "{'role': 'ops', 'group': 'operators', 'level': 'operate'}");
+    succeeds(ROOT, "role add", "{'role': 'view', 'group': 'viewers', 'level': 'view'}");
+    return 0;
+}
+
+/* ---- every request and argument ---- */
+
+static struct json_object *list_of(const char *text)
+{
+    struct json_object *list = json_object_new_array();
+
+    append_text(list, text);
+    return list;
+}
+
+static struct json_object *valid_value(const struct command_arg *a, const char *vm)
+{
+    enum arg_type type = a->type;
+
+    if (type == ARG_FLAG) {
+        return json_object_new_boolean(true);
+    }
+    if (type == ARG_WORD) {
+        return json_object_new_string_len(a->choices, (int)strcspn(a->choices, "|"));
+    }
+    if (type == ARG_VMS || type == ARG_NODES || type == ARG_MEMBERS || type == ARG_TEXTS) {
+        return list_of(type == ARG_VMS ? vm : "node2");
+    }
+    if (type == ARG_PAIRS || type == ARG_OPTIONS || type == ARG_SETTINGS) {
+        return json_object_new_object();
+    }
+    /* "1" is a number, a text and a name. */
+    return json_object_new_string(type == ARG_VM ? vm : type == ARG_NODE ? "node2" : "1");
+}
+
+static enum access_level expected_level(const struct command *m, const struct command_arg *a)
+{
+    char keys[200], key[200] = "";
+
+    if (a != NULL) {
+        (void)snprintf(key, sizeof key, " %s%s%s ", a->key, a->choices ? "=" : "",
+                       a->choices ? a->choices : "");
+    }
+    for (size_t i = 0; i < sizeof rights / sizeof *rights; i++) {
+        (void)snprintf(keys, sizeof keys, " %s ", rights[i].keys);
+        if (strcmp(rights[i].command, m->name) == 0 && strstr(keys, key) != NULL) {
+            return rights[i].level;
+        }
+    }
+    return ACCESS_ADMIN;
+}
+
+/* Sends the request with its required arguments, and `extra` unless that is NULL. */
+static void try_request(const struct command *m, const struct command_arg *extra, int user, const char *vm)
+{
+    struct json_object *args = json_object_new_object();
+    enum access_level needed = expected_level(m, extra);
+    bool names_vm = false, allowed;
+
+    EACH_ARG(m, a)
+    {
+        if (a->key != NULL && (a == extra || (a->needed & IN_REQUEST) != 0)) {
+            put_json(args, a->key, valid_value(a, vm));
+            names_vm = names_vm || a->type == ARG_VM || a->type == ARG_VMS;
+        }
+    }
+    allowed = users[user].level <= (int)needed;
+    if (needed == ACCESS_OPERATE && names_vm && users[user].only != NULL) {
+        allowed = strcmp(users[user].only, vm) == 0;
+    }
+    if ((send_request(user, m->name, args) != RC_DENIED) != allowed) {
+        fail_msg("'%s' with '%s' on %s must be %s for %s; see `rights` above. %s", m->name,
+                 extra != NULL ? extra->key : "", vm, allowed ? "allowed" : "denied", users[user].name,
+                 error_text("message"));
+    }
+    if (double_event.kind != EV_NONE) {
+        (void)setup(NULL);
+    }
+    attempts++;
+}
+
+static void try_as_all_users(const struct command *m, const struct command_arg *extra)
+{
+    for (int user = 0; user < USERS; user++) {
+        try_request(m, extra, user, "web1");
+        try_request(m, extra, user, "db1");
+    }
+}
+
+static void try_all_requests(const struct command *list)
+{
+    for (const struct command *m = list; m->name != NULL; m++) {
+        if (m->local) {
+            continue; /* it consists of other requests */
+        }
+        try_as_all_users(m, NULL);
+        EACH_ARG(m, a)
+        {
+            if (a->key != NULL) {
+                try_as_all_users(m, a);
+            }
+        }
+    }
+}
+
+static void each_request_and_argument_has_its_level(void **unused)
+{
+    (void)unused;
+    for (const struct command_group *g = command_groups; g->commands != NULL; g++) {
+        try_all_requests(g->commands);
+    }
+    try_all_requests(command_requests);
+    for (size_t i = 0; i < sizeof rights / sizeof *rights; i++) {
+        assert_non_null(handler_find(rights[i].command));
+    }
+    print_message("%u requests\n", attempts);
+}
+
+static void unknown_and_malformed_arguments_grant_nothing(void **unused)
+{
+    (void)unused;
+    assert_int_equal(ask(LOOKER, "status", "{'x': 1}"), RC_DENIED);
+    assert_int_equal(ask(WEB_OPERATOR, "vm stop", "{'vm': 'web1', 'force': null}"), RC_DENIED);
+    assert_int_equal(ask(WEB_OPERATOR, "vm stop", "{'vm': 'web1,db1'}"), RC_USAGE);
+    assert_int_equal(ask(WEB_OPERATOR, "vm stop", "{'vm': ['db1']}"), RC_USAGE);
+    assert_int_equal(ask(WEB_OPERATOR, "vm stop", "{}"), RC_USAGE);
+    assert_denied_for(ask(WEB_OPERATOR, "vm access", "{'vms': ['web1', 'db1']}"), "VM 'db1'");
+}
+
+/* ---- roles and VMs that change ---- */
+
+static void patterns_match_the_present_name(void **unused)
+{
+    (void)unused;
+    (void)add_vm("web2", 3, "vol1", 512);
+    succeeds(WEB_OPERATOR, "vm start", "{'vm': 'web2'}");
+    succeeds(ROOT, "vm remove", "{'vm': 'db1'}");
+    (void)add_vm("db10", 2, "vol1", 512); /* the same VM under a name that "db?" does not match */
+    assert_denied_for(ask(DB_OPERATOR, "vm start", "{'vm': 'db10'}"), "VM 'db10'");
+    succeeds(ROOT, "vm remove", "{'vm': 'db10'}");
+    (void)add_vm("web3", 2, "vol1", 512);
+    assert_denied_for(ask(DB_OPERATOR, "vm start", "{'vm': 'web3'}"), "VM 'web3'");
+    succeeds(WEB_OPERATOR, "vm start", "{'vm': 'web3'}");
+}
+
+static void a_changed_role_applies_to_the_next_request(void **unused)
+{
+    (void)unused;
+    succeeds(DB_OPERATOR, "vm start", "{'vm': 'db1'}");
+    succeeds(ROOT, "role add", "{'role': 'db', 'group': 'dbops', 'level': 'view', 'replace': true}");
+    assert_int_equal(ask(DB_OPERATOR, "vm stop", "{'vm': 'db1'}"), RC_DENIED);
+    succeeds(DB_OPERATOR, "vm list", "{}");
+    succeeds(ROOT, "role remove", "{'role': 'db'}");
+    assert_int_equal(ask(DB_OPERATOR, "vm list", "{}"), RC_DENIED);
+}
+
+static void roles_need_their_feature_level_and_are_limited(void **unused)
+{
+    char args[100];
+
+    (void)unused;
+    for (unsigned i = double_state()->roles; i <= ROLES_MAX; i++) {
+        (void)snprintf(args, sizeof args, "{'role': 'r%u', 'group': 'g', 'level': 'view'}", i);
+        assert_int_equal(ask(ROOT, "role add", args), i < ROLES_MAX ? 0 : RC_REFUSED);
+    }
+    double_reset();
+    double_state()->level = ROLES_FEATURE_LEVEL - 1;
+    assert_int_equal(ask(ROOT, "role add", args), RC_REFUSED);
+    assert_int_equal(double_event.kind, EV_NONE);
+}
+
+static void secrets_are_masked_for_all_but_admins(void **unused)
+{
+    (void)unused;
+    text_copy(double_state()->node[2].error, TEXT_SIZE, "the login with secret failed");
+    for (int user = 0; user < NOBODY; user++) {
+        succeeds(user, "node show", "{'node': 'node2'}");
+        assert_int_equal(strstr(json_object_to_json_string(answer), "with secret") != NULL,
+                         users[user].level == ACCESS_ADMIN);
+    }
+}
+
+/* ---- effects on other VMs ---- */
+
+static void assert_web1_is_tied_to(const char *vm)
+{
+    assert_denied_for(ask(WEB_OPERATOR, "vm migrate", "{'vm': 'web1'}"), vm);
+    assert_denied_for(ask(WEB_OPERATOR, "vm start", "{'vm': 'web1', 'node': 'node2'}"), vm);
+    assert_denied_for(ask(WEB_OPERATOR, "vm access", "{'vms': ['web1'], 'place': true}"), vm);
+    assert_int_not_equal(ask(BOTH_OPERATOR, "vm migrate", "{'vm': 'web1'}"), RC_DENIED);
+    assert_int_not_equal(ask(WEB_OPERATOR, "vm stop", "{'vm': 'web1'}"), RC_DENIED);
+    assert_int_not_equal(ask(WEB_OPERATOR, "vm start", "{'vm': 'web1'}"), RC_DENIED);
+}
+
+static void a_chain_of_together_rules_ties_vms(void **unused)
+{
+    (void)unused;
+    (void)add_vm("web2", 3, "vol1", 512);
+    succeeds(ROOT, "rule add", "{'kind': 'together', 'vms': ['web1', 'web2']}");
+    succeeds(WEB_OPERATOR, "vm access", "{'vms': ['web1'], 'place': true}");
+    succeeds(ROOT, "rule add", "{'kind': 'together', 'vms': ['web2', 'db1']}");
+    assert_web1_is_tied_to("VM 'db1'");
+}
+
+static void a_guest_cluster_ties_vms(void **unused)
+{
+    (void)unused;
+    succeeds(ROOT, "rule add", "{'kind': 'guests', 'vms': ['web1', 'db1']}");
+    assert_web1_is_tied_to("VM 'db1'");
+}
+
+static void an_exclusive_volume_ties_vms(void **unused)
+{
+    (void)unused;
+    succeeds(
+        ROOT, "volume add",
+        "{'volume': 'lun', 'type': 'exclusive', 'source': '/dev/lun', 'agents': ['ocf:heartbeat:None']}");
+    (void)add_vm("web2", 3, "lun", 512);
+    succeeds(WEB_OPERATOR, "vm access", "{'vms': ['web2'], 'place': true}");
+    (void)add_vm("db2", 4, "lun", 512);
+    assert_denied_for(ask(WEB_OPERATOR, "vm migrate", "{'vm': 'web2'}"), "VM 'db2'");
+    assert_denied_for(ask(WEB_OPERATOR, "vm start", "{'vm': 'web2', 'node': 'node2'}"), "VM 'db2'");
+}
+
+/* Lets the coordinator decide, and asserts that it does nothing with the VM. */
+static void assert_coordinator_leaves_alone(const char *vm)
+{
+    CLEANUP(decisions_fini) struct decisions d = {NULL, 0, 0};
+    struct world world;
+
+    shell_world(NULL, &world);
+    assert_int_equal(core_decide(double_state(), &world, &d), 0);
+    for (unsigned i = 0; i < d.n; i++) {
+        assert_string_not_equal(d.e[i].subject, vm);
+    }
+}
+
+static void a_start_order_and_an_apart_rule_move_no_other_vm(void **unused)
+{
+    (void)unused;
+    (void)add_vm("web2", 3, "vol1", 512);
+    succeeds(ROOT, "vm set", "{'vm': 'web2', 'set': {'start_after': 'db1'}}");
+    succeeds(ROOT, "rule add", "{'kind': 'apart', 'vms': ['web1', 'db1']}");
+    succeeds(WEB_OPERATOR, "vm start", "{'vm': 'web2'}");
+    succeeds(WEB_OPERATOR, "vm migrate", "{'vm': 'web1'}");
+    assert_coordinator_leaves_alone("db1");
+    assert_int_equal(state_vm(double_state(), "db1")->wanted, WANT_STOPPED);
+}
+
+/* The cluster queues an operation that reserves capacity on node2. db2 fits there only instead of it. */
+static uint64_t queue_operation_in_way_of_db2(const char *vm, enum op_kind kind, uint32_t from)
+{
+    struct event e;
+
+    (void)add_vm("db2", 9, "vol1", 3500);
+    succeeds(ROOT, "vm set", "{'vm': 'db2', 'set': {'priority': 'high'}}");
+    succeeds(ROOT, "rule add", "{'kind': 'owners', 'vms': ['db2'], 'possible': ['node2']}");
+    event_init(&e, EV_OP_BEGIN);
+    text_copy(e.subject, sizeof e.subject, vm);
+    e.num = kind;
+    e.node = from;
+    e.to = 2;
+    apply(&e, 0);
+    return double_state()->index;
+}
+
+static void a_start_may_not_displace_a_migration(void **unused)
+{
+    (void)unused;
+    (void)queue_operation_in_way_of_db2("web1", OP_LIVE, 1);
+    assert_denied_for(ask(DB_OPERATOR, "vm start", "{'vm': 'db2'}"), "VM 'web1'");
+    succeeds(DB_OPERATOR, "vm start", "{'vm': 'db1'}");
+    succeeds(BOTH_OPERATOR, "vm start", "{'vm': 'db2'}");
+}
+
+static void a_start_may_not_displace_a_recovery(void **unused)
+{
+    (void)unused;
+    add_vm("web2", 3, "vol1", 512)->wanted = WANT_RUNNING;
+    (void)queue_operation_in_way_of_db2("web2", OP_START, 0);
+    assert_denied_for(ask(DB_OPERATOR, "vm start", "{'vm': 'db2'}"), "VM 'web2'");
+    succeeds(ROOT, "vm set", "{'vm': 'db2', 'set': {'priority': 'low'}}");
+    succeeds(DB_OPERATOR, "vm start", "{'vm': 'db2'}");
+}
+
+/* ---- cancellations ---- */
+
+static int cancel(int user, uint64_t op)
+{
+    struct json_object *args = json_object_new_object();
+
+    put_int(args, "op", (int64_t)op);
+    return send_request(user, "ops cancel", args);
+}
+
+static void operators_cancel_only_their_own_operations(void **unused)
+{
+    uint64_t op;
+
+    (void)unused;
+    succeeds(DB_OPERATOR, "vm start", "{'vm': 'db1'}");
+    op = double_applied.op;
+    assert_int_equal(cancel(ANY_OPERATOR, op), RC_DENIED);
+    assert_int_equal(cancel(DB_OPERATOR, op), 0);
+    assert_int_equal(cancel(ANY_OPERATOR, queue_operation_in_way_of_db2("web1", OP_LIVE, 1)), RC_DENIED);
+    succeeds(ROOT, "node drain", "{'node': 'node3'}");
+    assert_int_equal(cancel(ANY_OPERATOR, double_applied.op), RC_DENIED);
+    assert_int_equal(cancel(ANY_OPERATOR, double_state()->index + 1), RC_NOT_FOUND);
+    assert_int_equal(double_event.kind, EV_NONE);
+
+    succeeds(DB_OPERATOR, "vm start", "{'vm': 'db1'}");
+    op = double_applied.op;
+    succeeds(ROOT, "role add",
+             "{'role': 'db', 'group': 'dbops', 'level': 'operate', 'vms': 'db2', 'replace': true}");
+    assert_denied_for(cancel(DB_OPERATOR, op), "VM 'db1'");
+    assert_int_equal(cancel(ADMIN, op), 0);
+}
+
+static void operators_cancel_only_their_own_backups(void **unused)
+{
+    (void)unused;
+    succeeds(ROOT, "vm set", "{'vm': 'web1', 'set': {'backup_to': '/mnt/backups'}}");
+    succeeds(WEB_OPERATOR, "vm backup", "{'vm': 'web1'}");
+    assert_string_equal(state_vm(double_state(), "web1")->backup.request->to, "/mnt/backups");
+    assert_int_equal(ask(ANY_OPERATOR, "vm backup", "{'vm': 'web1', 'cancel': true}"), RC_DENIED);
+    succeeds(WEB_OPERATOR, "vm backup", "{'vm': 'web1', 'cancel': true}");
+}
+
+/* ---- events ---- */
+
+static void an_event_names_its_user(void **unused)
+{
+    static const struct {
+        struct history_row row;
+        const char *user;
+    } cases[] = {
+        {{.kind = "vm-stop", .why = "requested by root@node1"}, "root"},
+        {{.kind = "vm-stop", .why = "requested by dave@example.org@node1: see a@b"}, "dave@example.org"},
+        {{.kind = "quorum-forced", .text = "alice@node2 forced quorum; the cluster continues"}, "alice"},
+        {{.kind = "job", .why = "requested by an operator"}, "none"},
+        {{.kind = "job-result", .text = "x@y forced quorum; said the guest"}, "none"},
+    };
+
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        AUTO_JSON struct json_object *event = view_event(&cases[i].row);
+        const char *user = get_text(event, "user");
+
+        assert_string_equal(user != NULL ? user : "none", cases[i].user);
+    }
+}
+
+int main(void)
+{
+#define T(f) cmocka_unit_test_setup(f, setup)
+    const struct CMUnitTest tests[] = {
+        T(each_request_and_argument_has_its_level),
+        T(unknown_and_malformed_arguments_grant_nothing),
+        T(patterns_match_the_present_name),
+        T(a_changed_role_applies_to_the_next_request),
+        T(roles_need_their_feature_level_and_are_limited),
+        T(secrets_are_masked_for_all_but_admins),
+        T(a_chain_of_together_rules_ties_vms),
+        T(a_guest_cluster_ties_vms),
+        T(an_exclusive_volume_ties_vms),
+        T(a_start_order_and_an_apart_rule_move_no_other_vm),
+        T(a_start_may_not_displace_a_migration),
+        T(a_start_may_not_displace_a_recovery),
+        T(operators_cancel_only_their_own_operations),
+        T(operators_cancel_only_their_own_backups),
+        T(an_event_names_its_user),
+    };
+    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+
+    json_object_put(answer);
+    double_fini();
+    return failed;
+}
