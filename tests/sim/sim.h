@@ -268,6 +268,7 @@ void net_changed(void);         /* who reaches whom */
 void net_reform(void);
 void net_clash(void);
 void net_stall_ends(struct host *h);
+void net_resume(struct host *h);
 void net_deliver(struct host *h);
 void net_quorum(struct host *h, uint64_t ring);
 bool net_reaches(const struct host *a, const struct host *b);

@@ -344,7 +344,7 @@ static void go_on(struct host *h)
         at(sim.now, it.type, it.host, it.a, it.b);
     }
     h->tick_at = 0;
-    h->net.due_at = 0;
+    net_resume(h);
     if (h->sh != NULL) {
         host_tick(h);
     }

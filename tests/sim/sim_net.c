@@ -91,6 +91,13 @@ static void schedule(struct host *h)
     }
 }
 
+/* After a pause, the daemon receives its queued messages without waiting for a new one. */
+void net_resume(struct host *h)
+{
+    h->net.due_at = 0;
+    schedule(h);
+}
+
 static void push(struct host *h, struct delivery d)
 {
     struct net *net = &h->net;
