@@ -283,11 +283,6 @@ static void check_reservations(struct change *x, struct json_object *now)
     }
 }
 
-static bool differs(struct json_object *args, struct json_object *site, const char *key)
-{
-    return !out_is_null(args, key) && strcmp(out_text(args, key), out_text(site, key)) != 0;
-}
-
 /* Refuses what `site remove` and `site accept` refuse, because it would leave replicas on devices behind. */
 static void check_site_change(struct cli *c, struct change *x)
 {
@@ -302,7 +297,7 @@ static void check_site_change(struct cli *c, struct change *x)
         struct json_object *site = json_object_array_get_idx(out_get(list, "sites"), i);
 
         if (strcmp(out_text(site, "name"), x->name) == 0 &&
-            (x->sign == '-' || differs(x->args, site, "volume") || differs(x->args, site, "index_volume")) &&
+            (x->sign == '-' || replica_devices_site_volumes_change(site, x->args)) &&
             replica_devices_check_site_has_none(site, &err) != 0) {
             (void)snprintf(x->refusal, sizeof x->refusal, "%.511s", err.msg);
             (void)snprintf(x->hint, sizeof x->hint, "%.511s", err.hint);

@@ -135,11 +135,6 @@ static struct json_object *find_site(struct json_object *list, const char *name)
     return NULL;
 }
 
-static bool changes_setting(struct json_object *args, struct json_object *site, const char *key)
-{
-    return site != NULL && !out_is_null(args, key) && strcmp(out_text(args, key), out_text(site, key)) != 0;
-}
-
 static int refuse_if_replicas_on_devices(struct cli *c, struct json_object *site)
 {
     struct err err = ERR_INIT;
@@ -185,7 +180,7 @@ static int run_site_accept(struct cli *c)
     rc = rc != 0 ? rc : query_get(c, "site list", NULL, &list, "list the sites");
     site = find_site(list, c->arg[0]);
     known = !out_is_null(site, "authority");
-    if (rc == 0 && (changes_setting(args, site, "volume") || changes_setting(args, site, "index_volume"))) {
+    if (rc == 0 && site != NULL && replica_devices_site_volumes_change(site, args)) {
         rc = refuse_if_replicas_on_devices(c, site);
     }
     if (rc == 0) {

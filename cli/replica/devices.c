@@ -74,6 +74,16 @@ void replica_devices_prepare_failover(struct cli *c, struct json_object *replica
     }
 }
 
+static bool changes_setting(struct json_object *site, struct json_object *args, const char *key)
+{
+    return !out_is_null(args, key) && strcmp(out_text(args, key), out_text(site, key)) != 0;
+}
+
+bool replica_devices_site_volumes_change(struct json_object *site, struct json_object *args)
+{
+    return changes_setting(site, args, "volume") || changes_setting(site, args, "index_volume");
+}
+
 int replica_devices_check_site_has_none(struct json_object *site, struct err *err)
 {
     AUTO_JSON struct json_object *sites = json_object_new_array(), *received = NULL;

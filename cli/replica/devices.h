@@ -11,6 +11,8 @@ bool replica_devices_are_used_by_vm(struct json_object *replica, struct json_obj
  * `request`. Does nothing for a replica that consists of files. */
 void replica_devices_prepare_failover(struct cli *c, struct json_object *replica,
                                       struct json_object *request);
+/* Whether the arguments of `site accept` name other volumes than the site's entry in `site list`. */
+bool replica_devices_site_volumes_change(struct json_object *site, struct json_object *args);
 /* Refuses to change the volumes of a site, or to remove it, while it has replicas on devices, because these
  * would be left behind. `site` is its entry in `site list`. Returns 0, or sets err. */
 int replica_devices_check_site_has_none(struct json_object *site, struct err *err);

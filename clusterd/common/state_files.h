@@ -8,19 +8,36 @@
 #include <stdio.h>
 #include <unistd.h>
 
-/* Deletes a saved state, and what an interrupted save has left. Returns false if a file may remain. */
+static inline bool state_files_delete_suffix(const char *path, const char *suffix)
+{
+    char file[PATH_MAX];
+
+    return snprintf(file, sizeof file, "%s%s", path, suffix) >= (int)sizeof file || unlink(file) == 0 ||
+           errno == ENOENT;
+}
+
+/* Deletes what an interrupted save has left. Like the next two, returns false if a file may remain. */
+static inline bool state_files_delete_unfinished(const char *path)
+{
+    bool deleted = state_files_delete_suffix(path, ".tmp");
+
+    return state_files_delete_suffix(path, ".told") && deleted;
+}
+
+/* Deletes the files that describe a finished state, but not the state itself. */
+static inline bool state_files_delete_companions(const char *path)
+{
+    bool deleted = state_files_delete_suffix(path, ".meta");
+
+    return state_files_delete_suffix(path, ".told") && deleted;
+}
+
 static inline bool state_files_delete(const char *path)
 {
-    static const char *const suffixes[] = {"", ".meta", ".tmp", ".told"};
-    char file[PATH_MAX];
-    bool deleted = true;
+    bool deleted = state_files_delete_suffix(path, "");
 
-    for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++) {
-        if (snprintf(file, sizeof file, "%s%s", path, suffixes[i]) < (int)sizeof file) {
-            deleted = (unlink(file) == 0 || errno == ENOENT) && deleted;
-        }
-    }
-    return deleted;
+    deleted = state_files_delete_companions(path) && deleted;
+    return state_files_delete_unfinished(path) && deleted;
 }
 
 #endif

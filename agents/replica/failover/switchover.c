@@ -15,6 +15,7 @@
 #include "common/json_access.h"
 #include "common/net_disk.h"
 #include "common/rc.h"
+#include "common/state_files.h"
 #include "disk/state.h"
 #include "domain/domain.h"
 #include "move/precopy.h"
@@ -226,18 +227,13 @@ int switchover_send_memory(struct sender *to, struct err *e)
 
 void switchover_delete_saved_memory(const struct work_vm *vm)
 {
-    static const char *const ends[] = {"", ".meta", ".told"}, *const unfinished[] = {".tmp", ".told"};
     char path[4200];
 
-    for (size_t i = 0; i < sizeof ends / sizeof *ends && vm->memory[0] != '\0'; i++) {
-        (void)snprintf(path, sizeof path, "%.4096s%s", vm->memory, ends[i]);
-        (void)unlink(path);
+    if (vm->memory[0] != '\0') {
+        (void)state_files_delete(vm->memory);
     }
-    for (size_t i = 0; i < sizeof unfinished / sizeof *unfinished;
-         i++) { /* a host crash during the save can leave these files */
-        (void)snprintf(path, sizeof path, "%.4096s/.clusterd/%s.save%s", vm->folder, vm->uuid, unfinished[i]);
-        (void)unlink(path);
-    }
+    (void)snprintf(path, sizeof path, "%.4096s/.clusterd/%s.save", vm->folder, vm->uuid);
+    (void)state_files_delete_unfinished(path); /* after a host crash during the save */
 }
 
 /* ---- sending the memory of a running VM ---- */

@@ -5,12 +5,11 @@
 
 #include "common/image_list.h"
 #include "core/op/op.h"
+#include "core/vm/images.h"
 
 static bool has_recorded_backing_files(const struct state *s, const struct vm *vm)
 {
-    /* Search the text before parsing it, because callers ask about every VM. */
-    return s->level >= FILE_LIST_LEVEL && vm->images.record != NULL &&
-           strstr(vm->images.record, "backing,") != NULL;
+    return s->level >= FILE_LIST_LEVEL && images_record_has_backing_files(vm);
 }
 
 static void add_file_once(struct vm_files *files, const char *path)

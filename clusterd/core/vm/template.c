@@ -5,6 +5,7 @@
 #include "common/image_list.h"
 #include "core/op/disk_change.h"
 #include "core/op/op.h"
+#include "core/vm/images.h"
 
 /* ---- linked clones ---- */
 
@@ -13,7 +14,7 @@ static bool has_backing_file(const struct vm *vm, const char *path)
     const char *at = vm->images.record;
     struct image_entry entry;
 
-    if (at == NULL || strstr(at, "backing,") == NULL) { /* faster than parsing, and true of most VMs */
+    if (!images_record_has_backing_files(vm)) {
         return false;
     }
     while (image_list_parse_next_entry(&at, &entry)) {
