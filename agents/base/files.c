@@ -155,6 +155,13 @@ int files_sync_folder(const char *path, struct err *e)
     return RC_OK;
 }
 
+/* The first block is allocated, as by qemu-img. QEMU reads it to find the alignment for O_DIRECT. At a hole
+ * it assumes 4 KiB, and then refuses an image whose size is no multiple of that. */
+bool files_init_raw_image(int fd, uint64_t bytes)
+{
+    return pwrite(fd, "", 1, 0) == 1 && ftruncate(fd, (off_t)bytes) == 0;
+}
+
 int files_replace(const char *path, const void *data, size_t len, mode_t mode, struct err *e)
 {
     char tmp[PATH_MAX];

@@ -6,6 +6,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <sys/types.h>
 #include <time.h>
 
@@ -38,6 +39,8 @@ int files_replace(const char *path, const void *data, size_t len, mode_t mode, s
 int files_copy(const char *from, const char *to, size_t max, struct err *e);
 /* fsync of the folder that `path` is in. */
 int files_sync_folder(const char *path, struct err *e);
+/* Makes a new file an empty raw image of this size. Returns false and sets errno on failure. */
+bool files_init_raw_image(int fd, uint64_t bytes);
 
 /*
  * ---- the lock of one VM (or volume) on this node: C3 ----

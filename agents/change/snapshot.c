@@ -23,6 +23,7 @@
 #include "domain/xml_read.h"
 #include "vm/definition.h"
 #include "vm/firmware.h"
+#include "vm/firmware_dir.h"
 #include "vm/snapshot_file.h"
 #include "vm/snapshots.h"
 #include "vm/tpm.h"

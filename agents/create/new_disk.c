@@ -230,7 +230,7 @@ static int allocate_file(const struct new_disk *d, struct err *e)
         return qcow2_create_image(d->path, &options, d->kind == NEW_LINKED ? d->source : NULL,
                                   d->source_format, e);
     }
-    return ftruncate(fd, (off_t)d->size) == 0 ? RC_OK : fail_io("enlarge", d->path, e);
+    return files_init_raw_image(fd, d->size) ? RC_OK : fail_io("enlarge", d->path, e);
 }
 
 static int copy_file(const struct new_disk *d, struct err *e)

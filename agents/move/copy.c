@@ -36,7 +36,7 @@
 #include "move/target.h"
 #include "vm/action.h"
 #include "vm/definition.h"
-#include "vm/firmware.h"
+#include "vm/firmware_dir.h"
 #include "vm/vm.h"
 
 /* ---- disks that are not files ---- */

@@ -8,6 +8,7 @@
 
 #include "common/net_disk.h"
 #include "common/rc.h"
+#include "common/state_files.h"
 #include "domain/firmware.h"
 #include "domain/snapshot.h"
 #include "base/files.h"
@@ -21,6 +22,7 @@
 #include "vm/action.h"
 #include "vm/definition.h"
 #include "vm/firmware.h"
+#include "vm/firmware_dir.h"
 #include "vm/vm.h"
 
 #define SILENT_MS 300000 /* limit for a child without output; deleting a large file is slow */
@@ -221,18 +223,6 @@ static void keep_backing_files_of_remaining_images(void)
 
 /* ---- the action ---- */
 
-static void delete_companions_of_saved_state(const char *path)
-{
-    static const char *const suffixes[] = {".meta", ".told"};
-    char beside[PATH_MAX];
-
-    for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++) {
-        if (snprintf(beside, sizeof beside, "%s%s", path, suffixes[i]) < (int)sizeof beside) {
-            (void)unlink(beside);
-        }
-    }
-}
-
 static void delete_candidate_file(struct delete_candidate *w)
 {
     int rc = RC_OK;
@@ -247,7 +237,7 @@ static void delete_candidate_file(struct delete_candidate *w)
                  : err_set(&w->why, RC_IO, "cannot delete the file: %s", strerror(errno));
     }
     if (rc == RC_OK && !disk_is_device_or_network(w->path)) {
-        delete_companions_of_saved_state(w->path);
+        (void)state_files_delete_companions(w->path);
         reuse_delete_kept_file_record(w->path);
     }
     if (rc == RC_OK) {

@@ -18,7 +18,7 @@
 #include "vm/cpu.h"
 #include "vm/definition.h"
 #include "vm/failed_guest.h"
-#include "vm/firmware.h"
+#include "vm/firmware_dir.h"
 #include "vm/snapshots.h"
 #include "vm/vm.h"
 #include "move/copying.h"

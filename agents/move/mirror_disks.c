@@ -25,7 +25,7 @@
 #include "disk/image.h"
 #include "disk/image_set.h"
 #include "vm/definition.h"
-#include "vm/firmware.h"
+#include "vm/firmware_dir.h"
 #include "vm/vm.h"
 #include "move/mirror.h"
 #include "move/reuse.h"
@@ -392,10 +392,9 @@ static int init_raw_file(const struct mirrors *m, const struct mirror *v, int fd
     if (size == 0) {
         return err_set(e, RC_FAILED, "cannot get the size of disk %s from libvirt: %s", v->disk, virt_why());
     }
-    return ftruncate(fd, (off_t)size) == 0
-               ? RC_OK
-               : err_set(e, RC_IO, "cannot resize '%s' to the size of disk %s: %s", v->to, v->disk,
-                         strerror(errno));
+    return files_init_raw_image(fd, size) ? RC_OK
+                                          : err_set(e, RC_IO, "cannot resize '%s' to the size of disk %s: %s",
+                                                    v->to, v->disk, strerror(errno));
 }
 
 static int init_qcow2_file(const struct mirror *v, struct err *e)

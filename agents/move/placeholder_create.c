@@ -23,6 +23,7 @@
 #include "volume/volume.h"
 
 #define BLOCK      4096
+#define SECTOR     512
 #define OCF_ROOT   "/usr/lib/ocf"
 #define VALIDATE_S "5"
 #define NO_PROGRAM "couldn't find command: "
@@ -218,15 +219,35 @@ static int format_qcow2_placeholder(int fd, const xmlNode *image, struct err *e)
     return qcow2_create_image(path, &options, NULL, NULL, e);
 }
 
+/* QEMU needs a size that is a multiple of the sector size, and would find that out only when the VM resumes.
+ */
+static int check_sector_size(int fd, uint64_t bytes, const xmlNode *image, struct err *e)
+{
+    _Alignas(BLOCK) char sector[SECTOR];
+    char path[64];
+    AUTO_CLOSE int direct = -1;
+
+    if (bytes % BLOCK == 0) {
+        return RC_OK;
+    }
+    (void)snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
+    direct = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
+    return direct >= 0 && read(direct, sector, sizeof sector) < 0 && errno == EINVAL
+               ? err_set(e, RC_REFUSED,
+                         "the size of image '%s' is no multiple of its system disk's sector size",
+                         placeholder_attribute(image, "path"))
+               : RC_OK;
+}
+
 static int format_placeholder_image(int fd, const xmlNode *image, struct err *e)
 {
-    const char *bytes = placeholder_attribute(image, "bytes");
+    uint64_t bytes = strtoull(placeholder_attribute(image, "bytes"), NULL, 10);
 
     if (strcmp(placeholder_attribute(image, "format"), "qcow2") == 0) {
         return format_qcow2_placeholder(fd, image, e);
     }
-    return ftruncate(fd, strtoll(bytes, NULL, 10)) == 0
-               ? RC_OK
+    return files_init_raw_image(fd, bytes)
+               ? check_sector_size(fd, bytes, image, e)
                : err_set(e, RC_IO, "cannot set the size of a placeholder: %s", strerror(errno));
 }
 

@@ -232,20 +232,23 @@ static void toggle_direct_io(struct json_object *node)
     }
 }
 
-/* Reopens the listed images with direct I/O toggled, because QEMU opens a file by name again only if
- * O_DIRECT changes. */
-static int reopen_with_direct_io_toggled(const struct qmp *q, xmlNode *image_list,
-                                         struct json_object *block_nodes, struct err *e)
+/* Reopens the listed images. QEMU opens a file by name again only if O_DIRECT changes, which `toggle` does.
+ */
+static int reopen_block_nodes(const struct qmp *q, xmlNode *image_list, struct json_object *block_nodes,
+                              bool toggle, struct err *e)
 {
     struct json_object *files = json_object_new_array();
 
     for (size_t i = 0; files != NULL && i < json_object_array_length(block_nodes); i++) {
         struct json_object *node = json_object_array_get_idx(block_nodes, i);
 
-        if (is_block_node_in_image_list(image_list, node)) {
-            toggle_direct_io(node);
-            (void)json_object_array_add(files, json_object_get(node));
+        if (!is_block_node_in_image_list(image_list, node)) {
+            continue;
         }
+        if (toggle) {
+            toggle_direct_io(node);
+        }
+        (void)json_object_array_add(files, json_object_get(node));
     }
     return qmp_call(q, "blockdev-reopen", qmp_build_object("options:o", files), NULL, e);
 }
@@ -264,9 +267,12 @@ static int reopen_listed_images(virDomainPtr dom, xmlNode *image_list, struct er
     rc = rc == RC_OK ? read_blockdev_options(qemu, nodes, e) : rc;
     rc = rc == RC_OK ? deactivate_block_nodes(&q, nodes, e) : rc;
     rc = rc == RC_OK ? check_no_guest_io(dom, e) : rc;
-    rc = rc == RC_OK ? reopen_with_direct_io_toggled(&q, image_list, nodes, e) : rc;
+    rc = rc == RC_OK ? reopen_block_nodes(&q, image_list, nodes, true, e) : rc;
     /* The second toggle restores the cache mode (C4). */
-    rc = rc == RC_OK ? reopen_with_direct_io_toggled(&q, image_list, nodes, e) : rc;
+    rc = rc == RC_OK ? reopen_block_nodes(&q, image_list, nodes, true, e) : rc;
+    /* QEMU has probed the alignment for O_DIRECT with its previous, cached descriptor, and so assumes 4 KiB.
+     * That slows small writes, and the VM could not resume if an image's size is no multiple of it. */
+    rc = rc == RC_OK ? reopen_block_nodes(&q, image_list, nodes, false, e) : rc;
     return rc == RC_OK ? verify_images_reopened(image_list, qemu, e) : rc;
 }
 

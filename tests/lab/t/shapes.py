@@ -153,8 +153,8 @@ class Vm:
         self.xml["devices"] += xml
         return xml
 
-    def disk(self, form="raw", options=None, name=None, more=""):
-        data = os.urandom(DISK_BYTES)
+    def disk(self, form="raw", options=None, name=None, more="", size=DISK_BYTES):
+        data = os.urandom(size)
         path = self.image(name or f"disk{len(self.contents)}.{form}", data, form, options)
         return self.attach(path, data, form, more)
 
@@ -237,10 +237,13 @@ class Vm:
             drives = qemu.drives()
             check(sorted(drives) == sorted(self.contents), f"{when}: {self.name} has the drives {sorted(drives)}")
             for target, expected in self.contents.items():
+                form = "qcow2" if len(expected) % 4096 else "raw"  # QEMU cannot create a raw file of that size here
                 qemu.call("drive-backup", job_id="test", device=drives[target]["inserted"]["node-name"], target=copy,
-                          format="raw", sync="full")
+                          format=form, sync="full")
                 wait_until("QEMU has copied the disk",
                            lambda: all(job["id"] != "test" for job in qemu.call("query-jobs")), 60, 0.02)
+                if form != "raw":
+                    self.host.run("sh", "-ec", 'qemu-img convert -U -O raw "$0" "$0.raw"; mv "$0.raw" "$0"', copy)
                 seen = self.host.file(copy).read_bytes()
                 self.host.file(copy).unlink()
                 check(seen == expected, f"{when}: {target} of {self.name} has other contents")
@@ -376,6 +379,7 @@ def then(shape, step):
 
 SHAPES = {
     "raw": lambda vm: vm.disk(),
+    "raw-odd-size": lambda vm: vm.disk(size=DISK_BYTES + 512),
     "qcow2": lambda vm: vm.disk("qcow2"),
     "clusters-4k": lambda vm: vm.disk("qcow2", "cluster_size=4k"),
     "clusters-2m": lambda vm: vm.disk("qcow2", "cluster_size=2M"),
