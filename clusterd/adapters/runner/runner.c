@@ -45,6 +45,7 @@ struct run {
     guint deadline;
     bool reported; /* the result is out, the process hangs in the kernel */
     char *refused; /* why it will not be started */
+    char *images;  /* the file with its list of images, which is deleted with the run; or NULL */
     struct buf secrets;
     struct name_check *device_name; /* owned; NULL unless a fence device needs DNS */
 };
@@ -61,11 +62,21 @@ static void run_free(struct run *run)
     }
     program_free(run->p);
     program_spec_fini(&run->spec);
+    g_free(run->images);
     g_free(run->serial);
     g_free(run->refused);
     buf_fini(&run->secrets);
     name_check_free(run->device_name);
     g_free(run);
+}
+
+/* Only for a run that has ended: an agent that outlives the daemon still needs its files. */
+static void run_delete(struct run *run)
+{
+    if (run->images != NULL) {
+        (void)unlink(run->images);
+    }
+    run_free(run);
 }
 
 static void report(struct run *run, const struct run_result *res)
@@ -106,7 +117,7 @@ static void on_end(void *ctx, const struct run_result *res, bool gone)
     report(run, &masked);
     if (gone) {
         (void)g_queue_remove(&r->running, run);
-        run_free(run);
+        run_delete(run);
         hurry(r);
     }
 }
@@ -242,16 +253,14 @@ static void build_ocf(struct run *run, const struct run_spec *spec)
     add_document(run, spec->xml_uuid, "paths", ".paths", spec->paths, env);
     add_document(run, spec->xml_uuid, "disk_users", ".users", spec->disk_users, env);
     if (spec->xml_uuid && spec->images && !run->refused) {
-        /* A look may run beside a job of the same VM. */
-        char *path = write_document(run->r, spec->xml_uuid,
-                                    strcmp(spec->action, "images") == 0 ? ".look.images" : ".images",
-                                    spec->images, &run->refused);
+        char suffix[40];
 
+        (void)snprintf(suffix, sizeof suffix, ".%" PRIu64 ".images", spec->id); /* runs of a VM may overlap */
+        run->images = write_document(run->r, spec->xml_uuid, suffix, spec->images, &run->refused);
         if (strcmp(spec->action, "stop") == 0) {
             g_clear_pointer(&run->refused, g_free); /* a full /run keeps no VM from stopping */
         }
-        add_ocf_param(env, "images", path ? path : "");
-        g_free(path);
+        add_ocf_param(env, "images", run->images ? run->images : "");
     }
     if (spec->is_told && !run->refused) {
         add_told(run, spec);
@@ -319,7 +328,7 @@ static void drop(struct run *run, const char *why)
 
     report_not_started(run, why);
     (void)g_queue_remove(&r->waiting, run);
-    run_free(run);
+    run_delete(run);
     consider(r);
 }
 
