@@ -81,7 +81,7 @@ void images_describe_report_event(const struct event *e, char *out, size_t size)
                     e->subject);
     } else {
         text_format(out, size, "recorded the disk images that VM '%s' %s", e->subject,
-                    e->num == 0 ? "is running on" : "had when it stopped");
+                    e->num == 0 ? "uses" : "had when it stopped");
     }
 }
 
