@@ -16,6 +16,7 @@ HOST_CPUS = 256
 REAL_HOST_MEMORY_MIB = 1024  # less than any stand-in VM has, so that none of them starts on a real host
 MEMORY_MIB = (2048, 4096, 8192)
 PRIORITIES = ("high",) + ("medium",) * 6 + ("low",) * 3
+APPLY_REPEATS_MAX = 3  # when 64 hosts share two cores and one disk, a command can time out
 DISK_BYTES = 1 << 20
 
 XML = """<domain type='qemu'>
@@ -97,7 +98,12 @@ def define_vms(lab, count, memory_mib=MEMORY_MIB):
     exported = re.sub(r"<vms\s*/>", "", host.run("clusterctl", "config", "export").stdout)
     document = host.file("/run/lab/configuration.xml")
     document.write_text(exported.replace("</fences>", f"</fences>\n<vms>\n{''.join(vms)}</vms>"), encoding="utf-8")
-    host.run("clusterctl", "--yes", "config", "apply", "/run/lab/configuration.xml", deadline_s=60 + count)
+    for repeats in range(APPLY_REPEATS_MAX + 1):
+        done = host.run("clusterctl", "--yes", "config", "apply", "/run/lab/configuration.xml", deadline_s=60 + count,
+                        check=repeats == APPLY_REPEATS_MAX or not lab.very_large)
+        if done.returncode == 0:
+            break
+        lab.progress(f"repeating `config apply`, as it advises: {done.stderr[-400:]}")
     document.unlink()
 
 
