@@ -156,7 +156,7 @@ int files_sync_folder(const char *path, struct err *e)
 }
 
 /* The first block is allocated, as by qemu-img. QEMU reads it to find the alignment for O_DIRECT. At a hole
- * it assumes 4 KiB, and then refuses an image whose size is no multiple of that. */
+ * it assumes 4 KiB, and then refuses an image whose size is not a multiple of that. */
 bool files_init_raw_image(int fd, uint64_t bytes)
 {
     return pwrite(fd, "", 1, 0) == 1 && ftruncate(fd, (off_t)bytes) == 0;

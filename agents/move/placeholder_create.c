@@ -234,7 +234,7 @@ static int check_sector_size(int fd, uint64_t bytes, const xmlNode *image, struc
     direct = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
     return direct >= 0 && read(direct, sector, sizeof sector) < 0 && errno == EINVAL
                ? err_set(e, RC_REFUSED,
-                         "the size of image '%s' is no multiple of its system disk's sector size",
+                         "the size of image '%s' is not a multiple of its system disk's sector size",
                          placeholder_attribute(image, "path"))
                : RC_OK;
 }

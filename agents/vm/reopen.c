@@ -271,7 +271,7 @@ static int reopen_listed_images(virDomainPtr dom, xmlNode *image_list, struct er
     /* The second toggle restores the cache mode (C4). */
     rc = rc == RC_OK ? reopen_block_nodes(&q, image_list, nodes, true, e) : rc;
     /* QEMU has probed the alignment for O_DIRECT with its previous, cached descriptor, and so assumes 4 KiB.
-     * That slows small writes, and the VM could not resume if an image's size is no multiple of it. */
+     * That slows small writes, and the VM could not resume if an image's size is not a multiple of it. */
     rc = rc == RC_OK ? reopen_block_nodes(&q, image_list, nodes, false, e) : rc;
     return rc == RC_OK ? verify_images_reopened(image_list, qemu, e) : rc;
 }
