@@ -31,6 +31,7 @@ libcli_a_SOURCES = \
 	cli/cmd/quorum.c \
 	cli/cmd/signs_of_life.c cli/cmd/signs_of_life.h \
 	cli/cmd/replica.c \
+	cli/cmd/report.c \
 	cli/cmd/role.c \
 	cli/cmd/rule.c \
 	cli/cmd/seed.c \
@@ -91,6 +92,7 @@ libcli_a_SOURCES = \
 	cli/parse/manual.c \
 	cli/parse/nearest.c \
 	cli/read_file.c cli/read_file.h \
+	cli/write_file.c cli/write_file.h \
 	cli/recoveries/ask.c \
 	cli/recoveries/json.c \
 	cli/recoveries/recoveries.c cli/recoveries/recoveries.h \
@@ -102,6 +104,7 @@ libcli_a_SOURCES = \
 	cli/replica/replica_storage.c cli/replica/replica_storage.h \
 	cli/replica/switch.c cli/replica/switch.h \
 	cli/replica/to_site.c cli/replica/to_site.h \
+	cli/report/gather.c cli/report/gather.h \
 	cli/request/advice.c cli/request/advice.h \
 	cli/request/client.c cli/request/client.h \
 	cli/request/names.c cli/request/names.h \

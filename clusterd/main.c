@@ -25,6 +25,7 @@
 #include "config.h"
 #include "journal/journal.h"
 #include "observer.h"
+#include "dump.h"
 #include "replay.h"
 #include "shell/shell.h"
 
@@ -51,7 +52,7 @@
 
 struct daemon {
     /* the command line */
-    const char *conf_path, *replay_dir;
+    const char *conf_path, *replay_dir, *dump_dir;
     bool conf_given, foreground, check;
     uint64_t session; /* random, of this start */
     /* the parts */
@@ -95,12 +96,13 @@ static void usage(FILE *out)
 {
     (void)fprintf(
         out,
-        "usage: clusterd [-f | --check | --replay DIR] [-c FILE]\n"
+        "usage: clusterd [-f | --check | --replay DIR | --dump DIR] [-c FILE]\n"
         "\n"
         "  -f, --foreground   stay in the foreground; log to standard error\n"
         "  -c, --config FILE  local settings (default: %s)\n"
         "      --check        check the local settings, print them and exit\n"
         "      --replay DIR   print this version's decisions for the copy of a journal in DIR, and exit\n"
+        "      --dump DIR     print the copy of a journal in DIR as JSON, with its passwords, and exit\n"
         "      --version\n"
         "      --help\n"
         "\n"
@@ -112,13 +114,11 @@ static void usage(FILE *out)
 /* -1: go on; else the exit status. */
 static int parse_args(struct daemon *d, int argc, char **argv)
 {
-    static const struct option options[] = {{"foreground", no_argument, NULL, 'f'},
-                                            {"config", required_argument, NULL, 'c'},
-                                            {"check", no_argument, NULL, 'k'},
-                                            {"version", no_argument, NULL, 'V'},
-                                            {"help", no_argument, NULL, 'h'},
-                                            {"replay", required_argument, NULL, 'r'},
-                                            {NULL, 0, NULL, 0}};
+    static const struct option options[] = {
+        {"foreground", no_argument, NULL, 'f'}, {"config", required_argument, NULL, 'c'},
+        {"check", no_argument, NULL, 'k'},      {"version", no_argument, NULL, 'V'},
+        {"help", no_argument, NULL, 'h'},       {"replay", required_argument, NULL, 'r'},
+        {"dump", required_argument, NULL, 'd'}, {NULL, 0, NULL, 0}};
     int c;
 
     while ((c = getopt_long(argc, argv, "fc:h", options, NULL)) != -1) {
@@ -135,6 +135,9 @@ static int parse_args(struct daemon *d, int argc, char **argv)
             break;
         case 'r':
             d->replay_dir = optarg;
+            break;
+        case 'd':
+            d->dump_dir = optarg;
             break;
         case 'V':
             (void)printf("clusterd %s\n", PACKAGE_VERSION);
@@ -709,6 +712,10 @@ int main(int argc, char **argv)
         (void)conf_load(&d.conf, d.conf_path, !d.conf_given, NULL);
         return replay_journal_and_print_results(d.replay_dir, d.conf.state_dir, &err) != 0 ? complain(&err)
                                                                                            : 0;
+    }
+    if (d.dump_dir != NULL) {
+        (void)conf_load(&d.conf, d.conf_path, !d.conf_given, NULL);
+        return dump_journal_as_json(d.dump_dir, d.conf.state_dir, &err) != 0 ? complain(&err) : 0;
     }
     (void)signal(SIGPIPE, SIG_IGN);
     (void)signal(SIGCHLD, SIG_DFL); /* ignored by our parent, it would hide how agents end */

@@ -9,9 +9,7 @@
 #include "core/core.h"
 #include "journal/journal.h"
 
-/* Derives the membership from the state, because the journal does not record which nodes the coordinator
- * saw. The two clusterd versions whose replays are compared must derive it in the same way. */
-static struct world derive_membership_from_state(const struct state *s)
+struct world replay_derive_membership(const struct state *s)
 {
     struct world w = {.self = s->coordinator, .level = s->level};
 
@@ -36,7 +34,7 @@ static void print_node(const struct state *s, const char *preposition, uint32_t 
 static int print_decisions(struct state *s, struct err *err)
 {
     struct decisions d = {NULL, 0, 0};
-    struct world w = derive_membership_from_state(s);
+    struct world w = replay_derive_membership(s);
     int rc = core_decide(s, &w, &d);
 
     for (unsigned i = 0; i < d.n; i++) {
@@ -56,9 +54,8 @@ static int print_decisions(struct state *s, struct err *err)
     return rc != 0 ? err_set(err, rc, "out of memory") : 0;
 }
 
-/* Decodes an entry in the same way as shell/consensus/driver.c. */
-static int decode_entry_into_event(const struct state *s, const struct journal_entry *entry, struct event *e,
-                                   struct err *err)
+int replay_decode_entry(const struct state *s, const struct journal_entry *entry, struct event *e,
+                        struct err *err)
 {
     bool opens = entry->kind == JOURNAL_OPEN;
     struct rd r;
@@ -94,7 +91,7 @@ static int replay_entries(struct state *s, const struct journal_load *load, stru
         if (entry->index <= s->index || (entry->kind != JOURNAL_OPEN && entry->kind != JOURNAL_DATA)) {
             continue;
         }
-        rc = decode_entry_into_event(s, entry, &e, err);
+        rc = replay_decode_entry(s, entry, &e, err);
         if (rc == 0 && line_open && !(after_decision && event_who(e.kind) == 'D')) {
             rc = print_decisions(s, err);
         }
@@ -114,18 +111,29 @@ static int replay_entries(struct state *s, const struct journal_load *load, stru
     return rc;
 }
 
-static int replay_loaded_journal(const struct journal_load *load, struct err *err)
+struct state *replay_initial_state(const struct journal_load *load, struct err *err)
 {
     struct state *s;
+
+    if (load->lost || (load->n_entries == 0 && load->snapshot.index == 0)) {
+        (void)err_set(err, RC_CORRUPT, "the directory has no journal, or a damaged one");
+        return NULL;
+    }
+    s = load->snapshot.index != 0 ? state_decode(load->blob, load->snapshot.size, err) : state_new();
+    if (s == NULL && err->rc == 0) {
+        (void)err_set(err, RC_NO_MEMORY, "out of memory");
+    }
+    return s;
+}
+
+static int replay_loaded_journal(const struct journal_load *load, struct err *err)
+{
+    struct state *s = replay_initial_state(load, err);
     char digest[33];
     int rc;
 
-    if (load->lost || (load->n_entries == 0 && load->snapshot.index == 0)) {
-        return err_set(err, RC_CORRUPT, "the directory has no journal, or a damaged one");
-    }
-    s = load->snapshot.index != 0 ? state_decode(load->blob, load->snapshot.size, err) : state_new();
     if (s == NULL) {
-        return err->rc != 0 ? err->rc : err_set(err, RC_NO_MEMORY, "out of memory");
+        return err->rc;
     }
     rc = replay_entries(s, load, err);
     if (rc == 0) {
@@ -136,31 +144,46 @@ static int replay_loaded_journal(const struct journal_load *load, struct err *er
     return rc;
 }
 
-int replay_journal_and_print_results(const char *journal_copy_dir, const char *state_dir, struct err *err)
+int replay_open_copy(struct journal_copy *copy, const char *journal_copy_dir, const char *state_dir,
+                     struct err *err)
 {
-    struct stat copy, own;
-    struct journal_load load;
-    struct store_port port;
-    struct store *store;
+    struct stat given, own;
     int rc;
 
-    if (stat(journal_copy_dir, &copy) != 0 ||
-        (stat(state_dir, &own) == 0 && own.st_dev == copy.st_dev && own.st_ino == copy.st_ino)) {
+    if (stat(journal_copy_dir, &given) != 0 ||
+        (stat(state_dir, &own) == 0 && own.st_dev == given.st_dev && own.st_ino == given.st_ino)) {
         (void)err_set(err, RC_USAGE, "cannot replay '%s': it must be a directory with a copy of the journal",
                       journal_copy_dir);
         err_hint(err, "copy %s/" STORE_DB "* to an empty directory", state_dir);
         return RC_USAGE;
     }
-    store = store_new(journal_copy_dir, NULL, NULL, NULL);
-    if (store == NULL) {
-        return err_set(err, RC_NO_MEMORY, "out of memory");
+    copy->store = store_new(journal_copy_dir, NULL, NULL, NULL);
+    if (copy->store == NULL) {
+        (void)err_set(err, RC_NO_MEMORY, "out of memory");
+        return RC_NO_MEMORY;
     }
-    store_port(store, &port);
-    rc = port.load(port.ctx, &load, err);
+    store_port(copy->store, &copy->port);
+    rc = copy->port.load(copy->port.ctx, &copy->load, err);
+    if (rc != 0) {
+        store_free(copy->store);
+    }
+    return rc;
+}
+
+void replay_close_copy(struct journal_copy *copy)
+{
+    journal_load_fini(&copy->load);
+    store_free(copy->store);
+}
+
+int replay_journal_and_print_results(const char *journal_copy_dir, const char *state_dir, struct err *err)
+{
+    struct journal_copy copy;
+    int rc = replay_open_copy(&copy, journal_copy_dir, state_dir, err);
+
     if (rc == 0) {
-        rc = replay_loaded_journal(&load, err);
-        journal_load_fini(&load);
+        rc = replay_loaded_journal(&copy.load, err);
+        replay_close_copy(&copy);
     }
-    store_free(store);
     return rc;
 }

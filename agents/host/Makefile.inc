@@ -22,6 +22,15 @@ agents_host_host_SOURCES = \
 	agents/host/probe.c agents/host/probe.h \
 	agents/host/probe_path.c \
 	agents/host/read.c agents/host/read.h \
+	agents/host/report/archive.c \
+	agents/host/report/collect.c \
+	agents/host/report/definition.c agents/host/report/definition.h \
+	agents/host/report/knowledge.c agents/host/report/knowledge.h \
+	agents/host/report/log.c agents/host/report/log.h \
+	agents/host/report/mask.c agents/host/report/mask.h \
+	agents/host/report/part.c agents/host/report/part.h \
+	agents/host/report/part_logs.c \
+	agents/host/report/unescape.c agents/host/report/unescape.h \
 	agents/host/snapshots.c \
 	agents/host/update.c agents/host/update.h \
 	agents/host/update_apt.c \
@@ -34,5 +43,7 @@ agents_host_host_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_OCF_DIR='"$(ocfdir)"' -I$(
 	-DCLUSTERD_STATE_DIR='"$(localstatedir)/lib/clusterd"' -DCLUSTERD_HOST_PROGRAM='"$(pkglibexecdir)/host"' \
 	-DCLUSTERD_CACHE_DIR='"$(localstatedir)/cache/clusterd"' \
 	-DCLUSTERD_CTL_PROGRAM='"$(sbindir)/clusterctl"' -DCLUSTERD_DAEMON_PROGRAM='"$(sbindir)/clusterd"'
-agents_host_host_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(CMAP_CFLAGS) $(XML_CFLAGS) $(VIRT_CFLAGS) $(GNUTLS_CFLAGS) $(FENCING_CFLAGS)
-agents_host_host_LDADD = libagents.a libjson.a libdomain.a libpki.a libcommon.a $(JSON_LIBS) $(CMAP_LIBS) $(XML_LIBS) $(VIRT_LIBS) $(XXHASH_LIBS) $(GNUTLS_LIBS) $(FENCING_LIBS)
+agents_host_host_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(CMAP_CFLAGS) $(XML_CFLAGS) $(VIRT_CFLAGS) $(GNUTLS_CFLAGS) $(FENCING_CFLAGS) \
+	$(GLIB_CFLAGS) $(ZLIB_CFLAGS)
+agents_host_host_LDADD = libagents.a libjson.a libdomain.a libpki.a libcommon.a $(JSON_LIBS) $(CMAP_LIBS) $(XML_LIBS) $(VIRT_LIBS) $(XXHASH_LIBS) $(GNUTLS_LIBS) $(FENCING_LIBS) \
+	$(GLIB_LIBS) $(QB_LIBS) $(ZLIB_LIBS)

@@ -36,6 +36,8 @@ static const struct action {
     {"life", find_node_activity_on_volumes, F_UNLCK},
     {"packages", update_list_planned_packages, F_UNLCK},
     {"snapshots", list_vm_snapshots, F_UNLCK},
+    {"report", report_collect_part, F_UNLCK},
+    {"report-archive", report_write_archive, F_UNLCK},
 };
 
 /* Only root can open the lock file. Other users run without it, so they cannot block a setup. */
@@ -149,7 +151,7 @@ int main(int argc, char **argv)
     result = json_object_new_object();
     (void)err_set(&err, RC_USAGE,
                   "usage: host inspect|probe|configure|issue|fence-agents|ocf-agents|site-key|life|packages|"
-                  "snapshots <REQUEST");
+                  "snapshots|report|report-archive <REQUEST");
     for (size_t i = 0; argc == 2 && i < sizeof actions / sizeof *actions; i++) {
         if (strcmp(argv[1], actions[i].name) == 0) {
             request = read_request(&err);

@@ -119,4 +119,13 @@ int print_and_release_json(struct json_object *value);
 /* snapshots.c: {"xml", "volume_dir"} gives {"snapshots"}, with parents before their children. */
 int list_vm_snapshots(struct json_object *request, struct json_object *result, struct err *err);
 
+/* report/collect.c: {"part", "since_ms", "log_bytes", "data_bytes"} gives that part of this host's bug
+ * report, without secrets and packed (report/part.h). The two sizes are its limits before and after packing.
+ */
+int report_collect_part(struct json_object *request, struct json_object *result, struct err *err);
+/* report/archive.c: {"name", "summary", "replies": PATH, "output": PATH} writes the archive from the nodes'
+ * parts (cli/report/gather.h). The result has "journal_error" if this host does not know the cluster's
+ * secrets. */
+int report_write_archive(struct json_object *request, struct json_object *result, struct err *err);
+
 #endif

@@ -12,10 +12,8 @@
 #include "request/query.h"
 #include "validate/listing.h"
 #include "request/wait.h"
+#include "write_file.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,39 +24,6 @@
 #define WITNESS_POLL_MS 50
 
 /* ---- export ---- */
-
-static bool write_text(int fd, const char *text)
-{
-    FILE *f = fd < 0 ? NULL : fdopen(fd, "w");
-    bool good = f != NULL && fputs(text, f) >= 0 && fflush(f) == 0 && (fsync(fd) == 0 || errno == EINVAL);
-
-    return f != NULL && fclose(f) == 0 && good;
-}
-
-/* A file is replaced by a new one: the older, perhaps the last good copy, stays until all is written, and
- * others could have read it. Whatever else has that name (a link, /dev/stdout) is written to. */
-static int write_file(struct cli *c, const char *path, const char *text)
-{
-    struct stat st;
-    bool file = lstat(path, &st) < 0 || S_ISREG(st.st_mode), good;
-    char fresh[PATH_MAX] = "";
-
-    if (!file) {
-        good = write_text(open(path, O_WRONLY | O_TRUNC | O_CLOEXEC), text);
-    } else if ((size_t)snprintf(fresh, sizeof fresh, "%s.XXXXXX", path) < sizeof fresh) {
-        good =
-            write_text(mkostemp(fresh, O_CLOEXEC), text) && rename(fresh, path) == 0; /* its mode is 0600 */
-    } else {
-        fresh[0] = '\0';
-        errno = ENAMETOOLONG;
-        good = false;
-    }
-    if (!good) {
-        (void)cli_refuse(c, RC_IO, NULL, "cannot write '%s': %s", path, strerror(errno));
-        (void)(file && unlink(fresh));
-    }
-    return good ? 0 : RC_IO;
-}
 
 /* A copy of nothing would take the place of the last good one; one of an old state says so. */
 static int check_state(struct cli *c, struct json_object *quorum)
@@ -95,7 +60,7 @@ static int print_model(struct cli *c, struct json_object *model, const char *clu
     int rc = 0;
 
     if (cli_value(c, "output") != NULL) {
-        rc = write_file(c, cli_value(c, "output"), text);
+        rc = write_private_file(c, cli_value(c, "output"), text, strlen(text));
     } else {
         (void)fputs(text, stdout);
         advise_mode(c);

@@ -20,9 +20,10 @@
 #include "read_file.h"
 #include "ssh.h"
 
-#define ANSWER_MAX (4 * 1024 * 1024)
-#define SSH_FAILED 255 /* exit status when ssh itself fails */
-#define NO_COMMAND 127
+#define ANSWER_MAX    (4 * 1024 * 1024)
+#define SSH_FAILED    255 /* exit status when ssh itself fails */
+#define NO_COMMAND    127
+#define MEMBERSHIP_MS 20000
 
 extern char **environ;
 
@@ -227,6 +228,19 @@ void ask_hosts_in_parallel(const char *action, struct asked *asked, unsigned n, 
     }
     free(run);
     free(p);
+}
+
+struct json_object *ask_own_membership(void)
+{
+    AUTO_JSON struct json_object *request = json_tokener_parse("{\"topics\": [\"membership\"]}");
+    struct asked own = {.host = "this host", .way = ASK_HERE, .request = request};
+    struct json_object *conf;
+
+    ask_hosts_in_parallel("inspect", &own, 1, MEMBERSHIP_MS);
+    conf = out_get(out_get(own.result, "membership"), "corosync");
+    conf = out_bool(conf, "free") ? NULL : json_object_get(conf);
+    json_object_put(own.result);
+    return conf;
 }
 
 static bool is_own_address(const char *text)

@@ -27,6 +27,9 @@ struct asked {
 
 /* Runs `action` on all hosts in parallel. Returns when each host has replied, failed or timed out. */
 void ask_hosts_in_parallel(const char *action, struct asked *asked, unsigned n, long timeout_ms);
+/* Returns the summary of this host's corosync.conf, owned by the caller, or NULL if the host is in no
+ * cluster. */
+struct json_object *ask_own_membership(void);
 /* Whether this host name or address refers to the local host. */
 bool ask_is_local_host(const char *host);
 /* How to reach a node of this cluster. A user other than root needs clusterd even for the local node. */

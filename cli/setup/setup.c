@@ -15,8 +15,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define INSPECT_MS 20000
-
 struct setup {
     struct validation v;
     struct setup_plan plan;
@@ -40,26 +38,11 @@ static bool add_host(struct setup *s, const char *host)
     return grown != NULL && s->hosts > 0;
 }
 
-/* Returns the summary of this host's corosync.conf, owned by the caller, or NULL if the host is in no
- * cluster. */
-static struct json_object *read_own_membership(const char *host)
-{
-    AUTO_JSON struct json_object *request = json_tokener_parse("{\"topics\": [\"membership\"]}");
-    struct asked own = {.host = host, .way = ASK_HERE, .request = request};
-    struct json_object *conf;
-
-    ask_hosts_in_parallel("inspect", &own, 1, INSPECT_MS);
-    conf = out_get(out_get(own.result, "membership"), "corosync");
-    conf = out_bool(conf, "free") ? NULL : json_object_get(conf);
-    json_object_put(own.result);
-    return conf;
-}
-
 /* If this host already belongs to the named cluster, adds that cluster's other nodes. Used when no other
  * hosts were listed. */
 static bool add_existing_cluster_nodes(struct setup *s, const char *cluster)
 {
-    AUTO_JSON struct json_object *conf = read_own_membership(s->host[0]);
+    AUTO_JSON struct json_object *conf = ask_own_membership();
     struct json_object *nodes = out_get(conf, "nodes");
     bool fine = true;
 
@@ -235,7 +218,7 @@ int setup_lone_host(struct cli *c)
     int rc;
 
     (void)gethostname(name, sizeof name - 1);
-    conf = read_own_membership(name);
+    conf = ask_own_membership();
     name[strcspn(name, ".")] = '\0';
     if (conf != NULL &&
         (strcmp(out_text(conf, "cluster"), name) != 0 || out_length(out_get(conf, "nodes")) > 1)) {

@@ -51,7 +51,8 @@ clusterd_paths = -DCLUSTERD_STATE_DIR='"$(localstatedir)/lib/clusterd"' -DCLUSTE
 	-DCLUSTERD_KEEPER_PROGRAM='"$(pkglibexecdir)/fence-keeper"'
 
 sbin_PROGRAMS += clusterd/clusterd
-clusterd_clusterd_SOURCES = clusterd/main.c clusterd/observer.c clusterd/observer.h clusterd/replay.c clusterd/replay.h
+clusterd_clusterd_SOURCES = clusterd/main.c clusterd/dump.c clusterd/dump.h \
+	clusterd/observer.c clusterd/observer.h clusterd/replay.c clusterd/replay.h
 clusterd_clusterd_CPPFLAGS = $(AM_CPPFLAGS) $(clusterd_paths)
 clusterd_clusterd_CFLAGS = $(AM_CFLAGS) $(GLIB_CFLAGS) $(JSON_CFLAGS) $(SYSTEMD_CFLAGS)
 clusterd_clusterd_LDADD = libservice.a libjson.a libcommands.a libdomain.a libadapters.a libshell.a libjournal.a libcore.a libcommon.a \

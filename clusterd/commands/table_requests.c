@@ -8,7 +8,7 @@ const struct command command_requests[] = {
      .arg = {{.key = "after", .type = ARG_TEXT, .level = ACCESS_VIEW}}}, /* see service/view_news.c */
     {.name = "node host",
      .arg = {{.key = "node", .type = ARG_NODE, .needed = IN_REQUEST},
-             {.key = "action", .type = ARG_WORD, .choices = "inspect|probe|packages", .needed = IN_REQUEST},
+             {.key = "action", .type = ARG_WORD, .choices = "inspect|probe|packages|report", .needed = IN_REQUEST},
              {.key = "request", .type = ARG_FILE, .needed = IN_REQUEST}}}, /* see agents/host/host.h */
     {.name = "quorum life", /* checks the shared volumes for activity by absent nodes, or by one of them */
      .arg = {{.key = "node", .type = ARG_NODE}}},

@@ -113,5 +113,22 @@ const struct command validate_commands[] = {
               .help = "check only the timeouts for failure detection and failover, and print each with its "
                       "allowed range"},
              {.option = "all", .help = "also print the tests that passed, and their findings"}}},
+    {.name = "report",
+     .summary = "write an archive for a bug report",
+     .details = "Collects each node's logs (clusterd, corosync, libvirt, QEMU and the kernel), versions, "
+                "configuration, events and status, and merges the logs into one timeline in UTC. The command "
+                "needs root, but neither quorum nor a running clusterd. It reaches a node through clusterd, or "
+                "else over SSH. A node that cannot be reached is named, and does not change the exit status.\n\n"
+                "The passwords and keys that the cluster and the hosts have stored are masked, and so is text "
+                "that is written like a secret. Key files, cloud-init user data, guest consoles and libvirt's "
+                "debug messages are not collected. Host names, addresses, user names and VM names are "
+                "included.\n\n"
+                "Each log keeps at most its newest 4 MiB per node, or less in a large cluster. The file "
+                "summary.txt in the archive lists what is missing.",
+     .local = true,
+     .arg = {{.option = "since", .value = "T", .type = ARG_TIME,
+              .help = "only logs and events after T, such as 2h (ago) or '2026-01-31 14:00' (default: 24h)"},
+             {.option = "output", .value = "FILE", .type = ARG_PATH,
+              .help = "write to FILE, with mode 0600 (default: clusterd-report-TIME.tar.gz)"}}},
     {.name = NULL},
 };

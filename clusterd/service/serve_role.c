@@ -16,18 +16,23 @@ static struct json_object *list_patterns(const struct role *r)
     return list;
 }
 
-static int handle_role_list(struct call *c, struct json_object **result)
+struct json_object *view_roles(const struct view *v)
 {
     struct json_object *list = json_object_new_array();
 
-    for (unsigned i = 0; i < c->view.s->roles; i++) {
+    for (unsigned i = 0; i < v->s->roles; i++) {
         struct json_object *o = json_object_new_object();
 
-        view_put_fields(&c->view, o, &role_type, c->view.s->role[i]);
-        put_json(o, "vms", list_patterns(c->view.s->role[i]));
+        view_put_fields(v, o, &role_type, v->s->role[i]);
+        put_json(o, "vms", list_patterns(v->s->role[i]));
         append_json(list, o);
     }
-    *result = answer_wrap("roles", list);
+    return list;
+}
+
+static int handle_role_list(struct call *c, struct json_object **result)
+{
+    *result = answer_wrap("roles", view_roles(&c->view));
     return 0;
 }
 

@@ -52,6 +52,7 @@ struct json_object *view_fence(const struct view *v, const struct fence_device *
 struct json_object *view_alert(const struct view *v, const struct alert *al, bool secrets);
 struct json_object *view_site(const struct view *v, const struct site *site);
 struct json_object *view_sites(const struct view *v);
+struct json_object *view_roles(const struct view *v);
 /* The VM's replica at another site; NULL: it has none. */
 struct json_object *view_replica(const struct view *v, const struct vm *vm);
 struct json_object *view_rule(const struct view *v, const struct rule *r);

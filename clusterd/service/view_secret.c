@@ -7,7 +7,7 @@
 
 #define MESSAGE_SIZE 1024
 
-static void collect_secrets(const struct state *s, struct buf *secrets)
+void view_collect_secrets(const struct state *s, struct buf *secrets)
 {
     for (unsigned i = 0; i < s->fences; i++) {
         for (unsigned k = 0; k < s->fence[i]->params; k++) {
@@ -151,7 +151,7 @@ void view_mask_secrets(const struct view *v, struct json_object *answer, const c
 {
     struct buf list = BUF_INIT;
 
-    collect_secrets(v->s, &list);
+    view_collect_secrets(v->s, &list);
     (void)mask_and_filter_json_tree(answer, &list, search);
     buf_fini(&list);
 }

@@ -7,6 +7,8 @@
 
 #include "service/view.h"
 
+/* Appends the secrets of fence devices, alerts and volumes to a list for secret_mask_listed_values(). */
+void view_collect_secrets(const struct state *s, struct buf *secrets);
 /* Masks the secrets in a response's messages. `search` may be NULL. An event that matched `search` only
  * within a secret is removed, because searches could otherwise reveal the secret letter by letter. */
 void view_mask_secrets(const struct view *v, struct json_object *answer, const char *search);

@@ -34,6 +34,16 @@ tests_cli_tell_LDADD = libcli.a libjson.a libcommands.a libdomain.a libcore.a li
 TESTS += tests/cli/recoveries
 EXTRA_DIST += tests/cli/recoveries tests/cli/recoveries.txt tests/cli/released
 
+# `clusterctl report`: the whole command, and its parsers.
+TESTS += tests/cli/report
+EXTRA_DIST += tests/cli/report
+report_parsers = agents/host/report/definition.c agents/host/report/log.c agents/host/report/mask.c \
+	agents/host/report/unescape.c
+check_PROGRAMS += tests/cli/test_report_secrets
+tests_cli_test_report_secrets_SOURCES = tests/cli/test_report_secrets.c $(report_parsers)
+tests_cli_test_report_secrets_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(GLIB_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS)
+tests_cli_test_report_secrets_LDADD = libdomain.a libcommon.a $(CMOCKA_LIBS) $(GLIB_LIBS) $(JSON_LIBS) $(XML_LIBS)
+
 check_PROGRAMS += tests/cli/test_command
 tests_cli_test_command_SOURCES = tests/cli/test_command.c tests/cli/shell_double.c tests/cli/shell_double.h
 tests_cli_test_command_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)

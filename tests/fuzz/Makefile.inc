@@ -47,6 +47,12 @@ tests_fuzz_fuzz_apt_list_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_apt_list_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_apt_list_LDADD = $(JSON_LIBS)
 
+noinst_PROGRAMS += tests/fuzz/fuzz_report
+tests_fuzz_fuzz_report_SOURCES = tests/fuzz/fuzz_report.c $(report_parsers) $(FUZZ_MAIN)
+tests_fuzz_fuzz_report_CFLAGS = $(AM_CFLAGS) $(GLIB_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS) $(FUZZ_FLAGS)
+tests_fuzz_fuzz_report_LDFLAGS = $(FUZZ_FLAGS)
+tests_fuzz_fuzz_report_LDADD = libdomain.a libcommon.a $(GLIB_LIBS) $(JSON_LIBS) $(XML_LIBS)
+
 noinst_PROGRAMS += tests/fuzz/fuzz_app_check
 tests_fuzz_fuzz_app_check_SOURCES = tests/fuzz/fuzz_app_check.c agents/vm/app_answer.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_app_check_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(FUZZ_FLAGS)
