@@ -2,6 +2,8 @@
 #include <grp.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include "cli.h"
 #include "common/ipc.h"
@@ -9,6 +11,8 @@
 #include "output/output.h"
 #include "request/client.h"
 #include "request/query.h"
+
+#define LOOKUP_TIMEOUT_S 2
 
 static void add_level_and_vms(struct table *t, struct json_object *role)
 {
@@ -66,6 +70,19 @@ static int run_mine(struct cli *c)
     return query_print(c, "role mine", NULL, "access", print_grants, "show your roles");
 }
 
+/* The lookup runs in a child process, because a directory server may hang. */
+static bool group_is_unknown(const char *group)
+{
+    pid_t child = fork();
+    int status = 0;
+
+    if (child == 0) {
+        (void)alarm(LOOKUP_TIMEOUT_S);
+        _exit(getgrnam(group) == NULL);
+    }
+    return child > 0 && waitpid(child, &status, 0) == child && WIFEXITED(status) && WEXITSTATUS(status) != 0;
+}
+
 static int run_add(struct cli *c)
 {
     struct json_object *args = client_args("role", c->arg[0], NULL);
@@ -75,7 +92,7 @@ static int run_add(struct cli *c)
     query_fields(c, &role_type, args);
     query_option(c, "replace", args);
     rc = query_change(c, "role add", args, "role", NULL, cli_flag(c, "replace") ? "saved" : "added");
-    if (rc == 0 && getgrnam(group) == NULL) {
+    if (rc == 0 && group_is_unknown(group)) {
         cli_note(c, "warning: this host has no group '%s'; the role applies only on nodes that have it",
                  group);
     }
