@@ -22,6 +22,8 @@ dist_grafana_DATA = packaging/grafana/clusterd.json
 sysusersdir = $(prefix)/lib/sysusers.d
 dist_sysusers_DATA = packaging/sysusers.d/clusterd.conf
 
+include packaging/ansible/Makefile.inc
+
 # Builds clusterd_*.deb in the directory where make runs.
 .PHONY: deb
 deb: distdir
