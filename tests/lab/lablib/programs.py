@@ -12,7 +12,8 @@ from .shell import locked, run
 SHELL_PORT = 23
 # The packages are unpacked, not installed: they would start services on this machine.
 PACKAGES = {"usr/bin/etcd": "etcd-server", "usr/sbin/qemu-ga": "qemu-guest-agent liburing2",
-            "usr/bin/sg_persist": "sg3-utils ^libsgutils2-[0-9]", "usr/bin/sg_dd": "sg3-utils"}
+            "usr/bin/sg_persist": "sg3-utils ^libsgutils2-[0-9]", "usr/bin/sg_dd": "sg3-utils",
+            "usr/sbin/sshd": "openssh-server openssh-sftp-server libwrap0"}
 START = f"""/bin/busybox --install -s /bin
 export PATH=/bin:/usr/bin:/usr/sbin
 mkdir -p /tmp /run /var/run /dev/shm /etc
