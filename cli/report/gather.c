@@ -191,7 +191,7 @@ static int64_t gather_part(struct gathering *g, const struct part *part, unsigne
 
             h->failures++;
             (void)snprintf(text, sizeof text, "cannot collect %s%s: %s", part->description,
-                           is_reachable(h) ? "" : " or anything further", h->err.msg);
+                           is_reachable(h) ? "" : " or the remaining parts", h->err.msg);
             append_text(get_json(h->outcome, "errors"), text);
         }
     }
