@@ -3,6 +3,7 @@ libcommon_a_SOURCES = \
 	clusterd/common/agent_protocol.h \
 	clusterd/common/buf.c clusterd/common/buf.h \
 	clusterd/common/cleanup.h \
+	clusterd/common/clock.h \
 	clusterd/common/state_files.h \
 	clusterd/common/app_check.c clusterd/common/app_check.h \
 	clusterd/common/backup_schedule.c clusterd/common/backup_schedule.h \

@@ -50,9 +50,6 @@ bool apparmor_is_on(void);
 
 /* ---- certificates ---- */
 
-/* File in PKI_DIR with a second trusted CA, while the cluster's CA is being replaced. */
-#define PKI_OTHER_CA "other-ca.pem"
-
 /* Gets the directory from which QEMU reads its migration certificates. */
 void pki_qemu_cert_dir(char *out, size_t size);
 

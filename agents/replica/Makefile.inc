@@ -10,7 +10,6 @@ libreplica_a_SOURCES = \
 	agents/replica/failover/boot_test.c agents/replica/failover/boot_test.h \
 	agents/replica/failover/compatibility.c agents/replica/failover/compatibility.h \
 	agents/replica/failover/switchover.c agents/replica/failover/switchover.h \
-	agents/replica/protocol/clock.h \
 	agents/replica/protocol/failover_request.c agents/replica/protocol/failover_request.h \
 	agents/replica/protocol/message.c agents/replica/protocol/message.h \
 	agents/replica/protocol/notes.c agents/replica/protocol/notes.h \

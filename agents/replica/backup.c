@@ -29,7 +29,7 @@
 #include "domain/firmware.h"
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
-#include "replica/protocol/clock.h"
+#include "common/clock.h"
 #include "replica/send/cycle.h"
 #include "replica/store/definition.h"
 #include "replica/delta/disk.h"

@@ -13,7 +13,7 @@
 
 #include "common/cleanup.h"
 #include "common/rc.h"
-#include "replica/protocol/clock.h"
+#include "common/clock.h"
 #include "replica/protocol/failover_request.h"
 #include "replica/protocol/notes.h"
 #include "replica/store/store.h"

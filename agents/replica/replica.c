@@ -23,7 +23,7 @@
 #include "replica/backup_runner.h"
 #include "replica/clone.h"
 #include "replica/failover/boot_test.h"
-#include "replica/protocol/clock.h"
+#include "common/clock.h"
 #include "replica/send/cycle.h"
 #include "replica/receive.h"
 #include "replica/send/schedule.h"

@@ -17,6 +17,8 @@
 
 /* On a cluster member, holds ca.pem, ca.key, host.pem and host.key. */
 #define PKI_DIR "/etc/clusterd/pki"
+/* File in PKI_DIR with a second trusted CA, while the cluster's CA is being replaced. */
+#define PKI_OTHER_CA "other-ca.pem"
 
 enum pki_part { PKI_LIBVIRT, PKI_QEMU, PKI_PARTS };
 

@@ -70,6 +70,22 @@ static bool next_serial(const char **cursor, unsigned char serial[SERIAL_BYTES],
     }
 }
 
+bool pki_der_is_revoked(const gnutls_datum_t *der, const char *revoked_serials)
+{
+    unsigned char own[SERIAL_BYTES], listed[SERIAL_BYTES];
+    size_t own_size = sizeof own, size = 0;
+    gnutls_x509_crt_t cert = NULL;
+    bool is = gnutls_x509_crt_init(&cert) != 0 ||
+              gnutls_x509_crt_import(cert, der, GNUTLS_X509_FMT_DER) != 0 ||
+              gnutls_x509_crt_get_serial(cert, own, &own_size) != 0;
+
+    gnutls_x509_crt_deinit(cert);
+    while (!is && next_serial(&revoked_serials, listed, &size)) {
+        is = size == own_size && memcmp(own, listed, size) == 0;
+    }
+    return is;
+}
+
 bool pki_is_revoked(const char *cert, const char *revoked_serials)
 {
     char own[PKI_SERIALS_SIZE];

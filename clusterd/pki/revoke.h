@@ -4,6 +4,8 @@
 
 #include "pki/pki.h"
 
+#include <gnutls/gnutls.h>
+
 #define PKI_SERIAL_SIZE  33 /* hexadecimal digits, and a NUL or a space */
 #define PKI_SERIALS_SIZE (PKI_PARTS * PKI_SERIAL_SIZE)
 
@@ -12,6 +14,8 @@
 bool pki_format_certificate_serials(const char *cert, char out[PKI_SERIALS_SIZE]);
 /* Returns true if either of the host's serial numbers is in the space-separated list. */
 bool pki_is_revoked(const char *cert, const char *revoked_serials);
+/* The same for one certificate as a TLS peer presents it. Also true if it cannot be parsed. */
+bool pki_der_is_revoked(const gnutls_datum_t *der, const char *revoked_serials);
 /*
  * Creates the certificate revocation lists (CRLs) for libvirt and QEMU, concatenated in that order. Skips
  * words in `revoked_serials` that are not serial numbers. The caller frees *crl.

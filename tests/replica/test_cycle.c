@@ -22,7 +22,7 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "replica/protocol/clock.h"
+#include "common/clock.h"
 #include "replica/send/cycle_impl.h"
 #include "tests/replica/machine.h"
 

@@ -14,7 +14,7 @@
 #include "common/json.h"
 #include "common/json_access.h"
 #include "common/rc.h"
-#include "replica/protocol/clock.h"
+#include "common/clock.h"
 #include "replica/store/definition.h"
 #include "replica/store/firmware_disks.h"
 #include "replica/protocol/notes.h"

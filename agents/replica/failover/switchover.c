@@ -19,7 +19,7 @@
 #include "disk/state.h"
 #include "domain/domain.h"
 #include "move/precopy.h"
-#include "replica/protocol/clock.h"
+#include "common/clock.h"
 #include "replica/protocol/notes.h"
 #include "replica/send/schedule.h"
 #include "replica/send/send.h"

@@ -19,13 +19,13 @@
 
 #include "common/err.h"
 #include "common/rc.h"
-#include "pki/pki.h"
+#include "pki/tls.h"
 #include "replica/protocol/message.h"
 
 #define WIRE_VERSION     1 /* the protocol version that this build speaks */
 #define WIRE_OLDEST      1 /* the oldest protocol version that this build understands */
 #define WIRE_PORT        5414
-#define WIRE_SILENT_MS   20000 /* a connection that is silent this long counts as dead */
+#define WIRE_SILENT_MS   TLS_SILENT_MS
 #define WIRE_FINGERPRINT PKI_FINGERPRINT
 
 struct wire;

@@ -21,7 +21,7 @@
 #include "common/err.h"
 #include "common/json_access.h"
 #include "common/rc.h"
-#include "replica/protocol/clock.h"
+#include "common/clock.h"
 #include "volume/volume.h"
 
 /* ---- the fleecing image, which preserves the old contents of overwritten blocks ---- */

@@ -15,7 +15,7 @@
 #include "common/rc.h"
 #include "common/units.h"
 #include "move/last_cycle.h"
-#include "replica/protocol/clock.h"
+#include "common/clock.h"
 #include "replica/send/cycle_impl.h"
 #include "replica/send/source.h"
 #include "volume/volume.h"

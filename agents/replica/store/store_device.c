@@ -29,7 +29,7 @@
 #include "domain/xml_read.h"
 #include "move/target.h"
 #include "replica/delta/disk.h"
-#include "replica/protocol/clock.h"
+#include "common/clock.h"
 #include "replica/store/definition.h"
 #include "replica/store/firmware_disks.h"
 #include "replica/store/store_impl.h"

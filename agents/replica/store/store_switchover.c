@@ -18,7 +18,7 @@
 #include "disk/state.h"
 #include "domain/domain.h"
 #include "replica/delta/disk.h"
-#include "replica/protocol/clock.h"
+#include "common/clock.h"
 #include "replica/store/store_impl.h"
 
 /* ---- the VM's memory ---- */

@@ -1,6 +1,6 @@
-/* clock.h - the monotonic clock and the wall clock, in milliseconds, for the replication code. */
-#ifndef CLUSTERD_REPLICA_CLOCK_H
-#define CLUSTERD_REPLICA_CLOCK_H
+/* clock.h - the monotonic clock and the wall clock, in milliseconds. */
+#ifndef CLUSTERD_COMMON_CLOCK_H
+#define CLUSTERD_COMMON_CLOCK_H
 
 #include <stdint.h>
 #include <time.h>
