@@ -31,6 +31,7 @@ include agents/volume/Makefile.inc
 include agents/disk/Makefile.inc
 include agents/vm/Makefile.inc
 include agents/move/Makefile.inc
+include agents/console/Makefile.inc
 include agents/create/Makefile.inc
 include agents/change/Makefile.inc
 include agents/external/Makefile.inc

@@ -49,6 +49,7 @@ libcli_a_SOURCES = \
 	cli/cmd/vm_device.c \
 	cli/cmd/vm_edit.c cli/cmd/vm_edit.h \
 	cli/cmd/vm_import.c \
+	cli/cmd/vm_screen.c \
 	cli/cmd/vm_snapshot.c \
 	cli/cmd/volume.c cli/cmd/volume.h \
 	cli/cmd/volume_agents.c cli/cmd/volume_agents.h \
@@ -160,6 +161,7 @@ libcli_a_SOURCES = \
 	cli/view/update_text.c cli/view/update_text.h \
 	cli/vm/clone.c cli/vm/clone.h \
 	cli/vm/cloud_init.c cli/vm/cloud_init.h \
+	cli/vm/console_stream.c cli/vm/console_stream.h \
 	cli/vm/copy_method.c cli/vm/copy_method.h \
 	cli/vm/disk_change.c cli/vm/disk_change.h \
 	cli/vm/cluster_backup.c cli/vm/cluster_backup.h \

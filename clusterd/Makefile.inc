@@ -30,6 +30,8 @@ libcommon_a_SOURCES = \
 noinst_LIBRARIES += libjson.a
 libjson_a_SOURCES = \
 	clusterd/common/call.c clusterd/common/call.h \
+	clusterd/common/console.c clusterd/common/console.h \
+	clusterd/common/pump.c clusterd/common/pump.h \
 	clusterd/common/json.c clusterd/common/json.h clusterd/common/json_access.h \
 	clusterd/common/new_disks.h \
 	clusterd/common/warm_import.h \

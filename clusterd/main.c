@@ -5,6 +5,7 @@
 #include "service/request.h"
 #include "adapters/net/addresses.h"
 #include "adapters/conf.h"
+#include "adapters/consoles.h"
 #include "adapters/corosync/corosync.h"
 #include "adapters/net/floating.h"
 #include "adapters/host.h"
@@ -71,6 +72,7 @@ struct daemon {
     struct identity *identity;
     struct ipc *ipc;
     struct watch *watch;
+    struct consoles *consoles;
     struct shell *shell; /* NULL while we wait for corosync */
     struct request_ctx command;
     GMainLoop *loop;
@@ -506,6 +508,8 @@ static int take_part(struct daemon *d, struct err *err)
     d->command.vm_agent = d->vm_agent;
     d->command.hypervisor = d->conf.hypervisor;
     d->command.migration_uri = d->conf.migration_uri;
+    d->consoles = consoles_new(CLUSTERD_CONSOLE_PROGRAM, d->conf.hypervisor, CONSOLE_PORT);
+    consoles_init_port(d->consoles, &d->command.console);
     d->watch = watch_new(d->conf.libvirt_run_dir, on_look, d);
     watch_below(d->watch, LIBVIRT_STATE_DIR "/snapshot");
     watch_below(d->watch, LIBVIRT_STATE_DIR "/checkpoint");
@@ -636,6 +640,7 @@ static void finish(struct daemon *d)
     }
     ticker_free(d->ticker);
     watch_free(d->watch);
+    consoles_free(d->consoles);
     shell_free(d->shell);
     witness_disk_free(d->witness);
     members_free(d->members);

@@ -17,12 +17,13 @@ static const struct {
     const char *protocol, *from, *to, *what; /* from..to is a port range; to is "" for one port */
 } openings[] = {
     {"udp", "5405", "5412", "corosync"},
+    {"tcp", "5413", "", "VM consoles"},
     {"tcp", "16514", "", "libvirt"},
     {"tcp", "49152", "49215", "live migration"},
 };
 
 #define OPENINGS        (sizeof openings / sizeof *openings)
-#define FIRST_MIGRATION 1 /* a network that only carries migrations needs the openings from here on */
+#define FIRST_MIGRATION 2 /* a network that only carries migrations needs the openings from here on */
 
 static int open_ufw_ports(const char *allowed_source, unsigned port_range_index, struct err *err)
 {
@@ -120,7 +121,7 @@ static const uint8_t *address_bytes(const struct sockaddr *a, int family)
 
 /* Gets the local subnet that contains `address`, or the address itself if there is none. The firewall is
  * opened to that whole subnet, which also admits hosts that join later. This is safe because corosync,
- * libvirt and QEMU authenticate their peers. */
+ * clusterd, libvirt and QEMU authenticate their peers. */
 static bool subnet_of_address(const char *address, char *out, size_t size)
 {
     int family = strchr(address, ':') != NULL ? AF_INET6 : AF_INET;
@@ -222,10 +223,10 @@ int configure_firewall(struct json_object *request, struct json_object *result, 
         }
         rc = open_cluster_ports(&firewalls[f], networks, err);
         if (rc == RC_OK) {
-            configure_log_change(
-                result,
-                "%s now allows corosync, libvirt and live migration traffic from the cluster's networks",
-                firewalls[f].name);
+            configure_log_change(result,
+                                 "%s now allows corosync, console, libvirt and live migration traffic from "
+                                 "the cluster's networks",
+                                 firewalls[f].name);
         }
     }
     return rc;

@@ -24,9 +24,9 @@
 #define SECONDS     6
 #define SECONDS_MAX 30
 #define STACK_SIZE  (256L * 1024)
-#define TRIES       4 /* tests per peer address: one for the pings, and one for each port */
+#define TRIES       (PROBE_PORTS + 1) /* tests per peer address: one for the pings, and one for each port */
 
-static const char *const port_name[PROBE_PORTS] = {"corosync", "libvirt", "migration"};
+static const char *const port_name[PROBE_PORTS] = {"corosync", "libvirt", "migration", "console"};
 
 static int64_t read_clock(clockid_t clock, int64_t units_per_second)
 {

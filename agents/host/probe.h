@@ -19,11 +19,12 @@
 #define PROBE_ADDRESSES 8 /* per host */
 
 /*
- * The tested ports: corosync's first link, libvirt's TLS port, and the last port of the migration range.
+ * The tested ports: corosync's first link, libvirt's TLS port, the last port of the migration range, and
+ * the console relay.
  * libvirt allocates migration ports from the low end of that range, so the test does not disturb a
  * migration.
  */
-enum probe_port { PORT_COROSYNC, PORT_LIBVIRT, PORT_MIGRATION, PROBE_PORTS };
+enum probe_port { PORT_COROSYNC, PORT_LIBVIRT, PORT_MIGRATION, PORT_CONSOLE, PROBE_PORTS };
 
 union address {
     struct sockaddr any;

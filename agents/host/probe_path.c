@@ -17,12 +17,13 @@
 #include <linux/icmp.h>
 
 #include "common/cleanup.h"
+#include "common/console.h"
 #include "host/probe.h"
 #include "host/read.h"
 
 /* ---- addresses and routes ---- */
 
-static const uint16_t port_number[PROBE_PORTS] = {5405, 16514, 49215};
+static const uint16_t port_number[PROBE_PORTS] = {5405, 16514, 49215, CONSOLE_PORT};
 
 bool address_parse(const char *text, union address *out)
 {

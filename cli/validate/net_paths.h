@@ -24,7 +24,7 @@ void net_paths_init(struct net_paths *w, const struct inspection *in);
 void net_paths_fini(struct net_paths *w);
 /* Whether any reply arrived over this path. */
 bool net_path_responds(const struct net_path *w);
-/* Whether the host `from` can reach a port ("corosync", "libvirt" or "migration") of the host `to`: at the
+/* Whether the host `from` can reach a port (such as "libvirt") of the host `to`: at the
  * address of its first corosync link, or at any address if it is not a node yet. Also true if the port was
  * not tested, or if the host is unreachable, which is reported separately. */
 bool net_paths_port_is_open(const struct net_paths *w, const struct inspected *from,

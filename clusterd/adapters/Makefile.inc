@@ -4,6 +4,7 @@ libadapters_a_SOURCES = \
 	clusterd/common/hugepages.c clusterd/common/hugepages.h \
 	clusterd/adapters/conf.c clusterd/adapters/conf.h \
 	clusterd/adapters/conf_text.c clusterd/adapters/conf_text.h \
+	clusterd/adapters/consoles.c clusterd/adapters/consoles.h \
 	clusterd/adapters/corosync/corosync.c clusterd/adapters/corosync/corosync.h \
 	clusterd/adapters/corosync/corosync_info.c \
 	clusterd/adapters/corosync/device_section.c clusterd/adapters/corosync/device_section.h \
@@ -53,9 +54,9 @@ clusterd_paths = -DCLUSTERD_STATE_DIR='"$(localstatedir)/lib/clusterd"' -DCLUSTE
 sbin_PROGRAMS += clusterd/clusterd
 clusterd_clusterd_SOURCES = clusterd/main.c clusterd/dump.c clusterd/dump.h \
 	clusterd/observer.c clusterd/observer.h clusterd/replay.c clusterd/replay.h
-clusterd_clusterd_CPPFLAGS = $(AM_CPPFLAGS) $(clusterd_paths)
+clusterd_clusterd_CPPFLAGS = $(AM_CPPFLAGS) $(clusterd_paths) -DCLUSTERD_CONSOLE_PROGRAM='"$(pkglibexecdir)/console"'
 clusterd_clusterd_CFLAGS = $(AM_CFLAGS) $(GLIB_CFLAGS) $(JSON_CFLAGS) $(SYSTEMD_CFLAGS)
-clusterd_clusterd_LDADD = libservice.a libjson.a libcommands.a libdomain.a libadapters.a libshell.a libjournal.a libcore.a libcommon.a \
+clusterd_clusterd_LDADD = libservice.a libcommands.a libdomain.a libadapters.a libjson.a libshell.a libjournal.a libcore.a libcommon.a \
 	$(GLIB_LIBS) $(QB_LIBS) $(CPG_LIBS) $(QUORUM_LIBS) $(CMAP_LIBS) $(VOTEQUORUM_LIBS) $(COROSYNC_LIBS) $(SQLITE_LIBS) \
 	$(SYSTEMD_LIBS) $(JSON_LIBS) $(XML_LIBS)
 

@@ -70,6 +70,11 @@ const struct command command_requests[] = {
     {.name = "vm backup plan", .level = ACCESS_OPERATE,
      .arg = {{.key = "vm", .type = ARG_VM, .needed = IN_REQUEST, .level = ACCESS_OPERATE},
              {.key = "to", .type = ARG_PATH}}},
+    {.name = "vm console open", .level = ACCESS_OPERATE, /* see ports/console.h */
+     .arg = {{.key = "vm", .type = ARG_VM, .needed = IN_REQUEST, .level = ACCESS_OPERATE},
+             {.key = "kind", .type = ARG_WORD, .choices = "screen|serial", .needed = IN_REQUEST,
+              .level = ACCESS_OPERATE},
+             {.key = "force"}}},
     {.name = "backup report",
      .arg = {{.key = "vm", .type = ARG_VM, .needed = IN_REQUEST},
              {.key = "state", .type = ARG_WORD, .needed = IN_REQUEST,

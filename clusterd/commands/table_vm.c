@@ -212,12 +212,31 @@ const struct command vm_commands[] = {
               .help = "read the new domain XML from FILE instead of opening an editor ('-': standard input)"},
              /* hash of the definition that was edited, to detect a concurrent change */
              {.key = "was", .type = ARG_TEXT, .needed = IN_REQUEST}}},
-    {.name = "vm console",
+    {.name = "vm console", .level = ACCESS_OPERATE,
      .summary = "open a VM's serial console from any node",
-     .details = "Press Ctrl+] to exit. Requires virsh (package libvirt-clients) on this host.",
+     .details = "Press Ctrl+] to exit. The session follows the VM when it migrates. clusterd logs who opens "
+                "a console.\n\n"
+                "A VM on another node is reached as for `clusterctl vm screen`. If that fails, root gets "
+                "`virsh console` instead (package libvirt-clients), which exits when the VM migrates.",
      .local = true,
-     .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE},
-             {.option = "force", .help = "disconnect an existing console session"}}},
+     .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE, .level = ACCESS_OPERATE},
+             {.option = "force", .help = "disconnect an existing console session"},
+             {.option = "stdio", .level = ACCESS_OPERATE,
+              .help = "for programs: pass all bytes unchanged, until standard input ends; needs no terminal"}}},
+    {.name = "vm screen", .level = ACCESS_OPERATE,
+     .summary = "serve a VM's screen to a VNC viewer from any node",
+     .details = "Listens on a Unix socket until Ctrl+C, and prints how to connect TigerVNC's vncviewer, also "
+                "over SSH. Only you can use the socket, so no password is asked. When the VM migrates, its "
+                "viewers are disconnected, and can connect again to the same socket. clusterd logs who opens "
+                "a screen.\n\n"
+                "The VM needs a VNC display. A VM on another node is reached on TCP port 5413, with TLS and "
+                "the cluster's certificates.",
+     .local = true,
+     .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE, .level = ACCESS_OPERATE},
+             {.option = "socket", .value = "PATH", .type = ARG_PATH, .level = ACCESS_OPERATE,
+              .help = "create the socket at PATH instead of in /tmp"},
+             {.option = "stdio", .level = ACCESS_OPERATE,
+              .help = "for programs: serve one viewer on standard input and output"}}},
     {.name = "vm start", .level = ACCESS_OPERATE,
      .summary = "start VMs, or resume them from their saved state",
      .details = "Asks for confirmation if a disk may not hold the VM's latest data. This happens if the "

@@ -11,6 +11,7 @@ libdomain_a_SOURCES = \
 	clusterd/domain/blockers.c clusterd/domain/blockers.h \
 	clusterd/domain/change.c clusterd/domain/change.h \
 	clusterd/domain/clone.c clusterd/domain/clone.h \
+	clusterd/domain/consoles.c clusterd/domain/consoles.h \
 	clusterd/domain/domain.h \
 	clusterd/domain/features.c clusterd/domain/features.h \
 	clusterd/domain/firmware.c clusterd/domain/firmware.h \

@@ -17,6 +17,7 @@ libservice_a_SOURCES = \
 	clusterd/service/serve_arrival.c \
 	clusterd/service/serve_backup.c clusterd/service/view_backup.c clusterd/service/backup.h \
 	clusterd/service/serve_cluster.c \
+	clusterd/service/serve_console.c \
 	clusterd/service/serve_disks.c \
 	clusterd/service/serve_explain.c \
 	clusterd/service/serve_fence.c \

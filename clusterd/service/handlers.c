@@ -27,6 +27,7 @@ const struct handler *const handlers[] = {
     disk_handlers,
     backup_handlers,
     role_handlers,
+    console_handlers,
     NULL,
 };
 

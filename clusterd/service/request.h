@@ -9,6 +9,7 @@
 #define CLUSTERD_SERVICE_REQUEST_H
 
 #include "common/err.h"
+#include "ports/console.h"
 #include "ports/ports.h"
 #include "shell/shell.h"
 
@@ -28,6 +29,7 @@ struct request_ctx {
     /* How libvirt is reached, borrowed: the program that asks it, its URI here, and with %s for a name the
      * other nodes'; NULL: it cannot be. */
     const char *vm_agent, *hypervisor, *migration_uri;
+    struct console_port console; /* zero in a simulated cluster */
 };
 
 #define REQUEST_DEFERRED 1

@@ -2,6 +2,7 @@
 noinst_LIBRARIES += libshell.a
 libshell_a_SOURCES = \
 	clusterd/ports/address.h \
+	clusterd/ports/console.h \
 	clusterd/ports/network.h \
 	clusterd/ports/ports.h \
 	clusterd/shell/base/base.c clusterd/shell/base/base.h \

@@ -5,6 +5,11 @@ tests_agents_test_inventory_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(XML_CFLAGS)
 tests_agents_test_inventory_LDFLAGS = -Wl,--wrap=virDomainGetState
 tests_agents_test_inventory_LDADD = libagents.a libdomain.a libcommon.a $(CMOCKA_LIBS) $(XML_LIBS) $(VIRT_LIBS) $(XXHASH_LIBS)
 
+check_PROGRAMS += tests/agents/test_console_relay
+tests_agents_test_console_relay_SOURCES = tests/agents/test_console_relay.c agents/console/relay.c tests/replica/line_kit.c
+tests_agents_test_console_relay_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(GNUTLS_CFLAGS) -pthread
+tests_agents_test_console_relay_LDADD = libpki.a libjson.a libcommon.a $(CMOCKA_LIBS) $(JSON_LIBS) $(GNUTLS_LIBS)
+
 check_PROGRAMS += tests/agents/test_qemu
 tests_agents_test_qemu_SOURCES = tests/agents/test_qemu.c tests/agents/folder.c tests/agents/folder.h
 tests_agents_test_qemu_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(XML_CFLAGS) $(VIRT_CFLAGS)

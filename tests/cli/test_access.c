@@ -57,6 +57,7 @@ static const struct right {
     {"vm access", ACCESS_OPERATE, "vms place"},
     {"vm backup", ACCESS_OPERATE, "vm cancel"},
     {"vm backup plan", ACCESS_OPERATE, "vm"},
+    {"vm console open", ACCESS_OPERATE, "vm kind=screen|serial"},
     {"vm migrate", ACCESS_OPERATE, "vm to restart limit mode=live|quick"},
     {"vm reset", ACCESS_OPERATE, "vm"},
     {"vm snapshot add", ACCESS_OPERATE, "vm name description"},

@@ -101,8 +101,9 @@ static void test_an_unknown_name_matters_to_a_node_without_certificate(void **st
 
 /* ---- the network ---- */
 
-#define OPEN "'corosync': 'open', 'libvirt': 'open', 'migration': 'open'"
-#define SHUT "'corosync': 'silent', 'libvirt': 'silent', 'migration': 'open'"
+#define OPEN_OLD "'corosync': 'open', 'libvirt': 'open', 'migration': 'open'"
+#define OPEN     OPEN_OLD ", 'console': 'open'"
+#define SHUT     "'corosync': 'silent', 'libvirt': 'silent', 'migration': 'open'"
 
 /* Two hosts, with more about the network of each. Of node1's 40 packets to node2 `received` come back, and it
  * finds the ports there so. */
@@ -164,6 +165,38 @@ static void test_a_firewall_that_setup_opens_is_a_warning(void **state)
     judged_fini(&j);
     judge_two(&j, "", "'corosync': true, 'firewalls': ['ufw'],", 40, SHUT);
     assert_non_null(strstr(judged_remedy(&j, FAILED, "node2", "ports"), "ufw allow"));
+    judged_fini(&j);
+}
+
+/* The firewall of an upgraded cluster lacks the console port. */
+static void test_a_closed_console_port_is_a_warning(void **state)
+{
+    struct judged j;
+
+    (void)state;
+    judge_two(&j, "", "'corosync': true, 'firewalls': ['ufw'],", 40, OPEN_OLD ", 'console': 'silent'");
+    assert_string_equal(
+        judged_seen(&j, WARNING, "node2", "ports"),
+        "node1 cannot connect to these ports: TCP 5413 (VM consoles); the host's firewall is ufw");
+    assert_non_null(strstr(judged_remedy(&j, WARNING, "node2", "ports"), "port 5413,"));
+    assert_int_equal(j.f.count[FAILED], 0);
+    judged_fini(&j);
+}
+
+static void test_an_older_release_needs_no_console_port(void **state)
+{
+    static const char hosts[] =
+        "{'node1': {'network': {'addresses': [{'address': '10.0.0.1', 'network': '10.0.0.0/24'}]},"
+        "           'probed': {'peers': [{'name': 'node2', 'address': '10.0.0.2', 'sent': 40, 'received': 40,"
+        "                                 'ports': {" OPEN_OLD ", 'console': 'refused'}}]}},"
+        " 'node2': {'network': {'addresses': [{'address': '10.0.0.2', 'network': '10.0.0.0/24'}]},"
+        "           'probed': {'peers': [{'name': 'node1', 'address': '10.0.0.1', 'sent': 40, 'received': 40,"
+        "                                 'ports': {" OPEN_OLD "}}]}}}";
+    struct judged j;
+
+    (void)state;
+    judged_init(&j, hosts, NULL, judge_network);
+    assert_non_null(judged_seen(&j, PASSED, NULL, "ports"));
     judged_fini(&j);
 }
 
@@ -296,6 +329,8 @@ int main(void)
         cmocka_unit_test(test_a_network_that_is_good),
         cmocka_unit_test(test_lost_packets_and_missing_bridges),
         cmocka_unit_test(test_a_firewall_that_setup_opens_is_a_warning),
+        cmocka_unit_test(test_a_closed_console_port_is_a_warning),
+        cmocka_unit_test(test_an_older_release_needs_no_console_port),
         cmocka_unit_test(test_a_host_with_unknown_addresses_causes_no_false_findings),
         cmocka_unit_test(test_links_that_corosync_has_lost),
         cmocka_unit_test(test_networks_that_are_used_for_their_roles),

@@ -166,6 +166,12 @@ tests_fuzz_fuzz_nodelist_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_nodelist_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_nodelist_LDADD = libadapters.a libcommon.a
 
+noinst_PROGRAMS += tests/fuzz/fuzz_console
+tests_fuzz_fuzz_console_SOURCES = tests/fuzz/fuzz_console.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_console_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
+tests_fuzz_fuzz_console_LDFLAGS = $(FUZZ_FLAGS)
+tests_fuzz_fuzz_console_LDADD = libjson.a libcommon.a $(JSON_LIBS)
+
 noinst_PROGRAMS += tests/fuzz/fuzz_replica_message
 tests_fuzz_fuzz_replica_message_SOURCES = tests/fuzz/fuzz_replica_message.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_replica_message_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(FUZZ_FLAGS)

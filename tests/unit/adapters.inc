@@ -24,6 +24,13 @@ tests_unit_test_standby_SOURCES = tests/unit/test_standby.c
 tests_unit_test_standby_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(GLIB_CFLAGS)
 tests_unit_test_standby_LDADD = libadapters.a libcommon.a $(CMOCKA_LIBS) $(GLIB_LIBS)
 EXTRA_tests_unit_test_standby_DEPENDENCIES = agents/fence-keeper$(EXEEXT)
+
+check_PROGRAMS += tests/unit/test_consoles
+tests_unit_test_consoles_SOURCES = tests/unit/test_consoles.c
+tests_unit_test_consoles_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(GLIB_CFLAGS)
+tests_unit_test_consoles_LDADD = libadapters.a libdomain.a libjson.a libcommon.a $(CMOCKA_LIBS) $(GLIB_LIBS) $(QB_LIBS) \
+	$(JSON_LIBS) $(XML_LIBS)
+EXTRA_tests_unit_test_consoles_DEPENDENCIES = agents/console/console$(EXEEXT)
 check_PROGRAMS += tests/unit/test_runner
 tests_unit_test_runner_SOURCES = tests/unit/test_runner.c
 tests_unit_test_runner_LDFLAGS = -Wl,--wrap=posix_spawn,--wrap=posix_spawn_file_actions_adddup2 \
