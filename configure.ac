@@ -62,6 +62,25 @@ AC_ARG_WITH([systemdsystemunitdir], [AS_HELP_STRING([--with-systemdsystemunitdir
   [systemdsystemunitdir=$withval], [systemdsystemunitdir='${prefix}/lib/systemd/system'])
 AC_SUBST([systemdsystemunitdir])
 
+dnl The Cockpit page gets a copy of noVNC's library, because the package novnc depends on Node.js and much more.
+AC_ARG_WITH([novnc], [AS_HELP_STRING([--with-novnc=DIR],
+  [copy noVNC from DIR, for VM screens in Cockpit (default /usr/share/novnc, if it exists)])])
+AS_CASE([$with_novnc], ['' | yes], [NOVNC_DIR=/usr/share/novnc], [no], [NOVNC_DIR=], [NOVNC_DIR=$with_novnc])
+NOVNC_LICENSE=
+for file in "$NOVNC_DIR/LICENSE.txt" "$NOVNC_DIR/../doc/novnc/copyright"; do
+  AS_IF([test -f "$NOVNC_DIR/core/rfb.js" && test -f "$file"], [NOVNC_LICENSE=$file])
+done
+AS_IF([test -n "$NOVNC_LICENSE"],
+  [AS_CASE([$NOVNC_DIR], [/*], [], [NOVNC_DIR=$PWD/$NOVNC_DIR NOVNC_LICENSE=$PWD/$NOVNC_LICENSE])],
+  [AS_CASE([$with_novnc],
+     [no], [],
+     [''], [AC_MSG_NOTICE([noVNC was not found (Debian package novnc): the Cockpit page will not show VM screens])],
+     [AC_MSG_ERROR([noVNC and its licence were not found in $NOVNC_DIR: install the Debian package novnc])])
+   NOVNC_DIR=])
+AC_SUBST([NOVNC_DIR])
+AC_SUBST([NOVNC_LICENSE])
+AM_CONDITIONAL([NOVNC], [test -n "$NOVNC_DIR"])
+
 AC_ARG_ENABLE([sanitizers], [AS_HELP_STRING([--enable-sanitizers], [build with ASAN and UBSAN])])
 AC_ARG_ENABLE([fuzzers], [AS_HELP_STRING([--enable-fuzzers], [build the fuzzers (requires clang)])])
 AC_ARG_WITH([feature-level], [AS_HELP_STRING([--with-feature-level=N],

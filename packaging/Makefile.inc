@@ -24,8 +24,20 @@ dist_sysusers_DATA = packaging/sysusers.d/clusterd.conf
 
 include packaging/ansible/Makefile.inc
 
+# noVNC's library and its licence, for the Cockpit page.
+if NOVNC
+novncdir = $(cockpitdir)/novnc
+install-data-local:
+	(cd '$(NOVNC_DIR)' && find -L core vendor -name '*.js') | while read -r file; do \
+		$(MKDIR_P) "$(DESTDIR)$(novncdir)/$${file%/*}" && \
+		$(INSTALL_DATA) '$(NOVNC_DIR)'/"$$file" "$(DESTDIR)$(novncdir)/$$file" || exit; done
+	$(INSTALL_DATA) '$(NOVNC_LICENSE)' '$(DESTDIR)$(novncdir)/LICENSE.txt'
+uninstall-local:
+	rm -rf '$(DESTDIR)$(novncdir)'
+endif
+
 # Builds clusterd_*.deb in the directory where make runs.
 .PHONY: deb
 deb: distdir
-	$(AM_V_at)$(srcdir)/packaging/deb '$(distdir)'
+	$(AM_V_at)NOVNC_DIR='$(NOVNC_DIR)' $(srcdir)/packaging/deb '$(distdir)'
 CLEANFILES += clusterd_*.deb clusterd_*.buildinfo clusterd_*.changes

@@ -4,6 +4,12 @@ dist_cockpit_DATA = \
 	cli/cockpit/cluster.css \
 	cli/cockpit/cluster.js \
 	cli/cockpit/clusterctl.js \
+	cli/cockpit/console.css \
+	cli/cockpit/console.js \
+	cli/cockpit/console_emulator.js \
+	cli/cockpit/console_screen.js \
+	cli/cockpit/console_serial.js \
+	cli/cockpit/console_session.js \
 	cli/cockpit/dialog.js \
 	cli/cockpit/dom.js \
 	cli/cockpit/index.html \
