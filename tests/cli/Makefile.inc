@@ -55,6 +55,11 @@ tests_cli_test_access_SOURCES = tests/cli/test_access.c tests/cli/shell_double.c
 tests_cli_test_access_CFLAGS = $(tests_cli_test_command_CFLAGS)
 tests_cli_test_access_LDADD = $(tests_cli_test_command_LDADD)
 
+check_PROGRAMS += tests/cli/test_console_request
+tests_cli_test_console_request_SOURCES = tests/cli/test_console_request.c tests/cli/shell_double.c
+tests_cli_test_console_request_CFLAGS = $(tests_cli_test_command_CFLAGS)
+tests_cli_test_console_request_LDADD = $(tests_cli_test_command_LDADD)
+
 check_PROGRAMS += tests/cli/test_table
 tests_cli_test_table_SOURCES = tests/cli/test_table.c tests/cli/shell_double.c tests/cli/shell_double.h
 tests_cli_test_table_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)

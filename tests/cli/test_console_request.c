@@ -1,0 +1,102 @@
+/* What the request `vm console open` orders, and when it refuses because of the VM's node. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <setjmp.h>
+#include <cmocka.h>
+#include <string.h>
+
+#include "common/json_access.h"
+#include "common/rc.h"
+#include "core/state_edit.h"
+#include "tests/cli/shell_double.h"
+
+static struct console_order order;
+static char message[512];
+
+static int record_order(void *ctx, const struct console_order *o, char socket_name[CONSOLE_SOCKET_SIZE],
+                        struct err *err)
+{
+    (void)ctx;
+    (void)err;
+    order = *o;
+    socket_name[0] = '\0';
+    return 0;
+}
+
+static int open_screen(void)
+{
+    AUTO_JSON struct json_object
+        *answer = NULL,
+        *request = json_tokener_parse(
+            "{'v': 1, 'command': 'vm console open', 'args': {'vm': 'web1', 'kind': 'screen'}}");
+    struct request_ctx ctx = double_ctx();
+    const char *text;
+
+    ctx.console.open = record_order;
+    assert_int_equal(request_handle(&ctx, request, 1, &answer), 0);
+    text = get_text(get_json(answer, "error"), "message");
+    text_copy(message, sizeof message, text != NULL ? text : "");
+    return json_object_get_int(get_json(answer, "rc"));
+}
+
+/* web1 runs on node2, which becomes the state of the test. */
+static int set_up(void **state)
+{
+    struct node *node2;
+    struct vm *vm;
+
+    double_reset();
+    vm = state_vm(double_state(), "web1");
+    free(vm->xml);
+    vm->xml = strdup("<domain><devices><graphics type='spice'/><graphics type='vnc'/></devices></domain>");
+    vm->claim[0].node = 2;
+    node2 = state_node(double_state(), 2);
+    node2->feature_level = CONSOLE_LEVEL;
+    text_copy(node2->address, sizeof node2->address, "10.0.0.2,10.1.0.2");
+    *state = node2;
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    double_fini();
+    return 0;
+}
+
+static void the_order_names_the_node_and_the_display(void **state)
+{
+    (void)state;
+    double_quorate = false; /* a console is needed most when the cluster is in trouble */
+    assert_int_equal(open_screen(), RC_OK);
+    assert_string_equal(order.node, "node2");
+    assert_string_equal(order.addresses, "10.0.0.2,10.1.0.2");
+    assert_string_equal(order.request.uuid, state_vm(double_state(), "web1")->uuid);
+    assert_int_equal(order.request.display, 1);
+}
+
+/* RC_UNREACHABLE makes `vm console` fall back to virsh. */
+static void an_older_node_is_named(void **state)
+{
+    ((struct node *)*state)->feature_level = CONSOLE_LEVEL - 1;
+    assert_int_equal(open_screen(), RC_UNREACHABLE);
+    assert_non_null(strstr(message, "'node2' runs an older clusterd"));
+}
+
+static void a_lost_node_is_named(void **state)
+{
+    ((struct node *)*state)->state = NODE_UNCLEAN;
+    assert_int_equal(open_screen(), RC_UNREACHABLE);
+    assert_non_null(strstr(message, "'node2' is unreachable"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(the_order_names_the_node_and_the_display, set_up),
+        cmocka_unit_test_setup(an_older_node_is_named, set_up),
+        cmocka_unit_test_setup(a_lost_node_is_named, set_up),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, tear_down);
+}
