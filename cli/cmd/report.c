@@ -153,9 +153,7 @@ static int run_report(struct cli *c)
     AUTO_JSON struct json_object *document = client_args("file", path, "time", format_utc(now_ms, false).text,
                                                          "since", format_utc(since_ms, false).text, NULL);
     AUTO_FCLOSE FILE *replies = fdopen(memfd_create("replies", MFD_CLOEXEC), "w");
-    int rc = geteuid() == 0
-                 ? check_output(c, path)
-                 : cli_refuse(c, RC_DENIED, "run the command with sudo", "only root can write a report");
+    int rc = check_output(c, path);
 
     if (rc != 0) {
         return rc;

@@ -114,7 +114,7 @@ const struct command validate_commands[] = {
               .help = "check only the timeouts for failure detection and failover, and print each with its "
                       "allowed range"},
              {.option = "all", .help = "also print the tests that passed, and their findings"}}},
-    {.name = "report",
+    {.name = "report", .root = true,
      .summary = "write an archive for a bug report",
      .details = "Collects each node's logs (clusterd, corosync, libvirt, QEMU and the kernel), versions, "
                 "configuration, events and status, and merges the logs into one timeline in UTC. The command "
