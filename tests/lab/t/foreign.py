@@ -222,9 +222,9 @@ def write_ova(directory):
 
 def prepare_for_emulation(t, name):
     """Without KVM, a guest needs the memory size of guest.ODD to survive a live migration."""
-    if t.lab.kvm:
-        return
     xml, arguments = t.definition(name), guest.ODD.format(kib=1024 * t.show(name)["memory_mib"] - 8)
+    if t.lab.kvm or "id=odd" in xml:
+        return
     if "<qemu:commandline>" not in xml:
         xml = xml.replace("<domain ", "<domain xmlns:qemu='http://libvirt.org/schemas/domain/qemu/1.0' ")
         xml = xml.replace("</domain>", "<qemu:commandline></qemu:commandline></domain>")
