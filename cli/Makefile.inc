@@ -39,6 +39,7 @@ libcli_a_SOURCES = \
 	cli/cmd/site_host.c cli/cmd/site_host.h \
 	cli/cmd/status.c \
 	cli/cmd/trial.c \
+	cli/cmd/drill.c \
 	cli/cmd/update.c \
 	cli/cmd/validate.c \
 	cli/cmd/vm.c \
@@ -158,6 +159,7 @@ libcli_a_SOURCES = \
 	cli/view/lists.c cli/view/lists.h \
 	cli/view/metrics.c cli/view/metrics.h \
 	cli/view/plan_text.c cli/view/plan_text.h \
+	cli/view/drill_report.c cli/view/drill_report.h \
 	cli/view/update_text.c cli/view/update_text.h \
 	cli/vm/clone.c cli/vm/clone.h \
 	cli/vm/cloud_init.c cli/vm/cloud_init.h \

@@ -7,6 +7,10 @@ agents_host_host_SOURCES = \
 	agents/host/configure_firewall.c \
 	agents/host/configure_pki.c \
 	agents/host/corosync_conf.c agents/host/corosync_conf.h \
+	agents/host/drill.c agents/host/drill.h \
+	agents/host/drill_canary.c \
+	agents/host/drill_guest.c \
+	agents/host/drill_host.c \
 	agents/host/host.c agents/host/host.h \
 	agents/host/inspect.c \
 	agents/host/inspect_available.c \
@@ -41,6 +45,7 @@ agents_host_host_SOURCES = \
 	agents/host/update_verify.c
 agents_host_host_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_OCF_DIR='"$(ocfdir)"' -I$(top_builddir) \
 	-DCLUSTERD_STATE_DIR='"$(localstatedir)/lib/clusterd"' -DCLUSTERD_HOST_PROGRAM='"$(pkglibexecdir)/host"' \
+	-DCLUSTERD_DRILL_PROGRAM='"$(sysconfdir)/clusterd/drill-host"' \
 	-DCLUSTERD_CACHE_DIR='"$(localstatedir)/cache/clusterd"' \
 	-DCLUSTERD_CTL_PROGRAM='"$(sbindir)/clusterctl"' -DCLUSTERD_DAEMON_PROGRAM='"$(sbindir)/clusterd"'
 agents_host_host_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(CMAP_CFLAGS) $(XML_CFLAGS) $(VIRT_CFLAGS) $(GNUTLS_CFLAGS) $(FENCING_CFLAGS) \

@@ -10,6 +10,7 @@
 #include "common/cleanup.h"
 #include "common/json.h"
 #include "common/rc.h"
+#include "host/drill.h"
 #include "host/update.h"
 
 #define REQUEST_MAX  (1024 * 1024)
@@ -147,6 +148,9 @@ int main(int argc, char **argv)
     }
     if (argc == 2 && strncmp(argv[1], "update-", strlen("update-")) == 0) {
         return update_run_named_step(argv[1] + strlen("update-"));
+    }
+    if (argc == 2 && strncmp(argv[1], "drill-", strlen("drill-")) == 0) {
+        return drill_run_named_step(argv[1] + strlen("drill-"));
     }
     result = json_object_new_object();
     (void)err_set(&err, RC_USAGE,

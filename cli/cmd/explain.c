@@ -83,6 +83,10 @@ static void print_failovers(struct json_object *document)
                duration_text(out_int(document, "detection_ms")).text,
                duration_text(out_int(document, "fence_ms")).text);
     }
+    if (!out_is_null(document, "drill_passed")) {
+        printf("the times are measured: the node last passed a drill at %s\n",
+               out_when(out_text(document, "drill_passed")));
+    }
     if (out_length(list) == 0) {
         printf("no VM runs on the node\n");
         return;

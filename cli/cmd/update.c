@@ -2,7 +2,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
-#include <time.h>
 
 #include "host/ask.h"
 #include "cli.h"
@@ -10,7 +9,6 @@
 #include "output/output.h"
 #include "view/plan_text.h"
 #include "request/query.h"
-#include "request/timestamp.h"
 #include "view/update_text.h"
 #include "request/wait.h"
 
@@ -25,19 +23,6 @@ struct update {
     struct json_object *plan;     /* owned */
     struct json_object *packages; /* owned; each host's reply, keyed by host name */
 };
-
-static int parse_update_time_window(struct update *u)
-{
-    const char *until = cli_value(u->c, "until");
-
-    u->start_ms = cli_flag(u->c, "at") ? cli_number(u->c, "at") : (int64_t)time(NULL) * 1000;
-    if (until != NULL && (!timestamp_parse(until, (time_t)(u->start_ms / 1000), TENSE_FUTURE, &u->until_ms) ||
-                          u->until_ms <= u->start_ms)) {
-        return cli_refuse(u->c, RC_USAGE, "use a time such as 04:00, 'Sun 04:00' or 6h",
-                          "--until '%.64s' is not a time after the start of the update", until);
-    }
-    return 0;
-}
 
 static void put_list_if_not_empty(struct json_object *args, const char *key, struct json_object *list)
 {
@@ -327,7 +312,7 @@ static int run_rolling_update(struct cli *c)
     const char *program = cli_value(c, "run");
     struct update u = {.c = c, .list = client_now_ms(), .packages = json_object_new_object()};
     uint32_t random;
-    int rc = parse_update_time_window(&u);
+    int rc = query_window(c, &u.start_ms, &u.until_ms);
 
     if (rc == 0 && program != NULL && program[0] != '/') {
         rc = cli_refuse(c, RC_USAGE, NULL, "--run needs the absolute path that the program has on the hosts");

@@ -20,7 +20,7 @@ bool progress_operation_has_ended(struct json_object *op)
 
 bool progress_op_is_rolling_update(struct json_object *op)
 {
-    return strcmp(out_text(op, "kind"), "rolling-update") == 0;
+    return strcmp(out_text(op, "kind"), "rolling-update") == 0 || strcmp(out_text(op, "kind"), "drill") == 0;
 }
 
 const char *progress_format_copied_bytes(struct json_object *op, char out[128])

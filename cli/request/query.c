@@ -3,9 +3,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "client.h"
 #include "output/output.h"
+#include "request/timestamp.h"
 #include "value.h"
 
 int query_get(struct cli *c, const char *command, struct json_object *args, struct json_object **result,
@@ -153,4 +155,18 @@ struct json_object *query_split(const char *text)
         text += n + (text[n] == ',');
     }
     return list;
+}
+
+int query_window(struct cli *c, int64_t *start_ms, int64_t *until_ms)
+{
+    const char *until = cli_value(c, "until");
+
+    *start_ms = cli_flag(c, "at") ? cli_number(c, "at") : (int64_t)time(NULL) * 1000;
+    *until_ms = 0;
+    if (until != NULL && (!timestamp_parse(until, (time_t)(*start_ms / 1000), TENSE_FUTURE, until_ms) ||
+                          *until_ms <= *start_ms)) {
+        return cli_refuse(c, RC_USAGE, "use a time such as 04:00, 'Sun 04:00' or 6h",
+                          "--until '%.64s' is not a time after the start of the %s", until, c->command->name);
+    }
+    return 0;
 }

@@ -30,6 +30,9 @@ int query_option_pairs(struct cli *c, const char *option, const char *key, const
 void query_option(const struct cli *c, const char *option, struct json_object *args);
 /* The same for all options that the command has from a field table. */
 void query_fields(const struct cli *c, const struct object_type *type, struct json_object *args);
+/* Reads --at and --until as wall clock times: now, and 0, if they were not given. 0, or the code of the
+ * printed error. */
+int query_window(struct cli *c, int64_t *start_ms, int64_t *until_ms);
 /* "a,b,c" as an array. */
 struct json_object *query_split(const char *text);
 

@@ -23,11 +23,23 @@ static const char *node_mode(struct json_object *node)
     return strcmp(power, "asleep") == 0 || strcmp(power, "waking") == 0 ? power : out_text(node, "mode");
 }
 
+static bool any_node_has_passed_drill(struct json_object *nodes)
+{
+    for (size_t i = 0; i < out_length(nodes); i++) {
+        if (!out_is_null(json_object_array_get_idx(nodes, i), "drill_passed")) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void list_nodes(struct json_object *document)
 {
-    static const char *const titles[] = {"NODE", "STATE", "MODE", "VMS", "MEMORY USED", "CPUS", NULL};
     struct json_object *list = out_get(document, "nodes");
-    struct table *t = table_new(6);
+    bool drilled = any_node_has_passed_drill(list);
+    const char *const titles[] = {
+        "NODE", "STATE", "MODE", "VMS", "MEMORY USED", "CPUS", drilled ? "DRILL PASSED" : NULL, NULL};
+    struct table *t = table_new(drilled ? 7 : 6);
 
     head(t, titles);
     for (size_t i = 0; i < out_length(list); i++) {
@@ -40,6 +52,10 @@ void list_nodes(struct json_object *document)
         table_cell(t, "%s of %s", mib_text((uint64_t)out_int(o, "memory_used_mib")).text,
                    mib_text((uint64_t)out_int(o, "memory_mib")).text);
         table_cell(t, "%" PRId64, out_int(o, "cpus"));
+        if (drilled) {
+            table_cell(t, "%s",
+                       out_is_null(o, "drill_passed") ? "never" : out_when(out_text(o, "drill_passed")));
+        }
     }
     table_print(t, 0);
 }

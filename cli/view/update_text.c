@@ -81,7 +81,7 @@ static void print_package_changes(struct json_object *packages_by_host)
     table_print(t, 0);
 }
 
-static void print_planned_vm_moves(struct json_object *moves)
+void update_print_planned_vm_moves(struct json_object *moves)
 {
     static const char *const titles[] = {"VM", "FROM", "TO", "METHOD", "DOWNTIME", ""};
     struct table *t = table_new(6);
@@ -216,7 +216,7 @@ void update_print_plan(struct json_object *plan, struct json_object *packages_by
     print_host_update_table(plan, packages_by_host);
     print_package_changes(packages_by_host);
     if (out_length(out_get(plan, "moves")) > 0) {
-        print_planned_vm_moves(out_get(plan, "moves"));
+        update_print_planned_vm_moves(out_get(plan, "moves"));
     }
     print_update_plan_notes(packages_by_host);
     printf("\nestimated duration %s%s; %" PRId64 " migrations\n",

@@ -8,7 +8,7 @@ const struct command command_globals = {.arg = {
     {.option = "xml", .help = "print XML (schema: status.rng)"},
     {.option = "no-wait", .help = "do not wait for the operation to finish"},
     {.option = "timeout", .value = "S", .type = ARG_NUMBER,
-     .help = "wait at most S seconds, then exit with status 8; the operation continues"},
+     .help = "stop waiting after S seconds (status 8); the operation continues"},
     {.option = "yes", .help = "do not ask for confirmation"},
     {.option = "help", .help = "show help for the command"},
     {.option = "version", .help = "print the version"},

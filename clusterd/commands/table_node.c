@@ -120,6 +120,16 @@ const struct command update_commands[] = {
      .summary = "update the hosts one at a time, and stop if a check fails",
      .details = "Prints a plan. Then each host is drained, updated with apt, rebooted if necessary, checked and "
                 "resumed. The default is all nodes. The update continues if you close the terminal.\n\n"
+                "apt upgrades packages non-interactively, keeps your configuration files and removes nothing. "
+                "Planning downloads the packages to /var/cache/clusterd, so later changes on the mirror do not "
+                "matter. After 14 days, a dry run that lacks newer updates must be repeated. The plan names the "
+                "updates that apt keeps back. Hosts with nothing to do are skipped.\n\n"
+                "The program of --run must exist on every host and exit with 0. It, or apt, has two hours, and "
+                "logs to /var/lib/clusterd/update/install.log.\n\n"
+                "A host reboots if /run/reboot-required exists, a newer kernel is installed, or needrestart "
+                "reports an outdated kernel, microcode or service. If needrestart cannot tell, every "
+                "installation causes a reboot. --reboot overrides that. A program that blocks shutdowns "
+                "(`systemd-inhibit --list`) gets five minutes to finish.\n\n"
                 "If a check fails, the exit status is 1, and no further host is touched. See docs/updates.md.",
      .arg = {{.word = "NODE…", .type = ARG_NODE, .many = true},
              {.option = "run", .value = "PROGRAM", .type = ARG_PATH, .key = "program",
@@ -147,6 +157,44 @@ const struct command update_commands[] = {
              {.key = "planned_ms", .type = ARG_NUMBER},
              {.key = "planned_moves", .type = ARG_NUMBER},
              {.key = "planned_still_ms", .type = ARG_NUMBER}}},
+    {.name = "drill",
+     .summary = "test failover by crashing one empty host at a time",
+     .details = "Prints a plan, and asks for confirmation. The default is all nodes. Each host is drained by "
+                "live migration and shut down. Its power devices, and no others, must change to OFF; until "
+                "then, none is told to power anything off. The host then boots and runs the canary, a VM "
+                "named clusterd-drill with 32 MiB that writes to a file on a volume. The canary migrates "
+                "away and back, live and quick. Then the host's kernel is made to panic. The cluster must "
+                "fence the host, and restart the canary with every write that it had acknowledged. The canary "
+                "is removed, and the host is powered on, checked as in an update, and resumed.\n\n"
+                "A drill needs three nodes, all online, x86-64 hosts and a volume of type directory. It "
+                "refuses a node that has a PDU or a disk fence device, because these do not notice a "
+                "shutdown. Before it drains a host, it refuses one that runs another QEMU, corosync-qnetd, "
+                "DRBD, Ceph, Gluster, or an NFS, SMB, iSCSI or NVMe server; --dry-run does not check that. It "
+                "also refuses a container, unless the program /etc/clusterd/drill-host exists. That program "
+                "is then run with the argument `shutdown` or `crash`, in place of systemctl and the panic.\n\n"
+                "DETECTION is the time from the order to crash until the node was declared lost, FENCING "
+                "until it was confirmed off, and RESTART until the canary's QEMU ran again. The migration "
+                "times are those of the slower direction.\n\n"
+                "`ops pause` and `ops cancel` take effect once the host is running. If a check fails, the "
+                "exit status is 1, the canary is removed, and no further host is touched. A host that was "
+                "shut down stays in maintenance. See docs/drill.md.",
+     .arg = {{.word = "NODE…", .type = ARG_NODE, .many = true},
+             {.option = "volume", .value = "VOLUME", .type = ARG_VOLUME, .key = "volume",
+              .help = "put the canary's disk on this volume (default: default_volume, or the first directory)"},
+             {.option = "settle", .value = "DURATION", .type = ARG_DURATION, .key = "settle_ms",
+              .help = "how long a tested host must stay healthy before it is resumed (default 2m)"},
+             {.option = "boot-timeout", .value = "DURATION", .type = ARG_DURATION, .key = "boot_ms",
+              .help = "how long to wait for a host to shut down or boot (default 20m)"},
+             {.option = "at", .value = "TIME", .type = ARG_FUTURE, .key = "at_ms",
+              .help = "start at this time, such as 'Sat 22:00', and return immediately"},
+             {.option = "until", .value = "TIME", .type = ARG_TEXT,
+              .help = "do not start a host that would not be finished by this time, such as 04:00"},
+             {.option = "html", .value = "FILE", .type = ARG_PATH,
+              .help = "also write the report to FILE, as a self-contained HTML page"},
+             {.option = "report", .help = "start nothing, and show the report of the current or last drill"},
+             {.option = "dry-run", .help = "only show the plan"},
+             {.key = "until_ms", .type = ARG_NUMBER},
+             {.key = "nodes", .type = ARG_NODES}}},
     {.name = NULL},
 };
 

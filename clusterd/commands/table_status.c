@@ -86,10 +86,10 @@ const struct command ops_commands[] = {
                 "others.",
      .arg = {{.word = "ID", .type = ARG_OP, .key = "op", .needed = ALWAYS, .level = ACCESS_OPERATE}}},
     {.name = "ops pause",
-     .summary = "pause a rolling update after its current step",
+     .summary = "pause a rolling update or drill after its current step",
      .arg = {{.word = "ID", .type = ARG_OP, .key = "op", .needed = ALWAYS}}},
     {.name = "ops resume",
-     .summary = "continue a paused rolling update",
+     .summary = "continue a paused rolling update or drill",
      .arg = {{.word = "ID", .type = ARG_OP, .key = "op", .needed = ALWAYS}}},
     {.name = NULL},
 };

@@ -439,11 +439,12 @@ struct result_row {
     X(checked, .to = TO_JOB, .level = 7, .repeats = true) /* D12: ID:PATH of a target disk found empty */    \
     X(unfinished, .to = TO_JOB, .level = 7)               /* the volume check did not finish */              \
     X(latency_ms, .to = TO_JOB, .level = 7)               /* latency of a synced write to a volume */        \
-    X(update, .to = TO_JOB, .level = 7) /* N8: "none" (no updates), or "reboot" (required) */                \
-    X(state, .to = TO_SHELL)            /* the VM's state after the action */                                \
-    X(cold, .to = TO_SHELL)             /* why memory was not saved with the guest running */                \
-    X(progress, .to = TO_SHELL)         /* progress; clusterd reads it while the action runs */              \
-    X(note, .to = TO_SHELL)             /* logged as a warning */                                            \
+    X(update, .to = TO_JOB, .level = 7)      /* N8: "none" (no updates), or "reboot" (required) */           \
+    X(domain_type, .to = TO_JOB, .level = 8) /* N9: "kvm" or "qemu", for the canary of a drill */            \
+    X(state, .to = TO_SHELL)                 /* the VM's state after the action */                           \
+    X(cold, .to = TO_SHELL)                  /* why memory was not saved with the guest running */           \
+    X(progress, .to = TO_SHELL)              /* progress; clusterd reads it while the action runs */         \
+    X(note, .to = TO_SHELL)                  /* logged as a warning */                                       \
     /* Results of `needs`: the host resources that a VM depends on (D1). */                                  \
     X(files, .to = TO_HOST) /* checksum of the VM's dependencies outside the volumes */                      \
     X(own, .to = TO_HOST)   /* describes the VM's first dependency outside the volumes */                    \

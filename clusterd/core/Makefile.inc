@@ -133,7 +133,13 @@ libcore_a_SOURCES = \
 	clusterd/core/rolling/apply.c \
 	clusterd/core/rolling/checks.c \
 	clusterd/core/rolling/decide.c \
+	clusterd/core/rolling/drill.h \
+	clusterd/core/rolling/drill_apply.c \
+	clusterd/core/rolling/drill_checks.c \
+	clusterd/core/rolling/drill_decide.c \
+	clusterd/core/rolling/drill_power.c \
 	clusterd/core/rolling/rolling.h \
+	clusterd/core/rolling/steps.h \
 	clusterd/core/site/apply.c \
 	clusterd/core/site/replica_apply.c \
 	clusterd/core/site/site.h \

@@ -74,7 +74,9 @@ struct op_row {
     /* N8: core/rolling/rolling.h; its node is the host that is being updated, or 0 */                       \
     X(OP_ROLLING, 24, op_rolling, .word = "rolling-update", .subject = OF_NODE, .since = 7)                  \
     /* D15: op/disk_change.h; only a revert is tried more than once */                                       \
-    X(OP_DISK_CHANGE, 25, op_disk_change, .word = "disk-change", .subject = OF_VM, .since = 8, .tries = 6)
+    X(OP_DISK_CHANGE, 25, op_disk_change, .word = "disk-change", .subject = OF_VM, .since = 8, .tries = 6)   \
+    /* N9: core/rolling/drill.h; its node is the host that is being tested, or 0 */                          \
+    X(OP_DRILL, 26, op_drill, .word = "drill", .subject = OF_NODE, .since = 8)
 
 enum op_kind {
     OP_NONE = 0,
@@ -231,7 +233,20 @@ struct job_row {
       .state = "saving", .subject = OF_VM, .since = 8, .time = TIME_MOVE, .needs = NEEDS_NOT_AWAY)           \
     /* D15: does what op->change says; a stopped VM has a claim on the executor meanwhile */                 \
     X(JOB_CHANGE_DISKS, 38, .word = "change-disks", .noun = "disk change", .action = "change_disks",         \
-      .subject = OF_VM, .since = 8, .time = TIME_MOVE, .needs = NEEDS_NOT_AWAY)
+      .subject = OF_VM, .since = 8, .time = TIME_MOVE, .needs = NEEDS_NOT_AWAY)                              \
+    /* N9: the steps of a drill of the host `subject` */                                                     \
+    X(JOB_DRILL_INSPECT, 39, .word = "drill-inspect", .action = "drill-inspect", .subject = OF_NODE,         \
+      .since = 8, .time = TIME_UPDATE)                                                                       \
+    X(JOB_DRILL_SHUTDOWN, 40, .word = "drill-shutdown", .action = "drill-shutdown", .subject = OF_NODE,      \
+      .since = 8, .time = TIME_UPDATE)                                                                       \
+    X(JOB_DRILL_CREATE, 41, .word = "drill-create", .action = "drill-create", .subject = OF_NODE,            \
+      .since = 8, .time = TIME_UPDATE)                                                                       \
+    X(JOB_DRILL_CHECK, 42, .word = "drill-check", .action = "drill-check", .subject = OF_NODE, .since = 8,   \
+      .time = TIME_UPDATE)                                                                                   \
+    X(JOB_DRILL_CRASH, 43, .word = "drill-crash", .action = "drill-crash", .subject = OF_NODE, .since = 8,   \
+      .time = TIME_UPDATE)                                                                                   \
+    X(JOB_DRILL_DELETE, 44, .word = "drill-delete", .action = "drill-delete", .subject = OF_NODE,            \
+      .since = 8, .time = TIME_UPDATE)
 
 enum job_kind {
 #define X(kind, number, ...) kind = number,

@@ -101,6 +101,22 @@ struct node_update {
     uint32_t took_ms; /* from its last installation until it was verified; 0: not known */
 };
 
+/* N9: what a drill has measured for a host; 0: not measured. Level 8. */
+struct drill_times {
+    uint32_t detection_ms; /* from the order to crash until the node was declared lost */
+    uint32_t fence_ms;     /* from then until it was confirmed off */
+    uint32_t restart_ms;   /* from then until the canary ran on another node */
+    /* Of the canary's migrations: the longer of the two directions. */
+    uint32_t live_ms, live_downtime_ms, quick_ms, quick_downtime_ms;
+    uint32_t total_ms;
+};
+struct node_drill {
+    int64_t passed_ms;        /* wall clock; 0: never */
+    struct drill_times times; /* of that drill */
+    /* A drill has shut the host down, and has not seen its power devices follow. */
+    bool devices_in_doubt;
+};
+
 /* The networks of VMs that have no connection on a node (guest/uplink.c). Level 7. */
 #define UPLINKS_SIZE 2048
 struct node_uplinks {
@@ -168,6 +184,7 @@ struct node {
     struct node_policy earlier;     /* level 8 */
     /* K4: it was taken to be off, and has not reported all of its VMs since. Level 8. */
     bool declared_down;
+    struct node_drill drill;
 };
 
 /* K8: it is absent, and the cluster waits for it instead of declaring it lost (node/isolation.h). */
@@ -889,10 +906,47 @@ enum rolling_step {
     ROLLING_CANARY_IN,
     ROLLING_CANARY_OUT,
     ROLLING_SETTLE,
+    /* N9: only a drill has these (rolling/drill.h). Level 8. */
+    DRILL_INSPECT,
+    DRILL_POWER_ON_CHECK,
+    DRILL_SHUTDOWN,
+    DRILL_POWER_OFF_CHECK,
+    DRILL_BOOT,
+    DRILL_CREATE,
+    DRILL_START,
+    DRILL_LIVE_OUT,
+    DRILL_LIVE_IN,
+    DRILL_QUICK_OUT,
+    DRILL_QUICK_IN,
+    DRILL_WATCH,
+    DRILL_CRASH,
+    DRILL_FAILOVER,
+    DRILL_WRITES,
+    /* The remaining steps also follow a failure or cancellation. */
+    DRILL_STOP,
+    DRILL_DELETE,
+    DRILL_POWER_ON,
     ROLLING_STEPS
 };
 enum step_outcome { STEP_OPEN, STEP_DONE, STEP_NO_UPDATE, STEP_NEEDS_REBOOT, STEP_FAILED, STEP_OUTCOMES };
 enum rolling_reboot { REBOOT_AUTO, REBOOT_ALWAYS, REBOOT_NEVER, REBOOT_MODES };
+/* N9: what the drill has seen of the current host's power devices. */
+enum power_test { POWER_UNTESTED, POWER_ALL_ON, POWER_SHUT_DOWN, POWER_FOLLOWS, POWER_TESTS };
+struct drill {
+    bool on;                /* the operation is a drill */
+    char volume[NAME_SIZE]; /* of the canary's disk */
+    /* Of the current host. */
+    uint32_t power;             /* enum power_test */
+    uint32_t answers;           /* in the current round of status queries */
+    uint32_t pauses;            /* that have ended in this step */
+    bool pausing;               /* before the next query or power-on attempt */
+    bool was_off;               /* its own devices have reported OFF, so they can power it on */
+    bool kvm;                   /* the canary's type of domain */
+    bool has_disk;              /* the canary's disk might exist */
+    int64_t began_ms, event_ms; /* wall clock: of the first step; of the crash, the loss or the fencing */
+    struct drill_times times;
+    char failure[TEXT_SIZE]; /* why the drill ends after its cleanup */
+};
 struct rolling {
     uint64_t op; /* 0: there was none */
     /* Its settings. */
@@ -921,6 +975,7 @@ struct rolling {
     int64_t began_ms, failed_ms; /* wall clock; failed_ms is 0 unless a failure is to be shown */
     uint32_t moves, still_ms;    /* migrations, and the longest downtime … */
     char still_vm[NAME_SIZE];    /* … with its VM */
+    struct drill drill;          /* level 8 */
 };
 
 /* Derived lists of the few VMs that frequent steps need, so that these do not scan all VMs. */

@@ -23,6 +23,7 @@ libservice_a_SOURCES = \
 	clusterd/service/serve_fence.c \
 	clusterd/service/serve_load.c \
 	clusterd/service/serve_update.c \
+	clusterd/service/view_drill.c \
 	clusterd/service/view_update.c clusterd/service/view_guest.c \
 	clusterd/service/serve_metrics.c \
 	clusterd/service/serve_network.c \

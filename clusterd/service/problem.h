@@ -94,6 +94,7 @@
     X(NETWORK_DOWN, "network-down") \
     X(NETWORK_MISSING, "network-missing") /* a node has no address in a migration network */ \
     X(ALERT_FAILED, "alert-failed") \
+    X(DRILL_FAILED, "drill-failed") /* a drill failed, or was cancelled partway through a host */ \
     X(UPDATE_FAILED, "update-failed") /* a rolling update failed, or was cancelled partway through a host */ \
     X(OPERATION_STALLED, "operation-stalled")
 /* clang-format on */

@@ -211,7 +211,8 @@ static int handle_explain_node_loss(struct call *c, struct json_object **result)
 {
     const struct view *v = &c->view;
     const struct node *n = arg_node(c, "node");
-    uint32_t detection_ms = shell_ring_ms(v->shell), fence_ms = outlook_estimate_fence_ms(v->s, n);
+    uint32_t detection_ms = n->drill.passed_ms != 0 ? n->drill.times.detection_ms : shell_ring_ms(v->shell);
+    uint32_t fence_ms = outlook_estimate_fence_ms(v->s, n);
     struct failovers all = {v, NULL, fence_ms != FENCE_NEVER};
     struct json_object *cluster;
     struct plan p;
@@ -231,6 +232,7 @@ static int handle_explain_node_loss(struct call *c, struct json_object **result)
     cluster = view_cluster(v);
     *result = answer_wrap("failovers", all.list);
     view_put_int(*result, "detection_ms", detection_ms);
+    view_put_time(*result, "drill_passed", n->drill.passed_ms);
     view_put(*result, "fence_ms", int_or_null(all.automatic, fence_ms));
     view_put_bool(*result, "keeps_quorum",
                   json_object_get_int(get_json(cluster, "can_lose")) > 0 || view_half_goes_on(v) ||

@@ -242,6 +242,12 @@ static uint64_t metric_node_asleep(const struct state *s, const struct node *n)
     return n->sleep.state == SLEEP_OFF || n->sleep.state == SLEEP_WAKING;
 }
 
+static uint64_t metric_node_drill_time(const struct state *s, const struct node *n)
+{
+    (void)s;
+    return (uint64_t)n->drill.passed_ms / 1000;
+}
+
 static void add_node_metrics(struct families *f)
 {
     static const char *const states[] = {"online",         "joining",     "awaited",
@@ -270,6 +276,8 @@ static void add_node_metrics(struct families *f)
                    "1 if the node is powered off to save power, or is being woken.", metric_node_asleep);
     add_node_gauge(f, "clusterd_node_vms", "Number of VMs that are running, or may be running, on the node.",
                    metric_node_vm_count);
+    add_node_gauge(f, "clusterd_node_drill_timestamp_seconds",
+                   "Time when the node last passed a drill, or 0 if it never has.", metric_node_drill_time);
 }
 
 /* ---- VMs ---- */

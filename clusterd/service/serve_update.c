@@ -1,4 +1,4 @@
-/* serve_update.c - handles the request that starts a rolling update, and its dry run. */
+/* serve_update.c - handles the requests that start a rolling update or a drill, and their dry runs. */
 #include "service/handler.h"
 
 #include <stdio.h>
@@ -6,7 +6,7 @@
 #include <time.h>
 
 #include "core/exclusive/exclusive.h"
-#include "core/rolling/rolling.h"
+#include "core/rolling/drill.h"
 #include "service/plan.h"
 #include "service/view_impl.h"
 
@@ -51,7 +51,7 @@ int fill_start_time(struct call *c)
 
 static int handle_rolling_update(struct call *c, struct json_object **result)
 {
-    static const char *const words[] = {"program", "reboot", "blocked"};
+    static const char *const words[] = {"program", "reboot", "blocked", "volume"};
     static const char *const numbers[] = {"settle_ms",  "boot_ms",       "until_ms",        "list",
                                           "planned_ms", "planned_moves", "planned_still_ms"};
     struct json_object *vms = arg_get(c, "vms");
@@ -159,6 +159,7 @@ static int plan_host_update(struct planning *p, const struct world *w, struct js
 {
     struct json_object *o = json_object_new_object();
     struct node *n = &p->s->node[p->node];
+    const struct state *timed = p->s->rolling.drill.on ? p->s : p->view->s;
     size_t first = list_length(p->moves);
     bool guess;
     int rc;
@@ -171,8 +172,8 @@ static int plan_host_update(struct planning *p, const struct world *w, struct js
     view_put_bool(o, "asleep", n->sleep.state != SLEEP_AWAKE);
     view_put_int(o, "migrations", p->count);
     view_put_int(o, "duration_ms",
-                 (uint64_t)p->drain_ms + rolling_estimate_host_update_ms(p->view->s, p->node, &guess) -
-                     p->view->s->rolling.settle_ms + p->s->rolling.settle_ms);
+                 (uint64_t)p->drain_ms + rolling_estimate_host_update_ms(timed, p->node, &guess) -
+                     timed->rolling.settle_ms + p->s->rolling.settle_ms);
     view_put_bool(o, "guess", guess);
     append_json(host_rows, o);
     p->s->rolling.done |= NODE_BIT(p->node);
@@ -200,7 +201,8 @@ static void append_recovery_problems(const struct view *v, struct json_object *r
 }
 
 /* Lists the risks of a further node failure while the largest of these hosts is out of service. */
-static struct json_object *list_update_risks(const struct view *v, node_set hosts, bool may_reboot)
+static struct json_object *list_update_risks(const struct view *v, node_set hosts, bool may_reboot,
+                                             bool is_drill)
 {
     struct json_object *list = json_object_new_array();
     unsigned votes = (unsigned)__builtin_popcountll(v->world.members) - 1 + v->world.witness;
@@ -218,7 +220,9 @@ static struct json_object *list_update_risks(const struct view *v, node_set host
     if (core_spare_if(v->s, &v->world, &(struct spare_case){.without = NODE_BIT(largest), .enough = 1},
                       &spare) == 0 &&
         spare.vms != 0 && spare.nodes == 0) {
-        append_text(list, "while a host is updated, not all VMs could restart if another one fails");
+        append_text(list, is_drill
+                              ? "while a host is tested, not all VMs could restart if another one fails"
+                              : "while a host is updated, not all VMs could restart if another one fails");
     }
     append_recovery_problems(v, list);
     return list;
@@ -239,17 +243,30 @@ static node_set hosts_to_update(const struct call *c)
     return hosts;
 }
 
-static int plan_all_host_updates(struct call *c, node_set hosts, struct json_object *result)
+/* `s` is the state in which the drill has begun. */
+static int check_drill_is_possible(struct call *c, const struct state *s, struct json_object *result)
+{
+    char why[TEXT_SIZE];
+
+    view_put_text(result, "volume", s->rolling.drill.volume);
+    view_put_bool(result, "includes_this_host", (s->rolling.hosts & NODE_BIT(c->view.world.self)) != 0);
+    return drill_is_impossible(s, s->rolling.hosts, why) ? err_set(c->err, RC_REFUSED, "%s", why) : 0;
+}
+
+static int plan_all_host_updates(struct call *c, enum event_kind kind, node_set hosts,
+                                 struct json_object *result)
 {
     struct planning p = {.view = &c->view, .moves = get_json(result, "moves")};
     struct plan plan;
     int rc = plan_init(&plan, &c->view, c->err);
 
-    event_init(&c->event, EV_CMD_ROLLING_UPDATE);
+    event_init(&c->event, kind);
     rc = rc != 0 ? rc : add_node_ids_to_event(c, hosts);
     rc = rc != 0 ? rc : fill_word(c, "blocked");
     rc = rc != 0 ? rc : fill_number(c, "settle_ms");
+    rc = rc != 0 ? rc : fill_word(c, "volume");
     rc = rc != 0 ? rc : plan_command(&plan, &c->event, c->err);
+    rc = rc != 0 || kind != EV_CMD_DRILL ? rc : check_drill_is_possible(c, plan.s, result);
     event_fini(&c->event);
     for (p.s = plan.s; rc == 0 && rolling_pending_nodes(p.s) != 0;) {
         p.node = rolling_next_host(p.s, rolling_pending_nodes(p.s));
@@ -261,7 +278,7 @@ static int plan_all_host_updates(struct call *c, node_set hosts, struct json_obj
     return rc;
 }
 
-static int handle_rolling_update_dry_run(struct call *c, struct json_object **result)
+static int plan_update_or_drill(struct call *c, enum event_kind kind, struct json_object **result)
 {
     AUTO_JSON struct json_object *o = json_object_new_object();
     node_set hosts = hosts_to_update(c);
@@ -275,16 +292,50 @@ static int handle_rolling_update_dry_run(struct call *c, struct json_object **re
     decide_fini(&d);
     put_json(o, "hosts", json_object_new_array());
     put_json(o, "moves", json_object_new_array());
-    rc = hosts != 0 ? plan_all_host_updates(c, hosts, o) : 0;
+    rc = hosts != 0 ? plan_all_host_updates(c, kind, hosts, o) : 0;
     if (rc == 0) {
         put_json(o, "risks",
-                 hosts != 0 ? list_update_risks(&c->view, hosts, may_reboot) : json_object_new_array());
+                 hosts != 0 ? list_update_risks(&c->view, hosts, may_reboot, kind == EV_CMD_DRILL)
+                            : json_object_new_array());
         *result = STEAL(o);
     }
     return rc;
 }
 
+static int handle_rolling_update_dry_run(struct call *c, struct json_object **result)
+{
+    return plan_update_or_drill(c, EV_CMD_ROLLING_UPDATE, result);
+}
+
+static int handle_drill_dry_run(struct call *c, struct json_object **result)
+{
+    struct json_object *plan = NULL;
+    int rc = plan_update_or_drill(c, EV_CMD_DRILL, &plan);
+
+    if (rc == 0) {
+        *result = answer_wrap("drill_plan", plan);
+    }
+    return rc;
+}
+
+static int handle_drill_report(struct call *c, struct json_object **result)
+{
+    const struct state *s = c->view.s;
+    const struct op *op = s->rolling.drill.on ? state_op(s, s->rolling.op) : NULL;
+
+    if (op == NULL) {
+        (void)err_set(c->err, RC_NOT_FOUND, "no drill is among the recent operations");
+        err_hint(c->err, "to see when each node last passed a drill: clusterctl node list");
+        return RC_NOT_FOUND;
+    }
+    *result = answer_wrap("operation", view_operation(&c->view, op, false));
+    return 0;
+}
+
 const struct handler update_handlers[] = {
+    {"drill", EV_CMD_DRILL, handle_rolling_update},
+    {"drill plan", EV_NONE, handle_drill_dry_run},
+    {"drill report", EV_NONE, handle_drill_report},
     {"update", EV_CMD_ROLLING_UPDATE, handle_rolling_update},
     {"update plan", EV_NONE, handle_rolling_update_dry_run},
     {.name = NULL},

@@ -62,6 +62,8 @@ void view_put_cancelling(const struct view *v, const struct op *op, struct json_
 /* view_update.c: how far a rolling update is, and with `full` its drains and migrations. */
 void view_update(const struct view *v, const struct op *op, struct json_object *o, bool full);
 void view_update_problem(const struct view *v, struct json_object *list);
+/* view_drill.c: the results of the current or last drill. */
+struct json_object *view_drill(const struct view *v, const struct op *op);
 
 /* view_alert.c */
 void view_alert_problems(const struct view *v, struct json_object *list);

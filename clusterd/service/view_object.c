@@ -60,6 +60,7 @@ struct json_object *view_node(const struct view *v, const struct node *n, bool f
     view_put_int(o, "vms", view_vms_on(v->s, n->id));
     view_put_id(o, "operation", n->op);
     view_put_text(o, "error", n->error);
+    view_put_time(o, "drill_passed", n->drill.passed_ms);
     if (full) {
         put_node_details(v, n, o);
     }

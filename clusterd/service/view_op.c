@@ -31,7 +31,7 @@ static struct json_object *operation_progress(const struct view *v, const struct
 
     if (op->state == OPS_RUNNING && op->kind == OP_VOLUME_DRAIN) {
         p = volume_drain_progress(v->s, op);
-    } else if (op->state == OPS_RUNNING && op->kind == OP_ROLLING && v->s->rolling.hosts != 0) {
+    } else if (op->state == OPS_RUNNING && op->id == v->s->rolling.op && v->s->rolling.hosts != 0) {
         p = (double)__builtin_popcountll(v->s->rolling.done & v->s->rolling.hosts) /
             __builtin_popcountll(v->s->rolling.hosts);
     } else if (op->state == OPS_RUNNING && v->shell != NULL) {
@@ -54,7 +54,7 @@ static struct json_object *operation_progress(const struct view *v, const struct
 static void put_copy_progress(const struct view *v, const struct op *op, struct json_object *o)
 {
     uint64_t remaining = 0, total = 0, rate = 0;
-    bool known = op->state == OPS_RUNNING && op->kind != OP_ROLLING && v->shell != NULL &&
+    bool known = op->state == OPS_RUNNING && op->id != v->s->rolling.op && v->shell != NULL &&
                  shell_progress_bytes(v->shell, op->id, &remaining, &total, &rate);
     struct timespec now;
 
@@ -339,7 +339,7 @@ struct json_object *view_operation(const struct view *v, const struct op *op, bo
     if (op->until_ms != 0) {
         view_put_time(o, "resumes", op->until_ms);
     }
-    if (op->kind == OP_ROLLING) {
+    if (op->kind == OP_ROLLING || op->kind == OP_DRILL) {
         view_update(v, op, o, full);
     } else if (op->kind == OP_TOGETHER) {
         view_together(v, op, o, full);

@@ -174,7 +174,7 @@ static int64_t stalled_since(const struct view *v, const struct scan *scan, cons
     }
     /* Stalls of these kinds of operation are reported as separate problems, with better hints. */
     if (op->kind == OP_DRAIN || op->kind == OP_FENCE || op->kind == OP_NODE_ADD || op->kind == OP_ROLLING ||
-        op->kind == OP_WAKE) {
+        op->kind == OP_DRILL || op->kind == OP_WAKE) {
         return 0;
     }
     if (count_unfinished_child_ops(v->s, op, &since) != 0) {

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "core/rolling/rolling.h"
+#include "core/rolling/drill.h"
 
 #define NAMES_SIZE (NODES_MAX * (NAME_SIZE + 2))
 #define HINT_SIZE  (NAMES_SIZE + PATH_SIZE + 512)
@@ -29,7 +29,9 @@ static void format_stopped_update_hint(const struct view *v, char out[HINT_SIZE]
     static const char *const reboot[] = {"", " --reboot always", " --reboot never"};
     const struct rolling *u = &v->s->rolling;
     node_set held = nodes_in_maintenance_for_update(v->s);
-    size_t len = (size_t)snprintf(out, HINT_SIZE, "fix the cause, then continue: clusterctl update");
+    bool is_off = u->drill.on && u->node != 0 && v->s->node[u->node].state != NODE_ONLINE;
+    size_t len = (size_t)snprintf(out, HINT_SIZE, "fix the cause, %sthen continue: clusterctl %s",
+                                  is_off ? "boot the host, " : "", rolling_noun(v->s));
 
     for (node_set left = (u->hosts & ~u->done) | held; left != 0; left &= left - 1) {
         len += (size_t)snprintf(out + len, HINT_SIZE - len, " %s", v->s->node[node_set_first(left)].name);
@@ -58,8 +60,10 @@ void view_update_problem(const struct view *v, struct json_object *list)
     }
     format_stopped_update_hint(v, hint);
     view_put_problem(
-        list, PROBLEM_UPDATE_FAILED, v->cluster, hint,
-        "the rolling update has stopped: %s. Updated: %.200s. In maintenance: %.200s. Not updated: %.200s",
+        list, u->drill.on ? PROBLEM_DRILL_FAILED : PROBLEM_UPDATE_FAILED, v->cluster, hint,
+        u->drill.on ? "the drill has stopped: %s. Passed: %.200s. In maintenance: %.200s. Not tested: %.200s"
+                    : "the rolling update has stopped: %s. Updated: %.200s. In maintenance: %.200s. Not "
+                      "updated: %.200s",
         u->error, u->done != 0 ? view_names_text(v, u->done, done, sizeof done) : "none",
         held != 0 ? view_names_text(v, held, kept, sizeof kept) : "none",
         untouched != 0 ? view_names_text(v, untouched, rest, sizeof rest) : "none");
@@ -108,9 +112,10 @@ void view_update(const struct view *v, const struct op *op, struct json_object *
     if (op->id != u->op) { /* the state describes only the last update */
         return;
     }
-    view_put(o, "update", update_results_to_json(v));
+    view_put(o, rolling_noun(v->s), u->drill.on ? view_drill(v, op) : update_results_to_json(v));
     if (op->state == OPS_RUNNING) {
-        (void)snprintf(text, sizeof text, "%s%s", u->paused ? "paused after " : "",
+        (void)snprintf(text, sizeof text, "%s%s",
+                       u->paused && !(u->drill.on && drill_must_continue(v->s)) ? "paused after " : "",
                        rolling_table[u->step].activity);
         view_put_text(o, "activity", text);
         rolling_describe_wait_reason(v->s, &v->world, text);

@@ -122,6 +122,12 @@ tests_agents_test_guest_agent_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS) $(V
 TESTS += tests/agents/drbd tests/agents/processors
 EXTRA_DIST += tests/agents/drbd tests/agents/processors
 
+check_PROGRAMS += tests/agents/test_drill
+tests_agents_test_drill_SOURCES = tests/agents/test_drill.c tests/agents/folder.c tests/agents/folder.h \
+	agents/host/drill_canary.c agents/host/drill_guest.c agents/host/drill_host.c
+tests_agents_test_drill_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_agents_test_drill_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/agents/test_reboot
 tests_agents_test_reboot_SOURCES = tests/agents/test_reboot.c agents/host/update_reboot.c
 tests_agents_test_reboot_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)

@@ -242,9 +242,10 @@ static void event_word(const struct rig *r, struct event *e, char *word)
     } else if (strcmp(word, "id") == 0) {
         e->id = id_named(r, value);
     } else if (strcmp(word, "index") == 0) {
-        e->index = strcmp(value, "loss") == 0  ? r->s->node[e->to].loss
-                   : strcmp(value, "now") == 0 ? r->index
-                                               : number(value);
+        e->index = strcmp(value, "loss") == 0   ? r->s->node[e->to].loss
+                   : strcmp(value, "now") == 0  ? r->index
+                   : strcmp(value, "step") == 0 ? r->s->rolling.step_index
+                                                : number(value);
     } else if (strcmp(word, "num") == 0 || (strcmp(word, "level") == 0 && e->kind != EV_CMD_ROLE_ADD)) {
         e->num = number(value);
     } else if (strcmp(word, "job") == 0) {

@@ -2,7 +2,7 @@
 #include <stdio.h>
 
 #include "core/fence/verify.h"
-#include "core/rolling/rolling.h"
+#include "core/rolling/drill.h"
 #include "sim_load.h"
 #include "sim_operator.h"
 #include "sim_update.h"
@@ -36,7 +36,7 @@ static bool needs_confirmation(const struct host *h, const struct state *st, con
     bool fails = n->error[0] != '\0' && sim.now > sim.healed_at + 60 * SECOND;
     bool alone = h->blind && fence_nodes_known_running(st) == NODE_BIT(h->id + 1);
 
-    return !fence_node_has_verified_level(st, n->id) ||
+    return !fence_node_has_verified_level(st, n->id) || drill_forbids_fencing(st, n) ||
            (fails && (alone || fence_first_unverified_device(st, n->id) != NULL));
 }
 

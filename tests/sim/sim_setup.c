@@ -170,7 +170,7 @@ void setup_next(void)
     if (step == first_vm + sim.vms + sim.witness.wanted) {
         sim.phase = PHASE_CHAOS;
         sim.calm_until = (load_is_played() || update_is_played()) && !sim.mixed_builds
-                             ? sim.now + (2 + sim.seed % 13) * SECOND
+                             ? sim.now + (2 + sim.seed % 13 + (update_plays_drills() ? 8 : 0)) * SECOND
                              : 0;
         sim.chaos_us += sim.calm_until != 0 ? sim.calm_until - sim.now : 0;
         trace("setup is done");

@@ -1,15 +1,25 @@
-/* Rolling updates (N8) and scheduled drains, in a quarter of the seeds. */
+/*
+ * Rolling updates (N8) and scheduled drains, in a quarter of the seeds. Some of these seeds run drills
+ * instead (N9). A simulated host cannot run the canary, so such a drill ends after the test of the power
+ * devices.
+ */
 #include "sim_update.h"
 
 #include <string.h>
 
-#include "core/rolling/rolling.h"
+#include "core/fence/verify.h"
+#include "core/rolling/drill.h"
 
 #define BOOT_TIMEOUT_MS 40000
 
 bool update_is_played(void)
 {
     return sim.seed % 4 == 3;
+}
+
+bool update_plays_drills(void)
+{
+    return sim.seed % 16 == 15 && sim.n0 >= 3;
 }
 
 /* ---- the operator ---- */
@@ -44,6 +54,23 @@ static void begins_update(struct event *e, const struct state *st)
     }
 }
 
+/* A drill refuses an unverified fence device, so he usually tests that first. */
+static void begins_drill(struct event *e, const struct state *st)
+{
+    uint32_t node = 1 + (uint32_t)draw((uint64_t)sim.n0);
+
+    for (unsigned i = 0; i < st->fences; i++) {
+        if ((fence_unverified_nodes(st, st->fence[i]) & NODE_BIT(node)) != 0 && chance(900)) {
+            e->kind = EV_CMD_FENCE_TEST;
+            text_copy(e->subject, sizeof e->subject, st->fence[i]->name);
+            return;
+        }
+    }
+    e->kind = EV_CMD_DRILL;
+    event_putf(e, "boot_ms", "%u", BOOT_TIMEOUT_MS);
+    event_putf(e, "nodes", "%u", node);
+}
+
 bool update_wish(struct event *e, const struct host *h)
 {
     const struct state *st = shell_state(h->sh);
@@ -53,7 +80,11 @@ bool update_wish(struct event *e, const struct host *h)
         return false;
     }
     if (o == NULL && chance(sim.now < sim.calm_until ? 800 : 150)) {
-        begins_update(e, st);
+        if (update_plays_drills() && st->level >= event_level(EV_CMD_DRILL)) {
+            begins_drill(e, st);
+        } else {
+            begins_update(e, st);
+        }
     } else if (o != NULL && chance(st->rolling.paused ? 500 : 30)) {
         e->kind = st->rolling.paused ? EV_CMD_OP_RESUME : EV_CMD_OP_PAUSE;
         e->id = o->id;
@@ -127,7 +158,12 @@ void update_check(struct agent *a)
     }
 }
 
-/* ---- N8 ---- */
+void update_drill_create(struct agent *a)
+{
+    agent_failed(a, "simulated failure");
+}
+
+/* ---- N8, N9 ---- */
 
 static void check_stops(const struct state *st)
 {
@@ -136,6 +172,10 @@ static void check_stops(const struct state *st)
         const struct op *o = vm != NULL ? state_op(st, vm->op) : NULL;
         const struct op *drain = o != NULL ? state_op(st, o->parent) : NULL;
 
+        if (drain != NULL && drill_owns_op(st, drain) && o->kind != OP_LIVE && vm->claims != 0 &&
+            o->kind != OP_START) {
+            fail("N9: a drill's drain begins a %s of %s", op_row(o->kind)->word, vm->name);
+        }
         if (drain != NULL && o->kind == OP_STOP && drain->parent == st->rolling.op &&
             !sim.vm[i].may_stop_for_update) {
             fail("N8: an update shuts %s down, which was meant to migrate", vm->name);
@@ -148,7 +188,8 @@ bool update_has_begun(const struct host *h)
     const struct state *st = h->sh != NULL ? h->sh->replica.st : NULL;
 
     return st != NULL && rolling_running_op(st) != NULL && st->rolling.node == (uint32_t)h->id + 1 &&
-           st->rolling.step >= ROLLING_INSTALL;
+           st->rolling.step >= ROLLING_INSTALL && st->rolling.step != DRILL_INSPECT &&
+           st->rolling.step != DRILL_POWER_ON_CHECK;
 }
 
 static void check_empty(const struct host *h)
@@ -164,6 +205,31 @@ static void check_empty(const struct host *h)
     }
 }
 
+void update_drill_shutdown(struct agent *a)
+{
+    struct host *h = &sim.hosts[a->host];
+
+    if (update_has_begun(h)) {
+        check_empty(h);
+    }
+    if (h->shutdown_at == 0) { /* a slow shutdown gives faults time to strike before the node has left */
+        h->shutdown_at = sim.now + between(10 * MS, chance(500) ? 15 * SECOND : SECOND);
+    }
+}
+
+static void check_fencing(const struct state *st)
+{
+    for (unsigned i = 0; i < st->jobs; i++) {
+        const struct job *j = &st->job[i];
+        const struct node *n = &st->node[j->to];
+
+        if (j->kind == JOB_FENCE && j->id == st->index && n->drill.devices_in_doubt && !n->fence_wanted &&
+            !node_holds_vms(st, n->id) && !node_holds_mounts(st, n->id)) {
+            fail("N9: %s is fenced by devices that were not seen to follow its shutdown", n->name);
+        }
+    }
+}
+
 void update_look(void)
 {
     for (int i = 0; i < sim.n && update_is_played(); i++) {
@@ -173,9 +239,12 @@ void update_look(void)
 
         if (st != NULL && rolling_running_op(st) != NULL && st->rolling.node == (uint32_t)i + 1) {
             check_stops(st);
-            if (st->rolling.step >= ROLLING_INSTALL && st->node[i + 1].update.changed) {
+            if (update_has_begun(h) && st->node[i + 1].update.changed) {
                 check_empty(h);
             }
+        }
+        if (st != NULL) {
+            check_fencing(st);
         }
         if (h->upgrades && !h->paused) {
             h->upgrades = false;

@@ -561,10 +561,13 @@ static void the_digest_covers_every_field(void **unused)
          AFTER(struct network, address[7]), sizeof *net - AFTER(struct network, address[7]));
     FILL(s->disarm.by), FILL(s->opt.address), FILL(s->opt.default_volume), FILL(s->address.error);
     FILL(s->rolling.program), FILL(s->rolling.blocked), FILL(s->rolling.abort), FILL(s->rolling.error);
-    FILL(s->rolling.still_vm);
+    FILL(s->rolling.still_vm), FILL(s->rolling.drill.volume), FILL(s->rolling.drill.failure);
     FLIP(s, &s->rolling, struct rolling, END(struct rolling, program), END(struct rolling, blocked),
          GAP(struct rolling, boot_ms, list), GAP(struct rolling, paused, install_ms),
-         END(struct rolling, abort), END(struct rolling, error), END(struct rolling, still_vm));
+         END(struct rolling, abort), END(struct rolling, error), END(struct rolling, still_vm),
+         END(struct rolling, drill.volume), GAP(struct rolling, drill.on, drill.volume),
+         GAP(struct rolling, drill.volume, drill.power), GAP(struct rolling, drill.has_disk, drill.began_ms),
+         END(struct rolling, drill.failure));
     FLIP(s, s, struct state, FIELD(struct state, rolling), GAP(struct state, level, term),
          GAP(struct state, startup, cold), END(struct state, opt.address),
          END(struct state, opt.default_volume), GAP(struct state, opt.address, address),

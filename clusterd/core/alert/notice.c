@@ -169,12 +169,14 @@ static void fill_rolling_update_or_drain_notice(const struct apply *a, const str
         set_notice(n, ALERT_NODE, true, "%s", b->text);
     } else if (e->kind == EV_ROLLING_STEP && e->num == ROLLING_BLOCKED) {
         set_notice(n, ALERT_NODE | ALERT_PROBLEM, false, "%s", b->text);
-    } else if (o != NULL && (o->kind == OP_ROLLING || o->at_ms != 0) && o->state >= OPS_DONE) {
+    } else if (o != NULL && (o->kind == OP_ROLLING || o->kind == OP_DRILL || o->at_ms != 0) &&
+               o->state >= OPS_DONE) {
         bool failed = o->state == OPS_FAILED;
 
         set_notice_node(a->s, n, o->node);
         set_notice(n, ALERT_NODE | (failed ? ALERT_PROBLEM : 0), !failed, "the %s %s%s",
                    o->kind == OP_ROLLING  ? "rolling update"
+                   : o->kind == OP_DRILL  ? "drill"
                    : o->kind == OP_RESUME ? "scheduled resume"
                                           : "scheduled drain",
                    failed ? "failed: " : "is ", failed ? o->error : op_state_key(o->state));

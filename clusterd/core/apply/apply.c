@@ -12,7 +12,7 @@
 #include "core/vm/processor.h"
 #include "core/network/network.h"
 #include "core/load/optimize.h"
-#include "core/rolling/rolling.h"
+#include "core/rolling/drill.h"
 #include "core/site/site.h"
 #include "core/transition.h"
 #include "core/volume/volume_identity.h"
@@ -60,7 +60,9 @@ void node_become(struct apply *a, struct node *n, enum node_state st)
     if (st == NODE_UNCLEAN && n->state != st) {
         tally_record_node_loss(a, n);
         guests_lost(a, n->id);
-        rolling_abort_update(a->s, n, "was lost");
+        if (!drill_record_expected_loss(a, n)) {
+            rolling_abort_update(a->s, n, "was lost");
+        }
         n->sleep.state = SLEEP_AWAKE; /* like any lost node, it is powered on only by an operator */
     }
     n->state = st;

@@ -2,6 +2,7 @@
 #include "core/fence/disk_fence.h"
 #include "core/fence/fence.h"
 #include "core/fence/verify.h"
+#include "core/rolling/drill.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -93,6 +94,7 @@ static bool is_at_work(const struct state *s, const struct fence_device *f)
 /* S3: whether a node is off was asked of other devices than it has now. */
 static void devices_changed(struct apply *a)
 {
+    drill_handle_fence_device_change(a->s);
     for (unsigned i = 0; i < a->s->ops; i++) {
         struct op *o = &a->s->op[i];
 

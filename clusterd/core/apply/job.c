@@ -16,7 +16,7 @@
 #include "core/op/op.h"
 #include "core/op/storage_firmware.h"
 #include "core/vm/processor.h"
-#include "core/rolling/rolling.h"
+#include "core/rolling/drill.h"
 #include "core/site/site.h"
 #include "core/volume/volume_identity.h"
 #include "core/vm/template.h"
@@ -93,7 +93,7 @@ static int check_place(struct apply *a, const struct vm *vm, uint32_t node)
                       "node '%s' has not registered its reservation key with fence device '%s' (D7)",
                       a->s->node[node].name, f->name);
     }
-    if (a->s->level >= 2 && a->s->node[node].mode == MODE_DRAINED) {
+    if (a->s->level >= 2 && a->s->node[node].mode == MODE_DRAINED && !drill_admits_vm(a->s, vm, node)) {
         return reject(a, RC_REFUSED, "node '%s' is drained", a->s->node[node].name);
     }
     if (a->s->level >= 7 && together_child_op_must_not_start(a->s, vm, state_op(a->s, vm->op))) {
@@ -564,6 +564,9 @@ static int apply_fence_job(struct apply *a, enum job_kind kind)
     }
     if (kind == JOB_FENCE && (n->state != NODE_UNCLEAN || n->loss != e->index || e->to == e->node)) {
         return reject(a, RC_REFUSED, "node '%s' no longer needs to be fenced", n->name); /* N1 */
+    }
+    if (kind == JOB_FENCE && drill_forbids_fencing(a->s, n)) {
+        return reject(a, RC_REFUSED, "node '%s' is not fenced: " DRILL_DEVICES_IN_DOUBT " (N9)", n->name);
     }
     if (kind == JOB_FENCE && a->s->disarm.index != 0 && !n->fence_wanted) {
         return reject(a, RC_REFUSED,

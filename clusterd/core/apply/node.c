@@ -6,7 +6,7 @@
 #include "core/node/losses.h"
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
-#include "core/rolling/rolling.h"
+#include "core/rolling/drill.h"
 
 #include <string.h>
 
@@ -329,7 +329,7 @@ int apply_node_up(struct apply *a)
     disk_fence_reset_joined_node(a->s, n->id, new_boot);
     node_drop_jobs(a, n->id, true);
     if (new_boot) {
-        n->declared_down = false;
+        n->declared_down = n->drill.devices_in_doubt = false;
         exclusive_release_node_holds(a->s, n->id);
         loss_clear_for_down_node(a->s, n->id);
         node_disarm(a, n);

@@ -10,7 +10,7 @@
 #include "core/network/network.h"
 #include "core/op/disk_change.h"
 #include "core/op/op.h"
-#include "core/rolling/rolling.h"
+#include "core/rolling/drill.h"
 #include "core/vm/processor.h"
 
 #include <string.h>
@@ -344,6 +344,7 @@ static void result_fence(struct apply *a, const struct job *j)
     }
     if (failure == NULL) {
         pace_learn_fence(a, n);
+        drill_record_fencing(a, n);
         node_down(a, n, true); /* S3, C1: the confirmed fence of that very loss */
         op_end_of_node(a, n->id, OP_FENCE, OPS_DONE, NULL);
         return;

@@ -182,7 +182,7 @@ static void read_ops_and_jobs(struct state *s, struct codec *c)
         serialize_op(c, &read);
         c->r->bad = c->r->bad || ((read.kind == OP_DRAIN || read.kind == OP_RESUME) && read.node == 0);
         c->r->bad = c->r->bad || (read.at_ms != 0 && read.kind != OP_DRAIN && read.kind != OP_ROLLING &&
-                                  read.kind != OP_RESUME);
+                                  read.kind != OP_DRILL && read.kind != OP_RESUME);
         o = c->r->bad || (s->ops > 0 && s->op[s->ops - 1].id >= read.id)
                 ? NULL
                 : state_append_op(s, read.id, read.kind);

@@ -6,6 +6,7 @@
 #include "core/fence/verify.h"
 #include "core/node/isolation.h"
 #include "core/node/losses.h"
+#include "core/rolling/drill.h"
 
 #include <stdio.h>
 
@@ -196,6 +197,13 @@ static bool fence_must_wait(struct decide *d, const struct node *n)
     if (!n->fence_wanted && decide_paused(d)) {
         return true;
     }
+    if (drill_forbids_fencing(d->s, n)) {
+        decide_note(d,
+                    "the node is not fenced: " DRILL_DEVICES_IN_DOUBT "; boot the host, or power it off and "
+                    "run: clusterctl node confirm-down %s",
+                    n->name);
+        return true;
+    }
     /* Wait during the delay after a failed attempt. Also wait if an operator's fence request has no
      * attempts left, because it is about to fail. */
     if (n->fence_wait || (n->fence_wanted && fence_is_spent(d->s, n))) {
@@ -269,6 +277,9 @@ const char *decide_unheard(const struct decide *d, uint32_t node)
     }
     if (n->armed_ms != 0) {
         return NULL; /* the watchdog will reset the node in time (W2) */
+    }
+    if (drill_forbids_fencing(d->s, n)) {
+        return "the node is lost, and " DRILL_DEVICES_IN_DOUBT;
     }
     if (state_fences_of(d->s, node) == 0) {
         return "the node is lost and has no fence device";

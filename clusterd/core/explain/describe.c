@@ -89,6 +89,12 @@ static const char *job_verb_phrase(enum job_kind kind)
         [JOB_HOST_REBOOT] = "reboot host",
         [JOB_HOST_VERIFY] = "verify host",
         [JOB_CANARY] = "migrate a canary VM to test host",
+        [JOB_DRILL_INSPECT] = "inspect host",
+        [JOB_DRILL_SHUTDOWN] = "shut down host",
+        [JOB_DRILL_CREATE] = "create the canary's disk to test host",
+        [JOB_DRILL_CHECK] = "check the canary's disk to test host",
+        [JOB_DRILL_CRASH] = "crash host",
+        [JOB_DRILL_DELETE] = "delete the canary's disk after the test of host",
     };
 
     return phrases[kind] != NULL ? phrases[kind] : job_row(kind)->word;
@@ -529,7 +535,7 @@ static bool describe_cluster_event(const struct state *s, const struct event *e,
     } else if (e->kind == EV_QUORUM_FORCED) {
         describe_forced_quorum(s, e, out, size);
     } else if (e->kind == EV_ROLLING_STEP) {
-        text_format(out, size, "update of node '%s': %s", node_name(s, e->node),
+        text_format(out, size, "%s of node '%s': %s", rolling_noun(s), node_name(s, e->node),
                     e->num != ROLLING_CHECK && e->num < ROLLING_STEPS ? rolling_table[e->num].activity
                                                                       : "done");
     } else if (e->kind == EV_WITNESS_REMOVED) {

@@ -112,11 +112,11 @@ static void explain_power_saving_state(const struct explanation *e, const struct
 static void explain_rolling_update(const struct explanation *e, const struct state *s, const struct node *n)
 {
     if ((rolling_pending_nodes(s) & NODE_BIT(n->id)) != 0) {
-        explain_line(e, "rolling update (operation %llu): %s", (unsigned long long)s->rolling.op,
+        explain_line(e, "%s (operation %llu): %s", rolling_title(s), (unsigned long long)s->rolling.op,
                      s->rolling.node == n->id ? rolling_table[s->rolling.step].activity
                                               : "the node is waiting for its turn");
     } else if (n->update.held) {
-        explain_line(e, "a rolling update has left the node in maintenance%s",
+        explain_line(e, "a %s has left the node in maintenance%s", rolling_title(s),
                      n->update.changed ? "; the host was changed, and has not passed the checks" : "");
     }
 }

@@ -80,7 +80,7 @@ unsigned outlook_rank_nodes(const struct state *s, const struct world *w, const 
 
 uint32_t outlook_estimate_fence_ms(const struct state *s, const struct node *n)
 {
-    uint32_t ms = n->pace.fence_ms;
+    uint32_t ms = n->pace.fence_ms; /* of its last loss, which may have been a drill */
 
     if (count_power_fences(s, n->id) == 0 || !fence_node_has_verified_level(s, n->id)) {
         return n->armed_ms != 0 ? core_takeover_ms(s, n) : FENCE_NEVER;
@@ -120,11 +120,12 @@ static uint64_t queue_start_and_estimate_delay_ms(const struct state *s, struct 
     return ms;
 }
 
-static void predict_failover(struct decide *d, struct queues *q, uint32_t earliest_start_ms,
-                             struct vm_failover *f)
+static void predict_failover(struct decide *d, struct queues *q, const struct node *lost,
+                             uint32_t earliest_start_ms, struct vm_failover *f)
 {
     const struct place p = {.need_room = true};
-    uint32_t start_ms = f->vm->pace.start_ms != 0 ? f->vm->pace.start_ms : GUESS_START_MS;
+    uint32_t guess_ms = lost->drill.passed_ms != 0 ? lost->drill.times.restart_ms : GUESS_START_MS;
+    uint32_t start_ms = f->vm->pace.start_ms != 0 ? f->vm->pace.start_ms : guess_ms;
     uint64_t ms;
     bool soon = false;
 
@@ -182,7 +183,7 @@ int outlook_predict_node_failover(struct state *scratch_state, const struct worl
             struct vm_failover f = {.vm = lost[i]};
 
             if (lost[i]->unit == (unit <= d.units ? unit : 0)) {
-                predict_failover(&d, &q, earliest_start_ms, &f);
+                predict_failover(&d, &q, &scratch_state->node[node], earliest_start_ms, &f);
                 cb(ctx, &f);
             }
         }

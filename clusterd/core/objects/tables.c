@@ -377,6 +377,16 @@ static const struct field node_fields[] = {
     {MEMBER(node, earlier.stop_ms), .level = KEEP_LEVEL},
     {MEMBER(node, earlier.keeps), .level = KEEP_LEVEL},
     {MEMBER(node, declared_down), .level = KEEP_LEVEL},
+    {MEMBER(node, drill.passed_ms), .level = 8},
+    {MEMBER(node, drill.times.detection_ms), .level = 8},
+    {MEMBER(node, drill.times.fence_ms), .level = 8},
+    {MEMBER(node, drill.times.restart_ms), .level = 8},
+    {MEMBER(node, drill.times.live_ms), .level = 8},
+    {MEMBER(node, drill.times.live_downtime_ms), .level = 8},
+    {MEMBER(node, drill.times.quick_ms), .level = 8},
+    {MEMBER(node, drill.times.quick_downtime_ms), .level = 8},
+    {MEMBER(node, drill.times.total_ms), .level = 8},
+    {MEMBER(node, drill.devices_in_doubt), .level = 8},
 };
 const struct object_type node_type = {"node add", node_fields, sizeof node_fields / sizeof node_fields[0]};
 
@@ -414,6 +424,26 @@ static const struct field rolling_fields[] = {
     {MEMBER(rolling, moves)},
     {MEMBER(rolling, still_ms)},
     {MEMBER(rolling, still_vm)},
+    {MEMBER(rolling, drill.on), .level = 8},
+    {MEMBER(rolling, drill.volume), .level = 8},
+    {MEMBER(rolling, drill.power), .level = 8, .range = POWER_TESTS},
+    {MEMBER(rolling, drill.answers), .level = 8},
+    {MEMBER(rolling, drill.pauses), .level = 8},
+    {MEMBER(rolling, drill.pausing), .level = 8},
+    {MEMBER(rolling, drill.was_off), .level = 8},
+    {MEMBER(rolling, drill.kvm), .level = 8},
+    {MEMBER(rolling, drill.has_disk), .level = 8},
+    {MEMBER(rolling, drill.began_ms), .level = 8},
+    {MEMBER(rolling, drill.event_ms), .level = 8},
+    {MEMBER(rolling, drill.times.detection_ms), .level = 8},
+    {MEMBER(rolling, drill.times.fence_ms), .level = 8},
+    {MEMBER(rolling, drill.times.restart_ms), .level = 8},
+    {MEMBER(rolling, drill.times.live_ms), .level = 8},
+    {MEMBER(rolling, drill.times.live_downtime_ms), .level = 8},
+    {MEMBER(rolling, drill.times.quick_ms), .level = 8},
+    {MEMBER(rolling, drill.times.quick_downtime_ms), .level = 8},
+    {MEMBER(rolling, drill.times.total_ms), .level = 8},
+    {MEMBER(rolling, drill.failure), .level = 8},
 };
 const struct object_type rolling_type = {"update", rolling_fields, sizeof rolling_fields / sizeof rolling_fields[0]};
 

@@ -5,7 +5,7 @@
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
 #include "core/vm/processor.h"
-#include "core/rolling/rolling.h"
+#include "core/rolling/drill.h"
 
 #include <string.h>
 
@@ -153,6 +153,9 @@ enum op_kind drain_op_kind_ignoring_deadline(const struct decide *d, const struc
 {
     enum op_kind kind = drain_op_kind_if_savable(d, vm, drain);
 
+    if (drill_owns_op(d->s, drain) && kind != OP_LIVE) { /* N9 */
+        return OP_NONE;
+    }
     if ((drain->flags & EVF_LOSS) != 0 && vm_find_volume_lost_on_node(d->s, vm, drain->node) != NULL) {
         /* Its volume is lost: it stays until the node is fenced, while the others leave (D8). */
         return OP_NONE;
@@ -282,6 +285,10 @@ enum op_kind drain_choose_vm_op_and_target(const struct decide *d, const struct 
 
     *to = 0;
     *obstacle_is_temporary = false;
+    if (kind == OP_NONE && drill_owns_op(d->s, drain) && drain_requested_op_kind(d, vm, drain) == OP_QUICK) {
+        text_format(why, TEXT_SIZE, "the VM needs a quick migration, but a drill uses only live migration");
+        return OP_NONE;
+    }
     if (kind == OP_NONE) {
         text_format(why, TEXT_SIZE,
                     drain->phase == DRAIN_HOST_STAYS && strcmp(drain->blocked, "shutdown") == 0 &&

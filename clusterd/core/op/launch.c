@@ -4,6 +4,7 @@
  */
 #include "core/load/optimize.h"
 #include "core/op/op.h"
+#include "core/rolling/drill.h"
 #include "core/site/site.h"
 #include "core/volume/volume_identity.h"
 
@@ -133,6 +134,10 @@ static void launch_inactive_vm(struct decide *d, const struct vm *vm, const stru
         return;
     }
     if (waits_for_image_lock(d, vm) || must_wait_for_requested_node(d, vm, o)) {
+        return;
+    }
+    if (drill_owns_op(d->s, o)) {
+        drill_decide_canary_launch(d, vm, o);
         return;
     }
     if (vm->unit == 0 && o->to != 0 && !decide_may_start(d, vm, o->to)) {

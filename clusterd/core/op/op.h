@@ -385,6 +385,8 @@ void failback_vm(struct decide *d, const struct vm *vm, const struct op *resume)
 
 /* ---- sleep.c: power saving (N7) ---- */
 
+/* Whether the device is a PDU. Its outlet stays on when the host shuts down, so it cannot wake the host. */
+bool fence_switches_outlets(const struct fence_device *f);
 /* Whether the node has a power fence device or a Wake-on-LAN address. */
 bool sleep_can_wake(const struct state *s, const struct node *n);
 /* Whether the node is being woken, but its last power-on attempt failed or its boot is overdue. */

@@ -40,6 +40,7 @@ void resume_node(const struct apply *a, struct node *n, bool keep_failback_pendi
     n->mode = MODE_ACTIVE;
     n->until_boot = false;
     n->update.held = n->update.changed = false;
+    n->drill.devices_in_doubt = n->drill.devices_in_doubt && n->state != NODE_ONLINE;
     for (unsigned i = 0; !keep_failback_pending && i < a->s->vms; i++) {
         if (a->s->vm[i]->home == n->id) {
             a->s->vm[i]->home = 0;

@@ -9,6 +9,7 @@
  */
 #include "core/load/load.h"
 #include "core/op/op.h"
+#include "core/rolling/drill.h"
 
 #include <string.h>
 
@@ -18,8 +19,7 @@
 #define OVERDUE_MS    300000 /* a host that takes longer to join is no longer counted on */
 #define OUTLET_LEVEL  8
 
-/* A PDU's outlet stays on when the host shuts down, so the PDU cannot wake the host. */
-static bool switches_outlets(const struct fence_device *f)
+bool fence_switches_outlets(const struct fence_device *f)
 {
     static const char *const agents[] = {
         "fence_apc",       "fence_apc_snmp", "fence_cdu",     "fence_cyberpower_ssh", "fence_eaton_snmp",
@@ -40,7 +40,7 @@ bool sleep_can_wake(const struct state *s, const struct node *n)
     const struct fence_device *f;
 
     for (uint32_t i = 0; (f = fence_device_after(s, n->id, i)) != NULL; i++) {
-        if (s->level < OUTLET_LEVEL || !switches_outlets(f)) {
+        if (s->level < OUTLET_LEVEL || !fence_switches_outlets(f)) {
             return true;
         }
     }
@@ -248,6 +248,9 @@ void sleep_handle_job_end(struct apply *a, const struct job *j, const char *fail
     if (j->kind == JOB_POWER_OFF && failure != NULL && n != NULL) {
         n->sleep.verified = false;
         text_format(n->error, sizeof n->error, "cannot shut the host down to save power: %.300s", failure);
+    }
+    if (o != NULL && o == drill_running_op(a->s)) {
+        drill_handle_power_on_result(a, failure);
     }
     if (j->kind == JOB_POWER_OFF || o == NULL || o->kind != OP_WAKE || o->state >= OPS_DONE) {
         return;

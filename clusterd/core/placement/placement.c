@@ -6,7 +6,7 @@
 #include "core/placement/impl.h"
 #include "core/placement/rating.h"
 #include "core/vm/processor.h"
-#include "core/rolling/rolling.h"
+#include "core/rolling/drill.h"
 #include "core/volume/volume_identity.h"
 
 #include <string.h>
@@ -246,7 +246,7 @@ bool place_fits(const struct decide *d, const struct vm *vm, uint32_t node, cons
         text_format(why, TEXT_SIZE, "the node %s", sleep_describe_node(d->s, n));
         return false;
     }
-    if (n->state != NODE_ONLINE || n->mode != MODE_ACTIVE) {
+    if (n->state != NODE_ONLINE || (n->mode != MODE_ACTIVE && !drill_admits_vm(d->s, vm, node))) {
         *soon |= n->mode == MODE_ACTIVE &&
                  (n->state == NODE_JOINING ? (d->w->present & NODE_BIT(node)) != 0
                                            : n->state == NODE_GRACE && !n->stopped && /* restart_grace_ms */

@@ -1,6 +1,6 @@
 /* apply.c - applies the commands, steps and job results of a rolling update. */
 #include "core/op/op.h"
-#include "core/rolling/rolling.h"
+#include "core/rolling/drill.h"
 
 #include <string.h>
 
@@ -20,7 +20,37 @@ const struct rolling_row rolling_table[ROLLING_STEPS] = {
     [ROLLING_CANARY_IN] = {"canary-in", "migrating a canary VM to the host", JOB_CANARY, 3 * MINUTE_MS},
     [ROLLING_CANARY_OUT] = {"canary-out", "migrating the canary VM back", JOB_CANARY, 3 * MINUTE_MS},
     [ROLLING_SETTLE] = {"settle", "watching that the host stays healthy", JOB_NONE, 0},
+    [DRILL_INSPECT] = {"inspect", "inspecting the host", JOB_DRILL_INSPECT, MINUTE_MS},
+    [DRILL_POWER_ON_CHECK] = {"power-before", "checking that all power devices report ON", JOB_NONE, 0},
+    [DRILL_SHUTDOWN] = {"shutdown", "shutting the host down", JOB_DRILL_SHUTDOWN, MINUTE_MS},
+    [DRILL_POWER_OFF_CHECK] = {"power-after", "checking that only the host's power devices report OFF",
+                               JOB_NONE, 0},
+    [DRILL_BOOT] = {"boot", "booting the host", JOB_NONE, 0},
+    [DRILL_CREATE] = {"canary-create", "creating the canary's disk", JOB_DRILL_CREATE, MINUTE_MS},
+    [DRILL_START] = {"canary-start", "starting the canary on the host", JOB_NONE, 0},
+    [DRILL_LIVE_OUT] = {"live-out", "moving the canary away by live migration", JOB_NONE, 0},
+    [DRILL_LIVE_IN] = {"live-in", "moving the canary back by live migration", JOB_NONE, 0},
+    [DRILL_QUICK_OUT] = {"quick-out", "moving the canary away by quick migration", JOB_NONE, 0},
+    [DRILL_QUICK_IN] = {"quick-in", "moving the canary back by quick migration", JOB_NONE, 0},
+    [DRILL_WATCH] = {"canary-check", "checking that the canary writes to its disk", JOB_DRILL_CHECK,
+                     3 * MINUTE_MS},
+    [DRILL_CRASH] = {"crash", "crashing the host", JOB_DRILL_CRASH, 3 * MINUTE_MS},
+    [DRILL_FAILOVER] = {"failover", "waiting for fencing and the canary's restart", JOB_NONE, 0},
+    [DRILL_WRITES] = {"writes", "checking that the canary has lost no write", JOB_DRILL_CHECK, 3 * MINUTE_MS},
+    [DRILL_STOP] = {"canary-stop", "stopping the canary", JOB_NONE, 0},
+    [DRILL_DELETE] = {"canary-delete", "deleting the canary's disk", JOB_DRILL_DELETE, MINUTE_MS},
+    [DRILL_POWER_ON] = {"power-on", "powering the host on", JOB_NONE, 0},
 };
+
+const char *rolling_noun(const struct state *s)
+{
+    return s->rolling.drill.on ? "drill" : "update";
+}
+
+const char *rolling_title(const struct state *s)
+{
+    return s->rolling.drill.on ? "drill" : "rolling update";
+}
 
 struct op *rolling_unfinished_op(const struct state *s)
 {
@@ -70,7 +100,7 @@ static struct node *host_being_updated(const struct state *s)
 
 /* ---- beginning and finishing an update ---- */
 
-static void restart_step_timer(const struct apply *a)
+void rolling_restart_step_timer(const struct apply *a)
 {
     a->s->rolling.timer = a->index;
     a->s->rolling.expired = false;
@@ -85,7 +115,7 @@ static void enter_step(const struct apply *a, enum rolling_step step)
     u->outcome = STEP_OPEN;
     u->jobs = 0;
     u->error[0] = '\0';
-    restart_step_timer(a);
+    rolling_restart_step_timer(a);
 }
 
 static void start_scheduled_rolling_update(struct apply *a, struct op *o, const char *why_too_late)
@@ -131,9 +161,10 @@ static int begin_rolling_update(struct apply *a)
     const char *names = event_get(e, "nodes");
     node_set hosts = 0, wanted = names != NULL ? nodes_parse(names) : ~(node_set)0;
     struct op *o = rolling_unfinished_op(a->s);
+    struct drill drill = {.on = e->kind == EV_CMD_DRILL};
 
     if (o != NULL) {
-        (void)reject(a, RC_REFUSED, "another update is already %s",
+        (void)reject(a, RC_REFUSED, "another %s is already %s", rolling_noun(a->s),
                      op_is_scheduled(o) ? "scheduled" : "running");
         advise(a, "wait for the operation, or cancel it: clusterctl ops cancel %llu",
                (unsigned long long)o->id);
@@ -142,14 +173,17 @@ static int begin_rolling_update(struct apply *a)
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         hosts |= state_node(a->s, id) != NULL ? NODE_BIT(id) : 0;
     }
+    if (drill.on && drill_read_command(a, &drill) != 0) {
+        return a->out->rc;
+    }
     if ((hosts & wanted) == 0 || (hosts & (hosts - 1)) == 0) {
         return reject(a, RC_REFUSED, "a rolling update needs a node to update, and another one for its VMs");
     }
-    o = op_new(a, OP_ROLLING, "");
+    o = op_new(a, drill.on ? OP_DRILL : OP_ROLLING, "");
     if (o == NULL) {
         return a->out->rc;
     }
-    a->s->rolling = (struct rolling){.op = o->id, .hosts = hosts & wanted};
+    a->s->rolling = (struct rolling){.op = o->id, .hosts = hosts & wanted, .drill = drill};
     read_rolling_update_settings(e, &a->s->rolling);
     for (unsigned i = 0; i < e->kvs; i++) {
         struct vm *vm = strcmp(e->kv[i].key, "vm") == 0 ? state_vm(a->s, e->kv[i].value) : NULL;
@@ -209,6 +243,14 @@ const struct op_driver op_rolling = {.command = EV_CMD_ROLLING_UPDATE,
                                      .ended = handle_rolling_update_end,
                                      .next = rolling_decide_next_step};
 
+const struct op_driver op_drill = {.command = EV_CMD_DRILL,
+                                   .begin = begin_rolling_update,
+                                   .due = start_scheduled_rolling_update,
+                                   .cancel = unpause_update_for_cancel,
+                                   .ended = handle_rolling_update_end,
+                                   .power = drill_handle_power_status,
+                                   .next = rolling_decide_next_step};
+
 int cmd_op_pause(struct apply *a)
 {
     const struct op *o = rolling_unfinished_op(a->s);
@@ -220,7 +262,7 @@ int cmd_op_pause(struct apply *a)
     }
     if (a->s->rolling.paused != pause) {
         a->s->rolling.paused = pause;
-        restart_step_timer(a);
+        rolling_restart_step_timer(a);
     }
     a->out->op = o->id;
     return 0;
@@ -229,8 +271,8 @@ int cmd_op_pause(struct apply *a)
 void rolling_abort_update(struct state *s, const struct node *n, const char *what_happened_to_node)
 {
     if (rolling_running_op(s) != NULL && s->rolling.abort[0] == '\0') {
-        text_format(s->rolling.abort, sizeof s->rolling.abort, "node '%s' %s during the update", n->name,
-                    what_happened_to_node);
+        text_format(s->rolling.abort, sizeof s->rolling.abort, "node '%s' %s during the %s", n->name,
+                    what_happened_to_node, rolling_noun(s));
     }
 }
 
@@ -239,7 +281,10 @@ int rolling_reject_if_node_is_updating(struct apply *a, const struct node *n)
     if (host_being_updated(a->s) != n || a->s->rolling.step == ROLLING_PREPARE) {
         return 0;
     }
-    (void)reject(a, RC_REFUSED, "node '%s' is being updated (N8)", n->name);
+    (void)reject(a, RC_REFUSED,
+                 a->s->rolling.drill.on ? "node '%s' is being tested by a drill (N9)"
+                                        : "node '%s' is being updated (N8)",
+                 n->name);
     advise(a, "wait for the operation, or cancel it: clusterctl ops cancel %llu",
            (unsigned long long)a->s->rolling.op);
     return RC_REFUSED;
@@ -261,6 +306,7 @@ static int begin_drain(struct apply *a, struct node *n)
         return a->out->rc;
     }
     o->parent = u->op;
+    o->mode = u->drill.on ? MIG_LIVE : MIG_AUTO;
     text_copy(o->blocked, sizeof o->blocked, u->blocked[0] != '\0' ? u->blocked : "wait");
     drain_start(a, n, o, false);
     n->update.held = n->update.held || in_service; /* resume it later, unless already drained */
@@ -271,7 +317,8 @@ static bool step_change_event_is_still_valid(const struct apply *a, const struct
 {
     const struct rolling *u = &a->s->rolling;
 
-    if (o->id != a->e->id || u->step_index != a->e->index || a->e->num >= ROLLING_STEPS) {
+    if (o->id != a->e->id || u->step_index != a->e->index ||
+        a->e->num >= (u->drill.on ? ROLLING_STEPS : DRILL_INSPECT)) {
         return false;
     }
     if (u->node != 0 && u->node != n->id) {
@@ -293,12 +340,15 @@ int apply_rolling_step(struct apply *a)
     if (e->num == ROLLING_DRAIN && begin_drain(a, n) != 0) {
         return a->out->rc;
     }
-    if (e->num == ROLLING_SETTLE) {
+    if (u->drill.on && drill_enter_step(a, n) != 0) {
+        return a->out->rc;
+    }
+    if (e->num == ROLLING_SETTLE && !u->drill.on) {
         int64_t ms = e->time_ms - u->install_ms;
 
         n->update.took_ms = ms < 1 ? 1 : ms < INT32_MAX ? (uint32_t)ms : INT32_MAX;
-        u->session = n->session;
     }
+    u->session = e->num == ROLLING_SETTLE ? n->session : u->session;
     if (e->num == ROLLING_CHECK) {
         u->done |= NODE_BIT(n->id);
         u->skipped |= u->step == ROLLING_PREPARE ? NODE_BIT(n->id) : 0;
@@ -306,7 +356,7 @@ int apply_rolling_step(struct apply *a)
     }
     u->rebooted |= u->step == ROLLING_REBOOT ? NODE_BIT(n->id) : 0;
     u->install_ms = e->num == ROLLING_INSTALL ? e->time_ms : u->install_ms;
-    u->peer = e->num == ROLLING_CANARY_IN ? e->to : u->peer;
+    u->peer = e->num == ROLLING_CANARY_IN || e->num == DRILL_START ? e->to : u->peer;
     u->node = e->num == ROLLING_CHECK ? 0 : n->id;
     /* `o` might be dangling, because adding the drain can reallocate the operations. */
     state_op(a->s, u->op)->node = u->node;
@@ -318,13 +368,13 @@ void rolling_handle_child_op_end(struct apply *a, const struct op *o)
 {
     struct rolling *u = &a->s->rolling;
 
-    if (o->parent == 0 || rolling_running_op(a->s) == NULL) {
+    if (drill_handle_canary_op_end(a, o) || o->parent == 0 || rolling_running_op(a->s) == NULL) {
         return;
     }
     if (rolling_owns_drain(a->s, o)) {
         u->outcome = o->state == OPS_DONE ? STEP_DONE : STEP_FAILED;
         text_copy(u->error, sizeof u->error, o->error);
-        restart_step_timer(a);
+        rolling_restart_step_timer(a);
     } else if (rolling_owns_drain(a->s, state_op(a->s, o->parent)) && op_row(o->kind)->moves &&
                o->state == OPS_DONE) {
         u->moves++;
@@ -353,7 +403,7 @@ static bool job_matches_step(const struct apply *a, const struct node *n, enum j
     if (u->outcome != STEP_OPEN || op_has_job(a->s, u->op)) {
         return false;
     }
-    if (kind != JOB_CANARY && a->e->node != n->id) {
+    if (kind != JOB_CANARY && kind != JOB_DRILL_CHECK && kind != JOB_DRILL_DELETE && a->e->node != n->id) {
         return false;
     }
     return kind != JOB_HOST_REBOOT || n->booted <= u->step_index;
@@ -373,12 +423,16 @@ int rolling_apply_job_start(struct apply *a, enum job_kind kind)
     if (changes && rolling_host_is_unsafe_to_take_down(a->s, n, why)) {
         return reject(a, RC_REFUSED, "%.300s (N8)", why);
     }
+    if (u->drill.on && drill_job_is_unsafe(a->s, n, kind, why)) {
+        return reject(a, RC_REFUSED, "%.300s (N9)", why);
+    }
     if (state_add_job(a->s, a->index, kind) == NULL) {
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
+    drill_record_job_start(a, n, kind);
     n->update.changed = n->update.changed || changes;
     u->jobs++;
-    restart_step_timer(a);
+    rolling_restart_step_timer(a);
     return 0;
 }
 
@@ -390,12 +444,13 @@ void rolling_handle_job_end(struct apply *a, const struct job *j, const char *fa
     if (rolling_running_op(a->s) == NULL || j->op != u->op) {
         return;
     }
+    drill_record_job_end(a, j, failure);
     u->outcome = failure != NULL                                 ? STEP_FAILED
                  : found != NULL && strcmp(found, "none") == 0   ? STEP_NO_UPDATE
                  : found != NULL && strcmp(found, "reboot") == 0 ? STEP_NEEDS_REBOOT
                                                                  : STEP_DONE;
     text_copy(u->error, sizeof u->error, failure);
-    restart_step_timer(a);
+    rolling_restart_step_timer(a);
 }
 
 /* ---- timeouts (L2) ---- */
@@ -406,7 +461,7 @@ static bool step_needs_timer(const struct state *s)
 {
     const struct rolling *u = &s->rolling;
 
-    if (rolling_running_op(s) == NULL || u->paused || u->expired) {
+    if (rolling_running_op(s) == NULL || (u->paused && !drill_must_continue(s)) || u->expired) {
         return false;
     }
     for (uint32_t id = 1; id <= NODES_MAX && u->step == ROLLING_CHECK; id++) {
@@ -417,15 +472,20 @@ static bool step_needs_timer(const struct state *s)
     return !op_has_job(s, u->op) && (u->step != ROLLING_DRAIN || u->outcome != STEP_OPEN);
 }
 
+uint32_t rolling_patience_ms(const struct rolling *u)
+{
+    return u->boot_ms < CHECK_WAIT_MS ? u->boot_ms : CHECK_WAIT_MS;
+}
+
 void rolling_list_deadlines(const struct state *s, void (*cb)(void *ctx, const struct deadline *d), void *ctx)
 {
     const struct rolling *u = &s->rolling;
-    uint32_t patience_ms = u->boot_ms < CHECK_WAIT_MS ? u->boot_ms : CHECK_WAIT_MS;
     uint32_t ms = u->step == ROLLING_SETTLE                                 ? u->settle_ms
                   : u->step == ROLLING_BLOCKED                              ? BLOCKED_MS
                   : u->step == ROLLING_INSTALL || u->step == ROLLING_REBOOT ? u->boot_ms
-                                                                            : patience_ms;
+                                                                            : rolling_patience_ms(u);
 
+    ms = u->drill.on ? drill_step_timer_ms(u, ms) : ms;
     if (step_needs_timer(s)) {
         cb(ctx, &(struct deadline){DL_ROLLING, u->op, u->timer, ms});
     }
@@ -437,6 +497,12 @@ int apply_rolling_step_timeout(struct apply *a)
 
     if (!step_needs_timer(a->s) || a->e->id != u->op || a->e->index != u->timer) {
         return reject(a, RC_REFUSED, "the timer is obsolete, because its operation no longer waits for it");
+    }
+    if (u->drill.pausing) {
+        u->drill.pausing = false;
+        u->drill.pauses++;
+        rolling_restart_step_timer(a);
+        return 0;
     }
     u->expired = true;
     return 0;

@@ -1,19 +1,15 @@
 /* checks.c - the checks before and after a host is updated, and the prediction of its drain. */
 #include "core/exclusive/exclusive.h"
 #include "core/op/op.h"
-#include "core/rolling/rolling.h"
+#include "core/rolling/drill.h"
 #include "core/volume/volume_identity.h"
 
 #include <stdlib.h>
 
 #define GUESS_HOST_MS 600000 /* default time to install, reboot and verify a host */
 
-bool rolling_host_is_unsafe_to_take_down(const struct state *s, const struct node *n, char why[TEXT_SIZE])
+bool rolling_any_node_is_absent(const struct state *s, char why[TEXT_SIZE])
 {
-    if (n->mode != MODE_DRAINED || n->op != 0 || node_holds_vms(s, n->id) || node_holds_mounts(s, n->id)) {
-        text_format(why, TEXT_SIZE, "node '%s' still has a VM or an exclusive volume", n->name);
-        return true;
-    }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *other = state_node(s, id);
 
@@ -23,6 +19,15 @@ bool rolling_host_is_unsafe_to_take_down(const struct state *s, const struct nod
         }
     }
     return false;
+}
+
+bool rolling_host_is_unsafe_to_take_down(const struct state *s, const struct node *n, char why[TEXT_SIZE])
+{
+    if (n->mode != MODE_DRAINED || n->op != 0 || node_holds_vms(s, n->id) || node_holds_mounts(s, n->id)) {
+        text_format(why, TEXT_SIZE, "node '%s' still has a VM or an exclusive volume", n->name);
+        return true;
+    }
+    return rolling_any_node_is_absent(s, why);
 }
 
 static bool node_lacks_shared_volume(const struct state *s, const struct node *n, char why[TEXT_SIZE])
@@ -75,7 +80,7 @@ static bool has_other_operation(const struct state *s, char why[TEXT_SIZE])
     for (unsigned i = 0; i < s->ops; i++) {
         const struct op *o = &s->op[i];
 
-        if (o->state < OPS_DONE && o->kind != OP_ROLLING && !op_is_scheduled(o)) {
+        if (o->state < OPS_DONE && o->id != s->rolling.op && !op_is_scheduled(o)) {
             text_format(why, TEXT_SIZE, "operation %llu (%s) is in progress", (unsigned long long)o->id,
                         op_row(o->kind)->word);
             return true;
@@ -161,6 +166,9 @@ uint32_t rolling_estimate_host_update_ms(const struct state *s, uint32_t node, b
     node_set timed = s->rolling.done & ~s->rolling.skipped;
     uint64_t ms = timed == 0 ? s->node[node].update.took_ms : 0;
 
+    if (s->rolling.drill.on && rolling_unfinished_op(s) != NULL) {
+        return drill_estimate_host_ms(s, node, is_default_guess);
+    }
     timed = timed != 0 ? timed : ms == 0 ? ~(node_set)0 : 0;
     for (; timed != 0; timed &= timed - 1) {
         uint32_t took_ms = s->node[node_set_first(timed)].update.took_ms;
@@ -207,6 +215,7 @@ int rolling_predict_drain(const struct state *s, const struct world *w, uint32_t
     struct rolling_move m;
     struct decide d;
 
+    drain.mode = s->rolling.drill.on ? MIG_LIVE : MIG_AUTO;
     text_copy(drain.blocked, sizeof drain.blocked, s->rolling.blocked);
     decide_init(&d, s, w, NULL);
     d.all = true;

@@ -1,7 +1,7 @@
 /* decide.c - decides the next step of a rolling update, or finishes it. */
 #include "common/units.h"
 #include "core/op/op.h"
-#include "core/rolling/rolling.h"
+#include "core/rolling/steps.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -9,16 +9,7 @@
 
 #define JOBS_MAX 5 /* attempts per step; a job is lost when its node's clusterd restarts */
 
-struct step_context {
-    struct decide *d;
-    const struct op *o;
-    const struct rolling *u;
-    const struct node *n; /* the host being updated; NULL between two hosts */
-};
-
-static void fail_update(const struct step_context *t, const char *fmt, ...)
-    __attribute__((format(printf, 2, 3)));
-static void fail_update(const struct step_context *t, const char *fmt, ...)
+void step_fail(const struct step_context *t, const char *fmt, ...)
 {
     char why[TEXT_SIZE];
     va_list ap;
@@ -26,23 +17,25 @@ static void fail_update(const struct step_context *t, const char *fmt, ...)
     va_start(ap, fmt);
     (void)vsnprintf(why, sizeof why, fmt, ap);
     va_end(ap);
-    decide_op_end(t->d, t->o, OPS_FAILED, why);
+    if (t->u->drill.on) {
+        drill_clean_up_and_end(t, why);
+    } else {
+        decide_op_end(t->d, t->o, OPS_FAILED, why);
+    }
 }
 
-/* Waits for a failing check to pass. Fails the update once the step's timer has expired. */
-static void wait_or_time_out(const struct step_context *t, const char *why)
+void step_wait_or_time_out(const struct step_context *t, const char *why)
 {
     if (!t->u->expired) {
         decide_note(t->d, "%s", why);
     } else if (t->n == NULL) {
-        fail_update(t, "the cluster is not ready for an update: %s", why);
+        step_fail(t, "the cluster is not ready for %s: %s", t->u->drill.on ? "a drill" : "an update", why);
     } else {
-        fail_update(t, "step '%s' on node '%s' timed out: %s", rolling_table[t->u->step].word, t->n->name,
-                    why);
+        step_fail(t, "step '%s' on node '%s' timed out: %s", rolling_table[t->u->step].word, t->n->name, why);
     }
 }
 
-static struct event *go_to_step(const struct step_context *t, enum rolling_step step, const char *why)
+struct event *step_go_to(const struct step_context *t, enum rolling_step step, const char *why)
 {
     struct event *e = decide_emit(t->d, EV_ROLLING_STEP, "%s", why);
 
@@ -55,26 +48,26 @@ static struct event *go_to_step(const struct step_context *t, enum rolling_step 
     return e;
 }
 
-static void emit_current_step_job(const struct step_context *t, const struct node *executor,
-                                  uint32_t canary_target)
+void step_emit_job(const struct step_context *t, const struct node *executor, uint32_t canary_target)
 {
     const struct rolling_row *row = &rolling_table[t->u->step];
     char why[TEXT_SIZE];
     struct event *e;
 
     if (t->u->jobs >= JOBS_MAX) {
-        fail_update(t, "clusterd restarted %u times during step '%s' on node '%s'", JOBS_MAX, row->word,
-                    t->n->name);
+        step_fail(t, "clusterd restarted %u times during step '%s' on node '%s'", JOBS_MAX, row->word,
+                  t->n->name);
         return;
     }
     if (!decide_ready(t->d, executor->id)) {
         (void)rolling_node_is_unready_or_lacks_volume(t->d, executor, why);
-        wait_or_time_out(t, why);
+        step_wait_or_time_out(t, why);
         return;
     }
     e = decide_emit(t->d, EV_JOB, "%s",
-                    t->u->jobs == 0 ? "the rolling update has reached this step"
-                                    : "clusterd restarted before it reported the result of this step");
+                    t->u->jobs != 0  ? "clusterd restarted before it reported the result of this step"
+                    : t->u->drill.on ? "the drill has reached this step"
+                                     : "the rolling update has reached this step");
     if (e != NULL) {
         e->num = row->job;
         e->node = executor->id;
@@ -84,9 +77,7 @@ static void emit_current_step_job(const struct step_context *t, const struct nod
     }
 }
 
-/* Fails the update, and returns true, if the host cannot be finished within the maintenance window
- * (REQ-F12). */
-static bool fail_if_window_too_short(const struct step_context *t, uint32_t drain_ms)
+bool step_fail_if_window_too_short(const struct step_context *t, uint32_t drain_ms)
 {
     bool guess;
     int64_t needs_ms = (int64_t)drain_ms + rolling_estimate_host_update_ms(t->d->s, t->n->id, &guess);
@@ -95,9 +86,9 @@ static bool fail_if_window_too_short(const struct step_context *t, uint32_t drai
     if (t->u->until_ms == 0 || needs_ms <= left_ms) {
         return false;
     }
-    fail_update(
-        t, "node '%s' was not updated, because that takes about %s and the maintenance window has %s left",
-        t->n->name, duration_text(needs_ms).text, duration_text(left_ms > 0 ? left_ms : 0).text);
+    step_fail(t, "node '%s' was not %s, because that takes about %s and the maintenance window has %s left",
+              t->n->name, t->u->drill.on ? "tested" : "updated", duration_text(needs_ms).text,
+              duration_text(left_ms > 0 ? left_ms : 0).text);
     return true;
 }
 
@@ -125,9 +116,7 @@ static void collect_predicted_move(void *ctx, const struct rolling_move *m)
     }
 }
 
-/* Predicts the drain of each of these nodes, and stores the longest duration in *drain_ms. If a VM could
- * not leave its node, makes the update wait or fail, and returns true. */
-static bool wait_or_fail_if_drain_blocked(const struct step_context *t, node_set nodes, uint32_t *drain_ms)
+bool step_wait_or_fail_if_drain_blocked(const struct step_context *t, node_set nodes, uint32_t *drain_ms)
 {
     struct drain_prediction out = {.u = t->u};
 
@@ -136,35 +125,35 @@ static bool wait_or_fail_if_drain_blocked(const struct step_context *t, node_set
             rolling_predict_drain(t->d->s, t->d->w, node_set_first(nodes), collect_predicted_move, &out);
     }
     if (out.obstacle[0] != '\0' && out.soon) {
-        wait_or_time_out(t, out.obstacle);
+        step_wait_or_time_out(t, out.obstacle);
     } else if (out.obstacle[0] != '\0') {
-        fail_update(t, "the cluster is not ready for an update: %s", out.obstacle);
+        step_fail(t, "the cluster is not ready for %s: %s", t->u->drill.on ? "a drill" : "an update",
+                  out.obstacle);
     }
     *drain_ms = out.ms;
     return out.obstacle[0] != '\0' || t->d->rc != 0;
 }
 
-/* Whether the cluster passes its health checks, and the current round of decisions has emitted no event
- * that could change that. If a check fails, makes the update wait or time out. */
-static bool cluster_is_ready(const struct step_context *t)
+bool step_cluster_is_ready(const struct step_context *t)
 {
     char why[TEXT_SIZE];
 
     if (rolling_cluster_is_not_ready(t->d, false, why)) {
-        wait_or_time_out(t, why);
+        step_wait_or_time_out(t, why);
         return false;
     }
     return t->d->out == NULL || t->d->out->n == 0;
 }
 
-static bool wake_sleeping_nodes(const struct step_context *t)
+bool step_wake_sleeping_nodes(const struct step_context *t)
 {
     bool some = false;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = &t->d->s->node[id];
         bool sleeps = n->sleep.state == SLEEP_EMPTYING || (n->sleep.state == SLEEP_OFF && n->op == 0);
-        struct event *e = sleeps ? decide_emit(t->d, EV_OP_BEGIN, "a rolling update needs all nodes") : NULL;
+        struct event *e =
+            sleeps ? decide_emit(t->d, EV_OP_BEGIN, "a %s needs all nodes", rolling_title(t->d->s)) : NULL;
 
         if (e != NULL) {
             e->num = OP_WAKE;
@@ -202,16 +191,16 @@ static void decide_cluster_check_step(const struct step_context *t)
         finish_update(t);
         return;
     }
-    if (wake_sleeping_nodes(t) || !cluster_is_ready(t)) {
+    if (step_wake_sleeping_nodes(t) || !step_cluster_is_ready(t)) {
         return;
     }
     /* Before updating the first host, check that the VMs of every host could be drained. */
-    if (t->u->done == 0 && wait_or_fail_if_drain_blocked(t, pending, &drain_ms)) {
+    if (t->u->done == 0 && step_wait_or_fail_if_drain_blocked(t, pending, &drain_ms)) {
         return;
     }
     next.n = state_node(t->d->s, rolling_next_host(t->d->s, pending));
-    if (!fail_if_window_too_short(&next, 0)) {
-        (void)go_to_step(&next, ROLLING_PREPARE, "all nodes, volumes and replicas are healthy");
+    if (!step_fail_if_window_too_short(&next, 0)) {
+        (void)step_go_to(&next, ROLLING_PREPARE, "all nodes, volumes and replicas are healthy");
     }
 }
 
@@ -220,33 +209,35 @@ static void decide_prepare_step(const struct step_context *t)
     uint32_t drain_ms;
 
     if (t->u->outcome == STEP_OPEN) {
-        emit_current_step_job(t, t->n, 0);
+        step_emit_job(t, t->n, 0);
     } else if (t->u->outcome == STEP_NO_UPDATE && t->u->reboot != REBOOT_ALWAYS && !t->n->update.changed) {
-        (void)go_to_step(t, ROLLING_CHECK, "the host has nothing to install and needs no reboot");
-    } else if (cluster_is_ready(t) && !wait_or_fail_if_drain_blocked(t, NODE_BIT(t->n->id), &drain_ms) &&
-               !fail_if_window_too_short(t, drain_ms)) {
-        (void)go_to_step(t, ROLLING_DRAIN, "the cluster is healthy, and can do without this node");
+        (void)step_go_to(t, ROLLING_CHECK, "the host has nothing to install and needs no reboot");
+    } else if (step_cluster_is_ready(t) &&
+               !step_wait_or_fail_if_drain_blocked(t, NODE_BIT(t->n->id), &drain_ms) &&
+               !step_fail_if_window_too_short(t, drain_ms)) {
+        (void)step_go_to(t, ROLLING_DRAIN, "the cluster is healthy, and can do without this node");
     }
 }
 
-static void decide_drain_step(const struct step_context *t)
+void step_decide_drain(const struct step_context *t)
 {
     if (t->u->outcome == STEP_DONE) {
-        (void)go_to_step(t, ROLLING_RECORD, "the node is empty");
+        (void)step_go_to(t, ROLLING_RECORD, "the node is empty");
     } else if (t->u->outcome == STEP_FAILED && strcmp(t->u->blocked, "wait") == 0 &&
                t->n->mode == MODE_DRAINING && node_holds_vms(t->d->s, t->n->id)) {
-        (void)go_to_step(t, ROLLING_BLOCKED, t->u->error);
+        (void)step_go_to(t, ROLLING_BLOCKED, t->u->error);
     } else if (t->u->outcome == STEP_FAILED) {
-        fail_update(t, "node '%s' could not be drained: %s", t->n->name, t->u->error);
+        step_fail(t, "node '%s' could not be drained: %s", t->n->name, t->u->error);
     }
 }
 
 static void decide_step_waiting_for_blocked_vms(const struct step_context *t)
 {
     if (node_holds_vms(t->d->s, t->n->id) || t->n->op != 0 || !decide_ready(t->d, t->n->id)) {
-        wait_or_time_out(t, "VMs are still on the node; migrate or stop them to let the update continue");
+        step_wait_or_time_out(t,
+                              "VMs are still on the node; migrate or stop them to let the update continue");
     } else {
-        (void)go_to_step(t, ROLLING_DRAIN, "the VMs that could not be migrated have left the node");
+        (void)step_go_to(t, ROLLING_DRAIN, "the VMs that could not be migrated have left the node");
     }
 }
 
@@ -255,9 +246,9 @@ static void decide_step_waiting_for_blocked_vms(const struct step_context *t)
 static void decide_record_host_state_step(const struct step_context *t)
 {
     if (t->u->outcome == STEP_OPEN) {
-        emit_current_step_job(t, t->n, 0);
+        step_emit_job(t, t->n, 0);
     } else {
-        (void)go_to_step(t, ROLLING_INSTALL, "the host's state is recorded");
+        (void)step_go_to(t, ROLLING_INSTALL, "the host's state is recorded");
     }
 }
 
@@ -267,9 +258,9 @@ static void emit_step_job_once_host_can_go_down(const struct step_context *t)
 
     if (rolling_host_is_unsafe_to_take_down(t->d->s, t->n,
                                             why)) { /* the host must be empty, and all nodes online (N8) */
-        wait_or_time_out(t, why);
+        step_wait_or_time_out(t, why);
     } else {
-        emit_current_step_job(t, t->n, 0);
+        step_emit_job(t, t->n, 0);
     }
 }
 
@@ -279,13 +270,13 @@ static void decide_install_step(const struct step_context *t)
     bool needs_reboot = u->outcome == STEP_NEEDS_REBOOT;
 
     if (u->outcome == STEP_OPEN) {
-        if (u->jobs > 0 || !fail_if_window_too_short(t, 0)) {
+        if (u->jobs > 0 || !step_fail_if_window_too_short(t, 0)) {
             emit_step_job_once_host_can_go_down(t);
         }
     } else if (u->reboot == REBOOT_ALWAYS || (needs_reboot && u->reboot == REBOOT_AUTO)) {
-        (void)go_to_step(t, ROLLING_REBOOT, needs_reboot ? "the update needs a reboot" : "--reboot always");
+        (void)step_go_to(t, ROLLING_REBOOT, needs_reboot ? "the update needs a reboot" : "--reboot always");
     } else {
-        (void)go_to_step(t, ROLLING_VERIFY,
+        (void)step_go_to(t, ROLLING_VERIFY,
                          needs_reboot
                              ? "the update needs a reboot, which is left to the operator (--reboot never)"
                              : "the update needs no reboot");
@@ -297,11 +288,11 @@ static void decide_reboot_step(const struct step_context *t)
     bool booted = t->n->booted > t->u->step_index;
 
     if (booted && decide_ready(t->d, t->n->id)) {
-        (void)go_to_step(t, ROLLING_VERIFY, "the host has rebooted and joined the cluster");
+        (void)step_go_to(t, ROLLING_VERIFY, "the host has rebooted and joined the cluster");
     } else if (booted || t->n->state == NODE_OFFLINE) {
-        wait_or_time_out(t, "the host has not joined the cluster after its reboot");
+        step_wait_or_time_out(t, "the host has not joined the cluster after its reboot");
     } else if (t->u->outcome != STEP_OPEN) {
-        wait_or_time_out(t, "the host has not shut down for its reboot");
+        step_wait_or_time_out(t, "the host has not shut down for its reboot");
     } else {
         emit_step_job_once_host_can_go_down(t);
     }
@@ -327,12 +318,12 @@ static void decide_verify_step(const struct step_context *t)
      * only its vote is needed. */
     if ((t->n->update.held && rolling_node_is_unready_or_lacks_volume(t->d, t->n, why)) ||
         rolling_any_node_is_not_ready(t->d, why)) {
-        wait_or_time_out(t, why);
+        step_wait_or_time_out(t, why);
     } else if (t->u->outcome == STEP_OPEN) {
-        emit_current_step_job(t, t->n, 0);
+        step_emit_job(t, t->n, 0);
     } else if (choose_canary_source_node(t) == 0 || !t->n->update.held) {
-        (void)go_to_step(t, ROLLING_SETTLE, "the host is intact; no VMs will be live-migrated to it");
-    } else if ((e = go_to_step(t, ROLLING_CANARY_IN, "the host is intact")) != NULL) {
+        (void)step_go_to(t, ROLLING_SETTLE, "the host is intact; no VMs will be live-migrated to it");
+    } else if ((e = step_go_to(t, ROLLING_CANARY_IN, "the host is intact")) != NULL) {
         e->to = choose_canary_source_node(t);
     }
 }
@@ -343,25 +334,25 @@ static void decide_canary_step(const struct step_context *t)
     bool in = t->u->step == ROLLING_CANARY_IN;
 
     if (t->u->outcome == STEP_OPEN) {
-        emit_current_step_job(t, in ? peer : t->n, in ? t->n->id : peer->id);
+        step_emit_job(t, in ? peer : t->n, in ? t->n->id : peer->id);
     } else {
-        (void)go_to_step(t, in ? ROLLING_CANARY_OUT : ROLLING_SETTLE, "the canary VM has migrated");
+        (void)step_go_to(t, in ? ROLLING_CANARY_OUT : ROLLING_SETTLE, "the canary VM has migrated");
     }
 }
 
-static void decide_step_watching_updated_host(const struct step_context *t)
+void step_decide_settle(const struct step_context *t)
 {
     const char *ailment = core_ailment(t->d->w, t->n->id);
     bool ready = decide_ready(t->d, t->n->id); /* briefly false after each election */
     char why[TEXT_SIZE];
 
     if (t->n->state != NODE_ONLINE || t->n->session != t->u->session) {
-        fail_update(t, "node '%s' did not stay healthy: its clusterd stopped or restarted", t->n->name);
+        step_fail(t, "node '%s' did not stay healthy: its clusterd stopped or restarted", t->n->name);
     } else if ((ailment != NULL || (ready && t->n->update.held)) &&
                rolling_node_is_unready_or_lacks_volume(t->d, t->n, why)) {
-        fail_update(t, "node '%s' did not stay healthy: %s", t->n->name, why);
+        step_fail(t, "node '%s' did not stay healthy: %s", t->n->name, why);
     } else if (ready && t->u->expired) {
-        (void)go_to_step(t, ROLLING_CHECK, "the host has passed all checks");
+        (void)step_go_to(t, ROLLING_CHECK, "the host has passed all checks");
     }
 }
 
@@ -379,7 +370,7 @@ void rolling_decide_next_step(struct decide *d, const struct op *o)
     static void (*const steps[ROLLING_STEPS])(const struct step_context *t) = {
         [ROLLING_CHECK] = decide_cluster_check_step,
         [ROLLING_PREPARE] = decide_prepare_step,
-        [ROLLING_DRAIN] = decide_drain_step,
+        [ROLLING_DRAIN] = step_decide_drain,
         [ROLLING_BLOCKED] = decide_step_waiting_for_blocked_vms,
         [ROLLING_RECORD] = decide_record_host_state_step,
         [ROLLING_INSTALL] = decide_install_step,
@@ -387,7 +378,7 @@ void rolling_decide_next_step(struct decide *d, const struct op *o)
         [ROLLING_VERIFY] = decide_verify_step,
         [ROLLING_CANARY_IN] = decide_canary_step,
         [ROLLING_CANARY_OUT] = decide_canary_step,
-        [ROLLING_SETTLE] = decide_step_watching_updated_host};
+        [ROLLING_SETTLE] = step_decide_settle};
     const struct rolling *u = &d->s->rolling;
     const struct step_context t = {d, o, u, state_node(d->s, u->node)};
     const struct rolling_row *row = &rolling_table[u->step];
@@ -395,10 +386,12 @@ void rolling_decide_next_step(struct decide *d, const struct op *o)
     if (op_has_job(d->s, o->id)) {
         return;
     }
-    if (u->abort[0] != '\0' || (t.n == NULL && u->step != ROLLING_CHECK)) {
-        fail_update(&t, "%s", u->abort);
+    if (u->drill.on) {
+        drill_decide_next_step(&t);
+    } else if (u->abort[0] != '\0' || (t.n == NULL && u->step != ROLLING_CHECK) || steps[u->step] == NULL) {
+        step_fail(&t, "%s", u->abort);
     } else if (u->outcome == STEP_FAILED && row->job != JOB_NONE) {
-        fail_update(&t, "step '%s' failed on node '%s': %s", row->word, t.n->name, u->error);
+        step_fail(&t, "step '%s' failed on node '%s': %s", row->word, t.n->name, u->error);
     } else if (o->cancel && !canary_vm_is_on_host(u)) {
         decide_op_end(d, o, OPS_CANCELLED, "cancelled by the operator");
     } else if (!u->paused || canary_vm_is_on_host(u)) {

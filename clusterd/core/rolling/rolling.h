@@ -6,6 +6,8 @@
  * - decide.c decides the next step.
  * - checks.c has the checks before and after each host, and predicts its drain.
  *
+ * A drill is a rolling update with other steps (drill.h). Unless it says otherwise, this file covers both.
+ *
  * At most one update is scheduled or running. state.rolling describes that update, or else the last one.
  */
 #ifndef CLUSTERD_CORE_ROLLING_H
@@ -26,6 +28,9 @@ struct rolling_row {
 };
 extern const struct rolling_row rolling_table[ROLLING_STEPS];
 
+/* What messages call the current or last operation: "update" or "drill"; "rolling update" or "drill". */
+const char *rolling_noun(const struct state *s);
+const char *rolling_title(const struct state *s);
 /* Returns the scheduled or running update, or NULL. */
 struct op *rolling_unfinished_op(const struct state *s);
 /* Returns the running update, or NULL. */
@@ -43,6 +48,8 @@ bool rolling_blocks_feature_level_raise(const struct state *s);
 
 /* ---- apply.c ---- */
 
+/* Restarts the timer that limits how long the current step waits. */
+void rolling_restart_step_timer(const struct apply *a);
 int cmd_op_pause(struct apply *a); /* EV_CMD_OP_PAUSE, EV_CMD_OP_RESUME */
 int apply_rolling_step(struct apply *a);
 bool job_is_of_rolling(enum job_kind kind);
@@ -56,6 +63,8 @@ void rolling_handle_child_op_end(struct apply *a, const struct op *o);
 void rolling_abort_update(struct state *s, const struct node *n, const char *what_happened_to_node);
 /* Rejects a command that would give VMs to the node while it is being updated (N8). */
 int rolling_reject_if_node_is_updating(struct apply *a, const struct node *n);
+/* How long a step waits for a failing check to pass. */
+uint32_t rolling_patience_ms(const struct rolling *u);
 void rolling_list_deadlines(const struct state *s, void (*cb)(void *ctx, const struct deadline *d),
                             void *ctx);
 int apply_rolling_step_timeout(struct apply *a);
@@ -68,8 +77,10 @@ void rolling_describe_wait_reason(const struct state *s, const struct world *w, 
 
 /* ---- checks.c ---- */
 
-/* The next four functions return true if the check fails, and write the reason to `why`. */
+/* The next five functions return true if the check fails, and write the reason to `why`. */
 
+/* Whether any node is not online, or is going to sleep. */
+bool rolling_any_node_is_absent(const struct state *s, char why[TEXT_SIZE]);
 /* Whether it is unsafe to install on the host or reboot it now, because it is not empty or another node is
  * not online (N8). */
 bool rolling_host_is_unsafe_to_take_down(const struct state *s, const struct node *n, char why[TEXT_SIZE]);

@@ -15,6 +15,7 @@
 #include "core/volume/lost_path.h"
 #include "core/op/disk_change.h"
 #include "core/op/op.h"
+#include "core/rolling/drill.h"
 #include "core/site/site.h"
 
 #include <string.h>
@@ -453,7 +454,12 @@ static void without_op(struct decide *d, const struct vm *vm)
         (vm_is_halted(vm) || !decide_paused(d)) && !vm_may_be_at_site(vm)) {
         (void)decide_emit_begin(d, vm, OP_START, 0, c->node, c->node, why_resumed(vm));
     } else if ((vm->wanted == WANT_STOPPED || vm->wanted == WANT_SAVED) && !vm->wait) {
-        (void)decide_emit_begin(d, vm, OP_STOP, 0, c->node, 0, "the VM is running but should be stopped");
+        struct event *e =
+            decide_emit_begin(d, vm, OP_STOP, 0, c->node, 0, "the VM is running but should be stopped");
+
+        if (e != NULL && vm == drill_canary(d->s)) { /* it has no operating system that could shut down */
+            e->flags = EVF_FORCE;
+        }
     } else if (vm->wait) {
         decide_note(d, "%s", vm->error);
     } else if (guest_is_reset(vm) && turn_find_member_delaying_reset(vm) != NULL) {
@@ -486,7 +492,8 @@ static bool op_needs_place(const struct decide *d, const struct vm *vm, const st
 {
     bool off = vm->claims == 0;
 
-    if (o->cancel || vm->unseen != 0 || (o->recovery && d->s->disarm.index != 0 && !vm_is_saved(vm))) {
+    if (o->cancel || vm->unseen != 0 || drill_owns_op(d->s, o) ||
+        (o->recovery && d->s->disarm.index != 0 && !vm_is_saved(vm))) {
         return false;
     }
     p->prefer = o->to;

@@ -7,6 +7,7 @@
 #include "core/volume/volume_identity.h"
 #include "shell/job/alerting.h"
 #include "shell/job/cancel.h"
+#include "shell/job/drill_step.h"
 #include "shell/job/fencing.h"
 #include "shell/job/job_params.h"
 
@@ -57,6 +58,9 @@ static int start_agent(struct jobs *js, struct run *r)
     case OF_ALERT:
         return alerting_start_alert_program(js, r);
     case OF_NODE:
+        if (r->job.kind >= JOB_DRILL_INSPECT && r->job.kind <= JOB_DRILL_DELETE) {
+            return drill_step_run(js, r);
+        }
         return r->job.kind == JOB_CANARY        ? job_run_canary_migration(js, r)
                : job_is_of_rolling(r->job.kind) ? run_update_step(js, r)
                                                 : run_host_power_action(js, r);
@@ -130,6 +134,7 @@ void jobs_start(struct jobs *js)
     }
     for (unsigned i = 0; i < js->local->st->jobs && !js->base->failed; i++) {
         const struct job *j = &js->local->st->job[i];
+        char why[TEXT_SIZE];
 
         if (j->id > js->local->job_mark && j->kind == JOB_SAVE && (j->flags & EVF_WARM) != 0 &&
             j->to == js->base->cfg.self) {
@@ -143,6 +148,8 @@ void jobs_start(struct jobs *js)
             refuse_job(js, j,
                        "the action was not started because the node that was to run it had lost contact with "
                        "the cluster");
+        } else if (drill_step_is_refused(js, j, why)) {
+            refuse_job(js, j, why);
         } else if (!js->base->leaving) {
             start_job(js, j);
         } else if (job_is_of_rolling(j->kind)) {
