@@ -74,11 +74,12 @@ int canary_create_disk(const char *disk, struct err *err)
     static unsigned char image[DISK_BYTES];
     size_t size;
     const unsigned char *code = canary_boot_code(&size);
-    int rc = code != NULL ? canary_delete_disk(disk, err)
-                          : err_set(err, RC_REFUSED, "the canary runs only on x86-64 hosts");
 
-    if (rc != 0) {
-        return rc;
+    if (code == NULL) {
+        return err_set(err, RC_REFUSED, "the canary runs only on x86-64 hosts");
+    }
+    if (canary_delete_disk(disk, err) != 0) {
+        return err->rc;
     }
     memcpy(image, code, size);
     image[SECTOR - 2] = 0x55;

@@ -27,8 +27,9 @@ static struct power_query query_number(const struct state *s, uint32_t number)
     node_set host = NODE_BIT(s->rolling.node);
 
     for (unsigned i = 0; i < 2 * s->fences; i++) {
-        const struct fence_device *f = s->fence[i % s->fences];
-        node_set nodes = fence_blocks_disks(s, f) ? 0 : f->nodes & (i < s->fences ? host : ~host);
+        bool about_host = i < s->fences;
+        const struct fence_device *f = s->fence[about_host ? i : i - s->fences];
+        node_set nodes = fence_blocks_disks(s, f) ? 0 : f->nodes & (about_host ? host : ~host);
 
         for (; nodes != 0; nodes &= nodes - 1) {
             if (state_node(s, node_set_first(nodes)) != NULL && number-- == 0) {
