@@ -133,6 +133,10 @@ int snapshots_write_metadata(const char *path, const struct snapshot_list *k, st
     char folder[PATH_MAX];
     int rc;
 
+    (void)snprintf(folder, sizeof folder, "%.*s", (int)(strrchr(path, '/') - path), path);
+    if (k->n == 0 && access(folder, F_OK) < 0 && errno == ENOENT) {
+        return RC_OK; /* a storage migration creates the directory only for a VM that has snapshots */
+    }
     if (k->n == 0) {
         return unlink(path) < 0 && errno != ENOENT ? err_set(e, RC_IO, "'%s': %s", path, strerror(errno))
                                                    : files_sync_folder(path, e);
@@ -141,7 +145,6 @@ int snapshots_write_metadata(const char *path, const struct snapshot_list *k, st
     if (b.failed) {
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
-    (void)snprintf(folder, sizeof folder, "%.*s", (int)(strrchr(path, '/') - path), path);
     rc = files_mkdirs(folder, 0711, e);
     return rc == RC_OK ? files_replace(path, b.data, b.len, 0600, e) : rc;
 }
