@@ -15,8 +15,12 @@
  * volume. */
 static void format_test_copy_directory(struct json_object *replica, const char *name, char *out, size_t size)
 {
-    const char *folder = out_text(replica, "folder"), *end = strstr(folder, "/replicas/");
+    const char *folder = out_text(replica, "folder"), *end = folder + strlen(folder);
 
+    /* The path is VOLUME/replicas/SITE/VM. The volume and the site may be named "replicas" too. */
+    for (int i = 0; i < 3 && end != NULL; i++) {
+        end = memrchr(folder, '/', (size_t)(end - folder));
+    }
     (void)snprintf(out, size, "%.*s/replica-tests/%s", end != NULL ? (int)(end - folder) : 0, folder, name);
 }
 
