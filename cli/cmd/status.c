@@ -36,6 +36,16 @@ static void print_cluster(struct json_object *cluster)
     }
 }
 
+/* An older clusterd sends no severity. */
+static enum colour problem_colour(struct json_object *problem)
+{
+    const char *severity = out_text(problem, "severity");
+
+    return strcmp(severity, "info") == 0   ? COLOUR_NONE
+           : strcmp(severity, "risk") == 0 ? COLOUR_YELLOW
+                                           : COLOUR_RED;
+}
+
 static void print_problems(struct json_object *problems)
 {
     if (out_length(problems) > 0) {
@@ -44,7 +54,7 @@ static void print_problems(struct json_object *problems)
     for (size_t i = 0; i < out_length(problems); i++) {
         struct json_object *p = json_object_array_get_idx(problems, i);
 
-        printf("  %s!%s %s\n", colour(COLOUR_RED), colour(COLOUR_NONE), out_text(p, "text"));
+        printf("  %s!%s %s\n", colour(problem_colour(p)), colour(COLOUR_NONE), out_text(p, "text"));
         if (!out_is_null(p, "hint")) {
             printf("      hint: %s\n", out_text(p, "hint"));
         }

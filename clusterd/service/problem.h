@@ -4,103 +4,111 @@
  * Each problem has a code, such as "no-quorum", which appears as "code" in JSON and XML output. Programs
  * compare it, so a released code never changes. Each code has a row in docs/troubleshooting.md.
  * `clusterctl validate` treats a code that begins with "vm-" as a problem of the VM that it is about.
+ *
+ * The last column is the problem's severity. `status` lists the most severe problems first.
  */
 #ifndef CLUSTERD_SERVICE_PROBLEM_H
 #define CLUSTERD_SERVICE_PROBLEM_H
 
+enum severity {
+    SEVERITY_DOWN, /* something is out of service now, or data is being damaged */
+    SEVERITY_RISK, /* everything runs, but the next failure may cause an outage or lose data */
+    SEVERITY_INFO, /* neither */
+};
+
 /* clang-format off */
 #define PROBLEMS(X) \
     /* The cluster and the local node. */ \
-    X(NO_CLUSTER, "no-cluster") /* this node has never been part of a cluster with quorum */ \
-    X(NO_QUORUM, "no-quorum") \
-    X(SELF_FENCING, "self-fencing") /* without quorum, this node stops or pauses its VMs, or resets */ \
-    X(NODE_REMOVED, "node-removed") /* this node was removed from the cluster */ \
-    X(CLUSTER_STARTING, "cluster-starting") /* below feature level 2; later node-awaited */ \
-    X(STATE_MISMATCH, "state-mismatch") /* the replicated state differs between nodes (A14) */ \
-    X(HISTORY_UNWRITABLE, "history-unwritable") /* this node cannot write its event history */ \
-    X(NO_WITNESS, "no-witness") /* two nodes without a tie-breaker */ \
-    X(WITNESS_SLOW, "witness-slow") \
-    X(WITNESS_UNREACHABLE, "witness-unreachable") /* this node or another cannot access the witness */ \
-    X(SLOW_FAILURE_DETECTION, "slow-failure-detection") /* corosync's token timeout is too long */ \
-    X(UNSAFE_QUORUM_SETTING, "unsafe-quorum-setting") /* corosync's quorum is not a majority (A10) */ \
-    X(NO_WATCHDOG, "no-watchdog") /* no_quorum=reset needs a watchdog */ \
-    X(HA_PAUSED, "ha-paused") /* by `clusterctl disarm` */ \
-    X(LOW_FAILOVER_CAPACITY, "low-failover-capacity") /* fewer spare nodes than the option spare_nodes */ \
-    X(MIXED_VERSIONS, "mixed-versions") /* an older clusterd keeps the feature level from rising */ \
-    X(ADDRESS_UNASSIGNED, "address-unassigned") /* the floating address cannot be assigned */ \
+    X(NO_CLUSTER, "no-cluster", DOWN) /* this node has never been part of a cluster with quorum */ \
+    X(NO_QUORUM, "no-quorum", DOWN) \
+    X(SELF_FENCING, "self-fencing", DOWN) /* without quorum, this node stops or pauses its VMs, or resets */ \
+    X(NODE_REMOVED, "node-removed", INFO) /* this node was removed from the cluster */ \
+    X(CLUSTER_STARTING, "cluster-starting", INFO) /* below feature level 2; later node-awaited */ \
+    X(STATE_MISMATCH, "state-mismatch", RISK) /* the replicated state differs between nodes (A14) */ \
+    X(HISTORY_UNWRITABLE, "history-unwritable", RISK) /* this node cannot write its event history */ \
+    X(NO_WITNESS, "no-witness", RISK) /* two nodes without a tie-breaker */ \
+    X(WITNESS_SLOW, "witness-slow", RISK) \
+    X(WITNESS_UNREACHABLE, "witness-unreachable", RISK) /* this node or another cannot access the witness */ \
+    X(SLOW_FAILURE_DETECTION, "slow-failure-detection", RISK) /* corosync's token timeout is too long */ \
+    X(UNSAFE_QUORUM_SETTING, "unsafe-quorum-setting", RISK) /* corosync's quorum is not a majority (A10) */ \
+    X(NO_WATCHDOG, "no-watchdog", RISK) /* no_quorum=reset needs a watchdog */ \
+    X(HA_PAUSED, "ha-paused", RISK) /* by `clusterctl disarm` */ \
+    X(LOW_FAILOVER_CAPACITY, "low-failover-capacity", RISK) /* less than the option spare_nodes asks for */ \
+    X(MIXED_VERSIONS, "mixed-versions", INFO) /* an older clusterd keeps the feature level from rising */ \
+    X(ADDRESS_UNASSIGNED, "address-unassigned", DOWN) /* the floating address cannot be assigned */ \
     /* Nodes. */ \
-    X(NODE_LOST, "node-lost") /* its VMs wait until it is fenced or confirmed to be off */ \
-    X(NODE_FENCED, "node-fenced") /* the node was powered off */ \
-    X(NODE_DISKS_FENCED, "node-disks-fenced") /* rejoined, but has no disk access until it reboots */ \
-    X(NODE_SHUT_DOWN, "node-shut-down") /* clusterd and corosync were stopped; not yet declared lost */ \
-    X(NODE_ISOLATED, "node-isolated") /* unreachable, but not fenced yet because it keeps its VMs (K8) */ \
-    X(NODE_AWAITED, "node-awaited") /* absent since a cold start or quorum loss; not yet declared lost */ \
-    X(NODE_NOT_WOKEN, "node-not-woken") /* it was powered off to save power, and did not wake */ \
-    X(NODE_JOINING, "node-joining") \
-    X(NODE_CANNOT_JOIN, "node-cannot-join") \
-    X(NODE_IN_OTHER_CLUSTER, "node-in-other-cluster") \
-    X(NODE_EVICTED, "node-evicted") /* evicted by a forced quorum; the node must reboot (A16) */ \
-    X(NODE_UNSTABLE, "node-unstable") /* lost repeatedly */ \
-    X(NODE_UNRESPONSIVE, "node-unresponsive") /* has not reported its VMs for a long time */ \
-    X(NODE_ADD_BLOCKED, "node-add-blocked") /* a node's outdated corosync.conf delays `node add` */ \
-    X(DAEMON_LOST, "daemon-lost") /* only clusterd exited; the node will be fenced */ \
-    X(DAEMON_STOPPED, "daemon-stopped") /* clusterd was stopped on purpose */ \
-    X(DAEMON_OBSERVING, "daemon-observing") /* in observer mode after repeated crashes (A15) */ \
-    X(JOURNAL_UNWRITABLE, "journal-unwritable") \
-    X(LIBVIRT_UNRESPONSIVE, "libvirt-unresponsive") \
-    X(DRAIN_INCOMPLETE, "drain-incomplete") \
-    X(MEMORY_OVERCOMMITTED, "memory-overcommitted") \
-    X(BAD_CERTIFICATE, "bad-certificate") \
+    X(NODE_LOST, "node-lost", DOWN) /* its VMs wait until it is fenced or confirmed to be off */ \
+    X(NODE_FENCED, "node-fenced", DOWN) /* the node was powered off */ \
+    X(NODE_DISKS_FENCED, "node-disks-fenced", DOWN) /* rejoined, but has no disk access until it reboots */ \
+    X(NODE_SHUT_DOWN, "node-shut-down", DOWN) /* clusterd and corosync stopped; not yet declared lost */ \
+    X(NODE_ISOLATED, "node-isolated", DOWN) /* unreachable, but unfenced because it keeps its VMs (K8) */ \
+    X(NODE_AWAITED, "node-awaited", DOWN) /* absent since a cold start or quorum loss; not yet lost */ \
+    X(NODE_NOT_WOKEN, "node-not-woken", DOWN) /* it was powered off to save power, and did not wake */ \
+    X(NODE_JOINING, "node-joining", INFO) \
+    X(NODE_CANNOT_JOIN, "node-cannot-join", RISK) \
+    X(NODE_IN_OTHER_CLUSTER, "node-in-other-cluster", RISK) \
+    X(NODE_EVICTED, "node-evicted", RISK) /* evicted by a forced quorum; the node must reboot (A16) */ \
+    X(NODE_UNSTABLE, "node-unstable", RISK) /* lost repeatedly */ \
+    X(NODE_UNRESPONSIVE, "node-unresponsive", RISK) /* has not reported its VMs for a long time */ \
+    X(NODE_ADD_BLOCKED, "node-add-blocked", INFO) /* a node's outdated corosync.conf delays `node add` */ \
+    X(DAEMON_LOST, "daemon-lost", DOWN) /* only clusterd exited; the node will be fenced */ \
+    X(DAEMON_STOPPED, "daemon-stopped", RISK) /* clusterd was stopped on purpose */ \
+    X(DAEMON_OBSERVING, "daemon-observing", RISK) /* in observer mode after repeated crashes (A15) */ \
+    X(JOURNAL_UNWRITABLE, "journal-unwritable", RISK) \
+    X(LIBVIRT_UNRESPONSIVE, "libvirt-unresponsive", DOWN) \
+    X(DRAIN_INCOMPLETE, "drain-incomplete", INFO) \
+    X(MEMORY_OVERCOMMITTED, "memory-overcommitted", RISK) \
+    X(BAD_CERTIFICATE, "bad-certificate", RISK) \
     /* Fence devices. */ \
-    X(NO_FENCE_DEVICE, "no-fence-device") /* a node has neither a fence device nor a watchdog */ \
-    X(NO_POWER_FENCE_DEVICE, "no-power-fence-device") /* disk fencing does not cover a volume (D7) */ \
-    X(FENCE_DEVICE_FAILED, "fence-device-failed") \
-    X(FENCE_DEVICE_UNVERIFIED, "fence-device-unverified") /* not seen to report power ON (N5) */ \
+    X(NO_FENCE_DEVICE, "no-fence-device", RISK) /* a node has neither a fence device nor a watchdog */ \
+    X(NO_POWER_FENCE_DEVICE, "no-power-fence-device", RISK) /* disk fencing does not cover a volume (D7) */ \
+    X(FENCE_DEVICE_FAILED, "fence-device-failed", RISK) \
+    X(FENCE_DEVICE_UNVERIFIED, "fence-device-unverified", RISK) /* not seen to report power ON (N5) */ \
     /* Volumes. */ \
-    X(VOLUME_NEARLY_FULL, "volume-nearly-full") \
-    X(VOLUME_MISSING, "volume-missing") /* failed to come online on some nodes */ \
-    X(VOLUME_LOST, "volume-lost") /* a node has lost access to the volume (D8) */ \
-    X(VOLUME_UNVERIFIED, "volume-unverified") /* a node cannot check that its storage is right (D9) */ \
-    X(VOLUME_WRONG_STORAGE, "volume-wrong-storage") /* a node has mounted other storage (D9) */ \
-    X(VOLUME_IN_OTHER_CLUSTER, "volume-in-other-cluster") \
-    X(VOLUME_NOT_MOUNTED, "volume-not-mounted") /* an exclusive volume is mounted nowhere (D5) */ \
-    X(VOLUME_MOUNTED_TWICE, "volume-mounted-twice") /* an exclusive volume is on several nodes (D5) */ \
-    X(VOLUME_REMOVAL_BLOCKED, "volume-removal-blocked") \
+    X(VOLUME_NEARLY_FULL, "volume-nearly-full", RISK) \
+    X(VOLUME_MISSING, "volume-missing", DOWN) /* failed to come online on some nodes */ \
+    X(VOLUME_LOST, "volume-lost", DOWN) /* a node has lost access to the volume (D8) */ \
+    X(VOLUME_UNVERIFIED, "volume-unverified", RISK) /* a node cannot check that its storage is right (D9) */ \
+    X(VOLUME_WRONG_STORAGE, "volume-wrong-storage", DOWN) /* a node has mounted other storage (D9) */ \
+    X(VOLUME_IN_OTHER_CLUSTER, "volume-in-other-cluster", RISK) \
+    X(VOLUME_NOT_MOUNTED, "volume-not-mounted", DOWN) /* an exclusive volume is mounted nowhere (D5) */ \
+    X(VOLUME_MOUNTED_TWICE, "volume-mounted-twice", DOWN) /* an exclusive volume is on several nodes (D5) */ \
+    X(VOLUME_REMOVAL_BLOCKED, "volume-removal-blocked", INFO) \
     /* VMs. */ \
-    X(VM_NOT_RUNNING, "vm-not-running") \
-    X(VM_BLOCKS_DRAIN, "vm-blocks-drain") \
-    X(VM_TIED_TO_HOST, "vm-tied-to-host") /* needs a disk, file or device that some nodes lack */ \
-    X(VM_CANNOT_MIGRATE, "vm-cannot-migrate") /* neither live nor quick migration is possible */ \
-    X(VM_STATE_UNKNOWN, "vm-state-unknown") /* its node responds, but cannot tell whether the VM runs */ \
-    X(VM_NEEDS_RESTART, "vm-needs-restart") \
-    X(VM_ON_WRONG_STORAGE, "vm-on-wrong-storage") /* its node has mounted the wrong storage */ \
-    X(VM_IMAGE_OUTDATED, "vm-image-outdated") /* a disk image is outdated, so the VM stays off (D10) */ \
-    X(VM_IMAGE_DELETED, "vm-image-deleted") /* an image of a stopped VM was deleted */ \
-    X(VM_REVERT_UNFINISHED, "vm-revert-unfinished") /* its disks may not match each other (D15) */ \
-    X(VM_HOLDS_LAST_COPY, "vm-holds-last-copy") /* runs from a deleted image; a stop loses it (D11) */ \
-    X(VM_AT_BOTH_SITES, "vm-at-both-sites") /* runs here, but has failed over to another site (H2) */ \
-    X(MORE_VM_PROBLEMS, "more-vm-problems") /* the number of further VMs with problems */ \
-    X(GUEST_HUNG, "guest-hung") \
-    X(CHECK_FAILED, "check-failed") \
-    X(UPLINK_LOST, "uplink-lost") \
-    X(OVERLAY_CORRUPT, "overlay-corrupt") /* another VM writes to the backing file of a VM's disk */ \
-    X(OVERLAY_LEFT_OVER, "overlay-left-over") /* an unused overlay whose backing file was modified */ \
+    X(VM_NOT_RUNNING, "vm-not-running", DOWN) \
+    X(VM_BLOCKS_DRAIN, "vm-blocks-drain", INFO) \
+    X(VM_TIED_TO_HOST, "vm-tied-to-host", RISK) /* needs a disk, file or device that some nodes lack */ \
+    X(VM_CANNOT_MIGRATE, "vm-cannot-migrate", INFO) /* neither live nor quick migration is possible */ \
+    X(VM_STATE_UNKNOWN, "vm-state-unknown", DOWN) /* its node responds, but cannot tell if it runs */ \
+    X(VM_NEEDS_RESTART, "vm-needs-restart", INFO) \
+    X(VM_ON_WRONG_STORAGE, "vm-on-wrong-storage", DOWN) /* its node has mounted the wrong storage */ \
+    X(VM_IMAGE_OUTDATED, "vm-image-outdated", DOWN) /* an image is outdated, so the VM stays off (D10) */ \
+    X(VM_IMAGE_DELETED, "vm-image-deleted", RISK) /* an image of a stopped VM was deleted */ \
+    X(VM_REVERT_UNFINISHED, "vm-revert-unfinished", DOWN) /* its disks may not match each other (D15) */ \
+    X(VM_HOLDS_LAST_COPY, "vm-holds-last-copy", RISK) /* runs from a deleted image; a stop loses it (D11) */ \
+    X(VM_AT_BOTH_SITES, "vm-at-both-sites", DOWN) /* runs here, but has failed over to another site (H2) */ \
+    X(MORE_VM_PROBLEMS, "more-vm-problems", RISK) /* the number of further VMs with problems */ \
+    X(GUEST_HUNG, "guest-hung", DOWN) \
+    X(CHECK_FAILED, "check-failed", DOWN) \
+    X(UPLINK_LOST, "uplink-lost", DOWN) \
+    X(OVERLAY_CORRUPT, "overlay-corrupt", DOWN) /* another VM writes to the backing file of a VM's disk */ \
+    X(OVERLAY_LEFT_OVER, "overlay-left-over", INFO) /* an unused overlay whose backing file was modified */ \
     /* Other problems. */ \
-    X(REPLICA_BEHIND, "replica-behind") /* replication lags or fails */ \
-    X(REPLICA_TEST_FAILED, "replica-test-failed") \
-    X(BACKUP_FAILED, "backup-failed") /* the last scheduled backup */ \
-    X(BACKUP_OVERDUE, "backup-overdue") \
-    X(SITE_FAILOVER_STUCK, "site-failover-stuck") /* the VM waits for the other site's answer (H1) */ \
-    X(NETWORK_DOWN, "network-down") \
-    X(NETWORK_MISSING, "network-missing") /* a node has no address in a migration network */ \
-    X(ALERT_FAILED, "alert-failed") \
-    X(DRILL_FAILED, "drill-failed") /* a drill failed, or was cancelled partway through a host */ \
-    X(UPDATE_FAILED, "update-failed") /* a rolling update failed, or was cancelled partway through a host */ \
-    X(OPERATION_STALLED, "operation-stalled")
+    X(REPLICA_BEHIND, "replica-behind", RISK) /* replication lags or fails */ \
+    X(REPLICA_TEST_FAILED, "replica-test-failed", RISK) \
+    X(BACKUP_FAILED, "backup-failed", RISK) /* the last scheduled backup */ \
+    X(BACKUP_OVERDUE, "backup-overdue", RISK) \
+    X(SITE_FAILOVER_STUCK, "site-failover-stuck", DOWN) /* the VM waits for the other site's answer (H1) */ \
+    X(NETWORK_DOWN, "network-down", RISK) \
+    X(NETWORK_MISSING, "network-missing", RISK) /* a node has no address in a migration network */ \
+    X(ALERT_FAILED, "alert-failed", RISK) \
+    X(UPDATE_FAILED, "update-failed", RISK) /* a rolling update failed, or was cancelled during a host */ \
+    X(DRILL_FAILED, "drill-failed", RISK) /* a drill failed, or was cancelled partway through a host */ \
+    X(OPERATION_STALLED, "operation-stalled", RISK)
 /* clang-format on */
 
 enum problem {
-#define X(name, code) PROBLEM_##name,
+#define X(name, code, severity) PROBLEM_##name,
     PROBLEMS(X)
 #undef X
 };

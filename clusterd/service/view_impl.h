@@ -35,6 +35,8 @@ const char *view_names_text(const struct view *v, node_set set, char *out, size_
 /* Adds a problem to their list. about: the object's name; hint may be NULL. */
 void view_put_problem(struct json_object *list, enum problem problem, const char *about, const char *hint,
                       const char *fmt, ...) __attribute__((format(printf, 5, 6)));
+/* Returns the list ordered by severity, and otherwise unchanged. Takes ownership of `problems`. */
+struct json_object *view_rank_problems(struct json_object *problems);
 
 /* A disk of the VM lies there. */
 bool view_is_on_volume(const struct state *s, const struct vm *vm, const struct volume *vol);

@@ -384,41 +384,59 @@ static void report_vm_of_unknown_state(const struct vm *vm, const struct node *n
                      vm->unclear_why[0] != '\0' ? ": " : "", vm->unclear_why);
 }
 
+static bool vm_has_outage(const struct view *v, const struct vm *vm)
+{
+    return vm_should_start_or_move_but_is_idle(v, vm) || vm->guest == GUEST_HANGS ||
+           vm->check.state == CHECK_FAILED || node_unsure_of_vm(v, vm) != NULL;
+}
+
+static void report_problems_of_vm(const struct view *v, struct waits *waits, const struct vm *vm,
+                                  struct json_object *problems)
+{
+    bool amiss = vm_should_start_or_move_but_is_idle(v, vm);
+    const struct node *unsure = node_unsure_of_vm(v, vm);
+    bool stalled = (amiss || unsure != NULL) && vm_is_stalled_on_unreachable_volume(v->s, vm);
+
+    if (unsure != NULL && !stalled) {
+        report_vm_of_unknown_state(vm, unsure, problems);
+    }
+    if (amiss && !stalled && !vm_fits_no_node(v, vm)) {
+        report_stuck_vm(v, waits, vm, problems);
+    }
+    if (vm_is_unmigratable_or_tied_to_hosts(v, vm)) {
+        report_unmigratable_or_tied_vm(v, vm, problems);
+    }
+    if (vm->restart[0] != '\0') {
+        report_vm_needing_restart(vm, problems);
+    }
+    if (vm->guest == GUEST_HANGS) {
+        report_hung_guest(vm, problems);
+    }
+    if (vm->check.state == CHECK_FAILED) {
+        view_app_check_problem(v, vm, problems);
+    }
+}
+
+/* Reports the VMs with an outage first, so that minor problems cannot push them beyond VM_PROBLEMS_MAX. */
 static void report_vm_problems(const struct view *v, struct json_object *problems)
 {
     size_t most = json_object_array_length(problems) + VM_PROBLEMS_MAX;
     struct waits *waits = core_waits_new(v->s, &v->world);
     unsigned more = 0;
 
-    for (unsigned i = 0; i < v->s->vms; i++) {
-        const struct vm *vm = v->s->vm[i];
-        bool amiss = vm_should_start_or_move_but_is_idle(v, vm),
-             bound = vm_is_unmigratable_or_tied_to_hosts(v, vm), restart = vm->restart[0] != '\0';
-        bool hangs = vm->guest == GUEST_HANGS, fails = vm->check.state == CHECK_FAILED;
-        const struct node *unsure = node_unsure_of_vm(v, vm);
-        bool stalled = (amiss || unsure != NULL) && vm_is_stalled_on_unreachable_volume(v->s, vm);
+    for (unsigned pass = 0; pass < 2; pass++) {
+        for (unsigned i = 0; i < v->s->vms; i++) {
+            const struct vm *vm = v->s->vm[i];
+            bool has_outage = vm_has_outage(v, vm);
 
-        if (json_object_array_length(problems) >= most) {
-            more += amiss || bound || restart || hangs || fails || unsure != NULL;
-            continue;
-        }
-        if (unsure != NULL && !stalled) {
-            report_vm_of_unknown_state(vm, unsure, problems);
-        }
-        if (amiss && !stalled && !vm_fits_no_node(v, vm)) {
-            report_stuck_vm(v, waits, vm, problems);
-        }
-        if (bound) {
-            report_unmigratable_or_tied_vm(v, vm, problems);
-        }
-        if (restart) {
-            report_vm_needing_restart(vm, problems);
-        }
-        if (hangs) {
-            report_hung_guest(vm, problems);
-        }
-        if (fails) {
-            view_app_check_problem(v, vm, problems);
+            if (has_outage != (pass == 0)) {
+                continue;
+            }
+            if (json_object_array_length(problems) < most) {
+                report_problems_of_vm(v, waits, vm, problems);
+            } else {
+                more += has_outage || vm_is_unmigratable_or_tied_to_hosts(v, vm) || vm->restart[0] != '\0';
+            }
         }
     }
     core_waits_free(waits);
@@ -551,5 +569,5 @@ struct json_object *view_problems(const struct view *v)
     view_backup_problems(v, list);
     view_uplink_problems(v, list);
     report_vm_problems(v, list);
-    return list;
+    return view_rank_problems(list);
 }

@@ -229,11 +229,17 @@ const char *view_who_answers(const struct view *v, char out[400])
     return view_names_text(v, v->world.present, out, 400)[0] != '\0' ? out : "only this one";
 }
 
+static const char *const severity_names[] = {
+    [SEVERITY_DOWN] = "down", [SEVERITY_RISK] = "risk", [SEVERITY_INFO] = "info"};
+
 void view_put_problem(struct json_object *list, enum problem problem, const char *about, const char *hint,
                       const char *fmt, ...)
 {
-    static const char *const codes[] = {
-#define X(name, code) code,
+    static const struct {
+        const char *code;
+        enum severity severity;
+    } kinds[] = {
+#define X(name, code, severity) {code, SEVERITY_##severity},
         PROBLEMS(X)
 #undef X
     };
@@ -244,11 +250,29 @@ void view_put_problem(struct json_object *list, enum problem problem, const char
     va_start(ap, fmt);
     (void)vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
-    view_put_text(o, "code", codes[problem]);
+    view_put_text(o, "code", kinds[problem].code);
+    view_put_text(o, "severity", severity_names[kinds[problem].severity]);
     view_put_text(o, "about", about);
     view_put_text(o, "text", text);
     view_put_text(o, "hint", hint);
     append_json(list, o);
+}
+
+struct json_object *view_rank_problems(struct json_object *problems)
+{
+    struct json_object *ranked = json_object_new_array();
+
+    for (size_t rank = 0; rank < sizeof severity_names / sizeof *severity_names; rank++) {
+        for (size_t i = 0; i < list_length(problems); i++) {
+            struct json_object *problem = json_object_array_get_idx(problems, i);
+
+            if (strcmp(get_text(problem, "severity"), severity_names[rank]) == 0) {
+                append_json(ranked, json_object_get(problem));
+            }
+        }
+    }
+    json_object_put(problems);
+    return ranked;
 }
 
 bool view_is_on_volume(const struct state *s, const struct vm *vm, const struct volume *vol)

@@ -655,6 +655,40 @@ static void of_many_vms_that_are_down_some_are_told(void **unused)
     assert_int_equal(one_by_one, 50);
 }
 
+static void minor_problems_do_not_hide_an_outage(void **unused)
+{
+    struct json_object *problems;
+    const char *order = "down risk info", *previous = "down";
+    bool is_reported = false;
+
+    (void)unused;
+    for (unsigned i = 0; i < 60; i++) {
+        struct vm *vm = calloc(1, sizeof *vm);
+
+        assert_non_null(vm);
+        (void)snprintf(vm->name, sizeof vm->name, "x%02u", i);
+        (void)snprintf(vm->uuid, sizeof vm->uuid, "00000000-0000-4000-8000-0000000000%02u", i);
+        (void)snprintf(vm->restart, sizeof vm->restart, "%s", i < 59 ? "its CPU model has changed" : "");
+        vm->wanted = i < 59 ? WANT_STOPPED : WANT_RUNNING;
+        vm->set.priority = PRIO_NONE;
+        assert_int_equal(state_add_vm(double_state(), vm), 0);
+    }
+    assert_int_equal(command("status", ""), 0);
+    problems = json_object_object_get(json_object_object_get(answer, "result"), "problems");
+    for (size_t i = 0; i < json_object_array_length(problems); i++) {
+        struct json_object *p = json_object_array_get_idx(problems, i);
+        const char *severity = json_object_get_string(json_object_object_get(p, "severity"));
+
+        assert_true(strstr(order, severity) >= strstr(order, previous));
+        if (strcmp(json_object_get_string(json_object_object_get(p, "about")), "x59") == 0) {
+            is_reported = is_reported || strcmp(severity, "down") == 0;
+        }
+        previous = severity;
+    }
+    assert_true(is_reported);
+    assert_string_equal(previous, "info");
+}
+
 /* N1: the remedy is a word about the node whose agent it is. */
 static void a_status_says_whom_a_joining_node_waits_for(void **unused)
 {
@@ -756,6 +790,7 @@ int main(void)
         cmocka_unit_test_setup(a_volume_that_is_nearly_full_is_told, setup),
         cmocka_unit_test_setup(of_the_vms_on_a_full_volume_some_are_named, setup),
         cmocka_unit_test_setup(of_many_vms_that_are_down_some_are_told, setup),
+        cmocka_unit_test_setup(minor_problems_do_not_hide_an_outage, setup),
         cmocka_unit_test_setup(the_lost_come_first_in_a_status, setup),
         cmocka_unit_test_setup(a_status_says_whom_a_joining_node_waits_for, setup),
         cmocka_unit_test_setup(answers_carry_the_operation_or_the_reason, setup),
