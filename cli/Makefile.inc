@@ -14,6 +14,7 @@ libcli_a_SOURCES = \
 	cli/cmd/backup.c \
 	cli/cmd/changes.c cli/cmd/changes.h \
 	cli/cmd/cluster.c \
+	cli/cmd/commands.c \
 	cli/cmd/config.c \
 	cli/cmd/events.c \
 	cli/cmd/explain.c \

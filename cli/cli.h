@@ -45,6 +45,7 @@ extern const struct cli_handler cmd_alert[], cmd_arm[], cmd_load[], cmd_cluster[
 extern const struct cli_handler cmd_report[], cmd_drill[];
 extern const struct cli_handler cmd_vm_disks[], cmd_vm_devices[], cmd_vm_screen[];
 extern const struct cli_handler cmd_role[];
+extern const struct cli_handler cmd_commands[];
 extern const struct cli_handler *const cli_handlers[]; /* all these lists (handlers.c); ends with NULL */
 /* NULL when there is none. */
 const struct cli_handler *cli_handler_find(const char *name);

@@ -10,7 +10,7 @@ const struct cli_handler *const cli_handlers[] = {
     cmd_vm_console, cmd_vm_editing,   cmd_vm_import, cmd_volume,   cmd_witness,  cmd_site,
     cmd_network,    cmd_replica,      cmd_failover,  cmd_seed,     cmd_trial,    cmd_backup,
     cmd_load,       cmd_update,       cmd_vm_create, cmd_vm_clone, cmd_vm_disks, cmd_vm_devices,
-    cmd_vm_screen,  cmd_role,         cmd_report,    cmd_drill,    NULL,
+    cmd_vm_screen,  cmd_role,         cmd_report,    cmd_drill,    cmd_commands, NULL,
 };
 
 const struct cli_handler *cli_handler_find(const char *name)

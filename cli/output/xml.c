@@ -28,7 +28,8 @@ static const char *item_name(const char *list)
         {"remarks", "remark"},      {"sites", "site"},
         {"snapshots", "snapshot"},  {"replicas", "replica"},
         {"networks", "network"},    {"roles", "role"},
-        {"grants", "grant"},
+        {"grants", "grant"},        {"commands", "command"},
+        {"arguments", "argument"},
     };
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {

@@ -50,5 +50,6 @@ const struct command_group command_groups[] = {
     {.name = "option", .summary = "cluster-wide options", .commands = option_commands},
     {.name = "role", .summary = "access rights", .commands = role_commands},
     {.name = "config", .summary = "the configuration as XML", .commands = config_commands},
+    {.commands = reference_commands},
     {.commands = NULL},
 };

@@ -49,5 +49,6 @@ extern const struct command role_commands[];
 extern const struct command cluster_commands[];
 extern const struct command option_commands[];
 extern const struct command config_commands[];
+extern const struct command reference_commands[];
 
 #endif

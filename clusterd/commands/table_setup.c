@@ -132,3 +132,12 @@ const struct command config_commands[] = {
              {.option = "dry-run", .help = "only show the differences"}}},
     {.name = NULL},
 };
+
+const struct command reference_commands[] = {
+    {.name = "commands", .level = ACCESS_VIEW,
+     .summary = "list all commands and the role level that each needs",
+     .details = "With --json or --xml, also describes each argument, VM setting and cluster option: its type, "
+                "choices, default and help. Does not need clusterd.",
+     .local = true},
+    {.name = NULL},
+};

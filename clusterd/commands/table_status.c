@@ -5,7 +5,7 @@
 
 const struct command status_commands[] = {
     {.name = "status", .level = ACCESS_VIEW,
-     .summary = "show the cluster: problems first, then nodes, VMs, volumes and operations",
+     .summary = "show the cluster's problems, nodes, VMs, volumes and operations",
      .details = "The output is the same on every node. A node without quorum shows the last state that it "
                 "knew, and marks it as such.\n\n"
                 "Only the first 50 VMs with a problem are listed; the rest are counted. `clusterctl vm list` "
