@@ -1,35 +1,45 @@
 /* cluster.js - the page's entry point: the header, navigation between views, and forwarding of state changes. */
-import {actions, onRights} from "./actions.js";
+import {offer, toolbar} from "./actions.js";
+import {loadCommands} from "./commands.js";
 import {element} from "./dom.js";
 import {notice} from "./notice.js";
 import {place} from "./parts.js";
+import {worstSeverity} from "./problems.js";
+import {administrativeAccess, loadRights} from "./rights.js";
 import {connect, live, watch} from "./state.js";
 import {events} from "./view_events.js";
+import {node} from "./view_node.js";
 import {overview} from "./view_overview.js";
 import {recoveries} from "./view_recoveries.js";
-import {node, vm} from "./view_vm.js";
+import {replicas} from "./view_replicas.js";
+import {alerts, rules, volumes} from "./view_settings.js";
+import {updates} from "./view_updates.js";
+import {vm} from "./view_vm.js";
 import {vms} from "./view_vms.js";
 
 /** @type {View[]} */
-const views = [overview, vms, recoveries, events, vm, node];
+const views = [overview, vms, volumes, rules, replicas, alerts, updates, recoveries, events, vm, node];
 
 const page = /** @type {HTMLElement} */ (document.getElementById("page"));
 const name = element("h1", {}, "Cluster");
 const tabs = views.filter((v) => v.listed).map((v) => element("a", {href: place(v.path)}, v.title));
 const wrong = element("span", {class: "wrong"});
-const tools = element("div", {class: "tools"});
+const tools = toolbar(() => live.cluster && offer("cluster", {}, live.cluster));
 /** @type {Map<string, number>} the last scroll position of each location */
 const scrolled = new Map();
 /** @type {Shown|null} */
 let shown = null;
-let here = "";
+let here = "", knowsRights = false;
 
-/** Shows the view that the URL names. If the location is unchanged, keeps the current view and the user's input. */
-function navigate() {
+/**
+ * Shows the view that the URL names. If the location is unchanged, keeps the current view and the user's input.
+ * @param {boolean} [again] draws the view in any case
+ */
+function navigate(again = false) {
     const path = cockpit.location.path, [first = "", ...rest] = path;
-    const view = views.find((v) => v.path === first) || overview;
+    const view = views.find((v) => v.path === first) || overview, current = place(view.parent ?? view.path);
 
-    if (!live.cluster || (shown && here === place(...path))) {
+    if (!live.cluster || !knowsRights || (shown && here === place(...path) && !again)) {
         return;
     }
     shown?.close?.();
@@ -37,7 +47,7 @@ function navigate() {
     here = place(...path);
     page.replaceChildren();
     shown = view.show(page, rest);
-    tabs.forEach((tab) => tab.setAttribute("aria-current", tab.hash === place(view.path) ? "page" : "false"));
+    tabs.forEach((tab) => tab.setAttribute("aria-current", tab.hash === current ? "page" : "false"));
     document.title = [...rest, view.title, live.cluster.name].join(" - ");
     scrollTo(0, scrolled.get(here) || 0);
     if (document.activeElement === document.body) {
@@ -45,13 +55,13 @@ function navigate() {
     }
 }
 
-/** Draws the cluster-wide actions, but only if they have changed, so that the buttons keep the focus. */
-function offer() {
-    const now = live.cluster && actions("cluster", live.cluster.name);
+/** Learns the commands and the user's rights, which decide what the views offer. notice.js reports any failure. */
+async function learnRights() {
+    const [hasChanged] = await Promise.all([loadRights(), loadCommands().catch(() => {})]);
 
-    if (tools.textContent !== (now?.textContent || "")) {
-        tools.replaceChildren(now || "");
-    }
+    knowsRights = true;
+    tools.update();
+    navigate(hasChanged);
 }
 
 /** @param {Change} change */
@@ -60,11 +70,15 @@ function update(change) {
     if (!live.cluster) {
         return;
     }
+    if (change.error && !live.error) {
+        learnRights();
+    }
     if (change.cluster) {
         name.replaceChildren(element("bdi", {}, live.cluster.name));
-        offer();
+        tools.update();
     }
     if (change.problems) { // show the count in the tab, so that it is visible in every view
+        wrong.className = `wrong ${worstSeverity()}`;
         wrong.replaceChildren(...live.problems.length ? [` ${live.problems.length}`,
             element("span", {class: "aloud"}, " problems")] : []);
     }
@@ -76,9 +90,9 @@ function update(change) {
 }
 
 tabs[0].append(wrong);
-document.getElementById("header")?.append(name, element("nav", {"aria-label": "Cluster"}, ...tabs), tools);
+document.getElementById("header")?.append(name, tools.element, element("nav", {"aria-label": "Cluster"}, ...tabs));
 watch(update);
-cockpit.addEventListener("locationchanged", navigate);
-onRights(offer);
-onRights(() => live.error && connect()); // retry, because access may be allowed now
+cockpit.addEventListener("locationchanged", () => navigate());
+administrativeAccess.addEventListener("changed", () => (live.error ? connect() : learnRights()));
 connect();
+learnRights();

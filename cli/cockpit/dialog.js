@@ -20,31 +20,37 @@ function giveBack(was, menu) {
 
 /**
  * @param {string} title
- * @param {() => void} closed
- * @returns {{body: HTMLElement, foot: HTMLElement, close: () => void}} the caller fills in the content and the buttons
+ * @returns {Dialog} the caller fills in the content and the buttons
  */
-export function dialog(title, closed) {
+export function dialog(title) {
     const was = document.activeElement, menu = was?.closest("details")?.querySelector("summary");
     const id = `dialog-${++opened}`;
     const body = element("div", {class: "dialog-body"}), foot = element("div", {class: "dialog-foot"});
     const box = element("dialog", {"aria-labelledby": id},
         element("h2", {id, tabindex: -1, autofocus: true}, title), body, foot);
+    /** @type {Dialog} */
+    const made = {
+        title, body, foot,
+        closed: () => {},
+        close: () => box.close(),
+        open() {
+            document.body.append(box);
+            box.showModal();
+        },
+    };
 
     box.onclose = () => {
         box.remove();
-        closed();
+        made.closed();
         giveBack(was, menu);
     };
-    document.body.append(box);
-    box.showModal();
-    return {body, foot, close: () => box.close()};
+    made.open();
+    return made;
 }
 
 /**
- * Renders an error from clusterctl, with its hint.
- * @param {{message: string, hint?: string|null}} error
+ * @param {string} label
+ * @param {() => void} onclick
+ * @param {"primary"|"danger"|"link"} [style]
  */
-export function trouble(error) {
-    return element("div", {class: "trouble", role: "alert"},
-        element("p", {}, error.message), error.hint && element("p", {class: "hint"}, "hint: ", error.hint));
-}
+export const button = (label, onclick, style) => element("button", {type: "button", class: style, onclick}, label);

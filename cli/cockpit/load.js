@@ -1,6 +1,7 @@
 /* load.js - the measured load: current figures for the table of VMs, and charts of the last day. */
 import {call} from "./clusterctl.js";
 import {element, svg} from "./dom.js";
+import {card} from "./listing.js";
 import {when} from "./moments.js";
 import {memory} from "./parts.js";
 
@@ -71,8 +72,9 @@ function chart({key, title, text}, history) {
  */
 export function loadCharts(kind, name) {
     const charts = element("div", {class: "charts"});
-    const section = element("section", {hidden: true}, element("h3", {}, "Load in the last 24 hours"), charts);
+    const section = card("Load in the last 24 hours", null, charts);
 
+    section.hidden = true;
     return {
         element: section,
         close: watchLoad([`--${kind}=${name}`], ({history = []}) => {

@@ -6,7 +6,7 @@ import {live} from "./state.js";
 const place = /** @type {HTMLElement} */ (document.getElementById("notice"));
 
 const NO_RIGHTS = "Turn on administrative access at the top of this window. " +
-    "For read-only access, ask an administrator to add you to the group 'clusterd'.";
+    "Or ask an administrator for a role (clusterctl role add).";
 /** Cockpit-specific advice for each error code, which clusterctl's own hints cannot give. */
 const REMEDIES = {
     "access-denied": NO_RIGHTS,

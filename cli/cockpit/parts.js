@@ -20,6 +20,34 @@ export function link(kind, name) {
 }
 
 /**
+ * @param {"vm"|"node"} kind
+ * @param {string[]} names
+ */
+export const links = (kind, names) => names.flatMap((name, i) => [i > 0 && ", ", link(kind, name)]);
+
+/**
+ * Returns the heading of an object's own view.
+ * @param {string} kind
+ * @param {string} name
+ * @param {HTMLElement} [tools]
+ */
+export function heading(kind, name, tools) {
+    return element("div", {class: "heading"}, element("h2", {}, `${kind} `, element("bdi", {}, name)), tools);
+}
+
+/** @param {[string, import("./dom.js").Child][]} all entries without a value are omitted */
+export function facts(all) {
+    return element("dl", {class: "facts"}, ...all.filter(([, value]) => value).flatMap(
+        ([name, value]) => [element("dt", {}, name), element("dd", {}, value)]));
+}
+
+/** @param {string|null|undefined} text is shown below a value in a table */
+export const remark = (text) => text && element("small", {}, text);
+
+/** @param {number} n @param {string} noun */
+export const counted = (n, noun) => `${n.toLocaleString()} ${noun}${n === 1 ? "" : "s"}`;
+
+/**
  * Returns a drop-down menu with the actions for one object.
  * @param {"node"|"vm"} kind
  * @param {string} name
@@ -47,6 +75,7 @@ const WEIGHT = {
     offline: "bad", unclean: "bad", fencing: "bad", failed: "bad", unknown: "bad", failing: "bad", "timed-out": "bad",
     joining: "busy", starting: "busy", stopping: "busy", saving: "busy", restoring: "busy", migrating: "busy",
     draining: "busy", waking: "busy", asleep: "off", queued: "busy", waiting: "busy",
+    ok: "good", receiving: "good", behind: "bad", unproven: "bad", new: "busy", copying: "busy",
     removing: "busy", partial: "bad", drained: "off", paused: "off", suspended: "off",
 };
 
@@ -69,4 +98,11 @@ export function memory(mib) {
 /** @param {number} bytes */
 export function size(bytes) {
     return memory(Math.round(bytes / 1048576));
+}
+
+/** @param {Volume} volume */
+export function spaceBar({size_bytes: total, free_bytes: free}) {
+    return !total ? "-" : element("span", {class: "space"},
+        element("span", {class: "bar", style: `--used: ${100 * (1 - free / total)}%`}),
+        `${size(free)} of ${size(total)} free`);
 }

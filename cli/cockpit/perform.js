@@ -1,233 +1,158 @@
-/* perform.js - the dialog for an action: a preview, clusterctl's confirmation questions, progress and the result. */
-import {call} from "./clusterctl.js";
-import {dialog, trouble} from "./dialog.js";
+/* perform.js - the dialog for an action: its form, the equivalent command, and the preview. */
+import {capitalized, commandLine, commands, namedVms, wordsOf} from "./commands.js";
+import {button, dialog} from "./dialog.js";
 import {element} from "./dom.js";
-import {state} from "./parts.js";
-import {follow} from "./progress.js";
-import {live} from "./state.js";
+import {buildForm} from "./form.js";
+import {trouble} from "./hints.js";
+import {affectedVms, dryRun, hasDryRun, possibleNodes} from "./preview.js";
+import {runOperations} from "./run_operations.js";
+import {runTask} from "./run_task.js";
 
-const ROWS_MAX = 200;
+/** Lets a click that ended the editing of a field reach its button before the preview moves that button. */
+const PREVIEW_DELAY_MS = 300;
 
-/** @param {string} word is returned quoted for a shell */
-const quoted = (word) => (/^[\w.,:=/@%+-]+$/.test(word) ? word : `'${word.replace(/'/g, "'\\''")}'`);
+/**
+ * Returns the values for each run of the command. One that takes a single name runs once for each selected object.
+ * @param {Command} command
+ * @param {Values} values
+ * @returns {Values[]}
+ */
+function runsOf(command, values) {
+    const isSingle = command.fields.some((field) => field.id === "1" && !field.many);
 
-/** @param {string[]} words */
-function typed(words) {
-    const needed = words.slice(words.indexOf("--") + 1).some((word) => word.startsWith("-"));
-
-    return ["clusterctl", ...words.filter((word) => needed || word !== "--")].map(quoted).join(" ");
+    return isSingle && values[1]?.length > 1 ? values[1].map((name) => ({...values, 1: [name]})) : [values];
 }
 
 /**
- * @param {string[]} heads
- * @param {HTMLTableRowElement[]} rows
- * @param {number} [all] the total number of rows, if `rows` has only the first ones
+ * @param {Command} command
+ * @param {boolean} open
  */
-function table(heads, rows, all = rows.length) {
-    const label = {role: "group", "aria-label": "Affected VMs"};
+function help(command, open) {
+    const paragraphs = (command.details || "").split("\n\n").map((text) => element("p", {},
+        ...text.split("`").map((part, i) => (i % 2 ? element("code", {}, part) : part))));
 
-    return element("div", {class: "wide", tabindex: rows.length > 8 && 0, ...label},
-        element("table", {},
-            element("thead", {}, element("tr", {}, ...heads.map((h) => element("th", {scope: "col"}, h)))),
-            element("tbody", {}, ...rows.slice(0, ROWS_MAX))),
-        all > ROWS_MAX && element("p", {}, `and ${all - ROWS_MAX} more`));
-}
-
-/** @param {Plan["plan"][0]} move */
-function moveRow(move) {
-    return element("tr", {class: move.refused ? "refused" : null},
-        element("th", {scope: "row"}, element("bdi", {}, move.vm)),
-        element("td", {}, move.from || "-"), element("td", {}, move.to || "-"),
-        element("td", {}, move.refused ? "blocked" : move.how),
-        element("td", {}, move.why, move.hint && element("p", {class: "hint"}, "hint: ", move.hint)));
-}
-
-/** @param {Plan["plan"]} plan */
-function planned(plan) {
-    const stay = plan.filter((move) => move.refused), go = plan.filter((move) => !move.refused);
-    const count = (/** @type {number} */ n) => `${n} VM${n === 1 ? "" : "s"}`;
-
-    return element("div", {class: "plan"},
-        element("p", {}, plan.length === 0 ? "No VMs would move" : [
-            go.length > 0 && `${count(go.length)} would move`, stay.length > 0 && `${count(stay.length)} cannot move`,
-        ].filter(Boolean).join(", ")),
-        plan.length > 0 && table(["VM", "From", "To", "Method", "Reason"], [...stay, ...go].map(moveRow)));
+    return command.details && element("details", {class: "help", open}, element("summary", {}, "Help"), ...paragraphs);
 }
 
 /**
- * Lists the affected VMs, for an action that has no dry run.
- * @param {string[]} names of VMs
+ * @param {Command} command
+ * @param {Awaited<ReturnType<typeof buildForm>>} form
  */
-function concerned(names) {
-    return table(["VM", "State", "Node", "Priority"], names.slice(0, ROWS_MAX).map((name) => {
-        const vm = live.vms.get(name);
+function previewArea(command, form) {
+    const area = element("div", {class: "preview", "aria-live": "polite"});
+    /** @type {ReturnType<typeof dryRun>|null} */
+    let current = null;
+    let timer = 0;
 
-        return element("tr", {}, element("th", {scope: "row"}, element("bdi", {}, name)),
-            element("td", {}, vm && state(vm.state)), element("td", {}, vm?.node || "-"),
-            element("td", {}, vm?.priority));
-    }), names.length);
-}
-
-/**
- * @param {Field} field
- * @param {Record<string, string>} choice
- * @param {() => void} changed
- */
-function input(field, choice, changed) {
-    const choices = field.choices();
-    const set = (/** @type {string} */ value) => {
-        choice[field.key] = value;
-        changed();
-    };
-
-    choice[field.key] = choices[0].value;
-    if (!choices.some((c) => c.help)) {
-        return element("label", {class: "field"}, field.label, " ",
-            element("select", {name: field.key, onchange: (e) => set(e.target.value)},
-                ...choices.map((c) => element("option", {value: c.value}, c.label))));
+    function clear() {
+        clearTimeout(timer);
+        current?.stop();
+        current = null;
+        area.replaceChildren();
     }
-    return element("fieldset", {}, element("legend", {}, field.label), ...choices.map((c, i) =>
-        element("label", {class: "choice"},
-            element("input",
-                {type: "radio", name: field.key, value: c.value, checked: i === 0, onchange: () => set(c.value)}),
-            element("span", {}, c.label, element("small", {}, c.help)))));
-}
 
-/** @typedef {{message: string, hint?: string|null}} Trouble */
-/** @typedef {{operations: Operation[], errors: Trouble[], questions: string[], asked: string[][]}} Answer */
-
-/**
- * Runs the commands one after the other.
- * @param {string[][]} commands
- * @param {boolean} agreed the user has confirmed clusterctl's questions
- */
-async function run(commands, agreed) {
-    /** @type {Answer} */
-    const all = {operations: [], errors: [], questions: [], asked: []};
-
-    for (const words of commands) {
-        try {
-            /** @type {Begun} */
-            const begun = await call("--no-wait", ...(agreed ? ["--yes"] : []), ...words);
-
-            all.operations.push(...(begun.operations || (begun.operation ? [begun.operation] : [])));
-            all.errors.push(...(begun.errors || (begun.error ? [begun.error] : [])));
-        } catch (error) {
-            const refusal = /** @type {import("./clusterctl.js").Refusal} */ (error);
-
-            if (refusal.question && !agreed) {
-                all.questions.push(refusal.question);
-                all.asked.push(words);
-            } else {
-                all.errors.push(refusal);
-            }
-        }
-    }
-    return all;
-}
-
-/**
- * Describes a selection, such as "web1" or "3 VMs".
- * @param {string} kind
- * @param {string[]} names
- */
-export const named = (kind, names) =>
-    (names.length === 1 ? names[0] : `${names.length.toLocaleString()} ${kind === "vm" ? "VM" : kind}s`);
-
-/**
- * @param {Action} action
- * @param {string} kind
- * @param {string[]} names
- */
-export function perform(action, kind, names) {
-    /** @type {Record<string, string>} */
-    const choice = {};
-    let turn = 0, stop = () => {};
-    const title = kind === "cluster" ? action.label : `${action.label} ${named(kind, names)}`;
-    const {body, foot, close} = dialog(title, () => {
-        turn++;
-        stop();
-    });
-    const preview = element("div", {"aria-live": "polite"}), command = element("code");
-    const go = element("button",
-        {type: "button", class: action.danger ? "danger" : "primary", onclick: () => begin(false)}, action.button);
-    const cancel = element("button", {type: "button", onclick: close}, "Cancel");
-
-    async function look() {
-        const mine = ++turn, [words] = action.words(names, choice);
-
-        command.textContent = action.words(names, choice).map(typed).join("\n");
-        if (action.places && names.length === 1) {
-            call("explain", kind, "--", names[0]).then(({text}) => {
-                preview.replaceChildren(element("pre", {}, text)); // which nodes can run the VM, and why not
-            }, () => {});
-        }
-        if (!action.dry) {
+    async function show() {
+        clear();
+        if (!form.isComplete() || !hasDryRun(command, form.read())) {
             return;
         }
-        go.disabled = true;
-        preview.replaceChildren(element("p", {}, "Planning the migrations…"));
-        const seen = await call(...words.slice(0, 2), "--dry-run", ...words.slice(2)).then(
-            (/** @type {Plan} */ {plan}) => planned(plan), trouble);
+        const mine = current = dryRun(command, form.read());
 
-        if (mine === turn) {
-            preview.replaceChildren(seen);
-            go.disabled = seen.classList.contains("trouble");
+        area.replaceChildren(element("h3", {}, "Preview"), element("p", {class: "note"}, "Checking…"));
+        const result = await mine.result;
+
+        if (mine === current) {
+            area.lastChild?.replaceWith(result);
         }
     }
 
-    /** @param {boolean} agreed @param {string[][]} [commands] */
-    async function begin(agreed, commands = action.words(names, choice)) {
-        turn++;
-        foot.replaceChildren(element("p", {role: "status"}, "Sending the request…"));
-        const {operations, errors, questions, asked} = await run(commands, agreed);
+    return {
+        element: area, clear, show,
+        showSoon() {
+            clearTimeout(timer);
+            timer = window.setTimeout(show, PREVIEW_DELAY_MS);
+        },
+    };
+}
 
-        if (questions.length > 0 && operations.length === 0) {
-            ask(questions, asked);
-        } else {
-            show(operations, errors);
+/**
+ * @param {Command} command
+ * @param {Action} action
+ * @param {string[]} vms
+ */
+function context(command, action, vms) {
+    if (action.places && vms.length === 1) {
+        return possibleNodes(vms[0]);
+    }
+    return vms.length > 1 && !hasDryRun(command, {}) && affectedVms(vms);
+}
+
+/**
+ * Opens the action's dialog. A command that only shows something runs immediately.
+ * @param {Action} action
+ * @param {Subject} [subject] the objects that the user has chosen
+ */
+export async function perform(action, subject = {}) {
+    const command = /** @type {Command} */ (commands.get(action.command));
+    const box = dialog([action.title || action.label, subject.name].filter(Boolean).join(" "));
+    const fixed = {...subject.values, ...action.fixed};
+    const form = await buildForm(command, action, fixed, await action.initial?.(subject).catch(() => ({})) || {});
+    const preview = previewArea(command, form), line = element("code", {class: "line"}), errors = element("div");
+    const pane = element("div", {class: "pane"}, errors,
+        element("p", {}, action.says || `${capitalized(command.summary)}.`), form.element,
+        help(command, form.isEmpty && !hasDryRun(command, fixed)), context(command, action, namedVms(command, fixed)),
+        preview.element);
+    const submit = element("button", {form: form.element.id, class: action.danger ? "danger" : "primary"},
+        action.button || action.label);
+    const previewButton = button("Preview", async () => {
+        if (form.element.reportValidity()) {
+            const shown = preview.show();
+
+            preview.element.scrollIntoView();
+            await shown;
+            preview.element.scrollIntoView();
         }
+    });
+
+    function describe() {
+        line.textContent = runsOf(command, form.read()).map((values) => commandLine(command, values)).join("\n");
+        previewButton.hidden = !hasDryRun(command, form.read()) || (form.isEmpty && !action.slow);
     }
 
-    /**
-     * Shows clusterctl's confirmation questions, worded as on a terminal.
-     * @param {string[]} questions
-     * @param {string[][]} asked the commands that need the confirmation
-     */
-    function ask(questions, asked) {
-        const yes = element("button", {type: "button", class: "danger", onclick: () => begin(true, asked)}, "Continue");
-        const no = element("button", {type: "button", onclick: close}, "Cancel");
-
-        body.replaceChildren(...questions.map((q) => element("p", {class: "question", role: "alert"}, q)));
-        foot.replaceChildren(yes, no);
-        no.focus();
+    /** @param {Trouble[]} refusals why the last attempt failed */
+    function showForm(refusals) {
+        errors.replaceChildren(...refusals.map(trouble));
+        box.closed = preview.clear;
+        box.body.replaceChildren(pane);
+        box.foot.replaceChildren(line, submit, previewButton, button("Cancel", box.close, "link"));
+        box.body.scrollTo(0, 0);
+        describe();
     }
 
-    /** @param {Operation[]} operations @param {Trouble[]} errors */
-    function show(operations, errors) {
-        const said = element("p", {role: "status"});
-        const done = element("button", {type: "button", onclick: close}, "Close");
-        /** @param {number} failed */
-        const end = (failed) => {
-            said.textContent = failed + errors.length === 0 ? "Done." : "The action did not fully succeed.";
-        };
-
-        said.textContent = "The operation continues if you close this dialog.";
-        body.replaceChildren(...errors.map(trouble));
-        foot.replaceChildren(done, said);
-        done.focus();
-        if (operations.length === 0) {
-            end(0);
-        } else {
-            stop = follow(body, operations, end);
-        }
+    /** @param {Trouble[]} refusals */
+    function returnToForm(refusals) {
+        showForm(refusals);
+        submit.focus();
     }
 
-    if (kind === "vm" && !action.dry) {
-        body.append(concerned(names));
+    function run() {
+        const runs = runsOf(command, form.read()).map((values) => wordsOf(command, values));
+
+        preview.clear();
+        action.follows ? runOperations(box, line, runs, returnToForm) : runTask(box, line, runs[0], returnToForm);
     }
-    body.append(...action.fields.map((field) => input(field, choice, look)),
-        ...(action.says ? [element("p", {}, action.says)] : []), preview, command);
-    foot.append(go, cancel);
-    look();
+
+    form.element.oninput = describe;
+    form.element.onchange = action.slow ? preview.clear : preview.showSoon;
+    form.element.onsubmit = (event) => {
+        event.preventDefault();
+        run();
+    };
+    showForm([]);
+    if (command.level === "view") {
+        run();
+    } else if (box.body.isConnected) {
+        /** @type {HTMLElement|null} */ (form.element.querySelector(":scope > .row :is(input, select)"))?.focus();
+        action.slow || preview.show();
+    }
 }

@@ -1,7 +1,7 @@
 /* progress.js - shows started operations: their progress from the live state, then their result from clusterctl. */
 import {call} from "./clusterctl.js";
-import {trouble} from "./dialog.js";
 import {element} from "./dom.js";
+import {hint, trouble} from "./hints.js";
 import {seconds} from "./moments.js";
 import {state} from "./parts.js";
 import {live, watch} from "./state.js";
@@ -33,7 +33,7 @@ function row(op) {
 function remarks({blocked = [], remedies = []}) {
     return [
         ...blocked.map((b) => element("p", {}, `VM '${b.vm}' was not moved: ${b.why}`)),
-        ...remedies.map((r) => element("p", {class: "hint"}, `hint: ${r.vm}: ${r.hint}`)),
+        ...remedies.map((r) => hint(`VM '${r.vm}': ${r.hint}`)),
     ];
 }
 

@@ -34,7 +34,7 @@ let untold = null;
 /** @returns {Change} */
 function nothing() {
     return {
-        error: false, cluster: false, problems: false,
+        error: false, cluster: false, problems: false, command: false,
         nodes: new Set(), vms: new Set(), volumes: new Set(), operations: new Set(),
     };
 }
@@ -45,7 +45,7 @@ function nothing() {
  */
 export function everything() {
     return {
-        error: true, cluster: true, problems: true,
+        error: true, cluster: true, problems: true, command: false,
         nodes: new Set(live.nodes.keys()), vms: new Set(live.vms.keys()),
         volumes: new Set(live.volumes.keys()), operations: new Set(live.operations.keys()),
     };
@@ -75,6 +75,11 @@ function changed() {
 export function watch(each) {
     watchers.add(each);
     return () => watchers.delete(each);
+}
+
+/** Makes the views reload what a command of the user may have changed. */
+export function announceCommandEnded() {
+    changed().command = true;
 }
 
 /** @param {any} a @param {any} b */

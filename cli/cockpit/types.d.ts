@@ -10,11 +10,16 @@ interface Process {
     done(then: (printed: string) => void): Process;
     fail(then: (exception: Exception, printed?: string) => void): Process;
     stream(each: (text: string) => void): Process;
+    input(text: string, more: boolean): void;
     close(problem?: string): void;
 }
 
 declare const cockpit: {
-    spawn(command: string[], options: {superuser?: "try" | "require"; err?: "message" | "out"}): Process;
+    spawn(command: string[], options: {superuser?: "try" | "require"; err?: "message"; pty?: boolean}): Process;
+    channel(options: Record<string, string | boolean>): {
+        addEventListener(event: "message" | "close", then: (event: Event, text: string) => void): void;
+    };
+    info: {version?: string};
     permission(options: {admin: boolean}): EventTarget & {allowed: boolean | null};
     location: {
         path: string[];
@@ -24,7 +29,7 @@ declare const cockpit: {
     addEventListener(event: "locationchanged" | "visibilitychange", then: () => void): void;
     jump(path: string): void;
     hidden: boolean;
-    transport: {host: string};
+    transport: {host: string; wait(then: () => void): void};
 };
 
 interface Cluster {
@@ -63,6 +68,8 @@ interface Load {
 interface Problem {
     /** The kind of problem, such as "no-fence-device". An older clusterd omits it. */
     code?: string;
+    /** An older clusterd omits it. */
+    severity?: "down" | "risk" | "info";
     about: string;
     text: string;
     hint: string | null;
@@ -102,12 +109,76 @@ interface Vm {
     check?: { probe: string; state: string | null; answer: string | null };
     /** The VM was paused by an operator. */
     suspended: boolean;
+    template?: boolean;
+    /** The changes that wait for the next cold start. */
+    next?: string | null;
+    /** The last stop that the cluster did not order. */
+    ended?: {time: string; node: string; text: string} | null;
+}
+
+/** The output of `vm show`. Only administrators get the domain XML. */
+interface VmDetails extends Vm {
+    uuid: string;
+    disks: string[];
+    networks: string[];
+    settings: Record<string, string | null>;
+    xml?: string;
+    next_xml?: string | null;
+    replica: Replica | null;
+    backup?: {
+        last: string | null; next: string | null; node: string | null; overdue: boolean; error: string | null;
+        request?: {folder: string | null; error: string | null};
+    };
+}
+
+interface Rule {
+    id: string;
+    kind: string;
+    vms: string[];
+    possible?: string[];
+    preferred?: string[];
+    heartbeat_ms?: number;
+}
+
+interface Alert {
+    name: string;
+    mail: string | null;
+    program: string | null;
+    kinds: string[];
+    state: string;
+    error: string | null;
+}
+
+interface Site {
+    name: string;
+    addresses: string | null;
+    volume: string | null;
+    paired: boolean;
+}
+
+interface Replica {
+    vm: string;
+    site: string;
+    state: string;
+    text: string | null;
+    every_ms: number;
+    proven: string | null;
+    figures?: {point_ms: number; pending_bytes: number} | null;
+}
+
+interface ReceivedReplica {
+    vm: string;
+    site: string;
+    state: string;
+    points: {time_ms: number}[];
+    proof?: {proven_ms?: number; error?: string; waits?: string};
 }
 
 interface Volume {
     name: string;
     type: string;
     path: string;
+    source: string;
     state: string;
     owner: string | null;
     size_bytes: number;
@@ -133,7 +204,12 @@ interface Operation {
     /** For a rolling update: its current step, and what that step waits for. */
     activity?: string;
     waits?: string | null;
-    update?: {paused: boolean};
+    update?: {
+        paused: boolean; hosts: string[]; updated: string[]; rebooted: string[]; migrations: number;
+        longest_downtime_ms: number; longest_downtime_vm: string | null;
+    };
+    /** For a failed rolling update: how to continue. */
+    remedy?: string;
     /** The ID of the parent operation, such as a drain. */
     parent: string | null;
     node: string | null;
@@ -181,6 +257,8 @@ interface Change {
     error: boolean;
     cluster: boolean;
     problems: boolean;
+    /** A command that the user ran from this page has ended. */
+    command: boolean;
     nodes: Set<string>;
     vms: Set<string>;
     volumes: Set<string>;
@@ -200,6 +278,8 @@ interface View {
     title: string;
     /** Whether the view has a tab in the navigation. Other views are reached through links. */
     listed?: boolean;
+    /** For a view without a tab: the path of the tab that it belongs to. */
+    parent?: string;
     show(root: HTMLElement, rest: string[]): Shown;
 }
 
@@ -297,29 +377,134 @@ interface Plan {
     }[];
 }
 
-/** An input in an action's dialog, such as the target node. Choices with `help` are shown as radio buttons. */
-interface Field {
-    key: string;
-    label: string;
-    choices(): {value: string; label: string; help?: string}[];
+type Level = "view" | "operate" | "admin";
+
+/** An argument in the output of `clusterctl --json commands`. */
+interface Argument {
+    /** A positional argument's name in the usage line. */
+    word: string | null;
+    option: string | null;
+    /** The placeholder for an option's value. */
+    value: string | null;
+    key: string | null;
+    type: string;
+    choices: string[] | null;
+    default: string | null;
+    help: string | null;
+    many: boolean;
+    required: boolean;
+    level: Level;
+    /** The VM settings or cluster options that a KEY=VALUE argument accepts. */
+    keys?: {key: string; type: string; choices: string[] | null; default: string | null; help: string}[];
 }
 
-/** An action on a kind of object, such as starting a VM. */
-interface Action {
-    key: string;
+/** An input of a form. Its ID is "1" for the first positional argument, "--node" for an option, or "memory=". */
+interface Field extends Argument {
+    id: string;
     label: string;
-    /** The label of the dialog's submit button. */
-    button: string;
+}
+
+interface Command {
+    name: string;
+    summary: string;
+    details: string | null;
+    level: Level;
+    fields: Field[];
+}
+
+/** The arguments of a command, by field ID. A flag that is set has one empty value. */
+type Values = Record<string, string[]>;
+
+interface Choice {
+    value: string;
+    label?: string;
+    note?: string;
+}
+
+/** The objects that an action is applied to: their description, and the arguments that name them. */
+interface Subject {
+    name?: string;
+    values?: Values;
+}
+
+/** A command as the page offers it. The lists contain field IDs. */
+interface Action {
+    command: string;
+    label: string;
+    /** The dialog's title before the subject's name, and its submit button. Both default to the label. */
+    title?: string;
+    button?: string;
+    /** Replaces the command's summary. */
+    says?: string;
+    primary?: boolean;
     danger?: boolean;
-    /** The command supports --dry-run. */
-    dry?: boolean;
+    /** Whether the action applies to the object in its current state. */
+    can?(object: any): boolean;
+    /** Fields that are shown before "More options", that the user must fill in, and that are left out. */
+    common?: string[];
+    needs?: string[];
+    omit?: string[];
+    labels?: Record<string, string>;
+    fixed?: Values;
+    initial?(subject: Subject): Promise<Record<string, string>>;
+    /** The command only begins operations, so it runs with --no-wait and the page follows them. */
+    follows?: boolean;
+    /** The dry run takes long, so it runs only on request. */
+    slow?: boolean;
     /** The action places a VM but has no dry run, so the dialog shows the possible nodes from `explain`. */
     places?: boolean;
-    /** Whether the action applies to the object in its current state. */
-    can(thing: any): boolean;
-    /** A description of the action, based on clusterctl's help. */
-    says?: string;
-    fields: Field[];
-    /** Returns the commands to run, each as clusterctl's arguments, with the names after "--". */
-    words(names: string[], choice: Record<string, string>): string[][];
+}
+
+interface Dialog {
+    title: string;
+    body: HTMLElement;
+    foot: HTMLElement;
+    open(): void;
+    close(): void;
+    /** Called after the dialog has closed. Each stage of an action sets its own function. */
+    closed: () => void;
+}
+
+interface Trouble {
+    message: string;
+    hint?: string | null;
+}
+
+/** What a command printed on a terminal, and its exit status. */
+interface Transcript {
+    lines: string[];
+    errors: Trouble[];
+    status: number;
+}
+
+/** A part of a view. */
+interface Part {
+    element: HTMLElement;
+    update(change: Change): void;
+    close?(): void;
+}
+
+type Cell = Node | string | number | null | undefined | false;
+
+/** Describes a card with a table. */
+interface Listing<T> {
+    title: string;
+    /** Select the buttons beside the title from the table of actions. */
+    place?: string;
+    subject?: Subject;
+    intro?: HTMLElement;
+    /** Shown instead of an empty table. */
+    empty: string;
+    /** The number of rows shown at first. */
+    rows?: number;
+    load(): Promise<T[]>;
+    /** Whether to load again. The default is after any change of the cluster. */
+    isAffected?(change: Change): boolean;
+    /** The shortest time between two loads. */
+    refreshMs?: number;
+    /** The data also changes while the cluster's state does not. */
+    polls?: boolean;
+    key(item: T): string;
+    columns: Record<string, (item: T) => Cell | Cell[]>;
+    buttons?(item: T): Cell;
 }

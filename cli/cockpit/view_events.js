@@ -1,7 +1,7 @@
 /* view_events.js - #/events: the live, searchable audit trail, newest first. #/events/vm/NAME shows one VM's events. */
 import {Refusal, follow} from "./clusterctl.js";
-import {trouble} from "./dialog.js";
 import {element} from "./dom.js";
+import {trouble} from "./hints.js";
 import {when} from "./moments.js";
 import {link} from "./parts.js";
 import {live} from "./state.js";
@@ -174,7 +174,7 @@ export const events = {
         search.oninput = typing;
         vm.onchange = since.onchange = node.onchange = begin;
         root.append(
-            element("h2", {}, "Events"),
+            element("h2", {class: "aloud"}, "Events"),
             element("form", {class: "filter", role: "search", onsubmit: (e) => e.preventDefault()},
                 field("Search", search), field("Period", since), field("Node", node), field("VM", vm),
                 element("datalist", {id: "vm-names"},

@@ -1,6 +1,7 @@
 /* view_overview.js - #/: the cluster at a glance, problems first. */
-import {actions} from "./actions.js";
+import {actions, offer, toolbar} from "./actions.js";
 import {children, element} from "./dom.js";
+import {hint} from "./hints.js";
 import {link, place, size, state} from "./parts.js";
 import {picture} from "./picture.js";
 import {problems} from "./problems.js";
@@ -16,7 +17,7 @@ function votes() {
     const c = /** @type {Cluster} */ (live.cluster);
 
     return [
-        c.quorate ? element("strong", {}, "quorate") : element("strong", {class: "bad"}, "NO QUORUM"),
+        c.quorate ? element("strong", {}, "Quorate") : element("strong", {class: "bad"}, "NO QUORUM"),
         `: ${c.votes} of ${c.expected_votes} votes present, ${c.quorum} needed`,
         c.outlook && `; ${c.outlook}`,
     ];
@@ -32,39 +33,36 @@ function counts() {
         element("a", {href: `${place("vms")}?state=${word}`}, state(word), ` ${n.toLocaleString()}`));
 }
 
-/** @param {string} title @param {string} text @param {string[]} commands */
-const step = (title, text, ...commands) => element("li", {}, element("strong", {}, title), " ", text,
-    element("pre", {}, commands.join("\n")));
+/** @param {string} title @param {string} text @param {string} place in the table of actions */
+const step = (title, text, place) =>
+    element("li", {}, element("p", {}, element("strong", {}, title), " ", text), offer(place));
 
 /** @param {Problem} p an older clusterd sends no code, so its hint identifies the problem */
 const isUnfenced = (p) => (p.code ? p.code === "no-fence-device" : p.hint?.startsWith("clusterctl fence add"));
 
 /** Returns the next steps that `clusterctl cluster setup` prints, as long as the cluster has no VMs. */
 function next() {
-    return live.vms.size ? [] : [element("h2", {}, "Next steps"), element("p", {}, "Run these commands on any node:"),
+    return live.vms.size ? [] : [element("h2", {}, "Next steps"),
         element("ol", {},
             live.problems.some(isUnfenced) &&
                 step("Add a fence device for each node.",
-                    "Without one, the VMs of a lost node cannot restart automatically on another node.",
-                    "clusterctl fence add ipmi-node1 --agent fence_ipmilan --nodes node1 " +
-                        "ip=ADDRESS username=USER --from-file password=-"),
+                    "Without one, the VMs of a lost node cannot restart automatically on another node.", "fences"),
             !live.volumes.size && step("Add a volume for VM disks.",
-                "Use a directory that all nodes mount at the same path, such as an NFS share.",
-                "clusterctl volume add vol1 --source /mnt/vol1"),
-            step("Add the first VM.", "Import a libvirt VM from a node, or create one from a disk image.",
-                "clusterctl vm add NAME --from NODE", "clusterctl vm create NAME --image FILE --start"))];
+                "Use a directory that all nodes mount at the same path, such as an NFS share.", "volumes"),
+            step("Add the first VM.", "Create one from a disk image, or import one from another hypervisor.", "vms"))];
 }
 
-function operation() {
+/** @param {Operation} _ @param {string} id */
+function operation(_, id) {
     const note = (/** @type {Operation} */ op) => op.error ||
         (op.scheduled && op.state === "queued" && `scheduled for ${new Date(op.scheduled).toLocaleString()}`) ||
         (op.state === "running" ? [op.activity, op.waits].filter(Boolean).join(": ") : op.state);
     const text = element("span", {class: "text"});
     const bar = element("div", {class: "bar", role: "progressbar", "aria-label": "Progress"});
-    const amount = element("span", {class: "amount"}), tools = element("span", {class: "tools"});
+    const amount = element("span", {class: "amount"}), tools = toolbar(() => actions("operation", id));
 
     return {
-        element: element("li", {}, text, bar, amount, tools),
+        element: element("li", {}, text, bar, amount, tools.element),
         /** @param {Operation} op */
         set(op) {
             const of = op.vm ? link("vm", op.vm) : op.node ? link("node", op.node) : op.volume || op.fence || "";
@@ -75,9 +73,7 @@ function operation() {
             bar.style.setProperty("--used", `${100 * (op.progress || 0)}%`);
             bar.setAttribute("aria-valuenow", String(Math.round(100 * (op.progress || 0))));
             amount.textContent = op.progress === null ? "" : `${Math.round(op.progress * 100)} %`;
-            if (!tools.hasChildNodes()) {
-                tools.append(actions("operation", op.id) || "");
-            }
+            tools.update();
         },
     };
 }
@@ -106,19 +102,19 @@ export const overview = {
     show(root) {
         const wrong = problems(), nodes = picture();
         const calm = element("p", {class: "calm"}), quorum = element("p", {class: "votes"});
-        const room = element("p", {class: "note"}), advice = element("p");
+        const room = element("p"), advice = element("div");
         const summary = element("p", {class: "counts"}), todo = element("section", {class: "next"});
         const operations = element("ul", {class: "operations"}), volumes = element("ul", {class: "volumes"});
         const rest = element("p", {class: "note"});
         const under_way = element("section", {}, element("h2", {}, "Operations in progress"), operations, rest);
         const storage = element("section", {}, element("h2", {}, "Volumes"), volumes);
         const drawOperations = children(operations, operation), drawVolumes = children(volumes, volume);
+        let advised = "";
 
-        root.append(wrong.element, element("section", {class: "summary"}, calm, quorum, advice), todo,
+        root.append(wrong.element, element("section", {class: "summary"}, calm, quorum, room, advice), todo,
             element("section", {class: "picture"}, element("h2", {}, "Nodes"), summary, nodes.element,
                 element("p", {class: "legend"}, ...LEGEND.map(([kind, text]) => element("span", {class: kind}, text))),
-                element("p", {class: "note"}, "The bars show the memory and CPUs allocated to VMs, not the load."),
-                room),
+                element("p", {class: "note"}, "The bars show the memory and CPUs allocated to VMs, not the load.")),
             element("div", {class: "columns"}, under_way, storage));
 
         /** @param {Change} change */
@@ -128,13 +124,16 @@ export const overview = {
             if (change.cluster || change.problems) {
                 calm.textContent = live.problems.length ? "" : "No problems found.";
                 quorum.replaceChildren(...votes().map((part) => part || ""));
-                room.textContent = live.cluster?.room ? `Failover capacity: ${live.cluster.room}.` : "";
+                room.hidden = !live.cluster?.room;
+                room.replaceChildren(element("strong", {}, "Failover capacity"), `: ${live.cluster?.room}`);
                 advice.hidden = !live.cluster?.advice;
-                advice.replaceChildren(element("strong", {}, "Load: "), `${live.cluster?.advice || ""}. `,
-                    element("span", {class: "note"}, live.cluster?.advice_hint));
+                if (advised !== (advised = `${live.cluster?.advice} ${live.cluster?.advice_hint}`)) {
+                    advice.replaceChildren(element("strong", {}, "Load: "), `${live.cluster?.advice || ""}.`,
+                        hint(live.cluster?.advice_hint));
+                }
             }
             if (change.vms.size) {
-                summary.replaceChildren("VMs:", ...counts());
+                summary.replaceChildren(...live.vms.size ? ["VMs:", ...counts()] : []);
             }
             if (change.vms.size || change.problems || change.volumes.size) {
                 todo.replaceChildren(...next());

@@ -1,7 +1,7 @@
 /* view_recoveries.js - #/recoveries: the recovery from each node loss, newest first, updated while in progress. */
 import {call} from "./clusterctl.js";
-import {trouble} from "./dialog.js";
 import {element} from "./dom.js";
+import {trouble} from "./hints.js";
 import {gently, seconds, when} from "./moments.js";
 import {link, state} from "./parts.js";
 import {partLabel, timeline} from "./timeline.js";
@@ -143,7 +143,7 @@ export const recoveries = {
             }
         });
 
-        root.append(element("h2", {}, "Recoveries"), element("section", {}, list));
+        root.append(element("section", {}, element("h2", {}, "Recoveries"), list));
         ask();
         return {
             update: (change) => {

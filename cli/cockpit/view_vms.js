@@ -1,4 +1,6 @@
 /* view_vms.js - #/vms lists all VMs, and #/vms?state=STATE only the VMs in that state. */
+import {offer} from "./actions.js";
+import {element} from "./dom.js";
 import {everything} from "./state.js";
 import {unfiltered, vmTable} from "./vm_table.js";
 
@@ -18,6 +20,8 @@ export const vms = {
         }
         const table = vmTable(root, asked);
 
+        root.firstElementChild?.prepend(
+            element("div", {class: "title"}, element("h2", {}, "Virtual machines"), offer("vms")));
         table.update(everything());
         return table;
     },

@@ -44,6 +44,27 @@ class Page:
     def click(self, words, css="body"):
         self.button(words, css).click()
 
+    def click_submit(self):
+        self.until("the form", lambda: self.all("dialog button[form]"))[0].click()
+
+    def card(self, title):
+        """A selector for the card with this title."""
+        script = """const title = [...document.querySelectorAll("h3")].find((h) => h.textContent === arguments[0]);
+                    return title && (title.closest("section").dataset.card = arguments[0]);"""
+        self.until(f"card '{title}'", lambda: self.driver.execute_script(script, title))
+        return f"[data-card='{title}']"
+
+    def field(self, name):
+        """The form's control for a field ID, such as "1", "--node" or "memory="."""
+        return self.until(f"field {name}", lambda: self.all(f"dialog[open] [name='{name}']"))[0]
+
+    def fill(self, name, text):
+        self.field(name).send_keys(Keys.CONTROL, "a", Keys.NULL, text or Keys.DELETE)
+
+    def choose(self, name, value):
+        self.field(name)
+        self.all(f"dialog [name='{name}'][value='{value}'], dialog [name='{name}'] [value='{value}']")[0].click()
+
     def key(self, *keys):
         self.driver.switch_to.active_element.send_keys(*(getattr(Keys, k, k) for k in keys))
 

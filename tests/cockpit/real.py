@@ -1,6 +1,7 @@
 """Cockpit itself, without a login, on a host of the lab; and Chromium as if it ran there."""
 import contextlib
 import ctypes
+import os
 import pathlib
 import subprocess
 import time
@@ -10,6 +11,7 @@ from page import Page
 
 LAB = pathlib.Path(__file__).resolve().parents[1] / "lab/lab"
 WS = LAB.parents[2] / "build/tools/cockpit-ws"  # tests/prepare puts it there
+ROOT = os.environ.get("COCKPIT_ROOT")  # another Cockpit's unpacked packages, in a directory that the hosts see
 CLONE_NEWNET = 0x40000000
 
 
@@ -38,11 +40,18 @@ def wait_for_port(host, port):
     raise TimeoutError("cockpit-ws does not listen")
 
 
+def web_server():
+    if not ROOT:
+        return [WS, "--local-session=cockpit-bridge"]
+    return [f"XDG_DATA_DIRS={ROOT}/usr/share:/usr/share", f"PYTHONPATH={ROOT}/usr/lib/python3/dist-packages",
+            f"{ROOT}/usr/lib/cockpit/cockpit-ws", f"--local-session={ROOT}/usr/bin/cockpit-bridge"]
+
+
 @contextlib.contextmanager
 def cockpit(host, port=9090, user=()):
     """The page as that host's Cockpit serves it; user: a command that runs the rest as another one."""
-    words = [LAB, "exec", host.name, *user, "env", "LC_ALL=C.UTF-8", WS, "--no-tls", "--address", "127.0.0.1",
-             "--port", port, "--local-session=cockpit-bridge"]
+    words = [LAB, "exec", host.name, *user, "env", "LC_ALL=C.UTF-8", *web_server(), "--no-tls",
+             "--address", "127.0.0.1", "--port", port]
     with subprocess.Popen([str(word) for word in words], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
                           stderr=subprocess.DEVNULL) as process:
         try:

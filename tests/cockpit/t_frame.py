@@ -1,4 +1,5 @@
 """The page's frame, its live picture, and the table of VMs, against the stand-in."""
+import itertools
 import time
 
 import browser
@@ -44,8 +45,8 @@ def test_a_change_touches_what_it_is_about(page):
     run(page, "stand.change({nodes: {set: [{...stand.status.nodes[1], state: 'unclean'}], gone: []},"
               " problems: [{about: 'node2', text: \"node 'node2' is lost\", hint: 'look at it'}]})")
     page.see("node2\nunclean", ".nodes")
-    page.see("1 problem")
-    page.see("hint: look at it")
+    page.see("At risk")  # an older clusterd sends no severity
+    page.see("Look at it")
     assert run(page, "return kept.every((li) => li.isConnected) && document.activeElement.localName === 'summary'")
     run(page, "stand.change({nodes: {set: [], gone: ['node2']}, problems: []})")
     page.see("No problems found.")
@@ -136,13 +137,15 @@ def test_a_filter_hides_no_vms_of_a_node(page):
     page.go("/node/node2")
     page.see("Node node2")
     assert page.text(".count") == unfiltered
-    assert page.all("[type=search]")[0].get_attribute("value") == ""
+    assert page.all(".table [type=search]")[0].get_attribute("value") == ""
 
 
 def test_selecting_moves_no_row(page):
-    top = "return document.querySelector('tbody tr:not(.gap)').getBoundingClientRect().top"
+    top = "return document.querySelector('.vms tbody tr:not(.gap)').getBoundingClientRect().top"
     for scene, place in (("three", "/vms"), ("big", "/vms"), ("three", "/node/node2")):
         show(page, scene, place)
+        page.until("all cards", lambda: "Loading" not in page.text("main"))
+        run(page, "document.querySelector('tbody [type=checkbox]').scrollIntoView({block: 'center'})")
         before = run(page, top)
         page.all("tbody [type=checkbox]")[0].click()
         page.see("1 selected")
@@ -170,22 +173,24 @@ def test_closing_a_dialog_does_not_scroll(page):
 
 
 def test_light_and_dark_as_cockpit(page):
-    for style in "dark", "light":
+    for style, version in itertools.product(("dark", "light"), (287, 337)):
         run(page, "localStorage.setItem('shell:style', arguments[0])", style)
         for scene, place in (("broken", "/"), ("empty", "/"), ("three", "/vms"), ("three", "/events"),
                              ("three", "/vm/db1")):
-            show(page, scene, place)
+            show(page, f"{scene}&cockpit={version}", place)
             time.sleep(0.2)
             faint = run(page, CONTRASTS)
             assert bool(page.all("html.dark")) == (style == "dark")
-            assert not faint, f"{style} {scene}{place}: {faint}"
+            assert bool(page.all("html.patternfly6")) == (version == 337)
+            assert not faint, f"{style} {version} {scene}{place}: {faint}"
     run(page, "dispatchEvent(new CustomEvent('cockpit-style', {detail: {style: 'dark'}}))")
     assert page.all("html.dark"), "at once when the user chooses"
 
 
 def test_a_phone_needs_no_scrolling_to_the_side(page):
     browser.resize(page.driver, 320, 600)  # as 1280 points at 400 %
-    for scene, place in (("broken", "/"), ("odd", "/"), ("odd", "/vms"), ("big", "/"), ("three", "/node/node1")):
+    for scene, place in (("broken", "/"), ("odd", "/"), ("odd", "/vms"), ("big", "/"), ("three", "/node/node1"),
+                         ("three", "/vm/db1"), ("three", "/replicas"), ("three", "/volumes")):
         show(page, scene, place)
         wide = run(page, "return document.documentElement.scrollWidth")
         assert wide <= 320, f"{scene}{place} is {wide} wide"

@@ -65,7 +65,7 @@ def test_drain_and_back(page):
     page.click("Close", "dialog")
     assert page.lab.node(node)["mode"] == "drained"
     assert not [vm["name"] for vm in page.lab.status()["vms"] if vm["node"] == node]
-    page.click("Resume…", "main")
+    page.click("Resume", "main")
     page.click("Resume", "dialog")
     page.see("Done.", "dialog")
     page.click("Close", "dialog")

@@ -5,6 +5,7 @@ import browser
 from page import Page
 
 SCENES = ("empty", "three", "big", "broken", "noquorum", "odd")
+MARKUP = "main :is(img, script, iframe, marquee, b)"
 
 
 @contextlib.contextmanager
@@ -36,18 +37,62 @@ def test_each_view_of_each_cluster(page):
                 page.driver.execute_script("cockpit.location.go([arguments[0], arguments[1]])", place, name)
                 page.until(f"{place} {name}", lambda name=name: name.strip()[:20] in page.text("main h2"))
                 page.see("is explained here")
-        for view in ("vms", "recoveries", "events"):
+                page.until("all cards", lambda: "Loading" not in page.text("main"))
+                assert not page.all(MARKUP), f"{scene}/{place}: a text is an element"
+        for view in ("vms", "volumes", "rules", "replicas", "alerts", "updates", "recoveries", "events"):
             page.go(f"/{view}")
-            page.until(view, lambda: page.all("main *"))
+            page.until(view, lambda: page.text("[aria-current=page]").lower() == view and
+                       "Loading" not in page.text("main"))
+            assert not page.all(MARKUP), f"{scene}/{view}: a text is an element"
         page.see("event")
-        assert not page.all("main img, main script, main iframe, main marquee"), f"{scene}: a name is an element"
-        assert not page.complaints(), f"{scene}: {page.complaints()}"
+        complaints = [text for text in page.complaints() if "novnc/core/rfb.js" not in text]  # the stand-in lacks it
+        assert not complaints, f"{scene}: {complaints}"
 
 
 def test_overview_says_what_may_be_lost(page):
     show(page, "three")
     page.see("the cluster can lose one more vote")
     page.see("Failover capacity: the VMs of any 2 nodes fit on the other nodes")
+
+
+def test_a_node_shows_where_its_vms_would_restart(page):
+    show(page, "three", "/node/node2")
+    card = page.card("If this node fails")
+    page.see("db2 node1 3.9 s", card)
+    assert page.text(f"{card} tbody tr").startswith("windows-2022 no node"), "VMs that stay down come first"
+
+
+def test_a_console_is_open_only_while_it_is_shown(page):
+    for scene, name, consoles in (("three", "db2", 1), ("three", "old-wiki", 0), ("operator", "web1", 1),
+                                  ("operator", "db2", 0)):
+        show(page, scene, f"/vm/{name}")
+        page.see("is explained here")
+        assert len(page.all(".console")) == consoles, f"{scene} {name}"
+        if consoles:
+            page.click("Serial", ".console")
+        page.until("the connection", lambda n=consoles: page.driver.execute_script("return stand.consoles") == n)
+        page.go("/")
+        page.until("no connection", lambda: page.driver.execute_script("return stand.consoles") == 0)
+
+
+def test_problems_are_ranked(page):
+    show(page, "broken")
+    assert [title.split("\n")[0] for title in (e.text for e in page.all(".problems h2"))] == [
+        "Down now", "At risk", "For information"]
+    assert "node2 is lost" in page.text(".problems.down") and "nearly full" in page.text(".problems.risk")
+    assert page.all("nav .wrong.down")
+
+
+def test_markup_stays_text(page):
+    show(page, "odd", "/vms")
+    page.all("tbody a[title^='<img']")[0].click()
+    page.see("<marquee>503</marquee>")
+    page.see("<img src=x onerror=alert(3)>", page.card("Snapshots"))
+    page.driver.execute_script("stand.answers['vm snapshot'] = '<b>from the guest</b>'")
+    page.click("Take snapshot")
+    page.see("<b>from the guest</b>", "dialog .output")
+    page.see("snapshot add '<img src=x onerror=alert(1)>'", "dialog .line")
+    assert not page.all(f"{MARKUP}, dialog :is(img, b)")
 
 
 def test_load_is_sorted_and_charted(page):
@@ -65,7 +110,7 @@ def test_drain_shows_what_would_happen(page):
     show(page, "three", "/node/node2")
     page.click("Drain")
     page.see("2 VMs would move, 1 VM cannot move", "dialog")
-    page.see("hint: clusterctl vm set", "dialog")
+    page.button("clusterctl vm set", "dialog")
     assert not asked(page, "node", "drain", "--no-wait"), "nothing was begun before it was confirmed"
     page.click("Drain", "dialog")
     page.see("Done.", "dialog")
@@ -77,7 +122,7 @@ def test_drain_shows_what_would_happen(page):
 def test_what_loses_something_asks_in_the_same_words(page):
     show(page, "three", "/vm/db2")
     page.click("Stop")
-    page.all("dialog [value='--force']")[0].click()
+    page.field("--force").click()
     page.click("Stop", "dialog")
     page.see("VM 'db2' will be powered off immediately", "dialog")
     assert page.focused() == "Cancel"

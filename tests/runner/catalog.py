@@ -71,7 +71,8 @@ def _lab_test(path):
         return re.findall(f"^# {pattern}$", path.read_text(encoding="utf-8"), re.MULTILINE)
 
     script = f"tests/lab/t/{path.name}"
-    inputs = [*LAB, "!cli/cockpit/*", *with_imports(script, ["tests/lab/t", "tests/cockpit"])]
+    without_page = [] if path.name.startswith("cockpit-") else ["!cli/cockpit/*"]
+    inputs = [*LAB, *without_page, *with_imports(script, ["tests/lab/t", "tests/cockpit"])]
     deadline_s = int((marks(r"deadline: (\d+)") or [300])[0])
     return Test(f"lab/{path.name}", script, inputs, deadline_s, deadline_s / 4, alone=bool(marks("alone")),
                 long=bool(marks("long")), preparations=(KERNEL, *marks("prepare: (.+)")))

@@ -53,8 +53,15 @@ function trail(words, {nodes, vms, cluster}) {
         JSON.stringify(e).toLowerCase().includes(search));
 }
 
+/** The page puts the names after the command's two words, or after "--". */
+function namesIn(words) {
+    const rest = words.slice(words.includes("--") ? words.indexOf("--") + 1 : 2);
+
+    return words.includes("--") ? rest : rest.slice(0, [...rest, "-"].findIndex((word) => word.startsWith("-")));
+}
+
 function plan(words, {nodes, vms}) {
-    const names = words.slice(words.indexOf("--") + 1), drain = words[0] === "node";
+    const names = namesIn(words), drain = words[0] === "node";
     const to = (nodes.find((n) => n.mode === "active" && !names.includes(n.name)) || {name: null}).name;
 
     return {plan: vms.filter((vm) => names.includes(drain ? vm.node : vm.name)).map((vm, i) => ({
@@ -77,7 +84,7 @@ const ended = {}; // operations, by id
 
 /** Begins an operation that is done after a while. */
 function begin(words, status) {
-    const [kind, verb] = words, names = words.slice(words.indexOf("--") + 1);
+    const [kind, verb] = words, names = namesIn(words);
     const operations = names.map((name) => anOperation(++status.cluster.index, verb,
         {[kind]: name, started: at(0), parent: null}));
 
@@ -93,9 +100,9 @@ function begin(words, status) {
 
 /** What would lose something, as clusterctl asks it. */
 function question(words) {
-    const name = words[words.length - 1];
+    const [name] = namesIn(words);
 
-    return words[1] === "reset" ? `VM '${name}' will be reset without a guest shutdown.`
+    return words.includes("revert") ? "This reverts the VM. All data written since then is lost." : words[1] === "reset" ? `VM '${name}' will be reset without a guest shutdown.`
         : words.includes("--force") ? `VM '${name}' will be powered off immediately, and any saved state will be discarded.`
             : words[1] === "fence" ? `Node '${name}' will be powered off immediately; its VMs will restart on other nodes.` : null;
 }
@@ -104,6 +111,9 @@ function question(words) {
 function usual(all, status) {
     const words = all.filter((word) => word !== "--no-wait" && word !== "--yes"), [first, second] = words, name = words[words.length - 1];
 
+    if (listed(words, status)) {
+        return listed(words, status);
+    }
     if (first === "status") {
         return status;
     }
@@ -115,10 +125,6 @@ function usual(all, status) {
     }
     if (first === "explain") {
         return {[second]: name, text: `${second === "vm" ? "VM" : "node"} '${name}' is explained here\nnodes:\n  node1: eligible: 20.6 GiB of 20.6 GiB free\n`};
-    }
-    if (second === "show") {
-        return {...(status[`${first}s`].find((e) => e.name === name) || {}), disks: [`/var/lib/clusterd/volumes/vol1/${name}.qcow2`],
-            networks: ["network:default"]};
     }
     if (words.includes("--dry-run")) {
         return plan(words, status);

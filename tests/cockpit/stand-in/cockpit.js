@@ -5,7 +5,9 @@
        stand.line({error: {...}}), stand.end()         ... or anything else, or ends
        stand.answers["vm stop web1"] = {operation: {}} what a command answers: a value, a function of the words, a list
                                                        of lines, or {error: {...}}
-       stand.asked                                     the commands that the page has run */
+       stand.asked                                     the commands that the page has run
+       stand.terminal                                  the last process on a terminal, with the text `typed` into it
+       stand.hold = true                               such a process runs until stand.terminal.finish() or Ctrl+C */
 "use strict";
 
 const stand = {
@@ -18,6 +20,8 @@ const stand = {
     status: null,
     /** @type {Set<any>} processes that go on */
     streams: new Set(),
+    /** the number of open consoles */
+    consoles: 0,
     line(value) {
         this.streams.forEach((p) => p.say(value));
     },
@@ -55,8 +59,15 @@ class Process {
     }
 
     say(value, indent = 0) { // clusterctl prints an error that ends it over several lines
-        const text = JSON.stringify(value, null, indent) + "\n";
+        this.print(JSON.stringify(value, null, indent) + "\n");
+    }
 
+    input(text) {
+        this.typed = (this.typed || "") + text;
+        this.reads?.(text);
+    }
+
+    print(text) {
         if (this.then.stream.length) {
             this.then.stream.forEach((each) => each(text));
         } else {
@@ -78,11 +89,34 @@ class Process {
     }
 }
 
+/** A command that runs without --json, on a terminal. Its answer in stand.answers is an error or a text. */
+function playOnTerminal(process, words) {
+    const answer = stand.answers[words.slice(0, 2).join(" ")], asks = !words.includes("--dry-run") && question(words);
+    const fail = ({message, hint}) => {
+        process.print(`clusterctl: ${message}\r\n${hint ? `hint: ${hint}\r\n` : ""}`);
+        process.finish({message: "clusterctl exited with code 4", exit_status: 4});
+    };
+    const work = () => {
+        process.print(`\rcopying: 10 %\x1b[K\rcopying: 42 %\x1b[K`);
+        if (!stand.hold || words.includes("--dry-run")) {
+            process.print(`\r\x1b[K${answer || `${words.includes("--dry-run") ? "would run" : "ran"} ${words[0]}`}\r\n`);
+            process.finish();
+        }
+    };
+
+    stand.terminal = process;
+    process.reads = (text) => {
+        process.print(text === "\x03" ? "^C\r\n" : text.replace("\n", "\r\n"));
+        text === "y\n" ? work() : fail({message: "the command was cancelled"});
+    };
+    answer?.error ? fail(answer.error) : asks ? process.print(`${asks} Continue? [y/N] `) : work();
+}
+
 function play(process, words) {
     const refusal = refusals[stand.scene], key = words.join(" ");
     let answer = stand.answers[key] ?? stand.answers[words.slice(0, 2).join(" ")] ?? stand.answers[words[0]];
 
-    if (refusal) {
+    if (refusal && key !== "commands") {
         if (refusal.error) {
             process.say({error: refusal.error}, 2);
         }
@@ -106,15 +140,30 @@ function play(process, words) {
 const events = new EventTarget();
 
 window.cockpit = {
-    spawn(command) {
+    spawn(command, {pty}) {
         const process = new Process(), words = command.filter((w) => w !== "clusterctl" && w !== "--json");
 
         stand.asked.push(words);
-        setTimeout(play, 0, process, words);
+        setTimeout(pty ? playOnTerminal : play, 0, process, words);
         return process;
     },
+    channel({path, spawn}) {
+        const listeners = {};
+
+        if (spawn) { // a console, which stays silent
+            stand.consoles++;
+            return {addEventListener() {}, send() {}, close: () => stand.consoles--};
+        }
+        setTimeout(() => {
+            [["images", "directory"], ["debian.iso", "file"]].forEach(([name, type]) => path.endsWith("/vol1/") &&
+                listeners.message({}, JSON.stringify({event: "present", path: name, type})));
+            listeners.close();
+        });
+        return {addEventListener: (event, each) => (listeners[event] = each)};
+    },
+    info: {version: new URLSearchParams(location.search).get("cockpit") || "287.1"},
     permission() {
-        return Object.assign(new EventTarget(), {allowed: !["denied", "looks"].includes(stand.scene)});
+        return Object.assign(new EventTarget(), {allowed: !["denied", "looks", "operator"].includes(stand.scene)});
     },
     get location() {
         const [path, options] = location.hash.replace(/^#/, "").split("?");
@@ -131,7 +180,7 @@ window.cockpit = {
     },
     addEventListener: events.addEventListener.bind(events),
     hidden: false,
-    transport: {host: "localhost"},
+    transport: {host: "localhost", wait: (then) => then()},
 };
 window.addEventListener("hashchange", () => events.dispatchEvent(new Event("locationchanged")));
 stand.status = refusals[stand.scene] ? null : scenes[stand.scene]();

@@ -68,8 +68,8 @@ const scenes = {
         const nodes = [1, 2, 3].map((i) => aNode(i));
 
         return aStatus(nodes, [], [], [], [{
-            code: "no-fence-device", about: "prod", text: "no fence device covers node1, node2, node3: the VMs of a lost node stay down",
-            hint: "clusterctl fence add --help",
+            code: "no-fence-device", severity: "risk", about: "prod", text: "no fence device covers node1, node2, node3: the VMs of a lost node stay down",
+            hint: "add a power fence device (clusterctl fence add --help)",
         }]);
     },
 
@@ -160,17 +160,18 @@ const scenes = {
             anOperation(77, "fence", {node: "node2", state: "queued"}),
             anOperation(78, "drain", {node: "node4", error: "2 VMs cannot be migrated"}),
         ], [
-            {about: "node2", text: "node 'node2' is lost: fencing failed 3 times: fence_ipmilan: connection timed out; retrying; " +
+            {severity: "down", about: "node2", text: "node 'node2' is lost: fencing failed 3 times: fence_ipmilan: connection timed out; retrying; " +
                 "8 VMs are waiting", hint: "if you have verified that the host is powered off: clusterctl node confirm-down node2"},
-            {about: "node3", text: "node 'node3' was fenced and is powered off", hint: "find out why the node was lost, then power it on"},
-            {about: "node4", text: "node 'node4' could not be drained: 2 VMs remain on it",
+            {severity: "down", about: "node3", text: "node 'node3' was fenced and is powered off", hint: "find out why the node was lost (clusterctl events --node node3), then power it on"},
+            {severity: "info", about: "node4", text: "node 'node4' could not be drained: 2 VMs remain on it",
                 hint: "retry the drain (clusterctl node drain node4), or resume the node (clusterctl node resume node4)"},
-            {about: "prod", text: "high availability is paused by root since 02:10:11, until 04:10:11: automatic fencing and VM " +
-                "restarts are disabled", hint: "clusterctl arm"},
-            {about: "vol1", text: "volume 'vol1' is not available on node4: stale file handle", hint: null},
-            {about: "vol1", text: "volume 'vol1' is nearly full: 55.9 GiB of 3.6 TiB are free; VMs on it: app1, app2, app3 and 37 more",
+            {severity: "risk", about: "prod", text: "high availability is paused by root since 02:10:11, until 04:10:11: automatic fencing and VM " +
+                "restarts are disabled", hint: "to resume high availability: clusterctl arm"},
+            {severity: "down", about: "vol1", text: "volume 'vol1' is not available on node4: stale file handle", hint: null},
+            {severity: "risk", about: "vol1", text: "volume 'vol1' is nearly full: 55.9 GiB of 3.6 TiB are free; VMs on it: app1, app2, app3 and 37 more",
                 hint: "free up space or enlarge the volume; when it is full, VMs that write to it are paused"},
-            ...vms.filter((vm) => vm.error).map((vm) => ({about: vm.name, text: `VM '${vm.name}' is ${vm.state}: ${vm.error}`,
+            ...vms.filter((vm) => vm.error).map((vm) => ({severity: "down", about: vm.name,
+                text: `VM '${vm.name}' is ${vm.state}: ${vm.error}`,
                 hint: `clusterctl explain vm ${vm.name}`})),
         ], {
             armed: false, disarmed_by: "root", disarmed_since: new Date(Date.now() - 3.6e6).toISOString(),
@@ -187,7 +188,7 @@ const scenes = {
             quorate: false, coordinator: null, votes: 1, can_lose: 0, outlook: null,
             problem: "waiting for node2, node3 (1 of 3 votes present, 2 needed)",
         });
-        status.problems = [{about: "prod", hint: "list the votes: clusterctl quorum",
+        status.problems = [{severity: "down", about: "prod", hint: "list the votes: clusterctl quorum",
             text: "no quorum: waiting for node2, node3 (1 of 3 votes present, 2 needed); commands are refused, and this " +
                 "status may be out of date"}];
         return status;
@@ -198,7 +199,8 @@ const scenes = {
         const names = ["<img src=x onerror=alert(1)>", "שרת־דואר", "a".repeat(63), "50% off #1?/..&amp;", "\u202Egnp.exe", "'; drop"];
         const status = scenes.three();
 
-        status.vms = names.map((name, i) => aVm(name, `node${1 + i % 3}`, {memory_mib: 20000, error: i ? null : "<b>bold</b>"}));
+        status.vms = names.map((name, i) => aVm(name, `node${1 + i % 3}`, {memory_mib: 20000, error: i ? null : "<b>bold</b>",
+            check: {probe: "http://app/", state: "failed", answer: "<marquee>503</marquee>"}}));
         status.problems = names.map((name) => ({about: name, text: `VM '${name}' needs a restart: <script>alert(2)</script>`,
             hint: `clusterctl vm stop ${name}`}));
         return aStatus(status.nodes, status.vms, status.volumes, [
@@ -208,6 +210,22 @@ const scenes = {
 
 /** For who may only look. */
 scenes.looks = scenes.three;
+
+/** For an operator of the VMs web*. */
+scenes.operator = scenes.three;
+
+/** A rolling update has reached the second host. */
+scenes.updating = () => {
+    const status = scenes.three();
+
+    status.nodes[1].mode = "draining";
+    status.operations.push(anOperation(90, "rolling-update", {
+        node: "node2", activity: "draining", waits: null,
+        update: {paused: false, hosts: ["node1", "node2", "node3"], updated: ["node1"], rebooted: ["node1"], migrations: 7,
+            longest_downtime_ms: 310, longest_downtime_vm: "db1"},
+    }));
+    return status;
+};
 
 /** Where clusterctl has no status to show: what it says instead, or what Cockpit does. */
 const refusals = {

@@ -1,0 +1,53 @@
+/* rights.js - what the user may do. clusterd enforces this; the page only hides what would be refused. */
+import {call} from "./clusterctl.js";
+
+const LEVELS = ["view", "operate", "admin"];
+
+export const administrativeAccess = cockpit.permission({admin: true});
+
+/** @type {{level: Level, vms: string[]|null}[]} */
+let grants = [];
+let user = "";
+
+/** Asks for the user's roles, and returns whether they have changed. */
+export async function loadRights() {
+    const mine = await call("role", "mine").catch(() => // clusterd is unreachable, or too old to have roles
+        ({user: "", grants: [{level: administrativeAccess.allowed === false ? "view" : "admin", vms: null}]}));
+    const hasChanged = JSON.stringify(grants) !== JSON.stringify(mine.grants);
+
+    ({grants, user} = mine);
+    return hasChanged;
+}
+
+/** @param {string} pattern with the wildcards * and ? */
+function matcher(pattern) {
+    return new RegExp(`^${pattern.replace(/[^\w*?]/g, "\\$&").replace(/\*+/g, ".*").replace(/\?/g, ".")}$`);
+}
+
+/**
+ * Returns a test of whether the user has this level for a VM. Without a VM, it tests for the whole cluster.
+ * @param {Level} level
+ * @returns {(vm?: string|null) => boolean}
+ */
+export function permits(level) {
+    const enough = grants.filter((grant) => LEVELS.indexOf(grant.level) >= LEVELS.indexOf(level));
+    const patterns = enough.flatMap((grant) => grant.vms || []).map(matcher);
+    const everywhere = enough.some((grant) => !grant.vms || level === "view");
+
+    return (vm) => everywhere || patterns.some((pattern) => Boolean(vm) && pattern.test(vm || ""));
+}
+
+/**
+ * @param {Level} level
+ * @param {string[]} vms
+ */
+export function may(level, vms) {
+    const test = permits(level);
+
+    return vms.length === 0 ? test() : vms.every((vm) => test(vm));
+}
+
+/** @param {Operation} op may be cancelled by an administrator, or by the operator who began it for a VM */
+export function mayCancel({vm, by}) {
+    return may("admin", []) || (vm !== null && by?.replace(/@[^@]*$/, "") === user && may("operate", [vm]));
+}
