@@ -85,6 +85,7 @@ interface ClusterNode {
     memory_used_mib: number;
     cpus: number;
     cpus_used: number;
+    drill_passed?: string | null;
     vms: number;
     operation: string | null;
     error: string | null;

@@ -4,7 +4,7 @@ import {call} from "./clusterctl.js";
 import {element} from "./dom.js";
 import {combined, listing} from "./listing.js";
 import {loadCharts} from "./load.js";
-import {seconds} from "./moments.js";
+import {seconds, when} from "./moments.js";
 import {heading, link} from "./parts.js";
 import {picture} from "./picture.js";
 import {problems} from "./problems.js";
@@ -66,13 +66,18 @@ export const node = {
         const row = picture((n) => n.name === name), vms = element("div"), charts = loadCharts("node", name);
         const loss = ifLost(name), tale = story("node", name);
         const missing = element("section", {role: "alert"}, `Node '${name}' does not exist.`);
+        const drill = element("p");
 
-        root.append(heading("Node", name, tools.element), missing, wrong.element, element("section", {}, row.element),
-            loss.element, vms, charts.element, ...tale.elements);
+        root.append(heading("Node", name, tools.element), missing, wrong.element,
+            element("section", {}, row.element, drill), loss.element, vms, charts.element, ...tale.elements);
         const table = vmTable(vms, unfiltered(), (one) => one.node === name || (!one.node && one.owner === name));
 
         vms.firstElementChild?.prepend(element("div", {class: "title"}, element("h3", {}, "Virtual machines")));
         const fromState = combined(tools, wrong, row, table, {update() {
+            const passed = live.nodes.get(name)?.drill_passed;
+
+            drill.hidden = !live.nodes.has(name);
+            drill.replaceChildren("Last passed a failover drill: ", passed ? when(passed) : "never");
             missing.hidden = live.nodes.has(name);
             loss.element.hidden = live.nodes.get(name)?.state !== "online";
         }});

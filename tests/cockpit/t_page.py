@@ -62,6 +62,13 @@ def test_a_node_shows_where_its_vms_would_restart(page):
     assert page.text(f"{card} tbody tr").startswith("windows-2022 no node"), "VMs that stay down come first"
 
 
+def test_a_node_shows_when_it_last_passed_a_drill(page):
+    show(page, "three", "/node/node1")
+    page.see("Last passed a failover drill: never")
+    show(page, "three", "/node/node2")
+    page.see("Last passed a failover drill: 2025-03-1")
+
+
 def test_a_console_is_open_only_while_it_is_shown(page):
     for scene, name, consoles in (("three", "db2", 1), ("three", "old-wiki", 0), ("operator", "web1", 1),
                                   ("operator", "db2", 0)):

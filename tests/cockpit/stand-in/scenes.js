@@ -12,7 +12,8 @@ function dice(seed) {
 function aNode(id, more = {}) {
     return {
         name: `node${id}`, id, state: "online", mode: "active", memory_mib: 196608, memory_used_mib: 0,
-        cpus: 32, cpus_used: 0, vms: 0, operation: null, error: null, ...more,
+        cpus: 32, cpus_used: 0, vms: 0, operation: null, error: null,
+        drill_passed: id === 2 ? "2025-03-15T12:00:00.000Z" : null, ...more,
     };
 }
 
