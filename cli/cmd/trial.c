@@ -7,6 +7,7 @@
 #include "common/name.h"
 #include "output/output.h"
 #include "request/query.h"
+#include "replica/devices.h"
 #include "replica/received.h"
 
 #define COPY_MS 1800000 /* timeout to create a test copy, including applying pending deltas */
@@ -24,14 +25,32 @@ static void format_test_copy_directory(struct json_object *replica, const char *
     (void)snprintf(out, size, "%.*s/replica-tests/%s", end != NULL ? (int)(end - folder) : 0, folder, name);
 }
 
-static int remove_replica_test_vm(struct cli *c, const char *name, struct json_object *replica_request)
+/* An ordinary VM can have a name that ends with "-test", too. */
+static bool is_test_copy(struct json_object *vm, const char *name)
+{
+    const struct cli_text directory = cli_format("/replica-tests/%.63s/", name);
+    struct json_object *disks = out_get(vm, "disks");
+
+    for (size_t i = 0; i < out_length(disks); i++) {
+        if (strstr(text_at(disks, i), directory.text) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int remove_replica_test_vm(struct cli *c, const char *name, struct json_object *replica,
+                                  struct json_object *replica_request)
 {
     struct json_object *there = arrival_fetch_cluster_vm(c, name), *result = NULL;
     struct err err = ERR_INIT;
     bool was = there != NULL;
     int rc = 0;
 
-    if (was) {
+    if (was && !is_test_copy(there, name) && !replica_devices_are_used_by_vm(replica, there)) {
+        rc = cli_refuse(c, RC_REFUSED, cli_format("to see its disks: clusterctl vm show %.63s", name).text,
+                        "VM '%s' is not a test copy of the replica, so it was left alone", name);
+    } else if (was) {
         rc = strcmp(out_text(there, "state"), "stopped") == 0
                  ? 0
                  : arrival_start_or_stop_vm_and_wait(c, "vm stop", "stop VM", name, true);
@@ -89,7 +108,8 @@ static int run_replica_test(struct cli *c)
     format_test_copy_directory(replica, name, folder, sizeof folder);
     args = arrival_build_recovery_point_request(replica, point);
     put_text(args, "copy", folder);
-    rc = cli_flag(c, "end") ? remove_replica_test_vm(c, name, args) : start_replica_test_vm(c, name, args);
+    rc = cli_flag(c, "end") ? remove_replica_test_vm(c, name, replica, args)
+                            : start_replica_test_vm(c, name, args);
     json_object_put(args);
     json_object_put(replica);
     return rc;
