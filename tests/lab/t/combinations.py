@@ -60,7 +60,8 @@ REFUSED = {
     "saved*:snapshot": "the saved state is valid only with unchanged disks",
     "saved*:resize": "the saved state is valid only with unchanged disks",
     **{f"{shape}:*snapshot*": "only qcow2 files hold snapshots" for shape in (
-        "raw*", "two-volumes", "*cd", "floppy", "empty-drive", "read-only-disk", "boot-files", "serial-log", "no-disk")},
+        "raw*", "two-volumes", "*cd", "floppy", "empty-drive", "read-only-disk", "boot-files", "serial-log",
+        "no-disk")},
 }
 
 
