@@ -13,6 +13,7 @@ const KEYS = {
 };
 /** @type {Record<string, string>} */
 const ARROWS = {ArrowUp: "A", ArrowDown: "B", ArrowRight: "C", ArrowLeft: "D"};
+const EARLY_INPUT_MS = 10000; /* keys that are typed while the console connects are kept this long */
 
 /**
  * Returns what a key sends, or null to leave it to the browser: ordinary text, pasting, and Shift+Tab to leave.
@@ -78,6 +79,8 @@ export class SerialViewer {
     constructor() {
         /** @type {import("./console_session.js").Stream|null} */
         this.stream = null;
+        /** What was typed without a stream, and when that began. */
+        this.early = {text: "", time: 0};
         this.emulator = new Emulator((text) => this.send(text));
         this.decoder = new TextDecoder();
         this.isDrawPending = false;
@@ -105,6 +108,17 @@ export class SerialViewer {
     /** @param {import("./console_session.js").Stream} stream */
     attach(stream) {
         this.stream = stream;
+        this.dropStaleInput();
+        if (this.early.text !== "") {
+            this.send(this.early.text);
+            this.early.text = "";
+        }
+    }
+
+    dropStaleInput() {
+        if (performance.now() - this.early.time > EARLY_INPUT_MS) {
+            this.early = {text: "", time: performance.now()};
+        }
     }
 
     /** @param {Uint8Array} data */
@@ -126,7 +140,12 @@ export class SerialViewer {
 
     /** @param {string} text */
     send(text) {
-        this.stream?.send(new TextEncoder().encode(text));
+        if (this.stream) {
+            this.stream.send(new TextEncoder().encode(text));
+            return;
+        }
+        this.dropStaleInput();
+        this.early = {text: this.early.text + text, time: this.early.text === "" ? performance.now() : this.early.time};
     }
 
     /** @param {KeyboardEvent} event */
