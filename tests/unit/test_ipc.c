@@ -338,7 +338,7 @@ static int strangers_keep_silent(void)
             return 2;
         }
     }
-    (void)usleep(200000);
+    (void)poll(&p[39], 1, -1); /* the server closes the last one last */
     (void)poll(p, 40, 0);
     for (int i = 0; i < 40; i++) {
         refused += p[i].revents != 0;
@@ -351,35 +351,50 @@ static bool become(uid_t uid, gid_t gid)
     return seteuid(0) == 0 && setgroups(0, NULL) == 0 && setgid(gid) == 0 && setresuid(uid, uid, 0) == 0;
 }
 
-/* Opens sockets without a handshake, and leaves them open. */
-static bool holds_sockets(uid_t uid, gid_t gid, int n)
+/* Opens sockets without a handshake, and leaves them open. Returns the last one, or -1. */
+static int hold_sockets(uid_t uid, gid_t gid, int n)
 {
     struct sockaddr_un sa = {.sun_family = AF_UNIX};
-    bool good = become(uid, gid);
+    int fd = -1;
 
-    (void)snprintf(sa.sun_path + 1, sizeof sa.sun_path - 1, "%s", name);
-    for (int i = 0; i < n && good; i++) {
-        good = connect(socket(AF_UNIX, SOCK_STREAM, 0), (struct sockaddr *)&sa, sizeof sa) == 0;
+    if (!become(uid, gid)) {
+        return -1;
     }
-    return good;
+    (void)snprintf(sa.sun_path + 1, sizeof sa.sun_path - 1, "%s", name);
+    for (int i = 0; i < n; i++) {
+        fd = socket(AF_UNIX, SOCK_STREAM, 0);
+        if (connect(fd, (struct sockaddr *)&sa, sizeof sa) < 0) {
+            return -1;
+        }
+    }
+    return fd;
+}
+
+/* The server accepts sockets in order, so its listen queue is empty once it has closed the last one. A
+ * full queue would refuse the next client, whatever the limits are. */
+static bool server_closes(int fd)
+{
+    struct pollfd p = {.fd = fd, .events = POLLRDHUP};
+
+    return fd >= 0 && poll(&p, 1, -1) == 1;
 }
 
 /* Strangers and one member use up their sockets, and then many members use up those of all users. */
 static int crowds_leave_room(void)
 {
     for (uid_t uid = 60000; uid < 60010; uid++) {
-        if (!holds_sockets(uid, 65534, 20)) {
+        if (!server_closes(hold_sockets(uid, 65534, 20))) {
             return 1;
         }
     }
-    if (!holds_sockets(61000, LOOKERS, 20) || is("looks")) {
+    if (!server_closes(hold_sockets(61000, LOOKERS, 20)) || is("looks")) {
         return 2;
     }
     if (!become(61001, LOOKERS) || !is("looks")) {
         return 3;
     }
     for (uid_t uid = 62000; uid < 62010; uid++) {
-        if (!holds_sockets(uid, LOOKERS, 16)) {
+        if (!server_closes(hold_sockets(uid, LOOKERS, 17))) {
             return 4;
         }
     }
