@@ -303,6 +303,7 @@ static int run_backup(struct cli *c)
     if (plan == NULL || out_bool(plan, "local")) {
         return back_up_on_this_host(c);
     }
+    advice_print_backup_omissions(c, c->arg[0]);
     rc = cluster_backup_run(c, plan, busy_wait_ms(c), &result);
     if (result != NULL && !output_document(c, result, "backup")) {
         print_backup_result(c, result);

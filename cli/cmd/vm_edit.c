@@ -1,6 +1,7 @@
 /* vm_edit.c - `vm set` and `vm edit`: change a VM's settings and definition, also while the VM runs. */
 #include "vm_edit.h"
 
+#include "request/advice.h"
 #include "request/client.h"
 #include "config/model.h"
 #include "vm/editor.h"
@@ -167,6 +168,8 @@ static int run_change_vm_settings(struct cli *c)
     bool resized = json_object_object_get_ex(pairs, "memory", NULL) ||
                    json_object_object_get_ex(pairs, "cpus", NULL) ||
                    json_object_object_get_ex(pairs, "machine", NULL);
+    const char *backup_to = get_text(pairs, "backup_to");
+    bool backs_up = backup_to != NULL && backup_to[0] == '/';
     char what[128];
     int rc = pairs == NULL ? RC_USAGE : resized ? vm_edit_fetch(c, &was) : 0;
 
@@ -183,6 +186,9 @@ static int run_change_vm_settings(struct cli *c)
             strncmp(c->arg[i], "machine=", 8) != 0) {
             printf("%s: %s\n", c->arg[0], c->arg[i]);
         }
+    }
+    if (rc == 0 && backs_up) {
+        advice_print_backup_omissions(c, c->arg[0]);
     }
     if (rc == 0 && resized) {
         rc = report_edit_result(c, was, answer);

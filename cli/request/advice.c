@@ -13,6 +13,7 @@
 #include "domain/needs.h"
 #include "output/output.h"
 #include "read_file.h"
+#include "request/client.h"
 
 #define VOLUME_FAILS "a host cannot connect to the volume"
 
@@ -128,6 +129,30 @@ void advice_print_uncopied_files(const struct cli *c, struct json_object *vm)
                      "warning: %s '%s' is not copied. Keep a copy, and add it again after a failover or "
                      "restore: clusterctl vm edit %s",
                      need->what, out_clean(need->name), d.name);
+        }
+    }
+}
+
+void advice_print_backup_omissions(struct cli *c, const char *vm_name)
+{
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+    struct json_object *args = client_args("vm", vm_name, NULL);
+    AUTO_JSON struct json_object *vm = NULL;
+    struct err err = ERR_INIT;
+    const char *xml;
+
+    put_bool(args, "xml", true);
+    xml = client_call(c, "vm show", args, &vm, &err) == 0 ? get_text(vm, "xml") : NULL;
+    if (xml == NULL || domain_load(xml, strlen(xml), "the definition", &d, NULL) != 0) {
+        return;
+    }
+    advice_print_uncopied_files(c, vm);
+    for (size_t i = 0; i < d.n_disks; i++) {
+        const struct domain_disk *disk = &d.disks[i];
+
+        if (disk->below == 0 && disk->writable && (disk->shareable || strcmp(disk->device, "lun") == 0)) {
+            cli_note(c, "warning: backups omit disk %s, because it is %s. Back it up from inside a guest",
+                     out_clean(disk->target), disk->shareable ? "shared" : "a passed-through LUN");
         }
     }
 }
