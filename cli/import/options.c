@@ -107,10 +107,8 @@ static void raise_fence_timeout(struct import *im)
 
 static const char *remedy_for_quorum_policy(const char *policy)
 {
-    if (strcmp(policy, "freeze") == 0 || strcmp(policy, "ignore") == 0) {
-        return "to keep the VMs running: clusterctl option set no_quorum=keep; to pause them: clusterctl "
-               "option "
-               "set no_quorum=pause";
+    if (strcmp(policy, "stop") == 0) {
+        return "to stop the VMs: clusterctl option set no_quorum=stop";
     }
     if (strcmp(policy, "suicide") == 0 || strcmp(policy, "fence") == 0) {
         return "to let a watchdog reset the host: clusterctl option set no_quorum=reset";
@@ -137,10 +135,11 @@ static void convert_cluster_properties(struct import *im)
             im, REMARK_TO_DO, "fencing", "add a fence device for each host; see docs/fencing.md",
             "no fence device was imported, so the VMs of a lost host will not be restarted automatically");
     }
-    if (policy != NULL && strcmp(policy, "stop") != 0) {
+    if (policy != NULL) {
         import_add_remark(
             im, REMARK_DIFFERS, "no-quorum-policy", remedy_for_quorum_policy(policy),
-            "in clusterd, a node that loses quorum will stop its VMs; the policy in Pacemaker is '%s'",
+            "the policy '%s' is not imported; after 'cluster setup', a node without quorum keeps "
+            "its VMs running until it is fenced (option no_quorum)",
             policy);
     }
     if (watchdog != NULL && strtol(watchdog, NULL, 10) != 0) {
@@ -237,8 +236,8 @@ static void warn_about_unsupported_features(struct import *im)
                           out_text(t, "ticket"));
     }
     if (out_bool(im->facts, "acls")) {
-        import_add_remark(im, REMARK_LEFT_OUT, "acls", NULL,
-                          "access control lists are not imported; root has full access");
+        import_add_remark(im, REMARK_LEFT_OUT, "acls", "use roles instead; see docs/roles.md",
+                          "access control lists are not imported");
     }
 }
 
