@@ -70,7 +70,7 @@ static int check_image_convertible_to_raw(const char *path, const char *format, 
         (void)err_set(e, RC_REFUSED,
                       "'%s' has %s, which would be lost when the image is copied to raw format", path,
                       q.snapshots > 0 ? "internal snapshots" : "encryption");
-        err_hint(e, q.snapshots > 0 ? "delete the snapshots first: virsh snapshot-delete VM SNAPSHOT"
+        err_hint(e, q.snapshots > 0 ? "delete the snapshots first: clusterctl vm snapshot remove VM NAME"
                                     : "decrypt the image first");
         return RC_REFUSED;
     }

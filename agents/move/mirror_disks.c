@@ -293,11 +293,9 @@ static int check_qcow2_movable_live(const struct mirror *v, const struct qcow2 *
         return RC_OK;
     }
     (void)err_set(e, RC_REFUSED, "disk %s (%s) has %s", v->disk, v->from, has);
-    err_hint(
-        e,
-        q->snapshots > 0
-            ? "delete the snapshots (virsh snapshot-delete); to keep them, stop the VM and then move the disk"
-            : "stop the VM, then move the disk");
+    err_hint(e, q->snapshots > 0 ? "delete the snapshots (clusterctl vm snapshot list VM); to keep them, "
+                                   "stop the VM and then move the disk"
+                                 : "stop the VM, then move the disk");
     return RC_REFUSED;
 }
 

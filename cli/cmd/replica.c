@@ -170,8 +170,7 @@ static void print_outgoing_replica_details(struct json_object *replica)
     printf("  interval     %s, %lld recovery points, bandwidth limit %s\n",
            duration_text(out_int(replica, "every_ms")).text, (long long)out_int(replica, "points"),
            limited ? rate : "none");
-    printf("  disks        %s\n",
-           out_is_null(replica, "disks") ? "all writable disks" : out_text(replica, "disks"));
+    printf("  disks        %s\n", out_is_null(replica, "disks") ? "all disks" : out_text(replica, "disks"));
     if (initial_copy_is_scheduled(replica)) {
         printf("  starts at    %s\n", out_when(out_text(replica, "begins")));
     }

@@ -250,7 +250,7 @@ static void remark_on_ignored_parameters(struct import *im, const char *vm, stru
          "starts the VM",
          NULL},
         {"backingfile", "clusterd will not recreate the VM's disk from its backing file at each start",
-         "use a snapshot instead: virsh snapshot-create"},
+         "use a snapshot instead: clusterctl vm snapshot add VM NAME"},
     };
 
     for (size_t i = 0; i < sizeof known / sizeof *known; i++) {

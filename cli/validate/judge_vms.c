@@ -99,8 +99,7 @@ static bool cpu_features_differ_between_hosts(const struct inspection *in)
 static void check_vm_cpu_models(const struct inspection *in, struct findings *f)
 {
     static const char remedy[] =
-        "edit the VM (clusterctl vm edit VM) and set <cpu mode='custom'><model>…</model></cpu> to the newest "
-        "CPU model that all hosts support";
+        "use the newest CPU model that all nodes support: clusterctl vm set VM cpu=cluster";
     char hosts[256], names[400] = "";
     unsigned n = 0;
     size_t len = 0;

@@ -74,7 +74,7 @@ const struct command replica_commands[] = {
                       "replica set --help`"},
              {.key = "hours", .type = ARG_TEXT},      /* set by --limit */
              {.option = "disks", .value = "TARGET,…", .type = ARG_TEXT, .many = true, .key = "disks",
-              .help = "replicate only these disks, such as vda,vdb (default: all writable disks)"}}},
+              .help = "replicate only these disks, such as vda,vdb (default: all disks)"}}},
     {.name = "replica set",
      .summary = "change a VM's replication settings",
      .details = "At failover, the IP address set with --address is passed to the guest on a small disk that "

@@ -130,7 +130,9 @@ static const struct volume *choose_home_volume(struct call *c, const struct volu
                       "creating logical volumes needs working file locks, but those of volume '%s' are not "
                       "verified (D6)",
                       lvm_lock_volume(c->view.s, v)->name);
-        err_hint(c->err, "wait until the locks are verified: clusterctl volume show %s",
+        err_hint(c->err,
+                 "locks are verified automatically, but never on GlusterFS or with over 16 nodes; to check: "
+                 "clusterctl volume show %s",
                  lvm_lock_volume(c->view.s, v)->name);
         return NULL;
     }

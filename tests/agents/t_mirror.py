@@ -240,7 +240,7 @@ def a_failed_exact_copy_leaves_the_vm_as_it_was():
     path, base = with_snapshot(moving)
     before = moving.start().vm.evidence()
     moving.pairs.append((base, moving.pairs[1][1]))  # a merge with the backing file would lose the snapshot
-    expect("begun: no" in moving.fails("internal snapshots", "vdb", "virsh snapshot-delete").out)
+    expect("begun: no" in moving.fails("internal snapshots", "vdb", "vm snapshot list").out)
     moving.pairs.pop()
 
     def struck(strike, **more):
