@@ -52,8 +52,8 @@ def _write_tree(root: pathlib.Path) -> None:
     run("chroot", root, "mkinitramfs", "-o", "/boot/initrd", version, deadline_s=900)
 
 
-def _partition(first_mib: int, mib: int, kind: int, flags: int = 0) -> bytes:
-    return struct.pack("<B3xB3xII", flags, kind, first_mib * 2048, mib * 2048)
+def mbr_entry(first_mib: int, mib: int, kind: int, active: bool = False) -> bytes:
+    return struct.pack("<B3xB3xII", 0x80 if active else 0, kind, first_mib * 2048, mib * 2048)
 
 
 def _write_boot_loaders(work: pathlib.Path, disk: pathlib.Path) -> None:
@@ -66,7 +66,7 @@ def _write_boot_loaders(work: pathlib.Path, disk: pathlib.Path) -> None:
     for platform, file, more in (("i386-pc", "core.img", ["biosdisk"]), ("x86_64-efi", "EFI/BOOT/BOOTX64.EFI", [])):
         run(work / "grub/usr/bin/grub-mkimage", "-d", work / "grub/usr/lib/grub" / platform, "-O", platform, "-p", "/",
             "-c", work / "grub.cfg", "-o", work / file, *more, *GRUB_MODULES)
-    table = _partition(ROOT_AT_MIB, ROOT_MIB, 0x83, 0x80) + _partition(EFI_AT_MIB, EFI_MIB, 0xEF)
+    table = mbr_entry(ROOT_AT_MIB, ROOT_MIB, 0x83, active=True) + mbr_entry(EFI_AT_MIB, EFI_MIB, 0xEF)
     code = (work / "grub/usr/lib/grub/i386-pc/boot.img").read_bytes()[:446]
     with open(disk, "wb") as out:
         out.write(code + table.ljust(64, b"\0") + b"\x55\xaa" + (work / "core.img").read_bytes())

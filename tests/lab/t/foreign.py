@@ -9,13 +9,13 @@ import os
 import pathlib
 import re
 import shutil
-import struct
 import tarfile
 import tempfile
 
 from trial import Guest, run
 
 from lablib import guest  # noqa: I001 - trial knows where it is
+from lablib.cloud_image import mbr_entry
 
 MIB = 1 << 20
 DISK_MIB, WRITES_MIB = 48, 8
@@ -136,15 +136,11 @@ def _write_initrd(lab, drivers, target):
         run("sh", "-c", 'find . | cpio -o -H newc --quiet >"$1"', "sh", target, cwd=root)
 
 
-def _partition(first_mib, mib, kind, active=False):
-    return struct.pack("<B3xB3xII", 0x80 if active else 0, kind, first_mib * 2048, mib * 2048)
-
-
 def _write_disk(path, boot_files=()):
     """The last MiB is random, so that no two disks are equal."""
     boot_at, boot_mib = 1 + WRITES_MIB, DISK_MIB - WRITES_MIB - 2
     code = pathlib.Path("/usr/lib/SYSLINUX/mbr.bin").read_bytes() if boot_files else b""
-    table = _partition(1, WRITES_MIB, 0x83) + _partition(boot_at, boot_mib, 0x0E, active=bool(boot_files))
+    table = mbr_entry(1, WRITES_MIB, 0x83) + mbr_entry(boot_at, boot_mib, 0x0E, active=bool(boot_files))
     with open(path, "wb") as file:
         file.write(code.ljust(446, b"\0") + table.ljust(64, b"\0") + b"\x55\xaa")
         file.seek((DISK_MIB - 1) * MIB)
