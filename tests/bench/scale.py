@@ -24,7 +24,7 @@ PRIORITIES = ("high", "medium", "low")
 PROGRESS_S = 15
 QUERIES = 10
 RACK = 8
-FROM_SETUP_MAX = 16  # nodes that two cores can run with the corosync settings of `cluster setup`
+FROM_SETUP_MAX = 4  # nodes that get the corosync settings of `cluster setup`; with 16, corosync takes most of two cores
 COLUMNS = ("Step", "Nodes", "Time, s", "CPU clusterd, s", "CPU corosync, s", "CPU agents, s", "CPU other, s",
            "Peak RSS clusterd / corosync, MiB", "Messages", "Sent, MiB", "Journal entries", "Notes")
 
