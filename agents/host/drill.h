@@ -12,6 +12,7 @@
 #ifndef CLUSTERD_AGENTS_HOST_DRILL_H
 #define CLUSTERD_AGENTS_HOST_DRILL_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -47,6 +48,8 @@ struct canary_record {
 
 int canary_create_disk(const char *disk, struct err *err);
 int canary_delete_disk(const char *disk, struct err *err);
+/* Reads the counter in the last complete line of a serial log. Returns false if that line has none. */
+bool canary_parse_acknowledgement(const char *log, size_t len, uint32_t *counter);
 /* Stores the last acknowledgement in the serial log next to the disk, where the other nodes can read it. */
 int canary_store_acknowledgement(const char *disk, const char *serial_log, struct err *err);
 /* Waits for at most wait_ms until the canary has booted `boots` times and writes. After a second boot, it

@@ -88,22 +88,28 @@ int canary_create_disk(const char *disk, struct err *err)
     return files_replace(disk, image, sizeof image, 0600, err);
 }
 
-/* Reads the last complete line of a file of acknowledgements. */
+bool canary_parse_acknowledgement(const char *log, size_t len, uint32_t *counter)
+{
+    const char *end = len > 0 ? memrchr(log, '\n', len) : NULL;
+    char digits[ACK_DIGITS + 1] = "";
+
+    if (end == NULL || end - log < ACK_DIGITS) {
+        return false;
+    }
+    memcpy(digits, end - ACK_DIGITS, ACK_DIGITS);
+    *counter = (uint32_t)strtoul(digits, NULL, 16);
+    return strspn(digits, "0123456789abcdef") == ACK_DIGITS;
+}
+
 static int read_last_acknowledgement(const char *path, uint32_t *counter, struct err *err)
 {
     CLEANUP(buf_fini) struct buf text = BUF_INIT;
     int rc = files_read(path, LOG_MAX, &text, err);
-    const char *end = rc == 0 && text.len > 0 ? memrchr(text.data, '\n', text.len) : NULL;
 
-    if (rc != 0) {
-        return rc;
-    }
-    if (end == NULL || end - (const char *)text.data < ACK_DIGITS ||
-        strspn(end - ACK_DIGITS, "0123456789abcdef") != ACK_DIGITS) {
+    if (rc == 0 && !canary_parse_acknowledgement((const char *)text.data, text.len, counter)) {
         return err_set(err, RC_FAILED, "'%s' has no acknowledgement of the canary", path);
     }
-    *counter = (uint32_t)strtoul(end - ACK_DIGITS, NULL, 16);
-    return 0;
+    return rc;
 }
 
 int canary_store_acknowledgement(const char *disk, const char *serial_log, struct err *err)

@@ -1,4 +1,6 @@
 """The forms that the page builds from the real command table, and what it runs, against the stand-in."""
+import random
+import re
 import shlex
 
 from t_page import asked, ready, show  # noqa: F401 (for run)
@@ -189,6 +191,23 @@ def test_only_complete_commands_become_buttons(page):
         parts = in_module(page, "hint_commands", "m.splitHint(args[0]).map((p) => (p.line ? [p.line] : p))", hint)
         assert [p[0].removeprefix("clusterctl ") for p in parts if isinstance(p, list)] == expected, (hint, parts)
         assert "".join(p[0] if isinstance(p, list) else p for p in parts) == hint
+
+
+def test_random_hints_keep_their_text(page):
+    pieces = [": clusterctl vm stop db1", "(clusterctl node drain node2", "; clusterctl vm set db1", "run clusterctl arm",
+              " --force", " --node", " node2", " on_hang=reset", " --", " =", "'", '"', ")", "; ", ". ", ".", ",", " ",
+              "=", "\n", "\0", "<b>", "$(id)", "é", " constructor", " --__proto__=x"]
+    choice = random.Random(1)
+    hints = ["".join(choice.choices(pieces, k=choice.randrange(12))) for _ in range(5000)]
+    show(page, "three")
+    split = in_module(page, "hint_commands",
+                      "args[0].map((hint) => m.splitHint(hint).map((p) => (p.line ? [p.line] : p)))", hints)
+    assert isinstance(split, list), split
+    assert ["".join(p[0] if isinstance(p, list) else p for p in parts) for parts in split] == hints
+    lines = [p[0] for parts in split for p in parts if isinstance(p, list)]
+    assert lines
+    for line in lines:
+        assert line.startswith("clusterctl ") and not set("$<;()\n\0") & set(re.sub("'[^']*'", "", line)), line
 
 
 def test_a_hint_opens_its_preview(page):

@@ -47,6 +47,12 @@ tests_fuzz_fuzz_apt_list_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_apt_list_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_apt_list_LDADD = $(JSON_LIBS)
 
+noinst_PROGRAMS += tests/fuzz/fuzz_canary
+tests_fuzz_fuzz_canary_SOURCES = tests/fuzz/fuzz_canary.c agents/host/drill_canary.c agents/host/drill_guest.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_canary_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
+tests_fuzz_fuzz_canary_LDFLAGS = $(FUZZ_FLAGS)
+tests_fuzz_fuzz_canary_LDADD = libagents.a libcommon.a
+
 noinst_PROGRAMS += tests/fuzz/fuzz_report
 tests_fuzz_fuzz_report_SOURCES = tests/fuzz/fuzz_report.c $(report_parsers) $(FUZZ_MAIN)
 tests_fuzz_fuzz_report_CFLAGS = $(AM_CFLAGS) $(GLIB_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS) $(FUZZ_FLAGS)

@@ -1,0 +1,24 @@
+/* Any bytes as a canary's serial log: they are refused, or the last complete line ends with the counter. */
+#include "tests/fuzz/fuzz.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "host/drill.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    char digits[sizeof "01234567"];
+    uint32_t counter;
+    const char *end;
+
+    if (!canary_parse_acknowledgement((const char *)data, size, &counter)) {
+        return 0;
+    }
+    (void)snprintf(digits, sizeof digits, "%08" PRIx32, counter);
+    end = memrchr(data, '\n', size);
+    assert(end != NULL && memcmp(end - strlen(digits), digits, strlen(digits)) == 0);
+    return 0;
+}
