@@ -35,6 +35,12 @@ static int report_unreachable(struct err *err, int error)
             IPC_LOOKERS);
         return RC_DENIED;
     }
+    if (error == IPC_ROLES_UNKNOWN) {
+        (void)err_set(err, RC_DENIED,
+                      "clusterd cannot check your role, because it is not ready on this host");
+        err_hint(err, "use another node, or find the cause as root: clusterctl status");
+        return RC_DENIED;
+    }
     if (error == EAGAIN) {
         (void)err_set(err, RC_UNREACHABLE, "clusterd has too many clients");
         err_hint(err, "try again when fewer clusterctl processes are running");

@@ -8,6 +8,8 @@
 #ifndef CLUSTERD_COMMON_IPC_H
 #define CLUSTERD_COMMON_IPC_H
 
+#include <errno.h>
+
 #define IPC_NAME        "clusterd"    /* libqb service, QB_IPC_SOCKET */
 #define IPC_LOOKERS     "clusterd"    /* the group whose members have the level view */
 #define IPC_VERSION     1             /* "v" of a request */
@@ -17,6 +19,9 @@
 #define IPC_REQUEST_ID  1 /* header.id of a request */
 #define IPC_MORE_ID     3 /* header.id of an answer's piece that others follow */
 #define IPC_ANSWER_ID   2 /* header.id of an answer; header.error is 0, the JSON says what went wrong */
+
+/* The errno with which clusterd refuses a user while it has not read the cluster's roles. */
+#define IPC_ROLES_UNKNOWN ENODATA
 
 /* How the hint begins when `vm migrate` is refused only because the request lacks "restart". */
 #define IPC_RESTART_HINT "to shut the VM down and start it on another node: "

@@ -93,7 +93,10 @@ int identity_admit(struct identity *id, const struct shell *sh, const struct ipc
     if ((is_member && find_user(id, peer->uid, name)) || awaited) {
         return -EAGAIN;
     }
-    return is_member ? 0 : -EACCES;
+    if (is_member) {
+        return 0;
+    }
+    return sh != NULL ? -EACCES : -IPC_ROLES_UNKNOWN;
 }
 
 void identity_fill_context(struct identity *id, const struct ipc_peer *peer, const char *node,

@@ -29,7 +29,7 @@ struct ipc_peer {
 
 struct ipc_config {
     const char *name; /* of the service: IPC_NAME, or a test's own */
-    /* Decides about a user other than root: 0, -EACCES, or -EAGAIN to have the client try again. */
+    /* Decides about a user other than root: 0, or a negative errno. After -EAGAIN, the client retries. */
     int (*admit)(void *ctx, const struct ipc_peer *peer);
     /* A request (not terminated). Its answer comes by ipc_answer(), from inside this call or later. */
     void (*handle)(void *ctx, const char *data, size_t len, uint64_t request, const struct ipc_peer *peer);
