@@ -9,6 +9,7 @@
 #include "base/program.h"
 #include "common/cleanup.h"
 #include "common/rc.h"
+#include "config.h"
 #include "host/read.h"
 #include "host/update.h"
 
@@ -96,6 +97,7 @@ static int read_host_state(struct json_object *state, struct err *err)
     if (rc == 0 && (guests == NULL || get_json(get_json(facts, "network"), "bridges") == NULL)) {
         return err_set(err, RC_FAILED, "libvirt did not report the host's capabilities");
     }
+    put_text(state, "version", PACKAGE_VERSION);
     put_json(state, "bridges", json_object_get(get_json(get_json(facts, "network"), "bridges")));
     put_json(state, "features", json_object_get(get_json(guests, "features")));
     put_json(state, "machines", json_object_get(get_json(guests, "machines")));
@@ -142,6 +144,15 @@ static bool format_missing_list_items(struct json_object *expected, struct json_
     return len > 0;
 }
 
+/* A new version of clusterd has more tests, so it can warn about things that the update has not changed. */
+static bool is_comparable(struct json_object *before, const char *finding_key)
+{
+    const char *version = get_text(before, "version");
+
+    return (version != NULL && strcmp(version, PACKAGE_VERSION) == 0) ||
+           strcmp(strrchr(finding_key, '/'), "/warning") != 0;
+}
+
 static int compare_with_pre_update_state(struct json_object *before, struct err *err)
 {
     AUTO_JSON struct json_object *now = json_object_new_object();
@@ -159,10 +170,11 @@ static int compare_with_pre_update_state(struct json_object *before, struct err 
     }
     JSON_EACH(get_json(now, "findings"), it)
     {
-        struct json_object *old = get_json(get_json(before, "findings"), json_object_iter_peek_name(&it));
+        const char *key = json_object_iter_peek_name(&it);
+        struct json_object *old = get_json(get_json(before, "findings"), key);
         struct json_object *found = json_object_iter_peek_value(&it);
 
-        if (list_length(found) > list_length(old)) {
+        if (list_length(found) > list_length(old) && is_comparable(before, key)) {
             return err_set(err, RC_FAILED, "'clusterctl validate' has a new finding: %s",
                            format_missing_list_items(found, old, text, sizeof text) ? text
                                                                                     : text_at(found, 0));
