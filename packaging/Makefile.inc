@@ -1,4 +1,4 @@
-EXTRA_DIST += debian packaging/deb tests/packaging/run
+EXTRA_DIST += debian packaging/deb tests/packaging/build tests/packaging/run
 
 # Firewall service definitions with the ports that must be open between the hosts.
 ufwdir = $(sysconfdir)/ufw/applications.d
