@@ -194,9 +194,9 @@ def test_only_complete_commands_become_buttons(page):
 
 
 def test_random_hints_keep_their_text(page):
-    pieces = [": clusterctl vm stop db1", "(clusterctl node drain node2", "; clusterctl vm set db1", "run clusterctl arm",
-              " --force", " --node", " node2", " on_hang=reset", " --", " =", "'", '"', ")", "; ", ". ", ".", ",", " ",
-              "=", "\n", "\0", "<b>", "$(id)", "é", " constructor", " --__proto__=x"]
+    pieces = [": clusterctl vm stop db1", "(clusterctl node drain node2", "; clusterctl vm set db1",
+              "run clusterctl arm", " --force", " --node", " node2", " on_hang=reset", " --", " =", "'", '"', ")",
+              "; ", ". ", ".", ",", " ", "=", "\n", "\0", "<b>", "$(id)", "é", " constructor", " --__proto__=x"]
     choice = random.Random(1)
     hints = ["".join(choice.choices(pieces, k=choice.randrange(12))) for _ in range(5000)]
     show(page, "three")
