@@ -292,6 +292,7 @@ static int make_diff(struct cli *c, struct changes *d, bool apply)
     }
     if (rc == 0) {
         print_warnings(c, &f);
+        config_complete_import(f.model, now);
         diff_make(d, now, f.model, states);
         rc = d->n > 0 ? config_try(c, now, d) : 0;
     }

@@ -598,29 +598,10 @@ bool diff_vm_leaves(const char *name, struct json_object *now, struct json_objec
     return !same_domain(out_get(out_get(now, "vms"), name), out_get(out_get(wanted, "vms"), name));
 }
 
-/* Adds the cluster's entries that `wanted` lacks to one of its parts. */
-static void keep_missing_entries(struct json_object *now, struct json_object *wanted, const char *part)
-{
-    struct json_object *entries = out_get(now, part);
-
-    JSON_EACH(entries, it)
-    {
-        const char *key = json_object_iter_peek_name(&it);
-
-        if (out_get(out_get(wanted, part), key) == NULL) {
-            put_json(out_get(wanted, part), key, json_object_get(json_object_iter_peek_value(&it)));
-        }
-    }
-}
-
 void diff_make(struct changes *d, struct json_object *now, struct json_object *wanted,
                struct json_object *states)
 {
     memset(d, 0, sizeof *d);
-    if (out_get(wanted, "origin") != NULL) { /* an import cannot know what `cluster setup` chooses */
-        keep_missing_entries(now, wanted, "options");
-        keep_missing_entries(now, wanted, "networks");
-    }
     diff_pairs(d, NULL, out_get(now, "options"), out_get(wanted, "options"));
     diff_volumes(d, out_get(now, "volumes"), out_get(wanted, "volumes"));
     diff_rows(d, NULL, out_get(now, "options"), out_get(wanted, "options"), true);

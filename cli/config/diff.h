@@ -28,8 +28,7 @@ struct changes {
     unsigned n, cap;
 };
 
-/* Appends what leads from `now` to `wanted` in an order that works. states: {VM: state}, of now.
- * An imported `wanted` first gets the options and networks of `now` that it lacks. */
+/* Appends what leads from `now` to `wanted` in an order that works. states: {VM: state}, of now. */
 void diff_make(struct changes *d, struct json_object *now, struct json_object *wanted,
                struct json_object *states);
 void diff_fini(struct changes *d);

@@ -33,6 +33,29 @@ struct json_object *config_new(void)
     return model;
 }
 
+/* Adds the cluster's entries that `wanted` lacks to one of its parts. */
+static void keep_missing_entries(struct json_object *now, struct json_object *wanted, const char *part)
+{
+    struct json_object *entries = out_get(now, part);
+
+    JSON_EACH(entries, it)
+    {
+        const char *key = json_object_iter_peek_name(&it);
+
+        if (out_get(out_get(wanted, part), key) == NULL) {
+            put_json(out_get(wanted, part), key, json_object_get(json_object_iter_peek_value(&it)));
+        }
+    }
+}
+
+void config_complete_import(struct json_object *wanted, struct json_object *now)
+{
+    if (out_get(wanted, "origin") != NULL) {
+        keep_missing_entries(now, wanted, "options");
+        keep_missing_entries(now, wanted, "networks");
+    }
+}
+
 static void append_names(char *out, size_t size, const char *before, struct json_object *names)
 {
     for (size_t i = 0; i < out_length(names); i++) {

@@ -50,6 +50,9 @@ char *config_rule_name(struct json_object *rule);
 bool config_put_rule(struct json_object *rules, struct json_object *rule);
 /* An empty model. */
 struct json_object *config_new(void);
+/* An import cannot know what `cluster setup` chooses. If `wanted` is one, this adds the options and networks
+ * of `now` that it lacks. */
+void config_complete_import(struct json_object *wanted, struct json_object *now);
 /* Sets a field that is an attribute, unless text is NULL or the default. */
 void config_put_value(struct json_object *o, const struct field *f, const char *text);
 /* Sets a field that is a list (taken over). Names are sorted, because their order means nothing. */
