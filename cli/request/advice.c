@@ -112,13 +112,18 @@ void advice_print(const struct cli *c, const char *command, struct json_object *
     }
 }
 
-void advice_print_uncopied_files(const struct cli *c, struct json_object *vm)
+static bool load_definition(struct json_object *vm, struct domain *d)
 {
-    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
-    CLEANUP(domain_needs_fini) struct domain_needs needs = {.n = 0};
-    const char *xml = out_text(vm, "xml");
+    const char *xml = get_text(vm, "xml");
 
-    if (domain_load(xml, strlen(xml), "the definition", &d, NULL) != 0 || domain_needs(&d, &needs) != 0) {
+    return xml != NULL && domain_load(xml, strlen(xml), "the definition", d, NULL) == 0;
+}
+
+static void print_uncopied_files(const struct cli *c, const struct domain *d)
+{
+    CLEANUP(domain_needs_fini) struct domain_needs needs = {.n = 0};
+
+    if (domain_needs(d, &needs) != 0) {
         return;
     }
     for (size_t i = 0; i < needs.n; i++) {
@@ -128,8 +133,17 @@ void advice_print_uncopied_files(const struct cli *c, struct json_object *vm)
             cli_note(c,
                      "warning: %s '%s' is not copied. Keep a copy, and add it again after a failover or "
                      "restore: clusterctl vm edit %s",
-                     need->what, out_clean(need->name), d.name);
+                     need->what, out_clean(need->name), d->name);
         }
+    }
+}
+
+void advice_print_uncopied_files(const struct cli *c, struct json_object *vm)
+{
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+
+    if (load_definition(vm, &d)) {
+        print_uncopied_files(c, &d);
     }
 }
 
@@ -139,20 +153,18 @@ void advice_print_backup_omissions(struct cli *c, const char *vm_name)
     struct json_object *args = client_args("vm", vm_name, NULL);
     AUTO_JSON struct json_object *vm = NULL;
     struct err err = ERR_INIT;
-    const char *xml;
 
     put_bool(args, "xml", true);
-    xml = client_call(c, "vm show", args, &vm, &err) == 0 ? get_text(vm, "xml") : NULL;
-    if (xml == NULL || domain_load(xml, strlen(xml), "the definition", &d, NULL) != 0) {
+    if (client_call(c, "vm show", args, &vm, &err) != 0 || !load_definition(vm, &d)) {
         return;
     }
-    advice_print_uncopied_files(c, vm);
+    print_uncopied_files(c, &d);
     for (size_t i = 0; i < d.n_disks; i++) {
-        const struct domain_disk *disk = &d.disks[i];
+        const char *why = domain_why_disk_is_untracked(&d.disks[i]);
 
-        if (disk->below == 0 && disk->writable && (disk->shareable || strcmp(disk->device, "lun") == 0)) {
+        if (why != NULL) {
             cli_note(c, "warning: backups omit disk %s, because it is %s. Back it up from inside a guest",
-                     out_clean(disk->target), disk->shareable ? "shared" : "a passed-through LUN");
+                     out_clean(d.disks[i].target), why);
         }
     }
 }

@@ -111,6 +111,17 @@ bool domain_shares(const struct domain *d, const char *source)
     return false;
 }
 
+const char *domain_why_disk_is_untracked(const struct domain_disk *disk)
+{
+    if (disk->below > 0 || !disk->writable) {
+        return NULL;
+    }
+    if (disk->shareable) {
+        return "shared with other VMs";
+    }
+    return strcmp(disk->device, "lun") == 0 ? "a passed-through LUN" : NULL;
+}
+
 int domain_safe(const struct domain *d, struct err *e)
 {
     if (d->unlocked) {

@@ -119,6 +119,9 @@ int domain_safe(const struct domain *d, struct err *e);
 bool domain_can_share(const struct domain_disk *disk);
 /* The domain writes to this image as a <shareable/> disk. */
 bool domain_shares(const struct domain *d, const char *source);
+/* "shared with other VMs" or "a passed-through LUN" if this VM's QEMU does not see all writes to the disk;
+ * otherwise NULL. */
+const char *domain_why_disk_is_untracked(const struct domain_disk *disk);
 /* Whether a disk's cache mode is one for C4. */
 bool domain_bypasses_cache(const struct domain_disk *disk);
 #endif

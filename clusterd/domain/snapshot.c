@@ -204,9 +204,8 @@ const struct domain_disk *disk_find_resizable(const struct domain *d, const char
         err_hint(e, "disks are named by their <target dev>: clusterctl vm show --domain %s", d->name);
     } else if (!disk_is_writable_image(disk)) {
         (void)err_set(e, RC_REFUSED, "%s is not a writable hard disk", target);
-    } else if (disk->shareable || strcmp(disk->device, "lun") == 0) {
-        (void)err_set(e, RC_REFUSED, "disk %s is %s", target,
-                      disk->shareable ? "shared with other VMs" : "a passed-through LUN");
+    } else if (domain_why_disk_is_untracked(disk) != NULL) {
+        (void)err_set(e, RC_REFUSED, "disk %s is %s", target, domain_why_disk_is_untracked(disk));
         err_hint(e, "enlarge it on its storage, then restart the VMs that use it");
     } else if (xml_child(disk->source_node, "slices", true) != NULL) {
         (void)err_set(e, RC_REFUSED, "disk %s uses only a slice of its device", target);

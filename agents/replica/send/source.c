@@ -65,7 +65,7 @@ int source_check_no_shared_or_lun_disk(const struct source *s, const char *selec
     for (size_t i = 0; i < d.n_disks && rc == RC_OK; i++) {
         const struct domain_disk *disk = &d.disks[i];
 
-        if (disk->below > 0 || !disk->writable || !is_disk_selected(selected_disks, disk->target)) {
+        if (domain_why_disk_is_untracked(disk) == NULL || !is_disk_selected(selected_disks, disk->target)) {
             continue;
         }
         if (disk->shareable) {
@@ -74,7 +74,7 @@ int source_check_no_shared_or_lun_disk(const struct source *s, const char *selec
                 "cannot copy shared disk %s, because QEMU cannot track the writes of other VMs; select "
                 "the other disks with --disks, and back up this one from inside a guest",
                 disk->target);
-        } else if (strcmp(disk->device, "lun") == 0) {
+        } else {
             rc = err_set(e, RC_REFUSED,
                          "cannot copy disk %s, because QEMU cannot track writes to a passed-through LUN; "
                          "change device='lun' to device='disk': clusterctl vm edit %s",
