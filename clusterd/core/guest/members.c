@@ -151,6 +151,23 @@ static bool is_always_paused_after_migration(const struct state *s, const struct
     return vm->shared != 0 || vm_device(s, vm) != NULL;
 }
 
+/* Whether the test of a volume's image locks has failed between the VM's node and all others (C5). */
+static bool has_failed_lock_test(const struct state *s, const struct vm *vm)
+{
+    for (unsigned i = 0; vm->claims != 0 && i < vm->disks; i++) {
+        const struct volume *v = vm_volume(s, vm->disk[i]);
+        uint32_t node = vm->claim[0].node;
+
+        if (v == NULL || v->unproven == 0 || v->proven[node] != 0) {
+            continue;
+        }
+        if ((v->unproven & NODE_BIT(node)) != 0 || (v->online & ~v->unproven & ~NODE_BIT(node)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const char *member_live_migration_obstacle(const struct state *s, const struct vm *vm)
 {
     const struct rule *r = vm_guests_rule(vm);
@@ -159,7 +176,8 @@ const char *member_live_migration_obstacle(const struct state *s, const struct v
         return "the VM is in a guest cluster, and would stay paused until its exclusive volume has followed";
     }
     if (r != NULL && paused_arrival_downtime_ms(r) > r->heartbeat_ms &&
-        (s->opt.live_arrival == ARRIVE_PAUSED || is_always_paused_after_migration(s, vm))) {
+        (s->opt.live_arrival == ARRIVE_PAUSED || is_always_paused_after_migration(s, vm) ||
+         has_failed_lock_test(s, vm))) {
         return "the VM must arrive paused (C5), and would miss a heartbeat of its guest cluster";
     }
     return NULL;
