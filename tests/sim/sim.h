@@ -217,6 +217,8 @@ bool alone_is(const struct agent *a); /* it is about that one */
 /* It gets the lock that all agents of that volume share on a host. False: it has failed. */
 bool alone_begins(struct agent *a);
 void alone_act(struct agent *a);
+/* The nodes that have been ordered to unmount it, and have not confirmed that. */
+node_set alone_unmounting(const struct state *st);
 /* The target has all volumes that the migration needs there. */
 bool alone_target_fits(const struct agent *a);
 /* D13: what the agent is about to do to a QEMU that may be on placeholders. */

@@ -85,13 +85,20 @@ void alone_before(const struct agent *a)
     }
 }
 
+node_set alone_unmounting(const struct state *st)
+{
+    const struct volume *v = state_volume(st, "vol5");
+
+    return v != NULL ? v->unsure : 0;
+}
+
 static void check_unused(const struct host *h)
 {
     for (int vm = 0; vm < sim.vms && has_it(h) && !sim.forced; vm++) {
         const struct vm_world *w = &sim.vm[vm];
 
         if (w->q[h->id] == Q_RUNNING && is_on_it(w, h->id) && !w->lied &&
-            (w->by_hand & NODE_BIT(h->id + 1)) == 0) {
+            ((w->by_hand | w->in_unmount) & NODE_BIT(h->id + 1)) == 0) {
             fail("D5: %s unmounts the file system that %s runs on", h->name, w->name);
         }
     }

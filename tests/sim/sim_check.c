@@ -267,6 +267,7 @@ void check_save(const struct agent *a)
  * by an operator's wrong word. */
 static void note_by_hand(const struct state *st, struct vm_world *w, node_set claims, bool added)
 {
+    w->in_unmount |= w->by_hand & claims & alone_unmounting(st);
     w->by_hand &= ~claims;
     for (node_set left = w->by_hand; left != 0; left &= left - 1) {
         const struct node *n = state_node(st, (uint32_t)__builtin_ctzll(left) + 1);

@@ -310,6 +310,7 @@ struct vm_world {
     bool known;     /* that state has it */
     node_set unmarked;     /* an operator started it there himself: no agent has marked it as clusterd's */
     node_set by_hand;      /* an operator started it there himself, and that state has no claim for it yet */
+    node_set in_unmount;   /* D5: the state learned of it there after it had ordered an unmount there */
     node_set shut_down;    /* its last QEMU there ended because the guest shut itself down */
     node_set crashed;      /* hosts on which the VM's last QEMU process crashed */
     node_set suspended;    /* an operator has suspended it there himself */

@@ -183,12 +183,26 @@ static bool awaits_volume_of_the_sick(const struct state *st, const struct vm *v
     return false;
 }
 
+/* C7: an operator has started it by hand on a host that cannot report it, and its image lock refuses each
+ * start. */
+static bool is_locked_by_a_sick_host(const struct vm *vm)
+{
+    for (int i = 0; i < sim.vms; i++) {
+        for (int k = 0; k < sim.n && strcmp(sim.vm[i].name, vm->name) == 0; k++) {
+            if (sim.hosts[k].sick != SICK_NOT && (sim.vm[i].by_hand & NODE_BIT(k + 1)) != 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* The operation, or a part of it. */
 static bool op_waits_for_the_sick(const struct state *st, const struct op *o)
 {
     const struct vm *vm = state_vm(st, o->subject);
 
-    if (vm != NULL && copied_on_a_sick_host(vm)) {
+    if (vm != NULL && (copied_on_a_sick_host(vm) || (o->kind == OP_START && is_locked_by_a_sick_host(vm)))) {
         return true;
     }
     if (o->kind == OP_ARRIVE && !has_healthy_node(st)) { /* H1: no node can ask the external host */
@@ -308,7 +322,7 @@ static bool vm_settled(const struct state *st, int i, char *why, size_t size)
         strstr(vm->error, "its disk is not there") != NULL) {
         return true; /* A16: its disks had moved, and only those who were given up knew where to */
     }
-    if (awaits_volume_of_the_sick(st, vm)) {
+    if (awaits_volume_of_the_sick(st, vm) || is_locked_by_a_sick_host(vm)) {
         return true;
     }
     if (vm->suspended && vm->wanted == WANT_RUNNING && vm->claims == 1 && vm->claim[0].obs == OBS_PAUSED) {

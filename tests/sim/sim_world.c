@@ -46,6 +46,7 @@ void world_set(int vm, int host, enum q q)
     w->by_hand &= q == Q_NONE ? ~NODE_BIT(host + 1) : ~(node_set)0;
     w->in_shutdown &= q == Q_NONE ? ~NODE_BIT(host + 1) : ~(node_set)0;
     w->in_update &= q == Q_NONE ? ~NODE_BIT(host + 1) : ~(node_set)0;
+    w->in_unmount &= q == Q_NONE ? ~NODE_BIT(host + 1) : ~(node_set)0;
     w->unmarked &= q == Q_NONE ? ~NODE_BIT(host + 1) : ~(node_set)0;
     if (q == Q_RUNNING) {
         if (old == Q_NONE || w->restored[host] != 0) {
