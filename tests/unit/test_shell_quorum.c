@@ -343,6 +343,24 @@ static void an_old_word_of_its_own_is_no_sign_of_a_ring(void **state)
     kit_close(&k);
 }
 
+/* S2: votequorum can repeat its notice before corosync has seen that the ring is broken. */
+static void a_repeated_quorum_notice_is_no_sign_of_a_ring(void **state)
+{
+    struct kit k;
+    uint64_t last;
+
+    (void)state;
+    follow(&k);
+    unled(&k, 3);
+    last = k.sh->lease.gathered_ms;
+    k.silent = true;
+    kit_pass(&k, 3000);
+    shell_view(k.sh, 1, 7, true, 4);
+    kit_pass(&k, 100);
+    assert_int_equal(k.sh->lease.gathered_ms, last);
+    kit_close(&k);
+}
+
 /* S2: the journal is unusable, and corosync is slow to return this node's own messages. */
 static void other_nodes_messages_bridge_a_slow_ring(void **state)
 {
@@ -993,7 +1011,8 @@ static void a_slow_ring_is_nobodys_silence(void **state)
     k.silent = true;
     kit_pass(&k, 61600);
     k.silent = false;
-    shell_view(k.sh, 7, 7, true, 4);
+    shell_view(k.sh, 7, 7, false, 4); /* corosync reports the ring, and then its quorum */
+    shell_view(k.sh, 7, 7, true, 5);
     elect(&k);
     assert_int_equal(k.sh->replica.st->node[3].state, NODE_ONLINE);
     kit_close(&k);
@@ -1183,6 +1202,7 @@ int main(void)
         cmocka_unit_test(who_waits_for_a_new_ring_ends_no_vms),
         cmocka_unit_test(who_waits_for_a_new_ring_needs_no_coordinator),
         cmocka_unit_test(an_old_word_of_its_own_is_no_sign_of_a_ring),
+        cmocka_unit_test(a_repeated_quorum_notice_is_no_sign_of_a_ring),
         cmocka_unit_test(who_leaves_waits_for_the_next_ring),
         cmocka_unit_test(who_is_needed_for_the_quorum_does_not_just_leave),
         cmocka_unit_test(a_disk_that_fails_slowly_ends_no_vms),

@@ -271,6 +271,10 @@ uint64_t presence_next_wakeup_ms(const struct presence *p)
 
 void presence_on_membership(struct presence *p, node_set daemon_nodes, node_set corosync_nodes, bool quorate)
 {
+    /* S2: a new ring begins without quorum. A repeated notice can come while the ring is broken. */
+    if (quorate && p->quorate && daemon_nodes == p->group && corosync_nodes == p->ring) {
+        return;
+    }
     if (quorate && !p->quorate && p->base->now >= p->alone_ms + ALONE_MS) {
         p->gathered_ms = p->base->now;
         p->seen = 0;
