@@ -333,6 +333,16 @@ bool host_defers(struct host *h, const struct item *it)
     return true;
 }
 
+/* A daemon that is paused when corosync dies notices that when it continues. */
+static void tell_of_disconnection(struct host *h)
+{
+    if (h->net.disconnected != 0 && h->net.disconnected == h->session && daemon_enter(h)) {
+        h->net.disconnected = 0;
+        shell_view(h->sh, 0, 0, false, ++h->net.views);
+        daemon_left(h);
+    }
+}
+
 static void go_on(struct host *h)
 {
     size_t n = h->n_deferred;
@@ -344,6 +354,7 @@ static void go_on(struct host *h)
         at(sim.now, it.type, it.host, it.a, it.b);
     }
     h->tick_at = 0;
+    tell_of_disconnection(h);
     net_resume(h);
     if (h->sh != NULL) {
         host_tick(h);
@@ -421,10 +432,8 @@ void host_corosync(struct host *h, bool up)
         return;
     }
     net_gone(h);
-    if (daemon_enter(h)) {
-        shell_view(h->sh, 0, 0, false, ++h->net.views);
-        daemon_left(h);
-    }
+    h->net.disconnected = h->sh != NULL ? h->session : 0;
+    tell_of_disconnection(h);
 }
 
 void host_on(struct host *h)

@@ -98,6 +98,7 @@ struct net {
     uint64_t told_ring, quorum_at; /* quorum_at: of the newest notice */
     bool quorate;
     uint64_t views;
+    uint64_t disconnected; /* the session of a daemon that has yet to notice corosync's death */
 };
 
 /* --------------------------------------------------------------------------------------------------- hosts
