@@ -763,7 +763,7 @@
 {"op-end operation: the VMs are on node _, but VM _ had to be restarted*", true},
 {"op-end operation: another VM that must move with this one could not be migrated", true},
 {"op-end operation: exclusive volume _ may be mounted on another node (D#)", true},
-{"op-end operation: VM _ has lost access to another volume|op-end operation: VM _ uses the same exclusive volume*", true},
+{"op-end operation: VM _ has lost access to another volume|op-end operation: VM _ uses the same exclusive volume*|*has a file open on the same exclusive volume", true},
 {"vm-migrate rejected: VM _ must move too, together with exclusive volume _*", true},
 {"* rejected: VM _ is stored on exclusive volume _*|* rejected: volume _ of VM _ is not mounted*", true},
 {"job rejected: *placeholders (D#)|job rejected: VM _ has not reopened its disk images*|job rejected: VM _ may still be using volume _ on node _ (D#)", true},

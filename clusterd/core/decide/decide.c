@@ -190,6 +190,14 @@ bool decide_paused(struct decide *d)
 
 /* ---- decisions about one VM ---- */
 
+/* The next step of such a VM depends on its volume and on the volume's other VMs, and theirs on it. */
+static bool migrates_with_exclusive_volume(const struct state *s, const struct vm *vm)
+{
+    const struct op *o = state_op(s, vm->op);
+
+    return o != NULL && op_row(o->kind)->moves && vm_exclusive(s, vm) != NULL;
+}
+
 struct event *decide_emit_job(struct decide *d, const struct vm *vm, enum job_kind kind, uint32_t node,
                               const char *why)
 {
@@ -226,7 +234,7 @@ struct event *decide_emit_job(struct decide *d, const struct vm *vm, enum job_ki
         decide_op_failed(d, o, text);
         return NULL;
     }
-    d->nodes_wait |= o != NULL && op_row(o->kind)->moves && vm_exclusive(d->s, vm) != NULL; /* it follows */
+    d->nodes_wait |= migrates_with_exclusive_volume(d->s, vm);
     e = job_row(kind)->since <= d->s->level ? decide_emit(d, EV_JOB, "%s", why) : NULL;
     if (e != NULL) {
         e->num = kind;
@@ -361,7 +369,7 @@ static void look_at(struct decide *d, struct vm *vm)
         decide_vm(d, vm);
     }
     if (d->out->n == before && before < DECISIONS_MAX && d->rc == 0 &&
-        (vm->unit != 0 ? vm->plan == 0 : vm->queued != 0)) {
+        !migrates_with_exclusive_volume(d->s, vm) && (vm->unit != 0 ? vm->plan == 0 : vm->queued != 0)) {
         vm->stuck = d->s->room;
     }
     vm->planned = vm->plan != 0;

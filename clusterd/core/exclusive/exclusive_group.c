@@ -102,17 +102,31 @@ const struct op *vm_current_migration_op(const struct state *s, const struct vm 
     return o != NULL && op_row(o->kind)->moves ? o : NULL;
 }
 
-/* Whether a storage migration has moved the VM's disks off the group's volumes, while its UEFI or TPM
- * state is still open on one of them (D4). */
-static bool has_only_firmware_on_volume_group(const struct state *s, const struct volume_group *g,
-                                              const struct vm *vm, uint32_t node)
+/* Whether the VM has no disk on the group's volumes, but its storage migration keeps a file open on one: a
+ * copy that is being written, or UEFI or TPM state that has not moved yet (D4). */
+static bool has_only_copy_on_volume_group(const struct state *s, const struct volume_group *g,
+                                          const struct vm *vm, uint32_t node)
 {
-    for (unsigned i = 0; i < g->volumes && vm->copy != NULL && copy_has_postponed_files(vm->copy); i++) {
+    if (vm->copy == NULL || (copy_is_done(vm->copy) && !copy_has_postponed_files(vm->copy))) {
+        return false;
+    }
+    for (unsigned i = 0; i < g->volumes; i++) {
         if (copy_might_have_files_open_on_volume(s, vm, g->volume[i], node)) {
             return !volume_group_is_used_by_vm(g, vm);
         }
     }
     return false;
+}
+
+const struct vm *volume_group_find_vm_with_open_copy(const struct state *s, const struct volume_group *g,
+                                                     uint32_t node)
+{
+    for (unsigned i = 0; i < s->vms; i++) {
+        if (has_only_copy_on_volume_group(s, g, s->vm[i], node)) {
+            return s->vm[i];
+        }
+    }
+    return NULL;
 }
 
 const struct vm *volume_group_find_vm_not_leaving_node(const struct state *s, const struct volume_group *g,
@@ -126,11 +140,8 @@ const struct vm *volume_group_find_vm_not_leaving_node(const struct state *s, co
             (o == NULL || o->from != node || op_is_spent(o))) {
             return vm;
         }
-        if (has_only_firmware_on_volume_group(s, g, vm, node)) {
-            return vm;
-        }
     }
-    return NULL;
+    return volume_group_find_vm_with_open_copy(s, g, node);
 }
 
 bool vm_is_on_placeholders(const struct vm *vm)

@@ -140,6 +140,7 @@ uint32_t exclusive_quick_migration_target(struct decide *d, const struct vm *vm,
                                           char why[TEXT_SIZE])
 {
     char reason[TEXT_SIZE], method[TEXT_SIZE] = "the VM is saved on it" KILLS;
+    const struct vm *copier;
     struct volume_group g;
     uint32_t to;
 
@@ -149,6 +150,14 @@ uint32_t exclusive_quick_migration_target(struct decide *d, const struct vm *vm,
         text_format(why, TEXT_SIZE, "another VM is paused on node '%s' until this VM has left their volume",
                     decide_node_name(d, to));
         return to;
+    }
+    copier = volume_group_find_vm_with_open_copy(d->s, &g, vm->claim[0].node);
+    if (copier != NULL) {
+        text_format(why, TEXT_SIZE,
+                    "the storage migration of VM '%s' has a file open on the same exclusive volume",
+                    copier->name);
+        decide_op_failed(d, o, why);
+        return 0;
     }
     to = choose_migration_target(d, vm, o, vm->claim[0].node, why);
     if (exclusive_prevents_live_migration(d->s, vm, MIG_AUTO, reason)) {
