@@ -116,6 +116,24 @@ static void who_has_all_votes_is_no_more_right(void **state)
     kit_close(&k);
 }
 
+/* A9: node 3 contradicts this node, and gives up its vote before this node has discarded its journal. */
+static void a_journal_that_the_majority_needs_is_kept(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    digests_begin(&k, 3, 0);
+    tell_digest(&k, 2, true);
+    k.sh->digest.report[3][0] = k.sh->digest.report[2][0];
+    k.sh->digest.doubt = k.sh->digest.report[1][0];
+    k.sh->digest.outvoted = true;
+    ((struct journal_members *)(uintptr_t)journal_members(k.sh->replica.j))->v[2].votes = 0;
+    kit_pass(&k, 5000);
+    assert_int_equal(k.set_asides, 0);
+    assert_true(k.sh->digest.disputed);
+    kit_close(&k);
+}
+
 /* Node 2 is the coordinator of a cluster of n, and has no news. */
 static void node_2_leads(struct kit *k)
 {
@@ -1469,6 +1487,7 @@ int main(void)
         cmocka_unit_test(the_odd_one_of_three_begins_anew),
         cmocka_unit_test(without_a_majority_nothing_is_decided),
         cmocka_unit_test(who_has_all_votes_is_no_more_right),
+        cmocka_unit_test(a_journal_that_the_majority_needs_is_kept),
         cmocka_unit_test(in_a_dispute_no_command_is_taken),
         cmocka_unit_test(who_looks_again_says_why_it_takes_no_command),
         cmocka_unit_test(an_alarm_ends_with_its_reason),

@@ -121,6 +121,7 @@ static void handle_mismatch(struct digest *d, const struct digest_report *own, u
         raise_mismatch_alarm(d, own->index, text);
     } else if (is_majority(theirs, all)) {
         d->outvoted = true;
+        d->doubt = *own;
         snprintf(text, sizeof text,
                  "this node's cluster state differs from the majority's; this node takes no action until it "
                  "has resynchronized (A14)");
@@ -247,6 +248,11 @@ void digest_on_state_replaced(struct digest *d)
 
 void digest_resolve_mismatch(struct digest *d)
 {
+    if (d->outvoted) { /* A9: the majority may have lost a vote since, and need this node's now */
+        d->outvoted = false;
+        d->disputed = true;
+        compare_digests(d, d->doubt.term, d->doubt.index);
+    }
     if (d->doubt_ms != 0 && d->base->now >= d->doubt_ms && !d->local->rebuild) {
         compare_digests(d, d->doubt.term, d->doubt.index);
         d->doubt_ms = d->base->now + AGAIN_MS;

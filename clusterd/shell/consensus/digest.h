@@ -27,8 +27,8 @@ struct digest {
     unsigned next[NODES_MAX + 1];
     bool outvoted; /* a majority has a different state, so this node must resynchronize */
     bool disputed; /* no state has a majority, so nothing is decided or started */
-    /* This node's own report, if a majority contradicts it while some nodes' votes are suspended. The
-     * digests are compared again at doubt_ms. */
+    /* This node's own report, if a majority contradicts it. The digests are compared again before the
+     * journal is discarded, and at doubt_ms if some nodes' votes are suspended. */
     struct digest_report doubt;
     uint64_t doubt_ms; /* when `doubt` is compared with the other nodes' reports again, or 0 */
     uint64_t again_ms;
