@@ -3,7 +3,9 @@
 #include "sim.h"
 
 #define SERVED_US (3 * SECOND) /* by then who can hear a coordinator follows it */
-#define SLACK_US  (300 * MS)   /* a call that loses the term may have heard something first */
+#define PROOF_US                                                                                             \
+    (1250 * MS)             /* a daemon's waits before the two messages that prove a ring, as in presence.c */
+#define SLACK_US (300 * MS) /* a call that loses the term may have heard something first */
 
 /* A majority of the voters is in its ring: nobody else can decide, whether their daemons run or not. `told`:
  * and corosync has told it of the quorum. */
@@ -141,6 +143,11 @@ void check_needed(const struct host *h, int vm)
     }
     if (h->sh->pulse.bound) {
         return; /* W1: a ring is no answer where others rely on its watchdog */
+    }
+    /* A documented limit: without a coordinator, two of its own messages must arrive in time to prove the
+     * ring. */
+    if (!served(h) && delay > SECOND && 2 * delay + PROOF_US > sim.ring_us + 2 * SECOND) {
+        return;
     }
     if (h->served_at != 0 && sim.now > since + SERVED_US + delay &&
         (sim.members & NODE_BIT(h->id + 1)) != 0) {
