@@ -111,8 +111,9 @@ void repair_next(struct host *h)
         if (n == NULL) {
             continue;
         }
+        /* A host whose disk has failed cannot report a volume's return, and would be drained again (D8). */
         if (n->mode != MODE_ACTIVE && !node_is_leaving(st, n) && n->sleep.state == SLEEP_AWAKE &&
-            (rolling_pending_nodes(st) & NODE_BIT(n->id)) == 0) {
+            sim.hosts[n->id - 1].sick != SICK_DISK && (rolling_pending_nodes(st) & NODE_BIT(n->id)) == 0) {
             e.kind = EV_CMD_NODE_RESUME;
             e.node = n->id;
             event_put(&e, "failback", "no");
