@@ -384,10 +384,13 @@ static bool node_can_be_drained_and_fenced(struct decide *d, const struct vm *st
 }
 
 /* Whether the drain is still unmounting an exclusive volume on the node. The fence waits for that: VMs
- * that have left might be paused until the volume follows them, and would stay paused if the fence failed. */
-static bool node_awaits_exclusive_unmount(const struct state *s, uint32_t node)
+ * that have left might be paused until the volume follows them, and would stay paused if the fence failed.
+ * A node that cannot write its journal runs no job, so it would never unmount (L2). */
+static bool node_awaits_exclusive_unmount(const struct decide *d, uint32_t node)
 {
-    for (unsigned i = 0; i < s->volumes; i++) {
+    const struct state *s = d->s;
+
+    for (unsigned i = 0; i < s->volumes && (d->w->unstored & NODE_BIT(node)) == 0; i++) {
         const struct volume *v = s->volume[i];
 
         if ((v->held & ~v->failed & NODE_BIT(node)) != 0 &&
@@ -474,7 +477,7 @@ void loss_decide_next_drain_step(struct decide *d, const struct op *drain)
                 : "fencing is no longer needed to move a VM that lost its storage off the node (D8)");
     } else if (!node_can_be_drained_and_fenced(d, stuck, drain, &rest, why)) {
         decide_op_end(d, drain, OPS_FAILED, why);
-    } else if (!rest && !node_awaits_exclusive_unmount(d->s, n->id) &&
+    } else if (!rest && !node_awaits_exclusive_unmount(d, n->id) &&
                loss_allows_node_drain_or_fence(d->s, n, true, why)) {
         (void)emit_storage_loss_operation(
             d, OP_FENCE, n->id, stuck->name,
