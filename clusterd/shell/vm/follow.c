@@ -19,7 +19,8 @@ static uint64_t matched_definition_key(const struct follow *d, uint64_t vm_revis
 {
     /* The feature level is included so that VMs are compared again at a higher level, which might record
      * more details. */
-    uint64_t key = (vm_revision ^ definition_hash.lo) + d->local->st->level;
+    const uint64_t parts[] = {vm_revision, d->local->st->level};
+    uint64_t key = hash_bytes(definition_hash, parts, sizeof parts).lo;
 
     return key != 0 ? key : 1;
 }
