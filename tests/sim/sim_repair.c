@@ -1,5 +1,6 @@
 /* After the faults, the operator repairs what the cluster cannot repair automatically. */
 #include <stdio.h>
+#include <string.h>
 
 #include "core/fence/verify.h"
 #include "core/rolling/drill.h"
@@ -40,6 +41,24 @@ static bool needs_confirmation(const struct host *h, const struct state *st, con
            (fails && (alone || fence_first_unverified_device(st, n->id) != NULL));
 }
 
+/* K8: the cluster leaves an isolated node alone if its VMs fit nowhere else, and tells the operator so. */
+static bool is_advised_to_fence(const struct host *h, const struct node *n)
+{
+    struct buf text = BUF_INIT;
+    struct world w;
+    bool is_advised;
+
+    if (!node_is_isolated(n) || n->patience != PATIENCE_OVER) {
+        return false;
+    }
+    shell_world(h->sh, &w);
+    core_explain_node(shell_state(h->sh), &w, n->name, &text);
+    buf_u8(&text, 0);
+    is_advised = !text.failed && strstr((const char *)text.data, "to fence it anyway") != NULL;
+    buf_fini(&text);
+    return is_advised;
+}
+
 /* N5: a lost host has no verified device. The operator powers it off, and confirms that. */
 static bool confirm_unverified(struct host *h, const struct state *st)
 {
@@ -49,7 +68,7 @@ static bool confirm_unverified(struct host *h, const struct state *st)
         const struct node *n = state_node(st, (uint32_t)i + 1);
         struct host *t = &sim.hosts[i];
 
-        if (n == NULL || t == h || (n->state != NODE_UNCLEAN && !n->stopped) ||
+        if (n == NULL || t == h || (n->state != NODE_UNCLEAN && !n->stopped && !is_advised_to_fence(h, n)) ||
             (!t->broken && !n->outcast && (state_leaving(st) & NODE_BIT(n->id)) == 0) ||
             (state_fences_of(st, n->id) == 0 && !n->outcast) || !needs_confirmation(h, st, n)) {
             continue;
@@ -93,10 +112,11 @@ void repair_next(struct host *h)
         operator_asks(h, &e);
         return;
     }
-    for (int i = 0; i < sim.n; i++) { /* it was stopped, its host has booted unseen, and it starts no more */
+    for (int i = 0; i < sim.n;
+         i++) { /* a stopped daemon's host may have booted unseen, and start it no more */
         const struct node *n = state_node(st, (uint32_t)i + 1);
 
-        if (n != NULL && n->stopped && sim.hosts[i].broken) {
+        if (n != NULL && sim.hosts[i].broken && (n->stopped || is_advised_to_fence(h, n))) {
             event_init(&e, EV_CMD_NODE_FENCE);
             e.node = n->id;
             operator_asks(h, &e);
