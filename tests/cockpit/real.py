@@ -1,9 +1,13 @@
-"""Cockpit itself, without a login, on a host of the lab; and Chromium as if it ran there."""
+"""Cockpit itself, without a login, on a host of the lab, and a Chromium that is connected to it."""
 import contextlib
 import ctypes
 import os
 import pathlib
+import select
+import socket
+import socketserver
 import subprocess
+import threading
 import time
 
 import browser
@@ -27,6 +31,42 @@ def network_of(host):
             yield
         finally:
             libc.setns(here.fileno(), CLONE_NEWNET)
+
+
+def copy_both_ways(one, other):
+    """Until either socket is closed."""
+    while True:
+        for source in select.select([one, other], [], [])[0]:
+            data = source.recv(65536)
+            if not data:
+                return
+            (other if source is one else one).sendall(data)
+
+
+@contextlib.contextmanager
+def forwarded(host, port):
+    """Yields a local port that leads to the host's loopback port. Chromium cannot run in the host's network: it aborts
+    its requests whenever an address changes there, as one does when a VM starts or stops."""
+    class Relay(socketserver.BaseRequestHandler):
+        def handle(self):
+            with network_of(host):
+                cockpit_ws = socket.socket()
+            with cockpit_ws, contextlib.suppress(ConnectionError):
+                for end in (self.request, cockpit_ws):
+                    end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                cockpit_ws.connect(("127.0.0.1", port))
+                copy_both_ways(self.request, cockpit_ws)
+
+    class Server(socketserver.ThreadingTCPServer):
+        daemon_threads = True
+        request_queue_size = 64
+
+    with Server(("127.0.0.1", 0), Relay) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        try:
+            yield server.server_address[1]
+        finally:
+            server.shutdown()
 
 
 def wait_for_port(host, port):
@@ -56,25 +96,9 @@ def cockpit(host, port=9090, user=()):
                           stderr=subprocess.DEVNULL) as process:
         try:
             wait_for_port(host, port)
-            with opened(host) as driver:
+            with forwarded(host, port) as local_port, browser.opened() as driver:
                 browser.resize(driver, 1280, 900)
-                driver.get(f"http://127.0.0.1:{port}/cockpit/@localhost/clusterd/index.html")
+                driver.get(f"http://127.0.0.1:{local_port}/cockpit/@localhost/clusterd/index.html")
                 yield Page(driver, None)
         finally:
             process.terminate()
-
-
-@contextlib.contextmanager
-def opened(host):
-    """A browser whose every word goes through the host's network."""
-    with contextlib.ExitStack() as stack:
-        with network_of(host):
-            driver = stack.enter_context(browser.opened())
-        execute = driver.execute
-
-        def inside(*words, **more):
-            with network_of(host):
-                return execute(*words, **more)
-
-        driver.execute = inside
-        yield driver
