@@ -41,8 +41,7 @@ const struct op *vm_current_migration_op(const struct state *s, const struct vm 
 /* Returns a VM that uses the group's volumes, exists on the node and is not migrating away, or NULL. */
 const struct vm *volume_group_find_vm_not_leaving_node(const struct state *s, const struct volume_group *g,
                                                        uint32_t node);
-/* Returns a VM that has no disk on the group's volumes, but whose storage migration has a file open on one.
- */
+/* Returns a VM without a disk on the group's volumes whose storage migration has a file open there. */
 const struct vm *volume_group_find_vm_with_open_copy(const struct state *s, const struct volume_group *g,
                                                      uint32_t node);
 /* Whether the VM's only copy arrived by live migration and has not yet run on its real images (D13). */
