@@ -10,6 +10,9 @@
 
 /* Downtime that a migration adds to QEMU's own limit: SWITCH_MS, and PAUSED_ARRIVAL_MS on top if the VM
  * arrives paused and is resumed afterwards. docs/guest-clusters.md quotes these figures. */
+/* Below this level, a migration after a failed lock test is accepted, and then fails. */
+#define FAILED_LOCKS_LEVEL 8
+
 #define SWITCH_MS         100
 #define PAUSED_ARRIVAL_MS 400
 
@@ -154,7 +157,7 @@ static bool is_always_paused_after_migration(const struct state *s, const struct
 /* Whether the test of a volume's image locks has failed between the VM's node and all others (C5). */
 static bool has_failed_lock_test(const struct state *s, const struct vm *vm)
 {
-    for (unsigned i = 0; vm->claims != 0 && i < vm->disks; i++) {
+    for (unsigned i = 0; s->level >= FAILED_LOCKS_LEVEL && vm->claims != 0 && i < vm->disks; i++) {
         const struct volume *v = vm_volume(s, vm->disk[i]);
         uint32_t node = vm->claim[0].node;
 
