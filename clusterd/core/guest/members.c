@@ -10,11 +10,11 @@
 
 /* Downtime that a migration adds to QEMU's own limit: SWITCH_MS, and PAUSED_ARRIVAL_MS on top if the VM
  * arrives paused and is resumed afterwards. docs/guest-clusters.md quotes these figures. */
-/* Below this level, a migration after a failed lock test is accepted, and then fails. */
-#define FAILED_LOCKS_LEVEL 8
-
 #define SWITCH_MS         100
 #define PAUSED_ARRIVAL_MS 400
+
+/* Below this level, a migration after a failed lock test is accepted, and then fails. */
+#define FAILED_LOCKS_LEVEL 8
 
 #define RETRY_MS 600000 /* delay before retrying a failed move of a member to another node */
 
