@@ -362,6 +362,31 @@ static void a_running_blocker_comes_and_goes(void **state)
     kit_close(&k);
 }
 
+/* Simulator seed 1798650025. The new revision is chosen so that a sum of revision and level stays the same.
+ */
+static void a_disk_move_during_a_level_change_is_noticed(void **state)
+{
+    char changed[200];
+    struct kit k;
+    uint64_t hash;
+
+    (void)state;
+    running(&k);
+    k.sh->replica.st->level = 7;
+    kit_end(&k, begin_look(&k), 0, REV);
+    kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\n");
+    k.sh->replica.st->level = 8;
+    hash = web(&k)->xml_hash.lo;
+    (void)snprintf(changed, sizeof changed,
+                   "libvirt: ok\nvm " UUID " running web pid=3 lock=free rev=%llx\nend 1\n",
+                   (unsigned long long)(((0x1f ^ hash) - 1) ^ hash));
+    kit_end(&k, begin_look(&k), 0, changed);
+    assert_non_null(kit_find(&k, "disks"));
+    kit_end(&k, kit_find(&k, "disks"), 0, MOVED);
+    assert_string_equal(web(&k)->xml, "<new/>");
+    kit_close(&k);
+}
+
 /* S6: an edit that waits for the next start gets what the running VM was given, and is dropped once the VM
  * has all of it; another edit that came in between is left alone. */
 static void the_next_definition_follows_too(void **state)
@@ -735,6 +760,7 @@ int main(void)
         cmocka_unit_test(an_old_look_at_disks_tells_nothing),
         cmocka_unit_test(the_whole_definition_follows),
         cmocka_unit_test(a_running_blocker_comes_and_goes),
+        cmocka_unit_test(a_disk_move_during_a_level_change_is_noticed),
         cmocka_unit_test(the_next_definition_follows_too),
         cmocka_unit_test(an_edit_during_a_comparison_is_kept),
         cmocka_unit_test(a_look_that_did_not_start_fails_no_volume),
