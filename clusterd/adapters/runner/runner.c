@@ -220,6 +220,18 @@ static void add_document(struct run *run, const char *uuid, const char *param, c
     }
 }
 
+static void add_job_images(struct run *run, const struct run_spec *spec)
+{
+    char suffix[40];
+
+    (void)snprintf(suffix, sizeof suffix, ".%" PRIu64 ".images", spec->id); /* runs of a VM may overlap */
+    run->images = write_document(run->r, spec->xml_uuid, suffix, spec->images, &run->refused);
+    if (strcmp(spec->action, "stop") == 0) {
+        g_clear_pointer(&run->refused, g_free); /* a full /run keeps no VM from stopping */
+    }
+    add_ocf_param(run->spec.env, "images", run->images ? run->images : "");
+}
+
 static void build_ocf(struct run *run, const struct run_spec *spec)
 {
     GPtrArray *env = run->spec.env;
@@ -252,15 +264,11 @@ static void build_ocf(struct run *run, const struct run_spec *spec)
     add_document(run, spec->xml_uuid, "next", ".next.xml", spec->next_xml, env);
     add_document(run, spec->xml_uuid, "paths", ".paths", spec->paths, env);
     add_document(run, spec->xml_uuid, "disk_users", ".users", spec->disk_users, env);
-    if (spec->xml_uuid && spec->images && !run->refused) {
-        char suffix[40];
-
-        (void)snprintf(suffix, sizeof suffix, ".%" PRIu64 ".images", spec->id); /* runs of a VM may overlap */
-        run->images = write_document(run->r, spec->xml_uuid, suffix, spec->images, &run->refused);
-        if (strcmp(spec->action, "stop") == 0) {
-            g_clear_pointer(&run->refused, g_free); /* a full /run keeps no VM from stopping */
-        }
-        add_ocf_param(env, "images", run->images ? run->images : "");
+    if (strcmp(spec->action, "images") == 0) {
+        /* This list stays, because drain-on-shutdown needs it to recognize a deleted image (D11). */
+        add_document(run, spec->xml_uuid, "images", ".look.images", spec->images, env);
+    } else if (spec->xml_uuid && spec->images && !run->refused) {
+        add_job_images(run, spec);
     }
     if (spec->is_told && !run->refused) {
         add_told(run, spec);
