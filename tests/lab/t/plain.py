@@ -8,18 +8,18 @@ __all__ = ["IMAGES", "Plain", "check", "uri", "wait_until"]
 
 IMAGES = "/var/lib/libvirt/images"
 # Runs a command on a terminal. The first argument is what the operator types.
+# The command's end stays open here: a read can otherwise fail with EIO before the last output has arrived.
 TYPIST = """
-import os, pty, sys
-pid, terminal = pty.fork()
-if pid == 0:
-    os.execvp(sys.argv[2], sys.argv[2:])
+import os, pty, select, subprocess, sys
+terminal, theirs = pty.openpty()
+command = subprocess.Popen(sys.argv[2:], stdin=theirs, stdout=theirs, stderr=theirs)
 os.write(terminal, sys.argv[1].encode())
-try:
-    while data := os.read(terminal, 4096):
-        sys.stdout.buffer.write(data)
-except OSError:
-    pass
-sys.exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
+while True:
+    status = command.poll()
+    if select.select([terminal], [], [], 0.1)[0]:
+        sys.stdout.buffer.write(os.read(terminal, 4096))
+    elif status is not None:
+        sys.exit(status)
 """
 
 
