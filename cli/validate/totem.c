@@ -13,9 +13,9 @@
 
 #define PING_MS      200
 #define ONLY_LINK_MS 2000
-/* knet notices a second failure slowly for 10 s after the first. With two links, a link therefore counts as
- * up only after this many replies, so that a flapping link does not attract the traffic. */
-#define STEADY_PONGS    30
+/* After a link fails, knet multiplies its timeout by 10, and needs 9 s to lower it again. With two links, a
+ * link counts as up only after that time, so that its next failure is noticed before the token times out. */
+#define STEADY_PONGS    (9000 / PING_MS)
 #define LACP_TOKEN_MS   3000 /* outlasts the 3 s in which a bond at the fast LACP rate drops a silent port */
 #define LARGE_NODES     32   /* corosync.conf(5) recommends send_join from this many nodes on */
 #define SEND_JOIN_MS    40

@@ -93,7 +93,7 @@ static void bare_hosts_become_a_cluster(void **unused)
     " interface { linknumber: " #link " knet_ping_interval: 200 knet_ping_timeout: " #timeout                \
     " knet_pong_count: " #pongs " }"
 #define LINK(timeout)      SECTION(0, timeout, 1)
-#define TWO_LINKS(timeout) SECTION(0, timeout, 30) SECTION(1, timeout, 30)
+#define TWO_LINKS(timeout) SECTION(0, timeout, 45) SECTION(1, timeout, 45)
 #define LARGE(join)        " join: " #join " send_join: 40"
 
 static void settings_follow_the_network_and_the_node_count(void **unused)
