@@ -216,6 +216,9 @@ static void result_volume(struct apply *a, struct volume *v, const struct job *j
     if (v->online == 0 && a->s->level >= 2) {
         v->wait = v->failed = 0; /* the storage is there again: for the others too */
     }
+    if (j->kind == JOB_VOLUME_START && (v->failed & bit) != 0 && a->s->level >= 8) {
+        v->wait &= ~v->failed; /* the other nodes probably failed for the same reason, so they retry now */
+    }
     v->failed &= ~bit;
     if (j->kind == JOB_VOLUME_START) {
         note_luns(a, v, j->node);
