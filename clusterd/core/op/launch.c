@@ -64,14 +64,14 @@ void decide_launch_on_node(struct decide *d, const struct vm *vm, uint32_t node,
     }
 }
 
+/* C7 */
 static bool waits_for_image_lock(struct decide *d, const struct vm *vm)
 {
     if (!vm->wait || vm->conflicts == 0) {
         return false;
     }
-    decide_note(
-        d, "a disk image is still locked, so the start will be retried (attempt %u); last error: %s (C7)",
-        vm->conflicts + 1, vm->error);
+    decide_note(d, "a disk image is still locked, so the start will be retried (attempt %u); last error: %s",
+                vm->conflicts + 1, vm->error);
     return true;
 }
 
