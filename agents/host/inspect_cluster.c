@@ -318,25 +318,40 @@ static bool cmap_has_string(cmap_handle_t h, const char *key, const char *wanted
     return cmap_get_string(h, key, &text) == CS_OK && (wanted == NULL || strcmp(text, wanted) == 0);
 }
 
-/* Stores the longest time for which corosync uses a dead link before it fails over to another. Omitted if
- * there is only one link, or if every packet is sent on all links. */
-static void put_corosync_link_failover_time(struct json_object *facts, cmap_handle_t h)
+/* Returns the value that corosync uses for a setting of a link, or 0 if it is unknown. */
+static int64_t get_link_setting(cmap_handle_t h, unsigned link, const char *name)
 {
-    uint32_t longest = 0, links = 0;
+    char key[80];
+    uint32_t value;
+
+    (void)snprintf(key, sizeof key, "runtime.config.totem.interface.%u.%s", link, name);
+    return cmap_get_uint32(h, key, &value) == CS_OK ? value : 0;
+}
+
+/* Stores the longest time for which corosync uses a dead link before it fails over to another, and the
+ * shortest time after which it uses a restored link again. Both are omitted if there is only one link, or if
+ * every packet is sent on all links. */
+static void put_corosync_link_times(struct json_object *facts, cmap_handle_t h)
+{
+    int64_t timeout_ms = 0, restore_ms = INT64_MAX;
+    unsigned links = 0;
     char key[80];
 
     for (unsigned i = 0; i < COROSYNC_LINKS; i++) {
-        uint32_t ms = 0;
-
         (void)snprintf(key, sizeof key, "nodelist.node.0.ring%u_addr", i);
         if (cmap_has_string(h, key, NULL)) {
+            int64_t timeout = get_link_setting(h, i, "knet_ping_timeout");
+            int64_t restore =
+                get_link_setting(h, i, "knet_pong_count") * get_link_setting(h, i, "knet_ping_interval");
+
             links++;
-            (void)snprintf(key, sizeof key, "runtime.config.totem.interface.%u.knet_ping_timeout", i);
-            longest = cmap_get_uint32(h, key, &ms) == CS_OK && ms > longest ? ms : longest;
+            timeout_ms = timeout > timeout_ms ? timeout : timeout_ms;
+            restore_ms = restore < restore_ms ? restore : restore_ms;
         }
     }
     if (links > 1 && !cmap_has_string(h, "totem.link_mode", "active")) {
-        put_int(facts, "link_timeout_ms", longest);
+        put_int(facts, "link_timeout_ms", timeout_ms);
+        put_int(facts, "link_restore_ms", restore_ms);
     }
 }
 
@@ -371,7 +386,7 @@ void inspect_cluster_timeouts(struct json_object *request, struct json_object *f
         put_cmap_timeout(facts, h, "consensus_ms", "runtime.config.totem.consensus");
         put_cmap_timeout(facts, h, "join_ms", "runtime.config.totem.join");
         put_cmap_timeout(facts, h, "send_join_ms", "runtime.config.totem.send_join");
-        put_corosync_link_failover_time(facts, h);
+        put_corosync_link_times(facts, h);
         (void)cmap_finalize(h);
         put_unsafe_quorum_setting(facts);
     }

@@ -175,6 +175,26 @@ static void check_link_timeout(const struct inspection *in, struct times *t)
         "at most half of token (%s)", duration_text(token).text);
 }
 
+/* Checks that corosync waits long enough before it uses a restored link again. */
+static void check_link_restore_time(const struct inspection *in, struct times *t)
+{
+    int64_t restore = max_timeout_across_hosts(in, "link_restore_ms", 0);
+    char remedy[200];
+
+    if (restore == 0) {
+        return;
+    }
+    (void)snprintf(remedy, sizeof remedy,
+                   "on every node, in each 'interface' section of corosync.conf, set knet_pong_count: %d and "
+                   "knet_ping_interval: %d; then run: corosync-cfgtool -R",
+                   STEADY_PONGS, PING_MS);
+    record_timeout_bound(add_timeout_row(t, restore, "knet_pong_count x interval", "link restore delay"),
+                         restore >= LINK_RESTORE_MS, remedy,
+                         "knet is slow to notice that a link fails again soon after it was restored, so a "
+                         "flapping link can get a healthy node fenced",
+                         "at least %s", duration_text(LINK_RESTORE_MS).text);
+}
+
 /* Checks that the token timeout is long enough for the node count and the measured network, because the
  * token passes through every node. */
 static void check_token_timeout_fits_network(const struct inspection *in, const struct ring *corosync_advice,
@@ -434,6 +454,7 @@ void timing_collect_timeouts(const struct inspection *in, struct times *t)
     check_token_timeout_fits_network(in, &measured, t);
     check_send_join_setting(in, &measured, t);
     check_link_timeout(in, t);
+    check_link_restore_time(in, t);
     check_election_timeout(in, t);
     check_no_quorum_timeout(in, t, ring);
     check_stop_timeouts(in, t);

@@ -11,11 +11,7 @@
  * rotation ends before corosync would retransmit the token. */
 #define ROTATIONS 5
 
-#define PING_MS      200
-#define ONLY_LINK_MS 2000
-/* After a link fails, knet multiplies its timeout by 10, and needs 9 s to lower it again. With two links, a
- * link counts as up only after that time, so that its next failure is noticed before the token times out. */
-#define STEADY_PONGS    (9000 / PING_MS)
+#define ONLY_LINK_MS    2000
 #define LACP_TOKEN_MS   3000 /* outlasts the 3 s in which a bond at the fast LACP rate drops a silent port */
 #define LARGE_NODES     32   /* corosync.conf(5) recommends send_join from this many nodes on */
 #define SEND_JOIN_MS    40

@@ -10,6 +10,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define PING_MS 200
+/* After a link fails, knet multiplies its timeout by 10, and needs 9 s to lower it again. With two links, a
+ * link counts as up only after that time, so that its next failure is noticed before the token times out. */
+#define LINK_RESTORE_MS 9000
+#define STEADY_PONGS    (LINK_RESTORE_MS / PING_MS)
+
 /* The worst values measured on any of corosync's links. Zero means not measured; a fast Ethernet LAN is
  * then assumed. */
 struct totem_network {

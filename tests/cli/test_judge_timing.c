@@ -130,6 +130,19 @@ static void test_a_dead_link_that_outlasts_the_token(void **state)
     judged_fini(&j);
 }
 
+static void test_a_restored_link_that_is_used_too_soon(void **state)
+{
+    struct judged j;
+
+    (void)state;
+    judged_init(&j, "{'node1': {'timing': {'link_restore_ms': 6000}}}", NULL, judge_timing);
+    assert_non_null(strstr(judged_remedy(&j, WARNING, NULL, "link restore delay"), "knet_pong_count: 45 "));
+    judged_fini(&j);
+    judged_init(&j, "{'node1': {'timing': {'link_restore_ms': 9000}}}", NULL, judge_timing);
+    assert_non_null(judged_seen(&j, PASSED, NULL, "link restore delay"));
+    judged_fini(&j);
+}
+
 static void judge_ring(struct judged *j, unsigned nodes, unsigned round_trip_us, const char *timing,
                        void (*fn)(const struct inspection *in, struct findings *f))
 {
@@ -188,6 +201,7 @@ int main(void)
         cmocka_unit_test(test_a_watchdog_that_has_another_time),
         cmocka_unit_test(test_a_takeover_that_is_too_early_for_itco),
         cmocka_unit_test(test_a_dead_link_that_outlasts_the_token),
+        cmocka_unit_test(test_a_restored_link_that_is_used_too_soon),
         cmocka_unit_test(test_a_token_timeout_that_does_not_suit_the_ring),
         cmocka_unit_test(test_a_cluster_that_has_grown_needs_send_join),
         cmocka_unit_test(test_leases_of_storage),
