@@ -110,31 +110,11 @@ static void choose_target(const struct domain *d, struct spec_drive *drive)
     } while (domain_disk(d, drive->target) != NULL && index <= DOMAIN_DISKS_MAX);
 }
 
-/* The guest is known to have a driver for the bus of its first disk. IDE has too few ports for more. */
-static const char *choose_bus(const struct device_edit *e)
-{
-    static const char *const buses[] = {"virtio", "scsi", "sata"};
-
-    for (size_t i = 0; i < e->d.n_disks && !cli_flag(e->c, "bus"); i++) {
-        if (e->d.disks[i].below == 0 && !domain_disk_is_removable(&e->d.disks[i])) {
-            const struct cli_text bus = child_attribute(e->d.disks[i].node, "target", "bus");
-
-            for (size_t k = 0; k < sizeof buses / sizeof *buses; k++) {
-                if (strcmp(bus.text, buses[k]) == 0) {
-                    return buses[k];
-                }
-            }
-            return strcmp(bus.text, "ide") == 0 ? "sata" : "virtio";
-        }
-    }
-    return cli_flag(e->c, "bus") ? cli_value(e->c, "bus") : "virtio";
-}
-
 static int add_disk(struct device_edit *e)
 {
     struct cli *c = e->c;
     CLEANUP(new_disks_fini) struct new_disks disks = NEW_DISKS_INIT;
-    struct spec_drive drive = {.bus = choose_bus(e)};
+    struct spec_drive drive = {.bus = cli_flag(c, "bus") ? cli_value(c, "bus") : spec_choose_bus(&e->d)};
     struct new_disk disk = {.kind = "empty", .target = drive.target};
     struct err err = ERR_INIT;
     int rc = disk_size_parse(c, c->arg[1], &disk.size);

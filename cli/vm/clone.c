@@ -10,6 +10,7 @@
 #include "domain/clone.h"
 #include "domain/firmware.h"
 #include "domain/size.h"
+#include "domain/xml_edit.h"
 #include "domain/xml_read.h"
 #include "hardware.h"
 #include "new_vm.h"
@@ -64,6 +65,19 @@ static int check_state_of_original(const struct clone *k, struct err *err)
     return err->rc;
 }
 
+/* The address disk of a replica failover would give the clone the original's cloud-init identity. */
+static int load_without_address_disk(const char *xml, struct domain *d, struct err *err)
+{
+    int rc = domain_load(xml, strlen(xml), "the definition", d, err);
+    const struct domain_disk *disk = rc == 0 ? spec_find_address_disk(d) : NULL;
+
+    if (disk == NULL) {
+        return rc;
+    }
+    xml_remove_element(disk->node);
+    return domain_renew(d) == 0 ? 0 : err_set(err, RC_NO_MEMORY, "out of memory");
+}
+
 static int load_original(struct clone *k)
 {
     struct json_object *args = client_args("vm", k->original, NULL);
@@ -76,9 +90,8 @@ static int load_original(struct clone *k)
     }
     k->runs = !out_is_null(k->vm, "node");
     xml = get_text(k->vm, k->runs || out_is_null(k->vm, "next_xml") ? "xml" : "next_xml");
-    if (check_state_of_original(k, &err) != 0 ||
-        domain_load(xml, strlen(xml), "the definition", &k->old, &err) != 0 ||
-        domain_load(xml, strlen(xml), "the definition", &k->copy, &err) != 0) {
+    if (check_state_of_original(k, &err) != 0 || load_without_address_disk(xml, &k->old, &err) != 0 ||
+        load_without_address_disk(xml, &k->copy, &err) != 0) {
         return fail(k, &err);
     }
     for (size_t i = 0; i < k->old.n_disks; i++) {

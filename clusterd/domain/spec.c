@@ -80,6 +80,40 @@ struct spec_drive *spec_add_drive(struct domain_spec *spec, const char *bus, boo
     return drive;
 }
 
+const char *spec_choose_bus(const struct domain *d)
+{
+    for (size_t i = 0; i < d->n_disks; i++) {
+        if (d->disks[i].below == 0 && !domain_disk_is_removable(&d->disks[i])) {
+            const xmlNode *target = xml_child(d->disks[i].node, "target", true);
+            AUTO_XML_TEXT xmlChar *bus = target != NULL ? xmlGetNoNsProp(target, X("bus")) : NULL;
+
+            if (xmlStrEqual(bus, X("sata")) || xmlStrEqual(bus, X("ide"))) {
+                return "sata";
+            }
+            return xmlStrEqual(bus, X("scsi")) ? "scsi" : "virtio";
+        }
+    }
+    return "virtio";
+}
+
+static bool has_serial(const struct domain_disk *disk, const char *serial)
+{
+    const xmlNode *element = disk->below == 0 ? xml_child(disk->node, "serial", true) : NULL;
+    AUTO_XML_TEXT xmlChar *text = element != NULL ? xmlNodeGetContent(element) : NULL;
+
+    return xmlStrEqual(text, X(serial));
+}
+
+const struct domain_disk *spec_find_address_disk(const struct domain *d)
+{
+    for (size_t i = 0; i < d->n_disks; i++) {
+        if (has_serial(&d->disks[i], SPEC_ADDRESS_SERIAL)) {
+            return &d->disks[i];
+        }
+    }
+    return NULL;
+}
+
 /* Unlike a medium, a disk follows the VM in storage migrations, backups and replicas. But a SATA disk cannot
  * be read-only, and Windows has no virtio driver. */
 struct spec_drive spec_cloud_init_drive(enum spec_os os)
@@ -93,11 +127,7 @@ struct spec_drive spec_cloud_init_drive(enum spec_os os)
 
 bool spec_is_cloud_init_drive(const struct domain_disk *disk)
 {
-    const xmlNode *serial =
-        disk->below == 0 && !disk->writable ? xml_child(disk->node, "serial", true) : NULL;
-    AUTO_XML_TEXT xmlChar *text = serial != NULL ? xmlNodeGetContent(serial) : NULL;
-
-    return disk->source[0] != '\0' && xmlStrEqual(text, X(SPEC_CLOUD_INIT_SERIAL));
+    return !disk->writable && disk->source[0] != '\0' && has_serial(disk, SPEC_CLOUD_INIT_SERIAL);
 }
 
 static int copy_source_element(xmlNode *disk, xmlNode *after, const char *source_xml, struct err *e)

@@ -15,6 +15,7 @@
 #define SPEC_NICS_MAX          16
 #define SPEC_TARGET_SIZE       8
 #define SPEC_CLOUD_INIT_SERIAL "cloud-init"
+#define SPEC_ADDRESS_SERIAL    "clusterd-address"
 
 enum spec_os { SPEC_LINUX, SPEC_WINDOWS };
 enum spec_firmware { SPEC_BIOS, SPEC_UEFI, SPEC_SECURE_BOOT };
@@ -56,6 +57,11 @@ struct domain_spec {
 
 /* Appends a drive with the next free target name of its bus. Returns NULL if there are too many. */
 struct spec_drive *spec_add_drive(struct domain_spec *spec, const char *bus, bool is_cdrom);
+/* Returns the bus for another disk: that of the VM's first disk, for which the guest has a driver. IDE has
+ * too few ports, so it gets SATA. */
+const char *spec_choose_bus(const struct domain *d);
+/* Returns the disk that gave the guest its IP address at a replica failover, or NULL. */
+const struct domain_disk *spec_find_address_disk(const struct domain *d);
 /* Describes the drive for a cloud-init image, apart from its target and image. */
 struct spec_drive spec_cloud_init_drive(enum spec_os os);
 /* Whether the disk is such a drive. Its image belongs to the VM, although it is read-only. */

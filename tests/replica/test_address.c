@@ -89,7 +89,7 @@ static void the_guest_finds_its_address(void **state)
 
     (void)state;
     assert_non_null(xml);
-    assert_non_null(strstr(xml, "<target dev=\"vdz\" bus=\"virtio\"/><readonly/>"));
+    assert_non_null(strstr(xml, "<target dev=\"vdb\" bus=\"virtio\"/><readonly/>"));
     free(xml);
     assert_memory_equal(image + 43, "CIDATA     ", 11);
     read_file("network-config", text, sizeof text);
@@ -109,6 +109,19 @@ static void the_guest_finds_its_address(void **state)
     assert_memory_equal(text, "instance-id: clusterd-", 22);
     read_file("user-data", text, sizeof text);
     assert_memory_equal(text, "#cloud-config\n", 14);
+}
+
+static void the_disk_comes_after_all_others(void **state)
+{
+    struct err e = ERR_INIT;
+    char *xml = assign_address(
+        DOMAIN("<disk type='file'><source file='/vol/b'/><target dev='vdz' bus='virtio'/></disk>" CARD),
+        "10.2.0.15/24", &e);
+
+    (void)state;
+    assert_non_null(xml);
+    assert_non_null(strstr(xml, "<target dev=\"vdaa\" bus=\"virtio\"/><readonly/>"));
+    free(xml);
 }
 
 static void a_vm_without_a_card_gets_none(void **state)
@@ -145,6 +158,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_guest_finds_its_address),
+        cmocka_unit_test(the_disk_comes_after_all_others),
         cmocka_unit_test(a_vm_without_a_card_gets_none),
         cmocka_unit_test(files_of_any_length_are_whole),
     };

@@ -1,16 +1,19 @@
 #include "replica/failover/address.h"
 
 #include <libxml/tree.h>
+#include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "base/files.h"
+#include "base/program.h"
 #include "common/guest_address.h"
 #include "common/rc.h"
-#include "domain/xml_edit.h"
+#include "domain/spec.h"
 #include "domain/xml_read.h"
 #include "replica/store/definition.h"
 
@@ -100,16 +103,6 @@ static int make_cloud_init_image(const char *path, const char *mac, const char *
 
 /* ---- adding the cloud-init disk to the VM's definition ---- */
 
-static xmlNode *first_child_named(const xmlNode *parent, const char *name)
-{
-    xmlNode *n = parent != NULL ? parent->children : NULL;
-
-    while (n != NULL && (n->type != XML_ELEMENT_NODE || strcmp((const char *)n->name, name) != 0)) {
-        n = n->next;
-    }
-    return n;
-}
-
 static void get_attribute(const xmlNode *n, const char *name, char out[64])
 {
     xmlChar *value = n != NULL ? xmlGetNoNsProp(n, X(name)) : NULL;
@@ -118,50 +111,76 @@ static void get_attribute(const xmlNode *n, const char *name, char out[64])
     xmlFree(value);
 }
 
-/* Adds the cloud-init disk after all other disks. It uses the first disk's bus, for which the guest has a
- * driver. */
-static void add_cloud_init_disk_element(xmlNode *devices, const char *path)
+/* cloud-init reads the last disk with its label, and the VM may still have the one from its creation. */
+static void choose_last_target(const struct domain *d, struct spec_drive *drive)
 {
-    xmlNode *disk = first_child_named(devices, "disk"), *n, *part;
-    char bus[64];
+    unsigned next = 0;
 
-    get_attribute(disk != NULL ? xml_child(disk, "target", true) : NULL, "bus", bus);
-    n = xmlNewChild(devices, NULL, X("disk"), NULL);
-    (void)xmlSetProp(n, X("type"), X("file"));
-    (void)xmlSetProp(n, X("device"), X("disk"));
-    part = xmlNewChild(n, NULL, X("driver"), NULL);
-    (void)xmlSetProp(part, X("name"), X("qemu"));
-    (void)xmlSetProp(part, X("type"), X("raw"));
-    (void)xmlSetProp(xmlNewChild(n, NULL, X("source"), NULL), X("file"), X(path));
-    part = xmlNewChild(n, NULL, X("target"), NULL);
-    (void)xmlSetProp(part, X("dev"),
-                     X(strcmp(bus, "virtio") == 0 ? "vdz"
-                       : strcmp(bus, "ide") == 0  ? "hdd"
-                                                  : "sdz"));
-    if (bus[0] != '\0') {
-        (void)xmlSetProp(part, X("bus"), X(bus));
+    for (unsigned i = 0; i < DOMAIN_DISKS_MAX; i++) {
+        spec_format_target(drive->bus, i, drive->target);
+        next = domain_disk(d, drive->target) != NULL ? i + 1 : next;
     }
-    (void)xmlNewChild(n, NULL, X("readonly"), NULL);
+    spec_format_target(drive->bus, next, drive->target);
+}
+
+static int make_qcow2_cloud_init_image(const char *path, const char *mac, const char *address,
+                                       struct err *err)
+{
+    char raw[PATH_MAX];
+    const char *const args[] = {"qemu-img", "convert", "-t", "writethrough", "-f", "raw", "-O",
+                                "qcow2",    "--",      raw,  path,           NULL};
+    int rc;
+
+    (void)snprintf(raw, sizeof raw, "%s.raw", path);
+    rc = make_cloud_init_image(raw, mac, address, err);
+    rc = rc == RC_OK ? program_run(args, err) : rc;
+    (void)unlink(raw);
+    return rc;
+}
+
+static int attach_address_disk(struct domain *d, xmlNode *devices, const char *mac, const char *address,
+                               const char *path, struct err *err)
+{
+    const struct domain_disk *earlier = spec_find_address_disk(d); /* it was replicated with the VM */
+    struct spec_drive drive = {.bus = spec_choose_bus(d), .serial = SPEC_ADDRESS_SERIAL, .file = path};
+    int rc;
+
+    /* A SATA disk cannot be read-only, and snapshots need every writable disk to be qcow2. */
+    drive.is_read_only = earlier != NULL ? !earlier->writable : strcmp(drive.bus, "sata") != 0;
+    drive.format = drive.is_read_only ? "raw" : "qcow2";
+    rc = drive.is_read_only ? make_cloud_init_image(path, mac, address, err)
+                            : make_qcow2_cloud_init_image(path, mac, address, err);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    if (earlier != NULL) {
+        return spec_set_drive_image(earlier->node, &drive, err);
+    }
+    choose_last_target(d, &drive);
+    return spec_append_drive(devices, &drive, err);
 }
 
 char *address_add_cloud_init_disk(const char *xml, const char *address, const char *path, struct err *err)
 {
-    xmlDoc *doc = xml_read(xml, strlen(xml), "the VM's definition", err);
-    xmlNode *root = doc != NULL ? xmlDocGetRootElement(doc) : NULL,
-            *devices = xml_child(root, "devices", true);
-    const xmlNode *card = first_child_named(devices, "interface");
+    struct domain d;
+    xmlNode *devices;
+    const xmlNode *card;
     char mac[64], *out = NULL;
 
+    if (domain_load(xml, strlen(xml), "the VM's definition", &d, err) != RC_OK) {
+        return NULL;
+    }
+    devices = xml_child(xmlDocGetRootElement(d.tree), "devices", true);
+    card = xml_child(devices, "interface", true);
     get_attribute(card != NULL ? xml_child(card, "mac", true) : NULL, "address", mac);
     if (mac[0] == '\0' || strspn(mac, "0123456789abcdefABCDEF:") != strlen(mac)) {
         (void)err_set(err, RC_REFUSED,
                       "cannot assign address %s: the VM has no network interface with a MAC address",
                       address);
-    } else if (make_cloud_init_image(path, mac, address, err) == RC_OK) {
-        add_cloud_init_disk_element(devices, path);
-        out = serialize_domain_xml(doc, err);
+    } else if (attach_address_disk(&d, devices, mac, address, path, err) == RC_OK) {
+        out = serialize_domain_xml(d.tree, err);
     }
-    xmlFreeDoc(doc);
+    domain_fini(&d);
     return out;
 }
 

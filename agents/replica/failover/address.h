@@ -11,9 +11,9 @@
 #include "common/err.h"
 
 /*
- * Creates the cloud-init disk at `path` and adds it to the definition. `address` has the format of
- * common/guest_address.h, and applies to the VM's first network interface. Returns the new XML, owned by
- * the caller, or NULL with err set.
+ * Creates the cloud-init disk at `path` and adds it to the definition, in place of that of an earlier
+ * failover. `address` has the format of common/guest_address.h, and applies to the VM's first network
+ * interface. Returns the new XML, owned by the caller, or NULL with err set.
  */
 char *address_add_cloud_init_disk(const char *xml, const char *address, const char *path, struct err *err);
 
