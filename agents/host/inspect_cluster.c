@@ -318,14 +318,19 @@ static bool cmap_has_string(cmap_handle_t h, const char *key, const char *wanted
     return cmap_get_string(h, key, &text) == CS_OK && (wanted == NULL || strcmp(text, wanted) == 0);
 }
 
-/* Returns the value that corosync uses for a setting of a link, or 0 if it is unknown. */
-static int64_t get_link_setting(cmap_handle_t h, unsigned link, const char *name)
+/* corosync publishes the timers that are in effect, but the pong count only if it was configured. */
+#define LINK_RUNTIME       "runtime.config.totem.interface"
+#define LINK_CONFIGURED    "totem.interface"
+#define DEFAULT_PONG_COUNT 2
+
+static int64_t get_link_setting(cmap_handle_t h, const char *prefix, unsigned link, const char *name,
+                                uint32_t fallback)
 {
     char key[80];
     uint32_t value;
 
-    (void)snprintf(key, sizeof key, "runtime.config.totem.interface.%u.%s", link, name);
-    return cmap_get_uint32(h, key, &value) == CS_OK ? value : 0;
+    (void)snprintf(key, sizeof key, "%s.%u.%s", prefix, link, name);
+    return cmap_get_uint32(h, key, &value) == CS_OK ? value : fallback;
 }
 
 /* Stores the longest time for which corosync uses a dead link before it fails over to another, and the
@@ -340,9 +345,9 @@ static void put_corosync_link_times(struct json_object *facts, cmap_handle_t h)
     for (unsigned i = 0; i < COROSYNC_LINKS; i++) {
         (void)snprintf(key, sizeof key, "nodelist.node.0.ring%u_addr", i);
         if (cmap_has_string(h, key, NULL)) {
-            int64_t timeout = get_link_setting(h, i, "knet_ping_timeout");
-            int64_t restore =
-                get_link_setting(h, i, "knet_pong_count") * get_link_setting(h, i, "knet_ping_interval");
+            int64_t timeout = get_link_setting(h, LINK_RUNTIME, i, "knet_ping_timeout", 0);
+            int64_t restore = get_link_setting(h, LINK_CONFIGURED, i, "knet_pong_count", DEFAULT_PONG_COUNT) *
+                              get_link_setting(h, LINK_RUNTIME, i, "knet_ping_interval", 0);
 
             links++;
             timeout_ms = timeout > timeout_ms ? timeout : timeout_ms;
