@@ -31,7 +31,7 @@ PARTS = [
     ("faults", 120, CODE, f"{SANITIZED} tests/faults/faults && build/fuzz/tests/faults/faults --all"),
     ("sim", 60, SIMULATORS, f"{SIM} --seeds $SEED..$((SEED + 19999))"),
     ("paths", 30, SIMULATORS, f"{SIM} --paths '*' --seeds 1..6"),
-    ("sim64", 15, SIMULATORS, f"ulimit -v 2000000; {SIM} --nodes 64 --vms 128 --seeds $SEED..$((SEED + 19))"),
+    ("sim64", 45, SIMULATORS, f"ulimit -v 2000000; {SIM} --nodes 64 --vms 128 --seeds $SEED..$((SEED + 19))"),
     ("journal", 45, SIMULATORS, "build/run/tests/sim/jsim --seeds $SEED..$((SEED + 99999))"),
     ("mutants", 180, CODE, "tests/mutants/check --jobs 2"),
     ("flips", 10, CODE, "make -C build/run -s -j2 tests/unit/test_store_damage && "
