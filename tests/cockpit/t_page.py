@@ -173,6 +173,12 @@ def test_recoveries(page):
     page.until("bars", lambda: len(page.all(".timeline rect")) >= 600)
     page.all("summary")[1].click()
     page.until("the table", lambda: len(page.all("section table tbody tr")) == 200)
+    for mode in ("drained", "active"):  # the second query shows that the page has handled the first answer
+        before = len(asked(page, "--recoveries"))
+        page.driver.execute_script("stand.change({nodes: {set: [{...stand.status.nodes[0], mode: arguments[0]}], "
+                                   "gone: []}})", mode)
+        page.until("a refresh", lambda before=before: len(asked(page, "--recoveries")) > before)
+    assert len(page.all("section table tbody tr")) == 200, "the table stays open"
     show(page, "broken", "/recoveries")
     page.see("3 of 5 VMs up")
     page.until("what is open", lambda: len(page.all(".timeline rect.open")) == 2)

@@ -4,15 +4,19 @@
 /** @param {number} ms from now */
 const at = (ms) => new Date(Date.now() + ms).toISOString();
 
+/* The page identifies a recovery by its time, so that time must be the same in every answer. */
+const LOADED = Date.now();
+
 /** A recovery of the node's VMs; `open` of them are not up yet. */
 function aRecovery(node, names, ago, open = 0) {
+    const after = (ms) => new Date(LOADED - ago + ms).toISOString();
     const vms = names.map((vm, i) => {
         const turn = 700 + 400 * Math.floor(i / 4), up = i < names.length - open;
 
         return {
-            vm, from: node, to: up ? `node${1 + i % 2}` : null, lost: at(-ago), confirmed: at(620 - ago),
-            decided: up ? at(640 - ago) : null, started: up ? at(turn - ago) : null,
-            up: up ? at(turn + 350 + i % 7 * 90 - ago) : null,
+            vm, from: node, to: up ? `node${1 + i % 2}` : null, lost: after(0), confirmed: after(620),
+            decided: up ? after(640) : null, started: up ? after(turn) : null,
+            up: up ? after(turn + 350 + i % 7 * 90) : null,
             state: up ? "up" : "waiting", starts: up ? 1 : 0, error: null,
             why: up ? `node 'node${1 + i % 2}' has the most free memory (20.6 GiB) of 2 eligible nodes` : "no node has enough free memory",
         };
@@ -20,8 +24,8 @@ function aRecovery(node, names, ago, open = 0) {
     const last = vms.filter((vm) => vm.up).sort((a, b) => Date.parse(a.up) - Date.parse(b.up)).pop();
 
     return {
-        node, vm: null, why: `node '${node}' dropped out of the membership unexpectedly`, lost: at(-ago), seen: true,
-        confirmed: at(620 - ago), how: "fenced", fences: 1, error: null, back: null, ended: open || !last ? null : last.up,
+        node, vm: null, why: `node '${node}' dropped out of the membership unexpectedly`, lost: after(0), seen: true,
+        confirmed: after(620), how: "fenced", fences: 1, error: null, back: null, ended: open || !last ? null : last.up,
         slowest: last && !open ? {part: "turn", ms: Date.parse(last.started) - Date.parse(last.decided), vm: last.vm} : null, vms,
     };
 }
