@@ -109,6 +109,21 @@ static int64_t max_timeout_across_hosts(const struct inspection *in, const char 
     return most;
 }
 
+/* Returns the smallest value of the hosts that report one, or 0 if none does. */
+static int64_t min_timeout_across_hosts(const struct inspection *in, const char *key)
+{
+    int64_t least = 0;
+
+    for (unsigned i = 0; i < in->hosts; i++) {
+        int64_t ms = member_as_int(judge_get_host_topic_facts(&in->host[i], "timing"), key);
+
+        if (ms > 0 && (least == 0 || ms < least)) {
+            least = ms;
+        }
+    }
+    return least;
+}
+
 int64_t timing_get_option_value(struct json_object *options, const char *key)
 {
     for (size_t i = 0; i < out_length(options); i++) {
@@ -178,7 +193,7 @@ static void check_link_timeout(const struct inspection *in, struct times *t)
 /* Checks that corosync waits long enough before it uses a restored link again. */
 static void check_link_restore_time(const struct inspection *in, struct times *t)
 {
-    int64_t restore = max_timeout_across_hosts(in, "link_restore_ms", 0);
+    int64_t restore = min_timeout_across_hosts(in, "link_restore_ms");
     char remedy[200];
 
     if (restore == 0) {

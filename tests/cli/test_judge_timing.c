@@ -141,6 +141,12 @@ static void test_a_restored_link_that_is_used_too_soon(void **state)
     judged_init(&j, "{'node1': {'timing': {'link_restore_ms': 9000}}}", NULL, judge_timing);
     assert_non_null(judged_seen(&j, PASSED, NULL, "link restore delay"));
     judged_fini(&j);
+    judged_init(&j,
+                "{'node1': {'timing': {'link_restore_ms': 9000}}, 'node2': {'timing': {'token_ms': 3000}},"
+                " 'node3': {'timing': {'link_restore_ms': 6000}}}",
+                NULL, judge_timing);
+    assert_non_null(judged_seen(&j, WARNING, NULL, "link restore delay"));
+    judged_fini(&j);
 }
 
 static void judge_ring(struct judged *j, unsigned nodes, unsigned round_trip_us, const char *timing,
