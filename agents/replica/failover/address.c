@@ -103,14 +103,6 @@ static int make_cloud_init_image(const char *path, const char *mac, const char *
 
 /* ---- adding the cloud-init disk to the VM's definition ---- */
 
-static void get_attribute(const xmlNode *n, const char *name, char out[64])
-{
-    xmlChar *value = n != NULL ? xmlGetNoNsProp(n, X(name)) : NULL;
-
-    (void)snprintf(out, 64, "%s", value != NULL ? (const char *)value : "");
-    xmlFree(value);
-}
-
 /* cloud-init reads the last disk with its label, and the VM may still have the one from its creation. */
 static void choose_last_target(const struct domain *d, struct spec_drive *drive)
 {
@@ -164,15 +156,18 @@ char *address_add_cloud_init_disk(const char *xml, const char *address, const ch
 {
     struct domain d;
     xmlNode *devices;
-    const xmlNode *card;
-    char mac[64], *out = NULL;
+    const xmlNode *mac_element;
+    AUTO_XML_TEXT xmlChar *mac_attribute = NULL;
+    const char *mac;
+    char *out = NULL;
 
     if (domain_load(xml, strlen(xml), "the VM's definition", &d, err) != RC_OK) {
         return NULL;
     }
     devices = xml_child(xmlDocGetRootElement(d.tree), "devices", true);
-    card = xml_child(devices, "interface", true);
-    get_attribute(card != NULL ? xml_child(card, "mac", true) : NULL, "address", mac);
+    mac_element = xml_child(xml_child(devices, "interface", true), "mac", true);
+    mac_attribute = mac_element != NULL ? xmlGetNoNsProp(mac_element, X("address")) : NULL;
+    mac = mac_attribute != NULL ? (const char *)mac_attribute : "";
     if (mac[0] == '\0' || strspn(mac, "0123456789abcdefABCDEF:") != strlen(mac)) {
         (void)err_set(err, RC_REFUSED,
                       "cannot assign address %s: the VM has no network interface with a MAC address",
