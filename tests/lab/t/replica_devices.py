@@ -3,9 +3,8 @@
 import re
 import time
 
-from sites import PORT, arrived, check, wait_until
+from sites import arrived, check, connect_back, wait_until
 from lablib.guest import DISK_MIB
-from lablib.relay import Relay
 
 DATA_MIB = 15  # the disk is then no multiple of an LVM extent or a Ceph object
 GROWN = (DISK_MIB + DATA_MIB + 6) << 20
@@ -150,10 +149,7 @@ class ReplicasOnDevices:
         self.pair()
         self.seed_and_delete()
         web1, device = self.replicate_and_test()
-        back = Relay(berlin.lab, paris.lab, paris.host("node1"), PORT)
-        back.open()
-        paris.ctl("site", "accept", "berlin", "--volume", "vol1")
-        berlin.ctl("site", "add", "paris", "--address", back.address)
+        connect_back(paris, berlin)
 
         self.prepare_live_failover()
         there = self.switch(web1, berlin, "failover", "--live")

@@ -9,7 +9,7 @@ from vms import Cluster, check, wait_until
 from lablib import guest
 from lablib.relay import Relay
 
-__all__ = ["PORT", "Command", "arrived", "check", "sites", "wait_until"]
+__all__ = ["PORT", "Command", "arrived", "check", "connect_back", "sites", "wait_until"]
 
 PORT = 5414
 
@@ -22,6 +22,15 @@ def sites(nodes=1, paris_nodes=None, **options):
         for site in (paris, berlin):
             site.certify(site.lab.hosts)
         yield paris, berlin, Relay(paris.lab, berlin.lab, berlin.lab.hosts[0], PORT)
+
+
+def connect_back(paris, berlin, host="node1"):
+    """Lets Berlin replicate to a host in Paris, which already replicates to Berlin. Returns the open line."""
+    line = Relay(berlin.lab, paris.lab, paris.host(host), PORT)
+    line.open()
+    check("key" not in paris.ctl("site", "accept", "berlin", "--volume", "vol1"), "they know each other already")
+    berlin.ctl("site", "add", "paris", "--address", line.address)
+    return line
 
 
 def arrived(site, one):
