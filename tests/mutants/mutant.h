@@ -41,10 +41,23 @@ static inline const char *mutant_of_parent(void)
     return strncmp(text, "MUTANT=", 7) == 0 ? text + 7 : NULL;
 }
 
+/* Appends the name to the file that MUTANTS_REACHED names, if it is set. */
+static inline void mutant_record_reached(const char *name)
+{
+    const char *path = getenv("MUTANTS_REACHED");
+    FILE *f = path != NULL ? fopen(path, "ae") : NULL;
+
+    if (f != NULL) {
+        (void)fprintf(f, "%s\n", name);
+        (void)fclose(f);
+    }
+}
+
 static inline int mutant_look(const char *name)
 {
     const char *wanted = getenv("MUTANT");
 
+    mutant_record_reached(name);
     wanted = wanted != NULL ? wanted : mutant_of_parent();
     return wanted != NULL && strcmp(wanted, name) == 0 ? 1 : -1;
 }
