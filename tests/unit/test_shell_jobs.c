@@ -1032,6 +1032,8 @@ static void an_agent_without_a_job_is_minded(void **state)
     shell_look(k.sh);
     kit_pass(&k, 1200);
     kit_end(&k, kit_find(&k, "inventory"), 0, NOTHING);
+    kit_pass(&k, 1200); /* a VM is reported absent only after a second inventory has asked why it stopped */
+    kit_end(&k, kit_find(&k, "inventory"), 0, NOTHING);
     assert_int_equal(vm->claims, 1);
     assert_int_equal(vm->claim[0].index, since); /* else it was let go, and is started anew */
     kit_close(&k);

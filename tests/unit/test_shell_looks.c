@@ -106,6 +106,7 @@ static void an_agent_that_ends_during_a_look_is_minded(void **state)
     kit_end(&k, r, 0, NOTHING);
     assert_int_equal(web(&k)->claims, 1);
     assert_int_equal(web(&k)->claim[0].index, since); /* else it was let go, and is started anew */
+    assert_string_equal(k.sh->inventory.ended, "");   /* nor is the agent asked why it stopped */
     kit_close(&k);
 }
 
@@ -133,6 +134,7 @@ static void many_agents_that_end_during_a_look_are_minded(void **state)
     kit_end(&k, r, 0, NOTHING);
     assert_int_equal(web(&k)->claims, 1);
     assert_int_equal(web(&k)->claim[0].index, since);
+    assert_string_equal(k.sh->inventory.ended, "");
     kit_close(&k);
 }
 
