@@ -430,14 +430,22 @@ bool image_set_contains_file(const struct image_set *set, const char *path)
 
 /* ---- overlays on any volume ---- */
 
-#define FDS 16
+#define FDS           16
+#define SCAN_ATTEMPTS 5
 
 /* Global state of the scan, because nftw() passes no context to its callback. */
 static struct {
     struct base_image *v;
     size_t n;
     char unread[PATH_MAX];
+    int error; /* why `unread` could not be read, or 0 */
 } scan;
+
+static void record_unreadable_path(const char *path)
+{
+    scan.error = errno != 0 ? errno : EIO;
+    (void)snprintf(scan.unread, sizeof scan.unread, "%s", path);
+}
 
 static struct base_image *find_base_image_by_inode(dev_t dev, ino_t ino)
 {
@@ -471,14 +479,14 @@ static int record_file_if_overlay(const char *path, const struct stat *st, int k
 
     (void)at;
     if (kind == FTW_DNR || kind == FTW_NS) {
-        (void)snprintf(scan.unread, sizeof scan.unread, "%s", path);
+        record_unreadable_path(path);
     }
     if (kind != FTW_F || !S_ISREG(st->st_mode) || st->st_size < 512) {
         return 0;
     }
     if (image_read_backing_info(path, "qcow2", &b) != RC_OK) {
         if (errno != ENOENT) {
-            (void)snprintf(scan.unread, sizeof scan.unread, "%s", path);
+            record_unreadable_path(path);
         }
         return 0;
     }
@@ -487,27 +495,43 @@ static int record_file_if_overlay(const char *path, const struct stat *st, int k
     return 0;
 }
 
+/* Other VMs' agents delete files during the scan. An entry that vanishes could also be a renamed directory
+ * with an overlay in it, so it is not skipped: the scan is repeated (D3). */
+static bool scan_volume(const char *volume)
+{
+    for (int attempt = 0; attempt < SCAN_ATTEMPTS; attempt++) {
+        scan.error = 0;
+        if (nftw(volume, record_file_if_overlay, FDS, FTW_PHYS | FTW_MOUNT) != 0) {
+            record_unreadable_path(volume);
+        }
+        if (scan.error != ENOENT && scan.error != ESTALE) {
+            break;
+        }
+    }
+    return scan.error == 0;
+}
+
 int image_scan_volumes_for_overlays(struct base_image *base_images, size_t n, const char *volume_dir,
                                     struct err *e)
 {
     DIR *dir = opendir(volume_dir);
     char volume[PATH_MAX];
+    int rc = RC_OK;
 
     scan.v = base_images;
     scan.n = n;
-    scan.unread[0] = '\0';
     if (dir == NULL) {
         return err_set(e, RC_IO, "cannot read '%s': %s", volume_dir, strerror(errno));
     }
     for (const struct dirent *d = readdir(dir); d != NULL; d = readdir(dir)) {
         if (d->d_name[0] != '.' &&
             snprintf(volume, sizeof volume, "%s/%s", volume_dir, d->d_name) < (int)sizeof volume &&
-            mounts_at(volume) == 1 && nftw(volume, record_file_if_overlay, FDS, FTW_PHYS | FTW_MOUNT) != 0) {
-            (void)snprintf(scan.unread, sizeof scan.unread, "%s", volume);
+            mounts_at(volume) == 1 && !scan_volume(volume)) {
+            rc = err_set(e, RC_IO, "cannot read '%s': %s", scan.unread, strerror(scan.error));
         }
     }
     (void)closedir(dir);
-    return scan.unread[0] == '\0' ? RC_OK : err_set(e, RC_IO, "cannot read '%s'", scan.unread);
+    return rc;
 }
 
 /* ---- backing chains in the domain XML ---- */

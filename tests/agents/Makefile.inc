@@ -154,6 +154,7 @@ tests_agents_test_cpu_LDADD = libagents.a libdomain.a libcommon.a $(CMOCKA_LIBS)
 check_PROGRAMS += tests/agents/test_copy
 tests_agents_test_copy_SOURCES = tests/agents/test_copy.c tests/agents/shell.h
 tests_agents_test_copy_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(XML_CFLAGS)
+tests_agents_test_copy_LDFLAGS = -Wl,--wrap=mounts_at,--wrap=image_read_backing_info
 tests_agents_test_copy_LDADD = libagents.a libdomain.a libcommon.a $(CMOCKA_LIBS) $(XML_LIBS) $(VIRT_LIBS) $(XXHASH_LIBS)
 
 check_PROGRAMS += tests/agents/test_backing_cache

@@ -241,6 +241,28 @@ static void a_saved_state_moves_again_and_again(void **unused)
 
 /* ---- D3 ---- */
 
+int __real_mounts_at(const char *path);
+int __wrap_mounts_at(const char *path);
+int __real_image_read_backing_info(const char *path, const char *format, struct image_backing *out);
+int __wrap_image_read_backing_info(const char *path, const char *format, struct image_backing *out);
+
+/* Makes the test's directory a volume, so that a scan does not see other tests' files. */
+int __wrap_mounts_at(const char *path)
+{
+    return strcmp(path, vol) == 0 ? 1 : __real_mounts_at(path);
+}
+
+static const char *during_scan; /* a command that runs once, when the scan is inside $V/busy */
+
+int __wrap_image_read_backing_info(const char *path, const char *format, struct image_backing *out)
+{
+    if (during_scan != NULL && strstr(path, "/busy/") != NULL) {
+        make(during_scan);
+        during_scan = NULL;
+    }
+    return __real_image_read_backing_info(path, format, out);
+}
+
 static struct base_image base_image(const char *name)
 {
     struct stat st = status(path_in(vol, name));
@@ -260,12 +282,26 @@ static void what_carries_an_image_is_known(void **unused)
     v[0] = base_image("c0");
     v[1] = base_image("c1");
     v[2] = base_image("c3");
-    assert_int_equal(image_scan_volumes_for_overlays(v, 3, "/dev", &e), RC_OK);
+    assert_int_equal(image_scan_volumes_for_overlays(v, 3, "/dev/shm", &e), RC_OK);
     assert_int_equal(v[0].on, 2);
     assert_string_equal(v[0].above, "");
     assert_string_equal(v[1].above, path_in(vol, "deep/c2"));
     assert_int_equal(v[2].on, 0);
     assert_string_equal(v[2].above, "");
+}
+
+static void directories_change_during_a_scan(void **unused)
+{
+    struct base_image base;
+    struct err e = ERR_INIT;
+
+    (void)unused;
+    make("qemu-img create -q -f qcow2 $V/base 1M; for d in a b; do mkdir -p $V/busy/$d;"
+         "qemu-img create -q -f qcow2 -b $V/base -F qcow2 $V/busy/$d/top; done");
+    base = base_image("base");
+    during_scan = "rm -r $V/busy/a; mv $V/busy/b $V/busy/renamed";
+    assert_int_equal(image_scan_volumes_for_overlays(&base, 1, "/dev/shm", &e), RC_OK);
+    assert_string_equal(base.above, path_in(vol, "busy/renamed/top"));
 }
 
 static void who_has_a_file_open_is_seen(void **unused)
@@ -293,6 +329,7 @@ int main(void)
         cmocka_unit_test(a_disk_becomes_another_thing),
         cmocka_unit_test(a_saved_state_moves_again_and_again),
         cmocka_unit_test(what_carries_an_image_is_known),
+        cmocka_unit_test(directories_change_during_a_scan),
         cmocka_unit_test(who_has_a_file_open_is_seen),
     };
 
