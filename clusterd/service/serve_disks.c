@@ -99,6 +99,35 @@ static bool find_reason_to_keep(const struct selection *s, const struct domain_d
     return true;
 }
 
+static void keep_image(struct selection *s, const char *path, const char *why)
+{
+    struct json_object *o;
+
+    for (size_t i = 0; i < list_length(s->kept); i++) {
+        const char *listed = get_text(json_object_array_get_idx(s->kept, i), "path");
+
+        if (listed != NULL && strcmp(listed, path) == 0) {
+            return;
+        }
+    }
+    o = json_object_new_object();
+    view_put_text(o, "path", path);
+    view_put_text(o, "why", why);
+    append_json(s->kept, o);
+}
+
+/* A definition need not name its backing files, although they can hold most of the guest's data. */
+static void keep_recorded_backing_files(struct selection *s)
+{
+    struct image_entry entry;
+
+    for (const char *at = s->vm->images.record; image_list_parse_next_entry(&at, &entry);) {
+        if (entry.kind == IMAGE_BACKING) {
+            keep_image(s, entry.path, "it is a backing file");
+        }
+    }
+}
+
 static int select_disks_to_delete(struct selection *s)
 {
     char why[TEXT_SIZE];
@@ -108,15 +137,12 @@ static int select_disks_to_delete(struct selection *s)
         const struct domain_disk *disk = &s->d.disks[i];
 
         if (disk->source[0] != '\0' && find_reason_to_keep(s, disk, why)) {
-            struct json_object *o = json_object_new_object();
-
-            view_put_text(o, "path", disk->source);
-            view_put_text(o, "why", why);
-            append_json(s->kept, o);
+            keep_image(s, disk->source, why);
         } else if (disk->source[0] != '\0') {
             rc = select_disk(s, disk);
         }
     }
+    keep_recorded_backing_files(s);
     return rc;
 }
 
