@@ -190,9 +190,9 @@ static void play(const struct cluster *c)
 
 int main(int argc, char **argv)
 {
-    unsigned played = 0, failed = 0;
+    unsigned played = 0;
 
-    for (size_t i = 0; i < sizeof clusters / sizeof *clusters; i++) {
+    for (size_t i = 0; i < sizeof clusters / sizeof *clusters && !sim.failed; i++) {
         if (argc > 1 && strcmp(argv[1], clusters[i].name) != 0) {
             continue;
         }
@@ -206,7 +206,6 @@ int main(int argc, char **argv)
         }
         (void)fflush(stdout);
         played++;
-        failed += sim.failed;
     }
-    return played == 0 ? 2 : failed > 0;
+    return played == 0 ? 2 : sim.failed;
 }
