@@ -138,8 +138,9 @@ static void kit_cancel(void *ctx, uint64_t id)
 
 static bool kit_orphans(void *ctx)
 {
-    (void)ctx;
-    return false;
+    const struct kit *k = ctx;
+
+    return k->fence_orphans;
 }
 
 static void kit_prepare(void *ctx, const char *agent, unsigned count)

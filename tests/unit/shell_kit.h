@@ -58,6 +58,7 @@ struct kit {
     const char *trail_error; /* as history_error says */
     char alarm[200];         /* the last error that was logged, … */
     unsigned alarms;         /* … of so many */
+    bool fence_orphans;      /* a fence agent of an earlier daemon is still running */
     bool verbose;
 };
 

@@ -46,6 +46,35 @@ static void a9_a_departure_outlasts_a_stall(void **unused)
     kit_end(&k);
 }
 
+static bool leads_while_a_ring_forms(bool node2_leaves)
+{
+    struct kit k;
+    bool leads;
+
+    kit_begin(&k, 1, 3);
+    kit_elect(&k, true);
+    kit_wait(&k, 10);
+    if (node2_leaves) {
+        assert_int_equal(kit_change(&k, JOURNAL_EV_MEMBER_LEAVES, 2), RC_BUSY);
+    }
+    for (uint64_t end = k.now + 2 * k.j->config.commit_ms; k.now < end;) {
+        k.now += 50;
+        kit_forget(&k);
+        kit_step(&k, &(struct journal_event){.type = JOURNAL_EV_TICK, .tick.ring_ms = 8030});
+    }
+    leads = journal_is_coordinator(k.j);
+    kit_end(&k);
+    return leads;
+}
+
+/* While the term stays open, the leaving node's shutdown would time out, and it would take its vote along. */
+static void a9_a_departure_ends_the_wait_for_a_ring(void **unused)
+{
+    (void)unused;
+    assert_true(leads_while_a_ring_forms(false));
+    assert_false(leads_while_a_ring_forms(true));
+}
+
 /* The coordinator itself leaves: it has no vote, and leads until it has said that it is gone. */
 static void a9_a_coordinator_that_leaves_leads_to_its_end(void **unused)
 {
@@ -474,6 +503,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a9_a_planned_reboot_costs_no_quorum),
         cmocka_unit_test(a9_a_departure_outlasts_a_stall),
+        cmocka_unit_test(a9_a_departure_ends_the_wait_for_a_ring),
         cmocka_unit_test(a9_a_coordinator_that_leaves_leads_to_its_end),
         cmocka_unit_test(a9_who_has_handed_over_does_not_wake),
         cmocka_unit_test(a9_whose_vote_helps_nobody_rests_first),

@@ -152,25 +152,30 @@ static void a12_who_is_cut_off_says_that_the_witness_votes_elsewhere(void **unus
     end(&b);
 }
 
+/* Node 1 leads, and the witness has a vote. Node 2 follows, and has not opened the disk yet. */
+static void begin_both_nodes(struct bench *one, struct bench *two)
+{
+    begin(one, 60, 1);
+    for (unsigned i = 0; i < 100 && jvoters_votes(&one->k.j->members) < 3; i++) {
+        go_on(one);
+    }
+    go_on(one);
+    *two = (struct bench){.io_ms = one->io_ms, .disk = one->disk};
+    kit_begin(&two->k, 2, 2);
+    kit_follow(&two->k, 1, one->k.j->promise.term, &one->k.j->log, one->k.j->commit);
+    assert_int_equal(jvoters_votes(&two->k.j->members), 3);
+}
+
 /*
  * A9, A10: node 2's removal has reached the witness alone, then node 1 loses its journal. Node 2 cannot know
  * that the removal was never committed, so it must not continue by the old set: a majority is lost.
  */
 static void a12_a_removal_taken_from_the_witness_is_in_force(void **unused)
 {
-    struct bench one, two = {.io_ms = 60};
-    uint64_t term;
+    struct bench one, two;
 
     (void)unused;
-    begin(&one, 60, 1);
-    for (unsigned i = 0; i < 100 && jvoters_votes(&one.k.j->members) < 3; i++) {
-        go_on(&one);
-    }
-    go_on(&one);
-    term = one.k.j->promise.term;
-    kit_begin(&two.k, 2, 2);
-    kit_follow(&two.k, 1, term, &one.k.j->log, one.k.j->commit);
-    assert_int_equal(jvoters_votes(&two.k.j->members), 3);
+    begin_both_nodes(&one, &two);
     one.k.hold = true; /* its own disk hangs */
     assert_int_equal(kit_change(&one.k, JOURNAL_EV_MEMBER_REMOVE, 2), RC_OK);
     for (unsigned i = 0; i < 30 && !copy_is_whole(&one); i++) {
@@ -179,7 +184,6 @@ static void a12_a_removal_taken_from_the_witness_is_in_force(void **unused)
     }
     assert_true(copy_is_whole(&one) && !journal_members_settled(one.k.j));
 
-    two.disk = one.disk;
     open_disk(&two);
     for (unsigned i = 0; i < 200; i++) {
         kit_wait(&two.k, two.io_ms);
@@ -194,6 +198,35 @@ static void a12_a_removal_taken_from_the_witness_is_in_force(void **unused)
     end(&one);
 }
 
+/* Node 1 is frozen, along with its clock, while the witness elects node 2. */
+static void a12_a_replaced_coordinator_commits_nothing(void **unused)
+{
+    struct bench one, two;
+    uint64_t commit;
+
+    (void)unused;
+    begin_both_nodes(&one, &two);
+    open_disk(&two);
+    kit_view(&two.k, true, 1, 2U);
+    for (unsigned i = 0; i < 500 && !journal_is_coordinator(two.k.j); i++) {
+        kit_wait(&two.k, two.io_ms);
+        kit_forget(&two.k);
+        (void)complete_io(&two);
+    }
+    assert_true(journal_is_coordinator(two.k.j));
+
+    commit = one.k.j->commit;
+    assert_int_equal(kit_propose(&one.k, "late"), RC_OK);
+    for (unsigned i = 0; i < 30; i++) {
+        kit_wait(&one.k, 1);
+        (void)complete_io(&one);
+    }
+    assert_int_equal(one.k.j->commit, commit);
+    assert_false(journal_is_coordinator(one.k.j));
+    kit_end(&two.k);
+    end(&one);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -201,6 +234,7 @@ int main(void)
         cmocka_unit_test(a12_a_slow_disk_gets_its_copy),
         cmocka_unit_test(a12_who_is_cut_off_says_that_the_witness_votes_elsewhere),
         cmocka_unit_test(a12_a_removal_taken_from_the_witness_is_in_force),
+        cmocka_unit_test(a12_a_replaced_coordinator_commits_nothing),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -138,6 +138,38 @@ static void many_agents_that_end_during_a_look_are_minded(void **state)
     kit_close(&k);
 }
 
+/* C1: the source of a live migration reports its end while the target's inventory is in progress. */
+static void an_inventory_does_not_override_a_newer_report(void **state)
+{
+    struct kit_run *r;
+    struct kit k;
+
+    (void)state;
+    running(&k);
+    r = begin_look(&k);
+    assert_int_equal(kit_command(&k, EV_CMD_OPTION_SET, "", NULL, "no_quorum_timeout_ms", "10000", NULL), 0);
+    web(&k)->changed = web(&k)->claim[0].index = shell_state(k.sh)->index;
+    kit_end(&k, r, 0, "libvirt: ok\nvm " UUID " paused web pid=12 lock=free\nend 1\n");
+    assert_int_equal(web(&k)->claim[0].obs, OBS_RUNNING);
+    kit_close(&k);
+}
+
+/* N1: the inventory would let the agent's target rejoin, and the agent could then power it off. */
+static void no_inventory_while_an_old_fence_agent_runs(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    kit_start(&k);
+    k.fence_orphans = true;
+    kit_settle(&k);
+    assert_int_equal(state_node(shell_state(k.sh), 1)->state, NODE_JOINING);
+    k.fence_orphans = false;
+    kit_end(&k, begin_look(&k), 0, NOTHING);
+    assert_int_equal(state_node(shell_state(k.sh), 1)->state, NODE_ONLINE);
+    kit_close(&k);
+}
+
 /* D3, N2: the node cannot leave cleanly until an inventory shows that its killed copy agent is gone. */
 static void a_leaving_node_reports_its_copy_agents_exit(void **state)
 {
@@ -751,6 +783,8 @@ int main(void)
         cmocka_unit_test(without_quorum_libvirt_is_not_waited_for),
         cmocka_unit_test(an_agent_that_ends_during_a_look_is_minded),
         cmocka_unit_test(many_agents_that_end_during_a_look_are_minded),
+        cmocka_unit_test(an_inventory_does_not_override_a_newer_report),
+        cmocka_unit_test(no_inventory_while_an_old_fence_agent_runs),
         cmocka_unit_test(libvirtd_is_not_restarted_during_a_start),
         cmocka_unit_test(a_leaving_node_reports_its_copy_agents_exit),
         cmocka_unit_test(a_probe_asks_how_a_vm_ended),

@@ -88,6 +88,27 @@ static void without_a_majority_nothing_is_decided(void **state)
     kit_close(&k);
 }
 
+static void a_committed_job_waits_during_a_dispute(void **state)
+{
+    struct kit k;
+    uint64_t mark;
+
+    (void)state;
+    kit_open(&k);
+    mark = k.sh->replica.job_mark;
+    k.sh->replica.job_mark = UINT64_MAX; /* holds the job back until the dispute has begun */
+    assert_int_equal(kit_command(&k, EV_CMD_VOLUME_ADD, "v", NULL, "type", "directory", "source", "/s", NULL),
+                     0);
+    k.sh->replica.job_mark = mark;
+    k.sh->digest.disputed = true;
+    jobs_start(&k.sh->jobs);
+    assert_null(kit_find(&k, "start"));
+    k.sh->digest.disputed = false;
+    jobs_start(&k.sh->jobs);
+    assert_non_null(kit_find(&k, "start"));
+    kit_close(&k);
+}
+
 /* A9: node 2 has the only vote, as node 1 comes back from a reboot and gets its own any moment. If that one
  * set its journal aside then, nobody would have a majority any more. */
 static void who_has_all_votes_is_no_more_right(void **state)
@@ -890,6 +911,71 @@ static void a_complaint_is_no_failed_fence(void **state)
     kit_close(&k);
 }
 
+static void end_fence_action(struct kit *k, const char *device, const char *action, int code,
+                             const char *output)
+{
+    struct kit_run *r = kit_find(k, action);
+
+    assert_non_null(r);
+    assert_string_equal(r->serial, device);
+    kit_end(k, r, code, output);
+}
+
+/* Node 2 has a power supply on each of two PDUs. It is lost, and pdu-a has accepted the power-off. */
+static const struct node *fence_with_two_pdus(struct kit *k)
+{
+    static const char *const pdus[] = {"pdu-a", "pdu-b"};
+    const struct node *n = two_nodes(k);
+
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(
+            kit_command(k, EV_CMD_FENCE_ADD, pdus[i], NULL, "agent", "fence_x", "nodes", "2", NULL), 0);
+        state_fence(k->sh->replica.st, pdus[i])->verified = NODE_BIT(2);
+    }
+    shell_view(k->sh, 1, 1, true, 3);
+    kit_pass(k, 1000);
+    end_fence_action(k, "pdu-a", "off", 0, "");
+    return n;
+}
+
+static enum node_state state_after_last_pdu_status(int code, const char *output)
+{
+    struct kit k;
+    const struct node *n = fence_with_two_pdus(&k);
+    enum node_state result;
+
+    end_fence_action(&k, "pdu-a", "status", 2, "Status: OFF\n");
+    end_fence_action(&k, "pdu-b", "off", 0, "");
+    end_fence_action(&k, "pdu-b", "status", 2, "Status: OFF\n");
+    assert_int_equal(n->state, NODE_UNCLEAN);
+    end_fence_action(&k, "pdu-a", "status", code, output);
+    result = n->state;
+    kit_close(&k);
+    return result;
+}
+
+/* S3 */
+static void both_power_supplies_must_be_off_together(void **state)
+{
+    (void)state;
+    assert_int_equal(state_after_last_pdu_status(2, "Status: OFF\n"), NODE_OFFLINE);
+    assert_int_equal(state_after_last_pdu_status(0, "Status: ON\n"), NODE_UNCLEAN);
+    assert_int_equal(state_after_last_pdu_status(1, "Failed: Unable to connect\n"), NODE_UNCLEAN);
+}
+
+/* C2 */
+static void the_second_power_off_needs_quorum(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    fence_with_two_pdus(&k);
+    shell_view(k.sh, 1, 1, false, 4);
+    end_fence_action(&k, "pdu-a", "status", 2, "Status: OFF\n");
+    assert_null(kit_find(&k, "off"));
+    kit_close(&k);
+}
+
 /* N2: a planned reboot of the coordinator, while its agent tries to reach the dead BMC of a dead host: that
  * host is another's to fence, and this one would be fenced as it boots, had it not said that it is empty. */
 static void who_leaves_leaves_its_fences(void **state)
@@ -1486,6 +1572,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_odd_one_of_three_begins_anew),
         cmocka_unit_test(without_a_majority_nothing_is_decided),
+        cmocka_unit_test(a_committed_job_waits_during_a_dispute),
         cmocka_unit_test(who_has_all_votes_is_no_more_right),
         cmocka_unit_test(a_journal_that_the_majority_needs_is_kept),
         cmocka_unit_test(in_a_dispute_no_command_is_taken),
@@ -1514,6 +1601,8 @@ int main(void)
         cmocka_unit_test(a_pause_between_rare_heartbeats_is_no_doubt),
         cmocka_unit_test(no_agent_waits_while_nothing_is_fenced),
         cmocka_unit_test(a_complaint_is_no_failed_fence),
+        cmocka_unit_test(both_power_supplies_must_be_off_together),
+        cmocka_unit_test(the_second_power_off_needs_quorum),
         cmocka_unit_test(a_fence_looks_for_its_own_key),
         cmocka_unit_test(who_leaves_leaves_its_fences),
         cmocka_unit_test(a_silent_daemon_is_lost),

@@ -132,6 +132,55 @@ static void an_inventory_from_before_a_hang_ends_no_vms(void **state)
     kit_close(&k);
 }
 
+/* C2: the journal has not yet noticed the hang, but no job may start. */
+static void the_state_is_not_current_after_a_hang(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    follow(&k);
+    assert_true(local_state_is_current(&k.sh->replica));
+    k.sh->base.now += k.sh->replica.j->config.election_ms + 1;
+    assert_true(journal_is_open(k.sh->replica.j));
+    assert_false(local_state_is_current(&k.sh->replica));
+    kit_close(&k);
+}
+
+/* Returns whether the next stop of the VM is forced. That stop fails. */
+static bool next_stop_is_forced(struct kit *k)
+{
+    struct kit_run *r;
+    bool forced;
+
+    for (unsigned i = 0; i < 600 && kit_find(k, "stop") == NULL; i++) {
+        kit_pass(k, 100);
+        kit_end(k, kit_find(k, "inventory"), 0, MARKED);
+    }
+    r = kit_find(k, "stop");
+    assert_non_null(r);
+    forced = event_get(&r->param, "force") != NULL;
+    kit_end(k, r, 1, "");
+    return forced;
+}
+
+static void each_loss_of_quorum_begins_with_a_shutdown(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    follow(&k);
+    for (unsigned loss = 0; loss < 2; loss++) {
+        shell_view(k.sh, 1, 1, false, 3 + 2 * loss);
+        assert_false(next_stop_is_forced(&k));
+        kit_pass(&k, shell_state(k.sh)->opt.no_quorum_timeout_ms);
+        assert_true(next_stop_is_forced(&k));
+        shell_view(k.sh, 7, 7, true, 4 + 2 * loss);
+        led(&k, 3000, 2, 1);
+        kit_end(&k, kit_find(&k, "stop"), 1, "");
+    }
+    kit_close(&k);
+}
+
 /* Another coordinator was elected, and the promise to it cannot be stored. */
 static void a_full_disk_ends_no_vms(void **state)
 {
@@ -1192,6 +1241,8 @@ int main(void)
         cmocka_unit_test(who_has_hung_listens_before_it_ends_vms),
         cmocka_unit_test(who_has_hung_listens_until_the_next_ring),
         cmocka_unit_test(an_inventory_from_before_a_hang_ends_no_vms),
+        cmocka_unit_test(the_state_is_not_current_after_a_hang),
+        cmocka_unit_test(each_loss_of_quorum_begins_with_a_shutdown),
         cmocka_unit_test(a_full_disk_ends_no_vms),
         cmocka_unit_test(a_disk_that_is_gone_is_waited_for),
         cmocka_unit_test(a_disk_that_can_be_read_again_ails_nobody),
