@@ -40,8 +40,8 @@ class Change:
 
 
 class Mutant:
-    def __init__(self, name, rules, finder, slow=""):
-        self.name, self.rules, self.finder, self.slow, self.changes = name, rules, finder, slow == "slow", []
+    def __init__(self, name, rules, finder):
+        self.name, self.rules, self.finder, self.changes = name, rules, finder, []
 
 
 def read_list():
