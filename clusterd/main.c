@@ -451,11 +451,13 @@ static int make_parts(struct daemon *d, struct err *err)
 
 static int make_shell(struct daemon *d, struct err *err)
 {
+    /* VMs can use all CPUs. g_get_num_processors() may count only those in this daemon's affinity mask. */
+    long cpus = sysconf(_SC_NPROCESSORS_ONLN);
     struct shell_config c = {.self = d->info.self,
                              .session = d->session,
                              .memory_mib = d->conf.memory_mib,
                              .hugepages_mib = d->conf.hugepages_mib,
-                             .cpus = g_get_num_processors(),
+                             .cpus = (uint32_t)MAX(cpus, 1),
                              .configureds = d->info.nodes,
                              .election_ms = d->conf.election_ms,
                              .heartbeat_ms = d->conf.heartbeat_ms,
