@@ -436,7 +436,8 @@ int main(int argc, char **argv)
     hangs = mmap(NULL, sizeof(*hangs), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (hangs == MAP_FAILED)
         die("get memory");
-    if (glob("/dev/vport*", 0, NULL, &ports) == 0 && fork() == 0)
+    /* Without lab_agent on the kernel's command line, the port is for the test's own guest agent. */
+    if (getenv("lab_agent") != NULL && glob("/dev/vport*", 0, NULL, &ports) == 0 && fork() == 0)
         agent(ports.gl_pathv[0]);
     open_disks((int)strtol(argv[5], NULL, 10));
     pace = strtol(argv[6], NULL, 10);

@@ -11,9 +11,8 @@ from .shell import locked, run
 
 SHELL_PORT = 23
 # The packages are unpacked, not installed: they would start services on this machine.
-PACKAGES = {"usr/bin/etcd": "etcd-server", "usr/sbin/qemu-ga": "qemu-guest-agent liburing2",
-            "usr/bin/sg_persist": "sg3-utils ^libsgutils2-[0-9]", "usr/bin/sg_dd": "sg3-utils",
-            "usr/sbin/sshd": "openssh-server openssh-sftp-server libwrap0"}
+PACKAGES = {"usr/bin/etcd": "etcd-server", "usr/sbin/qemu-ga": "qemu-guest-agent",
+            "usr/bin/sg_persist": "sg3-utils", "usr/bin/sg_dd": "sg3-utils", "usr/sbin/sshd": "openssh-server"}
 START = f"""/bin/busybox --install -s /bin
 export PATH=/bin:/usr/bin:/usr/sbin
 mkdir -p /tmp /run /var/run /dev/shm /etc
@@ -22,18 +21,24 @@ nc -ll -p {SHELL_PORT} -e sh &
 """
 
 
-def unpacked(program: str) -> pathlib.Path:
-    """The root directory that contains PROGRAM."""
-    if program not in PACKAGES:
-        return pathlib.Path("/")
-    target = CACHE / f"program-{pathlib.Path(program).name}"
+def unpack(name: str, *packages: str) -> pathlib.Path:
+    """A cached root directory with these packages, and with their dependencies that are not installed."""
+    target = CACHE / name
+    CACHE.mkdir(parents=True, exist_ok=True)
     with locked(CACHE), tempfile.TemporaryDirectory(dir=CACHE) as work:
         if not target.exists():
-            run("apt-get", "download", "-q", *PACKAGES[program].split(), cwd=work, deadline_s=300)
+            plan = run("apt-get", "install", "--simulate", "--no-install-recommends", *packages, deadline_s=120).stdout
+            missing = re.findall(r"^Inst (\S+)", plan, re.MULTILINE)
+            run("apt-get", "download", "-q", *{*packages, *missing}, cwd=work, deadline_s=300)
             for package in pathlib.Path(work).glob("*.deb"):
-                run("dpkg", "-x", package, f"{work}/all")
+                run("dpkg", "-x", package, f"{work}/all", deadline_s=60)
             pathlib.Path(work, "all").rename(target)
     return target
+
+
+def unpacked(program: str) -> pathlib.Path:
+    """The root directory that contains PROGRAM."""
+    return unpack(f"package-{PACKAGES[program]}", PACKAGES[program]) if program in PACKAGES else pathlib.Path("/")
 
 
 def _copy(source: pathlib.Path, target: pathlib.Path) -> None:

@@ -1,17 +1,13 @@
 """A small Ceph on the lab's network: one monitor, and one OSD that keeps its data in memory. Its programs come from
 Debian's packages, which are unpacked and not installed; hosts have them below /usr."""
 
-import os
-import pathlib
 import platform
-import tempfile
 
 from san import San
 from trial import run, wait_until
 
 from lablib import net
-from lablib.guest import CACHE
-from lablib.shell import locked
+from lablib.programs import unpack
 
 PACKAGES = ("ceph-mon", "ceph-osd", "ceph-common")
 POOL, USER, SECRET = "vms", "libvirt", "6695eb01-f6a4-8304-79aa-97f2502e193f"
@@ -23,6 +19,7 @@ mon_allow_pool_size_one = true
 mon_data_avail_warn = 1
 mon_data_avail_crit = 0
 ms_bind_msgr1 = false
+osd_class_dir = /usr/lib/x86_64-linux-gnu/rados-classes
 osd_crush_chooseleaf_type = 0
 osd_objectstore = memstore
 osd_pool_default_size = 1
@@ -65,19 +62,7 @@ touch ready
 
 def programs():
     """The folder with Ceph's packages, and those that they need and this machine has not."""
-    target = CACHE / f"ceph-{platform.freedesktop_os_release().get('VERSION_CODENAME')}"
-    CACHE.mkdir(parents=True, exist_ok=True)
-    with locked(CACHE):
-        if not target.exists():
-            wanted = run("apt-get", "-s", "install", "--no-install-recommends", *PACKAGES,
-                         deadline_s=120).stdout.splitlines()
-            with tempfile.TemporaryDirectory(dir=CACHE) as work:
-                run("apt-get", "download", "-q", *[line.split()[1] for line in wanted if line.startswith("Inst ")],
-                    cwd=work, deadline_s=300)
-                for package in pathlib.Path(work).glob("*.deb"):
-                    run("dpkg", "-x", package, f"{work}/all", deadline_s=60)
-                os.rename(f"{work}/all", target)
-    return target
+    return unpack(f"ceph-{platform.freedesktop_os_release().get('VERSION_CODENAME')}", *PACKAGES)
 
 
 class Ceph(San):
