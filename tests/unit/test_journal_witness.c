@@ -9,6 +9,7 @@ struct bench {
     uint8_t *disk;
     uint64_t io_ms;       /* that each takes */
     uint64_t seq;         /* of the last I/O that was answered */
+    bool fails;           /* I/O reports an error, although it reaches the disk */
     struct wit_head head; /* as others would read it now */
 };
 
@@ -38,7 +39,7 @@ static bool complete_io(struct bench *b)
     }
     b->seq = a->io.seq;
     ev.done.seq = b->seq;
-    ev.done.ok = true;
+    ev.done.ok = !b->fails;
     ev.done.data = place;
     assert_int_equal(kit_step(&b->k, &ev), RC_OK);
     return true;
@@ -128,6 +129,35 @@ static void a12_a_slow_disk_gets_its_copy(void **unused)
 
     (void)unused;
     begin(&b, 150, BYTES);
+    end(&b);
+}
+
+/* Another node may have read the batch, and would then look for later entries only after its end. */
+static void a12_a_failed_batch_is_not_overwritten(void **unused)
+{
+    uint8_t batch[WIT_BLOCK];
+    const uint8_t *place;
+    struct bench b;
+
+    (void)unused;
+    begin(&b, 60, 1);
+    assert_int_equal(kit_propose(&b.k, "first"), RC_OK);
+    for (unsigned i = 0; i < 100 && b.k.j->wit.doing != WIT_ENTRIES; i++) {
+        go_on(&b);
+    }
+    assert_int_equal(b.k.j->wit.doing, WIT_ENTRIES);
+    place = b.disk + b.k.io.io.offset;
+    b.fails = true;
+    assert_true(complete_io(&b));
+    b.fails = false;
+    memcpy(batch, place, sizeof batch);
+
+    assert_int_equal(kit_propose(&b.k, "second"), RC_OK);
+    for (unsigned i = 0; i < 100 && !copy_is_whole(&b); i++) {
+        go_on(&b);
+    }
+    assert_true(copy_is_whole(&b));
+    assert_memory_equal(place, batch, sizeof batch);
     end(&b);
 }
 
@@ -232,6 +262,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a12_a_new_copy_takes_the_old_ones_place_when_it_is_whole),
         cmocka_unit_test(a12_a_slow_disk_gets_its_copy),
+        cmocka_unit_test(a12_a_failed_batch_is_not_overwritten),
         cmocka_unit_test(a12_who_is_cut_off_says_that_the_witness_votes_elsewhere),
         cmocka_unit_test(a12_a_removal_taken_from_the_witness_is_in_force),
         cmocka_unit_test(a12_a_replaced_coordinator_commits_nothing),
