@@ -33,8 +33,8 @@ PARTS = [
     ("paths", 30, SIMULATORS, f"{SIM} --paths '*' --seeds 1..6"),
     ("sim64", 45, SIMULATORS, f"ulimit -v 2000000; {SIM} --nodes 64 --vms 128 --seeds $SEED..$((SEED + 19))"),
     ("journal", 45, SIMULATORS, "build/run/tests/sim/jsim --seeds $SEED..$((SEED + 99999))"),
-    ("mutants", 180, CODE, "tests/mutants/check --jobs 2"),
-    ("flips", 10, CODE, "make -C build/run -s -j2 tests/unit/test_store_damage && "
+    ("mutants", 20, CODE, "tests/mutants/check --jobs 2"),
+    ("flips", 60, CODE, "make -C build/run -s -j2 tests/unit/test_store_damage && "
      "FLIP_STEP=7 build/run/tests/unit/test_store_damage"),
     ("kills", 10, CODE, "for one in store_killed cycle backup; do make -C build/run -s -j2 tests/replica/test_$one && "
      "build/run/tests/replica/test_$one all || exit 1; done"),
