@@ -455,10 +455,11 @@ void jelect_acquit(struct journal *j, const struct jmsg *m)
     }
 }
 
-/* Returns true if every voter in the view stands in this term, so that nobody can win it. */
+/* Returns true if so many voters in the view are candidates in this term that none of them can win it. */
 static bool is_vote_split(struct journal *j)
 {
-    bool any = false;
+    unsigned possible_votes = 1; /* a candidate's own, and those of the voters that are not candidates */
+    bool has_rival = false;
 
     if (j->role != JOURNAL_CANDIDATE || j->stand_due || j->force.under_way) {
         return false;
@@ -471,12 +472,13 @@ static bool is_vote_split(struct journal *j)
             continue;
         }
         p = jrepl_progress(j, m->node, m->incarnation);
-        if (p == NULL || !p->rival) {
-            return false;
+        if (p != NULL && p->rival) {
+            has_rival = true;
+        } else {
+            possible_votes += m->votes;
         }
-        any = true;
     }
-    return any;
+    return has_rival && possible_votes < jvoters_majority(&j->members);
 }
 
 void jelect_timers(struct journal *j)

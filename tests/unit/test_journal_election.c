@@ -219,17 +219,22 @@ static void a3_who_has_heard_all_stands_as_soon_as_corosync_has_quorum(void **un
     kit_end(&k);
 }
 
-/* Both survivors stand while corosync delivers nothing. Their timeouts have grown with that delay. */
+/* Nodes 1 and 2 stand while corosync delivers nothing. Their timeouts have grown with that delay. */
 static void a3_a_split_vote_is_repeated_without_a_timeout(void **unused)
 {
+    static const struct {
+        unsigned voters, present;
+        uint64_t term; /* 1 if the other voters can still decide that term */
+    } cases[] = {{3, 2, 2}, {3, 3, 1}, {4, 3, 2}, {4, 4, 1}, {5, 3, 2}, {5, 4, 1}};
+
     (void)unused;
-    for (unsigned present = 2; present <= 3; present++) {
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct kit k;
         struct jmsg m;
 
-        kit_begin(&k, 1, 3);
-        kit_view(&k, true, present, 1U, 2U, 3U);
-        for (uint32_t node = 2; node <= present; node++) {
+        kit_begin(&k, 1, cases[i].voters);
+        kit_view(&k, true, cases[i].present, 1U, 2U, 3U, 4U);
+        for (uint32_t node = 2; node <= cases[i].present; node++) {
             kit_hello(&k, node, 0, 0, 0);
         }
         assert_int_equal(k.j->promise.term, 1);
@@ -237,7 +242,7 @@ static void a3_a_split_vote_is_repeated_without_a_timeout(void **unused)
         kit_hear(&k, &m);
         kit_hello(&k, 2, 1, 0, 0);
         assert_int_equal(k.j->role, JOURNAL_CANDIDATE);
-        assert_int_equal(k.j->promise.term, present == 2 ? 2 : 1); /* node 3 can still decide term 1 */
+        assert_int_equal(k.j->promise.term, cases[i].term);
         kit_end(&k);
     }
 }
