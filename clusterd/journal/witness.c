@@ -189,8 +189,8 @@ static void handle_io_failure(struct journal *j)
     (void)snprintf(w->why, sizeof w->why, "%s failed",
                    w->doing == WIT_LOOK || w->doing == WIT_SCAN ? "reading from the witness disk"
                                                                 : "writing to the witness disk");
-    /* A12: a failed write may have reached the disk. A node that has read that batch continues after its
-     * end, and would miss other entries that are written in its place. So a new copy begins. */
+    /* A12: a failed write may have reached the disk. Version 0.1.0 does not read a batch twice, and would
+     * miss other entries that are written in its place. So a new copy begins. */
     if (w->doing == WIT_COPY || w->doing == WIT_ENTRIES) {
         jwitness_discard_copy(j);
     }

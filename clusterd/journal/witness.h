@@ -113,7 +113,8 @@ enum wit_io_kind {
 
 struct wit_peer {
     struct wit_head head;
-    uint64_t beat_ms; /* when the node's heartbeat was last seen to change */
+    uint64_t header_end; /* head.copy.end as the header states it, before any scan */
+    uint64_t beat_ms;    /* when the node's heartbeat was last seen to change */
     /* True if head.copy is known to include the last entry of the node's journal copy, as of the last read
      * of the headers. A header can lag behind its copy, whose end must then be found by reading it. */
     bool scanned;

@@ -123,9 +123,11 @@ static bool read_headers(struct journal *j, const uint8_t *data)
             p->beat_ms = j->now_ms;
             p->bad = false;
         }
-        /* A header can lag behind its journal copy. If reading the same copy has already found a later
-         * end, keep that. */
-        if (h.copy.gen == p->head.copy.gen && h.copy.end < p->head.copy.end) {
+        /* A header can lag behind its journal copy. If a scan has found a later end, keep that until the
+         * header states another one. */
+        if (h.copy.gen != p->head.copy.gen || h.copy.end != p->header_end) {
+            p->header_end = h.copy.end;
+        } else if (h.copy.end < p->head.copy.end) {
             h.copy = p->head.copy;
         }
         p->head = h;

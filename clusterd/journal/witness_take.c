@@ -152,7 +152,12 @@ void wit_begin_reading_journal_copy(struct journal *j, uint32_t node, bool load_
     w->scan.node = node;
     w->scan.take = load_into_log;
     w->scan.blob = load_into_log && wit_loading_copy_needs_its_snapshot(j, c) && c->snapshot.size > 0;
-    w->scan.at = w->scan.blob ? 0 : load_into_log ? wit_round_up_to_block_size(c->snapshot.size) : c->end;
+    if (load_into_log) {
+        w->scan.at = w->scan.blob ? 0 : wit_round_up_to_block_size(c->snapshot.size);
+    } else {
+        /* A12: version 0.1.0 overwrites a batch whose write failed, so an earlier scan may be outdated. */
+        w->scan.at = w->peer[node].header_end;
+    }
     w->scan.parsed = 0;
     buf_reset(&w->scan.data);
     buf_reset(&w->scan.snapshot);

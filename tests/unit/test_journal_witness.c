@@ -257,6 +257,45 @@ static void a12_a_replaced_coordinator_commits_nothing(void **unused)
     end(&one);
 }
 
+/* Appends an entry to node 1's log, and writes all that its header lacks directly after the header's end. */
+static void overwrite_last_batch(struct bench *one, const char *text)
+{
+    const struct wit_copy *copy = &one->head.copy;
+    struct buf batch = BUF_INIT;
+
+    assert_int_equal(kit_propose(&one->k, text), RC_OK);
+    (void)wit_encode_entry_batch(&batch, copy, &one->k.j->log);
+    memcpy(one->disk + wit_area_offset(&one->k.j->wit, 1, copy->half, copy->end), batch.data, batch.len);
+    buf_fini(&batch);
+}
+
+static void expect_to_load_log(struct bench *two, const struct jlog *log)
+{
+    for (unsigned i = 0; i < 500 && jlog_last(&two->k.j->log) < jlog_last(log); i++) {
+        kit_wait(&two->k, two->io_ms);
+        kit_forget(&two->k);
+        (void)complete_io(two);
+    }
+    assert_true(hash_eq(jlog_last_chain(&two->k.j->log), jlog_last_chain(log)));
+}
+
+/* Node 1 behaves like version 0.1.0 after a failed write. */
+static void a12_an_overwritten_batch_is_read_again(void **unused)
+{
+    struct bench one, two;
+
+    (void)unused;
+    begin_both_nodes(&one, &two);
+    open_disk(&two);
+    kit_view(&two.k, true, 1, 2U);
+    overwrite_last_batch(&one, "first");
+    expect_to_load_log(&two, &one.k.j->log);
+    overwrite_last_batch(&one, "second");
+    expect_to_load_log(&two, &one.k.j->log);
+    kit_end(&two.k);
+    end(&one);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -266,6 +305,7 @@ int main(void)
         cmocka_unit_test(a12_who_is_cut_off_says_that_the_witness_votes_elsewhere),
         cmocka_unit_test(a12_a_removal_taken_from_the_witness_is_in_force),
         cmocka_unit_test(a12_a_replaced_coordinator_commits_nothing),
+        cmocka_unit_test(a12_an_overwritten_batch_is_read_again),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
