@@ -118,6 +118,9 @@ int jsnap_create(struct journal *j)
             return RC_REFUSED; /* there is a cluster already: it will take us in */
         }
     }
+    if (j->config.configured[0] != j->config.node && first_members(j, false, &m)) {
+        return RC_BUSY; /* A10: the first node is about to create the cluster, or has just done so */
+    }
     if (!first_members(j, true, &m) || jvoters_find(&m, j->config.node) == NULL) {
         return RC_REFUSED;
     }

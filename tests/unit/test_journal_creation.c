@@ -179,6 +179,22 @@ static void an_operator_may_create_with_fewer(void **unused)
     kit_end(&k);
 }
 
+/* A10: node 1 creates the cluster as soon as the same messages reach it. */
+static void an_operator_does_not_race_the_automatic_creation(void **unused)
+{
+    struct journal_event ev = {.type = JOURNAL_EV_CREATE};
+    struct kit k;
+
+    (void)unused;
+    kit_begin_empty(&k, 2, 3);
+    kit_hello_empty(&k, 1, 101);
+    kit_hello_empty(&k, 3, 103);
+    assert_int_equal(kit_step(&k, &ev), RC_BUSY);
+    kit_view(&k, true, 2, 2U, 3U);
+    assert_int_equal(kit_step(&k, &ev), RC_OK);
+    kit_end(&k);
+}
+
 /* Nobody can wait for that vote, and an operator is told so (A16). */
 static void the_status_tells_a_lost_vote_from_one_that_is_silent(void **unused)
 {
@@ -245,6 +261,7 @@ int main(void)
         cmocka_unit_test(an_empty_node_never_votes),
         cmocka_unit_test(nothing_is_said_before_the_incarnation_is_on_the_disk),
         cmocka_unit_test(an_operator_may_create_with_fewer),
+        cmocka_unit_test(an_operator_does_not_race_the_automatic_creation),
         cmocka_unit_test(the_status_tells_a_lost_vote_from_one_that_is_silent),
         cmocka_unit_test(a_vote_that_cannot_be_had_any_more_is_no_silent_one),
         cmocka_unit_test(the_status_says_who_is_missing),

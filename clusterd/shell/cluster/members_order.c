@@ -34,7 +34,8 @@ static int explain_create_refusal(const struct members *ms, int rc, struct err *
         err_hint(err, "start corosync on a majority of the nodes in its nodelist, or remove nodes that do "
                       "not exist from corosync.conf");
     } else if (rc == RC_BUSY) {
-        (void)err_set(err, rc, "another node has not yet reported whether it belongs to a cluster");
+        (void)err_set(
+            err, rc, "another node has not yet reported whether it belongs to a cluster, or is creating one");
         err_hint(err, "try again in a second");
     } else {
         (void)err_set(err, rc,
