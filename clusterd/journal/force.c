@@ -102,16 +102,17 @@ bool jforce_hear(struct journal *j, const struct jmsg *m)
     return false;
 }
 
-bool jforce_lost(struct journal *j, const struct jmsg *m, uint64_t index, uint64_t term)
+bool jforce_lost(struct journal *j, const struct jmsg *m, uint64_t index)
 {
     struct hash chain;
     uint64_t own = 0;
 
     if (m->line <= j->line) {
-        /* No cluster elects so often: a forced coordinator that has lost its commit mark with its power, and
-         * does not claim its line before that is committed again. Until then nothing is known. */
+        /* Only a forced quorum raises the term this much. Its coordinator announces the new line once it has
+         * committed the eviction, so wait for that. */
         (void)jlog_describe(&j->log, index, &own, &chain);
-        return term > own && term - own >= JOURNAL_FORCE_STEP / 2;
+        own = own > j->line ? own : j->line;
+        return m->term >= own + JOURNAL_FORCE_STEP / 2;
     }
     j->role = JOURNAL_WAITING;
     journal_say(j, JOURNAL_SET_ASIDE,

@@ -481,10 +481,10 @@ bool jforce_superseded(const struct journal *j);
 /* Learns of a higher line; false: the message is of a lower one, and nothing is to be done upon it but a
  * HELLO's hints. */
 bool jforce_hear(struct journal *j, const struct jmsg *m);
-/* The sender's history contradicts what is committed here from `index` on, where its entry is of `term`: true
- * when that is no alarm of A7. The quorum was forced without us, and the journal is given up; or it was
- * forced, and the sender does not say yet that this is committed: then nothing is done. */
-bool jforce_lost(struct journal *j, const struct jmsg *m, uint64_t index, uint64_t term);
+/* Handles a coordinator whose log contradicts this node's committed entries from `index` on. Returns true if
+ * a forced quorum explains that, so that A7 raises no alarm. The journal is set aside once the sender reports
+ * the forced quorum as committed. */
+bool jforce_lost(struct journal *j, const struct jmsg *m, uint64_t index);
 
 /* replication.c */
 void jrepl_lead(struct journal *j);

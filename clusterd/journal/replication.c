@@ -601,7 +601,7 @@ static bool unpack(struct journal *j, const struct jmsg *m)
  */
 static int connect(struct journal *j, const struct jmsg *m)
 {
-    uint64_t prev = m->append.prev_index, prev_term = m->append.prev_term, skip = 0, term;
+    uint64_t prev = m->append.prev_index, skip = 0, term;
     struct hash chain = m->append.prev_chain, own;
 
     if (prev < j->log.prev_index) {
@@ -611,7 +611,6 @@ static int connect(struct journal *j, const struct jmsg *m)
         }
         prev = j->log.prev_index;
         chain = j->scratch[skip - 1].chain;
-        prev_term = j->scratch[skip - 1].term;
     }
     if (!jlog_describe(&j->log, prev, &term, &own)) {
         return -1; /* A4: no gaps */
@@ -622,7 +621,7 @@ static int connect(struct journal *j, const struct jmsg *m)
     if (prev <= j->commit && m->append.n == 0 && !journal_said_twice(j, JDOUBT_HISTORY, m->from, m->term)) {
         return -2;
     }
-    if (prev <= j->commit && jforce_lost(j, m, prev, prev_term)) {
+    if (prev <= j->commit && jforce_lost(j, m, prev)) {
         return -2;
     }
     if (prev <= j->commit) {
@@ -647,7 +646,7 @@ static bool take_entries(struct journal *j, const struct jmsg *m, unsigned skip)
             continue;
         }
         if (own != NULL) {
-            if (e->index <= j->commit && jforce_lost(j, m, e->index, e->term)) {
+            if (e->index <= j->commit && jforce_lost(j, m, e->index)) {
                 return false;
             }
             if (e->index <= j->commit) {

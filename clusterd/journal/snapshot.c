@@ -395,7 +395,7 @@ static bool have_it(struct journal *j, const struct jmsg *m)
             !journal_said_twice(j, JDOUBT_HISTORY, m->from, m->term)) {
             return true; /* no chain covers it: it will come again */
         }
-        if (s->index <= j->commit && jforce_lost(j, m, s->index, s->term)) {
+        if (s->index <= j->commit && jforce_lost(j, m, s->index)) {
             return true;
         }
         if (s->index <= j->commit || s->index <= j->matched) {

@@ -350,8 +350,10 @@ static void a16_a_journal_of_both_sides_is_recalled(void **unused)
     kit_end(&k);
 }
 
-/* A coordinator of `term`, which claims `line`, has another entry 2 than the committed one. */
-static void contradicted(uint64_t line, uint64_t term, enum journal_role role, const char *why)
+/* A coordinator of `term`, which claims `line`, has another entry 2, of `entry_term`, than the committed one.
+ */
+static void contradicted(uint64_t line, uint64_t term, uint64_t entry_term, enum journal_role role,
+                         const char *why)
 {
     struct kit k;
     struct jlog l, other;
@@ -368,7 +370,7 @@ static void contradicted(uint64_t line, uint64_t term, enum journal_role role, c
     assert_int_equal(k.commit, 2);
     kit_log(&k, &other);
     kit_write(&other, 1, JOURNAL_OPEN, "2");
-    kit_write(&other, term, JOURNAL_OPEN, "1");
+    kit_write(&other, entry_term, JOURNAL_OPEN, "1");
     kit_forget(&k);
     m = kit_from(&k, 1, JMSG_APPEND, 0, term);
     m.line = line;
@@ -402,8 +404,9 @@ static void contradicted(uint64_t line, uint64_t term, enum journal_role role, c
 static void a16_a_history_given_up_is_set_aside(void **unused)
 {
     (void)unused;
-    contradicted(JOURNAL_FORCE_STEP + 1, JOURNAL_FORCE_STEP + 1, JOURNAL_WAITING, "changes 2 to 2");
-    contradicted(0, 2, JOURNAL_STOPPED, "A7");
+    contradicted(JOURNAL_FORCE_STEP + 1, JOURNAL_FORCE_STEP + 1, JOURNAL_FORCE_STEP + 1, JOURNAL_WAITING,
+                 "changes 2 to 2");
+    contradicted(0, 2, 2, JOURNAL_STOPPED, "A7");
 }
 
 /* The forced coordinator has lost its power before its store knew that the set is committed: elected again it
@@ -411,7 +414,8 @@ static void a16_a_history_given_up_is_set_aside(void **unused)
 static void a16_a_line_that_is_not_claimed_yet_is_awaited(void **unused)
 {
     (void)unused;
-    contradicted(0, JOURNAL_FORCE_STEP + 1, JOURNAL_FOLLOWER, NULL);
+    contradicted(0, JOURNAL_FORCE_STEP + 1, JOURNAL_FORCE_STEP + 1, JOURNAL_FOLLOWER, NULL);
+    contradicted(0, JOURNAL_FORCE_STEP + 2, 2, JOURNAL_FOLLOWER, NULL); /* the entry predates the force */
 }
 
 /* A later change of the set that is not committed hides nothing of the line. */
