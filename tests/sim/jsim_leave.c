@@ -169,10 +169,13 @@ static bool crash(void)
     unsigned here = 0, all = m != NULL ? jvoters_votes(m) : 0;
 
     for (size_t i = 0; m != NULL && i < m->n; i++) {
-        if (member_node(m->v[i].node)->up && m->v[i].votes == 0) {
+        const struct node *member = member_node(m->v[i].node);
+
+        if (member->up && m->v[i].votes == 0) {
             return true; /* it has come back, and its vote is about to wake */
         }
-        here += member_node(m->v[i].node)->up ? m->v[i].votes : 0;
+        /* A10: a witness that was replaced by an empty disk cannot use its predecessor's vote. */
+        here += member->up && member->disk.now.incarnation == m->v[i].incarnation ? m->v[i].votes : 0;
     }
     if (v == NULL || v->votes == 0 || here - 1 < all / 2 + 1) {
         return true;

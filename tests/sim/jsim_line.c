@@ -79,8 +79,9 @@ void line_cut(const struct node *leader)
     t->n = kept;
     for (unsigned i = 0; i < sim.n; i++) {
         struct node *n = &sim.nodes[i];
+        bool installs_lost_entries = n->up && n->j->snapshot.index > kept;
 
-        n->left_behind = n->given_incarnation != 0 || known_committed(n) > kept;
+        n->left_behind = n->given_incarnation != 0 || known_committed(n) > kept || installs_lost_entries;
     }
     sim.just_forced = true;
 }

@@ -314,7 +314,8 @@ static void carry_out(struct node *n, const struct journal_action *a)
         break;
     case JOURNAL_CREATED:
         trace("node %u: belongs to the cluster", n->id);
-        n->left_behind = a->role.node != 0 && sim.nodes[a->role.node - 1].left_behind;
+        /* Without a coordinator, it has received the first member list, which predates any eviction. */
+        n->left_behind = a->role.node != 0 ? sim.nodes[a->role.node - 1].left_behind : n->given_up;
         break;
     case JOURNAL_ALARM:
         trace("node %u: ALARM %s", n->id, a->text);
