@@ -106,11 +106,16 @@ check_PROGRAMS += tests/unit/test_shell_quorum
 tests_unit_test_shell_quorum_SOURCES = tests/unit/test_shell_quorum.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_shell_quorum_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_shell_quorum_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)
+shell_with_peer = tests/unit/shell_kit.c tests/unit/shell_kit.h tests/unit/shell_peer.c tests/unit/shell_peer.h
 check_PROGRAMS += tests/unit/test_shell_nodes
-tests_unit_test_shell_nodes_SOURCES = tests/unit/test_shell_nodes.c tests/unit/shell_kit.c tests/unit/shell_kit.h
+tests_unit_test_shell_nodes_SOURCES = tests/unit/test_shell_nodes.c $(shell_with_peer)
 tests_unit_test_shell_nodes_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_test_shell_nodes_LDFLAGS = -Wl,--wrap=journal_witness_status
 tests_unit_test_shell_nodes_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/test_shell_fencing
+tests_unit_test_shell_fencing_SOURCES = tests/unit/test_shell_fencing.c $(shell_with_peer)
+tests_unit_test_shell_fencing_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_shell_fencing_LDFLAGS = -Wl,--wrap=journal_witness_status
+tests_unit_test_shell_fencing_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/test_witness
 tests_unit_test_witness_SOURCES = tests/unit/test_witness.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_witness_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

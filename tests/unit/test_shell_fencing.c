@@ -1,0 +1,418 @@
+/* How the shell runs fence agents, and which of their results it accepts. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <cmocka.h>
+
+#include "core/state_edit.h"
+#include "journal/internal.h"
+#include "tests/unit/shell_peer.h"
+
+/* N5: a new device is queried, with growing pauses, until it reports ON. A failure is committed once. */
+static void a_device_is_queried_until_it_is_verified(void **state)
+{
+    const struct fence_device *f;
+    uint64_t index = 0;
+    struct kit k;
+
+    (void)state;
+    two_nodes(&k);
+    f = add_unverified(&k);
+    kit_pass(&k, 1500);
+    for (unsigned pause = 2000; pause <= 8000; pause *= 2) {
+        kit_end(&k, kit_find(&k, "status"), 1, "");
+        kit_pass(&k, pause - 1000);
+        assert_null(kit_find(&k, "status"));
+        index = index != 0 ? index : shell_state(k.sh)->index;
+        assert_int_equal(shell_state(k.sh)->index, index);
+        kit_pass(&k, 1000);
+    }
+    assert_int_equal(f->verified, 0);
+    assert_string_not_equal(f->error, "");
+    kit_end(&k, kit_find(&k, "status"), 0, "Status: ON\n");
+    kit_pass(&k, 20000);
+    assert_int_equal(f->verified, NODE_BIT(2));
+    assert_string_equal(f->error, "");
+    assert_null(kit_find(&k, "status"));
+    kit_close(&k);
+}
+
+/* Agents of one device run one after the other, so a query that hangs would delay a failover. */
+static void a_query_gives_way_to_a_fence(void **state)
+{
+    struct kit_run *query;
+    struct kit k;
+
+    (void)state;
+    two_nodes(&k);
+    (void)add_unverified(&k);
+    kit_pass(&k, 1500);
+    query = kit_find(&k, "status");
+    assert_false(query->cancelled);
+    state_fence(k.sh->replica.st, "ipmi2")->verified = NODE_BIT(2); /* by another node */
+    shell_view(k.sh, 1, 1, true, 3);
+    kit_pass(&k, 1000);
+    assert_non_null(kit_find(&k, "off"));
+    assert_true(query->cancelled);
+    kit_close(&k);
+}
+
+/* N5: fence_virt reports OFF for a domain that it no longer knows, and only its `off` fails. */
+static void a_failed_off_proves_nothing(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    two_nodes(&k);
+    add_device(&k);
+    shell_view(k.sh, 1, 1, true, 3);
+    kit_pass(&k, 1000);
+    for (int i = 0; i < 2; i++) {
+        kit_end(&k, kit_find(&k, "off"), 1, "");
+        kit_end(&k, kit_find(&k, "status"), 2, "Status: OFF\n");
+    }
+    assert_null(kit_find(&k, "off"));
+    assert_int_equal(state_node(shell_state(k.sh), 2)->state, NODE_UNCLEAN);
+    assert_non_null(strstr(state_node(shell_state(k.sh), 2)->error, "the power-off command failed"));
+    kit_close(&k);
+}
+
+/* N1: it is back while the agent of its fence still tries to reach a BMC that was dead. */
+static void a_fence_ends_with_its_loss(void **state)
+{
+    const struct node *n;
+    struct kit_run *r;
+    struct kit k;
+
+    (void)state;
+    two_nodes(&k);
+    add_device(&k);
+    shell_view(k.sh, 1, 1, true, 3);
+    kit_pass(&k, 1000);
+    r = kit_find(&k, "off");
+    assert_non_null(r);
+    assert_false(r->cancelled);
+    shell_view(k.sh, 3, 3, true, 4);
+    say_as(&k, 2, EV_NODE_UP, 3);
+    say_as(&k, 2, EV_INVENTORY, 4);
+    n = state_node(shell_state(k.sh), 2);
+    assert_true(r->cancelled);
+    assert_int_equal(n->state, NODE_JOINING);
+    kit_end(&k, r, 1, "");
+    kit_pass(&k, 100);
+    assert_null(kit_find(&k, "status"));
+    assert_int_equal(n->state, NODE_ONLINE);
+    kit_close(&k);
+}
+
+/* K8: the power-off might arrive after the network is repaired. */
+static void a_node_that_loses_quorum_cancels_its_fence_agent(void **state)
+{
+    struct kit_run *r;
+    struct kit k;
+
+    (void)state;
+    two_nodes(&k);
+    add_device(&k);
+    shell_view(k.sh, 1, 1, true, 3);
+    kit_pass(&k, 1000);
+    r = kit_find(&k, "off");
+    assert_non_null(r);
+    shell_view(k.sh, 1, 1, false, 4);
+    kit_pass(&k, 1000);
+    assert_false(r->cancelled);
+    kit_pass(&k, 1100);
+    assert_true(r->cancelled);
+    kit_close(&k);
+}
+
+static uint64_t node2_heartbeat_ms; /* when node 2 last wrote to the witness; 0 if there is no witness */
+
+void __wrap_journal_witness_status(const struct journal *j, struct journal_witness_status *s);
+void __wrap_journal_witness_status(const struct journal *j, struct journal_witness_status *s)
+{
+    (void)j;
+    *s = (struct journal_witness_status){.here = node2_heartbeat_ms != 0, .beat_ms[2] = node2_heartbeat_ms};
+}
+
+/* Fences node 2 with a device that reports OFF, while the node writes to the witness for `writes_ms` more.
+ * Returns the node's state afterwards. */
+static enum node_state fence_node_that_writes_for(unsigned writes_ms)
+{
+    struct kit k;
+    const struct node *n = two_nodes(&k);
+    enum node_state result;
+
+    assert_int_equal(kit_command(&k, EV_CMD_OPTION_SET, NULL, NULL, "no_quorum", "keep", NULL), 0);
+    add_device(&k);
+    shell_view(k.sh, 1, 1, true, 3);
+    kit_pass(&k, 1000);
+    kit_end(&k, kit_find(&k, "off"), 0, "");
+    for (unsigned ms = 0; ms < 2500; ms += 100) {
+        node2_heartbeat_ms = ms <= writes_ms ? k.now : node2_heartbeat_ms;
+        kit_end(&k, kit_find(&k, "status"), 2, "Status: OFF\n");
+        kit_pass(&k, 100);
+    }
+    node2_heartbeat_ms = 0;
+    result = n->state;
+    kit_close(&k);
+    return result;
+}
+
+/* K4: the device is on the wrong plug. */
+static void a_moving_heartbeat_overrules_off(void **state)
+{
+    (void)state;
+    assert_int_equal(fence_node_that_writes_for(500), NODE_OFFLINE); /* a write that was in progress */
+    assert_int_equal(fence_node_that_writes_for(2500), NODE_UNCLEAN);
+}
+
+static void two_nodes_and_a_device(struct kit *k)
+{
+    two_nodes(k);
+    add_device(k);
+    kit_pass(k, 10000);
+    assert_int_equal(k->readies, 0);
+}
+
+/* While corosync takes a dead host out of its ring nobody is heard: fence agents are started meanwhile, and
+ * nothing else is done. */
+static void agents_wait_at_the_first_doubt(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    two_nodes_and_a_device(&k);
+    k.silent = true;
+    kit_pass(&k, 150);
+    assert_int_equal(k.readies, 0);
+    kit_pass(&k, 200);
+    assert_int_equal(k.readies, 2);
+    assert_string_equal(k.ready, "fence_x");
+    k.silent = false;
+    kit_pass(&k, 10000);
+    assert_null(kit_find(&k, "off"));
+    k.readies = 0;
+    shell_view(k.sh, 1, 3, true, 3); /* its daemon is gone, and may come back */
+    assert_int_equal(k.readies, 2);
+    assert_null(kit_find(&k, "off"));
+    kit_close(&k);
+}
+
+static void a_pause_between_rare_heartbeats_is_no_doubt(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    two_nodes_and_a_device(&k);
+    k.sh->base.cfg.heartbeat_ms = 500;
+    k.silent = true;
+    kit_pass(&k, 900);
+    assert_int_equal(k.readies, 0);
+    kit_pass(&k, 250);
+    assert_int_equal(k.readies, 2);
+    kit_close(&k);
+}
+
+/* N4 */
+static void no_agent_waits_while_nothing_is_fenced(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    two_nodes_and_a_device(&k);
+    shell_view(k.sh, 1, 3, true, 3);
+    assert_int_equal(k.readies, 2);
+    shell_view(k.sh, 3, 3, true, 4);
+    say_as(&k, 2, EV_NODE_UP, 3);
+    say_as(&k, 2, EV_INVENTORY, 4);
+    shell_view(k.sh, 1, 3, true, 5);
+    assert_int_equal(k.readies, 2);
+    assert_int_equal(kit_command(&k, EV_CMD_DISARM, "", NULL, NULL), 0);
+    kit_pass(&k, 100);
+    assert_int_equal(k.readies, 0);
+    shell_view(k.sh, 1, 1, true, 6);
+    kit_pass(&k, 1000);
+    assert_int_equal(k.readies, 0);
+    kit_close(&k);
+}
+
+/* D7: disks that have lost all keys call everybody off, and let everybody write. */
+static void a_fence_looks_for_its_own_key(void **state)
+{
+    struct kit_run *r;
+    struct kit k;
+
+    (void)state;
+    two_nodes(&k);
+    assert_int_equal(kit_command(&k, EV_CMD_FENCE_ADD, "san", NULL, "agent", "fence_scsi", "nodes", "1,2",
+                                 "param.devices", "/dev/mapper/3600a", NULL),
+                     0);
+    r = kit_find(&k, "on");
+    assert_string_equal(event_get(&r->param, "plug"), "node1");
+    kit_end(&k, r, 0, "");
+    state_fence(k.sh->replica.st, "san")->busy = 0; /* node 2 has ended it, too */
+    state_fence(k.sh->replica.st, "san")->verified |= NODE_BIT(2);
+    shell_view(k.sh, 1, 1, true, 3);
+    kit_pass(&k, 1000);
+    assert_null(kit_find(&k, "off"));
+    r = kit_find(&k, "status");
+    assert_string_equal(event_get(&r->param, "plug"), "node1");
+    kit_end(&k, r, 2, "Status: OFF\n");
+    assert_null(kit_find(&k, "off"));
+    kit_end(&k, kit_find(&k, "on"), 0, ""); /* it registers anew, … */
+    kit_pass(&k, 2000);
+    kit_end(&k, kit_find(&k, "status"), 0, "Status: ON\n"); /* … and then it counts */
+    r = kit_find(&k, "off");
+    assert_string_equal(event_get(&r->param, "plug"), "node2");
+    kit_end(&k, r, 0, "");
+    kit_end(&k, kit_find(&k, "status"), 2, "Status: OFF\n");
+    assert_int_equal(state_fence(shell_state(k.sh), "san")->cut, NODE_BIT(2));
+    assert_int_equal(state_node(shell_state(k.sh), 2)->state, NODE_UNCLEAN);
+    kit_close(&k);
+}
+
+/* S3: `off` fails because the BMC answers late, and succeeds when it is repeated. The status goes first in
+ * the queue: the VMs need not wait until other hosts are off. */
+static void a_complaint_is_no_failed_fence(void **state)
+{
+    struct kit_run *r;
+    struct kit k;
+
+    (void)state;
+    two_nodes(&k);
+    add_device(&k);
+    shell_view(k.sh, 1, 1, true, 3);
+    kit_pass(&k, 1000);
+    r = kit_find(&k, "off");
+    assert_false(r->goes_on);
+    kit_end(&k, r, 1, "");
+    r = kit_find(&k, "status");
+    assert_non_null(r);
+    assert_true(r->goes_on);
+    kit_end(&k, r, 2, "Status: OFF\n");
+    kit_end(&k, kit_find(&k, "off"), 0, "Success: Already OFF\n");
+    kit_end(&k, kit_find(&k, "status"), 2, "Status: OFF\n");
+    assert_int_equal(state_node(shell_state(k.sh), 2)->state, NODE_OFFLINE);
+    assert_true(state_node(shell_state(k.sh), 2)->fenced);
+    kit_close(&k);
+}
+
+static void end_fence_action(struct kit *k, const char *device, const char *action, int code,
+                             const char *output)
+{
+    struct kit_run *r = kit_find(k, action);
+
+    assert_non_null(r);
+    assert_string_equal(r->serial, device);
+    kit_end(k, r, code, output);
+}
+
+/* Node 2 has a power supply on each of two PDUs. It is lost, and pdu-a has accepted the power-off. */
+static const struct node *fence_with_two_pdus(struct kit *k)
+{
+    static const char *const pdus[] = {"pdu-a", "pdu-b"};
+    const struct node *n = two_nodes(k);
+
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(
+            kit_command(k, EV_CMD_FENCE_ADD, pdus[i], NULL, "agent", "fence_x", "nodes", "2", NULL), 0);
+        state_fence(k->sh->replica.st, pdus[i])->verified = NODE_BIT(2);
+    }
+    shell_view(k->sh, 1, 1, true, 3);
+    kit_pass(k, 1000);
+    end_fence_action(k, "pdu-a", "off", 0, "");
+    return n;
+}
+
+static enum node_state state_after_last_pdu_status(int code, const char *output)
+{
+    struct kit k;
+    const struct node *n = fence_with_two_pdus(&k);
+    enum node_state result;
+
+    end_fence_action(&k, "pdu-a", "status", 2, "Status: OFF\n");
+    end_fence_action(&k, "pdu-b", "off", 0, "");
+    end_fence_action(&k, "pdu-b", "status", 2, "Status: OFF\n");
+    assert_int_equal(n->state, NODE_UNCLEAN);
+    end_fence_action(&k, "pdu-a", "status", code, output);
+    result = n->state;
+    kit_close(&k);
+    return result;
+}
+
+/* S3 */
+static void both_power_supplies_must_be_off_together(void **state)
+{
+    (void)state;
+    assert_int_equal(state_after_last_pdu_status(2, "Status: OFF\n"), NODE_OFFLINE);
+    assert_int_equal(state_after_last_pdu_status(0, "Status: ON\n"), NODE_UNCLEAN);
+    assert_int_equal(state_after_last_pdu_status(1, "Failed: Unable to connect\n"), NODE_UNCLEAN);
+}
+
+/* C2 */
+static void the_second_power_off_needs_quorum(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    fence_with_two_pdus(&k);
+    shell_view(k.sh, 1, 1, false, 4);
+    end_fence_action(&k, "pdu-a", "status", 2, "Status: OFF\n");
+    assert_null(kit_find(&k, "off"));
+    kit_close(&k);
+}
+
+/* N2: a planned reboot of the coordinator, while its agent tries to reach the dead BMC of a dead host: that
+ * host is another's to fence, and this one would be fenced as it boots, had it not said that it is empty. */
+static void who_leaves_leaves_its_fences(void **state)
+{
+    struct kit_run *r;
+    struct kit k;
+
+    (void)state;
+    two_nodes(&k);
+    add_device(&k);
+    shell_view(k.sh, 1, 1, true, 3);
+    kit_pass(&k, 1000);
+    r = kit_find(&k, "off");
+    assert_non_null(r);
+    shell_leave(k.sh);
+    kit_pass(&k, 4000);
+    assert_false(r->cancelled); /* it may succeed */
+    for (int t = 0; t < 60 && !shell_may_exit(k.sh); t++) {
+        kit_pass(&k, 100);
+        if (r->cancelled && !r->over) {
+            kit_end(&k, r, 1, "");
+        }
+    }
+    assert_true(shell_may_exit(k.sh));
+    assert_int_equal(state_node(shell_state(k.sh), 1)->state, NODE_OFFLINE);
+    kit_close(&k);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_device_is_queried_until_it_is_verified),
+        cmocka_unit_test(a_query_gives_way_to_a_fence),
+        cmocka_unit_test(a_failed_off_proves_nothing),
+        cmocka_unit_test(a_fence_ends_with_its_loss),
+        cmocka_unit_test(a_node_that_loses_quorum_cancels_its_fence_agent),
+        cmocka_unit_test(a_moving_heartbeat_overrules_off),
+        cmocka_unit_test(agents_wait_at_the_first_doubt),
+        cmocka_unit_test(a_pause_between_rare_heartbeats_is_no_doubt),
+        cmocka_unit_test(no_agent_waits_while_nothing_is_fenced),
+        cmocka_unit_test(a_fence_looks_for_its_own_key),
+        cmocka_unit_test(a_complaint_is_no_failed_fence),
+        cmocka_unit_test(both_power_supplies_must_be_off_together),
+        cmocka_unit_test(the_second_power_off_needs_quorum),
+        cmocka_unit_test(who_leaves_leaves_its_fences),
+    };
+
+    return cmocka_run_group_tests_name("shell fencing", tests, NULL, NULL);
+}
