@@ -132,6 +132,7 @@ static void a_node_that_loses_quorum_cancels_its_fence_agent(void **state)
 
 static uint64_t node2_heartbeat_ms; /* when node 2 last wrote to the witness; 0 if there is no witness */
 
+/* NOLINTNEXTLINE(bugprone-reserved-identifier): the linker requires this name */
 void __wrap_journal_witness_status(const struct journal *j, struct journal_witness_status *s);
 void __wrap_journal_witness_status(const struct journal *j, struct journal_witness_status *s)
 {
