@@ -11,15 +11,12 @@ else: so that is switched off (load-threshold).
 Pacemaker's programs are unpacked into its lab; nothing of it is installed or started on this machine itself.
 """
 
-import os
-import pathlib
 import re
 import shutil
-import tempfile
 import time
 
 from figures import compare, row
-from lablib import guest
+from lablib import guest, programs
 from lablib.lab import Lab
 from lablib.shell import run
 from trial import Trial, wait_until
@@ -67,13 +64,8 @@ def add(lab):
 class PacemakerLab(Lab):
     def provide(self):
         """Its programs, as a layer of the hosts' /usr."""
-        target = self.dir / "guests/usr"
-        with tempfile.TemporaryDirectory() as work:
-            os.chmod(work, 0o755)
-            run("apt-get", "download", "-q", *PACKAGES, cwd=work, deadline_s=300)
-            for package in pathlib.Path(work).glob("*.deb"):
-                run("dpkg", "-x", package, f"{work}/all")
-            shutil.copytree(f"{work}/all/usr", target, symlinks=True, dirs_exist_ok=True)
+        root = programs.unpack("pacemaker", *PACKAGES)
+        shutil.copytree(root / "usr", self.dir / "guests/usr", symlinks=True, dirs_exist_ok=True)
 
     def _stage(self, build):
         super()._stage(build)

@@ -6,7 +6,7 @@ import shutil
 import struct
 import tempfile
 
-from . import debian
+from . import debian, programs
 from .guest import CACHE, cached_kernel
 from .shell import locked, run
 
@@ -58,16 +58,14 @@ def mbr_entry(first_mib: int, mib: int, kind: int, active: bool = False) -> byte
 
 def _write_boot_loaders(work: pathlib.Path, disk: pathlib.Path) -> None:
     """Creates the disk. GRUB is unpacked, not installed on this machine."""
-    run("apt-get", "download", "-q", "grub-common", "grub-pc-bin", "grub-efi-amd64-bin", cwd=work, deadline_s=300)
-    for package in work.glob("*.deb"):
-        run("dpkg", "-x", package, work / "grub")
+    grub = programs.unpack("grub", "grub-common", "grub-pc-bin", "grub-efi-amd64-bin")
     (work / "grub.cfg").write_text(GRUB_CONFIG, encoding="ascii")
     (work / "EFI/BOOT").mkdir(parents=True)
     for platform, file, more in (("i386-pc", "core.img", ["biosdisk"]), ("x86_64-efi", "EFI/BOOT/BOOTX64.EFI", [])):
-        run(work / "grub/usr/bin/grub-mkimage", "-d", work / "grub/usr/lib/grub" / platform, "-O", platform, "-p", "/",
+        run(grub / "usr/bin/grub-mkimage", "-d", grub / "usr/lib/grub" / platform, "-O", platform, "-p", "/",
             "-c", work / "grub.cfg", "-o", work / file, *more, *GRUB_MODULES)
     table = mbr_entry(ROOT_AT_MIB, ROOT_MIB, 0x83, active=True) + mbr_entry(EFI_AT_MIB, EFI_MIB, 0xEF)
-    code = (work / "grub/usr/lib/grub/i386-pc/boot.img").read_bytes()[:446]
+    code = (grub / "usr/lib/grub/i386-pc/boot.img").read_bytes()[:446]
     with open(disk, "wb") as out:
         out.write(code + table.ljust(64, b"\0") + b"\x55\xaa" + (work / "core.img").read_bytes())
         out.truncate((ROOT_AT_MIB + ROOT_MIB) * MIB)
