@@ -157,7 +157,9 @@ class Container(Host):
 OWN_DISK = "256M"  # an empty one, /dev/vdb
 # QEMU 7.2's emulation of this instruction can corrupt the flags register, and Debian 13's kernel then panics.
 NO_CMPXCHG16B = "clearcpuid=cx16"
-DEFAULT_CPU = "max,la57=off"
+# These CPU features, address space randomization and the zeroing of allocations are expensive to emulate.
+DEFAULT_CPU = "max,la57=off,erms=off,fsrm=off,smap=off,pku=off,pks=off"
+FASTER_KERNEL = "mitigations=off norandmaps init_on_alloc=0"
 
 
 class Machine(Host):
@@ -186,7 +188,7 @@ class Machine(Host):
                 "-cpu", model.get("cpu", DEFAULT_CPU), "-smp", cpus, "-m", memory,
                 "-nodefaults", "-no-user-config", "-display", "none",
                 "-kernel", self.hosts.image / "vmlinuz", "-initrd", self.hosts.image / "initrd.img",
-                "-append", "root=/dev/vda rw console=ttyS0 net.ifnames=0 no_timer_check mitigations=off "
+                "-append", f"root=/dev/vda rw console=ttyS0 net.ifnames=0 no_timer_check {FASTER_KERNEL} "
                            "systemd.default_timeout_start_sec=900 systemd.show_status=0 "
                            f"{self._kernel_options(model)} apparmor={apparmor} "
                            f"host={self.name},{self.address}/{net.PREFIX}",

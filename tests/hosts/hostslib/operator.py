@@ -35,6 +35,7 @@ def check(true, what):
 class Operator:
     TOKEN_MS = 5000  # corosync's token timeout on whole machines
     HEARTBEAT_MS = 500  # clusterd's heartbeat interval on whole machines; its timeouts are multiples of this
+    POLL_S = 1  # the pause between two checks of a condition
     LEAN = False  # see Hosts.up()
     MODELS = None  # likewise
     STEPS = []
@@ -107,7 +108,7 @@ class Operator:
         return vm["node"] if vm["state"] == "running" else None
 
     def wait(self, what, condition, deadline_s=120):
-        return wait_until(what, condition, deadline_s * self.slow, 1)
+        return wait_until(what, condition, deadline_s * self.slow, self.POLL_S)
 
     def online(self):
         try:
@@ -189,6 +190,14 @@ class Operator:
             setup += f" || {{ [ $? -eq {EXIT_TIMED_OUT} ] && {setup}; }}"
         print(self.on("node1", setup))
         self.await_the_cluster(hosts)
+
+    def reduce_cpu_load(self, hosts):
+        """An emulated host encrypts less than 1 MiB/s, needs several seconds for each check of its VMs, and spends
+        much of its time passing corosync's idle token."""
+        self.everywhere(r"sed -Ei 's/(crypto_(cipher|hash):).*/\1 none/; s/(seqno_unchanged_const:).*/\1 2/' "
+                        "/etc/corosync/corosync.conf", hosts)
+        self.on("node1", "corosync-cfgtool -R")
+        self.on("node1", "clusterctl option set monitor_interval_ms=120000 migration_transport=plain")
 
     def disable_apparmor(self):
         """libvirtd does not answer while it loads a VM's AppArmor profile. That takes up to a minute on an emulated
