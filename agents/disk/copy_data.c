@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <linux/fs.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -42,15 +43,23 @@ uint64_t copy_estimate_bytes_for_file(const struct stat *st)
 
 /* ---- progress and rate limit ---- */
 
+void copy_print_progress(const struct copy_pace *p, uint64_t done)
+{
+    if (p->total == 0) {
+        return;
+    }
+    done = done < p->total ? done : p->total;
+    ocf_say("progress: %.2f remaining=%" PRIu64 " total=%" PRIu64, (double)done / (double)p->total,
+            p->total - done, p->total);
+}
+
 static void report_progress(struct copy_pace *p)
 {
     long now = ocf_now_ms();
-    uint64_t done = p->done < p->total ? p->done : p->total;
 
-    if (now - p->said_ms >= PROGRESS_MS && p->total > 0) {
+    if (now - p->said_ms >= PROGRESS_MS) {
         p->said_ms = now;
-        ocf_say("progress: %.2f remaining=%llu total=%llu", (double)done / (double)p->total,
-                (unsigned long long)(p->total - done), (unsigned long long)p->total);
+        copy_print_progress(p, p->done);
     }
 }
 

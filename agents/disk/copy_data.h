@@ -36,10 +36,12 @@ struct copy_pair {
 
 /* Returns the number of bytes to copy: the file's allocated size, at most its length. */
 uint64_t copy_estimate_bytes_for_file(const struct stat *st);
+/* Prints "progress: FRACTION remaining=BYTES total=BYTES" for `done` bytes, unless the total is 0. */
+void copy_print_progress(const struct copy_pace *p, uint64_t done);
 /*
  * Copies `from_fd` into the empty file `to_fd`, and syncs `to_fd`. The names are for messages. Prints
- * "progress: FRACTION remaining=BYTES total=BYTES" at most twice a second. Returns RC_OK, RC_IO (also for a
- * full volume), or RC_FAILED if the action is cancelled.
+ * the progress at most twice a second. Returns RC_OK, RC_IO (also for a full volume), or RC_FAILED if the
+ * action is cancelled.
  */
 int copy_file_contents(struct copy_pace *p, int from_fd, const char *from_name, int to_fd,
                        const char *to_name, struct err *e);

@@ -91,6 +91,12 @@ static int get_offline_disk_virtual_size(const struct domain_disk *k, uint64_t *
     return rc;
 }
 
+/* Any output restarts the timeout `stall_ms`. The steps around a copy can together take longer than that. */
+static void restart_stall_timeout(const struct copy_pace *p)
+{
+    copy_print_progress(p, p->done);
+}
+
 /* Reports progress from a qemu-img line such as " (24.00/100%)". Returns false if the action is cancelled. */
 static bool report_convert_progress(const char *qemu_img_output)
 {
@@ -98,12 +104,8 @@ static bool report_convert_progress(const char *qemu_img_output)
     const char *at = strrchr(qemu_img_output, '(');
     double percent;
 
-    if (at != NULL && sscanf(at, "(%lf/100%%)", &percent) == 1 && p->total > 0) {
-        uint64_t done = p->done + (uint64_t)(percent / 100 * (double)now.bytes);
-
-        done = done < p->total ? done : p->total;
-        ocf_say("progress: %.2f remaining=%" PRIu64 " total=%" PRIu64, (double)done / (double)p->total,
-                p->total - done, p->total);
+    if (at != NULL && sscanf(at, "(%lf/100%%)", &percent) == 1) {
+        copy_print_progress(p, p->done + (uint64_t)(percent / 100 * (double)now.bytes));
     }
     return !bounded_cancelled();
 }
@@ -165,10 +167,12 @@ static int copy_disk_with_qemu_img(struct copy_pace *p, const struct domain_disk
     rc = rc == RC_OK ? target_activate_logical_volume(to, &to_activated, e) : rc;
     rc = rc == RC_OK ? get_offline_disk_virtual_size(k, &now.bytes, e) : rc;
     if (rc == RC_OK) {
+        restart_stall_timeout(p);
         rc = disk_is_device_or_network(to) ? target_verify_disk_before_copy(to, now.bytes, &part, e)
                                            : check_free_space(to, now.bytes, e);
     }
     if (rc == RC_OK) {
+        restart_stall_timeout(p);
         /* Only a target that the operator named gets a <slice> that hides its excess size. A logical
          * volume that the cluster created is larger than the disk only through rounding, and without a
          * slice, lvextend is enough to enlarge the disk. */
@@ -179,6 +183,7 @@ static int copy_disk_with_qemu_img(struct copy_pace *p, const struct domain_disk
     if (rc == RC_OK) {
         p->done += now.bytes;
         p->copied += now.bytes;
+        restart_stall_timeout(p);
     }
     target_deactivate_logical_volume(k->source, from_activated);
     target_deactivate_logical_volume(to, to_activated);
@@ -343,6 +348,7 @@ static int check_images_and_plan_copies(struct copy_files *c, const struct domai
             f->disk = k;
             rc = get_offline_disk_virtual_size(k, &bytes, e);
             c->pace.total += bytes;
+            restart_stall_timeout(&c->pace);
         } else if (f != NULL) {
             rc = plan_backing_files_of_copies(c, k, e);
         }

@@ -4,8 +4,9 @@ import re
 import time
 import urllib.parse
 
-from hosts import QUICK_STOP, SECOND, THIRD, VOLUME, Vm, expect, host, test, until
+from hosts import LAB, QUICK_STOP, SECOND, THIRD, VOLUME, Vm, expect, host, test, until
 from lablib import guest
+from lablib.loop import Disk
 from lablib.shell import timed_check
 
 MIB = 1 << 20
@@ -262,6 +263,25 @@ def a_copy_that_hangs_ends():
             sh("fsfreeze -u /srv/vol2")
     until("nothing is left", lambda: not exist(f"{SECOND}/hanging"))
     copied.copy(SECOND, 3)
+
+
+@test
+def slow_preparation_is_not_a_stall():
+    """qemu-img runs three times. Each run takes less than stall_ms, and all together take more."""
+    copied = Copied("sluggish")
+    disk = Disk(LAB.dir / "sluggish.img")
+    disk.create(32, 64)
+    device, target = disk.device(), f"{SECOND}/sluggish/more.m4.raw"
+    more = MORE.replace("'file'", "'block'").replace("file=", "dev=").replace("qcow2", "raw").format(path=device)
+    copied.define(copied.vm.text().replace("<interface", more + "<interface", 1))
+    sh("""mkdir /run/sluggish && printf '#!/bin/sh\nsleep 4\nexec /usr/bin/qemu-img "$@"\n' >/run/sluggish/qemu-img &&
+          chmod 755 /run/sluggish/qemu-img && mount --bind /run/sluggish /usr/local/sbin""")
+    try:
+        answer = copied.vm.ok(1, "copy", **copied.paths([device, target]), stall_ms="8000")
+    finally:
+        sh("umount /usr/local/sbin")
+    expect(answer.seconds > 8, "the slow qemu-img was used", answer)
+    sh(f"cmp {device} {target}")
 
 
 @test
