@@ -16,7 +16,6 @@
 #include "common/units.h"
 #include "disk/disk_keeper.h"
 #include "disk/image.h"
-#include "domain/xml_read.h"
 #include "volume/lvm.h"
 
 #define X(text) ((const xmlChar *)(text))
@@ -26,20 +25,6 @@
 #define USERS_MAX (64u << 20)
 
 /* ---- addressing ---- */
-
-static uint64_t get_number_attribute(const xmlNode *n, const char *name)
-{
-    AUTO_XML_TEXT xmlChar *text = n != NULL ? xmlGetNoNsProp(n, X(name)) : NULL;
-
-    return text != NULL ? strtoull((const char *)text, NULL, 10) : 0;
-}
-
-struct slice disk_slice_range(const struct domain_disk *k)
-{
-    const xmlNode *n = xml_child(xml_child(k->source_node, "slices", false), "slice", false);
-
-    return (struct slice){get_number_attribute(n, "offset"), get_number_attribute(n, "size")};
-}
 
 static int fail_unsupported_storage_type(const char *disk, struct err *e)
 {

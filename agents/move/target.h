@@ -17,6 +17,7 @@
 #include "common/err.h"
 #include "common/net_disk.h"
 #include "domain/domain.h"
+#include "domain/slice.h"
 #include "volume/disk_id.h"
 
 /* ---- target_drivers.c ---- */
@@ -64,13 +65,6 @@ const struct target_driver *target_find_driver_for_disk(const char *disk);
 
 /* ---- target.c ---- */
 
-/* A part of a disk, in bytes. A size of 0 means the whole disk. */
-struct slice {
-    uint64_t offset, size;
-};
-
-/* Returns the disk's <slice type='storage'>, or a size of 0 if it has none. */
-struct slice disk_slice_range(const struct domain_disk *k);
 /* Returns the file name argument for qemu-img; the caller frees it. On failure, returns NULL and sets e. */
 char *target_build_qemu_filename(const char *disk, struct slice part, struct err *e);
 /* Gets the virtual size of the disk or slice. */

@@ -50,8 +50,13 @@ static void add_file_sizes_to_plan(struct json_object *plan)
         }
         measure_file_data_sizes(path, n, bytes);
         for (size_t k = 0; k < n; k++) {
-            put_json(json_object_array_get_idx(files, k), "data_bytes",
-                     bytes[k] >= 0 ? json_object_new_int64(bytes[k]) : NULL);
+            struct json_object *file = json_object_array_get_idx(files, k);
+            int64_t slice_bytes = out_int(file, "data_bytes"); /* set by clusterd if the disk has a slice */
+
+            if (slice_bytes > 0 && bytes[k] > slice_bytes) {
+                bytes[k] = slice_bytes;
+            }
+            put_json(file, "data_bytes", bytes[k] >= 0 ? json_object_new_int64(bytes[k]) : NULL);
         }
         if (n == out_length(files)) {
             drop_absent_files_from_list(files, bytes);

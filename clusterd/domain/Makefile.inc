@@ -31,6 +31,7 @@ libdomain_a_SOURCES = \
 	clusterd/domain/snapshot.c clusterd/domain/snapshot.h \
 	clusterd/domain/restart.c clusterd/domain/restart.h \
 	clusterd/domain/size.c clusterd/domain/size.h \
+	clusterd/domain/slice.c clusterd/domain/slice.h \
 	clusterd/domain/spec.c clusterd/domain/spec.h \
 	clusterd/domain/vmware_devices.c clusterd/domain/vmware_devices.h \
 	clusterd/domain/warn.c clusterd/domain/warn.h \

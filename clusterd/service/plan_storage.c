@@ -14,6 +14,7 @@
 #include "core/op/storage_firmware.h"
 #include "core/state_edit.h"
 #include "core/volume/storage_driver.h"
+#include "domain/slice.h"
 #include "service/view_impl.h"
 
 static const char *describe_copy_mode(const struct vm *vm)
@@ -100,6 +101,26 @@ static const char *describe_firmware_move_method(const struct plan *p, const str
                  "keeps them open; to move them now, add --to NODE";
 }
 
+/* Only a disk's <slice> is copied, so its size limits the "data_bytes" that the client measures. */
+static void put_slice_size(struct json_object *file, const struct vm *vm, const char *path)
+{
+    struct err err = ERR_INIT;
+    struct domain domain;
+
+    if (strstr(vm->xml, "<slices") == NULL ||
+        domain_load(vm->xml, strlen(vm->xml), vm->name, &domain, &err) != 0) {
+        return;
+    }
+    for (size_t i = 0; i < domain.n_disks; i++) {
+        struct slice part = disk_slice_range(&domain.disks[i]);
+
+        if (part.size != 0 && strcmp(domain.disks[i].source, path) == 0) {
+            view_put_int(file, "data_bytes", part.size);
+        }
+    }
+    domain_fini(&domain);
+}
+
 static struct json_object *list_files_to_copy(const struct plan *p, const struct vm *vm, const struct op *op)
 {
     const struct state *s = p->s;
@@ -118,6 +139,7 @@ static struct json_object *list_files_to_copy(const struct plan *p, const struct
         view_put_text(o, "stays", how_to_remove_source_disk_manually(vm, from, c->file[i].from, how_to));
         view_put_text(o, "method",
                       firmware != NULL ? firmware : describe_target_disk_creation(&c->file[i], to, text));
+        put_slice_size(o, vm, c->file[i].from);
         append_json(list, o);
     }
     return list;
