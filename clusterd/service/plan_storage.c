@@ -102,23 +102,15 @@ static const char *describe_firmware_move_method(const struct plan *p, const str
 }
 
 /* Only a disk's <slice> is copied, so its size limits the "data_bytes" that the client measures. */
-static void put_slice_size(struct json_object *file, const struct vm *vm, const char *path)
+static void put_slice_size(struct json_object *file, const struct domain *domain, const char *path)
 {
-    struct err err = ERR_INIT;
-    struct domain domain;
+    for (size_t i = 0; i < domain->n_disks; i++) {
+        struct slice part = disk_slice_range(&domain->disks[i]);
 
-    if (strstr(vm->xml, "<slices") == NULL ||
-        domain_load(vm->xml, strlen(vm->xml), vm->name, &domain, &err) != 0) {
-        return;
-    }
-    for (size_t i = 0; i < domain.n_disks; i++) {
-        struct slice part = disk_slice_range(&domain.disks[i]);
-
-        if (part.size != 0 && strcmp(domain.disks[i].source, path) == 0) {
+        if (part.size != 0 && strcmp(domain->disks[i].source, path) == 0) {
             view_put_int(file, "data_bytes", part.size);
         }
     }
-    domain_fini(&domain);
 }
 
 static struct json_object *list_files_to_copy(const struct plan *p, const struct vm *vm, const struct op *op)
@@ -126,6 +118,10 @@ static struct json_object *list_files_to_copy(const struct plan *p, const struct
     const struct state *s = p->s;
     const struct vm_copy *c = vm->copy;
     struct json_object *list = json_object_new_array();
+    struct err err = ERR_INIT;
+    struct domain domain;
+    bool has_slices = strstr(vm->xml, "<slices") != NULL &&
+                      domain_load(vm->xml, strlen(vm->xml), vm->name, &domain, &err) == 0;
 
     for (unsigned i = 0; i < c->files; i++) {
         const struct volume *from = vm_volume(s, c->file[i].from), *to = vm_volume(s, c->file[i].to);
@@ -139,8 +135,13 @@ static struct json_object *list_files_to_copy(const struct plan *p, const struct
         view_put_text(o, "stays", how_to_remove_source_disk_manually(vm, from, c->file[i].from, how_to));
         view_put_text(o, "method",
                       firmware != NULL ? firmware : describe_target_disk_creation(&c->file[i], to, text));
-        put_slice_size(o, vm, c->file[i].from);
+        if (has_slices) {
+            put_slice_size(o, &domain, c->file[i].from);
+        }
         append_json(list, o);
+    }
+    if (has_slices) {
+        domain_fini(&domain);
     }
     return list;
 }
