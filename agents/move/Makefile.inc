@@ -10,6 +10,7 @@ libagents_a_SOURCES += \
 
 agents_VirtualMachine_SOURCES += \
 	agents/move/copy.c \
+	agents/move/make_disks.c \
 	agents/move/canary.c \
 	agents/move/copying.c agents/move/copying.h \
 	agents/move/delete.c \

@@ -1,7 +1,6 @@
 /*
- * copy.c - the actions `copy` and `make_disks`. `copy` copies a stopped VM's files to other volumes and
- * reports the updated definition (D2). `make_disks` prepares the targets that are block devices or network
- * disks.
+ * copy.c - the action `copy`, which copies a stopped VM's files to other volumes and reports the updated
+ * definition (D2).
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -58,37 +57,6 @@ static struct {
 static bool copy_needs_qemu_img_convert(const char *from, const char *to)
 {
     return disk_is_device_or_network(from) || disk_is_device_or_network(to);
-}
-
-/* Refuses a qcow2 image with internal snapshots or encryption, which a raw copy cannot hold. */
-static int check_image_convertible_to_raw(const char *path, const char *format, struct err *e)
-{
-    struct qcow2 q = {0};
-    int rc = strcmp(format, "qcow2") == 0 && path[0] == '/' ? qcow2_read_header(path, &q, e) : RC_OK;
-
-    if (rc == RC_OK && strcmp(format, "qcow2") == 0 && path[0] == '/' && (q.snapshots > 0 || q.encrypted)) {
-        (void)err_set(e, RC_REFUSED,
-                      "'%s' has %s, which would be lost when the image is copied to raw format", path,
-                      q.snapshots > 0 ? "internal snapshots" : "encryption");
-        err_hint(e, q.snapshots > 0 ? "delete the snapshots first: clusterctl vm snapshot remove VM NAME"
-                                    : "decrypt the image first");
-        return RC_REFUSED;
-    }
-    return rc;
-}
-
-/* Gets the disk's virtual size in bytes. Returns RC_REFUSED if a raw copy would lose data, such as
- * snapshots. */
-static int get_offline_disk_virtual_size(const struct domain_disk *k, uint64_t *bytes, struct err *e)
-{
-    bool activated;
-    int rc = target_activate_logical_volume(k->source, &activated, e);
-
-    rc = rc == RC_OK ? check_image_convertible_to_raw(k->source, image_format(k), e) : rc;
-    rc =
-        rc == RC_OK ? target_get_virtual_size(k->source, disk_slice_range(k), image_format(k), bytes, e) : rc;
-    target_deactivate_logical_volume(k->source, activated);
-    return rc;
 }
 
 /* Any output restarts the timeout `stall_ms`. The steps around a copy can together take longer than that. */
@@ -156,16 +124,16 @@ static int run_qemu_img_convert(const struct domain_disk *k, const char *to, str
  * disk that the action `make_disks` has prepared, or a new, empty file. *described gets the copy's <disk>
  * element, which the caller owns. Returns RC_REFUSED if `to` is not suitable.
  */
-static int copy_disk_with_qemu_img(struct copy_pace *p, const struct domain_disk *k, const char *to,
-                                   xmlNode **disk_xml_out, struct err *e)
+static int copy_disk_with_qemu_img(struct copy_pace *p, const struct domain_disk *k, uint64_t virtual_size,
+                                   const char *to, xmlNode **disk_xml_out, struct err *e)
 {
     bool from_activated = false, to_activated = false;
     struct slice part = {0, 0};
     int rc = target_activate_logical_volume(k->source, &from_activated, e);
 
     now.pace = p;
+    now.bytes = virtual_size;
     rc = rc == RC_OK ? target_activate_logical_volume(to, &to_activated, e) : rc;
-    rc = rc == RC_OK ? get_offline_disk_virtual_size(k, &now.bytes, e) : rc;
     if (rc == RC_OK) {
         restart_stall_timeout(p);
         rc = disk_is_device_or_network(to) ? target_verify_disk_before_copy(to, now.bytes, &part, e)
@@ -211,6 +179,7 @@ struct copy_file {
     bool made;             /* this process created the copy */
     bool bare; /* the source or target is a block device or network disk: see copy_disk_with_qemu_img() */
     const struct domain_disk *disk; /* if `bare`: the disk to copy; NULL for a backing file (merged) */
+    uint64_t virtual_size;          /* of `disk` */
     char leads_to[4096];            /* qcow2: the copy's backing file; "" if none */
 };
 
@@ -342,12 +311,11 @@ static int check_images_and_plan_copies(struct copy_files *c, const struct domai
     for (size_t i = 0; i < d->n_disks && rc == RC_OK; i++) {
         const struct domain_disk *k = &d->disks[i];
         struct copy_file *f = k->below == 0 ? find_entry_for_original_path(c, k->source) : NULL;
-        uint64_t bytes = 0;
 
         if (f != NULL && f->bare) {
             f->disk = k;
-            rc = get_offline_disk_virtual_size(k, &bytes, e);
-            c->pace.total += bytes;
+            rc = target_measure_offline_source(k, &f->virtual_size, e);
+            c->pace.total += f->virtual_size;
             restart_stall_timeout(&c->pace);
         } else if (f != NULL) {
             rc = plan_backing_files_of_copies(c, k, e);
@@ -455,7 +423,7 @@ static int copy_from_or_to_non_file_disk(struct copy_files *c, struct copy_file 
                  : RC_OK;
 
     if (rc == RC_OK && f->disk != NULL) {
-        rc = copy_disk_with_qemu_img(&c->pace, f->disk, f->to, &c->described[f - c->v], e);
+        rc = copy_disk_with_qemu_img(&c->pace, f->disk, f->virtual_size, f->to, &c->described[f - c->v], e);
     }
     return rc == RC_OK && f->made ? files_sync_folder(f->to, e) : rc;
 }
@@ -688,121 +656,4 @@ const struct action_row action_copy = {
     .needs = NEEDS_DEFINITION | NEEDS_PATH_PAIRS | NEEDS_LOCK,
     .prepare = set_copy_stall_timeout,
     .run = copy_files_of_stopped_vm,
-};
-
-/* ---- the action `make_disks` ---- */
-
-/* `make_disks` creates or checks the targets that are block devices or network disks (D6, D12). It copies
- * nothing. */
-
-/* Gets the disk's virtual size. For a running VM this asks libvirt, because QEMU's image might differ from
- * the one in the definition (D1). */
-static int get_disk_size(virDomainPtr dom, const struct domain_disk *k, uint64_t *bytes, struct err *e)
-{
-    virDomainBlockInfo info;
-
-    if (dom == NULL) {
-        return get_offline_disk_virtual_size(k, bytes, e);
-    }
-    if (virDomainGetBlockInfo(dom, k->target, &info, 0) < 0) {
-        return err_set(e, RC_FAILED, "cannot get the size of disk %s from libvirt: %s", k->target,
-                       virt_why());
-    }
-    *bytes = info.capacity;
-    return RC_OK;
-}
-
-/* Returns the block device or network disk that the image moves to, or NULL if there is none. */
-static const char *find_non_file_target(const struct paths *path_pairs, const char *image)
-{
-    for (size_t i = 0; i + 1 < path_pairs->n; i += 2) {
-        if ((strcmp(path_pairs->v[i], image) == 0 || files_same(path_pairs->v[i], image)) &&
-            disk_is_device_or_network(path_pairs->v[i + 1])) {
-            return path_pairs->v[i + 1];
-        }
-    }
-    return NULL;
-}
-
-/* Estimates how many bytes a copy of the disk writes. bytes is the disk's virtual size. */
-static uint64_t estimate_bytes_written_by_copy(const struct domain_disk *k, uint64_t virtual_size)
-{
-    struct image_backing b;
-    struct stat st;
-
-    return stat(k->source, &st) == 0 && S_ISREG(st.st_mode) &&
-                   image_read_backing_info(k->source, image_format(k), &b) == RC_OK && b.backing[0] == '\0'
-               ? copy_estimate_bytes_for_file(&st)
-               : virtual_size;
-}
-
-/* Refuses two target names that refer to the same disk (D12). */
-static int check_target_disks_distinct(const struct paths *path_pairs, const char *to, struct err *e)
-{
-    const struct target_driver *driver = target_find_driver_for_disk(to);
-
-    for (size_t i = 1; driver != NULL && driver->is_alias != NULL && i < path_pairs->n; i += 2) {
-        if (strcmp(path_pairs->v[i], to) != 0 && driver->is_alias(to, path_pairs->v[i])) {
-            return err_set(e, RC_REFUSED, "the targets '%s' and '%s' are the same disk (D12)", to,
-                           path_pairs->v[i]);
-        }
-    }
-    return RC_OK;
-}
-
-/* Prepares the target of each disk that moves to a block device or network disk. Backing files get no
- * target, because they are merged into the copy. */
-static int prepare_all_target_disks(struct action *a, const struct domain *d)
-{
-    int rc = RC_OK;
-
-    for (size_t i = 0; i < d->n_disks && rc == RC_OK; i++) {
-        const struct domain_disk *k = &d->disks[i];
-        const char *to = k->below == 0 ? find_non_file_target(&a->paths, k->source) : NULL;
-        uint64_t bytes = 0;
-
-        if (to != NULL) {
-            rc = get_disk_size(a->dom, k, &bytes, &a->error);
-            rc = rc == RC_OK ? check_target_disks_distinct(&a->paths, to, &a->error) : rc;
-            rc = rc == RC_OK ? target_prepare_disk_for_copy(
-                                   to, vm.uuid, bytes, estimate_bytes_written_by_copy(k, bytes), &a->error)
-                             : rc;
-        }
-    }
-    return rc;
-}
-
-static void print_vm_state(const struct action *a)
-{
-    if (a->dom != NULL) {
-        ocf_say("state: %s", virt_state_word(virt_state(a->dom)));
-    }
-}
-
-static int prepare_target_disks_and_print_vm_state(struct action *a)
-{
-    int rc = prepare_all_target_disks(a, a->dom != NULL ? &a->live : &vm.domain);
-
-    print_vm_state(a);
-    return rc;
-}
-
-static int report_unmet_precondition(struct action *a, enum action_unmet what)
-{
-    print_vm_state(a);
-    return what == UNMET_LOOKUP
-               ? err_set(&a->error, RC_FAILED, "cannot get the VM's state from libvirt: %s", virt_why())
-               : action_report_unmet_precondition(a, what);
-}
-
-const struct action_row action_make_disks = {
-    .name = "make_disks",
-    .timeout_s = 120,
-    .description =
-        "prepares each destination in `paths` that is not a file: creates a logical volume or Ceph "
-        "image, or checks that an existing disk is unused, empty and large enough.",
-    .needs = NEEDS_DEFINITION | NEEDS_PATH_PAIRS | NEEDS_LOCK | NEEDS_LIVE_XML,
-    .failure = "cannot prepare the target disks",
-    .unmet = report_unmet_precondition,
-    .run = prepare_target_disks_and_print_vm_state,
 };

@@ -16,6 +16,7 @@
 #include "common/units.h"
 #include "disk/disk_keeper.h"
 #include "disk/image.h"
+#include "disk/image_set.h"
 #include "volume/lvm.h"
 
 #define X(text) ((const xmlChar *)(text))
@@ -150,6 +151,35 @@ void target_deactivate_logical_volume(const char *disk, bool was_activated_here)
     if (was_activated_here && lvm_volume_activate(disk, false, &e) != RC_OK) {
         ocf_say("note: cannot deactivate logical volume '%s' on this host: %s", disk, e.msg);
     }
+}
+
+/* Refuses a qcow2 image with internal snapshots or encryption, which a raw copy cannot hold. */
+static int check_image_convertible_to_raw(const char *path, const char *format, struct err *e)
+{
+    struct qcow2 q = {0};
+    int rc = strcmp(format, "qcow2") == 0 && path[0] == '/' ? qcow2_read_header(path, &q, e) : RC_OK;
+
+    if (rc == RC_OK && strcmp(format, "qcow2") == 0 && path[0] == '/' && (q.snapshots > 0 || q.encrypted)) {
+        (void)err_set(e, RC_REFUSED,
+                      "'%s' has %s, which would be lost when the image is copied to raw format", path,
+                      q.snapshots > 0 ? "internal snapshots" : "encryption");
+        err_hint(e, q.snapshots > 0 ? "delete the snapshots first: clusterctl vm snapshot remove VM NAME"
+                                    : "decrypt the image first");
+        return RC_REFUSED;
+    }
+    return rc;
+}
+
+int target_measure_offline_source(const struct domain_disk *k, uint64_t *bytes, struct err *e)
+{
+    bool activated;
+    int rc = target_activate_logical_volume(k->source, &activated, e);
+
+    rc = rc == RC_OK ? check_image_convertible_to_raw(k->source, image_format(k), e) : rc;
+    rc =
+        rc == RC_OK ? target_get_virtual_size(k->source, disk_slice_range(k), image_format(k), bytes, e) : rc;
+    target_deactivate_logical_volume(k->source, activated);
+    return rc;
 }
 
 /* ---- existing disks that the operator named as the destination of a copy (D12) ---- */

@@ -74,6 +74,9 @@ int target_get_virtual_size(const char *disk, struct slice part, const char *for
 /* Activates a logical volume that is inactive on this host, and sets *activated. Other disks need nothing. */
 int target_activate_logical_volume(const char *disk, bool *activated, struct err *e);
 void target_deactivate_logical_volume(const char *disk, bool was_activated_here);
+/* Gets the virtual size of a stopped VM's disk. Returns RC_REFUSED if a raw copy would lose data, such as
+ * snapshots. */
+int target_measure_offline_source(const struct domain_disk *k, uint64_t *bytes, struct err *e);
 
 /* Creates the destination disk before a copy; `virtual_size` is its size, and `data_bytes` how much will be
  * written. An existing disk that the operator named is checked instead (D12), and reported in a "checked:"

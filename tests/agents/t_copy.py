@@ -267,14 +267,14 @@ def a_copy_that_hangs_ends():
 
 @test
 def slow_preparation_is_not_a_stall():
-    """qemu-img runs three times. Each run takes less than stall_ms, and all together take more."""
+    """qemu-img measures the disk, then copies it. Each run takes less than stall_ms, and both together take more."""
     copied = Copied("sluggish")
     disk = Disk(LAB.dir / "sluggish.img")
     disk.create(32, 64)
     device, target = disk.device(), f"{SECOND}/sluggish/more.m4.raw"
     more = MORE.replace("'file'", "'block'").replace("file=", "dev=").replace("qcow2", "raw").format(path=device)
     copied.define(copied.vm.text().replace("<interface", more + "<interface", 1))
-    sh("""mkdir /run/sluggish && printf '#!/bin/sh\nsleep 4\nexec /usr/bin/qemu-img "$@"\n' >/run/sluggish/qemu-img &&
+    sh("""mkdir /run/sluggish && printf '#!/bin/sh\nsleep 5\nexec /usr/bin/qemu-img "$@"\n' >/run/sluggish/qemu-img &&
           chmod 755 /run/sluggish/qemu-img && mount --bind /run/sluggish /usr/local/sbin""")
     try:
         answer = copied.vm.ok(1, "copy", **copied.paths([device, target]), stall_ms="8000")
