@@ -22,4 +22,4 @@ tests_faults_damage_CFLAGS = $(life_cflags)
 tests_faults_damage_LDFLAGS = $(life_ldflags)
 tests_faults_damage_LDADD = $(life_ldadd)
 TESTS += tests/faults/check
-EXTRA_DIST += tests/faults/check
+EXTRA_DIST += tests/faults/check tests/faults/long

@@ -61,12 +61,18 @@ static bool try_one(enum fault_kind kind, unsigned long nth, bool sticky, bool *
                      fault_key(kind), nth);
         return false;
     }
-    if (__lsan_do_recoverable_leak_check != NULL && __lsan_do_recoverable_leak_check() != 0) {
-        (void)printf("FAILED: %s %lu%s: a leak\n", fault_key(kind), nth,
-                     sticky ? " and all that follow" : "");
-        return false;
-    }
     return true;
+}
+
+/* Checks that the runs from `first` to `last` leaked no memory. This takes about as long as one run. */
+static bool check_leaks(enum fault_kind kind, unsigned long first, unsigned long last, bool sticky)
+{
+    if (__lsan_do_recoverable_leak_check == NULL || __lsan_do_recoverable_leak_check() == 0) {
+        return true;
+    }
+    (void)printf("FAILED: a leak\n  again: faults %s%s %lu %lu\n", sticky ? "--sticky " : "", fault_key(kind),
+                 first, last);
+    return false;
 }
 
 static unsigned long next_of(unsigned long n)
@@ -87,6 +93,7 @@ static bool all_of(enum fault_kind kind, bool sticky, unsigned slice, unsigned s
             lives++;
         }
     }
+    good = good && check_leaks(kind, 0, calls, sticky);
     (void)printf("%-14s%s %5lu lives, a whole one has %lu calls\n", fault_key(kind),
                  sticky ? "and on" : "once  ", lives, calls);
     (void)fflush(stdout);
@@ -123,7 +130,8 @@ static bool range(int kind, bool sticky, int argc, char **argv)
     bool good = true, fired = true;
 
     for (; n <= to && good && fired; n += step ? step : 1) {
-        good = try_one((enum fault_kind)kind, n, sticky, &fired);
+        good = try_one((enum fault_kind)kind, n, sticky, &fired) &&
+               check_leaks((enum fault_kind)kind, n, n, sticky);
         lives++;
     }
     (void)printf("%lu lives%s\n", lives, fired ? "" : "; the last one passed whole");

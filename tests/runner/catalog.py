@@ -28,14 +28,15 @@ PARTS = [
     ("check", 20, EVERYTHING, f"{SANITIZED} check SIM_SEEDS=60"),
     ("fuzz", 15, CODE, "tests/fuzz/run 8"),
     ("damage", 15, CODE, f"{SANITIZED} tests/faults/damage && build/fuzz/tests/faults/damage"),
-    ("faults", 120, CODE, f"{SANITIZED} tests/faults/faults && build/fuzz/tests/faults/faults --all"),
+    ("faults", 60, CODE, "tests/faults/long"),
     ("sim", 60, SIMULATORS, f"{SIM} --seeds $SEED..$((SEED + 19999))"),
     ("paths", 30, SIMULATORS, f"{SIM} --paths '*' --seeds 1..6"),
     ("sim64", 45, SIMULATORS, f"ulimit -v 2000000; {SIM} --nodes 64 --vms 128 --seeds $SEED..$((SEED + 19))"),
     ("journal", 45, SIMULATORS, "build/run/tests/sim/jsim --seeds $SEED..$((SEED + 99999))"),
     ("mutants", 20, CODE, "tests/mutants/check --jobs 2"),
-    ("flips", 60, CODE, "make -C build/run -s -j2 tests/unit/test_store_damage && "
-     "FLIP_STEP=7 build/run/tests/unit/test_store_damage"),
+    # The store reserves no WAL space on a small file system, so it opens three times as fast.
+    ("flips", 40, CODE, "make -C build/run -s -j2 tests/unit/test_store_damage && "
+     "unshare -m sh -ec 'mount -t tmpfs -o size=32M x /dev/shm; FLIP_STEP=7 build/run/tests/unit/test_store_damage'"),
     ("kills", 10, CODE, "for one in store_killed cycle backup; do make -C build/run -s -j2 tests/replica/test_$one && "
      "build/run/tests/replica/test_$one all || exit 1; done"),
     ("cockpit", 3, [*LAB, "tests/cockpit", "tests/cli", "tests/lab/t/trial.py", "tests/lab/t/vms.py"],
@@ -44,11 +45,12 @@ PARTS = [
      "tests/lab/tour; status=$?; tests/lab/lab down; exit $status"),
     ("package", 12, [*HOSTS, "NEWS", "tests/packaging"], "tests/packaging/build"),
     ("hosts", 15, HOSTS, "tests/hosts/run"),
-    ("hosts-machines", 45, HOSTS, "tests/hosts/run --machines"),
+    ("hosts-machines", 120, HOSTS, "tests/hosts/run --machines"),
     *((f"hosts-{name}", 30, HOSTS, f"tests/hosts/t_{name}")
-      for name in "watchdog setup update upgrade storage warm guests mixed".split()),
+      for name in "watchdog setup update upgrade warm guests mixed".split()),
+    ("hosts-storage", 75, HOSTS, "tests/hosts/t_storage"),
     ("hosts-kvm", 75, HOSTS, "tests/hosts/t_kvm"),
-    ("storage", 45, HOSTS, "tests/hosts/t_matrix --release trixie"),
+    ("storage", 60, HOSTS, "tests/hosts/t_matrix --release trixie"),
     ("models", 60, ["tests/models", *NO_DOCS], "tests/models/run --long"),
 ]
 
