@@ -158,7 +158,7 @@ OWN_DISK = "256M"  # an empty one, /dev/vdb
 # QEMU 7.2's emulation of this instruction can corrupt the flags register, and Debian 13's kernel then panics.
 NO_CMPXCHG16B = "clearcpuid=cx16"
 # These CPU features, address space randomization and the zeroing of allocations are expensive to emulate.
-DEFAULT_CPU = "max,la57=off,erms=off,fsrm=off,smap=off,pku=off,pks=off"
+DEFAULT_CPU = "max,la57=off,erms=off,fsrm=off,smap=off,pku=off,pks=off,pclmulqdq=off"
 FASTER_KERNEL = "mitigations=off norandmaps init_on_alloc=0"
 
 

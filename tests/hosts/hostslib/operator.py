@@ -42,7 +42,11 @@ class Operator:
 
     def __init__(self, hosts, machines):
         self.hosts, self.machines = hosts, machines
-        self.slow = 10 if machines else 1
+
+    @property
+    def slow(self):
+        """The factor for all deadlines."""
+        return 10 if self.machines else 1
 
     def play(self, begin, steps, keep):
         """BEGIN makes the hosts, then one step after the other; returns 1 if one has failed. KEEP: they stay."""
@@ -70,14 +74,18 @@ class Operator:
         """By default, two machines and the host 'storage'."""
         self.hosts.up(2, True, True, release, self.LEAN, self.MODELS)
 
+    def parse_arguments(self, parser):
+        """A test with options of its own overrides this."""
+        return parser.parse_args()
+
     def main(self, description):
         """The command line of a test that runs STEPS."""
         parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
         parser.add_argument("--release", choices=RELEASES, default=DEFAULT_RELEASE, help="default: %(default)s")
-        parser.add_argument("--keep", action="store_true", help="leave the machines running")
+        parser.add_argument("--keep", action="store_true", help="leave the hosts running")
         parser.add_argument("step", nargs="*", help="run only the steps whose names contain one of these words, on "
-                                                    "machines that an earlier run has left running")
-        args = parser.parse_args()
+                                                    "hosts that an earlier run has left running")
+        args = self.parse_arguments(parser)
         steps = [step for step in self.STEPS if not args.step or any(word in step.__name__ for word in args.step)]
         if not steps:
             parser.error(f"no such step; the steps are: {', '.join(step.__name__ for step in self.STEPS)}")
@@ -191,13 +199,22 @@ class Operator:
         print(self.on("node1", setup))
         self.await_the_cluster(hosts)
 
-    def reduce_cpu_load(self, hosts):
-        """An emulated host encrypts less than 1 MiB/s, needs several seconds for each check of its VMs, and spends
-        much of its time passing corosync's idle token."""
-        self.everywhere(r"sed -Ei 's/(crypto_(cipher|hash):).*/\1 none/; s/(seqno_unchanged_const:).*/\1 2/' "
-                        "/etc/corosync/corosync.conf", hosts)
+    def configure_corosync(self, hosts, **settings):
+        script = "; ".join(f"s/{key}: .*/{key}: {value}/" for key, value in settings.items())
+        self.everywhere(f"sed -i '{script}' /etc/corosync/corosync.conf", hosts)
         self.on("node1", "corosync-cfgtool -R")
-        self.on("node1", "clusterctl option set monitor_interval_ms=120000 migration_transport=plain")
+
+    def reduce_idle_load(self, hosts):
+        """An emulated host needs several seconds for each check of its VMs, and spends much of its time passing
+        corosync's idle token."""
+        self.configure_corosync(hosts, seqno_unchanged_const=2)
+        self.on("node1", "clusterctl option set monitor_interval_ms=120000")
+
+    def reduce_cpu_load(self, hosts):
+        """Also disables encryption, which is slow on an emulated host."""
+        self.reduce_idle_load(hosts)
+        self.configure_corosync(hosts, crypto_cipher="none", crypto_hash="none")
+        self.on("node1", "clusterctl option set migration_transport=plain")
 
     def disable_apparmor(self):
         """libvirtd does not answer while it loads a VM's AppArmor profile. That takes up to a minute on an emulated
