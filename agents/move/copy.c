@@ -124,16 +124,17 @@ static int run_qemu_img_convert(const struct domain_disk *k, const char *to, str
  * disk that the action `make_disks` has prepared, or a new, empty file. *described gets the copy's <disk>
  * element, which the caller owns. Returns RC_REFUSED if `to` is not suitable.
  */
-static int copy_disk_with_qemu_img(struct copy_pace *p, const struct domain_disk *k, uint64_t virtual_size,
-                                   const char *to, xmlNode **disk_xml_out, struct err *e)
+static int copy_disk_with_qemu_img(struct copy_pace *p, const struct domain_disk *k, const char *to,
+                                   xmlNode **disk_xml_out, struct err *e)
 {
     bool from_activated = false, to_activated = false;
     struct slice part = {0, 0};
     int rc = target_activate_logical_volume(k->source, &from_activated, e);
 
     now.pace = p;
-    now.bytes = virtual_size;
     rc = rc == RC_OK ? target_activate_logical_volume(to, &to_activated, e) : rc;
+    /* Only qemu-img locks this source, so it can have changed while earlier disks were copied. */
+    rc = rc == RC_OK ? target_measure_offline_source(k, &now.bytes, e) : rc;
     if (rc == RC_OK) {
         restart_stall_timeout(p);
         rc = disk_is_device_or_network(to) ? target_verify_disk_before_copy(to, now.bytes, &part, e)
@@ -179,7 +180,6 @@ struct copy_file {
     bool made;             /* this process created the copy */
     bool bare; /* the source or target is a block device or network disk: see copy_disk_with_qemu_img() */
     const struct domain_disk *disk; /* if `bare`: the disk to copy; NULL for a backing file (merged) */
-    uint64_t virtual_size;          /* of `disk` */
     char leads_to[4096];            /* qcow2: the copy's backing file; "" if none */
 };
 
@@ -313,9 +313,11 @@ static int check_images_and_plan_copies(struct copy_files *c, const struct domai
         struct copy_file *f = k->below == 0 ? find_entry_for_original_path(c, k->source) : NULL;
 
         if (f != NULL && f->bare) {
+            uint64_t bytes = 0;
+
             f->disk = k;
-            rc = target_measure_offline_source(k, &f->virtual_size, e);
-            c->pace.total += f->virtual_size;
+            rc = target_measure_offline_source(k, &bytes, e);
+            c->pace.total += bytes;
             restart_stall_timeout(&c->pace);
         } else if (f != NULL) {
             rc = plan_backing_files_of_copies(c, k, e);
@@ -423,7 +425,7 @@ static int copy_from_or_to_non_file_disk(struct copy_files *c, struct copy_file 
                  : RC_OK;
 
     if (rc == RC_OK && f->disk != NULL) {
-        rc = copy_disk_with_qemu_img(&c->pace, f->disk, f->virtual_size, f->to, &c->described[f - c->v], e);
+        rc = copy_disk_with_qemu_img(&c->pace, f->disk, f->to, &c->described[f - c->v], e);
     }
     return rc == RC_OK && f->made ? files_sync_folder(f->to, e) : rc;
 }

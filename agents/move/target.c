@@ -157,17 +157,20 @@ void target_deactivate_logical_volume(const char *disk, bool was_activated_here)
 static int check_image_convertible_to_raw(const char *path, const char *format, struct err *e)
 {
     struct qcow2 q = {0};
-    int rc = strcmp(format, "qcow2") == 0 && path[0] == '/' ? qcow2_read_header(path, &q, e) : RC_OK;
+    int rc;
 
-    if (rc == RC_OK && strcmp(format, "qcow2") == 0 && path[0] == '/' && (q.snapshots > 0 || q.encrypted)) {
-        (void)err_set(e, RC_REFUSED,
-                      "'%s' has %s, which would be lost when the image is copied to raw format", path,
-                      q.snapshots > 0 ? "internal snapshots" : "encryption");
-        err_hint(e, q.snapshots > 0 ? "delete the snapshots first: clusterctl vm snapshot remove VM NAME"
-                                    : "decrypt the image first");
-        return RC_REFUSED;
+    if (strcmp(format, "qcow2") != 0 || path[0] != '/') {
+        return RC_OK;
     }
-    return rc;
+    rc = qcow2_read_header(path, &q, e);
+    if (rc != RC_OK || (q.snapshots == 0 && !q.encrypted)) {
+        return rc;
+    }
+    (void)err_set(e, RC_REFUSED, "'%s' has %s, which would be lost when the image is copied to raw format",
+                  path, q.snapshots > 0 ? "internal snapshots" : "encryption");
+    err_hint(e, q.snapshots > 0 ? "delete the snapshots first: clusterctl vm snapshot remove VM NAME"
+                                : "decrypt the image first");
+    return RC_REFUSED;
 }
 
 int target_measure_offline_source(const struct domain_disk *k, uint64_t *bytes, struct err *e)

@@ -1,5 +1,6 @@
 """The files of a VM that is off are copied to other volumes, and the old ones are deleted."""
 
+import contextlib
 import re
 import time
 import urllib.parse
@@ -16,6 +17,18 @@ MORE = """<disk type='file' device='disk'><driver name='qemu' type='qcow2' cache
 
 def sh(command, number=1):
     return host(number).run("sh", "-c", command, deadline_s=60).stdout
+
+
+@contextlib.contextmanager
+def qemu_img_replaced(script):
+    sh("mount -t tmpfs none /usr/local/sbin")
+    try:
+        program = host(1).file("/usr/local/sbin/qemu-img")
+        program.write_text(f"#!/bin/sh\n{script}\n", encoding="utf-8")
+        program.chmod(0o755)
+        yield
+    finally:
+        sh("umount -l /usr/local/sbin")  # after a failure, the script can still be running
 
 
 class Copied:
@@ -267,21 +280,29 @@ def a_copy_that_hangs_ends():
 
 @test
 def slow_preparation_is_not_a_stall():
-    """qemu-img measures the disk, then copies it. Each run takes less than stall_ms, and both together take more."""
+    """qemu-img runs three times. Each run takes less than stall_ms, and all together take more."""
     copied = Copied("sluggish")
     disk = Disk(LAB.dir / "sluggish.img")
     disk.create(32, 64)
     device, target = disk.device(), f"{SECOND}/sluggish/more.m4.raw"
     more = MORE.replace("'file'", "'block'").replace("file=", "dev=").replace("qcow2", "raw").format(path=device)
     copied.define(copied.vm.text().replace("<interface", more + "<interface", 1))
-    sh("""mkdir /run/sluggish && printf '#!/bin/sh\nsleep 5\nexec /usr/bin/qemu-img "$@"\n' >/run/sluggish/qemu-img &&
-          chmod 755 /run/sluggish/qemu-img && mount --bind /run/sluggish /usr/local/sbin""")
-    try:
+    with qemu_img_replaced('sleep 4; exec /usr/bin/qemu-img "$@"'):
         answer = copied.vm.ok(1, "copy", **copied.paths([device, target]), stall_ms="8000")
-    finally:
-        sh("umount /usr/local/sbin")
     expect(answer.seconds > 8, "the slow qemu-img was used", answer)
     sh(f"cmp {device} {target}")
+
+
+@test
+def a_late_snapshot_prevents_a_raw_copy():
+    """Another program creates the snapshot after the agent's first check of the disk."""
+    copied = Copied("late")
+    disk = Disk(LAB.dir / "late.img")
+    disk.create(32, 64)
+    device = disk.device()
+    sh(f"qemu-img create -q -f qcow2 {copied.more} 16M")
+    with qemu_img_replaced(f'/usr/bin/qemu-img "$@" && /usr/bin/qemu-img snapshot -c late {copied.more}'):
+        copied.vm.fails(1, "copy", "internal snapshots", **copied.paths([copied.more, device]))
 
 
 @test
