@@ -131,7 +131,7 @@ static void append_interface_address(struct json_object *list, const struct ifad
     put_text(o, "address", address);
     put_text(o, "network", text);
     put_int(o, "mtu", read_interface_sysfs_value(i->ifa_name, "mtu"));
-    put_int(o, "speed", read_interface_sysfs_value(i->ifa_name, "speed")); /* in Mbit/s, or -1 if unknown */
+    put_int(o, "speed", carrier_speed(CARRIER_SYSFS, i->ifa_name));
     put_text(o, "lacp_rate", find_lacp_rate(i->ifa_name));
     put_bool(o, "inner", is_host_only_bridge(i->ifa_name));
     append_json(list, o);

@@ -4,12 +4,14 @@
 #include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
 
 #define LOWER     "lower_"
+#define LINE_SIZE 32
 #define DEPTH_MAX 8 /* the kernel's limit for stacked devices */
 
 /* What a device's carrier says about the cable. Of several devices, only those with the best evidence count,
@@ -33,15 +35,22 @@ static bool has_attribute(const char *sysfs, const char *device, const char *att
     return access(path, F_OK) == 0;
 }
 
-static bool attribute_begins_with(const char *sysfs, const char *device, const char *attribute,
-                                  const char *prefix)
+static bool read_attribute(const char *sysfs, const char *device, const char *attribute, char line[LINE_SIZE])
 {
-    char path[PATH_MAX], line[32];
+    char path[PATH_MAX];
     AUTO_FCLOSE FILE *f = NULL;
 
     (void)snprintf(path, sizeof path, "%s/%s/%s", sysfs, device, attribute);
     f = fopen(path, "re");
-    return f != NULL && fgets(line, sizeof line, f) != NULL && strncmp(line, prefix, strlen(prefix)) == 0;
+    return f != NULL && fgets(line, LINE_SIZE, f) != NULL;
+}
+
+static bool attribute_begins_with(const char *sysfs, const char *device, const char *attribute,
+                                  const char *prefix)
+{
+    char line[LINE_SIZE];
+
+    return read_attribute(sysfs, device, attribute, line) && strncmp(line, prefix, strlen(prefix)) == 0;
 }
 
 static bool is_guest_port(const char *sysfs, const char *device)
@@ -55,6 +64,27 @@ static bool is_tunnel(const char *sysfs, const char *device)
     return attribute_begins_with(sysfs, device, "uevent", "DEVTYPE=vxlan") ||
            attribute_begins_with(sysfs, device, "uevent", "DEVTYPE=geneve") ||
            attribute_begins_with(sysfs, device, "iflink", "0");
+}
+
+static DIR *open_device(const char *sysfs, const char *device, unsigned depth)
+{
+    char path[PATH_MAX];
+
+    (void)snprintf(path, sizeof path, "%s/%s", sysfs, device);
+    return depth < DEPTH_MAX ? opendir(path) : NULL;
+}
+
+/* Returns the name of the next device below the opened one, or NULL. */
+static const char *next_lower_device(DIR *dir)
+{
+    const struct dirent *entry;
+
+    while (dir != NULL && (entry = readdir(dir)) != NULL) {
+        if (strncmp(entry->d_name, LOWER, strlen(LOWER)) == 0) {
+            return entry->d_name + strlen(LOWER);
+        }
+    }
+    return NULL;
 }
 
 static bool combine_lower_devices(const char *sysfs, const char *device, unsigned depth,
@@ -78,22 +108,14 @@ static struct path_state read_path_state(const char *sysfs, const char *device, 
 static bool combine_lower_devices(const char *sysfs, const char *device, unsigned depth,
                                   struct path_state *best)
 {
-    char path[PATH_MAX];
-    AUTO_CLOSEDIR DIR *dir = NULL;
-    const struct dirent *entry;
+    AUTO_CLOSEDIR DIR *dir = open_device(sysfs, device, depth);
     bool found = false;
 
     *best = (struct path_state){EVIDENCE_NONE, false};
-    (void)snprintf(path, sizeof path, "%s/%s", sysfs, device);
-    dir = depth < DEPTH_MAX ? opendir(path) : NULL;
-    while (dir != NULL && (entry = readdir(dir)) != NULL) {
-        struct path_state lower;
+    for (const char *name; (name = next_lower_device(dir)) != NULL;) {
+        struct path_state lower = read_path_state(sysfs, name, depth + 1);
 
-        if (strncmp(entry->d_name, LOWER, strlen(LOWER)) != 0) {
-            continue;
-        }
         found = true;
-        lower = read_path_state(sysfs, entry->d_name + strlen(LOWER), depth + 1);
         if (lower.evidence > best->evidence || (lower.evidence == best->evidence && lower.up)) {
             *best = lower;
         }
@@ -110,4 +132,31 @@ enum carrier carrier_below(const char *sysfs, const char *interface)
         return CARRIER_UNWATCHED;
     }
     return state.up ? CARRIER_UP : CARRIER_DOWN;
+}
+
+static long read_speed(const char *sysfs, const char *device, unsigned depth)
+{
+    AUTO_CLOSEDIR DIR *dir = open_device(sysfs, device, depth);
+    const char *lower = next_lower_device(dir);
+    char line[LINE_SIZE];
+    long fastest = -1;
+
+    if (is_guest_port(sysfs, device)) {
+        return -1;
+    }
+    /* A bond reports the sum of its active ports. */
+    if (lower == NULL || has_attribute(sysfs, device, "device") || has_attribute(sysfs, device, "bonding")) {
+        return read_attribute(sysfs, device, "speed", line) ? strtol(line, NULL, 10) : -1;
+    }
+    for (; lower != NULL; lower = next_lower_device(dir)) {
+        long speed = read_speed(sysfs, lower, depth + 1);
+
+        fastest = speed > fastest ? speed : fastest;
+    }
+    return fastest;
+}
+
+long carrier_speed(const char *sysfs, const char *interface)
+{
+    return read_speed(sysfs, interface, 0);
 }

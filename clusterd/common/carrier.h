@@ -1,6 +1,6 @@
 /*
- * carrier.h - finds out whether the cable below a bridge, bond or VLAN is connected. It reads sysfs, so it is
- * not part of libcommon.a.
+ * carrier.h - finds out whether the cable below a bridge, bond or VLAN is connected, and how fast it is.
+ * It reads sysfs, so it is not part of libcommon.a.
  */
 #ifndef CLUSTERD_COMMON_CARRIER_H
 #define CLUSTERD_COMMON_CARRIER_H
@@ -16,5 +16,9 @@ enum carrier {
 /* Judges the devices below `interface`, and not its own state: a bridge keeps its carrier while any VM is
  * attached. `sysfs` is CARRIER_SYSFS, except in tests. */
 enum carrier carrier_below(const char *sysfs, const char *interface);
+
+/* Returns the link speed in Mbit/s, or -1 if it is unknown. The kernel's own figure for a bridge includes the
+ * nominal speed of the VMs' ports. */
+long carrier_speed(const char *sysfs, const char *interface);
 
 #endif

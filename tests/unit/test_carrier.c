@@ -50,6 +50,21 @@ static void only_devices_that_lead_to_a_cable_count(void **unused)
     assert_int_equal(carrier_below(root, "br0"), CARRIER_DOWN);
 }
 
+static void guest_ports_do_not_count_for_the_speed(void **unused)
+{
+    (void)unused;
+    shell("mkdir -p nic0/device nic1/device team/bonding vnet7 lan lan.5 wan;"
+          "touch lan/lower_nic0 lan/lower_vnet7 lan.5/lower_lan team/lower_nic1 wan/lower_team;"
+          "echo 100 | tee nic0/speed >nic1/speed; echo 200 >team/speed;"
+          "echo 10000 | tee vnet7/speed lan/speed >lan.5/speed");
+    assert_int_equal(carrier_speed(root, "nic0"), 100);
+    assert_int_equal(carrier_speed(root, "lan"), 100);
+    assert_int_equal(carrier_speed(root, "lan.5"), 100);
+    assert_int_equal(carrier_speed(root, "wan"), 200);
+    shell("echo -1 >nic0/speed; echo 10 | tee vnet7/speed >lan/speed");
+    assert_int_equal(carrier_speed(root, "lan"), -1);
+}
+
 /* A container keeps the bridge running. The veth "cable" stands for the physical port. */
 static void a_running_bridge_can_have_lost_its_cable(void **unused)
 {
@@ -86,6 +101,7 @@ static void a_running_bridge_can_have_lost_its_cable(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(only_devices_that_lead_to_a_cable_count),
+                                       cmocka_unit_test(guest_ports_do_not_count_for_the_speed),
                                        cmocka_unit_test(a_running_bridge_can_have_lost_its_cable)};
 
     return mkdtemp(root) == NULL || cmocka_run_group_tests(tests, NULL, remove_root);
