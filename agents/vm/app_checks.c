@@ -301,6 +301,9 @@ static struct result run_check_program_in_guest(virDomainPtr dom, const char *uu
         return failure;
     }
     pid = json_object_get_int64(json_object_object_get(started, "pid"));
+    if (pid <= 0) {
+        return make_result(UNKNOWN, "the guest agent did not report the program's PID");
+    }
     (void)snprintf(note, sizeof note, "%lld %s", pid, check->target);
     write_note(uuid, "program", note);
     for (long until = ocf_now_ms() + APP_CHECK_MS; ocf_now_ms() < until;) {
