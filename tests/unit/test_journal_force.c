@@ -351,9 +351,9 @@ static void a16_a_journal_of_both_sides_is_recalled(void **unused)
 }
 
 /* A coordinator of `term`, which claims `line`, has another entry 2, of `entry_term`, than the committed one.
- */
-static void contradicted(uint64_t line, uint64_t term, uint64_t entry_term, enum journal_role role,
-                         const char *why)
+ * It sends entry number `sent`. */
+static void contradicted_by_entry(uint64_t sent, uint64_t line, uint64_t term, uint64_t entry_term,
+                                  enum journal_role role, const char *why)
 {
     struct kit k;
     struct jlog l, other;
@@ -371,15 +371,16 @@ static void contradicted(uint64_t line, uint64_t term, uint64_t entry_term, enum
     kit_log(&k, &other);
     kit_write(&other, 1, JOURNAL_OPEN, "2");
     kit_write(&other, entry_term, JOURNAL_OPEN, "1");
+    kit_write(&other, entry_term, JOURNAL_DATA, "the next one");
     kit_forget(&k);
     m = kit_from(&k, 1, JMSG_APPEND, 0, term);
     m.line = line;
-    m.append.prev_index = 1;
-    assert_true(jlog_describe(&other, 1, &m.append.prev_term, &m.append.prev_chain));
-    assert_true(jlog_describe(&other, 2, &ignored, &m.append.last_chain));
+    m.append.prev_index = sent - 1;
+    assert_true(jlog_describe(&other, sent - 1, &m.append.prev_term, &m.append.prev_chain));
+    assert_true(jlog_describe(&other, sent, &ignored, &m.append.last_chain));
     m.append.n = 1;
     jmsg_write(&b, &m);
-    jmsg_write_entry(&b, jlog_at(&other, 2));
+    jmsg_write_entry(&b, jlog_at(&other, sent));
     ev.message.from = 1;
     ev.message.data = b.data;
     ev.message.len = b.len;
@@ -398,6 +399,14 @@ static void contradicted(uint64_t line, uint64_t term, uint64_t entry_term, enum
     jlog_fini(&l);
     jlog_fini(&other);
     kit_end(&k);
+}
+
+/* The conflicting entry is either in the message or just before it. */
+static void contradicted(uint64_t line, uint64_t term, uint64_t entry_term, enum journal_role role,
+                         const char *why)
+{
+    contradicted_by_entry(2, line, term, entry_term, role, why);
+    contradicted_by_entry(3, line, term, entry_term, role, why);
 }
 
 /* Its own extra entries are no alarm, and are named: the one exception to A7. */
