@@ -35,7 +35,7 @@ def check(true, what):
 class Operator:
     TOKEN_MS = 5000  # corosync's token timeout on whole machines
     HEARTBEAT_MS = 500  # clusterd's heartbeat interval on whole machines; its timeouts are multiples of this
-    POLL_S = 1  # the pause between two checks of a condition
+    POLL_S = 1  # the pause between two checks of a condition on whole machines
     LEAN = False  # see Hosts.up()
     MODELS = None  # likewise
     STEPS = []
@@ -116,7 +116,7 @@ class Operator:
         return vm["node"] if vm["state"] == "running" else None
 
     def wait(self, what, condition, deadline_s=120):
-        return wait_until(what, condition, deadline_s * self.slow, self.POLL_S)
+        return wait_until(what, condition, deadline_s * self.slow, self.POLL_S if self.machines else 1)
 
     def online(self):
         try:
@@ -180,12 +180,10 @@ class Operator:
         for host in hosts:
             self.on("node1", f"ssh -o StrictHostKeyChecking=accept-new {host.name} true")
 
-    def await_the_cluster(self, hosts):
+    def await_the_cluster(self, hosts, **corosync_settings):
         if self.machines:
-            self.everywhere(f"sed -i 's/token: .*/token: {self.TOKEN_MS}/; s/knet_ping_timeout: .*/"
-                            f"knet_ping_timeout: {self.TOKEN_MS * 2 // 5}/; s/knet_ping_interval: 200$/"
-                            f"knet_ping_interval: {self.TOKEN_MS // 25}/' /etc/corosync/corosync.conf", hosts)
-            self.on("node1", "corosync-cfgtool -R")
+            self.configure_corosync(hosts, token=self.TOKEN_MS, knet_ping_timeout=self.TOKEN_MS * 2 // 5,
+                                    knet_ping_interval=self.TOKEN_MS // 25, **corosync_settings)
         self.wait("all nodes are online", self.online)
 
     # ---- clusters that differ from the page's ----
@@ -204,16 +202,15 @@ class Operator:
         self.everywhere(f"sed -i '{script}' /etc/corosync/corosync.conf", hosts)
         self.on("node1", "corosync-cfgtool -R")
 
-    def reduce_idle_load(self, hosts):
+    def reduce_idle_load(self, hosts, **corosync_settings):
         """An emulated host needs several seconds for each check of its VMs, and spends much of its time passing
         corosync's idle token."""
-        self.configure_corosync(hosts, seqno_unchanged_const=2)
+        self.configure_corosync(hosts, seqno_unchanged_const=2, **corosync_settings)
         self.on("node1", "clusterctl option set monitor_interval_ms=120000")
 
     def reduce_cpu_load(self, hosts):
         """Also disables encryption, which is slow on an emulated host."""
-        self.reduce_idle_load(hosts)
-        self.configure_corosync(hosts, crypto_cipher="none", crypto_hash="none")
+        self.reduce_idle_load(hosts, crypto_cipher="none", crypto_hash="none")
         self.on("node1", "clusterctl option set migration_transport=plain")
 
     def disable_apparmor(self):
