@@ -8,7 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define RETRY_MS 500 /* delay after a failed I/O */
+#define RETRY_MS  500 /* delay after a failed I/O */
+#define SLOTS_MIN 8   /* areas on a newly initialized disk */
 
 static const struct journal_member *witness_member(const struct journal *j)
 {
@@ -133,7 +134,8 @@ static void begin_reading_label_and_headers(struct journal *j)
     w->look_due = false;
     w->look_ms = j->now_ms + (searches ? j->config.heartbeat_ms / 2 : witness_heartbeat_interval_ms(j) + 1);
     w->wrote = wit_own_header_points_to_current_copy(w) ? w->copy.last : 0;
-    w->looked_at = wit_highest_node_id(j);
+    /* A12: read every header. Another node can be a voter although this node's member list lacks it. */
+    w->looked_at = w->label.slots != 0 ? w->label.slots : SLOTS_MIN;
     (void)wit_begin_io(j, WIT_LOOK, JOURNAL_WITNESS_READ, 0, (1 + 2 * (uint64_t)w->looked_at) * WIT_BLOCK);
 }
 
@@ -156,7 +158,7 @@ static bool witness_needs_formatting(const struct journal *j)
 static void format_witness(struct journal *j)
 {
     struct jwitness *w = &j->wit;
-    struct wit_label l = {.cluster = j->cluster, .slots = 8};
+    struct wit_label l = {.cluster = j->cluster, .slots = SLOTS_MIN};
 
     while (l.slots < wit_highest_node_id(j)) {
         l.slots *= 2;

@@ -41,8 +41,8 @@ static bool verify_block_and_init_reader(struct rd *r, const uint8_t *block, uin
 
     rd_init(&end, block + WIT_BLOCK - HASH_SIZE, HASH_SIZE);
     rd_init(r, block, WIT_BLOCK - HASH_SIZE);
-    return hash_eq(rd_hash(&end), hash_bytes(zero, block, WIT_BLOCK - HASH_SIZE)) && rd_u64(r) == magic &&
-           rd_u8(r) == JOURNAL_FORMAT;
+    return rd_u64(r) == magic && rd_u8(r) == JOURNAL_FORMAT &&
+           hash_eq(rd_hash(&end), hash_bytes(zero, block, WIT_BLOCK - HASH_SIZE));
 }
 
 void wit_encode_label(struct buf *b, const struct wit_label *l)

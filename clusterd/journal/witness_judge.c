@@ -110,7 +110,11 @@ static bool read_headers(struct journal *j, const uint8_t *data)
 {
     struct jwitness *w = &j->wit;
 
-    for (uint32_t id = 1; id <= w->looked_at; id++) {
+    if (w->looked_at < w->label.slots) {
+        w->look_due = true; /* A12: the read began before the label was known, and missed some headers */
+        return false;
+    }
+    for (uint32_t id = 1; id <= w->label.slots; id++) {
         struct wit_peer *p = &w->peer[id];
         struct wit_head h;
 

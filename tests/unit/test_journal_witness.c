@@ -228,6 +228,65 @@ static void a12_a_removal_taken_from_the_witness_is_in_force(void **unused)
     end(&one);
 }
 
+/* Opens the disk, and returns whether the node commits in a term of its own with only the witness. */
+static bool is_elected_alone(struct bench *b)
+{
+    open_disk(b);
+    kit_view(&b->k, true, 1, (unsigned)b->k.config.node);
+    for (unsigned i = 0; i < 500 && !journal_is_open(b->k.j); i++) {
+        kit_wait(&b->k, b->io_ms);
+        kit_forget(&b->k);
+        (void)complete_io(b);
+    }
+    return journal_is_open(b->k.j) && journal_is_coordinator(b->k.j);
+}
+
+/* Node 1 crashes when only its own disk has node 2's removal. Node 2 continues, and fails later. */
+static void a12_an_uncommitted_removal_hides_no_header(void **unused)
+{
+    struct bench one, two;
+
+    (void)unused;
+    begin_both_nodes(&one, &two);
+    assert_int_equal(kit_change(&one.k, JOURNAL_EV_MEMBER_REMOVE, 2), RC_OK);
+    kit_restart(&one.k);
+    assert_null(kit_member(&one.k, 2));
+    assert_true(is_elected_alone(&two));
+
+    assert_true(is_elected_alone(&one));
+    assert_true(one.k.j->promise.term > two.k.j->promise.term);
+    assert_non_null(kit_member(&one.k, 2));
+    kit_end(&two.k);
+    end(&one);
+}
+
+/* The disk has more areas than the first read covers, and an unknown node uses the last one. */
+static void a12_all_headers_of_a_large_witness_count(void **unused)
+{
+    struct wit_head head = {.node = WIT_NODES, .session = 1, .beat = 2, .promise = 50};
+    struct buf block = BUF_INIT;
+    struct bench one, two;
+    struct wit_label label;
+
+    (void)unused;
+    begin_both_nodes(&one, &two);
+    assert_true(wit_decode_label(one.disk, &label));
+    label.half = (JOURNAL_WITNESS_MIN - WIT_AREAS) / WIT_NODES / 2 / WIT_BLOCK * WIT_BLOCK;
+    label.slots = WIT_NODES;
+    memset(one.disk, 0, WIT_AREAS);
+    wit_encode_label(&block, &label);
+    memcpy(one.disk, block.data, block.len);
+    head.incarnation = label.incarnation;
+    wit_encode_header(&block, &head);
+    memcpy(one.disk + (size_t)(2 * WIT_NODES - 1) * WIT_BLOCK, block.data, block.len);
+
+    assert_true(is_elected_alone(&two));
+    assert_true(two.k.j->promise.term > head.promise);
+    buf_fini(&block);
+    kit_end(&two.k);
+    end(&one);
+}
+
 /* Node 1 is frozen, along with its clock, while the witness elects node 2. */
 static void a12_a_replaced_coordinator_commits_nothing(void **unused)
 {
@@ -236,14 +295,7 @@ static void a12_a_replaced_coordinator_commits_nothing(void **unused)
 
     (void)unused;
     begin_both_nodes(&one, &two);
-    open_disk(&two);
-    kit_view(&two.k, true, 1, 2U);
-    for (unsigned i = 0; i < 500 && !journal_is_coordinator(two.k.j); i++) {
-        kit_wait(&two.k, two.io_ms);
-        kit_forget(&two.k);
-        (void)complete_io(&two);
-    }
-    assert_true(journal_is_coordinator(two.k.j));
+    assert_true(is_elected_alone(&two));
 
     commit = one.k.j->commit;
     assert_int_equal(kit_propose(&one.k, "late"), RC_OK);
@@ -304,6 +356,8 @@ int main(void)
         cmocka_unit_test(a12_a_failed_batch_is_not_overwritten),
         cmocka_unit_test(a12_who_is_cut_off_says_that_the_witness_votes_elsewhere),
         cmocka_unit_test(a12_a_removal_taken_from_the_witness_is_in_force),
+        cmocka_unit_test(a12_an_uncommitted_removal_hides_no_header),
+        cmocka_unit_test(a12_all_headers_of_a_large_witness_count),
         cmocka_unit_test(a12_a_replaced_coordinator_commits_nothing),
         cmocka_unit_test(a12_an_overwritten_batch_is_read_again),
     };
