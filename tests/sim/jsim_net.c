@@ -102,7 +102,8 @@ void net_reform(uint64_t delay)
             if (chance(500) && item->at < sim.now + delay) {
                 item->at = sim.now + delay; /* delivered in the new view */
             }
-            if (sim.nodes[item->node].last_delivery < item->at) {
+            /* Once all faults have ended, a dead daemon's messages must not delay those of its successor. */
+            if (to->last_delivery < item->at && (!sim.healed || item->session == to->session)) {
                 sim.nodes[item->node].last_delivery = item->at;
             }
         }
