@@ -173,7 +173,7 @@ static void format_witness(struct journal *j)
 
 /* ---- opening and losing the disk ---- */
 
-static void mark_witness_absent(struct journal *j)
+void wit_mark_absent(struct journal *j)
 {
     struct jpeer *p = journal_peer(j, JOURNAL_WITNESS_ID);
 
@@ -199,7 +199,7 @@ static void handle_io_failure(struct journal *j)
     w->pause_ms = j->now_ms + RETRY_MS;
     w->scan.node = 0;
     w->look_due = true;
-    mark_witness_absent(j);
+    wit_mark_absent(j);
 }
 
 void jwitness_handle_disk_opened(struct journal *j, const struct journal_event *event)
@@ -226,7 +226,7 @@ void jwitness_handle_disk_opened(struct journal *j, const struct journal_event *
         (void)snprintf(w->why, sizeof w->why, "the witness disk is smaller than the required %llu MiB",
                        (unsigned long long)(JOURNAL_WITNESS_MIN >> 20));
     }
-    mark_witness_absent(j);
+    wit_mark_absent(j);
 }
 
 void jwitness_fini(struct journal *j)
@@ -300,7 +300,7 @@ void jwitness_start_due_io(struct journal *j)
 
     if (w->here && j->now_ms > w->answered_ms + jtime_allow_disk_ms(j, j->config.commit_ms)) {
         (void)snprintf(w->why, sizeof w->why, "the witness disk is not responding");
-        mark_witness_absent(j); /* until the hung I/O returns and the headers are read again */
+        wit_mark_absent(j); /* until the hung I/O returns and the headers are read again */
     }
     if (w->size != 0 && !w->busy && is_allowed_to_use_witness(j) && j->now_ms >= w->pause_ms) {
         start_next_io(j);

@@ -200,6 +200,7 @@ struct journal_action *wit_begin_io(struct journal *j, enum wit_io_kind purpose,
                                     uint64_t offset, uint64_t len);
 void wit_begin_writing_out_buffer(struct journal *j, enum wit_io_kind purpose, uint64_t offset);
 void wit_write_own_header(struct journal *j);
+void wit_mark_absent(struct journal *j);
 
 /* ---- witness_judge.c: evaluating a poll of the label and headers ---- */
 /* Whether the nodes that this node can currently reach need the witness's vote for a majority. */
@@ -229,7 +230,7 @@ void wit_write_next_part_of_journal_copy(struct journal *j);
 void wit_begin_reading_journal_copy(struct journal *j, uint32_t node, bool load_into_log);
 void wit_continue_reading_journal_copy(struct journal *j);
 void wit_handle_journal_copy_data(struct journal *j, const uint8_t *data, uint64_t len);
-/* Returns the node with the most up-to-date copy if that copy is newer than this node's log, otherwise 0. */
+/* Returns the node with the newest usable copy if that copy is newer than this node's log, otherwise 0. */
 uint32_t wit_node_with_newest_copy(const struct journal *j);
 /* Whether loading the copy needs its snapshot, because this node's log does not contain the snapshot's
  * last entry. */

@@ -179,6 +179,19 @@ bool wit_may_load_copy(const struct journal *j)
            (j->promise.node == 0 || j->promise.node == j->config.node);
 }
 
+/* A12: a newer copy may have committed entries, even if it cannot be loaded. Returns its node, or 0. */
+static uint32_t node_with_newer_unusable_copy(const struct journal *j)
+{
+    for (uint32_t id = 1; id <= WIT_NODES; id++) {
+        const struct wit_peer *p = &j->wit.peer[id];
+
+        if (p->bad && jelect_compare_log(j, p->head.copy.last_term, p->head.copy.last) > 0) {
+            return id;
+        }
+    }
+    return 0;
+}
+
 /* Grants this candidate the witness's vote if its own header holds its current term, all other headers
  * have lower terms, and no journal copy on the witness is newer than its log (A3). */
 void wit_grant_vote_if_allowed(struct journal *j)
@@ -197,7 +210,7 @@ void wit_grant_vote_if_allowed(struct journal *j)
             return;
         }
     }
-    if (wit_node_with_newest_copy(j) == 0) {
+    if (wit_node_with_newest_copy(j) == 0 && node_with_newer_unusable_copy(j) == 0) {
         jelect_granted(j, p);
     } else {
         jelect_search(j, "the witness has recorded newer cluster changes than this node has");
@@ -244,6 +257,21 @@ static void acknowledge_copied_entries(struct journal *j)
     }
 }
 
+/* Returns false if this node needs entries that only an unusable copy has. The witness then counts as failed,
+ * which lets an operator force quorum (A16). */
+static bool check_copies_usable(struct journal *j)
+{
+    uint32_t node = node_with_newer_unusable_copy(j);
+
+    if (node == 0 || wit_node_with_newest_copy(j) != 0) {
+        return true;
+    }
+    (void)snprintf(j->wit.why, sizeof j->wit.why,
+                   "the copy of the cluster state that node %u wrote to the witness disk is unusable",
+                   (unsigned)node);
+    return false;
+}
+
 void wit_evaluate_label_and_headers(struct journal *j, const uint8_t *data)
 {
     struct jwitness *w = &j->wit;
@@ -252,6 +280,10 @@ void wit_evaluate_label_and_headers(struct journal *j, const uint8_t *data)
     w->took_ms = j->now_ms - w->asked_ms;
     if (!read_label(j, data) || (wit_disk_is_current_member(j) && !read_headers(j, data))) {
         w->here = false;
+        return;
+    }
+    if (!check_copies_usable(j)) {
+        wit_mark_absent(j);
         return;
     }
     w->here = true;

@@ -8,7 +8,6 @@
  */
 #include "journal/internal.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -200,14 +199,13 @@ static bool parse_batches(struct jwitness *w, struct wit_copy *c)
 
 static void load_fully_read_copy_if_allowed(struct journal *j, struct wit_peer *p)
 {
+    bool complete = j->wit.scan.start + j->wit.scan.parsed >= p->header_end;
+
     if (!wit_may_load_copy(j)) {
         return; /* a coordinator or candidate has appeared meanwhile */
     }
-    if (!wit_load_journal_copy_into_log(j, &p->head.copy)) {
+    if (!wit_load_journal_copy_into_log(j, &p->head.copy) || !complete) {
         p->bad = true; /* the copy is unusable until its node writes its header again */
-        (void)snprintf(j->wit.why, sizeof j->wit.why,
-                       "the copy of the cluster state that node %u wrote to the witness disk is unusable",
-                       (unsigned)j->wit.scan.node);
     }
 }
 

@@ -348,6 +348,62 @@ static void a12_an_overwritten_batch_is_read_again(void **unused)
     end(&one);
 }
 
+/* The witness counts as failed and says why, so that an operator can force quorum. */
+static void expect_no_vote_from_damaged_copy(struct bench *two)
+{
+    static const uint32_t evicted[] = {1, JOURNAL_WITNESS_ID};
+    struct journal_event force = {.type = JOURNAL_EV_FORCE, .force = {.given = evicted, .n = 2}};
+    struct journal_witness_status status;
+
+    assert_false(is_elected_alone(two));
+    journal_witness_status(two->k.j, &status);
+    assert_false(status.here);
+    assert_non_null(strstr(status.why, "that node 1 wrote to the witness disk is unusable"));
+    assert_int_equal(kit_step(&two->k, &force), RC_OK);
+    assert_true(journal_is_coordinator(two->k.j));
+}
+
+/* Node 1's header describes a newer snapshot, but the disk has other bytes there. */
+static void a12_a_damaged_snapshot_prevents_the_vote(void **unused)
+{
+    struct buf block = BUF_INIT;
+    struct bench one, two;
+    struct wit_copy *copy = &one.head.copy;
+
+    (void)unused;
+    begin_both_nodes(&one, &two);
+    copy->gen++;
+    copy->snapshot.index = copy->last = jlog_last(&two.k.j->log) + 1;
+    copy->snapshot.term = copy->last_term;
+    copy->snapshot.size = copy->end = WIT_BLOCK;
+    one.head.beat++;
+    wit_encode_header(&block, &one.head);
+    memcpy(one.disk + WIT_BLOCK, block.data, block.len);
+
+    expect_no_vote_from_damaged_copy(&two);
+    buf_fini(&block);
+    kit_end(&two.k);
+    end(&one);
+}
+
+static void a12_a_damaged_batch_prevents_the_vote(void **unused)
+{
+    struct bench one, two;
+    const struct wit_copy *copy = &one.head.copy;
+
+    (void)unused;
+    begin_both_nodes(&one, &two);
+    assert_int_equal(kit_propose(&one.k, "node 2 lacks this"), RC_OK);
+    for (unsigned i = 0; i < 100 && !copy_is_whole(&one); i++) {
+        go_on(&one);
+    }
+    memset(one.disk + wit_area_offset(&one.k.j->wit, 1, copy->half, copy->end - WIT_BLOCK), 0, WIT_BLOCK);
+
+    expect_no_vote_from_damaged_copy(&two);
+    kit_end(&two.k);
+    end(&one);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -360,6 +416,8 @@ int main(void)
         cmocka_unit_test(a12_all_headers_of_a_large_witness_count),
         cmocka_unit_test(a12_a_replaced_coordinator_commits_nothing),
         cmocka_unit_test(a12_an_overwritten_batch_is_read_again),
+        cmocka_unit_test(a12_a_damaged_snapshot_prevents_the_vote),
+        cmocka_unit_test(a12_a_damaged_batch_prevents_the_vote),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
