@@ -294,7 +294,7 @@ static void start_next_io(struct journal *j)
     }
 }
 
-void jwitness_start_due_io(struct journal *j)
+void jwitness_check_timeout(struct journal *j)
 {
     struct jwitness *w = &j->wit;
 
@@ -302,6 +302,13 @@ void jwitness_start_due_io(struct journal *j)
         (void)snprintf(w->why, sizeof w->why, "the witness disk is not responding");
         wit_mark_absent(j); /* until the hung I/O returns and the headers are read again */
     }
+}
+
+void jwitness_start_due_io(struct journal *j)
+{
+    const struct jwitness *w = &j->wit;
+
+    jwitness_check_timeout(j);
     if (w->size != 0 && !w->busy && is_allowed_to_use_witness(j) && j->now_ms >= w->pause_ms) {
         start_next_io(j);
     }

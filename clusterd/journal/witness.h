@@ -184,6 +184,8 @@ struct journal;
 void jwitness_fini(struct journal *j);
 void jwitness_handle_disk_opened(struct journal *j, const struct journal_event *event);
 int jwitness_handle_io_completion(struct journal *j, const struct journal_event *event);
+/* Marks the witness absent if it has not answered in time. */
+void jwitness_check_timeout(struct journal *j);
 /* Starts the next I/O, if one is due. */
 void jwitness_start_due_io(struct journal *j);
 uint64_t jwitness_next_deadline_ms(const struct journal *j);
