@@ -202,7 +202,6 @@ void jelect_view(struct journal *j, const struct journal_event *event)
             j->peers[i].hello_ms = 0;
         }
     }
-    jwitness_check_timeout(j); /* this can be the first event after a long pause */
     for (size_t i = 0; i < j->members.n; i++) {
         const struct journal_member *m = &j->members.v[i];
 

@@ -631,6 +631,7 @@ static int on_event(struct journal *j, const struct journal_event *event)
 static void timers(struct journal *j)
 {
     if (journal_active(j)) {
+        jwitness_check_timeout(j);
         jelect_timers(j);
         jrepl_timers(j);
     }

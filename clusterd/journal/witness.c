@@ -308,7 +308,6 @@ void jwitness_start_due_io(struct journal *j)
 {
     const struct jwitness *w = &j->wit;
 
-    jwitness_check_timeout(j);
     if (w->size != 0 && !w->busy && is_allowed_to_use_witness(j) && j->now_ms >= w->pause_ms) {
         start_next_io(j);
     }

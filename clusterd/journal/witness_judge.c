@@ -278,11 +278,8 @@ void wit_evaluate_label_and_headers(struct journal *j, const uint8_t *data)
 
     w->answered_ms = j->now_ms;
     w->took_ms = j->now_ms - w->asked_ms;
-    if (!read_label(j, data) || (wit_disk_is_current_member(j) && !read_headers(j, data))) {
-        w->here = false;
-        return;
-    }
-    if (!check_copies_usable(j)) {
+    if (!read_label(j, data) || (wit_disk_is_current_member(j) && !read_headers(j, data)) ||
+        !check_copies_usable(j)) {
         wit_mark_absent(j);
         return;
     }
