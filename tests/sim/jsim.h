@@ -181,6 +181,7 @@ struct item {
     X(witness_io)                                                                                            \
     X(witness_votes)                                                                                         \
     X(witness_taken)                                                                                         \
+    X(witness_damaged)                                                                                       \
     X(witness_replaced)                                                                                      \
     X(disasters)                                                                                             \
     X(force_tries)                                                                                           \

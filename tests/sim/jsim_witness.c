@@ -14,6 +14,7 @@
 
 #define DISK_SIZE JOURNAL_WITNESS_MIN
 #define SECTOR    512
+#define REPAIR_MS 2000 /* for a restarted node to write a new copy */
 
 static struct {
     uint8_t *bytes; /* mapped: most of it is never touched */
@@ -270,6 +271,16 @@ static bool has_vote(void)
            jvoters_votes(journal_members(lead->j)) == 3;
 }
 
+static void await_vote(void)
+{
+    for (uint64_t end = sim.now + 15000; !has_vote() && !sim.failed;) {
+        run_until(sim.now + 100);
+        if (sim.now > end) {
+            fail("the witness gets no vote (A12)");
+        }
+    }
+}
+
 static void dies(struct node *n)
 {
     node_crash(n, true);
@@ -308,6 +319,52 @@ static void boots(struct node *n)
     net_reform(draw(100));
 }
 
+/* Erases one block of the node's journal copy. Damage beyond the end that the header states would look like a
+ * torn write, so it cannot be detected. */
+static void damage_copy(const struct node *n)
+{
+    struct jwitness layout = {0};
+    struct wit_head head;
+    uint64_t offset;
+
+    if (!wit_decode_label(disk.bytes, &layout.label) ||
+        !wit_decode_newest_header(disk.bytes + (size_t)(2 * n->id - 1) * WIT_BLOCK, layout.label.incarnation,
+                                  n->id, &head) ||
+        head.copy.end == 0) {
+        return;
+    }
+    offset = chance(300) ? 0 : draw(head.copy.end / WIT_BLOCK) * WIT_BLOCK;
+    trace("node %u: its copy on the witness is damaged at byte %llu", n->id, (unsigned long long)offset);
+    sim.stats.witness_damaged++;
+    memset(disk.bytes + wit_area_offset(&layout, n->id, head.copy.half, offset), 0, WIT_BLOCK);
+}
+
+/* One node commits alone and crashes, and its copy is damaged. The other node must not be elected without
+ * those entries. When both are back, they repair the witness, and one node is enough again. */
+static bool survives_damaged_copy(void)
+{
+    struct node *outdated = &sim.nodes[draw(2)], *current = outdated == sim.nodes ? &sim.nodes[1] : sim.nodes;
+
+    await_vote();
+    dies(outdated);
+    if (!go_on("one of two hosts has died")) {
+        return false;
+    }
+    run_until(sim.now + draw(300));
+    dies(current);
+    damage_copy(current);
+    boots(outdated);
+    run_until(sim.now + draw(4000));
+    boots(current);
+    if (!go_on("both hosts are back with a damaged witness")) {
+        return false;
+    }
+    await_vote();
+    run_until(sim.now + REPAIR_MS);
+    dies(&sim.nodes[draw(2)]);
+    return go_on("a host has died after the witness's repair");
+}
+
 /*
  * All is well, and one of two hosts dies: the other goes on. Then that one dies as well, and the first comes
  * back alone: it knows all that was committed without it (check_elected() sees to that), and goes on.
@@ -320,12 +377,7 @@ bool witness_takes_turns(void)
     for (unsigned round = 0; round < 4 && !sim.failed; round++) {
         struct node *first = &sim.nodes[draw(2)], *second = first == sim.nodes ? &sim.nodes[1] : sim.nodes;
 
-        for (uint64_t end = sim.now + 15000; !has_vote() && !sim.failed;) {
-            run_until(sim.now + 100);
-            if (sim.now > end) {
-                fail("the witness gets no vote (A12)");
-            }
-        }
+        await_vote();
         if (chance(500)) {
             struct node *dead;
 
@@ -354,5 +406,5 @@ bool witness_takes_turns(void)
             return false;
         }
     }
-    return !sim.failed;
+    return !sim.failed && survives_damaged_copy();
 }
