@@ -199,14 +199,18 @@ static bool parse_batches(struct jwitness *w, struct wit_copy *c)
 
 static void load_fully_read_copy_if_allowed(struct journal *j, struct wit_peer *p)
 {
-    bool complete = j->wit.scan.start + j->wit.scan.parsed >= p->header_end;
+    const struct wit_copy *copy = &p->head.copy;
+    bool usable = j->wit.scan.start + j->wit.scan.parsed >= p->header_end;
 
     if (!wit_may_load_copy(j)) {
         return; /* a coordinator or candidate has appeared meanwhile */
     }
-    if (!wit_load_journal_copy_into_log(j, &p->head.copy) || !complete) {
-        p->bad = true; /* the copy is unusable until its node writes its header again */
+    /* A12: older entries must not replace acknowledged ones. The log can have grown during the read, and the
+     * readable part of a damaged copy is older than its header states. */
+    if (jelect_compare_log(j, copy->last_term, copy->last) > 0 && !wit_load_journal_copy_into_log(j, copy)) {
+        usable = false;
     }
+    p->bad = !usable; /* until its node writes its header again */
 }
 
 void wit_handle_journal_copy_data(struct journal *j, const uint8_t *data, uint64_t len)

@@ -348,6 +348,41 @@ static void a12_an_overwritten_batch_is_read_again(void **unused)
     end(&one);
 }
 
+/* While node 2's read hangs, it acknowledges an entry of a later term, which may be committed. */
+static void a12_a_late_read_replaces_no_newer_entry(void **unused)
+{
+    struct bench one, two;
+    struct jlog *log;
+    uint64_t term;
+
+    (void)unused;
+    begin_both_nodes(&one, &two);
+    open_disk(&two);
+    kit_view(&two.k, true, 1, 2U);
+    overwrite_last_batch(&one, "never committed");
+    for (unsigned i = 0; i < 500 && !two.k.j->wit.scan.take; i++) {
+        kit_wait(&two.k, two.io_ms);
+        kit_forget(&two.k);
+        (void)complete_io(&two);
+    }
+    assert_true(two.k.j->wit.scan.take && two.k.j->wit.busy);
+
+    log = &one.k.j->log;
+    term = two.k.j->promise.term + 1;
+    jlog_cut(log, jlog_last(log));
+    kit_write(log, term, JOURNAL_OPEN, "");
+    kit_view(&two.k, true, 2, 1U, 2U);
+    kit_follow(&two.k, 1, term, log, two.k.j->commit);
+    assert_int_equal(jlog_last_term(&two.k.j->log), term);
+
+    kit_view(&two.k, false, 1, 2U);
+    assert_true(wit_may_load_copy(two.k.j));
+    assert_true(complete_io(&two));
+    assert_int_equal(jlog_last_term(&two.k.j->log), term);
+    kit_end(&two.k);
+    end(&one);
+}
+
 /* The witness counts as failed and says why, so that an operator can force quorum. */
 static void expect_no_vote_from_damaged_copy(struct bench *two)
 {
@@ -416,6 +451,7 @@ int main(void)
         cmocka_unit_test(a12_all_headers_of_a_large_witness_count),
         cmocka_unit_test(a12_a_replaced_coordinator_commits_nothing),
         cmocka_unit_test(a12_an_overwritten_batch_is_read_again),
+        cmocka_unit_test(a12_a_late_read_replaces_no_newer_entry),
         cmocka_unit_test(a12_a_damaged_snapshot_prevents_the_vote),
         cmocka_unit_test(a12_a_damaged_batch_prevents_the_vote),
     };
