@@ -1,10 +1,7 @@
 /* inspect_network.c - inspects this host's networks, bridges, firewalls and corosync links. */
 #include <arpa/inet.h>
 #include <corosync/cmap.h>
-#include <dirent.h>
-#include <glob.h>
 #include <ifaddrs.h>
-#include <limits.h>
 #include <net/if.h>
 #include <stdarg.h>
 #include <stdbool.h>
@@ -24,65 +21,12 @@
 #define COROSYNC_PORT 5405
 #define LOOPBACK      "0100007F" /* 127.0.0.1, as /proc/net/udp writes it */
 
-/* True for a host-only bridge, whose only ports belong to VMs and containers. */
-static bool is_host_only_bridge(const char *interface)
-{
-    static const char *const guests[] = {"vnet", "tap", "veth", "macvtap"};
-    char path[64 + IF_NAMESIZE];
-    bool inner = true;
-    struct dirent *d;
-    AUTO_CLOSEDIR DIR *dir = NULL;
-
-    (void)snprintf(path, sizeof path, "/sys/class/net/%s/brif", interface);
-    dir = opendir(path);
-    while (dir != NULL && inner && (d = readdir(dir)) != NULL) {
-        bool guest = d->d_name[0] == '.';
-
-        for (size_t i = 0; i < sizeof guests / sizeof *guests; i++) {
-            guest = guest || strncmp(d->d_name, guests[i], strlen(guests[i])) == 0;
-        }
-        inner = guest;
-    }
-    return dir != NULL && inner;
-}
-
 static int64_t read_interface_sysfs_value(const char *interface, const char *attribute)
 {
     char path[64 + IF_NAMESIZE];
 
     (void)snprintf(path, sizeof path, "/sys/class/net/%s/%s", interface, attribute);
     return read_number_from_file(path);
-}
-
-static bool file_begins_with(const char *directory, const char *name, const char *prefix)
-{
-    char path[PATH_MAX], line[32];
-
-    (void)snprintf(path, sizeof path, "%s/%s", directory, name);
-    return read_first_line_of_file(path, line, sizeof line) && strncmp(line, prefix, strlen(prefix)) == 0;
-}
-
-/* Returns "slow" or "fast" if the interface is an LACP bond, or a bridge or VLAN above one; otherwise NULL.
- */
-static const char *find_lacp_rate(const char *interface)
-{
-    char pattern[128 + IF_NAMESIZE];
-    const char *rate = NULL;
-
-    for (int depth = 0; depth <= 3 && rate == NULL; depth++) {
-        glob_t found = {0};
-
-        (void)snprintf(pattern, sizeof pattern, "/sys/class/net/%s/%.*sbonding", interface,
-                       depth * (int)strlen("lower_*/"), "lower_*/lower_*/lower_*/");
-        (void)glob(pattern, 0, NULL, &found);
-        for (size_t i = 0; i < found.gl_pathc && rate == NULL; i++) {
-            if (file_begins_with(found.gl_pathv[i], "mode", "802.3ad")) {
-                rate = file_begins_with(found.gl_pathv[i], "lacp_rate", "fast") ? "fast" : "slow";
-            }
-        }
-        globfree(&found);
-    }
-    return rate;
 }
 
 /* Returns the 4 or 16 bytes of an IP address, or NULL for another address family. */
@@ -132,8 +76,8 @@ static void append_interface_address(struct json_object *list, const struct ifad
     put_text(o, "network", text);
     put_int(o, "mtu", read_interface_sysfs_value(i->ifa_name, "mtu"));
     put_int(o, "speed", carrier_speed(CARRIER_SYSFS, i->ifa_name));
-    put_text(o, "lacp_rate", find_lacp_rate(i->ifa_name));
-    put_bool(o, "inner", is_host_only_bridge(i->ifa_name));
+    put_text(o, "lacp_rate", carrier_lacp_rate(CARRIER_SYSFS, i->ifa_name));
+    put_bool(o, "inner", carrier_is_host_only_bridge(CARRIER_SYSFS, i->ifa_name));
     append_json(list, o);
 }
 
@@ -145,7 +89,7 @@ static struct json_object *list_bridges(void)
 
     for (struct if_nameindex *i = all; i != NULL && i->if_index != 0; i++) {
         (void)snprintf(path, sizeof path, "/sys/class/net/%s/bridge", i->if_name);
-        if (access(path, F_OK) == 0 && !is_host_only_bridge(i->if_name)) {
+        if (access(path, F_OK) == 0 && !carrier_is_host_only_bridge(CARRIER_SYSFS, i->if_name)) {
             append_text(list, i->if_name);
         }
     }

@@ -160,3 +160,37 @@ long carrier_speed(const char *sysfs, const char *interface)
 {
     return read_speed(sysfs, interface, 0);
 }
+
+static const char *find_lacp_rate(const char *sysfs, const char *device, unsigned depth)
+{
+    AUTO_CLOSEDIR DIR *dir = open_device(sysfs, device, depth);
+
+    if (attribute_begins_with(sysfs, device, "bonding/mode", "802.3ad")) {
+        return attribute_begins_with(sysfs, device, "bonding/lacp_rate", "fast") ? "fast" : "slow";
+    }
+    for (const char *lower; (lower = next_lower_device(dir)) != NULL;) {
+        const char *rate = find_lacp_rate(sysfs, lower, depth + 1);
+
+        if (rate != NULL) {
+            return rate;
+        }
+    }
+    return NULL;
+}
+
+const char *carrier_lacp_rate(const char *sysfs, const char *interface)
+{
+    return find_lacp_rate(sysfs, interface, 0);
+}
+
+bool carrier_is_host_only_bridge(const char *sysfs, const char *interface)
+{
+    AUTO_CLOSEDIR DIR *dir = open_device(sysfs, interface, 0);
+
+    for (const char *port; (port = next_lower_device(dir)) != NULL;) {
+        if (!is_guest_port(sysfs, port)) {
+            return false;
+        }
+    }
+    return has_attribute(sysfs, interface, "bridge");
+}

@@ -5,6 +5,8 @@
 #ifndef CLUSTERD_COMMON_CARRIER_H
 #define CLUSTERD_COMMON_CARRIER_H
 
+#include <stdbool.h>
+
 #define CARRIER_SYSFS "/sys/class/net"
 
 enum carrier {
@@ -20,5 +22,11 @@ enum carrier carrier_below(const char *sysfs, const char *interface);
 /* Returns the link speed in Mbit/s, or -1 if it is unknown. The kernel's own figure for a bridge includes the
  * nominal speed of the VMs' ports. */
 long carrier_speed(const char *sysfs, const char *interface);
+
+/* Returns "slow" or "fast" for an LACP bond, or a bridge or VLAN above one. Otherwise returns NULL. */
+const char *carrier_lacp_rate(const char *sysfs, const char *interface);
+
+/* Whether the interface is a bridge whose ports all belong to VMs and containers. */
+bool carrier_is_host_only_bridge(const char *sysfs, const char *interface);
 
 #endif

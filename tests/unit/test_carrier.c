@@ -96,6 +96,11 @@ static void a_running_bridge_can_have_lost_its_cable(void **unused)
     assert_int_not_equal(neighbors_query_interface(if_nametoindex("br0"), &link, &err), 0);
     assert_string_equal(err.msg, "interface br0 has lost its uplink");
     assert_true(port.find(NULL, "10.9.0.0/24", address, &up) && !up);
+
+    assert_false(carrier_is_host_only_bridge(CARRIER_SYSFS, "br0"));
+    assert_false(carrier_is_host_only_bridge(CARRIER_SYSFS, "cable"));
+    shell("ip link delete cable");
+    assert_true(carrier_is_host_only_bridge(CARRIER_SYSFS, "br0"));
 }
 
 int main(void)
