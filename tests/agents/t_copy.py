@@ -299,10 +299,15 @@ def a_late_snapshot_prevents_a_raw_copy():
     copied = Copied("late")
     disk = Disk(LAB.dir / "late.img")
     disk.create(32, 64)
-    device = disk.device()
-    sh(f"qemu-img create -q -f qcow2 {copied.more} 16M")
-    with qemu_img_replaced(f'/usr/bin/qemu-img "$@" && /usr/bin/qemu-img snapshot -c late {copied.more}'):
-        copied.vm.fails(1, "copy", "internal snapshots", **copied.paths([copied.more, device]))
+    device, target = disk.device(), f"{SECOND}/late/more.m4.raw"
+    sh(f"qemu-img create -q -f qcow2 {device} 16M")
+    more = MORE.replace("'file'", "'block'").replace("file=", "dev=").format(path=device)
+    copied.define(copied.vm.text().replace("<interface", more + "<interface", 1))
+    with qemu_img_replaced(f'/usr/bin/qemu-img "$@" && /usr/bin/qemu-img snapshot -c late {device}'):
+        copied.vm.fails(1, "copy", "internal snapshots", **copied.paths([device, target]))
+    expect(not exist(target), "nothing was copied")
+    sh(f"qemu-img create -q -f qcow2 {device} 16M")
+    copied.vm.ok(1, "copy", **copied.paths([device, target]))
 
 
 @test
