@@ -272,7 +272,7 @@ static int run_receive_memory_action(struct action *a)
         return OCF_SUCCESS;
     }
     if (rc == RC_OK && virt_find(a->conn, vm.uuid, &dom) > 0) {
-        (void)virDomainDestroy(dom);
+        action_roll_back_launch(dom);
     }
     (void)write_received_state_record(&r.state, e.msg, NULL);
     growing_write_reader_reply(f.told, f.tag, GROWING_GIVEN_UP, 0);

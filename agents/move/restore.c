@@ -336,7 +336,7 @@ static int lock_disks_and_restore_vm(virConnectPtr conn, const struct state *st)
         }
         state = virt_state(dom);
         if (bounded_cancelled() || state != VIRT_PAUSED) {
-            (void)virDomainDestroy(dom);
+            action_roll_back_launch(dom);
         }
     }
     ocf_say("state: %s", virt_state_word(state));

@@ -19,6 +19,7 @@
 #include "base/bounded.h"
 #include "base/ocf.h"
 #include "move/growing.h"
+#include "vm/action.h"
 #include "vm/vm.h"
 
 #define POLL_MS  10
@@ -240,7 +241,7 @@ static int feed_and_restore(virConnectPtr conn, const char *xml, struct err *e)
     *e = r.feed_error;
     rc = r.feed_rc != RC_OK ? r.feed_rc : restore_pipe_check(e);
     if (rc != RC_OK && r.state == RESTORE_DONE && virt_find(conn, vm.uuid, &dom) > 0) {
-        (void)virDomainDestroy(dom); /* C5, S7 */
+        action_roll_back_launch(dom); /* C5, S7 */
     }
     return rc;
 }

@@ -267,7 +267,7 @@ static int start(struct action *a)
     if (bounded_cancelled()) {
         /* Nobody waits for it any more: what comes this late, after a hang of libvirtd, may have been decided
          * otherwise. */
-        (void)virDomainDestroy(dom);
+        action_roll_back_launch(dom);
         return ocf_fail(OCF_ERR_GENERIC, "VM '%s': the start was cancelled and rolled back", vm.name);
     }
     state = virt_state(dom);

@@ -186,6 +186,20 @@ def definition(answer):
     return urllib.parse.unquote(text)
 
 
+@contextlib.contextmanager
+def libvirt_hook_blocked(operation):
+    """libvirt on host 1 waits in this operation of its QEMU hook. Yields a file that exists from then on."""
+    hook, waits = host(1).file("/etc/libvirt/hooks/qemu.d/wait"), host(1).file("/run/hook-waits")
+    hook.write_text(f'#!/bin/sh\n[ "$2" = {operation} ] && [ ! -e /run/hook-waits ] || exit 0\n'
+                    'touch /run/hook-waits; while [ -e /run/hook-waits ]; do sleep 0.1; done\n')
+    hook.chmod(0o755)
+    try:
+        yield waits
+    finally:
+        hook.unlink()
+        waits.unlink(missing_ok=True)
+
+
 def marked(number, vm):
     """Whether the inventory tells that clusterd has started it (S2)."""
     _, lines = inventory(number, marks="1")

@@ -14,6 +14,7 @@ from hosts import (
     expect,
     host,
     hung_libvirtd,
+    libvirt_hook_blocked,
     libvirt_log,
     marked,
     test,
@@ -163,6 +164,26 @@ def a_guest_that_shuts_down_after_all_is_not_moved():
         for number in (1, 2):
             line = vm.line(number, ended=f"{vm.uuid} {vm.name}")
             expect(line is None, way, line)
+
+
+def expect_rollback_without_blame(vm, action):
+    with libvirt_hook_blocked("started") as waits, vm.background(1, action) as (process, pid):
+        until("QEMU has started", waits.exists, 60)
+        host(1).run("kill", "-KILL", pid)
+        vm.finish(process)
+    until("the VM is gone", lambda: vm.line(1) is None, 30)
+    expect("reason=destroyed" in libvirt_log(vm, 1).splitlines()[-1], libvirt_log(vm, 1)[-400:])
+    line = vm.line(1, detail="1", ended=f"{vm.uuid} {vm.name}")
+    expect(line is None, action, line)
+
+
+@test
+def a_rollback_is_not_reported_as_virsh_destroy():
+    vm = Vm("g1").fresh(1)
+    vm.ok(1, "save")
+    expect_rollback_without_blame(vm, "restore")
+    host(1).run("rm", "-f", vm.state, f"{vm.state}.meta")
+    expect_rollback_without_blame(vm, "start")
 
 
 @test

@@ -5,7 +5,7 @@ import contextlib
 import re
 import time
 
-from hosts import QUICK_STOP, Vm, expect, host, test, until
+from hosts import QUICK_STOP, Vm, expect, host, libvirt_hook_blocked, test, until
 
 REPLY_OFFSET = 4096  # in the progress file of a save (agents/move/growing.h)
 
@@ -83,20 +83,6 @@ def a_save_is_slow_until_the_target_replies():
     vm.ok(1, "stop", **QUICK_STOP)
 
 
-@contextlib.contextmanager
-def cleanup_blocked():
-    """libvirt on host 1 waits after a QEMU has exited. Yields a file that exists from then on."""
-    hook, waits = host(1).file("/etc/libvirt/hooks/qemu.d/wait"), host(1).file("/run/hook-waits")
-    hook.write_text('#!/bin/sh\n[ "$2" = stopped ] && [ ! -e /run/hook-waits ] || exit 0\n'
-                    'touch /run/hook-waits; while [ -e /run/hook-waits ]; do sleep 0.1; done\n')
-    hook.chmod(0o755)
-    try:
-        yield waits
-    finally:
-        hook.unlink()
-        waits.unlink(missing_ok=True)
-
-
 def hold_save_until_target_loads(vm, exited):
     """The save itself waits only 3 s for the target's QEMU, which needs longer to start on a busy machine."""
     memory, progress = (host(1).file(f"{vm.state}.{suffix}") for suffix in ("tmp", "told"))
@@ -115,7 +101,8 @@ def a_complete_save_survives_the_death_of_libvirtd():
         vm = begun()
         before = vm.evidence()
         with receiving(vm) if received else contextlib.nullcontext((None, 0)) as (process, _), \
-                cleanup_blocked() as waits, vm.background(1, "save", warm="1", CRM_meta_timeout="60000") as (save, _):
+                libvirt_hook_blocked("stopped") as waits, \
+                vm.background(1, "save", warm="1", CRM_meta_timeout="60000") as (save, _):
             if received:
                 hold_save_until_target_loads(vm, waits)
             until("QEMU has exited", waits.exists, 60)
