@@ -177,6 +177,8 @@ class Operator:
                             "systemctl try-restart clusterd", hosts)
             # Under emulation, libvirt's first probe of QEMU takes longer than the validation waits.
             self.everywhere("virsh capabilities", hosts)
+            # A VM's start compiles its AppArmor profile five times. This gives the same policy faster.
+            self.everywhere("echo Optimize=no-expr-simplify >>/etc/apparmor/parser.conf", hosts)
         for host in hosts:
             self.on("node1", f"ssh -o StrictHostKeyChecking=accept-new {host.name} true")
 
