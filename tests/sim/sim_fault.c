@@ -618,7 +618,7 @@ static void draw_character(void)
 static void draw_builds(struct host *h)
 {
     /* The releases, and less often level 1, at which every journal begins. */
-    static const unsigned levels[] = {1, 2, 2, 6, 6, 7, 7};
+    static const unsigned levels[] = {1, 2, 6, 6, 7, 8, 8};
     uint64_t when = between(SECOND, 40 * SECOND);
     unsigned older = levels[draw(sizeof levels / sizeof levels[0])];
 
