@@ -20,6 +20,7 @@ agents_host_host_SOURCES = \
 	agents/host/inspect_network.c \
 	clusterd/common/carrier.c \
 	clusterd/common/netlink.c \
+	clusterd/common/route.c \
 	agents/host/inspect_storage.c \
 	agents/host/libvirtd.c \
 	agents/host/power.c \

@@ -194,3 +194,44 @@ bool carrier_is_host_only_bridge(const char *sysfs, const char *interface)
     }
     return has_attribute(sysfs, interface, "bridge");
 }
+
+/* A virtual function shares its cable. A veth, which is linked to a peer, is the cable of a container. */
+static bool has_own_cable(const char *sysfs, const char *device)
+{
+    char index[LINE_SIZE];
+
+    if (has_attribute(sysfs, device, "device")) {
+        return !has_attribute(sysfs, device, "device/physfn");
+    }
+    return !is_tunnel(sysfs, device) && read_attribute(sysfs, device, "ifindex", index) &&
+           !attribute_begins_with(sysfs, device, "iflink", index);
+}
+
+static void collect_ports(const char *sysfs, const char *device, unsigned depth, struct carrier_ports *out)
+{
+    AUTO_CLOSEDIR DIR *dir = open_device(sysfs, device, depth);
+    bool is_lowest = true;
+
+    for (const char *lower; (lower = next_lower_device(dir)) != NULL;) {
+        if (!is_guest_port(sysfs, lower)) {
+            is_lowest = false;
+            collect_ports(sysfs, lower, depth + 1, out);
+        }
+    }
+    if (!is_lowest) {
+        return;
+    }
+    out->complete = out->complete && out->n < CARRIER_PORTS_MAX && has_own_cable(sysfs, device);
+    if (out->n < CARRIER_PORTS_MAX) {
+        (void)snprintf(out->name[out->n++], IF_NAMESIZE, "%.*s", IF_NAMESIZE - 1, device);
+        out->connected += attribute_begins_with(sysfs, device, "carrier", "1");
+    }
+}
+
+struct carrier_ports carrier_list_ports(const char *sysfs, const char *interface)
+{
+    struct carrier_ports ports = {.complete = true};
+
+    collect_ports(sysfs, interface, 0, &ports);
+    return ports;
+}

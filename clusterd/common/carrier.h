@@ -5,6 +5,7 @@
 #ifndef CLUSTERD_COMMON_CARRIER_H
 #define CLUSTERD_COMMON_CARRIER_H
 
+#include <net/if.h>
 #include <stdbool.h>
 
 #define CARRIER_SYSFS "/sys/class/net"
@@ -28,5 +29,17 @@ const char *carrier_lacp_rate(const char *sysfs, const char *interface);
 
 /* Whether the interface is a bridge whose ports all belong to VMs and containers. */
 bool carrier_is_host_only_bridge(const char *sysfs, const char *interface);
+
+#define CARRIER_PORTS_MAX 8
+
+/* The lowest devices below an interface, without those of guests. All zero: nothing is known. */
+struct carrier_ports {
+    char name[CARRIER_PORTS_MAX][IF_NAMESIZE];
+    unsigned n;
+    unsigned connected; /* how many have a carrier */
+    bool complete;      /* each has its own cable, unlike a tunnel or a port of Open vSwitch */
+};
+
+struct carrier_ports carrier_list_ports(const char *sysfs, const char *interface);
 
 #endif

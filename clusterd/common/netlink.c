@@ -15,7 +15,10 @@
 
 struct request {
     struct nlmsghdr head;
-    struct ifaddrmsg body;
+    union {
+        struct ifaddrmsg body;
+        struct rtmsg route;
+    };
     char attributes[128];
 };
 
@@ -60,6 +63,17 @@ static int collect_address(struct nlmsghdr *h, struct netlink_dump *out)
     return 0;
 }
 
+static void collect_route(struct nlmsghdr *h, struct netlink_dump *out)
+{
+    int left = (int)RTM_PAYLOAD(h);
+
+    for (struct rtattr *t = RTM_RTA(NLMSG_DATA(h)); RTA_OK(t, left); t = RTA_NEXT(t, left)) {
+        if (t->rta_type == RTA_OIF && RTA_PAYLOAD(t) == sizeof out->route_interface) {
+            memcpy(&out->route_interface, RTA_DATA(t), sizeof out->route_interface);
+        }
+    }
+}
+
 static int error_in_final_message(struct nlmsghdr *h)
 {
     int error = h->nlmsg_len >= NLMSG_LENGTH(sizeof(int)) ? *(int *)NLMSG_DATA(h) : -EIO;
@@ -82,6 +96,10 @@ int netlink_parse_reply(void *reply, size_t len, struct netlink_dump *out, bool 
         }
         if (h->nlmsg_type == RTM_NEWADDR && out != NULL) {
             rc = h->nlmsg_len >= NLMSG_SPACE(sizeof(struct ifaddrmsg)) ? collect_address(h, out) : EIO;
+        }
+        if (h->nlmsg_type == RTM_NEWROUTE && out != NULL &&
+            h->nlmsg_len >= NLMSG_SPACE(sizeof(struct rtmsg))) {
+            collect_route(h, out);
         }
     }
     return rc;
@@ -138,6 +156,27 @@ int netlink_list_host_addresses(struct host_address **list, unsigned *n)
     *list = all.list;
     *n = all.n;
     return rc;
+}
+
+unsigned netlink_route_interface(const char *address)
+{
+    struct request r = make_request(RTM_GETROUTE, NLM_F_ACK);
+    bool six = strchr(address, ':') != NULL;
+    unsigned char bytes[SUBNET_BYTES_MAX];
+    struct netlink_dump reply = {0};
+    int rc;
+
+    /* Without RTM_F_FIB_MATCH, the route to a local address would be the loopback interface. */
+    r.route = (struct rtmsg){
+        .rtm_family = six ? AF_INET6 : AF_INET, .rtm_dst_len = six ? 128 : 32, .rtm_flags = RTM_F_FIB_MATCH};
+    r.head.nlmsg_len = NLMSG_LENGTH(sizeof r.route);
+    if (inet_pton(r.route.rtm_family, address, bytes) != 1) {
+        return 0;
+    }
+    put_attribute(&r, RTA_DST, bytes, six ? 16 : 4);
+    rc = send_request(&r, &reply);
+    free(reply.list);
+    return rc == 0 ? reply.route_interface : 0;
 }
 
 static int send_address_change_request(struct request *r, const char *address, unsigned interface)

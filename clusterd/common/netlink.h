@@ -15,7 +15,8 @@
 struct netlink_dump {
     struct host_address *list; /* owned */
     unsigned n;
-    bool interrupted; /* the addresses changed during the dump, so some might be missing */
+    bool interrupted;         /* the addresses changed during the dump, so some might be missing */
+    unsigned route_interface; /* from the reply to a route query */
 };
 
 /* These return 0 or an errno value. */
@@ -28,6 +29,10 @@ int netlink_list_host_addresses(struct host_address **list, unsigned *n);
  * fails otherwise. */
 int netlink_add_floating_address(const char *address, unsigned interface, bool renew);
 int netlink_remove_floating_address(const char *address, unsigned interface);
+
+/* Returns the index of the interface that has this numeric address, or else leads to it. Returns 0 if there
+ * is no route, or one with several next hops. */
+unsigned netlink_route_interface(const char *address);
 
 /* Whether an entry from getifaddrs(), which does not report lifetimes, is the floating address. */
 bool netlink_is_floating_address(const struct ifaddrs *entry);

@@ -12,6 +12,7 @@
 #include "adapters/net/addresses.h"
 #include "adapters/net/neighbors.h"
 #include "common/carrier.h"
+#include "common/route.h"
 
 static char root[] = "/tmp/test-carrier-XXXXXX";
 
@@ -65,6 +66,15 @@ static void guest_ports_do_not_count_for_the_speed(void **unused)
     assert_int_equal(carrier_speed(root, "lan"), -1);
 }
 
+static void enter_empty_network(void)
+{
+    if (unshare(CLONE_NEWNET | CLONE_NEWNS) != 0 ||
+        mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
+        mount("none", "/sys", "sysfs", 0, NULL) != 0) {
+        skip();
+    }
+}
+
 /* A container keeps the bridge running. The veth "cable" stands for the physical port. */
 static void a_running_bridge_can_have_lost_its_cable(void **unused)
 {
@@ -75,11 +85,7 @@ static void a_running_bridge_can_have_lost_its_cable(void **unused)
     bool up = false;
 
     (void)unused;
-    if (unshare(CLONE_NEWNET | CLONE_NEWNS) != 0 ||
-        mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
-        mount("none", "/sys", "sysfs", 0, NULL) != 0) {
-        skip();
-    }
+    enter_empty_network();
     addresses_init_network_port(&port);
     shell("ip link add br0 type bridge; ip address add 10.9.0.1/24 dev br0;"
           "ip link add cable master br0 type veth peer name switch;"
@@ -103,11 +109,57 @@ static void a_running_bridge_can_have_lost_its_cable(void **unused)
     assert_true(carrier_is_host_only_bridge(CARRIER_SYSFS, "br0"));
 }
 
+static void routes_are_compared_by_their_cables(void **unused)
+{
+    static const struct {
+        const char *path;
+        enum route_sharing with_lan;
+    } cases[] = {
+        {"/nfs/witness", ROUTE_SHARED}, {"/nfs/san/witness", ROUTE_SEPARATE},
+        {"/nfs2", ROUTE_UNKNOWN},       {"/routed", ROUTE_SHARED},
+        {"/six", ROUTE_SEPARATE},       {"/ceph", ROUTE_SEPARATE},
+        {"/old-ceph", ROUTE_SEPARATE},  {"/named", ROUTE_UNKNOWN},
+        {"/opaque", ROUTE_UNKNOWN},     {"/no-route", ROUTE_UNKNOWN},
+        {"/dev/sdb", ROUTE_UNKNOWN},
+    };
+    char mounts[sizeof root + 8];
+    struct carrier_ports lan;
+
+    (void)unused;
+    enter_empty_network();
+    shell(
+        "ip link add br0 type bridge; ip link add opaque type bridge;"
+        "ip link add lan master br0 type veth peer name switch1; ip link add san type veth peer name switch2;"
+        "ip link add vnet0 master br0 type veth peer name guest;"
+        "for name in lo br0 opaque lan san switch1 switch2; do ip link set $name up; done;"
+        "ip address add 10.9.0.1/24 dev br0; ip address add 10.8.0.1/24 dev san;"
+        "ip address add fd00::1/64 dev san nodad; ip address add 10.6.0.1/24 dev opaque;"
+        "ip route add 10.7.0.0/24 via 10.9.0.254;"
+        "printf '%s 0 0\\n' 'nas:/b /nfs/san nfs4 rw,clientaddr=10.9.0.1,addr=10.8.0.5'"
+        " 'systemd-1 /nfs autofs rw' 'nas:/a /nfs nfs4 rw,addr=10.9.0.5'"
+        " '//nas/c /routed cifs rw,addr=10.7.0.5,soft' 'nas:/d /six nfs4 rw,addr=fd00::5'"
+        " 'a@b.c=/ /ceph ceph rw,mon_addr=10.8.0.5:6789/10.8.0.6:6789' '[fd00::5]:6789:/ /old-ceph ceph rw'"
+        " 'nas:/e /named fuse.glusterfs rw' 'nas:/f /opaque nfs rw,addr=10.6.0.5'"
+        " 'nas:/g /no-route nfs rw,addr=10.5.0.5' >mounts");
+    (void)snprintf(mounts, sizeof mounts, "%s/mounts", root);
+    lan = route_to_address("10.9.0.1");
+    assert_true(lan.n == 1 && lan.connected == 1);
+    assert_string_equal(lan.name[0], "lan");
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct carrier_ports storage = route_to_storage(mounts, cases[i].path);
+
+        if (route_compare(&lan, &storage) != cases[i].with_lan) {
+            fail_msg("%s: %d", cases[i].path, (int)route_compare(&lan, &storage));
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(only_devices_that_lead_to_a_cable_count),
                                        cmocka_unit_test(guest_ports_do_not_count_for_the_speed),
-                                       cmocka_unit_test(a_running_bridge_can_have_lost_its_cable)};
+                                       cmocka_unit_test(a_running_bridge_can_have_lost_its_cable),
+                                       cmocka_unit_test(routes_are_compared_by_their_cables)};
 
     return mkdtemp(root) == NULL || cmocka_run_group_tests(tests, NULL, remove_root);
 }
