@@ -402,6 +402,24 @@ static void a_node_reports_a_failed_volume_on_the_witness(void **state)
     kit_close(&k);
 }
 
+/* ---- a slow witness ---- */
+
+static void an_elected_node_renews_its_lease_unless_its_log_declares_it_lost(void **state)
+{
+    (void)state;
+    for (uint32_t lost = 1; lost <= 2; lost++) {
+        struct kit k;
+
+        kit_open(&k);
+        k.sh->replica.j->opened = false;
+        k.sh->pulse.wanted = true;
+        store_entry(&k, &(struct event){.kind = EV_NODE_LOST, .node = lost, .num = 1});
+        pulse_send_heartbeat_if_due(&k.sh->pulse);
+        assert_int_equal(k.sh->pulse.held_ms != 0, lost != 1);
+        kit_close(&k);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -420,6 +438,7 @@ int main(void)
         cmocka_unit_test(a_restarted_daemon_renews_the_watchdog_lease),
         cmocka_unit_test(after_an_outage_a_node_is_awaited_until_its_port_has_settled),
         cmocka_unit_test(a_node_reports_a_failed_volume_on_the_witness),
+        cmocka_unit_test(an_elected_node_renews_its_lease_unless_its_log_declares_it_lost),
     };
 
     return cmocka_run_group_tests_name("shell keep", tests, NULL, NULL);

@@ -1111,6 +1111,74 @@ static void what_found_no_room_is_taken_later(void **state)
     kit_close(&k);
 }
 
+/* Loses node 2, whose watchdog takes 20 s, and lets 15 s pass. */
+static const struct node *lose_node_with_watchdog(struct kit *k)
+{
+    const struct node *n = two_nodes(k);
+
+    k->sh->replica.st->node[2].armed_ms = 20000;
+    shell_view(k->sh, 1, 1, true, 3);
+    kit_pass(k, 15000);
+    assert_int_equal(n->state, NODE_UNCLEAN);
+    return n;
+}
+
+/* W2 */
+static void the_self_fence_timer_survives_an_election(void **state)
+{
+    struct kit k;
+    const struct node *n = lose_node_with_watchdog(&k);
+
+    (void)state;
+    new_term(&k);
+    kit_pass(&k, 1500);
+    assert_int_equal(n->state, NODE_UNCLEAN);
+    kit_pass(&k, 1500);
+    assert_int_equal(n->state, NODE_OFFLINE);
+    kit_close(&k);
+}
+
+/* W2: either might have undone the node's return. */
+static void a_forced_quorum_or_a_new_state_restarts_the_self_fence_timer(void **state)
+{
+    (void)state;
+    for (unsigned forced = 0; forced <= 1; forced++) {
+        struct kit k;
+        const struct node *n = lose_node_with_watchdog(&k);
+
+        k.sh->deadlines.forced += forced;
+        k.sh->replica.renewals += !forced;
+        new_term(&k);
+        kit_pass(&k, 15000);
+        assert_int_equal(n->state, NODE_UNCLEAN);
+        kit_pass(&k, 7000);
+        assert_int_equal(n->state, NODE_OFFLINE);
+        kit_close(&k);
+    }
+}
+
+/* K8 */
+static void the_time_to_rejoin_restarts_only_after_a_network_change(void **state)
+{
+    (void)state;
+    for (node_set ring = 0; ring <= 1; ring++) {
+        struct kit k;
+        const struct node *n = two_nodes(&k);
+
+        shell_view(k.sh, 1, 1, true, 3);
+        kit_pass(&k, 100);
+        k.sh->replica.st->node[2].patience = PATIENCE_RUNS;
+        assert_int_equal(kit_command(&k, EV_CMD_OPTION_SET, NULL, NULL, "outage_grace_ms", "20000", NULL), 0);
+        kit_pass(&k, 15000);
+        driver_resign_as_coordinator(&k.sh->driver);
+        shell_view(k.sh, ring, ring, false, 4);
+        shell_view(k.sh, 1, 1, true, 5);
+        kit_pass(&k, 7000);
+        assert_int_equal(n->patience, ring == 1 ? PATIENCE_OVER : PATIENCE_RUNS);
+        kit_close(&k);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1158,6 +1226,9 @@ int main(void)
         cmocka_unit_test(what_was_lost_is_said_again_though_more_follows),
         cmocka_unit_test(what_cannot_be_sent_is_bounded),
         cmocka_unit_test(what_found_no_room_is_taken_later),
+        cmocka_unit_test(the_self_fence_timer_survives_an_election),
+        cmocka_unit_test(a_forced_quorum_or_a_new_state_restarts_the_self_fence_timer),
+        cmocka_unit_test(the_time_to_rejoin_restarts_only_after_a_network_change),
     };
 
     return cmocka_run_group_tests_name("shell nodes", tests, NULL, NULL);

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "core/fence/policy.h"
+#include "journal/internal.h"
 #include "tests/unit/shell_kit.h"
 
 #define BITES_MS 3000
@@ -257,6 +258,45 @@ static void a_departure_committed_in_a_new_ring_waits_too(void **state)
     kit_close(&k);
 }
 
+/* K7: two nodes and a witness. */
+static void the_watchdog_is_armed_only_while_the_peer_could_take_over(void **state)
+{
+    static const struct {
+        enum node_state peer;
+        uint32_t peer_armed_ms;
+        bool peer_stopped, arms;
+    } cases[] = {
+        {NODE_ONLINE, 0, false, true},     {NODE_JOINING, 0, false, true},  {NODE_GRACE, 0, false, true},
+        {NODE_UNCLEAN, 9000, false, true}, {NODE_UNCLEAN, 0, false, false}, {NODE_GRACE, 0, true, false},
+        {NODE_OFFLINE, 0, false, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct journal *j;
+        struct dog d;
+        struct kit k;
+
+        kit_open(&k);
+        has_watchdog(&k, &d, true);
+        j = k.sh->replica.j;
+        j->members.v[j->members.n++] = (struct journal_member){2, 5, 1, JOURNAL_NODE, false};
+        j->members.v[j->members.n++] =
+            (struct journal_member){JOURNAL_WITNESS_ID, 6, 1, JOURNAL_WITNESS, false};
+        jrepl_members_changed(j);
+        jrepl_progress(j, JOURNAL_WITNESS_ID, 6)->stamp_ms = k.now;
+        k.sh->replica.st->opt.no_quorum = NO_QUORUM_KEEP;
+        k.sh->replica.st->node[2] = (struct node){.id = 2,
+                                                  .state = cases[i].peer,
+                                                  .stopped = cases[i].peer_stopped,
+                                                  .armed_ms = cases[i].peer_armed_ms};
+        watchdog_update_feed_deadline(&k.sh->watchdog);
+        assert_int_equal(k.sh->watchdog.asked_ms != 0, cases[i].arms);
+        assert_true(lease_is_relied_on(&k.sh->lease)); /* W3: until the commit */
+        kit_close(&k);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -271,6 +311,7 @@ int main(void)
         cmocka_unit_test(who_leaves_releases_it_once_that_is_committed),
         cmocka_unit_test(who_leaves_a_new_ring_lets_the_others_be_answered),
         cmocka_unit_test(a_departure_committed_in_a_new_ring_waits_too),
+        cmocka_unit_test(the_watchdog_is_armed_only_while_the_peer_could_take_over),
     };
 
     return cmocka_run_group_tests_name("shell watchdog", tests, NULL, NULL);

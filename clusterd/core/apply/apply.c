@@ -55,7 +55,9 @@ void alarm_raise(struct apply *a, const char *fmt, ...)
 void node_become(struct apply *a, struct node *n, enum node_state st)
 {
     const char *wrong = node_move_wrong(n->state, st);
+    struct policies before;
 
+    policies_capture(a->s, &before);
     a->out->broken = wrong != NULL ? wrong : a->out->broken;
     if (st == NODE_UNCLEAN && n->state != st) {
         tally_record_node_loss(a, n);
@@ -68,6 +70,7 @@ void node_become(struct apply *a, struct node *n, enum node_state st)
     n->state = st;
     n->stopped = false;
     n->patience = PATIENCE_NONE;
+    policies_remember_lenient(a, &before); /* K7: a node might not learn that it is no longer the last one */
 }
 
 void op_become(struct apply *a, struct op *o, enum op_state st)

@@ -2,15 +2,40 @@
 
 #include "core/fence/disk_fence.h"
 
+bool node_is_out_of_service(const struct state *s, uint32_t node)
+{
+    const struct node *n = state_node(s, node);
+
+    return n == NULL || n->state == NODE_OFFLINE || n->stopped ||
+           (n->state == NODE_UNCLEAN && n->armed_ms == 0);
+}
+
+static bool is_last_node_in_service(const struct state *s, uint32_t node)
+{
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if (id != node && !node_is_out_of_service(s, id)) {
+            return false;
+        }
+    }
+    return s->node[node].state == NODE_ONLINE || s->node[node].state == NODE_JOINING;
+}
+
+bool node_is_timed_by_disk_fence(const struct state *s, uint32_t node)
+{
+    bool last_node_keeps = s->level >= LAST_NODE_LEVEL && s->opt.no_quorum == NO_QUORUM_KEEP;
+
+    return node_has_disk_fence(s, node) && !(last_node_keeps && is_last_node_in_service(s, node));
+}
+
 bool node_is_timed(const struct state *s, const struct node *n)
 {
-    return n->armed_ms != 0 || node_has_disk_fence(s, n->id);
+    return n->armed_ms != 0 || node_is_timed_by_disk_fence(s, n->id);
 }
 
 static struct node_policy current_policy(const struct state *s, const struct node *n)
 {
     bool keeps = s->opt.no_quorum == NO_QUORUM_KEEP;
-    bool never_stops = keeps && !node_has_disk_fence(s, n->id);
+    bool never_stops = keeps && !node_is_timed_by_disk_fence(s, n->id);
 
     return (struct node_policy){.keeps = keeps,
                                 .stop_ms = never_stops ? NEVER_STOPS : s->opt.no_quorum_timeout_ms};

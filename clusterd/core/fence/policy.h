@@ -10,8 +10,14 @@
 
 #include "core/apply/apply.h"
 
-#define NEVER_STOPS UINT32_MAX
+#define NEVER_STOPS     UINT32_MAX
+#define LAST_NODE_LEVEL 9 /* from this level on, the last node keeps its VMs despite a disk fence (K7) */
 
+/* Whether the node cannot take VMs over until it rejoins (K7): it is offline, its clusterd was stopped, or it
+ * is lost. A lost node with an armed watchdog is left out, because it will soon be back or offline. */
+bool node_is_out_of_service(const struct state *s, uint32_t node);
+/* Whether the node must stop its VMs without quorum, because they might restart after a disk fence (D7). */
+bool node_is_timed_by_disk_fence(const struct state *s, uint32_t node);
 /* Whether the other nodes are allowed to restart the node's VMs after a timeout, without a power-off. Such
  * a node is "timed": it has an armed watchdog (W2), or a fence device that blocks disk access (D7). */
 bool node_is_timed(const struct state *s, const struct node *n);

@@ -287,6 +287,7 @@ void presence_on_membership(struct presence *p, node_set daemon_nodes, node_set 
             p->peer[id].came_ms = p->base->now;
         }
     }
+    p->changed_ms = corosync_nodes != p->ring ? p->base->now : p->changed_ms;
     p->group = daemon_nodes;
     p->ring = corosync_nodes;
     p->quorate = quorate;

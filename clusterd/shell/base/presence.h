@@ -25,9 +25,10 @@ struct presence {
     /* Reported by corosync. */
     /* `group` has the nodes whose clusterd is in the cpg group, and `ring` the nodes in corosync's ring. */
     node_set group, ring;
-    bool quorate;       /* the ring has quorum */
-    uint64_t formed_ms; /* when corosync reported this ring */
-    uint64_t steady_ms; /* since when corosync has delivered messages without a gap */
+    bool quorate;        /* the ring has quorum */
+    uint64_t formed_ms;  /* when corosync reported this ring */
+    uint64_t changed_ms; /* when a node last entered or left the ring */
+    uint64_t steady_ms;  /* since when corosync has delivered messages without a gap */
     /* `alone_ms` is when corosync last lost quorum. `gathered_ms` is when it last regained quorum after an
      * outage of at least ALONE_MS. */
     uint64_t alone_ms, gathered_ms;

@@ -166,8 +166,24 @@ static void add_timer_for_deadline(void *timer_list, const struct deadline *d)
         .kind = d->kind, .id = d->id, .n = d->n, .due_ms = from + deadline_duration_with_backoff(c->dl, d)};
 }
 
-/* Rebuilds the timers from the state. A deadline that was already seen in this term keeps its expiry time
- * (W2). */
+/*
+ * Returns true if a timer that this daemon started in an earlier term keeps running. Otherwise repeated
+ * elections, as on a stalling witness, would postpone a failover forever.
+ *
+ * W2: voters answer a lost node again only after its return is committed, which ends that loss and its timer.
+ * Only a forced quorum or a new journal can undo such a commit. DL_ENDED restarts, because a corosync ring
+ * without a coordinator renews a disk-fenced node's lease.
+ */
+static bool timer_survives_election(const struct deadlines *dl, enum deadline_kind kind)
+{
+    if (dl->forced != journal_members(dl->local->j)->forced || dl->renewals != dl->local->renewals) {
+        return false;
+    }
+    /* K8: after a network outage, an absent node gets its whole grace period again. */
+    return kind == DL_SELF_FENCE || (kind == DL_OUTAGE && dl->presence->changed_ms < dl->led_ms);
+}
+
+/* Rebuilds the timers from the state. A deadline that was already seen in this term keeps its expiry time. */
 static void rebuild_timers(struct deadlines *dl)
 {
     struct collected c = {dl, NULL, 0, 0, false};
@@ -183,11 +199,11 @@ static void rebuild_timers(struct deadlines *dl)
     if (c.n > 0) {
         qsort(c.v, c.n, sizeof *c.v, compare_deadline_timers);
     }
-    for (unsigned i = 0; i < c.n && same_term && dl->watches > 0; i++) {
+    for (unsigned i = 0; i < c.n && dl->watches > 0; i++) {
         const struct deadline_timer *old =
             bsearch(&c.v[i], dl->watched, dl->watches, sizeof *old, compare_deadline_timers);
 
-        if (old != NULL) {
+        if (old != NULL && (same_term || timer_survives_election(dl, old->kind))) {
             c.v[i].due_ms = old->due_ms;
             c.v[i].expired_ms = old->expired_ms;
             c.v[i].put_off = old->put_off;
@@ -198,6 +214,8 @@ static void rebuild_timers(struct deadlines *dl)
     dl->watches = c.n;
     dl->term = dl->local->term;
     dl->index = dl->local->applied;
+    dl->forced = journal_members(dl->local->j)->forced;
+    dl->renewals = dl->local->renewals;
 }
 
 /* Restarts the timer of a scheduled operation, and returns true, if the wall clock has not reached its time.
@@ -240,6 +258,7 @@ bool deadlines_propose_expired(struct deadlines *dl)
     if (dl->term != dl->local->term || dl->index != dl->local->applied) {
         rebuild_timers(dl);
     }
+    dl->led_ms = dl->base->now;
     presence_get_cluster_health(dl->presence, &world);
     for (unsigned i = 0; i < dl->watches && !dl->base->failed; i++) {
         struct deadline_timer *w = &dl->watched[i];

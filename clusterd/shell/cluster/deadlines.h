@@ -14,7 +14,7 @@ struct deadlines {
     struct lease *lease;
     struct driver *driver;
     struct digest *digest;
-    struct deadline_timer { /* starts when this term's coordinator first sees the deadline (W2) */
+    struct deadline_timer { /* starts when this node, as the coordinator, first sees the deadline (W2) */
         enum deadline_kind kind;
         uint64_t id, n;
         uint64_t due_ms;
@@ -29,6 +29,10 @@ struct deadlines {
     unsigned retries;
     uint64_t index, term; /* the applied index and the term when the timers were last rebuilt */
     uint64_t term_ms;     /* when this node first built the timers in `term` */
+    /* The last forced quorum, and how often the state had been replaced, when the timers were last rebuilt.
+     */
+    uint64_t forced, renewals;
+    uint64_t led_ms; /* when this node last checked the timers as the coordinator */
 };
 
 void deadlines_fini(struct deadlines *dl);

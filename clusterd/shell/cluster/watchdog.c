@@ -1,5 +1,7 @@
 #include "shell/cluster/watchdog.h"
 
+#include "core/fence/policy.h"
+
 #define EMPTY_MS 60000 /* on a node without VMs, a clusterd that hangs this long causes a reset */
 #define AGAIN_MS 1000
 #define NO_LIMIT UINT64_MAX /* no limit, because no node relies on the watchdog */
@@ -38,8 +40,10 @@ static bool is_watchdog_useless_for_failover(const struct watchdog *w)
     unsigned all = 0, others = 0;
 
     for (size_t i = 0; i < m->n; i++) {
+        bool is_out = m->v[i].kind == JOURNAL_NODE && node_is_out_of_service(w->local->st, m->v[i].node);
+
         all += m->v[i].votes;
-        others += m->v[i].node != w->base->cfg.self ? m->v[i].votes : 0;
+        others += m->v[i].node != w->base->cfg.self && !is_out ? m->v[i].votes : 0;
     }
     return w->local->st->opt.no_quorum == NO_QUORUM_KEEP && 2 * others <= all;
 }

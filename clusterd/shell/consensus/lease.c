@@ -1,6 +1,6 @@
 #include "shell/consensus/lease.h"
 
-#include "core/fence/disk_fence.h"
+#include "core/fence/policy.h"
 #include "core/timing.h"
 
 #define RING_MS      2000  /* time for a new ring's quorum and first messages to arrive */
@@ -99,11 +99,13 @@ static uint64_t last_contact_in_active_term_ms(const struct lease *l)
 bool lease_is_relied_on(const struct lease *l)
 {
     const struct node *self = local_state_own_node_of_this_boot(l->local);
+    /* After a restart, the state might lack the last commit, by which the previous daemon disarmed (K7). */
+    bool was_disarmed = l->base->p.watchdog.held_ms == UINT64_MAX;
 
-    if (l->pulse->bound || (self != NULL && self->armed_ms != 0)) {
+    if (l->pulse->bound || (self != NULL && self->armed_ms != 0 && !was_disarmed)) {
         return true;
     }
-    return node_has_disk_fence(local_state_last_known(l->local), l->base->cfg.self);
+    return node_is_timed_by_disk_fence(local_state_last_known(l->local), l->base->cfg.self);
 }
 
 bool lease_is_renewed_by_heartbeats(const struct lease *l)
@@ -162,7 +164,20 @@ uint32_t lease_duration_ms(const struct lease *l)
     return (uint32_t)(PULSE_LATE_MS + lease_slow_ring_extension_ms(l) + percent_of_no_quorum_timeout(l, 100));
 }
 
+/* Returns true if the witness decides between the reachable nodes and the others, and favors the former. */
+static bool expects_witness_vote(const struct lease *l)
+{
+    /* Both counts include the witness if it favors this node. */
+    unsigned all, here = local_state_count_votes(l->local, l->presence->group, &all);
+    unsigned absent = local_state_count_votes(l->local, ~l->presence->group, &all);
+
+    return 2 * here > all && 2 * absent > all;
+}
+
 /*
+ * An election on a slow witness takes many seconds, in which nobody answers heartbeats. The likely winner
+ * therefore skips the guests' shutdown, and waits until it must kill them.
+ *
  * While corosync has quorum and no node relies on this node's watchdog, self-fencing also waits as long as
  * corosync can take to remove a dead host. The guests' shutdown could otherwise begin during that removal,
  * because combine_term_and_ring_contact() backdates the last contact in a ring.
@@ -172,6 +187,9 @@ uint64_t lease_self_fencing_due_ms(const struct lease *l)
     uint64_t begin = lease_time_at_timeout_percent(l, BEGIN_PERCENT);
     uint64_t ring = l->gathered_ms + l->base->p.msg.ring_ms(l->base->p.msg.ctx) + RING_MS;
 
+    if (expects_witness_vote(l)) {
+        begin = lease_time_at_timeout_percent(l, FORCE_PERCENT);
+    }
     return l->presence->quorate && !l->pulse->bound && ring > begin ? ring : begin;
 }
 

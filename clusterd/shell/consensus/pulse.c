@@ -171,14 +171,24 @@ static void send_heartbeat(struct pulse *p)
     buf_fini(&b);
 }
 
+/* An elected node's log has every committed entry. If none might declare it lost, it need not wait for its
+ * term to open, which takes long on a slow witness. */
+static bool may_answer_itself(const struct pulse *p)
+{
+    if (local_state_is_coordinator(p->local)) {
+        return true;
+    }
+    return journal_is_coordinator(p->local->j) && !p->local->rebuild &&
+           (nodes_lost_by_unapplied_entries(p) & NODE_BIT(p->base->cfg.self)) == 0;
+}
+
 void pulse_send_heartbeat_if_due(struct pulse *p)
 {
     if (!heartbeats_are_needed(p)) {
         return;
     }
-    if (local_state_is_coordinator(p->local) &&
-        is_allowed_to_answer_heartbeat_of(p,
-                                          p->base->cfg.self)) { /* not if this coordinator is to be fenced */
+    /* A coordinator that is to be fenced does not answer itself. */
+    if (may_answer_itself(p) && is_allowed_to_answer_heartbeat_of(p, p->base->cfg.self)) {
         advance_last_answered_heartbeat(p, journal_heard_ms(p->local->j));
     }
     if (p->base->now >= p->next_ms) {

@@ -1,5 +1,6 @@
 """What the tests of no_quorum=keep and of network outages share."""
 
+import contextlib
 import json
 import time
 
@@ -11,9 +12,9 @@ TIMEOUT_S = 8  # no_quorum_timeout_ms
 class Guests:
     """One VM on each host, which must stay in the same QEMU process."""
 
-    def __init__(self, t):
+    def __init__(self, t, timeout_s=TIMEOUT_S):
         self.t = t
-        t.ctl("option", "set", "no_quorum=keep", f"no_quorum_timeout_ms={TIMEOUT_S * 1000}")
+        t.ctl("option", "set", "no_quorum=keep", f"no_quorum_timeout_ms={timeout_s * 1000}")
         self.on = {host.name: t.add(f"web{host.number}", node=host.name) for host in t.lab.hosts}
         for one in self.on.values():
             one.wait_boots(1)
@@ -48,6 +49,21 @@ def events(t, kind, node="node1"):
 def outage_actions(t):
     """What `clusterctl quorum` predicts for a total loss of the cluster network."""
     return [group["action"] for group in t.ctl("quorum")["network_outage"]]
+
+
+def wait_armed(t, names, armed=True):
+    wait_until(f"the watchdogs of {', '.join(names)} are {'armed' if armed else 'disarmed'}", lambda: all(
+        bool(t.ctl("node", "show", name, node=name).get("takeover_ms")) == armed for name in names), 30)
+
+
+@contextlib.contextmanager
+def frozen(host, volume):
+    """All hosts' writes to the volume hang."""
+    host.run("fsfreeze", "-f", f"/srv/{volume}")
+    try:
+        yield
+    finally:
+        host.run("fsfreeze", "-u", f"/srv/{volume}")
 
 
 def isolate_all(t, seconds):
