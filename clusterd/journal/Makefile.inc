@@ -8,4 +8,4 @@ libjournal_a_SOURCES = \
 	clusterd/journal/status.c clusterd/journal/store.c clusterd/journal/timing.c clusterd/journal/voters.c \
 	clusterd/journal/witness.c clusterd/journal/witness.h \
 	clusterd/journal/witness_copy.c clusterd/journal/witness_disk.c \
-	clusterd/journal/witness_judge.c clusterd/journal/witness_take.c
+	clusterd/journal/witness_judge.c clusterd/journal/witness_take.c clusterd/journal/witness_timing.c

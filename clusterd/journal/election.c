@@ -105,7 +105,9 @@ uint64_t jelect_hello_age_ms(const struct journal *j)
 
 bool jelect_heard(const struct journal *j, const struct jpeer *p)
 {
-    return p != NULL && p->hello_ms > 0 && j->now_ms - p->hello_ms <= jelect_hello_age_ms(j);
+    uint64_t lag_ms = p != NULL && p->node == JOURNAL_WITNESS_ID ? jwitness_answer_age_ms(j) : 0;
+
+    return p != NULL && p->hello_ms > 0 && j->now_ms - p->hello_ms <= jelect_hello_age_ms(j) + lag_ms;
 }
 
 void jelect_stand(struct journal *j, uint64_t term)
@@ -188,7 +190,7 @@ void jelect_view(struct journal *j, const struct journal_event *event)
 
     j->quorate_ms = j->quorate || event->view.quorate ? j->now_ms : j->quorate_ms;
     j->quorate = event->view.quorate;
-    j->wit.look_due = true; /* whose heart beats there? */
+    j->wit.look_ms = 0;     /* whose heart beats there? */
     j->suspect.session = 0; /* corosync delivers nothing while it forms a ring */
     j->n_view = 0;
     for (size_t i = 0; i < event->view.n && j->n_view < JOURNAL_NODES_MAX; i++) {
@@ -481,6 +483,11 @@ static bool is_vote_split(struct journal *j)
     return has_rival && possible_votes < jvoters_majority(&j->members);
 }
 
+static uint64_t candidate_deadline_ms(const struct journal *j)
+{
+    return j->candidate_ms + (!j->stand_due && jwitness_is_relied_on(j) ? wit_election_ms(j) : 0);
+}
+
 void jelect_timers(struct journal *j)
 {
     if (is_vote_split(j)) {
@@ -491,7 +498,7 @@ void jelect_timers(struct journal *j)
         j->suspect.heard_ms = j->heard_ms;
         jelect_search(j, "timed out waiting for the coordinator's heartbeat");
     }
-    if (j->role == JOURNAL_CANDIDATE && j->now_ms >= j->candidate_ms) {
+    if (j->role == JOURNAL_CANDIDATE && j->now_ms >= candidate_deadline_ms(j)) {
         if (j->stand_due) {
             j->hold_ms = j->now_ms + 2 * (uint64_t)j->config.election_ms; /* a disk so slow must not lead */
         }
@@ -549,7 +556,8 @@ uint64_t jelect_deadline(const struct journal *j)
         at = j->fallback_ms > j->hold_ms ? j->fallback_ms : j->hold_ms;
         return jvoters_may_stand(j) && j->quorate && at > j->now_ms && at < j->hello_ms ? at : j->hello_ms;
     case JOURNAL_CANDIDATE:
-        return !j->stand_due && j->hello_ms < j->candidate_ms ? j->hello_ms : j->candidate_ms;
+        at = candidate_deadline_ms(j);
+        return !j->stand_due && j->hello_ms < at ? j->hello_ms : at;
     case JOURNAL_FOLLOWER:
         return j->heard_ms + journal_allow_ms(j, j->config.election_ms) + 1;
     case JOURNAL_WAITING:

@@ -473,7 +473,13 @@ struct journal_witness_status {
         beat_ms[JOURNAL_WITNESS_ID]; /* by node: when its heartbeat there was last seen to move; 0: never */
     char why[JOURNAL_TEXT_MAX];      /* what is wrong with it; empty: nothing */
     uint64_t slow_ms;                /* so long it takes for one answer; 0: it is quick */
+    /* By node: no read has found its heartbeat overdue. This allows for the disk's latency and stalls. */
+    bool writing[JOURNAL_WITNESS_ID];
+    uint64_t latency_ms;  /* the recent time per I/O, apart from single stalls */
+    uint64_t takeover_ms; /* the I/O time from a coordinator's crash to an open term that needs the witness */
 };
+/* How much older journal_heard_ms() can be on a coordinator, because it relies on a slow witness. */
+uint64_t journal_witness_lag_ms(const struct journal *j);
 void journal_witness_status(const struct journal *j, struct journal_witness_status *s);
 /* K5: bytes that a node leaves in its witness header for the others. The journal does not interpret them. */
 #define JOURNAL_WITNESS_NOTE_MAX 1536

@@ -32,8 +32,10 @@ struct jprogress *jrepl_progress(struct journal *j, uint32_t node, uint64_t inca
 
 bool jrepl_live(const struct journal *j, const struct jprogress *p)
 {
-    return p->stamp_ms > 0 &&
-           j->now_ms - p->stamp_ms <= journal_allow_ms(j, j->config.election_ms) + journal_slack_ms(j);
+    uint64_t lag_ms = p->node == JOURNAL_WITNESS_ID ? jwitness_answer_age_ms(j) : 0;
+
+    return p->stamp_ms > 0 && j->now_ms - p->stamp_ms <=
+                                  journal_allow_ms(j, j->config.election_ms) + journal_slack_ms(j) + lag_ms;
 }
 
 void jrepl_members_changed(struct journal *j)

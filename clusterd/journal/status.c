@@ -23,7 +23,8 @@ bool journal_heard_lately(const struct journal *j, uint64_t now_ms)
 {
     uint64_t heard = j->role == JOURNAL_LEADER ? jrepl_answered_ms(j) : j->heard_ms;
 
-    return now_ms <= heard + (j->role == JOURNAL_LEADER ? j->config.commit_ms : j->config.election_ms);
+    return now_ms <= heard + (j->role == JOURNAL_LEADER ? j->config.commit_ms + journal_witness_lag_ms(j)
+                                                        : j->config.election_ms);
 }
 
 uint64_t journal_heard_ms(const struct journal *j)

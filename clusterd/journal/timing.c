@@ -76,7 +76,7 @@ uint64_t jtime_commit_ms(const struct journal *j)
 {
     bool stalled = j->now_ms <= j->stall.seen_ms + journal_allow_ms(j, j->config.election_ms);
 
-    return journal_allow_ms(j, j->config.commit_ms) +
+    return journal_allow_ms(j, j->config.commit_ms) + jwitness_extra_wait_ms(j) +
            (stalled && !jvoters_departure_pending(j) ? j->stall.ring_ms : 0);
 }
 

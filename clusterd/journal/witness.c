@@ -86,12 +86,7 @@ void wit_begin_writing_out_buffer(struct journal *j, enum wit_io_kind purpose, u
 
 /* ---- heartbeats, polls and initialization ---- */
 
-static uint32_t witness_heartbeat_interval_ms(const struct journal *j)
-{
-    return j->config.election_ms * 5 / 16;
-}
-
-void wit_write_own_header(struct journal *j)
+static void wit_write_own_header(struct journal *j)
 {
     struct jwitness *w = &j->wit;
     bool asks = j->role == JOURNAL_LEADER || (j->role == JOURNAL_CANDIDATE && jstore_promised(j));
@@ -112,9 +107,9 @@ void wit_write_own_header(struct journal *j)
         h.copy = w->copy;
     }
     wit_encode_header(&w->out, &h);
-    w->beat_ms = j->now_ms + witness_heartbeat_interval_ms(j);
+    w->beat_ms = j->now_ms + wit_heartbeat_interval_ms(j);
     wit_begin_writing_out_buffer(j, WIT_HEAD, (1 + 2 * (uint64_t)(h.node - 1) + (h.beat & 1)) * WIT_BLOCK);
-    w->written = h.beat;
+    w->written = h;
     w->look_due = true;
 }
 
@@ -132,7 +127,7 @@ static void begin_reading_label_and_headers(struct journal *j)
     bool searches = j->role == JOURNAL_SEARCH || j->role == JOURNAL_CANDIDATE;
 
     w->look_due = false;
-    w->look_ms = j->now_ms + (searches ? j->config.heartbeat_ms / 2 : witness_heartbeat_interval_ms(j) + 1);
+    w->look_ms = j->now_ms + (searches ? j->config.heartbeat_ms / 2 : wit_heartbeat_interval_ms(j) + 1);
     w->wrote = wit_own_header_points_to_current_copy(w) ? w->copy.last : 0;
     /* A12: read every header. Another node can be a voter although this node's member list lacks it. */
     w->looked_at = w->label.slots != 0 ? w->label.slots : SLOTS_MIN;
@@ -247,17 +242,18 @@ int jwitness_handle_io_completion(struct journal *j, const struct journal_event 
         return RC_USAGE;
     }
     w->busy = false;
-    w->wrote_ms = w->doing == WIT_LOOK || w->doing == WIT_SCAN ? w->wrote_ms : j->now_ms - w->asked_ms;
+    wit_record_latency(&w->latency, j->now_ms - w->asked_ms, w->len);
     if (!event->done.ok) {
         handle_io_failure(j);
     } else if (w->doing == WIT_HEAD) {
-        w->beats = w->written > w->beats ? w->written : w->beats;
+        w->own = w->written;
+        w->beats = w->written.beat;
     } else if (w->doing == WIT_ENTRIES && w->copy.gen == w->grown.gen) {
         w->copy = w->grown;
     } else if (w->doing == WIT_LOOK && is_allowed_to_use_witness(j)) {
-        w->copy_first = j->now_ms >= w->beat_ms;
         wit_evaluate_label_and_headers(j, event->done.data);
     } else if (w->doing == WIT_SCAN && w->scan.node != 0) {
+        w->answered_ms = j->now_ms;
         wit_handle_journal_copy_data(j, event->done.data, w->len);
     }
     return RC_OK;
@@ -267,9 +263,31 @@ static bool header_write_is_due(const struct journal *j)
 {
     const struct jwitness *w = &j->wit;
     bool asks = j->role == JOURNAL_LEADER || (j->role == JOURNAL_CANDIDATE && jstore_promised(j));
+    bool completes_copy =
+        w->copy.gen != 0 && !wit_own_header_points_to_current_copy(w) && w->copy.last == jlog_last(&j->log);
 
-    return (j->now_ms >= w->beat_ms && !(w->copy_first && wit_journal_copy_write_is_due(j))) ||
-           (asks && j->promise.term > w->own.promise) || w->own.leads != (j->role == JOURNAL_LEADER);
+    if (completes_copy || (asks && j->promise.term > w->own.promise)) {
+        return true;
+    }
+    if (w->doing == WIT_SCAN && j->role == JOURNAL_LEADER && wit_journal_copy_write_is_due(j)) {
+        return false; /* this node has just been elected, and opening its term is more urgent */
+    }
+    return j->now_ms >= w->beat_ms || w->own.leads != (j->role == JOURNAL_LEADER);
+}
+
+/* A poll follows each header. One write to the copy may come between them, so that heartbeats cannot starve
+ * the copy on a slow disk. */
+static void start_due_write(struct journal *j)
+{
+    const struct jwitness *w = &j->wit;
+    bool has_turn = w->look_due ? w->doing == WIT_HEAD && w->here : !header_write_is_due(j);
+
+    if (has_turn && wit_journal_copy_write_is_due(j)) {
+        wit_write_next_part_of_journal_copy(j);
+    }
+    if (!w->busy && !w->look_due && header_write_is_due(j)) {
+        wit_write_own_header(j);
+    }
 }
 
 static void start_next_io(struct journal *j)
@@ -283,11 +301,8 @@ static void start_next_io(struct journal *j)
         wit_continue_reading_journal_copy(j);
     } else if (witness_needs_formatting(j)) {
         format_witness(j);
-    } else if (wit_disk_is_current_member(j) && w->own.node != 0 && !w->look_due && header_write_is_due(j)) {
-        wit_write_own_header(j);
-    } else if (wit_disk_is_current_member(j) && w->own.node != 0 && !w->look_due &&
-               wit_journal_copy_write_is_due(j)) {
-        wit_write_next_part_of_journal_copy(j);
+    } else if (wit_disk_is_current_member(j) && w->own.node != 0) {
+        start_due_write(j);
     }
     if (!w->busy && (w->look_due || j->now_ms >= w->look_ms)) {
         begin_reading_label_and_headers(j);
@@ -298,17 +313,25 @@ void jwitness_check_timeout(struct journal *j)
 {
     struct jwitness *w = &j->wit;
 
-    if (w->here && j->now_ms > w->answered_ms + jtime_allow_disk_ms(j, j->config.commit_ms)) {
+    if (w->here && j->now_ms > wit_response_deadline_ms(j)) {
         (void)snprintf(w->why, sizeof w->why, "the witness disk is not responding");
         wit_mark_absent(j); /* until the hung I/O returns and the headers are read again */
     }
+}
+
+static bool can_start_io(const struct journal *j)
+{
+    /* A candidate keeps the disk idle until it has stored its term, so that its request need not wait. */
+    bool is_about_to_ask = j->role == JOURNAL_CANDIDATE && !jstore_promised(j);
+
+    return j->wit.size != 0 && !j->wit.busy && is_allowed_to_use_witness(j) && !is_about_to_ask;
 }
 
 void jwitness_start_due_io(struct journal *j)
 {
     const struct jwitness *w = &j->wit;
 
-    if (w->size != 0 && !w->busy && is_allowed_to_use_witness(j) && j->now_ms >= w->pause_ms) {
+    if (can_start_io(j) && j->now_ms >= w->pause_ms) {
         start_next_io(j);
     }
 }
@@ -318,8 +341,8 @@ uint64_t jwitness_next_deadline_ms(const struct journal *j)
     const struct jwitness *w = &j->wit;
     uint64_t at = w->look_ms;
 
-    if (w->busy || w->size == 0 || !is_allowed_to_use_witness(j)) {
-        return w->here ? w->answered_ms + jtime_allow_disk_ms(j, j->config.commit_ms) + 1 : UINT64_MAX;
+    if (!can_start_io(j)) {
+        return w->here ? wit_response_deadline_ms(j) + 1 : UINT64_MAX;
     }
     if (wit_disk_is_current_member(j) && w->beat_ms < at) {
         at = w->beat_ms;

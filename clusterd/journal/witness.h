@@ -111,10 +111,21 @@ enum wit_io_kind {
     WIT_SCAN,    /* reads a node's copy */
 };
 
+#define WIT_SAMPLES 16
+struct wit_latency {
+    uint64_t sample_ms[WIT_SAMPLES]; /* durations of the last I/Os, as a ring buffer */
+    unsigned samples;
+    uint64_t peak_ms;      /* the slowest sample */
+    uint64_t sustained_ms; /* the slowest sample apart from single stalls */
+};
+
 struct wit_peer {
     struct wit_head head;
-    uint64_t header_end; /* head.copy.end as the header states it, before any scan */
-    uint64_t beat_ms;    /* when the node's heartbeat was last seen to change */
+    uint64_t header_end;      /* head.copy.end as the header states it, before any scan */
+    uint64_t beat_ms;         /* when the node's heartbeat was last seen to change */
+    uint64_t gap_ms;          /* the time between its last two changes, or 0 */
+    bool writing;             /* no poll since then has found the heartbeat overdue */
+    uint64_t stands_until_ms; /* the node's last election might take until then */
     /* True if head.copy is known to include the last entry of the node's journal copy, as of the last read
      * of the headers. A header can lag behind its copy, whose end must then be found by reading it. */
     bool scanned;
@@ -126,8 +137,7 @@ struct jwitness {
     bool busy;     /* an I/O is in progress; the fields from `doing` to `asked_ms` describe it */
     enum wit_io_kind doing;
     uint64_t seq, len, asked_ms;
-    uint64_t took_ms;  /* duration of the last read of the label and headers */
-    uint64_t wrote_ms; /* duration of the last write */
+    struct wit_latency latency;
     uint64_t pause_ms; /* After an I/O has failed, no new I/O starts before this time. */
     uint64_t answered_ms;
     bool here;
@@ -145,7 +155,7 @@ struct jwitness {
     struct wit_head own;
     struct journal_witness_note note; /* for this node's next header */
     uint64_t beats;                   /* this node's highest heartbeat number known to be on the disk */
-    uint64_t written;                 /* the heartbeat number in the header that is being written */
+    struct wit_head written;          /* the header that is being written */
     /* The journal copy that this run of the daemon writes. copy.gen is 0 if there is none. */
     struct wit_copy copy;
     struct wit_copy grown; /* The value that `copy` gets once the current batch has been written. */
@@ -154,9 +164,6 @@ struct jwitness {
      * is 0 if this node's header did not refer to that copy yet. */
     uint64_t wrote;
     bool look_due; /* the headers must be read again, because something was written */
-    /* True if the disk is so slow that the next heartbeat was already due when the last read of the
-     * headers finished. New entries are then written before that heartbeat, so that they are not starved. */
-    bool copy_first;
     /* When this node began to postpone loading a newer journal copy, to await the election of a node that
      * it has voted for. 0 if it is not waiting. */
     uint64_t kept_ms;
@@ -201,8 +208,23 @@ uint64_t wit_area_offset(const struct jwitness *w, uint32_t node, uint8_t half, 
 struct journal_action *wit_begin_io(struct journal *j, enum wit_io_kind purpose, enum journal_witness_op op,
                                     uint64_t offset, uint64_t len);
 void wit_begin_writing_out_buffer(struct journal *j, enum wit_io_kind purpose, uint64_t offset);
-void wit_write_own_header(struct journal *j);
 void wit_mark_absent(struct journal *j);
+
+/* ---- witness_timing.c: latency and timeouts ---- */
+void wit_record_latency(struct wit_latency *l, uint64_t ms, uint64_t bytes);
+uint64_t wit_heartbeat_interval_ms(const struct journal *j);
+/* How long the I/O of an election or a commit can take. */
+uint64_t wit_election_ms(const struct journal *j);
+/* How old the witness's last answer can become because of its sustained latency. */
+uint64_t jwitness_answer_age_ms(const struct journal *j);
+/* The witness counts as absent if it has not answered by this time. */
+uint64_t wit_response_deadline_ms(const struct journal *j);
+/* Whether the witness responds and has a vote, and the reachable nodes need that vote. */
+bool jwitness_is_relied_on(const struct journal *j);
+/* How much longer a coordinator waits for a majority, because it relies on the witness. */
+uint64_t jwitness_extra_wait_ms(const struct journal *j);
+/* Compares a header that a poll has just read with the previous one, p->head. */
+void wit_track_heartbeat(const struct journal *j, struct wit_peer *p, const struct wit_head *h);
 
 /* ---- witness_judge.c: evaluating a poll of the label and headers ---- */
 /* Whether the nodes that this node can currently reach need the witness's vote for a majority. */
@@ -223,6 +245,8 @@ void jwitness_discard_copy(struct journal *j);
 bool wit_own_header_points_to_current_copy(const struct jwitness *w);
 /* Whether this node is allowed to replace its old copy on the witness with its current log. */
 bool wit_may_write_journal_copy(const struct journal *j);
+/* Whether the responding nodes lack a majority without the witness, so that commits wait for the copy. */
+bool wit_commit_needs_witness(const struct journal *j);
 bool wit_journal_copy_write_is_due(const struct journal *j);
 void wit_write_next_part_of_journal_copy(struct journal *j);
 

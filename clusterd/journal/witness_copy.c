@@ -74,11 +74,10 @@ static void write_next_entry_batch_to_copy(struct journal *j)
     }
     wit_begin_writing_out_buffer(j, WIT_ENTRIES,
                                  wit_area_offset(w, j->config.node, w->copy.half, w->copy.end));
-    w->look_due = wit_own_header_points_to_current_copy(w);
+    w->look_due = w->look_due || wit_own_header_points_to_current_copy(w);
 }
 
-/* Whether the responding nodes lack a majority without the witness, so that commits wait for the copy. */
-static bool commit_needs_witness(const struct journal *j)
+bool wit_commit_needs_witness(const struct journal *j)
 {
     unsigned votes = 0;
 
@@ -105,7 +104,7 @@ bool wit_journal_copy_write_is_due(const struct journal *j)
         return true;
     }
     return (j->role == JOURNAL_LEADER && w->copy.gen != 0 &&
-            (commit_needs_witness(j) || j->now_ms >= w->beat_ms)) ||
+            (wit_commit_needs_witness(j) || j->now_ms >= w->beat_ms)) ||
            j->now_ms >= w->follow_ms;
 }
 
@@ -116,7 +115,6 @@ void wit_write_next_part_of_journal_copy(struct journal *j)
     uint64_t term;
 
     w->follow_ms = j->now_ms + FOLLOW_MS;
-    w->copy_first = false;
     if (w->copy.gen != 0 &&
         (!jlog_describe(&j->log, w->copy.last, &term, &chain) || !hash_eq(chain, w->copy.last_chain))) {
         w->copy.gen = 0; /* this node's log no longer has the copy's last entry: start a new copy */
@@ -126,9 +124,6 @@ void wit_write_next_part_of_journal_copy(struct journal *j)
     }
     if (!w->busy && w->copy.gen != 0 && w->copy.last < jlog_last(&j->log)) {
         write_next_entry_batch_to_copy(j);
-    }
-    if (!w->busy && w->copy.gen != 0 && !wit_own_header_points_to_current_copy(w)) {
-        wit_write_own_header(j); /* the copy is complete, so make the header point to it */
     }
 }
 

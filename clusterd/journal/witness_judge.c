@@ -8,19 +8,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#define SLOW_MS 1000 /* report slower I/O, because a sole surviving node needs several I/Os in a row */
+#define SLOW_MS      500  /* a sustained latency that is reported */
+#define SLOW_PEAK_MS 1000 /* the duration of a single I/O that is reported */
+#define TAKEOVER_IOS 13   /* 7 to detect the coordinator's failure, 1 to load, 3 for the vote, 2 to commit */
 
 /* ---- finding the coordinator in the headers ---- */
-
-/* Whether the heartbeat in the node's header has changed recently. The time limit is extended by the time
- * that the node needs to write its header, and that this node needs to read it. */
-static bool node_has_recent_disk_heartbeat(const struct journal *j, uint32_t node)
-{
-    const struct wit_peer *p = &j->wit.peer[node];
-
-    return p->head.node != 0 &&
-           j->now_ms <= p->beat_ms + jtime_allow_disk_ms(j, j->config.election_ms) + 2 * j->wit.took_ms;
-}
 
 /* Whether the headers show another node as a live coordinator. With `only_unreachable`, counts only nodes
  * that this node cannot reach over the network. */
@@ -30,9 +22,26 @@ static bool headers_show_other_coordinator(const struct journal *j, bool only_un
         const struct jpeer *p = journal_peer_find(j, id);
         /* If the node's messages say that it is looking for a coordinator, its header is outdated. */
         bool resigned = jelect_heard(j, p) && p->searching;
+        bool replaced = j->role == JOURNAL_LEADER && j->wit.peer[id].head.promise < j->promise.term;
 
-        if (id != j->config.node && j->wit.peer[id].head.leads && node_has_recent_disk_heartbeat(j, id) &&
-            !resigned && !(only_unreachable && journal_in_view(j, id))) {
+        if (id != j->config.node && j->wit.peer[id].head.leads && j->wit.peer[id].writing && !resigned &&
+            !replaced && !(only_unreachable && journal_in_view(j, id))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether another node's election is in progress and has precedence: by its term, or else its lower ID. On a
+ * slow disk, two nodes would otherwise keep outbidding each other. */
+static bool headers_show_other_candidate(const struct journal *j)
+{
+    for (uint32_t id = 1; id <= WIT_NODES; id++) {
+        const struct wit_peer *p = &j->wit.peer[id];
+        uint64_t own = j->wit.own.promise;
+
+        if (j->now_ms < p->stands_until_ms && !p->head.leads &&
+            (p->head.promise > own || (p->head.promise == own && id < j->config.node))) {
             return true;
         }
     }
@@ -123,8 +132,8 @@ static bool read_headers(struct journal *j, const uint8_t *data)
         if (id == j->config.node && !check_own_header_not_rolled_back(j, &h)) {
             return false;
         }
+        wit_track_heartbeat(j, p, &h);
         if (h.beat != p->head.beat) {
-            p->beat_ms = j->now_ms;
             p->bad = false;
         }
         /* A header can lag behind its journal copy. If a scan has found a later end, keep that until the
@@ -153,7 +162,7 @@ static void update_witness_peer(struct journal *j)
     p->heard_ms = p->hello_ms = j->now_ms;
     p->incarnation = j->wit.label.incarnation;
     p->empty = !wit_disk_is_current_member(j);
-    p->searching = !headers_show_other_coordinator(j, false);
+    p->searching = !headers_show_other_coordinator(j, false) && !headers_show_other_candidate(j);
     p->willing = false; /* the witness is never a candidate */
     p->last_term = best != 0 ? j->wit.peer[best].head.copy.last_term : 0;
     p->last_index = best != 0 ? j->wit.peer[best].head.copy.last : 0;
@@ -272,12 +281,24 @@ static bool check_copies_usable(struct journal *j)
     return false;
 }
 
+/* A node stands only after corosync has counted the witness. A slow I/O that began meanwhile would delay
+ * that. */
+static void keep_disk_idle_for_election(struct journal *j)
+{
+    struct jwitness *w = &j->wit;
+    uint64_t until_ms = j->now_ms + jwitness_answer_age_ms(j) / 16;
+
+    if (j->role == JOURNAL_SEARCH && !j->quorate && journal_witness_favours(j)) {
+        w->beat_ms = w->beat_ms > until_ms ? w->beat_ms : until_ms;
+        w->look_ms = w->look_ms > until_ms ? w->look_ms : until_ms;
+    }
+}
+
 void wit_evaluate_label_and_headers(struct journal *j, const uint8_t *data)
 {
     struct jwitness *w = &j->wit;
 
     w->answered_ms = j->now_ms;
-    w->took_ms = j->now_ms - w->asked_ms;
     if (!read_label(j, data) || (wit_disk_is_current_member(j) && !read_headers(j, data)) ||
         !check_copies_usable(j)) {
         wit_mark_absent(j);
@@ -296,10 +317,14 @@ void wit_evaluate_label_and_headers(struct journal *j, const uint8_t *data)
         jelect_adopt(j, highest_other_term(j));
     } else if (j->role == JOURNAL_LEADER) {
         acknowledge_copied_entries(j);
+    } else if (j->role == JOURNAL_CANDIDATE && highest_other_term(j) == j->promise.term &&
+               jwitness_is_relied_on(j) && !j->force.under_way) {
+        jelect_search(j, "the vote was split");
     }
     wit_grant_vote_if_allowed(j);
     start_loading_newer_copy_if_allowed(j);
     jelect_consider(j);
+    keep_disk_idle_for_election(j);
 }
 
 /* ---- queries ---- */
@@ -328,9 +353,8 @@ static uint64_t witness_io_duration_ms_if_slow(const struct journal *j)
     const struct jwitness *w = &j->wit;
     uint64_t ms = w->busy ? j->now_ms - w->asked_ms : 0;
 
-    ms = ms > w->took_ms ? ms : w->took_ms;
-    ms = ms > w->wrote_ms ? ms : w->wrote_ms;
-    return ms >= SLOW_MS ? ms : 0;
+    ms = ms > w->latency.peak_ms ? ms : w->latency.peak_ms;
+    return ms >= SLOW_PEAK_MS || w->latency.sustained_ms >= SLOW_MS ? ms : 0;
 }
 
 void journal_witness_status(const struct journal *j, struct journal_witness_status *s)
@@ -338,9 +362,12 @@ void journal_witness_status(const struct journal *j, struct journal_witness_stat
     memset(s, 0, sizeof *s);
     s->here = j->wit.here && wit_disk_is_current_member(j);
     s->slow_ms = s->here ? witness_io_duration_ms_if_slow(j) : 0;
+    s->latency_ms = j->wit.latency.sustained_ms;
+    s->takeover_ms = TAKEOVER_IOS * s->latency_ms;
     memcpy(s->why, j->wit.why, sizeof s->why);
     for (uint32_t id = 1; id <= WIT_NODES && j->wit.peer != NULL; id++) {
         s->beat_ms[id] = j->wit.peer[id].head.node != 0 ? j->wit.peer[id].beat_ms : 0;
+        s->writing[id] = j->wit.peer[id].writing;
     }
 }
 

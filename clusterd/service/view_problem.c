@@ -39,12 +39,16 @@ static void report_local_witness_access_problem(const struct view *v, struct jso
         return;
     }
     if (err.rc == 0 && status.slow_ms != 0) {
-        view_put_problem(problems, PROBLEM_WITNESS_SLOW, v->cluster,
-                         "check the witness storage and this host's connection to it; for the witness "
-                         "location: clusterctl quorum witness",
-                         "the witness is slow: each request takes %s, which delays failover when a node "
-                         "needs the witness vote",
-                         duration_text(status.slow_ms).text);
+        view_put_problem(
+            problems, PROBLEM_WITNESS_SLOW, v->cluster,
+            "check the witness storage and this host's connection to it; for the witness "
+            "location: clusterctl quorum witness",
+            "the witness is slow: each request takes %s, which delays failover when a node "
+            "needs the witness vote%s",
+            duration_text(status.slow_ms).text,
+            status.takeover_ms > v->s->opt.no_quorum_timeout_ms / 2
+                ? "; a surviving node might stop its VMs meanwhile, unless you raise no_quorum_timeout_ms"
+                : "");
     } else if (err.rc != 0) {
         view_put_problem(problems, PROBLEM_WITNESS_UNREACHABLE, v->cluster,
                          err.hint[0] != '\0'

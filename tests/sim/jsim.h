@@ -86,6 +86,7 @@ struct node {
     /* A16 */
     uint64_t witness_lost_until, witness_hung_until; /* its way to the witness's disk (A12) */
     uint64_t witness_life;                           /* so often it has opened that */
+    uint64_t witness_slowest_ms;                     /* this daemon's slowest I/O there, by its own clock */
     char witness_is[512];                            /* for the trace */
     struct {                                         /* the newest set that it has written there, … */
         struct journal_members members;
@@ -328,6 +329,8 @@ void witness_item(struct item *item);
 void witness_fault(struct node *n);
 void witness_replace(void);
 void witness_check_vote(struct node *n, uint64_t term);
+/* A8: how much longer this coordinator may wait because the witness has a vote. */
+uint64_t witness_allowance_ms(const struct node *n);
 bool witness_takes_turns(void);
 /* Of a member's number: a node, or what stands for the witness. */
 struct node *member_node(uint32_t id);

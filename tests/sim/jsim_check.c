@@ -111,6 +111,11 @@ static void check_changes(const struct node *n, uint64_t commit)
     }
 }
 
+static uint64_t commit_limit_ms(const struct node *n)
+{
+    return journal_allow_ms(n->j, COMMIT_MS) + witness_allowance_ms(n) + 10;
+}
+
 /* A8, S2: a coordinator does not take an answer for newer than its question, nor stays without any. */
 static void check_answered(const struct node *n, uint64_t term)
 {
@@ -126,7 +131,7 @@ static void check_answered(const struct node *n, uint64_t term)
         }
     }
     heard = heard > n->lead_since ? heard : n->lead_since;
-    if (node_now(n) > heard + journal_allow_ms(n->j, COMMIT_MS) + 10) {
+    if (node_now(n) > heard + commit_limit_ms(n)) {
         fail("node %u: coordinator for %u ms without an answer of a majority (A8)", n->id, COMMIT_MS);
     }
 }
@@ -223,8 +228,8 @@ void check_after(struct node *n)
     if (n->lead_term != s.term || !n->waiting || s.commit > n->waiting_commit) {
         n->waiting_commit = s.commit;
         n->waiting_since = node_now(n);
-    } else if (node_now(n) - n->waiting_since > journal_allow_ms(n->j, COMMIT_MS) + 10 &&
-               node_now(n) - feeding_since(n) > journal_allow_ms(n->j, COMMIT_MS) + 10) {
+    } else if (node_now(n) - n->waiting_since > commit_limit_ms(n) &&
+               node_now(n) - feeding_since(n) > commit_limit_ms(n)) {
         fail("node %u: coordinator for %u ms and cannot commit (A8)", n->id, COMMIT_MS);
     }
     check_answered(n, s.term);

@@ -38,7 +38,7 @@ static void start(struct node *n)
     n->commit = 0;
     n->tick_at = n->stands_until = 0;
     n->last_delivery = sim.now;
-    n->view_number = 0;
+    n->view_number = n->witness_slowest_ms = 0;
     trace("node %u: starts", n->id);
     net_announce_views(draw(50));
 }

@@ -14,6 +14,7 @@
 
 #define DISK_SIZE JOURNAL_WITNESS_MIN
 #define SECTOR    512
+#define STALL_MS  3000
 #define REPAIR_MS 2000 /* for a restarted node to write a new copy */
 
 static struct {
@@ -23,7 +24,7 @@ static struct {
 
 /* One I/O of a host. Its daemon's session tells whom the answer is for. */
 struct wio {
-    uint64_t seq, offset, len;
+    uint64_t seq, offset, len, asked_ms;
     bool ok, write;
     uint8_t data[];
 };
@@ -134,6 +135,7 @@ void witness_io(struct node *n, const struct journal_action *a)
              (unsigned long long)a->io.offset);
     }
     io->seq = a->io.seq;
+    io->asked_ms = node_now(n);
     io->offset = a->io.offset;
     io->len = a->io.len;
     io->write = a->io.op != JOURNAL_WITNESS_READ;
@@ -204,8 +206,9 @@ void witness_item(struct item *item)
     if (!gone && item->life == n->witness_life) {
         struct journal_event ev = {.type = JOURNAL_EV_WITNESS_DONE, .done = {io->seq, io->ok, io->data}};
 
-        uint64_t last = jlog_last(&n->j->log);
+        uint64_t last = jlog_last(&n->j->log), took_ms = node_now(n) - io->asked_ms;
 
+        n->witness_slowest_ms = took_ms > n->witness_slowest_ms ? took_ms : n->witness_slowest_ms;
         node_step(n, &ev);
         if (n->up) {
             sim.stats.witness_taken += n->j->role == JOURNAL_SEARCH && jlog_last(&n->j->log) > last;
@@ -217,6 +220,13 @@ void witness_item(struct item *item)
         }
     }
     free(io);
+}
+
+uint64_t witness_allowance_ms(const struct node *n)
+{
+    uint64_t io_ms = n->witness_slowest_ms < STALL_MS ? n->witness_slowest_ms : STALL_MS;
+
+    return jvoters_has_vote(n->j, JOURNAL_WITNESS_ID) ? STALL_MS + 8 * io_ms : 0;
 }
 
 void witness_fault(struct node *n)

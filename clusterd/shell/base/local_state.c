@@ -43,7 +43,7 @@ bool local_state_is_current(const struct local_state *r)
 
 bool local_state_has_coordinator(const struct local_state *r)
 {
-    uint64_t slack = journal_is_coordinator(r->j) ? journal_slack_ms(r->j) : 0;
+    uint64_t slack = journal_is_coordinator(r->j) ? journal_slack_ms(r->j) + journal_witness_lag_ms(r->j) : 0;
 
     return journal_is_open(r->j) && r->base->now < journal_heard_ms(r->j) + COORDINATOR_FRESH_MS + slack;
 }

@@ -164,10 +164,11 @@ static void check_witness_heartbeats(struct presence *p, struct world *w)
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         uint64_t gone = p->peer[id].gone_ms;
 
-        if (s.here && s.beat_ms[id] != 0 && p->base->now < s.beat_ms[id] + BEAT_MS) {
+        if (s.here && s.beat_ms[id] != 0 && (s.writing[id] || p->base->now < s.beat_ms[id] + BEAT_MS)) {
             p->writing |= NODE_BIT(id);
-            w->beating |= gone != 0 && s.beat_ms[id] > gone + LAST_MS ? NODE_BIT(id) : 0;
-            w->fading |= gone != 0 && p->base->now < s.beat_ms[id] + FRESH_MS ? NODE_BIT(id) : 0;
+            w->beating |= gone != 0 && s.beat_ms[id] > gone + LAST_MS + 3 * s.latency_ms ? NODE_BIT(id) : 0;
+            w->fading |=
+                gone != 0 && (s.writing[id] || p->base->now < s.beat_ms[id] + FRESH_MS) ? NODE_BIT(id) : 0;
         }
     }
     w->fading &= ~w->beating;
@@ -385,7 +386,7 @@ uint64_t presence_recent_witness_heartbeat_ms(const struct presence *p, uint32_t
     struct journal_witness_status s;
 
     journal_witness_status(p->local->j, &s);
-    return s.here && p->base->now < s.beat_ms[node] + FRESH_MS ? s.beat_ms[node] : 0;
+    return s.here && (s.writing[node] || p->base->now < s.beat_ms[node] + FRESH_MS) ? s.beat_ms[node] : 0;
 }
 
 void presence_get_cluster_health(const struct presence *p, struct world *w)
