@@ -12,6 +12,7 @@
 #include "service/identity.h"
 #include "service/ipc.h"
 #include "adapters/log.h"
+#include "adapters/corosync/last_info.h"
 #include "adapters/corosync/members.h"
 #include "adapters/corosync/recheck.h"
 #include "adapters/runner/runner.h"
@@ -60,6 +61,7 @@ struct daemon {
     struct conf conf;
     char volume_dir[PATH_MAX], lock_dir[PATH_MAX], vm_agent[PATH_MAX];
     struct corosync_info info;
+    bool info_is_inherited; /* from the previous daemon; corosync has not confirmed it yet */
     struct ports ports;
     struct store *store;
     struct corosync *corosync;
@@ -225,16 +227,54 @@ static void on_view(void *ctx, node_set present, node_set ring, bool quorate, ui
     }
 }
 
-static void on_rechecked(void *ctx, const struct err *problem)
+static void report_corosync_problem(struct daemon *d, const struct err *problem)
 {
-    struct daemon *d = ctx;
-
     if (problem->rc != 0) {
         log_warning("%s; %s", problem->msg, problem->hint);
     }
     if (d->shell) {
         shell_set_later_odd_quorum(d->shell, problem);
     }
+}
+
+static void on_rechecked(void *ctx, int rc, const struct corosync_info *now, const struct err *refusal)
+{
+    struct daemon *d = ctx;
+    struct err problem = ERR_INIT;
+
+    if (rc == RC_REFUSED) {
+        (void)err_set(&problem, RC_REFUSED, "%.200s; clusterd will not start again with this configuration",
+                      refusal->msg);
+        err_hint(&problem, "%s", refusal->hint);
+        report_corosync_problem(d, &problem);
+    }
+    if (rc != 0) {
+        return;
+    }
+    report_corosync_problem(d, &now->odd_quorum);
+    last_info_save(d->conf.run_dir, d->boot, now);
+    memcpy(d->info.address, now->address, sizeof d->info.address); /* a reload can add or remove a link */
+    if (d->shell) {
+        shell_set_address(d->shell, now->address);
+    }
+}
+
+static void note_wait_for_corosync(struct daemon *d, const struct err *why)
+{
+    if (strcmp(d->waits.msg, why->msg) != 0) {
+        log_notice("waiting for corosync: %s; %s", why->msg, why->hint);
+    }
+    d->waits = *why;
+}
+
+static bool settings_are_unchanged(const struct daemon *d, const struct corosync_info *now)
+{
+    if (d->info_is_inherited && memcmp(now->node, d->info.node, sizeof now->node) != 0) {
+        return false;
+    }
+    return now->self == d->info.self && strcmp(now->name, d->info.name) == 0 &&
+           strcmp(now->address, d->info.address) == 0 && strcmp(now->cluster, d->info.cluster) == 0 &&
+           now->arbiter == d->info.arbiter && now->odd_quorum.rc == d->info.odd_quorum.rc;
 }
 
 static void on_corosync_reloaded(void *ctx)
@@ -250,14 +290,20 @@ static bool on_corosync_back(void *ctx)
 {
     struct daemon *d = ctx;
     struct corosync_info now;
+    struct err err = ERR_INIT;
+    int rc = recheck_read(&d->recheck, &now, &err);
 
-    if (corosync_read_info(&now, NULL) != 0 ||
-        (now.self == d->info.self && strcmp(now.name, d->info.name) == 0 &&
-         strcmp(now.address, d->info.address) == 0 && strcmp(now.cluster, d->info.cluster) == 0 &&
-         now.arbiter == d->info.arbiter && now.odd_quorum.rc == d->info.odd_quorum.rc)) {
-        recheck_now(&d->recheck);
+    if (rc == RC_UNREACHABLE || (rc != 0 && d->info_is_inherited)) {
+        note_wait_for_corosync(d, &err);
+        return false;
+    }
+    if (rc != 0 || settings_are_unchanged(d, &now)) {
+        d->info_is_inherited = false;
+        d->waits = (struct err)ERR_INIT;
+        on_rechecked(d, rc, &now, &err);
         return true;
     }
+    last_info_save(d->conf.run_dir, d->boot, &now);
     log_notice("this node's corosync settings have changed (now: name '%s', ID %u, address %s; before: name "
                "'%s', ID %u, address %s); restarting clusterd to apply them",
                now.name, now.self, now.address, d->info.name, d->info.self, d->info.address);
@@ -403,6 +449,7 @@ static int make_dirs(struct daemon *d, struct err *err)
 static int make_parts(struct daemon *d, struct err *err)
 {
     struct corosync_config corosync = {.self = d->info.self,
+                                       .ring_ms = d->info.ring_ms,
                                        .view = on_view,
                                        .message = on_message,
                                        .as_before = on_corosync_back,
@@ -431,7 +478,6 @@ static int make_parts(struct daemon *d, struct err *err)
         return err->rc;
     }
     runner_port(d->runner, &d->ports.run);
-    d->recheck = (struct recheck){.done = on_rechecked, .ctx = d};
     d->corosync = corosync_new(&corosync);
     corosync_port(d->corosync, &d->ports.msg);
     d->members = members_new(d->conf.corosync_conf, d->info.self);
@@ -575,17 +621,29 @@ static int begin(struct daemon *d, struct err *err)
     return rc;
 }
 
+/* S2: the previous daemon may have left VMs running, and their lease must be enforced without corosync too. A
+ * host whose journal was moved away has left its cluster. */
+static bool inherit_corosync_info(struct daemon *d)
+{
+    g_autofree char *journal = g_build_filename(d->conf.state_dir, STORE_DB, NULL);
+
+    d->info_is_inherited = access(journal, F_OK) == 0 && last_info_load(d->conf.run_dir, d->boot, &d->info);
+    return d->info_is_inherited;
+}
+
 static gboolean on_begin(gpointer ctx)
 {
     struct daemon *d = ctx;
     struct err err = ERR_INIT;
-    int rc = corosync_read_info(&d->info, &err);
+    int rc = recheck_read(&d->recheck, &d->info, &err);
 
+    if (rc == RC_UNREACHABLE && inherit_corosync_info(d)) {
+        log_warning("%s; starting without quorum, with corosync's last known settings", err.msg);
+        err = (struct err)ERR_INIT;
+        rc = 0;
+    }
     if (rc == RC_UNREACHABLE) {
-        if (strcmp(d->waits.msg, err.msg) != 0) {
-            log_notice("waiting to start: %s; %s", err.msg, err.hint);
-        }
-        d->waits = err;
+        note_wait_for_corosync(d, &err);
         (void)sd_notify(0, ++d->tries < COROSYNC_TRIES
                                ? "STATUS=waiting for corosync\nEXTEND_TIMEOUT_USEC=30000000\n"
                                : "READY=1\nSTATUS=waiting for corosync: see the log\n");
@@ -705,7 +763,7 @@ static int check_conf(struct daemon *d, struct err *err)
 
 int main(int argc, char **argv)
 {
-    struct daemon d = {.conf_path = CLUSTERD_CONF_FILE};
+    struct daemon d = {.conf_path = CLUSTERD_CONF_FILE, .recheck = {.done = on_rechecked, .ctx = &d}};
     struct err err = ERR_INIT;
     int status = parse_args(&d, argc, argv);
 

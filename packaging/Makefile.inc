@@ -8,7 +8,7 @@ dist_firewalld_DATA = packaging/firewalld/clusterd.xml
 
 # Restarts corosync when it dies.
 corosyncdropindir = $(systemdsystemunitdir)/corosync.service.d
-dist_corosyncdropin_DATA = packaging/corosync-restart.conf
+dist_corosyncdropin_DATA = packaging/zz-clusterd.conf
 TESTS += tests/packaging/drop-in
 EXTRA_DIST += tests/packaging/drop-in
 

@@ -8,6 +8,7 @@ libadapters_a_SOURCES = \
 	clusterd/adapters/corosync/corosync.c clusterd/adapters/corosync/corosync.h \
 	clusterd/adapters/corosync/corosync_info.c \
 	clusterd/adapters/corosync/device_section.c clusterd/adapters/corosync/device_section.h \
+	clusterd/adapters/corosync/last_info.c clusterd/adapters/corosync/last_info.h \
 	clusterd/adapters/corosync/members.c clusterd/adapters/corosync/members.h \
 	clusterd/adapters/corosync/nodelist.c clusterd/adapters/corosync/nodelist.h \
 	clusterd/adapters/corosync/quorum_device.c clusterd/adapters/corosync/quorum_device.h \
@@ -68,7 +69,7 @@ clusterd_witness_LDADD = libcommon.a
 dist_man_MANS += clusterd/clusterd.8
 pkglibexec_SCRIPTS = clusterd/drain-on-shutdown
 systemdsystemunit_DATA = clusterd/clusterd.service clusterd/clusterd-mounted.service clusterd/clusterd-drain.service \
-	clusterd/clusterd-certificate.service clusterd/clusterd-replica.service \
+	clusterd/clusterd-certificate.service clusterd/clusterd-corosync.service clusterd/clusterd-replica.service \
 	clusterd/clusterd-metrics.service clusterd/clusterd-metrics.timer clusterd/clusterd-metrics.path
 EXTRA_DIST += $(systemdsystemunit_DATA:=.in) clusterd/drain-on-shutdown
 CLEANFILES += $(systemdsystemunit_DATA)

@@ -116,6 +116,8 @@ uint32_t shell_ring_ms(const struct shell *sh);
 const struct err *shell_odd_quorum(const struct shell *sh);
 /* Records the same for settings that corosync has loaded since the shell was created; rc 0: they are safe. */
 void shell_set_later_odd_quorum(struct shell *sh, const struct err *problem);
+/* Replaces this node's corosync addresses, after a link was added or removed. */
+void shell_set_address(struct shell *sh, const char *address);
 /* A11: corosync has a quorum device of its own, corosync-qnetd. */
 bool shell_has_arbiter(const struct shell *sh);
 /* Returns 0 if this host could hold that floating address (canonical), or err says why not. */

@@ -2,6 +2,8 @@
 #include "shell/shell.h"
 #include "shell/shell_impl.h"
 
+#include <stdio.h>
+
 bool shell_may_exit(const struct shell *sh)
 {
     return sh->departure.may_exit || sh->base.failed;
@@ -73,6 +75,11 @@ const struct err *shell_odd_quorum(const struct shell *sh)
 void shell_set_later_odd_quorum(struct shell *sh, const struct err *problem)
 {
     sh->later_odd_quorum = *problem;
+}
+
+void shell_set_address(struct shell *sh, const char *address)
+{
+    (void)snprintf(sh->base.cfg.address, sizeof sh->base.cfg.address, "%s", address);
 }
 
 const char *shell_trail_error(const struct shell *sh)

@@ -103,7 +103,7 @@ static uint32_t corosync_ring_ms(void *ctx)
 {
     const struct corosync *cs = ctx;
 
-    return cs->token_ms + cs->consensus_ms;
+    return cs->token_ms != 0 ? cs->token_ms + cs->consensus_ms : cs->c.ring_ms;
 }
 
 static void tell_view(struct corosync *cs)
@@ -520,10 +520,7 @@ static gboolean on_reconnect(gpointer ctx)
         cs->changed = true;
         tell_view(cs); /* N2: nobody is there, and there is no quorum */
     }
-    if (!cs->c.as_before(cs->c.ctx)) {
-        return G_SOURCE_REMOVE;
-    }
-    if (!connect_all(cs)) {
+    if (!cs->c.as_before(cs->c.ctx) || !connect_all(cs)) {
         schedule(cs, cs->reconnect_ms);
         cs->reconnect_ms = cs->reconnect_ms * 2 < RECONNECT_MAX_MS ? cs->reconnect_ms * 2 : RECONNECT_MAX_MS;
     }

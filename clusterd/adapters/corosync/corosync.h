@@ -27,7 +27,8 @@ struct corosync_info {
     char address[ADDRESS_SIZE]; /* of this node: one for each link, with commas */
     uint32_t node[NODES_MAX];
     unsigned nodes;
-    bool arbiter; /* it has a quorum device whose vote remembers nothing: corosync-qnetd (A11) */
+    uint32_t ring_ms; /* the token and consensus timeouts together */
+    bool arbiter;     /* it has a quorum device whose vote remembers nothing: corosync-qnetd (A11) */
     /* Why the quorum of these settings is not the majority of the nodes that are there; rc 0: it is. A
      * cluster that exists can go on, for it counts its own votes; none is created (A10). */
     struct err odd_quorum;
@@ -44,12 +45,13 @@ bool corosync_finds_host(const struct corosync_info *info);
 struct corosync;
 
 struct corosync_config {
-    uint32_t self; /* our node id: a corosync that comes back with another is refused */
+    uint32_t self;    /* our node id: a corosync that comes back with another is refused */
+    uint32_t ring_ms; /* used until the first connection */
     /* shell_view and shell_message */
     void (*view)(void *ctx, node_set present, node_set ring, bool quorate, uint64_t view);
     void (*message)(void *ctx, uint32_t from, const void *data, size_t len);
-    /* Asked before each connection: false when corosync has other settings now than this daemon, which then
-     * is about to end. */
+    /* Asked before each connection. Returns false to postpone it, because corosync does not respond or has
+     * other settings than this daemon. */
     bool (*as_before)(void *ctx);
     void (*reloaded)(void *ctx); /* corosync has reloaded corosync.conf; may be NULL */
     void *ctx;

@@ -245,6 +245,16 @@ static int refuse_sample_config(const struct corosync_info *info, struct err *er
     return RC_UNREACHABLE;
 }
 
+static uint32_t read_ring_ms(cmap_handle_t h)
+{
+    uint32_t token, consensus;
+
+    return get_u32(h, "runtime.config.totem.token", &token) &&
+                   get_u32(h, "runtime.config.totem.consensus", &consensus)
+               ? token + consensus
+               : 0;
+}
+
 int corosync_read_info(struct corosync_info *out, struct err *err)
 {
     cmap_handle_t h;
@@ -274,6 +284,7 @@ int corosync_read_info(struct corosync_info *out, struct err *err)
     if (rc == 0) {
         rc = refuse_sample_config(out, err);
     }
+    out->ring_ms = read_ring_ms(h);
     (void)cmap_finalize(h);
     return rc;
 }

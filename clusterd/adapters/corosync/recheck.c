@@ -1,9 +1,8 @@
 #include "adapters/corosync/recheck.h"
 
-#include <glib.h>
-
-#include "adapters/corosync/corosync.h"
 #include "common/rc.h"
+
+#define WAIT_US 500000
 
 struct reading {
     struct recheck *owner; /* not used by the thread */
@@ -17,29 +16,6 @@ static void read_settings(struct reading *reading)
     reading->rc = corosync_read_info(&reading->info, &reading->refusal);
 }
 
-static void report(const struct reading *reading)
-{
-    const struct recheck *r = reading->owner;
-    struct err problem = ERR_INIT;
-
-    if (reading->rc == RC_REFUSED) {
-        (void)err_set(&problem, RC_REFUSED, "%.200s; clusterd will not start again with this configuration",
-                      reading->refusal.msg);
-        err_hint(&problem, "%s", reading->refusal.hint);
-        r->done(r->ctx, &problem);
-    } else if (reading->rc == 0) {
-        r->done(r->ctx, &reading->info.odd_quorum);
-    }
-}
-
-void recheck_now(struct recheck *r)
-{
-    struct reading reading = {.owner = r};
-
-    read_settings(&reading);
-    report(&reading);
-}
-
 static gboolean on_thread_done(gpointer ctx)
 {
     g_autofree struct reading *reading = ctx;
@@ -48,7 +24,7 @@ static gboolean on_thread_done(gpointer ctx)
     if (reading->owner->repeat) {
         recheck_start(reading->owner);
     } else {
-        report(reading);
+        reading->owner->done(reading->owner->ctx, reading->rc, &reading->info, &reading->refusal);
     }
     return G_SOURCE_REMOVE;
 }
@@ -78,4 +54,49 @@ void recheck_start(struct recheck *r)
     }
     r->running = true;
     g_thread_unref(thread);
+}
+
+static gpointer read_into_queue(gpointer queue)
+{
+    struct reading *reading = g_new0(struct reading, 1);
+
+    read_settings(reading);
+    g_async_queue_push(queue, reading);
+    g_async_queue_unref(queue);
+    return NULL;
+}
+
+static GAsyncQueue *start_reading_into_queue(void)
+{
+    GAsyncQueue *queue = g_async_queue_new_full(g_free);
+    GThread *thread = g_thread_try_new("recheck", read_into_queue, g_async_queue_ref(queue), NULL);
+
+    if (thread != NULL) {
+        g_thread_unref(thread);
+    } else {
+        (void)read_into_queue(queue);
+    }
+    return queue;
+}
+
+int recheck_read(struct recheck *r, struct corosync_info *out, struct err *err)
+{
+    g_autofree struct reading *reading = NULL;
+
+    if (r->late != NULL) {
+        reading = g_async_queue_try_pop(r->late);
+    } else {
+        r->late = start_reading_into_queue();
+        reading = g_async_queue_timeout_pop(r->late, WAIT_US);
+    }
+    if (reading == NULL) {
+        (void)err_set(err, RC_UNREACHABLE, "corosync is not responding on this host");
+        err_hint(err, "check its log: journalctl -b -u corosync");
+        return RC_UNREACHABLE;
+    }
+    g_async_queue_unref(r->late);
+    r->late = NULL;
+    *out = reading->info;
+    *err = reading->refusal;
+    return reading->rc;
 }
