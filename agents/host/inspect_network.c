@@ -50,6 +50,22 @@ static bool is_loopback_or_link_local(const uint8_t *a, size_t len)
                                          : (a[0] == 0xfe && (a[1] & 0xc0) == 0x80) || a[0] == 0;
 }
 
+/* `label` is an interface's name, or an alias such as "eth0:1". */
+static void put_ports(struct json_object *o, const char *label)
+{
+    struct json_object *names = json_object_new_array();
+    char interface[IF_NAMESIZE];
+    struct carrier_ports ports;
+
+    (void)snprintf(interface, sizeof interface, "%.*s", (int)strcspn(label, ":"), label);
+    ports = carrier_list_ports(CARRIER_SYSFS, interface);
+    for (unsigned i = 0; i < ports.n; i++) {
+        append_text(names, ports.name[i]);
+    }
+    put_json(o, "ports", names);
+    put_bool(o, "ports_complete", ports.complete);
+}
+
 static void append_interface_address(struct json_object *list, const struct ifaddrs *i)
 {
     char address[INET6_ADDRSTRLEN], network[INET6_ADDRSTRLEN], text[INET6_ADDRSTRLEN + 8];
@@ -77,6 +93,8 @@ static void append_interface_address(struct json_object *list, const struct ifad
     put_int(o, "mtu", read_interface_sysfs_value(i->ifa_name, "mtu"));
     put_int(o, "speed", carrier_speed(CARRIER_SYSFS, i->ifa_name));
     put_text(o, "lacp_rate", carrier_lacp_rate(CARRIER_SYSFS, i->ifa_name));
+    put_int(o, "bond_delay_ms", carrier_bond_delay_ms(CARRIER_SYSFS, i->ifa_name));
+    put_ports(o, i->ifa_name);
     put_bool(o, "inner", carrier_is_host_only_bridge(CARRIER_SYSFS, i->ifa_name));
     append_json(list, o);
 }

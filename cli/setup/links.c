@@ -2,6 +2,7 @@
 
 #include "common/rc.h"
 #include "output/output.h"
+#include "validate/ring.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>
@@ -9,6 +10,7 @@
 #include <string.h>
 
 #define AUTO_LINKS_MAX 2 /* maximum number of corosync links that setup chooses automatically */
+#define HEARTBEAT_RANK 8
 
 struct network {
     int family;
@@ -107,7 +109,7 @@ static bool is_internal_bridge(const char *interface)
  * lowest on a storage or migration network (REQ-F8). */
 static unsigned rank_address_by_network_role(const char *address, const struct inspection *in)
 {
-    return (judge_address_has_network_role(in, address, "heartbeat") ? 8 : 0) +
+    return (judge_address_has_network_role(in, address, "heartbeat") ? HEARTBEAT_RANK : 0) +
            (judge_is_storage_or_migration_net(in, address) ? 0 : 4);
 }
 
@@ -124,6 +126,32 @@ static bool network_is_in_list(const struct network *list, unsigned n, const str
         }
     }
     return false;
+}
+
+static bool networks_share_a_port(const struct network *a, const struct network *b,
+                                  const struct inspection *in)
+{
+    for (unsigned i = 0; i < in->hosts; i++) {
+        const struct inspected *host = &in->host[i];
+
+        if (ring_find_shared_port(host, host_address_in_network(host, a), host_address_in_network(host, b)) !=
+            NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A VLAN or an IPv6 subnet on the first link's cable fails with it, so it is the second link only if the
+ * operator has chosen it, or if there is no other. */
+static void prefer_independent_second_link(struct network *ranked, unsigned n, const struct inspection *in)
+{
+    for (unsigned i = 1; i < n; i++) {
+        if (ranked[i].rank >= HEARTBEAT_RANK || !networks_share_a_port(&ranked[0], &ranked[i], in)) {
+            ranked[1] = ranked[i];
+            return;
+        }
+    }
 }
 
 static unsigned choose_best_networks_shared_by_hosts(const struct inspection *in, unsigned local_host_index,
@@ -147,6 +175,7 @@ static unsigned choose_best_networks_shared_by_hosts(const struct inspection *in
         }
     }
     qsort(out, n, sizeof *out, compare_networks_by_rank);
+    prefer_independent_second_link(out, n, in);
     return n < AUTO_LINKS_MAX ? n : AUTO_LINKS_MAX;
 }
 
@@ -295,8 +324,12 @@ int setup_choose_joining_node_links(struct setup_plan *plan, const char *address
                 err, RC_NOT_FOUND,
                 "host %s has no IP address in the network of %s, which is a corosync address of node '%s'",
                 new->host, local_node->address[k], local_node->name);
-            err_hint(err, "specify the host's addresses with --address ADDRESS, one for each link, separated "
-                          "by commas");
+            err_hint(err,
+                     "specify the host's addresses with --address ADDRESS, one for each link, separated "
+                     "by commas%s",
+                     k == 0 ? ""
+                            : "; if that link is a direct cable, replace it with a switch, or remove it: "
+                              "clusterctl cluster link remove SUBNET");
             return RC_NOT_FOUND;
         }
         (void)snprintf(new->address[k], sizeof new->address[k], "%s", own);

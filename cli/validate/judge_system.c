@@ -3,8 +3,10 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/json.h"
+#include "common/units.h"
 #include "compare.h"
 #include "output/output.h"
 #include "ring.h"
@@ -134,24 +136,31 @@ static bool some_token_timeout_is_below(const struct inspection *in, int64_t nee
     return false;
 }
 
-/* A bond needs time to drop a port that fails with its carrier up, and corosync must outlast that. */
-static void check_only_link_on_lacp_bond(const struct inspection *in, const struct ring *corosync_advice,
-                                         struct findings *f)
+/* A bond needs time to drop a failed port, and corosync must outlast that. */
+static void check_only_link_on_bond(const struct inspection *in, const struct ring *corosync_advice,
+                                    struct findings *f)
 {
-    if (corosync_advice->links > 1 || !corosync_advice->network.uses_lacp) {
+    const struct totem_network *network = &corosync_advice->network;
+
+    if (corosync_advice->links > 1) {
         return;
     }
-    if (corosync_advice->network.uses_slow_lacp) {
+    if (network->uses_slow_lacp) {
         findings_add(
             f, WARNING, NULL, "bond",
             "add a second corosync link, or set the fast LACP rate on all hosts and switches",
             "corosync's only link is an LACP bond that needs 90 s to drop a failed port; a host would be "
             "fenced before that");
-    } else if (some_token_timeout_is_below(in, corosync_advice->proposed.token)) {
-        findings_add(
-            f, WARNING, NULL, "bond", corosync_advice->remedy,
-            "corosync's only link is an LACP bond that needs 3 s to drop a failed port; a host might be "
-            "fenced before that, unless you add a second link or raise the token timeout");
+    } else if (network->uses_unmonitored_bond) {
+        findings_add(f, WARNING, NULL, "bond",
+                     "enable the bond's link monitor on all hosts, for example with bond-miimon 100",
+                     "corosync's only link is a bond with neither miimon nor arp_interval, so it never drops "
+                     "a failed port");
+    } else if (some_token_timeout_is_below(in, totem_token_for_bond_ms(network))) {
+        findings_add(f, WARNING, NULL, "bond", corosync_advice->remedy,
+                     "corosync's only link is a bond that needs %s to drop a failed port; a host might be "
+                     "fenced before that, unless you add a second link or raise the token timeout",
+                     duration_text(MAX(network->bond_delay_ms, network->uses_lacp ? FAST_LACP_MS : 0)).text);
     }
 }
 
@@ -256,7 +265,7 @@ void judge_system(const struct inspection *in, struct findings *f)
             check_corosync_conf(h, &ring, f);
         }
     }
-    check_only_link_on_lacp_bond(in, &ring, f);
+    check_only_link_on_bond(in, &ring, f);
     for (size_t i = 0; i < sizeof versions / sizeof *versions; i++) {
         check_software_version(in, &versions[i], f);
     }

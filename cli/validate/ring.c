@@ -8,6 +8,7 @@
 #include "output/output.h"
 
 #define ROUND_TRIP_MAX_US 10000000
+#define BOND_MAX_MS       60000
 #define MTU_MAX           65536
 #define SAFE_MTU          1280 /* MTU assumed for a path that loses full-size packets */
 
@@ -49,15 +50,21 @@ static void add_host_link_measurements(const struct inspected *host, struct json
     }
 }
 
-static void add_host_lacp_bonds(const struct inspected *host, struct json_object *link_addresses,
-                                struct totem_network *network)
+static void add_host_bonds(const struct inspected *host, struct json_object *link_addresses,
+                           struct totem_network *network)
 {
     struct json_object *own = out_get(judge_get_host_topic_facts(host, "network"), "addresses");
 
     for (size_t i = 0; i < out_length(own); i++) {
         struct json_object *a = json_object_array_get_idx(own, i);
 
-        if (!out_is_null(a, "lacp_rate") && out_has(link_addresses, judge_get_text_or_dash(a, "address"))) {
+        if (!out_has(link_addresses, judge_get_text_or_dash(a, "address"))) {
+            continue;
+        }
+        network->bond_delay_ms =
+            MAX(network->bond_delay_ms, clamped_json_integer(a, "bond_delay_ms", BOND_MAX_MS));
+        network->uses_unmonitored_bond |= out_int(a, "bond_delay_ms") < 0;
+        if (!out_is_null(a, "lacp_rate")) {
             network->uses_lacp = true;
             network->uses_slow_lacp |= strcmp(judge_get_text_or_dash(a, "lacp_rate"), "slow") == 0;
         }
@@ -71,9 +78,36 @@ struct totem_network ring_summarize_link_measurements(const struct inspection *i
 
     for (unsigned i = 0; i < in->hosts; i++) {
         add_host_link_measurements(&in->host[i], addresses, &n);
-        add_host_lacp_bonds(&in->host[i], addresses, &n);
+        add_host_bonds(&in->host[i], addresses, &n);
     }
     return n;
+}
+
+const char *ring_find_shared_port(const struct inspected *host, const char *address, const char *other)
+{
+    struct json_object *own = out_get(judge_get_host_topic_facts(host, "network"), "addresses"),
+                       *ports = out_get(out_find(own, "address", address), "ports"),
+                       *other_ports = out_get(out_find(own, "address", other), "ports");
+
+    for (size_t i = 0; i < out_length(ports); i++) {
+        if (out_has(other_ports, text_at(ports, i))) {
+            return text_at(ports, i);
+        }
+    }
+    return NULL;
+}
+
+unsigned ring_count_connected_peers(const struct inspected *host, unsigned link)
+{
+    struct json_object *links = out_get(judge_get_host_topic_facts(host, "network"), "links");
+    unsigned peers = 0;
+
+    for (size_t i = 0; i < out_length(links); i++) {
+        struct json_object *l = json_object_array_get_idx(links, i);
+
+        peers += out_int(l, "link") == link && !out_bool(l, "here") && out_bool(l, "connected");
+    }
+    return peers;
 }
 
 static unsigned worst_round_trip_seen_by_corosync_us(const struct inspection *in)

@@ -13,6 +13,11 @@
 struct totem_network ring_summarize_link_measurements(const struct inspection *in,
                                                       struct json_object *addresses);
 
+/* Returns a network port that two of the host's addresses both use, or NULL if none is known. */
+const char *ring_find_shared_port(const struct inspected *host, const char *address, const char *other);
+/* Returns how many other nodes the host's corosync reaches on the link. */
+unsigned ring_count_connected_peers(const struct inspected *host, unsigned link);
+
 struct ring {
     unsigned nodes; /* number of nodes in corosync.conf; 0 if no host belongs to a cluster */
     unsigned links;

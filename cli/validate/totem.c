@@ -12,8 +12,7 @@
 #define ROTATIONS 5
 
 #define ONLY_LINK_MS    2000
-#define LACP_TOKEN_MS   3000 /* outlasts the 3 s in which a bond at the fast LACP rate drops a silent port */
-#define LARGE_NODES     32   /* corosync.conf(5) recommends send_join from this many nodes on */
+#define LARGE_NODES     32 /* corosync.conf(5) recommends send_join from this many nodes on */
 #define SEND_JOIN_MS    40
 #define JOIN_MS         50 /* corosync's default */
 #define RETRANSMITS_MAX 30
@@ -34,6 +33,12 @@ static unsigned link_timeout_ms(const struct totem_network *network)
     return pings * PING_MS + 2 * (network->round_trip_us / 1000) / 100 * 100;
 }
 
+unsigned totem_token_for_bond_ms(const struct totem_network *network)
+{
+    /* The margin lets corosync retransmit the token after the bond has changed its port. */
+    return MAX(network->bond_delay_ms * 3 / 2, network->uses_lacp ? FAST_LACP_MS : 0);
+}
+
 /*
  * Derives the token settings. corosync adds token_coefficient to the token timeout for each node after the
  * second, so the timeout grows when nodes are added. The consensus timeout is left unset, because its
@@ -47,8 +52,8 @@ static void derive_token_timeouts(struct totem *t, unsigned nodes, unsigned link
     /* The token must not time out while corosync changes from a failed link to another. Allow for that
      * even with one link, because a second can be added later. */
     t->token = MAX(TOKEN_MS, link_timeout_ms(network) * 5 / 2);
-    if (links < 2 && network->uses_lacp) {
-        t->token = MAX(t->token, LACP_TOKEN_MS);
+    if (links < 2) {
+        t->token = MAX(t->token, totem_token_for_bond_ms(network));
     }
     t->token_coefficient = ROTATIONS * hop_ms;
     t->timeout_ms = t->token + (MAX(nodes, 2) - 2) * t->token_coefficient;

@@ -16,14 +16,18 @@
 #define LINK_RESTORE_MS 9000
 #define STEADY_PONGS    (LINK_RESTORE_MS / PING_MS)
 
+#define FAST_LACP_MS 3000 /* a bond at the fast LACP rate drops a silent port within this time */
+
 /* The worst values measured on any of corosync's links. Zero means not measured; a fast Ethernet LAN is
  * then assumed. */
 struct totem_network {
     unsigned round_trip_us; /* median round trip time between the slowest pair of hosts */
     unsigned loss_percent;
     unsigned mtu;
-    bool uses_lacp;      /* a link runs over an LACP bond on some host */
-    bool uses_slow_lacp; /* such a bond has the slow LACP rate, and drops a silent port only after 90 s */
+    bool uses_lacp;         /* a link runs over an LACP bond on some host */
+    bool uses_slow_lacp;    /* such a bond has the slow LACP rate, and drops a silent port only after 90 s */
+    unsigned bond_delay_ms; /* how long a bond's link monitor needs to drop a failed port */
+    bool uses_unmonitored_bond;
 };
 
 /* Settings for the totem section of corosync.conf, named as in corosync.conf(5). Times are in ms. Zero
@@ -42,6 +46,9 @@ struct totem {
 
 struct totem totem_derive_settings(unsigned node_count, unsigned link_count,
                                    const struct totem_network *network);
+
+/* Returns the token timeout that outlasts the failure of a bond's port, or 0 without a bond. */
+unsigned totem_token_for_bond_ms(const struct totem_network *network);
 
 /* Appends the settings as lines of corosync.conf's totem section. */
 void totem_write_settings(const struct totem *t, unsigned link_count, struct buf *out);

@@ -161,6 +161,42 @@ long carrier_speed(const char *sysfs, const char *interface)
     return read_speed(sysfs, interface, 0);
 }
 
+static long read_number(const char *sysfs, const char *device, const char *attribute, long fallback)
+{
+    char line[LINE_SIZE];
+
+    return read_attribute(sysfs, device, attribute, line) ? strtol(line, NULL, 10) : fallback;
+}
+
+static long read_own_bond_delay(const char *sysfs, const char *bond)
+{
+    long arp_interval = read_number(sysfs, bond, "bonding/arp_interval", 0);
+    long miimon = read_number(sysfs, bond, "bonding/miimon", 0);
+
+    if (arp_interval > 0) { /* older kernels lack arp_missed_max, and allow two missed replies */
+        return arp_interval * (read_number(sysfs, bond, "bonding/arp_missed_max", 2) + 1);
+    }
+    return miimon > 0 ? miimon + read_number(sysfs, bond, "bonding/downdelay", 0) : -1;
+}
+
+static long find_bond_delay(const char *sysfs, const char *device, unsigned depth)
+{
+    AUTO_CLOSEDIR DIR *dir = open_device(sysfs, device, depth);
+    long slowest = has_attribute(sysfs, device, "bonding") ? read_own_bond_delay(sysfs, device) : 0;
+
+    for (const char *lower; slowest >= 0 && (lower = next_lower_device(dir)) != NULL;) {
+        long delay = find_bond_delay(sysfs, lower, depth + 1);
+
+        slowest = delay < 0 || delay > slowest ? delay : slowest;
+    }
+    return slowest;
+}
+
+long carrier_bond_delay_ms(const char *sysfs, const char *interface)
+{
+    return find_bond_delay(sysfs, interface, 0);
+}
+
 static const char *find_lacp_rate(const char *sysfs, const char *device, unsigned depth)
 {
     AUTO_CLOSEDIR DIR *dir = open_device(sysfs, device, depth);

@@ -24,6 +24,10 @@ enum carrier carrier_below(const char *sysfs, const char *interface);
  * nominal speed of the VMs' ports. */
 long carrier_speed(const char *sysfs, const char *interface);
 
+/* Returns how long the slowest bond at or below the interface needs to drop a port whose cable has failed.
+ * Returns 0 without a bond, and -1 if a bond does not monitor its ports. */
+long carrier_bond_delay_ms(const char *sysfs, const char *interface);
+
 /* Returns "slow" or "fast" for an LACP bond, or a bridge or VLAN above one. Otherwise returns NULL. */
 const char *carrier_lacp_rate(const char *sysfs, const char *interface);
 

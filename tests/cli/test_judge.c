@@ -128,9 +128,9 @@ static void test_a_corosync_conf_that_is_slow_and_partly_ignored(void **state)
     judged_fini(&j);
 }
 
-/* Judges two nodes, of which node2 has its only corosync link on an LACP bond. `text` is part of the
+/* Judges two nodes, of which node2 has its only corosync link on this bond. `text` is part of the
  * expected warning, or NULL if there should be none. */
-static void expect_bond_warning(const char *lacp_rate, unsigned token_ms, const char *text)
+static void expect_bond_warning(const char *bond, unsigned token_ms, const char *text)
 {
     char conf[300], hosts[1000];
     struct judged j;
@@ -141,8 +141,8 @@ static void expect_bond_warning(const char *lacp_rate, unsigned token_ms, const 
                    token_ms);
     (void)snprintf(hosts, sizeof hosts,
                    "{'node1': {%s}, 'node2': {%s, 'network': {'addresses': [{'address': '10.0.0.2', "
-                   "'lacp_rate': '%s'}, {'address': '10.9.0.2', 'lacp_rate': 'slow'}]}}}",
-                   conf, conf, lacp_rate);
+                   "%s}, {'address': '10.9.0.2', 'lacp_rate': 'slow'}]}}}",
+                   conf, conf, bond);
     judged_init(&j, hosts, NULL, judge_system);
     assert_null(judged_seen(&j, WARNING, "node2", "bond"));
     assert_int_equal(judged_seen(&j, WARNING, NULL, "bond") != NULL, text != NULL);
@@ -153,9 +153,14 @@ static void expect_bond_warning(const char *lacp_rate, unsigned token_ms, const 
 static void test_a_bond_that_is_slower_than_corosync_is_reported_once(void **state)
 {
     (void)state;
-    expect_bond_warning("slow", 3000, "needs 90 s");
-    expect_bond_warning("fast", 1000, "needs 3 s");
-    expect_bond_warning("fast", 3000, NULL);
+    expect_bond_warning("'lacp_rate': 'slow'", 3000, "needs 90 s");
+    expect_bond_warning("'lacp_rate': 'fast'", 1000, "needs 3 s");
+    expect_bond_warning("'lacp_rate': 'fast'", 3000, NULL);
+    expect_bond_warning("'lacp_rate': 'fast', 'bond_delay_ms': 4000", 3000, "needs 4 s");
+    expect_bond_warning("'bond_delay_ms': 300", 1000, NULL);
+    expect_bond_warning("'bond_delay_ms': 2000", 2000, "needs 2 s");
+    expect_bond_warning("'bond_delay_ms': 2000", 3000, NULL);
+    expect_bond_warning("'bond_delay_ms': -1", 3000, "never drops");
 }
 
 /* libvirt compares its hosts' UUIDs, and refuses to move a VM to "the same host". */

@@ -126,6 +126,8 @@ static void settings_follow_the_network_and_the_node_count(void **unused)
          {.round_trip_us = 200, .uses_lacp = true},
          1020,
          " token: 1000 token_coefficient: 20" TWO_LINKS(400)},
+        {2, 1, {.bond_delay_ms = 3000}, 4500, " token: 4500 token_coefficient: 20" LINK(2000)},
+        {2, 2, {.bond_delay_ms = 3000}, 1000, " token: 1000 token_coefficient: 20" TWO_LINKS(400)},
         {3, 2, NETWORK(200, 2, 9000), 2520,
          " token: 2500 token_coefficient: 20 token_retransmits_before_loss_const: 14"
          " netmtu: 1350 window_size: 189 max_messages: 63" TWO_LINKS(1000)},

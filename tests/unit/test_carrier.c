@@ -75,6 +75,21 @@ static void enter_empty_network(void)
     }
 }
 
+static void a_bond_is_as_slow_as_its_link_monitor(void **unused)
+{
+    (void)unused;
+    shell("mkdir -p pair/bonding above plain; touch above/lower_pair above/lower_plain; cd pair/bonding;"
+          "echo 0 | tee miimon >arp_interval; echo 2000 >downdelay");
+    assert_int_equal(carrier_bond_delay_ms(root, "plain"), 0);
+    assert_int_equal(carrier_bond_delay_ms(root, "above"), -1);
+    shell("echo 1000 >pair/bonding/miimon");
+    assert_int_equal(carrier_bond_delay_ms(root, "above"), 3000);
+    shell("cd pair/bonding; echo 0 >miimon; echo 500 >arp_interval");
+    assert_int_equal(carrier_bond_delay_ms(root, "above"), 1500);
+    shell("echo 4 >pair/bonding/arp_missed_max");
+    assert_int_equal(carrier_bond_delay_ms(root, "pair"), 2500);
+}
+
 /* A container keeps the bridge running. The veth "cable" stands for the physical port. */
 static void a_running_bridge_can_have_lost_its_cable(void **unused)
 {
@@ -157,6 +172,7 @@ static void routes_are_compared_by_their_cables(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(only_devices_that_lead_to_a_cable_count),
+                                       cmocka_unit_test(a_bond_is_as_slow_as_its_link_monitor),
                                        cmocka_unit_test(guest_ports_do_not_count_for_the_speed),
                                        cmocka_unit_test(a_running_bridge_can_have_lost_its_cable),
                                        cmocka_unit_test(routes_are_compared_by_their_cables)};
