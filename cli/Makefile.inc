@@ -119,10 +119,13 @@ libcli_a_SOURCES = \
 	cli/request/value.c cli/request/value.h \
 	cli/request/wait.c cli/request/wait.h \
 	cli/setup/address.c cli/setup/address.h \
+	cli/setup/advice.c cli/setup/advice.h \
 	cli/setup/decide.c cli/setup/decide.h \
 	cli/setup/forecast.c cli/setup/forecast.h \
 	cli/setup/hosts.c \
 	cli/setup/join.c \
+	cli/setup/link_change.c \
+	cli/setup/link_plan.c cli/setup/link_plan.h \
 	cli/setup/links.c cli/setup/links.h \
 	cli/setup/next.c cli/setup/next.h \
 	cli/setup/roles.c cli/setup/roles.h \

@@ -23,6 +23,8 @@ agents_host_host_SOURCES = \
 	clusterd/common/route.c \
 	agents/host/inspect_storage.c \
 	agents/host/libvirtd.c \
+	agents/host/link.c \
+	agents/host/link_edit.c agents/host/link_edit.h \
 	agents/host/power.c \
 	agents/host/probe.c agents/host/probe.h \
 	agents/host/probe_path.c \

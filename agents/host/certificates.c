@@ -236,7 +236,7 @@ static unsigned list_own_corosync_addresses(const char *node_name, const struct 
     return n;
 }
 
-static int renew_host_cert(struct json_object *result, struct err *err)
+int renew_host_cert(struct json_object *result, struct err *err)
 {
     static struct corosync_conf conf;
     const char *addresses[COROSYNC_LINKS];

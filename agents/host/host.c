@@ -30,6 +30,7 @@ static const struct action {
     {"inspect", inspect_requested_topics, F_RDLCK},
     {"probe", probe_network_to_peers, F_RDLCK},
     {"configure", configure_host_as_cluster_node, F_WRLCK},
+    {"link", link_run_step, F_WRLCK},
     {"issue", issue_credentials, F_UNLCK},
     {"fence-agents", list_or_describe_fence_agents, F_UNLCK},
     {"ocf-agents", list_or_describe_ocf_agents, F_UNLCK},
@@ -155,7 +156,7 @@ int main(int argc, char **argv)
     result = json_object_new_object();
     (void)err_set(&err, RC_USAGE,
                   "usage: host inspect|probe|configure|issue|fence-agents|ocf-agents|site-key|life|packages|"
-                  "snapshots|report|report-archive <REQUEST");
+                  "link|snapshots|report|report-archive <REQUEST");
     for (size_t i = 0; argc == 2 && i < sizeof actions / sizeof *actions; i++) {
         if (strcmp(argv[1], actions[i].name) == 0) {
             request = read_request(&err);

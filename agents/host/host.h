@@ -25,6 +25,7 @@
 int inspect_requested_topics(struct json_object *request, struct json_object *result, struct err *err);
 int probe_network_to_peers(struct json_object *request, struct json_object *result, struct err *err);
 int configure_host_as_cluster_node(struct json_object *request, struct json_object *result, struct err *err);
+int link_run_step(struct json_object *request, struct json_object *result, struct err *err);
 /*
  * Generates the keys and certificates that `configure` installs. Writes no file.
  * - Request: {"cluster": NAME, "new_key": BOOL, "new_ca": BOOL, "hosts": [{"name", "addresses": […]}…]}
@@ -50,6 +51,8 @@ int make_site_pairing_credentials(struct json_object *request, struct json_objec
  * some process has locked the image for writing. "unread" lists the volumes that could not be read.
  */
 int find_node_activity_on_volumes(struct json_object *request, struct json_object *result, struct err *err);
+/* Renews this host's certificate if that is due, or if it lacks an address from corosync.conf. */
+int renew_host_cert(struct json_object *result, struct err *err);
 /* `host renew` renews this host's certificate at each start of clusterd. It reads no request and prints
  * messages for the log. Returns the exit status. */
 int renew_host_cert_at_startup(void);

@@ -60,8 +60,7 @@ static int run_create(struct cli *c)
 }
 
 const struct cli_handler cmd_cluster[] = {
-    {"cluster setup", setup_cluster},
-    {"cluster join", setup_join_host_to_cluster},
-    {"cluster create", run_create},
-    {NULL, NULL},
+    {"cluster setup", setup_cluster},     {"cluster join", setup_join_host_to_cluster},
+    {"cluster link add", setup_add_link}, {"cluster link remove", setup_remove_link},
+    {"cluster create", run_create},       {NULL, NULL},
 };

@@ -92,15 +92,15 @@ void forecast_init(struct forecast *f, struct cli *c, const struct inspection *i
         client_pause(c, POLL_MS);
     }
     (void)client_call(c, "option list", NULL, &answer, NULL);
+    f->keeps_vms =
+        strcmp(out_text(out_find(out_get(answer, "options"), "key", "no_quorum"), "value"), "keep") == 0;
     no_quorum_ms = timing_get_option_value(out_get(answer, "options"), "no_quorum_timeout_ms");
     if (no_quorum_ms != 0 && f->detection_ms != 0) {
         timing_check_no_quorum_timeout(&f->quorum, no_quorum_ms, f->detection_ms);
     }
 }
 
-/* Returns the time from a host's failure until its first VM runs elsewhere. `confirm_off_ms` is the time to
- * confirm that the host is off. */
-static int64_t estimate_failover_ms(const struct forecast *f, int64_t confirm_off_ms)
+int64_t forecast_failover_ms(const struct forecast *f, int64_t confirm_off_ms)
 {
     return f->detection_ms + confirm_off_ms + START_MS;
 }
@@ -117,9 +117,9 @@ struct json_object *forecast_to_json(const struct forecast *f)
 
     put_duration_or_null(o, "detection_ms", known, f->detection_ms);
     put_duration_or_null(o, "fence_ms", f->fence_ms != 0, f->fence_ms);
-    put_duration_or_null(o, "failover_ms", known, estimate_failover_ms(f, f->fence_ms));
+    put_duration_or_null(o, "failover_ms", known, forecast_failover_ms(f, f->fence_ms));
     put_duration_or_null(o, "watchdog_failover_ms", known && f->takeover_ms != 0,
-                         estimate_failover_ms(f, f->takeover_ms));
+                         forecast_failover_ms(f, f->takeover_ms));
     return o;
 }
 
@@ -128,7 +128,7 @@ static void print_watchdog_failover_time(struct forecast *f)
     printf("\nIf a BMC loses power with its host, only the host's watchdog allows an automatic failover.\n");
     if (f->takeover_ms != 0) {
         printf("With the watchdog, the first VM runs on another host after about %s.\n",
-               duration_text(estimate_failover_ms(f, f->takeover_ms)).text);
+               duration_text(forecast_failover_ms(f, f->takeover_ms)).text);
     }
     if (f->unguarded.n > 0) {
         printf("There is no usable watchdog on %s; to enable one, see docs/fencing.md.\n"
@@ -154,7 +154,7 @@ void forecast_print_failover_time(struct forecast *f)
     }
     printf("   VM start    %s (typical; waiting for NFS locks and the guest's boot are additional)\n",
            duration_text(START_MS).text);
-    printf("   total       about %s%s\n", duration_text(estimate_failover_ms(f, f->fence_ms)).text,
+    printf("   total       about %s%s\n", duration_text(forecast_failover_ms(f, f->fence_ms)).text,
            f->fence_ms != 0 ? "" : " plus fencing");
     print_watchdog_failover_time(f);
     if (!f->quorum.holds) {

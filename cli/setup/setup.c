@@ -21,26 +21,25 @@ struct setup {
     struct secrets secrets;
     struct json_object *report;       /* owned; what was done on each host */
     struct json_object *new_networks; /* owned; the `network add` requests for --roles */
-    char **host;                      /* owned, including the strings; this host is first */
-    unsigned hosts;
+    struct setup_hosts hosts;
     bool quiet; /* do not print the result */
 };
 
-static bool add_host(struct setup *s, const char *host)
+static bool add_host(struct setup_hosts *hosts, const char *host)
 {
-    char **grown = reallocarray(s->host, s->hosts + 1, sizeof *grown);
+    char **grown = reallocarray(hosts->name, hosts->n + 1, sizeof *grown);
 
     if (grown != NULL) {
-        s->host = grown;
-        s->host[s->hosts] = strdup(host);
-        s->hosts += s->host[s->hosts] != NULL;
+        hosts->name = grown;
+        hosts->name[hosts->n] = strdup(host);
+        hosts->n += hosts->name[hosts->n] != NULL;
     }
-    return grown != NULL && s->hosts > 0;
+    return grown != NULL && hosts->n > 0;
 }
 
 /* If this host already belongs to the named cluster, adds that cluster's other nodes. Used when no other
  * hosts were listed. */
-static bool add_existing_cluster_nodes(struct setup *s, const char *cluster)
+static bool add_existing_cluster_nodes(struct setup_hosts *hosts, const char *cluster)
 {
     AUTO_JSON struct json_object *conf = ask_own_membership();
     struct json_object *nodes = out_get(conf, "nodes");
@@ -50,27 +49,34 @@ static bool add_existing_cluster_nodes(struct setup *s, const char *cluster)
         for (size_t i = 0; i < out_length(nodes) && fine; i++) {
             const char *name = out_text(json_object_array_get_idx(nodes, i), "name");
 
-            fine = ask_is_local_host(name) || add_host(s, name);
+            fine = ask_is_local_host(name) || add_host(hosts, name);
         }
     }
     return fine;
 }
 
-/* Collects the hosts: this host first, then the others in command line order. */
-static int collect_hosts(struct cli *c, struct setup *s)
+int setup_collect_hosts(struct cli *c, const char *cluster, struct setup_hosts *hosts)
 {
     char here[256] = "";
     bool fine;
 
     (void)gethostname(here, sizeof here - 1);
-    fine = add_host(s, here);
+    fine = add_host(hosts, here);
     for (unsigned i = 1; i < c->args && fine; i++) {
-        fine = ask_is_local_host(c->arg[i]) || add_host(s, c->arg[i]);
+        fine = ask_is_local_host(c->arg[i]) || add_host(hosts, c->arg[i]);
     }
-    if (fine && s->hosts == 1) {
-        fine = add_existing_cluster_nodes(s, c->arg[0]);
+    if (fine && hosts->n == 1) {
+        fine = add_existing_cluster_nodes(hosts, cluster);
     }
     return fine ? 0 : cli_refuse(c, RC_NO_MEMORY, NULL, "out of memory");
+}
+
+void setup_hosts_fini(struct setup_hosts *hosts)
+{
+    for (unsigned i = 0; i < hosts->n; i++) {
+        free(hosts->name[i]);
+    }
+    free(hosts->name);
 }
 
 static int plan_setup(struct cli *c, struct setup *s)
@@ -126,6 +132,9 @@ static void summarize_network_for_corosync_conf(struct cli *c, struct setup *s)
 
     if (s->plan.exists) {
         return;
+    }
+    for (unsigned link = 0; link < s->plan.links; link++) {
+        cli_note(c, "corosync link %u uses the network of %s", link, s->plan.node[0].address[link]);
     }
     setup_summarize_link_measurements(&s->plan, &s->v.in);
     if (n->round_trip_us == 0) {
@@ -186,20 +195,17 @@ static int run_setup(struct cli *c, bool quiet)
 {
     struct setup s = {
         .quiet = quiet, .report = json_object_new_array(), .new_networks = json_object_new_array()};
-    int rc = collect_hosts(c, &s);
+    int rc = setup_collect_hosts(c, c->arg[0], &s.hosts);
 
     if (rc == 0) {
-        validate_inspect_hosts(c, &s.v, s.host, s.hosts);
+        validate_inspect_hosts(c, &s.v, s.hosts.name, s.hosts.n);
         validate_retry_inspection_over_ssh(&s.v);
         rc = plan_setup(c, &s);
         rc = rc != 0 ? rc : configure_cluster(c, &s);
         validate_fini(&s.v);
     }
     secrets_fini(&s.secrets);
-    for (unsigned i = 0; i < s.hosts; i++) {
-        free(s.host[i]);
-    }
-    free(s.host);
+    setup_hosts_fini(&s.hosts);
     json_object_put(s.report);
     json_object_put(s.new_networks);
     return rc;

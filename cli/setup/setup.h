@@ -12,8 +12,21 @@ int setup_join_host_to_cluster(struct cli *c);
 /* Runs `cluster setup` for this host alone, as a step of another command, and prints no result. The cluster
  * is named after the host. Does nothing if the host is in a cluster that was not created this way. */
 int setup_lone_host(struct cli *c);
+/* Implement `cluster link add` and `cluster link remove`. */
+int setup_add_link(struct cli *c);
+int setup_remove_link(struct cli *c);
 
-/* The steps that `cluster setup` and `cluster join` share. */
+/* The steps that these commands share. */
+
+struct setup_hosts {
+    char **name; /* owned, including the strings */
+    unsigned n;
+};
+
+/* Collects this host, then those after the command's first argument, or else the cluster's other nodes.
+ * `hosts` must be zeroed. Always call setup_hosts_fini() afterwards. */
+int setup_collect_hosts(struct cli *c, const char *cluster, struct setup_hosts *hosts);
+void setup_hosts_fini(struct setup_hosts *hosts);
 
 /* Completes the validation of the inspected hosts, and prints the problems. Refuses if a test failed,
  * unless --force was given. */

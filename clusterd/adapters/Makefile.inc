@@ -13,7 +13,6 @@ libadapters_a_SOURCES = \
 	clusterd/adapters/corosync/nodelist.c clusterd/adapters/corosync/nodelist.h \
 	clusterd/adapters/corosync/quorum_device.c clusterd/adapters/corosync/quorum_device.h \
 	clusterd/adapters/corosync/recheck.c clusterd/adapters/corosync/recheck.h \
-	clusterd/adapters/corosync/section.c clusterd/adapters/corosync/section.h \
 	clusterd/adapters/crashes.c clusterd/adapters/crashes.h \
 	clusterd/adapters/host.c clusterd/adapters/host.h \
 	clusterd/adapters/log.c clusterd/adapters/log.h \

@@ -48,6 +48,24 @@ const struct command cluster_commands[] = {
               .help = "the host's IP addresses for corosync, one per link, separated by commas (default: its "
                       "addresses in the subnets of the other nodes)"},
              {.option = "force", .help = "continue even if validation fails"}}},
+    {.name = "cluster link add", .root = true,
+     .summary = "add a corosync link while the VMs run",
+     .details = "Each host must already have an address in SUBNET, on a network port that corosync does not "
+                "use yet. The command opens ufw or firewalld, tests the network, adds the link, and sets the "
+                "timers of all links. If a step fails, it restores corosync.conf on all hosts. If it is "
+                "interrupted, run it again.\n\n"
+                "All nodes must be up, and are accessed as root over SSH. If their node names do not work "
+                "for SSH, list all other hosts. See docs/networks.md.",
+     .local = true,
+     .arg = {{.word = "SUBNET", .type = ARG_TEXT, .needed = ON_LINE},
+             {.word = "[HOST…]", .type = ARG_TEXT, .many = true}}},
+    {.name = "cluster link remove", .root = true,
+     .summary = "remove the last corosync link while the VMs run",
+     .details = "Removes the link in SUBNET, such as a direct cable that a third host cannot join. The other "
+                "links must be connected. The hosts are accessed as for `cluster link add`.",
+     .local = true,
+     .arg = {{.word = "SUBNET", .type = ARG_TEXT, .needed = ON_LINE},
+             {.word = "[HOST…]", .type = ARG_TEXT, .many = true}}},
     {.name = "cluster create",
      .summary = "create the cluster even though some nodes in corosync.conf are offline",
      .details = "Normally an empty cluster is created automatically, once all nodes in corosync's node list "

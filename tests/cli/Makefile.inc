@@ -133,6 +133,13 @@ tests_cli_test_setup_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
 tests_cli_test_setup_LDADD = libcli.a libjson.a libcommands.a libdomain.a libcore.a libcommon.a \
 	$(CMOCKA_LIBS) $(JSON_LIBS) $(QB_LIBS) $(XML_LIBS)
 
+check_PROGRAMS += tests/cli/test_links
+tests_cli_test_links_SOURCES = tests/cli/test_links.c
+tests_cli_test_links_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/cli
+tests_cli_test_links_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
+tests_cli_test_links_LDADD = libcli.a libjson.a libcommands.a libdomain.a libcore.a libcommon.a \
+	$(CMOCKA_LIBS) $(JSON_LIBS) $(QB_LIBS) $(XML_LIBS)
+
 check_PROGRAMS += tests/cli/test_judge_network
 tests_cli_test_judge_network_SOURCES = tests/cli/test_judge_network.c tests/cli/judged.c tests/cli/judged.h
 tests_cli_test_judge_network_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/cli

@@ -167,7 +167,7 @@ tests_fuzz_fuzz_served_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_served_LDADD = libagents.a libcommon.a
 
 noinst_PROGRAMS += tests/fuzz/fuzz_nodelist
-tests_fuzz_fuzz_nodelist_SOURCES = tests/fuzz/fuzz_nodelist.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_nodelist_SOURCES = tests/fuzz/fuzz_nodelist.c agents/host/link_edit.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_nodelist_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_nodelist_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_nodelist_LDADD = libadapters.a libcommon.a

@@ -8,6 +8,7 @@
 
 #include "adapters/corosync/device_section.h"
 #include "adapters/corosync/nodelist.h"
+#include "host/link_edit.h"
 
 static const struct member_node members[] = {
     {1, "node1", "10.0.0.1"}, {2, "", ""}, {3, "node3", "10.0.0.3,fd00::3"}, {64, "node64", "10.0.0.64"}};
@@ -31,6 +32,26 @@ static char *edit(const char *text, unsigned n, bool device)
     return edited;
 }
 
+/* An interrupted change of a link is repeated, so a second edit must change nothing. */
+static void edit_link_twice(const char *text, bool remove)
+{
+    const struct link_edit change = {.link = 1,
+                                     .remove = remove,
+                                     .address = {NULL, "10.0.2.1", "10.0.2.2"},
+                                     .timed_links = remove ? 1 : 3};
+    struct buf once = BUF_INIT, twice = BUF_INIT;
+    struct err err = ERR_INIT;
+
+    if (link_edit_apply(&change, text, &once, &err) == 0) {
+        buf_u8(&once, 0);
+        (void)link_edit_apply(&change, (const char *)once.data, &twice, &err);
+        buf_u8(&twice, 0);
+        assert(err.rc == 0 && strcmp((const char *)once.data, (const char *)twice.data) == 0);
+    }
+    buf_fini(&once);
+    buf_fini(&twice);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char *text = malloc(size + 1);
@@ -50,6 +71,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         free(once);
         free(twice);
     }
+    edit_link_twice(text, false);
+    edit_link_twice(text, true);
     free(text);
     return 0;
 }

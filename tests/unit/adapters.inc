@@ -81,6 +81,11 @@ tests_unit_test_daemon_CFLAGS = $(clusterd_clusterd_CFLAGS) $(CMOCKA_CFLAGS) $(C
 tests_unit_test_daemon_LDADD = libservice.a libjson.a libcommands.a libdomain.a libadapters.a libshell.a libjournal.a libcore.a libcommon.a \
 	$(CMOCKA_LIBS) $(GLIB_LIBS) $(QB_LIBS) $(VOTEQUORUM_LIBS) $(COROSYNC_LIBS) $(SQLITE_LIBS) $(SYSTEMD_LIBS) \
 	$(JSON_LIBS) $(XML_LIBS)
+check_PROGRAMS += tests/unit/test_link_edit
+tests_unit_test_link_edit_SOURCES = tests/unit/test_link_edit.c agents/host/link_edit.c
+tests_unit_test_link_edit_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_link_edit_LDADD = libcommon.a $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/test_nodelist
 tests_unit_test_nodelist_SOURCES = tests/unit/test_nodelist.c
 tests_unit_test_nodelist_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

@@ -1,6 +1,6 @@
 #include "adapters/corosync/device_section.h"
 
-#include "adapters/corosync/section.h"
+#include "common/conf_section.h"
 #include "common/rc.h"
 
 #include <string.h>

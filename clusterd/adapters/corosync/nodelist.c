@@ -1,7 +1,7 @@
 #include "adapters/corosync/nodelist.h"
 
 #include "adapters/corosync/device_section.h"
-#include "adapters/corosync/section.h"
+#include "common/conf_section.h"
 #include "common/rc.h"
 #include "core/state.h"
 

@@ -1,9 +1,9 @@
 /*
- * section.h - parses the lines of corosync.conf: `word {`, `word: value`, `}` and comments. In all
+ * conf_section.h - parses the lines of corosync.conf: `word {`, `word: value`, `}` and comments. In all
  * functions, `end` points just past the line's newline. Source: corosync.conf(5), coroparse.c.
  */
-#ifndef CLUSTERD_ADAPTERS_SECTION_H
-#define CLUSTERD_ADAPTERS_SECTION_H
+#ifndef CLUSTERD_COMMON_CONF_SECTION_H
+#define CLUSTERD_COMMON_CONF_SECTION_H
 
 #include "common/buf.h"
 #include "common/err.h"

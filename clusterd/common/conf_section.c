@@ -1,4 +1,4 @@
-#include "adapters/corosync/section.h"
+#include "common/conf_section.h"
 
 #include "common/rc.h"
 
