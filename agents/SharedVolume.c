@@ -284,6 +284,27 @@ static int lock_try(void)
     return proof(filesystem_try_test_lock);
 }
 
+/* ---- the locks of a fenced host (C8) ---- */
+
+static int check_watched_node(void)
+{
+    int rc = identify();
+
+    return rc == OCF_SUCCESS ? release_check_node_is_silent(&v, ocf_get("watch_node"), ocf_int("watch_ms"))
+                             : rc;
+}
+
+/* The release runs in this process, so that no request is sent after the agent has exited. */
+static int release_locks(void)
+{
+    int rc = ocf_need("clients");
+
+    if (rc == OCF_SUCCESS && *ocf_get("watch_node") != '\0') {
+        rc = check_watched_node();
+    }
+    return rc == OCF_SUCCESS ? release_locks_of_clients(ocf_get("clients")) : rc;
+}
+
 static const struct ocf_param params[] = {VOLUME_AGENT_PARAMS(OCF_PARAM) OCF_PARAMS_END};
 
 static const struct ocf_action actions[] = {
@@ -303,6 +324,8 @@ static const struct ocf_action actions[] = {
     {"lock-try", 10, 0, lock_try,
      "tests whether this node can take QEMU's image lock on the volume's test file, then releases the lock. "
      "Prints 'lock: granted' or 'lock: refused'."},
+    {"release-locks", 30, 0, release_locks,
+     "makes NFS 4 and CephFS servers drop the locks of the given clients. Their host must be powered off."},
     {NULL, 0, 0, NULL, NULL},
 };
 

@@ -40,6 +40,7 @@ static const struct ocf_param params[] = {VM_AGENT_PARAMS(OCF_PARAM, OCF_PARAM) 
     X(make_placeholders)                                                                                     \
     X(remove_placeholders)                                                                                   \
     X(lock_disks)                                                                                            \
+    X(test_locks)                                                                                            \
     X(copy)                                                                                                  \
     X(make_disks)                                                                                            \
     X(delete)                                                                                                \

@@ -25,6 +25,7 @@ libcommon_a_SOURCES = \
 	clusterd/common/watchdog_driver.h \
 	clusterd/common/rc.c clusterd/common/rc.h \
 	clusterd/common/dns_name.c clusterd/common/dns_name.h \
+	clusterd/common/storage_client.c clusterd/common/storage_client.h \
 	clusterd/common/subnet.c clusterd/common/subnet.h \
 	clusterd/common/why.c clusterd/common/why.h
 

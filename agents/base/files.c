@@ -7,7 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <unistd.h>
+
+#include <linux/magic.h>
 
 #include "base/ocf.h"
 #include "common/cleanup.h"
@@ -62,13 +65,31 @@ void files_look_anew(const char *path)
     (void)statx(AT_FDCWD, dir, AT_STATX_FORCE_SYNC, STATX_BASIC_STATS, &st);
 }
 
+int files_open_shared(const char *path, int flags, mode_t mode)
+{
+    char dir[PATH_MAX];
+    struct statfs fs;
+    int fd;
+
+    folder_of(path, dir);
+    if ((flags & O_DIRECT) != 0 || statfs(dir, &fs) < 0 || fs.f_type != NFS_SUPER_MAGIC) {
+        return open(path, flags, mode);
+    }
+    fd = open(path, flags | O_DIRECT, mode); /* the kernel then asks for no delegation */
+    if (fd < 0) {
+        return errno == EINVAL ? open(path, flags, mode) : -1;
+    }
+    (void)fcntl(fd, F_SETFL, flags); /* reads and writes use the cache as usual */
+    return fd;
+}
+
 int files_open(const char *path, int flags)
 {
-    int fd = open(path, flags);
+    int fd = files_open_shared(path, flags, 0);
 
     if (fd < 0 && errno == ENOENT) {
         files_look_anew(path);
-        fd = open(path, flags);
+        fd = files_open_shared(path, flags, 0);
     }
     return fd;
 }
@@ -170,7 +191,7 @@ int files_replace(const char *path, const void *data, size_t len, mode_t mode, s
     if (snprintf(tmp, sizeof tmp, "%s.tmp", path) >= (int)sizeof tmp) {
         return err_set(e, RC_BAD_INPUT, "path '%.100s…' is too long", path);
     }
-    fd = open(tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, mode);
+    fd = files_open_shared(tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, mode);
     if (fd < 0) {
         return err_set(e, RC_IO, "cannot create '%s': %s", tmp, strerror(errno));
     }
@@ -264,7 +285,7 @@ int lock_take(const char *dir, const char *name, long wait_ms, struct err *e)
     if (rc != RC_OK) {
         return rc;
     }
-    fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    fd = files_open_shared(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) {
         return err_set(e, RC_IO, "cannot open lock file '%s': %s", path, strerror(errno));
     }

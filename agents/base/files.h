@@ -22,7 +22,12 @@ int files_mkdirs(const char *path, mode_t mode, struct err *e);
  * that a name was not there: of a file that this host has deleted, too.
  */
 void files_look_anew(const char *path);
-/* open() of what another host may have made a moment ago. */
+/*
+ * open() of a file that other hosts use too. On NFS 4.1 and later it gets no delegation, which would outlive
+ * a crash of this host and block their open() for a whole lease.
+ */
+int files_open_shared(const char *path, int flags, mode_t mode);
+/* The same, of what another host may have made a moment ago. */
 int files_open(const char *path, int flags);
 /*
  * Reads a regular file of at most max bytes into out (emptied first); a NUL follows the bytes, not counted in

@@ -129,7 +129,7 @@ static int open_lock(const char *id, int how, struct err *e)
     int fd;
 
     (void)snprintf(path, sizeof path, NEW_DISKS_LOCK, id);
-    fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    fd = files_open_shared(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) {
         return err_set(e, RC_IO, "cannot open lock file '%s': %s", path, strerror(errno));
     }

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/files.h"
 #include "common/cleanup.h"
 #include "volume/server.h"
 #include "common/hash.h"
@@ -112,13 +113,16 @@ static int lock_disks_in_own_stamp_file(const struct disk_locks *l, int fd, stru
 }
 
 /* Returns RC_BUSY if the node that owns this stamp file has locked one of the disks. */
-static int check_disks_not_locked_by_node(const struct disk_locks *l, int dir_fd, const char *node_stamp_file,
-                                          struct err *e)
+static int check_disks_not_locked_by_node(const struct disk_locks *l, const char *directory,
+                                          const char *node_stamp_file, struct err *e)
 {
-    AUTO_CLOSE int fd = openat(dir_fd, node_stamp_file, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    char path[PATH_MAX + NAME_MAX + 1];
+    AUTO_CLOSE int fd = -1;
     int rc = RC_OK;
     struct flock f;
 
+    (void)snprintf(path, sizeof path, "%s%s", directory, node_stamp_file);
+    fd = files_open_shared(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW, 0);
     for (unsigned i = 0; fd >= 0 && i < l->n && rc == RC_OK; i++) {
         if (fcntl_lock_byte(fd, F_OFD_GETLK, &l->disk[i], &f) == 0 && f.l_type != F_UNLCK) {
             rc = err_set(e, RC_BUSY, "disk '%s' is in use on node '%.*s'", l->disk[i].path,
@@ -166,7 +170,7 @@ static int check_disks_not_locked_elsewhere(const struct disk_locks *l, const ch
     while (rc == RC_OK && (entry = readdir(d)) != NULL) {
         if (is_stamp_file_name(entry->d_name) && strcmp(entry->d_name, name) != 0 &&
             !is_stamp_file_of_listed_node(entry->d_name, powered_off_nodes)) {
-            rc = check_disks_not_locked_by_node(l, dirfd(d), entry->d_name, e);
+            rc = check_disks_not_locked_by_node(l, folder, entry->d_name, e);
         }
     }
     (void)closedir(d);
@@ -176,7 +180,7 @@ static int check_disks_not_locked_elsewhere(const struct disk_locks *l, const ch
 int disk_locks_take(const struct disk_locks *l, const char *stamp_path, const char *powered_off_nodes,
                     struct err *e)
 {
-    int fd = open(stamp_path, O_RDWR | O_CLOEXEC | O_NOFOLLOW), rc;
+    int fd = files_open_shared(stamp_path, O_RDWR | O_CLOEXEC | O_NOFOLLOW, 0), rc;
 
     if (fd < 0) {
         return err_set(e, RC_IO, "cannot open '%s': %s", stamp_path, strerror(errno));

@@ -20,6 +20,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/files.h"
 #include "base/ocf.h"
 #include "common/cleanup.h"
 #include "common/rc.h"
@@ -27,6 +28,7 @@
 #include "host/read.h"
 #include "volume/imagelock.h"
 #include "volume/lvm.h"
+#include "volume/mount_client.h"
 #include "volume/mounts.h"
 
 /* ---- volumes ---- */
@@ -96,9 +98,9 @@ static void test_mount_is_writable(struct json_object *facts)
 
 /* Reads one node's stamp file, and adds its time to `stamps` under the node's name. The file begins with
  * the node's name and a time in seconds; that node's clusterd rewrites it about once a minute. */
-static void read_time_from_stamp_file(int dir, const char *name, struct json_object *stamps)
+static void read_time_from_stamp_file(const char *path, struct json_object *stamps)
 {
-    AUTO_CLOSE int fd = openat(dir, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    AUTO_CLOSE int fd = files_open_shared(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW, 0);
     char text[STAMP_MAX], node[256];
     ssize_t n = fd < 0 ? -1 : read(fd, text, sizeof text - 1);
     long long s;
@@ -112,7 +114,7 @@ static void read_time_from_stamp_file(int dir, const char *name, struct json_obj
 static void put_times_of_all_stamp_files(struct json_object *facts)
 {
     struct json_object *stamps = json_object_new_object();
-    char folder[PATH_MAX + 16];
+    char folder[PATH_MAX + 16], path[sizeof folder + NAME_MAX + 1];
     struct dirent *e;
     AUTO_CLOSEDIR DIR *dir = NULL;
 
@@ -122,10 +124,21 @@ static void put_times_of_all_stamp_files(struct json_object *facts)
         const char *end = strrchr(e->d_name, '.');
 
         if (end != NULL && strcmp(end, ".stamp") == 0) {
-            read_time_from_stamp_file(dirfd(dir), e->d_name, stamps);
+            (void)snprintf(path, sizeof path, "%s/%s", folder, e->d_name);
+            read_time_from_stamp_file(path, stamps);
         }
     }
     put_json(facts, "stamps", stamps);
+}
+
+static void put_storage_client(struct json_object *facts)
+{
+    char client[STORAGE_CLIENT_SIZE];
+
+    if (mount_client_describe(mount_path, client)) {
+        put_text(facts, "client", client);
+        put_bool(facts, "keytab", access("/etc/krb5.keytab", F_OK) == 0);
+    }
 }
 
 static int inspect_mount_and_print_facts(void)
@@ -142,6 +155,7 @@ static int inspect_mount_and_print_facts(void)
             put_times_of_all_stamp_files(facts);
             put_json(facts, "exposed", inspect_volume_image_permissions(mount_path));
         }
+        put_storage_client(facts);
         test_mount_is_writable(facts);
     }
     return print_and_release_json(facts);
@@ -476,7 +490,7 @@ static void check_stamp_file_for_activity(const char *node, struct stamp *s,
 
     (void)snprintf(path, sizeof path, "%s/.clusterd/%s.stamp", get_text_member_of_watched_volume("source"),
                    node);
-    fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    fd = files_open_shared(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0);
     if (fd < 0) {
         return;
     }

@@ -3,10 +3,26 @@
  * disk_keeper.h.
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "disk/disk_keeper.h"
 #include "vm/action.h"
 #include "vm/rbd_lock.h"
+#include "volume/imagelock.h"
+
+/* Returns the disk that the keeper's error quotes, or "". */
+static const char *find_locked_disk(const struct err *e)
+{
+    for (size_t i = 0; i < vm.domain.n_disks; i++) {
+        char quoted[sizeof e->msg];
+
+        (void)snprintf(quoted, sizeof quoted, "'%s'", vm.domain.disks[i].source);
+        if (strstr(e->msg, quoted) != NULL) {
+            return vm.domain.disks[i].source;
+        }
+    }
+    return "";
+}
 
 static int lock_disks(enum disk_use use)
 {
@@ -15,7 +31,7 @@ static int lock_disks(enum disk_use use)
     if (disk_keeper_start(&vm.domain, use, ocf_get("nodes_off"), &e) == RC_OK) {
         return OCF_SUCCESS;
     }
-    ocf_say("conflict: disk-lock");
+    ocf_say("conflict: disk-lock %s", find_locked_disk(&e));
     return ocf_fail(OCF_ERR_GENERIC,
                     "VM '%s': %s; stop the VM that uses the disk; if its host crashed, wait for the file "
                     "server to release the lock (C7)",
@@ -72,4 +88,28 @@ const struct action_row action_lock_disks = {
                    "using one of them. Called by the libvirt hook before each start.",
     .hangs = "the VM's storage",
     .run = run_lock_disks,
+};
+
+static int run_test_locks(struct action *a)
+{
+    for (size_t i = 0; i < a->paths.n; i++) {
+        const char *disk = a->paths.v[i];
+        bool is_file = disk[0] == '/' && strncmp(disk, "/dev/", strlen("/dev/")) != 0;
+        struct err e = ERR_INIT;
+
+        if (is_file ? imagelock_admits_writer(disk) : disk_keeper_check_disk_unlocked(disk, &e) == RC_OK) {
+            ocf_say("unlocked: %s", disk);
+        }
+    }
+    return OCF_SUCCESS;
+}
+
+const struct action_row action_test_locks = {
+    .name = "test-locks",
+    .timeout_s = 10,
+    .description =
+        "prints 'unlocked: PATH' for each of the listed disks that no lock keeps a VM from writing to.",
+    .needs = NEEDS_PATHS,
+    .hangs = "the storage",
+    .run = run_test_locks,
 };

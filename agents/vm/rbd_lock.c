@@ -5,16 +5,14 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/program.h"
 #include "common/buf.h"
 #include "common/json.h"
 #include "common/rc.h"
+#include "volume/ceph_blocklist.h"
 
 #define XML(text) ((const xmlChar *)(text))
-#define ANSWER_S  "10"   /* seconds until a Ceph command times out; Ceph might be unreachable */
-#define BLOCKED_S "3600" /* seconds on the blocklist; the same as when Ceph adds a client itself */
 #define RBD       "rbd:"
 #define AUTO      "auto " /* ID prefix of the locks that QEMU takes; other locks are ignored */
 
@@ -30,36 +28,6 @@ static void get_ceph_user(const struct domain_disk *k, char out[128])
         }
         xmlFree(name);
     }
-}
-
-/* Returns true if this host has the user's keyring. Ceph's tools cannot use libvirt's secret. */
-static bool has_keyring(const char *user)
-{
-    char path[256];
-
-    (void)snprintf(path, sizeof path, "/etc/ceph/ceph.client.%s.keyring", user);
-    return access(path, R_OK) == 0;
-}
-
-static int run_blocklist_command(const char *subcommand, const char *user, const char *client, struct err *e)
-{
-    const char *const args[] = {"timeout", "-k1",      ANSWER_S, "ceph", "--id",    user,
-                                "osd",     subcommand, "add",    client, BLOCKED_S, NULL};
-
-    return program_run(args, e);
-}
-
-/* Adds the client to the blocklist. Before Ceph 16 the command is "blacklist"; `ceph` reports an unknown
- * command as EINVAL. */
-static int blocklist_client(const char *user, const char *client, struct err *e)
-{
-    struct err first = ERR_INIT;
-    int rc = run_blocklist_command("blocklist", user, client, &first);
-
-    if (rc == RC_FAILED && strstr(first.msg, "EINVAL") != NULL) {
-        return run_blocklist_command("blacklist", user, client, e);
-    }
-    return rc == RC_OK ? rc : err_set(e, rc, "%s", first.msg);
 }
 
 static const char *json_string_or_empty(json_object *lock, const char *key)
@@ -113,8 +81,8 @@ bool rbd_parse_lock_holders(const char *text, struct buf *clients)
 static int blocklist_disk_lock_holders(const struct domain_disk *k, const char *user, struct err *e)
 {
     const char *image = k->source + strlen(RBD);
-    const char *const args[] = {"timeout", "-k1", ANSWER_S, "rbd",      "--id", user,
-                                "lock",    "ls",  image,    "--format", "json", NULL};
+    const char *const args[] = {"timeout", "-k1", CEPH_ANSWER_S, "rbd",      "--id", user,
+                                "lock",    "ls",  image,         "--format", "json", NULL};
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
     CLEANUP(buf_fini) struct buf clients = BUF_INIT;
     int rc = program_capture_output(args, &out, e);
@@ -124,7 +92,7 @@ static int blocklist_disk_lock_holders(const struct domain_disk *k, const char *
         rc = err_set(e, RC_BAD_INPUT, "cannot parse the output of 'rbd lock ls %s --format json'", image);
     }
     for (size_t at = 0; rc == RC_OK && at < clients.len; at += strlen((const char *)clients.data + at) + 1) {
-        rc = blocklist_client(user, (const char *)clients.data + at, e);
+        rc = ceph_blocklist_add(user, (const char *)clients.data + at, e);
     }
     return rc;
 }
@@ -157,7 +125,7 @@ int rbd_locks_break(const struct domain *d, struct err *e)
 
         if (k->writable && !k->shareable && strncmp(k->source, RBD, strlen(RBD)) == 0) {
             get_ceph_user(k, user);
-            rc = blocklist_disk_lock_holders(k, has_keyring(user) ? user : "admin", e);
+            rc = blocklist_disk_lock_holders(k, ceph_has_keyring(user) ? user : "admin", e);
             if (rc != RC_OK && rc != RC_BAD_INPUT) {
                 rewrite_ceph_error_with_hint(user, rc, e);
             }

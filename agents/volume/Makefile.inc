@@ -1,10 +1,14 @@
 libagents_a_SOURCES += \
+	agents/volume/ceph_blocklist.c agents/volume/ceph_blocklist.h \
 	agents/volume/disk_id.c agents/volume/disk_id.h \
 	agents/volume/down_notice.c agents/volume/down_notice.h \
 	agents/volume/drbd.c agents/volume/drbd.h \
 	agents/volume/imagelock.c agents/volume/imagelock.h \
 	agents/volume/lvm.c agents/volume/lvm.h \
+	agents/volume/mount_client.c agents/volume/mount_client.h \
 	agents/volume/mounts.c agents/volume/mounts.h \
+	agents/volume/nfs_release.c agents/volume/nfs_release.h \
+	agents/volume/nfs_reply.c agents/volume/nfs_reply.h \
 	agents/volume/placeholder_file.c agents/volume/placeholder_file.h \
 	agents/volume/server.c agents/volume/server.h \
 	agents/volume/volume.c agents/volume/volume.h \
@@ -17,5 +21,6 @@ agents_SharedVolume_SOURCES += \
 	agents/volume/driver_exclusive.c \
 	agents/volume/driver_network.c \
 	agents/volume/filesystem.c \
+	agents/volume/release_locks.c \
 	agents/volume/volume_verify.c
 EXTRA_DIST += agents/volume/README.md

@@ -62,6 +62,13 @@ int filesystem_fail_reading_mountinfo(const struct volume *v);
 int filesystem_hold_test_lock(const struct volume *v);
 int filesystem_try_test_lock(const struct volume *v);
 
+/* ---- release_locks.c ---- */
+
+/* Fails if the node still writes its heartbeat file on the volume. Watches that for at least `min_ms`. */
+int release_check_node_is_silent(const struct volume *v, const char *node, long min_ms);
+/* `clients` has lines of common/storage_client.h. */
+int release_locks_of_clients(const char *clients);
+
 /* ---- volume_verify.c ---- */
 
 /* These functions verify the identity of a volume's storage (D9). They read the agent's parameters, and do

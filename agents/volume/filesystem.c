@@ -22,6 +22,7 @@
 #include "volume/down_notice.h"
 #include "volume/driver.h"
 #include "volume/imagelock.h"
+#include "volume/mount_client.h"
 
 #define TAKE_MS 500
 
@@ -46,7 +47,7 @@ int filesystem_fail_reading_mountinfo(const struct volume *v)
  */
 static int overwrite_write_test_file_in_place(const struct volume *v, const char *text, size_t len)
 {
-    int fd = open(v->stamp, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600), why = 0;
+    int fd = files_open_shared(v->stamp, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600), why = 0;
     ssize_t n = fd < 0 ? -1 : pwrite(fd, text, len, 0);
 
     if (n >= 0 && (size_t)n < len) {
@@ -122,6 +123,15 @@ static void print_luns(const struct volume *v)
     }
 }
 
+static void print_storage_client(const struct volume *v)
+{
+    char client[STORAGE_CLIENT_SIZE];
+
+    if (mount_client_describe(v->path, client)) {
+        ocf_say("storage_client: %s", client);
+    }
+}
+
 int filesystem_check_writable(const struct volume *v)
 {
     long begin_ms = ocf_now_ms();
@@ -130,6 +140,7 @@ int filesystem_check_writable(const struct volume *v)
     if (rc == OCF_SUCCESS) {
         ocf_say("latency_ms: %ld", ocf_now_ms() - begin_ms);
         print_luns(v);
+        print_storage_client(v);
         verify_report_that_volume_has_nonce();
         if (*ocf_get("down_query") != '\0' && down_notice_is_on_volume(v->path, ocf_get("down_query"))) {
             ocf_say("declared_down: yes");
@@ -166,7 +177,7 @@ static int open_lock_test_file(const struct volume *v, int *fd)
                         v->name, v->node);
     }
     (void)snprintf(path, sizeof path, "%s/.clusterd/%s.lock", v->path, ocf_get("proof"));
-    *fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    *fd = files_open_shared(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     return *fd < 0 ? filesystem_fail_with_errno(v, OCF_ERR_GENERIC, "open", path) : OCF_SUCCESS;
 }
 

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/files.h"
 #include "common/cleanup.h"
 #include "common/rc.h"
 
@@ -80,7 +81,7 @@ int imagelock_is_used(const char *path)
     struct flock l = {.l_type = F_WRLCK, .l_whence = SEEK_SET}; /* whatever byte is locked */
     /* D3: an NFS 4 client that only reads may get a delegation, and then does not ask the server for the
      * locks of other readers. Opening for writing ends all read delegations. */
-    AUTO_CLOSE int fd = open(path, O_RDWR | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW);
+    AUTO_CLOSE int fd = files_open_shared(path, O_RDWR | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW, 0);
 
     if (fd < 0) {
         return errno == ENOENT ? 0 : -1;
@@ -91,7 +92,7 @@ int imagelock_is_used(const char *path)
 /* Read-only is enough to find writers: NFS grants no read delegation while the file is open for writing. */
 static int probe(const char *path, off_t at)
 {
-    AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    AUTO_CLOSE int fd = files_open_shared(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK, 0);
 
     if (fd < 0) {
         return -1;
@@ -102,6 +103,11 @@ static int probe(const char *path, off_t at)
 int imagelock_is_written(const char *path)
 {
     return probe(path, USED + WRITE);
+}
+
+bool imagelock_admits_writer(const char *path)
+{
+    return probe(path, USED + WRITE) == 0 && probe(path, UNSHARED + WRITE) == 0;
 }
 
 bool imagelock_conflicts(const char *path)

@@ -30,6 +30,8 @@ int imagelock_drop(int fd);
  * conflict at its resumption is only logged.
  */
 int imagelock_is_written(const char *path); /* somebody may write it */
+/* True if nobody writes to the image or forbids that. False also if that is not known. */
+bool imagelock_admits_writer(const char *path);
 /*
  * Whether the image of a QEMU that runs on this or another host has a second writer: it is written, and
  * nobody forbids others to. Where there is no lock at all (GlusterFS loses them when its bricks restart), or

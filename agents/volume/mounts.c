@@ -193,7 +193,7 @@ bool netmount_is(const char *type)
 {
     static const char *const types[] = {
         "nfs",  "nfs4", "ceph",  "fuse.ceph",    "fuse.ceph-fuse", "glusterfs", "fuse.glusterfs",
-        "gfs2", "gpfs", "ocfs2", "fuse.moosefs", "lustre",         "cifs"};
+        "gfs2", "gpfs", "ocfs2", "fuse.moosefs", "lustre",         "cifs",      "smb3"};
 
     for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
         if (strcmp(type, types[i]) == 0) {
@@ -209,6 +209,27 @@ static size_t covers(const char *point, const char *path)
     size_t n = strlen(point);
 
     return n > 1 && strncmp(path, point, n) == 0 && (path[n] == '/' || path[n] == '\0') ? n : 0;
+}
+
+bool mounts_find_entry(const char *path, struct mount_entry *out)
+{
+    FILE *in = setmntent("/proc/self/mounts", "re");
+    const struct mntent *m;
+    size_t most = 0;
+
+    while (in != NULL && (m = getmntent(in)) != NULL) {
+        size_t n = covers(m->mnt_dir, path);
+
+        if (n > 0 && n >= most) { /* a later mount hides an earlier one */
+            most = n;
+            (void)snprintf(out->type, sizeof out->type, "%s", m->mnt_type);
+            (void)snprintf(out->options, sizeof out->options, "%s", m->mnt_opts);
+        }
+    }
+    if (in != NULL) {
+        (void)endmntent(in);
+    }
+    return most > 0;
 }
 
 static bool is_ours(const struct mntent *m)

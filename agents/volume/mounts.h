@@ -24,6 +24,11 @@ int mounts_read(const char *mountinfo, struct buf *out);
 int mounts_at(const char *path);
 /* The same for the text of a mountinfo file. */
 bool mounts_find(const char *mountinfo, const char *path);
+struct mount_entry {
+    char type[32], options[1024];
+};
+/* Finds the mount that contains path. Returns false for the root file system. */
+bool mounts_find_entry(const char *path, struct mount_entry *out);
 /* Undoes the kernel's escapes (\040 for a space) in place. */
 void mounts_unescape(char *s);
 /*

@@ -143,7 +143,7 @@ int nonce_write(const struct volume_id *v, unsigned node, uint64_t nonce, bool *
     nonce_path(v, path);
     fd = open_uncached(path, O_RDWR);
     if (fd < 0 && errno == ENOENT &&
-        (fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600)) >= 0) {
+        (fd = files_open_shared(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600)) >= 0) {
         (void)close(fd);
         fd = open_uncached(path, O_RDWR);
         created = true;

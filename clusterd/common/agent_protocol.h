@@ -339,7 +339,13 @@
       "timeout allows.")                                                                                     \
     X(want, OCF_STRING, "", false, false, "result that the lock-try action waits for: refused or granted",   \
       "The expected result: 'refused' or 'granted'. The lock-try action tries to lock the test file until "  \
-      "it gets that result, for at most hold_ms milliseconds. If empty, it tries once.")
+      "it gets that result, for at most hold_ms milliseconds. If empty, it tries once.")                     \
+    X(clients, OCF_STRING, "", false, false, "clients whose locks the release-locks action releases",        \
+      "One on each line, as the start and monitor actions printed it on the fenced host (storage_client).")  \
+    X(watch_node, OCF_STRING, "", false, false, "name of the fenced node",                                   \
+      "If set, the release-locks action fails if this node still writes its heartbeat file on the volume.")  \
+    X(watch_ms, OCF_INTEGER, "0", false, false, "minimum time to watch that heartbeat file, in ms",          \
+      "A file that was written within the last three seconds is watched until it is that old.")
 
 /* X(name): OCF's own meta attributes, passed as CRM_meta_NAME. */
 #define META_PARAMS(X) X(timeout) X(migrate_source) X(migrate_target)
@@ -491,6 +497,10 @@ struct result_row {
     X(remounted, .to = TO_SHELL) /* another file system is mounted at the path */                            \
     /* Result of SharedVolume's `monitor`: another node's heartbeat file says so about this host (K4). */    \
     X(declared_down, .to = TO_SHELL)                                                                         \
+    /* C8: this host's identity at a volume's file server (common/storage_client.h). */                      \
+    X(storage_client, .to = TO_JOB, .level = 9)                                                              \
+    /* Result of `test-locks`: a disk that has no conflicting lock (C7). */                                  \
+    X(unlocked, .to = TO_SHELL)                                                                              \
     /* Results of `host certificates`. */                                                                    \
     X(serials, .to = TO_SHELL)                                                                               \
     X(trouble, .to = TO_SHELL)                                                                               \

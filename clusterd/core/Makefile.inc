@@ -51,7 +51,9 @@ libcore_a_SOURCES = \
 	clusterd/core/fence/disk_fence_apply.c \
 	clusterd/core/fence/fence.c clusterd/core/fence/fence.h \
 	clusterd/core/fence/policy.c clusterd/core/fence/policy.h \
+	clusterd/core/fence/lock_release.c clusterd/core/fence/lock_release.h \
 	clusterd/core/fence/self_fence.c \
+	clusterd/core/fence/storage_clients.c \
 	clusterd/core/fence/verify.c clusterd/core/fence/verify.h \
 	clusterd/core/guest/app_check.c \
 	clusterd/core/guest/apply.c \
@@ -164,6 +166,7 @@ libcore_a_SOURCES = \
 	clusterd/core/vm/blocker.c clusterd/core/vm/blocker.h \
 	clusterd/core/vm/definition.c \
 	clusterd/core/vm/images.c clusterd/core/vm/images.h \
+	clusterd/core/vm/lock_wait.c clusterd/core/vm/lock_wait.h \
 	clusterd/core/vm/mobility.c \
 	clusterd/core/vm/order.c \
 	clusterd/core/vm/pending_definition.c \

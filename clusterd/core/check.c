@@ -76,7 +76,7 @@ static const char *check_job_invariants(const struct state *s, const struct job 
     if (!j->orphan && (n == NULL || (n->state != NODE_ONLINE && n->state != NODE_JOINING))) {
         return "an action is recorded as in progress on a node that is neither online nor joining (C2)";
     }
-    if (j->orphan && j->kind != JOB_FENCE) {
+    if (j->orphan && !job_row(j->kind)->bars_node) {
         return "a task other than fencing is still recorded as running on a node whose clusterd has exited "
                "(N1)";
     }

@@ -1,6 +1,7 @@
 /* deadline.c - the times that the state waits for, and what follows when they are over (N2, L2). */
 #include "core/alert/alert.h"
 #include "core/fence/disk_fence.h"
+#include "core/fence/lock_release.h"
 #include "core/fence/policy.h"
 #include "core/guest/guest.h"
 #include "core/node/hung_libvirt.h"
@@ -21,15 +22,31 @@
 
 const char *deadline_key(enum deadline_kind k)
 {
-    static const char *const keys[] = {
-        [DL_GRACE] = "grace",     [DL_FENCE] = "fence",       [DL_VM] = "vm",
-        [DL_VOLUME] = "volume",   [DL_JOB] = "job",           [DL_STARTUP] = "startup",
-        [DL_ARM] = "arm",         [DL_DRAIN] = "drain",       [DL_COPY] = "copy",
-        [DL_ALERT] = "alert",     [DL_OUTAGE] = "outage",     [DL_STEADY] = "steady",
-        [DL_ORDER] = "order",     [DL_BOOT] = "boot",         [DL_SELF_FENCE] = "self-fence",
-        [DL_ENDED] = "ended",     [DL_KEY] = "key",           [DL_LOSS] = "loss",
-        [DL_LIBVIRT] = "libvirt", [DL_WAKE] = "wake",         [DL_SCHEDULE] = "schedule",
-        [DL_ROLLING] = "update",  [DL_TURN] = "guest-cluster"};
+    static const char *const keys[] = {[DL_GRACE] = "grace",
+                                       [DL_FENCE] = "fence",
+                                       [DL_VM] = "vm",
+                                       [DL_VOLUME] = "volume",
+                                       [DL_JOB] = "job",
+                                       [DL_STARTUP] = "startup",
+                                       [DL_ARM] = "arm",
+                                       [DL_DRAIN] = "drain",
+                                       [DL_COPY] = "copy",
+                                       [DL_ALERT] = "alert",
+                                       [DL_OUTAGE] = "outage",
+                                       [DL_STEADY] = "steady",
+                                       [DL_ORDER] = "order",
+                                       [DL_BOOT] = "boot",
+                                       [DL_SELF_FENCE] = "self-fence",
+                                       [DL_ENDED] = "ended",
+                                       [DL_KEY] = "key",
+                                       [DL_LOSS] = "loss",
+                                       [DL_LIBVIRT] = "libvirt",
+                                       [DL_WAKE] = "wake",
+                                       [DL_SCHEDULE] = "schedule",
+                                       [DL_ROLLING] = "update",
+                                       [DL_TURN] = "guest-cluster",
+                                       [DL_RELEASE_HOLD] = "hold",
+                                       [DL_RELEASE_RETRY] = "release"};
 
     return (unsigned)k < sizeof keys / sizeof keys[0] && keys[k] != NULL ? keys[k] : "unknown";
 }
@@ -170,6 +187,7 @@ void core_deadlines(const struct state *s, void (*cb)(void *ctx, const struct de
         losses_list_deadlines(s, n, cb, ctx);
         libvirt_list_hang_deadlines(s, n, cb, ctx);
         sleep_list_wake_deadlines(s, n, cb, ctx);
+        lock_release_list_deadlines(n, cb, ctx);
     }
     disk_fence_deadlines(s, cb, ctx);
     vm_deadlines(s, cb, ctx);
@@ -348,6 +366,9 @@ int apply_deadline(struct apply *a)
         return apply_rolling_step_timeout(a);
     case DL_TURN:
         return apply_member_turn_timeout(a);
+    case DL_RELEASE_HOLD:
+    case DL_RELEASE_RETRY:
+        return apply_lock_release_timeout(a, n);
     default:
         return reject(a, RC_BAD_INPUT, "unknown kind of timer");
     }

@@ -263,7 +263,9 @@
     X(EV_CMD_ROLE_ADD, "role-add", 'C', 8)       /* subject; kv group level vms; flag force: replace it */   \
     X(EV_CMD_ROLE_REMOVE, "role-remove", 'C', 8) /* subject */                                               \
     /* N9: kv nodes=1,2 (none: all), volume, settle_ms, boot_ms, until_ms, at_ms */                          \
-    X(EV_CMD_DRILL, "drill", 'C', 8)
+    X(EV_CMD_DRILL, "drill", 'C', 8)                                                                         \
+    /* C7: the lock that refused a VM's start is gone: node, subject, index as in an inventory */            \
+    X(EV_VM_UNLOCKED, "vm-unlocked", 'F', 9)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"

@@ -128,6 +128,7 @@ struct job_row {
     bool brings_up; /* it is to make the VM run */
     bool leaves;    /* when it has ended well there is less on its node */
     bool completes; /* its success is its operation's */
+    bool bars_node; /* N1: it would harm node `to`, which stays joining for as long as the agent may act */
     bool unready;   /* its executor need not be ready (C3): node_may_fence() or alert_node_is_eligible() says
                        who may */
 };
@@ -157,7 +158,7 @@ struct job_row {
     X(JOB_PROBE, 8, .word = "probe", .subject = OF_VM, .needs = NEEDS_HERE)                                  \
     /* off, confirmed by status; `to` is the node that is fenced */                                          \
     X(JOB_FENCE, 9, .word = "fence", .action = "off", .subject = OF_FENCE, .time = TIME_FENCE,               \
-      .unready = true)                                                                                       \
+      .unready = true, .bars_node = true)                                                                    \
     /* is the power of `to` on? Its result's number: 0 on, 2 off */                                          \
     X(JOB_FENCE_STATUS, 10, .word = "fence-status", .action = "status", .subject = OF_FENCE,                 \
       .time = TIME_FENCE, .unready = true)                                                                   \
@@ -246,7 +247,10 @@ struct job_row {
     X(JOB_DRILL_CRASH, 43, .word = "drill-crash", .action = "drill-crash", .subject = OF_NODE, .since = 8,   \
       .time = TIME_UPDATE)                                                                                   \
     X(JOB_DRILL_DELETE, 44, .word = "drill-delete", .action = "drill-delete", .subject = OF_NODE,            \
-      .since = 8, .time = TIME_UPDATE)
+      .since = 8, .time = TIME_UPDATE)                                                                       \
+    /* C8: file servers drop the locks of the fenced node `to` */                                            \
+    X(JOB_RELEASE_LOCKS, 45, .word = "release-locks", .action = "release-locks", .subject = OF_NODE,         \
+      .since = 9, .bars_node = true)
 
 enum job_kind {
 #define X(kind, number, ...) kind = number,

@@ -117,7 +117,10 @@
       "when a node is not needed; ask: propose in the status to power it off; auto: do so")                  \
     X(network_loss, 0, "wait|move", 7,                                                                       \
       "what happens to VMs whose bridge loses its uplink on one node; wait: they stay on the node; move: "   \
-      "they are live-migrated to a node where it works")
+      "they are live-migrated to a node where it works")                                                     \
+    X(release_locks, 0, "no|yes", 9,                                                                         \
+      "whether a fenced host's locks on NFS 4 and CephFS are released, so that its VMs need not wait for "   \
+      "the locks to expire")
 
 /* X(field, level, help) for hours of the day; the field holds HOURS(), 0 for none. By default none. */
 #define OPTION_HOURS(X)                                                                                      \

@@ -12,6 +12,7 @@
 #include "common/hash.h"
 #include "common/ocf_agents.h"
 #include "common/rate_hours.h"
+#include "common/storage_client.h"
 #include "common/subnet.h"
 #include "core/event.h"
 #include "core/kinds.h"
@@ -131,6 +132,25 @@ struct node_policy {
     bool keeps;        /* no_quorum=keep */
 };
 
+/* C8: the release of a node's storage locks after its last loss (fence/lock_release.h). Level 9. */
+enum release_state {
+    RELEASE_NONE,
+    RELEASE_DUE,
+    RELEASE_DONE,
+    RELEASE_FAILED,
+    RELEASE_SKIPPED,
+    RELEASE_STATES
+};
+struct node_locks {
+    uint32_t state; /* enum release_state */
+    uint32_t tries; /* that have failed */
+    uint64_t loss;
+    bool wait;           /* the pause before the next attempt runs */
+    bool holds_starts;   /* no VM starts meanwhile */
+    bool delayed_vm;     /* one of the node's VMs has met a lock afterwards */
+    char why[TEXT_SIZE]; /* it failed or was skipped */
+};
+
 struct node {
     uint32_t id; /* 0: this slot is free */
     char name[NAME_SIZE];
@@ -185,6 +205,7 @@ struct node {
     /* K4: it was taken to be off, and has not reported all of its VMs since. Level 8. */
     bool declared_down;
     struct node_drill drill;
+    struct node_locks locks;
 };
 
 /* K8: it is absent, and the cluster waits for it instead of declaring it lost (node/isolation.h). */
@@ -461,6 +482,14 @@ struct vm_backup {
     struct backup_request *request; /* owned; NULL: there was none */
 };
 
+/* C7: the lock that has refused the VM's last start (vm/lock_wait.h). Level 9. */
+struct vm_lock {
+    uint32_t met_on;      /* the node of that start; 0: there is no such lock */
+    uint32_t lost_node;   /* it was lost with the VM, which has not started since; 0: none */
+    uint32_t reports;     /* that the lock is gone */
+    char disk[PATH_SIZE]; /* empty: not known */
+};
+
 /* D10: a VM that was removed may be added again with older disks. */
 #define REMOVED_KEPT 64
 struct removed_vm {
@@ -560,6 +589,7 @@ struct vm {
     /* D15: a revert to this snapshot has begun and not finished, so the disks may not match each other. */
     char reverting[NAME_SIZE];
     struct vm_backup backup;
+    struct vm_lock lock;
 
     /* Derived from the above and from the operation; neither written nor part of the digest. */
     struct rule **rule; /* owned array: the rules that name it, by id */
@@ -664,6 +694,9 @@ struct volume {
     uint32_t error_node; /* the node on which `error` occurred; 0 below level 8 */
     /* Level 8: starts beyond starts_per_volume that fast writes have allowed in the current time window. */
     uint32_t extra_starts;
+    /* Level 9, C8: the nodes whose last boot has a client at the volume's file server, and those clients. */
+    node_set clients;
+    char client[NODES_MAX + 1][STORAGE_CLIENT_SIZE];
     /* Derived: … that are being started from it, as the round of decisions counts them. */
     uint32_t booting;
 };

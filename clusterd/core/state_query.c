@@ -34,7 +34,7 @@ const struct node *state_unlisted(const struct state *s)
 const struct node *node_barred_by(const struct state *s, const struct node *n)
 {
     for (unsigned i = 0; i < s->jobs && n->state == NODE_JOINING && n->inventory_term == s->term; i++) {
-        if (s->job[i].kind == JOB_FENCE && s->job[i].to == n->id) {
+        if (job_row(s->job[i].kind)->bars_node && s->job[i].to == n->id) {
             return &s->node[s->job[i].node];
         }
     }

@@ -2,6 +2,8 @@
  * view_problem.c - lists the problems that `clusterctl status` reports, each with a hint. Node and volume
  * problems are in view_problem_node.c and view_problem_volume.c.
  */
+#include "core/fence/lock_release.h"
+#include "core/vm/lock_wait.h"
 #include "service/address.h"
 #include "service/view_fence.h"
 #include "service/backup.h"
@@ -252,6 +254,26 @@ static void report_stuck_vm(const struct view *v, struct waits *waits, const str
     }
 }
 
+static void report_locked_vm(const struct view *v, const struct vm *vm, struct json_object *problems)
+{
+    const struct node *holder = vm_lock_holder(v->s, vm);
+    char outcome[TEXT_SIZE];
+
+    if (holder == NULL) {
+        view_put_problem(problems, PROBLEM_VM_NOT_RUNNING, vm->name,
+                         "stop the program or VM that uses the disk; this VM then starts automatically",
+                         "VM '%s' is waiting for a disk lock: %s", vm->name, vm->error);
+        return;
+    }
+    (void)lock_release_describe(holder, outcome);
+    view_put_problem(
+        problems, PROBLEM_VM_NOT_RUNNING, vm->name,
+        "the VM starts when the lock expires; if it does not, check that the host is really off. To "
+        "avoid this wait in future: clusterctl validate",
+        "VM '%s' is waiting for the lock of node '%s', where it last ran, on %s%s%s", vm->name, holder->name,
+        vm->lock.disk[0] != '\0' ? vm->lock.disk : "a disk", outcome[0] != '\0' ? "; " : "", outcome);
+}
+
 /* Returns true if the VM cannot migrate, or can run only on some nodes. This is reported before a drain or
  * node loss makes it urgent. */
 static bool vm_is_unmigratable_or_tied_to_hosts(const struct view *v, const struct vm *vm)
@@ -390,7 +412,7 @@ static void report_vm_of_unknown_state(const struct vm *vm, const struct node *n
 
 static bool vm_has_outage(const struct view *v, const struct vm *vm)
 {
-    return vm_should_start_or_move_but_is_idle(v, vm) || vm->guest == GUEST_HANGS ||
+    return vm_should_start_or_move_but_is_idle(v, vm) || vm_waits_for_lock(vm) || vm->guest == GUEST_HANGS ||
            vm->check.state == CHECK_FAILED || node_unsure_of_vm(v, vm) != NULL;
 }
 
@@ -404,7 +426,9 @@ static void report_problems_of_vm(const struct view *v, struct waits *waits, con
     if (unsure != NULL && !stalled) {
         report_vm_of_unknown_state(vm, unsure, problems);
     }
-    if (amiss && !stalled && !vm_fits_no_node(v, vm)) {
+    if (vm_waits_for_lock(vm) && (vm->wait || vm->op != 0)) {
+        report_locked_vm(v, vm, problems);
+    } else if (amiss && !stalled && !vm_fits_no_node(v, vm)) {
         report_stuck_vm(v, waits, vm, problems);
     }
     if (vm_is_unmigratable_or_tied_to_hosts(v, vm)) {

@@ -1,6 +1,7 @@
 /* view_problem_node.c - reports problems with nodes. */
 #include "common/units.h"
 #include "core/fence/disk_fence.h"
+#include "core/fence/lock_release.h"
 #include "core/fence/verify.h"
 #include "core/node/hung_libvirt.h"
 #include "core/op/op.h"
@@ -199,7 +200,8 @@ static void report_incomplete_drain(const struct view *v, const struct node *n, 
 
 /* Reports a node that cannot finish joining, because node `fencing_node` might still be running a fence agent
  * against it (N1). */
-static void report_join_blocked_by_fence_attempt(const struct node *n, const struct node *fencing_node,
+static void report_join_blocked_by_fence_attempt(const struct state *s, const struct node *n,
+                                                 const struct node *fencing_node,
                                                  struct json_object *problems)
 {
     bool lost = fencing_node->state == NODE_UNCLEAN;
@@ -211,12 +213,14 @@ static void report_join_blocked_by_fence_attempt(const struct node *n, const str
                        fencing_node->name, fencing_node->name);
     } else {
         (void)snprintf(hint, sizeof hint,
-                       "wait for the fence agent to finish; to follow it: clusterctl events --follow");
+                       "wait for that attempt to finish; to follow it: clusterctl events --follow");
     }
-    view_put_problem(problems, PROBLEM_NODE_JOINING, n->name, hint,
-                     "node '%s' cannot finish joining yet, because an earlier attempt to fence it may still "
-                     "be running on node '%s'%s",
-                     n->name, fencing_node->name, lost ? ", which is lost" : "");
+    view_put_problem(
+        problems, PROBLEM_NODE_JOINING, n->name, hint,
+        "node '%s' cannot finish joining yet, because an earlier attempt to %s may still "
+        "be running on node '%s'%s",
+        n->name, lock_release_may_act(s, n->id, fencing_node->id) ? "release its storage locks" : "fence it",
+        fencing_node->name, lost ? ", which is lost" : "");
 }
 
 /* Formats the deadline and the hint for a node that is absent after a cold start. The host might still be
@@ -445,7 +449,7 @@ static void report_most_serious_node_problem(const struct view *v, const struct 
     } else if (node_is_isolated(n)) {
         report_isolated_node(v, n, problems);
     } else if (node_barred_by(v->s, n) != NULL) {
-        report_join_blocked_by_fence_attempt(n, node_barred_by(v->s, n), problems);
+        report_join_blocked_by_fence_attempt(v->s, n, node_barred_by(v->s, n), problems);
     } else if ((v->world.stopped & ~v->world.ring & bit) != 0) {
         report_shut_down_node(v, n, problems);
     } else if (core_ailment(&v->world, n->id) != NULL) {

@@ -52,6 +52,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/job/job_params.c clusterd/shell/job/job_params.h \
 	clusterd/shell/job/job_result.c clusterd/shell/job/job_result.h \
 	clusterd/shell/job/jobs.c clusterd/shell/job/jobs.h \
+	clusterd/shell/job/release_locks.c clusterd/shell/job/release_locks.h \
 	clusterd/shell/run/agent_output.c clusterd/shell/run/agent_output.h \
 	clusterd/shell/run/params.c clusterd/shell/run/params.h \
 	clusterd/shell/run/remote.c clusterd/shell/run/remote.h \
@@ -68,6 +69,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/vm/inventory.c clusterd/shell/vm/inventory.h \
 	clusterd/shell/vm/libvirt_watch.c clusterd/shell/vm/libvirt_watch.h \
 	clusterd/shell/vm/listing.c clusterd/shell/vm/listing.h \
+	clusterd/shell/vm/lock_watch.c clusterd/shell/vm/lock_watch.h \
 	clusterd/shell/vm/noted.c clusterd/shell/vm/noted.h \
 	clusterd/shell/vm/other_disks.c clusterd/shell/vm/other_disks.h clusterd/shell/vm/outage.c clusterd/shell/vm/outage.h \
 	clusterd/shell/vm/places.c clusterd/shell/vm/places.h \

@@ -26,6 +26,7 @@ static const struct probe_row {
     {&certificates_probe, offsetof(struct shell, certificates), AFTER_INVENTORY},
     {&processors_probe, offsetof(struct shell, processors), AFTER_INVENTORY},
     {&load_probe, offsetof(struct shell, load), AFTER_INVENTORY},
+    {&lock_watch_probe, offsetof(struct shell, lock_watch), AFTER_INVENTORY},
     {NULL, 0, AFTER_INVENTORY},
 };
 
@@ -232,6 +233,7 @@ static void init_reporting_modules(struct shell *sh)
                                    .outbox = &sh->outbox,
                                    .runs = &sh->runs,
                                    .read_ms = sh->base.now};
+    sh->lock_watch = (struct lock_watch){.proposals = &sh->proposals, .runs = &sh->runs};
     sh->certificates = (struct certificates){.base = &sh->base,
                                              .local = &sh->replica,
                                              .proposals = &sh->proposals,

@@ -283,6 +283,7 @@ static void dispatch_agent_result(struct shell *sh, struct run *r, const struct 
     case RUN_LIBVIRT:
     case RUN_PROCESSORS:
     case RUN_LOAD:
+    case RUN_LOCK_WATCH:
         shell_dispatch_probe_result(sh, r, res);
         break;
     case RUN_HOST:

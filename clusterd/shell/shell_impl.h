@@ -42,6 +42,7 @@
 #include "shell/host/uplinks.h"
 #include "shell/cluster/watchdog.h"
 #include "shell/cluster/witness_pulse.h"
+#include "shell/vm/lock_watch.h"
 
 struct shell {
     struct base base;
@@ -81,6 +82,7 @@ struct shell {
     struct app_checks app_checks;
     struct uplinks uplinks;
     struct certificates certificates;
+    struct lock_watch lock_watch;
     struct processors processors;
     struct load_watch load;
     struct jobs jobs;

@@ -253,7 +253,8 @@ static void event_word(const struct rig *r, struct event *e, char *word)
     } else if (strcmp(word, "text") == 0) {
         event_set_text(e, value);
     } else {
-        for (char *plus = strchr(value, '+'); plus != NULL && strcmp(word, "backup") == 0;
+        for (char *plus = strchr(value, '+');
+             plus != NULL && (strcmp(word, "backup") == 0 || strcmp(word, "storage_client") == 0);
              plus = strchr(plus, '+')) {
             *plus = ' ';
         }

@@ -57,6 +57,7 @@ simulated_world = \
 	tests/sim/sim_keep.c tests/sim/sim_known.c \
 	tests/sim/sim_witness.c \
 	tests/sim/sim_alone.c \
+	tests/sim/sim_locks.c \
 	tests/sim/sim_loss.c tests/sim/sim_stale.c \
 	tests/sim/sim_action.c tests/sim/sim_action.h \
 	tests/sim/sim_fence.c tests/sim/sim_migrate.c tests/sim/sim_volume.c \

@@ -12,6 +12,13 @@ void fence_off(struct agent *a);
 void fence_on(struct agent *a);
 void fence_status(struct agent *a);
 
+/* sim_locks.c */
+bool locks_release_is_played(void);
+void locks_report_client(struct agent *a);
+void locks_prepare_release(struct agent *a, const char *clients);
+void locks_release(struct agent *a);
+void locks_test(struct agent *a);
+
 /* sim_volume.c */
 void mount_volume(struct agent *a);
 void unmount_volume(struct agent *a);

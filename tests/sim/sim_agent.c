@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "sim.h"
+#include "sim_action.h"
 
 #define SPARE_US (300 * MS) /* before its time is over an agent stops waiting for libvirt, and answers */
 
@@ -709,6 +709,10 @@ static int runner_run(void *ctx, const struct run_spec *spec)
     before = stream_use(&rng);
     draw_times(a, hold_us);
     draw_fault(a, number);
+    a->bars_node = spec->bars_node;
+    if (act == ACT_RELEASE_LOCKS) {
+        locks_prepare_release(a, param(spec, "clients"));
+    }
     a->wait_until = sim.now + hold_us;
     effect_started(h, a);
     sim.stats.agents++;
@@ -764,7 +768,7 @@ static bool runner_fence_orphans(void *ctx)
     struct host *h = ctx;
 
     for (const struct agent *a = sim.agents; a != NULL; a = a->next) {
-        if (a->host == h->id && a->act == ACT_OFF && a->session != h->session) {
+        if (a->host == h->id && (a->act == ACT_OFF || a->bars_node) && a->session != h->session) {
             return true;
         }
     }

@@ -375,6 +375,8 @@ enum act {
     ACT_NEEDS,
     ACT_IMAGES,
     ACT_SYNC,
+    ACT_TEST_LOCKS,
+    ACT_RELEASE_LOCKS,
     ACT_GUESTS,
     ACT_CHECKS,
     ACT_PROCESSORS,
@@ -447,6 +449,7 @@ struct agent {
     bool verifies;               /* the cluster verifies its volume … */
     uint64_t nonce, write_nonce; /* … which has this nonce, and is to get that one */
     bool holds_arrivals;
+    bool bars_node;
     struct images defined; /* that its config names */
     char state_file[PATH_SIZE];
     int about;                            /* ACT_DISKS: the VM, of which it holds no lock */

@@ -5,6 +5,10 @@
  * the two texts of a WORDING(). The first row that fits counts.
  */
 {"* rejected: *template*", true},
+{"job release*: node _ is fenced, but its locks would remain *", false},
+{"job-result: release the storage locks of node _ on node _ done*", false},
+{"job-result: release the storage locks *|deadline: hold timer *|deadline: release timer *", true},
+{"* rejected: *release of the *locks*|vm-unlocked rejected: *", true},
 {"job change: snapshot-add *: requested by an operator", false},
 {"job change: snapshot-revert *: requested by an operator", false},
 {"job change: snapshot-revert *: the previous attempt did not finish", false},

@@ -42,7 +42,7 @@ static const struct state *agreed(char *why, size_t size)
  * say. */
 static bool waits_for_the_sick(const struct job *j)
 {
-    return j->kind == JOB_FENCE && j->orphan && sim.hosts[j->node - 1].sick == SICK_DISK;
+    return j->orphan && sim.hosts[j->node - 1].sick == SICK_DISK;
 }
 
 static bool joins_after_the_sick(const struct state *st, const struct node *n)

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "core/fence/verify.h"
+#include "sim_action.h"
 #include "sim_load.h"
 #include "sim_operator.h"
 #include "sim_guest.h"
@@ -32,6 +33,9 @@ static void setup_options(struct event *e, unsigned level)
     }
     if (level >= KEEP_LEVEL) {
         event_put(e, "rejoin_grace_ms", "4000");
+    }
+    if (level >= job_row(JOB_RELEASE_LOCKS)->since && locks_release_is_played()) {
+        event_put(e, "release_locks", "yes");
     }
     if (level >= 7 && chance(600)) {
         event_put(e, "libvirt_fence_ms", "1000");

@@ -8,6 +8,7 @@ void mount_volume(struct agent *a)
     }
     sim.hosts[a->host].mounted[a->volume] = true;
     agent_say(a, "size_bytes: 1000000\nfree_bytes: 500000\n");
+    locks_report_client(a);
 }
 
 void unmount_volume(struct agent *a)
@@ -22,6 +23,7 @@ void watch_volume(struct agent *a)
     if (sim.hosts[a->host].mounted[a->volume]) {
         agent_say(a, "size_bytes: 1000000\nfree_bytes: %llu\n", 500000 - (unsigned long long)written);
         stale_advertise(a);
+        locks_report_client(a);
     } else {
         agent_failed(a, "what was mounted there has died");
     }

@@ -157,6 +157,12 @@ tests_unit_test_shell_watchdog_SOURCES = tests/unit/test_shell_watchdog.c tests/
 tests_unit_test_shell_watchdog_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_shell_watchdog_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/test_shell_locks
+tests_unit_test_shell_locks_SOURCES = tests/unit/test_shell_locks.c tests/unit/shell_vm.c $(shell_with_peer)
+tests_unit_test_shell_locks_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_shell_locks_LDFLAGS = -Wl,--wrap=journal_witness_status
+tests_unit_test_shell_locks_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/test_shell_keep
 tests_unit_test_shell_keep_SOURCES = tests/unit/test_shell_keep.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_shell_keep_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

@@ -238,6 +238,7 @@ static void build_ocf(struct run *run, const struct run_spec *spec)
 
     run->spec.path = g_strdup_printf("%s/%s", run->r->c.agent_dir, spec->agent);
     run->spec.action = g_strdup(spec->action);
+    run->spec.lock_path = spec->bars_node ? g_strdup(run->r->lock_path) : NULL;
     g_ptr_array_add(env, g_strdup("OCF_ROOT=" CLUSTERD_OCF_ROOT));
     g_ptr_array_add(env, g_strdup("OCF_RA_VERSION_MAJOR=1"));
     g_ptr_array_add(env, g_strdup("OCF_RA_VERSION_MINOR=1"));

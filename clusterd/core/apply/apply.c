@@ -1,3 +1,4 @@
+#include "core/fence/lock_release.h"
 #include "core/network/address.h"
 #include "core/alert/alert.h"
 #include "core/node/certificate.h"
@@ -9,6 +10,7 @@
 #include "core/vm/images.h"
 #include "core/node/isolation.h"
 #include "core/node/losses.h"
+#include "core/vm/lock_wait.h"
 #include "core/vm/processor.h"
 #include "core/network/network.h"
 #include "core/load/optimize.h"
@@ -67,6 +69,7 @@ void node_become(struct apply *a, struct node *n, enum node_state st)
         }
         n->sleep.state = SLEEP_AWAKE; /* like any lost node, it is powered on only by an operator */
     }
+    lock_release_on_node_state(n, st);
     n->state = st;
     n->stopped = false;
     n->patience = PATIENCE_NONE;
@@ -301,6 +304,7 @@ static const enum reach reaches[EV_COUNT] = {
     [EV_VM_PROCESSOR] = REACH_SUBJECT,
     [EV_VM_MACHINE] = REACH_SUBJECT,
     [EV_VM_BLOCKER] = REACH_SUBJECT,
+    [EV_VM_UNLOCKED] = REACH_SUBJECT,
     [EV_NODE_CERTIFICATE] = REACH_NAMED,
     [EV_CMD_NETWORK_ADD] = REACH_NAMED,
     [EV_CMD_NETWORK_REMOVE] = REACH_NAMED,
@@ -403,6 +407,7 @@ static int dispatch(struct apply *a)
         [EV_NODE_OFFERS] = apply_node_host_features_report,
         [EV_VM_MACHINE] = apply_vm_machine_type_report,
         [EV_VM_BLOCKER] = apply_vm_migration_blocker_report,
+        [EV_VM_UNLOCKED] = apply_vm_unlocked,
         [EV_NODE_CERTIFICATE] = apply_node_certificate,
         [EV_NODE_LIBVIRT] = apply_node_libvirt_health,
         [EV_NODE_NETWORKS] = apply_node_networks,

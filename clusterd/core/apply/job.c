@@ -5,6 +5,7 @@
  * claim or a second life of a saved state is rejected here, by every node alike.
  */
 #include "core/alert/alert.h"
+#include "core/fence/lock_release.h"
 #include "core/storage_move/copy.h"
 #include "core/fence/disk_fence.h"
 #include "core/exclusive/exclusive_move.h"
@@ -675,6 +676,8 @@ int apply_job(struct apply *a)
         rc = sleep_apply_job_start(a, kind);
     } else if (job_is_of_rolling(kind)) {
         rc = rolling_apply_job_start(a, kind);
+    } else if (kind == JOB_RELEASE_LOCKS) {
+        rc = lock_release_apply_job_start(a);
     } else if (row->subject == OF_FENCE) {
         rc = apply_fence_job(a, kind);
     } else if (row->subject == OF_VOLUME) {
@@ -692,7 +695,7 @@ int apply_job(struct apply *a)
     j->session = a->s->node[e->node].session;
     j->to = e->to;
     j->op = row->subject == OF_VM ? vm->op : e->id;
-    j->loss = kind == JOB_FENCE || kind == JOB_ALERT ? e->index : 0;
+    j->loss = row->bars_node || kind == JOB_ALERT ? e->index : 0;
     j->flags = e->flags;
     j->timeout_ms = loss_move_ms(a->s, vm, bounded_ms(a->s, e->node, job_timeout_ms(a->s, time, vm)));
     within = event_get_u64(e, "within_ms", j->timeout_ms);

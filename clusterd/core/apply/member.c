@@ -4,6 +4,7 @@
  * The journal's set of voters is the journal's own (A9). What stands here is what an operator wants of it, as
  * an operation that lasts until the journal has done it: so a new coordinator finishes what an old one began.
  */
+#include "core/fence/lock_release.h"
 #include "core/op/op.h"
 
 #include <string.h>
@@ -111,6 +112,7 @@ int apply_quorum_forced(struct apply *a)
         may_have |= n->state != NODE_OFFLINE ? NODE_BIT(id) : 0;
     }
     node_disarm(a, NULL); /* those given up may be a majority by their own word, and answer each other */
+    lock_release_cancel_all(a->s);
     for (unsigned i = 0; i < a->s->vms; i++) {
         a->s->vm[i]->unseen |= may_have;
         a->s->vm[i]->changed = a->index; /* looks before this one do not count */

@@ -1,6 +1,7 @@
 /* node.c - nodes come and go (N1, N2). */
 #include "core/fence/disk_fence.h"
 #include "core/exclusive/exclusive.h"
+#include "core/fence/lock_release.h"
 #include "core/fence/policy.h"
 #include "core/fence/verify.h"
 #include "core/node/losses.h"
@@ -33,7 +34,7 @@ void node_drop_jobs(struct apply *a, uint32_t node, bool orphan_fences)
             i++;
             continue;
         }
-        if (j->kind == JOB_FENCE && orphan_fences) {
+        if (job_row(j->kind)->bars_node && orphan_fences) {
             j->orphan = true; /* N1: the agent may still act */
             i++;
             continue;
@@ -330,6 +331,7 @@ int apply_node_up(struct apply *a)
     node_drop_jobs(a, n->id, true);
     if (new_boot) {
         n->declared_down = n->drill.devices_in_doubt = false;
+        node_forget_storage_clients(a->s, n->id);
         exclusive_release_node_holds(a->s, n->id);
         loss_clear_for_down_node(a->s, n->id);
         node_disarm(a, n);

@@ -1,9 +1,11 @@
 /* result.c - what came of a job, or that nothing was heard of it in time. */
 #include "core/alert/alert.h"
+#include "core/fence/lock_release.h"
 #include "core/storage_move/copy.h"
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
 #include "core/vm/images.h"
+#include "core/vm/lock_wait.h"
 #include "core/vm/open_save.h"
 #include "core/vm/resume.h"
 #include "core/volume/lost_path.h"
@@ -263,6 +265,7 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
     vm->job = 0;
     vm->changed = a->index;
     store_op_results(a, j);
+    lock_wait_record_job_result(a, vm, j);
     if (j->kind == JOB_MIGRATE) {
         result_migrate(a, vm, j);
     } else if (j->kind == JOB_SAVE || j->kind == JOB_FINISH_SAVE) {
@@ -345,6 +348,7 @@ static void result_fence(struct apply *a, const struct job *j)
     if (failure == NULL) {
         pace_learn_fence(a, n);
         drill_record_fencing(a, n);
+        lock_release_begin(a, n);
         node_down(a, n, true); /* S3, C1: the confirmed fence of that very loss */
         op_end_of_node(a, n->id, OP_FENCE, OPS_DONE, NULL);
         return;
@@ -408,6 +412,8 @@ int apply_job_result(struct apply *a)
     vm = state_vm(a->s, done.subject);
     if (done.kind == JOB_FENCE) {
         result_fence(a, &done);
+    } else if (done.kind == JOB_RELEASE_LOCKS) {
+        lock_release_apply_job_result(a, &done);
     } else if (done.kind == JOB_FENCE_STATUS) {
         result_fence_status(a, &done,
                             e->num == 0   ? POWER_ON
@@ -440,11 +446,11 @@ int apply_job_overdue(struct apply *a)
     if (j == NULL) {
         return reject(a, RC_REFUSED, "the job has already finished");
     }
-    if (j->kind == JOB_FENCE) {
+    if (job_row(j->kind)->bars_node) {
         struct node *n = state_node(a->s, j->to);
 
         j->orphan = true; /* N1: it may still act; its target waits, another try may begin */
-        if (n != NULL && n->state == NODE_UNCLEAN) {
+        if (j->kind == JOB_FENCE && n != NULL && n->state == NODE_UNCLEAN) {
             n->fence_tries++;
             text_format(n->error, sizeof n->error,
                         WORDING(a->s, "timed out waiting for node '%s' to report the fence agent's result",

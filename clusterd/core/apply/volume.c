@@ -1,4 +1,5 @@
 /* volume.c - an operator's commands about shared volumes, and what nodes see of them. */
+#include "core/fence/lock_release.h"
 #include "core/storage_move/copy.h"
 #include "core/fence/disk_fence.h"
 #include "core/exclusive/exclusive.h"
@@ -115,6 +116,7 @@ int apply_volume_seen(struct apply *a)
         v->size_bytes = event_get_u64(e, "size_bytes", v->size_bytes);
         v->free_bytes = event_get_u64(e, "free_bytes", v->free_bytes);
         note_luns(a, v, e->node);
+        volume_record_client(a, v, e->node);
         note_latency(a, v);
         identity_record_report(a, v);
         v->written |= v->lost != 0 ? NODE_BIT(e->node) : 0;
@@ -222,6 +224,7 @@ static void result_volume(struct apply *a, struct volume *v, const struct job *j
     v->failed &= ~bit;
     if (j->kind == JOB_VOLUME_START) {
         note_luns(a, v, j->node);
+        volume_record_client(a, v, j->node);
     }
     v->online = j->kind == JOB_VOLUME_START ? v->online | bit : v->online & ~bit;
     volume_mark_regained(a, v, j->node);

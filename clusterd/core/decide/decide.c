@@ -41,6 +41,7 @@ void decide_init(struct decide *d, const struct state *s, const struct world *w,
         const struct node *n = &s->node[id];
 
         d->no_uplink |= n->id != 0 && n->uplinks.lost[0] != '\0' ? NODE_BIT(id) : 0;
+        d->releasing = n->locks.holds_starts ? id : d->releasing;
         if (n->id != 0 && n->mode == MODE_ACTIVE && decide_ready(d, id) && core_ailment(w, id) == NULL) {
             d->open |= NODE_BIT(id);
             d->unsteady |= n->unsteady ? NODE_BIT(id) : 0;

@@ -85,6 +85,7 @@ struct decide {
     node_set live_closed;           /* nodes that no VM moves live from, or to */
     node_set to_update;             /* nodes that a rolling update will drain */
     node_set no_uplink;             /* nodes where a network of VMs has no uplink */
+    uint32_t releasing;             /* C8: starts wait for the release of this node's locks; 0: none */
     bool has_keys;                  /* some fence device uses reservation keys (D7) */
     node_set unsteady;              /* of them, those that do only where no other can */
     struct usage used, total;       /* what is spoken for, what there is */

@@ -1,5 +1,6 @@
 /* node.c - nodes that are gone (N1, N2), or do not come after a cold start. */
 #include "core/fence/disk_fence.h"
+#include "core/fence/lock_release.h"
 #include "core/node/hung_libvirt.h"
 #include "core/node/isolation.h"
 #include "core/node/losses.h"
@@ -195,7 +196,13 @@ static void note_barred(struct decide *d, const struct node *n)
 {
     const struct node *by = node_barred_by(d->s, n);
 
-    if (by != NULL && by->state == NODE_UNCLEAN) {
+    if (by != NULL && lock_release_may_act(d->s, n->id, by->id)) {
+        decide_note(
+            d,
+            "node '%s' may still release this node's storage locks; this node joins when that node has "
+            "reported the result or is fenced (C8)",
+            by->name);
+    } else if (by != NULL && by->state == NODE_UNCLEAN) {
         decide_note(d,
                     "this node cannot join, because a fence agent on lost node '%s' may still fence it (N1); "
                     "wait until the lost node rejoins or is fenced, or confirm it is powered off: clusterctl "
@@ -217,6 +224,7 @@ void decide_node(struct decide *d, const struct node *n)
     decide_given_up(d, n);
     losses_decide_node_unstable(d, n);
     decide_fence(d, n);
+    decide_lock_release(d, n);
     decide_node_drain_on_storage_loss(d, n);
     decide_hung_libvirt_fencing(d, n);
     decide_key_registration(d, n);

@@ -95,6 +95,7 @@ static const char *job_verb_phrase(enum job_kind kind)
         [JOB_DRILL_CHECK] = "check the canary's disk to test host",
         [JOB_DRILL_CRASH] = "crash host",
         [JOB_DRILL_DELETE] = "delete the canary's disk after the test of host",
+        [JOB_RELEASE_LOCKS] = "release the storage locks of node",
     };
 
     return phrases[kind] != NULL ? phrases[kind] : job_row(kind)->word;
@@ -121,7 +122,7 @@ static void describe_job(const struct state *s, const struct event *e, char *out
     } else if (kind == JOB_LOCK_TRY) {
         text_format(out, size, "%s '%s' on node '%s' against node '%s'", job_verb_phrase(kind), e->subject,
                     node_name(s, e->node), node_name(s, e->to));
-    } else if (e->to != 0) {
+    } else if (e->to != 0 && kind != JOB_RELEASE_LOCKS) {
         text_format(out, size, "%s '%s' from node '%s' to node '%s'%s", job_verb_phrase(kind), e->subject,
                     node_name(s, e->node), node_name(s, e->to),
                     (e->flags & EVF_PAUSED) != 0 ? ", leaving the VM paused on the target" : "");
@@ -282,6 +283,8 @@ static const char *deadline_phrase(uint64_t kind)
         [DL_WAKE] = "delay before a node that is being woken is powered on again",
         [DL_SCHEDULE] = "time until a scheduled operation is checked or started",
         [DL_ROLLING] = "time that a step of the rolling update waits",
+        [DL_RELEASE_HOLD] = "time that VMs wait for the release of a fenced node's locks",
+        [DL_RELEASE_RETRY] = "delay before the release of a fenced node's locks is retried",
     };
 
     return kind < sizeof phrases / sizeof phrases[0] && phrases[kind] != NULL ? phrases[kind] : "no details";
@@ -389,6 +392,9 @@ static bool describe_vm_event(const struct state *s, const struct event *e, char
     } else if (e->kind == EV_VM_MACHINE) {
         text_format(out, size, "node '%s' reported the machine type of VM '%s'%s%s", node_name(s, e->node),
                     e->subject, colon, text);
+    } else if (e->kind == EV_VM_UNLOCKED) {
+        text_format(out, size, "node '%s' reported that the disk of VM '%s' is no longer locked",
+                    node_name(s, e->node), e->subject);
     } else if (e->kind == EV_VM_BLOCKER) {
         text_format(out, size, "node '%s' reported that VM '%s' %s%s%s", node_name(s, e->node), e->subject,
                     e->text != NULL ? "cannot be live-migrated or saved"

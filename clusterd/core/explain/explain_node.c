@@ -2,6 +2,7 @@
 #include "core/explain/explain.h"
 
 #include "common/units.h"
+#include "core/fence/lock_release.h"
 #include "core/fence/verify.h"
 #include "core/node/hung_libvirt.h"
 #include "core/node/losses.h"
@@ -138,6 +139,15 @@ static void explain_vms_of_node(const struct explanation *e, struct decide *d, c
     }
 }
 
+static void explain_storage_locks(const struct explanation *e, const struct node *n)
+{
+    char outcome[TEXT_SIZE];
+
+    if (lock_release_describe(n, outcome)[0] != '\0') {
+        explain_line(e, "after the node was last fenced: %s", outcome);
+    }
+}
+
 void explain_node(const struct state *s, const struct world *w, const struct node *n,
                   const struct explanation *e)
 {
@@ -156,6 +166,7 @@ void explain_node(const struct state *s, const struct world *w, const struct nod
     }
     explain_capacity(e, s, n);
     explain_fencing(e, s, n);
+    explain_storage_locks(e, n);
     explain_health(e, w, n);
     explain_libvirt_health(e, s, w, n);
     explain_node_migration_settings(e, s, n);

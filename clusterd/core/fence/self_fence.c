@@ -5,6 +5,7 @@
  * node measures that duration on its own clock, so the coordinator adds a margin before it restarts a lost
  * node's VMs.
  */
+#include "core/fence/lock_release.h"
 #include "core/op/op.h"
 
 #include <stdio.h>
@@ -110,6 +111,7 @@ int deadline_self_fence(struct apply *a)
     } else {
         format_self_fence_time_in_old_wording(n, parts, sizeof parts);
     }
+    lock_release_begin(a, n);
     node_down(a, n, false);
     op_end_of_node(a, n->id, OP_FENCE, OPS_DONE, NULL);
     if (n->state == NODE_OFFLINE) {

@@ -39,6 +39,17 @@ static void serialize_volume_access_losses(struct codec *c, void *object)
     }
 }
 
+static void serialize_volume_clients(struct codec *c, void *object)
+{
+    struct volume *v = object;
+
+    for (unsigned id = 1; id <= NODES_MAX; id++) {
+        if ((v->clients & NODE_BIT(id)) != 0) {
+            C_STR(c, v->client[id]);
+        }
+    }
+}
+
 static void serialize_params(struct codec *c, unsigned *count, struct kv **pairs)
 {
     *count = serialize_bounded_uint(c, *count, EVENT_KV_MAX + 1);
@@ -174,6 +185,8 @@ static const struct field volume_fields[] = {
     {MEMBER(volume, latency_ms), .level = 7},
     {MEMBER(volume, error_node), .level = 8, .range = NODES_MAX + 1},
     {MEMBER(volume, extra_starts), .level = 8},
+    {MEMBER(volume, clients), .level = 9},
+    {.codec = serialize_volume_clients, .level = 9},
 };
 const struct object_type volume_type = {"volume add", volume_fields, sizeof volume_fields / sizeof volume_fields[0]};
 
@@ -387,6 +400,13 @@ static const struct field node_fields[] = {
     {MEMBER(node, drill.times.quick_downtime_ms), .level = 8},
     {MEMBER(node, drill.times.total_ms), .level = 8},
     {MEMBER(node, drill.devices_in_doubt), .level = 8},
+    {MEMBER(node, locks.state), .level = 9, .range = RELEASE_STATES},
+    {MEMBER(node, locks.tries), .level = 9},
+    {MEMBER(node, locks.loss), .level = 9},
+    {MEMBER(node, locks.wait), .level = 9},
+    {MEMBER(node, locks.holds_starts), .level = 9},
+    {MEMBER(node, locks.delayed_vm), .level = 9},
+    {MEMBER(node, locks.why), .level = 9},
 };
 const struct object_type node_type = {"node add", node_fields, sizeof node_fields / sizeof node_fields[0]};
 

@@ -391,6 +391,10 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, backup.overdue), .level = BACKUP_LEVEL},
     {MEMBER(vm, backup.error), .level = BACKUP_LEVEL},
     {.codec = serialize_backup_request, .level = BACKUP_LEVEL},
+    {MEMBER(vm, lock.met_on), .level = 9, .range = NODES_MAX + 1},
+    {MEMBER(vm, lock.lost_node), .level = 9, .range = NODES_MAX + 1},
+    {MEMBER(vm, lock.reports), .level = 9},
+    {MEMBER(vm, lock.disk), .level = 9},
 };
 const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};
 

@@ -5,6 +5,7 @@
  * (N3). The cluster can also begin the operation, and then relies only on the node's fence devices (S3).
  */
 #include "core/fence/disk_fence.h"
+#include "core/fence/lock_release.h"
 #include "core/fence/policy.h"
 #include "core/fence/verify.h"
 #include "core/op/op.h"
@@ -78,6 +79,9 @@ int apply_node_confirmed(struct apply *a)
     /* Advance n->loss to the confirmation, so that node_down() also releases the claims of VMs that
      * migrated to the node after its loss but before the confirmation. */
     n->loss = n->loss > o->id ? n->loss : o->id;
+    if (o->recovery) { /* C8: verified devices have reported OFF; an operator's confirmation is not enough */
+        lock_release_begin(a, n);
+    }
     node_down(a, n, o->recovery);
     /* End any fence operation, unless node_down() left the node lost because a VM might have migrated
      * there since the confirmation. */

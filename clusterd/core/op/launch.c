@@ -19,7 +19,7 @@ static bool has_free_start_slot(const struct decide *d, const struct vm *vm, uin
 
 bool decide_may_start(const struct decide *d, const struct vm *vm, uint32_t node)
 {
-    return has_free_start_slot(d, vm, node) && order_allows_start(d, vm);
+    return d->releasing == 0 && has_free_start_slot(d, vm, node) && order_allows_start(d, vm);
 }
 
 static bool take_start_slot(struct decide *d, const struct vm *vm, uint32_t node)
@@ -29,6 +29,9 @@ static bool take_start_slot(struct decide *d, const struct vm *vm, uint32_t node
     if (may) {
         d->starts[node]++;
         order_reserve_start_on_volumes(d, vm);
+    } else if (d->releasing != 0) {
+        decide_note(d, "waiting for the storage locks of fenced node '%s' to be released (C8)",
+                    decide_node_name(d, d->releasing));
     } else if (has_free_start_slot(d, vm, node) && order_note_why_start_waits(d, vm)) {
         return false; /* a VM waiting for another VM or a volume must not hold back other starts */
     } else if (vm->nodes_lost_in_start > 0) {

@@ -2,6 +2,7 @@
  * member.c - helpers for adding a node to the cluster state and removing it. The journal code changes its
  * own list of members separately (A9).
  */
+#include "core/fence/lock_release.h"
 #include "core/node/certificate.h"
 #include "core/fence/disk_fence.h"
 #include "core/network/network.h"
@@ -76,6 +77,7 @@ void member_purge_node(struct apply *a, struct node *n)
         copy_node_down(vm, id);
     }
     networks_remove_node(a->s, id);
+    node_forget_storage_clients(a->s, id);
     for (unsigned i = 0; i < a->s->rules; i++) {
         a->s->rule[i]->possible &= ~NODE_BIT(id);
         a->s->rule[i]->preferred &= ~NODE_BIT(id);

@@ -65,10 +65,10 @@ static void join_lines(char *text)
 static const struct node *node_affected_by_event(const struct state *st, const struct event *e,
                                                  const struct job *job)
 {
-    if (job != NULL && job->kind == JOB_FENCE) {
+    if (job != NULL && job_row(job->kind)->bars_node) {
         return state_node(st, job->to);
     }
-    return state_node(st, e->kind == EV_JOB && e->num == JOB_FENCE ? e->to : e->node);
+    return state_node(st, e->kind == EV_JOB && job_row(e->num)->bars_node ? e->to : e->node);
 }
 
 void trail_begin_history_row(const struct trail *t, const struct event *e, struct history_row *row)

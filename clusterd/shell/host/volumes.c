@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/fence/disk_fence.h"
+#include "core/fence/lock_release.h"
 #include "core/op/op.h"
 #include "core/volume/volume_identity.h"
 #include "shell/run/agent_output.h"
@@ -399,6 +400,9 @@ static bool has_changes_to_report(const struct volumes *vs, const struct volume 
     }
     if (v->lost != 0 && (v->written & NODE_BIT(vs->base->cfg.self)) == 0) {
         return true; /* proves that the storage is still writable (D8) */
+    }
+    if (volume_client_differs(vs->local->st, v, vs->base->cfg.self, event_get(e, "storage_client"))) {
+        return true;
     }
     if (identity_report_adds_nonce_flag_or_id(v, e)) {
         return true;

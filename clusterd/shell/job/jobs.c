@@ -10,6 +10,7 @@
 #include "shell/job/drill_step.h"
 #include "shell/job/fencing.h"
 #include "shell/job/job_params.h"
+#include "shell/job/release_locks.h"
 
 /* ---- starting ---- */
 
@@ -58,6 +59,9 @@ static int start_agent(struct jobs *js, struct run *r)
     case OF_ALERT:
         return alerting_start_alert_program(js, r);
     case OF_NODE:
+        if (r->job.kind == JOB_RELEASE_LOCKS) {
+            return release_locks_start(js, r);
+        }
         if (r->job.kind >= JOB_DRILL_INSPECT && r->job.kind <= JOB_DRILL_DELETE) {
             return drill_step_run(js, r);
         }
@@ -252,6 +256,10 @@ void jobs_cancel(struct jobs *js)
         if (r->purpose == RUN_JOB && js->base->leaving && !r->cancelled &&
             (r->job.kind == JOB_LOCK_HOLD || r->job.kind == JOB_LOCK_TRY || job_is_of_rolling(r->job.kind))) {
             run_cancel(js->runs, r); /* the job must not delay a clean shutdown (N2) */
+            continue;
+        }
+        if (r->job.kind == JOB_RELEASE_LOCKS) {
+            release_locks_cancel_if_obsolete(js, r);
             continue;
         }
         if (r->job.kind == JOB_ALERT) {

@@ -39,6 +39,7 @@ enum run_purpose {
     RUN_LIBVIRT,      /* diagnoses an unresponsive libvirtd, and may restart it (N6) */
     RUN_PROCESSORS,   /* reads the CPU features that this host offers and that VMs use */
     RUN_LOAD,         /* samples the load of this host and its VMs */
+    RUN_LOCK_WATCH,   /* tests the locks that keep VMs from starting (C7) */
     RUN_HOST,         /* inspects this host for a client on any node (remote.h) */
 };
 

@@ -1,0 +1,144 @@
+/* How the shell releases a fenced node's storage locks (C8), and watches a lock that remains (C7). */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+#include <cmocka.h>
+
+#include "core/state_edit.h"
+#include "tests/unit/shell_peer.h"
+
+#define CLIENT "nfs4.2 none 90 10.0.0.9 2049 Linux NFSv4.2 node2"
+
+static uint64_t node2_heartbeat_ms; /* 0 if there is no witness */
+
+/* NOLINTNEXTLINE(bugprone-reserved-identifier): the linker requires this name */
+void __wrap_journal_witness_status(const struct journal *j, struct journal_witness_status *s);
+void __wrap_journal_witness_status(const struct journal *j, struct journal_witness_status *s)
+{
+    (void)j;
+    *s = (struct journal_witness_status){.here = node2_heartbeat_ms != 0, .beat_ms[2] = node2_heartbeat_ms};
+}
+
+static void add_nfs_volume(struct kit *k, const char *name, const char *source)
+{
+    struct volume *v;
+
+    assert_int_equal(
+        kit_command(k, EV_CMD_VOLUME_ADD, name, NULL, "type", "directory", "source", source, NULL), 0);
+    v = state_volume(k->sh->replica.st, name);
+    v->clients = NODE_BIT(2);
+    text_copy(v->client[2], sizeof v->client[2], CLIENT);
+}
+
+static const struct node *fence_node2(struct kit *k, const char *no_quorum, bool writes_to_witness)
+{
+    node2_heartbeat_ms = 0;
+    two_nodes(k);
+    add_device(k);
+    assert_int_equal(
+        kit_command(k, EV_CMD_OPTION_SET, "", NULL, "release_locks", "yes", "no_quorum", no_quorum, NULL), 0);
+    add_nfs_volume(k, "a", "/a");
+    add_nfs_volume(k, "b", "/b");
+    shell_view(k->sh, 1, 1, true, 3);
+    kit_pass(k, 1000);
+    kit_end(k, kit_find(k, "off"), 0, "");
+    assert_null(kit_find(k, "release-locks"));
+    node2_heartbeat_ms = writes_to_witness ? k->now : 0;
+    kit_end(k, kit_find(k, "status"), 2, "Status: OFF\n");
+    return state_node(shell_state(k->sh), 2);
+}
+
+static void the_agent_gets_each_client_once_and_watches_a_keeping_node(void **state)
+{
+    struct kit k;
+    const struct node *n = fence_node2(&k, "keep", false);
+    struct kit_run *r = kit_find(&k, "release-locks");
+
+    (void)state;
+    assert_string_equal(event_get(&r->param, "clients"), CLIENT "\n");
+    assert_string_equal(event_get(&r->param, "watch_node"), n->name);
+    assert_in_range(event_get_u64(&r->param, "watch_ms", 0), 500, 1100);
+    kit_end(&k, r, 0, "");
+    assert_int_equal(n->locks.state, RELEASE_DONE);
+    kit_close(&k);
+}
+
+static void a_heartbeat_on_the_witness_prevents_the_release(void **state)
+{
+    struct kit k;
+    const struct node *n = fence_node2(&k, "stop", true);
+
+    (void)state;
+    for (unsigned ms = 0; ms < 5000; ms += 100) {
+        assert_null(kit_find(&k, "release-locks"));
+        node2_heartbeat_ms = k.now;
+        kit_pass(&k, 100);
+    }
+    assert_int_equal(n->locks.state, RELEASE_FAILED);
+    assert_non_null(strstr(n->locks.why, "witness"));
+    kit_close(&k);
+}
+
+static void a_last_heartbeat_only_delays_the_release(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    (void)fence_node2(&k, "stop", true);
+    kit_pass(&k, 1500);
+    assert_non_null(kit_find(&k, "release-locks"));
+    kit_close(&k);
+}
+
+static void a_returning_node_waits_for_the_cancelled_release(void **state)
+{
+    struct kit k;
+    const struct node *n = fence_node2(&k, "stop", false);
+    struct kit_run *r = kit_find(&k, "release-locks");
+
+    (void)state;
+    assert_false(r->cancelled);
+    shell_view(k.sh, 3, 3, true, 4);
+    kit_pass(&k, 10);
+    assert_true(r->cancelled);
+    say_as(&k, 2, EV_NODE_UP, 3);
+    say_as(&k, 2, EV_INVENTORY, 4);
+    assert_int_equal(n->state, NODE_JOINING);
+    kit_end(&k, r, 1, "");
+    assert_int_equal(n->state, NODE_ONLINE);
+    kit_close(&k);
+}
+
+static void a_lock_is_tested_without_journal_entries_until_it_ends(void **state)
+{
+    uint64_t index;
+    struct kit k;
+
+    (void)state;
+    kit_add_vm(&k);
+    state_vm(k.sh->replica.st, "web")->conflicts = 8; /* the next pause is a minute */
+    kit_end(&k, kit_find(&k, "start"), 1, "conflict: image-lock /d.img\n");
+    kit_end(&k, kit_find(&k, "inventory"), 0, NOTHING);
+    index = shell_state(k.sh)->index;
+    kit_end(&k, kit_find(&k, "test-locks"), 0, "unlocked: /d.img2\n");
+    kit_pass(&k, 2000);
+    assert_int_equal(shell_state(k.sh)->index, index);
+    kit_end(&k, kit_find(&k, "test-locks"), 0, "unlocked: /d.img\n");
+    assert_non_null(kit_find(&k, "start"));
+    kit_close(&k);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_lock_is_tested_without_journal_entries_until_it_ends),
+        cmocka_unit_test(the_agent_gets_each_client_once_and_watches_a_keeping_node),
+        cmocka_unit_test(a_heartbeat_on_the_witness_prevents_the_release),
+        cmocka_unit_test(a_last_heartbeat_only_delays_the_release),
+        cmocka_unit_test(a_returning_node_waits_for_the_cancelled_release),
+    };
+
+    return cmocka_run_group_tests_name("shell locks", tests, NULL, NULL);
+}
