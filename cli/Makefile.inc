@@ -149,6 +149,7 @@ libcli_a_SOURCES = \
 	cli/validate/judge_system.c \
 	cli/validate/judge_timing.c \
 	cli/validate/judge_vms.c \
+	cli/validate/judge_locks.c \
 	cli/validate/judge_volumes.c \
 	cli/validate/judge_watchdog.c \
 	cli/validate/listing.c cli/validate/listing.h \

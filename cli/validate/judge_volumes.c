@@ -14,7 +14,6 @@
 #define STAMP_OLD_S   300 /* tolerance for stamp file times: rewritten each minute, cached by NFS */
 #define WRITE_SLOW_US 20000
 #define WRITE_HANG_US 1000000
-#define LEASE_LONG_S  30
 #define GIB           ((int64_t)1 << 30)
 
 static struct json_object *find_entry_by_path(struct json_object *list, const char *path)
@@ -129,23 +128,6 @@ static bool check_mount_free_space(const char *host, const char *test_name, stru
     return false;
 }
 
-static bool check_nfs_lease_time(const char *host, const char *test_name, struct json_object *mount_facts,
-                                 struct findings *f)
-{
-    int64_t lease = out_int(mount_facts, "lease_s");
-
-    if (lease <= LEASE_LONG_S) {
-        return true;
-    }
-    findings_add(
-        f, WARNING, host, test_name,
-        "on the NFS server, set lease-time=10 and grace-time=10 in the [nfsd] section of /etc/nfs.conf, then "
-        "restart the NFS service (VM I/O stalls during the restart)",
-        "the NFS server keeps a crashed host's locks for %lld s, which delays the restart of that host's VMs",
-        (long long)lease);
-    return false;
-}
-
 /* Warns about VM files that other users can read (REQ-C3). The suggested `find` command selects the same
  * files as agents/host/inspect_exposure.c. */
 static bool warn_about_exposed_vm_files(const char *host, const char *volume_name,
@@ -181,8 +163,8 @@ static bool check_vm_file_permissions(const char *host, const char *volume_name,
 }
 
 /* Checks one mount on one host. `test_name` is the test's name in the report. */
-static bool check_mount_on_host(const char *host, const char *test_name, struct json_object *mount_facts,
-                                struct findings *f)
+static bool check_mount_on_host(const struct inspection *in, const char *host, const char *test_name,
+                                struct json_object *mount_facts, struct findings *f)
 {
     bool fine;
 
@@ -196,7 +178,7 @@ static bool check_mount_on_host(const char *host, const char *test_name, struct 
     fine = check_mount_write_test(host, test_name, mount_facts, f) && fine;
     fine = check_mount_free_space(host, test_name, mount_facts, f) && fine;
     fine = check_vm_file_permissions(host, test_name, mount_facts, f) && fine;
-    return check_nfs_lease_time(host, test_name, mount_facts, f) && fine;
+    return judge_mount_locks(in, host, test_name, mount_facts, f) && fine;
 }
 
 /* ---- comparing the hosts ---- */
@@ -313,7 +295,7 @@ static void check_storage_path_on_all_hosts(const struct inspection *in, const c
 
         fine = out_is_null(find_volume_source_on_host(&in->host[i], path), "missing") && fine;
         if (m != NULL) {
-            fine = check_mount_on_host(in->host[i].host, volume_name_from_path(path), m, f) && fine;
+            fine = check_mount_on_host(in, in->host[i].host, volume_name_from_path(path), m, f) && fine;
             slowest = out_int(m, "write_us") > slowest ? out_int(m, "write_us") : slowest;
             size = out_int(m, "size");
             free = out_int(m, "free");
@@ -419,7 +401,8 @@ static unsigned check_unmounted_volumes(const struct inspection *in, struct find
 
 /* Checks that a host that is not a node yet can access the volumes' sources. A missing block device is
  * only a warning, because a device can legitimately exist on only some nodes, as with DRBD. */
-static void check_volume_sources_on_host(const struct inspected *host, struct findings *f)
+static void check_volume_sources_on_host(const struct inspection *in, const struct inspected *host,
+                                         struct findings *f)
 {
     struct json_object *sources = out_get(judge_get_host_topic_facts(host, "volumes"), "sources");
 
@@ -438,7 +421,7 @@ static void check_volume_sources_on_host(const struct inspected *host, struct fi
                           : "connect the storage to this host; until then, the volume's VMs cannot run here",
                 "cannot access the volume's source '%s': %s", source, judge_get_text_or_dash(s, "missing"));
         } else {
-            (void)check_mount_on_host(host->host, name, s, f);
+            (void)check_mount_on_host(in, host->host, name, s, f);
         }
     }
 }
@@ -478,7 +461,7 @@ void judge_volumes(const struct inspection *in, struct findings *f)
     n = n > 0 ? n : check_shared_mounts(in, false, f);
     for (unsigned i = 0; i < in->hosts; i++) {
         known += judge_get_host_topic_facts(&in->host[i], "volumes") != NULL;
-        check_volume_sources_on_host(&in->host[i], f);
+        check_volume_sources_on_host(in, &in->host[i], f);
         check_fstab_nfs_entries(&in->host[i], f);
     }
     if (n == 0 && known > 1 && out_length(in->volumes) == 0) {

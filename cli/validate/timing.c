@@ -448,11 +448,8 @@ static void check_nfs_leases(struct json_object *mounts, struct times *t)
         if (lease > 0 && row_name_is_unused(t, name)) {
             record_timeout_bound(
                 set_row_title(add_timeout_row(t, lease, "the NFS server", "%s", name), "NFS %s", name),
-                lease < LOCKS_MS,
-                "on the NFS server, set lease-time=10 and grace-time=10 in the [nfsd] section of "
-                "/etc/nfs.conf, then restart the NFS service",
-                "the NFS server keeps a failed host's disk locks until the lease expires; with a lease this "
-                "long, clusterd may give up restarting that host's VMs before their disks are unlocked",
+                lease < LOCKS_MS, "restore the default lease on the NFS server (lease-time in /etc/nfs.conf)",
+                "unless a failed host's disk locks are released, its VMs stay down until the lease expires",
                 "less than %s", duration_text(LOCKS_MS).text);
         }
     }

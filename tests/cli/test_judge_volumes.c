@@ -3,6 +3,7 @@
 #include <stddef.h>
 #include <setjmp.h>
 #include <cmocka.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "judged.h"
@@ -104,6 +105,52 @@ static void test_all_that_is_wrong_is_named_at_once(void **state)
     assert_non_null(strstr(judged_seen(&j, WARNING, NULL, "vol1"), "that file locks work"));
     assert_string_equal(judged_seen(&j, FAILED, NULL, "vol2"),
                         "the volume is not mounted on any host: no such folder");
+    judged_fini(&j);
+}
+
+#define NFS_CLIENT(words) "'client': 'nfs4.2 " words " 10.0.0.9 2049 Linux NFSv4.2 one'"
+
+static void test_obstacles_to_the_lock_release_are_named(void **state)
+{
+    static const struct {
+        const char *facts, *option, *warning;
+    } cases[] = {
+        {NFS_CLIENT("none 90"), "yes", NULL},
+        {NFS_CLIENT("none 90"), "no",
+         "90 s for its locks to expire, because the option release_locks is off"},
+        {NFS_CLIENT("none 10"), "yes", "the NFS lease is only 10 s"},
+        {NFS_CLIENT("kerberos 90"), "yes", "uses Kerberos"},
+        {NFS_CLIENT("none 90") ", 'keytab': true", "yes", "Kerberos keytab"},
+        {NFS_CLIENT("recovers-locks 90"), "no", "recover_lost_locks is on"},
+        {"'type': 'nfs', 'options': 'rw,vers=3'", "yes", "NFS 3 is not supported"},
+        {"'type': 'cifs'", "yes", "SMB"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        char hosts[512], cluster[128];
+        struct judged j;
+
+        (void)snprintf(hosts, sizeof hosts, "{'one': " HOST("{'path': '/mnt', %s}") "}", cases[i].facts);
+        (void)snprintf(cluster, sizeof cluster, "{'options': [{'key': 'release_locks', 'value': '%s'}]}",
+                       cases[i].option);
+        judged_init(&j, hosts, cluster, judge_volumes);
+        assert_int_equal(j.f.count[WARNING], cases[i].warning != NULL);
+        if (cases[i].warning != NULL) {
+            assert_non_null(strstr(judged_seen(&j, WARNING, "one", "/mnt"), cases[i].warning));
+        }
+        judged_fini(&j);
+    }
+}
+
+static void test_hosts_with_one_nfs_client_name_fail(void **state)
+{
+#define TWIN HOST(MOUNT(VOL1, NFS_CLIENT("none 90")))
+    struct judged j;
+
+    (void)state;
+    judged_init(&j, "{'one': " TWIN ", 'two': " TWIN "}", NULL, judge_volumes);
+    assert_non_null(strstr(judged_seen(&j, FAILED, "two", "vol1"), "one has the same NFS client name"));
     judged_fini(&j);
 }
 
@@ -247,6 +294,8 @@ int main(void)
         cmocka_unit_test(test_block_devices_without_verified_locks_are_named),
         cmocka_unit_test(test_other_storage_at_the_same_place_is_found),
         cmocka_unit_test(test_all_that_is_wrong_is_named_at_once),
+        cmocka_unit_test(test_obstacles_to_the_lock_release_are_named),
+        cmocka_unit_test(test_hosts_with_one_nfs_client_name_fail),
         cmocka_unit_test(test_hosts_without_a_cluster_need_shared_storage),
         cmocka_unit_test(test_a_mount_that_leaves_before_the_vms_is_named),
     };
