@@ -25,6 +25,11 @@ tests_agents_test_down_notice_SOURCES = tests/agents/test_down_notice.c tests/ag
 tests_agents_test_down_notice_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_agents_test_down_notice_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/agents/test_release
+tests_agents_test_release_SOURCES = tests/agents/test_release.c tests/agents/folder.c tests/agents/folder.h
+tests_agents_test_release_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_agents_test_release_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/agents/test_causes
 tests_agents_test_causes_SOURCES = tests/agents/test_causes.c
 tests_agents_test_causes_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

@@ -47,6 +47,18 @@ tests_fuzz_fuzz_apt_list_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_apt_list_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_apt_list_LDADD = $(JSON_LIBS)
 
+noinst_PROGRAMS += tests/fuzz/fuzz_nfs_reply
+tests_fuzz_fuzz_nfs_reply_SOURCES = tests/fuzz/fuzz_nfs_reply.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_nfs_reply_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
+tests_fuzz_fuzz_nfs_reply_LDFLAGS = $(FUZZ_FLAGS)
+tests_fuzz_fuzz_nfs_reply_LDADD = libagents.a libcommon.a
+
+noinst_PROGRAMS += tests/fuzz/fuzz_storage_client
+tests_fuzz_fuzz_storage_client_SOURCES = tests/fuzz/fuzz_storage_client.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_storage_client_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
+tests_fuzz_fuzz_storage_client_LDFLAGS = $(FUZZ_FLAGS)
+tests_fuzz_fuzz_storage_client_LDADD = libagents.a libcommon.a
+
 noinst_PROGRAMS += tests/fuzz/fuzz_canary
 tests_fuzz_fuzz_canary_SOURCES = tests/fuzz/fuzz_canary.c agents/host/drill_canary.c agents/host/drill_guest.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_canary_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)

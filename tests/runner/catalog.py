@@ -39,6 +39,7 @@ PARTS = [
      "unshare -m sh -ec 'mount -t tmpfs -o size=32M x /dev/shm; FLIP_STEP=7 build/run/tests/unit/test_store_damage'"),
     ("kills", 10, CODE, "for one in store_killed cycle backup; do make -C build/run -s -j2 tests/replica/test_$one && "
      "build/run/tests/replica/test_$one all || exit 1; done"),
+    ("nfs", 2, [*PRODUCT, *NO_DOCS, "tests/nfs"], "tests/nfs/run"),
     ("cockpit", 3, [*LAB, "tests/cockpit", "tests/cli", "tests/lab/t/trial.py", "tests/lab/t/vms.py"],
      "tests/cockpit/run"),
     ("tour", 3, [*LAB, *with_imports("tests/lab/tour", ["tests/lab/t"])],

@@ -1,0 +1,30 @@
+/* Any text as a recorded storage client, and as the status of a CephFS client. No name is ever shortened. */
+#include "tests/fuzz/fuzz.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "common/cleanup.h"
+#include "volume/ceph_blocklist.h"
+
+static bool ends_with(const char *text, const char *end)
+{
+    return strcmp(text + strlen(text) - strlen(end), end) == 0;
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    AUTO_FREE char *text = strndup((const char *)data, size);
+    char line[STORAGE_CLIENT_SIZE], address[CEPH_ADDRESS_SIZE];
+    struct storage_client client, again;
+
+    if (text != NULL && storage_client_parse(text, &client)) {
+        storage_client_format(&client, line);
+        assert(ends_with(text, client.name) && strchr(line, '\n') == NULL);
+        assert(storage_client_parse(line, &again) && memcmp(&client, &again, sizeof again) == 0);
+    }
+    if (text != NULL && ceph_parse_client_status(text, address)) {
+        assert(ends_with(text, address) && address[0] != '-' && !ends_with(address, "/0"));
+    }
+    return 0;
+}
