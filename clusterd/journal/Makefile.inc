@@ -7,5 +7,6 @@ libjournal_a_SOURCES = \
 	clusterd/journal/message.c clusterd/journal/replication.c clusterd/journal/snapshot.c \
 	clusterd/journal/status.c clusterd/journal/store.c clusterd/journal/timing.c clusterd/journal/voters.c \
 	clusterd/journal/witness.c clusterd/journal/witness.h \
-	clusterd/journal/witness_copy.c clusterd/journal/witness_disk.c \
+	clusterd/journal/witness_attempt.c clusterd/journal/witness_copy.c clusterd/journal/witness_disk.c \
+	clusterd/journal/witness_health.c clusterd/journal/witness_poll.c clusterd/journal/witness_read.c \
 	clusterd/journal/witness_judge.c clusterd/journal/witness_take.c clusterd/journal/witness_timing.c

@@ -276,7 +276,7 @@ void jelect_session(struct jpeer *p, uint64_t session)
 
 void jelect_note(struct jpeer *p, const struct jmsg *m, uint64_t index)
 {
-    struct journal_mark mark = {m->incarnation, m->cluster, m->term, index};
+    struct journal_mark mark = {m->incarnation, m->cluster, m->term, index, {0}};
 
     if (p->first) {
         p->once = mark;

@@ -529,6 +529,7 @@ void jsnap_data(struct journal *j, const struct journal_event *event);
 int jsnap_taken(struct journal *j, const struct journal_event *event);
 /* Is it time for a snapshot, now that the commit mark has moved from `before`? */
 void jsnap_consider(struct journal *j, uint64_t before);
+void jsnap_request(struct journal *j);
 void jsnap_flush(struct journal *j);
 /* The snapshot that j->snapshot describes, its bytes in j->blob, becomes all that this node has. */
 void jsnap_install(struct journal *j);

@@ -118,6 +118,11 @@ struct journal_promise {
     uint64_t incarnation;
 };
 
+/* A12: a node has written its header number `beat` to the witness with this incarnation (0: to none). */
+struct journal_witness_mark {
+    uint64_t incarnation, beat;
+};
+
 /*
  * The acknowledged mark (A10), kept in a *second* file beside the store: this incarnation has promised `term`
  * and acknowledged, in it, the entries up to `index`. A store that holds less at the next start was
@@ -127,6 +132,7 @@ struct journal_mark {
     uint64_t incarnation; /* 0: there is no mark */
     struct journal_uuid cluster;
     uint64_t term, index;
+    struct journal_witness_mark witness; /* never costs a write of its own */
 };
 
 /* A snapshot's description. The blob, the core's state after entry `index`, is kept by the store. */
@@ -224,7 +230,7 @@ enum journal_event_type {
     JOURNAL_EV_PERSISTED, /* persisted: the answer to JOURNAL_PERSIST */
     JOURNAL_EV_PROPOSE,   /* propose: coordinator only */
     /* witness: its disk can be read and written from here, or no more (A12). None of its I/O is under way any
-     * more then: what was is not answered */
+     * more then: what was is not answered. A failed I/O is reported in this way too */
     JOURNAL_EV_WITNESS,
     JOURNAL_EV_WITNESS_DONE,  /* done: the answer to JOURNAL_WITNESS_IO */
     JOURNAL_EV_MEMBER_ADD,    /* member: `node add`, the witness or the arbiter - coordinator only */
@@ -289,7 +295,6 @@ struct journal_event {
         } witness;
         struct {
             uint64_t seq;
-            bool ok;             /* false: it failed; nothing is known of what a write has left */
             const uint8_t *data; /* what was read, as long as asked for */
         } done;
         struct {
@@ -472,6 +477,7 @@ struct journal_witness_status {
     uint64_t
         beat_ms[JOURNAL_WITNESS_ID]; /* by node: when its heartbeat there was last seen to move; 0: never */
     char why[JOURNAL_TEXT_MAX];      /* what is wrong with it; empty: nothing */
+    char warning[JOURNAL_TEXT_MAX];  /* a risk, although the witness is usable; empty: none */
     uint64_t slow_ms;                /* so long it takes for one answer; 0: it is quick */
     /* By node: no read has found its heartbeat overdue. This allows for the disk's latency and stalls. */
     bool writing[JOURNAL_WITNESS_ID];
@@ -481,6 +487,14 @@ struct journal_witness_status {
 /* How much older journal_heard_ms() can be on a coordinator, because it relies on a slow witness. */
 uint64_t journal_witness_lag_ms(const struct journal *j);
 void journal_witness_status(const struct journal *j, struct journal_witness_status *s);
+/* A12: the nodes exchange these over the network, to detect that they use different copies of the witness. */
+#define JOURNAL_WITNESS_REPORT_MS 500
+struct journal_witness_report {
+    struct journal_witness_mark mark;
+    bool needs_repair; /* the sender's disk is outdated or damaged */
+};
+struct journal_witness_report journal_witness_own_report(const struct journal *j);
+void journal_witness_receive_report(struct journal *j, uint32_t node, const struct journal_witness_report *r);
 /* K5: bytes that a node leaves in its witness header for the others. The journal does not interpret them. */
 #define JOURNAL_WITNESS_NOTE_MAX 1536
 struct journal_witness_note {

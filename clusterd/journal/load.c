@@ -173,6 +173,9 @@ static bool take_stored(struct journal *j, const struct journal_load *s)
     j->store.stored = j->store.durable = jlog_last(&j->log);
     j->store.promise = j->promise; /* the next start reads it in the same way */
     j->store.mark = s->mark;
+    if (j->wit.mark.incarnation == 0) {
+        j->wit.mark = s->mark.witness;
+    }
     jvoters_refresh(j);
     jforce_committed(j);
     return true;

@@ -510,18 +510,23 @@ static bool is_worth_writing(const struct journal *j)
            (j->bytes_since >= j->snapshot.size / 4 && !member_is_catching_up(j));
 }
 
+void jsnap_request(struct journal *j)
+{
+    struct journal_action *a = journal_act(j, JOURNAL_TAKE_SNAPSHOT);
+
+    j->snapshot_asked = j->commit;
+    if (a != NULL) {
+        a->commit.index = j->commit;
+    }
+}
+
 void jsnap_consider(struct journal *j, uint64_t before)
 {
-    struct journal_action *a;
     uint64_t again = j->snapshot_asked ? j->snapshot_asked : j->snapshot.index;
 
     j->bytes_since += jlog_bytes(&j->log, before, j->commit);
     if ((j->commit - again >= j->config.snapshot_entries && is_worth_writing(j)) ||
         (j->snapshot_asked == 0 && j->bytes_since >= j->config.snapshot_bytes)) {
-        j->snapshot_asked = j->commit;
-        a = journal_act(j, JOURNAL_TAKE_SNAPSHOT);
-        if (a != NULL) {
-            a->commit.index = j->commit;
-        }
+        jsnap_request(j);
     }
 }

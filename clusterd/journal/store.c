@@ -55,7 +55,7 @@ void jstore_install(struct journal *j)
 static struct journal_mark store_mark(const struct journal *j)
 {
     const struct journal_mark *old = &j->store.mark;
-    struct journal_mark m = {j->incarnation, j->cluster, j->promise.term, 0};
+    struct journal_mark m = {j->incarnation, j->cluster, j->promise.term, 0, j->wit.mark};
     uint64_t last = jlog_last(&j->log);
 
     if (j->role == JOURNAL_LEADER) {

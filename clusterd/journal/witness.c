@@ -4,12 +4,13 @@
  */
 #include "journal/internal.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define RETRY_MS  500 /* delay after a failed I/O */
-#define SLOTS_MIN 8   /* areas on a newly initialized disk */
+#define FORMAT_MS 2000 /* the shortest interval between two initializations */
+#define SLOTS_MIN 8    /* areas on a newly initialized disk */
 
 static const struct journal_member *witness_member(const struct journal *j)
 {
@@ -21,6 +22,12 @@ bool wit_disk_is_current_member(const struct journal *j)
     const struct journal_member *m = witness_member(j);
 
     return m != NULL && j->wit.label.incarnation != 0 && j->wit.label.incarnation == m->incarnation;
+}
+
+bool wit_disk_is_joining(const struct journal *j)
+{
+    return j->role == JOURNAL_LEADER && j->wit.formatted != 0 &&
+           j->wit.label.incarnation == j->wit.formatted && !wit_disk_is_current_member(j);
 }
 
 /* Whether this node is allowed to use the witness. The journal's member list must have this node with its
@@ -93,7 +100,7 @@ static void wit_write_own_header(struct journal *j)
     struct wit_head h = {.incarnation = w->label.incarnation,
                          .node = j->config.node,
                          .session = j->config.session,
-                         .beat = (w->own.beat > w->beats ? w->own.beat : w->beats) + 1,
+                         .beat = w->own.beat + 1,
                          .promise = w->own.promise,
                          .leads = j->role == JOURNAL_LEADER,
                          .copy = w->own.copy,
@@ -108,7 +115,7 @@ static void wit_write_own_header(struct journal *j)
     }
     wit_encode_header(&w->out, &h);
     w->beat_ms = j->now_ms + wit_heartbeat_interval_ms(j);
-    wit_begin_writing_out_buffer(j, WIT_HEAD, (1 + 2 * (uint64_t)(h.node - 1) + (h.beat & 1)) * WIT_BLOCK);
+    wit_begin_writing_out_buffer(j, WIT_HEAD, wit_header_offset(h.node, h.beat));
     w->written = h;
     w->look_due = true;
 }
@@ -129,14 +136,18 @@ static void begin_reading_label_and_headers(struct journal *j)
     w->look_due = false;
     w->look_ms = j->now_ms + (searches ? j->config.heartbeat_ms / 2 : wit_heartbeat_interval_ms(j) + 1);
     w->wrote = wit_own_header_points_to_current_copy(w) ? w->copy.last : 0;
+    for (uint32_t id = 1; id <= w->label.slots; id++) {
+        w->peer[id].expected_beat = w->peer[id].report.mark.beat;
+    }
     /* A12: read every header. Another node can be a voter although this node's member list lacks it. */
     w->looked_at = w->label.slots != 0 ? w->label.slots : SLOTS_MIN;
-    (void)wit_begin_io(j, WIT_LOOK, JOURNAL_WITNESS_READ, 0, (1 + 2 * (uint64_t)w->looked_at) * WIT_BLOCK);
+    (void)wit_begin_io(j, WIT_LOOK, JOURNAL_WITNESS_READ, 0, wit_header_offset(w->looked_at + 1, 0));
 }
 
 /* Whether the coordinator must write a new label to the witness disk, which then joins as a new witness
- * (A10). This applies if the disk is blank, if its incarnation is not the one in the member list, or if it
- * has no area for some node. */
+ * (A10). This applies if the disk is blank, if its incarnation is not the one in the member list, if it
+ * has no area for some node, or if any node has found it outdated or damaged. The nodes must be able to
+ * commit that without the witness. */
 static bool witness_needs_formatting(const struct journal *j)
 {
     const struct jwitness *w = &j->wit;
@@ -144,10 +155,12 @@ static bool witness_needs_formatting(const struct journal *j)
     if (j->role != JOURNAL_LEADER || !j->opened) {
         return false;
     }
-    if (w->look_due || w->strange || w->answered_ms == 0 || wit_disk_is_current_member(j)) {
+    if (w->look_due || w->strange || w->answered_ms == 0 || j->now_ms < w->format_ms ||
+        wit_disk_is_joining(j)) {
         return false;
     }
-    return w->formatted == 0 || w->label.incarnation != w->formatted;
+    return (!wit_disk_is_current_member(j) || wit_repair_is_wanted(w)) &&
+           !jwitness_is_needed_for_majority(j) && !wit_commit_needs_witness(j);
 }
 
 static void format_witness(struct journal *j)
@@ -164,6 +177,19 @@ static void format_witness(struct journal *j)
     wit_encode_label(&w->out, &l);
     wit_begin_writing_out_buffer(j, WIT_FORMAT, 0);
     w->look_due = true;
+    w->format_ms = j->now_ms + FORMAT_MS;
+    wit_mark_absent(j);
+}
+
+/* Before the disk joins, no header counts. With one blank block, a damaged slot reads as empty. */
+static void erase_damaged_header(struct journal *j, uint32_t node)
+{
+    static const uint8_t zeros[WIT_BLOCK];
+
+    buf_reset(&j->wit.out);
+    buf_raw(&j->wit.out, zeros, sizeof zeros);
+    wit_begin_writing_out_buffer(j, WIT_FORMAT, wit_header_offset(node, 0));
+    j->wit.look_due = true;
 }
 
 /* ---- opening and losing the disk ---- */
@@ -173,62 +199,57 @@ void wit_mark_absent(struct journal *j)
     struct jpeer *p = journal_peer(j, JOURNAL_WITNESS_ID);
 
     j->wit.here = false;
+    wit_attempt_discard(j);
     if (p != NULL) {
         p->present = false;
         p->hello_ms = 0;
     }
 }
 
-static void handle_io_failure(struct journal *j)
+bool wit_fail(struct journal *j, const char *fmt, ...)
 {
-    struct jwitness *w = &j->wit;
+    va_list ap;
 
-    (void)snprintf(w->why, sizeof w->why, "%s failed",
-                   w->doing == WIT_LOOK || w->doing == WIT_SCAN ? "reading from the witness disk"
-                                                                : "writing to the witness disk");
-    /* A12: a failed write may have reached the disk. Version 0.1.0 does not read a batch twice, and would
-     * miss other entries that are written in its place. So a new copy begins. */
-    if (w->doing == WIT_COPY || w->doing == WIT_ENTRIES) {
-        jwitness_discard_copy(j);
-    }
-    w->pause_ms = j->now_ms + RETRY_MS;
-    w->scan.node = 0;
-    w->look_due = true;
+    va_start(ap, fmt);
+    (void)vsnprintf(j->wit.why, sizeof j->wit.why, fmt, ap);
+    va_end(ap);
     wit_mark_absent(j);
+    return false;
 }
 
+/*
+ * Every failed I/O ends here, and discards all that was read from the disk.
+ *
+ * A12: it also begins a new copy, because a failed write may have reached the disk. Version 0.1.0 does not
+ * read a batch twice, and would miss other entries that are written in its place.
+ */
 void jwitness_handle_disk_opened(struct journal *j, const struct journal_event *event)
 {
     struct jwitness *w = &j->wit;
-    struct wit_peer *peer = w->peer;
-    uint64_t seq = w->seq, gens = w->gens;
+    struct jwitness kept = {.seq = w->seq,
+                            .gens = w->gens,
+                            .mark = w->mark,
+                            .abandoned_beat =
+                                w->busy && w->doing == WIT_HEAD ? w->written.beat : w->abandoned_beat};
 
-    if (peer == NULL && event->witness.size != 0) {
-        peer = calloc(WIT_NODES + 1, sizeof *peer);
-        j->oom = j->oom || peer == NULL;
-    }
-    w->peer = NULL;
     jwitness_fini(j);
-    memset(w, 0, sizeof *w);
-    w->seq = seq;
-    w->gens = gens;
-    w->peer = peer;
-    if (peer != NULL) {
-        memset(peer, 0, (WIT_NODES + 1) * sizeof *peer);
-        w->size = event->witness.size >= JOURNAL_WITNESS_MIN ? event->witness.size : 0;
-    }
-    if (event->witness.size != 0 && w->size == 0) {
-        (void)snprintf(w->why, sizeof w->why, "the witness disk is smaller than the required %llu MiB",
+    *w = kept;
+    wit_mark_absent(j);
+    if (event->witness.size >= JOURNAL_WITNESS_MIN) {
+        w->peer = calloc(WIT_NODES + 1, sizeof *w->peer);
+        w->size = w->peer != NULL ? event->witness.size : 0;
+        j->oom = j->oom || w->peer == NULL;
+    } else if (event->witness.size != 0) {
+        (void)wit_fail(j, "the witness disk is smaller than the required %llu MiB",
                        (unsigned long long)(JOURNAL_WITNESS_MIN >> 20));
     }
-    wit_mark_absent(j);
 }
 
 void jwitness_fini(struct journal *j)
 {
     free(j->wit.peer);
-    buf_fini(&j->wit.scan.data);
-    buf_fini(&j->wit.scan.snapshot);
+    wit_reader_fini(&j->wit.attempt.reader);
+    wit_reader_fini(&j->wit.verify.reader);
     buf_fini(&j->wit.out);
 }
 
@@ -243,20 +264,24 @@ int jwitness_handle_io_completion(struct journal *j, const struct journal_event 
     }
     w->busy = false;
     wit_record_latency(&w->latency, j->now_ms - w->asked_ms, w->len);
-    if (!event->done.ok) {
-        handle_io_failure(j);
-    } else if (w->doing == WIT_HEAD) {
+    if (w->doing == WIT_HEAD) {
         w->own = w->written;
-        w->beats = w->written.beat;
+        w->mark = (struct journal_witness_mark){w->written.incarnation, w->written.beat};
     } else if (w->doing == WIT_ENTRIES && w->copy.gen == w->grown.gen) {
         w->copy = w->grown;
     } else if (w->doing == WIT_LOOK && is_allowed_to_use_witness(j)) {
         wit_evaluate_label_and_headers(j, event->done.data);
-    } else if (w->doing == WIT_SCAN && w->scan.node != 0) {
-        w->answered_ms = j->now_ms;
-        wit_handle_journal_copy_data(j, event->done.data, w->len);
+    } else if (w->doing == WIT_SCAN) {
+        wit_attempt_handle_data(j, event->done.data, w->len);
+    } else if (w->doing == WIT_VERIFY) {
+        wit_verify_handle_data(j, event->done.data, w->len);
     }
     return RC_OK;
+}
+
+static bool may_write(const struct journal *j)
+{
+    return wit_disk_is_current_member(j) && j->wit.own.node != 0;
 }
 
 static bool header_write_is_due(const struct journal *j)
@@ -275,15 +300,17 @@ static bool header_write_is_due(const struct journal *j)
     return j->now_ms >= w->beat_ms || w->own.leads != (j->role == JOURNAL_LEADER);
 }
 
-/* A poll follows each header. One write to the copy may come between them, so that heartbeats cannot starve
+/* A poll follows each header. One I/O of the copy may come between them, so that heartbeats cannot starve
  * the copy on a slow disk. */
 static void start_due_write(struct journal *j)
 {
     const struct jwitness *w = &j->wit;
-    bool has_turn = w->look_due ? w->doing == WIT_HEAD && w->here : !header_write_is_due(j);
+    bool has_turn = w->look_due ? w->doing == WIT_HEAD : !header_write_is_due(j);
 
     if (has_turn && wit_journal_copy_write_is_due(j)) {
         wit_write_next_part_of_journal_copy(j);
+    } else if (has_turn && w->look_due) {
+        wit_verify_copy_if_due(j);
     }
     if (!w->busy && !w->look_due && header_write_is_due(j)) {
         wit_write_own_header(j);
@@ -294,14 +321,13 @@ static void start_next_io(struct journal *j)
 {
     struct jwitness *w = &j->wit;
 
-    if (w->scan.node != 0 && j->role != (w->scan.take ? JOURNAL_SEARCH : JOURNAL_CANDIDATE)) {
-        w->scan.node = 0; /* this node's Raft role has changed, so stop reading the journal copy */
-    }
-    if (w->scan.node != 0) {
-        wit_continue_reading_journal_copy(j);
+    if (wit_attempt_continues(j)) {
+        wit_reader_start_io(j, &w->attempt.reader, WIT_SCAN);
+    } else if (wit_disk_is_joining(j) && !w->look_due && wit_node_with_damaged_headers(w) != 0) {
+        erase_damaged_header(j, wit_node_with_damaged_headers(w));
     } else if (witness_needs_formatting(j)) {
         format_witness(j);
-    } else if (wit_disk_is_current_member(j) && w->own.node != 0) {
+    } else if (may_write(j)) {
         start_due_write(j);
     }
     if (!w->busy && (w->look_due || j->now_ms >= w->look_ms)) {
@@ -314,8 +340,7 @@ void jwitness_check_timeout(struct journal *j)
     struct jwitness *w = &j->wit;
 
     if (w->here && j->now_ms > wit_response_deadline_ms(j)) {
-        (void)snprintf(w->why, sizeof w->why, "the witness disk is not responding");
-        wit_mark_absent(j); /* until the hung I/O returns and the headers are read again */
+        (void)wit_fail(j, "the witness disk is not responding");
     }
 }
 
@@ -329,9 +354,7 @@ static bool can_start_io(const struct journal *j)
 
 void jwitness_start_due_io(struct journal *j)
 {
-    const struct jwitness *w = &j->wit;
-
-    if (can_start_io(j) && j->now_ms >= w->pause_ms) {
+    if (can_start_io(j)) {
         start_next_io(j);
     }
 }
@@ -344,14 +367,13 @@ uint64_t jwitness_next_deadline_ms(const struct journal *j)
     if (!can_start_io(j)) {
         return w->here ? wit_response_deadline_ms(j) + 1 : UINT64_MAX;
     }
-    if (wit_disk_is_current_member(j) && w->beat_ms < at) {
+    if (may_write(j) && w->beat_ms < at) {
         at = w->beat_ms;
     }
-    if (wit_disk_is_current_member(j) && wit_may_write_journal_copy(j) &&
+    if (may_write(j) && wit_may_write_journal_copy(j) &&
         !(wit_own_header_points_to_current_copy(w) && w->copy.last == jlog_last(&j->log)) &&
         w->follow_ms < at) {
         at = w->follow_ms;
     }
-    at = at > w->pause_ms ? at : w->pause_ms;
     return at > j->now_ms ? at : j->now_ms + 1;
 }

@@ -79,7 +79,12 @@ struct wit_batch {
     size_t size; /* bytes on the disk, including padding */
 };
 
+/* A slot is a node's headers and journal copy. An unknown slot may hold any term and any entries. */
+enum wit_slot_state { WIT_SLOT_EMPTY, WIT_SLOT_KNOWN, WIT_SLOT_UNKNOWN };
+
 /* ---- witness_disk.c: the on-disk format ---- */
+/* Returns the disk offset of a node's header with this number. Number 0 gives the first of its two blocks. */
+uint64_t wit_header_offset(uint32_t node, uint64_t beat);
 uint64_t wit_round_up_to_block_size(uint64_t bytes);
 /* These encode and decode one block. */
 void wit_encode_label(struct buf *b, const struct wit_label *l);
@@ -88,9 +93,11 @@ bool wit_decode_label(const uint8_t *block, struct wit_label *l);
  * overwritten. */
 bool wit_block_has_foreign_data(const uint8_t *block);
 void wit_encode_header(struct buf *b, const struct wit_head *h);
-/* Decodes the newer of the node's two header blocks that is intact and has this incarnation. Returns false
- * if neither is. */
-bool wit_decode_newest_header(const uint8_t *blocks, uint64_t incarnation, uint32_t node, struct wit_head *h);
+/* Decodes the newer of the node's two header blocks that is intact and has the label's incarnation. Unless
+ * the slot is known, h is zeroed. *previous_beat gets the other block's number; a torn block counts as h's
+ * predecessor. */
+enum wit_slot_state wit_decode_slot(const uint8_t *blocks, const struct wit_label *label, uint32_t node,
+                                    struct wit_head *h, uint64_t *previous_beat);
 /* Encodes, as one batch, the entries of `log` that the journal copy c does not have yet. Stops once the
  * batch reaches WIT_PIECE bytes. Returns the index of the batch's last entry. */
 uint64_t wit_encode_entry_batch(struct buf *b, const struct wit_copy *c, const struct jlog *log);
@@ -104,11 +111,63 @@ enum wit_batch_status wit_decode_entry_batch(const uint8_t *data, size_t len, ui
 
 enum wit_io_kind {
     WIT_LOOK,    /* reads the label and all headers (a "poll") */
-    WIT_FORMAT,  /* writes a label */
+    WIT_FORMAT,  /* writes a label, or erases a damaged header after that */
     WIT_HEAD,    /* writes this node's header */
     WIT_COPY,    /* writes the snapshot of a new copy */
     WIT_ENTRIES, /* writes a batch of entries */
-    WIT_SCAN,    /* reads a node's copy */
+    WIT_SCAN,    /* reads a node's copy for an attempt */
+    WIT_VERIFY,  /* reads this node's copy back */
+};
+
+struct wit_position { /* of a log's last entry */
+    uint64_t term, index;
+};
+
+enum wit_extent {
+    WIT_READ_TAIL,    /* the batches beyond the end that the header states */
+    WIT_READ_ENTRIES, /* all batches */
+    WIT_READ_ALL,     /* the snapshot and all batches */
+    WIT_READ_STATED,  /* the snapshot and the batches that the header states, only to check them */
+};
+
+/* A read of one journal copy. Offsets are relative to the half that holds the copy. */
+struct wit_reader {
+    uint32_t node; /* the copy's author; 0 if the reader is idle */
+    enum wit_extent extent;
+    struct wit_copy stated; /* the header's description of the copy */
+    uint64_t at, limit;     /* the range that remains to be read */
+    bool done;
+    uint64_t end;             /* the end of the last intact batch */
+    struct wit_position last; /* that batch's last entry */
+    struct buf snapshot, batches;
+    size_t parsed; /* bytes of `batches` */
+};
+
+/* All that the witness's vote depends on. */
+struct wit_facts {
+    uint32_t self;
+    uint64_t term; /* in which this node has requested the vote, or 0 to ask only whether its log would do */
+    struct wit_position log;
+    struct wit_slot {
+        enum wit_slot_state state;
+        uint64_t promise;
+        struct wit_position last;
+    } slot[WIT_NODES + 1];
+};
+
+struct wit_decision {
+    enum { WIT_GRANT, WIT_LOAD, WIT_REFUSE } verdict;
+    uint32_t node; /* whose copy must be loaded, or whose slot prevents the vote */
+};
+
+struct wit_attempt {
+    /* The attempt is valid only while this node has this role and promise, and the log in `facts`. */
+    enum journal_role role;
+    struct journal_promise promise;
+    struct wit_facts facts;
+    uint64_t polled_ms;       /* when the read of the headers began */
+    uint64_t unread_tails;    /* bit i - 1 for node i */
+    struct wit_reader reader; /* idle if no attempt is in progress */
 };
 
 #define WIT_SAMPLES 16
@@ -120,16 +179,18 @@ struct wit_latency {
 };
 
 struct wit_peer {
+    /* These three are exactly what the last poll has read. */
+    enum wit_slot_state state;
     struct wit_head head;
-    uint64_t header_end;      /* head.copy.end as the header states it, before any scan */
+    uint64_t previous_beat;
     uint64_t beat_ms;         /* when the node's heartbeat was last seen to change */
     uint64_t gap_ms;          /* the time between its last two changes, or 0 */
     bool writing;             /* no poll since then has found the heartbeat overdue */
     uint64_t stands_until_ms; /* the node's last election might take until then */
-    /* True if head.copy is known to include the last entry of the node's journal copy, as of the last read
-     * of the headers. A header can lag behind its copy, whose end must then be found by reading it. */
-    bool scanned;
-    bool bad; /* the node's copy is unusable */
+    /* The last entry of a copy that could not be loaded. It is reset when the node writes a new header. */
+    struct wit_position unreadable;
+    struct journal_witness_report report; /* the node's last one */
+    uint64_t expected_beat;               /* the number that the node had reported when the last poll began */
 };
 
 struct jwitness {
@@ -138,23 +199,22 @@ struct jwitness {
     enum wit_io_kind doing;
     uint64_t seq, len, asked_ms;
     struct wit_latency latency;
-    uint64_t pause_ms; /* After an I/O has failed, no new I/O starts before this time. */
     uint64_t answered_ms;
     bool here;
     char why[JOURNAL_TEXT_MAX];
 
     struct wit_label label;
-    bool strange; /* the disk holds foreign data */
-    /* The disk's incarnation when it was found to have lost written data, or 0. The disk is not used while
-     * its label has this incarnation. */
-    uint64_t forgetful;
+    bool strange;      /* the disk holds foreign data */
+    bool needs_repair; /* the last poll found headers missing or damaged */
     /* The incarnation that this node gave the disk when it last initialized it, or 0 if it has not done so
      * since opening the disk. */
     uint64_t formatted;
-    /* This node's header as it is stored on the disk. own.node is 0 until the header has been read. */
+    uint64_t format_ms; /* the earliest time to initialize it again */
+    /* This node's header as it is stored on the disk. While own.node is 0, this node must not write. */
     struct wit_head own;
     struct journal_witness_note note; /* for this node's next header */
-    uint64_t beats;                   /* this node's highest heartbeat number known to be on the disk */
+    struct journal_witness_mark mark; /* the last header that this node has written, on any disk */
+    uint64_t abandoned_beat;          /* the last header whose write failed, and might still land */
     struct wit_head written;          /* the header that is being written */
     /* The journal copy that this run of the daemon writes. copy.gen is 0 if there is none. */
     struct wit_copy copy;
@@ -171,18 +231,12 @@ struct jwitness {
     /* When the next header write, the next poll, and a follower's next batch of entries are due. */
     uint64_t beat_ms, look_ms, follow_ms;
     struct wit_peer *peer; /* owned array, indexed by node ID */
+    struct wit_attempt attempt;
     struct {
-        uint32_t node; /* the node whose copy is being read, or 0 */
-        /* If true, the whole copy is loaded. If false, the scan only finds the copy's last entry. */
-        bool take;
-        bool blob; /* true while the snapshot is being read, before the batches */
-        /* `at` is the offset of the next read, and `start` is the offset from which `data` was read. Both
-         * are relative to the half that holds the copy. */
-        uint64_t at;
-        uint64_t start;
-        size_t parsed; /* bytes of `data` that have been parsed */
-        struct buf data, snapshot;
-    } scan;
+        struct wit_reader reader;
+        uint64_t due_ms;
+        bool failed; /* the last copy that was read back was damaged */
+    } verify;
     struct buf out;
 };
 
@@ -199,6 +253,8 @@ uint64_t jwitness_next_deadline_ms(const struct journal *j);
 /* Whether the disk is the current witness: its label has the incarnation that the journal's member list
  * records for the witness. */
 bool wit_disk_is_current_member(const struct journal *j);
+/* Whether this coordinator has initialized the disk, and the member list does not have it yet. */
+bool wit_disk_is_joining(const struct journal *j);
 /* Returns the highest node ID among the members. */
 uint32_t wit_highest_node_id(const struct journal *j);
 /* Returns the disk offset of position `offset_in_half` in one half of a node's area. */
@@ -208,7 +264,16 @@ uint64_t wit_area_offset(const struct jwitness *w, uint32_t node, uint8_t half, 
 struct journal_action *wit_begin_io(struct journal *j, enum wit_io_kind purpose, enum journal_witness_op op,
                                     uint64_t offset, uint64_t len);
 void wit_begin_writing_out_buffer(struct journal *j, enum wit_io_kind purpose, uint64_t offset);
+/* The witness counts as absent until a poll succeeds. wit_fail() also records why, and returns false. */
 void wit_mark_absent(struct journal *j);
+bool wit_fail(struct journal *j, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+
+/* ---- witness_poll.c: the disk's identity ---- */
+/* Stores the label and headers in j->wit. Returns false if the disk must not be used. */
+bool wit_parse_poll(struct journal *j, const uint8_t *data);
+uint32_t wit_node_with_damaged_headers(const struct jwitness *w);
+/* Whether this node or another has found its disk outdated or damaged. */
+bool wit_repair_is_wanted(const struct jwitness *w);
 
 /* ---- witness_timing.c: latency and timeouts ---- */
 void wit_record_latency(struct wit_latency *l, uint64_t ms, uint64_t bytes);
@@ -232,7 +297,6 @@ bool jwitness_is_needed_for_majority(const struct journal *j);
 /* Acts on a completed read of the label and all headers, which are in `data`: updates the nodes'
  * heartbeats, the witness's vote, and the entries that it acknowledges. */
 void wit_evaluate_label_and_headers(struct journal *j, const uint8_t *data);
-void wit_grant_vote_if_allowed(struct journal *j);
 bool wit_may_load_copy(const struct journal *j);
 
 /* ---- witness_copy.c: this node's copy of its journal ---- */
@@ -250,19 +314,48 @@ bool wit_commit_needs_witness(const struct journal *j);
 bool wit_journal_copy_write_is_due(const struct journal *j);
 void wit_write_next_part_of_journal_copy(struct journal *j);
 
-/* ---- witness_take.c: reading the copies and loading missing entries ---- */
-/* Begins to read a node's copy. If `load_into_log` is set, reads the whole copy in order to load it.
- * Otherwise only finds its last entry. */
-void wit_begin_reading_journal_copy(struct journal *j, uint32_t node, bool load_into_log);
-void wit_continue_reading_journal_copy(struct journal *j);
-void wit_handle_journal_copy_data(struct journal *j, const uint8_t *data, uint64_t len);
-/* Returns the node with the newest usable copy if that copy is newer than this node's log, otherwise 0. */
-uint32_t wit_node_with_newest_copy(const struct journal *j);
+/* ---- witness_health.c: the size and integrity of this node's copy ---- */
+/* An upper bound for the size of a copy with the present snapshot's size, and the entries after this index.
+ */
+uint64_t wit_new_copy_size(const struct journal *j, uint64_t snapshot_index);
+void wit_request_snapshot_if_area_fills(struct journal *j);
+/* Fails the witness and returns false if it cannot hold the state. */
+bool wit_check_size(struct journal *j);
+void wit_verify_copy_if_due(struct journal *j);
+void wit_verify_handle_data(struct journal *j, const uint8_t *data, uint64_t len);
+
+/* ---- witness_attempt.c: the witness's vote ---- */
+/* Chooses the newest copy to load if it is newer than the log. Otherwise grants the vote, unless a slot is
+ * unknown or another node has requested this term or a later one (A3). */
+struct wit_decision wit_decide(const struct wit_facts *f);
+/* Takes the last poll's headers at their word. That suffices for all but a vote. */
+void wit_facts_from_headers(const struct journal *j, struct wit_facts *f);
+/* Shows the election code whether the witness's log is ahead of this node's. */
+void wit_publish_decision(struct journal *j, const struct wit_facts *f, struct wit_decision d);
+/* Begins an attempt from the poll that has just completed. No other poll starts until the attempt ends. */
+void wit_attempt_begin(struct journal *j);
+/* Discards an outdated attempt. Returns true if one is still in progress. */
+bool wit_attempt_continues(struct journal *j);
+void wit_attempt_handle_data(struct journal *j, const uint8_t *data, uint64_t len);
+void wit_attempt_discard(struct journal *j);
+
+/* ---- witness_read.c: reading a copy ---- */
+void wit_reader_begin(struct wit_reader *r, const struct wit_label *label, const struct wit_head *head,
+                      enum wit_extent extent);
+void wit_reader_fini(struct wit_reader *r);
+/* Until r->done, these two alternate. wit_reader_add_data() returns false if memory has run out. */
+void wit_reader_start_io(struct journal *j, const struct wit_reader *r, enum wit_io_kind purpose);
+bool wit_reader_add_data(struct wit_reader *r, const uint8_t *data, uint64_t len);
+/* Whether these parts were read, and are intact. */
+bool wit_reader_has_snapshot(const struct wit_reader *r);
+bool wit_reader_has_stated_batches(const struct wit_reader *r);
+
+/* ---- witness_take.c: loading missing entries ---- */
 /* Whether loading the copy needs its snapshot, because this node's log does not contain the snapshot's
  * last entry. */
 bool wit_loading_copy_needs_its_snapshot(const struct journal *j, const struct wit_copy *c);
-/* Loads the journal copy c into this node's log, once it has been read completely into j->wit.scan.
- * Returns false if the data is inconsistent, or contradicts committed entries. */
-bool wit_load_journal_copy_into_log(struct journal *j, const struct wit_copy *c);
+/* Loads a finished reader's copy into this node's log. Returns false if the data is inconsistent, or
+ * contradicts committed entries. */
+bool wit_load_journal_copy_into_log(struct journal *j, struct wit_reader *r);
 
 #endif

@@ -4,12 +4,10 @@
  */
 #include "journal/internal.h"
 
-#include <stdio.h>
 #include <string.h>
 
-#include "common/units.h"
-
-#define FOLLOW_MS 1000 /* interval at which a follower writes new entries to its copy */
+#define FOLLOW_MS  1000                      /* interval at which a follower writes new entries to its copy */
+#define SMALL_COPY (UINT64_C(3) * WIT_PIECE) /* one read loads a copy of this size */
 
 bool wit_own_header_points_to_current_copy(const struct jwitness *w)
 {
@@ -32,8 +30,9 @@ static void begin_new_journal_copy(struct journal *j)
     const struct journal_snapshot *s = &j->snapshot;
     struct journal_action *a;
 
-    if (j->store.install || (j->store.busy && j->store.flying.install)) {
-        /* The snapshot is still being written to the local disk. */
+    if (j->store.install || (j->store.busy && j->store.flying.install) ||
+        wit_new_copy_size(j, s->index) > w->label.half) {
+        /* The snapshot is still being written to the local disk, or a newer one is needed. */
         w->follow_ms = j->now_ms + j->config.heartbeat_ms;
         return;
     }
@@ -45,13 +44,7 @@ static void begin_new_journal_copy(struct journal *j)
     w->copy.last = s->index;
     w->copy.last_term = s->term;
     w->copy.last_chain = s->chain;
-    if (w->copy.end > w->label.half) {
-        (void)snprintf(w->why, sizeof w->why,
-                       "the witness disk is too small for a copy of the cluster state: %s required",
-                       size_text(3 * w->copy.end * 2 * w->label.slots + WIT_AREAS).text);
-        memset(&w->copy, 0, sizeof w->copy);
-        w->follow_ms = j->now_ms + 60 * FOLLOW_MS;
-    } else if (s->size > 0) {
+    if (s->size > 0) {
         a = wit_begin_io(j, WIT_COPY, JOURNAL_WITNESS_COPY,
                          wit_area_offset(w, j->config.node, w->copy.half, 0), s->size);
         if (a != NULL) {
@@ -108,6 +101,15 @@ bool wit_journal_copy_write_is_due(const struct journal *j)
            j->now_ms >= w->follow_ms;
 }
 
+/* Each batch takes a whole block, so an old copy is mostly padding, and would be slow to load. */
+static bool is_worth_compacting(const struct journal *j)
+{
+    const struct jwitness *w = &j->wit;
+
+    return w->copy.end > SMALL_COPY && wit_own_header_points_to_current_copy(w) &&
+           !jwitness_is_needed_for_majority(j) && w->copy.end > 2 * wit_new_copy_size(j, j->snapshot.index);
+}
+
 void wit_write_next_part_of_journal_copy(struct journal *j)
 {
     struct jwitness *w = &j->wit;
@@ -119,7 +121,8 @@ void wit_write_next_part_of_journal_copy(struct journal *j)
         (!jlog_describe(&j->log, w->copy.last, &term, &chain) || !hash_eq(chain, w->copy.last_chain))) {
         w->copy.gen = 0; /* this node's log no longer has the copy's last entry: start a new copy */
     }
-    if (w->copy.gen == 0) {
+    wit_request_snapshot_if_area_fills(j);
+    if (w->copy.gen == 0 || is_worth_compacting(j)) {
         begin_new_journal_copy(j);
     }
     if (!w->busy && w->copy.gen != 0 && w->copy.last < jlog_last(&j->log)) {

@@ -14,6 +14,16 @@ uint64_t wit_round_up_to_block_size(uint64_t bytes)
     return (bytes + WIT_BLOCK - 1) / WIT_BLOCK * WIT_BLOCK;
 }
 
+uint64_t wit_header_offset(uint32_t node, uint64_t beat)
+{
+    return (2 * (uint64_t)node - 1 + beat % 2) * WIT_BLOCK;
+}
+
+static bool is_blank(const uint8_t *block)
+{
+    return block[0] == 0 && memcmp(block, block + 1, WIT_BLOCK - 1) == 0;
+}
+
 static void pad_with_zeros(struct buf *b, size_t total_len)
 {
     static const uint8_t zeros[512];
@@ -84,12 +94,7 @@ bool wit_block_has_foreign_data(const uint8_t *block)
         /* Keep a newer version's label (A13); a torn one can be overwritten. */
         return rd_u8(&r) > JOURNAL_FORMAT;
     }
-    for (size_t i = 0; i < WIT_BLOCK; i++) {
-        if (block[i] != 0) {
-            return true;
-        }
-    }
-    return false;
+    return !is_blank(block);
 }
 
 static void encode_copy_descriptor(struct buf *b, const struct wit_copy *c)
@@ -194,20 +199,44 @@ static bool decode_header_block(const uint8_t *block, struct wit_head *h)
            (h->copy.gen == 0 || journal_members_decode(&h->copy.snapshot.members, members, len));
 }
 
-bool wit_decode_newest_header(const uint8_t *blocks, uint64_t incarnation, uint32_t node, struct wit_head *h)
+static enum wit_slot_state classify_block(const uint8_t *block, const struct wit_label *label, uint32_t node,
+                                          struct wit_head *h)
 {
-    struct wit_head other;
-    bool first = decode_header_block(blocks, h) && h->incarnation == incarnation && h->node == node;
+    if (is_blank(block)) {
+        return WIT_SLOT_EMPTY;
+    }
+    if (!decode_header_block(block, h)) {
+        return WIT_SLOT_UNKNOWN;
+    }
+    if (h->incarnation != label->incarnation) {
+        return WIT_SLOT_EMPTY;
+    }
+    return h->node == node && h->copy.end <= label->half ? WIT_SLOT_KNOWN : WIT_SLOT_UNKNOWN;
+}
 
-    if (decode_header_block(blocks + WIT_BLOCK, &other) && other.incarnation == incarnation &&
-        other.node == node && (!first || other.beat > h->beat)) {
-        *h = other;
-        return true;
+enum wit_slot_state wit_decode_slot(const uint8_t *blocks, const struct wit_label *label, uint32_t node,
+                                    struct wit_head *h, uint64_t *previous_beat)
+{
+    struct wit_head head[2];
+    enum wit_slot_state state[2];
+    uint64_t beat[2];
+    size_t newer;
+
+    for (size_t i = 0; i < 2; i++) {
+        state[i] = classify_block(blocks + i * WIT_BLOCK, label, node, &head[i]);
+        beat[i] = state[i] == WIT_SLOT_KNOWN ? head[i].beat : 0;
     }
-    if (!first) {
+    newer = beat[1] > beat[0];
+    if (beat[newer] == 0) {
         memset(h, 0, sizeof *h);
+        *previous_beat = 0;
+        /* A12: a torn write explains one unreadable block, but not two. */
+        return state[0] == WIT_SLOT_UNKNOWN && state[1] == WIT_SLOT_UNKNOWN ? WIT_SLOT_UNKNOWN
+                                                                            : WIT_SLOT_EMPTY;
     }
-    return first;
+    *h = head[newer];
+    *previous_beat = state[1 - newer] == WIT_SLOT_UNKNOWN ? h->beat - 1 : beat[1 - newer];
+    return WIT_SLOT_KNOWN;
 }
 
 /* Hashes a batch, excluding the field that stores the hash. */

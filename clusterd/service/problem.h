@@ -27,6 +27,7 @@ enum severity {
     X(STATE_MISMATCH, "state-mismatch", RISK) /* the replicated state differs between nodes (A14) */ \
     X(HISTORY_UNWRITABLE, "history-unwritable", RISK) /* this node cannot write its event history */ \
     X(NO_WITNESS, "no-witness", RISK) /* two nodes without a tie-breaker */ \
+    X(WITNESS_DEGRADED, "witness-degraded", RISK) /* nearly too small, or a copy on it was damaged */ \
     X(WITNESS_SLOW, "witness-slow", RISK) \
     X(WITNESS_UNREACHABLE, "witness-unreachable", RISK) /* this node or another cannot access the witness */ \
     X(SLOW_FAILURE_DETECTION, "slow-failure-detection", RISK) /* corosync's token timeout is too long */ \

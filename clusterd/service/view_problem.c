@@ -34,11 +34,17 @@ static void report_unwritable_history(const struct view *v, struct json_object *
  * so other nodes might not be affected (A12). */
 static void report_local_witness_access_problem(const struct view *v, struct json_object *problems)
 {
+    static const char move_hint[] =
+        "check the witness storage; to move the witness: clusterctl quorum witness "
+        "remove; then: clusterctl quorum witness add VOLUME";
     struct journal_witness_status status;
     struct err err;
 
     if (v->shell == NULL || !shell_witness(v->shell, &status, &err)) {
         return;
+    }
+    if (status.warning[0] != '\0') {
+        view_put_problem(problems, PROBLEM_WITNESS_DEGRADED, v->cluster, move_hint, "%s", status.warning);
     }
     if (err.rc == 0 && status.slow_ms != 0) {
         view_put_problem(
@@ -53,10 +59,7 @@ static void report_local_witness_access_problem(const struct view *v, struct jso
                 : "");
     } else if (err.rc != 0) {
         view_put_problem(problems, PROBLEM_WITNESS_UNREACHABLE, v->cluster,
-                         err.hint[0] != '\0'
-                             ? err.hint
-                             : "check the witness storage; to move the witness: clusterctl quorum witness "
-                               "remove; then: clusterctl quorum witness add VOLUME",
+                         err.hint[0] != '\0' ? err.hint : move_hint,
                          "this node cannot use the witness and does not get its vote: %s", err.msg);
     }
 }

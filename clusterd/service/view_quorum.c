@@ -89,7 +89,7 @@ static struct json_object *witness_status_to_json(const struct view *v, const st
     view_put_text(o, "device", w->volume[0] == '\0' ? w->path : NULL);
     view_put_time(o, "since", w->since_ms);
     view_put_text(o, "state", w->removing ? "removing" : witness_state(j, s.here));
-    view_put_text(o, "problem", err.msg[0] != '\0' ? err.msg : slow);
+    view_put_text(o, "problem", err.msg[0] != '\0' ? err.msg : s.slow_ms != 0 ? slow : s.warning);
     view_put_int(o, "latency_ms", (int64_t)s.latency_ms);
     view_put_int(o, "takeover_ms", (int64_t)s.takeover_ms);
     view_put(o, "heartbeats", view_node_names(v, nodes_writing_to_witness(v)));

@@ -428,6 +428,7 @@ void shell_run_pending_work(struct shell *sh)
         }
         fence_prestart_for_suspect_nodes(&sh->doubt);
         digest_resolve_mismatch(&sh->digest);
+        witness_report_if_due(&sh->witness, &sh->outbox);
         pulse_send_heartbeat_if_due(&sh->pulse);
         watchdog_update_feed_deadline(&sh->watchdog); /* arm the watchdog before any VM is started (C2) */
         /* This must precede jobs_start(), because it cancels queries to devices that a fence job needs. */

@@ -101,6 +101,8 @@ static bool dispatch_shell_message(struct shell *sh, uint32_t from, uint8_t type
         return rd_done(r);
     case SHELL_PULSE:
         return pulse_on_message(&sh->pulse, from, r);
+    case SHELL_WITNESS:
+        return witness_on_report(&sh->witness, from, r);
     case SHELL_ASK:
         return remote_on_request(&sh->remote, from, r);
     case SHELL_TELL:

@@ -83,8 +83,8 @@ static bool read_load(struct rd *r, struct journal_load *load, uint8_t flags)
     }
     read_entries(r, load, flags & 1);
     if (flags & 2) {
-        load->mark = (struct journal_mark){meta.incarnation, meta.cluster, meta.promise.term,
-                                           meta.prev_index + load->n_entries};
+        load->mark = (struct journal_mark){
+            meta.incarnation, meta.cluster, meta.promise.term, meta.prev_index + load->n_entries, {0}};
     }
     return true;
 }

@@ -90,7 +90,7 @@ static struct journal *make(bool empty)
     if (!empty) {
         load.cluster = cluster;
         load.incarnation = 101;
-        load.mark = (struct journal_mark){101, cluster, 0, 0};
+        load.mark = (struct journal_mark){101, cluster, 0, 0, {0}};
         for (unsigned i = 0; i < 3; i++) {
             load.snapshot.members.v[load.snapshot.members.n++] =
                 (struct journal_member){i + 1, 101 + i, 1, JOURNAL_NODE, false};

@@ -143,11 +143,10 @@ static void step(struct journal *j, struct journal_event *ev)
                 must(a->io.len <= sizeof data || a->io.op != JOURNAL_WITNESS_READ);
                 next.type = JOURNAL_EV_WITNESS_DONE;
                 next.done.seq = a->io.seq;
-                next.done.ok = true;
                 next.done.data = data;
                 memset(data, 0, sizeof data);
                 take(data, a->io.offset, a->io.len, label, 0, WIT_BLOCK);
-                take(data, a->io.offset, a->io.len, head, 3 * WIT_BLOCK, WIT_BLOCK);
+                take(data, a->io.offset, a->io.len, head, wit_header_offset(2, 0), WIT_BLOCK);
                 take(data, a->io.offset, a->io.len, copy, WIT_AREAS + 2 * HALF, sizeof copy);
                 again++;
             }
@@ -171,7 +170,7 @@ static struct journal *make(void)
     struct journal *j = journal_new(&c);
 
     must(j != NULL);
-    load.mark = (struct journal_mark){101, cluster, 0, 0};
+    load.mark = (struct journal_mark){101, cluster, 0, 0, {0}};
     members(&load.snapshot.members);
     must(jsnap_base_chain(&load.snapshot.chain, cluster, &load.snapshot.members));
     load.prev.chain = load.snapshot.chain;

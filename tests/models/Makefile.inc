@@ -13,4 +13,5 @@ EXTRA_DIST += tests/models/README.md tests/models/run tests/models/raft.h \
 	tests/models/switch.pml tests/models/takeover.pml \
 	tests/models/voters.pml \
 	tests/models/warm.pml \
-	tests/models/witness.pml
+	tests/models/witness.pml \
+	tests/models/witness_copy.pml

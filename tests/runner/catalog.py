@@ -33,6 +33,7 @@ PARTS = [
     ("paths", 30, SIMULATORS, f"{SIM} --paths '*' --seeds 1..6"),
     ("sim64", 45, SIMULATORS, f"ulimit -v 2000000; {SIM} --nodes 64 --vms 128 --seeds $SEED..$((SEED + 19))"),
     ("journal", 45, SIMULATORS, "build/run/tests/sim/jsim --seeds $SEED..$((SEED + 99999))"),
+    ("witness-sequences", 3, SIMULATORS, "build/run/tests/sim/jsim --sequences 5"),
     ("mutants", 20, CODE, "tests/mutants/check --jobs 2"),
     # The store reserves no WAL space on a small file system, so it opens three times as fast.
     ("flips", 40, CODE, "make -C build/run -s -j2 tests/unit/test_store_damage && "

@@ -12,6 +12,9 @@ tests_sim_jsim_SOURCES = \
 	tests/sim/jsim_message.c \
 	tests/sim/jsim_net.c \
 	tests/sim/jsim_node.c \
+	tests/sim/jsim_pair.c tests/sim/jsim_pair.h \
+	tests/sim/jsim_pair_search.c \
+	tests/sim/jsim_pair_storage.c \
 	tests/sim/jsim_raft.c \
 	tests/sim/jsim_range.c \
 	tests/sim/jsim_witness.c

@@ -300,14 +300,21 @@ static void draw_lists(void)
     sim.rng = rng;
 }
 
-static void begin(uint64_t seed)
+void run_reset(uint64_t seed)
 {
-    bool tracing = sim.trace, with_witness = sim.with_witness, split;
+    bool tracing = sim.trace, with_witness = sim.with_witness;
 
     memset(&sim, 0, sizeof sim);
     sim.trace = tracing;
     sim.with_witness = with_witness;
     sim.seed = sim.rng = seed;
+}
+
+static void begin(uint64_t seed)
+{
+    bool split;
+
+    run_reset(seed);
     sim.n = (unsigned)(chance(600) ? 3 + draw(3) : 2 + draw(NODES_MAX - 1));
     witness_begin();
     sim.fault_every_ms = (unsigned)(100 + draw(chance(300) ? 300 : 1500));
@@ -366,16 +373,25 @@ void run_end(void)
     free(sim.lost.v);
 }
 
+bool run_next(uint64_t end_ms)
+{
+    struct item item;
+
+    if (sim.failed || sim.n_heap == 0 || sim.heap[0].at > end_ms) {
+        return false;
+    }
+    item = pop();
+    sim.now = item.at > sim.now ? item.at : sim.now;
+    handle(&item);
+    if (sim.stats.events > EVENTS_MAX) {
+        fail("livelock: too many events");
+    }
+    return true;
+}
+
 void run_until(uint64_t end_ms)
 {
-    while (!sim.failed && sim.n_heap > 0 && sim.heap[0].at <= end_ms) {
-        struct item item = pop();
-
-        sim.now = item.at > sim.now ? item.at : sim.now;
-        handle(&item);
-        if (sim.stats.events > EVENTS_MAX) {
-            fail("livelock: too many events");
-        }
+    while (run_next(end_ms)) {
     }
     sim.now = end_ms > sim.now ? end_ms : sim.now;
 }

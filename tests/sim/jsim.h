@@ -92,10 +92,14 @@ struct node {
         struct journal_members members;
         uint64_t term, index; /* … and its entry */
     } witness_set;
-    bool witness_favours; /* as corosync has heard last */
-    bool gone;            /* its host is off for good, or until it returns when all thought so */
-    bool given_up;        /* the operator has named it: it was off then */
-    bool left_behind;     /* its journal is of the time before the force: it shall be set aside */
+    bool witness_holds_io, witness_holds_answer; /* its I/O waits before it reaches the disk, or afterwards */
+    bool witness_fails_once;
+    uint64_t witness_delays_write_ms; /* its next write fails, and lands this much later */
+    bool witness_uses_snapshot;       /* it reads and writes a copy of the disk */
+    bool witness_favours;             /* as corosync has heard last */
+    bool gone;                        /* its host is off for good, or until it returns when all thought so */
+    bool given_up;                    /* the operator has named it: it was off then */
+    bool left_behind;                 /* its journal is of the time before the force: it shall be set aside */
     uint64_t given_incarnation;
 };
 
@@ -119,7 +123,9 @@ enum item_type {
     ITEM_SIDES,
     ITEM_REUNITE,
     ITEM_RETURN,
-    ITEM_WITNESS
+    ITEM_WITNESS,
+    ITEM_WITNESS_REOPEN,
+    ITEM_WITNESS_REPORT
 };
 
 struct message {
@@ -180,6 +186,9 @@ struct item {
     X(create_tries)                                                                                          \
     X(cuts)                                                                                                  \
     X(witness_io)                                                                                            \
+    X(copy_reads)                                                                                            \
+    X(copy_writes)                                                                                           \
+    X(forecasts)                                                                                             \
     X(witness_votes)                                                                                         \
     X(witness_taken)                                                                                         \
     X(witness_damaged)                                                                                       \
@@ -227,6 +236,12 @@ struct sim {
     uint32_t message_bytes;
     bool witness; /* there is one (A12); each I/O there takes up to witness_ms */
     unsigned witness_ms;
+    /* Only for the runs of jsim_pair.h. */
+    uint64_t witness_read_ms, witness_write_ms; /* lasting latency */
+    uint64_t held_copy_read;                    /* the answer to this read of a copy is held back */
+    uint32_t snapshot_entries, state_bytes;     /* 0: drawn at random */
+    bool removes_nodes;
+
     bool large;          /* its snapshots are */
     unsigned stand_ms;   /* about so long a daemon stands still for each fsync, to the end; 0: it does not */
     unsigned slow_nodes; /* a bit for each whose disk does that */
@@ -249,6 +264,8 @@ extern struct sim sim;
 
 /* jsim.c */
 bool run_seed(uint64_t seed); /* true when nothing is wrong */
+void run_reset(uint64_t seed);
+bool run_next(uint64_t end_ms); /* handles one item; false: none is due by then */
 void run_until(uint64_t end_ms);
 void run_end(void);
 uint64_t draw(uint64_t below); /* 0 when below is 0 */
@@ -320,7 +337,13 @@ bool force_apart(void);
 
 /* jsim_witness.c */
 void witness_begin(void);
+void witness_create(void);
 void witness_end(void);
+void witness_take_snapshot(void);
+void witness_restore_snapshot(void);
+void witness_damage_copy(const struct node *n);
+void witness_damage_headers(uint32_t node);
+void witness_send_report(struct node *n);
 void witness_open(struct node *n);
 void witness_io(struct node *n, const struct journal_action *a);
 /* The members in this node's copy there, while a survivor may still take them over; else NULL. */
@@ -334,6 +357,11 @@ uint64_t witness_allowance_ms(const struct node *n);
 bool witness_takes_turns(void);
 /* Of a member's number: a node, or what stands for the witness. */
 struct node *member_node(uint32_t id);
+
+/* jsim_pair_search.c and jsim_pair_storage.c; true when nothing is wrong */
+bool pair_run_seed(uint64_t seed);
+bool pair_run_sequences(unsigned length);
+bool pair_run_storage_faults(const char *name);
 
 /* jsim_leave.c */
 bool go_on(const char *what); /* those who are there commit something new; false: the run has failed */

@@ -12,7 +12,7 @@ void check_owe(struct node *n, uint64_t incarnation, uint64_t term, uint64_t ind
     struct journal_mark *o = &n->owed;
 
     if (o->incarnation != incarnation || term > o->term || (term == o->term && index > o->index)) {
-        *o = (struct journal_mark){incarnation, {0, 0}, term, index};
+        *o = (struct journal_mark){incarnation, {0, 0}, term, index, {0}};
     }
 }
 

@@ -160,6 +160,7 @@ void net_deliver_view(struct node *n, bool quorum_known)
     /* The witness is a quorum device: its vote is counted where the host's own daemon says so. */
     ev.view.quorate =
         ev.view.quorate || (quorum_known && journal_witness_favours(n->j) && 2 * hosts >= sim.n);
+    n->witness_favours = journal_witness_favours(n->j);
     ev.view.counter = ++n->view_counter;
     trace("node %u: view of %zu, %squorate", n->id, count, ev.view.quorate ? "" : "not ");
     n->quorate = n->quorate || ev.view.quorate; /* what was due before this word is done first */

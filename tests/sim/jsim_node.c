@@ -24,6 +24,7 @@ static void start(struct node *n)
 
     c.seed = draw64();
     c.snapshot_entries = (uint32_t)(8 + draw(64)) + (sim.large ? 300 : 0);
+    c.snapshot_entries = sim.snapshot_entries != 0 ? sim.snapshot_entries : c.snapshot_entries;
     c.tail_entries = (uint32_t)(1 + draw(16));
     c.message_bytes = sim.message_bytes;
     for (uint32_t id = 1; id <= sim.n; id++) {
@@ -77,6 +78,9 @@ void node_boot(struct node *n)
     start(n);
     load(n);
     witness_open(n);
+    if (sim.witness) {
+        push_node(n, ITEM_WITNESS_REPORT, 100);
+    }
 }
 
 /* The write that was under way is there, or not, or there without its mark. */
@@ -132,7 +136,7 @@ void node_strange_disk(struct node *n)
     (void)jsnap_base_chain(&s->snapshot.chain, s->cluster, m);
     s->prev.chain = s->snapshot.chain;
     s->promise.term = draw(100);
-    s->mark = (struct journal_mark){s->incarnation, s->cluster, s->promise.term, 0};
+    s->mark = (struct journal_mark){s->incarnation, s->cluster, s->promise.term, 0, {0}};
     n->aside_expected = false; /* that store is whole, whatever this node's own had lost */
 }
 
@@ -183,6 +187,9 @@ static void take_snapshot(struct node *n)
     buf_u64(&b, n->core.state.lo);
     buf_u64(&b, n->core.state.hi);
     buf_raw(&b, padding, sim.large || chance(sim.big_permille * 10) ? draw(sizeof padding) : draw(64));
+    while (b.len < sim.state_bytes) {
+        buf_raw(&b, padding, sizeof padding);
+    }
     if (!journal_snapshot_describe(n->j, n->core.applied, &s)) {
         buf_fini(&b);
         return; /* the journal is about to install a newer one */
@@ -472,6 +479,12 @@ void node_item(struct node *n, struct item *item)
         break;
     case ITEM_DATA:
         read_snapshot(n, item);
+        break;
+    case ITEM_WITNESS_REOPEN:
+        witness_open(n);
+        break;
+    case ITEM_WITNESS_REPORT:
+        witness_send_report(n);
         break;
     case ITEM_RESUME:
     case ITEM_RESTART:

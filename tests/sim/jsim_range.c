@@ -4,6 +4,9 @@
  *   jsim --seed N [--trace]      one run; the same N is the same run
  *   jsim --seeds A..B [--first]  a range; prints what failed, what was covered, and seeds/s; --first ends it
  *                                with the first that failed
+ *   jsim --pair --seeds A..B     only the second part of a seed with a witness: faults at I/O boundaries
+ *   jsim --sequences N           all sequences of N failures of two nodes with a witness
+ *   jsim --storage NAME|all      lasting faults of the witness's storage
  */
 #include "tests/sim/jsim.h"
 
@@ -20,7 +23,17 @@ static void add_stats(struct stats *total)
 #undef X
 }
 
-static int run_range(uint64_t first, uint64_t last, bool first_only)
+static bool run_both_parts(uint64_t seed, struct stats *total)
+{
+    if (!run_seed(seed) || !sim.witness) {
+        return !sim.failed;
+    }
+    add_stats(total);
+    run_end();
+    return pair_run_seed(seed);
+}
+
+static int run_range(uint64_t first, uint64_t last, bool first_only, bool pair_only)
 {
     struct stats total = {0};
     struct timespec a, b;
@@ -29,12 +42,15 @@ static int run_range(uint64_t first, uint64_t last, bool first_only)
 
     (void)clock_gettime(CLOCK_MONOTONIC, &a);
     for (uint64_t seed = first; seed <= last && !(first_only && failed > 0); seed++) {
-        bool good = run_seed(seed);
+        bool good = pair_only ? pair_run_seed(seed) : run_both_parts(seed, &total);
 
         if (!good) {
             failed++;
-            printf("seed %llu: %s\n  replay: jsim --seed %llu --trace\n", (unsigned long long)seed,
-                   sim.failure, (unsigned long long)seed);
+            printf("seed %llu: %s\n  replay: jsim --seed %llu%s --trace\n", (unsigned long long)seed,
+                   sim.failure, (unsigned long long)seed,
+                   pair_only          ? " --pair"
+                   : sim.with_witness ? " --witness"
+                                      : "");
             (void)fflush(stdout);
         }
         add_stats(&total);
@@ -60,8 +76,9 @@ static bool number(const char *text, uint64_t *value, char **rest)
 
 int main(int argc, char **argv)
 {
-    uint64_t first = 0, last = 0;
-    bool have = false, first_only = false;
+    uint64_t first = 0, last = 0, length = 0;
+    bool have = false, first_only = false, pair_only = false;
+    const char *storage = NULL;
     char *rest;
 
     for (int i = 1; i < argc; i++) {
@@ -71,6 +88,15 @@ int main(int argc, char **argv)
             sim.with_witness = true;
         } else if (strcmp(argv[i], "--first") == 0) {
             first_only = true;
+        } else if (strcmp(argv[i], "--pair") == 0) {
+            pair_only = true;
+        } else if (strcmp(argv[i], "--storage") == 0 && i + 1 < argc) {
+            storage = argv[++i];
+            have = true;
+        } else if (strcmp(argv[i], "--sequences") == 0 && i + 1 < argc &&
+                   number(argv[i + 1], &length, &rest)) {
+            have = *rest == '\0' && length >= 1 && length <= 10;
+            i++;
         } else if (strcmp(argv[i], "--seed") == 0 && i + 1 < argc && number(argv[i + 1], &first, &rest)) {
             last = first;
             have = *rest == '\0';
@@ -85,8 +111,13 @@ int main(int argc, char **argv)
         }
     }
     if (!have) {
-        (void)fprintf(stderr, "usage: jsim [--witness] --seed N [--trace] | --seeds A..B [--first]\n");
+        (void)fprintf(stderr, "usage: jsim [--witness | --pair] --seed N [--trace] | --seeds A..B [--first]\n"
+                              "       jsim --sequences N | --storage NAME|all\n");
         return 2;
     }
-    return run_range(first, last, first_only);
+    if (storage != NULL) {
+        return !pair_run_storage_faults(storage);
+    }
+    return length != 0 ? !pair_run_sequences((unsigned)length)
+                       : run_range(first, last, first_only, pair_only);
 }

@@ -15,17 +15,20 @@
 #define DISK_SIZE JOURNAL_WITNESS_MIN
 #define SECTOR    512
 #define STALL_MS  3000
+#define REOPEN_MS 250
 #define REPAIR_MS 2000 /* for a restarted node to write a new copy */
 
 static struct {
-    uint8_t *bytes; /* mapped: most of it is never touched */
+    uint8_t *bytes;                      /* mapped: most of it is never touched */
+    uint8_t *snapshot;                   /* a copy, or NULL */
+    bool written[DISK_SIZE / WIT_BLOCK]; /* by block, so that copying is cheap */
     struct node node;
 } disk;
 
 /* One I/O of a host. Its daemon's session tells whom the answer is for. */
 struct wio {
     uint64_t seq, offset, len, asked_ms;
-    bool ok, write;
+    bool ok, write, is_late;
     uint8_t data[];
 };
 
@@ -34,22 +37,36 @@ struct node *member_node(uint32_t id)
     return id == JOURNAL_WITNESS_ID ? &disk.node : &sim.nodes[id - 1];
 }
 
+static uint8_t *map_disk(void)
+{
+    void *bytes =
+        mmap(NULL, DISK_SIZE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+
+    if (bytes == MAP_FAILED) {
+        abort();
+    }
+    return bytes;
+}
+
+void witness_create(void)
+{
+    sim.witness = disk.node.up = true;
+    disk.node.id = JOURNAL_WITNESS_ID;
+    disk.bytes = map_disk();
+}
+
 void witness_begin(void)
 {
     uint64_t rng = sim.rng;
 
     sim.rng = (sim.seed + 1) * UINT64_C(0x8cb92ba72f3d8dd7);
-    memset(&disk.node, 0, sizeof disk.node);
-    disk.node.id = JOURNAL_WITNESS_ID;
     sim.witness = chance(sim.with_witness ? 1000 : 200);
     if (sim.witness) {
         sim.n = (unsigned)(chance(700) ? 2 : 2 + draw(4));
     }
     sim.witness_ms = (unsigned)(1 + draw(chance(700) ? 8 : 60));
     if (sim.witness) {
-        disk.bytes =
-            mmap(NULL, DISK_SIZE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-        disk.node.up = disk.bytes != MAP_FAILED;
+        witness_create();
     }
     sim.rng = rng;
 }
@@ -59,6 +76,44 @@ void witness_end(void)
     if (sim.witness) {
         (void)munmap(disk.bytes, DISK_SIZE);
     }
+    if (disk.snapshot != NULL) {
+        (void)munmap(disk.snapshot, DISK_SIZE);
+    }
+    memset(&disk, 0, sizeof disk);
+}
+
+static void copy_disk(uint8_t *to, const uint8_t *from)
+{
+    for (size_t at = 0; at < DISK_SIZE; at += WIT_BLOCK) {
+        if (disk.written[at / WIT_BLOCK]) {
+            memcpy(to + at, from + at, WIT_BLOCK);
+        }
+    }
+}
+
+void witness_take_snapshot(void)
+{
+    trace("the witness is copied");
+    disk.snapshot = map_disk();
+    copy_disk(disk.snapshot, disk.bytes);
+}
+
+void witness_restore_snapshot(void)
+{
+    trace("the witness is rolled back");
+    copy_disk(disk.bytes, disk.snapshot);
+}
+
+void witness_send_report(struct node *n)
+{
+    struct journal_witness_report report = journal_witness_own_report(n->j);
+
+    for (struct node *to = sim.nodes; to < sim.nodes + sim.n && journal_is_open(n->j); to++) {
+        if (to->up && !node_stands(to) && to->component == n->component) {
+            journal_witness_receive_report(to->j, n->id, &report);
+        }
+    }
+    push_node(n, ITEM_WITNESS_REPORT, JOURNAL_WITNESS_REPORT_MS);
 }
 
 /* Somebody puts an empty disk in its place. */
@@ -86,17 +141,19 @@ void witness_open(struct node *n)
     }
 }
 
-static void complete_io(struct wio *io, bool torn)
+static void complete_io(const struct node *n, struct wio *io, bool torn)
 {
+    uint8_t *bytes = n->witness_uses_snapshot ? disk.snapshot : disk.bytes;
     uint64_t len = torn ? draw(io->len / SECTOR) * SECTOR : io->len;
     struct wit_label l;
 
     if (io->write) {
-        memcpy(disk.bytes + io->offset, io->data, (size_t)len);
+        memcpy(bytes + io->offset, io->data, (size_t)len);
+        memset(&disk.written[io->offset / WIT_BLOCK], true, wit_round_up_to_block_size(len) / WIT_BLOCK);
     } else {
-        memcpy(io->data, disk.bytes + io->offset, (size_t)io->len);
+        memcpy(io->data, bytes + io->offset, (size_t)io->len);
     }
-    if (io->write && io->offset == 0 && wit_decode_label(disk.bytes, &l)) {
+    if (io->write && io->offset == 0 && wit_decode_label(bytes, &l)) {
         disk.node.disk.now.cluster = l.cluster;
         disk.node.disk.now.incarnation = l.incarnation;
     }
@@ -121,6 +178,33 @@ const struct journal_members *witness_pending_set(const struct node *n)
         term < n->witness_set.term || (term == n->witness_set.term && sim.truth.n < n->witness_set.index);
 
     return pending ? &n->witness_set.members : NULL;
+}
+
+/* The write fails now, and a duplicate reaches the disk later. */
+static void delay_write(struct node *n, struct wio *io)
+{
+    struct wio *late = malloc(sizeof *io + (size_t)io->len);
+
+    memcpy(late, io, sizeof *io + (size_t)io->len);
+    late->is_late = true;
+    push((struct item){
+        .at = sim.now + n->witness_delays_write_ms, .type = ITEM_WITNESS, .node = n->id - 1, .io = late});
+    n->witness_delays_write_ms = 0;
+    io->ok = false;
+}
+
+static void apply_chosen_faults(struct node *n, struct wio *io)
+{
+    io->ok = io->ok && !n->witness_fails_once;
+    n->witness_fails_once = false;
+    if (io->write && n->witness_delays_write_ms != 0) {
+        delay_write(n, io);
+    }
+    sim.stats.copy_writes += io->offset >= WIT_AREAS && io->write;
+    if (io->offset >= WIT_AREAS && !io->write && ++sim.stats.copy_reads == sim.held_copy_read) {
+        trace("node %u: the answer to its read of a copy is held back", n->id);
+        n->witness_holds_answer = true;
+    }
 }
 
 void witness_io(struct node *n, const struct journal_action *a)
@@ -154,6 +238,8 @@ void witness_io(struct node *n, const struct journal_action *a)
     if (sim.now < n->witness_hung_until) {
         delay += n->witness_hung_until - sim.now;
     }
+    apply_chosen_faults(n, io);
+    delay += io->write ? sim.witness_write_ms : sim.witness_read_ms;
     sim.stats.witness_io++;
     item.io = io;
     item.life = n->witness_life;
@@ -181,6 +267,39 @@ static void trace_witness_state(struct node *n)
     }
 }
 
+/* As in the shell, a failure closes the disk, and it is opened again later. */
+static void answer(struct node *n, const struct wio *io)
+{
+    struct journal_event done = {.type = JOURNAL_EV_WITNESS_DONE, .done = {.seq = io->seq, .data = io->data}};
+    struct journal_event closed = {.type = JOURNAL_EV_WITNESS};
+    uint64_t last = jlog_last(&n->j->log), term = jlog_last_term(&n->j->log),
+             took_ms = node_now(n) - io->asked_ms;
+
+    n->witness_slowest_ms = took_ms > n->witness_slowest_ms ? took_ms : n->witness_slowest_ms;
+    if (!io->ok) {
+        push_node(n, ITEM_WITNESS_REOPEN, REOPEN_MS);
+    }
+    node_step(n, io->ok ? &done : &closed);
+    if (!n->up) {
+        return;
+    }
+    if (jlog_last_term(&n->j->log) != term ? jlog_last_term(&n->j->log) < term
+                                           : jlog_last(&n->j->log) < last) {
+        fail("a read from the witness has made the log of node %u older (A12)", n->id);
+    }
+    sim.stats.witness_taken += n->j->role != JOURNAL_LEADER && jlog_last(&n->j->log) > last;
+    trace_witness_state(n);
+    if (journal_witness_favours(n->j) != n->witness_favours) { /* corosync hears of it */
+        net_deliver_view(n, true);
+    }
+}
+
+static void postpone(struct item *item, uint64_t at)
+{
+    item->at = at;
+    push(*item);
+}
+
 /* It reaches the disk, whatever has become of its host; then the host hears of it. */
 void witness_item(struct item *item)
 {
@@ -188,36 +307,27 @@ void witness_item(struct item *item)
     struct wio *io = item->io;
     bool gone = !n->up || item->session != n->session;
 
-    if (!item->landed) {
+    if (!gone && (item->landed ? n->witness_holds_answer : n->witness_holds_io)) {
+        postpone(item, sim.now + 5);
+        return;
+    }
+    if (io->is_late) {
+        complete_io(n, io, false);
+    } else if (!item->landed) {
         if (sim.witness && item->life == n->witness_life && (io->ok || chance(500)) &&
             (!gone || chance(500))) {
-            complete_io(io, gone && io->write && chance(500));
+            complete_io(n, io, (gone || !io->ok) && io->write && chance(500));
         }
         item->landed = true;
-        item->at = sim.now + draw(3);
-        push(*item);
+        postpone(item, sim.now + draw(3));
         return;
     }
     if (!gone && node_stands(n)) { /* it hears of it when it goes on */
-        item->at = (n->paused ? n->resume_at : n->stands_until) + 1;
-        push(*item);
+        postpone(item, (n->paused ? n->resume_at : n->stands_until) + 1);
         return;
     }
     if (!gone && item->life == n->witness_life) {
-        struct journal_event ev = {.type = JOURNAL_EV_WITNESS_DONE, .done = {io->seq, io->ok, io->data}};
-
-        uint64_t last = jlog_last(&n->j->log), took_ms = node_now(n) - io->asked_ms;
-
-        n->witness_slowest_ms = took_ms > n->witness_slowest_ms ? took_ms : n->witness_slowest_ms;
-        node_step(n, &ev);
-        if (n->up) {
-            sim.stats.witness_taken += n->j->role == JOURNAL_SEARCH && jlog_last(&n->j->log) > last;
-            trace_witness_state(n);
-        }
-        if (n->up && journal_witness_favours(n->j) != n->witness_favours) { /* corosync hears of it */
-            n->witness_favours = !n->witness_favours;
-            net_deliver_view(n, true);
-        }
+        answer(n, io);
     }
     free(io);
 }
@@ -331,15 +441,15 @@ static void boots(struct node *n)
 
 /* Erases one block of the node's journal copy. Damage beyond the end that the header states would look like a
  * torn write, so it cannot be detected. */
-static void damage_copy(const struct node *n)
+void witness_damage_copy(const struct node *n)
 {
     struct jwitness layout = {0};
     struct wit_head head;
     uint64_t offset;
 
     if (!wit_decode_label(disk.bytes, &layout.label) ||
-        !wit_decode_newest_header(disk.bytes + (size_t)(2 * n->id - 1) * WIT_BLOCK, layout.label.incarnation,
-                                  n->id, &head) ||
+        wit_decode_slot(disk.bytes + wit_header_offset(n->id, 0), &layout.label, n->id, &head,
+                        &(uint64_t){0}) != WIT_SLOT_KNOWN ||
         head.copy.end == 0) {
         return;
     }
@@ -347,6 +457,15 @@ static void damage_copy(const struct node *n)
     trace("node %u: its copy on the witness is damaged at byte %llu", n->id, (unsigned long long)offset);
     sim.stats.witness_damaged++;
     memset(disk.bytes + wit_area_offset(&layout, n->id, head.copy.half, offset), 0, WIT_BLOCK);
+}
+
+void witness_damage_headers(uint32_t node)
+{
+    trace("node %u: its headers on the witness are damaged", node);
+    sim.stats.witness_damaged++;
+    for (uint64_t beat = 0; beat < 2; beat++) {
+        disk.bytes[wit_header_offset(node, beat) + draw(WIT_BLOCK)]++;
+    }
 }
 
 /* One node commits alone and crashes, and its copy is damaged. The other node must not be elected without
@@ -362,7 +481,7 @@ static bool survives_damaged_copy(void)
     }
     run_until(sim.now + draw(300));
     dies(current);
-    damage_copy(current);
+    witness_damage_copy(current);
     boots(outdated);
     run_until(sim.now + draw(4000));
     boots(current);

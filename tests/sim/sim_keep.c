@@ -71,7 +71,7 @@ void keep_replay_notes(const struct host *h, uint8_t *blocks, size_t len)
             struct buf b = BUF_INIT;
 
             if (node == (uint32_t)h->id + 1 ||
-                !wit_decode_newest_header(pair, w->own.incarnation, node, &head)) {
+                wit_decode_slot(pair, &w->label, node, &head, &(uint64_t){0}) != WIT_SLOT_KNOWN) {
                 continue;
             }
             head.note = w->peer[node].head.note;

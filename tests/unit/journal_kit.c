@@ -139,7 +139,7 @@ void kit_begin(struct kit *k, uint32_t self, unsigned n)
     make(k, self, n);
     load.cluster = cluster;
     load.incarnation = 100 + self;
-    load.mark = (struct journal_mark){100 + self, cluster, 0, 0};
+    load.mark = (struct journal_mark){100 + self, cluster, 0, 0, {0}};
     for (unsigned i = 0; i < n; i++) {
         load.snapshot.members.v[load.snapshot.members.n++] =
             (struct journal_member){i + 1, 101 + i, 1, JOURNAL_NODE, false};

@@ -131,7 +131,7 @@ void model_step(struct model *m, uint8_t **blob)
         p->trim_to = m->prev + 1 + rnd(p->commit - m->prev);
         model_base(m, p->trim_to, m->j.e[p->trim_to].term, m->j.e[p->trim_to].chain);
     }
-    p->mark = (struct journal_mark){p->incarnation, p->cluster, p->promise.term, m->last};
+    p->mark = (struct journal_mark){p->incarnation, p->cluster, p->promise.term, m->last, {0}};
 }
 
 /* Not by memcmp(), because the structs have padding. */

@@ -153,7 +153,7 @@ static void a4_a_store_that_no_journal_has_written_is_set_aside(void **unused)
         kit_write(&l, 1, JOURNAL_OPEN, "2");
         kit_write(&l, 1, JOURNAL_DATA, "a");
         load.cluster = k.j->cluster;
-        load.mark = (struct journal_mark){101, k.j->cluster, 1, 2};
+        load.mark = (struct journal_mark){101, k.j->cluster, 1, 2, {0}};
         load.snapshot = k.j->snapshot;
         load.snapshot.index = load.snapshot.term = 1;
         load.snapshot.chain = l.v[0].chain;
@@ -193,7 +193,7 @@ static void a10_a_session_remembers_what_it_has_acknowledged(void **unused)
         load.prev.chain = l.prev_chain;
         load.entries = l.v;
         load.n_entries = last;
-        load.mark = (struct journal_mark){101, k.j->cluster, 1, last};
+        load.mark = (struct journal_mark){101, k.j->cluster, 1, last, {0}};
         kit_append(&k, 2, 1, &l, 0, 2, 1);
         k.hold = true;
         kit_append(&k, 2, 1, &l, 2, 3, 1);

@@ -180,7 +180,7 @@ static void every_allocation_may_fail(void **unused)
     load.incarnation = 101;
     load.snapshot = k.j->snapshot;
     load.prev.chain = k.j->log.prev_chain;
-    load.mark = (struct journal_mark){101, load.cluster, 0, 0};
+    load.mark = (struct journal_mark){101, load.cluster, 0, 0, {0}};
     do {
         struct life l = {.now = 1000};
 

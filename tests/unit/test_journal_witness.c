@@ -9,7 +9,6 @@ struct bench {
     uint8_t *disk;
     uint64_t io_ms;       /* that each takes */
     uint64_t seq;         /* of the last I/O that was answered */
-    bool fails;           /* I/O reports an error, although it reaches the disk */
     struct wit_head head; /* as others would read it now */
 };
 
@@ -18,7 +17,7 @@ static void read_head(struct bench *b)
     struct wit_label l;
 
     if (wit_decode_label(b->disk, &l)) {
-        (void)wit_decode_newest_header(b->disk + WIT_BLOCK, l.incarnation, 1, &b->head);
+        (void)wit_decode_slot(b->disk + wit_header_offset(1, 0), &l, 1, &b->head, &(uint64_t){0});
     }
 }
 
@@ -39,7 +38,6 @@ static bool complete_io(struct bench *b)
     }
     b->seq = a->io.seq;
     ev.done.seq = b->seq;
-    ev.done.ok = !b->fails;
     ev.done.data = place;
     assert_int_equal(kit_step(&b->k, &ev), RC_OK);
     return true;
@@ -54,6 +52,43 @@ static void go_on(struct bench *b)
     kit_ack(k, 2, k->j->promise.term, jlog_last(&k->j->log));
     kit_forget(k);
     (void)complete_io(b);
+}
+
+/* The same without any other node. */
+static void go_on_alone(struct bench *b)
+{
+    kit_wait(&b->k, b->io_ms);
+    kit_forget(&b->k);
+    (void)complete_io(b);
+}
+
+/* Repeats the step, and returns whether the goal was reached. */
+static bool run_until(struct bench *b, void (*step)(struct bench *), bool (*goal)(const struct bench *))
+{
+    for (unsigned i = 0; i < 500 && !goal(b); i++) {
+        step(b);
+    }
+    return goal(b);
+}
+
+static bool witness_votes(const struct bench *b)
+{
+    return jvoters_has_vote(b->k.j, JOURNAL_WITNESS_ID);
+}
+
+static bool term_is_open(const struct bench *b)
+{
+    return journal_is_open(b->k.j);
+}
+
+static bool writes_entries(const struct bench *b)
+{
+    return b->k.j->wit.busy && b->k.j->wit.doing == WIT_ENTRIES;
+}
+
+static bool loads_copy(const struct bench *b)
+{
+    return b->k.j->wit.busy && b->k.j->wit.attempt.reader.extent == WIT_READ_ENTRIES;
 }
 
 static void open_disk(struct bench *b)
@@ -86,10 +121,7 @@ static void begin(struct bench *b, uint64_t io_ms, size_t bytes)
         assert_int_equal(kit_propose(&b->k, text), RC_OK);
         go_on(b);
     }
-    for (unsigned i = 0; i < 100 && !copy_is_whole(b); i++) {
-        go_on(b);
-    }
-    assert_true(copy_is_whole(b));
+    assert_true(run_until(b, go_on, copy_is_whole));
 }
 
 static void end(struct bench *b)
@@ -136,27 +168,20 @@ static void a12_a_slow_disk_gets_its_copy(void **unused)
 static void a12_a_failed_batch_is_not_overwritten(void **unused)
 {
     uint8_t batch[WIT_BLOCK];
-    const uint8_t *place;
+    uint8_t *place;
     struct bench b;
 
     (void)unused;
     begin(&b, 60, 1);
     assert_int_equal(kit_propose(&b.k, "first"), RC_OK);
-    for (unsigned i = 0; i < 100 && b.k.j->wit.doing != WIT_ENTRIES; i++) {
-        go_on(&b);
-    }
-    assert_int_equal(b.k.j->wit.doing, WIT_ENTRIES);
+    assert_true(run_until(&b, go_on, writes_entries));
     place = b.disk + b.k.io.io.offset;
-    b.fails = true;
-    assert_true(complete_io(&b));
-    b.fails = false;
+    memcpy(place, b.k.io.io.data, b.k.io.io.len);
+    open_disk(&b); /* the write reports an error, although it has reached the disk */
     memcpy(batch, place, sizeof batch);
 
     assert_int_equal(kit_propose(&b.k, "second"), RC_OK);
-    for (unsigned i = 0; i < 100 && !copy_is_whole(&b); i++) {
-        go_on(&b);
-    }
-    assert_true(copy_is_whole(&b));
+    assert_true(run_until(&b, go_on, copy_is_whole));
     assert_memory_equal(place, batch, sizeof batch);
     end(&b);
 }
@@ -169,13 +194,10 @@ static void a12_who_is_cut_off_says_that_the_witness_votes_elsewhere(void **unus
 
     (void)unused;
     begin(&b, 60, BYTES);
-    for (unsigned i = 0; i < 100 && jvoters_votes(&b.k.j->members) < 3; i++) {
-        go_on(&b);
-    }
+    assert_true(run_until(&b, go_on, witness_votes));
     kit_view(&b.k, false, 1, 1u);
     for (unsigned i = 0; i < 100; i++) {
-        kit_wait(&b.k, b.io_ms);
-        (void)complete_io(&b);
+        go_on_alone(&b);
     }
     journal_status(b.k.j, &s);
     assert_string_equal(s.why, "corosync has no quorum because the witness has not voted for this partition");
@@ -186,9 +208,7 @@ static void a12_who_is_cut_off_says_that_the_witness_votes_elsewhere(void **unus
 static void begin_both_nodes(struct bench *one, struct bench *two)
 {
     begin(one, 60, 1);
-    for (unsigned i = 0; i < 100 && jvoters_votes(&one->k.j->members) < 3; i++) {
-        go_on(one);
-    }
+    assert_true(run_until(one, go_on, witness_votes));
     go_on(one);
     *two = (struct bench){.io_ms = one->io_ms, .disk = one->disk};
     kit_begin(&two->k, 2, 2);
@@ -208,18 +228,12 @@ static void a12_a_removal_taken_from_the_witness_is_in_force(void **unused)
     begin_both_nodes(&one, &two);
     one.k.hold = true; /* its own disk hangs */
     assert_int_equal(kit_change(&one.k, JOURNAL_EV_MEMBER_REMOVE, 2), RC_OK);
-    for (unsigned i = 0; i < 30 && !copy_is_whole(&one); i++) {
-        kit_wait(&one.k, one.io_ms);
-        (void)complete_io(&one);
-    }
-    assert_true(copy_is_whole(&one) && !journal_members_settled(one.k.j));
+    assert_true(run_until(&one, go_on_alone, copy_is_whole) && !journal_members_settled(one.k.j));
 
     open_disk(&two);
     for (unsigned i = 0; i < 200; i++) {
-        kit_wait(&two.k, two.io_ms);
         kit_hello_empty(&two.k, 1, 555);
-        kit_forget(&two.k);
-        (void)complete_io(&two);
+        go_on_alone(&two);
         assert_false(journal_is_coordinator(two.k.j));
     }
     assert_int_equal(jlog_last(&two.k.j->log), jlog_last(&one.k.j->log));
@@ -233,12 +247,7 @@ static bool is_elected_alone(struct bench *b)
 {
     open_disk(b);
     kit_view(&b->k, true, 1, (unsigned)b->k.config.node);
-    for (unsigned i = 0; i < 500 && !journal_is_open(b->k.j); i++) {
-        kit_wait(&b->k, b->io_ms);
-        kit_forget(&b->k);
-        (void)complete_io(b);
-    }
-    return journal_is_open(b->k.j) && journal_is_coordinator(b->k.j);
+    return run_until(b, go_on_alone, term_is_open) && journal_is_coordinator(b->k.j);
 }
 
 /* Node 1 crashes when only its own disk has node 2's removal. Node 2 continues, and fails later. */
@@ -278,7 +287,7 @@ static void a12_all_headers_of_a_large_witness_count(void **unused)
     memcpy(one.disk, block.data, block.len);
     head.incarnation = label.incarnation;
     wit_encode_header(&block, &head);
-    memcpy(one.disk + (size_t)(2 * WIT_NODES - 1) * WIT_BLOCK, block.data, block.len);
+    memcpy(one.disk + wit_header_offset(WIT_NODES, head.beat), block.data, block.len);
 
     assert_true(is_elected_alone(&two));
     assert_true(two.k.j->promise.term > head.promise);
@@ -298,10 +307,10 @@ static void a12_a_replaced_coordinator_commits_nothing(void **unused)
     assert_true(is_elected_alone(&two));
 
     commit = one.k.j->commit;
+    one.io_ms = 1;
     assert_int_equal(kit_propose(&one.k, "late"), RC_OK);
     for (unsigned i = 0; i < 30; i++) {
-        kit_wait(&one.k, 1);
-        (void)complete_io(&one);
+        go_on_alone(&one);
     }
     assert_int_equal(one.k.j->commit, commit);
     assert_false(journal_is_coordinator(one.k.j));
@@ -324,9 +333,7 @@ static void overwrite_last_batch(struct bench *one, const char *text)
 static void expect_to_load_log(struct bench *two, const struct jlog *log)
 {
     for (unsigned i = 0; i < 500 && jlog_last(&two->k.j->log) < jlog_last(log); i++) {
-        kit_wait(&two->k, two->io_ms);
-        kit_forget(&two->k);
-        (void)complete_io(two);
+        go_on_alone(two);
     }
     assert_true(hash_eq(jlog_last_chain(&two->k.j->log), jlog_last_chain(log)));
 }
@@ -360,12 +367,7 @@ static void a12_a_late_read_replaces_no_newer_entry(void **unused)
     open_disk(&two);
     kit_view(&two.k, true, 1, 2U);
     overwrite_last_batch(&one, "never committed");
-    for (unsigned i = 0; i < 500 && !two.k.j->wit.scan.take; i++) {
-        kit_wait(&two.k, two.io_ms);
-        kit_forget(&two.k);
-        (void)complete_io(&two);
-    }
-    assert_true(two.k.j->wit.scan.take && two.k.j->wit.busy);
+    assert_true(run_until(&two, go_on_alone, loads_copy));
 
     log = &one.k.j->log;
     term = two.k.j->promise.term + 1;
@@ -413,7 +415,7 @@ static void a12_a_damaged_snapshot_prevents_the_vote(void **unused)
     copy->snapshot.size = copy->end = WIT_BLOCK;
     one.head.beat++;
     wit_encode_header(&block, &one.head);
-    memcpy(one.disk + WIT_BLOCK, block.data, block.len);
+    memcpy(one.disk + wit_header_offset(1, one.head.beat), block.data, block.len);
 
     expect_no_vote_from_damaged_copy(&two);
     buf_fini(&block);
@@ -429,14 +431,57 @@ static void a12_a_damaged_batch_prevents_the_vote(void **unused)
     (void)unused;
     begin_both_nodes(&one, &two);
     assert_int_equal(kit_propose(&one.k, "node 2 lacks this"), RC_OK);
-    for (unsigned i = 0; i < 100 && !copy_is_whole(&one); i++) {
-        go_on(&one);
-    }
+    assert_true(run_until(&one, go_on, copy_is_whole));
     memset(one.disk + wit_area_offset(&one.k.j->wit, 1, copy->half, copy->end - WIT_BLOCK), 0, WIT_BLOCK);
 
     expect_no_vote_from_damaged_copy(&two);
     kit_end(&two.k);
     end(&one);
+}
+
+/* The command is the first event after the disk has hung for a minute. */
+static void a12_no_event_counts_a_witness_that_has_timed_out(void **unused)
+{
+    static const uint32_t evicted[] = {1, JOURNAL_WITNESS_ID};
+    struct journal_event force = {.type = JOURNAL_EV_FORCE, .force = {.given = evicted, .n = 2}};
+    struct bench one, two;
+
+    (void)unused;
+    begin_both_nodes(&one, &two);
+    open_disk(&two);
+    kit_view(&two.k, false, 1, 2U);
+    go_on_alone(&two);
+    assert_int_equal(kit_step(&two.k, &force), RC_REFUSED);
+    two.k.now += 60000;
+    assert_int_equal(kit_step(&two.k, &force), RC_OK);
+    kit_end(&two.k);
+    end(&one);
+}
+
+/* Node 1 requests term 5, and its log ends with entry 10 of term 3. */
+static void a12_the_decision_follows_from_the_slots(void **unused)
+{
+    static const struct {
+        struct wit_slot second, third;
+        struct wit_decision expected;
+    } cases[] = {
+        {{0}, {0}, {WIT_GRANT, 0}},
+        {{WIT_SLOT_KNOWN, 4, {3, 10}}, {WIT_SLOT_KNOWN, 2, {2, 99}}, {WIT_GRANT, 0}},
+        {{WIT_SLOT_KNOWN, 5, {3, 10}}, {0}, {WIT_REFUSE, 2}},
+        {{WIT_SLOT_KNOWN, 4, {3, 10}}, {WIT_SLOT_UNKNOWN, 0, {0, 0}}, {WIT_REFUSE, 3}},
+        {{WIT_SLOT_KNOWN, 3, {3, 11}}, {WIT_SLOT_UNKNOWN, 4, {4, 12}}, {WIT_LOAD, 2}},
+        {{WIT_SLOT_KNOWN, 4, {4, 9}}, {WIT_SLOT_KNOWN, 3, {3, 11}}, {WIT_LOAD, 2}},
+    };
+
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct wit_facts facts = {
+            1, 5, {3, 10}, {[1] = {WIT_SLOT_KNOWN, 5, {3, 10}}, cases[i].second, cases[i].third}};
+        struct wit_decision d = wit_decide(&facts);
+
+        assert_int_equal(d.verdict, cases[i].expected.verdict);
+        assert_int_equal(d.node, cases[i].expected.node);
+    }
 }
 
 int main(void)
@@ -454,6 +499,8 @@ int main(void)
         cmocka_unit_test(a12_a_late_read_replaces_no_newer_entry),
         cmocka_unit_test(a12_a_damaged_snapshot_prevents_the_vote),
         cmocka_unit_test(a12_a_damaged_batch_prevents_the_vote),
+        cmocka_unit_test(a12_no_event_counts_a_witness_that_has_timed_out),
+        cmocka_unit_test(a12_the_decision_follows_from_the_slots),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -232,7 +232,7 @@ static void write_for_ever(int out, uint64_t seed)
         for (uint64_t i = m->p.first; i <= m->p.last; i++) {
             model_entry(m, i, 1);
         }
-        m->p.mark = (struct journal_mark){m->p.incarnation, m->p.cluster, 1, m->last};
+        m->p.mark = (struct journal_mark){m->p.incarnation, m->p.cluster, 1, m->last, {0}};
         while (m->last > MODEL_MAX - 10) {
             (void)pause();
         }

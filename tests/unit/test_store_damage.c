@@ -122,7 +122,7 @@ static struct model *damaged_model(struct saved_files *k, bool in_log)
         if (m->p.trim_to) {
             model_base(m, 8, 1, m->j.e[8].chain);
         }
-        m->p.mark = (struct journal_mark){m->p.incarnation, m->p.cluster, 1, m->last};
+        m->p.mark = (struct journal_mark){m->p.incarnation, m->p.cluster, 1, m->last, {0}};
         persist_well(&port, m);
         if (i == 20) {
             take_snapshot(m, &port);

@@ -288,7 +288,7 @@ static struct store *start_with_a_waiting_mark(struct model *m, struct store_por
     for (int i = 0; i < 2; i++) {
         m->p.first = m->p.last = ++m->last;
         model_entry(m, m->last, 1);
-        m->p.mark = (struct journal_mark){m->p.incarnation, m->p.cluster, 1, m->last};
+        m->p.mark = (struct journal_mark){m->p.incarnation, m->p.cluster, 1, m->last, {0}};
         persist_well(port, m);
     }
     return st;
@@ -317,7 +317,9 @@ static void a_promise_is_marked_before_it_is_told(void **state)
     assert_int_equal(marked().index, 1);
     m->p.first = m->p.last = 0;
     m->p.promise.term = m->p.mark.term = 2;
+    m->p.mark.witness = (struct journal_witness_mark){77, 5};
     persist_well(&port, m);
+    assert_true(marked().witness.incarnation == 77 && marked().witness.beat == 5);
     assert_int_equal(marked().term, 2);
     assert_int_equal(marked().index, 2);
     store_free(st);

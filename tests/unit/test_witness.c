@@ -134,6 +134,29 @@ static void on_a_volume_it_is_where_the_host_has_the_storage(void **state)
     assert_true(witness_waits_for_volume(&d->w, v)); /* somebody should mount it */
 }
 
+static void d9_it_is_closed_while_only_other_nodes_have_the_volume(void **state)
+{
+    struct disk *d = *state;
+    node_set self = NODE_BIT(d->k.sh->base.cfg.self);
+    struct volume *v;
+
+    kit_command(&d->k, EV_CMD_VOLUME_ADD, "vol1", NULL, "type", "directory", "source", "/srv/vol1", NULL);
+    v = state_volume(d->k.sh->replica.st, "vol1");
+    has_witness(d, "vol1", "/var/lib/clusterd/volumes/vol1/clusterd-witness");
+    witness_open_or_close_as_needed(&d->w);
+    witness_on_open_result(&d->w, JOURNAL_WITNESS_MIN, &well);
+    v->id.different = self;
+    v->online = self << 1;
+    for (unsigned i = 0; i < 3; i++) {
+        witness_open_or_close_as_needed(&d->w);
+        assert_true(d->opens == 1 && d->closes == 1 && d->w.news.witness.size == 0);
+        d->k.sh->base.now = witness_next_wakeup_ms(&d->w);
+    }
+    v->online = 0; /* the whole volume was restored */
+    witness_open_or_close_as_needed(&d->w);
+    assert_int_equal(d->opens, 2);
+}
+
 static void it_is_tried_again_less_and_less_often(void **state)
 {
     struct disk *d = *state;
@@ -177,7 +200,6 @@ static void what_is_read_comes_in_one_piece(void **state)
     witness_on_io_done(&d->w, data, &well);
     assert_int_equal(d->w.news.type, JOURNAL_EV_WITNESS_DONE);
     assert_int_equal(d->w.news.done.seq, 9);
-    assert_true(d->w.news.done.ok);
     assert_int_equal(d->w.news.done.data[0], 1);
     assert_int_equal(d->w.news.done.data[WITNESS_PIECE], 2);
     free(data);
@@ -198,13 +220,13 @@ static void a_copy_ends_with_zeros(void **state)
     assert_int_equal(d->data[5000], 0);
     assert_int_equal(d->data[8191], 0);
     witness_on_io_done(&d->w, NULL, &well);
-    assert_true(d->w.news.type == JOURNAL_EV_WITNESS_DONE && d->w.news.done.ok);
+    assert_int_equal(d->w.news.type, JOURNAL_EV_WITNESS_DONE);
     d->w.news.type = 0;
 
     a.io.snapshot = 6; /* which is not there any more */
     witness_start_io(&d->w, &a);
     assert_int_equal(d->writes, 2);
-    assert_true(d->w.news.type == JOURNAL_EV_WITNESS_DONE && !d->w.news.done.ok);
+    assert_true(d->w.news.type == JOURNAL_EV_WITNESS && d->w.news.witness.size == 0);
 }
 
 /* What a write that failed has left is not known, and the way to the disk may have to be made anew. */
@@ -301,6 +323,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(on_a_volume_it_is_where_the_host_has_the_storage, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(d9_it_is_closed_while_only_other_nodes_have_the_volume, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(it_is_tried_again_less_and_less_often, set_up, tear_down),
         cmocka_unit_test_setup_teardown(what_is_read_comes_in_one_piece, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_copy_ends_with_zeros, set_up, tear_down),

@@ -15,6 +15,28 @@
 #define MARK_BLOCK  4096
 #define MARK_BYTES  80 /* of a slot: what encode() writes, checksum included */
 
+/* The witness's part follows with a checksum of its own. Older versions ignore it, and write zeros there. */
+#define WITNESS_BYTES 16
+
+static void encode_witness(struct buf *b, const struct journal_witness_mark *v)
+{
+    buf_u64(b, v->incarnation);
+    buf_u64(b, v->beat);
+    buf_hash(b, hash_bytes((struct hash){0, 0}, b->data, b->len));
+}
+
+static struct journal_witness_mark decode_witness(const uint8_t *slot)
+{
+    struct hash want = hash_bytes((struct hash){0, 0}, slot, MARK_BYTES + WITNESS_BYTES);
+    struct journal_witness_mark v;
+    struct rd r;
+
+    rd_init(&r, slot + MARK_BYTES, MARK_BLOCK - MARK_BYTES);
+    v.incarnation = rd_u64(&r);
+    v.beat = rd_u64(&r);
+    return hash_eq(rd_hash(&r), want) ? v : (struct journal_witness_mark){0};
+}
+
 static void encode(struct buf *b, uint64_t seq, const struct journal_mark *v)
 {
     struct hash sum;
@@ -48,6 +70,7 @@ static int decode(const uint8_t *data, uint64_t *seq, struct journal_mark *v)
     v->cluster.hi = rd_u64(&r);
     v->term = rd_u64(&r);
     v->index = rd_u64(&r);
+    v->witness = decode_witness(data);
     sum.lo = rd_u64(&r);
     sum.hi = rd_u64(&r);
     if (magic == MARK_MAGIC && format > MARK_FORMAT && format <= DB_FORMAT_MAX) {
@@ -158,6 +181,7 @@ int mark_write(struct mark *m, const struct journal_mark *v, bool *fsync_failed,
         return 0;
     }
     encode(&b, m->seq + 1, v);
+    encode_witness(&b, &v->witness);
     if (b.failed) {
         rc = err_set(err, RC_NO_MEMORY, "out of memory");
     } else if (write_slot(m, m->seq + 1, &b, fsync_failed) < 0) {

@@ -22,6 +22,7 @@ enum shell_message_type {
     SHELL_PASS,  /* u8 format, u64 op, u64 dirty bytes per second, u32 memory pass of a live migration */
     SHELL_LOAD,  /* u8 format, struct node_sample (core/load/load.h): four u32, then for each VM u64 and six
                     u32 */
+    SHELL_WITNESS, /* level 9: u8 format, u64 incarnation, u64 header number, u8 repair needed (A12) */
 };
 #define SHELL_MESSAGE_FORMAT 1
 

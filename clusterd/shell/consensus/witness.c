@@ -7,6 +7,7 @@
 #include "common/units.h"
 
 #define BLOCK        4096
+#define REPORT_LEVEL 9
 #define RETRY_MS     250
 #define RETRY_MAX_MS 5000 /* the longest delay before a recovered witness is used again */
 
@@ -71,6 +72,23 @@ static void handle_disk_failure(struct witness_link *w, const struct err *err)
     w->retry_ms = w->base->now + w->pause_ms;
 }
 
+/* D9: a node that has mounted a copy of the volume would get a vote from that copy. If no node has the
+ * original, the volume may have been restored, and `volume accept` might need the witness for quorum. */
+static int check_volume_identity(const struct witness_link *w, struct err *err)
+{
+    const struct volume *v = state_volume(local_state_last_known(w->local), w->at.volume);
+
+    if (v == NULL || (v->id.different & NODE_BIT(w->base->cfg.self)) == 0 ||
+        (v->online & ~v->id.different) == 0) {
+        return 0;
+    }
+    err_set(err, RC_REFUSED, "volume '%s' has different storage on this node than on the others (D9)",
+            v->name);
+    err_hint(err, "mount the volume's current storage on this host; for details: clusterctl volume show %s",
+             v->name);
+    return RC_REFUSED;
+}
+
 static int start_opening_witness(struct witness_link *w, struct err *err)
 {
     const struct volume *v = state_volume(local_state_last_known(w->local), w->at.volume);
@@ -99,9 +117,12 @@ void witness_open_or_close_as_needed(struct witness_link *w)
         w->error.msg[0] = '\0';
         w->retry_ms = w->pause_ms = 0;
     }
+    if (w->phase != WITNESS_CLOSED && check_volume_identity(w, &err) != 0) {
+        handle_disk_failure(w, &err);
+    }
     if (w->at.index != 0 && w->phase == WITNESS_CLOSED && w->base->now >= w->retry_ms) {
         w->phase = WITNESS_OPENING;
-        if (start_opening_witness(w, &err) != 0) {
+        if (check_volume_identity(w, &err) != 0 || start_opening_witness(w, &err) != 0) {
             w->phase = WITNESS_CLOSED;
             handle_disk_failure(w, &err);
         }
@@ -154,14 +175,12 @@ static void clear_error_if_io_is_stable(struct witness_link *w)
     w->error.msg[0] = '\0';
 }
 
-static void finish_io_request(struct witness_link *w, bool ok)
+static void finish_io_request(struct witness_link *w)
 {
     struct journal_event ev = {.type = JOURNAL_EV_WITNESS_DONE,
-                               .done = {.seq = w->io.seq, .ok = ok, .data = w->io.data}};
+                               .done = {.seq = w->io.seq, .data = w->io.data}};
 
-    if (ok) {
-        clear_error_if_io_is_stable(w);
-    }
+    clear_error_if_io_is_stable(w);
     w->io.busy = false; /* the data stays valid until the next request */
     if (w->io.forgotten) {
         queue_witness_size_event(w, w->size);
@@ -189,12 +208,15 @@ static void start_next_io_chunk(struct witness_link *w)
     int rc;
 
     if (left == 0 || w->io.forgotten) {
-        finish_io_request(w, true);
+        finish_io_request(w);
         return;
     }
     w->io.piece = left < WITNESS_PIECE ? (size_t)left : WITNESS_PIECE;
     if (w->io.op == JOURNAL_WITNESS_COPY && !read_next_snapshot_chunk(w)) {
-        finish_io_request(w, false); /* a newer snapshot has replaced this one */
+        err_set(&err, RC_FAILED,
+                "the local snapshot of the cluster state was replaced or became unreadable while it was "
+                "being copied");
+        handle_disk_failure(w, &err);
         return;
     }
     if (w->io.op == JOURNAL_WITNESS_READ) {
@@ -260,4 +282,59 @@ void witness_on_journal_reload(struct witness_link *w)
     } else if (w->phase == WITNESS_OPEN) {
         queue_witness_size_event(w, w->size);
     }
+}
+
+/* ---- reports ---- */
+
+/* The journal repairs most faults within moments, so only the log shows that they have happened. */
+static void log_new_fault(struct witness_link *w)
+{
+    struct journal_witness_status s;
+    const char *fault;
+
+    journal_witness_status(w->local->j, &s);
+    fault = s.why[0] != '\0' ? s.why : s.warning;
+    if (fault[0] != '\0' && strcmp(fault, w->logged) != 0) {
+        base_log(w->base, LOG_L_WARNING, "witness: %s", fault);
+    }
+    memcpy(w->logged, fault, sizeof w->logged);
+}
+
+void witness_report_if_due(struct witness_link *w, struct outbox *outbox)
+{
+    struct journal_witness_report r = journal_witness_own_report(w->local->j);
+    struct buf b = BUF_INIT;
+
+    if (w->at.index == 0) {
+        return;
+    }
+    log_new_fault(w);
+    if (w->base->now < w->report_ms || r.mark.incarnation == 0 || !journal_is_open(w->local->j) ||
+        w->local->st->level < REPORT_LEVEL) {
+        return;
+    }
+    w->report_ms = w->base->now + JOURNAL_WITNESS_REPORT_MS + 5 * journal_slack_ms(w->local->j);
+    buf_u8(&b, SHELL_WITNESS);
+    buf_u8(&b, SHELL_MESSAGE_FORMAT);
+    buf_u64(&b, r.mark.incarnation);
+    buf_u64(&b, r.mark.beat);
+    buf_u8(&b, r.needs_repair);
+    if (!b.failed) {
+        outbox_send(outbox, b.data, b.len);
+    }
+    buf_fini(&b);
+}
+
+bool witness_on_report(struct witness_link *w, uint32_t from, struct rd *r)
+{
+    struct journal_witness_report report;
+
+    report.mark.incarnation = rd_u64(r);
+    report.mark.beat = rd_u64(r);
+    report.needs_repair = rd_u8(r) != 0;
+    if (!rd_done(r)) {
+        return false;
+    }
+    journal_witness_receive_report(w->local->j, from, &report);
+    return true;
 }

@@ -9,6 +9,7 @@
 #ifndef CLUSTERD_SHELL_WITNESS_H
 #define CLUSTERD_SHELL_WITNESS_H
 
+#include "shell/base/outbox.h"
 #include "shell/consensus/persist.h"
 
 struct witness_link {
@@ -33,7 +34,9 @@ struct witness_link {
          * current piece. */
         uint8_t *data;
     } io;
-    struct journal_event news; /* result that driver.c passes to the journal; type 0 if none */
+    struct journal_event news;     /* result that driver.c passes to the journal; type 0 if none */
+    uint64_t report_ms;            /* when to send the next SHELL_WITNESS message */
+    char logged[JOURNAL_TEXT_MAX]; /* the journal's last complaint about the disk */
 };
 
 void witness_fini(struct witness_link *w);
@@ -48,6 +51,11 @@ void witness_on_journal_reload(struct witness_link *w);
 /* Callbacks for the witness port's results. */
 void witness_on_open_result(struct witness_link *w, uint64_t size, const struct err *err);
 void witness_on_io_done(struct witness_link *w, const uint8_t *data, const struct err *err);
+/* Logs new faults, and sends this node's report to the others. It needs no timer, because the journal's
+ * heartbeats wake the shell. */
+void witness_report_if_due(struct witness_link *w, struct outbox *outbox);
+/* Handles a SHELL_WITNESS message. Returns false if it is malformed. */
+bool witness_on_report(struct witness_link *w, uint32_t from, struct rd *r);
 /* Returns true if the witness is on this volume and cannot be opened, so the volume's storage may need
  * mounting. */
 bool witness_waits_for_volume(const struct witness_link *w, const struct volume *v);
