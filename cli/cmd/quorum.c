@@ -50,7 +50,50 @@ static void print_network_outage(struct json_object *groups)
     }
 }
 
-static void print_quorum(struct json_object *q)
+static void print_wiring(struct json_object *wiring)
+{
+    static const char *const notes[][3] = {
+        {"links", "separate",
+         "corosync's links use separate ports; the forecasts assume that they share no switch"},
+        {"witness", "shared", "the witness is reached through the same port as corosync"},
+        {"witness", "separate",
+         "the witness and corosync use separate ports; the forecasts assume that they share no switch"},
+        {"witness", "unknown", "the routes do not show whether the witness shares a port with corosync"},
+    };
+
+    for (size_t i = 0; i < sizeof notes / sizeof *notes; i++) {
+        if (strcmp(out_text(wiring, notes[i][0]), notes[i][1]) == 0) {
+            printf("note: on this host, %s\n", notes[i][2]);
+        }
+    }
+}
+
+static void print_forecasts(struct json_object *forecasts)
+{
+    const char *title = "";
+
+    for (size_t i = 0; i < out_length(forecasts); i++) {
+        struct json_object *o = json_object_array_get_idx(forecasts, i);
+
+        if (strcmp(title, get_text(o, "title")) != 0) {
+            title = get_text(o, "title");
+            printf("%sIf %s:\n", i == 0 ? "\n" : "", title);
+        }
+        printf("  ");
+        if (!out_bool(o, "all_nodes")) {
+            printf("%s: ", out_join(out_get(o, "nodes")));
+        }
+        if (!out_is_null(o, "condition")) {
+            printf("if %s: ", out_text(o, "condition"));
+        }
+        printf("%s\n", out_text(o, "text"));
+        if (!out_is_null(o, "hint")) {
+            printf("    hint: %s\n", out_text(o, "hint"));
+        }
+    }
+}
+
+static void print_votes(struct json_object *q)
 {
     if (out_bool(q, "quorate")) {
         printf("%squorate%s: %" PRId64 " of %" PRId64 " votes present, %" PRId64 " needed\n",
@@ -80,7 +123,15 @@ static void print_quorum(struct json_object *q)
     }
     printf("\n");
     print_members(out_get(q, "members"));
-    if (out_bool(q, "quorate")) {
+}
+
+static void print_quorum(struct json_object *q)
+{
+    print_votes(q);
+    if (out_length(out_get(q, "forecasts")) > 0) {
+        print_forecasts(out_get(q, "forecasts"));
+        print_wiring(out_get(q, "wiring"));
+    } else if (out_bool(q, "quorate")) { /* the daemon is not upgraded yet */
         print_network_outage(out_get(q, "network_outage"));
     }
 }
@@ -266,7 +317,7 @@ static int run_force(struct cli *c)
     json_object_put(args);
     rc = rc == 0 ? wait_quorate(c, &q) : rc;
     if (rc == 0 && !output_document(c, q, NULL)) {
-        print_quorum(q);
+        print_votes(q);
     }
     json_object_put(q);
     return rc;

@@ -17,6 +17,7 @@ libadapters_a_SOURCES = \
 	clusterd/adapters/host.c clusterd/adapters/host.h \
 	clusterd/adapters/log.c clusterd/adapters/log.h \
 	clusterd/adapters/net/addresses.c clusterd/adapters/net/addresses.h \
+	clusterd/adapters/net/wiring.c clusterd/common/wiring.h \
 	clusterd/adapters/net/floating.c clusterd/adapters/net/floating.h \
 	clusterd/adapters/net/neighbors.c clusterd/adapters/net/neighbors.h \
 	clusterd/adapters/runner/child.c clusterd/adapters/runner/child.h \

@@ -8,14 +8,9 @@
 #define CLUSTERD_COMMON_ROUTE_H
 
 #include "common/carrier.h"
+#include "common/wiring.h"
 
 #define ROUTE_MOUNTS "/proc/self/mounts"
-
-enum route_sharing {
-    ROUTE_UNKNOWN,
-    ROUTE_SHARED,  /* the routes have a port in common */
-    ROUTE_SEPARATE /* they have none, although their cables might still lead to one switch */
-};
 
 /* Takes a numeric address. For one of this host's own addresses, returns the ports of its interface. */
 struct carrier_ports route_to_address(const char *address);

@@ -46,6 +46,8 @@ libcore_a_SOURCES = \
 	clusterd/core/explain/explain.c clusterd/core/explain/explain.h \
 	clusterd/core/explain/explain_node.c \
 	clusterd/core/explain/explain_vm.c \
+	clusterd/core/explain/incident.c clusterd/core/explain/incident.h \
+	clusterd/core/explain/incident_facts.c \
 	clusterd/core/explain/outlook.c clusterd/core/explain/outlook.h \
 	clusterd/core/fence/disk_fence.c clusterd/core/fence/disk_fence.h \
 	clusterd/core/fence/disk_fence_apply.c \

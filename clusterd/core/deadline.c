@@ -17,7 +17,6 @@
 #define TRIES_RARE_MS   600000
 #define VOLUME_PAUSE_MS 10000  /* before a volume that has failed is started again */
 #define KEY_PAUSE_MS    10000  /* before a node tries again to register its key */
-#define ENDED_MARGIN_MS 5000   /* the last words of a lost node may be later than they look (W2) */
 #define COPY_PAUSE_MS   600000 /* at most, before files that could not be deleted are tried again */
 
 const char *deadline_key(enum deadline_kind k)

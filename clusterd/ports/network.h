@@ -6,6 +6,7 @@
 #define CLUSTERD_PORTS_NETWORK_H
 
 #include "common/subnet.h"
+#include "common/wiring.h"
 
 enum uplink { UPLINK_NONE, UPLINK_DOWN, UPLINK_UP };
 
@@ -20,6 +21,8 @@ struct network_port {
     /* Returns UPLINK_NONE if the network's bridge has no uplink (a port that is not a VM's), UPLINK_UP if
      * an uplink has a carrier, and otherwise UPLINK_DOWN. */
     enum uplink (*uplink)(void *ctx, const char *name);
+    /* `link_addresses` are this host's own, separated by commas. */
+    struct wiring (*wiring)(void *ctx, const char *link_addresses, const char *witness_path);
 };
 
 #endif

@@ -53,6 +53,7 @@ libservice_a_SOURCES = \
 	clusterd/service/view_disk_locks.c \
 	clusterd/service/view_problem_volume.c \
 	clusterd/service/view_put.c \
+	clusterd/service/view_incident.c \
 	clusterd/service/view_outage.c \
 	clusterd/service/view_quorum.c \
 	clusterd/service/view_secret.c clusterd/service/view_secret.h \

@@ -73,7 +73,16 @@ void view_alert_problems(const struct view *v, struct json_object *list);
 void view_replica_problems(const struct view *v, struct json_object *list);
 
 /* view_outage.c: what a total loss of the cluster network would do, as a list of groups of nodes. */
-struct json_object *view_network_outage(const struct view *v);
+struct json_object *view_network_outage(const struct view *v, const struct wiring *wiring);
+const char *view_keep_hint(const struct state *s);
+#define SECOND_LINK_HINT                                                                                     \
+    "add a second corosync link, such as a direct cable: clusterctl cluster link add SUBNET"
+#define TIMED_STOP_HINT                                                                                      \
+    "raise no_quorum_timeout_ms to twice the outage, use a witness on another network, or " SECOND_LINK_HINT
+/* view_incident.c */
+struct json_object *view_incident_forecasts(const struct view *v, const struct journal_status *j,
+                                            const struct wiring *wiring);
+struct json_object *view_wiring(const struct view *v, const struct wiring *wiring);
 /* view_quorum.c: nodes that do not reach the witness, though it votes: left alone with half of the votes they
  * stop. */
 node_set view_far_from_witness(const struct view *v);

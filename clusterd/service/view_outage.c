@@ -1,7 +1,6 @@
 /* view_outage.c - predicts what a total loss of the cluster network would do to each node's VMs. */
 #include "service/view_impl.h"
 
-#include "core/fence/disk_fence.h"
 #include "core/fence/policy.h"
 
 enum prediction {
@@ -11,7 +10,9 @@ enum prediction {
     KEEPS,
     KEEPS_WHILE_REACHING_WITNESS,
     STOPS_FOR_LACK_OF_WITNESS,
+    STOPS_WITH_WITNESS_LOST,
     LOSER_OF_WITNESS_IS_FENCED,
+    LOSER_IS_FENCED_OR_BOTH_STOP,
     LOSER_OF_QNETD_IS_FENCED,
     PREDICTIONS
 };
@@ -38,6 +39,16 @@ static const struct {
          "watchdog or on disk fencing, and there is no witness",
          "use only power fence devices, raise no_quorum_timeout_ms, or add a witness on "
          "storage with its own network: clusterctl quorum witness add VOLUME"},
+    [STOPS_WITH_WITNESS_LOST] =
+        {"stop",
+         "the VMs are stopped or the host is reset despite no_quorum=keep, because the witness shares "
+         "corosync's only interface, and failover relies on a watchdog or on disk fencing (K5)",
+         TIMED_STOP_HINT},
+    [LOSER_IS_FENCED_OR_BOTH_STOP] =
+        {"takeover",
+         "the VMs are stopped or the host is reset if the witness is lost too (K5); otherwise they keep "
+         "running until, after rejoin_grace_ms, one node fences the other and restarts its VMs",
+         "make sure that the witness or a second corosync link does not depend on the same switch"},
     [LOSER_OF_WITNESS_IS_FENCED] =
         {"takeover",
          "the VMs keep running; after rejoin_grace_ms, the node that has the witness's "
@@ -55,10 +66,11 @@ static bool node_stays_timed(const struct state *s, const struct node *n)
 {
     bool withdraws_watchdog = s->disarm.index != 0 && n->state == NODE_ONLINE;
 
-    return withdraws_watchdog ? node_has_disk_fence(s, n->id) : node_is_timed(s, n);
+    return withdraws_watchdog ? node_is_timed_by_disk_fence(s, n->id) : node_is_timed(s, n);
 }
 
-static enum prediction predict_for_node(const struct view *v, const struct node *n, unsigned node_count)
+static enum prediction predict_for_node(const struct view *v, const struct node *n, unsigned node_count,
+                                        const struct wiring *wiring)
 {
     bool has_witness = v->s->witness.index != 0;
 
@@ -71,8 +83,11 @@ static enum prediction predict_for_node(const struct view *v, const struct node 
     if (node_stays_timed(v->s, n) && !has_witness) {
         return STOPS_FOR_LACK_OF_WITNESS;
     }
+    if (has_witness && wiring->witness == ROUTE_SHARED && wiring->links == ROUTE_SHARED) {
+        return node_stays_timed(v->s, n) ? STOPS_WITH_WITNESS_LOST : KEEPS;
+    }
     if (node_count == 2 && has_witness) {
-        return LOSER_OF_WITNESS_IS_FENCED;
+        return node_stays_timed(v->s, n) ? LOSER_IS_FENCED_OR_BOTH_STOP : LOSER_OF_WITNESS_IS_FENCED;
     }
     if (node_count == 2 && v->shell != NULL && shell_has_arbiter(v->shell)) {
         return LOSER_OF_QNETD_IS_FENCED;
@@ -91,7 +106,12 @@ static struct json_object *prediction_to_json(const struct view *v, enum predict
     return o;
 }
 
-struct json_object *view_network_outage(const struct view *v)
+const char *view_keep_hint(const struct state *s)
+{
+    return s->level >= KEEP_LEVEL ? KEEP_HINT : UPGRADE_HINT;
+}
+
+struct json_object *view_network_outage(const struct view *v, const struct wiring *wiring)
 {
     struct json_object *list = json_object_new_array();
     node_set nodes[PREDICTIONS] = {0};
@@ -102,7 +122,7 @@ struct json_object *view_network_outage(const struct view *v)
     }
     for (uint32_t id = 1; id <= NODES_MAX && node_count > 1; id++) {
         if (state_node(v->s, id) != NULL) {
-            nodes[predict_for_node(v, state_node(v->s, id), node_count)] |= NODE_BIT(id);
+            nodes[predict_for_node(v, state_node(v->s, id), node_count, wiring)] |= NODE_BIT(id);
         }
     }
     for (enum prediction p = 0; p < PREDICTIONS; p++) {

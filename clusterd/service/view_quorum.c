@@ -222,6 +222,7 @@ struct json_object *view_quorum(const struct view *v)
 {
     struct json_object *o = view_cluster(v), *list = json_object_new_array();
     struct journal_status *j = calloc(1, sizeof *j);
+    struct wiring wiring = v->shell != NULL ? shell_wiring(v->shell) : (struct wiring){0};
     char advice[200] = "", hint[NAME_SIZE + 64] = "";
 
     if (j != NULL && v->journal != NULL) {
@@ -234,8 +235,10 @@ struct json_object *view_quorum(const struct view *v)
     view_put_time(o, "time", v->s->time_ms);
     view_put(o, "witness", j != NULL ? witness_status_to_json(v, j) : NULL);
     view_put(o, "members", list);
-    view_put(o, "network_outage", view_network_outage(v));
+    view_put(o, "network_outage", view_network_outage(v, &wiring));
+    view_put(o, "wiring", view_wiring(v, &wiring));
     if (j != NULL) {
+        view_put(o, "forecasts", view_incident_forecasts(v, j, &wiring));
         put_failure_tolerance(o, v, j);
     }
     (void)view_witness_advice(v, advice, sizeof advice, hint, sizeof hint);

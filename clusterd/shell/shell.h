@@ -118,6 +118,9 @@ const struct err *shell_odd_quorum(const struct shell *sh);
 void shell_set_later_odd_quorum(struct shell *sh, const struct err *problem);
 /* Replaces this node's corosync addresses, after a link was added or removed. */
 void shell_set_address(struct shell *sh, const char *address);
+/* How long after its last contact with a majority this node begins to stop or pause its VMs (S2). */
+uint32_t shell_self_stop_ms(const struct shell *sh);
+struct wiring shell_wiring(const struct shell *sh);
 /* A11: corosync has a quorum device of its own, corosync-qnetd. */
 bool shell_has_arbiter(const struct shell *sh);
 /* Returns 0 if this host could hold that floating address (canonical), or err says why not. */

@@ -4,6 +4,8 @@
 
 #include <stdio.h>
 
+#include "core/timing.h"
+
 bool shell_may_exit(const struct shell *sh)
 {
     return sh->departure.may_exit || sh->base.failed;
@@ -115,6 +117,22 @@ enum obs_state shell_own_vm_state(const struct shell *sh, const struct vm *vm)
 uint32_t shell_ring_ms(const struct shell *sh)
 {
     return sh->base.p.msg.ring_ms(sh->base.p.msg.ctx);
+}
+
+uint32_t shell_self_stop_ms(const struct shell *sh)
+{
+    return (uint32_t)(lease_time_at_timeout_percent(&sh->lease, BEGIN_PERCENT) -
+                      lease_last_contact_ms(&sh->lease));
+}
+
+struct wiring shell_wiring(const struct shell *sh)
+{
+    const struct network_port *port = &sh->base.cfg.networks;
+
+    if (port->wiring == NULL) {
+        return (struct wiring){.links = ROUTE_SHARED};
+    }
+    return port->wiring(port->ctx, sh->base.cfg.address, shell_state(sh)->witness.path);
 }
 
 bool shell_has_arbiter(const struct shell *sh)

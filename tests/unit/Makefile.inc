@@ -6,6 +6,11 @@ tests_unit_test_common_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/cli
 tests_unit_test_common_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_common_LDADD = libcommon.a $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/test_incident
+tests_unit_test_incident_SOURCES = tests/unit/test_incident.c
+tests_unit_test_incident_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_incident_LDADD = libcore.a libcommon.a $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/test_forecast
 tests_unit_test_forecast_SOURCES = tests/unit/test_forecast.c
 tests_unit_test_forecast_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

@@ -115,6 +115,8 @@ static enum uplink get_uplink_state(void *ctx, const char *vm_network)
 
 void addresses_init_network_port(struct network_port *out)
 {
-    *out =
-        (struct network_port){.find = find_host_address, .has = has_vm_network, .uplink = get_uplink_state};
+    *out = (struct network_port){.find = find_host_address,
+                                 .has = has_vm_network,
+                                 .uplink = get_uplink_state,
+                                 .wiring = addresses_find_wiring};
 }

@@ -8,5 +8,6 @@
 #include "ports/network.h"
 
 void addresses_init_network_port(struct network_port *out);
+struct wiring addresses_find_wiring(void *ctx, const char *link_addresses, const char *witness_path);
 
 #endif

@@ -92,6 +92,13 @@ uint32_t outlook_estimate_fence_ms(const struct state *s, const struct node *n)
     return ms != 0 ? ms : GUESS_FENCE_MS;
 }
 
+uint32_t outlook_estimate_start_ms(const struct node *lost, const struct vm *vm)
+{
+    uint32_t guess_ms = lost->drill.passed_ms != 0 ? lost->drill.times.restart_ms : GUESS_START_MS;
+
+    return vm != NULL && vm->pace.start_ms != 0 ? vm->pace.start_ms : guess_ms;
+}
+
 /* Simulates how long VMs wait to start after a failover. A node starts starts_per_node VMs at a time, and
  * a volume allows a limited number of starts in each BOOT_MS interval. */
 struct queues {
@@ -124,8 +131,7 @@ static void predict_failover(struct decide *d, struct queues *q, const struct no
                              uint32_t earliest_start_ms, struct vm_failover *f)
 {
     const struct place p = {.need_room = true};
-    uint32_t guess_ms = lost->drill.passed_ms != 0 ? lost->drill.times.restart_ms : GUESS_START_MS;
-    uint32_t start_ms = f->vm->pace.start_ms != 0 ? f->vm->pace.start_ms : guess_ms;
+    uint32_t start_ms = outlook_estimate_start_ms(lost, f->vm);
     uint64_t ms;
     bool soon = false;
 

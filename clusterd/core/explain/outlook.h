@@ -36,6 +36,8 @@ struct vm_failover {
 /* Returns the time from detecting the node's loss until its VMs are allowed to start elsewhere, or
  * FENCE_NEVER if an operator would have to confirm that the node is off. */
 uint32_t outlook_estimate_fence_ms(const struct state *s, const struct node *n);
+/* Returns how long a VM of the lost node takes to start elsewhere. `vm` may be NULL. */
+uint32_t outlook_estimate_start_ms(const struct node *lost, const struct vm *vm);
 /* Simulates the loss of the node, and calls cb for each of its VMs in start order. `scratch_state` must be a
  * scratch state, because the node is fenced in it. first_ms is the time from the failure until the first
  * VM can start. Returns 0 or RC_NO_MEMORY. */

@@ -12,6 +12,8 @@
 
 #define NEVER_STOPS     UINT32_MAX
 #define LAST_NODE_LEVEL 9 /* from this level on, the last node keeps its VMs despite a disk fence (K7) */
+/* A disk fence waits this much longer, because the node's last contact might be later than it seems (W2). */
+#define ENDED_MARGIN_MS 5000
 
 /* Whether the node cannot take VMs over until it rejoins (K7): it is offline, its clusterd was stopped, or it
  * is lost. A lost node with an armed watchdog is left out, because it will soon be back or offline. */

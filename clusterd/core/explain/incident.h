@@ -1,0 +1,91 @@
+/* incident.h - forecasts what ordinary incidents would do to a node's VMs, for `clusterctl quorum`. */
+#ifndef CLUSTERD_CORE_INCIDENT_H
+#define CLUSTERD_CORE_INCIDENT_H
+
+#include "core/state.h"
+
+/* The cable and the switch are those of one corosync link. The switch also connects the BMCs. The NAS holds
+ * the volumes and the witness. */
+enum incident {
+    INCIDENT_CRASH,
+    INCIDENT_POWER_LOSS,
+    INCIDENT_CABLE,
+    INCIDENT_SWITCH,
+    INCIDENT_NAS,
+    INCIDENT_NAS_WITH_HOST_OFF,
+    INCIDENTS
+};
+
+/* What a host can lose together with that cable or switch. */
+enum lifeline { LIFELINE_PEERS, LIFELINE_WITNESS, LIFELINE_QNETD, LIFELINE_VM_UPLINK, LIFELINES };
+enum lifeline_fate { FATE_UNKNOWN, FATE_LOST, FATE_SURVIVES };
+
+#define INCIDENT_NEVER UINT32_MAX
+
+struct incident_facts {
+    unsigned level;
+    enum no_quorum policy;
+    bool paused;              /* high availability is paused (N4) */
+    unsigned voters, present; /* nodes with a vote, and those of them that are online */
+    unsigned quorum;
+    bool witness_works, witness_votes, has_qnetd;
+    enum lifeline_fate fate[LIFELINES];
+    bool has_spare_cable;    /* the link is a bond, whose cables might lead to one switch */
+    bool timed;              /* see node_is_timed() */
+    bool untimed_when_alone; /* K7 */
+
+    /* From the incident. */
+    uint32_t detection_ms;
+    uint32_t self_stop_ms; /* until a node without quorum begins to stop or pause its VMs */
+    uint32_t reset_ms;     /* until its watchdog resets it, at the latest; 0: it has none */
+    /* From the detection until the VMs may start elsewhere, or INCIDENT_NEVER. */
+    uint32_t fence_ms;           /* by a power device */
+    uint32_t unpowered_fence_ms; /* by a power device that works while the host has no power */
+    uint32_t timeout_ms;         /* by a watchdog or a disk fence */
+
+    uint32_t witness_ms; /* what the witness's I/O adds to a failover that needs its vote */
+    uint32_t rejoin_grace_ms, start_ms;
+    uint32_t lock_ms; /* how long the storage keeps the locks of a host that it no longer reaches */
+};
+
+/* Fills in all but the votes, the wiring, detection_ms, self_stop_ms and witness_ms. */
+void incident_read_state(const struct state *s, const struct node *n, struct incident_facts *f);
+
+enum incident_effect {
+    EFFECT_NONE,
+    EFFECT_OTHER_LINK, /* corosync continues on another link */
+    EFFECT_IO_WAITS,
+    EFFECT_KEEPS_WITHOUT_QUORUM,
+    EFFECT_RESTART,
+    EFFECT_RESTART_AFTER_TIMEOUT,
+    EFFECT_RESTART_AFTER_LOCK,
+    EFFECT_RESTART_EITHER, /* the tie-break does not know whose cable has failed */
+    EFFECT_TAKEOVER,       /* one host gets the third vote, and declares the other lost */
+    EFFECT_DOWN_UNFENCED,
+    EFFECT_DOWN_WITHOUT_QUORUM,
+    EFFECT_DOWN_PAUSED,
+    EFFECT_STOP,
+    EFFECT_STOP_TIMED, /* despite no_quorum=keep (K5) */
+    EFFECT_PAUSE,
+    EFFECT_RESET,
+    EFFECTS
+};
+
+struct incident_outcome {
+    enum incident_effect effect;
+    /* From the incident until the VMs run again, or until the effect begins; 0: it has no time. */
+    uint32_t after_ms;
+    uint32_t start_ms; /* the part of it that a VM needs to start */
+    uint32_t reset_ms; /* when the watchdog resets a host whose VMs cannot be stopped; 0: never */
+    /* The outcome's conditions, as bits by enum lifeline: those of unknown fate that matter, and those of
+     * them that are taken to survive. */
+    unsigned assumed, surviving;
+};
+
+#define INCIDENT_OUTCOMES_MAX (1U << LIFELINES)
+
+/* Writes one outcome, or several if the facts do not decide between them. Returns their number. */
+unsigned incident_forecast(const struct incident_facts *facts, enum incident incident,
+                           struct incident_outcome out[INCIDENT_OUTCOMES_MAX]);
+
+#endif

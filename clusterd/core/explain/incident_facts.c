@@ -1,0 +1,94 @@
+/* incident_facts.c - reads the facts for a forecast from the cluster state. */
+#include "core/explain/incident.h"
+#include "core/explain/outlook.h"
+#include "core/fence/disk_fence.h"
+#include "core/fence/policy.h"
+#include "core/fence/verify.h"
+#include "core/op/op.h"
+
+#define DEAD_BMC_MS                                                                                          \
+    21000 /* the fence agents' default power_timeout, and the pause before the next attempt                  \
+           */
+
+static bool level_has_only_outlets(const struct state *s, uint32_t node, uint32_t level)
+{
+    for (const struct fence_device *f = state_fence_next(s, node, level, ""); f != NULL;
+         f = state_fence_next(s, node, level, f->name)) {
+        if (!fence_switches_outlets(f) || !fence_is_verified(s, f, node)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Only a PDU answers while the host has no power. Each device on an earlier level must time out first. */
+static uint32_t unpowered_fence_ms(const struct state *s, const struct node *n)
+{
+    const struct fence_device *f;
+
+    for (uint32_t i = 0; (f = fence_device_after(s, n->id, i)) != NULL; i++) {
+        if (level_has_only_outlets(s, n->id, f->level)) {
+            return i * DEAD_BMC_MS + outlook_estimate_fence_ms(s, n);
+        }
+    }
+    return INCIDENT_NEVER;
+}
+
+static bool disk_fence_covers_vms(const struct state *s, const struct node *n)
+{
+    unsigned count;
+    struct vm *const *vms = state_on(s, n->id, &count);
+
+    for (unsigned i = 0; i < s->volumes; i++) {
+        bool covered = volume_is_disk_fenced(s, s->volume[i], n->id, true);
+
+        for (unsigned k = 0; k < count && !covered; k++) {
+            if (vm_uses_volume(vms[k], s->volume[i])) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+static uint32_t timeout_ms(const struct state *s, const struct node *n)
+{
+    uint32_t watchdog_ms = n->armed_ms != 0 ? core_takeover_ms(s, n) : INCIDENT_NEVER;
+    uint64_t disks_ms = (uint64_t)node_max_stop_ms(s, n) + ENDED_MARGIN_MS;
+
+    if (node_has_disk_fence(s, n->id) && disks_ms < watchdog_ms && disk_fence_covers_vms(s, n)) {
+        return (uint32_t)disks_ms;
+    }
+    return watchdog_ms;
+}
+
+static uint32_t mean_start_ms(const struct state *s, const struct node *n)
+{
+    unsigned count;
+    struct vm *const *vms = state_on(s, n->id, &count);
+    uint64_t sum = 0;
+
+    for (unsigned i = 0; i < count; i++) {
+        sum += outlook_estimate_start_ms(n, vms[i]);
+    }
+    return count != 0 ? (uint32_t)(sum / count) : outlook_estimate_start_ms(n, NULL);
+}
+
+void incident_read_state(const struct state *s, const struct node *n, struct incident_facts *f)
+{
+    bool has_power_fence = count_power_fences(s, n->id) != 0 && fence_node_has_verified_level(s, n->id);
+
+    f->level = s->level;
+    f->policy = (enum no_quorum)s->opt.no_quorum;
+    f->paused = s->disarm.index != 0;
+    f->timed = node_is_timed(s, n);
+    /* An upgraded node withdraws its watchdog on its own, but a disk fence depends on all nodes. */
+    f->untimed_when_alone = f->policy == NO_QUORUM_KEEP &&
+                            (node_has_disk_fence(s, n->id) ? s->level : n->feature_level) >= LAST_NODE_LEVEL;
+    f->reset_ms = n->armed_ms;
+    f->fence_ms = has_power_fence ? outlook_estimate_fence_ms(s, n) : INCIDENT_NEVER;
+    f->unpowered_fence_ms = unpowered_fence_ms(s, n);
+    f->timeout_ms = timeout_ms(s, n);
+    f->rejoin_grace_ms = s->opt.rejoin_grace_ms;
+    f->start_ms = mean_start_ms(s, n);
+}

@@ -1,0 +1,249 @@
+/* view_incident.c - builds the forecasts of `clusterctl quorum`. */
+#include "service/view_impl.h"
+
+#include <string.h>
+
+#include "common/units.h"
+#include "core/apply/apply.h"
+#include "core/explain/incident.h"
+
+#define FAILOVER_IOS 20 /* on the witness, to commit the loss, the fencing and a start */
+
+static const struct {
+    const char *key, *title;
+} incidents[INCIDENTS] = {
+    [INCIDENT_CRASH] = {"host-crash", "a host crashes"},
+    [INCIDENT_POWER_LOSS] = {"power-loss", "a host and its BMC lose power"},
+    [INCIDENT_CABLE] = {"cable-failure", "a host's cluster network cable fails"},
+    [INCIDENT_SWITCH] = {"switch-reboot", "the switch reboots"},
+    [INCIDENT_NAS] = {"nas-reboot", "the NAS reboots"},
+    [INCIDENT_NAS_WITH_HOST_OFF] = {"nas-reboot-host-off", "the NAS reboots while one host is shut down"},
+};
+
+static const struct {
+    const char *key, *lost, *surviving;
+} lifelines[LIFELINES] = {
+    [LIFELINE_PEERS] = {"peers", "all paths between the hosts fail", "another path connects the hosts"},
+    [LIFELINE_WITNESS] = {"witness", "the witness is lost too", "the witness stays reachable"},
+    [LIFELINE_QNETD] = {"qnetd", "corosync-qnetd is lost too", "corosync-qnetd stays reachable"},
+    [LIFELINE_VM_UPLINK] = {"vm-uplink", "the VMs lose their uplink", "the VMs keep their uplink"},
+};
+
+/* The time, if there is one, stands between `text` and `rest`. */
+static const struct {
+    const char *key, *text, *rest;
+} effects[EFFECTS] = {
+    [EFFECT_NONE] = {"keep", "the VMs keep running", ""},
+    [EFFECT_OTHER_LINK] = {"keep", "the VMs keep running, and corosync uses its other link", ""},
+    [EFFECT_IO_WAITS] = {"keep", "the VMs keep running, but their disk I/O waits for the NAS", ""},
+    [EFFECT_KEEPS_WITHOUT_QUORUM] = {"keep",
+                                     "the VMs keep running, but cannot be managed until quorum returns", ""},
+    [EFFECT_RESTART] = {"restart", "the host is fenced, and its VMs restart elsewhere after about ", ""},
+    [EFFECT_RESTART_AFTER_TIMEOUT] = {"restart", "its VMs restart elsewhere after about ",
+                                      ", when its self-fencing time has passed"},
+    [EFFECT_RESTART_AFTER_LOCK] = {"restart", "its VMs restart elsewhere after about ",
+                                   ", when the storage has dropped the host's locks"},
+    [EFFECT_RESTART_EITHER] = {"takeover",
+                               "either host may be fenced; its VMs restart on the other within about ", ""},
+    [EFFECT_TAKEOVER] = {"takeover", "after about ",
+                         ", one host declares the other lost, and restarts its VMs once it is fenced"},
+    [EFFECT_DOWN_UNFENCED] = {"down",
+                              "its VMs stay down until the host returns or you confirm that it is off", ""},
+    [EFFECT_DOWN_WITHOUT_QUORUM] = {"down", "the cluster loses quorum, so the host's VMs stay down", ""},
+    [EFFECT_DOWN_PAUSED] = {"down", "its VMs stay down, because high availability is paused", ""},
+    [EFFECT_STOP] = {"stop", "the VMs are stopped after about ", ""},
+    [EFFECT_STOP_TIMED] = {"stop", "the VMs are stopped after about ",
+                           " despite no_quorum=keep, because another host might take them over (K5)"},
+    [EFFECT_PAUSE] = {"pause", "the VMs are paused after about ", ", until quorum returns"},
+    [EFFECT_RESET] = {"reset", "after about ", ", each host that runs VMs lets its watchdog reset it"},
+};
+
+/* An outcome, and the nodes that share it. Its times are the longest among them. */
+struct row {
+    struct incident_outcome outcome;
+    node_set nodes;
+};
+
+struct rows {
+    struct row row[NODES_MAX * INCIDENT_OUTCOMES_MAX];
+    unsigned n;
+};
+
+/* ---- the facts ---- */
+
+static enum lifeline_fate fate_of_route(enum route_sharing sharing)
+{
+    return sharing == ROUTE_SHARED ? FATE_LOST : sharing == ROUTE_SEPARATE ? FATE_SURVIVES : FATE_UNKNOWN;
+}
+
+static struct incident_facts read_cluster_facts(const struct view *v, const struct journal_status *j,
+                                                const struct wiring *wiring)
+{
+    struct incident_facts f = {.quorum = j->quorum,
+                               .has_qnetd = shell_has_arbiter(v->shell),
+                               .has_spare_cable = wiring->bonded,
+                               .detection_ms = shell_ring_ms(v->shell),
+                               .self_stop_ms = shell_self_stop_ms(v->shell)};
+    struct journal_witness_status witness;
+    node_set present = 0;
+
+    journal_witness_status(v->journal, &witness);
+    f.witness_ms = (uint32_t)(witness.takeover_ms + witness.latency_ms * FAILOVER_IOS);
+    for (const struct journal_peer_status *p = j->peers; p < j->peers + j->n_peers; p++) {
+        if (p->member.kind == JOURNAL_WITNESS) {
+            f.witness_votes = p->member.votes > 0;
+        } else if (p->member.kind == JOURNAL_NODE && p->member.votes > 0) {
+            f.voters++;
+            present |= p->present ? NODE_BIT(p->member.node) : 0;
+        }
+    }
+    f.present = (unsigned)__builtin_popcountll(present);
+    f.witness_works = (present & ~shell_witness_writers(v->shell)) == 0;
+    f.fate[LIFELINE_PEERS] = fate_of_route(wiring->links);
+    f.fate[LIFELINE_WITNESS] = fate_of_route(wiring->witness);
+    return f;
+}
+
+static void add_outcome(struct rows *rows, const struct incident_outcome *o, uint32_t node)
+{
+    for (struct row *r = rows->row; r < rows->row + rows->n; r++) {
+        struct incident_outcome *known = &r->outcome;
+
+        if (known->effect == o->effect && known->assumed == o->assumed && known->surviving == o->surviving) {
+            known->start_ms = o->after_ms > known->after_ms ? o->start_ms : known->start_ms;
+            known->after_ms = o->after_ms > known->after_ms ? o->after_ms : known->after_ms;
+            known->reset_ms = o->reset_ms > known->reset_ms ? o->reset_ms : known->reset_ms;
+            r->nodes |= NODE_BIT(node);
+            return;
+        }
+    }
+    rows->row[rows->n++] = (struct row){*o, NODE_BIT(node)};
+}
+
+/* ---- the words ---- */
+
+static struct unit_text whole_seconds(uint32_t ms)
+{
+    return duration_text(((int64_t)ms + 999) / 1000 * 1000);
+}
+
+static void put_description(struct json_object *o, const struct incident_outcome *outcome)
+{
+    char text[TEXT_SIZE], reset[TEXT_SIZE / 2] = "";
+
+    if (outcome->reset_ms != 0) {
+        text_format(reset, sizeof reset,
+                    "; if storage blocks the stop, the watchdog resets the host within %s",
+                    whole_seconds(outcome->reset_ms).text);
+    }
+    text_format(text, sizeof text, "%s%s%s%s", effects[outcome->effect].text,
+                outcome->after_ms != 0 ? whole_seconds(outcome->after_ms).text : "",
+                effects[outcome->effect].rest, reset);
+    view_put_text(o, "text", text);
+}
+
+static void put_condition(struct json_object *o, const struct incident_outcome *outcome)
+{
+    struct json_object *lost = json_object_new_array(), *surviving = json_object_new_array();
+    char text[TEXT_SIZE] = "";
+
+    for (unsigned i = 0; i < LIFELINES; i++) {
+        bool survives = (outcome->surviving & 1U << i) != 0;
+        size_t len = strlen(text);
+
+        if ((outcome->assumed & 1U << i) != 0) {
+            append_text(survives ? surviving : lost, lifelines[i].key);
+            text_format(text + len, sizeof text - len, "%s%s", len > 0 ? " and " : "",
+                        survives ? lifelines[i].surviving : lifelines[i].lost);
+        }
+    }
+    view_put_text(o, "condition", text);
+    view_put(o, "if_lost", lost);
+    view_put(o, "if_reachable", surviving);
+}
+
+static const char *remedy(const struct state *s, enum incident incident, enum incident_effect effect)
+{
+    if (effect == EFFECT_DOWN_UNFENCED) {
+        return incident == INCIDENT_CRASH ? "give each host a verified fence device or a watchdog"
+                                          : "give each host a watchdog, or a PDU on its own fencing level";
+    }
+    if (effect == EFFECT_STOP_TIMED) {
+        return incident < INCIDENT_NAS ? TIMED_STOP_HINT : "keep all hosts online while the NAS is down";
+    }
+    if (effect == EFFECT_RESTART_EITHER || effect == EFFECT_TAKEOVER) {
+        return SECOND_LINK_HINT;
+    }
+    return effect == EFFECT_STOP || effect == EFFECT_PAUSE || effect == EFFECT_RESET ? view_keep_hint(s)
+                                                                                     : NULL;
+}
+
+static struct json_object *row_to_json(const struct view *v, enum incident incident, const struct row *r)
+{
+    const struct incident_outcome *outcome = &r->outcome;
+    struct json_object *o = json_object_new_object();
+
+    view_put_text(o, "event", incidents[incident].key);
+    view_put_text(o, "title", incidents[incident].title);
+    view_put(o, "nodes", view_node_names(v, r->nodes));
+    view_put_bool(o, "all_nodes", r->nodes == view_nodes_online(v->s));
+    put_condition(o, outcome);
+    view_put_text(o, "outcome", effects[outcome->effect].key);
+    view_put(o, "after_ms", outcome->after_ms != 0 ? json_object_new_int64(outcome->after_ms) : NULL);
+    view_put(o, "start_ms", outcome->start_ms != 0 ? json_object_new_int64(outcome->start_ms) : NULL);
+    view_put(o, "reset_ms", outcome->reset_ms != 0 ? json_object_new_int64(outcome->reset_ms) : NULL);
+    put_description(o, outcome);
+    view_put_text(o, "hint", remedy(v->s, incident, outcome->effect));
+    return o;
+}
+
+static void append_forecast(struct json_object *list, const struct view *v,
+                            const struct incident_facts *of_node, enum incident incident)
+{
+    struct rows rows = {.n = 0};
+
+    for (node_set left = view_nodes_online(v->s); left != 0; left &= left - 1) {
+        struct incident_outcome outcomes[INCIDENT_OUTCOMES_MAX];
+        unsigned n = incident_forecast(&of_node[node_set_first(left)], incident, outcomes);
+
+        for (unsigned i = 0; i < n; i++) {
+            add_outcome(&rows, &outcomes[i], node_set_first(left));
+        }
+    }
+    for (unsigned i = 0; i < rows.n; i++) {
+        append_json(list, row_to_json(v, incident, &rows.row[i]));
+    }
+}
+
+struct json_object *view_incident_forecasts(const struct view *v, const struct journal_status *j,
+                                            const struct wiring *wiring)
+{
+    struct json_object *list = json_object_new_array();
+    struct incident_facts cluster, of_node[NODES_MAX + 1];
+
+    if (v->shell == NULL || v->journal == NULL || !v->quorate || __builtin_popcountll(v->world.members) < 2) {
+        return list;
+    }
+    cluster = read_cluster_facts(v, j, wiring);
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        of_node[id] = cluster;
+        if (state_node(v->s, id) != NULL) {
+            incident_read_state(v->s, &v->s->node[id], &of_node[id]);
+        }
+    }
+    for (enum incident incident = 0; incident < INCIDENTS && cluster.present != 0; incident++) {
+        append_forecast(list, v, of_node, incident);
+    }
+    return list;
+}
+
+struct json_object *view_wiring(const struct view *v, const struct wiring *wiring)
+{
+    static const char *const keys[] = {
+        [ROUTE_UNKNOWN] = "unknown", [ROUTE_SHARED] = "shared", [ROUTE_SEPARATE] = "separate"};
+    struct json_object *o = json_object_new_object();
+
+    view_put_text(o, "links", keys[wiring->links]);
+    view_put_text(o, "witness", v->s->witness.index != 0 ? keys[wiring->witness] : NULL);
+    return o;
+}

@@ -1,0 +1,138 @@
+/* The forecasts for clusters that the lab tests forecast-* do not build. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <setjmp.h>
+#include <cmocka.h>
+
+#include "core/explain/incident.h"
+
+#define EXPECT(facts, incident, expected_effect, ms)                                                         \
+    do {                                                                                                     \
+        struct incident_outcome only[INCIDENT_OUTCOMES_MAX];                                                 \
+        assert_int_equal(incident_forecast(&(facts), incident, only), 1);                                    \
+        assert_int_equal(only[0].effect, expected_effect);                                                   \
+        assert_int_equal(only[0].after_ms, ms);                                                              \
+    } while (0)
+
+/* With BMCs, watchdogs and a witness, all on one switch. */
+static const struct incident_facts two_hosts = {.level = 9,
+                                                .policy = NO_QUORUM_KEEP,
+                                                .voters = 2,
+                                                .present = 2,
+                                                .quorum = 2,
+                                                .witness_works = true,
+                                                .witness_votes = true,
+                                                .fate = {FATE_LOST, FATE_LOST, FATE_LOST, FATE_LOST},
+                                                .timed = true,
+                                                .untimed_when_alone = true,
+                                                .detection_ms = 2000,
+                                                .self_stop_ms = 15000,
+                                                .reset_ms = 41000,
+                                                .fence_ms = 500,
+                                                .unpowered_fence_ms = INCIDENT_NEVER,
+                                                .timeout_ms = 43000,
+                                                .rejoin_grace_ms = 120000,
+                                                .start_ms = 1000};
+
+static void the_fastest_fencing_and_the_locks_decide_the_time(void **unused)
+{
+    struct incident_facts f = two_hosts;
+
+    (void)unused;
+    EXPECT(f, INCIDENT_CRASH, EFFECT_RESTART, 3500);
+    EXPECT(f, INCIDENT_POWER_LOSS, EFFECT_RESTART_AFTER_TIMEOUT, 46000);
+    f.unpowered_fence_ms = 22000;
+    EXPECT(f, INCIDENT_POWER_LOSS, EFFECT_RESTART, 25000);
+    f.witness_ms = 3000;
+    EXPECT(f, INCIDENT_CRASH, EFFECT_RESTART, 6500);
+    f.lock_ms = 90000;
+    EXPECT(f, INCIDENT_CRASH, EFFECT_RESTART_AFTER_LOCK, 91000);
+    f.paused = true;
+    EXPECT(f, INCIDENT_CRASH, EFFECT_DOWN_PAUSED, 0);
+}
+
+static void an_unknown_route_gives_both_outcomes(void **unused)
+{
+    struct incident_outcome o[INCIDENT_OUTCOMES_MAX];
+    struct incident_facts f = two_hosts;
+
+    (void)unused;
+    f.fate[LIFELINE_WITNESS] = FATE_UNKNOWN;
+    assert_int_equal(incident_forecast(&f, INCIDENT_SWITCH, o), 2);
+    assert_true(o[0].effect == EFFECT_STOP_TIMED && o[0].reset_ms == 41000 && o[0].surviving == 0);
+    assert_true(o[1].effect == EFFECT_TAKEOVER && o[1].surviving == 1U << LIFELINE_WITNESS);
+    EXPECT(f, INCIDENT_CRASH, EFFECT_RESTART, 3500);
+}
+
+static void a_bond_survives_a_cable_but_perhaps_no_switch(void **unused)
+{
+    struct incident_outcome o[INCIDENT_OUTCOMES_MAX];
+    struct incident_facts f = two_hosts;
+
+    (void)unused;
+    f.has_spare_cable = true;
+    f.fate[LIFELINE_PEERS] = FATE_UNKNOWN;
+    EXPECT(f, INCIDENT_CABLE, EFFECT_NONE, 0);
+    assert_int_equal(incident_forecast(&f, INCIDENT_SWITCH, o), 2);
+    assert_true(o[0].effect == EFFECT_STOP_TIMED && o[1].effect == EFFECT_NONE);
+}
+
+static void level_8_has_its_own_outcomes(void **unused)
+{
+    struct incident_facts f = two_hosts;
+
+    (void)unused;
+    f.fate[LIFELINE_WITNESS] = FATE_SURVIVES;
+    EXPECT(f, INCIDENT_CABLE, EFFECT_RESTART, 3500);
+    EXPECT(f, INCIDENT_SWITCH, EFFECT_TAKEOVER, 122000);
+    EXPECT(f, INCIDENT_NAS_WITH_HOST_OFF, EFFECT_KEEPS_WITHOUT_QUORUM, 0);
+    f.level = 8;
+    f.untimed_when_alone = false;
+    EXPECT(f, INCIDENT_CABLE, EFFECT_RESTART_EITHER, 123500);
+    EXPECT(f, INCIDENT_SWITCH, EFFECT_TAKEOVER, 2000);
+    EXPECT(f, INCIDENT_NAS_WITH_HOST_OFF, EFFECT_STOP_TIMED, 15000);
+}
+
+static void each_policy_is_followed(void **unused)
+{
+    struct incident_facts f = two_hosts;
+
+    (void)unused;
+    f.untimed_when_alone = false;
+    f.policy = NO_QUORUM_RESET;
+    EXPECT(f, INCIDENT_SWITCH, EFFECT_RESET, 15000);
+    f.policy = NO_QUORUM_PAUSE;
+    EXPECT(f, INCIDENT_SWITCH, EFFECT_STOP, 15000);
+    f.timed = false;
+    EXPECT(f, INCIDENT_SWITCH, EFFECT_PAUSE, 15000);
+    f.policy = NO_QUORUM_STOP;
+    EXPECT(f, INCIDENT_NAS, EFFECT_IO_WAITS, 0);
+    EXPECT(f, INCIDENT_NAS_WITH_HOST_OFF, EFFECT_STOP, 15000);
+}
+
+static void failover_needs_a_third_vote(void **unused)
+{
+    struct incident_facts f = two_hosts;
+
+    (void)unused;
+    f.witness_works = false;
+    EXPECT(f, INCIDENT_CRASH, EFFECT_DOWN_WITHOUT_QUORUM, 0);
+    EXPECT(f, INCIDENT_CABLE, EFFECT_STOP_TIMED, 15000);
+    f.witness_votes = false;
+    f.has_qnetd = true;
+    EXPECT(f, INCIDENT_CRASH, EFFECT_RESTART, 3500);
+    EXPECT(f, INCIDENT_POWER_LOSS, EFFECT_DOWN_WITHOUT_QUORUM, 0);
+    EXPECT(f, INCIDENT_NAS_WITH_HOST_OFF, EFFECT_IO_WAITS, 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(the_fastest_fencing_and_the_locks_decide_the_time),
+                                       cmocka_unit_test(an_unknown_route_gives_both_outcomes),
+                                       cmocka_unit_test(a_bond_survives_a_cable_but_perhaps_no_switch),
+                                       cmocka_unit_test(level_8_has_its_own_outcomes),
+                                       cmocka_unit_test(each_policy_is_followed),
+                                       cmocka_unit_test(failover_needs_a_third_vote)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
