@@ -48,11 +48,12 @@ struct world {
     node_set fading;  /* out of the ring so briefly that it is not known yet whether they are `beating` */
     node_set impaired; /* `beating`, but they have lost an uplink or volume, or are stopping VMs (K9) */
     node_set
-        straggling;   /* not steadily back since an outage of the whole cluster, for rejoin_grace_ms (K8) */
-    node_set members; /* of the journal, those expected and not come yet included (A9, A13) */
-    node_set unborn;  /* of them, those that have never come, and the cluster began without */
-    bool witness;     /* … and the disk witness is one of them, or may be (A12) */
-    bool quiet;       /* it is one of the quiet_hours */
+        straggling;     /* not steadily back since an outage of the whole cluster, for rejoin_grace_ms (K8) */
+    node_set witnessed; /* they write to the witness, and could get its vote */
+    node_set members;   /* of the journal, those expected and not come yet included (A9, A13) */
+    node_set unborn;    /* of them, those that have never come, and the cluster began without */
+    bool witness;       /* … and the disk witness is one of them, or may be (A12) */
+    bool quiet;         /* it is one of the quiet_hours */
 };
 
 /*

@@ -214,7 +214,10 @@ static struct json_object *list_update_risks(const struct view *v, node_set host
 
         largest = v->s->node[id].memory_mib > v->s->node[largest].memory_mib ? id : largest;
     }
-    if (may_reboot && votes - 1 < votes / 2 + 1) {
+    if (is_drill && __builtin_popcountll(v->world.members) == 2) {
+        append_text(list, "while a host is down, the cluster has no spare vote: it loses quorum if the other "
+                          "host or the witness fails");
+    } else if (may_reboot && votes - 1 < votes / 2 + 1) {
         append_text(list, "while a host reboots, the failure of another one can cost the cluster its quorum");
     }
     if (core_spare_if(v->s, &v->world, &(struct spare_case){.without = NODE_BIT(largest), .enough = 1},
@@ -250,7 +253,10 @@ static int check_drill_is_possible(struct call *c, const struct state *s, struct
 
     view_put_text(result, "volume", s->rolling.drill.volume);
     view_put_bool(result, "includes_this_host", (s->rolling.hosts & NODE_BIT(c->view.world.self)) != 0);
-    return drill_is_impossible(s, s->rolling.hosts, why) ? err_set(c->err, RC_REFUSED, "%s", why) : 0;
+    if (drill_is_impossible(s, s->rolling.hosts, why) || drill_lacks_witness(s, &c->view.world, why)) {
+        return err_set(c->err, RC_REFUSED, "%s", why);
+    }
+    return 0;
 }
 
 static int plan_all_host_updates(struct call *c, enum event_kind kind, node_set hosts,

@@ -199,6 +199,11 @@ void verb_impaired(struct rig *r, char **w, unsigned n)
     r->w.impaired = parse_nodes(w, n);
 }
 
+void verb_witnessed(struct rig *r, char **w, unsigned n)
+{
+    r->w.witnessed = parse_nodes(w, n);
+}
+
 void verb_straggling(struct rig *r, char **w, unsigned n)
 {
     r->w.straggling = parse_nodes(w, n);

@@ -58,6 +58,7 @@ void verb_coming(struct rig *r, char **w, unsigned n);
 void verb_beating(struct rig *r, char **w, unsigned n);
 void verb_fading(struct rig *r, char **w, unsigned n);
 void verb_impaired(struct rig *r, char **w, unsigned n);
+void verb_witnessed(struct rig *r, char **w, unsigned n);
 void verb_straggling(struct rig *r, char **w, unsigned n);
 void verb_members(struct rig *r, char **w, unsigned n);
 void verb_up(struct rig *r, char **w, unsigned n);

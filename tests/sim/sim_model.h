@@ -141,6 +141,7 @@ struct nodelist {
 struct witness_way {
     int disk;            /* that its daemon has open, or opens; -1: none */
     uint64_t away_until; /* it is cut off */
+    uint64_t reached_at; /* the last time that it was not; only in seeds with updates */
     bool hangs;          /* … and what it asks waits for so long; else it fails */
 };
 

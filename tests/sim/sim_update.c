@@ -10,7 +10,8 @@
 #include "core/fence/verify.h"
 #include "core/rolling/drill.h"
 
-#define BOOT_TIMEOUT_MS 40000
+#define NOTICE_WITNESS_LOSS (5 * SECOND)
+#define BOOT_TIMEOUT_MS     40000
 
 bool update_is_played(void)
 {
@@ -19,7 +20,7 @@ bool update_is_played(void)
 
 bool update_plays_drills(void)
 {
-    return sim.seed % 16 == 15 && sim.n0 >= 3;
+    return sim.seed % 16 == 15 && (sim.n0 >= 3 || sim.witness.wanted);
 }
 
 /* ---- the operator ---- */
@@ -205,12 +206,36 @@ static void check_empty(const struct host *h)
     }
 }
 
+static bool has_long_lost_witness(const struct host *h)
+{
+    return sim.now < h->witness.away_until && sim.now > h->witness.reached_at + NOTICE_WITNESS_LOSS;
+}
+
+/* A fault that began moments ago cannot be known yet. */
+static void check_third_vote(const struct host *h)
+{
+    const struct state *st = h->sh->replica.st;
+    unsigned nodes = 0;
+    bool has_witness = st->witness.index != 0;
+
+    for (int i = 0; i < sim.n; i++) {
+        if (state_node(st, (uint32_t)i + 1) != NULL) {
+            nodes++;
+            has_witness = has_witness && !has_long_lost_witness(&sim.hosts[i]);
+        }
+    }
+    if (nodes + has_witness < 3) {
+        fail("N9: a drill shuts %s down, although the others have no quorum without it", h->name);
+    }
+}
+
 void update_drill_shutdown(struct agent *a)
 {
     struct host *h = &sim.hosts[a->host];
 
     if (update_has_begun(h)) {
         check_empty(h);
+        check_third_vote(h);
     }
     if (h->shutdown_at == 0) { /* a slow shutdown gives faults time to strike before the node has left */
         h->shutdown_at = sim.now + between(10 * MS, chance(500) ? 15 * SECOND : SECOND);
@@ -232,6 +257,11 @@ static void check_fencing(const struct state *st)
 
 void update_look(void)
 {
+    bool any_paused = false; /* such a host acts on what it knew before */
+
+    for (int i = 0; i < sim.n && update_is_played(); i++) {
+        any_paused = any_paused || sim.hosts[i].paused || sim.now < sim.hosts[i].daemon_resume_at;
+    }
     for (int i = 0; i < sim.n && update_is_played(); i++) {
         struct host *h = &sim.hosts[i];
         const struct state *st =
@@ -242,6 +272,9 @@ void update_look(void)
             if (update_has_begun(h) && st->node[i + 1].update.changed) {
                 check_empty(h);
             }
+        }
+        if (sim.now >= h->witness.away_until || any_paused) {
+            h->witness.reached_at = sim.now;
         }
         if (st != NULL) {
             check_fencing(st);

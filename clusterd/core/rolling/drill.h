@@ -16,6 +16,9 @@
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
 
+/* From this level on, the witness counts as a vote, and a silent fence device gets the step's whole time. */
+#define DRILL_WITNESS_LEVEL 9
+
 #define DRILL_DEVICES_IN_DOUBT "a drill shut the host down, but has not seen its power devices follow"
 
 /* ---- drill_checks.c ---- */
@@ -35,6 +38,8 @@ bool drill_forbids_fencing(const struct state *s, const struct node *n);
 bool drill_must_continue(const struct state *s);
 /* Whether the configuration rules out a drill of one of these hosts. Writes the reason to `why`. */
 bool drill_is_impossible(const struct state *s, node_set hosts, char why[TEXT_SIZE]);
+/* Whether the drill needs the witness's vote, and a node could not get it now. Writes the reason to `why`. */
+bool drill_lacks_witness(const struct state *s, const struct world *w, char why[TEXT_SIZE]);
 /* Whether it is unsafe to run this job of the drill of node n now. Writes the reason to `why`. */
 bool drill_job_is_unsafe(const struct state *s, const struct node *n, enum job_kind kind,
                          char why[TEXT_SIZE]);

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #define GUESS_HOST_MS 1200000 /* two boots of a server, and the checks */
-#define NODES_MIN     3
+#define VOTES_MIN     3
 
 struct op *drill_running_op(const struct state *s)
 {
@@ -71,15 +71,45 @@ uint32_t drill_estimate_host_ms(const struct state *s, uint32_t node, bool *is_d
 
 /* ---- the configuration ---- */
 
-static bool has_too_few_nodes(const struct state *s, char why[TEXT_SIZE])
+static unsigned count_nodes(const struct state *s)
 {
     unsigned nodes = 0;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         nodes += s->node[id].id != 0;
     }
-    text_format(why, TEXT_SIZE, "a drill needs %d nodes, so that the others keep quorum", NODES_MIN);
-    return nodes < NODES_MIN;
+    return nodes;
+}
+
+static bool has_too_few_votes(const struct state *s, char why[TEXT_SIZE])
+{
+    bool has_witness = s->witness.index != 0 && !s->witness.removing;
+
+    if (s->level < DRILL_WITNESS_LEVEL) {
+        text_format(why, TEXT_SIZE, "a drill needs %d nodes, so that the others keep quorum", VOTES_MIN);
+        return count_nodes(s) < VOTES_MIN;
+    }
+    text_format(why, TEXT_SIZE,
+                "a drill needs three nodes, or two and a witness, to keep quorum; to add a witness: "
+                "clusterctl quorum witness add VOLUME");
+    return count_nodes(s) + has_witness < VOTES_MIN;
+}
+
+bool drill_lacks_witness(const struct state *s, const struct world *w, char why[TEXT_SIZE])
+{
+    if (count_nodes(s) >= VOTES_MIN || has_too_few_votes(s, why)) {
+        return count_nodes(s) < VOTES_MIN;
+    }
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if (s->node[id].id != 0 && (w->witnessed & NODE_BIT(id)) == 0) {
+            text_format(why, TEXT_SIZE,
+                        "node '%s' cannot use the witness, whose vote the drill needs; for details: "
+                        "clusterctl quorum",
+                        s->node[id].name);
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool device_cannot_be_tested(const struct state *s, const struct fence_device *f, const struct node *n,
@@ -166,7 +196,7 @@ static bool any_vm_lacks_node(const struct state *s, char why[TEXT_SIZE])
 
 bool drill_is_impossible(const struct state *s, node_set hosts, char why[TEXT_SIZE])
 {
-    if (has_too_few_nodes(s, why) || volume_takes_no_canary(s, why) || vm_collides_with_canary(s, why) ||
+    if (has_too_few_votes(s, why) || volume_takes_no_canary(s, why) || vm_collides_with_canary(s, why) ||
         any_vm_lacks_node(s, why)) {
         return true;
     }
@@ -204,7 +234,7 @@ static bool cluster_needs_host(const struct state *s, char why[TEXT_SIZE])
         text_format(why, TEXT_SIZE, "high availability is paused; to resume it, run: clusterctl arm");
         return true;
     }
-    return has_too_few_nodes(s, why) || rolling_any_node_is_absent(s, why);
+    return has_too_few_votes(s, why) || rolling_any_node_is_absent(s, why);
 }
 
 static bool takedown_is_unsafe(const struct state *s, const struct node *n, enum power_test needed,

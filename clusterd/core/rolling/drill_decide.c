@@ -52,6 +52,17 @@ static bool fail_if_impossible(const struct step_context *t, node_set hosts)
     return impossible;
 }
 
+static bool witness_is_ready(const struct step_context *t)
+{
+    char why[TEXT_SIZE];
+
+    if (drill_lacks_witness(t->d->s, t->d->w, why)) {
+        step_wait_or_time_out(t, why);
+        return false;
+    }
+    return true;
+}
+
 static void decide_next_host(const struct step_context *t)
 {
     node_set pending = t->u->hosts & ~t->u->done;
@@ -96,7 +107,7 @@ static void decide_power_on_check(const struct step_context *t)
 {
     uint32_t drain_ms;
 
-    if (drill_decide_power_queries(t) && step_cluster_is_ready(t) &&
+    if (drill_decide_power_queries(t) && step_cluster_is_ready(t) && witness_is_ready(t) &&
         !step_wait_or_fail_if_drain_blocked(t, NODE_BIT(t->n->id), &drain_ms) &&
         !step_fail_if_window_too_short(t, drain_ms)) {
         (void)step_go_to(t, ROLLING_DRAIN, "the cluster is healthy, and can do without this node");
@@ -116,7 +127,7 @@ static void take_host_down_when_safe(const struct step_context *t)
 
     if (drill_job_is_unsafe(t->d->s, t->n, rolling_table[t->u->step].job, why)) {
         step_wait_or_time_out(t, why);
-    } else if (step_cluster_is_ready(t)) {
+    } else if (step_cluster_is_ready(t) && witness_is_ready(t)) {
         step_emit_job(t, t->n, 0);
     }
 }

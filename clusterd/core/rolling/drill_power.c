@@ -80,12 +80,25 @@ static void complete_round(const struct apply *a, struct node *host)
     }
 }
 
+/* A BMC that shares the host's network port can vanish for minutes after a power change. The number of pauses
+ * ends the wait even if the clock is set back. */
+static bool device_might_return(const struct apply *a, const struct op *o)
+{
+    const struct rolling *u = &a->s->rolling;
+
+    return a->s->level >= DRILL_WITNESS_LEVEL && a->e->time_ms - u->drill.event_ms < rolling_patience_ms(u) &&
+           o->tries <= rolling_patience_ms(u) / QUERY_PAUSE_MS;
+}
+
 static void handle_unanswered_query(const struct apply *a, struct op *o, struct power_query q,
                                     const char *why)
 {
     struct rolling *u = &a->s->rolling;
 
-    if (++o->tries < QUERY_TRIES) {
+    if (o->tries == 0 && a->s->level >= DRILL_WITNESS_LEVEL) {
+        u->drill.event_ms = a->e->time_ms;
+    }
+    if (++o->tries < QUERY_TRIES || device_might_return(a, o)) {
         begin_pause(a);
         return;
     }

@@ -160,12 +160,13 @@ static void check_witness_heartbeats(struct presence *p, struct world *w)
     struct journal_witness_status s;
 
     journal_witness_status(p->local->j, &s);
-    p->writing = w->beating = w->fading = 0;
+    p->writing = w->beating = w->fading = w->witnessed = 0;
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         uint64_t gone = p->peer[id].gone_ms;
 
         if (s.here && s.beat_ms[id] != 0 && (s.writing[id] || p->base->now < s.beat_ms[id] + BEAT_MS)) {
             p->writing |= NODE_BIT(id);
+            w->witnessed |= p->base->now < s.beat_ms[id] + BEAT_MS + s.takeover_ms ? NODE_BIT(id) : 0;
             w->beating |= gone != 0 && s.beat_ms[id] > gone + LAST_MS + 3 * s.latency_ms ? NODE_BIT(id) : 0;
             w->fading |=
                 gone != 0 && (s.writing[id] || p->base->now < s.beat_ms[id] + FRESH_MS) ? NODE_BIT(id) : 0;

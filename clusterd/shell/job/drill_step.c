@@ -28,7 +28,8 @@ bool drill_step_is_refused(const struct jobs *js, const struct job *j, char why[
     if (j->kind != JOB_DRILL_SHUTDOWN && j->kind != JOB_DRILL_CRASH) {
         return false;
     }
-    if (drill_job_is_unsafe(s, &s->node[j->node], j->kind, why)) {
+    if (drill_job_is_unsafe(s, &s->node[j->node], j->kind, why) ||
+        drill_lacks_witness(s, &js->presence->world, why)) {
         return true;
     }
     text_format(why, TEXT_SIZE, "the cluster would lose quorum without this node (N9)");
