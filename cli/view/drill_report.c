@@ -58,6 +58,15 @@ static struct cli_text time_text(struct json_object *result, const struct column
         "%s", out_is_null(result, column->key) ? "-" : duration_text(out_int(result, column->key)).text);
 }
 
+/* Returns "" if no storage server had locks of the node. */
+static struct cli_text lock_release_text(struct json_object *result)
+{
+    if (out_is_null(result, "lock_release")) {
+        return cli_format("%s", "");
+    }
+    return cli_format("%s: %s", out_text(result, "node"), out_text(out_get(result, "lock_release"), "text"));
+}
+
 void drill_print_report(struct json_object *op)
 {
     struct json_object *results = out_get(out_get(op, "drill"), "results");
@@ -79,6 +88,11 @@ void drill_print_report(struct json_object *op)
     }
     printf("\n");
     table_print(t, 0);
+    for (size_t i = 0; i < out_length(results); i++) {
+        struct cli_text locks = lock_release_text(json_object_array_get_idx(results, i));
+
+        printf("%s%s", locks.text, locks.text[0] != '\0' ? "\n" : "");
+    }
 }
 
 /* ---- HTML ---- */
@@ -121,6 +135,13 @@ static void put_results(FILE *f, struct json_object *results)
         }
     }
     (void)fputs("</dl>\n", f);
+    for (size_t i = 0; i < out_length(results); i++) {
+        struct cli_text locks = lock_release_text(json_object_array_get_idx(results, i));
+
+        if (locks.text[0] != '\0') {
+            put_element(f, "p", locks.text);
+        }
+    }
 }
 
 static void put_page(FILE *f, struct json_object *op)

@@ -1,6 +1,7 @@
 /* view_drill.c - builds the JSON report of a drill. */
 #include "service/view_impl.h"
 
+#include "core/fence/lock_release.h"
 #include "core/rolling/drill.h"
 
 static void put_measured(struct json_object *o, const char *key, uint32_t ms, bool is_measured)
@@ -24,17 +25,39 @@ static const char *host_result(const struct rolling *u, const struct op *op, uin
     return (u->done & NODE_BIT(id)) != 0 ? "passed" : u->node == id ? op_state_key(op->state) : "untested";
 }
 
+/* A server also accepts a release that has no effect, so only the canary's restart shows that it has worked.
+ */
+static struct json_object *lock_release_to_json(const struct rolling *u, const struct node *n,
+                                                const struct drill_times *times)
+{
+    uint64_t loss = n->locks.loss != 0 ? n->locks.loss : n->loss; /* a skipped release records none */
+    bool is_of_this_drill = times->fence_ms != 0 && loss > u->op && loss <= u->step_index;
+    bool accepted = n->locks.state == RELEASE_DONE && !n->locks.delayed_vm;
+    char text[TEXT_SIZE];
+    struct json_object *o;
+
+    if (!is_of_this_drill || n->locks.state == RELEASE_NONE || (accepted && times->restart_ms == 0)) {
+        return NULL;
+    }
+    o = json_object_new_object();
+    view_put_bool(o, "worked", accepted);
+    view_put_text(o, "text", lock_release_describe(n, text));
+    return o;
+}
+
 static struct json_object *host_to_json(const struct view *v, const struct op *op, const struct node *n)
 {
     static const struct drill_times none;
     const struct rolling *u = &v->s->rolling;
     bool passed = (u->done & NODE_BIT(n->id)) != 0;
+    const struct drill_times *times = passed ? &n->drill.times : u->node == n->id ? &u->drill.times : &none;
     struct json_object *o = json_object_new_object();
 
     view_put_text(o, "node", n->name);
     view_put_text(o, "result", host_result(u, op, n->id));
     view_put_time(o, "passed", passed ? n->drill.passed_ms : 0);
-    put_times(o, passed ? &n->drill.times : u->node == n->id ? &u->drill.times : &none);
+    put_times(o, times);
+    view_put(o, "lock_release", lock_release_to_json(u, n, times));
     return o;
 }
 

@@ -43,6 +43,9 @@ static const struct {
                                       ", when its self-fencing time has passed"},
     [EFFECT_RESTART_AFTER_LOCK] = {"restart", "its VMs restart elsewhere after about ",
                                    ", when the storage has dropped the host's locks"},
+    [EFFECT_RESTART_AFTER_UNKNOWN_LOCK] =
+        {"restart", "its VMs restart elsewhere only when the storage has dropped the host's locks, after ",
+         " at the earliest"},
     [EFFECT_RESTART_EITHER] = {"takeover",
                                "either host may be fenced; its VMs restart on the other within about ", ""},
     [EFFECT_TAKEOVER] = {"takeover", "after about ",
@@ -167,6 +170,9 @@ static const char *remedy(const struct state *s, enum incident incident, enum in
     if (effect == EFFECT_DOWN_UNFENCED) {
         return incident == INCIDENT_CRASH ? "give each host a verified fence device or a watchdog"
                                           : "give each host a watchdog, or a PDU on its own fencing level";
+    }
+    if (effect == EFFECT_RESTART_AFTER_LOCK || effect == EFFECT_RESTART_AFTER_UNKNOWN_LOCK) {
+        return "to see why the cluster cannot release the locks: clusterctl validate";
     }
     if (effect == EFFECT_STOP_TIMED) {
         return incident < INCIDENT_NAS ? TIMED_STOP_HINT : "keep all hosts online while the NAS is down";

@@ -271,6 +271,17 @@ bool shell_has_queued_definition(const struct shell *sh)
     return false;
 }
 
+uint32_t shell_self_stop_ms(const struct shell *sh)
+{
+    return shell_state(sh)->opt.no_quorum_timeout_ms / 2;
+}
+
+struct wiring shell_wiring(const struct shell *sh)
+{
+    (void)sh;
+    return (struct wiring){.links = ROUTE_SHARED};
+}
+
 bool shell_has_arbiter(const struct shell *sh)
 {
     (void)sh;

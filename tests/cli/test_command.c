@@ -9,7 +9,7 @@
 #include <time.h>
 
 #include "service/request.h"
-#include "service/view.h"
+#include "service/view_impl.h"
 #include "common/rc.h"
 #include "core/vm/processor.h"
 #include "core/state_edit.h"
@@ -770,6 +770,39 @@ static void a_plan_is_what_would_be_done_and_changes_nothing(void **unused)
     assert_int_equal(double_event.kind, EV_NONE);
 }
 
+static void a_drill_reports_the_lock_release_of_its_own_crash(void **unused)
+{
+    static const struct {
+        uint64_t loss;
+        struct node_locks locks;
+        const char *worked;
+    } cases[] = {
+        {15, {.state = RELEASE_DONE, .loss = 15}, "true"},
+        {15, {.state = RELEASE_DONE, .loss = 15, .delayed_vm = true}, "false"},
+        {15, {.state = RELEASE_FAILED, .loss = 15}, "false"},
+        {15, {.state = RELEASE_SKIPPED}, "false"},
+        {15, {.state = RELEASE_NONE}, "null"},
+        {25, {.state = RELEASE_DONE, .loss = 25}, "null"},
+    };
+    struct state *s = state_new();
+
+    (void)unused;
+    assert_non_null(s);
+    s->rolling = (struct rolling){.op = 10, .step_index = 20, .hosts = NODE_BIT(1), .done = NODE_BIT(1)};
+    s->node[1] = (struct node){.id = 1, .name = "node1", .drill.times = {.fence_ms = 1, .restart_ms = 1}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct json_object *report, *worked = NULL;
+
+        s->node[1].loss = cases[i].loss;
+        s->node[1].locks = cases[i].locks;
+        report = view_drill(&(struct view){.s = s, .cluster = "desk"}, &(struct op){.state = OPS_DONE});
+        (void)json_pointer_get(report, "/results/0/lock_release/worked", &worked);
+        assert_string_equal(json_object_to_json_string(worked), cases[i].worked);
+        json_object_put(report);
+    }
+    state_free(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -794,6 +827,7 @@ int main(void)
         cmocka_unit_test_setup(the_lost_come_first_in_a_status, setup),
         cmocka_unit_test_setup(a_status_says_whom_a_joining_node_waits_for, setup),
         cmocka_unit_test_setup(answers_carry_the_operation_or_the_reason, setup),
+        cmocka_unit_test(a_drill_reports_the_lock_release_of_its_own_crash),
         cmocka_unit_test_setup(garbage_of_agents_is_cleaned, setup),
         cmocka_unit_test_setup(a_plan_is_what_would_be_done_and_changes_nothing, setup),
     };

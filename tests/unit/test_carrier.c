@@ -167,6 +167,12 @@ static void routes_are_compared_by_their_cables(void **unused)
             fail_msg("%s: %d", cases[i].path, (int)route_compare(&lan, &storage));
         }
     }
+
+    assert_int_equal(addresses_find_wiring(NULL, "10.9.0.1,10.8.0.1", "").links, ROUTE_SEPARATE);
+    assert_int_equal(addresses_find_wiring(NULL, "10.8.0.1,fd00::1", "").links, ROUTE_SHARED);
+    assert_int_equal(addresses_find_wiring(NULL, "10.9.0.1,node1", "").links, ROUTE_UNKNOWN);
+    shell("ip link set switch2 down");
+    assert_int_equal(addresses_find_wiring(NULL, "10.9.0.1,10.8.0.1", "").links, ROUTE_SHARED);
 }
 
 int main(void)

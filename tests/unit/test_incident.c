@@ -47,6 +47,8 @@ static void the_fastest_fencing_and_the_locks_decide_the_time(void **unused)
     EXPECT(f, INCIDENT_CRASH, EFFECT_RESTART, 6500);
     f.lock_ms = 90000;
     EXPECT(f, INCIDENT_CRASH, EFFECT_RESTART_AFTER_LOCK, 91000);
+    f.lock_time_unknown = true;
+    EXPECT(f, INCIDENT_CRASH, EFFECT_RESTART_AFTER_UNKNOWN_LOCK, 6500);
     f.paused = true;
     EXPECT(f, INCIDENT_CRASH, EFFECT_DOWN_PAUSED, 0);
 }

@@ -84,6 +84,9 @@ static struct incident_outcome host_is_lost(const struct incident_facts *f, uint
         return outcome(f->paused ? EFFECT_DOWN_PAUSED : EFFECT_DOWN_UNFENCED, 0);
     }
     ms += f->detection_ms + (f->present == f->quorum ? f->witness_ms : 0);
+    if (f->lock_time_unknown) {
+        return restart(f, EFFECT_RESTART_AFTER_UNKNOWN_LOCK, ms);
+    }
     if (f->lock_ms > ms) {
         return restart(f, EFFECT_RESTART_AFTER_LOCK, f->lock_ms);
     }

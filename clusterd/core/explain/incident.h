@@ -46,6 +46,7 @@ struct incident_facts {
     uint32_t witness_ms; /* what the witness's I/O adds to a failover that needs its vote */
     uint32_t rejoin_grace_ms, start_ms;
     uint32_t lock_ms; /* how long the storage keeps the locks of a host that it no longer reaches */
+    bool lock_time_unknown;
 };
 
 /* Fills in all but the votes, the wiring, detection_ms, self_stop_ms and witness_ms. */
@@ -59,6 +60,7 @@ enum incident_effect {
     EFFECT_RESTART,
     EFFECT_RESTART_AFTER_TIMEOUT,
     EFFECT_RESTART_AFTER_LOCK,
+    EFFECT_RESTART_AFTER_UNKNOWN_LOCK,
     EFFECT_RESTART_EITHER, /* the tie-break does not know whose cable has failed */
     EFFECT_TAKEOVER,       /* one host gets the third vote, and declares the other lost */
     EFFECT_DOWN_UNFENCED,

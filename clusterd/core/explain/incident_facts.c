@@ -2,6 +2,7 @@
 #include "core/explain/incident.h"
 #include "core/explain/outlook.h"
 #include "core/fence/disk_fence.h"
+#include "core/fence/lock_release.h"
 #include "core/fence/policy.h"
 #include "core/fence/verify.h"
 #include "core/op/op.h"
@@ -77,7 +78,11 @@ static uint32_t mean_start_ms(const struct state *s, const struct node *n)
 void incident_read_state(const struct state *s, const struct node *n, struct incident_facts *f)
 {
     bool has_power_fence = count_power_fences(s, n->id) != 0 && fence_node_has_verified_level(s, n->id);
+    struct lock_forecast locks;
 
+    lock_release_forecast(s, n, &locks);
+    f->lock_ms = locks.lease_ms;
+    f->lock_time_unknown = locks.kept != 0 && locks.lease_ms == 0;
     f->level = s->level;
     f->policy = (enum no_quorum)s->opt.no_quorum;
     f->paused = s->disarm.index != 0;

@@ -4,12 +4,12 @@ Each host mounts the volume through its own bindfs, whose source is named like a
 makes the NAS unreachable for the host. The guests need no boot."""
 
 import contextlib
-import re
 import time
 
 from bare import Bare
 from links import Link
 from vms import check, timed_check, wait_until
+from ways import give_ssh, serve_ssh
 from witness import add_witness, witness
 
 WATCHDOG_MS = 5000
@@ -19,7 +19,6 @@ OUTAGE_S = TIMEOUT_S + WATCHDOG_MS / 1000 + 10  # longer than any timer that cou
 ACCURACY_S = 5  # of a forecast time, on an idle machine
 PATIENCE_S = 20  # a busy machine may be this late
 NIC = "<interface type='bridge'><source bridge='br0'/><model type='virtio'/><rom enabled='no'/></interface>"
-CONF = "/etc/corosync/corosync.conf"
 NAS_PID = "/run/nas.pid"
 # bindfs replaces fsname by its source directory, unless that has a space.
 MOUNT = f"""mkdir -p /run/nas '/run/nas disk'; mount --bind /srv/vol1 '/run/nas disk'
@@ -75,21 +74,11 @@ class Forecasts:
     def add_second_link(self):
         """It lasts until a host boots."""
         link = Link(self.t.lab, "direct", 90)
-        self.t.ctl("disarm")
-        for service in ("clusterd", "corosync"):
-            for host in self.hosts:
-                host.service(service, "stop")
         for host in self.hosts:
-            conf = re.sub(r"( +ring)0(_addr: )10\.77\.0\.(\d+)\n", r"\g<0>\g<1>1\g<2>10.90.0.\3\n",
-                          host.file(CONF).read_text(encoding="ascii"))
-            host.file(CONF).write_text(conf, encoding="ascii")
-        for service in ("corosync", "clusterd"):
-            for host in self.hosts:
-                host.service(service, "start")
-        self.t.wait_nodes("online")
-        self.t.ctl("arm")
+            serve_ssh(host, f"10.77.0.{host.number}")
+        give_ssh(self.hosts[0])
+        self.t.ctl("cluster", "link", "add", "10.90.0.0/24", deadline_s=180)
         self.wait_healthy()
-        time.sleep(15)  # knet is slow to declare a new link dead
         return link
 
     def wait_healthy(self):
