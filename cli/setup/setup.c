@@ -2,6 +2,7 @@
 
 #include "address.h"
 #include "core/event.h"
+#include "core/fence/lock_release.h"
 #include "core/options.h"
 #include "host/ask.h"
 #include "next.h"
@@ -146,21 +147,29 @@ static void summarize_network_for_corosync_conf(struct cli *c, struct setup *s)
     }
 }
 
-/* Chooses no_quorum=keep (K1) and faster recovery for a new cluster. The built-in defaults stay, so that an
- * upgrade changes nothing. A failure is only a warning, because the cluster works. */
-static void set_options_of_new_cluster(struct cli *c)
+/* Takes ownership of `options`. A failure is only a warning, because the cluster works. */
+static void set_options(struct cli *c, unsigned level, struct json_object *options, const char *warning)
 {
     AUTO_JSON struct json_object *result = NULL;
     struct json_object *args = json_object_new_object();
     struct err err = ERR_INIT;
 
-    setup_wait_for_feature_level(c, KEEP_LEVEL);
-    put_json(args, "set", client_args("no_quorum", "keep", "starts_per_volume_max", "256", NULL));
+    setup_wait_for_feature_level(c, level);
+    put_json(args, "set", options);
     if (client_call(c, "option set", args, &result, &err) != 0) {
-        cli_note(c,
-                 "warning: a network outage will stop the VMs, because no_quorum=keep could not be set: %s",
-                 err.msg);
+        cli_note(c, "warning: %s: %s", warning, err.msg);
     }
+}
+
+/* Chooses no_quorum=keep (K1) and faster recovery for a new cluster. The built-in defaults stay, so that an
+ * upgrade changes nothing. Each level has its own request, because a host may run an older version. */
+static void set_options_of_new_cluster(struct cli *c)
+{
+    set_options(c, KEEP_LEVEL, client_args("no_quorum", "keep", "starts_per_volume_max", "256", NULL),
+                "a network outage will stop the VMs, because no_quorum=keep could not be set");
+    set_options(
+        c, LOCK_RELEASE_LEVEL, client_args("release_locks", "yes", NULL),
+        "a failover will wait for the failed host's locks, because release_locks=yes could not be set");
 }
 
 static int configure_cluster(struct cli *c, struct setup *s)
