@@ -45,13 +45,24 @@ static void judge_quorum(struct findings *f, struct json_object *cluster)
     }
 }
 
-/* Warns about nodes whose VMs would not survive a total loss of the cluster network. */
-static void check_network_outage(struct findings *f, struct json_object *groups)
+/* Whether one switch might connect a host both to the other hosts and to the witness (K5). */
+static bool may_depend_on_one_switch(struct json_object *wiring)
 {
+    return strcmp(judge_get_text_or_dash(wiring, "links"), "shared") == 0 &&
+           strcmp(judge_get_text_or_dash(wiring, "witness"), "separate") != 0;
+}
+
+/* Warns about nodes whose VMs would not survive a total loss of the cluster network. */
+static void check_network_outage(struct findings *f, struct json_object *quorum)
+{
+    struct json_object *groups = out_get(quorum, "network_outage");
+
     for (size_t i = 0; i < out_length(groups); i++) {
         struct json_object *group = json_object_array_get_idx(groups, i);
         const char *action = judge_get_text_or_dash(group, "action");
-        bool survives = strcmp(action, "keep") == 0 || strcmp(action, "takeover") == 0;
+        /* A favorable prediction has a hint if it depends on the witness. */
+        bool is_doubtful = !out_is_null(group, "hint") && may_depend_on_one_switch(out_get(quorum, "wiring"));
+        bool survives = (strcmp(action, "keep") == 0 || strcmp(action, "takeover") == 0) && !is_doubtful;
 
         findings_add(f, survives ? PASSED : WARNING, NULL, "network outage",
                      survives ? NULL : judge_get_text_or_dash(group, "hint"),
@@ -269,7 +280,7 @@ void judge_cluster(const struct inspection *in, struct findings *f)
     }
     judge_quorum(f, cluster);
     check_cluster_vote_count(f, out_int(cluster, "expected_votes"), "nodes");
-    check_network_outage(f, out_get(in->quorum, "network_outage"));
+    check_network_outage(f, in->quorum);
     check_node_states(f, nodes);
     check_nodes_can_be_fenced(f, in->fences, nodes);
     report_other_status_problems(f, in->status, in->fences, check_quorum_settings(in, f));

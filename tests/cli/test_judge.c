@@ -163,6 +163,37 @@ static void test_a_bond_that_is_slower_than_corosync_is_reported_once(void **sta
     expect_bond_warning("'bond_delay_ms': -1", 3000, "never drops");
 }
 
+static void judge_cluster_with_quorum(const struct inspection *in, struct findings *f)
+{
+    struct inspection with_quorum = *in;
+
+    with_quorum.quorum = get_json(in->status, "quorum");
+    judge_cluster(&with_quorum, f);
+}
+
+static void expect_outage_verdict(const char *links, const char *witness, enum verdict verdict)
+{
+    char status[400];
+    struct judged j;
+
+    (void)snprintf(status, sizeof status,
+                   "{'cluster': {'quorate': true}, 'quorum': {'wiring': {'links': '%s', 'witness': '%s'}, "
+                   "'network_outage': [{'nodes': ['node1'], 'action': 'takeover', 'text': 'it depends', "
+                   "'hint': 'add a link'}]}}",
+                   links, witness);
+    judged_init(&j, "{'node1': {}}", status, judge_cluster_with_quorum);
+    assert_non_null(judged_seen(&j, verdict, NULL, "network outage"));
+    judged_fini(&j);
+}
+
+static void test_one_link_needs_a_witness_on_another_network(void **state)
+{
+    (void)state;
+    expect_outage_verdict("shared", "unknown", WARNING);
+    expect_outage_verdict("shared", "separate", PASSED);
+    expect_outage_verdict("separate", "shared", PASSED);
+}
+
 /* libvirt compares its hosts' UUIDs, and refuses to move a VM to "the same host". */
 static void test_copies_of_a_host_are_found(void **state)
 {
@@ -417,6 +448,7 @@ int main(void)
         cmocka_unit_test(test_versions_that_differ_are_named_with_their_hosts),
         cmocka_unit_test(test_a_corosync_conf_that_is_slow_and_partly_ignored),
         cmocka_unit_test(test_a_bond_that_is_slower_than_corosync_is_reported_once),
+        cmocka_unit_test(test_one_link_needs_a_witness_on_another_network),
         cmocka_unit_test(test_copies_of_a_host_are_found),
         cmocka_unit_test(test_corosync_3_0_is_too_old),
         cmocka_unit_test(test_many_hosts_are_told_apart),
