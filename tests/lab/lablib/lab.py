@@ -266,7 +266,8 @@ class Lab:
         if self.arbiter:
             self.arbiter.start()
         self.power_on(self.hosts[:self.settings["nodes"] - self.settings["absent"]] + self.plain_hosts)
-        self.wait_quorate()
+        if 2 * self.settings["absent"] < self.settings["nodes"]:
+            self.wait_quorate()
         self._report("corosync has formed one ring")
         if self.clusterd and not self.settings["absent"] and self._installed("sbin/clusterctl"):
             cluster.configure(self, self._report)

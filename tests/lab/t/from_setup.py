@@ -12,7 +12,7 @@ LOG = "/var/log/setup.log"
 
 
 class BareHosts(Cluster):
-    """Three running hosts without a cluster."""
+    """Running hosts without a cluster."""
 
     def __init__(self, **options):
         super().__init__(absent=1, **options)  # while a node is absent, the lab creates no cluster
