@@ -13,92 +13,92 @@
 #include "volume/mount_client.h"
 #include "volume/nfs_release.h"
 
-#define SERVER_MS    3000 /* for one server's answer */
-#define CEPH_STAT_MS 1000
-#define SILENCE_MS   3000 /* a node without quorum writes its heartbeat file every 2 s */
-#define POLL_MS      200
+#define SERVER_MS  3000 /* for one server's answer */
+#define SILENCE_MS 3000 /* a node without quorum writes its heartbeat file every 2 s */
+#define POLL_MS    200
 
 /* ---- the node's heartbeat file (K4) ---- */
 
-/* Both times are by the server's clock. */
-struct heartbeat {
-    int64_t written_ms, now_ms;
-};
-
-/* Inherited by the child that reads the heartbeat. */
+/* Inherited by the children that read their times. */
 static char watched_stamp[PATH_MAX + 300];
 static const char *own_stamp;
 
-/* Does not open the file, because that blocks during an NFS server's grace period. */
-static bool get_mtime_ms(const char *path, int64_t *ms)
+/* Prints 0 for a missing file. Does not open it, because that blocks during an NFS server's grace period. */
+static int print_mtime(const char *path)
 {
-    struct statx st;
+    struct statx st = {0};
+    int64_t ms;
 
-    if (statx(AT_FDCWD, path, AT_STATX_FORCE_SYNC | AT_SYMLINK_NOFOLLOW, STATX_MTIME, &st) < 0) {
-        return false;
-    }
-    *ms = st.stx_mtime.tv_sec * 1000 + st.stx_mtime.tv_nsec / 1000000;
-    return true;
-}
-
-static int print_heartbeat(void)
-{
-    struct heartbeat beat = {0};
-
-    if (utimensat(AT_FDCWD, own_stamp, NULL, AT_SYMLINK_NOFOLLOW) < 0 ||
-        !get_mtime_ms(own_stamp, &beat.now_ms)) {
+    if (statx(AT_FDCWD, path, AT_STATX_FORCE_SYNC | AT_SYMLINK_NOFOLLOW, STATX_MTIME, &st) < 0 &&
+        errno != ENOENT) {
         return 1;
     }
+    ms = st.stx_mtime.tv_sec * 1000 + st.stx_mtime.tv_nsec / 1000000;
+    return write(STDOUT_FILENO, &ms, sizeof ms) == (ssize_t)sizeof ms ? 0 : 1;
+}
+
+static int print_server_time(void)
+{
+    return utimensat(AT_FDCWD, own_stamp, NULL, AT_SYMLINK_NOFOLLOW) < 0 ? 1 : print_mtime(own_stamp);
+}
+
+static int print_heartbeat_time(void)
+{
     files_look_anew(watched_stamp);
-    if (!get_mtime_ms(watched_stamp, &beat.written_ms) && errno != ENOENT) {
-        return 1;
-    }
-    return write(STDOUT_FILENO, &beat, sizeof beat) == (ssize_t)sizeof beat ? 0 : 1;
+    return print_mtime(watched_stamp);
 }
 
-static bool read_heartbeat(long timeout_ms, struct heartbeat *beat)
+/* Returns RC_OK, RC_IO, or RC_TIMED_OUT if the storage has blocked for SILENCE_MS. */
+static int read_time(int (*print)(void), int64_t *ms)
 {
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
+    long until = ocf_now_ms() + SILENCE_MS;
 
-    if (bounded_ask(print_heartbeat, timeout_ms, &out) != 0 || out.len < sizeof *beat) {
-        return false;
+    if (bounded_ask(print, SILENCE_MS, &out) != 0 || out.len < sizeof *ms) {
+        return ocf_now_ms() >= until ? RC_TIMED_OUT : RC_IO;
     }
-    memcpy(beat, out.data, sizeof *beat);
-    return true;
+    memcpy(ms, out.data, sizeof *ms);
+    return RC_OK;
 }
 
 int release_check_node_is_silent(const struct volume *v, const char *node, long min_ms)
 {
-    bool is_ceph = mount_is_cephfs(v->path);
-    long begun_ms = ocf_now_ms();
-    int64_t first_ms = -1;
-    struct heartbeat beat;
+    long begun_ms = 0;
+    int64_t now_ms = 0, written_ms = 0, first_ms = -1;
+    int rc = RC_IO;
 
     own_stamp = v->stamp;
     (void)snprintf(watched_stamp, sizeof watched_stamp, "%s/.clusterd/%.64s.stamp", v->path, node);
-    while (read_heartbeat(is_ceph ? CEPH_STAT_MS : SERVER_MS, &beat)) {
-        long watched_ms = ocf_now_ms() - begun_ms;
+    while (read_time(print_server_time, &now_ms) == RC_OK &&
+           (rc = read_time(print_heartbeat_time, &written_ms)) == RC_OK) {
+        long watched_ms;
 
-        if (first_ms >= 0 && beat.written_ms != first_ms) {
+        if (first_ms < 0) {
+            first_ms = written_ms;
+            begun_ms = ocf_now_ms();
+        }
+        if (written_ms != first_ms) {
             return ocf_fail(
                 RELEASE_EXIT_REFUSED,
                 "node '%s' still writes its heartbeat to volume '%s'; check that its fence device "
                 "controls that host (K4)",
                 node, v->name);
         }
-        first_ms = beat.written_ms;
-        if (watched_ms >= min_ms &&
-            (beat.now_ms - beat.written_ms >= SILENCE_MS || watched_ms >= SILENCE_MS)) {
+        watched_ms = ocf_now_ms() - begun_ms;
+        if (watched_ms >= min_ms && (now_ms - written_ms >= SILENCE_MS || watched_ms >= SILENCE_MS)) {
             return OCF_SUCCESS;
         }
         ocf_sleep_ms(POLL_MS);
     }
-    /* CephFS asks the last writer for a file's time, so it blocks when that host is dead. */
-    return is_ceph ? OCF_SUCCESS
-                   : ocf_fail(OCF_ERR_GENERIC,
-                              "cannot check the heartbeat of node '%s', because volume '%s' is "
-                              "not available on node '%s'",
-                              node, v->name, v->node);
+    /* CephFS asks a file's last writer for its time. If only that file blocks, the node has not answered for
+     * longer than the interval of its heartbeat. */
+    if (rc == RC_TIMED_OUT && mount_is_cephfs(v->path) && read_time(print_server_time, &now_ms) == RC_OK) {
+        return OCF_SUCCESS;
+    }
+    return ocf_fail(OCF_ERR_GENERIC,
+                    "cannot check the heartbeat of node '%s', because volume '%s' is "
+                    "not available on node '%s'",
+                    node, v->name, v->node);
 }
 
 /* ---- the release ---- */

@@ -39,6 +39,7 @@ released() {
     grep "^nfs${version:?} none 90 " "$D/node1.client"
     start_vm node1 image
     start_vm node2 other
+    image_is_locked
     crash node1
     image_is_locked
     within 1 release

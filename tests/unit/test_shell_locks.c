@@ -12,6 +12,7 @@
 #define CLIENT "nfs4.2 none 90 10.0.0.9 2049 Linux NFSv4.2 node2"
 
 static uint64_t node2_heartbeat_ms; /* 0 if there is no witness */
+static bool witness_stalls;
 
 /* NOLINTNEXTLINE(bugprone-reserved-identifier): the linker requires this name */
 void __wrap_journal_witness_status(const struct journal *j, struct journal_witness_status *s);
@@ -19,6 +20,7 @@ void __wrap_journal_witness_status(const struct journal *j, struct journal_witne
 {
     (void)j;
     *s = (struct journal_witness_status){.here = node2_heartbeat_ms != 0, .beat_ms[2] = node2_heartbeat_ms};
+    s->writing[2] = witness_stalls;
 }
 
 static void add_nfs_volume(struct kit *k, const char *name, const char *source)
@@ -92,6 +94,21 @@ static void a_last_heartbeat_only_delays_the_release(void **state)
     kit_close(&k);
 }
 
+static void the_release_is_retried_while_the_witness_stalls(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    (void)fence_node2(&k, "stop", true);
+    witness_stalls = true;
+    kit_pass(&k, 5000);
+    witness_stalls = false;
+    assert_null(kit_find(&k, "release-locks"));
+    kit_pass(&k, 3000);
+    assert_non_null(kit_find(&k, "release-locks"));
+    kit_close(&k);
+}
+
 static void a_returning_node_waits_for_the_cancelled_release(void **state)
 {
     struct kit k;
@@ -137,6 +154,7 @@ int main(void)
         cmocka_unit_test(the_agent_gets_each_client_once_and_watches_a_keeping_node),
         cmocka_unit_test(a_heartbeat_on_the_witness_prevents_the_release),
         cmocka_unit_test(a_last_heartbeat_only_delays_the_release),
+        cmocka_unit_test(the_release_is_retried_while_the_witness_stalls),
         cmocka_unit_test(a_returning_node_waits_for_the_cancelled_release),
     };
 

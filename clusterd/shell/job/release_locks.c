@@ -4,6 +4,10 @@
 
 #include "core/fence/lock_release.h"
 
+#define STALLED_MS   2000  /* a heartbeat this old counts only because the witness is slow or stalled */
+#define DETECTION_MS 10000 /* from a crashed node's last heartbeat until corosync reports its loss, usually  \
+                            */
+
 /* K4: the locks are the last defense against a fence device that has powered off another host. */
 static const char *find_sign_of_life(const struct jobs *js, uint32_t node)
 {
@@ -14,6 +18,13 @@ static const char *find_sign_of_life(const struct jobs *js, uint32_t node)
         return "the node still writes its heartbeat to the witness (K4)";
     }
     return NULL;
+}
+
+static bool witness_is_stalled(const struct jobs *js, uint32_t node)
+{
+    uint64_t beat_ms = presence_recent_witness_heartbeat_ms(js->presence, node);
+
+    return beat_ms != 0 && js->base->now >= beat_ms + STALLED_MS;
 }
 
 /* Lists each client once. `why` gets the reason if one is left out. */
@@ -44,7 +55,10 @@ static uint64_t min_watch_ms(const struct jobs *js, uint32_t node)
     struct journal_witness_status witness;
 
     journal_witness_status(js->local->j, &witness);
-    return (witness.here && witness.beat_ms[node] != 0) || until < js->base->now ? 0 : until - js->base->now;
+    if (witness.here && witness.beat_ms[node] != 0 && witness.beat_ms[node] + DETECTION_MS > gone_ms) {
+        return 0;
+    }
+    return until > js->base->now ? until - js->base->now : 0;
 }
 
 /* K4: a node that keeps its VMs without quorum writes a heartbeat file on the first directory volume. */
@@ -81,6 +95,11 @@ int release_locks_start(struct jobs *js, struct run *r)
     }
     if (clients[0] == '\0') {
         job_finish(js, r, RELEASE_EXIT_REFUSED, OBS_UNKNOWN, why);
+        return 0;
+    }
+    if (witness_is_stalled(js, n->id)) {
+        job_finish(js, r, CODE_NOT_STARTED, OBS_UNKNOWN,
+                   "the witness is not responding, so the node's heartbeat cannot be checked (K4)");
         return 0;
     }
     if (alive != NULL) {
