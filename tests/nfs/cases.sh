@@ -128,16 +128,3 @@ no_delegations() {
     crash node1
     within 1 agent node2 monitor 'down_query=3 1 boot'
 }
-
-# Not in the list, because restarting a server in a namespace hangs Linux 6.12.
-release_ends_grace_period() {
-    start_vm node1 image
-    start_vm node2 other
-    crash nas
-    on nas rpc.nfsd 0
-    crash node1
-    boot_nas
-    vm_writes other
-    release watch_node=node1
-    within 5 write_image
-}
