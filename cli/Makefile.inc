@@ -171,6 +171,7 @@ libcli_a_SOURCES = \
 	cli/vm/console_stream.c cli/vm/console_stream.h \
 	cli/vm/copy_method.c cli/vm/copy_method.h \
 	cli/vm/disk_change.c cli/vm/disk_change.h \
+	cli/vm/backup_histories.c cli/vm/backup_histories.h \
 	cli/vm/cluster_backup.c cli/vm/cluster_backup.h \
 	cli/vm/disk_images.c cli/vm/disk_images.h \
 	cli/vm/editor.c cli/vm/editor.h \

@@ -104,7 +104,7 @@ int progress_check(struct err *e)
     if (now.stopped.rc == RC_OK && is_cancelled()) {
         (void)err_set(&now.stopped, RC_FAILED, "the command was cancelled");
     }
-    if (now.stopped.rc == RC_OK && ocf_now_ms() - now.watched_ms >= WATCH_MS) {
+    if (now.stopped.rc == RC_OK && now.watch != NULL && ocf_now_ms() - now.watched_ms >= WATCH_MS) {
         struct err problem = ERR_INIT;
 
         if (now.watch(now.ctx, &problem) != RC_OK) {
@@ -116,6 +116,12 @@ int progress_check(struct err *e)
         *e = now.stopped;
     }
     return now.stopped.rc;
+}
+
+int progress_show_and_check(double fraction, struct err *e)
+{
+    progress_show(fraction);
+    return progress_check(e);
 }
 
 /* qemu-img reports "    (24.00/100%)". */

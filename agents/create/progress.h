@@ -8,7 +8,8 @@
 
 /*
  * From now on, Ctrl-C, SIGTERM and the death of the parent process only make progress_check() fail. So does
- * an error from `watch`, which is called every few seconds. One process shows one copy at a time.
+ * an error from `watch`, which is called every few seconds unless it is NULL. One process shows one copy at a
+ * time.
  */
 void progress_init(const char *vm_name, bool quiet, int (*watch)(void *ctx, struct err *e), void *ctx);
 /* Announces a step, such as "copying disk vda". */
@@ -17,6 +18,7 @@ void progress_show(double fraction);
 void progress_end_step(void);
 /* Returns RC_OK if the work is to continue. */
 int progress_check(struct err *e);
+int progress_show_and_check(double fraction, struct err *e);
 /* Runs `qemu-img convert` or a similar command as the current step. */
 int progress_run_qemu_img(const char *const *args, struct err *e);
 

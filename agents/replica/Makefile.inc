@@ -2,6 +2,9 @@
 
 noinst_LIBRARIES += libreplica.a
 libreplica_a_SOURCES = \
+	agents/replica/backup_history.c agents/replica/backup_history.h \
+	agents/replica/backup_list.c agents/replica/backup_restore.c \
+	agents/replica/backup_verify.c agents/replica/backup_verify.h \
 	agents/replica/clone.c agents/replica/clone.h \
 	agents/replica/delta/delta.c agents/replica/delta/delta.h \
 	agents/replica/delta/delta_format.h \
@@ -33,6 +36,7 @@ libreplica_a_SOURCES = \
 	agents/replica/store/store_move.c agents/replica/store/store_seed.c \
 	agents/replica/store/store_device.c \
 	agents/replica/store/store_impl.h \
+	agents/replica/store/store_sums.c agents/replica/store/store_sums.h \
 	agents/replica/store/store_switchover.c \
 	agents/replica/store/store_take.c
 libreplica_a_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_CTL_PROGRAM='"$(sbindir)/clusterctl"'

@@ -1,59 +1,61 @@
 #include "replica/backup.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
-#include <libxml/tree.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/files.h"
-#include "base/program.h"
 #include "common/call.h"
 #include "common/cleanup.h"
 #include "common/json.h"
 #include "common/json_access.h"
 #include "common/rc.h"
-#include "common/units.h"
-#include "domain/adapt.h"
-#include "domain/domain.h"
-#include "domain/firmware.h"
-#include "domain/xml_edit.h"
-#include "domain/xml_read.h"
 #include "common/clock.h"
+#include "replica/backup_history.h"
+#include "replica/backup_verify.h"
 #include "replica/send/cycle.h"
-#include "replica/store/definition.h"
-#include "replica/delta/disk.h"
-#include "replica/store/firmware_disks.h"
 #include "replica/protocol/message.h"
 #include "replica/protocol/notes.h"
 #include "replica/send/source.h"
 #include "replica/store/store.h"
 #include "replica/store/store_impl.h"
-#include "volume/volume.h"
+
+struct backup {
+    struct sender to; /* first, because send.h's functions get only this member */
+    struct work work;
+    struct work_site site;
+    struct work_vm vm;
+    struct json_object *request;
+    struct history_writer writer;
+    struct history_choice history;
+    bool is_compared; /* see struct store */
+    int64_t wait_ms;
+};
 
 /* ---- send.h's functions, which here write to the backup directory instead of another site ---- */
 
 #define COPY_CHUNK (4u << 20)
 
-int backup_open_store(const struct sender *s, bool create_if_missing, struct store *store, struct err *e)
+static int open_store(const struct sender *s, bool create_if_missing, struct store *store, struct err *e)
 {
+    const struct backup *b = (const struct backup *)s;
     int rc = store_open(store, s->site->folder, create_if_missing, e);
 
-    if (rc == RC_OK) {
-        store->each = true;
-        store->keep = s->vm->points > 0 ? s->vm->points : store->keep > 0 ? store->keep : BACKUP_KEEP;
+    if (rc != RC_OK) {
+        return rc;
     }
-    return rc;
+    store->each = true;
+    store->keep = s->vm->points > 0 ? s->vm->points : store->keep > 0 ? store->keep : BACKUP_KEEP;
+    store->on_progress = s->alive;
+    /* The backup keeps only the VM's current cluster settings, not one set per recovery point. */
+    json_object_put(store->has->settings);
+    store->has->settings = json_object_get(get_json(b->request, "settings"));
+    return history_check_writer(store->folder, &b->writer, e);
 }
 
 int send_replica_state_request(struct sender *s, struct replica_state *out, struct err *e)
@@ -62,9 +64,11 @@ int send_replica_state_request(struct sender *s, struct replica_state *out, stru
     int rc;
 
     memset(out, 0, sizeof *out);
-    rc = backup_open_store(s, false, &store, e);
+    rc = open_store(s, false, &store, e);
     if (rc == RC_OK) {
         *out = (struct replica_state){.there = true,
+                                      .must_compare =
+                                          !backup_has_checksums(store_find_layer_for_point(&store, 0)),
                                       .taken_over = store.state == STORE_TAKEN_OVER,
                                       .newest = store.newest,
                                       .coming = store.coming,
@@ -100,7 +104,7 @@ int send_delta(struct sender *s, int fd, const struct delta_head *head,
     CLEANUP(store_close) struct store store = STORE_INIT;
     char path[4096];
     uint64_t at = 0;
-    int rc = backup_open_store(s, true, &store, e);
+    int rc = open_store(s, true, &store, e);
 
     (void)progress;
     (void)ctx;
@@ -113,18 +117,22 @@ int send_delta(struct sender *s, int fd, const struct delta_head *head,
         rc = copy_rest_of_delta_file(s, fd, path, at, (uint64_t)size, e);
     }
     rc = rc == RC_OK ? store_commit_delta(&store, head->point, head->part, e) : rc;
-    if (rc == RC_OK && store_should_apply_deltas(&store)) {
-        rc = store_apply_deltas_and_prune(&store, e);
+    if (rc != RC_OK) {
+        return rc;
     }
-    return rc;
+    /* No delta stays pending, because its loss would go unnoticed. */
+    store.is_compared = ((struct backup *)s)->is_compared;
+    return store_should_apply_deltas(&store) ? store_apply_deltas_and_prune(&store, e)
+                                             : store_flush(&store, e);
 }
 
 int send_block_checksums_request(struct sender *s, const char *disk, uint64_t first, size_t n,
                                  struct block_sum *out, struct err *e)
 {
     CLEANUP(store_close) struct store store = STORE_INIT;
-    int rc = backup_open_store(s, false, &store, e);
+    int rc = open_store(s, false, &store, e);
 
+    ((struct backup *)s)->is_compared = true;
     return rc == RC_OK ? store_compute_block_checksums(&store, disk, first, n, out, e) : rc;
 }
 
@@ -181,14 +189,6 @@ static bool wait_before_busy_vm_retry(const struct err *busy_error, int64_t dead
 
 /* ---- creating a backup ---- */
 
-struct backup {
-    struct work work;
-    struct work_site site;
-    struct work_vm vm;
-    struct sender to;
-    int64_t wait_ms;
-};
-
 static void copy_json_string_member(char *out, size_t size, struct json_object *o, const char *key)
 {
     (void)snprintf(out, size, "%s", message_get_text(o, key));
@@ -237,6 +237,7 @@ static int parse_backup_request(struct backup *b, struct json_object *request, s
     const char *dir = message_get_text(request, "dir");
     struct stat st;
 
+    b->request = request;
     copy_json_string_member(b->vm.name, sizeof b->vm.name, request, "name");
     copy_json_string_member(b->vm.uuid, sizeof b->vm.uuid, request, "uuid");
     copy_json_string_member(b->vm.folder, sizeof b->vm.folder, request, "volume");
@@ -265,7 +266,20 @@ static int parse_backup_request(struct backup *b, struct json_object *request, s
         b->vm.changed = message_get_number(request, "off_since");
         b->to.stayed_off = has_vm_stayed_off;
     }
-    return store_find_vm_dir_in_parent(dir, b->vm.name, b->vm.uuid, b->site.folder, e);
+    return RC_OK;
+}
+
+static int choose_history_and_run_cycle(struct backup *b, struct err *e)
+{
+    if (b->site.folder[0] == '\0') {
+        int rc = history_choose(message_get_text(b->request, "dir"), &b->writer, &b->history, e);
+
+        if (rc != RC_OK) {
+            return rc;
+        }
+        memcpy(b->site.folder, b->history.folder, sizeof b->site.folder);
+    }
+    return cycle_run(&b->to, &now.news, e);
 }
 
 /* Runs the backup cycle, and retries for up to b->wait_ms while another operation uses the VM. That time
@@ -284,7 +298,7 @@ static int run_backup_cycle(struct backup *b, struct err *e)
 
         *e = (struct err)ERR_INIT;
         now.news = (struct cycle_status){.may_copy = true};
-        rc = cycle_run(&b->to, &now.news, e);
+        rc = choose_history_and_run_cycle(b, e);
         until = now.news.bytes > before ? monotonic_ms() + b->wait_ms : until;
     } while (rc == RC_BUSY && check_vm_stayed_off(b, e) == RC_OK &&
              wait_before_busy_vm_retry(e, until, said));
@@ -299,7 +313,7 @@ static int run_backup_cycle(struct backup *b, struct err *e)
 static int apply_deltas_and_prune_backup(const struct backup *b, struct json_object *result, struct err *e)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
-    int rc = backup_open_store(&b->to, false, &s, e);
+    int rc = open_store(&b->to, false, &s, e);
 
     if (rc != RC_OK) {
         return rc;
@@ -307,6 +321,7 @@ static int apply_deltas_and_prune_backup(const struct backup *b, struct json_obj
     if (!now.quiet && s.points > s.keep) {
         (void)fprintf(stderr, "%s: removing old recovery points, keeping the newest %u\n", now.name, s.keep);
     }
+    s.on_progress = NULL; /* it would shorten the deadline */
     (void)alarm(now.hang_s != 0 ? PRUNE_S : 0);
     rc = store_apply_deltas_and_prune(&s, e);
     if (rc == RC_OK && s.points > 0) {
@@ -321,416 +336,90 @@ static int apply_deltas_and_prune_backup(const struct backup *b, struct json_obj
     return rc;
 }
 
-int backup_create(struct json_object *request, struct json_object *result, struct err *e)
+static int add_recovery_point(struct backup *b, struct json_object *result, struct err *e)
 {
-    struct backup *b = calloc(1, sizeof *b);
-    int rc = b != NULL ? parse_backup_request(b, request, e) : err_set(e, RC_NO_MEMORY, "out of memory"),
-        lock;
-
-    if (b != NULL && rc == RC_OK) { /* lock: two backups of one VM would disturb each other's dirty bitmaps */
-        lock = lock_take(LOCKS, b->vm.uuid, b->wait_ms, e);
-        rc = lock >= 0 ? run_backup_cycle(b, e) : lock;
-        rc = rc == RC_OK ? apply_deltas_and_prune_backup(b, result, e) : rc;
-        /* The backup keeps only the VM's current cluster settings, not one set per recovery point. */
-        rc = rc == RC_OK ? notes_save_vm_settings(b->site.folder, get_json(request, "settings"), e) : rc;
-        if (lock >= 0) {
-            (void)close(lock);
-        }
-    }
-    free(b);
-    return rc;
-}
-
-/* ---- listing backups ---- */
-
-/* Lists the paths of the disk images of a recovery point, without the firmware state. */
-static struct json_object *list_recovery_point_image_paths(struct store *s, uint64_t point)
-{
-    struct json_object *list = json_object_new_array();
-    const struct layer *l = store_find_layer_for_point(s, point);
-    char path[STORE_PATH];
-
-    for (unsigned i = 0; l != NULL && i < l->disks; i++) {
-        store_image_path(s, &l->disk[i], path);
-        if (firmware_disk_state_file_name(l->disk[i].name) == NULL) {
-            append_text(list, path);
-        }
-    }
-    return list;
-}
-
-/* Returns the path of the VM's first writable disk in its newest definition, or NULL if unknown. */
-static struct json_object *first_writable_disk_path(const struct store *s)
-{
-    const struct layer *newest = store_find_layer_for_point(s, 0);
-    const char *xml = newest != NULL ? store_domain_xml_for_layer(s, newest) : NULL;
-    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
-    struct json_object *path = NULL;
-
-    if (xml != NULL && domain_load(xml, strlen(xml), "the definition", &d, NULL) == RC_OK) {
-        for (size_t i = 0; i < d.n_disks && path == NULL; i++) {
-            path = d.disks[i].writable ? json_object_new_string(d.disks[i].source) : NULL;
-        }
-    }
-    return path;
-}
-
-static struct json_object *describe_backup(struct store *s)
-{
-    struct json_object *o = json_object_new_object(), *points = json_object_new_array();
-
-    put_text(o, "vm", s->name);
-    put_text(o, "uuid", s->uuid);
-    put_text(o, "folder", s->folder);
-    put_json(o, "disk", first_writable_disk_path(s));
-    for (unsigned i = 0; i < s->points; i++) {
-        struct json_object *p = json_object_new_object();
-
-        put_int(p, "point", (int64_t)s->point[i].point);
-        put_int(p, "time_ms", s->point[i].time_ms);
-        put_bool(p, "quiesced", s->point[i].quiesced);
-        put_json(p, "images", list_recovery_point_image_paths(s, s->point[i].point));
-        append_json(points, p);
-    }
-    put_json(o, "points", points);
-    return o;
-}
-
-static bool add_backup_to_list(struct json_object *list, const char *backup_dir, struct err *e)
-{
-    CLEANUP(store_close) struct store s = STORE_INIT;
-
-    if (store_open_readonly(&s, backup_dir, e) != RC_OK) {
-        return false;
-    }
-    append_json(list, describe_backup(&s));
-    return true;
-}
-
-int backup_list(struct json_object *request, struct json_object *result, struct err *e)
-{
-    const char *dir = message_get_text(request, "dir");
-    struct json_object *list = json_object_new_array();
-    AUTO_CLOSEDIR DIR *d = opendir(dir);
-    const struct dirent *f;
-    char path[STORE_PATH];
-
-    put_json(result, "backups", list);
-    if (d == NULL) {
-        return err_set(e, errno == ENOENT ? RC_NOT_FOUND : RC_IO, "cannot read '%s': %s", dir,
-                       strerror(errno));
-    }
-    if (!add_backup_to_list(list, dir, NULL)) {
-        while ((f = readdir(d)) != NULL) {
-            if (f->d_name[0] != '.' &&
-                snprintf(path, sizeof path, "%s/%s", dir, f->d_name) < (int)sizeof path) {
-                (void)add_backup_to_list(list, path, NULL);
-            }
-        }
-    }
-    return RC_OK;
-}
-
-/* ---- restoring ---- */
-
-#define X(text) ((const xmlChar *)(text))
-
-struct restore {
-    struct store store;
-    struct placed_disk image[DELTA_DISKS_MAX]; /* the backup's images */
-    unsigned images;
-    const char *xml; /* the definition at the recovery point; owned by the store */
-    const char *name, *volume;
-    bool copy, quiet;
-    struct domain domain; /* the restored VM's definition */
-    struct buf said;
-    struct json_object *files;
-};
-
-static const struct placed_disk *find_backup_image_of_disk(const struct restore *r, const char *disk_name)
-{
-    for (unsigned i = 0; i < r->images; i++) {
-        if (strcmp(r->image[i].name, disk_name) == 0 && firmware_disk_state_file_name(disk_name) == NULL) {
-            return &r->image[i];
-        }
-    }
-    return NULL;
-}
-
-/* ---- restoring the definition ---- */
-
-static void set_child_element_text(xmlNode *root, const char *name, const char *text)
-{
-    xmlNode *n = xml_child(root, name, true);
-
-    if (n != NULL) {
-        xmlNodeSetContent(n, NULL);
-        xmlNodeAddContent(n, X(text));
-    } else {
-        (void)xmlNewTextChild(root, NULL, X(name), X(text));
-    }
-}
-
-/* Gives a VM that is restored beside its original its own identity: sets a new UUID and removes the MAC
- * addresses. */
-static int assign_new_uuid_and_drop_macs(struct domain *d, struct err *e)
-{
-    CLEANUP(buf_fini) struct buf uuid = BUF_INIT;
-    int rc = files_read("/proc/sys/kernel/random/uuid", 64, &uuid, e);
-
-    if (rc == RC_OK) {
-        uuid.data[strcspn((const char *)uuid.data, "\n")] = '\0';
-        set_child_element_text(xmlDocGetRootElement(d->tree), "uuid", (const char *)uuid.data);
-    }
-    for (size_t i = 0; i < d->n_devices; i++) {
-        xmlNode *mac =
-            strcmp(d->devices[i].kind, "interface") == 0 ? xml_child(d->devices[i].node, "mac", true) : NULL;
-
-        if (mac != NULL) {
-            xml_remove_element(mac);
-        }
-    }
-    return rc;
-}
-
-static bool is_disk_in_backup(void *restore, const struct domain_disk *k)
-{
-    return k->below == 0 && find_backup_image_of_disk(restore, k->target) != NULL;
-}
-
-/* Removes the disks that are not in the backup, such as host-local ones, from the definition. */
-static void drop_disks_not_in_backup(struct restore *r)
-{
-    char line[256];
-
-    for (size_t i = r->domain.n_disks; i-- > 0;) {
-        const struct domain_disk *k = &r->domain.disks[i];
-
-        if (k->below == 0 && k->writable && k->source_node != NULL &&
-            find_backup_image_of_disk(r, k->target) == NULL) {
-            (void)snprintf(line, sizeof line,
-                           "disk %.64s is not in the backup and was left out of the restored VM\n",
-                           k->target);
-            buf_raw(&r->said, line, strlen(line));
-            xml_remove_element(k->node);
-        }
-    }
-}
-
-/* Removes the disks' <auth> elements, because a network disk is restored as a file and needs no
- * credentials. */
-static void drop_disk_auth_elements(struct restore *r)
-{
-    for (size_t i = 0; i < r->domain.n_disks; i++) {
-        const struct domain_disk *k = &r->domain.disks[i];
-        xmlNode *auth = is_disk_in_backup(r, k) ? xml_child(k->node, "auth", true) : NULL;
-
-        if (auth != NULL) {
-            xml_remove_element(auth);
-        }
-    }
-}
-
-/* Builds the restored VM's definition, with new paths for its disks. */
-static int build_restored_definition(struct restore *r, struct err *e)
-{
-    struct domain_arrival to = {.folder = r->volume, .is_copied = is_disk_in_backup, .context = r};
-    char *xml = r->copy ? adapt_definition_to_site(r->xml, NULL, true, "", e) : strdup(r->xml);
-    int rc = xml != NULL ? domain_load(xml, strlen(xml), "the definition in the backup", &r->domain, e)
-                         : err_set(e, RC_NO_MEMORY, "out of memory");
-
-    free(xml);
-    if (rc != RC_OK) {
-        return rc;
-    }
-    set_child_element_text(xmlDocGetRootElement(r->domain.tree), "name", r->name);
-    rc = r->copy ? assign_new_uuid_and_drop_macs(&r->domain, e) : RC_OK;
-    drop_disk_auth_elements(r);
-    drop_disks_not_in_backup(r);
-    firmware_strip_assigned_paths(r->domain.tree); /* the firmware state goes next to the new disks */
-    if (rc != RC_OK || domain_renew(&r->domain) != RC_OK || getrandom(&to.chance, sizeof to.chance, 0) < 0) {
-        return rc != RC_OK ? rc : err_set(e, RC_NO_MEMORY, "out of memory");
-    }
-    adapt_imported_vm_definition(&r->domain, r->name, &to, &r->said);
-    return domain_renew(&r->domain) == RC_OK ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
-}
-
-/* ---- restoring the disks ---- */
-
-/* Adds the size of the image's non-zero data to *bytes. */
-static int add_image_data_size(const struct placed_disk *image, uint64_t *total_bytes, struct err *e)
-{
-    struct disk *d = NULL;
-    uint64_t len = 0;
-    bool zero;
-    int rc = disk_open(&d, image->path, false, e);
-
-    for (uint64_t at = 0; rc == RC_OK && at < disk_size(d); at += len) {
-        rc = disk_query_extent(d, at, &len, &zero, e);
-        *total_bytes += zero ? 0 : len;
-    }
-    (void)disk_close(d, NULL);
-    return rc;
-}
-
-/* Checks for enough free space, because a full volume would pause the VMs that write to it. */
-static int check_free_space(const struct restore *r, struct err *e)
-{
-    uint64_t bytes = VOLUME_RESERVE, left;
-    struct statvfs fs;
-    int rc = RC_OK;
-
-    for (unsigned i = 0; i < r->images && rc == RC_OK; i++) {
-        rc = add_image_data_size(&r->image[i], &bytes, e);
-    }
-    if (rc != RC_OK) {
-        return rc;
-    }
-    if (!volume_is_mounted(r->volume) || statvfs(r->volume, &fs) < 0) {
-        return err_set(e, RC_NOT_FOUND, "volume '%s' is not mounted on this host", r->volume);
-    }
-    left = (uint64_t)fs.f_bavail * fs.f_frsize;
-    if (left < bytes) {
-        (void)err_set(e, RC_REFUSED, "the disks need %s, but '%s' has only %s free", size_text(bytes).text,
-                      r->volume, size_text(left).text);
-        err_hint(e, "free some space on that volume, or choose another one with --volume");
-        return RC_REFUSED;
-    }
-    return RC_OK;
-}
-
-static int make_parent_dirs(const char *file, struct err *e)
-{
-    char folder[STORE_PATH];
     int rc;
 
-    (void)snprintf(folder, sizeof folder, "%.*s", (int)(strrchr(file, '/') - file), file);
-    rc = files_mkdirs(folder, STORE_FOLDER_MODE, e);
-    return rc == RC_OK ? files_sync_folder(folder, e) : rc;
-}
-
-static int restore_disk_image(struct restore *r, const struct domain_disk *k, struct err *e)
-{
-    const struct placed_disk *image = find_backup_image_of_disk(r, k->target);
-    const char *const args[] = {"qemu-img", "convert", "-p",        "-W",    "-f", "qcow2",
-                                "-O",       k->format, image->path, k->file, NULL};
-    int rc = make_parent_dirs(k->file, e), fd;
-
+    history_identify_writer(b->request, &b->writer);
+    b->site.folder[0] = '\0';
+    rc = run_backup_cycle(b, e);
     if (rc != RC_OK) {
         return rc;
     }
-    fd = open(k->file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (fd < 0) {
-        return err_set(e, RC_IO, "cannot create '%s': %s", k->file, strerror(errno));
+    rc = apply_deltas_and_prune_backup(b, result, e);
+    if (rc != RC_OK) {
+        return rc;
     }
-    (void)close(fd);
-    append_text(r->files, k->file);
-    if (!r->quiet) {
-        (void)fprintf(stderr, "%s: restoring disk %s to '%s'\n", r->name, k->target, k->file);
-    }
-    rc = r->quiet || isatty(STDERR_FILENO) != 1 ? program_run(args, e) : program_run_verbose(args, e);
-    return rc == RC_OK ? image_sync(k->file, e) : rc;
+    put_text(result, "warning", b->history.warning[0] != '\0' ? b->history.warning : NULL);
+    put_text(result, "damage", b->history.damage[0] != '\0' ? b->history.damage : NULL);
+    return notes_save_vm_settings(b->site.folder, get_json(b->request, "settings"),
+                                  e); /* for earlier versions */
 }
 
-static int restore_disk_images(struct restore *r, struct err *e)
+static int extend_deadline(double fraction, struct err *e)
 {
-    int rc = check_free_space(r, e);
-
-    for (size_t i = 0; i < r->domain.n_disks && rc == RC_OK; i++) {
-        const struct domain_disk *k = &r->domain.disks[i];
-
-        if (is_disk_in_backup(r, k)) {
-            rc = restore_disk_image(r, k, e);
-        }
-    }
-    return rc;
+    (void)fraction;
+    (void)e;
+    (void)alarm(now.hang_s);
+    return RC_OK;
 }
 
-/* ---- the restore action ---- */
-
-int backup_open_for_reading(struct store *s, const char *folder, struct err *e)
+/* Does without the store's lock, which would block restores for hours. Only this VM's backups change the
+ * recovery points, and the caller holds their lock. */
+static int verify_history(const char *folder, struct err *e)
 {
-    bool sealed = access(folder, W_OK) < 0 && errno == EROFS;
-    int rc = sealed ? store_open_readonly(s, folder, e) : store_open(s, folder, false, e);
+    CLEANUP(store_close) struct store s = STORE_INIT;
+    bool damaged[STORE_LAYERS_MAX];
+    int rc = store_open_readonly(&s, folder, e);
 
-    s->each = true; /* keep every recovery point when pending deltas are applied */
-    return rc;
-}
-
-static int restore_from_recovery_point(struct restore *r, uint64_t point, struct err *e)
-{
-    char volume_dir[STORE_PATH];
-    int rc = store_get_recovery_point_images(&r->store, point, r->image, &r->images, &r->xml, e);
-
-    (void)snprintf(volume_dir, sizeof volume_dir, "%s", r->volume);
-    if (rc == RC_OK && strrchr(volume_dir, '/') == NULL) {
-        rc = err_set(e, RC_BAD_INPUT, "'%s' is not a volume path", volume_dir);
-    }
-    rc = rc == RC_OK ? build_restored_definition(r, e) : rc;
-    rc = rc == RC_OK ? restore_disk_images(r, e) : rc;
     if (rc == RC_OK) {
-        *strrchr(volume_dir, '/') = '\0';
-        rc = store_restore_firmware(r->image, r->images, &r->domain, volume_dir, e);
+        rc = backup_verify_points(&s, extend_deadline, damaged, e);
+    }
+    if (rc == RC_OK || rc == RC_CORRUPT) {
+        history_record_check(folder, rc == RC_CORRUPT ? e->msg : NULL);
     }
     return rc;
 }
 
-static void delete_restored_files(const struct restore *r)
+/* Runs the weekly verification. It also follows an I/O error, whose cause may be a damaged image. If it
+ * cannot finish, it stays due. */
+static bool is_history_found_damaged(const struct backup *b, int backup_rc)
 {
-    for (size_t i = 0; i < json_object_array_length(r->files); i++) {
-        char path[STORE_PATH];
+    struct err e = ERR_INIT;
 
-        (void)snprintf(path, sizeof path, "%s", text_at(r->files, i));
-        (void)unlink(path);
-        *strrchr(path, '/') = '\0';
-        (void)rmdir(path); /* removes the VM's directory, if it is now empty */
-    }
+    return (backup_rc == RC_OK || backup_rc == RC_IO) && message_get_bool(b->request, "verify") &&
+           b->site.folder[0] != '\0' && history_is_verification_due(b->site.folder) &&
+           verify_history(b->site.folder, &e) == RC_CORRUPT;
 }
 
-static void ignore_signal(int sig)
+int backup_create(struct json_object *request, struct json_object *result, struct err *e)
 {
-    (void)sig;
+    AUTO_FREE struct backup *b = calloc(1, sizeof *b);
+    AUTO_CLOSE int lock = -1;
+    int rc;
+
+    if (b == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    rc = parse_backup_request(b, request, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    lock = lock_take(LOCKS, b->vm.uuid, b->wait_ms,
+                     e); /* two backups would disturb each other's dirty bitmaps */
+    if (lock < 0) {
+        return lock;
+    }
+    rc = add_recovery_point(b, result, e);
+    return is_history_found_damaged(b, rc) ? add_recovery_point(b, result, e) : rc;
 }
 
-/* Keeps termination signals from ending this process. They still stop the qemu-img child, and this process
- * then deletes the incomplete files. */
-static void catch_termination_signals(void)
+int backup_hand_over(struct json_object *request, struct json_object *result, struct err *e)
 {
-    static const int ends[] = {SIGINT, SIGTERM, SIGHUP};
-    const struct sigaction act = {.sa_handler = ignore_signal, .sa_flags = SA_RESTART};
+    struct history_writer writer;
 
-    for (size_t i = 0; i < sizeof ends / sizeof *ends; i++) {
-        (void)sigaction(ends[i], &act, NULL);
-    }
-}
-
-int backup_restore(struct json_object *request, struct json_object *result, struct err *e)
-{
-    struct restore *r = calloc(1, sizeof *r);
-    int rc = r != NULL ? backup_open_for_reading(&r->store, message_get_text(request, "folder"), e)
-                       : err_set(e, RC_NO_MEMORY, "out of memory");
-
-    if (r != NULL && rc == RC_OK) {
-        r->name = message_get_text(request, "name");
-        r->volume = message_get_text(request, "volume");
-        r->copy = message_get_bool(request, "copy");
-        r->quiet = message_get_bool(request, "quiet");
-        r->files = json_object_new_array();
-        catch_termination_signals();
-        rc = restore_from_recovery_point(r, message_get_number(request, "point"), e);
-        if (rc == RC_OK) {
-            put_text(result, "xml", r->domain.xml);
-            put_json(result, "settings", notes_read_json_file(r->store.folder, NOTES_SETTINGS));
-            put_json(result, "said", json_lines(&r->said));
-            put_json(result, "files", json_object_get(r->files));
-        } else {
-            delete_restored_files(r);
-        }
-        json_object_put(r->files);
-        domain_fini(&r->domain);
-        buf_fini(&r->said);
-        store_close(&r->store);
-    }
-    free(r);
-    return rc;
+    history_identify_writer(request, &writer);
+    put_text(result, "vm", writer.name);
+    put_text(result, "folder", message_get_text(request, "dir"));
+    return history_hand_over(message_get_text(request, "dir"), &writer, e);
 }

@@ -26,27 +26,34 @@
  * - "definition": the domain XML, if the VM is stopped;
  * - "off_since": the value of that name in clusterd's answer to `replica scratch`; it changes if the
  *   stopped VM is started or modified;
+ * - "xml", and "writer" from clusterd's answer: they identify the VM (backup_history.h);
+ * - "verify": also verify the history, unless that was done within a week;
  * - "wait_ms": how long to wait for other operations on the VM.
  *
  * The result has "folder", "time_ms", "quiesced", "points" (their number), and "copied", which is true if
- * the disks were read in full.
+ * the disks were read in full. It may have "warning" and "damage" (struct history_choice).
  */
 int backup_create(struct json_object *request, struct json_object *result, struct err *e);
+/* Makes the VM the writer of the history in "dir". The request is otherwise that of backup_create(). */
+int backup_hand_over(struct json_object *request, struct json_object *result, struct err *e);
 /* If the request's "dir" is itself a backup, lists that one; otherwise lists all backups in its
  * subdirectories. The result is {"backups": [{"vm", "uuid", "folder", "disk", "points": [{"point",
- * "time_ms", "quiesced", "images"}…]}…]}. */
+ * "time_ms", "quiesced", "checksums", "images"}…]}…]}, plus the members of history_describe(). A backup whose
+ * index cannot be read has "error". */
 int backup_list(struct json_object *request, struct json_object *result, struct err *e);
+/* Verifies the backup in "folder". The result is {"backup"} as in the list, with "damaged" for each point.
+ * Damage is not an error. */
+int backup_verify(struct json_object *request, struct json_object *result, struct err *e);
 /*
  * Restores a recovery point to new files. Never overwrites an existing file.
  * - Request: "folder" (the backup), "point", "name" (of the restored VM), "volume" (the destination's
- *   path), "quiet", and "copy", which is true if the original VM still exists.
- * - Result: "xml", "settings", "files" (the paths created) and "said" (messages for the operator).
+ *   path), "quiet", "force" (continue after damage), and "copy", which is true if the original VM still
+ * exists.
+ * - Result: "xml", "settings", "files" (the paths created), "said" (messages for the operator),
+ *   "verified", and "damage": [{"disk", "offset", "length"}…].
  */
 int backup_restore(struct json_object *request, struct json_object *result, struct err *e);
 
-/* Opens the store that a backup cycle writes to, in the backup's directory (s->site->folder). With
- * `create_if_missing`, creates it if it is missing. */
-int backup_open_store(const struct sender *s, bool create_if_missing, struct store *store, struct err *e);
 /* Opens a backup to read its recovery points. Also works on a read-only file system. */
 int backup_open_for_reading(struct store *s, const char *folder, struct err *e);
 

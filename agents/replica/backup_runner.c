@@ -30,6 +30,7 @@ static int add_vm_details(const struct daemon *daemon, struct json_object *reque
     if (message_get_number(request, "off_since") != 0) { /* libvirt does not know a stopped VM */
         put_text(request, "definition", next[0] != '\0' ? next : message_get_text(vm, "xml"));
     }
+    put_text(request, "xml", message_get_text(vm, "xml"));
     put_json(request, "settings", json_object_get(get_json(vm, "settings")));
     return RC_OK;
 }
@@ -49,6 +50,7 @@ static int execute_backup(struct task *t, void *ctx)
         return t->news.err.rc;
     }
     put_bool(request, "quiet", true);
+    put_bool(request, "verify", message_get_number(request, "request") == 0); /* a scheduled backup */
     put_int(request, "wait_ms", WAIT_MS);
     put_int(request, "hang_s", WAIT_MS / 1000 + TASK_SILENT_S);
     if (input >= 0 && json_object_to_fd(input, request, JSON_C_TO_STRING_PLAIN) == 0 &&
@@ -90,6 +92,10 @@ static struct json_object *build_success_report(struct json_object *work, struct
         if (get_json(result, members[i]) != NULL) {
             put_json(report, members[i], json_object_get(get_json(result, members[i])));
         }
+    }
+    if (get_json(work, "writer") != NULL) { /* an earlier version of clusterd would refuse these */
+        put_text(report, "warning", get_text(result, "warning"));
+        put_text(report, "damage", get_text(result, "damage"));
     }
     return report;
 }

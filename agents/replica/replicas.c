@@ -518,6 +518,8 @@ static const struct {
                {"backup", backup_create},
                {"backups", backup_list},
                {"restore", backup_restore},
+               {"verify", backup_verify},
+               {"hand-over", backup_hand_over},
                {"create-disks", clone_create_disks},
                {"settle-disks", clone_settle_disks}};
 
@@ -570,7 +572,7 @@ int main(int argc, char **argv)
     (void)err_set(
         &err, RC_USAGE,
         "usage: replicas look|take-over|test|test-end|seed|move|delete|receive|fits|wish|await|unwish|"
-        "backup|backups|restore|create-disks|settle-disks <REQUEST");
+        "backup|backups|restore|verify|hand-over|create-disks|settle-disks <REQUEST");
     for (size_t i = 0; argc == 2 && i < sizeof actions / sizeof *actions; i++) {
         if (strcmp(argv[1], actions[i].name) == 0) {
             request = read_request(&err);

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "replica/arrival.h"
@@ -16,6 +15,7 @@
 #include "request/query.h"
 #include "replica/received.h"
 #include "replica/replica_runner.h"
+#include "vm/backup_histories.h"
 #include "vm/cluster_backup.h"
 
 #define WAIT_MS         600000 /* default wait for other operations on the VM; see --timeout */
@@ -37,16 +37,6 @@ static int resolve_directory(struct cli *c, const char *dir, char out[PATH_MAX])
                           "directory '%s' does not exist on this host", dir);
     }
     return 0;
-}
-
-static void format_local_time(int64_t ms, char out[64])
-{
-    time_t seconds = (time_t)(ms / 1000);
-    struct tm tm;
-
-    if (localtime_r(&seconds, &tm) == NULL || strftime(out, 64, "%Y-%m-%d %H:%M:%S", &tm) == 0) {
-        (void)snprintf(out, 64, "?");
-    }
 }
 
 /* Returns the entry of `volumes` (from `volume list`) that contains the file, or NULL. The entry is
@@ -138,6 +128,8 @@ static struct json_object *build_backup_request(struct cli *c, struct json_objec
                                         "definition", is_vm_stopped_and_idle(vm) ? xml : NULL, NULL);
 
     put_int(o, "keep", keep != NULL ? strtol(keep, NULL, 10) : 0);
+    put_text(o, "xml", get_text(vm, "xml"));
+    put_json(o, "writer", json_object_get(out_get(scratch_volume_reply, "writer")));
     put_int(o, "off_since", out_int(scratch_volume_reply, "off_since"));
     put_int(o, "wait_ms", busy_wait_ms(c));
     put_bool(o, "quiet", c->json || c->xml);
@@ -182,10 +174,14 @@ static int report_backup_failure(struct cli *c, struct json_object *vm, const ch
 
 static void print_backup_result(struct cli *c, struct json_object *result)
 {
-    char when[64];
-
-    format_local_time(out_int(result, "time_ms"), when);
-    printf("%s: backup as of %s complete%s; '%s' on %s holds %lld recovery point%s\n", c->arg[0], when,
+    if (!out_is_null(result, "warning")) {
+        cli_note(c, "%s: warning: %s", c->arg[0], out_text(result, "warning"));
+    }
+    if (!out_is_null(result, "damage")) {
+        cli_note(c, "%s: warning: %s", c->arg[0], out_text(result, "damage"));
+    }
+    printf("%s: backup as of %s complete%s; '%s' on %s holds %lld recovery point%s\n", c->arg[0],
+           timestamp_format(out_int(result, "time_ms"), false).text,
            out_bool(result, "quiesced") ? " (file systems quiesced)" : "", out_text(result, "folder"),
            out_is_null(result, "node") ? "this host" : cli_format("node %s", out_text(result, "node")).text,
            (long long)out_int(result, "points"), out_int(result, "points") == 1 ? "" : "s");
@@ -320,58 +316,37 @@ static int select_only_backup_in_directory(struct cli *c, struct json_object *ba
 {
     char hint[PATH_MAX + 100];
 
-    if (out_length(backups) == 0) {
-        return cli_refuse(c, RC_NOT_FOUND,
-                          "specify the backup directory (the value of --to when the backup was made), or one "
-                          "of its subdirectories",
-                          "no backup found in '%s'", dir);
-    }
     *found = json_object_array_get_idx(backups, 0);
     if (out_length(backups) > 1) {
-        (void)snprintf(hint, sizeof hint,
-                       "specify the subdirectory of one VM, for example: clusterctl vm restore '%s'",
+        (void)snprintf(hint, sizeof hint, "specify one subdirectory, for example: clusterctl vm restore '%s'",
                        out_text(*found, "folder"));
-        return cli_refuse(c, RC_USAGE, hint, "'%s' contains backups of %zu VMs", dir, out_length(backups));
+        return cli_refuse(c, RC_USAGE, hint, "'%s' contains %zu backup histories", dir, out_length(backups));
+    }
+    if (!out_is_null(*found, "error")) {
+        return cli_refuse(c, RC_CORRUPT,
+                          "if the index is lost, make a VM from a disk's image with the highest number, "
+                          "without verification: clusterctl vm import FILE",
+                          "cannot read the backup: %s", out_text(*found, "error"));
     }
     return 0;
 }
 
-static void print_backup_list(struct json_object *backups)
+/* Refuses a name that is in use. Sets *is_copy if a VM of this cluster has the backup's UUID. */
+static int check_name_and_uuid(struct cli *c, const char *name, const char *uuid, bool *is_copy)
 {
-    struct table *t = table_new(4);
-    char when[64];
+    AUTO_JSON struct json_object *list = NULL;
+    int rc = query_get(c, "vm list", NULL, &list, "list the VMs");
 
-    table_cell(t, "VM");
-    table_cell(t, "RECOVERY POINT");
-    table_cell(t, "QUIESCED");
-    table_cell(t, "IMAGES");
-    for (size_t i = 0; i < out_length(backups); i++) {
-        struct json_object *o = json_object_array_get_idx(backups, i), *points = out_get(o, "points");
-
-        for (size_t k = 0; k < out_length(points); k++) {
-            struct json_object *p = json_object_array_get_idx(points, k);
-
-            format_local_time(out_int(p, "time_ms"), when);
-            table_cell(t, "%s", out_text(o, "vm"));
-            table_cell(t, "%s", when);
-            table_cell(t, "%s", out_bool(p, "quiesced") ? "yes" : "no");
-            table_cell(t, "%s", out_join(out_get(p, "images")));
-        }
+    if (rc != 0) {
+        return rc;
     }
-    table_print(t, 0);
-}
-
-/* Whether the cluster has a VM with this name. If the query fails, returns false and sets `failure`. */
-static bool cluster_has_vm(struct cli *c, const char *name, struct err *failure)
-{
-    AUTO_JSON struct json_object *vm = NULL;
-    struct err err = ERR_INIT;
-    int rc = client_call(c, "vm show", client_args("vm", name, NULL), &vm, &err);
-
-    if (rc != 0 && rc != RC_NOT_FOUND) {
-        *failure = err;
+    if (out_find(out_get(list, "vms"), "name", name) != NULL) {
+        return cli_refuse(c, RC_REFUSED,
+                          "restore under another name with --name NAME, or remove the existing VM first",
+                          "VM '%s' already exists in this cluster", name);
     }
-    return rc == 0;
+    *is_copy = out_find(out_get(list, "vms"), "uuid", uuid) != NULL;
+    return 0;
 }
 
 /* Chooses the volume for the restored disks: --volume, else the volume of the backup's first disk, else
@@ -407,11 +382,19 @@ static int choose_restore_volume(struct cli *c, struct json_object *volumes, str
                      "the volume that held the VM when it was backed up does not exist in this cluster");
 }
 
-/* Deletes the restored files after the cluster has refused the VM. */
-static void delete_restored_files(struct json_object *files)
+/* Deletes the restored files only if the cluster has certainly refused the VM (D14). */
+static void settle_restored_files(struct cli *c, const char *name, int add_rc, struct json_object *files)
 {
+    bool was_refused = add_rc == RC_REFUSED || add_rc == RC_USAGE || add_rc == RC_BAD_INPUT ||
+                       add_rc == RC_NOT_FOUND || add_rc == RC_DENIED;
+
     for (size_t i = 0; i < out_length(files); i++) {
-        (void)unlink(text_at(files, i));
+        if (was_refused) {
+            (void)unlink(text_at(files, i));
+        } else {
+            cli_note(c, "%s: kept '%s', because the VM may have been added; to check: clusterctl vm show %s",
+                     name, text_at(files, i), name);
+        }
     }
 }
 
@@ -422,27 +405,34 @@ static int add_restored_vm(struct cli *c, const char *name, bool original_exists
                            struct json_object *restore_result)
 {
     struct json_object *settings = original_exists ? NULL : out_get(restore_result, "settings");
+    struct json_object *said = out_get(restore_result, "said");
     int rc;
 
+    for (size_t i = 0; i < out_length(said) && !c->json && !c->xml;
+         i++) { /* they matter after a failure too */
+        printf("%s: %s\n", name, text_at(said, i));
+    }
     if (settings != NULL) {
         json_object_object_del(settings, "start_after");
     }
     rc = arrival_add_vm_to_cluster(c, name, restore_result, settings);
     if (rc != 0) {
-        delete_restored_files(out_get(restore_result, "files"));
+        settle_restored_files(c, name, rc, out_get(restore_result, "files"));
     }
     return rc;
 }
 
-static void print_restore_result(const char *name, struct json_object *point, bool original_exists,
+static void print_restore_result(const char *name, const char *when, bool original_exists,
                                  struct json_object *restore_result)
 {
-    struct json_object *said = out_get(restore_result, "said");
-    char when[64];
+    struct json_object *damage = out_get(restore_result, "damage");
 
-    format_local_time(out_int(point, "time_ms"), when);
-    for (size_t i = 0; i < out_length(said); i++) {
-        printf("%s: %s\n", name, text_at(said, i));
+    for (size_t i = 0; i < out_length(damage); i++) {
+        struct json_object *range = json_object_array_get_idx(damage, i);
+        long long offset = out_int(range, "offset");
+
+        printf("%s: disk %s may have wrong data in bytes %lld to %lld\n", name, out_text(range, "disk"),
+               offset, offset + out_int(range, "length") - 1);
     }
     if (original_exists) {
         printf("%s: restored as a copy of an existing VM, with new MAC addresses and disconnected network "
@@ -459,22 +449,17 @@ static int restore_from_backup(struct cli *c, struct json_object *backup, struct
                *name = cli_value(c, "name") != NULL ? cli_value(c, "name") : old;
     struct json_object *request, *answer = NULL;
     struct err err = ERR_INIT;
-    bool copy = cluster_has_vm(c, old, &err);
-    bool name_is_used = err.rc == 0 && cluster_has_vm(c, name, &err);
-    int rc;
+    bool copy = false;
+    int rc = check_name_and_uuid(c, name, out_text(backup, "uuid"), &copy);
 
-    if (err.rc != 0) {
-        return cli_fail(c, &err, "cannot restore VM '%s'", name);
-    }
-    if (name_is_used) {
-        return cli_refuse(c, RC_REFUSED,
-                          "restore under another name with --name NAME, or remove the existing VM first",
-                          "VM '%s' already exists in this cluster", name);
+    if (rc != 0) {
+        return rc;
     }
     request = client_args("folder", out_text(backup, "folder"), "name", name, "volume",
                           out_text(volume, "path"), NULL);
     put_int(request, "point", out_int(point, "point"));
     put_bool(request, "copy", copy);
+    put_bool(request, "force", cli_flag(c, "force"));
     put_bool(request, "quiet", c->json || c->xml);
     rc = replica_runner_run_action(c, "restore", request, NULL, &answer, &err);
     rc = rc != 0 ? cli_fail(c, &err, "cannot restore VM '%s'", name) : add_restored_vm(c, name, copy, answer);
@@ -486,41 +471,74 @@ static int restore_from_backup(struct cli *c, struct json_object *backup, struct
         put_bool(answer, "copy", copy);
     }
     if (rc == 0 && !output_document(c, answer, "restored")) {
-        print_restore_result(name, point, copy, answer);
+        print_restore_result(name, arrival_format_recovery_point(backup, point).text, copy, answer);
     }
     json_object_put(request);
     json_object_put(answer);
     return rc;
 }
 
+static int choose_point_and_restore(struct cli *c, struct json_object *backup)
+{
+    AUTO_JSON struct json_object *volumes = NULL;
+    struct json_object *point = NULL, *volume;
+    int rc = arrival_select_recovery_point(
+        c, backup, "backup", "list the recovery points: clusterctl vm restore DIR --list", &point);
+
+    rc = rc != 0 ? rc : query_get(c, "volume list", NULL, &volumes, "list the volumes");
+    rc = rc != 0 ? rc : choose_restore_volume(c, out_get(volumes, "volumes"), backup, &volume);
+    return rc != 0 ? rc : restore_from_backup(c, backup, point, volume);
+}
+
+static int act_on_backups(struct cli *c, const char *dir, struct json_object *found)
+{
+    struct json_object *backups = out_get(found, "backups"), *backup = NULL;
+    int rc;
+
+    if (cli_flag(c, "list")) {
+        return backup_histories_list(c, found);
+    }
+    if (out_length(backups) == 0) {
+        return cli_refuse(c, RC_NOT_FOUND,
+                          "specify the backup directory (the value of --to when the backup was made), or one "
+                          "of its subdirectories",
+                          "no backup found in '%s'", dir);
+    }
+    if (cli_flag(c, "verify")) {
+        return backup_histories_verify(c, found);
+    }
+    rc = select_only_backup_in_directory(c, backups, dir, &backup);
+    if (rc != 0) {
+        return rc;
+    }
+    if (cli_flag(c, "hand-over")) {
+        return backup_histories_hand_over(c, backup, cli_value(c, "hand-over"));
+    }
+    return choose_point_and_restore(c, backup);
+}
+
 static int run_restore(struct cli *c)
 {
-    AUTO_JSON struct json_object *request = NULL, *found = NULL, *volumes = NULL;
-    struct json_object *backup = NULL, *point = NULL, *volume;
+    AUTO_JSON struct json_object *request = NULL, *found = NULL;
+    bool has_others = cli_flag(c, "list") || cli_flag(c, "name") || cli_flag(c, "point") ||
+                      cli_flag(c, "volume") || cli_flag(c, "force");
     struct err err = ERR_INIT;
     char dir[PATH_MAX];
-    int rc = resolve_directory(c, c->arg[0], dir);
+    int rc;
 
+    if (cli_flag(c, "verify") + cli_flag(c, "hand-over") + has_others > 1) {
+        return cli_refuse(c, RC_USAGE, NULL,
+                          "--verify and --hand-over cannot be combined with other options");
+    }
+    rc = resolve_directory(c, c->arg[0], dir);
     if (rc != 0) {
         return rc;
     }
     request = client_args("dir", dir, NULL);
-    rc = replicas_run_local_action("backups", request, LIST_TIMEOUT_MS, &found, &err);
-    rc = rc != 0 ? cli_fail(c, &err, "cannot search for backups") : 0;
-    if (rc == 0 && cli_flag(c, "list")) {
-        if (!output_document(c, found, NULL)) {
-            print_backup_list(out_get(found, "backups"));
-        }
-        return 0;
+    if (replicas_run_local_action("backups", request, LIST_TIMEOUT_MS, &found, &err) != 0) {
+        return cli_fail(c, &err, "cannot search for backups");
     }
-    rc = rc != 0 ? rc : select_only_backup_in_directory(c, out_get(found, "backups"), dir, &backup);
-    if (rc == 0) {
-        rc = arrival_select_recovery_point(
-            c, backup, "backup", "list the recovery points: clusterctl vm restore DIR --list", &point);
-    }
-    rc = rc != 0 ? rc : query_get(c, "volume list", NULL, &volumes, "list the volumes");
-    rc = rc != 0 ? rc : choose_restore_volume(c, out_get(volumes, "volumes"), backup, &volume);
-    return rc != 0 ? rc : restore_from_backup(c, backup, point, volume);
+    return act_on_backups(c, dir, found);
 }
 
 const struct cli_handler cmd_backup[] = {

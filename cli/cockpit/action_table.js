@@ -107,7 +107,7 @@ export const ACTIONS = {
             labels: {"backup=": "Schedule", "backup_to=": "Directory", "backup_keep=": "Keep"}},
     ],
     backup: [{command: "vm restore", label: "Restore", needs: ["--name"], common: ["--name", "--volume"],
-        omit: ["--list"]}],
+        omit: ["--list", "--verify", "--hand-over"]}],
     volumes: [{command: "volume add", label: "Add volume", button: "Add", primary: true,
         common: ["--source", "--type"]}],
     volume: [

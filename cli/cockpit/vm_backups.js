@@ -58,9 +58,6 @@ async function recoveryPoints({uuid, settings, backup}) {
     return [...points.values()].sort((a, b) => b.time_ms - a.time_ms);
 }
 
-/** @param {RecoveryPoint} point is selected by this value of --point, which has whole seconds */
-const timeAfter = (point) => new Date(Math.ceil(point.time_ms / 1000) * 1000).toISOString().replace(".000", "");
-
 /**
  * @param {string} name
  * @param {() => Promise<VmDetails>} details
@@ -92,7 +89,7 @@ export function backupCard(name, details) {
         },
         buttons: (point) => offer("backup", {
             name: `${name} as of ${when(new Date(point.time_ms))}`,
-            values: {1: [point.folder], "--point": [timeAfter(point)]},
+            values: {1: [point.folder], "--point": [new Date(point.time_ms).toISOString()]},
         }),
     }));
 }

@@ -8,6 +8,7 @@
 #include "output/output.h"
 #include "request/query.h"
 #include "received.h"
+#include "request/timestamp.h"
 #include "request/wait.h"
 
 /* ---- selecting the replica and recovery point ---- */
@@ -60,18 +61,37 @@ int arrival_select_recovery_point(struct cli *c, struct json_object *replica_or_
 {
     struct json_object *points = out_get(replica_or_backup, "points");
     const char *when = cli_value(c, "point");
-    int64_t ms = when != NULL ? cli_number(c, "point") : INT64_MAX;
+    int64_t limit = when != NULL ? cli_number(c, "point") + timestamp_last_millisecond(when) : 0;
 
-    for (size_t i = out_length(points); i-- > 0;) {
-        *point = json_object_array_get_idx(points, i);
-        if (out_int(*point, "time_ms") <= ms) {
-            return 0;
+    *point = NULL;
+    for (size_t i = 0; i < out_length(points);
+         i++) { /* after a clock was set back, the times are not in order */
+        struct json_object *p = json_object_array_get_idx(points, i);
+
+        if (when == NULL ||
+            (out_int(p, "time_ms") <= limit && out_int(p, "time_ms") >= out_int(*point, "time_ms"))) {
+            *point = p;
         }
     }
-    *point = NULL;
+    if (*point != NULL) {
+        return 0;
+    }
     return cli_refuse(c, RC_NOT_FOUND, hint_for_error, "the %s of VM '%s' has no complete recovery point%s%s",
                       noun_for_error, out_text(replica_or_backup, "vm"), when != NULL ? " before " : " yet",
                       when != NULL ? when : "");
+}
+
+struct timestamp_text arrival_format_recovery_point(struct json_object *replica_or_backup,
+                                                    struct json_object *point)
+{
+    struct json_object *points = out_get(replica_or_backup, "points");
+    int64_t ms = out_int(point, "time_ms");
+    unsigned in_this_second = 0;
+
+    for (size_t i = 0; i < out_length(points); i++) {
+        in_this_second += out_int(json_object_array_get_idx(points, i), "time_ms") / 1000 == ms / 1000;
+    }
+    return timestamp_format(ms, in_this_second > 1);
 }
 
 int arrival_find_replica_and_point(struct cli *c, const char *name, struct json_object **replica,

@@ -6,6 +6,7 @@
 #define CLI_ARRIVAL_H
 
 #include "cli.h"
+#include "request/timestamp.h"
 
 /* Finds the named replica and its recovery point, according to --from and --point. The caller owns
  * *replica; *point is borrowed from it. Returns 0, or the code of the printed error, in which case both
@@ -18,6 +19,9 @@ int arrival_find_replica_and_point(struct cli *c, const char *name, struct json_
 int arrival_select_recovery_point(struct cli *c, struct json_object *replica_or_backup,
                                   const char *noun_for_error, const char *hint_for_error,
                                   struct json_object **point);
+/* Returns the value of --point that selects this point. */
+struct timestamp_text arrival_format_recovery_point(struct json_object *replica_or_backup,
+                                                    struct json_object *point);
 /* Builds a request for replicas_run_local_action() about this replica and recovery point. A NULL point means
  * the newest. */
 struct json_object *arrival_build_recovery_point_request(struct json_object *replica,

@@ -135,3 +135,50 @@ bool timestamp_parse(const char *text, time_t now, enum tense default_tense, int
     *ms = (int64_t)t * 1000;
     return t >= 0;
 }
+
+int timestamp_last_millisecond(const char *text)
+{
+    const char *colon = strchr(text, ':'), *dot = colon != NULL ? strchr(colon, '.') : NULL;
+    size_t digits = dot != NULL ? strspn(dot + 1, "0123456789") : 0;
+    int ms = 0;
+
+    for (size_t i = 1; i <= 3; i++) {
+        ms = ms * 10 + (i <= digits ? dot[i] - '0' : 9);
+    }
+    return ms;
+}
+
+static long utc_offset(time_t t)
+{
+    struct tm tm = {0};
+
+    (void)localtime_r(&t, &tm);
+    return tm.tm_gmtoff;
+}
+
+static bool is_local_time_ambiguous(time_t t)
+{
+    long set_back = utc_offset(t - 86400) - utc_offset(t + 86400);
+
+    return set_back > 0 && utc_offset(t - set_back) != utc_offset(t + set_back);
+}
+
+struct timestamp_text timestamp_format(int64_t ms, bool with_milliseconds)
+{
+    struct timestamp_text out = {"?"};
+    time_t t = (time_t)(ms / 1000);
+    struct tm tm;
+    size_t len;
+
+    if (localtime_r(&t, &tm) == NULL) {
+        return out;
+    }
+    len = strftime(out.text, sizeof out.text, "%Y-%m-%d %H:%M:%S", &tm);
+    if (with_milliseconds) {
+        len += (size_t)snprintf(out.text + len, sizeof out.text - len, ".%03d", (int)(ms % 1000));
+    }
+    if (is_local_time_ambiguous(t)) {
+        (void)strftime(out.text + len, sizeof out.text - len, " %z", &tm);
+    }
+    return out;
+}

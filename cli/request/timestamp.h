@@ -16,5 +16,14 @@ enum tense { TENSE_PAST = -1, TENSE_FUTURE = 1 };
  * does not exist.
  */
 bool timestamp_parse(const char *text, time_t now, enum tense default_tense, int64_t *ms);
+/* timestamp_parse() ignores fractions of a second. Returns the last millisecond that the text includes in its
+ * second: 999 for "14:00:30", 299 for "14:00:30.2", and 250 for "14:00:30.250". */
+int timestamp_last_millisecond(const char *text);
+
+struct timestamp_text {
+    char text[64];
+};
+/* Formats a local time so that it can be typed back. An hour that occurs twice gets its zone. */
+struct timestamp_text timestamp_format(int64_t ms, bool with_milliseconds);
 
 #endif

@@ -93,6 +93,7 @@ static struct json_object *copy_result(struct json_object *request, const char *
     for (size_t i = 0; i < sizeof members / sizeof *members; i++) {
         put_json(result, members[i], json_object_get(out_get(request, members[i])));
     }
+    put_text(result, "warning", get_text(request, "warning"));
     put_text(result, "node", node);
     return result;
 }
@@ -184,6 +185,9 @@ void cluster_backup_print_status(struct json_object *backup)
         printf("%s%s%s\n", out_bool(backup, "overdue") ? " (overdue)" : "",
                out_is_null(backup, "error") ? "" : "; failed: ",
                out_is_null(backup, "error") ? "" : out_text(backup, "error"));
+    }
+    if (!out_is_null(backup, "damage")) {
+        printf("  backup       %s\n", out_text(backup, "damage"));
     }
     if (request != NULL) {
         printf("  backup       requested to %s: %s\n", out_text(request, "to"),

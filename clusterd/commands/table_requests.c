@@ -90,6 +90,8 @@ const struct command command_requests[] = {
              {.key = "folder", .type = ARG_PATH},
              {.key = "time_ms", .type = ARG_NUMBER},
              {.key = "points", .type = ARG_NUMBER},
+             {.key = "warning", .type = ARG_TEXT},
+             {.key = "damage", .type = ARG_TEXT},
              {.key = "quiesced"},
              {.key = "copied"}}},
     {.name = "replica work"},

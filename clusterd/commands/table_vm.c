@@ -477,12 +477,17 @@ const struct command vm_commands[] = {
      .arg = {{.word = "DIR", .type = ARG_PATH, .needed = ON_LINE},
              {.option = "name", .value = "NAME", .type = ARG_NAME, .help = "restore the VM under this name"},
              {.option = "point", .value = "TIME", .type = ARG_TIME,
-              .help = "use the last recovery point before TIME, such as 2h (ago) or '2026-01-31 14:00' "
+              .help = "use the last recovery point up to TIME, such as 2h (ago) or '2026-01-31 14:00' "
                       "(default: the latest)"},
              {.option = "volume", .value = "VOLUME", .type = ARG_VOLUME,
               .help = "the volume to restore the disks to (default: the volume that held the VM's first "
                       "disk, or else default_volume)"},
-             {.option = "list", .help = "only list the recovery points and their images"}}},
+             {.option = "list", .help = "only list the recovery points and their images"},
+             {.option = "verify", .help = "only check all recovery points against their checksums"},
+             {.option = "force", .help = "restore what is readable of a damaged backup, and name the damaged ranges"},
+             {.option = "hand-over", .value = "VM", .type = ARG_VM,
+              .help = "only let this VM continue the backup history in DIR, instead of its present writer; asks "
+                      "for confirmation"}}},
     {.name = "vm reclaim",
      .summary = "run a VM in the cluster again when it is unknown whether its migration to an outside host "
                 "succeeded",

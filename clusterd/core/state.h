@@ -468,6 +468,7 @@ struct backup_request {
     int64_t time_ms;
     uint32_t points;
     bool quiesced, copied;
+    char warning[TEXT_SIZE]; /* level 9 */
 };
 
 /* The state of a VM's backups to backup_to (vm/backup.h). All times are wall clock; 0: never. Level 8. */
@@ -479,6 +480,7 @@ struct vm_backup {
     uint32_t node;
     bool overdue; /* alerts know it */
     char error[TEXT_SIZE];
+    char damage[TEXT_SIZE];         /* names a damaged history that the last backup found; level 9 */
     struct backup_request *request; /* owned; NULL: there was none */
 };
 

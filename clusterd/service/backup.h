@@ -19,6 +19,8 @@ bool backup_is_overdue(const struct vm *vm, int64_t now_ms);
 struct json_object *view_backup(const struct view *v, const struct vm *vm);
 void view_backup_problems(const struct view *v, struct json_object *list);
 
+/* Adds the member "writer", by which a backup finds the VM's history (agents/replica/backup_history.h). */
+void backup_put_writer(const struct view *v, const struct vm *vm, struct json_object *answer);
 /* Adds the members "backups" and "overdue" to the answer to `replica work` (agents/replica/backup_runner.h).
  */
 void backup_put_work(const struct view *v, struct json_object *answer);

@@ -98,6 +98,7 @@ enum severity {
     X(REPLICA_BEHIND, "replica-behind", RISK) /* replication lags or fails */ \
     X(REPLICA_TEST_FAILED, "replica-test-failed", RISK) \
     X(BACKUP_FAILED, "backup-failed", RISK) /* the last scheduled backup */ \
+    X(BACKUP_DAMAGED, "backup-damaged", RISK) \
     X(BACKUP_OVERDUE, "backup-overdue", RISK) \
     X(SITE_FAILOVER_STUCK, "site-failover-stuck", DOWN) /* the VM waits for the other site's answer (H1) */ \
     X(NETWORK_DOWN, "network-down", RISK) \

@@ -37,6 +37,22 @@ static bool can_begin(const struct view *v, const struct vm *vm)
            find_lasting_obstacle(vm) != NULL;
 }
 
+void backup_put_writer(const struct view *v, const struct vm *vm, struct json_object *answer)
+{
+    struct json_object *o = json_object_new_object();
+    struct journal_status status;
+    char id[40] = "";
+
+    if (v->journal != NULL) {
+        journal_status(v->journal, &status);
+        text_format(id, sizeof id, "%016" PRIx64 "%016" PRIx64, status.cluster.hi, status.cluster.lo);
+    }
+    put_text(o, "cluster", v->cluster);
+    put_text(o, "cluster_id", id);
+    put_int(o, "scheduled_ms", vm->backup.done_ms);
+    put_json(answer, "writer", o);
+}
+
 static void append_work(const struct view *v, const struct vm *vm, bool begin, struct json_object *list)
 {
     const struct backup_request *r = backup_open_request(vm);
@@ -56,6 +72,7 @@ static void append_work(const struct view *v, const struct vm *vm, bool begin, s
     view_put_bool(o, "scheduled", vm->set.backup[0] != '\0');
     view_put_bool(o, "running", vm->backup.node == v->world.self);
     view_put_bool(o, "begin", begin);
+    backup_put_writer(v, vm, o);
     append_json(list, o);
 }
 
@@ -127,6 +144,13 @@ static int fill_directory(struct call *c)
     return arg_text(c, "to") != NULL ? event_put(&c->event, "dir", arg_text(c, "to")) : 0;
 }
 
+static int fill_warnings(struct call *c)
+{
+    int rc = fill_word(c, "warning");
+
+    return rc != 0 ? rc : fill_word(c, "damage");
+}
+
 static int handle_backup_report(struct call *c, struct json_object **result)
 {
     int rc = fill_subject(c, result);
@@ -139,6 +163,9 @@ static int handle_backup_report(struct call *c, struct json_object **result)
     rc = rc != 0 ? rc : fill_number(c, "points");
     rc = rc != 0 ? rc : fill_flag(c, "quiesced");
     rc = rc != 0 ? rc : fill_flag(c, "copied");
+    if (rc == 0 && c->view.s->level >= BACKUP_DAMAGE_LEVEL) {
+        rc = fill_warnings(c);
+    }
     return rc != 0 || arg_text(c, "text") == NULL ? rc : event_set_text(&c->event, arg_text(c, "text"));
 }
 

@@ -102,6 +102,7 @@ static struct json_object *view_backup_request(const struct backup_request *r)
     view_put_bool(o, "quiesced", r->quiesced);
     view_put_bool(o, "copied", r->copied);
     view_put_int(o, "points", r->points);
+    put_text(o, "warning", r->warning[0] != '\0' ? r->warning : NULL);
     return o;
 }
 
@@ -119,6 +120,7 @@ struct json_object *view_backup(const struct view *v, const struct vm *vm)
     view_put(o, "node", view_node_name(v, backup_running_on(v->s, vm)));
     view_put_bool(o, "overdue", backup_is_overdue(vm, view_now_ms()));
     view_put_text(o, "error", b->error);
+    put_text(o, "damage", b->damage[0] != '\0' ? b->damage : NULL);
     if (b->request != NULL) {
         view_put(o, "request", view_backup_request(b->request));
     }
@@ -146,11 +148,33 @@ static void report_backup_problem(const struct vm *vm, struct json_object *list)
                      has_one ? "its last backup is from " : "it has no backup yet", has_one ? last : "");
 }
 
+static void report_damaged_backups(const struct view *v, struct json_object *list)
+{
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < v->s->vms; i++) {
+        const struct vm *vm = v->s->vm[i];
+
+        if (vm->backup.damage[0] != '\0' && ++n <= VM_PROBLEMS_MAX) {
+            view_put_problem(
+                list, PROBLEM_BACKUP_DAMAGED, vm->name,
+                "check the backup storage, and see which recovery points are usable (clusterctl vm restore "
+                "DIR --verify); once that directory is moved or deleted, the next backup clears this problem",
+                "VM '%s' has a new backup, but %s", vm->name, vm->backup.damage);
+        }
+    }
+    if (n > VM_PROBLEMS_MAX) {
+        view_put_problem(list, PROBLEM_BACKUP_DAMAGED, NULL, NULL, "%u more VMs have damaged backups",
+                         n - VM_PROBLEMS_MAX);
+    }
+}
+
 void view_backup_problems(const struct view *v, struct json_object *list)
 {
     int64_t now_ms = view_now_ms();
     unsigned n = 0;
 
+    report_damaged_backups(v, list);
     for (unsigned i = 0; i < v->s->vms; i++) {
         const struct vm *vm = v->s->vm[i];
 

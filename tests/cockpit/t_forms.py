@@ -155,7 +155,8 @@ def test_a_recovery_point_is_restored(page):
     show(page, "three", "/vm/db2")
     page.click("Restore")
     page.fill("--name", "db2-old")
-    page.see("clusterctl vm restore /mnt/backup/vm-3f1c9a52 --name db2-old --point 2026-01-31T02:00:08Z", "dialog")
+    page.see("clusterctl vm restore /mnt/backup/vm-3f1c9a52 --name db2-old --point 2026-01-31T02:00:07.250Z",
+             "dialog")
 
 
 def test_only_complete_commands_become_buttons(page):

@@ -2,7 +2,8 @@
  * test_backup.c - backups of a real QEMU into a folder. Each point is what the disks were then, whatever was
  * written, dropped or killed since, and the VM comes back out of it.
  *
- * With the argument `all` backups are killed at three times as many moments.
+ * With the argument `all` backups are killed at three times as many moments, and files are damaged in more
+ * places.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,6 +12,7 @@
 
 #include <cmocka.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,6 +22,7 @@
 #include <unistd.h>
 
 #include "common/hash.h"
+#include "common/json_access.h"
 #include "common/rc.h"
 #include "base/files.h"
 #include "replica/backup.h"
@@ -35,7 +38,8 @@
 #define RESTORED  "clusterd-test"
 
 static struct machine vm;
-static char folder[200], variables[200];
+static char directory[100], folder[200], variables[200];
+static struct json_object *request, *answer; /* of the backups */
 #define MOMENTS 6
 static unsigned moments = MOMENTS; /* at which backups are killed */
 
@@ -62,6 +66,26 @@ static void write_file(const char *path, const char *text)
     assert_int_equal(fclose(f), 0);
 }
 
+/* Runs a shell command, in which $F is the VM's first history. */
+__attribute__((format(printf, 1, 2))) static void shell(const char *format, ...)
+{
+    char command[2000];
+    va_list ap;
+
+    va_start(ap, format);
+    (void)vsnprintf(command, sizeof command, format, ap);
+    va_end(ap);
+    assert_int_equal(setenv("F", folder, 1), 0);
+    if (system(command) != 0) {
+        fail_msg("failed: %s", command);
+    }
+}
+
+static void delete_restored_vms(void)
+{
+    shell("cd " VOLUME "; rm -rf " RESTORED "* firmware/" RESTORED "*; rmdir firmware 2>/dev/null; true");
+}
+
 static int setup(void **state)
 {
     (void)state;
@@ -71,6 +95,12 @@ static int setup(void **state)
     (void)snprintf(folder, sizeof folder, "%s/away/web1-" UUID, vm.folder);
     (void)snprintf(variables, sizeof variables, "%s/variables.fd", vm.folder);
     write_file(variables, "boot order 1");
+    (void)snprintf(directory, sizeof directory, "%s/away", vm.folder);
+    assert_int_equal(mkdir(directory, 0700), 0);
+    request = json_tokener_parse("{'name': 'web1', 'uuid': '" UUID "', 'quiet': true, 'wait_ms': 10000,"
+                                 "'settings': {'priority': 'high'}, 'writer': {'cluster_id': 'paris'}}");
+    put_text(request, "dir", directory);
+    put_text(request, "volume", vm.folder);
     return 0;
 }
 
@@ -78,6 +108,9 @@ static int teardown(void **state)
 {
     (void)state;
     machine_drop(&vm);
+    json_object_put(request);
+    json_object_put(STEAL(answer));
+    delete_restored_vms();
     return 0;
 }
 
@@ -90,6 +123,7 @@ static char *definition(void)
     assert_non_null(xml);
     (void)snprintf(xml, 4000,
                    "<domain type='qemu'><name>web1</name><uuid>" UUID "</uuid><memory>1024</memory>"
+                   "<sysinfo type='smbios'><system><entry name='uuid'>" UUID "</entry></system></sysinfo>"
                    "<vcpu>1</vcpu><os><type arch='x86_64'>hvm</type><loader type='pflash'>/x</loader>"
                    "<nvram>%s</nvram></os><devices>"
                    "<disk type='file' device='disk'><driver name='qemu' type='raw' cache='none'/>"
@@ -102,50 +136,55 @@ static char *definition(void)
     return xml;
 }
 
-static void nothing(void)
+int __real_lock_take(const char *dir, const char *name, long wait_ms, struct err *e);
+int __wrap_lock_take(const char *dir, const char *name, long wait_ms, struct err *e);
+int __wrap_cycle_run(struct sender *to, struct cycle_status *status, struct err *e);
+
+int __wrap_lock_take(const char *dir, const char *name, long wait_ms, struct err *e)
 {
+    return __real_lock_take(strncmp(dir, "/run/", 5) == 0 ? vm.folder : dir, name, wait_ms, e);
 }
 
-static int backup(uint32_t keep, struct err *e)
+/* Reads the test's QEMU instead of a libvirt domain. */
+int __wrap_cycle_run(struct sender *to, struct cycle_status *status, struct err *e)
 {
-    static struct work_site site;
-    static struct cycle_status news;
-    struct work_vm of = {.name = "web1", .uuid = UUID, .points = keep};
-    struct sender to = {.site = &site, .vm = &of, .backup = true, .alive = nothing};
     struct cycle *c = calloc(1, sizeof *c);
     struct monitor monitor;
     struct source source;
-    struct store s;
     int rc;
 
     assert_non_null(c);
-    (void)snprintf(site.folder, sizeof site.folder, "%s", folder);
-    news = (struct cycle_status){.may_copy = true};
-    c->to = &to;
-    c->news = &news;
+    c->to = to;
+    c->news = status;
     c->vm = &source;
     c->large = 4 * MIB;
     assert_int_equal(spool_open(&c->spool, vm.folder, UUID, NULL), RC_OK);
     c->spool.part = MIB;
     c->spool.backup = true;
+    replica_stats_read(&c->figures, c->spool.folder, true);
     machine_source(&vm, &source, &monitor, c->spool.folder);
     free(source.xml);
     source.xml = definition();
     for (unsigned i = 0; i < source.disks.disks; i++) {
         source.disks.disk[i].backup = true;
     }
-    rc = send_replica_state_request(&to, &c->there, e);
+    rc = send_replica_state_request(to, &c->there, e);
     rc = rc == RC_OK ? cycle_run_on_opened_vm(c, e) : rc;
-    if (rc == RC_OK && (rc = backup_open_store(&to, false, &s, e)) == RC_OK) {
-        rc = store_apply_deltas_and_prune(&s, e);
-        store_close(&s);
-    }
+    replica_stats_write(&c->figures, c->spool.folder, true);
     spool_close(&c->spool);
     firmware_disks_fini(&c->firmware);
     free(source.xml);
     free(c);
     (void)close(monitor.fd);
     return rc;
+}
+
+static int backup(uint32_t keep, struct err *e)
+{
+    json_object_put(answer);
+    answer = json_object_new_object();
+    put_int(request, "keep", keep);
+    return backup_create(request, answer, e);
 }
 
 static void backup_ok(uint32_t keep)
@@ -241,6 +280,35 @@ static unsigned points(void)
     return n;
 }
 
+static struct json_object *verify(void)
+{
+    AUTO_JSON struct json_object *o = json_tokener_parse("{'quiet': true}"),
+                                 *result = json_object_new_object();
+    struct err e = ERR_INIT;
+
+    put_text(o, "folder", folder);
+    if (backup_verify(o, result, &e) != RC_OK) {
+        put_text(result, "damage", e.msg);
+        return STEAL(result);
+    }
+    return json_object_get(get_json(result, "backup"));
+}
+
+/* `expected` has a letter for each point: v(erified), u(nverified) or d(amaged). */
+static void assert_integrity(const char *expected)
+{
+    AUTO_JSON struct json_object *result = verify();
+    char found[STORE_POINTS_MAX + 1] = "";
+
+    for (size_t i = 0; i < list_length(get_json(result, "points")); i++) {
+        struct json_object *p = json_object_array_get_idx(get_json(result, "points"), i);
+
+        found[i] = get_bool(p, "damaged") ? 'd' : get_bool(p, "checksums") ? 'v' : 'u';
+    }
+    assert_string_equal(found, expected);
+    assert_int_equal(get_json(result, "damage") != NULL, strchr(expected, 'd') != NULL);
+}
+
 /* ---- tests ---- */
 
 static void each_backup_is_a_point(void **state)
@@ -265,6 +333,8 @@ static void each_backup_is_a_point(void **state)
     }
     backup_ok(0); /* as many as before */
     assert_int_equal(points(), 3);
+    assert_integrity("vvv");
+    shell("[ $(ls $F/*.sums | wc -l) = 9 ]");
 }
 
 /* A replica's marks go on counting whatever a backup does. */
@@ -334,22 +404,33 @@ static void killed_anywhere(void **state)
     backup_ok(100);
     check_point(-1, &is);
     assert_true(points() > made); /* none has gone */
+    backup_ok(2);
+    assert_integrity("vv");
 }
 
-static struct json_object *restore(const char *name, bool copy)
+/* `option` is "copy", "force" or "". Returns NULL after an error. */
+static struct json_object *try_restore(const char *name, const char *option, struct err *e)
 {
-    struct json_object *o = json_object_new_object(), *result = json_object_new_object();
-    struct err e = ERR_INIT;
+    AUTO_JSON struct json_object *o = json_tokener_parse("{'quiet': true, 'volume': '" VOLUME "'}");
+    AUTO_JSON struct json_object *result = json_object_new_object();
 
-    (void)json_object_object_add(o, "folder", json_object_new_string(folder));
-    (void)json_object_object_add(o, "name", json_object_new_string(name));
-    (void)json_object_object_add(o, "volume", json_object_new_string(VOLUME));
-    (void)json_object_object_add(o, "copy", json_object_new_boolean(copy));
-    (void)json_object_object_add(o, "quiet", json_object_new_boolean(true));
-    if (backup_restore(o, result, &e) != RC_OK) {
+    if (!volume_is_mounted(VOLUME)) {
+        skip();
+    }
+    put_text(o, "folder", folder);
+    put_text(o, "name", name);
+    put_bool(o, option, true);
+    return backup_restore(o, result, e) == RC_OK ? STEAL(result) : NULL;
+}
+
+static struct json_object *restore(const char *name, const char *option)
+{
+    struct err e = ERR_INIT;
+    struct json_object *result = try_restore(name, option, &e);
+
+    if (result == NULL) {
         fail_msg("%s (%s)", e.msg, e.hint);
     }
-    (void)json_object_put(o);
     return result;
 }
 
@@ -374,16 +455,13 @@ static void the_vm_comes_back(void **state)
     struct buf b = BUF_INIT;
 
     (void)state;
-    if (!volume_is_mounted(VOLUME)) {
-        skip();
-    }
     guest_writes(0, 3, 1000, 3000);
     backup_ok(3);
     write_file(variables, "boot order 2");
     guest_writes(1, 4, 2000, 100);
     backup_ok(3);
-    same = restore(RESTORED, false);
-    copy = restore(RESTORED "-2", true);
+    same = restore(RESTORED, "");
+    copy = restore(RESTORED "-2", "copy");
     check_restored(same);
     check_restored(copy);
     xml = json_object_get_string(json_object_object_get(same, "xml"));
@@ -398,9 +476,277 @@ static void the_vm_comes_back(void **state)
     buf_fini(&b);
     (void)json_object_put(same);
     (void)json_object_put(copy);
-    assert_int_equal(system("rm -r " VOLUME "/" RESTORED "* " VOLUME "/firmware/" RESTORED "*; "
-                            "rmdir --ignore-fail-on-non-empty " VOLUME "/firmware"),
-                     0);
+}
+
+static void a_restore_keeps_the_firmware_state_of_a_removed_vm(void **state)
+{
+    (void)state;
+    backup_ok(1);
+    for (int i = 1; i <= 3; i++) {
+        json_object_put(restore(RESTORED, ""));
+        shell("cd " VOLUME "/firmware/" RESTORED "-" UUID
+              " && [ ! -e snapshots ] && echo %d | tee snapshots >variables.fd",
+              i);
+    }
+    shell("[ $(cat " VOLUME "/firmware/" RESTORED "*.kept-*/* | tr -dc 0-9) = 1122 ]");
+}
+
+/* ---- damage ---- */
+
+static void make_two_points(void)
+{
+    guest_writes(0, 1, 0, 512);
+    guest_writes(1, 2, 1024, 256);
+    backup_ok(5);
+    guest_writes(0, 3, 64, 64);
+    backup_ok(5);
+}
+
+static off_t file_size(const char *path)
+{
+    struct stat st;
+
+    assert_int_equal(stat(path, &st), 0);
+    return st.st_size;
+}
+
+static void flip(const char *path, off_t at, size_t len)
+{
+    AUTO_CLOSE int fd = open(path, O_RDWR | O_CLOEXEC);
+    uint8_t data[512];
+    ssize_t n = pread(fd, data, len, at);
+
+    assert_true(n > 0);
+    for (ssize_t i = 0; i < n; i++) {
+        data[i] ^= 1;
+    }
+    assert_int_equal(pwrite(fd, data, (size_t)n, at), n);
+}
+
+static void flip_last_byte(const char *name)
+{
+    char path[300];
+
+    (void)snprintf(path, sizeof path, "%s/%s", folder, name);
+    flip(path, file_size(path) - 1, 1);
+}
+
+/* Checks the restore after `path` was damaged, and repairs the backup. Returns true if it was refused. */
+static bool is_refused_or_exact(const char *path)
+{
+    struct err e = ERR_INIT;
+    AUTO_JSON struct json_object *result = try_restore(RESTORED, "", &e), *verified = NULL;
+
+    if (result != NULL) {
+        check_restored(result);
+        assert_true(get_bool(result, "verified"));
+        assert_string_equal(get_text(get_json(result, "settings"), "priority"), "high");
+        assert_non_null(strstr(get_text(result, "xml"), "52:54:00:00:00:01"));
+        shell("grep -qx 'boot order 1' " VOLUME "/firmware/" RESTORED "-*/variables.fd");
+        delete_restored_vms();
+    } else {
+        verified = verify();
+        assert_non_null(get_json(verified, "damage"));
+        if (strstr(e.msg, path) == NULL || strstr(get_text(verified, "damage"), path) == NULL) {
+            fail_msg("%s is not named: %s; %s", path, e.msg, get_text(verified, "damage"));
+        }
+        assert_int_equal(access(VOLUME "/" RESTORED, F_OK), -1);
+    }
+    shell("rm -r $F; cp -a $F.good $F");
+    return result == NULL;
+}
+
+static void damage_to_any_file_is_harmless_or_named(void **state)
+{
+    unsigned refused = 0, cases = 0;
+    char pattern[300];
+    glob_t files;
+
+    (void)state;
+    make_two_points();
+    assert_integrity("vv");
+    shell("cp -a $F $F.good");
+    (void)snprintf(pattern, sizeof pattern, "%s/*", folder);
+    assert_int_equal(glob(pattern, 0, NULL, &files), 0);
+    for (char **path = files.gl_pathv; *path != NULL; path++, cases += 2) {
+        off_t size = file_size(*path), step = moments > MOMENTS ? DELTA_BLOCK : size;
+
+        for (off_t at = (size - 1) / DELTA_BLOCK * DELTA_BLOCK; size > 0 && at >= 0; at -= step, cases++) {
+            flip(*path, at, 512);
+            refused += is_refused_or_exact(*path);
+        }
+        assert_int_equal(truncate(*path, size - size / 16), 0);
+        refused += is_refused_or_exact(*path);
+        assert_int_equal(unlink(*path), 0);
+        refused += is_refused_or_exact(*path);
+    }
+    print_message("%zu files, %u cases, %u refused\n", files.gl_pathc, cases, refused);
+    assert_in_range(refused, 1, cases - 1);
+    globfree(&files);
+    shell("sed -i s/00:01/00:03/ $F/replica.json");
+    assert_true(is_refused_or_exact("replica.json"));
+}
+
+static void assert_forced_restore(const char *ranges)
+{
+    AUTO_JSON struct json_object *result = restore(RESTORED, "force"), *expected = json_tokener_parse(ranges);
+
+    assert_string_equal(get_text(result, "damage"), json_object_get_string(expected));
+    assert_false(get_bool(result, "verified"));
+    check_restored(result);
+    delete_restored_vms();
+}
+
+static void force_restores_the_rest_and_names_the_damage(void **state)
+{
+    (void)state;
+    make_two_points();
+    flip_last_byte("vda.3.qcow2");
+    assert_integrity("vd");
+    is.disk[0][2 * DELTA_BLOCK - 1] ^= 1;
+    assert_forced_restore("[{'disk': 'vda', 'offset': 65536, 'length': 65536}]");
+
+    flip_last_byte("vda.3.qcow2");
+    shell("rm $F/vda.0.qcow2 $F/uefi.*.qcow2");
+    memset(is.disk[0], 0, DISK_SIZE);
+    memset(is.disk[0] + DELTA_BLOCK, 3, DELTA_BLOCK);
+    assert_forced_restore("[{'disk': 'uefi', 'offset': 0, 'length': 65536},"
+                          "{'disk': 'vda', 'offset': 0, 'length': 65536},"
+                          "{'disk': 'vda', 'offset': 131072, 'length': 393216}]");
+}
+
+static void a_damaged_history_is_kept_and_a_new_one_begins(void **state)
+{
+    static const char *const damage[] = {"rm replica.json", "truncate -s -1 vda.0.qcow2", "rm vdb.1.qcow2",
+                                         "echo x 1<>vda.0.sums"};
+
+    (void)state;
+    make_two_points();
+    for (size_t i = 0; i < sizeof damage / sizeof *damage; i++) {
+        shell("cd $F; %s; cksum *.qcow2 >../before", damage[i]);
+        backup_ok(1);
+        assert_non_null(strstr(get_text(answer, "damage"), STORE_DAMAGED));
+        shell("cd $F" STORE_DAMAGED "%zu && cksum *.qcow2 | cmp - ../before", i + 1);
+        check_point(0, &is);
+    }
+    shell("rm -r $F" STORE_DAMAGED "*");
+    backup_ok(1);
+    assert_null(get_json(answer, "damage"));
+}
+
+static void scheduled_backups_verify_weekly(void **state)
+{
+    (void)state;
+    put_bool(request, "verify", true);
+    make_two_points();
+    flip_last_byte("vda.0.qcow2");
+    backup_ok(5);
+    assert_null(get_json(answer, "damage"));
+    shell("date -d '8 days ago' '+{\"time_ms\": %%s000}' >$F/check.json");
+    backup_ok(5);
+    assert_non_null(strstr(get_text(answer, "warning"), "vda.0.qcow2"));
+    assert_integrity("v");
+    check_point(0, &is);
+}
+
+static void checksums_follow_a_resized_disk(void **state)
+{
+    static const char *const sizes[] = {"100k", "300M", "8M"};
+
+    (void)state;
+    make_two_points();
+    for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
+        machine_stop(&vm, false);
+        shell("cd %s; truncate -s %s vda.raw; echo end | dd of=vda.raw bs=1 conv=notrunc status=none "
+              "seek=$(($(stat -c %%s vda.raw) - 600))",
+              vm.folder, sizes[i]);
+        machine_start(&vm);
+        backup_ok(2);
+        assert_integrity("vv");
+    }
+}
+
+/* ---- writers ---- */
+
+static void assert_backup_goes_to(const char *cluster, const char *suffix)
+{
+    put_text(get_json(request, "writer"), "cluster_id", cluster);
+    backup_ok(1);
+    assert_string_equal(get_text(answer, "folder") + strlen(folder), suffix);
+}
+
+static void only_its_writer_changes_a_history(void **state)
+{
+    AUTO_JSON struct json_object *restored = NULL;
+
+    (void)state;
+    make_two_points();
+    restored = restore(RESTORED, "");
+    shell("cp -a $F $F.good");
+    assert_backup_goes_to("berlin", ".history-2");
+    assert_non_null(strstr(get_text(answer, "warning"), "belongs to another VM"));
+    assert_backup_goes_to("berlin", ".history-2");
+    assert_null(get_json(answer, "warning"));
+    put_text(request, "xml", get_text(restored, "xml"));
+    assert_backup_goes_to("paris", ".history-3");
+    shell("diff -r $F $F.good");
+
+    put_text(request, "dir", folder);
+    assert_int_equal(backup_hand_over(request, answer, NULL), RC_OK);
+    put_text(request, "dir", directory);
+    guest_writes(1, 9, 0, 64);
+    assert_backup_goes_to("paris", "");
+    check_point(0, &is);
+    json_object_object_del(request, "xml");
+    assert_backup_goes_to("paris", ".history-4");
+}
+
+/* Removes all that earlier versions do not store. */
+static void make_two_points_without_checksums(void)
+{
+    struct store s;
+
+    make_two_points();
+    assert_int_equal(store_open(&s, folder, false, NULL), RC_OK);
+    for (unsigned i = 0; i < s.has->layers; i++) {
+        for (unsigned k = 0; k < s.has->layer[i]->disks; k++) {
+            s.has->layer[i]->disk[k].sums.exist = false;
+        }
+    }
+    json_object_put(STEAL(s.has->settings));
+    assert_int_equal(store_save_index(&s, NULL), RC_OK);
+    store_close(&s);
+    shell("rm $F/*.sums $F/writer.json");
+}
+
+static void a_history_without_checksums_restores_and_continues(void **state)
+{
+    AUTO_JSON struct json_object *result = NULL;
+
+    (void)state;
+    make_two_points_without_checksums();
+    result = restore(RESTORED, "");
+    check_restored(result);
+    assert_false(get_bool(result, "verified"));
+    assert_string_equal(get_text(get_json(result, "settings"), "priority"), "high");
+    flip_last_byte("vda.0.qcow2"); /* the new point must not inherit this */
+    backup_ok(5);
+    assert_integrity("uuv");
+    check_point(-1, &is);
+    shell("truncate -s -1 $F/vda.0.qcow2");
+    assert_integrity("ddv");
+}
+
+static void a_history_without_a_writer_needs_evidence(void **state)
+{
+    (void)state;
+    make_two_points_without_checksums();
+    shell("rm %s/.clusterd/replica/*/backup.json; cp -a $F $F.good", vm.folder);
+    assert_backup_goes_to("berlin", ".history-2");
+    shell("rm $F/replica.json $F.good/replica.json");
+    assert_backup_goes_to("paris", ".history-3");
+    assert_non_null(get_json(answer, "damage"));
+    shell("diff -r $F $F.good");
 }
 
 int main(int argc, char **argv)
@@ -410,6 +756,15 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup_teardown(a_replica_goes_on, setup, teardown),
         cmocka_unit_test_setup_teardown(killed_anywhere, setup, teardown),
         cmocka_unit_test_setup_teardown(the_vm_comes_back, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_restore_keeps_the_firmware_state_of_a_removed_vm, setup, teardown),
+        cmocka_unit_test_setup_teardown(damage_to_any_file_is_harmless_or_named, setup, teardown),
+        cmocka_unit_test_setup_teardown(force_restores_the_rest_and_names_the_damage, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_damaged_history_is_kept_and_a_new_one_begins, setup, teardown),
+        cmocka_unit_test_setup_teardown(scheduled_backups_verify_weekly, setup, teardown),
+        cmocka_unit_test_setup_teardown(checksums_follow_a_resized_disk, setup, teardown),
+        cmocka_unit_test_setup_teardown(only_its_writer_changes_a_history, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_history_without_checksums_restores_and_continues, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_history_without_a_writer_needs_evidence, setup, teardown),
     };
 
     moments *= argc > 1 && strcmp(argv[1], "all") == 0 ? 3 : 1;

@@ -278,6 +278,24 @@ static const char *time_of(const char *text, enum tense tense)
     return utc;
 }
 
+static void printed_times_can_be_typed_back(void **state)
+{
+    const int64_t summer_time_ends = INT64_C(1792890000000), hour = 3600000;
+
+    (void)state;
+    (void)time_of("now", TENSE_PAST); /* sets the zone */
+    assert_string_equal(timestamp_format(summer_time_ends, false).text, "2026-10-25 02:00:00 +0100");
+    assert_string_equal(timestamp_format(summer_time_ends + hour, false).text, "2026-10-25 03:00:00");
+    for (int64_t ms = summer_time_ends - 2 * hour + 25; ms < summer_time_ends + 2 * hour; ms += hour / 4) {
+        const struct timestamp_text exact = timestamp_format(ms, true);
+        int64_t second;
+
+        assert_true(timestamp_parse(exact.text, 0, TENSE_PAST, &second));
+        assert_int_equal(second + timestamp_last_millisecond(exact.text), ms);
+        assert_int_equal(timestamp_last_millisecond(timestamp_format(ms, false).text), 999);
+    }
+}
+
 static void times_are_read_as_typed(void **state)
 {
     static const char *const wrong[] = {
@@ -315,6 +333,7 @@ int main(void)
         cmocka_unit_test(codec_round_trip),
         cmocka_unit_test(durations_and_sizes_are_read_as_typed),
         cmocka_unit_test(times_are_read_as_typed),
+        cmocka_unit_test(printed_times_can_be_typed_back),
         cmocka_unit_test(reader_never_runs_past_its_end),
         cmocka_unit_test(hash_depends_on_every_byte_and_on_the_seed),
         cmocka_unit_test(errors_carry_code_context_and_hint),

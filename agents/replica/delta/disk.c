@@ -14,7 +14,9 @@
 #include "common/rc.h"
 #include "disk/image.h"
 
-#define ZERO_MAX (1ull << 30)
+#define ZERO_MAX        (1ull << 30)
+#define DEPTH_QUERY_MAX (16u << 20) /* QEMU also maps this much for the other context */
+#define DEPTH_CONTEXT   "qemu:allocation-depth"
 
 struct disk {
     struct nbd_handle *nbd;
@@ -24,6 +26,8 @@ struct disk {
     /* the last extent that qemu-nbd reported */
     uint64_t from, to;
     bool zero;
+    uint64_t depth_to; /* from `from` to here, the data is in one image of the backing chain: */
+    uint32_t depth;    /* 1 for the top image, or 0 for none */
 };
 
 static const char *format_of(const char *image)
@@ -52,7 +56,7 @@ static int fail_nbd(const struct disk *d, const char *failed_verb, struct err *e
  */
 #define EXEC_IF_PARENT_ALIVE "[ \"$PPID\" = \"$0\" ] && exec \"$@\""
 
-static int start_qemu_nbd(struct disk *d, struct err *e)
+static int start_qemu_nbd(struct disk *d, const char *format, struct err *e)
 {
     char us[16];
     const char *const args[] = {"setpriv",
@@ -64,7 +68,8 @@ static int start_qemu_nbd(struct disk *d, struct err *e)
                                 us,
                                 "qemu-nbd",
                                 "-f",
-                                format_of(d->path),
+                                format,
+                                "--allocation-depth",
                                 d->write ? "--discard=unmap" : "--read-only",
                                 d->path,
                                 NULL};
@@ -74,6 +79,7 @@ static int start_qemu_nbd(struct disk *d, struct err *e)
 
     d->nbd = nbd_create();
     if (d->nbd == NULL || nbd_add_meta_context(d->nbd, LIBNBD_CONTEXT_BASE_ALLOCATION) < 0 ||
+        nbd_add_meta_context(d->nbd, DEPTH_CONTEXT) < 0 ||
         nbd_connect_systemd_socket_activation(d->nbd, (char **)(uintptr_t)args) < 0) {
         (void)fail_nbd(d, "open", e);
         err_hint(e,
@@ -89,6 +95,11 @@ static int start_qemu_nbd(struct disk *d, struct err *e)
 
 int disk_open(struct disk **out, const char *path, bool writable, struct err *e)
 {
+    return disk_open_as(out, path, format_of(path), writable, e);
+}
+
+int disk_open_as(struct disk **out, const char *path, const char *format, bool writable, struct err *e)
+{
     struct disk *d = calloc(1, sizeof *d);
     int rc;
 
@@ -98,7 +109,7 @@ int disk_open(struct disk **out, const char *path, bool writable, struct err *e)
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     d->write = writable;
-    rc = start_qemu_nbd(d, e);
+    rc = start_qemu_nbd(d, format, e);
     if (rc != RC_OK) {
         d->write = false;
         (void)disk_close(d, NULL);
@@ -144,9 +155,11 @@ static int on_block_status(void *arg, const char *context, uint64_t offset, uint
 {
     struct disk *d = arg;
 
-    (void)context;
     (void)error;
-    if (n >= 2) {
+    if (n >= 2 && strcmp(context, DEPTH_CONTEXT) == 0) {
+        d->depth_to = offset + entries[0];
+        d->depth = entries[1];
+    } else if (n >= 2) {
         d->from = offset;
         d->to = offset + entries[0];
         d->zero = (entries[1] & LIBNBD_STATE_ZERO) != 0;
@@ -154,23 +167,40 @@ static int on_block_status(void *arg, const char *context, uint64_t offset, uint
     return 0;
 }
 
+static int query_block_status(struct disk *d, uint64_t offset, uint64_t max_len, struct err *e)
+{
+    const nbd_extent_callback callback = {.callback = on_block_status, .user_data = d};
+    uint64_t len = d->size - offset < max_len ? d->size - offset : max_len;
+
+    d->from = d->to = d->depth_to = offset;
+    if (nbd_block_status(d->nbd, len, offset, callback, LIBNBD_CMD_FLAG_REQ_ONE) < 0) {
+        return fail_nbd(d, "get the allocation map of", e);
+    }
+    return d->to > offset ? RC_OK
+                          : err_set(e, RC_IO, "qemu-nbd returned no allocation map for '%s'", d->path);
+}
+
 int disk_query_extent(struct disk *d, uint64_t offset, uint64_t *len, bool *reads_as_zeros, struct err *e)
 {
-    uint64_t ask = d->size - offset < ZERO_MAX ? d->size - offset : ZERO_MAX;
+    int rc = offset < d->from || offset >= d->to ? query_block_status(d, offset, ZERO_MAX, e) : RC_OK;
 
-    if (offset < d->from || offset >= d->to) {
-        d->from = d->to = offset;
-        if (nbd_block_status(d->nbd, ask, offset,
-                             (nbd_extent_callback){.callback = on_block_status, .user_data = d}, 0) < 0) {
-            return fail_nbd(d, "get the allocation map of", e);
-        }
-        if (d->to <= offset) {
-            return err_set(e, RC_IO, "qemu-nbd returned no allocation map for '%s'", d->path);
-        }
-    }
     *len = d->to - offset;
     *reads_as_zeros = d->zero;
-    return RC_OK;
+    return rc;
+}
+
+bool disk_is_inherited(struct disk *d, uint64_t offset, uint32_t len)
+{
+    if ((offset < d->from || offset >= d->depth_to) &&
+        query_block_status(d, offset, DEPTH_QUERY_MAX, NULL) != RC_OK) {
+        return false;
+    }
+    return d->depth > 1 && offset + len <= d->depth_to;
+}
+
+bool disk_is_connected(struct disk *d)
+{
+    return nbd_aio_is_ready(d->nbd) == 1 && nbd_get_errno() != ESHUTDOWN;
 }
 
 int disk_close(struct disk *d, struct err *e)

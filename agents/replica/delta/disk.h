@@ -16,12 +16,17 @@
 struct disk;
 
 int disk_open(struct disk **out, const char *path, bool writable, struct err *e);
+int disk_open_as(struct disk **out, const char *path, const char *format, bool writable, struct err *e);
 int disk_write(struct disk *d, uint64_t offset, const void *data, uint32_t len, struct err *e);
 int disk_write_zeros(struct disk *d, uint64_t offset, uint64_t len, struct err *e);
 int disk_read(struct disk *d, uint64_t offset, void *data, uint32_t len, struct err *e);
 uint64_t disk_size(const struct disk *d);
 /* Gets the length of the extent at `offset`. *zero is true if the extent reads as zeros. */
 int disk_query_extent(struct disk *d, uint64_t offset, uint64_t *len, bool *reads_as_zeros, struct err *e);
+/* True if all of this range is known to come from a backing file. */
+bool disk_is_inherited(struct disk *d, uint64_t offset, uint32_t len);
+/* After an error, false if qemu-nbd has exited, so that the error says nothing about the image. */
+bool disk_is_connected(struct disk *d);
 /* Syncs the image and frees d, even after an error. Accepts NULL. */
 int disk_close(struct disk *d, struct err *e);
 

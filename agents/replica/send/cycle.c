@@ -565,7 +565,9 @@ static int find_changes_since_replica_point(struct cycle *c, bool *needs_bulk_co
     c->number =
         marks_newest_bitmap_number(k->disks) > c->number ? marks_newest_bitmap_number(k->disks) : c->number;
     c->base = c->since = c->there.newest;
-    rc = was_any_disk_resized(c) ? RC_NOT_FOUND : marks_merge_dirty_bitmaps(k->qmp, k->disks, c->since, e);
+    rc = was_any_disk_resized(c) || c->there.must_compare
+             ? RC_NOT_FOUND
+             : marks_merge_dirty_bitmaps(k->qmp, k->disks, c->since, e);
     *needs_bulk_copy = c->since == 0 || rc == RC_NOT_FOUND;
     if (rc == RC_NOT_FOUND) {
         c->since = 0;

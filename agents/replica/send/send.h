@@ -38,6 +38,7 @@ struct sender {
 
 struct replica_state { /* `there`: the replica exists; for the other fields see struct store */
     bool there, taken_over;
+    bool must_compare; /* all blocks, because the newest point of this backup has no checksums */
     uint64_t newest, coming;
     uint32_t parts;
     int64_t proven_ms;  /* time of the last successful boot test; 0 for never */

@@ -21,6 +21,7 @@
 #include "common/rc.h"
 #include "replica/protocol/message.h"
 #include "replica/store/store_impl.h"
+#include "replica/store/store_sums.h"
 #include "volume/volume.h"
 
 #define UUID_LENGTH 36
@@ -275,6 +276,18 @@ static bool parse_image_file_name(const char *file_name, const char *suffix, str
            strcmp(file_name + end, suffix) == 0;
 }
 
+static bool is_sums_file_needed(const struct store_index *h, const char *disk_name, uint32_t number)
+{
+    for (unsigned i = 0; i < h->layers; i++) {
+        const struct layer_disk *d = layer_find_disk(h->layer[i], disk_name);
+
+        if (d != NULL && d->sums.exist && d->sums.file == number) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool is_file_needed(const struct store *s, const char *file_name)
 {
     const struct store_index *h = s->has;
@@ -282,6 +295,9 @@ static bool is_file_needed(const struct store *s, const char *file_name)
     struct layer_disk d;
     int end = 0;
 
+    if (parse_image_file_name(file_name, SUMS_SUFFIX, &d)) {
+        return is_sums_file_needed(h, d.name, d.image);
+    }
     if (parse_image_file_name(file_name, ".qcow2", &d) ||
         parse_image_file_name(file_name, STORE_DEVICE_SUFFIX, &d)) {
         for (unsigned i = 0; i < h->layers; i++) {
@@ -423,11 +439,23 @@ void store_drop_layer(struct store *s, unsigned layer_index)
 
 /* ---- opening ---- */
 
+const char *store_history_suffix(const char *folder)
+{
+    const char *dot = strrchr(folder, '.');
+    int end = 0;
+
+    if (dot != NULL) {
+        (void)sscanf(dot, STORE_HISTORY "%*9[0-9]%n", &end);
+        (void)sscanf(dot, STORE_DAMAGED "%*9[0-9]%n", &end);
+    }
+    return end > 0 && dot[end] == '\0' ? dot : folder + strlen(folder);
+}
+
 /* Initializes the store from its path, which must have the form …/SITE/NAME-UUID. */
 static int init_store_from_path(struct store *s, const char *folder, struct err *e)
 {
     const char *name = strrchr(folder, '/'), *site = name;
-    size_t len = name != NULL ? strlen(name + 1) : 0;
+    size_t len = name != NULL ? (size_t)(store_history_suffix(name + 1) - (name + 1)) : 0;
 
     memset(s, 0, sizeof *s);
     s->lock = -1;
@@ -447,15 +475,35 @@ static int init_store_from_path(struct store *s, const char *folder, struct err 
         s->site[0] = '\0'; /* not a site name: a backup can be in any directory */
     }
     memcpy(s->folder, folder, strlen(folder) + 1);
-    memcpy(s->uuid, name + 1 + len - UUID_LENGTH, UUID_LENGTH + 1);
+    memcpy(s->uuid, name + 1 + len - UUID_LENGTH, UUID_LENGTH);
     s->has = calloc(1, sizeof *s->has);
     return s->has != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
+}
+
+static bool has_images(const char *folder)
+{
+    AUTO_CLOSEDIR DIR *entries = opendir(folder);
+    struct layer_disk d;
+
+    for (const struct dirent *f; entries != NULL && (f = readdir(entries)) != NULL;) {
+        if (parse_image_file_name(f->d_name, ".qcow2", &d) ||
+            parse_image_file_name(f->d_name, STORE_DEVICE_SUFFIX, &d)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static int load_index_and_pending_deltas(struct store *s, struct err *e)
 {
     int rc = store_load_index(s, e);
 
+    if (rc == RC_NOT_FOUND && has_images(s->folder)) { /* with a new index, they would be deleted as unused */
+        (void)err_set(e, RC_CORRUPT, "'%s/" STORE_INDEX_FILE "' is missing", s->folder);
+        err_hint(e, "unless a VM uses its images, move the directory to another location; replication then "
+                    "restarts with a full copy");
+        return RC_CORRUPT;
+    }
     rc = rc == RC_OK ? list_pending_deltas(s, e) : rc;
     if (rc == RC_OK) {
         store_rebuild_recovery_point_list(s);
@@ -529,6 +577,7 @@ void store_close(struct store *s)
     if (s->has != NULL) {
         store_deactivate_devices(s);
         layer_free(s->has->own);
+        json_object_put(s->has->settings);
     }
     free(s->has);
     s->has = NULL;
@@ -559,8 +608,8 @@ static bool find_dir_entry_by_uuid(const char *folder, const char *uuid, char ou
     return found;
 }
 
-int store_find_vm_dir_in_parent(const char *parent_dir, const char *name, const char *uuid, char out[4096],
-                                struct err *e)
+static int find_vm_dir_in_parent(const char *parent_dir, const char *name, const char *uuid, char out[4096],
+                                 struct err *e)
 {
     char last[256];
 
@@ -588,5 +637,5 @@ int store_find_replica_dir(const char *volume_path, const char *site, const char
     if (snprintf(folder, sizeof folder, "%s/replicas/%s", volume_path, site) >= (int)sizeof folder) {
         return err_set(e, RC_BAD_INPUT, "volume path '%.200s…' is too long to hold replicas", volume_path);
     }
-    return store_find_vm_dir_in_parent(folder, name, uuid, out, e);
+    return find_vm_dir_in_parent(folder, name, uuid, out, e);
 }

@@ -7,6 +7,7 @@
  *   POINT.PART.part         being received
  *   DISK.N.qcow2            the images
  *   DISK.N.device           stands for an image that is a logical volume or RBD image (store_device.c)
+ *   DISK.N.sums             in a backup, the checksums of a disk at one point (store_sums.h)
  *   store.lock              held by any process that changes the directory
  *
  * A point exists as soon as its last delta is stored, which takes a single rename. The deltas are applied
@@ -72,14 +73,15 @@ struct store {
     int64_t still_ms; /* when the VM was paused for the failover, by this site's clock */
     char memory[33];  /* checksum of the VM's memory file for the last failover request, or "" */
     struct store_settings terms;
-    uint32_t keep; /* hourly recovery points to keep; the caller is allowed to change it */
-    bool each;     /* keep every point, as backups do; set by the caller */
+    uint32_t keep;    /* hourly recovery points to keep; the caller is allowed to change it */
+    bool each;        /* keep every point, with checksums, as backups do; set by the caller */
+    bool is_compared; /* the next delta comes from comparing all blocks with the VM; set by the caller */
     /* The quota in bytes for all replicas from this site, or 0 for no limit. The caller sets it. */
     uint64_t limit;
     /* The number of test copies (temporary VMs on overlays of the replica's images). The images that they
      * use as backing files are not changed. */
     unsigned tests;
-    void (*on_progress)(void); /* called while a device is zeroed; the caller is allowed to set it */
+    void (*on_progress)(void); /* called during long work; the caller is allowed to set it */
     int lock;                  /* the descriptor of store.lock, or -1 if the store is read-only */
     struct store_index *has;
 };
@@ -88,7 +90,8 @@ struct store {
 #define STORE_INIT ((struct store){.lock = -1})
 
 /* Opens and locks a replica. With `create_if_missing`, creates a missing one. Returns RC_NOT_FOUND if the
- * replica does not exist, or RC_BUSY if another process holds the lock; the error names that process. */
+ * replica does not exist, or RC_BUSY if another process holds the lock; the error names that process. Returns
+ * RC_CORRUPT if the index is damaged, or is missing although there are images. */
 int store_open(struct store *s, const char *folder, bool create_if_missing, struct err *e);
 /* Opens a replica read-only, without taking its lock. */
 int store_open_readonly(struct store *s, const char *folder, struct err *e);
@@ -229,9 +232,5 @@ int store_move_to_volume(struct store *s, const char *volume_path, const char *c
  */
 int store_find_replica_dir(const char *volume_path, const char *site, const char *name, const char *uuid,
                            char out[4096], struct err *e);
-/* Like store_find_replica_dir(), but looks for the VM's directory NAME-UUID directly in the directory
- * `parent_dir`. Returns RC_BAD_INPUT if the path is too long. */
-int store_find_vm_dir_in_parent(const char *parent_dir, const char *name, const char *uuid, char out[4096],
-                                struct err *e);
 
 #endif

@@ -18,11 +18,13 @@
 #include "common/rc.h"
 #include "replica/delta/disk.h"
 #include "replica/store/store_impl.h"
+#include "replica/store/store_sums.h"
 
 struct layer_writer {
     struct store *s;
     struct layer *on;
-    struct disk *disk[DELTA_DISKS_MAX]; /* the layer's disks; opened on the first write */
+    struct disk *disk[DELTA_DISKS_MAX];        /* the layer's disks; opened on the first write */
+    struct sums_writer *sums[DELTA_DISKS_MAX]; /* likewise, for those that have checksums */
 };
 
 static int close_disks(struct layer_writer *w, struct err *e)
@@ -34,6 +36,9 @@ static int close_disks(struct layer_writer *w, struct err *e)
 
         rc = rc == RC_OK ? one : rc;
         w->disk[i] = NULL;
+        if (sums_close_writer(STEAL(w->sums[i]), e) != RC_OK) {
+            rc = RC_IO;
+        }
     }
     return rc;
 }
@@ -160,6 +165,19 @@ static int prepare_disk_image(struct store *s, const struct layer *l, const stru
     return image_create(path, d->size, under != NULL ? base : NULL, e);
 }
 
+/* Call this after prepare_disk_image(), with the same layers. */
+static int prepare_disk_sums(const struct store *s, const struct layer *l, const struct layer *lower_layer,
+                             struct layer_disk *d, struct err *e)
+{
+    const struct layer_disk *own = layer_find_disk(l, d->name);
+
+    if (own != NULL) {
+        return d->sums.exist ? sums_resize(s, d, own->size, e) : RC_OK;
+    }
+    return s->each && !store_is_on_devices(s) ? sums_create(s, d, layer_find_disk(lower_layer, d->name), e)
+                                              : RC_OK;
+}
+
 static int prepare_disk_images(struct layer_writer *w, const struct delta_head *d, struct err *e)
 {
     struct store_index *h = w->s->has;
@@ -174,6 +192,9 @@ static int prepare_disk_images(struct layer_writer *w, const struct delta_head *
     rc = close_disks(w, e);
     for (unsigned i = 0; i < d->disks && rc == RC_OK; i++) {
         rc = prepare_disk_image(w->s, w->on, below, &d->disk[i], &disk[i], e);
+        if (rc == RC_OK) {
+            rc = prepare_disk_sums(w->s, w->on, below, &disk[i], e);
+        }
     }
     if (rc == RC_OK) {
         memcpy(w->on->disk, disk, d->disks * sizeof *disk);
@@ -184,6 +205,30 @@ static int prepare_disk_images(struct layer_writer *w, const struct delta_head *
 
 /* ---- writing the blocks ---- */
 
+static int write_extent_sums(struct layer_writer *w, const struct delta_extent *x, struct err *e)
+{
+    struct sums_writer **sums = &w->sums[x->disk];
+    int rc = *sums == NULL ? sums_open_writer(sums, w->s, &w->on->disk[x->disk], e) : RC_OK;
+
+    return rc != RC_OK ? rc : sums_write_extent(*sums, x, e);
+}
+
+static int seal_layer_sums(struct layer_writer *w, struct err *e)
+{
+    int rc = RC_OK;
+
+    for (unsigned i = 0; i < w->on->disks && rc == RC_OK; i++) {
+        if (!w->on->disk[i].sums.exist) {
+            continue;
+        }
+        rc = close_disks(w, e);
+        if (rc == RC_OK) {
+            rc = sums_seal(w->s, &w->on->disk[i], e);
+        }
+    }
+    return rc;
+}
+
 static int write_extent(struct layer_writer *w, const struct delta_extent *x, struct err *e)
 {
     struct disk **d = &w->disk[x->disk];
@@ -193,6 +238,9 @@ static int write_extent(struct layer_writer *w, const struct delta_extent *x, st
     if (*d == NULL) {
         store_image_path(w->s, &w->on->disk[x->disk], path);
         rc = disk_open(d, path, true, e);
+    }
+    if (rc == RC_OK && w->on->disk[x->disk].sums.exist) {
+        rc = write_extent_sums(w, x, e);
     }
     if (rc != RC_OK) {
         return rc;
@@ -243,6 +291,9 @@ static int apply_delta_file(struct layer_writer *w, int fd, struct err *e)
     while (rc == RC_OK && (rc = delta_read_next_extent(r, &x, e)) > 0) {
         rc = write_extent(w, &x, e);
     }
+    if (rc == RC_OK && head.last) {
+        rc = seal_layer_sums(w, e);
+    }
     return rc == RC_OK ? record_applied_delta(w->s, w->on, &head, e) : rc;
 }
 
@@ -251,6 +302,23 @@ static int apply_delta_file(struct layer_writer *w, int fd, struct err *e)
 static void pending_delta_path(const struct store *s, const struct pending_delta *w, char path[STORE_PATH])
 {
     store_format_file_path(s, path, "%" PRIu64 ".%" PRIu32 ".%" PRIu64 ".delta", w->point, w->part, w->bytes);
+}
+
+int store_check_pending_deltas(const struct store *s, struct err *e)
+{
+    static struct delta_head head;
+    char path[STORE_PATH];
+
+    for (unsigned i = 0; i < s->has->waitings; i++) {
+        AUTO_CLOSE int fd = -1;
+
+        pending_delta_path(s, &s->has->waiting[i], path);
+        fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+        if (fd >= 0 && delta_verify_file(fd, &head, NULL) == RC_BAD_INPUT) {
+            return err_set(e, RC_CORRUPT, "'%s' is damaged", path);
+        }
+    }
+    return RC_OK;
 }
 
 static int apply_pending_delta(struct layer_writer *w, const struct pending_delta *delta, struct err *e)

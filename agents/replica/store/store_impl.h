@@ -19,12 +19,24 @@
 #define STORE_LOCK_FILE     "store.lock"
 #define STORE_FOLDER_MODE   0711 /* QEMU runs as a different user */
 
+/* A backup's directory may have one of these suffixes, followed by a number (backup_history.h). */
+#define STORE_HISTORY ".history-"
+#define STORE_DAMAGED ".damaged-"
+
+struct layer_sums {
+    bool exist;
+    uint32_t file;        /* the number in the file's name */
+    uint64_t digest;      /* of the file, once the point is complete */
+    uint64_t image_bytes; /* the length of the image file at that time */
+};
+
 struct layer_disk {
     char name[32];
     uint64_t size;
     uint32_t image; /* the number in the image's file name */
     bool below;     /* the image is an overlay of the lower layer's image */
     bool device;    /* the image is a logical volume or RBD image; never with `below` */
+    struct layer_sums sums;
 };
 
 struct layer {
@@ -69,7 +81,8 @@ struct store_index {
     struct test_copy test[STORE_TESTS_MAX];
     struct pending_delta waiting[STORE_WAITING_MAX]; /* in the order to apply them */
     unsigned waitings;
-    bool lost; /* replica.json could not be reloaded after an error */
+    struct json_object *settings; /* in a backup, the VM's cluster settings; owned; may be NULL */
+    bool lost;                    /* replica.json could not be reloaded after an error */
 };
 
 struct placed_disk {
@@ -87,6 +100,8 @@ void store_reload_index(struct store *s);
 void store_drop_layer(struct store *s, unsigned layer_index); /* does not delete its images */
 void layer_free(struct layer *l);
 const struct layer_disk *layer_find_disk(const struct layer *l, const char *disk);
+/* Returns where STORE_HISTORY or STORE_DAMAGED begins in the path, or else its end. */
+const char *store_history_suffix(const char *folder);
 /* Gets VOLUME/replicas/SITE from a replica's directory. */
 void store_site_dir(const char *replica_dir, char out[STORE_PATH]);
 void store_format_file_path(const struct store *s, char out[STORE_PATH], const char *fmt, ...)
@@ -173,6 +188,8 @@ int store_get_recovery_point_images(struct store *s, uint64_t point, struct plac
 bool store_find_moved_dir(const char *old_dir, char new_dir[STORE_PATH]);
 
 /* ---- store_apply.c ---- */
+/* Returns RC_CORRUPT if a pending delta is damaged. */
+int store_check_pending_deltas(const struct store *s, struct err *e);
 /* Applies all pending deltas to the images. */
 int store_flush(struct store *s, struct err *e);
 /* Merges each layer that neither a recovery point nor a test copy needs with the layer above. */

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <xxhash.h>
 
 #include "base/files.h"
 #include "common/buf.h"
@@ -15,6 +16,42 @@
 #include "replica/store/store_impl.h"
 
 #define DOC_MAX (32u << 20)
+
+/* ---- the checksum of a backup's index: its last member, which covers the text before it ---- */
+
+#define CHECKSUM_KEY    "index_checksum"
+#define CHECKSUM_START  "\"" CHECKSUM_KEY "\":\""
+#define CHECKSUM_DIGITS 16
+
+/* Computes the checksum, and returns its offset in the text, or 0 if the text has none. */
+static size_t compute_index_checksum(const char *text, char out[CHECKSUM_DIGITS + 1])
+{
+    const char *member = strstr(text, CHECKSUM_START);
+    size_t len = member != NULL ? (size_t)(member - text) + strlen(CHECKSUM_START) : 0;
+
+    (void)snprintf(out, CHECKSUM_DIGITS + 1, "%016" PRIx64, (uint64_t)XXH3_64bits(text, len));
+    return len;
+}
+
+static bool needs_index_checksum(const struct store_index *h)
+{
+    for (unsigned i = 0; i < h->layers; i++) {
+        for (unsigned k = 0; k < h->layer[i]->disks; k++) {
+            if (h->layer[i]->disk[k].sums.exist) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static bool is_index_checksum_valid(const struct store_index *h, const char *text)
+{
+    char checksum[CHECKSUM_DIGITS + 1];
+    size_t at = compute_index_checksum(text, checksum);
+
+    return at > 0 ? strncmp(text + at, checksum, CHECKSUM_DIGITS) == 0 : !needs_index_checksum(h);
+}
 
 /* ---- reading replica.json ---- */
 
@@ -54,6 +91,10 @@ static bool parse_layer_disks(struct layer *l, struct json_object *o)
         to->image = (uint32_t)get_uint_member(d, "image");
         to->below = get_bool(d, "below");
         to->device = get_bool(d, "device");
+        to->sums = (struct layer_sums){.exist = get_json(d, "sums") != NULL,
+                                       .file = (uint32_t)get_uint_member(d, "sums"),
+                                       .digest = get_uint_member(d, "sums_digest"),
+                                       .image_bytes = get_uint_member(d, "image_bytes")};
     }
     return true;
 }
@@ -155,6 +196,8 @@ static bool parse_index(struct store *s, struct json_object *doc)
     s->state = strcmp(message_get_text(doc, "state"), "taken-over") == 0 ? STORE_TAKEN_OVER : STORE_RECEIVING;
     s->keep = (uint32_t)get_uint_member(doc, "keep");
     parse_failover_state(s, doc);
+    json_object_put(h->settings);
+    h->settings = json_object_get(get_typed(doc, "settings", json_type_object));
     h->image = (uint32_t)get_uint_member(doc, "image");
     for (size_t i = 0; i < n; i++) {
         h->layer[i] = parse_layer(json_object_array_get_idx(layers, i));
@@ -183,7 +226,7 @@ int store_load_index(struct store *s, struct err *e)
             rc =
                 err_set(e, RC_REFUSED, "'%s' has format version %" PRIu64 ", which requires a newer clusterd",
                         path, get_uint_member(doc, "version"));
-        } else if (!parse_index(s, doc)) {
+        } else if (!parse_index(s, doc) || !is_index_checksum_valid(s->has, (const char *)b.data)) {
             rc = err_set(e, RC_CORRUPT, "'%s' is damaged", path);
             err_hint(e, "move the replica's directory to another location; replication then restarts with a "
                         "full copy");
@@ -239,6 +282,11 @@ static struct json_object *serialize_layer(const struct layer *l)
         put_number(d, "image", l->disk[i].image);
         put_flag_if_true(d, "below", l->disk[i].below);
         put_flag_if_true(d, "device", l->disk[i].device);
+        if (l->disk[i].sums.exist) {
+            put_number(d, "sums", l->disk[i].sums.file);
+            put_number(d, "sums_digest", l->disk[i].sums.digest);
+            put_number(d, "image_bytes", l->disk[i].sums.image_bytes);
+        }
         append_json(disks, d);
     }
     put_json(o, "disks", disks);
@@ -295,16 +343,30 @@ static struct json_object *serialize_index(const struct store *s)
         append_json(tests, t);
     }
     put_json(doc, "tests", tests);
+    if (h->settings != NULL) {
+        put_json(doc, "settings", json_object_get(h->settings));
+    }
+    if (needs_index_checksum(h)) {
+        put_text(doc, CHECKSUM_KEY, "0000000000000000");
+    }
     return doc;
 }
 
 int store_save_index(struct store *s, struct err *e)
 {
     AUTO_JSON struct json_object *doc = serialize_index(s);
-    const char *text_of = json_object_to_json_string_ext(doc, JSON_C_TO_STRING_PRETTY);
-    char path[STORE_PATH];
+    const char *serialized = json_object_to_json_string_ext(doc, JSON_C_TO_STRING_PRETTY);
+    AUTO_FREE char *text = serialized != NULL ? strdup(serialized) : NULL;
+    char path[STORE_PATH], checksum[CHECKSUM_DIGITS + 1];
 
+    if (text == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    if (needs_index_checksum(s->has)) {
+        size_t at = compute_index_checksum(text, checksum);
+
+        memcpy(text + at, checksum, CHECKSUM_DIGITS);
+    }
     store_format_file_path(s, path, STORE_INDEX_FILE);
-    return text_of != NULL ? files_replace(path, text_of, strlen(text_of), 0600, e)
-                           : err_set(e, RC_NO_MEMORY, "out of memory");
+    return files_replace(path, text, strlen(text), 0600, e);
 }

@@ -82,6 +82,7 @@ struct notice_baseline {
      * an error. */
     bool spent, broken;
     bool backup_failed, backup_overdue;
+    struct hash backup_damage;
     uint32_t unproven; /* number of the site's replicas that failed their test boot */
     node_set lost;     /* nodes that have lost the volume */
     char subject[NAME_SIZE], node[NAME_SIZE];

@@ -39,6 +39,13 @@ static void set_notice_node(const struct state *s, struct notice *n, uint32_t id
     }
 }
 
+static struct hash hash_backup_damage(const struct vm *vm)
+{
+    const char *text = vm != NULL ? vm->backup.damage : "";
+
+    return hash_bytes((struct hash){0, 0}, text, strlen(text));
+}
+
 /* ---- before the entry is applied ---- */
 
 void notice_capture_baseline(const struct apply *a, struct notice_baseline *b)
@@ -72,6 +79,7 @@ void notice_capture_baseline(const struct apply *a, struct notice_baseline *b)
     b->end_ms = vm != NULL ? vm->end.time_ms : 0;
     b->backup_failed = vm != NULL && vm->backup.failed_ms != 0;
     b->backup_overdue = vm != NULL && vm->backup.overdue;
+    b->backup_damage = hash_backup_damage(vm);
     v = state_volume(a->s, b->subject);
     b->broken = v != NULL && v->error[0] != '\0';
     b->lost = v != NULL ? v->lost : 0;
@@ -281,6 +289,9 @@ static void fill_backup_notice(const struct notice_baseline *b, const struct vm 
     if (failed && !b->backup_failed) {
         set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "the scheduled backup of VM '%s' failed: %s", vm->name,
                    vm->backup.error);
+    } else if (vm->backup.damage[0] != '\0' && !hash_eq(b->backup_damage, hash_backup_damage(vm))) {
+        set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "VM '%s' has a new backup, but %s", vm->name,
+                   vm->backup.damage);
     } else if (vm->backup.overdue && !b->backup_overdue) {
         set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "the scheduled backup of VM '%s' is overdue",
                    vm->name);

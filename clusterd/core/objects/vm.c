@@ -1,5 +1,6 @@
 /* vm.c - the fields of a VM and of its replica (field.h). A VM's settings have their table in options.h. */
 #include "core/codec/codec.h"
+#include "core/vm/backup.h"
 #include "core/vm/images.h"
 #include "core/vm/processor.h"
 
@@ -269,6 +270,9 @@ static void serialize_backup_request(struct codec *c, void *object)
     serialize_u32(c, &r->points);
     serialize_bool(c, &r->quiesced);
     serialize_bool(c, &r->copied);
+    if (c->level >= BACKUP_DAMAGE_LEVEL) {
+        C_STR(c, r->warning);
+    }
 }
 
 static void serialize_last_used_disk_images(struct codec *c, void *object)
@@ -395,6 +399,7 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, lock.lost_node), .level = 9, .range = NODES_MAX + 1},
     {MEMBER(vm, lock.reports), .level = 9},
     {MEMBER(vm, lock.disk), .level = 9},
+    {MEMBER(vm, backup.damage), .level = BACKUP_DAMAGE_LEVEL},
 };
 const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};
 

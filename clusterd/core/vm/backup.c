@@ -46,6 +46,9 @@ void backup_note_settings(const struct apply *a, struct vm *vm, const struct vm_
     struct vm_backup *b = &vm->backup;
     bool moved = strcmp(set->backup_to, vm->set.backup_to) != 0;
 
+    if (moved) {
+        memset(b->damage, 0, sizeof b->damage);
+    }
     if (moved || strcmp(set->backup, vm->set.backup) != 0) {
         b->since_ms = a->e->time_ms;
         b->done_ms = moved ? 0 : b->done_ms;
@@ -131,6 +134,20 @@ static void record_request_result(const struct event *e, struct backup_request *
     r->copied = event_get(e, "copied") != NULL;
 }
 
+static void record_warnings(const struct event *e, struct vm *vm)
+{
+    const char *to = event_get(e, "dir"), *damage = event_get(e, "damage");
+    struct vm_backup *b = &vm->backup;
+
+    if (backup_open_request(vm) != NULL && b->request->id == e->id) {
+        text_copy(b->request->warning, sizeof b->request->warning,
+                  damage != NULL ? damage : event_get(e, "warning"));
+    }
+    if (to != NULL && strcmp(to, vm->set.backup_to) == 0) {
+        text_copy(b->damage, sizeof b->damage, damage);
+    }
+}
+
 /* `error` is NULL after a success. A backup to backup_to counts for the schedule even if it was requested,
  * but only the operator learns that a requested one failed. */
 static void record_result(struct apply *a, struct vm *vm, const char *error)
@@ -176,6 +193,9 @@ int cmd_backup_report(struct apply *a)
         return 0;
     }
     if (strcmp(state, "done") == 0) {
+        if (a->s->level >= BACKUP_DAMAGE_LEVEL) {
+            record_warnings(a->e, vm);
+        }
         record_result(a, vm, NULL);
     } else if (strcmp(state, "failed") == 0) {
         text_format(error, sizeof error, "on node '%s': %s", a->s->node[a->e->origin].name,

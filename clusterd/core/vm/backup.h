@@ -10,6 +10,8 @@
 
 #include "core/state.h"
 
+#define BACKUP_DAMAGE_LEVEL 9 /* from which the cluster records damage and warnings */
+
 struct apply;
 
 int cmd_vm_backup(struct apply *a);

@@ -1,0 +1,53 @@
+/*
+ * backup_history.h - chooses the history, a directory of recovery points, to which a VM's backup is added.
+ *
+ * A restore or failover keeps the VM's UUID, so several VMs can have it. Each history therefore records its
+ * writer, and no other VM changes it. A damaged history is renamed, and is never written again.
+ */
+#ifndef CLUSTERD_REPLICA_BACKUP_HISTORY_H
+#define CLUSTERD_REPLICA_BACKUP_HISTORY_H
+
+#include <json-c/json.h>
+
+#include "domain/domain.h"
+#include "replica/store/store_impl.h"
+
+#define HISTORY_ID_SIZE 40
+
+struct history_writer {
+    const char *name, *uuid;          /* of the VM; borrowed from the request */
+    const char *cluster, *cluster_id; /* "" while this node's services are still an earlier version */
+    char restore_id[HISTORY_ID_SIZE]; /* "" unless a restore has made the VM */
+    int64_t made_ms[2];               /* times of recovery points that the VM is known to have made */
+};
+
+struct history_choice {
+    char folder[STORE_PATH];
+    char warning[512]; /* why this is a new history beside an existing one; else "" */
+    char damage[512];  /* describes a damaged history of this VM for as long as it is kept; else "" */
+};
+
+/* Reads "name", "uuid", "xml", "volume" and "writer" of a backup request. */
+void history_identify_writer(struct json_object *request, struct history_writer *out);
+/* Gives a restored VM's definition an ID that distinguishes it from the original. Call domain_renew() next.
+ */
+void history_set_restore_id(struct domain *d, const char *id);
+
+/* Finds or creates the writer's history in `dir`. */
+int history_choose(const char *dir, const struct history_writer *w, struct history_choice *out,
+                   struct err *e);
+/* Makes `w` the writer of an existing history. */
+int history_hand_over(const char *folder, const struct history_writer *w, struct err *e);
+/* Returns RC_REFUSED if the history has another writer. The caller holds the store's lock. */
+int history_check_writer(const char *folder, const struct history_writer *w, struct err *e);
+
+/* Records the result of a verification, unless the storage is read-only. `damage` is NULL if there is none.
+ */
+void history_record_check(const char *folder, const char *damage);
+bool history_is_verification_due(const char *folder);
+/* Adds "cluster", "verified_ms" and "damage" to `o`, where they are known. */
+void history_describe(const char *folder, struct json_object *o);
+/* Finds another history of the same UUID, beside this one, that has a later recovery point. */
+bool history_find_newer(const struct store *s, char out[STORE_PATH]);
+
+#endif

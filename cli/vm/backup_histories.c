@@ -1,0 +1,146 @@
+#include "vm/backup_histories.h"
+
+#include <stdio.h>
+
+#include "output/output.h"
+#include "replica/arrival.h"
+#include "replica/replica_runner.h"
+#include "request/client.h"
+#include "request/query.h"
+
+static const char *describe_integrity(struct json_object *backup, struct json_object *point)
+{
+    bool was_just_checked = !out_is_null(point, "damaged");
+
+    if (out_bool(point, "damaged")) {
+        return "damaged";
+    }
+    if (!was_just_checked && !out_is_null(backup, "damage")) {
+        return "suspect";
+    }
+    if (!out_bool(point, "checksums")) {
+        return "unverified";
+    }
+    return was_just_checked || out_int(backup, "verified_ms") >= out_int(point, "time_ms") ? "verified"
+                                                                                           : "checksummed";
+}
+
+static void print_points(struct json_object *backups)
+{
+    struct table *t = table_new(5);
+
+    table_cell(t, "VM");
+    table_cell(t, "RECOVERY POINT");
+    table_cell(t, "QUIESCED");
+    table_cell(t, "INTEGRITY");
+    table_cell(t, "IMAGES");
+    for (size_t i = 0; i < out_length(backups); i++) {
+        struct json_object *o = json_object_array_get_idx(backups, i), *points = out_get(o, "points");
+
+        for (size_t k = 0; k < out_length(points); k++) {
+            struct json_object *p = json_object_array_get_idx(points, k);
+
+            table_cell(t, "%s", out_text(o, "vm"));
+            table_cell(t, "%s", arrival_format_recovery_point(o, p).text);
+            table_cell(t, "%s", out_bool(p, "quiesced") ? "yes" : "no");
+            table_cell(t, "%s", describe_integrity(o, p));
+            table_cell(t, "%s", out_join(out_get(p, "images")));
+        }
+    }
+    table_print(t, 0);
+}
+
+/* Returns the number of backups that are damaged or unreadable. */
+static size_t print_backups(struct cli *c, struct json_object *found)
+{
+    struct json_object *backups = out_get(found, "backups");
+    size_t faulty = 0;
+
+    if (!output_document(c, found, NULL)) {
+        print_points(backups);
+        (void)fflush(stdout);
+    }
+    for (size_t i = 0; i < out_length(backups); i++) {
+        struct json_object *o = json_object_array_get_idx(backups, i);
+        bool is_readable = out_is_null(o, "error");
+
+        if (!is_readable || !out_is_null(o, "damage")) {
+            cli_note(c, "%s: the backup in '%s' %s: %s", out_text(o, "vm"), out_text(o, "folder"),
+                     is_readable ? "is damaged" : "cannot be read",
+                     out_text(o, is_readable ? "damage" : "error"));
+            faulty++;
+        }
+    }
+    return faulty;
+}
+
+int backup_histories_list(struct cli *c, struct json_object *found)
+{
+    struct json_object *backups = out_get(found, "backups");
+    size_t unreadable = 0;
+
+    for (size_t i = 0; i < out_length(backups); i++) {
+        unreadable += !out_is_null(json_object_array_get_idx(backups, i), "error");
+    }
+    if (unreadable > 0 && unreadable == out_length(backups)) {
+        return cli_refuse(c, RC_IO, NULL, "cannot list the recovery points: %s",
+                          out_text(json_object_array_get_idx(backups, 0), "error"));
+    }
+    (void)print_backups(c, found);
+    return 0;
+}
+
+int backup_histories_verify(struct cli *c, struct json_object *found)
+{
+    struct json_object *backups = out_get(found, "backups");
+
+    for (size_t i = 0; i < out_length(backups); i++) {
+        struct json_object *o = json_object_array_get_idx(backups, i);
+        AUTO_JSON struct json_object *request = client_args("folder", get_text(o, "folder"), NULL),
+                                     *result = NULL;
+        struct err err = ERR_INIT;
+        int rc;
+
+        put_bool(request, "quiet", c->json || c->xml);
+        rc = replica_runner_run_action(c, "verify", request, NULL, &result, &err);
+        if (rc == RC_FAILED) { /* as after Ctrl-C */
+            return cli_fail(c, &err, "cannot verify '%s'", out_text(o, "folder"));
+        }
+        if (rc != 0) {
+            put_text(o, "error", err.msg);
+        } else {
+            (void)json_object_array_put_idx(backups, i, json_object_get(out_get(result, "backup")));
+        }
+    }
+    return print_backups(c, found) > 0 ? RC_CORRUPT : 0;
+}
+
+int backup_histories_hand_over(struct cli *c, struct json_object *backup, const char *vm_name)
+{
+    AUTO_JSON struct json_object *vm = NULL, *scratch = NULL, *request = NULL, *result = NULL;
+    struct json_object *args = client_args("vm", vm_name, NULL);
+    struct err err = ERR_INIT;
+    int rc;
+
+    put_bool(args, "xml", true);
+    if (client_call(c, "vm show", args, &vm, &err) != 0 ||
+        client_call(c, "replica scratch", client_args("vm", vm_name, NULL), &scratch, &err) != 0) {
+        return cli_fail(c, &err, "cannot hand the backups over to VM '%s'", vm_name);
+    }
+    rc = cli_confirm(
+        c, "The backups of VM '%s' will be added to '%s', and will gradually replace its recovery points.",
+        vm_name, out_text(backup, "folder"));
+    if (rc != 0) {
+        return rc;
+    }
+    request = client_args("name", vm_name, "uuid", get_text(vm, "uuid"), "xml", get_text(vm, "xml"), "dir",
+                          get_text(backup, "folder"), NULL);
+    put_json(request, "writer", json_object_get(out_get(scratch, "writer")));
+    if (replica_runner_run_action(c, "hand-over", request, NULL, &result, &err) != 0) {
+        return cli_fail(c, &err, "cannot hand the backups over to VM '%s'", vm_name);
+    }
+    if (!output_document(c, result, "handed_over")) {
+        printf("%s: its backups now continue '%s'\n", vm_name, out_text(backup, "folder"));
+    }
+    return 0;
+}

@@ -1,0 +1,12 @@
+/* backup_histories.h - the forms of `vm restore` that restore nothing. Each returns 0, or the code of the
+ * printed error. `found` is the answer of the action "backups" (agents/replica/backup.h). */
+#ifndef CLI_BACKUP_HISTORIES_H
+#define CLI_BACKUP_HISTORIES_H
+
+#include "cli.h"
+
+int backup_histories_list(struct cli *c, struct json_object *found);
+int backup_histories_verify(struct cli *c, struct json_object *found);
+int backup_histories_hand_over(struct cli *c, struct json_object *backup, const char *vm_name);
+
+#endif
