@@ -20,6 +20,7 @@
 #include "create/cloud_init.h"
 #include "create/progress.h"
 #include "disk/image.h"
+#include "disk/image_neighbours.h"
 #include "disk/untrusted_image.h"
 #include "move/target.h"
 #include "volume/lvm.h"
@@ -59,12 +60,22 @@ static int check_untrusted_source(struct new_disk *d, struct err *e)
     int rc = untrusted_image_check(d->source, &image, e);
 
     rc = rc == RC_OK ? untrusted_image_examine(&image, &d->source_size, e) : rc;
-    if (rc == RC_OK) {
-        free(d->source);
-        d->source = STEAL(image.source);
-        d->source_format = image.format;
+    if (rc != RC_OK) {
+        return rc;
     }
-    return rc;
+    if (image.may_be_no_disk) {
+        (void)err_set(&d->warning, RC_BAD_INPUT, UNTRUSTED_IMAGE_NO_DISK);
+    }
+    /* People keep a base image beside the qcow2 overlays that they have made from it. */
+    if (!get_bool(d->request, "ignore_snapshots") &&
+        image_neighbours_examine(d->source, &d->warning) > IMAGE_QCOW2_BASE) {
+        *e = d->warning;
+        return e->rc;
+    }
+    free(d->source);
+    d->source = STEAL(image.source);
+    d->source_format = image.format;
+    return RC_OK;
 }
 
 /* A copy of the file itself must not depend on other files, or bring along the original's snapshots. */

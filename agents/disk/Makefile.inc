@@ -5,6 +5,7 @@ libagents_a_SOURCES += \
 	agents/disk/image.c agents/disk/image.h \
 	agents/disk/backing_cache.c agents/disk/backing_cache.h \
 	agents/disk/image_length.c agents/disk/image_length.h \
+	agents/disk/image_neighbours.c agents/disk/image_neighbours.h \
 	agents/disk/image_set.c agents/disk/image_set.h \
 	agents/disk/untrusted_files.c agents/disk/untrusted_files.h \
 	agents/disk/untrusted_image.c agents/disk/untrusted_image.h \

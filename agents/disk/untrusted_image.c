@@ -1,11 +1,13 @@
 #include "disk/untrusted_image.h"
 
+#include <fnmatch.h>
 #include <string.h>
 
 #include "base/program.h"
 #include "common/json_access.h"
 #include "common/rc.h"
 #include "disk/image.h"
+#include "disk/image_length.h"
 #include "disk/vmdk_descriptor.h"
 
 #define SECTOR             512
@@ -28,9 +30,15 @@ struct layer {
     char backing[1024];
     const char *backing_format;
     uint32_t backing_id;
+    bool may_be_no_disk;
 };
 
 #define MAGIC(offset, bytes) offset, bytes, sizeof(bytes) - 1
+
+#define VMA_REMEDY                                                                                           \
+    "decompress it if necessary, run `vma extract FILE DIR` on a Proxmox host, and import the disk images "  \
+    "in DIR"
+#define HYPER_V_REMEDY "import the .vhdx file in the directory 'Virtual Hard Disks'"
 
 static const struct signature {
     size_t offset;
@@ -58,7 +66,23 @@ static const struct signature {
     {MAGIC(0, "BZh"), NULL, "compressed with bzip2", "decompress it with bunzip2"},
     {MAGIC(0, "PK\3\4"), NULL, "a ZIP archive", "unpack it"},
     {MAGIC(0, "7z\xbc\xaf"), NULL, "a 7-Zip archive", "unpack it"},
+    {MAGIC(0, "\x89LZO\0"), NULL, "compressed with lzop", "decompress it with lzop -d"},
+    {MAGIC(0, "VMA\0"), NULL, "a Proxmox backup", VMA_REMEDY},
+    {MAGIC(0, "\x14\x20\x28\x01"), NULL, "a configuration or state file of Hyper-V", HYPER_V_REMEDY},
     {MAGIC(257, "ustar"), NULL, "a tar archive", "unpack it, or use clusterctl vm import for an OVA"},
+};
+
+/* Files that are recognized by name, unless they have the header of an image. */
+static const struct {
+    const char *pattern, *what, *remedy;
+} other_files[] = {
+    {"*.vma?(.zst|.gz|.lzo)", "a Proxmox backup", VMA_REMEDY},
+    {"*.fidx", "an index of Proxmox Backup Server",
+     "restore the disk with proxmox-backup-client, and import that image"},
+    {"@([1-9]*|qemu-server).conf", "the configuration of a Proxmox VM",
+     "import the disk image that it names, with --memory, --cpus and --firmware; `pvesm path VOLUME` shows "
+     "the image's path"},
+    {"*.@(vmcx|vmrs|vmgs)", "a configuration or state file of Hyper-V", HYPER_V_REMEDY},
 };
 
 static int reject(const char *cause, const char *remedy, struct err *e)
@@ -68,22 +92,44 @@ static int reject(const char *cause, const char *remedy, struct err *e)
     return RC_BAD_INPUT;
 }
 
+static bool is_named(const struct layer *layer, const char *pattern)
+{
+    return fnmatch(pattern, layer->file.name, FNM_CASEFOLD | FNM_EXTMATCH) == 0;
+}
+
+static int reject_file_type(const char *what, const char *remedy, struct err *e)
+{
+    (void)err_set(e, RC_BAD_INPUT, "the file is %s", what);
+    err_hint(e, "%s", remedy);
+    return RC_BAD_INPUT;
+}
+
+static const struct signature *find_signature(const uint8_t *head)
+{
+    for (size_t i = 0; i < sizeof signatures / sizeof *signatures; i++) {
+        if (memcmp(head + signatures[i].offset, signatures[i].bytes, signatures[i].len) == 0) {
+            return &signatures[i];
+        }
+    }
+    return NULL;
+}
+
 /* `head` is NUL-terminated. */
 static int detect_format(struct layer *layer, const uint8_t *head, struct err *e)
 {
-    for (size_t i = 0; i < sizeof signatures / sizeof *signatures; i++) {
-        const struct signature *s = &signatures[i];
+    const struct signature *s = find_signature(head);
 
-        if (memcmp(head + s->offset, s->bytes, s->len) != 0) {
-            continue;
-        }
-        if (s->format == NULL) {
-            (void)err_set(e, RC_BAD_INPUT, "the file is %s", s->what);
-            err_hint(e, "%s", s->remedy);
-            return RC_BAD_INPUT;
-        }
+    if (s != NULL && s->format != NULL) {
         layer->format = s->format;
         return RC_OK;
+    }
+    for (size_t i = 0; i < sizeof other_files / sizeof *other_files; i++) {
+        if (is_named(layer, other_files[i].pattern)) {
+            return reject_file_type(other_files[i].what, other_files[i].remedy, e);
+        }
+    }
+    if (s != NULL) {
+        return reject_file_type(s->what, s->remedy, e);
     }
     layer->format = strstr((const char *)head, "createType") != NULL ? "vmdk" : "raw";
     return RC_OK;
@@ -118,7 +164,7 @@ static int pin_data_file(struct layer *layer, const char *name, struct err *e)
         return rc;
     }
     put_json(layer->node, "data-file", file_node(&data));
-    return RC_OK;
+    return image_length_check_qcow2(&layer->file, &data, e);
 }
 
 static int check_qcow2(struct layer *layer, const uint8_t *head, struct err *e)
@@ -137,20 +183,21 @@ static int check_qcow2(struct layer *layer, const uint8_t *head, struct err *e)
     memcpy(layer->backing, names.backing, sizeof layer->backing);
     /* A guest can write any header into a raw disk. Other formats are recognized by their headers. */
     layer->backing_format = strcmp(names.format, "raw") == 0 ? "raw" : NULL;
-    return options.data_file ? pin_data_file(layer, names.data, e) : RC_OK;
+    return options.data_file ? pin_data_file(layer, names.data, e)
+                             : image_length_check_qcow2(&layer->file, &layer->file, e);
 }
 
 /* ---- VMDK ---- */
 
 /* QEMU takes a sparse file without capacity for a descriptor, and opens the extents that it lists. */
-static int check_sparse_header(const uint8_t *head, struct err *e)
+static int check_sparse_file(const struct untrusted_file *file, const uint8_t *head, struct err *e)
 {
     static const uint8_t no_capacity[8];
 
     if (memcmp(head, "KDMV", 4) == 0 && memcmp(head + 12, no_capacity, sizeof no_capacity) == 0) {
         return err_set(e, RC_REFUSED, "the sparse file has no capacity, and may refer to other files");
     }
-    return RC_OK;
+    return image_length_check_vmdk(file, e);
 }
 
 static int check_extent_contents(const struct vmdk_extent *extent, const struct untrusted_file *file,
@@ -170,7 +217,7 @@ static int check_extent_contents(const struct vmdk_extent *extent, const struct 
                    : reject("the file is shorter than the descriptor states", "copy the file again", e);
     }
     rc = untrusted_file_read(file, 0, head, sizeof head, e);
-    return rc != RC_OK ? rc : check_sparse_header(head, e);
+    return rc != RC_OK ? rc : check_sparse_file(file, head, e);
 }
 
 static int check_extent(void *context, const struct vmdk_extent *extent, struct err *e)
@@ -194,10 +241,11 @@ static int check_extent(void *context, const struct vmdk_extent *extent, struct 
     return rc;
 }
 
-static int read_embedded_descriptor(const uint8_t *head, struct vmdk_descriptor *out, struct err *e)
+static int read_embedded_descriptor(const struct untrusted_file *file, const uint8_t *head,
+                                    struct vmdk_descriptor *out, struct err *e)
 {
     char text[EMBEDDED_TEXT_SIZE + 1] = "";
-    int rc = check_sparse_header(head, e);
+    int rc = check_sparse_file(file, head, e);
 
     memcpy(text, head + SECTOR, EMBEDDED_TEXT_SIZE); /* QEMU reads it here, whatever the header states */
     if (rc == RC_OK) {
@@ -229,13 +277,18 @@ static int read_descriptor_file(struct layer *layer, struct vmdk_descriptor *out
     if (rc == RC_OK && out->extent_count == 0) {
         return reject("the VMDK descriptor lists no extent", "copy the file again, without changing it", e);
     }
+    /* Nothing states the number of extents, but the disk database follows the last one. */
+    if (rc == RC_OK && strcasestr(text, "GbMaxExtent") != NULL && strcasestr(text, "#DDB") == NULL &&
+        strcasestr(text, "\nddb.") == NULL) {
+        return reject("the VMDK descriptor is incomplete", "copy the file again", e);
+    }
     return rc;
 }
 
 static int check_vmdk(struct layer *layer, const uint8_t *head, struct err *e)
 {
     struct vmdk_descriptor descriptor = {0};
-    int rc = memcmp(head, "KDMV", 4) == 0 ? read_embedded_descriptor(head, &descriptor, e)
+    int rc = memcmp(head, "KDMV", 4) == 0 ? read_embedded_descriptor(&layer->file, head, &descriptor, e)
                                           : read_descriptor_file(layer, &descriptor, e);
 
     if (rc != RC_OK) {
@@ -264,11 +317,11 @@ static int check_vhd(struct layer *layer, const uint8_t *head, struct err *e)
                       "merge it with its parent, for example with Merge-VHD", e);
     }
     put_text(layer->node, "force_size_calc", "current_size"); /* the geometry may cover less */
-    return RC_OK;
+    return image_length_check_vhd(&layer->file, e);
 }
 
 /* `recognized`: no header has stated that the file is raw. */
-static int check_raw(struct layer *layer, bool recognized, struct err *e)
+static int check_raw(struct layer *layer, const uint8_t *head, bool recognized, struct err *e)
 {
     uint8_t footer[SECTOR];
     int rc;
@@ -278,10 +331,19 @@ static int check_raw(struct layer *layer, bool recognized, struct err *e)
                       "use a raw, qcow2, VMDK, VHDX, VHD or VDI image", e);
     }
     rc = untrusted_file_read(&layer->file, layer->file.size - SECTOR, footer, sizeof footer, e);
-    if (rc == RC_OK && recognized && memcmp(footer, "conectix", 8) == 0) {
-        put_int(layer->node, "size", (int64_t)(layer->file.size - SECTOR)); /* a fixed VHD */
+    if (rc != RC_OK || !recognized) {
+        return rc;
     }
-    return rc;
+    if (memcmp(footer, "conectix", 8) == 0) {
+        put_int(layer->node, "size", (int64_t)(layer->file.size - SECTOR)); /* a fixed VHD */
+        return RC_OK;
+    }
+    if (is_named(layer, "*.vhd")) {
+        return reject("the file is incomplete: the footer that ends every VHD is missing",
+                      "copy the file again; if it is a raw image, rename it", e);
+    }
+    layer->may_be_no_disk = memcmp(head + SECTOR - 2, "\x55\xaa", 2) != 0;
+    return RC_OK;
 }
 
 /* ---- the chain ---- */
@@ -314,7 +376,13 @@ static int check_layer(struct layer *layer, struct err *e)
         return check_vhd(layer, head, e);
     }
     /* QEMU refuses a VHDX or VDI that has a parent, without opening the parent. */
-    return strcmp(layer->format, "raw") == 0 ? check_raw(layer, recognized, e) : RC_OK;
+    if (strcmp(layer->format, "vhdx") == 0) {
+        return image_length_check_vhdx(&layer->file, e);
+    }
+    if (strcmp(layer->format, "vdi") == 0) {
+        return image_length_check_vdi(&layer->file, e);
+    }
+    return check_raw(layer, head, recognized, e);
 }
 
 /* Replaces `layer` with its backing file. */
@@ -343,6 +411,7 @@ static int check_chain(struct layer *layer, struct untrusted_image *out, struct 
 
         if (out->layers == 1) {
             out->format = layer->format;
+            out->may_be_no_disk = layer->may_be_no_disk;
         }
         if (rc != RC_OK || layer->backing[0] == '\0') {
             return rc;
@@ -377,6 +446,7 @@ int untrusted_image_check_file(const struct untrusted_files *files, const struct
         out->source = NULL;
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
+    out->options = STEAL(top);
     return RC_OK;
 }
 
@@ -424,22 +494,44 @@ static int measure(const struct untrusted_image *image, uint64_t *bytes, struct 
     return *bytes > 0 ? RC_OK : reject("the image has a size of 0", "copy the disk again", e);
 }
 
-/* QEMU reads the missing end of a truncated qcow2 or VMDK file as zeros, without an error. */
-static int check_consistency(const struct untrusted_image *image, struct err *e)
+static int check_layer_consistency(struct json_object *node, struct err *e)
 {
-    const char *const args[] = {"prlimit", "--cpu=600", "qemu-img", "check", "-q", image->source, NULL};
+    const char *args[] = {"prlimit", "--cpu=600", "qemu-img", "check", "-q", NULL, NULL};
     struct err from_qemu = ERR_INIT;
+    char *source;
     int status;
 
-    if (strcmp(image->format, "qcow2") != 0 && strcmp(image->format, "vmdk") != 0) {
-        return RC_OK;
+    if (asprintf(&source, "json:%s", json_object_to_json_string(node)) < 0) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
     }
+    args[5] = source;
     status = program_run_for_exit_status(args, environ, &from_qemu);
+    free(source);
     if (status == 0 || status == CHECK_ONLY_LEAKS) {
         return RC_OK;
     }
     return reject("the image is incomplete or damaged",
                   "copy it again, or repair a copy of it with qemu-img check -r all", e);
+}
+
+/* qemu-img checks only the top of a chain. */
+static int check_consistency(const struct untrusted_image *image, struct err *e)
+{
+    int rc = RC_OK;
+    unsigned depth = 0;
+
+    for (struct json_object *node = image->options; node != NULL && rc == RC_OK;
+         node = get_json(node, "backing"), depth++) {
+        const char *format = get_text(node, "driver");
+
+        if (strcmp(format, "qcow2") == 0 || strcmp(format, "vmdk") == 0) {
+            rc = check_layer_consistency(node, e);
+        }
+        if (rc != RC_OK && depth > 0) {
+            err_wrap(e, "backing file %u of %u", depth, image->layers - 1);
+        }
+    }
+    return rc;
 }
 
 int untrusted_image_examine(const struct untrusted_image *image, uint64_t *virtual_size, struct err *e)
@@ -453,4 +545,5 @@ void untrusted_image_fini(struct untrusted_image *image)
 {
     free(image->source);
     image->source = NULL;
+    json_object_put(STEAL(image->options));
 }

@@ -17,10 +17,15 @@
 #include "common/err.h"
 #include "disk/untrusted_files.h"
 
+#define UNTRUSTED_IMAGE_NO_DISK                                                                              \
+    "the file has no partition table or boot sector, so it may not be a disk image"
+
 struct untrusted_image {
-    const char *format; /* static: "raw", "qcow2", "vmdk", "vhdx", "vdi" or "vpc" */
-    char *source;       /* owned. Give QEMU this name, never the file's path. */
-    unsigned layers;    /* 1, plus the number of backing files */
+    const char *format;          /* static: "raw", "qcow2", "vmdk", "vhdx", "vdi" or "vpc" */
+    char *source;                /* owned. Give QEMU this name, never the file's path. */
+    struct json_object *options; /* owned; the contents of `source` */
+    unsigned layers;             /* 1, plus the number of backing files */
+    bool may_be_no_disk;         /* it passes as raw only because it has no known header, nor a boot sector */
 };
 
 /*
@@ -32,7 +37,7 @@ int untrusted_image_check(const char *path, struct untrusted_image *out, struct 
 /* The same for one file of an import. */
 int untrusted_image_check_file(const struct untrusted_files *files, const struct untrusted_file *file,
                                struct untrusted_image *out, struct err *e);
-/* Has qemu-img check that the image is complete, and report the size that a guest sees. Returns RC_OK or
+/* Has qemu-img check the consistency of each layer, and report the size that a guest sees. Returns RC_OK or
  * RC_BAD_INPUT. */
 int untrusted_image_examine(const struct untrusted_image *image, uint64_t *virtual_size, struct err *e);
 void untrusted_image_fini(struct untrusted_image *image);

@@ -25,8 +25,10 @@ static struct package package;
 static int open_package(struct json_object *request, struct json_object **result, struct err *e)
 {
     const char *file = get_text(request, "file");
-    int rc = package_open(&package, file != NULL ? file : "", e);
+    int rc;
 
+    package.ignores_snapshots = get_bool(request, "ignore_snapshots");
+    rc = package_open(&package, file != NULL ? file : "", e);
     *result = rc == RC_OK ? describe_package(&package) : NULL;
     return rc;
 }

@@ -8,6 +8,7 @@
 #include "common/cleanup.h"
 #include "common/rc.h"
 #include "common/units.h"
+#include "disk/image_neighbours.h"
 #include "import/manifest.h"
 #include "import/ovf.h"
 #include "import/partitions.h"
@@ -155,6 +156,25 @@ static void describe_single_disk(struct package *p)
 
 /* ---- the disks ---- */
 
+static int check_is_whole_disk(const struct package *p, unsigned i, const struct untrusted_file *file,
+                               struct err *e)
+{
+    /* A VMX or OVF that names the file outweighs an overlay or an outdated snapshot beside it. */
+    enum image_part tolerated = p->format != NULL ? IMAGE_CHANGED_BASE : IMAGE_WHOLE;
+
+    if (strcmp(p->image[i].format, "raw") == 0 && p->size[i] < p->vm.disk[i].capacity) {
+        (void)err_set(e, RC_BAD_INPUT,
+                      "the raw image '%s' is incomplete: it lacks %s of the capacity that the OVF states",
+                      printable(file->name).text, size_text(p->vm.disk[i].capacity - p->size[i]).text);
+        err_hint(e, "copy the file again; if the OVF is wrong, correct ovf:capacity");
+        return RC_BAD_INPUT;
+    }
+    if (p->ignores_snapshots || file->in_archive) {
+        return RC_OK;
+    }
+    return image_neighbours_examine(file->path, e) > tolerated ? RC_REFUSED : RC_OK;
+}
+
 static int check_image(struct package *p, unsigned i, const struct untrusted_file *file, struct err *e)
 {
     int rc = untrusted_image_check_file(&p->files, file, &p->image[i], e);
@@ -166,8 +186,9 @@ static int check_image(struct package *p, unsigned i, const struct untrusted_fil
     rc = untrusted_image_examine(&p->image[i], &p->size[i], e);
     if (rc != RC_OK) {
         err_wrap(e, "image '%s'", printable(file->name).text);
+        return rc;
     }
-    return rc;
+    return check_is_whole_disk(p, i, file, e);
 }
 
 static int check_disks(struct package *p, struct err *e)
@@ -226,6 +247,9 @@ static void complete_description(struct package *p)
     while (!p->vm.disk[boot].boots) {
         boot++;
     }
+    if (p->image[boot].may_be_no_disk) {
+        foreign_note(&p->vm, "warning: " UNTRUSTED_IMAGE_NO_DISK);
+    }
     if (!is_os_known || p->vm.firmware == FOREIGN_FIRMWARE_UNKNOWN) {
         facts = inspect_partitions(p->image[boot].source);
     }
@@ -261,7 +285,8 @@ static int read_description(struct package *p, const struct untrusted_file *file
         (void)err_set(e, RC_BAD_INPUT, "the file is not an exported VM or a disk image");
         err_hint(e, has_suffix(file->name, ".iso")
                         ? "to install from it: clusterctl vm create NAME --iso FILE"
-                        : "to add a libvirt domain: clusterctl vm add FILE");
+                        : "to add a libvirt domain: clusterctl vm add FILE; for a VM of Hyper-V, import its "
+                          ".vhdx file");
         return RC_BAD_INPUT;
     }
     return refuse_running_vm(file, e);

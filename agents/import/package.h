@@ -8,7 +8,8 @@
 #include "import/tar.h"
 
 struct package {
-    const char *format; /* "ova", "ovf", "vmx" or an image's format */
+    bool ignores_snapshots; /* the caller may set this before package_open() */
+    const char *format;     /* "ova", "ovf", "vmx" or an image's format */
     struct foreign_vm vm;
     bool is_windows;
     /* For each disk of the VM. An empty disk has no source. */

@@ -53,13 +53,16 @@ static int add_disk_from_image(struct creation *v, const char *path)
     struct spec_drive *drive = spec_add_drive(&v->spec, v->profile->disk_bus, false);
     const struct new_disk disk = {
         .kind = "image", .target = drive->target, .source = path, .size = v->wanted.disk_bytes};
+    struct json_object *request;
 
     if (is_iso_image(path)) {
         return cli_refuse(v->disks.c, RC_BAD_INPUT, "to install from it, use --iso instead of --image",
                           "'%s' is an ISO image, not a disk image", path);
     }
     drive->boot_order = 1;
-    put_bool(new_disks_add(&v->disks, &disk), "untrusted", true);
+    request = new_disks_add(&v->disks, &disk);
+    put_bool(request, "untrusted", true);
+    put_bool(request, "ignore_snapshots", cli_flag(v->disks.c, "ignore-snapshots"));
     return 0;
 }
 

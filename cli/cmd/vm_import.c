@@ -37,8 +37,11 @@ static int copy_disks(struct vm_import *im)
 static int import_file(struct vm_import *im, const char *file)
 {
     char name[NAME_SIZE];
-    int rc = import_run_step(im, client_args("step", "open", "file", file, NULL), &im->foreign);
+    struct json_object *request = client_args("step", "open", "file", file, NULL);
+    int rc;
 
+    put_bool(request, "ignore_snapshots", cli_flag(im->c, "ignore-snapshots"));
+    rc = import_run_step(im, request, &im->foreign);
     rc = rc != 0 ? rc : import_choose_name(im, name);
     rc = rc != 0 ? rc : new_vm_begin(&im->disks, im->c, name, cli_value(im->c, "storage"), NULL);
     /* Mistakes in the options show before a long conversion. */

@@ -63,6 +63,8 @@ const struct command vm_commands[] = {
                       "Hyper-V features"},
              {.option = "firmware", .value = "TYPE", .type = ARG_WORD, .choices = "bios|uefi|secure-boot",
               .help = "the firmware (default: bios for Linux, secure-boot for Windows)"},
+             {.option = "ignore-snapshots",
+              .help = "use an image even though a file beside it shows that it is only part of a disk"},
              NEW_VM_OPTIONS}},
     {.name = "vm clone", .root = true,
      .summary = "copy a VM or a template",
@@ -111,6 +113,8 @@ const struct command vm_commands[] = {
               .help = "the firmware, if it is not recognized"},
              {.option = "bus", .value = "BUS", .type = ARG_WORD, .choices = "scsi|sata|virtio",
               .help = "attach all disks to this bus; scsi is VMware's pvscsi"},
+             {.option = "ignore-snapshots",
+              .help = "use an image even though a file beside it shows that it is only part of a disk"},
              {.option = "virtio",
               .help = "use the faster virtio devices; unless the guest is Debian, Ubuntu or FreeBSD, "
                       "virt-v2v adds the drivers"},

@@ -184,6 +184,8 @@ tests_agents_test_disk_lock_LDADD = libagents.a libdomain.a libcommon.a $(CMOCKA
 
 check_PROGRAMS += tests/agents/test_untrusted_image
 tests_agents_test_untrusted_image_SOURCES = tests/agents/test_untrusted_image.c tests/agents/folder.c tests/agents/folder.h tests/agents/shell.h
+tests_agents_test_untrusted_image_CPPFLAGS = $(AM_CPPFLAGS) -DESXI_DELTA='"$(abs_top_srcdir)/tests/agents/esxi-delta"'
+EXTRA_DIST += tests/agents/esxi-delta
 tests_agents_test_untrusted_image_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_agents_test_untrusted_image_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS) $(JSON_LIBS)
 

@@ -19,6 +19,7 @@ typedef int parser(const char *text, size_t len, struct foreign_vm *out, struct 
 static struct foreign_vm vm;
 static struct package package;
 static struct err error;
+static bool ignores_snapshots;
 
 static void shell(const char *command)
 {
@@ -199,11 +200,17 @@ static int open_package(const char *command, const char *file)
     (void)snprintf(path, sizeof path, "p/%s", file);
     package_fini(&package);
     memset(&package, 0, sizeof package);
+    package.ignores_snapshots = ignores_snapshots;
     return package_open(&package, in_dir(path), &error);
 }
 
-#define MANIFEST    "sha256sum --tag vm.ovf disk.vmdk >vm.mf; "
-#define OVA         "tar -cf vm.ova vm.ovf disk.vmdk"
+#define MANIFEST "sha256sum --tag vm.ovf disk.vmdk >vm.mf; "
+#define OVA      "tar -cf vm.ova vm.ovf disk.vmdk"
+#define SNAPSHOT "qemu-img create -q -f vmdk -F vmdk -b disk.vmdk newer.vmdk"
+/* Moves the location of the stream's grain directory to a footer. */
+#define AS_VMWARE_WRITES_IT                                                                                  \
+    "python3 -c \"d = open('disk.vmdk', 'rb').read(); open('disk.vmdk', 'wb').write("                        \
+    "d[:56] + bytes([255] * 8) + d[64:] + bytes([0] * 12 + [3] + [0] * 499) + d[:512] + bytes(512))\""
 #define RENAME(new) "sed -i 's|disk.vmdk|" new "|' vm.ovf vm.vmx"
 
 static void packages_yield_their_disk(void **state)
@@ -212,6 +219,7 @@ static void packages_yield_their_disk(void **state)
         const char *file, *command;
     } cases[] = {
         {"disk.vmdk", ":"},
+        {"disk.vmdk", AS_VMWARE_WRITES_IT},
         {"vm.vmx", RENAME("DISK.VMDK")},
         {"vm.ovf", MANIFEST},
         {"vm.ovf", "mv disk.vmdk 'a b.vmdk'; " RENAME("a%20b.vmdk")},
@@ -252,6 +260,13 @@ static void faulty_packages_are_refused(void **state)
         {"vm.vmx", "mkdir vm.vmx.lck", "in use"},
         {"vm.vmx", "truncate -s 2M vm.vmx", "larger than 1"},
         {"vm.ovf", "truncate -s 5M vm.ovf", "larger than 4"},
+        {"vm.ovf", "head -c 512K ../data >disk.vmdk", "of the capacity that the OVF states"},
+        {"disk.vmdk", "truncate -s 4M disk.vmdk", "incomplete"},
+        {"disk.vmdk", SNAPSHOT, "newer.vmdk"},
+        {"disk.vmdk", AS_VMWARE_WRITES_IT "; truncate -s -512 disk.vmdk", "footer is missing"},
+        {"vm.vmx", SNAPSHOT, "newer.vmdk"},
+        {"100.conf", "echo 'cores: 4' >100.conf", "Proxmox"},
+        {"vm.VMRS", "cp ../data vm.VMRS", "Hyper-V"},
         {"vm.ovf", RENAME("..%2fdisk.vmdk"), "hidden file"},
         {"vm.ovf", RENAME("a%2f..%2f..%2fdisk.vmdk"), "is a path"},
         {"vm.ovf", RENAME("file:disk.vmdk"), "is a path or URL"},
@@ -280,6 +295,15 @@ static void faulty_packages_are_refused(void **state)
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         assert_fails(open_package(cases[i].command, cases[i].file), cases[i].command, cases[i].message);
     }
+}
+
+static void ignoring_snapshots_accepts_no_truncation(void **state)
+{
+    (void)state;
+    ignores_snapshots = true;
+    assert_int_equal(open_package(SNAPSHOT, "disk.vmdk"), RC_OK);
+    assert_fails(open_package(SNAPSHOT "; truncate -s 4M disk.vmdk", "newer.vmdk"), "cut", "incomplete");
+    ignores_snapshots = false;
 }
 
 static void a_damaged_disk_fails_its_checksum(void **state)
@@ -346,6 +370,7 @@ int main(void)
         cmocka_unit_test(a_faulty_ovf_is_refused),
         cmocka_unit_test(packages_yield_their_disk),
         cmocka_unit_test(faulty_packages_are_refused),
+        cmocka_unit_test(ignoring_snapshots_accepts_no_truncation),
         cmocka_unit_test(a_damaged_disk_fails_its_checksum),
         cmocka_unit_test(partitions_reveal_firmware_and_system),
     };

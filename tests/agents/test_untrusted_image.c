@@ -1,11 +1,18 @@
 /* Images from strangers, made with the real qemu-img. An accepted image must have the right contents. */
 #include "tests/agents/folder.h"
 
+#include <glob.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "common/cleanup.h"
+#include "disk/image_neighbours.h"
 #include "disk/untrusted_image.h"
 #include "tests/agents/shell.h"
+
+#ifndef ESXI_DELTA
+#define ESXI_DELTA "tests/agents/esxi-delta"
+#endif
 
 /* A VMDK descriptor with these extent lines, as a shell command. */
 #define DESCRIPTOR(lines)                                                                                    \
@@ -86,6 +93,12 @@ static void other_images_are_refused(void **state)
         {"gzip <../data >image; truncate -s 2M image", "compressed with gzip"},
         {"xz </dev/null >image", "compressed with xz"},
         {"tar -C .. -cf image data", "tar archive"},
+        {"printf VMA >image; truncate -s 1M image", "a Proxmox backup"},
+        {"gzip <../data >b.vma.gz; qemu-img create -q -f qcow2 -u -F vmdk -b b.vma.gz image 1M",
+         "a Proxmox backup"},
+        {"printf '\\24 (\\1' >image; truncate -s 80K image", "Hyper-V"},
+        {"qemu-img create -q -f vmdk -o subformat=twoGbMaxExtentSparse image 3G; sed -i '/s002/,$d' image",
+         "descriptor is incomplete"},
         {OVERLAY("../data"), "backing file: '../data' is a path"},
         {"qemu-img create -q -f qcow2 -F raw -b $T/data image", "is a path"},
         {OVERLAY("nbd:localhost"), "is a path or URL"},
@@ -137,21 +150,143 @@ static void other_images_are_refused(void **state)
     }
 }
 
-static void a_truncated_image_is_refused(void **state)
+#define CONVERT(options) "qemu-img convert -O " options " ../data "
+/* Puts an overlay with some data of its own on the file b. */
+#define ON_TOP(format)                                                                                       \
+    "b; qemu-img create -q -f " format " -F " format " -b b image; qemu-io -c 'write 64k 128k' image"
+#define CUTS 10
+
+/* Returns false if the image is refused, and otherwise checks that it equals ../whole. */
+static bool is_accepted(const char *path)
 {
-    static const char *const commands[] = {"qemu-img convert -O qcow2 ../data image; truncate -s -512K image",
-                                           "qemu-img convert -O vmdk ../data image; truncate -s -512K image"};
+    CLEANUP(untrusted_image_fini) struct untrusted_image image = {0};
+    struct err e = ERR_INIT;
+    uint64_t size;
+
+    if (untrusted_image_check(path, &image, &e) != RC_OK ||
+        untrusted_image_examine(&image, &size, &e) != RC_OK) {
+        return false;
+    }
+    assert_int_equal(setenv("SOURCE", image.source, 1), 0);
+    make("cd $T/import; qemu-img convert -O raw \"$SOURCE\" ../copy; [ -e ../whole ] || cp ../copy ../whole;"
+         "cmp ../copy ../whole >&2 || { echo \"$COMMAND\" >&2; ls -l >&2; false; }");
+    return true;
+}
+
+/* Cuts the last byte, the last sector, and then at a random place in each tenth. Every second of those is on
+ * a sector boundary. Returns the number of cuts that are accepted. */
+static unsigned cut_repeatedly(const char *file, const char *image)
+{
+    unsigned accepted = 0;
+    struct stat st;
+
+    assert_int_equal(stat(file, &st), 0);
+    assert_int_equal(setenv("FILE", file, 1), 0);
+    make("cp $FILE $T/uncut");
+    for (int i = CUTS + 1; i >= 0; i--) {
+        off_t length = (i * st.st_size + random() % st.st_size) / CUTS;
+
+        if (i >= CUTS) {
+            length = st.st_size - 1;
+        }
+        if (i % 2 == 0 && length > 4096) {
+            length -= length % 512;
+        }
+        make("cp $T/uncut $FILE");
+        assert_int_equal(truncate(file, length), 0);
+        accepted += is_accepted(image);
+    }
+    make("cp $T/uncut $FILE");
+    return accepted;
+}
+
+/* Set SEED for other lengths. */
+static void a_truncated_image_is_refused_or_exact(void **state)
+{
+    static const char *const commands[] = {
+        CONVERT("qcow2") ON_TOP("qcow2"),
+        "base64 ../data | head -c 1M >../text; qemu-img convert -c -O qcow2 ../text image",
+        CONVERT("qcow2 -o compat=0.10,cluster_size=512") "image",
+        "qemu-img create -q -f qcow2 -o extended_l2=on image 1M; qemu-io -c 'write 512k 70k' image",
+        CONVERT("qcow2 -o data_file=d") "image",
+        CONVERT("vmdk") ON_TOP("vmdk"),
+        CONVERT("vmdk -o subformat=streamOptimized") "image",
+        CONVERT("vmdk -o subformat=twoGbMaxExtentSparse") ON_TOP("vmdk"),
+        CONVERT("vmdk -o subformat=monolithicFlat") "image",
+        ESXI_DELTA " vmfsSparse ../data image",
+        ESXI_DELTA " seSparse ../data image",
+        CONVERT("vdi") "image",
+        CONVERT("vdi -o static=on") "image",
+        CONVERT("vpc -o force_size") "image",
+        CONVERT("vpc -o force_size,subformat=fixed") "image.vhd",
+        CONVERT("vhdx -o block_size=1M") "image",
+        CONVERT("vhdx -o block_size=1M,subformat=fixed") "image",
+    };
+    const char *seed = getenv("SEED");
+    size_t cuts = 0, accepted = 0;
 
     (void)state;
+    srandom(seed != NULL ? (unsigned)strtoul(seed, NULL, 10) : 1);
     for (size_t i = 0; i < sizeof commands / sizeof *commands; i++) {
-        CLEANUP(untrusted_image_fini) struct untrusted_image image = {0};
-        struct err e = ERR_INIT;
-        uint64_t size;
+        AUTO_FREE char *image =
+            strdup(in_dir(strstr(commands[i], ".vhd") != NULL ? "import/image.vhd" : "import/image"));
+        glob_t files;
 
         prepare(commands[i]);
-        assert_int_equal(untrusted_image_check(in_dir("import/image"), &image, &e), RC_OK);
-        assert_int_equal(untrusted_image_examine(&image, &size, &e), RC_BAD_INPUT);
-        assert_non_null(strstr(e.msg, "incomplete"));
+        make("rm -f $T/whole");
+        if (!is_accepted(image)) {
+            fail_msg("refused, although complete: %s", commands[i]);
+        }
+        assert_int_equal(glob(in_dir("import/*"), 0, NULL, &files), 0);
+        for (size_t k = 0; k < files.gl_pathc; k++, cuts += CUTS + 2) {
+            accepted += cut_repeatedly(files.gl_pathv[k], image);
+        }
+        globfree(&files);
+    }
+    print_message("%zu cuts, %zu of them harmless\n", cuts, accepted);
+}
+
+#define SNAPSHOT(format, base, name) "; qemu-img create -q -f " format " -F " format " -b " base " " name
+#define FLAT                         CONVERT("vmdk -o subformat=monolithicFlat") "a.vmdk"
+#define GUID                         "11111111-2222-3333-4444-555555555555"
+
+static void neighbours_reveal_part_of_a_disk(void **state)
+{
+    static const struct {
+        const char *command, *file;
+        enum image_part part;
+        const char *named;
+    } cases[] = {
+        {FLAT, "import/a-flat.vmdk", IMAGE_WHOLE, ""},
+        {FLAT SNAPSHOT("vmdk", "a.vmdk", "b"), "import/b", IMAGE_WHOLE, ""},
+        {FLAT SNAPSHOT("vmdk", "a.vmdk", "b"), "import/a.vmdk", IMAGE_VMDK_BASE, "/b'"},
+        {FLAT SNAPSHOT("vmdk", "a.vmdk", "b") SNAPSHOT("vmdk", "b", "c"), "import/a-flat.vmdk",
+         IMAGE_VMDK_BASE, "/c'"},
+        {FLAT SNAPSHOT("vmdk", "a.vmdk", "b") "; qemu-io -c 'write 0 512' a.vmdk", "import/a.vmdk",
+         IMAGE_CHANGED_BASE, "/b'"},
+        {"qemu-img create -q -f vmdk -o subformat=twoGbMaxExtentFlat a 3G", "import/a-f001", IMAGE_EXTENT,
+         "/a'"},
+        {CONVERT("qcow2") "a" SNAPSHOT("qcow2", "$PWD/a", "b"), "import/a", IMAGE_QCOW2_BASE, "/b'"},
+        {"touch a.vhdx a_" GUID ".AVHDX", "import/a.vhdx", IMAGE_UNMERGED_BASE, GUID},
+        {"touch a.vhdx a_2_" GUID ".avhdx; mkfifo b", "import/a.vhdx", IMAGE_WHOLE, ""},
+        {CONVERT("vdi") "a; cp a b", "import/a", IMAGE_WHOLE, ""},
+        {CONVERT("vdi") "a; mkdir Snapshots; qemu-img create -q -f vdi Snapshots/b 1M; dd if=a "
+                        "of=Snapshots/b bs=8 skip=49 seek=53 count=2 conv=notrunc",
+         "import/a", IMAGE_UNMERGED_BASE, "Snapshots/b"},
+        {CONVERT("vpc") "a; qemu-img create -q -f vpc b 1M; dd if=a of=b bs=4 skip=17 seek=138 count=4 "
+                        "conv=notrunc",
+         "import/a", IMAGE_UNMERGED_BASE, "/b'"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct err e = ERR_INIT;
+
+        prepare(cases[i].command);
+        if (image_neighbours_examine(in_dir(cases[i].file), &e) != cases[i].part ||
+            strstr(e.msg, cases[i].named) == NULL) {
+            fail_msg("%s: got '%s'", cases[i].command, e.msg);
+        }
     }
 }
 
@@ -200,7 +335,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(accepted_images_have_their_contents),
         cmocka_unit_test(other_images_are_refused),
-        cmocka_unit_test(a_truncated_image_is_refused),
+        cmocka_unit_test(a_truncated_image_is_refused_or_exact),
+        cmocka_unit_test(neighbours_reveal_part_of_a_disk),
         cmocka_unit_test(a_raw_backing_file_is_not_probed),
         cmocka_unit_test(a_member_is_read_inside_its_archive),
         cmocka_unit_test(messages_hold_no_control_characters),

@@ -8,6 +8,7 @@
 
 #include "common/cleanup.h"
 #include "common/rc.h"
+#include "disk/image_neighbours.h"
 #include "disk/untrusted_image.h"
 
 static char directory[] = "/tmp/fuzz-image-XXXXXX";
@@ -70,6 +71,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         create_directory();
     }
     write_file("image", data, size);
+    (void)snprintf(path, sizeof path, "%s/base", directory);
+    (void)image_neighbours_examine(path, NULL);
     (void)snprintf(path, sizeof path, "%s/image", directory);
     if (untrusted_image_check(path, &image, &e) != RC_OK) {
         assert(e.msg[0] != '\0' && image.source == NULL);
