@@ -61,6 +61,7 @@ static bool vm_runs_from_replica(struct json_object *vm, struct json_object *rep
 
 /* The state of one failover command, for one VM or a whole site. */
 struct failover {
+    char name[NAME_SIZE]; /* of the VM that fail_over_vm() has selected */
     struct cli *c;
     bool all;
     bool vouched;                    /* the operator confirmed that the other site is off */
@@ -289,13 +290,15 @@ static int check_name_conflict(struct cli *c, const char *name, struct json_obje
 }
 
 /* Fails over one VM, so that it belongs to this cluster. Sets *start if the caller should start the VM. */
-static int fail_over_vm(struct failover *f, const char *name, bool *should_start)
+static int fail_over_vm(struct failover *f, const char *name_or_uuid, bool *should_start)
 {
+    const char *name = f->name;
     struct json_object *replica, *point, *old = NULL;
     struct switch_handover got = {0, true, 0};
     struct cli *c = f->c;
-    int rc = arrival_find_replica_and_point(c, name, &replica, &point);
+    int rc = arrival_find_replica_and_point(c, name_or_uuid, &replica, &point);
 
+    (void)snprintf(f->name, sizeof f->name, "%s", out_text(replica, "vm"));
     set_signals_ignored(false);
     old = rc == 0 ? arrival_fetch_cluster_vm(c, name) : NULL;
     if (rc == 0 && vm_runs_from_replica(old, replica) && was_vm_taken_over_by_other_site(old)) {
@@ -391,7 +394,7 @@ static int list_site_replicas(struct cli *c, struct json_object **list)
     for (size_t i = 0; rc == 0 && i < out_length(received); i++) {
         struct json_object *o = json_object_array_get_idx(received, i);
 
-        if (strcmp(out_text(o, "state"), "taken-over") == 0 ||
+        if (strcmp(out_text(o, "state"), "taken-over") == 0 || replica_find_current(received, o) != o ||
             (from != NULL && strcmp(out_text(o, "site"), from) != 0)) {
             continue;
         }
@@ -496,7 +499,7 @@ static int run_failover(struct cli *c)
     }
     if (!f.all) {
         rc = fail_over_vm(&f, c->arg[0], &starts);
-        rc = rc == 0 && starts ? start_failed_over_vm(&f, c->arg[0]) : rc;
+        rc = rc == 0 && starts ? start_failed_over_vm(&f, f.name) : rc;
         reverse_replication(&f);
         return rc;
     }

@@ -71,12 +71,6 @@ static void print_outgoing_replicas(struct json_object *list)
 }
 
 /* Returns the time of the newest recovery point, or 0 if there is none. */
-static int64_t newest_recovery_point_ms(struct json_object *points)
-{
-    return out_length(points) == 0
-               ? 0
-               : out_int(json_object_array_get_idx(points, out_length(points) - 1), "time_ms");
-}
 
 /* Returns why the replica's last boot test failed or could not run, or "". */
 static const char *boot_test_problem(struct json_object *replica)
@@ -103,10 +97,16 @@ static void print_incoming_replicas(struct json_object *list)
         table_cell(t, "%s", out_text(o, "vm"));
         table_cell(t, "%s", out_text(o, "site"));
         table_cell(t, "%s", out_text(o, "state"));
-        table_cell(t, "%s", age_text(newest_recovery_point_ms(out_get(o, "points"))).text);
+        table_cell(t, "%s", age_text(replica_newest_point_ms(o)).text);
         table_cell(t, "%s", age_text(out_int(out_get(o, "proof"), "proven_ms")).text);
         table_cell(t, "%zu", out_length(out_get(o, "points")));
-        table_cell(t, "%s", boot_test_problem(o)[0] != '\0' ? boot_test_problem(o) : "-");
+        if (replica_shares_name(list, o)) {
+            table_cell(t, "%s VM of this name, UUID %s%s%s",
+                       replica_find_current(list, o) == o ? "current" : "earlier", out_text(o, "uuid"),
+                       boot_test_problem(o)[0] != '\0' ? "; " : "", boot_test_problem(o));
+        } else {
+            table_cell(t, "%s", boot_test_problem(o)[0] != '\0' ? boot_test_problem(o) : "-");
+        }
     }
     table_print(t, 0);
 }
@@ -190,7 +190,7 @@ static void print_incoming_replica_details(struct json_object *replica)
 
     printf("VM '%s' is replicated from site '%s': %s\n", out_text(replica, "vm"), out_text(replica, "site"),
            out_text(replica, "state"));
-    printf("  newest point %s old (recovery points: %zu)\n", age_text(newest_recovery_point_ms(points)).text,
+    printf("  newest point %s old (recovery points: %zu)\n", age_text(replica_newest_point_ms(replica)).text,
            out_length(points));
     if (out_int(proof, "proven_ms") > 0) {
         printf("  verified     %s ago: the test copy booted in %s, detected by %s\n",
@@ -224,7 +224,7 @@ static int show_incoming_replica(struct cli *c)
     for (size_t i = 0; i < out_length(received) && found == NULL; i++) {
         struct json_object *o = json_object_array_get_idx(received, i);
 
-        found = strcmp(out_text(o, "vm"), c->arg[0]) == 0 ? o : NULL;
+        found = replica_is_selected(received, o, c->arg[0]) ? o : NULL;
     }
     if (found != NULL && !output_document(c, found, "received")) {
         print_incoming_replica_details(found);

@@ -14,10 +14,10 @@
 
 #define SEED_MS 172800000 /* two days, for copying large disks from slow media */
 
-/* Finds the directory of the only replica with the given name. Returns 0 and sets `*folder` (owned by the
+/* Finds the only replica with the given name or UUID. Returns 0 and sets `*replica` (owned by the
  * caller), or returns the code of the printed error. `hint` replaces the usual advice for a missing replica,
  * unless it is NULL. */
-static int find_replica_directory(struct cli *c, const char *hint, struct json_object **folder)
+static int find_only_replica(struct cli *c, const char *hint, struct json_object **replica)
 {
     struct json_object *sites = NULL, *received, *found = NULL;
     const char *from = cli_value(c, "from");
@@ -31,13 +31,12 @@ static int find_replica_directory(struct cli *c, const char *hint, struct json_o
     for (size_t i = 0; i < out_length(received); i++) {
         struct json_object *o = json_object_array_get_idx(received, i);
 
-        if (strcmp(out_text(o, "vm"), c->arg[0]) == 0 &&
-            (from == NULL || strcmp(out_text(o, "site"), from) == 0)) {
-            found = out_get(o, "folder");
+        if (replica_matches(o, c->arg[0]) && (from == NULL || strcmp(out_text(o, "site"), from) == 0)) {
+            found = o;
             n++;
         }
     }
-    *folder = n == 1 ? json_object_get(found) : NULL;
+    *replica = n == 1 ? json_object_get(found) : NULL;
     json_object_put(received);
     json_object_put(sites);
     if (n == 0 && hint != NULL) {
@@ -53,15 +52,17 @@ static int find_replica_directory(struct cli *c, const char *hint, struct json_o
             "this site has no replica of VM '%s' yet", c->arg[0]);
     }
     return n == 1 ? 0
-                  : cli_refuse(c, RC_USAGE, "choose the site with --from SITE",
-                               "%u sites replicate a VM named '%s' to this site", n, c->arg[0]);
+                  : cli_refuse(c, RC_USAGE,
+                               "choose the site with --from SITE, or give the UUID that this shows instead "
+                               "of the name: clusterctl replica list",
+                               "this site has %u replicas of VMs named '%s'", n, c->arg[0]);
 }
 
-static int seed_replica_disk_from_image(struct cli *c, struct json_object *folder, const char *disk,
+static int seed_replica_disk_from_image(struct cli *c, struct json_object *replica, const char *disk,
                                         const char *file)
 {
     AUTO_JSON struct json_object *args =
-        client_args("folder", json_object_get_string(folder), "disk", disk, "file", file, NULL);
+        client_args("folder", get_text(replica, "folder"), "disk", disk, "file", file, NULL);
     AUTO_JSON struct json_object *result = NULL;
     struct err err = ERR_INIT;
     int rc = 0;
@@ -75,14 +76,14 @@ static int seed_replica_disk_from_image(struct cli *c, struct json_object *folde
 
 static int run_replica_seed(struct cli *c)
 {
-    AUTO_JSON struct json_object *folder = NULL, *args = json_object_new_object();
+    AUTO_JSON struct json_object *replica = NULL, *args = json_object_new_object();
     int rc = query_option_pairs(c, "disk", "disks",
                                 "use the form DISK=PATH, for example --disk vda=/mnt/web1.img", args);
 
-    rc = rc == 0 ? find_replica_directory(c, NULL, &folder) : rc;
+    rc = rc == 0 ? find_only_replica(c, NULL, &replica) : rc;
     JSON_EACH(out_get(args, "disks"), it)
     {
-        rc = rc == 0 ? seed_replica_disk_from_image(c, folder, json_object_iter_peek_name(&it),
+        rc = rc == 0 ? seed_replica_disk_from_image(c, replica, json_object_iter_peek_name(&it),
                                                     json_object_get_string(json_object_iter_peek_value(&it)))
                      : rc;
     }
@@ -91,21 +92,21 @@ static int run_replica_seed(struct cli *c)
 
 /* Refuses if the VM still exists in this cluster. After a failover the VM runs from the replica's images,
  * so receiving new data into them would destroy both the VM's disks and the replica. */
-static int check_vm_is_removed(struct cli *c)
+static int check_vm_is_removed(struct cli *c, const char *name)
 {
     AUTO_JSON struct json_object *vm = NULL;
     struct err err = ERR_INIT;
-    int rc = client_call(c, "vm show", client_args("vm", c->arg[0], NULL), &vm, &err);
+    int rc = client_call(c, "vm show", client_args("vm", name, NULL), &vm, &err);
 
     if (rc == 0) {
         return cli_refuse(
             c, RC_REFUSED,
             cli_format("once the VM runs at its primary site again, remove it from this cluster: "
                        "clusterctl vm remove %s",
-                       c->arg[0])
+                       name)
                 .text,
             "VM '%s' still exists in this cluster, so this cluster cannot also receive a replica of it",
-            c->arg[0]);
+            name);
     }
     return err.rc == RC_NOT_FOUND ? 0
                                   : cli_fail(c, &err, "cannot check whether the VM exists in this cluster");
@@ -113,15 +114,19 @@ static int check_vm_is_removed(struct cli *c)
 
 static int run_resume_receiving_replica(struct cli *c)
 {
-    struct json_object *folder = NULL, *args, *result = NULL;
+    struct json_object *replica = NULL, *args, *result = NULL;
     struct err err = ERR_INIT;
-    int rc = check_vm_is_removed(c);
+    int rc = check_vm_is_removed(c, c->arg[0]);
 
-    rc = rc == 0 ? find_replica_directory(c, NULL, &folder) : rc;
+    rc = rc == 0 ? find_only_replica(c, NULL, &replica) : rc;
+    if (rc == 0) { /* the argument may be a UUID */
+        rc = check_vm_is_removed(c, out_text(replica, "vm"));
+    }
     if (rc != 0) {
+        json_object_put(replica);
         return rc;
     }
-    args = client_args("folder", json_object_get_string(folder), NULL);
+    args = client_args("folder", get_text(replica, "folder"), NULL);
     if (replicas_run_local_action("receive", args, SEED_MS, &result, &err) != 0) {
         rc = cli_fail(c, &err, "cannot resume receiving the replica of VM '%s'", c->arg[0]);
     } else {
@@ -132,15 +137,15 @@ static int run_resume_receiving_replica(struct cli *c)
     }
     json_object_put(args);
     json_object_put(result);
-    json_object_put(folder);
+    json_object_put(replica);
     return rc;
 }
 
 static int run_replica_delete(struct cli *c)
 {
-    AUTO_JSON struct json_object *folder = NULL, *args = NULL, *result = NULL;
+    AUTO_JSON struct json_object *replica = NULL, *args = NULL, *result = NULL;
     struct err err = ERR_INIT;
-    int rc = find_replica_directory(c, "to list the replicas: clusterctl replica list", &folder);
+    int rc = find_only_replica(c, "to list the replicas: clusterctl replica list", &replica);
 
     rc = rc != 0
              ? rc
@@ -148,7 +153,7 @@ static int run_replica_delete(struct cli *c)
     if (rc != 0) {
         return rc;
     }
-    args = client_args("folder", json_object_get_string(folder), NULL);
+    args = client_args("folder", get_text(replica, "folder"), NULL);
     if (switch_run_action_retry_if_busy(c, "delete", args, &result, &err) != 0) {
         return cli_fail(c, &err, "cannot delete the replica of VM '%s'", c->arg[0]);
     }

@@ -104,7 +104,7 @@ static int run_replica_test(struct cli *c)
     if (rc != 0) {
         return rc;
     }
-    (void)snprintf(name, sizeof name, "%.58s-test", c->arg[0]);
+    (void)snprintf(name, sizeof name, "%.58s-test", out_text(replica, "vm"));
     format_test_copy_directory(replica, name, folder, sizeof folder);
     args = arrival_build_recovery_point_request(replica, point);
     put_text(args, "copy", folder);

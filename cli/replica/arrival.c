@@ -41,7 +41,7 @@ static int choose_replica(struct cli *c, const char *vm_name, struct json_object
     for (size_t i = 0; i < out_length(received_replicas); i++) {
         struct json_object *o = json_object_array_get_idx(received_replicas, i);
 
-        if (strcmp(out_text(o, "vm"), vm_name) != 0 ||
+        if (!replica_is_selected(received_replicas, o, vm_name) ||
             (from != NULL && strcmp(out_text(o, "site"), from) != 0)) {
             continue;
         }
@@ -51,6 +51,10 @@ static int choose_replica(struct cli *c, const char *vm_name, struct json_object
                               out_text(*found, "site"), out_text(o, "site"), vm_name);
         }
         *found = o;
+    }
+    if (*found != NULL && replica_shares_name(received_replicas, *found)) {
+        cli_note(c, "%s: several replicas have this name; using the one with UUID %s", out_text(*found, "vm"),
+                 out_text(*found, "uuid"));
     }
     return *found != NULL ? 0 : refuse_unknown_replica(c, vm_name);
 }

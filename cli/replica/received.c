@@ -102,3 +102,61 @@ struct json_object *replicas_read_state_from_volumes(struct json_object *sent_re
     json_object_put(volumes);
     return received;
 }
+
+int64_t replica_newest_point_ms(struct json_object *replica)
+{
+    struct json_object *points = out_get(replica, "points");
+    size_t n = out_length(points);
+
+    return n > 0 ? out_int(json_object_array_get_idx(points, n - 1), "time_ms") : 0;
+}
+
+bool replica_matches(struct json_object *replica, const char *name_or_uuid)
+{
+    return strcmp(out_text(replica, "vm"), name_or_uuid) == 0 ||
+           strcmp(out_text(replica, "uuid"), name_or_uuid) == 0;
+}
+
+static bool have_same_name_and_site(struct json_object *a, struct json_object *b)
+{
+    return strcmp(out_text(a, "vm"), out_text(b, "vm")) == 0 &&
+           strcmp(out_text(a, "site"), out_text(b, "site")) == 0;
+}
+
+/* A replica without a point counts as the latest, so that a failover never silently starts the removed VM
+ * while the first copy of its successor is in progress. */
+static int64_t last_update_ms(struct json_object *replica)
+{
+    return replica_newest_point_ms(replica) != 0 ? replica_newest_point_ms(replica) : INT64_MAX;
+}
+
+struct json_object *replica_find_current(struct json_object *received, struct json_object *replica)
+{
+    struct json_object *current = NULL;
+
+    for (size_t i = 0; i < out_length(received); i++) {
+        struct json_object *o = json_object_array_get_idx(received, i);
+
+        if (have_same_name_and_site(o, replica) &&
+            (current == NULL || last_update_ms(o) > last_update_ms(current))) {
+            current = o;
+        }
+    }
+    return current;
+}
+
+bool replica_is_selected(struct json_object *received, struct json_object *replica, const char *name_or_uuid)
+{
+    return strcmp(out_text(replica, "uuid"), name_or_uuid) == 0 ||
+           (replica_matches(replica, name_or_uuid) && replica_find_current(received, replica) == replica);
+}
+
+bool replica_shares_name(struct json_object *received, struct json_object *replica)
+{
+    unsigned n = 0;
+
+    for (size_t i = 0; i < out_length(received); i++) {
+        n += have_same_name_and_site(json_object_array_get_idx(received, i), replica);
+    }
+    return n > 1;
+}

@@ -23,4 +23,16 @@ int replicas_run_local_action(const char *action, struct json_object *request, l
 struct json_object *replicas_read_state_from_volumes(struct json_object *sent_replicas,
                                                      struct json_object *sites);
 
+/* Returns the time of a received replica's newest recovery point, or 0. */
+int64_t replica_newest_point_ms(struct json_object *replica);
+/* Whether the operator's argument is this replica's VM name or UUID. */
+bool replica_matches(struct json_object *replica, const char *name_or_uuid);
+/* A site that reuses a VM's name leaves several replicas with that name. Returns the one of them that was
+ * updated last, which may be `replica` itself. */
+struct json_object *replica_find_current(struct json_object *received, struct json_object *replica);
+/* Like replica_matches(), but a name selects only the current replica. */
+bool replica_is_selected(struct json_object *received, struct json_object *replica, const char *name_or_uuid);
+/* Whether another replica from the same site has the same name. */
+bool replica_shares_name(struct json_object *received, struct json_object *replica);
+
 #endif

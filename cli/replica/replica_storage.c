@@ -36,7 +36,7 @@ bool replica_storage_move_is_requested(struct cli *c)
     sites = vm == NULL ? list_sites(c) : NULL;
     received = sites != NULL ? replicas_read_state_from_volumes(NULL, out_get(sites, "sites")) : NULL;
     for (size_t i = 0; i < out_length(received); i++) {
-        is = is || strcmp(out_text(json_object_array_get_idx(received, i), "vm"), c->arg[0]) == 0;
+        is = is || replica_matches(json_object_array_get_idx(received, i), c->arg[0]);
     }
     return is;
 }
