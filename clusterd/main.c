@@ -6,6 +6,7 @@
 #include "adapters/net/addresses.h"
 #include "adapters/conf.h"
 #include "adapters/consoles.h"
+#include "adapters/contact_file.h"
 #include "adapters/corosync/corosync.h"
 #include "adapters/net/floating.h"
 #include "adapters/host.h"
@@ -71,6 +72,7 @@ struct daemon {
     struct floating *floating;
     struct runner *runner;
     struct watchdog_device *watchdog;
+    struct contact_file contact;
     struct identity *identity;
     struct ipc *ipc;
     struct watch *watch;
@@ -524,6 +526,7 @@ static int make_shell(struct daemon *d, struct err *err)
         d->outdated = rc == RC_REFUSED;
         return rc;
     }
+    contact_file_init_port(&d->contact, d->conf.run_dir, d->boot, &d->ports.contact);
     memcpy(c.boot, d->boot, sizeof c.boot);
     c.userspace = host_userspace();
     if (host_write_name(d->conf.state_dir, d->info.name, err) != 0) {

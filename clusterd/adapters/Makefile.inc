@@ -39,6 +39,7 @@ libadapters_a_SOURCES = \
 	clusterd/adapters/ticker.c clusterd/adapters/ticker.h \
 	clusterd/adapters/userspace.c \
 	clusterd/adapters/watch.c clusterd/adapters/watch.h \
+	clusterd/adapters/contact_file.c clusterd/adapters/contact_file.h \
 	clusterd/adapters/watchdog.c clusterd/adapters/watchdog.h \
 	clusterd/adapters/witness_disk.c clusterd/adapters/witness_disk.h \
 	clusterd/common/carrier.c clusterd/common/carrier.h \

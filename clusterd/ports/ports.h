@@ -196,6 +196,17 @@ struct watchdog_port {
     bool retired;               /* the settings name it no more: it is released once nobody relies on it */
 };
 
+/* Passes this node's last contact with a majority to the next daemon of the same boot (S2). */
+struct last_contact {
+    uint64_t at_ms;     /* CLOCK_BOOTTIME */
+    uint64_t waited_ms; /* how long daemons have run since then */
+};
+struct contact_port {
+    void *ctx;
+    void (*save)(void *ctx, struct last_contact contact); /* can be NULL */
+    struct last_contact inherited;                        /* all 0 for the first daemon of a boot */
+};
+
 /* Reads domain XML, which the shell and the core cannot parse. */
 struct domain_port {
     /* Adds the VM's removable media to an event that begins a storage migration. Returns 0 or RC_NO_MEMORY.
@@ -212,6 +223,7 @@ struct ports {
     struct member_port member;
     struct witness_port witness;
     struct watchdog_port watchdog;
+    struct contact_port contact;
     struct address_port address;
     struct domain_port domain;
 };

@@ -142,12 +142,12 @@ static void init_journal_modules(struct shell *sh)
     sh->progress = (struct progress){.base = &sh->base, .outbox = &sh->outbox};
     sh->presence = (struct presence){
         .base = &sh->base, .local = &sh->replica, .outbox = &sh->outbox, .alone_ms = sh->base.now};
-    sh->pulse = (struct pulse){
-        .base = &sh->base, .local = &sh->replica, .outbox = &sh->outbox, .since_ms = sh->base.now};
+    sh->pulse = (struct pulse){.base = &sh->base, .local = &sh->replica, .outbox = &sh->outbox};
     sh->lease = (struct lease){.base = &sh->base,
                                .local = &sh->replica,
                                .pulse = &sh->pulse,
                                .presence = &sh->presence,
+                               .started_ms = sh->base.now,
                                .open_ms = sh->base.now,
                                .looked_ms = sh->base.now};
     sh->doubt = (struct fence_prestart){.base = &sh->base, .local = &sh->replica, .presence = &sh->presence};

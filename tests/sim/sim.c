@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "sim_lease.h"
 #include "sim_load.h"
 #include "sim_guest.h"
 #include "sim_update.h"
@@ -212,6 +213,7 @@ static void look(void)
     load_look();
     update_look();
     guest_look();
+    san_look();
     at(sim.now + 50 * MS, ITEM_LOOK, 0, 0, 0);
 }
 

@@ -111,11 +111,14 @@ struct sim {
     uint64_t dog_ms;             /* each host has a watchdog of this time; 0: none has */
     bool grows, creates, forces; /* nodes are added and removed; begins with fewer; loses its majority */
     bool mounts_differ;          /* a host may come back with local_locks */
-    bool second_devices;         /* each node is reached by two fence devices */
-    uint64_t host_memory_mib;    /* of each node; sometimes less than all VMs need */
-    struct options opt;   /* of the newest state: what was decided under others is not measured by them */
-    uint64_t opt_at;      /* when they changed */
-    uint64_t older_until; /* entries up to here are of level 1: no rules, no halves */
+    bool has_san;                /* the hosts also have a disk fence device */
+    uint64_t san_due_at;         /* the next step of its planned isolation */
+    unsigned san_step;
+    bool second_devices;      /* each node is reached by two fence devices */
+    uint64_t host_memory_mib; /* of each node; sometimes less than all VMs need */
+    struct options opt;       /* of the newest state: what was decided under others is not measured by them */
+    uint64_t opt_at;          /* when they changed */
+    uint64_t older_until;     /* entries up to here are of level 1: no rules, no halves */
     uint32_t snapshot_entries;
     bool clash;        /* some corosyncs that hear each other are in different rings */
     uint64_t ring_us;  /* corosync takes so long at most to take a dead host out of a ring */
@@ -298,6 +301,7 @@ bool keep_wish(struct event *e, const struct state *st);
 /* Whether S2 does not require the host to stop its VMs now. */
 uint64_t keep_allowed_running_at(const struct host *h);
 /* Called when the host stops or pauses a VM for lack of quorum. */
+void keep_track_spare_votes(struct host *h);
 void keep_check_self_stop(const struct host *h, int vm);
 /* Sometimes replaces the notes in the witness headers that the host has just read. `blocks` may be NULL. */
 void keep_replay_notes(const struct host *h, uint8_t *blocks, size_t len);
@@ -545,8 +549,10 @@ bool check_converged(char *why, size_t size);
 void check_explain(void);
 
 /* sim_quorum.c */
-void check_heard(struct host *h);                              /* within a call, too */
-void check_called_off(struct host *h);                         /* after each call */
+void check_heard(struct host *h);      /* within a call, too */
+void check_called_off(struct host *h); /* after each call */
+void check_daemon_started(struct host *h);
+bool check_could_stop(const struct host *h, int vm);
 void check_ended(struct host *h);                              /* again and again */
 void check_needed(const struct host *h, int vm);               /* its daemon ends it by itself */
 void check_asked(const struct host *h, const struct agent *a); /* … not before its time */

@@ -7,6 +7,7 @@
 #include "sim_load.h"
 #include "sim_guest.h"
 #include "sim_update.h"
+#include "sim_lease.h"
 
 /* C7: another has the image open, or a dead host's lock is still there. */
 static bool image_locked(struct agent *a)
@@ -537,7 +538,7 @@ void world_act(struct agent *a)
         agent_unbegun(a);
         return;
     }
-    if (loss_hinders(a)) {
+    if (loss_hinders(a) || san_act(a)) {
         return;
     }
     alone_before(a);

@@ -556,7 +556,8 @@ static enum act act_find(const struct run_spec *spec)
         return ACTS; /* not modelled: the shell then checks each VM by itself */
     }
     for (int i = 0; i < ACTS; i++) {
-        if (strcmp(acts[i].action, spec->action) == 0 && strcmp(acts[i].agent, spec->agent) == 0) {
+        if (strcmp(acts[i].action, spec->action) == 0 &&
+            strcmp(acts[i].agent, spec->fence ? "fence_sim" : spec->agent) == 0) {
             return (enum act)i;
         }
     }
@@ -663,7 +664,7 @@ static void read_params(struct agent *a, const struct run_spec *spec)
         }
     }
     for (int i = 0; i < sim.n; i++) {
-        if (strcmp(sim.hosts[i].name, target) == 0) {
+        if (strcmp(sim.hosts[i].name, target) == 0 || strcmp(sim.hosts[i].name, param(spec, "plug")) == 0) {
             a->target = i;
             a->powers = sim.hosts[i].powers;
         }

@@ -6,6 +6,7 @@
 #include "core/volume/volume_identity.h"
 #include "journal/internal.h"
 #include "sim.h"
+#include "sim_lease.h"
 
 void check_init(void)
 {
@@ -344,6 +345,7 @@ static void check_claims(struct host *h)
     member_forced(h);
     member_state(h->sh->replica.st);
     effect_state(h);
+    san_check_takeovers(h->sh->replica.st);
     place_check(h, before);
     check_paused(h->sh->replica.st, before);
     check_jobs(h->sh->replica.st);

@@ -665,6 +665,7 @@ void drive_init(void)
     }
     stream_use(&alone);
     sim.alone = !sim.mixed_builds && chance(300);
+    sim.has_san = sim.seed % 7 == 0 && !sim.mixed_builds && !sim.creates && !sim.qnetd.there;
     stream_use(&devices);
     sim.hosts[draw((uint64_t)sim.n0)].blind = sim.n0 > 2 && chance(200);
     rng = stream(STREAM_SETUP, 1 << 20);

@@ -9,6 +9,9 @@ static bool bmc_answers(const struct agent *a)
 {
     const struct host *h = &sim.hosts[a->host], *t = &sim.hosts[a->target];
 
+    if (sim.has_san && chaos() && a->act == ACT_OFF) {
+        return false;
+    }
     return !dog_alone() && !h->blind && !t->cord && !(sim.bmc_cut && h->component != t->component) &&
            (strncmp(a->serial, "bmc", 3) != 0 || !t->bmc_dead);
 }

@@ -5,6 +5,7 @@
 
 #include "sim.h"
 #include "sim_network.h"
+#include "sim_lease.h"
 
 static const char *const levels[] = {"error", "warning", "notice", "info", "debug"};
 
@@ -127,6 +128,7 @@ static bool shell_begin(struct host *h)
                       .client = {.ctx = h, .answer = port_answer, .log = port_log},
                       .member = member_port(h),
                       .watchdog = dog_port(h),
+                      .contact = contact_port(h),
                       .witness = lun_port(h)};
     struct journal_load load;
     struct err err = ERR_INIT;
@@ -163,7 +165,6 @@ void daemon_start(struct host *h)
         h->store_torn = false;
         disk_tear(h);
     }
-    h->bound = 0;
     h->session = draw(UINT64_MAX - 1) + 1;
     if (!shell_begin(h)) {
         return;
@@ -173,7 +174,7 @@ void daemon_start(struct host *h)
     h->checked = 0;
     h->lead_term = 0;
     world_returned(h);
-    check_excuse(h);
+    check_daemon_started(h);
     net_join(h);
     host_tick(h);
 }
@@ -223,6 +224,7 @@ void daemon_kill(struct host *h)
     trace("%s: daemon ends", h->name);
     shell_free(h->sh);
     h->sh = NULL;
+    h->lease.daemon_ended_at = sim.now;
     h->session = 0;
     h->countdown = 0;
     h->ends_at = 0;
@@ -259,6 +261,7 @@ static void stall(struct host *h)
         h->stall_us = 0;
         h->stalling = h->daemon_paused = true;
         h->open_at += us;
+        h->lease.hindered_at += us;
         h->daemon_resume_at = sim.now + us;
         at(h->daemon_resume_at, ITEM_RESUME_DAEMON, h->id, h->session, 0);
     }
@@ -444,6 +447,7 @@ void host_on(struct host *h)
     h->on = h->power = h->libvirt = true;
     h->hung_until_boot = false;
     memset(&h->dog, 0, sizeof h->dog);
+    memset(&h->lease, 0, sizeof h->lease);
     h->corosync = nodelist_start(h);
     h->cut = 0;
     h->local_locks = sim.mounts_differ && chaos() && chance(300);

@@ -4,8 +4,10 @@
 
 #include "journal/internal.h"
 #include "sim.h"
+#include "sim_lease.h"
 
 #define SPLIT_PERIOD_US (20 * SECOND)
+#define DISARM_US       (3 * SECOND)
 
 bool keep_is_played(void)
 {
@@ -29,26 +31,43 @@ static bool follows_keep(const struct host *h)
     return local_state_last_known(&h->sh->replica)->opt.no_quorum == NO_QUORUM_KEEP;
 }
 
-/*
- * Returns from when S2's time counts for a keeping node, or 0. With a watchdog, that is its last answered
- * heartbeat, however late the answers came (K5), or the start of its daemon (K6). dog_took() checks the
- * takeover.
- */
+/* Returns from when S2's time counts at the earliest, or 0. For a timed node, that is its last answered
+ * heartbeat, however late the answers came (K5, D7). An untimed keeping node never stops its VMs. */
 uint64_t keep_allowed_running_at(const struct host *h)
 {
-    const struct pulse *p = &h->sh->pulse;
-    uint64_t lease_ms = (p->held_ms > p->since_ms ? p->held_ms : p->since_ms) + PULSE_LATE_MS;
+    uint64_t lease_at = h->lease.answered_at + PULSE_LATE_MS * MS;
 
-    if (!follows_keep(h)) {
+    if (!host_is_timed(h)) {
+        return follows_keep(h) ? sim.now : 0;
+    }
+    if (!follows_keep(h) && !sim.has_san) {
         return 0;
     }
-    return !p->bound || h->sh->base.now < lease_ms ? sim.now : (lease_ms - h->clock_base) * MS;
+    return lease_at < sim.now ? lease_at : sim.now;
+}
+
+/* K7: a node that nobody could replace must disarm its watchdog, once it has had time to commit that. */
+void keep_track_spare_votes(struct host *h)
+{
+    bool is_needless = h->sh != NULL && follows_keep(h) && !sim.has_san && !host_is_replaceable(h);
+    bool can_disarm =
+        is_needless && h->lease.answerable_at != 0 && !h->sh->base.leaving && h->sick == SICK_NOT;
+    uint64_t *since = &h->lease.needless_at;
+
+    *since = !can_disarm ? 0 : *since != 0 ? *since : sim.now;
+    h->lease.must_keep =
+        is_needless &&
+        (h->lease.must_keep || (can_disarm && sim.now > *since + DISARM_US + 4 * net_delay_us(*since)));
 }
 
 void keep_check_self_stop(const struct host *h, int vm)
 {
-    if (follows_keep(h) && sim.dog_ms == 0) {
+    if (follows_keep(h) && sim.dog_ms == 0 && !sim.has_san) {
         fail("K3: %s stops %s for lack of quorum, although no_quorum=keep and it has no watchdog", h->name,
+             sim.vm[vm].name);
+    }
+    if (h->lease.must_keep) {
+        fail("K7: %s stops %s for lack of quorum, although no node could take it over", h->name,
              sim.vm[vm].name);
     }
 }

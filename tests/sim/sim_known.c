@@ -34,7 +34,7 @@ static unsigned devices_of(const struct state *st, uint32_t node)
     unsigned n = 0;
 
     for (unsigned i = 0; i < st->fences; i++) {
-        n += (st->fence[i]->nodes & NODE_BIT(node)) != 0;
+        n += (st->fence[i]->nodes & NODE_BIT(node)) != 0 && strcmp(st->fence[i]->agent, "fence_scsi") != 0;
     }
     return n;
 }

@@ -181,6 +181,18 @@ struct host {
         uint64_t span_ms;             /* how long each answered heartbeat extends the lease */
         uint32_t wait_ms;             /* it bites so long after it was petted */
     } dog;
+    struct { /* since its boot */
+        struct last_contact saved;
+        /* Send times of its newest heartbeats that were answered: by each node; by a majority or a
+         * coordinator, on any path; and by a coordinator over the network. */
+        uint64_t echoed_at[NODES_MAX], answered_at, granted_at;
+        uint64_t answerable_at; /* since when a coordinator could answer them, or 0 */
+        uint64_t needless_at;   /* since when it could also disarm its watchdog (K7), or 0 */
+        bool must_keep;         /* it has had time for that */
+        uint64_t hindered_at;   /* when it was last unable to stop VMs */
+        uint64_t daemon_ended_at;
+    } lease;
+    bool has_key; /* its SCSI reservation key is registered */
     struct net net;
     struct witness_way witness;
     struct disk disk;

@@ -11,6 +11,7 @@
 
 #include "journal/internal.h"
 #include "sim.h"
+#include "sim_lease.h"
 
 bool net_reaches(const struct host *a, const struct host *b)
 {
@@ -299,6 +300,7 @@ void net_deliver(struct host *h)
         sim.stats.minority_messages += (unsigned)__builtin_popcountll(net->members) * 2 <= nodelist_votes(h);
         d.m->seen |= NODE_BIT(h->id + 1);
         own_only(d.m);
+        answers_note_message(h, d.m->from, d.m->data, d.m->len);
         shell_message(h->sh, d.m->from, d.m->data, d.m->len);
         message_put(d.m);
     }

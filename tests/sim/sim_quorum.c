@@ -1,11 +1,15 @@
 /* S2: a host that has lost the quorum ends its VMs in time, and no other host does. */
 #include "journal/internal.h"
 #include "sim.h"
+#include "sim_lease.h"
 
 #define SERVED_US (3 * SECOND) /* by then who can hear a coordinator follows it */
 #define PROOF_US                                                                                             \
-    (1250 * MS)             /* a daemon's waits before the two messages that prove a ring, as in presence.c */
-#define SLACK_US (300 * MS) /* a call that loses the term may have heard something first */
+    (1250 * MS) /* a daemon's waits before the two messages that prove a ring, as in presence.c */
+#define SLACK_US  (300 * MS)   /* a call that loses the term may have heard something first */
+#define LISTEN_US (2500 * MS)  /* a new daemon stops no VM for this long */
+#define KILL_US   (2 * SECOND) /* time to find and kill the VMs */
+#define SAVED_US  SECOND       /* the record of the last contact is at most this old */
 
 /* A majority of the voters is in its ring: nobody else can decide, whether their daemons run or not. `told`:
  * and corosync has told it of the quorum. */
@@ -38,8 +42,13 @@ void check_heard(struct host *h)
         h->open_at = heard > h->open_at ? heard : h->open_at;
         h->excused = false;
     }
+    if (h->sh != NULL && journal_is_coordinator(h->sh->replica.j) &&
+        journal_heard_ms(h->sh->replica.j) != 0) {
+        heard = (journal_heard_ms(h->sh->replica.j) - h->clock_base) * MS; /* it answers itself */
+        h->lease.answered_at = heard > h->lease.answered_at ? heard : h->lease.answered_at;
+    }
     if (gathered(h, false)) {
-        check_excuse(h);
+        h->open_at = sim.now;
     }
 }
 
@@ -63,7 +72,7 @@ void check_called_off(struct host *h)
 
 void check_excuse(struct host *h)
 {
-    h->open_at = sim.now;
+    h->open_at = h->lease.hindered_at = sim.now;
 }
 
 /* Not when a voter has just lost its journal and another is away: nobody can take that one in. */
@@ -127,7 +136,24 @@ static void note_served(struct host *h)
                     (served(h) || gathered(h, true) || (h->served_at != 0 && forming(h)));
 
     h->served_at = !all_well ? 0 : h->served_at != 0 ? h->served_at : sim.now;
+    if (!all_well || h->daemon_paused || h->paused || !host_is_answerable(h) || !served(h)) {
+        h->lease.answerable_at = 0;
+    } else if (h->lease.answerable_at == 0) {
+        h->lease.answerable_at = sim.now;
+    }
+    keep_track_spare_votes(h);
     check_heard(h);
+}
+
+/* W1, D7: a ring is not enough for a timed host. A heartbeat and its answer take up to four messages. */
+static void check_needed_if_timed(const struct host *h, int vm)
+{
+    uint64_t since = h->lease.answerable_at;
+
+    if (since != 0 && sim.now > since + SERVED_US + 4 * net_delay_us(since)) {
+        fail("W1: %s stops %s without need: a coordinator could answer it for %llu ms", h->name,
+             sim.vm[vm].name, (unsigned long long)((sim.now - since) / MS));
+    }
 }
 
 /* S2, L1: nobody's VMs are ended where all is well but what its daemon knows. */
@@ -141,8 +167,9 @@ void check_needed(const struct host *h, int vm)
     if (sim.vm[vm].q[h->id] == Q_NONE) {
         return; /* by the state that it had: nothing is there to be ended */
     }
-    if (h->sh->pulse.bound) {
-        return; /* W1: a ring is no answer where others rely on its watchdog */
+    if (host_is_timed(h)) {
+        check_needed_if_timed(h, vm);
+        return;
     }
     /* A documented limit: without a coordinator, two of its own messages must arrive in time to prove the
      * ring. */
@@ -173,22 +200,19 @@ void check_asked(const struct host *h, const struct agent *a)
     uint64_t all = local_state_last_known(&h->sh->replica)->opt.no_quorum_timeout_ms * MS,
              bound = bound_us(h);
     uint64_t now = (daemon_clock_ms(h) - h->clock_base) * MS;
+    uint64_t from = host_is_timed(h) && h->lease.granted_at < h->word_at ? h->lease.granted_at : h->word_at;
 
-    if (h->sh->pulse.bound) {
-        return; /* W1: it counts from what was answered, which is earlier */
-    }
     bound = h->bound != 0 && h->bound < bound ? h->bound : bound;
-    if (now + SLACK_US + all * (a->force ? 15 : 50) / 100 < h->word_at + bound) {
+    if (now + SLACK_US + all * (a->force ? 15 : 50) / 100 < from + bound) {
         fail("S2: %s %s %s, %llu ms after its last word of an open term", h->name,
-             a->force ? "kills" : "shuts down", sim.vm[a->vm].name,
-             (unsigned long long)((now - h->word_at) / MS));
+             a->force ? "kills" : "shuts down", sim.vm[a->vm].name, (unsigned long long)((now - from) / MS));
     }
 }
 
 /* W5: what stands paused stays so while nobody counts on its end. */
 static bool may_stand(const struct host *h, int vm)
 {
-    return sim.vm[vm].q[h->id] == Q_PAUSED && !h->sh->pulse.bound &&
+    return sim.vm[vm].q[h->id] == Q_PAUSED && !host_is_timed(h) &&
            local_state_last_known(&h->sh->replica)->opt.no_quorum == NO_QUORUM_PAUSE;
 }
 
@@ -203,23 +227,57 @@ void check_halted(const struct agent *a)
     }
 }
 
+/* S2: a restart adds the downtime to the host's time, and leaves the new daemon time to listen. */
+void check_daemon_started(struct host *h)
+{
+    h->lease.hindered_at = sim.now;
+    h->bound = 0;
+    if (h->lease.saved.at_ms == 0) {
+        check_excuse(h);
+        return;
+    }
+    h->open_at += sim.now - h->lease.daemon_ended_at + SAVED_US;
+    h->open_at = h->open_at < sim.now ? h->open_at : sim.now;
+}
+
+/* D7: whether the host has lately been able to stop the VM. A daemon that starts late waits for a ring. */
+bool check_could_stop(const struct host *h, int vm)
+{
+    const struct vm_world *w = &sim.vm[vm];
+    uint64_t since = h->lease.hindered_at > w->came[h->id] ? h->lease.hindered_at : w->came[h->id];
+
+    if (h->sh == NULL || h->paused || h->daemon_paused || !h->libvirt || loss_holds(vm, h->id)) {
+        return false;
+    }
+    return !h->excused && (w->by_hand & NODE_BIT(h->id + 1)) == 0 &&
+           sim.now > since + bound_us(h) -
+                         local_state_last_known(&h->sh->replica)->opt.no_quorum_timeout_ms * MS / 2 + KILL_US;
+}
+
 void check_ended(struct host *h)
 {
     uint64_t bound, kept_at;
 
     note_served(h);
-    if (!h->on || h->sh == NULL || h->paused || h->daemon_paused) {
+    if (h->sh == NULL) {
+        return;
+    }
+    if (h->paused || h->daemon_paused) {
         check_excuse(h);
         return;
     }
     kept_at = keep_allowed_running_at(h);
     h->open_at = kept_at > h->open_at ? kept_at : h->open_at;
     bound = bound_us(h);
-    if (h->bound == 0 || bound < h->bound) { /* it has only now been told how long it may wait */
+    h->bound = h->bound != 0 ? h->bound : bound;
+    if (bound < h->bound) { /* it has only now been told how long it may wait */
         check_excuse(h);
         h->bound = bound;
     }
     bound = h->bound;
+    if (sim.now <= h->lease.hindered_at + LISTEN_US + KILL_US) {
+        return;
+    }
     /* A daemon cannot tell how long a membership change has waited in corosync's queue. */
     if (h->excused || sim.now <= h->open_at + bound + net_delay_us(h->open_at)) {
         return;

@@ -7,6 +7,7 @@
 #include "sim_load.h"
 #include "sim_operator.h"
 #include "sim_update.h"
+#include "sim_lease.h"
 
 /* S7, A16: the majority that is gone had consumed it, or written the disks since: it fits them no more, and
  * only the operator may say that it is void. */
@@ -104,7 +105,7 @@ void repair_next(struct host *h)
         event_put(&e, "starts_per_node", "4");
         operator_asks(h, &e);
     }
-    if (confirm_unverified(h, st) || discard(h, st)) {
+    if (san_repair(st) || confirm_unverified(h, st) || discard(h, st)) {
         return;
     }
     event_init(&e, EV_NONE);

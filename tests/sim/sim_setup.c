@@ -7,6 +7,7 @@
 #include "sim_operator.h"
 #include "sim_guest.h"
 #include "sim_update.h"
+#include "sim_lease.h"
 
 #define STEP_WAIT (20 * SECOND)
 
@@ -166,7 +167,8 @@ void setup_vm(struct event *e, int i)
 
 void setup_next(void)
 {
-    int step = (int)sim.step, first_vm = 1 + sim.volumes + setup_fence_count(sim.n0) + sim.alone;
+    int step = (int)sim.step,
+        first_vm = 1 + sim.volumes + setup_fence_count(sim.n0) + sim.has_san + sim.alone;
     struct host *h = operator_host();
     uint64_t rng = stream(STREAM_SETUP, (uint64_t)step);
     struct event e;
@@ -192,6 +194,8 @@ void setup_next(void)
         setup_volume(&e, step - 1);
     } else if (sim.alone && step == first_vm - 1) {
         setup_alone(&e);
+    } else if (sim.has_san && step == first_vm - 1 - sim.alone) {
+        san_setup(&e);
     } else if (step < first_vm) {
         setup_fence(&e, shell_state(h->sh), step - 1 - sim.volumes, sim.n0);
         setup_mistype_plug(&e, shell_state(h->sh), 50);

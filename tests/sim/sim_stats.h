@@ -149,6 +149,7 @@
     X(plugs_mistyped)                                                                                        \
     X(confirmed_unverified)                                                                                  \
     X(fences_by_half)                                                                                        \
+    X(san_takeovers)                                                                                         \
     X(dog_resets)                                                                                            \
     X(dog_takeovers)                                                                                         \
     X(fences_lied)                                                                                           \

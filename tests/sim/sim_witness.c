@@ -9,6 +9,7 @@
 
 #include "journal/witness.h"
 #include "sim.h"
+#include "sim_lease.h"
 
 #define BLOCK  4096
 #define SECTOR 512
@@ -336,6 +337,7 @@ void lun_answers(struct host *h, uint64_t number)
             shell_witness_opened(h->sh, sim.witness.disk[r->disk].size, &err);
         } else {
             keep_replay_notes(h, r->asked == ASKED_READ && r->offset < WIT_AREAS ? r->data : NULL, r->len);
+            answers_note_headers(h, r->asked == ASKED_READ && r->offset == 0 ? r->data : NULL, r->len);
             shell_witness_done(h->sh, r->data, &err);
         }
         daemon_left(h);

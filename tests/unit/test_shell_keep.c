@@ -420,6 +420,92 @@ static void an_elected_node_renews_its_lease_unless_its_log_declares_it_lost(voi
     }
 }
 
+/* ---- daemon restarts and disk fences (S2, D7) ---- */
+
+static void add_disk_fence(struct state *st)
+{
+    struct fence_device *san = malloc(sizeof *san);
+
+    *san = (struct fence_device){.name = "san", .agent = "fence_scsi", .nodes = NODE_BIT(1)};
+    assert_int_equal(state_add_fence(st, san), 0);
+}
+
+static void record_contact(void *ctx, struct last_contact contact)
+{
+    *(struct last_contact *)ctx = contact;
+}
+
+/* no_quorum_timeout_ms is 30 s: guests are shut down after 15 s, and killed after 25.5 s. */
+static void a_restarted_daemon_continues_the_lease(void **state)
+{
+    static const struct {
+        bool has_disk_fence;
+        unsigned ran_ms, down_ms; /* the previous daemon's time without contact, and the time after its end */
+        unsigned stops_after_ms;
+    } cases[] = {
+        {false, 10000, 0, 5000}, {false, 0, 20000, 15000},  {true, 10000, 0, 5000},
+        {true, 0, 20000, 5500},  {true, 24000, 1000, 2500}, {true, 0, 600000, 15000},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct last_contact saved = {0};
+        struct kit k;
+        struct state *st = start_isolated(&k);
+
+        st->opt.no_quorum = NO_QUORUM_STOP;
+        if (cases[i].has_disk_fence) {
+            add_disk_fence(st);
+        }
+        k.sh->base.p.contact = (struct contact_port){&saved, record_contact, {k.now, cases[i].ran_ms}};
+        k.now += cases[i].ran_ms + cases[i].down_ms;
+        k.sh->lease.started_ms = k.sh->lease.looked_ms = k.now;
+        kit_pass(&k, cases[i].stops_after_ms - 50);
+        assert_false(self_stop_is_stopping_vms(&k.sh->self_stop));
+        kit_pass(&k, 50);
+        assert_true(self_stop_is_stopping_vms(&k.sh->self_stop));
+        assert_int_equal(saved.at_ms, k.sh->base.p.contact.inherited.at_ms);
+        assert_in_range(cases[i].ran_ms + cases[i].stops_after_ms - saved.waited_ms, 0, 250);
+        kit_close(&k);
+    }
+}
+
+/* After `node fence`, the node still takes part in the term while the timer for its VMs runs. */
+static void a_term_does_not_renew_the_lease_of_a_lost_node_with_a_disk_fence(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    kit_open(&k);
+    add_disk_fence(k.sh->replica.st);
+    kit_pass(&k, 20000);
+    assert_false(lease_is_expired(&k.sh->lease));
+    k.sh->replica.st->node[1].state = NODE_UNCLEAN;
+    k.sh->replica.st->node[1].outcast = true; /* so that it cannot rejoin */
+    kit_pass(&k, 17000);
+    assert_true(journal_is_open(k.sh->replica.j));
+    assert_true(lease_is_expired(&k.sh->lease));
+    kit_close(&k);
+}
+
+static void with_a_disk_fence_only_a_ring_without_a_coordinator_renews_the_lease(void **state)
+{
+    (void)state;
+    for (int has_coordinator = 0; has_coordinator <= 1; has_coordinator++) {
+        struct kit k;
+
+        add_disk_fence(start_isolated(&k));
+        shell_view(k.sh, 3, 7, true, 3);
+        for (int i = 0; i < 40; i++) {
+            receive_answer(
+                &k, (struct answer){.from = 2, .from_coordinator = has_coordinator}); /* to no heartbeat */
+            kit_pass(&k, PULSE_MS);
+        }
+        assert_int_equal(lease_is_expired(&k.sh->lease), has_coordinator);
+        kit_close(&k);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -439,6 +525,9 @@ int main(void)
         cmocka_unit_test(after_an_outage_a_node_is_awaited_until_its_port_has_settled),
         cmocka_unit_test(a_node_reports_a_failed_volume_on_the_witness),
         cmocka_unit_test(an_elected_node_renews_its_lease_unless_its_log_declares_it_lost),
+        cmocka_unit_test(a_restarted_daemon_continues_the_lease),
+        cmocka_unit_test(a_term_does_not_renew_the_lease_of_a_lost_node_with_a_disk_fence),
+        cmocka_unit_test(with_a_disk_fence_only_a_ring_without_a_coordinator_renews_the_lease),
     };
 
     return cmocka_run_group_tests_name("shell keep", tests, NULL, NULL);

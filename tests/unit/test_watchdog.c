@@ -15,6 +15,7 @@
 
 #include <cmocka.h>
 
+#include "adapters/contact_file.h"
 #include "adapters/host.h"
 #include "common/rc.h"
 
@@ -156,12 +157,32 @@ static void the_next_daemon_goes_on_under_the_same_promise(void **state)
     watchdog_close(w);
 }
 
+/* S2 */
+static void the_last_contact_is_inherited_only_within_a_boot(void **state)
+{
+    struct contact_file f;
+    struct contact_port p;
+
+    (void)state;
+    contact_file_init_port(&f, dir, "boot-1", &p);
+    assert_int_equal(p.inherited.at_ms, 0);
+    p.save(p.ctx, (struct last_contact){123456, 7890});
+    p.save(p.ctx, (struct last_contact){234567, 8});
+    contact_file_init_port(&f, dir, "boot-1", &p);
+    assert_int_equal(p.inherited.at_ms, 234567);
+    assert_int_equal(p.inherited.waited_ms, 8);
+    contact_file_init_port(&f, dir, "boot-2", &p);
+    assert_int_equal(p.inherited.at_ms, 0);
+    assert_int_equal(unlink(f.path), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_is_petted_until_its_lease_is_over),
         cmocka_unit_test(in_the_last_of_its_lease_it_waits_half_as_long),
         cmocka_unit_test(the_next_daemon_goes_on_under_the_same_promise),
+        cmocka_unit_test(the_last_contact_is_inherited_only_within_a_boot),
     };
 
     return cmocka_run_group_tests_name("watchdog", tests, setup, teardown);

@@ -12,6 +12,19 @@
 #define OWN_MS       10000 /* other nodes' messages count for this long after one of this node's own */
 #define READMIT_MS   60000 /* validity of a discarded journal's member list */
 #define LATE_PERCENT 20    /* % of the timeout to backdate ring contact; messages can predate a split */
+#define QUIET_MS     1500  /* a ring has no coordinator if none was heard for this long */
+#define START_MS     2500  /* time for a new daemon's first contact; less than DL_ENDED's margin allows */
+#define SAVE_MS      250   /* shortest interval at which the last contact is saved */
+
+static uint64_t later_of(uint64_t a_ms, uint64_t b_ms)
+{
+    return a_ms > b_ms ? a_ms : b_ms;
+}
+
+static bool has_disk_fence_timer(const struct lease *l)
+{
+    return node_is_timed_by_disk_fence(local_state_last_known(l->local), l->base->cfg.self);
+}
 
 static uint64_t percent_of_no_quorum_timeout(const struct lease *l, unsigned percent)
 {
@@ -91,9 +104,25 @@ static uint64_t combine_term_and_ring_contact(const struct lease *l, uint64_t te
 
 static uint64_t last_contact_in_active_term_ms(const struct lease *l)
 {
-    uint64_t open = !journal_is_open(l->local->j) ? 0 : journal_heard_ms(l->local->j);
+    return !journal_is_open(l->local->j) ? 0 : journal_heard_ms(l->local->j);
+}
 
-    return open > l->open_ms ? open : l->open_ms;
+/* D7: a lost node can hear the coordinator while DL_ENDED runs, so with a disk fence that renews nothing. */
+static uint64_t last_renewal_by_term_ms(const struct lease *l)
+{
+    return has_disk_fence_timer(l) ? l->term_ms : later_of(last_contact_in_active_term_ms(l), l->term_ms);
+}
+
+/* D7: with a disk fence, the ring must have been without a coordinator for a while. The next one then
+ * restarts DL_ENDED. */
+static bool ring_may_renew_lease(const struct lease *l)
+{
+    uint64_t quiet_since = later_of(l->presence->formed_ms, later_of(l->open_ms, l->pulse->coordinator_ms));
+
+    if (local_state_has_coordinator(l->local)) {
+        return false;
+    }
+    return !has_disk_fence_timer(l) || l->base->now >= quiet_since + QUIET_MS;
 }
 
 bool lease_is_relied_on(const struct lease *l)
@@ -105,26 +134,80 @@ bool lease_is_relied_on(const struct lease *l)
     if (l->pulse->bound || (self != NULL && self->armed_ms != 0 && !was_disarmed)) {
         return true;
     }
-    return node_is_timed_by_disk_fence(local_state_last_known(l->local), l->base->cfg.self);
+    return has_disk_fence_timer(l);
 }
 
 bool lease_is_renewed_by_heartbeats(const struct lease *l)
 {
-    return local_state_last_known(l->local)->opt.no_quorum == NO_QUORUM_KEEP && lease_is_relied_on(l);
+    bool keeps = local_state_last_known(l->local)->opt.no_quorum == NO_QUORUM_KEEP;
+
+    return keeps ? lease_is_relied_on(l) : has_disk_fence_timer(l);
 }
 
-/* Returns the last contact with a majority. The last moment in a majority ring is taken from the last
- * update_last_contact(), but the last contact with the coordinator is read from the journal again. */
-uint64_t lease_last_contact_ms(const struct lease *l)
+/* Returns this daemon's last contact with a majority, or 0. The last moment in a majority ring is taken from
+ * the last update_last_contact(), but the last contact with the coordinator is read from the journal again.
+ */
+static uint64_t own_last_contact_ms(const struct lease *l)
 {
-    uint64_t heard = combine_term_and_ring_contact(l, last_contact_in_active_term_ms(l), l->gathered_ms),
-             held = l->pulse->held_ms;
+    uint64_t heard = combine_term_and_ring_contact(l, last_renewal_by_term_ms(l), l->gathered_ms);
+    uint64_t held = l->pulse->held_ms != 0 ? l->pulse->held_ms + PULSE_LATE_MS : 0;
 
-    held = (held > l->pulse->since_ms ? held : l->pulse->since_ms) + PULSE_LATE_MS;
     if (lease_is_renewed_by_heartbeats(l) && (l->pulse->bound || held > heard)) {
         return held < l->base->now ? held : l->base->now;
     }
     return l->pulse->bound && held < heard ? held : heard; /* a watchdog needs answered heartbeats (W1) */
+}
+
+/* ---- daemon restarts ---- */
+
+/* Returns the previous daemon's record. The first daemon of a boot counts from its own start. */
+static struct last_contact inherited_record(const struct lease *l)
+{
+    struct last_contact c = l->base->p.contact.inherited;
+    bool is_valid = c.at_ms != 0 && c.at_ms <= l->started_ms && c.waited_ms <= l->started_ms - c.at_ms;
+
+    return is_valid ? c : (struct last_contact){.at_ms = l->started_ms};
+}
+
+/* Returns the inherited contact as if no time had passed while clusterd was not running. */
+static uint64_t inherited_contact_without_downtime_ms(const struct lease *l)
+{
+    return l->started_ms - inherited_record(l).waited_ms;
+}
+
+/* S2: a restart does not renew the lease. The daemon's downtime counts only if other nodes run a timer. */
+static uint64_t inherited_contact_ms(const struct lease *l)
+{
+    const struct watchdog_port *w = &l->base->p.watchdog;
+    /* In observer mode, a daemon renews only the watchdog's lease. */
+    uint64_t answered =
+        w->held_ms > w->span_ms && w->held_ms - w->span_ms <= l->started_ms ? w->held_ms - w->span_ms : 0;
+
+    if (!l->pulse->bound && !has_disk_fence_timer(l)) {
+        return inherited_contact_without_downtime_ms(l);
+    }
+    return later_of(inherited_record(l).at_ms, answered);
+}
+
+uint64_t lease_last_contact_ms(const struct lease *l)
+{
+    return later_of(own_last_contact_ms(l), inherited_contact_ms(l));
+}
+
+static void save_contact_if_due(struct lease *l)
+{
+    const struct contact_port *port = &l->base->p.contact;
+    struct last_contact c = inherited_record(l);
+    uint64_t own;
+
+    if (port->save == NULL || l->base->now < l->saved_ms + SAVE_MS) {
+        return;
+    }
+    l->saved_ms = l->base->now;
+    own = own_last_contact_ms(l);
+    c.at_ms = later_of(own, c.at_ms);
+    c.waited_ms = l->base->now - later_of(own, inherited_contact_without_downtime_ms(l));
+    port->save(port->ctx, c);
 }
 
 /* ---- expiry ---- */
@@ -203,11 +286,25 @@ static uint64_t hang_grace_end_ms(const struct lease *l)
     return l->listen_ms + (ring > FORMED_MS ? ring - FORMED_MS : 0);
 }
 
+/*
+ * Returns until when a restarted daemon waits for its first contact, because the cluster might be healthy. It
+ * uses the time that its predecessors have left, but kills the VMs in time if that is still possible.
+ */
+static uint64_t start_grace_end_ms(const struct lease *l)
+{
+    uint64_t end = inherited_contact_without_downtime_ms(l) + lease_slow_ring_extension_ms(l) +
+                   percent_of_no_quorum_timeout(l, BEGIN_PERCENT);
+    uint64_t kill = lease_time_at_timeout_percent(l, FORCE_PERCENT);
+
+    if (l->started_ms <= lease_time_at_timeout_percent(l, 100) && kill < end) {
+        end = kill;
+    }
+    return later_of(end, l->started_ms + START_MS);
+}
+
 uint64_t lease_end_ms(const struct lease *l)
 {
-    uint64_t begin = lease_self_fencing_due_ms(l), listen = hang_grace_end_ms(l);
-
-    return begin > listen ? begin : listen;
+    return later_of(lease_self_fencing_due_ms(l), later_of(hang_grace_end_ms(l), start_grace_end_ms(l)));
 }
 
 /* Expiry depends only on the time of the last contact, not on whether the journal still counts the
@@ -222,12 +319,15 @@ bool lease_is_expired(const struct lease *l)
 /* Records the latest contact. Returns true if the start of the lease has advanced. */
 static bool update_last_contact(struct lease *l)
 {
-    uint64_t before = combine_term_and_ring_contact(l, l->open_ms, l->gathered_ms);
-    uint64_t gathered = local_state_has_coordinator(l->local) ? 0 : last_time_in_majority_ring(l);
+    uint64_t before = l->contact_ms;
 
-    l->open_ms = last_contact_in_active_term_ms(l);
-    l->gathered_ms = gathered > l->gathered_ms ? gathered : l->gathered_ms;
-    return lease_last_contact_ms(l) > before;
+    l->open_ms = later_of(last_contact_in_active_term_ms(l), l->open_ms);
+    l->term_ms = last_renewal_by_term_ms(l);
+    if (ring_may_renew_lease(l)) {
+        l->gathered_ms = later_of(last_time_in_majority_ring(l), l->gathered_ms);
+    }
+    l->contact_ms = own_last_contact_ms(l);
+    return l->contact_ms > before;
 }
 
 /*
@@ -252,4 +352,5 @@ static void postpone_self_fencing_after_hang(struct lease *l, bool had_new_conta
 void lease_update_contact_and_grace(struct lease *l)
 {
     postpone_self_fencing_after_hang(l, update_last_contact(l));
+    save_contact_if_due(l);
 }

@@ -4,7 +4,8 @@
  * The lease starts at the last moment when the node was in contact with an active coordinator, or in a
  * corosync ring with a majority of the voters. No other node starts its VMs before the lease expires. If
  * the other nodes rely on this node's watchdog, only answered heartbeats count (W1), and the watchdog
- * fires soon after the expiry.
+ * fires soon after the expiry. With a disk fence, answered heartbeats count, and so does a ring that has no
+ * coordinator (D7). A restarted daemon continues the lease of its predecessor.
  *
  * The lease is longer if corosync is slow, because silence while corosync removes a dead host does not
  * mean that this node is isolated.
@@ -20,8 +21,12 @@ struct lease {
     struct local_state *local;
     struct presence *presence;
     struct pulse *pulse;
+    uint64_t started_ms;  /* when this daemon started */
+    uint64_t contact_ms;  /* its last contact with a majority, as of the last check, or 0 */
+    uint64_t saved_ms;    /* when it last saved the contact for its successor */
     uint64_t woke_ms;     /* when this daemon last resumed after hanging */
     uint64_t open_ms;     /* the last contact with an active coordinator, or as one with a majority */
+    uint64_t term_ms;     /* the last such contact that renewed the lease, or 0 */
     uint64_t gathered_ms; /* the last moment in a ring with a majority of the voters, or 0 */
     /* `looked_ms` is the time of the last check. After a hang, this daemon reads its queued messages until
      * listen_ms, and stops no VM before then. */
@@ -42,7 +47,7 @@ const struct journal_members *lease_members(const struct lease *l);
 /* Returns true if other nodes are allowed to restart this node's VMs after a timeout, and so rely on the
  * VMs being stopped here. That is the case with a watchdog (W2) or disk fencing (D7). */
 bool lease_is_relied_on(const struct lease *l);
-/* Returns true if answered heartbeats renew the lease even without a term or a ring (K5). */
+/* Returns true if answered heartbeats renew the lease even without a term or a ring (K5, D7). */
 bool lease_is_renewed_by_heartbeats(const struct lease *l);
 /* Returns how much a slow corosync extends the lease. Its timeouts grow with the number of nodes
  * (corosync.conf(5), token_coefficient). */
@@ -57,7 +62,7 @@ uint32_t lease_overdue_ms(const struct lease *l);
 /* Returns the longest time from the last answered heartbeat until this node has stopped all its VMs. */
 uint32_t lease_duration_ms(const struct lease *l);
 /* lease_self_fencing_due_ms() returns when self-fencing is due. lease_end_ms() returns when it actually
- * starts, which is later if this daemon hung and must first read its queued messages. */
+ * starts, which is later if this daemon hung or has just started, and must first listen. */
 uint64_t lease_self_fencing_due_ms(const struct lease *l);
 uint64_t lease_end_ms(const struct lease *l);
 /* Returns true if the lease has expired: self-fencing is in progress (S2), and VMs must not start. */

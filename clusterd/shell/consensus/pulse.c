@@ -235,6 +235,7 @@ bool pulse_on_message(struct pulse *p, uint32_t from, struct rd *r)
     if (r->bad || from < 1 || from > NODES_MAX) {
         return false;
     }
+    p->coordinator_ms = leads ? p->base->now : p->coordinator_ms;
     if (is_new_heartbeat(p, from, &beat)) {
         /* A coordinator can answer only older heartbeats, so do that first. */
         select_heartbeats_to_answer(p, from, from);

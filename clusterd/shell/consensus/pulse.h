@@ -26,12 +26,12 @@ struct pulse {
     struct base *base;
     struct local_state *local;
     struct outbox *outbox;
-    bool wanted;       /* this node needs answers: it has a watchdog, or keeps its VMs under a lease (K5) */
-    bool bound;        /* the other nodes rely on this node's watchdog (watchdog.h) */
-    uint64_t next_ms;  /* when to send the next message */
-    uint64_t asked_ms; /* when a heartbeat that needs an answer last arrived from any node, or 0 */
-    uint64_t since_ms; /* when this daemon started */
-    uint64_t held_ms;  /* send time of the newest heartbeat that a majority has answered, or 0 */
+    bool wanted;             /* this node needs answers: it has a watchdog, or a disk fence (D7) */
+    bool bound;              /* the other nodes rely on this node's watchdog (watchdog.h) */
+    uint64_t next_ms;        /* when to send the next message */
+    uint64_t asked_ms;       /* when a heartbeat that needs an answer last arrived from any node, or 0 */
+    uint64_t coordinator_ms; /* when a coordinator's message last arrived, or 0 */
+    uint64_t held_ms;        /* send time of the newest heartbeat that a majority has answered, or 0 */
     struct beat {
         /* `sent_ms` is the send time on the sender's clock, or 0 if the heartbeat needs no answer. */
         uint64_t session, sent_ms;

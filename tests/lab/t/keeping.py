@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import re
 import time
 
 from vms import check, wait_until
@@ -12,9 +13,9 @@ TIMEOUT_S = 8  # no_quorum_timeout_ms
 class Guests:
     """One VM on each host, which must stay in the same QEMU process."""
 
-    def __init__(self, t, timeout_s=TIMEOUT_S):
+    def __init__(self, t):
         self.t = t
-        t.ctl("option", "set", "no_quorum=keep", f"no_quorum_timeout_ms={timeout_s * 1000}")
+        t.ctl("option", "set", "no_quorum=keep", f"no_quorum_timeout_ms={TIMEOUT_S * 1000}")
         self.on = {host.name: t.add(f"web{host.number}", node=host.name) for host in t.lab.hosts}
         for one in self.on.values():
             one.wait_boots(1)
@@ -49,6 +50,27 @@ def events(t, kind, node="node1"):
 def outage_actions(t):
     """What `clusterctl quorum` predicts for a total loss of the cluster network."""
     return [group["action"] for group in t.ctl("quorum")["network_outage"]]
+
+
+def start_without_os(t, name, node, devices=""):
+    """Starts a VM that stays in its firmware, and so needs almost no CPU time. It ignores a shutdown request."""
+    one = t.guest(name)
+    file = t.host(node).file(f"/srv/vol1/{name}/{name}.xml")
+    text = re.sub(r"<(kernel|initrd|cmdline)>.*?</\1>", "", file.read_text(encoding="ascii"), flags=re.S)
+    file.write_text(text.replace("</devices>", devices + "</devices>"), encoding="ascii")
+    t.ctl("vm", "add", one.xml)
+    t.ctl("vm", "start", name, "--node", node)
+    wait_until(f"{name} runs", lambda: one.hosts() == [node], 30)
+    return one
+
+
+def check_left_alone(t, one, since):
+    """The VM has run all the time, and its node has never asked it to shut down."""
+    stops = [entry for entry in t.lab.audit(history=True)["history"]
+             if entry["vm"] == one.name and entry["what"] in ("stopped", "gone") and entry["time"] >= since]
+    check(one.hosts() and not stops, f"{one.name} has kept running: {stops}")
+    log = (t.lab.dir / one.hosts()[0] / "log/clusterd.log").read_text(encoding="utf-8")
+    check(f"no quorum: VM '{one.name}'" not in log, f"{one.name} was not asked to shut down")
 
 
 def wait_armed(t, names, armed=True):
