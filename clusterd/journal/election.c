@@ -78,6 +78,11 @@ void jelect_adopt(struct journal *j, uint64_t term)
     j->vote_due = false;
 }
 
+void journal_hold_candidacy(struct journal *j, uint64_t until_ms)
+{
+    j->hold_ms = until_ms > j->hold_ms ? until_ms : j->hold_ms;
+}
+
 void jelect_hello(struct journal *j)
 {
     struct jmsg m;

@@ -447,6 +447,8 @@ bool journal_is_open(const struct journal *j);
 /* C2: within E ms of hearing the coordinator; at the coordinator: within N ms of a majority's answer. */
 bool journal_heard_lately(const struct journal *j, uint64_t now_ms);
 bool journal_is_coordinator(const struct journal *j);
+/* Keeps this node from standing for election before until_ms. It still votes. */
+void journal_hold_candidacy(struct journal *j, uint64_t until_ms);
 /* When the coordinator was last heard, this node's clock (at the coordinator: the send time of the newest
  * append that a majority of votes has answered). 0: never. It is heard while the store fails, too. S2 and W1
  * build on it. */

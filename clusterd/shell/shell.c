@@ -276,7 +276,14 @@ static void init_acting_modules(struct shell *sh)
                                        .inventory = &sh->inventory,
                                        .outage = &sh->outage,
                                        .volumes = &sh->volumes};
+    sh->survivor = (struct survivor){.base = &sh->base,
+                                     .local = &sh->replica,
+                                     .presence = &sh->presence,
+                                     .driver = &sh->driver,
+                                     .volumes = &sh->volumes,
+                                     .self_stop = &sh->self_stop};
     sh->witness_pulse = (struct witness_pulse){.base = &sh->base,
+                                               .survivor = &sh->survivor,
                                                .local = &sh->replica,
                                                .presence = &sh->presence,
                                                .pulse = &sh->pulse,
@@ -450,6 +457,7 @@ void shell_run_pending_work(struct shell *sh)
         arbiter_advance_tie_break(&sh->arbiter);
         address_hold_or_release(&sh->address);
         more = proposals_flush(&sh->proposals);
+        survivor_yield_if_degraded(&sh->survivor);
         more = decider_make_due_decisions(&sh->decider) || more;
         more = deadlines_propose_expired(&sh->deadlines) || more;
         more = driver_has_pending_work(&sh->driver) || more;

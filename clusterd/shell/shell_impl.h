@@ -89,6 +89,7 @@ struct shell {
     struct fence_probe fence_probe;
     struct self_stop self_stop;
     struct watchdog watchdog;
+    struct survivor survivor;
     struct witness_pulse witness_pulse;
     struct decider decider;
     struct deadlines deadlines;

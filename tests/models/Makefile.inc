@@ -11,6 +11,7 @@ EXTRA_DIST += tests/models/README.md tests/models/run tests/models/raft.h \
 	tests/models/memoryless.pml \
 	tests/models/migrate.pml \
 	tests/models/switch.pml tests/models/takeover.pml \
+	tests/models/survivor.pml \
 	tests/models/voters.pml \
 	tests/models/warm.pml \
 	tests/models/witness.pml \

@@ -172,3 +172,8 @@ check_PROGRAMS += tests/unit/test_shell_keep
 tests_unit_test_shell_keep_SOURCES = tests/unit/test_shell_keep.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_shell_keep_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_shell_keep_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/test_shell_survivor
+tests_unit_test_shell_survivor_SOURCES = tests/unit/test_shell_survivor.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
+tests_unit_test_shell_survivor_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_shell_survivor_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)

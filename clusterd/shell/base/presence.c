@@ -173,7 +173,7 @@ static void check_witness_heartbeats(struct presence *p, struct world *w)
         }
     }
     w->fading &= ~w->beating;
-    w->impaired = w->beating & (p->degraded | p->stopping);
+    w->impaired = w->beating & ((p->degraded_too ? 0 : p->degraded) | p->stopping);
 }
 
 /* Returns true during quiet_hours, by this host's local time. */

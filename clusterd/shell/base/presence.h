@@ -56,6 +56,9 @@ struct presence {
     node_set writing; /* nodes whose heartbeat on the witness advances (A12) */
     /* By their notes on the witness, these nodes have lost an uplink or volume, or are stopping VMs (K9). */
     node_set degraded, stopping;
+    /* K10: this node is no healthier than the degraded ones; and it does not know yet whether it must yield.
+     */
+    bool degraded_too, survivor_unclear;
     /* `look_ms` is when the world is next recomputed. `said_ms` is when this node last reported its
      * health. */
     uint64_t look_ms, said_ms;

@@ -67,6 +67,9 @@ static void propose_decisions(struct decider *dc, struct decisions *d)
 
 static bool is_ready_to_decide(const struct decider *dc)
 {
+    if (dc->presence->survivor_unclear) {
+        return false; /* K10: a degraded coordinator must not fence a node that might be healthy */
+    }
     return local_state_is_coordinator(dc->local) && local_state_is_current(dc->local) &&
            dc->local->applied >= dc->decided && !dc->digest->disputed;
 }

@@ -3,6 +3,11 @@
 #define RENEW_MS   250
 #define UPLINKS_MS 2000
 
+static bool keeps_vms(const struct witness_pulse *wp)
+{
+    return local_state_last_known(wp->local)->opt.no_quorum == NO_QUORUM_KEEP;
+}
+
 static void read_note(struct witness_pulse *wp, uint32_t node, const struct journal_witness_note *note)
 {
     node_set bit = NODE_BIT(node);
@@ -11,9 +16,10 @@ static void read_note(struct witness_pulse *wp, uint32_t node, const struct jour
 
     wp->presence->degraded = (wp->presence->degraded & ~bit) | ((flags & NOTE_DEGRADED) != 0 ? bit : 0);
     wp->presence->stopping = (wp->presence->stopping & ~bit) | ((flags & NOTE_STOPPING) != 0 ? bit : 0);
+    wp->survivor->fit_nodes = (wp->survivor->fit_nodes & ~bit) | ((flags & NOTE_FIT) != 0 ? bit : 0);
     rd_init(&r, note->data, note->len);
     (void)rd_u8(&r);
-    if (rd_u8(&r) == SHELL_PULSE && rd_u8(&r) == SHELL_MESSAGE_FORMAT) {
+    if (keeps_vms(wp) && rd_u8(&r) == SHELL_PULSE && rd_u8(&r) == SHELL_MESSAGE_FORMAT) {
         (void)pulse_on_message(wp->pulse, node, &r);
     }
 }
@@ -48,8 +54,13 @@ static uint8_t own_note_flags(struct witness_pulse *wp)
 static void renew_own_note(struct witness_pulse *wp)
 {
     struct buf b = BUF_INIT;
+    uint8_t fit = wp->survivor->split.fit ? NOTE_FIT : 0;
 
-    buf_u8(&b, own_note_flags(wp));
+    if (!keeps_vms(wp)) {
+        journal_witness_write_note(wp->local->j, &fit, fit != 0 ? sizeof fit : 0);
+        return;
+    }
+    buf_u8(&b, own_note_flags(wp) | fit);
     /* K6: a journal that was restored from a backup has forgotten which nodes it declared lost. The other
      * nodes notice that only when this node joins. */
     pulse_write_message(wp->pulse, &b, local_state_own_node_of_this_boot(wp->local) != NULL);
@@ -59,9 +70,7 @@ static void renew_own_note(struct witness_pulse *wp)
 
 void witness_pulse_exchange_notes(struct witness_pulse *wp)
 {
-    const struct state *st = local_state_last_known(wp->local);
-
-    if (st->witness.index == 0 || st->opt.no_quorum != NO_QUORUM_KEEP) {
+    if (local_state_last_known(wp->local)->witness.index == 0) {
         journal_witness_write_note(wp->local->j, NULL, 0);
         return;
     }

@@ -8,13 +8,14 @@
 #ifndef CLUSTERD_SHELL_WITNESS_PULSE_H
 #define CLUSTERD_SHELL_WITNESS_PULSE_H
 
-#include "shell/cluster/self_stop.h"
+#include "shell/cluster/survivor.h"
 #include "shell/host/uplinks.h"
 #include "shell/host/volumes.h"
 
-/* Flags of a note (K9). They only shorten the wait before fencing, so no safety rule depends on them. */
+/* Flags of a note (K9, K10). No safety rule depends on them. */
 #define NOTE_DEGRADED 1u /* an uplink or a volume of this node has failed */
 #define NOTE_STOPPING 2u /* this node is stopping its VMs */
+#define NOTE_FIT      4u /* this node could take over all VMs; written with every no_quorum policy */
 
 struct witness_pulse {
     struct base *base;
@@ -23,6 +24,7 @@ struct witness_pulse {
     struct pulse *pulse;
     struct self_stop *self_stop;
     struct volumes *volumes;
+    struct survivor *survivor;
     uint64_t write_ms;                 /* when this node's note is renewed next */
     uint64_t uplinks_ms;               /* when the uplinks are checked next, if there is no quorum */
     bool uplink_lost;                  /* the result of the last check */

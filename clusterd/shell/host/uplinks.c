@@ -88,6 +88,42 @@ bool uplinks_local_vm_has_lost_one(const struct base *base, const struct state *
     return false;
 }
 
+static bool network_is_in_use(const struct state *st, const char *name)
+{
+    for (unsigned i = 0; i < st->vms; i++) {
+        for (unsigned k = 0; k < st->vm[i]->networks && st->vm[i]->claims > 0; k++) {
+            if (strcmp(st->vm[i]->network[k], name) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+struct carrier_check {
+    const struct network_port *port;
+    const struct state *st;
+    bool is_down;
+};
+
+static void check_carrier(void *arg, const char *name)
+{
+    struct carrier_check *c = arg;
+
+    c->is_down =
+        c->is_down || (c->port->uplink(c->port->ctx, name) == UPLINK_DOWN && network_is_in_use(c->st, name));
+}
+
+bool uplinks_one_in_use_is_down(const struct base *base, const struct state *st)
+{
+    struct carrier_check c = {.port = &base->cfg.networks, .st = st};
+
+    if (c.port->uplink != NULL) {
+        bridges_for_each_vm_network(st, check_carrier, &c);
+    }
+    return c.is_down;
+}
+
 static void uplinks_fini(void *module)
 {
     free(((struct uplinks *)module)->had);

@@ -22,5 +22,7 @@ extern const struct probe uplinks_probe;
 
 /* Returns true if a network of a VM on this node has no carrier now. This needs no quorum (K9). */
 bool uplinks_local_vm_has_lost_one(const struct base *base, const struct state *st);
+/* Like uplinks_local_vm_has_lost_one(), but for the VMs on all nodes (K10). */
+bool uplinks_one_in_use_is_down(const struct base *base, const struct state *st);
 
 #endif

@@ -1,0 +1,190 @@
+/* The coordinator of two nodes and a witness, cut off from node 2: when it yields (K10). */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <cmocka.h>
+
+#include "journal/internal.h"
+#include "tests/unit/shell_kit.h"
+
+#define PEER NODE_BIT(2)
+
+static enum uplink own_uplink;
+
+static enum uplink read_uplink(void *ctx, const char *name)
+{
+    (void)ctx, (void)name;
+    return own_uplink;
+}
+
+/* The only VM runs on node 2, which writes to the witness. */
+static void begin_split(struct kit *k, enum uplink uplink, node_set fit_nodes)
+{
+    struct journal *j;
+    struct state *st;
+
+    kit_add_vm(k);
+    j = k->sh->replica.j;
+    j->members.v[j->members.n++] = (struct journal_member){2, 5, 1, JOURNAL_NODE, false};
+    j->members.v[j->members.n++] = (struct journal_member){JOURNAL_WITNESS_ID, 6, 1, JOURNAL_WITNESS, false};
+    jrepl_members_changed(j);
+    jrepl_progress(j, JOURNAL_WITNESS_ID, 6)->stamp_ms = j->wit.answered_ms = k->now;
+    j->wit.peer = calloc(WIT_NODES + 1, sizeof *j->wit.peer);
+    j->wit.label.incarnation = 6;
+    j->wit.here = true;
+
+    st = k->sh->replica.st;
+    st->witness.index = 1;
+    st->node[2] = (struct node){.id = 2, .name = "node2", .state = NODE_ONLINE};
+    st->vm[0]->claim[0].node = 2;
+    st->vm[0]->network = calloc(1, sizeof *st->vm[0]->network);
+    (void)snprintf(st->vm[0]->network[st->vm[0]->networks++], NAME_SIZE, "bridge:br0");
+
+    own_uplink = uplink;
+    k->sh->base.cfg.networks.uplink = read_uplink;
+    k->sh->presence.world.beating = PEER;
+    k->sh->survivor.fit_nodes = fit_nodes;
+}
+
+static bool yields_after(struct kit *k, unsigned ms)
+{
+    k->sh->base.now += ms;
+    survivor_yield_if_degraded(&k->sh->survivor);
+    return !journal_is_coordinator(k->sh->replica.j) && k->sh->replica.j->hold_ms > k->sh->base.now;
+}
+
+static void only_a_degraded_node_yields_and_only_to_a_fit_one(void **state)
+{
+    static const struct {
+        enum uplink uplink;
+        enum node_state peer;
+        node_set lost_volume, fit;
+        unsigned level;
+        bool yields;
+    } cases[] = {
+        {UPLINK_DOWN, NODE_ONLINE, 0, PEER, SURVIVOR_LEVEL, true},
+        {UPLINK_UP, NODE_ONLINE, NODE_BIT(1), PEER, SURVIVOR_LEVEL, true},
+        {UPLINK_UP, NODE_ONLINE, 0, PEER, SURVIVOR_LEVEL, false},
+        {UPLINK_DOWN, NODE_ONLINE, 0, 0, SURVIVOR_LEVEL, false},
+        {UPLINK_DOWN, NODE_UNCLEAN, 0, PEER, SURVIVOR_LEVEL, false},
+        {UPLINK_DOWN, NODE_ONLINE, 0, PEER, SURVIVOR_LEVEL - 1, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct kit k;
+
+        begin_split(&k, cases[i].uplink, cases[i].fit);
+        k.sh->replica.st->level = cases[i].level;
+        k.sh->replica.st->node[2].state = cases[i].peer;
+        k.sh->replica.st->volume[0]->lost = cases[i].lost_volume;
+        assert_int_equal(yields_after(&k, 0), cases[i].yields);
+        kit_close(&k);
+    }
+}
+
+static void a_degraded_coordinator_decides_nothing_while_its_peer_might_be_alive(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    begin_split(&k, UPLINK_DOWN, 0);
+    k.sh->presence.world.beating = 0;
+    k.sh->presence.world.fading = PEER;
+    decider_wake(&k.sh->decider);
+    assert_false(yields_after(&k, 0));
+    assert_false(decider_make_due_decisions(&k.sh->decider));
+    k.sh->presence.world.fading = 0;
+    assert_false(yields_after(&k, 0));
+    assert_true(decider_make_due_decisions(&k.sh->decider));
+    kit_close(&k);
+}
+
+static void a_node_that_has_yielded_does_not_ask_for_the_vote_back(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    begin_split(&k, UPLINK_UP, PEER);
+    assert_false(yields_after(&k, 0));
+    assert_true(k.sh->survivor.split.fit);
+    own_uplink = UPLINK_DOWN;
+    assert_true(yields_after(&k, 1000));
+    own_uplink = UPLINK_UP;
+    assert_false(yields_after(&k, 2000));
+    assert_false(k.sh->survivor.split.fit);
+    kit_close(&k);
+}
+
+static void a_drained_node_is_not_fit(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    begin_split(&k, UPLINK_UP, 0);
+    k.sh->replica.st->node[1].mode = MODE_DRAINED;
+    assert_false(yields_after(&k, 0));
+    assert_false(k.sh->survivor.split.fit);
+    kit_close(&k);
+}
+
+static void a_degraded_node_stands_again_if_its_peer_is_not_elected(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    begin_split(&k, UPLINK_DOWN, PEER);
+    assert_true(yields_after(&k, 0));
+    assert_true(yields_after(&k, 9000));
+    assert_false(yields_after(&k, 9000));
+    kit_close(&k);
+}
+
+static void after_a_switch_reboot_the_slower_port_gets_time(void **state)
+{
+    (void)state;
+    for (int grace_ends = 0; grace_ends <= 1; grace_ends++) {
+        struct kit k;
+
+        begin_split(&k, UPLINK_DOWN, 0);
+        k.sh->replica.st->node[2].patience = PATIENCE_RUNS;
+        assert_false(yields_after(&k, 0));
+        assert_true(k.sh->presence.degraded_too);
+        k.sh->survivor.fit_nodes = PEER;
+        assert_false(yields_after(&k, 20000));
+        k.sh->replica.st->node[2].patience = grace_ends ? PATIENCE_OVER : PATIENCE_RUNS;
+        assert_true(yields_after(&k, grace_ends ? 0 : 10000));
+        kit_close(&k);
+    }
+}
+
+/* The election can take longer than half of no_quorum_timeout_ms on a slow witness. */
+static void the_favored_node_keeps_its_vms_until_it_must_kill_them(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    begin_split(&k, UPLINK_UP, 0);
+    assert_int_equal(lease_end_ms(&k.sh->lease) - lease_last_contact_ms(&k.sh->lease), 25500);
+    k.sh->replica.j->wit.here = false;
+    assert_int_equal(lease_end_ms(&k.sh->lease) - lease_last_contact_ms(&k.sh->lease), 15000);
+    kit_close(&k);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_a_degraded_node_yields_and_only_to_a_fit_one),
+        cmocka_unit_test(a_degraded_coordinator_decides_nothing_while_its_peer_might_be_alive),
+        cmocka_unit_test(a_node_that_has_yielded_does_not_ask_for_the_vote_back),
+        cmocka_unit_test(a_drained_node_is_not_fit),
+        cmocka_unit_test(a_degraded_node_stands_again_if_its_peer_is_not_elected),
+        cmocka_unit_test(after_a_switch_reboot_the_slower_port_gets_time),
+        cmocka_unit_test(the_favored_node_keeps_its_vms_until_it_must_kill_them),
+    };
+
+    return cmocka_run_group_tests_name("shell survivor", tests, NULL, NULL);
+}
