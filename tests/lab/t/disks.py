@@ -98,12 +98,12 @@ class Disks(Cluster):
                 host.cgroup.thaw()
         self.note(f"struck at the {moment}{'' if is_now(was) else ', or just after it'}")
 
-    def kill(self, node, *programs):
+    def kill(self, node, *programs, how=signal.SIGKILL):
         """As a crash would: at once, and init starts it again. Its host may be frozen."""
         for pid in self.host(node).cgroup.pids():
             if read(f"/proc/{pid}/comm").strip() in programs:
                 with contextlib.suppress(ProcessLookupError):
-                    os.kill(pid, signal.SIGKILL)
+                    os.kill(pid, how)
 
     def keeps_all(self, one, lives=1, deadline_s=90):
         """Nothing is lost, by the guest's own word, which it goes on giving."""

@@ -1,9 +1,11 @@
-"""Random commands with a random fault: the rounds of the test soak-operations.
+"""Random commands with a random fault: the rounds of the tests soak-operations and soak-two-hosts.
 
 A seed decides everything that a round does, but not the state that it starts from, nor the speed of the machine.
 """
 
+import os
 import random
+import signal
 import time
 
 from disks import Order
@@ -98,8 +100,27 @@ def host_crashed(_t, _rng, hosts):
     hosts[0].crash(off=True)
 
 
+def power_lost(t, _rng, hosts):
+    """The BMC fails too. The other host must take over with the witness's vote, and rely on the watchdog."""
+    lost, survivor = hosts[0], t.host(t.others(hosts[0].name)[0])
+    boot = survivor.pid()
+    lost.crash(off=True, cord=True)
+    t.wait_nodes("offline", [lost.name], survivor.name, RECOVERY_S)
+    check(survivor.pid() == boot, f"{survivor.name} has survived")
+
+
+def witness_stalled(t, rng, hosts):
+    """Stops the process that does the hosts' I/O to the witness."""
+    for host in hosts:
+        t.kill(host.name, "witness", how=signal.SIGSTOP)
+    time.sleep(rng.uniform(1, 6))
+    for host in hosts:
+        t.kill(host.name, "witness", how=signal.SIGCONT)
+
+
 FAULTS = {clusterd_killed: 8, clusterd_down: 4, agents_killed: 5, clusterd_and_agents_killed: 5, libvirtd_killed: 6,
           libvirtd_down: 2, network_cut: 1, host_crashed: 1}
+TWO_HOST_FAULTS = {**FAULTS, network_cut: 4, host_crashed: 2, power_lost: 1, witness_stalled: 3}
 
 
 def choose(rng, weights):
@@ -109,8 +130,8 @@ def choose(rng, weights):
 class Round:
     """One to three commands, one fault, the repair, and the checks."""
 
-    def __init__(self, t, seed):
-        self.t, self.seed, self.rng = t, seed, random.Random(seed)
+    def __init__(self, t, seed, faults):
+        self.t, self.seed, self.rng, self.faults = t, seed, random.Random(seed), faults
         self.began = time.time()
         self.boots = {host.name: host.pid() for host in t.lab.hosts}
         self.lives = {name: one.evidence()["lives"] for name, one in t.guests.items()}
@@ -121,6 +142,8 @@ class Round:
         orders = self.give_commands()
         self.inject_fault()
         self.repair(orders)
+        if self.lost_hosts():
+            self.t.note(f"seed {self.seed}: rebooted: {', '.join(self.lost_hosts())}")
         self.check_guests()
         self.check_files()
 
@@ -132,7 +155,7 @@ class Round:
 
     def inject_fault(self):
         t, rng = self.t, self.rng
-        fault, delay_s = choose(rng, FAULTS), rng.uniform(0, rng.choice([1, 3, 6]))
+        fault, delay_s = choose(rng, self.faults), rng.uniform(0, rng.choice([1, 3, 6]))
         hosts = rng.sample(t.lab.hosts, rng.choice([1, 1, len(t.lab.hosts)]))
         t.note(f"seed {self.seed}: {'; '.join(map(' '.join, self.commands))}; after {delay_s:.2f} s "
                f"{fault.__name__} on {', '.join(host.name for host in hosts)}")
@@ -176,8 +199,11 @@ class Round:
         for order in orders:
             order.end(1)
 
+    def lost_hosts(self):
+        return [host.name for host in self.t.lab.hosts if host.pid() != self.boots[host.name]]
+
     def had_qemu_on_lost_host(self, name):
-        lost = {host.name for host in self.t.lab.hosts if host.pid() != self.boots[host.name]}
+        lost = self.lost_hosts()
         return any(entry["vm"] == name and entry["host"] in lost and entry["time"] >= self.began
                    for entry in self.t.lab.audit(history=True)["history"]) if lost else False
 
@@ -199,3 +225,17 @@ class Round:
         self.t.no_orphans()
         wait_until(f"seed {self.seed}: QEMU's user owns all disks", lambda: not self.t.host("node1").run(
             "find", "/srv", "-name", "disk*", "!", "-user", "libvirt-qemu", check=False).stdout, 60, 0.5)
+
+
+def soak(t, faults):
+    rounds, first_seed = int(os.environ.get("SOAK_ROUNDS", 40)), int(os.environ.get("SOAK_SEED", time.time()))
+    t.ctl("option", "set", "no_quorum=keep")
+    t.add("raw", node="node1", moves=True, pace=5)
+    t.add("two-disks", node="node2", moves=True, pace=5, disks=2)
+    t.add("qcow2", node=t.lab.hosts[-1].name, moves=True, pace=5, form="qcow2")
+    for one in t.guests.values():
+        one.wait_boots(1, 200)
+    t.ctl("vm", "set", "qcow2", "migration=quick")
+    for seed in range(first_seed, first_seed + rounds):
+        Round(t, seed, faults).play()
+    t.note(f"{rounds} rounds passed")
