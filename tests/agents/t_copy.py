@@ -51,6 +51,15 @@ class Copied:
         self.text = text
         host(1).file(self.config).write_text(text, encoding="utf-8")
 
+    def use_block_disk(self, form):
+        """Makes a new block device the second disk. Returns the device, and a path for its copy."""
+        disk = Disk(LAB.dir / f"{self.vm.name}.img")
+        disk.create(32, 64)
+        device = disk.device()
+        more = MORE.replace("'file'", "'block'").replace("file=", "dev=").replace("qcow2", form).format(path=device)
+        self.define(self.vm.text().replace("<interface", more + "<interface", 1))
+        return device, f"{SECOND}/{self.vm.name}/more.m4.raw"
+
     def firmware(self, volume):
         return f"{volume}/firmware/{self.vm.name}-{self.vm.uuid}"
 
@@ -282,11 +291,7 @@ def a_copy_that_hangs_ends():
 def slow_preparation_is_not_a_stall():
     """qemu-img runs three times. Each run takes less than stall_ms, and all together take more."""
     copied = Copied("sluggish")
-    disk = Disk(LAB.dir / "sluggish.img")
-    disk.create(32, 64)
-    device, target = disk.device(), f"{SECOND}/sluggish/more.m4.raw"
-    more = MORE.replace("'file'", "'block'").replace("file=", "dev=").replace("qcow2", "raw").format(path=device)
-    copied.define(copied.vm.text().replace("<interface", more + "<interface", 1))
+    device, target = copied.use_block_disk("raw")
     with qemu_img_replaced('sleep 4; exec /usr/bin/qemu-img "$@"'):
         answer = copied.vm.ok(1, "copy", **copied.paths([device, target]), stall_ms="8000")
     expect(answer.seconds > 8, "the slow qemu-img was used", answer)
@@ -297,12 +302,8 @@ def slow_preparation_is_not_a_stall():
 def a_late_snapshot_prevents_a_raw_copy():
     """Another program creates the snapshot after the agent's first check of the disk."""
     copied = Copied("late")
-    disk = Disk(LAB.dir / "late.img")
-    disk.create(32, 64)
-    device, target = disk.device(), f"{SECOND}/late/more.m4.raw"
+    device, target = copied.use_block_disk("qcow2")
     sh(f"qemu-img create -q -f qcow2 {device} 16M")
-    more = MORE.replace("'file'", "'block'").replace("file=", "dev=").format(path=device)
-    copied.define(copied.vm.text().replace("<interface", more + "<interface", 1))
     with qemu_img_replaced(f'/usr/bin/qemu-img "$@" && /usr/bin/qemu-img snapshot -c late {device}'):
         copied.vm.fails(1, "copy", "internal snapshots", **copied.paths([device, target]))
     expect(not exist(target), "nothing was copied")
