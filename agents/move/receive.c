@@ -266,6 +266,7 @@ static int run_receive_memory_action(struct action *a)
     if (rc != OCF_SUCCESS) {
         return rc;
     }
+    action_record_action_in_lock_file();
     rc = cpu_check_host_has_features(a->conn, ocf_get("cpu_features"), &e);
     rc = rc == RC_OK ? receive_memory(a->conn, &e) : rc;
     if (rc == RC_OK && write_received_state_record(&r.state, NULL, &e) == RC_OK) {

@@ -196,7 +196,7 @@ static bool keep_preloaded_vm_or_destroy(virDomainPtr dom, const struct state *s
     if (st != NULL && state == VIRT_PAUSED && receive_has_loaded_state(st)) {
         return true;
     }
-    if (virDomainDestroy(dom) == 0 && qemu_wait_end(vm.uuid, ocf_left_ms() / 2) == 0) {
+    if (action_roll_back_launch(dom) && qemu_wait_end(vm.uuid, ocf_left_ms() / 2) == 0) {
         *domain_exists = 0;
     }
     return false;
@@ -324,6 +324,7 @@ static int lock_disks_and_restore_vm(virConnectPtr conn, const struct state *st)
     AUTO_DOMAIN virDomainPtr dom = NULL;
     int rc = vm_lock_disks();
 
+    action_record_action_in_lock_file();
     rc = rc == OCF_SUCCESS ? restore_vm_from_save_file(conn, st) : rc;
     if (rc != OCF_SUCCESS) {
         tpm_stop_if_unused(vm.uuid);

@@ -185,11 +185,13 @@ void action_record_stop_in_lock_file(void)
     lock_note(lock_fd, "stop");
 }
 
-void action_roll_back_launch(virDomainPtr dom)
+bool action_roll_back_launch(virDomainPtr dom)
 {
-    if (virDomainDestroy(dom) == 0) {
-        action_record_stop_in_lock_file();
+    if (virDomainDestroy(dom) < 0) {
+        return false;
     }
+    action_record_stop_in_lock_file();
+    return true;
 }
 
 void action_record_vm_stop_cause(const char *cause)

@@ -154,8 +154,9 @@ void action_record_action_in_lock_file(void);
 /* Records that this action has stopped the VM, so that the stop is not attributed to an operator (cause.h).
  */
 void action_record_stop_in_lock_file(void);
-/* Stops the VM that a failed or cancelled action has launched, and records that stop. */
-void action_roll_back_launch(virDomainPtr dom);
+/* Stops a VM that was launched but must not continue, and records that stop. Returns false if libvirt fails.
+ * Before it launches the VM again, the action must call action_record_action_in_lock_file(). */
+bool action_roll_back_launch(virDomainPtr dom);
 /* Records in the VM's lock file that this action has stopped the VM because of `cause`, a keyword of
  * cause.h, so that this cause is reported later. */
 void action_record_vm_stop_cause(const char *cause);

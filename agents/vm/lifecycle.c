@@ -254,6 +254,7 @@ static int start(struct action *a)
             disk_keeper_stop(vm.uuid);
             return rc;
         }
+        action_record_action_in_lock_file();
         dom = virDomainCreateXML(a->conn, vm.domain.xml, 0);
         if (!dom) {
             rc = vm_fail_start("start");
@@ -539,8 +540,7 @@ static int leave_placeholders(struct action *a)
 {
     int rc = reopen_images(a->dom, &a->error);
 
-    if (rc == RC_CORRUPT && virDomainDestroy(a->dom) == 0) {
-        action_record_stop_in_lock_file();
+    if (rc == RC_CORRUPT && action_roll_back_launch(a->dom)) {
         return ocf_fail(OCF_ERR_GENERIC, "VM '%s' was stopped and must boot again, because %s (D13)", vm.name,
                         a->error.msg);
     }

@@ -13,6 +13,7 @@
 #include "common/err.h"
 #include "common/rc.h"
 #include "common/units.h"
+#include "vm/action.h"
 #include "vm/cause.h"
 #include "vm/ownership.h"
 #include "volume/imagelock.h"
@@ -320,7 +321,7 @@ int vm_find_before_launch(virConnectPtr conn, virDomainPtr *dom)
     }
     ocf_say("note: stopping the VM's old QEMU process on this host; that process was paused when quorum was "
             "lost");
-    if (virDomainDestroy(*dom) < 0) {
+    if (!action_roll_back_launch(*dom)) {
         return found;
     }
     (void)virDomainFree(STEAL(*dom));

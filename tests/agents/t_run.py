@@ -187,6 +187,24 @@ def a_rollback_is_not_reported_as_virsh_destroy():
 
 
 @test
+def a_replaced_qemu_is_not_reported_as_virsh_destroy():
+    """A restore stops a paused QEMU, and then fails because there is no saved state."""
+    vm = Vm("g1")
+    ended = {"detail": "1", "ended": f"{vm.uuid} {vm.name}"}
+    host(1).run("rm", "-f", vm.state, f"{vm.state}.meta")
+    for warm, pause in (("0", lambda: vm.ok(1, "pause")), ("1", lambda: host(1).run("virsh", "suspend", vm.name))):
+        vm.fresh(1)
+        pause()
+        vm.fails(1, "restore", warm=warm)
+        expect(vm.line(1, **ended) is None, warm, vm.line(1, **ended))
+
+    vm.fresh(1).ok(1, "pause")
+    vm.ok(1, "start")
+    host(1).run("virsh", "destroy", vm.name)
+    expect("cause=destroyed" in (vm.line(1, **ended) or []), "the new QEMU's end is reported", vm.line(1, **ended))
+
+
+@test
 def paused_is_neither_running_nor_absent():
     vm = Vm("g1").fresh(1)
     host(1).run("virsh", "suspend", vm.name)
