@@ -24,6 +24,7 @@
 #include "vm/definition.h"
 #include "vm/firmware.h"
 #include "vm/firmware_dir.h"
+#include "vm/image_marks.h"
 #include "vm/snapshot_file.h"
 #include "vm/snapshots.h"
 #include "vm/tpm.h"
@@ -230,7 +231,10 @@ static int delete_snapshot(struct snapshot_change *s, struct err *e)
     int rc = RC_OK;
 
     for (size_t i = 0; i < s->disks && rc == RC_OK; i++) {
-        if (s->id[i][0] != '\0') {
+        if (image_is_reverting_to(s->disk[i]->source, c->name)) { /* the operator gives up the revert */
+            rc = image_mark_remove(s->disk[i]->source, MARK_REVERT, e);
+        }
+        if (rc == RC_OK && s->id[i][0] != '\0') {
             rc = c->dom != NULL ? delete_from_running_disk(c, s->disk[i], e)
                                 : qcow2_run_snapshot_command(s->disk[i]->source, "-d", c->name, e);
         }
@@ -292,6 +296,9 @@ static int check_snapshot_can_be_added(const struct snapshot_change *s)
     const struct change *c = s->c;
     int rc = snapshot_check_domain(c->d, c->e);
 
+    if (rc == RC_OK && c->dom == NULL) {
+        rc = image_marks_check_revert(c->d, c->e);
+    }
     if (rc == RC_OK && (s->snapshot.tree != NULL || any_disk_has_snapshot(s))) {
         (void)err_set(c->e, RC_REFUSED, "snapshot '%s' already exists", c->name);
         err_hint(c->e, "choose another name, or remove it: clusterctl vm snapshot remove %s %s", vm.name,
@@ -456,6 +463,21 @@ static int apply_snapshot(struct snapshot_change *s, bool with_firmware)
     return rc == RC_OK ? snapshots_write_metadata(s->path, &s->list, c->e) : rc;
 }
 
+/* D15: all disks are marked before the first one changes, and until the last one has. */
+static int mark_disks_and_apply_snapshot(struct snapshot_change *s, bool with_firmware)
+{
+    const struct change *c = s->c;
+    int rc;
+
+    for (size_t i = 0; i < s->disks && ocf_bool("image_marks"); i++) {
+        if (snapshot_contains(s, i) && image_mark_revert(s->disk[i]->source, c->name, c->e) != RC_OK) {
+            return c->e->rc;
+        }
+    }
+    rc = apply_snapshot(s, with_firmware);
+    return rc == RC_OK ? image_marks_remove(c->d, MARK_REVERT, c->e) : rc;
+}
+
 static bool has_disk_outside_snapshot(const struct snapshot_change *s)
 {
     for (size_t i = 0; i < s->c->d->n_disks; i++) {
@@ -477,7 +499,7 @@ static int revert_to_snapshot(struct snapshot_change *s)
     rc = rc == RC_OK ? change_begin(s->c) : rc;
     rc = rc == RC_OK && s->c->dom != NULL ? power_off(s->c) : rc;
     rc = rc == RC_OK ? forget_tracked_changes(s, &checkpoints) : rc;
-    rc = rc == RC_OK ? apply_snapshot(s, with_firmware) : rc;
+    rc = rc == RC_OK ? mark_disks_and_apply_snapshot(s, with_firmware) : rc;
     if (rc == RC_OK) {
         ocf_say("summary: reverted to snapshot '%s'%s%s%s%s", s->c->name,
                 s->snapshot.has_memory ? ", without its memory" : "",

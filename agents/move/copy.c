@@ -36,6 +36,7 @@
 #include "vm/action.h"
 #include "vm/definition.h"
 #include "vm/firmware_dir.h"
+#include "vm/image_marks.h"
 #include "vm/vm.h"
 
 /* ---- disks that are not files ---- */
@@ -612,6 +613,9 @@ static int copy_files_and_report_definition(struct copy_files *c, const struct p
     int rc = find_and_verify_saved_state(&saved, path_pairs->v, path_pairs->n, e);
 
     rc = rc == RC_OK ? create_all_file_copies(c, e) : rc;
+    for (size_t i = 0; i + 1 < path_pairs->n && rc == RC_OK; i += 2) {
+        rc = image_mark_copy_revert(path_pairs->v[i], path_pairs->v[i + 1], e); /* D15 */
+    }
     rc = rc == RC_OK ? write_copied_state_meta_file(&saved, path_pairs->v, path_pairs->n, e) : rc;
     rc = rc == RC_OK && bounded_cancelled() ? err_set(e, RC_FAILED, "the operation was cancelled") : rc;
     rc = rc == RC_OK ? vm_report_renamed_files(path_pairs->v, path_pairs->n, c->described, e) : rc;
@@ -628,6 +632,9 @@ static int copy_files_of_stopped_vm(struct action *a)
     long began = ocf_now_ms();
     int rc = check_vm_stopped(&e);
 
+    if (rc == RC_OK) {
+        rc = image_marks_check_successors(&vm.domain, &e); /* D2 */
+    }
     rc = rc == RC_OK ? open_and_lock_original_files(&c, a->paths.v, a->paths.n, &vm.domain, &e) : rc;
     c.pace.limit = (uint64_t)ocf_int("limit");
     rc = rc == RC_OK ? copy_files_and_report_definition(&c, &a->paths, &e) : rc;

@@ -23,6 +23,7 @@
 #include "vm/definition.h"
 #include "vm/firmware.h"
 #include "vm/firmware_dir.h"
+#include "vm/image_marks.h"
 #include "vm/vm.h"
 
 #define SILENT_MS 300000 /* limit for a child without output; deleting a large file is slow */
@@ -239,6 +240,8 @@ static void delete_candidate_file(struct delete_candidate *w)
     if (rc == RC_OK && !disk_is_device_or_network(w->path)) {
         (void)state_files_delete_companions(w->path);
         reuse_delete_kept_file_record(w->path);
+        (void)image_mark_remove(w->path, MARK_MOVED, NULL);
+        (void)image_mark_remove(w->path, MARK_REVERT, NULL);
     }
     if (rc == RC_OK) {
         w->why.rc = RC_OK;
@@ -350,6 +353,16 @@ static int wait_until_disks_are_closed(struct action *a)
     return RC_OK;
 }
 
+/* D2, D3: the copy that an interrupted migration has left may be the only one with the latest writes. If the
+ * VM runs here, the cluster has verified that it uses the images of its definition. */
+static int release_abandoned_copies(struct err *e)
+{
+    if (qemu_find(vm.uuid) <= 0 && image_marks_check_successors(&vm.domain, e) != RC_OK) {
+        return e->rc;
+    }
+    return image_marks_remove(&vm.domain, MARK_MOVED, e);
+}
+
 static int delete_files(struct action *a)
 {
     const struct delete_candidate *first = NULL;
@@ -357,6 +370,9 @@ static int delete_files(struct action *a)
     size_t n = 0;
 
     if (vm_is_being_removed() && wait_until_disks_are_closed(a) != RC_OK) {
+        return a->error.rc;
+    }
+    if (!vm_is_being_removed() && release_abandoned_copies(&a->error) != RC_OK) {
         return a->error.rc;
     }
     list_deletion_candidates(&a->paths);

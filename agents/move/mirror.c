@@ -13,8 +13,10 @@
 #include "common/net_disk.h"
 #include "common/rc.h"
 #include "base/ocf.h"
+#include "base/qmp.h"
 #include "vm/action.h"
 #include "vm/definition.h"
+#include "vm/image_marks.h"
 #include "vm/snapshots.h"
 #include "vm/vm.h"
 #include "move/reuse.h"
@@ -128,6 +130,56 @@ static int start_block_copies(bool of_disks_copied_by_agent)
     return rc;
 }
 
+/* ---- markers, in case an operator resumes the VM before its new definition is committed (D2) ---- */
+
+static bool needs_marker(const struct mirror *v)
+{
+    return ocf_bool("image_marks") && !v->switched && !v->device && !disk_is_device_or_network(v->from);
+}
+
+/* A failure does not end the migration, which may be the way out of a full volume. */
+static void mark_successor(const struct mirror *v, const char *successor, const char *format)
+{
+    struct err e = ERR_INIT;
+
+    if (needs_marker(v) && image_mark_successor(v->from, successor, format, &e) != RC_OK) {
+        ocf_say("note: cannot record the switch of disk %s beside its old image: %s", v->disk, e.msg);
+    }
+}
+
+static void mark_switch_to_overlays(void)
+{
+    for (size_t i = 0; i < m.n; i++) {
+        if (m.v[i].exact != NULL) {
+            mark_successor(&m.v[i], m.v[i].overlay, "qcow2");
+        }
+    }
+}
+
+static void mark_switch_to_new_files(void)
+{
+    struct qmp q;
+
+    if (!ocf_bool("image_marks")) {
+        return;
+    }
+    /* Even for a paused guest, `stop` flushes all images. The copies are then complete on the storage. */
+    qmp_init_for_domain(&q, m.dom);
+    (void)qmp_call(&q, "stop", NULL, NULL, &(struct err)ERR_INIT);
+    for (size_t i = 0; i < m.n; i++) {
+        mark_successor(&m.v[i], m.v[i].to, m.v[i].format);
+    }
+}
+
+static void unmark_disks_that_stay(void)
+{
+    for (size_t i = 0; i < m.n; i++) {
+        if (needs_marker(&m.v[i])) {
+            (void)image_mark_remove(m.v[i].from, MARK_MOVED, NULL);
+        }
+    }
+}
+
 /* ---- ending the block copies ---- */
 
 static bool any_mirror_in_state(enum mirror_state state)
@@ -196,8 +248,12 @@ static bool abort_block_copies(void)
             (void)virDomainBlockJobAbort(m.dom, m.v[i].disk, VIR_DOMAIN_BLOCK_JOB_ABORT_ASYNC);
         }
     }
-    return poll_jobs_while(any_block_job_exists, POLL_MS) &&
-           mirrors_undo_unrecorded_steps(&m, &why) == RC_OK && exact_remove_overlays(&m, &why) == RC_OK;
+    if (!poll_jobs_while(any_block_job_exists, POLL_MS) || mirrors_undo_unrecorded_steps(&m, &why) != RC_OK ||
+        exact_remove_overlays(&m, &why) != RC_OK) {
+        return false;
+    }
+    unmark_disks_that_stay();
+    return true;
 }
 
 /* Switches all disks to their new files, which equal the old ones because the guest is paused (D2).
@@ -206,6 +262,7 @@ static int switch_all_disks_to_new_files(void)
 {
     bool ended;
 
+    mark_switch_to_new_files();
     for (size_t i = 0; i < m.n; i++) {
         const struct mirror *v = &m.v[i];
 
@@ -344,8 +401,12 @@ static int switch_disks_while_vm_paused(void)
 {
     int rc = mirrors_wait_until_copies_ready(&m, true, &why);
 
-    switching = rc == RC_OK;
-    rc = rc == RC_OK ? exact_finish_copies_while_paused(&m, &why) : rc;
+    if (rc != RC_OK) {
+        return rc;
+    }
+    switching = true;
+    mark_switch_to_overlays();
+    rc = exact_finish_copies_while_paused(&m, &why);
     if (rc == RC_OK && has_exact_copies(&m)) {
         rc = start_block_copies(true);
         rc = rc == RC_OK ? mirrors_wait_until_copies_ready(&m, true, &why) : rc;

@@ -24,6 +24,7 @@ agents_VirtualMachine_SOURCES += \
 	agents/vm/app_answer.c agents/vm/app_answer.h agents/vm/app_checks.c \
 	agents/vm/guests.c \
 	agents/vm/load.c \
+	agents/vm/image_marks.c agents/vm/image_marks.h \
 	agents/vm/images.c agents/vm/images.h \
 	agents/vm/lifecycle.c \
 	agents/vm/lock_disks.c \

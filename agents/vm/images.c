@@ -14,6 +14,7 @@
 #include "base/files.h"
 #include "disk/image_set.h"
 #include "vm/action.h"
+#include "vm/image_marks.h"
 #include "vm/ownership.h"
 
 #define LIST_MAX    (16u << 20)
@@ -241,6 +242,19 @@ static bool overlay_blocks_start(const struct images_scan *c, const struct image
     return true;
 }
 
+/* D2, D15. A change to the disks is how an unfinished revert is repeated or given up. */
+static bool marker_blocks_start(char why[REASON_SIZE])
+{
+    struct err e = ERR_INIT;
+
+    if (image_marks_check_successors(&vm.domain, &e) == RC_OK &&
+        (*ocf_get("change") != '\0' || image_marks_check_revert(&vm.domain, &e) == RC_OK)) {
+        return false;
+    }
+    (void)snprintf(why, REASON_SIZE, "%.*s", REASON_SIZE - 1, e.msg);
+    return true;
+}
+
 /* Prints each reason not to start the VM, and returns their number. Copies the first reason to
  * `first_reason`. */
 static unsigned print_image_problems_blocking_start(const struct images_scan *c,
@@ -249,6 +263,10 @@ static unsigned print_image_problems_blocking_start(const struct images_scan *c,
     char why[REASON_SIZE];
     unsigned n = 0;
 
+    if (marker_blocks_start(first_reason)) {
+        ocf_say("stale: %s", first_reason);
+        n++;
+    }
     for (size_t i = 0; i < c->files.n + c->overlays.n; i++) {
         if (i < c->files.n ? image_differs_from_record(c, &c->files.v[i], why)
                            : overlay_blocks_start(c, &c->overlays.v[i - c->files.n], why)) {
@@ -290,12 +308,21 @@ static int check_images_before_start(struct images_scan *c)
     return print_image_record(c, "running");
 }
 
+/* The images are about to change, so their markers no longer apply. */
+static int check_and_accept_images(struct images_scan *c)
+{
+    if (check_images_before_start(c) != RC_OK || image_marks_remove(&vm.domain, MARK_MOVED, &c->e) != RC_OK) {
+        return RC_FAILED;
+    }
+    return *ocf_get("change") == '\0' ? image_marks_remove(&vm.domain, MARK_REVERT, &c->e) : RC_OK;
+}
+
 int images_check_before_vm_start(void)
 {
     struct images_scan c = {.e = ERR_INIT};
 
     return *ocf_get("image_check") == '\0' ? OCF_SUCCESS
-                                           : free_scan_and_return_ocf_code(&c, check_images_before_start(&c));
+                                           : free_scan_and_return_ocf_code(&c, check_and_accept_images(&c));
 }
 
 /* A quick first pass before many VMs are added to the cluster: prints the VMs whose disks might have an
@@ -426,8 +453,13 @@ static int record_open_files(struct images_scan *c, int pid, const char **lost_i
     for (size_t i = 0; i < c->files.n; i++) {
         struct image_entry now = c->files.v[i].entry;
         const struct image_entry *before = find_recorded_entry(c, now.path);
+        /* Read first: a revert stops QEMU before it writes the marker. */
+        bool was_reverting = image_mark_exists(now.path, MARK_REVERT);
         enum open_state held = image_open_state_in_qemu(pid, &c->files.v[i], before);
 
+        if (held == OPEN_WRITING && was_reverting) { /* D15: an operator has started the VM with virsh */
+            (void)image_mark_remove(now.path, MARK_REVERT, NULL);
+        }
         if (held == OPEN_WRITING) {
             remove_backup_marker(now.path);
         }

@@ -9,7 +9,7 @@
 #define CLUSTERD_AGENTS_IMAGES_H
 
 /* Before a start, fails if an image might not hold the VM's latest data, because it was replaced or
- * modified, or has a newer overlay (D10). Returns an OCF code. */
+ * modified, or has a newer overlay (D10) or a marker (image_marks.h). Returns an OCF code. */
 int images_check_before_vm_start(void);
 
 /* Before a stop or save, fails if an image was deleted or replaced, so that only the running QEMU still

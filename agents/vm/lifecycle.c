@@ -28,6 +28,7 @@
 #include "vm/definition.h"
 #include "vm/failed_guest.h"
 #include "vm/firmware.h"
+#include "vm/image_marks.h"
 #include "vm/images.h"
 #include "vm/reopen.h"
 #include "vm/snapshots.h"
@@ -558,6 +559,19 @@ static int fail_resume(virDomainPtr dom)
     return run_state->fatal ? failed_guest_stop(dom) : rc;
 }
 
+/* D2: the cluster has recorded which images the VM uses, so old images that are kept need no marker. */
+static void unmark_old_images(void)
+{
+    CLEANUP(paths_fini) struct paths pairs = {.n = 0};
+
+    if (*ocf_get("paths") == '\0' || paths_read(&pairs, true, &(struct err)ERR_INIT) != RC_OK) {
+        return;
+    }
+    for (size_t i = 0; i < pairs.n; i += 2) {
+        (void)image_mark_remove(pairs.v[i], MARK_MOVED, NULL);
+    }
+}
+
 static int resume(struct action *a)
 {
     bool io_error = virt_has_io_error(a->dom);
@@ -608,6 +622,7 @@ static int resume(struct action *a)
         clock_set(a->dom);
     }
     if (ocf_bool("disks_moved")) {
+        unmark_old_images();
         snapshots_sync_and_report(a->dom);
     }
     say_moved();

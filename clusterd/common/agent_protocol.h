@@ -156,6 +156,8 @@
     X(quick, OCF_BOOLEAN, "0", false, false, "pause the VM to finish copying its disks",                      \
       "Copy the disks in one pass while the VM runs. Then pause the VM and copy the blocks that changed "     \
       "meanwhile.")                                                                                           \
+    X(image_marks, OCF_BOOLEAN, "0", false, false, "write marker files beside the images",                    \
+      "A snapshot revert or disk switch that is interrupted then prevents a start from outdated images.")     \
     X(disks_moved, OCF_BOOLEAN, "0", false, false, "the VM has just switched to new disk files",              \
       "The 'resume' action then also updates the paths in libvirt's snapshot metadata.")                      \
     X(remote_uri, OCF_STRING, NULL, false, false, "libvirt URI of a host outside the cluster",                \

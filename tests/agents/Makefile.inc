@@ -68,6 +68,7 @@ EXTRA_DIST += tests/agents/run tests/agents/one tests/agents/corpus tests/agents
 	tests/agents/t_copy.py \
 	tests/agents/t_firmware.py \
 	tests/agents/t_hand_over.py \
+	tests/agents/t_marks.py \
 	tests/agents/t_migrate.py \
 	tests/agents/t_mirror.py \
 	tests/agents/t_run.py \

@@ -39,6 +39,7 @@ simulated_world = \
 	tests/sim/sim_fool.c \
 	tests/sim/sim_host.c \
 	tests/sim/sim_image.c \
+	tests/sim/sim_marks.c \
 	tests/sim/sim_nodelist.c \
 	tests/sim/sim_member.c \
 	tests/sim/sim_net.c \

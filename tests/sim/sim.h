@@ -319,6 +319,8 @@ bool lun_settled(char *why, size_t size);
 
 /* sim_world.c, sim_action.c, sim_migrate.c, sim_fence.c, sim_volume.c */
 void world_clean(struct host *h, int vm, uint64_t life);
+/* S2: after this agent's failure, only a watchdog could stop its VM. The host's other VMs must still stop. */
+void world_excuse_stop_if(const struct agent *a, bool is_unstoppable);
 void world_host_died(struct host *h);
 void world_lied(struct host *t); /* its VMs may run twice from now on */
 /* sim_dog.c */
@@ -369,8 +371,8 @@ void check_images(int vm, int host); /* a cold start */
 void check_abroad_runs(int vm, bool was_paused);
 /* D2: it is to run on: what it writes from now on has to be found by its next start. */
 void check_followed(int vm, int host);
-/* A disk that has switched to a copy which the definition does not name yet, or -1. */
-int images_unrecorded_disk(const struct vm_world *w, int host);
+/* The disk has switched to a copy which the definition does not name yet. */
+bool images_switch_is_unrecorded(const struct vm_world *w, int host, unsigned disk);
 /* D3: nothing is left of disks that have moved, nor of moves that have failed. */
 bool images_tidy(const struct vm_world *w, char *why, size_t size);
 /* The VM was removed while old files could not be deleted: they are the operator's now. */
@@ -611,6 +613,16 @@ void effect_state(const struct host *h);           /* it has the newest state */
 void effect_told(const struct agent *a);           /* its daemon has what it said */
 void effect_stops(const struct agent *a);
 void effect_power_off(const struct agent *a);
+
+/* sim_marks.c */
+void marks_read_params(struct agent *a, const char *image_marks, const char *image_check);
+bool marks_have_newer_image(const struct vm_world *w, struct images set);
+void marks_remove_successors(struct vm_world *w, struct images set);
+bool marks_refuse_start(struct agent *a);
+/* Sometimes fills in a command that confirms a refused start. */
+bool marks_confirm_start(struct event *e, const struct state *st);
+/* Returns false and does nothing during a switch that has no marker, which docs/limits.md excludes. */
+bool marks_resume_by_hand(int vm, int host);
 
 /* sim_raft.c */
 void raft_init(void);

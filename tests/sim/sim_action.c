@@ -38,6 +38,11 @@ static void end_halted(struct agent *a)
     }
 }
 
+static bool state_may_lack_revert(const struct vm_world *w)
+{
+    return sim.forced || w->revert_removed;
+}
+
 static void vm_start(struct agent *a)
 {
     struct vm_world *w = &sim.vm[a->vm];
@@ -50,8 +55,13 @@ static void vm_start(struct agent *a)
     } else if (!images_mounted(w, a->defined, &sim.hosts[a->host])) {
         trace("%s: %s is not there", sim.hosts[a->host].name, w->files[a->defined.of[0]].path);
         agent_failed(a, "its disk is not there");
+    } else if (marks_refuse_start(a)) {
+        if (w->half_reverted && !w->lied && !state_may_lack_revert(w)) {
+            fail("D15: only a marker prevents the start of %s after an unfinished revert", w->name);
+        }
     } else if (!image_locked(a)) {
-        if (w->half_reverted && !w->lied && !sim.forced) {
+        /* Below the markers' feature level, nothing but the cluster state knows of a revert. */
+        if (w->half_reverted && !w->lied && (w->revert_marked || !state_may_lack_revert(w))) {
             fail("D15: %s starts on %s from disks of which only some are reverted", w->name,
                  sim.hosts[a->host].name);
         }
@@ -388,6 +398,8 @@ static void change_disks(struct agent *a)
         tell_disks(a, a->vm);
         world_set(a->vm, a->host, Q_NONE);
         w->half_reverted = chaos() && chance(400);
+        w->revert_marked = a->marks;
+        w->revert_removed = false;
         sim.stats.half_reverts += w->half_reverted;
     }
     if (a->reverts && w->half_reverted) {

@@ -165,7 +165,7 @@ static void orphan(struct agent *a)
 {
     a->phase = AP_LEFT;
     a->killed = true;
-    sim.hosts[a->host].excused |= agent_launches(a);
+    world_excuse_stop_if(a, agent_launches(a));
     step(a, sim.now + between(100 * MS, 6 * SECOND));
 }
 
@@ -392,7 +392,7 @@ static void kill_agent(struct agent *a)
     } else if (left) {
         sim.stats.agents_left_behind++;
         a->phase = AP_LEFT;
-        sim.hosts[host].excused |= agent_launches(a);
+        world_excuse_stop_if(a, agent_launches(a));
     } else {
         a->phase = AP_LAUNCHED; /* without its lock */
     }
@@ -577,7 +577,7 @@ static void draw_fault(struct agent *a, uint64_t number)
     }
     if (a->vm >= 0 && sim.vm[a->vm].fails == (int)a->act) {
         a->fault = AF_FAIL_BEFORE;
-        sim.hosts[a->host].excused |= a->act == ACT_STOP;
+        world_excuse_stop_if(a, a->act == ACT_STOP);
         return;
     }
     a->dies_at = a->act == ACT_MIRROR && chaos() && chance(200) && kept(STREAM_AGENT, number)
@@ -594,7 +594,7 @@ static void draw_fault(struct agent *a, uint64_t number)
     if (a->act == ACT_OFF || a->act == ACT_STATUS) {
         a->fault = chance(500) ? AF_FAIL_BEFORE : AF_FAIL_AFTER;
     }
-    sim.hosts[a->host].excused |= a->act == ACT_STOP;
+    world_excuse_stop_if(a, a->act == ACT_STOP);
 }
 
 /* How long it will take. */
@@ -646,6 +646,7 @@ static void read_params(struct agent *a, const struct run_spec *spec)
     a->warm = strcmp(param(spec, "warm"), "1") == 0;
     a->again = strcmp(param(spec, "again"), "1") == 0;
     a->reverts = strcmp(param(spec, "change"), "snapshot-revert") == 0;
+    marks_read_params(a, param(spec, "image_marks"), param(spec, "image_check"));
     snprintf(a->state_file, sizeof a->state_file, "%s", param(spec, "state_file"));
     a->mistyped = strcmp(param(spec, "plug"), "mistyped") == 0;
     a->off = strcmp(param(spec, "off"), "1") == 0;

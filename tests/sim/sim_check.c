@@ -268,7 +268,7 @@ void check_save(const struct agent *a)
  * by an operator's wrong word. */
 static void note_by_hand(const struct state *st, struct vm_world *w, node_set claims, bool added)
 {
-    w->in_unmount |= w->by_hand & claims & alone_unmounting(st);
+    w->in_unmount = (w->in_unmount | (w->by_hand & claims)) & alone_unmounting(st);
     w->by_hand &= ~claims;
     for (node_set left = w->by_hand; left != 0; left &= left - 1) {
         const struct node *n = state_node(st, (uint32_t)__builtin_ctzll(left) + 1);
@@ -361,7 +361,7 @@ static void check_claims(struct host *h)
         note_by_hand(h->sh->replica.st, &sim.vm[i], claims, vm != NULL && !sim.vm[i].known);
         if (vm == NULL && sim.vm[i].known) {
             images_left(&sim.vm[i]);
-            sim.vm[i].half_reverted = false; /* removing the VM gives up the revert */
+            sim.vm[i].revert_removed = true;
         }
         sim.vm[i].known = vm != NULL;
         sim.vm[i].abroad = vm != NULL ? vm->abroad : ABROAD_NO;

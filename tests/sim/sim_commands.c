@@ -112,7 +112,8 @@ static void op_vm(struct event *e, const struct state *st)
     } else if (st->level >= 8 && there != NULL && chance(there->claims == 0 ? 200 : 20)) {
         template_toggle(e, there);
         /* NOLINTNEXTLINE(bugprone-branch-clone): a VM that can be removed is removed more often */
-    } else if (there != NULL && there->claims == 0 && there->op == 0 && chance(150)) {
+    } else if (there != NULL && there->claims == 0 && there->op == 0 &&
+               chance(there->reverting[0] != '\0' ? 400 : 150)) {
         e->kind = EV_CMD_VM_REMOVE;
     } else if (FEATURE_LEVEL >= 3 && there != NULL && chance(150)) {
         op_edit(e, there);

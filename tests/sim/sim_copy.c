@@ -108,22 +108,40 @@ static void mirror_suspends(struct agent *a)
     }
 }
 
+/* D2: an operator resumes the VM with virsh, and QEMU may crash before the agent can report the switch. */
+static void disturb_switch(struct agent *a)
+{
+    struct vm_world *w = &sim.vm[a->vm];
+
+    if (!chaos() || !a->suspends || !chance(150) || !marks_resume_by_hand(a->vm, a->host) || chance(400)) {
+        return;
+    }
+    world_set(a->vm, a->host, Q_NONE);
+    w->crashed |= NODE_BIT(a->host + 1);
+    w->crashes++;
+    a->pivoted = false;
+    agent_failed(a, "it has ended meanwhile");
+}
+
 /* One disk after the other takes its new file: old and new ones are the same. */
 static void mirror_pivots(struct agent *a)
 {
     struct vm_world *w = &sim.vm[a->vm];
 
     for (unsigned d = 0; d < w->disks && w->q[a->host] == Q_PAUSED; d++) {
-        struct image *to = &w->files[w->mirror[d]];
+        struct image *from = &w->files[w->image[a->host].of[d]], *to = &w->files[w->mirror[d]];
 
         if (w->mirror[d] != 0) {
             trace("%s: disk %u of %s is %s from now on", sim.hosts[a->host].name, d, w->name, to->path);
-            to->gen = w->files[w->image[a->host].of[d]].gen;
+            to->gen = from->gen;
             to->half = false;
-            w->files[w->image[a->host].of[d]].moved = true;
+            to->unannounced = !a->marks || to->volume == VOLUME_SERVED || from->volume == VOLUME_SERVED;
+            from->successor = to->unannounced ? 0 : w->mirror[d];
+            from->moved = true;
             w->image[a->host].of[d] = w->mirror[d];
             w->mirror[d] = 0;
             a->pivoted = true;
+            disturb_switch(a);
             return;
         }
     }
@@ -197,6 +215,10 @@ void copy_files(struct agent *a)
     struct images set = a->defined;
     unsigned from, to;
 
+    if (marks_have_newer_image(w, set)) {
+        agent_failed(a, "an image has a marker");
+        return;
+    }
     for (unsigned i = 0; i + 1 < a->paths; i += 2) {
         const struct image *f = file_of(w, a->path[i], &from);
 
@@ -280,6 +302,11 @@ void copy_delete(struct agent *a)
     struct vm_world *w = &sim.vm[a->vm];
     unsigned number;
 
+    if (w->q[a->host] == Q_NONE && marks_have_newer_image(w, a->defined)) {
+        agent_failed(a, "an image has a marker");
+        return;
+    }
+    marks_remove_successors(w, a->defined);
     for (unsigned i = 0; i < a->paths; i++) {
         struct image *f = file_of(w, a->path[i], &number);
 

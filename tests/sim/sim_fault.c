@@ -133,11 +133,8 @@ static void suspend_by_hand(void)
     for (int vm = 0; vm < sim.vms && !h->paused && h->libvirt; vm++) {
         struct vm_world *w = &sim.vm[vm];
 
-        /* D2, docs/limits.md: the cluster cannot protect a VM that virsh resumes while its disks switch. */
-        if ((w->suspended & here) != 0 && chance(500) && images_unrecorded_disk(w, h->id) < 0) {
-            sim.stats.resumed_by_hand++;
-            world_set(vm, h->id, Q_RUNNING);
-            w->came[h->id] = sim.now; /* S2: a node without quorum needs time to notice it */
+        if ((w->suspended & here) != 0 && chance(500)) {
+            (void)marks_resume_by_hand(vm, h->id);
         } else if (w->q[h->id] == Q_RUNNING && chance(300)) {
             sim.stats.suspended_by_hand++;
             world_set(vm, h->id, Q_PAUSED);

@@ -195,24 +195,21 @@ void check_abroad_runs(int vm, bool was_paused)
     }
 }
 
-int images_unrecorded_disk(const struct vm_world *w, int host)
+bool images_switch_is_unrecorded(const struct vm_world *w, int host, unsigned disk)
 {
-    for (unsigned d = 0; d < w->disks; d++) {
-        if (w->files[w->image[host].of[d]].copy && w->defined.of[d] < w->image[host].of[d]) {
-            return (int)d;
-        }
-    }
-    return -1;
+    return w->files[w->image[host].of[disk]].copy && w->defined.of[disk] < w->image[host].of[disk];
 }
 
 void check_followed(int vm, int host)
 {
     const struct vm_world *w = &sim.vm[vm];
-    int d = !w->lied && !sim.forced && w->known ? images_unrecorded_disk(w, host) : -1;
 
-    if (d >= 0) {
-        fail("D2: %s goes on at %s with %s, and its definition names %s", w->name, sim.hosts[host].name,
-             w->files[w->image[host].of[d]].path, w->files[w->defined.of[d]].path);
+    /* After a manual resume, check_images() and copy_destroy() check that no write is lost. */
+    for (unsigned d = 0; d < w->disks && !w->lied && !sim.forced && w->known && !w->virsh_resumes; d++) {
+        if (images_switch_is_unrecorded(w, host, d)) {
+            fail("D2: %s goes on at %s with %s, and its definition names %s", w->name, sim.hosts[host].name,
+                 w->files[w->image[host].of[d]].path, w->files[w->defined.of[d]].path);
+        }
     }
 }
 
@@ -225,6 +222,9 @@ void images_left(struct vm_world *w)
 
 bool images_tidy(const struct vm_world *w, char *why, size_t size)
 {
+    if (marks_have_newer_image(w, w->defined)) {
+        return true; /* both images stay until an operator chooses one */
+    }
     for (unsigned i = 0; i < w->n_files; i++) {
         const struct image *f = &w->files[i];
 

@@ -205,7 +205,7 @@ bool loss_hinders(struct agent *a)
         return false;
     }
     sim.stats.paths_missed++;
-    sim.hosts[a->host].excused |= a->act == ACT_STOP; /* S2: like any other stop that fails */
+    world_excuse_stop_if(a, a->act == ACT_STOP); /* S2: like any other stop that fails */
     agent_failed(a, "its disk does not answer");
     return true;
 }

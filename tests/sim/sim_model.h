@@ -247,11 +247,9 @@ struct host {
     uint64_t open_at;   /* the last time at which it was seen in an open term, or excused (S2) */
     uint64_t served_at; /* since when it could hear the coordinator of an open term; 0: it cannot */
     uint64_t word_at;   /* the last word of an open term that its daemon has heard */
-    bool excused; /* an agent was made to fail in a way that only a watchdog could mend: until its next open
-                     term S2 is not asked of it */
-    uint64_t logged;  /* the last entry of its log, */
-    bool disputed;    /* and whether it knew of a dispute then (A14) */
-    uint64_t checked; /* entries up to here were compared */
+    uint64_t logged;    /* the last entry of its log, */
+    bool disputed;      /* and whether it knew of a dispute then (A14) */
+    uint64_t checked;   /* entries up to here were compared */
     uint64_t digested;
     struct hash view_checked;      /* the state and world that check_overlooked() saw last */
     uint64_t lead_term, lead_last; /* its log, as long as it leads */
@@ -270,13 +268,15 @@ enum q { Q_NONE, Q_RUNNING, Q_PAUSED, Q_INCOMING };
 struct image {
     char path[PATH_SIZE];
     unsigned disk, volume;
-    uint64_t gen; /* what has been written to the disk, up to this count, is in it */
-    bool by_hand; /* an operator has moved the disk there, and no definition names it yet */
-    bool copy;    /* the cluster has made it, */
-    bool half;    /* … and it is not whole yet; or never will be */
-    bool moved;   /* the cluster has moved the disk away from it */
-    bool gone;    /* it was deleted */
-    bool left;    /* the VM was removed while it could not be deleted */
+    uint64_t gen;       /* what has been written to the disk, up to this count, is in it */
+    bool by_hand;       /* an operator has moved the disk there, and no definition names it yet */
+    bool copy;          /* the cluster has made it, */
+    bool half;          /* … and it is not whole yet; or never will be */
+    bool moved;         /* the cluster has moved the disk away from it */
+    bool gone;          /* it was deleted */
+    bool unannounced;   /* QEMU has switched to it without a marker beside the old image */
+    unsigned successor; /* the file that its marker names, or 0 */
+    bool left;          /* the VM was removed while it could not be deleted */
 };
 
 /* By disk, the number of its file: as a QEMU has them open, or a definition names them. */
@@ -338,6 +338,10 @@ struct vm_world {
     bool hangs;            /* the guest is unresponsive until the VM is reset or restarted */
     bool app_hangs;        /* the same for only its application */
     bool half_reverted;    /* D15: a revert has changed only some of its disks */
+    bool revert_marked;    /* that revert has left markers */
+    bool revert_removed;   /* the VM was removed from the cluster since that revert */
+    bool virsh_resumes;    /* an operator is resuming it right now */
+    node_set unstoppable;  /* S2: only a watchdog could stop it there, until that host's next open term */
 
     unsigned disks, n_files;
     struct image *files;            /* owned; by number, newer ones have higher ones */
@@ -445,7 +449,8 @@ struct agent {
     enum agent_phase phase;
     int vm, target; /* -1: none */
     unsigned volume;
-    bool reverts;  /* ACT_CHANGE_DISKS: to a snapshot */
+    bool reverts; /* ACT_CHANGE_DISKS: to a snapshot */
+    bool marks, checks_images, confirmed;
     bool off;      /* it is to come, and to be off */
     bool stays;    /* it is to come no more */
     bool mistyped; /* N5: its fence device does not know the plug */

@@ -40,7 +40,9 @@ void check_heard(struct host *h)
     if (h->sh != NULL && journal_is_open(h->sh->replica.j)) {
         heard = (journal_heard_ms(h->sh->replica.j) - h->clock_base) * MS;
         h->open_at = heard > h->open_at ? heard : h->open_at;
-        h->excused = false;
+        for (int vm = 0; vm < sim.vms; vm++) {
+            sim.vm[vm].unstoppable &= ~NODE_BIT(h->id + 1);
+        }
     }
     if (h->sh != NULL && journal_is_coordinator(h->sh->replica.j) &&
         journal_heard_ms(h->sh->replica.j) != 0) {
@@ -279,7 +281,7 @@ void check_ended(struct host *h)
         return;
     }
     /* A daemon cannot tell how long a membership change has waited in corosync's queue. */
-    if (h->excused || sim.now <= h->open_at + bound + net_delay_us(h->open_at)) {
+    if (sim.now <= h->open_at + bound + net_delay_us(h->open_at)) {
         return;
     }
     for (int vm = 0; vm < sim.vms; vm++) {
@@ -291,13 +293,14 @@ void check_ended(struct host *h)
         }
         /* What another node's migration or an earlier daemon's agent brings meanwhile has its own time. */
         if (sim.vm[vm].q[h->id] != Q_NONE && !may_stand(h, vm) &&
-            (sim.vm[vm].by_hand & NODE_BIT(h->id + 1)) == 0 && sim.now - sim.vm[vm].came[h->id] > bound) {
+            ((sim.vm[vm].by_hand | sim.vm[vm].unstoppable) & NODE_BIT(h->id + 1)) == 0 &&
+            sim.now - sim.vm[vm].came[h->id] > bound) {
             if (!h->libvirt && state_vm(local_state_last_known(&h->sh->replica), sim.vm[vm].name) == NULL) {
-                h->excused = true; /* a QEMU whose mark libvirt cannot tell is anybody's */
+                sim.vm[vm].unstoppable |= NODE_BIT(h->id + 1); /* libvirt cannot tell whose it is */
                 return;
             }
             if (loss_holds(vm, h->id)) {
-                h->excused = true; /* only a watchdog could help, or a fence */
+                sim.vm[vm].unstoppable |= NODE_BIT(h->id + 1); /* only a watchdog could help, or a fence */
                 return;
             }
             for (const struct agent *a = sim.agents; a != NULL; a = a->next) {
@@ -306,7 +309,7 @@ void check_ended(struct host *h)
                 }
                 if (a->host == h->id && a->vm == vm && agent_launches(a) &&
                     (a->phase == AP_LEFT || a->session != h->session)) {
-                    h->excused = true; /* somebody else's leftover is at work: only a watchdog could help */
+                    sim.vm[vm].unstoppable |= NODE_BIT(h->id + 1); /* an earlier agent is at work */
                     return;
                 }
             }

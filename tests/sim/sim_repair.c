@@ -109,7 +109,8 @@ void repair_next(struct host *h)
         return;
     }
     event_init(&e, EV_NONE);
-    if (member_give_up(&e, st) || load_repair(&e, st) || update_repair(&e, st)) {
+    if (member_give_up(&e, st) || load_repair(&e, st) || update_repair(&e, st) ||
+        marks_confirm_start(&e, st)) {
         operator_asks(h, &e);
         return;
     }

@@ -189,7 +189,9 @@ static bool is_locked_by_a_sick_host(const struct vm *vm)
 {
     for (int i = 0; i < sim.vms; i++) {
         for (int k = 0; k < sim.n && strcmp(sim.vm[i].name, vm->name) == 0; k++) {
-            if (sim.hosts[k].sick != SICK_NOT && (sim.vm[i].by_hand & NODE_BIT(k + 1)) != 0) {
+            if (sim.hosts[k].sick != SICK_NOT && (sim.vm[i].by_hand & NODE_BIT(k + 1)) != 0 &&
+                sim.vm[i].q[k] == Q_RUNNING && world_locks_hold(images_volume(&sim.vm[i]), k, k) &&
+                vm->wanted == WANT_RUNNING) {
                 return true;
             }
         }

@@ -28,6 +28,7 @@
     X(saves)                                                                                                 \
     X(restores)                                                                                              \
     X(disk_changes)                                                                                          \
+    X(marked_starts_refused)                                                                                 \
     X(half_reverts)                                                                                          \
     X(received)                                                                                              \
     X(received_taken)                                                                                        \

@@ -19,6 +19,13 @@ bool world_locks_hold(unsigned volume, int a, int b)
     return sim.volume_locks[volume] && !sim.hosts[a].local_locks && !sim.hosts[b].local_locks;
 }
 
+void world_excuse_stop_if(const struct agent *a, bool is_unstoppable)
+{
+    if (is_unstoppable && a->vm >= 0) {
+        sim.vm[a->vm].unstoppable |= NODE_BIT(a->host + 1);
+    }
+}
+
 void world_set(int vm, int host, enum q q)
 {
     struct vm_world *w = &sim.vm[vm];

@@ -72,7 +72,7 @@ void copy_list_path_pairs_for_job(const struct vm_copy *c, enum job_kind kind, s
     for (unsigned i = 0; i < c->files; i++) {
         if (c->file[i].is == COPIED_NOT ||
             (c->file[i].is == COPIED_LATER && kind != JOB_MIRROR && kind != JOB_MAKE_DISKS) ||
-            (c->file[i].is == COPIED && kind == JOB_SETTLE)) {
+            (c->file[i].is == COPIED && (kind == JOB_SETTLE || kind == JOB_RESUME))) {
             append_path_line(b, c->file[i].from);
             append_path_line(b, c->file[i].to);
         }

@@ -50,7 +50,7 @@ bool copy_build_firmware_dir_path(const struct vm *vm, const char *volume_path, 
 
 /* Appends the source and target path of each file that a job of this kind handles, one path per line.
  * JOB_MIRROR and JOB_MAKE_DISKS get the files that have not moved yet. JOB_COPY and JOB_MIGRATE also get
- * the postponed ones (COPIED_LATER), and JOB_SETTLE also those that have moved. */
+ * the postponed ones (COPIED_LATER), and JOB_SETTLE and JOB_RESUME also those that have moved. */
 void copy_list_path_pairs_for_job(const struct vm_copy *c, enum job_kind kind, struct buf *b);
 /* Returns the first file in that state, or NULL. */
 const struct vm_copied *copy_find_file_in_state(const struct vm_copy *c, enum copied state);

@@ -12,7 +12,8 @@
 #include "common/image_list.h"
 #include "core/state.h"
 
-#define IMAGES_LEVEL 7
+#define IMAGES_LEVEL      7
+#define IMAGE_MARKS_LEVEL 9 /* all agents read and remove the markers of agents/vm/image_marks.h */
 
 struct apply;
 struct decide;

@@ -516,7 +516,8 @@ static bool list_files_to_move_or_delete(const struct state *st, const struct ru
 {
     if (vm->copy == NULL ||
         ((r->job.flags & EVF_FOLLOWS) == 0 && r->job.kind != JOB_MIRROR && r->job.kind != JOB_SETTLE &&
-         r->job.kind != JOB_COPY && r->job.kind != JOB_DELETE && r->job.kind != JOB_MAKE_DISKS)) {
+         r->job.kind != JOB_COPY && r->job.kind != JOB_DELETE && r->job.kind != JOB_MAKE_DISKS &&
+         r->job.kind != JOB_RESUME)) {
         return false;
     }
     if (r->job.kind == JOB_DELETE) {
@@ -628,6 +629,10 @@ int job_run_vm_agent(struct jobs *js, struct run *r)
     }
     volume_checks_put_vm_params(js->volumes->checks, vm, r->job.kind, &c.param);
     put_cluster_options_for_job(&c);
+    if (c.st->level >= IMAGE_MARKS_LEVEL &&
+        (r->job.kind == JOB_MIRROR || r->job.kind == JOB_SETTLE || r->job.kind == JOB_CHANGE_DISKS)) {
+        params_put(&c.param, VM_PARAM(image_marks), "1");
+    }
     if (put_by_kind[r->job.kind] != NULL) {
         put_by_kind[r->job.kind](&c);
     }

@@ -1,0 +1,38 @@
+/*
+ * image_marks.h - marker files beside an image file, which say that a VM may not start from it (D2, D15).
+ *
+ * The markers are on the volume, so they outlast a host that crashes before it reports to the cluster, a
+ * forced quorum, and the removal of the VM from the cluster. Block devices and network disks have none.
+ */
+#ifndef CLUSTERD_AGENTS_IMAGE_MARKS_H
+#define CLUSTERD_AGENTS_IMAGE_MARKS_H
+
+#include "common/err.h"
+#include "domain/domain.h"
+
+/* The suffixes of the markers. */
+#define MARK_REVERT ".clusterd-revert" /* a revert has begun; holds the snapshot's name */
+#define MARK_MOVED  ".clusterd-moved"  /* QEMU may have switched to the images that it lists */
+
+/* Functions that return int return RC_OK, or set e. */
+
+bool image_mark_exists(const char *image, const char *mark);
+int image_mark_remove(const char *image, const char *mark, struct err *e);
+int image_marks_remove(const struct domain *d, const char *mark, struct err *e);
+
+int image_mark_revert(const char *image, const char *snapshot, struct err *e);
+bool image_is_reverting_to(const char *image, const char *snapshot);
+/* Gives the copy of an image the original's MARK_REVERT, if it has one. */
+int image_mark_copy_revert(const char *from, const char *to, struct err *e);
+/* Fails if the revert of one of the disks is unfinished. */
+int image_marks_check_revert(const struct domain *d, struct err *e);
+
+/*
+ * Records that QEMU is about to switch from `image` to `successor`. Both must have the same contents, and the
+ * guest must be paused. If they differ later, someone has resumed the guest. Earlier successors stay listed.
+ */
+int image_mark_successor(const char *image, const char *successor, const char *format, struct err *e);
+/* Fails if the successor of one of a stopped VM's disks has, or may have, other contents than that disk. */
+int image_marks_check_successors(const struct domain *d, struct err *e);
+
+#endif

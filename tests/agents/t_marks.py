@@ -1,0 +1,124 @@
+"""Marker files beside the images prevent a start from outdated or half-reverted disks (D2, D15)."""
+
+from hosts import QUICK_STOP, SECOND, expect, host, test
+from t_copy import Copied, qemu_img_replaced, sh
+from t_mirror import Moving
+
+CHECKED = {"image_check": "start", "image_marks": "1"}
+COMPARISON_TIMES_OUT = '[ "$1" != compare ] || exit 124; exec /usr/bin/qemu-img "$@"'
+
+
+def markers():
+    return sh("find /srv -name '*.clusterd-moved' -o -name '*.clusterd-revert'").split()
+
+
+def switched():
+    """A paused VM on new images, whose definition still names the old ones. vdc switches through an overlay."""
+    moving = Moving()
+    moving.add("a.qcow2", data="write -P 1 1M 2M")
+    sh(f"qemu-img snapshot -c first {moving.add('b.qcow2', data='write -P 2 1M 2M')}")
+    moving.start().mirror(image_marks="1")
+    return moving
+
+
+def crash(vm):
+    vm.signal_qemu(1, "KILL")
+    vm.ok(1, "stop", **QUICK_STOP)
+
+
+@test
+def a_crash_in_the_switch_needs_no_confirmation():
+    moving = switched()
+    vm = moving.vm
+    crash(vm)
+    with qemu_img_replaced(COMPARISON_TIMES_OUT):
+        vm.ok(1, "images", config=moving.config, **CHECKED)
+
+    old, new = moving.pairs[2]
+    overlay = f"{new}.clusterd-switch"  # as an earlier crash leaves it
+    for create in ("touch", f"qemu-img create -q -f qcow2 -F qcow2 -b {old}"):
+        sh(f"{create} {overlay}")
+        vm.ok(2, "images", config=moving.config, **CHECKED)
+    moving.write(overlay, "qcow2", "write -P 9 0 512")
+    vm.fails(2, "start", overlay, config=moving.config, **CHECKED)
+    sh(f"rm {overlay} {moving.pairs[0][1]}")
+
+    vm.ok(2, "start", config=moving.config, **CHECKED)
+    expect(not markers(), markers())
+    vm.ok(2, "stop", **QUICK_STOP)
+
+
+@test
+def writes_after_a_manual_resume_are_not_lost():
+    moving = switched()
+    vm, new = moving.vm, moving.pairs[0][1]
+    host(1).run("virsh", "resume", vm.name)
+    crash(vm.booted().booted())
+    answer = vm.fails(2, "start", new, "(D10)", config=moving.config, **CHECKED)
+    expect("begun: no" in answer.out, answer)
+    with qemu_img_replaced(COMPARISON_TIMES_OUT):
+        vm.fails(1, "start", new, "timed out", config=moving.config, **CHECKED)
+    vm.fails(2, "copy", "may lack the latest writes", **moving.parameters())
+    vm.fails(2, "delete", "may lack the latest writes", **moving.parameters())
+    expect(host(2).file(new).exists(), "the newer image stays")
+
+    sh(f"mv {new} {vm.disk}")  # later tests need the guest's writes
+    moving.write(moving.pairs[1][1], "qcow2", "write -P 9 0 512")
+    vm.fails(2, "start", "disk vdb", config=moving.config, **CHECKED)
+    vm.ok(2, "start", config=moving.config, image_check="confirmed")
+    expect(not markers(), markers())
+    vm.ok(2, "stop", **QUICK_STOP)
+
+
+@test
+def a_recorded_switch_leaves_no_marker():
+    moving = switched()
+    expect(len(markers()) == 3, markers())
+    moving.vm.ok(1, "resume", **moving.parameters(disks_moved="1"))
+    expect(not markers(), markers())
+    moving.vm.ok(1, "stop", **QUICK_STOP)
+
+
+@test
+def an_unfinished_revert_is_recorded_beside_the_disks():
+    copied = Copied("reverted")
+    vm, first = copied.vm, copied.more.replace("top", "first")
+    sh(f"qemu-img create -q -f qcow2 {first} 16M")
+    copied.files[0] = first
+    copied.define(copied.text.replace(vm.disk, first).replace("type='raw'", "type='qcow2'", 1))
+    checked = {"config": copied.config, **CHECKED}
+
+    def change(what, name="before"):
+        return {"change": f"snapshot-{what}", "change_name": name, **checked}
+
+    def revert_halfway():
+        with qemu_img_replaced('case "$2 $4" in "-a "*top*) exit 1;; esac; exec /usr/bin/qemu-img "$@"'):
+            vm.fails(1, "change_disks", **change("revert"))
+        vm.fails(2, "start", "the revert to snapshot 'before' did not finish", **checked)
+
+    for name in ("before", "other"):
+        vm.ok(1, "change_disks", **change("add", name))
+    revert_halfway()
+    vm.fails(2, "change_disks", "did not finish", **change("add", "mixed"))
+    vm.ok(2, "change_disks", **change("remove", "other"))
+    expect(len(markers()) == 2, markers())
+    vm.ok(2, "change_disks", **change("revert"))
+    expect(not markers(), "repeated", markers())
+
+    revert_halfway()
+    vm.ok(2, "start", config=copied.config, image_check="confirmed")
+    expect(not markers(), "confirmed", markers())
+    vm.ok(2, "stop", **QUICK_STOP)
+
+    revert_halfway()
+    host(2).run("virsh", "create", copied.config)
+    vm.ok(2, "images", config=copied.config, image_check="running")
+    expect(not markers(), "started with virsh", markers())
+    vm.ok(2, "stop", **QUICK_STOP)
+
+    revert_halfway()
+    copied.copy(SECOND, 5)
+    copied.delete(copied.old)
+    vm.fails(2, "start", "did not finish", **checked)
+    vm.ok(2, "change_disks", **change("remove"))
+    expect(not markers(), "given up", markers())
