@@ -155,6 +155,22 @@ void loss_for_each_deadline(const struct state *s, const struct volume *v,
     }
 }
 
+/* All running VMs may have to leave the node before it is fenced. Attempts that failed before this loss must
+ * not prevent that (D8, L1). */
+static void forget_failed_migrations(struct apply *a, uint32_t node)
+{
+    for (unsigned i = 0; i < a->s->vms && a->s->level >= 9; i++) {
+        struct vm *vm = a->s->vm[i];
+
+        if (vm->tries > 0 && vm->claims == 1 && vm->claim[0].node == node &&
+            vm->claim[0].obs == OBS_RUNNING) {
+            state_touch(a->s, vm);
+            vm->tries = 0;
+            vm->wait = false;
+        }
+    }
+}
+
 int deadline_mark_storage_loss_long(struct apply *a)
 {
     for (unsigned i = 0; i < a->s->volumes; i++) {
@@ -167,6 +183,7 @@ int deadline_mark_storage_loss_long(struct apply *a)
                 v->lost_long |= NODE_BIT(id);
                 v->written = 0; /* other nodes must write again to show that the storage works (D8) */
                 cancel_retry_delays(a, v, id, false);
+                forget_failed_migrations(a, id);
                 return 0;
             }
         }

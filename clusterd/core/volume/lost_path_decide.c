@@ -14,6 +14,8 @@
 #include "common/units.h"
 
 #define LIVE_TRIES 2 /* live migrations to try per loss; each prefers a different target */
+/* With the ID 0, a drain would count every operation without a parent as one of its own attempts. */
+#define HYPOTHETICAL_ID UINT64_MAX
 
 /* ---- decisions for one VM ---- */
 
@@ -365,7 +367,7 @@ static bool node_can_be_drained_and_fenced(struct decide *d, const struct vm *st
                                            char why[TEXT_SIZE])
 {
     const struct node *n = &d->s->node[drain->node];
-    const struct op fence = {.kind = OP_DRAIN, .node = n->id, .blocked = "shutdown"};
+    const struct op fence = {.kind = OP_DRAIN, .id = HYPOTHETICAL_ID, .node = n->id, .blocked = "shutdown"};
     bool volumes_move = d->s->level >= EXCLUSIVE_MOVE_LEVEL, possible;
 
     if (!quorum_holds_without_node(d, n->id, why) ||
@@ -419,7 +421,8 @@ static struct event *emit_storage_loss_operation(struct decide *d, enum op_kind 
 
 static struct op make_hypothetical_storage_loss_drain(uint32_t node)
 {
-    return (struct op){.kind = OP_DRAIN, .node = node, .blocked = "wait", .flags = EVF_LOSS};
+    return (struct op){
+        .kind = OP_DRAIN, .id = HYPOTHETICAL_ID, .node = node, .blocked = "wait", .flags = EVF_LOSS};
 }
 
 /* Returns a VM that has lost its storage and can leave only by fencing, if the node's drain for that
