@@ -74,6 +74,7 @@
 {"*node _ is not waiting for the update, *", false},
 {"op-end operation: volume activation on node _: ended by signal #|op-end operation: VM _ is paused", true},
 {"op-begin restart: a rule keeps the VM together with VM _", true},
+{"op-end operation: the VM is paused until VM _ no longer uses volume _ *", true},
 {"op-end operation: the VM is paused until node _ releases volume _ *", true},
 {"op-end operation: VM _ could not be moved off the node: the VM was restored on its source node", true},
 {"op-end operation: cancelled by the operator; VM _ is now separated from *", true},
