@@ -251,7 +251,7 @@ bool check_could_stop(const struct host *h, int vm)
     if (h->sh == NULL || h->paused || h->daemon_paused || !h->libvirt || loss_holds(vm, h->id)) {
         return false;
     }
-    return !h->excused && (w->by_hand & NODE_BIT(h->id + 1)) == 0 &&
+    return ((w->by_hand | w->unstoppable) & NODE_BIT(h->id + 1)) == 0 &&
            sim.now > since + bound_us(h) -
                          local_state_last_known(&h->sh->replica)->opt.no_quorum_timeout_ms * MS / 2 + KILL_US;
 }
