@@ -158,8 +158,7 @@ static void explain(enum image_part part, const char *path, const struct image *
         [IMAGE_CHANGED_BASE] = "import the VM's .vmx file, which names the current disk",
         [IMAGE_EXTENT] = "use that file instead",
         [IMAGE_VMDK_BASE] = "import the VM's .vmx file, which names the current snapshot, or else that file",
-        [IMAGE_UNMERGED_BASE] = "delete the VM's checkpoints or snapshots in Hyper-V or VirtualBox, which "
-                                "merges them, and copy the disk again",
+        [IMAGE_UNMERGED_BASE] = "delete the VM's checkpoints or snapshots to merge them, and copy it again",
     };
 
     (void)err_set(e, RC_REFUSED,

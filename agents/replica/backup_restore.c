@@ -288,7 +288,7 @@ static void record_damage(void *copy, uint64_t offset, uint64_t len, const char 
 
 static int restore_disk_image(struct restore *r, const struct domain_disk *k, struct err *e)
 {
-    struct disk_copy copy = {.restore = r, .from = find_backup_image_of_disk(r, k->target)};
+    struct disk_copy copy = {.restore = r, .from = layer_find_disk(r->point, k->target)};
     const struct backup_reader reader = {write_data, r->force ? record_damage : NULL, progress_show_and_check,
                                          &copy};
     int rc = create_disk_file(r, k, copy.from->size, e);
