@@ -46,7 +46,7 @@
 {"op-end operation: the VM cannot be saved*", true},
 {"op-end operation: its next step was rejected for *", true},
 {"update-step drill: the host's power devices, and no others, *", false},
-{"update-step drill: *|drill rejected: *|*: the drill *|*: a drill *|* during the drill*|* a drill*", true},
+{"update-step drill: *|drill rejected: *|* the drill *|*: a drill *|* during the drill*|* a drill*", true},
 {"op-end operation: fence device _ reports that node _ is powered on*|op-end operation: fence device _ says that node _ is on*", false},
 {"op-end operation: fence device _ *|op-end operation: node _ has no power fence device", true},
 {"op-end operation: node _ is in maintenance*|op-end operation: node _ cannot take part in live migrations", true},
