@@ -54,6 +54,7 @@ static const struct {
                               "its VMs stay down until the host returns or you confirm that it is off", ""},
     [EFFECT_DOWN_WITHOUT_QUORUM] = {"down", "the cluster loses quorum, so the host's VMs stay down", ""},
     [EFFECT_DOWN_PAUSED] = {"down", "its VMs stay down, because high availability is paused", ""},
+    [EFFECT_DOWN_DRAINED] = {"down", "its VMs stay down, because all other nodes are drained or offline", ""},
     [EFFECT_STOP] = {"stop", "the VMs are stopped after about ", ""},
     [EFFECT_STOP_TIMED] = {"stop", "the VMs are stopped after about ",
                            " despite no_quorum=keep, because another host might take them over (K5)"},

@@ -49,6 +49,9 @@ static void the_fastest_fencing_and_the_locks_decide_the_time(void **unused)
     EXPECT(f, INCIDENT_CRASH, EFFECT_RESTART_AFTER_LOCK, 91000);
     f.lock_time_unknown = true;
     EXPECT(f, INCIDENT_CRASH, EFFECT_RESTART_AFTER_UNKNOWN_LOCK, 6500);
+    f.others_drained = true;
+    EXPECT(f, INCIDENT_CRASH, EFFECT_DOWN_DRAINED, 0);
+    EXPECT(f, INCIDENT_CABLE, EFFECT_DOWN_DRAINED, 0);
     f.paused = true;
     EXPECT(f, INCIDENT_CRASH, EFFECT_DOWN_PAUSED, 0);
 }

@@ -1,6 +1,6 @@
 #include "core/explain/incident.h"
 
-#define HEALTHY_SURVIVOR_LEVEL 9 /* a coordinator without an uplink yields (K9) */
+#define HEALTHY_SURVIVOR_LEVEL 9 /* a coordinator without an uplink yields (K10) */
 
 /* One combination of fates for the lifelines whose fate is unknown. */
 struct supposition {
@@ -138,9 +138,12 @@ static struct incident_outcome cable_fails(struct supposition *s)
     can_win = isolated_node_can_win(s);
     uplink_counts = can_win ? !f->has_qnetd && f->level >= HEALTHY_SURVIVOR_LEVEL : exchanges_notes(s);
     if (uplink_counts && !survives(s, LIFELINE_VM_UPLINK)) {
-        return o; /* K9 */
+        return o; /* K9, K10 */
     }
     if (exchanges_notes(s)) {
+        if (f->others_drained) {
+            return outcome(EFFECT_NONE, 0); /* K8: fencing would only stop the VMs */
+        }
         o.after_ms += f->rejoin_grace_ms; /* K8 */
     }
     o.effect = can_win ? EFFECT_RESTART_EITHER : o.effect;
@@ -203,6 +206,9 @@ unsigned incident_forecast(const struct incident_facts *facts, enum incident inc
         struct supposition s = {.facts = facts, .surviving = surviving};
         struct incident_outcome o = suppose(&s, incident);
 
+        if (o.start_ms != 0 && facts->others_drained) {
+            o = outcome(EFFECT_DOWN_DRAINED, 0);
+        }
         if ((surviving & ~s.asked) == 0) { /* otherwise it repeats an earlier combination */
             o.assumed = s.asked;
             o.surviving = surviving;

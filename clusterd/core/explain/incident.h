@@ -28,6 +28,7 @@ struct incident_facts {
     bool paused;              /* high availability is paused (N4) */
     unsigned voters, present; /* nodes with a vote, and those of them that are online */
     unsigned quorum;
+    bool others_drained; /* no other node would take VMs */
     bool witness_works, witness_votes, has_qnetd;
     enum lifeline_fate fate[LIFELINES];
     bool has_spare_cable;    /* the link is a bond, whose cables might lead to one switch */
@@ -66,6 +67,7 @@ enum incident_effect {
     EFFECT_DOWN_UNFENCED,
     EFFECT_DOWN_WITHOUT_QUORUM,
     EFFECT_DOWN_PAUSED,
+    EFFECT_DOWN_DRAINED,
     EFFECT_STOP,
     EFFECT_STOP_TIMED, /* despite no_quorum=keep (K5) */
     EFFECT_PAUSE,

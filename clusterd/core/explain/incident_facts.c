@@ -75,6 +75,20 @@ static uint32_t mean_start_ms(const struct state *s, const struct node *n)
     return count != 0 ? (uint32_t)(sum / count) : outlook_estimate_start_ms(n, NULL);
 }
 
+/* A node that sleeps to save power is woken for the VMs. */
+static bool others_are_drained(const struct state *s, const struct node *n)
+{
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *other = id != n->id ? state_node(s, id) : NULL;
+
+        if (other != NULL && (other->sleep.state != SLEEP_AWAKE ||
+                              (other->mode == MODE_ACTIVE && other->state != NODE_OFFLINE))) {
+            return false;
+        }
+    }
+    return true;
+}
+
 void incident_read_state(const struct state *s, const struct node *n, struct incident_facts *f)
 {
     bool has_power_fence = count_power_fences(s, n->id) != 0 && fence_node_has_verified_level(s, n->id);
@@ -86,6 +100,7 @@ void incident_read_state(const struct state *s, const struct node *n, struct inc
     f->level = s->level;
     f->policy = (enum no_quorum)s->opt.no_quorum;
     f->paused = s->disarm.index != 0;
+    f->others_drained = others_are_drained(s, n);
     f->timed = node_is_timed(s, n);
     /* An upgraded node withdraws its watchdog on its own, but a disk fence depends on all nodes. */
     f->untimed_when_alone = f->policy == NO_QUORUM_KEEP &&
