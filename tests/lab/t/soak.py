@@ -120,7 +120,7 @@ def witness_stalled(t, rng, hosts):
 
 FAULTS = {clusterd_killed: 8, clusterd_down: 4, agents_killed: 5, clusterd_and_agents_killed: 5, libvirtd_killed: 6,
           libvirtd_down: 2, network_cut: 1, host_crashed: 1}
-TWO_HOST_FAULTS = {**FAULTS, network_cut: 4, host_crashed: 2, power_lost: 1, witness_stalled: 3}
+TWO_HOST_FAULTS = {**FAULTS, network_cut: 4, host_crashed: 2, power_lost: 2, witness_stalled: 3}
 
 
 def choose(rng, weights):
