@@ -331,6 +331,25 @@ static int select_only_backup_in_directory(struct cli *c, struct json_object *ba
     return 0;
 }
 
+/* `vms` comes from `vm list`, which has no UUIDs. */
+static int find_uuid(struct cli *c, struct json_object *vms, const char *uuid, bool *found)
+{
+    *found = false;
+    for (size_t i = 0; i < out_length(vms) && !*found; i++) {
+        const char *name = out_text(json_object_array_get_idx(vms, i), "name");
+        struct json_object *args = client_args("vm", name, NULL);
+        AUTO_JSON struct json_object *vm = NULL;
+        struct err err = ERR_INIT;
+
+        put_bool(args, "brief", true);
+        if (client_call(c, "vm show", args, &vm, &err) != 0 && err.rc != RC_NOT_FOUND) {
+            return cli_fail(c, &err, "cannot look up VM '%s'", name);
+        }
+        *found = strcmp(out_text(vm, "uuid"), uuid) == 0;
+    }
+    return 0;
+}
+
 /* Refuses a name that is in use. Sets *is_copy if a VM of this cluster has the backup's UUID. */
 static int check_name_and_uuid(struct cli *c, const char *name, const char *uuid, bool *is_copy)
 {
@@ -345,8 +364,7 @@ static int check_name_and_uuid(struct cli *c, const char *name, const char *uuid
                           "restore under another name with --name NAME, or remove the existing VM first",
                           "VM '%s' already exists in this cluster", name);
     }
-    *is_copy = out_find(out_get(list, "vms"), "uuid", uuid) != NULL;
-    return 0;
+    return find_uuid(c, out_get(list, "vms"), uuid, is_copy);
 }
 
 /* Chooses the volume for the restored disks: --volume, else the volume of the backup's first disk, else
