@@ -7,6 +7,7 @@ export CASES='released released:version=4.1:unique_id=module:server=nas6
 unplug() { /usr/bin/ip link set "$1" nomaster; }
 plug() { /usr/bin/ip link set "$1" master br0; }
 crash() { /usr/bin/ip link del "$1"; }
+# shellcheck disable=SC2120 # fails() and within() pass parameters
 release() { agent node2 release-locks "clients=$(cat "$D/node1.client")" "$@"; }
 write_image() { on node2 qemu-io -f qcow2 -t none -c 'write -P 2 0 4k' "$VOLUME/image"; }
 image_is_locked() { fails 1 'Failed to get "write" lock' write_image; }
