@@ -161,7 +161,7 @@ class Forecasts:
         for host, vm in self.vms.items():
             self.move(vm, host)
         host = self.t.host(self.t.leader())
-        row = self.read(name, host)
+        row = self.read(name, self.hosts[0] if hits_all else host)
         self.t.note(f"if {row['title']}: {row['text']}")
         check(row["outcome"] == outcome, f"the forecast is '{outcome}': {row}")
         self.begin()
