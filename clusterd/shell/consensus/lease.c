@@ -12,7 +12,7 @@
 #define OWN_MS       10000 /* other nodes' messages count for this long after one of this node's own */
 #define READMIT_MS   60000 /* validity of a discarded journal's member list */
 #define LATE_PERCENT 20    /* % of the timeout to backdate ring contact; messages can predate a split */
-#define QUIET_MS     1500  /* a ring has no coordinator if none was heard for this long */
+#define QUIET_MS     1500  /* a ring has no coordinator after this long without its messages */
 #define START_MS     2500  /* time for a new daemon's first contact; less than DL_ENDED's margin allows */
 #define SAVE_MS      250   /* shortest interval at which the last contact is saved */
 
@@ -107,7 +107,8 @@ static uint64_t last_contact_in_active_term_ms(const struct lease *l)
     return !journal_is_open(l->local->j) ? 0 : journal_heard_ms(l->local->j);
 }
 
-/* D7: a lost node can hear the coordinator while DL_ENDED runs, so with a disk fence that renews nothing. */
+/* D7: a lost node can follow the coordinator while DL_ENDED runs, so with a disk fence that renews nothing.
+ */
 static uint64_t last_renewal_by_term_ms(const struct lease *l)
 {
     return has_disk_fence_timer(l) ? l->term_ms : later_of(last_contact_in_active_term_ms(l), l->term_ms);
