@@ -3,6 +3,7 @@
 import os
 import shlex
 import shutil
+import socket
 
 from lablib import net
 from lablib.bmc import Bmc
@@ -13,6 +14,7 @@ from lablib.shell import LabError, locked, run, wait_until
 # Linux weighs sessions against each other before processes (sched(7)), so the caller's priority has to be said twice.
 SUPPLY = ('nice 2>/dev/null >/proc/self/autogroup; power=$1; shift; while "$@"; [ $? = 133 ]; do :; done; '
           'echo off >"$power"')
+CABLE = "direct"  # the bridge that stands for a direct cable between eth1 of node1 and node2
 
 
 class Host:
@@ -24,6 +26,7 @@ class Host:
         self.address, self.bmc_address = net.host_address(number), net.bmc_address(number)
         self.cgroup = Cgroup(f"{hosts.id}/{name}")
         self.bmc = Bmc(hosts, name, number)
+        self.cable_port = f"{name}-{CABLE}" if number <= 2 else None
 
     def create(self):
         self.dir.mkdir()
@@ -138,6 +141,9 @@ class Container(Host):
         run("systemctl", "--quiet", f"--root={self.root}", "mask", *NOT_IN_CONTAINERS)
         run("ip", "netns", "add", self.network.name)
         self.hosts.network.plug(self.name, self.number, self.network.name)
+        if self.cable_port:
+            self.hosts.network.ip("link", "add", self.cable_port, "master", CABLE, "up", "type", "veth",
+                                  "peer", "name", "eth1", "netns", self.network.name)
 
     def command(self):
         return ["nsenter", f"--net={self.network.path}", "--",  # so that /sys, too, is of this network
@@ -170,8 +176,29 @@ class Machine(Host):
         run("qemu-img", "create", "-q", "-f", "qcow2", "-F", "qcow2", "-b", self.hosts.image / "disk.qcow2",
             self.dir / "disk.qcow2")
         run("truncate", "-s", OWN_DISK, self.dir / "own.raw")
-        self.hosts.network.ip("tuntap", "add", self.name, "mode", "tap")
-        self.hosts.network.ip("link", "set", self.name, "master", net.BRIDGE, "up")
+        for port, bridge in self._ports():
+            self.hosts.network.ip("tuntap", "add", port, "mode", "tap")
+            self.hosts.network.ip("link", "set", port, "master", bridge, "up")
+
+    def _ports(self):
+        return [(self.name, net.BRIDGE), *([(self.cable_port, CABLE)] if self.cable_port else [])]
+
+    def _network_options(self):
+        for index, (port, _) in enumerate(self._ports()):
+            yield from ("-netdev", f"tap,id=eth{index},ifname={port},script=no,downscript=no",
+                        "-device", f"virtio-net-pci,netdev=eth{index},mac=02:77:00:0{index}:00:{self.number:02x}")
+
+    def plug(self, on):
+        """QEMU does not pass a tap device's state on, so the carrier is set through its monitor."""
+        super().plug(on)
+        if not self.runs():
+            return
+        with socket.socket(socket.AF_UNIX) as monitor:
+            monitor.settimeout(60)
+            monitor.connect(str(self.dir / "monitor"))
+            monitor.sendall(f"set_link eth0 {'on' if on else 'off'}\ninfo status\n".encode())
+            if not any(b"VM status" in line for line in monitor.makefile("rb")):
+                raise LabError(f"the monitor of {self.name} did not answer")
 
     def _kernel_options(self, model):
         options = [f"systemd.mask={unit}" for unit in model.get("masked", [])]
@@ -183,7 +210,6 @@ class Machine(Host):
         model = self.hosts.models.get(self.name, {})
         memory = 1024 if self.name == "storage" else 1536
         cpus, apparmor = (1, 0) if self.hosts.lean else (2, 1)
-        mac = f"02:77:00:00:00:{self.number:02x}"
         return ["qemu-system-x86_64", "-name", self.name, "-accel", "tcg,thread=multi,tb-size=256",
                 "-cpu", model.get("cpu", DEFAULT_CPU), "-smp", cpus, "-m", memory,
                 "-nodefaults", "-no-user-config", "-display", "none",
@@ -194,6 +220,5 @@ class Machine(Host):
                            f"host={self.name},{self.address}/{net.PREFIX}",
                 "-drive", f"file={self.dir / 'disk.qcow2'},if=virtio,cache=unsafe",
                 "-drive", f"file={self.dir / 'own.raw'},if=virtio,format=raw,cache=unsafe",
-                "-netdev", f"tap,id=net,ifname={self.name},script=no,downscript=no",
-                "-device", f"virtio-net-pci,netdev=net,mac={mac}", "-device", "virtio-rng-pci", "-device", "i6300esb",
-                "-serial", "stdio"]
+                *self._network_options(), "-device", "virtio-rng-pci", "-device", "i6300esb",
+                "-monitor", f"unix:{self.dir / 'monitor'},server=on,wait=off", "-serial", "stdio"]

@@ -13,7 +13,7 @@ from lablib import net
 from lablib.cgroup import Cgroup
 from lablib.shell import LabError, locked, run, wait_until
 
-from .host import Container, Machine
+from .host import CABLE, Container, Machine
 
 BASE = pathlib.Path("/var/tmp/clusterd-hosts")
 RELEASES = ("bookworm", "trixie")
@@ -84,6 +84,7 @@ class Hosts:
         self.cgroup.create()
         self.outside.create()
         self.network.create(0)
+        self.network.ip("link", "add", CABLE, "up", "type", "bridge")
         self.spawn_outside(["ssh-agent", "-D", "-a", self.agent], self.dir / "agent.log")
         wait_until("the SSH agent answers", self.agent.exists)
         run("ssh-add", "-q", self.image / "key", env={**os.environ, "SSH_AUTH_SOCK": str(self.agent)})

@@ -165,6 +165,12 @@ class Operator:
                 if "one at a time" in block.place:
                     self.wait("all nodes are online", self.online)
 
+    def connect_the_direct_cable(self):
+        """With the addresses of step 2."""
+        for host in self.nodes()[:2]:
+            stanza = f"\\nauto eth1\\niface eth1 inet static\\n    address 10.0.2.1{host.number}/24\\n"
+            self.on(host.name, f"printf '{stanza}' >>/etc/network/interfaces && ifup eth1")
+
     def mount_the_shared_folder(self):
         self.follow(3)
 
