@@ -123,8 +123,8 @@ static void print_one_link_warning(struct json_object *predictions)
     }
 }
 
-void advice_print(const struct setup_plan *plan, const struct inspection *in, const struct forecast *f,
-                  struct json_object *quorum)
+void advice_print_after_setup(const struct setup_plan *plan, const struct inspection *in,
+                              const struct forecast *f, struct json_object *quorum)
 {
     struct short_timeouts timeouts;
 

@@ -15,7 +15,7 @@ struct short_timeouts {
 bool advice_choose_short_timeouts(const struct setup_plan *plan, const struct inspection *in,
                                   const struct forecast *f, struct json_object *quorum,
                                   struct short_timeouts *out);
-void advice_print(const struct setup_plan *plan, const struct inspection *in, const struct forecast *f,
-                  struct json_object *quorum);
+void advice_print_after_setup(const struct setup_plan *plan, const struct inspection *in,
+                              const struct forecast *f, struct json_object *quorum);
 
 #endif

@@ -272,7 +272,7 @@ void setup_print_result(struct cli *c, const struct setup_plan *plan, const stru
         printf("cluster '%s' is running on %s: %" PRId64 " of %" PRId64 " votes present\n", plan->cluster,
                out_join(names), out_int(quorum, "votes"), out_int(quorum, "expected_votes"));
         forecast_print_failover_time(&forecast);
-        advice_print(plan, in, &forecast, quorum);
+        advice_print_after_setup(plan, in, &forecast, quorum);
         (void)client_call(c, "status", NULL, &status, NULL);
         (void)client_call(c, "fence list", NULL, &fences, NULL);
         next_print_steps_after_setup(plan, in, status, out_get(fences, "fences"));
