@@ -16,7 +16,7 @@ from desk import in_own_network
 HERE = pathlib.Path(__file__).resolve().parent
 EMPTIED = ("/run", "/etc/corosync", "/var/lib/clusterd")
 # These only work on the files that they are given. cib is built only where Pacemaker's libraries are installed.
-REAL_PROGRAMS = ("cli/validate/page", "cli/import/cib")
+REAL_PROGRAMS = ("cli/validate/page", "cli/import/cib", "agents/import/import")
 MOCKED_PROGRAMS = ("host", "replica", "replicas", "ssh", "virsh")
 
 
