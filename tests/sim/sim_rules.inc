@@ -30,6 +30,7 @@
 {"vm-check rejected: *|op-begin rejected: * (G#)", true},
 {"deadline: loss timer expired (time for a node to regain access to a volume)", false},
 {"deadline rejected: the timer is obsolete, because the node has regained access to the volume or is down", true},
+{"deadline rejected: the timer is ignored, because the node failure that started it has already been handled", true},
 {"op-begin live-migrate: * (D#)", true},
 {"op-begin drain: * (D#)", true},
 {"op-begin fence: * (D#)", true},

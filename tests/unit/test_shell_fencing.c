@@ -242,6 +242,36 @@ static void no_agent_waits_while_nothing_is_fenced(void **state)
     kit_close(&k);
 }
 
+static void lose_a_node_with_a_disk_fence(struct kit *k)
+{
+    struct kit_run *r;
+
+    two_nodes(k);
+    assert_int_equal(kit_command(k, EV_CMD_FENCE_ADD, "san", NULL, "agent", "fence_scsi", "nodes", "1,2",
+                                 "param.devices", "/dev/mapper/3600a", NULL),
+                     0);
+    r = kit_find(k, "on");
+    assert_string_equal(event_get(&r->param, "plug"), "node1");
+    kit_end(k, r, 0, "");
+    state_fence(k->sh->replica.st, "san")->busy = 0; /* node 2 has ended it, too */
+    state_fence(k->sh->replica.st, "san")->verified |= NODE_BIT(2);
+    shell_view(k->sh, 1, 1, true, 3);
+    kit_pass(k, 1000);
+}
+
+/* C2: quorum is lost while the node checks its own key. */
+static void a_node_without_quorum_removes_no_key(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    lose_a_node_with_a_disk_fence(&k);
+    shell_view(k.sh, 1, 1, false, 4);
+    kit_end(&k, kit_find(&k, "status"), 0, "Status: ON\n");
+    assert_null(kit_find(&k, "off"));
+    kit_close(&k);
+}
+
 /* D7: disks that have lost all keys call everybody off, and let everybody write. */
 static void a_fence_looks_for_its_own_key(void **state)
 {
@@ -249,17 +279,7 @@ static void a_fence_looks_for_its_own_key(void **state)
     struct kit k;
 
     (void)state;
-    two_nodes(&k);
-    assert_int_equal(kit_command(&k, EV_CMD_FENCE_ADD, "san", NULL, "agent", "fence_scsi", "nodes", "1,2",
-                                 "param.devices", "/dev/mapper/3600a", NULL),
-                     0);
-    r = kit_find(&k, "on");
-    assert_string_equal(event_get(&r->param, "plug"), "node1");
-    kit_end(&k, r, 0, "");
-    state_fence(k.sh->replica.st, "san")->busy = 0; /* node 2 has ended it, too */
-    state_fence(k.sh->replica.st, "san")->verified |= NODE_BIT(2);
-    shell_view(k.sh, 1, 1, true, 3);
-    kit_pass(&k, 1000);
+    lose_a_node_with_a_disk_fence(&k);
     assert_null(kit_find(&k, "off"));
     r = kit_find(&k, "status");
     assert_string_equal(event_get(&r->param, "plug"), "node1");
@@ -408,6 +428,7 @@ int main(void)
         cmocka_unit_test(agents_wait_at_the_first_doubt),
         cmocka_unit_test(a_pause_between_rare_heartbeats_is_no_doubt),
         cmocka_unit_test(no_agent_waits_while_nothing_is_fenced),
+        cmocka_unit_test(a_node_without_quorum_removes_no_key),
         cmocka_unit_test(a_fence_looks_for_its_own_key),
         cmocka_unit_test(a_complaint_is_no_failed_fence),
         cmocka_unit_test(both_power_supplies_must_be_off_together),

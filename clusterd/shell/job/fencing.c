@@ -96,6 +96,14 @@ int fencing_run_agent_action(struct jobs *js, struct run *r, const char *action)
     return run_program(js->runs, r, &spec, &param);
 }
 
+/* C2: like the start of a job, each later `off` action needs quorum. */
+static bool may_start_off_action(const struct jobs *js, const struct run *r)
+{
+    const struct job *job = state_job(js->local->st, r->job.id);
+
+    return job != NULL && !job->orphan && js->presence->quorate;
+}
+
 int fencing_start_power_off(struct jobs *js, struct run *r)
 {
     const struct fence_device *f = state_fence(js->local->st, r->device);
@@ -113,6 +121,12 @@ void fencing_on_own_key_check_done(struct jobs *js, struct run *r, const struct 
     int rc;
 
     if (res->started && !res->timed_out && res->code == 0) {
+        if (!may_start_off_action(js, r)) {
+            fencing_finish_job_as_failed(js, r,
+                                         "the node's disk access was not blocked: either fencing timed out, "
+                                         "or the node that was doing the fencing lost quorum");
+            return;
+        }
         r->purpose = RUN_OFF;
         rc = fencing_run_agent_action(js, r, "off");
         if (rc != 0) {
@@ -233,7 +247,6 @@ static void continue_fencing_with_next_device(struct jobs *js, struct run *r)
 {
     const struct state *st = js->local->st;
     const struct fence_device *f = state_fence(st, r->device), *next;
-    const struct job *job = state_job(st, r->job.id);
     uint32_t node = r->job.to;
     int rc = RC_NOT_FOUND;
 
@@ -246,9 +259,7 @@ static void continue_fencing_with_next_device(struct jobs *js, struct run *r)
         finish_unless_target_is_alive(js, r);
         return;
     }
-    if (!r->status_only && (job == NULL || job->orphan || !js->presence->quorate)) {
-        /* Like a job, a further power-off is allowed to start only while this node is in contact with the
-         * cluster (C2). */
+    if (!r->status_only && !may_start_off_action(js, r)) {
         fencing_finish_job_as_failed(
             js, r,
             "the remaining fence devices were not tried: either fencing timed out, or the node "
@@ -274,11 +285,9 @@ static void continue_fencing_with_next_device(struct jobs *js, struct run *r)
  */
 static void retry_power_off_once(struct jobs *js, struct run *r)
 {
-    const struct job *job = state_job(js->local->st, r->job.id);
     char why[TEXT_SIZE];
 
-    if (!r->off_repeated && job != NULL && !job->orphan &&
-        js->presence->quorate) { /* `off` needs quorum, like the start of a job (C2) */
+    if (!r->off_repeated && may_start_off_action(js, r)) {
         r->off_repeated = true;
         r->purpose = RUN_OFF;
         if (fencing_run_agent_action(js, r, "off") == 0) {
