@@ -174,9 +174,41 @@ static void the_favored_node_keeps_its_vms_until_it_must_kill_them(void **state)
     kit_close(&k);
 }
 
+/* K8: a crashed node gets a grace period only after an outage, not after the wait for the witness's vote. */
+static void a_slow_vote_is_not_an_outage(void **state)
+{
+    static const struct {
+        uint32_t latency_ms, ring_ms, without_quorum_ms;
+        bool was_outage;
+    } cases[] = {
+        {0, 2200, 6000, true}, {1000, 2200, 8000, false}, {1000, 2200, 30000, true}, {0, 22000, 2100, false}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct presence *p;
+        struct kit k;
+
+        begin_split(&k, UPLINK_UP, 0);
+        p = &k.sh->presence;
+        k.sh->replica.st->opt.no_quorum = NO_QUORUM_KEEP;
+        k.sh->replica.j->wit.latency.sustained_ms = cases[i].latency_ms;
+        k.ring_ms = cases[i].ring_ms;
+        k.sh->base.now += k.sh->replica.st->opt.rejoin_grace_ms;
+        presence_on_membership(p, NODE_BIT(1), NODE_BIT(1), false);
+        (void)presence_refresh_if_due(p, false, false);
+        k.sh->base.now += cases[i].without_quorum_ms;
+        presence_on_membership(p, NODE_BIT(1), NODE_BIT(1), true);
+        (void)presence_refresh_if_due(p, false, false);
+        assert_int_equal((p->world.coming & PEER) != 0, cases[i].was_outage);
+        assert_int_equal((p->world.straggling & PEER) != 0, cases[i].was_outage);
+        kit_close(&k);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_slow_vote_is_not_an_outage),
         cmocka_unit_test(only_a_degraded_node_yields_and_only_to_a_fit_one),
         cmocka_unit_test(a_degraded_coordinator_decides_nothing_while_its_peer_might_be_alive),
         cmocka_unit_test(a_node_that_has_yielded_does_not_ask_for_the_vote_back),

@@ -20,6 +20,7 @@
 #define FRESH_MS        1000
 #define FADING_CHECK_MS 100   /* interval of checks while it is unclear whether a node has crashed */
 #define OUTAGE_MS       5000  /* a shorter loss of the majority is part of an ordinary failover (K8) */
+#define TOKEN_HOLDS     10    /* corosync's ring timeout is longer than this many holds of an idle token */
 #define SETTLE_MS       30000 /* after an outage, switch ports might flap for this long (K8) */
 
 /* ---- this node ---- */
@@ -91,6 +92,16 @@ static node_set nodes_expected_back(const struct presence *p)
     return since != 0 && p->base->now < since + p->local->st->opt.restart_grace_ms ? ~p->seen : 0;
 }
 
+/* Returns how long a survivor can lack quorum although the witness works. That time is part of an ordinary
+ * failover, not an outage (K8). corosync counts the vote with its next token, which it holds while idle. */
+static uint64_t witness_vote_ms(const struct presence *p)
+{
+    struct journal_witness_status s;
+
+    journal_witness_status(p->local->j, &s);
+    return s.here ? s.takeover_ms + p->base->p.msg.ring_ms(p->base->p.msg.ctx) / TOKEN_HOLDS : 0;
+}
+
 static bool group_has_majority(const struct presence *p)
 {
     unsigned all, here = local_state_count_votes(p->local, p->group, &all);
@@ -105,7 +116,7 @@ static void expect_stragglers(struct presence *p)
     if (!p->had_majority) {
         p->stragglers = local_state_own_node_of_this_boot(p->local) != NULL ? ~p->group : 0;
         p->majority_ms = p->base->now;
-    } else if (p->base->now >= p->minority_ms + OUTAGE_MS) {
+    } else if (p->base->now >= p->minority_ms + OUTAGE_MS + witness_vote_ms(p)) {
         p->stragglers = ~(node_set)0;
         p->settle_ms = SETTLE_MS;
         p->majority_ms = p->base->now;
@@ -277,7 +288,7 @@ void presence_on_membership(struct presence *p, node_set daemon_nodes, node_set 
     if (quorate && p->quorate && daemon_nodes == p->group && corosync_nodes == p->ring) {
         return;
     }
-    if (quorate && !p->quorate && p->base->now >= p->alone_ms + ALONE_MS) {
+    if (quorate && !p->quorate && p->base->now >= p->alone_ms + ALONE_MS + witness_vote_ms(p)) {
         p->gathered_ms = p->base->now;
         p->seen = 0;
     } else if (!quorate && p->quorate) {
