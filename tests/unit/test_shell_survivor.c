@@ -40,6 +40,7 @@ static void begin_split(struct kit *k, enum uplink uplink, node_set fit_nodes)
     st->witness.index = 1;
     st->node[2] = (struct node){.id = 2, .name = "node2", .state = NODE_ONLINE};
     st->vm[0]->claim[0].node = 2;
+    free(st->vm[0]->network);
     st->vm[0]->network = calloc(1, sizeof *st->vm[0]->network);
     (void)snprintf(st->vm[0]->network[st->vm[0]->networks++], NAME_SIZE, "bridge:br0");
 
