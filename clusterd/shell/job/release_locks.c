@@ -5,8 +5,7 @@
 #include "core/fence/lock_release.h"
 
 #define STALLED_MS   2000  /* a heartbeat this old counts only because the witness is slow or stalled */
-#define DETECTION_MS 10000 /* from a crashed node's last heartbeat until corosync reports its loss, usually  \
-                            */
+#define DETECTION_MS 10000 /* corosync usually reports a crash within this time of the last heartbeat */
 
 /* K4: the locks are the last defense against a fence device that has powered off another host. */
 static const char *find_sign_of_life(const struct jobs *js, uint32_t node)
