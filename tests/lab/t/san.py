@@ -1,50 +1,160 @@
-"""SCSI reservation fencing for three lab hosts.
+"""A storage system's disks, as all hosts of a lab see them.
 
-This kernel has no SCSI target. So fence_scsi is a program that keeps the registered keys in a file, and sysfs calls the
-volume's device a disk of a SAN."""
+This kernel has neither a SCSI target nor a device mapper. So they are loop devices, which the hosts share with the
+machine, and sysfs says on each host that they are LUNs."""
 
-from vms import check
+import json
+import os
+import pathlib
+import shutil
 
-LUN = "600a0b80"
-KEYS = "/srv/vol1/keys"
-AGENT = f"""#!/bin/sh
-while IFS== read -r name value; do
-    case $name in action) action=$value ;; key) key=$value ;; esac
-done
-touch {KEYS}
-case $action in
-    on) grep -qx "$key" {KEYS} || echo "$key" >>{KEYS} ;;
-    off) sed -i "/^$key\\$/d" {KEYS} ;;
-    status) if grep -qx "$key" {KEYS}; then echo "Status: ON"; else echo "Status: OFF"; exit 2; fi ;;
+from targets import IQN, ISCSI, serve_iscsi
+from trial import run
+
+from lablib import guest, net
+from lablib.loop import Disk
+
+SHOW = """set -e
+mountpoint -q /sys/dev/block || mount -t tmpfs none /sys/dev/block
+mkdir -p /sys/dev/block/$1
+echo naa.$2 >/sys/dev/block/$1/wwid"""
+
+
+class San:
+    TYPE, SOURCE = "block", "<source dev='{}'/>"
+
+    def __init__(self, trial):
+        self.trial = trial
+        self.source = pathlib.Path(f"/dev/{trial.lab.name}-san")
+        self.devices = []
+        self.disks = {}  # name: its number in the kernel, and its world wide name
+
+    def __enter__(self):
+        self.source.mkdir()
+        return self
+
+    def __exit__(self, *_):
+        for device in self.devices:
+            os.chmod(device, 0o660)
+        run("rm", "-r", self.source)
+
+    def add(self, name, image, hosts=None):
+        """IMAGE becomes a disk that is called NAME on all hosts, and known by its own name on HOSTS."""
+        device = Disk(image).attach()
+        self.devices.append(device)
+        os.chmod(device, 0o666)  # a host that a VM has left takes it from QEMU's user, here on all hosts
+        number = pathlib.Path(f"/sys/class/block/{device[5:]}/dev").read_text(encoding="ascii").strip()
+        (self.source / name).symlink_to(device)
+        self.disks[name] = (number, f"600a0b80{len(self.disks):08x}")
+        for host in hosts or self.trial.lab.hosts:
+            self.show(host, name)
+        return str(self.source / name)
+
+    def show(self, host, name, wwid=None):
+        """HOST sees the disk; with WWID another one."""
+        host.run("sh", "-c", SHOW, "sh", self.disks[name][0], wwid or self.disks[name][1])
+
+    def guest(self, name, **options):
+        """A guest whose disk lies there."""
+        trial = self.trial
+        one = trial.guest(name, **options)
+        host = trial.host("node1")
+        image = trial.lab.dir / f"{name}.img"
+        shutil.copy(host.file(f"/srv/vol1/{name}/disk.raw"), image)
+        device = self.add(name, image)
+        xml = host.file(f"/srv/vol1/{name}/{name}.xml")
+        text = xml.read_text(encoding="ascii").replace("<disk type='file'", f"<disk type='{self.TYPE}'")
+        file = f"/var/lib/clusterd/volumes/vol1/{name}/disk.raw"
+        xml.write_text(text.replace(f"<source file='{file}'/>", self.SOURCE.format(device)), encoding="ascii")
+        self.lies_at(name, None, self.seen(image))
+        return one
+
+    def seen(self, image):
+        """What has the disk's data, on all hosts; the folder is gone when the lab is judged."""
+        return Disk(image).device()
+
+    def lies_at(self, name, host, path):
+        """Where the guest's disk is looked at in the end; path: None if nowhere."""
+        known = guest.guests(self.trial.lab)
+        known[name]["disk"] = [host, str(path)] if path else None
+        (self.trial.lab.dir / "guests.json").write_text(json.dumps(known), encoding="ascii")
+
+
+class Server(San):
+    """A server on the lab's network: QEMU itself opens its disks, by NBD."""
+
+    TYPE, SOURCE = "network", f"<source protocol='nbd' name='{{}}'><host name='{net.COLLECTOR}'/></source>"
+
+    def __init__(self, trial):
+        super().__init__(trial)
+        self.source = f"nbd:{net.COLLECTOR}"
+        self.pid = None
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        pass  # it ends with the lab
+
+    def add(self, name, image, hosts=None):
+        self.disks[name] = Disk(image).attach()
+        self.serve(name)
+        return name
+
+    def serve(self, name):
+        """One disk, to any number of clients: in a live migration it has two."""
+        lab = self.trial.lab
+        self.pid = lab.spawn_outside(["qemu-nbd", "--persistent", "--shared=0", "--format=raw", "--cache=none",
+                                      f"--export-name={name}", f"--bind={net.COLLECTOR}", self.disks[name]],
+                                     lab.dir / "nbd.log")
+
+
+class Target(Server):
+    """An iSCSI target on the lab's network, with one LUN: QEMU itself logs in."""
+
+    SOURCE = f"<source protocol='iscsi' name='{IQN}/1'><host name='{net.COLLECTOR}'/></source>"
+
+    def __init__(self, trial):
+        super().__init__(trial)
+        self.source = ISCSI
+
+    def serve(self, name):
+        self.pid = serve_iscsi(self.trial.lab, self.disks[name])
+
+
+# What LVM's programs print and do, with one group on one LUN. Each host has its own /dev/GROUP, as with device mappers.
+LVM = """#!/bin/sh
+for about; do :; done
+case ${0##*/} in
+vgs) [ "$about" = GROUP ] && echo '  8388608|0||DEVICE' ;;
+lvs) [ "${about%/*}" = /dev/GROUP ] && echo "  1-${about##*/}|-wi-------|DEVICE(0)" ;;
+lvchange)
+    echo "$*" >>/run/lvm.log
+    case $2 in y) ln -s DEVICE "/dev/$about" ;; n) rm "/dev/$about" ;; esac ;;
 esac
 """
-PLANT = f"""set -e
-device=$(mountpoint -d /srv/vol1)
-mount -t tmpfs none /sys/dev/block
-mkdir -p /sys/dev/block/$device/device
-echo naa.{LUN} >/sys/dev/block/$device/device/wwid
-cat >/run/fence_scsi
-chmod 755 /run/fence_scsi
-mount --bind /run/fence_scsi /usr/sbin/fence_scsi"""
+PLANT = """set -e
+mount -t tmpfs none /dev/$1
+mkdir /run/lvm
+cat >/run/lvm/vgs
+chmod 755 /run/lvm/vgs
+ln -s vgs /run/lvm/lvs
+ln -s vgs /run/lvm/lvchange
+mount --bind /run/lvm /usr/local/sbin"""
 
 
-def plant(t, name):
-    t.host(name).run("sh", "-c", PLANT, input=AGENT)
+class Group(San):
+    """An LVM group of the hosts; its volumes are where somebody has activated them."""
 
+    def add(self, name, image, hosts=None):
+        device = os.path.realpath(super().add(name, image, hosts))
+        (self.source / name).unlink()
+        text = LVM.replace("GROUP", self.source.name).replace("DEVICE", device)
+        for host in hosts or self.trial.lab.hosts:
+            host.run("sh", "-c", PLANT, "sh", self.source.name, input=text)
+        return str(self.source / name)
 
-def keys(t):
-    """The numbers of the nodes that may write."""
-    return sorted(int(line[-4:], 16) for line in t.host("node1").file(KEYS).read_text(encoding="ascii").split())
-
-
-def replace_bmcs_with_reservations(t):
-    t.ctl("volume", "remove", "vol1")
-    for name in ("node1", "node2", "node3"):
-        t.ctl("fence", "remove", f"ipmi-{name}")
-        plant(t, name)
-    t.ctl("fence", "add", "san", "--agent", "fence_scsi", "--nodes", "node1,node2,node3", "--force",
-          f"devices=/dev/disk/by-id/wwn-0x{LUN}")
-    t.ctl("fence", "test", "san")
-    check(keys(t) == [1, 2, 3], f"all have registered their keys: {keys(t)}")
-    t.ctl("volume", "add", "vol1", "--source", "/srv/vol1")
-    t.wait_volume()
+    def said(self, host):
+        """What LVM was told to do there."""
+        log = host.file("/run/lvm.log")
+        return log.read_text(encoding="ascii").splitlines() if log.exists() else []
