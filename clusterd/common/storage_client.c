@@ -62,7 +62,7 @@ bool storage_client_parse(const char *line, struct storage_client *out)
         !take_field(&line, '\0', out->name, sizeof out->name) || lease[strspn(lease, "0123456789")] != '\0') {
         return false;
     }
-    out->lease_s = (unsigned)strtoul(lease, NULL, 10);
+    out->lease_s = (unsigned)strtol(lease, NULL, 10);
     while (out->protocol < CLIENT_PROTOCOLS && strcmp(protocols[out->protocol], protocol) != 0) {
         out->protocol++;
     }
