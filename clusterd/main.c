@@ -28,11 +28,9 @@
 #include "config.h"
 #include "journal/journal.h"
 #include "observer.h"
-#include "dump.h"
-#include "replay.h"
+#include "command_line.h"
 #include "shell/shell.h"
 
-#include <getopt.h>
 #include <glib-unix.h>
 #include <glib.h>
 #include <limits.h>
@@ -54,9 +52,7 @@
                              */
 
 struct daemon {
-    /* the command line */
-    const char *conf_path, *replay_dir, *dump_dir;
-    bool conf_given, foreground, check;
+    struct command_line args;
     uint64_t session; /* random, of this start */
     /* the parts */
     struct conf conf;
@@ -95,82 +91,6 @@ struct daemon {
     bool outdated;            /* what is stored here is of a newer version (A13) */
     int status;
 };
-
-/* ---- the command line ---- */
-
-static void usage(FILE *out)
-{
-    (void)fprintf(
-        out,
-        "usage: clusterd [-f | --check | --replay DIR | --dump DIR] [-c FILE]\n"
-        "\n"
-        "  -f, --foreground   stay in the foreground; log to standard error\n"
-        "  -c, --config FILE  local settings (default: %s)\n"
-        "      --check        check the local settings, print them and exit\n"
-        "      --replay DIR   print this version's decisions for the copy of a journal in DIR, and exit\n"
-        "      --dump DIR     print the copy of a journal in DIR as JSON, with its passwords, and exit\n"
-        "      --version\n"
-        "      --help\n"
-        "\n"
-        "local settings (key = value):\n",
-        CLUSTERD_CONF_FILE);
-    conf_help(out);
-}
-
-/* -1: go on; else the exit status. */
-static int parse_args(struct daemon *d, int argc, char **argv)
-{
-    static const struct option options[] = {
-        {"foreground", no_argument, NULL, 'f'}, {"config", required_argument, NULL, 'c'},
-        {"check", no_argument, NULL, 'k'},      {"version", no_argument, NULL, 'V'},
-        {"help", no_argument, NULL, 'h'},       {"replay", required_argument, NULL, 'r'},
-        {"dump", required_argument, NULL, 'd'}, {NULL, 0, NULL, 0}};
-    int c;
-
-    while ((c = getopt_long(argc, argv, "fc:h", options, NULL)) != -1) {
-        switch (c) {
-        case 'f':
-            d->foreground = true;
-            break;
-        case 'c':
-            d->conf_path = optarg;
-            d->conf_given = true;
-            break;
-        case 'k':
-            d->check = true;
-            break;
-        case 'r':
-            d->replay_dir = optarg;
-            break;
-        case 'd':
-            d->dump_dir = optarg;
-            break;
-        case 'V':
-            (void)printf("clusterd %s\n", PACKAGE_VERSION);
-            return 0;
-        case 'h':
-            usage(stdout);
-            return 0;
-        default:
-            (void)fprintf(stderr, "hint: clusterd --help\n");
-            return 2;
-        }
-    }
-    if (optind < argc) {
-        (void)fprintf(stderr, "clusterd: unexpected argument '%s'\nhint: clusterd --help\n", argv[optind]);
-        return 2;
-    }
-    return -1;
-}
-
-static int complain(const struct err *err)
-{
-    (void)fprintf(stderr, "clusterd: %s\n", err->msg);
-    if (err->hint[0]) {
-        (void)fprintf(stderr, "hint: %s\n", err->hint);
-    }
-    return 1;
-}
 
 /* ---- the shell's ports that are ours ---- */
 
@@ -728,12 +648,12 @@ static int prepare(struct daemon *d, struct err *err)
 {
     struct ipc_config ipc = {.name = IPC_NAME, .admit = on_admit, .handle = on_request, .ctx = d};
     char path[PATH_MAX];
-    int rc = conf_load(&d->conf, d->conf_path, !d->conf_given, err);
+    int rc = conf_load(&d->conf, d->args.conf_path, !d->args.conf_given, err);
 
     if (rc == 0) {
         rc = make_dirs(d, err);
     }
-    if (rc == 0 && !d->foreground && daemon(0, 0) < 0) {
+    if (rc == 0 && !d->args.foreground && daemon(0, 0) < 0) {
         rc = err_set(err, RC_FAILED, "cannot run in the background (daemon() failed)");
     }
     if (rc == 0) {
@@ -741,7 +661,7 @@ static int prepare(struct daemon *d, struct err *err)
         rc = host_lock(path, err);
     }
     if (rc == 0) {
-        log_open(d->conf.log_file, d->foreground, conf_log_priority(&d->conf));
+        log_open(d->conf.log_file, d->args.foreground, conf_log_priority(&d->conf));
         for (unsigned i = 0; i < d->conf.warnings; i++) {
             log_warning("%s", d->conf.warning[i]);
         }
@@ -752,44 +672,20 @@ static int prepare(struct daemon *d, struct err *err)
     return rc;
 }
 
-/* Valid settings are printed despite errors, because a shutdown needs run_dir even after a bad edit. */
-static int check_conf(struct daemon *d, struct err *err)
-{
-    int rc = conf_load(&d->conf, d->conf_path, !d->conf_given, err);
-
-    conf_print(&d->conf, stdout);
-    for (unsigned i = 0; i < d->conf.warnings; i++) {
-        (void)fprintf(stderr, "clusterd: warning: %s\n", d->conf.warning[i]);
-    }
-    return rc != 0 ? complain(err) : 0;
-}
-
 int main(int argc, char **argv)
 {
-    struct daemon d = {.conf_path = CLUSTERD_CONF_FILE, .recheck = {.done = on_rechecked, .ctx = &d}};
+    struct daemon d = {.recheck = {.done = on_rechecked, .ctx = &d}};
     struct err err = ERR_INIT;
-    int status = parse_args(&d, argc, argv);
+    int status = command_line_handle(&d.args, argc, argv);
 
-    if (status >= 0) {
+    if (status != RUN_DAEMON) {
         return status;
-    }
-    if (d.check) {
-        return check_conf(&d, &err);
-    }
-    if (d.replay_dir != NULL) {
-        (void)conf_load(&d.conf, d.conf_path, !d.conf_given, NULL);
-        return replay_journal_and_print_results(d.replay_dir, d.conf.state_dir, &err) != 0 ? complain(&err)
-                                                                                           : 0;
-    }
-    if (d.dump_dir != NULL) {
-        (void)conf_load(&d.conf, d.conf_path, !d.conf_given, NULL);
-        return dump_journal_as_json(d.dump_dir, d.conf.state_dir, &err) != 0 ? complain(&err) : 0;
     }
     (void)signal(SIGPIPE, SIG_IGN);
     (void)signal(SIGCHLD, SIG_DFL); /* ignored by our parent, it would hide how agents end */
     (void)umask(0022);
     if (prepare(&d, &err)) {
-        return complain(&err);
+        return command_line_fail(&err);
     }
     open_watchdog(&d);
     d.loop = g_main_loop_new(NULL, FALSE);

@@ -55,7 +55,8 @@ clusterd_paths = -DCLUSTERD_STATE_DIR='"$(localstatedir)/lib/clusterd"' -DCLUSTE
 	-DCLUSTERD_KEEPER_PROGRAM='"$(pkglibexecdir)/fence-keeper"'
 
 sbin_PROGRAMS += clusterd/clusterd
-clusterd_clusterd_SOURCES = clusterd/main.c clusterd/dump.c clusterd/dump.h \
+clusterd_clusterd_SOURCES = clusterd/main.c clusterd/command_line.c clusterd/command_line.h \
+	clusterd/dump.c clusterd/dump.h \
 	clusterd/observer.c clusterd/observer.h clusterd/replay.c clusterd/replay.h
 clusterd_clusterd_CPPFLAGS = $(AM_CPPFLAGS) $(clusterd_paths) -DCLUSTERD_CONSOLE_PROGRAM='"$(pkglibexecdir)/console"'
 clusterd_clusterd_CFLAGS = $(AM_CFLAGS) $(GLIB_CFLAGS) $(JSON_CFLAGS) $(SYSTEMD_CFLAGS)

@@ -218,6 +218,8 @@
 #define NO_QUORUM_LEVEL 6
 /* The feature level of no_quorum=keep (K1). */
 #define KEEP_LEVEL 8
+/* The feature level from which a degraded coordinator yields to a healthy node (K10). */
+#define SURVIVOR_LEVEL 9
 /* From this feature level on, the target of a quick migration loads the memory during a cold save too. */
 #define QUICK_OVERLAP_LEVEL 8
 

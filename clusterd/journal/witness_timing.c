@@ -8,6 +8,8 @@
  */
 #include "journal/internal.h"
 
+#include <sys/param.h>
+
 #define STALL_MS       3000 /* a stall of this length ends no term, even on a disk that was fast until then */
 #define LATENCY_MAX_MS 3000 /* slower I/O extends the timeouts no further */
 #define STALLS_IGNORED 2    /* the sustained latency ignores this many of the slowest samples */
@@ -16,11 +18,6 @@
 #define CYCLE_IOS    3
 #define ANSWER_IOS   (CYCLE_IOS + 1) /* from the start of one poll to the end of the next */
 #define ELECTION_IOS 8               /* from a request for the vote to the winner's first heartbeat */
-
-static uint64_t longer(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
 
 static uint64_t capped(uint64_t latency_ms)
 {
@@ -31,14 +28,14 @@ void wit_record_latency(struct wit_latency *l, uint64_t ms, uint64_t bytes)
 {
     uint64_t slowest[STALLS_IGNORED + 1] = {0};
 
-    l->sample_ms[l->samples++ % WIT_SAMPLES] = ms / longer(1, (bytes + BYTES_PER_IO - 1) / BYTES_PER_IO);
+    l->sample_ms[l->samples++ % WIT_SAMPLES] = ms / MAX(1, (bytes + BYTES_PER_IO - 1) / BYTES_PER_IO);
     for (size_t i = 0; i < WIT_SAMPLES; i++) {
         uint64_t sample = l->sample_ms[i];
 
         for (size_t rank = 0; rank <= STALLS_IGNORED; rank++) {
             uint64_t displaced = sample > slowest[rank] ? slowest[rank] : sample;
 
-            slowest[rank] = longer(slowest[rank], sample);
+            slowest[rank] = MAX(slowest[rank], sample);
             sample = displaced;
         }
     }
@@ -91,9 +88,9 @@ uint64_t journal_witness_lag_ms(const struct journal *j)
 static uint64_t heartbeat_timeout_ms(const struct journal *j, const struct wit_peer *p)
 {
     uint64_t cycle = wit_heartbeat_interval_ms(j) + CYCLE_IOS * capped(j->wit.latency.peak_ms);
-    bool has_slower_path = p->gap_ms > longer(j->config.election_ms, 2 * cycle);
+    bool has_slower_path = p->gap_ms > MAX(j->config.election_ms, 2 * cycle);
 
-    return jtime_allow_disk_ms(j, has_slower_path ? 2 * p->gap_ms : longer(j->config.election_ms, cycle));
+    return jtime_allow_disk_ms(j, has_slower_path ? 2 * p->gap_ms : MAX(j->config.election_ms, cycle));
 }
 
 void wit_track_heartbeat(const struct journal *j, struct wit_peer *p, const struct wit_head *h)

@@ -9,7 +9,7 @@
  * time, and learns late that a withdrawal was committed.
  *
  * Seeded errors:
- *   BUG_ANY_LOSS  the timer is kept although the node was lost anew
+ *   BUG_ANY_LOSS  the timer is kept although the node was lost again
  *   BUG_FORCED    the timer is kept across a forced quorum
  *   BUG_CONTACT   any contact with a coordinator renews the lease, even that of a lost node
  *   BUG_RESTART   a restarted daemon begins a new lease

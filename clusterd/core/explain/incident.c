@@ -1,7 +1,5 @@
 #include "core/explain/incident.h"
 
-#define HEALTHY_SURVIVOR_LEVEL 9 /* a coordinator without an uplink yields (K10) */
-
 /* One combination of fates for the lifelines whose fate is unknown. */
 struct supposition {
     const struct incident_facts *facts;
@@ -136,7 +134,7 @@ static struct incident_outcome cable_fails(struct supposition *s)
         return isolated(s);
     }
     can_win = isolated_node_can_win(s);
-    uplink_counts = can_win ? !f->has_qnetd && f->level >= HEALTHY_SURVIVOR_LEVEL : exchanges_notes(s);
+    uplink_counts = can_win ? !f->has_qnetd && f->level >= SURVIVOR_LEVEL : exchanges_notes(s);
     if (uplink_counts && !survives(s, LIFELINE_VM_UPLINK)) {
         return o; /* K9, K10 */
     }
@@ -160,7 +158,7 @@ static struct incident_outcome switch_reboots(struct supposition *s)
     if (host_is_lost(f, f->fence_ms).after_ms == 0 || !isolated_node_can_win(s)) {
         return isolated(s);
     }
-    if (exchanges_notes(s) && (f->level >= HEALTHY_SURVIVOR_LEVEL || survives(s, LIFELINE_VM_UPLINK))) {
+    if (exchanges_notes(s) && (f->level >= SURVIVOR_LEVEL || survives(s, LIFELINE_VM_UPLINK))) {
         return outcome(EFFECT_TAKEOVER, f->detection_ms + f->rejoin_grace_ms); /* K8 */
     }
     return outcome(EFFECT_TAKEOVER, f->detection_ms);

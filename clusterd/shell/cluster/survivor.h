@@ -15,8 +15,6 @@
 #include "shell/consensus/driver.h"
 #include "shell/cluster/self_stop.h"
 
-#define SURVIVOR_LEVEL 9
-
 struct survivor {
     struct base *base;
     struct local_state *local;

@@ -1,5 +1,7 @@
 #include "shell/consensus/lease.h"
 
+#include <sys/param.h>
+
 #include "core/fence/policy.h"
 #include "core/timing.h"
 
@@ -15,11 +17,6 @@
 #define QUIET_MS     1500  /* a ring has no coordinator after this long without its messages */
 #define START_MS     2500  /* time for a new daemon's first contact; less than DL_ENDED's margin allows */
 #define SAVE_MS      250   /* shortest interval at which the last contact is saved */
-
-static uint64_t later_of(uint64_t a_ms, uint64_t b_ms)
-{
-    return a_ms > b_ms ? a_ms : b_ms;
-}
 
 static bool has_disk_fence_timer(const struct lease *l)
 {
@@ -111,14 +108,14 @@ static uint64_t last_contact_in_active_term_ms(const struct lease *l)
  */
 static uint64_t last_renewal_by_term_ms(const struct lease *l)
 {
-    return has_disk_fence_timer(l) ? l->term_ms : later_of(last_contact_in_active_term_ms(l), l->term_ms);
+    return has_disk_fence_timer(l) ? l->term_ms : MAX(last_contact_in_active_term_ms(l), l->term_ms);
 }
 
 /* D7: with a disk fence, the ring must have been without a coordinator for a while. The next one then
  * restarts DL_ENDED. */
 static bool ring_may_renew_lease(const struct lease *l)
 {
-    uint64_t quiet_since = later_of(l->presence->formed_ms, later_of(l->open_ms, l->pulse->coordinator_ms));
+    uint64_t quiet_since = MAX(l->presence->formed_ms, MAX(l->open_ms, l->pulse->coordinator_ms));
 
     if (local_state_has_coordinator(l->local)) {
         return false;
@@ -187,12 +184,12 @@ static uint64_t inherited_contact_ms(const struct lease *l)
     if (!l->pulse->bound && !has_disk_fence_timer(l)) {
         return inherited_contact_without_downtime_ms(l);
     }
-    return later_of(inherited_record(l).at_ms, answered);
+    return MAX(inherited_record(l).at_ms, answered);
 }
 
 uint64_t lease_last_contact_ms(const struct lease *l)
 {
-    return later_of(own_last_contact_ms(l), inherited_contact_ms(l));
+    return MAX(own_last_contact_ms(l), inherited_contact_ms(l));
 }
 
 static void save_contact_if_due(struct lease *l)
@@ -206,8 +203,8 @@ static void save_contact_if_due(struct lease *l)
     }
     l->saved_ms = l->base->now;
     own = own_last_contact_ms(l);
-    c.at_ms = later_of(own, c.at_ms);
-    c.waited_ms = l->base->now - later_of(own, inherited_contact_without_downtime_ms(l));
+    c.at_ms = MAX(own, c.at_ms);
+    c.waited_ms = l->base->now - MAX(own, inherited_contact_without_downtime_ms(l));
     port->save(port->ctx, c);
 }
 
@@ -300,12 +297,12 @@ static uint64_t start_grace_end_ms(const struct lease *l)
     if (l->started_ms <= lease_time_at_timeout_percent(l, 100) && kill < end) {
         end = kill;
     }
-    return later_of(end, l->started_ms + START_MS);
+    return MAX(end, l->started_ms + START_MS);
 }
 
 uint64_t lease_end_ms(const struct lease *l)
 {
-    return later_of(lease_self_fencing_due_ms(l), later_of(hang_grace_end_ms(l), start_grace_end_ms(l)));
+    return MAX(lease_self_fencing_due_ms(l), MAX(hang_grace_end_ms(l), start_grace_end_ms(l)));
 }
 
 /* Expiry depends only on the time of the last contact, not on whether the journal still counts the
@@ -322,10 +319,10 @@ static bool update_last_contact(struct lease *l)
 {
     uint64_t before = l->contact_ms;
 
-    l->open_ms = later_of(last_contact_in_active_term_ms(l), l->open_ms);
+    l->open_ms = MAX(last_contact_in_active_term_ms(l), l->open_ms);
     l->term_ms = last_renewal_by_term_ms(l);
     if (ring_may_renew_lease(l)) {
-        l->gathered_ms = later_of(last_time_in_majority_ring(l), l->gathered_ms);
+        l->gathered_ms = MAX(last_time_in_majority_ring(l), l->gathered_ms);
     }
     l->contact_ms = own_last_contact_ms(l);
     return l->contact_ms > before;
