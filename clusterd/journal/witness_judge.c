@@ -11,13 +11,17 @@
 static bool headers_show_other_coordinator(const struct journal *j, bool only_unreachable)
 {
     for (uint32_t id = 1; id <= WIT_NODES; id++) {
-        const struct jpeer *p = journal_peer_find(j, id);
-        /* If the node's messages say that it is looking for a coordinator, its header is outdated. */
-        bool resigned = jelect_heard(j, p) && p->searching;
-        bool replaced = j->role == JOURNAL_LEADER && j->wit.peer[id].head.promise < j->promise.term;
+        const struct jpeer *p;
+        bool resigned, replaced;
 
-        if (id != j->config.node && j->wit.peer[id].head.leads && j->wit.peer[id].writing && !resigned &&
-            !replaced && !(only_unreachable && journal_in_view(j, id))) {
+        if (id == j->config.node || !j->wit.peer[id].head.leads || !j->wit.peer[id].writing) {
+            continue;
+        }
+        p = journal_peer_find(j, id);
+        /* If the node's messages say that it is looking for a coordinator, its header is outdated. */
+        resigned = jelect_heard(j, p) && p->searching;
+        replaced = j->role == JOURNAL_LEADER && j->wit.peer[id].head.promise < j->promise.term;
+        if (!resigned && !replaced && !(only_unreachable && journal_in_view(j, id))) {
             return true;
         }
     }
