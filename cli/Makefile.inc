@@ -167,6 +167,7 @@ libcli_a_SOURCES = \
 	cli/view/drill_report.c cli/view/drill_report.h \
 	cli/view/update_text.c cli/view/update_text.h \
 	cli/vm/clone.c cli/vm/clone.h \
+	cli/vm/restore.c cli/vm/restore.h \
 	cli/vm/cloud_init.c cli/vm/cloud_init.h \
 	cli/vm/console_stream.c cli/vm/console_stream.h \
 	cli/vm/copy_method.c cli/vm/copy_method.h \

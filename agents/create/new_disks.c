@@ -84,6 +84,9 @@ static int plan(struct creation *c, struct json_object *request, struct err *e)
         struct new_disk *d = &c->disk[c->disks];
 
         rc = new_disk_init(d, json_object_array_get_idx(disks, c->disks++), c->storage != NULL, e);
+        if (get_bool(d->request, "raw")) {
+            d->format = "raw";
+        }
         rc = rc == RC_OK ? choose_path(c, d, e) : rc;
     }
     return rc;
@@ -209,7 +212,9 @@ static int watch_conditions(void *creation, struct err *e)
     AUTO_JSON struct json_object *place = NULL;
     int rc = check_space_for_files(c, 0, e);
 
-    rc = rc == RC_OK ? ask_clusterd("disks target", "volume", get_text(c->place, "volume"), &place, e) : rc;
+    if (rc == RC_OK && !get_bool(c->place, "old_level")) {
+        rc = ask_clusterd("disks target", "volume", get_text(c->place, "volume"), &place, e);
+    }
     rc = rc == RC_OK ? check_source_stayed_off(c, e) : rc;
     return rc == RC_REFUSED || rc == RC_NOT_FOUND ? rc : RC_OK; /* clusterd may be restarting */
 }
@@ -237,6 +242,9 @@ static struct json_object *build_record(const struct creation *c, const struct n
     if (stream != NULL) {
         put_text(o, "reads_vm", stream->vm_uuid);
         put_text(o, "scratch", stream->scratch);
+        for (size_t i = 0; i < list_length(stream->files); i++) {
+            append_text(files, text_at(stream->files, i) + strlen(c->home) + 1);
+        }
     }
     return o;
 }

@@ -16,7 +16,8 @@
  *   linked      an overlay of "source" in "format"
  *   file        an exact copy of the file "source", which is "path" on the volume or else an ISO image
  *   cloud-init  a NoCloud ISO image (cloud_init.h)
- *   stream      the caller writes "source_size" bytes, of which "data" are not zero
+ *   stream      the caller writes "source_size" bytes, of which "data" are not zero. With "raw", a file is
+ *               raw instead of qcow2.
  *
  * The result is {"disks": [{"target", "path", "format", "size", "source_xml"}…], "bytes": the space needed}.
  * A disk may also have a "warning".
@@ -52,7 +53,9 @@ struct new_disk {
 struct new_disks_stream {
     int (*write)(void *ctx, const struct new_disk *disks, unsigned count, struct err *e);
     void *ctx;
-    const char *vm_uuid, *scratch; /* "reads_vm" and "scratch" of pending.h */
+    const char *vm_uuid, *scratch; /* "reads_vm" and "scratch" of pending.h, or NULL */
+    struct json_object
+        *files; /* the paths of other new files that write() makes on the home volume, or NULL */
 };
 
 /* `stream` may be NULL. After a failure, the disks are deleted again. */

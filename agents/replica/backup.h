@@ -45,11 +45,10 @@ int backup_list(struct json_object *request, struct json_object *result, struct 
  * Damage is not an error. */
 int backup_verify(struct json_object *request, struct json_object *result, struct err *e);
 /*
- * Restores a recovery point to new files. Never overwrites an existing file.
- * - Request: "folder" (the backup), "point", "name" (of the restored VM), "volume" (the destination's
- *   path), "quiet", "force" (continue after damage), and "copy", which is true if the original VM still
- * exists.
- * - Result: "xml", "settings", "files" (the paths created), "said" (messages for the operator),
+ * Restores a recovery point with new_disks_create(), whose request and result have more members here.
+ * - Request: "folder" (the backup), "point", "force" (continue after damage), and "copy", which is true if
+ *   "uuid" is not the original's. The disks are those of the point.
+ * - Result: "xml", "settings", "said" (messages for the operator),
  *   "verified", and "damage": [{"disk", "offset", "length"}…].
  */
 int backup_restore(struct json_object *request, struct json_object *result, struct err *e);

@@ -1,24 +1,20 @@
-/* backup_restore.c - restores a recovery point to new files. */
+/* backup_restore.c - restores a recovery point to new disks (create/new_disks.h). */
 #include "replica/backup.h"
 
-#include <fcntl.h>
-#include <inttypes.h>
 #include <stdarg.h>
 #include <string.h>
-#include <sys/random.h>
-#include <sys/statvfs.h>
 
 #include "base/files.h"
-#include "base/program.h"
 #include "common/json_access.h"
 #include "common/rc.h"
-#include "common/units.h"
+#include "create/new_disks.h"
 #include "create/progress.h"
-#include "domain/adapt.h"
 #include "domain/clone.h"
 #include "domain/firmware.h"
+#include "domain/spec.h"
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
+#include "move/target.h"
 #include "replica/backup_history.h"
 #include "replica/backup_verify.h"
 #include "replica/delta/disk.h"
@@ -27,9 +23,10 @@
 #include "replica/store/definition.h"
 #include "replica/store/firmware_disks.h"
 #include "replica/store/store_sums.h"
-#include "volume/volume.h"
+#include "volume/lvm.h"
 
 #define RANGES_MAX 1000 /* per disk; the last range then covers all further damage */
+#define ZERO_STEP  (UINT64_C(256) << 20)
 #define X(text)    ((const xmlChar *)(text))
 
 struct restore {
@@ -37,12 +34,14 @@ struct restore {
     const struct layer *point;
     struct placed_disk firmware[DELTA_DISKS_MAX]; /* the images of the firmware state that are sound */
     unsigned firmware_count;
-    const char *xml; /* the definition at the recovery point; owned by the store */
-    const char *name, *volume;
+    char firmware_dir[FIRMWARE_PATH_SIZE];
+    const char *xml;                      /* the definition at the recovery point; owned by the store */
+    struct json_object *request, *result; /* of new_disks_create(); borrowed */
+    const char *name, *volume;            /* the volume is that for the VM's files */
     bool copy, force;
     struct domain domain; /* the restored VM's definition */
     struct buf said;
-    struct json_object *files, *damage;
+    struct json_object *damage;
 };
 
 static const struct layer_disk *find_backup_image_of_disk(const struct restore *r, const char *disk_name)
@@ -80,27 +79,18 @@ static void set_child_element_text(xmlNode *root, const char *name, const char *
 static int set_identity(struct restore *r, struct err *e)
 {
     xmlNode *root = xmlDocGetRootElement(r->domain.tree);
-    CLEANUP(buf_fini) struct buf text = BUF_INIT;
-    int rc = files_read("/proc/sys/kernel/random/uuid", 64, &text, e);
-    char *uuid = (char *)text.data;
+    const char *uuid = message_get_text(r->request, "uuid");
+    char restore_id[40];
 
-    if (rc != RC_OK) {
-        return rc;
-    }
-    uuid[strcspn(uuid, "\n")] = '\0';
     set_child_element_text(root, "name", r->name);
+    set_child_element_text(root, "uuid", uuid);
     if (!r->copy) {
-        history_set_restore_id(&r->domain, uuid);
+        clone_generate_uuid(restore_id);
+        history_set_restore_id(&r->domain, restore_id);
         return RC_OK;
     }
-    set_child_element_text(root, "uuid", uuid);
     return clone_set_identity(&r->domain, r->name, uuid) == RC_OK ? RC_OK
                                                                   : err_set(e, RC_NO_MEMORY, "out of memory");
-}
-
-static bool is_disk_in_backup(void *restore, const struct domain_disk *k)
-{
-    return k->below == 0 && find_backup_image_of_disk(restore, k->target) != NULL;
 }
 
 /* Removes the disks that are not in the backup, such as host-local ones, from the definition. */
@@ -117,24 +107,9 @@ static void drop_disks_not_in_backup(struct restore *r)
     }
 }
 
-/* Removes the disks' <auth> elements, because a network disk is restored as a file and needs no
- * credentials. */
-static void drop_disk_auth_elements(struct restore *r)
-{
-    for (size_t i = 0; i < r->domain.n_disks; i++) {
-        const struct domain_disk *k = &r->domain.disks[i];
-        xmlNode *auth = is_disk_in_backup(r, k) ? xml_child(k->node, "auth", true) : NULL;
-
-        if (auth != NULL) {
-            xml_remove_element(auth);
-        }
-    }
-}
-
-/* Builds the restored VM's definition, with new paths for its disks. */
+/* Builds the restored VM's definition, which still names the old disks. */
 static int build_restored_definition(struct restore *r, struct err *e)
 {
-    struct domain_arrival to = {.folder = r->volume, .is_copied = is_disk_in_backup, .context = r};
     char *xml = r->copy ? adapt_definition_to_site(r->xml, NULL, true, "", e) : strdup(r->xml);
     int rc = xml != NULL ? domain_load(xml, strlen(xml), "the definition in the backup", &r->domain, e)
                          : err_set(e, RC_NO_MEMORY, "out of memory");
@@ -147,13 +122,30 @@ static int build_restored_definition(struct restore *r, struct err *e)
     if (rc != RC_OK) {
         return rc;
     }
-    drop_disk_auth_elements(r);
     drop_disks_not_in_backup(r);
     firmware_strip_assigned_paths(r->domain.tree); /* the firmware state goes next to the new disks */
-    if (domain_renew(&r->domain) != RC_OK || getrandom(&to.chance, sizeof to.chance, 0) < 0) {
-        return err_set(e, RC_NO_MEMORY, "out of memory");
+    return domain_renew(&r->domain) == RC_OK ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
+}
+
+static int put_new_disks_in_definition(struct restore *r, struct err *e)
+{
+    struct json_object *disks = get_json(r->result, "disks");
+
+    for (size_t i = 0; i < list_length(disks); i++) {
+        struct json_object *o = json_object_array_get_idx(disks, i);
+        const struct spec_drive drive = {.format = get_text(o, "format"),
+                                         .source_xml = get_text(o, "source_xml")};
+        const struct domain_disk *k = domain_disk(&r->domain, get_text(o, "target"));
+        int rc = spec_set_drive_image(k->node, &drive, e);
+
+        if (rc != RC_OK) {
+            return rc;
+        }
+        if (strcmp(k->cache, "directsync") != 0) { /* the mode of a network disk may be unsafe for a file */
+            (void)xmlSetProp(xml_child(k->node, "driver", true), X("cache"), X("none"));
+        }
+        add_note(r, "disk %s is now '%s'", k->target, get_text(o, "path"));
     }
-    adapt_imported_vm_definition(&r->domain, r->name, &to, &r->said);
     return domain_renew(&r->domain) == RC_OK ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
 }
 
@@ -194,69 +186,62 @@ static uint64_t estimate_data(const struct store *s, const struct layer_disk *im
     return bytes;
 }
 
-/* Checks for enough free space, because a full volume would pause the VMs that write to it. */
-static int check_free_space(const struct restore *r, struct err *e)
+static struct json_object *list_disks_to_create(const struct restore *r)
 {
-    uint64_t bytes = VOLUME_RESERVE, left;
-    struct statvfs fs;
+    struct json_object *disks = json_object_new_array();
 
-    for (unsigned i = 0; i < r->point->disks; i++) {
-        bytes += estimate_data(&r->store, &r->point->disk[i]);
-    }
-    if (!volume_is_mounted(r->volume) || statvfs(r->volume, &fs) < 0) {
-        return err_set(e, RC_NOT_FOUND, "volume '%s' is not mounted on this host", r->volume);
-    }
-    left = (uint64_t)fs.f_bavail * fs.f_frsize;
-    if (left < bytes) {
-        (void)err_set(e, RC_REFUSED, "the disks need %s, but '%s' has only %s free", size_text(bytes).text,
-                      r->volume, size_text(left).text);
-        err_hint(e, "free some space on that volume, or choose another one with --volume");
-        return RC_REFUSED;
-    }
-    return RC_OK;
-}
+    for (const struct domain_disk *k = r->domain.disks; k < r->domain.disks + r->domain.n_disks; k++) {
+        const struct layer_disk *image = find_backup_image_of_disk(r, k->target);
+        struct json_object *o;
 
-static int make_parent_dirs(const char *file, struct err *e)
-{
-    char folder[STORE_PATH];
-    int rc;
-
-    (void)snprintf(folder, sizeof folder, "%.*s", (int)(strrchr(file, '/') - file), file);
-    rc = files_mkdirs(folder, STORE_FOLDER_MODE, e);
-    return rc == RC_OK ? files_sync_folder(folder, e) : rc;
-}
-
-static int create_disk_file(struct restore *r, const struct domain_disk *k, uint64_t size, struct err *e)
-{
-    int rc = make_parent_dirs(k->file, e), fd;
-    char bytes[24];
-
-    if (rc != RC_OK) {
-        return rc;
+        if (k->below != 0 || image == NULL) {
+            continue;
+        }
+        o = json_object_new_object();
+        put_text(o, "kind", "stream");
+        put_text(o, "target", k->target);
+        put_bool(o, "raw", strcmp(k->format, "qcow2") != 0);
+        message_put_number(o, "source_size", image->size);
+        message_put_number(o, "data", estimate_data(&r->store, image));
+        append_json(disks, o);
     }
-    fd = open(k->file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (fd < 0) {
-        return err_set(e, RC_IO, "cannot create '%s': %s", k->file, strerror(errno));
-    }
-    (void)close(fd);
-    append_text(r->files, k->file);
-    (void)snprintf(bytes, sizeof bytes, "%" PRIu64, size);
-    return program_run(
-        (const char *const[]){"qemu-img", "create", "-q", "-f", k->format, k->file, bytes, NULL}, e);
+    return disks;
 }
 
 struct disk_copy {
     struct restore *restore;
     const struct layer_disk *from;
     struct disk *to;
+    bool needs_zeros;               /* a new logical volume holds the data of deleted ones */
+    uint64_t written;               /* the offset up to which the disk is complete */
     struct json_object *last_range; /* of damage; borrowed */
     unsigned ranges;
 };
 
+static int write_zeros_up_to(struct disk_copy *c, uint64_t end, struct err *e)
+{
+    while (c->needs_zeros && c->written < end) {
+        uint64_t len = end - c->written < ZERO_STEP ? end - c->written : ZERO_STEP;
+
+        if (disk_write_zeros(c->to, c->written, len, e) != RC_OK ||
+            progress_show_and_check((double)c->written / (double)c->from->size, e) != RC_OK) {
+            return e->rc;
+        }
+        c->written += len;
+    }
+    return RC_OK;
+}
+
 static int write_data(void *copy, uint64_t offset, const void *data, uint32_t len, struct err *e)
 {
-    int rc = disk_write(((struct disk_copy *)copy)->to, offset, data, len, e);
+    struct disk_copy *c = copy;
+    int rc = write_zeros_up_to(c, offset, e);
 
+    if (rc != RC_OK) {
+        return rc;
+    }
+    c->written = offset + len;
+    rc = disk_write(c->to, offset, data, len, e);
     if (rc != RC_OK) {
         err_hint(e, "check the volume and its free space: clusterctl volume list");
     }
@@ -286,43 +271,31 @@ static void record_damage(void *copy, uint64_t offset, uint64_t len, const char 
     }
 }
 
-static int restore_disk_image(struct restore *r, const struct domain_disk *k, struct err *e)
+static int restore_disk_image(struct restore *r, const struct new_disk *d, struct err *e)
 {
-    struct disk_copy copy = {.restore = r, .from = layer_find_disk(r->point, k->target)};
+    struct disk_copy copy = {.restore = r,
+                             .from = layer_find_disk(r->point, d->target),
+                             .needs_zeros = lvm_is_volume_path(d->path)};
     const struct backup_reader reader = {write_data, r->force ? record_damage : NULL, progress_show_and_check,
                                          &copy};
-    int rc = create_disk_file(r, k, copy.from->size, e);
+    AUTO_FREE char *name =
+        target_build_qemu_filename(d->path, (struct slice){0, d->is_device ? d->source_size : 0}, e);
+    int rc;
 
-    if (rc != RC_OK) {
-        return rc;
+    if (name == NULL || disk_open_as(&copy.to, name, d->format, true, e) != RC_OK) {
+        return e->rc;
     }
-    rc = disk_open_as(&copy.to, k->file, k->format, true, e);
-    if (rc != RC_OK) {
-        return rc;
-    }
-    progress_begin_step("restoring disk %s", k->target);
+    progress_begin_step("restoring disk %s", d->target);
     rc = backup_read_disk(&r->store, r->point, copy.from, &reader, e);
+    if (rc == RC_OK) {
+        rc = write_zeros_up_to(&copy, d->source_size, e);
+    }
     progress_end_step();
     if (rc != RC_OK) {
         (void)disk_close(copy.to, NULL);
         return rc;
     }
-    rc = disk_close(copy.to, e);
-    return rc != RC_OK ? rc : files_sync_folder(k->file, e);
-}
-
-static int restore_disk_images(struct restore *r, struct err *e)
-{
-    int rc = check_free_space(r, e);
-
-    for (size_t i = 0; i < r->domain.n_disks && rc == RC_OK; i++) {
-        const struct domain_disk *k = &r->domain.disks[i];
-
-        if (is_disk_in_backup(r, k)) {
-            rc = restore_disk_image(r, k, e);
-        }
-    }
-    return rc;
+    return disk_close(copy.to, e);
 }
 
 /* ---- restoring the firmware state ---- */
@@ -378,15 +351,39 @@ static int move_old_firmware_aside(struct restore *r, const char *dir, struct er
 
 static int restore_firmware(struct restore *r, struct err *e)
 {
-    char volume_dir[STORE_PATH], dir[FIRMWARE_PATH_SIZE];
-    int rc = RC_OK;
+    CLEANUP(buf_fini) struct buf ignored = BUF_INIT;
+    char volume_dir[STORE_PATH];
+    int rc;
 
     store_site_dir(r->volume, volume_dir); /* its parent, in which all volumes are mounted */
-    if (firmware_choose_dir(&r->domain, r->name, r->domain.uuid, volume_dir, dir)) {
-        rc = move_old_firmware_aside(r, dir, e);
+    if (get_json(get_json(r->request, "place"), "storage") != NULL) { /* no disk file shows the volume */
+        firmware_assign_paths_in_dir(&r->domain, r->name, r->firmware_dir, volume_dir, true, &ignored);
+        if (domain_renew(&r->domain) != RC_OK) {
+            return err_set(e, RC_NO_MEMORY, "out of memory");
+        }
     }
-    return rc != RC_OK ? rc
-                       : store_restore_firmware(r->firmware, r->firmware_count, &r->domain, volume_dir, e);
+    rc = move_old_firmware_aside(r, r->firmware_dir, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    return store_restore_firmware(r->firmware, r->firmware_count, &r->domain, volume_dir, e);
+}
+
+/* D14: only a copy's paths are new. With the original's UUID, they could soon belong to another restore. */
+static struct json_object *list_new_firmware_files(const struct restore *r)
+{
+    struct json_object *files = json_object_new_array();
+    char path[FIRMWARE_PATH_SIZE + 64];
+
+    for (unsigned i = 0; i < r->point->disks && r->copy; i++) {
+        const char *file = firmware_disk_state_file_name(r->point->disk[i].name);
+
+        if (file != NULL) {
+            (void)snprintf(path, sizeof path, "%s/%s", r->firmware_dir, file);
+            append_text(files, path);
+        }
+    }
+    return files;
 }
 
 /* ---- the restore action ---- */
@@ -418,18 +415,44 @@ static int find_recovery_point(struct restore *r, uint64_t point, struct err *e)
     return r->xml != NULL ? RC_OK : err_set(e, RC_NOT_FOUND, "the recovery point contains no VM definition");
 }
 
+static int fill_new_disks(void *restore, const struct new_disk *disks, unsigned count, struct err *e)
+{
+    struct restore *r = restore;
+
+    if (put_new_disks_in_definition(r, e) != RC_OK || verify_firmware(r, e) != RC_OK) {
+        return e->rc;
+    }
+    for (unsigned i = 0; i < count; i++) {
+        if (restore_disk_image(r, &disks[i], e) != RC_OK) {
+            return e->rc;
+        }
+    }
+    return restore_firmware(r, e);
+}
+
+static int create_disks(struct restore *r, struct err *e)
+{
+    AUTO_JSON struct json_object *files = NULL;
+    struct new_disks_stream stream = {.write = fill_new_disks, .ctx = r};
+    int rc = build_restored_definition(r, e);
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    if (!firmware_build_dir_path_on_volume(r->volume, r->name, r->domain.uuid, r->firmware_dir)) {
+        return err_set(e, RC_REFUSED, "the VM's paths would be too long; choose a shorter name");
+    }
+    stream.files = files = list_new_firmware_files(r);
+    put_json(r->request, "disks", list_disks_to_create(r));
+    return new_disks_create(r->request, &stream, r->result, e);
+}
+
 static int restore_from_recovery_point(struct restore *r, uint64_t point, struct err *e)
 {
-    static int (*const steps[])(struct restore *, struct err *) = {build_restored_definition, verify_firmware,
-                                                                   restore_disk_images, restore_firmware};
-    int rc;
+    int rc = find_recovery_point(r, point, e);
 
-    if (r->volume[0] != '/') {
-        return err_set(e, RC_BAD_INPUT, "'%s' is not a volume path", r->volume);
-    }
-    rc = find_recovery_point(r, point, e);
-    for (size_t i = 0; i < sizeof steps / sizeof *steps && rc == RC_OK; i++) {
-        rc = steps[i](r, e);
+    if (rc == RC_OK) {
+        rc = create_disks(r, e);
     }
     if (rc == RC_CORRUPT) {
         history_record_check(r->store.folder, e->msg);
@@ -462,21 +485,8 @@ static void describe_restored_vm(struct restore *r, struct json_object *result)
     put_text(result, "xml", r->domain.xml);
     put_json(result, "settings", settings);
     put_json(result, "said", json_lines(&r->said));
-    put_json(result, "files", json_object_get(r->files));
     put_json(result, "damage", json_object_get(r->damage));
     put_bool(result, "verified", backup_has_checksums(r->point) && list_length(r->damage) == 0);
-}
-
-static void delete_restored_files(const struct restore *r)
-{
-    for (size_t i = 0; i < json_object_array_length(r->files); i++) {
-        char path[STORE_PATH];
-
-        (void)snprintf(path, sizeof path, "%s", text_at(r->files, i));
-        (void)unlink(path);
-        *strrchr(path, '/') = '\0';
-        (void)rmdir(path); /* removes the VM's directory, if it is now empty */
-    }
 }
 
 int backup_restore(struct json_object *request, struct json_object *result, struct err *e)
@@ -491,20 +501,17 @@ int backup_restore(struct json_object *request, struct json_object *result, stru
     if (rc != RC_OK) {
         return rc;
     }
-    r->name = message_get_text(request, "name");
-    r->volume = message_get_text(request, "volume");
+    r->request = request;
+    r->result = result;
+    r->name = message_get_text(request, "vm");
+    r->volume = message_get_text(get_json(request, "place"), "home");
     r->copy = message_get_bool(request, "copy");
     r->force = message_get_bool(request, "force");
-    r->files = json_object_new_array();
     r->damage = json_object_new_array();
-    progress_init(r->name, message_get_bool(request, "quiet"), NULL, NULL);
     rc = restore_from_recovery_point(r, message_get_number(request, "point"), e);
     if (rc == RC_OK) {
         describe_restored_vm(r, result);
-    } else {
-        delete_restored_files(r);
     }
-    json_object_put(r->files);
     json_object_put(r->damage);
     domain_fini(&r->domain);
     buf_fini(&r->said);

@@ -235,7 +235,7 @@ int clone_create_disks(struct json_object *request, struct json_object *result, 
     }
     rc = open_source(c, request, (const char *)targets.data, e);
     if (rc == RC_OK) {
-        const struct new_disks_stream stream = {copy_disks, c, c->source.uuid, c->scratch};
+        const struct new_disks_stream stream = {copy_disks, c, c->source.uuid, c->scratch, NULL};
 
         rc = new_disks_create(request, &stream, result, e);
     }

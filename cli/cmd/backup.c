@@ -17,6 +17,7 @@
 #include "replica/replica_runner.h"
 #include "vm/backup_histories.h"
 #include "vm/cluster_backup.h"
+#include "vm/restore.h"
 
 #define WAIT_MS         600000 /* default wait for other operations on the VM; see --timeout */
 #define LIST_TIMEOUT_MS 30000
@@ -331,183 +332,6 @@ static int select_only_backup_in_directory(struct cli *c, struct json_object *ba
     return 0;
 }
 
-/* `vms` comes from `vm list`, which has no UUIDs. */
-static int find_uuid(struct cli *c, struct json_object *vms, const char *uuid, bool *found)
-{
-    *found = false;
-    for (size_t i = 0; i < out_length(vms) && !*found; i++) {
-        const char *name = out_text(json_object_array_get_idx(vms, i), "name");
-        struct json_object *args = client_args("vm", name, NULL);
-        AUTO_JSON struct json_object *vm = NULL;
-        struct err err = ERR_INIT;
-
-        put_bool(args, "brief", true);
-        if (client_call(c, "vm show", args, &vm, &err) != 0 && err.rc != RC_NOT_FOUND) {
-            return cli_fail(c, &err, "cannot look up VM '%s'", name);
-        }
-        *found = strcmp(out_text(vm, "uuid"), uuid) == 0;
-    }
-    return 0;
-}
-
-/* Refuses a name that is in use. Sets *is_copy if a VM of this cluster has the backup's UUID. */
-static int check_name_and_uuid(struct cli *c, const char *name, const char *uuid, bool *is_copy)
-{
-    AUTO_JSON struct json_object *list = NULL;
-    int rc = query_get(c, "vm list", NULL, &list, "list the VMs");
-
-    if (rc != 0) {
-        return rc;
-    }
-    if (out_find(out_get(list, "vms"), "name", name) != NULL) {
-        return cli_refuse(c, RC_REFUSED,
-                          "restore under another name with --name NAME, or remove the existing VM first",
-                          "VM '%s' already exists in this cluster", name);
-    }
-    return find_uuid(c, out_get(list, "vms"), uuid, is_copy);
-}
-
-/* Chooses the volume for the restored disks: --volume, else the volume of the backup's first disk, else
- * this node's default volume. *volume is borrowed from `volumes`. */
-static int choose_restore_volume(struct cli *c, struct json_object *volumes, struct json_object *backup,
-                                 struct json_object **volume)
-{
-    const char *name = cli_value(c, "volume");
-
-    *volume = name == NULL ? find_volume_containing_path(volumes, out_text(backup, "disk")) : NULL;
-    for (size_t i = 0; i < out_length(volumes) && *volume == NULL; i++) {
-        struct json_object *o = json_object_array_get_idx(volumes, i);
-
-        *volume =
-            (name != NULL ? strcmp(out_text(o, "name"), name) == 0 : !out_is_null(o, "default")) ? o : NULL;
-    }
-    if (*volume != NULL && strcmp(out_text(*volume, "type"), "directory") == 0) {
-        return 0;
-    }
-    if (*volume != NULL) {
-        return cli_refuse(c, RC_REFUSED,
-                          "choose a volume of type directory with --volume VOLUME; list the volumes: "
-                          "clusterctl volume list",
-                          "cannot restore to volume '%s': disks are restored as files, which needs a volume "
-                          "of type directory",
-                          out_text(*volume, "name"));
-    }
-    return name != NULL
-               ? cli_refuse(c, RC_NOT_FOUND, "list the volumes: clusterctl volume list",
-                            "volume '%s' does not exist", name)
-               : cli_refuse(
-                     c, RC_USAGE, "choose a volume for the restored disks with --volume VOLUME",
-                     "the volume that held the VM when it was backed up does not exist in this cluster");
-}
-
-/* Deletes the restored files only if the cluster has certainly refused the VM (D14). */
-static void settle_restored_files(struct cli *c, const char *name, int add_rc, struct json_object *files)
-{
-    bool was_refused = add_rc == RC_REFUSED || add_rc == RC_USAGE || add_rc == RC_BAD_INPUT ||
-                       add_rc == RC_NOT_FOUND || add_rc == RC_DENIED;
-
-    for (size_t i = 0; i < out_length(files); i++) {
-        if (was_refused) {
-            (void)unlink(text_at(files, i));
-        } else {
-            cli_note(c, "%s: kept '%s', because the VM may have been added; to check: clusterctl vm show %s",
-                     name, text_at(files, i), name);
-        }
-    }
-}
-
-/* Adds the restored VM to the cluster. `original_exists` means that the original VM still exists, so the new
- * one gets default settings. Otherwise it keeps its settings except start_after, which names VMs that might
- * not exist in this cluster. */
-static int add_restored_vm(struct cli *c, const char *name, bool original_exists,
-                           struct json_object *restore_result)
-{
-    struct json_object *settings = original_exists ? NULL : out_get(restore_result, "settings");
-    struct json_object *said = out_get(restore_result, "said");
-    int rc;
-
-    for (size_t i = 0; i < out_length(said) && !c->json && !c->xml;
-         i++) { /* they matter after a failure too */
-        printf("%s: %s\n", name, text_at(said, i));
-    }
-    if (settings != NULL) {
-        json_object_object_del(settings, "start_after");
-    }
-    rc = arrival_add_vm_to_cluster(c, name, restore_result, settings);
-    if (rc != 0) {
-        settle_restored_files(c, name, rc, out_get(restore_result, "files"));
-    }
-    return rc;
-}
-
-static void print_restore_result(const char *name, const char *when, bool original_exists,
-                                 struct json_object *restore_result)
-{
-    struct json_object *damage = out_get(restore_result, "damage");
-
-    for (size_t i = 0; i < out_length(damage); i++) {
-        struct json_object *range = json_object_array_get_idx(damage, i);
-        long long offset = out_int(range, "offset");
-
-        printf("%s: disk %s may have wrong data in bytes %lld to %lld\n", name, out_text(range, "disk"),
-               offset, offset + out_int(range, "length") - 1);
-    }
-    if (original_exists) {
-        printf("%s: restored as a copy of an existing VM, with new MAC addresses and disconnected network "
-               "interfaces; to connect them: clusterctl vm edit %s\n",
-               name, name);
-    }
-    printf("%s: restored as of %s, not started; to start the VM: clusterctl vm start %s\n", name, when, name);
-}
-
-static int restore_from_backup(struct cli *c, struct json_object *backup, struct json_object *point,
-                               struct json_object *volume)
-{
-    const char *old = out_text(backup, "vm"),
-               *name = cli_value(c, "name") != NULL ? cli_value(c, "name") : old;
-    struct json_object *request, *answer = NULL;
-    struct err err = ERR_INIT;
-    bool copy = false;
-    int rc = check_name_and_uuid(c, name, out_text(backup, "uuid"), &copy);
-
-    if (rc != 0) {
-        return rc;
-    }
-    request = client_args("folder", out_text(backup, "folder"), "name", name, "volume",
-                          out_text(volume, "path"), NULL);
-    put_int(request, "point", out_int(point, "point"));
-    put_bool(request, "copy", copy);
-    put_bool(request, "force", cli_flag(c, "force"));
-    put_bool(request, "quiet", c->json || c->xml);
-    rc = replica_runner_run_action(c, "restore", request, NULL, &answer, &err);
-    rc = rc != 0 ? cli_fail(c, &err, "cannot restore VM '%s'", name) : add_restored_vm(c, name, copy, answer);
-    if (rc == 0) {
-        json_object_object_del(answer, "xml");
-        json_object_object_del(answer, "settings");
-        put_text(answer, "vm", name);
-        put_int(answer, "time_ms", out_int(point, "time_ms"));
-        put_bool(answer, "copy", copy);
-    }
-    if (rc == 0 && !output_document(c, answer, "restored")) {
-        print_restore_result(name, arrival_format_recovery_point(backup, point).text, copy, answer);
-    }
-    json_object_put(request);
-    json_object_put(answer);
-    return rc;
-}
-
-static int choose_point_and_restore(struct cli *c, struct json_object *backup)
-{
-    AUTO_JSON struct json_object *volumes = NULL;
-    struct json_object *point = NULL, *volume;
-    int rc = arrival_select_recovery_point(
-        c, backup, "backup", "list the recovery points: clusterctl vm restore DIR --list", &point);
-
-    rc = rc != 0 ? rc : query_get(c, "volume list", NULL, &volumes, "list the volumes");
-    rc = rc != 0 ? rc : choose_restore_volume(c, out_get(volumes, "volumes"), backup, &volume);
-    return rc != 0 ? rc : restore_from_backup(c, backup, point, volume);
-}
-
 static int act_on_backups(struct cli *c, const char *dir, struct json_object *found)
 {
     struct json_object *backups = out_get(found, "backups"), *backup = NULL;
@@ -532,7 +356,7 @@ static int act_on_backups(struct cli *c, const char *dir, struct json_object *fo
     if (cli_flag(c, "hand-over")) {
         return backup_histories_hand_over(c, backup, cli_value(c, "hand-over"));
     }
-    return choose_point_and_restore(c, backup);
+    return restore_as_new_vm(c, backup);
 }
 
 static int run_restore(struct cli *c)

@@ -5,63 +5,60 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/random.h>
 #include <unistd.h>
 
 #include "common/new_disks.h"
 #include "common/units.h"
+#include "domain/clone.h"
 #include "output/output.h"
 #include "replica/replica_runner.h"
 #include "request/client.h"
 
-#define UUID_BYTES 16
-
-static void write_random_hex(char *out, size_t bytes)
-{
-    uint8_t random[UUID_BYTES];
-
-    if (getrandom(random, bytes, 0) != (ssize_t)bytes) {
-        abort();
-    }
-    for (size_t i = 0; i < bytes; i++) {
-        (void)snprintf(out + 2 * i, 3, "%02x", random[i]);
-    }
-}
-
-static void generate_uuid(char out[40])
-{
-    char hex[2 * UUID_BYTES + 1];
-
-    write_random_hex(hex, UUID_BYTES);
-    hex[12] = '4'; /* version 4, variant 1 */
-    hex[16] = "89ab"[hex[16] % 4];
-    (void)domain_uuid(hex, out);
-}
-
 static int fail(const struct new_disks *n, const struct err *err)
 {
-    return cli_fail(n->c, err, "cannot create disks for VM '%s'", out_text(n->request, "vm"));
+    const char *vm = out_text(n->request, "vm"), *option = strstr(err->hint, "--storage");
+    struct err reworded = *err;
+
+    if (!n->is_restore) {
+        return cli_fail(n->c, err, "cannot create disks for VM '%s'", vm);
+    }
+    if (option != NULL) { /* `vm restore` has another name for it */
+        err_hint(&reworded, "%.*s--volume%s", (int)(option - err->hint), err->hint,
+                 option + strlen("--storage"));
+    }
+    return cli_fail(n->c, &reworded, "cannot restore VM '%s'", vm);
+}
+
+static int ask_for_place(struct new_disks *n, const char *volume, const char *near_vm, struct err *err)
+{
+    struct json_object *args =
+        client_args("volume", volume, "near", near_vm, "near_disk", n->near_disk, NULL);
+
+    if (n->is_restore) { /* it is older than the feature level that the other commands need */
+        put_bool(args, "any_level", true);
+    }
+    return client_call(n->c, "disks target", args, &n->place, err);
 }
 
 int new_disks_init(struct new_disks *n, struct cli *c, const char *vm_name, const char *uuid,
                    const char *volume, const char *near_vm)
 {
-    char id[NEW_DISKS_ID_LENGTH + 1];
+    char id[40];
     struct err err = ERR_INIT;
 
     n->c = c;
     if (uuid != NULL) {
         (void)snprintf(n->uuid, sizeof n->uuid, "%s", uuid);
     } else {
-        generate_uuid(n->uuid);
+        clone_generate_uuid(n->uuid);
     }
-    write_random_hex(id, NEW_DISKS_ID_LENGTH / 2);
+    clone_generate_uuid(id);
+    id[NEW_DISKS_ID_LENGTH] = '\0';
     n->request = client_args("id", id, "vm", vm_name, "uuid", n->uuid, NULL);
     put_bool(n->request, "quiet", c->json || c->xml);
     put_bool(n->request, "dry_run", cli_flag(c, "dry-run"));
     put_json(n->request, "disks", json_object_new_array());
-    if (client_call(c, "disks target", client_args("volume", volume, "near", near_vm, NULL), &n->place,
-                    &err) != 0) {
+    if (ask_for_place(n, volume, near_vm, &err) != 0) {
         return fail(n, &err);
     }
     put_json(n->request, "place", json_object_get(n->place));
@@ -122,11 +119,12 @@ int new_disks_create(struct new_disks *n)
     bool is_dry_run = out_bool(n->request, "dry_run");
     struct err err = ERR_INIT;
 
-    if (out_length(out_get(n->request, "disks")) == 0) {
+    if (out_length(out_get(n->request, "disks")) == 0 && !n->is_restore) {
         return 0;
     }
     if ((!is_dry_run && take_lock(n, &err) != 0) ||
-        replica_runner_run_action(n->c, "create-disks", n->request, NULL, &n->result, &err) != 0) {
+        replica_runner_run_action(n->c, n->is_restore ? "restore" : "create-disks", n->request, NULL,
+                                  &n->result, &err) != 0) {
         return fail(n, &err);
     }
     print_warnings(n);
@@ -146,6 +144,16 @@ bool new_disks_describe(const struct new_disks *n, struct spec_drive *drive)
         drive->source_xml = get_text(o, "source_xml");
     }
     return o != NULL;
+}
+
+struct json_object *new_disks_list_paths(const struct new_disks *n)
+{
+    struct json_object *disks = out_get(n->result, "disks"), *paths = json_object_new_array();
+
+    for (size_t i = 0; i < out_length(disks); i++) {
+        append_text(paths, get_text(json_object_array_get_idx(disks, i), "path"));
+    }
+    return paths;
 }
 
 static int run_settle_action(const struct new_disks *n, bool keep, struct err *err)

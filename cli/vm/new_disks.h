@@ -32,6 +32,8 @@ struct new_disk {
 
 struct new_disks {
     struct cli *c;
+    bool is_restore;             /* the disks come from a backup (restore.h) */
+    const char *near_disk;       /* if set before new_disks_init(), the volume of this path is preferred */
     char uuid[40];               /* of the VM */
     struct json_object *place;   /* owned; clusterd's answer to `disks target` */
     struct json_object *request; /* owned */
@@ -55,6 +57,8 @@ int new_disks_create(struct new_disks *n);
 /* Fills in the image and format of a drive whose `target` was created, and otherwise returns false. The texts
  * belong to n. */
 bool new_disks_describe(const struct new_disks *n, struct spec_drive *drive);
+/* The caller owns the list. */
+struct json_object *new_disks_list_paths(const struct new_disks *n);
 /* Keeps the disks although no VM uses them. From now on, the caller must see to their deletion. */
 int new_disks_keep(struct new_disks *n);
 void new_disks_fini(struct new_disks *n);

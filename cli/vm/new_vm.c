@@ -150,22 +150,12 @@ struct json_object *new_vm_build_request(const struct new_disks *n, const struct
     return request;
 }
 
-static struct json_object *list_new_files(const struct new_disks *n)
-{
-    struct json_object *disks = out_get(n->result, "disks"), *paths = json_object_new_array();
-
-    for (size_t i = 0; i < out_length(disks); i++) {
-        append_text(paths, get_text(json_object_array_get_idx(disks, i), "path"));
-    }
-    return paths;
-}
-
 static void print_dry_run(const struct new_disks *n, struct json_object *request)
 {
     AUTO_JSON struct json_object *plan = client_args("vm", vm_name(n), "volume", get_text(n->place, "volume"),
                                                      "xml", get_text(request, "xml"), NULL);
 
-    put_json(plan, "disks", list_new_files(n));
+    put_json(plan, "disks", new_disks_list_paths(n));
     put_int(plan, "bytes", out_int(n->result, "bytes"));
     if (!output_document(n->c, plan, "new_vm")) {
         printf("%s: would have this definition:\n%s", vm_name(n), get_text(request, "xml"));

@@ -17,7 +17,8 @@ const struct command command_requests[] = {
      .arg = {{.key = "uuid", .type = ARG_TEXT, .needed = IN_REQUEST}, /* see cli/vm/disk_images.h */
              {.key = "own", .type = ARG_FLAG}}}, /* return only this VM's images, not other VMs' disks */
     /* Requests of commands that create disks, and of the cleanup after them (agents/create/pending.h). */
-    {.name = "disks target", .arg = {{.key = "volume", .type = ARG_VOLUME}, {.key = "near", .type = ARG_VM}}},
+    {.name = "disks target", .arg = {{.key = "volume", .type = ARG_VOLUME}, {.key = "near", .type = ARG_VM},
+                                     {.key = "near_disk", .type = ARG_TEXT}, {.key = "any_level", .type = ARG_FLAG}}},
     {.name = "disks volumes"},
     {.name = "disks pending",
      .arg = {{.key = "uuid", .type = ARG_TEXT, .needed = IN_REQUEST},

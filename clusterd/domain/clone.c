@@ -1,7 +1,10 @@
 #include "domain/clone.h"
 
 #include <libxml/tree.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
 
 #include "common/rc.h"
 #include "domain/firmware.h"
@@ -68,7 +71,6 @@ static void detach_display(xmlNode *n)
 static void detach_device(xmlNode *n)
 {
     if (is_named(n, "interface")) {
-        xml_remove_first_child_named(n, "mac");
         xml_remove_first_child_named(n, "target");
         (void)xmlUnsetProp(xml_child(xml_child(n, "virtualport", true), "parameters", true),
                            X("interfaceid"));
@@ -80,6 +82,13 @@ static void detach_device(xmlNode *n)
     } else if (is_named(n, "vsock") && xml_child(n, "cid", true) != NULL) {
         (void)xmlSetProp(xml_child(n, "cid", true), X("auto"), X("yes"));
         (void)xmlUnsetProp(xml_child(n, "cid", true), X("address"));
+    }
+}
+
+static void drop_mac_and_tpm_state(xmlNode *n)
+{
+    if (is_named(n, "interface")) {
+        xml_remove_first_child_named(n, "mac");
     } else if (is_named(n, "tpm") && has_attribute(xml_child(n, "backend", true), "type", "emulator")) {
         xml_remove_first_child_named(xml_child(n, "backend", true), "source");
     }
@@ -108,16 +117,28 @@ static void clear_path_of_uefi_variables(xmlNode *nvram)
     }
 }
 
-int clone_set_identity(struct domain *d, const char *name, const char *uuid)
+void clone_generate_uuid(char out[40])
 {
-    xmlNode *root = xmlDocGetRootElement(d->tree), *devices = xml_child(root, "devices", true);
+    uint8_t random[16];
+    char hex[2 * sizeof random + 1];
 
-    firmware_strip_assigned_paths(d->tree);
-    clear_path_of_uefi_variables(xml_child(d->os, "nvram", true));
+    if (getrandom(random, sizeof random, 0) != (ssize_t)sizeof random) {
+        abort();
+    }
+    random[6] = (uint8_t)((random[6] & 0x0f) | 0x40); /* version 4 */
+    random[8] = (uint8_t)((random[8] & 0x3f) | 0x80); /* variant 1 */
+    for (size_t i = 0; i < sizeof random; i++) {
+        (void)snprintf(hex + 2 * i, 3, "%02x", random[i]);
+    }
+    (void)domain_uuid(hex, out);
+}
+
+void clone_detach_from_original(xmlDoc *tree, const char *uuid)
+{
+    xmlNode *root = xmlDocGetRootElement(tree), *devices = xml_child(root, "devices", true);
+
     for (xmlNode *n = root->children; n != NULL; n = n->next) {
-        if (is_named(n, "name")) {
-            set_text(n, name);
-        } else if (is_named(n, "uuid") || is_named(n, "genid")) { /* Windows notices a new generation ID */
+        if (is_named(n, "uuid") || is_named(n, "genid")) { /* Windows notices a new generation ID */
             set_text(n, uuid);
         } else if (is_named(n, "sysinfo")) {
             set_smbios_uuid(n, uuid);
@@ -125,6 +146,19 @@ int clone_set_identity(struct domain *d, const char *name, const char *uuid)
     }
     for (xmlNode *n = devices != NULL ? devices->children : NULL; n != NULL; n = n->next) {
         detach_device(n);
+    }
+}
+
+int clone_set_identity(struct domain *d, const char *name, const char *uuid)
+{
+    xmlNode *root = xmlDocGetRootElement(d->tree), *devices = xml_child(root, "devices", true);
+
+    firmware_strip_assigned_paths(d->tree);
+    clear_path_of_uefi_variables(xml_child(d->os, "nvram", true));
+    set_text(xml_child(root, "name", true), name);
+    clone_detach_from_original(d->tree, uuid);
+    for (xmlNode *n = devices != NULL ? devices->children : NULL; n != NULL; n = n->next) {
+        drop_mac_and_tpm_state(n);
     }
     return domain_renew(d);
 }

@@ -4,10 +4,12 @@
 
 #include "domain/domain.h"
 
-/*
- * Sets the name and UUID, and removes what two VMs cannot share: MAC addresses, fixed ports, sockets, log
- * files, and the paths of the firmware state. The disks stay as they are. Returns RC_OK or RC_NO_MEMORY.
- */
+void clone_generate_uuid(char out[40]);
+/* Sets the UUID and the generation ID, and removes the fixed ports, sockets and log files, which two VMs
+ * cannot share. That is enough for an isolated test copy, whose guest needs its MAC addresses. */
+void clone_detach_from_original(struct _xmlDoc *tree, const char *uuid);
+/* Also sets the name, and removes the MAC addresses and the paths of the firmware state. The disks stay as
+ * they are. Returns RC_OK or RC_NO_MEMORY. */
 int clone_set_identity(struct domain *d, const char *name, const char *uuid);
 /* Connects the first interface to "bridge:NAME" or "network:NAME", adding one if necessary. For "", removes
  * all interfaces. Returns RC_OK or RC_NO_MEMORY. */

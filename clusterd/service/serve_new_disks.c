@@ -37,6 +37,18 @@ static const struct volume *find_volume_of_first_disk(const struct state *s, con
     return NULL;
 }
 
+static const struct volume *find_preferred_volume(const struct call *c)
+{
+    const struct state *s = c->view.s;
+    const char *vm = arg_text(c, "near"), *disk = arg_text(c, "near_disk");
+    const struct volume *v = disk != NULL ? vm_volume(s, disk) : NULL;
+
+    if (vm != NULL) {
+        return find_volume_of_first_disk(s, state_vm(s, vm));
+    }
+    return v != NULL && takes_new_disks(v) ? v : NULL;
+}
+
 static const struct volume *find_only_volume(struct call *c)
 {
     const struct state *s = c->view.s;
@@ -62,9 +74,8 @@ static const struct volume *find_only_volume(struct call *c)
 static const struct volume *choose_volume(struct call *c)
 {
     const struct state *s = c->view.s;
-    const char *name = arg_text(c, "volume"), *near = arg_text(c, "near");
-    const struct volume *v =
-        name == NULL && near != NULL ? find_volume_of_first_disk(s, state_vm(s, near)) : NULL;
+    const char *name = arg_text(c, "volume");
+    const struct volume *v = name == NULL ? find_preferred_volume(c) : NULL;
 
     name = name != NULL ? name : default_volume(s, c->view.world.self);
     if (v != NULL || name == NULL) {
@@ -193,7 +204,7 @@ static int handle_disks_target(struct call *c, struct json_object **result)
         err_hint(c->err, "to see the votes: clusterctl quorum");
         return RC_NO_QUORUM;
     }
-    if (s->level < NEW_DISKS_LEVEL) {
+    if (s->level < NEW_DISKS_LEVEL && !arg_flag(c, "any_level")) {
         return refuse_level(c->err, "creating disks", NEW_DISKS_LEVEL, s->level);
     }
     if (!shell_is_up_to_date(c->ctx->shell)) {
@@ -204,11 +215,15 @@ static int handle_disks_target(struct call *c, struct json_object **result)
     if (home == NULL) {
         return c->err->rc;
     }
+    if (s->level < NEW_DISKS_LEVEL && (home != v || volume_is_exclusive(v))) {
+        return refuse_level(c->err, "restoring to this type of volume", NEW_DISKS_LEVEL, s->level);
+    }
     *result = answer_wrap("volume", json_object_new_string(v->name));
     put_text(*result, "home", home->path);
     if (home != v) {
         put_storage_access(s, v, *result);
     }
+    put_bool(*result, "old_level", s->level < NEW_DISKS_LEVEL);
     put_int(*result, "node", self->id);
     put_text(*result, "node_name", self->name);
     put_text(*result, "boot", self->boot);

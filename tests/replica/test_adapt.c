@@ -12,7 +12,9 @@
 #include "replica/store/definition.h"
 
 static const char definition[] =
-    "<domain type='kvm'><name>web1</name><uuid>978a9d22-d0af-484a-8521-4dcc3eb70087</uuid><devices>"
+    "<domain type='kvm'><name>web1</name><uuid>978a9d22-d0af-484a-8521-4dcc3eb70087</uuid>"
+    "<genid>978a9d22-0000-4000-8000-000000000001</genid><sysinfo type='smbios'><system>"
+    "<entry name='uuid'>978a9d22-d0af-484a-8521-4dcc3eb70087</entry></system></sysinfo><devices>"
     "<interface type='bridge'><mac address='52:54:00:77:00:01'/><source bridge='br0'/></interface>"
     "<interface type='network'><source network='dmz'/><link state='up'/></interface>"
     "<serial type='file'><source path='/var/log/web1'/><log file='/var/log/web1.old'/></serial>"
@@ -51,7 +53,9 @@ static void a_copy_for_a_test_is_another_vm_without_a_link(void **unused)
     char *xml = adapt(NULL, true, "");
 
     (void)unused;
-    assert_null(strstr(xml, "<uuid>"));
+    assert_null(strstr(xml, "978a9d22"));
+    assert_memory_equal(strchr(strstr(xml, "<uuid"), '>'), strchr(strstr(xml, "<entry"), '>'), 37);
+    assert_non_null(strstr(xml, "52:54:00:77:00:01"));
     first = strstr(xml, "<link state=\"down\"/>");
     assert_non_null(first);
     second = strstr(first + 1, "<link state=\"down\"/>");
@@ -94,9 +98,10 @@ static void a_copy_that_only_has_to_come_up_reaches_nobody(void **unused)
 
     (void)unused;
     assert_non_null(xml);
+    assert_null(strstr(xml, "978a9d22"));
     assert_string_equal(
-        xml,
-        "<domain><devices><interface type=\"user\"><mac address=\"52:54:00:77:00:01\"/>"
+        strstr(xml, "<devices>"),
+        "<devices><interface type=\"user\"><mac address=\"52:54:00:77:00:01\"/>"
         "<link state=\"down\"/></interface><serial type=\"file\"><source path=\"/vol/console.log\"/></serial>"
         "</devices></domain>");
     free(xml);

@@ -408,17 +408,42 @@ static void killed_anywhere(void **state)
     assert_integrity("vv");
 }
 
+/* The lock and the record of a creation belong to a cluster node; the lab tests cover them. */
+int __wrap_pending_lock(const char *id, struct err *e);
+int __wrap_pending_write(const char *volume, struct json_object *record, struct err *e);
+
+int __wrap_pending_lock(const char *id, struct err *e)
+{
+    (void)id;
+    (void)e;
+    return RC_OK;
+}
+
+int __wrap_pending_write(const char *volume, struct json_object *record, struct err *e)
+{
+    (void)volume;
+    (void)record;
+    (void)e;
+    return RC_OK;
+}
+
 /* `option` is "copy", "force" or "". Returns NULL after an error. */
 static struct json_object *try_restore(const char *name, const char *option, struct err *e)
 {
-    AUTO_JSON struct json_object *o = json_tokener_parse("{'quiet': true, 'volume': '" VOLUME "'}");
+    AUTO_JSON struct json_object *o = json_tokener_parse("{'quiet': true, 'place': {'home': '" VOLUME
+                                                         "', 'node': 1, 'boot': 'a', 'index': 1}}");
     AUTO_JSON struct json_object *result = json_object_new_object();
+    static unsigned restores;
+    char id[16];
 
     if (!volume_is_mounted(VOLUME)) {
         skip();
     }
     put_text(o, "folder", folder);
-    put_text(o, "name", name);
+    (void)snprintf(id, sizeof id, "%08x", ++restores);
+    put_text(o, "id", id);
+    put_text(o, "vm", name);
+    put_text(o, "uuid", strcmp(option, "copy") == 0 ? "c0c0c0c0-0000-4000-8000-000000000001" : UUID);
     put_bool(o, option, true);
     return backup_restore(o, result, e) == RC_OK ? STEAL(result) : NULL;
 }
@@ -436,11 +461,11 @@ static struct json_object *restore(const char *name, const char *option)
 
 static void check_restored(struct json_object *result)
 {
-    struct json_object *files = json_object_object_get(result, "files");
+    struct json_object *files = json_object_object_get(result, "disks");
 
     assert_int_equal(json_object_array_length(files), MACHINE_DISKS);
     for (int i = 0; i < MACHINE_DISKS; i++) {
-        const char *path = json_object_get_string(json_object_array_get_idx(files, (size_t)i));
+        const char *path = get_text(json_object_array_get_idx(files, (size_t)i), "path");
 
         assert_non_null(strstr(path, VOLUME "/" RESTORED));
         assert_non_null(strstr(json_object_get_string(json_object_object_get(result, "xml")), path));

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/rc.h"
+#include "domain/clone.h"
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
 #include "replica/store/store_impl.h"
@@ -73,41 +74,17 @@ char *serialize_domain_xml(xmlDoc *doc, struct err *err)
     return out;
 }
 
-/* A copy must not have the UUID of the original VM. */
-static void drop_uuid(xmlNode *root)
+static void give_copy_own_identity(xmlDoc *doc)
 {
-    xmlNode *uuid = xml_child(root, "uuid", true);
+    char uuid[40];
 
-    if (uuid != NULL) {
-        xml_remove_element(uuid);
-    }
+    clone_generate_uuid(uuid);
+    clone_detach_from_original(doc, uuid);
 }
 
 static bool is_element_named(const xmlNode *n, const char *name)
 {
     return n->type == XML_ELEMENT_NODE && strcmp((const char *)n->name, name) == 0;
-}
-
-/* Redirects file-backed serial ports to a pty, because two VMs on one host cannot write to the same file. */
-static void redirect_console_files_to_pty(xmlNode *devices)
-{
-    for (xmlNode *n = devices != NULL ? devices->children : NULL; n != NULL; n = n->next) {
-        bool is_port = is_element_named(n, "serial") || is_element_named(n, "console");
-        xmlNode *source = is_port ? xml_child(n, "source", true) : NULL;
-        xmlNode *log = is_port ? xml_child(n, "log", true) : NULL;
-        xmlChar *type = is_port ? xmlGetNoNsProp(n, X("type")) : NULL;
-
-        if (type != NULL && strcmp((const char *)type, "file") == 0) {
-            (void)xmlSetProp(n, X("type"), X("pty"));
-            if (source != NULL) {
-                xml_remove_element(source);
-            }
-        }
-        if (log != NULL) {
-            xml_remove_element(log);
-        }
-        xmlFree(type);
-    }
 }
 
 char *adapt_definition_to_site(const char *xml, struct json_object *network_name_map, bool is_test_copy,
@@ -123,8 +100,7 @@ char *adapt_definition_to_site(const char *xml, struct json_object *network_name
     }
     adapt_nics_to_site(xml_child(root, "devices", true), network_name_map, is_test_copy, test_network);
     if (is_test_copy) {
-        redirect_console_files_to_pty(xml_child(root, "devices", true));
-        drop_uuid(root);
+        give_copy_own_identity(doc);
     }
     out = serialize_domain_xml(doc, err);
     xmlFreeDoc(doc);
@@ -170,10 +146,10 @@ char *adapt_definition_for_boot_test(const char *xml, const char *console_log_pa
             disconnect_nic(n);
         }
     }
+    give_copy_own_identity(doc);
     serial = xmlNewChild(devices, NULL, X("serial"), NULL);
     (void)xmlSetProp(serial, X("type"), X("file"));
     (void)xmlSetProp(xmlNewChild(serial, NULL, X("source"), NULL), X("path"), X(console_log_path));
-    drop_uuid(root);
     out = serialize_domain_xml(doc, err);
     xmlFreeDoc(doc);
     return out;

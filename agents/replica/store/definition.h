@@ -9,7 +9,7 @@
 
 /*
  * Renames networks and bridges according to `network_name_map` ({OLD: NEW}, or NULL). With `is_test_copy`,
- * makes a test copy (H3): it has no UUID, its serial ports write to no file, and its interfaces are
+ * makes a test copy (H3): it has its own identity (clone_detach_from_original()), and its interfaces are
  * disconnected, or attached to `test_network` if that is not "". Returns the new XML, owned by the caller, or
  * NULL with err set.
  */

@@ -1,0 +1,13 @@
+/* restore.h - makes disks or a VM from a backup. The functions return 0, or the code of the printed error. */
+#ifndef CLI_RESTORE_H
+#define CLI_RESTORE_H
+
+#include "vm/new_disks.h"
+
+/* `backup` and `point` are entries of backup_list() (agents/replica/backup.h). */
+
+/* Like new_disks_create(), for the disks of a recovery point. n->result is that of backup_restore(). */
+int restore_create_disks(struct new_disks *n, struct json_object *backup, struct json_object *point);
+int restore_as_new_vm(struct cli *c, struct json_object *backup);
+
+#endif
