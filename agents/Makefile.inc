@@ -8,7 +8,8 @@ dist_hooks_SCRIPTS = agents/qemu.d/clusterd
 dist_pkglibexec_SCRIPTS = agents/drbd-fence-peer
 
 noinst_LIBRARIES += libagents.a
-libagents_a_SOURCES =
+# These are also in libjson.a, which not every agent links.
+libagents_a_SOURCES = clusterd/common/process.c clusterd/common/progress_line.c
 libagents_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS) $(VIRT_CFLAGS) $(XXHASH_CFLAGS) -pthread
 
 agents_VirtualMachine_SOURCES = agents/VirtualMachine.c
@@ -21,6 +22,7 @@ agents_SharedVolume_LDADD = libagents.a libcommon.a
 # The alert program that sends email.
 pkglibexec_PROGRAMS += agents/mail
 agents_mail_SOURCES = agents/mail.c
+agents_mail_LDADD = libagents.a
 
 # Keeps prestarted fence agents waiting until the decision to fence is committed.
 pkglibexec_PROGRAMS += agents/fence-keeper

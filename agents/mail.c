@@ -8,13 +8,14 @@
  * The environment variable `sendmail` selects another sendmail-compatible program, such as msmtp.
  */
 #include <errno.h>
-#include <spawn.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "common/process.h"
 
 #define WORD_BYTES 42 /* input bytes per RFC 2047 encoded word, which must fit in 75 characters */
 
@@ -137,29 +138,21 @@ static int fail_with_errno(const char *message, const char *program)
  * which unlike a pipe can be written before the reader starts. */
 static int run_sendmail(char *program, FILE *mail)
 {
-    char dots[] = "-i" /* ignore lines with a single dot */, options_end[] = "--";
-    char *const argv[] = {program, dots, options_end, getenv_or_empty("CLUSTERD_RECIPIENT"), NULL};
-    extern char **environ;
-    posix_spawn_file_actions_t files;
-    int status = 0, rc;
+    /* -i: a line with a single dot does not end the mail */
+    const char *const argv[] = {program, "-i", "--", getenv_or_empty("CLUSTERD_RECIPIENT"), NULL};
+    const struct process sendmail = {.argv = argv, .stdio = {fileno(mail), STDOUT_FILENO, STDERR_FILENO}};
+    int status, rc;
     pid_t pid;
 
     if (fflush(mail) != 0 || fseek(mail, 0, SEEK_SET) != 0) {
         return fail_with_errno("cannot write the mail to a temporary file for", program);
     }
-    (void)posix_spawn_file_actions_init(&files);
-    rc = posix_spawn_file_actions_adddup2(&files, fileno(mail), STDIN_FILENO);
-    rc = rc != 0 ? rc : posix_spawn(&pid, program, &files, NULL, argv, environ);
-    (void)posix_spawn_file_actions_destroy(&files);
+    rc = process_start(&sendmail, &pid);
     if (rc != 0) {
         errno = rc;
         return fail_with_errno("cannot run", program);
     }
-    while (waitpid(pid, &status, 0) < 0) {
-        if (errno != EINTR) {
-            return fail_with_errno("cannot wait for", program);
-        }
-    }
+    status = process_wait(pid);
     return WIFEXITED(status) ? WEXITSTATUS(status) : 1; /* sendmail printed the reason */
 }
 

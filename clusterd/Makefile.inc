@@ -27,6 +27,7 @@ libcommon_a_SOURCES = \
 	clusterd/common/dns_name.c clusterd/common/dns_name.h \
 	clusterd/common/storage_client.c clusterd/common/storage_client.h \
 	clusterd/common/subnet.c clusterd/common/subnet.h \
+	clusterd/common/time_of_day.c clusterd/common/time_of_day.h \
 	clusterd/common/why.c clusterd/common/why.h
 
 # JSON and I/O helpers that the daemon, clusterctl and the agents share. The core must not use them.
@@ -34,6 +35,9 @@ noinst_LIBRARIES += libjson.a
 libjson_a_SOURCES = \
 	clusterd/common/call.c clusterd/common/call.h \
 	clusterd/common/console.c clusterd/common/console.h \
+	clusterd/common/helper_reply.c clusterd/common/helper_reply.h \
+	clusterd/common/process.c clusterd/common/process.h \
+	clusterd/common/progress_line.c clusterd/common/progress_line.h \
 	clusterd/common/pump.c clusterd/common/pump.h \
 	clusterd/common/json.c clusterd/common/json.h clusterd/common/json_access.h \
 	clusterd/common/new_disks.h \

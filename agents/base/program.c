@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/process.h"
 #include "common/rc.h"
 #include "common/units.h"
 
@@ -19,7 +20,6 @@
 #define EXIT_NOT_FOUND   127 /* the shell's "command not found" status */
 #define TIMED_OUT        124 /* the exit status of timeout(1) */
 #define ARGS_MAX         24
-#define FIRST_FD         3
 #define PROGRESS_POLL_MS 500
 
 static int held = -1;
@@ -32,20 +32,12 @@ int program_inherit_fd(int fd)
     return before;
 }
 
-static void exec_child(const char *const *args, char *const *env, int stdout_fd, int stderr_fd)
+static int fail_to_start(const char *program, int error, struct err *e)
 {
-    int null = open("/dev/null", O_RDWR);
-
-    /* The descriptor from program_inherit_fd() replaces standard input, which the program does not read. */
-    if (dup2(held >= 0 ? held : null, STDIN_FILENO) < 0 ||
-        dup2(stdout_fd >= 0 ? stdout_fd : null, STDOUT_FILENO) < 0 || dup2(stderr_fd, STDERR_FILENO) < 0 ||
-        close_range(FIRST_FD, ~0U, 0) < 0) {
-        _exit(1);
+    if (error == ENOENT) {
+        return err_set(e, RC_NOT_FOUND, "program '%s' is not installed on this host", program);
     }
-    (void)signal(SIGPIPE, SIG_DFL);
-    (void)signal(SIGUSR1, SIG_IGN); /* ignore progress requests until the program installs a handler */
-    (void)execvpe(args[0], (char *const *)(uintptr_t)args, env);
-    _exit(EXIT_NOT_FOUND);
+    return err_set(e, RC_FAILED, "cannot start '%s': %s", program, strerror(error));
 }
 
 /* Reads fd until end of file, and keeps the first STDERR_MAX - 1 bytes without trailing newlines. */
@@ -90,28 +82,32 @@ static void poll_program_progress(int fd, pid_t pid, bool (*on_progress)(const c
     }
 }
 
-/* Runs the program and stores its wait status. `stdout_fd` is its standard output, or -1 for /dev/null. The
+/* Runs the program and stores its wait status. `stdout_fd` is its standard output, or PROCESS_NULL. The
  * callback is as in program_run_with_progress(), or NULL. `stderr_text` receives the start of the program's
- * standard error or, if there is a callback, its last part. Returns RC_OK, or RC_FAILED if the program
+ * standard error or, if there is a callback, its last part. Returns RC_OK, or an error if the program
  * could not be started. */
 static int spawn_and_wait(const char *const *args, char *const *env, int stdout_fd,
                           bool (*on_progress)(const char *stderr_text), char stderr_text[STDERR_MAX],
                           int *status, struct err *e)
 {
-    int fds[2];
-    pid_t pid;
+    /* The descriptor from program_inherit_fd() replaces standard input, which the program does not read. */
+    struct process p = {.argv = args,
+                        .stdio = {held >= 0 ? held : PROCESS_NULL, stdout_fd},
+                        .env = env,
+                        .close_other_fds = true,
+                        .ignored_signal = SIGUSR1};
+    int fds[2], error;
+    pid_t pid = 0;
 
     if (pipe2(fds, O_CLOEXEC) < 0) {
-        return err_set(e, RC_FAILED, "cannot start '%s': %s", args[0], strerror(errno));
+        return fail_to_start(args[0], errno, e);
     }
-    pid = fork();
-    if (pid == 0) {
-        exec_child(args, env, stdout_fd, fds[1]);
-    }
+    p.stdio[STDERR_FILENO] = fds[1];
+    error = process_start(&p, &pid);
     (void)close(fds[1]);
-    if (pid < 0) {
+    if (error != 0) {
         (void)close(fds[0]);
-        return err_set(e, RC_FAILED, "cannot start '%s': %s", args[0], strerror(errno));
+        return fail_to_start(args[0], error, e);
     }
     if (on_progress != NULL) {
         poll_program_progress(fds[0], pid, on_progress, stderr_text);
@@ -119,8 +115,7 @@ static int spawn_and_wait(const char *const *args, char *const *env, int stdout_
         read_stderr(fds[0], stderr_text);
     }
     (void)close(fds[0]);
-    while (waitpid(pid, status, 0) < 0 && errno == EINTR) {
-    }
+    *status = process_wait(pid);
     return RC_OK;
 }
 
@@ -146,7 +141,7 @@ static int run_and_check_exit_status(const char *const *args, int stdout_fd,
         return RC_OK;
     }
     if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_NOT_FOUND) {
-        return err_set(e, RC_NOT_FOUND, "program '%s' is not installed on this host", args[0]);
+        return fail_to_start(args[0], ENOENT, e);
     }
     return err_set(e, RC_FAILED, "'%s' failed: %s", args[0], last_stderr_line(said));
 }
@@ -154,10 +149,10 @@ static int run_and_check_exit_status(const char *const *args, int stdout_fd,
 int program_run_for_exit_status(const char *const *args, char *const *env, struct err *e)
 {
     char said[STDERR_MAX];
-    int status = 0;
+    int status = 0, rc = spawn_and_wait(args, env, PROCESS_NULL, NULL, said, &status, e);
 
-    if (spawn_and_wait(args, env, -1, NULL, said, &status, e) != RC_OK) {
-        return -1;
+    if (rc != RC_OK) {
+        return rc == RC_NOT_FOUND ? EXIT_NOT_FOUND : -1;
     }
     (void)err_set(e, RC_FAILED, "%s", last_stderr_line(said));
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
@@ -165,7 +160,7 @@ int program_run_for_exit_status(const char *const *args, char *const *env, struc
 
 int program_run(const char *const *args, struct err *e)
 {
-    return run_and_check_exit_status(args, -1, NULL, e);
+    return run_and_check_exit_status(args, PROCESS_NULL, NULL, e);
 }
 
 static void format_first_words_of_command(const char *const *args, char *out, size_t size)
@@ -188,13 +183,13 @@ int program_run_with_timeout(const char *const *args, int seconds, struct err *e
     for (unsigned i = 0; i + 2 < ARGS_MAX && args[i] != NULL; i++) {
         bounded[i + 2] = args[i];
     }
-    rc = spawn_and_wait(bounded, environ, -1, NULL, said, &status, e);
+    rc = spawn_and_wait(bounded, environ, PROCESS_NULL, NULL, said, &status, e);
     code = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
     if (rc != RC_OK || code == 0) {
         return rc;
     }
     if (code == EXIT_NOT_FOUND) {
-        return err_set(e, RC_NOT_FOUND, "program '%s' is not installed on this host", args[0]);
+        return fail_to_start(args[0], ENOENT, e);
     }
     format_first_words_of_command(args, command, sizeof command);
     if (code == TIMED_OUT) {
@@ -212,7 +207,7 @@ int program_run_verbose(const char *const *args, struct err *e)
 
 int program_run_with_progress(const char *const *args, bool (*on_progress)(const char *said), struct err *e)
 {
-    return run_and_check_exit_status(args, -1, on_progress, e);
+    return run_and_check_exit_status(args, PROCESS_NULL, on_progress, e);
 }
 
 int program_capture_output(const char *const *args, struct buf *out, struct err *e)
@@ -223,7 +218,7 @@ int program_capture_output(const char *const *args, struct buf *out, struct err 
     int rc;
 
     if (fd < 0) {
-        return err_set(e, RC_FAILED, "cannot start '%s': %s", args[0], strerror(errno));
+        return fail_to_start(args[0], errno, e);
     }
     rc = run_and_check_exit_status(args, fd, NULL, e);
     for (off_t at = 0; rc == RC_OK && (n = pread(fd, chunk, sizeof chunk, at)) > 0; at += n) {

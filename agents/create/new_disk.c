@@ -204,15 +204,6 @@ static int create_file(const char *path, struct err *e)
     return fd >= 0 ? fd : fail_io("create", path, e);
 }
 
-static int resize_image(const struct new_disk *d, struct err *e)
-{
-    char bytes[24];
-
-    (void)snprintf(bytes, sizeof bytes, "%" PRIu64, d->size);
-    return program_run(
-        (const char *const[]){"qemu-img", "resize", "-q", "-f", d->format, d->path, bytes, NULL}, e);
-}
-
 int new_disk_try_reflink(struct new_disk *d, struct err *e)
 {
     AUTO_CLOSE int from = open(d->source, O_RDONLY | O_CLOEXEC);
@@ -226,7 +217,7 @@ int new_disk_try_reflink(struct new_disk *d, struct err *e)
         return unlink(d->path) == 0 ? RC_OK : fail_io("delete", d->path, e);
     }
     d->data = 0;
-    return d->size > d->source_size ? resize_image(d, e) : RC_OK;
+    return d->size > d->source_size ? qemu_img_resize(d->path, d->format, d->size, false, e) : RC_OK;
 }
 
 static int allocate_file(const struct new_disk *d, struct err *e)
@@ -317,25 +308,25 @@ static int convert_image(const struct new_disk *d, struct err *e)
     /* A slice selects the "json:" syntax, which alone can name the Ceph user. */
     AUTO_FREE char *target =
         target_build_qemu_filename(d->path, (struct slice){0, d->is_device ? d->source_size : 0}, e);
-    const char *args[16] = {"qemu-img", "convert",        "-n", "-W",     "-t", "none",
-                            "-f",       d->source_format, "-O", d->format};
-    size_t n = 10;
+    const struct qemu_img_convert convert = {
+        .source = d->source,
+        .source_format = d->source_format,
+        .target = target,
+        .target_format = d->format,
+        .target_cache = "none",
+        .target_exists = true,
+        .target_is_zero = !lvm_is_volume_path(d->path),
+        .out_of_order = true,
+        .force_share =
+            get_bool(d->request, "of_vm"), /* the copy gives way to a start, and does not delay it */
+    };
 
     if (target == NULL) {
         return e->rc;
     }
-    if (!lvm_is_volume_path(d->path)) {
-        args[n++] = "--target-is-zero";
-    }
-    if (get_bool(d->request, "of_vm")) {
-        args[n++] = "--force-share"; /* the copy gives way to a start, and does not delay it */
-    }
-    args[n++] = "--";
-    args[n++] = d->source;
-    args[n] = target;
     progress_begin_step("copying disk %s (%s of data)", d->target,
                         size_text(d->data < d->source_size ? d->data : d->source_size).text);
-    return progress_run_qemu_img(args, e);
+    return progress_convert_image(convert, e);
 }
 
 int new_disk_fill(const struct new_disk *d, struct err *e)

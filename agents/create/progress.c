@@ -3,17 +3,13 @@
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "base/ocf.h"
-#include "base/program.h"
+#include "common/progress_line.h"
 #include "common/rc.h"
 
-#define TERMINAL_MS 500 /* between updates on a terminal */
-#define LOG_MS      10000
-#define WATCH_MS    2000
+#define WATCH_MS 2000
 
 static const int cancelling[] = {SIGINT, SIGTERM, SIGHUP};
 static volatile sig_atomic_t cancelled;
@@ -21,8 +17,9 @@ static volatile sig_atomic_t cancelled;
 static struct {
     const char *vm_name;
     char step[128];
-    bool quiet, is_terminal, drawn;
-    long shown_ms, watched_ms;
+    bool quiet;
+    struct progress_line line;
+    long watched_ms;
     pid_t parent;
     int (*watch)(void *ctx, struct err *e);
     void *ctx;
@@ -41,7 +38,6 @@ void progress_init(const char *vm_name, bool quiet, int (*watch)(void *ctx, stru
 
     now.vm_name = vm_name;
     now.quiet = quiet;
-    now.is_terminal = isatty(STDERR_FILENO) == 1;
     now.parent = getppid();
     now.watch = watch;
     now.ctx = ctx;
@@ -60,30 +56,21 @@ void progress_begin_step(const char *fmt, ...)
     va_start(ap, fmt);
     (void)vsnprintf(now.step, sizeof now.step, fmt, ap);
     va_end(ap);
-    now.shown_ms = ocf_now_ms();
     if (!now.quiet) {
-        (void)fprintf(stderr, "%s: %s%s", now.vm_name, now.step, now.is_terminal ? "" : "\n");
-        now.drawn = now.is_terminal;
+        progress_line_show(&now.line, "%s: %s", now.vm_name, now.step);
     }
 }
 
 void progress_show(double fraction)
 {
-    if (now.quiet || now.step[0] == '\0' ||
-        ocf_now_ms() - now.shown_ms < (now.is_terminal ? TERMINAL_MS : LOG_MS)) {
-        return;
+    if (!now.quiet && now.step[0] != '\0' && progress_line_is_due(&now.line)) {
+        progress_line_show(&now.line, "%s: %s: %.0f %%", now.vm_name, now.step, 100 * fraction);
     }
-    now.shown_ms = ocf_now_ms();
-    (void)fprintf(stderr, "%s%s: %s: %.0f %%%s", now.is_terminal ? "\r" : "", now.vm_name, now.step,
-                  100 * fraction, now.is_terminal ? "\033[K" : "\n");
 }
 
 void progress_end_step(void)
 {
-    if (now.drawn) {
-        (void)fputs("\r\033[K", stderr);
-    }
-    now.drawn = false;
+    progress_line_erase(&now.line);
     now.step[0] = '\0';
 }
 
@@ -124,20 +111,19 @@ int progress_show_and_check(double fraction, struct err *e)
     return progress_check(e);
 }
 
-/* qemu-img reports "    (24.00/100%)". */
-static bool on_qemu_img_report(const char *report)
+static bool on_qemu_img_report(double fraction)
 {
-    const char *at = strrchr(report, '(');
-
-    if (at != NULL && strstr(at, "/100%)") != NULL) {
-        progress_show(strtod(at + 1, NULL) / 100);
+    if (fraction >= 0) {
+        progress_show(fraction);
     }
     return progress_check(NULL) == RC_OK;
 }
 
-int progress_run_qemu_img(const char *const *args, struct err *e)
+int progress_convert_image(struct qemu_img_convert convert, struct err *e)
 {
-    int rc = program_run_with_progress(args, on_qemu_img_report, e);
+    int rc;
 
+    convert.on_progress = on_qemu_img_report;
+    rc = qemu_img_convert(&convert, e);
     return progress_check(e) != RC_OK ? now.stopped.rc : rc;
 }

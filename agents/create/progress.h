@@ -5,6 +5,7 @@
 #include <stdbool.h>
 
 #include "common/err.h"
+#include "disk/qemu_img.h"
 
 /*
  * From now on, Ctrl-C, SIGTERM and the death of the parent process only make progress_check() fail. So does
@@ -19,7 +20,7 @@ void progress_end_step(void);
 /* Returns RC_OK if the work is to continue. */
 int progress_check(struct err *e);
 int progress_show_and_check(double fraction, struct err *e);
-/* Runs `qemu-img convert` or a similar command as the current step. */
-int progress_run_qemu_img(const char *const *args, struct err *e);
+/* Runs `qemu-img convert` as the current step. */
+int progress_convert_image(struct qemu_img_convert convert, struct err *e);
 
 #endif

@@ -8,7 +8,6 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,6 +17,7 @@
 #include "base/files.h"
 #include "base/program.h"
 #include "common/cleanup.h"
+#include "common/process.h"
 #include "common/rc.h"
 #include "host/read.h"
 #include "host/update.h"
@@ -164,13 +164,12 @@ int task_run_program(const char *const *args, struct err *err)
     char cause[160];
     int status = 0;
     pid_t pid;
-    int failure = posix_spawnp(&pid, args[0], NULL, NULL, (char *const *)(uintptr_t)args, environ);
+    int failure = process_start(&(struct process){.argv = args, .stdio = PROCESS_OUR_STDIO}, &pid);
 
     if (failure != 0) {
         return err_set(err, RC_FAILED, "cannot run '%s': %s", args[0], strerror(failure));
     }
-    while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-    }
+    status = process_wait(pid);
     if (WIFEXITED(status) && WEXITSTATUS(status) == 0) {
         return 0;
     }

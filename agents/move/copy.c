@@ -19,11 +19,11 @@
 #include "common/net_disk.h"
 #include "common/rc.h"
 #include "common/units.h"
+#include "disk/qemu_img.h"
 #include "domain/domain.h"
 #include "base/bounded.h"
 #include "base/files.h"
 #include "base/ocf.h"
-#include "base/program.h"
 #include "base/qemu.h"
 #include "volume/imagelock.h"
 #include "volume/volume.h"
@@ -66,15 +66,11 @@ static void restart_stall_timeout(const struct copy_pace *p)
     copy_print_progress(p, p->done);
 }
 
-/* Reports progress from a qemu-img line such as " (24.00/100%)". Returns false if the action is cancelled. */
-static bool report_convert_progress(const char *qemu_img_output)
+/* Returns false if the action is cancelled. */
+static bool report_convert_progress(double fraction)
 {
-    struct copy_pace *p = now.pace;
-    const char *at = strrchr(qemu_img_output, '(');
-    double percent;
-
-    if (at != NULL && sscanf(at, "(%lf/100%%)", &percent) == 1) {
-        copy_print_progress(p, p->done + (uint64_t)(percent / 100 * (double)now.bytes));
+    if (fraction >= 0) {
+        copy_print_progress(now.pace, now.pace->done + (uint64_t)(fraction * (double)now.bytes));
     }
     return !bounded_cancelled();
 }
@@ -97,26 +93,21 @@ static int run_qemu_img_convert(const struct domain_disk *k, const char *to, str
 {
     AUTO_FREE char *source = target_build_qemu_filename(k->source, disk_slice_range(k), e);
     AUTO_FREE char *target = target_build_qemu_filename(to, (struct slice){0, 0}, e);
-    char rate[32];
-    const char *args[24] = {"qemu-img", "convert", "-f", image_format(k), "-O", "raw",
-                            "-T",       "none",    "-t", "none"};
-    size_t n = 10;
+    const struct qemu_img_convert convert = {.source = source,
+                                             .source_format = image_format(k),
+                                             .source_cache = "none",
+                                             .target = target,
+                                             .target_format = "raw",
+                                             .target_cache = "none",
+                                             .target_exists = disk_is_device_or_network(to),
+                                             .bytes_per_second = now.pace->limit,
+                                             .on_progress = report_convert_progress};
     int rc;
 
     if (source == NULL || target == NULL) {
         return e->rc;
     }
-    if (disk_is_device_or_network(to)) {
-        args[n++] = "-n"; /* the target exists: overwrite its contents */
-    }
-    if (now.pace->limit > 0) {
-        (void)snprintf(rate, sizeof rate, "%" PRIu64, now.pace->limit);
-        args[n++] = "-r";
-        args[n++] = rate;
-    }
-    args[n++] = source;
-    args[n] = target;
-    rc = program_run_with_progress(args, report_convert_progress, e);
+    rc = qemu_img_convert(&convert, e);
     return bounded_cancelled() ? err_set(e, RC_FAILED, "the operation was cancelled") : rc;
 }
 

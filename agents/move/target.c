@@ -17,6 +17,7 @@
 #include "disk/disk_keeper.h"
 #include "disk/image.h"
 #include "disk/image_set.h"
+#include "disk/qemu_img.h"
 #include "volume/lvm.h"
 
 #define X(text) ((const xmlChar *)(text))
@@ -220,13 +221,17 @@ static int check_or_zero_disk_ends(const char *disk, uint64_t size, bool overwri
         char *part = target_build_qemu_filename(disk, (struct slice){i == 0 ? 0 : size - edge, edge}, e);
         const char *const compare[] = {"qemu-img", "compare", "-q",  "-T",  "none", "-f",
                                        "raw",      "-F",      "raw", zeros, part,   NULL};
-        const char *const convert[] = {"qemu-img", "convert", "-n",  "-t",  "none", "-f",
-                                       "raw",      "-O",      "raw", zeros, part,   NULL};
+        const struct qemu_img_convert convert = {.source = zeros,
+                                                 .source_format = "raw",
+                                                 .target = part,
+                                                 .target_format = "raw",
+                                                 .target_cache = "none",
+                                                 .target_exists = true};
 
         if (part == NULL) {
             return e->rc;
         }
-        status = program_run_for_exit_status(overwrite ? convert : compare, environ, e);
+        status = overwrite ? qemu_img_convert(&convert, e) : program_run_for_exit_status(compare, environ, e);
         free(part);
     }
     if (status == 1 && !overwrite) {

@@ -14,6 +14,7 @@
 
 #include "base/files.h"
 #include "common/cleanup.h"
+#include "common/helper_reply.h"
 #include "common/json.h"
 #include "common/json_access.h"
 #include "common/rc.h"
@@ -546,20 +547,7 @@ static struct json_object *read_request(struct err *err)
 
 static int print_answer(int rc, struct json_object *result, const struct err *err)
 {
-    AUTO_JSON struct json_object *o = json_object_new_object();
-    AUTO_JSON struct json_object *error = json_object_new_object();
-
-    put_json(o, "rc", json_object_new_int(rc));
-    if (rc == RC_OK) {
-        put_json(o, "result", json_object_get(result));
-    } else {
-        put_text(error, "code", rc_key(rc));
-        put_text(error, "message", err->msg);
-        put_json(error, "hint", err->hint[0] != '\0' ? json_object_new_string(err->hint) : NULL);
-        put_json(o, "error", json_object_get(error));
-    }
-    (void)puts(json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN));
-    return fflush(stdout) == 0 ? rc_exit_status(rc) : 1;
+    return helper_reply_print(rc, result, err) ? rc_exit_status(rc) : 1;
 }
 
 int main(int argc, char **argv)

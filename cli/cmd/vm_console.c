@@ -1,5 +1,6 @@
 /* vm_console.c - `vm console`: opens a VM's serial console, on whichever node the VM runs. */
 #include "cli.h"
+#include "common/process.h"
 #include "request/client.h"
 #include "host/libvirt.h"
 #include "output/output.h"
@@ -10,16 +11,12 @@
 
 #include <errno.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <termios.h>
 #include <unistd.h>
 
 #define EXIT_KEY '\x1d' /* Ctrl+] */
-
-extern char **environ;
 
 static void announce(const struct cli *c, const char *node)
 {
@@ -141,21 +138,13 @@ static int run_virsh_console(struct cli *c, const char *uri, const char *uuid)
 {
     const char *argv[] = {"virsh", "-q", "-c", uri, "console", uuid, cli_flag(c, "force") ? "--force" : NULL,
                           NULL};
-    const struct sigaction ignore = {.sa_handler = SIG_IGN};
-    struct sigaction old;
-    int status = 0, rc;
-    pid_t pid;
+    int status, rc = process_run_on_terminal(argv, &status);
 
-    rc = posix_spawnp(&pid, argv[0], NULL, NULL, (char **)(uintptr_t)argv, environ);
     if (rc != 0) {
         return cli_refuse(c, RC_FAILED, "install the package libvirt-clients on this host",
                           "cannot run virsh: %s", strerror(rc));
     }
-    (void)sigaction(SIGINT, &ignore, &old);
-    while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-    }
-    (void)sigaction(SIGINT, &old, NULL);
-    return WIFEXITED(status) && WEXITSTATUS(status) == 0 ? 0 : RC_FAILED; /* virsh printed the error */
+    return status == 0 ? 0 : RC_FAILED; /* virsh printed the error */
 }
 
 /* After virsh has exited, tells the user if the VM has stopped or has left `console_node`. */

@@ -6,7 +6,6 @@
 #include <ifaddrs.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +13,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/helper_reply.h"
+#include "common/process.h"
 #include "request/client.h"
 #include "common/buf.h"
 #include "output/output.h"
@@ -25,8 +26,6 @@
 #define NO_COMMAND    127
 #define MEMBERSHIP_MS 20000
 
-extern char **environ;
-
 /* The process that queries one host. */
 struct run {
     struct asked *asked;
@@ -35,32 +34,6 @@ struct run {
     struct buf got;
 };
 
-/* Returns a memfd that contains the text and is positioned at its start, or -1 with errno set. */
-static int memfd_with_text(const char *text)
-{
-    int fd = memfd_create("request", MFD_CLOEXEC);
-    size_t len = strlen(text);
-
-    if (fd >= 0 && (write(fd, text, len) != (ssize_t)len || lseek(fd, 0, SEEK_SET) != 0)) {
-        (void)close(fd);
-        fd = -1;
-    }
-    return fd;
-}
-
-static int spawn_host_query_process(struct run *r, const char *const *argv, int stdin_fd, int stdout_fd)
-{
-    posix_spawn_file_actions_t a;
-    int rc = posix_spawn_file_actions_init(&a);
-
-    rc = rc ? rc : posix_spawn_file_actions_adddup2(&a, stdin_fd, STDIN_FILENO);
-    rc = rc ? rc : posix_spawn_file_actions_adddup2(&a, stdout_fd, STDOUT_FILENO);
-    rc = rc ? rc : posix_spawn_file_actions_adddup2(&a, r->err, STDERR_FILENO);
-    rc = rc ? rc : posix_spawnp(&r->pid, argv[0], &a, NULL, (char *const *)(uintptr_t)argv, environ);
-    (void)posix_spawn_file_actions_destroy(&a);
-    return rc;
-}
-
 static void start_host_query(struct run *r, const char *action)
 {
     const char *const here[] = {r->asked->program ? r->asked->program : CLUSTERD_HOST_PROGRAM, action, NULL};
@@ -68,8 +41,8 @@ static void start_host_query(struct run *r, const char *action)
     const char *ssh[SSH_ARGS + 6];
     const char *const *const argv[] = {[ASK_HERE] = here, [ASK_SSH] = ssh, [ASK_CLUSTER] = node};
     unsigned words = ssh_build_base_argv(r->asked->host, ssh);
-    int in = memfd_with_text(json_object_to_json_string_ext(r->asked->request, JSON_C_TO_STRING_PLAIN)),
-        ends[2], rc;
+    const char *request = json_object_to_json_string_ext(r->asked->request, JSON_C_TO_STRING_PLAIN);
+    int in = process_input_file(request, strlen(request)), ends[2], rc;
 
     ssh[words++] = "--";
     ssh[words++] = r->asked->host;
@@ -81,7 +54,8 @@ static void start_host_query(struct run *r, const char *action)
     if (in < 0 || r->err < 0 || pipe2(ends, O_CLOEXEC) != 0) {
         rc = errno;
     } else {
-        rc = spawn_host_query_process(r, argv[r->asked->way], in, ends[1]);
+        rc = process_start(&(struct process){.argv = argv[r->asked->way], .stdio = {in, ends[1], r->err}},
+                           &r->pid);
         (void)close(ends[1]);
         r->out = ends[0];
     }
@@ -118,21 +92,12 @@ static void set_error_from_exit_status(struct run *r, int status)
 /* Waits for the process to exit, and parses its reply. */
 static void reap_query_and_parse_reply(struct run *r)
 {
-    struct json_object *answer = NULL, *error;
-    int status = 0;
+    int status = process_wait(r->pid);
 
-    (void)waitpid(r->pid, &status, 0);
     buf_u8(&r->got, '\0');
-    answer = r->got.failed ? NULL : json_tokener_parse((const char *)r->got.data);
-    if (out_get(answer, "result") != NULL) {
-        r->asked->result = json_object_get(out_get(answer, "result"));
-    } else if ((error = out_get(answer, "error")) != NULL) {
-        (void)err_set(&r->asked->err, rc_from_key(out_text(error, "code")), "%s", out_text(error, "message"));
-        err_hint(&r->asked->err, "%s", out_is_null(error, "hint") ? "" : out_text(error, "hint"));
-    } else {
+    if (r->got.failed || !helper_reply_parse((const char *)r->got.data, &r->asked->result, &r->asked->err)) {
         set_error_from_exit_status(r, status);
     }
-    json_object_put(answer);
 }
 
 /* Reads the available output. Returns true once the process has finished. */
@@ -291,7 +256,7 @@ int ask_exec_host_program(struct cli *c, const char *action)
 
 int ask_relay_host_action_to_node(struct cli *c, const char *action, const char *node)
 {
-    struct json_object *request = json_object_from_fd(STDIN_FILENO), *result = NULL, *answer, *error;
+    struct json_object *request = json_object_from_fd(STDIN_FILENO), *result = NULL;
     struct err err = ERR_INIT;
     int rc = client_call(c, "node host",
                          client_args("node", node, "action", action, "request",
@@ -299,18 +264,12 @@ int ask_relay_host_action_to_node(struct cli *c, const char *action, const char 
                          &result, &err);
 
     json_object_put(request);
-    answer = json_object_new_object();
-    put_json(answer, "rc", json_object_new_int(rc));
-    if (rc == 0) {
-        put_json(answer, "result", result);
-    } else {
+    if (rc != 0) {
         err_wrap(&err, "no response from %s", node);
-        error =
-            client_args("code", rc_key(rc), "message", err.msg, "hint", err.hint[0] ? err.hint : NULL, NULL);
-        put_json(answer, "error", error);
-        json_object_put(result);
     }
-    (void)puts(json_object_to_json_string_ext(answer, JSON_C_TO_STRING_PLAIN));
-    json_object_put(answer);
-    return fflush(stdout) == 0 ? rc : RC_FAILED;
+    if (!helper_reply_print(rc, result, &err)) {
+        rc = RC_FAILED;
+    }
+    json_object_put(result);
+    return rc;
 }

@@ -1,9 +1,9 @@
 #include "libvirt.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/process.h"
 #include "request/client.h"
 #include "common/buf.h"
 #include "output/output.h"
@@ -29,8 +30,6 @@
 #define NO_SUCH_VM      5 /* the agent's exit status OCF_ERR_INSTALLED */
 #define EXIT_CONFIGURED 6 /* the agent's exit status OCF_ERR_CONFIGURED */
 
-extern char **environ;
-
 /* Extracts the last "ocf-exit-reason:" from the agent's standard error. */
 static void read_ocf_exit_reason(int fd, char out[TEXT_MAX])
 {
@@ -46,25 +45,21 @@ static void read_ocf_exit_reason(int fd, char out[TEXT_MAX])
     }
 }
 
-/* Starts the agent, which takes its parameters from the environment. *out receives a pipe with its
+/* Starts the agent, which takes its parameters from the environment. *stdout_pipe receives a pipe with its
  * standard output; its standard error goes to `stderr_fd`. Returns 0 or errno. */
-static int spawn_agent(const char *path, const char *action, const posix_spawnattr_t *spawn_attributes,
-                       int stderr_fd, int *stdout_pipe, pid_t *pid)
+static int spawn_agent(const char *path, const char *action, bool new_session, int stderr_fd,
+                       int *stdout_pipe, pid_t *pid)
 {
-    char *const argv[] = {(char *)(uintptr_t)path, (char *)(uintptr_t)action, NULL};
-    posix_spawn_file_actions_t actions;
+    const char *const argv[] = {path, action, NULL};
     int fds[2], rc;
 
-    if (pipe(fds) != 0) {
+    if (pipe2(fds, O_CLOEXEC) != 0) {
         return errno;
     }
-    rc = posix_spawn_file_actions_init(&actions);
-    rc = rc ? rc : posix_spawn_file_actions_adddup2(&actions, fds[1], STDOUT_FILENO);
-    rc = rc ? rc : posix_spawn_file_actions_adddup2(&actions, stderr_fd, STDERR_FILENO);
-    rc = rc ? rc : posix_spawn_file_actions_addclose(&actions, fds[0]);
-    rc = rc ? rc : posix_spawn_file_actions_addclose(&actions, fds[1]);
-    rc = rc ? rc : posix_spawn(pid, path, &actions, spawn_attributes, argv, environ);
-    (void)posix_spawn_file_actions_destroy(&actions);
+    rc = process_start(&(struct process){.argv = argv,
+                                         .stdio = {STDIN_FILENO, fds[1], stderr_fd},
+                                         .new_session = new_session},
+                       pid);
     (void)close(fds[1]);
     *stdout_pipe = fds[0];
     return rc;
@@ -73,7 +68,7 @@ static int spawn_agent(const char *path, const char *action, const posix_spawnat
 static int spawn_agent_in_same_session(const char *path, const char *action, int stderr_fd, int *stdout_pipe,
                                        pid_t *pid)
 {
-    return spawn_agent(path, action, NULL, stderr_fd, stdout_pipe, pid);
+    return spawn_agent(path, action, false, stderr_fd, stdout_pipe, pid);
 }
 
 static int report_domain_xml_read_failure(struct cli *c, int wait_status, const char *node, const char *vm,
@@ -427,17 +422,14 @@ static int start_agent_in_new_session(const struct libvirt_run *run, int stderr_
                                       pid_t *pid)
 {
     AUTO_CLOSE int config = run->config != NULL ? pass_text_as_file("OCF_RESKEY_config", run->config) : -1;
-    posix_spawnattr_t how;
-    int rc = posix_spawnattr_init(&how);
+    int rc;
 
-    rc = rc != 0 ? rc : posix_spawnattr_setflags(&how, POSIX_SPAWN_SETSID);
-    if (rc == 0 && (stderr_fd < 0 || (run->config != NULL && config < 0) ||
-                    !set_or_unset_agent_environment(run->params, true) ||
-                    unsetenv("OCF_RESKEY_CRM_meta_timeout") != 0)) {
+    if (stderr_fd < 0 || (run->config != NULL && config < 0) ||
+        !set_or_unset_agent_environment(run->params, true) || unsetenv("OCF_RESKEY_CRM_meta_timeout") != 0) {
         rc = errno;
+    } else {
+        rc = spawn_agent(run->agent, run->action, true, stderr_fd, stdout_pipe, pid);
     }
-    rc = rc != 0 ? rc : spawn_agent(run->agent, run->action, &how, stderr_fd, stdout_pipe, pid);
-    (void)posix_spawnattr_destroy(&how);
     (void)set_or_unset_agent_environment(run->params, false);
     (void)unsetenv("OCF_RESKEY_config");
     return rc;

@@ -1,5 +1,6 @@
 #include "ssh.h"
 
+#include "common/process.h"
 #include "request/client.h"
 #include "common/rc.h"
 #include "read_file.h"
@@ -8,7 +9,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,8 +21,6 @@
 #define LOGIN_MS  30000  /* for a login without a prompt */
 #define TYPING_MS 180000 /* for a login that prompts the user */
 #define POLL_MS   20
-
-extern char **environ;
 
 /* `folder` is the directory of the SSH control sockets, and `path` is the -oControlPath option for it. */
 static char folder[] = "/tmp/clusterctl.XXXXXX";
@@ -80,9 +78,8 @@ unsigned ssh_build_base_argv(const char *host, const char *argv[SSH_ARGS])
 static int start_login(struct login *l, const char *host, bool interactive)
 {
     const char *argv[SSH_ARGS + 8];
-    posix_spawn_file_actions_t a;
+    struct process ssh = {.argv = argv, .stdio = {STDIN_FILENO, PROCESS_NULL, STDERR_FILENO}};
     unsigned n = ssh_build_base_argv(host, argv);
-    int rc = posix_spawn_file_actions_init(&a);
 
     argv[n++] = interactive ? "-oBatchMode=no" : "-oBatchMode=yes";
     argv[n++] = "-oControlMaster=yes";
@@ -92,14 +89,11 @@ static int start_login(struct login *l, const char *host, bool interactive)
     argv[n++] = host;
     argv[n] = NULL;
     l->said = interactive ? -1 : memfd_create("said", MFD_CLOEXEC);
-    rc = rc != 0 ? rc : posix_spawn_file_actions_addopen(&a, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
     if (!interactive) {
-        rc = rc != 0 ? rc : posix_spawn_file_actions_addopen(&a, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-        rc = rc != 0 ? rc : posix_spawn_file_actions_adddup2(&a, l->said, STDERR_FILENO);
+        ssh.stdio[STDIN_FILENO] = PROCESS_NULL;
+        ssh.stdio[STDERR_FILENO] = l->said;
     }
-    rc = rc != 0 ? rc : posix_spawnp(&l->pid, argv[0], &a, NULL, (char *const *)(uintptr_t)argv, environ);
-    (void)posix_spawn_file_actions_destroy(&a);
-    return rc;
+    return process_start(&ssh, &l->pid);
 }
 
 /* Waits for the login. RC_DENIED in `err` means that an interactive login might succeed. */
@@ -181,19 +175,13 @@ void ssh_logout(void)
         char *host = open_to[--opened];
         const char *argv[SSH_ARGS + 8];
         unsigned n = ssh_build_base_argv(host, argv);
-        posix_spawn_file_actions_t a;
-        pid_t pid;
 
         argv[n++] = "-Oexit";
         argv[n++] = "--";
         argv[n++] = host;
         argv[n] = NULL;
-        (void)posix_spawn_file_actions_init(&a);
-        (void)posix_spawn_file_actions_addopen(&a, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
-        if (posix_spawnp(&pid, argv[0], &a, NULL, (char *const *)(uintptr_t)argv, environ) == 0) {
-            (void)waitpid(pid, NULL, 0);
-        }
-        (void)posix_spawn_file_actions_destroy(&a);
+        (void)process_succeeds(
+            &(struct process){.argv = argv, .stdio = {STDIN_FILENO, STDOUT_FILENO, PROCESS_NULL}});
         free(host);
     }
     if (path[0] != '\0') {

@@ -1,88 +1,51 @@
 #include "import.h"
 
 #include <errno.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/helper_reply.h"
 #include "common/name.h"
+#include "common/process.h"
 #include "config/model.h"
 #include "output/output.h"
 #include "read_file.h"
 
 #define FACTS_MAX (512u << 20)
 
-extern char **environ;
-
 #ifdef CLUSTERD_CIB_PROGRAM
-/* Runs the program `cib` to completion; the program limits itself to two minutes. Returns true on success. */
-static bool run_cib_program(int stdin_fd, int stdout_fd, int stderr_fd)
-{
-    char *const argv[] = {(char *)(uintptr_t)CLUSTERD_CIB_PROGRAM, NULL};
-    posix_spawn_file_actions_t a;
-    pid_t pid = -1;
-    int status = 0, rc = posix_spawn_file_actions_init(&a);
-
-    rc = rc ? rc : posix_spawn_file_actions_adddup2(&a, stdin_fd, STDIN_FILENO);
-    rc = rc ? rc : posix_spawn_file_actions_adddup2(&a, stdout_fd, STDOUT_FILENO);
-    rc = rc ? rc : posix_spawn_file_actions_adddup2(&a, stderr_fd, STDERR_FILENO);
-    rc = rc ? rc : posix_spawn(&pid, argv[0], &a, NULL, argv, environ);
-    (void)posix_spawn_file_actions_destroy(&a);
-    while (rc == 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-    }
-    return rc == 0 && WIFEXITED(status) && WEXITSTATUS(status) == 0;
-}
-
-static bool write_all_and_rewind(int fd, const char *data, size_t len)
-{
-    ssize_t n = 1;
-
-    while (len > 0 && n > 0) {
-        n = write(fd, data, len);
-        data += n > 0 ? n : 0;
-        len -= n > 0 ? (size_t)n : 0;
-    }
-    return len == 0 && lseek(fd, 0, SEEK_SET) == 0;
-}
-
 /* Converts a CIB to its facts by running the program `cib`. Returns NULL and sets `err` on failure. */
 static struct json_object *convert_cib_to_json(const char *text, size_t len, struct err *err)
 {
-    int in = memfd_create("cib", MFD_CLOEXEC), out = memfd_create("facts", MFD_CLOEXEC),
-        words = memfd_create("words", MFD_CLOEXEC);
-    struct json_object *answer = NULL, *facts = NULL, *error;
+    const char *const argv[] = {CLUSTERD_CIB_PROGRAM, NULL}; /* limits itself to two minutes */
+    AUTO_CLOSE int in = process_input_file(text, len);
+    AUTO_CLOSE int out = memfd_create("facts", MFD_CLOEXEC);
+    AUTO_CLOSE int errors = memfd_create("errors", MFD_CLOEXEC);
+    AUTO_FREE char *reply = NULL;
+    struct json_object *facts;
     size_t size;
-    char *said = NULL, why[300];
+    char why[300];
 
-    if (in >= 0 && out >= 0 && words >= 0 && write_all_and_rewind(in, text, len) &&
-        run_cib_program(in, out, words) && lseek(out, 0, SEEK_SET) == 0) {
-        said = read_all(out, FACTS_MAX, &size);
-        answer = said != NULL ? json_tokener_parse(said) : NULL;
+    if (process_succeeds(&(struct process){.argv = argv, .stdio = {in, out, errors}}) &&
+        lseek(out, 0, SEEK_SET) == 0) {
+        reply = read_all(out, FACTS_MAX, &size);
     }
-    facts = json_object_get(out_get(answer, "result"));
-    error = out_get(answer, "error");
-    if (error != NULL) {
-        (void)err_set(err, rc_from_key(out_text(error, "code")), "%s", out_text(error, "message"));
-        err_hint(err, "%s", out_text(error, "hint"));
-    } else if (access(CLUSTERD_CIB_PROGRAM, X_OK) != 0) {
+    if (helper_reply_parse(reply, &facts, err)) {
+        return facts;
+    }
+    if (access(CLUSTERD_CIB_PROGRAM, X_OK) != 0) {
         (void)err_set(err, RC_FAILED, "cannot run '%s': %s", CLUSTERD_CIB_PROGRAM, strerror(errno));
         err_hint(err, "check that the clusterd package is completely installed");
-    } else if (facts == NULL) {
-        read_last_line(words, why, sizeof why);
-        (void)err_set(err, RC_FAILED, "Pacemaker's library failed to process the CIB%s%s",
-                      why[0] != '\0' ? ": " : "", why);
-        err_hint(err, "list the errors with Pacemaker: crm_verify --verbose --xml-file FILE");
+        return NULL;
     }
-    free(said);
-    json_object_put(answer);
-    (void)(in >= 0 && close(in));
-    (void)(out >= 0 && close(out));
-    (void)(words >= 0 && close(words));
-    return facts;
+    read_last_line(errors, why, sizeof why);
+    (void)err_set(err, RC_FAILED, "Pacemaker's library failed to process the CIB%s%s",
+                  why[0] != '\0' ? ": " : "", why);
+    err_hint(err, "list the errors with Pacemaker: crm_verify --verbose --xml-file FILE");
+    return NULL;
 }
 #else
 static struct json_object *convert_cib_to_json(const char *text, size_t len, struct err *err)

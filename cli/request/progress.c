@@ -90,7 +90,7 @@ void progress_init(struct progress *p, bool quiet)
 {
     p->quiet = quiet;
     p->bar = !quiet && isatty(STDERR_FILENO) && isatty(STDOUT_FILENO);
-    p->drawn = false;
+    p->line = (struct progress_line){0};
     p->told_ms = 0;
     p->said = json_object_new_object();
 }
@@ -102,10 +102,7 @@ void progress_fini(struct progress *p)
 
 void progress_erase_bar(struct progress *p)
 {
-    if (p->drawn) {
-        (void)fprintf(stderr, "\r\033[K");
-        p->drawn = false;
-    }
+    progress_line_erase(&p->line);
 }
 
 static void draw_bar(struct progress *p, struct json_object *op)
@@ -120,16 +117,14 @@ static void draw_bar(struct progress *p, struct json_object *op)
         bar[i] = i < full ? '#' : '.';
     }
     bar[BAR_WIDTH] = '\0';
-    (void)fflush(stdout);
     if (out_is_null(op, "progress")) {
-        (void)fprintf(stderr, "\r\033[K%.60s  %s  %s", what, out_text(op, "state"), lasted);
+        progress_line_show(&p->line, "%.60s  %s  %s", what, out_text(op, "state"), lasted);
     } else if (progress_format_copied_bytes(op, copied)[0] !=
                '\0') { /* the byte counts leave no space on the line for a bar */
-        (void)fprintf(stderr, "\r\033[K%.40s %3.0f %%  %s", what, part * 100, copied);
+        progress_line_show(&p->line, "%.40s %3.0f %%  %s", what, part * 100, copied);
     } else {
-        (void)fprintf(stderr, "\r\033[K%.60s  [%s] %3.0f %%  %s", what, bar, part * 100, lasted);
+        progress_line_show(&p->line, "%.60s  [%s] %3.0f %%  %s", what, bar, part * 100, lasted);
     }
-    p->drawn = true;
 }
 
 /* Whether the same error was already printed for an earlier attempt on this VM. Records the error

@@ -10,10 +10,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/progress_line.h"
+
 struct progress {
     bool quiet; /* print nothing */
     bool bar;   /* output is a terminal, so draw a progress bar */
-    bool drawn; /* the bar is currently on the screen */
+    struct progress_line line;
     /* Records the messages already printed, so that none is repeated (owned). An operation's ID maps to
      * false once its start is printed, and to true once its result is printed. */
     struct json_object *said;

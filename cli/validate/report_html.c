@@ -5,22 +5,19 @@
 #include "report.h"
 
 #include <errno.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <libxml/tree.h>
 
+#include "common/process.h"
 #include "output/output.h"
 #include "read_file.h"
 
 #define PAGE_MAX (64 << 20)
-
-extern char **environ;
 
 /* Writes the document to `fd` as XML, and rewinds the file. */
 static bool write_document_as_xml(struct json_object *document, int fd)
@@ -41,18 +38,9 @@ static bool write_document_as_xml(struct json_object *document, int fd)
  * success. */
 static bool run_html_generator(int stdin_fd, int stdout_fd)
 {
-    char *const argv[] = {(char *)(uintptr_t)CLUSTERD_PAGE_PROGRAM, NULL};
-    posix_spawn_file_actions_t a;
-    pid_t pid = -1;
-    int status = 0, rc = posix_spawn_file_actions_init(&a);
+    const char *const argv[] = {CLUSTERD_PAGE_PROGRAM, NULL};
 
-    rc = rc ? rc : posix_spawn_file_actions_adddup2(&a, stdin_fd, STDIN_FILENO);
-    rc = rc ? rc : posix_spawn_file_actions_adddup2(&a, stdout_fd, STDOUT_FILENO);
-    rc = rc ? rc : posix_spawn(&pid, argv[0], &a, NULL, argv, environ);
-    (void)posix_spawn_file_actions_destroy(&a);
-    while (rc == 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-    }
-    return rc == 0 && WIFEXITED(status) && WEXITSTATUS(status) == 0;
+    return process_succeeds(&(struct process){.argv = argv, .stdio = {stdin_fd, stdout_fd, STDERR_FILENO}});
 }
 
 /* Returns the HTML text (owned by the caller), or NULL on failure. */

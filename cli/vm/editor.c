@@ -1,15 +1,12 @@
 #include "editor.h"
 
 #include <errno.h>
-#include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-extern char **environ;
+#include "common/process.h"
 
 /* Like git, treats $VISUAL and $EDITOR as shell commands, which may have arguments and quotes. */
 static const char command[] =
@@ -46,28 +43,12 @@ int draft_init(struct draft *d, struct cli *c, const char *file_name_prefix, con
     return 0;
 }
 
-/* Waits for the editor and returns its status. Ignores Ctrl-C, which belongs to the editor. */
-static int wait_for_editor(pid_t pid)
-{
-    const struct sigaction ignore = {.sa_handler = SIG_IGN};
-    struct sigaction old;
-    int status = -1;
-
-    (void)sigaction(SIGINT, &ignore, &old);
-    while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-    }
-    (void)sigaction(SIGINT, &old, NULL);
-    return status;
-}
-
 int draft_open_in_editor(const struct draft *d, struct cli *c)
 {
-    const char *argv[] = {"sh", "-c", command, "sh", d->path, NULL};
-    pid_t pid;
-    int rc = posix_spawn(&pid, "/bin/sh", NULL, NULL, (char **)(uintptr_t)argv, environ),
-        status = rc == 0 ? wait_for_editor(pid) : -1;
+    const char *argv[] = {"/bin/sh", "-c", command, "sh", d->path, NULL};
+    int status;
 
-    if (rc != 0 || !WIFEXITED(status) || WEXITSTATUS(status) != 0) {
+    if (process_run_on_terminal(argv, &status) != 0 || status != 0) {
         return cli_refuse(c, RC_FAILED, "set EDITOR to a working editor, or pass the XML with --file",
                           "the editor failed, so the VM was not changed; your draft is saved in '%s'",
                           d->path);

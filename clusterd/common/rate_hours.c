@@ -5,39 +5,32 @@
 #include <string.h>
 
 #include "common/rate.h"
-
-#define DAY 1440 /* minutes */
+#include "common/time_of_day.h"
 
 struct hours {
     unsigned from, to; /* minutes of the day; the range may cross midnight */
     const char *rate;  /* the text after the '=' */
 };
 
-static bool parse_minute_of_day(const char *text, char terminator, unsigned *out)
+/* Parses "22:00-06:00". Returns the rest of the text, or NULL. */
+static const char *parse_range(const char *text, unsigned *from, unsigned *to)
 {
-    static const char digits[] = "0123456789";
-    unsigned d[4];
-
-    for (unsigned i = 0; i < 4; i++) {
-        const char *digit = text[i + i / 2] != '\0' ? strchr(digits, text[i + i / 2]) : NULL;
-
-        if (digit == NULL || (i == 2 && text[2] != ':')) {
-            return false;
-        }
-        d[i] = (unsigned)(digit - digits);
+    text = time_of_day_parse(text, from);
+    if (text == NULL || *text != '-') {
+        return NULL;
     }
-    *out = (10 * d[0] + d[1]) * 60 + 10 * d[2] + d[3];
-    return text[5] == terminator && d[2] < 6 && *out <= DAY;
+    text = time_of_day_parse(text + 1, to);
+    return text != NULL && *from != *to ? text : NULL;
 }
 
 /* Parses the time range at the start of "22:00-06:00=RATE". */
 static bool parse_time_range(const char *text, struct hours *h)
 {
-    if (!parse_minute_of_day(text, '-', &h->from) || !parse_minute_of_day(text + 6, '=', &h->to) ||
-        h->from == h->to) {
+    text = parse_range(text, &h->from, &h->to);
+    if (text == NULL || *text != '=') {
         return false;
     }
-    h->rate = text + 12;
+    h->rate = text + 1;
     return true;
 }
 
@@ -61,8 +54,8 @@ bool rate_hours_parse(const char *text, uint64_t *default_rate, char time_ranges
         if (!parse_time_range(part, &h) || !rate_parse(h.rate, &one)) {
             return false;
         }
-        len +=
-            (size_t)snprintf(out + len, sizeof out - len, "%s%.11s=%" PRIu64, len > 0 ? "," : "", part, one);
+        len += (size_t)snprintf(out + len, sizeof out - len, "%s%02u:%02u-%02u:%02u=%" PRIu64,
+                                len > 0 ? "," : "", h.from / 60, h.from % 60, h.to / 60, h.to % 60, one);
         if (len >= sizeof out) {
             return false;
         }
@@ -74,8 +67,8 @@ bool rate_hours_parse(const char *text, uint64_t *default_rate, char time_ranges
 
 bool day_hours_parse(const char *text, unsigned *from_minute, unsigned *to_minute)
 {
-    return parse_minute_of_day(text, '-', from_minute) && parse_minute_of_day(text + 6, '\0', to_minute) &&
-           *from_minute != *to_minute;
+    text = parse_range(text, from_minute, to_minute);
+    return text != NULL && *text == '\0';
 }
 
 bool day_hours_contain(unsigned from, unsigned to, unsigned minute)

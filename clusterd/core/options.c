@@ -7,6 +7,7 @@
 #include "common/rate.h"
 #include "common/rate_hours.h"
 #include "common/rc.h"
+#include "common/time_of_day.h"
 #include "core/event.h"
 
 static const struct option_row option_table[] = {
@@ -343,6 +344,8 @@ static int rows_set(const struct option_row *rows, unsigned n, void *base, unsig
     return RC_USAGE;
 }
 
+#define SHORT_HOUR_LEVEL 9
+
 /* A13: a choice that came later than its option. An older node would take it for another one. */
 static int check_choice(unsigned level, const char *key, const char *value, struct err *err)
 {
@@ -357,6 +360,11 @@ static int check_choice(unsigned level, const char *key, const char *value, stru
     }
     if (strcmp(key, "quick_method") == 0 && strcmp(value, "sequential") == 0 && level < QUICK_OVERLAP_LEVEL) {
         return refuse_level(err, "quick_method=sequential", QUICK_OVERLAP_LEVEL, level);
+    }
+    if (strcmp(key, "quiet_hours") == 0 && time_of_day_has_short_hour(value) && level < SHORT_HOUR_LEVEL) {
+        return err_set(err, RC_USAGE,
+                       "invalid value '%s' for %s: write each hour with two digits, as in 22:00-04:00", value,
+                       key);
     }
     return newer && level < NO_QUORUM_LEVEL ? refuse_level(err, value, NO_QUORUM_LEVEL, level) : 0;
 }

@@ -36,6 +36,11 @@ tests_unit_test_guest_address_SOURCES = tests/unit/test_guest_address.c
 tests_unit_test_guest_address_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_guest_address_LDADD = libcommon.a $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/test_process
+tests_unit_test_process_SOURCES = tests/unit/test_process.c
+tests_unit_test_process_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_process_LDADD = libjson.a $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/test_subnet
 tests_unit_test_subnet_SOURCES = tests/unit/test_subnet.c
 tests_unit_test_subnet_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

@@ -76,6 +76,8 @@ static void a_rate_changes_with_the_hour(void **state)
     assert_true(rate_hours_parse("22:00-24:00=1M", &rate, hours)); /* any at other times */
     assert_int_equal(rate_at_minute_of_day(rate, hours, 1439), MIB);
     assert_int_equal(rate_at_minute_of_day(rate, hours, 0), 0);
+    assert_true(rate_hours_parse("2:00-4:30=1M", &rate, hours));
+    assert_string_equal(hours, "02:00-04:30=1048576");
     assert_true(rate_hours_parse("5M", &rate, hours));
     assert_string_equal(hours, "");
 }

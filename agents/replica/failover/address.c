@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #include "base/files.h"
-#include "base/program.h"
 #include "common/guest_address.h"
 #include "common/rc.h"
+#include "disk/qemu_img.h"
 #include "domain/spec.h"
 #include "domain/xml_read.h"
 #include "replica/store/definition.h"
@@ -119,13 +119,16 @@ static int make_qcow2_cloud_init_image(const char *path, const char *mac, const 
                                        struct err *err)
 {
     char raw[PATH_MAX];
-    const char *const args[] = {"qemu-img", "convert", "-t", "writethrough", "-f", "raw", "-O",
-                                "qcow2",    "--",      raw,  path,           NULL};
+    const struct qemu_img_convert convert = {.source = raw,
+                                             .source_format = "raw",
+                                             .target = path,
+                                             .target_format = "qcow2",
+                                             .target_cache = "writethrough"};
     int rc;
 
     (void)snprintf(raw, sizeof raw, "%s.raw", path);
     rc = make_cloud_init_image(raw, mac, address, err);
-    rc = rc == RC_OK ? program_run(args, err) : rc;
+    rc = rc == RC_OK ? qemu_img_convert(&convert, err) : rc;
     (void)unlink(raw);
     return rc;
 }

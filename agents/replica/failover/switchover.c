@@ -14,6 +14,7 @@
 #include "common/cleanup.h"
 #include "common/json_access.h"
 #include "common/net_disk.h"
+#include "common/process.h"
 #include "common/rc.h"
 #include "common/state_files.h"
 #include "disk/state.h"
@@ -391,11 +392,13 @@ struct command {
     char error[400]; /* the command's last error message */
 };
 
-static void exec_failover_command(const struct work_site *site, const struct request *q)
+static int start_failover_command(struct command *c, const struct work_site *site, const struct request *q,
+                                  struct err *e)
 {
-    const char *args[16] = {"clusterctl", "replica", "failover", "--live", "--from", site->name, q->name};
+    const char *args[16] = {CLUSTERD_CTL_PROGRAM, "replica", "failover", "--live", "--from",
+                            site->name,           q->name};
     unsigned n = 7;
-    sigset_t none;
+    int fd[2], error;
 
     if (q->networks[0] != '\0') {
         args[n++] = "--network";
@@ -407,33 +410,19 @@ static void exec_failover_command(const struct work_site *site, const struct req
     if (q->dry) {
         args[n++] = "--dry-run";
     }
-    (void)sigemptyset(&none);
-    (void)sigprocmask(SIG_SETMASK, &none, NULL);
-    (void)signal(SIGPIPE, SIG_DFL);
-    (void)execv(CLUSTERD_CTL_PROGRAM, (char *const *)(uintptr_t)args);
-    _exit(127);
-}
-
-static int start_failover_command(struct command *c, const struct work_site *site, const struct request *q,
-                                  struct err *e)
-{
-    int fd[2], none = open("/dev/null", O_RDONLY | O_CLOEXEC);
-
-    if (none < 0 || pipe2(fd, O_CLOEXEC) < 0) {
+    if (pipe2(fd, O_CLOEXEC) < 0) {
         return err_set(e, RC_FAILED, "cannot start clusterctl at the replica site: %s", strerror(errno));
     }
-    *c = (struct command){.pid = fork(), .out = fd[0]};
-    if (c->pid == 0) {
-        (void)dup2(none, STDIN_FILENO);
-        (void)dup2(fd[1], STDOUT_FILENO);
-        (void)dup2(fd[1], STDERR_FILENO);
-        exec_failover_command(site, q);
-    }
-    (void)close(none);
+    *c = (struct command){.pid = -1, .out = fd[0]};
+    error = process_start(
+        &(struct process){.argv = args, .stdio = {PROCESS_NULL, fd[1], fd[1]}, .unblock_signals = true},
+        &c->pid);
     (void)close(fd[1]);
-    return c->pid > 0
-               ? RC_OK
-               : err_set(e, RC_FAILED, "cannot start clusterctl at the replica site: %s", strerror(errno));
+    if (error != 0) {
+        (void)close(fd[0]);
+        return err_set(e, RC_FAILED, "cannot start clusterctl at the replica site: %s", strerror(error));
+    }
+    return RC_OK;
 }
 
 static int send_command_output(struct wire *wire, const char *text, bool vm_has_arrived, struct err *e)
@@ -514,8 +503,7 @@ int switchover_serve_migration_request(struct wire *wire, const struct work_site
     }
     rc = forward_output_until_exit(&c, wire, e);
     (void)close(c.out);
-    while (waitpid(c.pid, &status, 0) < 0 && errno == EINTR) {
-    }
+    status = process_wait(c.pid);
     if (rc != RC_OK) {
         return rc;
     }

@@ -20,10 +20,10 @@
 #include <unistd.h>
 
 #include "base/files.h"
-#include "base/program.h"
 #include "common/cleanup.h"
 #include "common/rc.h"
 #include "disk/disk_keeper.h"
+#include "disk/qemu_img.h"
 #include "disk/state.h"
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
@@ -285,14 +285,18 @@ int store_copy_to_device(struct store *s, const struct layer_disk *d, const char
                          struct err *e)
 {
     char filename[STORE_PATH];
-    const char *const args[] = {"qemu-img", "convert", "-q",  "-n",   "-t",     "none", "-f",
-                                format,     "-O",      "raw", source, filename, NULL};
+    const struct qemu_img_convert convert = {.source = source,
+                                             .source_format = format,
+                                             .target = filename,
+                                             .target_format = "raw",
+                                             .target_cache = "none",
+                                             .target_exists = true};
     int rc = store_check_quota(s, d->size, e);
 
     store_device_qemu_filename(s, d, filename);
     rc = rc == RC_OK ? store_check_device_space(s, d->size, d->size, e) : rc;
     rc = rc == RC_OK ? store_reserve_device(s, d, d->size, e) : rc;
-    return rc == RC_OK ? program_run(args, e) : rc;
+    return rc == RC_OK ? qemu_img_convert(&convert, e) : rc;
 }
 
 int store_delete_device(struct store *s, const struct layer_disk *d, struct err *e)

@@ -12,10 +12,10 @@
 #include <unistd.h>
 
 #include "base/files.h"
-#include "base/program.h"
 #include "common/cleanup.h"
 #include "common/rc.h"
 #include "disk/image.h"
+#include "disk/qemu_img.h"
 #include "replica/delta/disk.h"
 #include "replica/store/store_impl.h"
 
@@ -68,12 +68,12 @@ static int convert_seed_to_qcow2(const struct store *s, const char *source_path,
     struct qcow2 q = {.size = 0};
     int rc = format == NULL ? get_image_format_and_allocated_size(source_path, &format, &bytes, e)
                             : get_seed_size(source_path, format, &bytes, e);
-    const char *const args[] = {"qemu-img", "convert", "-q",        "-f", format,
-                                "-O",       "qcow2",   source_path, path, NULL};
+    const struct qemu_img_convert convert = {
+        .source = source_path, .source_format = format, .target = path, .target_format = "qcow2"};
 
     store_image_path(s, to, path);
     rc = rc == RC_OK ? store_check_quota_and_space(s, bytes, e) : rc;
-    rc = rc == RC_OK ? program_run(args, e) : rc;
+    rc = rc == RC_OK ? qemu_img_convert(&convert, e) : rc;
     rc = rc == RC_OK ? qcow2_read_header(path, &q, e) : rc;
     to->size = q.size;
     return rc;

@@ -1,5 +1,6 @@
 /* replica_apply.c - applies the `replica` commands, and the reports of the replication service. */
 #include "core/exclusive/exclusive.h"
+#include "common/time_of_day.h"
 #include "core/op/op.h"
 #include "core/vm/images.h"
 #include "core/site/site.h"
@@ -110,7 +111,9 @@ static int read_replica_settings(struct apply *a, struct vm_replica *r)
     if (!guest_address_is_empty_or_valid(address)) {
         return reject(a, RC_USAGE, "'%.200s' is not a valid guest IP address", address);
     }
-    if (hours != NULL && hours[0] != '\0' && !rate_hours_parse(hours, &any, read)) {
+    /* clusterctl sends hours with two digits, which every release accepts. */
+    if (hours != NULL && hours[0] != '\0' &&
+        (time_of_day_has_short_hour(hours) || !rate_hours_parse(hours, &any, read))) {
         return reject(a, RC_USAGE, "'%.200s' is not a valid schedule of bandwidth limits", hours);
     }
     r->every_ms = (uint32_t)every_ms;
