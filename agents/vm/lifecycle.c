@@ -218,6 +218,21 @@ static void spent(void)
     }
 }
 
+/*
+ * D16: libvirt starts the vCPUs last, just before it calls the hook "started". So after any other error, the
+ * guest has not run. That the connection still answers proves that the error came from libvirtd.
+ */
+static int fail_creation(virConnectPtr conn)
+{
+    bool is_late = strstr(virt_why(), " started begin") != NULL;
+    int rc = vm_fail_start("start");
+
+    if (!is_late && vm_is_gone(conn) == 1) {
+        ocf_say("ran: no");
+    }
+    return rc;
+}
+
 static int start(struct action *a)
 {
     int found, rc = vm_refuse_other_starters(a->conn);
@@ -252,13 +267,14 @@ static int start(struct action *a)
         rc = rc == OCF_SUCCESS ? vm_lock_disks() : rc;
         rc = rc == OCF_SUCCESS ? firmware_prepare_start(&vm.domain) : rc;
         if (rc != OCF_SUCCESS) {
+            ocf_say("ran: no");
             disk_keeper_stop(vm.uuid);
             return rc;
         }
         action_record_action_in_lock_file();
         dom = virDomainCreateXML(a->conn, vm.domain.xml, 0);
         if (!dom) {
-            rc = vm_fail_start("start");
+            rc = fail_creation(a->conn);
             tpm_stop_if_unused(vm.uuid);
             disk_keeper_stop(vm.uuid);
             return rc;

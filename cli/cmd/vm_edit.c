@@ -376,12 +376,62 @@ static int edit_definition_in_editor(struct cli *c, struct json_object *vm)
     return rc;
 }
 
+static void print_discarded_changes(const char *name, const char *discarded_xml, const char *kept_xml)
+{
+    struct domain_changes *all;
+    struct domain kept, discarded;
+
+    (void)compare_definitions(kept_xml, discarded_xml, &kept, &discarded, &all);
+    for (unsigned i = 0; i < all->n; i++) {
+        printf("%s: %s: discarded\n", name, out_clean(all->v[i].text));
+    }
+    for (size_t i = 0; i < discarded.n_disks; i++) {
+        const struct domain_disk *disk = &discarded.disks[i];
+
+        if (disk->below == 0 && disk->writable && !domain_has_device(&kept, disk->node, true)) {
+            printf("%s: image '%s' was kept\n", name, out_clean(disk->source));
+        }
+    }
+    if (all->n == 0) {
+        printf("%s: no changes are pending\n", name);
+    }
+    domain_fini(&kept);
+    domain_fini(&discarded);
+    free(all);
+}
+
+static int discard_pending_changes(struct cli *c, struct json_object *vm_before)
+{
+    AUTO_JSON struct json_object *answer = NULL, *vm = NULL;
+    int rc;
+
+    if (cli_flag(c, "file")) {
+        return cli_refuse(c, RC_USAGE, NULL, "--discard and --file cannot be used together");
+    }
+    rc = query_get(c, "vm discard", client_args("vm", c->arg[0], NULL), &answer,
+                   cli_format("discard the changes to VM '%.64s'", c->arg[0]).text);
+    if (rc != 0) {
+        return rc;
+    }
+    if (c->json || c->xml) {
+        return print_vm_document(c);
+    }
+    rc = vm_edit_fetch(c, &vm);
+    if (rc == 0) {
+        print_discarded_changes(c->arg[0], vm_edit_definition(vm_before), vm_edit_definition(vm));
+    }
+    return rc;
+}
+
 static int run_vm_edit(struct cli *c)
 {
     AUTO_JSON struct json_object *vm = NULL;
     bool taken;
     int rc = vm_edit_fetch(c, &vm);
 
+    if (rc == 0 && cli_flag(c, "discard")) {
+        return discard_pending_changes(c, vm);
+    }
     if (rc == 0) {
         rc = cli_flag(c, "file") ? apply_definition_from_file(c, vm, cli_value(c, "file"), &taken)
                                  : edit_definition_in_editor(c, vm);

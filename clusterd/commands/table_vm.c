@@ -214,6 +214,8 @@ const struct command vm_commands[] = {
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
              {.option = "file", .value = "FILE", .type = ARG_FILE, .key = "xml", .needed = IN_REQUEST,
               .help = "read the new domain XML from FILE instead of opening an editor ('-': standard input)"},
+             {.option = "discard",
+              .help = "drop the pending changes; this also works after a stop, until the VM has run with them"},
              /* hash of the definition that was edited, to detect a concurrent change */
              {.key = "was", .type = ARG_TEXT, .needed = IN_REQUEST}}},
     {.name = "vm console", .level = ACCESS_OPERATE,

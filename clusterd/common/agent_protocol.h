@@ -421,6 +421,7 @@ struct result_row {
     X(lock, .to = TO_JOB)                 /* C5: test of a volume's file locks: held, granted or refused */  \
     X(conflict, .to = TO_JOB)             /* C7: disk access failed: image-lock, disk-lock or io-error */    \
     X(begun, .to = TO_JOB | TO_SHELL)     /* C1: "no" if the action has changed nothing */                   \
+    X(ran, .to = TO_JOB, .level = 9)      /* D16: "no" if a start failed before the guest ran */             \
     X(switched, .to = TO_JOB)             /* C5: "no" if the VM never ran on the target */                   \
     X(left, .to = TO_JOB | TO_DEFINITION) /* definition changes that wait for the VM's next start */         \
     X(copied, .to = TO_JOB)               /* statistics of a disk copy */                                    \

@@ -168,6 +168,8 @@ libcore_a_SOURCES = \
 	clusterd/core/vm/blocker.c clusterd/core/vm/blocker.h \
 	clusterd/core/vm/definition.c \
 	clusterd/core/vm/images.c clusterd/core/vm/images.h \
+	clusterd/core/vm/last_run.c clusterd/core/vm/last_run.h \
+	clusterd/core/vm/last_run_decide.c \
 	clusterd/core/vm/lock_wait.c clusterd/core/vm/lock_wait.h \
 	clusterd/core/vm/mobility.c \
 	clusterd/core/vm/order.c \

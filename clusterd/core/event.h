@@ -265,7 +265,11 @@
     /* N9: kv nodes=1,2 (none: all), volume, settle_ms, boot_ms, until_ms, at_ms */                          \
     X(EV_CMD_DRILL, "drill", 'C', 8)                                                                         \
     /* C7: the lock that refused a VM's start is gone: node, subject, index as in an inventory */            \
-    X(EV_VM_UNLOCKED, "vm-unlocked", 'F', 9)
+    X(EV_VM_UNLOCKED, "vm-unlocked", 'F', 9)                                                                 \
+    /* D16: subject restarts without its pending changes; num = xml_hash.lo of the definition with them */   \
+    X(EV_VM_FALLBACK, "vm-fallback", 'D', 9)                                                                 \
+    /* D16: the pending changes of subject are dropped */                                                    \
+    X(EV_CMD_VM_DISCARD, "vm-discard", 'C', 9)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"

@@ -44,6 +44,7 @@ void vm_free(struct vm *vm)
 {
     if (vm != NULL) {
         next_free(vm->next);
+        next_free(vm->last_run.definition);
         copy_free(vm->copy);
         free(vm->away);
         free(vm->replica);

@@ -299,6 +299,38 @@ struct vm_next {
     uint32_t after;             /* enum next_after */
 };
 
+enum fallback {
+    FALLBACK_NONE,
+    FALLBACK_DUE,    /* the restart uses the current definition, and the pending one stays pending */
+    FALLBACK_FAILED, /* the same, but only until the operation ends, because a start has failed */
+    FALLBACK_STATES
+};
+
+/* How automatic restarts treat a VM's pending definition (vm/last_run.h). Level 9. */
+struct vm_pending {
+    bool unconfirmed;        /* only an operator's stop or start applies it */
+    bool ends_install;       /* the current definition runs an installer */
+    uint32_t fallback;       /* enum fallback */
+    char failure[TEXT_SIZE]; /* why the last restart could not use it; empty: none has tried */
+};
+
+#define FILE_DELETED UINT64_MAX /* as files_ran: the VM ran on a file that has been deleted */
+
+enum last_run_drop { DROPPED_NOT, DROPPED_MAY_HAVE_RUN, DROPPED_DISKS_CHANGED, DROP_REASONS };
+
+/* D16: what a VM last ran with, while its current definition has never run (vm/last_run.h). Level 9. */
+struct vm_last_run {
+    /* Owned; NULL: none. `based_on` and `left` are the hash and the changes of the current definition. */
+    struct vm_next *definition;
+    uint64_t own_disks; /* a bit for each of its disks that no other VM used */
+    uint64_t files_ran; /* these three as in struct vm */
+    uint32_t owner, disk_only_on;
+    uint64_t start;    /* the last job that started the current definition; 0: none */
+    bool start_failed; /* its agent has reported that the guest did not run */
+    bool lost;         /* the VM's desired state has been 'running' ever since */
+    uint32_t dropped;  /* enum last_run_drop: why there is no definition */
+};
+
 /* The last end of a VM that the cluster did not order. */
 struct vm_end {
     int64_t time_ms; /* wall clock; 0: there was none */
@@ -592,6 +624,8 @@ struct vm {
     char reverting[NAME_SIZE];
     struct vm_backup backup;
     struct vm_lock lock;
+    struct vm_pending pending;
+    struct vm_last_run last_run;
 
     /* Derived from the above and from the operation; neither written nor part of the digest. */
     struct rule **rule; /* owned array: the rules that name it, by id */
@@ -1020,6 +1054,7 @@ enum vm_subset {
     VMS_ASKED,    /* their replica site may have taken them over (H2) */
     VMS_UNSEALED, /* have stopped, and the final state of their images is not recorded (D10) */
     VMS_SHARING,  /* have a <shareable/> disk, now or after an edit (S8) */
+    VMS_RELEASED, /* last ran with a disk that their definition no longer has (D16) */
     VM_SUBSETS
 };
 

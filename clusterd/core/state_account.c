@@ -6,6 +6,7 @@
 #include "core/vm/images.h"
 #include "core/vm/processor.h"
 #include "core/state_edit.h"
+#include "core/vm/last_run.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -134,7 +135,8 @@ static unsigned subsets_of(const struct vm *vm)
 
     return (timed ? 1U << VMS_TIMED : 0) | (vm->targets > 0 ? 1U << VMS_TARGETS : 0) |
            (vm->replica != NULL && vm->replica->asked != 0 ? 1U << VMS_ASKED : 0) |
-           (unsealed ? 1U << VMS_UNSEALED : 0) | (shares ? 1U << VMS_SHARING : 0);
+           (unsealed ? 1U << VMS_UNSEALED : 0) | (shares ? 1U << VMS_SHARING : 0) |
+           (last_run_has_released_disk(vm) ? 1U << VMS_RELEASED : 0);
 }
 
 static void list_add(struct state *s, struct vm_list *list, struct vm *vm)

@@ -89,7 +89,7 @@ static int apply_setting_to_domain_xml(struct call *c, struct domain *d, const c
 static int convert_settings_to_xml_edit(struct call *c, const struct vm *vm, struct json_object *settings)
 {
     static const char *const keys[] = {"memory", "cpus", "machine"};
-    const char *xml = vm->next != NULL ? vm->next->xml : vm->xml;
+    const char *xml = vm_next_counts(vm) ? vm->next->xml : vm->xml;
     struct domain d;
     char was[33];
     int rc = domain_load(xml, strlen(xml), "the VM's domain XML", &d, c->err);
@@ -108,7 +108,7 @@ static int convert_settings_to_xml_edit(struct call *c, const struct vm *vm, str
     if (rc == 0 && domain_renew(&d) != 0) {
         rc = err_set(c->err, RC_NO_MEMORY, "out of memory");
     }
-    hash_hex(vm->next != NULL ? vm->next->xml_hash : vm->xml_hash, was);
+    hash_hex(vm_next_counts(vm) ? vm->next->xml_hash : vm->xml_hash, was);
     rc = rc != 0 ? rc : add_edited_definition_to_event(c, vm, d.xml, strlen(d.xml), was);
     domain_fini(&d);
     return rc;
@@ -131,6 +131,7 @@ static int handle_vm_set(struct call *c, struct json_object **result)
 
 const struct handler vm_edit_handlers[] = {
     {"vm edit", EV_CMD_VM_EDIT, handle_vm_edit},
+    {"vm discard", EV_CMD_VM_DISCARD, fill_subject},
     {"vm set", EV_CMD_VM_SET, handle_vm_set},
     {.name = NULL},
 };

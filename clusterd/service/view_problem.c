@@ -357,6 +357,23 @@ static void report_unmigratable_or_tied_vm(const struct view *v, const struct vm
     }
 }
 
+static bool runs_without_pending_changes(const struct vm *vm)
+{
+    return vm->pending.failure[0] != '\0' && vm->next != NULL && vm->claims != 0;
+}
+
+static void report_failed_pending_changes(const struct vm *vm, struct json_object *problems)
+{
+    char hint[TEXT_SIZE];
+
+    text_format(hint, sizeof hint,
+                "correct the changes: clusterctl vm edit %s; or drop them: clusterctl vm edit %s --discard",
+                vm->name, vm->name);
+    view_put_problem(problems, PROBLEM_VM_CHANGES_FAILED, vm->name, hint,
+                     "VM '%s' was restarted without its pending changes (%.120s): %s", vm->name,
+                     vm->next->left, vm->pending.failure);
+}
+
 static void report_vm_needing_restart(const struct vm *vm, struct json_object *problems)
 {
     char hint[TEXT_SIZE];
@@ -440,6 +457,9 @@ static void report_problems_of_vm(const struct view *v, struct waits *waits, con
     if (vm->restart[0] != '\0') {
         report_vm_needing_restart(vm, problems);
     }
+    if (runs_without_pending_changes(vm)) {
+        report_failed_pending_changes(vm, problems);
+    }
     if (vm->guest == GUEST_HANGS) {
         report_hung_guest(vm, problems);
     }
@@ -466,7 +486,8 @@ static void report_vm_problems(const struct view *v, struct json_object *problem
             if (json_object_array_length(problems) < most) {
                 report_problems_of_vm(v, waits, vm, problems);
             } else {
-                more += has_outage || vm_is_unmigratable_or_tied_to_hosts(v, vm) || vm->restart[0] != '\0';
+                more += has_outage || vm_is_unmigratable_or_tied_to_hosts(v, vm) || vm->restart[0] != '\0' ||
+                        runs_without_pending_changes(vm);
             }
         }
     }

@@ -234,6 +234,10 @@ static void fill_vm_op_notice(const struct apply *a, struct vm *vm, const struct
     } else if (failed) {
         set_notice(n, ALERT_VM, false, "operation %s on VM '%s' failed: %s", op_row(o->kind)->word, vm->name,
                    o->error);
+    } else if (o->state == OPS_DONE && o->kind == OP_START && vm->pending.fallback != FALLBACK_NONE) {
+        set_notice(n, ALERT_VM | ALERT_PROBLEM, false,
+                   "VM '%s' is running again on node '%s', but without its pending changes: %s", vm->name,
+                   n->node, vm->pending.failure);
     } else if (o->state == OPS_DONE && o->kind == OP_START) {
         set_notice(n, ALERT_VM, true, "VM '%s' is running%s on node '%s'", vm->name,
                    o->recovery ? " again" : "", n->node);

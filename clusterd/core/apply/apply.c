@@ -18,6 +18,7 @@
 #include "core/site/site.h"
 #include "core/transition.h"
 #include "core/volume/volume_identity.h"
+#include "core/vm/last_run.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -271,6 +272,8 @@ static const enum reach reaches[EV_COUNT] = {
     [EV_NODE_LISTS] = REACH_NAMED,
     [EV_NODE_FORGOTTEN] = REACH_NAMED,
     [EV_CMD_VM_EDIT] = REACH_SUBJECT,
+    [EV_CMD_VM_DISCARD] = REACH_SUBJECT,
+    [EV_VM_FALLBACK] = REACH_SUBJECT,
     [EV_VM_ENDED] = REACH_SUBJECT,
     [EV_VM_HOST] = REACH_SUBJECT,
     [EV_VM_IMAGES] = REACH_SUBJECT,
@@ -368,6 +371,7 @@ static int dispatch(struct apply *a)
         [EV_OP_END] = apply_op_end,
         [EV_CONSUME] = apply_consume,
         [EV_VOID] = apply_void,
+        [EV_VM_FALLBACK] = apply_vm_fallback,
         [EV_ASSIGN] = apply_assign,
         [EV_NODE_DRAINED] = apply_node_drained,
         [EV_NODE_DOWN] = apply_node_confirmed,

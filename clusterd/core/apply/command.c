@@ -10,6 +10,7 @@
 #include "core/site/site.h"
 #include "core/vm/backup.h"
 #include "core/volume/volume_identity.h"
+#include "core/vm/last_run.h"
 
 #include <string.h>
 
@@ -120,6 +121,7 @@ int apply_command(struct apply *a)
         [EV_CMD_VM_SET] = cmd_vm_set,
         [EV_CMD_VM_RECLAIM] = cmd_vm_reclaim,
         [EV_CMD_VM_EDIT] = cmd_vm_edit,
+        [EV_CMD_VM_DISCARD] = cmd_vm_discard,
         [EV_CMD_VM_BACKUP] = cmd_vm_backup,
         [EV_CMD_BACKUP_REPORT] = cmd_backup_report,
         [EV_CMD_VOLUME_ADD] = cmd_volume_add,

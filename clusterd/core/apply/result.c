@@ -14,6 +14,7 @@
 #include "core/op/op.h"
 #include "core/rolling/drill.h"
 #include "core/vm/processor.h"
+#include "core/vm/last_run.h"
 
 #include <string.h>
 
@@ -266,6 +267,7 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
     vm->changed = a->index;
     store_op_results(a, j);
     lock_wait_record_job_result(a, vm, j);
+    last_run_record_job_result(a, vm, j);
     if (j->kind == JOB_MIGRATE) {
         result_migrate(a, vm, j);
     } else if (j->kind == JOB_SAVE || j->kind == JOB_FINISH_SAVE) {

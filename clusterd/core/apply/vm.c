@@ -17,6 +17,7 @@ int settings_take(struct apply *a, struct vm_settings *set)
     for (unsigned i = 0; i < e->kvs; i++) {
         if (!definition_has_key(e->kv[i].key) && strcmp(e->kv[i].key, "start") != 0 &&
             (a->s->level < IMAGES_LEVEL || strcmp(e->kv[i].key, "images") != 0) &&
+            (a->s->level < 9 || e->kind != EV_CMD_VM_EDIT || strcmp(e->kv[i].key, "unconfirmed") != 0) &&
             (a->s->level < 7 || e->kind != EV_CMD_VM_ADD || strcmp(e->kv[i].key, "lacks") != 0) &&
             (a->s->level < 8 || e->kind != EV_CMD_VM_ADD || strcmp(e->kv[i].key, "linked_to") != 0) &&
             strcmp(e->kv[i].key, "wanted") != 0) {

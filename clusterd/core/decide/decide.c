@@ -9,6 +9,7 @@
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
 #include "core/site/site.h"
+#include "core/vm/last_run.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -448,7 +449,7 @@ static void look_at_vms(struct decide *d, struct vm *const *vm, unsigned n)
     for (unsigned i = 0; i < n && !d->anew; i++) {
         d->anew = vm[i]->planned || (!decide_stuck(d, vm[i]) && decide_needs_place(d, vm[i], &where));
     }
-    if (place_plan(d, vm, n)) {
+    if (place_plan(d, vm, n) || decide_definition_fallbacks(d)) {
         return;
     }
     for (unsigned i = 0; i < d->units; i++) {

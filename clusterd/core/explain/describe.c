@@ -363,6 +363,8 @@ static bool describe_vm_event(const struct state *s, const struct event *e, char
                     e->subject);
     } else if (e->kind == EV_VOID) {
         text_format(out, size, "the saved state of VM '%s' was discarded", e->subject);
+    } else if (e->kind == EV_VM_FALLBACK) {
+        text_format(out, size, "VM '%s' restarts without its pending changes", e->subject);
     } else if (e->kind == EV_ASSIGN) {
         text_format(out, size, "VM '%s' was assigned to node '%s'", e->subject, node_name(s, e->to));
     } else if (e->kind == EV_VM_DOWN) {

@@ -6,6 +6,7 @@
 #include "core/op/op.h"
 #include "core/vm/processor.h"
 #include "core/site/site.h"
+#include "core/vm/last_run.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -53,6 +54,20 @@ static void explain_pending_changes(const struct explanation *e, const struct vm
 {
     if (vm->next != NULL) {
         explain_line(e, "pending changes, which take effect at the next cold start: %s", vm->next->left);
+    }
+    if (vm->pending.unconfirmed) {
+        explain_line(e, "an automatic restart does not apply these changes, because they are not confirmed");
+    }
+    if (vm->pending.failure[0] != '\0') {
+        explain_line(e, "the last automatic restart could not apply these changes: %s", vm->pending.failure);
+    }
+    if (vm->last_run.definition != NULL) {
+        explain_line(e, "changes since the VM last ran: %s; to undo them: clusterctl vm edit %s --discard",
+                     vm->last_run.definition->left, vm->name);
+    }
+    if (last_run_why_dropped(vm) != NULL && vm->wanted == WANT_RUNNING) {
+        explain_line(e, "the VM cannot fall back to its previous definition, because %s",
+                     last_run_why_dropped(vm));
     }
     if (vm->restart[0] != '\0') {
         explain_line(e, "restart needed: %s%s", vm->restart,

@@ -3,6 +3,7 @@
 #include "core/vm/backup.h"
 #include "core/vm/images.h"
 #include "core/vm/processor.h"
+#include "core/vm/last_run.h"
 
 /* ---- fields that are lists or nested structures ---- */
 
@@ -122,10 +123,9 @@ static void *serialize_whether_struct_exists(struct codec *c, void *structure, s
     return exists && c->r != NULL ? codec_alloc_array(c, 1, size) : structure;
 }
 
-static void serialize_pending_definition(struct codec *c, void *object)
+static void serialize_optional_definition(struct codec *c, struct vm_next **definition)
 {
-    struct vm *vm = object;
-    struct vm_next *d = vm->next = serialize_whether_struct_exists(c, vm->next, sizeof *d);
+    struct vm_next *d = *definition = serialize_whether_struct_exists(c, *definition, sizeof *d);
 
     if (d == NULL) {
         return;
@@ -143,6 +143,16 @@ static void serialize_pending_definition(struct codec *c, void *object)
         serialize_u64(c, &d->shared);
         serialize_u64(c, &d->reserved);
     }
+}
+
+static void serialize_pending_definition(struct codec *c, void *object)
+{
+    serialize_optional_definition(c, &((struct vm *)object)->next);
+}
+
+static void serialize_last_run_definition(struct codec *c, void *object)
+{
+    serialize_optional_definition(c, &((struct vm *)object)->last_run.definition);
 }
 
 /* Encodes or decodes the per-node checksums of the VM's host-local files, omitting nodes that have none. */
@@ -399,6 +409,19 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, lock.lost_node), .level = 9, .range = NODES_MAX + 1},
     {MEMBER(vm, lock.reports), .level = 9},
     {MEMBER(vm, lock.disk), .level = 9},
+    {MEMBER(vm, pending.unconfirmed), .level = LAST_RUN_LEVEL},
+    {MEMBER(vm, pending.ends_install), .level = LAST_RUN_LEVEL},
+    {MEMBER(vm, pending.fallback), .level = LAST_RUN_LEVEL, .range = FALLBACK_STATES},
+    {MEMBER(vm, pending.failure), .level = LAST_RUN_LEVEL},
+    {.codec = serialize_last_run_definition, .level = LAST_RUN_LEVEL},
+    {MEMBER(vm, last_run.own_disks), .level = LAST_RUN_LEVEL},
+    {MEMBER(vm, last_run.files_ran), .level = LAST_RUN_LEVEL},
+    {MEMBER(vm, last_run.owner), .level = LAST_RUN_LEVEL, .range = NODES_MAX + 1},
+    {MEMBER(vm, last_run.disk_only_on), .level = LAST_RUN_LEVEL, .range = NODES_MAX + 1},
+    {MEMBER(vm, last_run.start), .level = LAST_RUN_LEVEL},
+    {MEMBER(vm, last_run.start_failed), .level = LAST_RUN_LEVEL},
+    {MEMBER(vm, last_run.lost), .level = LAST_RUN_LEVEL},
+    {MEMBER(vm, last_run.dropped), .level = LAST_RUN_LEVEL, .range = DROP_REASONS},
     {MEMBER(vm, backup.damage), .level = BACKUP_DAMAGE_LEVEL},
 };
 const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};

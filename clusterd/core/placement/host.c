@@ -10,8 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NO_HOST_FILES 1u         /* checksum value: the VM has no host-local files on the node */
-#define FILE_DELETED  UINT64_MAX /* checksum value: the VM ran on a file that has been deleted */
+#define NO_HOST_FILES 1u /* checksum value: the VM has no host-local files on the node */
 
 /* ---- which nodes have a VM's resources ---- */
 

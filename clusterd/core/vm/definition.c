@@ -15,6 +15,7 @@
 #include "core/vm/blocker.h"
 #include "core/vm/images.h"
 #include "core/vm/template.h"
+#include "core/vm/last_run.h"
 
 /* ---- reading a definition from an event ---- */
 
@@ -180,6 +181,25 @@ static bool all_disks_are_on_volumes(const struct state *s, char (*disk)[PATH_SI
     return true;
 }
 
+void definition_forget_missing_resources(const struct state *s, struct vm *vm)
+{
+    vm_host_doubt(vm, vm->lacks);
+    if (s->level >= LAST_RUN_LEVEL) {
+        vm->lacks = 0;
+    }
+}
+
+static void make_pending_definition_current(const struct state *s, struct vm *vm)
+{
+    definition_take(vm, vm->next);
+    vm->next = NULL;
+    definition_forget_missing_resources(s, vm);
+    if (all_disks_are_on_volumes(s, vm->disk, vm->disks)) {
+        vm->disk_only_on = 0;
+        memset(vm->tied, 0, sizeof vm->tied);
+    }
+}
+
 /*
  * Makes the pending definition current once the VM has no claim and no saved state, so that nothing
  * depends on the old definition.
@@ -197,20 +217,15 @@ static void apply_pending_definition_if_stopped(const struct state *s, struct vm
     /* Clear the mark that an operator suspended the VM, unless the VM should run: then only `vm start`
      * clears it. */
     vm->suspended = vm->suspended && vm->wanted == WANT_RUNNING;
-    if (!due) {
+    if (!due || vm->next == NULL || last_run_stays_current(s, vm)) {
         return;
     }
     if (vm_next_counts(vm)) {
-        definition_take(vm, vm->next);
-        vm->next = NULL;
-        /* The reports of missing host resources were about the old definition. */
-        vm_host_doubt(vm, vm->lacks);
-        if (all_disks_are_on_volumes(s, vm->disk, vm->disks)) {
-            vm->disk_only_on = 0;
-            memset(vm->tied, 0, sizeof vm->tied);
-        }
+        last_run_keep(s, vm);
+        make_pending_definition_current(s, vm);
     }
     drop_pending_definition(vm);
+    last_run_settle(s, vm);
 }
 
 /* Each of the n VMs might be allowed to overwrite target disks that hold its partial copies. Withdraws
@@ -239,9 +254,11 @@ void definitions_settle(struct apply *a)
     for (unsigned i = 0; i < n && a->s->level >= 3; i++) {
         struct vm *vm = a->s->touched_all ? a->s->vm[i] : a->s->touched[i];
 
+        last_run_settle(a->s, vm);
         apply_pending_definition_if_stopped(a->s, vm);
         copy_release_targets(a->s, vm);
     }
+    last_run_check_released_disks(a->s);
     if (a->s->level >= TARGETS_LEVEL && n > 0) {
         unsigned listed;
         struct vm *const *with_targets = state_subset(a->s, VMS_TARGETS, &listed);
@@ -251,6 +268,30 @@ void definitions_settle(struct apply *a)
         forbid_overwriting_targets_now_in_use(a->s, a->s->touched_all ? a->s->vm : a->s->touched, n, n);
         forbid_overwriting_targets_now_in_use(a->s, with_targets, listed, n);
     }
+}
+
+/* Takes over d, the VM's edited definition. */
+static int store_edit(struct apply *a, struct vm *vm, struct vm_next *d)
+{
+    bool applies_now = vm->claims == 0 && vm->saved.tag == 0 && vm->next == NULL;
+
+    drop_pending_definition(vm);
+    if (hash_eq(d->xml_hash, vm->xml_hash)) {
+        next_free(d); /* same as the current definition */
+        return 0;
+    }
+    vm->next = d;
+    vm->pending.fallback = FALLBACK_NONE;
+    memset(vm->pending.failure, 0, sizeof vm->pending.failure);
+    if (applies_now) {
+        last_run_add_edit(vm);
+        make_pending_definition_current(a->s, vm);
+    }
+    if (vm->claims == 0) {
+        return 0;
+    }
+    vm->pending.unconfirmed = event_get(a->e, "unconfirmed") != NULL;
+    return vm_begin_op(a, vm, OP_UPDATE) == NULL ? a->out->rc : 0;
 }
 
 int cmd_vm_edit(struct apply *a)
@@ -279,6 +320,11 @@ int cmd_vm_edit(struct apply *a)
         advise(a, "repeat your changes on the current definition: clusterctl vm edit %s", vm->name);
         return RC_REFUSED;
     }
+    if (vm->pending.ends_install && event_get(e, "unconfirmed") != NULL) {
+        return reject(a, RC_REFUSED,
+                      "the change must be confirmed, because VM '%s' restarts with it after its installation",
+                      vm->name);
+    }
     set = vm->set;
     d = definition_read(a);
     if (d == NULL || definition_check(a, d) != 0 || settings_take(a, &set) != 0 ||
@@ -289,13 +335,7 @@ int cmd_vm_edit(struct apply *a)
     settings_put(a, vm, &set);
     d->based_on = vm->xml_hash;
     text_copy(d->left, sizeof d->left, left);
-    drop_pending_definition(vm);
-    if (hash_eq(d->xml_hash, vm->xml_hash)) {
-        next_free(d); /* same as the current definition */
-        return 0;
-    }
-    vm->next = d;
-    return vm->claims != 0 && vm_begin_op(a, vm, OP_UPDATE) == NULL ? a->out->rc : 0;
+    return store_edit(a, vm, d);
 }
 
 void definition_left(struct vm *vm, const char *left)

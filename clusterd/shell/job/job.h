@@ -11,8 +11,9 @@
 #include "shell/vm/places.h"
 #include "shell/host/volumes.h"
 
-#define CODE_TIMED_OUT   124 /* exit codes as in timeout(1) */
-#define CODE_NOT_STARTED 127
+#define CODE_TIMED_OUT      124 /* exit codes as in timeout(1) */
+#define CODE_NOT_CONFIGURED 6   /* OCF_ERR_CONFIGURED */
+#define CODE_NOT_STARTED    127
 
 /* The modules that the job code uses. */
 struct jobs {

@@ -9,6 +9,7 @@
 #include "shell/job/alerting.h"
 #include "shell/job/fencing.h"
 #include "shell/job/job_params.h"
+#include "core/vm/last_run.h"
 
 #define LOG_LINES_MAX 20
 #define LOG_LINE_MAX  300
@@ -90,6 +91,11 @@ static void handle_job_action_result(struct jobs *js, struct run *r, const struc
     }
     run_copy_output_to_result_event(js->runs, r, res);
     log_agent_output(js, r, res->output);
+    /* D16: the agent did not run, or it has refused the configuration before it called libvirt. */
+    if (r->job.kind == JOB_START && js->local->st->level >= LAST_RUN_LEVEL &&
+        (!res->started || r->code == CODE_NOT_CONFIGURED) && event_get(&r->result, "ran") == NULL) {
+        base_add_event_field(js->base, &r->result, "ran", "no");
+    }
     if (r->job.kind == JOB_VOLUME_LOOK && (!res->started || res->timed_out) && js->local->st->level >= 7) {
         base_add_event_field(js->base, &r->result, "unfinished", "yes");
     }

@@ -338,6 +338,9 @@ static void places_on_event_applied(void *module, const struct event *e)
         if (vm->next != NULL) {
             unmark_definition_checked(p, vm->next->xml_hash);
         }
+        if (vm->last_run.definition != NULL) {
+            unmark_definition_checked(p, vm->last_run.definition->xml_hash);
+        }
         if ((e->kind == EV_CMD_VM_ADD || e->kind == EV_CMD_VM_EDIT ||
              (e->kind == EV_VM_DISKS &&
               vm_device(st, vm) != NULL)) && /* the VM might use one of its former disks again */
