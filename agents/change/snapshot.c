@@ -88,6 +88,9 @@ static int read_state(struct snapshot_change *s)
     if (!firmware_dir_of(&vm.domain, s->firmware) || strchr(s->c->name, '/') != NULL) {
         s->firmware[0] = '\0';
     }
+    if (snapshots_fetch_file(&vm.domain, ocf_get("volume_dir"), SEARCH_ALL_VOLUMES, e) != RC_OK) {
+        return e->rc;
+    }
     snapshots_refresh_file(s->path);
     rc = s->c->dom != NULL ? snapshots_save_and_unload(s->c->dom, e)
                            : snapshots_commit_moved_metadata(s->path, &vm.domain, e);

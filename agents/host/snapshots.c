@@ -49,7 +49,7 @@ int list_vm_snapshots(struct json_object *request, struct json_object *result, s
         return err_set(err, RC_BAD_INPUT, "the request lacks the VM's definition or the volume directory");
     }
     rc = domain_parse(xml, strlen(xml), "the VM's definition", &d, err);
-    if (rc == RC_OK && snapshots_file_path(&d, volume_dir, path)) {
+    if (rc == RC_OK && snapshots_find_file(&d, volume_dir, SEARCH_ALL_VOLUMES, path)) {
         snapshots_refresh_file(path);
         rc = snapshots_read_metadata(path, &d, &all, err);
     }

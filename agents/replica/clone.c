@@ -19,6 +19,7 @@
 #include "replica/protocol/message.h"
 #include "replica/send/source.h"
 #include "replica/send/spool.h"
+#include "vm/image_marks.h"
 #include "volume/lvm.h"
 
 #define WRITE_MAX (1u << 20)
@@ -222,9 +223,13 @@ static int open_source(struct clone *c, struct json_object *request, const char 
 int clone_create_disks(struct json_object *request, struct json_object *result, struct err *e)
 {
     CLEANUP(buf_fini) struct buf targets = BUF_INIT;
+    const char *stopped = get_text(get_json(request, "source_vm"), "definition");
     struct clone *c;
     int rc;
 
+    if (stopped != NULL && image_marks_check_before_copy(stopped, e) != RC_OK) { /* D2, D15 */
+        return e->rc;
+    }
     list_streamed_disks(get_json(request, "disks"), &targets);
     if (targets.len == 1) {
         return new_disks_create(request, NULL, result, e);

@@ -65,7 +65,7 @@ static int write_snapshot_metadata_for_copies(const struct domain *new_definitio
     if (copy == NULL || !snapshots_file_path(new_definition, ocf_get("volume_dir"), to)) {
         return RC_OK;
     }
-    rc = snapshots_file_path(&vm.domain, ocf_get("volume_dir"), from)
+    rc = snapshots_find_file(&vm.domain, ocf_get("volume_dir"), SEARCH_ALL_VOLUMES, from)
              ? snapshots_read_metadata(from, &vm.domain, &k, e)
              : RC_OK;
     rc = rc == RC_OK ? rename_paths_in_snapshots(&k, from_to_paths, n, e) : rc;

@@ -18,6 +18,8 @@
 #include "domain/snapshot.h"
 #include "volume/volume.h"
 
+#define DEFAULT_VOLUME_DIR "/var/lib/clusterd/volumes"
+
 #define MARK_MAX       8192
 #define COMPARE_MS     10000 /* for all disks together */
 #define EMPTY_CLUSTERS 4 /* of a new qcow2 image: the header, two for reference counts, and the L1 table */
@@ -167,11 +169,13 @@ static int compare_contents(const struct domain_disk *disk, const struct image_e
     return program_run_for_exit_status(args, environ, e);
 }
 
+/* Helper programs have no agent parameters. */
 static bool is_on_mounted_volume(const char *path)
 {
+    const char *volumes = *ocf_get("volume_dir") != '\0' ? ocf_get("volume_dir") : DEFAULT_VOLUME_DIR;
     char volume[PATH_MAX];
 
-    return volume_root_of_path(path, volume) && volume_is_mounted(volume);
+    return volume_root_below(volumes, path, volume) && volume_is_mounted(volume);
 }
 
 /* A crash can also leave an overlay that is not yet a valid image. */
@@ -253,4 +257,20 @@ int image_marks_check_successors(const struct domain *d, struct err *e)
         }
     }
     return rc;
+}
+
+int image_marks_check_before_copy(const char *definition, struct err *e)
+{
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+
+    if (domain_load(definition, strlen(definition), "the VM's definition", &d, e) != RC_OK ||
+        image_marks_check_revert(&d, e) != RC_OK) {
+        return e->rc;
+    }
+    if (image_marks_check_successors(&d, e) != RC_OK) {
+        err_hint(e, "first decide which image the VM uses; a start shows the choices: clusterctl vm start %s",
+                 d.name);
+        return e->rc;
+    }
+    return RC_OK;
 }

@@ -1,6 +1,7 @@
 #include "vm/snapshot_file.h"
 
 #include <errno.h>
+#include <libxml/entities.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -8,7 +9,9 @@
 #include "base/files.h"
 #include "common/cleanup.h"
 #include "common/rc.h"
+#include "disk/image.h"
 #include "domain/firmware.h"
+#include "domain/xml_read.h"
 #include "volume/volume.h"
 
 bool snapshots_file_path(const struct domain *d, const char *volume_dir, char out[PATH_MAX])
@@ -147,4 +150,105 @@ int snapshots_write_metadata(const char *path, const struct snapshot_list *k, st
     }
     rc = files_mkdirs(folder, 0711, e);
     return rc == RC_OK ? files_replace(path, b.data, b.len, 0600, e) : rc;
+}
+
+/* ---- a file on another volume ---- */
+
+/* Counts the disks that have internal snapshots and, unless `list` is NULL, are named in it. */
+static unsigned count_disks_with_snapshots(const struct domain *d, const struct snapshot_list *list)
+{
+    unsigned n = 0;
+
+    for (const struct domain_disk *k = d->disks; k < d->disks + d->n_disks; k++) {
+        AUTO_XML_TEXT xmlChar *path = xmlEncodeSpecialChars(NULL, (const xmlChar *)k->source);
+        bool is_named = list == NULL;
+        struct qcow2 header;
+
+        for (size_t i = 0; !is_named && path != NULL && i < list->n; i++) {
+            is_named = strstr(list->item[i].xml, (const char *)path) != NULL;
+        }
+        n += is_named && k->below == 0 && k->writable && strcmp(k->format, "qcow2") == 0 &&
+             qcow2_read_header(k->source, &header, NULL) == RC_OK && header.snapshots > 0;
+    }
+    return n;
+}
+
+static unsigned count_disks_in_file(const struct domain *d, const char *path)
+{
+    CLEANUP(snapshot_list_fini) struct snapshot_list list = {.n = 0};
+
+    snapshots_refresh_file(path);
+    return snapshots_read_metadata(path, d, &list, NULL) == RC_OK ? count_disks_with_snapshots(d, &list) : 0;
+}
+
+/* A storage migration leaves an outdated file behind, which names fewer of the disks. */
+static void prefer_file_on_volume(const struct domain *d, const char *volume, char best[PATH_MAX])
+{
+    const char *within_volume = strstr(best, FIRMWARE_FOLDER);
+    char other[PATH_MAX];
+    unsigned disks;
+
+    if (within_volume == NULL || snprintf(other, sizeof other, "%s%s", volume, within_volume) >= PATH_MAX ||
+        strcmp(other, best) == 0) {
+        return;
+    }
+    disks = count_disks_in_file(d, other);
+    if (disks > 0 && disks > count_disks_in_file(d, best)) {
+        memcpy(best, other, strlen(other) + 1);
+    }
+}
+
+bool snapshots_find_file(const struct domain *d, const char *volume_dir, enum snapshot_search search,
+                         char out[PATH_MAX])
+{
+    AUTO_CLOSEDIR DIR *volumes = NULL;
+    char volume[PATH_MAX];
+
+    if (!snapshots_file_path(d, volume_dir, out)) {
+        return false;
+    }
+    for (size_t i = 0; i < d->n_disks; i++) {
+        if (d->disks[i].writable && volume_root_below(volume_dir, d->disks[i].source, volume)) {
+            prefer_file_on_volume(d, volume, out);
+        }
+    }
+    if (search == SEARCH_OWN_VOLUMES || count_disks_with_snapshots(d, NULL) == 0 ||
+        count_disks_in_file(d, out) > 0) {
+        return true;
+    }
+    volumes = opendir(volume_dir);
+    for (const struct dirent *f; volumes != NULL && (f = readdir(volumes)) != NULL;) {
+        if (f->d_name[0] != '.' &&
+            snprintf(volume, sizeof volume, "%s/%s", volume_dir, f->d_name) < PATH_MAX) {
+            prefer_file_on_volume(d, volume, out);
+        }
+    }
+    return true;
+}
+
+int snapshots_fetch_file(const struct domain *d, const char *volume_dir, enum snapshot_search search,
+                         struct err *e)
+{
+    CLEANUP(snapshot_list_fini) struct snapshot_list list = {.n = 0};
+    char found[PATH_MAX], path[PATH_MAX];
+
+    if (!snapshots_file_path(d, volume_dir, path) || !snapshots_find_file(d, volume_dir, search, found) ||
+        strcmp(found, path) == 0) {
+        return RC_OK;
+    }
+    if (snapshots_commit_moved_metadata(found, d, e) != RC_OK ||
+        snapshots_commit_moved_metadata(path, d, e) != RC_OK ||
+        snapshots_read_metadata(found, d, &list, e) != RC_OK) {
+        return e->rc;
+    }
+    if (list.n == 0) { /* another agent has just moved it */
+        return RC_OK;
+    }
+    if (snapshots_write_metadata(path, &list, e) != RC_OK) {
+        return e->rc;
+    }
+    (void)unlink(found);
+    *strrchr(found, '/') = '\0';
+    (void)rmdir(found);
+    return RC_OK;
 }

@@ -34,4 +34,14 @@ bool snapshots_have_moved_metadata(const char *metadata_path, const struct domai
  * version that has the new disk paths. */
 int snapshots_commit_moved_metadata(const char *metadata_path, const struct domain *d, struct err *e);
 
+/* A start must not depend on other volumes than the VM's own, because they might hang. */
+enum snapshot_search { SEARCH_OWN_VOLUMES, SEARCH_ALL_VOLUMES };
+/* Like snapshots_file_path(), but finds the file on another volume if the VM had another first disk before.
+ */
+bool snapshots_find_file(const struct domain *d, const char *volume_dir, enum snapshot_search search,
+                         char out[PATH_MAX]);
+/* Moves that file to snapshots_file_path(). */
+int snapshots_fetch_file(const struct domain *d, const char *volume_dir, enum snapshot_search search,
+                         struct err *e);
+
 #endif

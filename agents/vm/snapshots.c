@@ -197,6 +197,7 @@ static int find_metadata_file(struct snapshot_sync *s, struct err *e)
     }
     if (rc == RC_OK) {
         (void)snprintf(s->path, sizeof s->path, "%s/snapshots", folder);
+        rc = snapshots_fetch_file(def, ocf_get("volume_dir"), SEARCH_OWN_VOLUMES, e);
     }
     if (rc == RC_OK && snapshots_have_moved_metadata(s->path, def)) {
         rc = switch_snapshots_to_new_disk_paths(s, def, e);

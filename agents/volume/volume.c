@@ -34,7 +34,11 @@ static bool path_escapes_directory(const char *path)
 
 bool volume_root_of_path(const char *path, char out[PATH_MAX])
 {
-    const char *volumes = ocf_get("volume_dir");
+    return volume_root_below(ocf_get("volume_dir"), path, out);
+}
+
+bool volume_root_below(const char *volumes, const char *path, char out[PATH_MAX])
+{
     size_t len = strlen(volumes);
     const char *end =
         strncmp(path, volumes, len) == 0 && path[len] == '/' ? strchr(path + len + 1, '/') : NULL;

@@ -13,6 +13,8 @@
 
 /* Writes the mount point of the volume that contains `path`. Returns false if the path is on no volume. */
 bool volume_root_of_path(const char *path, char out[PATH_MAX]);
+/* The same, with `volumes` as VOLUME_DIR. */
+bool volume_root_below(const char *volumes, const char *path, char out[PATH_MAX]);
 /* True if something is mounted at the path `volume`. Otherwise files below that path are on the host's own
  * file system. */
 bool volume_is_mounted(const char *volume);

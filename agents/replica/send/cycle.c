@@ -18,6 +18,7 @@
 #include "common/clock.h"
 #include "replica/send/cycle_impl.h"
 #include "replica/send/source.h"
+#include "vm/image_marks.h"
 #include "volume/volume.h"
 
 #define TAG_MAX   64
@@ -645,14 +646,25 @@ static int64_t id_of_memory_save_awaiting_cycle(struct cycle *c)
     return tag;
 }
 
+static int open_vm(struct cycle *c, struct err *e)
+{
+    const struct work_vm *vm = c->to->vm;
+
+    if (c->to->definition == NULL) {
+        return source_open_running_vm(c->vm, vm->uuid, vm->disks, c->spool.folder, vm->leaving, e);
+    }
+    if (image_marks_check_before_copy(c->to->definition, e) != RC_OK) { /* D2, D15 */
+        return e->rc;
+    }
+    return source_open_stopped_vm(c->vm, c->to->definition, vm->disks, c->spool.folder, c->to->is_template,
+                                  e);
+}
+
 static int open_vm_and_run_cycle(struct cycle *c, struct err *e)
 {
     const struct work_vm *vm = c->to->vm;
     const char *definition = c->to->definition; /* NULL if the VM is running */
-    int rc =
-        definition != NULL
-            ? source_open_stopped_vm(c->vm, definition, vm->disks, c->spool.folder, c->to->is_template, e)
-            : source_open_running_vm(c->vm, vm->uuid, vm->disks, c->spool.folder, vm->leaving, e);
+    int rc = open_vm(c, e);
     int64_t still;
     int told;
 
