@@ -32,6 +32,7 @@ libreplica_a_SOURCES = \
 	agents/replica/store/firmware_disks.c agents/replica/store/firmware_disks.h \
 	agents/replica/store/store.c agents/replica/store/store.h \
 	agents/replica/store/store_apply.c \
+	agents/replica/store/store_bulk.c agents/replica/store/store_bulk.h \
 	agents/replica/store/store_copy.c agents/replica/store/store_index.c \
 	agents/replica/store/store_move.c agents/replica/store/store_seed.c \
 	agents/replica/store/store_device.c \

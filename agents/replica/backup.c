@@ -33,7 +33,6 @@ struct backup {
     struct json_object *request;
     struct history_writer writer;
     struct history_choice history;
-    bool is_compared; /* see struct store */
     int64_t wait_ms;
 };
 
@@ -61,20 +60,25 @@ static int open_store(const struct sender *s, bool create_if_missing, struct sto
 int send_replica_state_request(struct sender *s, struct replica_state *out, struct err *e)
 {
     CLEANUP(store_close) struct store store = STORE_INIT;
-    int rc;
+    const struct layer *newest;
+    int rc = open_store(s, false, &store, e);
 
     memset(out, 0, sizeof *out);
-    rc = open_store(s, false, &store, e);
-    if (rc == RC_OK) {
-        *out = (struct replica_state){.there = true,
-                                      .must_compare =
-                                          !backup_has_checksums(store_find_layer_for_point(&store, 0)),
-                                      .taken_over = store.state == STORE_TAKEN_OVER,
-                                      .newest = store.newest,
-                                      .coming = store.coming,
-                                      .parts = store.parts};
+    if (rc != RC_OK) {
+        return rc == RC_NOT_FOUND ? RC_OK : rc;
     }
-    return rc == RC_NOT_FOUND ? RC_OK : rc;
+    rc = store_flush(&store, e); /* what an interrupted backup has left */
+    newest = store_find_layer_for_point(&store, 0);
+    *out = (struct replica_state){.there = true,
+                                  .must_compare = !backup_has_checksums(newest),
+                                  .taken_over = store.state == STORE_TAKEN_OVER,
+                                  .newest = store.newest,
+                                  .coming = store.coming,
+                                  .parts = store.parts};
+    for (unsigned i = 0; newest != NULL && i < newest->disks; i++) {
+        out->disk_size[i] = newest->disk[i].size;
+    }
+    return rc;
 }
 
 /* Copies the delta file open as `source_fd` to `destination_path`, resuming at offset `resume_offset`. */
@@ -121,7 +125,7 @@ int send_delta(struct sender *s, int fd, const struct delta_head *head,
         return rc;
     }
     /* No delta stays pending, because its loss would go unnoticed. */
-    store.is_compared = ((struct backup *)s)->is_compared;
+    store.is_compared = s->compares_all;
     return store_should_apply_deltas(&store) ? store_apply_deltas_and_prune(&store, e)
                                              : store_flush(&store, e);
 }
@@ -132,7 +136,6 @@ int send_block_checksums_request(struct sender *s, const char *disk, uint64_t fi
     CLEANUP(store_close) struct store store = STORE_INIT;
     int rc = open_store(s, false, &store, e);
 
-    ((struct backup *)s)->is_compared = true;
     return rc == RC_OK ? store_compute_block_checksums(&store, disk, first, n, out, e) : rc;
 }
 

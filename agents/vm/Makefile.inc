@@ -5,6 +5,7 @@ libagents_a_SOURCES += \
 	agents/vm/cpu_cluster.c agents/vm/cpu_cluster.h \
 	agents/vm/offers.c agents/vm/offers.h \
 	agents/vm/host_dependencies.c agents/vm/host_dependencies.h \
+	agents/vm/image_marks.c agents/vm/image_marks.h \
 	agents/vm/inventory.c agents/vm/inventory.h \
 	agents/vm/snapshot_file.c agents/vm/snapshot_file.h \
 	agents/vm/snapshot_list.c agents/vm/snapshot_list.h \
@@ -24,7 +25,6 @@ agents_VirtualMachine_SOURCES += \
 	agents/vm/app_answer.c agents/vm/app_answer.h agents/vm/app_checks.c \
 	agents/vm/guests.c \
 	agents/vm/load.c \
-	agents/vm/image_marks.c agents/vm/image_marks.h \
 	agents/vm/images.c agents/vm/images.h \
 	agents/vm/lifecycle.c \
 	agents/vm/lock_disks.c \

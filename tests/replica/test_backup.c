@@ -25,6 +25,7 @@
 #include "common/json_access.h"
 #include "common/rc.h"
 #include "base/files.h"
+#include "base/program.h"
 #include "replica/backup.h"
 #include "replica/send/cycle_impl.h"
 #include "replica/store/store_impl.h"
@@ -76,7 +77,7 @@ __attribute__((format(printf, 1, 2))) static void shell(const char *format, ...)
     (void)vsnprintf(command, sizeof command, format, ap);
     va_end(ap);
     assert_int_equal(setenv("F", folder, 1), 0);
-    if (system(command) != 0) {
+    if (program_run((const char *const[]){"sh", "-c", command, NULL}, NULL) != RC_OK) {
         fail_msg("failed: %s", command);
     }
 }
@@ -201,12 +202,13 @@ static void backup_ok(uint32_t keep)
 /* An image as any program reads it. */
 static void read_image(const char *image, uint8_t *out)
 {
-    char path[200], command[5000];
+    char path[200];
     int fd;
 
     (void)snprintf(path, sizeof path, "%s/is.raw", vm.folder);
-    (void)snprintf(command, sizeof command, "qemu-img convert -O raw '%s' %s", image, path);
-    assert_int_equal(system(command), 0);
+    assert_int_equal(
+        program_run((const char *const[]){"qemu-img", "convert", "-O", "raw", image, path, NULL}, NULL),
+        RC_OK);
     fd = open(path, O_RDONLY | O_CLOEXEC);
     assert_int_equal(read(fd, out, DISK_SIZE), DISK_SIZE);
     (void)close(fd);
@@ -365,8 +367,7 @@ static void a_replica_goes_on(void **state)
 }
 
 /*
- * Killed anywhere, a backup leaves the points as they were, and the next one goes on. What an earlier one had
- * read becomes a point first.
+ * Killed anywhere, a backup leaves the points as they were, and the next one goes on.
  */
 static void killed_anywhere(void **state)
 {

@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/program.h"
@@ -16,6 +18,8 @@
 
 #define ZERO_MAX        (1ull << 30)
 #define DEPTH_QUERY_MAX (16u << 20) /* QEMU also maps this much for the other context */
+#define WRITEBACK_BYTES (16u << 20)
+#define SOCKET_BYTES    (2 << 20) /* so that a write needs few context switches */
 #define DEPTH_CONTEXT   "qemu:allocation-depth"
 
 struct disk {
@@ -23,6 +27,8 @@ struct disk {
     char *path;
     uint64_t size;
     bool write;
+    int file;        /* the image, if it is a file that is written; otherwise -1 */
+    uint64_t cached; /* bytes written since writeback was last started */
     /* the last extent that qemu-nbd reported */
     uint64_t from, to;
     bool zero;
@@ -88,6 +94,7 @@ static int start_qemu_nbd(struct disk *d, const char *format, struct err *e)
                  d->path);
         return RC_IO;
     }
+    (void)setsockopt(nbd_aio_get_fd(d->nbd), SOL_SOCKET, SO_SNDBUFFORCE, &(int){SOCKET_BYTES}, sizeof(int));
     size = nbd_get_size(d->nbd);
     d->size = size > 0 ? (uint64_t)size : 0;
     return size > 0 ? RC_OK : fail_nbd(d, "get the size of", e);
@@ -101,6 +108,7 @@ int disk_open(struct disk **out, const char *path, bool writable, struct err *e)
 int disk_open_as(struct disk **out, const char *path, const char *format, bool writable, struct err *e)
 {
     struct disk *d = calloc(1, sizeof *d);
+    struct stat st;
     int rc;
 
     *out = NULL;
@@ -109,6 +117,7 @@ int disk_open_as(struct disk **out, const char *path, const char *format, bool w
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     d->write = writable;
+    d->file = writable && stat(path, &st) == 0 && S_ISREG(st.st_mode) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
     rc = start_qemu_nbd(d, format, e);
     if (rc != RC_OK) {
         d->write = false;
@@ -121,6 +130,11 @@ int disk_open_as(struct disk **out, const char *path, const char *format, bool w
 
 int disk_write(struct disk *d, uint64_t offset, const void *data, uint32_t len, struct err *e)
 {
+    d->cached += len;
+    if (d->file >= 0 && d->cached >= WRITEBACK_BYTES) { /* or the storage would be idle until the sync */
+        (void)sync_file_range(d->file, 0, 0, SYNC_FILE_RANGE_WRITE);
+        d->cached = 0;
+    }
     return nbd_pwrite(d->nbd, data, len, offset, 0) == 0 ? RC_OK : fail_nbd(d, "write", e);
 }
 
@@ -203,6 +217,18 @@ bool disk_is_connected(struct disk *d)
     return nbd_aio_is_ready(d->nbd) == 1 && nbd_get_errno() != ESHUTDOWN;
 }
 
+int disk_sync(struct disk *d, struct err *e)
+{
+    if (nbd_flush(d->nbd, 0) < 0) {
+        return fail_nbd(d, "sync", e);
+    }
+    /* QEMU skips the sync if it has written nothing, but a killed process may have. */
+    if (d->file >= 0 && fdatasync(d->file) < 0) {
+        return err_set(e, RC_IO, "cannot sync '%s': %s", d->path, strerror(errno));
+    }
+    return RC_OK;
+}
+
 int disk_close(struct disk *d, struct err *e)
 {
     int rc = RC_OK;
@@ -210,8 +236,11 @@ int disk_close(struct disk *d, struct err *e)
     if (d == NULL) {
         return RC_OK;
     }
-    if (d->write && nbd_flush(d->nbd, 0) < 0) {
-        rc = fail_nbd(d, "sync", e);
+    if (d->write) {
+        rc = disk_sync(d, e);
+    }
+    if (d->file >= 0) {
+        (void)close(d->file);
     }
     if (d->nbd != NULL) {
         (void)nbd_shutdown(d->nbd, 0);

@@ -27,6 +27,7 @@ int disk_query_extent(struct disk *d, uint64_t offset, uint64_t *len, bool *read
 bool disk_is_inherited(struct disk *d, uint64_t offset, uint32_t len);
 /* After an error, false if qemu-nbd has exited, so that the error says nothing about the image. */
 bool disk_is_connected(struct disk *d);
+int disk_sync(struct disk *d, struct err *e);
 /* Syncs the image and frees d, even after an error. Accepts NULL. */
 int disk_close(struct disk *d, struct err *e);
 

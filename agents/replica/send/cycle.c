@@ -18,6 +18,7 @@
 #include "common/clock.h"
 #include "replica/send/cycle_impl.h"
 #include "replica/send/source.h"
+#include "replica/store/store_bulk.h"
 #include "vm/image_marks.h"
 #include "volume/volume.h"
 
@@ -265,7 +266,8 @@ static int make_recovery_point(struct cycle *c, bool nothing_written, struct err
  * an interrupted copy sends nothing twice.
  */
 
-#define ROUNDS 8
+#define ROUNDS      8
+#define PROGRESS_MS 2000
 
 static uint64_t disk_block_count(const struct mark_disk *d)
 {
@@ -362,9 +364,9 @@ static int spool_block_if_replica_differs(void *ctx, unsigned disk, uint64_t off
                : spool_or_count_missing_range(c, disk, offset, data, len, e);
 }
 
-/* Continues reading the disks into the spool. Returns 1 if it stopped because a full delta file must be
- * sent or more checksums fetched, 0 at the end of the disks, or an error code. */
-static int spool_next_part_of_disks(struct cycle *c, struct err *e)
+/* Continues reading the disks. Returns 1 if take() has paused that, 0 at the end of the disks, or an error
+ * code. */
+static int read_next_part_of_disks(struct cycle *c, capture_take *take, struct err *e)
 {
     struct capture *k = &c->vm->capture;
     int rc = capture_begin_disk_export(k, e), ended;
@@ -373,7 +375,7 @@ static int spool_next_part_of_disks(struct cycle *c, struct err *e)
         return rc;
     }
     k->point = 0; /* the mark now exists, so later reads must not create it again */
-    rc = capture_read_disks(k, spool_block_if_replica_differs, c, e);
+    rc = capture_read_disks(k, take, c, e);
     ended = capture_end_disk_export(k, rc >= RC_OK ? e : NULL);
     return rc >= RC_OK && ended != RC_OK ? ended : rc;
 }
@@ -405,10 +407,71 @@ static int count_bytes_to_copy(struct cycle *c, uint64_t *bytes, struct err *e)
     restart_reading_at_first_disk(c, 0);
     do {
         rc = fetch_replica_checksums(c, e);
-        rc = rc == RC_OK ? spool_next_part_of_disks(c, e) : rc;
+        rc = rc == RC_OK ? read_next_part_of_disks(c, spool_block_if_replica_differs, e) : rc;
     } while (rc == 1);
     c->counted = NULL;
     return rc;
+}
+
+static void record_copy_progress(struct cycle *c)
+{
+    c->figures.copied_bytes = (int64_t)c->news->bytes;
+    c->figures.copy_bytes = (int64_t)c->news->of;
+    replica_stats_write(&c->figures, c->spool.folder, c->spool.backup);
+}
+
+static int collect_block_for_backup(void *ctx, unsigned disk, uint64_t offset, const void *data, uint64_t len,
+                                    struct err *e)
+{
+    struct cycle *c = ctx;
+
+    (void)e;
+    if (!store_bulk_add(c->bulk, &(struct delta_extent){disk, offset, (uint32_t)len, data == NULL, data})) {
+        return 1;
+    }
+    signal_task_alive(c);
+    c->news->bytes += len;
+    return RC_OK;
+}
+
+static int copy_batches_to_backup(struct cycle *c, struct err *e)
+{
+    int64_t recorded_ms = 0;
+    int rc;
+
+    do {
+        rc = read_next_part_of_disks(c, collect_block_for_backup, e);
+        if (rc < RC_OK) {
+            return rc;
+        }
+        if (store_bulk_write(c->bulk, e) != RC_OK ||
+            (c->to->between_batches != NULL && c->to->between_batches(c->to, e) != RC_OK)) {
+            return e->rc;
+        }
+        if (monotonic_ms() - recorded_ms >= PROGRESS_MS) {
+            record_copy_progress(c);
+            recorded_ms = monotonic_ms();
+        }
+    } while (rc == 1);
+    return RC_OK;
+}
+
+/* An empty delta creates the incomplete point, whose images then get the data. */
+static int copy_directly_to_backup(struct cycle *c, struct err *e)
+{
+    int rc, closed;
+
+    c->to->compares_all = c->since == 0;
+    if (spool_finish_delta_part(&c->spool, false, e) != RC_OK || send_spooled_files(c, false, e) != RC_OK) {
+        return e->rc;
+    }
+    c->bulk = store_bulk_new(c->to->site->folder, c->there.coming, c->compare, c->spool.part);
+    if (c->bulk == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    rc = copy_batches_to_backup(c, e);
+    closed = store_bulk_close(STEAL(c->bulk), rc == RC_OK ? e : NULL);
+    return rc != RC_OK ? rc : closed;
 }
 
 static int run_bulk_copy_round(struct cycle *c, struct err *e)
@@ -424,16 +487,19 @@ static int run_bulk_copy_round(struct cycle *c, struct err *e)
         return rc;
     }
     spool_begin_delta(&c->spool, &c->head);
+    if (is_backup(c)) {
+        rc = copy_directly_to_backup(c, e);
+        c->since = mark;
+        return rc;
+    }
     do {
         rc = send_check_not_stopped(c->to, e);
         rc = rc == RC_OK ? fetch_replica_checksums(c, e) : rc;
-        rc = rc == RC_OK ? spool_next_part_of_disks(c, e) : rc;
+        rc = rc == RC_OK ? read_next_part_of_disks(c, spool_block_if_replica_differs, e) : rc;
         if (c->spool.out != NULL && (rc == 0 || spool_current_part_is_full(&c->spool))) {
             sent = spool_finish_delta_part(&c->spool, false, e);
             sent = sent == RC_OK ? send_spooled_files(c, true, e) : sent;
-            c->figures.copied_bytes = (int64_t)c->news->bytes;
-            c->figures.copy_bytes = (int64_t)c->news->of;
-            replica_stats_write(&c->figures, c->spool.folder, c->spool.backup);
+            record_copy_progress(c);
         }
     } while (rc == 1 && sent == RC_OK);
     c->since = mark;
@@ -528,10 +594,11 @@ static int check_space_for_backup_on_vm_volume(struct cycle *c, struct err *e)
 /* ---- the complete cycle ---- */
 
 /* Resumes the deltas that an earlier cycle could not finish sending. Discards those that the replica site
- * rejects. */
+ * rejects. A backup reads the blocks again, because the earlier one may have had another directory or user.
+ */
 static int send_leftover_deltas(struct cycle *c, struct err *e)
 {
-    int rc = send_spooled_files(c, false, e);
+    int rc = is_backup(c) ? RC_OK : send_spooled_files(c, false, e);
 
     if (wire_is_down(rc) || rc == RC_BUSY || rc == RC_DENIED) {
         return rc;
@@ -546,6 +613,17 @@ static bool was_any_disk_resized(const struct cycle *c)
 {
     return c->figures.disk_bytes != 0 &&
            c->figures.disk_bytes != (int64_t)marks_total_disk_size(&c->vm->disks);
+}
+
+/* The last block of a resized disk has another checksum, even if it was not written. */
+static bool has_backup_other_sizes(const struct cycle *c)
+{
+    for (unsigned i = 0; is_backup(c) && i < c->vm->disks.disks; i++) {
+        if (c->vm->disks.disk[i].size != c->there.disk_size[i]) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /*
@@ -566,7 +644,7 @@ static int find_changes_since_replica_point(struct cycle *c, bool *needs_bulk_co
     c->number =
         marks_newest_bitmap_number(k->disks) > c->number ? marks_newest_bitmap_number(k->disks) : c->number;
     c->base = c->since = c->there.newest;
-    rc = was_any_disk_resized(c) || c->there.must_compare
+    rc = was_any_disk_resized(c) || c->there.must_compare || has_backup_other_sizes(c)
              ? RC_NOT_FOUND
              : marks_merge_dirty_bitmaps(k->qmp, k->disks, c->since, e);
     *needs_bulk_copy = c->since == 0 || rc == RC_NOT_FOUND;

@@ -33,6 +33,7 @@ struct cycle {
     /* If not NULL, nothing is spooled: the bytes that would be sent are only added to *counted
      * (count_bytes_to_copy()). */
     uint64_t *counted;
+    struct store_bulk *bulk; /* takes the blocks of a backup's large copy instead of the spool */
 };
 
 /* Runs the cycle once the VM's disks have been opened for reading (c->vm, see source.h). */

@@ -33,12 +33,16 @@ struct sender {
     /* Used only if `definition` is set. Returns true if the VM has not been started since the cycle began.
      * May be NULL. */
     bool (*stayed_off)(const struct sender *s);
+    bool compares_all; /* a backup is comparing all blocks with the VM; set by the cycle */
+    /* Called during a backup's large copy, while no capture is open. An error stops the copy. May be NULL. */
+    int (*between_batches)(struct sender *s, struct err *e);
     const struct daemon *daemon; /* for calls to clusterd; NULL in a backup */
 };
 
 struct replica_state { /* `there`: the replica exists; for the other fields see struct store */
     bool there, taken_over;
     bool must_compare; /* all blocks, because the newest point of this backup has no checksums */
+    uint64_t disk_size[DELTA_DISKS_MAX]; /* at the newest point of a backup */
     uint64_t newest, coming;
     uint32_t parts;
     int64_t proven_ms;  /* time of the last successful boot test; 0 for never */

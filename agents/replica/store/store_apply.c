@@ -172,7 +172,7 @@ static int prepare_disk_sums(const struct store *s, const struct layer *l, const
     const struct layer_disk *own = layer_find_disk(l, d->name);
 
     if (own != NULL) {
-        return d->sums.exist ? sums_resize(s, d, own->size, e) : RC_OK;
+        return d->sums.exist ? sums_resize(s, d, e) : RC_OK;
     }
     return s->each && !store_is_on_devices(s) ? sums_create(s, d, layer_find_disk(lower_layer, d->name), e)
                                               : RC_OK;

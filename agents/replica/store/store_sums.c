@@ -7,11 +7,10 @@
 #include <xxhash.h>
 
 #include "common/rc.h"
-#include "replica/delta/disk.h"
 
 #define SUM_SIZE sizeof(uint64_t)
 
-static bool is_all_zeros(const void *data, size_t len)
+bool sums_is_all_zeros(const void *data, size_t len)
 {
     const char *p = data;
 
@@ -28,7 +27,7 @@ uint64_t sums_of_block(const void *data, size_t len)
     static char padded[DELTA_BLOCK];
     uint64_t sum;
 
-    if (is_all_zeros(data, len)) {
+    if (sums_is_all_zeros(data, len)) {
         return 0;
     }
     if (len < DELTA_BLOCK) {
@@ -124,7 +123,7 @@ int sums_open_writer(struct sums_writer **out, const struct store *s, const stru
     }
     sums_path(s, d, w->path);
     w->disk_size = d->size;
-    w->fd = open(w->path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
+    w->fd = open(w->path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
     if (w->fd < 0) {
         (void)fail_file("open", w->path, e);
         return RC_IO;
@@ -156,16 +155,49 @@ static int write_sums(const struct sums_writer *w, uint64_t block, const uint64_
     return RC_OK;
 }
 
+/* Leaves the holes in the file. */
+static int clear_sums(const struct sums_writer *w, uint64_t block, size_t n, struct err *e)
+{
+    uint64_t sums[SUMS_BATCH];
+    size_t bytes = n * SUM_SIZE;
+
+    if (pread(w->fd, sums, bytes, (off_t)(block * SUM_SIZE)) == (ssize_t)bytes &&
+        sums_is_all_zeros(sums, bytes)) {
+        return RC_OK;
+    }
+    return write_sums(w, block, memset(sums, 0, bytes), n, e);
+}
+
+static int write_sums_of_data(const struct sums_writer *w, uint64_t block, const char *data, uint64_t len,
+                              struct err *e)
+{
+    uint64_t sums[SUMS_BATCH];
+    size_t n = 0;
+
+    do {
+        uint64_t left = len - n * DELTA_BLOCK;
+
+        sums[n] = sums_of_block(data + n * DELTA_BLOCK, left < DELTA_BLOCK ? left : DELTA_BLOCK);
+    } while (++n < block_count(len));
+    return write_sums(w, block, sums, n, e);
+}
+
 int sums_write_extent(struct sums_writer *w, const struct delta_extent *x, struct err *e)
 {
-    uint64_t end = x->offset + x->len, sum = x->zero ? 0 : sums_of_block(x->data, x->len);
+    const uint64_t end = x->offset + x->len, step = (uint64_t)SUMS_BATCH * DELTA_BLOCK;
     int rc = RC_OK;
 
     if (x->offset % DELTA_BLOCK != 0 || (end % DELTA_BLOCK != 0 && end != w->disk_size)) {
         return err_set(e, RC_BAD_INPUT, "internal error: a change covers only part of a disk block");
     }
-    for (uint64_t block = x->offset / DELTA_BLOCK; block < block_count(end) && rc == RC_OK; block++) {
-        rc = write_sums(w, block, &sum, 1, e);
+    for (uint64_t at = x->offset; at < end && rc == RC_OK; at += step) {
+        uint64_t len = end - at < step ? end - at : step;
+
+        if (x->zero) {
+            rc = clear_sums(w, at / DELTA_BLOCK, block_count(len), e);
+        } else {
+            rc = write_sums_of_data(w, at / DELTA_BLOCK, (const char *)x->data + (at - x->offset), len, e);
+        }
     }
     return rc;
 }
@@ -178,57 +210,20 @@ static int copy_sums(const struct store *s, const struct layer_disk *from, const
 
     for (uint64_t block = 0; block < block_count(from->size) && rc == RC_OK; block += SUMS_BATCH) {
         rc = sums_read(s, from, block, SUMS_BATCH, batch, e);
-        if (rc == RC_OK && !is_all_zeros(batch, sizeof batch)) {
+        if (rc == RC_OK && !sums_is_all_zeros(batch, sizeof batch)) {
             rc = write_sums(to, block, batch, SUMS_BATCH, e);
         }
     }
     return rc;
 }
 
-static int compute_sum_from_image(struct disk *image, uint64_t at, const struct sums_writer *to,
-                                  struct err *e)
-{
-    static char data[DELTA_BLOCK];
-    uint32_t len = to->disk_size - at < DELTA_BLOCK ? (uint32_t)(to->disk_size - at) : DELTA_BLOCK;
-    uint64_t run, sum = 0;
-    bool is_zero;
-    int rc = disk_query_extent(image, at, &run, &is_zero, e);
-
-    if (rc == RC_OK && (!is_zero || run < len)) {
-        rc = disk_read(image, at, data, len, e);
-        sum = sums_of_block(data, len);
-    }
-    return rc != RC_OK ? rc : write_sums(to, at / DELTA_BLOCK, &sum, 1, e);
-}
-
-/* The image may be trusted only because this backup compares it with the VM, and replaces what differs. */
-static int compute_sums_from_image(const struct store *s, const struct layer_disk *d, uint64_t first_block,
-                                   const struct sums_writer *to, struct err *e)
-{
-    struct disk *image = NULL;
-    char path[STORE_PATH];
-    int rc;
-
-    store_image_path(s, d, path);
-    rc = disk_open(&image, path, false, e);
-    for (uint64_t at = first_block * DELTA_BLOCK; at < d->size && rc == RC_OK; at += DELTA_BLOCK) {
-        rc = compute_sum_from_image(image, at, to, e);
-        report_progress(s);
-    }
-    (void)disk_close(image, NULL);
-    return rc;
-}
-
-int sums_resize(const struct store *s, const struct layer_disk *d, uint64_t old_size, struct err *e)
+int sums_resize(const struct store *s, const struct layer_disk *d, struct err *e)
 {
     struct sums_writer *w = NULL;
     int rc = sums_open_writer(&w, s, d, e);
 
     if (rc == RC_OK && ftruncate(w->fd, (off_t)(block_count(d->size) * SUM_SIZE)) < 0) {
         rc = fail_file("resize", w->path, e);
-    }
-    if (rc == RC_OK && d->size < old_size) { /* the last block may have lost its end */
-        rc = compute_sums_from_image(s, d, d->size / DELTA_BLOCK, w, e);
     }
     if (rc != RC_OK) {
         (void)sums_close_writer(w, NULL);
@@ -252,11 +247,11 @@ int sums_create(const struct store *s, struct layer_disk *d, const struct layer_
     if (fd < 0) {
         return fail_file("create", w.path, e);
     }
-    if (lower == NULL) {
-        return sums_resize(s, d, 0, e);
+    if (lower == NULL || !lower->sums.exist) { /* the comparison records all checksums */
+        return sums_resize(s, d, e);
     }
-    rc = lower->sums.exist ? copy_sums(s, lower, &w, e) : compute_sums_from_image(s, d, 0, &w, e);
-    return rc != RC_OK ? rc : sums_resize(s, d, lower->size, e);
+    rc = copy_sums(s, lower, &w, e);
+    return rc != RC_OK ? rc : sums_resize(s, d, e);
 }
 
 int sums_seal(const struct store *s, struct layer_disk *d, struct err *e)
