@@ -68,7 +68,9 @@ def measure(pairs, gib):
         host.run("mount", "--bind", f"{folder}/volume", f"{folder}/volume")
         t.ctl("volume", "add", "bench", "--source", f"{folder}/volume")
         mib = int(gib * 1024)
-        t.ctl("vm", "create", "base", "--disk", f"{mib}M", "--storage", "bench", "--memory", "64M", "--network", "none")
+        host.run("truncate", "-s", f"{mib}M", f"{folder}/empty.raw")
+        t.ctl("vm", "create", "base", "--image", f"{folder}/empty.raw",
+              "--storage", "bench", "--memory", "64M", "--network", "none")
         disk = t.ctl("vm", "show", "base")["disks"][0]
         writes = (f"--cmd=write -q -s {folder}/random {at}M {min(64, mib - at)}M" for at in range(0, mib, 64))
         host.run("qemu-io", "--nocache", *writes, disk, deadline_s=1800)

@@ -3,7 +3,7 @@
  * written, dropped or killed since, and the VM comes back out of it.
  *
  * With the argument `all` backups are killed at three times as many moments, and files are damaged in more
- * places.
+ * places. Any other argument is a pattern that selects tests.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -794,5 +794,8 @@ int main(int argc, char **argv)
     };
 
     moments *= argc > 1 && strcmp(argv[1], "all") == 0 ? 3 : 1;
+    if (argc > 1 && moments == MOMENTS) {
+        cmocka_set_test_filter(argv[1]);
+    }
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

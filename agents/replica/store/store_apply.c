@@ -445,6 +445,21 @@ static int grow_devices_for_merge(struct store *s, struct layer *lower, const st
     return rc;
 }
 
+/* A qcow2 image that ends within a cluster can have old data in the rest of it, which appears when a commit
+ * grows the image. So the overlay gets its own copy of that cluster. */
+static int cover_end_of_lower_image(const char *overlay, uint64_t lower_size, struct err *e)
+{
+    static char data[512];
+    struct disk *d = NULL;
+
+    if (disk_open(&d, overlay, true, e) != RC_OK || disk_read(d, lower_size, data, sizeof data, e) != RC_OK ||
+        disk_write(d, lower_size, data, sizeof data, e) != RC_OK) {
+        (void)disk_close(d, NULL);
+        return RC_IO;
+    }
+    return disk_close(d, e);
+}
+
 static int merge_overlay_into_lower_image(struct store *s, const struct layer_disk *upper,
                                           const struct layer_disk *lower,
                                           const struct layer_disk *overlay_of_upper, struct err *e)
@@ -454,6 +469,10 @@ static int merge_overlay_into_lower_image(struct store *s, const struct layer_di
     int rc;
 
     store_image_path(s, upper, path);
+    if (upper->size > lower->size && lower->size % DELTA_BLOCK != 0 &&
+        cover_end_of_lower_image(path, lower->size, e) != RC_OK) {
+        return RC_IO;
+    }
     rc = image_commit_to_backing_file(path, e);
     if (rc == RC_OK && upper->size < lower->size) { /* a commit grows the image, but never shrinks it */
         rc = resize_image(s, &merged, upper->size, e);
