@@ -3,7 +3,7 @@ clusterctl_SOURCES = cli/main.c
 clusterctl_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_HOST_PROGRAM='"$(pkglibexecdir)/host"' -DCLUSTERD_REPLICAS_PROGRAM='"$(pkglibexecdir)/replicas"' -DCLUSTERD_REPLICA_PROGRAM='"$(pkglibexecdir)/replica"' -DCLUSTERD_IMPORT_PROGRAM='"$(pkglibexecdir)/import"' -DCLUSTERD_PAGE_PROGRAM='"$(pkglibexecdir)/page"' -DCLUSTERD_OCF_ROOT='"$(ocfrootdir)"' -I$(top_srcdir)/cli -I$(top_builddir) -I$(top_builddir)/cli
 clusterctl_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(QB_CFLAGS) $(XML_CFLAGS)
 clusterctl_LDADD = libcli.a libservice.a libjson.a libcommands.a libdomain.a libadapters.a libshell.a libjournal.a libcore.a libcommon.a \
-	$(JSON_LIBS) $(QB_LIBS) $(XML_LIBS)
+	$(JSON_LIBS) $(QB_LIBS) $(XML_LIBS) $(YAML_LIBS)
 
 noinst_LIBRARIES += libcli.a
 libcli_a_SOURCES = \
@@ -94,6 +94,7 @@ libcli_a_SOURCES = \
 	cli/parse/line.c \
 	cli/parse/manual.c \
 	cli/parse/nearest.c \
+	cli/parse/notes.c \
 	cli/read_file.c cli/read_file.h \
 	cli/write_file.c cli/write_file.h \
 	cli/recoveries/ask.c \
@@ -189,6 +190,10 @@ libcli_a_SOURCES = \
 	cli/vm/new_disks.c cli/vm/new_disks.h \
 	cli/vm/new_vm.c cli/vm/new_vm.h \
 	cli/vm/reservations.c cli/vm/reservations.h \
+	cli/vm/ssh_keys.c \
+	cli/vm/ssh_keys.h \
+	cli/vm/user_data.c \
+	cli/vm/user_data.h \
 	cli/vm/storage.c cli/vm/storage.h
 nodist_libcli_a_SOURCES = cli/configuration_rng.h
 libcli_a_CPPFLAGS = $(clusterctl_CPPFLAGS)

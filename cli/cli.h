@@ -19,12 +19,19 @@
 
 struct client;
 
+/* An option as it was typed. Both texts are borrowed. */
+struct given_option {
+    const char *name, *value;
+};
+
 struct cli {
     const struct command *command;
     char **arg; /* the arguments after the command's name; borrowed */
     unsigned args;
     char *value[COMMAND_ARGS_MAX];    /* owned; of the command's options; "" for a flag that was given */
     int64_t number[COMMAND_ARGS_MAX]; /* of those that are durations, times, rates or sizes */
+    struct given_option *given;       /* owned; in the order of the command line */
+    unsigned given_count;
     bool json, xml, no_wait, yes;
     long timeout_ms; /* of waiting; -1: none */
     struct client *client;
@@ -52,6 +59,8 @@ const struct cli_handler *cli_handler_find(const char *name);
 
 /* The value of an option of the command ("" for a flag), its default, or NULL when it was not given. */
 const char *cli_value(const struct cli *c, const char *name);
+/* One value of a repeated option, exactly as it was typed. Counts from 0, and returns NULL after the last. */
+const char *cli_nth_value(const struct cli *c, const char *name, unsigned n);
 /* A duration or time in milliseconds, a size in bytes, or a rate in bytes per second; 0 if it was not given.
  */
 int64_t cli_number(const struct cli *c, const char *name);
@@ -119,6 +128,8 @@ int line_begin(struct cli *c, struct line *l, char **word, unsigned n);
 int line_rest(struct cli *c, struct line *l, unsigned from);
 /* Checks that all is there and nothing else, and reads the values by their types. */
 int line_check(struct cli *c);
+/* After that, points out repeated options and sizes such as 4GB (notes.c). */
+void line_print_notes(const struct cli *c);
 bool line_is_help(const char *word);
 void line_fini(struct cli *c);
 

@@ -57,6 +57,9 @@ static int run_command_line(struct cli *c, char **word, unsigned n)
         return 0;
     }
     rc = rc != 0 ? rc : line_check(c);
+    if (rc == 0) {
+        line_print_notes(c);
+    }
     rc = rc != 0 ? rc : permission_check_root(c);
     rc = rc != 0 ? rc : names_check_arguments_exist(c);
     handler = cli_handler_find(c->command->name);

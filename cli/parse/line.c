@@ -52,6 +52,16 @@ const char *cli_value(const struct cli *c, const char *name)
     return value == NULL && a != NULL ? a->dflt : value;
 }
 
+const char *cli_nth_value(const struct cli *c, const char *name, unsigned n)
+{
+    for (unsigned i = 0; i < c->given_count; i++) {
+        if (strcmp(c->given[i].name, name) == 0 && n-- == 0) {
+            return c->given[i].value;
+        }
+    }
+    return NULL;
+}
+
 const struct command_arg *cli_option(const struct cli *c, const char *name)
 {
     return find_option(c->command, name, strlen(name));
@@ -139,8 +149,22 @@ static int store_option_value(struct cli *c, const struct command_arg *o, const 
     return 0;
 }
 
+static bool record_given_option(struct cli *c, const char *name, const char *value)
+{
+    struct given_option *grown = reallocarray(c->given, c->given_count + 1, sizeof *grown);
+
+    if (grown == NULL) {
+        return false;
+    }
+    c->given = grown;
+    c->given[c->given_count++] = (struct given_option){name, value};
+    return true;
+}
+
 void line_fini(struct cli *c)
 {
+    free(STEAL(c->given));
+    c->given_count = 0;
     for (unsigned i = 0; i < COMMAND_ARGS_MAX; i++) {
         free(c->value[i]);
         c->value[i] = NULL;
@@ -216,6 +240,9 @@ static int read_option(struct cli *c, struct line *l, char **words, unsigned n, 
         *words_consumed = 2;
     } else {
         value = value ? value + 1 : "";
+    }
+    if (!record_given_option(c, o->option, value)) {
+        return cli_refuse(c, RC_NO_MEMORY, NULL, "out of memory");
     }
     return global ? set_global_option(c, l, o->option, value)
                   : parse_option_value(c, o, value, words, n, words_consumed);

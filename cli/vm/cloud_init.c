@@ -10,6 +10,8 @@
 #include "output/output.h"
 #include "read_file.h"
 #include "request/client.h"
+#include "vm/ssh_keys.h"
+#include "vm/user_data.h"
 
 #define FILE_MAX     (128u << 10)
 #define USER_MAX     32
@@ -37,69 +39,12 @@ bool cloud_init_is_drive(const struct domain_disk *disk)
            (disk->below == 0 && !disk->writable && has_cloud_init_label(disk->file));
 }
 
-/* ---- SSH keys ---- */
+/* ---- user data ---- */
 
 static const char *skip_byte_order_mark(const char *text)
 {
     return strncmp(text, BOM, strlen(BOM)) == 0 ? text + strlen(BOM) : text;
 }
-
-/* Every key's data begins with the length of its type's name, which base64 turns into "AAAA". */
-static bool is_public_key(const char *line)
-{
-    return (strstr(line, " AAAA") != NULL || strstr(line, "\tAAAA") != NULL) &&
-           (strstr(line, "ssh-") != NULL || strstr(line, "ecdsa-") != NULL);
-}
-
-/* Control characters are not valid in YAML, and only a key's comment can have other non-ASCII ones. */
-static void append_key(struct json_object *keys, char *line)
-{
-    size_t length = strlen(line);
-
-    while (length > 0 && strchr(BLANKS, line[length - 1]) != NULL) {
-        line[--length] = '\0';
-    }
-    for (char *at = line; *at != '\0'; at++) {
-        *at = *at == '\t' ? ' ' : (unsigned char)*at < ' ' || (unsigned char)*at > '~' ? '?' : *at;
-    }
-    append_text(keys, line);
-}
-
-struct json_object *cloud_init_parse_ssh_keys(const char *text, size_t length, struct err *err)
-{
-    AUTO_JSON struct json_object *keys = json_object_new_array();
-    CLEANUP(buf_fini) struct buf copy = BUF_INIT;
-    const bool has_nul = strlen(text) != length;
-    char *rest, *line;
-
-    buf_raw(&copy, skip_byte_order_mark(text), strlen(skip_byte_order_mark(text)) + 1);
-    rest = (char *)copy.data;
-    if (strstr(text, "PRIVATE KEY") != NULL || strstr(text, "PuTTY-User-Key-File") != NULL) {
-        (void)err_set(err, RC_BAD_INPUT, "the file holds a private key");
-        err_hint(err, "give the public key, whose file name ends with .pub");
-        return NULL;
-    }
-    for (unsigned number = 1; (line = strsep(&rest, "\n")) != NULL; number++) {
-        line += strspn(line, BLANKS);
-        if (has_nul || (line[0] != '\0' && line[0] != '#' && !is_public_key(line))) {
-            (void)err_set(err, RC_BAD_INPUT, "line %u is not a public key in OpenSSH's format", number);
-            err_hint(
-                err,
-                "give a file like ~/.ssh/id_ed25519.pub; to convert another format: ssh-keygen -i -f FILE");
-            return NULL;
-        }
-        if (is_public_key(line) && line[0] != '#') {
-            append_key(keys, line);
-        }
-    }
-    if (list_length(keys) == 0) {
-        (void)err_set(err, RC_BAD_INPUT, "the file holds no key");
-        return NULL;
-    }
-    return STEAL(keys);
-}
-
-/* ---- user data ---- */
 
 static bool is_user_name(const char *name)
 {
@@ -118,16 +63,24 @@ static const char *format_as_yaml(struct json_object *o)
 
 static int put_ssh_keys(struct cli *c, struct json_object *config)
 {
-    const char *path = cli_value(c, "ssh-key");
-    size_t length = 0;
-    AUTO_FREE char *text = read_file(c, path, FILE_MAX, "a file of SSH keys", &length);
-    struct err err = ERR_INIT;
-    struct json_object *keys = text != NULL ? cloud_init_parse_ssh_keys(text, length, &err) : NULL;
+    struct json_object *keys = json_object_new_array();
+    const char *path;
 
-    if (keys == NULL) {
-        return text != NULL ? cli_fail(c, &err, "cannot use '%s' as --ssh-key", path) : RC_BAD_INPUT;
-    }
     put_json(config, "ssh_authorized_keys", keys);
+    for (unsigned i = 0; (path = cli_nth_value(c, "ssh-key", i)) != NULL; i++) {
+        size_t length = 0;
+        AUTO_FREE char *text = read_file(c, path, FILE_MAX, "a file of SSH keys", &length);
+        struct err err = ERR_INIT;
+        const char *start;
+
+        if (text == NULL) {
+            return RC_BAD_INPUT;
+        }
+        start = skip_byte_order_mark(text);
+        if (ssh_keys_parse(start, length - (size_t)(start - text), keys, &err) != 0) {
+            return cli_fail(c, &err, "cannot use '%s' as --ssh-key", path);
+        }
+    }
     return 0;
 }
 
@@ -148,7 +101,8 @@ static int put_generated_user_data(struct cli *c, struct json_object *disk)
                           "'%.100s' is not a valid user name", out_clean(user));
     }
     if (user != NULL) {
-        put_json(config, "user", client_args("name", user, NULL));
+        /* Otherwise useradd fails if a group has that name, as "admin" does on Ubuntu. */
+        put_json(config, "user", client_args("name", user, "primary_group", user, NULL));
         put_bool(config, "disable_root", strcmp(user, "root") != 0);
     }
     rc = cli_flag(c, "ssh-key") ? put_ssh_keys(c, config) : 0;
@@ -159,10 +113,10 @@ static int put_generated_user_data(struct cli *c, struct json_object *disk)
     return rc;
 }
 
-/* cloud-init recognizes the kind of user data by its first line, and ignores what it does not recognize. */
 static int put_given_user_data(struct cli *c, struct json_object *disk)
 {
     const char *path = cli_value(c, "user-data"), *start;
+    struct err err = ERR_INIT;
     AUTO_FREE char *text = NULL;
     size_t length = 0;
 
@@ -179,15 +133,10 @@ static int put_given_user_data(struct cli *c, struct json_object *disk)
                           "'%s' is not a text in UTF-8", path);
     }
     start = skip_byte_order_mark(text);
-    start += strspn(start, BLANKS "\n");
-    if ((start[0] != '#' || start[1] == ' ') &&
-        strncasecmp(start, "Content-Type:", strlen("Content-Type:")) != 0 &&
-        strncasecmp(start, "MIME-Version:", strlen("MIME-Version:")) != 0) {
-        return cli_refuse(c, RC_BAD_INPUT,
-                          "begin the file with the line #cloud-config, or with #! for a script",
-                          "cloud-init would ignore '%s'", path);
+    if (user_data_check(start, &err) != 0) {
+        return cli_fail(c, &err, "cloud-init would ignore '%s'", path);
     }
-    put_text(disk, "user_data", start);
+    put_text(disk, "user_data", start + strspn(start, BLANKS "\n"));
     return 0;
 }
 

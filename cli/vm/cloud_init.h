@@ -13,8 +13,4 @@ bool cloud_init_is_drive(const struct domain_disk *disk);
  * `earlier`, unless that is NULL. Returns 0, or the code of the printed error. */
 int cloud_init_add_image(struct new_disks *n, const char *target, const struct domain_disk *earlier);
 
-/* Returns the public keys in a file like authorized_keys, as an array owned by the caller; NULL with err set.
- * The error never quotes the file. */
-struct json_object *cloud_init_parse_ssh_keys(const char *text, size_t length, struct err *err);
-
 #endif
