@@ -199,6 +199,14 @@ int esxi_read_file(const struct esxi *host, const char *name, struct buf *out, s
     return rc != RC_OK ? rc : capture(host, WORDS("cat", path), SILENCE_S, out, e);
 }
 
+int esxi_test_read(const struct esxi *host, const char *name, struct err *e)
+{
+    char input[3 + PATH_MAX] = "if=";
+    int rc = locate(host, name, input + strlen(input), e);
+
+    return rc != RC_OK ? rc : run_quietly(host, WORDS("dd", "count=1", input), SILENCE_S, e);
+}
+
 int esxi_allocated_bytes(const struct esxi *host, const char *name, uint64_t *out, struct err *e)
 {
     CLEANUP(buf_fini) struct buf text = BUF_INIT;
@@ -346,7 +354,8 @@ int esxi_create_snapshot(const struct esxi *host, const struct esxi_vm *vm, cons
     return rc;
 }
 
-int esxi_remove_snapshots(const struct esxi *host, const struct esxi_vm *vm, const char *name, struct err *e)
+int esxi_remove_snapshots(const struct esxi *host, const struct esxi_vm *vm, const char *name, unsigned limit,
+                          struct err *e)
 {
     for (unsigned before = UINT_MAX, count;; before = count) {
         char id[ESXI_ID_SIZE];
@@ -357,6 +366,9 @@ int esxi_remove_snapshots(const struct esxi *host, const struct esxi_vm *vm, con
         }
         if (count >= before) {
             return err_set(e, RC_FAILED, "the ESXi host has not removed the snapshot '%s'", name);
+        }
+        if (limit-- == 0) {
+            return RC_OK;
         }
         rc = run_quietly(host, WORDS("vim-cmd", "vmsvc/snapshot.remove", vm->id, id), MERGE_S, e);
         if (rc != RC_OK) {

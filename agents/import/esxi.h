@@ -22,6 +22,8 @@ int esxi_stream_file(const struct esxi *host, const char *name, esxi_sink *sink,
                      struct err *e);
 /* For a file of at most 1 MiB. A NUL follows the text, and is not counted in its length. */
 int esxi_read_file(const struct esxi *host, const char *name, struct buf *out, struct err *e);
+/* Reads the first sector, to find out whether the host has locked the file. */
+int esxi_test_read(const struct esxi *host, const char *name, struct err *e);
 int esxi_allocated_bytes(const struct esxi *host, const char *name, uint64_t *out, struct err *e);
 
 /* Finds a registered VM by its name, or for NULL by host->vmx. RC_NOT_FOUND if there is none. */
@@ -32,7 +34,9 @@ int esxi_is_running(const struct esxi *host, const struct esxi_vm *vm, bool *out
 int esxi_shut_down(const struct esxi *host, const struct esxi_vm *vm, struct err *e);
 /* vim-cmd can fail with exit status 0, so these verify their effect. */
 int esxi_create_snapshot(const struct esxi *host, const struct esxi_vm *vm, const char *name, struct err *e);
-int esxi_remove_snapshots(const struct esxi *host, const struct esxi_vm *vm, const char *name, struct err *e);
+/* Removes at most `limit` snapshots of that name, the newest first. */
+int esxi_remove_snapshots(const struct esxi *host, const struct esxi_vm *vm, const char *name, unsigned limit,
+                          struct err *e);
 int esxi_unregister(const struct esxi *host, const struct esxi_vm *vm, struct err *e);
 int esxi_register(const struct esxi *host, struct esxi_vm *out, struct err *e);
 

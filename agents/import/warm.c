@@ -116,11 +116,10 @@ int warm_store(struct json_object *request, struct json_object **result, struct 
                                      : err_set(e, RC_USAGE, "the record would be incomplete");
 }
 
-int warm_remove(struct json_object *request, struct json_object **result, struct err *e)
+static int remove_record(bool with_disks, struct err *e)
 {
-    struct json_object *disks = get_bool(request, "disks") ? get_json(w.record, "disks") : NULL;
+    struct json_object *disks = with_disks ? get_json(w.record, "disks") : NULL;
 
-    (void)result;
     for (size_t i = 0; i < list_length(disks); i++) {
         char path[PATH_MAX];
 
@@ -133,6 +132,12 @@ int warm_remove(struct json_object *request, struct json_object **result, struct
     }
     return unlink(w.path) == 0 ? files_sync_folder(w.path, e)
                                : err_set(e, RC_IO, "cannot delete '%s': %s", w.path, strerror(errno));
+}
+
+int warm_remove(struct json_object *request, struct json_object **result, struct err *e)
+{
+    (void)result;
+    return remove_record(get_bool(request, "disks"), e);
 }
 
 /* ---- reading the source ---- */
@@ -276,12 +281,72 @@ static bool may_take_snapshot(void)
     return true;
 }
 
+static bool has_copied_data(void)
+{
+    for (unsigned disk = 0; disk < w.source.vm.disks; disk++) {
+        struct json_object *layers = get_json(recorded_disk(disk), "layers");
+
+        if (list_length(layers) > 0 && get_bool(json_object_array_get_idx(layers, 0), "copied")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int test_frozen_layers(struct err *e)
+{
+    for (unsigned disk = 0; disk < w.source.vm.disks; disk++) {
+        struct json_object *layers = get_json(recorded_disk(disk), "layers");
+
+        for (unsigned i = 0; i + 1 < w.chain[disk].layers; i++) {
+            if (!get_bool(json_object_array_get_idx(layers, i), "copied") &&
+                esxi_test_read(&w.host, w.chain[disk].layer[i].extent.name, e) != RC_OK) {
+                err_wrap(e, "cannot read the disks below the snapshot");
+                return e->rc;
+            }
+        }
+    }
+    return RC_OK;
+}
+
+#define COLD_IMPORT                                                                                          \
+    "ESXi usually locks all disks of a running VM on VMFS: move the VM to an NFS datastore, or shut it "     \
+    "down and repeat the command"
+
+/* A snapshot slows the VM down and grows, so none is left that no copied data depends on. Sets e's hint. */
+static void undo_pass(const struct esxi_vm *vm, unsigned new_snapshots, struct err *e)
+{
+    const char *snapshot = get_text(w.record, "snapshot");
+    bool keeps_copy = has_copied_data();
+    struct err undo = ERR_INIT;
+
+    if (esxi_remove_snapshots(&w.host, vm, snapshot, keeps_copy ? new_snapshots : UINT_MAX, &undo) != RC_OK) {
+        err_hint(e, "the snapshot '%s' remains, so cancel the import with --cancel. " COLD_IMPORT, snapshot);
+    } else if (keeps_copy || remove_record(true, &undo) != RC_OK) {
+        err_hint(e, "the new snapshot is removed; shut the VM down and use --finish, or cancel the import "
+                    "with --cancel");
+    } else {
+        err_hint(e, "the import is cancelled, and its snapshot is removed. " COLD_IMPORT);
+    }
+}
+
 static int make_pass(const struct esxi_vm *vm, struct err *e)
 {
-    int rc =
-        may_take_snapshot() ? esxi_create_snapshot(&w.host, vm, get_text(w.record, "snapshot"), e) : RC_OK;
+    bool takes_snapshot = may_take_snapshot();
+    int rc = takes_snapshot ? esxi_create_snapshot(&w.host, vm, get_text(w.record, "snapshot"), e) : RC_OK;
 
-    return rc != RC_OK ? rc : copy_layers(false, e);
+    if (rc == RC_OK) {
+        rc = read_source(e);
+    }
+    if (rc != RC_OK) {
+        return rc;
+    }
+    rc = test_frozen_layers(e);
+    if (rc != RC_OK) {
+        undo_pass(vm, takes_snapshot, e);
+        return rc;
+    }
+    return copy_layers(false, e);
 }
 
 static int64_t now_ms(void)
@@ -394,5 +459,6 @@ int warm_restore_source(struct json_object *request, struct json_object **result
         put_bool(w.record, "unregistering", false);
         rc = store_record(e);
     }
-    return rc != RC_OK ? rc : esxi_remove_snapshots(&w.host, &vm, get_text(w.record, "snapshot"), e);
+    return rc != RC_OK ? rc
+                       : esxi_remove_snapshots(&w.host, &vm, get_text(w.record, "snapshot"), UINT_MAX, e);
 }

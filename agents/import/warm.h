@@ -5,6 +5,9 @@
  * The last pass follows the VM's shutdown, and copies the top layers too. The cluster learns of the VM only
  * after the host has unregistered it (H1).
  *
+ * Users report that ESXi 7 and 8 lock the frozen layers too on VMFS, so each pass first tests one read of
+ * each.
+ *
  * Between commands, the import is a record on its volume:
  *
  *   "host", "vmx", "uuid", "options"   the source; the new VM's UUID; the command's options

@@ -171,18 +171,24 @@ class Esxi:
         else:
             sys.exit("(vim.fault.InvalidState) {")
 
+    def _is_locked(self, name):
+        first = 0 if "lock all layers" in self.state["faults"] else -1
+        return self.state["on"] and any(name == x["extent"] for chain in self.state["disks"] for x in chain[first:])
+
     def run(self, program, *arguments):
         if self.state["on"]:
             self.guest_writes()
         if program == "vim-cmd":
             self._vim_cmd(*arguments)
             return
-        path = self.root / arguments[-1].removeprefix("/vmfs/volumes/")
+        path = self.root / arguments[-1].removeprefix("if=").removeprefix("/vmfs/volumes/")
         self._write_delta(path.name)
         if program == "du":
             print(f"{path.stat().st_blocks // 2}\t{arguments[-1]}")
-        elif self.state["on"] and any(path.name == chain[-1]["extent"] for chain in self.state["disks"]):
-            sys.exit(f"cat: can't open '{arguments[-1]}': Device or resource busy")
+        elif self._is_locked(path.name):
+            sys.exit(f"{program}: can't open '{path.name}': Device or resource busy")
+        elif program == "dd":
+            sys.stdout.buffer.write(path.read_bytes()[:SECTOR])
         elif f"cut {path.name}" in self.state["faults"]:
             sys.stdout.buffer.write(path.read_bytes()[:path.stat().st_size // 2])
             sys.exit("Connection closed by remote host")
