@@ -20,8 +20,6 @@
 #include "create/cloud_init.h"
 #include "create/progress.h"
 #include "disk/image.h"
-#include "disk/image_neighbours.h"
-#include "disk/untrusted_image.h"
 #include "move/target.h"
 #include "volume/lvm.h"
 
@@ -54,30 +52,6 @@ static int measure_as(const struct new_disk *d, const char *format, uint64_t *by
     return *bytes > 0 ? RC_OK : err_set(e, RC_BAD_INPUT, "the image for disk %s is empty", d->target);
 }
 
-static int check_untrusted_source(struct new_disk *d, struct err *e)
-{
-    CLEANUP(untrusted_image_fini) struct untrusted_image image = {.source = NULL};
-    int rc = untrusted_image_check(d->source, &image, e);
-
-    rc = rc == RC_OK ? untrusted_image_examine(&image, &d->source_size, e) : rc;
-    if (rc != RC_OK) {
-        return rc;
-    }
-    if (image.may_be_no_disk) {
-        (void)err_set(&d->warning, RC_BAD_INPUT, UNTRUSTED_IMAGE_NO_DISK);
-    }
-    /* People keep a base image beside the qcow2 overlays that they have made from it. */
-    if (!get_bool(d->request, "ignore_snapshots") &&
-        image_neighbours_examine(d->source, &d->warning) > IMAGE_QCOW2_BASE) {
-        *e = d->warning;
-        return e->rc;
-    }
-    free(d->source);
-    d->source = STEAL(image.source);
-    d->source_format = image.format;
-    return RC_OK;
-}
-
 /* A copy of the file itself must not depend on other files, or bring along the original's snapshots. */
 static bool is_plain_image_file(const struct new_disk *d)
 {
@@ -93,9 +67,8 @@ static bool is_plain_image_file(const struct new_disk *d)
 
 static int measure_image(struct new_disk *d, struct err *e)
 {
-    int rc = get_bool(d->request, "untrusted") ? check_untrusted_source(d, e) : RC_OK;
+    int rc = measure_as(d, "raw", &d->source_size, e);
 
-    rc = rc == RC_OK ? measure_as(d, "raw", &d->source_size, e) : rc;
     if (rc != RC_OK || d->kind == NEW_LINKED) {
         return rc;
     }

@@ -105,7 +105,6 @@ static int describe_disk(const struct new_disk *d, struct json_object *list, str
     put_text(o, "target", d->target);
     put_text(o, "path", d->path);
     put_text(o, "format", d->format);
-    put_text(o, "warning", d->warning.rc != RC_OK ? d->warning.msg : NULL);
     put_int(o, "size", (int64_t)d->size);
     put_text(o, "source_xml", rc == RC_OK ? (const char *)xmlBufferContent(text) : NULL);
     append_json(list, o);

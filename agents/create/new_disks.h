@@ -10,9 +10,8 @@
  * VM does not stay stopped. Each disk has "kind", "target" and an optional "size":
  *
  *   empty
- *   image       a copy of "source" in "format". With "untrusted", the source is checked first and its format
- *               is detected; "ignore_snapshots" accepts part of a disk. With "of_vm", it is a file of
- *               "source_vm", and is reflinked if possible.
+ *   image       a copy of "source" in "format". With "of_vm", it is a file of "source_vm", and is
+ *               reflinked if possible.
  *   linked      an overlay of "source" in "format"
  *   file        an exact copy of the file "source", which is "path" on the volume or else an ISO image
  *   cloud-init  a NoCloud ISO image (cloud_init.h)
@@ -20,7 +19,6 @@
  *               raw instead of qcow2.
  *
  * The result is {"disks": [{"target", "path", "format", "size", "source_xml"}…], "bytes": the space needed}.
- * A disk may also have a "warning".
  */
 #ifndef CLUSTERD_CREATE_NEW_DISKS_H
 #define CLUSTERD_CREATE_NEW_DISKS_H
@@ -46,7 +44,6 @@ struct new_disk {
     bool is_device;
     bool may_reflink, is_reflinked;
     bool was_activated;
-    struct err warning; /* about the source */
 };
 
 /* Fills the disks of the kind "stream", which exist and have their full size. */

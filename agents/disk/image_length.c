@@ -2,6 +2,8 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include <zlib.h>
+#include <zstd.h>
 
 #include "common/cleanup.h"
 #include "common/rc.h"
@@ -69,7 +71,8 @@ struct tables {
     uint64_t (*table_offset)(const struct tables *t, const uint8_t *entry);
     uint64_t (*cluster_end)(const struct tables *t, const uint8_t *entry, uint64_t used);
 
-    uint64_t data_end; /* the result: the highest cluster_end() */
+    uint64_t data_end;      /* the result: the highest cluster_end(), */
+    uint8_t last_entry[16]; /* and its table entry */
 };
 
 /* The caller frees *out, even after an error. */
@@ -101,7 +104,10 @@ static int walk_table(struct tables *t, uint64_t at, uint64_t disk_offset, struc
         uint64_t left = t->disk_size - disk_offset, used = left < t->cluster_size ? left : t->cluster_size;
         uint64_t end = t->cluster_end(t, table + i * t->table_entry_size, used);
 
-        t->data_end = end > t->data_end ? end : t->data_end;
+        if (end > t->data_end) {
+            t->data_end = end;
+            memcpy(t->last_entry, table + i * t->table_entry_size, t->table_entry_size);
+        }
         disk_offset += t->cluster_size;
     }
     return rc;
@@ -156,9 +162,8 @@ static uint64_t qcow2_cluster_end(const struct tables *t, const uint8_t *entry, 
 
     if ((value & QCOW2_COMPRESSED) != 0) {
         int offset_bits = 70 - __builtin_ctzll(t->cluster_size);
-        uint64_t first_sector = (value & ((UINT64_C(1) << offset_bits) - 1)) / SECTOR;
 
-        return (first_sector + 1 + ((value & (QCOW2_COMPRESSED - 1)) >> offset_bits)) * SECTOR;
+        return (value & ((UINT64_C(1) << offset_bits) - 1)) + 1; /* see check_last_compressed_cluster() */
     }
     if (t->table_entry_size > 8) {
         uint64_t allocated = 0;
@@ -169,6 +174,41 @@ static uint64_t qcow2_cluster_end(const struct tables *t, const uint8_t *entry, 
         used = allocated < used ? allocated : used;
     }
     return value == 0 || (value & QCOW2_ZERO) != 0 || used == 0 ? 0 : (value & QCOW2_OFFSET) + used;
+}
+
+static bool inflates_to_cluster(uint8_t *data, size_t len, uint64_t cluster_size)
+{
+    AUTO_FREE uint8_t *cluster = malloc(cluster_size);
+    z_stream stream = {.avail_in = (uInt)len, .next_out = cluster, .avail_out = (uInt)cluster_size};
+
+    stream.next_in = data;
+    if (inflateInit2(&stream, -MAX_WBITS) != Z_OK) {
+        return false;
+    }
+    (void)inflate(&stream, Z_FINISH);
+    (void)inflateEnd(&stream);
+    return stream.avail_out == 0;
+}
+
+/* The table states the length only in sectors, and the last one need not be padded. So only the compressed
+ * data itself shows whether it is complete. */
+static int check_last_compressed_cluster(const struct tables *t, bool is_zstd, struct err *e)
+{
+    uint64_t at = t->data_end - 1, len = t->file->size - at;
+    AUTO_FREE uint8_t *data = NULL;
+    bool is_complete;
+    int rc;
+
+    if (len >= 2 * t->cluster_size) { /* no entry can state more */
+        return RC_OK;
+    }
+    rc = read_table(t, at, len, 1, &data, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    is_complete = is_zstd ? !ZSTD_isError(ZSTD_findFrameCompressedSize(data, len))
+                          : inflates_to_cluster(data, len, t->cluster_size);
+    return is_complete ? RC_OK : reject("its last cluster cannot be decompressed", e);
 }
 
 int image_length_check_qcow2(const struct untrusted_file *file, const struct untrusted_file *data,
@@ -202,6 +242,9 @@ int image_length_check_qcow2(const struct untrusted_file *file, const struct unt
     rc = require_range(data, 0, t.data_end, e);
     if (rc != RC_OK && data != file) {
         err_wrap(e, "data file '%s'", printable(data->name).text);
+    }
+    if (rc == RC_OK && data == file && (big_endian(t.last_entry, 8) & QCOW2_COMPRESSED) != 0) {
+        return check_last_compressed_cluster(&t, options.zstd, e);
     }
     return rc;
 }
@@ -407,4 +450,29 @@ int image_length_check_vhdx(const struct untrusted_file *file, struct err *e)
         return rc;
     }
     return require_range(file, 0, (file->size + SECTOR - 1) / SECTOR * SECTOR, e); /* QEMU rounds up */
+}
+
+/* ---- raw ---- */
+
+enum { GPT_OWN_SECTOR = 24 };
+
+int image_length_check_raw_base(const struct untrusted_file *file, uint64_t overlay_size, struct err *e)
+{
+    uint64_t last = file->size / SECTOR - 1;
+    uint8_t sector[SECTOR];
+    int rc = untrusted_file_read(file, last * SECTOR, sector, sizeof sector, e);
+
+    if (rc != RC_OK || file->size >= overlay_size) {
+        return rc;
+    }
+    /* An overlay may have been enlarged. The second copy of a GPT then shows where the base ends. */
+    if (last > 1 && memcmp(sector, "EFI PART", 8) == 0 && little_endian(sector + GPT_OWN_SECTOR, 8) == last) {
+        return RC_OK;
+    }
+    (void)err_set(e, RC_BAD_INPUT,
+                  "the raw backing file may be incomplete: it has %" PRIu64
+                  " bytes, and its overlay %" PRIu64,
+                  file->size, overlay_size);
+    err_hint(e, "copy the file again; if the overlay was enlarged, merge both with qemu-img convert");
+    return RC_BAD_INPUT;
 }

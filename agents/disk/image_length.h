@@ -18,5 +18,7 @@ int image_length_check_vmdk(const struct untrusted_file *file, struct err *e);
 int image_length_check_vdi(const struct untrusted_file *file, struct err *e);
 int image_length_check_vhd(const struct untrusted_file *file, struct err *e);
 int image_length_check_vhdx(const struct untrusted_file *file, struct err *e);
+/* Checks a raw backing file against the virtual size of its overlay. */
+int image_length_check_raw_base(const struct untrusted_file *file, uint64_t overlay_size, struct err *e);
 
 #endif

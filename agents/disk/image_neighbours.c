@@ -22,18 +22,13 @@ struct image {
     uint8_t head[HEAD_SIZE + 1];
     struct vmdk_descriptor vmdk;
     const struct image *sought; /* an extent to look for in the descriptor; may be NULL */
-    bool has_sought_extent;
+    bool has_sought_extent, is_sought_truncated;
 };
 
 /* A copied image may still have the path that its parent had on the other host. */
 static bool refers_to(const char *reference, const struct image *image)
 {
-    const char *name = reference + strlen(reference);
-
-    while (name > reference && name[-1] != '/' && name[-1] != '\\') {
-        name--;
-    }
-    return strcasecmp(name, image->file.name) == 0;
+    return strcasecmp(untrusted_base_name(reference), image->file.name) == 0;
 }
 
 static int note_extent(void *context, const struct vmdk_extent *extent, struct err *e)
@@ -41,19 +36,22 @@ static int note_extent(void *context, const struct vmdk_extent *extent, struct e
     struct image *image = context;
 
     (void)e;
-    image->has_sought_extent |= image->sought != NULL && refers_to(extent->name, image->sought);
+    if (image->sought != NULL && refers_to(extent->name, image->sought)) {
+        image->has_sought_extent = true;
+        image->is_sought_truncated |=
+            extent->flat && image->sought->file.size / SECTOR < extent->first_sector + extent->sectors;
+    }
     return RC_OK;
 }
 
-static bool read_image(const char *path, const struct image *sought, struct image *out)
+static bool read_image(const struct untrusted_file *file, const struct image *sought, struct image *out)
 {
-    struct untrusted_files directory;
     const char *text = (const char *)out->head;
 
     memset(out, 0, sizeof *out);
     out->sought = sought;
-    if (untrusted_files_begin(path, &directory, &out->file, NULL) != RC_OK ||
-        untrusted_file_read(&out->file, 0, out->head, HEAD_SIZE, NULL) != RC_OK) {
+    out->file = *file;
+    if (untrusted_file_read(&out->file, 0, out->head, HEAD_SIZE, NULL) != RC_OK) {
         return false;
     }
     if (memcmp(text, "KDMV", 4) == 0) {
@@ -108,7 +106,7 @@ static bool is_differencing_disk(const struct image *other, const struct image *
 static enum image_part relate(const struct image *other, const struct image *base)
 {
     if (other->has_sought_extent) {
-        return IMAGE_EXTENT;
+        return other->is_sought_truncated ? IMAGE_TRUNCATED : IMAGE_EXTENT;
     }
     if (refers_to(other->vmdk.parent, base)) {
         return other->vmdk.parent_id == base->vmdk.id ? IMAGE_VMDK_BASE : IMAGE_CHANGED_BASE;
@@ -120,38 +118,72 @@ static enum image_part relate(const struct image *other, const struct image *bas
                                                                            : IMAGE_WHOLE;
 }
 
-/* Sets `found` to the neighbour that is the strongest evidence, if that is stronger than `part`. */
-static enum image_part search_directory(const struct image *base, const char *subdirectory,
-                                        enum image_part part, struct image *found)
+/* The neighbour that is the strongest evidence so far. */
+struct search {
+    struct image base, *found;
+    enum image_part part;
+};
+
+static void consider(struct search *s, const struct untrusted_file *neighbour)
 {
-    const char *path = base->file.path;
-    char other_path[2 * PATH_MAX];
-    int len = snprintf(other_path, sizeof other_path, "%.*s/%s", (int)(strrchr(path, '/') - path), path,
-                       subdirectory);
-    AUTO_CLOSEDIR DIR *entries = opendir(other_path);
     struct image other;
 
+    if (neighbour->name[0] != '.' && strcmp(neighbour->name, s->base.file.name) != 0 &&
+        read_image(neighbour, &s->base, &other) && relate(&other, &s->base) > s->part) {
+        s->part = relate(&other, &s->base);
+        *s->found = other;
+    }
+}
+
+static void search_directory(struct search *s, const char *directory, const char *subdirectory)
+{
+    char path[2 * PATH_MAX];
+    int len = snprintf(path, sizeof path, "%s/%s", directory, subdirectory);
+    AUTO_CLOSEDIR DIR *entries = opendir(path);
+
     for (const struct dirent *entry; entries != NULL && (entry = readdir(entries)) != NULL;) {
-        (void)snprintf(other_path + len, sizeof other_path - (size_t)len, "%s", entry->d_name);
-        if (entry->d_name[0] != '.' && !files_same(other_path, path) &&
-            read_image(other_path, base, &other) && relate(&other, base) > part) {
-            part = relate(&other, base);
-            *found = other;
+        struct untrusted_files unused;
+        struct untrusted_file file;
+
+        (void)snprintf(path + len, sizeof path - (size_t)len, "%s", entry->d_name);
+        if (!files_same(path, s->base.file.path) &&
+            untrusted_files_begin(path, &unused, &file, NULL) == RC_OK) {
+            consider(s, &file);
         }
     }
-    return part;
 }
 
-/* Replaces `image` with the one that builds on it. VirtualBox keeps its snapshots in a subdirectory. */
-static enum image_part ascend(struct image *image)
+/* Replaces `image` with the one that builds on it. */
+static enum image_part ascend(const struct untrusted_files *files, struct image *image)
 {
-    const struct image base = *image;
-    enum image_part part = search_directory(&base, "", IMAGE_WHOLE, image);
+    struct search s = {.base = *image, .found = image};
+    enum image_part beside;
 
-    return search_directory(&base, "Snapshots/", part, image) != part ? IMAGE_UNMERGED_BASE : part;
+    if (files->members != NULL) {
+        for (size_t i = 0; i < files->member_count; i++) {
+            struct untrusted_file file;
+
+            untrusted_files_get_member(files, i, &file);
+            consider(&s, &file);
+        }
+        return s.part;
+    }
+    search_directory(&s, files->path, "");
+    beside = s.part;
+    search_directory(&s, files->path, "Snapshots/"); /* of VirtualBox */
+    return s.part != beside ? IMAGE_UNMERGED_BASE : beside;
 }
 
-static void explain(enum image_part part, const char *path, const struct image *top, struct err *e)
+static struct printable display_name(const struct untrusted_file *file)
+{
+    bool has_usable_path =
+        !file->is_scratch && file->offset == 0 && strlen(printable(file->path).text) == strlen(file->path);
+
+    return printable(has_usable_path ? file->path : file->name);
+}
+
+static void explain(enum image_part part, const struct untrusted_file *file, const struct image *top,
+                    struct err *e)
 {
     static const char *const remedies[] = {
         [IMAGE_QCOW2_BASE] = "use that file instead",
@@ -161,22 +193,29 @@ static void explain(enum image_part part, const char *path, const struct image *
         [IMAGE_UNMERGED_BASE] = "delete the VM's checkpoints or snapshots to merge them, and copy it again",
     };
 
+    if (part == IMAGE_TRUNCATED) {
+        (void)err_set(e, RC_REFUSED, "'%s' is incomplete: it is shorter than the disk '%s' requires",
+                      display_name(file).text, display_name(&top->file).text);
+        err_hint(e, "copy the file again");
+        return;
+    }
     (void)err_set(e, RC_REFUSED,
                   part == IMAGE_EXTENT ? "'%s' is only one extent of the disk '%s'"
                                        : "'%s' lacks the newer data in the snapshot '%s'",
-                  printable(path).text, printable(top->file.path).text);
+                  display_name(file).text, display_name(&top->file).text);
     err_hint(e, "%s; to do without the other data, add --ignore-snapshots", remedies[part]);
 }
 
-enum image_part image_neighbours_examine(const char *path, struct err *e)
+enum image_part image_neighbours_examine(const struct untrusted_files *files,
+                                         const struct untrusted_file *file, struct err *e)
 {
     enum image_part part = IMAGE_WHOLE, next;
     struct image image;
 
-    if (!read_image(path, NULL, &image)) {
+    if (!read_image(file, NULL, &image)) {
         return IMAGE_WHOLE;
     }
-    for (unsigned i = 0; i < CHAIN_MAX && (next = ascend(&image)) != IMAGE_WHOLE; i++) {
+    for (unsigned i = 0; i < CHAIN_MAX && (next = ascend(files, &image)) != IMAGE_WHOLE; i++) {
         bool is_only_extent = next == IMAGE_EXTENT && image.vmdk.extent_count == 1;
 
         if (!is_only_extent && part != IMAGE_CHANGED_BASE && next > part) {
@@ -184,7 +223,7 @@ enum image_part image_neighbours_examine(const char *path, struct err *e)
         }
     }
     if (part != IMAGE_WHOLE) {
-        explain(part, path, &image, e);
+        explain(part, file, &image, e);
     }
     return part;
 }

@@ -16,9 +16,11 @@ enum image_part {
     IMAGE_EXTENT,        /* one of several files of a VMDK */
     IMAGE_VMDK_BASE,     /* the parent of a VMDK snapshot */
     IMAGE_UNMERGED_BASE, /* the parent of a Hyper-V or VirtualBox snapshot, which QEMU cannot read */
+    IMAGE_TRUNCATED,     /* a flat extent that is shorter than its descriptor states */
 };
 
 /* Unless the image is whole, sets `e` to a refusal that names the right file. Ignores unreadable files. */
-enum image_part image_neighbours_examine(const char *path, struct err *e);
+enum image_part image_neighbours_examine(const struct untrusted_files *files,
+                                         const struct untrusted_file *file, struct err *e);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <libgen.h>
 #include <stdio.h>
 #include <string.h>
@@ -52,6 +53,21 @@ static int refuse(const char *name, const char *reason, struct err *e)
     (void)err_set(e, RC_REFUSED, "'%s' %s", printable(name).text, reason);
     err_hint(e, "put all files of the VM in one directory, as regular files, and refer to them by name only");
     return RC_REFUSED;
+}
+
+const char *untrusted_base_name(const char *path)
+{
+    const char *name = path + strlen(path);
+
+    while (name > path && name[-1] != '/' && name[-1] != '\\') {
+        name--;
+    }
+    return name;
+}
+
+bool untrusted_name_matches(const char *name, const char *pattern)
+{
+    return fnmatch(pattern, name, FNM_CASEFOLD | FNM_EXTMATCH) == 0;
 }
 
 int untrusted_name_check(const char *name, struct err *e)
@@ -150,6 +166,17 @@ static int find_in_directory(const char *directory, const char *name, struct unt
     return rc == RC_OK && status.st_nlink > 1 ? refuse(name, "is a hard link", e) : rc;
 }
 
+void untrusted_files_get_member(const struct untrusted_files *files, size_t index, struct untrusted_file *out)
+{
+    const struct archive_member *member = &files->members[index];
+    bool is_unpacked = member->scratch[0] != '\0';
+
+    *out = (struct untrusted_file){
+        .offset = member->offset, .size = member->size, .is_scratch = is_unpacked || files->is_scratch};
+    memcpy(out->name, member->name, sizeof out->name);
+    (void)snprintf(out->path, sizeof out->path, "%s", is_unpacked ? member->scratch : files->path);
+}
+
 static int find_in_archive(const struct untrusted_files *files, const char *name, struct untrusted_file *out,
                            struct err *e)
 {
@@ -164,6 +191,9 @@ static int find_in_archive(const struct untrusted_files *files, const char *name
         }
         found = &files->members[i];
     }
+    if (found == NULL && files->fetch != NULL) {
+        return files->fetch(files->context, name, out, e);
+    }
     if (found == NULL) {
         (void)err_set(e, RC_NOT_FOUND, "the archive does not contain '%s'", printable(name).text);
         err_hint(e, "export the VM again");
@@ -172,9 +202,7 @@ static int find_in_archive(const struct untrusted_files *files, const char *name
     if (!found->regular) {
         return refuse(name, "is not a regular file", e);
     }
-    *out = (struct untrusted_file){.offset = found->offset, .size = found->size, .in_archive = true};
-    memcpy(out->name, found->name, sizeof out->name);
-    memcpy(out->path, files->path, sizeof out->path);
+    untrusted_files_get_member(files, (size_t)(found - files->members), out);
     return RC_OK;
 }
 

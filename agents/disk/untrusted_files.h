@@ -19,12 +19,19 @@ struct archive_member {
     char name[NAME_MAX + 1];
     uint64_t offset, size;
     bool regular;
+    char scratch[40]; /* the temporary file that it was unpacked to; "" if it is read in place */
 };
+
+struct untrusted_file;
 
 struct untrusted_files {
     char path[PATH_MAX];                  /* absolute: the directory or the archive */
+    bool is_scratch;                      /* as for a file */
     const struct archive_member *members; /* borrowed; NULL for a directory */
     size_t member_count;
+    /* Unless NULL, gets a file that is not a member yet. The name has been checked. */
+    int (*fetch)(void *context, const char *name, struct untrusted_file *out, struct err *e);
+    void *context;
 };
 
 /* `size` bytes at `offset` of the file `path`. */
@@ -32,7 +39,7 @@ struct untrusted_file {
     char name[NAME_MAX + 1];
     char path[PATH_MAX];
     uint64_t offset, size;
-    bool in_archive; /* or unpacked; either way, QEMU cannot find other files next to it */
+    bool is_device;
     bool is_scratch; /* `path` is a link in /proc to a temporary file of ours */
 };
 
@@ -48,6 +55,12 @@ int untrusted_files_begin(const char *path, struct untrusted_files *files, struc
  */
 int untrusted_files_find(const struct untrusted_files *files, const char *name, struct untrusted_file *out,
                          struct err *e);
+void untrusted_files_get_member(const struct untrusted_files *files, size_t index,
+                                struct untrusted_file *out);
+/* The last part of a Unix or Windows path. */
+const char *untrusted_base_name(const char *path);
+/* Matches an extended shell pattern, ignoring case. */
+bool untrusted_name_matches(const char *name, const char *pattern);
 /* Returns RC_REFUSED unless the name is that of a visible file in the same directory. */
 int untrusted_name_check(const char *name, struct err *e);
 /* Reads `len` bytes at offset `at`. Bytes beyond the end of the file are zeros. Returns RC_OK or RC_IO. */

@@ -1,7 +1,9 @@
 #include "disk/untrusted_image.h"
 
-#include <fnmatch.h>
+#include <fcntl.h>
+#include <inttypes.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #include "base/program.h"
 #include "common/json_access.h"
@@ -14,6 +16,7 @@
 #define HEAD_SIZE          65536 /* holds a qcow2 header with its file names */
 #define LAYERS_MAX         64    /* VMware allows 32 snapshots in a chain */
 #define EMBEDDED_TEXT_SIZE (20 * SECTOR)
+#define EXTENT_PATH_MAX    200 /* keeps a descriptor with the most extents below VMDK_DESCRIPTOR_MAX */
 #define VHD_TYPE_OFFSET    63
 #define VHD_DIFFERENCING   4
 #define CHECK_ONLY_LEAKS   3 /* an exit status of qemu-img check */
@@ -25,12 +28,14 @@ struct layer {
     const char *format;       /* NULL until it is known */
     struct json_object *node; /* borrowed: QEMU's options for this layer */
     uint32_t expected_id;     /* the CID that a VMDK's child has recorded */
+    uint64_t overlay_size;    /* the virtual size of a qcow2 child */
 
     /* Set by the format's check. */
     char backing[1024];
     const char *backing_format;
     uint32_t backing_id;
-    bool may_be_no_disk;
+    uint64_t virtual_size; /* only of a qcow2 */
+    bool may_be_no_disk, is_fixed_vhd;
 };
 
 #define MAGIC(offset, bytes) offset, bytes, sizeof(bytes) - 1
@@ -67,9 +72,11 @@ static const struct signature {
     {MAGIC(0, "PK\3\4"), NULL, "a ZIP archive", "unpack it"},
     {MAGIC(0, "7z\xbc\xaf"), NULL, "a 7-Zip archive", "unpack it"},
     {MAGIC(0, "\x89LZO\0"), NULL, "compressed with lzop", "decompress it with lzop -d"},
+    {MAGIC(0, "\x04\x22\x4d\x18"), NULL, "compressed with lz4", "decompress it with unlz4"},
+    {MAGIC(0, "Rar!\x1a\x07"), NULL, "a RAR archive", "unpack it"},
     {MAGIC(0, "VMA\0"), NULL, "a Proxmox backup", VMA_REMEDY},
     {MAGIC(0, "\x14\x20\x28\x01"), NULL, "a configuration or state file of Hyper-V", HYPER_V_REMEDY},
-    {MAGIC(257, "ustar"), NULL, "a tar archive", "unpack it, or use clusterctl vm import for an OVA"},
+    {MAGIC(257, "ustar"), NULL, "a tar archive", "unpack it"},
 };
 
 /* Files that are recognized by name, unless they have the header of an image. */
@@ -77,6 +84,10 @@ static const struct {
     const char *pattern, *what, *remedy;
 } other_files[] = {
     {"*.vma?(.zst|.gz|.lzo)", "a Proxmox backup", VMA_REMEDY},
+    {"vzdump-@(lxc|openvz)-*.t*", "a Proxmox backup of a container",
+     "create a VM, and copy the container's data into it"},
+    {"*.xva?(.gz|.zst)", "an XVA export of XenServer",
+     "export the VM as an OVF or OVA, or its disks as VHD files"},
     {"*.fidx", "an index of Proxmox Backup Server",
      "restore the disk with proxmox-backup-client, and import that image"},
     {"@([1-9]*|qemu-server).conf", "the configuration of a Proxmox VM",
@@ -92,16 +103,21 @@ static int reject(const char *cause, const char *remedy, struct err *e)
     return RC_BAD_INPUT;
 }
 
-static bool is_named(const struct layer *layer, const char *pattern)
-{
-    return fnmatch(pattern, layer->file.name, FNM_CASEFOLD | FNM_EXTMATCH) == 0;
-}
-
 static int reject_file_type(const char *what, const char *remedy, struct err *e)
 {
     (void)err_set(e, RC_BAD_INPUT, "the file is %s", what);
     err_hint(e, "%s", remedy);
     return RC_BAD_INPUT;
+}
+
+int untrusted_image_check_name(const char *name, struct err *e)
+{
+    for (size_t i = 0; i < sizeof other_files / sizeof *other_files; i++) {
+        if (untrusted_name_matches(name, other_files[i].pattern)) {
+            return reject_file_type(other_files[i].what, other_files[i].remedy, e);
+        }
+    }
+    return RC_OK;
 }
 
 static const struct signature *find_signature(const uint8_t *head)
@@ -123,10 +139,8 @@ static int detect_format(struct layer *layer, const uint8_t *head, struct err *e
         layer->format = s->format;
         return RC_OK;
     }
-    for (size_t i = 0; i < sizeof other_files / sizeof *other_files; i++) {
-        if (is_named(layer, other_files[i].pattern)) {
-            return reject_file_type(other_files[i].what, other_files[i].remedy, e);
-        }
+    if (untrusted_image_check_name(layer->file.name, e) != RC_OK) {
+        return RC_BAD_INPUT;
     }
     if (s != NULL) {
         return reject_file_type(s->what, s->remedy, e);
@@ -139,9 +153,9 @@ static struct json_object *file_node(const struct untrusted_file *file)
 {
     struct json_object *whole = json_object_new_object(), *part;
 
-    put_text(whole, "driver", "file");
+    put_text(whole, "driver", file->is_device ? "host_device" : "file");
     put_text(whole, "filename", file->path);
-    if (!file->in_archive || file->is_scratch) {
+    if (file->offset == 0) {
         return whole;
     }
     part = json_object_new_object();
@@ -180,6 +194,7 @@ static int check_qcow2(struct layer *layer, const uint8_t *head, struct err *e)
     if (names.has_backing && names.backing[0] == '\0') {
         return reject("the name of the backing file is damaged", "copy the image again", e);
     }
+    layer->virtual_size = options.size;
     memcpy(layer->backing, names.backing, sizeof layer->backing);
     /* A guest can write any header into a raw disk. Other formats are recognized by their headers. */
     layer->backing_format = strcmp(names.format, "raw") == 0 ? "raw" : NULL;
@@ -206,11 +221,6 @@ static int check_extent_contents(const struct vmdk_extent *extent, const struct 
     uint8_t head[SECTOR];
     int rc;
 
-    /* QEMU opens an extent by the name in the descriptor. */
-    if (strcmp(file->name, extent->name + (strncmp(extent->name, "./", 2) == 0 ? 2 : 0)) != 0) {
-        return reject("the file's name differs in letter case", "rename the file as the descriptor spells it",
-                      e);
-    }
     if (extent->flat) {
         return file->size / SECTOR >= extent->first_sector + extent->sectors
                    ? RC_OK
@@ -220,25 +230,72 @@ static int check_extent_contents(const struct vmdk_extent *extent, const struct 
     return rc != RC_OK ? rc : check_sparse_file(file, head, e);
 }
 
+/* The extent lines of the descriptor that QEMU gets. They name exactly the files that were checked. */
+struct checked_extents {
+    const struct untrusted_files *files;
+    struct buf *lines;
+};
+
+static int append_extent_line(struct buf *lines, const struct vmdk_extent *extent,
+                              struct untrusted_file *file, struct err *e)
+{
+    char line[PATH_MAX + 128], first_sector[24] = "";
+
+    if (!extent->flat && file->offset != 0) {
+        return reject("the file cannot be read inside an archive", "unpack the archive with tar", e);
+    }
+    if (strlen(file->path) > EXTENT_PATH_MAX || strpbrk(file->path, "\"\r\n") != NULL) {
+        int fd = open(file->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW); /* stays open */
+
+        if (fd < 0) {
+            return err_set(e, RC_IO, "cannot open the file: %s", strerror(errno));
+        }
+        (void)snprintf(file->path, sizeof file->path, "/proc/%d/fd/%d", (int)getpid(), fd);
+    }
+    if (extent->flat) {
+        (void)snprintf(first_sector, sizeof first_sector, " %" PRIu64,
+                       file->offset / SECTOR + extent->first_sector);
+    }
+    (void)snprintf(line, sizeof line, "RW %" PRIu64 " %s \"%s\"%s\n", extent->sectors,
+                   extent->flat ? "FLAT" : extent->type, file->path, first_sector);
+    buf_raw(lines, line, strlen(line));
+    return RC_OK;
+}
+
 static int check_extent(void *context, const struct vmdk_extent *extent, struct err *e)
 {
-    const struct layer *layer = context;
+    struct checked_extents *checked = context;
     struct untrusted_file file;
-    int rc = untrusted_files_find(layer->files, extent->name, &file, e);
+    int rc = untrusted_files_find(checked->files, extent->name, &file, e);
 
     if (rc != RC_OK) {
         err_wrap(e, "extent");
         return rc;
     }
-    if (layer->file.in_archive) {
-        return reject("a disk that consists of several files cannot be read inside an archive",
-                      "unpack the archive with tar, and import the .ovf file", e);
-    }
     rc = check_extent_contents(extent, &file, e);
+    if (rc == RC_OK) {
+        rc = append_extent_line(checked->lines, extent, &file, e);
+    }
     if (rc != RC_OK) {
         err_wrap(e, "extent '%s'", printable(extent->name).text);
     }
     return rc;
+}
+
+static int replace_descriptor(struct layer *layer, const struct vmdk_descriptor *descriptor,
+                              const struct buf *lines, struct err *e)
+{
+    struct untrusted_file file = {.is_scratch = true};
+    int fd = memfd_create("vmdk", MFD_CLOEXEC); /* stays open */
+
+    if (fd < 0 || lines->failed ||
+        dprintf(fd, "version=1\nCID=%" PRIx32 "\nparentCID=%" PRIx32 "\ncreateType=\"vmfs\"\n%.*s\n",
+                descriptor->id, descriptor->parent_id, (int)lines->len, (const char *)lines->data) < 0) {
+        return err_set(e, RC_IO, "cannot write a temporary file: %s", strerror(errno));
+    }
+    (void)snprintf(file.path, sizeof file.path, "/proc/%d/fd/%d", (int)getpid(), fd);
+    put_json(layer->node, "file", file_node(&file));
+    return RC_OK;
 }
 
 static int read_embedded_descriptor(const struct untrusted_file *file, const uint8_t *head,
@@ -260,6 +317,7 @@ static int read_embedded_descriptor(const struct untrusted_file *file, const uin
 
 static int read_descriptor_file(struct layer *layer, struct vmdk_descriptor *out, struct err *e)
 {
+    CLEANUP(buf_fini) struct buf lines = BUF_INIT;
     AUTO_FREE char *text = NULL;
     int rc;
 
@@ -272,7 +330,8 @@ static int read_descriptor_file(struct layer *layer, struct vmdk_descriptor *out
     }
     rc = untrusted_file_read(&layer->file, 0, text, layer->file.size, e);
     if (rc == RC_OK) {
-        rc = vmdk_descriptor_parse(text, check_extent, layer, out, e);
+        rc = vmdk_descriptor_parse(text, check_extent, &(struct checked_extents){layer->files, &lines}, out,
+                                   e);
     }
     if (rc == RC_OK && out->extent_count == 0) {
         return reject("the VMDK descriptor lists no extent", "copy the file again, without changing it", e);
@@ -282,7 +341,7 @@ static int read_descriptor_file(struct layer *layer, struct vmdk_descriptor *out
         strcasestr(text, "\nddb.") == NULL) {
         return reject("the VMDK descriptor is incomplete", "copy the file again", e);
     }
-    return rc;
+    return rc != RC_OK ? rc : replace_descriptor(layer, out, &lines, e);
 }
 
 static int check_vmdk(struct layer *layer, const uint8_t *head, struct err *e)
@@ -330,15 +389,20 @@ static int check_raw(struct layer *layer, const uint8_t *head, bool recognized, 
         return reject("the file is not a disk image, or is incomplete",
                       "use a raw, qcow2, VMDK, VHDX, VHD or VDI image", e);
     }
-    rc = untrusted_file_read(&layer->file, layer->file.size - SECTOR, footer, sizeof footer, e);
+    rc = image_length_check_raw_base(&layer->file, layer->overlay_size, e);
     if (rc != RC_OK || !recognized) {
         return rc;
     }
+    rc = untrusted_file_read(&layer->file, layer->file.size - SECTOR, footer, sizeof footer, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
     if (memcmp(footer, "conectix", 8) == 0) {
-        put_int(layer->node, "size", (int64_t)(layer->file.size - SECTOR)); /* a fixed VHD */
+        put_int(layer->node, "size", (int64_t)(layer->file.size - SECTOR));
+        layer->is_fixed_vhd = true;
         return RC_OK;
     }
-    if (is_named(layer, "*.vhd")) {
+    if (untrusted_name_matches(layer->file.name, "*.vhd")) {
         return reject("the file is incomplete: the footer that ends every VHD is missing",
                       "copy the file again; if it is a raw image, rename it", e);
     }
@@ -391,9 +455,15 @@ static int descend(struct layer *layer, struct err *e)
     struct layer below = {.files = layer->files,
                           .format = layer->backing_format,
                           .expected_id = layer->backing_id,
+                          .overlay_size = layer->virtual_size,
                           .backing_id = VMDK_NO_PARENT};
     int rc = untrusted_files_find(layer->files, layer->backing, &below.file, e);
 
+    /* A VMDK may have its parent's path on the other host. The CID shows whether a file is that parent. */
+    if (rc == RC_REFUSED && below.expected_id != VMDK_NO_PARENT &&
+        untrusted_files_find(layer->files, untrusted_base_name(layer->backing), &below.file, NULL) == RC_OK) {
+        rc = RC_OK;
+    }
     if (rc != RC_OK) {
         err_wrap(e, "backing file");
         return rc;
@@ -412,6 +482,7 @@ static int check_chain(struct layer *layer, struct untrusted_image *out, struct 
         if (out->layers == 1) {
             out->format = layer->format;
             out->may_be_no_disk = layer->may_be_no_disk;
+            out->is_fixed_vhd = layer->is_fixed_vhd;
         }
         if (rc != RC_OK || layer->backing[0] == '\0') {
             return rc;
@@ -448,16 +519,6 @@ int untrusted_image_check_file(const struct untrusted_files *files, const struct
     }
     out->options = STEAL(top);
     return RC_OK;
-}
-
-int untrusted_image_check(const char *path, struct untrusted_image *out, struct err *e)
-{
-    struct untrusted_files files;
-    struct untrusted_file file;
-    int rc = untrusted_files_begin(path, &files, &file, e);
-
-    memset(out, 0, sizeof *out);
-    return rc != RC_OK ? rc : untrusted_image_check_file(&files, &file, out, e);
 }
 
 /* QEMU's message repeats the whole "json:" name, and the cause follows it. */

@@ -6,8 +6,8 @@
  * check reads the headers itself, and accepts only files of the import (untrusted_files.h).
  *
  * The result is a QEMU "json:" name that states each layer's format and file. With it, QEMU probes no format
- * and follows no name in a header, except for the checked extents of a VMDK descriptor. The check does not
- * protect against a local user who can change the files while they are imported.
+ * and follows no name in a header. A VMDK descriptor is replaced with one of ours, which exists until this
+ * process exits. The check does not protect against a local user who can change the files during the import.
  */
 #ifndef CLUSTERD_AGENTS_UNTRUSTED_IMAGE_H
 #define CLUSTERD_AGENTS_UNTRUSTED_IMAGE_H
@@ -26,17 +26,18 @@ struct untrusted_image {
     struct json_object *options; /* owned; the contents of `source` */
     unsigned layers;             /* 1, plus the number of backing files */
     bool may_be_no_disk;         /* it passes as raw only because it has no known header, nor a boot sector */
+    bool is_fixed_vhd;           /* its format is "raw" */
 };
 
 /*
- * Checks the image at `path`, which may refer to files in the same directory. Starts no program. Returns
+ * Checks an image, which may refer to other files of the import. Starts no program. Returns
  * RC_OK, RC_REFUSED, RC_BAD_INPUT, RC_NOT_FOUND, RC_IO or RC_NO_MEMORY. untrusted_image_fini() is safe after
  * any result.
  */
-int untrusted_image_check(const char *path, struct untrusted_image *out, struct err *e);
-/* The same for one file of an import. */
 int untrusted_image_check_file(const struct untrusted_files *files, const struct untrusted_file *file,
                                struct untrusted_image *out, struct err *e);
+/* Returns RC_BAD_INPUT, with the next step, if the name is that of a hypervisor's backup or configuration. */
+int untrusted_image_check_name(const char *name, struct err *e);
 /* Has qemu-img check the consistency of each layer, and report the size that a guest sees. Returns RC_OK or
  * RC_BAD_INPUT. */
 int untrusted_image_examine(const struct untrusted_image *image, uint64_t *virtual_size, struct err *e);

@@ -42,6 +42,7 @@ static bool parse_extent(const char *line, struct vmdk_extent *out)
         return false;
     }
     line += end + more;
+    (void)snprintf(out->type, sizeof out->type, "%s", type);
     out->sectors = strtoull(sectors, NULL, 10);
     out->first_sector = strtoull(first, NULL, 10);
     out->flat = strcmp(type, "FLAT") == 0 || strcmp(type, "VMFS") == 0;
@@ -84,7 +85,6 @@ static void parse_setting(const char *line, struct vmdk_descriptor *out)
 int vmdk_descriptor_parse(const char *text, vmdk_extent_fn *visit, void *context, struct vmdk_descriptor *out,
                           struct err *e)
 {
-    bool after_empty_line = false;
     int rc = RC_OK;
 
     *out = (struct vmdk_descriptor){.parent_id = VMDK_NO_PARENT};
@@ -103,17 +103,11 @@ int vmdk_descriptor_parse(const char *text, vmdk_extent_fn *visit, void *context
             parse_setting(line, out);
         } else if (kept < len || !parse_extent(line, &extent)) {
             rc = refuse_extent(line, e);
-        } else if (after_empty_line) {
-            rc = err_set(e, RC_BAD_INPUT,
-                         "QEMU would read the extent '%s' twice, because it follows an empty line",
-                         printable(extent.name).text);
-            err_hint(e, "delete that line from the descriptor");
         } else if (++out->extent_count > EXTENTS_MAX) {
             rc = err_set(e, RC_BAD_INPUT, "the disk has more than %d extents", EXTENTS_MAX);
         } else {
             rc = visit(context, &extent, e);
         }
-        after_empty_line = len == 0;
         text = start + len + (start[len] == '\n');
     }
     return rc;

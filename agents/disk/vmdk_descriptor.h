@@ -1,8 +1,7 @@
 /*
  * vmdk_descriptor.h - parses the text that lists a VMDK's extents and names its parent. No I/O.
  *
- * QEMU opens the extents itself, so this parser must find every line that QEMU takes for an extent. It
- * refuses the lines that QEMU would skip or read twice, because both shift the disk's contents.
+ * An extent that QEMU cannot read is refused, because leaving it out would shift the disk's contents.
  */
 #ifndef CLUSTERD_AGENTS_VMDK_DESCRIPTOR_H
 #define CLUSTERD_AGENTS_VMDK_DESCRIPTOR_H
@@ -16,7 +15,7 @@
 #define VMDK_NO_PARENT      UINT32_MAX
 
 struct vmdk_extent {
-    char name[512];
+    char name[512], type[11];
     bool flat;
     uint64_t sectors, first_sector;
 };

@@ -4,19 +4,23 @@
  * Each line of standard input is a JSON request with a "step", and gets one result or error (report.h). The
  * program runs until its input ends, because the sources that it has named may be its scratch files.
  *
- *   open      opens the package "file". The result is that of describe.h.
+ *   open      opens the package "file" (source.h). The result is that of describe.h.
+ *   medium    provides the ISO image "file" as a regular file. The result has its "path".
  *   virtio    checks that the guest can be converted, and unless "dry_run" converts it if necessary or if
  *             "force" is set. The result is that of describe.h, with "converted".
  *   verify    verifies the manifest, while clusterctl copies the disks.
  *   warm-…    the steps of warm.h
  */
+#include <locale.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 
 #include "common/rc.h"
 #include "import/describe.h"
 #include "import/report.h"
+#include "import/unpack.h"
 #include "import/v2v.h"
 #include "import/warm.h"
 
@@ -28,8 +32,27 @@ static int open_package(struct json_object *request, struct json_object **result
     int rc;
 
     package.ignores_snapshots = get_bool(request, "ignore_snapshots");
+    package.is_base_image = get_bool(request, "base_image");
+    package.checksum = get_text(request, "checksum");
     rc = package_open(&package, file != NULL ? file : "", e);
     *result = rc == RC_OK ? describe_package(&package) : NULL;
+    return rc;
+}
+
+static int open_medium(struct json_object *request, struct json_object **result, struct err *e)
+{
+    const char *location = get_text(request, "file");
+    struct untrusted_file file;
+    int rc = source_open(&package.source, location != NULL ? location : "", get_text(request, "checksum"),
+                         SOURCE_MEDIUM, &file, e);
+
+    if (rc == RC_OK) {
+        rc = unpack_to_own_file(&file, e);
+    }
+    if (rc == RC_OK) {
+        *result = json_object_new_object();
+        put_text(*result, "path", file.path);
+    }
     return rc;
 }
 
@@ -64,15 +87,11 @@ static void answer(const char *line)
         const char *name;
         int (*run)(struct json_object *request, struct json_object **result, struct err *e);
     } steps[] = {
-        {"open", open_package},
-        {"virtio", prepare_for_virtio},
-        {"verify", verify_package},
-        {"warm-lock", warm_lock},
-        {"warm-open", warm_open},
-        {"warm-store", warm_store},
-        {"warm-copy", warm_copy},
-        {"warm-finish", warm_finish},
-        {"warm-restore-source", warm_restore_source},
+        {"open", open_package},         {"medium", open_medium},
+        {"virtio", prepare_for_virtio}, {"verify", verify_package},
+        {"warm-lock", warm_lock},       {"warm-open", warm_open},
+        {"warm-store", warm_store},     {"warm-copy", warm_copy},
+        {"warm-finish", warm_finish},   {"warm-restore-source", warm_restore_source},
         {"warm-remove", warm_remove},
     };
     AUTO_JSON struct json_object *request = json_tokener_parse(line);
@@ -104,7 +123,13 @@ int main(void)
 {
     AUTO_FREE char *line = NULL;
     size_t size = 0;
+    struct rlimit files;
 
+    (void)setlocale(LC_CTYPE, "C.UTF-8");        /* libarchive converts the members' names to this */
+    if (getrlimit(RLIMIT_NOFILE, &files) == 0) { /* each unpacked member stays open */
+        files.rlim_cur = files.rlim_max;
+        (void)setrlimit(RLIMIT_NOFILE, &files);
+    }
     /* This program and those that it runs end with clusterctl. */
     if (setpgid(0, 0) == 0) {
         (void)signal(SIGTERM, terminate_process_group);

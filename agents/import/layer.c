@@ -7,6 +7,7 @@
 #include "base/program.h"
 #include "common/rc.h"
 #include "common/units.h"
+#include "disk/image_length.h"
 #include "import/foreign_vm.h"
 #include "import/report.h"
 #include "import/scratch.h"
@@ -196,16 +197,21 @@ static int merge_delta(const char *descriptor, uint64_t sectors, const char *ima
 static int copy_delta(const struct esxi *host, const struct layer *layer, uint64_t bytes, const char *image,
                       struct err *e)
 {
-    char delta[PATH_MAX], descriptor[PATH_MAX];
-    AUTO_CLOSE int delta_fd = scratch_create(delta, e);
+    struct untrusted_file delta;
+    char descriptor[PATH_MAX];
+    AUTO_CLOSE int delta_fd = scratch_begin_file(layer->extent.name, &delta, e);
     AUTO_CLOSE int descriptor_fd = delta_fd < 0 ? delta_fd : scratch_create(descriptor, e);
     struct download d = {.name = layer->extent.name, .expected = bytes, .fd = delta_fd};
     int rc = descriptor_fd < 0 ? descriptor_fd : esxi_stream_file(host, d.name, write_delta, &d, e);
 
-    if (rc == RC_OK && ftruncate(delta_fd, (off_t)d.at) != 0) {
-        return err_set(e, RC_IO, "cannot write a temporary file: %s", strerror(errno));
+    delta.size = d.at;
+    if (rc == RC_OK) {
+        rc = scratch_finish_file(delta_fd, &delta, e);
     }
-    rc = rc != RC_OK ? rc : write_descriptor(descriptor_fd, delta_fd, delta, layer->extent.sectors, e);
+    if (rc == RC_OK) {
+        rc = image_length_check_vmdk(&delta, e);
+    }
+    rc = rc != RC_OK ? rc : write_descriptor(descriptor_fd, delta_fd, delta.path, layer->extent.sectors, e);
     return rc != RC_OK ? rc : merge_delta(descriptor, layer->extent.sectors, image, e);
 }
 

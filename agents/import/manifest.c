@@ -8,35 +8,67 @@
 #include "import/report.h"
 
 #define PIECE_SIZE (1024 * 1024)
+#define DIGEST     "%128[0-9a-fA-F]"
 
 static const struct {
-    const char *name;
+    const char *pattern;
     gnutls_digest_algorithm_t algorithm;
 } algorithms[] = {
-    {"SHA1", GNUTLS_DIG_SHA1},       {"SHA256", GNUTLS_DIG_SHA256},   {"SHA512", GNUTLS_DIG_SHA512},
-    {"SHA2-256", GNUTLS_DIG_SHA256}, {"SHA2-512", GNUTLS_DIG_SHA512}, /* as OpenSSL 3 writes them */
+    {"MD5", GNUTLS_DIG_MD5},
+    {"SHA?(-)1", GNUTLS_DIG_SHA1},
+    {"SHA?(-|2-)256", GNUTLS_DIG_SHA256}, /* OpenSSL 3 writes SHA2-256 */
+    {"SHA?(-|2-)384", GNUTLS_DIG_SHA384},
+    {"SHA?(-|2-)512", GNUTLS_DIG_SHA512},
 };
 
-/* ALGORITHM(NAME)= DIGEST, where NAME may contain parentheses. */
+/* Without a name, the length of the digest decides. */
+static bool choose_algorithm(const char *name, struct manifest_entry *entry)
+{
+    for (size_t i = 0; i < sizeof algorithms / sizeof *algorithms; i++) {
+        if (strlen(entry->digest) == 2 * (size_t)gnutls_hash_get_len(algorithms[i].algorithm)) {
+            entry->algorithm = (int)algorithms[i].algorithm;
+            return name == NULL || untrusted_name_matches(name, algorithms[i].pattern);
+        }
+    }
+    return false;
+}
+
+/* ALGORITHM(NAME)= DIGEST, where NAME may contain parentheses; or DIGEST NAME, as sha256sum writes it. */
 static bool parse_line(const char *line, struct manifest_entry *out)
 {
     const char *open = strchr(line, '('), *close = strrchr(line, ')');
     char algorithm[16], rest;
 
     memset(out, 0, sizeof *out);
+    if (sscanf(line, DIGEST "%*[ \t*]%255[^\n]", out->digest, out->name) == 2) {
+        for (size_t len = strlen(out->name); len > 0 && strchr(" \t", out->name[len - 1]) != NULL; len--) {
+            out->name[len - 1] = '\0';
+        }
+        return choose_algorithm(NULL, out);
+    }
     if (open == NULL || close == NULL || close < open || close - open > NAME_MAX ||
         sscanf(line, "%15[^( ]", algorithm) != 1 ||
-        sscanf(close, ") = %128[0-9a-fA-F] %c", out->digest, &rest) != 1) {
+        sscanf(close, ") = " DIGEST " %c", out->digest, &rest) != 1) {
         return false;
     }
     memcpy(out->name, open + 1, (size_t)(close - open - 1));
-    for (size_t i = 0; i < sizeof algorithms / sizeof *algorithms; i++) {
-        if (strcasecmp(algorithm, algorithms[i].name) == 0) {
-            out->algorithm = (int)algorithms[i].algorithm;
-            return strlen(out->digest) == 2 * (size_t)gnutls_hash_get_len(algorithms[i].algorithm);
-        }
+    return choose_algorithm(algorithm, out);
+}
+
+int manifest_parse_checksum(const char *text, struct manifest_entry *out, struct err *e)
+{
+    char algorithm[16], rest;
+
+    if (parse_line(text, out) ||
+        (sscanf(text, " " DIGEST " %c", out->digest, &rest) == 1 && choose_algorithm(NULL, out)) ||
+        (sscanf(text, " %15[^:=]%*c " DIGEST " %c", algorithm, out->digest, &rest) == 2 &&
+         choose_algorithm(algorithm, out))) {
+        return RC_OK;
     }
-    return false;
+    (void)err_set(e, RC_USAGE,
+                  "the value of --checksum is not a SHA-256, SHA-384, SHA-512, SHA-1 or MD5 checksum");
+    err_hint(e, "give all its hexadecimal digits, such as the 64 that sha256sum prints");
+    return RC_USAGE;
 }
 
 int manifest_next(const char **text, struct manifest_entry *out, struct err *e)
@@ -86,19 +118,32 @@ static int compute_digest(const struct untrusted_file *file, gnutls_digest_algor
     return rc;
 }
 
-static int verify_file(const struct manifest_entry *entry, const struct untrusted_file *file, struct err *e)
+int manifest_verify_checksum(const struct manifest_entry *checksum, const struct untrusted_file *file,
+                             struct err *e)
 {
-    char digest[sizeof entry->digest] = "";
-    int rc = compute_digest(file, (gnutls_digest_algorithm_t)entry->algorithm, digest, e);
+    char digest[sizeof checksum->digest] = "";
+    int rc = compute_digest(file, (gnutls_digest_algorithm_t)checksum->algorithm, digest, e);
 
-    if (rc != RC_OK || strcasecmp(digest, entry->digest) == 0) {
+    if (rc != RC_OK || strcasecmp(digest, checksum->digest) == 0) {
         return rc;
     }
-    (void)err_set(e, RC_CORRUPT, "'%s' does not match its checksum in the manifest",
-                  printable(file->name).text);
-    err_hint(e,
-             "copy or export the VM again; if you have edited the file, delete its line from the .mf file");
+    (void)err_set(e, RC_CORRUPT, "'%s' does not match --checksum: its checksum is %s",
+                  printable(file->name).text, digest);
+    err_hint(e, "check that the checksum is for this version of the file, before it is unpacked; then get "
+                "the file again");
     return RC_CORRUPT;
+}
+
+static int verify_file(const struct manifest_entry *entry, const struct untrusted_file *file, struct err *e)
+{
+    int rc = manifest_verify_checksum(entry, file, e);
+
+    if (rc == RC_CORRUPT) {
+        (void)err_set(e, rc, "'%s' does not match its checksum in the manifest", printable(file->name).text);
+        err_hint(
+            e, "copy or export the VM again; if you have edited the file, delete its line from the .mf file");
+    }
+    return rc;
 }
 
 int manifest_verify(const char *text, const struct untrusted_files *files, uint64_t min_size,
@@ -110,7 +155,7 @@ int manifest_verify(const char *text, const struct untrusted_files *files, uint6
     while ((rc = manifest_next(&text, &entry, e)) == 1) {
         struct untrusted_file file;
 
-        rc = untrusted_files_find(files, entry.name, &file, e);
+        rc = untrusted_files_find(files, untrusted_base_name(entry.name), &file, e);
         if (rc == RC_OK && file.size >= min_size && file.size <= max_size) {
             rc = verify_file(&entry, &file, e);
         }

@@ -4,6 +4,7 @@
 #include <strings.h>
 #include <sys/mman.h>
 
+#include "base/files.h"
 #include "base/program.h"
 #include "common/cleanup.h"
 #include "common/rc.h"
@@ -56,12 +57,14 @@ static int read_manifest(struct package *p, const struct untrusted_file *descrip
     int rc;
 
     (void)snprintf(name, sizeof name, "%.*s.mf", length_without_suffix(descriptor->name), descriptor->name);
-    rc = untrusted_files_find(&p->files, name, &file, e);
+    rc = untrusted_files_find(&p->source.files, name, &file, e);
     if (rc == RC_NOT_FOUND) {
         return RC_OK;
     }
     rc = rc != RC_OK ? rc : read_text(&file, MANIFEST_SIZE_MAX, &p->manifest, e);
-    return rc != RC_OK ? rc : manifest_verify((const char *)p->manifest.data, &p->files, 0, OVF_SIZE_MAX, e);
+    return rc != RC_OK
+               ? rc
+               : manifest_verify((const char *)p->manifest.data, &p->source.files, 0, OVF_SIZE_MAX, e);
 }
 
 static int read_ovf(struct package *p, const struct untrusted_file *file, struct err *e)
@@ -73,43 +76,13 @@ static int read_ovf(struct package *p, const struct untrusted_file *file, struct
     return rc != RC_OK ? rc : read_manifest(p, file, e);
 }
 
-static int read_ova(struct package *p, const struct untrusted_file *archive, struct err *e)
-{
-    const char *name = NULL;
-    struct untrusted_file descriptor;
-    int rc = tar_list(archive, p->members, &p->files.member_count, e);
-
-    if (rc != RC_OK) {
-        return rc;
-    }
-    p->files.members = p->members;
-    memcpy(p->files.path, archive->path, sizeof p->files.path);
-    for (size_t i = 0; i < p->files.member_count; i++) {
-        /* macOS adds a hidden ._NAME for each file. */
-        if (!has_suffix(p->members[i].name, ".ovf") || p->members[i].name[0] == '.') {
-            continue;
-        }
-        if (name != NULL) {
-            return err_set(e, RC_BAD_INPUT, "the archive contains several .ovf files");
-        }
-        name = p->members[i].name;
-    }
-    if (name == NULL) {
-        (void)err_set(e, RC_BAD_INPUT, "the archive is not an OVA, because it contains no .ovf file");
-        err_hint(e, "unpack it with tar, and import the .vmx file or the disk image");
-        return RC_BAD_INPUT;
-    }
-    rc = untrusted_files_find(&p->files, name, &descriptor, e);
-    return rc != RC_OK ? rc : read_ovf(p, &descriptor, e);
-}
-
 /* A copy of a running VM's disks is inconsistent, and the VM would run twice. */
-static int refuse_running_vm(const struct untrusted_file *file, struct err *e)
+static int refuse_running_vm(const struct package *p, const struct untrusted_file *file, struct err *e)
 {
-    char lock[PATH_MAX + 4];
+    char lock[NAME_MAX + 5];
 
-    (void)snprintf(lock, sizeof lock, "%s.lck", file->path);
-    if (access(lock, F_OK) != 0) {
+    (void)snprintf(lock, sizeof lock, "%s.lck", file->name);
+    if (!source_has_entry(&p->source, lock)) {
         return RC_OK;
     }
     (void)err_set(e, RC_BUSY, "the VM is in use, or was when it was copied: VMware has locked '%s'",
@@ -122,7 +95,7 @@ static int refuse_running_vm(const struct untrusted_file *file, struct err *e)
 static int read_vmx(struct package *p, const struct untrusted_file *file, struct err *e)
 {
     CLEANUP(buf_fini) struct buf text = BUF_INIT;
-    int rc = refuse_running_vm(file, e);
+    int rc = refuse_running_vm(p, file, e);
 
     rc = rc != RC_OK ? rc : read_text(file, VMX_SIZE_MAX, &text, e);
     return rc != RC_OK ? rc : vmx_parse((const char *)text.data, text.len, &p->vm, e);
@@ -156,11 +129,12 @@ static void describe_single_disk(struct package *p)
 
 /* ---- the disks ---- */
 
-static int check_is_whole_disk(const struct package *p, unsigned i, const struct untrusted_file *file,
+static int check_is_whole_disk(struct package *p, unsigned i, const struct untrusted_file *file,
                                struct err *e)
 {
     /* A VMX or OVF that names the file outweighs an overlay or an outdated snapshot beside it. */
     enum image_part tolerated = p->format != NULL ? IMAGE_CHANGED_BASE : IMAGE_WHOLE;
+    enum image_part part;
 
     if (strcmp(p->image[i].format, "raw") == 0 && p->size[i] < p->vm.disk[i].capacity) {
         (void)err_set(e, RC_BAD_INPUT,
@@ -169,15 +143,20 @@ static int check_is_whole_disk(const struct package *p, unsigned i, const struct
         err_hint(e, "copy the file again; if the OVF is wrong, correct ovf:capacity");
         return RC_BAD_INPUT;
     }
-    if (p->ignores_snapshots || file->in_archive) {
+    part = image_neighbours_examine(&p->source.files, file, e);
+    if (part <= tolerated || (p->ignores_snapshots && part != IMAGE_TRUNCATED)) {
         return RC_OK;
     }
-    return image_neighbours_examine(file->path, e) > tolerated ? RC_REFUSED : RC_OK;
+    if (part == IMAGE_QCOW2_BASE && p->is_base_image) {
+        foreign_note(&p->vm, "warning: %s", e->msg);
+        return RC_OK;
+    }
+    return RC_REFUSED;
 }
 
 static int check_image(struct package *p, unsigned i, const struct untrusted_file *file, struct err *e)
 {
-    int rc = untrusted_image_check_file(&p->files, file, &p->image[i], e);
+    int rc = untrusted_image_check_file(&p->source.files, file, &p->image[i], e);
 
     if (rc != RC_OK) {
         return rc;
@@ -191,17 +170,72 @@ static int check_image(struct package *p, unsigned i, const struct untrusted_fil
     return check_is_whole_disk(p, i, file, e);
 }
 
+/* A description may have the path that a disk had on the other host. Replaces that with the name of a file of
+ * the import, unless another file could be meant: VMware gives disks on different datastores the same name.
+ */
+static int use_local_copy(struct package *p, struct foreign_disk *disk, struct err *e)
+{
+    const char *name = untrusted_base_name(disk->file);
+    struct untrusted_file copy;
+    char path[2 * PATH_MAX];
+
+    if (name == disk->file || (name == disk->file + 2 && strncmp(disk->file, "./", 2) == 0) ||
+        untrusted_files_find(&p->source.files, name, &copy, NULL) != RC_OK) {
+        return RC_OK;
+    }
+    (void)snprintf(path, sizeof path, "%s/%s", disk->file[0] == '/' ? "" : p->source.files.path, disk->file);
+    if (p->source.files.members == NULL && access(path, F_OK) == 0 && !files_same(path, copy.path)) {
+        return RC_OK;
+    }
+    for (const struct foreign_disk *other = p->vm.disk; other < p->vm.disk + p->vm.disks; other++) {
+        if (other != disk && strcasecmp(untrusted_base_name(other->file), name) == 0) {
+            (void)err_set(e, RC_REFUSED, "the disks '%s' and '%s' have the same file name",
+                          printable(disk->file).text, printable(other->file).text);
+            err_hint(e,
+                     "move all disks of the VM to one datastore and copy it again, or export it as an OVF");
+            return RC_REFUSED;
+        }
+    }
+    foreign_note(&p->vm, "using the file '%s' for the disk '%s'", printable(copy.name).text,
+                 printable(disk->file).text);
+    memmove(disk->file, name, strlen(name) + 1);
+    return RC_OK;
+}
+
+static int check_disk(struct package *p, unsigned i, struct err *e)
+{
+    struct foreign_disk *disk = &p->vm.disk[i];
+    struct untrusted_file file;
+    bool is_short = false;
+    int rc = use_local_copy(p, disk, e);
+
+    if (rc == RC_OK) {
+        rc = unpack_disk(&p->source.files, disk, &file, &is_short, e);
+    }
+    if (rc == RC_OK) {
+        rc = check_image(p, i, &file, e);
+    }
+    if (rc != RC_OK || !is_short) {
+        return rc;
+    }
+    /* govc and Packer state the capacity as the file's size. A raw image has nothing else to go by. */
+    if (strcmp(p->image[i].format, "raw") == 0 && !p->image[i].is_fixed_vhd && file.size < disk->file_size) {
+        (void)err_set(e, RC_BAD_INPUT, "the raw image '%s' is incomplete: it is smaller than the OVF states",
+                      printable(file.name).text);
+        err_hint(e, "copy the file again; if the OVF is wrong, correct ovf:size");
+        return RC_BAD_INPUT;
+    }
+    foreign_note(&p->vm, "warning: '%s' is smaller than the OVF states, but the image is complete",
+                 printable(disk->file).text);
+    return RC_OK;
+}
+
 static int check_disks(struct package *p, struct err *e)
 {
     for (unsigned i = 0; i < p->vm.disks; i++) {
         const struct foreign_disk *disk = &p->vm.disk[i];
-        struct untrusted_file file;
-        int rc = RC_OK;
+        int rc = disk->file[0] != '\0' ? check_disk(p, i, e) : RC_OK;
 
-        if (disk->file[0] != '\0') {
-            rc = unpack_disk(&p->files, disk, &file, e);
-            rc = rc != RC_OK ? rc : check_image(p, i, &file, e);
-        }
         if (rc != RC_OK) {
             return rc;
         }
@@ -263,18 +297,8 @@ static void complete_description(struct package *p)
 
 static int read_description(struct package *p, const struct untrusted_file *file, struct err *e)
 {
-    uint8_t head[TAR_BLOCK];
-    int rc = untrusted_file_read(file, 0, head, sizeof head, e);
-
-    if (rc != RC_OK) {
-        return rc;
-    }
-    if (tar_is_header(head)) {
-        p->format = "ova";
-        return read_ova(p, file, e);
-    }
     if (has_suffix(file->name, ".ovf")) {
-        p->format = "ovf";
+        p->format = p->source.is_archive ? "ova" : "ovf";
         return read_ovf(p, file, e);
     }
     if (has_suffix(file->name, ".vmx") || has_suffix(file->name, ".vmtx")) {
@@ -289,17 +313,14 @@ static int read_description(struct package *p, const struct untrusted_file *file
                           ".vhdx file");
         return RC_BAD_INPUT;
     }
-    return refuse_running_vm(file, e);
+    return refuse_running_vm(p, file, e);
 }
 
-int package_open(struct package *p, const char *path, struct err *e)
+int package_open(struct package *p, const char *location, struct err *e)
 {
     struct untrusted_file file;
-    int rc = untrusted_files_begin(path, &p->files, &file, e);
+    int rc = source_open(&p->source, location, p->checksum, SOURCE_VM, &file, e);
 
-    if (rc == RC_REFUSED) {
-        err_hint(e, "name the .ova, .ovf or .vmx file itself, or a disk image");
-    }
     rc = rc != RC_OK ? rc : read_description(p, &file, e);
     if (rc != RC_OK) {
         return rc;
@@ -312,8 +333,12 @@ int package_open(struct package *p, const char *path, struct err *e)
         describe_single_disk(p);
     }
     if (p->vm.name.text[0] == '\0') {
-        file.name[length_without_suffix(file.name)] = '\0';
-        p->vm.name = printable(file.name);
+        p->vm.name = p->source.title;
+    }
+    if (p->checksum != NULL && !p->source.is_archive &&
+        (p->vm.disk[0].file[0] != '\0' || p->image[0].layers > 1)) {
+        foreign_note(&p->vm, "warning: --checksum covers only '%s', and not the files that it refers to",
+                     printable(file.name).text);
     }
     complete_description(p);
     return RC_OK;
@@ -321,9 +346,9 @@ int package_open(struct package *p, const char *path, struct err *e)
 
 int package_verify(const struct package *p, struct err *e)
 {
-    return p->manifest.len == 0
-               ? RC_OK
-               : manifest_verify((const char *)p->manifest.data, &p->files, OVF_SIZE_MAX + 1, UINT64_MAX, e);
+    return p->manifest.len == 0 ? RC_OK
+                                : manifest_verify((const char *)p->manifest.data, &p->source.files,
+                                                  OVF_SIZE_MAX + 1, UINT64_MAX, e);
 }
 
 void package_fini(struct package *p)
@@ -331,5 +356,6 @@ void package_fini(struct package *p)
     for (unsigned i = 0; i < FOREIGN_DISKS_MAX; i++) {
         untrusted_image_fini(&p->image[i]);
     }
+    source_fini(&p->source);
     buf_fini(&p->manifest);
 }

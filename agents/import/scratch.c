@@ -48,9 +48,10 @@ int scratch_check_space(int fd, uint64_t bytes, struct err *e)
     }
     available = (uint64_t)status.f_bavail * status.f_frsize;
     reserve = (uint64_t)status.f_blocks * status.f_frsize / 10;
-    if (available < bytes + (reserve < RESERVE_MAX ? reserve : RESERVE_MAX)) {
-        (void)err_set(e, RC_REFUSED, "'%s' has only %s free for temporary files", directory(),
-                      size_text(available).text);
+    reserve = reserve < RESERVE_MAX ? reserve : RESERVE_MAX;
+    if (available < bytes + reserve) {
+        (void)err_set(e, RC_REFUSED, "'%s' has only %s free for temporary files, and %s must stay free",
+                      directory(), size_text(available).text, size_text(reserve).text);
         err_hint(e, "set TMPDIR to a directory with more free space");
         return RC_REFUSED;
     }
@@ -69,4 +70,39 @@ int scratch_write(int fd, uint64_t at, const uint8_t *data, size_t len, struct e
         return err_set(e, RC_IO, "cannot write a temporary file: %s", strerror(errno));
     }
     return rc;
+}
+
+int scratch_begin_file(const char *name, struct untrusted_file *out, struct err *e)
+{
+    *out = (struct untrusted_file){.is_scratch = true};
+    (void)snprintf(out->name, sizeof out->name, "%.*s", NAME_MAX, name);
+    return scratch_create(out->path, e);
+}
+
+int scratch_append(int fd, struct untrusted_file *file, const void *data, size_t len, struct err *e)
+{
+    file->size += len;
+    return scratch_write(fd, file->size - len, data, len, e);
+}
+
+int scratch_finish_file(int fd, const struct untrusted_file *file, struct err *e)
+{
+    if (ftruncate(fd, (off_t)file->size) != 0) {
+        return err_set(e, RC_IO, "cannot write a temporary file: %s", strerror(errno));
+    }
+    return RC_OK;
+}
+
+void scratch_discard(const struct untrusted_file *file)
+{
+    if (file->is_scratch && file->offset == 0) {
+        (void)!truncate(file->path, 0);
+    }
+}
+
+void scratch_describe_as_member(const struct untrusted_file *file, struct archive_member *out)
+{
+    *out = (struct archive_member){.size = file->size, .regular = true};
+    memcpy(out->name, file->name, sizeof out->name);
+    memcpy(out->scratch, file->path, sizeof out->scratch - 1);
 }

@@ -4,6 +4,7 @@
 #include <zlib.h>
 
 #include "common/rc.h"
+#include "import/archives.h"
 #include "import/report.h"
 #include "import/scratch.h"
 
@@ -13,7 +14,8 @@
 
 struct unpacking {
     int fd;
-    uint64_t written, limit;
+    struct untrusted_file out;
+    uint64_t limit;
     bool gzip, stream_ended;
     z_stream stream;
 };
@@ -42,13 +44,13 @@ static int reject_incomplete(struct err *e)
 
 static int append(struct unpacking *u, const uint8_t *data, size_t len, struct err *e)
 {
-    if (u->written + len > u->limit) {
+    if (u->out.size + len > u->limit) {
         return err_set(e, RC_BAD_INPUT, "the file unpacks to much more than the disk's capacity");
     }
-    u->written += len;
-    return scratch_write(u->fd, u->written - len, data, len, e);
+    return scratch_append(u->fd, &u->out, data, len, e);
 }
 
+/* libarchive does not verify the checksum of gzip data, so this uses zlib. */
 static int inflate_piece(struct unpacking *u, uint8_t *data, size_t len, struct err *e)
 {
     static uint8_t plain[PIECE_SIZE];
@@ -119,62 +121,92 @@ static int unpack_chunks(struct unpacking *u, const struct untrusted_files *file
     }
 }
 
-/* `whole` is NULL if the file is split. */
-static int unpack_to_scratch(const struct untrusted_files *files, const struct foreign_disk *disk,
-                             const struct untrusted_file *whole, struct untrusted_file *out, struct err *e)
+static int begin_unpacking(struct unpacking *u, const char *name, struct err *e)
 {
-    uint64_t capacity = disk->capacity != 0 ? disk->capacity : FOREIGN_DISK_BYTES_MAX;
-    struct unpacking u = {.gzip = disk->gzip, .limit = capacity + capacity / 10 + METADATA_BYTES};
-    int rc;
-
-    *out = (struct untrusted_file){.in_archive = true, .is_scratch = true};
-    (void)snprintf(out->name, sizeof out->name, "%.*s", NAME_MAX, disk->file);
-    u.fd = scratch_create(out->path, e);
-    if (u.fd < 0) {
-        return u.fd;
+    u->fd = scratch_begin_file(name, &u->out, e);
+    if (u->fd < 0) {
+        return u->fd;
     }
-    if (inflateInit2(&u.stream, GZIP_WINDOW_BITS) != Z_OK) {
-        return err_set(e, RC_NO_MEMORY, "out of memory");
-    }
-    rc = whole != NULL ? unpack_part(&u, whole, e) : unpack_chunks(&u, files, disk, e);
-    (void)inflateEnd(&u.stream);
-    if (rc == RC_OK && u.gzip && !u.stream_ended) {
-        return reject_incomplete(e);
-    }
-    if (rc == RC_OK && ftruncate(u.fd, (off_t)u.written) != 0) {
-        return err_set(e, RC_IO, "cannot write a temporary file: %s", strerror(errno));
-    }
-    out->size = u.written;
-    return rc;
+    return inflateInit2(&u->stream, GZIP_WINDOW_BITS) == Z_OK ? RC_OK
+                                                              : err_set(e, RC_NO_MEMORY, "out of memory");
 }
 
-/* Some exporters compress a file without saying so, and browsers decompress a download. */
-static int unpack_whole_file(const struct untrusted_files *files, const struct foreign_disk *disk,
-                             const struct untrusted_file *file, struct untrusted_file *out, struct err *e)
+/* `rc` is the result of the unpacking. */
+static int finish_unpacking(struct unpacking *u, int rc, struct untrusted_file *out, struct err *e)
 {
-    struct foreign_disk actual = *disk;
-    uint8_t magic[3];
-    int rc = file->size < disk->file_size ? reject_incomplete(e)
-                                          : untrusted_file_read(file, 0, magic, sizeof magic, e);
-
+    (void)inflateEnd(&u->stream);
     if (rc != RC_OK) {
         return rc;
     }
-    *out = *file;
-    actual.gzip = memcmp(magic, "\x1f\x8b\x08", sizeof magic) == 0;
-    return actual.gzip ? unpack_to_scratch(files, &actual, file, out, e) : RC_OK;
+    if (u->gzip && !u->stream_ended) {
+        return reject_incomplete(e);
+    }
+    *out = u->out;
+    return scratch_finish_file(u->fd, out, e);
+}
+
+static int replace_with_copy(struct untrusted_file *file, bool gzip, uint64_t limit, struct err *e)
+{
+    struct unpacking u = {.gzip = gzip, .limit = limit};
+    int rc = begin_unpacking(&u, file->name, e);
+
+    return rc != RC_OK ? rc : finish_unpacking(&u, unpack_part(&u, file, e), file, e);
+}
+
+int unpack_to_own_file(struct untrusted_file *file, struct err *e)
+{
+    return file->offset != 0 || file->is_device ? replace_with_copy(file, false, file->size, e) : RC_OK;
+}
+
+int unpack_decompress(struct untrusted_file *file, uint64_t limit, struct err *e)
+{
+    enum packing packing = archives_detect(file);
+    int rc;
+
+    if (packing != PACKING_GZIP && packing != PACKING_COMPRESSED) {
+        return RC_OK;
+    }
+    rc = packing == PACKING_GZIP ? replace_with_copy(file, true, limit, e)
+                                 : archives_decompress(file, limit, e);
+    if (rc == RC_OK && untrusted_name_matches(file->name, "?*" COMPRESSED_SUFFIX)) {
+        *strrchr(file->name, '.') = '\0';
+    }
+    return rc;
+}
+
+int unpack_member(const struct untrusted_files *files, const char *name, struct untrusted_file *out,
+                  struct err *e)
+{
+    int rc = find_file(files, name, out, e);
+
+    if (rc == RC_OK) {
+        rc = unpack_decompress(out, FOREIGN_DISK_BYTES_MAX, e);
+    }
+    return rc != RC_OK ? rc : unpack_to_own_file(out, e);
+}
+
+static int join_chunks(const struct untrusted_files *files, const struct foreign_disk *disk, uint64_t limit,
+                       struct untrusted_file *out, struct err *e)
+{
+    struct unpacking u = {.gzip = disk->gzip, .limit = limit};
+    int rc = begin_unpacking(&u, disk->file, e);
+
+    return rc != RC_OK ? rc : finish_unpacking(&u, unpack_chunks(&u, files, disk, e), out, e);
 }
 
 int unpack_disk(const struct untrusted_files *files, const struct foreign_disk *disk,
-                struct untrusted_file *out, struct err *e)
+                struct untrusted_file *out, bool *is_short, struct err *e)
 {
-    struct untrusted_file file;
-    int rc = find_file(files, disk->file, &file, e);
+    uint64_t capacity = disk->capacity != 0 ? disk->capacity : FOREIGN_DISK_BYTES_MAX;
+    uint64_t limit = capacity + capacity / 10 + METADATA_BYTES;
+    int rc = find_file(files, disk->file, out, e);
 
+    *is_short = rc == RC_OK && out->size < disk->file_size;
     if (rc == RC_NOT_FOUND && disk->chunk_size != 0) {
-        rc = unpack_to_scratch(files, disk, NULL, out, e);
+        rc = join_chunks(files, disk, limit, out, e);
     } else if (rc == RC_OK) {
-        rc = unpack_whole_file(files, disk, &file, out, e);
+        /* Some exporters compress a file without saying so, and browsers decompress a download. */
+        rc = unpack_decompress(out, limit, e);
     } else {
         err_wrap(e, "disk");
         return rc;

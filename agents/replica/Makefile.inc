@@ -43,7 +43,7 @@ libreplica_a_SOURCES = \
 libreplica_a_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_CTL_PROGRAM='"$(sbindir)/clusterctl"'
 libreplica_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(GNUTLS_CFLAGS) $(VIRT_CFLAGS) $(XML_CFLAGS) $(XXHASH_CFLAGS) $(ZSTD_CFLAGS) $(NBD_CFLAGS) -pthread
 # A program that links libreplica.a needs these libraries, after libagents.a, libdomain.a, libpki.a and libcommon.a.
-replica_libs = $(JSON_LIBS) $(GNUTLS_LIBS) $(VIRT_LIBS) -lvirt-qemu $(XML_LIBS) $(XXHASH_LIBS) $(ZSTD_LIBS) $(NBD_LIBS) $(QB_LIBS)
+replica_libs = $(JSON_LIBS) $(GNUTLS_LIBS) $(VIRT_LIBS) -lvirt-qemu $(XML_LIBS) $(XXHASH_LIBS) $(ZSTD_LIBS) $(ZLIB_LIBS) $(NBD_LIBS) $(QB_LIBS)
 
 # The helper through which `clusterctl replica` accesses the replicas on this host's volumes.
 pkglibexec_PROGRAMS += agents/replica/replicas

@@ -1,5 +1,4 @@
 /* vm_create.c - `vm create`: makes a new VM from a disk image, a template or an installation medium. */
-#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
@@ -15,6 +14,7 @@
 #include "vm/cloud_init.h"
 #include "vm/disk_images.h"
 #include "vm/hardware.h"
+#include "vm/import_reader.h"
 #include "vm/new_vm.h"
 
 #define GIB                  (UINT64_C(1) << 30)
@@ -31,6 +31,7 @@ static const struct profile {
 
 struct creation {
     struct new_disks disks;
+    struct import_reader reader; /* holds the files that it has downloaded or unpacked */
     struct domain_spec spec;
     const struct profile *profile;
     struct hardware wanted;
@@ -48,40 +49,101 @@ static bool is_iso_image(const char *path)
            (strcmp(signature, "CD001") == 0 || strcmp(signature, "BEA01") == 0); /* ISO 9660 or UDF */
 }
 
-static int add_disk_from_image(struct creation *v, const char *path)
+static int call_reader(struct creation *v, const char *location, struct json_object *request,
+                       struct json_object **result)
+{
+    struct err err = ERR_INIT;
+
+    if (import_reader_call(&v->reader, v->disks.c, request, result, &err) != 0) {
+        return cli_fail(v->disks.c, &err, "cannot use '%s'", import_reader_display_name(location).text);
+    }
+    return 0;
+}
+
+/* The caller owns *image (agents/import/describe.h), even after an error. */
+static int open_image(struct creation *v, const char *location, struct json_object **image)
+{
+    struct cli *c = v->disks.c;
+    struct json_object *request = import_reader_build_open(c, "open", location), *disks, *notes;
+    AUTO_JSON struct json_object *verified = NULL;
+    int rc;
+
+    put_bool(request, "base_image", true);
+    rc = call_reader(v, location, request, image);
+    if (rc != 0) {
+        return rc;
+    }
+    disks = get_json(*image, "disks");
+    if (out_length(disks) != 1 || out_is_null(json_object_array_get_idx(disks, 0), "source")) {
+        return cli_refuse(c, RC_BAD_INPUT, "to import the whole VM: clusterctl vm import FILE",
+                          "'%s' does not have exactly one disk image",
+                          import_reader_display_name(location).text);
+    }
+    notes = get_json(*image, "notes");
+    for (size_t i = 0; i < out_length(notes); i++) {
+        cli_note(c, "%s: %s", c->arg[0], out_clean(text_at(notes, i)));
+    }
+    return cli_flag(c, "dry-run") ? 0
+                                  : call_reader(v, location, client_args("step", "verify", NULL), &verified);
+}
+
+static void use_firmware_of_image(struct creation *v, struct json_object *image)
+{
+    bool needs_uefi = strcmp(out_text(image, "firmware"), "bios") != 0;
+
+    if (cli_flag(v->disks.c, "firmware") || needs_uefi == (v->spec.firmware != SPEC_BIOS)) {
+        return;
+    }
+    v->spec.firmware = needs_uefi ? SPEC_UEFI : SPEC_BIOS;
+    v->spec.has_tpm = false;
+    cli_note(v->disks.c, "%s: the image boots with %s; to override that, use --firmware", v->disks.c->arg[0],
+             needs_uefi ? "UEFI" : "BIOS");
+}
+
+static int add_disk_from_image(struct creation *v, const char *location)
 {
     struct spec_drive *drive = spec_add_drive(&v->spec, v->profile->disk_bus, false);
-    const struct new_disk disk = {
-        .kind = "image", .target = drive->target, .source = path, .size = v->wanted.disk_bytes};
-    struct json_object *request;
+    AUTO_JSON struct json_object *image = NULL;
+    struct json_object *disk;
+    int rc;
 
-    if (is_iso_image(path)) {
+    if (is_iso_image(location)) {
         return cli_refuse(v->disks.c, RC_BAD_INPUT, "to install from it, use --iso instead of --image",
-                          "'%s' is an ISO image, not a disk image", path);
+                          "'%s' is an ISO image, not a disk image", location);
     }
+    rc = open_image(v, location, &image);
+    if (rc != 0) {
+        return rc;
+    }
+    use_firmware_of_image(v, image);
     drive->boot_order = 1;
-    request = new_disks_add(&v->disks, &disk);
-    put_bool(request, "untrusted", true);
-    put_bool(request, "ignore_snapshots", cli_flag(v->disks.c, "ignore-snapshots"));
+    disk = json_object_array_get_idx(get_json(image, "disks"), 0);
+    (void)new_disks_add(&v->disks, &(struct new_disk){.kind = "image",
+                                                      .target = drive->target,
+                                                      .source = get_text(disk, "source"),
+                                                      .format = get_text(disk, "format"),
+                                                      .size = v->wanted.disk_bytes});
     return 0;
 }
 
 /* The firmware skips the empty disk, so the VM boots from the medium until a system is installed. */
-static int add_empty_disk_and_medium(struct creation *v, const char *path)
+static int add_empty_disk_and_medium(struct creation *v, const char *location)
 {
     struct cli *c = v->disks.c;
     struct spec_drive *disk = spec_add_drive(&v->spec, v->profile->disk_bus, false);
     struct spec_drive *medium = spec_add_drive(&v->spec, "sata", true);
     uint64_t size = v->wanted.disk_bytes != 0 ? v->wanted.disk_bytes : v->profile->defaults.disk_bytes;
     AUTO_JSON struct json_object *volumes = NULL;
-    int rc;
+    AUTO_JSON struct json_object *opened = NULL;
+    int rc = call_reader(v, location, import_reader_build_open(c, "medium", location), &opened);
 
-    if (realpath(path, v->iso) == NULL) {
-        return cli_refuse(c, RC_BAD_INPUT, NULL, "cannot read '%s': %s", path, strerror(errno));
+    if (rc != 0) {
+        return rc;
     }
+    (void)snprintf(v->iso, sizeof v->iso, "%s", out_text(opened, "path"));
     if (!is_iso_image(v->iso)) {
         return cli_refuse(c, RC_BAD_INPUT, "for a disk image, use --image instead of --iso",
-                          "'%s' is not an ISO image", path);
+                          "'%s' is not an ISO image", import_reader_display_name(location).text);
     }
     rc = query_get(c, "volume list", NULL, &volumes, "list the volumes");
     disk->boot_order = 1;
@@ -146,6 +208,7 @@ static int create_from_file(struct cli *c)
         rc = add_cloud_init_drive(&v);
     }
     rc = rc != 0 ? rc : new_vm_create(&v.disks, &v.spec);
+    import_reader_fini(&v.reader);
     new_disks_fini(&v.disks);
     return rc;
 }
@@ -172,6 +235,9 @@ static int create_from_template(struct cli *c, const char *name)
     if (cli_flag(c, "os") || cli_flag(c, "firmware")) {
         return cli_refuse(c, RC_USAGE, NULL,
                           "--os and --firmware do not apply to a template, which has its own devices");
+    }
+    if (cli_flag(c, "checksum")) {
+        return cli_refuse(c, RC_USAGE, NULL, "--checksum does not apply to a template");
     }
     return clone_vm(c, name, c->arg[0]);
 }

@@ -37,10 +37,9 @@ static int copy_disks(struct vm_import *im)
 static int import_file(struct vm_import *im, const char *file)
 {
     char name[NAME_SIZE];
-    struct json_object *request = client_args("step", "open", "file", file, NULL);
+    struct json_object *request = import_reader_build_open(im->c, "open", file);
     int rc;
 
-    put_bool(request, "ignore_snapshots", cli_flag(im->c, "ignore-snapshots"));
     rc = import_run_step(im, request, &im->foreign);
     rc = rc != 0 ? rc : import_choose_name(im, name);
     rc = rc != 0 ? rc : new_vm_begin(&im->disks, im->c, name, cli_value(im->c, "storage"), NULL);
@@ -72,6 +71,9 @@ static int check_options(struct cli *c)
     if (continues && (cli_flag(c, "name") || cli_flag(c, "storage"))) {
         return cli_refuse(c, RC_USAGE, NULL,
                           "--name and --storage cannot be changed after an import has begun");
+    }
+    if (cli_flag(c, "checksum") && c->args == 0) {
+        return cli_refuse(c, RC_USAGE, NULL, "--checksum does not apply to a warm import");
     }
     if (cli_flag(c, "force") && !cli_flag(c, "cancel")) {
         return cli_refuse(c, RC_USAGE, NULL, "--force applies only to --cancel");

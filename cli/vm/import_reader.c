@@ -9,9 +9,35 @@
 
 #include "common/units.h"
 #include "output/output.h"
+#include "request/client.h"
 
 #define SILENCE_MS     (15 * 60 * 1000)
 #define LINE_MAX_BYTES (16u << 20)
+
+struct cli_text import_reader_display_name(const char *location)
+{
+    const char *separator = strstr(location, ":/"), *rest, *host, *end;
+
+    if (separator == NULL) {
+        return cli_format("%s", location);
+    }
+    rest = separator + strspn(separator, ":/");
+    host = strchr(rest, '@') != NULL ? strrchr(rest, '@') + 1 : rest;
+    end = rest + strcspn(rest, "?#");
+    if (end < host) { /* either a password has a '?', or the query has an '@' */
+        return cli_format("%.*s...", (int)(rest - location), location);
+    }
+    return cli_format("%.*s%.*s", (int)(rest - location), location, (int)(end - host), host);
+}
+
+struct json_object *import_reader_build_open(const struct cli *c, const char *step, const char *location)
+{
+    struct json_object *request =
+        client_args("step", step, "file", location, "checksum", cli_value(c, "checksum"), NULL);
+
+    put_bool(request, "ignore_snapshots", cli_flag(c, "ignore-snapshots"));
+    return request;
+}
 
 static int start(struct import_reader *r, struct err *err)
 {

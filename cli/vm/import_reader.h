@@ -17,6 +17,10 @@ struct import_reader {
     struct buf received;
 };
 
+/* A path or address for messages, which the journal may store. An address loses its credentials and query. */
+struct cli_text import_reader_display_name(const char *location);
+/* Returns a request for the step "open" or "medium", with the command's --checksum and --ignore-snapshots. */
+struct json_object *import_reader_build_open(const struct cli *c, const char *step, const char *location);
 /* Sends a request (taken over), and starts the program first if necessary. */
 int import_reader_send(struct import_reader *r, struct json_object *request, struct err *err);
 /* Waits for the oldest request's result, which the caller owns. Prints the progress meanwhile. */

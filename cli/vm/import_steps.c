@@ -14,7 +14,7 @@ void import_fini(struct vm_import *im)
 
 int import_fail(const struct vm_import *im, const struct err *err)
 {
-    return cli_fail(im->c, err, "cannot import '%s'", im->source);
+    return cli_fail(im->c, err, "cannot import '%s'", import_reader_display_name(im->source).text);
 }
 
 int import_run_step(struct vm_import *im, struct json_object *request, struct json_object **result)

@@ -101,19 +101,6 @@ static void print_plan(const struct new_disks *n)
            size_text((uint64_t)out_int(n->result, "bytes")).text, out_text(n->place, "volume"));
 }
 
-static void print_warnings(const struct new_disks *n)
-{
-    struct json_object *disks = out_get(n->result, "disks");
-
-    for (size_t i = 0; i < out_length(disks); i++) {
-        struct json_object *o = json_object_array_get_idx(disks, i);
-
-        if (!out_is_null(o, "warning")) {
-            cli_note(n->c, "%s: warning: %s", out_text(n->request, "vm"), out_text(o, "warning"));
-        }
-    }
-}
-
 int new_disks_create(struct new_disks *n)
 {
     bool is_dry_run = out_bool(n->request, "dry_run");
@@ -127,7 +114,6 @@ int new_disks_create(struct new_disks *n)
                                   &n->result, &err) != 0) {
         return fail(n, &err);
     }
-    print_warnings(n);
     if (is_dry_run && !out_bool(n->request, "quiet")) {
         print_plan(n);
     }

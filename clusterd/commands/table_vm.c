@@ -19,13 +19,26 @@
      .help = "a bridge or libvirt network for the first interface, or 'none'"}, \
     {.option = "user", .value = "NAME", .type = ARG_TEXT, \
      .help = "the user that cloud-init creates for --ssh-key (default: the image's own)"}, \
-    {.option = "ssh-key", .value = "FILE", .type = ARG_PATH, .help = "public SSH keys that may log in"}, \
+    {.option = "ssh-key", .value = "FILE", .type = ARG_PATH, .many = true, \
+     .help = "public SSH keys that may log in; may be repeated"}, \
     {.option = "user-data", .value = "FILE", .type = ARG_PATH, \
      .help = "user data for cloud-init, instead of --user and --ssh-key"}, \
     {.option = "priority", .value = "P", .type = ARG_WORD, .choices = "high|medium|low|none", \
      .help = "VMs with a higher priority are restarted and migrated first"}, \
     {.option = "start", .help = "start the new VM"}, \
     {.option = "dry-run", .help = "only check the free space, and show the disks and the domain XML"}
+
+/* How `vm create` and `vm import` read their FILE. */
+#define SOURCE_OPTIONS \
+    {.option = "checksum", .value = "DIGEST", .type = ARG_TEXT, \
+     .help = "the SHA-2, SHA-1 or MD5 checksum of FILE before it is unpacked, as HEX or sha256:HEX"}, \
+    {.option = "ignore-snapshots", \
+     .help = "use an image even though a file beside it shows that it is only part of a disk"}
+#define SOURCE_DETAILS \
+    "FILE may be a link, a block device, or an HTTP or HTTPS address. It may be compressed (gzip, xz, zstd, " \
+    "bzip2) or in an archive (tar, ZIP, 7-Zip). Downloads and unpacked files go to $TMPDIR or /var/tmp, also " \
+    "with --dry-run. There, 1 GiB stays free, or a tenth of a file system below 10 GiB. A download uses " \
+    "$https_proxy, $http_proxy, $SSL_CERT_FILE, and a password from the address or ~/.netrc.\n\n"
 
 const struct command vm_commands[] = {
     {.name = "vm list", .level = ACCESS_VIEW, .summary = "list the VMs"},
@@ -47,6 +60,7 @@ const struct command vm_commands[] = {
                 "template. cloud-init gives a Linux guest the VM's name as its host name. --iso creates an "
                 "empty disk, and the VM boots from the medium until a system is installed. A medium that is "
                 "not on a directory volume is copied.\n\n"
+                SOURCE_DETAILS
                 "By default, a VM has 2 vCPUs, 2 GiB of memory, and for --iso a disk of 20 GiB; Windows gets "
                 "4 GiB and 64 GiB. Its network is the one that most VMs use, or else this host's only bridge. "
                 "It has the setting cpu=cluster, a serial console, a VNC socket and a channel for the guest "
@@ -56,15 +70,14 @@ const struct command vm_commands[] = {
      .local = true,
      .arg = {{.word = "NAME", .type = ARG_NAME, .needed = ON_LINE},
              {.option = "image", .value = "FILE|TEMPLATE", .type = ARG_PATH,
-              .help = "a disk image on this host, or a template"},
-             {.option = "iso", .value = "FILE", .type = ARG_PATH, .help = "an installation medium on this host"},
+              .help = "a disk image, or a template"},
+             {.option = "iso", .value = "FILE", .type = ARG_PATH, .help = "an installation medium"},
              {.option = "os", .value = "OS", .type = ARG_WORD, .choices = "linux|windows",
               .help = "linux (the default): virtio devices; windows: SATA, e1000e, Secure Boot, a TPM and the "
                       "Hyper-V features"},
              {.option = "firmware", .value = "TYPE", .type = ARG_WORD, .choices = "bios|uefi|secure-boot",
-              .help = "the firmware (default: bios for Linux, secure-boot for Windows)"},
-             {.option = "ignore-snapshots",
-              .help = "use an image even though a file beside it shows that it is only part of a disk"},
+              .help = "the firmware (default: what the image needs; bios for Linux, secure-boot for Windows)"},
+             SOURCE_OPTIONS,
              NEW_VM_OPTIONS}},
     {.name = "vm clone", .root = true,
      .summary = "copy a VM or a template",
@@ -83,14 +96,16 @@ const struct command vm_commands[] = {
      .summary = "create a VM from an export of VMware or another hypervisor",
      .details = "FILE is an OVA, OVF or VMX, or a disk image (VMDK, VHDX, VHD, VDI, qcow2 or raw). The disks "
                 "are copied to a volume, and the originals stay unchanged. All files that FILE refers to must "
-                "be regular files in its directory or archive. Links, paths and URLs are refused.\n\n"
+                "be regular files in its directory or archive.\n\n"
+                SOURCE_DETAILS
                 "The guest gets devices like those it had, so that it boots unchanged and keeps the names of "
                 "its network interfaces. A single disk image gets 2 vCPUs and 2 GiB of memory (Windows: 4 "
                 "GiB), and the firmware that its partitions suggest.\n\n"
-                "Compressed or split disks, and the changes of virt-v2v, need temporary space in $TMPDIR or "
-                "/var/tmp. Ctrl-C cancels the import. See docs/from-vmware.md.\n\n"
+                "The changes of virt-v2v also need temporary space. Ctrl-C cancels the import. See "
+                "docs/from-vmware.md.\n\n"
                 "Experimental: --from with --warm copies a running VM from an ESXi host to a directory volume, "
-                "using snapshots. Repeat the command to copy further changes. --finish shuts the VM down there, "
+                "using snapshots. This needs an NFS datastore, because ESXi usually locks all disks of a running VM "
+                "on VMFS. Repeat the command to copy further changes. --finish shuts the VM down there, "
                 "copies the rest and unregisters it. Only then is the VM added, and started if it was running. "
                 "The options of the earlier commands still apply. --cancel deletes the copy and the import's "
                 "snapshots.\n\n"
@@ -113,8 +128,7 @@ const struct command vm_commands[] = {
               .help = "the firmware, if it is not recognized"},
              {.option = "bus", .value = "BUS", .type = ARG_WORD, .choices = "scsi|sata|virtio",
               .help = "attach all disks to this bus; scsi is VMware's pvscsi"},
-             {.option = "ignore-snapshots",
-              .help = "use an image even though a file beside it shows that it is only part of a disk"},
+             SOURCE_OPTIONS,
              {.option = "virtio",
               .help = "use the faster virtio devices; unless the guest is Debian, Ubuntu or FreeBSD, "
                       "virt-v2v adds the drivers"},

@@ -28,6 +28,16 @@ static void prepare(const char *command)
     make("cd $T/import; eval \"$COMMAND\"");
 }
 
+static int check_path(const char *path, struct untrusted_image *out, struct err *e)
+{
+    struct untrusted_files files;
+    struct untrusted_file file;
+    int rc = untrusted_files_begin(path, &files, &file, e);
+
+    memset(out, 0, sizeof *out);
+    return rc != RC_OK ? rc : untrusted_image_check_file(&files, &file, out, e);
+}
+
 static void assert_reads_data(const struct untrusted_image *image)
 {
     struct err e = ERR_INIT;
@@ -60,6 +70,11 @@ static void accepted_images_have_their_contents(void **state)
         {"vmdk", "cp ../data 'a, b'; " DESCRIPTOR("RW 1024 VMFS \"a, b\"\\nRW 1024 FLAT \"./a, b\" 1024"), 1},
         {"vmdk", "qemu-img convert -O vmdk ../data b; qemu-img create -q -f vmdk -F vmdk -b b image; mv b B",
          2},
+        {"vmdk", "cp ../data B; " DESCRIPTOR("\\nRW 2048 VMFS \"b\""), 1},
+        {"vmdk", "n=$(printf %0200d 0); cp ../data $n; " DESCRIPTOR("RW 2048 VMFS \"'$n'\""), 1},
+        {"vmdk",
+         "qemu-img convert -O vmdk ../data ../b; qemu-img create -q -f vmdk -F vmdk -b $T/b image; mv ../b .",
+         2},
         {"qcow2", "qemu-img convert -O qcow2 -o data_file=d ../data image", 1},
         {"qcow2",
          "cp ../data 'a\"b'; qemu-img create -q -f qcow2 -F raw -b 'a\"b' middle;"
@@ -73,7 +88,7 @@ static void accepted_images_have_their_contents(void **state)
         struct err e = ERR_INIT;
 
         prepare(cases[i].command);
-        if (untrusted_image_check(in_dir("import/image"), &image, &e) != RC_OK) {
+        if (check_path(in_dir("import/image"), &image, &e) != RC_OK) {
             fail_msg("%s: %s", cases[i].command, e.msg);
         }
         assert_string_equal(image.format, cases[i].format);
@@ -117,11 +132,9 @@ static void other_images_are_refused(void **state)
         {"cp ../data b; " DESCRIPTOR("RW 1 VMFS \"b\"\\nRW\\n2048 VMFS \"../data\""),
          "cannot read the extent"},
         {"ln -s ../data b; " DESCRIPTOR("RW 2048 VMFS \"b\""), "is a symbolic link"},
-        {"cp ../data B; " DESCRIPTOR("RW 2048 VMFS \"b\""), "letter case"},
         {"cp ../data b; " DESCRIPTOR("RW 2049 VMFS \"b\""), "shorter than"},
         {"cp ../data b; " DESCRIPTOR("RDONLY 1 VMFS \"b\"\\nRW 1 VMFS \"b\""), "cannot read the extent"},
         {"cp ../data b; " DESCRIPTOR("RW 1 ZERO\\nRW 1 VMFS \"b\""), "cannot read the extent"},
-        {"cp ../data b; " DESCRIPTOR("\\nRW 1 VMFS \"b\""), "twice"},
         {DESCRIPTOR("encryption.keySafe = \"x\""), "is encrypted"},
         {DESCRIPTOR("RW 2048 VMFSRDM \"b\""), "raw device mapping"},
         {"printf KDMV >image; truncate -s 1M image", "no capacity"},
@@ -142,7 +155,7 @@ static void other_images_are_refused(void **state)
         struct err e = ERR_INIT;
 
         prepare(cases[i].command);
-        if (untrusted_image_check(in_dir("import/image"), &image, &e) == RC_OK ||
+        if (check_path(in_dir("import/image"), &image, &e) == RC_OK ||
             strstr(e.msg, cases[i].message) == NULL) {
             fail_msg("%s: expected '%s', got '%s'", cases[i].command, cases[i].message, e.msg);
         }
@@ -154,6 +167,10 @@ static void other_images_are_refused(void **state)
 /* Puts an overlay with some data of its own on the file b. */
 #define ON_TOP(format)                                                                                       \
     "b; qemu-img create -q -f " format " -F " format " -b b image; qemu-io -c 'write 64k 128k' image"
+/* Unlike qemu-img, a running QEMU does not pad the last compressed cluster to a whole sector. */
+#define UNPADDED(type)                                                                                       \
+    "base64 ../data >../text; qemu-img create -q -f qcow2 -o compression_type=" type " image 1M;"            \
+    "qemu-io -c 'write -c -s ../text 0 64k' image"
 #define CUTS 10
 
 /* Returns false if the image is refused, and otherwise checks that it equals ../whole. */
@@ -163,8 +180,7 @@ static bool is_accepted(const char *path)
     struct err e = ERR_INIT;
     uint64_t size;
 
-    if (untrusted_image_check(path, &image, &e) != RC_OK ||
-        untrusted_image_examine(&image, &size, &e) != RC_OK) {
+    if (check_path(path, &image, &e) != RC_OK || untrusted_image_examine(&image, &size, &e) != RC_OK) {
         return false;
     }
     assert_int_equal(setenv("SOURCE", image.source, 1), 0);
@@ -206,6 +222,9 @@ static void a_truncated_image_is_refused_or_exact(void **state)
     static const char *const commands[] = {
         CONVERT("qcow2") ON_TOP("qcow2"),
         "base64 ../data | head -c 1M >../text; qemu-img convert -c -O qcow2 ../text image",
+        UNPADDED("zlib"),
+        UNPADDED("zstd"),
+        "cp ../data b; " OVERLAY("b"),
         CONVERT("qcow2 -o compat=0.10,cluster_size=512") "image",
         "qemu-img create -q -f qcow2 -o extended_l2=on image 1M; qemu-io -c 'write 512k 70k' image",
         CONVERT("qcow2 -o data_file=d") "image",
@@ -258,6 +277,7 @@ static void neighbours_reveal_part_of_a_disk(void **state)
         const char *named;
     } cases[] = {
         {FLAT, "import/a-flat.vmdk", IMAGE_WHOLE, ""},
+        {FLAT "; truncate -s 512K a-flat.vmdk", "import/a-flat.vmdk", IMAGE_TRUNCATED, "/a.vmdk'"},
         {FLAT SNAPSHOT("vmdk", "a.vmdk", "b"), "import/b", IMAGE_WHOLE, ""},
         {FLAT SNAPSHOT("vmdk", "a.vmdk", "b"), "import/a.vmdk", IMAGE_VMDK_BASE, "/b'"},
         {FLAT SNAPSHOT("vmdk", "a.vmdk", "b") SNAPSHOT("vmdk", "b", "c"), "import/a-flat.vmdk",
@@ -280,10 +300,13 @@ static void neighbours_reveal_part_of_a_disk(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct untrusted_files files;
+        struct untrusted_file file;
         struct err e = ERR_INIT;
 
         prepare(cases[i].command);
-        if (image_neighbours_examine(in_dir(cases[i].file), &e) != cases[i].part ||
+        assert_int_equal(untrusted_files_begin(in_dir(cases[i].file), &files, &file, NULL), RC_OK);
+        if (image_neighbours_examine(&files, &file, &e) != cases[i].part ||
             strstr(e.msg, cases[i].named) == NULL) {
             fail_msg("%s: got '%s'", cases[i].command, e.msg);
         }
@@ -297,14 +320,26 @@ static void a_raw_backing_file_is_not_probed(void **state)
 
     (void)state;
     prepare(OVERLAY("../data") "; truncate -s 1M image; mv image b; " OVERLAY("b"));
-    assert_int_equal(untrusted_image_check(in_dir("import/image"), &image, NULL), RC_OK);
+    assert_int_equal(check_path(in_dir("import/image"), &image, NULL), RC_OK);
     assert_int_equal(setenv("SOURCE", image.source, 1), 0);
     make("qemu-img convert -O raw \"$SOURCE\" $T/copy; cmp $T/copy $T/import/b");
 }
 
+static void a_gpt_shows_that_a_smaller_raw_base_is_complete(void **state)
+{
+    (void)state;
+    prepare(
+        "rm -f ../whole; truncate -s 512K b; echo label:gpt | /sbin/sfdisk -q --no-tell-kernel b; " OVERLAY(
+            "b"));
+    assert_true(is_accepted(in_dir("import/image")));
+    make("truncate -s -512 $T/import/b");
+    assert_false(is_accepted(in_dir("import/image")));
+}
+
 static void a_member_is_read_inside_its_archive(void **state)
 {
-    static const struct archive_member members[] = {{"link", 0, 0, false}, {"disk", 512, 4 << 20, true}};
+    static const struct archive_member members[] = {{"link", 0, 0, false, ""},
+                                                    {"disk", 512, 4 << 20, true, ""}};
     struct untrusted_files files = {.members = members, .member_count = 2};
     CLEANUP(untrusted_image_fini) struct untrusted_image image = {0};
     struct untrusted_file file;
@@ -338,6 +373,7 @@ int main(void)
         cmocka_unit_test(a_truncated_image_is_refused_or_exact),
         cmocka_unit_test(neighbours_reveal_part_of_a_disk),
         cmocka_unit_test(a_raw_backing_file_is_not_probed),
+        cmocka_unit_test(a_gpt_shows_that_a_smaller_raw_base_is_complete),
         cmocka_unit_test(a_member_is_read_inside_its_archive),
         cmocka_unit_test(messages_hold_no_control_characters),
     };

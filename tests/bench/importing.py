@@ -57,10 +57,10 @@ def measure(runs, mib=1024):
         try:
             write_sources(directory, mib)
             print(f"{mib} MiB of data, medians of {runs} pairs\n")
-            print("source      qemu-img  + fsync  vm import  1.1 x qemu-img + 2 s")
+            print("source      qemu-img  + fsync  vm import  goal: 1.1 x (with fsync) + 2 s")
             for source, bare_source in (("vm.ova", "stream.vmdk"), ("disk.vhdx",) * 2, ("disk.qcow2",) * 2):
                 paths = [f"/tmp/{directory.name}/{name}" for name in (source, bare_source)]
                 bare, durable, ours = map(p50, zip(*(compare(t, *paths) for _ in range(runs))))
-                print(f"{source:10} {bare:7.1f} s {durable:6.1f} s {ours:8.1f} s {1.1 * bare + 2:6.1f} s")
+                print(f"{source:10} {bare:7.1f} s {durable:6.1f} s {ours:8.1f} s {1.1 * durable + 2:6.1f} s")
         finally:
             run("rm", "-rf", directory)

@@ -1,4 +1,4 @@
-/* Any bytes as an OVA, whose members must lie inside it, and as its manifest. */
+/* Any bytes as an archive, whose members must lie inside it, as a compressed file, and as a manifest. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>
@@ -6,9 +6,13 @@
 
 #include "common/cleanup.h"
 #include "common/rc.h"
+#include "import/archives.h"
 #include "import/manifest.h"
-#include "import/tar.h"
+#include "import/unpack.h"
 #include "tests/fuzz/fuzz_file.h"
+
+#define TAR_BLOCK    512
+#define UNPACKED_MAX (1 << 20)
 
 /* Mutations would otherwise never get past a header's checksum. */
 static void repair_checksums(uint8_t *data, size_t size)
@@ -29,17 +33,20 @@ static void repair_checksums(uint8_t *data, size_t size)
 
 static void list_members(const uint8_t *data, size_t size)
 {
-    static struct archive_member members[TAR_MEMBERS_MAX];
-    struct untrusted_file archive = {.size = size, .is_scratch = true};
-    int fd = fuzz_file(data, size, archive.path);
-    size_t count;
-    int rc = tar_list(&archive, members, &count, NULL);
+    static struct member_list list;
+    struct untrusted_file file = {.size = size, .is_scratch = true};
+    int fd = fuzz_file(data, size, file.path);
+    int rc = unpack_decompress(&file, UNPACKED_MAX, NULL);
+    enum packing packing = archives_detect(&file);
 
-    (void)close(fd);
-    for (size_t i = 0; rc == RC_OK && i < count; i++) {
-        assert(members[i].offset <= size && members[i].size <= size - members[i].offset);
-        assert(strchr(members[i].name, '/') == NULL);
+    if (rc == RC_OK && (packing == PACKING_TAR || packing == PACKING_ARCHIVE) &&
+        archives_list(&file, UNPACKED_MAX, &list, NULL) == RC_OK) {
+        for (const struct archive_member *m = list.member; m < list.member + list.count; m++) {
+            assert(m->scratch[0] != '\0' || (m->offset <= file.size && m->size <= file.size - m->offset));
+            assert(strchr(m->name, '/') == NULL);
+        }
     }
+    closefrom(fd); /* and the scratch files */
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -50,8 +57,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     assert(copy != NULL);
     memcpy(copy, data, size);
+    (void)manifest_parse_checksum(text, &entry, NULL);
     while (manifest_next(&text, &entry, NULL) == 1) {
-        assert(strlen(entry.digest) >= 40);
+        assert(strlen(entry.digest) >= 32);
     }
     repair_checksums(copy, size);
     list_members(copy, size);

@@ -3,7 +3,6 @@
 
 #include <assert.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <string.h>
 
 #include "common/cleanup.h"
@@ -45,50 +44,56 @@ static void create_directory(void)
     }
 }
 
-/* Scans a descriptor as loosely as QEMU does. */
-static void assert_extents_are_inside(const char *text)
+/* A quote ends the path. */
+static bool is_inside(const char *path)
 {
-    for (; text != NULL; text = strchr(text, '\n'), text = text != NULL ? text + 1 : NULL) {
-        char access[11], type[11], name[512];
-        int64_t sectors;
+    size_t len = strlen(directory);
 
-        if (sscanf(text, "%10s %" SCNd64 " %10s \"%511[^\n\r\"]", access, &sectors, type, name) == 4 &&
-            strcmp(access, "RW") == 0) {
-            const char *plain = name + (strncmp(name, "./", 2) == 0 ? 2 : 0);
+    return strncmp(path, directory, len) == 0 &&
+           (strncmp(path + len, "/image\"", 7) == 0 || strncmp(path + len, "/base\"", 6) == 0);
+}
 
-            assert(strcmp(plain, "base") == 0 || strcmp(plain, "image") == 0);
-        }
+/* Scans a descriptor as loosely as QEMU does. */
+static void assert_extents_are_inside(const char *quoted_path)
+{
+    AUTO_FREE char *path = strndup(quoted_path, strcspn(quoted_path, "\""));
+    AUTO_FCLOSE FILE *descriptor = fopen(path, "re");
+    char line[1024];
+
+    assert(strncmp(path, "/proc/", 6) == 0 && descriptor != NULL);
+    while (fgets(line, sizeof line, descriptor) != NULL) {
+        assert(strstr(line, "RW") == NULL || is_inside(strchr(line, '"') + 1));
     }
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     CLEANUP(untrusted_image_fini) struct untrusted_image image = {0};
+    struct untrusted_files files = {0};
+    struct untrusted_file base, file;
     struct err e = ERR_INIT;
-    char path[64];
+    int first_free_fd;
 
     if (directory_fd < 0) {
         create_directory();
     }
     write_file("image", data, size);
-    (void)snprintf(path, sizeof path, "%s/base", directory);
-    (void)image_neighbours_examine(path, NULL);
-    (void)snprintf(path, sizeof path, "%s/image", directory);
-    if (untrusted_image_check(path, &image, &e) != RC_OK) {
+    first_free_fd = dup(directory_fd);
+    memcpy(files.path, directory, sizeof directory);
+    if (untrusted_files_find(&files, "base", &base, NULL) != RC_OK ||
+        untrusted_files_find(&files, "image", &file, NULL) != RC_OK) {
+        abort();
+    }
+    (void)image_neighbours_examine(&files, &base, NULL);
+    if (untrusted_image_check_file(&files, &file, &image, &e) != RC_OK) {
         assert(e.msg[0] != '\0' && image.source == NULL);
-        return 0;
     }
-    for (const char *at = image.source; (at = strstr(at, "\"filename\":\"")) != NULL;) {
+    for (const char *at = image.source; at != NULL && (at = strstr(at, "\"filename\":\"")) != NULL;) {
         at += strlen("\"filename\":\"");
-        assert(strncmp(at, directory, strlen(directory)) == 0);
-        at += strlen(directory);
-        assert(strncmp(at, "/image\"", 7) == 0 || strncmp(at, "/base\"", 6) == 0);
+        if (!is_inside(at)) {
+            assert_extents_are_inside(at);
+        }
     }
-    if (strcmp(image.format, "vmdk") == 0 && memcmp(data, "KDMV", 4) != 0) {
-        char *text = strndup((const char *)data, size);
-
-        assert_extents_are_inside(text);
-        free(text);
-    }
+    closefrom(first_free_fd); /* the rewritten descriptors */
     return 0;
 }
