@@ -19,6 +19,7 @@
 #include "change/snapshot_tree.h"
 #include "common/json_access.h"
 #include "disk/image.h"
+#include "domain/generation_id.h"
 #include "domain/snapshot.h"
 #include "domain/xml_read.h"
 #include "vm/definition.h"
@@ -424,10 +425,21 @@ static int check_snapshot_can_be_reverted(const struct snapshot_change *s)
     return rc == RC_OK ? check_firmware_is_on_volume(s->c) : rc;
 }
 
+/* Reports the definition for the start after the revert, before any disk changes. */
+static int report_definition(const struct change *c)
+{
+    if (generation_id_find(c->d->tree) != NULL) {
+        return vm_report_new_generation_id(c->dom, c->e);
+    }
+    if (c->dom != NULL) {
+        vm_report_final_changes(c->dom);
+    }
+    return RC_OK;
+}
+
 /* A guest shutdown would be pointless for the reverted disks, and a guest that needs a revert often hangs. */
 static int power_off(struct change *c)
 {
-    vm_report_final_changes(c->dom);
     action_record_stop_in_lock_file();
     if (virDomainDestroy(c->dom) < 0 || qemu_wait_end(vm.uuid, END_MS) != 0) {
         return err_set(c->e, RC_FAILED, "cannot power the VM off: %s", virt_why());
@@ -500,6 +512,9 @@ static int revert_to_snapshot(struct snapshot_change *s)
     int rc = check_snapshot_can_be_reverted(s);
 
     rc = rc == RC_OK ? change_begin(s->c) : rc;
+    if (rc == RC_OK) {
+        rc = report_definition(s->c);
+    }
     rc = rc == RC_OK && s->c->dom != NULL ? power_off(s->c) : rc;
     rc = rc == RC_OK ? forget_tracked_changes(s, &checkpoints) : rc;
     rc = rc == RC_OK ? mark_disks_and_apply_snapshot(s, with_firmware) : rc;

@@ -11,6 +11,7 @@
 #include "create/progress.h"
 #include "domain/clone.h"
 #include "domain/firmware.h"
+#include "domain/generation_id.h"
 #include "domain/spec.h"
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
@@ -124,6 +125,9 @@ static int build_restored_definition(struct restore *r, struct err *e)
     }
     drop_disks_not_in_backup(r);
     firmware_strip_assigned_paths(r->domain.tree); /* the firmware state goes next to the new disks */
+    if (generation_id_renew(r->domain.tree) != RC_OK) {
+        return err_set(e, RC_IO, "cannot create a new generation ID");
+    }
     return domain_renew(&r->domain) == RC_OK ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
 }
 

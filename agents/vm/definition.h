@@ -27,6 +27,12 @@ int vm_report_changes_from_xml(const char *live_xml, struct err *e);
 /* Calls vm_report_definition_changes() just before the VM stops and can no longer be queried. Later calls do
  * nothing. A failure only prints a note. */
 void vm_report_final_changes(virDomainPtr dom);
+/* Reports the addresses and the generation ID that libvirt assigned during this action. They are then stored
+ * before the operator's command returns, and cannot collide with the next edit. After an error, the next
+ * comparison reports them. `pending_is_applied`: the VM now runs with its pending definition. */
+void vm_report_assigned_values(virDomainPtr dom, bool pending_is_applied);
+/* Like vm_report_definition_changes(), but also renews the generation ID. `dom` is NULL for a stopped VM. */
+int vm_report_new_generation_id(virDomainPtr dom, struct err *e);
 
 /* ---- definition_rename.c ---- */
 

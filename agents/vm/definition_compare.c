@@ -10,6 +10,7 @@
 #include <time.h>
 
 #include "base/files.h"
+#include "domain/generation_id.h"
 #include "domain/restart.h"
 #include "vm/action.h"
 #include "vm/blockers.h"
@@ -90,14 +91,24 @@ static int report_restart_reasons(const struct domain *d, const char *live_xml,
     return rc;
 }
 
+enum comparison {
+    COMPARE_PLAIN,
+    /* The guest is running on the temporary overlay of a storage migration (SWITCH_SUFFIX), and so might have
+     * written to it. */
+    COMPARE_ON_TEMP_OVERLAY,
+    COMPARE_FOR_REVERT /* the XML has a new generation ID */
+};
+
 /* Compares the live XML with the definition, and prints the result. `live_xml` is NULL if libvirt failed to
- * return it. `runs_on_temp_overlay` is true if the guest is running on the temporary overlay of a storage
- * migration (SWITCH_SUFFIX), and so might have written to it. */
-static int report_live_xml_differences(const char *live_xml, bool runs_on_temp_overlay, struct err *e)
+ * return it. */
+static int report_live_xml_differences(const char *live_xml, enum comparison kind, struct err *e)
 {
     CLEANUP(follow_fini)
-    struct follow f = {
-        .whole = ocf_bool("whole"), .balloon_kib = settled_balloon_size_kib, .same = files_same};
+    struct follow f = {.whole = ocf_bool("whole"),
+                       .addresses = ocf_bool("store_addresses"),
+                       .generation_id = ocf_bool("store_addresses") || kind == COMPARE_FOR_REVERT,
+                       .balloon_kib = settled_balloon_size_kib,
+                       .same = files_same};
     CLEANUP(domain_fini) struct domain d = {.n_disks = 0};
     CLEANUP(domain_fini) struct domain next = {.n_disks = 0};
     int rc;
@@ -106,7 +117,7 @@ static int report_live_xml_differences(const char *live_xml, bool runs_on_temp_o
         return err_set(e, RC_FAILED, "cannot read the domain XML: %s", virt_why());
     }
     rc = definition_load(&d, &next, e);
-    if (rc == RC_OK && !runs_on_temp_overlay && strstr(live_xml, SWITCH_SUFFIX) != NULL &&
+    if (rc == RC_OK && kind != COMPARE_ON_TEMP_OVERLAY && strstr(live_xml, SWITCH_SUFFIX) != NULL &&
         strstr(d.xml, SWITCH_SUFFIX) == NULL) {
         ocf_say("again: the VM is switching to new disk files"); /* nothing was written to the overlay (D2) */
         return RC_OK;
@@ -137,13 +148,13 @@ int vm_report_definition_changes(virDomainPtr dom, struct err *e)
         live = virDomainGetXMLDesc(dom, 0);
     }
     compared = dom;
-    return report_live_xml_differences(live, runs, e);
+    return report_live_xml_differences(live, runs ? COMPARE_ON_TEMP_OVERLAY : COMPARE_PLAIN, e);
 }
 
 int vm_report_changes_from_xml(const char *live_xml, struct err *e)
 {
     compared = NULL;
-    return report_live_xml_differences(live_xml, false, e);
+    return report_live_xml_differences(live_xml, COMPARE_PLAIN, e);
 }
 
 void vm_report_final_changes(virDomainPtr dom)
@@ -155,6 +166,45 @@ void vm_report_final_changes(virDomainPtr dom)
         ocf_say("note: cannot check whether the VM's configuration changed while it was running: %s", e.msg);
     }
     told = true;
+}
+
+void vm_report_assigned_values(virDomainPtr dom, bool pending_is_applied)
+{
+    CLEANUP(follow_fini) struct follow f = {.addresses = true, .generation_id = true};
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+    CLEANUP(domain_fini) struct domain next = {.tree = NULL};
+    CLEANUP(domain_fini) struct domain live = {.tree = NULL};
+    struct err e = ERR_INIT;
+    int rc;
+
+    if (!ocf_bool("store_addresses") || definition_load(&d, &next, &e) != RC_OK ||
+        vm_load_live(dom, &live, &e) != RC_OK) {
+        return;
+    }
+    if (pending_is_applied && next.tree != NULL) {
+        rc = domain_store_assigned_values(&next, NULL, &live, &f, &e);
+    } else {
+        rc = domain_store_assigned_values(&d, next.tree != NULL ? &next : NULL, &live, &f, &e);
+    }
+    if (rc == RC_OK && f.changed.len > 0) {
+        ocf_say("moved: %.*s", (int)f.changed.len, (const char *)f.changed.data);
+        definition_report(&d, &next, &f);
+    }
+}
+
+int vm_report_new_generation_id(virDomainPtr dom, struct err *e)
+{
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+    int rc = dom != NULL ? vm_load_live(dom, &d, e) : vm_definition(&d, e);
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    if (generation_id_renew(d.tree) != RC_OK || domain_renew(&d) != RC_OK) {
+        return err_set(e, RC_FAILED, "cannot create a new generation ID");
+    }
+    compared = dom;
+    return report_live_xml_differences(d.xml, COMPARE_FOR_REVERT, e);
 }
 
 /* ---- the action ---- */

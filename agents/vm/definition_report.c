@@ -78,14 +78,19 @@ static void print_pending_changes(const struct domain_changes *changes)
     ocf_say("left: %s", text);
 }
 
+static void print_xml_and_end_marker(const struct domain *d, const char *end_marker_key)
+{
+    print_encoded_xml(d->xml);
+    ocf_say("%s: %zu bytes", end_marker_key, strlen(d->xml)); /* end marker: the output is complete */
+}
+
 static void print_definition(const struct domain *d, const struct buf *images, const char *end_marker_key)
 {
     print_lines(images);
     if (ocf_bool("whole")) {
         print_resource_needs(d);
     }
-    print_encoded_xml(d->xml);
-    ocf_say("%s: %zu bytes", end_marker_key, strlen(d->xml)); /* end marker: the output is complete */
+    print_xml_and_end_marker(d, end_marker_key);
 }
 
 /* `pending`, the operator's pending edit, has been updated from the running VM just like the definition d. If
@@ -94,6 +99,13 @@ void definition_report(const struct domain *d, const struct domain *pending, con
 {
     static struct domain_changes changes;
 
+    if (f->only_assigned) { /* clusterd keeps the resources and the list of pending changes */
+        print_xml_and_end_marker(d, "disks");
+        if (pending->tree != NULL) {
+            print_xml_and_end_marker(pending, "next");
+        }
+        return;
+    }
     if (pending->tree != NULL) {
         domain_list_changes(d, pending, &changes);
     }

@@ -298,6 +298,7 @@ static int start(struct action *a)
             vm.name, virt_state_word(state));
     }
     spent();
+    vm_report_assigned_values(dom, false);
     return OCF_SUCCESS;
 }
 
@@ -636,6 +637,7 @@ static int resume(struct action *a)
     }
     if (*ocf_get("state_file") != '\0') {
         clock_set(a->dom);
+        vm_report_assigned_values(a->dom, false);
     }
     if (ocf_bool("disks_moved")) {
         unmark_old_images();

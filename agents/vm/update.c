@@ -11,6 +11,7 @@
 #include "domain/change.h"
 #include "domain/size.h"
 #include "vm/action.h"
+#include "vm/definition.h"
 
 #define GONE_MS    100
 #define SPARE_MS   3000 /* stop waiting for a hot-unplug this long before the action's deadline */
@@ -110,6 +111,7 @@ static bool apply_change(struct live_change *l)
     case CHANGE_CPUS:
         return record_reason_if_libvirt_failed(
             l, virDomainSetVcpusFlags(l->dom, size.current_cpus, VIR_DOMAIN_AFFECT_LIVE));
+    case CHANGE_SCSI_CONTROLLER:
     case CHANGE_DISK:
     case CHANGE_MEDIUM:
     case CHANGE_CARD:
@@ -122,17 +124,26 @@ static bool apply_change(struct live_change *l)
     return false;
 }
 
+/* Removals free target names and slots for new devices, and a disk needs its controller. */
+enum phase { PHASE_REMOVALS, PHASE_CONTROLLERS, PHASE_OTHERS, PHASES };
+
+static enum phase phase_of(const struct domain_change *c)
+{
+    if (c->was != NULL && c->is == NULL) {
+        return PHASE_REMOVALS;
+    }
+    return c->part == CHANGE_SCSI_CONTROLLER ? PHASE_CONTROLLERS : PHASE_OTHERS;
+}
+
 static int run_live_update_action(struct action *a)
 {
     struct change_list left = {.more = 0};
 
-    /* Remove devices first, to free their target names and slots for new ones. */
-    for (int removed = 1; removed >= 0; removed--) {
+    for (enum phase phase = PHASE_REMOVALS; phase < PHASES; phase++) {
         for (unsigned i = 0; i < changes.n; i++) {
             struct live_change l = {.dom = a->dom, .c = &changes.v[i]};
-            bool goes = l.c->was != NULL && l.c->is == NULL;
 
-            if (goes != removed) {
+            if (phase_of(l.c) != phase) {
                 continue;
             }
             if (apply_change(&l)) {
@@ -145,6 +156,8 @@ static int run_live_update_action(struct action *a)
     change_list_append_omitted_count(&left, changes.more);
     if (*left.text) {
         ocf_say("left: %s", left.text);
+    } else {
+        vm_report_assigned_values(a->dom, true);
     }
     ocf_say("state: %s", virt_state_word(virt_state(a->dom)));
     return OCF_SUCCESS;

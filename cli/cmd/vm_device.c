@@ -132,8 +132,7 @@ static int add_disk(struct device_edit *e)
         return rc;
     }
     (void)new_disks_describe(&disks, &drive);
-    spec_ensure_controller(e->draft, drive.bus, NULL);
-    return spec_append_drive(e->draft, &drive, &err) == 0 ? apply(e) : fail(e, &err);
+    return spec_attach_drive(e->draft, &drive, &err) == 0 ? apply(e) : fail(e, &err);
 }
 
 /* Returns NULL after printing an error. */
@@ -261,7 +260,8 @@ static int find_medium_on_volume(struct cli *c, const char *given, char path[PAT
 static int insert_medium(struct device_edit *e)
 {
     char path[PATH_MAX];
-    struct spec_drive added = {.bus = "sata", .is_cdrom = true, .format = "raw", .file = path};
+    struct spec_drive added = {
+        .bus = spec_choose_cd_bus(&e->d), .is_cdrom = true, .format = "raw", .file = path};
     const struct domain_disk *drive = NULL;
     struct err err = ERR_INIT;
     int rc = find_medium_on_volume(e->c, e->c->arg[1], path);
@@ -271,7 +271,7 @@ static int insert_medium(struct device_edit *e)
         return rc != 0 ? rc : replace_medium(e, drive, path);
     }
     choose_target(&e->d, &added);
-    return spec_append_drive(e->draft, &added, &err) == 0 ? apply(e) : fail(e, &err);
+    return spec_attach_drive(e->draft, &added, &err) == 0 ? apply(e) : fail(e, &err);
 }
 
 static int eject_medium(struct device_edit *e)

@@ -7,8 +7,10 @@
 #include <libxml/tree.h>
 #include <libxml/uri.h>
 
+#include "domain/addresses.h"
 #include "domain/domain.h"
 #include "domain/firmware.h"
+#include "domain/generation_id.h"
 #include "domain/machine.h"
 #include "domain/xml_read.h"
 
@@ -140,7 +142,7 @@ static void drop_generated_macs(xmlDoc *domain_a, xmlDoc *domain_b)
     }
 }
 
-bool config_same_domain(const char *a, const char *b)
+static bool are_same_domain(const char *a, const char *b)
 {
     xmlDoc *x = parse_xml_keeping_only_root(a), *y = parse_xml_keeping_only_root(b);
     xmlChar *text_x = NULL, *text_y = NULL;
@@ -154,6 +156,8 @@ bool config_same_domain(const char *a, const char *b)
             drop_uuid(y);
         }
         drop_generated_macs(x, y);
+        xmlNodeSetContent(generation_id_find(x), NULL); /* the cluster renews it */
+        xmlNodeSetContent(generation_id_find(y), NULL);
         machine_resolve_alias_as_in_stored_xml(y, x);
         firmware_strip_assigned_paths(x);
         firmware_strip_assigned_paths(y);
@@ -168,4 +172,15 @@ bool config_same_domain(const char *a, const char *b)
     xmlFreeDoc(x);
     xmlFreeDoc(y);
     return same;
+}
+
+bool config_same_domain(const char *a, const char *b)
+{
+    AUTO_FREE char *with_addresses = NULL;
+
+    if (are_same_domain(a, b)) {
+        return true;
+    }
+    return addresses_inherit(b, a, &with_addresses) == 0 && with_addresses != NULL &&
+           are_same_domain(a, with_addresses);
 }

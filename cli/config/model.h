@@ -107,7 +107,7 @@ struct _xmlNode *config_copy_domain(struct _xmlNode *domain, struct _xmlDoc *to)
 char *config_domain_text(struct _xmlNode *domain);
 /* True if a file's domain XML (b) says the same as the cluster's (a). Only the root elements count. Ignored
  * are white space, the spelling of the UUID, and what `vm add` fills in: the UUID, MAC addresses and the
- * version of the machine type. */
+ * version of the machine type. So are the generation ID, and device addresses that the file omits. */
 bool config_same_domain(const char *a, const char *b);
 
 #endif

@@ -156,6 +156,10 @@
     X(quick, OCF_BOOLEAN, "0", false, false, "pause the VM to finish copying its disks",                      \
       "Copy the disks in one pass while the VM runs. Then pause the VM and copy the blocks that changed "     \
       "meanwhile.")                                                                                           \
+    X(store_addresses, OCF_BOOLEAN, "0", false, false, "report the device addresses that libvirt assigned",   \
+      "With 'whole', the reported domain XML includes the device addresses and the generation ID.")           \
+    X(keep_memory, OCF_BOOLEAN, "0", false, false, "do not change the running VM's memory size",              \
+      "The 'update' action then leaves a new memory size pending.")                                           \
     X(image_marks, OCF_BOOLEAN, "0", false, false, "write marker files beside the images",                    \
       "A snapshot revert or disk switch that is interrupted then prevents a start from outdated images.")     \
     X(disks_moved, OCF_BOOLEAN, "0", false, false, "the VM has just switched to new disk files",              \

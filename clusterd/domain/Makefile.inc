@@ -4,6 +4,7 @@ libdomain_a_SOURCES = \
 	clusterd/domain/arrival.c \
 	clusterd/domain/adapt.c clusterd/domain/adapt.h \
 	clusterd/domain/adapt_values.c \
+	clusterd/domain/addresses.c clusterd/domain/addresses.h \
 	clusterd/domain/admit.c clusterd/domain/admit.h clusterd/domain/admit_impl.h \
 	clusterd/domain/admit_devices.c \
 	clusterd/domain/admit_disks.c \
@@ -21,6 +22,7 @@ libdomain_a_SOURCES = \
 	clusterd/domain/follow_firmware.c \
 	clusterd/domain/follow_disks.c \
 	clusterd/domain/follow_size.c \
+	clusterd/domain/generation_id.c clusterd/domain/generation_id.h \
 	clusterd/domain/mac.c clusterd/domain/mac.h \
 	clusterd/domain/machine.c clusterd/domain/machine.h \
 	clusterd/domain/needs.c clusterd/domain/needs.h \

@@ -67,7 +67,7 @@ static int validate_and_store_vm_name(struct domain_vm *vm, const char *override
     return 0;
 }
 
-static int generate_random_uuid(char out[40], struct err *err)
+int domain_generate_uuid(char out[40], struct err *err)
 {
     unsigned char b[16];
     char hex[33];
@@ -89,7 +89,7 @@ static int validate_or_generate_uuid(struct domain_vm *vm, bool skip_generation,
     const struct domain_text *given = &vm->domain.uuid_text;
 
     if (given->text[0] == '\0') {
-        return skip_generation ? 0 : generate_random_uuid(vm->uuid, err);
+        return skip_generation ? 0 : domain_generate_uuid(vm->uuid, err);
     }
     if (strlen(given->text) >= UUID_TEXT_SIZE || vm->domain.uuid[0] == '\0') {
         (void)admit_refuse(err, RC_BAD_INPUT, given->node, "<uuid> is not a valid UUID");

@@ -115,26 +115,26 @@ static bool elements_are_equivalent(const xmlNode *a, const xmlNode *b, unsigned
 
 /* ---- matching the elements of two definitions ---- */
 
-static void get_child_attribute(const xmlNode *n, const char *child, const char *attribute,
-                                char out[KEY_SIZE])
+static void get_printable_value(const xmlNode *n, const char *path, char out[KEY_SIZE])
 {
-    xmlNode *from = xml_child(n, child, true);
-    xmlChar *text = from ? xmlGetNoNsProp(from, X(attribute)) : NULL;
+    xmlChar *text = xml_value_at_path(n, path);
 
     (void)snprintf(out, KEY_SIZE, "%s", text ? (const char *)text : "");
     xml_printable(out);
     xmlFree(text);
 }
 
-/* Gets the key that identifies a device: a disk's target, or an interface's MAC address. With the key "",
- * elements are matched only by position. */
+/* Gets the key that identifies a device: a disk's target, an interface's MAC address, or a controller's type.
+ * With the key "", elements are matched only by position. */
 static void get_device_identity_key(const xmlNode *n, char key[KEY_SIZE])
 {
     key[0] = '\0';
     if (element_has_name(n, "disk") || element_has_name(n, "filesystem")) {
-        get_child_attribute(n, "target", element_has_name(n, "disk") ? "dev" : "dir", key);
+        get_printable_value(n, element_has_name(n, "disk") ? "target@dev" : "target@dir", key);
     } else if (element_has_name(n, "interface")) {
-        get_child_attribute(n, "mac", "address", key);
+        get_printable_value(n, "mac@address", key);
+    } else if (element_has_name(n, "controller")) {
+        get_printable_value(n, "@type", key);
     }
 }
 
@@ -257,6 +257,8 @@ static void add_element_change(struct domain_changes *changes, xmlNode *old_elem
         add_change(changes, CHANGE_DISK, old_element, new_element, "disk %s %s", key, what);
     } else if (element_has_name(n, "interface")) {
         add_change(changes, CHANGE_CARD, old_element, new_element, "network card %s %s", key, what);
+    } else if (element_has_name(n, "controller") && old_element == NULL && strcmp(key, "scsi") == 0) {
+        add_change(changes, CHANGE_SCSI_CONTROLLER, NULL, new_element, "SCSI controller added");
     } else {
         add_change(changes, CHANGE_REST, old_element, new_element, "<%.40s>%s%s %s", (const char *)n->name,
                    *key ? " " : "", key, what);

@@ -15,9 +15,10 @@ enum change_part {
     CHANGE_CPUS,
     CHANGE_CPUS_MAX,
     CHANGE_DISK,
-    CHANGE_MEDIUM, /* the medium in a drive that both definitions have */
-    CHANGE_CARD,   /* a network interface */
-    CHANGE_REST    /* any other device or setting */
+    CHANGE_MEDIUM,          /* the medium in a drive that both definitions have */
+    CHANGE_CARD,            /* a network interface */
+    CHANGE_SCSI_CONTROLLER, /* an added one */
+    CHANGE_REST             /* any other device or setting */
 };
 
 struct domain_change {

@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "common/rc.h"
+#include "domain/addresses.h"
+#include "domain/generation_id.h"
 #include "domain/xml_read.h"
 
 #define X(text)   ((const xmlChar *)(text))
@@ -45,10 +47,9 @@ static bool is_filled_in_by_libvirt(const xmlNode *n)
 
 static void strip_runtime_data(xmlNode *n)
 {
-    static const char *const numbers[] = {"index", "portid"};
-
-    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
-        (void)xmlUnsetProp(n, X(numbers[i]));
+    (void)xmlUnsetProp(n, X("portid"));
+    if (!xmlStrEqual(n->name, X("controller"))) {
+        (void)xmlUnsetProp(n, X("index"));
     }
     for (xmlNode *child = n->children, *next; child != NULL; child = next) {
         next = child->next;
@@ -160,6 +161,72 @@ static int replace_domain_with_parsed_xml(struct domain *d, char *text, struct e
     return rc;
 }
 
+/* ---- values that libvirt assigns ---- */
+
+/* Has the contract of addresses_copy_from_live(). */
+typedef int copy_from_live(const struct domain *d, const struct domain *current, const struct domain *live,
+                           char **result);
+
+static int copy_generation_id(const struct domain *d, const struct domain *current, const struct domain *live,
+                              char **result)
+{
+    char id[40], current_id[40], live_id[40];
+    struct xml_edit edit;
+
+    *result = NULL;
+    generation_id_get(d->tree, id);
+    generation_id_get(current->tree, current_id);
+    generation_id_get(live->tree, live_id);
+    if (generation_id_find(d->tree) == NULL || live_id[0] == '\0' || strcmp(id, live_id) == 0 ||
+        strcmp(id, current_id) != 0) {
+        return RC_OK;
+    }
+    xml_edit_init(&edit, d->xml, strlen(d->xml));
+    xml_edit_replace(&edit, generation_id_find(d->tree), generation_id_find(live->tree));
+    *result = xml_edit_apply(&edit);
+    xml_edit_fini(&edit);
+    return *result != NULL ? RC_OK : RC_NO_MEMORY;
+}
+
+static int copy_to_both_definitions(copy_from_live *copy, const char *description, struct domain *d,
+                                    struct domain *pending, const struct domain *live, struct follow *f,
+                                    struct err *e)
+{
+    AUTO_FREE char *text = NULL;
+    AUTO_FREE char *pending_text = NULL;
+    int rc;
+
+    if (copy(d, d, live, &text) != RC_OK ||
+        (pending != NULL && copy(pending, d, live, &pending_text) != RC_OK)) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    if (text != NULL || (pending_text != NULL && f->changed.len == 0)) {
+        f->only_assigned = f->only_assigned || f->changed.len == 0;
+        follow_report_change(&(struct follow_context){.said = &f->changed}, "%s", description);
+    }
+    rc = replace_domain_with_parsed_xml(d, STEAL(text), e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    return replace_domain_with_parsed_xml(pending, STEAL(pending_text), e);
+}
+
+int domain_store_assigned_values(struct domain *d, struct domain *pending, const struct domain *live,
+                                 struct follow *f, struct err *e)
+{
+    int rc = RC_OK;
+
+    if (f->addresses) {
+        rc = copy_to_both_definitions(addresses_copy_from_live, "device addresses", d, pending, live, f, e);
+    }
+    if (rc == RC_OK && f->generation_id) {
+        rc = copy_to_both_definitions(copy_generation_id, "new generation ID", d, pending, live, f, e);
+    }
+    return rc;
+}
+
+/* ---- all changes ---- */
+
 static int update_current_and_pending_definition(struct domain *d, struct domain *pending,
                                                  const struct domain *live, struct follow *f, struct err *e)
 {
@@ -185,6 +252,9 @@ static int update_current_and_pending_definition(struct domain *d, struct domain
         rc = replace_domain_with_parsed_xml(pending, next_text, e);
     } else {
         free(next_text);
+    }
+    if (rc == RC_OK) {
+        rc = domain_store_assigned_values(d, pending, live, f, e);
     }
     if (rc == RC_OK && f->changed.len > 0) {
         follow_list_files_needed_to_start(d, live, f->whole, &f->images);

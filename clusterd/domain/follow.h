@@ -6,8 +6,8 @@
  * these changes.
  *
  * The live XML is compared with the definition part by part. Disks are matched by target, and network
- * interfaces by MAC address. Values that libvirt filled in at the start are not changes. Everything
- * unchanged is preserved byte for byte.
+ * interfaces by MAC address. Of the values that libvirt filled in, only device addresses and the generation
+ * ID are stored. Everything unchanged is preserved byte for byte.
  */
 #ifndef CLUSTERD_DOMAIN_FOLLOW_H
 #define CLUSTERD_DOMAIN_FOLLOW_H
@@ -21,13 +21,16 @@
 typedef bool domain_same_file(const char *a, const char *b);
 
 struct follow {
-    bool whole; /* if true, compare the whole domain; if false, only the disk images */
+    bool whole;         /* if true, compare the whole domain; if false, only the disk images */
+    bool addresses;     /* also store the addresses that libvirt has assigned (addresses.h) */
+    bool generation_id; /* also store the running VM's generation ID, which libvirt renews at a restore */
     /* Returns the memory balloon's size, or 0 while the size is changing. May be NULL. */
     uint64_t (*balloon_kib)(void);
     /* Tests whether two paths name one file, so that another path to an image is not taken for a change.
      * May be NULL. */
     domain_same_file *same;
     struct buf changed; /* output: a description of the changes; empty if none */
+    bool only_assigned; /* output: only addresses or the generation ID have changed */
     /* Output, only if the definition has changed: a line "image: PATH" for each disk and firmware file,
      * and a line "below: PATH" for each backing file. */
     struct buf images;
@@ -48,6 +51,9 @@ void follow_fini(struct follow *f);
  */
 int domain_update_from_live(struct domain *d, struct domain *pending, const char *live_xml, struct follow *f,
                             struct err *e);
+/* The part of domain_update_from_live() that f->addresses and f->generation_id select. */
+int domain_store_assigned_values(struct domain *d, struct domain *pending, const struct domain *live,
+                                 struct follow *f, struct err *e);
 
 /* Appends a line "image: PATH" for each disk and firmware file in the definition d of a stopped VM.
  * Backing files are omitted unless d names them, and get "below: PATH". With `read_only_as_backing`,

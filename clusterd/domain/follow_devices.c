@@ -70,20 +70,6 @@ static unsigned count_devices(const struct domain *d, const struct kind *kind)
     return count;
 }
 
-static xmlChar *xml_value_at_path(const xmlNode *n, const char *path)
-{
-    char name[32];
-
-    while (*path != '\0' && *path != '@' && n != NULL) {
-        size_t len = strcspn(path, "/@");
-
-        (void)snprintf(name, sizeof name, "%.*s", (int)len, path);
-        n = xml_child(n, name, false);
-        path += len + (path[len] == '/');
-    }
-    return n == NULL ? NULL : *path == '@' ? follow_get_attribute(n, path + 1) : xmlNodeGetContent(n);
-}
-
 static void build_device_identity_key(const xmlNode *n, const struct kind *kind, char key[KEY_SIZE])
 {
     size_t len = 0;

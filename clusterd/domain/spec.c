@@ -4,8 +4,10 @@
 #include <libxml/tree.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "common/hash.h"
 #include "common/rc.h"
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
@@ -168,6 +170,23 @@ int spec_set_drive_image(xmlNode *disk, const struct spec_drive *drive, struct e
     return RC_OK;
 }
 
+/* The serial number gives the disk a stable name in the guest. virtio-blk and SATA allow 20 characters. */
+static void add_generated_serial(xmlNode *disk, const struct spec_drive *drive)
+{
+    AUTO_XML_TEXT xmlChar *uuid = xml_value_at_path(xmlDocGetRootElement(disk->doc), "uuid");
+    const char *const parts[] = {(const char *)uuid, drive->target, drive->file, drive->source_xml};
+    struct hash sum = {0, 0};
+    char serial[17];
+
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
+        if (parts[i] != NULL) {
+            sum = hash_bytes(sum, parts[i], strlen(parts[i]));
+        }
+    }
+    (void)snprintf(serial, sizeof serial, "%016" PRIx64, sum.lo);
+    (void)xmlNewTextChild(disk, NULL, X("serial"), X(serial));
+}
+
 int spec_append_drive(xmlNode *devices, const struct spec_drive *drive, struct err *e)
 {
     xmlNode *disk = add(devices, "disk", "type", "file", "device", drive->is_cdrom ? "cdrom" : "disk", NULL);
@@ -183,6 +202,8 @@ int spec_append_drive(xmlNode *devices, const struct spec_drive *drive, struct e
     }
     if (drive->serial != NULL) {
         (void)xmlNewTextChild(disk, NULL, X("serial"), X(drive->serial));
+    } else if (!drive->is_cdrom) {
+        add_generated_serial(disk, drive);
     }
     if (drive->boot_order != 0) {
         set_number(add(disk, "boot", NULL), "order", drive->boot_order);
@@ -192,21 +213,79 @@ int spec_append_drive(xmlNode *devices, const struct spec_drive *drive, struct e
 
 /* ---- other devices ---- */
 
-void spec_ensure_controller(xmlNode *devices, const char *bus, const char *scsi_model)
+static const xmlNode *find_scsi_controller(const xmlNode *devices)
 {
-    if (strcmp(bus, "scsi") != 0) {
-        return; /* libvirt adds a suitable one */
-    }
     for (const xmlNode *n = devices->children; n != NULL; n = n->next) {
-        AUTO_XML_TEXT xmlChar *type =
-            xmlStrEqual(n->name, X("controller")) ? xmlGetNoNsProp(n, X("type")) : NULL;
-
-        if (xmlStrEqual(type, X("scsi"))) {
-            return;
+        if (xmlStrEqual(n->name, X("controller")) && xml_value_is(n, "@type", "scsi")) {
+            return n;
         }
     }
-    (void)add(devices, "controller", "type", "scsi", "model", scsi_model != NULL ? scsi_model : "virtio-scsi",
-              NULL);
+    return NULL;
+}
+
+/* For the other buses, libvirt adds a suitable controller. */
+static void ensure_controller(xmlNode *devices, const char *bus, const char *scsi_model)
+{
+    if (strcmp(bus, "scsi") == 0 && find_scsi_controller(devices) == NULL) {
+        (void)add(devices, "controller", "type", "scsi", "model",
+                  scsi_model != NULL ? scsi_model : "virtio-scsi", NULL);
+    }
+}
+
+static bool scsi_target_is_used(const xmlNode *devices, unsigned target)
+{
+    for (const xmlNode *n = devices->children; n != NULL; n = n->next) {
+        AUTO_XML_TEXT xmlChar *used = xml_value_at_path(n, "address@target");
+
+        if (used != NULL && strtoul((const char *)used, NULL, 10) == target) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* libvirt would derive a LUN from the drive's name, but pvscsi has only LUN 0. From sdh on, it would also add
+ * a controller of another model. Target 0 is left to drives without an address. */
+static void assign_scsi_target(xmlNode *disk)
+{
+    const xmlNode *controller = find_scsi_controller(disk->parent);
+    AUTO_XML_TEXT xmlChar *index = xml_value_at_path(controller, "@index");
+    unsigned target = 1;
+
+    if (!xml_value_is(controller, "@model", "vmpvscsi") &&
+        !xml_value_is(controller, "@model", "virtio-scsi") &&
+        !xml_value_is(controller, "@model", "lsisas1068")) {
+        return; /* the others may have only target 0 */
+    }
+    while (scsi_target_is_used(disk->parent, target)) {
+        target++;
+    }
+    set_number(add(disk, "address", "type", "drive", "controller", index != NULL ? (const char *)index : "0",
+                   "bus", "0", "unit", "0", NULL),
+               "target", target);
+}
+
+int spec_attach_drive(xmlNode *devices, const struct spec_drive *drive, struct err *e)
+{
+    int rc;
+
+    ensure_controller(devices, drive->bus, NULL);
+    rc = spec_append_drive(devices, drive, e);
+    if (rc == RC_OK && strcmp(drive->bus, "scsi") == 0) {
+        assign_scsi_target(xmlLastElementChild(devices));
+    }
+    return rc;
+}
+
+const char *spec_choose_cd_bus(const struct domain *d)
+{
+    for (size_t i = 0; i < d->n_disks; i++) {
+        if (spec_is_cloud_init_drive(&d->disks[i]) &&
+            xml_value_is(d->disks[i].node, "target@bus", "virtio")) {
+            return "scsi"; /* a Linux cloud image */
+        }
+    }
+    return strcmp(spec_choose_bus(d), "scsi") == 0 ? "scsi" : "sata";
 }
 
 static void add_controllers(xmlNode *devices, const struct domain_spec *spec)
@@ -217,7 +296,7 @@ static void add_controllers(xmlNode *devices, const struct domain_spec *spec)
     }
     (void)add(devices, "controller", "type", "usb", "model", "qemu-xhci", NULL);
     for (unsigned i = 0; i < spec->drives; i++) {
-        spec_ensure_controller(devices, spec->drive[i].bus, spec->scsi_model);
+        ensure_controller(devices, spec->drive[i].bus, spec->scsi_model);
     }
 }
 
@@ -340,6 +419,9 @@ static void add_machine(xmlNode *root, const struct domain_spec *spec)
 
     (void)xmlNewTextChild(root, NULL, X("name"), X(spec->name));
     (void)xmlNewTextChild(root, NULL, X("uuid"), X(spec->uuid));
+    if (spec->os == SPEC_WINDOWS) { /* see generation_id.h */
+        (void)xmlNewTextChild(root, NULL, X("genid"), X(spec->uuid));
+    }
     set_number(add(root, "memory", "unit", "MiB", NULL), NULL, spec->memory_mib);
     set_number(add(root, "vcpu", NULL), NULL, spec->cpus);
     add_os(root, spec->firmware);
@@ -354,8 +436,23 @@ static void add_machine(xmlNode *root, const struct domain_spec *spec)
     (void)add(power, "suspend-to-disk", "enabled", "no", NULL);
 }
 
+/* A SATA drive cannot be hot-plugged later. The kernels of Linux cloud images may lack the SATA driver. */
+static void ensure_empty_cd_drive(struct domain_spec *spec)
+{
+    bool is_all_virtio = spec->os == SPEC_LINUX && spec->scsi_model == NULL;
+
+    for (const struct spec_drive *drive = spec->drive; drive < spec->drive + spec->drives; drive++) {
+        if (drive->is_cdrom && drive->file == NULL && drive->source_xml == NULL) {
+            return;
+        }
+        is_all_virtio = is_all_virtio && strcmp(drive->bus, "sata") != 0;
+    }
+    (void)spec_add_drive(spec, is_all_virtio ? "scsi" : "sata", true);
+}
+
 char *spec_write_xml(const struct domain_spec *spec, struct err *e)
 {
+    struct domain_spec complete = *spec;
     AUTO_XML_DOC xmlDoc *doc = xmlNewDoc(X("1.0"));
     xmlNode *root = doc != NULL ? xmlNewDocNode(doc, NULL, X("domain"), NULL) : NULL;
     xmlBuffer *text;
@@ -368,7 +465,8 @@ char *spec_write_xml(const struct domain_spec *spec, struct err *e)
     (void)xmlDocSetRootElement(doc, root);
     (void)xmlSetProp(root, X("type"), X(spec->type));
     add_machine(root, spec);
-    if (add_devices(root, spec, e) != RC_OK) {
+    ensure_empty_cd_drive(&complete);
+    if (add_devices(root, &complete, e) != RC_OK) {
         return NULL;
     }
     text = xmlBufferCreate();

@@ -2,7 +2,7 @@
  * spec.h - writes the domain XML of a new VM from a plain description.
  *
  * Every such VM can migrate: it names nothing of one host. It has a channel for the guest agent, a serial
- * console, and a VNC display on a socket.
+ * console, an empty CD drive, and a VNC display on a socket.
  */
 #ifndef CLUSTERD_DOMAIN_SPEC_H
 #define CLUSTERD_DOMAIN_SPEC_H
@@ -25,7 +25,7 @@ struct spec_drive {
     const char *bus;               /* virtio, sata or scsi */
     bool is_cdrom;
     bool is_read_only;   /* of a disk */
-    const char *serial;  /* may be NULL */
+    const char *serial;  /* NULL: a disk gets a generated one */
     unsigned boot_order; /* from 1; 0: the VM does not boot from this drive */
     const char *format;  /* of the image */
     const char *file;    /* the image's path; NULL for an empty CD drive, or if there is `source_xml` */
@@ -60,6 +60,8 @@ struct spec_drive *spec_add_drive(struct domain_spec *spec, const char *bus, boo
 /* Returns the bus for another disk: that of the VM's first disk, for which the guest has a driver. IDE has
  * too few ports, so it gets SATA. */
 const char *spec_choose_bus(const struct domain *d);
+/* Returns the bus for a new CD drive that the guest can see. */
+const char *spec_choose_cd_bus(const struct domain *d);
 /* Returns the disk that gave the guest its IP address at a replica failover, or NULL. */
 const struct domain_disk *spec_find_address_disk(const struct domain *d);
 /* Describes the drive for a cloud-init image, apart from its target and image. */
@@ -79,8 +81,8 @@ void spec_format_target(const char *bus, unsigned index, char out[SPEC_TARGET_SI
 int spec_append_drive(struct _xmlNode *devices, const struct spec_drive *drive, struct err *e);
 /* Gives a <disk> element the drive's image and format, and removes what described its old image. */
 int spec_set_drive_image(struct _xmlNode *disk, const struct spec_drive *drive, struct err *e);
-/* Adds a controller for the bus unless <devices> has one. `scsi_model` is as in struct domain_spec. */
-void spec_ensure_controller(struct _xmlNode *devices, const char *bus, const char *scsi_model);
+/* Like spec_append_drive(), and gives a SCSI drive a controller and a free address. */
+int spec_attach_drive(struct _xmlNode *devices, const struct spec_drive *drive, struct err *e);
 void spec_append_nic(struct _xmlNode *devices, const struct spec_nic *nic);
 /* Connects an <interface> element to "bridge:NAME" or "network:NAME". */
 void spec_set_nic_network(struct _xmlNode *interface, const char *network);

@@ -13,6 +13,30 @@
 
 #include "common/rc.h"
 
+xmlChar *xml_value_at_path(const xmlNode *n, const char *path)
+{
+    char name[32];
+
+    while (*path != '\0' && *path != '@' && n != NULL) {
+        size_t len = strcspn(path, "/@");
+
+        (void)snprintf(name, sizeof name, "%.*s", (int)len, path);
+        n = xml_child(n, name, false);
+        path += len + (path[len] == '/');
+    }
+    if (n == NULL) {
+        return NULL;
+    }
+    return *path == '@' ? xmlGetNoNsProp(n, (const xmlChar *)path + 1) : xmlNodeGetContent(n);
+}
+
+bool xml_value_is(const xmlNode *n, const char *path, const char *value)
+{
+    AUTO_XML_TEXT xmlChar *found = xml_value_at_path(n, path);
+
+    return xmlStrEqual(found, (const xmlChar *)value);
+}
+
 void xml_printable(char *text)
 {
     for (; *text != '\0'; text++) {

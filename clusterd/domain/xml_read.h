@@ -44,6 +44,11 @@ char *xml_convert_to_utf8(const char *from, const char *text, size_t *len);
  * namespace. */
 xmlNode *xml_child(const xmlNode *parent, const char *name, bool plain);
 
+/* Returns the value at a path below n, such as "source/address@bus", "@type" or "serial", or NULL. The caller
+ * owns it. n may be NULL. */
+xmlChar *xml_value_at_path(const xmlNode *n, const char *path);
+bool xml_value_is(const xmlNode *n, const char *path, const char *value);
+
 /* Replaces control characters, which would garble a terminal or a log line. */
 void xml_printable(char *text);
 

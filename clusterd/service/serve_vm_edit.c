@@ -4,7 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/cleanup.h"
 #include "common/json.h"
+#include "domain/addresses.h"
 #include "domain/change.h"
 #include "domain/size.h"
 #include "service/serve_features.h"
@@ -30,6 +32,18 @@ static void list_domain_xml_changes(const char *old_xml, const char *new_xml, st
     free(all);
 }
 
+/* An operator's own XML file usually has no addresses, and must not move the devices. */
+static int keep_device_addresses(struct call *c, const struct vm *vm)
+{
+    AUTO_FREE char *xml = NULL;
+
+    if (addresses_inherit(c->event.text, vm->xml, &xml) != 0 ||
+        (xml != NULL && event_set_text(&c->event, xml) != 0)) {
+        return err_set(c->err, RC_BAD_INPUT, "the domain XML of VM '%s' is too large", vm->name);
+    }
+    return 0;
+}
+
 /* Validates the edited domain XML `xml`, and adds it to the event with a list of its changes. `base_xml_hash`
  * is the hash of the definition that the edit started from. */
 static int add_edited_definition_to_event(struct call *c, const struct vm *vm, const char *xml, size_t len,
@@ -38,6 +52,9 @@ static int add_edited_definition_to_event(struct call *c, const struct vm *vm, c
     struct change_list list = {.more = 0};
     int rc = fill_definition(c, vm, xml, len);
 
+    if (rc == 0) {
+        rc = keep_device_addresses(c, vm);
+    }
     if (rc != 0) {
         return rc;
     }

@@ -51,6 +51,11 @@ tests_unit_test_clone_SOURCES = tests/unit/test_clone.c
 tests_unit_test_clone_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_clone_LDADD = libdomain.a libcommon.a $(CMOCKA_LIBS) $(XML_LIBS)
 
+check_PROGRAMS += tests/unit/test_device_addresses
+tests_unit_test_device_addresses_SOURCES = tests/unit/test_device_addresses.c
+tests_unit_test_device_addresses_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_device_addresses_LDADD = libdomain.a libcommon.a $(CMOCKA_LIBS) $(XML_LIBS)
+
 check_PROGRAMS += tests/unit/test_follow
 tests_unit_test_follow_SOURCES = tests/unit/test_follow.c
 tests_unit_test_follow_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) -DDUMPS='"$(abs_top_srcdir)/tests/unit/follow"'

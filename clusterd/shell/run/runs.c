@@ -142,6 +142,10 @@ void run_put_xml_comparison_params(struct runs *rs, struct run *r, const struct 
     if (rs->local->st->level >= 3) {
         params_put(param, VM_PARAM(whole), "1");
     }
+    /* For a VM that was added while it ran, addresses would count as a difference from the given XML. */
+    if (rs->local->st->level >= ADDRESSES_LEVEL && !vm->found) {
+        params_put(param, VM_PARAM(store_addresses), "1");
+    }
     if (vm->set.host_cache != 0) {
         params_put(param, VM_PARAM(host_cache), "1");
     }

@@ -8,6 +8,8 @@
 #include "shell/base/local_state.h"
 #include "shell/run/params.h"
 
+#define ADDRESSES_LEVEL 9 /* from which definitions store the addresses that libvirt assigns */
+
 /* Maximum number of VMs in `touched`. If more runs finish during an inventory, every VM is treated as
  * possibly changed. */
 #define TOUCHED_MAX 32

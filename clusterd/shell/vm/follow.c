@@ -14,12 +14,12 @@ void follow_records_fini(struct follow *d)
 
 /* Combines a running VM's revision (from the inventory) and the hash of its definition into a nonzero key.
  * The VM need not be compared with its definition again while this key stays the same. */
-static uint64_t matched_definition_key(const struct follow *d, uint64_t vm_revision,
+static uint64_t matched_definition_key(const struct follow *d, const struct vm *vm, uint64_t vm_revision,
                                        struct hash definition_hash)
 {
     /* The feature level is included so that VMs are compared again at a higher level, which might record
-     * more details. */
-    const uint64_t parts[] = {vm_revision, d->local->st->level};
+     * more details. So does the second comparison of a VM that was found running. */
+    const uint64_t parts[] = {vm_revision, d->local->st->level, vm->found};
     uint64_t key = hash_bytes(definition_hash, parts, sizeof parts).lo;
 
     return key != 0 ? key : 1;
@@ -74,7 +74,7 @@ void follow_compare_changed_vms(struct follow *d, const struct listing *list)
         if (c != NULL && (c->obs == OBS_RUNNING || list->vm[i].obs == OBS_RUNNING) &&
             !definition_is_being_compared(d, vm) &&
             noted_get_vm_value(&d->settled, vm->uuid) !=
-                matched_definition_key(d, list->vm[i].rev, vm->xml_hash)) {
+                matched_definition_key(d, vm, list->vm[i].rev, vm->xml_hash)) {
             start_definition_comparison(d, vm, list->vm[i].rev);
         }
     }
@@ -164,20 +164,53 @@ static bool need_for_vm_restart_changed(const struct vm *vm, const struct event 
            (event_get_u64(e, "stuck_live", 0) == 1) != vm->stuck_live;
 }
 
+/* Returns true if the VM's definition or its pending edit changed while the agent was comparing. */
+static bool comparison_is_outdated(const struct run *r, const struct vm *vm)
+{
+    const struct vm_next *edit = run_get_pending_vm_edit(vm);
+
+    return !hash_eq(r->xml_hash, vm->xml_hash) || (edit != NULL && !hash_eq(r->next_hash, edit->xml_hash));
+}
+
+/* Adds the disks, networks, memory and CPUs of a stored definition to the event. */
+static int put_resources(struct event *e, const struct vm_next *d)
+{
+    int rc = event_putf(e, "memory_mib", "%llu", (unsigned long long)d->memory_mib);
+
+    for (unsigned i = 0; i < d->disks && rc == 0; i++) {
+        rc = event_put(e, "disk", d->disk[i]);
+        if (rc == 0 && (d->shared >> i & 1) != 0) {
+            rc = event_put(e, "shared", d->disk[i]);
+        }
+        if (rc == 0 && (d->reserved >> i & 1) != 0) {
+            rc = event_put(e, "reserved", d->disk[i]);
+        }
+    }
+    for (unsigned i = 0; i < d->networks && rc == 0; i++) {
+        rc = event_put(e, "network", d->network[i]);
+    }
+    return rc == 0 ? event_putf(e, "cpus", "%u", d->cpus) : rc;
+}
+
+static int put_current_resources(struct event *e, const struct vm *vm)
+{
+    return put_resources(e, &(struct vm_next){.memory_mib = vm->memory_mib,
+                                              .cpus = vm->cpus,
+                                              .disks = vm->disks,
+                                              .disk = vm->disk,
+                                              .shared = vm->shared,
+                                              .reserved = vm->reserved,
+                                              .networks = vm->networks,
+                                              .network = vm->network});
+}
+
 /* Fills `e` with the VM's stored definition. This is used when the definition is unchanged, and the event
  * only updates whether the VM needs a restart. */
 static int copy_definition_to_event(struct event *e, const struct vm *vm)
 {
     int rc = event_set_text(e, vm->xml);
 
-    for (unsigned i = 0; i < vm->disks && rc == 0; i++) {
-        rc = event_put(e, "disk", vm->disk[i]);
-    }
-    for (unsigned i = 0; i < vm->networks && rc == 0; i++) {
-        rc = event_put(e, "network", vm->network[i]);
-    }
-    rc = rc == 0 ? event_putf(e, "memory_mib", "%llu", (unsigned long long)vm->memory_mib) : rc;
-    return rc == 0 ? event_putf(e, "cpus", "%u", vm->cpus) : rc;
+    return rc == 0 ? put_current_resources(e, vm) : rc;
 }
 
 /* Proposes the VM's pending edit (its definition for the next start), updated with the changes found in
@@ -222,6 +255,68 @@ static int propose_definition_changes(struct follow *d, struct run *r, const str
     return rc == 0 && news ? propose_event(d->proposals, definition_event, 0) : rc;
 }
 
+/* The agent lists no resources if only device addresses or the generation ID have changed. */
+static bool has_only_assigned_values(const struct event *e)
+{
+    return e->text != NULL && event_get(e, "disk") == NULL && event_get(e, "memory_mib") == NULL;
+}
+
+/* Such a report repeats the disks that the agent was given. So it must not overtake a report of moved disks
+ * (S6), or change the definition that a storage migration confirms (D2). A later comparison repeats it. */
+static bool assigned_values_must_wait(const struct run *r, const struct vm *vm)
+{
+    if (r->purpose != RUN_JOB) {
+        return vm->job != 0 || comparison_is_outdated(r, vm);
+    }
+    if (r->job.kind == JOB_CHANGE_DISKS) {
+        return false; /* only a revert knows its new generation ID */
+    }
+    return r->job.kind == JOB_MIRROR || r->job.kind == JOB_SETTLE || (r->job.flags & EVF_FOLLOWS) != 0 ||
+           comparison_is_outdated(r, vm);
+}
+
+/* Most jobs do not check whether the VM needs a restart. */
+static int keep_restart_reason(struct event *e, const struct vm *vm)
+{
+    int rc;
+
+    if (vm->restart[0] == '\0' || event_get(e, "restart") != NULL) {
+        return 0;
+    }
+    rc = event_put(e, "restart", vm->restart);
+    return rc == 0 && vm->stuck_live ? event_put(e, "stuck_live", "1") : rc;
+}
+
+/* Returns RC_NOT_FOUND if a comparison must be repeated. */
+static int propose_assigned_values(struct follow *d, struct run *r, const struct vm *vm,
+                                   struct event *definition_event, struct event *pending_edit_event)
+{
+    const struct hash given = r->xml_hash;
+    int rc;
+
+    if (assigned_values_must_wait(r, vm)) {
+        return r->purpose == RUN_FOLLOW ? RC_NOT_FOUND : 0;
+    }
+    rc = put_current_resources(definition_event, vm);
+    if (rc == 0 && r->purpose == RUN_JOB) {
+        rc = keep_restart_reason(definition_event, vm);
+    }
+    if (rc == 0 && vm->next != NULL) {
+        rc = put_resources(pending_edit_event, vm->next);
+    }
+    if (rc == 0 && vm->next != NULL) {
+        rc = event_put(pending_edit_event, "left", vm->next->left);
+    }
+    if (rc == 0 && d->local->st->level >= ADDRESSES_LEVEL) {
+        rc = event_put(definition_event, "assigned", "1");
+    }
+    if (rc == 0) {
+        rc = propose_definition_changes(d, r, vm, definition_event, pending_edit_event);
+    }
+    r->xml_hash = given; /* what the agent reports about the images is still valid (D10) */
+    return rc;
+}
+
 static void init_definition_event(const struct follow *d, const struct run *r, const struct vm *vm,
                                   struct event *e)
 {
@@ -245,7 +340,11 @@ int follow_report_definition_changes(struct follow *d, struct run *r, const char
     init_definition_event(d, r, vm, &e);
     init_definition_event(d, r, vm, &next);
     rc = parse_definitions_from_output(output, &e, &next);
-    rc = rc == 0 ? propose_definition_changes(d, r, vm, &e, &next) : rc;
+    if (rc == 0 && has_only_assigned_values(&e)) {
+        rc = propose_assigned_values(d, r, vm, &e, &next);
+    } else if (rc == 0) {
+        rc = propose_definition_changes(d, r, vm, &e, &next);
+    }
     if (rc != 0 && rc != RC_NOT_FOUND) {
         base_log(d->base, LOG_L_ERROR,
                  "VM '%s' was changed while running (%s), but its stored definition cannot be updated (%s); "
@@ -293,14 +392,6 @@ static bool handle_snapshot_output(struct follow *d, const struct run *r, const 
     return done;
 }
 
-/* Returns true if the VM's definition or its pending edit changed while the agent was comparing. */
-static bool comparison_is_outdated(const struct run *r, const struct vm *vm)
-{
-    const struct vm_next *edit = run_get_pending_vm_edit(vm);
-
-    return !hash_eq(r->xml_hash, vm->xml_hash) || (edit != NULL && !hash_eq(r->next_hash, edit->xml_hash));
-}
-
 /* Reports why the VM cannot migrate (its blocker), if that differs from the state. Returns true if the
  * state is already correct. Otherwise returns false, so that the VM is checked again, because the report
  * might be rejected. */
@@ -338,7 +429,7 @@ void follow_on_comparison_done(struct follow *d, struct run *r, const struct run
         start_definition_comparison(d, vm, r->rev);
     } else if (!ended && follow_report_definition_changes(d, r, res->output) == 0 && done &&
                report_migration_blocker(d, r, vm, res->output)) {
-        noted_set_vm_value(&d->settled, vm->uuid, matched_definition_key(d, r->rev, r->xml_hash));
+        noted_set_vm_value(&d->settled, vm->uuid, matched_definition_key(d, vm, r->rev, r->xml_hash));
     }
     run_free(d->runs, r);
 }

@@ -1,0 +1,18 @@
+/*
+ * generation_id.h - the VM generation ID, <genid>. A new ID notifies the guest that its disks went back in
+ * time. A Windows domain controller that misses this corrupts directory replication.
+ */
+#ifndef CLUSTERD_DOMAIN_GENERATION_ID_H
+#define CLUSTERD_DOMAIN_GENERATION_ID_H
+
+#include "domain/domain.h"
+
+/* Returns the <genid> element, or NULL. */
+struct _xmlNode *generation_id_find(const struct _xmlDoc *domain);
+/* Gets the ID in its canonical form, or "" if it is missing or left to libvirt. */
+void generation_id_get(const struct _xmlDoc *domain, char id[40]);
+/* Replaces the ID with a random one, if the domain has a <genid>. Call domain_renew() afterwards. Returns
+ * RC_OK, or RC_IO if there are no random numbers. */
+int generation_id_renew(struct _xmlDoc *domain);
+
+#endif

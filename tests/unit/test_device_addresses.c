@@ -1,0 +1,148 @@
+/* A definition stores the addresses and the generation ID that libvirt assigned, and keeps them through
+ * edits. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <setjmp.h>
+#include <cmocka.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/rc.h"
+#include "domain/addresses.h"
+#include "domain/follow.h"
+#include "domain/generation_id.h"
+
+#define MACHINE(type, devices)                                                                               \
+    "<domain><os><type machine='" type "'>hvm</type></os><devices>" devices "</devices></domain>"
+#define VM(devices) MACHINE("pc-q35-7.2", devices)
+#define AT(bus)     "<address type='pci' bus='" #bus "' slot='0'/>"
+#define SLOT(slot)  "<address type='pci' bus='0' slot='" #slot "'/>"
+#define NIC(id, address)                                                                                     \
+    "<interface type='user'><mac address='52:54:00:00:00:0" #id "'/>" address "</interface>"
+#define DISK(bus, address) "<disk><target dev='vda' bus='" bus "'/>" address "</disk>"
+#define BALLOON(address)   "<memballoon model='virtio'>" address "</memballoon>"
+#define ROOT               "<controller type='pci' index='0'/>"
+#define PORT(index, address)                                                                                 \
+    "<controller type='pci' model='pcie-root-port' index='" #index "'>" address "</controller>"
+#define NEW_PORT             "<controller type='pci' model='pcie-root-port'/>"
+#define SCSI(model, address) "<controller type='scsi' index='0' model='" model "'>" address "</controller>"
+#define GENID(digit)         "<domain><genid>00000000-0000-0000-0000-00000000000" #digit "</genid></domain>"
+
+static struct domain load(const char *xml)
+{
+    struct domain d;
+
+    assert_int_equal(domain_load(xml, strlen(xml), "the XML", &d, NULL), RC_OK);
+    return d;
+}
+
+/* Checks what becomes of `pending`, an edit of `current`. A second comparison must find nothing. */
+static void check_pending(const char *current, const char *pending, const char *live, const char *expected)
+{
+    struct domain d = load(current), next = load(pending);
+
+    for (int again = 0; again < 2; again++) {
+        struct follow f = {.whole = true, .addresses = true, .generation_id = true};
+
+        assert_int_equal(domain_update_from_live(&d, &next, live, &f, NULL), RC_OK);
+        assert_string_equal(next.xml, expected);
+        assert_true(again ? f.changed.len == 0 : f.only_assigned == (f.changed.len > 0));
+        follow_fini(&f);
+    }
+    if (strcmp(current, pending) == 0) {
+        assert_string_equal(d.xml, expected);
+    }
+    domain_fini(&d);
+    domain_fini(&next);
+}
+
+static void check_stored(const char *defined, const char *live, const char *expected)
+{
+    check_pending(defined, defined, live, expected);
+}
+
+/* `expected` is NULL if the XML must stay as it is. */
+static void check_edit(const char *stored, const char *edited, const char *expected)
+{
+    char *result;
+
+    assert_int_equal(addresses_inherit(edited, stored, &result), RC_OK);
+    assert_string_equal(result != NULL ? result : "", expected != NULL ? expected : "");
+    free(result);
+}
+
+static void assigned_addresses_and_implicit_devices_are_stored(void **state)
+{
+    (void)state;
+    check_stored(VM(NIC(A, "") NIC(2, "<address type='pci'/>")),
+                 VM(ROOT NIC(2, AT(1)) NIC(a, AT(8)) BALLOON("<alias name='balloon0'/>" AT(2))),
+                 VM(NIC(A, AT(8)) NIC(2, AT(1)) ROOT BALLOON(AT(2))));
+    check_stored(VM(NEW_PORT PORT(1, "")), VM(PORT(1, SLOT(2)) PORT(2, SLOT(3)) PORT(3, SLOT(4))),
+                 VM(PORT(2, SLOT(3)) PORT(1, SLOT(2)) PORT(3, SLOT(4))));
+    check_stored(VM(SCSI("auto", "")), VM(SCSI("lsilogic", AT(1))), VM(SCSI("auto", "")));
+}
+
+static void only_outdated_addresses_are_replaced(void **state)
+{
+    (void)state;
+    check_stored(VM(NIC(1, AT(10))), VM(NIC(1, AT(0x0a))), VM(NIC(1, AT(10))));
+    check_stored(VM(NIC(1, AT(1)) NIC(2, AT(2))), VM(NIC(1, AT(2)) NIC(2, AT(1))),
+                 VM(NIC(1, AT(2)) NIC(2, AT(1))));
+}
+
+static void pending_changes_are_kept(void **state)
+{
+    const char *current = VM(DISK("virtio", "") NIC(1, "") SCSI("virtio-scsi", ""));
+    const char *live = VM(DISK("virtio", AT(2)) NIC(1, AT(1)) SCSI("virtio-scsi", AT(3)));
+
+    (void)state;
+    check_pending(current, VM(DISK("sata", "") NIC(2, "") NIC(1, "")), live,
+                  VM(DISK("sata", "") NIC(2, "") NIC(1, AT(1))));
+    check_pending(current, VM(DISK("virtio", "") NIC(1, AT(2))), live, VM(DISK("virtio", "") NIC(1, AT(2))));
+    check_pending(current, MACHINE("pc", NIC(1, "")), live, MACHINE("pc", NIC(1, "")));
+}
+
+static void a_file_without_addresses_inherits_them(void **state)
+{
+    const char *stored = VM(NIC(1, AT(1)) NIC(2, AT(2)) ROOT SCSI("lsilogic", AT(3)));
+
+    (void)state;
+    check_edit(stored, VM(NIC(1, "") NIC(2, "")), stored);
+    check_edit(stored, VM(NIC(2, "") SCSI("virtio-scsi", "")),
+               VM(NIC(2, AT(2)) SCSI("virtio-scsi", "") ROOT));
+    check_edit(stored, VM(NIC(2, AT(2)) ROOT), NULL);
+    check_edit(stored, "<domain", NULL);
+}
+
+static void the_generation_id_is_stored_and_renewed(void **state)
+{
+    struct domain d = load(GENID(1)), without = load("<domain/>");
+    char before[40], after[40];
+
+    (void)state;
+    check_stored(GENID(1), GENID(2), GENID(2));
+    check_stored("<domain><genid/></domain>", GENID(2), GENID(2));
+    check_pending(GENID(1), "<domain/>", GENID(2), "<domain/>");
+    generation_id_get(d.tree, before);
+    assert_int_equal(generation_id_renew(d.tree), RC_OK);
+    generation_id_get(d.tree, after);
+    assert_int_equal(strlen(after), 36);
+    assert_string_not_equal(before, after);
+    assert_int_equal(generation_id_renew(without.tree), RC_OK);
+    assert_null(generation_id_find(without.tree));
+    domain_fini(&d);
+    domain_fini(&without);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(assigned_addresses_and_implicit_devices_are_stored),
+        cmocka_unit_test(only_outdated_addresses_are_replaced),
+        cmocka_unit_test(pending_changes_are_kept),
+        cmocka_unit_test(a_file_without_addresses_inherits_them),
+        cmocka_unit_test(the_generation_id_is_stored_and_renewed),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
