@@ -3,11 +3,10 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 
+#include "common/process.h"
 #include "common/rc.h"
 #include "common/units.h"
 #include "disk/untrusted_files.h"
@@ -47,9 +46,7 @@ static int spawn_ssh(const struct esxi *host, const char *const *words, int outp
 {
     CLEANUP(buf_fini) struct buf line = BUF_INIT;
     const char *argv[SSH_WORDS_MAX + 2] = {NULL};
-    posix_spawn_file_actions_t files;
     size_t n = 0;
-    int rc;
 
     quote_words(words, &line);
     for (; n < list_length(host->ssh) && n < SSH_WORDS_MAX; n++) {
@@ -59,13 +56,7 @@ static int spawn_ssh(const struct esxi *host, const char *const *words, int outp
         return EINVAL;
     }
     argv[n] = (const char *)line.data;
-    rc = posix_spawn_file_actions_init(&files);
-    rc = rc != 0 ? rc : posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-    rc = rc != 0 ? rc : posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
-    rc = rc != 0 ? rc : posix_spawn_file_actions_adddup2(&files, errors, STDERR_FILENO);
-    rc = rc != 0 ? rc : posix_spawnp(pid, argv[0], &files, NULL, (char *const *)(uintptr_t)argv, environ);
-    (void)posix_spawn_file_actions_destroy(&files);
-    return rc;
+    return process_start(&(struct process){.argv = argv, .stdio = {PROCESS_NULL, output, errors}}, pid);
 }
 
 static int pass_output(int fd, const struct command *command, struct err *e)
@@ -131,8 +122,8 @@ static int run(const struct esxi *host, const struct command *command, struct er
     if (pid > 0 && rc != RC_OK) {
         (void)kill(pid, SIGKILL);
     }
-    if (pid > 0 && waitpid(pid, &status, 0) != pid) {
-        status = -1;
+    if (pid > 0) {
+        status = process_wait(pid);
     }
     return rc == RC_OK && status != 0 ? fail_command(command->words, errors, e) : rc;
 }

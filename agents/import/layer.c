@@ -4,10 +4,10 @@
 #include <libnbd.h>
 #include <string.h>
 
-#include "base/program.h"
 #include "common/rc.h"
 #include "common/units.h"
 #include "disk/image_length.h"
+#include "disk/qemu_img.h"
 #include "import/foreign_vm.h"
 #include "import/report.h"
 #include "import/scratch.h"
@@ -168,9 +168,9 @@ static int write_descriptor(int fd, int delta_fd, const char *delta_path, uint64
                : err_set(e, RC_IO, "cannot write a temporary file: %s", strerror(errno));
 }
 
-static bool on_qemu_img_output(const char *output)
+static bool on_merge_progress(double fraction)
 {
-    (void)output;
+    (void)fraction;
     report_progress("merging a snapshot into the disk");
     return true;
 }
@@ -181,8 +181,12 @@ static int merge_delta(const char *descriptor, uint64_t sectors, const char *ima
 {
     char overlay[PATH_MAX], source[PATH_MAX + 256];
     AUTO_CLOSE int overlay_fd = scratch_create(overlay, e);
-    const char *const convert[] = {"qemu-img", "convert", "-t",  "none", "-O",    "qcow2", "-F",
-                                   "qcow2",    "-B",      image, source, overlay, NULL};
+    const struct qemu_img_convert convert = {.source = source,
+                                             .target = overlay,
+                                             .target_format = "qcow2",
+                                             .target_cache = "none",
+                                             .backing = image,
+                                             .on_progress = on_merge_progress};
     const char *const commit[] = {"qemu-img", "commit", "-d", "-t", "none", "-f", "qcow2", overlay, NULL};
     int rc;
 
@@ -190,8 +194,8 @@ static int merge_delta(const char *descriptor, uint64_t sectors, const char *ima
                    "json:{\"driver\":\"vmdk\",\"file\":{\"driver\":\"file\",\"filename\":\"%s\"},"
                    "\"backing\":{\"driver\":\"null-co\",\"size\":%" PRIu64 "}}",
                    descriptor, sectors * SECTOR);
-    rc = overlay_fd < 0 ? overlay_fd : program_run_with_progress(convert, on_qemu_img_output, e);
-    return rc != RC_OK ? rc : program_run_with_progress(commit, on_qemu_img_output, e);
+    rc = overlay_fd < 0 ? overlay_fd : qemu_img_convert(&convert, e);
+    return rc != RC_OK ? rc : qemu_img_run(commit, on_merge_progress, e);
 }
 
 static int copy_delta(const struct esxi *host, const struct layer *layer, uint64_t bytes, const char *image,

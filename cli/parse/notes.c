@@ -40,7 +40,7 @@ void line_print_notes(const struct cli *c)
     warn_about_repeated_options(c, &command_globals);
     EACH_ARG(c->command, a)
     {
-        if (a->option != NULL && a->value != NULL && strcmp(a->value, "SIZE") == 0) {
+        if (a->option != NULL && a->value != NULL && (a->type == ARG_SIZE || strcmp(a->value, "SIZE") == 0)) {
             note_decimal_size(c, cli_value(c, a->option));
         }
     }

@@ -2,11 +2,11 @@
 
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 
+#include "common/process.h"
 #include "common/units.h"
 #include "output/output.h"
 #include "request/client.h"
@@ -41,23 +41,17 @@ struct json_object *import_reader_build_open(const struct cli *c, const char *st
 
 static int start(struct import_reader *r, struct err *err)
 {
-    char program[] = CLUSTERD_IMPORT_PROGRAM;
-    char *const argv[] = {program, NULL};
-    posix_spawn_file_actions_t files;
+    const char *program = CLUSTERD_IMPORT_PROGRAM;
+    const char *const argv[] = {program, NULL};
     int ends[2], rc;
 
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
         return err_set(err, RC_FAILED, "cannot run '%s': %s", program, strerror(errno));
     }
-    rc = posix_spawn_file_actions_init(&files);
-    rc = rc != 0 ? rc : posix_spawn_file_actions_adddup2(&files, ends[1], STDIN_FILENO);
-    rc = rc != 0 ? rc : posix_spawn_file_actions_adddup2(&files, ends[1], STDOUT_FILENO);
-    rc = rc != 0 ? rc : posix_spawn(&r->pid, program, &files, NULL, argv, environ);
-    (void)posix_spawn_file_actions_destroy(&files);
+    rc = process_start(&(struct process){.argv = argv, .stdio = {ends[1], ends[1], STDERR_FILENO}}, &r->pid);
     (void)close(ends[1]);
     if (rc != 0) {
         (void)close(ends[0]);
-        r->pid = 0;
         return err_set(err, RC_FAILED, "cannot run '%s': %s", program, strerror(rc));
     }
     r->socket = ends[0];

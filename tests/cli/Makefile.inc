@@ -83,6 +83,12 @@ tests_cli_test_metrics_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/cli
 tests_cli_test_metrics_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
 tests_cli_test_metrics_LDADD = libcli.a libjson.a libcommands.a libdomain.a libcore.a libcommon.a $(CMOCKA_LIBS) $(JSON_LIBS) $(QB_LIBS) $(XML_LIBS)
 
+check_PROGRAMS += tests/cli/test_create_input
+tests_cli_test_create_input_SOURCES = tests/cli/test_create_input.c
+tests_cli_test_create_input_CPPFLAGS = $(clusterctl_CPPFLAGS)
+tests_cli_test_create_input_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
+tests_cli_test_create_input_LDADD = $(clusterctl_LDADD) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/cli/test_measure
 tests_cli_test_measure_SOURCES = tests/cli/test_measure.c
 tests_cli_test_measure_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
