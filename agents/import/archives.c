@@ -276,6 +276,14 @@ static int add_member(struct reader *r, struct archive_entry *entry, struct memb
     return member->regular ? provide_contents(r, entry, member, e) : RC_OK;
 }
 
+/* libarchive takes missing padding for an error, although the member is complete. */
+static bool ends_after_last_member(const struct untrusted_file *file, const struct member_list *list)
+{
+    const struct archive_member *last = &list->member[list->count - 1];
+
+    return last->offset != 0 && file->offset + file->size - (last->offset + last->size) < TAR_BLOCK;
+}
+
 int archives_list(const struct untrusted_file *file, uint64_t limit, struct member_list *out, struct err *e)
 {
     CLEANUP(reader_fini) struct reader r = {.file = file, .limit = limit};
@@ -289,6 +297,10 @@ int archives_list(const struct untrusted_file *file, uint64_t limit, struct memb
         if (status == ARCHIVE_EOF) {
             out->lacks_end =
                 r.format == &tar && (uint64_t)archive_read_header_position(r.archive) >= file->size;
+            return RC_OK;
+        }
+        if (out->count > 0 && ends_after_last_member(file, out)) {
+            out->lacks_end = true;
             return RC_OK;
         }
         if (status != ARCHIVE_OK && status != ARCHIVE_WARN) { /* a warning is about names or attributes */

@@ -230,6 +230,7 @@ static void packages_yield_their_disk(void **state)
         {"vm.ovf", RENAME("disk.vmdk\" size=\"99999999")},
         {"vm.vmx", RENAME("/vmfs/volumes/other/vm/disk.vmdk")},
         {"latest", "ln -s ../disk.vmdk latest"},
+        {"vm.ova", "echo >x; " OVA " x -b1; truncate -s -1535 vm.ova"},
         {"vm.box", "tar -czf vm.box vm.ovf disk.vmdk"},
         {"vm.tar", "tar -cf vm.tar disk.vmdk"},
         {"vm.tar", OVA "; tar -cf vm.tar vm.ova"},
