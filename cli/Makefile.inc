@@ -96,6 +96,7 @@ libcli_a_SOURCES = \
 	cli/parse/nearest.c \
 	cli/parse/notes.c \
 	cli/read_file.c cli/read_file.h \
+	cli/worker.c cli/worker.h \
 	cli/write_file.c cli/write_file.h \
 	cli/recoveries/ask.c \
 	cli/recoveries/json.c \
@@ -168,6 +169,7 @@ libcli_a_SOURCES = \
 	cli/view/drill_report.c cli/view/drill_report.h \
 	cli/view/update_text.c cli/view/update_text.h \
 	cli/vm/clone.c cli/vm/clone.h \
+	cli/vm/creation.c cli/vm/creation.h cli/vm/creation_follow.c \
 	cli/vm/restore.c cli/vm/restore.h \
 	cli/vm/cloud_init.c cli/vm/cloud_init.h \
 	cli/vm/console_stream.c cli/vm/console_stream.h \

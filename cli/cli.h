@@ -18,6 +18,7 @@
 #include <stdint.h>
 
 struct client;
+struct worker;
 
 /* An option as it was typed. Both texts are borrowed. */
 struct given_option {
@@ -35,6 +36,7 @@ struct cli {
     bool json, xml, no_wait, yes;
     long timeout_ms; /* of waiting; -1: none */
     struct client *client;
+    struct worker *worker; /* NULL unless clusterd runs this process (worker.h) */
 };
 
 /* What is done for a command of commands/table*.c. */

@@ -5,6 +5,8 @@
 #include "cli.h"
 #include "request/names.h"
 #include "request/permission.h"
+#include "vm/creation.h"
+#include "worker.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -12,8 +14,19 @@
 
 #include "common/call.h"
 
+static struct json_object *copy_words(char **word, unsigned n)
+{
+    struct json_object *words = json_object_new_array();
+
+    for (unsigned i = 0; i < n; i++) {
+        append_text(words, word[i]);
+    }
+    return words;
+}
+
 static int run_command_line(struct cli *c, char **word, unsigned n)
 {
+    AUTO_JSON struct json_object *as_typed = copy_words(word, n); /* parsing rearranges them */
     const struct cli_handler *handler;
     struct line l = {0};
     unsigned words;
@@ -21,6 +34,9 @@ static int run_command_line(struct cli *c, char **word, unsigned n)
 
     if (rc != 0) {
         return rc;
+    }
+    if (c->worker != NULL && (l.n == 0 || l.v[0][0] == '_')) { /* creation_run() refuses other commands */
+        return RC_DENIED;
     }
     if (l.version) {
         printf("clusterctl %s\n", PACKAGE_VERSION);
@@ -64,25 +80,41 @@ static int run_command_line(struct cli *c, char **word, unsigned n)
     rc = rc != 0 ? rc : names_check_arguments_exist(c);
     handler = cli_handler_find(c->command->name);
     assert(handler != NULL); /* checked by tests/cli/test_table */
+    if (rc == 0 && (c->worker != NULL || creation_is_command(c))) {
+        return creation_run(c, handler, as_typed);
+    }
     return rc != 0 ? rc : handler->run(c);
 }
 
-int main(int argc, char **argv)
+static int run(char **word, unsigned n, struct worker *worker)
 {
-    struct cli c = {.timeout_ms = -1};
+    struct cli c = {.timeout_ms = -1, .worker = worker};
     int rc;
 
     /* Detect the output format first, so that even a parse error is printed in that format. */
-    for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++) {
-        c.json |= strcmp(argv[i], "--json") == 0;
-        c.xml |= strcmp(argv[i], "--xml") == 0;
+    for (unsigned i = 0; i < n && strcmp(word[i], "--") != 0; i++) {
+        c.json |= strcmp(word[i], "--json") == 0;
+        c.xml |= strcmp(word[i], "--xml") == 0;
     }
-    rc = run_command_line(&c, argv + 1, (unsigned)argc - 1);
+    rc = run_command_line(&c, word, n);
 
     call_free_client(c.client);
     line_fini(&c);
     if (fflush(stdout) != 0 && rc == 0) {
         rc = RC_IO;
     }
+    return rc;
+}
+
+int main(int argc, char **argv)
+{
+    struct worker worker;
+    int rc;
+
+    if (argc != 3 || strcmp(argv[1], "_create") != 0) {
+        return rc_exit_status(run(argv + 1, (unsigned)argc - 1, NULL));
+    }
+    rc = worker_init(&worker, argv[2]) ? run(worker.word, worker.words, &worker) : RC_BAD_INPUT;
+    worker_fini(&worker, rc);
     return rc_exit_status(rc);
 }

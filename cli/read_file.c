@@ -9,6 +9,7 @@
 
 #include "domain/xml_read.h"
 #include "common/units.h"
+#include "worker.h"
 
 #define FIRST_BYTES 65536
 
@@ -50,7 +51,7 @@ char *read_all(int fd, size_t max, size_t *len)
     return data;
 }
 
-char *read_file(struct cli *c, const char *path, size_t max, const char *what, size_t *len)
+static char *read_local_file(struct cli *c, const char *path, size_t max, const char *what, size_t *len)
 {
     int fd = strcmp(path, "-") == 0 ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     char *data = NULL;
@@ -80,6 +81,29 @@ out:
         (void)close(fd);
     }
     return data;
+}
+
+/* A worker has the copy that the user's clusterctl has read. */
+char *read_file(struct cli *c, const char *path, size_t max, const char *what, size_t *len)
+{
+    struct json_object *copy;
+    char *data;
+
+    if (c->worker == NULL) {
+        return read_local_file(c, path, max, what, len);
+    }
+    copy = get_typed(get_json(c->worker->order, "files"), path, json_type_string);
+    *len = (size_t)json_object_get_string_len(copy);
+    if (*len > max) {
+        (void)too_big(c, path, max, what, (long long)*len);
+        return NULL;
+    }
+    data = copy != NULL ? malloc(*len + 1) : NULL;
+    if (data == NULL) {
+        (void)cli_refuse(c, RC_BAD_INPUT, NULL, "cannot read '%s': the node has not received it", path);
+        return NULL;
+    }
+    return memcpy(data, json_object_get_string(copy), *len + 1);
 }
 
 char *read_xml(struct cli *c, const char *path, size_t max, const char *what, size_t *len)

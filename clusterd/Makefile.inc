@@ -24,6 +24,7 @@ libcommon_a_SOURCES = \
 	clusterd/common/secret.c clusterd/common/secret.h \
 	clusterd/common/watchdog_driver.h \
 	clusterd/common/rc.c clusterd/common/rc.h \
+	clusterd/common/creation.c clusterd/common/creation.h \
 	clusterd/common/dns_name.c clusterd/common/dns_name.h \
 	clusterd/common/storage_client.c clusterd/common/storage_client.h \
 	clusterd/common/subnet.c clusterd/common/subnet.h \

@@ -481,6 +481,7 @@ static int take_part(struct daemon *d, struct err *err)
     d->command.migration_uri = d->conf.migration_uri;
     d->consoles = consoles_new(CLUSTERD_CONSOLE_PROGRAM, d->conf.hypervisor, CONSOLE_PORT);
     consoles_init_port(d->consoles, &d->command.console);
+    d->command.runs_workers = true;
     d->watch = watch_new(d->conf.libvirt_run_dir, on_look, d);
     watch_below(d->watch, LIBVIRT_STATE_DIR "/snapshot");
     watch_below(d->watch, LIBVIRT_STATE_DIR "/checkpoint");

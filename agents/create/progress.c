@@ -3,13 +3,16 @@
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "base/ocf.h"
+#include "common/creation.h"
 #include "common/progress_line.h"
 #include "common/rc.h"
 
-#define WATCH_MS 2000
+#define REPORT_MS 500
+#define WATCH_MS  2000
 
 static const int cancelling[] = {SIGINT, SIGTERM, SIGHUP};
 static volatile sig_atomic_t cancelled;
@@ -61,9 +64,23 @@ void progress_begin_step(const char *fmt, ...)
     }
 }
 
+/* Returns false unless the copy belongs to an operation, whose progress clusterctl shows. */
+static bool report_to_operation(double fraction)
+{
+    const char *fd = getenv(CREATION_PROGRESS_FD);
+    static long reported_ms;
+
+    if (fd != NULL && (ocf_now_ms() - reported_ms >= REPORT_MS || fraction >= 1)) {
+        (void)dprintf((int)strtol(fd, NULL, 10), "progress: %.6f\n", fraction);
+        reported_ms = ocf_now_ms();
+    }
+    return fd != NULL;
+}
+
 void progress_show(double fraction)
 {
-    if (!now.quiet && now.step[0] != '\0' && progress_line_is_due(&now.line)) {
+    if (!report_to_operation(fraction) && !now.quiet && now.step[0] != '\0' &&
+        progress_line_is_due(&now.line)) {
         progress_line_show(&now.line, "%s: %s: %.0f %%", now.vm_name, now.step, 100 * fraction);
     }
 }

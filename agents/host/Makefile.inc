@@ -7,6 +7,7 @@ agents_host_host_SOURCES = \
 	agents/host/configure_firewall.c \
 	agents/host/configure_pki.c \
 	agents/host/corosync_conf.c agents/host/corosync_conf.h \
+	agents/host/creation.c agents/host/creation.h \
 	agents/host/drill.c agents/host/drill.h \
 	agents/host/drill_canary.c \
 	agents/host/drill_guest.c \

@@ -8,8 +8,10 @@
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/helper_reply.h"
 #include "common/json.h"
 #include "common/rc.h"
+#include "host/creation.h"
 #include "host/drill.h"
 #include "host/update.h"
 
@@ -38,6 +40,7 @@ static const struct action {
     {"life", find_node_activity_on_volumes, F_UNLCK},
     {"packages", update_list_planned_packages, F_UNLCK},
     {"snapshots", list_vm_snapshots, F_UNLCK},
+    {"creation", creation_exchange, F_UNLCK},
     {"report", report_collect_part, F_UNLCK},
     {"report-archive", report_write_archive, F_UNLCK},
 };
@@ -104,24 +107,6 @@ static struct json_object *read_request(struct err *err)
     return o;
 }
 
-static int print_answer(int rc, struct json_object *result, const struct err *err)
-{
-    AUTO_JSON struct json_object *o = json_object_new_object();
-    AUTO_JSON struct json_object *error = json_object_new_object();
-
-    put_int(o, "rc", rc);
-    if (rc == RC_OK) {
-        put_json(o, "result", json_object_get(result));
-    } else {
-        put_text(error, "code", rc_key(rc));
-        put_text(error, "message", err->msg);
-        put_text(error, "hint", err->hint[0] != '\0' ? err->hint : NULL);
-        put_json(o, "error", json_object_get(error));
-    }
-    (void)puts(json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN));
-    return fflush(stdout) == 0 ? rc_exit_status(rc) : 1;
-}
-
 int main(int argc, char **argv)
 {
     struct json_object *request;
@@ -137,6 +122,9 @@ int main(int argc, char **argv)
     }
     if (argc == 2 && (strcmp(argv[1], "check-libvirtd") == 0 || strcmp(argv[1], "restart-libvirtd") == 0)) {
         return diagnose_and_restart_libvirtd(strcmp(argv[1], "restart-libvirtd") == 0);
+    }
+    if (argc == 2 && strcmp(argv[1], "create") == 0) {
+        return creation_run_job();
     }
     if (argc == 2 && strcmp(argv[1], "power-off") == 0) {
         return power_off_this_host();
@@ -156,7 +144,7 @@ int main(int argc, char **argv)
     result = json_object_new_object();
     (void)err_set(&err, RC_USAGE,
                   "usage: host inspect|probe|configure|issue|fence-agents|ocf-agents|site-key|life|packages|"
-                  "link|snapshots|report|report-archive <REQUEST");
+                  "link|snapshots|creation|report|report-archive <REQUEST");
     for (size_t i = 0; argc == 2 && i < sizeof actions / sizeof *actions; i++) {
         if (strcmp(argv[1], actions[i].name) == 0) {
             request = read_request(&err);
@@ -164,5 +152,5 @@ int main(int argc, char **argv)
             json_object_put(request);
         }
     }
-    return print_answer(rc, result, &err);
+    return helper_reply_print(rc, result, &err) ? rc_exit_status(rc) : 1;
 }

@@ -12,6 +12,7 @@
 #include "request/query.h"
 #include "vm/clone.h"
 #include "vm/cloud_init.h"
+#include "vm/creation.h"
 #include "vm/disk_images.h"
 #include "vm/hardware.h"
 #include "vm/import_reader.h"
@@ -213,7 +214,6 @@ static int create_from_file(struct cli *c)
     return rc;
 }
 
-/* A file of that name takes precedence. */
 static int create_from_template(struct cli *c, const char *name)
 {
     AUTO_JSON struct json_object *vm = NULL;
@@ -245,13 +245,12 @@ static int create_from_template(struct cli *c, const char *name)
 static int run_create(struct cli *c)
 {
     const char *image = cli_value(c, "image");
-    struct stat st;
 
     if (cli_flag(c, "image") == cli_flag(c, "iso")) {
         return cli_refuse(c, RC_USAGE, "for example: clusterctl vm create web1 --image debian.qcow2",
                           "give either --image or --iso");
     }
-    if (image != NULL && name_valid(image) && (stat(image, &st) < 0 || S_ISDIR(st.st_mode))) {
+    if (creation_image_is_template(image)) {
         return create_from_template(c, image);
     }
     if (cli_flag(c, "linked")) {

@@ -1,9 +1,11 @@
 #include "ssh.h"
 
 #include "common/process.h"
+#include "output/output.h"
 #include "request/client.h"
 #include "common/rc.h"
 #include "read_file.h"
+#include "worker.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -167,6 +169,32 @@ void ssh_login(const char *const *hosts, unsigned n, struct err *error_per_host)
         }
     }
     free(l);
+}
+
+const char *ssh_socket_directory(void)
+{
+    return folder;
+}
+
+void ssh_login_as_user(const struct worker *w, const char *host, struct err *err)
+{
+    AUTO_JSON struct json_object *answer = NULL;
+
+    if (w == NULL) {
+        ssh_login(&host, 1, err);
+        return;
+    }
+    if (path[0] != '\0') { /* the user's clusterctl may have exited since, but its connection remains */
+        return;
+    }
+    answer = worker_ask(w, "ssh", host, err);
+    if (out_int(answer, "rc") != 0) {
+        (void)err_set(err, (int)out_int(answer, "rc"), "%s", out_text(answer, "message"));
+        err_hint(err, "%s", out_text(answer, "hint"));
+    } else if (answer != NULL) {
+        (void)snprintf(path, sizeof path, "-oControlPath=%.*s/%%C", (int)sizeof folder,
+                       out_text(answer, "sockets"));
+    }
 }
 
 void ssh_logout(void)

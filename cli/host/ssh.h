@@ -19,4 +19,10 @@ unsigned ssh_build_base_argv(const char *host, const char *argv[SSH_ARGS]);
 /* Closes all connections. Also runs automatically when clusterctl exits. */
 void ssh_logout(void);
 
+struct worker;
+/* Like ssh_login(), for a command's only host. A worker (else NULL) shares a connection that the user's
+ * clusterctl opens in its ssh_socket_directory(), with the user's keys and terminal. */
+void ssh_login_as_user(const struct worker *w, const char *host, struct err *err);
+const char *ssh_socket_directory(void);
+
 #endif

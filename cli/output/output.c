@@ -1,5 +1,6 @@
 /* output.c - prints errors, confirmation prompts and documents as text, JSON or XML. */
 #include "output/output.h"
+#include "worker.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -25,8 +26,16 @@ static struct json_object *error_document(const struct err *err, const char *msg
     return document;
 }
 
+static void keep_for_operation(struct cli *c, const char *error)
+{
+    if (c->worker != NULL && c->worker->error[0] == '\0') {
+        (void)snprintf(c->worker->error, sizeof c->worker->error, "%s", out_clean(error));
+    }
+}
+
 static int report_error(struct cli *c, const struct err *err, const char *msg)
 {
+    keep_for_operation(c, msg);
     if (c->json || c->xml) {
         AUTO_JSON struct json_object *document = error_document(err, msg);
 
@@ -97,6 +106,7 @@ int cli_fail_all(struct cli *c, const struct err *err, struct json_object *cause
     if (out_length(causes) < 2) {
         return cli_fail(c, err, "%s", what);
     }
+    keep_for_operation(c, err->msg);
     if (!c->json && !c->xml) {
         (void)snprintf(msg, sizeof msg, "%s, for %zu reasons:", what, out_length(causes));
         (void)report_error(c, &none, msg);
@@ -206,7 +216,11 @@ int cli_confirm(struct cli *c, const char *fmt, ...)
         abort();
     }
     va_end(ap);
-    if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
+    if (c->worker != NULL) {
+        AUTO_JSON struct json_object *consent = worker_ask(c->worker, "confirm", question, &err);
+
+        rc = consent != NULL ? 0 : report_error(c, &err, err.msg);
+    } else if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
         rc = fail_confirmation_without_terminal(c, &err, msg, question);
     } else {
         (void)fprintf(stderr, "%s Continue? [y/N] ", out_clean(question));

@@ -6,14 +6,19 @@
 
 #include "common/call.h"
 #include "names.h"
+#include "worker.h"
 
 #define KEEP_MS 100 /* to connect anew takes one or two */
 
 int client_call(struct cli *c, const char *command, struct json_object *args, struct json_object **result,
                 struct err *err)
 {
-    int rc = call_clusterd(&c->client, command, args, result, err);
+    int rc;
 
+    if (c->worker != NULL && args != NULL) {
+        put_int(args, "creation", c->worker->op);
+    }
+    rc = call_clusterd(&c->client, command, args, result, err);
     if (rc != 0 && err != NULL) {
         names_add_hint_to_error(c, err);
     }

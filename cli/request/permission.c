@@ -1,6 +1,5 @@
 #include "permission.h"
 
-#include <string.h>
 #include <unistd.h>
 
 #include "client.h"
@@ -18,9 +17,7 @@ int permission_require_root(struct cli *c, const char *what)
 
 int permission_check_root(struct cli *c)
 {
-    bool only_lists = strcmp(c->command->name, "vm restore") == 0 && cli_flag(c, "list");
-
-    if (c->command->root && !only_lists) {
+    if (c->command->root) {
         return permission_require_root(c, cli_format("'%s'", c->command->name).text);
     }
     EACH_ARG(c->command, a)

@@ -131,7 +131,7 @@ static int describe_original(struct clone *k)
     put_json(k->disks.request, "source_vm", source);
     if (k->runs && strcmp(out_text(k->vm, "node"), out_text(k->disks.place, "node_name")) != 0) {
         (void)err_set(&err, RC_REFUSED, "the VM runs on node '%s'", out_text(k->vm, "node"));
-        err_hint(&err, "run the command on that node, or stop the VM first");
+        err_hint(&err, "run the command on that node with a volume that it has, or stop the VM first");
         return fail(k, &err);
     }
     if (k->runs) {

@@ -166,13 +166,14 @@ static void print_result(const struct vm_import *im, const char *name, const cha
 /* ---- the ESXi host ---- */
 
 /* Logs in, and returns a request for this step with the ssh command line, or NULL. */
-static struct json_object *connect_for_step(const char *host, const char *step, struct err *err)
+static struct json_object *connect_for_step(const struct cli *c, const char *host, const char *step,
+                                            struct err *err)
 {
     struct json_object *request, *words;
     const char *argv[SSH_ARGS];
     unsigned count;
 
-    ssh_login(&host, 1, err);
+    ssh_login_as_user(c->worker, host, err);
     if (err->rc != 0) {
         return NULL;
     }
@@ -193,7 +194,7 @@ static struct json_object *connect_for_step(const char *host, const char *step, 
 static int open_source(struct vm_import *im, const char *host, const char *vm)
 {
     struct err err = ERR_INIT;
-    struct json_object *request = connect_for_step(host, "warm-open", &err);
+    struct json_object *request = connect_for_step(im->c, host, "warm-open", &err);
 
     if (request == NULL) {
         return import_fail(im, &err);
@@ -395,7 +396,8 @@ static int restore_source(struct vm_import *im, const struct warm *w, const char
 {
     AUTO_JSON struct json_object *result = NULL;
     struct err err = ERR_INIT;
-    struct json_object *request = connect_for_step(out_text(w->record, "host"), "warm-restore-source", &err);
+    struct json_object *request =
+        connect_for_step(im->c, out_text(w->record, "host"), "warm-restore-source", &err);
 
     if (request != NULL && import_reader_call(&im->reader, im->c, request, &result, &err) == 0) {
         return 0;

@@ -13,6 +13,7 @@
 #include "output/output.h"
 #include "replica/replica_runner.h"
 #include "request/client.h"
+#include "worker.h"
 
 static int fail(const struct new_disks *n, const struct err *err)
 {
@@ -40,6 +41,16 @@ static int ask_for_place(struct new_disks *n, const char *volume, const char *ne
     return client_call(n->c, "disks target", args, &n->place, err);
 }
 
+static int name_vm_of_operation(struct cli *c, const char *vm_name, struct err *err)
+{
+    AUTO_JSON struct json_object *answer = NULL;
+
+    if (c->worker == NULL || c->worker->op == 0 || strcmp(out_text(c->worker->order, "vm"), vm_name) == 0) {
+        return 0;
+    }
+    return client_call(c, "creation name", client_args("vm", vm_name, NULL), &answer, err);
+}
+
 int new_disks_init(struct new_disks *n, struct cli *c, const char *vm_name, const char *uuid,
                    const char *volume, const char *near_vm)
 {
@@ -58,7 +69,7 @@ int new_disks_init(struct new_disks *n, struct cli *c, const char *vm_name, cons
     put_bool(n->request, "quiet", c->json || c->xml);
     put_bool(n->request, "dry_run", cli_flag(c, "dry-run"));
     put_json(n->request, "disks", json_object_new_array());
-    if (ask_for_place(n, volume, near_vm, &err) != 0) {
+    if (ask_for_place(n, volume, near_vm, &err) != 0 || name_vm_of_operation(c, vm_name, &err) != 0) {
         return fail(n, &err);
     }
     put_json(n->request, "place", json_object_get(n->place));

@@ -17,6 +17,23 @@ const struct command command_requests[] = {
     {.name = "vm images",
      .arg = {{.key = "uuid", .type = ARG_TEXT, .needed = IN_REQUEST}, /* see cli/vm/disk_images.h */
              {.key = "own", .type = ARG_FLAG}}}, /* return only this VM's images, not other VMs' disks */
+    /* Requests that run `vm create` and similar commands as an operation (docs/dev/creation.md). */
+    {.name = "creation plan",
+     .arg = {{.key = "volume", .type = ARG_VOLUME}, {.key = "near", .type = ARG_VM},
+             {.key = "copies", .type = ARG_FLAG}, /* the disks of "near" are read */
+             {.key = "here", .type = ARG_FLAG}}}, /* only this node can read the source */
+    {.name = "creation exchange", /* see agents/host/creation.h */
+     .arg = {{.key = "node", .type = ARG_NODE, .needed = IN_REQUEST},
+             {.key = "id", .type = ARG_NAME, .needed = IN_REQUEST},
+             {.key = "step", .type = ARG_WORD, .choices = "order|try|poll|answer|remove", .needed = IN_REQUEST},
+             {.key = "data", .type = ARG_FILE}, {.key = "offset", .type = ARG_NUMBER},
+             {.key = "stdout", .type = ARG_NUMBER}, {.key = "stderr", .type = ARG_NUMBER}}},
+    {.name = "creation begin",
+     .arg = {{.key = "vm", .type = ARG_NAME},
+             {.key = "node", .type = ARG_NODE, .needed = IN_REQUEST},
+             {.key = "order", .type = ARG_NAME, .needed = IN_REQUEST},
+             {.key = "command", .type = ARG_TEXT, .needed = IN_REQUEST}}},
+    {.name = "creation name", .arg = {{.key = "vm", .type = ARG_NAME, .needed = IN_REQUEST}}},
     /* Requests of commands that create disks, and of the cleanup after them (agents/create/pending.h). */
     {.name = "disks target", .arg = {{.key = "volume", .type = ARG_VOLUME}, {.key = "near", .type = ARG_VM},
                                      {.key = "near_disk", .type = ARG_TEXT}, {.key = "any_level", .type = ARG_FLAG}}},

@@ -54,7 +54,7 @@ const struct command vm_commands[] = {
                       "output"},
              {.key = "brief", .type = ARG_FLAG,
               .level = ACCESS_VIEW}}}, /* omit "why", which is expensive to compute */
-    {.name = "vm create", .root = true,
+    {.name = "vm create",
      .summary = "create a VM from a disk image, a template or an installation medium",
      .details = "--image copies a disk image (qcow2, raw, VMDK, VHDX, VHD or VDI) to a volume, or clones a "
                 "template. cloud-init gives a Linux guest the VM's name as its host name. --iso creates an "
@@ -65,7 +65,7 @@ const struct command vm_commands[] = {
                 "4 GiB and 64 GiB. Its network is the one that most VMs use, or else this host's only bridge. "
                 "It has the setting cpu=cluster, a serial console, a VNC socket and a channel for the guest "
                 "agent. With a template, the defaults are those of the template.\n\n"
-                "Ctrl-C cancels the copy. The cluster deletes the disks of a command that was interrupted. See "
+                "Ctrl-C cancels the operation and deletes its disks. It continues if clusterctl is killed. See "
                 "docs/create-vms.md.",
      .local = true,
      .arg = {{.word = "NAME", .type = ARG_NAME, .needed = ON_LINE},
@@ -79,20 +79,20 @@ const struct command vm_commands[] = {
               .help = "the firmware (default: what the image needs; bios for Linux, secure-boot for Windows)"},
              SOURCE_OPTIONS,
              NEW_VM_OPTIONS}},
-    {.name = "vm clone", .root = true,
+    {.name = "vm clone",
      .summary = "copy a VM or a template",
      .details = "The clone gets a new UUID, new MAC addresses and a new cloud-init identity. It keeps the "
                 "original's UEFI variables, TPM state, user data and settings, except for its application "
                 "check. Media and read-only disks are shared, and snapshots are not copied.\n\n"
-                "To clone a running VM, run the command on its node. All disks are read at one point in time, "
+                "All disks of a running VM are read at one point in time, "
                 "as for a backup. The command fails if that VM migrates, or if a stopped VM starts.\n\n"
-                "Ctrl-C cancels the copy. The cluster deletes the disks of a command that was interrupted. See "
+                "Ctrl-C cancels the operation and deletes its disks. It continues if clusterctl is killed. See "
                 "docs/create-vms.md.",
      .local = true,
      .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE},
              {.word = "NEW", .type = ARG_NAME, .needed = ON_LINE},
              NEW_VM_OPTIONS}},
-    {.name = "vm import", .root = true,
+    {.name = "vm import",
      .summary = "create a VM from an export of VMware or another hypervisor",
      .details = "FILE is an OVA, OVF or VMX, or a disk image (VMDK, VHDX, VHD, VDI, qcow2 or raw). The disks "
                 "are copied to a volume, and the originals stay unchanged. All files that FILE refers to must "
@@ -399,7 +399,7 @@ const struct command vm_commands[] = {
              {.word = "NAME", .type = ARG_TEXT, .key = "name", .needed = ALWAYS},
              {.option = "dry-run", .help = "only show which images would lose the snapshot"},
              {.key = "confirm_images", .type = ARG_FLAG}}},
-    {.name = "vm disk add", .root = true,
+    {.name = "vm disk add",
      .summary = "create an empty disk and attach it to a VM",
      .details = "SIZE is a size such as 50G. A running VM gets a virtio or SCSI disk immediately, and a SATA "
                 "disk at its next cold start.",
@@ -487,9 +487,10 @@ const struct command vm_commands[] = {
               .help = "cancel a backup that was requested with --no-wait"},
              {.option = "dry-run", .level = ACCESS_OPERATE,
               .help = "only show the node and the directory"}}},
-    {.name = "vm restore", .root = true,
+    {.name = "vm restore",
      .summary = "restore a VM from a backup",
-     .details = "The disks are restored to a volume as new files, and the VM is added to the cluster but not "
+     .details = "The disks are restored as new files, logical volumes or Ceph images, "
+                "and the VM is added to the cluster but not "
                 "started. Existing files and VMs are never overwritten. If the VM still exists, use --name "
                 "to restore the backup as a separate VM. The network interfaces of this copy are initially "
                 "disconnected.",
@@ -503,9 +504,9 @@ const struct command vm_commands[] = {
               .help = "the volume to restore the disks to (default: the volume that held the VM's first "
                       "disk, or else default_volume)"},
              {.option = "list", .help = "only list the recovery points and their images"},
-             {.option = "verify", .help = "only check all recovery points against their checksums"},
+             {.option = "verify", .root = true, .help = "only check all recovery points against their checksums"},
              {.option = "force", .help = "restore what is readable of a damaged backup, and name the damaged ranges"},
-             {.option = "hand-over", .value = "VM", .type = ARG_VM,
+             {.option = "hand-over", .value = "VM", .type = ARG_VM, .root = true,
               .help = "only let this VM continue the backup history in DIR, instead of its present writer; asks "
                       "for confirmation"}}},
     {.name = "vm reclaim",

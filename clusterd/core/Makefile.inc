@@ -87,6 +87,7 @@ libcore_a_SOURCES = \
 	clusterd/core/op/arrive.c \
 	clusterd/core/op/cancel.c clusterd/core/op/cancel.h \
 	clusterd/core/op/confirm.c \
+	clusterd/core/op/create.c clusterd/core/op/create.h \
 	clusterd/core/op/disk_change.c clusterd/core/op/disk_change.h \
 	clusterd/core/op/drain.c \
 	clusterd/core/op/drain_remedy.c \

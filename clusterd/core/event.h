@@ -269,7 +269,9 @@
     /* D16: subject restarts without its pending changes; num = xml_hash.lo of the definition with them */   \
     X(EV_VM_FALLBACK, "vm-fallback", 'D', 9)                                                                 \
     /* D16: the pending changes of subject are dropped */                                                    \
-    X(EV_CMD_VM_DISCARD, "vm-discard", 'C', 9)
+    X(EV_CMD_VM_DISCARD, "vm-discard", 'C', 9)                                                               \
+    /* D14: subject, node; kv order, command. With kv creation, it only sets that operation's subject. */    \
+    X(EV_CMD_CREATE, "create", 'C', 9)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"

@@ -76,7 +76,9 @@ struct op_row {
     /* D15: op/disk_change.h; only a revert is tried more than once */                                       \
     X(OP_DISK_CHANGE, 25, op_disk_change, .word = "disk-change", .subject = OF_VM, .since = 8, .tries = 6)   \
     /* N9: core/rolling/drill.h; its node is the host that is being tested, or 0 */                          \
-    X(OP_DRILL, 26, op_drill, .word = "drill", .subject = OF_NODE, .since = 8)
+    X(OP_DRILL, 26, op_drill, .word = "drill", .subject = OF_NODE, .since = 8)                               \
+    /* D14: op/create.h; `subject` is the VM once its name is known, and `why` the command */                \
+    X(OP_CREATE, 27, op_create, .word = "create", .since = 9)
 
 enum op_kind {
     OP_NONE = 0,
@@ -250,7 +252,10 @@ struct job_row {
       .since = 8, .time = TIME_UPDATE)                                                                       \
     /* C8: file servers drop the locks of the fenced node `to` */                                            \
     X(JOB_RELEASE_LOCKS, 45, .word = "release-locks", .action = "release-locks", .subject = OF_NODE,         \
-      .since = 9, .bars_node = true)
+      .since = 9, .bars_node = true)                                                                         \
+    /* D14: runs the command of an OP_CREATE */                                                              \
+    X(JOB_CREATE, 46, .word = "create", .noun = "disk creation", .action = "create", .subject = OF_NODE,     \
+      .since = 9, .time = TIME_COPY)
 
 enum job_kind {
 #define X(kind, number, ...) kind = number,

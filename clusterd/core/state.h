@@ -898,6 +898,7 @@ struct op {
     int64_t at_ms;             /* wall clock until which it stays queued; 0: it began at once; level 7 */
     int64_t until_ms;          /* drain: wall clock at which the node is resumed; 0: never; level 8 */
     struct disk_change change; /* level 8 */
+    char order[16];            /* OP_CREATE: the ID of its files on its node (common/creation.h) */
 #define X(key, job, ops, since, size) char key[size]; /* empty: no agent has reported it */
     OPERATION_RESULTS(X)
 #undef X

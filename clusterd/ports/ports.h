@@ -99,6 +99,7 @@ struct run_spec {
     bool is_told; /* tell() may follow: the file OCF_RESKEY_told has what was said last, none before */
     const char
         *request; /* not NULL: it is the program `host`, which reads this; its output is kept as it is */
+    bool reports_progress; /* with `request`: its output is read in lines instead, like an agent's */
     const char *program; /* not NULL: an alert's program, whose environment has the parameters; "": a mail */
 };
 struct run_result {

@@ -16,6 +16,7 @@ struct call {
     const struct command *command;
     uint64_t request;         /* its number */
     struct json_object *args; /* validated */
+    uint64_t creation;        /* the operation whose worker has sent the request, or 0 */
     struct view view;
     struct event event; /* of a command; what a handler fills goes to the shell */
     struct err *err;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "common/ipc.h"
+#include "core/op/create.h"
 #include "service/access.h"
 #include "service/view_secret.h"
 
@@ -160,11 +161,26 @@ static const struct handler *find_handler_for_request(struct call *c, struct jso
     return handler;
 }
 
+/* The worker of a creation adds its operation to every request. */
+static void take_creation_argument(struct call *c)
+{
+    if (c->ctx->uid == 0 && c->view.s->level >= op_row(OP_CREATE)->since) {
+        c->creation = json_object_get_uint64(get_json(c->args, "creation"));
+        json_object_object_del(c->args, "creation");
+    }
+}
+
 /* Passes the command's event, c->event, to the shell, which takes ownership and proposes it to the
  * journal. */
 static int submit_command_event_to_shell(struct call *c, uint64_t request_id)
 {
-    (void)snprintf(c->event.by, sizeof c->event.by, "%s", c->ctx->by);
+    const struct op *creation = c->creation != 0 ? state_op(c->view.s, c->creation) : NULL;
+
+    (void)snprintf(c->event.by, sizeof c->event.by, "%s", creation != NULL ? creation->by : c->ctx->by);
+    if (c->creation != 0 && (create_is_commit(c->event.kind) || c->event.kind == EV_CMD_CREATE) &&
+        event_putf(&c->event, "creation", "%" PRIu64, c->creation) != 0) {
+        return err_set(c->err, RC_NO_MEMORY, "out of memory");
+    }
     if (check_event_size(c) != 0) {
         return c->err->rc;
     }
@@ -188,6 +204,7 @@ static int dispatch_request(struct call *c, struct json_object *request, uint64_
         return err_set(c->err, RC_USAGE, "'args' of '%s' is not a JSON object", c->command->name);
     }
     c->args = args ? json_object_get(args) : json_object_new_object();
+    take_creation_argument(c);
     rc = access_check_level(c);
     rc = rc != 0 ? rc : request_check(c);
     rc = rc != 0 ? rc : access_check_vms(c);

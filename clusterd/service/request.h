@@ -30,6 +30,7 @@ struct request_ctx {
      * other nodes'; NULL: it cannot be. */
     const char *vm_agent, *hypervisor, *migration_uri;
     struct console_port console; /* zero in a simulated cluster */
+    bool runs_workers;           /* false in a simulated cluster (docs/dev/creation.md) */
 };
 
 #define REQUEST_DEFERRED 1

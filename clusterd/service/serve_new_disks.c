@@ -13,6 +13,8 @@
 #include "domain/features.h"
 #include "service/view_impl.h"
 
+#define EXCHANGE_MS 10000
+
 /* ---- where the disks go ---- */
 
 static bool takes_new_disks(const struct volume *v)
@@ -193,6 +195,13 @@ static struct json_object *count_vms_by_network(const struct state *s)
     return counts;
 }
 
+static int refuse_without_quorum(struct call *c)
+{
+    (void)err_set(c->err, RC_NO_QUORUM, "no quorum: %s", c->view.problem);
+    err_hint(c->err, "to see the votes: clusterctl quorum");
+    return RC_NO_QUORUM;
+}
+
 static int handle_disks_target(struct call *c, struct json_object **result)
 {
     const struct state *s = c->view.s;
@@ -200,9 +209,7 @@ static int handle_disks_target(struct call *c, struct json_object **result)
     const struct volume *v, *home;
 
     if (!c->view.quorate || self == NULL) {
-        (void)err_set(c->err, RC_NO_QUORUM, "no quorum: %s", c->view.problem);
-        err_hint(c->err, "to see the votes: clusterctl quorum");
-        return RC_NO_QUORUM;
+        return refuse_without_quorum(c);
     }
     if (s->level < NEW_DISKS_LEVEL && !arg_flag(c, "any_level")) {
         return refuse_level(c->err, "creating disks", NEW_DISKS_LEVEL, s->level);
@@ -234,6 +241,96 @@ static int handle_disks_target(struct call *c, struct json_object **result)
     return 0;
 }
 
+/* ---- the operation (docs/dev/creation.md) ---- */
+
+static node_set find_nodes_that_can_read(const struct state *s, const struct vm *vm)
+{
+    node_set nodes = vm->claims != 0 ? NODE_BIT(vm->claim[0].node) : ~(node_set)0;
+
+    for (unsigned i = 0; i < vm->disks; i++) {
+        const struct volume *v = vm_volume(s, vm->disk[i]);
+
+        if (v != NULL) {
+            nodes &= volume_usable_nodes(v);
+        }
+    }
+    return nodes;
+}
+
+/* Prefers this node. If no node is suitable, the worker here explains why. */
+static uint32_t choose_worker_node(const struct call *c, const struct volume *v)
+{
+    const struct state *s = c->view.s;
+    const char *near = arg_text(c, "near");
+    const struct vm *original = near != NULL && arg_flag(c, "copies") ? state_vm(s, near) : NULL;
+    node_set nodes;
+
+    if (v == NULL || arg_flag(c, "here")) {
+        return c->view.world.self;
+    }
+    nodes = view_nodes_online(s) & volume_verified_nodes(v);
+    if (!volume_has_files(v) && first_directory_volume(s) != NULL) {
+        nodes &= volume_verified_nodes(first_directory_volume(s));
+    }
+    if (original != NULL) {
+        nodes &= find_nodes_that_can_read(s, original);
+    }
+    return nodes == 0 || (nodes & NODE_BIT(c->view.world.self)) != 0 ? c->view.world.self
+                                                                     : node_set_first(nodes);
+}
+
+static int check_workers_can_run(struct call *c)
+{
+    if (c->view.s->level < op_row(OP_CREATE)->since || !c->ctx->runs_workers) {
+        (void)err_set(c->err, RC_DENIED, "it requires root, unless the cluster has feature level %u",
+                      op_row(OP_CREATE)->since);
+        err_hint(c->err, "run the command again with sudo");
+        return RC_DENIED;
+    }
+    return 0;
+}
+
+static int handle_creation_plan(struct call *c, struct json_object **result)
+{
+    const struct volume *v;
+    uint32_t node;
+
+    if (!c->view.quorate || state_node(c->view.s, c->view.world.self) == NULL) {
+        return refuse_without_quorum(c);
+    }
+    if (check_workers_can_run(c) != 0) {
+        return c->err->rc;
+    }
+    v = choose_volume(c);
+    node = choose_worker_node(c, v);
+    *result = answer_wrap("node", json_object_new_string(c->view.s->node[node].name));
+    put_bool(*result, "local", node == c->view.world.self);
+    put_text(*result, "volume", v != NULL ? v->name : NULL);
+    return 0;
+}
+
+static int handle_creation_exchange(struct call *c, struct json_object **result)
+{
+    (void)result;
+    if (check_workers_can_run(c) != 0) {
+        return c->err->rc;
+    }
+    put_int(c->args, "uid", c->ctx->uid);
+    shell_ask(c->ctx->shell, c->request, arg_node(c, "node")->id, "creation",
+              json_object_to_json_string_ext(c->args, JSON_C_TO_STRING_PLAIN), EXCHANGE_MS);
+    return REQUEST_DEFERRED;
+}
+
+static int handle_creation_begin(struct call *c, struct json_object **result)
+{
+    int rc = fill_word(c, "command");
+
+    (void)result;
+    text_copy(c->event.subject, sizeof c->event.subject, arg_text(c, "vm"));
+    c->event.node = arg_node(c, "node")->id;
+    return rc != 0 ? rc : fill_word(c, "order");
+}
+
 /* ---- the cleanup (agents/create/pending.h) ---- */
 
 static int handle_disks_volumes(struct call *c, struct json_object **result)
@@ -259,17 +356,14 @@ static int handle_disks_pending(struct call *c, struct json_object **result)
     struct json_object *disks = arg_get(c, "disks");
     const struct volume *v = list_length(disks) > 0 ? vm_volume(s, text_at(disks, 0)) : NULL;
     bool used = false;
-    /* A command that this node has queued might still give the disks to a VM. */
-    bool is_known =
-        c->view.quorate && shell_is_up_to_date(c->ctx->shell) && !shell_has_queued_definition(c->ctx->shell);
 
     for (size_t i = 0; i < list_length(disks) && !used; i++) {
         used = new_disk_is_used(s, arg_text(c, "uuid"), text_at(disks, i));
     }
     *result = answer_wrap("used", json_object_new_boolean(used));
     put_bool(*result, "abandoned",
-             !used && is_known && v != NULL && is_usable_here(&c->view, v) &&
-                 new_disks_creator_has_ended(s, &creator, c->view.world.self));
+             !used && c->view.quorate && v != NULL && is_usable_here(&c->view, v) &&
+                 shell_knows_creator_has_ended(c->ctx->shell, &creator));
     if (v != NULL && !volume_has_files(v)) {
         put_storage_access(s, v, *result);
     }
@@ -280,5 +374,9 @@ const struct handler new_disks_handlers[] = {
     {"disks target", EV_NONE, handle_disks_target},
     {"disks volumes", EV_NONE, handle_disks_volumes},
     {"disks pending", EV_NONE, handle_disks_pending},
+    {"creation plan", EV_NONE, handle_creation_plan},
+    {"creation exchange", EV_NONE, handle_creation_exchange},
+    {"creation begin", EV_CMD_CREATE, handle_creation_begin},
+    {"creation name", EV_CMD_CREATE, fill_subject},
     {.name = NULL},
 };

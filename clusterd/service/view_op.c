@@ -301,7 +301,7 @@ struct json_object *view_operation(const struct view *v, const struct op *op, bo
 
     view_put_id(o, "id", op->id);
     view_put_text(o, "kind", op_row(op->kind)->word);
-    view_put_text(o, "vm", subject_name_if_kind_matches(op, OF_VM));
+    view_put_text(o, "vm", op->kind == OP_CREATE ? op->subject : subject_name_if_kind_matches(op, OF_VM));
     view_put(o, "from", view_node_name(v, op->from));
     view_put(o, "to", view_node_name(v, op->to));
     view_put_text(o, "state", op_state_key(op->state));

@@ -177,6 +177,11 @@ static int64_t stalled_since(const struct view *v, const struct scan *scan, cons
         op->kind == OP_DRILL || op->kind == OP_WAKE) {
         return 0;
     }
+    /* A conversion by virt-v2v, for example, reports no fraction and has its own deadline. */
+    if (op->kind == OP_CREATE && op->state == OPS_RUNNING && v->shell != NULL &&
+        (shell_progress(v->shell, op->id) < 0 || shell_progress(v->shell, op->id) >= 1)) {
+        return 0;
+    }
     if (count_unfinished_child_ops(v->s, op, &since) != 0) {
         return 0;
     }

@@ -90,8 +90,9 @@ void shell_world(const struct shell *sh, struct world *w);
 bool shell_quorate(const struct shell *sh, char *why, size_t size);
 /* True if the state has all that was committed before this daemon joined. */
 bool shell_is_up_to_date(const struct shell *sh);
-/* True while a command of this node that adds or edits a VM may still be committed. */
-bool shell_has_queued_definition(const struct shell *sh);
+/* D14: like new_disks_creator_has_ended(), but false while this node's state may lack the creator's VM. */
+struct disk_creator;
+bool shell_knows_creator_has_ended(const struct shell *sh, const struct disk_creator *creator);
 /* What an operator must look at, though the cluster may be quorate: the states of the nodes differ (A14).
  * Empty: nothing. */
 const char *shell_alarm(const struct shell *sh);

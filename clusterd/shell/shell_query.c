@@ -1,5 +1,6 @@
 /* shell_query.c - read-only access to the shell, for views. */
 #include "shell/shell.h"
+#include "core/vm/new_disks.h"
 #include "shell/shell_impl.h"
 
 #include <stdio.h>
@@ -55,9 +56,16 @@ bool shell_is_up_to_date(const struct shell *sh)
     return self != NULL && self->session == sh->base.cfg.session;
 }
 
-bool shell_has_queued_definition(const struct shell *sh)
+/* Such a command might still give new disks to a VM. */
+static bool has_queued_definition(const struct shell *sh)
 {
     return proposal_waits(&sh->proposals, EV_CMD_VM_ADD) || proposal_waits(&sh->proposals, EV_CMD_VM_EDIT);
+}
+
+bool shell_knows_creator_has_ended(const struct shell *sh, const struct disk_creator *creator)
+{
+    return shell_is_up_to_date(sh) && !has_queued_definition(sh) &&
+           new_disks_creator_has_ended(shell_state(sh), creator, sh->base.cfg.self);
 }
 
 const char *shell_alarm(const struct shell *sh)

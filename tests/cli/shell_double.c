@@ -265,8 +265,9 @@ bool shell_is_up_to_date(const struct shell *sh)
     return true;
 }
 
-bool shell_has_queued_definition(const struct shell *sh)
+bool shell_knows_creator_has_ended(const struct shell *sh, const struct disk_creator *creator)
 {
+    (void)creator;
     (void)sh;
     return false;
 }

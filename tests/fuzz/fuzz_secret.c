@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/creation.h"
 #include "common/secret.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -25,6 +26,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     secret_collect_from_agents(&list, rest);
     secret_mask_listed_values(&list, text, sizeof text);
     assert(strlen(value) < 3 || strchr(value, '*') != NULL || strstr(text, value) == NULL);
+    creation_mask_urls(rest, text, sizeof text);
+    assert(strstr(rest, "://") != NULL || strncmp(text, rest, sizeof text - 1) == 0);
+    buf_reset(&list);
+    assert(!creation_decode(rest, &list) || 2 * list.len == strlen(rest));
     buf_fini(&list);
     return 0;
 }

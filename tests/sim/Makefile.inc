@@ -32,7 +32,7 @@ simulated_world = \
 	tests/sim/sim_agent.c \
 	tests/sim/sim_check.c \
 	tests/sim/sim_copy.c \
-	tests/sim/sim_cover.c \
+	tests/sim/sim_cover.c tests/sim/sim_create.c \
 	tests/sim/sim_disk.c \
 	tests/sim/sim_dog.c \
 	tests/sim/sim_fault.c \

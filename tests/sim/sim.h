@@ -51,6 +51,16 @@ struct truth {              /* what was committed, by index */
     struct hash digest;
 };
 
+#define NEW_DISKS_KEPT 16
+
+struct new_disk_world { /* sim_create.c */
+    uint64_t op, worker;
+    int host;
+    char boot[64];
+    uint64_t index, used_since; /* journal indexes; used_since is 0 until a VM has the disk */
+    bool is_sending, is_deleted;
+};
+
 struct sim {
     uint64_t seed, *rng, common, now, order;
     uint64_t lines; /* that a trace has */
@@ -66,6 +76,8 @@ struct sim {
     uint64_t restored_from[VOLUMES_MAX];  /* its nonce before all of it was restored; 0: it was not */
     bool alone;                           /* there is VOLUME_ALONE */
     struct agent *agents;
+    struct new_disk_world new_disk[NEW_DISKS_KEPT];
+    unsigned new_disks;
     uint64_t uids;
     struct item *heap;
     size_t n_heap, cap_heap;
@@ -638,5 +650,10 @@ void template_toggle(struct event *e, const struct vm *vm);
 /* Makes the VM that the event adds a linked clone, if there is a template. */
 void template_link_new_vm(struct event *e, const struct state *st);
 void template_check_state(const struct state *st);
+
+/* sim_create.c */
+void create_draw_command(void);
+void create_send_edit(struct host *h, uint64_t op, uint64_t session);
+void create_check(const struct host *h);
 
 #endif

@@ -527,6 +527,7 @@ const struct action acts[ACTS] = {
     [ACT_DRILL_CREATE] = {"host", "drill-create", 5, 100, false, update_drill_create},
     [ACT_DRILL_DELETE] = {"host", "drill-delete", 5, 100, false, update_check},
     [ACT_CANARY] = {"VirtualMachine", "canary", 50, 400, false, update_check},
+    [ACT_CREATE] = {"host", "create", 50, 4000, false, create_commit},
     [ACT_ON] = {"fence_sim", "on", 100, 1500, false, fence_on},
     [ACT_OFF] = {"fence_sim", "off", 100, 1500, false, fence_off},
     [ACT_STATUS] = {"fence_sim", "status", 30, 200, false, fence_status},

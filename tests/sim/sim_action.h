@@ -7,6 +7,10 @@
 /* sim_migrate.c */
 void migrate_switch(struct agent *a);
 
+/* sim_create.c */
+void create_prepare(struct agent *a, const char *request);
+void create_commit(struct agent *a);
+
 /* sim_fence.c */
 void fence_off(struct agent *a);
 void fence_on(struct agent *a);

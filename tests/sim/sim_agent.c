@@ -712,6 +712,9 @@ static int runner_run(void *ctx, const struct run_spec *spec)
     draw_times(a, hold_us);
     draw_fault(a, number);
     a->bars_node = spec->bars_node;
+    if (act == ACT_CREATE) {
+        create_prepare(a, spec->request);
+    }
     if (act == ACT_RELEASE_LOCKS) {
         locks_prepare_release(a, param(spec, "clients"));
     }

@@ -26,7 +26,7 @@ static void op_add(struct event *e, const struct state *st, int vm)
 }
 
 /* He changes the definition as he sees it: its disk is where it was, whatever has moved since he looked. */
-static void op_edit(struct event *e, const struct vm *vm)
+void commands_edit(struct event *e, const struct vm *vm)
 {
     bool next = vm->next != NULL && hash_eq(vm->next->based_on, vm->xml_hash);
     uint64_t memory = between(256, 2048);
@@ -116,7 +116,7 @@ static void op_vm(struct event *e, const struct state *st)
                chance(there->reverting[0] != '\0' ? 400 : 150)) {
         e->kind = EV_CMD_VM_REMOVE;
     } else if (FEATURE_LEVEL >= 3 && there != NULL && chance(150)) {
-        op_edit(e, there);
+        commands_edit(e, there);
     } else if (there != NULL && chance(150)) {
         op_storage(e, there);
     } else if (there != NULL && st->level >= 8 && chance(there->reverting[0] != '\0' ? 600 : 100)) {
@@ -378,6 +378,7 @@ void commands_draw(struct host *h)
     if (h != NULL && chance(150)) {
         move_mates(h);
     }
+    create_draw_command();
 }
 
 void operator_together(struct host *h, int vm)

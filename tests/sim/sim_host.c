@@ -281,6 +281,7 @@ void daemon_left(struct host *h)
         return;
     }
     check_daemon(h);
+    create_check(h);
     if (sim.failed) {
         return;
     }

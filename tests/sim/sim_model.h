@@ -24,6 +24,7 @@ enum item_type {
     ITEM_CLASH,  /* it hears from another ring */
     ITEM_TICK,   /* a daemon's deadline */
     ITEM_AGENT,  /* an agent's next step; a: its uid */
+    ITEM_CREATE, /* a worker sends its command */
     ITEM_CLEAN,  /* a target's libvirt ends an abandoned incoming half; a: VM, b: its life */
     ITEM_POWER,  /* a host is switched on; a: its power count */
     ITEM_DAEMON, /* a daemon is started; a: the host's power count */
@@ -412,6 +413,7 @@ enum act {
     ACT_DRILL_CREATE,
     ACT_DRILL_DELETE,
     ACT_CANARY,
+    ACT_CREATE,
     ACT_ON,
     ACT_OFF,
     ACT_STATUS,

@@ -17,6 +17,7 @@ void setup_vm(struct event *e, int i);
 
 /* sim_commands.c */
 void commands_draw(struct host *h);
+void commands_edit(struct event *e, const struct vm *vm);
 
 /* sim_repair.c */
 void repair_next(struct host *h);

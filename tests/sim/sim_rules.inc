@@ -5,6 +5,9 @@
  * the two texts of a WORDING(). The first row that fits counts.
  */
 {"* rejected: *template*", true},
+{"job create: an operator has requested the creation", false},
+{"op-end operation: *during the creation*", false},
+{"job-result: create disks for *|* rejected: *creation*|op-end operation: the creation was *", true},
 {"job release*: node _ is fenced, but its locks would remain *", false},
 {"job-result: release the storage locks of node _ on node _ done*", false},
 {"job-result: release the storage locks *|deadline: hold timer *|deadline: release timer *", true},

@@ -10,6 +10,8 @@
     X(clashes)                                                                                               \
     X(placed)                                                                                                \
     X(placed_by_rule)                                                                                        \
+    X(new_disks_used)                                                                                        \
+    X(new_disks_deleted)                                                                                     \
     X(items)                                                                                                 \
     X(events)                                                                                                \
     X(applied)                                                                                               \

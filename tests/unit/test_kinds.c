@@ -45,7 +45,7 @@ static void each_operation_has_its_next_step(void **unused)
     for (unsigned k = 1; k < OP_KINDS; k++) {
         const struct op_row *row = op_row(k);
 
-        assert_true((row->subject == OF_NONE) == (k == OP_TOGETHER)); /* that is about several VMs */
+        assert_true((row->subject == OF_NONE) == (k == OP_TOGETHER || k == OP_CREATE)); /* no VM's own */
         assert_true((row->driver->next_of_vm != NULL) == (row->subject == OF_VM));
         assert_true((row->driver->next != NULL) == (row->subject != OF_VM));
         assert_true((row->driver->begin != NULL) == (row->driver->command != EV_NONE));

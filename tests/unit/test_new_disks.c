@@ -1,4 +1,4 @@
-/* When the disks of an interrupted command may be deleted (D14). */
+/* When the disks of an interrupted command may be deleted (D14), and what the journal learns of its error. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "common/creation.h"
 #include "core/vm/new_disks.h"
 
 static struct state cluster;
@@ -49,10 +50,29 @@ static void a_disk_is_used_in_any_role(void **unused)
     assert_false(new_disk_is_used(&cluster, "a", "/v/new"));
 }
 
+static void an_error_keeps_no_credentials(void **unused)
+{
+    static const char *const cases[][2] = {
+        {"cannot read 'a.ova'", "cannot read 'a.ova'"},
+        {"http://host/a.ova failed", "http://host/a.ova failed"},
+        {"https://bob:p@ss/w@host/a?token=1 or ssh://root@esx",
+         "https://********@host/a?******** or ssh://********@esx"},
+        {"https://host/a?user=bob@example&token=1 failed", "https://******** failed"},
+    };
+    char masked[100];
+
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        creation_mask_urls(cases[i][0], masked, sizeof masked);
+        assert_string_equal(masked, cases[i][1]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(only_a_fence_or_a_reboot_ends_another_nodes_work),
-                                       cmocka_unit_test(a_disk_is_used_in_any_role)};
+                                       cmocka_unit_test(a_disk_is_used_in_any_role),
+                                       cmocka_unit_test(an_error_keeps_no_credentials)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -281,7 +281,7 @@ static void build_host(struct run *run, const struct run_spec *spec)
     run->spec.path = g_strdup(run->r->c.host_program);
     run->spec.action = g_strdup(spec->action);
     run->spec.input = g_strdup(spec->request);
-    run->spec.whole = true;
+    run->spec.whole = !spec->reports_progress;
 }
 
 static void build_alert(struct run *run, const struct run_spec *spec)

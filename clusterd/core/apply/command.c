@@ -2,6 +2,7 @@
 #include "core/network/address.h"
 #include "core/alert/alert.h"
 #include "core/fence/policy.h"
+#include "core/op/create.h"
 #include "core/volume/default_volume.h"
 #include "core/op/op.h"
 #include "core/network/network.h"
@@ -157,6 +158,9 @@ int apply_command(struct apply *a)
         [EV_CMD_ROLE_REMOVE] = cmd_role_remove,
     };
 
+    if (create_is_commit(a->e->kind)) {
+        return create_apply_commit(a, commands[a->e->kind]);
+    }
     if (commands[a->e->kind] != NULL) {
         return commands[a->e->kind](a);
     }

@@ -6,6 +6,7 @@
  */
 #include "core/alert/alert.h"
 #include "core/fence/lock_release.h"
+#include "core/op/create.h"
 #include "core/storage_move/copy.h"
 #include "core/fence/disk_fence.h"
 #include "core/exclusive/exclusive_move.h"
@@ -658,7 +659,7 @@ int apply_job(struct apply *a)
     const struct event *e = a->e;
     enum job_kind kind = job_kind_of(e->num);
     const struct job_row *row = job_row(kind);
-    const struct vm *vm = job_is_of_rolling(kind) ? NULL : state_vm(a->s, e->subject);
+    const struct vm *vm = job_is_of_rolling(kind) || kind == JOB_CREATE ? NULL : state_vm(a->s, e->subject);
     const struct volume *v = row->subject == OF_VOLUME ? state_volume(a->s, e->subject) : NULL;
     enum job_time time = v != NULL && volume_is_exclusive(v) ? TIME_MOUNT : row->time;
     uint64_t within;
@@ -676,6 +677,8 @@ int apply_job(struct apply *a)
         rc = sleep_apply_job_start(a, kind);
     } else if (job_is_of_rolling(kind)) {
         rc = rolling_apply_job_start(a, kind);
+    } else if (kind == JOB_CREATE) {
+        rc = create_apply_job_start(a);
     } else if (kind == JOB_RELEASE_LOCKS) {
         rc = lock_release_apply_job_start(a);
     } else if (row->subject == OF_FENCE) {

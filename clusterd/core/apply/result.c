@@ -1,6 +1,7 @@
 /* result.c - what came of a job, or that nothing was heard of it in time. */
 #include "core/alert/alert.h"
 #include "core/fence/lock_release.h"
+#include "core/op/create.h"
 #include "core/storage_move/copy.h"
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
@@ -414,6 +415,8 @@ int apply_job_result(struct apply *a)
     vm = state_vm(a->s, done.subject);
     if (done.kind == JOB_FENCE) {
         result_fence(a, &done);
+    } else if (done.kind == JOB_CREATE) {
+        create_apply_job_result(a, &done);
     } else if (done.kind == JOB_RELEASE_LOCKS) {
         lock_release_apply_job_result(a, &done);
     } else if (done.kind == JOB_FENCE_STATUS) {

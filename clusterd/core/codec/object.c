@@ -58,6 +58,9 @@ void serialize_op(struct codec *c, struct op *o)
     if (c->level >= 8) {
         serialize_i64(c, &o->until_ms);
     }
+    if (o->kind == OP_CREATE) {
+        C_STR(c, o->order);
+    }
     if (o->kind == OP_DISK_CHANGE) {
         serialize_disk_change(c, &o->change);
     }

@@ -95,6 +95,7 @@ static const char *job_verb_phrase(enum job_kind kind)
         [JOB_DRILL_CHECK] = "check the canary's disk to test host",
         [JOB_DRILL_CRASH] = "crash host",
         [JOB_DRILL_DELETE] = "delete the canary's disk after the test of host",
+        [JOB_CREATE] = "create disks for",
         [JOB_RELEASE_LOCKS] = "release the storage locks of node",
     };
 

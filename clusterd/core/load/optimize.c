@@ -2,6 +2,7 @@
 
 #include "core/exclusive/exclusive.h"
 #include "core/guest/guest.h"
+#include "core/op/create.h"
 #include "core/vm/images.h"
 #include "core/volume/lost_path.h"
 #include "core/placement/impl.h"
@@ -11,7 +12,7 @@ const char *optimize_why_suspended(const struct state *s)
     if (s->disarm.index != 0) {
         return "high availability is paused";
     }
-    if (s->node_ops > 0) {
+    if (s->node_ops > create_count_unfinished(s, 0)) {
         return "a drain or another operation on a node or volume is in progress";
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {

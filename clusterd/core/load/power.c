@@ -10,6 +10,7 @@
 
 #include "core/exclusive/exclusive.h"
 #include "core/op/op.h"
+#include "core/op/create.h"
 #include "core/placement/rating.h"
 #include "core/vm/processor.h"
 
@@ -282,6 +283,10 @@ static bool node_may_sleep(const struct decide *d, struct resources need, const 
             : resource_lacking_after_node_failures(d->s, need, d->open & ~NODE_BIT(n->id), SLEEP_PERCENT);
     const struct vm *vm = what == NULL ? find_vm_unable_to_leave_node(d, n->id) : NULL;
 
+    if (create_count_unfinished(d->s, n->id) != 0) {
+        text_format(why, TEXT_SIZE, "the node is creating a VM or a disk");
+        return false;
+    }
     if (vm != NULL) {
         text_format(why, TEXT_SIZE,
                     "VM '%s' cannot be live-migrated off the node, is busy, or is exempt (balance=no)",

@@ -45,6 +45,25 @@ static int run_update_step(struct jobs *js, struct run *r)
     return run_program(js->runs, r, &spec, &none);
 }
 
+/* The request is described in agents/host/creation.h. */
+static int run_creation(struct jobs *js, struct run *r)
+{
+    const struct op *o = state_op(js->local->st, r->job.op);
+    char request[64];
+    struct run_spec spec = {.agent = "host",
+                            .action = job_row(r->job.kind)->action,
+                            .request = request,
+                            .reports_progress = true,
+                            .timeout_ms = r->job.timeout_ms};
+    struct params none = {0};
+
+    if (o == NULL) {
+        return RC_NOT_FOUND;
+    }
+    text_format(request, sizeof request, "%s %llu\n", o->order, (unsigned long long)o->id);
+    return run_program(js->runs, r, &spec, &none);
+}
+
 static int start_agent(struct jobs *js, struct run *r)
 {
     switch (job_row(r->job.kind)->subject) {
@@ -59,6 +78,9 @@ static int start_agent(struct jobs *js, struct run *r)
     case OF_ALERT:
         return alerting_start_alert_program(js, r);
     case OF_NODE:
+        if (r->job.kind == JOB_CREATE) {
+            return run_creation(js, r);
+        }
         if (r->job.kind == JOB_RELEASE_LOCKS) {
             return release_locks_start(js, r);
         }
@@ -254,7 +276,8 @@ void jobs_cancel(struct jobs *js)
             continue;
         }
         if (r->purpose == RUN_JOB && js->base->leaving && !r->cancelled &&
-            (r->job.kind == JOB_LOCK_HOLD || r->job.kind == JOB_LOCK_TRY || job_is_of_rolling(r->job.kind))) {
+            (r->job.kind == JOB_LOCK_HOLD || r->job.kind == JOB_LOCK_TRY || r->job.kind == JOB_CREATE ||
+             job_is_of_rolling(r->job.kind))) {
             run_cancel(js->runs, r); /* the job must not delay a clean shutdown (N2) */
             continue;
         }

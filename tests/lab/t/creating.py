@@ -88,6 +88,11 @@ class Creating(Cluster):
     def signal_slow_command(self, name, node="node1", group=True):
         self.host(node).run("sh", "-c", f"kill -{name} {'-' if group else ''}$(cat /run/slow/pid)")
 
+    def signal_worker(self, name, node="node1", group=True):
+        """Signals the process in which clusterd runs the slow command."""
+        pid = self.host(node).run("pgrep", "-f", "^/usr/sbin/clusterctl _create").stdout.strip()
+        self.host(node).run("sh", "-c", f"kill -{name} {'-' if group else ''}{pid}")
+
     def end_slow_command(self, node="node1"):
         """Returns its exit status and output."""
         status = self.host(node).file("/run/slow/status")

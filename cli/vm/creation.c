@@ -1,0 +1,248 @@
+/* creation.c - decides where a command that makes a VM or a disk runs, and collects what it needs there. */
+#include "creation.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/creation.h"
+#include "common/name.h"
+#include "config/model.h"
+#include "output/output.h"
+#include "read_file.h"
+#include "request/client.h"
+#include "worker.h"
+
+#define SMALL_FILE_MAX (1u << 20) /* each option has a lower limit of its own */
+#define NONE           (-1)
+
+/* The numbers are positions among the command's arguments. */
+static const struct creating_command {
+    const char *name;
+    int vm;     /* the VM that gets the disks; NONE: --name */
+    int near;   /* the VM whose volume is the default */
+    int source; /* the file or directory to read; NONE: --image or --iso */
+} commands[] = {
+    {"vm create", 0, NONE, NONE}, {"vm clone", 1, 0, NONE},      {"vm disk add", 0, 0, NONE},
+    {"vm import", NONE, NONE, 0}, {"vm restore", NONE, NONE, 0},
+};
+
+static const struct creating_command *find_row(const struct cli *c)
+{
+    for (size_t i = 0; i < sizeof commands / sizeof *commands; i++) {
+        if (strcmp(commands[i].name, c->command->name) == 0) {
+            return &commands[i];
+        }
+    }
+    return NULL;
+}
+
+bool creation_is_command(const struct cli *c)
+{
+    return find_row(c) != NULL && !cli_flag(c, "verify") && !cli_flag(c, "hand-over");
+}
+
+static bool changes_nothing(const struct cli *c)
+{
+    return cli_flag(c, "dry-run") || cli_flag(c, "list");
+}
+
+static const char *argument(const struct cli *c, int position)
+{
+    return position != NONE && (unsigned)position < c->args ? c->arg[position] : NULL;
+}
+
+/* ---- the source ---- */
+
+static bool has_prefix(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+bool creation_image_is_template(const char *image)
+{
+    struct stat st;
+
+    return image != NULL && name_valid(image) && (stat(image, &st) < 0 || S_ISDIR(st.st_mode));
+}
+
+/* Returns the path of the source, unless every node can read the same data by that name. */
+static const char *find_local_source(const struct cli *c)
+{
+    const char *path = argument(c, find_row(c)->source);
+
+    if (path == NULL && !creation_image_is_template(cli_value(c, "image"))) {
+        path = cli_value(c, cli_flag(c, "image") ? "image" : "iso");
+    }
+    if (path == NULL || has_prefix(path, "http://") || has_prefix(path, "https://") ||
+        (has_prefix(path, VOLUME_DIR "/") && strstr(path, "/..") == NULL)) {
+        return NULL;
+    }
+    return path;
+}
+
+/* The worker is root. A backup is the cluster's own data, like a file on a volume. */
+static int check_user_can_read_source(struct cli *c)
+{
+    const char *path = find_local_source(c);
+
+    if (geteuid() == 0 || path == NULL || strcmp(c->command->name, "vm restore") == 0 ||
+        access(path, R_OK) == 0 || errno != EACCES) {
+        return 0;
+    }
+    return cli_refuse(c, RC_DENIED,
+                      "make the file readable for your user, or run the command again with sudo",
+                      "cannot read '%s': %s", path, strerror(EACCES));
+}
+
+/* A path such as /dev/stdin would name one of the worker's own descriptors. */
+static void name_own_descriptor(const char *path, struct json_object *words)
+{
+    const char *number;
+
+    if (strcmp(path, "/dev/stdin") == 0) {
+        number = "0";
+    } else if (has_prefix(path, "/dev/fd/") || has_prefix(path, "/proc/self/fd/")) {
+        number = strrchr(path, '/') + 1;
+    } else {
+        return;
+    }
+    for (size_t i = 0; i < list_length(words); i++) {
+        const char *word = text_at(words, i), *at = strstr(word, path);
+
+        if (at != NULL && strcmp(at, path) == 0) {
+            struct cli_text renamed =
+                cli_format("%.*s/proc/%d/fd/%s", (int)(at - word), word, (int)getpid(), number);
+
+            (void)json_object_array_put_idx(words, i, json_object_new_string(renamed.text));
+        }
+    }
+}
+
+/* ---- the order ---- */
+
+static int put_small_file(struct cli *c, const char *path, struct json_object *files)
+{
+    size_t length = 0;
+    AUTO_FREE char *data = read_file(c, path, SMALL_FILE_MAX, "an option's file", &length);
+
+    if (data == NULL) {
+        return RC_BAD_INPUT;
+    }
+    put_json(files, path, json_object_new_string_len(data, (int)length));
+    return 0;
+}
+
+/* Files such as SSH keys are read here, with the user's rights. */
+static int put_small_files(struct cli *c, struct json_object *order)
+{
+    struct json_object *files = json_object_new_object();
+
+    put_json(order, "files", files);
+    EACH_ARG(c->command, a)
+    {
+        if (a->type != ARG_PATH || a->option == NULL || strcmp(a->option, "image") == 0 ||
+            strcmp(a->option, "iso") == 0) {
+            continue;
+        }
+        for (unsigned i = 0; a->many && cli_nth_value(c, a->option, i) != NULL; i++) {
+            if (put_small_file(c, cli_nth_value(c, a->option, i), files) != 0) {
+                return RC_BAD_INPUT;
+            }
+        }
+        if (!a->many && cli_flag(c, a->option) && put_small_file(c, cli_value(c, a->option), files) != 0) {
+            return RC_BAD_INPUT;
+        }
+    }
+    return 0;
+}
+
+static struct json_object *list_environment(bool all)
+{
+    struct json_object *variables = json_object_new_array();
+
+    for (char **variable = environ; *variable != NULL; variable++) {
+        if (all || creation_passes_variable(*variable)) {
+            append_text(variables, *variable);
+        }
+    }
+    return variables;
+}
+
+static int hand_over_to_worker(struct cli *c, struct json_object *plan, struct json_object *words)
+{
+    AUTO_JSON struct json_object *contents = json_object_new_object();
+    AUTO_FREE char *directory = getcwd(NULL, 0);
+    const char *vm = find_row(c)->vm != NONE ? argument(c, find_row(c)->vm) : cli_value(c, "name");
+    const char *source = find_local_source(c);
+    const struct creation_order order = {out_text(plan, "node"), vm != NULL && name_valid(vm) ? vm : NULL,
+                                         changes_nothing(c), contents};
+    int rc = check_user_can_read_source(c);
+
+    if (rc != 0) {
+        return rc;
+    }
+    if (source != NULL) {
+        name_own_descriptor(source, words);
+        put_text(contents, "directory", directory);
+    }
+    if (!out_bool(plan, "local")) { /* that node may have another default */
+        put_text(contents, "storage", get_text(plan, "volume"));
+    }
+    put_text(contents, "vm", order.vm);
+    put_json(contents, "words", json_object_get(words));
+    put_json(contents, "environment", list_environment(geteuid() == 0 && out_bool(plan, "local")));
+    rc = put_small_files(c, contents);
+    return rc != 0 ? rc : creation_send_and_follow(c, &order);
+}
+
+/* ---- the node ---- */
+
+static struct json_object *build_plan_request(const struct cli *c)
+{
+    const struct creating_command *row = find_row(c);
+    const char *image = cli_value(c, "image");
+    const char *near = creation_image_is_template(image) ? image : argument(c, row->near);
+    bool is_warm_import = row->source != NONE && c->args == 0; /* it uses this process's SSH connection */
+    struct json_object *args =
+        client_args("volume", cli_value(c, cli_flag(c, "volume") ? "volume" : "storage"), "near", near, NULL);
+
+    put_bool(args, "copies", row->near != row->vm);
+    put_bool(args, "here", find_local_source(c) != NULL || is_warm_import);
+    return args;
+}
+
+static int run_as_worker(struct cli *c, const struct cli_handler *handler)
+{
+    const char *volume = get_text(c->worker->order, "storage");
+    const struct command_arg *option = cli_option(c, "storage");
+
+    if (!creation_is_command(c) || (c->worker->op == 0 && !changes_nothing(c))) {
+        return cli_refuse(c, RC_DENIED, NULL, "the cluster does not run '%s' for a user", c->command->name);
+    }
+    if (volume != NULL && option != NULL && !cli_flag(c, "storage")) {
+        c->value[command_arg_index(c->command, option)] = strdup(volume);
+    }
+    return worker_begin(c->worker) ? handler->run(c) : RC_IO;
+}
+
+int creation_run(struct cli *c, const struct cli_handler *handler, struct json_object *words)
+{
+    AUTO_JSON struct json_object *plan = NULL;
+    struct err err = ERR_INIT;
+    int rc;
+
+    if (c->worker != NULL) {
+        return run_as_worker(c, handler);
+    }
+    rc = client_call(c, "creation plan", build_plan_request(c), &plan, &err);
+    if (rc != 0 && geteuid() != 0 && !cli_flag(c, "list")) {
+        return cli_fail(c, &err, "cannot run '%s'", c->command->name);
+    }
+    if (rc != 0 || (geteuid() == 0 && changes_nothing(c) && out_bool(plan, "local"))) {
+        return handler->run(c);
+    }
+    return hand_over_to_worker(c, plan, words);
+}

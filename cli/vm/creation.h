@@ -1,0 +1,31 @@
+/*
+ * creation.h - has the cluster run a command that makes a VM or a disk (docs/dev/creation.md).
+ *
+ * The functions that return an int return 0, or the code of the printed error.
+ */
+#ifndef CLI_CREATION_H
+#define CLI_CREATION_H
+
+#include "cli.h"
+
+/* Whether the parsed command is for creation_run(). */
+bool creation_is_command(const struct cli *c);
+/* Calls the handler in this process if it is the worker, or if root runs it and the cluster cannot. Otherwise
+ * hands `words`, the command line, to a worker. */
+int creation_run(struct cli *c, const struct cli_handler *handler, struct json_object *words);
+/* Whether the value of --image, which may be NULL, names a template. A file of that name takes precedence. */
+bool creation_image_is_template(const char *image);
+
+/* ---- creation_follow.c ---- */
+
+struct creation_order {
+    const char *node;
+    const char *vm;               /* NULL if only the worker can know it */
+    bool changes_nothing;         /* then it is not an operation */
+    struct json_object *contents; /* CREATION_ORDER */
+};
+
+/* Starts a worker, and passes on its output, its questions and its result. Ctrl-C cancels it. */
+int creation_send_and_follow(struct cli *c, const struct creation_order *order);
+
+#endif

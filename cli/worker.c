@@ -1,0 +1,131 @@
+#include "worker.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/creation.h"
+#include "common/rc.h"
+
+#define ANSWER_MINUTES 10
+#define POLL_MS        100
+
+/* Reads the file, and deletes it. */
+static struct json_object *take_file(const struct worker *w, const char *name)
+{
+    AUTO_CLOSE int fd = openat(w->directory, name, O_RDONLY | O_CLOEXEC);
+
+    if (fd < 0) {
+        return NULL;
+    }
+    (void)unlinkat(w->directory, name, 0);
+    return json_object_from_fd(fd);
+}
+
+static int create_file(const struct worker *w, const char *name)
+{
+    return openat(w->directory, name, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0600);
+}
+
+/* Writes {key: value}, and takes over the value. A reader ignores the file until it is valid JSON. */
+static bool write_file(const struct worker *w, const char *name, const char *key, struct json_object *value)
+{
+    AUTO_JSON struct json_object *o = json_object_new_object();
+    AUTO_CLOSE int fd = create_file(w, name);
+
+    put_json(o, key, value);
+    return fd >= 0 && json_object_to_fd(fd, o, JSON_C_TO_STRING_PLAIN) == 0;
+}
+
+bool worker_init(struct worker *w, const char *op)
+{
+    struct json_object *words;
+
+    *w = (struct worker){.op = strtoll(op, NULL, 10),
+                         .directory = fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0),
+                         .daemon = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0)};
+    w->order = take_file(w, CREATION_ORDER);
+    words = get_json(w->order, "words");
+    w->word = calloc(list_length(words) + 1, sizeof *w->word);
+    while (w->word != NULL && w->words < list_length(words) && text_at(words, w->words) != NULL) {
+        w->word[w->words] = (char *)(uintptr_t)text_at(words, w->words);
+        w->words++;
+    }
+    if (w->words == 0 || freopen("/dev/null", "r", stdin) == NULL) {
+        (void)fputs("the node has not received the command\n", stderr);
+        return false;
+    }
+    return true;
+}
+
+static bool redirect(const struct worker *w, int fd, const char *name)
+{
+    AUTO_CLOSE int file = create_file(w, name);
+
+    return file >= 0 && dup2(file, fd) == fd;
+}
+
+/* Without the user's directory, a relative path must find no file at all. */
+static bool enter_empty_directory(void)
+{
+    static const char path[] = CREATION_DIR "/empty";
+
+    return (mkdir(path, 0700) == 0 || errno == EEXIST) && chdir(path) == 0;
+}
+
+bool worker_begin(struct worker *w)
+{
+    const char *directory = get_text(w->order, "directory");
+    char progress_fd[16];
+
+    if ((directory == NULL || chdir(directory) < 0) && !enter_empty_directory()) {
+        perror("cannot change the working directory");
+        return false;
+    }
+    (void)snprintf(progress_fd, sizeof progress_fd, "%d", dup(STDOUT_FILENO));
+    if (setenv(CREATION_PROGRESS_FD, progress_fd, 1) < 0 || !redirect(w, STDOUT_FILENO, CREATION_STDOUT) ||
+        !redirect(w, STDERR_FILENO, CREATION_STDERR)) {
+        perror("cannot write to " CREATION_DIR);
+        return false;
+    }
+    (void)setvbuf(stdout, NULL, _IOLBF, 0);
+    return true;
+}
+
+struct json_object *worker_ask(const struct worker *w, const char *topic, const char *text, struct err *err)
+{
+    if (!write_file(w, CREATION_QUESTION, topic, json_object_new_string(text))) {
+        (void)err_set(err, RC_IO, "cannot write to " CREATION_DIR ": %s", strerror(errno));
+        return NULL;
+    }
+    for (int waited_ms = 0; waited_ms < ANSWER_MINUTES * 60000; waited_ms += POLL_MS) {
+        struct json_object *answer = take_file(w, CREATION_ANSWER);
+
+        if (answer != NULL) {
+            return answer;
+        }
+        (void)poll(NULL, 0, POLL_MS);
+    }
+    (void)err_set(err, RC_TIMED_OUT, "a prompt was not answered within %d minutes", ANSWER_MINUTES);
+    return NULL;
+}
+
+void worker_fini(struct worker *w, int rc)
+{
+    char masked[sizeof w->error];
+
+    if (getenv(CREATION_PROGRESS_FD) != NULL) { /* otherwise the user has not seen the error */
+        (void)write_file(w, CREATION_RESULT, "rc", json_object_new_int(rc));
+    }
+    if (rc != 0 && w->error[0] != '\0') {
+        creation_mask_urls(w->error, masked, sizeof masked);
+        (void)dprintf(w->daemon, "ocf-exit-reason:%s\n", masked);
+    }
+    json_object_put(w->order);
+    free(w->word);
+}

@@ -1,0 +1,203 @@
+#include "core/op/create.h"
+
+#include <string.h>
+
+#include "common/creation.h"
+
+static bool is_unfinished_creation(const struct op *o)
+{
+    return o != NULL && o->kind == OP_CREATE && o->state < OPS_DONE;
+}
+
+unsigned create_count_unfinished(const struct state *s, uint32_t node)
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < s->ops && s->node_ops > 0; i++) {
+        count += is_unfinished_creation(&s->op[i]) && (node == 0 || s->op[i].node == node);
+    }
+    return count;
+}
+
+/* Returns the operation whose worker has sent the command, or NULL after a rejection. Without its job, the
+ * operation's failure may already be decided. */
+static struct op *require_running_creation(struct apply *a)
+{
+    struct op *o = state_op(a->s, event_get_u64(a->e, "creation", 0));
+
+    if (!is_unfinished_creation(o) || !op_has_job(a->s, o->id)) {
+        (void)reject(a, RC_REFUSED, "the creation was cancelled or has failed (D14)");
+        return NULL;
+    }
+    return o;
+}
+
+/* ---- the command ---- */
+
+/* Of two creations for one VM, the slower would fail only after its copy. */
+static int check_other_creations(struct apply *a, const struct op *own)
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < a->s->ops; i++) {
+        const struct op *o = &a->s->op[i];
+
+        if (o == own || !is_unfinished_creation(o)) {
+            continue;
+        }
+        if (o->phase != CREATE_COMMITTED && o->subject[0] != '\0' && strcmp(o->subject, a->e->subject) == 0) {
+            (void)reject(a, RC_REFUSED, "another creation is making disks for VM '%s'", o->subject);
+            advise(a, "wait for it, or cancel it: clusterctl ops cancel %llu", (unsigned long long)o->id);
+            return RC_REFUSED;
+        }
+        count++;
+    }
+    if (count >= CREATIONS_MAX) {
+        (void)reject(a, RC_REFUSED, "%d creations are in progress, which is the limit", CREATIONS_MAX);
+        advise(a, "wait until one has finished: clusterctl ops list");
+        return RC_REFUSED;
+    }
+    return 0;
+}
+
+/* An import or a restore learns the VM's name from its files. */
+static int name_vm(struct apply *a)
+{
+    struct op *o = require_running_creation(a);
+
+    if (o == NULL || check_other_creations(a, o) != 0) {
+        return a->out->rc;
+    }
+    text_copy(o->subject, sizeof o->subject, a->e->subject);
+    return 0;
+}
+
+static bool can_run_worker(const struct state *s, uint32_t node)
+{
+    const struct node *n = state_node(s, node);
+
+    return n != NULL && n->state == NODE_ONLINE && !node_is_leaving(s, n);
+}
+
+static int begin_creation(struct apply *a)
+{
+    struct op *o;
+
+    if (event_get(a->e, "creation") != NULL) {
+        return name_vm(a);
+    }
+    if (!creation_id_is_valid(event_get(a->e, "order"))) {
+        return reject(a, RC_BAD_INPUT, "the request does not say what to create");
+    }
+    if (!can_run_worker(a->s, a->e->node)) {
+        (void)reject(a, RC_REFUSED, "the node for this creation is not online");
+        advise(a, "check the nodes: clusterctl status");
+        return RC_REFUSED;
+    }
+    if (check_other_creations(a, NULL) != 0) {
+        return a->out->rc;
+    }
+    o = op_new(a, OP_CREATE, a->e->subject);
+    if (o == NULL) {
+        return a->out->rc;
+    }
+    o->node = a->e->node;
+    text_copy(o->order, sizeof o->order, event_get(a->e, "order"));
+    text_copy(o->why, sizeof o->why, event_get(a->e, "command"));
+    return 0;
+}
+
+static int cancel_creation(struct apply *a, struct op *o)
+{
+    if (o->phase == CREATE_COMMITTED) {
+        return reject(a, RC_REFUSED, "the creation is complete: VM '%s' has its new disks", o->subject);
+    }
+    return 0;
+}
+
+bool create_is_commit(enum event_kind kind)
+{
+    return kind == EV_CMD_VM_ADD || kind == EV_CMD_VM_EDIT;
+}
+
+int create_apply_commit(struct apply *a, int (*command)(struct apply *a))
+{
+    uint64_t id = event_get_u64(a->e, "creation", 0);
+    struct op *o;
+    int rc;
+
+    if (id == 0 || a->s->level < op_row(OP_CREATE)->since) {
+        return command(a);
+    }
+    if (require_running_creation(a) == NULL) {
+        return a->out->rc;
+    }
+    rc = command(a);
+    o = state_op(a->s, id); /* the command may have moved the operations in memory */
+    if (rc == 0 && o != NULL) {
+        o->phase = CREATE_COMMITTED;
+    }
+    return rc;
+}
+
+/* ---- the job ---- */
+
+int create_apply_job_start(struct apply *a)
+{
+    struct op *o = state_op(a->s, a->e->id);
+
+    if (!is_unfinished_creation(o) || o->state != OPS_QUEUED || o->node != a->e->node) {
+        return reject(a, RC_REFUSED, "no creation is waiting for this job");
+    }
+    if (state_add_job(a->s, a->index, JOB_CREATE) == NULL) {
+        return reject(a, RC_NO_MEMORY, "out of memory");
+    }
+    op_become(a, o, OPS_RUNNING);
+    return 0;
+}
+
+/* After the commit, the worker only waits for the VM's start or update, which is another operation. */
+void create_apply_job_result(struct apply *a, const struct job *j)
+{
+    struct op *o = state_op(a->s, j->op);
+
+    if (!is_unfinished_creation(o)) {
+        return;
+    }
+    if (a->e->num == 0 || o->phase == CREATE_COMMITTED) {
+        op_finish(a, o, OPS_DONE, NULL);
+    } else {
+        op_finish(a, o, OPS_FAILED, a->e->text != NULL ? a->e->text : NO_REASON(a->s));
+    }
+}
+
+static void decide_job(struct decide *d, const struct op *o)
+{
+    struct event *e = decide_emit(d, EV_JOB, "an operator has requested the creation");
+
+    if (e != NULL) {
+        e->num = JOB_CREATE;
+        e->id = o->id;
+        e->node = o->node;
+        text_copy(e->subject, sizeof e->subject, o->subject[0] != '\0' ? o->subject : o->why);
+    }
+}
+
+static void decide_creation_step(struct decide *d, const struct op *o)
+{
+    if (op_has_job(d->s, o->id)) {
+        return;
+    }
+    if (o->phase == CREATE_COMMITTED) {
+        decide_op_end(d, o, OPS_DONE, "the creation was complete before its node was lost");
+    } else if (o->state != OPS_QUEUED || !can_run_worker(d->s, o->node)) {
+        decide_op_end(d, o, OPS_FAILED, "the node was lost, or its clusterd stopped, during the creation");
+    } else if (decide_ready(d, o->node)) {
+        decide_job(d, o);
+    }
+}
+
+const struct op_driver op_create = {.command = EV_CMD_CREATE,
+                                    .begin = begin_creation,
+                                    .cancel = cancel_creation,
+                                    .next = decide_creation_step};
