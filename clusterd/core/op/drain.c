@@ -68,6 +68,8 @@ static void start_scheduled_drain(struct apply *a, struct op *o, const char *why
 
     if (o->until_ms != 0 && a->e->time_ms >= o->until_ms) {
         why_too_late = "the maintenance window ended before the drain could start";
+    } else if (o->until_ms != 0 && a->s->level >= 9) {
+        why_too_late = NULL; /* a late start is fine within the window */
     }
     if (why_too_late != NULL || n == NULL || n->op != 0 ||
         (rolling_pending_nodes(a->s) & NODE_BIT(n->id)) != 0) {
