@@ -5,6 +5,7 @@
 
 #include "base/ocf.h"
 #include "disk/image_set.h"
+#include "vm/missing_media.h"
 #include "vm/vm.h"
 
 #define X(text) ((const xmlChar *)(text))
@@ -41,7 +42,7 @@ void media_make_optional(virDomainPtr dom)
 
     (void)vm_load_live(dom, &d, NULL); /* on failure d has no disks */
     for (size_t i = 0; i < d.n_disks; i++) {
-        if (is_host_local_medium(&d.disks[i])) {
+        if (is_host_local_medium(&d.disks[i]) || missing_media_includes(&d.disks[i], ocf_get("volume_dir"))) {
             set_startup_policy_optional(dom, &d.disks[i]);
         }
     }

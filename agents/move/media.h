@@ -6,7 +6,8 @@
 
 #include <libvirt/libvirt.h>
 
-/* Marks media that are on no shared volume as optional: a target that lacks one leaves the drive empty. */
+/* Marks media that are on no volume, or were deleted, as optional: a target that lacks one empties the drive.
+ */
 void media_make_optional(virDomainPtr dom);
 
 #endif

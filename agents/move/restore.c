@@ -27,6 +27,7 @@
 #include "vm/action.h"
 #include "vm/cpu.h"
 #include "vm/firmware.h"
+#include "vm/missing_media.h"
 #include "vm/tpm.h"
 #include "vm/vm.h"
 #include "move/growing.h"
@@ -306,11 +307,42 @@ static int build_restore_xml(virConnectPtr conn, const struct state *st, char **
     return *xml != NULL ? OCF_SUCCESS : ocf_fail_err(OCF_ERR_GENERIC, &e);
 }
 
+/* Empties the drives whose images were deleted. *xml is as in build_restore_xml(). */
+static int eject_missing_media(virConnectPtr conn, char **xml)
+{
+    CLEANUP(domain_fini) struct domain saved = {.tree = NULL};
+    char ejected[MISSING_MEDIA_SIZE];
+    bool any = false;
+
+    for (size_t i = 0; i < vm.domain.n_disks; i++) {
+        any = any || missing_media_includes(&vm.domain.disks[i], ocf_get("volume_dir"));
+    }
+    if (!any) {
+        return OCF_SUCCESS;
+    }
+    if (*xml == NULL) {
+        *xml = virDomainSaveImageGetXMLDesc(conn, f.file, VIR_DOMAIN_SAVE_IMAGE_XML_SECURE);
+    }
+    if (*xml == NULL || domain_load(*xml, strlen(*xml), "the saved state", &saved, NULL) != RC_OK ||
+        missing_media_eject(&saved, ocf_get("volume_dir"), ejected) != RC_OK) {
+        return vm_fail("read the domain XML in the saved state of");
+    }
+    if (ejected[0] != '\0') {
+        ocf_say("note: the VM is restored with an empty drive, because %s", ejected);
+    }
+    free(*xml);
+    *xml = strdup(saved.xml);
+    return *xml != NULL ? OCF_SUCCESS : ocf_fail(OCF_ERR_GENERIC, "VM '%s': out of memory", vm.name);
+}
+
 static int restore_vm_from_save_file(virConnectPtr conn, const struct state *st)
 {
     char *xml;
     int rc = build_restore_xml(conn, st, &xml);
 
+    if (rc == OCF_SUCCESS) {
+        rc = eject_missing_media(conn, &xml);
+    }
     rc = rc == OCF_SUCCESS ? firmware_build_restore_xml(conn, f.file, &xml) : rc;
     rc = rc == OCF_SUCCESS ? load_saved_memory(conn, xml) : rc;
     free(xml);

@@ -3,6 +3,7 @@ libagents_a_SOURCES += \
 	agents/vm/cause.c agents/vm/cause.h \
 	agents/vm/cpu.c agents/vm/cpu.h \
 	agents/vm/cpu_cluster.c agents/vm/cpu_cluster.h \
+	agents/vm/missing_media.c agents/vm/missing_media.h \
 	agents/vm/offers.c agents/vm/offers.h \
 	agents/vm/host_dependencies.c agents/vm/host_dependencies.h \
 	agents/vm/image_marks.c agents/vm/image_marks.h \
@@ -15,6 +16,7 @@ agents_VirtualMachine_SOURCES += \
 	agents/vm/action.c agents/vm/action.h \
 	agents/vm/adopt.c \
 	agents/vm/blockers.c agents/vm/blockers.h \
+	agents/vm/start_forecast.c agents/vm/start_forecast.h \
 	agents/vm/definition.h \
 	agents/vm/definition_compare.c \
 	agents/vm/definition_rename.c \

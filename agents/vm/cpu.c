@@ -282,7 +282,7 @@ int cpu_check_host_has_features(virConnectPtr conn, const char *guest_features, 
 }
 
 /* If <cpu> has no `check` attribute, libvirt checks CPU compatibility only for KVM domains. */
-static bool libvirt_checks_cpu_at_start(const struct domain *d)
+bool cpu_is_checked_at_start(const struct domain *d)
 {
     if (xml_matches_xpath(d->cpu_xml, "/cpu/@check")) {
         return !xml_matches_xpath(d->cpu_xml, "/cpu/@check[.='none']");
@@ -319,7 +319,7 @@ bool cpu_prevents_start(virConnectPtr conn, const struct domain *d, char *missin
     if (d->cpu[0] == '\0' || !cpu_read_host(conn, d->type, &host)) {
         return false;
     }
-    if (!libvirt_checks_cpu_at_start(d) && is_cpu_model_usable_on_host(conn, d)) {
+    if (!cpu_is_checked_at_start(d) && is_cpu_model_usable_on_host(conn, d)) {
         cpu_add_model_features(conn, d->type, d->cpu, &host.features);
     }
     capabilities = virConnectGetCapabilities(conn);

@@ -75,6 +75,8 @@ bool cpu_list_missing_features(const struct cpu *guest, const struct cpu *host, 
  * the action `processors` reports them. Returns RC_REFUSED if any is missing. Returns RC_OK otherwise, and
  * also if libvirt does not report the host's features. */
 int cpu_check_host_has_features(virConnectPtr conn, const char *guest_features, struct err *e);
+/* Whether libvirt refuses a start if CPU features are missing. Otherwise QEMU omits them. */
+bool cpu_is_checked_at_start(const struct domain *d);
 /* True if this host lacks CPU features that the definition needs for a cold start. Lists them in
  * `missing_features`, separated by commas. */
 bool cpu_prevents_start(virConnectPtr conn, const struct domain *d, char *missing_features, size_t size);

@@ -15,6 +15,7 @@
 #include "domain/firmware.h"
 #include "vm/action.h"
 #include "vm/definition.h"
+#include "vm/missing_media.h"
 #include "vm/tpm.h"
 #include "volume/mounts.h"
 #include "volume/volume.h"
@@ -341,6 +342,45 @@ static int check_libvirt_tpm_state(const struct domain *d, struct err *e)
     err_hint(e, "start the VM on the host that has its TPM keys. To move the keys to a volume: stop the VM, "
                 "remove the VM from the cluster, then add it again");
     return RC_REFUSED;
+}
+
+static bool state_file_is_lost(const char *path, const char *file)
+{
+    char folder[FIRMWARE_PATH_SIZE], whole[PATH_MAX];
+
+    (void)snprintf(whole, sizeof whole, "%s%s", path, file);
+    return firmware_dir_from_path(path, folder) && !has_never_started_marker(folder) &&
+           volume_lacks_file(ocf_get("volume_dir"), whole);
+}
+
+const char *firmware_find_missing_state(const struct domain *d)
+{
+    const struct domain_device *tpm = firmware_find_emulated_tpm(d);
+
+    if (state_file_is_lost(firmware_variables_path(d), "")) {
+        return firmware_variables_path(d);
+    }
+    if (tpm != NULL && state_file_is_lost(tpm->source, "/tpm2-00.permall") &&
+        state_file_is_lost(tpm->source, "/tpm-00.permall")) {
+        return tpm->source;
+    }
+    return NULL;
+}
+
+const char *firmware_why_host_cannot_run_tpm(const struct domain *d)
+{
+    const struct domain_device *tpm = firmware_find_emulated_tpm(d);
+
+    if (tpm == NULL) {
+        return NULL;
+    }
+    if (access("/usr/bin/swtpm", X_OK) < 0 && access("/usr/local/bin/swtpm", X_OK) < 0) {
+        return "the host has no TPM emulator (Debian: apt install swtpm swtpm-tools)";
+    }
+    if (tpm->source[0] == '\0' && check_libvirt_tpm_state(d, &(struct err)ERR_INIT) != RC_OK) {
+        return "the VM's TPM keys are not on the host (in '" SWTPM_DIR "')";
+    }
+    return NULL;
 }
 
 static char started_from[FIRMWARE_PATH_SIZE]; /* the firmware directory of the VM being started, or "" */

@@ -23,6 +23,10 @@
  * Returns an OCF code.
  */
 int firmware_prepare_start(struct domain *d);
+/* These predict its failures, and open no file. The first returns the path of UEFI variables or TPM state
+ * that are missing from a mounted volume. Both return NULL if nothing is wrong. */
+const char *firmware_find_missing_state(const struct domain *d);
+const char *firmware_why_host_cannot_run_tpm(const struct domain *d);
 /*
  * Like firmware_prepare_start(), but before a restore, which takes the domain XML from the saved state.
  * There is no need to check that the firmware files are unchanged since the save: the saved memory

@@ -17,10 +17,12 @@
 #include "base/files.h"
 #include "base/qemu.h"
 #include "common/cleanup.h"
+#include "common/image_list.h"
 #include "common/rc.h"
 #include "disk/image.h"
 #include "disk/state.h"
 #include "domain/needs.h"
+#include "vm/missing_media.h"
 #include "volume/disk_id.h"
 #include "volume/drbd.h"
 #include "volume/lvm.h"
@@ -38,6 +40,7 @@ struct dependency_check {
     struct mount_table mounts;
     struct buf known, used; /* old and new checksum cache: lines "DEV INODE SIZE MTIME CTIME SUM" */
     int running;
+    struct host_backing *backing;
     struct err *e;
 };
 
@@ -183,12 +186,39 @@ static void record_network_disk_identity(struct dependency_check *l, const struc
 static int check_file_dependency(struct dependency_check *l, const struct domain_need *need, const char *path,
                                  const char *format, bool writable, unsigned depth);
 
+/* Identifies a disk in struct host_backing. Unlike its path, the target survives snapshots and migrations. */
+static uint64_t disk_key(const struct domain_need *need)
+{
+    const char *name = need->disk != NULL ? need->disk->target : need->name;
+    const struct hash depth = {0, need->disk != NULL ? need->disk->below : 0};
+
+    return hash_bytes(depth, name, strlen(name)).lo >> 1;
+}
+
+static int check_given_backing_files(struct dependency_check *l, const struct domain_need *need)
+{
+    const char *at = l->backing->given;
+    struct image_entry entry;
+    int rc = RC_OK;
+
+    while (rc == RC_OK && image_list_parse_next_entry(&at, &entry) && entry.kind != IMAGE_VM) {
+        if (entry.inode == disk_key(need)) {
+            rc = check_file_dependency(l, need, entry.path, "raw", entry.kind == IMAGE_DISK, 1);
+        }
+    }
+    return rc;
+}
+
 static int check_backing_files(struct dependency_check *l, const struct domain_need *need, const char *path,
                                const char *format, unsigned depth)
 {
     struct image_backing b;
-    int rc = image_read_backing_info(path, format, &b);
+    int rc;
 
+    if (l->backing->given != NULL) {
+        return depth == 0 ? check_given_backing_files(l, need) : RC_OK;
+    }
+    rc = image_read_backing_info(path, format, &b);
     if (rc != RC_OK || depth >= CHAIN_MAX) {
         return rc != RC_OK ? err_set(l->e, rc, "cannot read '%s'", path)
                            : err_set(l->e, RC_REFUSED,
@@ -239,6 +269,18 @@ static bool resolve_path(const char *path, char real[PATH_MAX])
     return false;
 }
 
+static void list_backing_file(struct dependency_check *l, const struct domain_need *need, const char *path,
+                              bool writable)
+{
+    struct image_entry entry = {.kind = writable ? IMAGE_DISK : IMAGE_BACKING, .inode = disk_key(need)};
+    char real[PATH_MAX];
+
+    if (!is_on_volume_path(l, path) || !resolve_path(path, real) || !is_on_volume_path(l, real)) {
+        (void)snprintf(entry.path, sizeof entry.path, "%.*s", IMAGE_PATH_SIZE - 1, path);
+        image_list_add(&l->backing->found, &entry);
+    }
+}
+
 static int check_file_dependency(struct dependency_check *l, const struct domain_need *need, const char *path,
                                  const char *format, bool writable, unsigned depth)
 {
@@ -247,6 +289,9 @@ static int check_file_dependency(struct dependency_check *l, const struct domain
     struct stat st;
     int rc = RC_OK;
 
+    if (depth > 0 && l->backing->given == NULL) {
+        list_backing_file(l, need, path, writable);
+    }
     if (strncmp(path, "/dev/", 5) == 0 && !need->optional && record_block_device_identity(l, need, path)) {
         return need->kind == NEED_IMAGE && access(path, F_OK) == 0
                    ? check_backing_files(l, need, path, format, depth)
@@ -256,7 +301,11 @@ static int check_file_dependency(struct dependency_check *l, const struct domain
         if (errno != ENOENT && errno != ENOTDIR) {
             return err_set(l->e, RC_IO, "cannot access '%s': %s", path, strerror(errno));
         }
+        if (l->backing->given != NULL && writable && volume_lacks_file(l->mounts.volumes, path)) {
+            return RC_OK; /* the VM's own node reports that, and knows when the data is rescued (D11) */
+        }
         if (!need->optional && !is_on_unmounted_volume(l, path)) {
+            l->out->lacks_on_volume |= l->out->lacks[0] == '\0' && volume_lacks_file(l->mounts.volumes, path);
             record_missing_file(l, need, path);
         }
         return RC_OK;
@@ -427,10 +476,10 @@ static int check_dependency(struct dependency_check *l, const struct domain_need
 }
 
 int host_dependencies_check(const struct domain_needs *needs, const char *volume_dir,
-                            const char *checksum_cache_path, int qemu_pid, struct host_dependencies *out,
-                            struct err *e)
+                            const char *checksum_cache_path, int qemu_pid, struct host_backing *backing,
+                            struct host_dependencies *out, struct err *e)
 {
-    struct dependency_check l = {.out = out, .running = qemu_pid, .e = e};
+    struct dependency_check l = {.out = out, .running = qemu_pid, .backing = backing, .e = e};
     int rc = mount_table_init(&l.mounts, 0, volume_dir);
 
     memset(out, 0, sizeof *out);

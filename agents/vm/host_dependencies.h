@@ -17,10 +17,20 @@ struct host_dependencies {
     /* Describes the first dependency outside the volumes, such as "its kernel '/srv/vmlinuz'". It is "" if
      * there is none. */
     char own[512];
-    char lacks[512];   /* the first missing dependency, or "" */
-    bool unnamed;      /* an image was replaced while QEMU still has the old file open */
-    const char *fixed; /* why a backing file's format prevents migration, or NULL */
-    size_t looked;     /* number of dependencies checked */
+    char lacks[512];      /* the first missing dependency, or "" */
+    bool lacks_on_volume; /* that is a file on a volume, so every host lacks it */
+    bool unnamed;         /* an image was replaced while QEMU still has the old file open */
+    const char *fixed;    /* why a backing file's format prevents migration, or NULL */
+    size_t looked;        /* number of dependencies checked */
+};
+
+/* The backing files that are not certain to be the same on all hosts, in the format of common/image_list.h.
+ * An entry's inode number identifies the disk that it belongs to. */
+struct host_backing {
+    /* If not NULL, the list from the VM's own host, which ends at the next IMAGE_VM entry. It replaces the
+     * headers of the images, which are then not opened. */
+    const char *given;
+    struct buf found; /* otherwise receives the list */
 };
 
 /*
@@ -29,7 +39,7 @@ struct host_dependencies {
  * replaced disk files are detected. Returns RC_OK, or sets e.
  */
 int host_dependencies_check(const struct domain_needs *needs, const char *volume_dir,
-                            const char *checksum_cache_path, int qemu_pid, struct host_dependencies *out,
-                            struct err *e);
+                            const char *checksum_cache_path, int qemu_pid, struct host_backing *backing,
+                            struct host_dependencies *out, struct err *e);
 
 #endif

@@ -6,8 +6,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/hash.h"
 #include "common/hugepages.h"
 #include "domain/features.h"
 #include "vm/cpu.h"
@@ -122,4 +124,30 @@ void offers_collect_host_features(const char *capabilities, const char *path_pre
     if (!has_third_party_libvirt_hook(path_prefix)) { /* a hook might allocate huge pages only at the start */
         append_hugepage_pool_sizes(path_prefix, out);
     }
+}
+
+const char *offers_host_fingerprint(void)
+{
+    static const char files[] = "{/usr/bin/qemu-system-*,/usr/libexec/qemu-kvm,/dev/kvm,"
+                                "/usr/share/qemu/firmware/*,/etc/qemu/firmware/*,/usr/share/libvirt/cpu_map}";
+    static char fingerprint[33];
+    CLEANUP(buf_fini) struct buf facts = BUF_INIT;
+    glob_t found;
+    struct stat st;
+
+    if (fingerprint[0] != '\0') {
+        return fingerprint;
+    }
+    offers_collect_host_features("<capabilities/>", "", &facts);
+    if (glob(files, GLOB_BRACE, NULL, &found) == 0) {
+        for (size_t i = 0; i < found.gl_pathc; i++) {
+            if (stat(found.gl_pathv[i], &st) == 0) {
+                buf_u64(&facts, st.st_ino);
+                buf_u64(&facts, (uint64_t)st.st_ctime);
+            }
+        }
+        globfree(&found);
+    }
+    hash_hex(hash_bytes((struct hash){0, 0}, facts.data, facts.len), fingerprint);
+    return fingerprint;
 }

@@ -10,5 +10,8 @@
 /* Appends the feature words to out, each followed by a space. capabilities is libvirt's capabilities XML.
  * root is a prefix for all paths, "" except in tests. */
 void offers_collect_host_features(const char *capabilities, const char *path_prefix, struct buf *out);
+/* Returns a word (static storage) that changes with the host's QEMU, firmware, CPUs or huge pages. It is
+ * cheap, because it needs no libvirt. */
+const char *offers_host_fingerprint(void);
 
 #endif

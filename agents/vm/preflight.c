@@ -13,13 +13,18 @@
 #include <unistd.h>
 
 #include "common/err.h"
+#include "common/image_list.h"
 #include "domain/domain.h"
 #include "domain/features.h"
 #include "domain/needs.h"
 #include "vm/action.h"
 #include "vm/cpu.h"
+#include "vm/firmware.h"
 #include "vm/host_dependencies.h"
 #include "vm/images.h"
+#include "vm/missing_media.h"
+#include "vm/offers.h"
+#include "vm/start_forecast.h"
 #include "volume/volume.h"
 
 DEFINE_CLEANUP(cleanup_network, virNetworkPtr, virNetworkFree)
@@ -163,13 +168,14 @@ static int virtual_networks_look(const struct domain_needs *needs, char why[512]
  * Before a start and a live move it must still be so.
  */
 
-static int look(const struct domain_needs *needs, int running, struct host_dependencies *out, struct err *e)
+static int look(const struct domain_needs *needs, int running, struct host_backing *backing,
+                struct host_dependencies *out, struct err *e)
 {
     char sums[PATH_MAX], why[512] = "";
     int rc;
 
     (void)snprintf(sums, sizeof sums, "%s/%s.sums", ocf_get("lock_dir"), vm.uuid);
-    rc = host_dependencies_check(needs, ocf_get("volume_dir"), sums, running, out, e);
+    rc = host_dependencies_check(needs, ocf_get("volume_dir"), sums, running, backing, out, e);
     rc = rc == RC_OK && out->lacks[0] == '\0' ? secrets_look(&vm.domain, why, e) : rc;
     rc = rc == RC_OK && out->lacks[0] == '\0' && why[0] == '\0' ? virtual_networks_look(needs, why, e) : rc;
     if (why[0] != '\0') {
@@ -178,50 +184,113 @@ static int look(const struct domain_needs *needs, int running, struct host_depen
     return rc;
 }
 
+/* Reads the list of the VMs that run on other nodes, each followed by its backing files. */
+static int read_vms_elsewhere(struct buf *list, struct err *e)
+{
+    const char *path = ocf_get("images");
+
+    return path[0] != '\0' ? files_read(path, (size_t)(DEFINITIONS_MAX + 1) * IMAGE_RECORD_MAX, list, e)
+                           : RC_OK;
+}
+
+/* Returns what follows the VM's entry in that list, or NULL if it has none. */
+static const char *find_vm_elsewhere(const struct buf *list)
+{
+    const char *at = image_list_text(list);
+    struct image_entry entry;
+
+    while (image_list_parse_next_entry(&at, &entry)) {
+        if (entry.kind == IMAGE_VM && strcmp(entry.path, vm.uuid) == 0) {
+            return at;
+        }
+    }
+    return NULL;
+}
+
+static void say_dependencies(const struct domain_needs *needs, struct host_dependencies *p, bool runs_here)
+{
+    if (p->own[0] != '\0') {
+        ocf_say("own: %s", p->own);
+    }
+    if (p->files != 0) {
+        ocf_say("files: %" PRIu64, p->files);
+    }
+    if (p->unnamed) {
+        ocf_say("unnamed: yes");
+    }
+    /* Only for placement: at a start libvirt decides. A VM that runs here has what it needs. */
+    if (p->lacks[0] == '\0' && !runs_here &&
+        features_describe_first_missing(&vm.domain, ocf_get("offers"), p->lacks, sizeof p->lacks)) {
+        ocf_say("feature: yes");
+    }
+    if (p->lacks[0] != '\0') {
+        ocf_say("lacks: %s", p->lacks);
+    }
+    if (needs->fixed != NULL || p->fixed != NULL) {
+        ocf_say("fixed: %s", needs->fixed != NULL ? needs->fixed : p->fixed);
+    } else if (needs->blocker != NULL) {
+        /* Not as "fixed": older nodes do not know these, and would clear the report in every round. */
+        ocf_say("blocker: %s", needs->blocker);
+    }
+}
+
+static void say_what_prevents_failover(const struct host_dependencies *p, bool runs_here)
+{
+    const char *state = firmware_find_missing_state(&vm.domain);
+
+    if (state != NULL) {
+        ocf_say("missing: the VM's firmware state (UEFI variables, TPM) is missing from '%s'", state);
+    } else if (p->lacks_on_volume && runs_here) { /* other nodes cannot see that on an exclusive volume */
+        ocf_say("missing: %s", p->lacks);
+    } else if (p->lacks[0] == '\0' && !runs_here) {
+        start_forecast_print(&vm.domain);
+    }
+}
+
 /* pid: of the VM's QEMU on this host; otherwise 0 or negative. */
-static int say_needs(struct action *a, int pid)
+static int say_needs(struct action *a, int pid, const struct buf *vms_elsewhere)
 {
     CLEANUP(domain_needs_fini) struct domain_needs needs = {.n = 0};
+    struct host_backing backing = {.given = find_vm_elsewhere(vms_elsewhere), .found = BUF_INIT};
     struct host_dependencies p = {.looked = 0};
-    int rc = domain_needs(&vm.domain, &needs);
+    char ejected[MISSING_MEDIA_SIZE];
+    int rc;
 
-    rc = rc != RC_OK ? err_set(&a->error, rc, "out of memory")
-                     : look(&needs, pid > 0 ? pid : 0, &p, &a->error);
+    if (missing_media_eject(&vm.domain, ocf_get("volume_dir"), ejected) != RC_OK ||
+        domain_needs(&vm.domain, &needs) != RC_OK) {
+        return err_set(&a->error, RC_NO_MEMORY, "out of memory");
+    }
+    rc = look(&needs, pid > 0 ? pid : 0, &backing, &p, &a->error);
+    for (const char *at = image_list_text(&backing.found); *at != '\0'; at += strcspn(at, ";") + 1) {
+        ocf_say("backing: %.*s;", (int)strcspn(at, ";"), at);
+    }
+    buf_fini(&backing.found);
     if (pid > 0) {
         vm_keep_disks();
     }
-    if (rc == RC_OK) {
-        if (p.own[0] != '\0') {
-            ocf_say("own: %s", p.own);
-        }
-        if (p.files != 0) {
-            ocf_say("files: %" PRIu64, p.files);
-        }
-        if (p.unnamed) {
-            ocf_say("unnamed: yes");
-        }
-        /* Only for placement: at a start libvirt decides. A VM that runs here has what it needs. */
-        if (p.lacks[0] == '\0' && pid <= 0 &&
-            features_describe_first_missing(&vm.domain, ocf_get("offers"), p.lacks, sizeof p.lacks)) {
-            ocf_say("feature: yes");
-        }
-        if (p.lacks[0] != '\0') {
-            ocf_say("lacks: %s", p.lacks);
-        }
-        if (needs.fixed != NULL || p.fixed != NULL) {
-            ocf_say("fixed: %s", needs.fixed != NULL ? needs.fixed : p.fixed);
-        } else if (needs.blocker != NULL) {
-            /* Not as "fixed": older nodes do not know these, and would clear the report in every round. */
-            ocf_say("blocker: %s", needs.blocker);
-        }
-        ocf_say("needs: %zu", p.looked); /* that is all */
+    if (rc != RC_OK) {
+        return rc;
     }
-    return rc;
+    say_dependencies(&needs, &p, pid > 0);
+    if (ejected[0] != '\0') {
+        ocf_say("empty_drive: %s", ejected);
+    }
+    if (backing.given != NULL) {
+        ocf_say("unopened: yes");
+    }
+    if (backing.given != NULL || pid > 0) {
+        say_what_prevents_failover(&p, pid > 0);
+    }
+    ocf_say("needs: %zu", p.looked); /* that is all */
+    return RC_OK;
 }
 
 static int report_needs(struct action *a)
 {
-    return say_needs(a, qemu_find(vm.uuid));
+    CLEANUP(buf_fini) struct buf elsewhere = BUF_INIT;
+    int rc = read_vms_elsewhere(&elsewhere, &a->error);
+
+    return rc == RC_OK ? say_needs(a, qemu_find(vm.uuid), &elsewhere) : rc;
 }
 
 static bool is_running(const struct qemu *qemu, int n, const char *uuid)
@@ -238,6 +307,7 @@ static bool is_running(const struct qemu *qemu, int n, const char *uuid)
 static int report_needs_of_many(struct action *a)
 {
     CLEANUP(buf_fini) struct buf all = BUF_INIT;
+    CLEANUP(buf_fini) struct buf elsewhere = BUF_INIT;
     struct qemu *qemu = NULL;
     int rc = files_read(ocf_get("config"), (size_t)DEFINITIONS_MAX * DOMAIN_XML_MAX, &all, &a->error),
         running;
@@ -246,13 +316,19 @@ static int report_needs_of_many(struct action *a)
     if (rc != RC_OK || all.len == 0) {
         return rc;
     }
+    rc = read_vms_elsewhere(&elsewhere, &a->error);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    ocf_say("fingerprint: %s", offers_host_fingerprint());
     running = qemu_scan(&qemu);
     for (; (end = strchr(at, DEFINITION_END)) != NULL; at = end + 1) {
         if (domain_parse(at, (size_t)(end - at), "the definition", &vm.domain, &a->error) == RC_OK) {
             memcpy(vm.uuid, vm.domain.uuid, sizeof vm.uuid);
             (void)snprintf(vm.name, sizeof vm.name, "%s", vm.domain.name);
             ocf_say("vm: %s", vm.uuid);
-            (void)say_needs(a, running < 0 || is_running(qemu, running, vm.uuid) ? qemu_find(vm.uuid) : 0);
+            (void)say_needs(a, running < 0 || is_running(qemu, running, vm.uuid) ? qemu_find(vm.uuid) : 0,
+                            &elsewhere);
         }
         domain_fini(&vm.domain);
     }
@@ -281,23 +357,31 @@ static int check_needs(void)
     struct err e = ERR_INIT;
     CLEANUP(domain_needs_fini) struct domain_needs needs = {.n = 0};
     struct host_dependencies p = {.looked = 0};
+    struct host_backing backing = {.found = BUF_INIT};
     int rc;
 
     if (*ocf_get("files") == '\0') {
         return OCF_SUCCESS;
     }
     rc = domain_needs(&vm.domain, &needs);
-    rc = rc != RC_OK ? err_set(&e, rc, "out of memory") : look(&needs, 0, &p, &e);
+    rc = rc != RC_OK ? err_set(&e, rc, "out of memory") : look(&needs, 0, &backing, &p, &e);
+    buf_fini(&backing.found);
     return rc == RC_OK ? still_so(&p) : ocf_fail_err(OCF_ERR_GENERIC, &e);
 }
 
 int vm_check_needs(void)
 {
-    int rc = check_needs();
+    char ejected[MISSING_MEDIA_SIZE];
+    int rc = missing_media_eject(&vm.domain, ocf_get("volume_dir"), ejected) == RC_OK
+                 ? check_needs()
+                 : ocf_fail(OCF_ERR_GENERIC, "VM '%s': out of memory", vm.name);
 
     rc = rc == OCF_SUCCESS ? images_check_before_vm_start() : rc;
     if (rc != OCF_SUCCESS) {
         ocf_say("begun: no");
+    } else if (ejected[0] != '\0') {
+        ocf_say("note: the VM starts with an empty drive, because %s", ejected);
+        ocf_say("warning: a drive is empty, because %s", ejected);
     }
     return rc;
 }

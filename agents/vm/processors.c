@@ -193,6 +193,7 @@ static int print_host_and_vm_cpu_report(void)
     if (virt_open(ocf_get("hypervisor"), false, &host.conn, &e) != RC_OK) {
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
     }
+    printf("fingerprint: %s\n", offers_host_fingerprint());
     print_host_capabilities(&host);
     host.for_domains = virConnectGetDomainCapabilities(host.conn, NULL, NULL, NULL, NULL, 0);
     if (host.for_domains == NULL) {

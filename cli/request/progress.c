@@ -80,6 +80,8 @@ static void print_operation_result(struct json_object *op, const char *indent)
            out_lasted(out_text(op, "started"), out_text(op, "ended")));
     if (indent[0] != '\0' && !out_is_null(op, "error")) {
         printf(": %s", out_text(op, "error"));
+    } else if (!out_is_null(op, "warning")) {
+        printf("; warning: %s", out_clean(out_text(op, "warning")));
     } else if (!out_is_null(op, "summary")) {
         printf(": %s", out_text(op, "summary"));
     }

@@ -115,7 +115,8 @@
       "started if the files have changed. If unset, they are not checked.")                                   \
     X(images, OCF_STRING, "", false, false, "path of a file that lists the VM's known disk images",           \
       "This file lists the disk images that the VM last used, and the disks of other VMs. The agent reads "   \
-      "it to avoid starting the VM from an outdated image.")                                                  \
+      "it to avoid starting the VM from an outdated image. For 'needs', it lists the VMs that run "           \
+      "elsewhere, whose images must not be opened.")                                                          \
     X(image_check, OCF_STRING, "", false, false, "how to check the VM's image files",                         \
       "Before a start or restore: 'start' refuses to run the VM from outdated disk images; 'first' does "     \
       "the same, but ignores overlays that no VM uses; 'confirmed' accepts outdated images. Before a stop "   \
@@ -464,10 +465,17 @@ struct result_row {
     X(fixed, .to = TO_HOST) /* why the VM can neither migrate live nor be saved */                           \
     /* The device or setting that prevents a running VM's migration, from the action `disks`.           */   \
     X(blocker, .to = TO_HOST | TO_SHELL, .level = 8, .stored_as = "fixed")                                   \
-    X(unnamed, .to = TO_HOST)             /* a file that the VM has open was deleted or replaced */          \
-    X(lacks, .to = TO_SHELL)              /* the resource that the host lacks */                             \
-    X(feature, .to = TO_HOST, .level = 7) /* the host lacks a hardware or QEMU feature that the VM needs */  \
-    X(needs, .to = TO_SHELL)              /* marks the output as complete */                                 \
+    X(unnamed, .to = TO_HOST)              /* a file that the VM has open was deleted or replaced */         \
+    X(lacks, .to = TO_SHELL)               /* the resource that the host lacks */                            \
+    X(feature, .to = TO_HOST, .level = 7)  /* the host lacks a hardware or QEMU feature that the VM needs */ \
+    X(unopened, .to = TO_HOST, .level = 9) /* the VM runs elsewhere, so its images were not read */          \
+    X(backing, .to = TO_HOST, .level = 9, .repeats = true) /* a backing file outside the volumes */          \
+    X(unfit, .to = TO_HOST, .level = 9)                    /* this and the next two: enum start_finding */   \
+    X(missing, .to = TO_HOST, .level = 9)                                                                    \
+    X(empty_drive, .to = TO_HOST, .level = 9)                                                                \
+    X(unfit_cpu, .to = TO_SHELL)   /* like `unfit`, unless the cluster chooses the CPU model */              \
+    X(fingerprint, .to = TO_SHELL) /* changes if the result of `processors` might have changed */            \
+    X(needs, .to = TO_SHELL)       /* marks the output as complete */                                        \
     /* Results of the action `disks`, and of each action that may change the VM's definition. */             \
     X(image, .to = TO_DEFINITION, .stored_as = "disk")                                                       \
     X(below, .to = TO_DEFINITION)    /* a backing file */                                                    \
@@ -534,7 +542,9 @@ struct result_row {
     /* how the VM's memory was sent: tls, plain or ssh */                                                    \
     X(transport, JOB_MIGRATE, OP_BIT(OP_LIVE) | OP_BIT(OP_QUICK), 6, 8)                                      \
     /* what was done to the VM's disks, for people */                                                        \
-    X(summary, JOB_CHANGE_DISKS, OP_BIT(OP_DISK_CHANGE), 8, 320)
+    X(summary, JOB_CHANGE_DISKS, OP_BIT(OP_DISK_CHANGE), 8, 320)                                             \
+    /* how the started VM differs from its definition */                                                     \
+    X(warning, JOB_START, OP_BIT(OP_START), 9, 320)
 
 #define X(key, ...) RESULT_##key,
 enum agent_result { AGENT_RESULTS(X) OPERATION_RESULTS(X) RESULT_COUNT };

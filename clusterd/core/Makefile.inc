@@ -178,6 +178,8 @@ libcore_a_SOURCES = \
 	clusterd/core/vm/processor.c clusterd/core/vm/processor.h \
 	clusterd/core/vm/new_disks.c clusterd/core/vm/new_disks.h \
 	clusterd/core/vm/open_save.c clusterd/core/vm/open_save.h \
+	clusterd/core/vm/readiness.c clusterd/core/vm/readiness.h \
+	clusterd/core/vm/xml_facts.c clusterd/core/vm/xml_facts.h \
 	clusterd/core/vm/resume.c clusterd/core/vm/resume.h \
 	clusterd/core/vm/template.c clusterd/core/vm/template.h \
 	clusterd/core/volume/default_volume.c clusterd/core/volume/default_volume.h \

@@ -27,6 +27,8 @@ struct applied {
  * other nodes did not meet, the state is not to be used any more. */
 void core_apply(struct state *s, const struct event *e, uint64_t term, uint64_t index, struct applied *out);
 
+#define LIBVIRT_SLOW_MS 120000
+
 /* What the coordinator sees now and no entry says: sets of nodes. */
 struct loads;
 struct world {
@@ -40,6 +42,7 @@ struct world {
     node_set observing; /* their clusterd does nothing (A15); not present */
     node_set unstored;  /* it cannot write its journal, so it learns of nothing */
     node_set blind;     /* their libvirt does not answer */
+    node_set slow;      /* `blind` for less than LIBVIRT_SLOW_MS: queued migrations wait for them */
     node_set late;   /* what they run is not known in this term, after a long time (lost: after a moment) */
     node_set barred; /* a fence agent may still act against them, after a long time (node_barred_by()) */
     node_set
@@ -166,6 +169,19 @@ struct spare_case {
 };
 int core_spare_if(const struct state *s, const struct world *w, const struct spare_case *what,
                   struct spare *out);
+
+/* What would happen to a running VM if its node failed. */
+struct restart_forecast {
+    struct vm *vm;
+    uint32_t from, to;   /* to is 0 if the VM would stay down */
+    bool no_other_node;  /* the cause is not the VM's: no other node accepts any VM */
+    char why[TEXT_SIZE]; /* it would stay down; empty with no_other_node */
+};
+/* Calls cb, node by node, for each VM that runs and is restarted automatically. core_spare() uses the same
+ * simulation. cb must not ask the core about placement. Returns 0 or RC_NO_MEMORY. */
+int core_forecast_restarts(const struct state *s, const struct world *w,
+                           void (*cb)(void *ctx, const struct restart_forecast *f), void *ctx);
+
 /* "apart a b": a rule in words. */
 void core_describe_rule(const struct state *s, const struct rule *r, char *out, size_t size);
 

@@ -264,6 +264,8 @@
     X(EV_CMD_ROLE_REMOVE, "role-remove", 'C', 8) /* subject */                                               \
     /* N9: kv nodes=1,2 (none: all), volume, settle_ms, boot_ms, until_ms, at_ms */                          \
     X(EV_CMD_DRILL, "drill", 'C', 8)                                                                         \
+    /* for alerts: kv vm for each VM; num = 1: no other node could restart them, 0: one could again */       \
+    X(EV_VM_READINESS, "vm-readiness", 'D', 9)                                                               \
     /* C7: the lock that refused a VM's start is gone: node, subject, index as in an inventory */            \
     X(EV_VM_UNLOCKED, "vm-unlocked", 'F', 9)                                                                 \
     /* D16: subject restarts without its pending changes; num = xml_hash.lo of the definition with them */   \

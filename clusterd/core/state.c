@@ -54,6 +54,10 @@ void vm_free(struct vm *vm)
             free(vm->lacks_why[id]);
         }
         free(vm->lacks_why);
+        for (unsigned i = 0; i < START_FINDINGS; i++) {
+            free(vm->readiness.finding[i]);
+        }
+        free(vm->readiness.host_backing);
         free(vm->images.record);
         free(vm->xml);
         free(vm->disk);

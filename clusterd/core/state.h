@@ -524,6 +524,22 @@ struct vm_lock {
     char disk[PATH_SIZE]; /* empty: not known */
 };
 
+/* What the nodes predict about a VM's next start (vm/readiness.h). Level 9. */
+enum start_finding {
+    FINDING_UNFIT_HOST,   /* it would fail on the reporting node */
+    FINDING_MISSING_FILE, /* it would fail everywhere, because a file on a volume is missing */
+    FINDING_EMPTY_DRIVE,  /* it would leave a drive empty */
+    START_FINDINGS
+};
+struct vm_readiness {
+    node_set reporters[START_FINDINGS];
+    char *finding[START_FINDINGS]; /* owned; NULL without reporters */
+    /* Owned, or NULL: the backing files outside the volumes, for nodes that must not open the images. */
+    char *host_backing;
+    bool alerted;  /* alerts know that no other node could restart the VM */
+    bool changing; /* derived: the coordinator's last forecast contradicted `alerted` */
+};
+
 /* D10: a VM that was removed may be added again with older disks. */
 #define REMOVED_KEPT 64
 struct removed_vm {
@@ -615,6 +631,7 @@ struct vm {
     struct vm_turn turn;
     struct vm_check check;
     uint32_t check_avoids; /* on_check_failed=move: its next start avoids this node */
+    struct vm_readiness readiness;
     /* Level 8. */
     uint64_t cpu_claim; /* index of the claim for which `processor` was reported; 0: a report is due */
     bool has_host_cpu;  /* the guest gets the CPU of each host that it moves to, as with host-passthrough */
@@ -636,6 +653,7 @@ struct vm {
     uint64_t reserved_huge_mib; /* the part of it that is in huge pages */
     uint32_t reserved_cpus;
     bool has_backing_files; /* according to its image record */
+    bool parse_xml;         /* the cluster has XML_FACTS_LEVEL (vm/xml_facts.h) */
     uint64_t
         directories;  /* of its disks, as a Bloom filter: two VMs that share one have its bits in common */
     uint64_t walked;  /* the last entry that followed start_after by way of it, in vain (order.c) */

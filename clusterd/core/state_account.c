@@ -7,6 +7,7 @@
 #include "core/vm/processor.h"
 #include "core/state_edit.h"
 #include "core/vm/last_run.h"
+#include "core/vm/xml_facts.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -25,7 +26,7 @@ uint64_t node_idle_huge_mib(const struct node *n, uint64_t huge_mib)
 
 uint64_t vm_huge_mib(const struct vm *vm)
 {
-    return vm->xml != NULL && strstr(vm->xml, "<hugepages") != NULL ? vm->memory_mib : 0;
+    return xml_uses_huge_pages(vm->xml, vm->parse_xml) ? vm->memory_mib : 0;
 }
 
 uint32_t node_vcpus(const struct state *s, const struct node *n)
@@ -103,6 +104,7 @@ void state_account_vm(struct state *s, struct vm *vm)
     uint32_t cpus = vm->reserved_cpus;
 
     spend(s, vm, true);
+    vm->parse_xml = s->level >= XML_FACTS_LEVEL;
     vm->reserved_on = reserves_on(vm, o);
     vm->reserved_mib = vm->memory_mib + s->opt.vm_overhead_mib;
     vm->reserved_huge_mib = vm_huge_mib(vm);

@@ -8,6 +8,7 @@
 #include "common/rc.h"
 #include "domain/blockers.h"
 #include "domain/qemu_disks.h"
+#include "domain/spec.h"
 #include "domain/warn.h"
 #include "domain/xml_read.h"
 
@@ -97,7 +98,8 @@ static void add_disk_needs(struct needs_collector *t)
         struct domain_need *need;
 
         if (k->below == 0) {
-            optional = strcmp(value_at_path(t, k->source_node, "@startupPolicy"), "optional") == 0;
+            optional = strcmp(value_at_path(t, k->source_node, "@startupPolicy"), "optional") == 0 &&
+                       !spec_is_cloud_init_drive(k);
         }
         need = add_need(t, k->node, served ? NEED_SERVED : NEED_IMAGE,
                         k->below > 0                       ? "the VM's backing file"
@@ -108,6 +110,7 @@ static void add_disk_needs(struct needs_collector *t)
         if (need != NULL) {
             need->bare = served && xml_child(k->source_node, "host", t->d->tidy) == NULL;
             need->format = k->format;
+            need->disk = k;
             need->ends = xml_child(k->node, "backingStore", t->d->tidy) != NULL;
             need->optional = optional;
             need->writable = k->writable;

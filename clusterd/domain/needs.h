@@ -30,14 +30,15 @@ enum need_kind {
 struct domain_need {
     struct _xmlNode *node; /* the XML element that names the dependency */
     enum need_kind kind;
-    const char *what;   /* for messages, such as "the VM's kernel" */
-    const char *name;   /* as written in the XML */
-    const char *format; /* an image's format, such as "qcow2"; "" if not specified */
-    bool ends;          /* the XML lists the image's backing chain */
-    bool optional;      /* the VM can start without it */
-    bool writable;      /* the guest writes to it */
-    bool any_copy;      /* the file's contents are allowed to differ between hosts */
-    bool bare;          /* a network disk without a <host> element */
+    const char *what;               /* for messages, such as "the VM's kernel" */
+    const char *name;               /* as written in the XML */
+    const char *format;             /* an image's format, such as "qcow2"; "" if not specified */
+    const struct domain_disk *disk; /* the image's <disk> or <backingStore>, or NULL */
+    bool ends;                      /* the XML lists the image's backing chain */
+    bool optional;                  /* the VM can start without it */
+    bool writable;                  /* the guest writes to it */
+    bool any_copy;                  /* the file's contents are allowed to differ between hosts */
+    bool bare;                      /* a network disk without a <host> element */
 };
 
 /* All strings are borrowed from the domain. */

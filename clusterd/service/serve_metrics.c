@@ -312,6 +312,11 @@ static bool vm_runs_on_any_of_nodes(const struct vm *vm, node_set nodes)
     return false;
 }
 
+static void add_failover_sample(void *ctx, const struct restart_forecast *forecast)
+{
+    add_sample(ctx, forecast->to != 0, "vm", forecast->vm->name, NULL);
+}
+
 static void add_vm_metrics(struct families *f)
 {
     static const char *const states[] = {"running", "starting", "restoring", "migrating",
@@ -337,6 +342,10 @@ static void add_vm_metrics(struct families *f)
             add_sample(f, vm_runs_on_any_of_nodes(vm, there), "vm", vm->name, NULL);
         }
     }
+    begin_metric_family(f, "clusterd_vm_can_fail_over", "gauge",
+                        "1 if another node could restart the running VM, otherwise 0. VMs that are not "
+                        "restarted automatically have no sample.");
+    (void)core_forecast_restarts(s, &f->v->world, add_failover_sample, f);
     begin_metric_family(f, "clusterd_vms", "gauge", "Number of VMs in each state.");
     for (unsigned k = 0; k < STATES; k++) {
         add_sample(f, vms[k], "state", states[k], NULL);

@@ -96,6 +96,8 @@ bool view_half_goes_on(const struct view *v);
 bool view_spare(const struct view *v, struct spare *sp);
 void view_put_spare(const struct view *v, const struct journal_status *j, struct json_object *o);
 void view_spare_problem(const struct view *v, struct json_object *list);
+/* Reports the VMs that could not restart on another node, or only with an empty drive. */
+void view_restart_problems(const struct view *v, struct json_object *list);
 
 /* view_together.c: of VMs that move together, who they are; and with `full` how far each is. */
 void view_together(const struct view *v, const struct op *op, struct json_object *o, bool full);

@@ -55,6 +55,7 @@ static const struct {
     [EFFECT_DOWN_WITHOUT_QUORUM] = {"down", "the cluster loses quorum, so the host's VMs stay down", ""},
     [EFFECT_DOWN_PAUSED] = {"down", "its VMs stay down, because high availability is paused", ""},
     [EFFECT_DOWN_DRAINED] = {"down", "its VMs stay down, because all other nodes are drained or offline", ""},
+    [EFFECT_DOWN_NO_NODE] = {"down", "its VMs stay down, because no other node can start them", ""},
     [EFFECT_STOP] = {"stop", "the VMs are stopped after about ", ""},
     [EFFECT_STOP_TIMED] = {"stop", "the VMs are stopped after about ",
                            " despite no_quorum=keep, because another host might take them over (K5)"},
@@ -108,12 +109,21 @@ static struct incident_facts read_cluster_facts(const struct view *v, const stru
     return f;
 }
 
+static void count_vm(void *ctx, const struct restart_forecast *f)
+{
+    struct incident_facts *of_node = ctx;
+
+    of_node[f->from].vms_restarting += f->to != 0;
+    of_node[f->from].vms_down += f->to == 0;
+}
+
 static void add_outcome(struct rows *rows, const struct incident_outcome *o, uint32_t node)
 {
     for (struct row *r = rows->row; r < rows->row + rows->n; r++) {
         struct incident_outcome *known = &r->outcome;
 
-        if (known->effect == o->effect && known->assumed == o->assumed && known->surviving == o->surviving) {
+        if (known->effect == o->effect && known->assumed == o->assumed && known->surviving == o->surviving &&
+            known->vms_down == o->vms_down) {
             known->start_ms = o->after_ms > known->after_ms ? o->start_ms : known->start_ms;
             known->after_ms = o->after_ms > known->after_ms ? o->after_ms : known->after_ms;
             known->reset_ms = o->reset_ms > known->reset_ms ? o->reset_ms : known->reset_ms;
@@ -133,16 +143,19 @@ static struct unit_text whole_seconds(uint32_t ms)
 
 static void put_description(struct json_object *o, const struct incident_outcome *outcome)
 {
-    char text[TEXT_SIZE], reset[TEXT_SIZE / 2] = "";
+    char text[TEXT_SIZE], exception[TEXT_SIZE / 2] = "";
 
     if (outcome->reset_ms != 0) {
-        text_format(reset, sizeof reset,
+        text_format(exception, sizeof exception,
                     "; if storage blocks the stop, the watchdog resets the host within %s",
                     whole_seconds(outcome->reset_ms).text);
+    } else if (outcome->vms_down != 0) {
+        text_format(exception, sizeof exception, "; but no other node can start %u of its VMs",
+                    outcome->vms_down);
     }
     text_format(text, sizeof text, "%s%s%s%s", effects[outcome->effect].text,
                 outcome->after_ms != 0 ? whole_seconds(outcome->after_ms).text : "",
-                effects[outcome->effect].rest, reset);
+                effects[outcome->effect].rest, exception);
     view_put_text(o, "text", text);
 }
 
@@ -166,8 +179,14 @@ static void put_condition(struct json_object *o, const struct incident_outcome *
     view_put(o, "if_reachable", surviving);
 }
 
-static const char *remedy(const struct state *s, enum incident incident, enum incident_effect effect)
+static const char *remedy(const struct state *s, enum incident incident,
+                          const struct incident_outcome *outcome)
 {
+    const enum incident_effect effect = outcome->effect;
+
+    if (effect == EFFECT_DOWN_NO_NODE || outcome->vms_down != 0) {
+        return "to see which VMs stay down, and why: clusterctl explain node NODE --if-lost";
+    }
     if (effect == EFFECT_DOWN_UNFENCED) {
         return incident == INCIDENT_CRASH ? "give each host a verified fence device or a watchdog"
                                           : "give each host a watchdog, or a PDU on its own fencing level";
@@ -200,7 +219,7 @@ static struct json_object *row_to_json(const struct view *v, enum incident incid
     view_put(o, "start_ms", outcome->start_ms != 0 ? json_object_new_int64(outcome->start_ms) : NULL);
     view_put(o, "reset_ms", outcome->reset_ms != 0 ? json_object_new_int64(outcome->reset_ms) : NULL);
     put_description(o, outcome);
-    view_put_text(o, "hint", remedy(v->s, incident, outcome->effect));
+    view_put_text(o, "hint", remedy(v->s, incident, outcome));
     return o;
 }
 
@@ -237,6 +256,9 @@ struct json_object *view_incident_forecasts(const struct view *v, const struct j
         if (state_node(v->s, id) != NULL) {
             incident_read_state(v->s, &v->s->node[id], &of_node[id]);
         }
+    }
+    if (core_forecast_restarts(v->s, &v->world, count_vm, of_node) != 0) {
+        return list;
     }
     for (enum incident incident = 0; incident < INCIDENTS && cluster.present != 0; incident++) {
         append_forecast(list, v, of_node, incident);

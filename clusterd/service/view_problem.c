@@ -621,5 +621,6 @@ struct json_object *view_problems(const struct view *v)
     view_backup_problems(v, list);
     view_uplink_problems(v, list);
     report_vm_problems(v, list);
+    view_restart_problems(v, list);
     return view_rank_problems(list);
 }

@@ -1,9 +1,12 @@
-/* view_spare.c - reports failover capacity: how many nodes can fail while all VMs still fit on the others. */
+/* view_spare.c - reports how many nodes can fail, and which VMs could not restart on another node. */
 #include "service/view_impl.h"
 
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "core/vm/images.h"
+#include "core/vm/readiness.h"
 
 /* Formats the names of the first few VMs that no node could take after one node loss too many, such as
  * "web1, web2, …". */
@@ -94,4 +97,69 @@ void view_spare_problem(const struct view *v, struct json_object *list)
         "vm set VM priority=none",
         "the cluster has enough capacity to lose %u node%s, but the option spare_nodes requires %u%s%s",
         sp.nodes, sp.nodes == 1 ? "" : "s", v->s->opt.spare_nodes, without[0] ? ": " : "", without);
+}
+
+/* ---- single VMs ---- */
+
+struct restart_problems {
+    const struct view *v;
+    struct json_object *list;
+    unsigned count;
+};
+
+/* Whether vm-holds-last-copy or vm-tied-to-host already says that the VM cannot leave its node. */
+static bool has_more_specific_problem(const struct state *s, const struct restart_forecast *f)
+{
+    node_set hosts;
+
+    return vm_holds_last_copy_of_image(s, f->vm, NULL) ||
+           (vm_is_tied(s, f->vm, &hosts, NULL) && (hosts & ~NODE_BIT(f->from)) == 0);
+}
+
+static void report_vm_that_would_stay_down(void *ctx, const struct restart_forecast *f)
+{
+    struct restart_problems *p = ctx;
+    char hint[TEXT_SIZE];
+
+    if (f->to != 0 || f->no_other_node || has_more_specific_problem(p->v->s, f) ||
+        ++p->count > VM_PROBLEMS_MAX) {
+        return;
+    }
+    text_format(hint, sizeof hint,
+                "fix the cause; or, if the VM needs no automatic restart: clusterctl vm set %s priority=none",
+                f->vm->name);
+    view_put_problem(p->list, PROBLEM_VM_CANNOT_FAIL_OVER, f->vm->name, hint,
+                     "VM '%s' would stay down if node '%s' failed: %s", f->vm->name,
+                     p->v->s->node[f->from].name, f->why);
+}
+
+static void report_missing_media(const struct view *v, struct json_object *list)
+{
+    size_t most = json_object_array_length(list) + VM_PROBLEMS_MAX;
+    char hint[TEXT_SIZE];
+
+    for (unsigned i = 0; i < v->s->vms && json_object_array_length(list) < most; i++) {
+        const struct vm *vm = v->s->vm[i];
+        const char *finding = readiness_finding(v->s, vm, FINDING_EMPTY_DRIVE);
+
+        if (finding != NULL) {
+            text_format(hint, sizeof hint, "put the file back, or eject it: clusterctl vm media eject %s",
+                        vm->name);
+            view_put_problem(list, PROBLEM_MEDIUM_MISSING, vm->name, hint,
+                             "VM '%s' will have an empty drive at its next start: %s", vm->name, finding);
+        }
+    }
+}
+
+void view_restart_problems(const struct view *v, struct json_object *list)
+{
+    struct restart_problems p = {v, list, 0};
+
+    if (v->quorate && core_forecast_restarts(v->s, &v->world, report_vm_that_would_stay_down, &p) == 0 &&
+        p.count > VM_PROBLEMS_MAX) {
+        view_put_problem(list, PROBLEM_MORE_VM_PROBLEMS, v->cluster,
+                         "to list those of one node: clusterctl explain node NODE --if-lost",
+                         "%u more VMs would stay down if their node failed", p.count - VM_PROBLEMS_MAX);
+    }
+    report_missing_media(v, list);
 }

@@ -203,8 +203,11 @@ static void init_reporting_modules(struct shell *sh)
                                    .outbox = &sh->outbox,
                                    .proposals = &sh->proposals,
                                    .runs = &sh->runs};
-    sh->places = (struct places){
-        .base = &sh->base, .local = &sh->replica, .proposals = &sh->proposals, .runs = &sh->runs};
+    sh->places = (struct places){.processors = &sh->processors,
+                                 .base = &sh->base,
+                                 .local = &sh->replica,
+                                 .proposals = &sh->proposals,
+                                 .runs = &sh->runs};
     sh->networks = (struct networks){.base = &sh->base, .local = &sh->replica, .proposals = &sh->proposals};
     sh->outage = (struct outage){.base = &sh->base,
                                  .local = &sh->replica,

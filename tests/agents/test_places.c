@@ -8,23 +8,28 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/inotify.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/rc.h"
 #include "agents/disk/image.h"
 #include "agents/vm/host_dependencies.h"
+#include "agents/vm/missing_media.h"
+#include "common/image_list.h"
 #include "agents/vm/offers.h"
 #include "agents/volume/volume.h"
 #include "shell.h"
 
 static char vol[] = "/dev/shm/places.XXXXXX", host[] = "/tmp/places.XXXXXX";
 static struct host_dependencies found;
+static struct host_backing backing;
 
 static int clean(void **unused)
 {
     (void)unused;
     make("rm -rf $V $H");
+    buf_fini(&backing.found);
     return 0;
 }
 
@@ -53,11 +58,13 @@ static void check_dependencies_with_volumes(const char *inside, const char *volu
     struct domain_needs needs;
     struct domain d;
 
+    buf_fini(&backing.found);
+    buf_init(&backing.found);
     expand_directories(inside, xml, sizeof xml);
     (void)snprintf(sums, sizeof sums, "%s/sums", host);
     assert_int_equal(domain_load(xml, strlen(xml), "test", &d, &e), RC_OK);
     assert_int_equal(domain_needs(&d, &needs), RC_OK);
-    if (host_dependencies_check(&needs, volume_dir, sums, 0, &found, &e) != RC_OK) {
+    if (host_dependencies_check(&needs, volume_dir, sums, 0, &backing, &found, &e) != RC_OK) {
         fail_msg("%s", e.msg);
     }
     domain_needs_fini(&needs);
@@ -185,6 +192,64 @@ static void a_drive_may_be_empty(void **unused)
     assert_mentions(found.lacks, "");
     check_dependencies(DOMAIN("<disk type='file' device='cdrom'><source file='$H/no.iso'/></disk>"));
     assert_mentions(found.lacks, "the VM's CD image '$H/no.iso' does not exist");
+}
+
+static void images_of_another_node_are_not_opened(void **unused)
+{
+    char given[1024], event[1024];
+    int watch = inotify_init1(IN_NONBLOCK);
+    uint64_t files;
+
+    (void)unused;
+    make("qemu-img create -q -f qcow2 $H/gold 1M; qemu-img create -q -f qcow2 -b $H/gold -F qcow2 $V/clone");
+    check_dependencies(DOMAIN(DISK("qcow2", "$V/clone")));
+    files = found.files;
+    assert_int_not_equal(files, 0);
+    (void)snprintf(given, sizeof given, "%s", image_list_text(&backing.found));
+    backing.given = given;
+    assert_true(inotify_add_watch(watch, vol, IN_OPEN) >= 0);
+    check_dependencies(DOMAIN(DISK("qcow2", "$V/clone")));
+    assert_int_equal(found.files, files);
+    make("rm $H/gold");
+    check_dependencies(DOMAIN(DISK("qcow2", "$V/clone")));
+    assert_mentions(found.lacks, "'$H/gold' does not exist");
+    assert_int_equal(read(watch, event, sizeof event), -1);
+    backing.given = NULL;
+    close(watch);
+}
+
+#define CD(path, inside) "<disk type='file' device='cdrom'><source file='" path "'/>" inside "</disk>"
+#define SYSTEM_DISK      DISK("raw", "$V/system")
+
+static bool ejects(const char *definition)
+{
+    char xml[4096], what[MISSING_MEDIA_SIZE];
+    struct domain d;
+
+    expand_directories(definition, xml, sizeof xml);
+    assert_int_equal(domain_load(xml, strlen(xml), "test", &d, NULL), RC_OK);
+    assert_int_equal(missing_media_eject(&d, "/dev", what), RC_OK);
+    assert_int_equal(strstr(d.xml, "gone") == NULL, what[0] != '\0');
+    domain_fini(&d);
+    return what[0] != '\0';
+}
+
+static void only_dispensable_deleted_media_are_ejected(void **unused)
+{
+    (void)unused;
+    make("mkdir -p /dev/shm/.clusterd; touch $V/present.iso; ln -s /offline $V/library");
+    assert_true(ejects(DOMAIN(SYSTEM_DISK CD("$V/gone.iso", "") CD("$V/gone/too.iso", ""))));
+    assert_true(
+        ejects(DOMAIN(CD("$V/gone.iso", "<boot order='1'/>") CD("$V/present.iso", "<boot order='2'/>"))));
+    assert_true(ejects(DOMAIN(CD("$V/gone.iso", "") "<interface><boot order='1'/></interface>")));
+    assert_false(ejects(DOMAIN(CD("$V/gone.iso", ""))));
+    assert_false(ejects(DOMAIN(SYSTEM_DISK CD("$V/gone.iso", "<boot order='1'/>"))));
+    assert_false(ejects(DOMAIN(SYSTEM_DISK CD("$V/gone.iso", "<serial>cloud-init</serial>"))));
+    assert_false(ejects(DOMAIN(SYSTEM_DISK CD("$V/gone-cidata.iso", ""))));
+    assert_false(ejects(DOMAIN(SYSTEM_DISK CD("$V/gone.iso' startupPolicy='mandatory", ""))));
+    assert_false(ejects(DOMAIN(SYSTEM_DISK CD("/dev/unmounted/gone.iso", ""))));
+    assert_false(ejects(DOMAIN(SYSTEM_DISK CD("$V/library/gone.iso", ""))));
+    (void)rmdir("/dev/shm/.clusterd");
 }
 
 static void what_is_missing_is_named(void **unused)
@@ -335,6 +400,8 @@ int main(void)
         cmocka_unit_test(a_chain_is_followed_to_its_end),
         cmocka_unit_test(two_files_of_one_name_are_told_apart),
         cmocka_unit_test(a_drive_may_be_empty),
+        cmocka_unit_test(images_of_another_node_are_not_opened),
+        cmocka_unit_test(only_dispensable_deleted_media_are_ejected),
         cmocka_unit_test(what_is_missing_is_named),
         cmocka_unit_test(a_volume_has_many_names),
     };

@@ -2,6 +2,7 @@
  * it would take again; the agents refuse it with a reason, or have a VM that follows its running disks. */
 #include "tests/fuzz/fuzz.h"
 
+#include "common/xml_scan.h"
 #include "domain/admit.h"
 #include "domain/follow.h"
 #include "domain/qemu_disks.h"
@@ -188,9 +189,21 @@ static void as_the_agents(const char *text, size_t size)
     }
 }
 
+static void as_the_core(const char *text, size_t size)
+{
+    char *xml = strndup(text, size);
+    const char *end = xml + strlen(xml);
+
+    for (struct xml_scan scan = {.at = xml}; xml_scan_next(&scan);) {
+        assert(scan.value >= xml && scan.value + scan.length <= end);
+    }
+    free(xml);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     as_the_cluster((const char *)data, size);
     as_the_agents((const char *)data, size);
+    as_the_core((const char *)data, size);
     return 0;
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/load/optimize.h"
+#include "core/vm/readiness.h"
 #include "core/explain/outlook.h"
 
 /* Reads NAME=A/B/C from the words; what is missing is 0. */
@@ -136,4 +137,19 @@ void play_if_lost(struct rig *r, char **w, unsigned n)
     }
     state_free(copy);
     buf_fini(&b);
+}
+
+void play_readiness(struct rig *r, char **w, unsigned n)
+{
+    struct decisions d = {NULL, 0, 0};
+
+    (void)w;
+    (void)n;
+    if (core_decide_readiness_alerts(r->s, &r->w, &d) != 0) {
+        die("out of memory", "");
+    }
+    for (unsigned i = 0; i < d.n; i++) {
+        put(r, &d.e[i]);
+    }
+    decisions_fini(&d);
 }

@@ -152,8 +152,9 @@ void play_there(struct rig *r, char **w, unsigned n)
 /* ails N WHAT: that of it, and nothing else; ails N: nothing any more */
 void play_ails(struct rig *r, char **w, unsigned n)
 {
-    static const char *const whats[] = {"unstored", "blind", "late", "barred"};
-    node_set *sets[] = {&r->w.unstored, &r->w.blind, &r->w.late, &r->w.barred}, bit = NODE_BIT(node_id(w[0]));
+    static const char *const whats[] = {"unstored", "blind", "late", "barred", "slow"};
+    node_set *sets[] = {&r->w.unstored, &r->w.blind, &r->w.late, &r->w.barred, &r->w.slow},
+             bit = NODE_BIT(node_id(w[0]));
     bool known = n < 2;
 
     for (unsigned i = 0; i < sizeof whats / sizeof whats[0]; i++) {
@@ -162,6 +163,7 @@ void play_ails(struct rig *r, char **w, unsigned n)
         *sets[i] = is ? *sets[i] | bit : *sets[i] & ~bit;
         known = known || is;
     }
+    r->w.blind |= r->w.slow;
     if (!known) {
         die("no ailment", w[1]);
     }

@@ -251,6 +251,9 @@ static void event_word(const struct rig *r, struct event *e, char *word)
     } else if (strcmp(word, "job") == 0) {
         e->num = job_named(value);
     } else if (strcmp(word, "text") == 0) {
+        for (char *plus = strchr(value, '+'); plus != NULL && value[0] == '<'; plus = strchr(plus, '+')) {
+            *plus = ' ';
+        }
         event_set_text(e, value);
     } else {
         for (char *plus = strchr(value, '+');

@@ -365,6 +365,7 @@ static const struct verb {
     {"load", 1, play_load, false},
     {"advice", 0, play_advice, false},
     {"where", 1, play_where, false},
+    {"readiness", 0, play_readiness, false},
     {"if-lost", 1, play_if_lost, false},
 };
 

@@ -14,6 +14,7 @@
 #include "common/rc.h"
 #include "request/timestamp.h"
 #include "common/units.h"
+#include "common/xml_scan.h"
 
 static void codec_round_trip(void **unused)
 {
@@ -327,6 +328,27 @@ static void times_are_read_as_typed(void **state)
     }
 }
 
+static void xml_scan_finds_only_real_items(void **state)
+{
+    static const char xml[] =
+        "<?xml version='1.0'?><!-- <a><no/> --><a x = \"/>'\"><t><![CDATA[</t><no/>]]></t >"
+        "<?pi <no/> ?><m><no/></m><b y='1' z='2'/><c>text</c></a>";
+
+    (void)state;
+    assert_true(xml_scan_has(xml, "/a@x", "/>'"));
+    assert_true(xml_scan_has(xml, "/a/t", "</t><no/>"));
+    assert_true(xml_scan_has(xml, "/a/b@z", "2"));
+    assert_true(xml_scan_has(xml, "/a/c", "text"));
+    assert_false(xml_scan_has(xml, "/a/b@y", "2"));
+    assert_false(xml_scan_has(xml, "/a/no", NULL));
+    for (size_t length = 0; length < sizeof xml; length++) {
+        char part[sizeof xml] = "";
+
+        memcpy(part, xml, length);
+        assert_false(xml_scan_has(part, "/a/no", NULL));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -338,6 +360,7 @@ int main(void)
         cmocka_unit_test(hash_depends_on_every_byte_and_on_the_seed),
         cmocka_unit_test(errors_carry_code_context_and_hint),
         cmocka_unit_test(names_are_short_plain_words),
+        cmocka_unit_test(xml_scan_finds_only_real_items),
         cmocka_unit_test(rates_are_read_as_people_write_them),
         cmocka_unit_test(rates_are_short_texts),
         cmocka_unit_test(durations_and_sizes_are_printed_as_people_write_them),

@@ -99,7 +99,7 @@ void notices_tidy(struct state *s);
 /* ---- alert/decide.c ---- */
 
 void decide_alert_jobs(struct decide *d);
-/* Reports to the alerts, once, that a VM which should be running is down and cannot be started. */
+/* Reports to the log and the alerts, once, that a VM which should be running cannot be started. */
 void decide_vm_down_alert(struct decide *d, const struct vm *vm, const char *why);
 
 #endif

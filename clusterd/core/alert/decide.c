@@ -2,6 +2,7 @@
 #include "core/alert/alert.h"
 
 #include "common/secret.h"
+#include "core/vm/readiness.h"
 
 /* Chooses the node that sends a notice, or returns 0. The coordinator tries first, because it is certainly
  * up. After a failure the other nodes take turns, because the cause might be local to one node: a missing
@@ -43,7 +44,8 @@ void decide_alert_jobs(struct decide *d)
 
 void decide_vm_down_alert(struct decide *d, const struct vm *vm, const char *why)
 {
-    struct event *e = d->s->alerts > 0 && !vm->told_down ? decide_emit(d, EV_VM_DOWN, "%s", why) : NULL;
+    bool wanted = d->s->alerts > 0 || d->s->level >= READINESS_LEVEL;
+    struct event *e = wanted && !vm->told_down ? decide_emit(d, EV_VM_DOWN, "%s", why) : NULL;
 
     if (e != NULL) {
         text_copy(e->subject, sizeof e->subject, vm->name);

@@ -236,8 +236,11 @@ static void fill_vm_op_notice(const struct apply *a, struct vm *vm, const struct
                    o->error);
     } else if (o->state == OPS_DONE && o->kind == OP_START && vm->pending.fallback != FALLBACK_NONE) {
         set_notice(n, ALERT_VM | ALERT_PROBLEM, false,
-                   "VM '%s' is running again on node '%s', but without its pending changes: %s", vm->name,
-                   n->node, vm->pending.failure);
+                   "VM '%s' is running again on node '%s', but without its pending changes: %s%s%s",
+                   vm->name, n->node, vm->pending.failure, o->warning[0] != '\0' ? "; " : "", o->warning);
+    } else if (o->state == OPS_DONE && o->warning[0] != '\0') {
+        set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "VM '%s' is running on node '%s', but %s", vm->name,
+                   n->node, o->warning);
     } else if (o->state == OPS_DONE && o->kind == OP_START) {
         set_notice(n, ALERT_VM, true, "VM '%s' is running%s on node '%s'", vm->name,
                    o->recovery ? " again" : "", n->node);
@@ -319,7 +322,10 @@ static void fill_vm_notice(const struct apply *a, const struct notice_baseline *
     if (vm == NULL) {
         return;
     }
-    if (a->e->kind == EV_VM_DOWN) {
+    if (a->e->kind == EV_VM_READINESS) {
+        set_notice_node(a->s, n, vm->owner);
+        set_notice(n, ALERT_VM | ALERT_PROBLEM, a->e->num == 0, "%s", b->text);
+    } else if (a->e->kind == EV_VM_DOWN) {
         set_notice_node(a->s, n, vm->owner);
         set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "VM '%s' is down and cannot be started: %s", vm->name,
                    a->e->why);

@@ -12,6 +12,7 @@
 #include "core/node/losses.h"
 #include "core/vm/lock_wait.h"
 #include "core/vm/processor.h"
+#include "core/vm/readiness.h"
 #include "core/network/network.h"
 #include "core/load/optimize.h"
 #include "core/rolling/drill.h"
@@ -286,6 +287,7 @@ static const enum reach reaches[EV_COUNT] = {
     [EV_CMD_ALERT_REMOVE] = REACH_NAMED,
     [EV_CMD_ALERT_TEST] = REACH_NAMED,
     [EV_VM_DOWN] = REACH_SUBJECT,
+    [EV_VM_READINESS] = REACH_NAMED,
     [EV_VM_GUEST] = REACH_SUBJECT,
     [EV_VM_CHECK] = REACH_SUBJECT,
     [EV_NODE_UPLINKS] = REACH_CLUSTER,
@@ -394,6 +396,7 @@ static int dispatch(struct apply *a)
         [EV_VM_SNAPSHOTS] = apply_nothing,
         [EV_VM_STEP] = apply_nothing,
         [EV_VM_DOWN] = apply_vm_down,
+        [EV_VM_READINESS] = apply_vm_readiness,
         [EV_VM_GUEST] = apply_vm_guest,
         [EV_VM_CHECK] = apply_app_check_result,
         [EV_NODE_UPLINKS] = apply_node_uplinks,

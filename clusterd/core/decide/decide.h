@@ -74,6 +74,7 @@ struct unit {
 /* One round of deciding. The counters include what this round has decided already. */
 struct decide {
     const struct state *s;
+    bool forecasts_loss; /* the node of each running VM counts as failed, so its exclusive volumes can move */
     const struct world *w;
     struct decisions *out;          /* NULL: only explain */
     bool all;                       /* looks at all, not only at what has changed */

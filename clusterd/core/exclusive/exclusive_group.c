@@ -6,6 +6,7 @@
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
 #include "core/volume/storage_driver.h"
+#include "core/vm/xml_facts.h"
 
 #include <string.h>
 
@@ -180,38 +181,13 @@ static bool has_firmware_on_exclusive_volume(const struct state *s, const struct
     return false;
 }
 
-/* Whether the path at `at` in a domain XML belongs to an element that names a file other than a disk. */
-static bool is_non_disk_path(const char *xml, const char *at)
-{
-    static const char *const tags[] = {"<kernel", "<initrd", "<dtb", "<loader",  "<table",
-                                       "<entry",  "<rom",    "<log", "<qemu:arg"};
-
-    if (at - xml > 6 && strncmp(at - 6, "path=", 5) == 0) { /* the <source> of a serial port */
-        return true;
-    }
-    while (at > xml && *at != '<') {
-        at--;
-    }
-    for (size_t i = 0; i < sizeof tags / sizeof *tags; i++) {
-        if (strncmp(at, tags[i], strlen(tags[i])) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Whether the definition names a file such as a kernel or a log on one of the group's volumes. The target's
  * libvirt needs it when the VM arrives, and only disks have placeholders. */
 static bool has_non_disk_file_on_volume_group(const struct volume_group *g, const struct vm *vm)
 {
     for (unsigned i = 0; i < g->volumes; i++) {
-        const char *path = g->volume[i]->path;
-        size_t length = strlen(path);
-
-        for (const char *at = vm->xml; at != NULL && (at = strstr(at, path)) != NULL; at += length) {
-            if (at[length] == '/' && is_non_disk_path(vm->xml, at)) {
-                return true;
-            }
+        if (xml_names_non_disk_file_in(vm->xml, g->volume[i]->path, vm->parse_xml)) {
+            return true;
         }
     }
     return false;

@@ -4,6 +4,7 @@
 #include "core/fence/fence.h"
 #include "core/guest/guest.h"
 #include "core/vm/images.h"
+#include "core/vm/readiness.h"
 #include "core/rolling/rolling.h"
 #include "core/state_edit.h"
 #include "core/volume/volume_identity.h"
@@ -387,6 +388,11 @@ static bool describe_vm_event(const struct state *s, const struct event *e, char
                     : e->num == CHECK_FAILED ? "has failed"
                                              : "has no result",
                     colon, text);
+    } else if (e->kind == EV_VM_READINESS) {
+        readiness_describe_event(e, out, size);
+    } else if (e->kind == EV_VM_HOST && e->num == 0 && readiness_first_finding(e) != NULL) {
+        text_format(out, size, "node '%s' checked VM '%s': %s", node_name(s, e->node), e->subject,
+                    readiness_first_finding(e));
     } else if (e->kind == EV_VM_HOST) {
         text_format(out, size, "node '%s' %s host resources that VM '%s' needs%s%s", node_name(s, e->node),
                     e->num == 0 ? "has all" : "is missing", e->subject, colon, text);

@@ -206,6 +206,12 @@ unsigned incident_forecast(const struct incident_facts *facts, enum incident inc
 
         if (o.start_ms != 0 && facts->others_drained) {
             o = outcome(EFFECT_DOWN_DRAINED, 0);
+        } else if (o.effect == EFFECT_TAKEOVER || o.effect == EFFECT_RESTART_EITHER) {
+            o.vms_down = facts->vms_down;
+        } else if (o.start_ms != 0 && facts->vms_down > 0 && facts->vms_restarting == 0) {
+            o = outcome(EFFECT_DOWN_NO_NODE, 0);
+        } else if (o.start_ms != 0) {
+            o.vms_down = facts->vms_down;
         }
         if ((surviving & ~s.asked) == 0) { /* otherwise it repeats an earlier combination */
             o.assumed = s.asked;

@@ -28,7 +28,8 @@ struct incident_facts {
     bool paused;              /* high availability is paused (N4) */
     unsigned voters, present; /* nodes with a vote, and those of them that are online */
     unsigned quorum;
-    bool others_drained; /* no other node would take VMs */
+    bool others_drained;               /* no other node would take VMs */
+    unsigned vms_restarting, vms_down; /* of the node, according to core_forecast_restarts() */
     bool witness_works, witness_votes, has_qnetd;
     enum lifeline_fate fate[LIFELINES];
     bool has_spare_cable;    /* the link is a bond, whose cables might lead to one switch */
@@ -50,7 +51,7 @@ struct incident_facts {
     bool lock_time_unknown;
 };
 
-/* Fills in all but the votes, the wiring, detection_ms, self_stop_ms and witness_ms. */
+/* Fills in all but the votes, the wiring, the VM counts, detection_ms, self_stop_ms and witness_ms. */
 void incident_read_state(const struct state *s, const struct node *n, struct incident_facts *f);
 
 enum incident_effect {
@@ -68,6 +69,7 @@ enum incident_effect {
     EFFECT_DOWN_WITHOUT_QUORUM,
     EFFECT_DOWN_PAUSED,
     EFFECT_DOWN_DRAINED,
+    EFFECT_DOWN_NO_NODE,
     EFFECT_STOP,
     EFFECT_STOP_TIMED, /* despite no_quorum=keep (K5) */
     EFFECT_PAUSE,
@@ -81,6 +83,7 @@ struct incident_outcome {
     uint32_t after_ms;
     uint32_t start_ms; /* the part of it that a VM needs to start */
     uint32_t reset_ms; /* when the watchdog resets a host whose VMs cannot be stopped; 0: never */
+    unsigned vms_down; /* VMs that are excepted from the restart */
     /* The outcome's conditions, as bits by enum lifeline: those of unknown fate that matter, and those of
      * them that are taken to survive. */
     unsigned assumed, surviving;

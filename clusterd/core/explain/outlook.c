@@ -108,9 +108,10 @@ struct queues {
 };
 
 static uint64_t queue_start_and_estimate_delay_ms(const struct state *s, struct queues *q,
-                                                  const struct vm *vm, uint32_t start_duration_ms)
+                                                  const struct vm *vm, uint32_t node,
+                                                  uint32_t start_duration_ms)
 {
-    uint32_t slots = s->opt.starts_per_node, node = vm->plan;
+    uint32_t slots = s->opt.starts_per_node;
     uint64_t ms =
         q->starts[node] < slots ? 0 : q->work_ms[node] / q->starts[node] * (q->starts[node] / slots);
 
@@ -127,22 +128,71 @@ static uint64_t queue_start_and_estimate_delay_ms(const struct state *s, struct 
     return ms;
 }
 
+/* The VMs of the node, and what core_forecast_restarts() says about them; `from` is 0 if it says nothing. */
+struct lost_vms {
+    uint32_t node;
+    struct restart_forecast *forecast; /* owned */
+    unsigned n;
+};
+
+static void keep_forecast(void *ctx, const struct restart_forecast *f)
+{
+    struct lost_vms *lost = ctx;
+
+    for (unsigned i = 0; i < lost->n && f->from == lost->node; i++) {
+        if (lost->forecast[i].vm == f->vm) {
+            lost->forecast[i] = *f;
+        }
+    }
+}
+
+static int collect_lost_vms(const struct state *s, const struct world *w, struct lost_vms *lost)
+{
+    lost->forecast = calloc(s->vms + 1, sizeof *lost->forecast);
+    if (lost->forecast == NULL) {
+        return RC_NO_MEMORY;
+    }
+    for (unsigned i = 0; i < s->vms; i++) {
+        if (vm_claim(s->vm[i], lost->node) != NULL) {
+            lost->forecast[lost->n++].vm = s->vm[i];
+        }
+    }
+    return core_forecast_restarts(s, w, keep_forecast, lost);
+}
+
+static bool stays_down(const struct restart_forecast *f)
+{
+    return f->from != 0 && f->to == 0 && !f->no_other_node;
+}
+
 static void predict_failover(struct decide *d, struct queues *q, const struct node *lost,
-                             uint32_t earliest_start_ms, struct vm_failover *f)
+                             uint32_t earliest_start_ms, const struct restart_forecast *forecast,
+                             struct vm_failover *f)
 {
     const struct place p = {.need_room = true};
     uint32_t start_ms = outlook_estimate_start_ms(lost, f->vm);
     uint64_t ms;
     bool soon = false;
 
+    if (stays_down(forecast)) {
+        text_format(f->why, sizeof f->why, "no node can take the VM; %s", forecast->why);
+        return;
+    }
     if (f->vm->unit == 0) {
         decide_vm(d, f->vm);
         text_copy(f->why, sizeof f->why, d->note);
         return;
     }
     f->to = place_of(d, f->vm, &p, &soon, f->why);
+    if (f->to == 0 &&
+        forecast->to != 0) { /* its exclusive volume moves, or it starts without pending changes */
+        f->to = forecast->to;
+        text_format(f->why, sizeof f->why, "node '%s' can start the VM as it runs now",
+                    decide_node_name(d, f->to));
+    }
     if (f->to != 0) {
-        ms = earliest_start_ms + queue_start_and_estimate_delay_ms(d->s, q, f->vm, start_ms) + start_ms;
+        ms =
+            earliest_start_ms + queue_start_and_estimate_delay_ms(d->s, q, f->vm, f->to, start_ms) + start_ms;
         f->down_ms = ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
         f->measured = f->vm->pace.start_ms != 0;
     }
@@ -168,34 +218,41 @@ int outlook_predict_node_failover(struct state *scratch_state, const struct worl
                                   void (*cb)(void *ctx, const struct vm_failover *f), void *ctx)
 {
     struct queues q = {.on_volume = calloc(scratch_state->volumes + 1, sizeof *q.on_volume)};
-    struct vm **lost = malloc((scratch_state->vms + 1) * sizeof(struct vm *));
+    struct vm **restarting = malloc((scratch_state->vms + 1) * sizeof(struct vm *));
+    struct lost_vms lost = {.node = node};
+    bool failed = restarting == NULL || q.on_volume == NULL || collect_lost_vms(scratch_state, w, &lost) != 0;
     struct world after = *w;
     struct decide d;
     unsigned n = 0;
 
-    for (unsigned i = 0; i < scratch_state->vms && lost != NULL; i++) {
-        if (vm_claim(scratch_state->vm[i], node) != NULL) {
-            lost[n++] = scratch_state->vm[i];
+    simulate_node_loss(scratch_state, &after, &scratch_state->node[node]);
+    for (unsigned i = 0; i < lost.n && !failed; i++) {
+        struct vm *vm = lost.forecast[i].vm;
+
+        if (!stays_down(&lost.forecast[i])) {
+            vm->lacks |= vm->readiness.reporters[FINDING_UNFIT_HOST];
+            restarting[n++] = vm;
         }
     }
-    simulate_node_loss(scratch_state, &after, &scratch_state->node[node]);
     decide_init(&d, scratch_state, &after, NULL);
     d.all = true;
-    (void)place_plan(&d, lost, n);
-    d.rc = lost == NULL || q.on_volume == NULL ? RC_NO_MEMORY : d.rc;
-    for (unsigned unit = 1; unit <= d.units + 1 && d.rc == 0;
-         unit++) { /* in start order; the last pass takes VMs that were not placed */
-        for (unsigned i = 0; i < n; i++) {
-            struct vm_failover f = {.vm = lost[i]};
+    (void)place_plan(&d, restarting, n);
+    d.rc = failed ? RC_NO_MEMORY : d.rc;
+    /* In start order. The last pass takes the VMs that were not placed. */
+    for (unsigned unit = 1; unit <= d.units + 1 && d.rc == 0; unit++) {
+        for (unsigned i = 0; i < lost.n; i++) {
+            struct vm_failover f = {.vm = lost.forecast[i].vm};
 
-            if (lost[i]->unit == (unit <= d.units ? unit : 0)) {
-                predict_failover(&d, &q, &scratch_state->node[node], earliest_start_ms, &f);
+            if (f.vm->unit == (unit <= d.units ? unit : 0)) {
+                predict_failover(&d, &q, &scratch_state->node[node], earliest_start_ms, &lost.forecast[i],
+                                 &f);
                 cb(ctx, &f);
             }
         }
     }
     decide_fini(&d);
-    free(lost);
+    free(restarting);
+    free(lost.forecast);
     free(q.on_volume);
     return d.rc;
 }

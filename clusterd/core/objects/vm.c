@@ -285,15 +285,33 @@ static void serialize_backup_request(struct codec *c, void *object)
     }
 }
 
+static void serialize_optional_string(struct codec *c, char **text, size_t max)
+{
+    bool exists = *text != NULL;
+
+    serialize_bool(c, &exists);
+    if (exists) {
+        serialize_heap_string(c, text, max);
+    }
+}
+
 static void serialize_last_used_disk_images(struct codec *c, void *object)
 {
-    struct vm *vm = object;
-    bool recorded = vm->images.record != NULL;
+    serialize_optional_string(c, &((struct vm *)object)->images.record, IMAGE_RECORD_MAX);
+}
 
-    serialize_bool(c, &recorded);
-    if (recorded) {
-        serialize_heap_string(c, &vm->images.record, IMAGE_RECORD_MAX);
+static void serialize_readiness(struct codec *c, void *object)
+{
+    struct vm_readiness *r = &((struct vm *)object)->readiness;
+
+    for (unsigned i = 0; i < START_FINDINGS; i++) {
+        serialize_u64(c, &r->reporters[i]);
+        if (r->reporters[i] != 0) {
+            serialize_heap_string(c, &r->finding[i], EVENT_VALUE_MAX);
+        }
     }
+    serialize_optional_string(c, &r->host_backing, IMAGE_RECORD_MAX);
+    serialize_bool(c, &r->alerted);
 }
 
 /* ---- the tables ---- */
@@ -405,6 +423,7 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, backup.overdue), .level = BACKUP_LEVEL},
     {MEMBER(vm, backup.error), .level = BACKUP_LEVEL},
     {.codec = serialize_backup_request, .level = BACKUP_LEVEL},
+    {.codec = serialize_readiness, .level = 9},
     {MEMBER(vm, lock.met_on), .level = 9, .range = NODES_MAX + 1},
     {MEMBER(vm, lock.lost_node), .level = 9, .range = NODES_MAX + 1},
     {MEMBER(vm, lock.reports), .level = 9},

@@ -253,6 +253,17 @@ static bool sibling_op_failed_this_round(const struct decide *d, const struct op
     return false;
 }
 
+/* The migrations ahead in the queue can keep the target's libvirt from answering for a while. Waiting costs
+ * nothing as long as the VM runs normally, and no other VM is paused for it. */
+static bool waits_for_slow_target(const struct decide *d, const struct vm *vm, const struct op *o)
+{
+    if (o->state != OPS_QUEUED || o->to == 0 || (o->flags & EVF_LOSS) != 0 ||
+        vm_exclusive(d->s, vm) != NULL) {
+        return false;
+    }
+    return (d->w->slow & NODE_BIT(o->to)) != 0 && d->s->node[o->to].libvirt.health != LIBVIRT_HUNG;
+}
+
 uint32_t choose_migration_target(struct decide *d, const struct vm *vm, const struct op *o, uint32_t from,
                                  char why[TEXT_SIZE])
 {
@@ -286,7 +297,7 @@ uint32_t choose_migration_target(struct decide *d, const struct vm *vm, const st
         text_format(why, TEXT_SIZE, "%.240s%snode '%s': %.250s", says ? o->why : "", says ? "; " : "",
                     decide_node_name(d, o->to), reason);
     }
-    if (to == 0 && soon) {
+    if (to == 0 && (soon || waits_for_slow_target(d, vm, o))) {
         decide_note(d, "%s", why);
     } else if (to == 0) {
         decide_op_failed(d, o, why);

@@ -11,6 +11,7 @@
 #include "core/op/storage_firmware.h"
 #include "core/volume/storage_driver.h"
 #include "core/vm/template.h"
+#include "core/vm/xml_facts.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -459,7 +460,7 @@ static int add_disk_to_copy_plan(struct apply *a, const struct vm *vm, struct vm
                "each definition: clusterctl vm edit VM");
         return RC_REFUSED;
     }
-    if (other != NULL && vm->xml != NULL && strstr(vm->xml, "<shareable") != NULL) {
+    if (other != NULL && xml_has_shareable_disk(vm->xml, vm->parse_xml)) {
         (void)reject(a, RC_REFUSED, "VM '%s' shares disk '%.200s' with VM '%s'", vm->name, path, other->name);
         advise(a,
                "stop both VMs, copy the file manually, then update each definition: clusterctl vm edit VM");

@@ -6,6 +6,7 @@
  */
 #include "core/op/op.h"
 #include "core/vm/blocker.h"
+#include "core/vm/readiness.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -207,6 +208,16 @@ static uint64_t host_files_checksum_after_report(const struct vm *vm, const stru
                : vm->files_ran;
 }
 
+/* A node that has not opened the images does not know whether a backing file's format prevents migration. */
+static const char *reported_migration_blocker(const struct state *s, const struct vm *vm,
+                                              const struct event *e)
+{
+    if (s->level >= READINESS_LEVEL && event_get(e, "unopened") != NULL) {
+        return vm_definition_migration_blocker(vm);
+    }
+    return event_text_or_empty(e, "fixed");
+}
+
 bool vm_host_differs(const struct state *s, const struct vm *vm, const struct event *e)
 {
     uint64_t files = vm->files != NULL ? vm->files[e->node] : 0;
@@ -216,9 +227,12 @@ bool vm_host_differs(const struct state *s, const struct vm *vm, const struct ev
         strncmp(missing_resource_reason(vm, e->node), e->text, TEXT_SIZE - 1) != 0) {
         return true;
     }
+    if (s->level >= READINESS_LEVEL && readiness_report_differs(s, vm, e)) {
+        return true;
+    }
     return files != reported_host_files_checksum(e) || lacks != (e->num != 0) ||
            host_files_checksum_after_report(vm, e) != vm->files_ran ||
-           strncmp(vm_definition_migration_blocker(vm), event_text_or_empty(e, "fixed"),
+           strncmp(vm_definition_migration_blocker(vm), reported_migration_blocker(s, vm, e),
                    sizeof vm->fixed - 1) != 0;
 }
 
@@ -292,6 +306,7 @@ int apply_vm_host(struct apply *a)
 {
     const struct event *e = a->e;
     struct vm *vm = require_vm(a);
+    char blocker[TEXT_SIZE];
     uint64_t ran;
 
     if (vm == NULL) {
@@ -321,8 +336,9 @@ int apply_vm_host(struct apply *a)
     if (event_get(e, "own") != NULL || (vm->files == NULL && vm->files_ran == 0)) {
         text_copy(vm->tied, sizeof vm->tied, event_text_or_empty(e, "own"));
     }
-    vm_set_definition_migration_blocker(vm, event_text_or_empty(e, "fixed"));
-    return 0;
+    text_copy(blocker, sizeof blocker, reported_migration_blocker(a->s, vm, e));
+    vm_set_definition_migration_blocker(vm, blocker);
+    return a->s->level >= READINESS_LEVEL ? readiness_apply_report(a, vm) : 0;
 }
 
 void vm_host_starts(struct vm *vm, uint32_t node)
@@ -348,4 +364,5 @@ void vm_host_forget(struct vm *vm, uint32_t node)
     vm->lacks &= ~NODE_BIT(node);
     vm->lacks_feature &= ~NODE_BIT(node);
     (void)set_node_host_files_checksum(vm, node, 0);
+    readiness_remove_node(vm, node);
 }

@@ -34,5 +34,15 @@ void place_note_figures(const struct decide *d, const struct vm *vm, node_set fi
 /* Why no node can take it; *soon: that may pass by itself. */
 void place_say_none(const struct decide *d, const struct vm *vm, const struct place *p, bool *soon,
                     char why[TEXT_SIZE]);
+/* The nodes that could boot a running VM after its own node has failed, apart from capacity and other VMs. */
+node_set place_restart_nodes(const struct decide *d, const struct vm *vm);
+/* Explains why none of the nodes in `among`, which must be open, could do that, given d->used. */
+void place_why_no_restart(const struct decide *d, const struct vm *vm, node_set among, char why[TEXT_SIZE]);
+
+/* ---- plan.c ---- */
+/* Places d->unit[at], and moves earlier units aside if necessary. */
+void place_unit(struct decide *d, unsigned at);
+/* Whether this round may still search for such moves. */
+bool place_may_search(const struct decide *d);
 
 #endif

@@ -5,7 +5,9 @@
 #include "core/op/op.h"
 #include "core/placement/impl.h"
 #include "core/placement/rating.h"
+#include "core/vm/images.h"
 #include "core/vm/processor.h"
+#include "core/vm/readiness.h"
 #include "core/rolling/drill.h"
 #include "core/volume/volume_identity.h"
 
@@ -153,6 +155,9 @@ static node_set online_for(const struct decide *d, const struct vm *vm, const st
 {
     node_set unusable = v->online & ~volume_usable_nodes(v); /* D9 */
 
+    if (volume_is_exclusive(v) && d->forecasts_loss) {
+        return ~v->failed & ~v->id.different;
+    }
     return (volume_is_exclusive(v) ? exclusive_usable_nodes(d, vm, v) : v->online) & ~unusable;
 }
 
@@ -162,7 +167,9 @@ static bool is_online(const struct decide *d, const struct vm *vm, const struct 
     if ((online_for(d, vm, v) & NODE_BIT(node)) != 0) {
         return true;
     }
-    if (volume_is_exclusive(v) && (v->online & ~volume_usable_nodes(v) & NODE_BIT(node)) == 0) {
+    if (volume_is_exclusive(v) && d->forecasts_loss) {
+        text_format(why, TEXT_SIZE, "the node has failed to mount exclusive volume '%s'", v->name);
+    } else if (volume_is_exclusive(v) && (v->online & ~volume_usable_nodes(v) & NODE_BIT(node)) == 0) {
         exclusive_why_unusable(d, v, node, soon, why);
     } else {
         *soon |= volume_unavailability_is_temporary(v, node, why);
@@ -617,4 +624,58 @@ uint32_t place_of(const struct decide *d, const struct vm *vm, const struct plac
     say_choice(d, &d->unit[vm->unit - 1].choice, why);
     say_parted(d, vm, vm->plan, why);
     return vm->plan;
+}
+
+/* ---- a running VM whose node might fail ---- */
+
+/* why may be NULL. */
+static bool cannot_start_anywhere(const struct state *s, const struct vm *vm, char *why)
+{
+    const char *missing = readiness_finding(s, vm, FINDING_MISSING_FILE);
+    struct image_entry lost;
+
+    if (vm_holds_last_copy_of_image(s, vm, &lost)) {
+        if (why != NULL) {
+            text_format(why, TEXT_SIZE, "image '%s' was deleted or replaced (D11)", lost.path);
+        }
+        return true;
+    }
+    if (missing != NULL && why != NULL) {
+        text_copy(why, TEXT_SIZE, missing);
+    }
+    return missing != NULL || (vm->shared != 0 && shared_disk_has_conflict(s, vm, why));
+}
+
+node_set place_restart_nodes(const struct decide *d, const struct vm *vm)
+{
+    if (cannot_start_anywhere(d->s, vm, NULL)) {
+        return 0;
+    }
+    return d->open & with_its_disks(d, vm) & place_possible(vm) &
+           ~vm->readiness.reporters[FINDING_UNFIT_HOST];
+}
+
+void place_why_no_restart(const struct decide *d, const struct vm *vm, node_set among, char why[TEXT_SIZE])
+{
+    char reason[TEXT_SIZE] = "not enough capacity for the VM's next start";
+    uint32_t node;
+    bool soon = false;
+
+    if (cannot_start_anywhere(d->s, vm, why)) {
+        return;
+    }
+    /* Name the obstacle of the node that comes closest. */
+    among = avoid_if_possible(among, ~place_possible(vm));
+    among = avoid_if_possible(among, ~place_restart_nodes(d, vm));
+    for (node = node_set_first(among); among != 0; among &= among - 1) {
+        if (place_free_mib(d, node_set_first(among)) > place_free_mib(d, node)) {
+            node = node_set_first(among);
+        }
+    }
+    if ((vm->readiness.reporters[FINDING_UNFIT_HOST] & NODE_BIT(node)) != 0) {
+        text_copy(reason, sizeof reason, vm->readiness.finding[FINDING_UNFIT_HOST]);
+    } else if (volumes_fit(d, vm, node, &soon, reason)) {
+        (void)barred(d->s, &d->used, vm, node, true, reason);
+    }
+    text_format(why, TEXT_SIZE, "node '%s': %s", d->s->node[node].name, reason);
 }

@@ -204,12 +204,17 @@ static bool try_all(struct decide *d, unsigned n)
     return false;
 }
 
+bool place_may_search(const struct decide *d)
+{
+    return d->steps < STEPS_ROUND;
+}
+
 static void look_back(struct decide *d, unsigned at)
 {
     struct unit *u = &d->unit[at];
 
     u->left_out = true;
-    if (d->steps >= STEPS_ROUND || u->nodes == 0) {
+    if (!place_may_search(d) || u->nodes == 0) {
         return;
     }
     d->steps_max = d->steps + STEPS_UNIT;
@@ -563,7 +568,7 @@ static bool rating_places_all(struct decide *d)
     return all;
 }
 
-static void place_unit(struct decide *d, unsigned at)
+void place_unit(struct decide *d, unsigned at)
 {
     if (!unit_choose(d, &d->unit[at])) {
         look_back(d, at);

@@ -1,10 +1,12 @@
 /*
  * spare.c - computes the failover capacity: how many nodes may fail while all VMs still fit on the others.
+ * The same simulation forecasts the restart of each VM.
  *
  * The failure of each node, and in small clusters of each set of nodes, is simulated. The VMs are placed
  * as in a recovery: by priority, then by size, each on the best node that its rules, its volumes and the
- * free capacity allow. A real recovery can also reassign VMs, so it places at least as many. It differs in
- * two ways: VMs in a 'together' rule are placed as one, and a VM that is already down may displace others.
+ * free capacity allow. If one does not fit after a single loss, the recovery's own search reassigns the
+ * others. A real recovery differs in two ways:
+ * VMs in a 'together' rule are placed as one, and a VM that is already down may displace others.
  * Load is ignored here; a recovery also ignores it if a VM would otherwise stay down (rating_places_all()
  * in plan.c).
  *
@@ -13,6 +15,7 @@
  */
 #include "core/op/op.h"
 #include "core/placement/impl.h"
+#include "core/vm/last_run.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -27,11 +30,14 @@ struct failover_item {
     struct vm *vm;
     uint64_t mib, huge_mib;
     uint32_t cpus, priority;
-    unsigned at;    /* the VM's position in name order, to break ties in sorting */
-    bool ruled;     /* a placement rule names the VM; if none does, `vm` need not be read */
-    node_set nodes; /* nodes that could take the VM */
-    uint32_t on;    /* the node that the VM is on, or 0 if the VM is already down */
-    unsigned next;  /* index of the next item on the same node; spare_search.items if none */
+    unsigned at;       /* the VM's position in name order, to break ties in sorting */
+    bool ruled;        /* a placement rule names the VM; if none does, `vm` need not be read */
+    node_set nodes;    /* nodes that could take the VM */
+    uint32_t on;       /* the node that the VM is on, or 0 if the VM is already down */
+    uint32_t to;       /* its node in the current simulation, or 0 */
+    node_set reserved; /* the target of its migration, where its capacity is counted already */
+    unsigned volume;   /* its exclusive volume's position in the state, from 1; 0 if it has none */
+    unsigned next;     /* index of the next item on the same node; spare_search.items if none */
 };
 
 /* Data for the conservative estimate that replaces the simulation in large clusters. `takes` is how much
@@ -49,6 +55,10 @@ struct spare_search {
     node_set alive, lost;          /* alive: nodes whose loss is simulated; lost: nodes already lost */
     struct bound bound;            /* computed on first use */
     bool bounded;
+    struct failover_item **moved; /* owned; the items of the current simulation, in placement order */
+    unsigned moves;
+    node_set *mounted_on; /* owned; by failover_item.volume: the nodes that remain for that volume's VMs */
+    struct unit *unit;    /* owned; for reassign_vms() */
     struct spare *out;
 };
 
@@ -58,6 +68,7 @@ static int compare_by_placement_order(const void *a, const void *b)
 
     return x->priority != y->priority ? (x->priority > y->priority ? -1 : 1)
            : x->mib != y->mib         ? (x->mib > y->mib ? -1 : 1)
+           : x->cpus != y->cpus       ? (x->cpus > y->cpus ? -1 : 1)
                                       : (x->at > y->at) - (x->at < y->at);
 }
 
@@ -108,11 +119,11 @@ static uint32_t place_vm_on_surviving_node(struct decide *d, const struct failov
 
 /* Returns the next VM to place, from n linked lists of items that are each in placement order. list[i] is
  * the index of the head of list i, and is advanced. Returns NULL when all lists are empty. */
-static const struct failover_item *take_next_vm_to_place(const struct spare_search *r, unsigned *list_heads,
-                                                         unsigned n)
+static struct failover_item *take_next_vm_to_place(const struct spare_search *r, unsigned *list_heads,
+                                                   unsigned n)
 {
     unsigned *least = list_heads;
-    const struct failover_item *it;
+    struct failover_item *it;
 
     for (unsigned i = 1; i < n; i++) {
         least = list_heads[i] < *least ? &list_heads[i] : least;
@@ -122,33 +133,89 @@ static const struct failover_item *take_next_vm_to_place(const struct spare_sear
     return it;
 }
 
+static void undo_placement(struct spare_search *r, const struct usage *before)
+{
+    for (unsigned i = 0; i < r->moves; i++) {
+        if (r->moved[i]->ruled) {
+            r->moved[i]->vm->plan = 0;
+        }
+    }
+    r->d.used = *before;
+}
+
+/* Places the VMs with the search of a real recovery, which is slower but finds tighter packings. */
+static void reassign_vms(struct spare_search *r, node_set lost)
+{
+    r->d.unit = r->unit;
+    for (unsigned i = 0; i < r->moves; i++) {
+        struct failover_item *it = r->moved[i];
+        bool has_place = (it->reserved & ~lost) != 0;
+
+        r->unit[i] = (struct unit){.vm = &it->vm,
+                                   .vms = 1,
+                                   .cpus = it->cpus,
+                                   .mib = it->mib,
+                                   .huge_mib = it->huge_mib,
+                                   .nodes = has_place ? 0 : it->nodes & ~lost & r->mounted_on[it->volume],
+                                   .preferred = place_preferred(it->vm),
+                                   .ruled = it->ruled};
+        place_unit(&r->d, i);
+    }
+    for (unsigned i = 0; i < r->moves; i++) {
+        struct failover_item *it = r->moved[i];
+
+        if (r->unit[i].nodes != 0) {
+            it->to = r->unit[i].choice.node;
+        }
+        it->vm->plan = it->ruled ? it->to : 0;
+    }
+    r->d.unit = NULL;
+}
+
+/* Fills r->moved with the VMs that need a node after the loss, and places them. */
+static void place_vms_of_lost_nodes(struct spare_search *r, node_set failing, const struct usage *before)
+{
+    const node_set lost = failing | r->lost;
+    unsigned list[NODES_MAX + 1] = {r->first[0]}, lists = 1;
+    struct failover_item *it;
+    bool lacks_capacity = false;
+
+    for (node_set left = lost; left != 0; left &= left - 1) {
+        list[lists++] = r->first[node_set_first(left)];
+    }
+    memset(r->mounted_on, 0xff, (r->d.s->volumes + 1) * sizeof *r->mounted_on);
+    for (r->moves = 0; (it = take_next_vm_to_place(r, list, lists)) != NULL; r->moved[r->moves++] = it) {
+        it->to = node_set_first(it->reserved & ~lost);
+        if (it->to == 0) {
+            it->to = place_vm_on_surviving_node(&r->d, it, lost | ~r->mounted_on[it->volume]);
+        }
+        if (it->to != 0 && it->volume != 0) {
+            r->mounted_on[it->volume] = NODE_BIT(it->to); /* D5 */
+        }
+        lacks_capacity |= it->to == 0 && it->on != 0 && (it->nodes & ~lost) != 0;
+    }
+    if (lacks_capacity && __builtin_popcountll(failing) == 1 && place_may_search(&r->d)) {
+        undo_placement(r, before);
+        reassign_vms(r, lost);
+    }
+}
+
 /* Simulates the loss of these nodes, and returns how many VMs do not fit. Keeps the worst case in r->out. */
 static unsigned simulate_loss_of_nodes(struct spare_search *r, node_set lost)
 {
     const struct usage before = r->d.used;
     struct spare now = {.lost = lost};
-    unsigned list[NODES_MAX + 1] = {r->first[0]}, again[NODES_MAX + 1], lists = 1;
-    const struct failover_item *it;
 
-    lost |= r->lost;
-    for (node_set left = lost; left != 0; left &= left - 1) {
-        list[lists++] = r->first[node_set_first(left)];
-    }
-    memcpy(again, list, sizeof again);
-    while ((it = take_next_vm_to_place(r, list, lists)) != NULL) {
-        if (place_vm_on_surviving_node(&r->d, it, lost) == 0 && it->on != 0) {
+    place_vms_of_lost_nodes(r, lost, &before);
+    for (unsigned i = 0; i < r->moves; i++) {
+        if (r->moved[i]->to == 0 && r->moved[i]->on != 0) {
             if (now.without < SPARE_NAMED) {
-                now.vm[now.without] = it->vm;
+                now.vm[now.without] = r->moved[i]->vm;
             }
             now.without++;
         }
     }
-    while ((it = take_next_vm_to_place(r, again, lists)) != NULL) {
-        if (it->ruled) {
-            it->vm->plan = 0;
-        }
-    }
-    r->d.used = before;
+    undo_placement(r, &before);
     if (now.without > r->out->without) {
         now.nodes = r->out->nodes;
         *r->out = now;
@@ -250,6 +317,13 @@ static bool tolerates_n_node_losses(struct spare_search *r, unsigned n)
         simulate_all_losses(r, r->alive, n, 0);
         return r->out->without == 0;
     }
+    for (unsigned i = 0; i < r->items && n == 1; i++) { /* the estimate knows only capacity */
+        const struct failover_item *it = &r->item[i];
+
+        if (it->on != 0 && (it->nodes & ~NODE_BIT(it->on)) == 0) {
+            return simulate_loss_of_nodes(r, NODE_BIT(it->on)) == 0;
+        }
+    }
     if (estimate_guarantees_capacity(r, n, &worst)) {
         return true;
     }
@@ -275,14 +349,37 @@ static struct failover_item describe_vm_for_simulation(const struct spare_search
                                   .priority = vm->set.priority,
                                   .at = r->items,
                                   .ruled = vm->rules > 0,
-                                  .nodes = place_reachable(&r->d, vm),
                                   .on = node};
+}
+
+static unsigned exclusive_volume_position(const struct state *s, const struct vm *vm)
+{
+    for (unsigned i = 0; i < s->volumes; i++) {
+        if (volume_is_exclusive(s->volume[i]) && vm_uses_volume(vm, s->volume[i])) {
+            return i + 1;
+        }
+    }
+    return 0;
 }
 
 static void add_vm_to_simulation(struct spare_search *r, struct vm *vm, uint32_t node)
 {
-    const struct failover_item it = describe_vm_for_simulation(r, vm, node);
+    struct failover_item it = describe_vm_for_simulation(r, vm, node);
+    const struct vm_next *pending = vm->claims != 0 ? vm_restart_definition(r->d.s, vm) : NULL;
 
+    if (pending != NULL) {
+        it.mib = pending->memory_mib + r->d.s->opt.vm_overhead_mib;
+        it.cpus = pending->cpus;
+    }
+    r->d.forecasts_loss = node != 0;
+    if (node == 0) {
+        it.nodes = place_reachable(&r->d, vm);
+    } else {
+        it.nodes = place_restart_nodes(&r->d, vm);
+        it.volume = exclusive_volume_position(r->d.s, vm);
+        it.reserved = node == vm_current_node(r->d.s, vm) ? vm->reserved_on & it.nodes : 0;
+    }
+    r->d.forecasts_loss = false;
     if (node != 0 || it.nodes != 0) {
         r->item[r->items++] = it;
         r->down += node == 0;
@@ -302,7 +399,7 @@ static bool place_requested_vm(struct spare_search *r, struct vm *vm, uint32_t t
         r->d.used.huge_mib[node_set_first(left)] -= vm->reserved_huge_mib;
         r->d.used.cpus[node_set_first(left)] -= vm->reserved_cpus;
     }
-    it.nodes &= to != 0 ? NODE_BIT(to) : ~(node_set)0;
+    it.nodes = place_reachable(&r->d, vm) & (to != 0 ? NODE_BIT(to) : ~(node_set)0);
     node = place_vm_on_surviving_node(&r->d, &it, 0);
     vm->plan = 0;
     if (vm->set.priority != PRIO_NONE) {
@@ -311,10 +408,8 @@ static bool place_requested_vm(struct spare_search *r, struct vm *vm, uint32_t t
     return node != 0;
 }
 
-static void count_tolerated_node_losses(struct spare_search *r, unsigned stop_at_count)
+static void sort_items_by_node(struct spare_search *r)
 {
-    unsigned nodes = (unsigned)__builtin_popcountll(r->alive);
-
     qsort(r->item, r->items, sizeof *r->item, compare_by_placement_order);
     for (uint32_t id = 0; id <= NODES_MAX; id++) {
         r->first[id] = r->items;
@@ -323,6 +418,13 @@ static void count_tolerated_node_losses(struct spare_search *r, unsigned stop_at
         r->item[i].next = r->first[r->item[i].on];
         r->first[r->item[i].on] = i;
     }
+}
+
+static void count_tolerated_node_losses(struct spare_search *r, unsigned stop_at_count)
+{
+    unsigned nodes = (unsigned)__builtin_popcountll(r->alive);
+
+    sort_items_by_node(r);
     while (r->items > 0 && r->out->nodes + 1 < nodes &&
            (stop_at_count == 0 || r->out->nodes < stop_at_count) &&
            tolerates_n_node_losses(r, r->out->nodes + 1)) {
@@ -337,21 +439,28 @@ int core_spare(const struct state *s, const struct world *w, const struct vm *mo
     return core_spare_if(s, w, &(struct spare_case){.vm = more, .to = to}, out);
 }
 
-int core_spare_if(const struct state *s, const struct world *w, const struct spare_case *what,
-                  struct spare *out)
+static void search_fini(struct spare_search *r)
 {
-    const struct vm *more = what->vm;
-    struct spare_search r = {.out = out};
-    bool room = true;
+    decide_fini(&r->d);
+    free(r->item);
+    free(r->moved);
+    free(r->mounted_on);
+    free(r->unit);
+}
 
-    memset(out, 0, sizeof *out);
-    decide_init(&r.d, s, w, NULL);
-    r.d.by_memory = true;
-    r.d.open &= ~what->without;
-    r.item = malloc((s->vms + 1) * sizeof *r.item);
-    if (r.item == NULL || r.d.rc != 0) {
-        decide_fini(&r.d);
-        free(r.item);
+/* Collects the nodes, and all VMs but what->vm. Returns 0 or RC_NO_MEMORY; call search_fini() in both cases.
+ */
+static int search_init(struct spare_search *r, const struct state *s, const struct world *w,
+                       const struct spare_case *what)
+{
+    decide_init(&r->d, s, w, NULL);
+    r->d.by_memory = true;
+    r->d.open &= ~what->without;
+    r->item = malloc((s->vms + 1) * sizeof *r->item);
+    r->moved = malloc((s->vms + 1) * sizeof(struct failover_item *));
+    r->mounted_on = malloc((s->volumes + 1) * sizeof *r->mounted_on);
+    r->unit = malloc((s->vms + 1) * sizeof *r->unit);
+    if (r->item == NULL || r->moved == NULL || r->mounted_on == NULL || r->unit == NULL || r->d.rc != 0) {
         return RC_NO_MEMORY;
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -359,21 +468,75 @@ int core_spare_if(const struct state *s, const struct world *w, const struct spa
         bool lost = n->id != 0 && (n->state == NODE_UNCLEAN || node_may_come(s, n) ||
                                    (what->without & NODE_BIT(id)) != 0 || n->sleep.state == SLEEP_EMPTYING);
 
-        r.alive |= n->id != 0 && n->state != NODE_OFFLINE && !lost ? NODE_BIT(id) : 0;
-        r.lost |= lost ? NODE_BIT(id) : 0;
+        r->alive |= n->id != 0 && n->state != NODE_OFFLINE && !lost ? NODE_BIT(id) : 0;
+        r->lost |= lost ? NODE_BIT(id) : 0;
     }
     for (unsigned i = 0; i < s->vms; i++) {
-        if (s->vm[i] != more && vm_comes_back(s->vm[i])) {
-            add_vm_to_simulation(&r, s->vm[i], vm_current_node(s, s->vm[i]));
+        if (s->vm[i] != what->vm && vm_comes_back(s->vm[i])) {
+            add_vm_to_simulation(r, s->vm[i], vm_current_node(s, s->vm[i]));
         }
     }
-    if (more != NULL) {
-        room = place_requested_vm(&r, (struct vm *)(uintptr_t)more, what->to);
+    return 0;
+}
+
+int core_spare_if(const struct state *s, const struct world *w, const struct spare_case *what,
+                  struct spare *out)
+{
+    struct spare_search r = {.out = out};
+    int rc = search_init(&r, s, w, what);
+
+    memset(out, 0, sizeof *out);
+    if (rc == 0 && what->vm != NULL && !place_requested_vm(&r, (struct vm *)(uintptr_t)what->vm, what->to)) {
+        rc = RC_REFUSED;
     }
-    if (room) {
+    if (rc == 0) {
         count_tolerated_node_losses(&r, what->enough);
     }
-    decide_fini(&r.d);
-    free(r.item);
-    return room ? 0 : RC_REFUSED;
+    search_fini(&r);
+    return rc;
+}
+
+/* ---- the forecast for each VM ---- */
+
+static void forecast_loss_of_node(struct spare_search *r, uint32_t node,
+                                  void (*cb)(void *ctx, const struct restart_forecast *f), void *ctx)
+{
+    const struct usage before = r->d.used;
+    const node_set others = r->d.open & ~r->lost & ~NODE_BIT(node);
+
+    place_vms_of_lost_nodes(r, NODE_BIT(node), &before);
+    for (unsigned i = 0; i < r->moves; i++) {
+        const struct failover_item *it = r->moved[i];
+        struct restart_forecast f = {.vm = it->vm, .from = node, .to = it->to, .no_other_node = others == 0};
+
+        if (it->on != node || it->vm->claims == 0) {
+            continue;
+        }
+        if (f.to == 0 && !f.no_other_node) {
+            place_why_no_restart(&r->d, it->vm, others & r->mounted_on[it->volume], f.why);
+        }
+        cb(ctx, &f);
+    }
+    undo_placement(r, &before);
+}
+
+int core_forecast_restarts(const struct state *s, const struct world *w,
+                           void (*cb)(void *ctx, const struct restart_forecast *f), void *ctx)
+{
+    struct spare_search r = {.out = NULL};
+
+    if (search_init(&r, s, w, &(struct spare_case){.vm = NULL}) != 0) {
+        search_fini(&r);
+        return RC_NO_MEMORY;
+    }
+    sort_items_by_node(&r);
+    if (too_many_node_sets_to_simulate(&r, 1)) {
+        r.first[0] = r.items; /* omit the hundreds of VMs that are already down */
+    }
+    r.d.forecasts_loss = true;
+    for (node_set left = r.alive; left != 0; left &= left - 1) {
+        forecast_loss_of_node(&r, node_set_first(left), cb, ctx);
+    }
+    search_fini(&r);
+    return 0;
 }

@@ -6,6 +6,7 @@
 #include "common/net_disk.h"
 #include "core/state_edit.h"
 #include "core/volume/storage_driver.h"
+#include "core/vm/xml_facts.h"
 
 #define NEWER_CLAIM_LEVEL 8
 
@@ -149,17 +150,7 @@ bool copy_path_is_deletable(const struct state *s, const char *path)
 
 bool copy_definition_has_path(const struct vm *vm, const char *path)
 {
-    size_t n = strlen(path);
-
-    if (disks_contain_path(vm->disk, vm->disks, path)) {
-        return true;
-    }
-    for (const char *at = vm->xml; n > 0 && at != NULL && (at = strstr(at, path)) != NULL; at += n) {
-        if (at[n] == '/') {
-            return true;
-        }
-    }
-    return false;
+    return disks_contain_path(vm->disk, vm->disks, path) || xml_names_file_in(vm->xml, path, vm->parse_xml);
 }
 
 /* A QEMU process that is newer than the storage migration has opened only what the definition names. */

@@ -5,6 +5,7 @@
 
 #include "common/agent_protocol.h"
 #include "core/op/op.h"
+#include "core/vm/xml_facts.h"
 
 #define NAMED_MAX 8 /* missing features that one message names; the others are counted */
 
@@ -471,22 +472,13 @@ void processor_reset_for_vm_start(const struct state *s, struct vm *vm)
     }
 }
 
-/* Whether the VM might use the host's CPU unchanged. Until its node has reported, this searches the
- * definition's text, because the core has no XML parser. A false match only restricts the VM until that
- * report. */
+/* Whether the VM might use the host's CPU unchanged. Until its node has reported, the definition decides. */
 static bool vm_might_use_host_cpu(const struct vm *vm)
 {
-    static const char *const modes[] = {"host-passthrough", "'maximum'", "\"maximum\""};
-
     if (vm->has_host_cpu || vm->cpu_claim != 0 || vm->cpu_model[0] != '\0') {
         return vm->has_host_cpu;
     }
-    for (size_t i = 0; i < sizeof modes / sizeof *modes && vm->xml != NULL; i++) {
-        if (strstr(vm->xml, modes[i]) != NULL) {
-            return true;
-        }
-    }
-    return false;
+    return xml_uses_host_cpu(vm->xml, vm->parse_xml);
 }
 
 /* Whether the guest might have run on the claim's node. A paused VM counts too, because it might have run

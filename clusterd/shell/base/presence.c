@@ -198,7 +198,7 @@ static bool in_quiet_hours(const struct presence *p)
 
 static void compute_presence_and_health(struct presence *p, struct world *w)
 {
-    w->present = w->stopped = w->observing = w->blind = w->unstored = w->late = w->barred = 0;
+    w->present = w->stopped = w->observing = w->blind = w->slow = w->unstored = w->late = w->barred = 0;
     w->ring = p->ring;
     w->coming = nodes_expected_back(p);
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -213,6 +213,11 @@ static void compute_presence_and_health(struct presence *p, struct world *w)
             *(node_barred_by(p->local->st, &p->local->st->node[id]) != NULL ? &w->barred : &w->late) |= bit;
         }
         w->blind |= has_reported_problem(p, id, AIL_BLIND) ? bit : 0;
+        if ((w->blind & bit) == 0) {
+            p->peer[id].responsive_ms = p->base->now;
+        } else if (p->base->now < p->peer[id].responsive_ms + LIBVIRT_SLOW_MS) {
+            w->slow |= bit;
+        }
         w->unstored |= has_reported_problem(p, id, AIL_UNSTORED) ? bit : 0;
         if (has_reported_problem(p, id, AIL_OBSERVING)) {
             w->observing |= bit; /* a daemon in observer mode does not count as present */

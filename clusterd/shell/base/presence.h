@@ -49,9 +49,10 @@ struct presence {
         uint64_t said_ms[HEALTH_PROBLEMS]; /* when its current daemon last reported each problem, or 0 */
         /* Since when the node has been present without reporting its VMs, or 0. */
         uint64_t unsaid_ms;
-        uint64_t gone_ms;     /* when it left the ring; 0 while it is in the ring */
-        int64_t gone_wall_ms; /* gone_ms in wall clock time, for display */
-        struct err *refusal;  /* owned; why its last EV_NODE_UP was rejected, or NULL */
+        uint64_t responsive_ms; /* when it last had no report of an unresponsive libvirt */
+        uint64_t gone_ms;       /* when it left the ring; 0 while it is in the ring */
+        int64_t gone_wall_ms;   /* gone_ms in wall clock time, for display */
+        struct err *refusal;    /* owned; why its last EV_NODE_UP was rejected, or NULL */
     } peer[NODES_MAX + 1];
     node_set writing; /* nodes whose heartbeat on the witness advances (A12) */
     /* By their notes on the witness, these nodes have lost an uplink or volume, or are stopping VMs (K9). */

@@ -5,6 +5,7 @@
 
 #include "core/load/optimize.h"
 #include "core/storage_move/copy.h"
+#include "core/vm/readiness.h"
 
 /* The delay before deciding again after the core rejected all decisions of a round. It doubles up to 26 s,
  * because each attempt adds a journal entry. */
@@ -13,6 +14,8 @@
 /* L2: core_decide() skips VMs that no event has affected. If it skips one wrongly, that VM waits this long.
  */
 #define REVIEW_MS 60000
+/* An alert needs two such intervals after the nodes' check, which runs once a minute. */
+#define READINESS_MS 15000
 
 /* Appends to the reason of an EV_NODE_LOST how long ago the node's last message arrived, which the core
  * does not know. */
@@ -110,6 +113,10 @@ static bool make_decisions(struct decider *dc)
     dc->moved = dc->refused = false;
     presence_get_cluster_health(dc->presence, &w);
     rc = optimizes ? core_decide_optimizations(dc->local->st, &w, &d) : core_decide(dc->local->st, &w, &d);
+    if (rc == 0 && optimizes && dc->base->now >= dc->readiness_ms) {
+        dc->readiness_ms = dc->base->now + READINESS_MS;
+        rc = core_decide_readiness_alerts(dc->local->st, &w, &d);
+    }
     if (rc != 0 || rejections_fail_stuck_ops(&dc->rejections, dc->local->st, dc->base->now, &d) != 0) {
         /* The decisions may be incomplete, so none is proposed. */
         base_fail_fatally(dc->base, "out of memory");

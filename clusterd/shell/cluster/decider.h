@@ -11,11 +11,12 @@ struct decider {
     struct presence *presence;
     struct driver *driver;
     struct digest *digest;
-    bool dirty;           /* something has changed since the last round of decisions */
-    uint64_t decided;     /* journal index of the last proposed decision */
-    uint64_t decide_ms;   /* earliest time of the next round, after rejected decisions */
-    uint64_t optimize_ms; /* when core_decide_optimizations() is due */
-    uint64_t review_ms;   /* when core_decide() next examines all VMs */
+    bool dirty;            /* something has changed since the last round of decisions */
+    uint64_t decided;      /* journal index of the last proposed decision */
+    uint64_t decide_ms;    /* earliest time of the next round, after rejected decisions */
+    uint64_t optimize_ms;  /* when core_decide_optimizations() is due */
+    uint64_t readiness_ms; /* when core_decide_readiness_alerts() is due */
+    uint64_t review_ms;    /* when core_decide() next examines all VMs */
     /* Both are cleared when a round of decisions begins. `moved` is set when an entry is accepted.
      * `refused` is set when one of this node's decisions is rejected before any entry was accepted. */
     bool moved, refused;

@@ -8,7 +8,7 @@
 #include "core/state_edit.h"
 #include "shell/run/agent_output.h"
 
-#define HOST_CHECK_MS 3600000 /* the host is checked this often, in case QEMU was updated */
+#define HOST_CHECK_MS 3600000 /* the host is checked this often, even if its fingerprint is the same */
 #define RETRY_MS      60000   /* interval after a failed check, or while a VM cannot run on this host */
 #define SOON_MS       1000    /* delay of a check, so that it covers VMs that arrive together */
 #define TIMEOUT_MS    60000   /* long, because libvirt probes a new QEMU before it answers */
@@ -289,6 +289,15 @@ static void handle_agent_output_line(struct processors *p, uint64_t check_start_
     }
 }
 
+void processors_compare_fingerprint(struct processors *p, const char *output)
+{
+    char now[sizeof p->fingerprint];
+
+    if (output_find_value(output, RESULT_fingerprint, now, sizeof now) && strcmp(now, p->fingerprint) != 0) {
+        schedule_full_check_within(p, SOON_MS);
+    }
+}
+
 static void processors_on_agent_done(void *module, struct run *r, const struct run_result *res)
 {
     struct processors *p = module;
@@ -305,6 +314,8 @@ static void processors_on_agent_done(void *module, struct run *r, const struct r
     if (failed) {
         base_log(p->base, LOG_L_WARNING, "cannot determine which CPU features this host offers to VMs: %s",
                  res->timed_out ? "libvirt timed out" : res->reason);
+    } else {
+        (void)output_find_value(res->output, RESULT_fingerprint, p->fingerprint, sizeof p->fingerprint);
     }
     while (!r->cancelled && res->started && (line = output_next_line(&at, &len)) != NULL) {
         (void)snprintf(text, sizeof text, "%.*s", (int)(len < sizeof text ? len : sizeof text - 1), line);

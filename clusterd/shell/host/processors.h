@@ -14,12 +14,16 @@ struct processors {
     struct local_state *local;
     struct proposals *proposals;
     struct runs *runs;
-    uint64_t whole_ms; /* next check of the host, and of all VMs with unknown CPU or machine type */
-    uint64_t look_ms;  /* next check of the VMs that arrived since the last check */
-    uint64_t index;    /* last applied entry when the last check began */
-    bool more;         /* the last check could not include all VMs */
+    uint64_t whole_ms;    /* next check of the host, and of all VMs with unknown CPU or machine type */
+    uint64_t look_ms;     /* next check of the VMs that arrived since the last check */
+    uint64_t index;       /* last applied entry when the last check began */
+    char fingerprint[40]; /* of the host, at the last successful check */
+    bool more;            /* the last check could not include all VMs */
 };
 
 extern const struct probe processors_probe;
+
+/* Checks the host again soon if an agent's output shows that its QEMU or hardware has changed. */
+void processors_compare_fingerprint(struct processors *p, const char *output);
 
 #endif

@@ -4,7 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/exclusive/exclusive.h"
+#include "core/placement/placement.h"
+#include "core/vm/images.h"
 #include "core/vm/processor.h"
+#include "core/vm/readiness.h"
 #include "shell/run/agent_output.h"
 
 #define CHECK_INTERVAL_MS 60000
@@ -14,6 +18,7 @@
 #define HUNG_MS           60000 /* an agent running this long no longer counts against PLACES_AT_ONCE */
 #define BATCH_UUID        "00000000-0000-0000-0000-%012u" /* fake VM UUID naming a batch's XML file */
 #define AGENTS_MAX        8                               /* including hung agents */
+#define SAMPLE_VMS        64 /* a routine check also covers this many VMs in turn, whatever their standby node */
 #define SLOW_ROUNDS       10
 #define FORGOTTEN         2 /* marks a deleted slot in `known`, whose real keys are odd */
 
@@ -139,53 +144,76 @@ static void queue_all_vms_for_check(struct places *p)
     }
 }
 
+/* Lists the VM if it runs on another node. The agent then takes its backing files from the list, because
+ * opening an image would recall that node's NFS delegation or SMB lease. */
+static void list_vm_if_elsewhere(const struct places *p, const struct vm *vm, struct buf *list)
+{
+    const char *at = vm->readiness.host_backing;
+    struct image_entry entry;
+
+    if (p->local->st->level < READINESS_LEVEL || (vm_claim_set(vm) & ~NODE_BIT(p->base->cfg.self)) == 0) {
+        return;
+    }
+    image_list_add_path(list, IMAGE_VM, vm->uuid);
+    while (image_list_parse_next_entry(&at, &entry)) {
+        image_list_add(list, &entry);
+    }
+}
+
 static void start_vm_dependency_check(struct places *p, const struct vm *vm)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "needs", .timeout_ms = HASH_MS};
     const char *offers = node_reported_host_features(p->local->st, p->base->cfg.self);
     struct run *r = run_new(p->runs, RUN_PLACES);
     struct params param = {0};
+    struct buf elsewhere = BUF_INIT;
 
     if (r == NULL) {
         return;
     }
+    list_vm_if_elsewhere(p, vm, &elsewhere);
+    spec.images = elsewhere.len > 0 ? image_list_text(&elsewhere) : NULL;
     mark_definition_checked(p, vm);
     if (offers[0] != '\0') {
         params_put(&param, VM_PARAM(offers), "%s", offers);
     }
     run_read_only_vm_agent(p->runs, r, vm, &spec, &param);
+    buf_fini(&elsewhere);
+}
+
+static void add_vm_to_batch(struct places_batch *b, const struct vm *vm)
+{
+    memcpy(b->vm[b->n].uuid, vm->uuid, sizeof vm->uuid);
+    b->vm[b->n++].xml_hash = vm->xml_hash;
 }
 
 /* Checks many VMs with one agent. Every node checks every VM, so with one agent each, 8,000 new VMs on 64
- * nodes would need half a million processes. */
-static void start_batch_dependency_check(struct places *p, struct places_batch *b)
+ * nodes would need half a million processes. `number` distinguishes the batches that can run simultaneously.
+ */
+static bool start_batch(struct places *p, struct places_batch *b, unsigned number)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "needs-many", .timeout_ms = BATCH_MS};
     const char *offers = node_reported_host_features(p->local->st, p->base->cfg.self);
     struct run *r = run_new(p->runs, RUN_PLACES);
     struct params param = {0};
-    struct buf xml = BUF_INIT;
-    const unsigned dues = p->dues;
+    struct buf xml = BUF_INIT, elsewhere = BUF_INIT;
     char uuid[40];
 
     if (r == NULL) {
-        return;
+        return false;
     }
-    for (b->n = 0; p->dues > 0 && b->n < DEFINITIONS_MAX;) {
-        const struct vm *vm = state_vm_by_uuid(p->local->st, p->due[--p->dues]);
+    for (unsigned i = 0; i < b->n; i++) {
+        const struct vm *vm = state_vm_by_uuid(p->local->st, b->vm[i].uuid);
 
-        if (vm != NULL) {
-            mark_definition_checked(p, vm);
-            memcpy(b->vm[b->n].uuid, vm->uuid, sizeof vm->uuid);
-            b->vm[b->n++].xml_hash = vm->xml_hash;
-            buf_raw(&xml, vm->xml, strlen(vm->xml));
-            buf_u8(&xml, DEFINITION_END);
-        }
+        buf_raw(&xml, vm->xml, strlen(vm->xml));
+        buf_u8(&xml, DEFINITION_END);
+        list_vm_if_elsewhere(p, vm, &elsewhere);
     }
     buf_u8(&xml, 0);
-    (void)snprintf(uuid, sizeof uuid, BATCH_UUID, (unsigned)(b - p->batch) + 1);
+    (void)snprintf(uuid, sizeof uuid, BATCH_UUID, number);
     spec.xml_uuid = uuid;
-    spec.xml = xml.failed ? "" : (const char *)xml.data;
+    spec.xml = xml.failed || elsewhere.failed ? "" : (const char *)xml.data;
+    spec.images = elsewhere.len > 0 ? image_list_text(&elsewhere) : NULL;
     if (offers[0] != '\0') {
         params_put(&param, VM_PARAM(offers), "%s", offers);
     }
@@ -193,10 +221,28 @@ static void start_batch_dependency_check(struct places *p, struct places_batch *
         b->run = r;
     } else {
         run_free(p->runs, r);
+    }
+    buf_fini(&xml);
+    buf_fini(&elsewhere);
+    return b->run != NULL;
+}
+
+static void start_batch_dependency_check(struct places *p, struct places_batch *b)
+{
+    const unsigned dues = p->dues;
+
+    for (b->n = 0; p->dues > 0 && b->n < DEFINITIONS_MAX;) {
+        const struct vm *vm = state_vm_by_uuid(p->local->st, p->due[--p->dues]);
+
+        if (vm != NULL) {
+            mark_definition_checked(p, vm);
+            add_vm_to_batch(b, vm);
+        }
+    }
+    if (!start_batch(p, b, (unsigned)(b - p->batch) + 1)) {
         p->singly = dues - p->dues;
         p->dues = dues;
     }
-    buf_fini(&xml);
 }
 
 static struct places_batch *find_batch_of_run(struct places *p, const struct run *r)
@@ -281,6 +327,112 @@ static bool periodic_dependency_check_is_due(const struct places *p, const struc
     return slow || (vm_hosts_silent(st, vm) & self) != 0 || vm_lacks_files_or_devices_on_a_node(st, vm);
 }
 
+/* ---- the routine check ---- */
+
+static node_set active_nodes(const struct state *st)
+{
+    node_set nodes = 0;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = state_node(st, id);
+
+        if (n != NULL && n->state == NODE_ONLINE && n->mode == MODE_ACTIVE &&
+            n->libvirt.health == LIBVIRT_OK) {
+            nodes |= NODE_BIT(id);
+        }
+    }
+    return nodes;
+}
+
+static node_set nodes_that_cannot_start(const struct vm *vm)
+{
+    return vm->lacks | vm->readiness.reporters[FINDING_UNFIT_HOST];
+}
+
+/* Chooses one of the candidates that could restart the VM, or 0. All nodes make the same choice. */
+static uint32_t standby_node(const struct vm *vm, node_set candidates)
+{
+    candidates &= place_possible(vm) & ~vm_claim_set(vm) & ~nodes_that_cannot_start(vm);
+    if (candidates == 0) {
+        return 0;
+    }
+    for (uint64_t skip = vm->xml_hash.hi % (unsigned)__builtin_popcountll(candidates); skip > 0; skip--) {
+        candidates &= candidates - 1;
+    }
+    return node_set_first(candidates);
+}
+
+static bool has_reported_finding(const struct vm *vm, node_set self)
+{
+    for (unsigned i = 0; i < START_FINDINGS; i++) {
+        if ((vm->readiness.reporters[i] & self) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool routine_check_is_due(const struct places *p, unsigned position, node_set active)
+{
+    const struct state *st = p->local->st;
+    const struct vm *vm = st->vm[position];
+    const node_set self = NODE_BIT(p->base->cfg.self);
+    const unsigned samples = (st->vms + SAMPLE_VMS - 1) / SAMPLE_VMS;
+    const bool exclusive = vm_exclusive(st, vm) != NULL;
+    node_set with_volumes;
+
+    if (vm->claims == 0 && !has_reported_finding(vm, self)) {
+        return false;
+    }
+    with_volumes = exclusive ? ~(node_set)0 : vm_nodes_with_volumes_online(st, vm);
+    if (vm->job != 0 || (with_volumes & self) == 0) { /* files might be moving, or the check might hang */
+        return false;
+    }
+    if (has_reported_finding(vm, self)) {
+        return true;
+    }
+    if (vm_holds_last_copy_of_image(st, vm, NULL)) {
+        return false;
+    }
+    if ((vm_claim_set(vm) & self) != 0) {
+        return exclusive; /* no other node sees its files */
+    }
+    return position % samples == p->rounds % samples ||
+           standby_node(vm, active & with_volumes) == p->base->cfg.self;
+}
+
+static void continue_routine_check(struct places *p)
+{
+    const struct state *st = p->local->st;
+    const node_set active = active_nodes(st);
+
+    for (p->routine.n = 0; p->routine_left > 0 && p->routine.n < DEFINITIONS_MAX;) {
+        unsigned position = --p->routine_left;
+
+        if (position < st->vms && routine_check_is_due(p, position, active)) {
+            add_vm_to_batch(&p->routine, st->vm[position]);
+        }
+    }
+    if (p->routine.n > 0 && !start_batch(p, &p->routine, PLACES_AT_ONCE + 1)) {
+        p->routine_left = 0;
+    }
+}
+
+/* Whether another node's report on a running VM suggests that this node's last result is out of date. */
+static bool report_contradicts_own_result(const struct places *p, const struct vm *vm, uint32_t reporter)
+{
+    const uint32_t self = p->base->cfg.self;
+    const node_set both = NODE_BIT(self) | NODE_BIT(reporter);
+    const node_set failing = nodes_that_cannot_start(vm) & ~vm->lacks_feature & both;
+
+    if (p->local->st->level < READINESS_LEVEL || vm->claims == 0) {
+        return false;
+    }
+    return (failing != 0 && failing != both) || (vm->files != NULL && vm->files[self] != vm->files[reporter]);
+}
+
+/* ---- scheduling ---- */
+
 static void on_network_changed(void *arg, const struct vm *vm)
 {
     queue_vm_check_if_not_queued(arg, vm);
@@ -301,7 +453,14 @@ static void places_check_dependencies_if_due(void *module)
     }
     if (p->base->now >= p->look_ms) {
         p->look_ms = p->base->now + CHECK_INTERVAL_MS;
+        /* Not at startup, when libvirt might still be starting its networks. */
+        if (p->rounds > 0 && p->routine_left == 0 && st->level >= READINESS_LEVEL) {
+            p->routine_left = st->vms;
+        }
         p->rounds++;
+    }
+    if (p->routine_left > 0 && p->routine.run == NULL) {
+        continue_routine_check(p);
     }
     while (p->dues > 0 && can_start_another_dependency_check(p) && !p->base->failed &&
            (p->dues >= DEFINITIONS_MAX || local_state_bulk_add_end_ms(p->local) == 0)) {
@@ -335,6 +494,9 @@ static void places_on_event_applied(void *module, const struct event *e)
     for (unsigned i = 0; p->began && i < (all ? st->vms : st->touches); i++) {
         const struct vm *vm = all ? st->vm[i] : st->touched[i];
 
+        if (e->kind == EV_VM_HOST && report_contradicts_own_result(p, vm, e->node)) {
+            queue_vm_check_if_not_queued(p, vm);
+        }
         if (vm->next != NULL) {
             unmark_definition_checked(p, vm->next->xml_hash);
         }
@@ -365,7 +527,8 @@ void places_recheck_vm(struct places *p, const struct vm *vm)
 /* ---- results ---- */
 
 /* Fills e from the agent's output. Returns false if the output is incomplete. */
-static bool parse_dependencies_into_event(const struct run_result *res, unsigned level, struct event *e)
+static bool parse_dependencies_into_event(const struct run_result *res, unsigned level, const struct vm *vm,
+                                          struct event *e)
 {
     char lacks[TEXT_SIZE] = "", value[TEXT_SIZE];
     bool whole = output_find_value(res->output, RESULT_needs, value, sizeof value);
@@ -374,6 +537,10 @@ static bool parse_dependencies_into_event(const struct run_result *res, unsigned
     if (output_find_value(res->output, RESULT_lacks, lacks, sizeof lacks)) {
         e->num = 1;
         rc = event_set_text(e, lacks);
+    }
+    if (rc == 0 && level >= READINESS_LEVEL && vm->set.cpu != CPU_CLUSTER &&
+        output_find_value(res->output, RESULT_unfit_cpu, value, sizeof value)) {
+        rc = event_put(e, "unfit", value);
     }
     return whole && rc == 0 && output_copy(res->output, TO_HOST, level, e) == 0;
 }
@@ -431,7 +598,7 @@ static void handle_vm_dependency_result(struct places *p, const struct run *r, c
     e.index = r->index;
     snprintf(e.subject, sizeof e.subject, "%s", vm->name);
     if (!res->started || res->timed_out || res->code != 0 ||
-        !parse_dependencies_into_event(res, p->local->st->level, &e) ||
+        !parse_dependencies_into_event(res, p->local->st->level, vm, &e) ||
         !keep_stored_migration_blocker_text(p->local->st, vm, &e)) {
         base_log(p->base, LOG_L_WARNING,
                  "cannot check whether this host has the files, devices and networks that VM '%s' needs: %s",
@@ -469,7 +636,7 @@ static char *vm_output_section(const char *output, const char *uuid)
 }
 
 /* Handles a batch's results. A VM without a result gets its own agent, which has more time and reports why
- * it fails. */
+ * it fails. The routine check just tries again next time. */
 static void handle_batch_result(struct places *p, struct places_batch *b, const struct run_result *res)
 {
     for (unsigned i = 0; i < b->n && !b->run->cancelled; i++) {
@@ -479,7 +646,7 @@ static void handle_batch_result(struct places *p, struct places_batch *b, const 
         if (section != NULL) {
             handle_vm_dependency_result(p, b->run, vm, b->vm[i].xml_hash,
                                         &(struct run_result){.started = true, .output = section});
-        } else if (vm != NULL) {
+        } else if (vm != NULL && b != &p->routine) {
             queue_vm_check_if_not_queued(p, vm);
             p->singly++;
         }
@@ -493,7 +660,16 @@ static void places_on_agent_done(void *module, struct run *r, const struct run_r
     struct places *p = module;
     struct places_batch *b = find_batch_of_run(p, r);
 
-    if (b != NULL) {
+    if (p->routine.run == r) {
+        if (res->started) {
+            processors_compare_fingerprint(p->processors, res->output);
+        }
+        if (!r->cancelled && (!res->started || res->timed_out || res->code != 0)) {
+            base_log(p->base, LOG_L_WARNING,
+                     "cannot check whether this host could restart the VMs of other nodes: %s", res->reason);
+        }
+        handle_batch_result(p, &p->routine, res);
+    } else if (b != NULL) {
         handle_batch_result(p, b, res);
     } else {
         handle_vm_dependency_result(p, r, state_vm(p->local->st, r->job.subject), r->xml_hash, res);

@@ -1,0 +1,21 @@
+/*
+ * xml_facts.h - all that the core reads from domain XML.
+ *
+ * Older versions search the text, and so also match comments and descriptions. All nodes must agree (A13), so
+ * these functions do the same unless `parse` is set, which needs XML_FACTS_LEVEL. `xml` may be NULL.
+ */
+#ifndef CLUSTERD_CORE_XML_FACTS_H
+#define CLUSTERD_CORE_XML_FACTS_H
+
+#include <stdbool.h>
+
+#define XML_FACTS_LEVEL 9
+
+bool xml_uses_huge_pages(const char *xml, bool parse);
+bool xml_uses_host_cpu(const char *xml, bool parse);
+bool xml_has_shareable_disk(const char *xml, bool parse);
+bool xml_names_file_in(const char *xml, const char *directory, bool parse);
+/* Counts only files such as a kernel or a log. */
+bool xml_names_non_disk_file_in(const char *xml, const char *directory, bool parse);
+
+#endif
