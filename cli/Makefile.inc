@@ -100,6 +100,7 @@ libcli_a_SOURCES = \
 	cli/write_file.c cli/write_file.h \
 	cli/recoveries/ask.c \
 	cli/recoveries/json.c \
+	cli/recoveries/old_rows.c cli/recoveries/old_rows.h \
 	cli/recoveries/recoveries.c cli/recoveries/recoveries.h \
 	cli/recoveries/text.c \
 	cli/replica/arrival.c cli/replica/arrival.h \

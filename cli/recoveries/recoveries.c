@@ -2,6 +2,7 @@
 
 #include "common/why.h"
 #include "output/output.h"
+#include "recoveries/old_rows.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -13,59 +14,7 @@
 #define BEGIN_INDEX 10 /* an audit trail whose first row has a higher index lacks its beginning */
 /* VMs restarted within this time are assumed to have stopped for the same reason. */
 #define TOGETHER_MS 5000
-
-/* What the parser can recognize only by a phrase in an audit trail row's text or reason. */
-enum phrase {
-    REJECTED,
-    LAST_CONTACT,
-    SAME_BOOT,
-    DEVICES_CONFIRM,
-    FENCE_JOB,
-    FENCE_RESULT,
-    FENCED_NODE,
-    START_OP,
-    START_JOB,
-    NOT_RUNNING,
-    ENDED_UNHEARD,
-    JOB_FAILED,
-    VM_RUNNING,
-    OP_DONE,
-    GUEST_ANSWERS,
-    END_CAUSE,
-    NO_RESTART,
-    PHRASES
-};
-
-#define WORDINGS 2
-
-/* The audit trail keeps rows that earlier releases wrote. So when a message changes, add the new wording
- * and never remove the old one. */
-/* released wording */
-static const char *const phrases[PHRASES][WORDINGS] = {
-    /* clusterd/shell/consensus/trail.c */
-    [REJECTED] = {" - rejected: "},
-    [SAME_BOOT] = {" is up again"},
-    [FENCED_NODE] = {" (of node '"},
-    /* clusterd/shell/cluster/decider.c */
-    [LAST_CONTACT] = {"; the last contact with the node was ", "; it was last heard "},
-    /* clusterd/core/explain/describe.c */
-    [FENCE_JOB] = {"fence node '"},
-    [FENCE_RESULT] = {"fence '"},
-    [START_OP] = {"start VM '"},
-    [START_JOB] = {"start '", "restore '"},
-    [JOB_FAILED] = {"' failed ("},
-    [VM_RUNNING] = {", VM running"},
-    [OP_DONE] = {" done"},
-    [GUEST_ANSWERS] = {"' answers"},
-    [END_CAUSE] = {"did not request it: ", "did not order it: "},
-    /* clusterd/core/op/confirm.c */
-    [DEVICES_CONFIRM] = {"fence devices"},
-    /* clusterd/core/vm/mobility.c */
-    [NOT_RUNNING] = {"is not running on any node (", "exists nowhere ("},
-    [ENDED_UNHEARD] = {"; the VM had stopped by the time its node was reachable again",
-                       "; it had ended when its node was heard again"},
-    [NO_RESTART] = {"priority=none"},
-};
+#define NO_RESTART  "priority=none" /* the setting with which `explain vm` begins its reason */
 
 /* A VM's last known state, according to the rows so far. */
 struct known_vm {
@@ -99,7 +48,8 @@ struct recoveries {
 
 /* A row of the audit trail. Its strings are never NULL. */
 struct row {
-    const char *kind, *node, *vm, *text, *why;
+    const char *kind, *node, *vm, *why;
+    struct json_object *fields; /* see clusterd/shell/consensus/trail_fields.h */
     int64_t ms;
     uint64_t index, op;
 };
@@ -113,41 +63,26 @@ static const char *member_text_or_empty(struct json_object *e, const char *key)
     return value != NULL ? json_object_get_string(value) : "";
 }
 
+static const char *field_or(const struct row *e, const char *key, const char *otherwise)
+{
+    const char *value = get_text(e->fields, key);
+
+    return value != NULL ? value : otherwise;
+}
+
+static bool has_field(const struct row *e, const char *key)
+{
+    return get_json(e->fields, key) != NULL;
+}
+
+static bool has_action(const struct row *e, const char *action)
+{
+    return strcmp(field_or(e, "action", ""), action) == 0;
+}
+
 static void copy_text(char *out, size_t size, const char *text)
 {
     (void)snprintf(out, size, "%s", text);
-}
-
-/* Returns the phrase's position in the text, or NULL. Sets *after, if given, to the text that follows the
- * phrase. */
-static const char *find_phrase(const char *text, enum phrase phrase, const char **after)
-{
-    for (unsigned i = 0; i < WORDINGS && phrases[phrase][i] != NULL; i++) {
-        const char *at = strstr(text, phrases[phrase][i]);
-
-        if (at != NULL && after != NULL) {
-            *after = at + strlen(phrases[phrase][i]);
-        }
-        if (at != NULL) {
-            return at;
-        }
-    }
-    return NULL;
-}
-
-static bool has_phrase(const char *text, enum phrase phrase)
-{
-    return find_phrase(text, phrase, NULL) != NULL;
-}
-
-static bool starts_with_phrase(const char *text, enum phrase phrase)
-{
-    for (unsigned i = 0; i < WORDINGS && phrases[phrase][i] != NULL; i++) {
-        if (strncmp(text, phrases[phrase][i], strlen(phrases[phrase][i])) == 0) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* If `text` begins with a safety rule citation such as " (S3)" or " (C5, S6)", followed by ';' or the end
@@ -174,24 +109,6 @@ static void copy_without_rule_citations(char *out, size_t size, const char *why)
         out[n++] = *at;
     }
     out[n] = '\0';
-}
-
-/* Copies the n-th name in single quotes, counting from 0. The result is empty if there is none. */
-static void copy_quoted_name(const char *text, unsigned n, char out[NAME_SIZE])
-{
-    const char *end;
-
-    out[0] = '\0';
-    for (text = strchr(text, '\''); text != NULL; text = strchr(end + 1, '\'')) {
-        end = strchr(++text, '\'');
-        if (end == NULL) {
-            return;
-        }
-        if (n-- == 0) {
-            (void)snprintf(out, NAME_SIZE, "%.*s", (int)(end - text), text);
-            return;
-        }
-    }
 }
 
 static void *grow_array_by_one(void *list, unsigned current_count, size_t element_size)
@@ -322,17 +239,14 @@ static void add_interrupted_vm_starts(struct recoveries *r, struct recovery *v)
 static void record_node_lost(struct recoveries *r, const struct row *e, const char *why)
 {
     struct recovery *v = find_latest_node_loss(r, e->node);
-    const char *seconds = NULL, *heard = find_phrase(why, LAST_CONTACT, &seconds);
-    char text[RECOVERY_TEXT];
 
     /* Start a new recovery, unless one is already open because the node's clusterd failed first. */
     if (v == NULL || v->how != HOW_OPEN) {
         v = add_recovery(r, e->node, e);
-        v->heard_ms = heard != NULL ? e->ms - (int64_t)(1000 * strtod(seconds, NULL)) : 0;
+        v->heard_ms = has_field(e, "silent_ms") ? e->ms - strtoll(field_or(e, "silent_ms", ""), NULL, 10) : 0;
         add_interrupted_vm_starts(r, v);
     }
-    (void)snprintf(text, sizeof text, "%.*s", (int)(heard != NULL ? heard - why : RECOVERY_TEXT), why);
-    copy_without_rule_citations(v->why, sizeof v->why, text);
+    copy_without_rule_citations(v->why, sizeof v->why, why);
 }
 
 /* Records that the node is confirmed off, so no VM runs there any more. */
@@ -355,7 +269,7 @@ static void record_node_up(struct recoveries *r, const struct row *e)
     struct recovery *v = find_latest_node_loss(r, e->node);
     struct known_node *n = find_or_add_known_node(r, e->node);
 
-    if (!has_phrase(e->text, SAME_BOOT)) { /* SAME_BOOT means that only the node's clusterd restarted */
+    if (!has_field(e, "same_boot")) {
         n->up_ms = e->ms;
     }
     if (v != NULL && v->how == HOW_OPEN) {
@@ -369,16 +283,13 @@ static void record_node_up(struct recoveries *r, const struct row *e)
 
 static void record_fencing_begin(struct recoveries *r, const struct row *e)
 {
-    char node[NAME_SIZE];
-    struct recovery *v;
+    struct recovery *v = find_latest_node_loss(r, field_or(e, "fenced_node", e->node));
 
-    copy_quoted_name(e->text, 0, node);
-    v = find_latest_node_loss(r, node);
     if (v != NULL && v->how == HOW_OPEN) {
         v->fences++;
         v->fence_ms = e->ms;
-        copy_quoted_name(e->text, 1, v->by);
-        copy_quoted_name(e->text, 2, v->from);
+        copy_text(v->by, NAME_SIZE, field_or(e, "device", ""));
+        copy_text(v->from, NAME_SIZE, field_or(e, "agent_node", ""));
     }
 }
 
@@ -388,18 +299,13 @@ static void record_fencing_begin(struct recoveries *r, const struct row *e)
 static struct recovery *find_loss_for_fence_result(const struct recoveries *r, const struct row *e,
                                                    const char *fence_device, const char *agent_node)
 {
-    const char *of = find_phrase(e->text, FENCED_NODE, NULL);
-    char node[NAME_SIZE];
-
     /* Use e->node only if it differs from `agent_node`: in rows of older versions, it is the node that ran
      * the fence agent, not the fenced node. */
     if (e->node[0] != '\0' && strcmp(e->node, agent_node) != 0) {
         return find_latest_node_loss(r, e->node);
     }
-
-    if (of != NULL) {
-        copy_quoted_name(of, 0, node);
-        return find_latest_node_loss(r, node);
+    if (has_field(e, "fenced_node")) {
+        return find_latest_node_loss(r, field_or(e, "fenced_node", ""));
     }
     for (unsigned i = 0; i < r->n; i++) {
         if (r->all[i]->how == HOW_OPEN && strcmp(r->all[i]->by, fence_device) == 0 &&
@@ -412,26 +318,19 @@ static struct recovery *find_loss_for_fence_result(const struct recoveries *r, c
 
 static void record_fencing_result(struct recoveries *r, const struct row *e)
 {
-    char by[NAME_SIZE], from[NAME_SIZE];
-    const char *reason = strstr(e->text, "): ");
-    struct recovery *v;
+    const char *by = field_or(e, "device", ""), *from = field_or(e, "agent_node", "");
+    struct recovery *v = find_loss_for_fence_result(r, e, by, from);
 
-    copy_quoted_name(e->text, 0, by);
-    copy_quoted_name(e->text, 1, from);
-    v = find_loss_for_fence_result(r, e, by, from);
     if (v == NULL || v->how != HOW_OPEN ||
         strcmp(v->by, by) != 0) { /* ignore a result that belongs to an earlier loss of the node */
         return;
     }
     v->by[0] = '\0';
-    if (!has_phrase(e->text, JOB_FAILED)) {
+    if (!has_field(e, "failed")) {
         record_node_confirmed_off(r, e, v->node, HOW_FENCED);
     } else {
-        reason = reason != NULL ? reason + 3 : "no reason given";
-        (void)snprintf(
-            v->error, sizeof v->error, "device '%s' from node '%s': %.*s", by, from,
-            (int)(has_phrase(reason, FENCED_NODE) ? find_phrase(reason, FENCED_NODE, NULL) - reason : 200),
-            reason);
+        (void)snprintf(v->error, sizeof v->error, "device '%.63s' from node '%.63s': %.220s", by, from,
+                       field_or(e, "detail", "no reason given"));
     }
 }
 
@@ -504,7 +403,7 @@ static struct recovery *find_or_add_recovery_for_start(struct recoveries *r, con
     if (word != 0 && word > vm->up_ms && e->ms - word < LATE_MS) {
         return add_undetected_loss_recovery(r, e, n);
     }
-    if (has_phrase(e->why, ENDED_UNHEARD)) {
+    if (has_field(e, "stopped_unseen")) {
         return find_or_add_unseen_stop_recovery(
             r, e,
             "the VMs were no longer running when their node rejoined, probably because it "
@@ -522,9 +421,6 @@ static void record_vm_start_begin(struct recoveries *r, const struct row *e)
     struct known_vm *vm = find_or_add_known_vm(r, e->vm);
     struct recovered *p = pending_recovered_vm(r, e->vm);
 
-    if (!has_phrase(e->why, NOT_RUNNING)) {
-        return;
-    }
     if (p == NULL) {
         struct recovery *v = find_or_add_recovery_for_start(r, e, vm);
 
@@ -543,7 +439,7 @@ static void record_vm_start_begin(struct recoveries *r, const struct row *e)
 static void record_job_begin(struct recoveries *r, const struct row *e)
 {
     struct recovered *p = pending_recovered_vm(r, e->vm);
-    bool launch = starts_with_phrase(e->text, START_JOB);
+    bool launch = has_action(e, "start");
 
     if (launch) {
         copy_text(find_or_add_known_vm(r, e->vm)->starts_on, NAME_SIZE, e->node);
@@ -557,8 +453,7 @@ static void record_job_begin(struct recoveries *r, const struct row *e)
     p->decided_ms = p->decided_ms ? p->decided_ms : e->ms;
     p->started_ms = p->started_ms ? p->started_ms : e->ms;
     copy_text(p->to, NAME_SIZE, e->node);
-    if (!has_phrase(e->why, NOT_RUNNING)) { /* keep the reason why the node was chosen, unless this job has a
-                                               new one; NOT_RUNNING is only a retry on the same node */
+    if (!has_field(e, "same_reason")) { /* otherwise keep the reason why the node was chosen */
         copy_without_rule_citations(p->place, sizeof p->place, e->why);
     }
 }
@@ -567,25 +462,23 @@ static void record_job_result(struct recoveries *r, const struct row *e)
 {
     struct recovered *p = pending_recovered_vm(r, e->vm);
     struct known_vm *vm = find_or_add_known_vm(r, e->vm);
-    const char *reason = strstr(e->text, "): ");
 
-    reason = reason != NULL ? reason : strstr(e->text, ": ");
     vm->starts_on[0] = '\0';
-    if (has_phrase(e->text, VM_RUNNING)) {
+    if (has_field(e, "running")) {
         vm->up_ms = e->ms;
         vm->ended_ms = 0;
     }
     if (p == NULL) {
         return;
     }
-    if (has_phrase(e->text, VM_RUNNING)) {
+    if (has_field(e, "running")) {
         copy_text(p->to, NAME_SIZE, e->node);
         p->up_ms = e->ms;
         p->state = RECOVERED_UP;
-    } else if (has_phrase(e->text, JOB_FAILED)) {
+    } else if (has_field(e, "failed")) {
         p->state = RECOVERED_FAILED; /* a later start attempt overwrites this state */
         (void)snprintf(p->error, sizeof p->error, "node '%s': %.300s", e->node,
-                       reason != NULL ? reason + strcspn(reason, " ") + 1 : "no reason given");
+                       field_or(e, "detail", "no reason given"));
     }
 }
 
@@ -594,7 +487,7 @@ static void record_operation_end(struct recoveries *r, const struct row *e)
 {
     struct recovered *p = pending_recovered_vm(r, e->vm);
 
-    if (p != NULL && p->op == e->op && has_phrase(e->text, OP_DONE)) {
+    if (p != NULL && p->op == e->op && has_field(e, "running")) {
         p->up_ms = e->ms;
         p->state = RECOVERED_UP;
     }
@@ -619,7 +512,7 @@ static void record_guest_agent_response(struct recoveries *r, const struct row *
     const struct known_vm *known = find_or_add_known_vm(r, e->vm);
     struct recovered *p = known->in != NULL ? &known->in->of[known->part] : NULL;
 
-    if (p != NULL && p->state == RECOVERED_UP && p->guest_ms == 0 && has_phrase(e->text, GUEST_ANSWERS) &&
+    if (p != NULL && p->state == RECOVERED_UP && p->guest_ms == 0 && has_field(e, "answers") &&
         e->ms - p->up_ms < LATE_MS) {
         p->guest_ms = e->ms;
     }
@@ -628,12 +521,10 @@ static void record_guest_agent_response(struct recoveries *r, const struct row *
 static void record_unexpected_vm_stop(struct recoveries *r, const struct row *e)
 {
     struct known_vm *vm = find_or_add_known_vm(r, e->vm);
-    const char *cause = "the VM stopped unexpectedly";
 
     vm->ended_ms = e->ms;
     vm->index = e->index;
-    (void)find_phrase(e->text, END_CAUSE, &cause);
-    copy_text(vm->why, sizeof vm->why, cause);
+    copy_text(vm->why, sizeof vm->why, field_or(e, "detail", "the VM stopped unexpectedly"));
 }
 
 /* ---- dispatching rows ---- */
@@ -641,20 +532,19 @@ static void record_unexpected_vm_stop(struct recoveries *r, const struct row *e)
 static void handle_node_row(struct recoveries *r, const struct row *e)
 {
     if (strcmp(e->kind, "node-lost") == 0) {
-        record_node_lost(r, e, e->why);
+        record_node_lost(r, e, field_or(e, "detail", ""));
     } else if (strcmp(e->kind, "node-fence") == 0) {
         record_node_lost(r, e, "an operator requested fencing of the node");
     } else if (strcmp(e->kind, "node-up") == 0) {
         record_node_up(r, e);
     } else if (strcmp(e->kind, "node-confirmed-down") == 0) {
-        record_node_confirmed_off(r, e, e->node,
-                                  has_phrase(e->why, DEVICES_CONFIRM) ? HOW_OFF : HOW_OPERATOR);
+        record_node_confirmed_off(r, e, e->node, has_field(e, "by_devices") ? HOW_OFF : HOW_OPERATOR);
     }
 }
 
 static void handle_vm_row(struct recoveries *r, const struct row *e)
 {
-    if (strcmp(e->kind, "op-begin") == 0 && starts_with_phrase(e->text, START_OP)) {
+    if (strcmp(e->kind, "op-begin") == 0 && has_action(e, "start")) {
         record_vm_start_begin(r, e);
     } else if (strcmp(e->kind, "job") == 0) {
         record_job_begin(r, e);
@@ -678,22 +568,26 @@ void recoveries_add_row(struct recoveries *r, struct json_object *event)
     struct row e = {.kind = member_text_or_empty(event, "kind"),
                     .node = member_text_or_empty(event, "node"),
                     .vm = member_text_or_empty(event, "vm"),
-                    .text = member_text_or_empty(event, "text"),
+                    .fields = out_get(event, "fields"),
                     .why = member_text_or_empty(event, "why"),
                     .ms = out_time_ms(member_text_or_empty(event, "time")),
                     .index = (uint64_t)out_int(event, "index"),
                     .op = strtoull(member_text_or_empty(event, "op"), NULL, 10)};
+    AUTO_JSON struct json_object *parsed = NULL;
 
-    if (has_phrase(e.text, REJECTED)) {
+    if (e.fields == NULL) {
+        e.fields = parsed = old_row_parse_fields(e.kind, member_text_or_empty(event, "text"), e.why);
+    }
+    if (strcmp(field_or(&e, "result", ""), "rejected") == 0) {
         return; /* a rejected event changed nothing */
     }
     if ((!r->begun && !r->cut && e.index > BEGIN_INDEX) || strcmp(e.kind, "missing") == 0) {
         r->gap_ms = e.ms;
     }
     r->begun = true;
-    if (strcmp(e.kind, "job") == 0 && starts_with_phrase(e.text, FENCE_JOB)) {
+    if (strcmp(e.kind, "job") == 0 && has_action(&e, "fence")) {
         record_fencing_begin(r, &e);
-    } else if (strcmp(e.kind, "job-result") == 0 && starts_with_phrase(e.text, FENCE_RESULT)) {
+    } else if (strcmp(e.kind, "job-result") == 0 && has_action(&e, "fence")) {
         record_fencing_result(r, &e);
     } else if (e.vm[0] != '\0') {
         handle_vm_row(r, &e);
@@ -722,7 +616,7 @@ void recoveries_add_waiting_vm(struct recoveries *r, const char *vm, const char 
     if (p != NULL) {
         p->state = p->state == RECOVERED_FAILED ? p->state : RECOVERED_WAITING;
         /* A VM with priority=none is never restarted automatically. */
-        p->closed = starts_with_phrase(wait_reason, NO_RESTART);
+        p->closed = strncmp(wait_reason, NO_RESTART, strlen(NO_RESTART)) == 0;
         copy_without_rule_citations(p->error, sizeof p->error, wait_reason);
     }
 }

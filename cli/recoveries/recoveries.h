@@ -2,9 +2,8 @@
  * recoveries.h - reconstructs recoveries from the audit trail. A recovery is the cluster's response to one
  * failure: when a node was lost, when it was confirmed off, and how each of its VMs came up again.
  *
- * The parser does no I/O. It takes rows oldest first, in the form that `events` prints. If a row's kind,
- * node, VM and operation do not suffice, the parser matches phrases in the row's text, and accepts the
- * wordings of all releases.
+ * The parser does no I/O. It takes rows oldest first, in the form that `events` prints. It reads their
+ * fields, and gets those of older rows from old_rows.h.
  */
 #ifndef CLI_RECOVERIES_H
 #define CLI_RECOVERIES_H

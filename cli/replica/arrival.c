@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/ipc.h"
 #include "core/options.h"
 #include "request/client.h"
 #include "output/output.h"
@@ -182,13 +183,11 @@ int arrival_add_vm_to_cluster(struct cli *c, const char *name, struct json_objec
     if (rc != 0) {
         return cli_fail_all(c, &err, result, "cannot add the VM to this cluster");
     }
-    for (size_t i = 0; i < out_length(out_get(result, "adapted")); i++) {
-        const char *line = text_at(out_get(result, "adapted"), i);
+    for (size_t i = 0; i < out_length(out_get(result, "warnings")); i++) {
+        struct json_object *warning = json_object_array_get_idx(out_get(result, "warnings"), i);
 
-        /* Of the daemon's notes about the new VM, show only those about something that the VM needs and
-         * that some hosts lack. */
-        if (strstr(line, "is not available on") != NULL) {
-            cli_note(c, "%s: %s", name, out_clean(line));
+        if (strcmp(out_text(warning, "code"), IPC_WARNING_HOSTS_LACK) == 0) {
+            cli_note(c, "%s: %s", name, out_text(warning, "message"));
         }
     }
     return 0;

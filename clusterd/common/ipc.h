@@ -26,4 +26,7 @@
 /* How the hint begins when `vm migrate` is refused only because the request lacks "restart". */
 #define IPC_RESTART_HINT "to shut the VM down and start it on another node: "
 
+/* A code in the "warnings" of a reply: some hosts lack a feature or the machine type of the VM. */
+#define IPC_WARNING_HOSTS_LACK "hosts-lack-feature"
+
 #endif

@@ -32,6 +32,7 @@ struct history_row {
     char kind[32];
     char node[NAME_SIZE], vm[NAME_SIZE];
     char text[512], why[TEXT_SIZE];
+    char fields[TEXT_SIZE + 256]; /* see shell/consensus/trail_fields.h */
 };
 struct history_filter {
     uint64_t after_index;  /* rows with a greater index */

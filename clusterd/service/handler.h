@@ -20,9 +20,10 @@ struct call {
     struct view view;
     struct event event; /* of a command; what a handler fills goes to the shell */
     struct err *err;
-    struct errs *all;            /* of a handler that finds several errors, instead of err */
-    struct json_object *adapted; /* what it has changed in what it was given: texts; NULL: nothing */
-    struct json_object *disks;   /* only in a trial: its keys include the disks of all VMs */
+    struct errs *all;             /* of a handler that finds several errors, instead of err */
+    struct json_object *adapted;  /* what it has changed in what it was given: texts; NULL: nothing */
+    struct json_object *warnings; /* those of `adapted` that have a code: [{"code", "message"}…], or NULL */
+    struct json_object *disks;    /* only in a trial: its keys include the disks of all VMs */
 };
 
 /* What is done for a command of commands/table*.c. */

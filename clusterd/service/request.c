@@ -67,15 +67,18 @@ struct json_object *request_errors(const struct errs *all)
 
 /* ---- notes on corrections made to a request's input, kept until its response is sent ---- */
 
-static void store_notes_on_corrected_input(struct request_ctx *ctx, uint64_t request_id,
-                                           struct json_object *notes)
+static void store_notes_on_corrected_input(struct call *c, uint64_t request_id)
 {
+    struct request_ctx *ctx = c->ctx;
     char id[24];
 
-    if (notes != NULL) {
+    if (c->adapted != NULL) {
+        struct json_object *notes = answer_wrap("adapted", json_object_get(c->adapted));
+
+        put_json(notes, "warnings", json_object_get(c->warnings));
         (void)snprintf(id, sizeof id, "%" PRIu64, request_id);
         ctx->adapted = ctx->adapted ? ctx->adapted : json_object_new_object();
-        put_json(ctx->adapted, id, json_object_get(notes));
+        put_json(ctx->adapted, id, notes);
     }
 }
 
@@ -127,9 +130,9 @@ struct json_object *request_answer(struct request_ctx *ctx, uint64_t request_id,
         return request_error(rc, err);
     }
     o = op ? state_op(view.s, op) : NULL;
-    result = o ? answer_wrap("operation", view_operation(&view, o, true)) : json_object_new_object();
-    if (adapted != NULL) {
-        put_json(result, "adapted", adapted);
+    result = adapted != NULL ? adapted : json_object_new_object();
+    if (o != NULL) {
+        put_json(result, "operation", view_operation(&view, o, true));
     }
     return success_response(result);
 }
@@ -184,7 +187,7 @@ static int submit_command_event_to_shell(struct call *c, uint64_t request_id)
     if (check_event_size(c) != 0) {
         return c->err->rc;
     }
-    store_notes_on_corrected_input(c->ctx, request_id, c->adapted);
+    store_notes_on_corrected_input(c, request_id);
     shell_command(c->ctx->shell, request_id, &c->event);
     event_init(&c->event, EV_NONE);
     return 0;
@@ -240,6 +243,7 @@ int request_handle(struct request_ctx *ctx, struct json_object *request, uint64_
     event_fini(&c.event);
     json_object_put(c.args);
     json_object_put(c.adapted);
+    json_object_put(c.warnings);
     if (rc == REQUEST_DEFERRED) {
         return REQUEST_DEFERRED;
     }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/ipc.h"
 #include "core/vm/processor.h"
 #include "domain/adapt.h"
 #include "domain/machine.h"
@@ -56,11 +57,30 @@ static int resolve_machine_type_alias(struct call *c, struct domain_vm *d, const
     return replace_machine_type(c, d, type);
 }
 
+/* Gives a code to the line of d->adapted that begins at `offset`, if one was added. */
+static void set_warning_code(struct call *c, const struct domain_vm *d, size_t offset, const char *code)
+{
+    struct json_object *o;
+
+    if (d->adapted.len <= offset) {
+        return;
+    }
+    if (c->warnings == NULL) {
+        c->warnings = json_object_new_array();
+    }
+    o = answer_wrap("code", json_object_new_string(code));
+    put_json(o, "message",
+             json_object_new_string_len((const char *)d->adapted.data + offset,
+                                        (int)(d->adapted.len - offset - 1)));
+    append_json(c->warnings, o);
+}
+
 /* Replaces a machine type that no node supports, so that a replica or backup can start at a site with a
  * different QEMU version. */
 static int replace_unsupported_machine_type(struct call *c, struct domain_vm *d, const struct reports *r,
                                             const char *current_type)
 {
+    size_t offset = d->adapted.len;
     char type[OFFER_SIZE];
 
     for (unsigned i = 0; i < NODES_MAX; i++) {
@@ -77,6 +97,7 @@ static int replace_unsupported_machine_type(struct call *c, struct domain_vm *d,
         "machine type '%s' is not available on any node, so the VM now has '%s'; the guest may detect "
         "new hardware",
         current_type, type);
+    set_warning_code(c, d, offset, IPC_WARNING_HOSTS_LACK);
     return replace_machine_type(c, d, type);
 }
 
@@ -151,6 +172,7 @@ void features_warn_missing(struct call *c, struct domain_vm *d)
     for (enum feature f = 0; f < FEATURES; f++) {
         struct missing_feature m;
         node_set lacking = 0;
+        size_t offset = d->adapted.len;
         char names[400];
 
         for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -165,6 +187,7 @@ void features_warn_missing(struct call *c, struct domain_vm *d)
             adapt_report_change(&d->adapted, "%s is not available on %s, so the VM cannot run there; %s",
                                 m.what, view_names_text(&c->view, lacking, names, sizeof names), m.remedy);
         }
+        set_warning_code(c, d, offset, IPC_WARNING_HOSTS_LACK);
     }
 }
 

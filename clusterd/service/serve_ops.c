@@ -69,7 +69,9 @@ static int handle_event_history_query(struct call *c, struct json_object **resul
     if (f.limit == 0 || f.limit > EVENTS_LIMIT) {
         f.limit = EVENTS_LIMIT;
     }
-    rc = c->ctx->store->history_read(c->ctx->store->ctx, &f, append_history_event_json, list);
+    rc = c->ctx->store->history_read(c->ctx->store->ctx, &f,
+                                     f.recoveries ? view_append_event_with_fields : append_history_event_json,
+                                     list);
     if (rc != 0) {
         json_object_put(list);
         return err_set(c->err, rc, "the event history cannot be read on this node");

@@ -142,6 +142,7 @@ int trial_run_command(struct trial *t, const char *command, struct json_object *
     event_fini(&c.event);
     json_object_put(c.args);
     json_object_put(c.adapted);
+    json_object_put(c.warnings);
     json_object_put(result);
     return rc;
 }

@@ -194,3 +194,19 @@ struct json_object *view_event(const struct history_row *row)
     view_put_text(o, "user", user);
     return o;
 }
+
+void view_append_event_with_fields(void *list, const struct history_row *row)
+{
+    struct json_object *o = view_event(row),
+                       *fields = row->fields[0] != '\0' ? json_object_new_object() : NULL;
+    char lines[sizeof row->fields], *rest = NULL;
+
+    memcpy(lines, row->fields, sizeof lines);
+    for (char *line = strtok_r(lines, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
+        const char *key = strsep(&line, "=");
+
+        put_text(fields, key, line);
+    }
+    put_json(o, "fields", fields);
+    append_json(list, o);
+}

@@ -57,6 +57,8 @@ struct json_object *view_roles(const struct view *v);
 struct json_object *view_replica(const struct view *v, const struct vm *vm);
 struct json_object *view_rule(const struct view *v, const struct rule *r);
 struct json_object *view_event(const struct history_row *row);
+/* Appends view_event() to a JSON list, with the row's "fields" (shell/consensus/trail_fields.h). */
+void view_append_event_with_fields(void *list, const struct history_row *row);
 
 /* "2026-01-01T00:00:00.000Z" */
 void view_time(int64_t ms, char out[32]);

@@ -36,6 +36,14 @@ static struct json_object *event(char *line)
         }
         put_text_or_null(e, keys[i], value != NULL ? value : "");
     }
+    while (line != NULL && strchr(line, '=') != NULL) {
+        const char *key = strsep(&line, "=");
+
+        if (get_json(e, "fields") == NULL) {
+            put_json(e, "fields", json_object_new_object());
+        }
+        put_text(get_json(e, "fields"), key, strsep(&line, "\t"));
+    }
     return e;
 }
 

@@ -21,8 +21,12 @@ static void no_log(void *ctx, enum log_level level, const char *text)
 static int write_row(void *ctx, const struct history_row *r)
 {
     (void)ctx;
-    fprintf(file, "%" PRId64 "\t%" PRIu64 "\t%" PRIu64 "\t%" PRIu64 "\t%s\t%s\t%s\t%s\t%s\n", r->time_ms,
+    fprintf(file, "%" PRId64 "\t%" PRIu64 "\t%" PRIu64 "\t%" PRIu64 "\t%s\t%s\t%s\t%s\t%s\t", r->time_ms,
             r->term, r->index, r->op, r->kind, r->node, r->vm, r->text, r->why);
+    for (const char *at = r->fields; *at != '\0'; at++) { /* a column for each field */
+        fputc(*at == '\n' ? '\t' : *at, file);
+    }
+    fputc('\n', file);
     return 0;
 }
 

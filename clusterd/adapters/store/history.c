@@ -16,11 +16,24 @@ static const struct db_kind history_kind = {
     .schema = "CREATE TABLE history (id INTEGER PRIMARY KEY, time_ms INTEGER NOT NULL, term INTEGER NOT NULL,"
               " idx INTEGER NOT NULL, op INTEGER NOT NULL, kind TEXT NOT NULL, node TEXT NOT NULL, vm TEXT "
               "NOT NULL,"
-              " text TEXT NOT NULL, why TEXT NOT NULL);"
+              " text TEXT NOT NULL, why TEXT NOT NULL, fields TEXT);"
               "CREATE UNIQUE INDEX history_entry ON history (idx, term) WHERE idx > 0;"
               "CREATE INDEX history_vm ON history (vm) WHERE vm <> '';"
               "CREATE INDEX history_node ON history (node) WHERE node <> ''",
 };
+
+/* The format number stays, because earlier versions name the columns that they read and write. */
+static int add_fields_column(struct history *h)
+{
+    int64_t exists = 0;
+    int code = db_get_number(
+        &h->db, "SELECT count(*) FROM pragma_table_info('history') WHERE name = 'fields'", &exists);
+
+    if (code != SQLITE_OK || exists) {
+        return code;
+    }
+    return db_exec(&h->db, "ALTER TABLE history ADD COLUMN fields TEXT");
+}
 
 static int open_file(struct history *h, struct err *err)
 {
@@ -32,7 +45,10 @@ static int open_file(struct history *h, struct err *err)
     if (rc) {
         return rc;
     }
-    code = history_list(h);
+    code = add_fields_column(h);
+    if (code == SQLITE_OK) {
+        code = history_list(h);
+    }
     if (code != SQLITE_OK) {
         rc = db_fail(&h->db, code, "opening", err);
         db_close(&h->db);
@@ -98,8 +114,8 @@ void history_close(struct history *h)
 static int insert(struct history *h, const struct history_row *row)
 {
     int code = db_prepare(&h->db, &h->insert,
-                          "INSERT OR IGNORE INTO history (time_ms, term, idx, op, kind, node, vm, text, why)"
-                          " VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)");
+                          "INSERT OR IGNORE INTO history (time_ms, term, idx, op, kind, node, vm, text, why,"
+                          " fields) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, nullif(?10, ''))");
 
     if (code != SQLITE_OK) {
         return code;
@@ -113,6 +129,7 @@ static int insert(struct history *h, const struct history_row *row)
     (void)sqlite3_bind_text(h->insert, 7, row->vm, -1, SQLITE_STATIC);
     (void)sqlite3_bind_text(h->insert, 8, row->text, -1, SQLITE_STATIC);
     (void)sqlite3_bind_text(h->insert, 9, row->why, -1, SQLITE_STATIC);
+    (void)sqlite3_bind_text(h->insert, 10, row->fields, -1, SQLITE_STATIC);
     return db_run(h->insert);
 }
 
@@ -120,7 +137,7 @@ static int insert(struct history *h, const struct history_row *row)
 static void describe_gap(const struct history *h, struct history_row *row)
 {
     *row = h->gap;
-    row->vm[0] = row->node[0] = '\0';
+    row->vm[0] = row->node[0] = row->fields[0] = '\0';
     row->op = 0;
     (void)snprintf(row->kind, sizeof row->kind, "missing");
     (void)snprintf(row->text, sizeof row->text, "events %llu to %llu were not recorded on this node",

@@ -17,12 +17,16 @@
  * rows are added as they are inserted, and older rows in batches on demand. Table `listed` has one row ID,
  * above which `told` is complete. Column `failure` marks the rows with which a recovery can begin.
  */
-#define IS_RECOVERY_ROW(row)                                                                                 \
-    "(" row "kind IN ('node-lost', 'node-fence', 'node-up', 'node-confirmed-down', 'vm-ended', 'vm-stop',"   \
-    " 'vm-remove', 'vm-guest', 'missing') OR (" row                                                          \
-    "kind IN ('op-begin', 'op-end', 'job', 'job-result') AND"                                                \
-    " (substr(" row "text, 1, 6) IN ('start ', 'fence ') OR substr(" row "text, 1, 8) = 'restore ' OR"       \
-    " instr(" row "text, ' done: the VM is running') > 0 OR instr(" row "text, ' done: it runs') > 0)))"
+/* clang-format off */
+#define IS_RECOVERY_ROW(row) \
+    "(" row "kind IN ('node-lost', 'node-fence', 'node-up', 'node-confirmed-down', 'vm-ended', 'vm-stop'," \
+    " 'vm-remove', 'vm-guest', 'missing') OR (" row "kind IN ('op-begin', 'op-end', 'job', 'job-result') AND" \
+    " ifnull(instr(" row "fields, char(10) || 'action='), " OLD_ROW_HAS_ACTION(row) ")))"
+
+#define OLD_ROW_HAS_ACTION(row) \
+    "substr(" row "text, 1, 6) IN ('start ', 'fence ') OR substr(" row "text, 1, 8) = 'restore ' OR" \
+    " instr(" row "text, ' done: the VM is running') > 0 OR instr(" row "text, ' done: it runs') > 0"
+/* clang-format on */
 
 #define IS_FAILURE_ROW(row) "(" row "kind IN ('node-lost', 'node-fence', 'vm-ended', 'op-begin'))"
 
@@ -81,6 +85,7 @@ static void read_row(sqlite3_stmt *stmt, struct history_row *row)
     copy_column_text(stmt, 6, row->vm, sizeof row->vm);
     copy_column_text(stmt, 7, row->text, sizeof row->text);
     copy_column_text(stmt, 8, row->why, sizeof row->why);
+    copy_column_text(stmt, 9, row->fields, sizeof row->fields);
 }
 
 /* Prepares a query that returns the newest rows first, or with `after_index` the rows after that entry,
@@ -93,7 +98,7 @@ static int prepare_history_query(struct history *h, const struct history_filter 
 
     (void)snprintf(
         sql, sizeof sql,
-        "SELECT time_ms, term, idx, op, kind, node, vm, text, why FROM history %s%s%s%s ORDER BY %s",
+        "SELECT time_ms, term, idx, op, kind, node, vm, text, why, fields FROM history %s%s%s%s ORDER BY %s",
         f->after_index ? "INDEXED BY history_entry WHERE idx > 0 AND idx > ?1" : "WHERE id > 0",
         f->before_index
             ? " AND id <= (SELECT id FROM history WHERE idx > 0 AND idx < ?2 ORDER BY idx DESC LIMIT 1)"
@@ -135,7 +140,7 @@ static int prepare_recovery_rows_query(struct history *h, const struct history_f
     }
     *above_row_id = listed < newest ? listed : newest;
     (void)snprintf(sql, sizeof sql,
-                   "SELECT time_ms, term, idx, op, kind, node, vm, text, why"
+                   "SELECT time_ms, term, idx, op, kind, node, vm, text, why, fields"
                    " FROM told CROSS JOIN history USING (id)"
                    " WHERE told.id > %lld AND told.id <= %lld ORDER BY told.id DESC",
                    (long long)*above_row_id, (long long)newest);

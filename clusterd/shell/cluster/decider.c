@@ -6,6 +6,7 @@
 #include "core/load/optimize.h"
 #include "core/storage_move/copy.h"
 #include "core/vm/readiness.h"
+#include "shell/consensus/trail_fields.h"
 
 /* The delay before deciding again after the core rejected all decisions of a round. It doubles up to 26 s,
  * because each attempt adds a journal entry. */
@@ -24,6 +25,10 @@ static void append_last_contact_to_reason(const struct decider *dc, struct event
     uint64_t heard = e->node <= NODES_MAX ? dc->presence->peer[e->node].heard_ms : 0;
     size_t len = strlen(e->why);
 
+    if (heard != 0 && dc->local->st->level >= TRAIL_FIELDS_LEVEL) {
+        (void)event_put(e, "reason", e->why);
+        (void)event_putf(e, "silent_ms", "%llu", (unsigned long long)(dc->base->now - heard));
+    }
     if (heard != 0) {
         /* released wording: up to level 6, an older clusterctl may parse this text for its recoveries */
         (void)snprintf(e->why + len, sizeof e->why - len,

@@ -6,6 +6,7 @@
 #include "common/secret.h"
 #include "core/decide/decide.h"
 #include "core/state_edit.h"
+#include "shell/consensus/trail_fields.h"
 
 #define TRIM_MS      (10 * 60 * 1000)
 #define TRIM_SOON_MS 1000 /* delay between deletions of old history rows while more remain */
@@ -89,6 +90,7 @@ void trail_begin_history_row(const struct trail *t, const struct event *e, struc
     secret_mask_command(row->text, sizeof row->text);
     join_lines(row->text);
     append_node_detail_to_text(st, e, job, row->text, sizeof row->text);
+    trail_set_fields(st, e, row);
     get_vm_name_of_event(t, e, job, row->vm);
     if (n != NULL) {
         snprintf(row->node, sizeof row->node, "%s", n->name);
@@ -138,6 +140,7 @@ void trail_write_history_row(struct trail *t, const struct event *e, const struc
     }
     if (a->rc != 0) {
         snprintf(row->text + len, sizeof row->text - len, " - rejected: %s", a->err.msg);
+        trail_set_fields_of_rejected_event(row);
     }
     why = strstr(row->text, row->why) == NULL ? row->why : ""; /* omit a reason that is in the text */
     base_log(t->base, level, "%s%s%s%s", row->text, why[0] ? " (" : "", why, why[0] ? ")" : "");

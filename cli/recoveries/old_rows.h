@@ -1,0 +1,11 @@
+/* old_rows.h - reads the audit trail rows of releases that wrote only text. */
+#ifndef CLI_RECOVERIES_OLD_ROWS_H
+#define CLI_RECOVERIES_OLD_ROWS_H
+
+#include <json-c/json.h>
+
+/* Returns the fields that clusterd/shell/consensus/trail_fields.h describes, and for a fence job and its
+ * result also "fenced_node" if the text names it. The caller owns the result. */
+struct json_object *old_row_parse_fields(const char *kind, const char *text, const char *why);
+
+#endif
