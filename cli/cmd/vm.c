@@ -15,6 +15,7 @@
 #include "request/permission.h"
 #include "request/query.h"
 #include "replica/replica_storage.h"
+#include "vm/references.h"
 #include "vm/storage.h"
 #include "replica/to_site.h"
 #include "request/wait.h"
@@ -192,14 +193,14 @@ static bool delete_discarded_state(const char *path)
     return state_files_delete(path) && access(dirname(directory), F_OK) == 0;
 }
 
-static int remove_and_keep_disks(struct cli *c)
+static int remove_and_keep_disks(struct cli *c, const char *also_dropped)
 {
     struct json_object *vm = NULL; /* what the cluster knows of it until then */
     struct err err = ERR_INIT;
     char folder[FIRMWARE_PATH_SIZE];
     int rc = cli_confirm(
-        c, "This removes VM '%s', its domain XML and its settings from the cluster. Its disks are kept.",
-        c->arg[0]);
+        c, "This removes VM '%s', its domain XML and its settings from the cluster. Its disks are kept.%s",
+        c->arg[0], also_dropped);
 
     if (rc == 0) {
         (void)client_call(c, "vm show", client_args("vm", c->arg[0], NULL), &vm, &err);
@@ -231,10 +232,21 @@ static int remove_and_keep_disks(struct cli *c)
 
 static int run_remove(struct cli *c)
 {
+    AUTO_JSON struct json_object *references = NULL;
+    AUTO_FREE char *sentence = NULL;
+    int rc;
+
     if (cli_flag(c, "dry-run") && !cli_flag(c, "disks")) {
         return cli_refuse(c, RC_USAGE, NULL, "--dry-run requires --disks");
     }
-    return cli_flag(c, "disks") ? disk_change_remove_vm(c) : remove_and_keep_disks(c);
+    references = references_fetch(c, c->arg[0]);
+    sentence = references_format_sentence(references);
+    rc = cli_flag(c, "disks") ? disk_change_remove_vm(c, sentence) : remove_and_keep_disks(c, sentence);
+    if (rc == 0) {
+        references_print(c, c->arg[0], cli_flag(c, "dry-run") ? "would drop" : "the removal drops",
+                         references);
+    }
+    return rc;
 }
 
 /* ---- moving ---- */

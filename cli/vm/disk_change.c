@@ -91,7 +91,7 @@ int disk_change_run(struct cli *c, const struct disk_change_command *command, st
 
 /* ---- vm remove --disks ---- */
 
-static int confirm_deletion(struct cli *c, struct json_object *disks)
+static int confirm_deletion(struct cli *c, struct json_object *disks, const char *also_dropped)
 {
     CLEANUP(buf_fini) struct buf names = BUF_INIT;
 
@@ -101,18 +101,18 @@ static int confirm_deletion(struct cli *c, struct json_object *disks)
         buf_u8(&names, '\'');
     }
     buf_u8(&names, 0);
-    if (out_length(disks) == 0 || names.failed) {
-        return names.failed
-                   ? cli_refuse(c, RC_NO_MEMORY, NULL, "out of memory")
-                   : cli_confirm(c,
-                                 "This removes VM '%s' from the cluster. None of its disks can be deleted.",
-                                 c->arg[0]);
+    if (names.failed) {
+        return cli_refuse(c, RC_NO_MEMORY, NULL, "out of memory");
     }
-    return cli_confirm(c, "This removes VM '%s' and permanently deletes %s, with all snapshots.", c->arg[0],
-                       (const char *)names.data);
+    if (out_length(disks) == 0) {
+        return cli_confirm(c, "This removes VM '%s' from the cluster. None of its disks can be deleted.%s",
+                           c->arg[0], also_dropped);
+    }
+    return cli_confirm(c, "This removes VM '%s' and permanently deletes %s, with all snapshots.%s", c->arg[0],
+                       (const char *)names.data, also_dropped);
 }
 
-int disk_change_remove_vm(struct cli *c)
+int disk_change_remove_vm(struct cli *c, const char *also_dropped)
 {
     static const struct disk_change_command command = {.action = "delete", .verb = "remove VM"};
     AUTO_JSON struct json_object *request = client_args("vm", c->arg[0], NULL), *plan = NULL;
@@ -124,7 +124,7 @@ int disk_change_remove_vm(struct cli *c)
     }
     print_kept_images(c, plan);
     (void)fflush(stdout);
-    rc = confirm_deletion(c, out_get(plan, "disks"));
+    rc = confirm_deletion(c, out_get(plan, "disks"), also_dropped);
     if (rc != 0) {
         return rc;
     }
