@@ -107,11 +107,16 @@ struct restart_problems {
     unsigned count;
 };
 
-/* Whether vm-holds-last-copy or vm-tied-to-host already says that the VM cannot leave its node. */
+/* Whether volume-lost, vm-holds-last-copy or vm-tied-to-host already gives the cause. */
 static bool has_more_specific_problem(const struct state *s, const struct restart_forecast *f)
 {
     node_set hosts;
 
+    for (unsigned i = 0; i < s->volumes; i++) {
+        if (view_volume_is_unreachable(s, s->volume[i]) && view_is_on_volume(s, f->vm, s->volume[i])) {
+            return true;
+        }
+    }
     return vm_holds_last_copy_of_image(s, f->vm, NULL) ||
            (vm_is_tied(s, f->vm, &hosts, NULL) && (hosts & ~NODE_BIT(f->from)) == 0);
 }

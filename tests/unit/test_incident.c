@@ -56,6 +56,20 @@ static void the_fastest_fencing_and_the_locks_decide_the_time(void **unused)
     EXPECT(f, INCIDENT_CRASH, EFFECT_DOWN_PAUSED, 0);
 }
 
+static void no_restart_is_promised_without_a_node(void **unused)
+{
+    struct incident_outcome o[INCIDENT_OUTCOMES_MAX];
+    struct incident_facts f = two_hosts;
+
+    (void)unused;
+    f.vms_down = 2;
+    EXPECT(f, INCIDENT_CRASH, EFFECT_DOWN_NO_NODE, 0);
+    EXPECT(f, INCIDENT_POWER_LOSS, EFFECT_DOWN_NO_NODE, 0);
+    f.vms_restarting = 1;
+    assert_int_equal(incident_forecast(&f, INCIDENT_CRASH, o), 1);
+    assert_true(o[0].effect == EFFECT_RESTART && o[0].vms_down == 2);
+}
+
 static void an_unknown_route_gives_both_outcomes(void **unused)
 {
     struct incident_outcome o[INCIDENT_OUTCOMES_MAX];
@@ -133,6 +147,7 @@ static void failover_needs_a_third_vote(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(the_fastest_fencing_and_the_locks_decide_the_time),
+                                       cmocka_unit_test(no_restart_is_promised_without_a_node),
                                        cmocka_unit_test(an_unknown_route_gives_both_outcomes),
                                        cmocka_unit_test(a_bond_survives_a_cable_but_perhaps_no_switch),
                                        cmocka_unit_test(level_8_has_its_own_outcomes),

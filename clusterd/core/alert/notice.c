@@ -236,8 +236,8 @@ static void fill_vm_op_notice(const struct apply *a, struct vm *vm, const struct
                    o->error);
     } else if (o->state == OPS_DONE && o->kind == OP_START && vm->pending.fallback != FALLBACK_NONE) {
         set_notice(n, ALERT_VM | ALERT_PROBLEM, false,
-                   "VM '%s' is running again on node '%s', but without its pending changes: %s%s%s",
-                   vm->name, n->node, vm->pending.failure, o->warning[0] != '\0' ? "; " : "", o->warning);
+                   "VM '%s' is running again on node '%s', but without its pending changes: %s%s%s", vm->name,
+                   n->node, vm->pending.failure, o->warning[0] != '\0' ? "; " : "", o->warning);
     } else if (o->state == OPS_DONE && o->warning[0] != '\0') {
         set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "VM '%s' is running on node '%s', but %s", vm->name,
                    n->node, o->warning);

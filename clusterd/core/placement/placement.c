@@ -156,7 +156,7 @@ static node_set online_for(const struct decide *d, const struct vm *vm, const st
     node_set unusable = v->online & ~volume_usable_nodes(v); /* D9 */
 
     if (volume_is_exclusive(v) && d->forecasts_loss) {
-        return ~v->failed & ~v->id.different;
+        return ~(node_set)0;
     }
     return (volume_is_exclusive(v) ? exclusive_usable_nodes(d, vm, v) : v->online) & ~unusable;
 }
@@ -167,9 +167,7 @@ static bool is_online(const struct decide *d, const struct vm *vm, const struct 
     if ((online_for(d, vm, v) & NODE_BIT(node)) != 0) {
         return true;
     }
-    if (volume_is_exclusive(v) && d->forecasts_loss) {
-        text_format(why, TEXT_SIZE, "the node has failed to mount exclusive volume '%s'", v->name);
-    } else if (volume_is_exclusive(v) && (v->online & ~volume_usable_nodes(v) & NODE_BIT(node)) == 0) {
+    if (volume_is_exclusive(v) && (v->online & ~volume_usable_nodes(v) & NODE_BIT(node)) == 0) {
         exclusive_why_unusable(d, v, node, soon, why);
     } else {
         *soon |= volume_unavailability_is_temporary(v, node, why);
