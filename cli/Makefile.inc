@@ -193,6 +193,7 @@ libcli_a_SOURCES = \
 	cli/vm/new_disks.c cli/vm/new_disks.h \
 	cli/vm/new_vm.c cli/vm/new_vm.h \
 	cli/vm/references.c cli/vm/references.h \
+	cli/vm/replace.c \
 	cli/vm/reservations.c cli/vm/reservations.h \
 	cli/vm/ssh_keys.c \
 	cli/vm/ssh_keys.h \

@@ -9,6 +9,7 @@ libcommon_a_SOURCES = \
 	clusterd/common/backup_schedule.c clusterd/common/backup_schedule.h \
 	clusterd/common/cluster_address.c clusterd/common/cluster_address.h \
 	clusterd/common/conf_section.c clusterd/common/conf_section.h \
+	clusterd/common/disk_set.c clusterd/common/disk_set.h \
 	clusterd/common/err.c clusterd/common/err.h \
 	clusterd/common/hash.c clusterd/common/hash.h \
 	clusterd/common/ipc.h \

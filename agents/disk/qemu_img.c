@@ -88,14 +88,6 @@ int qemu_img_convert(const struct qemu_img_convert *c, struct err *e)
     return qemu_img_run(line.args, c->on_progress, e);
 }
 
-int qemu_img_create(const char *image, const char *format, uint64_t bytes, struct err *e)
-{
-    struct command_line line = {.args = {"qemu-img", "create", "-q", "-f", format, "--", image}, .n = 7};
-
-    add_number(&line, bytes);
-    return program_run(line.args, e);
-}
-
 int qemu_img_resize(const char *image, const char *format, uint64_t bytes, bool may_shrink, struct err *e)
 {
     struct command_line line = {.args = {"qemu-img", "resize", "-q", "-f", format}, .n = 5};

@@ -26,7 +26,6 @@ struct qemu_img_convert {
 
 /* These return the codes of program_run(). */
 int qemu_img_convert(const struct qemu_img_convert *c, struct err *e);
-int qemu_img_create(const char *image, const char *format, uint64_t bytes, struct err *e);
 int qemu_img_resize(const char *image, const char *format, uint64_t bytes, bool may_shrink, struct err *e);
 /* Runs any other command line that reports progress. `on_progress` may be NULL. */
 int qemu_img_run(const char *const *args, qemu_img_progress_fn *on_progress, struct err *e);

@@ -12,6 +12,7 @@
 #include "domain/clone.h"
 #include "domain/firmware.h"
 #include "domain/generation_id.h"
+#include "domain/restore.h"
 #include "domain/spec.h"
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
@@ -25,6 +26,7 @@
 #include "replica/store/firmware_disks.h"
 #include "replica/store/store_sums.h"
 #include "volume/lvm.h"
+#include "volume/volume.h"
 
 #define RANGES_MAX 1000 /* per disk; the last range then covers all further damage */
 #define ZERO_STEP  (UINT64_C(256) << 20)
@@ -40,7 +42,10 @@ struct restore {
     struct json_object *request, *result; /* of new_disks_create(); borrowed */
     const char *name, *volume;            /* the volume is that for the VM's files */
     bool copy, force;
-    struct domain domain; /* the restored VM's definition */
+    bool has_disk_set_id;            /* common/disk_set.h */
+    const char *replaces;            /* the present definition of the VM that gets the disks, or NULL */
+    char old_definition[STORE_PATH]; /* where that definition is kept */
+    struct domain domain;            /* the restored VM's definition */
     struct buf said;
     struct json_object *damage;
 };
@@ -108,8 +113,7 @@ static void drop_disks_not_in_backup(struct restore *r)
     }
 }
 
-/* Builds the restored VM's definition, which still names the old disks. */
-static int build_restored_definition(struct restore *r, struct err *e)
+static int build_definition_of_new_vm(struct restore *r, struct err *e)
 {
     char *xml = r->copy ? adapt_definition_to_site(r->xml, NULL, true, "", e) : strdup(r->xml);
     int rc = xml != NULL ? domain_load(xml, strlen(xml), "the definition in the backup", &r->domain, e)
@@ -124,10 +128,44 @@ static int build_restored_definition(struct restore *r, struct err *e)
         return rc;
     }
     drop_disks_not_in_backup(r);
-    firmware_strip_assigned_paths(r->domain.tree); /* the firmware state goes next to the new disks */
+    return RC_OK;
+}
+
+static int build_definition_of_replaced_vm(struct restore *r, struct err *e)
+{
+    CLEANUP(domain_fini) struct domain point = {.tree = NULL};
+    const char *targets[DELTA_DISKS_MAX + 1] = {NULL};
+
+    if (domain_load(r->xml, strlen(r->xml), "the definition in the backup", &point, e) != RC_OK ||
+        domain_load(r->replaces, strlen(r->replaces), "the VM's definition", &r->domain, e) != RC_OK) {
+        return e->rc;
+    }
+    for (unsigned i = 0; i < r->point->disks; i++) {
+        targets[i] = r->point->disk[i].name;
+    }
+    for (const struct domain_disk *k = point.disks; k < point.disks + point.n_disks; k++) {
+        if (k->below == 0 && k->writable && find_backup_image_of_disk(r, k->target) == NULL) {
+            add_note(r, "warning: disk %.64s is not in the backup, and stays as it is", k->target);
+        }
+    }
+    (void)snprintf(r->old_definition, sizeof r->old_definition, "%s/%s/replaced-%s.xml", r->volume, r->name,
+                   message_get_text(r->request, "id"));
+    return restore_match_drives(&r->domain, &point, targets, &r->said, e);
+}
+
+/* Builds the restored VM's definition, which still names the old disks. */
+static int build_restored_definition(struct restore *r, struct err *e)
+{
+    int rc = r->replaces != NULL ? build_definition_of_replaced_vm(r, e) : build_definition_of_new_vm(r, e);
+
+    if (rc != RC_OK) {
+        return rc;
+    }
     if (generation_id_renew(r->domain.tree) != RC_OK) {
         return err_set(e, RC_IO, "cannot create a new generation ID");
     }
+    restore_clear_firmware_paths(&r->domain); /* the firmware state goes next to the new disks */
+    restore_set_disk_set_id(&r->domain, r->has_disk_set_id ? message_get_text(r->request, "id") : NULL);
     return domain_renew(&r->domain) == RC_OK ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
 }
 
@@ -331,7 +369,7 @@ static int verify_firmware(struct restore *r, struct err *e)
 }
 
 /* `vm remove` keeps the firmware state and the snapshot list of the disks that it keeps, in the directory
- * that the restored VM needs. */
+ * that a restored VM without a disk set ID needs. */
 static int move_old_firmware_aside(struct restore *r, const char *dir, struct err *e)
 {
     char aside[FIRMWARE_PATH_SIZE + 16];
@@ -370,16 +408,22 @@ static int restore_firmware(struct restore *r, struct err *e)
     if (rc != RC_OK) {
         return rc;
     }
+    /* Otherwise only `vm add` lets a VM create the firmware state that it has never had. */
+    if (r->replaces != NULL && r->firmware_count == 0 &&
+        (firmware_has_uefi_variables(&r->domain) || firmware_find_emulated_tpm(&r->domain) != NULL)) {
+        rc = files_mkdirs(r->firmware_dir, 0711, e);
+        return rc == RC_OK ? store_allow_new_firmware_files(r->firmware_dir, e) : rc;
+    }
     return store_restore_firmware(r->firmware, r->firmware_count, &r->domain, volume_dir, e);
 }
 
-/* D14: only a copy's paths are new. With the original's UUID, they could soon belong to another restore. */
+/* D14: without a new UUID or disk set ID, the paths could soon belong to another restore. */
 static struct json_object *list_new_firmware_files(const struct restore *r)
 {
     struct json_object *files = json_object_new_array();
     char path[FIRMWARE_PATH_SIZE + 64];
 
-    for (unsigned i = 0; i < r->point->disks && r->copy; i++) {
+    for (unsigned i = 0; i < r->point->disks && (r->copy || r->has_disk_set_id); i++) {
         const char *file = firmware_disk_state_file_name(r->point->disk[i].name);
 
         if (file != NULL) {
@@ -388,6 +432,36 @@ static struct json_object *list_new_firmware_files(const struct restore *r)
         }
     }
     return files;
+}
+
+/* ---- the old files of a replaced VM ---- */
+
+/* Saves the old definition, and lists the files that only it names. Backing files may belong to other VMs. */
+static int record_old_files(struct restore *r, struct err *e)
+{
+    CLEANUP(domain_fini) struct domain old = {.tree = NULL};
+    struct json_object *files = json_object_new_array();
+    char volume_dir[STORE_PATH], dir[FIRMWARE_PATH_SIZE];
+
+    put_json(r->result, "old_files", files);
+    put_text(r->result, "old_definition", r->old_definition);
+    if (domain_load(r->replaces, strlen(r->replaces), "the VM's definition", &old, e) != RC_OK ||
+        volume_make_parent_dirs(r->old_definition, e) != RC_OK) {
+        return e->rc;
+    }
+    for (const struct domain_disk *k = old.disks; k < old.disks + old.n_disks; k++) {
+        const struct domain_disk *now = domain_disk(&r->domain, k->target);
+
+        if (k->below == 0 && k->writable && (now == NULL || strcmp(now->source, k->source) != 0)) {
+            append_text(files, k->source);
+        }
+    }
+    store_site_dir(r->volume, volume_dir);
+    if (firmware_choose_dir(&old, old.name, old.uuid, volume_dir, dir) && access(dir, F_OK) == 0) {
+        append_text(files, dir);
+    }
+    append_text(files, r->old_definition);
+    return files_replace(r->old_definition, r->replaces, strlen(r->replaces), 0600, e);
 }
 
 /* ---- the restore action ---- */
@@ -431,6 +505,9 @@ static int fill_new_disks(void *restore, const struct new_disk *disks, unsigned 
             return e->rc;
         }
     }
+    if (r->replaces != NULL && record_old_files(r, e) != RC_OK) {
+        return e->rc;
+    }
     return restore_firmware(r, e);
 }
 
@@ -443,10 +520,13 @@ static int create_disks(struct restore *r, struct err *e)
     if (rc != RC_OK) {
         return rc;
     }
-    if (!firmware_build_dir_path_on_volume(r->volume, r->name, r->domain.uuid, r->firmware_dir)) {
+    if (!firmware_build_dir_path_on_volume(&r->domain, r->volume, r->name, r->domain.uuid, r->firmware_dir)) {
         return err_set(e, RC_REFUSED, "the VM's paths would be too long; choose a shorter name");
     }
     stream.files = files = list_new_firmware_files(r);
+    if (r->replaces != NULL) {
+        append_text(files, r->old_definition);
+    }
     put_json(r->request, "disks", list_disks_to_create(r));
     return new_disks_create(r->request, &stream, r->result, e);
 }
@@ -475,7 +555,7 @@ static void describe_restored_vm(struct restore *r, struct json_object *result)
     if (settings == NULL) {
         settings = notes_read_json_file(r->store.folder, NOTES_SETTINGS);
     }
-    if (settings == NULL && !r->copy) {
+    if (settings == NULL && !r->copy && r->replaces == NULL) {
         add_note(r, "warning: cannot read '%s/" NOTES_SETTINGS "', so the VM has default settings",
                  r->store.folder);
     }
@@ -510,6 +590,8 @@ int backup_restore(struct json_object *request, struct json_object *result, stru
     r->name = message_get_text(request, "vm");
     r->volume = message_get_text(get_json(request, "place"), "home");
     r->copy = message_get_bool(request, "copy");
+    r->replaces = get_text(request, "replaces");
+    r->has_disk_set_id = !r->copy && message_get_bool(get_json(request, "place"), "disk_sets");
     r->force = message_get_bool(request, "force");
     r->damage = json_object_new_array();
     rc = restore_from_recovery_point(r, message_get_number(request, "point"), e);

@@ -207,7 +207,7 @@ static int assign_firmware_directory(struct domain *d, const char *volume_path, 
     char folder[FIRMWARE_PATH_SIZE];
     AUTO_FREE char *xml = NULL;
 
-    if (!firmware_build_dir_path_on_volume(volume_path, d->name, d->uuid, folder)) {
+    if (!firmware_build_dir_path_on_volume(d, volume_path, d->name, d->uuid, folder)) {
         return err_set(err, RC_BAD_INPUT, "volume path '%.200s…' is too long", volume_path);
     }
     firmware_assign_paths_in_dir(d, d->name, folder, volume_dir, true, &ignored);

@@ -356,14 +356,14 @@ static int act_on_backups(struct cli *c, const char *dir, struct json_object *fo
     if (cli_flag(c, "hand-over")) {
         return backup_histories_hand_over(c, backup, cli_value(c, "hand-over"));
     }
-    return restore_as_new_vm(c, backup);
+    return restore_backup(c, backup);
 }
 
 static int run_restore(struct cli *c)
 {
     AUTO_JSON struct json_object *request = NULL, *found = NULL;
     bool has_others = cli_flag(c, "list") || cli_flag(c, "name") || cli_flag(c, "point") ||
-                      cli_flag(c, "volume") || cli_flag(c, "force");
+                      cli_flag(c, "volume") || cli_flag(c, "replace") || cli_flag(c, "force");
     struct err err = ERR_INIT;
     char dir[PATH_MAX];
     int rc;

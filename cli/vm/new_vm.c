@@ -133,7 +133,7 @@ int new_vm_place_firmware(const struct new_disks *n, struct domain *d)
     CLEANUP(buf_fini) struct buf changes = BUF_INIT;
     char dir[FIRMWARE_PATH_SIZE];
 
-    if (!firmware_build_dir_path_on_volume(out_text(n->place, "home"), vm_name(n), n->uuid, dir)) {
+    if (!firmware_build_dir_path_on_volume(d, out_text(n->place, "home"), vm_name(n), n->uuid, dir)) {
         return cli_refuse(n->c, RC_REFUSED, "choose a shorter name",
                           "the paths for VM '%s' would be too long", vm_name(n));
     }

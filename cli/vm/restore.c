@@ -17,9 +17,10 @@ static int check_name_and_uuid(struct cli *c, const char *name, const char *uuid
     int rc;
 
     if (same_name != NULL) {
-        return cli_refuse(c, RC_REFUSED,
-                          "restore under another name with --name NAME, or remove the existing VM first",
-                          "VM '%s' already exists in this cluster", name);
+        return cli_refuse(
+            c, RC_REFUSED,
+            "restore under another name with --name NAME, or return the VM to the backup with --replace",
+            "VM '%s' already exists in this cluster", name);
     }
     if (!name_valid(name)) {
         return cli_refuse(c, RC_USAGE, "use --name with up to 63 letters, digits, '.', '_' and '-'",
@@ -96,8 +97,7 @@ static void print_restore_result(const char *name, const char *when, bool origin
     printf("%s: restored as of %s, not started; to start the VM: clusterctl vm start %s\n", name, when, name);
 }
 
-static void report_restored_vm(const struct new_disks *n, struct json_object *backup,
-                               struct json_object *point)
+void restore_report(const struct new_disks *n, struct json_object *backup, struct json_object *point)
 {
     const char *name = out_text(n->request, "vm");
     AUTO_JSON struct json_object *o = client_args("vm", name, NULL);
@@ -108,12 +108,16 @@ static void report_restored_vm(const struct new_disks *n, struct json_object *ba
     put_json(o, "files", new_disks_list_paths(n));
     put_json(o, "damage", json_object_get(get_json(n->result, "damage")));
     put_bool(o, "verified", out_bool(n->result, "verified"));
+    if (!out_is_null(n->result, "old_files")) {
+        put_text(o, "old_definition", get_text(n->result, "old_definition"));
+        put_json(o, "old_files", json_object_get(get_json(n->result, "old_files")));
+    }
     if (!output_document(n->c, o, "restored")) {
         print_restore_result(name, arrival_format_recovery_point(backup, point).text, out_bool(o, "copy"), o);
     }
 }
 
-int restore_as_new_vm(struct cli *c, struct json_object *backup)
+int restore_backup(struct cli *c, struct json_object *backup)
 {
     CLEANUP(new_disks_fini) struct new_disks n = NEW_DISKS_INIT;
     const char *name = cli_flag(c, "name") ? cli_value(c, "name") : out_text(backup, "vm");
@@ -123,6 +127,9 @@ int restore_as_new_vm(struct cli *c, struct json_object *backup)
 
     if (rc != 0) {
         return rc;
+    }
+    if (cli_flag(c, "replace")) {
+        return restore_over_vm(c, backup, point);
     }
     rc = begin_new_vm(&n, c, backup, name);
     if (rc != 0) {
@@ -134,7 +141,7 @@ int restore_as_new_vm(struct cli *c, struct json_object *backup)
     }
     rc = add_restored_vm(&n);
     if (rc == 0) {
-        report_restored_vm(&n, backup, point);
+        restore_report(&n, backup, point);
     }
     return rc;
 }

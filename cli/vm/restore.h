@@ -8,6 +8,10 @@
 
 /* Like new_disks_create(), for the disks of a recovery point. n->result is that of backup_restore(). */
 int restore_create_disks(struct new_disks *n, struct json_object *backup, struct json_object *point);
-int restore_as_new_vm(struct cli *c, struct json_object *backup);
+void restore_report(const struct new_disks *n, struct json_object *backup, struct json_object *point);
+/* Restores the point that the command line selects, as a new VM or with --replace. */
+int restore_backup(struct cli *c, struct json_object *backup);
+/* replace.c */
+int restore_over_vm(struct cli *c, struct json_object *backup, struct json_object *point);
 
 #endif

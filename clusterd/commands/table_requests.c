@@ -34,6 +34,12 @@ const struct command command_requests[] = {
              {.key = "order", .type = ARG_NAME, .needed = IN_REQUEST},
              {.key = "command", .type = ARG_TEXT, .needed = IN_REQUEST}}},
     {.name = "creation name", .arg = {{.key = "vm", .type = ARG_NAME, .needed = IN_REQUEST}}},
+    /* Requests of `vm restore --replace` (core/op/replace.h). */
+    {.name = "replace check", .arg = {{.key = "uuid", .type = ARG_TEXT, .needed = IN_REQUEST}}},
+    {.name = "replace hold", .arg = {{.key = "vm", .type = ARG_VM, .needed = IN_REQUEST}}},
+    {.name = "replace commit",
+     .arg = {{.key = "vm", .type = ARG_VM, .needed = IN_REQUEST},
+             {.key = "xml", .type = ARG_FILE, .needed = IN_REQUEST}, {.key = "why", .type = ARG_TEXT}}},
     /* Requests of commands that create disks, and of the cleanup after them (agents/create/pending.h). */
     {.name = "disks target", .arg = {{.key = "volume", .type = ARG_VOLUME}, {.key = "near", .type = ARG_VM},
                                      {.key = "near_disk", .type = ARG_TEXT}, {.key = "any_level", .type = ARG_FLAG}}},

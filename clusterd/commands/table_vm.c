@@ -491,12 +491,17 @@ const struct command vm_commands[] = {
      .summary = "restore a VM from a backup",
      .details = "The disks are restored as new files, logical volumes or Ceph images, "
                 "and the VM is added to the cluster but not "
-                "started. Existing files and VMs are never overwritten. If the VM still exists, use --name "
+                "started. Existing files are never overwritten. If the VM still exists, use --name "
                 "to restore the backup as a separate VM. The network interfaces of this copy are initially "
-                "disconnected.",
+                "disconnected.\n\n"
+                "--replace gives the restored disks and firmware state to the existing VM, which must be "
+                "stopped. It keeps its name, rules, settings, replica and other devices. Disks that were added "
+                "after the recovery point are detached. The old disks keep their snapshots, and remain until "
+                "you delete them.",
      .local = true,
      .arg = {{.word = "DIR", .type = ARG_PATH, .needed = ON_LINE},
              {.option = "name", .value = "NAME", .type = ARG_NAME, .help = "restore the VM under this name"},
+             {.option = "replace", .help = "return the existing VM to the recovery point; asks for confirmation"},
              {.option = "point", .value = "TIME", .type = ARG_TIME,
               .help = "use the last recovery point up to TIME, such as 2h (ago) or '2026-01-31 14:00' "
                       "(default: the latest)"},

@@ -110,6 +110,7 @@ libcore_a_SOURCES = \
 	clusterd/core/op/op.h \
 	clusterd/core/op/pace.c clusterd/core/op/pace.h \
 	clusterd/core/op/quick.c \
+	clusterd/core/op/replace.c clusterd/core/op/replace.h \
 	clusterd/core/op/reset.c \
 	clusterd/core/op/restart.c \
 	clusterd/core/op/resume.c \

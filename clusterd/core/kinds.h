@@ -78,7 +78,9 @@ struct op_row {
     /* N9: core/rolling/drill.h; its node is the host that is being tested, or 0 */                          \
     X(OP_DRILL, 26, op_drill, .word = "drill", .subject = OF_NODE, .since = 8)                               \
     /* D14: op/create.h; `subject` is the VM once its name is known, and `why` the command */                \
-    X(OP_CREATE, 27, op_create, .word = "create", .since = 9)
+    X(OP_CREATE, 27, op_create, .word = "create", .since = 9)                                                \
+    /* D17: op/replace.h; its parent is the creation */                                                      \
+    X(OP_REPLACE, 28, op_replace, .word = "replace", .subject = OF_VM, .since = 9)
 
 enum op_kind {
     OP_NONE = 0,

@@ -32,6 +32,7 @@ libdomain_a_SOURCES = \
 	clusterd/domain/rename_disks.c \
 	clusterd/domain/snapshot.c clusterd/domain/snapshot.h \
 	clusterd/domain/restart.c clusterd/domain/restart.h \
+	clusterd/domain/restore.c clusterd/domain/restore.h \
 	clusterd/domain/size.c clusterd/domain/size.h \
 	clusterd/domain/slice.c clusterd/domain/slice.h \
 	clusterd/domain/spec.c clusterd/domain/spec.h \

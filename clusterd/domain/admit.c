@@ -408,7 +408,7 @@ static bool choose_fallback_firmware_dir(const struct admission *in, const struc
         if (!in->volume[i].devices) {
             return snprintf(volume, sizeof volume, "%s/%s", in->volume_dir, in->volume[i].name) <
                        (int)sizeof volume &&
-                   firmware_build_dir_path_on_volume(volume, vm->name, vm->uuid, out);
+                   firmware_build_dir_path_on_volume(&vm->domain, volume, vm->name, vm->uuid, out);
         }
     }
     return false;

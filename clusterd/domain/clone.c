@@ -8,6 +8,7 @@
 
 #include "common/rc.h"
 #include "domain/firmware.h"
+#include "domain/restore.h"
 #include "domain/spec.h"
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
@@ -85,15 +86,6 @@ static void detach_device(xmlNode *n)
     }
 }
 
-static void drop_mac_and_tpm_state(xmlNode *n)
-{
-    if (is_named(n, "interface")) {
-        xml_remove_first_child_named(n, "mac");
-    } else if (is_named(n, "tpm") && has_attribute(xml_child(n, "backend", true), "type", "emulator")) {
-        xml_remove_first_child_named(xml_child(n, "backend", true), "source");
-    }
-}
-
 /* ---- the VM ---- */
 
 /* libvirt requires the UUID in the SMBIOS data to be the VM's. */
@@ -105,15 +97,6 @@ static void set_smbios_uuid(xmlNode *sysinfo, const char *uuid)
         if (is_named(n, "entry") && has_attribute(n, "name", "uuid")) {
             set_text(n, uuid);
         }
-    }
-}
-
-/* Keeps the attributes, which name the template of the variables. */
-static void clear_path_of_uefi_variables(xmlNode *nvram)
-{
-    if (nvram != NULL) {
-        xmlNodeSetContent(nvram, NULL);
-        (void)xmlUnsetProp(nvram, X("type"));
     }
 }
 
@@ -153,12 +136,14 @@ int clone_set_identity(struct domain *d, const char *name, const char *uuid)
 {
     xmlNode *root = xmlDocGetRootElement(d->tree), *devices = xml_child(root, "devices", true);
 
-    firmware_strip_assigned_paths(d->tree);
-    clear_path_of_uefi_variables(xml_child(d->os, "nvram", true));
+    restore_clear_firmware_paths(d);
+    restore_set_disk_set_id(d, NULL);
     set_text(xml_child(root, "name", true), name);
     clone_detach_from_original(d->tree, uuid);
     for (xmlNode *n = devices != NULL ? devices->children : NULL; n != NULL; n = n->next) {
-        drop_mac_and_tpm_state(n);
+        if (is_named(n, "interface")) {
+            xml_remove_first_child_named(n, "mac");
+        }
     }
     return domain_renew(d);
 }

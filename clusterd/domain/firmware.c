@@ -5,6 +5,7 @@
 
 #include <libxml/tree.h>
 
+#include "common/disk_set.h"
 #include "common/rc.h"
 #include "domain/xml_read.h"
 
@@ -163,12 +164,21 @@ static bool is_inside_dir(const char *path, const char *dir)
     return strncmp(path, dir, len) == 0 && path[len] == '/';
 }
 
-bool firmware_build_dir_path_on_volume(const char *volume_path, const char *vm_name, const char *uuid,
-                                       char out[FIRMWARE_PATH_SIZE])
+bool firmware_build_dir_path_on_volume(const struct domain *d, const char *volume_path, const char *vm_name,
+                                       const char *uuid, char out[FIRMWARE_PATH_SIZE])
 {
-    return snprintf(out, FIRMWARE_PATH_SIZE, "%s" FIRMWARE_FOLDER "%s-%s", volume_path, vm_name,
-                    uuid[0] != '\0' ? uuid : "00000000-0000-0000-0000-000000000000") <
-           FIRMWARE_PATH_SIZE - (int)sizeof FIRMWARE_VARIABLES;
+    AUTO_XML_TEXT xmlChar *dumped = NULL;
+    const char *xml = d->xml;
+    int size;
+
+    if (xml == NULL) { /* the definition is still being admitted */
+        xmlDocDumpMemoryEnc(d->tree, &dumped, &size, "UTF-8");
+        xml = (const char *)dumped;
+    }
+    return xml != NULL &&
+           disk_set_format_firmware_dir(out, FIRMWARE_PATH_SIZE, volume_path, xml, vm_name,
+                                        uuid[0] != '\0' ? uuid : "00000000-0000-0000-0000-000000000000") <
+               FIRMWARE_PATH_SIZE - (int)sizeof FIRMWARE_VARIABLES;
 }
 
 bool firmware_choose_dir(const struct domain *d, const char *vm_name, const char *uuid,
@@ -185,7 +195,7 @@ bool firmware_choose_dir(const struct domain *d, const char *vm_name, const char
         if (k->below == 0 && k->writable && end != NULL) {
             return snprintf(volume, sizeof volume, "%.*s", (int)(end - k->source), k->source) <
                        (int)sizeof volume &&
-                   firmware_build_dir_path_on_volume(volume, vm_name, uuid, out);
+                   firmware_build_dir_path_on_volume(d, volume, vm_name, uuid, out);
         }
     }
     return firmware_dir_from_path(firmware_variables_path(d), out) ||

@@ -2,7 +2,8 @@
  * firmware.h - the location of a VM's UEFI variables and emulated TPM state in its domain XML.
  *
  * Both are stored in the directory VOLUME/firmware/NAME-UUID/ on the volume of the VM's first disk, and so
- * follow the VM. The definition names them in libvirt's syntax:
+ * follow the VM. A restored VM's directory also has an ID (common/disk_set.h). The definition names them in
+ * libvirt's syntax:
  *
  *   <os><nvram>DIR/variables.fd</nvram></os>
  *   <tpm><backend type='emulator'><source type='dir' path='DIR/tpm'/></backend></tpm>
@@ -49,8 +50,8 @@ bool firmware_choose_dir(const struct domain *d, const char *vm_name, const char
                          const char *volume_dir, char out[FIRMWARE_PATH_SIZE]);
 /* Builds the VM's firmware directory path on the given volume. Returns false if the path would be too
  * long. */
-bool firmware_build_dir_path_on_volume(const char *volume_path, const char *vm_name, const char *uuid,
-                                       char out[FIRMWARE_PATH_SIZE]);
+bool firmware_build_dir_path_on_volume(const struct domain *d, const char *volume_path, const char *vm_name,
+                                       const char *uuid, char out[FIRMWARE_PATH_SIZE]);
 /* Gets the firmware directory from the path of a variables file or TPM directory. Returns false if the
  * path is not in such a directory. */
 bool firmware_dir_from_path(const char *path, char out[FIRMWARE_PATH_SIZE]);

@@ -32,6 +32,7 @@ libservice_a_SOURCES = \
 	clusterd/service/serve_ops.c \
 	clusterd/service/serve_plan.c \
 	clusterd/service/serve_role.c \
+	clusterd/service/serve_replace.c \
 	clusterd/service/serve_rule.c \
 	clusterd/service/serve_site.c \
 	clusterd/service/serve_storage.c \

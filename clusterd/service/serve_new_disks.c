@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/disk_set.h"
 #include "common/new_disks.h"
 #include "core/site/site.h"
 #include "core/vm/new_disks.h"
@@ -231,6 +232,7 @@ static int handle_disks_target(struct call *c, struct json_object **result)
         put_storage_access(s, v, *result);
     }
     put_bool(*result, "old_level", s->level < NEW_DISKS_LEVEL);
+    put_bool(*result, "disk_sets", s->level >= DISK_SET_LEVEL);
     put_int(*result, "node", self->id);
     put_text(*result, "node_name", self->name);
     put_text(*result, "boot", self->boot);

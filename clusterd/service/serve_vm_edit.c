@@ -8,6 +8,7 @@
 #include "common/json.h"
 #include "domain/addresses.h"
 #include "domain/change.h"
+#include "domain/restore.h"
 #include "domain/size.h"
 #include "service/serve_features.h"
 
@@ -50,7 +51,9 @@ static int add_edited_definition_to_event(struct call *c, const struct vm *vm, c
                                           const char *base_xml_hash)
 {
     struct change_list list = {.more = 0};
-    int rc = fill_definition(c, vm, xml, len);
+    AUTO_FREE char *with_id = restore_keep_disk_set_id(vm->xml, xml);
+    int rc =
+        with_id != NULL ? fill_definition(c, vm, with_id, strlen(with_id)) : fill_definition(c, vm, xml, len);
 
     if (rc == 0) {
         rc = keep_device_addresses(c, vm);

@@ -59,7 +59,8 @@ bool shell_is_up_to_date(const struct shell *sh)
 /* Such a command might still give new disks to a VM. */
 static bool has_queued_definition(const struct shell *sh)
 {
-    return proposal_waits(&sh->proposals, EV_CMD_VM_ADD) || proposal_waits(&sh->proposals, EV_CMD_VM_EDIT);
+    return proposal_waits(&sh->proposals, EV_CMD_VM_ADD) || proposal_waits(&sh->proposals, EV_CMD_VM_EDIT) ||
+           proposal_waits(&sh->proposals, EV_CMD_VM_REPLACE);
 }
 
 bool shell_knows_creator_has_ended(const struct shell *sh, const struct disk_creator *creator)

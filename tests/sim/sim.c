@@ -233,6 +233,7 @@ static void handle(const struct item *it)
     case ITEM_CLASH:         net_clash(); break;
     case ITEM_TICK:          tick(h); break;
     case ITEM_AGENT:         agent_step(it->a); break;
+    case ITEM_HOLD:          create_send_hold(h, it->a, it->b); break;
     case ITEM_CREATE:        create_send_edit(h, it->a, it->b); break;
     case ITEM_CLEAN:         world_clean(h, (int)it->a, it->b); break;
     case ITEM_POWER:         host_on(h); break;

@@ -653,6 +653,7 @@ void template_check_state(const struct state *st);
 
 /* sim_create.c */
 void create_draw_command(void);
+void create_send_hold(struct host *h, uint64_t op, uint64_t session);
 void create_send_edit(struct host *h, uint64_t op, uint64_t session);
 void create_check(const struct host *h);
 

@@ -3,7 +3,7 @@
  *
  * A worker writes a new disk, sends the edit that gives it to a VM, and exits without waiting for the reply.
  * Every node tries the cleanup after each step of its daemon. The disk exists only here: for a node, it is in
- * use once that node has applied the edit.
+ * use once that node has applied the edit. Some workers hold the VM first, and replace its disks (D17).
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -35,6 +35,11 @@ void create_draw_command(void)
     operator_asks(h, &e);
 }
 
+static bool replaces_disks(uint64_t creation)
+{
+    return creation % 3 != 0;
+}
+
 /* The record exists before the disk. */
 void create_prepare(struct agent *a, const char *request)
 {
@@ -49,6 +54,9 @@ void create_prepare(struct agent *a, const char *request)
     d = &sim.new_disk[sim.new_disks++];
     *d = (struct new_disk_world){.op = a->tag, .index = st->index, .worker = a->uid, .host = a->host};
     text_copy(d->boot, sizeof d->boot, st->node[a->host + 1].boot);
+    if (replaces_disks(a->tag)) {
+        at(sim.now, ITEM_HOLD, a->host, a->tag, sim.hosts[a->host].session);
+    }
 }
 
 void create_commit(struct agent *a)
@@ -57,6 +65,19 @@ void create_commit(struct agent *a)
     at(sim.now, ITEM_CREATE, a->host, a->tag, sim.hosts[a->host].session);
     for (unsigned i = 0; i < sim.new_disks; i++) {
         sim.new_disk[i].is_sending |= sim.new_disk[i].worker == a->uid;
+    }
+}
+
+void create_send_hold(struct host *h, uint64_t op, uint64_t session)
+{
+    const struct op *o = h->sh != NULL && h->session == session ? state_op(shell_state(h->sh), op) : NULL;
+    struct event e;
+
+    if (o != NULL && sim.phase == PHASE_CHAOS) {
+        event_init(&e, EV_CMD_VM_HOLD);
+        text_copy(e.subject, sizeof e.subject, o->subject);
+        event_putf(&e, "creation", "%llu", (unsigned long long)op);
+        operator_asks(h, &e);
     }
 }
 
@@ -74,6 +95,9 @@ void create_send_edit(struct host *h, uint64_t op, uint64_t session)
         event_init(&e, EV_NONE);
         text_copy(e.subject, sizeof e.subject, vm->name);
         commands_edit(&e, vm);
+        if (replaces_disks(op) && (vm->op != 0 || chance(500))) { /* also if the hold was refused */
+            e.kind = EV_CMD_VM_REPLACE;
+        }
         event_putf(&e, "creation", "%llu", (unsigned long long)op);
         operator_asks(h, &e);
     }
@@ -126,8 +150,35 @@ static void try_cleanup(struct new_disk_world *d, const struct host *h)
     }
 }
 
+/* An operator can start a held VM with virsh. That claim is younger than the hold, and has no start job. */
+static void check_replaced_vm(const struct state *st, const struct op *hold)
+{
+    const struct vm *vm = state_vm(st, hold->subject);
+    const struct job *j = vm != NULL ? state_job(st, vm->job) : NULL;
+
+    if (vm == NULL || hold->state > OPS_DONE) {
+        return;
+    }
+    if ((vm->claims != 0 && vm->claim[0].index < hold->id) || (vm->op == hold->id && vm_is_saved(vm))) {
+        fail("D17: %s has memory from before the replacement of its disks", vm->name);
+    }
+    if (j != NULL && j->op == hold->id && (j->kind == JOB_START || j->kind == JOB_RESTORE)) {
+        fail("D17: %s is started while its disks are being replaced", vm->name);
+    }
+    if (vm->op == hold->id && state_op(st, hold->parent)->state >= OPS_DONE) {
+        fail("D17: %s is still held after its restore has ended", vm->name);
+    }
+}
+
 void create_check(const struct host *h)
 {
+    const struct state *st = shell_state(h->sh);
+
+    for (unsigned i = 0; sim.new_disks > 0 && i < st->ops; i++) {
+        if (st->op[i].kind == OP_REPLACE) {
+            check_replaced_vm(st, &st->op[i]);
+        }
+    }
     /* A16: after a forced quorum, the same IDs can name other operations. */
     for (unsigned i = 0; i < sim.new_disks && sim.gone == 0; i++) {
         struct new_disk_world *d = &sim.new_disk[i];

@@ -24,6 +24,7 @@ enum item_type {
     ITEM_CLASH,  /* it hears from another ring */
     ITEM_TICK,   /* a daemon's deadline */
     ITEM_AGENT,  /* an agent's next step; a: its uid */
+    ITEM_HOLD,   /* a worker asks to hold its VM */
     ITEM_CREATE, /* a worker sends its command */
     ITEM_CLEAN,  /* a target's libvirt ends an abandoned incoming half; a: VM, b: its life */
     ITEM_POWER,  /* a host is switched on; a: its power count */

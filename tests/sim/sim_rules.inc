@@ -5,6 +5,7 @@
  * the two texts of a WORDING(). The first row that fits counts.
  */
 {"* rejected: *template*", true},
+{"vm-hold rejected: *|vm-replace rejected: *|*during the restore*|* rejected: *being replaced*", true},
 {"job create: an operator has requested the creation", false},
 {"op-end operation: *during the creation*", false},
 {"job-result: create disks for *|* rejected: *creation*|op-end operation: the creation was *", true},

@@ -154,9 +154,7 @@ static void rename_with_old_suffix(const char *folder, const char *name)
     (void)rename(path, old);
 }
 
-/* Writes the marker file `new`, which lets the VM's next start create the firmware files that were not
- * replicated (agents/vm/firmware.h). */
-static int allow_new_firmware_files(const char *folder, struct err *e)
+int store_allow_new_firmware_files(const char *folder, struct err *e)
 {
     char path[PATH];
 
@@ -190,7 +188,7 @@ int store_restore_firmware(const struct placed_disk *disk, unsigned disk_count, 
     }
     if (rc == RC_OK && found > 0) {
         rename_with_old_suffix(folder, "snapshots"); /* they match only the disks before the restore */
-        rc = found < wanted ? allow_new_firmware_files(folder, e) : files_sync_folder(folder, e);
+        rc = found < wanted ? store_allow_new_firmware_files(folder, e) : files_sync_folder(folder, e);
     }
     return rc;
 }

@@ -42,5 +42,8 @@ const char *firmware_disk_state_file_name(const char *disk_name);
 /* Deletes a removed test VM's firmware state. `disk_paths` is its disk list from `vm show`, or NULL. Errors
  * are ignored, because they leave only small files. */
 void delete_test_copy_firmware(struct json_object *disk_paths);
+/* Writes the marker file `new`, which lets the VM's next start create the firmware files that were not
+ * replicated (agents/vm/firmware.h). */
+int store_allow_new_firmware_files(const char *folder, struct err *e);
 
 #endif

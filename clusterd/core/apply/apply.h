@@ -241,6 +241,8 @@ struct vm_next *definition_read(struct apply *a);
 int definition_check(struct apply *a, const struct vm_next *d);
 /* From now on it is the VM's, which takes it over. */
 void definition_take(struct vm *vm, struct vm_next *d);
+/* The same for a VM that is off, whose pending definition is dropped. */
+void definition_replace(const struct state *s, struct vm *vm, struct vm_next *d);
 /* Drops the nodes' reports of missing host resources, which were about the VM's previous definition. */
 void definition_forget_missing_resources(const struct state *s, struct vm *vm);
 /* When an entry has been applied: a VM of which nothing is left gets its next definition. */

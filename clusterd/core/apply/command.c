@@ -3,6 +3,7 @@
 #include "core/alert/alert.h"
 #include "core/fence/policy.h"
 #include "core/op/create.h"
+#include "core/op/replace.h"
 #include "core/volume/default_volume.h"
 #include "core/op/op.h"
 #include "core/network/network.h"
@@ -122,6 +123,7 @@ int apply_command(struct apply *a)
         [EV_CMD_VM_SET] = cmd_vm_set,
         [EV_CMD_VM_RECLAIM] = cmd_vm_reclaim,
         [EV_CMD_VM_EDIT] = cmd_vm_edit,
+        [EV_CMD_VM_REPLACE] = cmd_vm_replace,
         [EV_CMD_VM_DISCARD] = cmd_vm_discard,
         [EV_CMD_VM_BACKUP] = cmd_vm_backup,
         [EV_CMD_BACKUP_REPORT] = cmd_backup_report,

@@ -412,6 +412,10 @@ static int check_vm_job(struct apply *a, enum job_kind kind, const struct vm *vm
         !(launch && binds_to_recovery(a->e, o))) {
         return reject(a, RC_REFUSED, "the operation that requested this task has finished or was replaced");
     }
+    if (launch && o->kind == OP_REPLACE) {
+        return reject(a, RC_REFUSED, "VM '%s' cannot start while its disks are being replaced (D17)",
+                      vm->name);
+    }
     if (launch && o->recovery && a->s->disarm.index != 0 &&
         !saved_usable(vm)) { /* decided before the pause was known */
         return reject(a, RC_REFUSED,

@@ -158,7 +158,7 @@ static void describe_command(const struct state *s, const struct event *e, char 
                     event_get(e, "left") ? event_get(e, "left") : "new definition");
         return;
     }
-    for (unsigned i = 0; i < e->kvs && e->kind != EV_CMD_VM_ADD; i++) {
+    for (unsigned i = 0; i < e->kvs && e->kind != EV_CMD_VM_ADD && e->kind != EV_CMD_VM_REPLACE; i++) {
         /* A fence device's password stays out of the log. */
         bool secret = strncmp(e->kv[i].key, "param.", 6) == 0;
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/creation.h"
+#include "core/op/replace.h"
 
 static bool is_unfinished_creation(const struct op *o)
 {
@@ -19,9 +20,8 @@ unsigned create_count_unfinished(const struct state *s, uint32_t node)
     return count;
 }
 
-/* Returns the operation whose worker has sent the command, or NULL after a rejection. Without its job, the
- * operation's failure may already be decided. */
-static struct op *require_running_creation(struct apply *a)
+/* Without its job, the operation's failure may already be decided. */
+struct op *require_running_creation(struct apply *a)
 {
     struct op *o = state_op(a->s, event_get_u64(a->e, "creation", 0));
 
@@ -117,7 +117,7 @@ static int cancel_creation(struct apply *a, struct op *o)
 
 bool create_is_commit(enum event_kind kind)
 {
-    return kind == EV_CMD_VM_ADD || kind == EV_CMD_VM_EDIT;
+    return kind == EV_CMD_VM_ADD || kind == EV_CMD_VM_EDIT || kind == EV_CMD_VM_REPLACE;
 }
 
 int create_apply_commit(struct apply *a, int (*command)(struct apply *a))
@@ -200,4 +200,5 @@ static void decide_creation_step(struct decide *d, const struct op *o)
 const struct op_driver op_create = {.command = EV_CMD_CREATE,
                                     .begin = begin_creation,
                                     .cancel = cancel_creation,
+                                    .ended = replace_end_with_creation,
                                     .next = decide_creation_step};

@@ -15,6 +15,8 @@
 
 /* Counts the unfinished creations on the node, or for 0 on all nodes. */
 unsigned create_count_unfinished(const struct state *s, uint32_t node);
+/* Returns the operation whose worker has sent the command, or NULL after a rejection. */
+struct op *require_running_creation(struct apply *a);
 int create_apply_job_start(struct apply *a);
 void create_apply_job_result(struct apply *a, const struct job *j);
 /* Whether this kind of command can give new disks to a VM. */

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/disk_set.h"
 #include "common/net_disk.h"
 #include "core/state_edit.h"
 #include "core/volume/storage_driver.h"
@@ -56,7 +57,8 @@ bool copy_build_firmware_dir_path(const struct vm *vm, const char *volume_path, 
     int n;
 
     memset(out, 0, PATH_SIZE);
-    n = snprintf(out, PATH_SIZE, "%s/firmware/%s-%s", volume_path, vm->name, vm->uuid);
+    n = disk_set_format_firmware_dir(out, PATH_SIZE, volume_path, vm->parse_xml ? vm->xml : NULL, vm->name,
+                                     vm->uuid);
     return n > 0 && n < PATH_SIZE;
 }
 

@@ -200,6 +200,13 @@ static void make_pending_definition_current(const struct state *s, struct vm *vm
     }
 }
 
+void definition_replace(const struct state *s, struct vm *vm, struct vm_next *d)
+{
+    drop_pending_definition(vm);
+    vm->next = d;
+    make_pending_definition_current(s, vm);
+}
+
 /*
  * Makes the pending definition current once the VM has no claim and no saved state, so that nothing
  * depends on the old definition.

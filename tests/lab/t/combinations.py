@@ -408,7 +408,8 @@ def with_link_targets(paths, files):
 
 def files_in_use(vm, files):
     named, images = html.unescape(vm.definition()), vm.open_images()
-    used = {path for path in files if path in images or path in named or f"/firmware/{vm.name}-{vm.uuid}/" in path}
+    used = {path for path in files if path in images or path in named
+            or (f"/firmware/{vm.name}-" in path and f"-{vm.uuid}/" in path)}
     return with_link_targets(used, files)
 
 

@@ -1,0 +1,173 @@
+#include "domain/restore.h"
+
+#include <string.h>
+
+#include "common/disk_set.h"
+#include "common/rc.h"
+#include "domain/adapt.h"
+#include "domain/firmware.h"
+#include "domain/xml_edit.h"
+#include "domain/xml_read.h"
+
+#define X(text) ((const xmlChar *)(text))
+
+/* ---- the firmware directory ---- */
+
+void restore_set_disk_set_id(struct domain *d, const char *id)
+{
+    xmlNode *root = xmlDocGetRootElement(d->tree), *metadata = xml_child(root, "metadata", true), *n;
+
+    for (n = xmlFirstElementChild(metadata); n != NULL; n = xmlNextElementSibling(n)) {
+        if (n->ns != NULL && xmlStrEqual(n->ns->href, X(DISK_SET_URI))) {
+            xml_remove_element(n);
+            break;
+        }
+    }
+    if (id == NULL) {
+        return;
+    }
+    if (metadata == NULL) {
+        metadata = xmlNewChild(root, NULL, X("metadata"), NULL);
+    }
+    n = xmlNewChild(metadata, NULL, X("set"), NULL);
+    xmlSetNs(n, xmlNewNs(n, X(DISK_SET_URI), X(DISK_SET_PREFIX)));
+    (void)xmlSetProp(n, X("id"), X(id));
+}
+
+static bool is_own_disk(const struct domain_disk *k)
+{
+    return k->below == 0 && k->writable && !k->shareable && k->source_node != NULL;
+}
+
+/* Compares only file names, because an edit may name a volume by its source path. */
+static bool has_disk_with_name(const struct domain *d, const char *source)
+{
+    for (size_t i = 0; i < d->n_disks; i++) {
+        if (strcmp(basename(d->disks[i].source), basename(source)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+char *restore_keep_disk_set_id(const char *old_xml, const char *new_xml)
+{
+    CLEANUP(domain_fini) struct domain old = {.tree = NULL}, edited = {.tree = NULL};
+    char id[DISK_SET_ID_SIZE], edited_id[DISK_SET_ID_SIZE];
+
+    disk_set_read_id(old_xml, id);
+    disk_set_read_id(new_xml, edited_id);
+    if (id[0] == '\0' || edited_id[0] != '\0' ||
+        domain_load(old_xml, strlen(old_xml), "", &old, NULL) != RC_OK ||
+        domain_load(new_xml, strlen(new_xml), "", &edited, NULL) != RC_OK) {
+        return NULL;
+    }
+    for (size_t i = 0; i < old.n_disks; i++) {
+        if (is_own_disk(&old.disks[i]) && has_disk_with_name(&edited, old.disks[i].source)) {
+            restore_set_disk_set_id(&edited, id);
+            return domain_renew(&edited) == RC_OK ? strdup(edited.xml) : NULL;
+        }
+    }
+    return NULL;
+}
+
+void restore_clear_firmware_paths(struct domain *d)
+{
+    const struct domain_device *tpm = firmware_find_emulated_tpm(d);
+    xmlNode *nvram;
+
+    firmware_strip_assigned_paths(d->tree);
+    nvram = xml_child(d->os, "nvram", true);
+    if (nvram != NULL) { /* its other attributes name the template of the variables */
+        xmlNodeSetContent(nvram, NULL);
+        (void)xmlUnsetProp(nvram, X("type"));
+    }
+    if (tpm != NULL) {
+        xml_remove_first_child_named(xml_child(tpm->node, "backend", true), "source");
+    }
+}
+
+/* ---- the drives of a replaced VM ---- */
+
+static int check_firmware(const struct domain *present, const struct domain *point, struct err *e)
+{
+    if (firmware_has_uefi_variables(present) != firmware_has_uefi_variables(point)) {
+        (void)err_set(e, RC_REFUSED, "the VM has changed between BIOS and UEFI since the recovery point");
+    } else if (firmware_find_emulated_tpm(point) != NULL && firmware_find_emulated_tpm(present) == NULL) {
+        (void)err_set(e, RC_REFUSED, "the VM no longer has the TPM that it had at the recovery point");
+    } else {
+        return RC_OK;
+    }
+    err_hint(e,
+             "restore the backup as another VM with --name NAME, or undo that change: clusterctl vm edit %s",
+             present->name);
+    return RC_REFUSED;
+}
+
+/* A guest may find its disks by serial number. */
+static bool is_same_drive(const struct domain_disk *a, const struct domain_disk *b)
+{
+    AUTO_XML_TEXT xmlChar *serial_a = xmlNodeGetContent(xml_child(a->node, "serial", true));
+    AUTO_XML_TEXT xmlChar *serial_b = xmlNodeGetContent(xml_child(b->node, "serial", true));
+
+    return strcmp(a->device, b->device) == 0 && xmlStrEqual(serial_a, serial_b);
+}
+
+/* Another device may have taken the drive's address or boot position. So it gets those of `successor`, which
+ * it replaces, or none. */
+static int attach_drive_again(struct domain *d, const struct domain_disk *drive,
+                              const struct domain_disk *successor)
+{
+    static const char *const unique[] = {"address", "boot", "alias"};
+    xmlNode *copy = xmlDocCopyNode(drive->node, d->tree, 1);
+
+    if (copy == NULL) {
+        return RC_NO_MEMORY;
+    }
+    for (size_t i = 0; i < sizeof unique / sizeof *unique; i++) {
+        xml_remove_first_child_named(copy, unique[i]);
+        if (successor != NULL) {
+            (void)xmlAddChild(copy, xmlDocCopyNode(xml_child(successor->node, unique[i], true), d->tree, 1));
+        }
+    }
+    if (successor != NULL) {
+        xmlFreeNode(xmlReplaceNode(successor->node, copy));
+    } else {
+        (void)xmlAddChild(xml_child(xmlDocGetRootElement(d->tree), "devices", true), copy);
+    }
+    return RC_OK;
+}
+
+int restore_match_drives(struct domain *present, const struct domain *point, const char *const *restored,
+                         struct buf *notes, struct err *e)
+{
+    if (check_firmware(present, point, e) != RC_OK) {
+        return RC_REFUSED;
+    }
+    for (; *restored != NULL; restored++) {
+        const struct domain_disk *was = domain_disk(point, *restored), *is = domain_disk(present, *restored);
+
+        if (was != NULL && is != NULL && is->shareable) {
+            (void)err_set(e, RC_REFUSED, "disk %s is shared with other VMs, which would keep the old one",
+                          is->target);
+            err_hint(e, "restore the backup as another VM, with --name NAME instead of --replace");
+            return RC_REFUSED;
+        }
+        if (was == NULL || (is != NULL && is_same_drive(was, is))) {
+            continue;
+        }
+        if (attach_drive_again(present, was, is) != RC_OK) {
+            return err_set(e, RC_NO_MEMORY, "out of memory");
+        }
+        adapt_report_change(notes, "disk %s was removed after the recovery point, and is attached again",
+                            was->target);
+    }
+    for (const struct domain_disk *k = present->disks; k < present->disks + present->n_disks; k++) {
+        if (is_own_disk(k) && domain_disk(point, k->target) == NULL) {
+            adapt_report_change(notes, "disk %s was added after the recovery point, and is detached",
+                                k->target);
+            xml_remove_element(k->node);
+        }
+    }
+    return RC_OK;
+}

@@ -1,0 +1,23 @@
+/* restore.h - prepares a definition for restored disks. Call domain_renew() after a change. */
+#ifndef CLUSTERD_DOMAIN_RESTORE_H
+#define CLUSTERD_DOMAIN_RESTORE_H
+
+#include "domain/domain.h"
+
+/* Sets the ID of common/disk_set.h, or removes it if `id` is NULL. */
+void restore_set_disk_set_id(struct domain *d, const char *id);
+/* If an edit has lost that ID but keeps a writable disk, returns the edited XML with the ID, which the caller
+ * frees. Otherwise returns NULL. */
+char *restore_keep_disk_set_id(const char *old_xml, const char *new_xml);
+/* Removes the paths of the UEFI variables and the TPM state, wherever they are. */
+void restore_clear_firmware_paths(struct domain *d);
+
+/*
+ * Gives the present definition the drives of a recovery point's definition: adds those in `restored` (target
+ * names, NULL-terminated) that it lacks, and detaches the writable disks that were added since. Appends a
+ * line to `notes` for each. Returns RC_REFUSED if the present hardware could not use the restored data.
+ */
+int restore_match_drives(struct domain *present, const struct domain *point, const char *const *restored,
+                         struct buf *notes, struct err *e);
+
+#endif

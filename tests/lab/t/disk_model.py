@@ -1,0 +1,95 @@
+"""A model of what each disk, snapshot and recovery point must contain, and its comparison with a cluster.
+
+A set of disks is {target: Disk}. The UEFI variables count as the disk FIRMWARE. The guests only halt, so nothing but the
+test writes."""
+
+import dataclasses
+import os
+import xml.etree.ElementTree as ET
+
+from changing import check
+
+FIRMWARE = "firmware"
+BACKUPS = "/srv/vol2/backups"
+READ_IMAGES = """n=0
+while [ $# -gt 0 ]; do
+    qemu-img convert -U ${2:+-l "snapshot.name=$2"} -O raw "$1" /run/image-$n
+    n=$((n + 1)); shift 2
+done"""
+
+
+@dataclasses.dataclass(frozen=True)
+class Disk:
+    data: bytes
+    identity: object = dataclasses.field(default_factory=object)  # a later disk can have the same target
+
+    def written(self, offset, data):
+        return Disk(self.data[:offset] + data + self.data[offset + len(data):], self.identity)
+
+
+@dataclasses.dataclass
+class Vm:
+    name: str
+    disks: dict
+    node: str = None  # None: stopped
+    paths: dict = dataclasses.field(default_factory=dict)  # by target
+    snapshots: dict = dataclasses.field(default_factory=dict)  # name: disks
+    points: list = dataclasses.field(default_factory=list)  # sets of disks, oldest first
+    history: str = None  # the directory of the points
+    replicated: bool = False
+
+    def drives(self):
+        return sorted(set(self.disks) - {FIRMWARE})
+
+    def part_of_snapshot(self, name):
+        """The disks of the snapshot that the VM still has."""
+        return {target: disk for target, disk in self.snapshots[name].items()
+                if target in self.disks and disk.identity is self.disks[target].identity}
+
+
+def find_paths(host, name):
+    domain = ET.fromstring(host.run("clusterctl", "vm", "show", "--domain", name).stdout)
+    paths = {disk.find("target").get("dev"): disk.find("source").get("file")
+             for disk in domain.findall("devices/disk[@device='disk']")}
+    if domain.findtext("os/nvram"):
+        paths[FIRMWARE] = domain.findtext("os/nvram")
+    return paths
+
+
+def pair_with_images(disks, paths):
+    check(sorted(paths) == sorted(disks), f"expected the disks {sorted(disks)}, but found {paths}")
+    return [(paths[target], "", disk) for target, disk in disks.items()]
+
+
+def compare_images(host, images):
+    """IMAGES has (path, snapshot or "", Disk)."""
+    host.run("sh", "-ec", READ_IMAGES, "sh", *(word for image in images for word in image[:2]), deadline_s=120)
+    for number, (path, snapshot, disk) in enumerate(images):
+        seen = host.file(f"/run/image-{number}").read_bytes()
+        if seen != disk.data:
+            raise AssertionError(f"{path} {snapshot} has {len(seen)} bytes, and the model {len(disk.data)}; "
+                                 f"they differ from byte {len(os.path.commonprefix([seen, disk.data]))}")
+
+
+def compare_vm(site, vm):
+    host = site.host("node1")
+    vm.paths = find_paths(host, vm.name)
+    listed = sorted(one["name"] for one in site.ctl("vm", "snapshot", "list", vm.name)["snapshots"])
+    check(listed == sorted(vm.snapshots), f"{vm.name} lists the snapshots {listed}, not {sorted(vm.snapshots)}")
+    snapshots = [(vm.paths[target], name, disk) for name in vm.snapshots
+                 for target, disk in vm.part_of_snapshot(name).items() if target != FIRMWARE]
+    compare_images(host, pair_with_images(vm.disks, vm.paths) + snapshots)
+
+
+def list_points(site, vm):
+    return site.ctl("vm", "restore", vm.history, "--list")["backups"][0]["points"]
+
+
+def compare_points(site, vm):
+    """The firmware state of a point is compared when it is restored."""
+    listed, images = list_points(site, vm), []
+    check(len(listed) == len(vm.points), f"{vm.name} must have {len(vm.points)} recovery points: {listed}")
+    for point, disks in zip(listed, vm.points, strict=True):
+        images += pair_with_images({target: disk for target, disk in disks.items() if target != FIRMWARE},
+                                   {os.path.basename(path).split(".")[0]: path for path in point["images"]})
+    compare_images(site.host("node1"), images)
