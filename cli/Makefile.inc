@@ -184,6 +184,7 @@ libcli_a_SOURCES = \
 	cli/vm/from_host.c cli/vm/from_host.h \
 	cli/vm/hardware.c cli/vm/hardware.h \
 	cli/vm/import_devices.c cli/vm/import_devices.h \
+	cli/vm/import_networks.c cli/vm/import_networks.h \
 	cli/vm/import_reader.c cli/vm/import_reader.h \
 	cli/vm/import_steps.c cli/vm/import_steps.h \
 	cli/vm/import_warm.c cli/vm/import_warm.h \

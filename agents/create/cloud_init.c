@@ -10,6 +10,7 @@
 #include "base/program.h"
 #include "common/json_access.h"
 #include "common/rc.h"
+#include "disk/qemu_img.h"
 #include "move/target.h"
 #include "volume/lvm.h"
 
@@ -31,12 +32,12 @@ static int run_xorriso(const char *const *args, struct err *e)
 static int copy_as_raw_file(const char *disk, const char *format, const char *to, struct err *e)
 {
     AUTO_FREE char *source = target_build_qemu_filename(disk, (struct slice){0, 0}, e);
-    const char *const args[] = {"qemu-img", "convert", "--force-share", "-f", format, "-O",
-                                "raw",      "--",      source,          to,   NULL};
+    const struct qemu_img_convert copy = {
+        .source = source, .source_format = format, .target = to, .target_format = "raw", .force_share = true};
     bool activated = false;
     int rc = source != NULL ? target_activate_logical_volume(disk, &activated, e) : e->rc;
 
-    rc = rc == RC_OK ? program_run(args, e) : rc;
+    rc = rc == RC_OK ? qemu_img_convert(&copy, e) : rc;
     if (activated) {
         (void)lvm_volume_activate(disk, false, NULL);
     }
@@ -80,8 +81,10 @@ static int pad_image(const char *path, struct err *e)
 
 int cloud_init_write_image(struct json_object *request, const char *path, struct err *e)
 {
+    const char *environment = get_text(request, "ovf_environment");
+    const char *label = environment != NULL ? "OVF ENV" : "cidata";
     char dir[] = TEMPORARY, meta[PATH_MAX], user[PATH_MAX];
-    const char *const args[] = {"xorriso", "-no_rc", "-as", "mkisofs", "-quiet", "-V", "cidata",
+    const char *const args[] = {"xorriso", "-no_rc", "-as", "mkisofs", "-quiet", "-V", label,
                                 "-J",      "-R",     "-o",  path,      dir,      NULL};
     const char *source = get_text(request, "source");
     int rc;
@@ -89,11 +92,13 @@ int cloud_init_write_image(struct json_object *request, const char *path, struct
     if (mkdtemp(dir) == NULL) {
         return err_set(e, RC_IO, "cannot create '%s': %s", dir, strerror(errno));
     }
-    (void)snprintf(meta, sizeof meta, "%s/meta-data", dir);
+    (void)snprintf(meta, sizeof meta, "%s/%s", dir, environment != NULL ? "ovf-env.xml" : "meta-data");
     (void)snprintf(user, sizeof user, "%s/user-data", dir);
-    rc = source != NULL ? extract_user_data(request, user, e)
-                        : write_text(user, get_text(request, "user_data"), e);
-    rc = rc == RC_OK ? write_text(meta, get_text(request, "meta_data"), e) : rc;
+    rc = write_text(meta, environment != NULL ? environment : get_text(request, "meta_data"), e);
+    if (rc == RC_OK && environment == NULL) {
+        rc = source != NULL ? extract_user_data(request, user, e)
+                            : write_text(user, get_text(request, "user_data"), e);
+    }
     rc = rc == RC_OK ? run_xorriso(args, e) : rc;
     rc = rc == RC_OK ? pad_image(path, e) : rc;
     (void)remove(meta);

@@ -9,6 +9,7 @@ libagents_a_SOURCES += \
 	agents/disk/image_set.c agents/disk/image_set.h \
 	agents/disk/untrusted_files.c agents/disk/untrusted_files.h \
 	agents/disk/untrusted_image.c agents/disk/untrusted_image.h \
+	agents/disk/declared_encoding.c agents/disk/declared_encoding.h \
 	agents/disk/vmdk_descriptor.c agents/disk/vmdk_descriptor.h \
 	agents/disk/qcow2_walk.c agents/disk/qcow2_walk.h \
 	agents/disk/qemu_img.c agents/disk/qemu_img.h \

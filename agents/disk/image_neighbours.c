@@ -36,7 +36,8 @@ static int note_extent(void *context, const struct vmdk_extent *extent, struct e
     struct image *image = context;
 
     (void)e;
-    if (image->sought != NULL && refers_to(extent->name, image->sought)) {
+    if (image->sought != NULL &&
+        (refers_to(extent->decoded_name, image->sought) || refers_to(extent->name, image->sought))) {
         image->has_sought_extent = true;
         image->is_sought_truncated |=
             extent->flat && image->sought->file.size / SECTOR < extent->first_sector + extent->sectors;

@@ -266,8 +266,12 @@ static int check_extent(void *context, const struct vmdk_extent *extent, struct 
 {
     struct checked_extents *checked = context;
     struct untrusted_file file;
-    int rc = untrusted_files_find(checked->files, extent->name, &file, e);
+    int rc = untrusted_files_find(checked->files, extent->decoded_name, &file, e);
 
+    /* A copy may have kept the bytes of the old name. */
+    if (rc == RC_NOT_FOUND && untrusted_files_find(checked->files, extent->name, &file, NULL) == RC_OK) {
+        rc = RC_OK;
+    }
     if (rc != RC_OK) {
         err_wrap(e, "extent");
         return rc;

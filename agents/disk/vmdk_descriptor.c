@@ -5,7 +5,9 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/cleanup.h"
 #include "common/rc.h"
+#include "disk/declared_encoding.h"
 #include "disk/untrusted_files.h"
 
 #define BLANKS      " \t\r\v\f" /* what QEMU's sscanf() skips, besides line feeds */
@@ -82,12 +84,25 @@ static void parse_setting(const char *line, struct vmdk_descriptor *out)
     }
 }
 
+/* Leaves a name unchanged if it is not valid in the encoding. */
+static void decode_name(const char *encoding, char *name, size_t size)
+{
+    size_t len = strlen(name);
+    AUTO_FREE char *decoded = declared_encoding_decode(encoding, name, &len);
+
+    if (decoded != NULL && len < size) {
+        memcpy(name, decoded, len + 1);
+    }
+}
+
 int vmdk_descriptor_parse(const char *text, vmdk_extent_fn *visit, void *context, struct vmdk_descriptor *out,
                           struct err *e)
 {
+    char encoding[DECLARED_ENCODING_SIZE];
     int rc = RC_OK;
 
     *out = (struct vmdk_descriptor){.parent_id = VMDK_NO_PARENT};
+    declared_encoding_find(text, "encoding", encoding);
     while (*text != '\0' && rc == RC_OK) {
         const char *start = text + strspn(text, BLANKS);
         size_t len = strcspn(start, "\n"), kept = len < LINE_SIZE ? len : LINE_SIZE - 1;
@@ -106,9 +121,12 @@ int vmdk_descriptor_parse(const char *text, vmdk_extent_fn *visit, void *context
         } else if (++out->extent_count > EXTENTS_MAX) {
             rc = err_set(e, RC_BAD_INPUT, "the disk has more than %d extents", EXTENTS_MAX);
         } else {
+            (void)snprintf(extent.decoded_name, sizeof extent.decoded_name, "%s", extent.name);
+            decode_name(encoding, extent.decoded_name, sizeof extent.decoded_name);
             rc = visit(context, &extent, e);
         }
         text = start + len + (start[len] == '\n');
     }
+    decode_name(encoding, out->parent, sizeof out->parent);
     return rc;
 }

@@ -16,6 +16,7 @@
 
 struct vmdk_extent {
     char name[512], type[11];
+    char decoded_name[1024]; /* in UTF-8 */
     bool flat;
     uint64_t sectors, first_sector;
 };

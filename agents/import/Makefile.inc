@@ -7,9 +7,15 @@ libimport_a_SOURCES = \
 	agents/import/esxi.c agents/import/esxi.h \
 	agents/import/esxi_answers.c agents/import/esxi_answers.h \
 	agents/import/foreign_vm.c agents/import/foreign_vm.h \
+	agents/import/guest.c agents/import/guest.h \
 	agents/import/layer.c agents/import/layer.h \
 	agents/import/manifest.c agents/import/manifest.h \
 	agents/import/ovf.c agents/import/ovf.h \
+	agents/import/ovf_choices.c \
+	agents/import/ovf_impl.h \
+	agents/import/ovf_properties.c \
+	agents/import/ovf_vendors.c \
+	agents/import/ovf_xml.c \
 	agents/import/package.c agents/import/package.h \
 	agents/import/partitions.c agents/import/partitions.h \
 	agents/import/report.c agents/import/report.h \

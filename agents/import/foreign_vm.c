@@ -1,6 +1,7 @@
 #include "import/foreign_vm.h"
 
 #include <ctype.h>
+#include <fnmatch.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,6 +9,7 @@
 #include <strings.h>
 
 #include "common/rc.h"
+#include "domain/domain.h"
 
 #define MAC_DIGITS     12
 #define FIRST_PCI_SLOT 32
@@ -29,6 +31,15 @@ struct foreign_nic *foreign_add_nic(struct foreign_vm *vm, struct err *e)
         return NULL;
     }
     return &vm->nic[vm->nics++];
+}
+
+void foreign_add_medium(struct foreign_vm *vm, const struct foreign_disk *medium)
+{
+    if (vm->media == FOREIGN_MEDIA_MAX) {
+        foreign_note(vm, "only the first %d ISO images are imported", FOREIGN_MEDIA_MAX);
+        return;
+    }
+    vm->medium[vm->media++] = *medium;
 }
 
 void foreign_note(struct foreign_vm *vm, const char *format, ...)
@@ -78,15 +89,74 @@ void foreign_unescape(char *text, char escape)
     *to = '\0';
 }
 
-bool foreign_os_is_windows(const char *os)
+bool foreign_matches(const char *text, const char *pattern)
 {
-    return strncasecmp(os, "win", 3) == 0 || strcasestr(os, "windows") != NULL;
+    return fnmatch(pattern, printable(text).text, FNM_CASEFOLD | FNM_EXTMATCH) == 0;
+}
+
+void foreign_set_os(struct foreign_vm *vm, const char *os)
+{
+    static const struct {
+        const char *pattern;
+        enum foreign_guest guest;
+        bool is_legacy;
+    } systems[] = {
+        {"@(win@(31|95|98|me|nt|2000|xp|net)|whistler|nt4)*", FOREIGN_WINDOWS, true},
+        {"*windows?([ _])?(server )@(3|95|98|me|nt|2000|2003|xp)*", FOREIGN_WINDOWS, true},
+        {"@(win|longhorn|*windows)*", FOREIGN_WINDOWS, false},
+        {"*@(linux|debian|ubuntu|rhel|red?( )hat|centos|fedora|suse|sles|photon|coreos|flatcar)*",
+         FOREIGN_LINUX, false},
+        {"@(dos|ms?(-)dos|freedos|os?(/)2|ecomstation|netware|openserver|unixware)*", FOREIGN_OTHER, true},
+        {"*@(bsd|solaris|darwin|mac?( )os|vmkernel|esx|qnx)*", FOREIGN_OTHER, false},
+        {"@(oracle|rocky|alma|gentoo|mandr|asianux|nld|oes|sjds|rhcos)*", FOREIGN_LINUX, false},
+    };
+
+    vm->os = printable(os);
+    for (size_t i = 0; i < sizeof systems / sizeof *systems; i++) {
+        if (foreign_matches(os, systems[i].pattern)) {
+            vm->guest = systems[i].guest;
+            vm->is_legacy = systems[i].is_legacy;
+            return;
+        }
+    }
+}
+
+void foreign_set_uuid(struct foreign_vm *vm, const char *text)
+{
+    char bare[64], uuid[sizeof vm->uuid];
+
+    text += *text == '{';
+    (void)snprintf(bare, sizeof bare, "%.*s", (int)strcspn(text, "}"), text);
+    /* In SMBIOS, all zeros and all ones mean that there is no UUID. */
+    if (domain_uuid(bare, uuid) && uuid[strspn(uuid, "0-")] != '\0' && uuid[strspn(uuid, "f-")] != '\0') {
+        memcpy(vm->uuid, uuid, sizeof uuid);
+    }
+}
+
+/* VMware states the bytes of the SMBIOS table, and libvirt the value that guests read from them. Windows
+ * always reads the first three fields as little-endian. Other guests do so with SMBIOS 2.7, from hardware
+ * version 13. */
+void foreign_set_vmware_uuid(struct foreign_vm *vm, const char *text, unsigned long hardware_version,
+                             const char *smbios_2_7)
+{
+    bool has_smbios_2_7 = hardware_version >= 13 && strcasecmp(smbios_2_7, "false") != 0;
+    char stated[sizeof vm->uuid];
+
+    foreign_set_uuid(vm, text);
+    if (vm->uuid[0] == '\0' || (vm->guest != FOREIGN_WINDOWS && !has_smbios_2_7)) {
+        return;
+    }
+    memcpy(stated, vm->uuid, sizeof stated);
+    (void)snprintf(vm->uuid, sizeof vm->uuid, "%.2s%.2s%.2s%.2s-%.2s%.2s-%.2s%.2s%.18s", stated + 6,
+                   stated + 4, stated + 2, stated, stated + 11, stated + 9, stated + 16, stated + 14,
+                   stated + 18);
+    foreign_note(vm, "the guest reads VMware's BIOS UUID %s in another byte order, as %s", stated, vm->uuid);
 }
 
 void foreign_set_model(struct foreign_nic *nic, const char *name)
 {
-    /* An OVF may list several. Guests with older models, such as vlance, also have a driver for e1000. */
-    static const char *const models[] = {"vmxnet3", "virtio", "e1000e"};
+    /* An OVF may list several. */
+    static const char *const models[] = {"vmxnet3", "virtio", "e1000e", "e1000", "rtl8139"};
 
     for (size_t i = 0; i < sizeof models / sizeof *models; i++) {
         if (strcasestr(name, models[i]) != NULL) {
@@ -94,7 +164,7 @@ void foreign_set_model(struct foreign_nic *nic, const char *name)
             return;
         }
     }
-    nic->model = "e1000";
+    nic->model = *name == '\0' || foreign_matches(name, "@(pcnet*|vlance|vmxnet|Am79C*)") ? "pcnet" : "e1000";
 }
 
 int foreign_set_mac(struct foreign_nic *nic, const char *text, struct err *e)
@@ -152,7 +222,7 @@ static unsigned nth_slot(bool is_pcie, unsigned n)
 void foreign_assign_vmware_slots(struct foreign_vm *vm, bool has_pcie_storage_controller)
 {
     for (unsigned i = 0; i < vm->nics; i++) {
-        bool is_pcie = strcmp(vm->nic[i].model, "e1000") != 0;
+        bool is_pcie = !foreign_matches(vm->nic[i].model, "@(e1000|pcnet)");
         unsigned n = is_pcie && has_pcie_storage_controller;
 
         if (vm->nic[i].slot != 0) {
@@ -171,6 +241,16 @@ static bool is_before(const struct foreign_disk *a, const struct foreign_disk *b
         return a->bus < b->bus;
     }
     return a->controller != b->controller ? a->controller < b->controller : a->unit < b->unit;
+}
+
+/* QEMU would not start with two devices at one address. */
+static void drop_repeated_place(const struct foreign_vm *vm, struct foreign_nic *nic)
+{
+    for (const struct foreign_nic *other = vm->nic; other < nic; other++) {
+        if (other->pci_bus == nic->pci_bus && other->pci_device == nic->pci_device) {
+            nic->pci_bus = nic->pci_device = 0;
+        }
+    }
 }
 
 int foreign_finish(struct foreign_vm *vm, struct err *e)
@@ -194,5 +274,13 @@ int foreign_finish(struct foreign_vm *vm, struct err *e)
         has_boot_disk = has_boot_disk || disk.boots;
     }
     vm->disk[0].boots = vm->disk[0].boots || !has_boot_disk;
+    vm->boot_disk_is_guessed = !has_boot_disk;
+    for (struct foreign_nic *nic = vm->nic; nic < vm->nic + vm->nics; nic++) {
+        drop_repeated_place(vm, nic);
+        /* Newer guests may lack a driver for VMware's default adapter, but all have one for e1000. */
+        if (!vm->is_legacy && strcmp(nic->model, "pcnet") == 0) {
+            nic->model = "e1000";
+        }
+    }
     return RC_OK;
 }

@@ -34,6 +34,10 @@ static int open_package(struct json_object *request, struct json_object **result
     package.ignores_snapshots = get_bool(request, "ignore_snapshots");
     package.is_base_image = get_bool(request, "base_image");
     package.checksum = get_text(request, "checksum");
+    package.choices.vm = get_text(request, "vm");
+    package.choices.configuration = get_text(request, "configuration");
+    package.choices.properties = get_json(request, "properties");
+    package.boot_disk = (unsigned)json_object_get_int(get_json(request, "boot_disk"));
     rc = package_open(&package, file != NULL ? file : "", e);
     *result = rc == RC_OK ? describe_package(&package) : NULL;
     return rc;
@@ -61,7 +65,11 @@ static int prepare_for_virtio(struct json_object *request, struct json_object **
     bool converts;
     int rc;
 
-    package.is_windows = get_bool(request, "windows");
+    if (get_bool(request, "windows")) {
+        package.vm.guest = FOREIGN_WINDOWS;
+    } else if (package.vm.guest == FOREIGN_WINDOWS) { /* the operator has corrected it */
+        package.vm.guest = FOREIGN_OTHER;
+    }
     converts = get_bool(request, "force") || v2v_is_needed(&package);
     rc = converts ? v2v_check_installed(&package, e) : RC_OK;
     if (rc == RC_OK && converts && !get_bool(request, "dry_run")) {

@@ -1,11 +1,13 @@
 #include "import/ovf.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 
 #include "common/rc.h"
-#include "domain/xml_read.h"
+#include "import/ovf_impl.h"
 
 #define ITEMS_MAX 1024
 
@@ -16,123 +18,16 @@ enum resource {
     RESOURCE_IDE = 5,
     RESOURCE_SCSI = 6,
     RESOURCE_ETHERNET = 10,
+    RESOURCE_FLOPPY = 14,
     RESOURCE_CD = 15,
     RESOURCE_DVD = 16,
     RESOURCE_DISK = 17,
+    RESOURCE_STORAGE_EXTENT = 19, /* a disk of XenServer */
+    RESOURCE_SERIAL_PORT = 21,
+    RESOURCE_PARALLEL_PORT = 22,
     RESOURCE_LOGICAL_DISK = 31,
+    RESOURCE_SOUND_CARD = 35, /* in VirtualBox */
 };
-
-struct text {
-    char text[1024];
-};
-
-struct ovf {
-    const xmlNode *envelope, *system, *hardware;
-    struct text configuration; /* the default one of several sizes, or "" */
-    bool has_pcie_controller;
-    struct foreign_vm *vm;
-};
-
-/* ---- XML. Namespaces and letter case are ignored, because exporters disagree on both. ---- */
-
-static bool equals(const char *a, const char *b)
-{
-    return strcasecmp(a, b) == 0;
-}
-
-/* The text in a list of nodes, without white space around it. */
-static struct text text_of(const xmlNode *first)
-{
-    struct text out = {""};
-    size_t len = 0;
-
-    for (const xmlNode *n = first; n != NULL; n = n->next) {
-        if ((n->type == XML_TEXT_NODE || n->type == XML_CDATA_SECTION_NODE) && n->content != NULL) {
-            const char *part = (const char *)n->content;
-
-            (void)snprintf(out.text + len, sizeof out.text - len, "%s",
-                           part + (len == 0 ? strspn(part, " \t\r\n") : 0));
-            len += strlen(out.text + len);
-        }
-    }
-    while (len > 0 && strchr(" \t\r\n", out.text[len - 1]) != NULL) {
-        out.text[--len] = '\0';
-    }
-    return out;
-}
-
-static struct text attribute(const xmlNode *element, const char *name)
-{
-    for (const xmlAttr *a = element != NULL ? element->properties : NULL; a != NULL; a = a->next) {
-        if (equals((const char *)a->name, name)) {
-            return text_of(a->children);
-        }
-    }
-    return text_of(NULL);
-}
-
-/* OVF 0.9 writes <Section xsi:type="ovf:DiskSection_Type"> for <DiskSection>, and <Content> likewise. */
-static bool is_element(const xmlNode *n, const char *name)
-{
-    char type[64];
-
-    if (n->type != XML_ELEMENT_NODE) {
-        return false;
-    }
-    if (!equals((const char *)n->name, "Section") && !equals((const char *)n->name, "Content")) {
-        return equals((const char *)n->name, name);
-    }
-    (void)snprintf(type, sizeof type, "%s_Type", name);
-    return strcasestr(attribute(n, "type").text, type) != NULL;
-}
-
-/* The first element with this name, from n on through its siblings. */
-static const xmlNode *seek(const xmlNode *n, const char *name)
-{
-    while (n != NULL && !is_element(n, name)) {
-        n = n->next;
-    }
-    return n;
-}
-
-static const xmlNode *child(const xmlNode *parent, const char *name)
-{
-    return parent != NULL ? seek(parent->children, name) : NULL;
-}
-
-static const xmlNode *child_with(const xmlNode *parent, const char *name, const char *key, const char *value)
-{
-    const xmlNode *n = child(parent, name);
-
-    while (n != NULL && strcmp(attribute(n, key).text, value) != 0) {
-        n = seek(n->next, name);
-    }
-    return n;
-}
-
-static struct text field(const xmlNode *parent, const char *name)
-{
-    const xmlNode *n = child(parent, name);
-
-    return text_of(n != NULL ? n->children : NULL);
-}
-
-/* 0 if the text is not a number. */
-static unsigned small_number(struct text text)
-{
-    uint64_t number = 0;
-
-    (void)foreign_parse_number(text.text, UINT16_MAX, &number);
-    return (unsigned)number;
-}
-
-/* The value of one of VMware's settings. */
-static struct text setting(const xmlNode *parent, const char *key)
-{
-    const xmlNode *n = child_with(parent, "Config", "key", key);
-
-    return attribute(n != NULL ? n : child_with(parent, "ExtraConfig", "key", key), "value");
-}
 
 /* ---- sizes ---- */
 
@@ -169,25 +64,6 @@ static uint64_t parse_unit(const char *text)
     return unit;
 }
 
-/* Replaces ${KEY} with that property's default value. */
-static struct text resolve_property(const struct ovf *ovf, struct text value)
-{
-    char key[256];
-
-    if (sscanf(value.text, "${%255[^}]}", key) != 1) {
-        return value;
-    }
-    for (const xmlNode *n = child(ovf->system, "ProductSection"); n != NULL;
-         n = seek(n->next, "ProductSection")) {
-        const xmlNode *property = child_with(n, "Property", "key", key);
-
-        if (property != NULL) {
-            return attribute(property, "value");
-        }
-    }
-    return value;
-}
-
 static int parse_size(const char *what, const char *number, const char *unit_text, uint64_t max,
                       uint64_t *bytes, struct err *e)
 {
@@ -203,9 +79,9 @@ static int parse_size(const char *what, const char *number, const char *unit_tex
 
 static int read_memory(const xmlNode *item, struct foreign_vm *vm, struct err *e)
 {
-    struct text unit = field(item, "AllocationUnits");
+    struct ovf_text unit = ovf_field(item, "AllocationUnits");
     uint64_t bytes = 0;
-    int rc = parse_size("the memory size", field(item, "VirtualQuantity").text,
+    int rc = parse_size("the memory size", ovf_field(item, "VirtualQuantity").text,
                         unit.text[0] != '\0' ? unit.text : "MB", FOREIGN_MEMORY_MIB_MAX << 20, &bytes, e);
 
     vm->memory_mib = (bytes + (1 << 20) - 1) >> 20;
@@ -214,8 +90,15 @@ static int read_memory(const xmlNode *item, struct foreign_vm *vm, struct err *e
 
 static int read_cpus(const xmlNode *item, struct foreign_vm *vm, struct err *e)
 {
-    struct text count = field(item, "VirtualQuantity");
+    struct ovf_text count = ovf_field(item, "VirtualQuantity");
+    uint64_t sockets = ovf_number(ovf_field(item, "num_of_sockets")); /* oVirt */
 
+    vm->cores = ovf_number(ovf_field(item, sockets != 0 ? "cpu_per_socket" : "CoresPerSocket"));
+    vm->threads = ovf_number(ovf_field(item, "threads_per_cpu"));
+    if (sockets != 0 && count.text[0] == '\0') {
+        (void)snprintf(count.text, sizeof count.text, "%" PRIu64,
+                       sockets * MAX(vm->cores, 1) * MAX(vm->threads, 1));
+    }
     if (!foreign_parse_number(count.text, FOREIGN_CPUS_MAX, &vm->cpus) || vm->cpus == 0) {
         return err_set(e, RC_BAD_INPUT, "the number of CPUs is '%s', but must be from 1 to %d",
                        printable(count.text).text, FOREIGN_CPUS_MAX);
@@ -228,20 +111,21 @@ static int read_cpus(const xmlNode *item, struct foreign_vm *vm, struct err *e)
 /* OVF 2 has StorageItem and EthernetPortItem besides Item. */
 static bool is_item(const xmlNode *n)
 {
-    return is_element(n, "Item") || is_element(n, "StorageItem") || is_element(n, "EthernetPortItem");
+    return ovf_is_element(n, "Item") || ovf_is_element(n, "StorageItem") ||
+           ovf_is_element(n, "EthernetPortItem");
 }
 
 static void read_disk_address(const struct ovf *ovf, const xmlNode *item, struct foreign_disk *disk)
 {
-    struct text parent = field(item, "Parent"), model;
+    struct ovf_text parent = ovf_field(item, "Parent"), model;
     const xmlNode *controller = ovf->hardware->children;
 
     while (controller != NULL &&
-           !(is_item(controller) && strcmp(field(controller, "InstanceID").text, parent.text) == 0)) {
+           !(is_item(controller) && strcmp(ovf_field(controller, "InstanceID").text, parent.text) == 0)) {
         controller = controller->next;
     }
-    model = field(controller, "ResourceSubType");
-    switch (small_number(field(controller, "ResourceType"))) {
+    model = ovf_field(controller, "ResourceSubType");
+    switch (ovf_number(ovf_field(controller, "ResourceType"))) {
     case RESOURCE_IDE:
         disk->bus = FOREIGN_IDE;
         break;
@@ -251,51 +135,87 @@ static void read_disk_address(const struct ovf *ovf, const xmlNode *item, struct
     default:
         disk->bus = strcasestr(model.text, "nvme") != NULL ? FOREIGN_NVME : FOREIGN_SATA;
     }
+    if (foreign_matches(model.text, "virtio?(-)scsi")) {
+        disk->bus = FOREIGN_VIRTIO_SCSI;
+    }
     disk->on_pvscsi = strcasestr(model.text, "VirtualSCSI") != NULL;
-    disk->controller = small_number(field(controller, "Address"));
-    disk->unit = small_number(field(item, "AddressOnParent"));
+    disk->controller = ovf_number(ovf_field(controller, "Address"));
+    disk->unit = ovf_number(ovf_field(item, "AddressOnParent"));
+}
+
+/* oVirt refers to an ID as GROUP/ID. */
+static const xmlNode *find_by_id(const xmlNode *section, const char *name, const char *key, const char *id)
+{
+    const xmlNode *n = ovf_child_with(section, name, key, id);
+    const char *slash = strrchr(id, '/');
+
+    return n == NULL && slash != NULL ? ovf_child_with(section, name, key, slash + 1) : n;
 }
 
 static int read_file_reference(const struct ovf *ovf, const char *id, struct foreign_disk *disk,
                                struct err *e)
 {
-    const xmlNode *file = child_with(child(ovf->envelope, "References"), "File", "id", id);
-    struct text compression = attribute(file, "compression"), chunk_size = attribute(file, "chunkSize");
+    const xmlNode *file = find_by_id(ovf_child(ovf->envelope, "References"), "File", "id", id);
+    struct ovf_text compression = ovf_attribute(file, "compression"),
+                    chunk_size = ovf_attribute(file, "chunkSize");
 
-    memcpy(disk->file, attribute(file, "href").text, sizeof disk->file);
+    memcpy(disk->file, ovf_attribute(file, "href").text, sizeof disk->file);
     if (disk->file[0] == '\0') {
         return err_set(e, RC_BAD_INPUT, "the References section does not name the file '%s'",
                        printable(id).text);
     }
-    disk->gzip = equals(compression.text, "gzip");
-    if (!disk->gzip && compression.text[0] != '\0' && !equals(compression.text, "identity")) {
+    disk->gzip = ovf_equals(compression.text, "gzip");
+    if (!disk->gzip && compression.text[0] != '\0' && !ovf_equals(compression.text, "identity")) {
         return err_set(e, RC_BAD_INPUT, "the compression '%s' is not supported",
                        printable(compression.text).text);
     }
     if (chunk_size.text[0] != '\0' && !foreign_parse_number(chunk_size.text, INT64_MAX, &disk->chunk_size)) {
         return err_set(e, RC_BAD_INPUT, "the chunk size '%s' is invalid", printable(chunk_size.text).text);
     }
-    (void)foreign_parse_number(attribute(file, "size").text, INT64_MAX, &disk->file_size);
+    (void)foreign_parse_number(ovf_attribute(file, "size").text, INT64_MAX, &disk->file_size);
     return RC_OK;
+}
+
+/* The attributes that oVirt and XenServer add to a <Disk>. */
+static void read_disk_extensions(const xmlNode *n, struct foreign_vm *vm, struct foreign_disk *disk)
+{
+    static const struct {
+        const char *name;
+        enum foreign_bus bus;
+    } interfaces[] = {{"IDE", FOREIGN_IDE}, {"VirtIO", FOREIGN_VIRTIO}, {"VirtIO_SCSI", FOREIGN_VIRTIO_SCSI}};
+
+    for (size_t i = 0; i < sizeof interfaces / sizeof *interfaces; i++) {
+        if (ovf_equals(ovf_attribute(n, "disk-interface").text, interfaces[i].name)) {
+            disk->bus = interfaces[i].bus;
+        }
+    }
+    if (ovf_is_true(ovf_attribute(n, "boot")) || ovf_is_true(ovf_attribute(n, "isBootable"))) {
+        disk->boots = true;
+    }
+    if (ovf_is_true(ovf_attribute(n, "shareable"))) {
+        foreign_note(vm, "a disk was shared with other VMs; this VM gets a copy of its own");
+    }
 }
 
 static int read_disk_contents(const struct ovf *ovf, const char *id, struct foreign_disk *disk, struct err *e)
 {
-    const xmlNode *n = child_with(child(ovf->envelope, "DiskSection"), "Disk", "diskId", id);
-    struct text file = attribute(n, "fileRef"), unit = attribute(n, "capacityAllocationUnits");
+    const xmlNode *n = find_by_id(ovf_child(ovf->envelope, "DiskSection"), "Disk", "diskId", id);
+    struct ovf_text file = ovf_attribute(n, "fileRef"), unit = ovf_attribute(n, "capacityAllocationUnits");
+    struct ovf_text capacity = ovf_attribute(n, "capacity");
     int rc;
 
     if (n == NULL) {
         return err_set(e, RC_BAD_INPUT, "the DiskSection does not describe the disk '%s'",
                        printable(id).text);
     }
-    if (attribute(n, "parentRef").text[0] != '\0') {
+    if (ovf_attribute(n, "parentRef").text[0] != '\0') {
         (void)err_set(e, RC_BAD_INPUT, "disk '%s' holds only the changes to another disk",
                       printable(id).text);
         err_hint(e, "export the VM again, without delta disks");
         return RC_BAD_INPUT;
     }
-    rc = parse_size("a disk's capacity", resolve_property(ovf, attribute(n, "capacity")).text,
+    read_disk_extensions(n, ovf->vm, disk);
+    rc = parse_size("a disk's capacity", ovf_properties_resolve(ovf, capacity.text),
                     unit.text[0] != '\0' ? unit.text : "byte", FOREIGN_DISK_BYTES_MAX, &disk->capacity, e);
     /* An image knows its own size. */
     return file.text[0] != '\0' ? read_file_reference(ovf, file.text, disk, e) : rc;
@@ -303,14 +223,15 @@ static int read_disk_contents(const struct ovf *ovf, const char *id, struct fore
 
 static bool is_boot_disk(const struct ovf *ovf, const xmlNode *item)
 {
-    const xmlNode *order = child_with(ovf->system, "BootOrderSection", "type", "disk");
+    const xmlNode *order = ovf_child_with(ovf->system, "BootOrderSection", "type", "disk");
 
-    return order != NULL && strcmp(attribute(order, "instanceId").text, field(item, "InstanceID").text) == 0;
+    return order != NULL &&
+           strcmp(ovf_attribute(order, "instanceId").text, ovf_field(item, "InstanceID").text) == 0;
 }
 
 static int read_disk(const struct ovf *ovf, const xmlNode *item, struct err *e)
 {
-    struct text resource = field(item, "HostResource"); /* ovf:/disk/ID or ovf:/file/ID */
+    struct ovf_text resource = ovf_field(item, "HostResource"); /* ovf:/disk/ID or ovf:/file/ID */
     const char *path = resource.text + (strncasecmp(resource.text, "ovf:", 4) == 0 ? 4 : 0);
     struct foreign_disk *disk = foreign_add_disk(ovf->vm, e);
 
@@ -320,8 +241,9 @@ static int read_disk(const struct ovf *ovf, const xmlNode *item, struct err *e)
     read_disk_address(ovf, item, disk);
     disk->boots = is_boot_disk(ovf, item);
     if (*path == '\0') { /* an empty disk that is not in the DiskSection */
-        return parse_size("a disk's capacity", field(item, "VirtualQuantity").text,
-                          field(item, "AllocationUnits").text, FOREIGN_DISK_BYTES_MAX, &disk->capacity, e);
+        return parse_size("a disk's capacity", ovf_field(item, "VirtualQuantity").text,
+                          ovf_field(item, "AllocationUnits").text, FOREIGN_DISK_BYTES_MAX, &disk->capacity,
+                          e);
     }
     path += strspn(path, "/");
     if (strncasecmp(path, "file/", 5) == 0) {
@@ -332,30 +254,60 @@ static int read_disk(const struct ovf *ovf, const xmlNode *item, struct err *e)
 
 /* ---- other devices ---- */
 
-static int read_nic(const xmlNode *item, struct foreign_vm *vm, struct err *e)
+static void read_cd_drive(const struct ovf *ovf, const xmlNode *item)
 {
-    struct foreign_nic *nic = foreign_add_nic(vm, e);
+    struct ovf_text resource = ovf_field(item, "HostResource");
+    struct foreign_disk medium = {.file = ""};
+    struct err e = ERR_INIT;
+    int rc;
+
+    ovf->vm->has_cdrom = true;
+    if (strcasestr(resource.text, "file/") != NULL) {
+        rc = read_file_reference(ovf, resource.text, &medium, &e);
+    } else if (strcasestr(resource.text, "disk/") != NULL) {
+        rc = read_disk_contents(ovf, resource.text, &medium, &e);
+    } else {
+        return;
+    }
+    if (rc != RC_OK) {
+        foreign_note(ovf->vm, "an ISO image is not imported: %s", printable(e.msg).text);
+    } else if (ovf_equals(ovf_field(item, "AutomaticAllocation").text, "false")) {
+        foreign_note(ovf->vm, "the ISO image '%s' is not imported, because its drive is disconnected",
+                     printable(medium.file).text);
+    } else {
+        foreign_add_medium(ovf->vm, &medium);
+    }
+}
+
+static int read_nic(struct ovf *ovf, const xmlNode *item, struct err *e)
+{
+    struct foreign_nic *nic = foreign_add_nic(ovf->vm, e);
+    struct ovf_text address = ovf_field(item, "Address");
 
     if (nic == NULL) {
         return RC_BAD_INPUT;
     }
-    nic->network = printable(field(item, "Connection").text);
-    nic->disconnected = equals(field(item, "AutomaticAllocation").text, "false");
-    foreign_set_model(nic, field(item, "ResourceSubType").text);
-    foreign_set_slot(nic, setting(item, "slotInfo.pciSlotNumber").text);
-    return foreign_set_mac(nic, field(item, "Address").text, e);
+    ovf->nic_item[ovf->vm->nics - 1] = item;
+    nic->network = printable(ovf_field(item, "Connection").text);
+    nic->disconnected = ovf_equals(ovf_field(item, "AutomaticAllocation").text, "false");
+    foreign_set_model(nic, ovf_field(item, "ResourceSubType").text);
+    if (address.text[0] == '\0' || address.text[0] == '{') { /* oVirt has the PCI address there */
+        address = ovf_field(item, "MACAddress");
+    }
+    return foreign_set_mac(nic, address.text, e);
 }
 
 static void read_other_device(struct ovf *ovf, const xmlNode *item)
 {
-    struct text model = field(item, "ResourceSubType");
+    struct ovf_text model = ovf_field(item, "ResourceSubType");
 
-    if (equals(model.text, "vmware.vtpm")) {
+    if (ovf_equals(model.text, "vmware.vtpm") || ovf_equals(ovf_field(item, "Type").text, "tpm")) {
         ovf->vm->has_tpm = true;
-    } else if (strcasestr(model.text, "pci.passthrough") != NULL ||
-               strcasestr(model.text, "nvdimm.device") != NULL) {
+    } else if (ovf_equals(ovf_field(item, "Type").text, "hostdev")) {
+        foreign_note(ovf->vm, "devices of the host are not imported");
+    } else if (foreign_matches(model.text, "*@(pci.passthrough|nvdimm.device|soundcard)*")) {
         foreign_note(ovf->vm, "the device '%s' is not imported", printable(model.text).text);
-    } else if (equals(model.text, "VirtualSCSI") || equals(model.text, "lsilogicsas") ||
+    } else if (ovf_equals(model.text, "VirtualSCSI") || ovf_equals(model.text, "lsilogicsas") ||
                strcasestr(model.text, "nvme") != NULL) {
         ovf->has_pcie_controller = true;
     }
@@ -363,22 +315,30 @@ static void read_other_device(struct ovf *ovf, const xmlNode *item)
 
 static int read_item(struct ovf *ovf, const xmlNode *item, struct err *e)
 {
-    switch (small_number(field(item, "ResourceType"))) {
+    static const char *const omitted[] = {[RESOURCE_FLOPPY] = "floppy drives",
+                                          [RESOURCE_SERIAL_PORT] = "the connections of serial ports",
+                                          [RESOURCE_PARALLEL_PORT] = "parallel ports",
+                                          [RESOURCE_SOUND_CARD] = "sound cards"};
+    unsigned type = ovf_number(ovf_field(item, "ResourceType"));
+
+    if (type < sizeof omitted / sizeof *omitted && omitted[type] != NULL) {
+        foreign_note(ovf->vm, "%s are not imported", omitted[type]);
+        return RC_OK;
+    }
+    switch (type) {
     case RESOURCE_CPU:
         return read_cpus(item, ovf->vm, e);
     case RESOURCE_MEMORY:
         return read_memory(item, ovf->vm, e);
     case RESOURCE_ETHERNET:
-        return read_nic(item, ovf->vm, e);
+        return read_nic(ovf, item, e);
     case RESOURCE_DISK:
+    case RESOURCE_STORAGE_EXTENT:
     case RESOURCE_LOGICAL_DISK:
         return read_disk(ovf, item, e);
     case RESOURCE_CD:
     case RESOURCE_DVD:
-        ovf->vm->has_cdrom = true;
-        if (strcasestr(field(item, "HostResource").text, "/file/") != NULL) {
-            foreign_note(ovf->vm, "the ISO image in the CD drive is not imported");
-        }
+        read_cd_drive(ovf, item);
         return RC_OK;
     default:
         read_other_device(ovf, item);
@@ -386,157 +346,137 @@ static int read_item(struct ovf *ovf, const xmlNode *item, struct err *e)
     }
 }
 
+/* ---- the VM ---- */
+
 /* False for the limits of a range, and for an item of another configuration. */
 static bool item_applies(const struct ovf *ovf, const xmlNode *item)
 {
-    struct text bound = attribute(item, "bound"), list = attribute(item, "configuration");
-    char *rest = NULL;
-
-    if (equals(bound.text, "min") || equals(bound.text, "max")) {
-        return false;
-    }
-    if (list.text[0] == '\0') {
-        return true;
-    }
-    for (const char *id = strtok_r(list.text, " ", &rest); id != NULL; id = strtok_r(NULL, " ", &rest)) {
-        if (strcmp(id, ovf->configuration.text) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return !foreign_matches(ovf_attribute(item, "bound").text, "@(min|max)") &&
+           ovf_is_in_configuration(ovf, item);
 }
 
-/* ---- the VM ---- */
+struct item {
+    xmlNode *node;
+    struct printable id;
+    unsigned type;
+    bool is_conditional;
+};
 
-static void choose_configuration(struct ovf *ovf)
+static bool is_same_device(const struct item *a, const struct item *b)
 {
-    const xmlNode *section = child(ovf->envelope, "DeploymentOptionSection");
-    const xmlNode *chosen = child_with(section, "Configuration", "default", "true");
-
-    ovf->configuration = attribute(chosen != NULL ? chosen : child(section, "Configuration"), "id");
-    if (ovf->configuration.text[0] != '\0') {
-        foreign_note(ovf->vm, "using the default configuration, '%s'",
-                     printable(ovf->configuration.text).text);
-    }
+    return (a->is_conditional || b->is_conditional) && a->type == b->type && a->id.text[0] != '\0' &&
+           strcmp(a->id.text, b->id.text) == 0;
 }
 
-static int find_system(struct ovf *ovf, struct err *e)
+/* A configuration's item may state only the fields that differ from an earlier item. Of two fields, the first
+ * counts. */
+static void override_fields(xmlNode *earlier, xmlNode *later)
 {
-    const xmlNode *parent = ovf->envelope, *collection;
-
-    while ((collection = child(parent, "VirtualSystemCollection")) != NULL &&
-           child(parent, "VirtualSystem") == NULL &&
-           seek(collection->next, "VirtualSystemCollection") == NULL) {
-        parent = collection;
-    }
-    ovf->system = child(parent, "VirtualSystem");
-    if (collection != NULL || (ovf->system != NULL && seek(ovf->system->next, "VirtualSystem") != NULL)) {
-        (void)err_set(e, RC_BAD_INPUT, "the file describes several VMs");
-        err_hint(e, "export each VM separately");
-        return RC_BAD_INPUT;
-    }
-    ovf->hardware = child(ovf->system, "VirtualHardwareSection");
-    return ovf->hardware != NULL ? RC_OK
-                                 : err_set(e, RC_BAD_INPUT, "the file does not describe a VM's hardware");
-}
-
-static void read_identity(const struct ovf *ovf)
-{
-    const xmlNode *os = child(ovf->system, "OperatingSystemSection");
-    const struct text names[] = {field(ovf->system, "Name"), attribute(ovf->system, "id")};
-    const struct text systems[] = {attribute(os, "osType"), field(os, "OSType"), field(os, "Description")};
-
-    for (size_t i = 0; i < sizeof names / sizeof *names && ovf->vm->name.text[0] == '\0'; i++) {
-        ovf->vm->name = printable(names[i].text);
-    }
-    for (size_t i = 0; i < sizeof systems / sizeof *systems && ovf->vm->os.text[0] == '\0'; i++) {
-        ovf->vm->os = printable(systems[i].text);
-    }
-    for (const xmlNode *n = child(ovf->system, "ProductSection"); n != NULL;
-         n = seek(n->next, "ProductSection")) {
-        if (child(n, "Property") != NULL) {
-            foreign_note(ovf->vm,
-                         "the OVF properties are not passed to the guest; configure it at its console");
+    for (xmlNode *n = later->children, *next; n != NULL; n = next) {
+        next = n->next;
+        if (n->type == XML_ELEMENT_NODE) {
+            (void)xmlAddPrevSibling(earlier->children, n);
         }
     }
 }
 
-static enum foreign_firmware read_firmware(const struct ovf *ovf)
+static int read_items(struct ovf *ovf, struct err *e)
 {
-    const xmlNode *virtualbox = child(child(ovf->system, "Machine"), "Hardware");
-    struct text firmware = setting(ovf->hardware, "firmware");
+    struct item items[ITEMS_MAX];
+    unsigned count = 0, seen = 0;
+    int rc = RC_OK;
 
-    if (virtualbox != NULL) {
-        return strncasecmp(attribute(child(virtualbox, "Firmware"), "type").text, "EFI", 3) == 0
-                   ? FOREIGN_UEFI
-                   : FOREIGN_BIOS;
-    }
-    if (equals(firmware.text, "efi")) {
-        return equals(setting(ovf->hardware, "bootOptions.efiSecureBootEnabled").text, "true")
-                   ? FOREIGN_SECURE_BOOT
-                   : FOREIGN_UEFI;
-    }
-    return equals(firmware.text, "bios") ? FOREIGN_BIOS : FOREIGN_FIRMWARE_UNKNOWN;
-}
+    for (xmlNode *n = ovf->hardware->children; n != NULL; n = n->next) {
+        unsigned same = 0;
 
-static void place_nics(const struct ovf *ovf)
-{
-    static const unsigned virtualbox_devices[FOREIGN_NICS_MAX] = {3, 8, 9, 10, 16, 17, 18, 19};
-    struct text type = field(child(ovf->hardware, "System"), "VirtualSystemType");
-
-    if (strcasestr(type.text, "virtualbox") == NULL) {
-        foreign_assign_vmware_slots(ovf->vm, ovf->has_pcie_controller);
-        return;
-    }
-    for (unsigned i = 0; i < ovf->vm->nics; i++) {
-        ovf->vm->nic[i].slot = 0;
-        ovf->vm->nic[i].pci_device = virtualbox_devices[i];
-    }
-}
-
-static int read_vm(struct ovf *ovf, struct err *e)
-{
-    unsigned items = 0;
-    int rc = find_system(ovf, e);
-
-    if (rc != RC_OK) {
-        return rc;
-    }
-    choose_configuration(ovf);
-    for (const xmlNode *n = ovf->hardware->children; n != NULL && rc == RC_OK; n = n->next) {
-        if (is_item(n) && ++items > ITEMS_MAX) {
+        if (!is_item(n) || !item_applies(ovf, n)) {
+            continue;
+        }
+        if (++seen > ITEMS_MAX) {
             return err_set(e, RC_BAD_INPUT, "the VM has more than %d devices", ITEMS_MAX);
         }
-        if (is_item(n) && item_applies(ovf, n)) {
-            rc = read_item(ovf, n, e);
+        items[count].node = n;
+        items[count].id = printable(ovf_field(n, "InstanceID").text);
+        items[count].type = ovf_number(ovf_field(n, "ResourceType"));
+        items[count].is_conditional = ovf_attribute(n, "configuration").text[0] != '\0';
+        while (same < count && !is_same_device(&items[same], &items[count])) {
+            same++;
+        }
+        if (same < count) {
+            override_fields(items[same].node, n);
+        } else {
+            count++;
         }
     }
-    if (rc != RC_OK) {
-        return rc;
+    for (unsigned i = 0; i < count && rc == RC_OK; i++) {
+        rc = read_item(ovf, items[i].node, e);
     }
-    read_identity(ovf);
-    ovf->vm->firmware = read_firmware(ovf);
-    place_nics(ovf);
-    return foreign_finish(ovf->vm, e);
+    return rc;
 }
 
-int ovf_parse(const char *text, size_t len, struct foreign_vm *out, struct err *e)
+/* Names the system of a value of CIM_OperatingSystem.OSType. */
+static const char *name_of_os_type(const char *id)
 {
-    size_t converted_len = len;
-    AUTO_FREE char *converted = xml_to_utf8(text, &converted_len);
-    AUTO_XML_DOC xmlDoc *doc = converted != NULL ? xml_read(converted, converted_len, "OVF descriptor", e)
-                                                 : xml_read(text, len, "OVF descriptor", e);
-    struct ovf ovf = {.vm = out};
+    static const struct {
+        const char *ids, *name;
+    } types[] = {{"@(1[5-8]|58|63|67|69|7[0-2])", "Windows NT"},
+                 {"@(7[3467]|10[35]|11[1-7]|12[0-2])", "Windows"},
+                 {"@(36|79|8[02-9]|9[0-9]|10[016-9])", "Linux"}};
+
+    for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
+        if (foreign_matches(id, types[i].ids)) {
+            return types[i].name;
+        }
+    }
+    return "";
+}
+
+static void read_name_and_os(const struct ovf *ovf)
+{
+    const xmlNode *os = ovf_child(ovf->system, "OperatingSystemSection");
+    const struct ovf_text systems[] = {ovf_attribute(os, "osType"), ovf_field(os, "OSType"),
+                                       ovf_field(os, "Description")};
+    struct foreign_vm *vm = ovf->vm;
+
+    vm->name = printable(ovf_field(ovf->system, "Name").text);
+    if (vm->name.text[0] == '\0') {
+        vm->name = printable(ovf_attribute(ovf->system, "id").text);
+    }
+    for (size_t i = 0; i < sizeof systems / sizeof *systems && vm->guest == FOREIGN_GUEST_UNKNOWN; i++) {
+        foreign_set_os(vm, systems[i].text);
+    }
+    if (vm->guest == FOREIGN_GUEST_UNKNOWN) {
+        foreign_set_os(vm, name_of_os_type(ovf_attribute(os, "id").text));
+    }
+}
+
+static int read_vm(struct ovf *ovf, struct buf *environment, struct err *e)
+{
+    if (ovf_choose(ovf, e) != RC_OK || ovf_properties_read(ovf, e) != RC_OK || read_items(ovf, e) != RC_OK) {
+        return e->rc;
+    }
+    read_name_and_os(ovf);
+    if (ovf_read_vendor_settings(ovf, e) != RC_OK || foreign_finish(ovf->vm, e) != RC_OK) {
+        return e->rc;
+    }
+    return ovf_properties_write_environment(ovf, environment, e);
+}
+
+int ovf_parse(const char *text, size_t len, const struct ovf_choices *choices, struct foreign_vm *out,
+              struct buf *environment, struct err *e)
+{
+    AUTO_XML_DOC xmlDoc *doc = ovf_read_document(text, len, e);
+    CLEANUP(ovf_properties_free) struct ovf ovf = {.choices = choices, .vm = out};
 
     memset(out, 0, sizeof *out);
     if (doc == NULL) {
         return RC_BAD_INPUT;
     }
     ovf.envelope = xmlDocGetRootElement(doc);
-    if (!is_element(ovf.envelope, "Envelope")) {
+    if (!ovf_is_element(ovf.envelope, "Envelope")) {
         return err_set(e, RC_BAD_INPUT,
                        "the root element is <%s>, but that of an OVF descriptor is <Envelope>",
                        printable((const char *)ovf.envelope->name).text);
     }
-    return read_vm(&ovf, e);
+    return read_vm(&ovf, environment, e);
 }

@@ -2,17 +2,14 @@
 
 #include <string.h>
 #include <strings.h>
-#include <sys/mman.h>
 
 #include "base/files.h"
-#include "base/program.h"
 #include "common/cleanup.h"
 #include "common/rc.h"
 #include "common/units.h"
 #include "disk/image_neighbours.h"
+#include "import/guest.h"
 #include "import/manifest.h"
-#include "import/ovf.h"
-#include "import/partitions.h"
 #include "import/report.h"
 #include "import/unpack.h"
 #include "import/vmx.h"
@@ -72,7 +69,11 @@ static int read_ovf(struct package *p, const struct untrusted_file *file, struct
     CLEANUP(buf_fini) struct buf text = BUF_INIT;
     int rc = read_text(file, OVF_SIZE_MAX, &text, e);
 
-    rc = rc != RC_OK ? rc : ovf_parse((const char *)text.data, text.len, &p->vm, e);
+    rc = rc != RC_OK ? rc
+                     : ovf_parse((const char *)text.data, text.len, &p->choices, &p->vm, &p->environment, e);
+    if (p->is_base_image) {
+        p->vm.notes = 0; /* only the disk is used */
+    }
     return rc != RC_OK ? rc : read_manifest(p, file, e);
 }
 
@@ -99,32 +100,6 @@ static int read_vmx(struct package *p, const struct untrusted_file *file, struct
 
     rc = rc != RC_OK ? rc : read_text(file, VMX_SIZE_MAX, &text, e);
     return rc != RC_OK ? rc : vmx_parse((const char *)text.data, text.len, &p->vm, e);
-}
-
-/* Gives a single image the devices that are usual for the hypervisor which uses its format. */
-static void describe_single_disk(struct package *p)
-{
-    struct foreign_disk *disk = &p->vm.disk[0];
-    struct foreign_nic *nic = &p->vm.nic[0];
-
-    p->format = p->image[0].format;
-    p->vm.disks = p->vm.nics = 1;
-    disk->boots = true;
-    if (strcmp(p->format, "vmdk") == 0) {
-        disk->bus = FOREIGN_SCSI;
-        disk->on_pvscsi = true;
-        nic->model = "vmxnet3";
-        foreign_assign_vmware_slots(&p->vm, true);
-    } else if (strcmp(p->format, "vdi") == 0) {
-        disk->bus = FOREIGN_SATA;
-        *nic = (struct foreign_nic){.model = "e1000", .pci_device = 3};
-    } else if (strcmp(p->format, "vhdx") == 0 || strcmp(p->format, "vpc") == 0) {
-        disk->bus = FOREIGN_SATA;
-        nic->model = "e1000e";
-    } else {
-        disk->bus = FOREIGN_VIRTIO;
-        nic->model = "virtio";
-    }
 }
 
 /* ---- the disks ---- */
@@ -246,51 +221,30 @@ static int check_disks(struct package *p, struct err *e)
     return RC_OK;
 }
 
-/* Learns nothing if the disk cannot be read. The copy then reports why. */
-static struct partition_facts inspect_partitions(const char *source)
+/* A description often names an ISO image that was not copied with the VM. That is not an error. */
+static int open_medium(struct package *p, unsigned i, struct err *e)
 {
-    uint8_t start[PARTITIONS_SIZE] = {0};
-    AUTO_CLOSE int fd = memfd_create("partitions", MFD_CLOEXEC);
-    AUTO_FREE char *input = NULL;
-    char output[64], block_size[32];
+    struct foreign_disk medium = p->vm.medium[i];
+    struct untrusted_file file;
+    bool is_short = false;
+    int rc;
 
-    (void)snprintf(output, sizeof output, "of=/proc/%d/fd/%d", (int)getpid(), fd);
-    (void)snprintf(block_size, sizeof block_size, "bs=%d", PARTITIONS_SIZE);
-    if (source == NULL || fd < 0 || asprintf(&input, "if=%s", source) < 0) {
-        input = NULL;
-        return (struct partition_facts){0};
+    (void)snprintf(medium.file, sizeof medium.file, "%s", untrusted_base_name(p->vm.medium[i].file));
+    if (untrusted_files_find(&p->source.files, medium.file, &file, NULL) == RC_REFUSED) {
+        return RC_OK;
     }
-    if (program_run_with_timeout(
-            (const char *[]){"qemu-img", "dd", block_size, "count=1", input, output, NULL}, 60, NULL) !=
-            RC_OK ||
-        pread(fd, start, sizeof start, 0) < 0) {
-        return (struct partition_facts){0};
+    rc = unpack_disk(&p->source.files, &medium, &file, &is_short, e);
+    if (rc != RC_OK) {
+        return rc == RC_NOT_FOUND ? RC_OK : rc;
     }
-    return partitions_inspect(start);
-}
-
-/* Takes what the description does not state from the boot disk. */
-static void complete_description(struct package *p)
-{
-    const char *os = p->vm.os.text;
-    bool is_os_known = *os != '\0' && strcasecmp(os, "other") != 0 && strcasecmp(os, "other-64") != 0 &&
-                       strncasecmp(os, "otherGuest", strlen("otherGuest")) != 0;
-    struct partition_facts facts = {0};
-    unsigned boot = 0;
-
-    while (!p->vm.disk[boot].boots) {
-        boot++;
+    if (is_short && file.size < medium.file_size) {
+        (void)err_set(e, RC_BAD_INPUT, "the ISO image '%s' is incomplete: it is smaller than the OVF states",
+                      printable(file.name).text);
+        err_hint(e, "copy the file again; if the OVF is wrong, correct ovf:size");
+        return RC_BAD_INPUT;
     }
-    if (p->image[boot].may_be_no_disk) {
-        foreign_note(&p->vm, "warning: " UNTRUSTED_IMAGE_NO_DISK);
-    }
-    if (!is_os_known || p->vm.firmware == FOREIGN_FIRMWARE_UNKNOWN) {
-        facts = inspect_partitions(p->image[boot].source);
-    }
-    p->is_windows = is_os_known ? foreign_os_is_windows(os) : facts.is_windows;
-    if (p->vm.firmware == FOREIGN_FIRMWARE_UNKNOWN) {
-        p->vm.firmware = facts.needs_uefi ? FOREIGN_UEFI : FOREIGN_BIOS;
-    }
+    p->medium[i] = file;
+    return unpack_to_own_file(&p->medium[i], e);
 }
 
 /* ---- the package ---- */
@@ -300,6 +254,9 @@ static int read_description(struct package *p, const struct untrusted_file *file
     if (has_suffix(file->name, ".ovf")) {
         p->format = p->source.is_archive ? "ova" : "ovf";
         return read_ovf(p, file, e);
+    }
+    if (p->choices.vm != NULL || p->choices.configuration != NULL || p->choices.properties != NULL) {
+        return err_set(e, RC_USAGE, "--vm, --configuration and --property apply only to an OVF or OVA");
     }
     if (has_suffix(file->name, ".vmx") || has_suffix(file->name, ".vmtx")) {
         p->format = "vmx";
@@ -330,7 +287,7 @@ int package_open(struct package *p, const char *location, struct err *e)
         return rc;
     }
     if (p->format == NULL) {
-        describe_single_disk(p);
+        guest_describe_single_image(p);
     }
     if (p->vm.name.text[0] == '\0') {
         p->vm.name = p->source.title;
@@ -340,8 +297,11 @@ int package_open(struct package *p, const char *location, struct err *e)
         foreign_note(&p->vm, "warning: --checksum covers only '%s', and not the files that it refers to",
                      printable(file.name).text);
     }
-    complete_description(p);
-    return RC_OK;
+    guest_inspect_disks(p);
+    for (unsigned i = 0; i < p->vm.media && rc == RC_OK && !p->is_base_image; i++) {
+        rc = open_medium(p, i, e);
+    }
+    return rc;
 }
 
 int package_verify(const struct package *p, struct err *e)
@@ -358,4 +318,5 @@ void package_fini(struct package *p)
     }
     source_fini(&p->source);
     buf_fini(&p->manifest);
+    buf_fini(&p->environment);
 }

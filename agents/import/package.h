@@ -4,21 +4,25 @@
 
 #include "common/buf.h"
 #include "disk/untrusted_image.h"
-#include "import/foreign_vm.h"
+#include "import/ovf.h"
 #include "import/source.h"
 
 struct package {
     /* The caller may set these before package_open(). */
     const char *checksum;
     bool ignores_snapshots;
+    struct ovf_choices choices;
+    unsigned boot_disk; /* from 1; 0 to detect it */
     bool is_base_image; /* a qcow2 overlay beside it causes only a warning */
 
     const char *format; /* "ova", "ovf", "vmx" or an image's format */
     struct foreign_vm vm;
-    bool is_windows;
+    bool is_single_image;
     /* For each disk of the VM. An empty disk has no source. */
     struct untrusted_image image[FOREIGN_DISKS_MAX];
     uint64_t size[FOREIGN_DISKS_MAX];
+    struct untrusted_file medium[FOREIGN_MEDIA_MAX]; /* the size is 0 if the package lacks it */
+    struct buf environment;                          /* see ovf_parse() */
 
     struct source source;
     struct buf manifest; /* empty if there is none */

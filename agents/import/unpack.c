@@ -174,17 +174,6 @@ int unpack_decompress(struct untrusted_file *file, uint64_t limit, struct err *e
     return rc;
 }
 
-int unpack_member(const struct untrusted_files *files, const char *name, struct untrusted_file *out,
-                  struct err *e)
-{
-    int rc = find_file(files, name, out, e);
-
-    if (rc == RC_OK) {
-        rc = unpack_decompress(out, FOREIGN_DISK_BYTES_MAX, e);
-    }
-    return rc != RC_OK ? rc : unpack_to_own_file(out, e);
-}
-
 static int join_chunks(const struct untrusted_files *files, const struct foreign_disk *disk, uint64_t limit,
                        struct untrusted_file *out, struct err *e)
 {

@@ -11,9 +11,6 @@
 /* Finds the image of a disk. Sets *is_short if the file is smaller than the OVF states. */
 int unpack_disk(const struct untrusted_files *files, const struct foreign_disk *disk,
                 struct untrusted_file *out, bool *is_short, struct err *e);
-/* Finds another file that an OVF names, such as an ISO image, and provides it as the whole of out->path. */
-int unpack_member(const struct untrusted_files *files, const char *name, struct untrusted_file *out,
-                  struct err *e);
 /* Replaces a compressed file with its contents, of at most `limit` bytes. Leaves other files unchanged. */
 int unpack_decompress(struct untrusted_file *file, uint64_t limit, struct err *e);
 /* Replaces a block device, or a member that is stored in its archive, with a copy. */

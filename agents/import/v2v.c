@@ -29,7 +29,7 @@ bool v2v_is_needed(const struct package *p)
     /* Their default initramfs or kernel has all storage drivers. */
     static const char *const generic[] = {"debian", "ubuntu", "freebsd"};
 
-    if (p->is_windows) {
+    if (p->vm.guest == FOREIGN_WINDOWS) {
         return true;
     }
     for (size_t i = 0; i < sizeof generic / sizeof *generic; i++) {
@@ -62,7 +62,8 @@ int v2v_check_installed(const struct package *p, struct err *e)
         return RC_NOT_FOUND;
     }
     /* Without them, virt-v2v only warns, and Windows would not boot. */
-    if (p->is_windows && getenv("VIRTIO_WIN") == NULL && access(WINDOWS_DRIVERS, F_OK) != 0) {
+    if (p->vm.guest == FOREIGN_WINDOWS && getenv("VIRTIO_WIN") == NULL &&
+        access(WINDOWS_DRIVERS, F_OK) != 0) {
         (void)err_set(e, RC_NOT_FOUND, "the virtio drivers for Windows are not in " WINDOWS_DRIVERS);
         err_hint(e, "set VIRTIO_WIN to the path of virtio-win.iso, or omit --virtio");
         return RC_NOT_FOUND;

@@ -1,12 +1,12 @@
 #include "import/vmx.h"
 
-#include <libxml/xmlstring.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
 #include "common/cleanup.h"
 #include "common/rc.h"
+#include "disk/declared_encoding.h"
 #include "domain/xml_read.h"
 
 #define SETTINGS_MAX 8192
@@ -29,34 +29,27 @@ static void vmx_fini(struct vmx *vmx)
 
 /* ---- the text ---- */
 
-/* An editor may have saved the file as UTF-8 without updating `.encoding`. */
-static void detect_encoding(const char *text, size_t len, char encoding[32])
+static const char *detect_utf16(const char *text, size_t len)
 {
-    const char *declared = strcasestr(text, ".encoding");
-    const char *found = "windows-1252";
-
     if (strncmp(text, "\xff\xfe", 2) == 0 || strncmp(text, "\xfe\xff", 2) == 0) {
-        found = "UTF-16";
-    } else if (len >= 2 && (text[0] == '\0') != (text[1] == '\0')) {
-        found = text[0] == '\0' ? "UTF-16BE" : "UTF-16LE";
-    } else if (xmlCheckUTF8((const unsigned char *)text) != 0) {
-        found = "UTF-8";
-    } else if (declared != NULL &&
-               sscanf(declared + strlen(".encoding"), " = \"%31[A-Za-z0-9_-]", encoding) == 1 &&
-               strcasecmp(encoding, "UTF-8") != 0) {
-        return;
+        return "UTF-16";
     }
-    (void)snprintf(encoding, 32, "%s", found);
+    if (len >= 2 && (text[0] == '\0') != (text[1] == '\0')) {
+        return text[0] == '\0' ? "UTF-16BE" : "UTF-16LE";
+    }
+    return NULL;
 }
 
 static int decode(struct vmx *vmx, const char *text, size_t len, struct err *e)
 {
-    char encoding[32];
+    const char *utf16 = detect_utf16(text, len);
+    char declared[DECLARED_ENCODING_SIZE];
 
-    detect_encoding(text, len, encoding);
-    vmx->text = xml_convert_to_utf8(encoding, text, &len);
+    declared_encoding_find(text, ".encoding", declared);
+    vmx->text = utf16 != NULL ? xml_convert_to_utf8(utf16, text, &len)
+                              : declared_encoding_decode(declared, text, &len);
     if (vmx->text == NULL) {
-        (void)err_set(e, RC_BAD_INPUT, "the file is not valid %s", encoding);
+        (void)err_set(e, RC_BAD_INPUT, "the file is not valid %s", declared[0] != '\0' ? declared : "text");
         err_hint(e, "save it as UTF-8");
         return RC_BAD_INPUT;
     }
@@ -198,7 +191,10 @@ static int read_drive(const struct vmx *vmx, const char *controller, const struc
     if (strcasestr(type, "cdrom") != NULL) {
         vm->has_cdrom = true;
         if (strcasestr(file, ".iso") != NULL && !is_false(vmx, device, "startConnected")) {
-            foreign_note(vm, "the ISO image '%s' is not imported", printable(file).text);
+            struct foreign_disk medium = *address;
+
+            (void)snprintf(medium.file, sizeof medium.file, "%s", file);
+            foreign_add_medium(vm, &medium);
         }
         return RC_OK;
     }
@@ -217,6 +213,7 @@ static int read_drive(const struct vmx *vmx, const char *controller, const struc
     (void)snprintf(disk->file, sizeof disk->file, "%s", file);
     disk->boots =
         strcspn(boot_order, ", ") == strlen(device) && strncasecmp(boot_order, device, strlen(device)) == 0;
+    disk->independent = foreign_matches(get(vmx, device, "mode"), "independent*");
     note_special_disk(vmx, controller, device, vm);
     return RC_OK;
 }
@@ -257,10 +254,23 @@ static const char *network_name(const struct vmx *vmx, const char *device)
             return get(vmx, device, keys[i]);
         }
     }
+    if (is(vmx, device, "connectionType", "pvn") && !is(vmx, device, "pvnID", "")) {
+        return get(vmx, device, "pvnID");
+    }
     if (is(vmx, device, "connectionType", "custom")) {
         return get(vmx, device, "vnet");
     }
     return is(vmx, device, "connectionType", "") ? "bridged" : get(vmx, device, "connectionType");
+}
+
+/* Of Workstation's and Fusion's networks, vmnet0 is bridged and vmnet8 has NAT. The others are host-only by
+ * default. */
+static bool is_isolated(const struct vmx *vmx, const char *device)
+{
+    if (is(vmx, device, "connectionType", "custom")) {
+        return foreign_matches(get(vmx, device, "vnet"), "*vmnet[1-79]*");
+    }
+    return is(vmx, device, "connectionType", "pvn") || is(vmx, device, "connectionType", "hostonly");
 }
 
 static int read_nic(const struct vmx *vmx, unsigned index, struct foreign_vm *vm, struct err *e)
@@ -278,6 +288,8 @@ static int read_nic(const struct vmx *vmx, unsigned index, struct foreign_vm *vm
         return RC_BAD_INPUT;
     }
     nic->network = printable(network_name(vmx, device));
+    nic->connection = printable(get(vmx, device, "connectionType"));
+    nic->isolated = is_isolated(vmx, device);
     nic->disconnected = is_false(vmx, device, "startConnected");
     foreign_set_model(nic, get(vmx, device, "virtualDev"));
     foreign_set_slot(nic, get(vmx, device, "pciSlotNumber"));
@@ -296,6 +308,45 @@ static int read_number(const struct vmx *vmx, const char *key, uint64_t max, uin
     return RC_OK;
 }
 
+static void read_identity(const struct vmx *vmx, struct foreign_vm *vm)
+{
+    foreign_set_os(vm, get(vmx, "", "guestOS"));
+    foreign_set_vmware_uuid(vm, get(vmx, "uuid", "bios"), strtoul(get(vmx, "virtualHW", "version"), NULL, 10),
+                            get(vmx, "acpi", "smbiosVersion2.7"));
+    vm->cores = 1;
+    (void)foreign_parse_number(get(vmx, "cpuid", "coresPerSocket"), FOREIGN_CPUS_MAX, &vm->cores);
+    if (is(vmx, "rtc", "diffFromUTC", "0") || is_true(vmx, "rtc", "startInUTC")) {
+        vm->clock = FOREIGN_UTC;
+    } else if (!is(vmx, "rtc", "diffFromUTC", "")) {
+        foreign_note(vm, "the clock's offset from UTC (rtc.diffFromUTC) is not imported");
+    }
+}
+
+static void note_omitted_devices(const struct vmx *vmx, struct foreign_vm *vm)
+{
+    static const struct {
+        const char *pattern, *what;
+    } devices[] = {
+        {"pciPassthru[0-9]*.present", "PCI devices of the host"},
+        {"serial[0-9]*.present", "the connections of serial ports"},
+        {"parallel[0-9].present", "parallel ports"},
+        {"floppy[0-9].present", "floppy drives"},
+        {"sound.present", "sound cards"},
+        {"nvdimm*:*.present", "NVDIMMs"},
+        {"sharedFolder*.present", "shared folders"},
+        {"usb*.autoConnect.device*", "USB devices of the host"},
+        {"guestinfo.@(ovfEnv|userdata|metadata|ignition*)", "the guestinfo settings"},
+    };
+
+    for (const struct setting *s = vmx->setting; s < vmx->setting + vmx->settings; s++) {
+        for (size_t i = 0; i < sizeof devices / sizeof *devices; i++) {
+            if (foreign_matches(s->key, devices[i].pattern) && !foreign_matches(s->value, "?(false|no|0)")) {
+                foreign_note(vm, "%s are not imported", devices[i].what);
+            }
+        }
+    }
+}
+
 static int read_machine(const struct vmx *vmx, struct foreign_vm *vm, struct err *e)
 {
     char name[sizeof vm->name.text];
@@ -304,14 +355,12 @@ static int read_machine(const struct vmx *vmx, struct foreign_vm *vm, struct err
     (void)snprintf(name, sizeof name, "%s", get(vmx, "", "displayName"));
     foreign_unescape(name, '%'); /* vCenter writes '/' as %2f */
     vm->name = printable(name);
-    vm->os = printable(get(vmx, "", "guestOS"));
+    read_identity(vmx, vm);
     vm->has_tpm = is_true(vmx, "vtpm", "present");
     vm->firmware = !is(vmx, "", "firmware", "efi")              ? FOREIGN_BIOS
                    : is_true(vmx, "uefi.secureBoot", "enabled") ? FOREIGN_SECURE_BOOT
                                                                 : FOREIGN_UEFI;
-    if (is_true(vmx, "pciPassthru0", "present")) {
-        foreign_note(vm, "PCI devices of the host are not imported");
-    }
+    note_omitted_devices(vmx, vm);
     if (!is(vmx, "checkpoint", "vmState", "")) {
         foreign_note(vm, "the VM is suspended; its memory is not imported, so it boots as after a power cut");
     }

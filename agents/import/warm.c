@@ -207,7 +207,6 @@ static struct json_object *describe_source(void)
     struct json_object *description;
 
     w.source.format = "esxi";
-    w.source.is_windows = foreign_os_is_windows(w.source.vm.os.text);
     description = describe_package(&w.source);
     put_text(description, "vmx", w.host.vmx);
     return description;

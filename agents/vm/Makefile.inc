@@ -7,6 +7,7 @@ libagents_a_SOURCES += \
 	agents/vm/offers.c agents/vm/offers.h \
 	agents/vm/host_dependencies.c agents/vm/host_dependencies.h \
 	agents/vm/image_marks.c agents/vm/image_marks.h \
+	agents/vm/installer_key.c agents/vm/installer_key.h \
 	agents/vm/inventory.c agents/vm/inventory.h \
 	agents/vm/snapshot_file.c agents/vm/snapshot_file.h \
 	agents/vm/snapshot_list.c agents/vm/snapshot_list.h \

@@ -30,6 +30,7 @@
 #include "vm/firmware.h"
 #include "vm/image_marks.h"
 #include "vm/images.h"
+#include "vm/installer_key.h"
 #include "vm/reopen.h"
 #include "vm/snapshots.h"
 #include "vm/tpm.h"
@@ -236,6 +237,7 @@ static int fail_creation(virConnectPtr conn)
 static int start(struct action *a)
 {
     int found, rc = vm_refuse_other_starters(a->conn);
+    bool needs_key = false;
     enum virt_state state;
     AUTO_DOMAIN virDomainPtr dom = NULL;
 
@@ -271,6 +273,7 @@ static int start(struct action *a)
             disk_keeper_stop(vm.uuid);
             return rc;
         }
+        needs_key = installer_key_is_needed(&vm.domain);
         action_record_action_in_lock_file();
         dom = virDomainCreateXML(a->conn, vm.domain.xml, 0);
         if (!dom) {
@@ -281,6 +284,9 @@ static int start(struct action *a)
         }
         firmware_mark_started();
         virt_mark(dom);
+    }
+    if (needs_key) {
+        installer_key_press(dom, &vm.domain);
     }
     if (bounded_cancelled()) {
         /* Nobody waits for it any more: what comes this late, after a hang of libvirtd, may have been decided

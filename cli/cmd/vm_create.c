@@ -23,12 +23,14 @@
 
 /* Windows has no virtio drivers of its own. */
 static const struct profile {
-    enum spec_os os;
     enum spec_firmware firmware;
     const char *disk_bus, *nic_model;
     struct hardware defaults; /* the disk size applies to an empty disk */
-} linux_profile = {SPEC_LINUX, SPEC_BIOS, "virtio", "virtio", {20 * GIB, 2048, 2}},
-  windows_profile = {SPEC_WINDOWS, SPEC_SECURE_BOOT, "sata", "e1000e", {64 * GIB, 4096, 2}};
+} profiles[] = {
+    [SPEC_LINUX] = {SPEC_BIOS, "virtio", "virtio", {20 * GIB, 2048, 2}},
+    [SPEC_WINDOWS] = {SPEC_SECURE_BOOT, "sata", "e1000e", {64 * GIB, 4096, 2}},
+    [SPEC_OTHER] = {SPEC_BIOS, "sata", "e1000", {20 * GIB, 2048, 2}},
+};
 
 struct creation {
     struct new_disks disks;
@@ -38,6 +40,41 @@ struct creation {
     struct hardware wanted;
     char network[NEW_VM_NETWORK_SIZE], iso[PATH_MAX];
 };
+
+static enum spec_firmware choose_firmware(const struct creation *v, struct json_object *image)
+{
+    const struct cli *c = v->disks.c;
+    const enum spec_firmware usual = v->profile->firmware;
+    const enum spec_firmware needed = spec_parse_firmware(get_text(image, "firmware"), usual);
+
+    if (cli_flag(c, "firmware") || (needed == SPEC_BIOS) == (usual == SPEC_BIOS)) {
+        return spec_parse_firmware(cli_value(c, "firmware"), usual);
+    }
+    cli_note(c, "%s: the image boots with %s; to override that, use --firmware", c->arg[0],
+             needed == SPEC_BIOS ? "BIOS" : "UEFI");
+    return needed;
+}
+
+/* `image` is as in agents/import/describe.h, or NULL. */
+static void describe_machine(struct creation *v, struct json_object *image)
+{
+    const struct cli *c = v->disks.c;
+    const char *detected = get_text(image, "guest");
+
+    v->spec.os = spec_parse_os(cli_flag(c, "os") ? cli_value(c, "os") : detected, SPEC_LINUX);
+    if (!cli_flag(c, "os") && v->spec.os != SPEC_LINUX) {
+        cli_note(c, "%s: using --os %s, because of the image's contents", c->arg[0], detected);
+    }
+    v->profile = &profiles[v->spec.os];
+    v->spec.firmware = choose_firmware(v, image);
+    v->spec.has_tpm = v->spec.os == SPEC_WINDOWS && v->spec.firmware != SPEC_BIOS;
+    v->spec.memory_mib = v->wanted.memory_mib != 0 ? v->wanted.memory_mib : v->profile->defaults.memory_mib;
+    v->spec.cpus = v->wanted.cpus != 0 ? v->wanted.cpus : v->profile->defaults.cpus;
+    if (v->network[0] != '\0') {
+        v->spec.nic[v->spec.nics++] =
+            (struct spec_nic){.network = v->network, .model = v->profile->nic_model};
+    }
+}
 
 /* ---- the image or medium ---- */
 
@@ -88,22 +125,9 @@ static int open_image(struct creation *v, const char *location, struct json_obje
                                   : call_reader(v, location, client_args("step", "verify", NULL), &verified);
 }
 
-static void use_firmware_of_image(struct creation *v, struct json_object *image)
-{
-    bool needs_uefi = strcmp(out_text(image, "firmware"), "bios") != 0;
-
-    if (cli_flag(v->disks.c, "firmware") || needs_uefi == (v->spec.firmware != SPEC_BIOS)) {
-        return;
-    }
-    v->spec.firmware = needs_uefi ? SPEC_UEFI : SPEC_BIOS;
-    v->spec.has_tpm = false;
-    cli_note(v->disks.c, "%s: the image boots with %s; to override that, use --firmware", v->disks.c->arg[0],
-             needs_uefi ? "UEFI" : "BIOS");
-}
-
 static int add_disk_from_image(struct creation *v, const char *location)
 {
-    struct spec_drive *drive = spec_add_drive(&v->spec, v->profile->disk_bus, false);
+    struct spec_drive *drive;
     AUTO_JSON struct json_object *image = NULL;
     struct json_object *disk;
     int rc;
@@ -116,7 +140,8 @@ static int add_disk_from_image(struct creation *v, const char *location)
     if (rc != 0) {
         return rc;
     }
-    use_firmware_of_image(v, image);
+    describe_machine(v, image);
+    drive = spec_add_drive(&v->spec, v->profile->disk_bus, false);
     drive->boot_order = 1;
     disk = json_object_array_get_idx(get_json(image, "disks"), 0);
     (void)new_disks_add(&v->disks, &(struct new_disk){.kind = "image",
@@ -149,6 +174,13 @@ static int add_empty_disk_and_medium(struct creation *v, const char *location)
     rc = query_get(c, "volume list", NULL, &volumes, "list the volumes");
     disk->boot_order = 1;
     medium->boot_order = 2;
+    if (v->spec.os == SPEC_WINDOWS && v->spec.firmware != SPEC_BIOS) {
+        medium->serial = SPEC_INSTALLER_SERIAL;
+        cli_note(c,
+                 "%s: the first start answers the installer's \"Press any key\"; at a later start, press one "
+                 "yourself: clusterctl vm screen %s",
+                 c->arg[0], c->arg[0]);
+    }
     (void)new_disks_add(&v->disks, &(struct new_disk){.kind = "empty", .target = disk->target, .size = size});
     if (images_map_path_to_volume(out_get(volumes, "volumes"), "directory", v->iso)) {
         medium->file = v->iso;
@@ -171,27 +203,11 @@ static int add_cloud_init_drive(struct creation *v)
 
 /* ---- the VM ---- */
 
-static int describe_machine(struct creation *v)
+static int read_options(struct creation *v)
 {
-    struct cli *c = v->disks.c;
-    const char *os = cli_value(c, "os"), *firmware = cli_value(c, "firmware");
-    int rc = hardware_read_options(c, &v->wanted);
+    int rc = hardware_read_options(v->disks.c, &v->wanted);
 
-    v->profile = os != NULL && strcmp(os, "windows") == 0 ? &windows_profile : &linux_profile;
-    v->spec.os = v->profile->os;
-    v->spec.firmware = firmware == NULL                ? v->profile->firmware
-                       : strcmp(firmware, "bios") == 0 ? SPEC_BIOS
-                       : strcmp(firmware, "uefi") == 0 ? SPEC_UEFI
-                                                       : SPEC_SECURE_BOOT;
-    v->spec.has_tpm = v->spec.os == SPEC_WINDOWS && v->spec.firmware != SPEC_BIOS;
-    v->spec.memory_mib = v->wanted.memory_mib != 0 ? v->wanted.memory_mib : v->profile->defaults.memory_mib;
-    v->spec.cpus = v->wanted.cpus != 0 ? v->wanted.cpus : v->profile->defaults.cpus;
-    rc = rc != 0 ? rc : new_vm_choose_network(&v->disks, cli_value(c, "network"), v->network);
-    if (rc == 0 && v->network[0] != '\0') {
-        v->spec.nic[v->spec.nics++] =
-            (struct spec_nic){.network = v->network, .model = v->profile->nic_model};
-    }
-    return rc;
+    return rc != 0 ? rc : new_vm_choose_network(&v->disks, cli_value(v->disks.c, "network"), v->network);
 }
 
 static int create_from_file(struct cli *c)
@@ -200,10 +216,12 @@ static int create_from_file(struct cli *c)
     struct creation v = {.disks = NEW_DISKS_INIT};
     int rc = new_vm_begin(&v.disks, c, c->arg[0], cli_value(c, "storage"), NULL);
 
-    rc = rc != 0 ? rc : describe_machine(&v);
-    if (rc == 0) {
-        rc = image != NULL ? add_disk_from_image(&v, image)
-                           : add_empty_disk_and_medium(&v, cli_value(c, "iso"));
+    rc = rc != 0 ? rc : read_options(&v);
+    if (rc == 0 && image != NULL) {
+        rc = add_disk_from_image(&v, image);
+    } else if (rc == 0) {
+        describe_machine(&v, NULL);
+        rc = add_empty_disk_and_medium(&v, cli_value(c, "iso"));
     }
     if (rc == 0 && (cloud_init_is_requested(c) || (image != NULL && v.spec.os == SPEC_LINUX))) {
         rc = add_cloud_init_drive(&v);

@@ -34,12 +34,27 @@ static int copy_disks(struct vm_import *im)
     return rc;
 }
 
+static void put_choices(const struct cli *c, struct json_object *request)
+{
+    struct json_object *properties = cli_flag(c, "property") ? json_object_new_array() : NULL;
+    const char *pair;
+
+    for (unsigned i = 0; (pair = cli_nth_value(c, "property", i)) != NULL; i++) {
+        append_text(properties, pair);
+    }
+    put_json(request, "properties", properties);
+    put_text(request, "vm", cli_value(c, "vm"));
+    put_text(request, "configuration", cli_value(c, "configuration"));
+    put_text(request, "boot_disk", cli_value(c, "boot-disk"));
+}
+
 static int import_file(struct vm_import *im, const char *file)
 {
     char name[NAME_SIZE];
     struct json_object *request = import_reader_build_open(im->c, "open", file);
     int rc;
 
+    put_choices(im->c, request);
     rc = import_run_step(im, request, &im->foreign);
     rc = rc != 0 ? rc : import_choose_name(im, name);
     rc = rc != 0 ? rc : new_vm_begin(&im->disks, im->c, name, cli_value(im->c, "storage"), NULL);
@@ -52,6 +67,7 @@ static int import_file(struct vm_import *im, const char *file)
         return rc;
     }
     import_devices_print(&im->devices, &im->disks, im->foreign);
+    import_keep_uuid(im);
     rc = copy_disks(im);
     return rc != 0 ? rc : import_add_vm(im);
 }
@@ -72,8 +88,10 @@ static int check_options(struct cli *c)
         return cli_refuse(c, RC_USAGE, NULL,
                           "--name and --storage cannot be changed after an import has begun");
     }
-    if (cli_flag(c, "checksum") && c->args == 0) {
-        return cli_refuse(c, RC_USAGE, NULL, "--checksum does not apply to a warm import");
+    if (c->args == 0 && (cli_flag(c, "checksum") || cli_flag(c, "vm") || cli_flag(c, "configuration") ||
+                         cli_flag(c, "property"))) {
+        return cli_refuse(c, RC_USAGE, NULL,
+                          "--checksum, --vm, --configuration and --property do not apply to a warm import");
     }
     if (cli_flag(c, "force") && !cli_flag(c, "cancel")) {
         return cli_refuse(c, RC_USAGE, NULL, "--force applies only to --cancel");

@@ -7,14 +7,13 @@
 #ifndef CLI_IMPORT_DEVICES_H
 #define CLI_IMPORT_DEVICES_H
 
-#include "domain/vmware_devices.h"
-#include "vm/new_vm.h"
+#include "vm/import_networks.h"
 
 struct import_devices {
-    struct domain_spec spec; /* borrows from `foreign`. Its first drives are the foreign VM's disks. */
-    struct nic_place place[SPEC_NICS_MAX];
-    char network[SPEC_NICS_MAX][NEW_VM_NETWORK_SIZE];
-    const char *old_network[SPEC_NICS_MAX];
+    /* Borrows from `foreign`. Its drives are the disks, the media that have a source, and the OVF
+     * environment. */
+    struct domain_spec spec;
+    struct import_networks networks;
 };
 
 bool import_devices_is_windows(const struct cli *c, struct json_object *foreign);

@@ -3,7 +3,11 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "domain/clone.h"
+#include "domain/firmware.h"
 #include "output/output.h"
+#include "replica/received.h"
+#include "request/client.h"
 
 void import_fini(struct vm_import *im)
 {
@@ -50,6 +54,9 @@ static void derive_name(const char *display_name, char out[NAME_SIZE])
         needs_separator = false;
     }
     out[len] = '\0';
+    if (len == 0) { /* the name has no ASCII letter or digit */
+        (void)snprintf(out, NAME_SIZE, "imported-vm");
+    }
 }
 
 int import_choose_name(const struct vm_import *im, char name[NAME_SIZE])
@@ -69,6 +76,84 @@ int import_choose_name(const struct vm_import *im, char name[NAME_SIZE])
     return 0;
 }
 
+/* Describes what has this UUID already, or returns "". If clusterd does not answer, adding the VM checks it.
+ */
+static struct cli_text find_owner_of_uuid(struct vm_import *im, const char *uuid)
+{
+    struct json_object *query = client_args("uuid", uuid, NULL);
+    AUTO_JSON struct json_object *known = NULL;
+    AUTO_JSON struct json_object *sites = NULL;
+    AUTO_JSON struct json_object *replicas = NULL;
+    char directory[FIRMWARE_PATH_SIZE];
+    struct err err = ERR_INIT;
+
+    put_bool(query, "own", true);
+    if (client_call(im->c, "vm images", query, &known, &err) == 0 && get_text(known, "vm") != NULL) {
+        return cli_format("VM '%s'", get_text(known, "vm"));
+    }
+    (void)client_call(im->c, "site list", NULL, &sites, &err);
+    replicas = replicas_read_state_from_volumes(NULL, get_json(sites, "sites"));
+    if (out_find(replicas, "uuid", uuid) != NULL) {
+        return cli_format("the replica '%s'", out_text(out_find(replicas, "uuid", uuid), "vm"));
+    }
+    if (im->devices.spec.firmware == SPEC_BIOS && !im->devices.spec.has_tpm) {
+        return (struct cli_text){""};
+    }
+    if (firmware_build_dir_path_on_volume(out_text(im->disks.place, "home"),
+                                          out_text(im->disks.request, "vm"), uuid, directory) &&
+        access(directory, F_OK) == 0) {
+        return cli_format("a removed VM's firmware state in '%s'", directory);
+    }
+    return (struct cli_text){""};
+}
+
+static bool warn_if_uuid_is_taken(struct vm_import *im, const char *uuid)
+{
+    const struct cli_text owner = find_owner_of_uuid(im, uuid);
+
+    if (owner.text[0] != '\0') {
+        cli_note(im->c, "%s: warning: the VM gets a new UUID, because %s belongs to %s",
+                 out_text(im->disks.request, "vm"), uuid, owner.text);
+    }
+    return owner.text[0] != '\0';
+}
+
+void import_keep_uuid(struct vm_import *im)
+{
+    const char *uuid = get_text(im->foreign, "uuid");
+
+    if (uuid == NULL) {
+        cli_note(im->c, "%s: the VM gets a new UUID, because the file states none",
+                 out_text(im->disks.request, "vm"));
+    } else if (!warn_if_uuid_is_taken(im, uuid)) {
+        (void)snprintf(im->disks.uuid, sizeof im->disks.uuid, "%s", uuid);
+        put_text(im->disks.request, "uuid", uuid);
+    }
+}
+
+/* `drive` is the first one after the disks. */
+static void request_media(struct vm_import *im, const struct spec_drive *drive)
+{
+    struct json_object *media = get_json(im->foreign, "media");
+    const char *environment = get_text(im->foreign, "ovf_environment");
+
+    for (size_t i = 0; i < out_length(media); i++) {
+        const struct new_disk medium = {.kind = "file",
+                                        .target = drive->target,
+                                        .source = get_text(json_object_array_get_idx(media, i), "source")};
+
+        if (medium.source != NULL) {
+            (void)new_disks_add(&im->disks, &medium);
+            drive++;
+        }
+    }
+    if (environment != NULL) {
+        const struct new_disk image = {.kind = "cloud-init", .target = drive->target};
+
+        put_text(new_disks_add(&im->disks, &image), "ovf_environment", environment);
+    }
+}
+
 void import_request_disks(struct vm_import *im)
 {
     struct json_object *disks = get_json(im->foreign, "disks");
@@ -83,14 +168,20 @@ void import_request_disks(struct vm_import *im)
 
         (void)new_disks_add(&im->disks, &disk);
     }
+    request_media(im, &im->devices.spec.drive[out_length(disks)]);
 }
 
 int import_add_vm(struct vm_import *im)
 {
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
-    int rc = new_vm_define(&im->disks, &im->devices.spec, &d);
+    int rc;
 
-    if (rc == 0 && vmware_place_devices(&d, &im->devices.spec, im->devices.place) != 0) {
+    /* Another import may have taken the UUID during the copy. Only disks on LVM and Ceph are tied to it. */
+    if (out_is_null(im->disks.place, "storage") && warn_if_uuid_is_taken(im, im->disks.uuid)) {
+        clone_generate_uuid(im->disks.uuid);
+    }
+    rc = new_vm_define(&im->disks, &im->devices.spec, &d);
+    if (rc == 0 && vmware_place_devices(&d, &im->devices.spec, im->devices.networks.place) != 0) {
         return cli_refuse(im->c, RC_NO_MEMORY, NULL, "out of memory");
     }
     return rc != 0 ? rc : new_vm_add_defined(&im->disks, &d);

@@ -24,7 +24,9 @@ int import_fail(const struct vm_import *im, const struct err *err);
 int import_run_step(struct vm_import *im, struct json_object *request, struct json_object **result);
 /* Writes the option --name, or else a name that is derived from the foreign VM's. */
 int import_choose_name(const struct vm_import *im, char name[NAME_SIZE]);
-/* Adds a request for each disk to im->disks. A disk without a source is created empty. */
+/* Gives the new VM the foreign VM's UUID, or prints why not. Call this before the disks are created. */
+void import_keep_uuid(struct vm_import *im);
+/* Adds a request for each disk and medium to im->disks. A disk without a source is created empty. */
 void import_request_disks(struct vm_import *im);
 int import_add_vm(struct vm_import *im);
 

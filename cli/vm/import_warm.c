@@ -93,8 +93,8 @@ static void set_option(struct cli *c, const char *name, const char *value)
 /* Applies the options of the earlier commands that this one does not give. Returns all of them. */
 static struct json_object *merge_options(struct cli *c, const struct warm *w)
 {
-    static const char *const kept[] = {"network",  "memory", "cpus",     "os",
-                                       "firmware", "bus",    "priority", "start"};
+    static const char *const kept[] = {"network", "memory",   "cpus",  "os",       "firmware",
+                                       "bus",     "priority", "start", "boot-disk"};
     struct json_object *options = json_object_new_object();
 
     for (size_t i = 0; i < sizeof kept / sizeof *kept; i++) {
@@ -246,13 +246,15 @@ static int begin_import(struct vm_import *im, const char *host, const char *name
     if (rc == 0 && w->record != NULL) {
         return cli_refuse(im->c, RC_BUSY, "repeat the command", "another command has just begun this import");
     }
+    import_keep_uuid(im);
     import_request_disks(im);
     rc = rc != 0 ? rc : new_disks_create(&im->disks);
     if (rc != 0) {
         return rc;
     }
-    record = client_args("host", host, "vmx", get_text(im->foreign, "vmx"), "uuid", im->disks.uuid,
-                         "snapshot", cli_format("clusterd-import-%.8s", im->disks.uuid).text, NULL);
+    record =
+        client_args("host", host, "vmx", get_text(im->foreign, "vmx"), "uuid", im->disks.uuid, "snapshot",
+                    cli_format("clusterd-import-%.8s", out_text(im->disks.request, "id")).text, NULL);
     put_json(record, "disks", describe_new_disks(im));
     rc = store(im, record);
     return rc != 0 ? rc : new_disks_keep(&im->disks);

@@ -1,6 +1,7 @@
 #include "new_vm.h"
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <net/if.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,9 +14,10 @@
 #include "request/client.h"
 #include "request/wait.h"
 
-#define INTERFACES  "/sys/class/net"
-#define FEATURES_MS 30000
-#define POLL_MS     500
+#define INTERFACES            "/sys/class/net"
+#define FEATURES_MS           30000
+#define POLL_MS               500
+#define SECURE_BOOT_VARIABLES "/usr/share/OVMF/OVMF_VARS_4M.ms.fd"
 
 static const char *vm_name(const struct new_disks *n)
 {
@@ -234,12 +236,31 @@ static void wait_for_host_features(struct new_disks *n)
     }
 }
 
+/* A new VM's UEFI variables are a copy of that file. The certificates of 2023 replace those of 2011. */
+static void warn_about_old_certificates(const struct new_disks *n)
+{
+    static const char certificate[] = "UEFI CA 2023";
+    char variables[128 * 1024];
+    AUTO_CLOSE int fd = open(SECURE_BOOT_VARIABLES, O_RDONLY | O_CLOEXEC);
+    ssize_t size = fd >= 0 ? read(fd, variables, sizeof variables) : 0;
+
+    if (size > 0 && memmem(variables, (size_t)size, certificate, strlen(certificate)) == NULL) {
+        cli_note(n->c,
+                 "%s: warning: this host's package ovmf lacks Microsoft's Secure Boot certificates of 2023; "
+                 "if the guest needs them to boot, update ovmf first or use --firmware uefi",
+                 vm_name(n));
+    }
+}
+
 int new_vm_define(struct new_disks *n, struct domain_spec *spec, struct domain *d)
 {
     AUTO_FREE char *xml = NULL;
     struct err err = ERR_INIT;
 
     wait_for_host_features(n);
+    if (spec->firmware == SPEC_SECURE_BOOT) {
+        warn_about_old_certificates(n);
+    }
     spec->name = vm_name(n);
     spec->uuid = n->uuid;
     spec->type = out_text(n->place, "domain_type");

@@ -39,7 +39,7 @@
 
 #include <stddef.h>
 
-#define COMMAND_ARGS_MAX  22   /* one less, for the last is empty */
+#define COMMAND_ARGS_MAX  28   /* one less, for the last is empty */
 #define COMMAND_LINE_SIZE 1024 /* a usage line, or the help of one KEY=VALUE */
 
 struct command {

@@ -72,11 +72,11 @@ const struct command vm_commands[] = {
              {.option = "image", .value = "FILE|TEMPLATE", .type = ARG_PATH,
               .help = "a disk image, or a template"},
              {.option = "iso", .value = "FILE", .type = ARG_PATH, .help = "an installation medium"},
-             {.option = "os", .value = "OS", .type = ARG_WORD, .choices = "linux|windows",
-              .help = "linux (the default): virtio devices; windows: SATA, e1000e, Secure Boot, a TPM and the "
-                      "Hyper-V features"},
+             {.option = "os", .value = "OS", .type = ARG_WORD, .choices = "linux|windows|other",
+              .help = "linux (the default, unless the image has Windows partitions): virtio devices; windows: "
+                      "SATA, e1000e, Secure Boot, a TPM and the Hyper-V features; other: SATA and e1000"},
              {.option = "firmware", .value = "TYPE", .type = ARG_WORD, .choices = "bios|uefi|secure-boot",
-              .help = "the firmware (default: what the image needs; bios for Linux, secure-boot for Windows)"},
+              .help = "the firmware (default: what the image needs; else secure-boot for Windows, or bios)"},
              SOURCE_OPTIONS,
              NEW_VM_OPTIONS}},
     {.name = "vm clone",
@@ -117,17 +117,25 @@ const struct command vm_commands[] = {
              {.option = "storage", .value = "VOLUME", .type = ARG_VOLUME,
               .help = "the volume for the disks (default: default_volume, else the only volume)"},
              {.option = "network", .value = "OLD=NEW,…", .type = ARG_TEXT, .many = true,
-              .help = "the bridge or libvirt network for the old network OLD, or without "
-                      "OLD= for all; 'none' omits the "
-                      "interface"},
+              .help = "the bridge or libvirt network for the old network OLD, or for the adapter '#N'; 'none' "
+                      "omits the interface. NEW alone applies to all other adapters, but to an isolated one "
+                      "only if it is the VM's only adapter"},
              {.option = "memory", .value = "SIZE", .type = ARG_TEXT, .help = "memory size, such as 4G"},
              {.option = "cpus", .value = "N", .type = ARG_NUMBER, .help = "number of vCPUs"},
-             {.option = "os", .value = "OS", .type = ARG_WORD, .choices = "linux|windows",
+             {.option = "os", .value = "OS", .type = ARG_WORD, .choices = "linux|windows|other",
               .help = "the guest's operating system, if it is not recognized"},
              {.option = "firmware", .value = "TYPE", .type = ARG_WORD, .choices = "bios|uefi|secure-boot",
               .help = "the firmware, if it is not recognized"},
-             {.option = "bus", .value = "BUS", .type = ARG_WORD, .choices = "scsi|sata|virtio",
-              .help = "attach all disks to this bus; scsi is VMware's pvscsi"},
+             {.option = "bus", .value = "BUS", .type = ARG_WORD, .choices = "scsi|sata|virtio|ide",
+              .help = "attach all disks to this bus; scsi is VMware's pvscsi, unless the VM had virtio-scsi"},
+             {.option = "boot-disk", .value = "N", .type = ARG_NUMBER,
+              .help = "boot from this disk, counted from 1 (default: the file's choice, else a bootable one)"},
+             {.option = "vm", .value = "NAME", .type = ARG_TEXT,
+              .help = "one VM of a vApp: its name, its ID, or its position as '#N'"},
+             {.option = "configuration", .value = "ID", .type = ARG_TEXT,
+              .help = "one of an appliance's sizes; --dry-run lists them"},
+             {.option = "property", .value = "KEY=VALUE", .type = ARG_TEXT, .many = true,
+              .help = "set an OVF property of an appliance; may be repeated"},
              SOURCE_OPTIONS,
              {.option = "virtio",
               .help = "use the faster virtio devices; unless the guest is Debian, Ubuntu or FreeBSD, "

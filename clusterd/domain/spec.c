@@ -12,9 +12,30 @@
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
 
-#define X(text)    ((const xmlChar *)(text))
-#define LETTERS    26
-#define ROOT_PORTS 14 /* on q35, each device that is added to a running VM needs a free port */
+#define X(text) ((const xmlChar *)(text))
+#define LETTERS 26
+
+enum spec_os spec_parse_os(const char *word, enum spec_os otherwise)
+{
+    if (word == NULL) {
+        return otherwise;
+    }
+    if (strcmp(word, "linux") == 0) {
+        return SPEC_LINUX;
+    }
+    return strcmp(word, "windows") == 0 ? SPEC_WINDOWS : SPEC_OTHER;
+}
+
+enum spec_firmware spec_parse_firmware(const char *word, enum spec_firmware otherwise)
+{
+    if (word == NULL) {
+        return otherwise;
+    }
+    if (strcmp(word, "bios") == 0) {
+        return SPEC_BIOS;
+    }
+    return strcmp(word, "uefi") == 0 ? SPEC_UEFI : SPEC_SECURE_BOOT;
+}
 
 /* ---- elements ---- */
 
@@ -52,30 +73,48 @@ static void set_number(xmlNode *n, const char *attribute_or_null, uint64_t numbe
 
 /* ---- drives ---- */
 
-static bool is_virtio(const char *bus)
+static const char *target_prefix(const char *bus)
 {
-    return strcmp(bus, "virtio") == 0;
+    if (strcmp(bus, "ide") == 0) {
+        return "hd";
+    }
+    return strcmp(bus, "virtio") == 0 ? "vd" : "sd";
+}
+
+static unsigned count_targets(const struct domain_spec *spec, const char *bus)
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < spec->drives; i++) {
+        count += strcmp(target_prefix(spec->drive[i].bus), target_prefix(bus)) == 0;
+    }
+    return count;
+}
+
+bool spec_has_ide(const struct domain_spec *spec)
+{
+    return count_targets(spec, "ide") > 0;
 }
 
 void spec_format_target(const char *bus, unsigned index, char out[SPEC_TARGET_SIZE])
 {
     const char first[2] = {index >= LETTERS ? (char)('a' + (index / LETTERS - 1) % LETTERS) : '\0', '\0'};
 
-    (void)snprintf(out, SPEC_TARGET_SIZE, "%s%s%c", is_virtio(bus) ? "vd" : "sd", first,
-                   (char)('a' + index % LETTERS));
+    (void)snprintf(out, SPEC_TARGET_SIZE, "%s%s%c", target_prefix(bus), first, (char)('a' + index % LETTERS));
 }
 
 struct spec_drive *spec_add_drive(struct domain_spec *spec, const char *bus, bool is_cdrom)
 {
     struct spec_drive *drive;
-    unsigned index = 0;
+    unsigned index;
 
     if (spec->drives == SPEC_DRIVES_MAX) {
         return NULL;
     }
-    for (unsigned i = 0; i < spec->drives; i++) {
-        index += is_virtio(spec->drive[i].bus) == is_virtio(bus);
+    if (strcmp(bus, "ide") == 0 && count_targets(spec, bus) == SPEC_IDE_PORTS) {
+        bus = "sata";
     }
+    index = count_targets(spec, bus);
     drive = &spec->drive[spec->drives++];
     *drive = (struct spec_drive){.bus = bus, .is_cdrom = is_cdrom, .format = "raw"};
     spec_format_target(bus, index, drive->target);
@@ -106,22 +145,27 @@ static bool has_serial(const struct domain_disk *disk, const char *serial)
     return xmlStrEqual(text, X(serial));
 }
 
-const struct domain_disk *spec_find_address_disk(const struct domain *d)
+const struct domain_disk *spec_find_by_serial(const struct domain *d, const char *serial)
 {
     for (size_t i = 0; i < d->n_disks; i++) {
-        if (has_serial(&d->disks[i], SPEC_ADDRESS_SERIAL)) {
+        if (has_serial(&d->disks[i], serial)) {
             return &d->disks[i];
         }
     }
     return NULL;
 }
 
+const struct domain_disk *spec_find_address_disk(const struct domain *d)
+{
+    return spec_find_by_serial(d, SPEC_ADDRESS_SERIAL);
+}
+
 /* Unlike a medium, a disk follows the VM in storage migrations, backups and replicas. But a SATA disk cannot
- * be read-only, and Windows has no virtio driver. */
+ * be read-only, and only Linux is sure to have a virtio driver. */
 struct spec_drive spec_cloud_init_drive(enum spec_os os)
 {
-    return (struct spec_drive){.bus = os == SPEC_WINDOWS ? "sata" : "virtio",
-                               .is_cdrom = os == SPEC_WINDOWS,
+    return (struct spec_drive){.bus = os != SPEC_LINUX ? "sata" : "virtio",
+                               .is_cdrom = os != SPEC_LINUX,
                                .is_read_only = true,
                                .serial = SPEC_CLOUD_INIT_SERIAL,
                                .format = "raw"};
@@ -290,11 +334,13 @@ const char *spec_choose_cd_bus(const struct domain *d)
 
 static void add_controllers(xmlNode *devices, const struct domain_spec *spec)
 {
-    (void)add(devices, "controller", "type", "pci", "model", "pcie-root", NULL);
-    for (unsigned i = 0; i < ROOT_PORTS; i++) {
+    const bool is_q35 = !spec_has_ide(spec);
+
+    (void)add(devices, "controller", "type", "pci", "model", is_q35 ? "pcie-root" : "pci-root", NULL);
+    for (unsigned i = 0; is_q35 && i < SPEC_ROOT_PORTS; i++) {
         (void)add(devices, "controller", "type", "pci", "model", "pcie-root-port", NULL);
     }
-    (void)add(devices, "controller", "type", "usb", "model", "qemu-xhci", NULL);
+    (void)add(devices, "controller", "type", "usb", "model", is_q35 ? "qemu-xhci" : "piix3-uhci", NULL);
     for (unsigned i = 0; i < spec->drives; i++) {
         ensure_controller(devices, spec->drive[i].bus, spec->scsi_model);
     }
@@ -317,7 +363,11 @@ void spec_append_nic(xmlNode *devices, const struct spec_nic *nic)
     if (nic->mac != NULL) {
         (void)add(interface, "mac", "address", nic->mac, NULL);
     }
-    spec_set_nic_network(interface, nic->network);
+    if (nic->network != NULL) {
+        spec_set_nic_network(interface, nic->network);
+    } else { /* on no bridge, even if the link comes up */
+        (void)xmlSetProp(interface, X("type"), X("user"));
+    }
     (void)add(interface, "model", "type", nic->model, NULL);
 }
 
@@ -358,13 +408,13 @@ static int add_devices(xmlNode *root, const struct domain_spec *spec, struct err
 
 /* ---- the machine ---- */
 
-static void add_os(xmlNode *root, enum spec_firmware firmware)
+static void add_os(xmlNode *root, const char *machine, enum spec_firmware firmware)
 {
     xmlNode *os = add(root, "os", "firmware", firmware != SPEC_BIOS ? "efi" : NULL, NULL);
     const char *is_secure = firmware == SPEC_SECURE_BOOT ? "yes" : "no";
 
-    /* The cluster replaces the alias q35 with the newest version that all nodes have. */
-    xmlNodeAddContent(add(os, "type", "arch", "x86_64", "machine", "q35", NULL), X("hvm"));
+    /* The cluster replaces the alias with the newest version that all nodes have. */
+    xmlNodeAddContent(add(os, "type", "arch", "x86_64", "machine", machine, NULL), X("hvm"));
     if (firmware != SPEC_BIOS) {
         xmlNode *features = add(os, "firmware", NULL);
 
@@ -401,9 +451,10 @@ static void add_features(xmlNode *root, const struct domain_spec *spec)
     }
 }
 
-static void add_clock(xmlNode *root, enum spec_os os)
+static void add_clock(xmlNode *root, enum spec_os os, const char *offset)
 {
-    xmlNode *clock = add(root, "clock", "offset", os == SPEC_WINDOWS ? "localtime" : "utc", NULL);
+    const char *usual = os == SPEC_WINDOWS ? "localtime" : "utc";
+    xmlNode *clock = add(root, "clock", "offset", offset != NULL ? offset : usual, NULL);
 
     (void)add(clock, "timer", "name", "rtc", "tickpolicy", "catchup", NULL);
     (void)add(clock, "timer", "name", "pit", "tickpolicy", "delay", NULL);
@@ -413,9 +464,27 @@ static void add_clock(xmlNode *root, enum spec_os os)
     }
 }
 
+static void add_cpu(xmlNode *root, const struct domain_spec *spec)
+{
+    xmlNode *cpu = add(root, "cpu", "mode", "host-model", NULL), *topology;
+    const unsigned threads = spec->threads != 0 ? spec->threads : 1;
+    unsigned cores = spec->cores;
+
+    if (cores == 0 && spec->os == SPEC_WINDOWS) { /* its desktop editions use at most two sockets */
+        cores = spec->cpus / threads;
+    }
+    if (cores == 0 || (cores * threads == 1 && spec->os != SPEC_WINDOWS)) {
+        return; /* libvirt gives each vCPU a socket */
+    }
+    topology = add(cpu, "topology", NULL);
+    set_number(topology, "sockets", spec->cpus / cores / threads);
+    set_number(topology, "cores", cores);
+    set_number(topology, "threads", threads);
+}
+
 static void add_machine(xmlNode *root, const struct domain_spec *spec)
 {
-    xmlNode *cpu, *power;
+    xmlNode *power;
 
     (void)xmlNewTextChild(root, NULL, X("name"), X(spec->name));
     (void)xmlNewTextChild(root, NULL, X("uuid"), X(spec->uuid));
@@ -424,13 +493,10 @@ static void add_machine(xmlNode *root, const struct domain_spec *spec)
     }
     set_number(add(root, "memory", "unit", "MiB", NULL), NULL, spec->memory_mib);
     set_number(add(root, "vcpu", NULL), NULL, spec->cpus);
-    add_os(root, spec->firmware);
+    add_os(root, spec_has_ide(spec) ? "pc" : "q35", spec->firmware);
     add_features(root, spec);
-    cpu = add(root, "cpu", "mode", "host-model", NULL);
-    if (spec->os == SPEC_WINDOWS) { /* its desktop editions use at most two sockets */
-        set_number(add(cpu, "topology", "sockets", "1", "threads", "1", NULL), "cores", spec->cpus);
-    }
-    add_clock(root, spec->os);
+    add_cpu(root, spec);
+    add_clock(root, spec->os, spec->clock);
     power = add(root, "pm", NULL); /* a suspended guest cannot be migrated */
     (void)add(power, "suspend-to-mem", "enabled", "no", NULL);
     (void)add(power, "suspend-to-disk", "enabled", "no", NULL);

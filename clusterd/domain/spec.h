@@ -11,18 +11,22 @@
 
 #include "domain/domain.h"
 
-#define SPEC_DRIVES_MAX        48
-#define SPEC_NICS_MAX          16
-#define SPEC_TARGET_SIZE       8
-#define SPEC_CLOUD_INIT_SERIAL "cloud-init"
-#define SPEC_ADDRESS_SERIAL    "clusterd-address"
+#define SPEC_DRIVES_MAX             48
+#define SPEC_NICS_MAX               16
+#define SPEC_IDE_PORTS              4
+#define SPEC_ROOT_PORTS             14 /* on q35, each hot-plugged device needs a free port */
+#define SPEC_TARGET_SIZE            8
+#define SPEC_CLOUD_INIT_SERIAL      "cloud-init"
+#define SPEC_ADDRESS_SERIAL         "clusterd-address"
+#define SPEC_INSTALLER_SERIAL       "windows-installer" /* see agents/vm/installer_key.h */
+#define SPEC_OVF_ENVIRONMENT_SERIAL "ovf-environment"
 
-enum spec_os { SPEC_LINUX, SPEC_WINDOWS };
+enum spec_os { SPEC_LINUX, SPEC_WINDOWS, SPEC_OTHER };
 enum spec_firmware { SPEC_BIOS, SPEC_UEFI, SPEC_SECURE_BOOT };
 
 struct spec_drive {
     char target[SPEC_TARGET_SIZE]; /* such as vda */
-    const char *bus;               /* virtio, sata or scsi */
+    const char *bus;               /* virtio, sata, scsi or ide */
     bool is_cdrom;
     bool is_read_only;   /* of a disk */
     const char *serial;  /* NULL: a disk gets a generated one */
@@ -34,7 +38,7 @@ struct spec_drive {
 };
 
 struct spec_nic {
-    const char *network; /* "bridge:NAME" or "network:NAME" */
+    const char *network; /* "bridge:NAME" or "network:NAME"; NULL: none, and the caller sets the link down */
     const char *model;
     const char *mac; /* NULL: the cluster assigns one */
 };
@@ -45,7 +49,9 @@ struct domain_spec {
     const char *type; /* kvm or qemu */
     uint64_t memory_mib;
     unsigned cpus;
-    enum spec_os os; /* Windows gets the Hyper-V features and a clock in local time */
+    unsigned cores, threads; /* per socket and per core; 0: the default */
+    const char *clock;       /* utc or localtime; NULL: the default */
+    enum spec_os os;         /* Windows gets the Hyper-V features and a clock in local time */
     enum spec_firmware firmware;
     bool has_tpm;
     const char *scsi_model; /* of the controller for the bus "scsi"; NULL: virtio-scsi */
@@ -55,13 +61,21 @@ struct domain_spec {
     unsigned nics;
 };
 
-/* Appends a drive with the next free target name of its bus. Returns NULL if there are too many. */
+/* These parse the values of --os and --firmware, and return `otherwise` for NULL. */
+enum spec_os spec_parse_os(const char *word, enum spec_os otherwise);
+enum spec_firmware spec_parse_firmware(const char *word, enum spec_firmware otherwise);
+/* A VM with IDE drives gets the older chipset i440FX, which has no PCI Express. */
+bool spec_has_ide(const struct domain_spec *spec);
+/* Appends a drive with the next free target name of its bus, or on SATA if IDE is full. Returns NULL if there
+ * are too many. */
 struct spec_drive *spec_add_drive(struct domain_spec *spec, const char *bus, bool is_cdrom);
 /* Returns the bus for another disk: that of the VM's first disk, for which the guest has a driver. IDE has
  * too few ports, so it gets SATA. */
 const char *spec_choose_bus(const struct domain *d);
 /* Returns the bus for a new CD drive that the guest can see. */
 const char *spec_choose_cd_bus(const struct domain *d);
+/* Returns NULL if no drive has this serial number. */
+const struct domain_disk *spec_find_by_serial(const struct domain *d, const char *serial);
 /* Returns the disk that gave the guest its IP address at a replica failover, or NULL. */
 const struct domain_disk *spec_find_address_disk(const struct domain *d);
 /* Describes the drive for a cloud-init image, apart from its target and image. */

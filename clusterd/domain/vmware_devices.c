@@ -73,9 +73,9 @@ static void place_nic(xmlNode *root, xmlNode *interface, const struct nic_place 
     }
     if (place->slot != 0) {
         place_in_slot(root, interface, ++*ports, place->slot);
-    } else if (place->pci_device != 0) {
-        (void)spec_add_element(interface, "address", "type", "pci", "bus", "0", "slot",
-                               number(place->pci_device).text, NULL);
+    } else if (place->pci_device != 0 || place->pci_bus != 0) {
+        (void)spec_add_element(interface, "address", "type", "pci", "bus", number(place->pci_bus).text,
+                               "slot", number(place->pci_device).text, NULL);
     }
 }
 

@@ -8,6 +8,7 @@
 struct nic_place {
     unsigned slot;       /* ensSLOT; 0 for any */
     unsigned pci_device; /* enp0sDEVICE, as in VirtualBox; 0 for any */
+    unsigned pci_bus;    /* enpBUSs0, as in oVirt; 0 for any */
     bool is_down;
 };
 

@@ -70,14 +70,21 @@ static int select_disk_for_resize(struct selection *s)
     return select_disk(s, disk);
 }
 
+/* The image with an appliance's properties, unless another medium has replaced it. */
+static bool is_ovf_environment(const struct domain *d, const struct domain_disk *disk)
+{
+    return disk == spec_find_by_serial(d, SPEC_OVF_ENVIRONMENT_SERIAL) &&
+           strstr(disk->source, "/cloud-init-") != NULL;
+}
+
 /* Writes why `vm remove --disks` keeps this image. Returns false if it deletes the image. */
 static bool find_reason_to_keep(const struct selection *s, const struct domain_disk *disk,
                                 char why[TEXT_SIZE])
 {
     const struct volume *v = vm_volume(s->c->view.s, disk->source);
     const struct vm *other = disk_change_find_other_user(s->c->view.s, s->vm, disk->source);
-    bool is_own_cloud_init =
-        spec_is_cloud_init_drive(disk) && disks_have(s->vm->disk, s->vm->disks, disk->source);
+    bool is_own_cloud_init = (spec_is_cloud_init_drive(disk) || is_ovf_environment(&s->d, disk)) &&
+                             disks_have(s->vm->disk, s->vm->disks, disk->source);
 
     if (!disk_is_writable_image(disk) && !is_own_cloud_init) {
         text_copy(why, TEXT_SIZE,

@@ -79,6 +79,7 @@ static int handle_recorded_disk_images_query(struct call *c, struct json_object 
     if (rc == 0) {
         *result = answer_wrap("images", json_object_new_string(image_list_text(&list)));
         put_json(*result, "xml", xml != NULL ? json_object_new_string(xml) : NULL);
+        put_text(*result, "vm", vm != NULL ? vm->name : NULL);
         put_bool(*result, "sealed", sealed);
         put_text(*result, "vm", vm != NULL ? vm->name : NULL);
     }

@@ -188,7 +188,7 @@ tests_agents_test_untrusted_image_SOURCES = tests/agents/test_untrusted_image.c 
 tests_agents_test_untrusted_image_CPPFLAGS = $(AM_CPPFLAGS) -DESXI_DELTA='"$(abs_top_srcdir)/tests/agents/esxi-delta"'
 EXTRA_DIST += tests/agents/esxi-delta
 tests_agents_test_untrusted_image_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_agents_test_untrusted_image_LDADD = libagents.a libcommon.a $(ZLIB_LIBS) $(ZSTD_LIBS) $(CMOCKA_LIBS) $(JSON_LIBS)
+tests_agents_test_untrusted_image_LDADD = libagents.a libdomain.a libcommon.a $(ZLIB_LIBS) $(ZSTD_LIBS) $(CMOCKA_LIBS) $(JSON_LIBS) $(XML_LIBS)
 
 check_PROGRAMS += tests/agents/test_import
 tests_agents_test_import_SOURCES = tests/agents/test_import.c tests/agents/folder.c tests/agents/folder.h tests/agents/shell.h

@@ -76,7 +76,8 @@ static void a_vmx_is_read_however_it_is_saved(void **state)
         }
         assert_string_equal(vm.name.text, "erp \"1\" / test");
         assert_true(vm.cpus == 4 && vm.memory_mib == 8192 && vm.firmware == FOREIGN_SECURE_BOOT);
-        assert_true(vm.has_tpm && vm.has_cdrom && vm.disks == 3 && vm.nics == 2 && vm.notes == 2);
+        assert_true(vm.has_tpm && vm.has_cdrom && vm.disks == 3 && vm.nics == 2 && vm.notes == 2 &&
+                    vm.media == 1);
         assert_string_equal(vm.disk[0].file, "erp.vmdk");
         assert_string_equal(vm.disk[2].file, "erp_2.vmdk");
         assert_true(vm.disk[0].on_pvscsi && !vm.disk[0].boots && vm.disk[1].boots && !vm.disk[2].boots);
@@ -86,6 +87,39 @@ static void a_vmx_is_read_however_it_is_saved(void **state)
         assert_string_equal(vm.nic[1].network.text, "dvportgroup-12");
         assert_true(vm.nic[0].slot == 161 && vm.nic[1].slot == 192);
         assert_true(!vm.nic[0].disconnected && vm.nic[1].disconnected);
+    }
+}
+
+static void the_declared_encoding_applies_unless_it_is_outdated(void **state)
+{
+    static const char *const filters[] = {"cat", "iconv -f GBK -t UTF-8",
+                                          "iconv -f GBK -t SJIS | sed s/GBK/Shift_JIS/"};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof filters / sizeof *filters; i++) {
+        assert_int_equal(parse_sample(vmx_parse, "vmx/workstation", filters[i]), RC_OK);
+        assert_string_equal(vm.disk[0].file, "Linux 64 \xe4\xbd\x8d.vmdk");
+    }
+}
+
+static void the_uuid_has_the_byte_order_that_the_guest_saw(void **state)
+{
+    static const char stated[] = "564d0203-0405-0607-0809-0a0b0c0d0e0f",
+                      swapped[] = "03024d56-0504-0706-0809-0a0b0c0d0e0f";
+    static const struct {
+        const char *change, *uuid;
+    } cases[] = {
+        {"cat", swapped},
+        {"sed s/19/11/", stated},
+        {"sed 's/19/11/; s/debian12/windows9/'", swapped},
+        {"cat; echo acpi.smbiosVersion2.7=FALSE", stated},
+        {"sed 's/ 0f//'", ""},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_int_equal(parse_sample(vmx_parse, "vmx/workstation", cases[i].change), RC_OK);
+        assert_string_equal(vm.uuid, cases[i].uuid);
     }
 }
 
@@ -113,6 +147,13 @@ static void a_faulty_vmx_is_refused(void **state)
 
 /* ---- OVF ---- */
 
+static int parse_ovf(const char *text, size_t len, struct foreign_vm *out, struct err *e)
+{
+    CLEANUP(buf_fini) struct buf environment = BUF_INIT;
+
+    return ovf_parse(text, len, &(struct ovf_choices){0}, out, &environment, e);
+}
+
 static void an_ovf_is_read_however_it_is_saved(void **state)
 {
     static const char *const filters[] = {
@@ -128,7 +169,7 @@ static void an_ovf_is_read_however_it_is_saved(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof filters / sizeof *filters; i++) {
-        if (parse_sample(ovf_parse, "ovf/vsphere", filters[i]) != RC_OK) {
+        if (parse_sample(parse_ovf, "ovf/vsphere", filters[i]) != RC_OK) {
             fail_msg("%s: %s", filters[i], error.msg);
         }
         assert_string_equal(vm.name.text, "erp & crm");
@@ -149,14 +190,14 @@ static void an_ovf_is_read_however_it_is_saved(void **state)
 static void the_first_pcie_slot_is_free_without_pvscsi(void **state)
 {
     (void)state;
-    assert_int_equal(parse_sample(ovf_parse, "ovf/vsphere", "sed s/VirtualSCSI/lsilogic/"), RC_OK);
+    assert_int_equal(parse_sample(parse_ovf, "ovf/vsphere", "sed s/VirtualSCSI/lsilogic/"), RC_OK);
     assert_int_equal(vm.nic[0].slot, 160);
 }
 
 static void an_old_ovf_of_virtualbox_is_read(void **state)
 {
     (void)state;
-    assert_int_equal(parse_sample(ovf_parse, "ovf/virtualbox-0.9", "cat"), RC_OK);
+    assert_int_equal(parse_sample(parse_ovf, "ovf/virtualbox-0.9", "cat"), RC_OK);
     assert_string_equal(vm.name.text, "old");
     assert_true(vm.memory_mib == 384 && vm.disks == 1 && vm.disk[0].bus == FOREIGN_IDE);
     assert_true(vm.nic[0].slot == 0 && vm.nic[0].pci_device == 3);
@@ -175,12 +216,13 @@ static void a_faulty_ovf_is_refused(void **state)
         {"sed 's/disk.data/disk\\/other/'", "does not describe the disk 'other'"},
         {"sed 's/fileRef=\"file1/&0/'", "does not name the file 'file10'"},
         {"sed 's/ovf:fileRef/ovf:parentRef=\"data\" &/'", "only the changes"},
+        {"echo '<a'; seq -f 'a%g=\">\"' 9999; echo '/>'", "more than 128 attributes"},
         {"sed s/gzip/xz/", "compression 'xz'"},
     };
 
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        assert_fails(parse_sample(ovf_parse, "ovf/vsphere", cases[i].change), cases[i].change,
+        assert_fails(parse_sample(parse_ovf, "ovf/vsphere", cases[i].change), cases[i].change,
                      cases[i].message);
     }
 }
@@ -339,7 +381,7 @@ static void partitions_reveal_firmware_and_system(void **state)
         bool is_windows;
     } cases[] = {
         {"label:gpt\n,1M,U\n,1M,L", FOREIGN_UEFI, false},
-        {"label:gpt\n,1M,U\n,1M,21686148-6449-6E6F-744E-656564454649", FOREIGN_BIOS, false},
+        {"label:gpt\n,1M,U\n,1M,21686148-6449-6E6F-744E-656564454649", FOREIGN_FIRMWARE_UNKNOWN, false},
         {"label:gpt\n,1M,U\n,1M,E3C9E316-0B5C-4DB8-817D-F92DF00215AE", FOREIGN_UEFI, true},
         {"label:dos\n,1M,7", FOREIGN_BIOS, true},
         {"label:dos\n,1M,7\n,1M,L", FOREIGN_BIOS, false},
@@ -354,7 +396,7 @@ static void partitions_reveal_firmware_and_system(void **state)
                          "disk.vhdx"),
             RC_OK);
         assert_int_equal(package.vm.firmware, cases[i].firmware);
-        assert_int_equal(package.is_windows, cases[i].is_windows);
+        assert_int_equal(package.vm.guest == FOREIGN_WINDOWS, cases[i].is_windows);
     }
 }
 
@@ -378,6 +420,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_vmx_is_read_however_it_is_saved),
+        cmocka_unit_test(the_declared_encoding_applies_unless_it_is_outdated),
+        cmocka_unit_test(the_uuid_has_the_byte_order_that_the_guest_saw),
         cmocka_unit_test(a_faulty_vmx_is_refused),
         cmocka_unit_test(an_ovf_is_read_however_it_is_saved),
         cmocka_unit_test(the_first_pcie_slot_is_free_without_pvscsi),

@@ -244,7 +244,7 @@ noinst_PROGRAMS += tests/fuzz/fuzz_untrusted_image
 tests_fuzz_fuzz_untrusted_image_SOURCES = tests/fuzz/fuzz_untrusted_image.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_untrusted_image_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_untrusted_image_LDFLAGS = $(FUZZ_FLAGS)
-tests_fuzz_fuzz_untrusted_image_LDADD = libagents.a libcommon.a $(ZLIB_LIBS) $(ZSTD_LIBS) $(JSON_LIBS)
+tests_fuzz_fuzz_untrusted_image_LDADD = libagents.a libdomain.a libcommon.a $(ZLIB_LIBS) $(ZSTD_LIBS) $(JSON_LIBS) $(XML_LIBS)
 
 noinst_PROGRAMS += tests/fuzz/fuzz_ovf
 tests_fuzz_fuzz_ovf_SOURCES = tests/fuzz/fuzz_ovf.c tests/fuzz/fuzz_foreign_vm.h $(FUZZ_MAIN)

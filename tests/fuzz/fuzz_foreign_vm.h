@@ -34,6 +34,7 @@ static inline void fuzz_foreign_vm(int (*parse)(const char *, size_t, struct for
     }
     assert(vm.cpus <= FOREIGN_CPUS_MAX && vm.memory_mib <= FOREIGN_MEMORY_MIB_MAX);
     assert_printable(vm.name.text);
+    assert(vm.uuid[0] == '\0' || strspn(vm.uuid, "0123456789abcdef-") == 36);
     for (unsigned i = 0; i < vm.disks; i++) {
         assert(vm.disk[i].capacity <= FOREIGN_DISK_BYTES_MAX);
         assert(vm.disk[i].file[0] != '\0' || vm.disk[i].capacity > 0);
