@@ -4,6 +4,8 @@ noinst_LIBRARIES += libreplica.a
 libreplica_a_SOURCES = \
 	agents/replica/backup_history.c agents/replica/backup_history.h \
 	agents/replica/backup_list.c agents/replica/backup_restore.c \
+	agents/replica/backup_report.c agents/replica/backup_report.h \
+	agents/replica/backup_retention.c agents/replica/backup_retention.h \
 	agents/replica/backup_verify.c agents/replica/backup_verify.h \
 	agents/replica/clone.c agents/replica/clone.h \
 	agents/replica/delta/delta.c agents/replica/delta/delta.h \

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/files.h"
@@ -14,9 +15,13 @@
 #include "common/cleanup.h"
 #include "common/json.h"
 #include "common/json_access.h"
+#include "common/progress_line.h"
 #include "common/rc.h"
+#include "common/units.h"
 #include "common/clock.h"
 #include "replica/backup_history.h"
+#include "replica/backup_report.h"
+#include "replica/backup_retention.h"
 #include "replica/backup_verify.h"
 #include "replica/send/cycle.h"
 #include "replica/protocol/message.h"
@@ -33,6 +38,8 @@ struct backup {
     struct json_object *request;
     struct history_writer writer;
     struct history_choice history;
+    bool by_operator;
+    struct json_object *deleted_ms; /* the times of the deleted points; borrowed from the result */
     int64_t wait_ms;
 };
 
@@ -50,6 +57,10 @@ static int open_store(const struct sender *s, bool create_if_missing, struct sto
     }
     store->each = true;
     store->keep = s->vm->points > 0 ? s->vm->points : store->keep > 0 ? store->keep : BACKUP_KEEP;
+    if (get_json(b->request, "keep_weekly") != NULL) {
+        store->has->keep_weekly = (uint32_t)message_get_number(b->request, "keep_weekly");
+        store->has->keep_monthly = (uint32_t)message_get_number(b->request, "keep_monthly");
+    }
     store->on_progress = s->alive;
     /* The backup keeps only the VM's current cluster settings, not one set per recovery point. */
     json_object_put(store->has->settings);
@@ -112,6 +123,10 @@ int send_delta(struct sender *s, int fd, const struct delta_head *head,
 
     (void)progress;
     (void)ctx;
+    if (rc == RC_OK && head->last && ((struct backup *)s)->by_operator) {
+        store.has->operator_point = head->point;
+        rc = store_save_index(&store, e);
+    }
     if (rc != RC_OK) {
         return rc;
     }
@@ -126,8 +141,7 @@ int send_delta(struct sender *s, int fd, const struct delta_head *head,
     }
     /* No delta stays pending, because its loss would go unnoticed. */
     store.is_compared = s->compares_all;
-    return store_should_apply_deltas(&store) ? store_apply_deltas_and_prune(&store, e)
-                                             : store_flush(&store, e);
+    return store_flush(&store, e);
 }
 
 int send_block_checksums_request(struct sender *s, const char *disk, uint64_t first, size_t n,
@@ -139,49 +153,34 @@ int send_block_checksums_request(struct sender *s, const char *disk, uint64_t fi
     return rc == RC_OK ? store_compute_block_checksums(&store, disk, first, n, out, e) : rc;
 }
 
-#define LOCKS   "/run/clusterd/backups"
-#define AGAIN_S 2
-#define PRUNE_S 86400 /* merging recovery points reports no progress */
-#define BAR_MS  500   /* progress update interval on a terminal */
-#define LINE_MS 30000 /* progress update interval if stderr is not a terminal */
+#define FULL_BYTES (1u << 30) /* with less free space, a lack of it may be why a backup was refused */
+#define AGAIN_S    2
+#define PRUNE_S    86400 /* merging recovery points reports no progress */
 
 /* ---- progress output ---- */
 
 static struct {
     struct cycle_status news;
     const char *name;
-    bool quiet, drawn;
-    int64_t said_ms;
+    bool quiet;
+    struct progress_line line;
     unsigned hang_s; /* SIGALRM ends the process after this long without progress; 0: never */
 } now;               /* global, because the callback sender.alive() that prints it takes no argument */
 
-static void clear_progress_line(void)
-{
-    if (now.drawn) {
-        (void)fprintf(stderr, "\r\033[K");
-    }
-    now.drawn = false;
-}
-
 static void show_progress(void)
 {
-    bool bar = isatty(STDERR_FILENO) == 1;
-
     (void)alarm(now.hang_s);
-    if (now.quiet || !now.news.copying || monotonic_ms() - now.said_ms < (bar ? BAR_MS : LINE_MS)) {
-        return;
+    if (!now.quiet && now.news.copying && progress_line_is_due(&now.line)) {
+        progress_line_show(&now.line, "%s: read %s of %s from the disks", now.name,
+                           size_text(now.news.bytes).text, size_text(now.news.of).text);
     }
-    now.said_ms = monotonic_ms();
-    now.drawn = bar;
-    (void)fprintf(stderr, "%s%s: read %.1f of %.1f GiB from the disks%s", bar ? "\r" : "", now.name,
-                  (double)now.news.bytes / (1 << 30), (double)now.news.of / (1 << 30), bar ? "\033[K" : "\n");
 }
 
 /* Reports that the VM is busy and pauses before a retry. Returns false once the deadline has passed. */
 static bool wait_before_busy_vm_retry(const struct err *busy_error, int64_t deadline_ms,
                                       char last_printed_message[512])
 {
-    clear_progress_line();
+    progress_line_erase(&now.line);
     if (!now.quiet && strcmp(last_printed_message, busy_error->msg) != 0) {
         (void)fprintf(stderr, "%s: waiting: %s\n", now.name, busy_error->msg);
         (void)snprintf(last_printed_message, 512, "%s", busy_error->msg);
@@ -235,6 +234,24 @@ static bool is_on_root_mount(const char *dir)
            (here.stx_mask & root.stx_mask & STATX_MNT_ID) != 0 && here.stx_mnt_id == root.stx_mnt_id;
 }
 
+static int report_progress(struct sender *to, struct err *e)
+{
+    uint64_t percent = now.news.bytes * 100 / (now.news.of + 1);
+
+    return backup_report_progress(((struct backup *)to)->request, (unsigned)percent, e);
+}
+
+/* A cluster without a default directory would refuse to restore a VM that has only a schedule. */
+static void complete_settings(struct json_object *request)
+{
+    struct json_object *settings = get_json(request, "settings");
+    const char *schedule = message_get_text(settings, "backup");
+
+    if (schedule[0] != '\0' && strcmp(schedule, "none") != 0) {
+        put_text(settings, "backup_to", get_text(get_json(request, "writer"), "backup_to"));
+    }
+}
+
 static int parse_backup_request(struct backup *b, struct json_object *request, struct err *e)
 {
     const char *dir = message_get_text(request, "dir");
@@ -246,8 +263,14 @@ static int parse_backup_request(struct backup *b, struct json_object *request, s
     copy_json_string_member(b->vm.folder, sizeof b->vm.folder, request, "volume");
     b->vm.points = (uint32_t)message_get_number(request, "keep");
     b->wait_ms = (int64_t)message_get_number(request, "wait_ms");
-    b->to = (struct sender){
-        .work = &b->work, .site = &b->site, .vm = &b->vm, .backup = true, .alive = show_progress};
+    b->to = (struct sender){.work = &b->work,
+                            .site = &b->site,
+                            .vm = &b->vm,
+                            .backup = true,
+                            .alive = show_progress,
+                            .between_batches = report_progress};
+    b->by_operator = get_bool(request, "by_operator");
+    complete_settings(request);
     b->to.definition = message_get_text(request, "definition");
     b->to.definition = b->to.definition[0] != '\0' ? b->to.definition : NULL;
     b->to.is_template = strcmp(message_get_text(get_json(request, "settings"), "template"), "yes") == 0;
@@ -305,38 +328,89 @@ static int run_backup_cycle(struct backup *b, struct err *e)
         until = now.news.bytes > before ? monotonic_ms() + b->wait_ms : until;
     } while (rc == RC_BUSY && check_vm_stayed_off(b, e) == RC_OK &&
              wait_before_busy_vm_retry(e, until, said));
-    clear_progress_line();
+    progress_line_erase(&now.line);
     if (rc == RC_OK && now.news.omitted.rc != RC_OK) {
         (void)fprintf(stderr, "%s: warning: the backup is incomplete: %s\n", now.name, now.news.omitted.msg);
     }
     return rc;
 }
 
-/* Applies all deltas to the images, so that any program can read them, and removes old recovery points. */
-static int apply_deltas_and_prune_backup(const struct backup *b, struct json_object *result, struct err *e)
+static int prune(const struct backup *b, struct store *s, struct err *e)
+{
+    size_t before = list_length(b->deleted_ms), expired;
+
+    retention_expire_points(s, b->by_operator, b->deleted_ms);
+    expired = list_length(b->deleted_ms) - before;
+    if (expired > 0 && store_save_index(s, e) != RC_OK) {
+        (void)json_object_array_del_idx(b->deleted_ms, before, expired);
+        return e->rc;
+    }
+    if (!now.quiet && expired > 0) {
+        (void)fprintf(stderr, "%s: removing old recovery points\n", now.name);
+    }
+    s->on_progress = NULL; /* it would shorten the deadline */
+    (void)alarm(now.hang_s != 0 ? PRUNE_S : 0);
+    return store_merge_unneeded_layers(s, e);
+}
+
+/* Points are otherwise deleted only after a success, so a lower count could never free a full directory. */
+static bool free_space_by_pruning(const struct backup *b)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
-    int rc = open_store(&b->to, false, &s, e);
+    struct err e = ERR_INIT;
 
-    if (rc != RC_OK) {
-        return rc;
-    }
-    if (!now.quiet && s.points > s.keep) {
-        (void)fprintf(stderr, "%s: removing old recovery points, keeping the newest %u\n", now.name, s.keep);
-    }
-    s.on_progress = NULL; /* it would shorten the deadline */
-    (void)alarm(now.hang_s != 0 ? PRUNE_S : 0);
-    rc = store_apply_deltas_and_prune(&s, e);
-    if (rc == RC_OK && s.points > 0) {
-        const struct store_point *p = &s.point[s.points - 1];
+    return open_store(&b->to, false, &s, &e) == RC_OK &&
+           store_check_volume_space(&s, FULL_BYTES, &e) == RC_REFUSED && prune(b, &s, &e) == RC_OK &&
+           list_length(b->deleted_ms) > 0;
+}
 
-        put_text(result, "folder", s.folder);
-        put_int(result, "time_ms", p->time_ms);
-        put_bool(result, "quiesced", p->quiesced);
-        put_bool(result, "copied", now.news.copying);
-        put_int(result, "points", s.points);
+static void name_deleted_points(const struct backup *b)
+{
+    for (size_t i = 0; i < list_length(b->deleted_ms); i++) {
+        time_t seconds = (time_t)(json_object_get_int64(json_object_array_get_idx(b->deleted_ms, i)) / 1000);
+        struct tm tm = {.tm_year = 0};
+        char when[64];
+
+        (void)localtime_r(&seconds, &tm);
+        (void)strftime(when, sizeof when, "%F %T", &tm);
+        (void)fprintf(stderr, "%s: deleted the recovery point of %s\n", now.name, when);
     }
-    return rc;
+}
+
+/* core/vm/backup.h has the format. */
+static void put_point_list(const struct store *s, struct json_object *result)
+{
+    char list[STORE_POINTS_MAX * 24] = "";
+    size_t len = 0;
+
+    for (const struct store_point *p = s->point; p < s->point + s->points; p++) {
+        len += (size_t)snprintf(list + len, sizeof list - len, "%lld%s%s ", (long long)p->time_ms,
+                                p->quiesced ? "q" : "",
+                                store_find_layer_for_point(s, p->point)->by_operator ? "o" : "");
+    }
+    put_text(result, "list", list);
+}
+
+static int prune_and_describe(const struct backup *b, struct json_object *result, struct err *e)
+{
+    CLEANUP(store_close) struct store s = STORE_INIT;
+
+    if (open_store(&b->to, false, &s, e) != RC_OK || store_flush(&s, e) != RC_OK ||
+        prune(b, &s, e) != RC_OK) {
+        return e->rc;
+    }
+    if (s.points == 0) {
+        return err_set(e, RC_IO, "the new recovery point is missing from '%s'", s.folder);
+    }
+    put_text(result, "folder", s.folder);
+    put_int(result, "time_ms", s.point[s.points - 1].time_ms);
+    put_bool(result, "quiesced", s.point[s.points - 1].quiesced);
+    put_bool(result, "copied", now.news.copying);
+    put_int(result, "points", s.points);
+    if (get_json(b->request, "request") != NULL) {
+        put_point_list(&s, result);
+    }
+    return RC_OK;
 }
 
 static int add_recovery_point(struct backup *b, struct json_object *result, struct err *e)
@@ -346,10 +420,14 @@ static int add_recovery_point(struct backup *b, struct json_object *result, stru
     history_identify_writer(b->request, &b->writer);
     b->site.folder[0] = '\0';
     rc = run_backup_cycle(b, e);
+    if (rc == RC_REFUSED && free_space_by_pruning(b)) {
+        rc = run_backup_cycle(b, e);
+    }
     if (rc != RC_OK) {
+        history_remove_if_empty(b->site.folder);
         return rc;
     }
-    rc = apply_deltas_and_prune_backup(b, result, e);
+    rc = prune_and_describe(b, result, e);
     if (rc != RC_OK) {
         return rc;
     }
@@ -408,13 +486,28 @@ int backup_create(struct json_object *request, struct json_object *result, struc
     if (rc != RC_OK) {
         return rc;
     }
-    lock = lock_take(LOCKS, b->vm.uuid, b->wait_ms,
+    lock = lock_take(BACKUP_LOCKS, b->vm.uuid, b->wait_ms,
                      e); /* two backups would disturb each other's dirty bitmaps */
     if (lock < 0) {
         return lock;
     }
+    b->deleted_ms = json_object_new_array();
+    put_json(result, "deleted_ms", b->deleted_ms);
+    backup_report_local_state(request, "running", NULL);
     rc = add_recovery_point(b, result, e);
-    return is_history_found_damaged(b, rc) ? add_recovery_point(b, result, e) : rc;
+    if (is_history_found_damaged(b, rc)) {
+        rc = add_recovery_point(b, result, e);
+    }
+    if (rc != RC_OK) {
+        name_deleted_points(b);
+        backup_report_local_state(request, "failed", e->msg);
+        return rc;
+    }
+    if (get_json(request, "request") != NULL) {
+        name_deleted_points(b); /* in the service's log */
+    }
+    backup_report_local_state(request, "done", NULL);
+    return RC_OK;
 }
 
 int backup_hand_over(struct json_object *request, struct json_object *result, struct err *e)

@@ -23,6 +23,8 @@
  * - "volume": the volume for the spool;
  * - "dir": the directory in which the backup's own directory is created;
  * - "keep": the number of recovery points to keep, or 0 for no change;
+ * - "keep_weekly", "keep_monthly" (no change if missing) and "by_operator": see backup_retention.h;
+ * - "request": present if the replication service runs the backup (backup_runner.h), which also gets "list";
  * - "definition": the domain XML, if the VM is stopped;
  * - "off_since": the value of that name in clusterd's answer to `replica scratch`; it changes if the
  *   stopped VM is started or modified;
@@ -30,8 +32,8 @@
  * - "verify": also verify the history, unless that was done within a week;
  * - "wait_ms": how long to wait for other operations on the VM.
  *
- * The result has "folder", "time_ms", "quiesced", "points" (their number), and "copied", which is true if
- * the disks were read in full. It may have "warning" and "damage" (struct history_choice).
+ * The result has "folder", "time_ms", "quiesced", "points" (their number), "deleted_ms", and "copied", which
+ * is true if the disks were read in full. It may have "warning" and "damage" (struct history_choice).
  */
 int backup_create(struct json_object *request, struct json_object *result, struct err *e);
 /* Makes the VM the writer of the history in "dir". The request is otherwise that of backup_create(). */

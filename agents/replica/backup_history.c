@@ -157,6 +157,8 @@ int history_hand_over(const char *folder, const struct history_writer *w, struct
 
 /* ---- verification results ---- */
 
+void (*history_on_damage)(const char *folder, const char *damage);
+
 void history_record_check(const char *folder, const char *damage)
 {
     AUTO_JSON struct json_object *o = json_object_new_object();
@@ -164,6 +166,9 @@ void history_record_check(const char *folder, const char *damage)
     put_int(o, "time_ms", realtime_ms());
     put_text(o, "damage", damage);
     (void)write_json_file(folder, CHECK_FILE, o, NULL);
+    if (damage != NULL && history_on_damage != NULL) {
+        history_on_damage(folder, damage);
+    }
 }
 
 bool history_is_verification_due(const char *folder)
@@ -371,6 +376,25 @@ int history_choose(const char *dir, const struct history_writer *w, struct histo
     }
     out->warning[0] = '\0';
     return replace_history_if_damaged(dir, w, out, e);
+}
+
+void history_remove_if_empty(const char *folder)
+{
+    static const char *const files[] = {WRITER_FILE, CHECK_FILE, STORE_INDEX_FILE, STORE_LOCK_FILE};
+    CLEANUP(store_close) struct store s = STORE_INIT;
+    struct err e = ERR_INIT;
+    char path[STORE_PATH];
+
+    if (access(folder, F_OK) < 0 || store_open(&s, folder, true, &e) != RC_OK || s.has->image > 0 ||
+        s.has->waitings > 0) {
+        return;
+    }
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
+        store_format_file_path(&s, path, "%s", files[i]);
+        (void)unlink(path);
+    }
+    store_close(&s); /* NFS keeps an open file under another name */
+    (void)rmdir(folder);
 }
 
 bool history_find_newer(const struct store *s, char out[STORE_PATH])

@@ -36,6 +36,8 @@ void history_set_restore_id(struct domain *d, const char *id);
 /* Finds or creates the writer's history in `dir`. */
 int history_choose(const char *dir, const struct history_writer *w, struct history_choice *out,
                    struct err *e);
+/* Removes a history that has never had an image. */
+void history_remove_if_empty(const char *folder);
 /* Makes `w` the writer of an existing history. */
 int history_hand_over(const char *folder, const struct history_writer *w, struct err *e);
 /* Returns RC_REFUSED if the history has another writer. The caller holds the store's lock. */
@@ -44,6 +46,8 @@ int history_check_writer(const char *folder, const struct history_writer *w, str
 /* Records the result of a verification, unless the storage is read-only. `damage` is NULL if there is none.
  */
 void history_record_check(const char *folder, const char *damage);
+/* If set, history_record_check() passes damage to it. */
+extern void (*history_on_damage)(const char *folder, const char *damage);
 bool history_is_verification_due(const char *folder);
 /* Adds "cluster", "verified_ms" and "damage" to `o`, where they are known. */
 void history_describe(const char *folder, struct json_object *o);

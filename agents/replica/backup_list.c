@@ -125,6 +125,9 @@ int backup_verify(struct json_object *request, struct json_object *result, struc
     struct json_object *o;
     int rc = backup_open_for_reading(&s, message_get_text(request, "folder"), e);
 
+    if (rc == RC_CORRUPT) {
+        history_record_check(message_get_text(request, "folder"), e->msg);
+    }
     if (rc != RC_OK) {
         return rc;
     }

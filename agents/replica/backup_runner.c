@@ -7,7 +7,10 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "base/files.h"
+#include "common/process.h"
 #include "common/rc.h"
+#include "replica/backup_report.h"
 #include "replica/protocol/message.h"
 
 #define WAIT_MS 600000 /* for another operation or backup to release the VM */
@@ -41,7 +44,8 @@ static int execute_backup(struct task *t, void *ctx)
     const struct launch *l = ctx;
     struct json_object *request = l->run->work;
     const char *obstacle = message_get_text(request, "obstacle");
-    int input = memfd_create("request", 0);
+    const char *text;
+    int input;
 
     if (obstacle[0] != '\0') {
         return err_set(&t->news.err, RC_REFUSED, "%s", obstacle);
@@ -53,9 +57,9 @@ static int execute_backup(struct task *t, void *ctx)
     put_bool(request, "verify", message_get_number(request, "request") == 0); /* a scheduled backup */
     put_int(request, "wait_ms", WAIT_MS);
     put_int(request, "hang_s", WAIT_MS / 1000 + TASK_SILENT_S);
-    if (input >= 0 && json_object_to_fd(input, request, JSON_C_TO_STRING_PLAIN) == 0 &&
-        lseek(input, 0, SEEK_SET) == 0 && dup2(input, STDIN_FILENO) >= 0 &&
-        dup2(l->run->answer, STDOUT_FILENO) >= 0) {
+    text = json_object_to_json_string(request);
+    input = process_input_file(text, strlen(text));
+    if (input >= 0 && dup2(input, STDIN_FILENO) >= 0 && dup2(l->run->answer, STDOUT_FILENO) >= 0) {
         (void)execl(CLUSTERD_REPLICAS_PROGRAM, CLUSTERD_REPLICAS_PROGRAM, "backup", (char *)NULL);
     }
     return err_set(&t->news.err, RC_FAILED, "cannot run '%s': %s", CLUSTERD_REPLICAS_PROGRAM,
@@ -83,6 +87,17 @@ static bool send_report(const struct backup_runner *r, struct json_object *repor
     return daemon_run_command(r->daemon, "backup report", report, &e) == RC_OK;
 }
 
+static void put_deleted_points(struct json_object *report, struct json_object *times)
+{
+    char list[4096] = "";
+    size_t len = 0;
+
+    for (size_t i = 0; i < list_length(times) && len < sizeof list; i++) {
+        len += (size_t)snprintf(list + len, sizeof list - len, "%s ", text_at(times, i));
+    }
+    put_text(report, "deleted", len > 0 ? list : NULL);
+}
+
 static struct json_object *build_success_report(struct json_object *work, struct json_object *result)
 {
     static const char *const members[] = {"folder", "time_ms", "points", "quiesced", "copied"};
@@ -96,6 +111,9 @@ static struct json_object *build_success_report(struct json_object *work, struct
     if (get_json(work, "writer") != NULL) { /* an earlier version of clusterd would refuse these */
         put_text(report, "warning", get_text(result, "warning"));
         put_text(report, "damage", get_text(result, "damage"));
+        put_text(report, "list", get_text(result, "list"));
+        put_deleted_points(report, get_json(result, "deleted_ms"));
+        put_bool(report, "by_operator", get_bool(work, "by_operator"));
     }
     return report;
 }
@@ -109,10 +127,8 @@ static struct json_object *build_failure_report(const struct backup_run *run, st
     (void)snprintf(text, sizeof text, "%s%s%s",
                    error != NULL ? message_get_text(error, "message") : run->end.msg,
                    hint[0] != '\0' ? "; " : "", hint);
-    for (char *at = text; *at != '\0'; at++) {
-        *at = (unsigned char)*at < ' ' || *at == 0x7f ? ' ' : *at;
-    }
-    put_text(report, "text", text[0] != '\0' ? text : "the backup program exited without a result");
+    backup_report_put_text(report, "text",
+                           text[0] != '\0' ? text : "the backup program exited without a result");
     return report;
 }
 
@@ -220,6 +236,19 @@ void backup_runner_handle_task_end(struct backup_runner *r, const struct task *t
     }
 }
 
+static void report_killed_local_backups(const struct backup_runner *r, struct json_object *backups)
+{
+    for (size_t i = 0; i < list_length(backups); i++) {
+        struct json_object *work = json_object_array_get_idx(backups, i), *report;
+
+        if (lock_held(BACKUP_LOCKS, message_get_text(work, "uuid")) == 0) {
+            report = build_report(work, "interrupted");
+            put_bool(report, "local", true);
+            (void)send_report(r, report);
+        }
+    }
+}
+
 bool backup_runner_update(struct backup_runner *r, const struct work *w)
 {
     bool has_changed = false;
@@ -248,6 +277,7 @@ bool backup_runner_update(struct backup_runner *r, const struct work *w)
             has_changed = begin_backup(r, work) || has_changed;
         }
     }
+    report_killed_local_backups(r, w->local_backups);
     if (w->overdue_backup != NULL) {
         (void)send_report(r, json_object_get(w->overdue_backup));
     }

@@ -6,9 +6,10 @@
  *   "request"    the ID of the operator's request, or 0 for a scheduled backup
  *   "begin"      the backup should begin now
  *   "running"    clusterd believes that this node is making it
- *   "scheduled"  the VM has a schedule
+ *   "scheduled"  the VM has a schedule, and its scheduled backup was not cancelled
  *   "changed"    increases with each operation on the VM
  *   "obstacle"   why the backup must fail, if it must
+ * "local_backups" lists those that clusterctl is making on this node, with "name", "uuid" and "request".
  * "overdue" is a report to send. Reports are the command `backup report` (core/vm/backup.h).
  *
  * A backup is interrupted when its VM leaves this node, or is no longer stopped. It is then still due, and

@@ -23,6 +23,8 @@
 #include "domain/generation_id.h"
 #include "replica/failover/address.h"
 #include "replica/backup.h"
+#include "replica/backup_history.h"
+#include "replica/backup_report.h"
 #include "replica/clone.h"
 #include "replica/failover/compatibility.h"
 #include "replica/store/definition.h"
@@ -583,6 +585,7 @@ int main(int argc, char **argv)
         &err, RC_USAGE,
         "usage: replicas look|take-over|test|test-end|seed|move|delete|receive|fits|wish|await|unwish|"
         "backup|backups|restore|verify|hand-over|create-disks|settle-disks <REQUEST");
+    history_on_damage = backup_report_damage;
     for (size_t i = 0; argc == 2 && i < sizeof actions / sizeof *actions; i++) {
         if (strcmp(argv[1], actions[i].name) == 0) {
             request = read_request(&err);

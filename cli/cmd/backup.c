@@ -175,6 +175,12 @@ static int report_backup_failure(struct cli *c, struct json_object *vm, const ch
 
 static void print_backup_result(struct cli *c, struct json_object *result)
 {
+    struct json_object *deleted = out_get(result, "deleted_ms");
+
+    for (size_t i = out_length(deleted); i-- > 0;) {
+        printf("%s: deleted the recovery point of %s\n", c->arg[0],
+               timestamp_format(json_object_get_int64(json_object_array_get_idx(deleted, i)), false).text);
+    }
     if (!out_is_null(result, "warning")) {
         cli_note(c, "%s: warning: %s", c->arg[0], out_text(result, "warning"));
     }
@@ -287,10 +293,16 @@ static int run_backup(struct cli *c)
     AUTO_JSON struct json_object *plan = NULL, *result = NULL;
     int rc;
 
+    if (cli_flag(c, "cancel") + cli_flag(c, "list") +
+            (cli_flag(c, "to") || cli_flag(c, "keep") || cli_flag(c, "dry-run")) >
+        1) {
+        return cli_refuse(c, RC_USAGE, NULL, "--cancel and --list cannot be combined with other options");
+    }
     if (cli_flag(c, "cancel")) {
-        return cli_flag(c, "to") || cli_flag(c, "keep") || cli_flag(c, "dry-run")
-                   ? cli_refuse(c, RC_USAGE, NULL, "--cancel cannot be combined with other options")
-                   : cluster_backup_cancel(c);
+        return cluster_backup_cancel(c);
+    }
+    if (cli_flag(c, "list")) {
+        return cluster_backup_list(c);
     }
     rc = check_keep_option(c);
     rc = rc != 0 ? rc : plan_backup(c, &plan);

@@ -75,9 +75,17 @@ static int remove_replica_test_vm(struct cli *c, const char *name, struct json_o
 static int start_replica_test_vm(struct cli *c, const char *name, struct json_object *replica_request)
 {
     AUTO_JSON struct json_object *answer = NULL, *settings = client_args("priority", "none", NULL);
+    AUTO_JSON struct json_object *options = NULL;
     struct err err = ERR_INIT;
     int rc = 0;
 
+    if (client_call(c, "option list", NULL, &options, &err) == 0) {
+        const char *schedule = get_text(out_find(out_get(options, "options"), "key", "backup"), "value");
+
+        if (schedule != NULL && strcmp(schedule, "none") != 0) { /* a test copy needs no backups */
+            put_text(settings, "backup", "none");
+        }
+    }
     if (cli_value(c, "network") != NULL) {
         put_text(replica_request, "network", cli_value(c, "network"));
     }

@@ -101,7 +101,8 @@ export const ACTIONS = {
         {command: "vm snapshot remove", label: "Delete", danger: true},
     ],
     backups: [
-        {command: "vm backup", label: "Back up", common: ["--to"], omit: ["--cancel"], labels: {"--to": "Directory"}},
+        {command: "vm backup", label: "Back up", common: ["--to"], omit: ["--cancel", "--list"],
+            labels: {"--to": "Directory"}},
         {command: "vm set", label: "Schedule", title: "Schedule backups of", button: "Save", initial: vmSettings,
             says: "Back up the VM regularly.", common: ["backup=", "backup_to=", "backup_keep="],
             labels: {"backup=": "Schedule", "backup_to=": "Directory", "backup_keep=": "Keep"}},

@@ -127,6 +127,8 @@ interface VmDetails extends Vm {
     next_xml?: string | null;
     replica: Replica | null;
     backup?: {
+        schedule?: string | null;
+        to?: string | null;
         last: string | null; next: string | null; node: string | null; overdue: boolean; error: string | null;
         request?: {folder: string | null; error: string | null};
     };

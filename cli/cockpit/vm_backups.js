@@ -30,8 +30,8 @@ export function snapshotCard(name) {
 /** @param {VmDetails} vm */
 function schedule({settings, backup}) {
     return facts([
-        ["Schedule", settings.backup],
-        ["Directory", settings.backup_to],
+        ["Schedule", backup?.schedule ?? settings.backup],
+        ["Directory", backup?.to ?? settings.backup_to],
         ["Last backup", backup?.last && `${when(backup.last)}${backup.overdue ? " (overdue)" : ""}`],
         backup?.node ? ["In progress", `on node ${backup.node}`] : ["Next backup", backup?.next && when(backup.next)],
         ["Last error", backup?.error || backup?.request?.error],
@@ -44,7 +44,7 @@ function schedule({settings, backup}) {
  * @returns {Promise<RecoveryPoint[]>}
  */
 async function recoveryPoints({uuid, settings, backup}) {
-    const directories = new Set([backup?.last && settings.backup_to, backup?.request?.folder]);
+    const directories = new Set([backup?.last && (backup.to ?? settings.backup_to), backup?.request?.folder]);
     /** @type {Map<number, RecoveryPoint>} */
     const points = new Map();
 
@@ -63,7 +63,7 @@ async function recoveryPoints({uuid, settings, backup}) {
  * @param {() => Promise<VmDetails>} details
  */
 export function backupCard(name, details) {
-    const intro = element("div"), mayRestore = may("admin", []);
+    const intro = element("div"), mayRestore = may("admin", []), mayList = may("operate", [name]);
     /** @type {Promise<RecoveryPoint[]>} */
     let points = Promise.resolve([]);
     let listed = "";
@@ -72,8 +72,9 @@ export function backupCard(name, details) {
         const vm = await details(), now = JSON.stringify([vm.backup, vm.settings.backup_to]);
 
         intro.replaceChildren(schedule(vm));
-        if (mayRestore && listed !== now) { // reading the backup storage is slow
-            points = recoveryPoints(vm);
+        if (mayList && listed !== now) { // reading the backup storage is slow
+            points = mayRestore ? recoveryPoints(vm)
+                : call("vm", "backup", "--list", "--", name).then((answer) => answer.points.reverse());
             listed = now;
         }
         return points;
@@ -81,7 +82,7 @@ export function backupCard(name, details) {
 
     return listing(/** @type {Listing<RecoveryPoint>} */ ({
         title: "Backups", place: "backups", subject: {name, values: {1: [name]}}, intro, load,
-        empty: mayRestore ? "No backups are known." : "Only administrators can list and restore backups.",
+        empty: mayList ? "No backups are known." : "Only operators and administrators can list backups.",
         key: (point) => String(point.time_ms),
         columns: {
             "Recovery point": (point) => when(new Date(point.time_ms)),

@@ -152,6 +152,29 @@ static void diff_removed(struct changes *d, struct json_object *now, struct json
 
 /* ---- options and settings ---- */
 
+/* The backup keys are valid only together, as a schedule and its directory, so each change sets all that
+ * differ. */
+static struct json_object *with_related_pairs(struct json_object *args, const char *key, const char *value,
+                                              struct json_object *now, struct json_object *wanted)
+{
+    struct json_object *set = out_get(with_pair(args, key, value), "set");
+    struct vm_settings defaults;
+    char dflt[OPTION_TEXT_SIZE];
+    unsigned n;
+    const struct option_row *rows = vm_setting_rows(&n); /* the options have the same keys and defaults */
+
+    vm_settings_init(&defaults);
+    for (unsigned i = 0; i < n && strstr(key, "backup") == key; i++) {
+        const char *other = rows[i].key;
+
+        if (strstr(other, "backup") == other && strcmp(out_text(now, other), out_text(wanted, other)) != 0) {
+            option_text(&rows[i], &defaults, dflt, sizeof dflt);
+            put_text(set, other, out_is_null(wanted, other) ? dflt : out_text(wanted, other));
+        }
+    }
+    return args;
+}
+
 /* Each row's value in both; a key that a model does not have is at its default. vm NULL: options. */
 static void diff_rows(struct changes *d, const char *vm, struct json_object *now, struct json_object *wanted,
                       bool of_volumes)
@@ -179,9 +202,11 @@ static void diff_rows(struct changes *d, const char *vm, struct json_object *now
             continue;
         }
         if (vm != NULL) {
-            c = diff_change(d, '~', "VM", vm, "vm set", with_pair(client_args("vm", vm, NULL), key, b));
+            c = diff_change(d, '~', "VM", vm, "vm set",
+                            with_related_pairs(client_args("vm", vm, NULL), key, b, now, wanted));
         } else {
-            c = diff_change(d, '~', "option", key, "option set", with_pair(forced(), key, b));
+            c = diff_change(d, '~', "option", key, "option set",
+                            with_related_pairs(forced(), key, b, now, wanted));
         }
         if (strcmp(key, "no_quorum") == 0 && out_get(wanted, key) == NULL) { /* K1 */
             say(c, "%s -> %s (the file does not set it; a network outage will then stop VMs)", a, b);

@@ -6,13 +6,15 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/progress_line.h"
 #include "common/units.h"
 #include "output/output.h"
+#include "replica/arrival.h"
 #include "request/client.h"
 #include "request/query.h"
+#include "request/timestamp.h"
 
 #define POLL_MS 500
-#define LINE_MS 30000 /* between two lines of progress if stderr is not a terminal */
 
 static volatile sig_atomic_t interrupted;
 
@@ -27,8 +29,7 @@ struct backup_wait {
     struct json_object *plan;
     char id[32];      /* of the request */
     int64_t until_ms; /* deadline for the backup to begin, or to continue on another node */
-    int64_t printed_ms;
-    bool has_bar;
+    struct progress_line line;
 };
 
 static struct json_object *build_cancellation(struct cli *c)
@@ -45,25 +46,51 @@ int cluster_backup_cancel(struct cli *c)
                         "the backup was cancelled");
 }
 
+static void print_recovery_points(struct json_object *document)
+{
+    struct json_object *points = out_get(document, "points");
+    struct table *t;
+
+    if (out_length(points) == 0) {
+        printf("no recovery points are known; each backup to backup_to updates this list\n");
+        return;
+    }
+    t = table_new(3);
+    table_cell(t, "RECOVERY POINT");
+    table_cell(t, "QUIESCED");
+    table_cell(t, "KIND");
+    for (size_t i = 0; i < out_length(points); i++) {
+        struct json_object *p = json_object_array_get_idx(points, i);
+
+        table_cell(t, "%s", arrival_format_recovery_point(document, p).text);
+        table_cell(t, "%s", out_bool(p, "quiesced") ? "yes" : "no");
+        table_cell(t, "%s", out_bool(p, "by_operator") ? "operator" : "regular");
+    }
+    table_print(t, 0);
+}
+
+int cluster_backup_list(struct cli *c)
+{
+    return query_print(c, "vm backup points", client_args("vm", c->arg[0], NULL), NULL, print_recovery_points,
+                       "list the recovery points");
+}
+
 /* The node writes its progress to a file on a shared volume, because the journal is not meant for that. */
 static void print_progress(struct backup_wait *w, struct json_object *vm)
 {
-    bool bar = isatty(STDERR_FILENO) == 1;
     AUTO_JSON struct json_object *stats = NULL;
     char path[PATH_MAX];
 
-    if (w->c->json || w->c->xml || (!bar && client_now_ms() - w->printed_ms < LINE_MS)) {
+    if (w->c->json || w->c->xml || !progress_line_is_due(&w->line)) {
         return;
     }
     (void)snprintf(path, sizeof path, "%s/.clusterd/replica/%s/backup.json", out_text(w->plan, "scratch"),
                    out_text(vm, "uuid"));
     stats = json_object_from_file(path);
     if (out_int(stats, "copy_bytes") > 0) {
-        (void)fprintf(stderr, "%s%s: read %s of %s from the disks%s", bar ? "\r" : "", w->c->arg[0],
-                      size_text((uint64_t)out_int(stats, "copied_bytes")).text,
-                      size_text((uint64_t)out_int(stats, "copy_bytes")).text, bar ? "\033[K" : "\n");
-        w->printed_ms = client_now_ms();
-        w->has_bar = bar;
+        progress_line_show(&w->line, "%s: read %s of %s from the disks", w->c->arg[0],
+                           size_text((uint64_t)out_int(stats, "copied_bytes")).text,
+                           size_text((uint64_t)out_int(stats, "copy_bytes")).text);
     }
 }
 
@@ -87,7 +114,7 @@ static int cancel_and_fail(struct backup_wait *w, struct err *err)
 
 static struct json_object *copy_result(struct json_object *request, const char *node)
 {
-    static const char *const members[] = {"folder", "time_ms", "quiesced", "copied", "points"};
+    static const char *const members[] = {"folder", "time_ms", "quiesced", "copied", "points", "deleted_ms"};
     struct json_object *result = json_object_new_object();
 
     for (size_t i = 0; i < sizeof members / sizeof *members; i++) {
@@ -137,8 +164,7 @@ static int poll_backup(struct backup_wait *w, int64_t begin_ms, struct json_obje
 static int wait_for_backup(struct cli *c, struct json_object *plan, int64_t begin_ms,
                            struct json_object **result)
 {
-    struct backup_wait w = {
-        .c = c, .plan = plan, .until_ms = client_now_ms() + begin_ms, .printed_ms = client_now_ms()};
+    struct backup_wait w = {.c = c, .plan = plan, .until_ms = client_now_ms() + begin_ms};
     struct err err = ERR_INIT;
     int rc;
 
@@ -146,9 +172,7 @@ static int wait_for_backup(struct cli *c, struct json_object *plan, int64_t begi
     while ((rc = poll_backup(&w, begin_ms, result, &err)) == 0 && *result == NULL) {
         client_pause(c, POLL_MS);
     }
-    if (w.has_bar) {
-        (void)fprintf(stderr, "\r\033[K");
-    }
+    progress_line_erase(&w.line);
     return rc != 0 ? cli_fail(c, &err, "cannot back up VM '%s'", c->arg[0]) : 0;
 }
 

@@ -12,6 +12,7 @@
 int cluster_backup_run(struct cli *c, struct json_object *plan, int64_t begin_ms,
                        struct json_object **result);
 int cluster_backup_cancel(struct cli *c);
+int cluster_backup_list(struct cli *c);
 /* Prints the member "backup" of `vm show`, which may be NULL. */
 void cluster_backup_print_status(struct json_object *backup);
 

@@ -484,7 +484,7 @@ const struct command vm_commands[] = {
                 "images in DIR/NAME-UUID.\n\n"
                 "If the VM is busy, the command waits for up to 10 minutes, or for --timeout. An interrupted "
                 "backup does not affect earlier recovery points, and the next backup continues it. For regular "
-                "backups, use the VM settings backup and backup_to. See docs/backups.md.",
+                "backups, set backup and backup_to for the VM or the cluster. See docs/backups.md.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS, .level = ACCESS_OPERATE},
              {.option = "to", .value = "DIR", .type = ARG_PATH, .key = "to",
               .help = "an existing directory (default: the VM setting backup_to)"},
@@ -493,6 +493,8 @@ const struct command vm_commands[] = {
                       "elsewhere the same as the previous backup, or 7 in a new directory)"},
              {.option = "cancel", .key = "cancel", .level = ACCESS_OPERATE,
               .help = "cancel a backup that was requested with --no-wait"},
+             {.option = "list", .level = ACCESS_OPERATE,
+              .help = "only list the recovery points that backup_to held after the last backup"},
              {.option = "dry-run", .level = ACCESS_OPERATE,
               .help = "only show the node and the directory"}}},
     {.name = "vm restore",

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "common/time_of_day.h"
 #include "common/units.h"
 
 #define MINUTE_MS INT64_C(60000)
@@ -17,12 +18,12 @@ static bool equals_in_lower_case(const char *text, const char *word, size_t len)
     return true;
 }
 
-/* If the text starts with this word and a space, skips both. The word may be shortened to `min_len`. */
-static bool skip_word(const char **at, const char *word, size_t min_len)
+/* If the text starts with this word and a space, skips both. */
+static bool skip_word(const char **at, const char *word)
 {
     size_t len = strcspn(*at, " ");
 
-    if (len < min_len || len > strlen(word) || (*at)[len] != ' ' || !equals_in_lower_case(*at, word, len)) {
+    if (len != strlen(word) || (*at)[len] != ' ' || !equals_in_lower_case(*at, word, len)) {
         return false;
     }
     *at += len + strspn(*at + len, " ");
@@ -31,43 +32,71 @@ static bool skip_word(const char **at, const char *word, size_t min_len)
 
 static bool parse_weekday(const char **at, int *weekday)
 {
+    size_t len = strcspn(*at, " ,-");
     static const char *const days[] = {"sunday",   "monday", "tuesday", "wednesday",
                                        "thursday", "friday", "saturday"};
 
     for (*weekday = 0; *weekday < 7; ++*weekday) {
-        if (skip_word(at, days[*weekday], 3)) {
+        if (len >= 3 && len <= strlen(days[*weekday]) && equals_in_lower_case(*at, days[*weekday], len)) {
+            *at += len;
             return true;
         }
     }
     return false;
 }
 
+/* Skips the character, and any spaces after it. */
+static bool skip_separator(const char **at, char separator)
+{
+    if (**at != separator) {
+        return false;
+    }
+    *at += 1 + strspn(*at + 1, " ");
+    return true;
+}
+
+/* Parses "sun " or "mon-wed,fri ". */
+static bool parse_weekdays(const char **at, unsigned *weekdays)
+{
+    *weekdays = 0;
+    do {
+        int day, last;
+
+        if (!parse_weekday(at, &day)) {
+            return false;
+        }
+        last = day;
+        if (skip_separator(at, '-') && !parse_weekday(at, &last)) {
+            return false;
+        }
+        for (; day != last; day = (day + 1) % 7) {
+            *weekdays |= 1u << day;
+        }
+        *weekdays |= 1u << last;
+    } while (skip_separator(at, ','));
+    return skip_separator(at, ' ');
+}
+
 /* Parses "2:00" or "02:00". */
 static bool parse_time_of_day(const char *text, int *minute)
 {
-    static const char digits[] = "0123456789";
-    size_t len = strspn(text, digits);
-    const char *m = text + len + 1;
-    int hour;
+    unsigned parsed = 0;
+    const char *rest = time_of_day_parse(text, &parsed);
 
-    if (len < 1 || len > 2 || text[len] != ':' || strspn(m, digits) != 2 || m[2] != '\0' || m[0] > '5') {
-        return false;
-    }
-    hour = len == 1 ? text[0] - '0' : (text[0] - '0') * 10 + text[1] - '0';
-    *minute = hour * 60 + (m[0] - '0') * 10 + m[1] - '0';
-    return hour < 24;
+    *minute = (int)parsed;
+    return rest != NULL && *rest == '\0' && parsed < DAY_MINUTES;
 }
 
 bool backup_schedule_parse(const char *text, struct backup_schedule *out)
 {
-    *out = (struct backup_schedule){.period_ms = DAY_MS, .minute = -1, .weekday = -1};
-    if (skip_word(&text, "daily", 5)) {
+    *out = (struct backup_schedule){.period_ms = DAY_MS, .minute = -1, .weekdays = 0x7f};
+    if (skip_word(&text, "daily")) {
         return parse_time_of_day(text, &out->minute);
     }
-    if (skip_word(&text, "weekly", 6)) {
+    if (skip_word(&text, "weekly")) {
         out->period_ms = 7 * DAY_MS;
-        return parse_weekday(&text, &out->weekday) && parse_time_of_day(text, &out->minute);
+        return parse_weekdays(&text, &out->weekdays) && parse_time_of_day(text, &out->minute);
     }
-    return skip_word(&text, "every", 5) && duration_parse(text, &out->period_ms) &&
+    return skip_word(&text, "every") && duration_parse(text, &out->period_ms) &&
            out->period_ms >= MINUTE_MS && out->period_ms <= 365 * DAY_MS;
 }

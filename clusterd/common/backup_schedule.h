@@ -5,12 +5,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define BACKUP_SCHEDULE_FORMS "'daily HH:MM', 'weekly DAY HH:MM' or 'every DURATION' (1 min to 365 d)"
+#define BACKUP_SCHEDULE_FORMS "'daily HH:MM', 'weekly DAY[,DAY] HH:MM' or 'every DURATION' (1 min to 365 d)"
 
 struct backup_schedule {
     int64_t period_ms;
-    int minute;  /* of the day, in local time; -1: the next backup is due period_ms after the last one */
-    int weekday; /* 0 is Sunday; -1: any day */
+    int minute; /* of the day, in local time; -1: the next backup is due period_ms after the last one */
+    unsigned weekdays; /* bit 0 is Sunday */
 };
 
 /* Returns false if the text matches none of BACKUP_SCHEDULE_FORMS. */

@@ -167,6 +167,8 @@ libcore_a_SOURCES = \
 	clusterd/core/timing.c clusterd/core/timing.h \
 	clusterd/core/transition.c clusterd/core/transition.h \
 	clusterd/core/vm/backup.c clusterd/core/vm/backup.h \
+	clusterd/core/vm/backup_op.c clusterd/core/vm/backup_op.h \
+	clusterd/core/vm/backup_settings.c \
 	clusterd/core/vm/blocker.c clusterd/core/vm/blocker.h \
 	clusterd/core/vm/definition.c \
 	clusterd/core/vm/images.c clusterd/core/vm/images.h \

@@ -10,6 +10,9 @@
 #include "common/time_of_day.h"
 #include "core/event.h"
 
+static int validate_backup_schedule(const char *key, const char *value, struct err *err);
+static int validate_backup_directory(const char *key, const char *value, struct err *err);
+
 static const struct option_row option_table[] = {
 #define X(field, dflt, min, max, level, help)                                                                \
     {#field, NULL, help, dflt, min, max, level, .offset = offsetof(struct options, field)},
@@ -30,6 +33,15 @@ static const struct option_row option_table[] = {
 #define X(field, since, text)                                                                                \
     {.key = #field, .help = text, .level = since, .offset = offsetof(struct options, field), .volume = true},
                     OPTION_VOLUMES(X)
+#undef X
+#define X(field, since, function, text)                                                                      \
+    {.key = #field,                                                                                          \
+     .help = text,                                                                                           \
+     .level = since,                                                                                         \
+     .offset = offsetof(struct options, field),                                                              \
+     .validate = function,                                                                                   \
+     .shows_none = true},
+                        OPTION_TEXTS(X)
 #undef X
 };
 
@@ -381,6 +393,20 @@ int options_set(struct options *o, unsigned level, const char *key, const char *
 int vm_settings_set(struct vm_settings *s, unsigned level, const char *key, const char *value,
                     struct err *err)
 {
+    bool is_schedule = strcmp(key, "backup") == 0;
+
+    if (level < BACKUP_POLICY_LEVEL && is_schedule && strpbrk(value, ",-") != NULL) {
+        return refuse_level(err, "a list of weekdays", BACKUP_POLICY_LEVEL, level);
+    }
+    if (level >= BACKUP_POLICY_LEVEL && is_schedule && strcmp(value, "none") == 0) {
+        memset(s->backup, 0, sizeof s->backup);
+        memcpy(s->backup, "none", sizeof "none"); /* unlike an empty one, it overrides the cluster option */
+        return 0;
+    }
+    if (level >= BACKUP_POLICY_LEVEL && (is_schedule || strcmp(key, "backup_to") == 0) &&
+        strcmp(value, "default") == 0) {
+        value = "";
+    }
     return rows_set(vm_table, ROWS(vm_table), s, level, "VM setting", NULL, key, value, err);
 }
 
@@ -392,7 +418,8 @@ void option_text(const struct option_row *row, const void *base, char *out, size
     if (row->list || row->address || row->validate != NULL || row->volume) {
         const char *text = (const char *)base + row->offset;
 
-        (void)snprintf(out, size, "%s", (row->address || row->volume) && text[0] == '\0' ? "none" : text);
+        (void)snprintf(out, size, "%s",
+                       (row->address || row->volume || row->shows_none) && text[0] == '\0' ? "none" : text);
         return;
     }
     memcpy(&v, (const char *)base + row->offset, sizeof v);

@@ -140,6 +140,13 @@
     X(default_volume, DEFAULT_VOLUME_LEVEL,                                                                  \
       "volume for imported VMs and replicas if the command names no volume, or none")
 
+/* X(field, level, validate, help), like VM_TEXTS */
+#define OPTION_TEXTS(X)                                                                                      \
+    X(backup, BACKUP_POLICY_LEVEL, validate_backup_schedule,                                                 \
+      "backup schedule of VMs without their own: " BACKUP_SCHEDULE_FORMS ", or none")                        \
+    X(backup_to, BACKUP_POLICY_LEVEL, validate_backup_directory,                                             \
+      "backup directory of VMs without their own, or none")
+
 #define VM_NUMBERS(X)                                                                                        \
     X(restart_limit, 5, 0, 1000, 1,                                                                          \
       "maximum automatic restarts within restart_window_ms; after that the VM stays failed")                 \
@@ -159,7 +166,11 @@
     X(check_grace_ms, 120000, 0, 86400000, 7,                                                                \
       "time after a start or migration in which failures of the application check are ignored, in "          \
       "milliseconds")                                                                                        \
-    X(backup_keep, 7, 1, 255, BACKUP_LEVEL, "number of recovery points to keep in backup_to")
+    X(backup_keep, 7, 1, 255, BACKUP_LEVEL, "number of recovery points to keep in backup_to")                \
+    X(backup_keep_weekly, 0, 0, 254, BACKUP_POLICY_LEVEL,                                                    \
+      "number of earlier weeks whose last recovery point is also kept")                                      \
+    X(backup_keep_monthly, 0, 0, 254, BACKUP_POLICY_LEVEL,                                                   \
+      "number of earlier months whose last recovery point is also kept")
 #define VM_WORDS(X)                                                                                          \
     X(priority, 2, "none|low|medium|high", 1,                                                                \
       "VMs of higher priority are restarted and migrated first; none: never restarted automatically")        \
@@ -201,11 +212,15 @@
 /* X(field, level, validate, help) for texts; the field is empty for none. options.c has the functions. */
 #define VM_TEXTS(X)                                                                                          \
     X(check, 7, validate_app_check, "application check: " APP_CHECK_FORMS ", or none")                       \
-    X(backup, BACKUP_LEVEL, validate_backup_schedule, "backup schedule: " BACKUP_SCHEDULE_FORMS ", or none") \
+    X(backup, BACKUP_LEVEL, validate_backup_schedule,                                                        \
+      "backup schedule: " BACKUP_SCHEDULE_FORMS ", or none; default: use the cluster option")                \
     X(backup_to, BACKUP_LEVEL, validate_backup_directory,                                                    \
-      "directory for the VM's backups, which must be mounted on every node, or none")
+      "directory for the VM's backups, which must be mounted on every node; default: use the cluster "       \
+      "option")
 
 #define BACKUP_LEVEL 8 /* of scheduled backups, and of `vm backup` through the cluster */
+/* Of cluster-wide defaults, lists of weekdays, retention rules, and backups in `ops list`. */
+#define BACKUP_POLICY_LEVEL 9
 
 /* migrations_per_node=auto: clusterd chooses by what it has measured. */
 #define MOVES_AUTO       0
@@ -234,6 +249,9 @@ struct options {
 #undef X
 #define X(field, level, help) uint32_t field;
     OPTION_HOURS(X)
+#undef X
+#define X(field, level, validate, help) char field[OPTION_TEXT_SIZE];
+    OPTION_TEXTS(X)
 #undef X
 #define X(field, level, help) char field[NAME_SIZE];
     OPTION_VOLUMES(X)
@@ -267,6 +285,7 @@ struct option_row {
     bool hours;
     bool address;
     bool volume;
+    bool shows_none;                                                      /* for an empty text */
     int (*validate)(const char *key, const char *value, struct err *err); /* of a text; by default empty */
 };
 /* This minute of the day is among those hours. */

@@ -49,6 +49,11 @@ void vm_free(struct vm *vm)
         free(vm->away);
         free(vm->replica);
         free(vm->backup.request);
+        free(vm->backup.points);
+        free(vm->backup.deleted);
+        for (unsigned i = 0; i < BACKUP_ORIGINS; i++) {
+            free(vm->backup.op[i]);
+        }
         free(vm->files);
         for (uint32_t id = 1; id <= NODES_MAX && vm->lacks_why != NULL; id++) {
             free(vm->lacks_why[id]);

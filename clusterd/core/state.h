@@ -501,6 +501,19 @@ struct backup_request {
     uint32_t points;
     bool quiesced, copied;
     char warning[TEXT_SIZE]; /* level 9 */
+    bool by_operator;        /* the user has only the role level `operate`; level 9 */
+};
+
+enum backup_origin { BACKUP_SCHEDULED, BACKUP_REQUESTED, BACKUP_LOCAL, BACKUP_ORIGINS };
+
+/* A backup as `ops list` shows it (vm/backup_op.h). Level 9. */
+struct backup_op {
+    uint64_t id; /* index of the event that began it */
+    int64_t started_ms, ended_ms;
+    uint32_t state; /* enum op_state */
+    uint32_t node, percent;
+    char by[NAME_SIZE];
+    char error[TEXT_SIZE];
 };
 
 /* The state of a VM's backups to backup_to (vm/backup.h). All times are wall clock; 0: never. Level 8. */
@@ -514,6 +527,11 @@ struct vm_backup {
     char error[TEXT_SIZE];
     char damage[TEXT_SIZE];         /* names a damaged history that the last backup found; level 9 */
     struct backup_request *request; /* owned; NULL: there was none */
+    /* Level 9. The pointers are owned, and may be NULL. */
+    int64_t skipped_ms;                   /* when a scheduled backup was last cancelled */
+    struct backup_op *op[BACKUP_ORIGINS]; /* the latest of each */
+    char *points;                         /* the list of recovery points after the last backup */
+    char *deleted;                        /* the list of those that `request` deleted */
 };
 
 /* C7: the lock that has refused the VM's last start (vm/lock_wait.h). Level 9. */

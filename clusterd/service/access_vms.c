@@ -7,6 +7,7 @@
 #include "core/guest/guest.h"
 #include "core/op/op.h"
 #include "core/vm/backup.h"
+#include "core/vm/backup_op.h"
 #include "service/plan.h"
 
 /* ---- VMs that could move because of another ---- */
@@ -160,8 +161,14 @@ static int check_backup(struct call *c)
 static int check_cancellation(struct call *c)
 {
     const struct op *o = state_op(c->view.s, arg_number(c, "op", 0));
+    const struct vm *vm = NULL;
+    const struct backup_op *backup = backup_op_find(c->view.s, arg_number(c, "op", 0), &vm);
     int rc;
 
+    if (backup != NULL) {
+        rc = require_own_request(c, backup->by);
+        return rc != 0 ? rc : access_require(c, ACCESS_OPERATE, vm->name, "");
+    }
     if (o == NULL) { /* it might exist by the time that the command takes effect */
         return refuse_unknown_operation(c);
     }

@@ -3,21 +3,27 @@
 #define CLUSTERD_SERVICE_BACKUP_H
 
 #include "common/backup_schedule.h"
+#include "core/vm/backup.h"
+#include "core/vm/backup_op.h"
 #include "service/view.h"
 
 /* Returns the first time of the schedule after `after_ms`, in this host's time zone. */
 int64_t backup_next_time(const struct backup_schedule *schedule, int64_t after_ms);
-/* Returns when the VM's next scheduled backup is due, which may be in the past, or 0 if it has no schedule.
- */
-int64_t backup_due_time(const struct vm *vm);
-/* Like backup_due_time(), but not before the pause after a failure has ended. */
-int64_t backup_attempt_time(const struct vm *vm);
+/* Returns when the VM's next scheduled backup or its retry is due, which may be in the past, or 0 if it has
+ * no schedule. */
+int64_t backup_attempt_time(const struct state *s, const struct vm *vm);
 /* Whether a backup has been due for one period of the schedule, or for 6 hours if that is less. */
-bool backup_is_overdue(const struct vm *vm, int64_t now_ms);
+bool backup_is_overdue(const struct state *s, const struct vm *vm, int64_t now_ms);
 
 /* The member "backup" of `vm show`, or NULL if the VM has neither a directory nor a request. */
 struct json_object *view_backup(const struct view *v, const struct vm *vm);
 void view_backup_problems(const struct view *v, struct json_object *list);
+/* Converts a list of recovery points (core/vm/backup.h), which may be NULL. */
+struct json_object *view_backup_points(const char *list);
+
+/* view_backup_op.c: a backup in the form of view_operation(), and those for `ops list`. */
+struct json_object *view_backup_op(const struct view *v, const struct vm *vm, const struct backup_op *op);
+void view_backup_ops(const struct view *v, bool with_finished, struct json_object *list);
 
 /* Adds the member "writer", by which a backup finds the VM's history (agents/replica/backup_history.h). */
 void backup_put_writer(const struct view *v, const struct vm *vm, struct json_object *answer);

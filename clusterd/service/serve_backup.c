@@ -8,6 +8,7 @@
 #include "core/state_edit.h"
 #include "core/vm/backup.h"
 #include "core/vm/images.h"
+#include "service/access.h"
 #include "service/handler.h"
 #include "service/view_impl.h"
 
@@ -37,6 +38,11 @@ static bool can_begin(const struct view *v, const struct vm *vm)
            find_lasting_obstacle(vm) != NULL;
 }
 
+static bool is_cancelled(const struct backup_op *op)
+{
+    return op != NULL && op->state == OPS_CANCELLED;
+}
+
 void backup_put_writer(const struct view *v, const struct vm *vm, struct json_object *answer)
 {
     struct json_object *o = json_object_new_object();
@@ -50,13 +56,16 @@ void backup_put_writer(const struct view *v, const struct vm *vm, struct json_ob
     put_text(o, "cluster", v->cluster);
     put_text(o, "cluster_id", id);
     put_int(o, "scheduled_ms", vm->backup.done_ms);
+    put_text(o, "backup_to", backup_directory(v->s, vm));
+    put_bool(o, "takes_reports", v->quorate && v->s->level >= BACKUP_POLICY_LEVEL);
+    put_bool(o, "cancelled", is_cancelled(vm->backup.op[BACKUP_LOCAL]));
     put_json(answer, "writer", o);
 }
 
 static void append_work(const struct view *v, const struct vm *vm, bool begin, struct json_object *list)
 {
     const struct backup_request *r = backup_open_request(vm);
-    const char *dir = r != NULL ? r->to : vm->set.backup_to;
+    const char *dir = r != NULL ? r->to : backup_directory(v->s, vm);
     struct json_object *o = json_object_new_object();
 
     put_text(o, "name", vm->name);
@@ -68,8 +77,15 @@ static void append_work(const struct view *v, const struct vm *vm, bool begin, s
     view_put_int(o, "keep", r != NULL ? r->keep : vm->set.backup_keep);
     view_put_int(o, "off_since", vm_readable_while_off_since(v, vm));
     view_put_int(o, "changed", vm->changed);
-    view_put_bool(o, "must_be_mounted", strcmp(dir, vm->set.backup_to) == 0);
-    view_put_bool(o, "scheduled", vm->set.backup[0] != '\0');
+    view_put_bool(o, "must_be_mounted", strcmp(dir, backup_directory(v->s, vm)) == 0);
+    view_put_bool(o, "scheduled",
+                  backup_schedule_text(v->s, vm)[0] != '\0' &&
+                      (begin || !is_cancelled(vm->backup.op[BACKUP_SCHEDULED])));
+    view_put_bool(o, "by_operator", r != NULL && r->by_operator);
+    if (strcmp(dir, backup_directory(v->s, vm)) == 0) {
+        view_put_int(o, "keep_weekly", vm->set.backup_keep_weekly);
+        view_put_int(o, "keep_monthly", vm->set.backup_keep_monthly);
+    }
     view_put_bool(o, "running", vm->backup.node == v->world.self);
     view_put_bool(o, "begin", begin);
     backup_put_writer(v, vm, o);
@@ -86,16 +102,16 @@ static void list_work(const struct view *v, int64_t now_ms, struct json_object *
         const struct vm *vm = v->s->vm[i];
         bool is_running = vm->backup.node == v->world.self, is_requested = backup_open_request(vm) != NULL;
 
-        if ((!is_running && !is_requested && vm->set.backup[0] == '\0') ||
+        if ((!is_running && !is_requested && backup_schedule_text(v->s, vm)[0] == '\0') ||
             vm_replicating_node(v->s, vm) != v->world.self) {
             continue;
         }
         if (is_running || is_requested) {
             append_work(v, vm, !is_running && can_begin(v, vm), list);
-        } else if (backup_attempt_time(vm) <= now_ms && backup_attempt_time(vm) < first_due &&
+        } else if (backup_attempt_time(v->s, vm) <= now_ms && backup_attempt_time(v->s, vm) < first_due &&
                    can_begin(v, vm)) {
             first = vm;
-            first_due = backup_attempt_time(vm);
+            first_due = backup_attempt_time(v->s, vm);
         }
     }
     if (first != NULL && backup_free_slots(v->s, now_ms) > 0) {
@@ -109,7 +125,7 @@ static struct json_object *find_unreported_overdue_backup(const struct view *v, 
     for (unsigned i = 0; i < v->s->vms; i++) {
         const struct vm *vm = v->s->vm[i];
 
-        if (!vm->backup.overdue && backup_is_overdue(vm, now_ms)) {
+        if (!vm->backup.overdue && backup_is_overdue(v->s, vm, now_ms)) {
             struct json_object *o = json_object_new_object();
 
             put_text(o, "vm", vm->name);
@@ -121,12 +137,32 @@ static struct json_object *find_unreported_overdue_backup(const struct view *v, 
     return NULL;
 }
 
+static struct json_object *list_local_backups(const struct view *v)
+{
+    struct json_object *list = json_object_new_array();
+
+    for (unsigned i = 0; i < v->s->vms; i++) {
+        const struct backup_op *op = v->s->vm[i]->backup.op[BACKUP_LOCAL];
+
+        if (op != NULL && op->state == OPS_RUNNING && op->node == v->world.self) {
+            struct json_object *o = json_object_new_object();
+
+            put_text(o, "name", v->s->vm[i]->name);
+            put_text(o, "uuid", v->s->vm[i]->uuid);
+            view_put_int(o, "request", op->id);
+            append_json(list, o);
+        }
+    }
+    return list;
+}
+
 void backup_put_work(const struct view *v, struct json_object *answer)
 {
     struct json_object *list = json_object_new_array();
 
     if (v->quorate) { /* otherwise another node might be running the VMs */
         list_work(v, view_now_ms(), list);
+        view_put(answer, "local_backups", list_local_backups(v));
         view_put(answer, "overdue", find_unreported_overdue_backup(v, view_now_ms()));
     }
     view_put(answer, "backups", list);
@@ -144,11 +180,40 @@ static int fill_directory(struct call *c)
     return arg_text(c, "to") != NULL ? event_put(&c->event, "dir", arg_text(c, "to")) : 0;
 }
 
-static int fill_warnings(struct call *c)
+/* For the audit trail. */
+static int name_deleted_points(struct call *c)
 {
-    int rc = fill_word(c, "warning");
+    AUTO_JSON struct json_object *points = view_backup_points(arg_text(c, "deleted"));
+    char text[2 * EVENT_VALUE_MAX] = "deleted recovery points:", when[32];
 
-    return rc != 0 ? rc : fill_word(c, "damage");
+    for (size_t i = 0; i < list_length(points); i++) {
+        size_t len = strlen(text);
+
+        if (view_local_time(json_object_get_int64(get_json(json_object_array_get_idx(points, i), "time_ms")),
+                            when)) {
+            text_format(text + len, sizeof text - len, "%s %s", i > 0 ? "," : "", when);
+        }
+    }
+    return list_length(points) > 0 ? event_set_text(&c->event, text) : 0;
+}
+
+static int fill_details(struct call *c)
+{
+    static const struct {
+        const char *key;
+        int (*fill)(struct call *c, const char *key);
+    } details[] = {{"warning", fill_word},    {"damage", fill_word},    {"list", fill_word},
+                   {"deleted", fill_word},    {"percent", fill_number}, {"local", fill_flag},
+                   {"by_operator", fill_flag}};
+
+    for (size_t i = 0; i < sizeof details / sizeof *details; i++) {
+        int rc = details[i].fill(c, details[i].key);
+
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    return name_deleted_points(c);
 }
 
 static int handle_backup_report(struct call *c, struct json_object **result)
@@ -164,7 +229,7 @@ static int handle_backup_report(struct call *c, struct json_object **result)
     rc = rc != 0 ? rc : fill_flag(c, "quiesced");
     rc = rc != 0 ? rc : fill_flag(c, "copied");
     if (rc == 0 && c->view.s->level >= BACKUP_DAMAGE_LEVEL) {
-        rc = fill_warnings(c);
+        rc = fill_details(c);
     }
     return rc != 0 || arg_text(c, "text") == NULL ? rc : event_set_text(&c->event, arg_text(c, "text"));
 }
@@ -193,6 +258,9 @@ static int handle_vm_backup(struct call *c, struct json_object **result)
     rc = rc != 0 ? rc : fill_subject(c, result);
     rc = rc != 0 ? rc : fill_directory(c);
     rc = rc != 0 ? rc : fill_number(c, "keep");
+    if (rc == 0 && c->view.s->level >= BACKUP_POLICY_LEVEL && !access_allows(c, ACCESS_ADMIN, NULL)) {
+        rc = event_put(&c->event, "by_operator", "yes");
+    }
     return rc != 0 ? rc : fill_flag(c, "cancel");
 }
 
@@ -208,7 +276,8 @@ static bool is_local_backup(const struct view *v, const struct vm *vm, const cha
     if (!v->quorate || v->s->level < BACKUP_LEVEL) {
         return true;
     }
-    return strcmp(to, vm->set.backup_to) != 0 && (able == 0 || (able & NODE_BIT(v->world.self)) != 0);
+    return strcmp(to, backup_directory(v->s, vm)) != 0 &&
+           (able == 0 || (able & NODE_BIT(v->world.self)) != 0);
 }
 
 static int handle_backup_plan(struct call *c, struct json_object **result)
@@ -222,7 +291,7 @@ static int handle_backup_plan(struct call *c, struct json_object **result)
     if (vm == NULL) {
         return refuse_unknown(c, "VM", arg_text(c, "vm"));
     }
-    if (to == NULL && vm->set.backup_to[0] == '\0') {
+    if (to == NULL && backup_directory(v->s, vm)[0] == '\0') {
         (void)err_set(c->err, RC_USAGE, "VM '%s' has no backup directory", vm->name);
         err_hint(c->err, "add --to DIR, or set a directory: clusterctl vm set %s backup_to=DIR", vm->name);
         return RC_USAGE;
@@ -231,13 +300,43 @@ static int handle_backup_plan(struct call *c, struct json_object **result)
     node = is_local ? v->world.self : vm_replicating_node(v->s, vm);
     *result = answer_wrap("vm", json_object_new_string(vm->name));
     view_put(*result, "node", view_node_name(v, node));
-    view_put_text(*result, "to", to != NULL ? to : vm->set.backup_to);
+    view_put_text(*result, "to", to != NULL ? to : backup_directory(v->s, vm));
     view_put_bool(*result, "local", is_local);
     view_put_text(*result, "scratch", node != 0 ? vm_replication_scratch_dir(v->s, vm, node) : NULL);
     return 0;
 }
 
+/* Answers from the state, because operators cannot read the backup directory. */
+static int handle_backup_points(struct call *c, struct json_object **result)
+{
+    const struct vm *vm = state_vm(c->view.s, arg_text(c, "vm"));
+
+    if (vm == NULL) {
+        return refuse_unknown(c, "VM", arg_text(c, "vm"));
+    }
+    if (c->view.s->level < BACKUP_POLICY_LEVEL) {
+        return refuse_level(c->err, "--list", BACKUP_POLICY_LEVEL, c->view.s->level);
+    }
+    *result = answer_wrap("points", view_backup_points(vm->backup.points));
+    return 0;
+}
+
+static int handle_backup_writer(struct call *c, struct json_object **result)
+{
+    const struct vm *vm = state_vm_by_uuid(c->view.s, arg_text(c, "uuid"));
+
+    if (vm == NULL) {
+        return err_set(c->err, RC_NOT_FOUND, "no VM has this UUID");
+    }
+    *result = answer_wrap("name", json_object_new_string(vm->name));
+    put_text(*result, "xml", vm->xml);
+    backup_put_writer(&c->view, vm, *result);
+    return 0;
+}
+
 const struct handler backup_handlers[] = {
+    {"vm backup points", EV_NONE, handle_backup_points},
+    {"backup writer", EV_NONE, handle_backup_writer},
     {"vm backup", EV_CMD_VM_BACKUP, handle_vm_backup},
     {"vm backup plan", EV_NONE, handle_backup_plan},
     {"backup report", EV_CMD_BACKUP_REPORT, handle_backup_report},

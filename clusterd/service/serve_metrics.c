@@ -486,8 +486,9 @@ static void add_backup_metrics(struct families *f)
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *vm = s->vm[i];
 
-        if (vm->set.backup[0] != '\0') {
-            add_sample(f, vm->backup.failed_ms == 0 && !backup_is_overdue(vm, now_ms), "vm", vm->name, NULL);
+        if (backup_schedule_text(s, vm)[0] != '\0') {
+            add_sample(f, vm->backup.failed_ms == 0 && !backup_is_overdue(s, vm, now_ms), "vm", vm->name,
+                       NULL);
         }
     }
     begin_metric_family(f, "clusterd_vm_backup_timestamp_seconds", "gauge",

@@ -3,6 +3,9 @@
 
 #include <inttypes.h>
 
+#include "core/state_edit.h"
+#include "service/backup.h"
+
 #define EVENTS_LIMIT 500 /* maximum rows per response */
 
 static int handle_ops_list(struct call *c, struct json_object **result)
@@ -15,6 +18,7 @@ static int handle_ops_list(struct call *c, struct json_object **result)
             append_json(list, view_operation(&c->view, &s->op[i], false));
         }
     }
+    view_backup_ops(&c->view, arg_flag(c, "all"), list);
     *result = answer_wrap("operations", list);
     return 0;
 }
@@ -27,12 +31,24 @@ int refuse_unknown_operation(struct call *c)
     return RC_NOT_FOUND;
 }
 
+static int show_backup(struct call *c, struct json_object **result)
+{
+    const struct vm *vm = NULL;
+    const struct backup_op *op = backup_op_find(c->view.s, arg_number(c, "op", 0), &vm);
+
+    if (op == NULL) {
+        return refuse_unknown_operation(c);
+    }
+    *result = view_backup_op(&c->view, vm, op);
+    return 0;
+}
+
 static int handle_ops_show(struct call *c, struct json_object **result)
 {
     const struct op *op = state_op(c->view.s, arg_number(c, "op", 0));
 
     if (op == NULL) {
-        return refuse_unknown_operation(c);
+        return show_backup(c, result);
     }
     *result = view_operation(&c->view, op, true);
     return 0;
@@ -40,9 +56,19 @@ static int handle_ops_show(struct call *c, struct json_object **result)
 
 static int handle_ops_cancel_pause_or_resume(struct call *c, struct json_object **result)
 {
+    const struct vm *vm = NULL;
+
     (void)result;
     c->event.id = arg_number(c, "op", 0);
-    return 0;
+    if (backup_op_find(c->view.s, c->event.id, &vm) == NULL) {
+        return 0;
+    }
+    if (c->event.kind != EV_CMD_OP_CANCEL) {
+        return err_set(c->err, RC_REFUSED, "a backup can be cancelled, but not paused or resumed");
+    }
+    c->event.kind = EV_CMD_VM_BACKUP;
+    text_copy(c->event.subject, sizeof c->event.subject, vm->name);
+    return event_put(&c->event, "cancel", "yes");
 }
 
 static void append_history_event_json(void *list, const struct history_row *row)

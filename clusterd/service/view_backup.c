@@ -1,6 +1,8 @@
 /* view_backup.c - when scheduled backups are due, and how `vm show` and `status` present them. */
 #include "service/backup.h"
 
+#include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 #include "common/units.h"
@@ -25,42 +27,36 @@ static struct tm local_time(int64_t ms)
 int64_t backup_next_time(const struct backup_schedule *schedule, int64_t after_ms)
 {
     struct tm tm = local_time(after_ms);
-    int days = schedule->weekday >= 0 ? schedule->weekday - tm.tm_wday : 0;
-    int64_t minutes = days * 1440 + schedule->minute - (tm.tm_hour * 60 + tm.tm_min);
+    int64_t minutes = schedule->minute - (tm.tm_hour * 60 + tm.tm_min);
     int64_t at = after_ms - after_ms % 1000 - tm.tm_sec * INT64_C(1000) + minutes * MINUTE_MS;
 
     if (schedule->minute < 0) {
         return after_ms + schedule->period_ms;
     }
-    for (;; at += schedule->period_ms) {
+    for (int day = tm.tm_wday;; day = (day + 1) % 7, at += DAY_MS) {
         int64_t shifted = at + (tm.tm_gmtoff - local_time(at).tm_gmtoff) * 1000; /* daylight saving time */
 
-        if (at > after_ms && shifted > after_ms) {
+        if ((schedule->weekdays & 1u << day) != 0 && at > after_ms && shifted > after_ms) {
             return shifted;
         }
     }
 }
 
-static bool read_schedule(const struct vm *vm, struct backup_schedule *schedule)
+static bool read_schedule(const struct state *s, const struct vm *vm, struct backup_schedule *schedule)
 {
-    return vm->set.backup[0] != '\0' && backup_schedule_parse(vm->set.backup, schedule);
+    return backup_schedule_parse(backup_schedule_text(s, vm), schedule);
 }
 
 static int64_t due_time(const struct vm_backup *b, const struct backup_schedule *schedule)
 {
+    int64_t last_ms = b->done_ms > b->skipped_ms ? b->done_ms : b->skipped_ms;
+
     if (schedule->minute < 0) {
-        int64_t next = b->done_ms != 0 ? backup_next_time(schedule, b->done_ms) : 0;
+        int64_t next = last_ms != 0 ? backup_next_time(schedule, last_ms) : 0;
 
         return next > b->since_ms ? next : b->since_ms;
     }
-    return backup_next_time(schedule, b->done_ms > b->since_ms ? b->done_ms : b->since_ms);
-}
-
-int64_t backup_due_time(const struct vm *vm)
-{
-    struct backup_schedule schedule;
-
-    return read_schedule(vm, &schedule) ? due_time(&vm->backup, &schedule) : 0;
+    return backup_next_time(schedule, last_ms > b->since_ms ? last_ms : b->since_ms);
 }
 
 static int64_t at_most_one_period(const struct backup_schedule *schedule, int64_t ms)
@@ -68,28 +64,55 @@ static int64_t at_most_one_period(const struct backup_schedule *schedule, int64_
     return ms < schedule->period_ms ? ms : schedule->period_ms;
 }
 
-int64_t backup_attempt_time(const struct vm *vm)
+int64_t backup_attempt_time(const struct state *s, const struct vm *vm)
 {
     struct backup_schedule schedule;
 
-    if (!read_schedule(vm, &schedule)) {
+    if (!read_schedule(s, vm, &schedule)) {
         return 0;
     }
-    return vm->backup.failed_ms != 0 ? vm->backup.failed_ms + at_most_one_period(&schedule, RETRY_MS)
-                                     : due_time(&vm->backup, &schedule);
+    return vm->backup.failed_ms > vm->backup.skipped_ms
+               ? vm->backup.failed_ms + at_most_one_period(&schedule, RETRY_MS)
+               : due_time(&vm->backup, &schedule);
 }
 
-bool backup_is_overdue(const struct vm *vm, int64_t now_ms)
+bool backup_is_overdue(const struct state *s, const struct vm *vm, int64_t now_ms)
 {
     struct backup_schedule schedule;
 
-    return read_schedule(vm, &schedule) &&
+    return read_schedule(s, vm, &schedule) &&
            now_ms > due_time(&vm->backup, &schedule) + at_most_one_period(&schedule, OVERDUE_MS);
 }
 
 /* ---- documents ---- */
 
-static struct json_object *view_backup_request(const struct backup_request *r)
+struct json_object *view_backup_points(const char *list)
+{
+    struct json_object *points = json_object_new_array();
+
+    for (const char *end; list != NULL && (end = strchr(list, ' ')) != NULL; list = end + 1) {
+        struct json_object *o = json_object_new_object();
+
+        view_put_int(o, "time_ms", strtoull(list, NULL, 10));
+        view_put_bool(o, "quiesced", memchr(list, 'q', (size_t)(end - list)) != NULL);
+        view_put_bool(o, "by_operator", memchr(list, 'o', (size_t)(end - list)) != NULL);
+        append_json(points, o);
+    }
+    return points;
+}
+
+static struct json_object *view_point_times(const char *list)
+{
+    AUTO_JSON struct json_object *points = view_backup_points(list);
+    struct json_object *times = json_object_new_array();
+
+    for (size_t i = 0; i < list_length(points); i++) {
+        append_json(times, json_object_get(get_json(json_object_array_get_idx(points, i), "time_ms")));
+    }
+    return times;
+}
+
+static struct json_object *view_backup_request(const struct backup_request *r, const char *deleted)
 {
     struct json_object *o = json_object_new_object();
 
@@ -102,6 +125,7 @@ static struct json_object *view_backup_request(const struct backup_request *r)
     view_put_bool(o, "quiesced", r->quiesced);
     view_put_bool(o, "copied", r->copied);
     view_put_int(o, "points", r->points);
+    view_put(o, "deleted_ms", view_point_times(deleted));
     put_text(o, "warning", r->warning[0] != '\0' ? r->warning : NULL);
     return o;
 }
@@ -111,18 +135,20 @@ struct json_object *view_backup(const struct view *v, const struct vm *vm)
     const struct vm_backup *b = &vm->backup;
     struct json_object *o;
 
-    if (vm->set.backup_to[0] == '\0' && b->request == NULL) {
+    if (backup_directory(v->s, vm)[0] == '\0' && b->request == NULL) {
         return NULL;
     }
     o = json_object_new_object();
+    view_put_text(o, "schedule", backup_schedule_text(v->s, vm));
+    view_put_text(o, "to", backup_directory(v->s, vm));
     view_put_time(o, "last", b->done_ms);
-    view_put_time(o, "next", backup_attempt_time(vm));
+    view_put_time(o, "next", backup_attempt_time(v->s, vm));
     view_put(o, "node", view_node_name(v, backup_running_on(v->s, vm)));
-    view_put_bool(o, "overdue", backup_is_overdue(vm, view_now_ms()));
+    view_put_bool(o, "overdue", backup_is_overdue(v->s, vm, view_now_ms()));
     view_put_text(o, "error", b->error);
     put_text(o, "damage", b->damage[0] != '\0' ? b->damage : NULL);
     if (b->request != NULL) {
-        view_put(o, "request", view_backup_request(b->request));
+        view_put(o, "request", view_backup_request(b->request, b->deleted));
     }
     return o;
 }
@@ -159,8 +185,9 @@ static void report_damaged_backups(const struct view *v, struct json_object *lis
             view_put_problem(
                 list, PROBLEM_BACKUP_DAMAGED, vm->name,
                 "check the backup storage, and see which recovery points are usable (clusterctl vm restore "
-                "DIR --verify); once that directory is moved or deleted, the next backup clears this problem",
-                "VM '%s' has a new backup, but %s", vm->name, vm->backup.damage);
+                "DIR --verify); the next backup starts a new history, and clears this problem once the "
+                "damaged one is moved or deleted",
+                "VM '%s' may lack recovery points, because %s", vm->name, vm->backup.damage);
         }
     }
     if (n > VM_PROBLEMS_MAX) {
@@ -178,7 +205,7 @@ void view_backup_problems(const struct view *v, struct json_object *list)
     for (unsigned i = 0; i < v->s->vms; i++) {
         const struct vm *vm = v->s->vm[i];
 
-        if ((vm->backup.failed_ms != 0 || backup_is_overdue(vm, now_ms)) && ++n <= VM_PROBLEMS_MAX) {
+        if ((vm->backup.failed_ms != 0 || backup_is_overdue(v->s, vm, now_ms)) && ++n <= VM_PROBLEMS_MAX) {
             report_backup_problem(vm, list);
         }
     }

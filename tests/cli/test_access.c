@@ -56,6 +56,7 @@ static const struct right {
     {"ops cancel", ACCESS_OPERATE, "op"},
     {"vm access", ACCESS_OPERATE, "vms place"},
     {"vm backup", ACCESS_OPERATE, "vm cancel"},
+    {"vm backup points", ACCESS_OPERATE, "vm"},
     {"vm backup plan", ACCESS_OPERATE, "vm"},
     {"vm console open", ACCESS_OPERATE, "vm kind=screen|serial"},
     {"vm migrate", ACCESS_OPERATE, "vm to restart limit mode=live|quick"},
@@ -515,6 +516,8 @@ static void operators_cancel_only_their_own_backups(void **unused)
     succeeds(ROOT, "vm set", "{'vm': 'web1', 'set': {'backup_to': '/mnt/backups'}}");
     succeeds(WEB_OPERATOR, "vm backup", "{'vm': 'web1'}");
     assert_string_equal(state_vm(double_state(), "web1")->backup.request->to, "/mnt/backups");
+    assert_true(state_vm(double_state(), "web1")->backup.request->by_operator);
+    succeeds(WEB_OPERATOR, "vm backup points", "{'vm': 'web1'}");
     assert_int_equal(ask(ANY_OPERATOR, "vm backup", "{'vm': 'web1', 'cancel': true}"), RC_DENIED);
     succeeds(WEB_OPERATOR, "vm backup", "{'vm': 'web1', 'cancel': true}");
 }

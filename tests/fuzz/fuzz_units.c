@@ -32,7 +32,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     if (backup_schedule_parse(text, &schedule)) {
         assert(schedule.period_ms >= 60000 && schedule.period_ms <= 365 * DAY_MS);
-        assert(schedule.minute >= -1 && schedule.minute < 24 * 60 && schedule.weekday < 7);
+        assert(schedule.minute >= -1 && schedule.minute < 24 * 60 && schedule.weekdays > 0 &&
+               schedule.weekdays < 1u << 7);
     }
     if (subnet_parse(text, &subnet)) {
         subnet_format(&subnet, canonical);

@@ -19,6 +19,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "common/hash.h"
@@ -27,6 +28,7 @@
 #include "base/files.h"
 #include "base/program.h"
 #include "replica/backup.h"
+#include "replica/backup_retention.h"
 #include "replica/send/cycle_impl.h"
 #include "replica/store/store_impl.h"
 #include "tests/replica/machine.h"
@@ -146,6 +148,14 @@ int __wrap_lock_take(const char *dir, const char *name, long wait_ms, struct err
     return __real_lock_take(strncmp(dir, "/run/", 5) == 0 ? vm.folder : dir, name, wait_ms, e);
 }
 
+static unsigned batches_left; /* until a large copy is interrupted; 0: never */
+
+static int count_batch(struct sender *to, struct err *e)
+{
+    (void)to;
+    return batches_left > 0 && --batches_left == 0 ? err_set(e, RC_FAILED, "interrupted") : RC_OK;
+}
+
 /* Reads the test's QEMU instead of a libvirt domain. */
 int __wrap_cycle_run(struct sender *to, struct cycle_status *status, struct err *e)
 {
@@ -155,6 +165,7 @@ int __wrap_cycle_run(struct sender *to, struct cycle_status *status, struct err 
     int rc;
 
     assert_non_null(c);
+    to->between_batches = count_batch;
     c->to = to;
     c->news = status;
     c->vm = &source;
@@ -692,6 +703,78 @@ static void checksums_follow_a_resized_disk(void **state)
     }
 }
 
+/* As after a crash that has kept some writes to the incomplete point, and lost others. */
+static void a_resumed_copy_repairs_data_and_checksums(void **state)
+{
+    struct err e = ERR_INIT;
+
+    (void)state;
+    guest_writes(0, 1, 0, 4096);
+    batches_left = 2;
+    assert_int_equal(backup(1, &e), RC_FAILED);
+    shell("yes | head -c 1024 1<>$F/vda.0.sums; qemu-io -c 'write 64k 4k' -c 'write 7M 4k' $F/vda.0.qcow2");
+    guest_writes(0, 0, 512, 128);
+    backup_ok(1);
+    assert_null(get_json(answer, "damage"));
+    assert_integrity("v");
+    check_point(0, &is);
+}
+
+/* ---- retention ---- */
+
+static void operators_displace_only_their_own_points(void **state)
+{
+    static struct contents was[6];
+    int64_t times[6];
+
+    (void)state;
+    for (unsigned i = 0; i < 6; i++) {
+        guest_writes(0, (uint8_t)(i + 1), 40 * i, 100);
+        was[i] = is;
+        put_bool(request, "by_operator", i >= 2);
+        backup_ok(i >= 2 ? 1 : 5);
+        times[i] = json_object_get_int64(get_json(answer, "time_ms"));
+        assert_int_equal(list_length(get_json(answer, "deleted_ms")), i == 5);
+    }
+    assert_int_equal(json_object_get_int64(json_object_array_get_idx(get_json(answer, "deleted_ms"), 0)),
+                     times[2]);
+    check_point(1, &was[1]);
+    check_point(2, &was[3]);
+    put_bool(request, "by_operator", false);
+    backup_ok(1);
+    assert_integrity("vvvv");
+    check_point(0, &was[3]);
+}
+
+static void daily_backups_leave_weekly_and_monthly_points(void **state)
+{
+    static struct store_index index = {.keep_weekly = 3, .keep_monthly = 2};
+    static struct layer layer[120];
+    static struct store s = {.keep = 2, .has = &index};
+    AUTO_JSON struct json_object *expired = json_object_new_array();
+    char kept[120 * 6 + 1] = "";
+    size_t len = 0;
+
+    (void)state;
+    for (int day = 0; day < 120; day++) { /* until Wednesday, 28 January 2026 */
+        struct tm tm = {.tm_year = 125, .tm_mon = 9, .tm_mday = 1 + day, .tm_hour = 23, .tm_isdst = -1};
+
+        layer[day].at = (struct store_point){.time_ms = mktime(&tm) * INT64_C(1000), .kept = true};
+        index.layer[index.layers++] = &layer[day];
+        retention_expire_points(&s, false, expired);
+    }
+    for (int day = 0; day < 120; day++) {
+        time_t seconds = (time_t)(layer[day].at.time_ms / 1000);
+        struct tm tm;
+
+        if (layer[day].at.kept) {
+            len += strftime(kept + len, sizeof kept - len, "%m-%d ", localtime_r(&seconds, &tm));
+        }
+    }
+    assert_string_equal(kept, "11-30 12-31 01-11 01-18 01-25 01-27 01-28 ");
+    assert_int_equal(list_length(expired), 120 - 7);
+}
+
 /* ---- writers ---- */
 
 static void assert_backup_goes_to(const char *cluster, const char *suffix)
@@ -788,6 +871,9 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup_teardown(a_damaged_history_is_kept_and_a_new_one_begins, setup, teardown),
         cmocka_unit_test_setup_teardown(scheduled_backups_verify_weekly, setup, teardown),
         cmocka_unit_test_setup_teardown(checksums_follow_a_resized_disk, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_resumed_copy_repairs_data_and_checksums, setup, teardown),
+        cmocka_unit_test_setup_teardown(operators_displace_only_their_own_points, setup, teardown),
+        cmocka_unit_test(daily_backups_leave_weekly_and_monthly_points),
         cmocka_unit_test_setup_teardown(only_its_writer_changes_a_history, setup, teardown),
         cmocka_unit_test_setup_teardown(a_history_without_checksums_restores_and_continues, setup, teardown),
         cmocka_unit_test_setup_teardown(a_history_without_a_writer_needs_evidence, setup, teardown),

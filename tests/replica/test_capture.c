@@ -169,7 +169,7 @@ static void test_marks_that_are_not_settled(void **state)
     query_marks();
     capture.since = 1;
     capture.point = 3;
-    assert_int_equal(capture_begin_disk_export(&capture, &e), RC_FAILED);
+    assert_int_equal(capture_begin_disk_export(&capture, &e), RC_BUSY);
     merge_marks(1);
     assert_int_equal(capture_begin_disk_export(&capture, &e), RC_OK);
     finish();

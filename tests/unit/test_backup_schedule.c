@@ -33,6 +33,9 @@ static void ordinary_days(void **unused)
     assert_next("daily 2:00", "2026-01-10 02:00 +0100", "2026-01-11 02:00 +0100");
     assert_next("weekly sun 03:30", "2026-01-10 12:00 +0100", "2026-01-11 03:30 +0100");
     assert_next("weekly Monday 03:30", "2026-01-12 03:31 +0100", "2026-01-19 03:30 +0100");
+    assert_next("weekly mon,wed, fri 03:30", "2026-01-12 03:31 +0100", "2026-01-14 03:30 +0100");
+    assert_next("weekly mon-fri 03:30", "2026-01-09 03:31 +0100", "2026-01-12 03:30 +0100");
+    assert_next("weekly sat-mon 03:30", "2026-01-10 03:31 +0100", "2026-01-11 03:30 +0100");
     assert_next("every 4h", "2026-01-10 23:10 +0100", "2026-01-11 03:10 +0100");
 }
 
@@ -54,8 +57,9 @@ static void a_repeated_hour_repeats_no_backup(void **unused)
 
 static void bad_schedules(void **unused)
 {
-    static const char *const bad[] = {"",         "daily",     "daily 24:00",    "daily 2:60",  "daily 2",
-                                      "every 5s", "every 2y5", "weekly su 2:00", "weekly 02:00"};
+    static const char *const bad[] = {
+        "",          "daily",          "daily 24:00",  "daily 2:60",       "daily 2",          "every 5s",
+        "every 2y5", "weekly su 2:00", "weekly 02:00", "weekly mon, 2:00", "weekly mon- 2:00", "weekly mon"};
     struct backup_schedule schedule;
 
     (void)unused;

@@ -559,6 +559,7 @@ static void the_digest_covers_every_field(void **unused)
          GAP(struct network, subnet, roles), GAP(struct network, order, limit),
          offsetof(struct network, address), 7 * sizeof net->address[0], END(struct network, address[7]),
          AFTER(struct network, address[7]), sizeof *net - AFTER(struct network, address[7]));
+    FILL(s->opt.backup), FILL(s->opt.backup_to);
     FILL(s->disarm.by), FILL(s->opt.address), FILL(s->opt.default_volume), FILL(s->address.error);
     FILL(s->rolling.program), FILL(s->rolling.blocked), FILL(s->rolling.abort), FILL(s->rolling.error);
     FILL(s->rolling.still_vm), FILL(s->rolling.drill.volume), FILL(s->rolling.drill.failure);
@@ -569,10 +570,11 @@ static void the_digest_covers_every_field(void **unused)
          GAP(struct rolling, drill.volume, drill.power), GAP(struct rolling, drill.has_disk, drill.began_ms),
          END(struct rolling, drill.failure));
     FLIP(s, s, struct state, FIELD(struct state, rolling), GAP(struct state, level, term),
-         GAP(struct state, startup, cold), END(struct state, opt.address),
-         END(struct state, opt.default_volume), GAP(struct state, opt.address, address),
-         END(struct state, address.error), GAP(struct state, disarm.ms, disarm.since_ms),
-         END(struct state, disarm.by), FIELD(struct state, node), offsetof(struct state, vm),
+         GAP(struct state, startup, cold), END(struct state, opt.address), END(struct state, opt.backup),
+         END(struct state, opt.backup_to), END(struct state, opt.default_volume),
+         GAP(struct state, opt.address, address), END(struct state, address.error),
+         GAP(struct state, disarm.ms, disarm.since_ms), END(struct state, disarm.by),
+         FIELD(struct state, node), offsetof(struct state, vm),
          sizeof(struct state) - offsetof(struct state, vm));
     /* What is owned, apart. */
     flip_all(s, vm->xml, strlen(vm->xml), NULL, 0, "a VM's XML");

@@ -15,6 +15,7 @@
 #include "common/cleanup.h"
 #include "common/rc.h"
 #include "disk/image.h"
+#include "disk/qemu_img.h"
 
 #define ZERO_MAX        (1ull << 30)
 #define DEPTH_QUERY_MAX (16u << 20) /* QEMU also maps this much for the other context */
@@ -283,12 +284,8 @@ int image_create(const char *path, uint64_t size, const char *backing_file, stru
 
 int image_resize(const char *path, uint64_t size, struct err *e)
 {
-    char bytes[32];
-    int rc;
+    int rc = qemu_img_resize(path, "qcow2", size, true, e);
 
-    (void)snprintf(bytes, sizeof bytes, "%" PRIu64, size);
-    rc = program_run(
-        (const char *const[]){"qemu-img", "resize", "-q", "--shrink", "-f", "qcow2", path, bytes, NULL}, e);
     return rc == RC_OK ? image_sync(path, e) : rc;
 }
 

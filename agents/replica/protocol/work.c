@@ -96,6 +96,7 @@ int work_parse_list(struct work *w, struct json_object *answer, struct err *e)
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     w->backups = json_object_get(get_typed(answer, "backups", json_type_array));
+    w->local_backups = json_object_get(get_typed(answer, "local_backups", json_type_array));
     w->overdue_backup = json_object_get(get_typed(answer, "overdue", json_type_object));
     for (size_t i = 0; i < list_length(vms); i++) {
         w->vms += parse_vm_entry(json_object_array_get_idx(vms, i), &w->vm[w->vms]);
@@ -107,6 +108,7 @@ void work_fini(struct work *w)
 {
     free(w->vm);
     json_object_put(w->backups);
+    json_object_put(w->local_backups);
     json_object_put(w->overdue_backup);
     memset(w, 0, sizeof *w);
 }

@@ -356,9 +356,9 @@ int capture_begin_disk_export(struct capture *c, struct err *e)
     e = e != NULL ? e : &own;
     c->serving = false;
     if (c->point != 0 && c->since != 0 && !marks_bitmaps_are_merged(c->disks, c->since)) {
-        return err_set(e, RC_FAILED,
-                       "cannot read the VM's changed disk blocks, because the replication agent has not yet "
-                       "merged QEMU's dirty bitmaps (which track the changes)");
+        return err_set(
+            e, RC_BUSY,
+            "the dirty bitmaps that track the VM's disk writes have changed, as after a restart or revert");
     }
     rc = take_vm_capture_lock(c, e);
     if (rc != RC_OK) {

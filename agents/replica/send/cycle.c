@@ -431,6 +431,7 @@ static int collect_block_for_backup(void *ctx, unsigned disk, uint64_t offset, c
     }
     signal_task_alive(c);
     c->news->bytes += len;
+    c->bytes += data != NULL ? len : 0;
     return RC_OK;
 }
 

@@ -23,8 +23,8 @@
 #include "common/err.h"
 #include "replica/delta/delta.h"
 
-#define STORE_POINTS_MAX 256
-#define STORE_KEEP_MAX   (STORE_POINTS_MAX - 1) /* limit of `keep`; the newest point is extra */
+#define STORE_KEEP_MAX   255                  /* limit of `keep` */
+#define STORE_POINTS_MAX (STORE_KEEP_MAX + 5) /* the newest point and those of operators are extra */
 /* The maximum size of one delta file. Larger transfers come in parts. */
 #define STORE_DELTA_MAX (1ull << 30)
 

@@ -270,6 +270,7 @@ static int record_applied_delta(struct store *s, struct layer *l, const struct d
     l->parts = d->last ? 0 : d->part + 1;
     if (d->last) {
         l->at = (struct store_point){d->point, d->time_ms, d->quiesced, false};
+        l->by_operator = d->point == s->has->operator_point;
         l->at.kept = s->keep > 0 && (before == NULL || s->each ||
                                      store_times_in_different_hours(before->at.time_ms, d->time_ms));
     }

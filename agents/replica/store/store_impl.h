@@ -11,7 +11,7 @@
 #define STORE_STORAGE_SIZE  128
 #define STORE_ACTIVE_MAX    (2 * DELTA_DISKS_MAX)
 #define STORE_DEVICE_SUFFIX ".device"
-#define STORE_LAYERS_MAX    (STORE_POINTS_MAX + 16)
+#define STORE_LAYERS_MAX    272 /* earlier versions read no more */
 #define STORE_WAITING_MAX   64
 #define STORE_TESTS_MAX     8
 #define STORE_PATH          4096
@@ -43,6 +43,7 @@ struct layer {
     struct store_point at;
     uint64_t coming; /* the point still being received, or 0; `parts` of its delta files are applied */
     uint32_t parts;
+    bool by_operator; /* see backup_retention.h */
     unsigned disks;
     struct layer_disk disk[DELTA_DISKS_MAX];
     char *xml; /* the VM's definition (owned); NULL if the same as in the layer below */
@@ -81,8 +82,10 @@ struct store_index {
     struct test_copy test[STORE_TESTS_MAX];
     struct pending_delta waiting[STORE_WAITING_MAX]; /* in the order to apply them */
     unsigned waitings;
-    struct json_object *settings; /* in a backup, the VM's cluster settings; owned; may be NULL */
-    bool lost;                    /* replica.json could not be reloaded after an error */
+    struct json_object *settings;       /* in a backup, the VM's cluster settings; owned; may be NULL */
+    uint32_t keep_weekly, keep_monthly; /* see backup_retention.h */
+    uint64_t operator_point; /* the point whose layer gets `by_operator` when its delta is applied */
+    bool lost;               /* replica.json could not be reloaded after an error */
 };
 
 struct placed_disk {

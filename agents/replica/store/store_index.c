@@ -111,6 +111,7 @@ static struct layer *parse_layer(struct json_object *o)
                                  .time_ms = (int64_t)get_uint_member(o, "time_ms"),
                                  .quiesced = get_bool(o, "quiesced"),
                                  .kept = get_bool(o, "kept")};
+    l->by_operator = get_bool(o, "by_operator");
     l->coming = get_uint_member(o, "coming");
     l->parts = (uint32_t)get_uint_member(o, "parts");
     l->xml = *xml ? strdup(xml) : NULL;
@@ -195,6 +196,9 @@ static bool parse_index(struct store *s, struct json_object *doc)
     }
     s->state = strcmp(message_get_text(doc, "state"), "taken-over") == 0 ? STORE_TAKEN_OVER : STORE_RECEIVING;
     s->keep = (uint32_t)get_uint_member(doc, "keep");
+    h->keep_weekly = (uint32_t)get_uint_member(doc, "keep_weekly");
+    h->keep_monthly = (uint32_t)get_uint_member(doc, "keep_monthly");
+    h->operator_point = get_uint_member(doc, "operator_point");
     parse_failover_state(s, doc);
     json_object_put(h->settings);
     h->settings = json_object_get(get_typed(doc, "settings", json_type_object));
@@ -270,6 +274,7 @@ static struct json_object *serialize_layer(const struct layer *l)
     put_number(o, "time_ms", (uint64_t)l->at.time_ms);
     put_flag_if_true(o, "quiesced", l->at.quiesced);
     put_flag_if_true(o, "kept", l->at.kept);
+    put_flag_if_true(o, "by_operator", l->by_operator);
     if (l->coming != 0) {
         put_number(o, "coming", l->coming);
         put_number(o, "parts", l->parts);
@@ -326,6 +331,11 @@ static struct json_object *serialize_index(const struct store *s)
     }
     put_text(doc, "state", s->state == STORE_TAKEN_OVER ? "taken-over" : "receiving");
     put_number(doc, "keep", s->keep);
+    if (s->each) {
+        put_number(doc, "keep_weekly", h->keep_weekly);
+        put_number(doc, "keep_monthly", h->keep_monthly);
+        put_number(doc, "operator_point", h->operator_point);
+    }
     put_failover_state(s, doc);
     put_number(doc, "image", h->image);
     for (unsigned i = 0; i < h->layers; i++) {

@@ -297,8 +297,8 @@ static void fill_backup_notice(const struct notice_baseline *b, const struct vm 
         set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "the scheduled backup of VM '%s' failed: %s", vm->name,
                    vm->backup.error);
     } else if (vm->backup.damage[0] != '\0' && !hash_eq(b->backup_damage, hash_backup_damage(vm))) {
-        set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "VM '%s' has a new backup, but %s", vm->name,
-                   vm->backup.damage);
+        set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "VM '%s' may lack recovery points, because %s",
+                   vm->name, vm->backup.damage);
     } else if (vm->backup.overdue && !b->backup_overdue) {
         set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "the scheduled backup of VM '%s' is overdue",
                    vm->name);

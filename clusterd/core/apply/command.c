@@ -38,10 +38,12 @@ static int cmd_option_set(struct apply *a)
             return a->out->rc = rc;
         }
     }
-    if (default_volume_check_new_value(a, a->s->opt.default_volume, o.default_volume) != 0 ||
+    if (backup_check_options(a, &o) != 0 ||
+        default_volume_check_new_value(a, a->s->opt.default_volume, o.default_volume) != 0 ||
         address_prepare_cluster_ip_change(a, o.address) != 0) {
         return a->out->rc;
     }
+    backup_note_options(a, &o);
     a->s->opt = o;
     return 0;
 }

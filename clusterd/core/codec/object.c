@@ -161,6 +161,10 @@ void serialize_cluster_wide_state(struct codec *c, struct state *s)
     if (c->level >= DEFAULT_VOLUME_LEVEL) {
         C_STR(c, s->opt.default_volume);
     }
+    if (c->level >= BACKUP_POLICY_LEVEL) {
+        C_STR(c, s->opt.backup);
+        C_STR(c, s->opt.backup_to);
+    }
     if (c->level >= ROLLING_LEVEL) {
         c_fields(c, &rolling_type, &s->rolling);
     }

@@ -161,9 +161,11 @@ static void describe_command(const struct state *s, const struct event *e, char 
     for (unsigned i = 0; i < e->kvs && e->kind != EV_CMD_VM_ADD && e->kind != EV_CMD_VM_REPLACE; i++) {
         /* A fence device's password stays out of the log. */
         bool secret = strncmp(e->kv[i].key, "param.", 6) == 0;
+        bool is_point_list = e->kind == EV_CMD_BACKUP_REPORT &&
+                             (strcmp(e->kv[i].key, "list") == 0 || strcmp(e->kv[i].key, "deleted") == 0);
 
         len = strlen(out);
-        if (len + 1 < size && !secret) {
+        if (len + 1 < size && !secret && !is_point_list) {
             (void)snprintf(out + len, size - len, " %s=%s", e->kv[i].key, e->kv[i].value);
         }
     }

@@ -282,6 +282,7 @@ static void serialize_backup_request(struct codec *c, void *object)
     serialize_bool(c, &r->copied);
     if (c->level >= BACKUP_DAMAGE_LEVEL) {
         C_STR(c, r->warning);
+        serialize_bool(c, &r->by_operator);
     }
 }
 
@@ -293,6 +294,29 @@ static void serialize_optional_string(struct codec *c, char **text, size_t max)
     if (exists) {
         serialize_heap_string(c, text, max);
     }
+}
+
+static void serialize_backup_ops_and_points(struct codec *c, void *object)
+{
+    struct vm_backup *b = &((struct vm *)object)->backup;
+
+    for (unsigned i = 0; i < BACKUP_ORIGINS; i++) {
+        struct backup_op *o = b->op[i] = serialize_whether_struct_exists(c, b->op[i], sizeof *o);
+
+        if (o == NULL) {
+            continue;
+        }
+        serialize_u64(c, &o->id);
+        serialize_i64(c, &o->started_ms);
+        serialize_i64(c, &o->ended_ms);
+        o->state = serialize_bounded_uint(c, o->state, OPS_STATES);
+        serialize_node_id(c, &o->node);
+        serialize_u32(c, &o->percent);
+        C_STR(c, o->by);
+        C_STR(c, o->error);
+    }
+    serialize_optional_string(c, &b->points, EVENT_VALUE_MAX);
+    serialize_optional_string(c, &b->deleted, EVENT_VALUE_MAX);
 }
 
 static void serialize_last_used_disk_images(struct codec *c, void *object)
@@ -442,6 +466,8 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, last_run.lost), .level = LAST_RUN_LEVEL},
     {MEMBER(vm, last_run.dropped), .level = LAST_RUN_LEVEL, .range = DROP_REASONS},
     {MEMBER(vm, backup.damage), .level = BACKUP_DAMAGE_LEVEL},
+    {MEMBER(vm, backup.skipped_ms), .level = BACKUP_POLICY_LEVEL},
+    {.codec = serialize_backup_ops_and_points, .level = BACKUP_POLICY_LEVEL},
 };
 const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};
 

@@ -5,9 +5,11 @@
 
 #include "core/op/op.h"
 #include "core/site/site.h"
+#include "core/vm/backup_op.h"
 
 /* A backup counts against parallel_backups for this long, so a node that never reports blocks no others. */
-#define SLOT_MS (INT64_C(6) * 3600000)
+#define SLOT_MS   (INT64_C(6) * 3600000)
+#define CANCELLED "cancelled by the operator"
 
 const struct backup_request *backup_open_request(const struct vm *vm)
 {
@@ -29,33 +31,9 @@ unsigned backup_free_slots(const struct state *s, int64_t now_ms)
     return used < s->opt.parallel_backups ? s->opt.parallel_backups - used : 0;
 }
 
-/* ---- settings ---- */
-
-int backup_check_settings(struct apply *a, const struct vm_settings *set)
+static bool has_flag(const struct apply *a, const char *key)
 {
-    if (set->backup[0] == '\0' || set->backup_to[0] != '\0') {
-        return 0;
-    }
-    (void)reject(a, RC_USAGE, "a backup schedule needs a directory in the setting backup_to");
-    advise(a, "set both: clusterctl vm set %s backup='daily 02:00' backup_to=DIR", a->e->subject);
-    return RC_USAGE;
-}
-
-void backup_note_settings(const struct apply *a, struct vm *vm, const struct vm_settings *set)
-{
-    struct vm_backup *b = &vm->backup;
-    bool moved = strcmp(set->backup_to, vm->set.backup_to) != 0;
-
-    if (moved) {
-        memset(b->damage, 0, sizeof b->damage);
-    }
-    if (moved || strcmp(set->backup, vm->set.backup) != 0) {
-        b->since_ms = a->e->time_ms;
-        b->done_ms = moved ? 0 : b->done_ms;
-        b->failed_ms = 0;
-        b->overdue = false;
-        memset(b->error, 0, sizeof b->error);
-    }
+    return a->s->level >= BACKUP_POLICY_LEVEL && event_get(a->e, key) != NULL;
 }
 
 /* ---- `vm backup` ---- */
@@ -66,7 +44,59 @@ static int cancel_request(struct apply *a, struct vm *vm)
         return reject(a, RC_REFUSED, "no requested backup of VM '%s' is in progress", vm->name);
     }
     vm->backup.request->finished = true;
-    text_copy(vm->backup.request->error, sizeof vm->backup.request->error, "cancelled by the operator");
+    text_copy(vm->backup.request->error, sizeof vm->backup.request->error, CANCELLED);
+    backup_op_finish(a, vm->backup.op[BACKUP_REQUESTED], OPS_CANCELLED, CANCELLED);
+    return 0;
+}
+
+static bool is_unfinished(const struct backup_op *o, uint64_t id)
+{
+    return o != NULL && o->id == id && o->state < OPS_DONE;
+}
+
+/* `ops cancel`. A scheduled backup is skipped until its next time. */
+static int cancel_by_id(struct apply *a, struct vm *vm)
+{
+    struct vm_backup *b = &vm->backup;
+
+    if (is_unfinished(b->op[BACKUP_REQUESTED], a->e->id)) {
+        return cancel_request(a, vm);
+    }
+    if (is_unfinished(b->op[BACKUP_LOCAL], a->e->id)) {
+        backup_op_finish(a, b->op[BACKUP_LOCAL], OPS_CANCELLED, CANCELLED);
+        return 0;
+    }
+    if (!is_unfinished(b->op[BACKUP_SCHEDULED], a->e->id)) {
+        return reject(a, RC_REFUSED, "operation %llu has already finished", (unsigned long long)a->e->id);
+    }
+    backup_op_finish(a, b->op[BACKUP_SCHEDULED], OPS_CANCELLED, CANCELLED);
+    b->skipped_ms = a->e->time_ms;
+    return 0;
+}
+
+static int record_request(struct apply *a, struct vm *vm, const char *to)
+{
+    bool is_backup_to = strcmp(to, backup_directory(a->s, vm)) == 0;
+    uint32_t keep = (uint32_t)event_get_u64(a->e, "keep", is_backup_to ? vm->set.backup_keep : 0);
+    struct backup_request *r;
+
+    if ((is_backup_to && backup_check_count(a, &vm->set, keep) != 0) ||
+        backup_op_begin(a, vm, BACKUP_REQUESTED) != 0) {
+        return a->out->rc;
+    }
+    r = calloc(1, sizeof *r);
+    if (r == NULL) {
+        return reject(a, RC_NO_MEMORY, "out of memory");
+    }
+    r->id = a->index;
+    text_copy(r->by, sizeof r->by, a->e->by);
+    text_copy(r->to, sizeof r->to, to);
+    r->keep = keep;
+    r->by_operator = has_flag(a, "by_operator");
+    free(vm->backup.request);
+    free(vm->backup.deleted);
+    vm->backup.request = r;
+    vm->backup.deleted = NULL;
     return 0;
 }
 
@@ -74,10 +104,12 @@ int cmd_vm_backup(struct apply *a)
 {
     struct vm *vm = require_vm(a);
     const char *to = event_get(a->e, "dir");
-    struct backup_request *r;
 
     if (vm == NULL) {
         return a->out->rc;
+    }
+    if (has_flag(a, "cancel") && a->e->id != 0) {
+        return cancel_by_id(a, vm);
     }
     if (event_get(a->e, "cancel") != NULL) {
         return cancel_request(a, vm);
@@ -87,23 +119,12 @@ int cmd_vm_backup(struct apply *a)
         advise(a, "wait for it, or cancel it: clusterctl vm backup %s --cancel", vm->name);
         return RC_BUSY;
     }
-    if (to == NULL && vm->set.backup_to[0] == '\0') {
+    if (to == NULL && backup_directory(a->s, vm)[0] == '\0') {
         (void)reject(a, RC_USAGE, "VM '%s' has no backup directory", vm->name);
         advise(a, "add --to DIR, or set a directory: clusterctl vm set %s backup_to=DIR", vm->name);
         return RC_USAGE;
     }
-    r = calloc(1, sizeof *r);
-    if (r == NULL) {
-        return reject(a, RC_NO_MEMORY, "out of memory");
-    }
-    r->id = a->index;
-    text_copy(r->by, sizeof r->by, a->e->by);
-    text_copy(r->to, sizeof r->to, to != NULL ? to : vm->set.backup_to);
-    r->keep = (uint32_t)event_get_u64(a->e, "keep",
-                                      strcmp(r->to, vm->set.backup_to) == 0 ? vm->set.backup_keep : 0);
-    free(vm->backup.request);
-    vm->backup.request = r;
-    return 0;
+    return record_request(a, vm, to != NULL ? to : backup_directory(a->s, vm));
 }
 
 /* ---- reports ---- */
@@ -120,7 +141,7 @@ static int record_start(struct apply *a, struct vm *vm)
     }
     vm->backup.node = a->e->origin;
     vm->backup.began_ms = a->e->time_ms;
-    return 0;
+    return backup_op_apply_report(a, vm, "running");
 }
 
 static void record_request_result(const struct event *e, struct backup_request *r, const char *error)
@@ -134,31 +155,52 @@ static void record_request_result(const struct event *e, struct backup_request *
     r->copied = event_get(e, "copied") != NULL;
 }
 
-static void record_warnings(const struct event *e, struct vm *vm)
+static bool is_about_backup_to(const struct apply *a, const struct vm *vm)
 {
-    const char *to = event_get(e, "dir"), *damage = event_get(e, "damage");
+    const char *to = event_get(a->e, "dir");
+
+    return to != NULL && strcmp(to, backup_directory(a->s, vm)) == 0;
+}
+
+static int replace_list(struct apply *a, char **list, const char *key)
+{
+    const char *text = event_get(a->e, key);
+
+    free(*list);
+    *list = text != NULL ? strdup(text) : NULL;
+    return text != NULL && *list == NULL ? reject(a, RC_NO_MEMORY, "out of memory") : 0;
+}
+
+static int record_warnings_and_points(struct apply *a, struct vm *vm)
+{
+    const char *damage = event_get(a->e, "damage");
     struct vm_backup *b = &vm->backup;
 
-    if (backup_open_request(vm) != NULL && b->request->id == e->id) {
+    if (backup_open_request(vm) != NULL && b->request->id == a->e->id) {
         text_copy(b->request->warning, sizeof b->request->warning,
-                  damage != NULL ? damage : event_get(e, "warning"));
+                  damage != NULL ? damage : event_get(a->e, "warning"));
+        if (replace_list(a, &b->deleted, "deleted") != 0) {
+            return a->out->rc;
+        }
     }
-    if (to != NULL && strcmp(to, vm->set.backup_to) == 0) {
-        text_copy(b->damage, sizeof b->damage, damage);
+    if (!is_about_backup_to(a, vm)) {
+        return 0;
     }
+    text_copy(b->damage, sizeof b->damage, damage);
+    return replace_list(a, &b->points, "list");
 }
 
 /* `error` is NULL after a success. A backup to backup_to counts for the schedule even if it was requested,
- * but only the operator learns that a requested one failed. */
+ * but only its user learns that a requested one failed. One by the level `operate` replaces no scheduled one.
+ */
 static void record_result(struct apply *a, struct vm *vm, const char *error)
 {
-    const char *to = event_get(a->e, "dir");
     struct vm_backup *b = &vm->backup;
 
     if (backup_open_request(vm) != NULL && b->request->id == a->e->id) {
         record_request_result(a->e, b->request, error);
     }
-    if (to == NULL || strcmp(to, vm->set.backup_to) != 0 || (error != NULL && a->e->id != 0)) {
+    if (!is_about_backup_to(a, vm) || has_flag(a, "by_operator") || (error != NULL && a->e->id != 0)) {
         return;
     }
     text_copy(b->error, sizeof b->error, error);
@@ -182,19 +224,29 @@ int cmd_backup_report(struct apply *a)
         return a->out->rc;
     }
     state = state != NULL ? state : "";
+    if (has_flag(a, "local") || has_flag(a, "percent")) {
+        return backup_op_apply_report(a, vm, state);
+    }
+    if (has_flag(a, "damage") && strcmp(state, "damaged") == 0) {
+        if (is_about_backup_to(a, vm)) {
+            text_copy(vm->backup.damage, sizeof vm->backup.damage, event_get(a->e, "damage"));
+        }
+        return 0;
+    }
     if (strcmp(state, "running") == 0) {
         return record_start(a, vm);
     }
     if (strcmp(state, "overdue") == 0) {
-        if (vm->backup.overdue || vm->set.backup[0] == '\0' || a->e->id != (uint64_t)vm->backup.done_ms) {
+        if (vm->backup.overdue || backup_schedule_text(a->s, vm)[0] == '\0' ||
+            a->e->id != (uint64_t)vm->backup.done_ms) {
             return reject(a, RC_BUSY, "the report on the overdue backup of VM '%s' is out of date", vm->name);
         }
         vm->backup.overdue = true;
         return 0;
     }
     if (strcmp(state, "done") == 0) {
-        if (a->s->level >= BACKUP_DAMAGE_LEVEL) {
-            record_warnings(a->e, vm);
+        if (a->s->level >= BACKUP_DAMAGE_LEVEL && record_warnings_and_points(a, vm) != 0) {
+            return a->out->rc;
         }
         record_result(a, vm, NULL);
     } else if (strcmp(state, "failed") == 0) {
@@ -203,5 +255,5 @@ int cmd_backup_report(struct apply *a)
         record_result(a, vm, error);
     }
     vm->backup.node = vm->backup.node == a->e->origin ? 0 : vm->backup.node; /* also if "interrupted" */
-    return 0;
+    return backup_op_apply_report(a, vm, state);
 }

@@ -46,6 +46,7 @@ def setting_text(key: str, value: object) -> str:
     text = ",".join(map(str, value)) if isinstance(value, list) else "" if value is None else str(value)
     if key == "start_after":
         return text.replace(" ", "")
-    if key in ("check", "backup", "backup_to"):
-        return "" if text == "none" else text
+    unset = {"check": ("none",), "backup": ("default",), "backup_to": ("none", "default")}
+    if key in unset:
+        return "" if text in unset[key] else text
     return duration_ms(text) if key.endswith("_ms") else text.lower()

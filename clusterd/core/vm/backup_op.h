@@ -1,0 +1,26 @@
+/*
+ * backup_op.h - the records by which backups are listed, awaited and cancelled like operations.
+ *
+ * They are not in the table of operations, because a VM has one operation at a time, and a backup must delay
+ * none. Nothing is recorded below BACKUP_POLICY_LEVEL.
+ */
+#ifndef CLUSTERD_CORE_VM_BACKUP_OP_H
+#define CLUSTERD_CORE_VM_BACKUP_OP_H
+
+#include "core/state.h"
+
+struct apply;
+
+/* Records a queued backup. Returns 0, or rejects the event. */
+int backup_op_begin(struct apply *a, struct vm *vm, enum backup_origin origin);
+/* Does nothing if `o` is NULL or has finished. */
+void backup_op_finish(const struct apply *a, struct backup_op *o, enum op_state state, const char *error);
+/* Applies an accepted `backup report` with this state. Returns 0, or rejects the event. */
+int backup_op_apply_report(struct apply *a, struct vm *vm, const char *state);
+
+/* Returns the backup with this ID and sets *vm, or returns NULL. */
+const struct backup_op *backup_op_find(const struct state *s, uint64_t id, const struct vm **vm);
+/* Unlike o->state, this allows for a node that is lost, and so reports nothing. */
+enum op_state backup_op_state(const struct state *s, const struct vm *vm, const struct backup_op *o);
+
+#endif
