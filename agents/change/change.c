@@ -4,8 +4,10 @@
 #include <errno.h>
 #include <string.h>
 
+#include "common/json_access.h"
 #include "common/units.h"
 #include "domain/snapshot.h"
+#include "domain/xml_read.h"
 #include "vm/images.h"
 #include "volume/imagelock.h"
 #include "volume/volume.h"
@@ -22,6 +24,22 @@ int change_check_space(const char *path, struct err *e)
         (void)err_set(e, rc, "cannot access '%s': %s", path, strerror(errno));
     }
     return rc;
+}
+
+struct json_object *change_query_image(const struct qmp *q, const struct domain_disk *disk, struct err *e)
+{
+    AUTO_XML_TEXT xmlChar *alias = xml_value_at_path(disk->node, "alias@name");
+    AUTO_JSON struct json_object *blocks = NULL;
+    struct json_object *image;
+
+    if (qmp_call(q, "query-block", NULL, &blocks, e) != RC_OK) {
+        return NULL;
+    }
+    image = alias != NULL ? qmp_find_inserted_image(blocks, (const char *)alias) : NULL;
+    if (image == NULL) {
+        (void)err_set(e, RC_NOT_FOUND, "the VM's QEMU process does not report a disk named %s", disk->target);
+    }
+    return json_object_get(image);
 }
 
 int change_begin(struct change *c)

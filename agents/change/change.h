@@ -4,6 +4,7 @@
 
 #include <stdint.h>
 
+#include "base/qmp.h"
 #include "common/json.h"
 #include "vm/action.h"
 
@@ -25,6 +26,8 @@ struct change {
 int change_begin(struct change *c);
 /* Refuses unless the volume of this file has more free space than it keeps for running VMs. */
 int change_check_space(const char *path, struct err *e);
+/* Returns QEMU's description of a running VM's disk image, owned by the caller, or NULL with e set. */
+struct json_object *change_query_image(const struct qmp *q, const struct domain_disk *disk, struct err *e);
 
 /* ---- snapshot.c, resize.c ---- */
 

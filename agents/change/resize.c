@@ -1,14 +1,13 @@
 /* resize.c - enlarges a disk of a running or stopped VM. */
 #include "change/change.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/program.h"
+#include "common/json_access.h"
 #include "common/units.h"
 #include "disk/image_set.h"
+#include "disk/qemu_img.h"
 #include "domain/snapshot.h"
 #include "move/target.h"
 #include "volume/lvm.h"
@@ -87,8 +86,38 @@ static int grow_logical_volume(struct resize *r)
     return rc == RC_OK ? lvm_volume_get_size(r->disk->source, &r->new_size, r->c->e) : rc;
 }
 
+/* QEMU refuses to resize an image with a bitmap that a crash has left inconsistent, and thus useless. */
+static int remove_inconsistent_bitmaps(const struct resize *r)
+{
+    AUTO_JSON struct json_object *image = NULL;
+    struct json_object *bitmaps;
+    struct qmp q;
+    int rc = RC_OK;
+
+    qmp_init_for_domain(&q, r->c->dom);
+    image = change_query_image(&q, r->disk, r->c->e);
+    if (image == NULL) {
+        return r->c->e->rc;
+    }
+    bitmaps = qmp_get_member(image, "dirty-bitmaps");
+    for (size_t i = 0; i < list_length(bitmaps) && rc == RC_OK; i++) {
+        struct json_object *bitmap = json_object_array_get_idx(bitmaps, i);
+
+        if (get_bool(bitmap, "inconsistent")) {
+            rc = qmp_call(&q, "block-dirty-bitmap-remove",
+                          qmp_build_object("node:s name:s", qmp_get_member_text(image, "node-name"),
+                                           qmp_get_member_text(bitmap, "name")),
+                          NULL, r->c->e);
+        }
+    }
+    return rc;
+}
+
 static int resize_in_qemu(const struct resize *r)
 {
+    if (strcmp(image_format(r->disk), "qcow2") == 0 && remove_inconsistent_bitmaps(r) != RC_OK) {
+        return r->c->e->rc;
+    }
     if (virDomainBlockResize(r->c->dom, r->disk->target, r->new_size, VIR_DOMAIN_BLOCK_RESIZE_BYTES) < 0) {
         return err_set(r->c->e, RC_FAILED, "%s", virt_why());
     }
@@ -99,16 +128,12 @@ static int resize_with_qemu_img(const struct resize *r)
 {
     AUTO_FREE char *image = target_build_qemu_filename(r->disk->source, (struct slice){0, 0}, r->c->e);
     const char *format = image_format(r->disk);
-    char size[24];
-    const char *const args[] = {"qemu-img", "resize", "-q", "-f", format, image, size, NULL};
 
-    /* QEMU refuses to resize an image with an inconsistent bitmap, which is useless anyway. */
     if (image == NULL ||
         (strcmp(format, "qcow2") == 0 && qcow2_remove_bitmaps(image, true, r->c->e) != RC_OK)) {
         return r->c->e->rc;
     }
-    (void)snprintf(size, sizeof size, "%" PRIu64, r->new_size);
-    return program_run(args, r->c->e);
+    return qemu_img_resize(image, format, r->new_size, false, r->c->e);
 }
 
 static int resize(struct resize *r)

@@ -5,7 +5,8 @@
  * VM. The metadata is edited in its file (vm/snapshots.h), and a running VM's libvirt then loads it again.
  *
  * The metadata is written first and deleted last. So what a crash leaves behind is listed, and can be
- * removed. A revert refuses a snapshot that one of the disks lacks.
+ * removed. A revert refuses a snapshot that one of its disks lacks, but skips disks that the VM no longer
+ * has.
  */
 #include "change/change.h"
 
@@ -21,7 +22,6 @@
 #include "disk/image.h"
 #include "domain/generation_id.h"
 #include "domain/snapshot.h"
-#include "domain/xml_read.h"
 #include "vm/definition.h"
 #include "vm/firmware.h"
 #include "vm/firmware_dir.h"
@@ -169,17 +169,9 @@ static int remove_from_metadata(struct snapshot_change *s, struct err *e)
 static struct json_object *build_qmp_arguments(const struct qmp *q, const struct domain_disk *disk,
                                                const char *name, struct err *e)
 {
-    xmlNode *element = xml_child(disk->node, "alias", true);
-    AUTO_XML_TEXT xmlChar *alias = element != NULL ? xmlGetNoNsProp(element, (const xmlChar *)"name") : NULL;
-    AUTO_JSON struct json_object *blocks = NULL;
-    struct json_object *image;
+    AUTO_JSON struct json_object *image = change_query_image(q, disk, e);
 
-    if (qmp_call(q, "query-block", NULL, &blocks, e) != RC_OK) {
-        return NULL;
-    }
-    image = alias != NULL ? qmp_find_inserted_image(blocks, (const char *)alias) : NULL;
     if (image == NULL) {
-        (void)err_set(e, RC_NOT_FOUND, "the VM's QEMU process does not report a disk named %s", disk->target);
         return NULL;
     }
     return qmp_build_object("device:s name:s", qmp_get_member_text(image, "node-name"), name);
@@ -373,7 +365,7 @@ int change_add_snapshot(struct change *c)
 
 static bool snapshot_contains(const struct snapshot_change *s, size_t disk)
 {
-    return snapshot_has_disk(&s->snapshot, s->disk[disk]->target);
+    return s->id[disk][0] != '\0' && snapshot_has_disk(&s->snapshot, s->disk[disk]->target);
 }
 
 static bool disk_has_snapshot(const struct snapshot_change *s, const struct domain_disk *disk)
@@ -386,27 +378,55 @@ static bool disk_has_snapshot(const struct snapshot_change *s, const struct doma
     return false;
 }
 
+static bool lacks_disk_of_snapshot(const struct snapshot_change *s)
+{
+    size_t found = 0;
+
+    for (size_t i = 0; i < s->disks; i++) {
+        found += snapshot_contains(s, i);
+    }
+    return found < snapshot_count_disks(&s->snapshot);
+}
+
+/* D15: each disk of the snapshot that the VM still has must go back with the others. */
+static int check_disk_can_be_reverted(const struct snapshot_change *s, const struct domain_disk *disk)
+{
+    const struct change *c = s->c;
+    bool is_listed = snapshot_has_disk(&s->snapshot, disk->target);
+
+    /* A new disk may reuse a target name, but has its own serial number. */
+    if (is_listed && !disk_has_snapshot(s, disk) && snapshot_has_same_serial(&s->snapshot, disk)) {
+        (void)err_set(c->e, RC_REFUSED,
+                      "the image of disk %s does not contain snapshot '%s': the snapshot is incomplete, "
+                      "or the image was replaced or has got an overlay",
+                      disk->target, c->name);
+        err_hint(c->e,
+                 "to revert only the other disks, detach this one first: clusterctl vm disk remove %s %s",
+                 vm.name, disk->target);
+        return RC_REFUSED;
+    }
+    if (!is_listed && disk_has_snapshot(s, disk) && lacks_disk_of_snapshot(s)) {
+        (void)err_set(c->e, RC_REFUSED, "disk %s had another target name when snapshot '%s' was taken",
+                      disk->target, c->name);
+        err_hint(c->e, "give the disk its former name: clusterctl vm edit %s", vm.name);
+        return RC_REFUSED;
+    }
+    return RC_OK;
+}
+
 static int check_snapshot_is_complete(const struct snapshot_change *s)
 {
     const struct change *c = s->c;
-    AUTO_FREE char *missing = snapshot_find_missing_disk(&s->snapshot, c->d);
 
-    if (missing != NULL) {
-        (void)err_set(c->e, RC_REFUSED, "snapshot '%s' includes disk %s, which the VM no longer has", c->name,
-                      missing);
-        err_hint(c->e, "attach that disk's image again: clusterctl vm edit %s", vm.name);
-        return RC_REFUSED;
-    }
     for (size_t i = 0; i < c->d->n_disks; i++) {
-        const struct domain_disk *disk = &c->d->disks[i];
-
-        if (disk->below == 0 && snapshot_has_disk(&s->snapshot, disk->target) &&
-            !disk_has_snapshot(s, disk)) {
-            return err_set(c->e, RC_REFUSED,
-                           "the image of disk %s does not contain snapshot '%s': the snapshot is incomplete, "
-                           "or the image was replaced or has got an overlay",
-                           disk->target, c->name);
+        if (c->d->disks[i].below == 0 && check_disk_can_be_reverted(s, &c->d->disks[i]) != RC_OK) {
+            return RC_REFUSED;
         }
+    }
+    if (!any_disk_has_snapshot(s)) {
+        (void)err_set(c->e, RC_REFUSED, "the VM no longer has any disk of snapshot '%s'", c->name);
+        err_hint(c->e, "attach their images again: clusterctl vm edit %s", vm.name);
+        return RC_REFUSED;
     }
     return RC_OK;
 }
@@ -498,7 +518,8 @@ static bool has_disk_outside_snapshot(const struct snapshot_change *s)
     for (size_t i = 0; i < s->c->d->n_disks; i++) {
         const struct domain_disk *disk = &s->c->d->disks[i];
 
-        if (disk_is_writable_image(disk) && !snapshot_has_disk(&s->snapshot, disk->target)) {
+        if (disk_is_writable_image(disk) &&
+            !(snapshot_has_disk(&s->snapshot, disk->target) && disk_has_snapshot(s, disk))) {
             return true;
         }
     }
@@ -519,8 +540,9 @@ static int revert_to_snapshot(struct snapshot_change *s)
     rc = rc == RC_OK ? forget_tracked_changes(s, &checkpoints) : rc;
     rc = rc == RC_OK ? mark_disks_and_apply_snapshot(s, with_firmware) : rc;
     if (rc == RC_OK) {
-        ocf_say("summary: reverted to snapshot '%s'%s%s%s%s", s->c->name,
+        ocf_say("summary: reverted to snapshot '%s'%s%s%s%s%s", s->c->name,
                 s->snapshot.has_memory ? ", without its memory" : "",
+                lacks_disk_of_snapshot(s) ? "; disks that were removed since then are not reverted" : "",
                 has_disk_outside_snapshot(s) ? "; disks that are not in the snapshot are unchanged" : "",
                 s->firmware[0] != '\0' && !with_firmware ? "; the firmware state is unchanged" : "",
                 checkpoints > 0 ? "; libvirt's checkpoints were dropped" : "");

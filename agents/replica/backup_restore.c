@@ -3,6 +3,7 @@
 
 #include <stdarg.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/files.h"
 #include "common/json_access.h"
@@ -113,6 +114,19 @@ static void drop_disks_not_in_backup(struct restore *r)
     }
 }
 
+static void warn_about_missing_media(struct restore *r)
+{
+    for (size_t i = 0; i < r->domain.n_disks; i++) {
+        const struct domain_disk *k = &r->domain.disks[i];
+
+        if (k->below == 0 && !k->writable && k->file[0] != '\0' &&
+            find_backup_image_of_disk(r, k->target) == NULL && access(k->file, F_OK) != 0) {
+            add_note(r, "warning: '%s' in drive %.64s is not in the backup, and this host cannot find it",
+                     k->file, k->target);
+        }
+    }
+}
+
 static int build_definition_of_new_vm(struct restore *r, struct err *e)
 {
     char *xml = r->copy ? adapt_definition_to_site(r->xml, NULL, true, "", e) : strdup(r->xml);
@@ -161,9 +175,8 @@ static int build_restored_definition(struct restore *r, struct err *e)
     if (rc != RC_OK) {
         return rc;
     }
-    if (generation_id_renew(r->domain.tree) != RC_OK) {
-        return err_set(e, RC_IO, "cannot create a new generation ID");
-    }
+    warn_about_missing_media(r);
+    generation_id_renew(r->domain.tree);
     restore_clear_firmware_paths(&r->domain); /* the firmware state goes next to the new disks */
     restore_set_disk_set_id(&r->domain, r->has_disk_set_id ? message_get_text(r->request, "id") : NULL);
     return domain_renew(&r->domain) == RC_OK ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");

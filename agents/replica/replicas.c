@@ -173,10 +173,7 @@ static char *with_new_generation_id(const char *xml, struct err *err)
     if (domain_load(xml, strlen(xml), "the VM's definition", &d, err) != RC_OK) {
         return NULL;
     }
-    if (generation_id_renew(d.tree) != RC_OK) {
-        (void)err_set(err, RC_IO, "cannot create a new generation ID");
-        return NULL;
-    }
+    generation_id_renew(d.tree);
     return serialize_domain_xml(d.tree, err);
 }
 

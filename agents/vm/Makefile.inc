@@ -6,6 +6,7 @@ libagents_a_SOURCES += \
 	agents/vm/missing_media.c agents/vm/missing_media.h \
 	agents/vm/offers.c agents/vm/offers.h \
 	agents/vm/host_dependencies.c agents/vm/host_dependencies.h \
+	agents/vm/hotplug_disk.c agents/vm/hotplug_disk.h \
 	agents/vm/image_marks.c agents/vm/image_marks.h \
 	agents/vm/installer_key.c agents/vm/installer_key.h \
 	agents/vm/inventory.c agents/vm/inventory.h \
@@ -16,6 +17,7 @@ libagents_a_SOURCES += \
 agents_VirtualMachine_SOURCES += \
 	agents/vm/action.c agents/vm/action.h \
 	agents/vm/adopt.c \
+	agents/vm/balloon.c agents/vm/balloon.h \
 	agents/vm/blockers.c agents/vm/blockers.h \
 	agents/vm/start_forecast.c agents/vm/start_forecast.h \
 	agents/vm/definition.h \

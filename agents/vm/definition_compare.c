@@ -200,8 +200,9 @@ int vm_report_new_generation_id(virDomainPtr dom, struct err *e)
     if (rc != RC_OK) {
         return rc;
     }
-    if (generation_id_renew(d.tree) != RC_OK || domain_renew(&d) != RC_OK) {
-        return err_set(e, RC_FAILED, "cannot create a new generation ID");
+    generation_id_renew(d.tree);
+    if (domain_renew(&d) != RC_OK) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     compared = dom;
     return report_live_xml_differences(d.xml, COMPARE_FOR_REVERT, e);

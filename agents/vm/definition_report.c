@@ -100,6 +100,7 @@ void definition_report(const struct domain *d, const struct domain *pending, con
     static struct domain_changes changes;
 
     if (f->only_assigned) { /* clusterd keeps the resources and the list of pending changes */
+        ocf_say("assigned: yes");
         print_xml_and_end_marker(d, "disks");
         if (pending->tree != NULL) {
             print_xml_and_end_marker(pending, "next");

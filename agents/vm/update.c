@@ -2,6 +2,7 @@
  * update.c - the action `update`: applies a pending definition to a running VM, as far as libvirt can do
  * that live.
  */
+#include <inttypes.h>
 #include <libxml/tree.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,11 +12,12 @@
 #include "domain/change.h"
 #include "domain/size.h"
 #include "vm/action.h"
+#include "vm/balloon.h"
 #include "vm/definition.h"
+#include "vm/hotplug_disk.h"
 
-#define GONE_MS    100
-#define SPARE_MS   3000 /* stop waiting for a hot-unplug this long before the action's deadline */
-#define KIB_OF_MIB 1024
+#define GONE_MS  100
+#define SPARE_MS 3000 /* stop waiting for the guest this long before the action's deadline */
 
 /* The pending definition, and its differences from the current one. */
 static struct domain next;
@@ -55,6 +57,42 @@ static bool call_libvirt_with_device_xml(struct live_change *l, const xmlNode *d
     return done;
 }
 
+static bool leave_pending(struct live_change *l, const char *why)
+{
+    (void)snprintf(l->why, sizeof l->why, "%.*s", (int)sizeof l->why - 1, why);
+    return false;
+}
+
+/* Returns NULL for a device that is not a disk. */
+static const struct domain_disk *disk_of_device(const struct domain *d, const xmlNode *device)
+{
+    for (size_t i = 0; i < d->n_disks; i++) {
+        if (d->disks[i].node == device) {
+            return &d->disks[i];
+        }
+    }
+    return NULL;
+}
+
+/* Attaching a file is safe, because QEMU refuses an image that another QEMU has open (S8). */
+static bool attach_device(struct live_change *l)
+{
+    const struct domain_disk *disk = disk_of_device(&next, l->c->is);
+    struct err e = ERR_INIT;
+
+    if (vm_has_device(l->dom, l->c->is, true)) {
+        return true;
+    }
+    if (hotplug_disk_acquire(l->dom, disk, &e) != RC_OK) {
+        return leave_pending(l, e.msg);
+    }
+    if (!call_libvirt_with_device_xml(l, l->c->is, virDomainAttachDeviceFlags)) {
+        hotplug_disk_release(l->dom, disk);
+        return false;
+    }
+    return true;
+}
+
 /* Hot-unplugs a device and waits for it to disappear. The guest must cooperate, which may take long or
  * never happen. */
 static bool detach_device(struct live_change *l)
@@ -69,9 +107,10 @@ static bool detach_device(struct live_change *l)
         ocf_sleep_ms(there ? GONE_MS : 0);
     }
     if (there) {
-        (void)snprintf(l->why, sizeof l->why, "the guest OS did not complete the hot-unplug of the device");
+        return leave_pending(l, "the guest OS did not complete the hot-unplug of the device");
     }
-    return !there;
+    hotplug_disk_release(l->dom, disk_of_device(&vm.domain, l->c->was));
+    return true;
 }
 
 static bool apply_live_device_change(struct live_change *l)
@@ -80,9 +119,7 @@ static bool apply_live_device_change(struct live_change *l)
         return detach_device(l);
     }
     if (l->c->was == NULL) {
-        /* Attaching is safe, because QEMU refuses an image that another QEMU has open (S8). */
-        return vm_has_device(l->dom, l->c->is, true) ||
-               call_libvirt_with_device_xml(l, l->c->is, virDomainAttachDeviceFlags);
+        return attach_device(l);
     }
     /* A disk's image is never replaced live, because a running guest cannot handle that. */
     return l->c->part != CHANGE_DISK && call_libvirt_with_device_xml(l, l->c->is, virDomainUpdateDeviceFlags);
@@ -90,12 +127,20 @@ static bool apply_live_device_change(struct live_change *l)
 
 /* ---- applying all changes ---- */
 
-static bool record_reason_if_libvirt_failed(struct live_change *l, int rc)
+static bool change_memory(struct live_change *l, uint64_t mib)
 {
-    if (rc != 0) {
-        (void)snprintf(l->why, sizeof l->why, "%s", virt_why());
+    struct err e = ERR_INIT;
+
+    if (ocf_bool("keep_memory")) {
+        (void)snprintf(l->why, sizeof l->why,
+                       "losing more than half can crash the guest, so confirm it: clusterctl --yes vm set "
+                       "%.64s memory=%" PRIu64 "M",
+                       vm.name, mib);
+        return false;
     }
-    return rc == 0;
+    return balloon_resize(l->dom, domain_get_memory_and_vcpus(&vm.domain).current_mib, mib,
+                          ocf_now_ms() + ocf_left_ms() - SPARE_MS, &e) == RC_OK ||
+           leave_pending(l, e.msg);
 }
 
 /* Applies one change. Returns false if it must wait for the next start. */
@@ -105,12 +150,10 @@ static bool apply_change(struct live_change *l)
 
     switch (l->c->part) {
     case CHANGE_MEMORY:
-        return record_reason_if_libvirt_failed(
-            l, virDomainSetMemoryFlags(l->dom, (unsigned long)size.current_mib * KIB_OF_MIB,
-                                       VIR_DOMAIN_AFFECT_LIVE));
+        return change_memory(l, size.current_mib);
     case CHANGE_CPUS:
-        return record_reason_if_libvirt_failed(
-            l, virDomainSetVcpusFlags(l->dom, size.current_cpus, VIR_DOMAIN_AFFECT_LIVE));
+        return virDomainSetVcpusFlags(l->dom, size.current_cpus, VIR_DOMAIN_AFFECT_LIVE) == 0 ||
+               leave_pending(l, virt_why());
     case CHANGE_SCSI_CONTROLLER:
     case CHANGE_DISK:
     case CHANGE_MEDIUM:
@@ -124,13 +167,17 @@ static bool apply_change(struct live_change *l)
     return false;
 }
 
-/* Removals free target names and slots for new devices, and a disk needs its controller. */
-enum phase { PHASE_REMOVALS, PHASE_CONTROLLERS, PHASE_OTHERS, PHASES };
+/* Removals free target names and slots for new devices, and a disk needs its controller. The balloon may use
+ * up all remaining time. */
+enum phase { PHASE_REMOVALS, PHASE_CONTROLLERS, PHASE_OTHERS, PHASE_MEMORY, PHASES };
 
 static enum phase phase_of(const struct domain_change *c)
 {
     if (c->was != NULL && c->is == NULL) {
         return PHASE_REMOVALS;
+    }
+    if (c->part == CHANGE_MEMORY) {
+        return PHASE_MEMORY;
     }
     return c->part == CHANGE_SCSI_CONTROLLER ? PHASE_CONTROLLERS : PHASE_OTHERS;
 }

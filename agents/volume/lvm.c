@@ -303,8 +303,12 @@ int lvm_volume_get_size(const char *path, uint64_t *bytes, struct err *e)
 
 int lvm_volume_grow(const char *path, uint64_t bytes, struct err *e)
 {
-    char size[32];
-    const char *const args[] = {"lvextend", "--size", size, "--", lvm_name_of_path(path), NULL};
+    char size[32], group[256];
+    const char *const plain[] = {"lvextend", "--size", size, "--", lvm_name_of_path(path), NULL};
+    /* lvmlockd would refuse because of the VM's shared lock. No other host uses the volume now (D15). */
+    const char *const shared[] = {"lvextend", "--lockopt", "shupdate,norefresh",   "--size",
+                                  size,       "--",        lvm_name_of_path(path), NULL};
+    const char *name;
     uint64_t has;
     int rc = lvm_volume_get_size(path, &has, e);
 
@@ -313,7 +317,11 @@ int lvm_volume_grow(const char *path, uint64_t bytes, struct err *e)
     }
     (void)snprintf(size, sizeof size, "%" PRIu64 "k", (bytes + 1023) / 1024);
     rc = lvm_check_space_for_volume(path, bytes - has, e);
-    return rc == RC_OK ? program_run(args, e) : rc;
+    if (rc != RC_OK) {
+        return rc;
+    }
+    split_volume_path(path, group, &name);
+    return program_run(strcmp(lvm_group_activation_mode(group), "sy") == 0 ? shared : plain, e);
 }
 
 /* Finds out whether the logical volume exists (*there), has this VM's tag (*ours) and is open (*open). */

@@ -12,6 +12,7 @@
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
 #include "output/output.h"
+#include "request/client.h"
 #include "request/query.h"
 #include "vm/disk_change.h"
 #include "vm/disk_images.h"
@@ -154,12 +155,28 @@ static const struct domain_disk *find_drive(const struct device_edit *e, const c
     return disk;
 }
 
+static void warn_about_snapshots(struct cli *c, const struct domain_disk *disk)
+{
+    AUTO_JSON struct json_object *answer = NULL;
+    struct err err = ERR_INIT;
+
+    if (disk->writable && strcmp(disk->format, "qcow2") == 0 &&
+        client_call(c, "vm snapshot list", client_args("vm", c->arg[0], NULL), &answer, &err) == 0 &&
+        out_length(out_get(answer, "snapshots")) > 0) {
+        cli_note(c, "%s: warning: reverting to one of the VM's snapshots will not bring disk %s back",
+                 c->arg[0], disk->target);
+    }
+}
+
 static int remove_disk(struct device_edit *e)
 {
     struct cli *c = e->c;
     const struct domain_disk *disk = find_drive(e, c->arg[1]);
     int rc = disk != NULL ? 0 : RC_NOT_FOUND;
 
+    if (disk != NULL) {
+        warn_about_snapshots(c, disk);
+    }
     if (disk != NULL && !cli_flag(c, "dry-run")) {
         rc =
             cli_confirm(c, "This detaches %s from VM '%s'; unmount it in the guest first. Its image is kept.",

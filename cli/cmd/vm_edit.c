@@ -16,6 +16,7 @@
 #include "domain/admit.h"
 #include "domain/change.h"
 #include "domain/qemu_disks.h"
+#include "domain/size.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -178,6 +179,9 @@ static int run_change_vm_settings(struct cli *c)
         return rc;
     }
     args = client_args("vm", c->arg[0], NULL);
+    if (c->yes && json_object_object_get_ex(pairs, "memory", NULL)) {
+        put_bool(args, "confirm_memory", true);
+    }
     put_json(args, "set", pairs);
     (void)snprintf(what, sizeof what, "change VM '%.64s'", c->arg[0]);
     rc = query_get(c, "vm set", args, &answer, what);
@@ -198,6 +202,33 @@ static int run_change_vm_settings(struct cli *c)
     json_object_put(was);
     json_object_put(answer);
     return rc;
+}
+
+static int check_vm_settings(struct cli *c)
+{
+    AUTO_JSON struct json_object *answer = NULL;
+    struct json_object *pairs = query_pairs(c, 1), *args;
+    int rc;
+
+    if (pairs == NULL) {
+        return RC_USAGE;
+    }
+    args = client_args("vm", c->arg[0], NULL);
+    put_json(args, "set", pairs);
+    rc = query_get(c, "vm set plan", args, &answer, cli_format("change VM '%.64s'", c->arg[0]).text);
+    if (rc != 0) {
+        return rc;
+    }
+    if (c->json || c->xml) {
+        return print_vm_document(c);
+    }
+    printf("%s: dry run; the values are valid, and nothing was changed\n", c->arg[0]);
+    return 0;
+}
+
+static int run_vm_set(struct cli *c)
+{
+    return cli_flag(c, "dry-run") ? check_vm_settings(c) : run_change_vm_settings(c);
 }
 
 /* ---- vm edit ---- */
@@ -244,6 +275,16 @@ static int refuse_new_unsafe_disks(struct cli *c, const char *old_xml, const cha
     return all.n > 0 ? cli_fail_errs(c, &all, "cannot change VM '%.64s'", c->arg[0]) : 0;
 }
 
+static bool changes_memory_size(const char *old_xml, const char *new_xml)
+{
+    CLEANUP(domain_fini) struct domain a = {.tree = NULL};
+    CLEANUP(domain_fini) struct domain b = {.tree = NULL};
+
+    return domain_load(old_xml, strlen(old_xml), "the definition", &a, NULL) == 0 &&
+           domain_load(new_xml, strlen(new_xml), "the definition", &b, NULL) == 0 &&
+           domain_get_memory_and_vcpus(&a).current_mib != domain_get_memory_and_vcpus(&b).current_mib;
+}
+
 /* Sends the new definition. Sets *taken if the cluster accepted it, even if updating the running VM then
  * fails. */
 static int send_edited_definition(struct cli *c, struct json_object *vm, const char *xml, size_t len,
@@ -262,6 +303,10 @@ static int send_edited_definition(struct cli *c, struct json_object *vm, const c
     }
     hash_hex(hash_bytes((struct hash){0, 0}, was, strlen(was)), hash);
     args = client_args("vm", c->arg[0], "was", hash, NULL);
+    if (c->yes &&
+        changes_memory_size(was, xml)) { /* --yes for another change must not confirm an earlier typo */
+        put_bool(args, "confirm_memory", true);
+    }
     put_json(args, "xml", json_object_new_string_len(xml, (int)len));
     rc = client_call(c, "vm edit", args, &answer, &err);
     *accepted = rc == 0;
@@ -441,6 +486,6 @@ static int run_vm_edit(struct cli *c)
 
 const struct cli_handler cmd_vm_editing[] = {
     {"vm edit", run_vm_edit},
-    {"vm set", run_change_vm_settings},
+    {"vm set", run_vm_set},
     {NULL, NULL},
 };

@@ -4,13 +4,13 @@
 #include <string.h>
 
 #include "common/units.h"
+#include "domain/size.h"
 #include "output/output.h"
 
-#define MIB            (UINT64_C(1) << 20)
-#define DISK_MAX       (UINT64_C(1) << 50)
-#define MEMORY_MIN_MIB 16
-#define MEMORY_MAX     (UINT64_C(1) << 44)
-#define CPUS_MAX       255 /* more need an IOMMU in the definition */
+#define MIB        (UINT64_C(1) << 20)
+#define DISK_MAX   (UINT64_C(1) << 50)
+#define MEMORY_MAX (UINT64_C(1) << 44)
+#define CPUS_MAX   255 /* more need an IOMMU in the definition */
 
 int hardware_read_options(struct cli *c, struct hardware *out)
 {
@@ -25,7 +25,7 @@ int hardware_read_options(struct cli *c, struct hardware *out)
                           "'%.40s' is not a valid disk size", out_clean(disk));
     }
     if (memory != NULL &&
-        (!size_parse(memory, MIB, MEMORY_MAX, &memory_bytes) || memory_bytes < MEMORY_MIN_MIB * MIB)) {
+        (!size_parse(memory, MIB, MEMORY_MAX, &memory_bytes) || memory_bytes < SIZE_MEMORY_MIB_MIN * MIB)) {
         return cli_refuse(c, RC_USAGE, "use a size of at least 16M, such as 4G",
                           "'%.40s' is not a valid memory size", out_clean(memory));
     }

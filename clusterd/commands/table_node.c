@@ -57,7 +57,7 @@ const struct command node_commands[] = {
                 "docs/load.md.",
      .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS}}},
     {.name = "node wake",
-     .summary = "power a sleeping node on",
+     .summary = "power a sleeping, fenced or shut down node on",
      .details = "Waits up to 15 minutes for the node to join. The cluster puts a node to sleep automatically "
                 "only after it has been woken once.",
      .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS}}},

@@ -221,9 +221,13 @@ const struct command vm_commands[] = {
                 "values.\n\n"
                 "Besides the keys below, memory=4G (or 4096M, or a number of MiB) and cpus=4 are accepted. "
                 "So is machine=cluster, which selects the newest version of the VM's machine type that all "
-                "nodes have. They change the domain XML, like `clusterctl vm edit`.",
+                "nodes have. They change the domain XML, like `clusterctl vm edit`.\n\n"
+                "Taking more than half of a running VM's memory needs --yes. Without it, the change stays "
+                "pending until you stop and start the VM; automatic restarts do not apply it.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
-             {.word = "KEY=VALUE…", .type = ARG_SETTINGS, .many = true, .key = "set", .needed = ON_LINE}}},
+             {.word = "KEY=VALUE…", .type = ARG_SETTINGS, .many = true, .key = "set", .needed = ON_LINE},
+             {.option = "dry-run", .help = "only check the values"},
+             {.key = "confirm_memory", .type = ARG_FLAG}}},
     {.name = "vm edit",
      .summary = "edit a VM's domain XML, even while the VM is running",
      .details = "Opens the domain XML in $VISUAL, $EDITOR or the system's default editor. The result is "
@@ -238,6 +242,7 @@ const struct command vm_commands[] = {
               .help = "read the new domain XML from FILE instead of opening an editor ('-': standard input)"},
              {.option = "discard",
               .help = "drop the pending changes; this also works after a stop, until the VM has run with them"},
+             {.key = "confirm_memory", .type = ARG_FLAG}, /* set by --yes */
              /* hash of the definition that was edited, to detect a concurrent change */
              {.key = "was", .type = ARG_TEXT, .needed = IN_REQUEST}}},
     {.name = "vm console", .level = ACCESS_OPERATE,

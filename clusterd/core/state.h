@@ -1268,6 +1268,12 @@ bool vm_savable(const struct state *s, const struct vm *vm);
 /* It can be saved to go on elsewhere at once. C1: not where some node has not said yet whether it runs there:
  * nothing could restore it before that. */
 bool vm_moves_saved(const struct state *s, const struct vm *vm);
+bool vm_has_generation_id(const struct vm *vm);
+/* Whether a drain chooses quick migration for the VM if it has migration=auto. */
+bool vm_prefers_quick_migration(const struct state *s, const struct vm *vm);
+/* Whether the job never pauses its VM, so that its result can report that an operator has suspended the VM.
+ */
+bool job_reports_suspension(const struct state *s, enum job_kind kind);
 /* C4: what it writes may be in its host's page cache: that was found when it runs, or its owner has accepted
  * it. The target of a live migration would read older disks. */
 bool vm_uses_page_cache(const struct vm *vm);

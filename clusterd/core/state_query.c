@@ -281,6 +281,22 @@ bool vm_savable(const struct state *s, const struct vm *vm)
     return vm->fixed[0] == '\0' && vm->shared == 0 && vm_home_volume(s, vm) != NULL;
 }
 
+bool vm_has_generation_id(const struct vm *vm)
+{
+    return strstr(vm->xml, "<genid") != NULL;
+}
+
+/* libvirt renews the generation ID at each restore, which the guest takes for a rollback. */
+bool vm_prefers_quick_migration(const struct state *s, const struct vm *vm)
+{
+    return vm->set.priority <= s->opt.quick_priority && !vm_has_generation_id(vm);
+}
+
+bool job_reports_suspension(const struct state *s, enum job_kind kind)
+{
+    return s->level >= 9 && (kind == JOB_CHANGE_DISKS || kind == JOB_UPDATE);
+}
+
 bool vm_moves_saved(const struct state *s, const struct vm *vm)
 {
     return vm_savable(s, vm) && (s->level < 2 || vm->unseen == 0) && !member_must_not_pause(vm);

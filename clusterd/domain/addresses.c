@@ -25,11 +25,6 @@ struct address_copy {
     struct xml_edit edit;
 };
 
-static bool is_named(const xmlNode *n, const char *name)
-{
-    return xmlStrEqual(n->name, X(name));
-}
-
 static xmlNode *devices_of(const struct domain *d)
 {
     return xml_child(xmlDocGetRootElement(d->tree), "devices", true);
@@ -60,7 +55,7 @@ static bool values_are_equal(const xmlNode *a, const xmlNode *b, const char *pat
 static bool has_address(const xmlNode *device)
 {
     /* A <console> repeats the first <serial>, and the slot of a memory module is not on a bus. */
-    if (device == NULL || is_named(device, "console") || xml_value_is(device, "address@type", "dimm")) {
+    if (device == NULL || xml_is_named(device, "console") || xml_value_is(device, "address@type", "dimm")) {
         return false;
     }
     return has_value(device, "address@slot") || has_value(device, "address@port") ||
@@ -108,9 +103,9 @@ static bool could_be_same_device(const xmlNode *device, const xmlNode *source)
     if (!xmlStrEqual(device->name, source->name)) {
         return false;
     }
-    if (is_named(device, "disk")) {
+    if (xml_is_named(device, "disk")) {
         path = of_disk;
-    } else if (is_named(device, "interface")) {
+    } else if (xml_is_named(device, "interface")) {
         path = of_interface;
     }
     for (; *path != NULL; path++) {
@@ -138,7 +133,7 @@ static const struct source_device *find_source_of(const struct address_copy *c, 
 
 static bool has_identity(const xmlNode *device)
 {
-    return is_named(device, "disk") || has_value(device, "mac@address") || has_value(device, "@index") ||
+    return xml_is_named(device, "disk") || has_value(device, "mac@address") || has_value(device, "@index") ||
            has_value(device, "model@primary");
 }
 
@@ -219,14 +214,14 @@ static void copy_address(struct address_copy *c, const struct source_device *s)
 
 static bool is_pci_controller(const xmlNode *n)
 {
-    return is_named(n, "controller") && xml_value_is(n, "@type", "pci");
+    return xml_is_named(n, "controller") && xml_value_is(n, "@type", "pci");
 }
 
 /* Whether the target has another model in the place of the source's controller. */
 static bool controller_is_replaced(const struct address_copy *c, const xmlNode *source)
 {
     for (xmlNode *n = xmlFirstElementChild(c->devices); n != NULL; n = xmlNextElementSibling(n)) {
-        if (!is_named(n, "controller") || find_source_of(c, TARGET, n) != NULL ||
+        if (!xml_is_named(n, "controller") || find_source_of(c, TARGET, n) != NULL ||
             !values_are_equal(n, source, "@type")) {
             continue;
         }
@@ -244,15 +239,15 @@ static bool is_implicit_device(const struct address_copy *c, const struct source
         !(has_address(s->node) || is_pci_controller(s->node))) {
         return false;
     }
-    if (is_named(s->node, "controller")) {
+    if (xml_is_named(s->node, "controller")) {
         return !controller_is_replaced(c, s->node);
     }
-    if (is_named(s->node, "video")) {
+    if (xml_is_named(s->node, "video")) {
         return xml_child(c->devices, "video", true) == NULL &&
                xml_child(c->devices, "graphics", true) != NULL;
     }
-    return is_named(s->node, "hub") ||
-           (is_named(s->node, "memballoon") && xml_child(c->devices, "memballoon", true) == NULL);
+    return xml_is_named(s->node, "hub") ||
+           (xml_is_named(s->node, "memballoon") && xml_child(c->devices, "memballoon", true) == NULL);
 }
 
 static void add_implicit_device(struct address_copy *c, const xmlNode *source)
@@ -319,7 +314,7 @@ static void queue_edits(struct address_copy *c, bool adds_implicit_devices)
 static int copy_addresses(const struct domain *target, const struct domain *current,
                           const struct domain *source, char **result)
 {
-    AUTO_FREE struct source_device *all = calloc(xmlChildElementCount(devices_of(source)) + 1, sizeof *all);
+    struct source_device *all = calloc(xmlChildElementCount(devices_of(source)) + 1, sizeof *all);
     struct address_copy c = {.devices = devices_of(target), .source = all};
     int rc = RC_OK;
 
@@ -334,17 +329,17 @@ static int copy_addresses(const struct domain *target, const struct domain *curr
     if (current != NULL) {
         match_devices(&c, CURRENT, devices_of(current));
     }
-    if (xmlFirstElementChild(c.devices) == NULL || !have_same_chipset(target, source) ||
-        has_other_pci_buses(&c)) {
-        return RC_OK;
-    }
     xml_edit_init(&c.edit, target->xml, strlen(target->xml));
-    queue_edits(&c, current != NULL || !is_edit_of_stored_text(&c));
+    if (xmlFirstElementChild(c.devices) != NULL && have_same_chipset(target, source) &&
+        !has_other_pci_buses(&c)) {
+        queue_edits(&c, current != NULL || !is_edit_of_stored_text(&c));
+    }
     if (c.edit.changes > 0 || c.edit.failed) {
         *result = xml_edit_apply(&c.edit);
         rc = *result != NULL ? RC_OK : RC_NO_MEMORY;
     }
     xml_edit_fini(&c.edit);
+    free(all);
     return rc;
 }
 

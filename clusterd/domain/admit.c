@@ -10,6 +10,7 @@
 #include <sys/random.h>
 
 #include "common/rc.h"
+#include "domain/clone.h"
 #include "domain/firmware.h"
 #include "domain/mac.h"
 #include "domain/size.h"
@@ -67,29 +68,15 @@ static int validate_and_store_vm_name(struct domain_vm *vm, const char *override
     return 0;
 }
 
-int domain_generate_uuid(char out[40], struct err *err)
-{
-    unsigned char b[16];
-    char hex[33];
-
-    if (getrandom(b, sizeof b, 0) != sizeof b) {
-        return err_set(err, RC_IO, "cannot get random numbers to generate a UUID");
-    }
-    b[6] = (unsigned char)((b[6] & 0x0f) | 0x40); /* RFC 4122: version 4 */
-    b[8] = (unsigned char)((b[8] & 0x3f) | 0x80);
-    for (int i = 0; i < 16; i++) {
-        (void)snprintf(hex + 2 * i, 3, "%02x", b[i]);
-    }
-    (void)domain_uuid(hex, out);
-    return 0;
-}
-
 static int validate_or_generate_uuid(struct domain_vm *vm, bool skip_generation, struct err *err)
 {
     const struct domain_text *given = &vm->domain.uuid_text;
 
     if (given->text[0] == '\0') {
-        return skip_generation ? 0 : domain_generate_uuid(vm->uuid, err);
+        if (!skip_generation) {
+            clone_generate_uuid(vm->uuid);
+        }
+        return 0;
     }
     if (strlen(given->text) >= UUID_TEXT_SIZE || vm->domain.uuid[0] == '\0') {
         (void)admit_refuse(err, RC_BAD_INPUT, given->node, "<uuid> is not a valid UUID");

@@ -15,11 +15,6 @@
 
 #define X(text) ((const xmlChar *)(text))
 
-static bool is_named(const xmlNode *n, const char *name)
-{
-    return n->type == XML_ELEMENT_NODE && xmlStrEqual(n->name, X(name));
-}
-
 static bool has_attribute(const xmlNode *n, const char *name, const char *value)
 {
     AUTO_XML_TEXT xmlChar *text = n != NULL ? xmlGetNoNsProp(n, X(name)) : NULL;
@@ -40,7 +35,7 @@ static void detach_character_device(xmlNode *n)
 {
     bool listens = !has_attribute(xml_child(n, "source", true), "mode", "connect");
     bool is_virtio_channel =
-        is_named(n, "channel") && has_attribute(xml_child(n, "target", true), "type", "virtio");
+        xml_is_named(n, "channel") && has_attribute(xml_child(n, "target", true), "type", "virtio");
 
     xml_remove_first_child_named(n, "log");
     if (has_attribute(n, "type", "unix") && listens && is_virtio_channel) {
@@ -71,16 +66,16 @@ static void detach_display(xmlNode *n)
 
 static void detach_device(xmlNode *n)
 {
-    if (is_named(n, "interface")) {
+    if (xml_is_named(n, "interface")) {
         xml_remove_first_child_named(n, "target");
         (void)xmlUnsetProp(xml_child(xml_child(n, "virtualport", true), "parameters", true),
                            X("interfaceid"));
-    } else if (is_named(n, "serial") || is_named(n, "console") || is_named(n, "channel") ||
-               is_named(n, "parallel")) {
+    } else if (xml_is_named(n, "serial") || xml_is_named(n, "console") || xml_is_named(n, "channel") ||
+               xml_is_named(n, "parallel")) {
         detach_character_device(n);
-    } else if (is_named(n, "graphics")) {
+    } else if (xml_is_named(n, "graphics")) {
         detach_display(n);
-    } else if (is_named(n, "vsock") && xml_child(n, "cid", true) != NULL) {
+    } else if (xml_is_named(n, "vsock") && xml_child(n, "cid", true) != NULL) {
         (void)xmlSetProp(xml_child(n, "cid", true), X("auto"), X("yes"));
         (void)xmlUnsetProp(xml_child(n, "cid", true), X("address"));
     }
@@ -94,7 +89,7 @@ static void set_smbios_uuid(xmlNode *sysinfo, const char *uuid)
     xmlNode *system = xml_child(sysinfo, "system", true);
 
     for (xmlNode *n = system != NULL ? system->children : NULL; n != NULL; n = n->next) {
-        if (is_named(n, "entry") && has_attribute(n, "name", "uuid")) {
+        if (xml_is_named(n, "entry") && has_attribute(n, "name", "uuid")) {
             set_text(n, uuid);
         }
     }
@@ -121,9 +116,9 @@ void clone_detach_from_original(xmlDoc *tree, const char *uuid)
     xmlNode *root = xmlDocGetRootElement(tree), *devices = xml_child(root, "devices", true);
 
     for (xmlNode *n = root->children; n != NULL; n = n->next) {
-        if (is_named(n, "uuid") || is_named(n, "genid")) { /* Windows notices a new generation ID */
+        if (xml_is_named(n, "uuid") || xml_is_named(n, "genid")) { /* Windows notices a new generation ID */
             set_text(n, uuid);
-        } else if (is_named(n, "sysinfo")) {
+        } else if (xml_is_named(n, "sysinfo")) {
             set_smbios_uuid(n, uuid);
         }
     }
@@ -141,7 +136,7 @@ int clone_set_identity(struct domain *d, const char *name, const char *uuid)
     set_text(xml_child(root, "name", true), name);
     clone_detach_from_original(d->tree, uuid);
     for (xmlNode *n = devices != NULL ? devices->children : NULL; n != NULL; n = n->next) {
-        if (is_named(n, "interface")) {
+        if (xml_is_named(n, "interface")) {
             xml_remove_first_child_named(n, "mac");
         }
     }

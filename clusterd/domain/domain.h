@@ -102,8 +102,6 @@ void domain_fini(struct domain *d);
 /* Writes a UUID as libvirt reads it (32 hexadecimal digits, with dashes anywhere) in its canonical way.
  * False: it is none, and out is "". */
 bool domain_uuid(const char *text, char out[40]);
-/* Generates a random UUID. Returns RC_OK, or sets err. */
-int domain_generate_uuid(char out[40], struct err *err);
 
 /* ---- for the agents: texts from an operator, or from libvirt, of at most DOMAIN_XML_MAX ---- */
 

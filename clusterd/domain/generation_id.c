@@ -1,6 +1,6 @@
 #include "domain/generation_id.h"
 
-#include "common/rc.h"
+#include "domain/clone.h"
 #include "domain/xml_read.h"
 
 xmlNode *generation_id_find(const xmlDoc *domain)
@@ -15,17 +15,13 @@ void generation_id_get(const xmlDoc *domain, char id[40])
     (void)domain_uuid(text != NULL ? (const char *)text : "", id);
 }
 
-int generation_id_renew(xmlDoc *domain)
+void generation_id_renew(xmlDoc *domain)
 {
     xmlNode *element = generation_id_find(domain);
     char id[40];
 
-    if (element == NULL) {
-        return RC_OK;
+    if (element != NULL) {
+        clone_generate_uuid(id);
+        xmlNodeSetContent(element, (const xmlChar *)id);
     }
-    if (domain_generate_uuid(id, NULL) != RC_OK) {
-        return RC_IO;
-    }
-    xmlNodeSetContent(element, (const xmlChar *)id);
-    return RC_OK;
 }

@@ -11,8 +11,7 @@
 struct _xmlNode *generation_id_find(const struct _xmlDoc *domain);
 /* Gets the ID in its canonical form, or "" if it is missing or left to libvirt. */
 void generation_id_get(const struct _xmlDoc *domain, char id[40]);
-/* Replaces the ID with a random one, if the domain has a <genid>. Call domain_renew() afterwards. Returns
- * RC_OK, or RC_IO if there are no random numbers. */
-int generation_id_renew(struct _xmlDoc *domain);
+/* Replaces the ID with a random one, if the domain has a <genid>. Call domain_renew() afterwards. */
+void generation_id_renew(struct _xmlDoc *domain);
 
 #endif

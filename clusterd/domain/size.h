@@ -6,6 +6,7 @@
 
 #include "domain/domain.h"
 
+#define SIZE_MEMORY_MIB_MIN 16                   /* for a new size; anything smaller is a typo */
 #define SIZE_MEMORY_MIB_MAX (UINT64_C(64) << 20) /* 64 TiB; anything larger is a typo */
 #define SIZE_CPUS_MAX       4096
 

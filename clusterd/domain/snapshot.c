@@ -74,6 +74,19 @@ void snapshot_fini(struct snapshot *s)
     *s = (struct snapshot){.tree = NULL};
 }
 
+bool snapshot_has_same_serial(const struct snapshot *s, const struct domain_disk *disk)
+{
+    xmlNode *devices = xml_child(xml_child(xmlDocGetRootElement(s->tree), "domain", true), "devices", true);
+    AUTO_XML_TEXT xmlChar *serial = xml_value_at_path(disk->node, "serial");
+
+    for (xmlNode *n = xmlFirstElementChild(devices); n != NULL; n = xmlNextElementSibling(n)) {
+        if (xml_value_is(n, "target@dev", disk->target)) {
+            return xml_value_is(n, "serial", (const char *)serial);
+        }
+    }
+    return true;
+}
+
 bool snapshot_has_disk(const struct snapshot *s, const char *target)
 {
     for (xmlNode *disk = first_disk(s); disk != NULL; disk = xmlNextElementSibling(disk)) {
@@ -84,18 +97,14 @@ bool snapshot_has_disk(const struct snapshot *s, const char *target)
     return false;
 }
 
-char *snapshot_find_missing_disk(const struct snapshot *s, const struct domain *d)
+size_t snapshot_count_disks(const struct snapshot *s)
 {
-    for (xmlNode *disk = first_disk(s); disk != NULL; disk = xmlNextElementSibling(disk)) {
-        AUTO_XML_TEXT xmlChar *name = xmlGetNoNsProp(disk, X("name"));
-        const struct domain_disk *now = name != NULL ? domain_disk(d, (const char *)name) : NULL;
+    size_t count = 0;
 
-        if (name != NULL && attribute_is(disk, "snapshot", "internal") &&
-            (now == NULL || !disk_is_writable_image(now))) {
-            return strdup((const char *)name);
-        }
+    for (xmlNode *disk = first_disk(s); disk != NULL; disk = xmlNextElementSibling(disk)) {
+        count += attribute_is(disk, "snapshot", "internal");
     }
-    return NULL;
+    return count;
 }
 
 /* ---- writing ---- */

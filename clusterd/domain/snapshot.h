@@ -25,8 +25,9 @@ int snapshot_parse(const char *xml, struct snapshot *out, struct err *e);
 void snapshot_fini(struct snapshot *s);
 /* Whether the image of the disk with this target name contains the snapshot, according to the XML. */
 bool snapshot_has_disk(const struct snapshot *s, const char *target);
-/* Returns the target name of a disk in the snapshot that the domain lacks, owned by the caller, or NULL. */
-char *snapshot_find_missing_disk(const struct snapshot *s, const struct domain *d);
+size_t snapshot_count_disks(const struct snapshot *s);
+/* Returns false if the disk of that target name had another serial number when the snapshot was taken. */
+bool snapshot_has_same_serial(const struct snapshot *s, const struct domain_disk *disk);
 
 /* These return XML that the caller frees, or NULL if memory ran out. `parent` is "" for none. `d` has the
  * disks as they are now. Only libvirt needs `definition`; a revert by the cluster ignores it. */

@@ -309,11 +309,23 @@ static void assign_scsi_target(xmlNode *disk)
                "target", target);
 }
 
+static bool has_drive_on_bus(const xmlNode *devices, const char *bus)
+{
+    for (const xmlNode *n = devices->children; n != NULL; n = n->next) {
+        if (xml_value_is(n, "target@bus", bus)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int spec_attach_drive(xmlNode *devices, const struct spec_drive *drive, struct err *e)
 {
     int rc;
 
-    ensure_controller(devices, drive->bus, NULL);
+    if (!has_drive_on_bus(devices, drive->bus)) { /* such a drive may be using libvirt's default controller */
+        ensure_controller(devices, drive->bus, NULL);
+    }
     rc = spec_append_drive(devices, drive, e);
     if (rc == RC_OK && strcmp(drive->bus, "scsi") == 0) {
         assign_scsi_target(xmlLastElementChild(devices));

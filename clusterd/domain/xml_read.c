@@ -30,6 +30,11 @@ xmlChar *xml_value_at_path(const xmlNode *n, const char *path)
     return *path == '@' ? xmlGetNoNsProp(n, (const xmlChar *)path + 1) : xmlNodeGetContent(n);
 }
 
+bool xml_is_named(const xmlNode *n, const char *name)
+{
+    return n->type == XML_ELEMENT_NODE && xmlStrEqual(n->name, (const xmlChar *)name);
+}
+
 bool xml_value_is(const xmlNode *n, const char *path, const char *value)
 {
     AUTO_XML_TEXT xmlChar *found = xml_value_at_path(n, path);

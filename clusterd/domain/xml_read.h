@@ -43,6 +43,7 @@ char *xml_convert_to_utf8(const char *from, const char *text, size_t *len);
 /* The first child element of that name; NULL: there is none, or no parent. plain: only one that is in no
  * namespace. */
 xmlNode *xml_child(const xmlNode *parent, const char *name, bool plain);
+bool xml_is_named(const xmlNode *n, const char *name);
 
 /* Returns the value at a path below n, such as "source/address@bus", "@type" or "serial", or NULL. The caller
  * owns it. n may be NULL. */

@@ -128,7 +128,9 @@ int access_check_level(struct call *c)
         needed == ACCESS_OPERATE && arg_is_value(arg_get(c, "vm")) && name_valid(arg_text(c, "vm"));
     char detail[TEXT_SIZE] = "";
 
-    if (reason != NULL && reason->option != NULL) {
+    if (reason != NULL && strcmp(reason->key, "xml") == 0) { /* many commands fetch it, without any option */
+        (void)snprintf(detail, sizeof detail, ", which access to the VM's domain XML requires");
+    } else if (reason != NULL && reason->option != NULL) {
         (void)snprintf(detail, sizeof detail, ", which --%s requires", reason->option);
     } else if (reason != NULL && c->command->level == ACCESS_OPERATE) {
         (void)snprintf(detail, sizeof detail, ", which the argument '%s' requires", reason->key);

@@ -1,15 +1,18 @@
 /* serve_vm_edit.c - handles `vm edit` and `vm set`, which change a VM's definition and settings. */
 #include "service/handler.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/cleanup.h"
 #include "common/json.h"
+#include "core/vm/last_run.h"
 #include "domain/addresses.h"
 #include "domain/change.h"
 #include "domain/restore.h"
 #include "domain/size.h"
+#include "service/plan.h"
 #include "service/serve_features.h"
 
 /* ---- editing the definition ---- */
@@ -31,6 +34,36 @@ static void list_domain_xml_changes(const char *old_xml, const char *new_xml, st
     domain_fini(&a);
     domain_fini(&b);
     free(all);
+}
+
+static uint64_t current_memory_mib(const char *xml)
+{
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+
+    if (domain_load(xml, strlen(xml), "the VM's domain XML", &d, NULL) != 0) {
+        return 0;
+    }
+    return domain_get_memory_and_vcpus(&d).current_mib;
+}
+
+/* A typo must not crash the guest. Refuses a tiny size, and marks a large reduction as unconfirmed. */
+static int check_memory_reduction(struct call *c, const struct vm *vm)
+{
+    uint64_t old_mib = current_memory_mib(vm->xml), new_mib = current_memory_mib(c->event.text);
+    bool was_confirmed =
+        vm_next_counts(vm) && !vm->pending.unconfirmed && current_memory_mib(vm->next->xml) == new_mib;
+
+    if (new_mib < old_mib && new_mib < SIZE_MEMORY_MIB_MIN) {
+        (void)err_set(c->err, RC_USAGE, "%" PRIu64 " MiB of memory is less than the minimum of %d MiB",
+                      new_mib, SIZE_MEMORY_MIB_MIN);
+        err_hint(c->err, "check the unit; for example: clusterctl vm set %s memory=4G", vm->name);
+        return RC_USAGE;
+    }
+    if (2 * new_mib >= old_mib || (vm->claims == 0 && vm->saved.tag == 0) || arg_flag(c, "confirm_memory") ||
+        was_confirmed || c->view.s->level < LAST_RUN_LEVEL) {
+        return 0;
+    }
+    return event_put(&c->event, "unconfirmed", "1") == 0 ? 0 : err_set(c->err, RC_NO_MEMORY, "out of memory");
 }
 
 /* An operator's own XML file usually has no addresses, and must not move the devices. */
@@ -57,6 +90,9 @@ static int add_edited_definition_to_event(struct call *c, const struct vm *vm, c
 
     if (rc == 0) {
         rc = keep_device_addresses(c, vm);
+    }
+    if (rc == 0) {
+        rc = check_memory_reduction(c, vm);
     }
     if (rc != 0) {
         return rc;
@@ -149,9 +185,28 @@ static int handle_vm_set(struct call *c, struct json_object **result)
     return fill_pairs(c, "set", "");
 }
 
+static int handle_vm_set_dry_run(struct call *c, struct json_object **result)
+{
+    struct plan p;
+    int rc;
+
+    c->event.kind = EV_CMD_VM_SET;
+    rc = handle_vm_set(c, result);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = plan_init(&p, &c->view, c->err);
+    if (rc == 0) {
+        rc = plan_command(&p, &c->event, c->err);
+    }
+    plan_fini(&p);
+    return rc;
+}
+
 const struct handler vm_edit_handlers[] = {
     {"vm edit", EV_CMD_VM_EDIT, handle_vm_edit},
     {"vm discard", EV_CMD_VM_DISCARD, fill_subject},
     {"vm set", EV_CMD_VM_SET, handle_vm_set},
+    {"vm set plan", EV_NONE, handle_vm_set_dry_run},
     {.name = NULL},
 };

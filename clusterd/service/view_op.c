@@ -166,6 +166,31 @@ static void put_duration_and_downtime(const struct view *v, const struct op *op,
     }
 }
 
+/* Notes the stopped VMs that a finished drain has left assigned to its node. */
+static void put_stopped_vms_left_by_drain(const struct state *s, const struct op *op, struct json_object *o)
+{
+    const struct node *n = state_node(s, op->node);
+    const char *first = NULL;
+    char text[TEXT_SIZE], more[32] = "";
+    unsigned count = 0;
+
+    if (op->state != OPS_DONE || n == NULL || n->mode != MODE_DRAINED) {
+        return;
+    }
+    for (unsigned i = 0; i < s->vms; i++) {
+        if (s->vm[i]->owner == n->id && s->vm[i]->claims == 0 && count++ == 0) {
+            first = s->vm[i]->name;
+        }
+    }
+    if (count > 1) {
+        text_format(more, sizeof more, " and %u more", count - 1);
+    }
+    if (first != NULL) {
+        text_format(text, sizeof text, "no other node could take stopped VM '%s'%s", first, more);
+        view_put_text(o, "summary", text);
+    }
+}
+
 /* Lists the VMs that block a drain, with the reasons. */
 static struct json_object *list_vms_blocking_drain(const struct view *v, const struct op *op,
                                                    struct waits *waits)
@@ -345,6 +370,7 @@ struct json_object *view_operation(const struct view *v, const struct op *op, bo
         view_together(v, op, o, full);
     } else if (full && op->kind == OP_DRAIN) {
         put_vms_blocking_drain_and_hints(v, op, o);
+        put_stopped_vms_left_by_drain(v->s, op, o);
     } else if (full && op->kind == OP_VOLUME_DRAIN) {
         view_put(o, "blocked", list_vms_blocking_volume_drain(v, op));
     } else if (full && op->kind == OP_RESUME) {

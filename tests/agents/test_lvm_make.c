@@ -26,7 +26,8 @@ static int set_up(void **unused)
     assert_non_null(mkdtemp(dir));
     (void)snprintf(path, sizeof path, "%s:%s", dir, getenv("PATH"));
     assert_int_equal(setenv("D", dir, 1), 0);
-    make("for p in lvcreate lvremove lvchange; do printf '#!/bin/sh\\necho ${0##*/} $* >>$D/said\\n' >$D/$p; "
+    make("for p in lvcreate lvextend lvremove lvchange; do printf '#!/bin/sh\\necho ${0##*/} $* "
+         ">>$D/said\\n' >$D/$p; "
          "done;"
          "printf '#!/bin/sh\\necho \"  8589934592|4294967296||/dev/sdb\"\\n' >$D/vgs; chmod +x $D/*");
     return setenv("PATH", path, 1);
@@ -109,10 +110,25 @@ static void only_our_own_are_removed(void **unused)
     assert_said("");
 }
 
+static void a_volume_with_a_shared_lock_can_grow(void **unused)
+{
+    struct err e = ERR_INIT;
+
+    (void)unused;
+    there_is("  4194304");
+    assert_int_equal(lvm_volume_grow(PATH, 8 << 20, &e), RC_OK);
+    assert_said("lvextend --size 8192k -- vg_san/vm-web1.m3-47");
+    make("sed -i '1a case $* in *vg_lock_type*) echo \"  sanlock\"; exit; esac' $D/vgs; : >$D/said");
+    assert_int_equal(lvm_volume_grow(PATH, 8 << 20, &e), RC_OK);
+    assert_said("lvextend --lockopt shupdate,norefresh --size 8192k -- vg_san/vm-web1.m3-47");
+    make("sed -i 2d $D/vgs");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(paths_of_logical_volumes),
+        cmocka_unit_test(a_volume_with_a_shared_lock_can_grow),
         cmocka_unit_test(one_is_made_with_its_tag),
         cmocka_unit_test(a_full_group_is_refused_with_the_figures),
         cmocka_unit_test(only_our_own_are_removed),

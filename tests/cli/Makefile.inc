@@ -64,7 +64,7 @@ check_PROGRAMS += tests/cli/test_table
 tests_cli_test_table_SOURCES = tests/cli/test_table.c tests/cli/shell_double.c tests/cli/shell_double.h
 tests_cli_test_table_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
 tests_cli_test_table_LDADD = libcli.a libservice.a libjson.a libcommands.a libdomain.a libadapters.a libjournal.a libcore.a libcommon.a \
-	$(CMOCKA_LIBS) $(JSON_LIBS) $(QB_LIBS) $(XML_LIBS)
+	$(CMOCKA_LIBS) $(JSON_LIBS) $(QB_LIBS) $(XML_LIBS) $(YAML_LIBS)
 
 check_PROGRAMS += tests/cli/test_changes
 tests_cli_test_changes_SOURCES = tests/cli/test_changes.c

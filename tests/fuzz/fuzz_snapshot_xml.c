@@ -25,14 +25,14 @@ static void check_new_parent(struct snapshot *s)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char *xml = strndup(size > 0 ? (const char *)data : "", size);
-    struct domain without_disks = {0};
     struct snapshot s;
     struct err e;
 
     assert(xml != NULL);
     if (snapshot_parse(xml, &s, &e) == RC_OK) {
         (void)snapshot_has_disk(&s, "vda");
-        free(snapshot_find_missing_disk(&s, &without_disks));
+        (void)snapshot_count_disks(&s);
+        (void)snapshot_has_same_serial(&s, &(struct domain_disk){.target = "vda"});
         check_new_parent(&s);
     }
     snapshot_fini(&s);

@@ -124,11 +124,11 @@ static void the_generation_id_is_stored_and_renewed(void **state)
     check_stored("<domain><genid/></domain>", GENID(2), GENID(2));
     check_pending(GENID(1), "<domain/>", GENID(2), "<domain/>");
     generation_id_get(d.tree, before);
-    assert_int_equal(generation_id_renew(d.tree), RC_OK);
+    generation_id_renew(d.tree);
     generation_id_get(d.tree, after);
     assert_int_equal(strlen(after), 36);
     assert_string_not_equal(before, after);
-    assert_int_equal(generation_id_renew(without.tree), RC_OK);
+    generation_id_renew(without.tree);
     assert_null(generation_id_find(without.tree));
     domain_fini(&d);
     domain_fini(&without);

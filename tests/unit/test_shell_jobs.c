@@ -573,6 +573,27 @@ static void a_definition_follows_its_disks(void **state)
     kit_close(&k);
 }
 
+/* The agent repeats the disks that it was given, which a job may be moving (S6). */
+static void addresses_keep_the_resources_and_wait_for_jobs(void **state)
+{
+    const struct vm *vm;
+    struct kit k;
+
+    (void)state;
+    kit_add_vm(&k);
+    kit_end(&k, kit_find(&k, "start"), 0, MOVED "state: running\n");
+    vm = state_vm(shell_state(k.sh), "web");
+    look(&k, REV("1f"));
+    kit_end(&k, kit_find(&k, "disks"), 0, "assigned: yes\nxml: <a/>\ndisks: 4 bytes\n");
+    assert_string_equal(vm->xml, "<a/>");
+    assert_int_equal(vm->disks, 2);
+    look(&k, REV("20"));
+    assert_int_equal(kit_command(&k, EV_CMD_VM_STOP, "web", NULL, NULL), 0);
+    kit_end(&k, kit_find(&k, "disks"), 0, "assigned: yes\nxml: <b/>\ndisks: 4 bytes\n");
+    assert_string_equal(vm->xml, "<a/>");
+    kit_close(&k);
+}
+
 static void garbage_is_no_definition(void **state)
 {
     static const char *const bad[] = {"image: /v/b\nxml: <a>%0</a>\ndisks: 9 bytes\n",
@@ -1062,6 +1083,7 @@ int main(void)
         cmocka_unit_test(a_lock_conflict_is_told),
         cmocka_unit_test(what_a_migration_has_brought_is_told),
         cmocka_unit_test(a_definition_follows_its_disks),
+        cmocka_unit_test(addresses_keep_the_resources_and_wait_for_jobs),
         cmocka_unit_test(garbage_is_no_definition),
         cmocka_unit_test(a_fence_agent_is_told_its_target),
         cmocka_unit_test(a_fence_agent_without_a_target_is_not_begun),

@@ -152,7 +152,7 @@ static int attach_address_disk(struct domain *d, xmlNode *devices, const char *m
         return spec_set_drive_image(earlier->node, &drive, err);
     }
     choose_last_target(d, &drive);
-    return spec_append_drive(devices, &drive, err);
+    return spec_attach_drive(devices, &drive, err);
 }
 
 char *address_add_cloud_init_disk(const char *xml, const char *address, const char *path, struct err *err)

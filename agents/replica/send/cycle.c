@@ -780,6 +780,10 @@ static int open_vm_and_run_cycle(struct cycle *c, struct err *e)
                        "the other site already has all of its disk writes");
     }
     rc = told == RC_OK ? cycle_run_on_opened_vm(c, e) : told;
+    if (rc != RC_OK && c->to->backup &&
+        source_qemu_has_exited(c->vm)) { /* as in a revert; the backup retries */
+        return err_set(e, RC_BUSY, "the VM was stopped or restarted while its disks were being read");
+    }
     c->figures.still = rc == RC_OK && still != 0 ? still : c->figures.still;
     if (rc == RC_OK && definition != NULL) {
         report_no_unsent_data(c);

@@ -464,6 +464,18 @@ int source_open_stopped_vm(struct source *s, const char *definition, const char 
     return rc;
 }
 
+bool source_qemu_has_exited(const struct source *s)
+{
+    AUTO_DOMAIN virDomainPtr now = NULL;
+    int found;
+
+    if (s->dom == NULL || s->offline != NULL) {
+        return false;
+    }
+    found = virt_find(s->conn, s->uuid, &now);
+    return found == 0 || (found > 0 && virDomainGetID(now) != virDomainGetID(s->dom));
+}
+
 void source_close(struct source *s)
 {
     free(s->xml);

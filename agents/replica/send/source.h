@@ -59,5 +59,7 @@ bool source_image_locks_cannot_block_start(const char *definition);
  * Always call source_close(), which stops it. */
 int source_open_stopped_vm(struct source *s, const char *definition, const char *selected_disks,
                            const char *spool_dir, bool read_only, struct err *e);
+/* Whether a VM that was opened while running has since been stopped or restarted. */
+bool source_qemu_has_exited(const struct source *s);
 
 #endif

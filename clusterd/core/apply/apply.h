@@ -58,6 +58,8 @@ void node_drop_jobs(struct apply *a, uint32_t node, bool orphan_fences);
 
 /* apply/inventory.c */
 int apply_inventory(struct apply *a);
+/* For a job that found its VM paused: marks the VM as suspended, if an administrator has paused it. */
+void record_suspension_found_by_job(const struct apply *a, struct vm *vm, const struct job *j);
 int apply_vm_ended(struct apply *a);
 /* The event's node tells why a VM has ended there, which the cluster did not order. */
 void vm_note_end(struct apply *a, struct vm *vm, const char *cause, const char *text);

@@ -60,11 +60,10 @@ static void handle_unexpected_vm_stop(struct apply *a, const struct node *n, str
 }
 
 /*
- * Whether a paused VM was suspended by an administrator: it was seen running on this node only, and no
- * cluster operation was acting on it. Any other paused VM might be a leftover of a migration (C5), or a
- * saved state that is being restored (S7).
+ * Whether a paused VM was seen running on this node only. Any other paused VM might be a leftover of a
+ * migration (C5), or a saved state that is being restored (S7).
  */
-static bool is_suspended_by_admin(const struct apply *a, const struct vm *vm, const struct claim *c)
+static bool was_running_only_here(const struct apply *a, const struct vm *vm, const struct claim *c)
 {
     if (a->s->level < 3 || vm->claims != 1) {
         return false;
@@ -83,11 +82,23 @@ static bool is_suspended_by_admin(const struct apply *a, const struct vm *vm, co
     if (vm->saved.tag != 0) {
         return false;
     }
-    if (vm->op != vm_move_waits(a->s, vm) &&
-        (a->s->level < REPLICA_LIVE_LEVEL || !vm_is_failing_over_live(a->s, vm))) {
-        return false;
-    }
     return vm->copy == NULL || !vm->copy->unsettled;
+}
+
+/* An administrator has suspended the VM if no cluster operation can have paused it. */
+static bool is_suspended_by_admin(const struct apply *a, const struct vm *vm, const struct claim *c)
+{
+    return was_running_only_here(a, vm, c) &&
+           (vm->op == vm_move_waits(a->s, vm) ||
+            (a->s->level >= REPLICA_LIVE_LEVEL && vm_is_failing_over_live(a->s, vm)));
+}
+
+void record_suspension_found_by_job(const struct apply *a, struct vm *vm, const struct job *j)
+{
+    if (job_reports_suspension(a->s, j->kind) && event_get(a->e, "suspended") != NULL &&
+        was_running_only_here(a, vm, &vm->claim[0])) {
+        vm->suspended = true;
+    }
 }
 
 /* Whether the node reports that it paused the VM because it lost quorum (W5). */

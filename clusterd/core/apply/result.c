@@ -286,6 +286,9 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
     open_save_record_job_end(vm, j, seen);
     external_apply_job_result(a, vm, j);
     save_record_operator_suspend(a, vm, late ? OBS_UNKNOWN : seen);
+    if (!late && seen == OBS_PAUSED) {
+        record_suspension_found_by_job(a, vm, j);
+    }
     c = vm_claim(vm, j->node); /* another one may have gone */
     if (c != NULL && j->kind == JOB_RESUME && a->e->num == 0 && seen == OBS_RUNNING) {
         c->placeholders = PLACEHOLDERS_NONE; /* D13: the agent has checked QEMU's images */

@@ -336,7 +336,7 @@ static void describe_vm_definition_event(const struct state *s, const struct eve
 {
     const char *restart = event_get(e, "restart");
 
-    if (event_get(e, "assigned") != NULL) {
+    if (event_get(e, "only_assigned") != NULL) {
         text_format(out, size, "the definition of VM '%s' now includes the values assigned on node '%s'",
                     e->subject, node_name(s, e->node));
     } else if (event_get(e, "memory_mib") != NULL && e->why[0] == '\0') {

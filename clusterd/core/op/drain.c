@@ -255,9 +255,12 @@ int deadline_drain(struct apply *a)
     return 0;
 }
 
-/* Whether a stopped VM can stay assigned to its host during a rolling update. */
-static bool vm_may_stay_during_host_update(const struct state *s, const struct vm *vm, const struct op *drain)
+/* Whether a stopped VM can stay assigned to the drained node if no other node can take it. */
+static bool stopped_vm_may_stay(const struct state *s, const struct vm *vm, const struct op *drain)
 {
+    if (s->level >= 9 && vm->wanted != WANT_RUNNING && (drain->flags & EVF_SLEEP) == 0) {
+        return true;
+    }
     return rolling_owns_drain(s, drain) && (rolling_may_stop_vm(s, vm) || !vm_comes_back(vm));
 }
 
@@ -274,7 +277,7 @@ int apply_node_drained(struct apply *a)
     }
     for (unsigned i = 0; i < a->s->vms; i++) {
         if (vm_claim(a->s->vm[i], n->id) != NULL ||
-            (a->s->vm[i]->owner == n->id && !down && !vm_may_stay_during_host_update(a->s, a->s->vm[i], o))) {
+            (a->s->vm[i]->owner == n->id && !down && !stopped_vm_may_stay(a->s, a->s->vm[i], o))) {
             return reject(a, RC_REFUSED, "node '%s' still has VM '%s'", n->name, a->s->vm[i]->name);
         }
     }
@@ -320,8 +323,7 @@ static bool drain_has_work_left(struct decide *d, const struct node *n, const st
             continue;
         }
         blocked = drain_vm_is_blocked(d, vm, drain);
-        if (!here && blocked &&
-            (drain->phase != DRAIN_HOST_STAYS || vm_may_stay_during_host_update(d->s, vm, drain))) {
+        if (!here && blocked && (drain->phase != DRAIN_HOST_STAYS || stopped_vm_may_stay(d->s, vm, drain))) {
             continue; /* a stopped VM can wait for its host to come back */
         }
         rest = true;

@@ -39,7 +39,7 @@ enum op_kind vm_preferred_move_kind(const struct decide *d, const struct vm *vm)
     if (live_migration_has_no_target(d, vm->claim[0].node)) {
         return vm->set.migration == MIG_AUTO && vm_moves_saved(d->s, vm) ? OP_QUICK : OP_NONE;
     }
-    return vm->set.migration == MIG_AUTO && vm->set.priority <= d->s->opt.quick_priority ? OP_QUICK : OP_LIVE;
+    return vm->set.migration == MIG_AUTO && vm_prefers_quick_migration(d->s, vm) ? OP_QUICK : OP_LIVE;
 }
 
 /* Returns how many attempts the VM's preferred method gets. Each attempt uses a different target node. */
@@ -402,6 +402,9 @@ static const char *migration_method_reason(const struct decide *d, const struct 
     }
     if (kind != vm_preferred_move_kind(d, vm)) {
         return "as requested for this drain";
+    }
+    if (vm->set.migration == MIG_AUTO && kind == OP_LIVE && vm_has_generation_id(vm)) {
+        return "to keep the VM's generation ID";
     }
     return vm->set.migration == MIG_AUTO ? "because of the VM's priority"
                                          : "because of the VM's migration setting";

@@ -194,7 +194,7 @@ bool exclusive_drain_can_migrate_live(const struct decide *d, const struct vm *v
             (one->op != 0 && state_op(d->s, one->op)->kind != OP_LIVE)) {
             return false;
         }
-        wanted = wanted || one->set.migration == MIG_LIVE || one->set.priority > d->s->opt.quick_priority;
+        wanted = wanted || one->set.migration == MIG_LIVE || !vm_prefers_quick_migration(d->s, one);
     }
     return wanted;
 }

@@ -6,6 +6,8 @@
  * - SLEEP_OFF: the drained node has got the job to shut its host down, and leaves cleanly (N2).
  * - SLEEP_WAKING: an OP_WAKE operation powers the host on until the node joins.
  * - SLEEP_AWAKE: the node is back.
+ *
+ * An operator can also use OP_WAKE to power on any other offline node, which stays SLEEP_AWAKE.
  */
 #include "core/load/load.h"
 #include "core/op/op.h"
@@ -13,11 +15,13 @@
 
 #include <string.h>
 
-#define WAKE_PAUSE_MS 15000  /* between power-on attempts, which a host ignores while shutting down */
-#define WAKE_PAUSED   1u     /* in op->phase: waiting for WAKE_PAUSE_MS */
-#define WAKE_SENT     2u     /* in op->phase: a power-on job has succeeded */
-#define OVERDUE_MS    300000 /* a host that takes longer to join is no longer counted on */
-#define OUTLET_LEVEL  8
+#define WAKE_PAUSE_MS      15000  /* between power-on attempts, which a host ignores while shutting down */
+#define WAKE_PAUSED        1u     /* in op->phase: waiting for WAKE_PAUSE_MS */
+#define WAKE_SENT          2u     /* in op->phase: a power-on job has succeeded */
+#define WAKE_OFFLINE       4u     /* in op->phase: the node was fenced or shut down, and is not asleep */
+#define OVERDUE_MS         300000 /* a host that takes longer to join is no longer counted on */
+#define OUTLET_LEVEL       8
+#define WAKE_OFFLINE_LEVEL 9
 
 bool fence_switches_outlets(const struct fence_device *f)
 {
@@ -265,6 +269,30 @@ void sleep_handle_job_end(struct apply *a, const struct job *j, const char *fail
 
 /* ---- waking ---- */
 
+static bool is_power_on_of_offline_node(const struct op *o)
+{
+    return o != NULL && o->kind == OP_WAKE && (o->phase & WAKE_OFFLINE) != 0;
+}
+
+static int begin_power_on_of_offline_node(struct apply *a, struct node *n)
+{
+    struct op *o;
+
+    if (fence_device_after(a->s, n->id, 0) == NULL && n->sleep.mac[0] == '\0') {
+        (void)reject(a, RC_REFUSED, "node '%s' has no power fence device", n->name);
+        advise(a, "power the host on manually, or use Wake-on-LAN: clusterctl node set %s wake=MAC", n->name);
+        return RC_REFUSED;
+    }
+    o = op_begin_node(a, n, OP_WAKE);
+    if (o == NULL) {
+        return a->out->rc;
+    }
+    o->phase = WAKE_OFFLINE;
+    n->op = o->id;
+    state_touch(a->s, NULL);
+    return 0;
+}
+
 static int begin_node_wake(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
@@ -272,6 +300,11 @@ static int begin_node_wake(struct apply *a)
 
     if (n == NULL) {
         return a->out->rc;
+    }
+    /* S3: not an unclean node, whose fencing must first confirm that it is off. */
+    if (a->s->level >= WAKE_OFFLINE_LEVEL && a->e->kind == EV_CMD_NODE_WAKE && n->state == NODE_OFFLINE &&
+        n->sleep.state == SLEEP_AWAKE && n->op == 0) {
+        return begin_power_on_of_offline_node(a, n);
     }
     if (n->sleep.state != SLEEP_EMPTYING &&
         ((n->sleep.state != SLEEP_OFF && n->sleep.state != SLEEP_FAILED) || n->op != 0)) {
@@ -299,6 +332,10 @@ void sleep_handle_node_up(struct apply *a, struct node *n, bool new_boot)
 {
     const struct op *o = state_op(a->s, n->op);
 
+    if (is_power_on_of_offline_node(o)) {
+        op_end_of_node(a, n->id, OP_WAKE, OPS_DONE, NULL);
+        return;
+    }
     /* Without a new boot ID, only clusterd has restarted, and the host might still be shutting down (N7). */
     if (n->sleep.state == SLEEP_AWAKE || !new_boot) {
         return;
@@ -337,9 +374,9 @@ static void handle_node_wake_end(struct apply *a, const struct op *o)
 void sleep_list_wake_deadlines(const struct state *s, const struct node *n,
                                void (*cb)(void *ctx, const struct deadline *d), void *ctx)
 {
-    const struct op *o = n->id != 0 && n->sleep.state == SLEEP_WAKING ? state_op(s, n->op) : NULL;
+    const struct op *o = n->id != 0 && n->op != 0 ? state_op(s, n->op) : NULL;
 
-    if (o != NULL) {
+    if (o != NULL && (n->sleep.state == SLEEP_WAKING || is_power_on_of_offline_node(o))) {
         cb(ctx, &(struct deadline){DL_WAKE, o->id, o->tries, WAKE_PAUSE_MS});
     }
 }
@@ -360,7 +397,9 @@ int apply_wake_retry_timeout(struct apply *a)
  * supplies needs each of them. */
 static void emit_power_on_job(struct decide *d, const struct op *o, const struct node *n)
 {
-    bool by_lan = n->sleep.mac[0] != '\0';
+    /* Fencing may have cut the power that Wake-on-LAN needs, so its fence devices are tried first. */
+    bool by_lan = n->sleep.mac[0] != '\0' &&
+                  !(is_power_on_of_offline_node(o) && fence_device_after(d->s, n->id, o->tries) != NULL);
     const struct fence_device *f = NULL;
     uint32_t devices = 0, executor = d->w->self;
     struct event *e;
@@ -390,7 +429,8 @@ static void decide_node_wake_step(struct decide *d, const struct op *o)
     const struct node *n = state_node(d->s, o->node);
     char why[TEXT_SIZE];
 
-    if (n == NULL || n->sleep.state != SLEEP_WAKING) {
+    if (n == NULL ||
+        (is_power_on_of_offline_node(o) ? n->state != NODE_OFFLINE : n->sleep.state != SLEEP_WAKING)) {
         decide_op_end(d, o, OPS_FAILED, "the node was lost");
     } else if (op_is_spent(o)) {
         text_format(why, sizeof why, "the node %s within %u minutes%s%.250s",

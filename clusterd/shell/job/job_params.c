@@ -590,6 +590,13 @@ static bool list_images_to_check(const struct jobs *js, struct run *r, const str
 /* ---- running the agent ---- */
 
 /* For each kind of job, the function that adds the agent parameters specific to it. */
+static void put_update_params(struct vm_call *c)
+{
+    if (c->vm->pending.unconfirmed) {
+        params_put(&c->param, VM_PARAM(keep_memory), "1");
+    }
+}
+
 static void (*const put_by_kind[JOB_KINDS])(struct vm_call *c) = {
     [JOB_START] = put_start_params,
     [JOB_STOP] = put_stop_params,
@@ -606,6 +613,7 @@ static void (*const put_by_kind[JOB_KINDS])(struct vm_call *c) = {
     [JOB_MIRROR] = put_disk_copy_params,
     [JOB_COPY] = put_disk_copy_params,
     [JOB_MAKE_DISKS] = put_target_disk_access_params,
+    [JOB_UPDATE] = put_update_params,
     [JOB_CHANGE_DISKS] = put_disk_change_params,
 };
 
@@ -662,6 +670,8 @@ int job_run_vm_state_check(struct jobs *js, struct run *r, const struct vm *vm)
     if (r->job.kind == JOB_PROBE || r->job.kind == JOB_MIGRATE || r->job.kind == JOB_MIRROR ||
         r->job.kind == JOB_SAVE || r->job.kind == JOB_RESUME) {
         params_put(&param, VM_PARAM(ended), "%s %s", vm->uuid, vm->name);
+        params_put(&param, VM_PARAM(detail), "1");
+    } else if (job_reports_suspension(js->local->st, r->job.kind)) {
         params_put(&param, VM_PARAM(detail), "1");
     }
     return run_vm_agent(js->runs, r, vm, "inventory", AGENT_LOOK_MS, &param);

@@ -112,6 +112,9 @@ static void handle_job_action_result(struct jobs *js, struct run *r, const struc
     if (vm != NULL && r->code != 0 && job_creates_vm_on_node(r->job.kind)) {
         places_recheck_vm(js->places, vm);
     }
+    if (obs == OBS_PAUSED && job_reports_suspension(js->local->st, r->job.kind)) {
+        obs = OBS_UNKNOWN; /* the state check finds out why the VM is paused */
+    }
     if (vm != NULL && obs == OBS_UNKNOWN && job_run_vm_state_check(js, r, vm) == 0) {
         return; /* the job finishes after the state check */
     }
@@ -163,7 +166,9 @@ static void handle_vm_state_check_result(struct jobs *js, struct run *r, const s
         if (list.reachable && js->local->st->level >= 8 && listing_vm_was_sent(&list, r->uuid)) {
             base_add_event_field(js->base, &r->result, "sent", "yes");
         }
-        if (list.reachable && vm != NULL && vm_is_failing_over_live(js->local->st, vm) &&
+        if (list.reachable && vm != NULL &&
+            (vm_is_failing_over_live(js->local->st, vm) ||
+             job_reports_suspension(js->local->st, r->job.kind)) &&
             listing_vm_is_suspended(&list, r->uuid)) {
             base_add_event_field(js->base, &r->result, "suspended", "yes");
         }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/cleanup.h"
 #include "shell/run/agent_output.h"
 
 void follow_records_fini(struct follow *d)
@@ -255,10 +256,14 @@ static int propose_definition_changes(struct follow *d, struct run *r, const str
     return rc == 0 && news ? propose_event(d->proposals, definition_event, 0) : rc;
 }
 
-/* The agent lists no resources if only device addresses or the generation ID have changed. */
-static bool has_only_assigned_values(const struct event *e)
+/* The agent lists no resources if only device addresses or the generation ID have changed. A stop may print a
+ * full report after such a one. */
+static bool has_only_assigned_values(const char *output, const struct event *e)
 {
-    return e->text != NULL && event_get(e, "disk") == NULL && event_get(e, "memory_mib") == NULL;
+    char value[8];
+
+    return output_find_value(output, RESULT_assigned, value, sizeof value) && e->text != NULL &&
+           event_get(e, "disk") == NULL && event_get(e, "memory_mib") == NULL;
 }
 
 /* Such a report repeats the disks that the agent was given. So it must not overtake a report of moved disks
@@ -297,6 +302,9 @@ static int propose_assigned_values(struct follow *d, struct run *r, const struct
     if (assigned_values_must_wait(r, vm)) {
         return r->purpose == RUN_FOLLOW ? RC_NOT_FOUND : 0;
     }
+    if (!vm_next_counts(vm)) { /* abandoned changes must not come back */
+        free(STEAL(pending_edit_event->text));
+    }
     rc = put_current_resources(definition_event, vm);
     if (rc == 0 && r->purpose == RUN_JOB) {
         rc = keep_restart_reason(definition_event, vm);
@@ -308,7 +316,7 @@ static int propose_assigned_values(struct follow *d, struct run *r, const struct
         rc = event_put(pending_edit_event, "left", vm->next->left);
     }
     if (rc == 0 && d->local->st->level >= ADDRESSES_LEVEL) {
-        rc = event_put(definition_event, "assigned", "1");
+        rc = event_put(definition_event, "only_assigned", "1");
     }
     if (rc == 0) {
         rc = propose_definition_changes(d, r, vm, definition_event, pending_edit_event);
@@ -340,7 +348,7 @@ int follow_report_definition_changes(struct follow *d, struct run *r, const char
     init_definition_event(d, r, vm, &e);
     init_definition_event(d, r, vm, &next);
     rc = parse_definitions_from_output(output, &e, &next);
-    if (rc == 0 && has_only_assigned_values(&e)) {
+    if (rc == 0 && has_only_assigned_values(output, &e)) {
         rc = propose_assigned_values(d, r, vm, &e, &next);
     } else if (rc == 0) {
         rc = propose_definition_changes(d, r, vm, &e, &next);

@@ -21,15 +21,27 @@ DISK_SIZE = "900M"
 
 def image() -> pathlib.Path:
     """The directory with the guest's tree `root`, and `disk.raw`, `vmlinuz` and `initrd`. Built once, in minutes."""
-    target = CACHE / "debian/1"
+    return _build(CACHE / "debian/1", "--variant=minbase", f"--include={PACKAGES}")
+
+
+def minimal_image() -> pathlib.Path:
+    """Like image(), but without netplan, cloud-init and sshd. It builds and boots faster, and only from virtio."""
+    small_initrd = ('d="$1/usr/share/initramfs-tools"; mkdir -p "$d/modules.d" "$1/etc/initramfs-tools/conf.d"; '
+                    'echo MODULES=list >"$1/etc/initramfs-tools/conf.d/small"; '
+                    'printf "%s\\n" virtio_pci virtio_blk ext4 >"$d/modules.d/small"')
+    return _build(CACHE / "debian/minimal-1", "--variant=essential", f"--setup-hook={small_initrd}",
+                  f"--include=systemd-sysv,udev,{PACKAGE},busybox,e2fsprogs")
+
+
+def _build(target: pathlib.Path, *options: str) -> pathlib.Path:
     target.parent.mkdir(parents=True, exist_ok=True)
     with locked(target.parent), tempfile.TemporaryDirectory(dir=target.parent) as work:
         if not target.exists():
             new = pathlib.Path(work, "new")
             root = new / "root"
             new.mkdir()
-            run("mmdebstrap", "--mode=root", "--variant=minbase", "--quiet", f"--include={PACKAGES}",
-                "--dpkgopt=force-unsafe-io", "bookworm", root, deadline_s=900)
+            run("mmdebstrap", "--mode=root", "--quiet", *options, "--dpkgopt=force-unsafe-io", "bookworm", root,
+                deadline_s=900)
             (root / "etc/systemd/system/shell.service").write_text(SHELL_UNIT, encoding="ascii")
             (root / "etc/fstab").write_text("/dev/vda / ext4 defaults 0 0\n", encoding="ascii")
             run("chroot", root, "systemctl", "enable", "shell", "systemd-networkd")

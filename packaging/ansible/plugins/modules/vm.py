@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
+import json
 import os
 from xml.etree import ElementTree
 
-from ..module_utils.clusterctl import Failure, Json, Task, options
-from ..module_utils.values import setting_text, size_mib
+from ..module_utils.clusterctl import Failure, Json, Task, options, own_node_name
+from ..module_utils.values import MIB, setting_text, size_mib
 
 DOCUMENTATION = r"""
 module: vm
 short_description: Create, change, start, stop, migrate or remove a VM
 description:
   - A missing VM is created from I(image), I(template), I(iso) or I(xml).
-  - For an existing VM, only I(state), I(node), I(memory), I(cpus) and I(settings) are compared and changed.
+  - For an existing VM, only I(state), I(node), I(memory), I(cpus) and I(settings) are changed.
+    A different I(network) or I(storage) gives a warning. So does I(disk), unless the VM runs on another host.
   - The module never confirms a risk for you. For example, a start from a disk that may be outdated fails.
 options:
   name:
@@ -221,6 +223,7 @@ def update(task: Task, vm: Json, wanted: dict[str, str]) -> tuple[Json, Json]:
         task.change("vm", "stop", name)
         after["state"] = state
     if pairs:
+        task.preview("vm", "set", name, *pairs)
         task.change("vm", "set", name, *pairs)
     if node not in (None, location(vm)):
         after["node"] = node
@@ -231,6 +234,35 @@ def update(task: Task, vm: Json, wanted: dict[str, str]) -> tuple[Json, Json]:
         after["state"] = state
     before = {**current, "state": vm["state"], "node": location(vm)}
     return {key: before[key] for key in after}, after
+
+
+def disk_size_mib(task: Task, vm: Json, path: str) -> int | None:
+    """None if it is unknown. Opening the image of a VM that runs on another host would disturb NFS and SMB."""
+    program = task.module.get_bin_path("qemu-img")
+    if program is None or vm["node"] not in (None, own_node_name()) or not os.path.isfile(path):
+        return None
+    status, output, _ = task.module.run_command([program, "info", "-U", "--output=json", path])
+    return -(-json.loads(output)["virtual-size"] // MIB) if status == 0 else None
+
+
+def warn_about_creation_options(task: Task, vm: Json) -> None:
+    name, network, storage, size = (task.params[key] for key in ("name", "network", "storage", "disk"))
+    domain = ElementTree.fromstring(vm.get("next_xml") or vm["xml"])
+    networks = {source.get("network") or source.get("bridge") for source in domain.findall("devices/interface/source")}
+
+    def warn(option: str, command: str) -> None:
+        task.module.warn(f"VM '{name}' does not have {option}={task.params[option]}, because that option applies only "
+                         f"to a new VM; to change the VM, use: clusterctl vm {command}")
+
+    if network is not None and network.split(":")[-1] not in (networks or {"none"}):
+        warn("network", "nic")
+    if storage is not None and name not in (task.find("volume", storage) or {}).get("vms", []):
+        warn("storage", f"migrate {name} --storage {storage}")
+    source = domain.find("devices/disk[@device='disk']/source[@file]")
+    if size is not None and source is not None:
+        actual = disk_size_mib(task, vm, source.attrib["file"])
+        if actual is not None and actual != size_mib(size):
+            warn("disk", "disk resize")
 
 
 def remove(task: Task, vm: Json) -> None:
@@ -258,6 +290,7 @@ def converge(task: Task) -> None:
         if vm is not None:
             remove(task, vm)
     elif vm is not None:
+        warn_about_creation_options(task, vm)
         task.show_difference(*update(task, vm, wanted))
     else:
         task.show_difference({"state": "absent"}, {"state": state, **wanted})
