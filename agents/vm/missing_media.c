@@ -40,13 +40,14 @@ static bool is_absent_without_links(const char *path, size_t volume_length)
 
 bool volume_lacks_file(const char *volume_dir, const char *path)
 {
-    size_t length = strlen(volume_dir);
+    const size_t prefix = strlen(volume_dir);
+    size_t length;
     char volume[PATH_MAX], marker[PATH_MAX];
 
-    if (strncmp(path, volume_dir, length) != 0 || path[length] != '/' || access(path, F_OK) == 0) {
+    if (strncmp(path, volume_dir, prefix) != 0 || path[prefix] != '/' || access(path, F_OK) == 0) {
         return false;
     }
-    length += 1 + strcspn(path + length + 1, "/");
+    length = prefix + 1 + strcspn(path + prefix + 1, "/");
     (void)snprintf(volume, sizeof volume, "%.*s", (int)length, path);
     (void)snprintf(marker, sizeof marker, "%.4000s/.clusterd", volume);
     return mounts_at(volume) == 1 && is_absent_without_links(path, length) && access(marker, F_OK) == 0;

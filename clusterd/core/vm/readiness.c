@@ -41,12 +41,12 @@ const char *readiness_first_finding(const struct event *e)
 }
 
 static bool finding_differs(const struct state *s, const struct vm *vm, const struct event *e,
-                            enum start_finding finding)
+                            node_set self, enum start_finding finding)
 {
     const char *text = event_get(e, finding_keys[finding]);
     node_set reporters = vm->readiness.reporters[finding];
 
-    if ((text != NULL) != ((reporters & NODE_BIT(e->node)) != 0)) {
+    if ((text != NULL) != ((reporters & self) != 0)) {
         return true;
     }
     /* Only one node updates the text, or nodes with different texts would overwrite each other forever. */
@@ -120,8 +120,10 @@ static bool backing_files_differ(const struct vm *vm, const struct event *e)
 
 bool readiness_report_differs(const struct state *s, const struct vm *vm, const struct event *e)
 {
+    const node_set self = NODE_BIT(e->node);
+
     for (enum start_finding finding = 0; finding < START_FINDINGS; finding++) {
-        if (finding_differs(s, vm, e, finding)) {
+        if (finding_differs(s, vm, e, self, finding)) {
             return true;
         }
     }
