@@ -6,6 +6,7 @@
 #include "base/files.h"
 #include "common/name.h"
 #include "common/rc.h"
+#include "common/units.h"
 #include "common/warm_import.h"
 #include "import/describe.h"
 #include "import/layer.h"
@@ -206,6 +207,14 @@ static struct json_object *describe_source(void)
 {
     struct json_object *description;
 
+    for (unsigned i = 0; i < w.source.vm.disks; i++) {
+        if (w.source.vm.disk[i].independent) {
+            foreign_note(&w.source.vm,
+                         "warning: snapshots exclude the independent disk '%s', so all its %s are copied "
+                         "during the downtime",
+                         printable(w.source.vm.disk[i].file).text, size_text(w.source.size[i]).text);
+        }
+    }
     w.source.format = "esxi";
     description = describe_package(&w.source);
     put_text(description, "vmx", w.host.vmx);

@@ -191,14 +191,14 @@ static int add_empty_disk_and_medium(struct creation *v, const char *location)
     return rc;
 }
 
-static int add_cloud_init_drive(struct creation *v)
+static void add_cloud_init_drive(struct creation *v, const char *user_data)
 {
     struct spec_drive wanted = spec_cloud_init_drive(v->spec.os);
     struct spec_drive *drive = spec_add_drive(&v->spec, wanted.bus, wanted.is_cdrom);
 
     memcpy(wanted.target, drive->target, sizeof wanted.target);
     *drive = wanted;
-    return cloud_init_add_image(&v->disks, drive->target, NULL);
+    cloud_init_add_image_with(&v->disks, drive->target, user_data);
 }
 
 /* ---- the VM ---- */
@@ -214,8 +214,13 @@ static int create_from_file(struct cli *c)
 {
     const char *image = cli_value(c, "image");
     struct creation v = {.disks = NEW_DISKS_INIT};
-    int rc = new_vm_begin(&v.disks, c, c->arg[0], cli_value(c, "storage"), NULL);
+    AUTO_JSON struct json_object *login = json_object_new_object();
+    int rc = cloud_init_put_user_data(c, login);
 
+    if (rc != 0) {
+        return rc;
+    }
+    rc = new_vm_begin(&v.disks, c, c->arg[0], cli_value(c, "storage"), NULL);
     rc = rc != 0 ? rc : read_options(&v);
     if (rc == 0 && image != NULL) {
         rc = add_disk_from_image(&v, image);
@@ -224,7 +229,7 @@ static int create_from_file(struct cli *c)
         rc = add_empty_disk_and_medium(&v, cli_value(c, "iso"));
     }
     if (rc == 0 && (cloud_init_is_requested(c) || (image != NULL && v.spec.os == SPEC_LINUX))) {
-        rc = add_cloud_init_drive(&v);
+        add_cloud_init_drive(&v, get_text(login, "user_data"));
     }
     rc = rc != 0 ? rc : new_vm_create(&v.disks, &v.spec);
     import_reader_fini(&v.reader);

@@ -1,6 +1,7 @@
 /* vm_import.c - `vm import`: makes a new VM from another hypervisor's export or disk image. */
 #include "cli.h"
 #include "request/client.h"
+#include "vm/hardware.h"
 #include "vm/import_warm.h"
 
 static int convert_to_virtio(struct vm_import *im)
@@ -46,6 +47,19 @@ static void put_choices(const struct cli *c, struct json_object *request)
     put_text(request, "vm", cli_value(c, "vm"));
     put_text(request, "configuration", cli_value(c, "configuration"));
     put_text(request, "boot_disk", cli_value(c, "boot-disk"));
+}
+
+/* Finds the mistakes that do not depend on the source, before a long download. */
+static int check_name_and_sizes(struct cli *c)
+{
+    CLEANUP(new_disks_fini) struct new_disks unused = NEW_DISKS_INIT;
+    struct hardware sizes;
+    int rc = hardware_read_options(c, &sizes);
+
+    if (rc != 0 || !cli_flag(c, "name")) {
+        return rc;
+    }
+    return new_vm_begin(&unused, c, cli_value(c, "name"), cli_value(c, "storage"), NULL);
 }
 
 static int import_file(struct vm_import *im, const char *file)
@@ -122,7 +136,8 @@ static int run_import(struct cli *c)
         }
     }
     im.source = c->arg[0];
-    return import_file(&im, im.source);
+    rc = check_name_and_sizes(c);
+    return rc != 0 ? rc : import_file(&im, im.source);
 }
 
 const struct cli_handler cmd_vm_import[] = {

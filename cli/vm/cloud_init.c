@@ -140,10 +140,16 @@ static int put_given_user_data(struct cli *c, struct json_object *disk)
     return 0;
 }
 
+int cloud_init_put_user_data(struct cli *c, struct json_object *out)
+{
+    return cli_flag(c, "user-data") ? put_given_user_data(c, out) : put_generated_user_data(c, out);
+}
+
 /* ---- the image ---- */
 
-static void put_meta_data(const struct new_disks *n, struct json_object *disk)
+static struct json_object *request_image(struct new_disks *n, const char *target)
 {
+    struct json_object *disk = new_disks_add(n, &(struct new_disk){.kind = "cloud-init", .target = target});
     struct cli_text host = cli_format("%s", out_text(n->request, "vm"));
     AUTO_JSON struct json_object *meta = NULL;
 
@@ -152,18 +158,22 @@ static void put_meta_data(const struct new_disks *n, struct json_object *disk)
     }
     meta = client_args("instance-id", n->uuid, "local-hostname", host.text, NULL);
     put_text(disk, "meta_data", format_as_yaml(meta));
+    return disk;
 }
 
 int cloud_init_add_image(struct new_disks *n, const char *target, const struct domain_disk *earlier)
 {
-    struct json_object *disk = new_disks_add(n, &(struct new_disk){.kind = "cloud-init", .target = target});
+    struct json_object *disk = request_image(n, target);
 
-    put_meta_data(n, disk);
     if (earlier != NULL && !cloud_init_is_requested(n->c)) {
         put_text(disk, "source", earlier->source);
         put_text(disk, "format", earlier->format[0] != '\0' ? earlier->format : "raw");
         return 0;
     }
-    return cli_flag(n->c, "user-data") ? put_given_user_data(n->c, disk)
-                                       : put_generated_user_data(n->c, disk);
+    return cloud_init_put_user_data(n->c, disk);
+}
+
+void cloud_init_add_image_with(struct new_disks *n, const char *target, const char *user_data)
+{
+    put_text(request_image(n, target), "user_data", user_data);
 }

@@ -12,5 +12,8 @@ bool cloud_init_is_drive(const struct domain_disk *disk);
 /* Requests the image for the drive `target`. If no option was given, the user data comes from the drive
  * `earlier`, unless that is NULL. Returns 0, or the code of the printed error. */
 int cloud_init_add_image(struct new_disks *n, const char *target, const struct domain_disk *earlier);
+/* The same in two steps, so that a mistake shows before a long download. The first sets out's "user_data". */
+int cloud_init_put_user_data(struct cli *c, struct json_object *out);
+void cloud_init_add_image_with(struct new_disks *n, const char *target, const char *user_data);
 
 #endif
