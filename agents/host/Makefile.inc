@@ -3,6 +3,7 @@ pkglibexec_PROGRAMS += agents/host/host
 agents_host_host_SOURCES = \
 	agents/host/agent_metadata.c \
 	agents/host/certificates.c \
+	agents/host/check_domain.c \
 	agents/host/configure.c agents/host/configure.h \
 	agents/host/configure_firewall.c \
 	agents/host/configure_pki.c \

@@ -39,6 +39,7 @@ static const struct action {
     {"site-key", make_site_pairing_credentials, F_UNLCK},
     {"life", find_node_activity_on_volumes, F_UNLCK},
     {"packages", update_list_planned_packages, F_UNLCK},
+    {"check-domain", check_domain, F_UNLCK},
     {"snapshots", list_vm_snapshots, F_UNLCK},
     {"creation", creation_exchange, F_UNLCK},
     {"report", report_collect_part, F_UNLCK},
@@ -144,7 +145,7 @@ int main(int argc, char **argv)
     result = json_object_new_object();
     (void)err_set(&err, RC_USAGE,
                   "usage: host inspect|probe|configure|issue|fence-agents|ocf-agents|site-key|life|packages|"
-                  "link|snapshots|creation|report|report-archive <REQUEST");
+                  "link|check-domain|snapshots|creation|report|report-archive <REQUEST");
     for (size_t i = 0; argc == 2 && i < sizeof actions / sizeof *actions; i++) {
         if (strcmp(argv[1], actions[i].name) == 0) {
             request = read_request(&err);

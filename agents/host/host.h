@@ -119,6 +119,11 @@ struct json_object *network_list_active_firewalls(void);
  * the value. Returns the status that the child should exit with. */
 int print_and_release_json(struct json_object *value);
 
+/* check_domain.c: {"node", "xml", "old_xml", "files", "bridges"}, all optional, gives {"node",
+ * "missing_files", "missing_bridges"}. libvirt's error is in "invalid", or in "unsupported" if it depends on
+ * the host or if "old_xml" has the same error. */
+int check_domain(struct json_object *request, struct json_object *result, struct err *err);
+
 /* snapshots.c: {"xml", "volume_dir"} gives {"snapshots"}, with parents before their children. */
 int list_vm_snapshots(struct json_object *request, struct json_object *result, struct err *err);
 

@@ -209,6 +209,7 @@ static int try_backup(struct cli *c, struct json_object *volumes, const char *di
     if (client_call(c, "replica scratch", client_args("vm", c->arg[0], NULL), &scratch, &err) != 0) {
         return cli_fail(c, &err, "cannot back up VM '%s'", c->arg[0]);
     }
+    advice_print_pending_changes(c, vm, "a backup");
     if (first) {
         warn_about_backup_location(c, dir, volumes, out_get(vm, "disks"));
         advice_print_uncopied_files(c, vm);

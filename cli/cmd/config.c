@@ -13,6 +13,7 @@
 #include "validate/listing.h"
 #include "request/wait.h"
 #include "write_file.h"
+#include "request/definition_check.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -199,6 +200,8 @@ static int run_check(struct cli *c)
 
 /* ---- diff ---- */
 
+#define DEFINITION_CHECKS_MS 5000
+
 static bool adds_vm(const struct change *x)
 {
     return x->command != NULL && strcmp(x->command, "vm add") == 0;
@@ -245,6 +248,29 @@ static void check_reservations(struct change *x, struct json_object *now)
     for (unsigned i = 0; i < all.n; i++) {
         x->warnings = x->warnings != NULL ? x->warnings : json_object_new_array();
         append_text(x->warnings, cli_format("%.300s; %.200s", all.v[i].msg, all.v[i].hint).text);
+    }
+}
+
+/* Only warns, for the same reason. Each check runs a program, so a large import is checked only in part. */
+static void check_definitions(struct cli *c, const struct changes *d)
+{
+    const int64_t until = client_now_ms() + DEFINITION_CHECKS_MS;
+    unsigned unchecked = 0;
+
+    for (unsigned i = 0; i < d->n; i++) {
+        struct err err = ERR_INIT;
+
+        if (!adds_vm(&d->v[i])) {
+            continue;
+        }
+        if (client_now_ms() > until) {
+            unchecked++;
+        } else if (definition_check_request(c, "vm add", d->v[i].args, &err) != 0) {
+            cli_note(c, "warning: VM '%s' cannot start: %s", d->v[i].name, err.msg);
+        }
+    }
+    if (unchecked > 0) {
+        cli_note(c, "note: to save time, libvirt was not asked to check %u of the new VMs", unchecked);
     }
 }
 
@@ -297,6 +323,7 @@ static int make_diff(struct cli *c, struct changes *d, bool apply)
         rc = d->n > 0 ? config_try(c, now, d) : 0;
     }
     check_images(c, d);
+    check_definitions(c, d);
     for (unsigned i = 0; i < d->n; i++) {
         if (adds_vm(&d->v[i])) {
             check_reservations(&d->v[i], now);

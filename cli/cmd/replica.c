@@ -348,6 +348,7 @@ static int run_replica_add(struct cli *c)
                               "cannot replicate VM '%s': it has no disk", c->arg[0]);
         }
         advice_print_uncopied_files(c, vm);
+        advice_print_pending_changes(c, vm, "the replica");
     }
     return send_replica_change_command(c, "replica add", STEAL(args), "replicate the VM",
                                        describe_initial_copy(c, out_text(vm, "state")).text);

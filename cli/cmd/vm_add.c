@@ -15,6 +15,7 @@
 
 #include "domain/admit.h"
 #include "domain/qemu_disks.h"
+#include "request/definition_check.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -448,6 +449,9 @@ static int run_vm_add(struct cli *c)
         rc = put_import_options(c, a, args);
         if (rc == 0 && a->refused_disks.n > 0) {
             rc = cli_fail_errs(c, &a->refused_disks, "cannot add the VM from '%.400s'", c->arg[0]);
+        }
+        if (rc == 0 && is_xml && !a->runs && definition_check_request(c, "vm add", args, &err) != 0) {
+            rc = cli_fail(c, &err, "cannot add the VM from '%.400s'", c->arg[0]);
         }
         rc = rc != 0 || !is_xml ? rc : confirm_possibly_outdated_images(c, a, args);
         if (rc != 0) {

@@ -102,13 +102,20 @@ static void append_word(struct cli_text *list, const char *word)
 
 /* ---- disks ---- */
 
-static void choose_target(const struct domain *d, struct spec_drive *drive)
+/* A drive whose removal is pending still has its name in the running VM. */
+static void choose_target(const struct device_edit *e, struct spec_drive *drive)
 {
+    CLEANUP(domain_fini) struct domain running = {.tree = NULL};
+    const char *xml = get_text(e->vm, "xml");
     unsigned index = 0;
 
+    if (xml != NULL) {
+        (void)domain_load(xml, strlen(xml), "the VM's definition", &running, NULL);
+    }
     do {
         spec_format_target(drive->bus, index++, drive->target);
-    } while (domain_disk(d, drive->target) != NULL && index <= DOMAIN_DISKS_MAX);
+    } while ((domain_disk(&e->d, drive->target) != NULL || domain_disk(&running, drive->target) != NULL) &&
+             index <= 2 * DOMAIN_DISKS_MAX);
 }
 
 static int add_disk(struct device_edit *e)
@@ -120,7 +127,7 @@ static int add_disk(struct device_edit *e)
     struct err err = ERR_INIT;
     int rc = disk_size_parse(c, c->arg[1], &disk.size);
 
-    choose_target(&e->d, &drive);
+    choose_target(e, &drive);
     rc = rc != 0 ? rc
                  : new_disks_init(&disks, c, c->arg[0], out_text(e->vm, "uuid"), cli_value(c, "storage"),
                                   c->arg[0]);
@@ -287,7 +294,7 @@ static int insert_medium(struct device_edit *e)
     if (rc != 0 || drive != NULL) {
         return rc != 0 ? rc : replace_medium(e, drive, path);
     }
-    choose_target(&e->d, &added);
+    choose_target(e, &added);
     return spec_attach_drive(e->draft, &added, &err) == 0 ? apply(e) : fail(e, &err);
 }
 

@@ -3,6 +3,7 @@
 
 #include "request/advice.h"
 #include "request/client.h"
+#include "request/definition_check.h"
 #include "config/model.h"
 #include "vm/editor.h"
 #include "vm/disk_images.h"
@@ -171,6 +172,7 @@ static int run_change_vm_settings(struct cli *c)
                    json_object_object_get_ex(pairs, "machine", NULL);
     const char *backup_to = get_text(pairs, "backup_to");
     bool backs_up = backup_to != NULL && backup_to[0] == '/';
+    struct err err = ERR_INIT;
     char what[128];
     int rc = pairs == NULL ? RC_USAGE : resized ? vm_edit_fetch(c, &was) : 0;
 
@@ -184,6 +186,11 @@ static int run_change_vm_settings(struct cli *c)
     }
     put_json(args, "set", pairs);
     (void)snprintf(what, sizeof what, "change VM '%.64s'", c->arg[0]);
+    if (resized && definition_check_request(c, "vm set", args, &err) != 0) {
+        json_object_put(args);
+        json_object_put(was);
+        return cli_fail(c, &err, "cannot %s", what);
+    }
     rc = query_get(c, "vm set", args, &answer, what);
     for (unsigned i = 1; rc == 0 && !c->json && !c->xml && i < c->args; i++) {
         if (strncmp(c->arg[i], "memory=", 7) != 0 && strncmp(c->arg[i], "cpus=", 5) != 0 &&
@@ -308,7 +315,7 @@ static int send_edited_definition(struct cli *c, struct json_object *vm, const c
         put_bool(args, "confirm_memory", true);
     }
     put_json(args, "xml", json_object_new_string_len(xml, (int)len));
-    rc = client_call(c, "vm edit", args, &answer, &err);
+    rc = definition_check_and_send(c, "vm edit", args, &answer, &err);
     *accepted = rc == 0;
     if (rc != 0) {
         (void)snprintf(what, sizeof what, "cannot change VM '%.64s'", c->arg[0]);
@@ -452,6 +459,9 @@ static int discard_pending_changes(struct cli *c, struct json_object *vm_before)
 
     if (cli_flag(c, "file")) {
         return cli_refuse(c, RC_USAGE, NULL, "--discard and --file cannot be used together");
+    }
+    if (definition_check_discard(c, c->arg[0]) != 0) {
+        return RC_REFUSED;
     }
     rc = query_get(c, "vm discard", client_args("vm", c->arg[0], NULL), &answer,
                    cli_format("discard the changes to VM '%.64s'", c->arg[0]).text);

@@ -71,6 +71,8 @@ export const ACTIONS = {
             can: (vm) => vm.state === "running" && vm.operation === null},
         {command: "vm set", label: "Edit", button: "Save", initial: vmSettings,
             common: ["memory=", "cpus=", "priority="]},
+        {command: "vm edit", label: "Discard changes", title: "Discard pending changes of", button: "Discard",
+            says: "Keep the VM as it runs now.", needs: ["--discard"], omit: ["--file"], can: (vm) => Boolean(vm.next)},
         {command: "vm clone", label: "Clone", labels: {2: "Name"}, common: ["--storage", "--start"]},
         {command: "vm remove", label: "Remove", danger: true, common: ["--disks"], labels: {"--disks": "Delete disks"},
             can: isDown},

@@ -8,6 +8,7 @@
 #include "core/options.h"
 #include "output/output.h"
 #include "request/query.h"
+#include "request/advice.h"
 
 #define WHAT "read the cluster's configuration"
 
@@ -154,6 +155,8 @@ static int fetch_vm_into_model(struct cli *c, struct json_object *model, const c
     put_json(out_get(model, "vms"), name, o);
     if (vm_states_out != NULL) {
         put_text(vm_states_out, name, out_text(vm, "state"));
+    } else {
+        advice_print_pending_changes(c, vm, "the export");
     }
     return 0;
 }

@@ -138,6 +138,14 @@ static void print_uncopied_files(const struct cli *c, const struct domain *d)
     }
 }
 
+void advice_print_pending_changes(const struct cli *c, struct json_object *vm, const char *copy)
+{
+    if (!out_is_null(vm, "next")) {
+        cli_note(c, "warning: %s omits the pending changes of VM '%s': %s", copy, out_text(vm, "name"),
+                 out_text(vm, "next"));
+    }
+}
+
 void advice_print_uncopied_files(const struct cli *c, struct json_object *vm)
 {
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
@@ -158,6 +166,7 @@ void advice_print_backup_omissions(struct cli *c, const char *vm_name)
     if (client_call(c, "vm show", args, &vm, &err) != 0 || !load_definition(vm, &d)) {
         return;
     }
+    advice_print_pending_changes(c, vm, "a backup");
     print_uncopied_files(c, &d);
     for (size_t i = 0; i < d.n_disks; i++) {
         const char *why = domain_why_disk_is_untracked(&d.disks[i]);

@@ -16,6 +16,7 @@
 #include "new_vm.h"
 #include "output/output.h"
 #include "request/client.h"
+#include "request/advice.h"
 
 #define IDLE_MS 10000
 #define POLL_MS 100
@@ -89,6 +90,9 @@ static int load_original(struct clone *k)
         return fail(k, &err);
     }
     k->runs = !out_is_null(k->vm, "node");
+    if (k->runs) {
+        advice_print_pending_changes(k->c, k->vm, "the clone");
+    }
     xml = get_text(k->vm, k->runs || out_is_null(k->vm, "next_xml") ? "xml" : "next_xml");
     if (check_state_of_original(k, &err) != 0 || load_without_address_disk(xml, &k->old, &err) != 0 ||
         load_without_address_disk(xml, &k->copy, &err) != 0) {

@@ -10,6 +10,7 @@
 #include "host/libvirt.h"
 #include "output/output.h"
 #include "request/query.h"
+#include "request/advice.h"
 
 void external_put_network_mapping(const struct cli *c, struct json_object *params)
 {
@@ -176,6 +177,7 @@ void external_prepare_outgoing_migration(struct cli *c)
         vm = request_without_printing_errors(c, "vm show", args);
         if (vm != NULL) {
             name_backing_files(c, vm);
+            advice_print_pending_changes(c, vm, "the migration");
         }
         if (can_prompt_user(c)) {
             json_object_put(survey_migration_destination(

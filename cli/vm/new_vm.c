@@ -13,6 +13,7 @@
 #include "output/output.h"
 #include "request/client.h"
 #include "request/wait.h"
+#include "request/definition_check.h"
 
 #define INTERFACES            "/sys/class/net"
 #define FEATURES_MS           30000
@@ -209,7 +210,7 @@ int new_vm_add(struct new_disks *n, struct json_object *request)
         json_object_put(request);
         return 0;
     }
-    if (client_call(n->c, "vm add", request, &answer, &err) != 0) {
+    if (definition_check_and_send(n->c, "vm add", request, &answer, &err) != 0) {
         return cli_fail_all(n->c, &err, answer, cli_format("cannot create VM '%s'", vm_name(n)).text);
     }
     return report_and_wait(n, answer);

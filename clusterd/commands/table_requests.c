@@ -13,9 +13,10 @@ const struct command command_requests[] = {
     {.name = "quorum life", /* checks the shared volumes for activity by absent nodes, or by one of them */
      .arg = {{.key = "node", .type = ARG_NODE}}},
     {.name = "node libvirt", .arg = {{.key = "node", .type = ARG_NODE}}},
-    {.name = "vm discard", .arg = {{.key = "vm", .type = ARG_VM, .needed = IN_REQUEST}}}, /* vm edit --discard */
     {.name = "vm set plan", /* vm set --dry-run */
      .arg = {{.key = "vm", .type = ARG_VM, .needed = IN_REQUEST}, {.key = "set", .type = ARG_SETTINGS}}},
+    {.name = "vm discard", /* vm edit --discard */
+     .arg = {{.key = "vm", .type = ARG_VM, .needed = IN_REQUEST}, {.key = "check", .type = ARG_FLAG}}},
     {.name = "vm images",
      .arg = {{.key = "uuid", .type = ARG_TEXT, .needed = IN_REQUEST}, /* see cli/vm/disk_images.h */
              {.key = "own", .type = ARG_FLAG}}}, /* return only this VM's images, not other VMs' disks */

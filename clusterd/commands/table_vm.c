@@ -202,6 +202,7 @@ const struct command vm_commands[] = {
              {.key = "saved", .type = ARG_NUMBER}, /* ID of the VM's saved memory, sent by another site */
              {.key = "images", .type = ARG_TEXT}, /* overlay images that the operator has accepted (D10) */
              {.key = "linked_to", .type = ARG_VM}, /* the template whose disks "images" lists as backing files */
+             {.key = "check", .type = ARG_FLAG}, /* see service/definition_check.h */
              {.key = "install", .type = ARG_FLAG}, /* the XML has an installation and a final definition */
              /* the VM settings that clusterctl derives from --priority and --host-cache: */
              {.key = "set", .type = ARG_SETTINGS}}},
@@ -227,11 +228,13 @@ const struct command vm_commands[] = {
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
              {.word = "KEY=VALUE…", .type = ARG_SETTINGS, .many = true, .key = "set", .needed = ON_LINE},
              {.option = "dry-run", .help = "only check the values"},
+             {.key = "check", .type = ARG_FLAG}, /* see service/definition_check.h */
              {.key = "confirm_memory", .type = ARG_FLAG}}},
     {.name = "vm edit",
      .summary = "edit a VM's domain XML, even while the VM is running",
      .details = "Opens the domain XML in $VISUAL, $EDITOR or the system's default editor. The result is "
-                "checked and adapted as in `clusterctl vm add`.\n\n"
+                "checked and adapted as in `clusterctl vm add`. A definition that libvirt calls invalid is "
+                "refused. One that only the present hosts cannot start causes a warning.\n\n"
                 "Disks, media and network interfaces change immediately in a running VM, as do memory and "
                 "vCPUs up to the VM's maximum. Other changes are pending until the next cold start. The "
                 "command prints when each change takes effect, and `clusterctl vm show VM` lists the pending "
@@ -243,6 +246,7 @@ const struct command vm_commands[] = {
              {.option = "discard",
               .help = "drop the pending changes; this also works after a stop, until the VM has run with them"},
              {.key = "confirm_memory", .type = ARG_FLAG}, /* set by --yes */
+             {.key = "check", .type = ARG_FLAG}, /* see service/definition_check.h */
              /* hash of the definition that was edited, to detect a concurrent change */
              {.key = "was", .type = ARG_TEXT, .needed = IN_REQUEST}}},
     {.name = "vm console", .level = ACCESS_OPERATE,

@@ -1263,6 +1263,8 @@ uint64_t volume_low_bytes(uint64_t size);
 /* S6: its next definition becomes the VM's one day. One that was made before a disk has moved does not, for
  * it names the old disk. */
 bool vm_next_counts(const struct vm *vm);
+/* Whether the VM gets this disk only at its next cold start. */
+bool vm_disk_is_only_pending(const struct vm *vm, const char *path);
 /* Its memory can be saved, on vm_home_volume(). */
 bool vm_savable(const struct state *s, const struct vm *vm);
 /* It can be saved to go on elsewhere at once. C1: not where some node has not said yet whether it runs there:

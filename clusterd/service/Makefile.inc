@@ -3,6 +3,7 @@ noinst_LIBRARIES += libservice.a
 libservice_a_SOURCES = \
 	clusterd/service/access.c clusterd/service/access.h clusterd/service/access_vms.c \
 	clusterd/service/address.c clusterd/service/address.h \
+	clusterd/service/definition_check.c clusterd/service/definition_check.h \
 	clusterd/service/directory.c clusterd/service/directory.h \
 	clusterd/service/handler.c clusterd/service/handler.h \
 	clusterd/service/handlers.c \

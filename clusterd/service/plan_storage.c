@@ -160,6 +160,12 @@ static struct json_object *list_notes_on_files(const struct plan *p, const struc
             append_json(list, json_object_new_string(text));
         }
     }
+    for (unsigned i = 0; vm->next != NULL && i < vm->next->disks; i++) {
+        if (storage_is_pending_disk(p->s, vm, vm->next->disk[i]) &&
+            storage_leaves_file(p->s, command, vm, vm->next->disk[i], text)) {
+            append_json(list, json_object_new_string(text));
+        }
+    }
     for (unsigned i = 0; i < vm->copy->files; i++) {
         if (vm->copy->file[i].keep) {
             text_format(text, sizeof text, "'%s' is copied but not deleted, because it is a removable medium",

@@ -24,16 +24,39 @@ struct selection {
     struct call *c;
     const struct vm *vm;
     struct domain d;
+    struct domain pending;    /* empty if the VM has no pending changes */
     struct json_object *kept; /* owned; the images that `vm remove --disks` keeps: {"path", "why"} */
 };
 
 static void selection_fini(struct selection *s)
 {
     domain_fini(&s->d);
+    domain_fini(&s->pending);
     json_object_put(s->kept);
 }
 
 /* ---- the disks that change ---- */
+
+static int refuse_for_pending_change(struct selection *s, const char *target, const char *change)
+{
+    (void)err_set(s->c->err, RC_REFUSED, "a pending change %s disk %s", change, target);
+    err_hint(s->c->err,
+             "stop and start the VM first, or drop its pending changes: clusterctl vm edit %s --discard",
+             s->vm->name);
+    return RC_REFUSED;
+}
+
+/* A resize would enlarge the wrong image, and a snapshot could not be reverted after the next start. */
+static int check_disk_stays(struct selection *s, const struct domain_disk *disk)
+{
+    const struct vm *vm = s->vm;
+
+    if (!vm_next_counts(vm) || disks_have(vm->next->disk, vm->next->disks, disk->source)) {
+        return 0;
+    }
+    return refuse_for_pending_change(s, disk->target,
+                                     domain_disk(&s->pending, disk->target) != NULL ? "replaces" : "removes");
+}
 
 static int select_disk(struct selection *s, const struct domain_disk *disk)
 {
@@ -52,6 +75,9 @@ static int select_disks_for_snapshot(struct selection *s, enum disk_action actio
     for (size_t i = 0; i < s->d.n_disks && rc == 0; i++) {
         const struct domain_disk *disk = &s->d.disks[i];
 
+        if (action == SNAPSHOT_ADD && disk_is_writable_image(disk) && check_disk_stays(s, disk) != 0) {
+            return RC_REFUSED;
+        }
         rc = disk_is_writable_image(disk) && strcmp(disk->format, "qcow2") == 0 ? select_disk(s, disk) : 0;
     }
     return rc;
@@ -59,9 +85,13 @@ static int select_disks_for_snapshot(struct selection *s, enum disk_action actio
 
 static int select_disk_for_resize(struct selection *s)
 {
-    const struct domain_disk *disk = disk_find_resizable(&s->d, arg_text(s->c, "name"), s->c->err);
+    const char *target = arg_text(s->c, "name");
+    const struct domain_disk *disk = disk_find_resizable(&s->d, target, s->c->err);
 
-    if (disk == NULL) {
+    if (domain_disk(&s->d, target) == NULL && domain_disk(&s->pending, target) != NULL) {
+        return refuse_for_pending_change(s, target, "has yet to add");
+    }
+    if (disk == NULL || check_disk_stays(s, disk) != 0) {
         return s->c->err->rc;
     }
     if (arg_number(s->c, "bytes", 0) == 0) {
@@ -150,6 +180,11 @@ static int select_disks_to_delete(struct selection *s)
         }
     }
     keep_recorded_backing_files(s);
+    for (size_t i = 0; i < s->pending.n_disks; i++) {
+        if (vm_disk_is_only_pending(s->vm, s->pending.disks[i].source)) {
+            keep_image(s, s->pending.disks[i].source, "only a pending change adds it");
+        }
+    }
     return rc;
 }
 
@@ -213,6 +248,10 @@ static int fill_disk_change(struct selection *s, struct call *c, enum disk_actio
     c->event.kind = EV_CMD_VM_DISK_CHANGE;
     text_copy(c->event.subject, sizeof c->event.subject, s->vm->name);
     rc = domain_load(s->vm->xml, strlen(s->vm->xml), "the VM's definition", &s->d, c->err);
+    if (rc == 0 && vm_next_counts(s->vm)) {
+        rc = domain_load(s->vm->next->xml, strlen(s->vm->next->xml), "the VM's pending definition",
+                         &s->pending, c->err);
+    }
     rc = rc != 0 ? rc : fill_arguments(c, action);
     if (rc != 0) {
         return rc;

@@ -48,7 +48,10 @@ static int add_disk_files_to_event(struct call *c, const struct vm *vm, const st
         rc = err_set(c->err, RC_NOT_FOUND, "VM '%s' has no disk '%.63s' on a cluster volume", vm->name,
                      target_dev);
         list_disk_names(vm, d, known, sizeof known);
-        if (known[0] != '\0') {
+        if (vm_next_counts(vm)) {
+            err_hint(c->err, "the VM's disks are: %s; these changes are still pending: %s", known,
+                     vm->next->left);
+        } else if (known[0] != '\0') {
             err_hint(c->err, "the VM's disks are: %s", known);
         }
     }

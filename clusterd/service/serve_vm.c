@@ -18,6 +18,7 @@
 #include "service/plan.h"
 #include "service/serve_features.h"
 #include "service/view_impl.h"
+#include "service/definition_check.h"
 
 static int handle_vm_list(struct call *c, struct json_object **result)
 {
@@ -363,6 +364,7 @@ static int validate_vm_definition(struct call *c, struct domain_vm *d, const str
     if (rc == 0) {
         add_domain_warnings(c, d, in);
         features_warn_missing(c, d);
+        definition_warn_about_capacity(c, edited_vm, d);
     }
     return rc;
 }
@@ -466,6 +468,9 @@ static int handle_vm_add(struct call *c, struct json_object **result)
     int rc = fill_definition(c, NULL, json_object_get_string(xml), (size_t)json_object_get_string_len(xml));
 
     (void)result;
+    if (rc == 0 && arg_flag(c, "check")) {
+        return definition_ask_node(c, NULL);
+    }
     rc = rc == 0 && c->view.s->level >= IMAGES_LEVEL ? fill_word(c, "images") : rc;
     rc = rc != 0 ? rc : fill_word(c, "linked_to");
     return rc != 0 || arg_number(c, "saved", 0) == 0 ? rc : fill_number(c, "saved");

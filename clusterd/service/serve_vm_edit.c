@@ -14,6 +14,7 @@
 #include "domain/size.h"
 #include "service/plan.h"
 #include "service/serve_features.h"
+#include "service/definition_check.h"
 
 /* ---- editing the definition ---- */
 
@@ -97,6 +98,9 @@ static int add_edited_definition_to_event(struct call *c, const struct vm *vm, c
     if (rc != 0) {
         return rc;
     }
+    if (arg_flag(c, "check")) {
+        return definition_ask_node(c, vm);
+    }
     list_domain_xml_changes(vm->xml, c->event.text, &list);
     rc = event_put(&c->event, "was", base_xml_hash);
     rc = rc != 0 ? rc : event_put(&c->event, "left", list.text);
@@ -114,6 +118,16 @@ static int handle_vm_edit(struct call *c, struct json_object **result)
     }
     return add_edited_definition_to_event(c, vm, json_object_get_string(xml),
                                           (size_t)json_object_get_string_len(xml), arg_text(c, "was"));
+}
+
+static int handle_vm_discard(struct call *c, struct json_object **result)
+{
+    const struct vm *vm = state_vm(c->view.s, arg_text(c, "vm"));
+
+    if (vm == NULL) {
+        return refuse_unknown(c, "VM", arg_text(c, "vm"));
+    }
+    return arg_flag(c, "check") ? definition_ask_node_for_old_disks(c, vm) : fill_subject(c, result);
 }
 
 /* ---- settings ---- */
@@ -181,6 +195,9 @@ static int handle_vm_set(struct call *c, struct json_object **result)
         c->event.kind = EV_CMD_VM_EDIT;
         return convert_settings_to_xml_edit(c, vm, set);
     }
+    if (arg_flag(c, "check")) {
+        return err_set(c->err, RC_USAGE, "the request changes no definition that could be checked");
+    }
     (void)fill_subject(c, result);
     return fill_pairs(c, "set", "");
 }
@@ -205,7 +222,7 @@ static int handle_vm_set_dry_run(struct call *c, struct json_object **result)
 
 const struct handler vm_edit_handlers[] = {
     {"vm edit", EV_CMD_VM_EDIT, handle_vm_edit},
-    {"vm discard", EV_CMD_VM_DISCARD, fill_subject},
+    {"vm discard", EV_CMD_VM_DISCARD, handle_vm_discard},
     {"vm set", EV_CMD_VM_SET, handle_vm_set},
     {"vm set plan", EV_NONE, handle_vm_set_dry_run},
     {.name = NULL},

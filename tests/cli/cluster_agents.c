@@ -305,6 +305,8 @@ static void act(struct agent *a, struct run_result *r, GString *out)
         r->code = strcmp(a->action, "update-install") == 0 && a->fails_update;
         (void)snprintf(r->reason, sizeof r->reason, "%s",
                        r->code != 0 ? "'/bin/false' exited with status 1" : "");
+    } else if (strcmp(a->action, "check-domain") == 0) {
+        g_string_append(out, "{\"rc\": 0, \"result\": {}}\n");
     } else if (strcmp(a->name, "host") == 0) {
         g_string_append_printf(out,
                                "{\"rc\": 0, \"result\": {\"name\": \"node%u\", \"more\": \"%01000000u\"}}\n",

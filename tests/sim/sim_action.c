@@ -8,6 +8,7 @@
 #include "sim_guest.h"
 #include "sim_update.h"
 #include "sim_lease.h"
+#include "sim_pending.h"
 
 /* C7: another has the image open, or a dead host's lock is still there. */
 static bool image_locked(struct agent *a)
@@ -59,7 +60,7 @@ static void vm_start(struct agent *a)
         if (w->half_reverted && !w->lied && !state_may_lack_revert(w)) {
             fail("D15: only a marker prevents the start of %s after an unfinished revert", w->name);
         }
-    } else if (!image_locked(a)) {
+    } else if (!image_locked(a) && !pending_fail_start(a)) {
         /* Below the markers' feature level, nothing but the cluster state knows of a revert. */
         if (w->half_reverted && !w->lied && (w->revert_marked || !state_may_lack_revert(w))) {
             fail("D15: %s starts on %s from disks of which only some are reverted", w->name,

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "sim_action.h"
+#include "sim_pending.h"
 
 #define SPARE_US (300 * MS) /* before its time is over an agent stops waiting for libvirt, and answers */
 
@@ -653,6 +654,7 @@ static void read_params(struct agent *a, const struct run_spec *spec)
     a->stays = strcmp(param(spec, "stays"), "1") == 0;
     a->tag = strtoull(param(spec, "tag"), NULL, 10);
     a->defined = images_defined(spec->xml != NULL ? spec->xml : "");
+    a->flaw = pending_flaw(spec->xml);
     read_paths(a, spec->paths);
     for (int i = 0; i < sim.vms; i++) {
         if (strcmp(sim.vm[i].uuid, param(spec, "uuid")) != 0) {

@@ -7,6 +7,7 @@
 #include "journal/internal.h"
 #include "sim.h"
 #include "sim_lease.h"
+#include "sim_pending.h"
 
 void check_init(void)
 {
@@ -367,6 +368,7 @@ static void check_claims(struct host *h)
         sim.vm[i].abroad = vm != NULL ? vm->abroad : ABROAD_NO;
         site_state(&sim.vm[i], vm);
         check_definition(&sim.vm[i], vm);
+        pending_check(h->sh->replica.st, &sim.vm[i], vm);
         if (claims != sim.vm[i].claims) {
             note_overlooked(&sim.vm[i], sim.vm[i].claims & ~claims);
             note_abandoned(h->sh->replica.st, i, sim.vm[i].claims & ~claims);

@@ -10,6 +10,7 @@
 #include "sim_update.h"
 
 #include "core/vm/backup.h"
+#include "sim_pending.h"
 
 /* One that was removed comes back; it may run already (REQ-F7). */
 static void op_add(struct event *e, const struct state *st, int vm)
@@ -30,11 +31,14 @@ void commands_edit(struct event *e, const struct vm *vm)
 {
     bool next = vm->next != NULL && hash_eq(vm->next->based_on, vm->xml_hash);
     uint64_t memory = between(256, 2048);
-    char xml[96], was[33];
+    char xml[128], was[33];
 
     e->kind = EV_CMD_VM_EDIT;
     hash_hex(next ? vm->next->xml_hash : vm->xml_hash, was);
     images_define(xml, sizeof xml, images_defined(next ? vm->next->xml : vm->xml), memory);
+    if (vm->claims != 0 && memory % 4 != 0) {
+        pending_add_flaw(xml, sizeof xml);
+    }
     event_set_text(e, xml);
     event_put(e, "was", was);
     event_put(e, "uuid", vm->uuid);
@@ -115,6 +119,9 @@ static void op_vm(struct event *e, const struct state *st)
     } else if (there != NULL && there->claims == 0 && there->op == 0 &&
                chance(there->reverting[0] != '\0' ? 400 : 150)) {
         e->kind = EV_CMD_VM_REMOVE;
+    } else if (st->level >= 9 && there != NULL &&
+               (there->next != NULL || there->last_run.definition != NULL) && chance(150)) {
+        e->kind = EV_CMD_VM_DISCARD;
     } else if (FEATURE_LEVEL >= 3 && there != NULL && chance(150)) {
         commands_edit(e, there);
     } else if (there != NULL && chance(150)) {

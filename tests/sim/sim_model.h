@@ -365,6 +365,7 @@ struct vm_world {
     } memory[2];              /* [1]: a copy, since its disks have moved; or the other way round */
     struct images last;       /* those of the QEMU which ran last */
     struct images defined;    /* by the definition in that state */
+    uint64_t flaw_that_ran;   /* the last one that the guest ran with (sim_pending.h) */
 };
 
 enum act {
@@ -472,6 +473,7 @@ struct agent {
     bool holds_arrivals;
     bool bars_node;
     struct images defined; /* that its config names */
+    uint64_t flaw;         /* of its config (sim_pending.h) */
     char state_file[PATH_SIZE];
     int about;                            /* ACT_DISKS: the VM, of which it holds no lock */
     char path[PATHS_OF_AGENT][PATH_SIZE]; /* files that move, from and to in turns; or that are to go */

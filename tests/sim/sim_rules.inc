@@ -4,6 +4,8 @@
  * not rare (seen less than 40 times in 2,000 seeds). A * stands for anything, and | separates alternatives, such as
  * the two texts of a WORDING(). The first row that fits counts.
  */
+{"vm-fallback rejected: *|vm-discard rejected: *", true},
+{"vm-fallback*", true},
 {"* rejected: *template*", true},
 {"vm-hold rejected: *|vm-replace rejected: *|*during the restore*|* rejected: *being replaced*", true},
 {"job create: an operator has requested the creation", false},

@@ -130,6 +130,7 @@
     X(site_takeovers)                                                                                        \
     X(mirrors_died)                                                                                          \
     X(settled)                                                                                               \
+    X(disks_given_away)                                                                                      \
     X(edits)                                                                                                 \
     X(images_missed)                                                                                         \
     X(guests_ended)                                                                                          \

@@ -12,6 +12,7 @@
 #include "core/volume/storage_driver.h"
 #include "core/vm/template.h"
 #include "core/vm/xml_facts.h"
+#include "core/vm/last_run.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -112,6 +113,11 @@ static int check_target_volume(struct apply *a, const struct vm *vm, const char 
     return 0;
 }
 
+bool storage_is_pending_disk(const struct state *s, const struct vm *vm, const char *path)
+{
+    return s->level >= LAST_RUN_LEVEL && vm_disk_is_only_pending(vm, path) && !copy_vm_has_file(s, vm, path);
+}
+
 /* Checks that the volumes and disks in the command exist, and that each volume has enough free space. In
  * the event, a `bytes=N` after a `volume=V` gives the amount of data to be copied to V. */
 static int check_requested_targets(struct apply *a, const struct vm *vm)
@@ -127,7 +133,8 @@ static int check_requested_targets(struct apply *a, const struct vm *vm)
                 return a->out->rc;
             }
             v = state_volume(a->s, value);
-        } else if (strcmp(e->kv[i].key, "disk") == 0 && !copy_vm_has_file(a->s, vm, value)) {
+        } else if (strcmp(e->kv[i].key, "disk") == 0 && !copy_vm_has_file(a->s, vm, value) &&
+                   !storage_is_pending_disk(a->s, vm, value)) {
             return reject(a, RC_NOT_FOUND, "VM '%s' has no disk '%.200s'", vm->name, value);
         } else if (strcmp(e->kv[i].key, "bytes") == 0 && v != NULL && v->size_bytes != 0 &&
                    number_of(value, 0) > v->free_bytes) {
@@ -386,6 +393,13 @@ bool storage_leaves_file(const struct state *s, const struct event *e, const str
     if (!file_is_sent_to_other_volume(s, e, path)) {
         return false;
     }
+    if (storage_is_pending_disk(s, vm, path)) {
+        text_format(
+            why, TEXT_SIZE,
+            "'%.200s' is not moved, because only a pending change adds it; stop and start the VM first",
+            path);
+        return true;
+    }
     if (other != NULL) {
         text_format(why, TEXT_SIZE,
                     "'%.200s' is not moved, because VM '%s' also uses it; copy it manually, then update each "
@@ -428,6 +442,12 @@ static bool plan_leaves_any_file(const struct apply *a, const struct vm *vm, cha
     copy_list_vm_files(a->s, vm, &files);
     for (unsigned i = 0; a->s->level >= FILE_LIST_LEVEL && i < files.n; i++) {
         if (storage_leaves_file(a->s, a->e, vm, files.path[i], why)) {
+            return true;
+        }
+    }
+    for (unsigned i = 0; vm->next != NULL && i < vm->next->disks; i++) {
+        if (storage_is_pending_disk(a->s, vm, vm->next->disk[i]) &&
+            storage_leaves_file(a->s, a->e, vm, vm->next->disk[i], why)) {
             return true;
         }
     }

@@ -177,6 +177,15 @@ static void begin_moving_vm_off_volume(struct decide *d, const struct vm *vm, co
             d->rc = RC_NO_MEMORY;
         }
     }
+    /* An event without any disk would move all disks, also those on other volumes. */
+    for (unsigned i = 0; vm->next != NULL && i < vm->next->disks; i++) {
+        const char *path = vm->next->disk[i];
+
+        if (storage_is_pending_disk(d->s, vm, path) && path_is_below(path, v->path) &&
+            event_put(e, "disk", path) != 0) {
+            d->rc = RC_NO_MEMORY;
+        }
+    }
 }
 
 /* Whether the cleanup after a storage migration, which runs outside any operation, has yet to copy the

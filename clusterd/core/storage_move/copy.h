@@ -96,6 +96,8 @@ uint64_t copy_bandwidth_limit(const struct state *s, const struct vm_copy *c);
  * target is another volume. If so, writes the reason and the remedy. */
 bool storage_leaves_file(const struct state *s, const struct event *e, const struct vm *vm, const char *path,
                          char why[TEXT_SIZE]);
+/* Whether a storage migration cannot move the disk, because the VM does not have it open yet. */
+bool storage_is_pending_disk(const struct state *s, const struct vm *vm, const char *path);
 
 /* ---- copy_group.c ---- */
 

@@ -171,6 +171,12 @@ bool vm_next_counts(const struct vm *vm)
     return vm->next != NULL && hash_eq(vm->next->based_on, vm->xml_hash);
 }
 
+bool vm_disk_is_only_pending(const struct vm *vm, const char *path)
+{
+    return vm->next != NULL && disks_have(vm->next->disk, vm->next->disks, path) &&
+           !disks_have(vm->disk, vm->disks, path);
+}
+
 static bool all_disks_are_on_volumes(const struct state *s, char (*disk)[PATH_SIZE], unsigned disks)
 {
     for (unsigned i = 0; i < disks; i++) {

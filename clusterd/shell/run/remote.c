@@ -292,7 +292,7 @@ bool remote_on_request(struct remote *rm, uint32_t from, struct rd *r)
     } else if (strcmp(action, "inspect") != 0 && strcmp(action, "probe") != 0 &&
                strcmp(action, "life") != 0 && strcmp(action, "packages") != 0 &&
                strcmp(action, "snapshots") != 0 && strcmp(action, "report") != 0 &&
-               strcmp(action, "creation") != 0) {
+               strcmp(action, "creation") != 0 && strcmp(action, "check-domain") != 0) {
         send_failure_reply(rm, from, id,
                            "clusterd on that node does not accept this type of request from another node");
     } else if (rm->base->leaving) {

@@ -248,6 +248,13 @@ int virConnectGetLibVersion(virConnectPtr conn, unsigned long *libVer)
     return rc;
 }
 
+/* Every definition is valid. */
+char *virConnectDomainXMLToNative(virConnectPtr conn, const char *nativeFormat, const char *domainXml,
+                                  unsigned int flags)
+{
+    return strdup("lab-qemu");
+}
+
 char *virConnectGetCapabilities(virConnectPtr conn)
 {
     return call_for_text(conn, WORDS("recorded", "capabilities.xml"));

@@ -1,0 +1,70 @@
+#include "definition_check.h"
+
+#include "client.h"
+#include "output/output.h"
+
+/* Returns the node's answer, which the caller owns, or NULL. The real request reports any refusal. */
+static struct json_object *ask_node(struct cli *c, const char *command, struct json_object *args)
+{
+    AUTO_JSON struct json_object *answer = NULL;
+    struct err err = ERR_INIT;
+    int rc;
+
+    put_bool(args, "check", true);
+    rc = client_call(c, command, json_object_get(args), &answer, &err);
+    json_object_object_del(args, "check");
+    if (rc == RC_FAILED || rc == RC_TIMED_OUT) {
+        cli_note(c, "warning: cannot check whether the definition can start: %s", err.msg);
+    }
+    return rc == 0 ? json_object_get(answer) : NULL;
+}
+
+static void warn_about_missing(struct cli *c, struct json_object *answer, const char *key, const char *kind)
+{
+    for (size_t i = 0; i < out_length(out_get(answer, key)); i++) {
+        cli_note(c, "warning: %s '%s' does not exist on node '%s'", kind,
+                 out_clean(text_at(out_get(answer, key), i)), out_text(answer, "node"));
+    }
+}
+
+int definition_check_request(struct cli *c, const char *command, struct json_object *args, struct err *err)
+{
+    AUTO_JSON struct json_object *answer = ask_node(c, command, args);
+
+    if (!out_is_null(answer, "invalid")) {
+        return err_set(err, RC_BAD_INPUT, "libvirt rejects the definition: %s", out_text(answer, "invalid"));
+    }
+    if (!out_is_null(answer, "unsupported")) {
+        cli_note(c, "warning: node '%s' cannot start this definition: %s", out_text(answer, "node"),
+                 out_text(answer, "unsupported"));
+    }
+    warn_about_missing(c, answer, "missing_files", "file");
+    warn_about_missing(c, answer, "missing_bridges", "bridge");
+    return 0;
+}
+
+int definition_check_and_send(struct cli *c, const char *command, struct json_object *args,
+                              struct json_object **answer, struct err *err)
+{
+    if (definition_check_request(c, command, args, err) != 0) {
+        json_object_put(args);
+        *answer = NULL;
+        return err->rc;
+    }
+    return client_call(c, command, args, answer, err);
+}
+
+int definition_check_discard(struct cli *c, const char *vm)
+{
+    AUTO_JSON struct json_object *args = client_args("vm", vm, NULL);
+    AUTO_JSON struct json_object *answer = ask_node(c, "vm discard", args);
+    struct json_object *missing = out_get(answer, "missing_files");
+
+    if (out_length(missing) == 0) {
+        return 0;
+    }
+    return cli_refuse(c, RC_REFUSED,
+                      cli_format("undo the changes in the XML: clusterctl vm edit %s", vm).text,
+                      "VM '%s' cannot return to its previous definition, because '%s' was deleted (D16)", vm,
+                      out_clean(text_at(missing, 0)));
+}
