@@ -185,6 +185,7 @@ static enum phase phase_of(const struct domain_change *c)
 static int run_live_update_action(struct action *a)
 {
     struct change_list left = {.more = 0};
+    bool any_applied = false;
 
     for (enum phase phase = PHASE_REMOVALS; phase < PHASES; phase++) {
         for (unsigned i = 0; i < changes.n; i++) {
@@ -195,12 +196,16 @@ static int run_live_update_action(struct action *a)
             }
             if (apply_change(&l)) {
                 ocf_say("now: %s", l.c->text);
+                any_applied = true;
             } else {
                 change_list_add(&left, l.c->text, l.why);
             }
         }
     }
     change_list_append_omitted_count(&left, changes.more);
+    if (*left.text && any_applied) { /* D16: a fallback must keep the changes that were applied */
+        vm_report_final_changes(a->dom);
+    }
     if (*left.text) {
         ocf_say("left: %s", left.text);
     } else {

@@ -83,6 +83,34 @@ static bool compare_definitions(const char *old_xml, const char *new_xml, struct
     return read;
 }
 
+/* Whether the cluster's summary of the pending changes, which may be NULL, had no space for all of them. */
+static bool summary_is_shortened(const char *summary)
+{
+    static const char more[] = " more";
+    size_t len = summary != NULL ? strlen(summary) : 0;
+
+    return len >= CHANGE_LIST_SIZE - 1 ||
+           (len > strlen(more) && strcmp(summary + len - strlen(more), more) == 0);
+}
+
+/* Whether the VM's pending definition differs from its current one by this change. */
+static bool definitions_differ_by(struct json_object *vm, const char *change)
+{
+    struct domain_changes *all;
+    struct domain a, b;
+    bool found = false;
+
+    (void)compare_definitions(out_is_null(vm, "xml") ? "" : get_text(vm, "xml"), vm_edit_definition(vm), &a,
+                              &b, &all);
+    for (unsigned i = 0; i < all->n && !found; i++) {
+        found = strcmp(all->v[i].text, change) == 0;
+    }
+    domain_fini(&a);
+    domain_fini(&b);
+    free(all);
+    return found;
+}
+
 /* Prints one line per change, saying whether it applies now or at the next cold start. */
 static void print_definition_changes(const char *name, struct json_object *vm_before,
                                      struct json_object *vm_after, bool updated_live)
@@ -95,7 +123,8 @@ static void print_definition_changes(const char *name, struct json_object *vm_be
     (void)compare_definitions(out_is_null(vm_before, "xml") ? "" : get_text(vm_before, "xml"),
                               vm_edit_definition(vm_after), &a, &b, &all);
     for (unsigned i = 0; i < all->n; i++) {
-        bool waits = change_is_listed(next, all->v[i].text, why);
+        bool waits = change_is_listed(next, all->v[i].text, why) ||
+                     (summary_is_shortened(next) && definitions_differ_by(vm_after, all->v[i].text));
 
         printf("%s: %s%s", name, out_clean(all->v[i].text),
                waits          ? ": pending until the next cold start"
