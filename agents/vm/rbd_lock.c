@@ -12,9 +12,10 @@
 #include "common/rc.h"
 #include "volume/ceph_blocklist.h"
 
-#define XML(text) ((const xmlChar *)(text))
-#define RBD       "rbd:"
-#define AUTO      "auto " /* ID prefix of the locks that QEMU takes; other locks are ignored */
+#define XML(text)     ((const xmlChar *)(text))
+#define RBD           "rbd:"
+#define CEPH_ANSWER_S "10"    /* seconds until `rbd` times out; Ceph might be unreachable */
+#define AUTO          "auto " /* ID prefix of the locks that QEMU takes; other locks are ignored */
 
 /* Gets the Ceph user from the disk's <auth username='…'>. The default is "admin", as in Ceph's tools. */
 static void get_ceph_user(const struct domain_disk *k, char out[128])

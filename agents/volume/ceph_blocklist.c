@@ -8,7 +8,8 @@
 #include "common/rc.h"
 #include "volume/server.h"
 
-#define BLOCKED_S "3600" /* seconds on the blocklist; the same as when Ceph adds a client itself */
+#define BLOCKLIST_S 25     /* for the command; on a busy host, `ceph` needs seconds just to start */
+#define BLOCKED_S   "3600" /* seconds on the blocklist; the same as when Ceph adds a client itself */
 
 bool ceph_has_keyring(const char *user)
 {
@@ -20,10 +21,9 @@ bool ceph_has_keyring(const char *user)
 
 static int run_blocklist_command(const char *subcommand, const char *user, const char *client, struct err *e)
 {
-    const char *const args[] = {"timeout", "-k1",      CEPH_ANSWER_S, "ceph", "--id",    user,
-                                "osd",     subcommand, "add",         client, BLOCKED_S, NULL};
+    const char *const args[] = {"ceph", "--id", user, "osd", subcommand, "add", client, BLOCKED_S, NULL};
 
-    return program_run(args, e);
+    return program_run_with_timeout(args, BLOCKLIST_S, e);
 }
 
 /* Adds the client to the blocklist. Before Ceph 16 the command is "blacklist"; `ceph` reports an unknown

@@ -5,7 +5,6 @@
 #include "common/err.h"
 #include "common/storage_client.h"
 
-#define CEPH_ANSWER_S     "10" /* seconds until a Ceph command times out; Ceph might be unreachable */
 #define CEPH_ADDRESS_SIZE 80
 
 /* Returns true if this host has the user's keyring. Ceph's tools cannot use libvirt's secret. */
