@@ -132,7 +132,7 @@ static int read_virtualbox(const struct ovf *ovf, struct err *e)
     vm->has_tpm =
         foreign_matches(ovf_attribute(ovf_child(hardware, "TrustedPlatformModule"), "type").text, "v[12]*");
     if (ovf_child(ovf_child(hardware, "SharedFolders"), "SharedFolder") != NULL) {
-        foreign_note(vm, "shared folders are not imported");
+        foreign_note(vm, "shared directories are not imported");
     }
     if (ovf_child_with(ovf_child(hardware, "UART"), "Port", "enabled", "true") != NULL) {
         foreign_note(vm, "the connections of serial ports are not imported");
@@ -165,7 +165,7 @@ static void read_ovirt_nic(const xmlNode *item, struct foreign_nic *nic)
     nic->isolated = nic->network.text[0] == '\0';
     if (bus == 0 && slot > 0 && slot <= PCI_SLOT_MAX) { /* i440FX */
         nic->slot = (unsigned)slot;
-    } else if (slot == 0 && bus > 0 && bus <= UINT8_MAX) { /* Q35 */
+    } else if (slot == 0 && bus > 0 && bus <= UINT8_MAX) { /* q35 */
         nic->pci_bus = (unsigned)bus;
     }
 }

@@ -333,7 +333,7 @@ static void note_omitted_devices(const struct vmx *vmx, struct foreign_vm *vm)
         {"floppy[0-9].present", "floppy drives"},
         {"sound.present", "sound cards"},
         {"nvdimm*:*.present", "NVDIMMs"},
-        {"sharedFolder*.present", "shared folders"},
+        {"sharedFolder*.present", "shared directories"},
         {"usb*.autoConnect.device*", "USB devices of the host"},
         {"guestinfo.@(ovfEnv|userdata|metadata|ignition*)", "the guestinfo settings"},
     };
