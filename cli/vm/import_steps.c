@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "domain/clone.h"
-#include "domain/firmware.h"
 #include "output/output.h"
 #include "replica/received.h"
 #include "request/client.h"
@@ -84,7 +83,6 @@ static struct cli_text find_owner_of_uuid(struct vm_import *im, const char *uuid
     AUTO_JSON struct json_object *known = NULL;
     AUTO_JSON struct json_object *sites = NULL;
     AUTO_JSON struct json_object *replicas = NULL;
-    char directory[FIRMWARE_PATH_SIZE];
     struct err err = ERR_INIT;
 
     put_bool(query, "own", true);
@@ -96,13 +94,8 @@ static struct cli_text find_owner_of_uuid(struct vm_import *im, const char *uuid
     if (out_find(replicas, "uuid", uuid) != NULL) {
         return cli_format("the replica '%s'", out_text(out_find(replicas, "uuid", uuid), "vm"));
     }
-    if (im->devices.spec.firmware == SPEC_BIOS && !im->devices.spec.has_tpm) {
-        return (struct cli_text){""};
-    }
-    if (firmware_build_dir_path_on_volume(out_text(im->disks.place, "home"),
-                                          out_text(im->disks.request, "vm"), uuid, directory) &&
-        access(directory, F_OK) == 0) {
-        return cli_format("a removed VM's firmware state in '%s'", directory);
+    if (!get_bool(im->disks.place, "disk_sets") && new_vm_firmware_dir_exists(&im->disks, uuid)) {
+        return cli_format("a removed VM, whose firmware directory is still on the volume");
     }
     return (struct cli_text){""};
 }

@@ -7,9 +7,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/disk_set.h"
 #include "common/units.h"
 #include "config/model.h"
 #include "domain/firmware.h"
+#include "domain/restore.h"
 #include "output/output.h"
 #include "request/client.h"
 #include "request/wait.h"
@@ -130,6 +132,14 @@ int new_vm_choose_network(const struct new_disks *n, const char *given, char out
 }
 
 /* ---- adding the VM ---- */
+
+bool new_vm_firmware_dir_exists(const struct new_disks *n, const char *uuid)
+{
+    char dir[FIRMWARE_PATH_SIZE];
+
+    (void)disk_set_format_firmware_dir(dir, sizeof dir, out_text(n->place, "home"), NULL, vm_name(n), uuid);
+    return access(dir, F_OK) == 0;
+}
 
 int new_vm_place_firmware(const struct new_disks *n, struct domain *d)
 {
@@ -271,6 +281,12 @@ int new_vm_define(struct new_disks *n, struct domain_spec *spec, struct domain *
     xml = spec_write_xml(spec, &err);
     if (xml == NULL || domain_load(xml, strlen(xml), "the new definition", d, &err) != 0) {
         return fail(n, &err);
+    }
+    if (get_bool(n->place, "disk_sets") && new_vm_firmware_dir_exists(n, n->uuid)) { /* a repeated import */
+        restore_set_disk_set_id(d, out_text(n->request, "id"));
+        if (domain_renew(d) != 0) {
+            return cli_refuse(n->c, RC_NO_MEMORY, NULL, "out of memory");
+        }
     }
     return new_vm_place_firmware(n, d);
 }

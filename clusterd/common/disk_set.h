@@ -2,7 +2,8 @@
  * disk_set.h - the ID of a VM's set of disks, which is part of the name of its firmware directory.
  *
  * A restore gives a VM new disks, while the old ones remain with their UEFI variables, TPM state and snapshot
- * list. It therefore writes a new ID into the <metadata> of the domain XML. Other VMs have no ID.
+ * list. It therefore writes a new ID into the <metadata> of the domain XML. So does a repeated import.
+ * Other VMs have no ID.
  */
 #ifndef CLUSTERD_COMMON_DISK_SET_H
 #define CLUSTERD_COMMON_DISK_SET_H
