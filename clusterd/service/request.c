@@ -180,9 +180,8 @@ static int submit_command_event_to_shell(struct call *c, uint64_t request_id)
     const struct op *creation = c->creation != 0 ? state_op(c->view.s, c->creation) : NULL;
 
     (void)snprintf(c->event.by, sizeof c->event.by, "%s", creation != NULL ? creation->by : c->ctx->by);
-    if (c->creation != 0 && (create_is_commit(c->event.kind) || c->event.kind == EV_CMD_CREATE) &&
-        event_putf(&c->event, "creation", "%" PRIu64, c->creation) != 0) {
-        return err_set(c->err, RC_NO_MEMORY, "out of memory");
+    if (create_is_commit(c->event.kind) || c->event.kind == EV_CMD_CREATE) {
+        c->event.id = c->creation;
     }
     if (check_event_size(c) != 0) {
         return c->err->rc;

@@ -1,7 +1,6 @@
 /* serve_replace.c - handles the requests of `vm restore --replace` (core/op/replace.h). */
 #include "service/handler.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 
 #include "core/op/replace.h"
@@ -29,9 +28,7 @@ static int handle_replace_check(struct call *c, struct json_object **result)
 
 static int handle_replace_hold(struct call *c, struct json_object **result)
 {
-    if (event_putf(&c->event, "creation", "%" PRIu64, c->creation) != 0) {
-        return err_set(c->err, RC_NO_MEMORY, "out of memory");
-    }
+    c->event.id = c->creation;
     return fill_subject(c, result);
 }
 

@@ -76,7 +76,7 @@ void create_send_hold(struct host *h, uint64_t op, uint64_t session)
     if (o != NULL && sim.phase == PHASE_CHAOS) {
         event_init(&e, EV_CMD_VM_HOLD);
         text_copy(e.subject, sizeof e.subject, o->subject);
-        event_putf(&e, "creation", "%llu", (unsigned long long)op);
+        e.id = op;
         operator_asks(h, &e);
     }
 }
@@ -98,7 +98,7 @@ void create_send_edit(struct host *h, uint64_t op, uint64_t session)
         if (replaces_disks(op) && (vm->op != 0 || chance(500))) { /* also if the hold was refused */
             e.kind = EV_CMD_VM_REPLACE;
         }
-        event_putf(&e, "creation", "%llu", (unsigned long long)op);
+        e.id = op;
         operator_asks(h, &e);
     }
 }

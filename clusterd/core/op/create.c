@@ -23,7 +23,7 @@ unsigned create_count_unfinished(const struct state *s, uint32_t node)
 /* Without its job, the operation's failure may already be decided. */
 struct op *require_running_creation(struct apply *a)
 {
-    struct op *o = state_op(a->s, event_get_u64(a->e, "creation", 0));
+    struct op *o = state_op(a->s, a->e->id);
 
     if (!is_unfinished_creation(o) || !op_has_job(a->s, o->id)) {
         (void)reject(a, RC_REFUSED, "the creation was cancelled or has failed (D14)");
@@ -83,7 +83,7 @@ static int begin_creation(struct apply *a)
 {
     struct op *o;
 
-    if (event_get(a->e, "creation") != NULL) {
+    if (a->e->id != 0) {
         return name_vm(a);
     }
     if (!creation_id_is_valid(event_get(a->e, "order"))) {
@@ -122,7 +122,7 @@ bool create_is_commit(enum event_kind kind)
 
 int create_apply_commit(struct apply *a, int (*command)(struct apply *a))
 {
-    uint64_t id = event_get_u64(a->e, "creation", 0);
+    uint64_t id = a->e->id;
     struct op *o;
     int rc;
 

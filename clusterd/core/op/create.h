@@ -2,7 +2,7 @@
  * create.h - the operation that makes a new VM or disk (docs/dev/creation.md).
  *
  * Its one job runs once, on the node that holds the command line. The job's worker commits the result with
- * an ordinary command, such as EV_CMD_VM_ADD, whose field "creation" names the operation. The operation is
+ * an ordinary command, such as EV_CMD_VM_ADD, whose `id` names the operation. The operation is
  * not the VM's own (vm->op), so it never delays a start or a recovery.
  */
 #ifndef CLUSTERD_CORE_OP_CREATE_H

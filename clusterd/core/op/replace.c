@@ -72,7 +72,7 @@ static int begin_holding_vm(struct apply *a)
     if (o == NULL) {
         return a->out->rc;
     }
-    o->parent = event_get_u64(a->e, "creation", 0);
+    o->parent = a->e->id;
     op_become(a, o, OPS_RUNNING);
     return 0;
 }
@@ -100,7 +100,7 @@ int cmd_vm_replace(struct apply *a)
     if (vm == NULL || check_vm(a, vm) != 0) {
         return a->out->rc;
     }
-    if (o == NULL || o->kind != OP_REPLACE || o->parent != event_get_u64(a->e, "creation", 0)) {
+    if (o == NULL || o->kind != OP_REPLACE || o->parent != a->e->id) {
         return reject(a, RC_REFUSED, "VM '%s' may have run or changed during the restore (D17)", vm->name);
     }
     if (!definition_is_whole(a->e) || strcmp(event_get(a->e, "uuid"), vm->uuid) != 0) {
