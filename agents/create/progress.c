@@ -64,8 +64,7 @@ void progress_begin_step(const char *fmt, ...)
     }
 }
 
-/* Returns false unless the copy belongs to an operation, whose progress clusterctl shows. */
-static bool report_to_operation(double fraction)
+bool progress_report_to_operation(double fraction)
 {
     const char *fd = getenv(CREATION_PROGRESS_FD);
     static long reported_ms;
@@ -79,7 +78,7 @@ static bool report_to_operation(double fraction)
 
 void progress_show(double fraction)
 {
-    if (!report_to_operation(fraction) && !now.quiet && now.step[0] != '\0' &&
+    if (!progress_report_to_operation(fraction) && !now.quiet && now.step[0] != '\0' &&
         progress_line_is_due(&now.line)) {
         progress_line_show(&now.line, "%s: %s: %.0f %%", now.vm_name, now.step, 100 * fraction);
     }

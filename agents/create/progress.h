@@ -16,6 +16,8 @@ void progress_init(const char *vm_name, bool quiet, int (*watch)(void *ctx, stru
 /* Announces a step, such as "copying disk vda". */
 void progress_begin_step(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void progress_show(double fraction);
+/* Needs no progress_init(). Returns false unless this process works for an operation, which then shows it. */
+bool progress_report_to_operation(double fraction);
 void progress_end_step(void);
 /* Returns RC_OK if the work is to continue. */
 int progress_check(struct err *e);

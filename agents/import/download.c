@@ -6,6 +6,7 @@
 #include "common/cleanup.h"
 #include "common/rc.h"
 #include "common/units.h"
+#include "create/progress.h"
 #include "import/report.h"
 #include "import/scratch.h"
 
@@ -47,6 +48,9 @@ static size_t receive(char *data, size_t size, size_t count, void *context)
     }
     if (t->rc == RC_OK) {
         t->rc = scratch_append(t->fd, t->file, data, size * count, t->e);
+    }
+    if (length > 0) {
+        (void)progress_report_to_operation((double)t->file->size / (double)length);
     }
     report_progress("downloading '%s': %s of %s", printable(t->file->name).text,
                     size_text(t->file->size).text,

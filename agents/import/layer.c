@@ -9,6 +9,7 @@
 #include "disk/image_length.h"
 #include "disk/qemu_img.h"
 #include "import/foreign_vm.h"
+#include "create/progress.h"
 #include "import/report.h"
 #include "import/scratch.h"
 #include "volume/volume.h"
@@ -87,6 +88,9 @@ struct download {
 static void advance(struct download *d, size_t len)
 {
     d->at += len;
+    if (d->expected > 0 && d->at <= d->expected) {
+        (void)progress_report_to_operation((double)d->at / (double)d->expected);
+    }
     report_progress("copying '%s': %s of %s", printable(d->name).text, size_text(d->at).text,
                     size_text(d->at > d->expected ? d->at : d->expected).text);
 }
