@@ -4,9 +4,11 @@
  */
 #include <inttypes.h>
 #include <libxml/tree.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/files.h"
 #include "domain/change.h"
@@ -22,6 +24,9 @@
 /* The pending definition, and its differences from the current one. */
 static struct domain next;
 static struct domain_changes changes;
+
+/* Has a file for each hot-unplug that a guest has ignored, so that later changes do not wait for it again. */
+#define IGNORED_UNPLUGS "/run/clusterd/unplugs"
 
 /* One change that is being applied to the running VM. */
 struct live_change {
@@ -98,17 +103,26 @@ static bool attach_device(struct live_change *l)
 static bool detach_device(struct live_change *l)
 {
     bool there = vm_has_device(l->dom, l->c->was, false);
+    char marker[PATH_MAX];
 
+    (void)snprintf(marker, sizeof marker, IGNORED_UNPLUGS "/%s.%u %s", vm.uuid, virDomainGetID(l->dom),
+                   l->c->text);
     if (there && !call_libvirt_with_device_xml(l, l->c->was, virDomainDetachDeviceFlags)) {
         return false;
     }
     while (there && ocf_left_ms() > SPARE_MS && !bounded_cancelled()) {
         there = vm_has_device(l->dom, l->c->was, false);
+        if (access(marker, F_OK) == 0) {
+            break;
+        }
         ocf_sleep_ms(there ? GONE_MS : 0);
     }
     if (there) {
+        (void)files_mkdirs(IGNORED_UNPLUGS, 0700, NULL);
+        (void)files_replace(marker, "", 0, 0600, NULL);
         return leave_pending(l, "the guest OS did not complete the hot-unplug of the device");
     }
+    (void)unlink(marker);
     hotplug_disk_release(l->dom, disk_of_device(&vm.domain, l->c->was));
     return true;
 }
