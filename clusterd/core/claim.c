@@ -223,6 +223,17 @@ bool node_drop_claims(struct apply *a, uint32_t node, uint64_t since)
     return doubt;
 }
 
+void node_keep_claims_of_failed_migrations(struct apply *a, uint32_t node)
+{
+    for (unsigned i = 0; i < a->s->vms && a->s->level >= 9; i++) {
+        struct claim *c = vm_claim(a->s->vm[i], node);
+
+        if (c != NULL && c->half && c->from == 0 && c->obs == OBS_UNKNOWN && a->s->vm[i]->owner != node) {
+            c->arrived = a->index;
+        }
+    }
+}
+
 void node_drop_cut_off(struct apply *a, uint32_t node, uint64_t since)
 {
     for (unsigned i = 0; i < a->s->vms; i++) {

@@ -119,6 +119,9 @@ bool claim_saved_from(const struct vm *vm, uint32_t node, uint64_t save);
  * such a one.
  */
 bool node_drop_claims(struct apply *a, uint32_t node, uint64_t since);
+/* C1: a failed migration may have reached the node after its reboot, and left a paused QEMU there. Makes
+ * these claims outlast the new boot ID, until the node's inventory. */
+void node_keep_claims_of_failed_migrations(struct apply *a, uint32_t node);
 /* D7: the same for those alone that cannot write to any of their files from there. */
 void node_drop_cut_off(struct apply *a, uint32_t node, uint64_t since);
 /* What is known of VMs on a node is not known any more; the claims stay. */

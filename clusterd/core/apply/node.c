@@ -335,6 +335,7 @@ int apply_node_up(struct apply *a)
         exclusive_release_node_holds(a->s, n->id);
         loss_clear_for_down_node(a->s, n->id);
         node_disarm(a, n);
+        node_keep_claims_of_failed_migrations(a, n->id);
         (void)node_drop_claims(a, n->id, 0);     /* N1: a new boot id proves that its old VMs are gone */
         node_drop_orphans(a, n->id, n->session); /* and so are the fence agents that it ran */
     } else {
