@@ -3,6 +3,7 @@
 #include <fnmatch.h>
 #include <string.h>
 
+#include "common/buf.h"
 #include "common/rc.h"
 
 #define BLANKS      " \t"
@@ -144,11 +145,13 @@ static bool parse_block(struct lines *lines, struct json_object *keys)
 
 int ssh_keys_parse(const char *text, size_t length, struct json_object *keys, struct err *err)
 {
-    AUTO_FREE char *copy = strdup(text);
-    struct lines lines = {.rest = copy};
+    CLEANUP(buf_fini) struct buf copy = BUF_INIT;
+    struct lines lines = {0};
     const size_t before = list_length(keys);
 
-    if (copy == NULL) {
+    buf_raw(&copy, text, length + 1);
+    lines.rest = (char *)copy.data;
+    if (copy.failed) {
         return err_set(err, RC_NO_MEMORY, "out of memory");
     }
     if (strlen(text) != length) {
