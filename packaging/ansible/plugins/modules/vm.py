@@ -256,7 +256,7 @@ def warn_about_creation_options(task: Task, vm: Json) -> None:
 
     if network is not None and network.split(":")[-1] not in (networks or {"none"}):
         warn("network", "nic")
-    if storage is not None and name not in (task.find("volume", storage) or {}).get("vms", []):
+    if storage is not None and name not in (task.find("volume", storage) or {}).get("vm_names", []):
         warn("storage", f"migrate {name} --storage {storage}")
     source = domain.find("devices/disk[@device='disk']/source[@file]")
     if size is not None and source is not None:
