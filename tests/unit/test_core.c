@@ -867,6 +867,8 @@ static void options_say_what_they_take(void **unused)
     assert_non_null(strstr(err.hint, "clusterctl option list"));
     assert_int_equal(options_set(&o, 1, "memory_reserve_mib", "1", &err), RC_REFUSED); /* A13 */
     assert_int_equal(options_set(&o, 2, "memory_reserve_mib", "1", &err), 0);
+    assert_int_equal(options_set(&o, 8, "quiet_hours", "2:00-4:00", &err), RC_USAGE);
+    assert_int_equal(options_set(&o, 9, "quiet_hours", "2:00-4:00", &err), 0);
     assert_int_equal(options_set(&o, FEATURE_LEVEL, "migrations_per_node", "-1", &err), RC_USAGE);
     assert_int_equal(options_set(&o, FEATURE_LEVEL, "migrations_per_node", "99999999999", &err), RC_USAGE);
     for (unsigned i = 0; i < n; i++) { /* each default is a value that it takes itself */

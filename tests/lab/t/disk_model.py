@@ -5,6 +5,7 @@ test writes."""
 
 import dataclasses
 import os
+import threading
 import xml.etree.ElementTree as ET
 
 from changing import check
@@ -13,7 +14,7 @@ FIRMWARE = "firmware"
 BACKUPS = "/srv/vol2/backups"
 READ_IMAGES = """n=0
 while [ $# -gt 0 ]; do
-    qemu-img convert -U ${2:+-l "snapshot.name=$2"} -O raw "$1" /run/image-$n
+    qemu-img convert -U ${2:+-l "snapshot.name=$2"} -O raw "$1" "$0-$n"
     n=$((n + 1)); shift 2
 done"""
 
@@ -63,9 +64,12 @@ def pair_with_images(disks, paths):
 
 def compare_images(host, images):
     """IMAGES has (path, snapshot or "", Disk)."""
-    host.run("sh", "-ec", READ_IMAGES, "sh", *(word for image in images for word in image[:2]), deadline_s=120)
+    copy = f"/run/image-{threading.get_ident()}"
+    host.run("sh", "-ec", READ_IMAGES, copy, *(word for image in images for word in image[:2]), deadline_s=120)
     for number, (path, snapshot, disk) in enumerate(images):
-        seen = host.file(f"/run/image-{number}").read_bytes()
+        seen = host.file(f"{copy}-{number}").read_bytes()
+        if snapshot:  # qemu-img gives it the present size of the image
+            seen = seen[:len(disk.data)]
         if seen != disk.data:
             raise AssertionError(f"{path} {snapshot} has {len(seen)} bytes, and the model {len(disk.data)}; "
                                  f"they differ from byte {len(os.path.commonprefix([seen, disk.data]))}")
