@@ -1,7 +1,7 @@
 """A model of what each disk, snapshot and recovery point must contain, and its comparison with a cluster.
 
-A set of disks is {target: Disk}. The UEFI variables count as the disk FIRMWARE. The guests only halt, so nothing but the
-test writes."""
+A set of disks is {target: Disk}. The UEFI variables count as the disk FIRMWARE. The guests only halt, so nothing but
+the test writes."""
 
 import dataclasses
 import os
