@@ -324,7 +324,7 @@ static int conclude(const struct follower *f, struct err *err)
 
 int creation_send_and_follow(struct cli *c, const struct creation_order *order)
 {
-    /* A second Ctrl-C ends this process at once. */
+    /* A second Ctrl-C terminates this process immediately. */
     const struct sigaction action = {.sa_handler = on_interrupt, .sa_flags = (int)SA_RESETHAND};
     struct follower f = {.c = c, .node = order->node, .logged_ms = client_now_ms()};
     struct err err = ERR_INIT;

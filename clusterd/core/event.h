@@ -272,11 +272,11 @@
     X(EV_VM_FALLBACK, "vm-fallback", 'D', 9)                                                                 \
     /* D16: the pending changes of subject are dropped */                                                    \
     X(EV_CMD_VM_DISCARD, "vm-discard", 'C', 9)                                                               \
-    /* D14: subject, node; kv order, command. With kv creation, it only sets that operation's subject. */    \
+    /* D14: subject, node; kv order, command. With an id, it only sets that operation's subject. */          \
     X(EV_CMD_CREATE, "create", 'C', 9)                                                                       \
-    /* D17: begins OP_REPLACE: subject; kv creation */                                                       \
+    /* D17: begins OP_REPLACE: subject; id = its OP_CREATE */                                                \
     X(EV_CMD_VM_HOLD, "vm-hold", 'C', 9)                                                                     \
-    /* D17: subject; the new definition, as in EV_CMD_VM_EDIT; kv creation */                                \
+    /* D17: subject; the new definition, as in EV_CMD_VM_EDIT; id = its OP_CREATE */                         \
     X(EV_CMD_VM_REPLACE, "vm-replace", 'C', 9)
 
 /* What to do about a refusal that the cluster's level is the reason of. */

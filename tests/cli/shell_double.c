@@ -164,6 +164,7 @@ struct request_ctx double_ctx(void)
                               .store = &store,
                               .volume_dir = "/var/lib/clusterd/volumes",
                               .by = "root@node1",
+                              .runs_workers = true,
                               .vm_agent = "/nonexistent",
                               .hypervisor = "test:///",
                               .migration_uri = "test://%s/"};

@@ -241,8 +241,6 @@ static void event_word(const struct rig *r, struct event *e, char *word)
         e->to = node_id(value);
     } else if (strcmp(word, "id") == 0) {
         e->id = id_named(r, value);
-    } else if (strcmp(word, "creation") == 0) {
-        event_putf(e, word, "%llu", (unsigned long long)id_named(r, value));
     } else if (strcmp(word, "index") == 0) {
         e->index = strcmp(value, "loss") == 0   ? r->s->node[e->to].loss
                    : strcmp(value, "now") == 0  ? r->index

@@ -19,7 +19,7 @@ void create_draw_command(void)
     struct host *h = sim.seed % 3 == 2 ? operator_host() : NULL;
     struct event e;
 
-    if (h == NULL || shell_state(h->sh)->level < event_level(EV_CMD_CREATE) || !chance(400)) {
+    if (h == NULL || shell_state(h->sh)->level < event_level(EV_CMD_CREATE)) {
         return;
     }
     if (sim.new_disks > 0 && chance(250)) {
@@ -27,7 +27,7 @@ void create_draw_command(void)
         e.id = sim.new_disk[sim.new_disks - 1].op;
     } else {
         event_init(&e, EV_CMD_CREATE);
-        e.node = (uint32_t)between(1, (uint64_t)sim.n);
+        e.node = chance(800) ? (uint32_t)h->id + 1 : (uint32_t)between(1, (uint64_t)sim.n);
         snprintf(e.subject, sizeof e.subject, "%s", sim.vm[draw((uint64_t)sim.vms)].name);
         event_put(&e, "order", "0000abcd");
         event_put(&e, "command", "vm disk add");
@@ -48,6 +48,7 @@ void create_prepare(struct agent *a, const char *request)
 
     a->tag = strtoull(strchr(request, ' '), NULL, 10);
     a->timeout_ms = 60000;
+    a->launcher_dies = chaos() && chance(100) && kept(STREAM_AGENT, a->number);
     if (sim.new_disks == NEW_DISKS_KEPT) {
         memmove(sim.new_disk, sim.new_disk + 1, --sim.new_disks * sizeof *sim.new_disk);
     }
