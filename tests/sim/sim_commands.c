@@ -385,7 +385,9 @@ void commands_draw(struct host *h)
     if (h != NULL && chance(150)) {
         move_mates(h);
     }
-    create_draw_command();
+    for (int i = 0; i < 3; i++) {
+        create_draw_command();
+    }
 }
 
 void operator_together(struct host *h, int vm)

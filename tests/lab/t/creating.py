@@ -21,7 +21,7 @@ SMALL = ("--memory", "64M", "--cpus", "1")
 KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIPYP1FnnVvpOMvS5cBjyvrMvtUOWEIaxM0Yf8kqiQ1vM bob's \"key\": #1"
 # These copy slowly, so that a test can act during a copy.
 SLOW_QEMU_IMG = """#!/bin/sh
-[ "$1 $2" != "convert -n" ] || { shift; set -- convert -r 1M "$@"; }
+[ "$1 $2" != "convert -n" ] || { shift; set -- convert -m 1 -r 1M "$@"; }
 exec /usr/bin/qemu-img "$@"
 """
 SLOW_QEMU_NBD = """#!/bin/sh
