@@ -73,7 +73,7 @@ tests_unit_test_corosync_SOURCES = tests/unit/test_corosync.c tests/unit/corosyn
 tests_unit_test_corosync_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(GLIB_CFLAGS) $(CPG_CFLAGS) $(QUORUM_CFLAGS) $(CMAP_CFLAGS)
 tests_unit_test_corosync_LDADD = libadapters.a libcommon.a $(CMOCKA_LIBS) $(GLIB_LIBS) $(QB_LIBS) $(COROSYNC_LIBS)
 check_PROGRAMS += tests/unit/test_daemon
-tests_unit_test_daemon_SOURCES = clusterd/main.c clusterd/dump.c clusterd/observer.c clusterd/replay.c \
+tests_unit_test_daemon_SOURCES = clusterd/main.c clusterd/command_line.c clusterd/dump.c clusterd/observer.c clusterd/replay.c \
 	tests/unit/test_daemon.c tests/unit/corosync_double.c tests/unit/corosync_double.h
 tests_unit_test_daemon_LDFLAGS = -Wl,--wrap=main,--wrap=shell_new
 tests_unit_test_daemon_CPPFLAGS = $(clusterd_clusterd_CPPFLAGS)
