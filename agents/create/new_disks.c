@@ -82,8 +82,10 @@ static int plan(struct creation *c, struct json_object *request, struct err *e)
     pending_set_storage_access(place);
     while (rc == RC_OK && c->disks < list_length(disks)) {
         struct new_disk *d = &c->disk[c->disks];
+        struct json_object *o = json_object_array_get_idx(disks, c->disks++);
 
-        rc = new_disk_init(d, json_object_array_get_idx(disks, c->disks++), c->storage != NULL, e);
+        /* A read-only disk, such as a restored cloud-init image, is always a file. */
+        rc = new_disk_init(d, o, c->storage != NULL && !get_bool(o, "read_only"), e);
         if (get_bool(d->request, "raw")) {
             d->format = "raw";
         }

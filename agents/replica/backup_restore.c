@@ -255,6 +255,7 @@ static struct json_object *list_disks_to_create(const struct restore *r)
         o = json_object_new_object();
         put_text(o, "kind", "stream");
         put_text(o, "target", k->target);
+        put_bool(o, "read_only", !k->writable);
         put_bool(o, "raw", strcmp(k->format, "qcow2") != 0);
         message_put_number(o, "source_size", image->size);
         message_put_number(o, "data", estimate_data(&r->store, image));
