@@ -328,6 +328,14 @@ bool member_leaves(void)
     return false;
 }
 
+/* D9: a node that had mounted a copy gets the witness's vote only after the volume was verified again. */
+static bool has_copy_of_witness(const struct state *st, uint32_t node)
+{
+    const struct volume *v = state_volume(st, st->witness.volume);
+
+    return v != NULL && (v->id.different & NODE_BIT(node)) != 0;
+}
+
 /*
  * The faults have ended, and all who were added have their votes: as many as the others can do without break
  * for good, beside a node that was added and never came.
@@ -357,6 +365,9 @@ static void lose_voters(void)
         h = &sim.hosts[m->v[i].node - 1];
         if (!h->broken && (m->v[i].votes == 0 || h->sh == NULL || !journal_is_open(h->sh->replica.j))) {
             return; /* one that was away while the members changed has a vote, and is not here yet */
+        }
+        if (!h->broken && has_copy_of_witness(h->sh->replica.st, m->v[i].node)) {
+            return;
         }
     }
     for (size_t first = draw(m->n), i = 0; i < m->n; i++) {
