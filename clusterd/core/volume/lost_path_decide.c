@@ -252,7 +252,21 @@ bool quorum_holds_without_node(const struct decide *d, uint32_t node, char why[T
                d->w->witness;
 
     text_format(why, TEXT_SIZE, "the remaining nodes would lose quorum (S2)");
-    return 2 * left > all;
+    if (2 * left <= all) {
+        return false;
+    }
+    /* N6, D8: the state does not yet show the loss of a node that has just left the membership. */
+    for (node_set gone = d->w->members & ~d->w->present & ~NODE_BIT(node); gone != 0; gone &= gone - 1) {
+        const struct node *other = state_node(d->s, node_set_first(gone));
+
+        if (other != NULL && other->state == NODE_ONLINE) {
+            text_format(why, TEXT_SIZE,
+                        "VMs are moved off only one failing node at a time, and node '%s' is %s", other->name,
+                        "not responding");
+            return false;
+        }
+    }
+    return true;
 }
 
 /* Whether an operator has cancelled the drain for this loss. It is then not begun again (L2). */
