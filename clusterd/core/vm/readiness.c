@@ -40,8 +40,8 @@ const char *readiness_first_finding(const struct event *e)
     return text;
 }
 
-static bool finding_differs(const struct state *s, const struct vm *vm, const struct event *e,
-                            node_set self, enum start_finding finding)
+static bool finding_differs(const struct state *s, const struct vm *vm, const struct event *e, node_set self,
+                            enum start_finding finding)
 {
     const char *text = event_get(e, finding_keys[finding]);
     node_set reporters = vm->readiness.reporters[finding];
