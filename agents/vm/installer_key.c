@@ -1,7 +1,9 @@
 #include "vm/installer_key.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <linux/input-event-codes.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "domain/firmware.h"
@@ -9,7 +11,6 @@
 #include "vm/action.h"
 
 #define INTERVAL_MS   500
-#define TOTAL_MS      45000
 #define RESERVE_MS    10000
 #define IDLE_MS       10000      /* after the last read, the prompt has expired or the medium does not boot */
 #define LOADING_BYTES (16 << 20) /* more than is read before the prompt */
@@ -27,12 +28,11 @@ bool installer_key_is_needed(const struct domain *d)
 void installer_key_press(virDomainPtr dom, const struct domain *d)
 {
     const struct domain_disk *drive = spec_find_by_serial(d, SPEC_INSTALLER_SERIAL);
-    const long deadline = ocf_now_ms() + TOTAL_MS;
-    long idle_at = deadline;
+    const long started = ocf_now_ms();
+    long idle_at = LONG_MAX;
     long long bytes_read = 0;
 
-    while (ocf_now_ms() < deadline && ocf_now_ms() < idle_at && ocf_left_ms() > RESERVE_MS &&
-           !bounded_cancelled()) {
+    while (ocf_now_ms() < idle_at && ocf_left_ms() > RESERVE_MS && !bounded_cancelled()) {
         unsigned key = KEY_SPACE;
         virDomainBlockStatsStruct stats;
 
@@ -42,7 +42,7 @@ void installer_key_press(virDomainPtr dom, const struct domain *d)
         }
         if (stats.rd_bytes > bytes_read) {
             bytes_read = stats.rd_bytes;
-            idle_at = ocf_now_ms() + IDLE_MS;
+            idle_at = ocf_now_ms() + MAX(IDLE_MS, ocf_now_ms() - started); /* longer on a slow host */
         }
         if (bytes_read > 0 && virDomainSendKey(dom, VIR_KEYCODE_SET_LINUX, 0, &key, 1, 0) < 0) {
             return;
