@@ -194,6 +194,8 @@ static void decide_creation_step(struct decide *d, const struct op *o)
         decide_op_end(d, o, OPS_FAILED, "the node was lost, or its clusterd stopped, during the creation");
     } else if (decide_ready(d, o->node)) {
         decide_job(d, o);
+    } else if (core_ailment(d->w, o->node) != NULL && (d->w->slow & NODE_BIT(o->node)) == 0) {
+        decide_op_end(d, o, OPS_FAILED, core_ailment(d->w, o->node)); /* L2 */
     }
 }
 
