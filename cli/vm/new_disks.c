@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/new_disks.h"
@@ -90,6 +91,7 @@ static int take_lock(struct new_disks *n, struct err *err)
 {
     const struct cli_text path = cli_format(NEW_DISKS_LOCK, out_text(n->request, "id"));
 
+    (void)mkdir("/run/clusterd", 0755); /* clusterd may use another run_dir */
     n->lock = open(path.text, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     return n->lock >= 0 && flock(n->lock, LOCK_SH | LOCK_NB) == 0
                ? 0
