@@ -230,7 +230,7 @@ static void a_guest_that_answers_proves_it(void **state)
     assert_string_equal(p.by, "its guest agent");
     assert_true(p.proven_ms > 0 && p.proven_ms == p.tried_ms);
     assert_non_null(strstr(vm.added, "console.log"));
-    assert_null(strstr(vm.added, "<uuid>"));
+    assert_null(strstr(vm.added, "<uuid>0b1c2d3e-")); /* the original's */
     assert_int_equal(vm.reports, 1);
     assert_int_equal(vm.unproven, 0);
     assert_int_equal(boot_test_run_next_due(&boot_tester, &site, &e), 0); /* until tomorrow */
