@@ -7,8 +7,8 @@ import sys
 import real
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lab/t"))
-import consoles  # noqa: E402
 from vms import Cluster  # noqa: E402
+import consoles  # noqa: E402
 
 LIT_PIXELS = """const canvas = document.querySelector(".console canvas");
     return !canvas?.width ? 0 : canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height).data

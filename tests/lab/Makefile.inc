@@ -40,4 +40,5 @@ tests_lab_lab_qemu_CFLAGS = $(standin_cflags)
 tests_lab_lab_qemu_LINK = $(CC) $(standin_cflags) $(CFLAGS) -static -o $@
 EXTRA_DIST += tests/lab/standin/record tests/lab/standin/recorded
 EXTRA_DIST += tests/lab/README.md tests/lab/lab tests/lab/run tests/lab/tour \
-	tests/lab/host/boot tests/lab/host/lvm tests/lab/guest/firmware tests/lab/guest/init tests/lab/lablib tests/lab/t
+	tests/lab/host/boot tests/lab/host/lvm tests/lab/guest/firmware tests/lab/guest/init tests/lab/lablib tests/lab/t \
+	tests/lab/helpers

@@ -11,9 +11,11 @@ NO_DOCS = ["!*.md", "!*.8"]
 PRODUCT = ["configure.ac", "Makefile.am", "clusterd", "agents", "cli", "xml", "packaging"]
 LAB = [*PRODUCT, *NO_DOCS, *(f"tests/lab/{name}" for name in "Makefile.inc guest host lab lablib standin".split())]
 SIMULATORS = ["configure.ac", "Makefile.am", "clusterd", "tests/sim", "!tests/sim/RECORD", *NO_DOCS]
-CODE = [*PRODUCT, *NO_DOCS, "tests", "!tests/lab/t/*", "!tests/hosts/*", "!tests/agents/*.py", "!*/RECORD"]
+LAB_MODULES = ["tests/lab/t", "tests/lab/helpers"]
+NO_LAB_TESTS = [f"!{directory}/*" for directory in LAB_MODULES]
+CODE = [*PRODUCT, *NO_DOCS, "tests", *NO_LAB_TESTS, "!tests/hosts/*", "!tests/agents/*.py", "!*/RECORD"]
 HOSTS = [*PRODUCT, "!*/README.md", "autogen.sh", "debian", "docs/install.md", "tests/hosts", "tests/on",
-         "tests/prepare", "tests/packages", "tests/lab", "!tests/lab/t/*"]
+         "tests/prepare", "tests/packages", "tests/lab", *NO_LAB_TESTS]
 EVERYTHING = ["."]
 KERNEL = "lablib.guest.kernel()"
 
@@ -41,9 +43,9 @@ PARTS = [
     ("kills", 10, CODE, "for one in store_killed cycle backup; do make -C build/run -s -j2 tests/replica/test_$one && "
      "build/run/tests/replica/test_$one all || exit 1; done"),
     ("nfs", 2, [*PRODUCT, *NO_DOCS, "tests/nfs"], "tests/nfs/run"),
-    ("cockpit", 3, [*LAB, "tests/cockpit", "tests/cli", "tests/lab/t/trial.py", "tests/lab/t/vms.py"],
+    ("cockpit", 3, [*LAB, "tests/cockpit", "tests/cli", *with_imports("tests/cockpit/t_console.py", LAB_MODULES)],
      "tests/cockpit/run"),
-    ("tour", 3, [*LAB, *with_imports("tests/lab/tour", ["tests/lab/t"])],
+    ("tour", 3, [*LAB, *with_imports("tests/lab/tour", LAB_MODULES)],
      "tests/lab/tour; status=$?; tests/lab/lab down; exit $status"),
     ("package", 12, [*HOSTS, "NEWS", "tests/packaging"], "tests/packaging/build"),
     ("hosts", 15, HOSTS, "tests/hosts/run"),
@@ -79,7 +81,7 @@ def _lab_test(path):
 
     script = f"tests/lab/t/{path.name}"
     without_page = [] if path.name.startswith("cockpit-") else ["!cli/cockpit/*"]
-    inputs = [*LAB, *without_page, *with_imports(script, ["tests/lab/t", "tests/cockpit"])]
+    inputs = [*LAB, *without_page, *with_imports(script, [*LAB_MODULES, "tests/cockpit"])]
     deadline_s = int((marks(r"deadline: (\d+)") or [300])[0])
     return Test(f"lab/{path.name}", script, inputs, deadline_s, deadline_s / 4, alone=bool(marks("alone")),
                 long=bool(marks("long")), preparations=(KERNEL, *marks("prepare: (.+)")))
