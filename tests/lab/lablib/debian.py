@@ -17,6 +17,9 @@ ExecStart=/bin/busybox nc -ll -p {SHELL_PORT} -e sh
 WantedBy=multi-user.target
 """
 DISK_SIZE = "900M"
+# mmdebstrap binds this machine's /dev/shm, /dev/pts and /sys into the new tree. If a timeout left them mounted here,
+# deleting the tree would delete their contents. With this prefix, its mounts stay private and its children die with it.
+OWN_NAMESPACES = ("unshare", "--mount", "--propagation=private", "--pid", "--mount-proc", "--kill-child")
 
 
 def image() -> pathlib.Path:
@@ -41,7 +44,7 @@ def _build(target: pathlib.Path, *options: str) -> pathlib.Path:
             root = new / "root"
             new.mkdir()
             run("mmdebstrap", "--mode=root", "--quiet", *options, "--dpkgopt=force-unsafe-io", "bookworm", root,
-                deadline_s=900)
+                prefix=OWN_NAMESPACES, deadline_s=900)
             (root / "etc/systemd/system/shell.service").write_text(SHELL_UNIT, encoding="ascii")
             (root / "etc/fstab").write_text("/dev/vda / ext4 defaults 0 0\n", encoding="ascii")
             run("chroot", root, "systemctl", "enable", "shell", "systemd-networkd")
