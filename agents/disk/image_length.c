@@ -56,7 +56,10 @@ static int read_range(const struct untrusted_file *file, uint64_t at, void *out,
 {
     int rc = require_range(file, at, len, e);
 
-    return rc != RC_OK ? rc : untrusted_file_read(file, at, out, len, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    return untrusted_file_read(file, at, out, len, e);
 }
 
 /* ---- formats with a directory of tables, whose entries locate the clusters ---- */
@@ -138,7 +141,10 @@ static int check_tables_and_data(struct tables *t, struct err *e)
 {
     int rc = walk_directory(t, e);
 
-    return rc != RC_OK ? rc : require_range(t->file, 0, t->data_end, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    return require_range(t->file, 0, t->data_end, e);
 }
 
 /* ---- qcow2 ---- */
@@ -299,7 +305,10 @@ static int check_compressed_grains(struct tables *t, struct err *e)
         return rc;
     }
     rc = read_range(t->file, t->data_end - sizeof length, length, sizeof length, e);
-    return rc != RC_OK ? rc : require_range(t->file, t->data_end, little_endian(length, 4), e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    return require_range(t->file, t->data_end, little_endian(length, 4), e);
 }
 
 /* VMware writes a stream's directory last, and then repeats the header with its location. */

@@ -227,7 +227,10 @@ static int check_extent_contents(const struct vmdk_extent *extent, const struct 
                    : reject("the file is shorter than the descriptor states", "copy the file again", e);
     }
     rc = untrusted_file_read(file, 0, head, sizeof head, e);
-    return rc != RC_OK ? rc : check_sparse_file(file, head, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    return check_sparse_file(file, head, e);
 }
 
 /* The extent lines of the descriptor that QEMU gets. They name exactly the files that were checked. */
@@ -345,7 +348,10 @@ static int read_descriptor_file(struct layer *layer, struct vmdk_descriptor *out
         strcasestr(text, "\nddb.") == NULL) {
         return reject("the VMDK descriptor is incomplete", "copy the file again", e);
     }
-    return rc != RC_OK ? rc : replace_descriptor(layer, out, &lines, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    return replace_descriptor(layer, out, &lines, e);
 }
 
 static int check_vmdk(struct layer *layer, const uint8_t *head, struct err *e)

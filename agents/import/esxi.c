@@ -195,7 +195,10 @@ int esxi_test_read(const struct esxi *host, const char *name, struct err *e)
     char input[3 + PATH_MAX] = "if=";
     int rc = locate(host, name, input + strlen(input), e);
 
-    return rc != RC_OK ? rc : run_quietly(host, WORDS("dd", "count=1", input), SILENCE_S, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    return run_quietly(host, WORDS("dd", "count=1", input), SILENCE_S, e);
 }
 
 int esxi_allocated_bytes(const struct esxi *host, const char *name, uint64_t *out, struct err *e)

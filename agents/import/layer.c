@@ -102,7 +102,7 @@ static int fail_nbd(struct err *e)
 
 static bool is_zero_cluster(const uint8_t *data, size_t left)
 {
-    return left >= CLUSTER_SIZE && data[0] == 0 && memcmp(data, data + 1, CLUSTER_SIZE - 1) == 0;
+    return left >= CLUSTER_SIZE && scratch_is_zero(data, CLUSTER_SIZE);
 }
 
 static int write_base(void *context, const uint8_t *data, size_t len, struct err *e)
@@ -198,8 +198,14 @@ static int merge_delta(const char *descriptor, uint64_t sectors, const char *ima
                    "json:{\"driver\":\"vmdk\",\"file\":{\"driver\":\"file\",\"filename\":\"%s\"},"
                    "\"backing\":{\"driver\":\"null-co\",\"size\":%" PRIu64 "}}",
                    descriptor, sectors * SECTOR);
-    rc = overlay_fd < 0 ? overlay_fd : qemu_img_convert(&convert, e);
-    return rc != RC_OK ? rc : qemu_img_run(commit, on_merge_progress, e);
+    if (overlay_fd < 0) {
+        return overlay_fd;
+    }
+    rc = qemu_img_convert(&convert, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    return qemu_img_run(commit, on_merge_progress, e);
 }
 
 static int copy_delta(const struct esxi *host, const struct layer *layer, uint64_t bytes, const char *image,
@@ -219,8 +225,13 @@ static int copy_delta(const struct esxi *host, const struct layer *layer, uint64
     if (rc == RC_OK) {
         rc = image_length_check_vmdk(&delta, e);
     }
-    rc = rc != RC_OK ? rc : write_descriptor(descriptor_fd, delta_fd, delta.path, layer->extent.sectors, e);
-    return rc != RC_OK ? rc : merge_delta(descriptor, layer->extent.sectors, image, e);
+    if (rc == RC_OK) {
+        rc = write_descriptor(descriptor_fd, delta_fd, delta.path, layer->extent.sectors, e);
+    }
+    if (rc != RC_OK) {
+        return rc;
+    }
+    return merge_delta(descriptor, layer->extent.sectors, image, e);
 }
 
 int layer_copy(const struct esxi *host, const struct layer *layer, const char *image, struct err *e)

@@ -252,6 +252,26 @@ static int read_disk(const struct ovf *ovf, const xmlNode *item, struct err *e)
     return read_disk_contents(ovf, path + (strncasecmp(path, "disk/", 5) == 0 ? 5 : 0), disk, e);
 }
 
+/* Such a disk may belong to another configuration, or to a kind of device that is not known here. */
+static void note_unattached_disks(const struct ovf *ovf)
+{
+    unsigned described = 0, attached = ovf->vm->media;
+
+    OVF_EACH(n, ovf_child(ovf->envelope, "DiskSection"), "Disk")
+    {
+        described += ovf_attribute(n, "fileRef").text[0] != '\0';
+    }
+    for (unsigned i = 0; i < ovf->vm->disks; i++) {
+        attached += ovf->vm->disk[i].file[0] != '\0';
+    }
+    if (ovf->systems == 1 && described > attached) {
+        foreign_note(
+            ovf->vm,
+            "warning: the file describes %u disk images, but the VM uses only %u; the rest is not imported",
+            described, attached);
+    }
+}
+
 /* ---- other devices ---- */
 
 static void read_cd_drive(const struct ovf *ovf, const xmlNode *item)
@@ -455,6 +475,7 @@ static int read_vm(struct ovf *ovf, struct buf *environment, struct err *e)
     if (ovf_choose(ovf, e) != RC_OK || ovf_properties_read(ovf, e) != RC_OK || read_items(ovf, e) != RC_OK) {
         return e->rc;
     }
+    note_unattached_disks(ovf);
     read_name_and_os(ovf);
     if (ovf_read_vendor_settings(ovf, e) != RC_OK || foreign_finish(ovf->vm, e) != RC_OK) {
         return e->rc;

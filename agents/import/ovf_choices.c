@@ -64,6 +64,7 @@ static int choose_system(struct ovf *ovf, struct err *e)
                      "this is one of %u VMs of a vApp; the others and their start order are not imported",
                      count);
     }
+    ovf->systems = count;
     ovf->hardware = ovf_child(ovf->system, "VirtualHardwareSection");
     return ovf->hardware != NULL ? RC_OK
                                  : err_set(e, RC_BAD_INPUT, "the file does not describe a VM's hardware");

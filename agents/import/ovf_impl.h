@@ -20,6 +20,7 @@ struct ovf_property {
 struct ovf {
     const struct ovf_choices *choices;
     const xmlNode *envelope, *system, *hardware;
+    unsigned systems;                                 /* the number of VMs in the file */
     struct ovf_text configuration;                    /* the chosen one of several sizes, or "" */
     struct ovf_property property[OVF_PROPERTIES_MAX]; /* those of the outermost vApp come first */
     unsigned properties;
@@ -54,7 +55,7 @@ void ovf_list_add(struct ovf_text *list, const char *name);
 
 /* ---- ovf_choices.c ---- */
 
-/* Sets `system`, `hardware` and `configuration`. */
+/* Sets `system`, `systems`, `hardware` and `configuration`. */
 int ovf_choose(struct ovf *ovf, struct err *e);
 /* False if the element belongs only to other configurations. */
 bool ovf_is_in_configuration(const struct ovf *ovf, const xmlNode *n);

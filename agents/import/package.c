@@ -58,10 +58,13 @@ static int read_manifest(struct package *p, const struct untrusted_file *descrip
     if (rc == RC_NOT_FOUND) {
         return RC_OK;
     }
-    rc = rc != RC_OK ? rc : read_text(&file, MANIFEST_SIZE_MAX, &p->manifest, e);
-    return rc != RC_OK
-               ? rc
-               : manifest_verify((const char *)p->manifest.data, &p->source.files, 0, OVF_SIZE_MAX, e);
+    if (rc == RC_OK) {
+        rc = read_text(&file, MANIFEST_SIZE_MAX, &p->manifest, e);
+    }
+    if (rc != RC_OK) {
+        return rc;
+    }
+    return manifest_verify((const char *)p->manifest.data, &p->source.files, 0, OVF_SIZE_MAX, e);
 }
 
 static int read_ovf(struct package *p, const struct untrusted_file *file, struct err *e)
@@ -69,12 +72,16 @@ static int read_ovf(struct package *p, const struct untrusted_file *file, struct
     CLEANUP(buf_fini) struct buf text = BUF_INIT;
     int rc = read_text(file, OVF_SIZE_MAX, &text, e);
 
-    rc = rc != RC_OK ? rc
-                     : ovf_parse((const char *)text.data, text.len, &p->choices, &p->vm, &p->environment, e);
+    if (rc == RC_OK) {
+        rc = ovf_parse((const char *)text.data, text.len, &p->choices, &p->vm, &p->environment, e);
+    }
+    if (rc != RC_OK) {
+        return rc;
+    }
     if (p->is_base_image) {
         p->vm.notes = 0; /* only the disk is used */
     }
-    return rc != RC_OK ? rc : read_manifest(p, file, e);
+    return read_manifest(p, file, e);
 }
 
 /* A copy of a running VM's disks is inconsistent, and the VM would run twice. */

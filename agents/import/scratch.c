@@ -58,11 +58,16 @@ int scratch_check_space(int fd, uint64_t bytes, struct err *e)
     return RC_OK;
 }
 
+bool scratch_is_zero(const uint8_t *data, size_t len)
+{
+    return len == 0 || (data[0] == 0 && memcmp(data, data + 1, len - 1) == 0);
+}
+
 int scratch_write(int fd, uint64_t at, const uint8_t *data, size_t len, struct err *e)
 {
     int rc;
 
-    if (len == 0 || (data[0] == 0 && memcmp(data, data + 1, len - 1) == 0)) {
+    if (scratch_is_zero(data, len)) {
         return RC_OK;
     }
     rc = scratch_check_space(fd, len, e);

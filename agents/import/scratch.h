@@ -16,6 +16,8 @@ int scratch_create(char path[PATH_MAX], struct err *e);
 /* Returns RC_REFUSED unless `bytes` can be written while a reserve stays free for the host: 1 GiB, or a
  * tenth of a smaller file system. */
 int scratch_check_space(int fd, uint64_t bytes, struct err *e);
+/* Also true if `len` is 0. */
+bool scratch_is_zero(const uint8_t *data, size_t len);
 /* Checks the space, and writes to a part of the file that is still empty. Zeros stay a hole, so the caller
  * must set the file's final size. */
 int scratch_write(int fd, uint64_t at, const uint8_t *data, size_t len, struct err *e);

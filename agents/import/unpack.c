@@ -61,6 +61,9 @@ static int inflate_piece(struct unpacking *u, uint8_t *data, size_t len, struct 
     do {
         int status;
 
+        if (u->stream_ended && scratch_is_zero(u->stream.next_in, u->stream.avail_in)) {
+            return RC_OK; /* bsdtar pads what it writes to a pipe */
+        }
         if (u->stream_ended) { /* gzip files can be concatenated */
             (void)inflateReset(&u->stream);
         }
@@ -150,7 +153,10 @@ static int replace_with_copy(struct untrusted_file *file, bool gzip, uint64_t li
     struct unpacking u = {.gzip = gzip, .limit = limit};
     int rc = begin_unpacking(&u, file->name, e);
 
-    return rc != RC_OK ? rc : finish_unpacking(&u, unpack_part(&u, file, e), file, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    return finish_unpacking(&u, unpack_part(&u, file, e), file, e);
 }
 
 int unpack_to_own_file(struct untrusted_file *file, struct err *e)
@@ -180,7 +186,10 @@ static int join_chunks(const struct untrusted_files *files, const struct foreign
     struct unpacking u = {.gzip = disk->gzip, .limit = limit};
     int rc = begin_unpacking(&u, disk->file, e);
 
-    return rc != RC_OK ? rc : finish_unpacking(&u, unpack_chunks(&u, files, disk, e), out, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    return finish_unpacking(&u, unpack_chunks(&u, files, disk, e), out, e);
 }
 
 int unpack_disk(const struct untrusted_files *files, const struct foreign_disk *disk,

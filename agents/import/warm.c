@@ -467,6 +467,8 @@ int warm_restore_source(struct json_object *request, struct json_object **result
         put_bool(w.record, "unregistering", false);
         rc = store_record(e);
     }
-    return rc != RC_OK ? rc
-                       : esxi_remove_snapshots(&w.host, &vm, get_text(w.record, "snapshot"), UINT_MAX, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    return esxi_remove_snapshots(&w.host, &vm, get_text(w.record, "snapshot"), UINT_MAX, e);
 }

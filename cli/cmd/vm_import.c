@@ -137,7 +137,10 @@ static int run_import(struct cli *c)
     }
     im.source = c->arg[0];
     rc = check_name_and_sizes(c);
-    return rc != 0 ? rc : import_file(&im, im.source);
+    if (rc != 0) {
+        return rc;
+    }
+    return import_file(&im, im.source);
 }
 
 const struct cli_handler cmd_vm_import[] = {

@@ -191,6 +191,7 @@ tests_agents_test_untrusted_image_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_agents_test_untrusted_image_LDADD = libagents.a libdomain.a libcommon.a $(ZLIB_LIBS) $(ZSTD_LIBS) $(CMOCKA_LIBS) $(JSON_LIBS) $(XML_LIBS)
 
 check_PROGRAMS += tests/agents/test_import
-tests_agents_test_import_SOURCES = tests/agents/test_import.c tests/agents/folder.c tests/agents/folder.h tests/agents/shell.h
+tests_agents_test_import_SOURCES = tests/agents/test_import.c tests/agents/folder.c tests/agents/folder.h tests/agents/shell.h \
+	tests/agents/vmdk_stream.h
 tests_agents_test_import_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) -DSAMPLES='"$(abs_top_srcdir)/tests/fuzz/corpus"'
 tests_agents_test_import_LDADD = $(import_libraries) $(CMOCKA_LIBS)

@@ -9,6 +9,7 @@
 #include "import/package.h"
 #include "import/vmx.h"
 #include "tests/agents/shell.h"
+#include "tests/agents/vmdk_stream.h"
 
 #ifndef SAMPLES
 #define SAMPLES "tests/fuzz/corpus"
@@ -194,6 +195,20 @@ static void the_first_pcie_slot_is_free_without_pvscsi(void **state)
     assert_int_equal(vm.nic[0].slot, 160);
 }
 
+static void a_disk_that_no_device_uses_is_reported(void **state)
+{
+    unsigned notes;
+
+    (void)state;
+    assert_int_equal(parse_sample(parse_ovf, "ovf/vsphere", "cat"), RC_OK);
+    notes = vm.notes;
+    assert_int_equal(
+        parse_sample(parse_ovf, "ovf/vsphere", "sed 's/<.DiskSection>/<Disk fileRef=\"other\"\\/>&/'"),
+        RC_OK);
+    assert_int_equal(vm.notes, notes + 1);
+    assert_non_null(memmem(vm.note, sizeof vm.note, "2 disk images", strlen("2 disk images")));
+}
+
 static void an_old_ovf_of_virtualbox_is_read(void **state)
 {
     (void)state;
@@ -246,13 +261,9 @@ static int open_package(const char *command, const char *file)
     return package_open(&package, in_dir(path), &error);
 }
 
-#define MANIFEST "sha256sum --tag vm.ovf disk.vmdk >vm.mf; "
-#define OVA      "tar -cf vm.ova vm.ovf disk.vmdk"
-#define SNAPSHOT "qemu-img create -q -f vmdk -F vmdk -b disk.vmdk newer.vmdk"
-/* Moves the location of the stream's grain directory to a footer. */
-#define AS_VMWARE_WRITES_IT                                                                                  \
-    "python3 -c \"d = open('disk.vmdk', 'rb').read(); open('disk.vmdk', 'wb').write("                        \
-    "d[:56] + bytes([255] * 8) + d[64:] + bytes([0] * 12 + [3] + [0] * 499) + d[:512] + bytes(512))\""
+#define MANIFEST    "sha256sum --tag vm.ovf disk.vmdk >vm.mf; "
+#define OVA         "tar -cf vm.ova vm.ovf disk.vmdk"
+#define SNAPSHOT    "qemu-img create -q -f vmdk -F vmdk -b disk.vmdk newer.vmdk"
 #define RENAME(new) "sed -i 's|disk.vmdk|" new "|' vm.ovf vm.vmx"
 
 static void packages_yield_their_disk(void **state)
@@ -261,7 +272,7 @@ static void packages_yield_their_disk(void **state)
         const char *file, *command;
     } cases[] = {
         {"disk.vmdk", ":"},
-        {"disk.vmdk", AS_VMWARE_WRITES_IT},
+        {"disk.vmdk", VMDK_AS_VMWARE_WRITES_IT("disk.vmdk")},
         {"vm.vmx", RENAME("DISK.VMDK")},
         {"vm.ovf", MANIFEST},
         {"vm.ovf", "mv disk.vmdk 'a b.vmdk'; " RENAME("a%20b.vmdk")},
@@ -317,7 +328,8 @@ static void faulty_packages_are_refused(void **state)
         {"vm.ovf", "head -c 512K ../data >disk.vmdk", "of the capacity that the OVF states"},
         {"disk.vmdk", "truncate -s 4M disk.vmdk", "incomplete"},
         {"disk.vmdk", SNAPSHOT, "newer.vmdk"},
-        {"disk.vmdk", AS_VMWARE_WRITES_IT "; truncate -s -512 disk.vmdk", "footer is missing"},
+        {"disk.vmdk", VMDK_AS_VMWARE_WRITES_IT("disk.vmdk") "; truncate -s -512 disk.vmdk",
+         "footer is missing"},
         {"vm.vmx", SNAPSHOT, "newer.vmdk"},
         {"100.conf", "echo 'cores: 4' >100.conf", "Proxmox"},
         {"vm.VMRS", "cp ../data vm.VMRS", "Hyper-V"},
@@ -425,6 +437,7 @@ int main(void)
         cmocka_unit_test(a_faulty_vmx_is_refused),
         cmocka_unit_test(an_ovf_is_read_however_it_is_saved),
         cmocka_unit_test(the_first_pcie_slot_is_free_without_pvscsi),
+        cmocka_unit_test(a_disk_that_no_device_uses_is_reported),
         cmocka_unit_test(an_old_ovf_of_virtualbox_is_read),
         cmocka_unit_test(a_faulty_ovf_is_refused),
         cmocka_unit_test(packages_yield_their_disk),

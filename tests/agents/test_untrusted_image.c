@@ -9,6 +9,7 @@
 #include "disk/image_neighbours.h"
 #include "disk/untrusted_image.h"
 #include "tests/agents/shell.h"
+#include "tests/agents/vmdk_stream.h"
 
 #ifndef ESXI_DELTA
 #define ESXI_DELTA "tests/agents/esxi-delta"
@@ -230,7 +231,9 @@ static void a_truncated_image_is_refused_or_exact(void **state)
         CONVERT("qcow2 -o data_file=d") "image",
         CONVERT("vmdk") ON_TOP("vmdk"),
         CONVERT("vmdk -o subformat=streamOptimized") "image",
+        CONVERT("vmdk -o subformat=streamOptimized") "image; " VMDK_AS_VMWARE_WRITES_IT("image"),
         CONVERT("vmdk -o subformat=twoGbMaxExtentSparse") ON_TOP("vmdk"),
+        CONVERT("vmdk -o subformat=twoGbMaxExtentFlat") "image",
         CONVERT("vmdk -o subformat=monolithicFlat") "image",
         ESXI_DELTA " vmfsSparse ../data image",
         ESXI_DELTA " seSparse ../data image",
