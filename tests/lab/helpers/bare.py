@@ -1,4 +1,4 @@
-"""Guests that need no boot, as in shapes.py, for tests that watch the cluster and not the guest's disks."""
+"""Guests without an operating system (see shapes.py), for tests that observe the cluster rather than disk contents."""
 
 from shapes import XML, Vm
 from vms import check, wait_until

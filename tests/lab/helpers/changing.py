@@ -1,4 +1,4 @@
-"""What the tests of the commands that change a VM share. Their guests are those of shapes.py."""
+"""Helpers for tests of the commands that change a VM. The guests come from shapes.py."""
 
 import copy
 import json

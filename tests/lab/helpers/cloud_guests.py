@@ -1,4 +1,4 @@
-"""What the tests with Debian's cloud image share: a DHCP server on the lab's bridge, and SSH into the guests."""
+"""Helpers for tests with Debian's cloud image: a DHCP server on the lab's bridge, and SSH access to the guests."""
 
 import pathlib
 import re

@@ -1,4 +1,4 @@
-"""What the tests of `vm create` and `vm clone` share.
+"""Helpers for tests of `vm create` and `vm clone`.
 
 Their guest is one boot sector, which stores a mark in the CMOS memory and halts. The mark shows what the VM's real
 firmware has booted."""

@@ -1,7 +1,7 @@
-"""SCSI reservation fencing for three lab hosts.
+"""Simulates SCSI reservation fencing for three lab hosts.
 
-This kernel has no SCSI target. So fence_scsi is a program that keeps the registered keys in a file, and sysfs calls the
-volume's device a disk of a SAN."""
+The lab has no SCSI target. A script replaces fence_scsi and stores the registered keys in a file, and fake sysfs
+entries present the volume's device as a SAN disk."""
 
 from vms import check
 

@@ -1,4 +1,5 @@
-"""What the tests of disks that move share: guests that write all the time, and the moments of a move to strike at."""
+"""Helpers for storage migration tests: guests that write continuously, and a way to inject a fault in a chosen
+phase."""
 
 import contextlib
 import os

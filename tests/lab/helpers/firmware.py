@@ -1,4 +1,4 @@
-"""For the tests of what a VM's firmware keeps: the guest's own word (guest/firmware)."""
+"""Checks that a VM keeps the markers that its guest has stored in UEFI variables and in the TPM (guest/firmware)."""
 
 import re
 

@@ -1,4 +1,4 @@
-"""Reads a forecast of `clusterctl quorum`, causes the event, and compares.
+"""Reads what `clusterctl quorum` predicts for a failure, causes that failure, and compares the outcome.
 
 Each host mounts the volume through its own bindfs, whose source is named like an NFS export. Stopping that process
 makes the NAS unreachable for the host. The guests need no boot."""

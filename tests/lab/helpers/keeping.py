@@ -1,4 +1,4 @@
-"""What the tests of no_quorum=keep and of network outages share."""
+"""Helpers for tests of no_quorum=keep and of network outages."""
 
 import contextlib
 import json

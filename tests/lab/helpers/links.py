@@ -1,4 +1,4 @@
-"""More networks between the hosts of a lab."""
+"""Adds further networks between a lab's hosts."""
 
 import json
 

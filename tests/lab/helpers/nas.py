@@ -1,6 +1,6 @@
-"""A volume that each host reaches by a client of its own, which can lose its way to the storage.
+"""A volume that each host mounts through its own client, so that one host can lose access to it.
 
-The client is bindfs: while a host's storage is lost its reads and writes fail (host/lost.c)."""
+The client is bindfs. While a host has lost access, host/lost.c makes its reads and writes fail."""
 
 from vms import Cluster, wait_until
 

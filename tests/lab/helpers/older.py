@@ -1,4 +1,4 @@
-"""Older versions of clusterd on some hosts of a lab, beside today's on the others."""
+"""Builds older versions of clusterd, and installs them on chosen lab hosts."""
 
 import os
 import pathlib

@@ -1,4 +1,4 @@
-"""What the tests of `vm migrate --from-host` share: two libvirt hosts, and a third machine that runs the command."""
+"""Helpers for tests of `vm migrate --from-host`: two standalone libvirt hosts, and a third that runs the command."""
 
 import re
 

@@ -1,4 +1,4 @@
-"""An LVM group that all hosts of a lab see, and in which logical volumes are made and removed (tests/lab/host/lvm)."""
+"""A simulated LVM volume group that all lab hosts share and can change (see host/lvm)."""
 
 import json
 import pathlib

@@ -1,4 +1,4 @@
-"""What the tests of replicas on LVM and Ceph share. Berlin has three hosts, and stores replicas on the volume `san`."""
+"""The test steps for replicas on LVM and Ceph. The replica site has three hosts, and uses the volume `san`."""
 
 import re
 import time

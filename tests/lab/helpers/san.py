@@ -1,7 +1,7 @@
-"""A storage system's disks, as all hosts of a lab see them.
+"""Simulated SAN disks that all lab hosts share.
 
-This kernel has neither a SCSI target nor a device mapper. So they are loop devices, which the hosts share with the
-machine, and sysfs says on each host that they are LUNs."""
+The lab has neither a SCSI target nor a device mapper. The disks are loop devices, which fake sysfs entries on each host
+present as LUNs."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""What the tests and the benchmark of `vm migrate --to-site --live` share."""
+"""Helpers for the tests and the benchmark of `vm migrate --to-site --live`."""
 
 import re
 

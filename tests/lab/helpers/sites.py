@@ -1,4 +1,4 @@
-"""Two clusters in labs of their own, Paris and Berlin, with a line between them that can be slow, lossy and cut."""
+"""Two clusters in separate labs, named Paris and Berlin. The link between them can be slow, corrupt data, or fail."""
 
 import concurrent.futures
 import contextlib

@@ -1,4 +1,4 @@
-"""What the tests of storage migration to LUNs, NBD, iSCSI and Ceph share: servers, and checks of the copied data."""
+"""Servers and data checks for tests of storage migration to LUNs, NBD, iSCSI and Ceph."""
 
 import hashlib
 import os

@@ -1,5 +1,5 @@
-"""A release is upgraded to this version, node by node under running VMs: both work side by side, each clusterctl with
-each daemon, and a node can go back (A13)."""
+"""Upgrades a released version to this one, node by node while VMs run. Checks that both versions work together, that
+each clusterctl works with each daemon, and that a node can be downgraded (A13)."""
 
 import json
 import time

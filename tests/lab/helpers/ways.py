@@ -1,4 +1,4 @@
-"""The ways that VMs take between hosts: by certificates, good ones and others, and over SSH."""
+"""Helpers for tests of the migration transports: TLS with valid and invalid certificates, and SSH."""
 
 import time
 

@@ -1,4 +1,4 @@
-"""What the tests of the disk witness share (A12)."""
+"""Helpers for tests of the disk witness (A12)."""
 
 from trial import check, wait_until
 

@@ -1,7 +1,6 @@
 /*
- * lost.c - preloaded into a host's bindfs, which stands for its client of a storage: while /run/lost is there
- * the host has no way to the storage. Reads and writes fail; what has reached it stays, so flushes succeed,
- * unless /run/lost says "flush".
+ * lost.c - preloaded into a host's bindfs, which represents its storage client. While /run/lost exists, reads
+ * and writes fail. Flushes still succeed, unless that file contains "flush".
  *
  * Each byte appended to /run/leases is an expired NFS lease: files that were in use before it fail until they
  * are closed, as with Linux's NFS_LOCK_LOST. Files that are opened afterwards work.

@@ -1,7 +1,5 @@
-/*
- * lab-pki CLUSTER HOST ADDRESS [HOST ADDRESS]…: a new certificate authority, and what it issues to each host,
- * as the requests of `host configure`, a line each.
- */
+/* lab-pki CLUSTER HOST ADDRESS [HOST ADDRESS]... - creates a CA and a certificate for each host. It prints one request
+ * for `host configure` per host. */
 #include <json-c/json.h>
 #include <stdio.h>
 

@@ -1,4 +1,4 @@
-"""A TCP connection into a guest, for as long as that lives: the guest sends back what comes (guest/guest.c)."""
+"""Keeps a TCP connection open to a guest's echo server (guest/guest.c), to detect when it breaks."""
 
 import socket
 import time

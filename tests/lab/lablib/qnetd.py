@@ -1,5 +1,5 @@
-"""A third host that has corosync-qnetd and no cluster: a vote without memory. It listens where the collector does, so
-that partitions of the hosts do not reach it."""
+"""Runs corosync-qnetd outside the cluster. It listens on the collector's address, so it stays reachable when the hosts
+are partitioned."""
 
 import os
 import signal

@@ -1,4 +1,4 @@
-"""Questions and answers on a unix socket, one JSON object each: to the collector and the auditor."""
+"""Requests to the collector and the auditor: one JSON object each way over a Unix socket."""
 
 import json
 import socket

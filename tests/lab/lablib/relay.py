@@ -1,4 +1,4 @@
-"""The line between two labs, which cannot reach each other otherwise: a port of one leads to a host of the other.
+"""Forwards a TCP port of one lab to a host of another. Labs cannot reach each other in any other way.
 
 relay.py HERE NETWORK HOST PORT RATE DAMAGE: listens on port HERE of the network that it is started in, and connects in
 NETWORK. It lets RATE bytes a second through (0: all), and flips a bit after every DAMAGE bytes (0: never).

@@ -1,4 +1,4 @@
-"""The watchdog of a host: a FIFO that it pets. When no byte comes in time, the host is reset.
+"""Simulates a host's watchdog with a FIFO. If no byte arrives in time, it resets the host.
 
 watchdog.py LAB-POWER HOST-DIR MS
 """
