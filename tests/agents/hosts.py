@@ -1,4 +1,4 @@
-"""What the tests of the agents share: two hosts, their VMs, and the agents as OCF calls them."""
+"""Helpers for the agent tests: two lab hosts, their VMs, and a way to call the agents with OCF parameters."""
 
 import contextlib
 import os
@@ -25,7 +25,7 @@ TESTS = []
 
 
 class Answer:
-    """What an agent said: exit code, lines of standard output, exit reason, seconds."""
+    """An agent's exit code, lines of standard output, exit reason and run time."""
 
     def __init__(self, rc, out, err, seconds):
         self.rc, self.out, self.seconds = rc, out, seconds
@@ -57,7 +57,7 @@ def environment(parameters):
 
 
 def agent(number, agent_name, action, **parameters):
-    """Runs an agent's action on host NUMBER; its end must come within its time-out."""
+    """Runs an agent's action on host NUMBER, and checks that it finishes within its timeout."""
     limit = parameters.get("CRM_meta_timeout", "20000")
     limit = int(limit) / 1000 if limit.isdigit() else 20
     began = time.monotonic()

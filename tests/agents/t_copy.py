@@ -1,4 +1,5 @@
-"""The files of a VM that is off are copied to other volumes, and the old ones are deleted."""
+"""The VM agent copies a stopped VM's files to other volumes and deletes the old ones. A failed copy leaves the VM
+unchanged, and files that are in use are never deleted."""
 
 import contextlib
 import re
@@ -32,7 +33,7 @@ def qemu_img_replaced(script):
 
 
 class Copied:
-    """A VM that is off, with a raw disk, and a qcow2 disk that lies on another one."""
+    """A stopped VM with a raw disk, and a qcow2 disk that has a backing file."""
 
     def __init__(self, name):
         self.vm = Vm(name)
@@ -110,7 +111,7 @@ def exist(*paths):
 
 
 @test
-def a_vm_that_is_off_moves_with_its_chain():
+def a_stopped_vm_is_copied_with_its_backing_files():
     copied = Copied("cold")
     copied.vm.fresh(1).booted()
     copied.vm.ok(1, "stop", **QUICK_STOP)
@@ -128,7 +129,7 @@ def a_vm_that_is_off_moves_with_its_chain():
 
 
 @test
-def with_reflinks_it_takes_no_time():
+def a_reflink_copy_transfers_no_data():
     copied = Copied("shared")
     copied.copy(THIRD, 1)
     sh(f"qemu-img resize -q -f raw {copied.files[0]} 20G")
@@ -164,7 +165,7 @@ def a_saved_state_is_restored_with_the_copies():
 
 
 @test
-def a_saved_state_that_does_not_fit_is_refused():
+def a_saved_state_is_refused_if_a_disk_was_modified():
     copied = Copied("stale")
     copied.vm.ok(1, "start", config=copied.config)
     copied.vm.booted()
@@ -176,7 +177,7 @@ def a_saved_state_that_does_not_fit_is_refused():
 
 
 @test
-def its_snapshots_name_the_copies():
+def snapshots_refer_to_the_copied_disks():
     copied = Copied("snapshots")
     disk = f"{VOLUME}/snapshots/more-vda.qcow2"
     sh(f"qemu-img convert -O qcow2 {copied.vm.disk} {disk}")
@@ -211,8 +212,8 @@ def its_snapshots_name_the_copies():
 
 
 @test
-def what_its_firmware_keeps_follows_alone():
-    """Its disks have moved while it ran: so its snapshots are where they are already (D4)."""
+def firmware_state_is_copied_without_the_disks():
+    """The disks were moved while the VM ran, so its snapshot metadata is already on the new volume (D4)."""
     copied = Copied("follower")
     old, new = copied.firmware(VOLUME), copied.firmware(SECOND)
     copied.define(copied.text.replace("</os>", f"<nvram>{old}/variables.fd</nvram></os>"))
@@ -231,7 +232,7 @@ def what_its_firmware_keeps_follows_alone():
 
 
 @test
-def what_fails_leaves_nothing():
+def a_failed_copy_leaves_no_files():
     copied = Copied("unmoved")
     pairs = copied.pairs(SECOND, 6)
     sh(f"dd if=/dev/urandom of={copied.more}.raw bs=1M count=200 status=none")
@@ -269,8 +270,8 @@ def what_fails_leaves_nothing():
 
 
 @test
-def a_copy_that_hangs_ends():
-    """Its child holds the VM's lock for as long as the kernel does not let go of it, and then takes all back."""
+def a_copy_to_a_hung_volume_times_out():
+    """The agent's child keeps the VM's lock while it is blocked in the kernel, and then deletes the partial copy."""
     copied = Copied("hanging")
     sh(f"dd if=/dev/urandom of={copied.vm.disk} bs=1M count=100 status=none")
     pairs = copied.pairs(SECOND, 2)
@@ -312,7 +313,7 @@ def a_late_snapshot_prevents_a_raw_copy():
 
 
 @test
-def a_limit_holds():
+def a_copy_obeys_the_bandwidth_limit():
     copied = Copied("slow")
     sh(f"dd if=/dev/urandom of={copied.vm.disk} bs=1M count=4 seek=100 status=none")
     began = time.monotonic()
@@ -323,7 +324,7 @@ def a_limit_holds():
 
 
 @test
-def what_is_of_use_is_not_deleted():
+def files_in_use_are_not_deleted():
     copied = Copied("useful")
     top, below = copied.files[1:]
     other, link, folder = (f"{VOLUME}/useful/more-{part}" for part in ("other.qcow2", "link", "folder"))
@@ -346,7 +347,7 @@ def what_is_of_use_is_not_deleted():
 
 
 @test
-def what_a_vm_that_has_left_had_is_deleted():
+def the_unused_disks_of_an_exported_vm_are_deleted():
     copied = Copied("left")
     disk, top, below = copied.files
     answer = copied.delete([disk, top])

@@ -1,4 +1,4 @@
-"""What a VM's firmware keeps, UEFI's variables and a TPM's state, when its disks move to another volume."""
+"""A VM keeps its UEFI variables and TPM state when a live migration moves them to another volume."""
 
 import re
 import threading
@@ -8,7 +8,7 @@ from lablib import guest
 
 
 def keeper(name, **options):
-    """A VM whose firmware keeps its things on the first volume; its definition, and the folder's old and new place."""
+    """Starts a VM with firmware state on vol1. Returns it, its definition, and the state's old and new directory."""
     if name not in guest.guests(LAB):
         guest.add(LAB, name, **options)
     vm = Vm(name)
@@ -27,7 +27,7 @@ def keeper(name, **options):
 
 
 def follow(vm, config, old, new, while_paused):
-    """It moves live to node 2, and its folder with it; the definition that it has then."""
+    """Live-migrates the VM to node 2 and moves its firmware state. Returns the path of the new definition."""
     paths = f"{VOLUME}/{vm.name}/paths"
     host(1).file(paths).write_text(f"{old}\n{new}\n", encoding="utf-8")
     answer = vm.ok(1, "migrate_to", config=config, paths=paths, migrate_paused="1", CRM_meta_timeout="60000",
@@ -46,7 +46,7 @@ def follow(vm, config, old, new, while_paused):
 
 
 @test
-def a_tpm_follows_its_disks_live():
+def tpm_state_moves_during_live_migration():
     vm, config, old, new = keeper("sealed", tpm=True)
 
     def words(number):
@@ -73,7 +73,7 @@ def a_tpm_follows_its_disks_live():
 
 
 @test
-def uefi_variables_follow_their_disks_live():
+def uefi_variables_move_during_live_migration():
     vm, config, old, new = keeper("uefi", uefi=True, memory_mib=256)
     size = host(1).file(f"{old}/variables.fd").stat().st_size
     stamp = b"written during the migration"

@@ -1,4 +1,5 @@
-"""A VM that leaves for a libvirt host outside of the cluster."""
+"""The VM agent migrates a running VM to a libvirt host outside the cluster. If that fails, the VM keeps running in the
+cluster and nothing is left on the external host."""
 
 import time
 
@@ -39,7 +40,7 @@ def has_all_writes(vm, disk):
 
 
 @test
-def a_guest_leaves_for_a_plain_host():
+def a_running_vm_migrates_to_an_external_host():
     vm = alone_again(Vm("g1"))
     boots = vm.evidence()["boots"]
     answer = vm.ok(1, "hand_over", check="1", **move())
@@ -62,7 +63,7 @@ def a_guest_leaves_for_a_plain_host():
 
 
 @test
-def only_memory_moves_where_both_see_the_same_files():
+def shared_disks_are_not_copied():
     vm = alone_again(Vm("g1"))
     answer = vm.ok(1, "hand_over", sources="vol1=/srv/vol1", **move())
     expect("there: paused" in answer.out and not any("behind:" in line for line in answer.out), answer)
@@ -72,7 +73,7 @@ def only_memory_moves_where_both_see_the_same_files():
 
 
 @test
-def what_speaks_against_it_is_said_before():
+def an_unsuitable_external_host_is_refused_beforehand():
     vm = alone_again(Vm("g1"))
     vm.fails(1, "hand_over", "network or bridge 'lan'", "--network br0=NAME", rc=6, networks="br0=lan", **move())
     vm.fails(1, "hand_over", "the same host", rc=6, **move(remote_uri="qemu+tcp://node1/system"))
@@ -100,7 +101,7 @@ def the_check_refuses_too_little_memory_and_a_tpm():
 
 
 @test
-def a_link_that_dies_leaves_the_guest_at_home():
+def a_network_failure_leaves_the_vm_in_the_cluster():
     vm = alone_again(Vm("g1"))
     host(1).run("truncate", "-s", "+64M", vm.disk)  # unseen by the guest, and by QEMU
     with vm.background(1, "hand_over", **move(tag="119", limit="1048576")) as (process, _):
@@ -124,7 +125,7 @@ def a_link_that_dies_leaves_the_guest_at_home():
 
 
 @test
-def a_move_that_is_cancelled_leaves_nothing_there():
+def a_cancelled_migration_leaves_nothing_on_the_external_host():
     vm = alone_again(Vm("g1"))
     with vm.background(1, "hand_over", **move(tag="120", limit="1048576")) as (process, pid):
         for line in process.stdout:

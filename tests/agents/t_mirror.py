@@ -1,4 +1,5 @@
-"""A running VM's disks get other files."""
+"""The VM agent moves a running VM's disks to new files without losing a write. If the move fails, is cancelled or is
+killed, the VM keeps running on consistent disks."""
 
 import contextlib
 import json
@@ -119,7 +120,7 @@ def figures(answer, word):
 
 
 @test
-def all_disks_move_at_one_moment():
+def all_disks_switch_to_their_copies_together():
     """Raw stays raw, qcow2 keeps its options, sparse stays sparse."""
     moving = Moving()
     moving.add("a.qcow2", options=OPTIONS, data="write -P 1 100M 60M")
@@ -147,7 +148,7 @@ def all_disks_move_at_one_moment():
 
 
 @test
-def backing_files_stay_or_are_copied():
+def backing_files_are_copied_only_on_request():
     moving = Moving()
     kept = moving.add("below.qcow2", data="write -P 1 0 40M", moves=False)
     goes = moving.add("gone.qcow2", size="", options=f"backing_file={kept},backing_fmt=qcow2",
@@ -187,7 +188,7 @@ def no_remains(moving):
 
 
 @test
-def internal_snapshots_move_and_move_back():
+def internal_snapshots_survive_a_move_and_the_move_back():
     """vda is raw and gets a block copy first. On the way back, all files are only updated."""
     moving = Moving()
     _, base = with_snapshot(moving)
@@ -322,8 +323,8 @@ def a_cancelled_move_leaves_the_vm_as_it_was():
 
 
 @test
-def a_limit_holds_for_all_disks_together():
-    """What is empty takes next to no time all the same."""
+def the_bandwidth_limit_is_shared_by_all_disks():
+    """Unallocated ranges do not count against the limit."""
     moving = Moving()
     moving.add("a.raw", "raw", size="2G", data="write -P 1 1G 100M")
     moving.add("b.raw", "raw", size="200M", data="write -P 1 0 100M")
@@ -343,7 +344,7 @@ def killed(moving, pid):
 
 
 @test
-def what_a_killed_agent_leaves_is_settled():
+def the_block_jobs_of_a_killed_agent_are_aborted():
     moving = Moving()
     moving.add("a.raw", "raw", data="write -P 1 0 200M")
     moving.start()
@@ -360,8 +361,8 @@ def what_a_killed_agent_leaves_is_settled():
 
 
 @test
-def a_mix_of_old_and_new_files_is_told():
-    """One disk has its new file, and the other one's copy is ready: so an agent has died at the switch."""
+def a_partial_switch_is_reported_and_can_be_completed():
+    """The agent died during the switch: one disk uses its new file, and the other disk's copy is ready."""
     moving = Moving()
     moving.add("a.raw", "raw", data="write -P 1 0 20M")
     before = moving.start().vm.evidence()
@@ -407,7 +408,7 @@ def a_pivot_that_libvirt_missed_is_undone():
 
 
 @test
-def snapshots_follow_a_backing_file_in_a_mix():
+def snapshots_refer_to_the_copied_backing_file_after_a_partial_switch():
     """The agent has died after vdb switched to copies of its overlay and its backing file; vda has not switched."""
     moving = Moving()
     base = moving.add("a.qcow2", size="10M", moves=False)
@@ -428,7 +429,7 @@ def snapshots_follow_a_backing_file_in_a_mix():
 
 
 @test
-def copies_outlive_a_restart_of_libvirtd():
+def a_move_survives_a_restart_of_libvirtd():
     moving = Moving()
     moving.add("a.raw", "raw", data="write -P 1 0 100M")
     before = moving.start().vm.evidence()
@@ -443,8 +444,8 @@ def copies_outlive_a_restart_of_libvirtd():
 
 
 @test
-def names_that_a_dead_libvirtd_gave_are_passed_over():
-    """It died while a copy began: QEMU has nodes that its successor does not know of, and would name again."""
+def block_nodes_left_by_a_crashed_libvirtd_do_not_prevent_a_move():
+    """libvirtd died while starting a copy. Its successor does not know those nodes, and would reuse their names."""
     moving = Moving()
     moving.add("a.raw", "raw", data="write -P 1 0 1M")
     moving.start()
@@ -458,7 +459,7 @@ def names_that_a_dead_libvirtd_gave_are_passed_over():
 
 
 @test
-def somebody_elses_job_is_awaited():
+def a_move_waits_for_another_programs_block_job():
     moving = Moving()
     moving.add("a.raw", "raw", data="write -P 1 0 20M")
     moving.start()
@@ -478,8 +479,8 @@ def somebody_elses_job_is_awaited():
 
 
 @test
-def a_volume_that_hangs_holds_up_no_guest():
-    """Its copy ends only with its last write; till then the cluster is told that something is left."""
+def a_hung_target_volume_does_not_block_the_guest():
+    """The block job cannot end before its last write does. Until then, the agent reports `settled: no`."""
     moving = Moving()
     moving.add("a.raw", "raw", data="write -P 1 0 200M")
     moving.start()
@@ -499,8 +500,8 @@ def a_volume_that_hangs_holds_up_no_guest():
 
 
 @test
-def a_checkpoints_bitmap_comes_along():
-    """A backup after the move has what was written since the last one, and no more."""
+def checkpoint_bitmaps_move_with_the_disk():
+    """An incremental backup after the move contains exactly the blocks written since the checkpoint."""
     moving = Moving()
     moving.add("a.qcow2", data="write -P 1 0 20M")
     moving.start()
@@ -536,8 +537,8 @@ def write(moving, target, command):
 
 
 @test
-def a_guest_that_writes_too_much_stands_still_for_the_rest():
-    """Faster than its disk can be copied: it moves only with `quick`, and then loses the time for what is left."""
+def a_guest_that_outpaces_the_copy_moves_only_with_quick():
+    """With `quick`, the guest is paused while the remaining blocks are copied."""
     moving = Moving()
     moving.add("a.raw", "raw", size="300M", data="write -P 1 0 300M")
     before = moving.start().vm.evidence()
@@ -572,7 +573,7 @@ def writing(moving, target, mib_s):
 
 
 @test
-def a_mirror_ends_when_libvirtd_hangs():
+def a_move_times_out_when_libvirtd_hangs():
     """L2: the agent's own time-out is days, and its check for progress is blocked in a call to libvirt."""
     moving = Moving()
     moving.add("a.qcow2", data="write -P 1 0 100M")

@@ -1,4 +1,5 @@
-"""A VM that comes from a libvirt host outside of the cluster (H1)."""
+"""The VM agent migrates a VM into the cluster from an external libvirt host. Whatever fails, only one side can run the
+VM afterwards (H1)."""
 
 import re
 import time
@@ -14,7 +15,7 @@ def outside(*command, check=True):
 
 
 class Comer(Vm):
-    """A guest that the host outside has defined, and runs; its definition here names a disk that is still to come."""
+    """A guest on the external host. Its definition in the cluster names a disk that has not been copied yet."""
 
     def __init__(self, name):
         LAB.need_up()
@@ -49,7 +50,7 @@ class Comer(Vm):
 
 
 @test
-def a_guest_comes_from_a_plain_host():
+def a_running_vm_is_imported_live():
     vm = Comer("comer").runs_there()
     answer = vm.ok(1, "take_over")
     expect("state: paused" in answer.out and "abroad: no" in answer.out, answer)
@@ -66,7 +67,7 @@ def a_guest_comes_from_a_plain_host():
 
 
 @test
-def a_guest_that_cannot_come_stays_there():
+def a_refused_or_cancelled_migration_leaves_the_vm_on_the_external_host():
     vm = Comer("comer").runs_there()
     text = vm.text()
     host(1).file(vm.xml).write_text(text.replace("bridge='br0'", "bridge='lan'"), encoding="utf-8")
@@ -84,7 +85,7 @@ def a_guest_that_cannot_come_stays_there():
 
 
 @test
-def a_guest_that_was_off_comes_without_a_boot():
+def a_stopped_vm_is_copied_without_being_started():
     vm = Comer("comer")
     answer = vm.ok(2, "take_over", off="1")
     expect("state: absent" in answer.out and "abroad: no" in answer.out, answer)
@@ -94,14 +95,14 @@ def a_guest_that_was_off_comes_without_a_boot():
 
 
 @test
-def nobody_knows_without_that_host():
+def the_outcome_is_unknown_if_the_external_host_is_unreachable():
     vm = Comer("comer")
     answer = vm.fails(1, "take_over", "cannot determine whether", remote_uri="qemu+tcp://outside1:9/system")
     expect(not any(line.startswith("abroad:") for line in answer.out), answer)
 
 
 @test
-def a_link_that_dies_leaves_the_guest_at_the_other_host():
+def a_network_failure_leaves_the_vm_on_the_external_host():
     vm = Comer("comer").runs_there()
     with vm.background(1, "take_over", limit="1048576") as (process, _):
         wait_progress(process)
@@ -122,7 +123,7 @@ def a_link_that_dies_leaves_the_guest_at_the_other_host():
 
 
 @test
-def old_disks_go_unless_a_vm_there_may_use_them():
+def old_disks_are_deleted_unless_an_external_vm_may_use_them():
     for name in outside("virsh", "list", "--all", "--name").split():  # their disks have the same name
         outside("virsh", "destroy", name, check=False)
         outside("virsh", "undefine", name, check=False)

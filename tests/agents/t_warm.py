@@ -1,4 +1,5 @@
-"""A VM's memory is read at its target while it is being saved."""
+"""The target host loads a VM's memory while the source is still saving it. If either side fails, the VM keeps running
+on the source or is restored from the saved file."""
 
 import contextlib
 
@@ -34,7 +35,7 @@ def defined(number):
 
 
 @test
-def a_guest_is_received_while_it_is_saved():
+def the_target_loads_memory_during_the_save():
     vm = begun()
     before = vm.evidence()
     with receiving(vm) as (process, _):
@@ -55,7 +56,7 @@ def a_guest_is_received_while_it_is_saved():
 
 
 @test
-def a_paused_guest_is_received_while_it_is_saved():
+def the_target_loads_a_paused_guests_memory_during_the_save():
     vm = begun()
     before = vm.evidence()
     with receiving(vm) as (process, _):
@@ -70,8 +71,8 @@ def a_paused_guest_is_received_while_it_is_saved():
 
 
 @test
-def a_save_is_slow_until_the_target_replies():
-    """Here it never does, like a node of an older release."""
+def a_save_is_throttled_until_the_target_replies():
+    """Here the target never replies, like a node of an older release."""
     vm = begun()
     unlimited = host(1).run("virsh", "migrate-getspeed", vm.name).stdout
     with vm.background(1, "save", warm="1") as (save, pid):
@@ -140,7 +141,7 @@ def a_header_that_is_longer_than_one_read_is_received():
 
 
 @test
-def what_was_not_received_is_restored_from_the_file():
+def the_saved_file_is_used_if_the_targets_agent_ends_early():
     vm = begun()
     before = vm.evidence()
     with receiving(vm) as (process, pid):
@@ -158,7 +159,7 @@ def what_was_not_received_is_restored_from_the_file():
 
 
 @test
-def a_save_that_is_cancelled_ends_what_was_received():
+def a_cancelled_save_also_ends_the_targets_qemu():
     vm = begun("busy1", memory=256, dirty=60)
     boots = vm.evidence()["boots"]
     with receiving(vm) as (process, _):
@@ -191,8 +192,8 @@ def killed_save(vm, warm, late):
 
 
 @test
-def a_save_whose_agent_is_killed_is_called_off():
-    """S6: by the next agent, and the VM runs on."""
+def an_unfinished_save_is_aborted_after_its_agent_is_killed():
+    """S6: the next agent aborts the save, and the VM keeps running."""
     vm = begun("busy1", memory=256, dirty=60)
     boots = vm.evidence()["boots"]
     for warm in "10":
@@ -212,8 +213,8 @@ def a_save_whose_agent_is_killed_is_called_off():
 
 
 @test
-def what_was_saved_without_its_agent_counts():
-    """S7: its memory has no name yet when the next agent comes."""
+def a_save_that_finished_after_its_agent_was_killed_is_used():
+    """S7: the memory file still has its temporary name when the next agent starts."""
     for warm in "10":
         vm = begun("busy1", memory=256, dirty=60)
         before = vm.evidence()

@@ -1,4 +1,4 @@
-/* The search for overlays among other VMs' disks, and when it may rely on an earlier search (D10). */
+/* The search for overlays finds those of other VMs, and is reused only for earlier requests (D10). */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

@@ -1,4 +1,4 @@
-/* Why a VM has ended: read off the logs of libvirt 9.0, QEMU 7.2 and Linux 6, as they were written. */
+/* The cause of a VM's stop is read correctly from real logs of libvirt 9.0, QEMU 7.2 and Linux 6. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -19,7 +19,7 @@
 #define LIBVIRT TERM("51 (/usr/sbin/libvirtd)")
 #define DOWN    "2026-12-21 09:24:46.267+0000: shutting down, reason="
 
-static void a_log_tells_the_cause(void **unused)
+static void the_stop_cause_is_read_from_the_domain_log(void **unused)
 {
     static const struct {
         const char *log;
@@ -61,7 +61,7 @@ static void a_log_tells_the_cause(void **unused)
     }
 }
 
-static void an_internal_error_quotes_kvm(void **unused)
+static void a_kvm_internal_error_is_quoted_from_the_log(void **unused)
 {
 #define FAULT "KVM internal error. Suberror: 1\nemulation failure\nEAX=00000011 EBX=00000000\n"
     struct cause c;
@@ -74,7 +74,7 @@ static void an_internal_error_quotes_kvm(void **unused)
     assert_string_equal(c.text, "the guest crashed with a KVM internal error");
 }
 
-static void libvirt_guests_notes_whom_it_shuts_down(void **unused)
+static void a_shutdown_by_libvirt_guests_is_recognized(void **unused)
 {
     static const char list[] =
         "default 25d566f7-4b78-4dda-9558-ac2e92d2e455 ad4f5cd2-5bc1-4902-ac4d-14ce5dca8248\n";
@@ -91,7 +91,7 @@ static void libvirt_guests_notes_whom_it_shuts_down(void **unused)
                                                    90000)); /* it had not heard, and ran on for a day */
 }
 
-static void the_kernel_names_whom_it_kills(void **unused)
+static void oom_kills_and_segfaults_are_found_in_the_kernel_log(void **unused)
 {
 #define KILL(constraint, group)                                                                              \
     "4,11786,12673382557,-;qemu-system-x86 invoked oom-killer: gfp_mask=0xcc0(GFP_KERNEL), order=0, "        \
@@ -137,10 +137,10 @@ static void the_kernel_names_whom_it_kills(void **unused)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_log_tells_the_cause),
-        cmocka_unit_test(an_internal_error_quotes_kvm),
-        cmocka_unit_test(libvirt_guests_notes_whom_it_shuts_down),
-        cmocka_unit_test(the_kernel_names_whom_it_kills),
+        cmocka_unit_test(the_stop_cause_is_read_from_the_domain_log),
+        cmocka_unit_test(a_kvm_internal_error_is_quoted_from_the_log),
+        cmocka_unit_test(a_shutdown_by_libvirt_guests_is_recognized),
+        cmocka_unit_test(oom_kills_and_segfaults_are_found_in_the_kernel_log),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

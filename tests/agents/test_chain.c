@@ -1,5 +1,4 @@
-/* What lies below a VM's disks is named in the domain that libvirt starts, or left to libvirt where that
- * would not say all. */
+/* A disk's backing chain is written into the domain XML, unless part of the chain is uncertain. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -56,8 +55,8 @@ static void assert_unchanged(const char *image, const char *format, const char *
     free(text);
 }
 
-/* Names as virsh gives them to snapshots, relative ones, and a raw image at the end. */
-static void all_images_are_named(void **unused)
+/* The chain has virsh's snapshot names, relative paths, and a raw image at its end. */
+static void every_backing_file_is_written_into_the_xml(void **unused)
 {
     (void)unused;
     make("cd $D; qemu-img create -q -f raw disk.raw 1M; qemu-img create -q -f qcow2 -b disk.raw -F raw "
@@ -74,8 +73,8 @@ static void all_images_are_named(void **unused)
     assert_unchanged("w.monday", "qcow2", "<backingStore/>"); /* its owner has said it */
 }
 
-/* An end that is none would hide what lies below it from the guest. */
-static void what_is_not_certain_is_left_to_libvirt(void **unused)
+/* A chain that ends too early would hide the remaining backing files from the guest. */
+static void an_uncertain_backing_chain_is_left_to_libvirt(void **unused)
 {
     (void)unused;
     make("cd $D; qemu-img create -q -f qcow2 -u -b nbd://host/x -F raw far 1M;"
@@ -105,8 +104,8 @@ static int clean(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_images_are_named),
-        cmocka_unit_test(what_is_not_certain_is_left_to_libvirt),
+        cmocka_unit_test(every_backing_file_is_written_into_the_xml),
+        cmocka_unit_test(an_uncertain_backing_chain_is_left_to_libvirt),
     };
 
     if (mkdtemp(dir) == NULL || setenv("D", dir, 1) != 0) {

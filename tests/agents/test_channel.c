@@ -1,4 +1,4 @@
-/* test_channel.c - which ways a live migration may take, by the option migration_transport. */
+/* A live migration uses only the connections and methods that migration_transport and QEMU allow. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -40,7 +40,7 @@ static void does_not_go(enum channel c, bool certificate, bool addresses, const 
     assert_non_null(strstr(e.hint, remedy));
 }
 
-static void each_channel_has_its_ways(void **unused)
+static void each_transport_allows_the_right_connections(void **unused)
 {
     (void)unused;
     assert_route(CHANNEL_AUTO, true, true, SSH, true, true);
@@ -52,7 +52,7 @@ static void each_channel_has_its_ways(void **unused)
     assert_route(CHANNEL_SSH, true, true, SSH, false, true);
 }
 
-static void what_a_host_cannot_do_is_refused_with_the_remedy(void **unused)
+static void an_unavailable_transport_is_refused_with_a_remedy(void **unused)
 {
     (void)unused;
     does_not_go(CHANNEL_TLS, false, true, SSH, "requires a cluster certificate", "cluster setup");
@@ -66,7 +66,7 @@ static const char *channel_used(enum channel c, struct route route, bool rdma)
     return channel_name_used_for_memory(&route, rdma);
 }
 
-static void memory_goes_as_the_channel_says(void **unused)
+static void the_transport_that_was_used_is_reported(void **unused)
 {
     const struct route ours = {.uri = TLS, .tls = true}, own = {.uri = TLS}, ssh = {.uri = SSH};
 
@@ -79,7 +79,7 @@ static void memory_goes_as_the_channel_says(void **unused)
     assert_string_equal(channel_used(CHANNEL_SSH, ssh, false), "ssh");
 }
 
-static void not_every_method_is_encrypted(void **unused)
+static void methods_that_the_transport_cannot_encrypt_are_refused(void **unused)
 {
     struct err e = ERR_INIT;
 
@@ -92,7 +92,7 @@ static void not_every_method_is_encrypted(void **unused)
     assert_int_equal(channel_check_supports_method(CHANNEL_SSH, false, true, &e), RC_REFUSED);
 }
 
-static void words_are_those_of_the_option(void **unused)
+static void only_valid_transport_names_are_parsed(void **unused)
 {
     (void)unused;
     assert_int_equal(channel_parse("ssh"), CHANNEL_SSH);
@@ -112,7 +112,7 @@ static void post_copy_is_resumed_only_where_libvirt_survives_it(void **unused)
     assert_true(libvirt_can_resume_post_copy(11004000));
 }
 
-static void a_slow_link_gets_the_best_compression_on_offer(void **unused)
+static void a_slow_link_gets_the_best_available_compression(void **unused)
 {
     const struct method_facts qemu7 = {.mt = true, .streams = true}, qemu10 = {.streams = true},
                               tunnelled = {.mt = true}, tunnelled10 = {.mt = false};
@@ -128,7 +128,7 @@ static void a_slow_link_gets_the_best_compression_on_offer(void **unused)
     assert_int_equal(method_fallback_if_refused(METHOD_PARALLEL, &qemu10), METHOD_SINGLE);
 }
 
-static void only_a_refusal_changes_the_method(void **unused)
+static void only_an_unsupported_method_error_causes_a_fallback(void **unused)
 {
     (void)unused;
     assert_true(method_error_means_unsupported(VIR_ERR_ARGUMENT_UNSUPPORTED,
@@ -146,13 +146,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(post_copy_is_resumed_only_where_libvirt_survives_it),
-        cmocka_unit_test(a_slow_link_gets_the_best_compression_on_offer),
-        cmocka_unit_test(only_a_refusal_changes_the_method),
-        cmocka_unit_test(each_channel_has_its_ways),
-        cmocka_unit_test(what_a_host_cannot_do_is_refused_with_the_remedy),
-        cmocka_unit_test(memory_goes_as_the_channel_says),
-        cmocka_unit_test(not_every_method_is_encrypted),
-        cmocka_unit_test(words_are_those_of_the_option),
+        cmocka_unit_test(a_slow_link_gets_the_best_available_compression),
+        cmocka_unit_test(only_an_unsupported_method_error_causes_a_fallback),
+        cmocka_unit_test(each_transport_allows_the_right_connections),
+        cmocka_unit_test(an_unavailable_transport_is_refused_with_a_remedy),
+        cmocka_unit_test(the_transport_that_was_used_is_reported),
+        cmocka_unit_test(methods_that_the_transport_cannot_encrypt_are_refused),
+        cmocka_unit_test(only_valid_transport_names_are_parsed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,4 @@
-/* The console relay between two nodes: who may use it, and that it carries data unchanged. */
+/* The console relay accepts only current nodes of its own cluster, and carries data unchanged. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

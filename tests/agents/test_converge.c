@@ -1,4 +1,5 @@
-/* test_converge.c - what is done about a live migration that does not come to its end by itself. */
+/* A live migration that does not converge gets more downtime, then CPU throttling, then post-copy or an
+ * abort. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -30,7 +31,7 @@ static void step_is(const struct converge_facts *f, enum converge_step step, uin
     assert_true(next.why[0] != '\0');
 }
 
-static void what_gets_on_is_left_alone(void **unused)
+static void a_converging_migration_is_left_alone(void **unused)
 {
     struct converge_facts f = busy;
 
@@ -52,7 +53,7 @@ static void what_gets_on_is_left_alone(void **unused)
     step_is(&f, CONVERGE_GOES_ON, 0);
 }
 
-static void each_step_follows_when_the_one_before_is_not_enough(void **unused)
+static void downtime_then_throttling_then_post_copy_are_tried(void **unused)
 {
     struct converge_facts f = busy;
 
@@ -77,7 +78,7 @@ static void each_step_follows_when_the_one_before_is_not_enough(void **unused)
     step_is(&f, CONVERGE_POST_COPY, 0);
 }
 
-static void a_stop_grows_only_as_far_as_it_has_to(void **unused)
+static void allowed_downtime_grows_only_as_far_as_needed(void **unused)
 {
     struct converge_facts f = busy;
 
@@ -93,7 +94,7 @@ static void a_stop_grows_only_as_far_as_it_has_to(void **unused)
     step_is(&f, CONVERGE_GIVE_UP, 0);
 }
 
-static void a_guest_is_slowed_as_much_as_the_line_needs(void **unused)
+static void throttling_matches_the_dirty_rate(void **unused)
 {
     struct converge_facts f = busy;
 
@@ -107,8 +108,8 @@ static void a_guest_is_slowed_as_much_as_the_line_needs(void **unused)
     step_is(&f, CONVERGE_SLOW, 99);
 }
 
-/* Not at its time-out, but in the first pass. */
-static void what_takes_too_long_is_seen_early(void **unused)
+/* This happens in the first pass, not at the timeout. */
+static void a_migration_that_would_time_out_is_aborted_early(void **unused)
 {
     struct converge_facts f = busy;
 
@@ -123,11 +124,11 @@ static void what_takes_too_long_is_seen_early(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_gets_on_is_left_alone),
-        cmocka_unit_test(each_step_follows_when_the_one_before_is_not_enough),
-        cmocka_unit_test(a_stop_grows_only_as_far_as_it_has_to),
-        cmocka_unit_test(a_guest_is_slowed_as_much_as_the_line_needs),
-        cmocka_unit_test(what_takes_too_long_is_seen_early),
+        cmocka_unit_test(a_converging_migration_is_left_alone),
+        cmocka_unit_test(downtime_then_throttling_then_post_copy_are_tried),
+        cmocka_unit_test(allowed_downtime_grows_only_as_far_as_needed),
+        cmocka_unit_test(throttling_matches_the_dirty_rate),
+        cmocka_unit_test(a_migration_that_would_time_out_is_aborted_early),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

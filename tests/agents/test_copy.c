@@ -1,5 +1,5 @@
-/* Copies of files, and the names by which others know them. /dev/shm plays the volume "shm" of the volumes in
- * /dev. */
+/* Copies of disk files are exact and sparse, and every reference to a moved file is updated. /dev/shm serves
+ * as a volume named "shm", with /dev as the volumes' directory. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -72,7 +72,7 @@ static int copy(const char *from, const char *to, struct copy_pace *pace)
     return rc;
 }
 
-static void only_data_are_copied(void **unused)
+static void a_sparse_file_is_copied_without_its_holes(void **unused)
 {
     struct copy_pace pace = {.limit = 0};
 
@@ -88,7 +88,7 @@ static void only_data_are_copied(void **unused)
          " uniq | wc -l | grep -qx 1; done");
 }
 
-/* Written zeros, and a file system that has nothing in common with the other. */
+/* The zeros were really written, and the copy goes to a different file system. */
 static void zeros_become_holes(void **unused)
 {
     struct copy_pace pace = {.limit = 0};
@@ -102,7 +102,7 @@ static void zeros_become_holes(void **unused)
     assert_in_range(status(path_in(dir, "z")).st_blocks * 512, 1, MIB);
 }
 
-static void a_copy_keeps_its_pace(void **unused)
+static void a_copy_obeys_its_bandwidth_limit(void **unused)
 {
     struct copy_pace pace = {.limit = 10 * MIB};
     long began = ocf_now_ms();
@@ -124,7 +124,7 @@ static void assert_backing_file(const char *image, const char *wants)
     assert_string_equal(b.backing, wants);
 }
 
-static void an_image_gets_another_one_below(void **unused)
+static void the_backing_file_name_can_be_changed(void **unused)
 {
     struct err e = ERR_INIT;
     char name[1024] = "/";
@@ -148,7 +148,7 @@ static void an_image_gets_another_one_below(void **unused)
     assert_backing_file(path_in(dir, "base"), "");
 }
 
-static void all_that_names_a_file_follows(void **unused)
+static void every_path_of_a_moved_file_is_renamed_in_the_xml(void **unused)
 {
     static const char *const names[] = {"/v/a", "/w/a & b", "/v/folder", "/w/folder"};
     static const char *const text = "<?xml version='1.0'?>\n<x  a=\"/v/a\" b='/v/ab'><!-- /v/a -->\n"
@@ -166,9 +166,8 @@ static void all_that_names_a_file_follows(void **unused)
     assert_int_equal(e.rc, RC_BAD_INPUT);
 }
 
-/* Disks that become files or devices are raw then, and have in them what lay below; what is an owner's stays.
- */
-static void a_disk_becomes_another_thing(void **unused)
+/* A disk that changes its storage type becomes raw and loses its backing chain. Its other settings stay. */
+static void disk_xml_follows_a_move_to_another_storage_type(void **unused)
 {
     static const char *const names[] = {"/v/a.qcow2", "/dev/vg/a", "nbd:storage/b", "/v/b.img",
                                         "/dev/vg/c",  "/v/c.img",  "/v/d",          "/w/d"};
@@ -203,8 +202,8 @@ static void a_disk_becomes_another_thing(void **unused)
     free(new);
 }
 
-/* C6: the saved state fits the copies, and says which names the domain in it has for them. */
-static void a_saved_state_moves_again_and_again(void **unused)
+/* C6: the saved state accepts the copied disks, and maps the old paths in its domain XML to the new ones. */
+static void a_saved_state_stays_valid_through_repeated_moves(void **unused)
 {
     const char *const first[] = {"/old/a", path_in(dir, "s1"), "/old/b", path_in(dir, "t1")};
     const char *const second[] = {path_in(dir, "s1"), path_in(dir, "s2")};
@@ -270,7 +269,7 @@ static struct base_image base_image(const char *name)
     return (struct base_image){.dev = st.st_dev, .ino = st.st_ino};
 }
 
-static void what_carries_an_image_is_known(void **unused)
+static void the_overlays_of_an_image_are_found(void **unused)
 {
     struct base_image v[4];
     struct err e = ERR_INIT;
@@ -290,7 +289,7 @@ static void what_carries_an_image_is_known(void **unused)
     assert_string_equal(v[2].above, "");
 }
 
-static void directories_change_during_a_scan(void **unused)
+static void an_overlay_is_found_if_its_directory_is_renamed_meanwhile(void **unused)
 {
     struct base_image base;
     struct err e = ERR_INIT;
@@ -304,7 +303,7 @@ static void directories_change_during_a_scan(void **unused)
     assert_string_equal(base.above, path_in(vol, "busy/renamed/top"));
 }
 
-static void who_has_a_file_open_is_seen(void **unused)
+static void a_read_lock_marks_an_image_as_used(void **unused)
 {
     int one = open(path_in(dir, "a"), O_RDWR | O_CLOEXEC), two = open(path_in(dir, "a"), O_RDWR | O_CLOEXEC);
 
@@ -321,16 +320,16 @@ static void who_has_a_file_open_is_seen(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_data_are_copied),
+        cmocka_unit_test(a_sparse_file_is_copied_without_its_holes),
         cmocka_unit_test(zeros_become_holes),
-        cmocka_unit_test(a_copy_keeps_its_pace),
-        cmocka_unit_test(an_image_gets_another_one_below),
-        cmocka_unit_test(all_that_names_a_file_follows),
-        cmocka_unit_test(a_disk_becomes_another_thing),
-        cmocka_unit_test(a_saved_state_moves_again_and_again),
-        cmocka_unit_test(what_carries_an_image_is_known),
-        cmocka_unit_test(directories_change_during_a_scan),
-        cmocka_unit_test(who_has_a_file_open_is_seen),
+        cmocka_unit_test(a_copy_obeys_its_bandwidth_limit),
+        cmocka_unit_test(the_backing_file_name_can_be_changed),
+        cmocka_unit_test(every_path_of_a_moved_file_is_renamed_in_the_xml),
+        cmocka_unit_test(disk_xml_follows_a_move_to_another_storage_type),
+        cmocka_unit_test(a_saved_state_stays_valid_through_repeated_moves),
+        cmocka_unit_test(the_overlays_of_an_image_are_found),
+        cmocka_unit_test(an_overlay_is_found_if_its_directory_is_renamed_meanwhile),
+        cmocka_unit_test(a_read_lock_marks_an_image_as_used),
     };
 
     if (mkdtemp(vol) == NULL || mkdtemp(dir) == NULL || setenv("V", vol, 1) != 0 ||

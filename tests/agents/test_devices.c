@@ -1,5 +1,5 @@
-/* Which disk a block device is. sysfs is made up, and so are LVM's programs: they print what those of
- * LVM 2.03.16 do. */
+/* Block devices, logical volumes and DRBD disks are identified in the same way on every host, and libvirt's
+ * hook activates and locks them. sysfs is simulated, and scripts imitate LVM 2.03.16. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -61,7 +61,7 @@ static int clean(void **unused)
     return 0;
 }
 
-static void disks_are_known_by_their_own_names(void **unused)
+static void a_block_device_is_identified_by_its_wwid(void **unused)
 {
     (void)unused;
     assert_true(disk_id_of_block_device(sys, makedev(8, 0), id));
@@ -108,7 +108,7 @@ static void stand_in(const char *program, const char *about, const char *text)
     assert_int_equal(chmod(path, 0755), 0);
 }
 
-static void a_group_is_read(void **unused)
+static void a_volume_group_is_read_from_vgs(void **unused)
 {
     struct err e = ERR_INIT;
     struct lvm_group g;
@@ -131,8 +131,8 @@ static void a_group_is_read(void **unused)
     lvm_group_fini(&g);
 }
 
-/* D1: its number alone is that of each host that was installed from the same image. */
-static void a_logical_volume_is_known_with_its_disks(void **unused)
+/* D1: the LVM UUID alone is not enough, because hosts installed from the same image share it. */
+static void a_logical_volume_id_includes_its_disks(void **unused)
 {
     char text[256], command[512];
     struct err e = ERR_INIT;
@@ -187,8 +187,8 @@ static const char drbd9[] =
     "            fencing         \tresource-and-stonith;\n            _name           \t\"node1\";\n"
     "        }\n    }\n}\n";
 
-/* Both hosts say the same of it, whatever number it has there. */
-static void a_drbd_disk_is_known_by_its_ends(void **unused)
+/* Both hosts compute the same ID, even if the device's minor number differs. */
+static void a_drbd_disk_is_identified_by_its_endpoints(void **unused)
 {
     bool fenced = false;
 
@@ -208,8 +208,8 @@ static void a_drbd_disk_is_known_by_its_ends(void **unused)
     assert_false(drbd_find_resource_by_minor("", 0, id, &fenced));
 }
 
-/* D6: a VM on the copy that is behind would lose what was written last. */
-static void a_drbd_disk_that_is_behind_takes_no_vm(void **unused)
+/* D6: a VM that started on the outdated copy would lose its latest writes. */
+static void an_outdated_drbd_disk_is_refused(void **unused)
 {
     static const char drbdsetup[] =
         "printf '#!/bin/sh\\ncat $D/$1\\n' >$D/bin/drbdsetup && chmod +x $D/bin/drbdsetup";
@@ -238,7 +238,7 @@ static void a_drbd_disk_that_is_behind_takes_no_vm(void **unused)
 }
 
 /* drbdadm 9 refuses the minor number of a volume; drbdadm 8.4 refuses to name its resource. */
-static void a_drbd_role_is_set_as_each_version_wants(void **unused)
+static void the_drbd_role_is_set_with_drbdadm_8_and_9(void **unused)
 {
     (void)unused;
     write_file("bin/drbdadm",
@@ -250,8 +250,8 @@ static void a_drbd_role_is_set_as_each_version_wants(void **unused)
     make("printf 'primary web1\\nsecondary minor-8\\n' | diff - $D/roles");
 }
 
-/* libvirt's hook: active where its VM is, of the cluster's groups only. */
-static void a_vm_finds_its_volumes_active(void **unused)
+/* libvirt's hook activates them on the VM's host, and only in the cluster's volume groups. */
+static void the_hook_activates_logical_volumes(void **unused)
 {
     static const char hook[] =
         "cd $D && mkdir -p run/groups && touch run/groups/vg_san && printf '#!/bin/sh\\necho $* "
@@ -287,8 +287,8 @@ static void a_shared_group_is_activated_in_shared_mode(void **unused)
     assert_string_equal(lvm_group_activation_mode("vg_san"), "y");
 }
 
-/* C7: the agent may be missing, forbidden or fail: that is no reason to refuse anybody's VM. */
-static void only_a_disk_in_use_keeps_a_vm_down(void **unused)
+/* C7: a missing, unexecutable or failing agent must not prevent any VM from starting. */
+static void the_hook_refuses_a_start_only_for_a_disk_in_use(void **unused)
 {
     (void)unused;
     make("cd $D && mkdir -p run/stamps ocf/resource.d/clusterd && rm -rf run/groups && export "
@@ -301,7 +301,7 @@ static void only_a_disk_in_use_keeps_a_vm_down(void **unused)
 }
 
 /* C7: the agent below refuses every VM that is not an incoming migration. */
-static void an_arrival_is_valid_once_and_not_for_long(void **unused)
+static void an_incoming_migration_skips_the_lock_once_and_briefly(void **unused)
 {
     (void)unused;
     write_file("ocf/resource.d/clusterd/VirtualMachine",
@@ -312,7 +312,7 @@ static void an_arrival_is_valid_once_and_not_for_long(void **unused)
          "[ ! -e run/arriving.web1 ]");
 }
 
-static void only_a_folder_of_dev_can_be_a_group(void **unused)
+static void only_a_directory_in_dev_names_a_volume_group(void **unused)
 {
     (void)unused;
     assert_string_equal(lvm_group_name("/dev/vg_san"), "vg_san");
@@ -324,17 +324,17 @@ static void only_a_folder_of_dev_can_be_a_group(void **unused)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(disks_are_known_by_their_own_names),
-        cmocka_unit_test(a_group_is_read),
-        cmocka_unit_test(a_logical_volume_is_known_with_its_disks),
-        cmocka_unit_test(a_drbd_disk_is_known_by_its_ends),
-        cmocka_unit_test(a_drbd_disk_that_is_behind_takes_no_vm),
-        cmocka_unit_test(a_drbd_role_is_set_as_each_version_wants),
-        cmocka_unit_test(a_vm_finds_its_volumes_active),
+        cmocka_unit_test(a_block_device_is_identified_by_its_wwid),
+        cmocka_unit_test(a_volume_group_is_read_from_vgs),
+        cmocka_unit_test(a_logical_volume_id_includes_its_disks),
+        cmocka_unit_test(a_drbd_disk_is_identified_by_its_endpoints),
+        cmocka_unit_test(an_outdated_drbd_disk_is_refused),
+        cmocka_unit_test(the_drbd_role_is_set_with_drbdadm_8_and_9),
+        cmocka_unit_test(the_hook_activates_logical_volumes),
         cmocka_unit_test(a_shared_group_is_activated_in_shared_mode),
-        cmocka_unit_test(only_a_disk_in_use_keeps_a_vm_down),
-        cmocka_unit_test(an_arrival_is_valid_once_and_not_for_long),
-        cmocka_unit_test(only_a_folder_of_dev_can_be_a_group),
+        cmocka_unit_test(the_hook_refuses_a_start_only_for_a_disk_in_use),
+        cmocka_unit_test(an_incoming_migration_skips_the_lock_once_and_briefly),
+        cmocka_unit_test(only_a_directory_in_dev_names_a_volume_group),
     };
 
     return cmocka_run_group_tests(tests, set_up, clean);

@@ -1,4 +1,5 @@
-/* Locks on block devices between hosts (C7): each node's is in its own stamp on a volume. */
+/* Only one host at a time can lock a block device (C7). Each node keeps its locks in its own file on a
+ * volume. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -49,7 +50,7 @@ static void refused(int rc, const char *why)
     assert_non_null(strstr(e.msg, why));
 }
 
-static void a_disk_is_one_nodes(void **unused)
+static void only_one_vm_locks_a_disk(void **unused)
 {
     int has = lock_disk_on_node("node1", "naa.600a", ""), other;
 
@@ -67,8 +68,8 @@ static void a_disk_is_one_nodes(void **unused)
     assert_int_equal(close(has), 0);
 }
 
-/* A file server keeps the locks of a crashed host for a while; the cluster knows better. */
-static void a_node_that_is_off_has_no_disk(void **unused)
+/* A file server keeps a crashed host's locks for a while, although the cluster knows that it is off. */
+static void stale_locks_are_ignored(void **unused)
 {
     int has = lock_disk_on_node("node1", "naa.600a", ""), next;
 
@@ -79,7 +80,7 @@ static void a_node_that_is_off_has_no_disk(void **unused)
     assert_int_equal(close(next) | close(has), 0);
 }
 
-static void a_vm_that_arrives_live_has_its_disk_on_both(void **unused)
+static void both_nodes_hold_the_lock_during_a_live_migration(void **unused)
 {
     int source = lock_disk_on_node("node1", "naa.600a", ""),
         target = lock_disk_on_node("node2", "naa.600a", NULL);
@@ -92,7 +93,7 @@ static void a_vm_that_arrives_live_has_its_disk_on_both(void **unused)
     assert_int_equal(close(target), 0);
 }
 
-static void a_volume_without_the_stamp_locks_nothing(void **unused)
+static void locking_fails_without_the_nodes_lock_file(void **unused)
 {
     (void)unused;
     assert_int_equal(lock_disk_on_node("node4", "naa.600a", ""), RC_IO);
@@ -101,10 +102,10 @@ static void a_volume_without_the_stamp_locks_nothing(void **unused)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_disk_is_one_nodes),
-        cmocka_unit_test(a_node_that_is_off_has_no_disk),
-        cmocka_unit_test(a_vm_that_arrives_live_has_its_disk_on_both),
-        cmocka_unit_test(a_volume_without_the_stamp_locks_nothing),
+        cmocka_unit_test(only_one_vm_locks_a_disk),
+        cmocka_unit_test(stale_locks_are_ignored),
+        cmocka_unit_test(both_nodes_hold_the_lock_during_a_live_migration),
+        cmocka_unit_test(locking_fails_without_the_nodes_lock_file),
     };
 
     return cmocka_run_group_tests(tests, set_up, clean);

@@ -1,4 +1,5 @@
-/* Which notices in a volume's heartbeat files tell a host that it was declared down (K4). */
+/* A host believes that it was declared down only if a trusted node's heartbeat file has a current notice
+ * (K4). */
 #include "tests/agents/folder.h"
 
 #include "volume/down_notice.h"

@@ -1,4 +1,5 @@
-/* test_files.c - saved states, snapshots, locks, mounts, and the disks below a file system. */
+/* The agents' file helpers: saved states and snapshot lists detect corruption, locks exclude each other, and
+ * mount points and their disks are identified. */
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
@@ -37,7 +38,7 @@ static void fill(struct state *s, struct state_disk *disk)
     *disk = (struct state_disk){"/v/a disk.img", 1, UINT64_MAX, -5};
 }
 
-static void a_state_reads_as_it_was_written(void **unused)
+static void saved_state_metadata_round_trips_and_detects_damage(void **unused)
 {
     struct state_disk disk;
     struct buf b = BUF_INIT;
@@ -65,7 +66,7 @@ static void a_state_reads_as_it_was_written(void **unused)
     buf_fini(&b);
 }
 
-static void tags_are_words(void **unused)
+static void a_saved_state_tag_must_be_one_word(void **unused)
 {
     (void)unused;
     assert_true(state_tag_ok("a-B:17"));
@@ -81,8 +82,8 @@ static void set_time(const char *path, time_t t)
     assert_int_equal(utimensat(AT_FDCWD, path, both, 0), 0);
 }
 
-/* S7: written, resized, replaced: each is seen. */
-static void changed_disks_are_seen(void **unused)
+/* S7: a write, a resize and a replaced file are each detected. */
+static void a_disk_that_changed_after_the_save_is_detected(void **unused)
 {
     const char *path = in_dir("disk.img"), *other = in_dir("other.img");
     struct domain_disk k = {
@@ -142,7 +143,7 @@ static void a_checksum_covers_each_byte(void **unused)
 
 /* ---- what is kept of snapshots ---- */
 
-static void snapshots_read_as_they_were_written(void **unused)
+static void a_snapshot_list_round_trips_and_detects_damage(void **unused)
 {
     struct err e = ERR_INIT;
     struct buf b = BUF_INIT;
@@ -177,7 +178,7 @@ static void snapshots_read_as_they_were_written(void **unused)
 
 /* ---- locks and files ---- */
 
-static void a_lock_is_seen_without_being_taken(void **unused)
+static void a_lock_can_be_tested_without_taking_it(void **unused)
 {
     const char *locks = in_dir("locks/deep");
     struct err e = ERR_INIT;
@@ -234,8 +235,8 @@ static void writers_exclude_each_other(void **unused)
     (void)close(b);
 }
 
-/* Of a QEMU that runs both bytes are held; of one that was restored, and whose images another shares, one. */
-static void who_has_lost_its_locks_is_in_no_conflict(void **unused)
+/* A running QEMU locks both bytes. A restored QEMU whose image another one uses locks only one. */
+static void a_lost_image_lock_is_not_a_conflict(void **unused)
 {
     const char *path = in_dir("image");
     int fd = open(path, O_RDWR | O_CREAT, 0600);
@@ -251,7 +252,7 @@ static void who_has_lost_its_locks_is_in_no_conflict(void **unused)
     assert_false(imagelock_conflicts(in_dir("missing")));
 }
 
-static void a_file_is_replaced_whole(void **unused)
+static void a_file_is_replaced_atomically(void **unused)
 {
     const char *path = in_dir("small");
     struct buf b = BUF_INIT;
@@ -309,8 +310,8 @@ static void mount_points_are_found(void **unused)
     assert_int_equal(chdir("/"), 0);
 }
 
-/* What a boot has given up, or never tried. */
-static void storage_of_fstab_is_mounted_where_nobody_else_does(void **unused)
+/* These mounts failed at boot, or were never tried. */
+static void only_network_mounts_in_fstab_are_retried(void **unused)
 {
     static const char text[] = "nas:/a /mnt nfs defaults 0 0\n"
                                "nas:/b /mnt/vol1 nfs4 rw,bg 0 0\n"
@@ -341,7 +342,7 @@ static void storage_of_fstab_is_mounted_where_nobody_else_does(void **unused)
 }
 
 /* /var/lib/clusterd may be a link to a faster disk; mountinfo knows no links. */
-static void a_mount_point_is_named_without_links(void **unused)
+static void links_above_a_mount_point_are_resolved(void **unused)
 {
     char out[PATH_MAX], real[PATH_MAX];
 
@@ -361,7 +362,7 @@ static void a_mount_point_is_named_without_links(void **unused)
 /* ---- D7 ---- */
 
 /* A made-up sysfs: a partition; a logical volume on two paths to one disk, and on another disk. */
-static void the_disks_below_a_file_system_are_named(void **unused)
+static void the_luns_under_a_file_system_are_listed(void **unused)
 {
     static const char make[] =
         "cd %s && mkdir -p sys/dev/block sys/sda/sda1 sys/sda/device sys/sdb/device sys/sdc/device sys/sdd "
@@ -392,20 +393,20 @@ int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(files_are_read_whole_or_not_at_all),
-        cmocka_unit_test(a_state_reads_as_it_was_written),
-        cmocka_unit_test(tags_are_words),
-        cmocka_unit_test(changed_disks_are_seen),
+        cmocka_unit_test(saved_state_metadata_round_trips_and_detects_damage),
+        cmocka_unit_test(a_saved_state_tag_must_be_one_word),
+        cmocka_unit_test(a_disk_that_changed_after_the_save_is_detected),
         cmocka_unit_test(a_checksum_covers_each_byte),
-        cmocka_unit_test(snapshots_read_as_they_were_written),
-        cmocka_unit_test(a_lock_is_seen_without_being_taken),
+        cmocka_unit_test(a_snapshot_list_round_trips_and_detects_damage),
+        cmocka_unit_test(a_lock_can_be_tested_without_taking_it),
         cmocka_unit_test(children_inherit_a_lock),
         cmocka_unit_test(writers_exclude_each_other),
-        cmocka_unit_test(who_has_lost_its_locks_is_in_no_conflict),
-        cmocka_unit_test(a_file_is_replaced_whole),
+        cmocka_unit_test(a_lost_image_lock_is_not_a_conflict),
+        cmocka_unit_test(a_file_is_replaced_atomically),
         cmocka_unit_test(mount_points_are_found),
-        cmocka_unit_test(the_disks_below_a_file_system_are_named),
-        cmocka_unit_test(storage_of_fstab_is_mounted_where_nobody_else_does),
-        cmocka_unit_test(a_mount_point_is_named_without_links),
+        cmocka_unit_test(the_luns_under_a_file_system_are_listed),
+        cmocka_unit_test(only_network_mounts_in_fstab_are_retried),
+        cmocka_unit_test(links_above_a_mount_point_are_resolved),
     };
 
     return cmocka_run_group_tests(tests, folder_make, folder_remove);

@@ -1,4 +1,4 @@
-/* What the errors of libvirt 9.0 and 11.2 say about a guest's agent. */
+/* The guest agent errors of libvirt 9.0 and 11.2 are classified correctly. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -11,7 +11,7 @@ static enum guest_agent_failure failure(int code, int domain, char *message)
     return guest_agent_failure(&(virError){.code = code, .domain = domain, .message = message});
 }
 
-static void errors_of_both_versions_are_understood(void **unused)
+static void guest_agent_errors_of_libvirt_9_and_11_are_classified(void **unused)
 {
     char agent[] = "cannot acquire state change lock (held by agent=remoteDispatchDomainFSFreeze)";
     char monitor[] = "cannot acquire state change lock (held by monitor=remoteDispatchDomainSave)";
@@ -29,7 +29,8 @@ static void errors_of_both_versions_are_understood(void **unused)
 
 int main(void)
 {
-    static const struct CMUnitTest tests[] = {cmocka_unit_test(errors_of_both_versions_are_understood)};
+    static const struct CMUnitTest tests[] = {
+        cmocka_unit_test(guest_agent_errors_of_libvirt_9_and_11_are_classified)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
-/* "Is this file in use?" on NFS 4 (D3). fcntl() behaves as do_getlk() of Linux does with a read delegation.
- */
+/* A file that another NFS 4 client is reading counts as in use (D3). A mock of fcntl() behaves as Linux's
+ * do_getlk() does with a read delegation. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -32,7 +32,7 @@ int __wrap_fcntl(int fd, int cmd, struct flock *l)
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
-static void a_reader_on_another_host_is_seen(void **unused)
+static void a_reader_on_another_host_is_detected(void **unused)
 {
     char path[] = "/tmp/imagelock.XXXXXX";
     int reader = mkstemp(path);
@@ -53,7 +53,7 @@ static void a_reader_on_another_host_is_seen(void **unused)
 
 int main(void)
 {
-    static const struct CMUnitTest tests[] = {cmocka_unit_test(a_reader_on_another_host_is_seen)};
+    static const struct CMUnitTest tests[] = {cmocka_unit_test(a_reader_on_another_host_is_detected)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,5 @@
-/* test_inventory.c - what the agents say of the VMs on a host, and why they ended (C3). */
+/* The agents report each VM on a host correctly, never report an unknown VM as absent (C3), and find out why
+ * a VM stopped. */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -11,7 +12,7 @@
 
 #define UUID "0f0e0d0c-0b0a-0908-0706-050403020100"
 
-static void what_is_not_known_is_never_absent(void **unused)
+static void an_uncertain_vm_is_reported_as_unknown_not_absent(void **unused)
 {
     static const struct {
         struct inventory_seen seen;
@@ -53,7 +54,7 @@ int __wrap_virDomainGetState(virDomainPtr dom, int *state, int *reason, unsigned
 }
 /* NOLINTEND(bugprone-reserved-identifier) */
 
-/* C5: a half that libvirt left paused for a migration is not the only one, as far as anybody knows. */
+/* C5: if libvirt has left a VM paused for a migration, another host may have a copy too. */
 static void a_vm_paused_by_a_migration_may_have_moved(void **unused)
 {
     static const struct {
@@ -93,8 +94,8 @@ static void print_to(const struct inventory *inv, bool detail, char *out, size_t
     (void)fclose(f);
 }
 
-/* C5: the source's own abort says so, and a target's QEMU that has not got all. */
-static void a_vm_that_never_changed_sides_is_known(void **unused)
+/* C5: these errors prove that the source aborted, or that the target did not receive all memory. */
+static void errors_from_before_the_switchover_are_recognized(void **unused)
 {
     (void)unused;
     assert_true(virt_never_switched("operation failed: migration out: failed due to I/O error"));
@@ -109,7 +110,7 @@ static void a_vm_that_never_changed_sides_is_known(void **unused)
     assert_false(virt_never_switched(""));
 }
 
-static void inventory_lines(void **unused)
+static void the_inventory_merges_its_sources_into_one_line_per_vm(void **unused)
 {
     static const char answer[] =
         UUID " running marked web 1%\n"
@@ -171,7 +172,7 @@ static void inventory_lines(void **unused)
     inventory_fini(&inv);
 }
 
-static void an_unsettled_state_has_its_reason(void **unused)
+static void an_unknown_state_is_reported_with_its_reason(void **unused)
 {
     static const char answer[] = UUID " running - web\n"
                                       "22222222-2222-2222-2222-222222222222 paused - gone\n";
@@ -193,7 +194,7 @@ static void an_unsettled_state_has_its_reason(void **unused)
 
 #define ENDED "2026-12-18 00:16:09.882+0000: shutting down, reason="
 
-static void a_log_tells_why_a_life_ended(void **unused)
+static void the_last_shutdown_reason_is_read_from_the_log(void **unused)
 {
     (void)unused;
     assert_true(ending_reason_is(ENDED "saved\n", "saved"));
@@ -211,8 +212,8 @@ static void a_log_tells_why_a_life_ended(void **unused)
     assert_false(ending_was("no such domain", "saved", 0));
 }
 
-/* A VM that came by live migration has no agent's note of its own, only what was left here before. */
-static void an_old_stop_does_not_explain_an_end(void **unused)
+/* After an incoming live migration, the lock file still has the note from the VM's last stop on this host. */
+static void an_earlier_stop_order_does_not_explain_a_later_exit(void **unused)
 {
     static const char up[] = "2026-12-18 00:16:09.882+0000: starting up libvirt version: 9.0.0\nargs \\\n";
     const time_t began = 1797552969;
@@ -229,7 +230,7 @@ static void an_old_stop_does_not_explain_an_end(void **unused)
     assert_false(ending_was_ordered("7 (stop)", began, began, began + 86400));  /* it was called off */
 }
 
-static void a_log_tells_whose_it_is(void **unused)
+static void the_uuid_is_read_from_the_last_start_in_the_log(void **unused)
 {
     static const char life[] = "t: starting up libvirt version: 9.0.0\nqemu \\\n-name guest=web1 \\\n"
                                "-uuid 0F0E0D0C-0b0a-0908-0706-050403020100 \\\n-S \\\n";
@@ -243,8 +244,8 @@ static void a_log_tells_whose_it_is(void **unused)
     assert_false(ending_uuid("", uuid));
 }
 
-/* A log that has grown begins anew in the middle of a life. */
-static void a_domain_is_known_by_what_libvirt_keeps_of_it(void **unused)
+/* A log can be rotated while the VM runs. */
+static void the_uuid_is_found_in_rotated_logs_and_status_files(void **unused)
 {
     static const char noise[] = "t qemu: terminating on signal 15 from pid 51 (/usr/sbin/libvirtd)\n";
     char uuid[QEMU_UUID_SIZE];
@@ -267,7 +268,7 @@ static void a_domain_is_known_by_what_libvirt_keeps_of_it(void **unused)
 }
 
 /* An event has room for 383 bytes: they must not end before "Permission denied". */
-static void a_reason_comes_before_its_options(void **unused)
+static void a_qemu_error_is_shortened_so_that_its_cause_fits(void **unused)
 {
     static const struct {
         const char *was, *is;
@@ -296,16 +297,16 @@ static void a_reason_comes_before_its_options(void **unused)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_is_not_known_is_never_absent),
+        cmocka_unit_test(an_uncertain_vm_is_reported_as_unknown_not_absent),
         cmocka_unit_test(a_vm_paused_by_a_migration_may_have_moved),
-        cmocka_unit_test(a_vm_that_never_changed_sides_is_known),
-        cmocka_unit_test(inventory_lines),
-        cmocka_unit_test(an_unsettled_state_has_its_reason),
-        cmocka_unit_test(a_reason_comes_before_its_options),
-        cmocka_unit_test(a_log_tells_why_a_life_ended),
-        cmocka_unit_test(an_old_stop_does_not_explain_an_end),
-        cmocka_unit_test(a_log_tells_whose_it_is),
-        cmocka_unit_test(a_domain_is_known_by_what_libvirt_keeps_of_it),
+        cmocka_unit_test(errors_from_before_the_switchover_are_recognized),
+        cmocka_unit_test(the_inventory_merges_its_sources_into_one_line_per_vm),
+        cmocka_unit_test(an_unknown_state_is_reported_with_its_reason),
+        cmocka_unit_test(a_qemu_error_is_shortened_so_that_its_cause_fits),
+        cmocka_unit_test(the_last_shutdown_reason_is_read_from_the_log),
+        cmocka_unit_test(an_earlier_stop_order_does_not_explain_a_later_exit),
+        cmocka_unit_test(the_uuid_is_read_from_the_last_start_in_the_log),
+        cmocka_unit_test(the_uuid_is_found_in_rotated_logs_and_status_files),
     };
 
     return cmocka_run_group_tests(tests, folder_make, folder_remove);

@@ -1,5 +1,5 @@
-/* Logical volumes that the cluster makes and removes (D3, D6). LVM's programs are made up: they print what
- * those of LVM 2.03.16 do, and write down what they are told. */
+/* The cluster creates, grows and removes only its own logical volumes (D3, D6). Scripts imitate LVM 2.03.16
+ * and record their arguments. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -53,7 +53,7 @@ static void assert_said(const char *wants)
     make("[ \"$(cat $D/said)\" = \"$WANTS\" ] || { cat $D/said; false; }");
 }
 
-static void paths_of_logical_volumes(void **unused)
+static void only_dev_group_name_paths_are_logical_volumes(void **unused)
 {
     (void)unused;
     assert_true(lvm_is_volume_path(PATH));
@@ -66,7 +66,7 @@ static void paths_of_logical_volumes(void **unused)
     assert_false(lvm_is_volume_path("web1"));
 }
 
-static void one_is_made_with_its_tag(void **unused)
+static void a_new_logical_volume_is_tagged_with_its_vm(void **unused)
 {
     struct err e = ERR_INIT;
 
@@ -77,7 +77,7 @@ static void one_is_made_with_its_tag(void **unused)
                 "--activate n --setautoactivation n --addtag clusterd-" UUID " -- vg_san");
 }
 
-static void a_full_group_is_refused_with_the_figures(void **unused)
+static void a_full_group_is_refused_with_free_and_needed_size(void **unused)
 {
     struct err e = ERR_INIT;
 
@@ -88,7 +88,7 @@ static void a_full_group_is_refused_with_the_figures(void **unused)
     assert_said("");
 }
 
-static void only_our_own_are_removed(void **unused)
+static void only_tagged_volumes_are_removed(void **unused)
 {
     struct err e = ERR_INIT;
 
@@ -127,11 +127,11 @@ static void a_volume_with_a_shared_lock_can_grow(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(paths_of_logical_volumes),
+        cmocka_unit_test(only_dev_group_name_paths_are_logical_volumes),
         cmocka_unit_test(a_volume_with_a_shared_lock_can_grow),
-        cmocka_unit_test(one_is_made_with_its_tag),
-        cmocka_unit_test(a_full_group_is_refused_with_the_figures),
-        cmocka_unit_test(only_our_own_are_removed),
+        cmocka_unit_test(a_new_logical_volume_is_tagged_with_its_vm),
+        cmocka_unit_test(a_full_group_is_refused_with_free_and_needed_size),
+        cmocka_unit_test(only_tagged_volumes_are_removed),
     };
 
     return cmocka_run_group_tests(tests, set_up, clean);

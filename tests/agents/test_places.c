@@ -1,5 +1,5 @@
-/* A path is judged by where it leads: with real files, links and images. /dev/shm is a file system of its
- * own, and plays the volume "shm" of the volumes in /dev. */
+/* The agent finds the host files and devices that a VM depends on, following real links and backing chains.
+ * /dev/shm serves as a volume named "shm", with /dev as the volumes' directory. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -90,7 +90,7 @@ static void assert_mentions(const char *text, const char *words)
     "<disk type='file' device='disk'><driver type='" type "'/><source file='" path "'/></disk>"
 #define DOMAIN(devices) "<domain><devices>" devices "</devices></domain>"
 
-static void a_link_leads_where_it_leads(void **unused)
+static void symbolic_links_are_followed(void **unused)
 {
     (void)unused;
     make("echo a >$V/a; echo b >$H/b; ln -s $V/a $H/to-a; ln -s $H/b $V/to-b; ln -s $H/none $V/to-none");
@@ -120,7 +120,7 @@ static void a_placeholder_is_not_a_host_file(void **unused)
     assert_int_equal(found.files, 0);
 }
 
-static void an_unmounted_volume_lacks_nothing(void **unused)
+static void files_on_an_unmounted_volume_are_not_reported_missing(void **unused)
 {
     (void)unused;
     check_dependencies_with_volumes(
@@ -128,7 +128,7 @@ static void an_unmounted_volume_lacks_nothing(void **unused)
     assert_mentions(found.lacks, "");
 }
 
-static void a_chain_is_followed_to_its_end(void **unused)
+static void host_local_backing_files_are_found_at_any_depth(void **unused)
 {
     (void)unused;
     make("qemu-img create -q -f qcow2 $H/base 1M; qemu-img create -q -f qcow2 -b $H/base -F qcow2 $V/mid;"
@@ -158,8 +158,8 @@ static void a_chain_is_followed_to_its_end(void **unused)
     assert_mentions(found.own, "the VM's disk '$H/base'");
 }
 
-/* The same file on two hosts is the same; another one of that name is not. */
-static void two_files_of_one_name_are_told_apart(void **unused)
+/* Identical files on two hosts get the same fingerprint. A different file at that path does not. */
+static void files_at_one_path_are_distinguished(void **unused)
 {
     static const char xml[] = "<domain><os><kernel>$H/vmlinuz</kernel></os></domain>";
     uint64_t first;
@@ -184,7 +184,7 @@ static void two_files_of_one_name_are_told_apart(void **unused)
     assert_int_not_equal(found.files, first);
 }
 
-static void a_drive_may_be_empty(void **unused)
+static void only_an_optional_cd_image_may_be_missing(void **unused)
 {
     (void)unused;
     check_dependencies(DOMAIN(
@@ -252,7 +252,7 @@ static void only_dispensable_deleted_media_are_ejected(void **unused)
     (void)rmdir("/dev/shm/.clusterd");
 }
 
-static void what_is_missing_is_named(void **unused)
+static void a_missing_directory_or_device_is_named(void **unused)
 {
     (void)unused;
     make("mkdir $H/share");
@@ -277,7 +277,7 @@ static void what_is_missing_is_named(void **unused)
     assert_mentions(found.lacks, "the VM's serial port file '$H/none/log' has no parent directory");
 }
 
-static void a_volume_has_many_names(void **unused)
+static void paths_through_other_mounts_map_to_the_volume(void **unused)
 {
     static const char mounts[] = "1 0 8:1 / / rw - ext4 /dev/sda1 rw\n"
                                  "2 1 0:9 /export /srv/nfs\\040vol1 rw - nfs server:/export rw\n"
@@ -327,7 +327,7 @@ static void firmware_data_files_must_exist(void **unused)
     assert_int_equal(found.files, 0);
 }
 
-static void a_host_lists_its_offers(void **unused)
+static void a_host_reports_its_machine_types_and_hardware(void **unused)
 {
     static const char capabilities[] =
         "<capabilities><host><cpu><arch>x86_64</arch></cpu></host>"
@@ -367,7 +367,7 @@ static bool offers_contain(const char *capabilities, const char *text)
     return has;
 }
 
-static void uncertain_offers_are_left_out(void **unused)
+static void uncertain_host_features_are_not_reported(void **unused)
 {
     static const char local_qemu[] =
         "<capabilities><host><cpu><arch>x86_64</arch></cpu></host><guest><os_type>hvm</os_type>"
@@ -391,19 +391,19 @@ static void uncertain_offers_are_left_out(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_link_leads_where_it_leads),
-        cmocka_unit_test(an_unmounted_volume_lacks_nothing),
+        cmocka_unit_test(symbolic_links_are_followed),
+        cmocka_unit_test(files_on_an_unmounted_volume_are_not_reported_missing),
         cmocka_unit_test(a_placeholder_is_not_a_host_file),
         cmocka_unit_test(firmware_data_files_must_exist),
-        cmocka_unit_test(a_host_lists_its_offers),
-        cmocka_unit_test(uncertain_offers_are_left_out),
-        cmocka_unit_test(a_chain_is_followed_to_its_end),
-        cmocka_unit_test(two_files_of_one_name_are_told_apart),
-        cmocka_unit_test(a_drive_may_be_empty),
+        cmocka_unit_test(a_host_reports_its_machine_types_and_hardware),
+        cmocka_unit_test(uncertain_host_features_are_not_reported),
+        cmocka_unit_test(host_local_backing_files_are_found_at_any_depth),
+        cmocka_unit_test(files_at_one_path_are_distinguished),
+        cmocka_unit_test(only_an_optional_cd_image_may_be_missing),
         cmocka_unit_test(images_of_another_node_are_not_opened),
         cmocka_unit_test(only_dispensable_deleted_media_are_ejected),
-        cmocka_unit_test(what_is_missing_is_named),
-        cmocka_unit_test(a_volume_has_many_names),
+        cmocka_unit_test(a_missing_directory_or_device_is_named),
+        cmocka_unit_test(paths_through_other_mounts_map_to_the_volume),
     };
 
     if (mkdtemp(vol) == NULL || mkdtemp(host) == NULL || setenv("V", vol, 1) != 0 ||

@@ -1,4 +1,4 @@
-/* test_qemu.c - QEMU processes are found, and their end is awaited (C4). */
+/* QEMU processes are found in /proc, and count as gone only when they can no longer write (C4). */
 #include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
@@ -47,7 +47,7 @@ static int play(char **argv)
     return 0;
 }
 
-static void arguments_name_the_vm(void **unused)
+static void name_and_uuid_are_parsed_from_qemus_arguments(void **unused)
 {
     static const char args[] = "/usr/bin/qemu-system-x86_64\0-name\0guest=a,,b,debug-threads=on\0-uuid\0"
                                "0F0E0D0C-0b0a-0908-0706-050403020100\0-S";
@@ -93,7 +93,7 @@ static void wait_found(const char *uuid, pid_t pid)
     assert_int_equal(qemu_find(uuid), pid);
 }
 
-static void processes_are_found_and_their_end_awaited(void **unused)
+static void a_qemu_is_found_and_its_exit_is_awaited(void **unused)
 {
     char path[] = "/tmp/clusterd-image-XXXXXX";
     int fd = mkstemp(path); /* its image: it inherits the descriptor */
@@ -120,8 +120,8 @@ static void processes_are_found_and_their_end_awaited(void **unused)
     assert_int_equal(waitpid(pid, NULL, 0), pid);
 }
 
-/* C4: the first thread has gone, another lives on, as one that hangs in a write does after a SIGKILL. */
-static void half_dead_processes_count(void **unused)
+/* C4: after SIGKILL, the main thread can be gone while another one still hangs in a write. */
+static void a_qemu_with_a_surviving_thread_still_counts(void **unused)
 {
     const char *uuid = own_uuid('b');
     pid_t pid = spawn("half", uuid);
@@ -147,8 +147,8 @@ static void half_dead_processes_count(void **unused)
     assert_int_equal(waitpid(pid, NULL, 0), pid);
 }
 
-/* C4: its arguments have gone, and it has not. */
-static void who_is_awaited_has_ended_when_its_process_has(void **unused)
+/* C4: an exiting process loses its arguments before it is gone. */
+static void a_qemu_without_arguments_is_awaited_until_it_exits(void **unused)
 {
     const char *uuid = own_uuid('c');
     pid_t pid = spawn("nameless", uuid);
@@ -196,8 +196,8 @@ static void put_exiting(const char *pid, const char *holds)
     assert_int_equal(symlink(holds, in_dir(fd)), 0);
 }
 
-/* C3, S2: what is left of one VM's QEMU hides no other VM. */
-static void one_that_nothing_names_hides_only_who_is_not_seen(void **unused)
+/* C3, S2: the remains of one VM's QEMU must not make the state of other VMs unknown. */
+static void an_unidentified_qemu_does_not_hide_other_vms(void **unused)
 {
     static const char args[] = "qemu\0-uuid\0" UUID;
     const char *other = "11111111-1111-1111-1111-111111111111";
@@ -236,12 +236,12 @@ static void one_that_nothing_names_hides_only_who_is_not_seen(void **unused)
 int main(int argc, char **argv)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(arguments_name_the_vm),
-        cmocka_unit_test(processes_are_found_and_their_end_awaited),
-        cmocka_unit_test(half_dead_processes_count),
-        cmocka_unit_test(who_is_awaited_has_ended_when_its_process_has),
+        cmocka_unit_test(name_and_uuid_are_parsed_from_qemus_arguments),
+        cmocka_unit_test(a_qemu_is_found_and_its_exit_is_awaited),
+        cmocka_unit_test(a_qemu_with_a_surviving_thread_still_counts),
+        cmocka_unit_test(a_qemu_without_arguments_is_awaited_until_it_exits),
         cmocka_unit_test(the_pid_file_of_a_qemu_names_its_domain),
-        cmocka_unit_test(one_that_nothing_names_hides_only_who_is_not_seen),
+        cmocka_unit_test(an_unidentified_qemu_does_not_hide_other_vms),
     };
 
     if (argc > 1) {

@@ -1,4 +1,4 @@
-/* Which of two kernel releases is newer. */
+/* Kernel releases are compared by version, to find out whether a newer one is installed. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

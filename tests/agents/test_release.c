@@ -1,5 +1,5 @@
-/* The release of a fenced host's locks against scripted servers (C8). tests/nfs/run uses a real NFS server.
- */
+/* A fenced host's NFS and CephFS locks are released, against scripted servers (C8). tests/nfs/run uses a real
+ * NFS server. */
 #include "tests/agents/folder.h"
 
 #include <arpa/inet.h>

@@ -1,4 +1,5 @@
-/* The speed of a live save, against a model of storage that syncs all pending data at once. */
+/* The rate limit of a live save keeps the storage busy without a large backlog. The simulated storage syncs
+ * all pending data in one go. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

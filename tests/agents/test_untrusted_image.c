@@ -1,4 +1,5 @@
-/* Images from strangers, made with the real qemu-img. An accepted image must have the right contents. */
+/* An untrusted disk image is either refused or read with exactly the right contents. The real qemu-img
+ * creates the images. */
 #include "tests/agents/folder.h"
 
 #include <glob.h>
@@ -272,7 +273,7 @@ static void a_truncated_image_is_refused_or_exact(void **state)
 #define FLAT                         CONVERT("vmdk -o subformat=monolithicFlat") "a.vmdk"
 #define GUID                         "11111111-2222-3333-4444-555555555555"
 
-static void neighbours_reveal_part_of_a_disk(void **state)
+static void neighboring_files_reveal_an_incomplete_disk(void **state)
 {
     static const struct {
         const char *command, *file;
@@ -374,7 +375,7 @@ int main(void)
         cmocka_unit_test(accepted_images_have_their_contents),
         cmocka_unit_test(other_images_are_refused),
         cmocka_unit_test(a_truncated_image_is_refused_or_exact),
-        cmocka_unit_test(neighbours_reveal_part_of_a_disk),
+        cmocka_unit_test(neighboring_files_reveal_an_incomplete_disk),
         cmocka_unit_test(a_raw_backing_file_is_not_probed),
         cmocka_unit_test(a_gpt_shows_that_a_smaller_raw_base_is_complete),
         cmocka_unit_test(a_member_is_read_inside_its_archive),

@@ -1,8 +1,6 @@
-/*
- * Who may do what. Every request of the command table is tried with each of its arguments, by each kind of
- * user, on a VM inside and a VM outside the operator's patterns. The expected rights are written down here,
- * so a wrong level in the table fails.
- */
+/* Each role permits exactly the expected requests. Every request in the command table is tried with each
+ * argument, by each kind of user, on VMs inside and outside the role's patterns. The expected rights are
+ * listed here, so a wrong level in that table fails the test. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

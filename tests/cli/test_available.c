@@ -1,4 +1,4 @@
-/* How `volume list --available` combines what the nodes report. */
+/* `volume list --available` offers only storage that all nodes report as shared and unused. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -33,7 +33,7 @@ static struct json_object *member(struct json_object *all, size_t i, const char 
     return out_get(json_object_array_get_idx(all, i), key);
 }
 
-static void test_each_kind_has_its_command(void **state)
+static void test_each_type_gets_an_add_command(void **state)
 {
     static const char both[] = "{'id': 'a', 'kind': 'mount', 'path': '/mnt/fast'},"
                                "{'id': 'b', 'kind': 'volume-group', 'path': '/dev/vg_san'},"
@@ -101,7 +101,7 @@ static void test_commands_use_free_names_and_survive_the_shell(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_each_kind_has_its_command),
+        cmocka_unit_test(test_each_type_gets_an_add_command),
         cmocka_unit_test(test_local_disks_are_omitted_and_missing_mounts_are_named),
         cmocka_unit_test(test_a_lun_is_unused_only_if_all_nodes_say_so),
         cmocka_unit_test(test_commands_use_free_names_and_survive_the_shell),

@@ -1,4 +1,4 @@
-/* What differs between two documents of `clusterctl status`. */
+/* The difference between two `clusterctl status` documents contains exactly what has changed. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -35,7 +35,7 @@ static void expect(const char *status, bool some_vms, const char *wanted)
     json_object_put(changes);
 }
 
-static void only_what_differs_is_said(void **unused)
+static void only_changed_and_removed_items_are_reported(void **unused)
 {
     (void)unused;
     (void)changes_since_last_status(known, NULL, false); /* no document, no change */
@@ -54,7 +54,7 @@ static void only_what_differs_is_said(void **unused)
            "\"vms\":{\"set\":[{\"name\":\"a\",\"node\":null},{\"name\":\"c\"}],\"gone\":[\"b\"]}}");
 }
 
-static void operations_have_ids(void **unused)
+static void operations_are_matched_by_id(void **unused)
 {
     (void)unused;
     expect("{\"operations\":[{\"id\":\"7\",\"progress\":0.10}]}", false,
@@ -64,7 +64,7 @@ static void operations_have_ids(void **unused)
     expect("{\"operations\":[]}", false, "{\"operations\":{\"set\":[],\"gone\":[\"7\"]}}");
 }
 
-static void vms_that_are_left_out_are_not_gone(void **unused)
+static void vms_omitted_from_a_partial_status_are_not_removed(void **unused)
 {
     (void)unused;
     expect("{\"vms\":[{\"name\":\"a\"},{\"name\":\"b\"}],\"volumes\":[{\"name\":\"v\"}]}", false,
@@ -80,9 +80,9 @@ static void vms_that_are_left_out_are_not_gone(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(only_what_differs_is_said, begin, end),
-        cmocka_unit_test_setup_teardown(operations_have_ids, begin, end),
-        cmocka_unit_test_setup_teardown(vms_that_are_left_out_are_not_gone, begin, end),
+        cmocka_unit_test_setup_teardown(only_changed_and_removed_items_are_reported, begin, end),
+        cmocka_unit_test_setup_teardown(operations_are_matched_by_id, begin, end),
+        cmocka_unit_test_setup_teardown(vms_omitted_from_a_partial_status_are_not_removed, begin, end),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

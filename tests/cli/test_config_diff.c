@@ -1,4 +1,4 @@
-/* What `config diff` and `config apply` say about a change. */
+/* `config diff` and `config apply` warn if a file that omits no_quorum would change that option. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

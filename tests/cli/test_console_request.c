@@ -1,4 +1,4 @@
-/* What the request `vm console open` orders, and when it refuses because of the VM's node. */
+/* A console request is directed to the VM's node, and is refused if that node is lost or too old. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -64,7 +64,7 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void the_order_names_the_node_and_the_display(void **state)
+static void the_request_names_the_vms_node_and_display(void **state)
 {
     (void)state;
     double_quorate = false; /* a console is needed most when the cluster is in trouble */
@@ -76,14 +76,14 @@ static void the_order_names_the_node_and_the_display(void **state)
 }
 
 /* RC_UNREACHABLE makes `vm console` fall back to virsh. */
-static void an_older_node_is_named(void **state)
+static void a_console_on_an_older_node_is_refused(void **state)
 {
     ((struct node *)*state)->feature_level = CONSOLE_LEVEL - 1;
     assert_int_equal(open_screen(), RC_UNREACHABLE);
     assert_non_null(strstr(message, "'node2' runs an older clusterd"));
 }
 
-static void a_lost_node_is_named(void **state)
+static void a_console_on_a_lost_node_is_refused(void **state)
 {
     ((struct node *)*state)->state = NODE_UNCLEAN;
     assert_int_equal(open_screen(), RC_UNREACHABLE);
@@ -93,9 +93,9 @@ static void a_lost_node_is_named(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(the_order_names_the_node_and_the_display, set_up),
-        cmocka_unit_test_setup(an_older_node_is_named, set_up),
-        cmocka_unit_test_setup(a_lost_node_is_named, set_up),
+        cmocka_unit_test_setup(the_request_names_the_vms_node_and_display, set_up),
+        cmocka_unit_test_setup(a_console_on_an_older_node_is_refused, set_up),
+        cmocka_unit_test_setup(a_console_on_a_lost_node_is_refused, set_up),
     };
 
     return cmocka_run_group_tests(tests, NULL, tear_down);

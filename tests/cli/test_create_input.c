@@ -1,5 +1,4 @@
-/* SSH keys and user data that would give no login are refused, and an address is shown without its secrets.
- */
+/* SSH keys and user data that would allow no login are refused, and a URL is shown without its secrets. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -66,7 +65,7 @@ static void user_data_is_refused_only_if_cloud_init_ignores_it(void **state)
     }
 }
 
-static void an_address_is_shown_without_secrets(void **state)
+static void a_url_is_shown_without_secrets(void **state)
 {
     (void)state;
     assert_string_equal(import_reader_display_name("/a@b/c?.ova").text, "/a@b/c?.ova");
@@ -81,7 +80,7 @@ int main(void)
         cmocka_unit_test(keys_are_read_in_both_formats),
         cmocka_unit_test(a_key_that_is_cut_anywhere_is_refused),
         cmocka_unit_test(user_data_is_refused_only_if_cloud_init_ignores_it),
-        cmocka_unit_test(an_address_is_shown_without_secrets),
+        cmocka_unit_test(a_url_is_shown_without_secrets),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,4 @@
-/* What a fence agent says of itself, and which parameters of a device are refused for it. */
+/* A fence device's parameters are checked against its agent's metadata. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -22,7 +22,7 @@ static const char metadata[] =
     "<parameter name='method'><content type='select'><option value='onoff'/><option value='cycle'/></content>"
     "</parameter></parameters></resource-agent>";
 
-static void reads_what_an_agent_says(void **state)
+static void fence_agent_metadata_is_parsed(void **state)
 {
     struct json_object *agent = fence_agent_parse_metadata(metadata), *list = out_get(agent, "parameters");
 
@@ -58,7 +58,7 @@ static const char *check_parameter(const char *key, const char *value, unsigned 
     return all->n == 0 ? "" : all->v[0].hint[0] != '\0' ? all->v[0].hint : all->v[0].msg;
 }
 
-static void takes_right_parameters(void **state)
+static void valid_parameters_are_accepted(void **state)
 {
     (void)state;
     assert_string_equal(check_parameter("ssl", "1", 1), "");
@@ -70,7 +70,7 @@ static void takes_right_parameters(void **state)
     assert_string_equal(check_parameter("ipaddr", "10.0.0.1", 0), ""); /* its older name */
 }
 
-static void refuses_wrong_ones(void **state)
+static void invalid_parameters_are_refused_with_a_hint(void **state)
 {
     (void)state;
     assert_string_equal(check_parameter("pasword", "x", 1), "did you mean 'password'?");
@@ -91,9 +91,9 @@ static void refuses_wrong_ones(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(reads_what_an_agent_says),
-        cmocka_unit_test(takes_right_parameters),
-        cmocka_unit_test(refuses_wrong_ones),
+        cmocka_unit_test(fence_agent_metadata_is_parsed),
+        cmocka_unit_test(valid_parameters_are_accepted),
+        cmocka_unit_test(invalid_parameters_are_refused_with_a_hint),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,5 @@
-/* What a validation finds on good hosts and on bad ones. */
+/* `clusterctl validate` passes healthy hosts, and reports problems with versions, CPUs, libvirt, memory and
+ * certificates. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -8,8 +9,8 @@
 
 #include "judged.h"
 
-/* A host whose libvirtd hangs says so, and the rest of it is judged. */
-static void test_a_topic_that_hangs_is_named(void **state)
+/* This happens if libvirtd hangs. The host's other checks are still evaluated. */
+static void test_a_check_that_times_out_is_reported(void **state)
 {
     struct judged j;
 
@@ -23,7 +24,7 @@ static void test_a_topic_that_hangs_is_named(void **state)
     "{'system': {'clusterd': '0.1.0', 'root': true, 'architecture': 'x86_64', 'distribution': 'Debian 12', " \
     "'corosync': '3.1.7', 'libvirt': '9.0.0', " extra "}}"
 
-static void test_hosts_of_one_kind_pass(void **state)
+static void test_identical_hosts_pass(void **state)
 {
     struct judged j;
 
@@ -74,7 +75,7 @@ static void test_corosync_3_0_is_too_old(void **state)
     judged_fini(&j);
 }
 
-static void test_many_hosts_are_told_apart(void **state)
+static void test_64_distinct_hosts_are_not_taken_for_clones(void **state)
 {
     char hosts[8192] = "{"; /* the rest is zeros */
     struct judged j;
@@ -94,8 +95,8 @@ static void test_many_hosts_are_told_apart(void **state)
     judged_fini(&j);
 }
 
-/* Under load a program may need longer than it gets, and is there all the same. */
-static void test_a_program_that_says_no_version_in_time(void **state)
+/* Under load, an installed program may answer too late. */
+static void test_a_version_query_timeout_is_only_a_warning(void **state)
 {
     struct judged j;
 
@@ -110,7 +111,7 @@ static void test_a_program_that_says_no_version_in_time(void **state)
     judged_fini(&j);
 }
 
-static void test_a_corosync_conf_that_is_slow_and_partly_ignored(void **state)
+static void test_a_slow_token_and_ignored_settings_are_warnings(void **state)
 {
     struct judged j;
 
@@ -195,7 +196,7 @@ static void test_one_link_needs_a_witness_on_another_network(void **state)
 }
 
 /* libvirt compares its hosts' UUIDs, and refuses to move a VM to "the same host". */
-static void test_copies_of_a_host_are_found(void **state)
+static void test_cloned_hosts_are_detected(void **state)
 {
     struct judged j;
 
@@ -247,7 +248,7 @@ static void test_the_newest_common_model_is_one_that_all_can_run(void **state)
     "{'processors': {'vendor': 'AuthenticAMD', 'kvm': '" kvm "', 'virtualization': false, "                  \
     "'guests': {'features': ['avx'], 'models': {'EPYC': 60}}}}"
 
-static void test_processors_without_anything_in_common(void **state)
+static void test_mixed_cpu_vendors_and_missing_kvm_fail(void **state)
 {
     struct judged j;
 
@@ -267,7 +268,7 @@ static void test_processors_without_anything_in_common(void **state)
     judged_fini(&j);
 }
 
-static void test_what_ends_vms_beside_the_cluster_is_named(void **state)
+static void test_libvirt_settings_that_interfere_are_reported(void **state)
 {
     struct judged j;
 
@@ -297,7 +298,7 @@ static void test_what_ends_vms_beside_the_cluster_is_named(void **state)
 }
 
 /* Before `cluster setup`, a host has no certificate and needs no socket. */
-static void test_tls_socket_that_is_off(void **state)
+static void test_an_inactive_tls_socket_is_a_warning(void **state)
 {
     struct judged j;
 
@@ -317,7 +318,7 @@ static void test_tls_socket_that_is_off(void **state)
 }
 
 /* A port without authentication counts only while it is open. */
-static void test_libvirt_that_lets_everybody_in(void **state)
+static void test_unauthenticated_libvirt_tcp_fails(void **state)
 {
     struct judged j;
 
@@ -333,7 +334,7 @@ static void test_libvirt_that_lets_everybody_in(void **state)
     judged_fini(&j);
 }
 
-static void test_memory_and_limits(void **state)
+static void test_memory_problems_and_low_limits_are_reported(void **state)
 {
     struct judged j;
 
@@ -362,7 +363,7 @@ static void test_memory_and_limits(void **state)
     judged_fini(&j);
 }
 
-/* Read from sysfs; a host without one is as good. */
+/* The list comes from sysfs. A host without a watchdog passes too. */
 static void test_watchdogs_are_listed(void **state)
 {
     struct judged j;
@@ -384,7 +385,7 @@ static void test_watchdogs_are_listed(void **state)
 #define LINKS                                                                                                \
     "'network': {'links': [{'here': true, 'address': '10.0.0.1'}, {'here': false, 'address': '10.0.0.2'}]}"
 
-static void test_certificates_that_last(void **state)
+static void test_valid_certificates_pass(void **state)
 {
     struct judged j;
 
@@ -395,7 +396,7 @@ static void test_certificates_that_last(void **state)
     judged_fini(&j);
 }
 
-static void test_certificates_by_which_hosts_refuse_each_other(void **state)
+static void test_mismatched_or_expiring_certificates_are_reported(void **state)
 {
     static const char use[] = "libvirt's server certificate";
     struct judged j;
@@ -423,7 +424,7 @@ static void test_certificates_by_which_hosts_refuse_each_other(void **state)
     judged_fini(&j);
 }
 
-static void test_certificates_that_are_needed(void **state)
+static void test_a_missing_certificate_matters_only_with_tls(void **state)
 {
     static const char tls[] = "{'options': [{'key': 'migration_transport', 'value': 'tls'}]}";
     static const char none[] =
@@ -443,26 +444,26 @@ static void test_certificates_that_are_needed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_topic_that_hangs_is_named),
-        cmocka_unit_test(test_hosts_of_one_kind_pass),
+        cmocka_unit_test(test_a_check_that_times_out_is_reported),
+        cmocka_unit_test(test_identical_hosts_pass),
         cmocka_unit_test(test_versions_that_differ_are_named_with_their_hosts),
-        cmocka_unit_test(test_a_corosync_conf_that_is_slow_and_partly_ignored),
+        cmocka_unit_test(test_a_slow_token_and_ignored_settings_are_warnings),
         cmocka_unit_test(test_a_bond_that_is_slower_than_corosync_is_reported_once),
         cmocka_unit_test(test_one_link_needs_a_witness_on_another_network),
-        cmocka_unit_test(test_copies_of_a_host_are_found),
+        cmocka_unit_test(test_cloned_hosts_are_detected),
         cmocka_unit_test(test_corosync_3_0_is_too_old),
-        cmocka_unit_test(test_many_hosts_are_told_apart),
-        cmocka_unit_test(test_a_program_that_says_no_version_in_time),
+        cmocka_unit_test(test_64_distinct_hosts_are_not_taken_for_clones),
+        cmocka_unit_test(test_a_version_query_timeout_is_only_a_warning),
         cmocka_unit_test(test_the_newest_common_model_is_one_that_all_can_run),
-        cmocka_unit_test(test_processors_without_anything_in_common),
-        cmocka_unit_test(test_what_ends_vms_beside_the_cluster_is_named),
-        cmocka_unit_test(test_libvirt_that_lets_everybody_in),
-        cmocka_unit_test(test_tls_socket_that_is_off),
-        cmocka_unit_test(test_memory_and_limits),
+        cmocka_unit_test(test_mixed_cpu_vendors_and_missing_kvm_fail),
+        cmocka_unit_test(test_libvirt_settings_that_interfere_are_reported),
+        cmocka_unit_test(test_unauthenticated_libvirt_tcp_fails),
+        cmocka_unit_test(test_an_inactive_tls_socket_is_a_warning),
+        cmocka_unit_test(test_memory_problems_and_low_limits_are_reported),
         cmocka_unit_test(test_watchdogs_are_listed),
-        cmocka_unit_test(test_certificates_that_last),
-        cmocka_unit_test(test_certificates_by_which_hosts_refuse_each_other),
-        cmocka_unit_test(test_certificates_that_are_needed),
+        cmocka_unit_test(test_valid_certificates_pass),
+        cmocka_unit_test(test_mismatched_or_expiring_certificates_are_reported),
+        cmocka_unit_test(test_a_missing_certificate_matters_only_with_tls),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

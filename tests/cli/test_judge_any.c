@@ -1,8 +1,5 @@
-/*
- * test_judge_any.c - hosts and daemons of other versions may say anything: each part of what they say is
- * replaced by something of another kind, and the judges get along with it. (validate.c takes out what is
- * null.)
- */
+/* `clusterctl validate` does not crash on reports from other versions. Each value in a sample report is
+ * replaced by one of another JSON type. Null values are not tried, because validate.c removes them. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -86,7 +83,7 @@ static void walk(struct json_object *parent)
     }
 }
 
-static void test_judges_take_anything(void **state)
+static void test_values_of_the_wrong_type_cause_no_crash(void **state)
 {
     (void)state;
     all = json_object_from_file(FACTS);
@@ -98,7 +95,7 @@ static void test_judges_take_anything(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_judges_take_anything)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_values_of_the_wrong_type_cause_no_crash)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,5 @@
-/* What a validation finds on a cluster: votes, nodes, fence devices, and VMs that no other node could run. */
+/* `clusterctl validate` reports missing votes, nodes without fencing, and VMs that no other node could
+ * run. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,7 +17,7 @@
 #define NODE(name, state, mode) "{'name': '" name "', 'state': '" state "', 'mode': '" mode "'}"
 #define HOSTS                   "{'node1': {}, 'node2': {}, 'node3': {}}"
 
-static void test_hosts_that_are_no_cluster_yet(void **state)
+static void test_hosts_without_a_cluster_are_judged_by_their_number(void **state)
 {
     struct judged j;
 
@@ -40,7 +41,7 @@ static void test_hosts_that_are_no_cluster_yet(void **state)
     judged_fini(&j);
 }
 
-static void test_a_good_cluster(void **state)
+static void test_a_healthy_cluster_passes(void **state)
 {
     struct judged j;
 
@@ -57,7 +58,7 @@ static void test_a_good_cluster(void **state)
     judged_fini(&j);
 }
 
-static void test_a_watchdog_instead_of_a_fence_device(void **state)
+static void test_a_watchdog_can_replace_a_fence_device(void **state)
 {
     struct judged j;
 
@@ -72,7 +73,7 @@ static void test_a_watchdog_instead_of_a_fence_device(void **state)
     judged_fini(&j);
 }
 
-static void test_everything_is_wrong_with_a_cluster(void **state)
+static void test_every_problem_of_a_broken_cluster_is_reported(void **state)
 {
     struct judged j;
 
@@ -103,7 +104,7 @@ static void test_everything_is_wrong_with_a_cluster(void **state)
     judged_fini(&j);
 }
 
-static void test_vms_that_no_other_node_could_run(void **state)
+static void test_vms_that_no_other_node_could_run_are_reported(void **state)
 {
     struct judged j;
 
@@ -128,7 +129,7 @@ static void test_vms_that_no_other_node_could_run(void **state)
 #define GUESTS(models, features)                                                                             \
     "{'processors': {'guests': {'models': {" models "}, 'features': [" features "]}}}"
 
-static void test_processors_that_vms_want(void **state)
+static void test_a_cpu_model_that_a_host_lacks_is_reported(void **state)
 {
     static const char status[] =
         "{'vms': [], 'models': {'old': 'Nehalem', 'new': 'EPYC', 'own': 'host-passthrough'}}";
@@ -153,12 +154,12 @@ static void test_processors_that_vms_want(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_hosts_that_are_no_cluster_yet),
-        cmocka_unit_test(test_a_good_cluster),
-        cmocka_unit_test(test_a_watchdog_instead_of_a_fence_device),
-        cmocka_unit_test(test_everything_is_wrong_with_a_cluster),
-        cmocka_unit_test(test_vms_that_no_other_node_could_run),
-        cmocka_unit_test(test_processors_that_vms_want),
+        cmocka_unit_test(test_hosts_without_a_cluster_are_judged_by_their_number),
+        cmocka_unit_test(test_a_healthy_cluster_passes),
+        cmocka_unit_test(test_a_watchdog_can_replace_a_fence_device),
+        cmocka_unit_test(test_every_problem_of_a_broken_cluster_is_reported),
+        cmocka_unit_test(test_vms_that_no_other_node_could_run_are_reported),
+        cmocka_unit_test(test_a_cpu_model_that_a_host_lacks_is_reported),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

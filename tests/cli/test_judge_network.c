@@ -1,4 +1,5 @@
-/* What a validation finds of names, clocks and networks. tests/cli/network has the same on real ones. */
+/* `clusterctl validate` reports problems with host names, clocks and networks. tests/cli/network checks the
+ * same on real networks. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -39,9 +40,8 @@ static void test_of_three_clocks_the_wrong_one_is_named(void **state)
     judged_fini(&j);
 }
 
-/* Hosts that reach each other by no port: then only what each says of its time is there, and that is coarse.
- */
-static void test_clocks_of_hosts_that_do_not_reach_each_other(void **state)
+/* If the hosts cannot reach each other, only their own coarse time reports can be compared. */
+static void test_without_probes_only_a_large_clock_offset_fails(void **state)
 {
     struct judged j;
 
@@ -58,7 +58,7 @@ static void test_clocks_of_hosts_that_do_not_reach_each_other(void **state)
 
 /* ---- names ---- */
 
-static void test_names_that_no_node_can_have(void **state)
+static void test_localhost_and_duplicate_host_names_fail(void **state)
 {
     struct judged j;
 
@@ -82,7 +82,7 @@ static void test_names_that_no_node_can_have(void **state)
     "           'network': {'addresses': [{'address': '192.168.122.1', 'inner': true},"                      \
     "                                     {'address': '10.0.0.2', 'inner': false}]}}}"
 
-/* With a certificate VMs come by address. */
+/* With a certificate, migrations use the IP address instead of the name. */
 static void test_an_unknown_name_matters_to_a_node_without_certificate(void **state)
 {
     struct judged j;
@@ -123,7 +123,7 @@ static void judge_two(struct judged *j, const char *more1, const char *more2, in
     judged_init(j, both, NULL, judge_network);
 }
 
-static void test_a_network_that_is_good(void **state)
+static void test_a_healthy_network_passes(void **state)
 {
     struct judged j;
 
@@ -137,7 +137,7 @@ static void test_a_network_that_is_good(void **state)
     judged_fini(&j);
 }
 
-static void test_lost_packets_and_missing_bridges(void **state)
+static void test_packet_loss_and_missing_bridges_are_warnings(void **state)
 {
     struct judged j;
 
@@ -221,7 +221,7 @@ static void test_a_host_with_unknown_addresses_causes_no_false_findings(void **s
     judged_fini(&j);
 }
 
-static void test_links_that_corosync_has_lost(void **state)
+static void test_a_disconnected_corosync_link_fails(void **state)
 {
     static const char links[] =
         "'links': [{'here': true, 'node': 'node1', 'link': 0, 'address': '10.0.0.1', 'connected': true},"
@@ -246,7 +246,7 @@ static const char role_hosts[] =
     "                       'links': [{'here': true, 'link': 0, 'address': '10.1.0.1'}]},"
     "           'volumes': {'mounts': [{'path': '/mnt/vol1', 'options': 'rw,clientaddr=10.2.0.1,hard'}]}}}";
 
-static void test_networks_that_are_used_for_their_roles(void **state)
+static void test_networks_that_match_their_roles_pass(void **state)
 {
     struct judged j;
 
@@ -322,18 +322,18 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_of_three_clocks_the_wrong_one_is_named),
-        cmocka_unit_test(test_clocks_of_hosts_that_do_not_reach_each_other),
-        cmocka_unit_test(test_names_that_no_node_can_have),
+        cmocka_unit_test(test_without_probes_only_a_large_clock_offset_fails),
+        cmocka_unit_test(test_localhost_and_duplicate_host_names_fail),
         cmocka_unit_test(test_an_unknown_name_matters_to_a_node_without_certificate),
         cmocka_unit_test(test_names_that_recovery_needs_belong_in_the_hosts_file),
-        cmocka_unit_test(test_a_network_that_is_good),
-        cmocka_unit_test(test_lost_packets_and_missing_bridges),
+        cmocka_unit_test(test_a_healthy_network_passes),
+        cmocka_unit_test(test_packet_loss_and_missing_bridges_are_warnings),
         cmocka_unit_test(test_a_firewall_that_setup_opens_is_a_warning),
         cmocka_unit_test(test_a_closed_console_port_is_a_warning),
         cmocka_unit_test(test_an_older_release_needs_no_console_port),
         cmocka_unit_test(test_a_host_with_unknown_addresses_causes_no_false_findings),
-        cmocka_unit_test(test_links_that_corosync_has_lost),
-        cmocka_unit_test(test_networks_that_are_used_for_their_roles),
+        cmocka_unit_test(test_a_disconnected_corosync_link_fails),
+        cmocka_unit_test(test_networks_that_match_their_roles_pass),
         cmocka_unit_test(test_each_misused_role_is_named),
     };
 

@@ -1,4 +1,5 @@
-/* What a validation finds of the times by which a node is lost: all in order, and each that is not. */
+/* `clusterctl validate` reports timeouts of corosync, fencing, watchdogs and storage that do not fit
+ * together. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -19,7 +20,7 @@
     "'fences': [{'name': 'bmc', 'nodes': ['node1', 'node2'], 'parameters': {'power_wait': '4'}, 'test': "    \
     "{'started': '2026-01-01T00:00:00.000Z', 'ended': '2026-01-01T00:00:02.000Z'}}]"
 
-static void test_times_in_order(void **state)
+static void test_consistent_timeouts_pass(void **state)
 {
     struct judged j;
 
@@ -37,7 +38,7 @@ static void test_times_in_order(void **state)
     judged_fini(&j);
 }
 
-static void test_times_out_of_order(void **state)
+static void test_inconsistent_timeouts_get_warnings_with_remedies(void **state)
 {
     struct judged j;
 
@@ -59,9 +60,8 @@ static void test_times_out_of_order(void **state)
     judged_fini(&j);
 }
 
-/* By a watchdog alone: the deadline follows from what the node has told, and its watchdog may have changed.
- */
-static void test_a_watchdog_that_has_another_time(void **state)
+/* The takeover delay is based on the timeout that the node reported earlier. */
+static void test_a_changed_watchdog_timeout_is_a_warning(void **state)
 {
     static const char cluster[] = "{" OPTIONS("30000", "15000", "60000") ", 'nodes': [{'name': 'node1', "
                                                                          "'takeover_ms': 41000}, {'name': "
@@ -83,7 +83,7 @@ static void test_a_watchdog_that_has_another_time(void **state)
     judged_fini(&j);
 }
 
-static void test_leases_of_storage(void **state)
+static void test_a_long_storage_lease_is_a_warning(void **state)
 {
     struct judged j;
 
@@ -99,8 +99,8 @@ static void test_leases_of_storage(void **state)
     judged_fini(&j);
 }
 
-/* The device that clusterd.conf names counts, and iTCO_wdt counts twice. */
-static void test_a_takeover_that_is_too_early_for_itco(void **state)
+/* Only the device in clusterd.conf counts, and iTCO_wdt resets after twice its timeout. */
+static void test_a_takeover_too_early_for_itco_is_a_warning(void **state)
 {
     static const char cluster[] =
         "{" OPTIONS("30000", "15000", "60000") ", 'nodes': [{'name': 'node1', 'takeover_ms': 42900}]}";
@@ -117,7 +117,7 @@ static void test_a_takeover_that_is_too_early_for_itco(void **state)
     judged_fini(&j);
 }
 
-static void test_a_dead_link_that_outlasts_the_token(void **state)
+static void test_a_link_timeout_above_the_token_is_a_warning(void **state)
 {
     struct judged j;
 
@@ -130,7 +130,7 @@ static void test_a_dead_link_that_outlasts_the_token(void **state)
     judged_fini(&j);
 }
 
-static void test_a_restored_link_that_is_used_too_soon(void **state)
+static void test_a_short_link_restore_delay_is_a_warning(void **state)
 {
     struct judged j;
 
@@ -164,7 +164,7 @@ static void judge_ring(struct judged *j, unsigned nodes, unsigned round_trip_us,
     judged_init(j, hosts, NULL, fn);
 }
 
-static void test_a_token_timeout_that_does_not_suit_the_ring(void **state)
+static void test_the_token_timeout_must_suit_size_and_latency(void **state)
 {
     struct judged j;
 
@@ -202,15 +202,15 @@ static void test_a_cluster_that_has_grown_needs_send_join(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_times_in_order),
-        cmocka_unit_test(test_times_out_of_order),
-        cmocka_unit_test(test_a_watchdog_that_has_another_time),
-        cmocka_unit_test(test_a_takeover_that_is_too_early_for_itco),
-        cmocka_unit_test(test_a_dead_link_that_outlasts_the_token),
-        cmocka_unit_test(test_a_restored_link_that_is_used_too_soon),
-        cmocka_unit_test(test_a_token_timeout_that_does_not_suit_the_ring),
+        cmocka_unit_test(test_consistent_timeouts_pass),
+        cmocka_unit_test(test_inconsistent_timeouts_get_warnings_with_remedies),
+        cmocka_unit_test(test_a_changed_watchdog_timeout_is_a_warning),
+        cmocka_unit_test(test_a_takeover_too_early_for_itco_is_a_warning),
+        cmocka_unit_test(test_a_link_timeout_above_the_token_is_a_warning),
+        cmocka_unit_test(test_a_short_link_restore_delay_is_a_warning),
+        cmocka_unit_test(test_the_token_timeout_must_suit_size_and_latency),
         cmocka_unit_test(test_a_cluster_that_has_grown_needs_send_join),
-        cmocka_unit_test(test_leases_of_storage),
+        cmocka_unit_test(test_a_long_storage_lease_is_a_warning),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,5 @@
-/* What a validation says of storage. */
+/* `clusterctl validate` passes healthy shared storage, and reports storage that is missing, different or
+ * unsafe. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -15,7 +16,7 @@
 #define FSTAB(options)                                                                                       \
     "{'volumes': {'mounts': [], 'fstab': [{'path': '/mnt', 'type': 'nfs4', 'options': '" options "'}]}}"
 
-static void test_good_storage_is_one_line(void **state)
+static void test_healthy_storage_gives_one_passed_finding(void **state)
 {
     struct judged j;
 
@@ -40,8 +41,8 @@ static void test_good_storage_is_one_line(void **state)
     judged_fini(&j);
 }
 
-/* Two servers, or a copy of one: each node's stamp is new on its own alone. */
-static void test_other_storage_at_the_same_place_is_found(void **state)
+/* With two servers or a copy, each node sees only its own heartbeat file advance. */
+static void test_different_storage_at_the_same_path_fails(void **state)
 {
     struct judged j;
 
@@ -57,7 +58,7 @@ static void test_other_storage_at_the_same_place_is_found(void **state)
     judged_fini(&j);
 }
 
-static void test_all_that_is_wrong_is_named_at_once(void **state)
+static void test_every_storage_problem_is_reported_in_one_run(void **state)
 {
     struct judged j;
 
@@ -172,8 +173,8 @@ static void test_hosts_without_a_cluster_need_shared_storage(void **state)
     judged_fini(&j);
 }
 
-/* systemd unmounts before remote-fs.target what it did not wait for at the boot. */
-static void test_a_mount_that_leaves_before_the_vms_is_named(void **state)
+/* At shutdown, systemd unmounts early any file system that it did not wait for at boot. */
+static void test_a_mount_that_stops_before_the_drain_is_a_warning(void **state)
 {
     struct judged j;
 
@@ -189,7 +190,7 @@ static void test_a_mount_that_leaves_before_the_vms_is_named(void **state)
     judged_fini(&j);
 }
 
-static void test_block_devices_are_judged_by_the_clusters_looks(void **state)
+static void test_block_devices_are_judged_by_the_clusters_checks(void **state)
 {
     struct judged j;
 
@@ -286,18 +287,18 @@ static void test_images_that_other_users_can_read_are_named(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_good_storage_is_one_line),
+        cmocka_unit_test(test_healthy_storage_gives_one_passed_finding),
         cmocka_unit_test(test_a_new_host_needs_only_the_source_of_a_volume),
         cmocka_unit_test(test_an_exclusive_volume_is_mounted_on_one_host),
         cmocka_unit_test(test_images_that_other_users_can_read_are_named),
-        cmocka_unit_test(test_block_devices_are_judged_by_the_clusters_looks),
+        cmocka_unit_test(test_block_devices_are_judged_by_the_clusters_checks),
         cmocka_unit_test(test_block_devices_without_verified_locks_are_named),
-        cmocka_unit_test(test_other_storage_at_the_same_place_is_found),
-        cmocka_unit_test(test_all_that_is_wrong_is_named_at_once),
+        cmocka_unit_test(test_different_storage_at_the_same_path_fails),
+        cmocka_unit_test(test_every_storage_problem_is_reported_in_one_run),
         cmocka_unit_test(test_obstacles_to_the_lock_release_are_named),
         cmocka_unit_test(test_hosts_with_one_nfs_client_name_fail),
         cmocka_unit_test(test_hosts_without_a_cluster_need_shared_storage),
-        cmocka_unit_test(test_a_mount_that_leaves_before_the_vms_is_named),
+        cmocka_unit_test(test_a_mount_that_stops_before_the_drain_is_a_warning),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

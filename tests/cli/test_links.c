@@ -1,4 +1,5 @@
-/* The choice of corosync's links, later changes to them, and the timeouts that two links allow. */
+/* corosync links are chosen, added and removed safely, and short timeouts are proposed only with two
+ * links. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

@@ -1,4 +1,4 @@
-/* How much data a file has, as it counts for a copy. */
+/* The size estimate for a copy counts a file's data, not its holes. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -42,7 +42,7 @@ static void make(const char *path, off_t size, off_t at)
     free(data);
 }
 
-static void holes_do_not_count(void **unused)
+static void holes_do_not_count_as_data(void **unused)
 {
     const char *path[] = {in_dir("sparse"), in_dir("nothing"), in_dir("folder"), in_dir("fifo")};
     int64_t bytes[4];
@@ -80,7 +80,7 @@ static int teardown(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(holes_do_not_count),
+        cmocka_unit_test(holes_do_not_count_as_data),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);

@@ -1,4 +1,4 @@
-/* Prometheus' text format: what is a name stays one, whatever is in it. */
+/* Metrics are printed in Prometheus' text format, with special characters escaped. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -24,7 +24,7 @@ static void prints(const char *json, const char *text)
     json_object_put(families);
 }
 
-static void what_would_end_a_label_is_escaped(void **unused)
+static void quotes_and_newlines_in_labels_are_escaped(void **unused)
 {
     (void)unused;
     prints("[{\"name\": \"m\", \"type\": \"gauge\", \"help\": \"a \\\"b\\\" \\\\ c\\nd\", \"samples\": ["
@@ -36,7 +36,7 @@ static void what_would_end_a_label_is_escaped(void **unused)
            "m 1.25\n");
 }
 
-static void a_histogram_has_parts(void **unused)
+static void a_histogram_prints_its_buckets_and_sum(void **unused)
 {
     (void)unused;
     prints("[{\"name\": \"t\", \"type\": \"histogram\", \"help\": \"h\", \"samples\": ["
@@ -48,8 +48,8 @@ static void a_histogram_has_parts(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_would_end_a_label_is_escaped),
-        cmocka_unit_test(a_histogram_has_parts),
+        cmocka_unit_test(quotes_and_newlines_in_labels_are_escaped),
+        cmocka_unit_test(a_histogram_prints_its_buckets_and_sum),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,7 +1,5 @@
-/*
- * test_report.c - a validation as people and programs read it: of hosts that are well, and of hosts with
- * everything wrong at once. `test_report FOLDER` leaves both pages there, to be looked at.
- */
+/* The HTML and JSON reports of `clusterctl validate` are correct for healthy and for broken hosts.
+ * `test_report DIRECTORY` saves both HTML pages there for inspection. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -110,7 +108,7 @@ static unsigned count(const char *text, const char *what)
     return n;
 }
 
-static void test_a_good_page_is_short(void **state)
+static void test_a_passed_report_groups_hosts_and_has_no_remedies(void **state)
 {
     struct validation v;
     char *page;
@@ -125,7 +123,7 @@ static void test_a_good_page_is_short(void **state)
     validate_fini(&v);
 }
 
-static void test_texts_stay_texts(void **state)
+static void test_markup_and_control_characters_are_escaped(void **state)
 {
     struct validation v;
     char *page;
@@ -172,7 +170,7 @@ static void test_the_page_shows_titles_and_the_document_keeps_ids(void **state)
     validate_fini(&v);
 }
 
-static void test_a_page_without_a_place_is_an_error(void **state)
+static void test_an_unwritable_report_path_is_an_error(void **state)
 {
     struct json_object *document;
     struct cli c = {.json = false};
@@ -189,10 +187,10 @@ static void test_a_page_without_a_place_is_an_error(void **state)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_good_page_is_short),
-        cmocka_unit_test(test_texts_stay_texts),
+        cmocka_unit_test(test_a_passed_report_groups_hosts_and_has_no_remedies),
+        cmocka_unit_test(test_markup_and_control_characters_are_escaped),
         cmocka_unit_test(test_the_page_shows_titles_and_the_document_keeps_ids),
-        cmocka_unit_test(test_a_page_without_a_place_is_an_error),
+        cmocka_unit_test(test_an_unwritable_report_path_is_an_error),
     };
 
     folder = argc > 1 ? argv[1] : NULL;

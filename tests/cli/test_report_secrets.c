@@ -1,4 +1,4 @@
-/* What `clusterctl report` keeps of logs and domain XML, and what it masks. */
+/* `clusterctl report` masks secrets in logs and domain XML, and keeps the rest. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

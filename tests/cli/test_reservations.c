@@ -1,4 +1,5 @@
-/* Which disks may have SCSI reservations, on a host that is a directory. */
+/* SCSI reservations on multipath are allowed only if qemu-pr-helper supports them. A directory simulates the
+ * host. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

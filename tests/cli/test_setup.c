@@ -1,4 +1,5 @@
-/* What hosts are to be, from what they say of themselves. */
+/* `cluster setup` and `cluster join` derive the right plan from the hosts' reports, and refuse unsuitable
+ * hosts. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -205,7 +206,7 @@ static void only_the_cluster_links_are_measured(void **unused)
     assert_int_equal(plan.network.round_trip_us + plan.network.loss_percent + plan.network.mtu, 0);
 }
 
-static void an_interrupted_setup_goes_on(void **unused)
+static void an_interrupted_setup_is_resumed(void **unused)
 {
     (void)unused;
     add_host(0,
@@ -223,8 +224,8 @@ static void an_interrupted_setup_goes_on(void **unused)
     ", \"key\": \"aa\", \"ca\": \"" ca "\", \"ca_cluster\": \"prod\", \"certificate\": "                     \
     "true"
 
-/* Interrupted halfway, it goes on with the authority that this host has already. */
-static void an_authority_is_renewed_where_all_have_the_same(void **unused)
+/* An interrupted renewal continues with the CA that this host already has. */
+static void a_new_ca_is_created_only_if_all_hosts_share_the_old_one(void **unused)
 {
     (void)unused;
     add_host(0, OF_CA("bb"));
@@ -239,7 +240,7 @@ static void an_authority_is_renewed_where_all_have_the_same(void **unused)
     assert_true(plan.two && plan.has_ca && plan.node[0].certified && !plan.node[1].certified);
 }
 
-static void an_authority_of_an_earlier_cluster_is_not_used(void **unused)
+static void the_ca_of_an_earlier_cluster_is_not_used(void **unused)
 {
     (void)unused;
     add_host(0, NO_CONF ", \"ca\": \"bb\", \"ca_cluster\": \"old\", \"certificate\": true");
@@ -264,7 +265,7 @@ static void a_host_of_another_cluster_is_refused(void **unused)
     assert_non_null(strstr(all.v[0].hint, "unfinished setup"));
 }
 
-static void a_cluster_of_the_same_name_is_another_one(void **unused)
+static void a_different_cluster_of_the_same_name_is_refused(void **unused)
 {
     (void)unused;
     add_host(0, CONF("prod", TWO) ", \"key\": \"aa\", \"journal\": \"11\"");
@@ -276,7 +277,7 @@ static void a_cluster_of_the_same_name_is_another_one(void **unused)
     assert_non_null(strstr(all.v[0].msg, "was started on node2"));
 }
 
-static void a_cluster_that_forms_during_the_inspection_is_this_one(void **unused)
+static void a_cluster_that_forms_meanwhile_is_not_created_again(void **unused)
 {
     (void)unused;
     add_host(0, CONF("prod", TWO) ", \"key\": \"aa\"");
@@ -288,7 +289,7 @@ static void a_cluster_that_forms_during_the_inspection_is_this_one(void **unused
     assert_non_null(strstr(all.v[0].msg, "node2 still holds the journal"));
 }
 
-static void a_cluster_has_the_nodes_that_it_has(void **unused)
+static void setup_cannot_change_an_existing_clusters_nodes(void **unused)
 {
     (void)unused;
     add_host(0, CONF("prod", TWO) ", \"key\": \"aa\", \"journal\": \"11\"");
@@ -301,7 +302,7 @@ static void a_cluster_has_the_nodes_that_it_has(void **unused)
     assert_non_null(strstr(all.v[0].msg, "also includes node 'node2'"));
 }
 
-static void networks_are_chosen_or_named(void **unused)
+static void a_named_network_must_be_valid_and_present(void **unused)
 {
     (void)unused;
     add_host(0, NO_CONF);
@@ -340,7 +341,7 @@ static int join(const char *address)
     return setup_plan_host_join(address, &in, &plan, &all);
 }
 
-static void one_more_host_joins(void **unused)
+static void a_new_host_joins_an_existing_cluster(void **unused)
 {
     (void)unused;
     add_host(0, CONF("prod", TWO) ", \"key\": \"aa\", \"journal\": \"11\"");
@@ -365,7 +366,7 @@ static void one_more_host_joins(void **unused)
     assert_non_null(strstr(all.v[0].msg, "does not belong to a cluster"));
 }
 
-static void clones_and_silent_hosts_are_named(void **unused)
+static void duplicate_names_and_unresponsive_hosts_are_refused(void **unused)
 {
     (void)unused;
     add_host(0, NO_CONF);
@@ -438,17 +439,17 @@ int main(void)
         cmocka_unit_test(settings_follow_the_network_and_the_node_count),
         cmocka_unit_test(the_token_timeout_stays_right_as_the_cluster_grows),
         cmocka_unit_test_teardown(only_the_cluster_links_are_measured, free_fixture),
-        cmocka_unit_test_teardown(an_interrupted_setup_goes_on, free_fixture),
-        cmocka_unit_test_teardown(an_authority_is_renewed_where_all_have_the_same, free_fixture),
-        cmocka_unit_test_teardown(an_authority_of_an_earlier_cluster_is_not_used, free_fixture),
+        cmocka_unit_test_teardown(an_interrupted_setup_is_resumed, free_fixture),
+        cmocka_unit_test_teardown(a_new_ca_is_created_only_if_all_hosts_share_the_old_one, free_fixture),
+        cmocka_unit_test_teardown(the_ca_of_an_earlier_cluster_is_not_used, free_fixture),
         cmocka_unit_test_teardown(a_host_of_another_cluster_is_refused, free_fixture),
-        cmocka_unit_test_teardown(a_cluster_of_the_same_name_is_another_one, free_fixture),
-        cmocka_unit_test_teardown(a_cluster_that_forms_during_the_inspection_is_this_one, free_fixture),
-        cmocka_unit_test_teardown(a_cluster_has_the_nodes_that_it_has, free_fixture),
-        cmocka_unit_test_teardown(networks_are_chosen_or_named, free_fixture),
+        cmocka_unit_test_teardown(a_different_cluster_of_the_same_name_is_refused, free_fixture),
+        cmocka_unit_test_teardown(a_cluster_that_forms_meanwhile_is_not_created_again, free_fixture),
+        cmocka_unit_test_teardown(setup_cannot_change_an_existing_clusters_nodes, free_fixture),
+        cmocka_unit_test_teardown(a_named_network_must_be_valid_and_present, free_fixture),
         cmocka_unit_test_teardown(a_second_network_is_a_second_link, free_fixture),
-        cmocka_unit_test_teardown(one_more_host_joins, free_fixture),
-        cmocka_unit_test_teardown(clones_and_silent_hosts_are_named, free_fixture),
+        cmocka_unit_test_teardown(a_new_host_joins_an_existing_cluster, free_fixture),
+        cmocka_unit_test_teardown(duplicate_names_and_unresponsive_hosts_are_refused, free_fixture),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,4 @@
-"""A real guest's consoles in Cockpit on node1, while the guest migrates between two nodes."""
+"""A real guest's screen and serial console work in Cockpit on node1, and reconnect after a migration or restart."""
 import contextlib
 import os
 import pathlib
@@ -77,7 +77,7 @@ def test_serial_console_follows_a_live_migration(page):
     page.picture("console-serial")
 
 
-def test_console_tools(page):
+def test_console_full_screen_scaling_and_ctrl_alt_del_work(page):
     open_console(page)
     canvas = page.all(".console canvas")[0]
     page.click("Full screen", ".console")

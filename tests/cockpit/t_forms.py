@@ -1,4 +1,5 @@
-"""The forms that the page builds from the real command table, and what it runs, against the stand-in."""
+"""The page builds its forms from the real command table, and runs exactly the command that a form shows. A stand-in
+replaces Cockpit and clusterctl."""
 import random
 import re
 import shlex
@@ -56,7 +57,7 @@ def test_a_new_option_needs_no_page_code(page):
     page.see("clusterctl vm create new1 --tier gold", "dialog .line")
 
 
-def test_values_stay_values(page):
+def test_values_are_never_parsed_as_options_or_shell_syntax(page):
     """The line that the dialog shows is, for a shell, the command that the page runs."""
     show(page, "three", "/vm/db2")
     page.click("Take snapshot")
@@ -123,7 +124,7 @@ def test_an_error_keeps_the_input(page):
     page.see("ran explain", "dialog")
 
 
-def test_a_question_needs_an_answer(page):
+def test_a_confirmation_prompt_waits_for_the_users_answer(page):
     for button, typed in (("Cancel", "n\n"), ("Continue", "y\n")):
         show(page, "three", "/vm/db2")
         page.click("Revert")
@@ -159,7 +160,7 @@ def test_a_recovery_point_is_restored(page):
              "dialog")
 
 
-def test_only_complete_commands_become_buttons(page):
+def test_only_complete_commands_in_hints_become_buttons(page):
     show(page, "three")
     for hint, expected in {
         "if you are sure: clusterctl node confirm-down node2": ["node confirm-down node2"],
@@ -211,7 +212,7 @@ def test_random_hints_keep_their_text(page):
         assert line.startswith("clusterctl ") and not set("$<;()\n\0") & set(re.sub("'[^']*'", "", line)), line
 
 
-def test_a_hint_opens_its_preview(page):
+def test_a_hints_button_shows_a_dry_run_first(page):
     show(page, "broken")
     page.click("clusterctl node drain node4")
     page.see("would move", "dialog")

@@ -1,4 +1,5 @@
-"""The page's frame, its live picture, and the table of VMs, against the stand-in."""
+"""The page follows the cluster's status, recovers from a lost connection, and stays usable with 8,000 VMs, by keyboard,
+in both themes and on a phone. A stand-in replaces Cockpit and clusterctl."""
 import itertools
 import time
 
@@ -38,7 +39,7 @@ def run(page, script, *values):
     return page.driver.execute_script(script, *values)
 
 
-def test_a_change_touches_what_it_is_about(page):
+def test_a_status_change_keeps_existing_elements_and_the_focus(page):
     show(page, "three")
     run(page, "window.kept = [...document.querySelectorAll('.nodes > li')];"
               "document.querySelector('.menu summary').focus()")
@@ -63,7 +64,7 @@ def test_a_menu_closes_when_something_is_chosen(page):
     page.until("the focus is back", lambda: run(page, "return document.activeElement.localName === 'summary'"))
 
 
-def test_the_last_picture_stays_while_clusterd_is_away(page):
+def test_the_last_status_is_shown_while_clusterd_is_unreachable(page):
     show(page, "three")
     run(page, "stand.line({error: {code: 'unreachable', message: 'no clusterd', hint: 'is it running?'}})")
     page.see("hint: is it running?", "#notice")
@@ -85,7 +86,7 @@ def test_next_steps_find_the_fence_problem_by_code(page):
     page.see("Add a fence device", ".next")
 
 
-def test_it_comes_back_by_itself(page):
+def test_the_page_reconnects_after_clusterctl_exits(page):
     """As after an upgrade of the package, or when Cockpit's bridge was ended."""
     show(page, "three")
     run(page, "stand.end()")
@@ -93,7 +94,7 @@ def test_it_comes_back_by_itself(page):
     page.until("a live picture", lambda: not page.all("body.old, #notice section"))
 
 
-def test_why_there_is_nothing_to_see(page):
+def test_a_failure_to_load_the_status_shows_its_remedy(page):
     for scene, remedy in (("denied", "administrative access"), ("unreachable", "systemctl status clusterd"),
                           ("missing", "clusterd package")):
         page.driver.get("about:blank")
@@ -101,7 +102,7 @@ def test_why_there_is_nothing_to_see(page):
         page.see(remedy, "#notice")
 
 
-def test_thousands_of_vms_by_keyboard(page):
+def test_thousands_of_vms_can_be_navigated_sorted_and_filtered(page):
     show(page, "big", "/vms")
     page.see("8,000 VMs")
     assert page.all("table")[0].get_attribute("aria-rowcount") == "8001"
@@ -126,7 +127,7 @@ def test_thousands_of_vms_by_keyboard(page):
     page.until("the same filter", lambda: page.text(".count") == left)
 
 
-def test_a_filter_hides_no_vms_of_a_node(page):
+def test_the_vm_filter_does_not_apply_to_a_nodes_view(page):
     show(page, "three", "/node/node2")
     unfiltered = page.until("the count", lambda: page.text(".count"))
     page.go("/vms")
@@ -172,7 +173,7 @@ def test_closing_a_dialog_does_not_scroll(page):
     assert run(page, "return scrollY") == 0
 
 
-def test_light_and_dark_as_cockpit(page):
+def test_the_theme_follows_cockpit_and_has_enough_contrast(page):
     for style, version in itertools.product(("dark", "light"), (287, 337)):
         run(page, "localStorage.setItem('shell:style', arguments[0])", style)
         for scene, place in (("broken", "/"), ("empty", "/"), ("three", "/vms"), ("three", "/events"),
@@ -187,7 +188,7 @@ def test_light_and_dark_as_cockpit(page):
     assert page.all("html.dark"), "at once when the user chooses"
 
 
-def test_a_phone_needs_no_scrolling_to_the_side(page):
+def test_a_phone_needs_no_horizontal_scrolling(page):
     browser.resize(page.driver, 320, 600)  # as 1280 points at 400 %
     for scene, place in (("broken", "/"), ("odd", "/"), ("odd", "/vms"), ("big", "/"), ("three", "/node/node1"),
                          ("three", "/vm/db1"), ("three", "/replicas"), ("three", "/volumes")):

@@ -1,4 +1,5 @@
-"""The page as Cockpit serves it on a host of the lab, with clusterd and real guests, while another host dies."""
+"""The page works in real Cockpit on a lab host with clusterd and guests: it migrates a VM, drains a node, and shows a
+host's failure as it happens."""
 import contextlib
 import os
 import pathlib
@@ -24,7 +25,7 @@ def ready():
             yield page
 
 
-def test_vm_moves(page):
+def test_a_vm_is_migrated(page):
     page.go("/vm/db1")
     page.see("the VM is on this node")
     page.click("Migrate")
@@ -37,8 +38,8 @@ def test_vm_moves(page):
     assert page.lab.guests["db1"].evidence()["lives"] <= 1
 
 
-def test_host_dies(page):
-    """Who looks at the overview sees it without a reload, and then what came of it."""
+def test_a_host_failure_and_its_recovery_are_shown(page):
+    """The page is not reloaded."""
     page.go("/")
     page.see("node3")
     page.lab.host("node3").crash()
@@ -53,7 +54,7 @@ def test_host_dies(page):
     assert page.driver.execute_script("return window.loaded") == "once"
 
 
-def test_drain_and_back(page):
+def test_a_node_is_drained_and_resumed(page):
     node = page.lab.vm("web1")["node"]
     there = [vm["name"] for vm in page.lab.status()["vms"] if vm["node"] == node]
     page.go(f"/node/{node}")
@@ -72,7 +73,7 @@ def test_drain_and_back(page):
     page.until("they are home", lambda: all(page.lab.vm(name)["node"] == node for name in there))
 
 
-def test_what_looks_like_html_stays_text(page):
+def test_html_in_a_disk_name_is_shown_as_text(page):
     """A VM has a disk whose name is a script."""
     name = "<img src=x onerror=document.title='hacked'>.raw"
     odd = page.lab.guest("odd1")
@@ -88,7 +89,7 @@ def test_what_looks_like_html_stays_text(page):
     assert "hacked" not in page.driver.title
 
 
-def test_who_may_only_look(page):
+def test_a_read_only_user_sees_no_actions(page):
     host = page.lab.host("node1")
     host.run("groupadd", "-f", "-r", "clusterd")
     host.run("useradd", "-m", "-G", "clusterd", "looker")

@@ -1,4 +1,5 @@
-"""The page alone: each view of clusters of each size, and what one can do, against the stand-in's answers."""
+"""Each view of the page renders for clusters of every size and state, and its actions run the right commands. A
+stand-in replaces Cockpit and clusterctl."""
 import contextlib
 
 import browser
@@ -27,8 +28,8 @@ def asked(page, *words):
             if all(word in line.split() for word in words)]
 
 
-def test_each_view_of_each_cluster(page):
-    """No view complains, and no name of a VM or a node has become an element of the page."""
+def test_each_view_renders_without_errors_for_each_cluster(page):
+    """The browser logs no error, and no VM or node name is parsed as HTML."""
     for scene in SCENES:
         show(page, scene)
         for place in ("node", "vm"):
@@ -49,7 +50,7 @@ def test_each_view_of_each_cluster(page):
         assert not complaints, f"{scene}: {complaints}"
 
 
-def test_overview_says_what_may_be_lost(page):
+def test_the_overview_shows_how_many_failures_are_tolerated(page):
     show(page, "three")
     page.see("the cluster can lose one more vote")
     page.see("Failover capacity: the VMs of any 2 nodes fit on the other nodes")
@@ -90,7 +91,7 @@ def test_problems_are_ranked(page):
     assert page.all("nav .wrong.down")
 
 
-def test_markup_stays_text(page):
+def test_html_in_names_and_output_is_shown_as_text(page):
     show(page, "odd", "/vms")
     page.all("tbody a[title^='<img']")[0].click()
     page.see("<marquee>503</marquee>")
@@ -126,7 +127,7 @@ def test_drain_shows_what_would_happen(page):
     assert page.focused().startswith("Drain"), f"the focus is where it was, not on '{page.focused()}'"
 
 
-def test_what_loses_something_asks_in_the_same_words(page):
+def test_a_destructive_action_shows_clusterctls_warning_first(page):
     show(page, "three", "/vm/db2")
     page.click("Stop")
     page.field("--force").click()
@@ -139,7 +140,7 @@ def test_what_loses_something_asks_in_the_same_words(page):
     assert len(asked(page, "--yes", "--force", "db2")) == 1
 
 
-def test_several_at_once(page):
+def test_several_selected_vms_are_migrated_together(page):
     show(page, "three", "/vms")
     for box in page.all("tbody [type=checkbox]")[:3]:
         box.click()
@@ -149,14 +150,14 @@ def test_several_at_once(page):
     page.see("Done.", "dialog")
 
 
-def test_who_may_only_look(page):
-    """As clusterctl lets the group look, and Cockpit knows of no administrator's rights."""
+def test_a_read_only_user_sees_no_actions(page):
+    """The user is in the read-only group, and has no administrative access in Cockpit."""
     show(page, "looks", "/vm/db2")
     page.see("is explained here")
     assert not page.all("main .actions, header .actions"), page.text("main")
 
 
-def test_many_events(page):
+def test_a_long_event_list_is_drawn_in_part_and_searched_in_full(page):
     show(page, "three", "/events")
     page.see("500 events")
     page.driver.execute_script("const s = document.querySelector('select'); s.value = '3650d'; s.onchange()")
@@ -166,7 +167,7 @@ def test_many_events(page):
     page.see("1000 events")
 
 
-def test_recoveries(page):
+def test_recoveries_are_shown_as_a_timeline_and_a_table(page):
     show(page, "big", "/recoveries")
     page.see("200 of 200 VMs up after")
     assert "slowest" in page.all(".timeline svg")[0].get_attribute("aria-label")

@@ -1,4 +1,5 @@
-"""The serial console's terminal and the reconnection rules, without a cluster."""
+"""The serial console's terminal handles escape sequences and keys, and reconnects without taking over another session.
+No cluster is needed."""
 import contextlib
 
 import browser
@@ -68,7 +69,7 @@ def wait_for_channels(page, count):
     page.until(f"{count} connections", lambda: run(page, "return channels.length") == count)
 
 
-def test_terminal_output(page):
+def test_terminal_renders_escape_sequences_and_limits_its_history(page):
     show_serial(page)
     for output, lines in OUTPUTS:
         run(page, "channels[0].write(arguments[0])", "\x1bc" + output)
@@ -78,7 +79,7 @@ def test_terminal_output(page):
     assert run(page, "return channels[0].sent") == "\x1b[24;5R"
 
 
-def test_terminal_keys(page):
+def test_terminal_sends_the_right_bytes_for_keys(page):
     show_serial(page)
     page.key("a|ü", "TAB", "ARROW_UP", "BACKSPACE", "ENTER", "CONTROL", "c")
     assert run(page, "return channels[0].sent") == "a|ü\t\x1b[A\x7f\r\x03"

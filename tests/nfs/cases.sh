@@ -1,5 +1,6 @@
 #!/bin/sh
-# The cases of tests/nfs/run. Each begins with the volume started on node1 and node2, and a lease of 90 s.
+# The cases of tests/nfs/run: releasing a fenced node's NFS locks frees its images at once, and never lets two nodes
+# write to one image. Each case begins with the volume started on node1 and node2, and a lease of 90 s.
 export CASES='released released:version=4.1:unique_id=module:server=nas6
     released:version=4.0:identifier=sysfs:unique_id=module wrong_owner unsafe_mounts released_while_alive heartbeat
     returns_before_release unreachable_server no_delegations'

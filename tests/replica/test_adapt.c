@@ -1,4 +1,5 @@
-/* A VM's definition from another site is made fit for this one. */
+/* A replica's definition gets this site's network names, and a test copy is isolated from the original
+ * (H3). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -31,7 +32,7 @@ static char *adapt(struct json_object *networks, bool test, const char *network)
     return xml;
 }
 
-static void networks_get_their_names_here(void **unused)
+static void networks_are_mapped_to_this_sites_names(void **unused)
 {
     struct json_object *networks = json_object_new_object();
     char *xml;
@@ -47,7 +48,7 @@ static void networks_get_their_names_here(void **unused)
     json_object_put(networks);
 }
 
-static void a_copy_for_a_test_is_another_vm_without_a_link(void **unused)
+static void a_test_copy_has_a_new_uuid_and_disconnected_nics(void **unused)
 {
     const char *first, *second;
     char *xml = adapt(NULL, true, "");
@@ -65,7 +66,7 @@ static void a_copy_for_a_test_is_another_vm_without_a_link(void **unused)
     free(xml);
 }
 
-static void a_copy_may_be_in_an_isolated_network_alone(void **unused)
+static void a_test_copy_uses_only_the_chosen_test_network(void **unused)
 {
     char *xml = adapt(NULL, true, "cage");
 
@@ -77,7 +78,7 @@ static void a_copy_may_be_in_an_isolated_network_alone(void **unused)
     free(xml);
 }
 
-static void what_is_no_definition_is_refused(void **unused)
+static void malformed_xml_is_refused(void **unused)
 {
     struct err e = ERR_INIT;
 
@@ -86,7 +87,7 @@ static void what_is_no_definition_is_refused(void **unused)
     assert_int_equal(e.rc, RC_BAD_INPUT);
 }
 
-static void a_copy_that_only_has_to_come_up_reaches_nobody(void **unused)
+static void a_boot_test_copy_has_no_network_access(void **unused)
 {
     struct err e = ERR_INIT;
     char *xml = adapt_definition_for_boot_test(
@@ -110,11 +111,11 @@ static void a_copy_that_only_has_to_come_up_reaches_nobody(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(networks_get_their_names_here),
-        cmocka_unit_test(a_copy_for_a_test_is_another_vm_without_a_link),
-        cmocka_unit_test(a_copy_may_be_in_an_isolated_network_alone),
-        cmocka_unit_test(what_is_no_definition_is_refused),
-        cmocka_unit_test(a_copy_that_only_has_to_come_up_reaches_nobody),
+        cmocka_unit_test(networks_are_mapped_to_this_sites_names),
+        cmocka_unit_test(a_test_copy_has_a_new_uuid_and_disconnected_nics),
+        cmocka_unit_test(a_test_copy_uses_only_the_chosen_test_network),
+        cmocka_unit_test(malformed_xml_is_refused),
+        cmocka_unit_test(a_boot_test_copy_has_no_network_access),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,5 @@
-/* A guest gets its address at this site by a disk for cloud-init, which is read here as a guest would. */
+/* After a site failover, a guest gets its new IP address from a cloud-init disk. The tests read that disk as
+ * a guest would. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -81,7 +82,7 @@ static char *assign_address(const char *xml, const char *address, struct err *e)
     return out;
 }
 
-static void the_guest_finds_its_address(void **state)
+static void the_cloud_init_disk_contains_the_network_configuration(void **state)
 {
     struct err e = ERR_INIT;
     char text[4096],
@@ -111,7 +112,7 @@ static void the_guest_finds_its_address(void **state)
     assert_memory_equal(text, "#cloud-config\n", 14);
 }
 
-static void the_disk_comes_after_all_others(void **state)
+static void the_cloud_init_disk_is_attached_last(void **state)
 {
     struct err e = ERR_INIT;
     char *xml = assign_address(
@@ -124,7 +125,7 @@ static void the_disk_comes_after_all_others(void **state)
     free(xml);
 }
 
-static void a_vm_without_a_card_gets_none(void **state)
+static void a_vm_without_a_nic_is_refused(void **state)
 {
     struct err e = ERR_INIT;
 
@@ -133,7 +134,7 @@ static void a_vm_without_a_card_gets_none(void **state)
     assert_int_equal(e.rc, RC_REFUSED);
 }
 
-static void files_of_any_length_are_whole(void **state)
+static void files_around_the_sector_size_are_stored_intact(void **state)
 {
     static char long_text[5000], out[sizeof long_text + 1];
 
@@ -157,10 +158,10 @@ static void files_of_any_length_are_whole(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_guest_finds_its_address),
-        cmocka_unit_test(the_disk_comes_after_all_others),
-        cmocka_unit_test(a_vm_without_a_card_gets_none),
-        cmocka_unit_test(files_of_any_length_are_whole),
+        cmocka_unit_test(the_cloud_init_disk_contains_the_network_configuration),
+        cmocka_unit_test(the_cloud_init_disk_is_attached_last),
+        cmocka_unit_test(a_vm_without_a_nic_is_refused),
+        cmocka_unit_test(files_around_the_sector_size_are_stored_intact),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,7 +1,5 @@
-/*
- * test_capture.c - what a real QEMU says has changed: a copy that only ever gets that stays equal to the
- * disks, whatever ends in between.
- */
+/* Change tracking on a real QEMU misses no write: a copy that receives only the captured changes stays equal
+ * to the disks, even if processes die in between. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -128,7 +126,7 @@ static void expect(int disk, uint64_t offset, size_t len, int byte)
     }
 }
 
-static void test_a_moment(void **state)
+static void test_a_capture_shows_the_disks_at_one_instant(void **state)
 {
     struct stat st;
     char path[200];
@@ -156,8 +154,8 @@ static void test_a_moment(void **state)
     assert_int_equal(marks_dirty_bytes(&disks, 2), DELTA_BLOCK);
 }
 
-/* What an earlier mark has would be forgotten if the next one were made now. */
-static void test_marks_that_are_not_settled(void **state)
+/* A new bitmap would otherwise lose the changes in an earlier one. */
+static void test_a_capture_is_refused_until_old_bitmaps_are_merged(void **state)
 {
     struct err e = ERR_INIT;
 
@@ -175,8 +173,7 @@ static void test_marks_that_are_not_settled(void **state)
     finish();
 }
 
-/* The other site never got what was captured: the next one has it again. */
-static void test_a_lost_delta(void **state)
+static void test_a_lost_delta_is_recaptured(void **state)
 {
     (void)state;
     begin(0, 1, true);
@@ -198,8 +195,7 @@ static void test_a_lost_delta(void **state)
     expect(0, 3 * MIB, DELTA_BLOCK, 3);
 }
 
-/* Whoever held the capture has died: the next one finds the guest's QEMU as it was left, and clears up. */
-static void test_a_dead_capture(void **state)
+static void test_a_capture_cleans_up_after_a_killed_one(void **state)
 {
     struct err e = ERR_INIT;
     struct json_object *jobs;
@@ -225,8 +221,7 @@ static void test_a_dead_capture(void **state)
     expect(0, 2 * MIB, DELTA_BLOCK, 2);
 }
 
-/* QEMU keeps the marks of a qcow2 image at its end, and none when it is killed; of a raw one never. */
-static void test_other_lives(void **state)
+static void test_bitmaps_need_a_clean_restart(void **state)
 {
     struct err e = ERR_INIT;
 
@@ -254,8 +249,8 @@ static void test_other_lives(void **state)
     assert_int_equal(disks.disk[0].marks, 0);
 }
 
-/* A snapshot puts an image above: what was written before it is in a bitmap of the one below. */
-static void test_a_snapshot_in_between(void **state)
+/* After an external snapshot, the earlier writes are in a bitmap of the backing file. */
+static void test_writes_before_and_after_a_snapshot_are_captured(void **state)
 {
     struct err e = ERR_INIT;
     char path[200];
@@ -287,8 +282,7 @@ static void test_a_snapshot_in_between(void **state)
     expect(1, 2 * MIB, DELTA_BLOCK, 2);
 }
 
-/* Large amounts are read as the disks run; what changes meanwhile follows. */
-static void test_as_it_runs(void **state)
+static void test_writes_during_a_bulk_copy_are_in_the_next_capture(void **state)
 {
     (void)state;
     machine_io(&vm, "vda", "write -P 1 1M 20M");
@@ -311,13 +305,16 @@ static void test_as_it_runs(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_a_moment, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_marks_that_are_not_settled, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_a_lost_delta, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_a_dead_capture, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_other_lives, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_a_snapshot_in_between, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_as_it_runs, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_capture_shows_the_disks_at_one_instant, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_capture_is_refused_until_old_bitmaps_are_merged, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_a_lost_delta_is_recaptured, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_capture_cleans_up_after_a_killed_one, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_bitmaps_need_a_clean_restart, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_writes_before_and_after_a_snapshot_are_captured, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_writes_during_a_bulk_copy_are_in_the_next_capture, setup,
+                                        teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,10 +1,8 @@
-/*
- * test_cycle.c - cycles of a real QEMU whose guest writes all the time. The other site is made up, in memory
- * that outlives the process of a cycle, which may be killed at any moment. Whatever happens, each point there
- * is one moment of both disks, and the next cycle has all changes.
+/* Each replication cycle of a real QEMU produces a consistent recovery point of both disks, and the next
+ * cycle has all remaining changes, even if a cycle is killed.
  *
- * With the argument `all` cycles are killed at three times as many moments.
- */
+ * The replica site is simulated in shared memory, which outlives the cycle's process. The argument `all`
+ * kills cycles at three times as many moments. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -267,7 +265,7 @@ static void check_equal(void)
     machine_start(&vm);
 }
 
-static void test_only_changes_cross(void **state)
+static void test_only_changed_blocks_are_sent(void **state)
 {
     (void)state;
     machine_io(&vm, "vda", "write -P 1 1M 5M");
@@ -282,8 +280,8 @@ static void test_only_changes_cross(void **state)
     check_equal();
 }
 
-/* A raw image keeps no marks when QEMU ends: all is compared, and only what differs crosses the line. */
-static void test_marks_are_lost(void **state)
+/* A raw image loses its dirty bitmaps when QEMU exits, so all blocks are compared. */
+static void test_lost_bitmaps_cause_a_comparison(void **state)
 {
     (void)state;
     machine_io(&vm, "vda", "write -P 1 1M 5M");
@@ -307,7 +305,7 @@ static bool was_started(const struct sender *s)
 }
 
 /* No lock keeps another host from starting the VM while its block devices are read. */
-static void test_the_stopped_vm_was_started(void **state)
+static void test_a_cycle_is_discarded_if_its_stopped_vm_starts(void **state)
 {
     const struct work_vm off = {.name = "a-vm"};
     struct sender to = {.vm = &off, .stayed_off = was_started};
@@ -328,8 +326,8 @@ static void test_the_stopped_vm_was_started(void **state)
     check_equal();
 }
 
-/* The disks have another size than at the last point: what is new there no mark has. */
-static void test_a_disk_has_grown(void **state)
+/* No dirty bitmap covers the new part of the disk. */
+static void test_a_grown_disk_is_compared_in_full(void **state)
 {
     (void)state;
     cycle_ok();
@@ -342,7 +340,7 @@ static void test_a_disk_has_grown(void **state)
     assert_int_equal(site->asked, 2 * DISK_SIZE / DELTA_BLOCK);
 }
 
-static void test_the_line_is_cut(void **state)
+static void test_a_broken_link_leaves_a_consistent_point(void **state)
 {
     struct err e = ERR_INIT;
 
@@ -359,8 +357,7 @@ static void test_the_line_is_cut(void **state)
     check_equal();
 }
 
-/* A delta does not get through, and waits; or its spool is lost, too. */
-static void test_a_delta_waits(void **state)
+static void test_an_unsent_delta_is_sent_later_even_if_its_file_is_lost(void **state)
 {
     struct err e = ERR_INIT;
     char command[200];
@@ -385,8 +382,8 @@ static void test_a_delta_waits(void **state)
     check_equal();
 }
 
-/* While the line was down much has come together: it goes in parts, and the moment at the end is small. */
-static void test_much_has_waited(void **state)
+/* The backlog is sent in parts, so the final point-in-time capture is small. */
+static void test_a_large_backlog_is_sent_as_a_bulk_copy(void **state)
 {
     (void)state;
     cycle_ok();
@@ -401,8 +398,7 @@ static void test_much_has_waited(void **state)
     check_equal();
 }
 
-/* Nothing can be written to the spool: the guest goes on, and the next cycle has it all. */
-static void test_the_spool_is_full(void **state)
+static void test_a_full_spool_loses_nothing(void **state)
 {
     struct rlimit was, none;
     struct err e = ERR_INIT;
@@ -443,8 +439,8 @@ static void killed_cycle(unsigned us, int by)
     assert_int_equal(waitpid(pid, NULL, 0), pid);
 }
 
-/* The service is stopped, perhaps for days: QEMU is left with nothing that goes on. */
-static void test_stopped_anywhere(void **state)
+/* The service may stay stopped for days. */
+static void test_a_stopped_cycle_leaves_no_job_or_export_in_qemu(void **state)
 {
     struct json_object *jobs, *exports;
 
@@ -464,7 +460,7 @@ static void test_stopped_anywhere(void **state)
     check_equal();
 }
 
-static void test_killed_anywhere(void **state)
+static void test_a_killed_cycle_loses_nothing(void **state)
 {
     unsigned points = 0, takes;
     int64_t begin;
@@ -495,16 +491,18 @@ static void test_killed_anywhere(void **state)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_only_changes_cross, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_marks_are_lost, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_the_stopped_vm_was_started, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_a_disk_has_grown, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_the_line_is_cut, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_a_delta_waits, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_much_has_waited, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_the_spool_is_full, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_stopped_anywhere, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_killed_anywhere, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_only_changed_blocks_are_sent, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_lost_bitmaps_cause_a_comparison, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_cycle_is_discarded_if_its_stopped_vm_starts, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_grown_disk_is_compared_in_full, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_broken_link_leaves_a_consistent_point, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_an_unsent_delta_is_sent_later_even_if_its_file_is_lost, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_a_large_backlog_is_sent_as_a_bulk_copy, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_full_spool_loses_nothing, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_stopped_cycle_leaves_no_job_or_export_in_qemu, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_a_killed_cycle_loses_nothing, setup, teardown),
     };
 
     moments *= argc > 1 && strcmp(argv[1], "all") == 0 ? 3 : 1;

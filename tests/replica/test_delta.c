@@ -1,4 +1,4 @@
-/* test_delta.c - a file of changes: what was put in comes out, and nothing that is damaged does. */
+/* A delta file returns exactly the disk changes that were written to it, and any damage to it is detected. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -84,7 +84,7 @@ static int sample(void)
     return fd;
 }
 
-static void test_comes_out_as_it_went_in(void **state)
+static void test_a_delta_round_trips(void **state)
 {
     static struct delta_head got;
     struct err e = ERR_INIT;
@@ -115,7 +115,7 @@ static void test_comes_out_as_it_went_in(void **state)
     (void)close(fd);
 }
 
-static void test_adds_little(void **state)
+static void test_a_delta_adds_little_overhead(void **state)
 {
     uint64_t stored, changed;
     int fd = new_file();
@@ -140,7 +140,7 @@ static void test_adds_little(void **state)
     (void)close(fd);
 }
 
-static void test_order_and_bounds(void **state)
+static void test_blocks_out_of_order_or_range_are_refused(void **state)
 {
     int fd = new_file();
     struct delta_writer *w = begin(fd);
@@ -155,8 +155,8 @@ static void test_order_and_bounds(void **state)
     (void)close(fd);
 }
 
-/* Without its end, a file never passes for a whole one: the head is what is written last. */
-static void test_half_a_file(void **state)
+/* The header is written last, so an unfinished file never looks complete. */
+static void test_an_unfinished_delta_is_refused(void **state)
 {
     int fd = new_file();
     struct delta_writer *w = begin(fd);
@@ -173,8 +173,7 @@ static void test_half_a_file(void **state)
     (void)close(fd);
 }
 
-/* Each byte of it, and each length: the file is small enough to try what can happen to it on a line. */
-static void test_no_damage_passes(void **state)
+static void test_flipped_bits_and_truncation_are_detected(void **state)
 {
     struct delta_head got;
     int fd = sample();
@@ -202,7 +201,7 @@ static void test_no_damage_passes(void **state)
     (void)close(fd);
 }
 
-static void test_names_that_are_no_names(void **state)
+static void test_invalid_and_duplicate_disk_names_are_refused(void **state)
 {
     static const char *const names[] = {"", ".", "../x", "a/b", "a b", "vda"};
     struct delta_head got;
@@ -224,12 +223,12 @@ static void test_names_that_are_no_names(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_comes_out_as_it_went_in, setup),
-        cmocka_unit_test_setup(test_adds_little, setup),
-        cmocka_unit_test_setup(test_order_and_bounds, setup),
-        cmocka_unit_test_setup(test_half_a_file, setup),
-        cmocka_unit_test_setup(test_no_damage_passes, setup),
-        cmocka_unit_test_setup(test_names_that_are_no_names, setup),
+        cmocka_unit_test_setup(test_a_delta_round_trips, setup),
+        cmocka_unit_test_setup(test_a_delta_adds_little_overhead, setup),
+        cmocka_unit_test_setup(test_blocks_out_of_order_or_range_are_refused, setup),
+        cmocka_unit_test_setup(test_an_unfinished_delta_is_refused, setup),
+        cmocka_unit_test_setup(test_flipped_bits_and_truncation_are_detected, setup),
+        cmocka_unit_test_setup(test_invalid_and_duplicate_disk_names_are_refused, setup),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

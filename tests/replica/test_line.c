@@ -1,4 +1,5 @@
-/* A site sends deltas to another one: pairing, lines that end in the middle, and what is refused. */
+/* The protocol between two sites: pairing, sending deltas, resuming after a broken connection, and handing a
+ * VM over. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -238,7 +239,7 @@ static int64_t now_ms(void)
 
 /* ---- tests ---- */
 
-static void a_key_lets_a_site_in_once(void **state)
+static void a_pairing_key_works_only_once(void **state)
 {
     struct server s = {.lines = 4};
     struct err e = ERR_INIT;
@@ -274,7 +275,7 @@ static void a_key_lets_a_site_in_once(void **state)
     assert_int_equal(site.pairs, 1);
 }
 
-static void a_delta_arrives(void **state)
+static void a_delta_is_received_only_if_it_fits_the_replica(void **state)
 {
     struct server s = {.lines = 1};
     struct block_sum sum[SIZE / DELTA_BLOCK + 1];
@@ -309,8 +310,8 @@ static void a_delta_arrives(void **state)
     assert_int_equal(s.rc, RC_OK);
 }
 
-/* How much is lost if Paris is, the guest's address in Berlin, and whether a copy has come up there. */
-static void each_side_tells_what_the_other_should_know(void **state)
+/* The status includes the unsent bytes, the guest's failover address and the boot test's result. */
+static void the_sites_exchange_their_status(void **state)
 {
     struct boot_test_result proof = {.proven_ms = 7000, .error = "it does not start"};
     struct server s = {.lines = 1};
@@ -353,8 +354,8 @@ static void note_first(void *ctx, uint64_t bytes)
     *first = *first != 0 ? *first : bytes;
 }
 
-/* The line is cut after 600 KB: the second try sends the rest alone. */
-static void what_has_arrived_is_not_sent_again(void **state)
+/* The connection breaks after 600 KB, and the second attempt sends only the rest. */
+static void an_interrupted_transfer_resumes(void **state)
 {
     struct server s = {.lines = 2};
     struct relay r = {.harm = CUTS, .after = 600000, .piece = 20000};
@@ -383,7 +384,7 @@ static void what_has_arrived_is_not_sent_again(void **state)
     (void)fclose(f);
 }
 
-static void a_limit_is_kept(void **state)
+static void the_bandwidth_limit_is_obeyed(void **state)
 {
     struct server s = {.lines = 1};
     struct delta_head head;
@@ -422,8 +423,8 @@ static void a_site_that_was_removed_is_denied(void **state)
     end_server(&s);
 }
 
-/* Every host of the site has its turn, and its cause. */
-static void one_good_host_is_enough(void **state)
+/* Each address is tried, and the error lists why each has failed. */
+static void one_reachable_host_of_a_site_is_enough(void **state)
 {
     struct server s = {.lines = 2};
     struct err e = ERR_INIT;
@@ -471,7 +472,7 @@ static int greet(int port, const char *type, unsigned oldest, struct err *e)
     return rc;
 }
 
-static void versions_find_a_common_one(void **state)
+static void an_unknown_protocol_version_is_refused(void **state)
 {
     struct server s = {.lines = 3};
     struct err e = ERR_INIT;
@@ -622,8 +623,8 @@ static void a_vm_is_handed_over_by_one_command(void **state)
     end_server(&s);
 }
 
-/* Else the VM would be off at both sites. */
-static void a_wish_ends_with_its_command(void **state)
+/* Otherwise the VM would stay off at both sites. */
+static void a_failover_request_is_cancelled_when_its_command_exits(void **state)
 {
     struct server s = {.lines = 1};
     struct err e = ERR_INIT;
@@ -661,7 +662,7 @@ static void *end_line(void *arg)
     return NULL;
 }
 
-static void the_operator_hears_why_a_vm_stays(void **state)
+static void a_refused_failover_is_cancelled(void **state)
 {
     const struct daemon daemon = {own_clusterd, NULL};
     struct server s = {.lines = 1};
@@ -733,8 +734,8 @@ static void a_node_without_quorum_reports_that_it_is_running(void **state)
     store_close(&now);
 }
 
-/* What Berlin still has of a VM that it has handed over to Paris is what the first copy is compared with. */
-static void a_vm_that_comes_home_is_compared_with_its_old_disks(void **state)
+/* The first copy is compared with the disks that this site kept when it handed the VM over. */
+static void reverse_replication_reuses_the_old_disks(void **state)
 {
     static uint8_t data[SIZE];
     char disk[] = VOLUME "/test_line_disk.XXXXXX";
@@ -787,19 +788,19 @@ static void a_vm_that_comes_home_is_compared_with_its_old_disks(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_key_lets_a_site_in_once, begin, end),
-        cmocka_unit_test_setup_teardown(a_delta_arrives, begin, end),
-        cmocka_unit_test_setup_teardown(each_side_tells_what_the_other_should_know, begin, end),
-        cmocka_unit_test_setup_teardown(what_has_arrived_is_not_sent_again, begin, end),
-        cmocka_unit_test_setup_teardown(a_limit_is_kept, begin, end),
+        cmocka_unit_test_setup_teardown(a_pairing_key_works_only_once, begin, end),
+        cmocka_unit_test_setup_teardown(a_delta_is_received_only_if_it_fits_the_replica, begin, end),
+        cmocka_unit_test_setup_teardown(the_sites_exchange_their_status, begin, end),
+        cmocka_unit_test_setup_teardown(an_interrupted_transfer_resumes, begin, end),
+        cmocka_unit_test_setup_teardown(the_bandwidth_limit_is_obeyed, begin, end),
         cmocka_unit_test_setup_teardown(a_site_that_was_removed_is_denied, begin, end),
-        cmocka_unit_test_setup_teardown(one_good_host_is_enough, begin, end),
-        cmocka_unit_test_setup_teardown(versions_find_a_common_one, begin, end),
+        cmocka_unit_test_setup_teardown(one_reachable_host_of_a_site_is_enough, begin, end),
+        cmocka_unit_test_setup_teardown(an_unknown_protocol_version_is_refused, begin, end),
         cmocka_unit_test_setup_teardown(a_vm_is_handed_over_by_one_command, begin, end),
-        cmocka_unit_test_setup_teardown(a_wish_ends_with_its_command, begin, end),
-        cmocka_unit_test_setup_teardown(the_operator_hears_why_a_vm_stays, begin, end),
+        cmocka_unit_test_setup_teardown(a_failover_request_is_cancelled_when_its_command_exits, begin, end),
+        cmocka_unit_test_setup_teardown(a_refused_failover_is_cancelled, begin, end),
         cmocka_unit_test_setup_teardown(a_node_without_quorum_reports_that_it_is_running, begin, end),
-        cmocka_unit_test_setup_teardown(a_vm_that_comes_home_is_compared_with_its_old_disks, begin, end),
+        cmocka_unit_test_setup_teardown(reverse_replication_reuses_the_old_disks, begin, end),
     };
 
     return cmocka_run_group_tests(tests, make_sites, remove_sites);

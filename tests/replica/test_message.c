@@ -1,4 +1,4 @@
-/* What a site believes of another one's messages. */
+/* Messages from another site are parsed strictly, and unsafe names and lengths are refused. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -24,7 +24,7 @@ static int understand(const char *text, struct request *r, struct err *e)
     return rc;
 }
 
-static void requests_are_read(void **state)
+static void valid_requests_are_parsed(void **state)
 {
     struct err e = ERR_INIT;
     struct request r = {0};
@@ -54,8 +54,8 @@ static void requests_are_read(void **state)
     assert_string_equal(r.text, "all is here");
 }
 
-/* They would become parts of paths. */
-static void names_that_lead_elsewhere_are_refused(void **state)
+/* The names would become parts of file paths. */
+static void malformed_requests_and_unsafe_names_are_refused(void **state)
 {
     static const char *const bad[] = {
         "{\"type\":\"state\"}",
@@ -85,7 +85,7 @@ static void names_that_lead_elsewhere_are_refused(void **state)
     }
 }
 
-static void a_newer_request_is_told_apart(void **state)
+static void an_unknown_request_type_gets_its_own_error(void **state)
 {
     struct err e = ERR_INIT;
     struct request r = {0};
@@ -95,7 +95,7 @@ static void a_newer_request_is_told_apart(void **state)
     assert_non_null(strstr(e.msg, "teleport"));
 }
 
-static void errors_cross_the_line(void **state)
+static void an_error_round_trips_with_its_message_and_hint(void **state)
 {
     struct err e = ERR_INIT, back = ERR_INIT;
     struct json_object *m;
@@ -119,7 +119,7 @@ static void errors_cross_the_line(void **state)
     json_object_put(m);
 }
 
-static void lengths_have_bounds(void **state)
+static void empty_and_oversized_messages_are_refused(void **state)
 {
     static const uint8_t zero[MESSAGE_HEAD], most[MESSAGE_HEAD] = {0, 1, 0, 0},
                                              more[MESSAGE_HEAD] = {0, 1, 0, 1},
@@ -137,11 +137,11 @@ static void lengths_have_bounds(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(requests_are_read),
-        cmocka_unit_test(names_that_lead_elsewhere_are_refused),
-        cmocka_unit_test(a_newer_request_is_told_apart),
-        cmocka_unit_test(errors_cross_the_line),
-        cmocka_unit_test(lengths_have_bounds),
+        cmocka_unit_test(valid_requests_are_parsed),
+        cmocka_unit_test(malformed_requests_and_unsafe_names_are_refused),
+        cmocka_unit_test(an_unknown_request_type_gets_its_own_error),
+        cmocka_unit_test(an_error_round_trips_with_its_message_and_hint),
+        cmocka_unit_test(empty_and_oversized_messages_are_refused),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,8 +1,6 @@
-/*
- * test_month.c - a month of cycles by a clock of its own: VMs move, stop and start, replicators are started
- * anew, and the line is cut again and again. The QEMUs, the line and the other site are made up; when cycles
- * begin, and what operators hear, is not.
- */
+/* Over a simulated month, replicas catch up after every disturbance: VMs move, stop and start, the service
+ * restarts, and the link fails repeatedly. The scheduler and its status reports are real; QEMU, the link and
+ * the other site are simulated. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -215,7 +213,7 @@ static void check(const struct guest *g)
     }
 }
 
-static void after_each_trouble_replicas_are_up_to_date(void **state)
+static void replicas_catch_up_after_every_disturbance(void **state)
 {
     static const uint32_t every[] = {30000, 5 * MINUTE, 15 * MINUTE};
 
@@ -244,7 +242,7 @@ static void after_each_trouble_replicas_are_up_to_date(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(after_each_trouble_replicas_are_up_to_date)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(replicas_catch_up_after_every_disturbance)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* Replicas are tried once a day: what clusterd is asked for, what is noted, and that nothing of it stays. */
+/* The daily boot test of a replica records whether the guest started, and leaves nothing behind. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -220,7 +220,7 @@ static void prove(struct boot_test_result *p)
     nothing_is_left();
 }
 
-static void a_guest_that_answers_proves_it(void **state)
+static void a_responding_guest_agent_passes_the_boot_test(void **state)
 {
     struct boot_test_result p;
 
@@ -237,7 +237,7 @@ static void a_guest_that_answers_proves_it(void **state)
     assert_int_equal(vm.starts, 1);
 }
 
-static void a_login_on_the_console_proves_it(void **state)
+static void a_login_prompt_passes_the_boot_test(void **state)
 {
     struct boot_test_result p;
 
@@ -247,7 +247,7 @@ static void a_login_on_the_console_proves_it(void **state)
     assert_string_equal(p.by, "its console");
 }
 
-static void a_guest_that_does_not_come_up_is_a_problem(void **state)
+static void a_kernel_panic_fails_the_boot_test(void **state)
 {
     struct boot_test_result p;
 
@@ -269,7 +269,7 @@ static void a_guest_that_does_not_come_up_is_a_problem(void **state)
     assert_int_equal(vm.unproven, 0);
 }
 
-static void a_copy_that_ends_is_a_problem(void **state)
+static void a_copy_that_stops_early_fails_the_boot_test(void **state)
 {
     struct boot_test_result p;
 
@@ -279,7 +279,7 @@ static void a_copy_that_ends_is_a_problem(void **state)
     assert_non_null(strstr(p.error, "stopped before it finished booting"));
 }
 
-static void production_goes_first(void **state)
+static void the_boot_test_waits_if_production_needs_the_capacity(void **state)
 {
     struct boot_test_result p;
 
@@ -298,8 +298,8 @@ static void production_goes_first(void **state)
     assert_string_equal(p.error, "");
 }
 
-/* A prover was killed while its copy ran. */
-static void what_was_left_is_ended(void **state)
+/* The boot tester was killed while its copy was running. */
+static void a_leftover_test_copy_is_removed(void **state)
 {
     struct store s;
     struct boot_test_result p = {.tried_ms = 0};
@@ -320,8 +320,7 @@ static void what_was_left_is_ended(void **state)
     nothing_is_left();
 }
 
-/* An operator's own VM may be called so. */
-static void a_vm_of_somebody_else_is_left_alone(void **state)
+static void an_unrelated_vm_with_the_copys_name_is_left_alone(void **state)
 {
     struct boot_test_result p;
 
@@ -338,13 +337,13 @@ static void a_vm_of_somebody_else_is_left_alone(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_guest_that_answers_proves_it, begin, end),
-        cmocka_unit_test_setup_teardown(a_login_on_the_console_proves_it, begin, end),
-        cmocka_unit_test_setup_teardown(a_guest_that_does_not_come_up_is_a_problem, begin, end),
-        cmocka_unit_test_setup_teardown(a_copy_that_ends_is_a_problem, begin, end),
-        cmocka_unit_test_setup_teardown(production_goes_first, begin, end),
-        cmocka_unit_test_setup_teardown(what_was_left_is_ended, begin, end),
-        cmocka_unit_test_setup_teardown(a_vm_of_somebody_else_is_left_alone, begin, end),
+        cmocka_unit_test_setup_teardown(a_responding_guest_agent_passes_the_boot_test, begin, end),
+        cmocka_unit_test_setup_teardown(a_login_prompt_passes_the_boot_test, begin, end),
+        cmocka_unit_test_setup_teardown(a_kernel_panic_fails_the_boot_test, begin, end),
+        cmocka_unit_test_setup_teardown(a_copy_that_stops_early_fails_the_boot_test, begin, end),
+        cmocka_unit_test_setup_teardown(the_boot_test_waits_if_production_needs_the_capacity, begin, end),
+        cmocka_unit_test_setup_teardown(a_leftover_test_copy_is_removed, begin, end),
+        cmocka_unit_test_setup_teardown(an_unrelated_vm_with_the_copys_name_is_left_alone, begin, end),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,4 @@
-/* When cycles begin, and what operators hear of a replica. */
+/* Replication cycles start at the right times, and changes in a replica's health are reported. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -84,7 +84,7 @@ static void a_pause_interrupts_a_running_cycle(void **state)
     assert_false(schedule_must_interrupt_cycle(t, &vm[0]));
 }
 
-static void an_operator_has_it_at_once(void **state)
+static void replica_sync_starts_a_cycle_immediately(void **state)
 {
     struct schedule_entry *t = schedule_pick_next_due_vm(&schedule, &work, 0);
 
@@ -95,8 +95,8 @@ static void an_operator_has_it_at_once(void **state)
     assert_ptr_equal(schedule_pick_next_due_vm(&schedule, &work, 2000), t);
 }
 
-/* Soon at first, then less and less often, and never less often than a cycle. */
-static void failures_are_tried_again(void **state)
+/* The pause never exceeds the replication interval. */
+static void failed_cycles_are_retried_with_growing_pauses(void **state)
 {
     static const int64_t wait[] = {5000, 10000, 20000, 40000, 80000, 160000, 300000, 300000};
     struct schedule_entry *t = schedule_pick_next_due_vm(&schedule, &work, 0);
@@ -125,8 +125,8 @@ static unsigned begin_all(bool copies)
     return n;
 }
 
-/* First copies take hours; the others' cycles go on beside them. */
-static void copies_hold_up_nothing(void **state)
+/* A first copy can take hours. */
+static void full_copies_do_not_block_other_cycles(void **state)
 {
     (void)state;
     work.vms = 20;
@@ -141,7 +141,7 @@ static void copies_hold_up_nothing(void **state)
     assert_int_equal(begin_all(false), SCHEDULE_PARALLEL);
 }
 
-/* Its cycle still runs, here, when the VM has moved away. */
+/* The VM has migrated away while its cycle is still running on this node. */
 static void a_vm_that_has_gone_is_kept_until_its_cycle_ends(void **state)
 {
     struct schedule_entry *t = schedule_pick_next_due_vm(&schedule, &work, 0);
@@ -166,7 +166,7 @@ static void expect(struct schedule_entry *t, int64_t now, const char *state, con
     assert_false(schedule_update_replica_health(t, vm, now)); /* said once */
 }
 
-static void operators_hear_what_changes(void **state)
+static void changes_in_replica_health_are_reported(void **state)
 {
     struct schedule_entry *t = schedule_pick_next_due_vm(&schedule, &work, 0);
 
@@ -189,7 +189,7 @@ static void operators_hear_what_changes(void **state)
     expect(t, 30 * MINUTE, "failed", "the volume is full there");
 }
 
-static void operators_hear_of_a_copy_that_does_not_come_up(void **state)
+static void a_failed_boot_test_is_reported(void **state)
 {
     struct schedule_entry *t = schedule_pick_next_due_vm(&schedule, &work, 0);
 
@@ -204,8 +204,8 @@ static void operators_hear_of_a_copy_that_does_not_come_up(void **state)
     expect(t, 7 * MINUTE, "ok", "");
 }
 
-/* Its first copy was to begin hours later. */
-static void a_pause_makes_no_replica_late(void **state)
+/* Its first copy was scheduled for hours later. */
+static void a_paused_replica_does_not_count_as_behind(void **state)
 {
     (void)state;
     vm[0].paused = true;
@@ -216,7 +216,7 @@ static void a_pause_makes_no_replica_late(void **state)
     assert_false(schedule_update_replica_health(&schedule.turn[0], vm, 601 * MINUTE));
 }
 
-static void a_site_that_does_not_answer_keeps_a_vm_down(void **state)
+static void an_unanswered_takeover_query_is_reported(void **state)
 {
     struct schedule_entry *t = &schedule.turn[0];
 
@@ -232,7 +232,7 @@ static void a_site_that_does_not_answer_keeps_a_vm_down(void **state)
     assert_false(schedule_update_replica_health(t, vm, 3000));
 }
 
-static void a_vm_that_starts_is_no_failure_of_its_last_cycle(void **state)
+static void a_cycle_interrupted_by_a_vm_start_is_not_a_failure(void **state)
 {
     struct schedule_entry *t;
 
@@ -249,7 +249,7 @@ static void a_vm_that_starts_is_no_failure_of_its_last_cycle(void **state)
     assert_ptr_equal(schedule_pick_next_due_vm(&schedule, &work, 1000), t);
 }
 
-static void what_a_vm_wrote_before_its_end_is_sent_once(void **state)
+static void a_stopped_vm_gets_one_final_cycle(void **state)
 {
     struct schedule_entry *t = schedule_pick_next_due_vm(&schedule, &work, 0);
 
@@ -272,8 +272,8 @@ static void what_a_vm_wrote_before_its_end_is_sent_once(void **state)
     assert_non_null(schedule_pick_next_due_vm(&schedule, &work, 60 * MINUTE));
 }
 
-/* H1: another site wants it. */
-static void a_vm_that_goes_sends_the_rest_and_then_says_so(void **state)
+/* H1: the replica site has requested a failover. */
+static void a_failover_sends_the_last_changes_before_the_handover(void **state)
 {
     struct schedule_entry *t = &schedule.turn[0];
 
@@ -304,8 +304,8 @@ static void a_vm_that_goes_sends_the_rest_and_then_says_so(void **state)
     assert_null(schedule_pick_next_due_vm(&schedule, &work, 9000));
 }
 
-/* It was started and stopped again between two looks. */
-static void what_has_run_since_is_not_whole(void **state)
+/* The VM was started and stopped again between two checks. */
+static void a_replica_is_incomplete_if_its_vm_has_run_since(void **state)
 {
     struct schedule_entry *t;
 
@@ -320,8 +320,8 @@ static void what_has_run_since_is_not_whole(void **state)
     assert_false(schedule.turn[0].whole);
 }
 
-/* H1: it goes with its memory. The other site hears of that first; then one cycle follows the other. */
-static void a_vm_that_leaves_is_sent_without_a_pause(void **state)
+/* H1: the other site is notified first. */
+static void cycles_run_back_to_back_during_a_site_migration(void **state)
 {
     struct schedule_entry *t;
 
@@ -347,19 +347,19 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_cycle_begins_when_it_is_due, begin, end),
         cmocka_unit_test_setup_teardown(a_pause_interrupts_a_running_cycle, begin, end),
-        cmocka_unit_test_setup_teardown(an_operator_has_it_at_once, begin, end),
-        cmocka_unit_test_setup_teardown(failures_are_tried_again, begin, end),
-        cmocka_unit_test_setup_teardown(copies_hold_up_nothing, begin, end),
+        cmocka_unit_test_setup_teardown(replica_sync_starts_a_cycle_immediately, begin, end),
+        cmocka_unit_test_setup_teardown(failed_cycles_are_retried_with_growing_pauses, begin, end),
+        cmocka_unit_test_setup_teardown(full_copies_do_not_block_other_cycles, begin, end),
         cmocka_unit_test_setup_teardown(a_vm_that_has_gone_is_kept_until_its_cycle_ends, begin, end),
-        cmocka_unit_test_setup_teardown(operators_hear_what_changes, begin, end),
-        cmocka_unit_test_setup_teardown(operators_hear_of_a_copy_that_does_not_come_up, begin, end),
-        cmocka_unit_test_setup_teardown(a_pause_makes_no_replica_late, begin, end),
-        cmocka_unit_test_setup_teardown(what_a_vm_wrote_before_its_end_is_sent_once, begin, end),
-        cmocka_unit_test_setup_teardown(a_vm_that_starts_is_no_failure_of_its_last_cycle, begin, end),
-        cmocka_unit_test_setup_teardown(a_site_that_does_not_answer_keeps_a_vm_down, begin, end),
-        cmocka_unit_test_setup_teardown(a_vm_that_goes_sends_the_rest_and_then_says_so, begin, end),
-        cmocka_unit_test_setup_teardown(what_has_run_since_is_not_whole, begin, end),
-        cmocka_unit_test_setup_teardown(a_vm_that_leaves_is_sent_without_a_pause, begin, end),
+        cmocka_unit_test_setup_teardown(changes_in_replica_health_are_reported, begin, end),
+        cmocka_unit_test_setup_teardown(a_failed_boot_test_is_reported, begin, end),
+        cmocka_unit_test_setup_teardown(a_paused_replica_does_not_count_as_behind, begin, end),
+        cmocka_unit_test_setup_teardown(a_stopped_vm_gets_one_final_cycle, begin, end),
+        cmocka_unit_test_setup_teardown(a_cycle_interrupted_by_a_vm_start_is_not_a_failure, begin, end),
+        cmocka_unit_test_setup_teardown(an_unanswered_takeover_query_is_reported, begin, end),
+        cmocka_unit_test_setup_teardown(a_failover_sends_the_last_changes_before_the_handover, begin, end),
+        cmocka_unit_test_setup_teardown(a_replica_is_incomplete_if_its_vm_has_run_since, begin, end),
+        cmocka_unit_test_setup_teardown(cycles_run_back_to_back_during_a_site_migration, begin, end),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

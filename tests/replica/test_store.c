@@ -1,4 +1,5 @@
-/* The target's folder, with real images: whatever a replica offers is compared with what the guest had. */
+/* The replica site's store, with real images: every recovery point that it offers equals the guest's disks at
+ * that time. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -80,7 +81,7 @@ static unsigned files(const char *ending)
 
 /* ---- tests ---- */
 
-static void a_cycle_is_there_as_soon_as_it_is_taken(void **unused)
+static void a_received_point_is_usable_immediately(void **unused)
 {
     (void)unused;
     assert_int_equal(s.newest, 0);
@@ -97,7 +98,7 @@ static void a_cycle_is_there_as_soon_as_it_is_taken(void **unused)
     model_check(&m, &s, 3);
 }
 
-static void a_cut_line_goes_on_where_it_was(void **unused)
+static void an_interrupted_upload_resumes(void **unused)
 {
     char path[STORE_PATH];
     uint64_t at;
@@ -118,7 +119,7 @@ static void a_cut_line_goes_on_where_it_was(void **unused)
     ok(store_commit_delta(&s, 1, 0, &e));
 }
 
-static void a_point_counts_with_its_last_part(void **unused)
+static void a_point_counts_only_after_its_last_part(void **unused)
 {
     (void)unused;
     model_step(&m, 40, 0);
@@ -167,7 +168,7 @@ static void recovery_points_are_hourly(void **unused)
     assert_int_equal(files("qcow2"), 1);
 }
 
-static void disks_come_and_go(void **unused)
+static void added_resized_and_removed_disks_are_replicated(void **unused)
 {
     (void)unused;
     s.keep = 2;
@@ -195,7 +196,7 @@ static void disks_come_and_go(void **unused)
     assert_int_equal(files("qcow2"), 4);
 }
 
-static void a_test_copy_keeps_what_lies_below_it(void **unused)
+static void a_test_copy_protects_its_backing_files_from_pruning(void **unused)
 {
     char test[300], path[400], *xml = NULL;
 
@@ -224,7 +225,7 @@ static void a_test_copy_keeps_what_lies_below_it(void **unused)
     assert_int_equal(access(test, F_OK), -1);
 }
 
-static void once_taken_over_nothing_is_received(void **unused)
+static void nothing_is_received_after_a_failover(void **unused)
 {
     char *xml = NULL;
     uint64_t base;
@@ -259,7 +260,7 @@ static void once_taken_over_nothing_is_received(void **unused)
     }
 }
 
-static void a_vm_that_went_home_is_received_again(void **unused)
+static void replication_resumes_after_a_failback(void **unused)
 {
     static struct block_sum sums[64];
     char *xml = NULL;
@@ -318,8 +319,8 @@ static void a_vm_whose_backing_files_were_moved_is_received_again(void **unused)
     move_disk_away_and_receive_again(true);
 }
 
-/* The volume is a mount, as it is for the agents: here any folder counts that is one. */
-static void a_replica_goes_to_another_volume(void **unused)
+/* Any mount point serves as a volume here. */
+static void a_replica_can_move_to_another_volume(void **unused)
 {
     char remove[2 * STORE_PATH], home[STORE_PATH], volume[STORE_PATH] = "/dev/shm", other[2 * STORE_PATH];
 
@@ -340,7 +341,7 @@ static void a_replica_goes_to_another_volume(void **unused)
     assert_int_equal(system(remove), 0); /* NOLINT(cert-env33-c): a fixed command of the test */
 }
 
-static void who_works_there_is_named(void **unused)
+static void a_second_writer_is_refused_but_a_reader_is_not(void **unused)
 {
     struct store other;
 
@@ -355,8 +356,8 @@ static void who_works_there_is_named(void **unused)
     store_close(&other);
 }
 
-/* H1: it comes by the wish that stands, once its own site has given it away. */
-static void a_vm_is_given_for_the_wish_that_stands(void **unused)
+/* H1: the VM starts only after the primary site has consented to that request. */
+static void a_handover_must_match_the_current_failover_request(void **unused)
 {
     uint64_t first;
     char *xml = NULL;
@@ -395,8 +396,8 @@ static void a_vm_is_given_for_the_wish_that_stands(void **unused)
     refused(store_cancel_failover(&s, &e), RC_REFUSED, "was failed over to the replica site");
 }
 
-/* C6, H1: what it had in memory comes by that wish, too, and belongs to no other one. */
-static void memory_comes_by_the_wish_that_stands(void **unused)
+/* C6, H1: a later request cannot use it. */
+static void saved_memory_belongs_to_one_failover_request(void **unused)
 {
     static const char sum[] = "0123456789abcdef0123456789abcdef";
     const struct store_release gift = {.ran = true, .memory = true};
@@ -461,7 +462,7 @@ static void at_the_end(char *bytes, size_t len)
     memset(bytes + len - 5, 0, 5);
 }
 
-static void nothing_stays_of_damaged_changes(void **unused)
+static void a_damaged_delta_is_refused_and_deleted(void **unused)
 {
     (void)unused;
     model_step(&m, 30, 0);
@@ -472,7 +473,7 @@ static void nothing_stays_of_damaged_changes(void **unused)
     model_check(&m, &s, 1);
 }
 
-static void names_and_sizes_are_judged(void **unused)
+static void bad_names_and_sizes_are_refused(void **unused)
 {
     static const char *const names[] = {"a.b", "-x", "a/b", "..", "VDA", "a b"};
 
@@ -490,7 +491,7 @@ static void names_and_sizes_are_judged(void **unused)
     assert_int_equal(files("delta") + files("part") + files("qcow2"), 0);
 }
 
-static void changes_on_another_point_are_not_taken(void **unused)
+static void a_delta_with_the_wrong_base_is_refused(void **unused)
 {
     (void)unused;
     step(10, 0);
@@ -501,7 +502,7 @@ static void changes_on_another_point_are_not_taken(void **unused)
     model_check(&m, &s, 3);
 }
 
-static void a_site_fills_no_more_than_its_share(void **unused)
+static void a_site_cannot_exceed_its_quota(void **unused)
 {
     (void)unused;
     s.limit = 3 * MIB;
@@ -519,7 +520,7 @@ static void a_site_fills_no_more_than_its_share(void **unused)
 
 /* ---- comparing ---- */
 
-static void checksums_are_of_all_that_came(void **unused)
+static void block_checksums_cover_all_received_data(void **unused)
 {
     static struct block_sum sums[200];
     const struct model_disk *d;
@@ -546,8 +547,7 @@ static void checksums_are_of_all_that_came(void **unused)
     assert_in_range(zeros, 71, 190);
 }
 
-/* The first copy was given up in the middle: what it has brought is compared, and stays. */
-static void a_comparison_goes_on_with_what_came(void **unused)
+static void an_interrupted_first_copy_keeps_the_received_data(void **unused)
 {
     static struct block_sum sums[64];
 
@@ -562,7 +562,7 @@ static void a_comparison_goes_on_with_what_came(void **unused)
     model_check(&m, &s, 2);
 }
 
-static void a_disk_that_was_carried_here_is_compared(void **unused)
+static void a_seeded_disk_needs_only_the_differences(void **unused)
 {
     static struct block_sum sums[64];
     char file[300], path[STORE_PATH];
@@ -593,7 +593,7 @@ static void a_disk_that_was_carried_here_is_compared(void **unused)
 }
 
 /* H3 */
-static void an_image_that_needs_other_files_is_not_taken(void **unused)
+static void a_seed_image_with_a_backing_file_is_refused(void **unused)
 {
     char command[900], file[300];
 
@@ -609,28 +609,28 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
 #define T(name) cmocka_unit_test_setup_teardown(name, begin, end)
-        T(a_cycle_is_there_as_soon_as_it_is_taken),
-        T(a_cut_line_goes_on_where_it_was),
-        T(a_point_counts_with_its_last_part),
+        T(a_received_point_is_usable_immediately),
+        T(an_interrupted_upload_resumes),
+        T(a_point_counts_only_after_its_last_part),
         T(recovery_points_are_hourly),
-        T(disks_come_and_go),
-        T(a_test_copy_keeps_what_lies_below_it),
-        T(once_taken_over_nothing_is_received),
-        T(a_vm_is_given_for_the_wish_that_stands),
-        T(memory_comes_by_the_wish_that_stands),
-        T(a_vm_that_went_home_is_received_again),
+        T(added_resized_and_removed_disks_are_replicated),
+        T(a_test_copy_protects_its_backing_files_from_pruning),
+        T(nothing_is_received_after_a_failover),
+        T(a_handover_must_match_the_current_failover_request),
+        T(saved_memory_belongs_to_one_failover_request),
+        T(replication_resumes_after_a_failback),
         T(a_vm_whose_disks_were_moved_is_received_again),
         T(a_vm_whose_backing_files_were_moved_is_received_again),
-        T(a_replica_goes_to_another_volume),
-        T(who_works_there_is_named),
-        T(nothing_stays_of_damaged_changes),
-        T(names_and_sizes_are_judged),
-        T(changes_on_another_point_are_not_taken),
-        T(a_site_fills_no_more_than_its_share),
-        T(checksums_are_of_all_that_came),
-        T(a_comparison_goes_on_with_what_came),
-        T(a_disk_that_was_carried_here_is_compared),
-        T(an_image_that_needs_other_files_is_not_taken),
+        T(a_replica_can_move_to_another_volume),
+        T(a_second_writer_is_refused_but_a_reader_is_not),
+        T(a_damaged_delta_is_refused_and_deleted),
+        T(bad_names_and_sizes_are_refused),
+        T(a_delta_with_the_wrong_base_is_refused),
+        T(a_site_cannot_exceed_its_quota),
+        T(block_checksums_cover_all_received_data),
+        T(an_interrupted_first_copy_keeps_the_received_data),
+        T(a_seeded_disk_needs_only_the_differences),
+        T(a_seed_image_with_a_backing_file_is_refused),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,4 @@
-/* A replica whose disks are on devices that are larger than the disks, and that begin with old data. */
+/* A replica can be stored on block devices that are larger than its disks and contain old data. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -83,7 +83,7 @@ static bool index_has(const char *text)
     return strstr((const char *)b.data, text) != NULL;
 }
 
-static void disks_come_go_shrink_and_grow(void **unused)
+static void added_resized_and_removed_disks_are_replicated(void **unused)
 {
     static const uint64_t sizes[] = {MIB, 3 * MIB, MIB + 512, 4 * MIB};
 
@@ -158,7 +158,7 @@ static void the_vm_runs_from_the_device_at_the_chosen_point(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(disks_come_go_shrink_and_grow, begin, end),
+        cmocka_unit_test_setup_teardown(added_resized_and_removed_disks_are_replicated, begin, end),
         cmocka_unit_test_setup_teardown(an_existing_replica_stays_in_files, begin, end),
         cmocka_unit_test_setup_teardown(the_vm_runs_from_the_device_at_the_chosen_point, begin, end),
     };

@@ -1,9 +1,6 @@
-/*
- * A replica whose process is killed before and after each thing that it does to files: all points that it
- * then offers are whole, and the next try ends as one that nobody has disturbed.
- *
- * With the argument `all` each step is tried; else every seventh.
- */
+/* If the replica store's process is killed before or after any file operation, every recovery point stays
+ * intact, and a retry gives the same result as an undisturbed run. The argument `all` tries every step
+ * instead of every seventh. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -218,7 +215,7 @@ static void go_on(unsigned files)
     assert_int_equal(images(), files);
 }
 
-static void whoever_dies_each_point_is_whole(void **unused)
+static void every_point_survives_any_kill(void **unused)
 {
     char before[300];
     unsigned n = 1, files;
@@ -271,7 +268,7 @@ static void repeat_failover(unsigned files)
     assert_int_equal(images(), files);
 }
 
-static void no_death_damages_or_leaves_a_device(void **unused)
+static void a_kill_neither_damages_nor_leaks_a_device(void **unused)
 {
     (void)unused;
     prepare(true);
@@ -283,8 +280,8 @@ static void no_death_damages_or_leaves_a_device(void **unused)
 
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(whoever_dies_each_point_is_whole),
-                                       cmocka_unit_test(no_death_damages_or_leaves_a_device)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(every_point_survives_any_kill),
+                                       cmocka_unit_test(a_kill_neither_damages_nor_leaks_a_device)};
 
     stride = argc > 1 && strcmp(argv[1], "all") == 0 ? 1 : stride;
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,4 @@
-/* H3: of the definition that another site sends, nothing stays that names a file, a device or a program of
- * this host. */
+/* H3: a definition from another site cannot name any file, device or program of this host. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -47,7 +46,7 @@ static void lacks(const char *xml, const char *words)
     }
 }
 
-static void disks_are_those_of_the_replica(void **unused)
+static void disk_sources_are_replaced_by_the_replicas_images(void **unused)
 {
     const char *x = define(
         "<disk type='block' device='lun'><driver name='qemu' type='raw' cache='none' discard='unmap'/>"
@@ -74,7 +73,7 @@ static void disks_are_those_of_the_replica(void **unused)
     lacks(x, "id=\"7\"");
 }
 
-static void devices_of_a_host_are_left_out(void **unused)
+static void host_devices_are_removed(void **unused)
 {
     const char *x = define(
         "<emulator>/tmp/mine</emulator>"
@@ -117,7 +116,7 @@ static void devices_of_a_host_are_left_out(void **unused)
     }
 }
 
-static void firmware_comes_from_packages_alone(void **unused)
+static void only_packaged_firmware_and_kernels_are_allowed(void **unused)
 {
     const char *x = define(
         "", "<os><type arch='x86_64' machine='q35'>hvm</type><kernel>/usr/share/k/vmlinuz</kernel>"
@@ -149,7 +148,7 @@ static void a_repeated_element_cannot_name_a_host_file(void **unused)
     lacks(define("<disk><source file='/etc/g'/></disk>", "<devices/>"), "/etc/");
 }
 
-static void what_is_no_definition_is_refused(void **unused)
+static void xml_that_is_not_a_valid_domain_is_refused(void **unused)
 {
     static const char *const bad[] = {"", "<domain>", "<network/>",
                                       "<!DOCTYPE x [<!ENTITY a 'b'>]><domain/>"};
@@ -167,11 +166,11 @@ static void what_is_no_definition_is_refused(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(disks_are_those_of_the_replica),
-        cmocka_unit_test(devices_of_a_host_are_left_out),
-        cmocka_unit_test(firmware_comes_from_packages_alone),
+        cmocka_unit_test(disk_sources_are_replaced_by_the_replicas_images),
+        cmocka_unit_test(host_devices_are_removed),
+        cmocka_unit_test(only_packaged_firmware_and_kernels_are_allowed),
         cmocka_unit_test(a_repeated_element_cannot_name_a_host_file),
-        cmocka_unit_test(what_is_no_definition_is_refused),
+        cmocka_unit_test(xml_that_is_not_a_valid_domain_is_refused),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

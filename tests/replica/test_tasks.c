@@ -1,4 +1,4 @@
-/* Work in processes: each one's end is heard, whatever it was. */
+/* The replica service gets the result of every child process, even one that hangs or crashes. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -38,8 +38,7 @@ static int answer(struct task *t, void *ctx)
     return *(const int *)ctx;
 }
 
-/* Many at once: what a process writes is its own task's. */
-static void ends_are_heard(void **state)
+static void each_child_result_reaches_its_own_task(void **state)
 {
     struct tasks *t = *state;
     int codes[50];
@@ -79,7 +78,7 @@ static int crash(struct task *t, void *ctx)
     return RC_OK;
 }
 
-static void what_hangs_or_dies_has_failed(void **state)
+static void a_hung_or_crashed_child_fails_its_task(void **state)
 {
     struct tasks *t = *state;
     struct task *one = tasks_allocate_slot(t, TASK_CYCLE);
@@ -94,7 +93,7 @@ static void what_hangs_or_dies_has_failed(void **state)
     one->kind = TASK_NONE;
 }
 
-static void connections_have_a_bound(void **state)
+static void incoming_connections_are_limited(void **state)
 {
     struct tasks *t = *state;
 
@@ -108,9 +107,9 @@ static void connections_have_a_bound(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(ends_are_heard, begin),
-        cmocka_unit_test_setup(what_hangs_or_dies_has_failed, begin),
-        cmocka_unit_test_setup(connections_have_a_bound, begin),
+        cmocka_unit_test_setup(each_child_result_reaches_its_own_task, begin),
+        cmocka_unit_test_setup(a_hung_or_crashed_child_fails_its_task, begin),
+        cmocka_unit_test_setup(incoming_connections_are_limited, begin),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,5 @@
-/* Lines between sites: who may speak, and what happens on a line that is slow, lossy, silent or cut. */
+/* The TLS connection between sites admits only the paired cluster, and detects a link that is corrupt, silent
+ * or broken. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -160,7 +161,7 @@ static int ask(struct wire *w, unsigned seed, size_t len, long ms, struct err *e
     return rc;
 }
 
-static void two_sites_know_each_other(void **state)
+static void paired_sites_authenticate_and_exchange_data(void **state)
 {
     struct site s = {0};
     struct err e = ERR_INIT;
@@ -196,8 +197,8 @@ static void another_cluster_is_refused(void **state)
     end_site(&s);
 }
 
-/* It shows Berlin's authority, which anybody can have, with a certificate that Paris' has issued. */
-static void a_borrowed_authority_is_refused(void **state)
+/* The peer presents Berlin's CA certificate, which is public, with a host certificate from Paris's CA. */
+static void a_certificate_from_another_ca_is_refused(void **state)
 {
     struct site s = {.pki = liar}, t = {0};
     struct json_object *m = NULL;
@@ -235,7 +236,7 @@ static time_t in_eleven_years(time_t *out)
     return t.tv_sec;
 }
 
-static void an_old_certificate_is_refused(void **state)
+static void an_expired_certificate_is_refused(void **state)
 {
     struct site s = {0};
     struct err e = ERR_INIT;
@@ -250,7 +251,7 @@ static void an_old_certificate_is_refused(void **state)
     assert_non_null(strstr(e.msg, "has expired"));
 }
 
-static void what_is_no_site_is_refused(void **state)
+static void a_client_without_tls_is_refused(void **state)
 {
     struct site s = {0};
     int fd;
@@ -284,7 +285,7 @@ static int over(struct relay *r, size_t len, long ms, struct site *s, struct err
     return rc;
 }
 
-static void a_slow_line_is_enough(void **state)
+static void a_slow_link_works(void **state)
 {
     struct relay r = {.piece = 1000};
     struct site s = {0};
@@ -295,7 +296,7 @@ static void a_slow_line_is_enough(void **state)
     assert_int_equal(s.good, 1);
 }
 
-static void what_was_falsified_never_arrives(void **state)
+static void corrupted_data_is_never_delivered(void **state)
 {
     struct site s;
     struct err e;
@@ -311,7 +312,7 @@ static void what_was_falsified_never_arrives(void **state)
     }
 }
 
-static void a_cut_line_is_noticed(void **state)
+static void a_broken_connection_is_detected(void **state)
 {
     struct relay r = {.harm = CUTS, .after = 100000};
     struct site s = {0};
@@ -322,7 +323,7 @@ static void a_cut_line_is_noticed(void **state)
     assert_int_equal(s.good, 0);
 }
 
-static void a_silent_line_is_noticed(void **state)
+static void a_silent_connection_times_out(void **state)
 {
     struct relay r = {.harm = SWALLOWS, .after = 100000};
     struct site s = {0};
@@ -333,8 +334,8 @@ static void a_silent_line_is_noticed(void **state)
     assert_int_equal(s.good, 0);
 }
 
-/* The answer takes longer than silence may last. */
-static void long_work_is_no_silence(void **state)
+/* The reply takes longer than the timeout for a silent connection. */
+static void a_busy_peer_does_not_time_out(void **state)
 {
     struct site s = {.busy_ms = 7500};
     struct err e = ERR_INIT;
@@ -348,7 +349,7 @@ static void long_work_is_no_silence(void **state)
     end_site(&s);
 }
 
-static void a_host_without_a_certificate_says_so(void **state)
+static void a_missing_host_certificate_is_reported(void **state)
 {
     struct site s = {0};
     struct err e = ERR_INIT;
@@ -364,17 +365,17 @@ static void a_host_without_a_certificate_says_so(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(two_sites_know_each_other),
+        cmocka_unit_test(paired_sites_authenticate_and_exchange_data),
         cmocka_unit_test(another_cluster_is_refused),
-        cmocka_unit_test(a_borrowed_authority_is_refused),
-        cmocka_unit_test(an_old_certificate_is_refused),
-        cmocka_unit_test(what_is_no_site_is_refused),
-        cmocka_unit_test(a_slow_line_is_enough),
-        cmocka_unit_test(what_was_falsified_never_arrives),
-        cmocka_unit_test(a_cut_line_is_noticed),
-        cmocka_unit_test(a_silent_line_is_noticed),
-        cmocka_unit_test(long_work_is_no_silence),
-        cmocka_unit_test(a_host_without_a_certificate_says_so),
+        cmocka_unit_test(a_certificate_from_another_ca_is_refused),
+        cmocka_unit_test(an_expired_certificate_is_refused),
+        cmocka_unit_test(a_client_without_tls_is_refused),
+        cmocka_unit_test(a_slow_link_works),
+        cmocka_unit_test(corrupted_data_is_never_delivered),
+        cmocka_unit_test(a_broken_connection_is_detected),
+        cmocka_unit_test(a_silent_connection_times_out),
+        cmocka_unit_test(a_busy_peer_does_not_time_out),
+        cmocka_unit_test(a_missing_host_certificate_is_reported),
     };
 
     return cmocka_run_group_tests(tests, make_hosts, remove_hosts);

@@ -1,4 +1,5 @@
-/* What is changed in a domain XML that people have, and what is not. */
+/* `vm add` corrects a domain XML where the fix is unambiguous, and otherwise leaves it alone or refuses
+ * it. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -86,7 +87,7 @@ static void refused(const char *xml, const char *words)
     }
 }
 
-static void a_cache_mode_that_is_not_named_is_none(void **unused)
+static void a_missing_cache_mode_becomes_none(void **unused)
 {
     (void)unused;
     becomes(HEAD DISK("<driver name='qemu' type='qcow2' io='native'/>", VOLUMES "/v/a") "</domain>",
@@ -100,7 +101,7 @@ static void a_cache_mode_that_is_not_named_is_none(void **unused)
     refused(HEAD DISK("<driver cache='writethrough'/>", VOLUMES "/v/a") "</domain>", "'writethrough'");
 }
 
-static void a_path_becomes_the_volumes(void **unused)
+static void a_disk_path_is_rewritten_to_the_volumes_path(void **unused)
 {
     (void)unused;
     becomes(HEAD DISK(NONE, "/var/lib/libvirt/images/a&amp;b.img") "</domain>", "libvirt",
@@ -129,8 +130,8 @@ static void a_path_becomes_the_volumes(void **unused)
 #define BLOCK(type, source)                                                                                  \
     "<devices><disk type='" type "'>" NONE "<source " source "/><target dev='vda'/></disk></devices>"
 
-/* A volume of block devices leaves them their paths, and its VM's firmware keeps its files on another one. */
-static void a_block_device_stays_one(void **unused)
+/* The VM's firmware files go to a directory volume. */
+static void a_block_device_keeps_its_path(void **unused)
 {
     (void)unused;
     assert_int_equal(admit_xml(HEAD BLOCK("block", "dev='/dev/vg_san/web1'") "</domain>",
@@ -169,8 +170,8 @@ static void refused_served(const char *xml, const char *words, const char *hint)
     domain_vm_fini(&d);
 }
 
-/* A disk that QEMU opens at its server stays as the operator has it, and a file that is called so is none. */
-static void a_servers_disk_is_on_its_volume(void **unused)
+/* A network disk is not changed. A file whose name looks like one does not count. */
+static void a_network_disk_needs_a_network_volume(void **unused)
 {
     (void)unused;
     assert_int_equal(
@@ -213,9 +214,8 @@ static void a_servers_disk_is_on_its_volume(void **unused)
 #define PLACE     VOLUMES "/v/firmware/web1-6695eb01-f6a4-8304-79aa-97f2502e193f"
 #define TPM(more) "<tpm model='tpm-crb'><backend type='emulator'" more "</tpm>"
 
-/* UEFI's variables and a TPM's state get a place on the volume of the first disk; one that they have stays.
- */
-static void what_firmware_keeps_goes_with_the_vm(void **unused)
+/* A path that is already on a volume stays. */
+static void uefi_and_tpm_state_move_to_the_first_disks_volume(void **unused)
 {
     (void)unused;
     becomes(HEAD "<os firmware='efi'/>" DISK(NONE, VOLUMES "/v/a") "</domain>", "nothing",
@@ -241,7 +241,7 @@ static void what_firmware_keeps_goes_with_the_vm(void **unused)
     domain_vm_fini(&d);
 }
 
-static void an_empty_drive_is_one_however_it_is_written(void **unused)
+static void every_form_of_an_empty_cd_drive_is_accepted(void **unused)
 {
     (void)unused;
     stays(HEAD
@@ -258,7 +258,7 @@ static void an_empty_drive_is_one_however_it_is_written(void **unused)
         "network disk 'http:/'");
 }
 
-static void a_missing_mac_address_is_drawn_and_kept(void **unused)
+static void a_missing_mac_address_is_generated_without_collision(void **unused)
 {
     static const char card[] = "<interface type='bridge'><source bridge='br0'/></interface>";
     static const char *const other[] = {"<mac address='52:54:00:00:00:08'/>",
@@ -292,7 +292,7 @@ static void a_missing_mac_address_is_drawn_and_kept(void **unused)
     domain_vm_fini(&d);
 }
 
-static void an_installation_is_over(void **unused)
+static void installer_settings_are_removed_and_extra_xml_is_refused(void **unused)
 {
     (void)unused;
     becomes(HEAD "<on_reboot> destroy\n</on_reboot></domain>", "destroy", "<on_reboot>restart</on_reboot>",
@@ -312,7 +312,7 @@ static void an_installation_is_over(void **unused)
     "<domain type='kvm' "                                                                                    \
     "id='3'><name>a</name><uuid>6695eb01-f6a4-8304-79aa-97f2502e193f</uuid><memory>1024</memory>"
 
-static void what_libvirt_noted_of_a_running_vm_goes(void **unused)
+static void libvirts_runtime_attributes_are_removed(void **unused)
 {
     static const char chosen[] =
         "<seclabel type='static' model='dac'><label>+0:+0</label></seclabel>"
@@ -362,7 +362,7 @@ static void what_libvirt_noted_of_a_running_vm_goes(void **unused)
     assert_non_null(strstr(all.v[0].msg, "'/base' is not on a shared volume"));
 }
 
-static void all_that_is_in_the_way_is_said(void **unused)
+static void every_reason_for_a_refusal_is_listed(void **unused)
 {
     (void)unused;
     assert_int_equal(admit_xml("<domain type='kvm'><name>a b</name><devices>\n"
@@ -380,7 +380,7 @@ static void all_that_is_in_the_way_is_said(void **unused)
     assert_non_null(strstr(all.v[4].hint, "rbd:POOL"));
 }
 
-static void of_very_many_causes_some_are_counted(void **unused)
+static void reasons_beyond_the_limit_are_only_counted(void **unused)
 {
     char xml[8192] = HEAD "<devices>";
 
@@ -416,7 +416,7 @@ static void converts(const char *text, size_t len, const char *wanted)
 
 #define CONVERTS(text, wanted) converts(text, sizeof(text) - 1, wanted)
 
-static void other_encodings_are_read(void **unused)
+static void utf16_and_latin1_are_converted_to_utf8(void **unused)
 {
     (void)unused;
     CONVERTS("\xff\xfe<\0a\0/\0>\0", "<a/>");
@@ -588,18 +588,18 @@ static void other_files_get_their_path_on_the_volume(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_cache_mode_that_is_not_named_is_none),
-        cmocka_unit_test(a_path_becomes_the_volumes),
-        cmocka_unit_test(a_block_device_stays_one),
-        cmocka_unit_test(a_servers_disk_is_on_its_volume),
-        cmocka_unit_test(what_firmware_keeps_goes_with_the_vm),
-        cmocka_unit_test(an_empty_drive_is_one_however_it_is_written),
-        cmocka_unit_test(a_missing_mac_address_is_drawn_and_kept),
-        cmocka_unit_test(an_installation_is_over),
-        cmocka_unit_test(what_libvirt_noted_of_a_running_vm_goes),
-        cmocka_unit_test(all_that_is_in_the_way_is_said),
-        cmocka_unit_test(of_very_many_causes_some_are_counted),
-        cmocka_unit_test(other_encodings_are_read),
+        cmocka_unit_test(a_missing_cache_mode_becomes_none),
+        cmocka_unit_test(a_disk_path_is_rewritten_to_the_volumes_path),
+        cmocka_unit_test(a_block_device_keeps_its_path),
+        cmocka_unit_test(a_network_disk_needs_a_network_volume),
+        cmocka_unit_test(uefi_and_tpm_state_move_to_the_first_disks_volume),
+        cmocka_unit_test(every_form_of_an_empty_cd_drive_is_accepted),
+        cmocka_unit_test(a_missing_mac_address_is_generated_without_collision),
+        cmocka_unit_test(installer_settings_are_removed_and_extra_xml_is_refused),
+        cmocka_unit_test(libvirts_runtime_attributes_are_removed),
+        cmocka_unit_test(every_reason_for_a_refusal_is_listed),
+        cmocka_unit_test(reasons_beyond_the_limit_are_only_counted),
+        cmocka_unit_test(utf16_and_latin1_are_converted_to_utf8),
         cmocka_unit_test(disks_in_qemu_arguments_are_found),
         cmocka_unit_test(a_disk_in_qemu_arguments_is_needed_on_the_host),
         cmocka_unit_test(some_formats_block_migration),

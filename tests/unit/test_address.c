@@ -1,4 +1,4 @@
-/* The cluster's floating address: which addresses are accepted, and when a node holds one. */
+/* The cluster's floating address must be valid and unused, and only a coordinator with quorum holds it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -115,7 +115,7 @@ static const char *reported(const struct kit *k)
     return r != NULL ? r->error : "nothing";
 }
 
-static void the_coordinator_renews_changes_and_clears_it(void **unused)
+static void the_coordinator_renews_changes_and_clears_the_address(void **unused)
 {
     struct kit k;
 
@@ -134,7 +134,7 @@ static void the_coordinator_renews_changes_and_clears_it(void **unused)
     kit_close(&k);
 }
 
-static void it_is_released_without_quorum(void **unused)
+static void the_address_is_released_without_quorum(void **unused)
 {
     struct kit k;
 
@@ -153,7 +153,7 @@ static void it_is_released_without_quorum(void **unused)
     kit_close(&k);
 }
 
-static void it_is_released_at_shutdown(void **unused)
+static void the_address_is_released_at_shutdown(void **unused)
 {
     struct kit k;
 
@@ -242,7 +242,7 @@ static int read_dump(uint32_t len, uint16_t flags, size_t address_bytes, struct 
     return rc;
 }
 
-static void incomplete_dumps_are_noticed(void **unused)
+static void an_incomplete_netlink_dump_is_detected(void **unused)
 {
     struct netlink_dump got;
 
@@ -261,10 +261,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_unicast_addresses_are_valid),
         cmocka_unit_test(the_smallest_subnet_decides_the_interface),
-        cmocka_unit_test(the_coordinator_renews_changes_and_clears_it),
-        cmocka_unit_test(it_is_released_without_quorum),
-        cmocka_unit_test(it_is_released_at_shutdown),
-        cmocka_unit_test(incomplete_dumps_are_noticed),
+        cmocka_unit_test(the_coordinator_renews_changes_and_clears_the_address),
+        cmocka_unit_test(the_address_is_released_without_quorum),
+        cmocka_unit_test(the_address_is_released_at_shutdown),
+        cmocka_unit_test(an_incomplete_netlink_dump_is_detected),
         cmocka_unit_test(a_failure_is_reported_after_the_previous_holder_has_expired),
         cmocka_unit_test(a_report_is_stored_and_holds_for_one_term),
         cmocka_unit_test(nodes_and_the_cluster_cannot_share_an_address),

@@ -1,4 +1,5 @@
-/* Whether the cable below a bridge is connected: in a made-up sysfs, and with the kernel's own devices. */
+/* The link state, speed and route of the physical ports under a bridge are found, in a simulated sysfs and
+ * with real kernel devices. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -31,7 +32,7 @@ static int remove_root(void **unused)
     return 0;
 }
 
-static void only_devices_that_lead_to_a_cable_count(void **unused)
+static void only_physical_ports_count_for_a_bridges_carrier(void **unused)
 {
     (void)unused;
     shell("for name in eth0 eth1 bond0 bond0.5 br0 br1 br2 container vx0 vx1 vnet0; do mkdir $name;"
@@ -75,7 +76,7 @@ static void enter_empty_network(void)
     }
 }
 
-static void a_bond_is_as_slow_as_its_link_monitor(void **unused)
+static void a_bonds_failover_delay_follows_its_link_monitor(void **unused)
 {
     (void)unused;
     shell("mkdir -p pair/bonding above plain; touch above/lower_pair above/lower_plain; cd pair/bonding;"
@@ -91,7 +92,7 @@ static void a_bond_is_as_slow_as_its_link_monitor(void **unused)
 }
 
 /* A container keeps the bridge running. The veth "cable" stands for the physical port. */
-static void a_running_bridge_can_have_lost_its_cable(void **unused)
+static void a_lost_uplink_is_detected_although_the_bridge_is_up(void **unused)
 {
     char address[SUBNET_ADDRESS] = "";
     struct network_port port;
@@ -124,7 +125,7 @@ static void a_running_bridge_can_have_lost_its_cable(void **unused)
     assert_true(carrier_is_host_only_bridge(CARRIER_SYSFS, "br0"));
 }
 
-static void routes_are_compared_by_their_cables(void **unused)
+static void routes_are_shared_if_they_use_the_same_port(void **unused)
 {
     static const struct {
         const char *path;
@@ -177,11 +178,11 @@ static void routes_are_compared_by_their_cables(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(only_devices_that_lead_to_a_cable_count),
-                                       cmocka_unit_test(a_bond_is_as_slow_as_its_link_monitor),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(only_physical_ports_count_for_a_bridges_carrier),
+                                       cmocka_unit_test(a_bonds_failover_delay_follows_its_link_monitor),
                                        cmocka_unit_test(guest_ports_do_not_count_for_the_speed),
-                                       cmocka_unit_test(a_running_bridge_can_have_lost_its_cable),
-                                       cmocka_unit_test(routes_are_compared_by_their_cables)};
+                                       cmocka_unit_test(a_lost_uplink_is_detected_although_the_bridge_is_up),
+                                       cmocka_unit_test(routes_are_shared_if_they_use_the_same_port)};
 
     return mkdtemp(root) == NULL || cmocka_run_group_tests(tests, NULL, remove_root);
 }

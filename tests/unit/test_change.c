@@ -1,4 +1,5 @@
-/* What differs between two definitions, and what a new size changes in one. */
+/* The differences between two VM definitions are described correctly, and a new memory size or vCPU count
+ * updates all related XML. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -50,7 +51,7 @@ static void differ(const char *was, const char *is, const char *texts)
     domain_fini(&b);
 }
 
-static void each_change_has_its_words(void **unused)
+static void each_kind_of_change_is_described(void **unused)
 {
     (void)unused;
     differ(DOMAIN(SIZE, DISK("vda", "a")), DOMAIN(SIZE, DISK("vda", "a") DISK("vdb", "b")), "disk vdb added");
@@ -65,7 +66,7 @@ static void each_change_has_its_words(void **unused)
            "<rng> removed, <clock> changed");
 }
 
-static void another_way_to_write_it_is_no_change(void **unused)
+static void equivalent_xml_is_not_a_change(void **unused)
 {
     (void)unused;
     differ(DOMAIN(SIZE, DISK("vda", "a")),
@@ -80,8 +81,8 @@ static void another_way_to_write_it_is_no_change(void **unused)
     differ(DOMAIN(SIZE, CARD("52:54:00:00:00:0a", "a")), DOMAIN(SIZE, CARD("52:54:00:00:00:0A", "a")), "");
 }
 
-/* What of a new size a running VM can have at once is a change of its own. */
-static void sizes_tell_what_waits_for_the_maximum(void **unused)
+/* Only the current size can change while the VM runs. */
+static void current_and_maximum_size_are_separate_changes(void **unused)
 {
     (void)unused;
     differ(DOMAIN(SIZE, ""), DOMAIN("<memory unit='GiB'>4</memory><vcpu>4</vcpu>", ""),
@@ -118,7 +119,7 @@ static void becomes(const char *size, uint64_t mib, uint32_t cpus, const char *a
     domain_fini(&d);
 }
 
-static void memory_changes_with_what_belongs_to_it(void **unused)
+static void a_memory_change_updates_the_related_elements(void **unused)
 {
     (void)unused;
     becomes("<memory>1048576</memory>", 4096, 0,
@@ -133,7 +134,7 @@ static void memory_changes_with_what_belongs_to_it(void **unused)
         3072, 0, "memory=\"3072\" unit=\"MiB\"");
 }
 
-static void processors_fit_their_topology(void **unused)
+static void a_vcpu_change_adjusts_the_topology(void **unused)
 {
     (void)unused;
     becomes("<memory>1</memory>", 0, 4, "<vcpu>4</vcpu>");
@@ -146,7 +147,7 @@ static void processors_fit_their_topology(void **unused)
     becomes("<vcpu>1</vcpu><cpu><numa><cell id='0' cpus='0' memory='1'/></numa></cpu>", 0, 3, "cpus=\"0-2\"");
 }
 
-static void what_the_owner_has_shared_out_is_refused(void **unused)
+static void resizing_a_vm_with_several_numa_cells_is_refused(void **unused)
 {
     struct domain d = read_domain("<domain><name>a</name><memory>2</memory><vcpu>2</vcpu><cpu><numa>"
                                   "<cell id='0' cpus='0'/><cell id='1' cpus='1'/></numa></cpu></domain>");
@@ -159,7 +160,7 @@ static void what_the_owner_has_shared_out_is_refused(void **unused)
     domain_fini(&d);
 }
 
-static void people_write_memory_in_many_ways(void **unused)
+static void memory_sizes_are_parsed_with_their_units(void **unused)
 {
     static const char *const wrong[] = {"", "G", "0", "-1", "4X", "1.5", "99999999999999999999", "65T"};
     uint64_t mib = 0;
@@ -176,7 +177,7 @@ static void people_write_memory_in_many_ways(void **unused)
     assert_true(size_parse_memory("1GB", &mib) && mib == 954);
 }
 
-static void a_list_of_changes_is_read_again(void **unused)
+static void a_stored_list_of_changes_can_be_searched(void **unused)
 {
     struct change_list list = {.more = 0};
     char why[CHANGE_LIST_SIZE], text[32];
@@ -203,14 +204,14 @@ static void a_list_of_changes_is_read_again(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_change_has_its_words),
-        cmocka_unit_test(another_way_to_write_it_is_no_change),
-        cmocka_unit_test(sizes_tell_what_waits_for_the_maximum),
-        cmocka_unit_test(memory_changes_with_what_belongs_to_it),
-        cmocka_unit_test(processors_fit_their_topology),
-        cmocka_unit_test(what_the_owner_has_shared_out_is_refused),
-        cmocka_unit_test(people_write_memory_in_many_ways),
-        cmocka_unit_test(a_list_of_changes_is_read_again),
+        cmocka_unit_test(each_kind_of_change_is_described),
+        cmocka_unit_test(equivalent_xml_is_not_a_change),
+        cmocka_unit_test(current_and_maximum_size_are_separate_changes),
+        cmocka_unit_test(a_memory_change_updates_the_related_elements),
+        cmocka_unit_test(a_vcpu_change_adjusts_the_topology),
+        cmocka_unit_test(resizing_a_vm_with_several_numa_cells_is_refused),
+        cmocka_unit_test(memory_sizes_are_parsed_with_their_units),
+        cmocka_unit_test(a_stored_list_of_changes_can_be_searched),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,5 @@
-/* The daemon's side of consoles, with the real program `console` and libvirt's test driver. */
+/* A console socket serves only the user that it was opened for, and only once. The tests use the real
+ * `console` program and libvirt's test driver. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

@@ -1,4 +1,4 @@
-/* test_directory.c - lookups of groups and users, with a directory server that is slow or fails. */
+/* User and group lookups are cached, so that a slow or failing directory server does not block clients. */
 #include "service/directory.h"
 
 #include <errno.h>

@@ -1,4 +1,4 @@
-/* Which host features a domain lacks, and which machine type several hosts have in common. */
+/* Host features that a VM lacks are named, and the newest machine type that all hosts support is chosen. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

@@ -1,5 +1,5 @@
-/* A definition follows the running VM: by what libvirt 9.0 said of one after each change, and by the cases
- * that are not so easily made. */
+/* Changes to a running VM are copied into its stored definition. The samples are libvirt 9.0's XML after each
+ * change, plus handwritten special cases. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -106,8 +106,8 @@ static void differing(char *was, char *is, char gone[4096], char come[4096])
     "<interface type='bridge'>\n<mac address='52:54:00:aa:00:01'/>\n<source bridge='br0'/>\n"                \
     "<model type='virtio'/>\n" SLOT link "</interface>\n"
 
-/* One after the other, as virsh made them on a running VM: each changes its own lines alone. */
-static void what_virsh_changes_is_in_the_definition(void **unused)
+/* The changes are applied in the order in which virsh made them. */
+static void each_virsh_change_updates_only_its_own_lines(void **unused)
 {
     static const struct {
         const char *dump, *says, *gone, *come;
@@ -160,7 +160,7 @@ static uint64_t balloon(void)
     return has_kib;
 }
 
-/* What `virsh setmem` gives and takes is in <currentMemory>, once the balloon has got there. */
+/* The result of `virsh setmem` is stored in <currentMemory> once the balloon has reached it. */
 static void memory_follows_the_balloon(void **unused)
 {
     static const struct {
@@ -203,9 +203,8 @@ static void memory_follows_the_balloon(void **unused)
     "<hostdev mode='subsystem' type='usb' managed='yes'><source>%s</source>"                                 \
     "<alias name='hostdev0'/><address type='usb' bus='0' port='2'/></hostdev>"
 
-/* A host's own device would keep the VM from starting elsewhere. It is named each time, as it holds up moves.
- */
-static void a_host_device_is_in_no_definition(void **unused)
+/* Storing it would prevent a start on other hosts. It is reported because it blocks migration. */
+static void a_hot_plugged_host_device_is_reported_but_not_stored(void **unused)
 {
     static const char defined[] =
         HEAD "<devices><hostdev mode='subsystem' type='usb'><source><vendor id='0x1050'/>"
@@ -232,8 +231,8 @@ static void a_host_device_is_in_no_definition(void **unused)
     domain_fini(&d);
 }
 
-/* What its owner has changed for the next start stays so, and the rest follows. */
-static void an_edit_for_the_next_start_follows_too(void **unused)
+/* The pending edits are kept. */
+static void live_changes_are_merged_into_a_pending_definition(void **unused)
 {
     static const char frame[] =
         HEAD "<memory unit='MiB'>%s</memory><vcpu current='%s'>4</vcpu><devices>%s%s</devices></domain>";
@@ -274,8 +273,7 @@ static void an_edit_for_the_next_start_follows_too(void **unused)
     }
 }
 
-/* Whatever the VM was when it was last looked at. */
-static void no_change_is_missed(void **unused)
+static void the_definition_catches_up_from_any_earlier_state(void **unused)
 {
     static const char *const dumps[] = {"00-started",   "01-disk-attached", "02-ejected",
                                         "03-inserted",  "04-disk-detached", "05-card-attached",
@@ -305,8 +303,7 @@ static void no_change_is_missed(void **unused)
     "<disk type='" type "'><driver cache='none' type='" format "'/>" source "<target dev='vda'/>" rest       \
     "</disk>"
 
-/* As the released version does: only what the disks are changes, and only where the running VM's are others.
- */
+/* As in the released version, only disks that differ from the running VM's are changed. */
 static void a_definition_follows_the_running_disks(void **unused)
 {
     static const struct {
@@ -372,8 +369,8 @@ static bool is_bound(const char *a, const char *b)
     return strcmp(a, "/v/a") == 0 && strcmp(b, "/srv/v/a") == 0;
 }
 
-/* A VM that libvirt was asked to start has its image under the name of the volume's source. */
-static void another_name_of_the_same_file_is_no_move(void **unused)
+/* A VM that libvirt started directly opens its image under the volume's source path. */
+static void another_path_to_the_same_file_is_not_a_change(void **unused)
 {
     static const char *const runs[] = {"/srv/v/a", "/srv/v/b"};
 
@@ -399,13 +396,13 @@ static void another_name_of_the_same_file_is_no_move(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_virsh_changes_is_in_the_definition),
+        cmocka_unit_test(each_virsh_change_updates_only_its_own_lines),
         cmocka_unit_test(memory_follows_the_balloon),
-        cmocka_unit_test(a_host_device_is_in_no_definition),
-        cmocka_unit_test(an_edit_for_the_next_start_follows_too),
-        cmocka_unit_test(no_change_is_missed),
+        cmocka_unit_test(a_hot_plugged_host_device_is_reported_but_not_stored),
+        cmocka_unit_test(live_changes_are_merged_into_a_pending_definition),
+        cmocka_unit_test(the_definition_catches_up_from_any_earlier_state),
         cmocka_unit_test(a_definition_follows_the_running_disks),
-        cmocka_unit_test(another_name_of_the_same_file_is_no_move),
+        cmocka_unit_test(another_path_to_the_same_file_is_not_a_change),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* When VMs have left a node, which way each goes to be away in time, and what moves teach about that. */
+/* A drain's duration is estimated from earlier migrations, and its methods are chosen to meet a deadline. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -33,7 +33,7 @@ static void about(uint32_t got, uint32_t want)
     assert_in_range(got, want - want / 50, want + want / 50 + 1);
 }
 
-static void one_after_the_other(void **unused)
+static void sequential_migrations_add_up(void **unused)
 {
     struct leaving_vm v[3] = {vm(WAY_LIVE, ANY), vm(WAY_QUICK, ANY), vm(WAY_LIVE, ANY)};
     struct exit_capacity l = LINE;
@@ -45,7 +45,7 @@ static void one_after_the_other(void **unused)
     about(v[2].end_ms, 24000);
 }
 
-static void two_share_the_line(void **unused)
+static void concurrent_migrations_share_the_bandwidth(void **unused)
 {
     struct leaving_vm v[2] = {vm(WAY_LIVE, ANY), vm(WAY_LIVE, ANY)};
     struct exit_capacity l = LINE;
@@ -59,7 +59,7 @@ static void two_share_the_line(void **unused)
     about(forecast_end_times(v, 2, &l), 10000);
 }
 
-static void what_is_written_is_sent_again(void **unused)
+static void dirtied_memory_lengthens_a_migration(void **unused)
 {
     struct leaving_vm v[2] = {vm(WAY_LIVE, ANY), vm(WAY_LIVE, ANY)};
     struct exit_capacity l = LINE;
@@ -73,7 +73,7 @@ static void what_is_written_is_sent_again(void **unused)
     assert_int_not_equal(forecast_end_times(v, 2, &l), FORECAST_NEVER);
 }
 
-static void what_has_begun_is_nearer(void **unused)
+static void elapsed_time_is_subtracted_from_the_estimate(void **unused)
 {
     struct leaving_vm v = vm(WAY_LIVE, ANY);
     struct exit_capacity l = LINE;
@@ -88,7 +88,7 @@ static void what_has_begun_is_nearer(void **unused)
     assert_int_equal(forecast_end_times(&v, 1, &l), 0);
 }
 
-static void only_as_many_stand_still_as_need_be(void **unused)
+static void only_as_many_vms_use_quick_migration_as_needed(void **unused)
 {
     struct leaving_vm v[3] = {vm(WAY_LIVE, ANY), vm(WAY_LIVE, ANY), vm(WAY_LIVE, ANY)};
     struct exit_capacity l = LINE;
@@ -104,7 +104,7 @@ static void only_as_many_stand_still_as_need_be(void **unused)
     assert_true(v[0].way == WAY_LIVE && v[1].way == WAY_QUICK && v[2].way == WAY_LIVE);
 }
 
-static void who_cannot_is_late(void **unused)
+static void vms_without_a_faster_method_are_counted_as_late(void **unused)
 {
     struct leaving_vm v[3] = {vm(WAY_LIVE, WAY_BIT(WAY_LIVE)), vm(WAY_STAY, 0),
                               vm(WAY_LIVE, WAY_BIT(WAY_LIVE))};
@@ -119,7 +119,7 @@ static void who_cannot_is_late(void **unused)
     assert_true(v[0].way == WAY_LIVE && v[1].way == WAY_STOP && v[2].way == WAY_STOP);
 }
 
-static void nobody_stands_still_in_vain(void **unused)
+static void a_vm_stays_live_if_quick_migration_would_be_late_too(void **unused)
 {
     struct leaving_vm v[2] = {vm(WAY_LIVE, WAY_BIT(WAY_LIVE)), vm(WAY_LIVE, ANY)};
     struct exit_capacity l = LINE;
@@ -129,7 +129,7 @@ static void nobody_stands_still_in_vain(void **unused)
     assert_int_equal(v[1].way, WAY_LIVE); /* it would be late all the same */
 }
 
-static void a_slow_line_takes_one_at_a_time(void **unused)
+static void a_slow_link_gets_one_migration_at_a_time(void **unused)
 {
     struct pace slow = {.line_kib_s = 20 * MIB,
                         .one_kib_s = 20 * MIB,
@@ -146,7 +146,7 @@ static void a_slow_line_takes_one_at_a_time(void **unused)
     assert_int_equal(pace_best_parallelism(&(struct pace){.begin_ms = 1}), 2);
 }
 
-static void moves_teach(void **unused)
+static void migrations_and_saves_update_the_measured_speeds(void **unused)
 {
     struct pace n = {0};
     struct vm_pace v = {0};
@@ -183,8 +183,8 @@ static void moves_teach(void **unused)
     assert_in_range(n.restore_kib_s, 200 * MIB, 250 * MIB);
 }
 
-/* Its first migration restarted with packed memory: how long that took on this line is what counts. */
-static void a_slow_line_teaches(void **unused)
+/* Its byte count is too low to estimate the next migration on this link. */
+static void a_compressed_migration_is_measured_by_its_duration(void **unused)
 {
     struct pace n = {0};
     struct vm_pace v = {0};
@@ -200,8 +200,8 @@ static void a_slow_line_teaches(void **unused)
     assert_in_range(v.kib, 240 * MIB, 260 * MIB);
 }
 
-/* It has become another line, which also a migration shows that was given up. */
-static void a_line_changes(void **unused)
+/* An aborted migration counts too. */
+static void the_measured_bandwidth_follows_a_changed_link(void **unused)
 {
     struct pace n = {0};
     struct vm_pace v = {0};
@@ -236,7 +236,7 @@ static void terabytes_are_counted_in_full(void **unused)
     assert_int_equal(before.kib, 329853488332 / 1024); /* as released nodes read it */
 }
 
-static void figures_are_read_by_their_names(void **unused)
+static void statistics_are_parsed_by_their_exact_key(void **unused)
 {
     (void)unused;
     assert_int_equal(pace_parse_number("a=1 total_ms=7", "total_ms"), 7);
@@ -252,19 +252,19 @@ static void figures_are_read_by_their_names(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(one_after_the_other),
-        cmocka_unit_test(two_share_the_line),
-        cmocka_unit_test(what_is_written_is_sent_again),
-        cmocka_unit_test(what_has_begun_is_nearer),
-        cmocka_unit_test(only_as_many_stand_still_as_need_be),
-        cmocka_unit_test(who_cannot_is_late),
-        cmocka_unit_test(nobody_stands_still_in_vain),
-        cmocka_unit_test(a_slow_line_takes_one_at_a_time),
-        cmocka_unit_test(moves_teach),
-        cmocka_unit_test(a_slow_line_teaches),
-        cmocka_unit_test(a_line_changes),
+        cmocka_unit_test(sequential_migrations_add_up),
+        cmocka_unit_test(concurrent_migrations_share_the_bandwidth),
+        cmocka_unit_test(dirtied_memory_lengthens_a_migration),
+        cmocka_unit_test(elapsed_time_is_subtracted_from_the_estimate),
+        cmocka_unit_test(only_as_many_vms_use_quick_migration_as_needed),
+        cmocka_unit_test(vms_without_a_faster_method_are_counted_as_late),
+        cmocka_unit_test(a_vm_stays_live_if_quick_migration_would_be_late_too),
+        cmocka_unit_test(a_slow_link_gets_one_migration_at_a_time),
+        cmocka_unit_test(migrations_and_saves_update_the_measured_speeds),
+        cmocka_unit_test(a_compressed_migration_is_measured_by_its_duration),
+        cmocka_unit_test(the_measured_bandwidth_follows_a_changed_link),
         cmocka_unit_test(terabytes_are_counted_in_full),
-        cmocka_unit_test(figures_are_read_by_their_names),
+        cmocka_unit_test(statistics_are_parsed_by_their_exact_key),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

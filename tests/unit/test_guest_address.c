@@ -1,4 +1,5 @@
-/* Addresses that guests get elsewhere, and rates by hours of the day, as operators write them. */
+/* A guest's failover addresses and time-dependent bandwidth limits are parsed, and invalid ones are
+ * refused. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -11,7 +12,7 @@
 
 #define MIB 1048576
 
-static void addresses_are_read_in_their_order(void **state)
+static void address_gateway_and_dns_items_are_parsed_in_order(void **state)
 {
     const char *at = "10.2.0.15/24,gateway=10.2.0.1,2001:db8::5/64,dns=10.2.0.53";
     struct guest_address one;
@@ -33,7 +34,7 @@ static void addresses_are_read_in_their_order(void **state)
     assert_string_equal(at, "");
 }
 
-static void what_is_no_address_is_refused(void **state)
+static void invalid_address_lists_are_refused(void **state)
 {
     static const char *const wrong[] = {"",
                                         "10.2.0.15",
@@ -55,7 +56,7 @@ static void what_is_no_address_is_refused(void **state)
     }
 }
 
-static void a_rate_changes_with_the_hour(void **state)
+static void the_bandwidth_limit_follows_the_time_of_day(void **state)
 {
     char hours[RATE_HOURS_SIZE], text[200];
     uint64_t rate = 1;
@@ -82,7 +83,7 @@ static void a_rate_changes_with_the_hour(void **state)
     assert_string_equal(hours, "");
 }
 
-static void what_is_no_rate_by_hours_is_refused(void **state)
+static void invalid_bandwidth_schedules_are_refused(void **state)
 {
     static const char *const wrong[] = {"",
                                         "10M,",
@@ -111,10 +112,10 @@ static void what_is_no_rate_by_hours_is_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(addresses_are_read_in_their_order),
-        cmocka_unit_test(what_is_no_address_is_refused),
-        cmocka_unit_test(a_rate_changes_with_the_hour),
-        cmocka_unit_test(what_is_no_rate_by_hours_is_refused),
+        cmocka_unit_test(address_gateway_and_dns_items_are_parsed_in_order),
+        cmocka_unit_test(invalid_address_lists_are_refused),
+        cmocka_unit_test(the_bandwidth_limit_follows_the_time_of_day),
+        cmocka_unit_test(invalid_bandwidth_schedules_are_refused),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

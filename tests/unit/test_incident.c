@@ -1,4 +1,5 @@
-/* The forecasts for clusters that the lab tests forecast-* do not build. */
+/* `clusterctl quorum` predicts the right failure outcomes for configurations that the forecast-* lab tests do
+ * not build. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -34,7 +35,7 @@ static const struct incident_facts two_hosts = {.level = 9,
                                                 .rejoin_grace_ms = 120000,
                                                 .start_ms = 1000};
 
-static void the_fastest_fencing_and_the_locks_decide_the_time(void **unused)
+static void restart_time_depends_on_fencing_and_storage_locks(void **unused)
 {
     struct incident_facts f = two_hosts;
 
@@ -96,7 +97,7 @@ static void a_bond_survives_a_cable_but_perhaps_no_switch(void **unused)
     assert_true(o[0].effect == EFFECT_STOP_TIMED && o[1].effect == EFFECT_NONE);
 }
 
-static void level_8_has_its_own_outcomes(void **unused)
+static void feature_level_8_is_forecast_by_its_old_behavior(void **unused)
 {
     struct incident_facts f = two_hosts;
 
@@ -112,7 +113,7 @@ static void level_8_has_its_own_outcomes(void **unused)
     EXPECT(f, INCIDENT_NAS_WITH_HOST_OFF, EFFECT_STOP_TIMED, 15000);
 }
 
-static void each_policy_is_followed(void **unused)
+static void each_no_quorum_policy_gives_its_own_outcome(void **unused)
 {
     struct incident_facts f = two_hosts;
 
@@ -146,12 +147,12 @@ static void failover_needs_a_third_vote(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(the_fastest_fencing_and_the_locks_decide_the_time),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(restart_time_depends_on_fencing_and_storage_locks),
                                        cmocka_unit_test(no_restart_is_promised_without_a_node),
                                        cmocka_unit_test(an_unknown_route_gives_both_outcomes),
                                        cmocka_unit_test(a_bond_survives_a_cable_but_perhaps_no_switch),
-                                       cmocka_unit_test(level_8_has_its_own_outcomes),
-                                       cmocka_unit_test(each_policy_is_followed),
+                                       cmocka_unit_test(feature_level_8_is_forecast_by_its_old_behavior),
+                                       cmocka_unit_test(each_no_quorum_policy_gives_its_own_outcome),
                                        cmocka_unit_test(failover_needs_a_third_vote)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);

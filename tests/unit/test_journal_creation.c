@@ -1,4 +1,4 @@
-/* A10: the first creation, and nodes whose journal is empty. */
+/* A10: a cluster is created only when that is safe, and a node with an empty journal never votes. */
 #include "tests/unit/journal_kit.h"
 
 static void creation_needs_all_configured_nodes_present_and_empty(void **unused)
@@ -45,8 +45,8 @@ static void creation_needs_all_configured_nodes_present_and_empty(void **unused)
     kit_end(&k);
 }
 
-/* Node 2 is in the view, and hangs: it may have been taken into a cluster by somebody else since. */
-static void creation_needs_all_to_be_heard_lately(void **unused)
+/* Node 2 is in the membership but hangs, so it may have joined another cluster meanwhile. */
+static void creation_needs_a_recent_message_from_every_node(void **unused)
 {
     struct kit k;
 
@@ -61,9 +61,8 @@ static void creation_needs_all_to_be_heard_lately(void **unused)
     kit_end(&k);
 }
 
-/* A10: a journal that was lost had a cluster, which may still run somewhere: a second one beside it is an
- * operator's word, whichever node it was. */
-static void creation_waits_for_an_operator_where_another_node_has_lost_its_journal(void **unused)
+/* A10: that node's cluster may still be running somewhere. */
+static void creation_needs_an_operator_if_a_node_has_lost_its_journal(void **unused)
 {
     struct journal_event ev = {.type = JOURNAL_EV_CREATE};
     struct kit k;
@@ -82,7 +81,7 @@ static void creation_waits_for_an_operator_where_another_node_has_lost_its_journ
     kit_end(&k);
 }
 
-static void an_empty_node_takes_the_base_that_lists_its_very_journal(void **unused)
+static void an_empty_node_joins_only_if_its_incarnation_is_listed(void **unused)
 {
     struct kit k;
     struct jmsg m;
@@ -124,7 +123,7 @@ static void an_empty_node_never_votes(void **unused)
     kit_end(&k);
 }
 
-static void nothing_is_said_before_the_incarnation_is_on_the_disk(void **unused)
+static void nothing_is_sent_before_the_incarnation_is_stored(void **unused)
 {
     struct journal_config c = {.node = 1, .session = 5};
     struct journal_load load = {.fresh = {77, {1, 1}}};
@@ -151,7 +150,7 @@ static void nothing_is_said_before_the_incarnation_is_on_the_disk(void **unused)
     journal_free(j);
 }
 
-static void an_operator_may_create_with_fewer(void **unused)
+static void an_operator_may_create_a_cluster_with_nodes_missing(void **unused)
 {
     struct journal_event ev = {.type = JOURNAL_EV_CREATE};
     struct kit k;
@@ -195,8 +194,8 @@ static void an_operator_does_not_race_the_automatic_creation(void **unused)
     kit_end(&k);
 }
 
-/* Nobody can wait for that vote, and an operator is told so (A16). */
-static void the_status_tells_a_lost_vote_from_one_that_is_silent(void **unused)
+/* A16: waiting for a lost vote is pointless, and the operator must know that. */
+static void the_status_distinguishes_a_lost_vote_from_a_silent_node(void **unused)
 {
     struct journal_status st;
     struct kit k;
@@ -211,9 +210,8 @@ static void the_status_tells_a_lost_vote_from_one_that_is_silent(void **unused)
     kit_end(&k);
 }
 
-/* Node 3 was switched off before it had stored the base that names it, and comes back when nobody has that
- * any more. */
-static void a_vote_that_cannot_be_had_any_more_is_no_silent_one(void **unused)
+/* Node 3 was powered off before storing the initial state, and returns after all others have compacted it. */
+static void a_vote_is_lost_if_its_initial_state_is_gone(void **unused)
 {
     struct journal_event ev = {.type = JOURNAL_EV_SNAPSHOT_TAKEN};
     struct journal_status st;
@@ -237,7 +235,7 @@ static void a_vote_that_cannot_be_had_any_more_is_no_silent_one(void **unused)
     kit_end(&k);
 }
 
-static void the_status_says_who_is_missing(void **unused)
+static void the_status_names_the_missing_nodes(void **unused)
 {
     struct journal_status s;
     struct kit k;
@@ -255,16 +253,16 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(creation_needs_all_configured_nodes_present_and_empty),
-        cmocka_unit_test(creation_needs_all_to_be_heard_lately),
-        cmocka_unit_test(creation_waits_for_an_operator_where_another_node_has_lost_its_journal),
-        cmocka_unit_test(an_empty_node_takes_the_base_that_lists_its_very_journal),
+        cmocka_unit_test(creation_needs_a_recent_message_from_every_node),
+        cmocka_unit_test(creation_needs_an_operator_if_a_node_has_lost_its_journal),
+        cmocka_unit_test(an_empty_node_joins_only_if_its_incarnation_is_listed),
         cmocka_unit_test(an_empty_node_never_votes),
-        cmocka_unit_test(nothing_is_said_before_the_incarnation_is_on_the_disk),
-        cmocka_unit_test(an_operator_may_create_with_fewer),
+        cmocka_unit_test(nothing_is_sent_before_the_incarnation_is_stored),
+        cmocka_unit_test(an_operator_may_create_a_cluster_with_nodes_missing),
         cmocka_unit_test(an_operator_does_not_race_the_automatic_creation),
-        cmocka_unit_test(the_status_tells_a_lost_vote_from_one_that_is_silent),
-        cmocka_unit_test(a_vote_that_cannot_be_had_any_more_is_no_silent_one),
-        cmocka_unit_test(the_status_says_who_is_missing),
+        cmocka_unit_test(the_status_distinguishes_a_lost_vote_from_a_silent_node),
+        cmocka_unit_test(a_vote_is_lost_if_its_initial_state_is_gone),
+        cmocka_unit_test(the_status_names_the_missing_nodes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,8 +1,8 @@
-/* A9: votes that rest while their nodes are rebooted. */
+/* A9: before a planned reboot, votes are suspended as needed, so that the remaining nodes keep quorum. */
 #include "tests/unit/journal_kit.h"
 
-/* Two nodes, and node 2 is rebooted: its vote rests before it goes, while both are there, and wakes when
- * another daemon of it has caught up. */
+/* Of two nodes, node 2 reboots. Its vote is suspended before it leaves, and restored after it has caught
+ * up. */
 static void a9_a_planned_reboot_costs_no_quorum(void **unused)
 {
     struct kit k;
@@ -75,8 +75,8 @@ static void a9_a_departure_ends_the_wait_for_a_ring(void **unused)
     assert_false(leads_while_a_ring_forms(true));
 }
 
-/* The coordinator itself leaves: it has no vote, and leads until it has said that it is gone. */
-static void a9_a_coordinator_that_leaves_leads_to_its_end(void **unused)
+/* It has no vote meanwhile. */
+static void a9_a_leaving_coordinator_leads_until_it_has_left(void **unused)
 {
     struct kit k;
 
@@ -92,8 +92,8 @@ static void a9_a_coordinator_that_leaves_leads_to_its_end(void **unused)
     kit_end(&k);
 }
 
-/* Node 2 was coordinator, let its own vote rest and itself go, and still answers. */
-static void a9_who_has_handed_over_does_not_wake(void **unused)
+/* Node 2 suspended its own vote as the previous coordinator, and is still answering. */
+static void a9_a_leaving_node_does_not_get_its_vote_back(void **unused)
 {
     struct kit k;
     struct jmsg m;
@@ -156,7 +156,7 @@ static void node_2_is_rebooted_without_node_3(bool snapshot)
     kit_end(&k);
 }
 
-static void a9_whose_vote_helps_nobody_rests_first(void **unused)
+static void a9_an_absent_nodes_vote_is_suspended_first(void **unused)
 {
     (void)unused;
     node_2_is_rebooted_without_node_3(false);
@@ -176,8 +176,8 @@ static void begin_without_node_3(struct kit *k)
     kit_wait(k, 1);
 }
 
-/* Node 2 has just died, and nobody knows yet: node 3 can still come back and help. */
-static void a9_no_vote_rests_on_old_words(void **unused)
+/* Node 2 may have just died unnoticed. Node 3 could then still return and restore quorum. */
+static void a9_no_vote_is_suspended_without_a_fresh_answer(void **unused)
 {
     struct kit k;
 
@@ -191,8 +191,8 @@ static void a9_no_vote_rests_on_old_words(void **unused)
     kit_end(&k);
 }
 
-/* Node 2 was asked, stayed, and has died since: what it answered then says nothing when it leaves again. */
-static void a9_who_leaves_again_is_asked_again(void **unused)
+/* Node 2 answered for a departure that was cancelled, and may have died since. */
+static void a9_a_second_departure_needs_a_fresh_answer(void **unused)
 {
     struct kit k;
 
@@ -209,8 +209,8 @@ static void a9_who_leaves_again_is_asked_again(void **unused)
     kit_end(&k);
 }
 
-/* The daemon of node 3 hangs, and corosync still lists it: node 2 is rebooted, and node 1 goes on alone. */
-static void a9_who_is_silent_in_the_view_is_not_counted_on(void **unused)
+/* Node 3's daemon hangs while corosync still lists it. Node 2 reboots, and node 1 continues alone. */
+static void a9_a_hung_node_is_not_counted_for_quorum(void **unused)
 {
     int rc = RC_BUSY;
     struct kit k;
@@ -235,8 +235,9 @@ static void a9_who_is_silent_in_the_view_is_not_counted_on(void **unused)
     kit_end(&k);
 }
 
-/* Node 3 answers, but has not stored what opened this term: without node 2 nothing could be committed yet. */
-static void a9_nobody_leaves_before_those_who_stay_have_stored(void **unused)
+/* Node 3 answers, but has not stored this term's first entry, so nothing could be committed without node
+ * 2. */
+static void a9_a_departure_waits_until_the_others_have_caught_up(void **unused)
 {
     struct kit k;
 
@@ -252,9 +253,9 @@ static void a9_nobody_leaves_before_those_who_stay_have_stored(void **unused)
     kit_end(&k);
 }
 
-/* Node 3 knows more, and waited for those who went on without it; they have been heard here since. Its old
- * words must not end VMs when their coordinator is lost. */
-static void a9_who_was_led_since_is_not_left_behind(void **unused)
+/* Node 3 reported a longer log, but this node has followed a coordinator since. That old report must not stop
+ * VMs when the coordinator is lost. */
+static void a9_an_outdated_hello_does_not_mark_a_node_as_left_behind(void **unused)
 {
     struct kit k;
     struct jlog l;
@@ -280,8 +281,8 @@ static void a9_who_was_led_since_is_not_left_behind(void **unused)
     kit_end(&k);
 }
 
-/* Node 3 has lost its journal, and is away again before it has caught up: it would vote without a memory. */
-static void a9_who_never_had_a_vote_does_not_wake(void **unused)
+/* Node 3 leaves again before it has caught up, so it would vote with an empty journal. */
+static void a9_a_node_that_lost_its_journal_gets_no_vote_back(void **unused)
 {
     struct kit k;
 
@@ -296,9 +297,9 @@ static void a9_who_never_had_a_vote_does_not_wake(void **unused)
     kit_end(&k);
 }
 
-/* The vote of node 3 rests. Who is there gets it by catching up; and while somebody leaves votes rest, so
- * that it would only be taken away again. */
-static void a9_a_vote_wakes_where_its_node_is_away_and_nobody_leaves(void **unused)
+/* A present node gets its vote back by catching up. During a departure, the vote would only be suspended
+ * again. */
+static void a9_an_absent_nodes_vote_is_restored_only_if_nobody_leaves(void **unused)
 {
     static const struct {
         bool here, leaves;
@@ -320,8 +321,8 @@ static void a9_a_vote_wakes_where_its_node_is_away_and_nobody_leaves(void **unus
     }
 }
 
-/* Where the others are a majority anyway the votes stay: so any two of three may come back first. */
-static void a9_a_leave_that_costs_nothing_changes_no_votes(void **unused)
+/* Any two of three nodes can then form quorum after a power failure. */
+static void a9_no_vote_is_suspended_if_the_others_are_a_majority(void **unused)
 {
     struct kit k;
 
@@ -356,8 +357,8 @@ static void has_no_room(struct kit *k)
     kit_hear(k, &m);
 }
 
-/* The disk of node 3 is full, and node 2 is rebooted: node 1 goes on alone, as it would were node 3 off. */
-static void a9_who_cannot_store_is_not_counted_on(void **unused)
+/* Node 2 reboots while node 3's disk is full. Node 1 continues alone, as if node 3 were off. */
+static void a9_a_node_with_a_full_disk_is_not_counted_for_quorum(void **unused)
 {
     int rc = RC_BUSY;
     struct kit k;
@@ -394,8 +395,8 @@ static void a9_who_cannot_store_is_not_counted_on(void **unused)
     kit_end(&k);
 }
 
-/* The same, and node 3 has room no more only since a moment: until that is known node 2 does not go. */
-static void a9_whose_disk_has_just_filled_is_not_counted_on(void **unused)
+/* Node 3's disk has only just filled up. */
+static void a9_a_departure_waits_until_a_full_disk_is_noticed(void **unused)
 {
     int rc = RC_BUSY;
     uint64_t full;
@@ -423,9 +424,8 @@ static void a9_whose_disk_has_just_filled_is_not_counted_on(void **unused)
     kit_end(&k);
 }
 
-/* Node 3 has just come back, and has had no heartbeat to show that it can store: the coordinator waits for it
- * before it leaves. */
-static void a9_who_has_just_come_is_counted_on(void **unused)
+/* Node 3 has not yet shown that it can store entries, so the coordinator waits for that before it leaves. */
+static void a9_a_node_that_has_just_returned_is_counted_for_quorum(void **unused)
 {
     struct kit k;
 
@@ -453,7 +453,7 @@ static void a9_who_has_just_come_is_counted_on(void **unused)
 }
 
 /* Node 3 has installed a snapshot, and still lacks the entries after it. */
-static void a9_a_node_with_a_new_snapshot_is_counted_on(void **unused)
+static void a9_a_departure_waits_for_a_node_with_a_new_snapshot(void **unused)
 {
     struct jprogress *p;
     struct kit k;
@@ -477,8 +477,8 @@ static void a9_a_node_with_a_new_snapshot_is_counted_on(void **unused)
     kit_end(&k);
 }
 
-/* Node 3 has just died, and nobody knows yet: the coordinator is rebooted, and takes the quorum along. */
-static void a9_nobody_leaves_on_old_words(void **unused)
+/* Node 3 has just died unnoticed. If the coordinator left now, quorum would be lost. */
+static void a9_a_departure_needs_fresh_answers_from_the_others(void **unused)
 {
     struct kit k;
 
@@ -504,22 +504,22 @@ int main(void)
         cmocka_unit_test(a9_a_planned_reboot_costs_no_quorum),
         cmocka_unit_test(a9_a_departure_outlasts_a_stall),
         cmocka_unit_test(a9_a_departure_ends_the_wait_for_a_ring),
-        cmocka_unit_test(a9_a_coordinator_that_leaves_leads_to_its_end),
-        cmocka_unit_test(a9_who_has_handed_over_does_not_wake),
-        cmocka_unit_test(a9_whose_vote_helps_nobody_rests_first),
-        cmocka_unit_test(a9_no_vote_rests_on_old_words),
-        cmocka_unit_test(a9_who_leaves_again_is_asked_again),
-        cmocka_unit_test(a9_who_is_silent_in_the_view_is_not_counted_on),
-        cmocka_unit_test(a9_nobody_leaves_before_those_who_stay_have_stored),
-        cmocka_unit_test(a9_who_was_led_since_is_not_left_behind),
-        cmocka_unit_test(a9_who_cannot_store_is_not_counted_on),
-        cmocka_unit_test(a9_whose_disk_has_just_filled_is_not_counted_on),
-        cmocka_unit_test(a9_who_has_just_come_is_counted_on),
-        cmocka_unit_test(a9_a_node_with_a_new_snapshot_is_counted_on),
-        cmocka_unit_test(a9_nobody_leaves_on_old_words),
-        cmocka_unit_test(a9_who_never_had_a_vote_does_not_wake),
-        cmocka_unit_test(a9_a_vote_wakes_where_its_node_is_away_and_nobody_leaves),
-        cmocka_unit_test(a9_a_leave_that_costs_nothing_changes_no_votes),
+        cmocka_unit_test(a9_a_leaving_coordinator_leads_until_it_has_left),
+        cmocka_unit_test(a9_a_leaving_node_does_not_get_its_vote_back),
+        cmocka_unit_test(a9_an_absent_nodes_vote_is_suspended_first),
+        cmocka_unit_test(a9_no_vote_is_suspended_without_a_fresh_answer),
+        cmocka_unit_test(a9_a_second_departure_needs_a_fresh_answer),
+        cmocka_unit_test(a9_a_hung_node_is_not_counted_for_quorum),
+        cmocka_unit_test(a9_a_departure_waits_until_the_others_have_caught_up),
+        cmocka_unit_test(a9_an_outdated_hello_does_not_mark_a_node_as_left_behind),
+        cmocka_unit_test(a9_a_node_with_a_full_disk_is_not_counted_for_quorum),
+        cmocka_unit_test(a9_a_departure_waits_until_a_full_disk_is_noticed),
+        cmocka_unit_test(a9_a_node_that_has_just_returned_is_counted_for_quorum),
+        cmocka_unit_test(a9_a_departure_waits_for_a_node_with_a_new_snapshot),
+        cmocka_unit_test(a9_a_departure_needs_fresh_answers_from_the_others),
+        cmocka_unit_test(a9_a_node_that_lost_its_journal_gets_no_vote_back),
+        cmocka_unit_test(a9_an_absent_nodes_vote_is_restored_only_if_nobody_leaves),
+        cmocka_unit_test(a9_no_vote_is_suspended_if_the_others_are_a_majority),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* test_journal_transfer.c - several lagging members share one transfer of entries or of a snapshot (A7). */
+/* Several lagging members share one transfer of journal entries or of a snapshot (A7). */
 #include "journal_kit.h"
 
 #define PIECE ((size_t)48 * 1024)
@@ -28,7 +28,7 @@ static void send_piece(struct kit *k, uint32_t to, size_t number)
     kit_hear(k, &m);
 }
 
-static void a_member_collects_the_pieces_for_another(void **unused)
+static void a_member_keeps_snapshot_pieces_sent_to_another(void **unused)
 {
     struct kit k;
 
@@ -79,7 +79,7 @@ static bool acknowledge(struct kit *k, uint32_t node, size_t pieces)
     return k->said[JOURNAL_READ_SNAPSHOT] > 0;
 }
 
-static void one_member_at_a_time_gets_pieces(void **unused)
+static void snapshot_pieces_go_to_one_member_at_a_time(void **unused)
 {
     struct kit k;
 
@@ -151,7 +151,7 @@ static void missing_entries_are_sent_once_for_all(void **unused)
     kit_end(&k);
 }
 
-static void a_member_that_came_later_gets_them_again(void **unused)
+static void entries_are_resent_for_a_member_that_joined_later(void **unused)
 {
     struct kit k;
 
@@ -166,11 +166,11 @@ static void a_member_that_came_later_gets_them_again(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_member_collects_the_pieces_for_another),
-        cmocka_unit_test(one_member_at_a_time_gets_pieces),
+        cmocka_unit_test(a_member_keeps_snapshot_pieces_sent_to_another),
+        cmocka_unit_test(snapshot_pieces_go_to_one_member_at_a_time),
         cmocka_unit_test(a_silent_member_loses_its_turn),
         cmocka_unit_test(missing_entries_are_sent_once_for_all),
-        cmocka_unit_test(a_member_that_came_later_gets_them_again),
+        cmocka_unit_test(entries_are_resent_for_a_member_that_joined_later),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,5 @@
-/* A12: what stands on the disk witness, at each moment in which its writer may die. */
+/* A12: the witness holds a usable journal copy whenever its writer dies, and never votes for an outdated
+ * journal. */
 #include "tests/unit/journal_kit.h"
 
 #define ENTRIES 12
@@ -130,7 +131,7 @@ static void end(struct bench *b)
     free(b->disk);
 }
 
-static void a12_a_new_copy_takes_the_old_ones_place_when_it_is_whole(void **unused)
+static void a12_a_new_copy_replaces_the_old_one_only_when_complete(void **unused)
 {
     struct bench b;
     uint64_t last;
@@ -154,8 +155,8 @@ static void a12_a_new_copy_takes_the_old_ones_place_when_it_is_whole(void **unus
     end(&b);
 }
 
-/* A head, and a look at the others', are due again as soon as they have ended. */
-static void a12_a_slow_disk_gets_its_copy(void **unused)
+/* Header writes and reads are always due there, and must not starve the copy. */
+static void a12_the_copy_completes_on_a_slow_disk(void **unused)
 {
     struct bench b;
 
@@ -186,8 +187,8 @@ static void a12_a_failed_batch_is_not_overwritten(void **unused)
     end(&b);
 }
 
-/* Both hosts reach the disk, so both see a majority: the one that has lost says why it is none. */
-static void a12_who_is_cut_off_says_that_the_witness_votes_elsewhere(void **unused)
+/* Both hosts reach the disk, so each seems to have a majority. */
+static void a12_the_losing_side_reports_that_it_lacks_the_witness_vote(void **unused)
 {
     struct journal_status s;
     struct bench b;
@@ -487,10 +488,10 @@ static void a12_the_decision_follows_from_the_slots(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a12_a_new_copy_takes_the_old_ones_place_when_it_is_whole),
-        cmocka_unit_test(a12_a_slow_disk_gets_its_copy),
+        cmocka_unit_test(a12_a_new_copy_replaces_the_old_one_only_when_complete),
+        cmocka_unit_test(a12_the_copy_completes_on_a_slow_disk),
         cmocka_unit_test(a12_a_failed_batch_is_not_overwritten),
-        cmocka_unit_test(a12_who_is_cut_off_says_that_the_witness_votes_elsewhere),
+        cmocka_unit_test(a12_the_losing_side_reports_that_it_lacks_the_witness_vote),
         cmocka_unit_test(a12_a_removal_taken_from_the_witness_is_in_force),
         cmocka_unit_test(a12_an_uncommitted_removal_hides_no_header),
         cmocka_unit_test(a12_all_headers_of_a_large_witness_count),

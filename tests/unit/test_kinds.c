@@ -1,5 +1,4 @@
-/* The tables of operations and jobs (core/kinds.h): what is stored stays, and no row lacks what others rely
- * on. */
+/* The tables of operations and jobs (core/kinds.h) keep their stored numbers, and every row is complete. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -30,7 +29,7 @@ static void kinds_keep_their_numbers(void **unused)
     }
 }
 
-static void what_is_no_kind_is_none(void **unused)
+static void an_unknown_kind_maps_to_none(void **unused)
 {
     (void)unused;
     assert_string_equal(op_row(OP_KINDS)->word, "none");
@@ -39,7 +38,7 @@ static void what_is_no_kind_is_none(void **unused)
     assert_string_equal(job_row((UINT64_C(1) << 32) + JOB_START)->word, "none");
 }
 
-static void each_operation_has_its_next_step(void **unused)
+static void each_operation_has_the_driver_functions_it_needs(void **unused)
 {
     (void)unused;
     for (unsigned k = 1; k < OP_KINDS; k++) {
@@ -52,8 +51,8 @@ static void each_operation_has_its_next_step(void **unused)
     }
 }
 
-/* S1, C1: no job is done with a VM that may be elsewhere only because nobody said what it needs. */
-static void each_job_of_a_vm_says_what_it_needs(void **unused)
+/* S1, C1: a job without that declaration could act on a VM that may be elsewhere. */
+static void each_vm_job_declares_the_claims_it_needs(void **unused)
 {
     (void)unused;
     for (unsigned k = 1; k < JOB_KINDS; k++) {
@@ -67,8 +66,8 @@ static void each_job_of_a_vm_says_what_it_needs(void **unused)
     }
 }
 
-/* Refused or not: something knows it. */
-static void each_command_is_served(void **unused)
+/* The handler may refuse the command. */
+static void each_command_has_a_handler(void **unused)
 {
     (void)unused;
     for (unsigned k = 1; k < EV_COUNT; k++) {
@@ -92,10 +91,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(kinds_keep_their_numbers),
-        cmocka_unit_test(what_is_no_kind_is_none),
-        cmocka_unit_test(each_operation_has_its_next_step),
-        cmocka_unit_test(each_job_of_a_vm_says_what_it_needs),
-        cmocka_unit_test(each_command_is_served),
+        cmocka_unit_test(an_unknown_kind_maps_to_none),
+        cmocka_unit_test(each_operation_has_the_driver_functions_it_needs),
+        cmocka_unit_test(each_vm_job_declares_the_claims_it_needs),
+        cmocka_unit_test(each_command_has_a_handler),
     };
 
     return cmocka_run_group_tests_name("kinds", tests, NULL, NULL);

@@ -1,4 +1,4 @@
-/* Adding and removing a link in a handwritten corosync.conf. */
+/* Adding or removing a link in a handwritten corosync.conf preserves its other settings. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

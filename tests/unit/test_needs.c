@@ -1,4 +1,5 @@
-/* One line for each kind of device that people's domain XMLs have: what `vm add` does with it. */
+/* For each kind of device and setting in a domain XML, `vm add` accepts it, refuses it, or records a host
+ * dependency. The tables have one row per kind. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -219,7 +220,7 @@ static void check(const char *elements, const char *device, const char *outcome)
     domain_vm_fini(&d);
 }
 
-static void each_device_has_its_outcome(void **unused)
+static void each_device_type_is_classified_correctly(void **unused)
 {
     (void)unused;
     for (size_t i = 0; i < sizeof table / sizeof *table; i++) {
@@ -227,7 +228,7 @@ static void each_device_has_its_outcome(void **unused)
     }
 }
 
-static void each_setting_has_its_outcome(void **unused)
+static void each_domain_setting_is_classified_correctly(void **unused)
 {
     (void)unused;
     for (size_t i = 0; i < sizeof settings / sizeof *settings; i++) {
@@ -263,8 +264,8 @@ static void qemu_is_queried_only_for_unusual_domains(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(each_device_has_its_outcome),
-                                       cmocka_unit_test(each_setting_has_its_outcome),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(each_device_type_is_classified_correctly),
+                                       cmocka_unit_test(each_domain_setting_is_classified_correctly),
                                        cmocka_unit_test(qemu_is_queried_only_for_unusual_domains)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,4 @@
-/* Disks at servers, as operators and libvirt write them: one text for each. */
+/* A network disk has one canonical name, however an operator or libvirt writes it. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -10,7 +10,7 @@
 
 static char out[NET_DISK_SIZE], url[NET_DISK_SIZE + 8];
 
-static void a_disk_has_one_text(void **unused)
+static void a_network_disk_has_one_canonical_name(void **unused)
 {
     static const struct {
         const char *protocol, *host, *port, *name, *text, *source, *url;
@@ -45,7 +45,7 @@ static void a_disk_has_one_text(void **unused)
     assert_null(net_source_normalize("rbd:vms/blue", out)); /* a namespace */
 }
 
-static void what_is_no_source_is_refused(void **unused)
+static void invalid_network_sources_are_refused(void **unused)
 {
     static const char *const wrong[][2] = {
         {"", "followed by a valid server"},
@@ -82,8 +82,8 @@ static void what_is_no_source_is_refused(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_disk_has_one_text),
-        cmocka_unit_test(what_is_no_source_is_refused),
+        cmocka_unit_test(a_network_disk_has_one_canonical_name),
+        cmocka_unit_test(invalid_network_sources_are_refused),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

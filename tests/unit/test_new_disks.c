@@ -1,4 +1,5 @@
-/* When the disks of an interrupted command may be deleted (D14), and what the journal learns of its error. */
+/* The disks of an interrupted creation are deleted only when that is safe (D14), and its error reaches the
+ * journal without credentials. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,7 +12,7 @@
 
 static struct state cluster;
 
-static void only_a_fence_or_a_reboot_ends_another_nodes_work(void **unused)
+static void a_remote_creator_has_ended_only_after_fencing_or_reboot(void **unused)
 {
     const struct disk_creator creator = {.node = 2, .boot = "first", .index = 100};
     struct node *n = &cluster.node[2];
@@ -31,7 +32,7 @@ static void only_a_fence_or_a_reboot_ends_another_nodes_work(void **unused)
     assert_false(new_disks_creator_has_ended(&cluster, &creator, 1));
 }
 
-static void a_disk_is_used_in_any_role(void **unused)
+static void current_pending_backing_and_kept_disks_count_as_used(void **unused)
 {
     static char now[][PATH_SIZE] = {"/v/now"}, next[][PATH_SIZE] = {"/v/next"};
     static char record[] = "backing,vda,1,1,/v/backing;", xml[] = "<source file='/v/kept'/>";
@@ -50,7 +51,7 @@ static void a_disk_is_used_in_any_role(void **unused)
     assert_false(new_disk_is_used(&cluster, "a", "/v/new"));
 }
 
-static void an_error_keeps_no_credentials(void **unused)
+static void credentials_in_urls_are_masked_in_errors(void **unused)
 {
     static const char *const cases[][2] = {
         {"cannot read 'a.ova'", "cannot read 'a.ova'"},
@@ -70,9 +71,10 @@ static void an_error_keeps_no_credentials(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(only_a_fence_or_a_reboot_ends_another_nodes_work),
-                                       cmocka_unit_test(a_disk_is_used_in_any_role),
-                                       cmocka_unit_test(an_error_keeps_no_credentials)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_remote_creator_has_ended_only_after_fencing_or_reboot),
+        cmocka_unit_test(current_pending_backing_and_kept_disks_count_as_used),
+        cmocka_unit_test(credentials_in_urls_are_masked_in_errors)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* The cluster's certificates, as GnuTLS sees them at both ends of a connection. */
+/* GnuTLS accepts the cluster's certificates for their intended use, and rejects foreign or revoked ones. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -80,7 +80,7 @@ static unsigned verify(const struct pki_pair *trusted, const char *name, const c
     return status;
 }
 
-static void a_host_is_known_by_its_names_and_addresses(void **unused)
+static void a_certificate_is_valid_for_its_hosts_names_and_addresses(void **unused)
 {
     static const char *const names[] = {"node1", "node1.example.org", "10.78.0.1", "fd00::1"};
 
@@ -99,8 +99,8 @@ static void another_cluster_of_the_same_name_is_not_trusted(void **unused)
     assert_true(verify(&other, "node1", GNUTLS_KP_TLS_WWW_SERVER) & GNUTLS_CERT_INVALID);
 }
 
-/* libvirt and QEMU look at these themselves, and refuse to start without. */
-static void libvirt_takes_both(void **unused)
+/* libvirt and QEMU check these, and refuse to start without them. */
+static void certificates_have_the_extensions_that_libvirt_requires(void **unused)
 {
     gnutls_x509_crt_t root = parse(ca.cert), cert = parse(host.cert);
     unsigned usage = 0;
@@ -123,7 +123,7 @@ static void libvirt_takes_both(void **unused)
     gnutls_x509_crt_deinit(cert);
 }
 
-static void no_authority_issues_nothing(void **unused)
+static void an_invalid_ca_cannot_issue_a_certificate(void **unused)
 {
     char cert[] = "-----BEGIN CERTIFICATE-----\n", key[] = "";
     struct pki_pair none = {cert, key}, made = {NULL, NULL};
@@ -135,7 +135,7 @@ static void no_authority_issues_nothing(void **unused)
     assert_non_null(strstr(e.msg, "cannot create a host certificate: "));
 }
 
-static void qemu_need_not_compute(void **unused)
+static void valid_dh_parameters_are_provided_for_qemu(void **unused)
 {
     char *pem = pki_dh_params();
     gnutls_datum_t d = {(unsigned char *)pem, pem != NULL ? (unsigned)strlen(pem) : 0};
@@ -148,8 +148,8 @@ static void qemu_need_not_compute(void **unused)
     free(pem);
 }
 
-/* Whoever breaks out of a guest has what QEMU reads. */
-static void what_qemu_reads_opens_no_libvirt(void **unused)
+/* An attacker who escapes from a guest can read QEMU's certificate. */
+static void the_qemu_certificate_is_not_valid_for_libvirt(void **unused)
 {
     struct pki_pair whole = host;
 
@@ -160,7 +160,7 @@ static void what_qemu_reads_opens_no_libvirt(void **unused)
     host = whole;
 }
 
-static void a_host_takes_only_what_is_good(void **unused)
+static void a_wrong_ca_or_a_mismatched_key_is_refused(void **unused)
 {
     struct pki_pair second, mixed;
     struct err e = ERR_INIT;
@@ -176,7 +176,7 @@ static void a_host_takes_only_what_is_good(void **unused)
     pki_fini(&second);
 }
 
-static void a_certificate_says_whose_it_is(void **unused)
+static void names_and_remaining_validity_are_read_from_a_certificate(void **unused)
 {
     static const char *const names[] = {"node1", "10.78.0.1", "fd00::1", "node1.example.org"};
     char name[256];
@@ -192,7 +192,7 @@ static void a_certificate_says_whose_it_is(void **unused)
     assert_int_equal(pki_validity_left_percent("no certificate"), 0);
 }
 
-static void clusterd_knows_its_own(void **unused)
+static void certificates_issued_by_clusterd_are_recognized(void **unused)
 {
     (void)unused;
     assert_true(pki_issued_by_clusterd(ca.cert));
@@ -221,7 +221,7 @@ static unsigned verify_by(const char *crl, char *pem)
     return status;
 }
 
-static void one_that_is_revoked_is_refused_alone(void **unused)
+static void revocation_rejects_only_the_listed_certificate(void **unused)
 {
     char serials[PKI_SERIALS_SIZE], list[2 * PKI_SERIALS_SIZE + 10], *crl = NULL;
     struct pki_pair gone;
@@ -249,16 +249,16 @@ static void one_that_is_revoked_is_refused_alone(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_host_is_known_by_its_names_and_addresses),
+        cmocka_unit_test(a_certificate_is_valid_for_its_hosts_names_and_addresses),
         cmocka_unit_test(another_cluster_of_the_same_name_is_not_trusted),
-        cmocka_unit_test(libvirt_takes_both),
-        cmocka_unit_test(no_authority_issues_nothing),
-        cmocka_unit_test(qemu_need_not_compute),
-        cmocka_unit_test(what_qemu_reads_opens_no_libvirt),
-        cmocka_unit_test(a_host_takes_only_what_is_good),
-        cmocka_unit_test(a_certificate_says_whose_it_is),
-        cmocka_unit_test(clusterd_knows_its_own),
-        cmocka_unit_test(one_that_is_revoked_is_refused_alone),
+        cmocka_unit_test(certificates_have_the_extensions_that_libvirt_requires),
+        cmocka_unit_test(an_invalid_ca_cannot_issue_a_certificate),
+        cmocka_unit_test(valid_dh_parameters_are_provided_for_qemu),
+        cmocka_unit_test(the_qemu_certificate_is_not_valid_for_libvirt),
+        cmocka_unit_test(a_wrong_ca_or_a_mismatched_key_is_refused),
+        cmocka_unit_test(names_and_remaining_validity_are_read_from_a_certificate),
+        cmocka_unit_test(certificates_issued_by_clusterd_are_recognized),
+        cmocka_unit_test(revocation_rejects_only_the_listed_certificate),
     };
 
     return cmocka_run_group_tests(tests, make, drop);

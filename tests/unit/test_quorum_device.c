@@ -1,7 +1,5 @@
-/*
- * test_quorum_device.c - corosync counts the disk witness (A12): the section in its file, and what the thread
- * says to votequorum, which is a double here.
- */
+/* corosync counts the witness's vote (A12): clusterd edits the device section of corosync.conf, and reports
+ * the vote to a mock of votequorum. */
 #include "adapters/corosync/device_section.h"
 #include "adapters/corosync/nodelist.h"
 #include "adapters/corosync/quorum_device.h"
@@ -45,7 +43,7 @@ static void becomes(const char *before, bool wanted, const char *expected)
     assert_string_equal(after, expected);
 }
 
-static void the_section_comes_and_goes(void **state)
+static void the_device_section_is_added_and_removed(void **state)
 {
     (void)state;
     becomes(HEAD TAIL, true, HEAD OURS TAIL);
@@ -58,7 +56,7 @@ static void the_section_comes_and_goes(void **state)
     becomes("nodelist {\n}\n", false, "nodelist {\n}\n");
 }
 
-static void the_device_of_another_stays(void **state)
+static void another_quorum_device_is_never_replaced(void **state)
 {
     char after[1024];
 
@@ -232,7 +230,7 @@ static int teardown(void **state)
     return close(corosync.fd);
 }
 
-static void each_ring_is_answered_at_once(void **state)
+static void the_vote_is_sent_for_each_new_membership(void **state)
 {
     unsigned says;
 
@@ -249,7 +247,7 @@ static void each_ring_is_answered_at_once(void **state)
     quorum_device_free(*state);
 }
 
-static void corosync_may_come_later_and_begin_anew(void **state)
+static void the_vote_is_sent_after_corosync_starts_or_restarts(void **state)
 {
     LOCKED(corosync.runs = corosync.configured = false);
     quorum_device_set_vote(*state, true, true);
@@ -266,7 +264,7 @@ static void corosync_may_come_later_and_begin_anew(void **state)
     assert_false(corosync.registered); /* in order */
 }
 
-static void without_a_witness_nothing_is_said(void **state)
+static void no_device_is_registered_without_a_witness(void **state)
 {
     quorum_device_set_vote(*state, false, true);
     g_usleep(100000);
@@ -278,11 +276,11 @@ int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_section_comes_and_goes),
-        cmocka_unit_test(the_device_of_another_stays),
-        T(each_ring_is_answered_at_once),
-        T(corosync_may_come_later_and_begin_anew),
-        T(without_a_witness_nothing_is_said),
+        cmocka_unit_test(the_device_section_is_added_and_removed),
+        cmocka_unit_test(another_quorum_device_is_never_replaced),
+        T(the_vote_is_sent_for_each_new_membership),
+        T(the_vote_is_sent_after_corosync_starts_or_restarts),
+        T(no_device_is_registered_without_a_witness),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

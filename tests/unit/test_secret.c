@@ -1,4 +1,5 @@
-/* Which parameter values are shown, and how the others are removed from texts. */
+/* Only parameter values that are known to be harmless are shown. All others are masked in commands, output
+ * and history. */
 #include "common/secret.h"
 
 #include <setjmp.h>

@@ -1,4 +1,5 @@
-/* A11: two hosts, and a quorum device that remembers nothing. */
+/* A11: with corosync-qnetd, one of two hosts continues alone only after it has verifiably powered the other
+ * off. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -56,7 +57,7 @@ static bool is_open(const struct kit *k)
     return journal_is_open(k->sh->replica.j);
 }
 
-static void a_half_goes_on_once_the_other_is_off(void **state)
+static void a_half_continues_once_the_other_is_off(void **state)
 {
     struct kit k;
 
@@ -75,8 +76,8 @@ static void a_half_goes_on_once_the_other_is_off(void **state)
     kit_close(&k);
 }
 
-/* After a blackout the other one may have gone on alone, and nobody here remembers. */
-static void who_has_just_started_waits(void **state)
+/* After a power failure, the other host may have continued alone without this one's knowledge. */
+static void a_half_that_has_just_started_waits(void **state)
 {
     char why[JOURNAL_TEXT_MAX];
     struct kit k;
@@ -92,8 +93,8 @@ static void who_has_just_started_waits(void **state)
     kit_close(&k);
 }
 
-/* Nothing is done before all is as it must be: each row spoils one thing. */
-static void a_half_waits_where_anything_is_in_doubt(void **state)
+/* Each row violates one condition. */
+static void a_half_fences_only_if_every_condition_holds(void **state)
 {
     (void)state;
     for (int row = 0; row < 8; row++) {
@@ -135,8 +136,8 @@ static void an_unverified_device_is_not_used(void **state)
     kit_close(&k);
 }
 
-/* N5: the status is read only after an `off` that has succeeded, at the first try or at the second. */
-static void a_failed_off_proves_nothing(void **state)
+/* N5: the power-off may succeed at the first or the second attempt. */
+static void the_status_is_read_only_after_a_successful_power_off(void **state)
 {
     (void)state;
     for (int second = 0; second < 2; second++) {
@@ -153,7 +154,7 @@ static void a_failed_off_proves_nothing(void **state)
     }
 }
 
-static void without_a_proof_it_is_not_off(void **state)
+static void only_a_clean_off_status_counts_as_fenced(void **state)
 {
     static const char *const said[] = {"Status: ON\n", OFF, OFF};
     static const int code[] = {0, 1, 0};
@@ -178,7 +179,7 @@ static void without_a_proof_it_is_not_off(void **state)
     }
 }
 
-static void the_next_level_is_tried(void **state)
+static void the_next_fence_level_is_tried_after_a_failure(void **state)
 {
     struct kit k;
 
@@ -201,8 +202,8 @@ static void the_next_level_is_tried(void **state)
     kit_close(&k);
 }
 
-/* D7: whose disks are cut off is not off: its daemon lives, and could go on by the device's next word. */
-static void who_is_cut_off_from_disks_is_not_off(void **state)
+/* D7: the other daemon would keep running, and could get the quorum device's vote later. */
+static void disk_fencing_cannot_break_the_tie(void **state)
 {
     char why[JOURNAL_TEXT_MAX];
     struct kit k;
@@ -218,8 +219,8 @@ static void who_is_cut_off_from_disks_is_not_off(void **state)
     kit_close(&k);
 }
 
-/* What was said of a node's power counts while it stays away, and this half keeps the device's word. */
-static void a_proof_is_over_when_all_is_different(void **state)
+/* The result counts only while the other node stays away and this half keeps the device's vote. */
+static void a_membership_change_invalidates_a_power_off(void **state)
 {
     (void)state;
     for (int row = 0; row < 2; row++) {
@@ -240,7 +241,7 @@ static void a_proof_is_over_when_all_is_different(void **state)
     }
 }
 
-/* A10: a cluster begins with all of its nodes, or with more than half of them by an operator's order. */
+/* A10: creation needs all nodes, or a majority and an operator's command. */
 static void no_half_creates_a_cluster(void **state)
 {
     struct err err = ERR_INIT;
@@ -257,8 +258,8 @@ static void no_half_creates_a_cluster(void **state)
     kit_close(&k);
 }
 
-/* A12: corosync counts one device. */
-static void no_witness_is_added_beside_it(void **state)
+/* A12: corosync supports only one quorum device. */
+static void a_witness_is_refused_beside_qnetd(void **state)
 {
     struct kit k;
 
@@ -273,17 +274,17 @@ static void no_witness_is_added_beside_it(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_half_goes_on_once_the_other_is_off),
-        cmocka_unit_test(who_has_just_started_waits),
-        cmocka_unit_test(a_half_waits_where_anything_is_in_doubt),
+        cmocka_unit_test(a_half_continues_once_the_other_is_off),
+        cmocka_unit_test(a_half_that_has_just_started_waits),
+        cmocka_unit_test(a_half_fences_only_if_every_condition_holds),
         cmocka_unit_test(an_unverified_device_is_not_used),
-        cmocka_unit_test(a_failed_off_proves_nothing),
-        cmocka_unit_test(without_a_proof_it_is_not_off),
-        cmocka_unit_test(the_next_level_is_tried),
-        cmocka_unit_test(who_is_cut_off_from_disks_is_not_off),
-        cmocka_unit_test(a_proof_is_over_when_all_is_different),
+        cmocka_unit_test(the_status_is_read_only_after_a_successful_power_off),
+        cmocka_unit_test(only_a_clean_off_status_counts_as_fenced),
+        cmocka_unit_test(the_next_fence_level_is_tried_after_a_failure),
+        cmocka_unit_test(disk_fencing_cannot_break_the_tie),
+        cmocka_unit_test(a_membership_change_invalidates_a_power_off),
         cmocka_unit_test(no_half_creates_a_cluster),
-        cmocka_unit_test(no_witness_is_added_beside_it),
+        cmocka_unit_test(a_witness_is_refused_beside_qnetd),
     };
 
     return cmocka_run_group_tests_name("shell arbiter", tests, NULL, NULL);

@@ -1,4 +1,4 @@
-/* How the shell runs fence agents, and which of their results it accepts. */
+/* The daemon runs fence agents only when it may, and accepts only results that prove that a node is off. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -42,7 +42,7 @@ static void a_device_is_queried_until_it_is_verified(void **state)
 }
 
 /* Agents of one device run one after the other, so a query that hangs would delay a failover. */
-static void a_query_gives_way_to_a_fence(void **state)
+static void a_status_query_is_cancelled_for_fencing(void **state)
 {
     struct kit_run *query;
     struct kit k;
@@ -62,7 +62,7 @@ static void a_query_gives_way_to_a_fence(void **state)
 }
 
 /* N5: fence_virt reports OFF for a domain that it no longer knows, and only its `off` fails. */
-static void a_failed_off_proves_nothing(void **state)
+static void an_off_status_after_a_failed_power_off_is_ignored(void **state)
 {
     struct kit k;
 
@@ -81,8 +81,8 @@ static void a_failed_off_proves_nothing(void **state)
     kit_close(&k);
 }
 
-/* N1: it is back while the agent of its fence still tries to reach a BMC that was dead. */
-static void a_fence_ends_with_its_loss(void **state)
+/* N1: the node returns while the agent is still trying to reach its BMC. */
+static void fencing_is_cancelled_when_the_node_returns(void **state)
 {
     const struct node *n;
     struct kit_run *r;
@@ -165,7 +165,7 @@ static enum node_state fence_node_that_writes_for(unsigned writes_ms)
 }
 
 /* K4: the device is on the wrong plug. */
-static void a_moving_heartbeat_overrules_off(void **state)
+static void a_continuing_witness_heartbeat_overrules_an_off_status(void **state)
 {
     (void)state;
     assert_int_equal(fence_node_that_writes_for(500), NODE_OFFLINE); /* a write that was in progress */
@@ -180,9 +180,8 @@ static void two_nodes_and_a_device(struct kit *k)
     assert_int_equal(k->readies, 0);
 }
 
-/* While corosync takes a dead host out of its ring nobody is heard: fence agents are started meanwhile, and
- * nothing else is done. */
-static void agents_wait_at_the_first_doubt(void **state)
+/* All nodes are silent while corosync removes a dead host. The agents start in that time, but do not act. */
+static void missed_heartbeats_prestart_fence_agents(void **state)
 {
     struct kit k;
 
@@ -204,7 +203,7 @@ static void agents_wait_at_the_first_doubt(void **state)
     kit_close(&k);
 }
 
-static void a_pause_between_rare_heartbeats_is_no_doubt(void **state)
+static void a_long_heartbeat_interval_prestarts_no_agent_early(void **state)
 {
     struct kit k;
 
@@ -220,7 +219,7 @@ static void a_pause_between_rare_heartbeats_is_no_doubt(void **state)
 }
 
 /* N4 */
-static void no_agent_waits_while_nothing_is_fenced(void **state)
+static void no_agent_is_prestarted_while_disarmed(void **state)
 {
     struct kit k;
 
@@ -272,8 +271,8 @@ static void a_node_without_quorum_removes_no_key(void **state)
     kit_close(&k);
 }
 
-/* D7: disks that have lost all keys call everybody off, and let everybody write. */
-static void a_fence_looks_for_its_own_key(void **state)
+/* D7: disks that have lost all keys report every node as off, but let every node write. */
+static void disk_fencing_first_checks_the_nodes_own_key(void **state)
 {
     struct kit_run *r;
     struct kit k;
@@ -297,9 +296,9 @@ static void a_fence_looks_for_its_own_key(void **state)
     kit_close(&k);
 }
 
-/* S3: `off` fails because the BMC answers late, and succeeds when it is repeated. The status goes first in
- * the queue: the VMs need not wait until other hosts are off. */
-static void a_complaint_is_no_failed_fence(void **state)
+/* S3: the first `off` fails because the BMC answers late. The status query skips the queue, so that the VMs
+ * do not wait for the fencing of other hosts. */
+static void a_failed_power_off_is_repeated_if_the_status_is_off(void **state)
 {
     struct kit_run *r;
     struct kit k;
@@ -388,9 +387,9 @@ static void the_second_power_off_needs_quorum(void **state)
     kit_close(&k);
 }
 
-/* N2: a planned reboot of the coordinator, while its agent tries to reach the dead BMC of a dead host: that
- * host is another's to fence, and this one would be fenced as it boots, had it not said that it is empty. */
-static void who_leaves_leaves_its_fences(void **state)
+/* N2: the agent hangs on a dead BMC. The coordinator must still announce its planned reboot, or it would be
+ * fenced while it boots. */
+static void a_leaving_coordinator_cancels_its_fence_agent(void **state)
 {
     struct kit_run *r;
     struct kit k;
@@ -420,20 +419,20 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_device_is_queried_until_it_is_verified),
-        cmocka_unit_test(a_query_gives_way_to_a_fence),
-        cmocka_unit_test(a_failed_off_proves_nothing),
-        cmocka_unit_test(a_fence_ends_with_its_loss),
+        cmocka_unit_test(a_status_query_is_cancelled_for_fencing),
+        cmocka_unit_test(an_off_status_after_a_failed_power_off_is_ignored),
+        cmocka_unit_test(fencing_is_cancelled_when_the_node_returns),
         cmocka_unit_test(a_node_that_loses_quorum_cancels_its_fence_agent),
-        cmocka_unit_test(a_moving_heartbeat_overrules_off),
-        cmocka_unit_test(agents_wait_at_the_first_doubt),
-        cmocka_unit_test(a_pause_between_rare_heartbeats_is_no_doubt),
-        cmocka_unit_test(no_agent_waits_while_nothing_is_fenced),
+        cmocka_unit_test(a_continuing_witness_heartbeat_overrules_an_off_status),
+        cmocka_unit_test(missed_heartbeats_prestart_fence_agents),
+        cmocka_unit_test(a_long_heartbeat_interval_prestarts_no_agent_early),
+        cmocka_unit_test(no_agent_is_prestarted_while_disarmed),
         cmocka_unit_test(a_node_without_quorum_removes_no_key),
-        cmocka_unit_test(a_fence_looks_for_its_own_key),
-        cmocka_unit_test(a_complaint_is_no_failed_fence),
+        cmocka_unit_test(disk_fencing_first_checks_the_nodes_own_key),
+        cmocka_unit_test(a_failed_power_off_is_repeated_if_the_status_is_off),
         cmocka_unit_test(both_power_supplies_must_be_off_together),
         cmocka_unit_test(the_second_power_off_needs_quorum),
-        cmocka_unit_test(who_leaves_leaves_its_fences),
+        cmocka_unit_test(a_leaving_coordinator_cancels_its_fence_agent),
     };
 
     return cmocka_run_group_tests_name("shell fencing", tests, NULL, NULL);

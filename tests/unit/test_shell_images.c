@@ -1,5 +1,4 @@
-/* What the shell gives the agent to check a VM's images with, and what it records of the answer (D10, D11).
- */
+/* The daemon gives the agent the right facts to check a VM's images, and records the result (D10, D11). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -64,8 +63,8 @@ static void only_an_operator_confirms_an_image(void **state)
     kit_close(&k);
 }
 
-/* Else the VM's own writes would look like a restored copy, or a second try would pass unasked. */
-static void final_times_count_until_the_files_are_opened(void **state)
+/* Otherwise the VM's own writes would look like a restored copy, or a second attempt would skip the check. */
+static void recorded_image_times_apply_until_qemu_opens_the_files(void **state)
 {
     struct kit k;
 
@@ -136,7 +135,7 @@ static void add_five_vms_that_start_in_turn(struct kit *k)
     }
 }
 
-static void a_survey_serves_all_starts_of_one_command(void **state)
+static void one_overlay_search_serves_all_starts_of_a_command(void **state)
 {
     char before[24];
     uint64_t surveyed;
@@ -154,7 +153,7 @@ static void a_survey_serves_all_starts_of_one_command(void **state)
     kit_close(&k);
 }
 
-static void a_survey_serves_the_starts_that_were_requested_before(void **state)
+static void an_overlay_search_serves_only_earlier_start_requests(void **state)
 {
     uint64_t surveyed;
     struct kit k;
@@ -211,10 +210,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_an_operator_confirms_an_image),
-        cmocka_unit_test(final_times_count_until_the_files_are_opened),
+        cmocka_unit_test(recorded_image_times_apply_until_qemu_opens_the_files),
         cmocka_unit_test(other_disks_are_read_after_the_request),
-        cmocka_unit_test(a_survey_serves_the_starts_that_were_requested_before),
-        cmocka_unit_test(a_survey_serves_all_starts_of_one_command),
+        cmocka_unit_test(an_overlay_search_serves_only_earlier_start_requests),
+        cmocka_unit_test(one_overlay_search_serves_all_starts_of_a_command),
         cmocka_unit_test(a_stop_that_finds_a_lost_image_fails),
         cmocka_unit_test(an_accepted_volume_needs_no_second_confirmation),
     };

@@ -1,5 +1,5 @@
-/* A node that keeps its VMs without quorum: what it writes, whom it answers, and what it believes (K1 to K9).
- */
+/* With no_quorum=keep, a node writes signs of life, and renews its lease only from valid, current answers (K1
+ * to K9). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

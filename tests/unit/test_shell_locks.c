@@ -1,4 +1,5 @@
-/* How the shell releases a fenced node's storage locks (C8), and watches a lock that remains (C7). */
+/* The daemon releases a fenced node's storage locks only if that node shows no sign of life (C8), and watches
+ * a lock that remains (C7). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

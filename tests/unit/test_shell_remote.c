@@ -1,4 +1,5 @@
-/* A node has another one look at its host, for a client. */
+/* A node can have another node inspect its host for a client, and gets the complete answer or a clear
+ * error. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,8 +18,8 @@ static void ask(struct kit *k, uint32_t node, const char *action)
     kit_pass(k, 100);
 }
 
-/* Longer than a piece, and not of a piece's length. */
-static void an_answer_comes_whole(void **state)
+/* Its length is not a multiple of the piece size. */
+static void a_long_answer_is_reassembled(void **state)
 {
     size_t len = 5 * REMOTE_PIECE / 2;
     char *text = malloc(len + 1);
@@ -45,7 +46,7 @@ static void an_answer_comes_whole(void **state)
     free(text);
 }
 
-static void a_program_that_fails_tells_why(void **state)
+static void a_failed_inspection_returns_its_error(void **state)
 {
     struct kit k;
 
@@ -59,8 +60,7 @@ static void a_program_that_fails_tells_why(void **state)
     kit_close(&k);
 }
 
-/* What changes a host is nobody else's to order, whoever sends it. */
-static void only_looks_are_done_for_others(void **state)
+static void only_read_only_actions_run_for_another_node(void **state)
 {
     struct kit k;
 
@@ -72,7 +72,7 @@ static void only_looks_are_done_for_others(void **state)
     kit_close(&k);
 }
 
-static void a_node_that_is_away_is_named_at_once(void **state)
+static void a_request_to_an_absent_node_fails_immediately(void **state)
 {
     struct kit k;
 
@@ -83,8 +83,7 @@ static void a_node_that_is_away_is_named_at_once(void **state)
     kit_close(&k);
 }
 
-/* It does not know the message: nothing comes of it. */
-static void an_older_node_is_named_as_such(void **state)
+static void a_node_that_ignores_the_request_is_reported_as_too_old(void **state)
 {
     struct kit k;
 
@@ -99,7 +98,7 @@ static void an_older_node_is_named_as_such(void **state)
     kit_close(&k);
 }
 
-static void a_node_that_goes_is_not_waited_for(void **state)
+static void a_request_fails_when_its_node_leaves(void **state)
 {
     struct kit k;
 
@@ -112,8 +111,8 @@ static void a_node_that_goes_is_not_waited_for(void **state)
     kit_close(&k);
 }
 
-/* N2: the end of a daemon waits for what runs. */
-static void a_daemon_that_ends_looks_no_longer(void **state)
+/* N2: otherwise they would delay its exit. */
+static void a_stopping_daemon_cancels_its_inspections(void **state)
 {
     struct kit k;
 
@@ -125,8 +124,7 @@ static void a_daemon_that_ends_looks_no_longer(void **state)
     kit_close(&k);
 }
 
-/* Garbage of another node's; each is dropped and counted. */
-static void what_makes_no_sense_is_dropped(void **state)
+static void malformed_messages_are_dropped_and_counted(void **state)
 {
     const uint8_t ask_short[] = {SHELL_ASK, SHELL_MESSAGE_FORMAT, 1, 0, 0, 0, 9};
     const uint8_t tell_long[] = {SHELL_TELL, SHELL_MESSAGE_FORMAT,
@@ -159,14 +157,14 @@ static void what_makes_no_sense_is_dropped(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_answer_comes_whole),
-        cmocka_unit_test(a_program_that_fails_tells_why),
-        cmocka_unit_test(only_looks_are_done_for_others),
-        cmocka_unit_test(a_node_that_is_away_is_named_at_once),
-        cmocka_unit_test(an_older_node_is_named_as_such),
-        cmocka_unit_test(a_node_that_goes_is_not_waited_for),
-        cmocka_unit_test(a_daemon_that_ends_looks_no_longer),
-        cmocka_unit_test(what_makes_no_sense_is_dropped),
+        cmocka_unit_test(a_long_answer_is_reassembled),
+        cmocka_unit_test(a_failed_inspection_returns_its_error),
+        cmocka_unit_test(only_read_only_actions_run_for_another_node),
+        cmocka_unit_test(a_request_to_an_absent_node_fails_immediately),
+        cmocka_unit_test(a_node_that_ignores_the_request_is_reported_as_too_old),
+        cmocka_unit_test(a_request_fails_when_its_node_leaves),
+        cmocka_unit_test(a_stopping_daemon_cancels_its_inspections),
+        cmocka_unit_test(malformed_messages_are_dropped_and_counted),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,5 @@
-/* The coordinator of two nodes and a witness, cut off from node 2: when it yields (K10). */
+/* K10: in a split of two nodes, a coordinator that has lost its uplink or a volume leaves the witness's vote
+ * to a healthy peer. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -57,7 +58,7 @@ static bool yields_after(struct kit *k, unsigned ms)
     return !journal_is_coordinator(k->sh->replica.j) && k->sh->replica.j->hold_ms > k->sh->base.now;
 }
 
-static void only_a_degraded_node_yields_and_only_to_a_fit_one(void **state)
+static void only_a_degraded_node_yields_and_only_to_a_healthy_one(void **state)
 {
     static const struct {
         enum uplink uplink;
@@ -120,7 +121,7 @@ static void a_node_that_has_yielded_does_not_ask_for_the_vote_back(void **state)
     kit_close(&k);
 }
 
-static void a_drained_node_is_not_fit(void **state)
+static void a_drained_node_does_not_offer_to_take_over(void **state)
 {
     struct kit k;
 
@@ -132,7 +133,7 @@ static void a_drained_node_is_not_fit(void **state)
     kit_close(&k);
 }
 
-static void a_degraded_node_stands_again_if_its_peer_is_not_elected(void **state)
+static void a_degraded_node_stops_yielding_if_its_peer_is_not_elected(void **state)
 {
     struct kit k;
 
@@ -163,7 +164,7 @@ static void after_a_switch_reboot_the_slower_port_gets_time(void **state)
 }
 
 /* The election can take longer than half of no_quorum_timeout_ms on a slow witness. */
-static void the_favored_node_keeps_its_vms_until_it_must_kill_them(void **state)
+static void the_node_that_expects_the_vote_keeps_its_vms_longer(void **state)
 {
     struct kit k;
 
@@ -210,13 +211,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_slow_vote_is_not_an_outage),
-        cmocka_unit_test(only_a_degraded_node_yields_and_only_to_a_fit_one),
+        cmocka_unit_test(only_a_degraded_node_yields_and_only_to_a_healthy_one),
         cmocka_unit_test(a_degraded_coordinator_decides_nothing_while_its_peer_might_be_alive),
         cmocka_unit_test(a_node_that_has_yielded_does_not_ask_for_the_vote_back),
-        cmocka_unit_test(a_drained_node_is_not_fit),
-        cmocka_unit_test(a_degraded_node_stands_again_if_its_peer_is_not_elected),
+        cmocka_unit_test(a_drained_node_does_not_offer_to_take_over),
+        cmocka_unit_test(a_degraded_node_stops_yielding_if_its_peer_is_not_elected),
         cmocka_unit_test(after_a_switch_reboot_the_slower_port_gets_time),
-        cmocka_unit_test(the_favored_node_keeps_its_vms_until_it_must_kill_them),
+        cmocka_unit_test(the_node_that_expects_the_vote_keeps_its_vms_longer),
     };
 
     return cmocka_run_group_tests_name("shell survivor", tests, NULL, NULL);

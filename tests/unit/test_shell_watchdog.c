@@ -1,4 +1,5 @@
-/* The shell with a watchdog: whom it answers, under which lease it pets, and what it promises (W1 to W3). */
+/* The daemon arms its watchdog only when others can rely on it, and feeds it only under a lease (W1 to
+ * W3). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -61,7 +62,7 @@ static uint64_t send_pulse_request(struct kit *k, uint64_t sent_ms)
     return k->sh->pulse.answered[2].sent_ms;
 }
 
-static void a_node_that_is_lost_is_not_answered(void **state)
+static void a_lost_nodes_heartbeat_is_not_answered(void **state)
 {
     struct kit k;
 
@@ -110,7 +111,7 @@ static void a_keeping_node_does_not_arm_a_useless_watchdog(void **state)
 }
 
 /* K3: the others might commit the entry after this node has lost contact with them. */
-static void a_node_is_timed_as_soon_as_it_proposes_to_arm(void **state)
+static void the_lease_binds_as_soon_as_arming_is_proposed(void **state)
 {
     struct dog d;
     struct kit k;
@@ -141,7 +142,7 @@ static void a_node_acknowledges_a_stricter_policy(void **state)
     kit_close(&k);
 }
 
-static void a_promise_binds_until_it_is_withdrawn(void **state)
+static void the_watchdog_follows_the_lease_until_it_is_disarmed(void **state)
 {
     struct dog d;
     struct kit k;
@@ -165,7 +166,7 @@ static void a_promise_binds_until_it_is_withdrawn(void **state)
     kit_close(&k);
 }
 
-/* It is to be fenced by order: the others start its VMs once its promise is over. */
+/* An operator has ordered it fenced. The others start its VMs when its watchdog time has passed. */
 static void a_coordinator_that_counts_as_lost_does_not_answer_itself(void **state)
 {
     struct dog d;
@@ -184,7 +185,7 @@ static void a_coordinator_that_counts_as_lost_does_not_answer_itself(void **stat
     kit_close(&k);
 }
 
-static void nobody_relies_on_a_watchdog_that_is_not_trusted(void **state)
+static void an_untrusted_watchdog_is_not_armed(void **state)
 {
     struct dog d;
     struct kit k;
@@ -197,7 +198,7 @@ static void nobody_relies_on_a_watchdog_that_is_not_trusted(void **state)
     kit_close(&k);
 }
 
-static void who_leaves_releases_it_once_that_is_committed(void **state)
+static void the_watchdog_is_released_after_the_departure_is_committed(void **state)
 {
     struct dog d;
     struct kit k;
@@ -215,8 +216,8 @@ static void who_leaves_releases_it_once_that_is_committed(void **state)
     kit_close(&k);
 }
 
-/* Its host leaves the ring next, and nobody is answered before there is another one. */
-static void who_leaves_a_new_ring_lets_the_others_be_answered(void **state)
+/* Leaving causes another membership change, during which no heartbeat is answered. */
+static void a_departure_from_a_new_ring_waits_for_heartbeat_answers(void **state)
 {
     struct kit k;
 
@@ -300,16 +301,16 @@ static void the_watchdog_is_armed_only_while_the_peer_could_take_over(void **sta
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_node_that_is_lost_is_not_answered),
+        cmocka_unit_test(a_lost_nodes_heartbeat_is_not_answered),
         cmocka_unit_test(a_replayed_heartbeat_is_ignored),
         cmocka_unit_test(a_keeping_node_does_not_arm_a_useless_watchdog),
-        cmocka_unit_test(a_node_is_timed_as_soon_as_it_proposes_to_arm),
+        cmocka_unit_test(the_lease_binds_as_soon_as_arming_is_proposed),
         cmocka_unit_test(a_node_acknowledges_a_stricter_policy),
-        cmocka_unit_test(a_promise_binds_until_it_is_withdrawn),
+        cmocka_unit_test(the_watchdog_follows_the_lease_until_it_is_disarmed),
         cmocka_unit_test(a_coordinator_that_counts_as_lost_does_not_answer_itself),
-        cmocka_unit_test(nobody_relies_on_a_watchdog_that_is_not_trusted),
-        cmocka_unit_test(who_leaves_releases_it_once_that_is_committed),
-        cmocka_unit_test(who_leaves_a_new_ring_lets_the_others_be_answered),
+        cmocka_unit_test(an_untrusted_watchdog_is_not_armed),
+        cmocka_unit_test(the_watchdog_is_released_after_the_departure_is_committed),
+        cmocka_unit_test(a_departure_from_a_new_ring_waits_for_heartbeat_answers),
         cmocka_unit_test(a_departure_committed_in_a_new_ring_waits_too),
         cmocka_unit_test(the_watchdog_is_armed_only_while_the_peer_could_take_over),
     };

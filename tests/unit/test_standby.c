@@ -1,7 +1,5 @@
-/*
- * test_standby.c - fence agents that wait before their fence is committed: they are told nothing, and never
- * see the end of an empty input, which means `reboot` to them.
- */
+/* A fence agent that is started in advance acts only when its fencing is committed. It never sees an empty
+ * input, which it would take as `reboot`. */
 #include "adapters/runner/runner.h"
 
 #include <fcntl.h>
@@ -185,8 +183,7 @@ static void assert_told(const struct fixture *f, const char *wanted)
     g_free(told);
 }
 
-/* The one that waits does it, and learns first what it is to do. */
-static void who_waits_is_told_when_its_fence_begins(void **state)
+static void a_prestarted_agent_runs_the_next_fence_action(void **state)
 {
     struct fixture *f = *state;
 
@@ -205,7 +202,7 @@ static void who_waits_is_told_when_its_fence_begins(void **state)
     assert_told(f, "[action=off\nip=10.0.0.1]\n[action=status\nip=10.0.0.1]\n[action=status\nip=10.0.0.1]\n");
 }
 
-static void who_is_not_needed_is_told_nothing(void **state)
+static void an_unneeded_agent_exits_without_acting(void **state)
 {
     struct fixture *f = *state;
 
@@ -217,9 +214,8 @@ static void who_is_not_needed_is_told_nothing(void **state)
     assert_int_equal(begun(f), 3);
 }
 
-/* Killed, with agents that wait: as a daemon that crashes, and as a keeper that the kernel ends for its
- * memory. */
-static void nobody_outlives_who_started_it(void **state)
+/* The daemon is killed, as in a crash. */
+static void prestarted_agents_die_with_their_daemon(void **state)
 {
     struct fixture *f = *state;
     int status;
@@ -238,7 +234,7 @@ static void nobody_outlives_who_started_it(void **state)
     assert_false(f->port.fence_orphans(f->port.ctx));
 }
 
-static void who_loses_its_keeper_is_told_nothing(void **state)
+static void an_agent_whose_keeper_is_killed_does_not_act(void **state)
 {
     struct fixture *f = *state;
     char *path = g_strdup_printf("/proc/self/task/%d/children", (int)getpid()), *children = NULL;
@@ -266,8 +262,8 @@ static bool lock_is_free(const struct fixture *f)
     return is_free;
 }
 
-/* N1: a later daemon waits for those that may do something, and only for them. */
-static void who_was_told_something_is_seen_by_a_later_daemon(void **state)
+/* N1: it must wait for those, and for no others. */
+static void a_restarted_daemon_sees_only_agents_that_may_act(void **state)
 {
     struct fixture *f = *state;
     struct run_spec spec = {
@@ -284,8 +280,8 @@ static void who_was_told_something_is_seen_by_a_later_daemon(void **state)
     WAIT_UNTIL(!f->port.fence_orphans(f->port.ctx));
 }
 
-/* A daemon that ends as it writes: half an input is none. */
-static void a_keeper_hands_on_all_or_nothing(void **state)
+/* A daemon can die while it writes the input. */
+static void a_keeper_passes_on_only_complete_input(void **state)
 {
     static const char *const given[] = {"", "action=off\n", "action=off\nip=10.0.0.1\n"};
     struct fixture *f = *state;
@@ -320,9 +316,7 @@ static bool has_ended(const struct fixture *f)
     return ended;
 }
 
-/* An agent that does not wait for its input is started when it is needed, as if there had been none before.
- */
-static void who_does_not_wait_is_started_anew(void **state)
+static void an_agent_that_exits_early_is_started_again_when_needed(void **state)
 {
     struct fixture *f = *state;
 
@@ -338,13 +332,14 @@ static void who_does_not_wait_is_started_anew(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(who_waits_is_told_when_its_fence_begins, setup, teardown),
-        cmocka_unit_test_setup_teardown(who_is_not_needed_is_told_nothing, setup, teardown),
-        cmocka_unit_test_setup_teardown(nobody_outlives_who_started_it, setup, teardown),
-        cmocka_unit_test_setup_teardown(who_loses_its_keeper_is_told_nothing, setup, teardown),
-        cmocka_unit_test_setup_teardown(who_was_told_something_is_seen_by_a_later_daemon, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_keeper_hands_on_all_or_nothing, setup, teardown),
-        cmocka_unit_test_setup_teardown(who_does_not_wait_is_started_anew, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_prestarted_agent_runs_the_next_fence_action, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_unneeded_agent_exits_without_acting, setup, teardown),
+        cmocka_unit_test_setup_teardown(prestarted_agents_die_with_their_daemon, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_agent_whose_keeper_is_killed_does_not_act, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_restarted_daemon_sees_only_agents_that_may_act, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_keeper_passes_on_only_complete_input, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_agent_that_exits_early_is_started_again_when_needed, setup,
+                                        teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

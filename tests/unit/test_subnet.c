@@ -1,4 +1,4 @@
-/* Subnets as operators write them, and who is in them. */
+/* IPv4 and IPv6 subnets are parsed, normalized and matched against addresses. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -6,7 +6,7 @@
 
 #include "common/subnet.h"
 
-static void an_address_with_its_prefix_names_its_subnet(void **state)
+static void an_address_with_a_prefix_is_normalized_to_its_subnet(void **state)
 {
     static const char *const pairs[][2] = {
         {"10.9.0.0/24", "10.9.0.0/24"},      {"10.9.0.77/24", "10.9.0.0/24"},
@@ -23,7 +23,7 @@ static void an_address_with_its_prefix_names_its_subnet(void **state)
     }
 }
 
-static void what_is_no_subnet_is_refused(void **state)
+static void invalid_subnets_are_refused(void **state)
 {
     static const char *const wrong[] = {"",
                                         "10.9.0.0",
@@ -48,7 +48,7 @@ static void what_is_no_subnet_is_refused(void **state)
     }
 }
 
-static void an_address_is_in_it_or_not(void **state)
+static void a_subnet_contains_exactly_its_own_addresses(void **state)
 {
     struct subnet four, six;
 
@@ -67,9 +67,9 @@ static void an_address_is_in_it_or_not(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_address_with_its_prefix_names_its_subnet),
-        cmocka_unit_test(what_is_no_subnet_is_refused),
-        cmocka_unit_test(an_address_is_in_it_or_not),
+        cmocka_unit_test(an_address_with_a_prefix_is_normalized_to_its_subnet),
+        cmocka_unit_test(invalid_subnets_are_refused),
+        cmocka_unit_test(a_subnet_contains_exactly_its_own_addresses),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,5 @@
-/* The watchdog's adapter, on a FIFO: who pets it, until when, and what the next daemon makes of it (W1, W3,
- * W6). */
+/* The watchdog is fed only until the lease ends, and a restarted daemon continues that lease (W1, W3, W6). A
+ * FIFO replaces the device. */
 #include "adapters/watchdog.h"
 
 #include <setjmp.h>
@@ -86,7 +86,7 @@ static int teardown(void **state)
     return rmdir(dir);
 }
 
-static void it_is_petted_until_its_lease_is_over(void **state)
+static void the_watchdog_is_fed_only_until_the_lease_ends(void **state)
 {
     struct watchdog_port p;
     struct err err;
@@ -107,9 +107,8 @@ static void it_is_petted_until_its_lease_is_over(void **state)
     assert_string_equal(heard(), "");
 }
 
-/* Whatever ends its holder pets it once more, after the lease perhaps: that must not take longer than was
- * promised. */
-static void in_the_last_of_its_lease_it_waits_half_as_long(void **state)
+/* Closing the device feeds it once more, perhaps after the lease. The reset must still come in time. */
+static void the_timeout_is_halved_near_the_end_of_the_lease(void **state)
 {
     (void)state;
     for (uint32_t whole = 2000; whole <= 11000; whole += 1000) {
@@ -121,7 +120,7 @@ static void in_the_last_of_its_lease_it_waits_half_as_long(void **state)
     assert_int_equal(watchdog_wait_ms(10000, UINT64_MAX), 10000);
 }
 
-static void the_next_daemon_goes_on_under_the_same_promise(void **state)
+static void a_restarted_daemon_continues_the_same_lease(void **state)
 {
     struct watchdog_port p;
     struct err err;
@@ -179,9 +178,9 @@ static void the_last_contact_is_inherited_only_within_a_boot(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(it_is_petted_until_its_lease_is_over),
-        cmocka_unit_test(in_the_last_of_its_lease_it_waits_half_as_long),
-        cmocka_unit_test(the_next_daemon_goes_on_under_the_same_promise),
+        cmocka_unit_test(the_watchdog_is_fed_only_until_the_lease_ends),
+        cmocka_unit_test(the_timeout_is_halved_near_the_end_of_the_lease),
+        cmocka_unit_test(a_restarted_daemon_continues_the_same_lease),
         cmocka_unit_test(the_last_contact_is_inherited_only_within_a_boot),
     };
 

@@ -1,5 +1,5 @@
-/* The watchdog's adapter on mocks of two Linux drivers: ipmi_watchdog and iTCO_wdt (W2, W6). The device is
- * /dev/null; the linker wraps ioctl() and fopen(). */
+/* The quirks of Linux's ipmi_watchdog and iTCO_wdt drivers are handled (W2, W6). The device is /dev/null, and
+ * the linker replaces ioctl() and fopen() with mocks. */
 #include "adapters/watchdog.h"
 
 #include <errno.h>
@@ -93,7 +93,7 @@ static void wait_for_timeout(int wanted)
     assert_int_equal(seconds, wanted);
 }
 
-static void itco_counts_twice(void **state)
+static void the_itco_timeout_is_counted_twice(void **state)
 {
     struct watchdog_port port;
     struct clock_port clock;
@@ -139,7 +139,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(ipmi_is_trusted_if_it_resets_the_host),
-        cmocka_unit_test(itco_counts_twice),
+        cmocka_unit_test(the_itco_timeout_is_counted_twice),
     };
 
     return cmocka_run_group_tests_name("watchdog drivers", tests, setup, teardown);

@@ -1,4 +1,5 @@
-/* The shell's side of the witness's disk (A12): when it is open, and what becomes of the journal's orders. */
+/* The daemon opens the witness disk when it is needed, retries after failures, and carries out the journal's
+ * reads and writes (A12). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -116,8 +117,8 @@ static void opened(struct disk *d)
     d->w.news.type = 0;
 }
 
-/* The cluster mounts its volumes in an open term, which may need the witness's vote. */
-static void on_a_volume_it_is_where_the_host_has_the_storage(void **state)
+/* Mounting the volume needs quorum, which may need the witness's vote. */
+static void the_witness_is_opened_through_the_volumes_source_path(void **state)
 {
     struct disk *d = *state;
     struct volume *v;
@@ -134,7 +135,7 @@ static void on_a_volume_it_is_where_the_host_has_the_storage(void **state)
     assert_true(witness_waits_for_volume(&d->w, v)); /* somebody should mount it */
 }
 
-static void d9_it_is_closed_while_only_other_nodes_have_the_volume(void **state)
+static void d9_the_witness_is_closed_while_only_others_have_its_volume(void **state)
 {
     struct disk *d = *state;
     node_set self = NODE_BIT(d->k.sh->base.cfg.self);
@@ -157,7 +158,7 @@ static void d9_it_is_closed_while_only_other_nodes_have_the_volume(void **state)
     assert_int_equal(d->opens, 2);
 }
 
-static void it_is_tried_again_less_and_less_often(void **state)
+static void a_failed_open_is_retried_with_growing_pauses(void **state)
 {
     struct disk *d = *state;
     const struct err gone = {.rc = RC_IO, .msg = "cannot open"};
@@ -180,7 +181,7 @@ static void it_is_tried_again_less_and_less_often(void **state)
     assert_int_equal(d->k.alarms, 1); /* said once */
 }
 
-static void what_is_read_comes_in_one_piece(void **state)
+static void a_large_read_is_reassembled_from_pieces(void **state)
 {
     struct disk *d = *state;
     struct journal_action a = {.type = JOURNAL_WITNESS_IO,
@@ -205,7 +206,7 @@ static void what_is_read_comes_in_one_piece(void **state)
     free(data);
 }
 
-static void a_copy_ends_with_zeros(void **state)
+static void a_snapshot_copy_is_padded_with_zeros(void **state)
 {
     struct disk *d = *state;
     struct journal_action a = {.type = JOURNAL_WITNESS_IO,
@@ -229,8 +230,8 @@ static void a_copy_ends_with_zeros(void **state)
     assert_true(d->w.news.type == JOURNAL_EV_WITNESS && d->w.news.witness.size == 0);
 }
 
-/* What a write that failed has left is not known, and the way to the disk may have to be made anew. */
-static void a_failure_closes_it(void **state)
+/* The effect of a failed write is unknown, and the connection to the disk may need to be reopened. */
+static void an_io_error_closes_the_witness(void **state)
 {
     struct disk *d = *state;
     uint8_t block[4096] = {0};
@@ -250,9 +251,8 @@ static void a_failure_closes_it(void **state)
     assert_int_equal(d->opens, 2);
 }
 
-/* A volume without room: it opens, its heads are read, and the next write fails. Each time it is left alone
- * for longer, and what is wrong is told all the time. */
-static void what_fails_after_each_opening_is_tried_less_and_less_often(void **state)
+/* On a full volume, opening and reading succeed, but each write fails. The error stays visible meanwhile. */
+static void repeated_write_failures_lengthen_the_retry_pause(void **state)
 {
     struct disk *d = *state;
     uint8_t block[4096] = {0};
@@ -284,8 +284,8 @@ static void what_fails_after_each_opening_is_tried_less_and_less_often(void **st
     assert_int_equal(d->w.error.rc, 0);
 }
 
-/* The journal was read anew: it knows of no order, and may give none while one is under way. */
-static void the_journal_that_forgot_hears_of_it_when_nothing_is_under_way(void **state)
+/* It does not know of that I/O, and must not start another. */
+static void a_reloaded_journal_waits_for_pending_witness_io(void **state)
 {
     struct disk *d = *state;
     uint8_t block[4096] = {0};
@@ -304,7 +304,7 @@ static void the_journal_that_forgot_hears_of_it_when_nothing_is_under_way(void *
     assert_int_equal(d->w.news.witness.size, JOURNAL_WITNESS_MIN);
 }
 
-static void it_is_closed_when_it_is_no_member_any_more(void **state)
+static void a_removed_or_replaced_witness_is_closed(void **state)
 {
     struct disk *d = *state;
 
@@ -322,18 +322,17 @@ static void it_is_closed_when_it_is_no_member_any_more(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(on_a_volume_it_is_where_the_host_has_the_storage, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(d9_it_is_closed_while_only_other_nodes_have_the_volume, set_up,
+        cmocka_unit_test_setup_teardown(the_witness_is_opened_through_the_volumes_source_path, set_up,
                                         tear_down),
-        cmocka_unit_test_setup_teardown(it_is_tried_again_less_and_less_often, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(what_is_read_comes_in_one_piece, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_copy_ends_with_zeros, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_failure_closes_it, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(what_fails_after_each_opening_is_tried_less_and_less_often, set_up,
+        cmocka_unit_test_setup_teardown(d9_the_witness_is_closed_while_only_others_have_its_volume, set_up,
                                         tear_down),
-        cmocka_unit_test_setup_teardown(the_journal_that_forgot_hears_of_it_when_nothing_is_under_way, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(it_is_closed_when_it_is_no_member_any_more, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_failed_open_is_retried_with_growing_pauses, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_large_read_is_reassembled_from_pieces, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_snapshot_copy_is_padded_with_zeros, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(an_io_error_closes_the_witness, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(repeated_write_failures_lengthen_the_retry_pause, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_reloaded_journal_waits_for_pending_witness_io, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_removed_or_replaced_witness_is_closed, set_up, tear_down),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

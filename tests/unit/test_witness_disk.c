@@ -1,4 +1,5 @@
-/* The witness's disk: a real process, on a real file system that knows O_DIRECT. */
+/* The witness's I/O process creates and accesses its file or device safely. The tests use the real program,
+ * on a file system with O_DIRECT. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -105,7 +106,7 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void a_file_is_made_and_keeps_what_is_written(void **state)
+static void a_sparse_witness_file_is_created_and_keeps_its_data(void **state)
 {
     struct test *t = *state;
     uint8_t *data = g_malloc0(WITNESS_PIECE);
@@ -146,7 +147,7 @@ static void a_volume_that_is_not_mounted_gets_no_file(void **state)
     g_free(folder);
 }
 
-static void a_file_that_is_no_device_is_refused(void **state)
+static void a_device_witness_must_be_a_block_device(void **state)
 {
     struct test *t = *state;
 
@@ -155,7 +156,7 @@ static void a_file_that_is_no_device_is_refused(void **state)
     assert_int_equal(open_path(t, t->path, true), RC_NOT_FOUND);
 }
 
-static void a_file_that_has_shrunk_fails(void **state)
+static void reading_a_truncated_witness_file_fails(void **state)
 {
     struct test *t = *state;
 
@@ -166,8 +167,8 @@ static void a_file_that_has_shrunk_fails(void **state)
     assert_int_not_equal(t->err.rc, 0);
 }
 
-/* Another node that opens it now would have a witness of its own. */
-static void a_file_that_was_replaced_fails(void **state)
+/* Another node that opened it now would use a different witness. */
+static void reading_a_replaced_witness_file_fails(void **state)
 {
     struct test *t = *state;
 
@@ -183,7 +184,7 @@ static void a_file_that_was_replaced_fails(void **state)
 }
 
 /* Needs root, and a kernel that has loop devices. */
-static void a_device_is_taken_only_if_it_is_empty(void **state)
+static void a_device_is_accepted_only_if_it_is_empty(void **state)
 {
     struct test *t = *state;
     char *make = g_strdup_printf("losetup --find --show '%s'", t->path), *device = NULL, *end;
@@ -217,8 +218,8 @@ static void a_device_is_taken_only_if_it_is_empty(void **state)
     g_free(device);
 }
 
-/* As one that hangs: another one of this host may not write there before it has ended. */
-static void a_disk_is_open_once_on_a_host(void **state)
+/* A second process must not write while a hung one may still do so. */
+static void only_one_process_per_host_can_open_the_witness(void **state)
 {
     struct test *t = *state, other = {0};
     const struct witness_disk_config c = {
@@ -233,7 +234,7 @@ static void a_disk_is_open_once_on_a_host(void **state)
     witness_disk_free(other.disk);
 }
 
-static void a_program_that_is_missing_is_named(void **state)
+static void a_missing_witness_program_is_reported(void **state)
 {
     struct test *t = *state;
     const struct witness_disk_config c = {
@@ -249,14 +250,15 @@ static void a_program_that_is_missing_is_named(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_file_is_made_and_keeps_what_is_written, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_sparse_witness_file_is_created_and_keeps_its_data, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(a_volume_that_is_not_mounted_gets_no_file, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_file_that_is_no_device_is_refused, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_file_that_has_shrunk_fails, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_file_that_was_replaced_fails, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_device_is_taken_only_if_it_is_empty, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_disk_is_open_once_on_a_host, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_program_that_is_missing_is_named, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_device_witness_must_be_a_block_device, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(reading_a_truncated_witness_file_fails, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(reading_a_replaced_witness_file_fails, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_device_is_accepted_only_if_it_is_empty, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(only_one_process_per_host_can_open_the_witness, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_missing_witness_program_is_reported, set_up, tear_down),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
