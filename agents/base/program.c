@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
@@ -18,7 +19,6 @@
 
 #define STDERR_MAX       4096
 #define EXIT_NOT_FOUND   127 /* the shell's "command not found" status */
-#define TIMED_OUT        124 /* the exit status of timeout(1) */
 #define ARGS_MAX         24
 #define PROGRESS_POLL_MS 500
 
@@ -173,31 +173,54 @@ static void format_first_words_of_command(const char *const *args, char *out, si
     }
 }
 
-int program_run_with_timeout(const char *const *args, int seconds, struct err *e)
+static time_t now_s(void)
+{
+    struct timespec now;
+
+    (void)clock_gettime(CLOCK_MONOTONIC, &now);
+    return now.tv_sec;
+}
+
+static int run_with_timeout(const char *const *args, int seconds, int stdout_fd, int *code, struct err *e)
 {
     char limit[16], command[256], said[STDERR_MAX];
-    const char *bounded[ARGS_MAX + 1] = {"timeout", limit};
-    int status = 0, rc, code;
+    const char *bounded[ARGS_MAX + 1] = {"timeout", "-k1", limit};
+    time_t deadline = now_s() + seconds;
+    int status = 0, rc;
 
     (void)snprintf(limit, sizeof limit, "%d", seconds);
-    for (unsigned i = 0; i + 2 < ARGS_MAX && args[i] != NULL; i++) {
-        bounded[i + 2] = args[i];
+    for (unsigned i = 0; i + 3 < ARGS_MAX && args[i] != NULL; i++) {
+        bounded[i + 3] = args[i];
     }
-    rc = spawn_and_wait(bounded, environ, PROCESS_NULL, NULL, said, &status, e);
-    code = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
-    if (rc != RC_OK || code == 0) {
+    rc = spawn_and_wait(bounded, environ, stdout_fd, NULL, said, &status, e);
+    if (rc != RC_OK) {
         return rc;
     }
-    if (code == EXIT_NOT_FOUND) {
+    if (WIFEXITED(status)) {
+        *code = WEXITSTATUS(status);
+    } else if (now_s() > deadline) { /* timeout(1) kills itself together with the program */
+        *code = PROGRAM_TIMED_OUT;
+    }
+    if (*code == 0) {
+        return RC_OK;
+    }
+    if (*code == EXIT_NOT_FOUND) {
         return fail_to_start(args[0], ENOENT, e);
     }
     format_first_words_of_command(args, command, sizeof command);
-    if (code == TIMED_OUT) {
+    if (*code == PROGRAM_TIMED_OUT) {
         return err_set(e, RC_FAILED, "'%s' timed out after %s%s%s", command,
                        duration_text(seconds * 1000LL).text, *said ? ": " : "",
                        *said ? last_stderr_line(said) : "");
     }
     return err_set(e, RC_FAILED, "'%s' failed: %s", command, last_stderr_line(said));
+}
+
+int program_run_with_timeout(const char *const *args, int seconds, struct err *e)
+{
+    int status;
+
+    return program_capture_with_timeout(args, seconds, NULL, &status, e);
 }
 
 int program_run_verbose(const char *const *args, struct err *e)
@@ -210,19 +233,43 @@ int program_run_with_progress(const char *const *args, bool (*on_progress)(const
     return run_and_check_exit_status(args, PROCESS_NULL, on_progress, e);
 }
 
+static int append_output(int fd, struct buf *out, struct err *e)
+{
+    char chunk[STDERR_MAX];
+    ssize_t n;
+
+    for (off_t at = 0; (n = pread(fd, chunk, sizeof chunk, at)) > 0; at += n) {
+        buf_raw(out, chunk, (size_t)n);
+    }
+    return out->failed ? err_set(e, RC_NO_MEMORY, "out of memory") : RC_OK;
+}
+
 int program_capture_output(const char *const *args, struct buf *out, struct err *e)
 {
     AUTO_CLOSE int fd = memfd_create(args[0], MFD_CLOEXEC);
-    char chunk[STDERR_MAX];
-    ssize_t n;
     int rc;
 
     if (fd < 0) {
         return fail_to_start(args[0], errno, e);
     }
     rc = run_and_check_exit_status(args, fd, NULL, e);
-    for (off_t at = 0; rc == RC_OK && (n = pread(fd, chunk, sizeof chunk, at)) > 0; at += n) {
-        buf_raw(out, chunk, (size_t)n);
+    return rc == RC_OK ? append_output(fd, out, e) : rc;
+}
+
+int program_capture_with_timeout(const char *const *args, int seconds, struct buf *out, int *status,
+                                 struct err *e)
+{
+    AUTO_CLOSE int fd = -1;
+    int rc;
+
+    *status = -1;
+    if (out == NULL) {
+        return run_with_timeout(args, seconds, PROCESS_NULL, status, e);
     }
-    return rc == RC_OK && out->failed ? err_set(e, RC_NO_MEMORY, "out of memory") : rc;
+    fd = memfd_create(args[0], MFD_CLOEXEC);
+    if (fd < 0) {
+        return fail_to_start(args[0], errno, e);
+    }
+    rc = run_with_timeout(args, seconds, fd, status, e);
+    return rc == RC_OK ? append_output(fd, out, e) : rc;
 }

@@ -20,9 +20,16 @@ int program_run(const char *const *args, struct err *e);
  */
 int program_run_for_exit_status(const char *const *args, char *const *env, struct err *e);
 
-/* Like program_run(), but terminates the program after `seconds`. Errors quote the first three words of
- * the command. */
+/* Like program_run(), but terminates the program after `seconds`, and kills it a second later. Errors quote
+ * the first three words of the command. */
 int program_run_with_timeout(const char *const *args, int seconds, struct err *e);
+
+#define PROGRAM_TIMED_OUT 124 /* the exit status of timeout(1) */
+
+/* Like program_run_with_timeout(). On success, appends the standard output to `out` unless that is NULL.
+ * *status gets the exit status, PROGRAM_TIMED_OUT, or -1 if the program did not exit normally. */
+int program_capture_with_timeout(const char *const *args, int seconds, struct buf *out, int *status,
+                                 struct err *e);
 
 /* Like program_run(), and appends the program's standard output to out, which must be initialised. */
 int program_capture_output(const char *const *args, struct buf *out, struct err *e);

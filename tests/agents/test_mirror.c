@@ -99,6 +99,25 @@ static void a_program_that_takes_too_long_has_timed_out(void **unused)
     assert_int_equal(program_run_with_timeout((const char *const[]){"true", NULL}, 60, NULL), RC_OK);
 }
 
+static void a_bounded_program_reports_its_output_and_status(void **unused)
+{
+    static const char *const prints[] = {"printf", "abc", NULL}, *const fails[] = {"sh", "-c", "exit 13",
+                                                                                   NULL};
+    static const char *const ignores_sigterm[] = {"sh", "-c", "trap '' TERM; sleep 600", NULL};
+    struct buf out = BUF_INIT;
+    int status;
+
+    (void)unused;
+    assert_int_equal(program_capture_with_timeout(prints, 60, &out, &status, NULL), RC_OK);
+    assert_int_equal(out.len, 3);
+    assert_memory_equal(out.data, "abc", 3);
+    assert_int_equal(program_capture_with_timeout(fails, 60, &out, &status, NULL), RC_FAILED);
+    assert_int_equal(status, 13);
+    assert_int_equal(program_capture_with_timeout(ignores_sigterm, 1, NULL, &status, NULL), RC_FAILED);
+    assert_int_equal(status, PROGRAM_TIMED_OUT);
+    buf_fini(&out);
+}
+
 /* ---- the exact copy of a qcow2 image that is being written: $F to $F.copy ---- */
 
 #define MIB (UINT64_C(1) << 20)
@@ -217,6 +236,7 @@ int main(void)
         cmocka_unit_test(only_the_first_walk_limits_the_metadata),
         cmocka_unit_test(a_program_says_why_it_has_failed),
         cmocka_unit_test(a_program_that_takes_too_long_has_timed_out),
+        cmocka_unit_test(a_bounded_program_reports_its_output_and_status),
     };
 
     return cmocka_run_group_tests(tests, set_up, clean);
