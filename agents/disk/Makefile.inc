@@ -13,4 +13,5 @@ libagents_a_SOURCES += \
 	agents/disk/vmdk_descriptor.c agents/disk/vmdk_descriptor.h \
 	agents/disk/qcow2_walk.c agents/disk/qcow2_walk.h \
 	agents/disk/qemu_img.c agents/disk/qemu_img.h \
+	agents/disk/rbd_image.c agents/disk/rbd_image.h \
 	agents/disk/state.c agents/disk/state.h

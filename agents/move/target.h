@@ -62,6 +62,8 @@ void target_set_access(const struct target_access *settings);
 
 /* Returns the driver for this disk name, or NULL if there is none. */
 const struct target_driver *target_find_driver_for_disk(const char *disk);
+/* D3: whether the cluster created this Ceph image for the VM, and may therefore delete it. */
+bool target_rbd_image_belongs_to_vm(const char *disk, const char *vm_uuid);
 
 /* ---- target.c ---- */
 

@@ -18,6 +18,7 @@
 #include "common/net_disk.h"
 #include "common/rc.h"
 #include "common/units.h"
+#include "volume/ceph_tool.h"
 #include "volume/lvm.h"
 #include "volume/server.h"
 #include "volume/volume.h"
@@ -314,14 +315,11 @@ static void iscsi_set_qemu_options(const char *disk, json_object *options)
 
 /* ---- Ceph ---- */
 
-#define RBD       "rbd:"
-#define CLIENT    "client."
-#define USER_SIZE 128
-#define CREATE_S  30
-#define REMOVE_S  "240" /* timeout for `rbd rm`, in seconds; a later attempt continues the removal */
-#define INFO_S    "30"
-
-#define CEPH_TOOLS_HINT "this host needs the package ceph-common, and the Ceph user's keyring in /etc/ceph"
+#define RBD      "rbd:"
+#define CLIENT   "client."
+#define DF_S     15
+#define ANSWER_S 30
+#define REMOVE_S 240 /* a later attempt continues the removal */
 
 /* Gets the UUID of the libvirt secret for the disk's volume, or "" if it has none. */
 static void find_disk_secret_uuid(const char *disk, char uuid[VIR_UUID_STRING_BUFLEN])
@@ -342,7 +340,7 @@ static void find_disk_secret_uuid(const char *disk, char uuid[VIR_UUID_STRING_BU
 
 /* Gets the Ceph user from a libvirt secret, because a Ceph volume's configuration names only the secret
  * and not the user. By convention, the secret's usage name is "client.NAME". */
-static int ceph_user_from_secret(const char *secret_uuid, char user[USER_SIZE], struct err *e)
+static int ceph_user_from_secret(const char *secret_uuid, char user[CEPH_USER_SIZE], struct err *e)
 {
     AUTO_CONNECTION virConnectPtr conn = NULL;
     int rc = virt_open(has_given_access ? given_access.hypervisor : ocf_get("hypervisor"), false, &conn, e);
@@ -357,7 +355,7 @@ static int ceph_user_from_secret(const char *secret_uuid, char user[USER_SIZE], 
         err_hint(e, "define the secret with <usage type='ceph'><name>client.USER</name></usage>");
     } else if (name != NULL) {
         name += strlen(CLIENT);
-        (void)snprintf(user, USER_SIZE, "%.*s", (int)strcspn(name, " /"), name);
+        (void)snprintf(user, CEPH_USER_SIZE, "%.*s", (int)strcspn(name, " /"), name);
     }
     if (secret != NULL) {
         (void)virSecretFree(secret);
@@ -365,39 +363,49 @@ static int ceph_user_from_secret(const char *secret_uuid, char user[USER_SIZE], 
     return rc;
 }
 
-/* Chooses the Ceph user for Ceph's and QEMU's tools, which cannot read libvirt's secret. Uses the secret's
- * user if this host has that keyring, and otherwise "admin". */
-static void choose_ceph_user_for_cli_tools(const char *disk, char user[USER_SIZE])
+/* Gets the Ceph user of the disk's libvirt secret, or else "admin". */
+static void find_ceph_user(const char *disk, char user[CEPH_USER_SIZE])
 {
-    char uuid[VIR_UUID_STRING_BUFLEN], keyring[USER_SIZE + 40];
+    char uuid[VIR_UUID_STRING_BUFLEN];
     struct err ignored = ERR_INIT;
 
     find_disk_secret_uuid(disk, uuid);
-    if (uuid[0] != '\0' && ceph_user_from_secret(uuid, user, &ignored) == RC_OK) {
-        (void)snprintf(keyring, sizeof keyring, "/etc/ceph/ceph.client.%s.keyring", user);
-        if (access(keyring, R_OK) == 0) {
-            return;
-        }
+    if (uuid[0] == '\0' || ceph_user_from_secret(uuid, user, &ignored) != RC_OK) {
+        (void)snprintf(user, CEPH_USER_SIZE, "admin");
     }
-    (void)snprintf(user, USER_SIZE, "admin");
+}
+
+/* Runs `ceph` or `rbd` as the disk's user. Every failure is RC_FAILED, because the other codes mean more to
+ * the drivers' callers. */
+static int run_ceph_tool(const char *disk, const char *const *args, struct ceph_call *call, struct err *e)
+{
+    char user[CEPH_USER_SIZE];
+    struct err why = ERR_INIT;
+    int rc;
+
+    find_ceph_user(disk, user);
+    call->user = user;
+    rc = ceph_tool_run(args, call, &why);
+    call->user = NULL;
+    if (rc == RC_OK) {
+        return RC_OK;
+    }
+    (void)err_set(e, RC_FAILED, "%s", why.msg);
+    err_hint(e, "%s", why.hint);
+    return RC_FAILED;
 }
 
 /* Checks the pool's free space, because a full pool blocks every VM that writes to it. Succeeds if Ceph
  * does not report the free space. */
-static int check_ceph_pool_free_space(const char *disk, const char *ceph_user, uint64_t needed_bytes,
-                                      struct err *e)
+static int check_ceph_pool_free_space(const char *disk, uint64_t needed_bytes, struct err *e)
 {
-    const char *const args[] = {"timeout", "-k1", "15",       "ceph", "--id",
-                                ceph_user, "df",  "--format", "json", NULL};
+    const char *const args[] = {"ceph", "df", "--format", "json", NULL};
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
-    AUTO_JSON json_object *df = NULL;
-    json_object *pools;
+    int rc = run_ceph_tool(disk, args, &(struct ceph_call){.timeout_s = DF_S, .out = &out}, NULL);
+    AUTO_JSON json_object *df = rc == RC_OK ? json_tokener_parse((const char *)out.data) : NULL;
+    json_object *pools = json_object_object_get(df, "pools");
     char pool[NET_DISK_SIZE];
-    int rc = program_capture_output(args, &out, NULL);
 
-    buf_u8(&out, 0);
-    df = rc == RC_OK && !out.failed ? json_tokener_parse((const char *)out.data) : NULL;
-    pools = json_object_object_get(df, "pools");
     (void)snprintf(pool, sizeof pool, "%.*s", (int)strcspn(disk + strlen(RBD), "/"), disk + strlen(RBD));
     for (size_t i = 0; json_object_is_type(pools, json_type_array) && i < json_object_array_length(pools);
          i++) {
@@ -423,86 +431,69 @@ static int check_ceph_pool_free_space(const char *disk, const char *ceph_user, u
 static int rbd_create_disk(const char *disk, const char *vm_uuid, uint64_t virtual_size, uint64_t data_bytes,
                            struct err *e)
 {
-    char user[USER_SIZE], size[24];
-    const char *const args[] = {"rbd", "create",           "--id", user, "--size", size,
-                                "--",  disk + strlen(RBD), NULL};
-    int rc;
+    char size[24];
+    const char *const args[] = {"rbd", "create", "--size", size, "--", disk + strlen(RBD), NULL};
+    int rc = check_ceph_pool_free_space(disk, data_bytes, e);
 
     (void)vm_uuid; /* it is part of the name */
-    choose_ceph_user_for_cli_tools(disk, user);
     (void)snprintf(size, sizeof size, "%" PRIu64 "B", virtual_size);
-    rc = check_ceph_pool_free_space(disk, user, data_bytes, e);
-    if (rc == RC_OK && (rc = program_run_with_timeout(args, CREATE_S, e)) != RC_OK) {
-        err_hint(e, CEPH_TOOLS_HINT);
-    }
-    return rc;
+    return rc == RC_OK ? run_ceph_tool(disk, args, &(struct ceph_call){.timeout_s = ANSWER_S}, e) : rc;
 }
 
 static int rbd_check_space(const char *disk, uint64_t virtual_size, uint64_t data_bytes, struct err *e)
 {
-    char user[USER_SIZE];
-
     (void)virtual_size;
-    choose_ceph_user_for_cli_tools(disk, user);
-    return check_ceph_pool_free_space(disk, user, data_bytes, e);
+    return check_ceph_pool_free_space(disk, data_bytes, e);
 }
 
 static int rbd_get_size(const char *disk, uint64_t *bytes, struct err *e)
 {
-    char user[USER_SIZE];
-    const char *image = disk + strlen(RBD);
-    const char *const args[] = {"timeout", "-k1", INFO_S, "rbd", "info", "--id", user, "--", image, NULL};
-    int status;
+    const char *const args[] = {"rbd", "info", "--", disk + strlen(RBD), NULL};
+    struct ceph_call call = {.timeout_s = ANSWER_S};
 
     *bytes = 0;
-    choose_ceph_user_for_cli_tools(disk, user);
-    status = program_run_for_exit_status(args, environ, e); /* rbd exits with an errno */
-    if (status != 0 && status != ENOENT) {
-        err_wrap(e, "'rbd info' failed with status %d", status);
-        err_hint(e, CEPH_TOOLS_HINT);
-        return RC_FAILED;
+    if (run_ceph_tool(disk, args, &call, e) != RC_OK) {
+        return call.status == ENOENT ? RC_OK : RC_FAILED;
     }
-    return status == 0 ? target_get_virtual_size(disk, (struct slice){0, 0}, "raw", bytes, e) : RC_OK;
+    return target_get_virtual_size(disk, (struct slice){0, 0}, "raw", bytes, e);
 }
 
 static int rbd_grow_disk(const char *disk, uint64_t bytes, struct err *e)
 {
-    char user[USER_SIZE], size[24];
+    char size[24];
     const char *image = disk + strlen(RBD);
-    const char *const args[] = {"rbd", "resize", "--no-progress", "--id", user, "--size",
-                                size,  "--",     image,           NULL};
+    const char *const args[] = {"rbd", "resize", "--no-progress", "--size", size, "--", image, NULL};
 
-    choose_ceph_user_for_cli_tools(disk, user);
     (void)snprintf(size, sizeof size, "%" PRIu64 "B", bytes);
-    return program_run_with_timeout(args, CREATE_S, e);
+    return run_ceph_tool(disk, args, &(struct ceph_call){.timeout_s = ANSWER_S}, e);
+}
+
+bool target_rbd_image_belongs_to_vm(const char *disk, const char *vm_uuid)
+{
+    return disk_name_is_cluster_generated(disk) && strstr(disk, vm_uuid) != NULL;
 }
 
 static int rbd_remove_disk(const char *disk, const char *vm_uuid, struct err *e)
 {
-    char user[USER_SIZE];
     const char *image = disk + strlen(RBD);
-    const char *const args[] = {"timeout", "-k1",           REMOVE_S, "rbd", "rm", "--id",
-                                user,      "--no-progress", "--",     image, NULL};
-    int status;
+    const char *const args[] = {"rbd", "rm", "--no-progress", "--", image, NULL};
+    struct ceph_call call = {.timeout_s = REMOVE_S};
 
-    if (!disk_name_is_cluster_generated(disk) || strstr(disk, vm_uuid) == NULL) {
+    if (!target_rbd_image_belongs_to_vm(disk, vm_uuid)) {
         return err_set(e, RC_REFUSED, "the cluster deletes only Ceph images that it created for this VM");
     }
-    choose_ceph_user_for_cli_tools(disk, user);
-    status = program_run_for_exit_status(args, environ, e); /* rbd exits with an errno */
-    if (status == EBUSY) {
+    if (run_ceph_tool(disk, args, &call, e) == RC_OK || call.status == ENOENT) {
+        return RC_OK;
+    }
+    if (call.status == EBUSY) {
         return err_set(e, RC_BUSY, "a Ceph client still has the image open");
     }
-    if (status == ENOTEMPTY) {
+    if (call.status == ENOTEMPTY) {
         return err_set(e, RC_REFUSED,
                        "the image has snapshots; to delete it, run: rbd snap purge %s && rbd rm %s", image,
                        image);
     }
-    if (status != 0 && status != ENOENT) {
-        err_wrap(e, "'rbd rm' failed with status %d", status);
-        return RC_FAILED;
-    }
-    return RC_OK;
+    return RC_FAILED;
 }
 
 static int rbd_check_and_get_id(const char *disk, char id[DISK_ID_SIZE], struct err *e)
@@ -514,7 +505,7 @@ static int rbd_check_and_get_id(const char *disk, char id[DISK_ID_SIZE], struct 
 
 static int rbd_fill_source_xml(const char *disk, xmlNode *source, struct err *e)
 {
-    char uuid[VIR_UUID_STRING_BUFLEN], user[USER_SIZE];
+    char uuid[VIR_UUID_STRING_BUFLEN], user[CEPH_USER_SIZE];
     xmlNode *auth, *secret;
 
     if (strchr(disk, '/') != strrchr(disk, '/')) {
@@ -539,12 +530,12 @@ static int rbd_fill_source_xml(const char *disk, xmlNode *source, struct err *e)
 
 static void rbd_set_qemu_options(const char *disk, json_object *options)
 {
-    char name[NET_DISK_SIZE], user[USER_SIZE], *rest = name;
+    char name[NET_DISK_SIZE], user[CEPH_USER_SIZE], *rest = name;
 
     (void)snprintf(name, sizeof name, "%s", disk + strlen(RBD));
-    choose_ceph_user_for_cli_tools(disk, user);
+    find_ceph_user(disk, user);
     set_qemu_block_option(options, "driver", "rbd");
-    set_qemu_block_option(options, "user", user);
+    set_qemu_block_option(options, "user", ceph_choose_user(user));
     set_qemu_block_option(options, "pool", strsep(&rest, "/"));
     if (rest != NULL && strchr(rest, '/') != NULL) {
         set_qemu_block_option(options, "namespace", strsep(&rest, "/"));

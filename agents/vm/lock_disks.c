@@ -44,7 +44,8 @@ static void break_stale_ceph_locks(void)
 {
     struct err e = ERR_INIT;
 
-    if (rbd_locks_break(&vm.domain, &e) != RC_OK) {
+    /* The rest of the time is for the last attempt and for QEMU. */
+    if (rbd_locks_break(&vm.domain, ocf_left_ms() / 3, &e) != RC_OK) {
         (void)ocf_fail(OCF_SUCCESS,
                        "cannot add the host that last used the disk to the Ceph blocklist; if that host "
                        "crashed, the VM's first writes may stall for 30 s: %s%s%s",

@@ -1,35 +1,18 @@
 #include "vm/rbd_lock.h"
 
-#include <json-c/json.h>
-#include <libxml/tree.h>
 #include <stdbool.h>
-#include <stdio.h>
 #include <string.h>
 
-#include "base/program.h"
+#include "base/ocf.h"
 #include "common/buf.h"
 #include "common/json.h"
 #include "common/rc.h"
+#include "disk/rbd_image.h"
 #include "volume/ceph_blocklist.h"
 
-#define XML(text)     ((const xmlChar *)(text))
-#define RBD           "rbd:"
-#define CEPH_ANSWER_S "10"    /* seconds until `rbd` times out; Ceph might be unreachable */
-#define AUTO          "auto " /* ID prefix of the locks that QEMU takes; other locks are ignored */
-
-/* Gets the Ceph user from the disk's <auth username='…'>. The default is "admin", as in Ceph's tools. */
-static void get_ceph_user(const struct domain_disk *k, char out[128])
-{
-    (void)snprintf(out, 128, "admin");
-    for (xmlNode *n = k->source_node != NULL ? k->source_node->children : NULL; n != NULL; n = n->next) {
-        xmlChar *name = xmlStrEqual(n->name, XML("auth")) ? xmlGetNoNsProp(n, XML("username")) : NULL;
-
-        if (name != NULL && strchr((char *)name, '/') == NULL) {
-            (void)snprintf(out, 128, "%s", (char *)name);
-        }
-        xmlFree(name);
-    }
-}
+#define LIST_S   10
+#define ATTEMPTS 4
+#define AUTO     "auto " /* ID prefix of the locks that QEMU takes; other locks are ignored */
 
 static const char *json_string_or_empty(json_object *lock, const char *key)
 {
@@ -79,18 +62,19 @@ bool rbd_parse_lock_holders(const char *text, struct buf *clients)
     return good && !clients->failed;
 }
 
-static int blocklist_disk_lock_holders(const struct domain_disk *k, const char *user, struct err *e)
+static int blocklist_disk_lock_holders(const struct domain_disk *k, struct err *e)
 {
-    const char *image = k->source + strlen(RBD);
-    const char *const args[] = {"timeout", "-k1", CEPH_ANSWER_S, "rbd",      "--id", user,
-                                "lock",    "ls",  image,         "--format", "json", NULL};
+    const char *image = rbd_image_name(k);
+    const char *const args[] = {"rbd", "lock", "ls", "--format", "json", "--", image, NULL};
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
     CLEANUP(buf_fini) struct buf clients = BUF_INIT;
-    int rc = program_capture_output(args, &out, e);
+    char user[CEPH_USER_SIZE];
+    int rc;
 
-    buf_u8(&out, 0);
-    if (rc == RC_OK && (out.failed || !rbd_parse_lock_holders((const char *)out.data, &clients))) {
-        rc = err_set(e, RC_BAD_INPUT, "cannot parse the output of 'rbd lock ls %s --format json'", image);
+    rbd_image_get_user(k, user);
+    rc = ceph_tool_run(args, &(struct ceph_call){.user = user, .timeout_s = LIST_S, .out = &out}, e);
+    if (rc == RC_OK && !rbd_parse_lock_holders((const char *)out.data, &clients)) {
+        return err_set(e, RC_BAD_INPUT, "cannot parse the output of 'rbd lock ls %s --format json'", image);
     }
     for (size_t at = 0; rc == RC_OK && at < clients.len; at += strlen((const char *)clients.data + at) + 1) {
         rc = ceph_blocklist_add(user, (const char *)clients.data + at, e);
@@ -98,38 +82,27 @@ static int blocklist_disk_lock_holders(const struct domain_disk *k, const char *
     return rc;
 }
 
-static void rewrite_ceph_error_with_hint(const char *user, int rc, struct err *e)
+/* If the dead host also ran a monitor or an OSD, Ceph answers only after it has noticed that. */
+static int blocklist_with_retries(const struct domain_disk *k, long retry_until_ms, struct err *e)
 {
-    static const char failed[] = "' failed: "; /* drop the text up to here, which blames timeout(1) */
-    const char *said = strstr(e->msg, failed);
-    char why[sizeof e->msg];
+    int rc, attempts = 0;
 
-    (void)snprintf(why, sizeof why, "%s", said != NULL ? said + strlen(failed) : e->msg);
-    if (rc == RC_NOT_FOUND) {
-        (void)err_set(e, rc, "program 'rbd' or 'ceph' is not installed on this host");
-        err_hint(e, "apt install ceph-common");
-    } else {
-        (void)err_set(e, rc, "%s", why);
-        err_hint(e,
-                 "this host needs /etc/ceph/ceph.client.%s.keyring with the capability \"mon 'profile rbd'\"",
-                 user);
-    }
+    do {
+        rc = blocklist_disk_lock_holders(k, e);
+    } while (rc == RC_TIMED_OUT && ++attempts < ATTEMPTS && ocf_now_ms() < retry_until_ms);
+    return rc;
 }
 
-int rbd_locks_break(const struct domain *d, struct err *e)
+int rbd_locks_break(const struct domain *d, long retry_ms, struct err *e)
 {
+    long retry_until_ms = ocf_now_ms() + retry_ms;
     int rc = RC_OK;
 
     for (size_t i = 0; i < d->n_disks && rc == RC_OK; i++) {
         const struct domain_disk *k = &d->disks[i];
-        char user[128];
 
-        if (k->writable && !k->shareable && strncmp(k->source, RBD, strlen(RBD)) == 0) {
-            get_ceph_user(k, user);
-            rc = blocklist_disk_lock_holders(k, ceph_has_keyring(user) ? user : "admin", e);
-            if (rc != RC_OK && rc != RC_BAD_INPUT) {
-                rewrite_ceph_error_with_hint(user, rc, e);
-            }
+        if (k->writable && !k->shareable && disk_is_rbd(k)) {
+            rc = blocklist_with_retries(k, retry_until_ms, e);
         }
     }
     return rc;

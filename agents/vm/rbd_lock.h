@@ -23,8 +23,8 @@
  */
 bool rbd_parse_lock_holders(const char *text, struct buf *clients);
 
-/* Blocklists the lock holders of the domain's writable, unshared RBD disks. On failure, sets e; Ceph then
- * breaks the locks after its own timeout. */
-int rbd_locks_break(const struct domain *d, struct err *e);
+/* Blocklists the lock holders of the domain's writable, unshared RBD disks. Retries a request that times out
+ * within the first `retry_ms`. On failure, sets e; Ceph then breaks the locks after its own timeout. */
+int rbd_locks_break(const struct domain *d, long retry_ms, struct err *e);
 
 #endif

@@ -1,5 +1,6 @@
 libagents_a_SOURCES += \
 	agents/volume/ceph_blocklist.c agents/volume/ceph_blocklist.h \
+	agents/volume/ceph_tool.c agents/volume/ceph_tool.h \
 	agents/volume/disk_id.c agents/volume/disk_id.h \
 	agents/volume/down_notice.c agents/volume/down_notice.h \
 	agents/volume/drbd.c agents/volume/drbd.h \

@@ -2,41 +2,31 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "base/program.h"
 #include "common/rc.h"
+#include "volume/ceph_tool.h"
 #include "volume/server.h"
 
 #define BLOCKLIST_S 25     /* for the command; on a busy host, `ceph` needs seconds just to start */
 #define BLOCKED_S   "3600" /* seconds on the blocklist; the same as when Ceph adds a client itself */
 
-bool ceph_has_keyring(const char *user)
-{
-    char path[256];
-
-    (void)snprintf(path, sizeof path, "/etc/ceph/ceph.client.%s.keyring", user);
-    return access(path, R_OK) == 0;
-}
-
 static int run_blocklist_command(const char *subcommand, const char *user, const char *client, struct err *e)
 {
-    const char *const args[] = {"ceph", "--id", user, "osd", subcommand, "add", client, BLOCKED_S, NULL};
+    const char *const args[] = {"ceph", "osd", subcommand, "add", client, BLOCKED_S, NULL};
 
-    return program_run_with_timeout(args, BLOCKLIST_S, e);
+    return ceph_tool_run(args, &(struct ceph_call){.user = user, .timeout_s = BLOCKLIST_S}, e);
 }
 
 /* Adds the client to the blocklist. Before Ceph 16 the command is "blacklist"; `ceph` reports an unknown
  * command as EINVAL. */
 int ceph_blocklist_add(const char *user, const char *client, struct err *e)
 {
-    struct err first = ERR_INIT;
-    int rc = run_blocklist_command("blocklist", user, client, &first);
+    int rc = run_blocklist_command("blocklist", user, client, e);
 
-    if (rc == RC_FAILED && strstr(first.msg, "EINVAL") != NULL) {
+    if (rc == RC_FAILED && strstr(e->msg, "EINVAL") != NULL) {
         return run_blocklist_command("blacklist", user, client, e);
     }
-    return rc == RC_OK ? rc : err_set(e, rc, "%s", first.msg);
+    return rc;
 }
 
 /* Without a nonce, or with nonce 0, Ceph would block the whole host, even after its reboot. */
@@ -56,14 +46,9 @@ bool ceph_parse_client_status(const char *line, char address[CEPH_ADDRESS_SIZE])
            line[end] == '\0' && names_one_client(address);
 }
 
-static bool is_denied(int rc, const struct err *e)
-{
-    return rc == RC_FAILED && (strstr(e->msg, "EACCES") != NULL || strstr(e->msg, "errno 13]") != NULL);
-}
-
 int ceph_release_client(const struct storage_client *client, struct err *e)
 {
-    const char *user = ceph_has_keyring(client->access) ? client->access : "admin";
+    const char *user = ceph_choose_user(client->access);
     char fsid[sizeof client->server];
     struct err said = ERR_INIT;
     int rc;
@@ -76,13 +61,13 @@ int ceph_release_client(const struct storage_client *client, struct err *e)
                        client->server);
     }
     rc = ceph_blocklist_add(user, client->name, &said);
-    if (is_denied(rc, &said) && strcmp(user, "admin") != 0 && ceph_has_keyring("admin")) {
+    if (rc == RC_DENIED && strcmp(user, "admin") != 0 && ceph_has_keyring("admin")) {
         rc = ceph_blocklist_add("admin", client->name, &said);
     }
     if (rc == RC_NOT_FOUND) {
         return err_set(e, RC_REFUSED, "program 'ceph' is not installed; run: apt install ceph-common");
     }
-    if (is_denied(rc, &said)) {
+    if (rc == RC_DENIED) {
         return err_set(e, RC_REFUSED,
                        "Ceph user '%s' may not blocklist clients; it needs \"mon 'profile rbd'\"", user);
     }

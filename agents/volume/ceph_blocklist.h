@@ -7,9 +7,7 @@
 
 #define CEPH_ADDRESS_SIZE 80
 
-/* Returns true if this host has the user's keyring. Ceph's tools cannot use libvirt's secret. */
-bool ceph_has_keyring(const char *user);
-/* `client` is ADDRESS:PORT/NONCE. Returns as program_run(). */
+/* `client` is ADDRESS:PORT/NONCE. Returns as ceph_tool_run(). */
 int ceph_blocklist_add(const char *user, const char *client, struct err *e);
 /* Gets that address from the first line of a kernel client's `status` in debugfs. */
 bool ceph_parse_client_status(const char *line, char address[CEPH_ADDRESS_SIZE]);

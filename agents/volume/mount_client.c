@@ -6,6 +6,7 @@
 
 #include "common/cleanup.h"
 #include "volume/ceph_blocklist.h"
+#include "volume/ceph_tool.h"
 #include "volume/mounts.h"
 
 #define NFS_PARAMETERS   "/sys/module/nfs/parameters/"

@@ -107,12 +107,12 @@ tests_agents_fuzz_drbd_LDADD = libagents.a libcommon.a
 tests_agents_fuzz_rbd_lock_SOURCES = tests/agents/fuzz_rbd_lock.c agents/vm/rbd_lock.c $(FUZZ_MAIN)
 tests_agents_fuzz_rbd_lock_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS) $(FUZZ_FLAGS)
 tests_agents_fuzz_rbd_lock_LDFLAGS = $(FUZZ_FLAGS)
-tests_agents_fuzz_rbd_lock_LDADD = libagents.a libcommon.a $(JSON_LIBS) $(XML_LIBS)
+tests_agents_fuzz_rbd_lock_LDADD = libagents.a libdomain.a libcommon.a $(JSON_LIBS) $(XML_LIBS)
 
 check_PROGRAMS += tests/agents/test_rbd_lock
 tests_agents_test_rbd_lock_SOURCES = tests/agents/test_rbd_lock.c tests/agents/shell.h agents/vm/rbd_lock.c
 tests_agents_test_rbd_lock_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS)
-tests_agents_test_rbd_lock_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS) $(JSON_LIBS) $(XML_LIBS)
+tests_agents_test_rbd_lock_LDADD = libagents.a libdomain.a libcommon.a $(CMOCKA_LIBS) $(JSON_LIBS) $(XML_LIBS)
 
 check_PROGRAMS += tests/agents/test_imagelock
 tests_agents_test_imagelock_SOURCES = tests/agents/test_imagelock.c

@@ -23,11 +23,16 @@ static int set_up(void **unused)
     (void)unused;
     assert_non_null(mkdtemp(dir));
     assert_int_equal(setenv("D", dir, 1), 0);
-    make("cd $D; printf '#!/bin/sh\\necho \"$LOCKS\"\\n' >rbd; cat >ceph <<'E'\n"
+    make("cd $D; cat >rbd <<'E'; cat >ceph <<'F'\n"
          "#!/bin/sh\n"
-         "[ $4 = $COMMAND ] || { echo 'Error EINVAL: invalid command' >&2; exit 22; }\n"
-         "echo $6 >>$D/blocked\n"
+         "eval \"$RBD_FAULT\"\n"
+         "echo \"$LOCKS\"\n"
          "E\n"
+         "#!/bin/sh\n"
+         "eval \"$CEPH_FAULT\"\n"
+         "[ $2 = $COMMAND ] || { echo 'Error EINVAL: invalid command' >&2; exit 22; }\n"
+         "echo $4 >>$D/blocked\n"
+         "F\n"
          "chmod +x rbd ceph");
     (void)snprintf(path, sizeof path, "%s:%s", dir, getenv("PATH"));
     return setenv("PATH", path, 1);
@@ -49,7 +54,7 @@ static int break_locks(const char *locks, const char *command)
     assert_int_equal(setenv("LOCKS", locks, 1) | setenv("COMMAND", command, 1), 0);
     make(": >$D/blocked");
     e = (struct err)ERR_INIT;
-    return rbd_locks_break(&d, &e);
+    return rbd_locks_break(&d, 600000, &e);
 }
 
 static void both_formats_name_the_client(void **unused)
@@ -82,11 +87,59 @@ static void an_unknown_format_is_reported(void **unused)
     }
 }
 
+/* `program` is RBD_FAULT or CEPH_FAULT, and first runs `script`. */
+static int break_locks_with_fault(const char *program, const char *script)
+{
+    int rc;
+
+    make("rm -f $D/once");
+    assert_int_equal(setenv(program, script, 1), 0);
+    rc = break_locks("[{\"id\":\"auto 1\",\"address\":\"" CLIENT "\"}]", "blocklist");
+    assert_int_equal(unsetenv(program), 0);
+    return rc;
+}
+
+/* The exit status 124 is that of timeout(1). */
+static void a_timeout_is_retried(void **unused)
+{
+    static const char once[] = "[ -e $D/once ] || { touch $D/once; exit 124; }";
+
+    (void)unused;
+    assert_int_equal(break_locks_with_fault("RBD_FAULT", once), RC_OK);
+    make("[ \"$(cat $D/blocked)\" = " CLIENT " ]");
+    assert_int_equal(break_locks_with_fault("CEPH_FAULT", once), RC_OK);
+    make("[ \"$(cat $D/blocked)\" = " CLIENT " ]");
+}
+
+static void only_a_refusal_blames_the_keyring(void **unused)
+{
+    static const struct {
+        const char *program, *script;
+        int rc;
+    } faults[] = {
+        {"CEPH_FAULT", "echo 'blocklisting " CLIENT " until 10:00' >&2; exit 124", RC_TIMED_OUT},
+        {"RBD_FAULT", "echo 'rbd: error opening image web1: (2) No such file' >&2; exit 2", RC_FAILED},
+        {"CEPH_FAULT", "echo 'Traceback' >&2; exit 1", RC_FAILED},
+        {"RBD_FAULT", "echo \"rbd: couldn't connect to the cluster!\" >&2; exit 13", RC_DENIED},
+        {"RBD_FAULT", "echo 'rbd: error opening image: (1) Operation not permitted' >&2; exit 1", RC_DENIED},
+        {"CEPH_FAULT", "echo 'Error EACCES: access denied' >&2; exit 13", RC_DENIED},
+    };
+
+    (void)unused;
+    for (size_t i = 0; i < sizeof faults / sizeof *faults; i++) {
+        assert_int_equal(break_locks_with_fault(faults[i].program, faults[i].script), faults[i].rc);
+        assert_int_equal(strstr(e.hint, "keyring") != NULL, faults[i].rc == RC_DENIED);
+        assert_null(strstr(e.msg, "blocklisting"));
+    }
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(both_formats_name_the_client),
         cmocka_unit_test(an_unknown_format_is_reported),
+        cmocka_unit_test(a_timeout_is_retried),
+        cmocka_unit_test(only_a_refusal_blames_the_keyring),
     };
 
     return cmocka_run_group_tests(tests, set_up, clean);

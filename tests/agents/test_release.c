@@ -97,7 +97,7 @@ static int release_with_ceph_script(const char *script)
 static void a_cephfs_client_is_blocklisted(void **state)
 {
     (void)state;
-    assert_int_equal(release_with_ceph_script("[ \"$3 $4 $5 $6\" = 'osd blocklist add 10.0.0.1:0/27' ]"),
+    assert_int_equal(release_with_ceph_script("[ \"$1 $2 $3 $4\" = 'osd blocklist add 10.0.0.1:0/27' ]"),
                      RC_OK);
     assert_int_equal(release_with_ceph_script("echo 'Error EACCES: access denied' >&2; exit 13"), RC_REFUSED);
     assert_int_equal(release_with_ceph_script("echo '[errno 110] RADOS timed out' >&2; exit 1"), RC_IO);
