@@ -20,9 +20,7 @@
 /* Returns true if at least one Ceph monitor responds. Otherwise `why` has the reason. */
 static bool any_ceph_monitor_responds(long timeout_ms, char why[256])
 {
-    char list[2048], host[256], port[8];
-    const char *at = list;
-    long until = ocf_now_ms() + timeout_ms;
+    char list[2048];
 
     if (!ceph_read_monitor_list(CEPH_CONF, list, sizeof list)) {
         (void)snprintf(
@@ -31,16 +29,7 @@ static bool any_ceph_monitor_responds(long timeout_ms, char why[256])
             " lists no Ceph monitors (mon_host); generate the file with: ceph config generate-minimal-conf");
         return false;
     }
-    (void)snprintf(why, 256, "no Ceph monitor responded");
-    while (ceph_parse_next_monitor(&at, host, port)) {
-        long left = until - ocf_now_ms();
-
-        if (server_responds(host, port[0] != '\0' ? port : "3300", NULL, left / 2, why) ||
-            (port[0] == '\0' && server_responds(host, "6789", NULL, left / 2, why))) {
-            return true;
-        }
-    }
-    return false;
+    return ceph_any_monitor_responds(list, timeout_ms, why);
 }
 
 /* Verifies the Ceph cluster's fsid (D9). The check is skipped if ceph.conf has no fsid. The list of

@@ -11,6 +11,8 @@
 #include "base/ocf.h"
 #include "common/cleanup.h"
 
+#define ATTEMPTS_MAX 64
+
 static bool poll_until(int fd, short events, long deadline_ms)
 {
     struct pollfd p = {fd, events, 0};
@@ -23,24 +25,84 @@ static bool poll_until(int fd, short events, long deadline_ms)
     return n > 0;
 }
 
-/* Connects before the deadline `deadline_ms`. Returns the socket, or -1 with errno set. */
-static int connect_before_deadline(const struct addrinfo *to, long deadline_ms)
+/* Connections that are attempted simultaneously, so that a silent address does not use up the others' time.
+ */
+struct race {
+    struct pollfd attempt[ATTEMPTS_MAX]; /* the descriptor of a finished attempt is -1 */
+    nfds_t attempts, pending;
+    const char *why; /* of the last failure; static storage */
+};
+
+static void race_fini(struct race *r)
 {
-    int fd = socket(to->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0), error = 0;
+    for (nfds_t i = 0; i < r->attempts; i++) {
+        if (r->attempt[i].fd >= 0) {
+            (void)close(r->attempt[i].fd);
+        }
+    }
+}
+
+static void race_add_address(struct race *r, const struct addrinfo *to)
+{
+    AUTO_CLOSE int fd = socket(to->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+    if (fd < 0 || (connect(fd, to->ai_addr, to->ai_addrlen) < 0 && errno != EINPROGRESS)) {
+        r->why = strerror(errno);
+        return;
+    }
+    r->attempt[r->attempts++] = (struct pollfd){.fd = fd, .events = POLLOUT};
+    r->pending++;
+    fd = -1;
+}
+
+static void race_add_host(struct race *r, const char *host, const char *port)
+{
+    struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_ADDRCONFIG}, *all = NULL;
+    int rc = getaddrinfo(host, port, &hints, &all);
+
+    if (rc != 0) {
+        r->why = gai_strerror(rc);
+        return;
+    }
+    for (const struct addrinfo *to = all; to != NULL && r->attempts < ATTEMPTS_MAX; to = to->ai_next) {
+        race_add_address(r, to);
+    }
+    freeaddrinfo(all);
+}
+
+/* Returns the socket of a finished attempt, or -1 if the attempt has failed. */
+static int race_take_attempt(struct race *r, struct pollfd *attempt)
+{
+    int fd = attempt->fd, error = 0;
     socklen_t size = sizeof error;
 
-    if (fd < 0) {
-        return -1;
+    attempt->fd = -1;
+    r->pending--;
+    if (getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) == 0 && error == 0) {
+        return fd;
     }
-    if (connect(fd, to->ai_addr, to->ai_addrlen) < 0 &&
-        (errno != EINPROGRESS || !poll_until(fd, POLLOUT, deadline_ms) ||
-         getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) < 0 || error != 0)) {
-        error = error != 0 ? error : errno;
-        (void)close(fd);
-        errno = error;
-        return -1;
+    r->why = strerror(error != 0 ? error : errno);
+    (void)close(fd);
+    return -1;
+}
+
+/* Returns the first socket that connects, which the caller closes, or -1 with the reason in r->why. */
+static int race_wait_for_winner(struct race *r, long deadline_ms)
+{
+    int winner = -1;
+
+    while (winner < 0 && r->pending > 0) {
+        long left = deadline_ms - ocf_now_ms();
+
+        if (poll(r->attempt, r->attempts, left > 0 ? (int)left : 0) <= 0) {
+            r->why = strerror(ETIMEDOUT);
+            return -1;
+        }
+        for (nfds_t i = 0; i < r->attempts && winner < 0; i++) {
+            winner = r->attempt[i].revents != 0 ? race_take_attempt(r, &r->attempt[i]) : -1;
+        }
     }
-    return fd;
+    return winner;
 }
 
 /* Whether the server sends the expected greeting, which may arrive in several parts. */
@@ -67,26 +129,40 @@ static bool receive_greeting(int fd, const char *greeting, long deadline_ms, cha
     return true;
 }
 
-bool server_responds(const char *host, const char *port, const char *greeting, long timeout_ms, char why[256])
+/* Ends the race. The time for resolving the names does not count, because one slow name could use it up. */
+static bool race_is_won(struct race *r, const char *greeting, long timeout_ms, char why[256])
 {
-    struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_ADDRCONFIG}, *all = NULL;
     long until = ocf_now_ms() + timeout_ms;
-    int rc = getaddrinfo(host, port, &hints, &all);
-    AUTO_CLOSE int fd = -1;
+    AUTO_CLOSE int fd = race_wait_for_winner(r, until);
 
-    if (rc != 0) {
-        (void)snprintf(why, 256, "%s", gai_strerror(rc));
-        return false;
-    }
-    for (const struct addrinfo *to = all; to != NULL && fd < 0; to = to->ai_next) {
-        fd = connect_before_deadline(to, until);
-    }
-    (void)snprintf(why, 256, "%s", strerror(errno));
-    freeaddrinfo(all);
+    race_fini(r); /* the other connections might occupy the server's slots for clients */
     if (fd < 0) {
+        (void)snprintf(why, 256, "%s", r->why);
         return false;
     }
     return greeting == NULL || receive_greeting(fd, greeting, until, why);
+}
+
+bool server_responds(const char *host, const char *port, const char *greeting, long timeout_ms, char why[256])
+{
+    struct race r = {.why = "the server has no address"};
+
+    race_add_host(&r, host, port);
+    return race_is_won(&r, greeting, timeout_ms, why);
+}
+
+bool ceph_any_monitor_responds(const char *monitors, long timeout_ms, char why[256])
+{
+    struct race r = {.why = "no Ceph monitor responded"};
+    char host[256], port[8];
+
+    while (ceph_parse_next_monitor(&monitors, host, port)) {
+        race_add_host(&r, host, port[0] != '\0' ? port : "3300");
+        if (port[0] == '\0') {
+            race_add_host(&r, host, "6789"); /* of the older protocol */
+        }
+    }
+    return race_is_won(&r, NULL, timeout_ms, why);
 }
 
 /* ---- Ceph's configuration file ---- */

@@ -8,10 +8,12 @@
 /*
  * Opens a TCP connection within `timeout_ms`, then closes it. `greeting` is the text that the server must
  * send first, or NULL. Returns false, with the reason in `why`, if the server does not respond or sends other
- * text.
+ * text. All addresses of the host are tried simultaneously.
  */
 bool server_responds(const char *host, const char *port, const char *greeting, long timeout_ms,
                      char why[256]);
+/* The same for the monitors in a mon_host list, of which one must respond. */
+bool ceph_any_monitor_responds(const char *monitors, long timeout_ms, char why[256]);
 
 /* ---- Ceph's configuration file ---- */
 

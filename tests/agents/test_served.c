@@ -120,6 +120,45 @@ static void a_server_answers_or_the_reason_is_told(void **unused)
     end(pid);
 }
 
+#define MONITOR_SOCKETS 4
+
+/* Listens on both of Ceph's ports. A silent monitor drops new connections, because its queues are full. */
+static void open_monitor(const char *address, bool silent, int fd[MONITOR_SOCKETS])
+{
+    static const uint16_t ports[] = {3300, 6789};
+
+    for (size_t i = 0; i < 2; i++) {
+        struct sockaddr_in to = {.sin_family = AF_INET, .sin_port = htons(ports[i])};
+
+        assert_int_equal(inet_pton(AF_INET, address, &to.sin_addr), 1);
+        fd[i] = socket(AF_INET, SOCK_STREAM, 0);
+        fd[2 + i] = socket(AF_INET, SOCK_STREAM, 0);
+        assert_int_equal(bind(fd[i], (struct sockaddr *)&to, sizeof to), 0);
+        assert_int_equal(listen(fd[i], 0), 0);
+        assert_true(!silent || connect(fd[2 + i], (struct sockaddr *)&to, sizeof to) == 0);
+    }
+}
+
+static void a_silent_monitor_does_not_hide_the_others(void **unused)
+{
+    char address[2][20], list[64], why[256];
+    int fd[2][MONITOR_SOCKETS];
+
+    (void)unused;
+    for (int i = 0; i < 2; i++) { /* addresses on loopback that a parallel run does not use */
+        (void)snprintf(address[i], sizeof address[i], "127.%d.%d.%d", 100 + i, getpid() >> 7 & 255,
+                       1 + (getpid() & 127));
+        open_monitor(address[i], i == 0, fd[i]);
+    }
+    assert_false(ceph_any_monitor_responds(address[0], 100, why));
+    assert_string_equal(why, "Connection timed out");
+    (void)snprintf(list, sizeof list, "%s %s", address[0], address[1]);
+    assert_true(ceph_any_monitor_responds(list, 5000, why));
+    for (int i = 0; i < MONITOR_SOCKETS; i++) {
+        assert_int_equal(close(fd[0][i]) | close(fd[1][i]), 0);
+    }
+}
+
 static void who_writes_to_a_disk_is_seen(void **unused)
 {
     uint64_t bytes = 0, mark = 0, later = 0;
@@ -149,6 +188,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_host_knows_its_ceph_cluster),
         cmocka_unit_test(a_server_answers_or_the_reason_is_told),
+        cmocka_unit_test(a_silent_monitor_does_not_hide_the_others),
         cmocka_unit_test(who_writes_to_a_disk_is_seen),
     };
 
