@@ -29,6 +29,7 @@
 #include "replica/send/source.h"
 #include "replica/store/store.h"
 #include "replica/store/store_impl.h"
+#include "volume/mounts.h"
 
 struct backup {
     struct sender to; /* first, because send.h's functions get only this member */
@@ -278,6 +279,9 @@ static int parse_backup_request(struct backup *b, struct json_object *request, s
     now.quiet = message_get_bool(request, "quiet");
     now.hang_s = (unsigned)message_get_number(request, "hang_s");
     (void)alarm(now.hang_s);
+    if (dir[0] == '/' && netmount_check(dir, e) != RC_OK) {
+        return e->rc;
+    }
     if (dir[0] != '/' || stat(dir, &st) < 0 || !S_ISDIR(st.st_mode)) {
         (void)err_set(e, RC_NOT_FOUND, "directory '%s' does not exist on this host", dir);
         err_hint(e, "mount the backup storage first; clusterd does not create this directory");

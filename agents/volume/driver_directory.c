@@ -52,21 +52,21 @@ static int fail_mount_in_use(const struct volume *v, const char *message_prefix)
 }
 
 /*
- * Checks that the source directory is the volume's storage, and not an empty mount point whose storage is
- * not mounted. Both are writable directories, but only the storage has the .clusterd directory from the
- * volume's first start.
+ * Checks that the source directory is not a bare mount point, before anything is written to it. /etc/fstab
+ * may not list the storage, but only the storage has the .clusterd directory from the volume's first start.
  */
-static int check_storage_identity(const struct volume *v)
+static int check_storage_is_mounted(const struct volume *v)
 {
     char folder[PATH_MAX + 16];
     struct stat st;
 
     (void)snprintf(folder, sizeof folder, "%s/.clusterd", v->source);
     if (!ocf_bool("known") || stat(folder, &st) == 0) {
-        return verify_storage(v->source);
+        return OCF_SUCCESS;
     }
     if (errno != ENOENT) {
-        return filesystem_fail_with_errno(v, OCF_ERR_GENERIC, "access", folder);
+        return filesystem_fail_with_errno(v, errno == EACCES ? OCF_ERR_PERM : OCF_ERR_GENERIC, "access",
+                                          folder);
     }
     ocf_say("different: empty");
     return ocf_fail(
@@ -97,10 +97,21 @@ static bool is_write_refused(const struct volume *v)
     return why == EACCES || why == EPERM || why == EROFS || why == EIO;
 }
 
+static int fail_unmounted(const struct volume *v, struct err *e)
+{
+    err_wrap(e, "volume '%s' on %s", v->name, v->node);
+    return ocf_fail_err(OCF_ERR_INSTALLED, e);
+}
+
 static int check_source_is_writable_dir(const struct volume *v)
 {
+    struct err e = ERR_INIT;
     struct stat st;
+    int rc;
 
+    if (netmount_check(v->source, &e) != RC_OK) {
+        return fail_unmounted(v, &e);
+    }
     if (stat(v->source, &st) < 0) {
         return filesystem_fail_with_errno(v, OCF_ERR_INSTALLED, "find directory", v->source);
     }
@@ -108,8 +119,12 @@ static int check_source_is_writable_dir(const struct volume *v)
         return ocf_fail(OCF_ERR_CONFIGURED, "volume '%s': source '%s' is not a directory", v->name,
                         v->source);
     }
+    rc = check_storage_is_mounted(v);
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
     return is_write_refused(v) ? filesystem_fail_with_errno(v, OCF_ERR_PERM, "write to", v->source)
-                               : check_storage_identity(v);
+                               : verify_storage(v->source);
 }
 
 /* Mounts the source from /etc/fstab if necessary, because the storage might have come up after this host
@@ -118,11 +133,7 @@ static int mount_and_check_source(const struct volume *v)
 {
     struct err e = ERR_INIT;
 
-    if (netmount_try(v->source, &e) != RC_OK) {
-        err_wrap(&e, "volume '%s' on %s", v->name, v->node);
-        return ocf_fail_err(OCF_ERR_INSTALLED, &e);
-    }
-    return check_source_is_writable_dir(v);
+    return netmount_try(v->source, &e) == RC_OK ? check_source_is_writable_dir(v) : fail_unmounted(v, &e);
 }
 
 static int bind_mount_source(const struct volume *v)

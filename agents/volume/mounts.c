@@ -187,7 +187,8 @@ size_t mounts_users_except(const char *path, bool (*skip)(pid_t pid, void *arg),
 
 /* ---- network file systems ---- */
 
-#define MOUNT_S "15"
+#define FSTAB   "/etc/fstab"
+#define MOUNT_S 15
 
 bool netmount_is(const char *type)
 {
@@ -232,61 +233,121 @@ bool mounts_find_entry(const char *path, struct mount_entry *out)
     return most > 0;
 }
 
+static bool needs_network(const struct mntent *m)
+{
+    return netmount_is(m->mnt_type) || hasmntopt(m, "_netdev") != NULL;
+}
+
 static bool is_ours(const struct mntent *m)
 {
     return netmount_is(m->mnt_type) && !hasmntopt(m, "noauto") && !hasmntopt(m, "bg") &&
            !hasmntopt(m, "x-systemd.automount");
 }
 
-bool netmount_due(const char *fstab, const char *path, char *point, size_t size, bool *nfs)
+bool netmount_find(const char *fstab, const char *path, struct netmount *out)
 {
     FILE *in = setmntent(fstab, "re");
     struct mntent *m;
     size_t most = 0;
-    bool ours = false;
+    bool found = false;
 
     while (in != NULL && (m = getmntent(in)) != NULL) {
-        size_t n = covers(m->mnt_dir, path);
+        size_t n = strlen(m->mnt_dir);
 
-        if (n > most && n < size) {
+        while (n > 1 && m->mnt_dir[n - 1] == '/') {
+            m->mnt_dir[--n] = '\0';
+        }
+        n = covers(m->mnt_dir, path);
+        if (n > most && n < sizeof out->point) {
             most = n;
-            ours = is_ours(m);
-            *nfs = strncmp(m->mnt_type, "nfs", 3) == 0;
-            (void)snprintf(point, size, "%s", m->mnt_dir);
+            found = needs_network(m);
+            out->is_ours = is_ours(m);
+            out->is_nfs = strncmp(m->mnt_type, "nfs", 3) == 0;
+            (void)snprintf(out->point, sizeof out->point, "%s", m->mnt_dir);
         }
     }
     if (in != NULL) {
         (void)endmntent(in);
     }
-    return ours;
+    return found;
 }
 
-/* mount's own words, without those about the program that watches its time; that one says nothing itself. */
-static int refuse(const char *point, struct err *e)
+/* Resolves the links in as much of the path as exists. Below a bare mount point, the rest is missing. */
+static void resolve_existing_part(const char *path, char out[PATH_MAX])
 {
-    static const char failed[] = "' failed: ", silent[] = "no error message";
-    const char *said = strstr(e->msg, failed);
-    char why[sizeof e->msg];
+    char head[PATH_MAX], real[PATH_MAX];
+    char *slash;
 
-    (void)snprintf(why, sizeof why, "%s", said != NULL ? said + strlen(failed) : e->msg);
-    return err_set(e, RC_FAILED, "cannot mount '%.200s' from /etc/fstab: %.250s", point,
-                   strcmp(why, silent) == 0 ? "timed out after " MOUNT_S " s" : why);
+    (void)snprintf(head, sizeof head, "%s", path);
+    while (realpath(head, real) == NULL) {
+        slash = strrchr(head, '/');
+        if (slash == NULL || slash == head) {
+            (void)snprintf(out, PATH_MAX, "%s", path);
+            return;
+        }
+        *slash = '\0';
+    }
+    if (snprintf(out, PATH_MAX, "%s%s", real, path + strlen(head)) >= PATH_MAX) {
+        (void)snprintf(out, PATH_MAX, "%s", path);
+    }
+}
+
+/* Whether something is mounted at `point`, or between it and `path`. Also true if that is unknown. */
+static bool is_mounted_from(const char *point, const char *path)
+{
+    char part[PATH_MAX];
+
+    (void)snprintf(part, sizeof part, "%s", covers(point, path) > 0 ? path : point);
+    while (strlen(part) > strlen(point)) {
+        if (mounts_at(part) != 0) {
+            return true;
+        }
+        *strrchr(part, '/') = '\0';
+    }
+    return mounts_at(point) != 0;
+}
+
+/* Finds the network file system that should hold `path`, but is not mounted. */
+static bool find_missing_mount(const char *path, struct netmount *m)
+{
+    char real_path[PATH_MAX], real_point[PATH_MAX];
+
+    resolve_existing_part(path, real_path);
+    if (!netmount_find(FSTAB, real_path, m) && !netmount_find(FSTAB, path, m)) {
+        return false;
+    }
+    resolve_existing_part(m->point, real_point);
+    return !is_mounted_from(real_point, real_path);
+}
+
+int netmount_check(const char *path, struct err *e)
+{
+    struct netmount m;
+
+    if (!find_missing_mount(path, &m)) {
+        return RC_OK;
+    }
+    (void)err_set(e, RC_NOT_FOUND, "the network file system at '%.200s' in " FSTAB " is not mounted",
+                  m.point);
+    err_hint(e, "mount it on this host: mount %.200s", m.point);
+    return RC_NOT_FOUND;
 }
 
 int netmount_try(const char *path, struct err *e)
 {
-    /* A mount of NFS would otherwise go on for two minutes. */
-    const char *args[] = {"timeout", "-k1", MOUNT_S, "mount", "-oretry=0", NULL, NULL};
-    char point[PATH_MAX];
-    bool nfs;
-    int rc;
+    struct netmount m;
+    /* An NFS mount would otherwise retry for two minutes. */
+    const char *const nfs[] = {"mount", m.point, "-oretry=0", NULL}, *const other[] = {"mount", m.point,
+                                                                                       NULL};
 
-    if (!netmount_due("/etc/fstab", path, point, sizeof point, &nfs) || mounts_at(point) != 0) {
+    if (!find_missing_mount(path, &m) || !m.is_ours) {
         return RC_OK;
     }
-    args[nfs ? 5 : 4] = point;
-    rc = program_run(args, e);
-    return rc == RC_OK ? RC_OK : refuse(point, e);
+    if (program_run_with_timeout(m.is_nfs ? nfs : other, MOUNT_S, e) != RC_OK) {
+        err_wrap(e, "cannot mount the storage from " FSTAB);
+        return e->rc;
+    }
+    return RC_OK;
 }
 
 long netmount_lease(const char *path)

@@ -5,6 +5,7 @@
 #ifndef CLUSTERD_AGENTS_MOUNTS_H
 #define CLUSTERD_AGENTS_MOUNTS_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
@@ -44,15 +45,26 @@ size_t mounts_users_except(const char *path, bool (*skip)(pid_t pid, void *arg),
 
 /* A file system that is reached over the network, and that several hosts may write to at once. */
 bool netmount_is(const char *type);
+
+struct netmount {
+    char point[PATH_MAX];
+    bool is_nfs;
+    bool is_ours; /* clusterd mounts it: it has none of the options noauto, bg and x-systemd.automount */
+};
+
+/* Finds the innermost entry of an fstab at or above `path`. Returns false unless it needs the network. */
+bool netmount_find(const char *fstab, const char *path, struct netmount *out);
 /*
- * Mounts what /etc/fstab has at path or above it: a boot gives up after a while where the server boots later
- * than this host. RC_OK: it has, or there is nothing to be done: it is mounted, or not for us to mount
- * (noauto, automount), or still tried by the boot itself (bg). It may hang for as long as MOUNT_S says, and a
- * little longer.
+ * These two follow the links in `path`, so they can hang with the storage.
+ *
+ * netmount_check() fails if /etc/fstab has a network file system for `path` that is not mounted. Files that
+ * are written there would be lost to the other hosts, and FUSE refuses to mount over them.
+ *
+ * netmount_try() mounts that file system if it is ours, because a boot gives up if the server boots later.
+ * Call netmount_check() afterwards: some mount helpers, such as ceph-fuse's, report success after a failure.
  */
+int netmount_check(const char *path, struct err *e);
 int netmount_try(const char *path, struct err *e);
-/* The line of an fstab that has to be mounted for path; false: there is none. nfs: it is of that kind. */
-bool netmount_due(const char *fstab, const char *path, char *point, size_t size, bool *nfs);
 /* For how many seconds the NFS server of what lies at path keeps the locks of a client that has died; 0: it
  * is no NFS 4, or not known. The storage is not touched. */
 long netmount_lease(const char *path);

@@ -126,13 +126,19 @@ def a_slow_check_is_not_a_fault():
     host(1).run("umount", "--lazy", dummy)
 
 
+# Lets a test install a mount helper.
+WRITABLE_SBIN = """
+    mkdir -p /run/sbin/upper /run/sbin/work
+    grep -q '^sbin ' /proc/mounts ||
+        mount -t overlay sbin -o lowerdir=/usr/sbin,upperdir=/run/sbin/upper,workdir=/run/sbin/work /usr/sbin"""
+
+
 @test
 def storage_that_comes_later_is_mounted():
     """Its server boots later than the host, whose boot has given up; /etc/fstab says how."""
     comes = {"name": "comes", "source": "/run/comes"}
-    host(1).run("sh", "-ec", """
-        mkdir -p /run/comes /run/sbin/upper /run/sbin/work
-        mount -t overlay sbin -o lowerdir=/usr/sbin,upperdir=/run/sbin/upper,workdir=/run/sbin/work /usr/sbin
+    host(1).run("sh", "-ec", WRITABLE_SBIN + """
+        mkdir -p /run/comes
         cat >/usr/sbin/mount.glusterfs <<'END'
 #!/bin/sh
 [ -e /run/server ] || { echo "nobody answers at $1" >&2; exit 32; }
@@ -143,7 +149,7 @@ END
     for action in ("start", "mount"):
         answer = agent(1, "SharedVolume", action, **comes)
         expect(answer.rc == 5 and "from /etc/fstab" in answer.reason and "nobody answers at nas:/comes" in answer.reason, answer)
-    expect(agent(1, "SharedVolume", "validate-all", **comes).rc == 0, "it only looks")
+    expect(agent(1, "SharedVolume", "validate-all", **comes).rc == 5, "it does not mount")
     host(1).run("touch", "/run/server")
     for _ in range(2):
         expect(agent(1, "SharedVolume", "mount", **comes, known="1").rc == 0)
@@ -151,6 +157,27 @@ END
     expect(agent(1, "SharedVolume", "start", **comes, known="1").rc == 0)
     host(1).run("test", "-d", "/var/lib/clusterd/volumes/comes/.clusterd")
     expect(agent(1, "SharedVolume", "stop", **comes).rc == 0)
+
+
+@test
+def nothing_is_written_into_a_bare_mount_point():
+    """Even a file that is deleted again shows in the directory's modification time."""
+    host(1).run("sh", "-ec", WRITABLE_SBIN + """
+        mkdir -p /run/bare/fuse /run/bare/bg/vms /run/bare/unit
+        ln -s bg /run/bare/link
+        ln -sf /bin/true /usr/sbin/mount.fuse.ceph  # which exits with 0 even if the mount has failed
+        echo 'none /run/bare/fuse fuse.ceph defaults 0 0' >>/etc/fstab
+        echo 'nas:/vms /run/bare/bg/ nfs4 bg 0 0' >>/etc/fstab
+        touch -d @1 /run/bare/fuse /run/bare/bg/vms /run/bare/unit""")
+    for source, known in (("fuse", "0"), ("bg/vms", "0"), ("link/vms", "0"), ("unit", "1")):
+        for action in ("start", "mount", "validate-all"):
+            answer = agent(1, "SharedVolume", action, name="bare", source=f"/run/bare/{source}", known=known)
+            expect(answer.rc == 5 and "mount" in answer.reason, source, action, answer)
+        expect(host(1).run("stat", "-c%Y", f"/run/bare/{source}").stdout.strip() == "1", f"{source} was written to")
+    host(1).run("mount", "--bind", "/srv/vol1", "/run/bare/bg/vms")
+    answer = agent(1, "SharedVolume", "validate-all", name="bare", source="/run/bare/link/vms")
+    expect(answer.rc == 0, "other storage may be mounted below the bare mount point:", answer)
+    host(1).run("umount", "/run/bare/bg/vms")
 
 
 @test

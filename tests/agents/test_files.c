@@ -317,27 +317,28 @@ static void only_network_mounts_in_fstab_are_retried(void **unused)
                                "nas:/b /mnt/vol1 nfs4 rw,bg 0 0\n"
                                "nas:/c /mnt/two\\040words glusterfs defaults,_netdev 0 0\n"
                                "/dev/sdb /srv ext4 defaults 0 0\n"
+                               "/dev/sdc /san/ xfs _netdev 0 0\n"
                                "nas:/d /by/hand nfs noauto 0 0\n";
     const char *fstab = in_dir("fstab");
     FILE *out = fopen(fstab, "w");
-    char point[PATH_MAX];
-    bool nfs;
+    struct netmount m;
 
     (void)unused;
     assert_non_null(out);
     assert_true(fputs(text, out) >= 0 && fclose(out) == 0);
-    assert_true(netmount_due(fstab, "/mnt", point, sizeof point, &nfs) && nfs);
-    assert_string_equal(point, "/mnt");
-    assert_true(netmount_due(fstab, "/mnt/vol10/images", point, sizeof point, &nfs) && nfs);
-    assert_string_equal(point, "/mnt");
-    assert_true(netmount_due(fstab, "/mnt/two words/x", point, sizeof point, &nfs) && !nfs);
+    assert_true(netmount_find(fstab, "/mnt", &m) && m.is_ours && m.is_nfs);
+    assert_string_equal(m.point, "/mnt");
+    assert_true(netmount_find(fstab, "/mnt/vol10/images", &m) && m.is_ours && m.is_nfs);
+    assert_string_equal(m.point, "/mnt");
+    assert_true(netmount_find(fstab, "/mnt/two words/x", &m) && m.is_ours && !m.is_nfs);
     /* The boot still tries. */
-    assert_false(netmount_due(fstab, "/mnt/vol1/images", point, sizeof point, &nfs));
+    assert_true(netmount_find(fstab, "/mnt/vol1/images", &m) && !m.is_ours);
     /* Somebody may check that disk. */
-    assert_false(netmount_due(fstab, "/srv/vol1", point, sizeof point, &nfs));
-    assert_false(netmount_due(fstab, "/by/hand", point, sizeof point, &nfs));
-    assert_false(netmount_due(fstab, "/else", point, sizeof point, &nfs));
-    assert_false(netmount_due("/nonexistent", "/mnt", point, sizeof point, &nfs));
+    assert_true(netmount_find(fstab, "/san", &m) && !m.is_ours);
+    assert_false(netmount_find(fstab, "/srv/vol1", &m));
+    assert_true(netmount_find(fstab, "/by/hand", &m) && !m.is_ours);
+    assert_false(netmount_find(fstab, "/else", &m));
+    assert_false(netmount_find("/nonexistent", "/mnt", &m));
     assert_int_equal(netmount_lease("/"), 0);
 }
 

@@ -95,9 +95,6 @@ static void end_job(struct rig *r, const struct job *j, uint64_t code, enum obs_
                   : j->flags & EVF_HELD    ? "refused"
                                            : "granted");
     }
-    if (code == 0 && j->kind == JOB_VOLUME_START) {
-        event_put(&e, "size_bytes", "1000000000");
-    }
     for (; r->pairs > 0; r->pairs--, r->pair++) { /* "there=paused" */
         char *value = strchr(*r->pair, '=');
 
@@ -106,6 +103,9 @@ static void end_job(struct rig *r, const struct job *j, uint64_t code, enum obs_
             *plus = ' ';
         }
         event_put(&e, *r->pair, value + 1);
+    }
+    if (code == 0 && j->kind == JOB_VOLUME_START && event_get(&e, "size_bytes") == NULL) {
+        event_put(&e, "size_bytes", "1000000000");
     }
     fact(r, &e, node);
 }

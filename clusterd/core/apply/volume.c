@@ -53,7 +53,7 @@ void volume_set_error_node(const struct state *s, struct volume *v, uint32_t nod
 
 bool volume_may_linger(const struct state *s, const struct volume *v)
 {
-    return s->level >= 2 && v->size_bytes != 0;
+    return s->level >= 2 && !volume_is_new(s, v);
 }
 
 void volume_forget(struct volume *v, uint32_t node)
@@ -237,7 +237,7 @@ void volume_result(struct apply *a, const struct job *j)
     if (v != NULL && is_lock(j->kind)) {
         result_lock(a, v, j);
     } else if (v != NULL) {
-        bool first = v->size_bytes == 0;
+        bool first = volume_is_new(a->s, v);
 
         v->busy &= ~NODE_BIT(j->node);
         v->size_bytes = event_get_u64(a->e, "size_bytes", v->size_bytes);

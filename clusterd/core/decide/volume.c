@@ -47,7 +47,7 @@ static bool depends_on_vms(const struct state *s, const struct volume *v)
  */
 void decide_volume(struct decide *d, const struct volume *v)
 {
-    bool first = !v->removing && v->online == 0 && v->size_bytes == 0;
+    bool first = !v->removing && v->online == 0 && volume_is_new(d->s, v);
     bool under_way = v->busy != 0;
 
     decide_unverified(d, v);

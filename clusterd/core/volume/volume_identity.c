@@ -5,6 +5,15 @@
 #include "core/exclusive/exclusive_move.h"
 #include "core/op/op.h"
 
+#define MOUNTED_FLAG_LEVEL 9
+
+/* The first mount sets has_nonce. The size is not enough, because CephFS reports 0 while it has no manager.
+ */
+bool volume_is_new(const struct state *s, const struct volume *v)
+{
+    return v->size_bytes == 0 && (s->level < MOUNTED_FLAG_LEVEL || !v->id.has_nonce);
+}
+
 node_set volume_verified_nodes(const struct volume *v)
 {
     return v->online & ~v->id.unverified & ~v->id.different;

@@ -31,6 +31,8 @@ enum nonce_step {
 
 /* ---- volume_identity.c ---- */
 
+/* Whether no node has ever mounted the volume. Only then may an empty directory be taken for its storage. */
+bool volume_is_new(const struct state *s, const struct volume *v);
 /* Returns the nodes that have mounted the volume and are known to see its correct storage. */
 node_set volume_verified_nodes(const struct volume *v);
 /* Returns the verified nodes whose last read of the nonce succeeded. VMs are allowed to start only on

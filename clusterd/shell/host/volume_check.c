@@ -56,7 +56,7 @@ void volume_checks_put_params(struct volume_checks *vc, const struct volume *v, 
     }
     if (v->removing) {
         params_put(param, VOLUME_PARAM(owner), "release");
-    } else if (v->size_bytes == 0) {
+    } else if (volume_is_new(vc->local->st, v)) {
         params_put(param, VOLUME_PARAM(owner), "check");
     }
 }

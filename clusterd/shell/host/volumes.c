@@ -164,7 +164,7 @@ static void try_mounting_volume_storage(struct volumes *vs, const struct volume 
     }
     (void)snprintf(r->job.subject, sizeof r->job.subject, "%s", v->name);
     params_put(&param, VOLUME_PARAM(source), "%s", v->source);
-    if (v->size_bytes != 0) {
+    if (!volume_is_new(vs->local->st, v)) {
         params_put(&param, VOLUME_PARAM(known), "1");
     }
     volume_checks_put_params(vs->checks, v, NULL, &param);

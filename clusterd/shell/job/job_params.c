@@ -712,7 +712,7 @@ int job_run_volume_agent(struct jobs *js, struct run *r)
         return RC_NOT_FOUND;
     }
     params_put(&param, VOLUME_PARAM(source), "%s", v->source);
-    if (r->job.kind == JOB_VOLUME_START && v->size_bytes != 0) {
+    if (r->job.kind == JOB_VOLUME_START && !volume_is_new(js->local->st, v)) {
         params_put(&param, VOLUME_PARAM(known), "1"); /* a node has written to the volume before */
     }
     volume_checks_put_params(js->volumes->checks, v, &r->job, &param);
