@@ -277,11 +277,26 @@ static int check_same_import(struct vm_import *im, const struct warm *w, const c
     return 0;
 }
 
+/* Returns NULL for the default volume. If that is on LVM or Ceph, returns its directory volume instead. */
+static const char *choose_volume(struct cli *c, struct cli_text *name)
+{
+    AUTO_JSON struct json_object *place = NULL;
+
+    if (cli_flag(c, "storage") ||
+        client_call(c, "disks target", json_object_new_object(), &place, &(struct err)ERR_INIT) != 0 ||
+        out_is_null(place, "storage")) {
+        return cli_value(c, "storage");
+    }
+    *name = cli_format("%s", basename(out_text(place, "home")));
+    return name->text;
+}
+
 /* Checks the name and the options, as the VM's creation will. Takes the earlier options from the record. */
 static int plan_vm(struct vm_import *im, const struct warm *w, const char *name)
 {
+    struct cli_text volume;
     int rc = new_vm_begin(&im->disks, im->c, name,
-                          w->record != NULL ? w->volume : cli_value(im->c, "storage"), NULL);
+                          w->record != NULL ? w->volume : choose_volume(im->c, &volume), NULL);
 
     json_object_put(merge_options(im->c, w));
     rc = rc != 0 ? rc : import_devices_choose(&im->devices, &im->disks, im->foreign);

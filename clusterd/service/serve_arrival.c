@@ -104,7 +104,7 @@ int arriving_init(struct arriving *from, struct call *c, struct admission *in)
     if (uri == NULL) {
         return 0;
     }
-    volume = volume != NULL ? volume : default_volume(c->view.s, to != NULL ? to->id : 0);
+    volume = volume != NULL ? volume : default_volume_for_files(c->view.s, to != NULL ? to->id : 0);
     if (volume == NULL) {
         (void)err_set(c->err, RC_USAGE, "no target volume was given for the VM's disks");
         err_hint(c->err, "add --storage VOLUME, or set the option default_volume; to list the volumes: "

@@ -1,6 +1,7 @@
 /* apply.c - applies the `site` commands, which register other clusters and pair with them. */
 #include "core/site/site.h"
 
+#include "core/volume/default_volume.h"
 #include "core/volume/storage_driver.h"
 
 #include <stdlib.h>
@@ -166,9 +167,7 @@ static int check_volume_can_store_replicas(struct apply *a, const struct volume 
     if (volume_has_files(v)) {
         return check_shared(a, v);
     }
-    /* The size of a directory of LUNs, unlike that of a volume group, is unknown. */
-    if (!storage_has_capabilities(v, STORAGE_CREATE) ||
-        (storage_has_capabilities(v, STORAGE_ACTIVATE) && v->online != 0 && v->size_bytes == 0)) {
+    if (!volume_can_create_disks(v)) {
         (void)reject(a, RC_REFUSED,
                      "volume '%s' cannot store replicas, because the cluster cannot create disks on it",
                      v->name);

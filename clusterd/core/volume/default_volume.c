@@ -6,6 +6,9 @@
 #include "common/new_disks.h"
 #include "core/site/site.h"
 #include "core/storage_move/copy.h"
+#include "core/volume/storage_driver.h"
+
+#define DEFAULT_ANY_VOLUME_LEVEL 9 /* from which LVM and Ceph can be the default */
 
 const char *default_volume(const struct state *s, uint32_t node)
 {
@@ -25,6 +28,17 @@ const struct volume *first_directory_volume(const struct state *s)
     return NULL;
 }
 
+const char *default_volume_for_files(const struct state *s, uint32_t node)
+{
+    const char *name = default_volume(s, node);
+    const struct volume *v = name != NULL ? state_volume(s, name) : NULL;
+
+    if (v == NULL || volume_has_files(v) || first_directory_volume(s) == NULL) {
+        return name;
+    }
+    return first_directory_volume(s)->name;
+}
+
 const struct volume *lvm_lock_volume(const struct state *s, const struct volume *group)
 {
     const struct site *site = site_storing_replicas_on_volume(s, group->name);
@@ -33,6 +47,13 @@ const struct volume *lvm_lock_volume(const struct state *s, const struct volume 
         return site_directory_volume(s, site);
     }
     return s->level >= NEW_DISKS_LEVEL ? first_directory_volume(s) : NULL;
+}
+
+bool volume_can_create_disks(const struct volume *v)
+{
+    /* A directory of LUNs has the path of a volume group, but no size. */
+    return storage_has_capabilities(v, STORAGE_CREATE) &&
+           !(storage_has_capabilities(v, STORAGE_ACTIVATE) && v->online != 0 && v->size_bytes == 0);
 }
 
 int default_volume_check_new_value(struct apply *a, const char *old_name, const char *new_name)
@@ -47,7 +68,18 @@ int default_volume_check_new_value(struct apply *a, const char *old_name, const 
         advise(a, "list the volumes: clusterctl volume list");
         return RC_NOT_FOUND;
     }
-    return a->out->rc = volume_check_can_store_files(v, &a->out->err);
+    if (!volume_can_create_disks(v)) {
+        (void)reject(a, RC_REFUSED,
+                     "volume '%s' cannot be the default, because the cluster cannot create disks on it",
+                     v->name);
+        advise(a, "choose a directory volume, an LVM volume group or a Ceph pool: clusterctl volume list");
+        return RC_REFUSED;
+    }
+    if (!volume_has_files(v) && a->s->level < DEFAULT_ANY_VOLUME_LEVEL) {
+        return a->out->rc = refuse_level(&a->out->err, "default_volume on LVM or Ceph",
+                                         DEFAULT_ANY_VOLUME_LEVEL, a->s->level);
+    }
+    return 0;
 }
 
 int default_volume_set(struct apply *a, struct node *n, const char *value)

@@ -5,6 +5,11 @@
 
 /* Returns the node's default volume, or else the cluster's, or NULL. Node 0 selects the cluster's. */
 const char *default_volume(const struct state *s, uint32_t node);
+/* The same for a command that can only create files: replaces an LVM or Ceph volume with
+ * first_directory_volume(), if there is one. */
+const char *default_volume_for_files(const struct state *s, uint32_t node);
+/* Whether the cluster can create disks on the volume, as far as is known yet. */
+bool volume_can_create_disks(const struct volume *v);
 /* Validates a change of the setting from `old_name` to `new_name`. Returns 0, or rejects the command. */
 int default_volume_check_new_value(struct apply *a, const char *old_name, const char *new_name);
 /* Applies `node set NODE default_volume=VALUE`. */
