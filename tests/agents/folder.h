@@ -1,4 +1,4 @@
-/* folder.h - a folder of its own for a test's files. */
+/* A temporary directory for a test's files. */
 #ifndef TESTS_AGENTS_FOLDER_H
 #define TESTS_AGENTS_FOLDER_H
 

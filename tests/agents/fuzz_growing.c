@@ -1,4 +1,5 @@
-/* Any bytes as the block that says how far a memory file is: refused, or written as the same bytes. */
+/* Fuzzes the progress block of a memory file that is being saved. An accepted block encodes to the same
+ * bytes. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

@@ -1,4 +1,4 @@
-/* Any bytes as the file of a VM's snapshots: refused with a reason, or a list that is written as the same
+/* Fuzzes the file that stores a VM's snapshot metadata. It is refused with a reason, or encodes to the same
  * bytes. */
 #include "tests/fuzz/fuzz.h"
 

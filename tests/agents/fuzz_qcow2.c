@@ -1,4 +1,5 @@
-/* Any bytes as a qcow2 file: two walks end without a memory error. */
+/* Fuzzes the qcow2 metadata walk. A first and a second pass cause no memory error, and report no empty
+ * range. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

@@ -1,4 +1,5 @@
-/* Any bytes as a block of a volume's nonce file, as its owner file, and as a heartbeat file. */
+/* Fuzzes a volume's nonce, owner and heartbeat files. An accepted owner is well-formed, and a flipped bit
+ * invalidates a nonce. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

@@ -1,4 +1,4 @@
-/* shell.h - what a test has a shell make; its folders are in the environment. */
+/* Runs shell commands for a test. The test's directories are in the environment. */
 #ifndef CLUSTERD_TESTS_AGENTS_SHELL_H
 #define CLUSTERD_TESTS_AGENTS_SHELL_H
 

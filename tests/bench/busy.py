@@ -1,5 +1,5 @@
-"""Live migrations against a bare `virsh migrate` with the same flags, of VMs that change their memory, and whole drains
-against a script that keeps as many moves under way. Pairs in one run, each time in the other order."""
+"""Compares live migrations of VMs that write to memory with `virsh migrate` using the same flags, and drains with a
+script that runs as many migrations in parallel. The two variants alternate within one run."""
 
 import threading
 

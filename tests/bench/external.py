@@ -1,4 +1,4 @@
-"""VMs that leave their cluster: shared-nothing migration against virsh, and the downtime of moves between sites."""
+"""Compares shared-nothing migration with virsh, and measures the downtime of migrations between sites."""
 
 import os
 import time

@@ -1,15 +1,13 @@
-"""Two hosts and a quorum device, one of them dies: clusterd beside Pacemaker.
+"""Compares the failover time of clusterd and Pacemaker, on two hosts with a quorum device.
 
-Each has a lab of its own: the same corosync with the same token, the same corosync-qnetd, fence_ipmilan with the
-same options against the hosts' BMCs, and the same VMs by libvirt. The VMs have no system, so that their boots take
-nothing from the two cores. The hosts lose their power in turns, one lab after the other. What counts is the machine's
-clock, from the power cut to when the auditor sees a QEMU run on the other host.
+Each has its own lab with the same corosync token, corosync-qnetd, fence_ipmilan options and libvirt VMs. The VMs have
+no operating system, so their boots use no CPU time. The labs lose a host in turns. The time runs from the power cut
+until the auditor sees QEMU running on the other host.
 
-Pacemaker starts one VM after the other where it finds the processors busy, and here both hosts share them with all
-else: so that is switched off (load-threshold).
+Pacemaker starts VMs one at a time if the processors are busy, and here all hosts share them. So its load-threshold is
+switched off.
 
-Pacemaker's programs are unpacked into its lab; nothing of it is installed or started on this machine itself.
-"""
+Pacemaker's programs are unpacked into its lab. Nothing is installed or started on this machine itself."""
 
 import re
 import shutil

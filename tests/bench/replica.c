@@ -1,12 +1,9 @@
-/*
- * replica.c - what a cycle of replication costs this host. The other site is made up, and takes everything.
+/* Measures what replication costs the sending host. The receiving site is simulated, and accepts everything.
  *
- *   replica cycles VMS ROUNDS    each of so many paused QEMUs writes 10 MiB and has a cycle, in turns
- *   replica writes               how long a guest's writes of 4 KiB take, by turns with a cycle each second
- *                                and without
- *   replica compare              1 GiB that is the same at the other site, after the marks were lost
- *   replica domain UUID VOLUME   a VM of this host's libvirt has two cycles, with its spool on that volume
- */
+ *   replica cycles VMS ROUNDS    each paused QEMU in turn writes 10 MiB and runs a cycle
+ *   replica writes               the latency of 4 KiB writes, alternately with one cycle per second and none
+ *   replica compare              compares 1 GiB with an identical replica, after the dirty bitmaps were lost
+ *   replica domain UUID VOLUME   runs two cycles for a VM of this host's libvirt, spooling to that volume */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,4 @@
-"""What cycles of replication cost: a guest in the lab, whose ticks are counted by turns with a cycle and without, and
-the side that sends alone (replica.c), with many VMs."""
+"""Measures the cost of replication: the slowdown of a lab guest, and the CPU time for sending many VMs (replica.c)."""
 
 import pathlib
 import re

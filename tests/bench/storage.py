@@ -1,5 +1,5 @@
-"""Disks that move, against what libvirt needs for the same alone: pairs in one run, each time in the other order. The
-cluster is of one host, which does all the work: on the lab's two cores others would only be in its way."""
+"""Compares storage migration with the same copy by libvirt alone. The two variants alternate within one run. The
+cluster has one host, because more would only compete for the lab's two cores."""
 
 import time
 

@@ -1,4 +1,4 @@
-"""How long a live migration takes by each method, on lines of several speeds: what `auto` chooses has to keep up."""
+"""Measures live migration with each method at several link speeds, and compares `auto` with the fastest method."""
 
 import os
 import re

@@ -1,4 +1,4 @@
-"""VMs on each type of volume, against those whose disks are files: one after the other, in turns, in one run."""
+"""Compares VMs on each type of volume with VMs whose disks are files. The variants alternate within one run."""
 
 import time
 

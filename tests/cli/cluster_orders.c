@@ -11,11 +11,11 @@
  *   votes N     corosync.conf has expected_votes: N for whoever comes from now on; 0: has not
  *   posing N M  host N comes under the name of host M
  *   leave N     host N is shut down in order               talk N    clusterctl reaches node N from now on
- *   left TEXT   so much of its next definition the next running VM cannot have yet
- *   end VM CAUSE TEXT…    that has ended the VM, which the cluster did not order
+ *   left TEXT   the next edit of a running VM leaves this change for its next start
+ *   end VM CAUSE TEXT…    the VM stops for this cause, without an order
  *   suspend VM  somebody suspends it with virsh
- *   room BYTES  so much is free on each volume, of 1000000000
- *   needs N WORDS  what VMs take from host N from now on, as the agent says it; '|' ends a line
+ *   room BYTES  each volume has this much free, of 1000000000
+ *   needs N WORDS  the host dependencies that node N's agent reports from now on; '|' ends a line
  *   offers N WORDS  host N's features (domain/features.h) from now on; it reports them immediately
  *   load N CPU READY [THROTTLED]  percent of a CPU for each VM on host N; all hosts report load
  *   lacks N     host N finds no new volume's storage; 0: all do

@@ -1,6 +1,4 @@
-/*
- * judged.h - hosts that a test makes up, and what the judges find (cli/validate/judge.h).
- */
+/* Builds simulated hosts' facts, and checks what validation finds in them (cli/validate/judge.h). */
 #ifndef TESTS_CLI_JUDGED_H
 #define TESTS_CLI_JUDGED_H
 

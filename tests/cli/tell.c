@@ -1,8 +1,6 @@
-/*
- * tell.c - reads a trail as `scenario` writes it (tests/scenarios/rows.h) and prints its recoveries.
+/* Reads an audit trail that `scenario` wrote (tests/scenarios/rows.h), and prints its recoveries.
  *
- *   tell ROWS [cut]   cut: there are older rows, which are not in the file
- */
+ *   tell ROWS [cut]   cut: older rows exist, but are not in the file */
 #include "output/output.h"
 #include "recoveries/recoveries.h"
 

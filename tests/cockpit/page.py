@@ -1,4 +1,4 @@
-"""What a user does on the page, and sees."""
+"""Helpers that operate the page and read it, as a user does."""
 import os
 import time
 

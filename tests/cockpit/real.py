@@ -1,4 +1,4 @@
-"""Cockpit itself, without a login, on a host of the lab, and a Chromium that is connected to it."""
+"""Starts real Cockpit on a lab host, without a login, and connects Chromium to it."""
 import contextlib
 import ctypes
 import os

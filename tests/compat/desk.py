@@ -1,4 +1,4 @@
-"""A cluster of three made-up hosts with real stores, tests/cli/cluster of any build, for the tests of compatibility."""
+"""Runs tests/cli/cluster of any build for the compatibility tests: three simulated hosts with real journals on disk."""
 
 import json
 import os

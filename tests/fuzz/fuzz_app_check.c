@@ -1,4 +1,5 @@
-/* Any text as the setting `check`, as a guest's answers to it, and as the route to the guest. */
+/* Fuzzes the setting `check`, a guest's answers, and the route to the guest. A target contains no line break,
+ * and a loopback or link-local address is never taken for the guest's. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

@@ -1,4 +1,5 @@
-/* Any text as the output of `apt-get --simulate`: it is refused, or each package is safe as an argument. */
+/* Fuzzes the parser of `apt-get --simulate`. Each accepted package name and version is safe as an
+ * argument. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

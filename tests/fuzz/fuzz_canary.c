@@ -1,4 +1,4 @@
-/* Any bytes as a canary's serial log: they are refused, or the last complete line ends with the counter. */
+/* Fuzzes the parser of a canary VM's serial log. An accepted counter is the end of the last complete line. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

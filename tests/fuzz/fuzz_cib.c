@@ -1,7 +1,5 @@
-/*
- * Whatever a Pacemaker configuration says (as cli/import/cib.h has it): what is made of it is a document that
- * `config check` takes.
- */
+/* Fuzzes the conversion of a parsed Pacemaker configuration (cli/import/cib.h). The result always passes
+ * `config check`. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

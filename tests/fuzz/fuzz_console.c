@@ -1,4 +1,5 @@
-/* Any line as a console request or reply: it is refused, or is safe to log and survives another hop. */
+/* Fuzzes console requests and replies. An accepted one is safe to log, and a request can be relayed
+ * unchanged. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

@@ -1,9 +1,8 @@
-/*
- * A file of changes that another site sends. The input is what it says: the head's disks, then records, each
- * with the checksum that fits, for damage is noticed by those: what is left is what somebody could have
- * meant. An input that begins with 0 is the file itself. Nothing may crash, and every extent lies on its
- * disk, behind the one before.
- */
+/* Fuzzes the reader of the delta files that another site sends. It never crashes, and the extents that it
+ * returns are in order and within their disks.
+ *
+ * The input describes a header and records, which get valid checksums so that mutations reach the parser. An
+ * input that begins with 0 is the file itself. */
 #include "tests/fuzz/fuzz.h"
 
 #include <stdlib.h>

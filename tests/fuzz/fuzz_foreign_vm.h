@@ -1,4 +1,4 @@
-/* fuzz_foreign_vm.h - what holds for every VM that a VMX or OVF parser accepts. */
+/* Checks that a VM which the VMX or OVF parser accepts has bounded sizes, printable texts and a boot disk. */
 #ifndef TESTS_FUZZ_FUZZ_FOREIGN_VM_H
 #define TESTS_FUZZ_FUZZ_FOREIGN_VM_H
 

@@ -1,4 +1,5 @@
-/* Any text as /etc/hosts: a name that it lists needs no name server. Also as a mount's source. */
+/* Fuzzes the parsers of /etc/hosts and of a mount's source. A name that /etc/hosts lists needs no name
+ * server. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

@@ -1,4 +1,4 @@
-/* Any text as a list of images: what is read from it is written and read again unchanged. */
+/* Fuzzes the parser of image lists. Each accepted entry is unchanged after it is written and parsed again. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

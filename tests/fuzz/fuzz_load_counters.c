@@ -1,4 +1,4 @@
-/* Any text as the output of the agent action `load`: it is refused, or its rates can be averaged. */
+/* Fuzzes the output of the agent action `load`. Accepted readings never give a negative average CPU load. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

@@ -1,4 +1,4 @@
-/* Any bytes as an ARP or neighbor discovery packet: only one that contains the address claims it. */
+/* Fuzzes ARP and neighbor discovery packets. A packet claims an address only if it contains that address. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

@@ -1,4 +1,4 @@
-/* Any bytes as the kernel's list of addresses: each address that is found is text. */
+/* Fuzzes the parser of the kernel's address list. It returns only addresses in IPv4 or IPv6 notation. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

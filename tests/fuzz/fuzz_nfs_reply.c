@@ -1,4 +1,5 @@
-/* Any bytes as an NFS server's reply. A complete reply means the same however TCP splits it. */
+/* Fuzzes the parser of NFS replies. A reply means the same however TCP splits it, and matches only its own
+ * request. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

@@ -1,5 +1,6 @@
-/* Any bytes as the record of a kept file: it names nothing outside the volume, and only the unchanged kept
- * file may be overwritten. An input that begins with '/' is relative to the volume. */
+/* Fuzzes the record of the old file that `vm migrate --keep` leaves. It never names a file outside the
+ * volume, and only the unchanged kept file may be overwritten. An input that begins with '/' is relative to
+ * the volume. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

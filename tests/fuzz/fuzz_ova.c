@@ -1,4 +1,5 @@
-/* Any bytes as an archive, whose members must lie inside it, as a compressed file, and as a manifest. */
+/* Fuzzes archives, compressed files and OVF manifests. Each member lies inside its archive, and its name has
+ * no slash. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

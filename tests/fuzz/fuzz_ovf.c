@@ -1,4 +1,4 @@
-/* Any bytes as a stranger's .ovf file. */
+/* Fuzzes the parser of untrusted .ovf files. An accepted VM passes the checks of fuzz_foreign_vm.h. */
 #include "tests/fuzz/fuzz.h"
 
 #include "domain/xml_read.h"

@@ -1,5 +1,5 @@
-/* Any bytes as the record of new disks. A valid one names no file outside its volume, or of another creation.
- */
+/* Fuzzes the record of disks that are being created. A valid record names only files of its own creation or
+ * VM, and no path contains "..". */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

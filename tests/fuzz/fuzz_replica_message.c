@@ -1,5 +1,5 @@
-/* Any bytes as a message of another site: refused with a reason, or what it asks has bounds and leads
- * nowhere. */
+/* Fuzzes messages from another site. A message is refused with a reason, or its size is bounded and its names
+ * cannot leave the replica's directory. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

@@ -1,5 +1,5 @@
-/* A secret, a line break, and any bytes as a log or domain XML for a bug report: the secret does not survive.
- */
+/* Fuzzes the masking of logs and domain XML for `clusterctl report`. The input's first line is a secret,
+ * which never appears in the masked log. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

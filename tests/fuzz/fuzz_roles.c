@@ -1,4 +1,4 @@
-/* Any text as `cluster setup --roles`: it is refused, or each request has a subnet and a name of its own. */
+/* Fuzzes the value of `cluster setup --roles`. Each accepted network has a valid subnet and a unique name. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

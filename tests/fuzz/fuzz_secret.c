@@ -1,4 +1,5 @@
-/* A secret, a line break, and any bytes as an agent's message or a command: the secret does not survive. */
+/* Fuzzes the masking of agent messages and commands. The input's first line is a secret, which never appears
+ * in the masked text. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

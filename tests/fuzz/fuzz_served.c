@@ -1,4 +1,5 @@
-/* Any bytes as the source of a volume of type network, and as a ceph.conf. */
+/* Fuzzes the source of a network volume, and ceph.conf. Normalizing an accepted source again changes nothing,
+ * and no monitor has an empty host name. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

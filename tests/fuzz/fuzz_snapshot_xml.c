@@ -1,4 +1,4 @@
-/* Any bytes as libvirt's XML of a snapshot: it keeps its name when it gets another parent. */
+/* Fuzzes the parser of libvirt's snapshot XML. A snapshot keeps its name when it gets another parent. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

@@ -1,4 +1,5 @@
-/* Any bytes as user data, and as SSH keys. An accepted key must be printable ASCII, which is safe in YAML. */
+/* Fuzzes cloud-init user data and SSH keys. An accepted key is printable ASCII, which is safe in YAML, and
+ * never a private key. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

@@ -1,4 +1,5 @@
-/* Any text as a recorded storage client, and as the status of a CephFS client. No name is ever shortened. */
+/* Fuzzes the parsers of a recorded storage client and of a CephFS client's status. No name is ever
+ * truncated. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

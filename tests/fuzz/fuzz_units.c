@@ -1,4 +1,5 @@
-/* Any bytes as a duration, size, rate, time, schedule and subnet: what is accepted is within its bounds. */
+/* Fuzzes the parsers of durations, sizes, rates, times, schedules and subnets. Accepted values are within
+ * bounds. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

@@ -1,4 +1,5 @@
-/* Any bytes as a stranger's image. QEMU may be given only files of the import, and may find no others. */
+/* Fuzzes the checks of an imported disk image. An accepted image cannot make QEMU open a file outside the
+ * import. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

@@ -1,4 +1,4 @@
-/* Any bytes as a stranger's .vmx file. */
+/* Fuzzes the parser of untrusted .vmx files. An accepted VM passes the checks of fuzz_foreign_vm.h. */
 #include "tests/fuzz/fuzz.h"
 
 #include "import/vmx.h"

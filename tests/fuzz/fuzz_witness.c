@@ -1,10 +1,9 @@
-/*
- * What stands on the disk witness, read by a node that searches a coordinator (A12). The disk is whole at
- * first: a label, node 2's head, and its copy with some entries. The input changes bytes of it, three bytes
- * each: where (u16), and what (xor). The checksums are made to fit, for damage is noticed by them: what is
- * left is what a node could have meant. Nothing may crash, what is committed stays, and the log never ends
- * before it.
- */
+/* Fuzzes the contents of the disk witness, as a node reads them during an election (A12). The node never
+ * crashes, and never loses a committed entry.
+ *
+ * The disk starts out valid: a label, node 2's header, and its journal copy. Each three bytes of input change
+ * one byte of it: an offset (u16) and a value to xor. The checksums are then repaired, so that mutations
+ * reach the parser. */
 #include "tests/fuzz/fuzz.h"
 
 #include <stdlib.h>

@@ -1,22 +1,26 @@
 /*
- * abroad.pml - a VM is handed over to a host outside of the cluster, which knows nothing of the journal (H1).
+ * abroad.pml - a VM migrates to an external host, which knows nothing of the journal (H1).
  *
- * Invariants: (S1) it never runs here and there at once; (D2, S6) whoever runs has the newest memory and disks;
- * (H1) it runs there only after "gone" is committed, and what is gone is never ended or deleted there.
+ * Invariants: (S1) the VM never runs on both sides. (D2, S6) The side that runs it has the newest memory and disks.
+ * (H1) It runs on the external host only after GONE is committed, and is never destroyed or deleted there afterwards.
  *
- * One VM on one node, the host, and any node that asks it. "It may be there" (GOES) is committed with the job that
- * moves it; it arrives paused. The mover's success commits GONE, and only then the host lets it run. After anything else
- * the host is asked, once no mover can be at work any more: that ends what the move has left there, and its answer
- * commits NO, so that the VM may run here again. The last answer of the move may be lost: then the source resumes by
- * itself, or stands paused, or has ended, while the whole VM stands paused there. Daemons restart, so that agents live on
- * unheard and act late; results are lost; the node loses its power and is fenced.
- * Whoever looks after that host may let it run himself, where it has ended here.
- * Budgets: MOVES hand-overs, RESTARTS of daemons, OFFS power-offs.
+ * GOES ("it may be on the external host") is committed with the migration job, and the VM arrives paused. A successful
+ * job commits GONE, and only then is the VM resumed. After any other outcome, once no migration agent can still be
+ * active, a node queries the external host. The query destroys what that migration left there, and its answer commits
+ * NO, so that the VM may run in the cluster again.
  *
- * Seeded errors: BUG_START it is started here while it may be there; BUG_ASK_EARLY the host is asked while a mover may be
- * at work; BUG_ANY_HALF an ask ends whatever stands paused there, not only what that very move has brought;
- * BUG_LATE_RESULT a mover's success counts after its job was given up; BUG_RUNS_AT_ONCE it arrives running;
- * BUG_RELEASE_FIRST the host lets it run before "gone" is committed.
+ * The migration's last reply can be lost. The source then resumes, stays paused or exits, while the complete VM is
+ * paused on the external host. Daemons restart, so agents outlive them and act late. Results are lost. The node loses
+ * power and is fenced. The external host's administrator may resume the VM once the source has exited.
+ * Bounds: one VM on one node, MOVES migrations, RESTARTS of daemons, OFFS power-offs.
+ *
+ * Seeded errors:
+ *   BUG_START          the VM starts in the cluster while it may be on the external host
+ *   BUG_ASK_EARLY      the host is queried while a migration agent may be active
+ *   BUG_ANY_HALF       a query destroys any paused copy there, not only that of its own migration
+ *   BUG_LATE_RESULT    a migration's success counts after its job was abandoned
+ *   BUG_RUNS_AT_ONCE   the VM arrives running
+ *   BUG_RELEASE_FIRST  the VM is resumed there before GONE is committed
  *
  * @holds
  * @breaks -DBUG_START

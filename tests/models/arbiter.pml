@@ -1,19 +1,25 @@
 /*
- * arbiter.pml - half of the votes goes on by the word of a quorum device that remembers nothing (A11, A16).
+ * arbiter.pml - half of the nodes continues with the vote of corosync-qnetd, which stores nothing (A11, A16).
  *
- * Invariants (raft.h): one coordinator a term; what is committed is in the log of every later coordinator.
+ * Invariants (raft.h): each term has at most one coordinator, and every later coordinator has all committed entries.
  *
- * Two nodes, each with a vote that may rest and wake (A9), and the arbiter, ARB, in the set of voters. The device
- * itself is not here: it may give its word to anybody, at any moment, to both as well. A node has the other one
- * switched off and, once that is confirmed, forces the quorum without it, in a term above all that either has heard of:
- * if it has not heard of the other since, if its own log has the arbiter in the set, and if in this very boot it has
- * seen an entry committed that the coordinator appended after it had heard of that boot. Votes change only after a
- * committed set without the arbiter. Nodes crash, boot, and switch each other off (fencing tells the truth) without
- * bound; T terms, L entries; messages late, lost or repeated at will, so every partition.
+ * There are two nodes, whose votes can be suspended and restored (A9). The voter set may also contain the arbiter, ARB.
+ * The device itself is not modelled, so it may choose either node or both at any time. A node fences the other, and
+ * once that is confirmed, forces the quorum in a term above any that either has seen. It may do so only if:
+ *   - it has not heard from the other node since fencing it;
+ *   - the voter set in its own log contains the arbiter; and
+ *   - during this boot, it has seen an entry committed that the coordinator appended after learning of this boot.
  *
- * Seeded errors: BUG_AT_ONCE votes change while the arbiter is in the set; BUG_ANY_BOOT what was seen in an earlier
- * boot counts; BUG_OWN_WORD a node needs no coordinator that has heard of its boot; BUG_ABSENT the other is absent, not
- * switched off; BUG_ANY_SET the arbiter need not be in the node's set.
+ * Votes change only after a set without the arbiter is committed. Nodes crash, boot and fence each other without limit,
+ * and fencing never lies. Messages are delayed, lost or repeated, which covers every partition. Bounds: T terms, L
+ * entries.
+ *
+ * Seeded errors:
+ *   BUG_AT_ONCE   votes change while the arbiter is in the set
+ *   BUG_ANY_BOOT  an entry that was seen during an earlier boot counts
+ *   BUG_OWN_WORD  a node needs no coordinator that has learned of its boot
+ *   BUG_ABSENT    the other node need only be absent, not fenced
+ *   BUG_ANY_SET   the arbiter need not be in the node's voter set
  *
  * @holds
  * @breaks -DBUG_AT_ONCE

@@ -1,21 +1,25 @@
 /*
- * switch.pml - the site that has a VM's replica takes the VM over, because somebody there wants it (H1).
+ * switch.pml - a planned failover: the replica site takes a VM over at its operator's request (H1).
  *
- * Invariants: (H1) the VM never runs at both sites; at the one that takes it over it has all that it has written. (C6) What
- * it had in memory is spent once, and only with the disks that it belongs to.
+ * Invariants: (H1) the VM never runs at both sites, and starts at the replica site only with all of its writes. (C6)
+ * Saved memory is used at most once, and only with the disks that belong to it.
  *
- * One VM, its own site, and the other one, which knows nothing of the first one's journal. The other site wants the VM,
- * by a number of its own. The VM's own site commits that it may be there (asked), and shuts it down. Once the last
- * changes are there it says so ("gift"), and only then the other site takes the VM over; or it calls that off, which
- * must be heard before the VM starts where it was. Its own site asks what became of it. All that is said may be heard
- * late, again, or never; the operator's command dies at any moment, and another one begins.
- * The VM is shut down, or saved: then its memory goes there, too, and it goes on with it, here or there.
- * Budget: WISHES, by which the VM is wanted.
+ * The sites do not share a journal. The replica site numbers each failover request (`wish`). The primary site commits
+ * that the VM may be at the replica site (`asked`), and shuts it down or saves it. Once the last changes and any saved
+ * memory have arrived, it sends a handover (`gift`). Only then may the replica site start the VM. It can also cancel
+ * the request, and the primary site must learn that before it restarts the VM; so it queries the outcome.
  *
- * Seeded errors: BUG_START it starts at its own site while it may be at the other one; BUG_EARLY "all is there" is said of
- * a VM that still runs; BUG_OLD_GIFT a gift for an earlier wish counts; BUG_OLD_NO an answer about an earlier wish counts;
- * BUG_UNASKED the other site takes it over before it was given; BUG_UNCHECKED … or by a gift that it has called off
- * since; BUG_OLD_MEMORY memory that has come for an earlier wish is used.
+ * Any message can be delayed, repeated or lost. The operator's command can die at any moment, and another can begin.
+ * Bounds: one VM, WISHES requests.
+ *
+ * Seeded errors:
+ *   BUG_START       the VM starts at the primary site while it may be at the replica site
+ *   BUG_EARLY       the handover is sent while the VM still runs
+ *   BUG_OLD_GIFT    a handover for an earlier request counts
+ *   BUG_OLD_NO      an answer about an earlier request counts
+ *   BUG_UNASKED     the replica site starts the VM before the handover
+ *   BUG_UNCHECKED   the replica site uses a handover whose request it has since cancelled
+ *   BUG_OLD_MEMORY  memory that was sent for an earlier request is used
  *
  * @holds
  * @breaks -DBUG_START

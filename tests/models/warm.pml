@@ -1,35 +1,40 @@
 /*
- * warm.pml - a quick migration while the guest runs (C6, C5, C4; S1, S6, S7): its memory is written to a file by the
- * source, and read at the target meanwhile.
+ * warm.pml - a quick migration in which the source saves a running guest's memory to a file, while the target already
+ * loads it (C4, C5, C6; S1, S6, S7).
  *
- * Invariants: (S1) at most one end runs; (C4) the target does not have the disks open while the source may write;
- * (S7) a state is restored only while it is whole, and nobody has run since; (S6) what runs has the newest memory; and a VM
- * starts cold only where no whole state of it was left, or it was allowed to run on since, or its target was lost as well
- * before anybody had heard of the save.
+ * Invariants: (S1) the VM runs on at most one node. (C4) The target does not open the disks while the source may write.
+ * (S7) A saved state is restored only if it is complete and the VM has not run since. (S6) A running VM has the newest
+ * memory. The VM boots afresh only if no complete saved state is left, if it was allowed to continue since the save, or
+ * if the target was also lost before any node knew of the save.
  *
- * One VM, source S and target T; a third decides, and every decision is made from the committed state alone, so the
- * coordinator may change at any time. At any step a host may die, a daemon (its agents call off what they do), or an agent
- * with all its processes. Where each step is in the product:
+ * There is one VM, the source S and the target T. A third node decides, from the committed state alone, so the
+ * coordinator may change at any time. At any step a host can die, a daemon can die (its agents then cancel their work),
+ * or an agent can be killed with all its processes. The steps correspond to this code:
  *
- *   decisions()         core/vm/mobility.c, core/op/quick.c, core/op/launch.c
- *   seen(), claim_ends() core/claim.c; MAY_HAVE: claim_may_be_received()
- *   result()            core/apply/result.c
- *   agent = WRITES      agents/move/warm.c: warm_save_running_vm_memory(); `file` is PART while libvirt writes it, WHOLE when QEMU has ended
- *   NAMES, TOLD         agents/move/save.c: publish_saved_state(); NAMED: it is synced, and has its checksum. Only then `told`: warm_write_save_status()
- *   BACK, GOES          agents/move/save.c: restore_vm_after_failed_save()
- *   again, AGAIN        shell/job/job_result.c: take_over_killed_save(); agents/move/save.c: recover_interrupted_save()
- *   INCOMING, told      agents/move/receive.c: feed_available_memory_to_libvirt(), finish_receiving_memory()
- *   restore()           agents/move/restore.c: check_vm_absent_or_preloaded(), lock_and_restore_vm()
+ *   decisions()           core/vm/mobility.c, core/op/quick.c, core/op/launch.c
+ *   seen(), claim_ends()  core/claim.c; MAY_HAVE: claim_may_be_received()
+ *   result()              core/apply/result.c
+ *   agent = WRITES        agents/move/warm.c: warm_save_running_vm_memory()
+ *                         `file` is PART while libvirt writes it, and WHOLE once QEMU has exited
+ *   NAMES                 agents/move/save.c: publish_saved_state(); a NAMED file is synced and has its checksum
+ *   TOLD                  warm_write_save_status(), which comes only after that
+ *   BACK, GOES            agents/move/save.c: restore_vm_after_failed_save()
+ *   again, AGAIN          shell/job/job_result.c: take_over_killed_save(); agents/move/save.c: recover_interrupted_save()
+ *   INCOMING, told        agents/move/receive.c: feed_available_memory_to_libvirt(), finish_receiving_memory()
+ *   restore()             agents/move/restore.c: check_vm_absent_or_preloaded(), lock_and_restore_vm()
  *
- * Budgets: OFFS power-offs, KILLS of an agent, RESTARTS of a daemon, LOSSES of a node that lives.
+ * Bounds: OFFS power-offs, KILLS of an agent, RESTARTS of a daemon, LOSSES of a node that is still running.
  *
- * Looks at a VM are never late here (migrate.pml has that), and older saves are told by their tags. A daemon that is killed
- * together with all processes of its agent leaves a whole state without its name, which nobody looks for.
+ * Not modelled: late observations of a VM (see migrate.pml), and older saves, which their tags identify. If a daemon is
+ * killed together with all processes of its agent, a complete state keeps its temporary name and is never used.
  *
- * Seeded errors: BUG_TELL_EARLY the target gets the end before the source's QEMU has ended; BUG_RUN_FIRST a save that is
- * called off lets the VM run on, and takes the state's name away after that; BUG_UNCONSUMED the VM is resumed without
- * "consumed"; BUG_NOT_TRIED a result that is lost counts as a save that has failed; BUG_TRY_EARLY the target is asked for
- * it while the source may have the VM; BUG_TAKE_HALF what stands at the target is taken for the VM.
+ * Seeded errors:
+ *   BUG_TELL_EARLY  the target gets the end of the state before the source's QEMU has exited
+ *   BUG_RUN_FIRST   a cancelled save resumes the VM before it withdraws the saved state
+ *   BUG_UNCONSUMED  the VM resumes before "consumed" is committed
+ *   BUG_NOT_TRIED   a lost result counts as a failed save
+ *   BUG_TRY_EARLY   the target tries to restore the VM while the source may still have it
+ *   BUG_TAKE_HALF   an incomplete copy on the target is taken for the VM
  *
  * @holds
  * @holds -DOFFS=1 -DRESTARTS=2 -DKILLS=2

@@ -1,22 +1,27 @@
 /*
- * witness.pml - the disk witness (A12): two nodes, and a third voter that is only a disk which both write and read.
+ * witness.pml - the disk witness (A12): two nodes, and a third voter that is only a disk which both read and write.
  *
- * Invariants: one coordinator a term (A3); what is committed is in the log of every later coordinator (A5, A6).
+ * Invariants: (A3) each term has at most one coordinator. (A5, A6) Every later coordinator has all committed entries.
  *
- * Two of three votes elect and commit: a node's own, and the other node's or the witness's. The witness's vote is what
- * the nodes read and write there, one I/O at a time: on the disk each has the highest term that it has asked for, and a
- * copy of its log. To ask for a vote: write the term, then read the other's, then the other's copy. To commit: write the
- * copy, then read the other's term. A write takes as long as it likes to reach the disk, while its host is paused as
- * well; one that is under way when its host dies reaches it or not. Nodes crash, boot, take over a better copy, and hear
- * each other or not, without bound; T terms, in each of which its coordinator appends one entry. A log is the set of its
- * terms.
+ * An election or a commit needs two of three votes: the node's own, and the other node's or the witness's. Each node
+ * keeps on the disk the highest term that it has requested, and a copy of its log. To get the witness's vote, it writes
+ * its term, then reads the other node's term, then the other node's copy. To commit, it writes its copy, then reads the
+ * other node's term. It has one I/O in flight at a time.
  *
- * Seeded errors: BUG_READ_FIRST the other's term is read before one's own is on the disk; BUG_EQUAL a term that the
- * other has asked for, too, is taken; BUG_BLIND an entry is committed without reading the other's term again;
- * BUG_COPY the witness votes whatever the copies hold; BUG_HALF a new copy takes the old one's place before it is whole;
- * BUG_LATE a copy is loaded although the log has changed since the read began; BUG_UNKNOWN a damaged slot counts as empty.
+ * A write can take any time to reach the disk, even while its host is paused. If the host dies, the write may or may
+ * not arrive. Nodes crash, boot, adopt a newer copy, and lose contact without limit. Bounds: T terms, in each of which
+ * the coordinator appends one entry. So a log is the set of its terms.
  *
  * The model has no clock: a node may wait or give up at any step, so it covers all timeouts.
+ *
+ * Seeded errors:
+ *   BUG_READ_FIRST  a node reads the other's term before its own is on the disk
+ *   BUG_EQUAL       a node takes a term that the other has requested too
+ *   BUG_BLIND       an entry is committed without reading the other's term again
+ *   BUG_COPY        the witness votes whatever the copies contain
+ *   BUG_HALF        a new copy replaces the old one before it is complete
+ *   BUG_LATE        a copy is loaded although the log has changed since the read began
+ *   BUG_UNKNOWN     a damaged slot counts as empty
  *
  * @holds
  * @breaks -DBUG_READ_FIRST

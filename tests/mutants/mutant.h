@@ -1,8 +1,5 @@
-/*
- * mutant.h - the deliberate bugs that weave.py puts into a copy of the sources, each of them off unless its
- * name stands in the environment as MUTANT. That copy is built with -include of this file; the product has
- * none of it.
- */
+/* Switches for the deliberate bugs that weave.py puts into a copy of the sources. A bug is active only if the
+ * environment variable MUTANT names it. The copy is built with -include of this file; the product is not. */
 #ifndef TESTS_MUTANTS_MUTANT_H
 #define TESTS_MUTANTS_MUTANT_H
 

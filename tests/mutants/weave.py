@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 """Weaves the deliberate bugs of tests/mutants/list into a copy of the tree.
 
-usage: weave.py         whether every fragment still stands in its function, and once (make check)
-       weave.py COPY    makes the copy, or renews it. What is built from it has all bugs, each of them off unless its
-                        name stands in the environment as MUTANT (tests/mutants/check)
+usage: weave.py         checks that each fragment occurs exactly once in its function (make check)
+       weave.py COPY    creates or updates the copy. Its build has all bugs, but only the one that the environment
+                        variable MUTANT names is active (tests/mutants/check)
 
-README.md in this folder says how a bug is written down.
+README.md in this directory describes the format of the list.
 """
 import os
 import re

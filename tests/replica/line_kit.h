@@ -1,4 +1,4 @@
-/* line_kit.h - hosts with certificates, and lines between them that are slow, lossy, silent or cut. */
+/* Test hosts with certificates, and connections between them that can be slow, lossy, silent or cut. */
 #ifndef TESTS_REPLICA_LINE_KIT_H
 #define TESTS_REPLICA_LINE_KIT_H
 

@@ -1,5 +1,4 @@
-/*
- * model.h - what a replica must be: the disks of a VM that changes, and a copy of them at each point.
+/* A reference model of a replica: a VM's changing disks, and a copy of them at each recovery point.
  *
  * model_step() lets the guest write, model_send() sends what has changed as a source would, and
  * model_check() compares every point that a replica offers with the copy.

@@ -1,4 +1,4 @@
-"""The build tree that the tests install: is it a build of these sources, and how was it configured?"""
+"""Checks that the build tree which the tests install matches these sources, and reads how it was configured."""
 
 import contextlib
 import functools

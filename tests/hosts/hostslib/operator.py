@@ -1,4 +1,4 @@
-"""An operator's hands: what docs/install.md says, typed on whole hosts, and what clusterctl answers."""
+"""Runs the commands of docs/install.md on the test hosts as an operator would, and reads clusterctl's answers."""
 
 import argparse
 import concurrent.futures
