@@ -336,9 +336,8 @@ int netmount_check(const char *path, struct err *e)
 int netmount_try(const char *path, struct err *e)
 {
     struct netmount m;
-    /* An NFS mount would otherwise retry for two minutes. */
-    const char *const nfs[] = {"mount", m.point, "-oretry=0", NULL}, *const other[] = {"mount", m.point,
-                                                                                       NULL};
+    const char *const nfs[] = {"mount", m.point, "-oretry=0", NULL}; /* or it retries for two minutes */
+    const char *const other[] = {"mount", m.point, NULL};
 
     if (!find_missing_mount(path, &m) || !m.is_ours) {
         return RC_OK;
