@@ -1,4 +1,5 @@
-/* Any text as what `drbdsetup show` prints: no such device, or one with a name and two ends. */
+/* Fuzzes the parser of `drbdsetup show`. A resource that it finds has a well-formed ID, and no other counts
+ * as fenced. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

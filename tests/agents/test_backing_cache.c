@@ -40,7 +40,7 @@ static void a_search_for_one_vm_finds_the_overlays_of_another(void **unused)
     assert_int_equal(overlays("middle", "top", "1 22 12"), 1);
 }
 
-static void a_search_counts_only_for_earlier_requests(void **unused)
+static void a_cached_search_serves_only_requests_made_before_it(void **unused)
 {
     (void)unused;
     make("cd $D; qemu-img create -q -f qcow2 template 1M; qemu-img create -q -f qcow2 clone 1M");
@@ -72,7 +72,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_search_for_one_vm_finds_the_overlays_of_another),
-        cmocka_unit_test(a_search_counts_only_for_earlier_requests),
+        cmocka_unit_test(a_cached_search_serves_only_requests_made_before_it),
         cmocka_unit_test(an_unreadable_image_is_tried_again),
     };
 

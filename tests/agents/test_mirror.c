@@ -1,4 +1,5 @@
-/* What the agents need to give a disk another file: qcow2's options, and other programs. */
+/* Storage migration preserves a qcow2 image's options and snapshots, and reports failures of the programs
+ * that it runs. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -27,7 +28,7 @@ static void fill(const void *data, size_t len)
     assert_int_equal(fclose(f), 0);
 }
 
-static void a_copy_keeps_the_options(void **unused)
+static void a_copy_keeps_the_qcow2_options(void **unused)
 {
     static const struct qcow2 all[] = {
         {.size = 5 << 20, .version = 2, .cluster_bits = 16, .refcount_bits = 16},
@@ -59,7 +60,7 @@ static void a_copy_keeps_the_options(void **unused)
     }
 }
 
-static void what_is_no_qcow2_is_refused(void **unused)
+static void an_invalid_qcow2_header_is_refused(void **unused)
 {
     struct err e = ERR_INIT;
     struct qcow2 is;
@@ -70,7 +71,7 @@ static void what_is_no_qcow2_is_refused(void **unused)
     assert_int_equal(qcow2_read_header("/nonexistent", &is, &e), RC_IO);
 }
 
-static void a_program_says_why_it_has_failed(void **unused)
+static void a_failed_program_is_reported_with_its_last_error_line(void **unused)
 {
     struct err e = ERR_INIT;
 
@@ -83,7 +84,7 @@ static void a_program_says_why_it_has_failed(void **unused)
     assert_string_equal(e.msg, "'sh' failed: two");
 }
 
-static void a_program_that_takes_too_long_has_timed_out(void **unused)
+static void a_timeout_and_a_missing_program_are_reported(void **unused)
 {
     struct err e = ERR_INIT;
 
@@ -161,7 +162,7 @@ static void end_exact(void)
 }
 
 /* Only the overwrite in place is reported as written: the walk must find new mappings itself. */
-static void an_exact_copy_catches_up(void **unused)
+static void an_exact_copy_includes_writes_made_meanwhile(void **unused)
 {
     static const char *const options[] = {"cluster_size=64k", "cluster_size=512,refcount_bits=64",
                                           "cluster_size=128k,extended_l2=on", "compat=0.10"};
@@ -195,7 +196,7 @@ static void an_exact_copy_notices_a_replaced_snapshot(void **unused)
 }
 
 /* Each L2 table of 64 KiB maps 512 MiB. Tables that the guest adds during the copy must not abort it. */
-static void only_the_first_walk_limits_the_metadata(void **unused)
+static void the_l2_table_limit_applies_only_to_the_first_pass(void **unused)
 {
     struct qcow2_walk limited = {.path = path, .most_l2_bytes = 64 << 10};
 
@@ -229,13 +230,13 @@ static int clean(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_copy_keeps_the_options),
-        cmocka_unit_test(what_is_no_qcow2_is_refused),
-        cmocka_unit_test(an_exact_copy_catches_up),
+        cmocka_unit_test(a_copy_keeps_the_qcow2_options),
+        cmocka_unit_test(an_invalid_qcow2_header_is_refused),
+        cmocka_unit_test(an_exact_copy_includes_writes_made_meanwhile),
         cmocka_unit_test(an_exact_copy_notices_a_replaced_snapshot),
-        cmocka_unit_test(only_the_first_walk_limits_the_metadata),
-        cmocka_unit_test(a_program_says_why_it_has_failed),
-        cmocka_unit_test(a_program_that_takes_too_long_has_timed_out),
+        cmocka_unit_test(the_l2_table_limit_applies_only_to_the_first_pass),
+        cmocka_unit_test(a_failed_program_is_reported_with_its_last_error_line),
+        cmocka_unit_test(a_timeout_and_a_missing_program_are_reported),
         cmocka_unit_test(a_bounded_program_reports_its_output_and_status),
     };
 

@@ -55,7 +55,7 @@ static int release_against(const uint32_t *errors, long timeout_ms)
     return rc;
 }
 
-static void a_delay_is_retried_and_other_credentials_are_final(void **state)
+static void a_busy_server_is_retried_but_a_credential_mismatch_is_not(void **state)
 {
     (void)state;
     assert_int_equal(release_against((uint32_t[]){10008, 10017, 0}, 30000), RC_REFUSED);
@@ -106,7 +106,7 @@ static void a_cephfs_client_is_blocklisted(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_delay_is_retried_and_other_credentials_are_final),
+        cmocka_unit_test(a_busy_server_is_retried_but_a_credential_mismatch_is_not),
         cmocka_unit_test(a_timeout_resets_the_connection),
         cmocka_unit_test(only_a_ceph_address_with_a_nonce_is_accepted),
         cmocka_unit_test(a_cephfs_client_is_blocklisted),

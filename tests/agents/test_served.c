@@ -1,6 +1,5 @@
-/* Servers that have disks: whether one answers, which Ceph cluster a host knows, and whether a disk was
- * written. The servers are this test's own, and so are QEMU's programs: they print what those of QEMU 7.2 do.
- */
+/* The agent detects whether a storage server responds, which Ceph cluster a host uses, and whether a network
+ * disk was written. The servers are simulated, and scripts imitate the tools of QEMU 7.2. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -38,7 +37,7 @@ static int clean(void **unused)
     return 0;
 }
 
-static void a_host_knows_its_ceph_cluster(void **unused)
+static void the_cluster_is_read_from_ceph_conf(void **unused)
 {
     static const char *const monitors[][2] = {{"10.0.0.1", "3300"},
                                               {"10.0.0.1", "6789"},
@@ -98,7 +97,7 @@ static void end(pid_t pid)
     assert_int_equal(waitpid(pid, NULL, 0), pid);
 }
 
-static void a_server_answers_or_the_reason_is_told(void **unused)
+static void an_unusable_server_is_reported_with_the_reason(void **unused)
 {
     char port[8], why[256];
     pid_t pid = serve("NBDMAGICIHAVEOPT", port);
@@ -159,7 +158,7 @@ static void a_silent_monitor_does_not_hide_the_others(void **unused)
     }
 }
 
-static void who_writes_to_a_disk_is_seen(void **unused)
+static void a_write_to_a_network_disk_changes_its_fingerprint(void **unused)
 {
     uint64_t bytes = 0, mark = 0, later = 0;
     struct err e = ERR_INIT;
@@ -186,10 +185,10 @@ static void who_writes_to_a_disk_is_seen(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_host_knows_its_ceph_cluster),
-        cmocka_unit_test(a_server_answers_or_the_reason_is_told),
+        cmocka_unit_test(the_cluster_is_read_from_ceph_conf),
+        cmocka_unit_test(an_unusable_server_is_reported_with_the_reason),
         cmocka_unit_test(a_silent_monitor_does_not_hide_the_others),
-        cmocka_unit_test(who_writes_to_a_disk_is_seen),
+        cmocka_unit_test(a_write_to_a_network_disk_changes_its_fingerprint),
     };
 
     return cmocka_run_group_tests(tests, set_up, clean);

@@ -53,7 +53,7 @@ static void assert_reads_data(const struct untrusted_image *image)
     make("qemu-img convert -O raw \"$SOURCE\" $T/copy; cmp $T/copy $T/data >&2");
 }
 
-static void accepted_images_have_their_contents(void **state)
+static void each_supported_format_is_read_correctly(void **state)
 {
     static const struct {
         const char *format, *command;
@@ -99,7 +99,7 @@ static void accepted_images_have_their_contents(void **state)
     }
 }
 
-static void other_images_are_refused(void **state)
+static void unsafe_and_unsupported_images_are_refused(void **state)
 {
     static const struct {
         const char *command, *message;
@@ -372,8 +372,8 @@ static int setup(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(accepted_images_have_their_contents),
-        cmocka_unit_test(other_images_are_refused),
+        cmocka_unit_test(each_supported_format_is_read_correctly),
+        cmocka_unit_test(unsafe_and_unsupported_images_are_refused),
         cmocka_unit_test(a_truncated_image_is_refused_or_exact),
         cmocka_unit_test(neighboring_files_reveal_an_incomplete_disk),
         cmocka_unit_test(a_raw_backing_file_is_not_probed),

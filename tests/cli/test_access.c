@@ -321,7 +321,7 @@ static void unknown_and_malformed_arguments_grant_nothing(void **unused)
 
 /* ---- roles and VMs that change ---- */
 
-static void patterns_match_the_present_name(void **unused)
+static void role_patterns_match_a_vms_current_name(void **unused)
 {
     (void)unused;
     (void)add_vm("web2", 3, "vol1", 512);
@@ -384,7 +384,7 @@ static void assert_web1_is_tied_to(const char *vm)
     assert_int_not_equal(ask(WEB_OPERATOR, "vm start", "{'vm': 'web1'}"), RC_DENIED);
 }
 
-static void a_chain_of_together_rules_ties_vms(void **unused)
+static void moving_a_vm_needs_access_to_its_whole_together_group(void **unused)
 {
     (void)unused;
     (void)add_vm("web2", 3, "vol1", 512);
@@ -394,14 +394,14 @@ static void a_chain_of_together_rules_ties_vms(void **unused)
     assert_web1_is_tied_to("VM 'db1'");
 }
 
-static void a_guest_cluster_ties_vms(void **unused)
+static void moving_a_vm_needs_access_to_its_whole_guest_cluster(void **unused)
 {
     (void)unused;
     succeeds(ROOT, "rule add", "{'kind': 'guests', 'vms': ['web1', 'db1']}");
     assert_web1_is_tied_to("VM 'db1'");
 }
 
-static void an_exclusive_volume_ties_vms(void **unused)
+static void moving_a_vm_needs_access_to_all_vms_on_its_exclusive_volume(void **unused)
 {
     (void)unused;
     succeeds(
@@ -550,13 +550,13 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(each_request_and_argument_has_its_level),
         T(unknown_and_malformed_arguments_grant_nothing),
-        T(patterns_match_the_present_name),
+        T(role_patterns_match_a_vms_current_name),
         T(a_changed_role_applies_to_the_next_request),
         T(roles_need_their_feature_level_and_are_limited),
         T(secrets_are_masked_for_all_but_admins),
-        T(a_chain_of_together_rules_ties_vms),
-        T(a_guest_cluster_ties_vms),
-        T(an_exclusive_volume_ties_vms),
+        T(moving_a_vm_needs_access_to_its_whole_together_group),
+        T(moving_a_vm_needs_access_to_its_whole_guest_cluster),
+        T(moving_a_vm_needs_access_to_all_vms_on_its_exclusive_volume),
         T(a_start_order_and_an_apart_rule_move_no_other_vm),
         T(a_start_may_not_displace_a_migration),
         T(a_start_may_not_displace_a_recovery),

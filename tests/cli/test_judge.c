@@ -187,7 +187,7 @@ static void expect_outage_verdict(const char *links, const char *witness, enum v
     judged_fini(&j);
 }
 
-static void test_one_link_needs_a_witness_on_another_network(void **state)
+static void test_corosync_and_the_witness_on_one_network_is_a_warning(void **state)
 {
     (void)state;
     expect_outage_verdict("shared", "unknown", WARNING);
@@ -449,7 +449,7 @@ int main(void)
         cmocka_unit_test(test_versions_that_differ_are_named_with_their_hosts),
         cmocka_unit_test(test_a_slow_token_and_ignored_settings_are_warnings),
         cmocka_unit_test(test_a_bond_that_is_slower_than_corosync_is_reported_once),
-        cmocka_unit_test(test_one_link_needs_a_witness_on_another_network),
+        cmocka_unit_test(test_corosync_and_the_witness_on_one_network_is_a_warning),
         cmocka_unit_test(test_cloned_hosts_are_detected),
         cmocka_unit_test(test_corosync_3_0_is_too_old),
         cmocka_unit_test(test_64_distinct_hosts_are_not_taken_for_clones),

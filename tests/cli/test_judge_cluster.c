@@ -17,7 +17,7 @@
 #define NODE(name, state, mode) "{'name': '" name "', 'state': '" state "', 'mode': '" mode "'}"
 #define HOSTS                   "{'node1': {}, 'node2': {}, 'node3': {}}"
 
-static void test_hosts_without_a_cluster_are_judged_by_their_number(void **state)
+static void test_two_hosts_or_a_member_of_another_cluster_get_a_warning(void **state)
 {
     struct judged j;
 
@@ -154,7 +154,7 @@ static void test_a_cpu_model_that_a_host_lacks_is_reported(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_hosts_without_a_cluster_are_judged_by_their_number),
+        cmocka_unit_test(test_two_hosts_or_a_member_of_another_cluster_get_a_warning),
         cmocka_unit_test(test_a_healthy_cluster_passes),
         cmocka_unit_test(test_a_watchdog_can_replace_a_fence_device),
         cmocka_unit_test(test_every_problem_of_a_broken_cluster_is_reported),

@@ -83,7 +83,7 @@ static void test_localhost_and_duplicate_host_names_fail(void **state)
     "                                     {'address': '10.0.0.2', 'inner': false}]}}}"
 
 /* With a certificate, migrations use the IP address instead of the name. */
-static void test_an_unknown_name_matters_to_a_node_without_certificate(void **state)
+static void test_an_unresolvable_host_name_fails_only_without_a_certificate(void **state)
 {
     struct judged j;
 
@@ -324,7 +324,7 @@ int main(void)
         cmocka_unit_test(test_of_three_clocks_the_wrong_one_is_named),
         cmocka_unit_test(test_without_probes_only_a_large_clock_offset_fails),
         cmocka_unit_test(test_localhost_and_duplicate_host_names_fail),
-        cmocka_unit_test(test_an_unknown_name_matters_to_a_node_without_certificate),
+        cmocka_unit_test(test_an_unresolvable_host_name_fails_only_without_a_certificate),
         cmocka_unit_test(test_names_that_recovery_needs_belong_in_the_hosts_file),
         cmocka_unit_test(test_a_healthy_network_passes),
         cmocka_unit_test(test_packet_loss_and_missing_bridges_are_warnings),

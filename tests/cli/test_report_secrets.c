@@ -76,7 +76,7 @@ static void an_unknown_secret_is_masked_by_its_form(void **state)
     }
 }
 
-static void ordinary_text_stays(void **state)
+static void ordinary_text_is_not_masked(void **state)
 {
     static const char text[] = "token: 1000\nToken has not been received in 750 ms; guest agent: no answer; "
                                "qemu+ssh://root@node2/system <secret type='ceph' uuid='1'/> 50% of a, b & c";
@@ -179,7 +179,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_known_secret_is_masked_in_each_escaping),
         cmocka_unit_test(an_unknown_secret_is_masked_by_its_form),
-        cmocka_unit_test(ordinary_text_stays),
+        cmocka_unit_test(ordinary_text_is_not_masked),
         cmocka_unit_test(domain_xml_keeps_only_known_sections),
         cmocka_unit_test(times_become_utc),
         cmocka_unit_test(the_newest_entries_are_kept),

@@ -180,7 +180,7 @@ static void a_failure_is_reported_after_the_previous_holder_has_expired(void **u
     kit_close(&k);
 }
 
-static void a_report_is_stored_and_holds_for_one_term(void **unused)
+static void an_address_report_is_stored_and_expires_with_its_term(void **unused)
 {
     struct buf b = BUF_INIT;
     struct state *copy;
@@ -266,7 +266,7 @@ int main(void)
         cmocka_unit_test(the_address_is_released_at_shutdown),
         cmocka_unit_test(an_incomplete_netlink_dump_is_detected),
         cmocka_unit_test(a_failure_is_reported_after_the_previous_holder_has_expired),
-        cmocka_unit_test(a_report_is_stored_and_holds_for_one_term),
+        cmocka_unit_test(an_address_report_is_stored_and_expires_with_its_term),
         cmocka_unit_test(nodes_and_the_cluster_cannot_share_an_address),
     };
 

@@ -90,7 +90,7 @@ static void an_answer_is_kept_and_then_refreshed(void **unused)
     assert_false(await_group("ops", INT64_C(2) * DIRECTORY_REFRESH_MS).found);
 }
 
-static void a_hanging_server_delays_a_client_once(void **unused)
+static void a_hung_directory_server_delays_only_the_first_lookup(void **unused)
 {
     const int64_t much_later = INT64_C(100) * DIRECTORY_REFRESH_MS;
     struct directory_answer answer;
@@ -127,7 +127,7 @@ static void a_large_group_is_found(void **unused)
 }
 
 /* A shortened name could be that of another user. */
-static void a_user_has_the_whole_name_or_none(void **unused)
+static void a_user_name_is_never_truncated(void **unused)
 {
     (void)unused;
     while (directory_find_user(directory, 1, 0).awaited || directory_find_user(directory, 2, 0).awaited) {
@@ -141,9 +141,9 @@ int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
-        T(an_answer_is_kept_and_then_refreshed), T(a_hanging_server_delays_a_client_once),
+        T(an_answer_is_kept_and_then_refreshed), T(a_hung_directory_server_delays_only_the_first_lookup),
         T(an_error_keeps_the_last_answer),       T(a_large_group_is_found),
-        T(a_user_has_the_whole_name_or_none),
+        T(a_user_name_is_never_truncated),
     };
 
     (void)alarm(120);

@@ -100,7 +100,7 @@ static void missing_features_are_named(void **unused)
 #define BITS(n)    "<cpu><maxphysaddr mode='emulate' bits='" n "'/></cpu>"
 #define TSC(hertz) "<clock><timer name='tsc' frequency='" hertz "'/></clock>"
 
-static void address_bits_and_tsc_frequency_count(void **unused)
+static void a_host_must_offer_the_vms_address_width_and_tsc_frequency(void **unused)
 {
     static const char kvm_host[] = HOST " guest=x86_64/kvm phys-bits=43 fixed-tsc=2400000000";
 
@@ -167,7 +167,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(missing_features_are_named),
-        cmocka_unit_test(address_bits_and_tsc_frequency_count),
+        cmocka_unit_test(a_host_must_offer_the_vms_address_width_and_tsc_frequency),
         cmocka_unit_test(the_newest_common_type_is_chosen),
         cmocka_unit_test(an_alias_matches_its_own_family_only),
     };

@@ -119,7 +119,7 @@ static void vms_without_a_faster_method_are_counted_as_late(void **unused)
     assert_true(v[0].way == WAY_LIVE && v[1].way == WAY_STOP && v[2].way == WAY_STOP);
 }
 
-static void a_vm_stays_live_if_quick_migration_would_be_late_too(void **unused)
+static void live_migration_is_kept_if_quick_would_also_miss_the_deadline(void **unused)
 {
     struct leaving_vm v[2] = {vm(WAY_LIVE, WAY_BIT(WAY_LIVE)), vm(WAY_LIVE, ANY)};
     struct exit_capacity l = LINE;
@@ -223,7 +223,7 @@ static void the_measured_bandwidth_follows_a_changed_link(void **unused)
     assert_int_equal(n.line_kib_s, 1000 * MIB);
 }
 
-static void terabytes_are_counted_in_full(void **unused)
+static void a_migration_of_terabytes_is_recorded_with_its_full_size(void **unused)
 {
     static const char said[] = "bytes=3298534883328 rate_mib_s=3000.0";
     struct pace n = {0};
@@ -258,12 +258,12 @@ int main(void)
         cmocka_unit_test(elapsed_time_is_subtracted_from_the_estimate),
         cmocka_unit_test(only_as_many_vms_use_quick_migration_as_needed),
         cmocka_unit_test(vms_without_a_faster_method_are_counted_as_late),
-        cmocka_unit_test(a_vm_stays_live_if_quick_migration_would_be_late_too),
+        cmocka_unit_test(live_migration_is_kept_if_quick_would_also_miss_the_deadline),
         cmocka_unit_test(a_slow_link_gets_one_migration_at_a_time),
         cmocka_unit_test(migrations_and_saves_update_the_measured_speeds),
         cmocka_unit_test(a_compressed_migration_is_measured_by_its_duration),
         cmocka_unit_test(the_measured_bandwidth_follows_a_changed_link),
-        cmocka_unit_test(terabytes_are_counted_in_full),
+        cmocka_unit_test(a_migration_of_terabytes_is_recorded_with_its_full_size),
         cmocka_unit_test(statistics_are_parsed_by_their_exact_key),
     };
 

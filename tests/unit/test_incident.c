@@ -84,7 +84,7 @@ static void an_unknown_route_gives_both_outcomes(void **unused)
     EXPECT(f, INCIDENT_CRASH, EFFECT_RESTART, 3500);
 }
 
-static void a_bond_survives_a_cable_but_perhaps_no_switch(void **unused)
+static void a_bond_survives_a_cable_failure_but_maybe_not_a_switch_failure(void **unused)
 {
     struct incident_outcome o[INCIDENT_OUTCOMES_MAX];
     struct incident_facts f = two_hosts;
@@ -147,13 +147,14 @@ static void failover_needs_a_third_vote(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(restart_time_depends_on_fencing_and_storage_locks),
-                                       cmocka_unit_test(no_restart_is_promised_without_a_node),
-                                       cmocka_unit_test(an_unknown_route_gives_both_outcomes),
-                                       cmocka_unit_test(a_bond_survives_a_cable_but_perhaps_no_switch),
-                                       cmocka_unit_test(feature_level_8_is_forecast_by_its_old_behavior),
-                                       cmocka_unit_test(each_no_quorum_policy_gives_its_own_outcome),
-                                       cmocka_unit_test(failover_needs_a_third_vote)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(restart_time_depends_on_fencing_and_storage_locks),
+        cmocka_unit_test(no_restart_is_promised_without_a_node),
+        cmocka_unit_test(an_unknown_route_gives_both_outcomes),
+        cmocka_unit_test(a_bond_survives_a_cable_failure_but_maybe_not_a_switch_failure),
+        cmocka_unit_test(feature_level_8_is_forecast_by_its_old_behavior),
+        cmocka_unit_test(each_no_quorum_policy_gives_its_own_outcome),
+        cmocka_unit_test(failover_needs_a_third_vote)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

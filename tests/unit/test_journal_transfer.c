@@ -93,7 +93,7 @@ static void snapshot_pieces_go_to_one_member_at_a_time(void **unused)
     kit_end(&k);
 }
 
-static void a_silent_member_loses_its_turn(void **unused)
+static void an_unresponsive_member_gives_up_its_transfer_to_a_waiting_one(void **unused)
 {
     struct kit k;
 
@@ -138,7 +138,7 @@ static unsigned ask_for_entries(struct kit *k, uint32_t node, uint64_t stamp)
     return append.append.n;
 }
 
-static void missing_entries_are_sent_once_for_all(void **unused)
+static void entries_that_two_members_lack_are_sent_only_once(void **unused)
 {
     struct kit k;
 
@@ -168,8 +168,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_member_keeps_snapshot_pieces_sent_to_another),
         cmocka_unit_test(snapshot_pieces_go_to_one_member_at_a_time),
-        cmocka_unit_test(a_silent_member_loses_its_turn),
-        cmocka_unit_test(missing_entries_are_sent_once_for_all),
+        cmocka_unit_test(an_unresponsive_member_gives_up_its_transfer_to_a_waiting_one),
+        cmocka_unit_test(entries_that_two_members_lack_are_sent_only_once),
         cmocka_unit_test(entries_are_resent_for_a_member_that_joined_later),
     };
 

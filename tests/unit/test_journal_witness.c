@@ -441,7 +441,7 @@ static void a12_a_damaged_batch_prevents_the_vote(void **unused)
 }
 
 /* The command is the first event after the disk has hung for a minute. */
-static void a12_no_event_counts_a_witness_that_has_timed_out(void **unused)
+static void a12_a_witness_that_has_timed_out_does_not_block_a_forced_quorum(void **unused)
 {
     static const uint32_t evicted[] = {1, JOURNAL_WITNESS_ID};
     struct journal_event force = {.type = JOURNAL_EV_FORCE, .force = {.given = evicted, .n = 2}};
@@ -500,7 +500,7 @@ int main(void)
         cmocka_unit_test(a12_a_late_read_replaces_no_newer_entry),
         cmocka_unit_test(a12_a_damaged_snapshot_prevents_the_vote),
         cmocka_unit_test(a12_a_damaged_batch_prevents_the_vote),
-        cmocka_unit_test(a12_no_event_counts_a_witness_that_has_timed_out),
+        cmocka_unit_test(a12_a_witness_that_has_timed_out_does_not_block_a_forced_quorum),
         cmocka_unit_test(a12_the_decision_follows_from_the_slots),
     };
 

@@ -18,7 +18,7 @@ static const char *const jobs[] = {"none",         "start",        "stop",      
                                    "resume",       "reset",        "migrate",     "probe",     "fence",
                                    "fence-status", "volume-start", "volume-stop", "lock-hold", "lock-try"};
 
-static void kinds_keep_their_numbers(void **unused)
+static void operation_and_job_kinds_keep_their_stored_numbers(void **unused)
 {
     (void)unused;
     for (size_t i = 0; i < sizeof ops / sizeof ops[0]; i++) {
@@ -90,7 +90,7 @@ static void each_command_has_a_handler(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(kinds_keep_their_numbers),
+        cmocka_unit_test(operation_and_job_kinds_keep_their_stored_numbers),
         cmocka_unit_test(an_unknown_kind_maps_to_none),
         cmocka_unit_test(each_operation_has_the_driver_functions_it_needs),
         cmocka_unit_test(each_vm_job_declares_the_claims_it_needs),

@@ -44,7 +44,7 @@ static void only_known_parameters_are_shown(void **state)
     }
 }
 
-static void commands_keep_all_but_their_secrets(void **state)
+static void only_the_secrets_in_a_command_are_masked(void **state)
 {
     static const char *const rows[][2] = {
         {"alert-add a program=/p recipient=https://h/x?a=b c d=e kind=vm kind=node",
@@ -166,7 +166,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_known_parameters_are_shown),
-        cmocka_unit_test(commands_keep_all_but_their_secrets),
+        cmocka_unit_test(only_the_secrets_in_a_command_are_masked),
         cmocka_unit_test(output_is_scrubbed),
         cmocka_unit_test(rows_of_older_versions_are_masked_when_read),
         cmocka_unit_test(a_long_explanation_is_masked),

@@ -242,7 +242,7 @@ static void a_membership_change_invalidates_a_power_off(void **state)
 }
 
 /* A10: creation needs all nodes, or a majority and an operator's command. */
-static void no_half_creates_a_cluster(void **state)
+static void half_of_the_nodes_cannot_create_a_cluster(void **state)
 {
     struct err err = ERR_INIT;
     struct kit k;
@@ -283,7 +283,7 @@ int main(void)
         cmocka_unit_test(the_next_fence_level_is_tried_after_a_failure),
         cmocka_unit_test(disk_fencing_cannot_break_the_tie),
         cmocka_unit_test(a_membership_change_invalidates_a_power_off),
-        cmocka_unit_test(no_half_creates_a_cluster),
+        cmocka_unit_test(half_of_the_nodes_cannot_create_a_cluster),
         cmocka_unit_test(a_witness_is_refused_beside_qnetd),
     };
 

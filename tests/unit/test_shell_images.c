@@ -85,7 +85,7 @@ static void recorded_image_times_apply_until_qemu_opens_the_files(void **state)
 }
 
 /* The agent may rely on what it has read of other VMs' disks only if it did so after the request. */
-static void other_disks_are_read_after_the_request(void **state)
+static void a_start_needs_a_scan_of_other_disks_newer_than_its_request(void **state)
 {
     unsigned long long before;
     struct kit k;
@@ -211,7 +211,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_an_operator_confirms_an_image),
         cmocka_unit_test(recorded_image_times_apply_until_qemu_opens_the_files),
-        cmocka_unit_test(other_disks_are_read_after_the_request),
+        cmocka_unit_test(a_start_needs_a_scan_of_other_disks_newer_than_its_request),
         cmocka_unit_test(an_overlay_search_serves_only_earlier_start_requests),
         cmocka_unit_test(one_overlay_search_serves_all_starts_of_a_command),
         cmocka_unit_test(a_stop_that_finds_a_lost_image_fails),

@@ -111,7 +111,7 @@ static void a_keeping_node_does_not_arm_a_useless_watchdog(void **state)
 }
 
 /* K3: the others might commit the entry after this node has lost contact with them. */
-static void the_lease_binds_as_soon_as_arming_is_proposed(void **state)
+static void a_node_obeys_its_lease_as_soon_as_it_proposes_to_arm_its_watchdog(void **state)
 {
     struct dog d;
     struct kit k;
@@ -304,7 +304,7 @@ int main(void)
         cmocka_unit_test(a_lost_nodes_heartbeat_is_not_answered),
         cmocka_unit_test(a_replayed_heartbeat_is_ignored),
         cmocka_unit_test(a_keeping_node_does_not_arm_a_useless_watchdog),
-        cmocka_unit_test(the_lease_binds_as_soon_as_arming_is_proposed),
+        cmocka_unit_test(a_node_obeys_its_lease_as_soon_as_it_proposes_to_arm_its_watchdog),
         cmocka_unit_test(a_node_acknowledges_a_stricter_policy),
         cmocka_unit_test(the_watchdog_follows_the_lease_until_it_is_disarmed),
         cmocka_unit_test(a_coordinator_that_counts_as_lost_does_not_answer_itself),

@@ -262,8 +262,8 @@ static bool lock_is_free(const struct fixture *f)
     return is_free;
 }
 
-/* N1: it must wait for those, and for no others. */
-static void a_restarted_daemon_sees_only_agents_that_may_act(void **state)
+/* N1: an idle agent was started early, and has not received its input. */
+static void a_restarted_daemon_waits_for_running_fence_agents_but_not_idle_ones(void **state)
 {
     struct fixture *f = *state;
     struct run_spec spec = {
@@ -336,7 +336,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_unneeded_agent_exits_without_acting, setup, teardown),
         cmocka_unit_test_setup_teardown(prestarted_agents_die_with_their_daemon, setup, teardown),
         cmocka_unit_test_setup_teardown(an_agent_whose_keeper_is_killed_does_not_act, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_restarted_daemon_sees_only_agents_that_may_act, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_restarted_daemon_waits_for_running_fence_agents_but_not_idle_ones,
+                                        setup, teardown),
         cmocka_unit_test_setup_teardown(a_keeper_passes_on_only_complete_input, setup, teardown),
         cmocka_unit_test_setup_teardown(an_agent_that_exits_early_is_started_again_when_needed, setup,
                                         teardown),
