@@ -96,6 +96,8 @@ struct cli_text {
 struct cli_text cli_format(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 /* A remark for people: standard error, not with --json or --xml. */
 void cli_note(const struct cli *c, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* The same for what programs must not miss: with --json or --xml, it goes into the document's "notices". */
+void cli_warn(const struct cli *c, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Asks before something is destroyed. 0, or RC_REFUSED with the error printed. */
 int cli_confirm(struct cli *c, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 

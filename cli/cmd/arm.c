@@ -22,7 +22,7 @@ static void warn_if_outage_stops_vms(struct cli *c)
         const char *action = out_text(group, "action");
 
         if (strcmp(action, "keep") != 0 && strcmp(action, "takeover") != 0) {
-            cli_note(c,
+            cli_warn(c,
                      "warning: a network outage still stops or pauses the VMs on %s; for details: clusterctl "
                      "quorum",
                      out_join(out_get(group, "nodes")));
@@ -38,14 +38,17 @@ static int run_disarm(struct cli *c)
 
     query_option(c, "for", args);
     rc = query_get(c, "disarm", args, &result, "pause high availability");
-    if (rc == 0 && !output_document(c, result, NULL)) {
+    if (rc == 0 && !c->json && !c->xml) {
         printf(
             "high availability is paused%s%s: nodes are not fenced and VMs are not restarted automatically\n",
             span ? " for " : "", span ? span : "");
         printf("%s\n", span ? "high availability resumes automatically after that time; to resume it "
                               "earlier: clusterctl arm"
                             : "to resume high availability: clusterctl arm");
+    }
+    if (rc == 0) {
         warn_if_outage_stops_vms(c);
+        (void)output_document(c, result, NULL);
     }
     json_object_put(result);
     return rc;

@@ -256,7 +256,7 @@ static int report_missing_replies(struct cli *c, const struct asked *nodes, unsi
         struct json_object *facts = out_get(nodes[i].result, "available");
 
         if (storage_reported_by_node(&nodes[i]) == NULL) {
-            cli_note(c, "warning: the storage of node '%s' is not listed: %s", nodes[i].host,
+            cli_warn(c, "warning: the storage of node '%s' is not listed: %s", nodes[i].host,
                      nodes[i].result == NULL ? out_clean(nodes[i].err.msg)
                      : facts == NULL         ? "its clusterd version is too old"
                                              : out_text(facts, "error"));

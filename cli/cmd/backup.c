@@ -149,10 +149,10 @@ static void warn_about_backup_location(struct cli *c, const char *dir, struct js
     struct stat at, other;
 
     if (stat(dir, &at) == 0 && stat("/", &other) == 0 && at.st_dev == other.st_dev) {
-        cli_note(c, "warning: '%s' is on this host's system disk; if that disk fails, the backup is lost",
+        cli_warn(c, "warning: '%s' is on this host's system disk; if that disk fails, the backup is lost",
                  dir);
     } else if (stat(volume, &other) == 0 && at.st_dev == other.st_dev) {
-        cli_note(
+        cli_warn(
             c, "warning: '%s' is on the same volume as the VM; if that volume fails, the backup is lost too",
             dir);
     }
@@ -182,10 +182,10 @@ static void print_backup_result(struct cli *c, struct json_object *result)
                timestamp_format(json_object_get_int64(json_object_array_get_idx(deleted, i)), false).text);
     }
     if (!out_is_null(result, "warning")) {
-        cli_note(c, "%s: warning: %s", c->arg[0], out_text(result, "warning"));
+        cli_warn(c, "%s: warning: %s", c->arg[0], out_text(result, "warning"));
     }
     if (!out_is_null(result, "damage")) {
-        cli_note(c, "%s: warning: %s", c->arg[0], out_text(result, "damage"));
+        cli_warn(c, "%s: warning: %s", c->arg[0], out_text(result, "damage"));
     }
     printf("%s: backup as of %s complete%s; '%s' on %s holds %lld recovery point%s\n", c->arg[0],
            timestamp_format(out_int(result, "time_ms"), false).text,

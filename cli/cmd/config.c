@@ -35,7 +35,7 @@ static int check_state(struct cli *c, struct json_object *quorum)
             "cannot export the configuration: this node has not received the cluster state yet");
     }
     if (!out_bool(quorum, "quorate")) {
-        cli_note(c,
+        cli_warn(c,
                  "warning: this node has no quorum, so it exports the configuration as of %s, which may be "
                  "out of date",
                  out_when(out_text(quorum, "time")));
@@ -170,7 +170,7 @@ static int check_alone(struct cli *c, struct config_file *f)
 static void print_warnings(const struct cli *c, const struct config_file *f)
 {
     for (size_t i = 0; i < out_length(f->warnings); i++) {
-        cli_note(c, "warning: %s", out_clean(text_at(f->warnings, i)));
+        cli_warn(c, "warning: %s", out_clean(text_at(f->warnings, i)));
     }
 }
 
@@ -266,7 +266,7 @@ static void check_definitions(struct cli *c, const struct changes *d)
         if (client_now_ms() > until) {
             unchecked++;
         } else if (definition_check_request(c, "vm add", d->v[i].args, &err) != 0) {
-            cli_note(c, "warning: VM '%s' cannot start: %s", d->v[i].name, err.msg);
+            cli_warn(c, "warning: VM '%s' cannot start: %s", d->v[i].name, err.msg);
         }
     }
     if (unchecked > 0) {

@@ -221,7 +221,7 @@ static int check_life(struct cli *c, const struct life *l)
                           "cannot force the quorum: %s may still be running: %s (A16)", out_join(l->alive),
                           l->said);
     }
-    cli_note(c, "warning: %s may still be running: %s", out_join(l->alive), l->said);
+    cli_warn(c, "warning: %s may still be running: %s", out_join(l->alive), l->said);
     cli_note(c,
              "no VM starts until each of these nodes is fenced, has rebooted and rejoined, or is confirmed "
              "to be off: clusterctl node confirm-down %s",

@@ -290,7 +290,7 @@ static int put_replication_options(struct cli *c, struct json_object *args)
         return cli_refuse(c, RC_USAGE, NULL, "--points is too large: " POINTS_LIMIT_TEXT, POINTS_KEPT_MAX);
     }
     if (out_int(args, "points") > POINTS_KEPT_MAX) {
-        cli_note(c, "warning: " POINTS_REDUCED_TEXT, POINTS_KEPT_MAX);
+        cli_warn(c, "warning: " POINTS_REDUCED_TEXT, POINTS_KEPT_MAX);
         put_int(args, "points", POINTS_KEPT_MAX);
     }
     query_option(c, "limit", args);

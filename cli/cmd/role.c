@@ -87,16 +87,14 @@ static int run_add(struct cli *c)
 {
     struct json_object *args = client_args("role", c->arg[0], NULL);
     const char *group = cli_value(c, "group");
-    int rc;
 
     query_fields(c, &role_type, args);
     query_option(c, "replace", args);
-    rc = query_change(c, "role add", args, "role", NULL, cli_flag(c, "replace") ? "saved" : "added");
-    if (rc == 0 && group_is_unknown(group)) {
-        cli_note(c, "warning: this host has no group '%s'; the role applies only on nodes that have it",
+    if (group != NULL && *group != '\0' && group_is_unknown(group)) {
+        cli_warn(c, "warning: this host has no group '%s'; the role applies only on nodes that have it",
                  group);
     }
-    return rc;
+    return query_change(c, "role add", args, "role", NULL, cli_flag(c, "replace") ? "saved" : "added");
 }
 
 static int run_remove(struct cli *c)

@@ -70,10 +70,10 @@ void life_find_signs(struct cli *c, struct json_object *quorum, const char *only
     }
     if (client_call(c, "quorum life", only_node != NULL ? client_args("node", only_node, NULL) : NULL, &found,
                     &err) != 0) {
-        cli_note(c, "warning: cannot check whether the absent nodes are still using the shared volumes: %s",
+        cli_warn(c, "warning: cannot check whether the absent nodes are still using the shared volumes: %s",
                  err.msg);
     } else if (out_length(out_get(found, "unread")) > 0) {
-        cli_note(c,
+        cli_warn(c,
                  "warning: cannot check whether the absent nodes are still using these volumes, because this "
                  "node cannot read them: %s",
                  out_join(out_get(found, "unread")));

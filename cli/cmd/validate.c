@@ -45,7 +45,7 @@ static int run_host_validation(struct cli *c)
     int rc;
 
     if (geteuid() != 0) {
-        cli_note(c, "warning: some tests of this host require root, and may fail without it");
+        cli_warn(c, "warning: some tests of this host require root, and may fail without it");
     }
     if (cli_flag(c, "timing")) {
         return run_timing_validation(c);

@@ -50,7 +50,7 @@ static enum spec_firmware choose_firmware(const struct creation *v, struct json_
     if (cli_flag(c, "firmware") || (needed == SPEC_BIOS) == (usual == SPEC_BIOS)) {
         return spec_parse_firmware(cli_value(c, "firmware"), usual);
     }
-    cli_note(c, "%s: the image boots with %s; to override that, use --firmware", c->arg[0],
+    cli_warn(c, "%s: the image boots with %s; to override that, use --firmware", c->arg[0],
              needed == SPEC_BIOS ? "BIOS" : "UEFI");
     return needed;
 }
@@ -63,7 +63,7 @@ static void describe_machine(struct creation *v, struct json_object *image)
 
     v->spec.os = spec_parse_os(cli_flag(c, "os") ? cli_value(c, "os") : detected, SPEC_LINUX);
     if (!cli_flag(c, "os") && v->spec.os != SPEC_LINUX) {
-        cli_note(c, "%s: using --os %s, because of the image's contents", c->arg[0], detected);
+        cli_warn(c, "%s: using --os %s, because of the image's contents", c->arg[0], detected);
     }
     v->profile = &profiles[v->spec.os];
     v->spec.firmware = choose_firmware(v, image);
@@ -119,7 +119,7 @@ static int open_image(struct creation *v, const char *location, struct json_obje
     }
     notes = get_json(*image, "notes");
     for (size_t i = 0; i < out_length(notes); i++) {
-        cli_note(c, "%s: %s", c->arg[0], out_clean(text_at(notes, i)));
+        cli_warn(c, "%s: %s", c->arg[0], out_clean(text_at(notes, i)));
     }
     return cli_flag(c, "dry-run") ? 0
                                   : call_reader(v, location, client_args("step", "verify", NULL), &verified);
@@ -176,7 +176,7 @@ static int add_empty_disk_and_medium(struct creation *v, const char *location)
     medium->boot_order = 2;
     if (v->spec.os == SPEC_WINDOWS && v->spec.firmware != SPEC_BIOS) {
         medium->serial = SPEC_INSTALLER_SERIAL;
-        cli_note(c,
+        cli_warn(c,
                  "%s: the first start answers the installer's \"Press any key\"; at a later start, press one "
                  "yourself: clusterctl vm screen %s",
                  c->arg[0], c->arg[0]);

@@ -170,7 +170,7 @@ static void warn_about_snapshots(struct cli *c, const struct domain_disk *disk)
     if (disk->writable && strcmp(disk->format, "qcow2") == 0 &&
         client_call(c, "vm snapshot list", client_args("vm", c->arg[0], NULL), &answer, &err) == 0 &&
         out_length(out_get(answer, "snapshots")) > 0) {
-        cli_note(c, "%s: warning: reverting to one of the VM's snapshots will not bring disk %s back",
+        cli_warn(c, "%s: warning: reverting to one of the VM's snapshots will not bring disk %s back",
                  c->arg[0], disk->target);
     }
 }

@@ -111,7 +111,7 @@ static int check_witness_volume(struct cli *c, const struct place *inspected_sto
                 "it is that node's own disk, which the other nodes access over the network");
         }
         if (i == 0 && strcmp(out_text(f, "type"), "fuse.glusterfs") == 0) {
-            cli_note(c,
+            cli_warn(c,
                      "warning: volume '%s' is on GlusterFS; the witness helps only if no brick of the volume "
                      "is on a cluster node",
                      inspected_storage->where);

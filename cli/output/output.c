@@ -8,6 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
+static struct json_object *notices; /* of cli_warn(), until a document is printed */
+
 struct json_object *output_error(const struct err *err, const char *msg)
 {
     struct json_object *e = json_object_new_object();
@@ -181,6 +183,23 @@ void cli_note(const struct cli *c, const char *fmt, ...)
     (void)fputc('\n', stderr);
 }
 
+void cli_warn(const struct cli *c, const char *fmt, ...)
+{
+    AUTO_FREE char *text = NULL;
+    va_list ap;
+
+    va_start(ap, fmt);
+    if (vasprintf(&text, fmt, ap) < 0) {
+        abort();
+    }
+    va_end(ap);
+    cli_note(c, "%s", text);
+    if (c->json || c->xml) {
+        notices = notices != NULL ? notices : json_object_new_array();
+        append_text(notices, text);
+    }
+}
+
 /* Fails because there is no terminal to prompt on. JSON and XML include the question, so that the calling
  * program can ask it. */
 static int fail_confirmation_without_terminal(struct cli *c, const struct err *err, const char *msg,
@@ -232,14 +251,20 @@ int cli_confirm(struct cli *c, const char *fmt, ...)
     free(msg);
     return rc;
 }
+
 bool output_document(const struct cli *c, struct json_object *document, const char *element)
 {
+    AUTO_JSON struct json_object *pending = STEAL(notices);
+
     if (c->json) {
+        if (pending != NULL && json_object_is_type(document, json_type_object)) {
+            put_json(document, "notices", STEAL(pending));
+        }
         printf("%s\n",
                json_object_to_json_string_ext(document, JSON_C_TO_STRING_PRETTY | JSON_C_TO_STRING_SPACED |
                                                             JSON_C_TO_STRING_NOSLASHESCAPE));
     } else if (c->xml) {
-        output_xml(document, element);
+        output_xml(document, element, pending);
     }
     return c->json || c->xml;
 }

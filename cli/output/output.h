@@ -9,14 +9,14 @@
 #include <stdint.h>
 
 /* Where asked for JSON or XML: prints the document and returns true. `element` names the XML element that the
- * document's members stand in; NULL: the root itself. */
+ * document's members stand in; NULL: the root itself. Adds the texts of cli_warn() to the document. */
 bool output_document(const struct cli *c, struct json_object *document, const char *element);
 
 /* {"code", "message", "hint"}; owned by the caller. */
 struct json_object *output_error(const struct err *err, const char *msg);
 
-/* The same as XML (output/xml.c), without asking what was asked for. */
-void output_xml(struct json_object *document, const char *element);
+/* The same as XML (output/xml.c), without asking what was asked for. `notices` may be NULL. */
+void output_xml(struct json_object *document, const char *element, struct json_object *notices);
 /* The same as libxml2's tree, owned by the caller. */
 struct _xmlDoc *output_tree(struct json_object *document, const char *element);
 

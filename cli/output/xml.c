@@ -117,12 +117,13 @@ xmlDoc *output_tree(struct json_object *document, const char *element)
     return doc;
 }
 
-void output_xml(struct json_object *document, const char *element)
+void output_xml(struct json_object *document, const char *element, struct json_object *notices)
 {
     xmlDoc *doc = output_tree(document, element);
     xmlChar *mem = NULL;
     int size = 0;
 
+    xml_add(xmlDocGetRootElement(doc), "notices", notices);
     xmlDocDumpFormatMemoryEnc(doc, &mem, &size, "UTF-8", 1);
     (void)fwrite(mem, 1, (size_t)size, stdout);
     xmlFree(mem);

@@ -16,7 +16,7 @@ static void warn_about_repeated_options(const struct cli *c, const struct comman
     {
         if (a->option != NULL && a->value != NULL && !a->many && !a->among &&
             cli_nth_value(c, a->option, 1) != NULL) {
-            cli_note(c, "warning: --%s is given more than once; only its last value is used", a->option);
+            cli_warn(c, "warning: --%s is given more than once; only its last value is used", a->option);
         }
     }
 }
@@ -28,7 +28,7 @@ static void note_decimal_size(const struct cli *c, const char *text)
 
     if (text != NULL && fnmatch("*[mgt]b", text, FNM_CASEFOLD) == 0 &&
         size_parse(text + (*text == '+'), 1, INT64_MAX, &bytes)) {
-        cli_note(c,
+        cli_warn(c,
                  "note: %s counts in powers of 1000, and is %" PRIu64 " MiB; for powers of 1024, write %.*s",
                  text, (bytes + MIB - 1) / MIB, (int)strlen(text) - 1, text);
     }
@@ -36,6 +36,9 @@ static void note_decimal_size(const struct cli *c, const char *text)
 
 void line_print_notes(const struct cli *c)
 {
+    if (c->worker != NULL && !c->json && !c->xml) { /* the user's clusterctl has printed them */
+        return;
+    }
     warn_about_repeated_options(c, c->command);
     warn_about_repeated_options(c, &command_globals);
     EACH_ARG(c->command, a)

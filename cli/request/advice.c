@@ -24,7 +24,7 @@ static void warn_if_name_needs_dns(const struct cli *c, const char *address, con
     AUTO_FREE char *hosts = fd >= 0 ? read_all(fd, HOSTS_FILE_MAX, &len) : NULL;
 
     if (dns_is_needed_for(address, hosts != NULL ? hosts : "")) {
-        cli_note(c,
+        cli_warn(c,
                  "warning: '%s' is not in " HOSTS_FILE ", so %s while DNS is down, for example if the name "
                  "server ran on the lost host. Add the name to " HOSTS_FILE
                  " on every node, or use the IP address",
@@ -130,7 +130,7 @@ static void print_uncopied_files(const struct cli *c, const struct domain *d)
         const struct domain_need *need = &needs.v[i];
 
         if (need->kind == NEED_FILE && !need_path_is_provided_by_distribution(need->name)) {
-            cli_note(c,
+            cli_warn(c,
                      "warning: %s '%s' is not copied. Keep a copy, and add it again after a failover or "
                      "restore: clusterctl vm edit %s",
                      need->what, out_clean(need->name), d->name);
@@ -141,7 +141,7 @@ static void print_uncopied_files(const struct cli *c, const struct domain *d)
 void advice_print_pending_changes(const struct cli *c, struct json_object *vm, const char *copy)
 {
     if (!out_is_null(vm, "next")) {
-        cli_note(c, "warning: %s omits the pending changes of VM '%s': %s", copy, out_text(vm, "name"),
+        cli_warn(c, "warning: %s omits the pending changes of VM '%s': %s", copy, out_text(vm, "name"),
                  out_text(vm, "next"));
     }
 }
@@ -172,7 +172,7 @@ void advice_print_backup_omissions(struct cli *c, const char *vm_name)
         const char *why = domain_why_disk_is_untracked(&d.disks[i]);
 
         if (why != NULL) {
-            cli_note(c, "warning: backups omit disk %s, because it is %s. Back it up from inside a guest",
+            cli_warn(c, "warning: backups omit disk %s, because it is %s. Back it up from inside a guest",
                      out_clean(d.disks[i].target), why);
         }
     }

@@ -14,7 +14,7 @@ static struct json_object *ask_node(struct cli *c, const char *command, struct j
     rc = client_call(c, command, json_object_get(args), &answer, &err);
     json_object_object_del(args, "check");
     if (rc == RC_FAILED || rc == RC_TIMED_OUT) {
-        cli_note(c, "warning: cannot check whether the definition can start: %s", err.msg);
+        cli_warn(c, "warning: cannot check whether the definition can start: %s", err.msg);
     }
     return rc == 0 ? json_object_get(answer) : NULL;
 }
@@ -22,7 +22,7 @@ static struct json_object *ask_node(struct cli *c, const char *command, struct j
 static void warn_about_missing(struct cli *c, struct json_object *answer, const char *key, const char *kind)
 {
     for (size_t i = 0; i < out_length(out_get(answer, key)); i++) {
-        cli_note(c, "warning: %s '%s' does not exist on node '%s'", kind,
+        cli_warn(c, "warning: %s '%s' does not exist on node '%s'", kind,
                  out_clean(text_at(out_get(answer, key), i)), out_text(answer, "node"));
     }
 }
@@ -35,7 +35,7 @@ int definition_check_request(struct cli *c, const char *command, struct json_obj
         return err_set(err, RC_BAD_INPUT, "libvirt rejects the definition: %s", out_text(answer, "invalid"));
     }
     if (!out_is_null(answer, "unsupported")) {
-        cli_note(c, "warning: node '%s' cannot start this definition: %s", out_text(answer, "node"),
+        cli_warn(c, "warning: node '%s' cannot start this definition: %s", out_text(answer, "node"),
                  out_text(answer, "unsupported"));
     }
     warn_about_missing(c, answer, "missing_files", "file");

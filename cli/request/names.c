@@ -383,7 +383,7 @@ static void warn_about_unknown_names(struct cli *c, const struct command_arg *a,
     for (unsigned i = 0; existing_names != NULL && i < c->args; i++) {
         if (!out_has(existing_names, c->arg[i]) && name_valid(c->arg[i])) {
             set_unknown_name_error_with_hint(c, a, existing_names, c->arg[i], err);
-            cli_note(c, "warning: %s, so the command would change nothing\nhint: %s", err->msg,
+            cli_warn(c, "warning: %s, so the command would change nothing\nhint: %s", err->msg,
                      out_clean(err->hint));
         }
     }

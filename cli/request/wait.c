@@ -547,7 +547,7 @@ static bool confirm_and_retry_vm_starts(struct batch *b)
         args = b->repeat != NULL ? json_object_get(b->repeat) : build_repeated_start(op);
         put_bool(args, "confirm_images", true);
         if (b->c->yes) {
-            cli_note(b->c, "warning: VM '%s': %s", out_text(op, "vm"), out_text(op, "error"));
+            cli_warn(b->c, "warning: VM '%s': %s", out_text(op, "vm"), out_text(op, "error"));
         }
         if (client_call(b->c, b->repeat != NULL ? b->c->command->name : "vm start", args, &result, &err) ==
             0) {

@@ -67,7 +67,7 @@ int setup_validate_hosts(struct cli *c, struct validation *v)
     validate_evaluate_collected_data(v);
     findings_remove_matching(&v->findings, is_ignored_by_setup);
     if (emulates) {
-        cli_note(c, "warning: KVM does not work on this node, so it is not required on the other hosts");
+        cli_warn(c, "warning: KVM does not work on this node, so it is not required on the other hosts");
         findings_remove_matching(&v->findings, is_kvm_test);
     }
     document = report_build_json(v);
@@ -79,7 +79,7 @@ int setup_validate_hosts(struct cli *c, struct validation *v)
         return rc;
     }
     if (cli_flag(c, "force")) {
-        cli_note(c, "warning: %u validation tests failed; continuing because of --force",
+        cli_warn(c, "warning: %u validation tests failed; continuing because of --force",
                  v->findings.count[FAILED]);
         return 0;
     }

@@ -202,7 +202,7 @@ static int add_link(struct change *ch)
         return ch->err.rc;
     }
     if (ask_all(ch, "link", client_args("step", "certify", NULL)) != 0) {
-        cli_note(ch->cli,
+        cli_warn(ch->cli,
                  "warning: a certificate lacks the new address; clusterd retries every five minutes: %s",
                  ch->err.msg);
     }

@@ -157,7 +157,7 @@ static void set_options(struct cli *c, unsigned level, struct json_object *optio
     setup_wait_for_feature_level(c, level);
     put_json(args, "set", options);
     if (client_call(c, "option set", args, &result, &err) != 0) {
-        cli_note(c, "warning: %s: %s", warning, err.msg);
+        cli_warn(c, "warning: %s: %s", warning, err.msg);
     }
 }
 

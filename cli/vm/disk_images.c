@@ -275,7 +275,7 @@ int images_confirm_stale_disk_use(struct cli *c, const char *vm, struct json_obj
         abort();
     }
     if (b.len > 1 && c->yes) {
-        cli_note(c, "warning: VM '%s': %s", vm, (const char *)b.data);
+        cli_warn(c, "warning: VM '%s': %s", vm, (const char *)b.data);
     } else if (b.len > 1) {
         rc = cli_confirm(c, "VM '%s': %s.", vm, (const char *)b.data);
     }

@@ -201,22 +201,22 @@ static void print_omissions(const struct domain_spec *spec, const struct new_dis
     const char *vm = out_text(n->request, "vm");
 
     for (size_t i = 0; i < out_length(notes); i++) {
-        cli_note(n->c, "%s: %s", vm, text_at(notes, i));
+        cli_warn(n->c, "%s: %s", vm, text_at(notes, i));
     }
     for (size_t i = 0; i < out_length(media); i++) {
         struct json_object *medium = json_object_array_get_idx(media, i);
 
         if (out_is_null(medium, "source")) {
-            cli_note(n->c, "%s: the ISO image '%s' is not imported, because it is not among the copied files",
+            cli_warn(n->c, "%s: the ISO image '%s' is not imported, because it is not among the copied files",
                      vm, get_text(medium, "name"));
         }
     }
     if (spec->cores == 0 && out_int(foreign, "cores") != 0) {
-        cli_note(n->c, "%s: the CPU topology is not kept, because it does not suit %u vCPUs", vm, spec->cpus);
+        cli_warn(n->c, "%s: the CPU topology is not kept, because it does not suit %u vCPUs", vm, spec->cpus);
     }
     for (const struct spec_drive *drive = spec->drive; drive < spec->drive + spec->drives; drive++) {
         if (spec_has_ide(spec) && strcmp(drive->bus, "sata") == 0 && drive->boot_order != 0) {
-            cli_note(n->c,
+            cli_warn(n->c,
                      "%s: drive %s is on SATA, for which an old guest needs a driver; IDE has only %d ports",
                      vm, drive->target, SPEC_IDE_PORTS);
         }
@@ -253,24 +253,24 @@ void import_devices_print(const struct import_devices *devices, const struct new
              firmware[spec->firmware], spec->drive[boot].target,
              controller_name(spec, spec->drive[boot].bus));
     if (out_is_null(foreign, "guest") && !cli_flag(n->c, "os")) {
-        cli_note(n->c, "%s: the operating system is not recognized; for Linux or Windows, add --os", vm);
+        cli_warn(n->c, "%s: the operating system is not recognized; for Linux or Windows, add --os", vm);
     }
     import_networks_print(&devices->networks, spec, n, foreign);
     print_omissions(spec, n, foreign);
     if (boot_controller_changes(spec, foreign, boot)) {
-        cli_note(
+        cli_warn(
             n->c,
             "%s: the disk controller changes; if the guest does not find its disk, see docs/from-vmware.md",
             vm);
     }
     if (spec->firmware != SPEC_BIOS) {
-        cli_note(
+        cli_warn(
             n->c,
             "%s: the UEFI boot entries are not imported; if the guest does not boot, see docs/from-vmware.md",
             vm);
     }
     if (spec->has_tpm) {
-        cli_note(n->c, "%s: the TPM is new and empty, so BitLocker or LUKS will ask for its recovery key",
+        cli_warn(n->c, "%s: the TPM is new and empty, so BitLocker or LUKS will ask for its recovery key",
                  vm);
     }
 }

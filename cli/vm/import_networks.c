@@ -235,7 +235,7 @@ void import_networks_print(const struct import_networks *networks, const struct 
         const unsigned number = networks->adapter[i] + 1;
 
         if (nic->network == NULL) {
-            cli_note(n->c,
+            cli_warn(n->c,
                      "%s: warning: %s interface%s stays disconnected, because its network '%s' was isolated; "
                      "import with --network '#%u=BRIDGE', or connect it later: clusterctl vm edit %s",
                      vm, nic->model, name, old, number, vm);
@@ -245,11 +245,11 @@ void import_networks_print(const struct import_networks *networks, const struct 
                      networks->place[i].is_down ? "; its link is down, as it was" : "");
         }
         if (nic->mac == NULL) {
-            cli_note(n->c, "%s: interface #%u gets a new MAC address, because the file states none", vm,
+            cli_warn(n->c, "%s: interface #%u gets a new MAC address, because the file states none", vm,
                      number);
         }
         if (spec->os == SPEC_LINUX && *name == '\0') {
-            cli_note(n->c, "%s: interface #%u may get another name in the guest", vm, number);
+            cli_warn(n->c, "%s: interface #%u may get another name in the guest", vm, number);
         }
     }
 }

@@ -105,7 +105,7 @@ static bool warn_if_uuid_is_taken(struct vm_import *im, const char *uuid)
     const struct cli_text owner = find_owner_of_uuid(im, uuid);
 
     if (owner.text[0] != '\0') {
-        cli_note(im->c, "%s: warning: the VM gets a new UUID, because %s belongs to %s",
+        cli_warn(im->c, "%s: warning: the VM gets a new UUID, because %s belongs to %s",
                  out_text(im->disks.request, "vm"), uuid, owner.text);
     }
     return owner.text[0] != '\0';
@@ -116,7 +116,7 @@ void import_keep_uuid(struct vm_import *im)
     const char *uuid = get_text(im->foreign, "uuid");
 
     if (uuid == NULL) {
-        cli_note(im->c, "%s: the VM gets a new UUID, because the file states none",
+        cli_warn(im->c, "%s: the VM gets a new UUID, because the file states none",
                  out_text(im->disks.request, "vm"));
     } else if (!warn_if_uuid_is_taken(im, uuid)) {
         (void)snprintf(im->disks.uuid, sizeof im->disks.uuid, "%s", uuid);

@@ -420,7 +420,7 @@ static int restore_source(struct vm_import *im, const struct warm *w, const char
         return 0;
     }
     if (cli_flag(im->c, "force")) {
-        cli_note(im->c, "%s: %s; delete the snapshots '%s' yourself", name, out_clean(err.msg),
+        cli_warn(im->c, "%s: %s; delete the snapshots '%s' yourself", name, out_clean(err.msg),
                  out_text(w->record, "snapshot"));
         return 0;
     }

@@ -256,7 +256,7 @@ static void warn_about_old_certificates(const struct new_disks *n)
     ssize_t size = fd >= 0 ? read(fd, variables, sizeof variables) : 0;
 
     if (size > 0 && memmem(variables, (size_t)size, certificate, strlen(certificate)) == NULL) {
-        cli_note(n->c,
+        cli_warn(n->c,
                  "%s: warning: this host's package ovmf lacks Microsoft's Secure Boot certificates of 2023; "
                  "if the guest needs them to boot, update ovmf first or use --firmware uefi",
                  vm_name(n));
@@ -296,7 +296,7 @@ int new_vm_add_defined(struct new_disks *n, const struct domain *d)
     struct json_object *request = new_vm_build_request(n, d);
 
     if (strcmp(out_text(n->place, "domain_type"), "qemu") == 0) {
-        cli_note(n->c, "%s: warning: no node has KVM, so the VM is emulated and will be slow", d->name);
+        cli_warn(n->c, "%s: warning: no node has KVM, so the VM is emulated and will be slow", d->name);
     }
     put_text(get_json(request, "set"), "cpu", "cluster");
     return new_vm_add(n, request);
