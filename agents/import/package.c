@@ -126,10 +126,10 @@ static int check_is_whole_disk(struct package *p, unsigned i, const struct untru
         return RC_BAD_INPUT;
     }
     part = image_neighbours_examine(&p->source.files, file, e);
-    if (part <= tolerated || (p->ignores_snapshots && part != IMAGE_TRUNCATED)) {
+    if (part <= tolerated) {
         return RC_OK;
     }
-    if (part == IMAGE_QCOW2_BASE && p->is_base_image) {
+    if ((p->ignores_snapshots && part != IMAGE_TRUNCATED) || (part == IMAGE_QCOW2_BASE && p->is_base_image)) {
         foreign_note(&p->vm, "warning: %s", e->msg);
         return RC_OK;
     }

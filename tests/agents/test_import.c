@@ -371,6 +371,7 @@ static void ignoring_snapshots_accepts_no_truncation(void **state)
     (void)state;
     ignores_snapshots = true;
     assert_int_equal(open_package(SNAPSHOT, "disk.vmdk"), RC_OK);
+    assert_non_null(strstr(package.vm.note[0], "newer.vmdk"));
     assert_fails(open_package(SNAPSHOT "; truncate -s 4M disk.vmdk", "newer.vmdk"), "cut", "incomplete");
     ignores_snapshots = false;
 }
