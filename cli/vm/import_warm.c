@@ -1,5 +1,6 @@
 #include "import_warm.h"
 
+#include <fnmatch.h>
 #include <string.h>
 
 #include "common/units.h"
@@ -339,9 +340,14 @@ int import_warm_copy(struct vm_import *im, const char *uri)
 
     if (slash == NULL || slash == uri + strlen(SCHEME) || slash[1] == '\0') {
         return cli_refuse(im->c, RC_USAGE, "use the form ssh://HOST/VM, with the VM's name in VMware",
-                          "'%s' is not a valid value for --from", uri);
+                          "'%s' is not a valid value for --from", import_reader_display_name(uri).text);
     }
     host = cli_format("%.*s", (int)(slash - uri), uri); /* ssh accepts this form, with a user and a port */
+    /* ssh would send it as part of the user name, which servers log. */
+    if (fnmatch(SCHEME "*:*@*", host.text, 0) == 0) {
+        return cli_refuse(im->c, RC_USAGE, "use the form ssh://USER@HOST/VM; ssh then asks for the password",
+                          "the value of --from must not contain a password");
+    }
     rc = open_source(im, host.text, slash + 1);
     rc = rc != 0 ? rc : import_choose_name(im, name);
     rc = rc != 0 ? rc : find_import(im, name, &w);
