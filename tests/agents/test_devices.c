@@ -296,7 +296,7 @@ static void the_hook_refuses_a_start_only_for_a_disk_in_use(void **unused)
          "OCF_ROOT=$D/ocf && begin() { sh $HOOK web1 prepare begin - <$1; } && begin xml && "
          "printf '#!/bin/sh\n[ \"$1\" = lock-disks ] && grep -q vg_san $OCF_RESKEY_config && exit $CODE\n' "
          ">ocf/resource.d/clusterd/VirtualMachine && chmod +x ocf/resource.d/clusterd/VirtualMachine && "
-         "for CODE in 0 1 126; do export CODE && begin xml; done && export CODE=4 && ! begin xml && "
+         "for CODE in 0 1 126; do export CODE && begin xml || exit; done && export CODE=4 && ! begin xml && "
          "echo \"<source file='/x'/>\" >other && begin other && [ -z \"$(ls run/hook.* 2>&-)\" ]");
 }
 
