@@ -99,12 +99,12 @@ class GuestCluster(Cluster):
             self.ctl("vm", "migrate", one.name, "--to", free, deadline_s=180)
             wait_until(f"etcd in {one.name} answers", lambda: self.etcd_status(one), 60)
 
-    def maintain(self, migrations, spread=True):
+    def maintain(self, migrations):
         self.migrate(migrations)
         for name in NAMES[:2]:
             node = self.vm(name)["node"]
             self.ctl("node", "drain", node, deadline_s=180)
-            check(not spread or len(self.places()) == 3, f"the members still run on three hosts: {self.places()}")
+            check(len(self.places()) == 3, f"the members still run on three hosts: {self.places()}")
             self.ctl("node", "resume", node, "--failback", "no", deadline_s=180)
         self.ctl("update", "--run", "/bin/true", "--reboot", "never", "--settle", "1s", deadline_s=900)
 
