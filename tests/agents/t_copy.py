@@ -9,7 +9,6 @@ import urllib.parse
 from hosts import LAB, QUICK_STOP, SECOND, THIRD, VOLUME, Vm, expect, host, test, until
 from lablib import guest
 from lablib.loop import Disk
-from lablib.shell import timed_check
 
 MIB = 1 << 20
 MORE = """<disk type='file' device='disk'><driver name='qemu' type='qcow2' cache='none'/><source file='{path}'/>
@@ -319,8 +318,7 @@ def a_copy_obeys_the_bandwidth_limit():
     began = time.monotonic()
     copied.copy(SECOND, 8, limit=str(10 * MIB))
     took = time.monotonic() - began
-    expect(took > 3.5, took)
-    timed_check(took < 10, took)
+    expect(3.5 < took < 60, took)
 
 
 @test

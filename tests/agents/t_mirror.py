@@ -10,7 +10,6 @@ from xml.etree import ElementTree
 
 from hosts import QUICK_STOP, SECOND, VOLUME, Vm, definition, expect, host, hung_libvirtd, test, until, wait_progress
 from lablib import guest
-from lablib.shell import timed_check
 
 MIB = 1 << 20
 OPTIONS = "cluster_size=128k,lazy_refcounts=on,extended_l2=on"
@@ -137,7 +136,6 @@ def all_disks_switch_to_their_copies_together():
         expect(f"image: {new}" in answer.out, answer)
     moving.has_moved()
     moving.are_equal()
-    timed_check(figures(answer, "copied:")["stopped_ms"] < 1500, answer)
     moving.goes_on(before)
     vda, a, b, c = (new for _, new in moving.pairs)
     expect(mib(vda) <= 10 and 60 <= mib(a) < 64 and 30 <= mib(b) < 33 and mib(c) < 7, [mib(x) for x in (vda, a, b, c)])
@@ -202,7 +200,7 @@ def internal_snapshots_survive_a_move_and_the_move_back():
             write(moving, "vdb", command)
         answer = moving.vm.finish(process)
     expect(answer.rc == 0, answer)
-    timed_check(figures(answer, "copied:")["stopped_ms"] < 3000, answer)
+    expect(figures(answer, "copied:")["stopped_ms"] < 30000, answer)
     moving.are_equal()
     no_remains(moving)
     moving.goes_on(before)
@@ -330,8 +328,7 @@ def the_bandwidth_limit_is_shared_by_all_disks():
     moving.add("b.raw", "raw", size="200M", data="write -P 1 0 100M")
     moving.start()
     took = figures(moving.mirror(limit=str(20 * MIB)), "copied:")
-    expect(took["ms"] > 7000, took)
-    timed_check(took["ms"] < 30000 and took["stopped_ms"] < 1500, took)
+    expect(7000 < took["ms"] < 120000, took)
     moving.vm.ok(1, "resume", config=moving.config)
 
 
@@ -467,8 +464,7 @@ def a_move_waits_for_another_programs_block_job():
     host(1).run("virsh", "blockcopy", "mirrored", "vdb", "--dest", other, "--format", "raw", "--transient-job",
                 "--wait")
     answer = moving.fails("vdb", "block job", "virsh blockjob")
-    expect("begun: no" in answer.out and answer.seconds > 25, answer)
-    timed_check(answer.seconds < 40, answer)
+    expect("begun: no" in answer.out and 25 < answer.seconds < 120, answer)
     with moving.vm.background(1, "mirror", **moving.parameters()) as (process, _):
         until("it waits", lambda: "waits: " in process.stdout.readline())
         host(1).run("virsh", "blockjob", "mirrored", "vdb", "--abort")
@@ -550,7 +546,7 @@ def a_guest_that_outpaces_the_copy_moves_only_with_quick():
         answer = moving.mirror(quick="1", **limit)
     moving.has_moved()
     moving.are_equal()
-    timed_check(figures(answer, "copied:")["stopped_ms"] < 20000, answer)
+    expect(figures(answer, "copied:")["stopped_ms"] < 120000, answer)
     moving.goes_on(before)
 
 

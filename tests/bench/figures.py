@@ -10,7 +10,10 @@ Job = collections.namedtuple("Job", "action subject began ended")
 JOB_LINE = re.compile(r"^(\w+ +\d+ \d\d:\d\d:\d\d)\.(\d{3}) \[info\] (started job|action) (\d+) \((\S+) '([^']*)'\) "
                       r"(?:finished )?on this node", re.MULTILINE)
 
+GROSS_RATIO, GROSS_SLACK_MS = 2, 200  # far outside the noise of a few pairs
+
 rows = []
+regressions = []  # with `run --check`, these fail the run
 
 
 def job_times(hosts, since_ms=0):
@@ -50,3 +53,9 @@ def compare(what, ours, bare, goal, against="bare"):
                          lambda ps: p50([p[0] for p in ps]) / max(p50([p[1] for p in ps]), 1e-9))
     row(what, f"{p50(ours):.0f} ms against {p50(bare):.0f} ms {against}: "
         f"{p50(ours) / max(p50(bare), 1e-9):.2f} x [{low:.2f}, {high:.2f}]", goal, f"{len(ours)} pairs")
+    check_median(what, ours, GROSS_RATIO * p50(bare) + GROSS_SLACK_MS)
+
+
+def check_median(what: str, values_ms: list[float], limit_ms: float) -> None:
+    if not p50(values_ms) <= limit_ms:  # also without any value
+        regressions.append(f"{what}: {p50(values_ms):.0f} ms; the limit is {limit_ms:.0f} ms")

@@ -4,7 +4,7 @@ cluster has one host, because more would only compete for the lab's two cores.""
 import time
 
 from disks import Disks
-from figures import compare, job_times, p50, row
+from figures import check_median, compare, job_times, p50, row
 
 GIB = 1024
 BARE = "/var/lib/clusterd/volumes/{volume}/bare1/disk.raw"
@@ -74,6 +74,7 @@ def storage(pairs, gib):
         stops = t.stops_ms("web1", since)
         row("storage live migration, the guest's stop", f"p50 {p50(stops):.0f} ms, longest {max(stops)} ms",
             "<= 300 ms", f"{len(stops)} moves")
+        check_median("storage live migration, the guest's stop", stops, 1500)
         took = {}
         for job in job_times(t.lab.hosts):
             took.setdefault(job.action, []).append(job.ended - job.began)

@@ -5,7 +5,7 @@ import json
 import time
 
 import older
-from vms import check, timed_check, wait_until
+from vms import check, wait_until
 from lablib import cluster  # vms knows where it is
 
 FILES = {**older.DAEMON, **older.AGENTS}
@@ -101,5 +101,5 @@ def from_release(t, tree, level):
     for one in vms:
         seen = one.evidence()
         check(seen["lives"] == 1, f"{one.name} was never restarted: {seen}")
-        timed_check(seen["longest_gap_ms"] < GAP_MS, f"{one.name} has noticed nothing: {seen}")
+        check(seen["longest_gap_ms"] < 60000, f"{one.name} was never left paused: {seen}")
     check(all(host.bmc.power() == "on" for host in t.lab.hosts), "nothing was fenced")

@@ -26,7 +26,8 @@ def run(*command, prefix=(), check=True, deadline_s=30, **options):
 
 
 def timed_check(condition, *what):
-    """A speed limit that is no safety rule. A busy machine misses it, so it fails a test only with `run --timed`."""
+    """A speed limit that is no safety rule. A busy machine misses it, so it fails a test only with `run --timed`,
+    and in the release gate's timed tests (tests/runner/release.py)."""
     if condition:
         return
     if os.environ.get("LAB_TIMED"):
