@@ -1,8 +1,8 @@
 # One fuzzer for each parser of bytes that others wrote; list names them all, the agents' as well. Each is a test
 # too: its corpus and some mutations of it, replayed. With --enable-fuzzers (and CC=clang) libFuzzer takes
-# replay.c's place: tests/fuzz/run for half a minute of each, tests/fuzz/long for hours.
+# replay.c's place: tests/fuzz/run for half a minute of each, tests/fuzz/long for longer.
 EXTRA_DIST += tests/fuzz/corpus tests/fuzz/list tests/fuzz/replay tests/fuzz/build tests/fuzz/run \
-	tests/fuzz/long tests/fuzz/RECORD
+	tests/fuzz/long
 if FUZZERS
 FUZZ_FLAGS = -fsanitize=fuzzer
 FUZZ_MAIN = tests/fuzz/fuzz.h

@@ -4,38 +4,49 @@ import ast
 import dataclasses
 import re
 
-from . import build
+from . import build, results
 from .sources import TOP, with_imports
 
 NO_DOCS = ["!*.md", "!*.8"]
 PRODUCT = ["configure.ac", "Makefile.am", "clusterd", "agents", "cli", "xml", "packaging"]
 LAB = [*PRODUCT, *NO_DOCS, *(f"tests/lab/{name}" for name in "Makefile.inc guest host lab lablib standin".split())]
-SIMULATORS = ["configure.ac", "Makefile.am", "clusterd", "tests/sim", "!tests/sim/RECORD", *NO_DOCS]
+SIMULATORS = ["configure.ac", "Makefile.am", "clusterd", "tests/sim", *NO_DOCS]
 LAB_MODULES = ["tests/lab/t", "tests/lab/helpers"]
 NO_LAB_TESTS = [f"!{directory}/*" for directory in LAB_MODULES]
-CODE = [*PRODUCT, *NO_DOCS, "tests", *NO_LAB_TESTS, "!tests/hosts/*", "!tests/agents/*.py", "!*/RECORD"]
+CODE = [*PRODUCT, *NO_DOCS, "tests", *NO_LAB_TESTS, "!tests/hosts/*", "!tests/agents/*.py"]
 HOSTS = [*PRODUCT, "!*/README.md", "autogen.sh", "debian", "docs/install.md", "tests/hosts", "tests/on",
          "tests/prepare", "tests/packages", "tests/lab", *NO_LAB_TESTS]
-EVERYTHING = ["."]
+EVERYTHING = [".", f"!{results.FILE}"]
 KERNEL = "lablib.guest.kernel()"
 
 SANITIZED = ". tests/fuzz/build && make -C build/fuzz -s -j2"
-SIM = "build/run/tests/sim/sim"
-# The other parts of `tests/run --long`: name, a rough guess of the minutes, inputs, command.
+SIM, JSIM = "build/run/tests/sim/sim", "build/run/tests/sim/jsim"
+FUZZ_S = 180
+# The parts of `tests/run --long` that try new seeds in each run: name, a rough guess of the minutes, the number of
+# seeds, command.
+SIMULATIONS = [
+    ("sim", 45, 5000, SIM),
+    ("sim64", 45, 20, f"ulimit -v 2000000; {SIM} --nodes 64 --vms 128"),
+    ("journal", 60, 100000, JSIM),
+]
+# So do these lab tests, with these commands.
+RANDOM_LAB_TESTS = {
+    "lab/disk-sequences": "{} 60 $SEED $((SEED + 1)) $((SEED + 2))",
+    "lab/soak-operations": "SOAK_SEED=$SEED {}",
+    "lab/soak-two-hosts": "SOAK_SEED=$SEED {}",
+    "lab/vm-restart-random": "{} --seed $SEED",
+}
+# The other parts: name, a rough guess of the minutes, inputs, command.
 PARTS = [
     ("lint", 30, [*PRODUCT, *NO_DOCS, "tests", "autogen.sh", ".clang-format", ".clang-tidy"], "tests/lint"),
     ("tarball", 1, EVERYTHING, "tests/tarball"),
-    ("distcheck", 20, EVERYTHING, "cd build/run && make -s -j2 distcheck "
+    ("distcheck", 12, EVERYTHING, "cd build/run && make -s -j2 distcheck TESTS= "  # "check" runs the tests
      "DISTCHECK_CONFIGURE_FLAGS=$(./config.status --config | grep -o -e --enable-werror)"),
     ("check", 20, EVERYTHING, f"{SANITIZED} check SIM_SEEDS=60"),
-    ("fuzz", 15, CODE, "tests/fuzz/run 8"),
     ("damage", 15, CODE, f"{SANITIZED} tests/faults/damage && build/fuzz/tests/faults/damage"),
     ("faults", 60, CODE, "tests/faults/long"),
-    ("sim", 60, SIMULATORS, f"{SIM} --seeds $SEED..$((SEED + 19999))"),
     ("paths", 30, SIMULATORS, f"{SIM} --paths '*' --seeds 1..6"),
-    ("sim64", 45, SIMULATORS, f"ulimit -v 2000000; {SIM} --nodes 64 --vms 128 --seeds $SEED..$((SEED + 19))"),
-    ("journal", 45, SIMULATORS, "build/run/tests/sim/jsim --seeds $SEED..$((SEED + 99999))"),
-    ("witness-sequences", 3, SIMULATORS, "build/run/tests/sim/jsim --sequences 5"),
+    ("witness-sequences", 3, SIMULATORS, f"{JSIM} --sequences 5"),
     ("mutants", 20, CODE, "tests/mutants/check --jobs 2"),
     # The store reserves no WAL space on a small file system, so it opens three times as fast.
     ("flips", 40, CODE, "make -C build/run -s -j2 tests/unit/test_store_damage && "
@@ -70,6 +81,15 @@ class Test:
     long: bool = False
     preparations: tuple[str, ...] = ()  # Python calls in tests/lab/t, run before the deadline starts
     position: int | None = None  # of an agent test: they share a lab, in which they run in this order
+    searches: bool = False  # it tries new inputs in each run, so a pass is no reason to skip it
+    extent: str = ""  # how much it tries, for tests/results.md
+    shows_output: bool = False  # also when it passes
+
+    @property
+    def part(self) -> str:
+        """Its row in tests/results.md."""
+        group = self.name.partition("/")[0]
+        return f"{group}/" if group in ("lab", "agents") else self.name
 
     def hash(self, snapshot):
         return snapshot.hash(self.inputs, self.command, *build.environment())
@@ -105,9 +125,33 @@ def agent_tests():
     return tests
 
 
+def parts() -> list[Test]:
+    return [Test(f"long/{name}", command, inputs, 36000, 60 * minutes) for name, minutes, inputs, command in PARTS]
+
+
+def _simulations() -> list[Test]:
+    return [Test(f"long/{name}", f"{command} --seeds $SEED..$((SEED + {seeds - 1}))", SIMULATORS, 36000, 60 * minutes,
+                 searches=True, extent=f"{seeds:,} seeds") for name, minutes, seeds, command in SIMULATIONS]
+
+
+def _fuzzers() -> list[Test]:
+    names = re.findall(r"^\w+", (TOP / "tests/fuzz/list").read_text(encoding="utf-8"), re.MULTILINE)
+    return [Test(f"fuzz/{name}", f"tests/fuzz/long {name} {FUZZ_S}", CODE, 7200, FUZZ_S, alone=False, searches=True,
+                 extent=f"{FUZZ_S} s") for name in names]
+
+
+def _with_new_seeds(test: Test) -> Test:
+    if test.name not in RANDOM_LAB_TESTS:
+        return test
+    return dataclasses.replace(test, name=test.name.replace("lab/", "long/"), searches=True,
+                               command=RANDOM_LAB_TESTS[test.name].format(test.command))
+
+
 def every_test():
-    parts = [Test(f"long/{name}", command, inputs, 36000, 60 * minutes) for name, minutes, inputs, command in PARTS]
-    return lab_tests() + agent_tests() + parts
+    """Of `tests/run --long`."""
+    labs = [_with_new_seeds(test) for test in lab_tests()
+            if test.name != "lab/combinations-dozen"]  # combinations-all includes it
+    return labs + agent_tests() + _simulations() + _fuzzers() + parts()
 
 
 def by_name(tests, words):

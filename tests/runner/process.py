@@ -46,6 +46,9 @@ class Process:
             return "failed"
         return {0: "passed", SKIPPED: "skipped"}.get(self.child.returncode, "failed")
 
+    def output(self) -> str:
+        return self.log.read_text(encoding="utf-8", errors="replace")
+
     def print_log(self):
-        lines = self.log.read_text(encoding="utf-8", errors="replace").splitlines()
+        lines = self.output().splitlines()
         print(*(f"    {line}" for line in [*lines[-100:], f"whole output: {self.log}"]), sep="\n", flush=True)

@@ -30,6 +30,9 @@ class Running:
     hash: str
     stamps: dict
 
+    def has_stale_sources(self) -> bool:
+        return Snapshot().stamps(self.test.inputs) != self.stamps
+
 
 def expected_s(record, test):
     return record.duration_s(test.name) or test.guessed_s
@@ -49,6 +52,8 @@ def take_down(lab):
 
 
 class Run:
+    """The release gate and the search override choose(), verdict(), ended() and conclude()."""
+
     def __init__(self, record, jobs, limit_s):
         self.record, self.jobs, self.end = record, jobs, time.monotonic() + limit_s
         self.logs = record.path.with_name(f"{record.path.name}-logs") / time.strftime(f"%F-%H%M%S-{os.getpid()}")
@@ -61,6 +66,29 @@ class Run:
 
     def interrupt(self, *_):
         self.interrupted = True
+
+    def choose(self, tests: list[catalog.Test], options: argparse.Namespace) -> list[catalog.Test]:
+        """The tests to run, in their order."""
+        snapshot = Snapshot()
+        resumes = self.is_recorded and not options.names and not options.again
+        due = [test for test in tests
+               if test.searches or not (resumes and self.record.has_passed(test.name, test.hash(snapshot)))]
+        if len(due) < len(tests):
+            print(f"{len(tests) - len(due)} tests have passed on these sources; --again repeats them.", flush=True)
+        return in_order(due, self.record, oldest_first=options.limit_s < math.inf)
+
+    def verdict(self, one: Running) -> tuple[str, str]:
+        """The outcome of a test that has ended, and a remark for its line."""
+        return one.process.outcome(), "" if one.process.stopped_at is None else " (deadline)"
+
+    def ended(self, one: Running, outcome: str | None) -> None:
+        """Called after each test. OUTCOME is None if the run was stopped during the test."""
+
+    def conclude(self, tests: list[catalog.Test]) -> int:
+        """Prints the totals, and returns the exit status."""
+        passed, failed = self.counts["passed"], self.counts["failed"]
+        print(f"{passed} passed, {failed} failed, {max(0, len(tests) - passed - failed)} skipped")
+        return 1 if failed or self.interrupted else 0
 
     def run(self, tests):
         if tests and self.end == math.inf and self._build():
@@ -170,23 +198,24 @@ class Run:
 
     def _finish(self, one):
         test, process = one.test, one.process
-        outcome, seconds = process.outcome(), time.monotonic() - process.begin
+        (outcome, remark), seconds = self.verdict(one), time.monotonic() - process.begin
         if test.position is None and not self.keeps_labs:
             take_down(one.lab)
         elif outcome == "failed":
             self._end_agents_lab()  # what the test has left behind must not fail the next one
         if self.interrupted and process.stopped_at is not None and process.stopped_at < process.deadline:
             print(f"stopped  {test.name}", flush=True)
+            self.ended(one, None)
             return
-        remark = "" if process.stopped_at is None else " (deadline)"
-        if Snapshot().stamps(test.inputs) != one.stamps:
+        if one.has_stale_sources():
             remark += " (not recorded: its sources changed meanwhile)"
         elif self.is_recorded:
             self.record.add(test.name, one.hash, outcome, seconds, process.log)
         self.counts[outcome] += 1
         print(f"{outcome}  {test.name}  {seconds:.1f} s{remark}", flush=True)
-        if outcome == "failed":
+        if outcome == "failed" or test.shows_output:
             process.print_log()
+        self.ended(one, outcome)
 
 
 def duration_s(text):
@@ -210,7 +239,7 @@ def option_parser(description):
     return parser
 
 
-def main(tests, options):
+def main(tests, options, kind=Run):
     """Returns the exit status."""
     if options.timed:
         os.environ["LAB_TIMED"] = "1"
@@ -221,22 +250,15 @@ def main(tests, options):
         return str(error)
     if build.source_directory() is None:
         return f"no build in {build.TREE}\nhint: run tests/prepare, or set LAB_BUILD to a build tree"
-    record, snapshot = Record(), Snapshot()
-    run = Run(record, 1 if options.timed else options.jobs, options.limit_s)
+    run = kind(Record(), 1 if options.timed else options.jobs, options.limit_s)
     if not run.is_recorded:
         print("The record is not used: LAB_KEEP is set, or LAB_BUILD is a build of another checkout.")
-    resumes = run.is_recorded and not options.names and not options.again
-    due = [test for test in tests if not (resumes and record.has_passed(test.name, test.hash(snapshot)))]
-    if len(due) < len(tests):
-        print(f"{len(tests) - len(due)} tests have passed on these sources; --again repeats them.", flush=True)
+    due = run.choose(tests, options)
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         if number != signal.SIGHUP or signal.getsignal(number) != signal.SIG_IGN:  # nohup
             signal.signal(number, run.interrupt)
-    run.run(in_order(due, record, oldest_first=options.limit_s < math.inf))
-
-    passed, failed = run.counts["passed"], run.counts["failed"]
+    run.run(due)
     left = len(due) - run.counts.total()
     if left > 0:
         print(f"{left} tests have not run: {'the run was stopped' if run.interrupted else 'they did not fit'}.")
-    print(f"{passed} passed, {failed} failed, {max(0, len(tests) - passed - failed)} skipped")
-    return 1 if failed or run.interrupted else 0
+    return run.conclude(tests)

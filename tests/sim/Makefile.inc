@@ -73,5 +73,4 @@ tests_sim_sim_LDADD = libshell.a libjournal.a libcore.a libcommon.a
 tests_sim_elections_LDFLAGS = $(tests_sim_sim_LDFLAGS)
 tests_sim_elections_LDADD = $(tests_sim_sim_LDADD)
 TESTS += tests/sim/check tests/sim/check_forced tests/sim/check_paths tests/sim/elections
-EXTRA_DIST += tests/sim/README.md tests/sim/check tests/sim/check_forced tests/sim/check_paths \
-	tests/sim/soak tests/sim/RECORD
+EXTRA_DIST += tests/sim/README.md tests/sim/check tests/sim/check_forced tests/sim/check_paths

@@ -277,24 +277,6 @@ static bool run_workers(struct range *g)
     return all;
 }
 
-/* A row of tests/sim/RECORD. */
-static bool record(const struct range *g, const char *path, const char *commit)
-{
-    FILE *f = fopen(path, "a");
-
-    if (f == NULL) {
-        perror(path);
-        return false;
-    }
-    (void)fprintf(f, "| %s | %llu..%llu | %llu | %u failed | ", commit, (unsigned long long)g->first,
-                  (unsigned long long)g->last, (unsigned long long)(g->last - g->first + 1), g->failures);
-    for (unsigned i = 0; i < g->failures && i < FAILURES_MAX; i++) {
-        (void)fprintf(f, "seed %llu: ? ", (unsigned long long)g->failed[i]);
-    }
-    (void)fprintf(f, "|\n");
-    return fclose(f) == 0;
-}
-
 /* Not every seed can force a quorum: a lost journal or a change of membership may come first. */
 static bool forced_often(const struct range *g, uint64_t seeds)
 {
@@ -306,7 +288,7 @@ static bool forced_often(const struct range *g, uint64_t seeds)
     return often;
 }
 
-static int run_range(struct range *g, const char *record_path, const char *commit)
+static int run_range(struct range *g)
 {
     uint64_t seeds = g->last - g->first + 1;
     bool plain = options.nodes == 0 && options.vms == 0 && options.events == 0 && options.chaos_ms == 0 &&
@@ -326,9 +308,6 @@ static int run_range(struct range *g, const char *record_path, const char *commi
     missing = cover_print(&g->sum.cover);
     print_stats(&g->sum);
     missing += print_missing(&g->sum);
-    if (record_path != NULL && !record(g, record_path, commit)) {
-        return 1;
-    }
     printf("sim: seeds %llu to %llu: %u failed, %.1f seeds/s, %.0f events/s\n", (unsigned long long)g->first,
            (unsigned long long)g->last, g->failures, (double)seeds / g->seconds,
            (double)g->sum.stats.events / g->seconds);
@@ -350,7 +329,7 @@ static int usage(void)
     (void)fprintf(
         stderr,
         "usage: sim [OPTIONS] --seed N [--trace | --shrink]\n"
-        "       sim [OPTIONS] --seeds A..B [--jobs J] [--first] [--record FILE --commit ID]\n"
+        "       sim [OPTIONS] --seeds A..B [--jobs J] [--first]\n"
         "       sim --paths PATTERN (--seed N | --seeds A..B) [--sample N] [--step N] [--fault PATTERN] "
         "[--trace]\n"
         "OPTIONS, instead of what the seed draws (a replay needs the same):\n"
@@ -366,7 +345,6 @@ struct args {
     struct range range;
     struct sweep_options sweep;
     bool one, traced, shrinks;
-    const char *record, *commit;
 };
 
 static bool number(const char *text, uint64_t *out)
@@ -421,12 +399,6 @@ static bool parse_value(struct args *a, const char *name, const char *value)
         a->sweep.step = (unsigned)n;
     } else if (strcmp(name, "--sample") == 0) {
         a->sweep.sample = (unsigned)n;
-    } else if (strcmp(name, "--record") == 0) {
-        a->record = value;
-        ok = true;
-    } else if (strcmp(name, "--commit") == 0) {
-        a->commit = value;
-        ok = true;
     } else {
         return false;
     }
@@ -455,8 +427,7 @@ static int run_one(const struct args *a)
 
 int main(int argc, char **argv)
 {
-    static struct args a = {
-        .range = {.first = 1, .last = 200, .jobs = 2}, .sweep.faults = "*", .commit = "?"};
+    static struct args a = {.range = {.first = 1, .last = 200, .jobs = 2}, .sweep.faults = "*"};
 
     for (int i = 1; i < argc; i++) {
         if (strcmp(argv[i], "--trace") == 0) {
@@ -479,5 +450,5 @@ int main(int argc, char **argv)
         a.sweep.traced = a.traced;
         return sweep(&a.sweep, a.range.first, a.range.last);
     }
-    return a.one ? run_one(&a) : run_range(&a.range, a.record, a.commit);
+    return a.one ? run_one(&a) : run_range(&a.range);
 }
