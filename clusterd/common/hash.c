@@ -25,7 +25,7 @@ static inline struct sip sip_round(struct sip v)
     return v;
 }
 
-static struct sip sip_word(struct sip v, uint64_t m)
+static inline struct sip sip_word(struct sip v, uint64_t m)
 {
     v.d ^= m;
     v = sip_round(sip_round(v));

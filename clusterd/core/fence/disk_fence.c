@@ -28,7 +28,12 @@ unsigned count_power_fences(const struct state *s, uint32_t node)
 
 bool node_has_disk_fence(const struct state *s, uint32_t node)
 {
-    return state_fences_of(s, node) > count_power_fences(s, node);
+    for (unsigned i = 0; i < s->fences; i++) {
+        if ((s->fence[i]->nodes & NODE_BIT(node)) != 0 && fence_blocks_disks(s, s->fence[i])) {
+            return true;
+        }
+    }
+    return false;
 }
 
 const struct fence_device *fence_next_power_device(const struct state *s, uint32_t node, uint32_t fence_level,

@@ -108,7 +108,9 @@ static uint64_t last_contact_in_active_term_ms(const struct lease *l)
  */
 static uint64_t last_renewal_by_term_ms(const struct lease *l)
 {
-    return has_disk_fence_timer(l) ? l->term_ms : MAX(last_contact_in_active_term_ms(l), l->term_ms);
+    uint64_t contact = last_contact_in_active_term_ms(l);
+
+    return contact <= l->term_ms || has_disk_fence_timer(l) ? l->term_ms : contact;
 }
 
 /* D7: with a disk fence, the ring must have been without a coordinator for a while. The next one then
@@ -150,7 +152,7 @@ static uint64_t own_last_contact_ms(const struct lease *l)
     uint64_t heard = combine_term_and_ring_contact(l, last_renewal_by_term_ms(l), l->gathered_ms);
     uint64_t held = l->pulse->held_ms != 0 ? l->pulse->held_ms + PULSE_LATE_MS : 0;
 
-    if (lease_is_renewed_by_heartbeats(l) && (l->pulse->bound || held > heard)) {
+    if ((l->pulse->bound || held > heard) && lease_is_renewed_by_heartbeats(l)) {
         return held < l->base->now ? held : l->base->now;
     }
     return l->pulse->bound && held < heard ? held : heard; /* a watchdog needs answered heartbeats (W1) */
@@ -189,7 +191,10 @@ static uint64_t inherited_contact_ms(const struct lease *l)
 
 uint64_t lease_last_contact_ms(const struct lease *l)
 {
-    return MAX(own_last_contact_ms(l), inherited_contact_ms(l));
+    uint64_t own = own_last_contact_ms(l);
+
+    /* An inherited contact is never later than this daemon's start. */
+    return own >= l->started_ms ? own : MAX(own, inherited_contact_ms(l));
 }
 
 static void save_contact_if_due(struct lease *l)
