@@ -480,6 +480,7 @@ void drive_heal(uint64_t number);
 void drive_storm(uint64_t number, uint64_t left);
 void drive_liveness(void);
 void drive_break(struct host *h); /* for good */
+void drive_end_guest(struct host *h, int vm);
 
 /* sim_fool.c */
 void fool_decides(struct host *h); /* whoever leads does, whichever host it is said of */

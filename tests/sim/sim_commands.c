@@ -388,6 +388,7 @@ void commands_draw(struct host *h)
     for (int i = 0; i < 3; i++) {
         create_draw_command();
     }
+    pending_draw_command();
 }
 
 void operator_together(struct host *h, int vm)

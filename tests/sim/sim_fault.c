@@ -79,23 +79,28 @@ static void libvirt_restart(struct host *h)
     }
 }
 
+void drive_end_guest(struct host *h, int vm)
+{
+    sim.stats.guests_ended++;
+    sim.vm[vm].crashes++;
+    world_set(vm, h->id, Q_NONE);
+    if (chance(300)) {
+        sim.stats.guests_shut_down++;
+        sim.vm[vm].shut_down |= NODE_BIT(h->id + 1);
+    } else {
+        sim.vm[vm].crashed |= NODE_BIT(h->id + 1);
+    }
+    if (chance(800) && daemon_enter(h)) {
+        shell_look(h->sh);
+        daemon_left(h);
+    }
+}
+
 static void guest_end(struct host *h)
 {
     for (int vm = 0, i = (int)draw((uint64_t)sim.vms); vm < sim.vms; vm++, i = (i + 1) % sim.vms) {
         if (sim.vm[i].q[h->id] == Q_RUNNING && !h->paused) {
-            sim.stats.guests_ended++;
-            sim.vm[i].crashes++;
-            world_set(i, h->id, Q_NONE);
-            if (chance(300)) {
-                sim.stats.guests_shut_down++;
-                sim.vm[i].shut_down |= NODE_BIT(h->id + 1);
-            } else {
-                sim.vm[i].crashed |= NODE_BIT(h->id + 1);
-            }
-            if (chance(800) && daemon_enter(h)) {
-                shell_look(h->sh);
-                daemon_left(h);
-            }
+            drive_end_guest(h, i);
             return;
         }
     }

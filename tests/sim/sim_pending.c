@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/op/op.h"
+#include "sim_operator.h"
 
 #define FLAW "<!-- flaw "
 
@@ -27,7 +28,7 @@ bool pending_fail_start(struct agent *a)
     if (a->flaw == 0) {
         return false;
     }
-    if (chaos() && chance(800)) {
+    if (chaos() && chance(900)) {
         agent_say(a, "ran: no\n");
     } else {
         sim.vm[a->vm].flaw_that_ran = a->flaw; /* if only for a moment */
@@ -36,6 +37,51 @@ bool pending_fail_start(struct agent *a)
         agent_failed(a, "its definition has a flaw");
     }
     return chaos();
+}
+
+static bool has_flawed_edit(const struct vm *vm)
+{
+    return vm->next != NULL && pending_flaw(vm->next->xml) != 0;
+}
+
+/* Returns a running VM without an operation, if possible one with a flawed edit, or -1. */
+static int choose_running_vm(const struct state *st)
+{
+    int chosen = -1;
+
+    for (int i = 0; i < sim.vms; i++) {
+        const struct vm *vm = state_vm(st, sim.vm[i].name);
+
+        if (vm != NULL && vm->claims == 1 && vm->op == 0 && sim.vm[i].q[vm->claim[0].node - 1] == Q_RUNNING &&
+            (chosen < 0 || has_flawed_edit(vm))) {
+            chosen = i;
+        }
+    }
+    return chosen;
+}
+
+/* Random commands and faults almost never hit the same VM in this order. */
+void pending_draw_command(void)
+{
+    struct host *h = sim.seed % 4 == 1 ? operator_host() : NULL;
+    int chosen = h != NULL ? choose_running_vm(shell_state(h->sh)) : -1;
+    const struct vm *vm;
+    struct host *owner;
+    struct event e;
+
+    if (chosen < 0) {
+        return;
+    }
+    vm = state_vm(shell_state(h->sh), sim.vm[chosen].name);
+    owner = &sim.hosts[vm->claim[0].node - 1];
+    if (has_flawed_edit(vm) && !owner->paused) {
+        drive_end_guest(owner, chosen);
+    } else if (shell_state(h->sh)->level >= event_level(EV_VM_FALLBACK)) {
+        event_init(&e, EV_NONE);
+        text_copy(e.subject, sizeof e.subject, vm->name);
+        commands_edit(&e, vm);
+        operator_asks(h, &e);
+    }
 }
 
 /* Applies the event as the coordinator's, and frees it. */
