@@ -580,10 +580,31 @@ static bool ends_with_reason_and_exit(const char *log, size_t left, const char *
            line_time(exit_line) - line_time(shut_line) <= SIGNAL_DELAY_S;
 }
 
+/* Returns true if libvirtd died between its reason and the signal, and the next one killed QEMU immediately.
+ * That one logs "crashed" because it cannot reach the monitor, so it has not resumed the guest (S7). */
+static bool was_killed_by_next_libvirtd(const char *log, size_t left, const char *reason)
+{
+    size_t exit_len, crash_len, shut_len;
+    const char *exit_line = take_last(log, &left, &exit_len);
+    const char *crash_line = take_last(log, &left, &crash_len);
+    const char *shut_line = take_last(log, &left, &shut_len);
+
+    return line_has(exit_line, exit_len, "terminating on signal") &&
+           line_gives_reason(crash_line, crash_len, "crashed") &&
+           line_gives_reason(shut_line, shut_len, reason) &&
+           line_time(exit_line) - line_time(shut_line) <= SIGNAL_DELAY_S;
+}
+
 bool ending_reason_is(const char *log, const char *reason)
 {
     size_t left = strlen(log), len;
 
+    if (left > 0 && log[left - 1] == '\n') {
+        left--;
+    }
+    if (was_killed_by_next_libvirtd(log, left, reason)) {
+        return true;
+    }
     while (left > 0) {
         const char *line = take_last(log, &left, &len);
 

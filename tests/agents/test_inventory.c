@@ -208,6 +208,13 @@ static void the_last_shutdown_reason_is_read_from_the_log(void **unused)
         ENDED "saved\n2026-12-18T00:16:10.1Z qemu: terminating on signal 15\n" ENDED "unknown\n", "saved"));
     assert_false(ending_reason_is(
         ENDED "saved\n2026-12-18T00:17:10.1Z qemu: terminating on signal 15\n" ENDED "unknown\n", "saved"));
+    /* The next libvirtd has killed QEMU: immediately, or after the guest may have run. */
+    assert_true(ending_reason_is(
+        ENDED "saved\n" ENDED "crashed\n2026-12-18T00:16:10.1Z qemu: terminating on signal 15\n", "saved"));
+    assert_false(ending_reason_is(
+        ENDED "saved\n" ENDED "crashed\n2026-12-18T00:17:10.1Z qemu: terminating on signal 15\n", "saved"));
+    assert_false(ending_reason_is(
+        ENDED "saved\n" ENDED "daemon\n2026-12-18T00:16:10.1Z qemu: terminating on signal 15\n", "saved"));
     assert_false(ending_reason_is("", "saved"));
     assert_false(ending_was("no such domain", "saved", 0));
 }
