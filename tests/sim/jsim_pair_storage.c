@@ -59,6 +59,9 @@ static void fast(struct node *lead)
 
 static void slow(struct node *lead)
 {
+    /* Frequent snapshots can outrun the survivor's copy. It then writes a new one before its first commit. */
+    uint64_t new_copy_ios = sim.snapshot_entries < 20 ? 3 : 0;
+
     set_latency(chance(500) ? 2000 : 500 + draw(1500));
     pair_work(20, 100, 1000);
     pair_run(draw(6000));
@@ -68,7 +71,7 @@ static void slow(struct node *lead)
         return;
     }
     pair_crash(lead, DETECTION_MS);
-    pair_expect_takeover(pair_other(lead), 13 * sim.witness_write_ms + 500);
+    pair_expect_takeover(pair_other(lead), (13 + new_copy_ios) * sim.witness_write_ms + 500);
 }
 
 /* Both nodes boot without a network, and compete for the vote. */
