@@ -15,6 +15,15 @@
 #define TAR_BLOCK    512
 #define UNPACKED_MAX (1 << 20)
 
+/* libarchive reserves as much memory as a 7z header states, and never touches it. ASAN would. */
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+const char *__asan_default_options(void);
+const char *__asan_default_options(void)
+{
+    return "max_allocation_size_mb=256:allocator_may_return_null=1";
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+
 /* Mutations would otherwise never get past a header's checksum. */
 static void repair_checksums(uint8_t *data, size_t size)
 {
