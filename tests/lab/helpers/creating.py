@@ -25,8 +25,9 @@ SLOW_QEMU_IMG = """#!/bin/sh
 exec /usr/bin/qemu-img "$@"
 """
 SLOW_QEMU_NBD = """#!/bin/sh
-exec /usr/bin/qemu-nbd --object throttle-group,id=slow,x-bps-total=8388608 --image-opts \\
-    "driver=throttle,throttle-group=slow,file.driver=$2,file.file.filename=$4"
+for image; do :; done
+exec /usr/bin/qemu-nbd --allocation-depth --object throttle-group,id=slow,x-bps-total=8388608 --image-opts \\
+    "driver=throttle,throttle-group=slow,file.driver=$2,file.file.filename=$image"
 """
 SLOW_COMMAND = """exec </dev/null >/run/slow/output 2>&1
 PATH=/run/slow:$PATH setsid -w sh -c 'echo $$ >/run/slow/pid; exec clusterctl "$@"' sh "$@"
