@@ -368,7 +368,7 @@ static bool free_space_by_pruning(const struct backup *b)
            list_length(b->deleted_ms) > 0;
 }
 
-static void name_deleted_points(const struct backup *b)
+static void log_deleted_points(const struct backup *b)
 {
     for (size_t i = 0; i < list_length(b->deleted_ms); i++) {
         time_t seconds = (time_t)(json_object_get_int64(json_object_array_get_idx(b->deleted_ms, i)) / 1000);
@@ -503,12 +503,12 @@ int backup_create(struct json_object *request, struct json_object *result, struc
         rc = add_recovery_point(b, result, e);
     }
     if (rc != RC_OK) {
-        name_deleted_points(b);
+        log_deleted_points(b);
         backup_report_local_state(request, "failed", e->msg);
         return rc;
     }
     if (get_json(request, "request") != NULL) {
-        name_deleted_points(b); /* in the service's log */
+        log_deleted_points(b); /* in the service's log */
     }
     backup_report_local_state(request, "done", NULL);
     return RC_OK;

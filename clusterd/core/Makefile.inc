@@ -14,7 +14,7 @@ libcore_a_SOURCES = \
 	clusterd/core/apply/node.c \
 	clusterd/core/apply/op.c \
 	clusterd/core/apply/pace.c \
-	clusterd/core/apply/result.c \
+	clusterd/core/apply/result.c clusterd/core/apply/result.h \
 	clusterd/core/apply/rule.c \
 	clusterd/core/apply/vm.c \
 	clusterd/core/apply/volume.c \

@@ -180,8 +180,7 @@ static int fill_directory(struct call *c)
     return arg_text(c, "to") != NULL ? event_put(&c->event, "dir", arg_text(c, "to")) : 0;
 }
 
-/* For the audit trail. */
-static int name_deleted_points(struct call *c)
+static int fill_audit_text(struct call *c)
 {
     AUTO_JSON struct json_object *points = view_backup_points(arg_text(c, "deleted"));
     char text[2 * EVENT_VALUE_MAX] = "deleted recovery points:", when[32];
@@ -213,7 +212,7 @@ static int fill_details(struct call *c)
             return rc;
         }
     }
-    return name_deleted_points(c);
+    return fill_audit_text(c);
 }
 
 static int handle_backup_report(struct call *c, struct json_object **result)

@@ -1,4 +1,6 @@
 /* result.c - what came of a job, or that nothing was heard of it in time. */
+#include "core/apply/result.h"
+
 #include "core/alert/alert.h"
 #include "core/fence/lock_release.h"
 #include "core/op/create.h"
@@ -41,9 +43,9 @@ static void op_failed_try(const struct state *s, struct vm *vm, struct op *o, co
     }
 }
 
-static bool says_no(const struct apply *a, const char *key)
+bool result_says_no(const struct event *e, const char *key)
 {
-    const char *value = a->s->level >= 2 ? event_get(a->e, key) : NULL;
+    const char *value = event_get(e, key);
 
     return value != NULL && strcmp(value, "no") == 0;
 }
@@ -53,6 +55,7 @@ static void result_migrate(struct apply *a, struct vm *vm, const struct job *j)
 {
     struct claim *to = vm_claim(vm, j->to), *from = vm_claim(vm, j->node);
     const struct node *n = state_node(a->s, j->to);
+    const bool explains_failure = a->s->level >= 2 && a->e->num != 0;
 
     if (event_get(a->e, "network") != NULL) { /* another one than was decided on */
         network_record_on_op(a->s, j->op, event_get(a->e, "network"));
@@ -66,15 +69,15 @@ static void result_migrate(struct apply *a, struct vm *vm, const struct job *j)
             processor_record_vm_host_cpu(a->s, vm, to);
         }
         vm->owner = j->to;
-    } else if (a->e->num != 0 && says_no(a, "begun") && to != NULL && from != NULL && to->index == j->id) {
+    } else if (explains_failure && result_says_no(a->e, "begun") && to != NULL && from != NULL && to->index == j->id) {
         from->half = false;
         to->from = 0;
         claim_seen(a, vm, to,
                    OBS_ABSENT); /* C1: nothing went there, and the claim was entered for this alone */
-    } else if (a->e->num != 0 && says_no(a, "switched") && from != NULL) {
+    } else if (explains_failure && result_says_no(a->e, "switched") && from != NULL) {
         from->half = false; /* the target's half never ran; whether it is gone has yet to be seen */
     }
-    if (a->s->level >= 2 && a->e->num != 0 && a->e->obs == OBS_ABSENT && event_get(a->e, "ended") != NULL) {
+    if (explains_failure && a->e->obs == OBS_ABSENT && event_get(a->e, "ended") != NULL) {
         (void)vm_shut_down(vm, j->op); /* a move is no reason for a guest to shut down */
     }
 }

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "core/apply/result.h"
 #include "core/op/op.h"
 #include "core/site/site.h"
 #include "core/storage_move/copy.h"
@@ -294,8 +295,8 @@ static void record_success(struct apply *a, struct vm *vm, struct op *o, uint32_
 void disk_change_apply_job_result(struct apply *a, struct vm *vm, const struct job *j)
 {
     struct op *o = state_op(a->s, j->op);
-    const char *begun = event_get(a->e, "begun"), *why = a->e->text != NULL ? a->e->text : NO_REASON(a->s);
-    bool untouched = begun != NULL && strcmp(begun, "no") == 0;
+    const char *why = a->e->text != NULL ? a->e->text : NO_REASON(a->s);
+    bool untouched = result_says_no(a->e, "begun");
 
     if (o == NULL || o->id != vm->op) {
         return;

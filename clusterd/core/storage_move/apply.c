@@ -1,4 +1,5 @@
 /* apply.c - applies the jobs and results of a storage migration to the VM's list of files (D2, D3). */
+#include "core/apply/result.h"
 #include "core/storage_move/copy.h"
 #include "core/op/op.h"
 #include "core/op/storage_firmware.h"
@@ -270,7 +271,7 @@ static bool agent_child_might_still_run(const struct apply *a)
 bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
 {
     struct vm_copy *c = vm->copy;
-    const char *begun = event_get(a->e, "begun"), *why = NULL;
+    const char *why = NULL;
 
     if (c != NULL && j->kind == JOB_MIGRATE && (j->flags & EVF_FOLLOWS) != 0 && a->e->num == 0) {
         /* The VM is paused on the target node, with new firmware files. Keep it paused until its committed
@@ -291,7 +292,7 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
         why = a->e->text ? a->e->text : NO_REASON(a->s);
     }
     if (j->kind == JOB_MIRROR || j->kind == JOB_SETTLE) {
-        bool untouched = j->kind == JOB_MIRROR && why != NULL && begun != NULL && strcmp(begun, "no") == 0;
+        bool untouched = j->kind == JOB_MIRROR && why != NULL && result_says_no(a->e, "begun");
 
         c->unsettled = vm->claims != 0 && !untouched && !result_confirms_which_files_vm_uses(a, vm);
         if (why == NULL && c->unsettled && j->kind == JOB_SETTLE) {

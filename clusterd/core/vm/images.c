@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/apply/result.h"
 #include "core/op/op.h"
 
 /* ---- the record of the image files that a VM last ran on ---- */
@@ -441,8 +442,8 @@ void images_count_vm_launch(const struct apply *a, struct vm *vm, enum job_kind 
  * the VM starts as soon as the right file is back. */
 static bool handle_launch_result(struct apply *a, struct vm *vm, struct op *o)
 {
-    const char *begun = event_get(a->e, "begun"), *why = a->e->text != NULL ? a->e->text : "";
-    bool untouched = a->e->num != 0 && begun != NULL && strcmp(begun, "no") == 0;
+    const char *why = a->e->text != NULL ? a->e->text : "";
+    bool untouched = a->e->num != 0 && result_says_no(a->e, "begun");
     bool refused = untouched && image_error_needs_confirmation(why);
 
     vm->images.launches -= untouched && vm->images.launches > 0;

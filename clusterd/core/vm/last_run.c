@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/apply/result.h"
 #include "core/op/disk_change.h"
 #include "core/op/op.h"
 #include "core/storage_move/copy.h"
@@ -245,13 +246,6 @@ const char *last_run_why_dropped(const struct vm *vm)
     };
 
     return reasons[vm->last_run.dropped];
-}
-
-static bool result_says_no(const struct event *e, const char *key)
-{
-    const char *value = event_get(e, key);
-
-    return value != NULL && strcmp(value, "no") == 0;
 }
 
 void last_run_record_job_result(const struct apply *a, struct vm *vm, const struct job *j)
