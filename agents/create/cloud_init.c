@@ -35,9 +35,15 @@ static int copy_as_raw_file(const char *disk, const char *format, const char *to
     const struct qemu_img_convert copy = {
         .source = source, .source_format = format, .target = to, .target_format = "raw", .force_share = true};
     bool activated = false;
-    int rc = source != NULL ? target_activate_logical_volume(disk, &activated, e) : e->rc;
+    int rc;
 
-    rc = rc == RC_OK ? qemu_img_convert(&copy, e) : rc;
+    if (source == NULL) {
+        return e->rc;
+    }
+    rc = target_activate_logical_volume(disk, &activated, e);
+    if (rc == RC_OK) {
+        rc = qemu_img_convert(&copy, e);
+    }
     if (activated) {
         (void)lvm_volume_activate(disk, false, NULL);
     }

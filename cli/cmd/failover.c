@@ -499,7 +499,9 @@ static int run_failover(struct cli *c)
     }
     if (!f.all) {
         rc = fail_over_vm(&f, c->arg[0], &starts);
-        rc = rc == 0 && starts ? start_failed_over_vm(&f, f.name) : rc;
+        if (rc == 0 && starts) {
+            rc = start_failed_over_vm(&f, f.name);
+        }
         reverse_replication(&f);
         return rc;
     }

@@ -80,14 +80,22 @@ static int run_replica_seed(struct cli *c)
     int rc = query_option_pairs(c, "disk", "disks",
                                 "use the form DISK=PATH, for example --disk vda=/mnt/web1.img", args);
 
-    rc = rc == 0 ? find_only_replica(c, NULL, &replica) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    rc = find_only_replica(c, NULL, &replica);
+    if (rc != 0) {
+        return rc;
+    }
     JSON_EACH(out_get(args, "disks"), it)
     {
-        rc = rc == 0 ? seed_replica_disk_from_image(c, replica, json_object_iter_peek_name(&it),
-                                                    json_object_get_string(json_object_iter_peek_value(&it)))
-                     : rc;
+        rc = seed_replica_disk_from_image(c, replica, json_object_iter_peek_name(&it),
+                                          json_object_get_string(json_object_iter_peek_value(&it)));
+        if (rc != 0) {
+            return rc;
+        }
     }
-    return rc;
+    return 0;
 }
 
 /* Refuses if the VM still exists in this cluster. After a failover the VM runs from the replica's images,
@@ -118,7 +126,10 @@ static int run_resume_receiving_replica(struct cli *c)
     struct err err = ERR_INIT;
     int rc = check_vm_is_removed(c, c->arg[0]);
 
-    rc = rc == 0 ? find_only_replica(c, NULL, &replica) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    rc = find_only_replica(c, NULL, &replica);
     if (rc == 0) { /* the argument may be a UUID */
         rc = check_vm_is_removed(c, out_text(replica, "vm"));
     }

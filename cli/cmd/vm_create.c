@@ -221,7 +221,9 @@ static int create_from_file(struct cli *c)
         return rc;
     }
     rc = new_vm_begin(&v.disks, c, c->arg[0], cli_value(c, "storage"), NULL);
-    rc = rc != 0 ? rc : read_options(&v);
+    if (rc == 0) {
+        rc = read_options(&v);
+    }
     if (rc == 0 && image != NULL) {
         rc = add_disk_from_image(&v, image);
     } else if (rc == 0) {

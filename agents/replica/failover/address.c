@@ -128,7 +128,9 @@ static int make_qcow2_cloud_init_image(const char *path, const char *mac, const 
 
     (void)snprintf(raw, sizeof raw, "%s.raw", path);
     rc = make_cloud_init_image(raw, mac, address, err);
-    rc = rc == RC_OK ? qemu_img_convert(&convert, err) : rc;
+    if (rc == RC_OK) {
+        rc = qemu_img_convert(&convert, err);
+    }
     (void)unlink(raw);
     return rc;
 }

@@ -395,6 +395,14 @@ static void restart_reading_at_first_disk(struct cycle *c, uint64_t mark_to_crea
     c->sums = 0;
 }
 
+/* Returns like read_next_part_of_disks(). */
+static int compare_next_part_with_replica(struct cycle *c, struct err *e)
+{
+    int rc = fetch_replica_checksums(c, e);
+
+    return rc != RC_OK ? rc : read_next_part_of_disks(c, spool_block_if_replica_differs, e);
+}
+
 /* Counts the bytes that run_bulk_disk_copy() would send. Reads all disks but writes nothing. c->since must be
  * 0. */
 static int count_bytes_to_copy(struct cycle *c, uint64_t *bytes, struct err *e)
@@ -406,8 +414,7 @@ static int count_bytes_to_copy(struct cycle *c, uint64_t *bytes, struct err *e)
     c->compare = c->there.coming > 0 || c->there.newest > 0;
     restart_reading_at_first_disk(c, 0);
     do {
-        rc = fetch_replica_checksums(c, e);
-        rc = rc == RC_OK ? read_next_part_of_disks(c, spool_block_if_replica_differs, e) : rc;
+        rc = compare_next_part_with_replica(c, e);
     } while (rc == 1);
     c->counted = NULL;
     return rc;
@@ -495,8 +502,9 @@ static int run_bulk_copy_round(struct cycle *c, struct err *e)
     }
     do {
         rc = send_check_not_stopped(c->to, e);
-        rc = rc == RC_OK ? fetch_replica_checksums(c, e) : rc;
-        rc = rc == RC_OK ? read_next_part_of_disks(c, spool_block_if_replica_differs, e) : rc;
+        if (rc == RC_OK) {
+            rc = compare_next_part_with_replica(c, e);
+        }
         if (c->spool.out != NULL && (rc == 0 || spool_current_part_is_full(&c->spool))) {
             sent = spool_finish_delta_part(&c->spool, false, e);
             sent = sent == RC_OK ? send_spooled_files(c, true, e) : sent;

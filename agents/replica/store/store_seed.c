@@ -71,10 +71,19 @@ static int convert_seed_to_qcow2(const struct store *s, const char *source_path,
     const struct qemu_img_convert convert = {
         .source = source_path, .source_format = format, .target = path, .target_format = "qcow2"};
 
+    if (rc != RC_OK) {
+        return rc;
+    }
+    rc = store_check_quota_and_space(s, bytes, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
     store_image_path(s, to, path);
-    rc = rc == RC_OK ? store_check_quota_and_space(s, bytes, e) : rc;
-    rc = rc == RC_OK ? qemu_img_convert(&convert, e) : rc;
-    rc = rc == RC_OK ? qcow2_read_header(path, &q, e) : rc;
+    rc = qemu_img_convert(&convert, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    rc = qcow2_read_header(path, &q, e);
     to->size = q.size;
     return rc;
 }
