@@ -23,7 +23,9 @@ libreplica_a_SOURCES = \
 	agents/replica/receive.c agents/replica/receive.h \
 	agents/replica/send/capture.c agents/replica/send/capture.h \
 	agents/replica/send/cycle.c agents/replica/send/cycle.h \
-	agents/replica/send/cycle_impl.h \
+	agents/replica/send/cycle_bulk.c agents/replica/send/cycle_impl.h \
+	agents/replica/send/cycle_point.c agents/replica/send/cycle_send.c \
+	agents/replica/send/cycle_space.c \
 	agents/replica/send/marks.c agents/replica/send/marks.h \
 	agents/replica/send/schedule.c agents/replica/send/schedule.h \
 	agents/replica/send/send.c agents/replica/send/send.h \

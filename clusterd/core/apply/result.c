@@ -69,7 +69,8 @@ static void result_migrate(struct apply *a, struct vm *vm, const struct job *j)
             processor_record_vm_host_cpu(a->s, vm, to);
         }
         vm->owner = j->to;
-    } else if (explains_failure && result_says_no(a->e, "begun") && to != NULL && from != NULL && to->index == j->id) {
+    } else if (explains_failure && result_says_no(a->e, "begun") && to != NULL && from != NULL &&
+               to->index == j->id) {
         from->half = false;
         to->from = 0;
         claim_seen(a, vm, to,
