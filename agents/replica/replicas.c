@@ -21,6 +21,7 @@
 #include "domain/domain.h"
 #include "domain/firmware.h"
 #include "domain/generation_id.h"
+#include "domain/restore.h"
 #include "replica/failover/address.h"
 #include "replica/backup.h"
 #include "replica/backup_history.h"
@@ -165,18 +166,6 @@ static uint64_t requested_failover_id(struct json_object *request)
     return json_object_get_uint64(get_json(request, "wish"));
 }
 
-/* Returns the definition with a new generation ID, or NULL with err set. The caller frees it. */
-static char *with_new_generation_id(const char *xml, struct err *err)
-{
-    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
-
-    if (domain_load(xml, strlen(xml), "the VM's definition", &d, err) != RC_OK) {
-        return NULL;
-    }
-    generation_id_renew(d.tree);
-    return serialize_domain_xml(d.tree, err);
-}
-
 /* Adapts the VM's definition to this site, and adds it to the result as "xml". `is_test_copy` is true for a
  * test copy. */
 static int put_adapted_definition(struct json_object *request, struct json_object *result, const char *xml,
@@ -184,17 +173,22 @@ static int put_adapted_definition(struct json_object *request, struct json_objec
 {
     AUTO_FREE char *adapted = adapt_definition_to_site(xml, get_json(request, "networks"), is_test_copy,
                                                        message_get_text(request, "network"), err);
+    AUTO_FREE char *renewed = NULL;
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
 
-    if (adapted != NULL &&
-        requested_failover_id(request) == 0) { /* only a planned failover loses no writes */
-        AUTO_FREE char *old = adapted;
-
-        adapted = with_new_generation_id(old, err);
-    }
-    if (adapted == NULL) {
+    if (adapted == NULL || domain_load(adapted, strlen(adapted), "the VM's definition", &d, err) != RC_OK) {
         return err->rc;
     }
-    put_text(result, "xml", adapted);
+    if (requested_failover_id(request) == 0) { /* only a planned failover loses no writes */
+        generation_id_renew(d.tree);
+    }
+    /* After a failback, NAME-UUID may still hold the firmware state of the disks that a restore replaced. */
+    (void)restore_set_disk_set_active(&d, get_bool(request, "disk_sets"));
+    renewed = serialize_domain_xml(d.tree, err);
+    if (renewed == NULL) {
+        return err->rc;
+    }
+    put_text(result, "xml", renewed);
     return RC_OK;
 }
 
@@ -303,7 +297,8 @@ static void choose_home_volume(const struct store *s, struct json_object *reques
 /* Takes the VM over, so that it belongs to this site (H1, H2). The action can be repeated.
  * - Request: "folder" (the replica), "point", "networks" ({OLD: NEW}), and "wish" (the number of the
  *   planned failover request, or 0 for a forced failover). For a replica on LVM or Ceph, "home" is the
- *   path of the volume on which the cluster keeps the saved state of a VM without files.
+ *   path of the volume on which the cluster keeps the saved state of a VM without files. "disk_sets" is
+ *   true from DISK_SET_LEVEL on.
  * - Result: "xml", "settings", and "saved" (the ID of the saved memory, if the VM is to resume from it). */
 static int take_over_replica(struct json_object *request, struct json_object *result, struct err *err)
 {

@@ -13,15 +13,39 @@
 
 /* ---- the firmware directory ---- */
 
+static xmlNode *find_disk_set_element(const struct domain *d)
+{
+    xmlNode *metadata = xml_child(xmlDocGetRootElement(d->tree), "metadata", true);
+
+    for (xmlNode *n = xmlFirstElementChild(metadata); n != NULL; n = xmlNextElementSibling(n)) {
+        if (n->ns != NULL && xmlStrEqual(n->ns->href, X(DISK_SET_URI))) {
+            return n;
+        }
+    }
+    return NULL;
+}
+
+bool restore_set_disk_set_active(struct domain *d, bool is_active)
+{
+    const char *from = is_active ? "inactive-id" : "id", *to = is_active ? "id" : "inactive-id";
+    xmlNode *n = find_disk_set_element(d);
+    AUTO_XML_TEXT xmlChar *id = n != NULL ? xmlGetNoNsProp(n, X(from)) : NULL;
+
+    if (id == NULL) {
+        return false;
+    }
+    (void)xmlUnsetProp(n, X(from));
+    (void)xmlSetProp(n, X(to), id);
+    return true;
+}
+
 void restore_set_disk_set_id(struct domain *d, const char *id)
 {
-    xmlNode *root = xmlDocGetRootElement(d->tree), *metadata = xml_child(root, "metadata", true), *n;
+    xmlNode *root = xmlDocGetRootElement(d->tree), *metadata = xml_child(root, "metadata", true);
+    xmlNode *n = find_disk_set_element(d);
 
-    for (n = xmlFirstElementChild(metadata); n != NULL; n = xmlNextElementSibling(n)) {
-        if (n->ns != NULL && xmlStrEqual(n->ns->href, X(DISK_SET_URI))) {
-            xml_remove_element(n);
-            break;
-        }
+    if (n != NULL) {
+        xml_remove_element(n);
     }
     if (id == NULL) {
         return;

@@ -6,6 +6,12 @@
 
 /* Sets the ID of common/disk_set.h, or removes it if `id` is NULL. */
 void restore_set_disk_set_id(struct domain *d, const char *id);
+/*
+ * An inactive ID is kept, but does not change the name of the firmware directory. Replicas and backups get
+ * the ID that way: a cluster below DISK_SET_LEVEL would use NAME-UUID, and look elsewhere after its upgrade.
+ * Returns true if the definition has changed.
+ */
+bool restore_set_disk_set_active(struct domain *d, bool is_active);
 /* If an edit has lost that ID but keeps a writable disk, returns the edited XML with the ID, which the caller
  * frees. Otherwise returns NULL. */
 char *restore_keep_disk_set_id(const char *old_xml, const char *new_xml);

@@ -9,6 +9,7 @@
 #include "common/rc.h"
 #include "domain/domain.h"
 #include "domain/firmware.h"
+#include "domain/restore.h"
 
 #define UUID "0f0e0d0c-0b0a-0908-0706-050403020100"
 #define HEAD "<domain type='qemu'><name>web1</name><uuid>0F0E0D0C-0B0A-0908-0706-050403020100</uuid>"
@@ -177,6 +178,31 @@ static void a_tpm_connects_to_the_agents_emulator(void **unused)
     domain_fini(&d);
 }
 
+static void assert_firmware_dir(struct domain *d, const char *expected)
+{
+    char dir[FIRMWARE_PATH_SIZE];
+
+    assert_int_equal(domain_renew(d), RC_OK);
+    assert_true(firmware_build_dir_path_on_volume(d, "/v", d->name, d->uuid, dir));
+    assert_string_equal(dir, expected);
+}
+
+static void only_an_active_disk_set_names_the_firmware_directory(void **unused)
+{
+    struct domain d;
+    struct err e;
+
+    (void)unused;
+    assert_int_equal(parse(HEAD "<devices/></domain>", &d, &e), RC_OK);
+    assert_false(restore_set_disk_set_active(&d, true));
+    restore_set_disk_set_id(&d, "0123abcd");
+    assert_true(restore_set_disk_set_active(&d, false));
+    assert_firmware_dir(&d, "/v/firmware/web1-" UUID);
+    assert_true(restore_set_disk_set_active(&d, true));
+    assert_firmware_dir(&d, "/v/firmware/web1-0123abcd-" UUID);
+    domain_fini(&d);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -186,6 +212,7 @@ int main(void)
         cmocka_unit_test(unsafe_domains_are_refused),
         cmocka_unit_test(no_more_than_the_bounds_is_taken),
         cmocka_unit_test(a_uuid_has_one_form),
+        cmocka_unit_test(only_an_active_disk_set_names_the_firmware_directory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -24,6 +24,7 @@
 #include "common/units.h"
 #include "domain/domain.h"
 #include "domain/firmware.h"
+#include "domain/restore.h"
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
 #include "replica/send/capture.h"
@@ -166,6 +167,9 @@ static int read_portable_vm_definition(struct source *s, struct err *e)
                          : err_set(e, RC_FAILED, "cannot get the domain XML from libvirt: %s", virt_why());
 
     if (rc == RC_OK && firmware_undo_external_tpm(&d)) {
+        rc = domain_renew(&d);
+    }
+    if (rc == RC_OK && restore_set_disk_set_active(&d, false)) {
         rc = domain_renew(&d);
     }
     s->xml = rc == RC_OK ? strdup(d.xml) : NULL;
@@ -455,6 +459,10 @@ int source_open_stopped_vm(struct source *s, const char *definition, const char 
     s->keeper = conn;
     s->offline = offline;
     rc = rc == RC_OK ? open_domain_for_capture(s, offline->uuid, selected_disks, spool_dir, false, e) : rc;
+    if (rc == RC_OK && restore_set_disk_set_active(&d, false)) {
+        rc = domain_renew(&d);
+        definition = d.xml;
+    }
     if (rc == RC_OK) {
         free(s->xml);
         s->xml = strdup(definition);
