@@ -417,6 +417,33 @@ static int prune_and_describe(const struct backup *b, struct json_object *result
     return RC_OK;
 }
 
+static void append_sentence(char *text, size_t size, const char *prefix, const char *detail)
+{
+    size_t len = strlen(text);
+
+    if (detail[0] != '\0') {
+        (void)snprintf(text + len, size - len, "%s%s%s", len > 0 ? "; " : "", prefix, detail);
+    }
+}
+
+/* clusterctl names the omissions beforehand, but nobody sees that for a scheduled backup. */
+static void put_warning(const struct backup *b, struct json_object *result)
+{
+    char text[1024] = "";
+
+    append_sentence(text, sizeof text, "", b->history.warning);
+    if (get_json(b->request, "request") != NULL && message_get_number(b->request, "request") == 0) {
+        append_sentence(text, sizeof text, "the backup omits the VM's pending changes: ",
+                        message_get_text(b->request, "pending"));
+        append_sentence(text, sizeof text, "the backup is incomplete: ", now.news.omitted.msg);
+    }
+    if (text[0] != '\0') {
+        backup_report_put_text(result, "warning", text);
+    } else {
+        put_text(result, "warning", NULL);
+    }
+}
+
 static int add_recovery_point(struct backup *b, struct json_object *result, struct err *e)
 {
     int rc;
@@ -435,7 +462,7 @@ static int add_recovery_point(struct backup *b, struct json_object *result, stru
     if (rc != RC_OK) {
         return rc;
     }
-    put_text(result, "warning", b->history.warning[0] != '\0' ? b->history.warning : NULL);
+    put_warning(b, result);
     put_text(result, "damage", b->history.damage[0] != '\0' ? b->history.damage : NULL);
     return notes_save_vm_settings(b->site.folder, get_json(b->request, "settings"),
                                   e); /* for earlier versions */

@@ -26,6 +26,7 @@
  * - "keep_weekly", "keep_monthly" (no change if missing) and "by_operator": see backup_retention.h;
  * - "request": present if the replication service runs the backup (backup_runner.h), which also gets "list";
  * - "definition": the domain XML, if the VM is stopped;
+ * - "pending": the pending changes of a running VM, which the warning of a scheduled backup names;
  * - "off_since": the value of that name in clusterd's answer to `replica scratch`; it changes if the
  *   stopped VM is started or modified;
  * - "xml", and "writer" from clusterd's answer: they identify the VM (backup_history.h);

@@ -32,6 +32,8 @@ static int add_vm_details(const struct daemon *daemon, struct json_object *reque
     }
     if (message_get_number(request, "off_since") != 0) { /* libvirt does not know a stopped VM */
         put_text(request, "definition", next[0] != '\0' ? next : message_get_text(vm, "xml"));
+    } else {
+        put_text(request, "pending", get_text(vm, "next"));
     }
     put_text(request, "xml", message_get_text(vm, "xml"));
     put_json(request, "settings", json_object_get(get_json(vm, "settings")));
