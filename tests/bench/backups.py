@@ -48,7 +48,7 @@ def measure_pair(t, folder, disk):
     host, target = t.host("node1"), folder / "backups"
     source = [host.file(disk)]
     target.mkdir()
-    bare = timed(host, source, "sh", "-c", f"qemu-img convert -O qcow2 {disk} {target}/copy && sync {target}/copy")
+    bare = timed(host, source, "sh", "-c", f"qemu-img convert -U -O qcow2 {disk} {target}/copy && sync {target}/copy")
     (target / "copy").unlink()
     backup = timed(host, source, "clusterctl", "vm", "backup", "base", "--to", str(target))
     restore = timed(host, target.glob("*/*.qcow2"), "clusterctl", "vm", "restore", str(target), "--name", "new")
