@@ -63,15 +63,20 @@ static int fail_nbd(const struct disk *d, const char *failed_verb, struct err *e
  */
 #define EXEC_IF_PARENT_ALIVE "[ \"$PPID\" = \"$0\" ] && exec \"$@\""
 
+/* qemu-nbd allocates a buffer for each request. Faulting in new pages each time costs a third of its CPU
+ * time. */
+#define KEEP_BUFFERS "export MALLOC_MMAP_THRESHOLD_=8388608 MALLOC_TRIM_THRESHOLD_=16777216; "
+
 static int start_qemu_nbd(struct disk *d, const char *format, struct err *e)
 {
+    static const char script[] = KEEP_BUFFERS EXEC_IF_PARENT_ALIVE;
     char us[16];
     const char *const args[] = {"setpriv",
                                 "--pdeathsig",
                                 "KILL",
                                 "sh",
                                 "-c",
-                                EXEC_IF_PARENT_ALIVE,
+                                script,
                                 us,
                                 "qemu-nbd",
                                 "-f",

@@ -129,6 +129,14 @@ static int map_qemu_job_conflict_to_rc_busy(int rc, struct err *e)
     return rc;
 }
 
+static int check_vm_not_locked(const struct capture *c, struct err *e)
+{
+    if (c->uuid != NULL && !c->leaving && lock_held(CAPTURE_LOCKS, c->uuid) == 1) {
+        return err_set(e, RC_BUSY, "another operation on the VM is in progress");
+    }
+    return RC_OK;
+}
+
 /* Returns RC_BUSY if the VM is being migrated or saved, so that the capture gives way instead of delaying
  * that operation. */
 static int check_vm_not_migrating(const struct capture *c, struct err *e)
@@ -136,13 +144,10 @@ static int check_vm_not_migrating(const struct capture *c, struct err *e)
     static const char *const still[] = {"", "none", "completed", "failed", "cancelled"};
     AUTO_JSON struct json_object *m = NULL;
     bool moves;
-    int rc;
+    int rc = check_vm_not_locked(c, e);
 
-    if (c->uuid != NULL && !c->leaving && lock_held(CAPTURE_LOCKS, c->uuid) == 1) {
-        return err_set(e, RC_BUSY, "another operation on the VM is in progress");
-    }
-    if (c->precopy) {
-        return RC_OK;
+    if (rc != RC_OK || c->precopy) {
+        return rc;
     }
     rc = qmp_call(c->qmp, "query-migrate", NULL, &m, e);
     moves = rc == RC_OK;
@@ -445,6 +450,9 @@ int capture_clean_up_leftovers(struct capture *c, struct err *e)
 #define READ_MAX (1u << 20)
 #define LOOK_MS  50
 #define EXTENTS  4096
+/* QEMU is asked less often, because libvirt rewrites the VM's status file for each command, and clusterd then
+ * probes its VMs. Only a migration that was begun outside the cluster does not hold the VM's lock. */
+#define QUERY_MIGRATE_MS 500
 
 struct extent {
     uint64_t offset, len;
@@ -462,7 +470,7 @@ struct capture_reader {
     uint8_t *data; /* READ_MAX bytes */
     struct extent extent[EXTENTS];
     size_t extents;
-    int64_t looked_ms;
+    int64_t looked_ms, queried_ms;
 };
 
 static int fail_nbd_read(const struct capture_reader *r, struct err *e)
@@ -525,6 +533,10 @@ static int check_capture_abort_conditions(struct capture_reader *r, struct err *
                  "free some space on that volume; replication then continues, and no disk changes are lost");
         return RC_IO;
     }
+    if (ms - r->queried_ms < QUERY_MIGRATE_MS) {
+        return check_vm_not_locked(r->c, e);
+    }
+    r->queried_ms = ms;
     return check_vm_not_migrating(r->c, e);
 }
 
@@ -646,6 +658,7 @@ int capture_read_disks(struct capture *c, capture_take *take, void *ctx, struct 
     r->c = c;
     r->take = take;
     r->ctx = ctx;
+    r->queried_ms = monotonic_ms(); /* by capture_begin_disk_export() */
     for (unsigned i = c->disk; i < c->disks->disks && rc == RC_OK; i++) {
         rc = connect_to_disk_export(r, &c->disks->disk[i], e);
         rc = rc == RC_OK ? read_disk(r, i, e) : rc;
