@@ -288,6 +288,15 @@ static int write_zeros_up_to(struct disk_copy *c, uint64_t end, struct err *e)
     return RC_OK;
 }
 
+/* The hint of the shared code is about replication. */
+static int advise_on_write_error(int rc, struct err *e)
+{
+    if (rc != RC_OK) {
+        err_hint(e, "check the volume and its free space: clusterctl volume list");
+    }
+    return rc;
+}
+
 static int write_data(void *copy, uint64_t offset, const void *data, uint32_t len, struct err *e)
 {
     struct disk_copy *c = copy;
@@ -297,11 +306,7 @@ static int write_data(void *copy, uint64_t offset, const void *data, uint32_t le
         return rc;
     }
     c->written = offset + len;
-    rc = disk_write(c->to, offset, data, len, e);
-    if (rc != RC_OK) {
-        err_hint(e, "check the volume and its free space: clusterctl volume list");
-    }
-    return rc;
+    return advise_on_write_error(disk_begin_write(c->to, offset, data, len, e), e);
 }
 
 static void record_damage(void *copy, uint64_t offset, uint64_t len, const char *cause)
@@ -351,7 +356,7 @@ static int restore_disk_image(struct restore *r, const struct new_disk *d, struc
         (void)disk_close(copy.to, NULL);
         return rc;
     }
-    return disk_close(copy.to, e);
+    return advise_on_write_error(disk_close(copy.to, e), e);
 }
 
 /* ---- restoring the firmware state ---- */

@@ -21,6 +21,7 @@
 #define DEPTH_QUERY_MAX (16u << 20) /* QEMU also maps this much for the other context */
 #define WRITEBACK_BYTES (16u << 20)
 #define SOCKET_BYTES    (2 << 20) /* so that a write needs few context switches */
+#define BEHIND_MAX      (2u << 20) /* what the socket takes without waiting */
 #define DEPTH_CONTEXT   "qemu:allocation-depth"
 
 struct disk {
@@ -30,6 +31,8 @@ struct disk {
     bool write;
     int file;        /* the image, if it is a file that is written; otherwise -1 */
     uint64_t cached; /* bytes written since writeback was last started */
+    int64_t cookie;  /* of the unfinished disk_begin_write(), or 0 */
+    uint8_t *behind; /* its data; BEHIND_MAX bytes */
     /* the last extent that qemu-nbd reported */
     uint64_t from, to;
     bool zero;
@@ -134,14 +137,60 @@ int disk_open_as(struct disk **out, const char *path, const char *format, bool w
     return RC_OK;
 }
 
-int disk_write(struct disk *d, uint64_t offset, const void *data, uint32_t len, struct err *e)
+/* Otherwise the storage would be idle until the sync. */
+static void start_writeback_if_due(struct disk *d, uint32_t len)
 {
     d->cached += len;
-    if (d->file >= 0 && d->cached >= WRITEBACK_BYTES) { /* or the storage would be idle until the sync */
+    if (d->file >= 0 && d->cached >= WRITEBACK_BYTES) {
         (void)sync_file_range(d->file, 0, 0, SYNC_FILE_RANGE_WRITE);
         d->cached = 0;
     }
+}
+
+int disk_write(struct disk *d, uint64_t offset, const void *data, uint32_t len, struct err *e)
+{
+    start_writeback_if_due(d, len);
     return nbd_pwrite(d->nbd, data, len, offset, 0) == 0 ? RC_OK : fail_nbd(d, "write", e);
+}
+
+int disk_await_command(struct nbd_handle *nbd, int64_t cookie)
+{
+    int completed;
+
+    while ((completed = nbd_aio_command_completed(nbd, (uint64_t)cookie)) == 0) {
+        if (nbd_poll(nbd, -1) < 0) {
+            return -1;
+        }
+    }
+    return completed < 0 ? -1 : 0;
+}
+
+static int finish_write(struct disk *d, struct err *e)
+{
+    int64_t cookie = d->cookie;
+
+    d->cookie = 0;
+    return cookie == 0 || disk_await_command(d->nbd, cookie) == 0 ? RC_OK : fail_nbd(d, "write", e);
+}
+
+int disk_begin_write(struct disk *d, uint64_t offset, const void *data, uint32_t len, struct err *e)
+{
+    int64_t cookie;
+    int rc = finish_write(d, e);
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    if (len > BEHIND_MAX || (d->behind == NULL && (d->behind = malloc(BEHIND_MAX)) == NULL)) {
+        return disk_write(d, offset, data, len, e);
+    }
+    start_writeback_if_due(d, len);
+    cookie = nbd_aio_pwrite(d->nbd, memcpy(d->behind, data, len), len, offset, NBD_NULL_COMPLETION, 0);
+    if (cookie < 0) {
+        return fail_nbd(d, "write", e);
+    }
+    d->cookie = cookie;
+    return RC_OK;
 }
 
 int disk_write_zeros(struct disk *d, uint64_t offset, uint64_t len, struct err *e)
@@ -225,6 +274,11 @@ bool disk_is_connected(struct disk *d)
 
 int disk_sync(struct disk *d, struct err *e)
 {
+    int rc = finish_write(d, e);
+
+    if (rc != RC_OK) {
+        return rc;
+    }
     if (nbd_flush(d->nbd, 0) < 0) {
         return fail_nbd(d, "sync", e);
     }
@@ -252,6 +306,7 @@ int disk_close(struct disk *d, struct err *e)
         (void)nbd_shutdown(d->nbd, 0);
         nbd_close(d->nbd);
     }
+    free(d->behind);
     free(d->path);
     free(d);
     return rc;

@@ -14,10 +14,14 @@
 #include "common/err.h"
 
 struct disk;
+struct nbd_handle;
 
 int disk_open(struct disk **out, const char *path, bool writable, struct err *e);
 int disk_open_as(struct disk **out, const char *path, const char *format, bool writable, struct err *e);
 int disk_write(struct disk *d, uint64_t offset, const void *data, uint32_t len, struct err *e);
+/* Like disk_write(), but does not wait. The next call, disk_sync() or disk_close() reports a failure. Until
+ * then, the range must not be read or written. */
+int disk_begin_write(struct disk *d, uint64_t offset, const void *data, uint32_t len, struct err *e);
 int disk_write_zeros(struct disk *d, uint64_t offset, uint64_t len, struct err *e);
 int disk_read(struct disk *d, uint64_t offset, void *data, uint32_t len, struct err *e);
 uint64_t disk_size(const struct disk *d);
@@ -46,5 +50,8 @@ int image_rebase(const char *path, const char *new_backing_file, struct err *e);
 /* Makes `bottom_image`, from the image's backing chain, its backing file. Copies the data of the images in
  * between. */
 int image_absorb_backing_files(const char *path, const char *bottom_image, struct err *e);
+
+/* Waits for one asynchronous command of libnbd. Returns 0, or -1 with libnbd's error set. */
+int disk_await_command(struct nbd_handle *nbd, int64_t cookie);
 
 #endif

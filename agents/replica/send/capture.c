@@ -22,6 +22,7 @@
 #include "common/json_access.h"
 #include "common/rc.h"
 #include "common/clock.h"
+#include "replica/delta/disk.h"
 #include "volume/volume.h"
 
 /* ---- the fleecing image, which preserves the old contents of overwritten blocks ---- */
@@ -448,6 +449,7 @@ int capture_clean_up_leftovers(struct capture *c, struct err *e)
 
 #define ASK_MAX  0xffff0000u /* largest length in an NBD request, rounded down to 64 KiB */
 #define READ_MAX (1u << 20)
+#define READS    4 /* in flight, so that the storage is not idle while a reply is processed */
 #define LOOK_MS  50
 #define EXTENTS  4096
 /* QEMU is asked less often, because libvirt rewrites the VM's status file for each command, and clusterd then
@@ -467,7 +469,7 @@ struct capture_reader {
     const char *disk;
     uint64_t size;
     uint64_t done; /* offset up to which the disk has been read */
-    uint8_t *data; /* READ_MAX bytes */
+    uint8_t *data; /* READS buffers of READ_MAX bytes */
     struct extent extent[EXTENTS];
     size_t extents;
     int64_t looked_ms, queried_ms;
@@ -554,23 +556,50 @@ static int pass_data_to_callback(const struct capture_reader *r, unsigned disk, 
     return rc;
 }
 
-static int read_disk_data_range(struct capture_reader *r, unsigned disk, uint64_t at, uint64_t end,
-                                struct err *e)
+struct pending_read {
+    int64_t cookie;
+    uint64_t offset;
+    size_t len;
+    uint8_t *data;
+};
+
+static int finish_read(struct capture_reader *r, unsigned disk, const struct pending_read *x, struct err *e)
 {
     int rc = RC_OK;
 
-    while (at < end && rc == RC_OK) {
-        size_t n = end - at < READ_MAX ? (size_t)(end - at) : READ_MAX;
+    if (disk_await_command(r->nbd, x->cookie) < 0) {
+        return fail_nbd_read(r, e);
+    }
+    for (size_t i = 0; i < x->len && rc == RC_OK; i += DELTA_BLOCK) {
+        rc = pass_data_to_callback(r, disk, x->offset + i, x->data + i,
+                                   x->len - i < DELTA_BLOCK ? x->len - i : DELTA_BLOCK, e);
+    }
+    return rc != RC_OK ? rc : check_capture_abort_conditions(r, e);
+}
 
-        if (nbd_pread(r->nbd, r->data, n, at, 0) < 0) {
+/* Unless this returns RC_OK, reads may still be in flight, and the connection must be closed. */
+static int read_disk_data_range(struct capture_reader *r, unsigned disk, uint64_t at, uint64_t end,
+                                struct err *e)
+{
+    struct pending_read reads[READS];
+    size_t begun = 0, finished = 0;
+    int rc = RC_OK;
+
+    while ((at < end || finished < begun) && rc == RC_OK) {
+        struct pending_read *x = &reads[begun % READS];
+
+        if (at == end || begun - finished == READS) {
+            rc = finish_read(r, disk, &reads[finished++ % READS], e);
+            continue;
+        }
+        x->offset = at;
+        x->len = end - at < READ_MAX ? (size_t)(end - at) : READ_MAX;
+        x->data = r->data + begun++ % READS * READ_MAX;
+        x->cookie = nbd_aio_pread(r->nbd, x->data, x->len, at, NBD_NULL_COMPLETION, 0);
+        if (x->cookie < 0) {
             return fail_nbd_read(r, e);
         }
-        for (size_t i = 0; i < n && rc == RC_OK; i += DELTA_BLOCK) {
-            rc = pass_data_to_callback(r, disk, at + i, r->data + i,
-                                       n - i < DELTA_BLOCK ? n - i : DELTA_BLOCK, e);
-        }
-        at += n;
-        rc = rc == RC_OK ? check_capture_abort_conditions(r, e) : rc;
+        at += x->len;
     }
     return rc;
 }
@@ -651,7 +680,7 @@ int capture_read_disks(struct capture *c, capture_take *take, void *ctx, struct 
     struct capture_reader *r = calloc(1, sizeof *r);
     int rc = RC_OK;
 
-    if (r == NULL || (r->data = malloc(READ_MAX)) == NULL) {
+    if (r == NULL || (r->data = malloc((size_t)READS * READ_MAX)) == NULL) {
         free(r);
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
