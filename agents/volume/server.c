@@ -44,15 +44,17 @@ static void race_fini(struct race *r)
 
 static void race_add_address(struct race *r, const struct addrinfo *to)
 {
-    AUTO_CLOSE int fd = socket(to->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    int fd = socket(to->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
-    if (fd < 0 || (connect(fd, to->ai_addr, to->ai_addrlen) < 0 && errno != EINPROGRESS)) {
-        r->why = strerror(errno);
+    if (fd >= 0 && (connect(fd, to->ai_addr, to->ai_addrlen) == 0 || errno == EINPROGRESS)) {
+        r->attempt[r->attempts++] = (struct pollfd){.fd = fd, .events = POLLOUT};
+        r->pending++;
         return;
     }
-    r->attempt[r->attempts++] = (struct pollfd){.fd = fd, .events = POLLOUT};
-    r->pending++;
-    fd = -1;
+    r->why = strerror(errno);
+    if (fd >= 0) {
+        (void)close(fd);
+    }
 }
 
 static void race_add_host(struct race *r, const char *host, const char *port)
