@@ -1,8 +1,9 @@
 /*
  * snapshot.c - adds, reverts to and removes internal snapshots of a VM's disks and firmware state.
  *
- * QEMU or qemu-img does the work, because libvirt refuses such snapshots for UEFI and does not know a stopped
- * VM. The metadata is edited in its file (vm/snapshots.h), and a running VM's libvirt then loads it again.
+ * QEMU, qemu-img or rbd does the work, because libvirt refuses such snapshots for UEFI and does not know a
+ * stopped VM. The metadata is edited in its file (vm/snapshots.h), and a running VM's libvirt then loads it
+ * again. Snapshots with an RBD disk have their metadata in Ceph instead (vm/rbd_snapshots.h).
  *
  * The metadata is written first and deleted last. So what a crash leaves behind is listed, and can be
  * removed. A revert refuses a snapshot that one of its disks lacks, but skips disks that the VM no longer
@@ -17,15 +18,17 @@
 
 #include "base/freeze.h"
 #include "base/qmp.h"
+#include "change/snapshot_driver.h"
 #include "change/snapshot_tree.h"
 #include "common/json_access.h"
-#include "disk/image.h"
+#include "disk/rbd_image.h"
 #include "domain/generation_id.h"
 #include "domain/snapshot.h"
 #include "vm/definition.h"
 #include "vm/firmware.h"
 #include "vm/firmware_dir.h"
 #include "vm/image_marks.h"
+#include "vm/rbd_snapshots.h"
 #include "vm/snapshot_file.h"
 #include "vm/snapshots.h"
 #include "vm/tpm.h"
@@ -34,16 +37,32 @@
 
 struct snapshot_change {
     struct change *c;
-    char path[PATH_MAX];               /* of the metadata */
+    char path[PATH_MAX];               /* of the metadata file; "" if the VM has no files */
     char firmware[FIRMWARE_PATH_SIZE]; /* the firmware directory; "" if the VM has no firmware state */
     struct snapshot_list list;         /* all snapshots and checkpoints */
     struct snapshot snapshot;          /* the named one; its tree is NULL if the list lacks it */
-    const struct domain_disk *disk[DOMAIN_DISKS_MAX]; /* the writable qcow2 files */
+    const struct domain_disk *disk[DOMAIN_DISKS_MAX]; /* those that can hold snapshots */
     char id[DOMAIN_DISKS_MAX][SNAPSHOT_ID_SIZE];      /* of the snapshot in each of them; "" if it lacks it */
     size_t disks;
+    bool with_ceph; /* the RBD disks are among them */
 };
 
 /* ---- reading the current state ---- */
+
+static const struct snapshot_driver *driver_of(const struct domain_disk *disk)
+{
+    return disk_is_rbd(disk) ? &rbd_snapshot_driver : &qcow2_snapshot_driver;
+}
+
+static bool has_rbd_disk(const struct domain *d)
+{
+    for (size_t i = 0; i < d->n_disks; i++) {
+        if (disk_takes_rbd_snapshots(&d->disks[i])) {
+            return true;
+        }
+    }
+    return false;
+}
 
 static int find_snapshot_in_disks(struct snapshot_change *s)
 {
@@ -54,10 +73,9 @@ static int find_snapshot_in_disks(struct snapshot_change *s)
     for (size_t i = 0; i < d->n_disks && s->disks < DOMAIN_DISKS_MAX && rc == RC_OK; i++) {
         const struct domain_disk *disk = &d->disks[i];
 
-        if (disk_is_writable_image(disk) && strcmp(disk->type, "file") == 0 &&
-            strcmp(disk->format, "qcow2") == 0) {
+        if (disk_takes_qcow2_snapshots(disk) || (s->with_ceph && disk_takes_rbd_snapshots(disk))) {
             s->disk[s->disks] = disk;
-            rc = qcow2_find_snapshot(disk->source, s->c->name, s->id[s->disks++], s->c->e);
+            rc = driver_of(disk)->find(disk, s->c->name, s->id[s->disks++], s->c->e);
         }
     }
     return rc;
@@ -78,28 +96,54 @@ static struct snapshot_list_item *find_item(const struct snapshot_change *s)
     return snapshot_list_find(&s->list, KIND_SNAPSHOT, s->c->name);
 }
 
-static int read_state(struct snapshot_change *s)
+static int read_metadata_file(struct snapshot_change *s)
 {
     struct err *e = s->c->e;
     int rc;
 
-    if (!snapshots_file_path(&vm.domain, ocf_get("volume_dir"), s->path)) {
-        return err_set(e, RC_REFUSED, "none of the VM's disks is a file on a cluster volume");
-    }
-    if (!firmware_dir_of(&vm.domain, s->firmware) || strchr(s->c->name, '/') != NULL) {
-        s->firmware[0] = '\0';
-    }
     if (snapshots_fetch_file(&vm.domain, ocf_get("volume_dir"), SEARCH_ALL_VOLUMES, e) != RC_OK) {
         return e->rc;
     }
     snapshots_refresh_file(s->path);
     rc = s->c->dom != NULL ? snapshots_save_and_unload(s->c->dom, e)
                            : snapshots_commit_moved_metadata(s->path, &vm.domain, e);
-    rc = rc == RC_OK ? snapshots_read_metadata(s->path, &vm.domain, &s->list, e) : rc;
-    if (rc == RC_OK && find_item(s) != NULL) {
-        rc = snapshot_parse(find_item(s)->xml, &s->snapshot, e);
+    return rc == RC_OK ? snapshots_read_metadata(s->path, &vm.domain, &s->list, e) : rc;
+}
+
+static int read_metadata_in_ceph(struct snapshot_change *s)
+{
+    bool is_in_file = find_item(s) != NULL;
+    int rc = rbd_snapshots_read_metadata(s->c->d, &s->list, s->c->e);
+
+    if (is_in_file && rbd_host_lacks_access(rc)) { /* that snapshot has no RBD disk */
+        s->with_ceph = false;
+        *s->c->e = (struct err)ERR_INIT;
+        return RC_OK;
     }
-    return rc == RC_OK ? find_snapshot_in_disks(s) : rc;
+    return rc;
+}
+
+static int read_state(struct snapshot_change *s)
+{
+    struct err *e = s->c->e;
+
+    /* D15: without this parameter, some node would not heed the marker of an unfinished revert. */
+    s->with_ceph = ocf_bool("image_marks") && has_rbd_disk(s->c->d);
+    if (!snapshots_file_path(&vm.domain, ocf_get("volume_dir"), s->path)) {
+        s->path[0] = '\0';
+    }
+    if (s->path[0] == '\0' && !s->with_ceph) {
+        return err_set(e, RC_REFUSED, "none of the VM's disks is a file on a cluster volume");
+    }
+    if (!firmware_dir_of(&vm.domain, s->firmware) || strchr(s->c->name, '/') != NULL) {
+        s->firmware[0] = '\0';
+    }
+    if ((s->path[0] != '\0' && read_metadata_file(s) != RC_OK) ||
+        (s->with_ceph && read_metadata_in_ceph(s) != RC_OK) ||
+        (find_item(s) != NULL && snapshot_parse(find_item(s)->xml, &s->snapshot, e) != RC_OK)) {
+        return e->rc;
+    }
+    return find_snapshot_in_disks(s);
 }
 
 static int with_snapshots(struct change *c, int (*run)(struct snapshot_change *s))
@@ -136,19 +180,49 @@ static int refuse_external_snapshot(const struct change *c)
 
 /* ---- the metadata ---- */
 
+static int write_metadata_file(const struct snapshot_change *s, struct err *e)
+{
+    struct snapshot_list in_file = {.item =
+                                        calloc(s->list.n + 1, sizeof *in_file.item)}; /* borrows the texts */
+    int rc;
+
+    if (in_file.item == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    for (size_t i = 0; i < s->list.n; i++) {
+        if (!s->list.item[i].in_ceph) {
+            in_file.item[in_file.n++] = s->list.item[i];
+        }
+    }
+    rc = s->path[0] != '\0' ? snapshots_write_metadata(s->path, &in_file, e) : RC_OK;
+    free(in_file.item);
+    return rc;
+}
+
+static int write_metadata(const struct snapshot_change *s, struct err *e)
+{
+    if (s->with_ceph && rbd_snapshots_write_metadata(s->c->d, &s->list, e) != RC_OK) {
+        return e->rc;
+    }
+    return write_metadata_file(s, e);
+}
+
 static int add_to_metadata(struct snapshot_change *s)
 {
     const struct change *c = s->c;
-    AUTO_FREE char *xml = snapshot_build_xml(c->d, &vm.domain, c->name, ocf_get("description"),
-                                             snapshot_tree_current(&s->list), (int64_t)time(NULL) * 1000);
+    /* The definition may have secrets, which other users of the pool must not see. */
+    AUTO_FREE char *xml =
+        snapshot_build_xml(c->d, s->with_ceph ? NULL : &vm.domain, c->name, ocf_get("description"),
+                           snapshot_tree_current(&s->list), (int64_t)time(NULL) * 1000);
+    struct snapshot_list_item *item =
+        xml != NULL ? snapshot_list_add(&s->list, KIND_SNAPSHOT, c->name, xml) : NULL;
 
-    if (xml == NULL || snapshot_list_add(&s->list, KIND_SNAPSHOT, c->name, xml) == NULL) {
+    if (item == NULL) {
         return err_set(c->e, RC_NO_MEMORY, "out of memory, or the VM has too many snapshots");
     }
+    item->in_ceph = s->with_ceph;
     snapshot_tree_set_current(&s->list, c->name);
-    return snapshot_parse(xml, &s->snapshot, c->e) == RC_OK
-               ? snapshots_write_metadata(s->path, &s->list, c->e)
-               : c->e->rc;
+    return snapshot_parse(xml, &s->snapshot, c->e) == RC_OK ? write_metadata(s, c->e) : c->e->rc;
 }
 
 static int remove_from_metadata(struct snapshot_change *s, struct err *e)
@@ -160,7 +234,7 @@ static int remove_from_metadata(struct snapshot_change *s, struct err *e)
         return RC_OK;
     }
     rc = snapshot_tree_remove(&s->list, item, &s->snapshot, e);
-    return rc == RC_OK ? snapshots_write_metadata(s->path, &s->list, e) : rc;
+    return rc == RC_OK ? write_metadata(s, e) : rc;
 }
 
 /* ---- the disks of a running VM ---- */
@@ -221,18 +295,22 @@ static int delete_from_running_disk(const struct change *c, const struct domain_
 
 /* ---- remove ---- */
 
+static int delete_from_disk(const struct change *c, const struct domain_disk *disk, struct err *e)
+{
+    return c->dom == NULL || driver_of(disk)->removes_while_running
+               ? driver_of(disk)->remove(disk, c->name, e)
+               : delete_from_running_disk(c, disk, e);
+}
+
 static int delete_snapshot(struct snapshot_change *s, struct err *e)
 {
     const struct change *c = s->c;
     int rc = RC_OK;
 
     for (size_t i = 0; i < s->disks && rc == RC_OK; i++) {
-        if (image_is_reverting_to(s->disk[i]->source, c->name)) { /* the operator gives up the revert */
-            rc = image_mark_remove(s->disk[i]->source, MARK_REVERT, e);
-        }
+        rc = image_unmark_revert(s->disk[i], c->name, e); /* the operator gives up the revert */
         if (rc == RC_OK && s->id[i][0] != '\0') {
-            rc = c->dom != NULL ? delete_from_running_disk(c, s->disk[i], e)
-                                : qcow2_run_snapshot_command(s->disk[i]->source, "-d", c->name, e);
+            rc = delete_from_disk(c, s->disk[i], e);
         }
     }
     if (rc == RC_OK && s->firmware[0] != '\0') {
@@ -275,18 +353,6 @@ static int check_firmware_is_on_volume(const struct change *c)
     return RC_REFUSED;
 }
 
-static int check_image_takes_snapshots(const struct domain_disk *disk, struct err *e)
-{
-    struct qcow2 header;
-    int rc = qcow2_read_header(disk->source, &header, e);
-
-    if (rc == RC_OK && (header.encrypted || header.data_file)) {
-        return err_set(e, RC_REFUSED, "the image of disk %s %s, so the cluster cannot take snapshots of it",
-                       disk->target, header.encrypted ? "is encrypted" : "has an external data file");
-    }
-    return rc == RC_OK ? change_check_space(disk->source, e) : rc;
-}
-
 static int check_snapshot_can_be_added(const struct snapshot_change *s)
 {
     const struct change *c = s->c;
@@ -301,8 +367,11 @@ static int check_snapshot_can_be_added(const struct snapshot_change *s)
                  c->name);
         return RC_REFUSED;
     }
+    if (rc == RC_OK && !s->with_ceph && has_rbd_disk(c->d)) {
+        return err_set(c->e, RC_REFUSED, "a snapshot on Ceph requires feature level %u", RBD_SNAPSHOT_LEVEL);
+    }
     for (size_t i = 0; i < s->disks && rc == RC_OK; i++) {
-        rc = check_image_takes_snapshots(s->disk[i], c->e);
+        rc = driver_of(s->disk[i])->check(s->disk[i], c->e);
     }
     return rc == RC_OK ? check_firmware_is_on_volume(c) : rc;
 }
@@ -317,7 +386,7 @@ static int take_snapshot(struct snapshot_change *s, bool *quiesced)
         return snapshot_running_disks(s, quiesced);
     }
     for (size_t i = 0; i < s->disks && rc == RC_OK; i++) {
-        rc = qcow2_run_snapshot_command(s->disk[i]->source, "-c", c->name, c->e);
+        rc = driver_of(s->disk[i])->create(s->disk[i], c->name, c->e);
     }
     return rc;
 }
@@ -431,6 +500,17 @@ static int check_snapshot_is_complete(const struct snapshot_change *s)
     return RC_OK;
 }
 
+/* Runs before the VM is powered off, so its QEMU may still have the disk open. */
+static int check_image_can_be_reverted(const struct change *c, const struct domain_disk *disk)
+{
+    const struct snapshot_driver *driver = driver_of(disk);
+
+    if (driver->check(disk, c->e) != RC_OK) {
+        return c->e->rc;
+    }
+    return driver->wait_for_users != NULL ? driver->wait_for_users(disk, c->dom != NULL, c->e) : RC_OK;
+}
+
 static int check_snapshot_can_be_reverted(const struct snapshot_change *s)
 {
     int rc;
@@ -440,7 +520,7 @@ static int check_snapshot_can_be_reverted(const struct snapshot_change *s)
     }
     rc = s->snapshot.is_external ? refuse_external_snapshot(s->c) : check_snapshot_is_complete(s);
     for (size_t i = 0; i < s->disks && rc == RC_OK; i++) {
-        rc = snapshot_contains(s, i) ? check_image_takes_snapshots(s->disk[i], s->c->e) : RC_OK;
+        rc = snapshot_contains(s, i) ? check_image_can_be_reverted(s->c, s->disk[i]) : RC_OK;
     }
     return rc == RC_OK ? check_firmware_is_on_volume(s->c) : rc;
 }
@@ -476,9 +556,11 @@ static int forget_tracked_changes(struct snapshot_change *s, unsigned *checkpoin
     int rc;
 
     *checkpoints = snapshot_tree_drop_checkpoints(&s->list);
-    rc = snapshots_write_metadata(s->path, &s->list, s->c->e);
+    rc = write_metadata_file(s, s->c->e);
     for (size_t i = 0; i < s->disks && rc == RC_OK; i++) {
-        rc = qcow2_remove_bitmaps(s->disk[i]->source, false, s->c->e);
+        const struct snapshot_driver *driver = driver_of(s->disk[i]);
+
+        rc = driver->remove_bitmaps != NULL ? driver->remove_bitmaps(s->disk[i], s->c->e) : RC_OK;
     }
     return rc;
 }
@@ -489,13 +571,13 @@ static int apply_snapshot(struct snapshot_change *s, bool with_firmware)
     int rc = RC_OK;
 
     for (size_t i = 0; i < s->disks && rc == RC_OK; i++) {
-        /* By its ID, because qemu-img would take a name that is a number for another snapshot's ID. */
-        rc = snapshot_contains(s, i) ? qcow2_run_snapshot_command(s->disk[i]->source, "-a", s->id[i], c->e)
-                                     : rc;
+        if (snapshot_contains(s, i)) {
+            rc = driver_of(s->disk[i])->revert(s->disk[i], c->name, s->id[i], c->e);
+        }
     }
     rc = rc == RC_OK && with_firmware ? firmware_snapshot_revert(s->firmware, c->name, c->e) : rc;
     snapshot_tree_set_current(&s->list, c->name);
-    return rc == RC_OK ? snapshots_write_metadata(s->path, &s->list, c->e) : rc;
+    return rc == RC_OK ? write_metadata(s, c->e) : rc;
 }
 
 /* D15: all disks are marked before the first one changes, and until the last one has. */
@@ -505,12 +587,12 @@ static int mark_disks_and_apply_snapshot(struct snapshot_change *s, bool with_fi
     int rc;
 
     for (size_t i = 0; i < s->disks && ocf_bool("image_marks"); i++) {
-        if (snapshot_contains(s, i) && image_mark_revert(s->disk[i]->source, c->name, c->e) != RC_OK) {
+        if (snapshot_contains(s, i) && image_mark_revert(s->disk[i], c->name, c->e) != RC_OK) {
             return c->e->rc;
         }
     }
     rc = apply_snapshot(s, with_firmware);
-    return rc == RC_OK ? image_marks_remove(c->d, MARK_REVERT, c->e) : rc;
+    return rc == RC_OK ? image_marks_remove_revert(c->d, c->e) : rc;
 }
 
 static bool has_disk_outside_snapshot(const struct snapshot_change *s)

@@ -1,11 +1,14 @@
-/* snapshots.c - the action `snapshots`: lists a VM's snapshots from the metadata on its volume. */
+/* snapshots.c - the action `snapshots`: lists a VM's snapshots from the metadata on its volume and in Ceph.
+ */
 #include "host/host.h"
 
 #include <string.h>
 
 #include "common/rc.h"
+#include "disk/rbd_image.h"
 #include "domain/snapshot.h"
 #include "domain/xml_read.h"
+#include "vm/rbd_snapshots.h"
 #include "vm/snapshot_file.h"
 
 static void put_printable(struct json_object *o, const char *key, char *text)
@@ -29,9 +32,28 @@ static int append_snapshot(struct json_object *list, const struct snapshot_list_
     put_text(o, "kind", s.is_external ? "external" : "internal");
     put_bool(o, "memory", s.has_memory);
     put_bool(o, "current", item->current);
+    if (item->in_ceph) {
+        put_bool(o, "ceph", true);
+    }
     put_printable(o, "parent", s.parent);
     put_printable(o, "description", s.description);
     append_json(list, o);
+    return RC_OK;
+}
+
+/* A host can run VMs on Ceph without being able to run `rbd`. The list is then incomplete. */
+static int add_snapshots_in_ceph(const struct domain *d, struct snapshot_list *all,
+                                 struct json_object *result, struct err *err)
+{
+    char warning[2 * sizeof err->msg + 64];
+    int rc = rbd_snapshots_read_metadata(d, all, err);
+
+    if (!rbd_host_lacks_access(rc)) {
+        return rc;
+    }
+    (void)snprintf(warning, sizeof warning, "cannot list the snapshots in Ceph: %s; %s", err->msg, err->hint);
+    put_printable(result, "warning", warning);
+    *err = (struct err)ERR_INIT;
     return RC_OK;
 }
 
@@ -52,6 +74,9 @@ int list_vm_snapshots(struct json_object *request, struct json_object *result, s
     if (rc == RC_OK && snapshots_find_file(&d, volume_dir, SEARCH_ALL_VOLUMES, path)) {
         snapshots_refresh_file(path);
         rc = snapshots_read_metadata(path, &d, &all, err);
+    }
+    if (rc == RC_OK) {
+        rc = add_snapshots_in_ceph(&d, &all, result, err);
     }
     for (size_t i = 0; i < all.n && rc == RC_OK; i++) {
         rc = all.item[i].kind == KIND_SNAPSHOT ? append_snapshot(list, &all.item[i], err) : RC_OK;

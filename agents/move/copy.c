@@ -37,6 +37,7 @@
 #include "vm/definition.h"
 #include "vm/firmware_dir.h"
 #include "vm/image_marks.h"
+#include "vm/rbd_snapshots.h"
 #include "vm/vm.h"
 
 /* ---- disks that are not files ---- */
@@ -625,6 +626,9 @@ static int copy_files_of_stopped_vm(struct action *a)
 
     if (rc == RC_OK) {
         rc = image_marks_check_successors(&vm.domain, &e); /* D2 */
+    }
+    if (rc == RC_OK) {
+        rc = rbd_snapshots_check_move(&vm.domain, &a->paths, &e);
     }
     rc = rc == RC_OK ? open_and_lock_original_files(&c, a->paths.v, a->paths.n, &vm.domain, &e) : rc;
     c.pace.limit = (uint64_t)ocf_int("limit");

@@ -24,6 +24,7 @@
 #include "vm/firmware.h"
 #include "vm/firmware_dir.h"
 #include "vm/image_marks.h"
+#include "vm/rbd_snapshots.h"
 #include "vm/vm.h"
 
 #define SILENT_MS 300000 /* limit for a child without output; deleting a large file is slow */
@@ -224,12 +225,27 @@ static void keep_backing_files_of_remaining_images(void)
 
 /* ---- the action ---- */
 
+/* Ceph refuses to delete an image with snapshots. Only `vm remove --disks` may delete them (D3). */
+static int delete_device_or_network_disk(const char *path, struct err *e)
+{
+    for (size_t i = 0; i < vm.domain.n_disks && vm_is_being_removed(); i++) {
+        const struct domain_disk *k = &vm.domain.disks[i];
+
+        if (strcmp(k->source, path) == 0 && disk_takes_rbd_snapshots(k) &&
+            target_rbd_image_belongs_to_vm(path, vm.uuid) &&
+            rbd_snapshots_remove_from_disk(&vm.domain, k, e) != RC_OK) {
+            return e->rc;
+        }
+    }
+    return target_delete_disk(path, vm.uuid, e);
+}
+
 static void delete_candidate_file(struct delete_candidate *w)
 {
     int rc = RC_OK;
 
     if (disk_is_device_or_network(w->path)) {
-        rc = target_delete_disk(w->path, vm.uuid, &w->why);
+        rc = delete_device_or_network_disk(w->path, &w->why);
     } else if (w->there && S_ISDIR(w->st.st_mode)) {
         rc = firmware_dir_delete(w->path, false, &w->why);
     } else if (w->there) {

@@ -18,6 +18,7 @@
 #include "disk/image_set.h"
 #include "move/target.h"
 #include "vm/action.h"
+#include "vm/rbd_snapshots.h"
 #include "vm/vm.h"
 
 /* Gets the disk's virtual size. For a running VM this asks libvirt, because QEMU's image might differ from
@@ -79,7 +80,7 @@ static int check_target_disks_distinct(const struct paths *path_pairs, const cha
  * target, because they are merged into the copy. */
 static int prepare_all_target_disks(struct action *a, const struct domain *d)
 {
-    int rc = RC_OK;
+    int rc = rbd_snapshots_check_move(d, &a->paths, &a->error);
 
     for (size_t i = 0; i < d->n_disks && rc == RC_OK; i++) {
         const struct domain_disk *k = &d->disks[i];

@@ -17,6 +17,7 @@
 #include "vm/action.h"
 #include "vm/definition.h"
 #include "vm/image_marks.h"
+#include "vm/rbd_snapshots.h"
 #include "vm/snapshots.h"
 #include "vm/vm.h"
 #include "move/reuse.h"
@@ -495,6 +496,9 @@ static int check_and_move_disks(void)
      * agent crashed after the switch. */
     if (rc == RC_OK && all_disks_use_new_files()) {
         return clean_up_interrupted_move();
+    }
+    if (rc == RC_OK) {
+        rc = rbd_snapshots_check_move(&m.live, &m.paths, &why);
     }
     rc = rc == RC_OK ? await_conflicting_jobs() : rc;
     rc = rc == RC_OK ? mirrors_create_target_files(&m, &why) : rc;

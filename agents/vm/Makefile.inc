@@ -10,6 +10,7 @@ libagents_a_SOURCES += \
 	agents/vm/image_marks.c agents/vm/image_marks.h \
 	agents/vm/installer_key.c agents/vm/installer_key.h \
 	agents/vm/inventory.c agents/vm/inventory.h \
+	agents/vm/rbd_snapshots.c agents/vm/rbd_snapshots.h \
 	agents/vm/snapshot_file.c agents/vm/snapshot_file.h \
 	agents/vm/snapshot_list.c agents/vm/snapshot_list.h \
 	agents/vm/tpm.c agents/vm/tpm.h

@@ -11,14 +11,18 @@
 #include "base/ocf.h"
 #include "base/program.h"
 #include "common/cleanup.h"
+#include "common/json_access.h"
 #include "common/net_disk.h"
 #include "common/rc.h"
 #include "disk/image.h"
 #include "disk/image_set.h"
+#include "disk/rbd_image.h"
 #include "domain/snapshot.h"
 #include "volume/volume.h"
 
 #define DEFAULT_VOLUME_DIR "/var/lib/clusterd/volumes"
+
+#define REVERT_KEY "clusterd.revert" /* in the metadata of an RBD image */
 
 #define MARK_MAX       8192
 #define COMPARE_MS     10000 /* for all disks together */
@@ -90,17 +94,64 @@ int image_marks_remove(const struct domain *d, const char *mark, struct err *e)
 
 /* ---- an unfinished revert (D15) ---- */
 
-int image_mark_revert(const char *image, const char *snapshot, struct err *e)
+/* A host on which `rbd` fails must still be able to start VMs, so only a timeout is an error. QEMU would have
+ * to wait for Ceph as well. */
+static int read_rbd_revert_mark(const struct domain_disk *disk, struct buf *name, struct err *e)
 {
-    return write_mark(image, MARK_REVERT, snapshot, e);
+    AUTO_JSON struct json_object *metadata = NULL;
+    struct err why = ERR_INIT;
+    const char *text;
+
+    if (rbd_image_read_metadata(disk, &metadata, &why) == RC_TIMED_OUT) {
+        return err_set(e, RC_TIMED_OUT, "%s", why.msg);
+    }
+    text = get_text(metadata, REVERT_KEY);
+    if (text != NULL) {
+        buf_raw(name, text, strlen(text) + 1);
+    }
+    return name->failed ? err_set(e, RC_NO_MEMORY, "out of memory") : RC_OK;
 }
 
-bool image_is_reverting_to(const char *image, const char *snapshot)
+/* Gets the snapshot's name, or leaves `name` empty. */
+static int read_revert_mark(const struct domain_disk *disk, struct buf *name, struct err *e)
+{
+    if (disk_takes_rbd_snapshots(disk)) {
+        return read_rbd_revert_mark(disk, name, e);
+    }
+    return disk_is_writable_image(disk) ? read_mark(disk->source, MARK_REVERT, name, e) : RC_OK;
+}
+
+int image_mark_revert(const struct domain_disk *disk, const char *snapshot, struct err *e)
+{
+    return disk_is_rbd(disk) ? rbd_image_set_metadata(disk, REVERT_KEY, snapshot, e)
+                             : write_mark(disk->source, MARK_REVERT, snapshot, e);
+}
+
+int image_unmark_revert(const struct domain_disk *disk, const char *snapshot, struct err *e)
 {
     CLEANUP(buf_fini) struct buf name = BUF_INIT;
 
-    return read_mark(image, MARK_REVERT, &name, NULL) == RC_OK && name.len > 0 &&
-           strcmp((const char *)name.data, snapshot) == 0;
+    if (snapshot == NULL && !disk_is_rbd(disk)) { /* even if the file is unreadable */
+        return image_mark_remove(disk->source, MARK_REVERT, e);
+    }
+    if (read_revert_mark(disk, &name, e) != RC_OK) {
+        return e->rc;
+    }
+    if (name.len == 0 || (snapshot != NULL && strcmp((const char *)name.data, snapshot) != 0)) {
+        return RC_OK;
+    }
+    return disk_is_rbd(disk) ? rbd_image_set_metadata(disk, REVERT_KEY, NULL, e)
+                             : image_mark_remove(disk->source, MARK_REVERT, e);
+}
+
+int image_marks_remove_revert(const struct domain *d, struct err *e)
+{
+    for (size_t i = 0; i < d->n_disks; i++) {
+        if (disk_is_writable_image(&d->disks[i]) && image_unmark_revert(&d->disks[i], NULL, e) != RC_OK) {
+            return e->rc;
+        }
+    }
+    return RC_OK;
 }
 
 int image_mark_copy_revert(const char *from, const char *to, struct err *e)
@@ -108,16 +159,15 @@ int image_mark_copy_revert(const char *from, const char *to, struct err *e)
     CLEANUP(buf_fini) struct buf name = BUF_INIT;
     int rc = read_mark(from, MARK_REVERT, &name, e);
 
-    return rc == RC_OK && name.len > 0 ? image_mark_revert(to, (const char *)name.data, e) : rc;
+    return rc == RC_OK && name.len > 0 ? write_mark(to, MARK_REVERT, (const char *)name.data, e) : rc;
 }
 
 int image_marks_check_revert(const struct domain *d, struct err *e)
 {
     for (size_t i = 0; i < d->n_disks; i++) {
         CLEANUP(buf_fini) struct buf name = BUF_INIT;
-        const struct domain_disk *disk = &d->disks[i];
 
-        if (disk_is_writable_image(disk) && read_mark(disk->source, MARK_REVERT, &name, e) != RC_OK) {
+        if (read_revert_mark(&d->disks[i], &name, e) != RC_OK) {
             return e->rc;
         }
         if (name.len > 0) {

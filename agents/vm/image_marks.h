@@ -2,7 +2,8 @@
  * image_marks.h - marker files beside an image file, which say that a VM may not start from it (D2, D15).
  *
  * The markers are on the volume, so they outlast a host that crashes before it reports to the cluster, a
- * forced quorum, and the removal of the VM from the cluster. Block devices and network disks have none.
+ * forced quorum, and the removal of the VM from the cluster. An RBD image has the marker of a revert in its
+ * metadata. Block devices and other network disks have none.
  */
 #ifndef CLUSTERD_AGENTS_IMAGE_MARKS_H
 #define CLUSTERD_AGENTS_IMAGE_MARKS_H
@@ -18,13 +19,16 @@
 
 bool image_mark_exists(const char *image, const char *mark);
 int image_mark_remove(const char *image, const char *mark, struct err *e);
+/* Removes the marker files of all disks. */
 int image_marks_remove(const struct domain *d, const char *mark, struct err *e);
 
-int image_mark_revert(const char *image, const char *snapshot, struct err *e);
-bool image_is_reverting_to(const char *image, const char *snapshot);
+int image_mark_revert(const struct domain_disk *disk, const char *snapshot, struct err *e);
+/* Removes the disk's marker if it names this snapshot, or with NULL any snapshot. */
+int image_unmark_revert(const struct domain_disk *disk, const char *snapshot, struct err *e);
+int image_marks_remove_revert(const struct domain *d, struct err *e);
 /* Gives the copy of an image the original's MARK_REVERT, if it has one. */
 int image_mark_copy_revert(const char *from, const char *to, struct err *e);
-/* Fails if the revert of one of the disks is unfinished. */
+/* Fails if the revert of one of the disks is unfinished, or with RC_TIMED_OUT if Ceph does not answer. */
 int image_marks_check_revert(const struct domain *d, struct err *e);
 
 /*

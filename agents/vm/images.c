@@ -243,27 +243,23 @@ static bool overlay_blocks_start(const struct images_scan *c, const struct image
 }
 
 /* D2, D15. A change to the disks is how an unfinished revert is repeated or given up. */
-static bool marker_blocks_start(char why[REASON_SIZE])
+static int check_markers(struct err *e)
 {
-    struct err e = ERR_INIT;
+    int rc = image_marks_check_successors(&vm.domain, e);
 
-    if (image_marks_check_successors(&vm.domain, &e) == RC_OK &&
-        (*ocf_get("change") != '\0' || image_marks_check_revert(&vm.domain, &e) == RC_OK)) {
-        return false;
-    }
-    (void)snprintf(why, REASON_SIZE, "%.*s", REASON_SIZE - 1, e.msg);
-    return true;
+    return rc == RC_OK && *ocf_get("change") == '\0' ? image_marks_check_revert(&vm.domain, e) : rc;
 }
 
 /* Prints each reason not to start the VM, and returns their number. Copies the first reason to
  * `first_reason`. */
-static unsigned print_image_problems_blocking_start(const struct images_scan *c,
+static unsigned print_image_problems_blocking_start(const struct images_scan *c, const struct err *marker,
                                                     char first_reason[REASON_SIZE])
 {
     char why[REASON_SIZE];
     unsigned n = 0;
 
-    if (marker_blocks_start(first_reason)) {
+    if (marker->rc != RC_OK) {
+        (void)snprintf(first_reason, REASON_SIZE, "%.*s", REASON_SIZE - 1, marker->msg);
         ocf_say("stale: %s", first_reason);
         n++;
     }
@@ -285,6 +281,7 @@ static unsigned print_image_problems_blocking_start(const struct images_scan *c,
 static int check_images_before_start(struct images_scan *c)
 {
     char first[REASON_SIZE], more[32] = "";
+    struct err marker = ERR_INIT;
     int rc = load_recorded_and_current_images(c);
     unsigned n;
 
@@ -292,7 +289,11 @@ static int check_images_before_start(struct images_scan *c)
     if (rc != RC_OK) {
         return rc;
     }
-    n = print_image_problems_blocking_start(c, first);
+    marker.rc = check_markers(&marker);
+    if (marker.rc == RC_TIMED_OUT) { /* the start is retried, and needs no confirmation */
+        return err_set(&c->e, RC_IO, "%s", marker.msg);
+    }
+    n = print_image_problems_blocking_start(c, &marker, first);
     if (n > 0 && !image_check_mode_is("confirmed") && !image_check_mode_is("add")) {
         if (n > 1) {
             (void)snprintf(more, sizeof more, "; %u more like this", n - 1);
@@ -314,7 +315,10 @@ static int check_and_accept_images(struct images_scan *c)
     if (check_images_before_start(c) != RC_OK || image_marks_remove(&vm.domain, MARK_MOVED, &c->e) != RC_OK) {
         return RC_FAILED;
     }
-    return *ocf_get("change") == '\0' ? image_marks_remove(&vm.domain, MARK_REVERT, &c->e) : RC_OK;
+    /* Only a confirmed start gets here despite the marker of a revert. */
+    return *ocf_get("change") == '\0' && image_check_mode_is("confirmed")
+               ? image_marks_remove_revert(&vm.domain, &c->e)
+               : RC_OK;
 }
 
 int images_check_before_vm_start(void)

@@ -24,6 +24,7 @@ struct snapshot_list_item {
     enum snapshot_kind kind;
     bool current; /* libvirt's current snapshot */
     bool refused; /* libvirt rejected it; kept for a later retry */
+    bool in_ceph; /* stored in the RBD images instead (rbd_snapshots.h); never serialized */
     char *name;   /* owned */
     char *xml;    /* owned; libvirt's XML, as used to redefine the item */
 };

@@ -9,6 +9,7 @@
 #include <strings.h>
 #include <sys/stat.h>
 
+#include "domain/snapshot.h"
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
 #include "output/output.h"
@@ -167,7 +168,7 @@ static void warn_about_snapshots(struct cli *c, const struct domain_disk *disk)
     AUTO_JSON struct json_object *answer = NULL;
     struct err err = ERR_INIT;
 
-    if (disk->writable && strcmp(disk->format, "qcow2") == 0 &&
+    if ((disk_takes_qcow2_snapshots(disk) || disk_takes_rbd_snapshots(disk)) &&
         client_call(c, "vm snapshot list", client_args("vm", c->arg[0], NULL), &answer, &err) == 0 &&
         out_length(out_get(answer, "snapshots")) > 0) {
         cli_warn(c, "%s: warning: reverting to one of the VM's snapshots will not bring disk %s back",

@@ -13,8 +13,14 @@
 
 static int fetch_snapshots(struct cli *c, struct json_object **answer)
 {
-    return query_get(c, "vm snapshot list", client_args("vm", c->arg[0], NULL), answer,
-                     cli_format("list the snapshots of VM '%.64s'", c->arg[0]).text);
+    int rc = query_get(c, "vm snapshot list", client_args("vm", c->arg[0], NULL), answer,
+                       cli_format("list the snapshots of VM '%.64s'", c->arg[0]).text);
+
+    if (rc == 0 && !out_is_null(*answer, "warning")) {
+        cli_warn(c, "%s: warning: %s", c->arg[0], out_text(*answer, "warning"));
+        json_object_object_del(*answer, "warning");
+    }
+    return rc;
 }
 
 static struct cli_text format_time(int64_t ms)
@@ -126,9 +132,7 @@ static int confirm_remove(struct cli *c, struct json_object *plan)
 
     return cli_confirm(
         c, "This permanently deletes snapshot '%s' of VM '%s'.%s", out_text(plan, "name"), c->arg[0],
-        gives_up ? " The revert to it did not finish, so the VM will start from disks that may "
-                   "not match each other."
-                 : "");
+        gives_up ? " The revert to it did not finish, so the VM will start from partly reverted disks." : "");
 }
 
 static int run_remove(struct cli *c)

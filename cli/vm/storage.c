@@ -71,6 +71,40 @@ static void add_copy_methods_to_plan(struct json_object *plan)
     }
 }
 
+static bool moves_rbd_image(struct json_object *vm_plan)
+{
+    struct json_object *files = out_get(vm_plan, "files");
+
+    for (size_t i = 0; i < out_length(files); i++) {
+        if (strncmp(out_text(json_object_array_get_idx(files, i), "path"), "rbd:", strlen("rbd:")) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Predicts a refusal by the agent, because the cluster's state has no snapshots. */
+static void refuse_if_snapshots_are_in_ceph(struct cli *c, struct json_object *vm_plan)
+{
+    const char *vm = out_text(vm_plan, "vm");
+    AUTO_JSON struct json_object *answer = NULL;
+    struct json_object *snapshots;
+
+    if (!moves_rbd_image(vm_plan) || client_call(c, "vm snapshot list", client_args("vm", vm, NULL), &answer,
+                                                 &(struct err)ERR_INIT) != 0) {
+        return;
+    }
+    snapshots = out_get(answer, "snapshots");
+    for (size_t i = 0; i < out_length(snapshots); i++) {
+        if (out_bool(json_object_array_get_idx(snapshots, i), "ceph")) {
+            put_bool(vm_plan, "refused", true);
+            put_text(vm_plan, "why", "the VM has snapshots in Ceph, which a copy of its disks would lack");
+            put_json(vm_plan, "to", NULL);
+            return;
+        }
+    }
+}
+
 static int64_t min_nonzero(int64_t a, int64_t b)
 {
     return a == 0 || (b != 0 && b < a) ? b : a;
@@ -265,6 +299,7 @@ int storage_print_migration_plan(struct cli *c, struct json_object *options)
         rc = lacks_space(json_object_array_get_idx(room, i)) ? RC_REFUSED : rc;
     }
     for (size_t i = 0; i < out_length(plan); i++) {
+        refuse_if_snapshots_are_in_ceph(c, json_object_array_get_idx(plan, i));
         rc = out_bool(json_object_array_get_idx(plan, i), "refused") ? RC_REFUSED : rc;
     }
     if (!output_document(c, result, NULL)) {

@@ -384,7 +384,7 @@ const struct command vm_commands[] = {
     {.name = "vm snapshot add", .level = ACCESS_OPERATE,
      .summary = "take a snapshot of a running or stopped VM",
      .details = "The snapshot contains all writable disks at one instant, the UEFI variables and the TPM state, "
-                "but not the memory. It is stored inside the disks, which must be qcow2 files, so it does not "
+                "but not the memory. It is stored inside the disks, which must be qcow2 files or Ceph images, so it does not "
                 "replace a backup. If the guest runs qemu-guest-agent, its file systems are briefly frozen. "
                 "The default name is the date and time.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS, .level = ACCESS_OPERATE},

@@ -125,6 +125,24 @@ static void add_parent(xmlNode *root, const char *parent)
     }
 }
 
+/* Adds as much of the definition as snapshot_has_same_serial() reads. */
+static void add_serial_numbers(xmlNode *root, const struct domain *d)
+{
+    xmlNode *devices = xmlNewChild(xmlNewChild(root, NULL, X("domain"), NULL), NULL, X("devices"), NULL);
+
+    for (size_t i = 0; i < d->n_disks; i++) {
+        if (d->disks[i].below == 0) {
+            AUTO_XML_TEXT xmlChar *serial = xml_value_at_path(d->disks[i].node, "serial");
+            xmlNode *disk = xmlNewChild(devices, NULL, X("disk"), NULL);
+
+            (void)xmlNewProp(xmlNewChild(disk, NULL, X("target"), NULL), X("dev"), X(d->disks[i].target));
+            if (serial != NULL) {
+                (void)xmlNewTextChild(disk, NULL, X("serial"), serial);
+            }
+        }
+    }
+}
+
 char *snapshot_build_xml(const struct domain *d, const struct domain *definition, const char *name,
                          const char *description, const char *parent, int64_t time_ms)
 {
@@ -156,7 +174,11 @@ char *snapshot_build_xml(const struct domain *d, const struct domain *definition
                              X(disk_is_writable_image(&d->disks[i]) ? "internal" : "no"));
         }
     }
-    (void)xmlAddChild(root, xmlDocCopyNode(xmlDocGetRootElement(definition->tree), tree, 1));
+    if (definition != NULL) {
+        (void)xmlAddChild(root, xmlDocCopyNode(xmlDocGetRootElement(definition->tree), tree, 1));
+    } else {
+        add_serial_numbers(root, d);
+    }
     return format_tree(tree);
 }
 
@@ -177,15 +199,42 @@ bool disk_is_writable_image(const struct domain_disk *disk)
            disk->source[0] != '\0';
 }
 
+static bool disk_is_raw(const struct domain_disk *disk)
+{
+    return disk->format[0] == '\0' || strcmp(disk->format, "raw") == 0;
+}
+
+bool disk_takes_qcow2_snapshots(const struct domain_disk *disk)
+{
+    return disk_is_writable_image(disk) && strcmp(disk->type, "file") == 0 &&
+           strcmp(disk->format, "qcow2") == 0;
+}
+
+bool disk_takes_rbd_snapshots(const struct domain_disk *disk)
+{
+    return disk_is_writable_image(disk) && strncmp(disk->source, "rbd:", strlen("rbd:")) == 0 &&
+           disk_is_raw(disk) && !disk->shareable;
+}
+
+static const char *describe_disk_without_snapshots(const struct domain_disk *disk)
+{
+    if (disk->shareable) {
+        return "shareable";
+    }
+    if (strcmp(disk->type, "file") == 0) {
+        return "not in qcow2 format";
+    }
+    return strcmp(disk->type, "block") == 0 ? "a block device" : "a network disk";
+}
+
 static int check_disk_takes_snapshots(const struct domain *d, const struct domain_disk *disk, struct err *e)
 {
-    if (strcmp(disk->type, "file") == 0 && strcmp(disk->format, "qcow2") == 0 && !disk->shareable) {
+    if ((disk_takes_qcow2_snapshots(disk) && !disk->shareable) || disk_takes_rbd_snapshots(disk)) {
         return RC_OK;
     }
-    (void)err_set(e, RC_REFUSED, "disk %s is %s, but only qcow2 files can hold snapshots", disk->target,
-                  strcmp(disk->type, "block") == 0  ? "a block device"
-                  : strcmp(disk->type, "file") != 0 ? "a network disk"
-                                                    : "not in qcow2 format");
+    (void)err_set(e, RC_REFUSED,
+                  "disk %s is %s, but only qcow2 files and raw Ceph images of one VM can hold snapshots",
+                  disk->target, describe_disk_without_snapshots(disk));
     err_hint(e, "make a backup instead: clusterctl vm backup %s --to DIR", d->name);
     return RC_REFUSED;
 }
@@ -206,7 +255,6 @@ int snapshot_check_domain(const struct domain *d, struct err *e)
 const struct domain_disk *disk_find_resizable(const struct domain *d, const char *target, struct err *e)
 {
     const struct domain_disk *disk = domain_disk(d, target);
-    bool is_raw = disk != NULL && (disk->format[0] == '\0' || strcmp(disk->format, "raw") == 0);
 
     if (disk == NULL) {
         (void)err_set(e, RC_NOT_FOUND, "the VM has no disk %s", target);
@@ -219,7 +267,7 @@ const struct domain_disk *disk_find_resizable(const struct domain *d, const char
     } else if (xml_child(disk->source_node, "slices", true) != NULL) {
         (void)err_set(e, RC_REFUSED, "disk %s uses only a slice of its device", target);
         err_hint(e, "enlarge or remove the <slice>, then restart the VM: clusterctl vm edit %s", d->name);
-    } else if (!is_raw && (strcmp(disk->type, "file") != 0 || strcmp(disk->format, "qcow2") != 0)) {
+    } else if (!disk_is_raw(disk) && !disk_takes_qcow2_snapshots(disk)) {
         (void)err_set(e, RC_REFUSED, "disk %s is neither a raw disk nor a qcow2 file", target);
     } else {
         return disk;

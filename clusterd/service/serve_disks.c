@@ -67,18 +67,25 @@ static int select_disk(struct selection *s, const struct domain_disk *disk)
     return event_put(&s->c->event, "disk", disk->source);
 }
 
-/* Only a new snapshot needs all disks to be qcow2 files: others may have been attached since. */
+/* Only a new snapshot needs all disks to hold snapshots: others may have been attached since. */
 static int select_disks_for_snapshot(struct selection *s, enum disk_action action)
 {
+    const unsigned level = s->c->view.s->level;
     int rc = action == SNAPSHOT_ADD ? snapshot_check_domain(&s->d, s->c->err) : 0;
 
     for (size_t i = 0; i < s->d.n_disks && rc == 0; i++) {
         const struct domain_disk *disk = &s->d.disks[i];
+        bool is_rbd = disk_takes_rbd_snapshots(disk);
 
+        if (action == SNAPSHOT_ADD && is_rbd && level < RBD_SNAPSHOT_LEVEL) {
+            return refuse_level(s->c->err, "a snapshot on Ceph", RBD_SNAPSHOT_LEVEL, level);
+        }
         if (action == SNAPSHOT_ADD && disk_is_writable_image(disk) && check_disk_stays(s, disk) != 0) {
             return RC_REFUSED;
         }
-        rc = disk_is_writable_image(disk) && strcmp(disk->format, "qcow2") == 0 ? select_disk(s, disk) : 0;
+        if (disk_takes_qcow2_snapshots(disk) || (is_rbd && level >= RBD_SNAPSHOT_LEVEL)) {
+            rc = select_disk(s, disk);
+        }
     }
     return rc;
 }

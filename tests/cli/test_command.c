@@ -282,6 +282,26 @@ static void domains_that_people_have_are_adapted(void **unused)
 }
 
 /* clusterctl sends `saved` for every replica and backup; 0 means without memory. */
+/* D15: an agent of level 8 would repeat an interrupted revert without the RBD disk, and then start the VM. */
+static void a_snapshot_on_ceph_needs_level_9(void **unused)
+{
+    (void)unused;
+    double_state()->level = 8;
+    assert_int_equal(command("volume add", "\"volume\":\"ceph\",\"type\":\"network\",\"source\":\"rbd:vms\""),
+                     REQUEST_DEFERRED);
+    assert_int_equal(command("vm add",
+                             "\"xml\":\"<domain type='kvm'><name>web9</name><memory>65536</memory>"
+                             "<os><type>hvm</type></os><devices><disk type='network' device='disk'>"
+                             "<driver type='raw' cache='none'/><source protocol='rbd' name='vms/web9'/>"
+                             "<target dev='vda'/></disk></devices></domain>\""),
+                     REQUEST_DEFERRED);
+    assert_int_equal(command("vm snapshot add", "\"vm\":\"web9\""), RC_REFUSED);
+    assert_non_null(strstr(at("error/message"), "requires feature level 9"));
+    double_state()->level = 9;
+    assert_int_equal(command("vm snapshot add", "\"vm\":\"web9\""), REQUEST_DEFERRED);
+    assert_string_equal(event_get(&double_event, "disk"), "rbd:vms/web9");
+}
+
 static void only_new_vms_get_the_newest_machine_type(void **unused)
 {
     static const char *const cases[][4] = {
@@ -812,6 +832,7 @@ int main(void)
         cmocka_unit_test_setup(pairs_cannot_smuggle_what_the_domain_says, setup),
         cmocka_unit_test_setup(two_vms_may_not_write_to_one_image, setup),
         cmocka_unit_test_setup(domains_that_people_have_are_adapted, setup),
+        cmocka_unit_test_setup(a_snapshot_on_ceph_needs_level_9, setup),
         cmocka_unit_test_setup(only_new_vms_get_the_newest_machine_type, setup),
         cmocka_unit_test_setup(all_that_keeps_a_domain_out_is_told, setup),
         cmocka_unit_test_setup(documents_have_the_contracts_members, setup),

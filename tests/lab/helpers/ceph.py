@@ -1,5 +1,7 @@
 """A real Ceph pool for the lab's hosts, which get Ceph's programs below /usr."""
 
+import json
+
 from san import San
 
 from lablib.ceph_server import CONF, POOL, USER, USR, CephServer, programs
@@ -48,6 +50,17 @@ class Ceph(San):
     def add(self, name, image, hosts=None):
         self.run("rbd", "import", image, f"{POOL}/{name}")
         return name
+
+    def images(self):
+        return self.run("rbd", "ls", POOL).split()
+
+    def snapshots(self, disk):
+        """The names of the snapshots of a disk such as rbd:POOL/IMAGE."""
+        listed = self.run("rbd", "snap", "ls", "--format", "json", disk.removeprefix("rbd:"))
+        return [one["name"] for one in json.loads(listed)]
+
+    def add_volume(self):
+        self.trial.ctl("volume", "add", "ceph", "--type", "network", "--source", self.source, "--secret", SECRET)
 
     def seen(self, image):
         return None  # by no host's kernel

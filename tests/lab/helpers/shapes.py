@@ -3,6 +3,7 @@
 These guests need no boot and no CPU: their firmware only halts. The test reads and writes their disks through QEMU's
 monitor, and keeps a mark in their CMOS memory, which shows whether a guest has kept its state."""
 
+import copy
 import json
 import os
 import re
@@ -11,6 +12,7 @@ import socket
 import uuid
 from xml.sax.saxutils import escape
 
+from ceph import POOL
 from trial import check, run, wait_until
 
 from lablib.guest import HALT  # noqa: I001 - trial knows where it is
@@ -107,6 +109,7 @@ class Vm:
         self.after_start = []  # functions that complete the shape
         self.exists = False  # a command has already added it to the cluster
         self.snapshots = []
+        self.ceph_snapshot = None  # the contents at the snapshot "old", which libvirt does not know
         self.state = "running"
         self.told = ""  # the output of the operation's commands
 
@@ -157,6 +160,16 @@ class Vm:
         data = os.urandom(size)
         path = self.image(name or f"disk{len(self.contents)}.{form}", data, form, options)
         return self.attach(path, data, form, more)
+
+    def rbd_disk(self):
+        """Its image is named as if the cluster had created it."""
+        data, ceph = os.urandom(DISK_BYTES), self.site.ceph
+        image = f"vm-{self.name}-{self.uuid}.m1-{len(self.contents)}"
+        (ceph.dir / "new.raw").write_bytes(data)
+        ceph.add(image, ceph.dir / "new.raw")
+        as_file = self.attach(f"rbd:{POOL}/{image}", data)
+        as_rbd = re.sub("<source .*?>", ceph.SOURCE.format(image), as_file).replace("'file'", "'network'")
+        self.xml["devices"] = self.xml["devices"].replace(as_file, as_rbd)
 
     def medium(self, path, data, device="cdrom"):
         target, bus = ("hdc", "ide") if device == "cdrom" else ("fda", "fdc")
@@ -231,21 +244,21 @@ class Vm:
 
     def check_contents(self, when):
         """Copies each drive through the running QEMU, and compares the copy."""
-        copy = "/run/lab/contents"
+        copied = "/run/lab/contents"
         with self.monitor() as qemu:
             check(qemu.call("query-status")["running"], f"{when}: {self.name} is not running")
             drives = qemu.drives()
             check(sorted(drives) == sorted(self.contents), f"{when}: {self.name} has the drives {sorted(drives)}")
             for target, expected in self.contents.items():
                 form = "qcow2" if len(expected) % 4096 else "raw"  # QEMU cannot create a raw file of that size here
-                qemu.call("drive-backup", job_id="test", device=drives[target]["inserted"]["node-name"], target=copy,
+                qemu.call("drive-backup", job_id="test", device=drives[target]["inserted"]["node-name"], target=copied,
                           format=form, sync="full")
                 wait_until("QEMU has copied the disk",
                            lambda: all(job["id"] != "test" for job in qemu.call("query-jobs")), 60, 0.02)
                 if form != "raw":
-                    self.host.run("sh", "-ec", 'qemu-img convert -U -O raw "$0" "$0.raw"; mv "$0.raw" "$0"', copy)
-                seen = self.host.file(copy).read_bytes()
-                self.host.file(copy).unlink()
+                    self.host.run("sh", "-ec", 'qemu-img convert -U -O raw "$0" "$0.raw"; mv "$0.raw" "$0"', copied)
+                seen = self.host.file(copied).read_bytes()
+                self.host.file(copied).unlink()
                 check(seen == expected, f"{when}: {target} of {self.name} has other contents")
 
     def open_images(self):
@@ -333,19 +346,36 @@ def snapshot(vm, *options):
     vm.after_start.append(take)
 
 
-def uefi_tpm(vm):
+def rbd_snapshot(vm):
+    def take(vm):
+        vm.ctl("vm", "snapshot", "add", vm.name, "old")
+        vm.ceph_snapshot = copy.deepcopy(vm.contents)
+        vm.write("write -P 34 4500k 3k", 4500 << 10, bytes([34]) * 3072)
+    vm.rbd_disk()
+    vm.disk("qcow2")
+    vm.after_start.append(take)
+
+
+def uefi_tpm(vm, add_disk=lambda vm: vm.disk("qcow2")):
     vm.xml["loader"] = (f"<loader readonly='yes' type='pflash'>{FIRMWARE}/halt.rom</loader>"
                         f"<nvram template='{FIRMWARE}/variables.fd'/>")
     vm.xml["devices"] += "<tpm model='tpm-crb'><backend type='emulator' version='2.0'/></tpm>"
-    vm.disk("qcow2")
+    add_disk(vm)
 
 
-def created(vm, cloned=False):
+def created(vm, cloned=False, default_volume=None):
     """The definition is that of `vm create`, with the test's firmware, monitors and aliases."""
     data = bytes(512) + os.urandom(DISK_BYTES - 512)
     vm.host.file("/run/image.raw").write_bytes(data)
     first = f"{vm.name}-original" if cloned else vm.name
-    vm.ctl("vm", "create", first, "--image", "/run/image.raw", "--storage", vm.volume, "--memory", "32M", "--cpus", "1")
+    create = ("vm", "create", first, "--image", "/run/image.raw", "--memory", "32M", "--cpus", "1")
+    if default_volume:
+        vm.ctl("option", "set", f"default_volume={default_volume}")
+        vm.ctl(*create)
+        vm.ctl("option", "set", "default_volume=none")
+        check(vm.show()["disks"][0].startswith(vm.ctl("volume", "show", default_volume)["source"]), vm.show()["disks"])
+    else:
+        vm.ctl(*create, "--storage", vm.volume)
     if cloned:
         vm.ctl("vm", "clone", first, vm.name)
         vm.ctl("vm", "remove", first)
