@@ -85,6 +85,17 @@ def compare_vm(site, vm):
     compare_images(host, pair_with_images(vm.disks, vm.paths) + snapshots)
 
 
+def compare_test_copy(host, vm):
+    """A replica's test copy gets new UEFI variables. The replicated ones are in an image beside its disks, after their
+    length (agents/replica/file-formats.md)."""
+    paths, disks = find_paths(host, f"{vm.name}-test"), dict(vm.disks)
+    if FIRMWARE in disks:
+        stored = len(disks[FIRMWARE].data).to_bytes(8, "little") + disks[FIRMWARE].data
+        disks[FIRMWARE] = Disk(stored + bytes(-len(stored) % 65536))
+        paths[FIRMWARE] = f"{os.path.dirname(paths['vda'])}/uefi.qcow2"
+    compare_images(host, pair_with_images(disks, paths))
+
+
 def list_points(site, vm):
     return site.ctl("vm", "restore", vm.history, "--list")["backups"][0]["points"]
 
