@@ -41,6 +41,12 @@ agents_host_host_SOURCES = \
 	agents/host/report/part_logs.c \
 	agents/host/report/unescape.c agents/host/report/unescape.h \
 	agents/host/snapshots.c \
+	agents/host/storage.c agents/host/storage.h \
+	agents/host/storage_ceph.c \
+	agents/host/storage_drbd.c \
+	agents/host/storage_rados.c \
+	agents/host/storage_report.c \
+	agents/host/storage_servers.c \
 	agents/host/update.c agents/host/update.h \
 	agents/host/update_apt.c \
 	agents/host/update_list.c \

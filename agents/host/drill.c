@@ -22,7 +22,7 @@
 
 struct request {
     const char *disk, *allowed_uuids;
-    uint32_t boots;
+    uint32_t boots, known_servers;
 };
 
 static bool has_replacement(void)
@@ -41,7 +41,7 @@ static int check_host_may_go_down(const struct request *r, struct err *err)
 {
     int rc = has_replacement() ? 0 : drill_check_kernel_is_own("", err);
 
-    return rc != 0 ? rc : drill_check_host_is_idle("", r->allowed_uuids, err);
+    return rc != 0 ? rc : drill_check_host_is_idle("", r->allowed_uuids, r->known_servers, err);
 }
 
 static int inspect(const struct request *r, struct err *err)
@@ -129,13 +129,16 @@ int drill_run_named_step(const char *step)
     AUTO_FREE char *disk = read_request_line();
     AUTO_FREE char *boots = read_request_line();
     AUTO_FREE char *uuids = read_request_line();
+    AUTO_FREE char *servers = read_request_line(); /* an older clusterd sends none */
+    uint32_t known_servers = servers != NULL ? (uint32_t)strtoul(servers, NULL, 10) : 0;
     struct err err = ERR_INIT;
     int rc = err_set(&err, RC_USAGE, "invalid step or request");
 
     for (size_t i = 0; i < sizeof steps / sizeof *steps && disk != NULL && boots != NULL && uuids != NULL;
          i++) {
         if (strcmp(step, steps[i].name) == 0 && disk[0] == '/') {
-            rc = steps[i].run(&(struct request){disk, uuids, (uint32_t)strtoul(boots, NULL, 10)}, &err);
+            rc = steps[i].run(
+                &(struct request){disk, uuids, (uint32_t)strtoul(boots, NULL, 10), known_servers}, &err);
         }
     }
     if (rc != 0) {

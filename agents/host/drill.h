@@ -20,16 +20,18 @@
 #include "common/err.h"
 
 /*
- * clusterd runs `host drill-STEP` as a job. It reads three lines: the path of the canary's disk, how often
- * the canary should have booted, and the UUIDs of the VMs that may run on this host. Returns the exit status.
+ * clusterd runs `host drill-STEP` as a job. It reads four lines: the path of the canary's disk, how often
+ * the canary should have booted, the UUIDs of the VMs that may run on this host, and the storage servers that
+ * the cluster has taken into account (enum storage_server). Returns the exit status.
  */
 int drill_run_named_step(const char *step);
 
 /* ---- drill_host.c ---- */
 
-/* Fails if the host runs a QEMU whose UUID is not in `allowed_uuids`, or serves storage or a quorum device.
- */
-int drill_check_host_is_idle(const char *root, const char *allowed_uuids, struct err *err);
+/* Fails if the host runs a QEMU whose UUID is not in `allowed_uuids`, a storage server that is not in
+ * `known_servers`, or a quorum device. */
+int drill_check_host_is_idle(const char *root, const char *allowed_uuids, uint32_t known_servers,
+                             struct err *err);
 /* Fails in a container, whose kernel belongs to another machine. */
 int drill_check_kernel_is_own(const char *root, struct err *err);
 /* Makes the kernel panic, if drill_check_kernel_is_own() allows it. */

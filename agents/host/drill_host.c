@@ -12,71 +12,12 @@
 #include "base/qemu.h"
 #include "common/cleanup.h"
 #include "common/rc.h"
+#include "host/storage.h"
 
 #define INITIAL_PID_NAMESPACE "pid:[4026531836]" /* the kernel's PROC_PID_INIT_INO */
 #define ARGUMENTS_MAX         (256 * 1024)
 
-/* Reads the start of the file DIRECTORY + NAME, and appends a NUL. Returns its length; 0 if it is unreadable.
- */
-static size_t read_start_of_file(const char *directory, const char *name, char *out, size_t size)
-{
-    char path[PATH_MAX];
-    AUTO_FCLOSE FILE *f = NULL;
-    size_t len;
-
-    (void)snprintf(path, sizeof path, "%s%s", directory, name);
-    f = fopen(path, "re");
-    len = f != NULL ? fread(out, 1, size - 1, f) : 0;
-    out[len] = '\0';
-    return len;
-}
-
-static bool any_path_matches(const char *root, const char *pattern)
-{
-    char path[PATH_MAX];
-    glob_t found;
-    bool matches;
-
-    (void)snprintf(path, sizeof path, "%s%s", root, pattern);
-    matches = glob(path, GLOB_NOSORT, NULL, &found) == 0;
-    globfree(&found);
-    return matches;
-}
-
 /* ---- what else depends on this host ---- */
-
-static const char *find_kernel_storage_service(const char *root)
-{
-    static const char *const services[][2] = {
-        {"/sys/kernel/config/target/core/*_[0-9]*/*/enable", "a SCSI target"},
-        {"/sys/kernel/config/nvmet/subsystems/*", "an NVMe target"},
-        {"/sys/block/drbd*", "DRBD"}};
-    char text[16];
-
-    for (size_t i = 0; i < sizeof services / sizeof *services; i++) {
-        if (any_path_matches(root, services[i][0])) {
-            return services[i][1];
-        }
-    }
-    return read_start_of_file(root, "/proc/fs/nfsd/threads", text, sizeof text) > 0 && text[0] != '0' &&
-                   read_start_of_file(root, "/var/lib/nfs/etab", text, sizeof text) > 0
-               ? "an NFS server"
-               : NULL;
-}
-
-static bool is_server_program(const char *name)
-{
-    static const char *const servers[] = {"corosync-qnetd", "ceph-osd",       "ceph-mon",     "ceph-mds",
-                                          "glusterfsd",     "smbd",           "ganesha.nfsd", "tgtd",
-                                          "nbd-server",     "qemu-storage-da"};
-
-    for (size_t i = 0; i < sizeof servers / sizeof *servers; i++) {
-        if (strcmp(name, servers[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
 
 static bool is_qemu_program(const char *name)
 {
@@ -99,7 +40,7 @@ static int check_process(const char *directory, const char *allowed_uuids, struc
     if (len == 0) { /* a kernel thread, or a process that has exited */
         return 0;
     }
-    if (is_server_program(name)) {
+    if (strcmp(name, "corosync-qnetd") == 0) {
         return err_set(err, RC_REFUSED, "the host runs %s (process %s), which other hosts may depend on",
                        name, pid);
     }
@@ -111,15 +52,20 @@ static int check_process(const char *directory, const char *allowed_uuids, struc
     return 0;
 }
 
-int drill_check_host_is_idle(const char *root, const char *allowed_uuids, struct err *err)
+int drill_check_host_is_idle(const char *root, const char *allowed_uuids, uint32_t known_servers,
+                             struct err *err)
 {
-    const char *service = find_kernel_storage_service(root);
+    struct host_storage storage;
     char pattern[PATH_MAX];
     glob_t processes;
     int rc;
 
-    if (service != NULL) {
-        return err_set(err, RC_REFUSED, "the host runs %s, which other hosts may depend on", service);
+    storage_find_servers(root, 0, &storage);
+    if ((storage.serves & ~known_servers) != 0) {
+        return err_set(
+            err, RC_REFUSED,
+            "the host runs %s, which other hosts may depend on, and which the cluster has not checked yet",
+            storage.servers);
     }
     (void)snprintf(pattern, sizeof pattern, "%s/proc/[0-9]*", root);
     rc = glob(pattern, GLOB_NOSORT, NULL, &processes) == 0

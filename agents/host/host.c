@@ -13,6 +13,7 @@
 #include "common/rc.h"
 #include "host/creation.h"
 #include "host/drill.h"
+#include "host/storage.h"
 #include "host/update.h"
 
 #define REQUEST_MAX  (1024 * 1024)
@@ -123,6 +124,9 @@ int main(int argc, char **argv)
     }
     if (argc == 2 && (strcmp(argv[1], "check-libvirtd") == 0 || strcmp(argv[1], "restart-libvirtd") == 0)) {
         return diagnose_and_restart_libvirtd(strcmp(argv[1], "restart-libvirtd") == 0);
+    }
+    if (argc == 2 && strcmp(argv[1], "storage") == 0) {
+        return storage_run_check();
     }
     if (argc == 2 && strcmp(argv[1], "create") == 0) {
         return creation_run_job();

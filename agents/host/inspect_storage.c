@@ -26,6 +26,7 @@
 #include "common/rc.h"
 #include "host/host.h"
 #include "host/read.h"
+#include "host/storage.h"
 #include "volume/imagelock.h"
 #include "volume/lvm.h"
 #include "volume/mount_client.h"
@@ -340,6 +341,8 @@ static void describe_block_device(const struct stat *st, struct json_object *fac
     if (n > 0) {
         target[n] = '\0';
         put_text(facts, "kernel_name", strrchr(target, '/') != NULL ? strrchr(target, '/') + 1 : target);
+        (void)snprintf(path, sizeof path, "/dev/%s", get_text(facts, "kernel_name"));
+        put_bool(facts, "own", storage_is_served_here("", "", path));
     }
     (void)snprintf(path, sizeof path, "%s/size", sys);
     put_int(facts, "size", read_number_from_file(path) * 512);
@@ -395,7 +398,9 @@ static void describe_mount_containing_path(const char *path, struct json_object 
         put_text(facts, "from", m->mnt_fsname);
         put_text(facts, "options", m->mnt_opts);
         put_bool(facts, "network", netmount_is(m->mnt_type));
-        put_bool(facts, "own", is_served_by_this_host(m->mnt_opts));
+        put_bool(facts, "own",
+                 is_served_by_this_host(m->mnt_opts) ||
+                     storage_is_served_here("", m->mnt_type, m->mnt_fsname));
     }
     if (in != NULL) {
         (void)endmntent(in);

@@ -19,6 +19,7 @@ static struct json_object *build_request_args(const struct cli *c)
     }
     query_option(c, "volume", args);
     query_option(c, "settle", args);
+    query_option(c, "ignore-storage", args);
     return args;
 }
 

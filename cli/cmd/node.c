@@ -94,6 +94,13 @@ static int parse_end_of_window(struct cli *c, int64_t *until_ms)
     return exclusive(c, "until", "until-boot");
 }
 
+static void print_warnings(const struct batch *b)
+{
+    for (size_t i = 0; i < out_length(b->adapted); i++) {
+        cli_warn(b->c, "warning: %s", text_at(b->adapted, i));
+    }
+}
+
 static int run_drain(struct cli *c)
 {
     struct batch b;
@@ -121,6 +128,7 @@ static int run_drain(struct cli *c)
             put_text(args, "until", "boot");
         }
         (void)batch_send(&b, "node drain", c->arg[i], args);
+        print_warnings(&b);
     }
     rc = batch_finish(&b, c->args > 1, NULL);
     batch_fini(&b);
@@ -174,6 +182,7 @@ static int one(struct cli *c, const char *command, const char *verb, struct json
 
     batch_init(&b, c, verb);
     (void)batch_send(&b, command, c->arg[0], args);
+    print_warnings(&b);
     rc = batch_finish(&b, false, NULL);
     batch_fini(&b);
     return rc;
@@ -280,8 +289,11 @@ static int run_confirm(struct cli *c)
 
 static int run_sleep(struct cli *c)
 {
-    int rc = one(c, "node sleep", "power off node", client_args("node", c->arg[0], NULL));
+    struct json_object *args = client_args("node", c->arg[0], NULL);
+    int rc;
 
+    query_option(c, "ignore-storage", args);
+    rc = one(c, "node sleep", "power off node", args);
     if (rc == 0 && !c->json && !c->xml) {
         printf("%s: powers off when it is empty; to wake it: clusterctl node wake %s\n", c->arg[0],
                c->arg[0]);

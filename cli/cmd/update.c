@@ -90,6 +90,7 @@ static int fetch_update_plan(struct update *u)
     query_option(u->c, "settle", args);
     query_option(u->c, "blocked", args);
     query_option(u->c, "reboot", args);
+    query_option(u->c, "ignore-storage", args);
     json_object_put(STEAL(u->plan));
     rc = query_get(u->c, "update plan", args, &u->plan, "plan the update");
     if (rc == 0) {
@@ -234,7 +235,8 @@ static int check_update_plan_can_run(const struct update *u)
 
 static struct json_object *build_update_request_args(const struct update *u)
 {
-    static const char *const options[] = {"run", "reboot", "settle", "boot-timeout", "blocked", "at"};
+    static const char *const options[] = {"run",     "reboot", "settle",        "boot-timeout",
+                                          "blocked", "at",     "ignore-storage"};
     struct json_object *args = json_object_new_object(), *hosts = out_get(u->plan, "hosts");
     struct json_object *nodes = json_object_new_array();
 

@@ -73,6 +73,10 @@ static int check_witness_device(struct cli *c, const struct place *inspected_sto
             return refuse_storage_that_depends_on_node(c, inspected_storage, inspected_storage->asked[i].host,
                                                        why);
         }
+        if (out_bool(f, "own")) {
+            return refuse_storage_that_depends_on_node(c, inspected_storage, inspected_storage->asked[i].host,
+                                                       "it is a disk that the node helps to serve");
+        }
         if (first != NULL &&
             (out_int(f, "size") != out_int(witness_report_of_node(first), "size") ||
              strcmp(out_text(f, "id"), out_text(witness_report_of_node(first), "id")) != 0)) {
@@ -103,7 +107,7 @@ static int check_witness_volume(struct cli *c, const struct place *inspected_sto
         }
         if (out_bool(f, "own")) {
             return refuse_storage_that_depends_on_node(c, inspected_storage, inspected_storage->asked[i].host,
-                                                       "it is a share that the node itself exports");
+                                                       "it is a file system that the node serves");
         }
         if (network && !out_bool(f, "network")) {
             return refuse_storage_that_depends_on_node(

@@ -147,6 +147,9 @@ int plan_print(struct cli *c, const char *command, struct json_object *args, con
             print_sum(result);
             print_hints(c, plan);
         }
+        for (size_t i = 0; i < out_length(out_get(result, "risks")); i++) {
+            cli_note(c, "warning: %s", text_at(out_get(result, "risks"), i));
+        }
     }
     json_object_put(result);
     return rc;

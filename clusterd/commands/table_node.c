@@ -53,9 +53,11 @@ const struct command node_commands[] = {
     {.name = "node sleep",
      .summary = "empty a node and power it off until it is needed",
      .details = "The cluster option power_saving must be ask or auto. The command is refused if the other "
-                "nodes could not survive a further failure. It returns when the node is empty. See "
-                "docs/load.md.",
-     .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS}}},
+                "nodes could not survive a further failure, or if the node serves storage. It returns when the "
+                "node is empty. See docs/load.md.",
+     .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS},
+             {.option = "ignore-storage", .key = "ignore_storage",
+              .help = "power the node off although it serves storage; this can stop all disk I/O"}}},
     {.name = "node wake",
      .summary = "power a sleeping, fenced or shut down node on",
      .details = "Waits up to 15 minutes for the node to join. The cluster puts a node to sleep automatically "
@@ -148,6 +150,8 @@ const struct command update_commands[] = {
               .help = "start at this time, such as 'Sat 22:00', and return immediately"},
              {.option = "until", .value = "TIME", .type = ARG_TEXT,
               .help = "do not start a host that would not be finished by this time, such as 04:00"},
+             {.option = "ignore-storage", .key = "ignore_storage",
+              .help = "do not wait until the storage can spare each host; this can stop all disk I/O"},
              {.option = "dry-run", .help = "only show the plan; the next update installs the listed packages"},
              {.key = "until_ms", .type = ARG_NUMBER},
              /* request members that clusterctl copies from the update's plan: */
@@ -169,8 +173,8 @@ const struct command update_commands[] = {
                 "A drill needs three nodes (or two and a working witness), "
                 "all online, x86-64 hosts and a volume of type directory. It "
                 "refuses a node that has a PDU or a disk fence device, because these do not notice a "
-                "shutdown. Before it drains a host, it refuses one that runs another QEMU, corosync-qnetd, "
-                "DRBD, Ceph, Gluster, or an NFS, SMB, iSCSI or NVMe server; --dry-run does not check that. It "
+                "shutdown. Before it drains a host, it refuses one that runs another QEMU or corosync-qnetd; "
+                "--dry-run does not check that. It waits until the storage can spare the host. It "
                 "also refuses a container, unless the program /etc/clusterd/drill-host exists. That program "
                 "is then run with the argument `shutdown` or `crash`, in place of systemctl and the panic.\n\n"
                 "DETECTION is the time from the order to crash until the node was declared lost, FENCING "
@@ -192,6 +196,8 @@ const struct command update_commands[] = {
               .help = "do not start a host that would not be finished by this time, such as 04:00"},
              {.option = "html", .value = "FILE", .type = ARG_PATH,
               .help = "also write the report to FILE, as a self-contained HTML page"},
+             {.option = "ignore-storage", .key = "ignore_storage",
+              .help = "do not wait until the storage can spare each host; this can stop all disk I/O"},
              {.option = "report", .help = "start nothing, and show the report of the current or last drill"},
              {.option = "dry-run", .help = "only show the plan"},
              {.key = "until_ms", .type = ARG_NUMBER},

@@ -389,7 +389,7 @@ enum { META_PARAMS(X) };
 /* The value of the result `machine` if the host has reported no features for the VM's emulator. */
 #define MACHINE_UNCHECKED "unchecked"
 
-/* What clusterd does with an agent's result. TO_JOB, TO_HOST and TO_DEFINITION copy it into a journal
+/* What clusterd does with an agent's result. All but TO_LOG and TO_SHELL copy it into a journal
  * entry. */
 enum result_route {
     TO_LOG = 0,   /* logged, but not interpreted */
@@ -399,6 +399,7 @@ enum result_route {
     /* Every line with this key is copied, in the agent's order, into the entry that records a VM's changed
      * definition. */
     TO_DEFINITION = 8,
+    TO_STORAGE = 16, /* Copied into EV_NODE_STORAGE. */
 };
 
 struct result_row {
@@ -517,6 +518,18 @@ struct result_row {
     X(storage_client, .to = TO_JOB, .level = 9)                                                              \
     /* Result of `test-locks`: a disk that has no conflicting lock (C7). */                                  \
     X(unlocked, .to = TO_SHELL)                                                                              \
+    /* Results of `host storage`: the members of struct host_storage (N10). */                               \
+    X(serves, .to = TO_STORAGE)                                                                              \
+    X(servers, .to = TO_STORAGE)                                                                             \
+    X(tolerance, .to = TO_STORAGE)                                                                           \
+    X(noout, .to = TO_STORAGE)                                                                               \
+    X(io_stopped, .to = TO_STORAGE)                                                                          \
+    X(degraded, .to = TO_STORAGE)                                                                            \
+    X(nearly_full, .to = TO_STORAGE)                                                                         \
+    X(unknown_health, .to = TO_STORAGE)                                                                      \
+    X(needed, .to = TO_STORAGE)                                                                              \
+    X(outdated, .to = TO_STORAGE)                                                                            \
+    X(has_witness, .to = TO_STORAGE)                                                                         \
     /* Results of `host certificates`. */                                                                    \
     X(serials, .to = TO_SHELL)                                                                               \
     X(trouble, .to = TO_SHELL)                                                                               \

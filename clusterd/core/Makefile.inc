@@ -146,6 +146,7 @@ libcore_a_SOURCES = \
 	clusterd/core/rolling/drill_power.c \
 	clusterd/core/rolling/rolling.h \
 	clusterd/core/rolling/steps.h \
+	clusterd/core/rolling/storage_gate.c \
 	clusterd/core/site/apply.c \
 	clusterd/core/site/replica_apply.c \
 	clusterd/core/site/site.h \
@@ -186,6 +187,7 @@ libcore_a_SOURCES = \
 	clusterd/core/vm/resume.c clusterd/core/vm/resume.h \
 	clusterd/core/vm/template.c clusterd/core/vm/template.h \
 	clusterd/core/volume/default_volume.c clusterd/core/volume/default_volume.h \
+	clusterd/core/volume/host_storage.c clusterd/core/volume/host_storage.h \
 	clusterd/core/volume/lost_path.h \
 	clusterd/core/volume/lost_path_apply.c \
 	clusterd/core/volume/lost_path_decide.c \

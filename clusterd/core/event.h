@@ -236,9 +236,9 @@
     X(EV_BALANCE_RESULT, "balance-result", 'D', 7)                                                           \
     X(EV_CMD_NODE_WAKE, "node-wake", 'C', 7) /* N7: node */                                                  \
     /* N8: kv nodes=1,2 (none: all), the settings of struct rolling, at_ms; vm for each that cannot leave */ \
-    X(EV_CMD_ROLLING_UPDATE, "rolling-update", 'C', 7)                                                       \
-    X(EV_CMD_OP_PAUSE, "op-pause", 'C', 7)   /* id = op */                                                   \
-    X(EV_CMD_OP_RESUME, "op-resume", 'C', 7) /* id = op */                                                   \
+    X(EV_CMD_ROLLING_UPDATE, "rolling-update", 'C', 7) /* level 9: kv ignore_storage, as in a drill */       \
+    X(EV_CMD_OP_PAUSE, "op-pause", 'C', 7)             /* id = op */                                         \
+    X(EV_CMD_OP_RESUME, "op-resume", 'C', 7)           /* id = op */                                         \
     /* id = op, num = enum rolling_step, node = host, index = rolling.step_index; to = the canary's peer */  \
     X(EV_ROLLING_STEP, "update-step", 'D', 7)                                                                \
     /* G3: node, subject, index as in an inventory; num = enum check_state, text = the answer; kv check */   \
@@ -277,7 +277,9 @@
     /* D17: begins OP_REPLACE: subject; id = its OP_CREATE */                                                \
     X(EV_CMD_VM_HOLD, "vm-hold", 'C', 9)                                                                     \
     /* D17: subject; the new definition, as in EV_CMD_VM_EDIT; id = its OP_CREATE */                         \
-    X(EV_CMD_VM_REPLACE, "vm-replace", 'C', 9)
+    X(EV_CMD_VM_REPLACE, "vm-replace", 'C', 9)                                                               \
+    /* N10: node; index = applied when the check began; kv: the results of `host storage` */                 \
+    X(EV_NODE_STORAGE, "node-storage", 'F', 9)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"

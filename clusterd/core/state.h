@@ -10,6 +10,7 @@
 #include "common/agent_protocol.h"
 #include "common/guest_address.h"
 #include "common/hash.h"
+#include "common/host_storage.h"
 #include "common/ocf_agents.h"
 #include "common/rate_hours.h"
 #include "common/storage_client.h"
@@ -151,6 +152,13 @@ struct node_locks {
     char why[TEXT_SIZE]; /* it failed or was skipped */
 };
 
+/* N10: the storage that a node serves or uses (volume/host_storage.h). Level 9. */
+struct node_storage {
+    struct host_storage report;
+    uint64_t checked; /* the last entry that the node had applied when that check began */
+    bool owns_noout;  /* the host's flag noout is the cluster's to set and clear */
+};
+
 struct node {
     uint32_t id; /* 0: this slot is free */
     char name[NAME_SIZE];
@@ -206,6 +214,7 @@ struct node {
     bool declared_down;
     struct node_drill drill;
     struct node_locks locks;
+    struct node_storage storage;
 };
 
 /* K8: it is absent, and the cluster waits for it instead of declaring it lost (node/isolation.h). */
@@ -1064,6 +1073,7 @@ struct rolling {
     uint64_t list;    /* identifies the list of packages that each host has stored for it */
     int64_t until_ms; /* wall clock at which the maintenance window ends; 0: there is none */
     uint32_t planned_ms, planned_moves, planned_still_ms;
+    bool ignores_storage; /* N10: --ignore-storage; level 9 */
     /* Its current step. */
     uint32_t node, peer; /* the host, and the node that the canary VM comes from */
     uint32_t step;       /* enum rolling_step */

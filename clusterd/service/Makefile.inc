@@ -27,6 +27,7 @@ libservice_a_SOURCES = \
 	clusterd/service/serve_update.c \
 	clusterd/service/view_drill.c \
 	clusterd/service/view_update.c clusterd/service/view_guest.c \
+	clusterd/service/view_host_storage.c clusterd/service/view_host_storage.h \
 	clusterd/service/serve_metrics.c \
 	clusterd/service/serve_network.c \
 	clusterd/service/serve_new_disks.c \

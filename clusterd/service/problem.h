@@ -28,6 +28,7 @@ enum severity {
     X(HISTORY_UNWRITABLE, "history-unwritable", RISK) /* this node cannot write its event history */ \
     X(NO_WITNESS, "no-witness", RISK) /* two nodes without a tie-breaker */ \
     X(WITNESS_DEGRADED, "witness-degraded", RISK) /* nearly too small, or a copy on it was damaged */ \
+    X(WITNESS_ON_NODES, "witness-on-nodes", RISK) /* a node serves its storage (A12) */ \
     X(WITNESS_SLOW, "witness-slow", RISK) \
     X(WITNESS_UNREACHABLE, "witness-unreachable", RISK) /* this node or another cannot access the witness */ \
     X(SLOW_FAILURE_DETECTION, "slow-failure-detection", RISK) /* corosync's token timeout is too long */ \
@@ -75,6 +76,11 @@ enum severity {
     X(VOLUME_NOT_MOUNTED, "volume-not-mounted", DOWN) /* an exclusive volume is mounted nowhere (D5) */ \
     X(VOLUME_MOUNTED_TWICE, "volume-mounted-twice", DOWN) /* an exclusive volume is on several nodes (D5) */ \
     X(VOLUME_REMOVAL_BLOCKED, "volume-removal-blocked", INFO) \
+    X(STORAGE_STOPPED, "storage-stopped", DOWN) /* Ceph or DRBD does not serve all I/O (N10) */ \
+    X(STORAGE_DEGRADED, "storage-degraded", RISK) \
+    X(STORAGE_NEARLY_FULL, "storage-nearly-full", RISK) \
+    X(STORAGE_UNKNOWN, "storage-health-unknown", RISK) \
+    X(STORAGE_NOOUT_LEFT, "storage-noout-left", RISK) \
     /* VMs. */ \
     X(VM_NOT_RUNNING, "vm-not-running", DOWN) \
     X(VM_BLOCKS_DRAIN, "vm-blocks-drain", INFO) \

@@ -3,6 +3,7 @@
 
 #include "core/explain/outlook.h"
 #include "service/plan.h"
+#include "service/view_host_storage.h"
 #include "service/view_impl.h"
 #include "service/view_load.h"
 
@@ -134,6 +135,13 @@ static int handle_node_sleep(struct call *c, struct json_object **result)
     if (s->level < LOAD_LEVEL) { /* an older node would treat `node sleep` as a plain drain (A13) */
         return refuse_level(c->err, "node sleep", LOAD_LEVEL, s->level);
     }
+    /* Even if the storage could spare the host now, it would stay degraded while the host sleeps (N10). */
+    if ((n->storage.report.serves & SERVES_CHECKED) != 0 && !arg_flag(c, "ignore_storage")) {
+        (void)err_set(c->err, RC_REFUSED, "the node runs %s, and the storage would be degraded without it",
+                      n->storage.report.servers);
+        err_hint(c->err, "to power it off anyway: clusterctl node sleep %s --ignore-storage", n->name);
+        return RC_REFUSED;
+    }
     /* Test whether the node can be powered off only if it is online and active, there is quorum, and power
      * saving is enabled. The core refuses all other cases, with more specific errors. */
     if (c->view.quorate && s->opt.power_saving != OPTIMIZE_OFF && n->state == NODE_ONLINE &&
@@ -141,6 +149,7 @@ static int handle_node_sleep(struct call *c, struct json_object **result)
         return err_set(c->err, RC_REFUSED, "%s", why);
     }
     c->event.node = n->id;
+    c->adapted = view_storage_drain_warnings(&c->view, NODE_BIT(n->id));
     c->event.flags = EVF_SLEEP;
     return 0;
 }

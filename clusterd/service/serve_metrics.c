@@ -15,6 +15,7 @@
 #include "service/view_load.h"
 
 #include "config.h"
+#include "core/volume/host_storage.h"
 #include "core/volume/volume_identity.h"
 
 #include <inttypes.h>
@@ -516,6 +517,27 @@ static void add_volume_metrics(struct families *f)
                      metric_volume_missing_node_count);
 }
 
+static uint64_t metric_node_needed_by_storage(const struct state *s, const struct node *n)
+{
+    return (storage_nodes_with_tolerance(s, 0) & NODE_BIT(n->id)) != 0;
+}
+
+static void add_storage_metrics(struct families *f)
+{
+    static const char *const conditions[STORAGE_HEALTH_FINDINGS] = {[STORAGE_STOPPED] = "stopped",
+                                                                    [STORAGE_DEGRADED] = "degraded",
+                                                                    [STORAGE_NEARLY_FULL] = "nearly-full",
+                                                                    [STORAGE_UNKNOWN] = "unknown"};
+
+    begin_metric_family(f, "clusterd_storage_condition", "gauge",
+                        "1 if a node reports that Ceph or DRBD is in the condition that the label names.");
+    for (enum storage_finding i = 0; i < STORAGE_HEALTH_FINDINGS; i++) {
+        add_sample(f, storage_first_reporter(f->v->s, i) != NULL, "condition", conditions[i], NULL);
+    }
+    add_node_gauge(f, "clusterd_node_needed_by_storage", "1 if the loss of the node would stop the storage.",
+                   metric_node_needed_by_storage);
+}
+
 static void add_fence_device_metrics(struct families *f)
 {
     begin_metric_family(
@@ -556,7 +578,7 @@ static void add_cluster_wide_metrics(struct families *f)
     if (view_spare(f->v, &sp)) {
         add_gauge(f, "clusterd_spare_nodes",
                   "Number of nodes that can fail while the others still have capacity for all VMs.",
-                  sp.nodes);
+                  view_spare_nodes(f->v, &sp));
     }
     add_gauge(f, "clusterd_spare_nodes_wanted", "Value of the spare_nodes option.", f->v->s->opt.spare_nodes);
     add_node_metrics(f);
@@ -564,6 +586,7 @@ static void add_cluster_wide_metrics(struct families *f)
     add_vm_metrics(f);
     add_backup_metrics(f);
     add_volume_metrics(f);
+    add_storage_metrics(f);
     add_fence_device_metrics(f);
     add_operation_metrics(f);
 }

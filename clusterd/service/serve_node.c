@@ -1,5 +1,6 @@
 /* serve_node.c - handles the `node` requests. */
 #include "service/handler.h"
+#include "service/view_host_storage.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -42,6 +43,9 @@ static int handle_drain_resume_or_fence_command(struct call *c, struct json_obje
     (void)result;
     c->event.node = arg_node(c, "node")->id;
     c->event.flags |= arg_flag(c, "force") ? EVF_FORCE : 0;
+    if (c->event.kind == EV_CMD_NODE_DRAIN) {
+        c->adapted = view_storage_drain_warnings(&c->view, NODE_BIT(c->event.node));
+    }
     if ((rc = fill_by(c)) != 0 || (rc = fill_word(c, "mode")) != 0 || (rc = fill_word(c, "blocked")) != 0) {
         return rc;
     }

@@ -6,6 +6,7 @@
 
 #include "common/ipc.h"
 #include "service/plan.h"
+#include "service/view_host_storage.h"
 
 #define STATE_COPY_MAX (IPC_ANSWER_MAX / 2 - 1024) /* bytes; leaves room for the rest of the response */
 
@@ -100,8 +101,13 @@ static int handle_node_drain_dry_run(struct call *c, struct json_object **result
         rc = simulate_command_with_migration_args(c, &p);
     }
     if (rc == 0) {
+        struct json_object *risks = view_storage_drain_warnings(&c->view, drained);
+
         *result = answer_wrap("plan", plan_finish(&p, drained));
         put_json(*result, "guess", view_guess(c->view.s, drained));
+        if (risks != NULL) {
+            put_json(*result, "risks", risks);
+        }
     }
     plan_fini(&p);
     return rc;

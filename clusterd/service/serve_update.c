@@ -7,7 +7,9 @@
 
 #include "core/exclusive/exclusive.h"
 #include "core/rolling/drill.h"
+#include "core/volume/host_storage.h"
 #include "service/plan.h"
+#include "service/view_host_storage.h"
 #include "service/view_impl.h"
 
 #define BOOT_MIN_MS 1000
@@ -49,6 +51,13 @@ int fill_start_time(struct call *c)
     return fill_number(c, "at_ms");
 }
 
+static int check_ignore_storage_level(const struct call *c)
+{
+    return arg_flag(c, "ignore_storage") && c->view.s->level < HOST_STORAGE_LEVEL
+               ? refuse_level(c->err, "--ignore-storage", HOST_STORAGE_LEVEL, c->view.s->level)
+               : 0;
+}
+
 static int handle_rolling_update(struct call *c, struct json_object **result)
 {
     static const char *const words[] = {"program", "reboot", "blocked", "volume"};
@@ -64,6 +73,12 @@ static int handle_rolling_update(struct call *c, struct json_object **result)
     }
     if (arg_number(c, "boot_ms", BOOT_MIN_MS) < BOOT_MIN_MS) {
         return err_set(c->err, RC_USAGE, "--boot-timeout must be at least one second");
+    }
+    if (check_ignore_storage_level(c) != 0) {
+        return c->err->rc;
+    }
+    if (arg_flag(c, "ignore_storage") && event_put(&c->event, "ignore_storage", "yes") != 0) {
+        return err_set(c->err, RC_NO_MEMORY, "out of memory");
     }
     rc = add_node_ids_to_event(c, get_node_set_argument(c, "nodes"));
     rc = rc != 0 ? rc : fill_start_time(c);
@@ -293,6 +308,9 @@ static int plan_update_or_drill(struct call *c, enum event_kind kind, struct jso
     struct decide d;
     int rc;
 
+    if (check_ignore_storage_level(c) != 0) {
+        return c->err->rc;
+    }
     decide_init(&d, c->view.s, &c->view.world, NULL);
     view_put_text(o, "obstacle", rolling_cluster_is_not_ready(&d, true, why) ? why : NULL);
     decide_fini(&d);
@@ -303,6 +321,8 @@ static int plan_update_or_drill(struct call *c, enum event_kind kind, struct jso
         put_json(o, "risks",
                  hosts != 0 ? list_update_risks(&c->view, hosts, may_reboot, kind == EV_CMD_DRILL)
                             : json_object_new_array());
+        view_storage_update_risks(&c->view, hosts, kind == EV_CMD_DRILL, arg_flag(c, "ignore_storage"),
+                                  get_json(o, "risks"));
         *result = STEAL(o);
     }
     return rc;

@@ -6,6 +6,7 @@
 #include "common/units.h"
 #include "core/apply/apply.h"
 #include "core/explain/incident.h"
+#include "core/volume/host_storage.h"
 
 #define FAILOVER_IOS 20 /* on the witness, to commit the loss, the fencing and a start */
 
@@ -56,6 +57,7 @@ static const struct {
     [EFFECT_DOWN_PAUSED] = {"down", "its VMs stay down, because high availability is paused", ""},
     [EFFECT_DOWN_DRAINED] = {"down", "its VMs stay down, because all other nodes are drained or offline", ""},
     [EFFECT_DOWN_NO_NODE] = {"down", "its VMs stay down, because no other node can start them", ""},
+    [EFFECT_STORAGE_STOPS] = {"down", "the storage stops, so the VMs on it hang until the host returns", ""},
     [EFFECT_STOP] = {"stop", "the VMs are stopped after about ", ""},
     [EFFECT_STOP_TIMED] = {"stop", "the VMs are stopped after about ",
                            " despite no_quorum=keep, because another host might take them over (K5)"},
@@ -246,6 +248,7 @@ struct json_object *view_incident_forecasts(const struct view *v, const struct j
 {
     struct json_object *list = json_object_new_array();
     struct incident_facts cluster, of_node[NODES_MAX + 1];
+    node_set needed = storage_nodes_with_tolerance(v->s, 0);
 
     if (v->shell == NULL || v->journal == NULL || !v->quorate || __builtin_popcountll(v->world.members) < 2) {
         return list;
@@ -253,6 +256,7 @@ struct json_object *view_incident_forecasts(const struct view *v, const struct j
     cluster = read_cluster_facts(v, j, wiring);
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         of_node[id] = cluster;
+        of_node[id].storage_needs_host = (needed & NODE_BIT(id)) != 0;
         if (state_node(v->s, id) != NULL) {
             incident_read_state(v->s, &v->s->node[id], &of_node[id]);
         }

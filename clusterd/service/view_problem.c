@@ -7,6 +7,7 @@
 #include "service/address.h"
 #include "service/view_fence.h"
 #include "service/backup.h"
+#include "service/view_host_storage.h"
 #include "service/view_impl.h"
 #include "service/view_network.h"
 
@@ -615,6 +616,7 @@ struct json_object *view_problems(const struct view *v)
     view_report_network_problems(v, list);
     view_add_cluster_address_problem(v, list);
     view_volume_problems(v, list);
+    view_storage_problems(v, list);
     view_update_problem(v, list);
     view_stall_problems(v, list);
     view_image_problems(v, list);

@@ -1,5 +1,6 @@
 /* view_quorum.c - builds the `clusterctl quorum` document: voters, the witness, and tolerable failures. */
 #include "service/view_impl.h"
+#include "service/view_host_storage.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -179,6 +180,10 @@ static void put_failure_tolerance(struct json_object *o, const struct view *v, c
         (void)snprintf(text + at, sizeof text - at,
                        ", unless the only survivors (%s) cannot reach the witness",
                        view_names_text(v, far, there, sizeof there));
+    }
+    if (v->quorate && n > 1) {
+        view_storage_caveat(v, spare == 0 && view_half_goes_on(v) ? 1 : spare, text + strlen(text),
+                            sizeof text - strlen(text));
     }
     view_put_text(o, "next_loss", text);
 }

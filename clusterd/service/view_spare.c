@@ -1,5 +1,6 @@
 /* view_spare.c - reports how many nodes can fail, and which VMs could not restart on another node. */
 #include "service/view_impl.h"
+#include "service/view_host_storage.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -7,6 +8,7 @@
 
 #include "core/vm/images.h"
 #include "core/vm/readiness.h"
+#include "core/volume/host_storage.h"
 
 /* Formats the names of the first few VMs that no node could take after one node loss too many, such as
  * "web1, web2, …". */
@@ -43,6 +45,13 @@ bool view_spare(const struct view *v, struct spare *sp)
     return v->quorate && core_spare(v->s, &v->world, NULL, 0, sp) == 0 && sp->vms > 0;
 }
 
+unsigned view_spare_nodes(const struct view *v, const struct spare *sp)
+{
+    uint32_t storage = storage_tolerated_losses(v->s);
+
+    return sp->nodes < storage ? sp->nodes : storage;
+}
+
 /* Returns how many nodes can fail without loss of quorum, or UINT_MAX if the view has no journal. */
 static unsigned tolerated_node_losses(const struct view *v, const struct journal_status *j)
 {
@@ -57,7 +66,7 @@ static unsigned tolerated_node_losses(const struct view *v, const struct journal
 
 void view_put_spare(const struct view *v, const struct journal_status *j, struct json_object *o)
 {
-    char text[1024], without[900];
+    char text[1400], without[900];
     unsigned borne = tolerated_node_losses(v, j);
     struct spare sp;
     bool known = view_spare(v, &sp);
@@ -77,8 +86,10 @@ void view_put_spare(const struct view *v, const struct journal_status *j, struct
             (void)snprintf(text, sizeof text, "enough to restart all VMs after the loss of any %u node%s%s%s",
                            sp.nodes, sp.nodes == 1 ? "" : "s", without[0] ? "; " : "", without);
         }
+        view_storage_caveat(v, borne > 0 && borne < sp.nodes ? borne : sp.nodes, text + strlen(text),
+                            sizeof text - strlen(text));
     }
-    view_put(o, "spare_nodes", known ? json_object_new_int((int)sp.nodes) : NULL);
+    view_put(o, "spare_nodes", known ? json_object_new_int((int)view_spare_nodes(v, &sp)) : NULL);
     view_put_text(o, "room", known ? text : NULL);
 }
 
@@ -87,7 +98,15 @@ void view_spare_problem(const struct view *v, struct json_object *list)
     char without[900];
     struct spare sp;
 
-    if (v->s->opt.spare_nodes == 0 || !view_spare(v, &sp) || sp.nodes >= v->s->opt.spare_nodes) {
+    if (v->s->opt.spare_nodes == 0 || !view_spare(v, &sp) ||
+        view_spare_nodes(v, &sp) >= v->s->opt.spare_nodes) {
+        return;
+    }
+    if (sp.nodes >= v->s->opt.spare_nodes) {
+        view_storage_caveat(v, v->s->opt.spare_nodes, without, sizeof without);
+        view_put_problem(list, PROBLEM_LOW_FAILOVER_CAPACITY, v->cluster,
+                         "repair the storage, or give it more copies", "the option spare_nodes is %u%s",
+                         v->s->opt.spare_nodes, without);
         return;
     }
     describe_unplaced_vms(v, &sp, without, sizeof without);

@@ -41,6 +41,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/host/networks.c clusterd/shell/host/networks.h \
 	clusterd/shell/host/probe.c clusterd/shell/host/probe.h \
 	clusterd/shell/host/processors.c clusterd/shell/host/processors.h \
+	clusterd/shell/host/storage_watch.c clusterd/shell/host/storage_watch.h \
 	clusterd/shell/host/uplinks.c clusterd/shell/host/uplinks.h \
 	clusterd/shell/host/volume_check.c clusterd/shell/host/volume_check.h \
 	clusterd/shell/host/volumes.c clusterd/shell/host/volumes.h \

@@ -24,6 +24,7 @@ static const struct probe_row {
     {&app_checks_probe, offsetof(struct shell, app_checks), AFTER_INVENTORY},
     {&uplinks_probe, offsetof(struct shell, uplinks), AFTER_INVENTORY},
     {&certificates_probe, offsetof(struct shell, certificates), AFTER_INVENTORY},
+    {&storage_watch_probe, offsetof(struct shell, storage_watch), AFTER_INVENTORY},
     {&processors_probe, offsetof(struct shell, processors), AFTER_INVENTORY},
     {&load_probe, offsetof(struct shell, load), AFTER_INVENTORY},
     {&lock_watch_probe, offsetof(struct shell, lock_watch), AFTER_INVENTORY},
@@ -242,6 +243,8 @@ static void init_reporting_modules(struct shell *sh)
                                              .proposals = &sh->proposals,
                                              .runs = &sh->runs,
                                              .look_ms = sh->base.now + CERTIFICATES_FIRST_MS};
+    sh->storage_watch = (struct storage_watch){
+        .proposals = &sh->proposals, .runs = &sh->runs, .due_ms = sh->base.now + STORAGE_FIRST_MS};
     sh->processors = (struct processors){.base = &sh->base,
                                          .local = &sh->replica,
                                          .proposals = &sh->proposals,

@@ -39,6 +39,7 @@
 #include "shell/base/progress.h"
 #include "shell/run/remote.h"
 #include "shell/cluster/self_stop.h"
+#include "shell/host/storage_watch.h"
 #include "shell/host/uplinks.h"
 #include "shell/cluster/watchdog.h"
 #include "shell/cluster/witness_pulse.h"
@@ -82,6 +83,7 @@ struct shell {
     struct app_checks app_checks;
     struct uplinks uplinks;
     struct certificates certificates;
+    struct storage_watch storage_watch;
     struct lock_watch lock_watch;
     struct processors processors;
     struct load_watch load;

@@ -113,6 +113,42 @@ groups:
           summary: 'Volume {{ $labels.volume }} of cluster {{ $labels.cluster }} is unavailable on {{ $value }} of the online nodes: its VMs cannot run on those nodes'
           description: 'List the affected nodes (clusterctl volume show {{ $labels.volume }}) and fix the mount on each. The volume then comes back online automatically.'
 
+      - alert: ClusterdStorageStopped
+        expr: max by (cluster) (clusterd_storage_condition{condition="stopped"}) == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Ceph or DRBD of cluster {{ $labels.cluster }} has stopped serving I/O: VMs on it hang'
+          description: 'To see the cause, run: clusterctl status'
+
+      - alert: ClusterdStorageDegraded
+        expr: max by (cluster) (clusterd_storage_condition{condition="degraded"}) == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Ceph or DRBD of cluster {{ $labels.cluster }} is degraded: another failure may stop it'
+          description: 'Do not shut a storage host down. To see the cause, run: clusterctl status'
+
+      - alert: ClusterdStorageNearlyFull
+        expr: max by (cluster) (clusterd_storage_condition{condition="nearly-full"}) == 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Ceph of cluster {{ $labels.cluster }} is nearly full'
+          description: 'Free up space or add disks. When Ceph is full, VMs that write to it hang.'
+
+      - alert: ClusterdStorageHealthUnknown
+        expr: max by (cluster) (clusterd_storage_condition{condition="unknown"}) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Cluster {{ $labels.cluster }} cannot check its Ceph or DRBD, which may have stopped'
+          description: 'To see the cause, run: clusterctl status'
+
       - alert: ClusterdHighAvailabilityPaused
         expr: max by (cluster) (clusterd_high_availability_paused) == 1
         for: 4h

@@ -130,9 +130,24 @@ EXTRA_DIST += tests/agents/drbd tests/agents/processors tests/agents/sources
 
 check_PROGRAMS += tests/agents/test_drill
 tests_agents_test_drill_SOURCES = tests/agents/test_drill.c tests/agents/folder.c tests/agents/folder.h \
-	agents/host/drill_canary.c agents/host/drill_guest.c agents/host/drill_host.c
-tests_agents_test_drill_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+	agents/host/drill_canary.c agents/host/drill_guest.c agents/host/drill_host.c agents/host/storage_servers.c
+tests_agents_test_drill_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
 tests_agents_test_drill_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS)
+
+host_storage_sources = tests/agents/ceph_replay.h agents/host/storage_ceph.c agents/host/storage_drbd.c \
+	agents/host/storage_report.c
+check_PROGRAMS += tests/agents/test_host_storage
+tests_agents_test_host_storage_SOURCES = tests/agents/test_host_storage.c tests/agents/folder.c tests/agents/folder.h \
+	agents/host/storage_servers.c $(host_storage_sources)
+tests_agents_test_host_storage_CPPFLAGS = $(AM_CPPFLAGS) -DRECORDINGS='"$(srcdir)/tests/fuzz/corpus/host_storage"'
+tests_agents_test_host_storage_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
+tests_agents_test_host_storage_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS) $(JSON_LIBS)
+
+noinst_PROGRAMS += tests/fuzz/fuzz_host_storage
+tests_fuzz_fuzz_host_storage_SOURCES = tests/fuzz/fuzz_host_storage.c $(host_storage_sources) $(FUZZ_MAIN)
+tests_fuzz_fuzz_host_storage_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(FUZZ_FLAGS)
+tests_fuzz_fuzz_host_storage_LDFLAGS = $(FUZZ_FLAGS)
+tests_fuzz_fuzz_host_storage_LDADD = libcommon.a $(JSON_LIBS)
 
 check_PROGRAMS += tests/agents/test_reboot
 tests_agents_test_reboot_SOURCES = tests/agents/test_reboot.c agents/host/update_reboot.c

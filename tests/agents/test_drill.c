@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/host_storage.h"
 #include "common/rc.h"
 #include "host/drill.h"
 
@@ -64,19 +65,20 @@ static void a_host_that_others_depend_on_is_refused(void **unused)
 {
     (void)unused;
     RUN("qemu-system-x86", "/usr/bin/qemu-system-x86_64\0-name\0guest=web1\0-uuid\0" UUID);
-    assert_int_equal(drill_check_host_is_idle(dir, UUID " " DRILL_CANARY_UUID, &err), 0);
-    assert_refused(drill_check_host_is_idle(dir, DRILL_CANARY_UUID, &err), "another QEMU (process 7)");
+    assert_int_equal(drill_check_host_is_idle(dir, UUID " " DRILL_CANARY_UUID, 0, &err), 0);
+    assert_refused(drill_check_host_is_idle(dir, DRILL_CANARY_UUID, 0, &err), "another QEMU (process 7)");
     RUN("qemu-system-x86", "qemu-system-x86_64\0-m\0001G");
-    assert_refused(drill_check_host_is_idle(dir, UUID, &err), "another QEMU");
+    assert_refused(drill_check_host_is_idle(dir, UUID, 0, &err), "another QEMU");
     RUN("corosync-qnetd", "/usr/bin/corosync-qnetd\0-f");
-    assert_refused(drill_check_host_is_idle(dir, "", &err), "corosync-qnetd");
+    assert_refused(drill_check_host_is_idle(dir, "", 0, &err), "corosync-qnetd");
     RUN("qemu-system-x86", "/usr/bin/qemu-system-x86_64\0-machine\0none,accel=kvm:tcg");
     put("proc/fs/nfsd/threads", "8\n");
-    assert_int_equal(drill_check_host_is_idle(dir, "", &err), 0);
+    assert_int_equal(drill_check_host_is_idle(dir, "", 0, &err), 0);
     put("var/lib/nfs/etab", "/srv *(rw)\n");
-    assert_refused(drill_check_host_is_idle(dir, "", &err), "NFS server");
+    assert_refused(drill_check_host_is_idle(dir, "", 0, &err), "NFS server");
     put("sys/block/drbd0/size", "1\n");
-    assert_refused(drill_check_host_is_idle(dir, "", &err), "DRBD");
+    assert_refused(drill_check_host_is_idle(dir, "", SERVES_UNCHECKED, &err), "DRBD");
+    assert_int_equal(drill_check_host_is_idle(dir, "", SERVES_UNCHECKED | SERVES_DRBD, &err), 0);
 }
 
 /* Checks the disk while a child process plays the guest. */

@@ -286,6 +286,8 @@ static void act(struct agent *a, struct run_result *r, GString *out)
     } else if (strcmp(a->action, "certificates") == 0 || strcmp(a->action, "processors") == 0 ||
                strcmp(a->action, "images") == 0) {
         g_string_append(out, "trouble: \n"); /* nothing new */
+    } else if (strcmp(a->action, "storage") == 0) {
+        g_string_append(out, script.storage[a->host->id]);
     } else if (strcmp(a->action, "load") == 0) {
         say_load(a, out);
     } else if (script.garbage && strcmp(a->action, "inventory") != 0) {

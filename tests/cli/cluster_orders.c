@@ -17,6 +17,7 @@
  *   room BYTES  each volume has this much free, of 1000000000
  *   needs N WORDS  the host dependencies that node N's agent reports from now on; '|' ends a line
  *   offers N WORDS  host N's features (domain/features.h) from now on; it reports them immediately
+ *   storage N WORDS  the output of `host storage` on host N from now on, as in `needs`; it checks immediately
  *   load N CPU READY [THROTTLED]  percent of a CPU for each VM on host N; all hosts report load
  *   lacks N     host N finds no new volume's storage; 0: all do
  *   late N      host N's volume agents do not finish; 0: they do again
@@ -118,6 +119,11 @@ static void order_with_argument(const char *word, char *rest)
         (void)snprintf(script.offers[rest[0] - '0'], sizeof script.offers[0], "%s",
                        rest + 1 + (rest[1] == ' '));
         hosts[rest[0] - '0'].sh->processors.whole_ms = 0;
+        rearm(&hosts[rest[0] - '0']);
+    } else if (strcmp(word, "storage") == 0 && rest[0] >= '1' && rest[0] <= '0' + HOSTS_MAX) {
+        (void)snprintf(script.storage[rest[0] - '0'], sizeof script.storage[0], "%s\n",
+                       g_strdelimit(rest + 1 + (rest[1] == ' '), "|", '\n'));
+        hosts[rest[0] - '0'].sh->storage_watch.due_ms = 0;
         rearm(&hosts[rest[0] - '0']);
     } else if (strcmp(word, "load") == 0 && rest[0] >= '1' && rest[0] <= '0' + HOSTS_MAX) {
         unsigned *load = script.load[rest[0] - '0'];

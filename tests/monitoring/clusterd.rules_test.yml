@@ -178,3 +178,45 @@ tests:
             exp_annotations:
               summary: 'Cluster c does not have enough free memory to restart all VMs if its largest node fails'
               description: 'Add memory or a node. Or give less important VMs a low priority, so that the other VMs start first.'
+
+  - name: the storage has each condition for 20 minutes
+    interval: 1m
+    input_series:
+      - {series: 'clusterd_storage_condition{cluster="c",condition="stopped",instance="node1"}', values: '1x20 0x10'}
+      - {series: 'clusterd_storage_condition{cluster="c",condition="degraded",instance="node1"}', values: '1x20 0x10'}
+      - {series: 'clusterd_storage_condition{cluster="c",condition="nearly-full",instance="node1"}', values: '1x20 0x10'}
+      - {series: 'clusterd_storage_condition{cluster="c",condition="unknown",instance="node1"}', values: '1x20 0x10'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: ClusterdStorageDegraded} # a host's reboot is no reason
+      - eval_time: 18m
+        alertname: ClusterdStorageStopped
+        exp_alerts:
+          - exp_labels: {cluster: c, severity: critical}
+            exp_annotations:
+              summary: 'Ceph or DRBD of cluster c has stopped serving I/O: VMs on it hang'
+              description: 'To see the cause, run: clusterctl status'
+      - {eval_time: 25m, alertname: ClusterdStorageStopped}
+      - eval_time: 18m
+        alertname: ClusterdStorageDegraded
+        exp_alerts:
+          - exp_labels: {cluster: c, severity: warning}
+            exp_annotations:
+              summary: 'Ceph or DRBD of cluster c is degraded: another failure may stop it'
+              description: 'Do not shut a storage host down. To see the cause, run: clusterctl status'
+      - {eval_time: 25m, alertname: ClusterdStorageDegraded}
+      - eval_time: 18m
+        alertname: ClusterdStorageNearlyFull
+        exp_alerts:
+          - exp_labels: {cluster: c, severity: critical}
+            exp_annotations:
+              summary: 'Ceph of cluster c is nearly full'
+              description: 'Free up space or add disks. When Ceph is full, VMs that write to it hang.'
+      - {eval_time: 25m, alertname: ClusterdStorageNearlyFull}
+      - eval_time: 18m
+        alertname: ClusterdStorageHealthUnknown
+        exp_alerts:
+          - exp_labels: {cluster: c, severity: warning}
+            exp_annotations:
+              summary: 'Cluster c cannot check its Ceph or DRBD, which may have stopped'
+              description: 'To see the cause, run: clusterctl status'
+      - {eval_time: 25m, alertname: ClusterdStorageHealthUnknown}

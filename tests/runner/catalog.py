@@ -54,6 +54,7 @@ PARTS = [
     ("kills", 10, CODE, "for one in store_killed cycle backup; do make -C build/run -s -j2 tests/replica/test_$one && "
      "build/run/tests/replica/test_$one all || exit 1; done"),
     ("nfs", 2, [*PRODUCT, *NO_DOCS, "tests/nfs"], "tests/nfs/run"),
+    ("drbd", 2, [*PRODUCT, *NO_DOCS, "tests/drbd", "tests/nfs/machine.sh"], "tests/drbd/run"),
     ("cockpit", 3, [*LAB, "tests/cockpit", "tests/cli", *with_imports("tests/cockpit/t_console.py", LAB_MODULES)],
      "tests/cockpit/run"),
     ("tour", 3, [*LAB, *with_imports("tests/lab/tour", LAB_MODULES)],

@@ -257,7 +257,8 @@ static void event_word(const struct rig *r, struct event *e, char *word)
         event_set_text(e, value);
     } else {
         for (char *plus = strchr(value, '+');
-             plus != NULL && (strcmp(word, "backup") == 0 || strcmp(word, "storage_client") == 0);
+             plus != NULL && (e->kind == EV_NODE_STORAGE || strcmp(word, "backup") == 0 ||
+                              strcmp(word, "storage_client") == 0);
              plus = strchr(plus, '+')) {
             *plus = ' ';
         }

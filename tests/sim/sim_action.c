@@ -341,6 +341,12 @@ static void certificates(struct agent *a)
     }
 }
 
+/* N10: no simulated host serves storage. */
+static void host_storage(struct agent *a)
+{
+    agent_say(a, "serves: 0\n");
+}
+
 /* N6 */
 static void check_libvirtd(struct agent *a)
 {
@@ -514,6 +520,7 @@ const struct action acts[ACTS] = {
     [ACT_CHECKS] = {"VirtualMachine", "checks", 5, 200, false, guest_checks},
     [ACT_PROCESSORS] = {"VirtualMachine", "processors", 5, 400, false, processors},
     [ACT_CERTIFICATES] = {"host", "certificates", 5, 400, false, certificates},
+    [ACT_HOST_STORAGE] = {"host", "storage", 5, 40, false, host_storage},
     [ACT_CHECK_LIBVIRTD] = {"host", "check-libvirtd", 5, 400, false, check_libvirtd},
     [ACT_RESTART_LIBVIRTD] = {"host", "restart-libvirtd", 5, 1000, false, check_libvirtd},
     [ACT_LOAD] = {"VirtualMachine", "load", 5, 40, false, load_counters},

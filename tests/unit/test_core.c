@@ -564,7 +564,8 @@ static void the_digest_covers_every_field(void **unused)
     FILL(s->rolling.program), FILL(s->rolling.blocked), FILL(s->rolling.abort), FILL(s->rolling.error);
     FILL(s->rolling.still_vm), FILL(s->rolling.drill.volume), FILL(s->rolling.drill.failure);
     FLIP(s, &s->rolling, struct rolling, END(struct rolling, program), END(struct rolling, blocked),
-         GAP(struct rolling, boot_ms, list), GAP(struct rolling, paused, install_ms),
+         GAP(struct rolling, boot_ms, list), GAP(struct rolling, ignores_storage, node),
+         GAP(struct rolling, step, step_index), GAP(struct rolling, paused, install_ms),
          END(struct rolling, abort), END(struct rolling, error), END(struct rolling, still_vm),
          END(struct rolling, drill.volume), GAP(struct rolling, drill.on, drill.volume),
          GAP(struct rolling, drill.volume, drill.power), GAP(struct rolling, drill.has_disk, drill.began_ms),

@@ -53,6 +53,8 @@ static void restart_time_depends_on_fencing_and_storage_locks(void **unused)
     f.others_drained = true;
     EXPECT(f, INCIDENT_CRASH, EFFECT_DOWN_DRAINED, 0);
     EXPECT(f, INCIDENT_CABLE, EFFECT_DOWN_DRAINED, 0);
+    f.storage_needs_host = true;
+    EXPECT(f, INCIDENT_CRASH, EFFECT_STORAGE_STOPS, 0);
     f.paused = true;
     EXPECT(f, INCIDENT_CRASH, EFFECT_DOWN_PAUSED, 0);
 }

@@ -8,6 +8,7 @@
 #include "core/alert/alert.h"
 #include "core/fence/verify.h"
 #include "core/vm/images.h"
+#include "core/volume/host_storage.h"
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
@@ -85,6 +86,7 @@ void notice_capture_baseline(const struct apply *a, struct notice_baseline *b)
     b->lost = v != NULL ? v->lost : 0;
     site = state_site(a->s, b->subject);
     b->unproven = site != NULL ? site->unproven : 0;
+    b->storage = e->kind == EV_NODE_STORAGE ? storage_health(a->s) : 0;
     core_describe(a->s, e, b->text, sizeof b->text);
 }
 
@@ -391,6 +393,25 @@ static void fill_volume_notice(const struct apply *a, const struct notice_baseli
     }
 }
 
+/* Several nodes report the same storage, so only a change of their combined findings causes a notice. */
+static void fill_storage_health_notice(const struct apply *a, const struct notice_baseline *b,
+                                       struct notice *n)
+{
+    unsigned now = a->e->kind == EV_NODE_STORAGE ? storage_health(a->s) : 0, added = now & ~b->storage;
+    enum storage_finding worst;
+
+    if (now == b->storage) {
+        return;
+    }
+    if (now == 0) {
+        set_notice(n, ALERT_VOLUME | ALERT_PROBLEM, true, "the storage is healthy again");
+        return;
+    }
+    worst = (enum storage_finding)__builtin_ctz(added != 0 ? added : now);
+    set_notice(n, ALERT_VOLUME | ALERT_PROBLEM, false, "%s: %s", storage_health_text(worst),
+               storage_first_reporter(a->s, worst)->storage.report.finding[worst]);
+}
+
 /* Reports that more of a site's replicas fail their test boot than before, or that all pass again. */
 static void fill_site_notice(const struct apply *a, const struct notice_baseline *b, struct notice *n)
 {
@@ -442,6 +463,7 @@ int notice_queue_for_changes(struct apply *a, const struct notice_baseline *b)
     fill_rolling_update_or_drain_notice(a, b, &n);
     fill_fence_notice(a, b, &n);
     fill_volume_notice(a, b, &n);
+    fill_storage_health_notice(a, b, &n);
     fill_vm_notice(a, b, &n);
     fill_site_notice(a, b, &n);
     fill_quorum_notice(a, b, &n);

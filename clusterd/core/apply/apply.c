@@ -18,6 +18,7 @@
 #include "core/rolling/drill.h"
 #include "core/site/site.h"
 #include "core/transition.h"
+#include "core/volume/host_storage.h"
 #include "core/volume/volume_identity.h"
 #include "core/vm/last_run.h"
 
@@ -293,6 +294,7 @@ static const enum reach reaches[EV_COUNT] = {
     [EV_VM_GUEST] = REACH_SUBJECT,
     [EV_VM_CHECK] = REACH_SUBJECT,
     [EV_NODE_UPLINKS] = REACH_CLUSTER,
+    [EV_NODE_STORAGE] = REACH_CLUSTER,
     [EV_CMD_WITNESS_ADD] = REACH_NAMED,
     [EV_NODE_ARMED] = REACH_NAMED,
     [EV_NODE_POLICY] = REACH_NAMED,
@@ -402,6 +404,7 @@ static int dispatch(struct apply *a)
         [EV_VM_GUEST] = apply_vm_guest,
         [EV_VM_CHECK] = apply_app_check_result,
         [EV_NODE_UPLINKS] = apply_node_uplinks,
+        [EV_NODE_STORAGE] = apply_node_storage,
         [EV_NODE_AWAITED] = apply_outage_grace_start,
         [EV_NODE_UNSTEADY] = apply_node_unsteady,
         [EV_NODE_ARMED] = apply_node_armed,

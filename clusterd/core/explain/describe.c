@@ -7,6 +7,7 @@
 #include "core/vm/readiness.h"
 #include "core/rolling/rolling.h"
 #include "core/state_edit.h"
+#include "core/volume/host_storage.h"
 #include "core/volume/volume_identity.h"
 
 #include <stdio.h>
@@ -493,6 +494,8 @@ static bool describe_node_event(const struct state *s, const struct event *e, ch
     } else if (e->kind == EV_QUORUM_OUTAGE) {
         text_format(out, size, "node '%s' had no quorum for %s: %s", name,
                     duration_text((int64_t)(e->num & INT64_MAX)).text, e->text != NULL ? e->text : "?");
+    } else if (e->kind == EV_NODE_STORAGE) {
+        storage_describe_report(e, name, out, size);
     } else if (e->kind == EV_NODE_UPLINKS) {
         char lost[TEXT_SIZE];
 

@@ -8,6 +8,7 @@
 #include "core/node/losses.h"
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
+#include "core/volume/host_storage.h"
 
 static void explain_capacity(const struct explanation *e, const struct state *s, const struct node *n)
 {
@@ -112,7 +113,12 @@ static void explain_power_saving_state(const struct explanation *e, const struct
 
 static void explain_rolling_update(const struct explanation *e, const struct state *s, const struct node *n)
 {
-    if ((rolling_pending_nodes(s) & NODE_BIT(n->id)) != 0) {
+    char why[TEXT_SIZE];
+
+    if (s->rolling.node == n->id && storage_gate_is_closed(s, why)) {
+        explain_line(e, "%s (operation %llu) waits: %s", rolling_title(s), (unsigned long long)s->rolling.op,
+                     why);
+    } else if ((rolling_pending_nodes(s) & NODE_BIT(n->id)) != 0) {
         explain_line(e, "%s (operation %llu): %s", rolling_title(s), (unsigned long long)s->rolling.op,
                      s->rolling.node == n->id ? rolling_table[s->rolling.step].activity
                                               : "the node is waiting for its turn");

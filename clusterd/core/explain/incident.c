@@ -204,7 +204,9 @@ unsigned incident_forecast(const struct incident_facts *facts, enum incident inc
         struct supposition s = {.facts = facts, .surviving = surviving};
         struct incident_outcome o = suppose(&s, incident);
 
-        if (o.start_ms != 0 && facts->others_drained) {
+        if (o.start_ms != 0 && facts->storage_needs_host) {
+            o = outcome(EFFECT_STORAGE_STOPS, 0);
+        } else if (o.start_ms != 0 && facts->others_drained) {
             o = outcome(EFFECT_DOWN_DRAINED, 0);
         } else if (o.effect == EFFECT_TAKEOVER || o.effect == EFFECT_RESTART_EITHER) {
             o.vms_down = facts->vms_down;

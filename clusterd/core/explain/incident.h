@@ -29,6 +29,7 @@ struct incident_facts {
     unsigned voters, present; /* nodes with a vote, and those of them that are online */
     unsigned quorum;
     bool others_drained;               /* no other node would take VMs */
+    bool storage_needs_host;           /* the storage stops without the node (N10) */
     unsigned vms_restarting, vms_down; /* of the node, according to core_forecast_restarts() */
     bool witness_works, witness_votes, has_qnetd;
     enum lifeline_fate fate[LIFELINES];
@@ -70,6 +71,7 @@ enum incident_effect {
     EFFECT_DOWN_PAUSED,
     EFFECT_DOWN_DRAINED,
     EFFECT_DOWN_NO_NODE,
+    EFFECT_STORAGE_STOPS,
     EFFECT_STOP,
     EFFECT_STOP_TIMED, /* despite no_quorum=keep (K5) */
     EFFECT_PAUSE,

@@ -350,7 +350,7 @@ static bool load_is_stable(const struct decide *d)
 }
 
 /* Picks a node to power off from the three that have the least VM memory to migrate. Never picks the
- * coordinator. */
+ * coordinator, or a host that serves storage (N10). */
 static void recommend_node_to_power_off(const struct decide *d, struct advice *out)
 {
     const struct state *s = d->s;
@@ -361,7 +361,10 @@ static void recommend_node_to_power_off(const struct decide *d, struct advice *o
     for (node_set left = d->open; left != 0; left &= left - 1) {
         const struct node *n = &s->node[node_set_first(left)];
 
-        nodes |= n->sleep.verified && n->id != s->coordinator && sleep_can_wake(s, n) ? NODE_BIT(n->id) : 0;
+        if (n->sleep.verified && n->id != s->coordinator && sleep_can_wake(s, n) &&
+            n->storage.report.serves == 0) {
+            nodes |= NODE_BIT(n->id);
+        }
     }
     for (unsigned tries = 0; tries < 3 && nodes != 0; tries++) {
         uint32_t least = node_set_first(nodes);

@@ -407,6 +407,19 @@ static const struct field node_fields[] = {
     {MEMBER(node, locks.holds_starts), .level = 9},
     {MEMBER(node, locks.delayed_vm), .level = 9},
     {MEMBER(node, locks.why), .level = 9},
+    {MEMBER(node, storage.report.serves), .level = 9, .range = SERVES_ANY + 1},
+    {MEMBER(node, storage.report.tolerance), .level = 9, .range = TOLERANCE_UNKNOWN + 1},
+    {MEMBER(node, storage.report.noout), .level = 9, .range = NOOUT_FLAGS},
+    {MEMBER(node, storage.report.servers), .level = 9},
+    {MEMBER(node, storage.report.finding[STORAGE_STOPPED]), .level = 9},
+    {MEMBER(node, storage.report.finding[STORAGE_DEGRADED]), .level = 9},
+    {MEMBER(node, storage.report.finding[STORAGE_NEARLY_FULL]), .level = 9},
+    {MEMBER(node, storage.report.finding[STORAGE_UNKNOWN]), .level = 9},
+    {MEMBER(node, storage.report.finding[STORAGE_NEEDS_HOST]), .level = 9},
+    {MEMBER(node, storage.report.finding[STORAGE_OUTDATED]), .level = 9},
+    {MEMBER(node, storage.report.finding[STORAGE_HAS_WITNESS]), .level = 9},
+    {MEMBER(node, storage.checked), .level = 9},
+    {MEMBER(node, storage.owns_noout), .level = 9},
 };
 const struct object_type node_type = {"node add", node_fields, sizeof node_fields / sizeof node_fields[0]};
 
@@ -464,6 +477,7 @@ static const struct field rolling_fields[] = {
     {MEMBER(rolling, drill.times.quick_downtime_ms), .level = 8},
     {MEMBER(rolling, drill.times.total_ms), .level = 8},
     {MEMBER(rolling, drill.failure), .level = 8},
+    {MEMBER(rolling, ignores_storage), .level = 9},
 };
 const struct object_type rolling_type = {"update", rolling_fields, sizeof rolling_fields / sizeof rolling_fields[0]};
 

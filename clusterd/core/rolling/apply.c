@@ -1,12 +1,14 @@
 /* apply.c - applies the commands, steps and job results of a rolling update. */
 #include "core/op/op.h"
 #include "core/rolling/drill.h"
+#include "core/volume/host_storage.h"
 
 #include <string.h>
 
 #define MINUTE_MS     60000
 #define CHECK_WAIT_MS (5 * MINUTE_MS)  /* how long to wait for a failing check to pass */
 #define BLOCKED_MS    (60 * MINUTE_MS) /* how long to wait for an operator to move or stop a VM */
+#define STORAGE_MS    (60 * MINUTE_MS) /* how long to wait for the storage to recover */
 
 const struct rolling_row rolling_table[ROLLING_STEPS] = {
     [ROLLING_CHECK] = {"check", "checking the cluster", JOB_NONE, 0},
@@ -185,6 +187,8 @@ static int begin_rolling_update(struct apply *a)
     }
     a->s->rolling = (struct rolling){.op = o->id, .hosts = hosts & wanted, .drill = drill};
     read_rolling_update_settings(e, &a->s->rolling);
+    a->s->rolling.ignores_storage =
+        a->s->level >= HOST_STORAGE_LEVEL && event_get(e, "ignore_storage") != NULL;
     for (unsigned i = 0; i < e->kvs; i++) {
         struct vm *vm = strcmp(e->kv[i].key, "vm") == 0 ? state_vm(a->s, e->kv[i].value) : NULL;
 
@@ -426,6 +430,9 @@ int rolling_apply_job_start(struct apply *a, enum job_kind kind)
     if (u->drill.on && drill_job_is_unsafe(a->s, n, kind, why)) {
         return reject(a, RC_REFUSED, "%.300s (N9)", why);
     }
+    if (storage_gate_is_closed(a->s, why)) {
+        return reject(a, RC_REFUSED, "%.370s (N10)", why);
+    }
     if (state_add_job(a->s, a->index, kind) == NULL) {
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
@@ -486,6 +493,7 @@ void rolling_list_deadlines(const struct state *s, void (*cb)(void *ctx, const s
                                                                             : rolling_patience_ms(u);
 
     ms = u->drill.on ? drill_step_timer_ms(u, ms) : ms;
+    ms = storage_gate_asks(s, state_node(s, u->node)) && ms < STORAGE_MS ? STORAGE_MS : ms;
     if (step_needs_timer(s)) {
         cb(ctx, &(struct deadline){DL_ROLLING, u->op, u->timer, ms});
     }

@@ -129,6 +129,11 @@ bool rolling_cluster_is_not_ready(const struct decide *d, bool allow_sleeping_no
 
 /* ---- host order and duration ---- */
 
+bool rolling_skips_host(const struct rolling *u, const struct node *n)
+{
+    return u->outcome == STEP_NO_UPDATE && u->reboot != REBOOT_ALWAYS && !n->update.changed;
+}
+
 static unsigned count_vms_on(const struct state *s, uint32_t node)
 {
     unsigned n;

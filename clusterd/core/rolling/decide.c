@@ -2,6 +2,7 @@
 #include "common/units.h"
 #include "core/op/op.h"
 #include "core/rolling/steps.h"
+#include "core/volume/host_storage.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -145,6 +146,17 @@ bool step_cluster_is_ready(const struct step_context *t)
     return t->d->out == NULL || t->d->out->n == 0;
 }
 
+bool step_waits_for_storage(const struct step_context *t)
+{
+    char why[TEXT_SIZE];
+    bool waits = storage_gate_is_closed(t->d->s, why);
+
+    if (waits) {
+        step_wait_or_time_out(t, why);
+    }
+    return waits;
+}
+
 bool step_wake_sleeping_nodes(const struct step_context *t)
 {
     bool some = false;
@@ -210,7 +222,7 @@ static void decide_prepare_step(const struct step_context *t)
 
     if (t->u->outcome == STEP_OPEN) {
         step_emit_job(t, t->n, 0);
-    } else if (t->u->outcome == STEP_NO_UPDATE && t->u->reboot != REBOOT_ALWAYS && !t->n->update.changed) {
+    } else if (rolling_skips_host(t->u, t->n)) {
         (void)step_go_to(t, ROLLING_CHECK, "the host has nothing to install and needs no reboot");
     } else if (step_cluster_is_ready(t) &&
                !step_wait_or_fail_if_drain_blocked(t, NODE_BIT(t->n->id), &drain_ms) &&
@@ -394,7 +406,7 @@ void rolling_decide_next_step(struct decide *d, const struct op *o)
         step_fail(&t, "step '%s' failed on node '%s': %s", row->word, t.n->name, u->error);
     } else if (o->cancel && !canary_vm_is_on_host(u)) {
         decide_op_end(d, o, OPS_CANCELLED, "cancelled by the operator");
-    } else if (!u->paused || canary_vm_is_on_host(u)) {
+    } else if ((!u->paused || canary_vm_is_on_host(u)) && !step_waits_for_storage(&t)) {
         steps[u->step](&t);
     }
 }

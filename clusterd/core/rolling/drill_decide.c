@@ -100,7 +100,7 @@ static void run_job(const struct step_context *t, const struct node *executor, e
 
 static void decide_inspect(const struct step_context *t)
 {
-    run_job(t, t->n, DRILL_POWER_ON_CHECK, "the host serves nothing but the cluster's VMs");
+    run_job(t, t->n, DRILL_POWER_ON_CHECK, "nothing on the host prevents a drill");
 }
 
 static void decide_power_on_check(const struct step_context *t)
@@ -394,7 +394,7 @@ void drill_decide_next_step(const struct step_context *t)
         step_fail(t, "step '%s' failed on node '%s': %s", rolling_table[u->step].word, t->n->name, u->error);
     } else if (t->o->cancel && !must_continue) {
         drill_clean_up_and_end(t, CANCELLED);
-    } else if (!u->paused || must_continue) {
+    } else if ((!u->paused || must_continue) && !step_waits_for_storage(t)) {
         steps[u->step](t);
     }
 }

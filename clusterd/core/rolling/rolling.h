@@ -5,6 +5,7 @@
  * - apply.c applies the commands, steps and job results.
  * - decide.c decides the next step.
  * - checks.c has the checks before and after each host, and predicts its drain.
+ * - storage_gate.c holds a step back while the storage needs the host (volume/host_storage.h).
  *
  * A drill is a rolling update with other steps (drill.h). Unless it says otherwise, this file covers both.
  *
@@ -93,6 +94,8 @@ bool rolling_cluster_is_not_ready(const struct decide *d, bool allow_sleeping_no
 bool rolling_node_is_unready_or_lacks_volume(const struct decide *d, const struct node *n,
                                              char why[TEXT_SIZE]);
 
+/* Whether the prepare step has found that the host needs neither an installation nor a reboot. */
+bool rolling_skips_host(const struct rolling *u, const struct node *n);
 /* Returns the host in `pending` that is updated next. */
 uint32_t rolling_next_host(const struct state *s, node_set pending);
 /* Estimates the time from the start of the installation until the host has passed its checks and stayed

@@ -27,6 +27,8 @@ bool step_wait_or_fail_if_drain_blocked(const struct step_context *t, node_set n
 /* Whether the cluster passes its health checks, and the current round of decisions has emitted no event
  * that could change that. If a check fails, makes the operation wait or time out. */
 bool step_cluster_is_ready(const struct step_context *t);
+/* If the storage holds the current step back, makes the operation wait or time out, and returns true. */
+bool step_waits_for_storage(const struct step_context *t);
 /* Returns whether any node is still asleep. */
 bool step_wake_sleeping_nodes(const struct step_context *t);
 void step_decide_drain(const struct step_context *t);

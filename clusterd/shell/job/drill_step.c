@@ -50,7 +50,7 @@ int drill_step_run(struct jobs *js, struct run *r)
         .agent = "host", .action = job_row(r->job.kind)->action, .timeout_ms = r->job.timeout_ms};
     CLEANUP(buf_fini) struct buf request = BUF_INIT;
     struct params none = {0};
-    char disk[PATH_SIZE];
+    char disk[PATH_SIZE], servers[16];
 
     drill_canary_disk_path(s, disk);
     append_text(&request, disk, '\n');
@@ -60,7 +60,10 @@ int drill_step_run(struct jobs *js, struct run *r)
             append_text(&request, s->vm[i]->uuid, ' ');
         }
     }
-    append_text(&request, DRILL_CANARY_UUID "\n", '\0');
+    append_text(&request, DRILL_CANARY_UUID, '\n');
+    text_format(servers, sizeof servers, "%u\n",
+                s->rolling.ignores_storage ? SERVES_ANY : s->node[r->job.node].storage.report.serves);
+    append_text(&request, servers, '\0');
     spec.request = (const char *)request.data;
     return request.failed ? RC_NO_MEMORY : run_program(js->runs, r, &spec, &none);
 }

@@ -38,6 +38,7 @@ enum run_purpose {
     RUN_APP_CHECKS,   /* runs the guests' application checks */
     RUN_GUESTS,       /* checks that the guests respond */
     RUN_CERTIFICATES, /* checks this host's certificates */
+    RUN_STORAGE,      /* checks the storage that this host serves or uses (N10) */
     RUN_LIBVIRT,      /* diagnoses an unresponsive libvirtd, and may restart it (N6) */
     RUN_PROCESSORS,   /* reads the CPU features that this host offers and that VMs use */
     RUN_LOAD,         /* samples the load of this host and its VMs */

@@ -9,6 +9,14 @@ from lablib.ceph_server import CONF, POOL, USER, USR, CephServer, programs
 SECRET = "6695eb01-f6a4-8304-79aa-97f2502e193f"
 
 
+def define_secret(host, keyring):
+    host.run("virsh", "secret-define", "/dev/stdin", input=f"<secret ephemeral='no' private='yes'><uuid>{SECRET}"
+             f"</uuid><usage type='ceph'><name>client.{USER}</name></usage></secret>")
+    host.run("virsh", "secret-set-value", SECRET, "--file", "/dev/stdin",
+             input=keyring.split("key = ")[1].split()[0])
+    host.run("sync", "-f", "/run/lab/disk")
+
+
 class Ceph(San):
     TYPE = "network"
     SOURCE = (f"<source protocol='rbd' name='{POOL}/{{}}'><auth username='{USER}'>"
@@ -41,11 +49,7 @@ class Ceph(San):
         host.run("mkdir", "-p", "/etc/ceph")
         host.file("/etc/ceph/ceph.conf").write_text(CONF, encoding="ascii")
         host.file(f"/etc/ceph/ceph.client.{USER}.keyring").write_text(key, encoding="ascii")
-        host.run("virsh", "secret-define", "/dev/stdin", input=f"<secret ephemeral='no' private='yes'><uuid>{SECRET}"
-                 f"</uuid><usage type='ceph'><name>client.{USER}</name></usage></secret>")
-        host.run("virsh", "secret-set-value", SECRET, "--file", "/dev/stdin",
-                 input=key.split("key = ")[1].split()[0])
-        host.run("sync", "-f", "/run/lab/disk")
+        define_secret(host, key)
 
     def add(self, name, image, hosts=None):
         self.run("rbd", "import", image, f"{POOL}/{name}")

@@ -135,6 +135,11 @@ class Host:
         """From its next boot on, it runs the programs in ROOT/usr: those of a newer Debian release (tests/on)."""
         self._write("conf/root", f"{root}\n")
 
+    def add_software(self, directories: list[pathlib.Path], services: str) -> None:
+        """From its next boot on, it has these DIRECTORIES in its /usr, and starts SERVICES first."""
+        self._write("conf/layers", ":".join(map(str, directories)) + "\n")
+        self._write("conf/services", services + self._services())
+
     def pid(self):
         """Its PID 1 as the machine sees it, or None when it is dead."""
         with contextlib.suppress(FileNotFoundError, ValueError):
