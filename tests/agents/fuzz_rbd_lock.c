@@ -1,4 +1,4 @@
-/* Any text as the output of `rbd lock ls --format json`: no client has an empty address. */
+/* Fuzzes the parser of `rbd lock ls --format json`. It never returns an empty client address. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

@@ -1,4 +1,5 @@
-/* The host's part of a drill (N9). A directory stands in for /, so nothing here can reach the kernel. */
+/* A drill crashes a host only if that is safe, and detects lost writes (N9). A directory replaces /, so
+ * nothing here can reach the kernel. */
 #include "folder.h"
 
 #include <fcntl.h>

@@ -1,4 +1,5 @@
-/* The readers of `vm import`. The VMX and OVF samples are those of the fuzzers. */
+/* `vm import` reads valid VMX, OVF and OVA files, and refuses faulty ones. The samples come from the fuzzers'
+ * corpus. */
 #include "tests/agents/folder.h"
 
 #include <string.h>
@@ -266,7 +267,7 @@ static int open_package(const char *command, const char *file)
 #define SNAPSHOT    "qemu-img create -q -f vmdk -F vmdk -b disk.vmdk newer.vmdk"
 #define RENAME(new) "sed -i 's|disk.vmdk|" new "|' vm.ovf vm.vmx"
 
-static void packages_yield_their_disk(void **state)
+static void each_form_of_vmx_and_ovf_package_yields_its_disk(void **state)
 {
     static const struct {
         const char *file, *command;
@@ -386,7 +387,7 @@ static void a_damaged_disk_fails_its_checksum(void **state)
     assert_fails(package_verify(&package, &error), "damage", "'disk.vmdk' does not match");
 }
 
-static void partitions_reveal_firmware_and_system(void **state)
+static void firmware_and_windows_are_detected_from_the_partition_table(void **state)
 {
     static const struct {
         const char *table;
@@ -441,11 +442,11 @@ int main(void)
         cmocka_unit_test(a_disk_that_no_device_uses_is_reported),
         cmocka_unit_test(an_old_ovf_of_virtualbox_is_read),
         cmocka_unit_test(a_faulty_ovf_is_refused),
-        cmocka_unit_test(packages_yield_their_disk),
+        cmocka_unit_test(each_form_of_vmx_and_ovf_package_yields_its_disk),
         cmocka_unit_test(faulty_packages_are_refused),
         cmocka_unit_test(ignoring_snapshots_accepts_no_truncation),
         cmocka_unit_test(a_damaged_disk_fails_its_checksum),
-        cmocka_unit_test(partitions_reveal_firmware_and_system),
+        cmocka_unit_test(firmware_and_windows_are_detected_from_the_partition_table),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);

@@ -57,7 +57,7 @@ static int break_locks(const char *locks, const char *command)
     return rbd_locks_break(&d, 600000, &e);
 }
 
-static void both_formats_name_the_client(void **unused)
+static void the_lock_holder_is_found_in_both_json_formats(void **unused)
 {
     (void)unused;
     assert_int_equal(break_locks("[{\"id\":\"auto 1396\",\"locker\":\"client.42\",\"address\":\"" CLIENT
@@ -136,7 +136,7 @@ static void only_a_refusal_blames_the_keyring(void **unused)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(both_formats_name_the_client),
+        cmocka_unit_test(the_lock_holder_is_found_in_both_json_formats),
         cmocka_unit_test(an_unknown_format_is_reported),
         cmocka_unit_test(a_timeout_is_retried),
         cmocka_unit_test(only_a_refusal_blames_the_keyring),

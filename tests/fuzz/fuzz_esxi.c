@@ -1,4 +1,4 @@
-/* Any text as the output of vim-cmd. The IDs, which go into further commands, must be numbers. */
+/* Fuzzes the parsers of vim-cmd's output. The IDs, which go into further commands, are always numbers. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>

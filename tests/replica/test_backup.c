@@ -1,10 +1,8 @@
-/*
- * test_backup.c - backups of a real QEMU into a folder. Each point is what the disks were then, whatever was
- * written, dropped or killed since, and the VM comes back out of it.
+/* Backups of a real QEMU restore exactly the disk contents of their time, despite later writes, pruning and
+ * killed backups. Damage is detected.
  *
- * With the argument `all` backups are killed at three times as many moments, and files are damaged in more
- * places. Any other argument is a pattern that selects tests.
- */
+ * The argument `all` kills backups at three times as many moments, and damages files in more places. Any
+ * other argument is a pattern that selects tests. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -324,7 +322,7 @@ static void assert_integrity(const char *expected)
 
 /* ---- tests ---- */
 
-static void each_backup_is_a_point(void **state)
+static void each_backup_adds_an_exact_recovery_point(void **state)
 {
     static struct contents was[5];
 
@@ -350,8 +348,7 @@ static void each_backup_is_a_point(void **state)
     shell("[ $(ls $F/*.sums | wc -l) = 9 ]");
 }
 
-/* A replica's marks go on counting whatever a backup does. */
-static void a_replica_goes_on(void **state)
+static void a_backup_leaves_the_replicas_dirty_bitmaps_alone(void **state)
 {
     struct json_object *steps = json_object_new_array();
     struct monitor monitor;
@@ -377,10 +374,8 @@ static void a_replica_goes_on(void **state)
     free(source.xml);
 }
 
-/*
- * Killed anywhere, a backup leaves the points as they were, and the next one goes on.
- */
-static void killed_anywhere(void **state)
+/* The next backup then succeeds. */
+static void a_killed_backup_damages_no_recovery_point(void **state)
 {
     struct hash at[3 * MOMENTS + 1]; /* what the disks were */
     unsigned newest = 0, made = 1;
@@ -485,7 +480,7 @@ static void check_restored(struct json_object *result)
     }
 }
 
-static void the_vm_comes_back(void **state)
+static void a_vm_is_restored_as_itself_or_as_a_copy(void **state)
 {
     struct json_object *same, *copy;
     const char *xml;
@@ -593,7 +588,7 @@ static bool is_refused_or_exact(const char *path)
     return result == NULL;
 }
 
-static void damage_to_any_file_is_harmless_or_named(void **state)
+static void damage_to_any_file_is_harmless_or_reported(void **state)
 {
     unsigned refused = 0, cases = 0;
     char pattern[300];
@@ -634,7 +629,7 @@ static void assert_forced_restore(const char *ranges)
     delete_restored_vms();
 }
 
-static void force_restores_the_rest_and_names_the_damage(void **state)
+static void a_forced_restore_reports_the_damaged_ranges_and_restores_the_rest(void **state)
 {
     (void)state;
     make_two_points();
@@ -722,7 +717,7 @@ static void a_resumed_copy_repairs_data_and_checksums(void **state)
 
 /* ---- retention ---- */
 
-static void operators_displace_only_their_own_points(void **state)
+static void operator_backups_prune_only_operator_points(void **state)
 {
     static struct contents was[6];
     int64_t times[6];
@@ -746,7 +741,7 @@ static void operators_displace_only_their_own_points(void **state)
     check_point(0, &was[3]);
 }
 
-static void daily_backups_leave_weekly_and_monthly_points(void **state)
+static void pruning_daily_backups_keeps_weekly_and_monthly_points(void **state)
 {
     static struct store_index index = {.keep_weekly = 3, .keep_monthly = 2};
     static struct layer layer[120];
@@ -784,7 +779,7 @@ static void assert_backup_goes_to(const char *cluster, const char *suffix)
     assert_string_equal(get_text(answer, "folder") + strlen(folder), suffix);
 }
 
-static void only_its_writer_changes_a_history(void **state)
+static void only_the_owning_vm_adds_to_a_backup_history(void **state)
 {
     AUTO_JSON struct json_object *restored = NULL;
 
@@ -846,7 +841,7 @@ static void a_history_without_checksums_restores_and_continues(void **state)
     assert_integrity("ddv");
 }
 
-static void a_history_without_a_writer_needs_evidence(void **state)
+static void an_old_history_continues_only_if_ownership_is_proven(void **state)
 {
     (void)state;
     make_two_points_without_checksums();
@@ -861,22 +856,24 @@ static void a_history_without_a_writer_needs_evidence(void **state)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(each_backup_is_a_point, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_replica_goes_on, setup, teardown),
-        cmocka_unit_test_setup_teardown(killed_anywhere, setup, teardown),
-        cmocka_unit_test_setup_teardown(the_vm_comes_back, setup, teardown),
+        cmocka_unit_test_setup_teardown(each_backup_adds_an_exact_recovery_point, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_backup_leaves_the_replicas_dirty_bitmaps_alone, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_killed_backup_damages_no_recovery_point, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_vm_is_restored_as_itself_or_as_a_copy, setup, teardown),
         cmocka_unit_test_setup_teardown(a_restore_keeps_the_firmware_state_of_a_removed_vm, setup, teardown),
-        cmocka_unit_test_setup_teardown(damage_to_any_file_is_harmless_or_named, setup, teardown),
-        cmocka_unit_test_setup_teardown(force_restores_the_rest_and_names_the_damage, setup, teardown),
+        cmocka_unit_test_setup_teardown(damage_to_any_file_is_harmless_or_reported, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_forced_restore_reports_the_damaged_ranges_and_restores_the_rest,
+                                        setup, teardown),
         cmocka_unit_test_setup_teardown(a_damaged_history_is_kept_and_a_new_one_begins, setup, teardown),
         cmocka_unit_test_setup_teardown(scheduled_backups_verify_weekly, setup, teardown),
         cmocka_unit_test_setup_teardown(checksums_follow_a_resized_disk, setup, teardown),
         cmocka_unit_test_setup_teardown(a_resumed_copy_repairs_data_and_checksums, setup, teardown),
-        cmocka_unit_test_setup_teardown(operators_displace_only_their_own_points, setup, teardown),
-        cmocka_unit_test(daily_backups_leave_weekly_and_monthly_points),
-        cmocka_unit_test_setup_teardown(only_its_writer_changes_a_history, setup, teardown),
+        cmocka_unit_test_setup_teardown(operator_backups_prune_only_operator_points, setup, teardown),
+        cmocka_unit_test(pruning_daily_backups_keeps_weekly_and_monthly_points),
+        cmocka_unit_test_setup_teardown(only_the_owning_vm_adds_to_a_backup_history, setup, teardown),
         cmocka_unit_test_setup_teardown(a_history_without_checksums_restores_and_continues, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_history_without_a_writer_needs_evidence, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_old_history_continues_only_if_ownership_is_proven, setup,
+                                        teardown),
     };
 
     moments *= argc > 1 && strcmp(argv[1], "all") == 0 ? 3 : 1;

@@ -1,8 +1,5 @@
-/*
- * The disk witness (A12): one disk that all hosts reach, each by its own way, with I/O that is slow, fails,
- * or lands long after its host has given up on it. What a host has asked for lands whole, or torn if its
- * power goes.
- */
+/* The simulated disk witness (A12): one disk that each host reaches by its own path. I/O can be slow, fail,
+ * or complete long after the host gave up on it. A write is atomic, unless its host loses power. */
 #include "tests/sim/jsim.h"
 
 #include <stdio.h>

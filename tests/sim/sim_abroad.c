@@ -1,8 +1,6 @@
-/*
- * A libvirt host outside of the cluster (H1): VMs come from there and go there, it knows nothing of the
- * journal, and whoever looks after it may boot it at any time. What the agents do there is as
- * agents/external/hand_over.c and take_over.c have it.
- */
+/* An external libvirt host that sends and receives VMs (H1). It knows nothing of the journal, and its
+ * administrator may reboot it at any time. The simulated agents follow agents/external/hand_over.c and
+ * take_over.c. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

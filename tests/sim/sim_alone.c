@@ -1,7 +1,5 @@
-/*
- * A file system on a disk that all hosts reach, and that one mounts at a time (D5). Its agents fail, hang,
- * outlive their daemons and come late like all others; mounted twice, the file system is lost.
- */
+/* An exclusive volume: a file system on a shared disk, which only one host may mount at a time (D5). Its
+ * agents fail, hang, outlive their daemons and finish late like all others. Mounting it twice destroys it. */
 #include <stdio.h>
 
 #include "core/exclusive/exclusive.h"

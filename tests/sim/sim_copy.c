@@ -1,7 +1,5 @@
-/*
- * What agents do about disks that move: a mirror of a running VM, what is left of one whose agent has died, a
- * copy of a VM that is off, and the end of the old files (D2, D3).
- */
+/* The simulated agents of storage migration (D2, D3): mirroring a running VM's disks, cleaning up after a
+ * dead agent, copying a stopped VM's disks, and deleting the old files. */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,7 +1,5 @@
-/*
- * sim_dog.c - hosts with a watchdog: it goes on whatever else stands still, and resets its host (W1). What
- * the others take over after its time must not be there any more (W2).
- */
+/* Hosts with a watchdog, which resets its host even if everything else hangs (W1). When other nodes take over
+ * a VM after the watchdog's timeout, it must no longer run on that host (W2). */
 #include <string.h>
 
 #include "adapters/watchdog.h"

@@ -1,8 +1,5 @@
-/*
- * The disks of the VMs: in which files they lie, on which volumes, and what is in them. A guest was told that
- * what it wrote is on its disk: w->disk_gen counts that, and each file has the number of what it has of it
- * (D2).
- */
+/* The VMs' disks: their files, volumes and contents. w->disk_gen counts the writes that were acknowledged to
+ * a guest, and each file records how many of them it holds (D2). */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

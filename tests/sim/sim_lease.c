@@ -1,4 +1,5 @@
-/* What the world knows of a host's lease: the answers that have reached it, and who relies on it. */
+/* The simulator's own record of each host's lease: the heartbeat answers that reached it, and who relies on
+ * it. */
 #include "core/fence/policy.h"
 #include "journal/internal.h"
 #include "sim_effect.h"

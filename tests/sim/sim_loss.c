@@ -1,8 +1,6 @@
-/*
- * Hosts lose their way to a volume, for a moment or for long, one of them or all (D8). QEMU pauses the VMs
- * there at an I/O error, or hangs with them in the kernel; what it has written may reach the storage from
- * there after its end. A QEMU may lose its NFS locks meanwhile: its open files then fail until it exits.
- */
+/* One host or all hosts lose access to a volume, briefly or for long (D8). QEMU pauses its VM on an I/O
+ * error, or hangs in the kernel, and its writes may reach the storage after it has exited. A QEMU may lose
+ * its NFS locks meanwhile: its open files then fail until it exits. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

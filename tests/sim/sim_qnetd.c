@@ -1,9 +1,6 @@
-/*
- * corosync-qnetd on a host of its own (A11): a vote that remembers nothing. It gives its word to one ring,
- * with half of the nodes or more; but it restarts and has forgotten which, changes its mind, or is out of
- * reach. Who had its word hears a little later that it has it no more, so for a moment both halves may have a
- * quorum by corosync.
- */
+/* corosync-qnetd on its own host (A11). It votes for one ring that has at least half of the nodes, but stores
+ * nothing: it can restart, switch to another ring, or be unreachable. A ring learns late that it has lost the
+ * vote, so corosync may briefly report quorum in both halves. */
 #include "sim.h"
 
 /* One seed in six with an even number of hosts has one, and no draw of others changes by that. */

@@ -1,7 +1,5 @@
-/*
- * Another site, to which VMs are replicated (H2). While the power of all hosts is gone, somebody there may
- * start a replica: from then on the VM runs nowhere here, before it has come home.
- */
+/* A replica site (H2). While all hosts are without power, its operator may start a replica. The VM must then
+ * not run in this cluster until it has been failed back. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,8 +1,6 @@
-/*
- * The disk witness (A12): a disk that all hosts reach, each by a way of its own. What is asked of it happens
- * some time between the question and the answer, in two parts, and need not wait for who has asked: a host
- * may be paused or dead by then, or hear the answer long after it has given up.
- */
+/* The simulated disk witness (A12), which each host reaches by its own path. An I/O takes effect in two
+ * parts, at some time between its request and its completion. By then the host may be paused or dead, or may
+ * have given up on it. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-/* When a scheduled backup is due, also on the days when the clocks change. */
+/* The next time of a scheduled backup is computed correctly, also across daylight saving changes. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -26,7 +26,7 @@ static void assert_next(const char *text, const char *after, const char *expecte
     assert_string_equal(next, expected);
 }
 
-static void ordinary_days(void **unused)
+static void daily_weekly_and_interval_schedules_give_the_next_time(void **unused)
 {
     (void)unused;
     assert_next("daily 02:00", "2026-01-10 01:59 +0100", "2026-01-10 02:00 +0100");
@@ -39,7 +39,7 @@ static void ordinary_days(void **unused)
     assert_next("every 4h", "2026-01-10 23:10 +0100", "2026-01-11 03:10 +0100");
 }
 
-static void a_skipped_hour_skips_no_backup(void **unused)
+static void no_backup_is_skipped_when_summer_time_begins(void **unused)
 {
     (void)unused;
     assert_next("daily 12:00", "2026-03-28 12:01 +0100", "2026-03-29 12:00 +0200");
@@ -47,7 +47,7 @@ static void a_skipped_hour_skips_no_backup(void **unused)
     assert_next("daily 02:30", "2026-03-29 01:31 +0100", "2026-03-30 02:30 +0200");
 }
 
-static void a_repeated_hour_repeats_no_backup(void **unused)
+static void no_backup_is_repeated_when_summer_time_ends(void **unused)
 {
     (void)unused;
     assert_next("daily 12:00", "2026-10-24 12:01 +0200", "2026-10-25 12:00 +0100");
@@ -55,7 +55,7 @@ static void a_repeated_hour_repeats_no_backup(void **unused)
     assert_next("daily 02:30", "2026-10-25 02:31 +0200", "2026-10-26 02:30 +0100");
 }
 
-static void bad_schedules(void **unused)
+static void invalid_schedules_are_refused(void **unused)
 {
     static const char *const bad[] = {
         "",          "daily",          "daily 24:00",  "daily 2:60",       "daily 2",          "every 5s",
@@ -71,10 +71,10 @@ static void bad_schedules(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(ordinary_days),
-        cmocka_unit_test(a_skipped_hour_skips_no_backup),
-        cmocka_unit_test(a_repeated_hour_repeats_no_backup),
-        cmocka_unit_test(bad_schedules),
+        cmocka_unit_test(daily_weekly_and_interval_schedules_give_the_next_time),
+        cmocka_unit_test(no_backup_is_skipped_when_summer_time_begins),
+        cmocka_unit_test(no_backup_is_repeated_when_summer_time_ends),
+        cmocka_unit_test(invalid_schedules_are_refused),
     };
 
     setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1);

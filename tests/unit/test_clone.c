@@ -1,4 +1,4 @@
-/* The definitions of new VMs and of clones. */
+/* A clone's definition shares no identity with its original, and disks that cannot be cloned are refused. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -74,7 +74,7 @@ static void shared_and_encrypted_disks_are_refused(void **unused)
     assert_int_equal(clone_check_disk(domain_disk(&d, "vdc"), NULL), RC_OK);
 }
 
-static void a_path_stays_text_and_targets_are_unique(void **unused)
+static void paths_are_escaped_in_xml_and_disk_targets_are_unique(void **unused)
 {
     static const char path[] = "/v/R&D's <\"neu\xc3\xa9\">.iso";
     struct domain_spec spec = {.name = "new", .uuid = NEW_UUID, .type = "kvm", .memory_mib = 64, .cpus = 1};
@@ -97,9 +97,10 @@ static void a_path_stays_text_and_targets_are_unique(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_clone_shares_no_identity),
-                                       cmocka_unit_test(shared_and_encrypted_disks_are_refused),
-                                       cmocka_unit_test(a_path_stays_text_and_targets_are_unique)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_clone_shares_no_identity),
+        cmocka_unit_test(shared_and_encrypted_disks_are_refused),
+        cmocka_unit_test(paths_are_escaped_in_xml_and_disk_targets_are_unique)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

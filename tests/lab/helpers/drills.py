@@ -1,4 +1,4 @@
-"""What the tests of `clusterctl drill` share.
+"""Helpers for tests of `clusterctl drill`.
 
 The hosts run on this machine's kernel, so each has an /etc/clusterd/drill-host (host/boot) that only leaves a file
 in its /var/log. A thread of the test then shuts that host down, or crashes it."""
