@@ -36,8 +36,8 @@ int image_read_backing_info(const char *path, const char *format, struct image_b
 int image_change_backing_file(const char *path, const char *new_backing_path, struct err *e);
 
 /*
- * Asks qemu-img for the disk size that a guest sees. `source` is a path or a URL. Works even while the
- * image is in use. Returns the same codes as program_capture_output(). After RC_OK, *known is false if
+ * Asks qemu-img for the disk size that a guest sees. `source` is a path or a URL. Works even while the image
+ * is in use. Returns the same codes as program_capture_output(). After RC_OK, *size_found is false if
  * qemu-img printed no size.
  */
 int image_virtual_size(const char *source, const char *format, uint64_t *bytes, bool *size_found,

@@ -177,9 +177,9 @@ static size_t find_index_by_inode(const struct image_set *set, dev_t dev, uint64
     return i;
 }
 
-/* Moves one step down a backing chain: reads the header of the image that *below names, and overwrites
- * *below with that image's own backing file. Returns false unless that is an existing regular file, which
- * *st then describes. */
+/* Moves one step down a backing chain: reads the header of the image that *chain_position names, and
+ * overwrites *chain_position with that image's own backing file. Returns false unless that is an existing
+ * regular file, which *st then describes. */
 static bool advance_to_backing_file(struct image_backing *chain_position, struct stat *st)
 {
     char path[PATH_MAX], format[sizeof chain_position->format];

@@ -137,7 +137,8 @@ static int configure_apparmor(struct json_object *result, struct err *err)
 
 /* ---- corosync's configuration and key ---- */
 
-/* Sets *member if the host already has a cluster's corosync.conf. Refuses a member of another cluster. */
+/* Sets *is_member_out if the host already has a cluster's corosync.conf. Refuses a member of another
+ * cluster. */
 static int check_not_in_another_cluster(const char *cluster, bool *is_member_out, struct err *err)
 {
     struct corosync_conf *conf = calloc(1, sizeof *conf);
@@ -197,7 +198,7 @@ static int check_host_can_join_cluster(struct json_object *request, struct err *
                            : check_not_in_another_cluster(cluster, &member, err);
 }
 
-/* Installs the cluster's corosync.conf and key on a host that is not yet a member. Sets *changed if
+/* Installs the cluster's corosync.conf and key on a host that is not yet a member. Sets *needs_restart if
  * corosync must be restarted. */
 static int configure_corosync(struct json_object *request, struct json_object *result, bool *needs_restart,
                               struct err *err)

@@ -248,9 +248,9 @@ static bool is_key_from_clusterd(const char *key_pem, enum pki_part libvirt_or_q
     return is;
 }
 
-/* True if the certificate or key file exists and is not from clusterd. Call this for the entries of
- * places[] in order: *certified tells the next call whether this entry is an existing certificate. A key
- * that follows one is accepted, because that certificate has been checked. */
+/* True if the certificate or key file exists and is not from clusterd. Call this for the entries of places[]
+ * in order: *previous_was_cert tells the next call whether this entry is an existing certificate. A key that
+ * follows one is accepted, because that certificate has been checked. */
 static bool is_file_not_from_clusterd(const struct cert_location *p, bool *previous_was_cert)
 {
     char path[256], *text = read_pem(p->folder, p->file);

@@ -113,8 +113,8 @@ static int run_qemu_img_convert(const struct domain_disk *k, const char *to, str
 }
 
 /*
- * Copies a whole disk with qemu-img, which takes QEMU's image locks itself. `to` is a device or network
- * disk that the action `make_disks` has prepared, or a new, empty file. *described gets the copy's <disk>
+ * Copies a whole disk with qemu-img, which takes QEMU's image locks itself. `to` is a device or network disk
+ * that the action `make_disks` has prepared, or a new, empty file. *disk_xml_out gets the copy's <disk>
  * element, which the caller owns. Returns RC_REFUSED if `to` is not suitable.
  */
 static int copy_disk_with_qemu_img(struct copy_pace *p, const struct domain_disk *k, const char *to,
@@ -513,8 +513,8 @@ struct copy_state {
     char to[PATH_MAX]; /* the copy's .meta file; "" if the VM has no saved state */
 };
 
-/* Sets *is to whether the file `path` is a saved memory state, which a file PATH.meta indicates. If so,
- * reads that .meta file into s. */
+/* Sets *is_saved_state to whether the file `path` is a saved memory state, which a file PATH.meta indicates.
+ * If so, reads that .meta file into s. */
 static int read_saved_state_meta_file(struct copy_state *s, const char *path, bool *is_saved_state,
                                       struct err *e)
 {

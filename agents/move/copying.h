@@ -47,7 +47,7 @@ int migrate_fill_uri(const char *param, const char *node, char *out, size_t size
  * before copying_migrate_with_retries(). */
 int copying_check_migration_settings(struct copying *c, virDomainPtr dom, struct err *e);
 /* Live-migrates the VM to the node `target_node`, with the deadline `deadline_ms`. Returns how the last
- * attempt ended. *remaining gets the bytes that were still to be copied, or -1 if unknown. */
+ * attempt ended. *remaining_bytes gets the bytes that were still to be copied, or -1 if unknown. */
 enum job_end copying_migrate_with_retries(struct copying *c, virDomainPtr dom, const char *target_node,
                                           long deadline_ms, long long *remaining_bytes);
 /* Stops both copies of the VM after a failed post-copy migration (C5). */

@@ -224,7 +224,7 @@ static bool all_disks_use_new_files(void)
     return true;
 }
 
-/* Polls the block jobs while is() returns true. Returns false after END_MS, or if the jobs cannot be
+/* Polls the block jobs while condition() returns true. Returns false after END_MS, or if the jobs cannot be
  * queried. */
 static bool poll_jobs_while(bool (*condition)(void), long interval_ms)
 {

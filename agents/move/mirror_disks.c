@@ -70,7 +70,7 @@ static int add_mirror(struct mirrors *m, size_t disk_index, const char *from, co
     return RC_OK;
 }
 
-/* Finds the disk or backing file whose source is `from` or `to`, and sets *disk to its index in
+/* Finds the disk or backing file whose source is `from` or `to`, and sets *disk_index to its index in
  * m->live.disks. */
 static bool find_disk_by_old_or_new_path(const struct mirrors *m, const char *from, const char *to,
                                          size_t *disk_index)

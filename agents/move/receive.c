@@ -121,7 +121,8 @@ static int verify_saved_memory_checksum(const struct growing *g, struct err *e)
 }
 
 /* Reads the save file up to the size that the source has reported in g, and passes the data to libvirt. If
- * the file is complete, its last chunk is not passed on: it stays in r.chunk, and *last gets its length. */
+ * the file is complete, its last chunk is not passed on: it stays in r.chunk, and *last_chunk_len gets its
+ * length. */
 static int feed_available_memory_to_libvirt(const struct growing *g, ssize_t *last_chunk_len, struct err *e)
 {
     int rc = r.at < g->bytes ? open_saved_memory_file(e) : RC_OK;

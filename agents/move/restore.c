@@ -184,8 +184,8 @@ static int load_saved_memory(virConnectPtr conn, const char *xml)
 /*
  * Deals with a domain that already exists when `restore` runs. Returns true if it is paused and the action
  * `receive` has loaded state `st` into it (C6). A running domain is left alone. Any other was loaded
- * incompletely and never ran, so it is destroyed and *found is set to 0; the VM is then restored from the
- * file. Does nothing unless the parameter `warm` is set.
+ * incompletely and never ran, so it is destroyed and *domain_exists is set to 0; the VM is then restored from
+ * the file. Does nothing unless the parameter `warm` is set.
  */
 static bool keep_preloaded_vm_or_destroy(virDomainPtr dom, const struct state *st, int *domain_exists)
 {

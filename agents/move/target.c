@@ -275,9 +275,9 @@ static int check_target_large_enough(const char *disk, uint64_t needed_bytes, ui
     return rc;
 }
 
-/* Checks an existing disk that the operator named as the destination: that nothing else uses it, that it
- * can be identified, and that it holds at least `needed_bytes`. Its contents are not checked. Sets *size to
- * its size, and *id to a hash of its name and identity. */
+/* Checks an existing disk that the operator named as the destination: that nothing else uses it, that it can
+ * be identified, and that it holds at least `needed_bytes`. Its contents are not checked. Sets *actual_bytes
+ * to its size, and *id to a hash of its name and identity. */
 static int check_user_chosen_target_disk(const char *disk, uint64_t needed_bytes, uint64_t *actual_bytes,
                                          uint64_t *id, struct err *e)
 {

@@ -87,8 +87,8 @@ int target_prepare_disk_for_copy(const char *disk, const char *vm_uuid, uint64_t
                                  uint64_t data_bytes, struct err *e);
 /*
  * Checks the destination disk immediately before the first write; a logical volume must already be active.
- * For an existing disk that the operator named, repeats the checks of target_prepare_disk_for_copy(). If
- * the disk is larger than `needed_bytes`, *part gets the slice that keeps the guest's disk size unchanged.
+ * For an existing disk that the operator named, repeats the checks of target_prepare_disk_for_copy(). If the
+ * disk is larger than `needed_bytes`, *usable_part gets the slice that keeps the guest's disk size unchanged.
  */
 int target_verify_disk_before_copy(const char *disk, uint64_t needed_bytes, struct slice *usable_part,
                                    struct err *e);

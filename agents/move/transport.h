@@ -42,9 +42,9 @@ enum channel {
 enum channel channel_parse(const char *word);
 
 /*
- * Decides which routes to the other host's libvirt the migration_transport setting `c` allows. *tls says
- * whether to try TLS to that host's addresses, which needs a local certificate. *other says whether to try
- * `uri`. Returns RC_OK, or RC_REFUSED with a hint in e if neither is allowed.
+ * Decides which routes to the other host's libvirt the migration_transport setting `c` allows.
+ * *try_tls_addresses says whether to try TLS to that host's addresses, which needs a local certificate.
+ * *try_uri says whether to try `uri`. Returns RC_OK, or RC_REFUSED with a hint in e if neither is allowed.
  */
 int channel_get_allowed_route_kinds(enum channel c, bool has_certificate, bool has_addresses, const char *uri,
                                     bool *try_tls_addresses, bool *try_uri, struct err *e);

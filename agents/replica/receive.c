@@ -384,8 +384,8 @@ static int receive_file_data(struct receiver *r, const char *path, uint64_t byte
     return rc;
 }
 
-/* Prepares to receive the delta or memory file that `q` offers. Gets the path to write it to, and in *at
- * the number of bytes that have already arrived. */
+/* Prepares to receive the delta or memory file that `q` offers. Gets the path to write it to, and in
+ * *bytes_present the number of bytes that have already arrived. */
 static int accept_file_offer(struct receiver *r, const struct request *q, char path[4096],
                              uint64_t *bytes_present, struct err *e)
 {

@@ -37,9 +37,9 @@ void firmware_snapshot_remove(const char *dir, const char *name);
  */
 
 /*
- * If the parameter `paths` lists the VM's firmware directory, prepares the new directory and sets *xml,
- * which the caller frees, to the domain XML for the target. Otherwise *xml is NULL. On failure, sets e and
- * removes the copies.
+ * If the parameter `paths` lists the VM's firmware directory, prepares the new directory and sets
+ * *target_xml, which the caller frees, to the domain XML for the target. Otherwise *target_xml is NULL. On
+ * failure, sets e and removes the copies.
  */
 int firmware_move_begin(virDomainPtr dom, char **target_xml, struct err *e);
 /*

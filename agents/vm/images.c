@@ -448,7 +448,8 @@ static void remove_backup_marker(const char *path)
     (void)unlink(mark);
 }
 
-/* Records the files that QEMU has open. *lost gets the path of one that was deleted or replaced, or NULL. */
+/* Records the files that QEMU has open. *lost_image_path gets the path of one that was deleted or replaced,
+ * or NULL. */
 static int record_open_files(struct images_scan *c, int pid, const char **lost_image_path)
 {
     int rc = RC_OK;

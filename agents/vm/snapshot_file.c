@@ -49,8 +49,8 @@ static void format_moved_metadata_path(const char *metadata_path, char out[PATH_
     (void)snprintf(out, PATH_MAX, "%.4000s.moved", metadata_path);
 }
 
-/* Reads PATH.moved, the snapshot metadata with the new paths of a storage migration, into b. Its first
- * line is the new path of one disk, and the metadata follows (snapshot_list.h). *rest points to that
+/* Reads PATH.moved, the snapshot metadata with the new paths of a storage migration, into b. Its first line
+ * is the new path of one disk, and the metadata follows (snapshot_list.h). *metadata_start points to that
  * metadata, or is NULL if the file is missing or d does not have that disk yet. */
 static int read_moved_snapshot_metadata(const char *metadata_path, const struct domain *d, struct buf *b,
                                         const char **metadata_start, struct err *e)

@@ -23,9 +23,9 @@ bool drbd_find_resource_by_minor(const char *drbdsetup_show_output, unsigned min
                                  bool *has_fencing_policy);
 
 /*
- * Returns whether `dev` is a DRBD device. If it is, also checks it. `id` then receives an ID that is the
- * same on all hosts, or "" if none was found. *rc is set to RC_OK, to RC_REFUSED if VMs must not start on
- * this host's copy, or to RC_FAILED if drbdsetup failed; `e` has the reason.
+ * Returns whether `dev` is a DRBD device. If it is, also checks it. `id` then receives an ID that is the same
+ * on all hosts, or "" if none was found. *check_result is set to RC_OK, to RC_REFUSED if VMs must not start
+ * on this host's copy, or to RC_FAILED if drbdsetup failed; `e` has the reason.
  */
 bool drbd_identify_and_check_if_drbd(dev_t dev, char id[DISK_ID_SIZE], int *check_result, struct err *e);
 
@@ -37,9 +37,9 @@ bool drbd_identify_and_check_if_drbd(dev_t dev, char id[DISK_ID_SIZE], int *chec
 int drbd_set_role(unsigned minor, const char *role);
 
 /*
- * Opens any disk. DRBD 8.4 does not allow reading a secondary device, so this function promotes such a
- * device to primary and sets *raised. Call drbd_demote_if_promoted() after closing the descriptor to demote
- * the device again. Returns a file descriptor, or -1 with errno set.
+ * Opens any disk. DRBD 8.4 does not allow reading a secondary device, so this function promotes such a device
+ * to primary and sets *promoted. Call drbd_demote_if_promoted() after closing the descriptor to demote the
+ * device again. Returns a file descriptor, or -1 with errno set.
  */
 int drbd_open_promoting_if_needed(const char *path, int flags, bool *promoted);
 void drbd_demote_if_promoted(const char *path, bool promoted);

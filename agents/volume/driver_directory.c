@@ -15,7 +15,7 @@
 
 #define UNMOUNT_RETRY_MS 500
 
-/* Sets *same to whether the directory mounted at the volume's path is the source. */
+/* Sets *is_source_mounted to whether the directory mounted at the volume's path is the source. */
 static int compare_mount_with_source(const struct volume *v, bool *is_source_mounted)
 {
     struct stat a, b;

@@ -324,7 +324,7 @@ int lvm_volume_grow(const char *path, uint64_t bytes, struct err *e)
     return program_run(strcmp(lvm_group_activation_mode(group), "sy") == 0 ? shared : plain, e);
 }
 
-/* Finds out whether the logical volume exists (*there), has this VM's tag (*ours) and is open (*open). */
+/* Finds out whether the logical volume exists, has this VM's tag, and is open. */
 static int query_logical_volume_state(const char *path, const char *vm_uuid, bool *exists, bool *has_vm_tag,
                                       bool *is_open, struct err *e)
 {

@@ -26,8 +26,8 @@ bool ceph_cluster_id(const char *conf_path, char *out, size_t size);
 bool ceph_fsid(const char *conf_path, char *out, size_t size);
 /* Reads the option mon_host, the list of monitors. Returns false if it is not set. */
 bool ceph_read_monitor_list(const char *conf_path, char *out, size_t size);
-/* Parses the next monitor in a mon_host list and advances *at. `port` is "" if the entry has none. Returns
- * false at the end of the list. */
+/* Parses the next monitor in a mon_host list and advances *cursor. `port` is "" if the entry has none.
+ * Returns false at the end of the list. */
 bool ceph_parse_next_monitor(const char **cursor, char host[256], char port[8]);
 
 #endif

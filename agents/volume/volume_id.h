@@ -34,7 +34,7 @@ struct volume_owner {
 uint64_t nonce_decode(const uint8_t block[NONCE_BLOCK]);
 /* Reads the storage's nonce, bypassing this host's cache. The nonce is 0 if the file does not exist. */
 int nonce_read(const struct volume_id *v, uint64_t *nonce, struct err *e);
-/* Writes a nonce durably. If the volume is full, sets *full and returns RC_OK. */
+/* Writes a nonce durably. If the volume is full, sets *volume_is_full and returns RC_OK. */
 int nonce_write(const struct volume_id *v, unsigned node, uint64_t nonce, bool *volume_is_full,
                 struct err *e);
 

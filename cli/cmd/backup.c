@@ -194,7 +194,8 @@ static void print_backup_result(struct cli *c, struct json_object *result)
            (long long)out_int(result, "points"), out_int(result, "points") == 1 ? "" : "s");
 }
 
-/* Makes one backup attempt. Sets *again if the VM was started meanwhile, so the caller should retry. */
+/* Makes one backup attempt. Sets *should_retry if the VM was started meanwhile, so the caller should
+ * retry. */
 static int try_backup(struct cli *c, struct json_object *volumes, const char *dir, bool *should_retry)
 {
     AUTO_JSON struct json_object *vm = NULL, *scratch = NULL, *request = NULL, *result = NULL;

@@ -300,7 +300,8 @@ static int check_name_conflict(struct cli *c, const char *name, struct json_obje
         "this cluster already has a different VM named '%s'", name);
 }
 
-/* Fails over one VM, so that it belongs to this cluster. Sets *start if the caller should start the VM. */
+/* Fails over one VM, so that it belongs to this cluster. Sets *should_start if the caller should start the
+ * VM. */
 static int fail_over_vm(struct failover *f, const char *name_or_uuid, bool *should_start)
 {
     const char *name = f->name;

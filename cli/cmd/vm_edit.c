@@ -62,8 +62,8 @@ const char *vm_edit_definition(struct json_object *vm)
     return xml != NULL ? xml : "";
 }
 
-/* Parses the domain XML texts `old_xml` and `new_xml` into `old_domain` and `new_domain`, and sets *all to
- * their differences, which point into `old_domain` and `new_domain`. The caller frees all three. Returns
+/* Parses the domain XML texts `old_xml` and `new_xml` into `old_domain` and `new_domain`, and sets *changes
+ * to their differences, which point into `old_domain` and `new_domain`. The caller frees all three. Returns
  * false if a text is not valid domain XML. */
 static bool compare_definitions(const char *old_xml, const char *new_xml, struct domain *old_domain,
                                 struct domain *new_domain, struct domain_changes **changes)
@@ -321,7 +321,7 @@ static bool changes_memory_size(const char *old_xml, const char *new_xml)
            domain_get_memory_and_vcpus(&a).current_mib != domain_get_memory_and_vcpus(&b).current_mib;
 }
 
-/* Sends the new definition. Sets *taken if the cluster accepted it, even if updating the running VM then
+/* Sends the new definition. Sets *accepted if the cluster accepted it, even if updating the running VM then
  * fails. */
 static int send_edited_definition(struct cli *c, struct json_object *vm, const char *xml, size_t len,
                                   bool *accepted)
@@ -396,7 +396,7 @@ static int report_definition_unchanged(struct cli *c, struct json_object *vm)
     return 0;
 }
 
-/* Makes the file's XML the VM's definition. Sets *taken if the file was accepted or has no changes. */
+/* Makes the file's XML the VM's definition. Sets *accepted if the file was accepted or has no changes. */
 static int apply_definition_from_file(struct cli *c, struct json_object *vm, const char *path, bool *accepted)
 {
     size_t len;

@@ -7,9 +7,9 @@
 /* Whether the value of the option --from is the libvirt URI of an external host, rather than a node name. */
 bool libvirt_is_uri(const char *node_or_uri);
 
-/* Finds out how to reach a node's libvirt from this host; a NULL node means this host. Sets *how to a JSON
- * object, owned by the caller, with the libvirt "uri" and the path of the VM "agent". Returns 0, or the
- * code of the printed error. */
+/* Finds out how to reach a node's libvirt from this host; a NULL node means this host. Sets *uri_and_agent to
+ * a JSON object, owned by the caller, with the libvirt "uri" and the path of the VM "agent". Returns 0, or
+ * the code of the printed error. */
 int libvirt_find_uri(struct cli *c, const char *node, struct json_object **uri_and_agent);
 
 /* Reads the XML of a running or stopped VM from the libvirt of `node_or_uri`, which is a node name or a URI.
@@ -21,9 +21,9 @@ int libvirt_dump_domain_xml(struct cli *c, const char *node_or_uri, const char *
 /*
  * Deletes the old disks that an imported VM left on the libvirt host `uri`. `disk_paths` has one path per
  * line. With empty `disk_paths`, deletes nothing and only stores that host's UUID in `host_uuid`. Pass this
- * UUID to the later call that deletes. On success, returns true, and *kept has a line "PATH: REASON" for each
- * disk that was not deleted. On failure, returns false, and *kept is the reason. The caller frees *kept,
- * which may be NULL.
+ * UUID to the later call that deletes. On success, returns true, and *kept_disks_or_error has a line "PATH:
+ * REASON" for each disk that was not deleted. On failure, returns false, and that string is the reason. The
+ * caller frees it; it may be NULL.
  */
 bool libvirt_delete_old_disks(struct cli *c, const char *uri, const char *vm_uuid, const char *disk_paths,
                               char host_uuid[40], char **kept_disks_or_error);

@@ -255,8 +255,9 @@ static void import_block_disk(struct import *im, const char *path, const char *v
 
 /* ---- files ---- */
 
-/* Returns the Filesystem resource whose mount point is the closest parent of `path`, or NULL, and writes
- * that mount point to `mount_point_out`. If a second resource has the same mount point, sets *rival to it. */
+/* Returns the Filesystem resource whose mount point is the closest parent of `path`, or NULL, and writes that
+ * mount point to `mount_point_out`. If a second resource has the same mount point, sets
+ * *same_mount_point_resource to it. */
 static struct json_object *find_filesystem_resource_for_path(struct import *im, const char *path,
                                                              char mount_point_out[PATH_MAX],
                                                              struct json_object **same_mount_point_resource)

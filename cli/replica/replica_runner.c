@@ -39,7 +39,7 @@ static int spawn_action(const char *action, int stdin_fd, int stdout_fd, pid_t *
     return process_start(&p, pid);
 }
 
-/* Waits for the process. Returns true if it was killed because goes_on() returned false. */
+/* Waits for the process. Returns true if it was killed because should_continue() returned false. */
 static bool wait_for_action(struct cli *c, pid_t pid, bool (*should_continue)(struct cli *c),
                             int *wait_status)
 {

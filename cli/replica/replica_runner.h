@@ -8,7 +8,7 @@
 #include "cli.h"
 
 /*
- * Runs an action (agents/replica/replicas.c) to completion. goes_on(), unless NULL, is polled; if it
+ * Runs an action (agents/replica/replicas.c) to completion. should_continue(), unless NULL, is polled; if it
  * returns false, the action is killed and the result is RC_BUSY. Returns 0 and sets *result (owned by the
  * caller), or returns a code and sets `err`.
  */

@@ -13,8 +13,8 @@
  */
 unsigned compare_fact_across_hosts(const struct inspection *in, const char *topic, const char *key, char *out,
                                    size_t size);
-/* Like compare_fact_across_hosts(), for any text that value() returns for a host. value() returns NULL to
- * skip the host; its result must stay valid for the next two calls. */
+/* Like compare_fact_across_hosts(), for any text that get_value() returns for a host. get_value() returns
+ * NULL to skip the host; its result must stay valid for the next two calls. */
 unsigned compare_value_across_hosts(const struct inspection *in,
                                     const char *(*get_value)(const struct inspected *host,
                                                              const void *context),

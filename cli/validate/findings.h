@@ -38,7 +38,7 @@ void findings_set_last_test_title(struct findings *f, const char *title);
 /* Sanitizes untrusted text into one line that is safe for JSON, XML and terminals. The caller owns the
  * result, which is NULL if `text` is NULL. */
 struct json_object *findings_sanitized_json_string(const char *text);
-/* Removes the tests for which drop() returns true. */
+/* Removes the tests for which should_remove() returns true. */
 void findings_remove_matching(struct findings *f,
                               bool (*should_remove)(struct json_object *topic, struct json_object *test));
 /* Returns the worst verdict of all tests. */

@@ -67,7 +67,7 @@ static void check_kvm_works(const struct inspection *in, struct findings *f)
     }
 }
 
-/* Whether every inspected host can run the CPU model. Lowers *features to the smallest number of CPU
+/* Whether every inspected host can run the CPU model. Lowers *min_feature_count to the smallest number of CPU
  * features that any host reports for this model. */
 static bool all_hosts_support_cpu_model(const struct inspection *in, const char *model,
                                         int64_t *min_feature_count)
@@ -85,8 +85,8 @@ static bool all_hosts_support_cpu_model(const struct inspection *in, const char 
     return true;
 }
 
-/* Returns the model with the most features that all hosts can run, or NULL. Sets *known to the number of
- * hosts that reported their models. */
+/* Returns the model with the most features that all hosts can run, or NULL. Sets *reporting_hosts_out to the
+ * number of hosts that reported their models. */
 static const char *best_common_cpu_model(const struct inspection *in, unsigned *reporting_hosts_out)
 {
     struct json_object *models = NULL;

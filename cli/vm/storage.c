@@ -110,8 +110,8 @@ static int64_t min_nonzero(int64_t a, int64_t b)
     return a == 0 || (b != 0 && b < a) ? b : a;
 }
 
-/* `vm_plan` is one VM's part of the plan. Adds to *sum the bytes that it copies to `volume`, and to *space
- * the additional space needed there. Returns false if a file's size is unknown. */
+/* `vm_plan` is one VM's part of the plan. Adds to *copied_bytes the bytes that it copies to `volume`, and to
+ * *needed_bytes the additional space needed there. Returns false if a file's size is unknown. */
 static bool sum_bytes_copied_to_volume(struct json_object *vm_plan, const char *volume, int64_t *copied_bytes,
                                        int64_t *needed_bytes)
 {

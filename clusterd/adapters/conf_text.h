@@ -19,7 +19,8 @@ struct conf_line {
 
 typedef int conf_line_fn(void *ctx, const struct conf_line *line, struct err *err);
 
-/* Calls take() for each setting, also after an error. Returns the first error, with the file and line. */
+/* Calls on_setting() for each setting, also after an error. Returns the first error, with the file and
+ * line. */
 int conf_text_parse_file(const char *path, conf_line_fn *on_setting, void *ctx, struct err *err);
 
 #endif

@@ -94,8 +94,8 @@ void adapt_make_local_media_optional(struct domain *d, const char *volume_dir, s
 /* Changes on_reboot from 'destroy', which only an installation needs, to 'restart'. */
 void adapt_set_reboot_action_to_restart(struct domain *d, struct buf *change_log);
 /* Assigns a MAC address to each network interface that has none, avoiding the addresses in `other_xmls`, the
- * n domain XMLs of the other VMs. *chance is a random number from which the first candidate address is made.
- * If chance is NULL, only reports that addresses will be assigned. */
+ * domain XMLs of the other VMs. *random_start is a random number from which the first candidate address is
+ * made. If `random_start` is NULL, only reports that addresses will be assigned. */
 void adapt_assign_missing_macs(struct domain *d, const char *const *other_xmls, unsigned other_count,
                                const uint32_t *random_start, struct buf *change_log);
 /* If the XML is from a running domain (it has an id), removes the data that is valid only for that run on

@@ -55,7 +55,7 @@ bool features_describe_first_missing(const struct domain *d, const char *offers,
 bool offers_machine_list_applies_to_domain(const char *offers, const struct domain *d);
 /* Returns true if the offers contain key=value. A NULL value matches any value. */
 bool offers_contain_key_value(const char *offers, const char *key, const char *value);
-/* Copies the key's next value from the offers text at *at, and advances *at past it. Returns false if
+/* Copies the key's next value from the offers text at *cursor, and advances *cursor past it. Returns false if
  * there are no more values. */
 bool offers_next_value_for_key(const char **cursor, const char *key, char value[OFFER_SIZE]);
 

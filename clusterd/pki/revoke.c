@@ -45,8 +45,8 @@ bool pki_format_certificate_serials(const char *cert, char out[PKI_SERIALS_SIZE]
     return is;
 }
 
-/* Parses the next valid serial number at *at, and advances *at past it. Returns false at the end of the
- * list. */
+/* Parses the next valid serial number at *cursor, and advances *cursor past it. Returns false at the end of
+ * the list. */
 static bool next_serial(const char **cursor, unsigned char serial[SERIAL_BYTES], size_t *size)
 {
     static const char digits[] = "0123456789abcdef";

@@ -374,8 +374,9 @@ static const struct {
                       "Average rate of VM network traffic in both directions."},
 };
 
-/* Adds one load measurement of a node or VM as a sample. If *name is not NULL, first begins the metric
- * family with that name, and sets *name to NULL so that later calls add to the same family. */
+/* Adds one load measurement of a node or VM as a sample. If *unstarted_family_name is not NULL, first begins
+ * the metric family with that name, and sets *unstarted_family_name to NULL so that later calls add to the
+ * same family. */
 static void add_load_sample(struct families *f, const char **unstarted_family_name, enum load_figure figure,
                             const struct load_series *series, const char *label_name, const char *label_value)
 {

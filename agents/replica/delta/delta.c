@@ -385,8 +385,8 @@ static int fail_damaged(const struct delta_reader *r, const char *reason, struct
                    reason, (unsigned long long)r->records);
 }
 
-/* Reads until at least `wanted_bytes` unread bytes are buffered at r->in + r->from. *have gets the number
- * available, which is less than `wanted_bytes` only at the end of the file. */
+/* Reads until at least `wanted_bytes` unread bytes are buffered at r->in + r->from. *available_bytes gets the
+ * number available, which is less than `wanted_bytes` only at the end of the file. */
 static int fill_buffer(struct delta_reader *r, size_t wanted_bytes, size_t *available_bytes, struct err *e)
 {
     if (r->to - r->from < wanted_bytes) {

@@ -65,8 +65,8 @@ int delta_write_block(struct delta_writer *w, unsigned disk_index, uint64_t offs
                       uint32_t len, struct err *e);
 int delta_write_zero_range(struct delta_writer *w, unsigned disk_index, uint64_t offset, uint64_t len,
                            struct err *e);
-/* Gets the size of the delta written so far (*stored), and the uncompressed size of the non-zero disk data
- * in it (*changed). */
+/* Gets the size of the delta written so far (*file_bytes), and the uncompressed size of the non-zero disk
+ * data in it (*disk_data_bytes). */
 void delta_get_written_sizes(const struct delta_writer *w, uint64_t *file_bytes, uint64_t *disk_data_bytes);
 /* Writes the trailer and the header. `is_last_part` is true if this file is the last part of its delta. Frees
  * w, even after an error. */

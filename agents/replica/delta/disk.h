@@ -25,7 +25,7 @@ int disk_begin_write(struct disk *d, uint64_t offset, const void *data, uint32_t
 int disk_write_zeros(struct disk *d, uint64_t offset, uint64_t len, struct err *e);
 int disk_read(struct disk *d, uint64_t offset, void *data, uint32_t len, struct err *e);
 uint64_t disk_size(const struct disk *d);
-/* Gets the length of the extent at `offset`. *zero is true if the extent reads as zeros. */
+/* Gets the length of the extent at `offset`. *reads_as_zeros is true if the extent reads as zeros. */
 int disk_query_extent(struct disk *d, uint64_t offset, uint64_t *len, bool *reads_as_zeros, struct err *e);
 /* True if all of this range is known to come from a backing file. */
 bool disk_is_inherited(struct disk *d, uint64_t offset, uint32_t len);

@@ -282,9 +282,9 @@ static bool console_shows_login_prompt(const struct copy *c, char last_line[200]
     return login;
 }
 
-/* Asks clusterd whether boot tests are still allowed, and counts consecutive refusals in *times. Returns
- * true from the second refusal on. One is not enough, so that the test is not aborted when another VM
- * waits only briefly for capacity. */
+/* Asks clusterd whether boot tests are still allowed, and counts consecutive refusals in
+ * *consecutive_refusals. Returns true from the second refusal on. One is not enough, so that the test is not
+ * aborted when another VM waits only briefly for capacity. */
 static bool must_postpone_boot_test(const struct copy *c, unsigned *consecutive_refusals)
 {
     CLEANUP(work_fini) struct work w = {.sites = 0};

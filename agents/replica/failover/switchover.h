@@ -23,7 +23,7 @@
 int switchover_poll_failover_requests(struct sender *to, const struct daemon *daemon, struct err *e);
 /*
  * Reports the progress of the failover of to->vm to the replica site. `all_writes_sent` means that the VM is
- * stopped and all its writes have been sent. *said receives the state of the request at the replica site.
+ * stopped and all its writes have been sent. *outcome receives the state of the request at the replica site.
  */
 int switchover_report_failover_progress(struct sender *to, bool all_writes_sent,
                                         enum failover_outcome *outcome, struct err *e);

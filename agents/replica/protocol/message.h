@@ -37,7 +37,7 @@ bool message_has_type(struct json_object *m, const char *type);
 
 /* Decodes a length prefix. Returns RC_BAD_INPUT if the length is invalid. */
 int message_decode_length_prefix(const uint8_t length_prefix[MESSAGE_HEAD], size_t *len, struct err *e);
-/* Parses a message's JSON into *m, owned by the caller. *data gets the size of the binary payload that
+/* Parses a message's JSON into *m, owned by the caller. *payload_len gets the size of the binary payload that
  * follows the JSON. */
 int message_parse(const void *text, size_t len, struct json_object **m, size_t *payload_len, struct err *e);
 

@@ -32,7 +32,8 @@ static int find_disk_block_node(struct json_object *query_block_result, struct m
     return RC_OK;
 }
 
-/* Parses a bitmap's name. Returns its disk and sets *number, or returns NULL if the bitmap is not ours. */
+/* Parses a bitmap's name. Returns its disk and sets *mark_number, or returns NULL if the bitmap is not
+ * ours. */
 static struct mark_disk *disk_of_bitmap(struct mark_disks *d, const char *bitmap_name, uint64_t *mark_number)
 {
     char name[32];

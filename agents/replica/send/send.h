@@ -86,7 +86,7 @@ int send_replica_state_request(struct sender *s, struct replica_state *out, stru
  * delay. `no_quorum` reports that this node is running, but cannot handle them (K4). */
 int send_failover_poll(struct sender *s, bool no_quorum, struct failover_request out[FAILOVER_REQUESTS_MAX],
                        unsigned *n, struct err *e);
-/* Reports on a failover request, and gets its state in *said. It is safe to call this repeatedly. */
+/* Reports on a failover request, and gets its state in *outcome. It is safe to call this repeatedly. */
 int send_failover_report(struct sender *s, const struct failover_report *g, enum failover_outcome *outcome,
                          struct err *e);
 /* Opens the connection if necessary, without sending a request. The first connection to a site also pairs

@@ -109,10 +109,10 @@ void store_deactivate_leftovers(const char *volume_path, const char *site, const
 int store_delete_replica(struct store *s, struct err *e);
 
 /*
- * Prepares to receive one delta file of `bytes` bytes, resuming an interrupted upload. With RC_OK, the
- * caller appends the data from offset *at to the file `path`, and then calls store_commit_delta(). If *at
- * equals `bytes`, nothing is missing. Returns RC_REFUSED if the delta is based on the wrong point, space
- * is short, or the VM has failed over.
+ * Prepares to receive one delta file of `bytes` bytes, resuming an interrupted upload. With RC_OK, the caller
+ * appends the data from offset *resume_offset to the file `path`, and then calls store_commit_delta(). If
+ * *resume_offset equals `bytes`, nothing is missing. Returns RC_REFUSED if the delta is based on the wrong
+ * point, space is short, or the VM has failed over.
  */
 int store_prepare_delta_upload(struct store *s, uint64_t point, uint64_t base_point, uint32_t part,
                                uint64_t bytes, char path[4096], uint64_t *resume_offset, struct err *e);
@@ -195,8 +195,8 @@ int store_prepare_memory_upload(struct store *s, uint64_t request_number, uint64
 int store_commit_received_memory(struct store *s, uint64_t request_number, const char *checksum,
                                  struct err *e);
 /* After a failover, moves the received memory to the path from which this site's agents restore it. It is
- * restored only once. `xml` is the VM's definition at this site. *tag identifies the saved state, or is 0
- * if there is none and the VM must boot. `volume_path` is the volume for the VM's saved state. */
+ * restored only once. `xml` is the VM's definition at this site. *saved_state_tag identifies the saved state,
+ * or is 0 if there is none and the VM must boot. `volume_path` is the volume for the VM's saved state. */
 int store_install_received_memory(struct store *s, const char *volume_path, const char *xml,
                                   uint64_t *saved_state_tag, struct err *e);
 /* Cancels the failover request, so that the primary site is allowed to start the VM again. Returns

@@ -115,8 +115,8 @@ static int prepare_history_query(struct history *h, const struct history_filter 
     return code;
 }
 
-/* Prepares a query for the rows that describe a recovery, newest first. It covers only the rows that are
- * in the in-memory index so far, and sets *from so that these are the rows with a higher ID. */
+/* Prepares a query for the rows that describe a recovery, newest first. It covers only the rows that are in
+ * the in-memory index so far, and sets *above_row_id so that these are the rows with a higher ID. */
 static int prepare_recovery_rows_query(struct history *h, const struct history_filter *f, sqlite3_stmt **stmt,
                                        int64_t *above_row_id)
 {
@@ -147,8 +147,8 @@ static int prepare_recovery_rows_query(struct history *h, const struct history_f
     return sqlite3_prepare_v2(h->db.h, sql, -1, stmt, NULL);
 }
 
-/* Computes where the next, older page starts: sets *index to the `before_index` filter value that selects
- * the rows with IDs up to `newest_row_id`, or to 0 if there are no such rows. */
+/* Computes where the next, older page starts: sets *before_index to the filter value that selects the rows
+ * with IDs up to `newest_row_id`, or to 0 if there are no such rows. */
 static int find_start_of_older_page(struct history *h, int64_t newest_row_id, uint64_t *before_index)
 {
     char sql[256];

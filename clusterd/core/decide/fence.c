@@ -47,7 +47,7 @@ static const struct fence_device *first_device_of_verified_level(const struct st
 }
 
 /* Chooses the fence level for attempt number `attempt`, cycling through the verified levels. Returns its
- * first device, or NULL. *levels receives the number of verified levels. */
+ * first device, or NULL. *verified_level_count receives the number of verified levels. */
 static const struct fence_device *pick_fence_device_for_attempt(const struct state *s, uint32_t node,
                                                                 uint32_t attempt,
                                                                 unsigned *verified_level_count)

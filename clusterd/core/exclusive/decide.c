@@ -15,7 +15,7 @@ static bool vm_on_volume_should_run(const struct vm *vm, const struct volume *v)
 }
 
 /* Returns how many of the volume's VMs fit on the node together. Counts only VMs that should be running;
- * *all receives their total. */
+ * *total_vms receives their total. */
 static unsigned count_fitting_vms(const struct decide *d, const struct volume *v, uint32_t node,
                                   unsigned *total_vms)
 {
@@ -45,9 +45,9 @@ static unsigned count_fitting_vms(const struct decide *d, const struct volume *v
     return n;
 }
 
-/* Returns the node that can run the most of the volume's VMs, with free memory breaking ties, or 0 if
- * `nodes` is empty. Avoids nodes that were lost repeatedly, and those where the volume failed. *all
- * receives the number of VMs that should run, and *most the number that fit on that node. */
+/* Returns the node that can run the most of the volume's VMs, with free memory breaking ties, or 0 if `nodes`
+ * is empty. Avoids nodes that were lost repeatedly, and those where the volume failed. *total_vms receives
+ * the number of VMs that should run, and *fitting_vms the number that fit on that node. */
 static uint32_t choose_best_node_for_volume(const struct decide *d, const struct volume *v, node_set nodes,
                                             unsigned *fitting_vms, unsigned *total_vms)
 {
@@ -85,8 +85,8 @@ static bool vm_can_leave_drained_node(const struct state *s, const struct vm *vm
             (vm->fixed[0] == '\0' && vm->set.migration != MIG_NONE && vm_moves_saved(s, vm)));
 }
 
-/* Returns the draining node that the volume can leave with all its VMs, or 0. If a VM cannot leave, *stays
- * is set to that VM; `blocking_vm` may be NULL. */
+/* Returns the draining node that the volume can leave with all its VMs, or 0. If a VM cannot leave,
+ * *blocking_vm is set to that VM; `blocking_vm` may be NULL. */
 static uint32_t draining_node_volume_can_leave(const struct decide *d, const struct volume *v,
                                                const struct vm **blocking_vm)
 {
@@ -129,7 +129,7 @@ static uint32_t choose_drain_target_for_volume(const struct decide *d, const str
 }
 
 /* v's group is the set of exclusive volumes that must move with it. Returns one that is not yet mounted on
- * the group's destination node, or NULL. *to receives the destination, or 0. */
+ * the group's destination node, or NULL. *destination_node receives the destination, or 0. */
 static const struct volume *find_group_volume_in_transit(const struct decide *d, const struct volume *v,
                                                          uint32_t *destination_node)
 {

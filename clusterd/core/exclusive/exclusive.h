@@ -48,7 +48,8 @@ bool exclusive_release_drained_node(struct decide *d, uint32_t node, char failur
 /* Returns the nodes where the VM can use the volume: the node that has mounted it, and those that the
  * volume can move to together with its VMs. */
 node_set exclusive_usable_nodes(const struct decide *d, const struct vm *vm, const struct volume *v);
-/* Writes why a VM cannot use the volume on that node. Sets *soon if the obstacle may be temporary. */
+/* Writes why a VM cannot use the volume on that node. Sets *may_be_temporary if the obstacle may be
+ * temporary. */
 void exclusive_why_unusable(const struct decide *d, const struct volume *v, uint32_t node,
                             bool *may_be_temporary, char why[TEXT_SIZE]);
 

@@ -157,7 +157,8 @@ static void track_shortage(const struct loads *l, const struct options *opt, uin
     }
 }
 
-/* Adds each VM's sample to its series, and XORs the VM's key into *keys. Returns the sum of the samples. */
+/* Adds each VM's sample to its series, and XORs the VM's key into *xor_of_vm_keys. Returns the sum of the
+ * samples. */
 static struct load add_vm_samples(struct loads *l, const struct options *opt,
                                   const struct node_sample *sample, uint64_t *xor_of_vm_keys)
 {

@@ -26,9 +26,9 @@ void losses_record_node_loss(struct apply *a, struct node *n)
 
 /* ---- simultaneous loss of half the nodes ---- */
 
-/* Whether at least half of the nodes were lost at about the same time as n. *lost receives their number,
- * including n, and *of the number of nodes that were up before. A single node never counts as half,
- * because quorum decides immediately in a two-node cluster. */
+/* Whether at least half of the nodes were lost at about the same time as n. *lost_count receives their
+ * number, including n, and *up_before_count the number of nodes that were up before. A single node never
+ * counts as half, because quorum decides immediately in a two-node cluster. */
 static bool half_of_nodes_lost(const struct state *s, const struct node *n, unsigned *lost_count,
                                unsigned *up_before_count)
 {

@@ -301,8 +301,8 @@ static bool vm_might_restart_on_draining_node(const struct decide *d, const stru
            o->from == drain->node;
 }
 
-/* Returns false once the node is empty and all its VMs have arrived elsewhere. Otherwise *moving says
- * whether any VM can still make progress, and *stuck is a blocked VM or NULL. */
+/* Returns false once the node is empty and all its VMs have arrived elsewhere. Otherwise *can_progress says
+ * whether any VM can still make progress, and *blocked_vm is a blocked VM or NULL. */
 static bool drain_has_work_left(struct decide *d, const struct node *n, const struct op *drain,
                                 bool *can_progress, const struct vm **blocked_vm)
 {

@@ -380,8 +380,8 @@ static void emit_external_job(struct decide *d, const struct vm *vm, const struc
     }
 }
 
-/* Returns a node that has the VM's volumes and can delete its old files (D3). Returns 0 and sets *soon if
- * such a node should be ready shortly, as after an election or a power failure. */
+/* Returns a node that has the VM's volumes and can delete its old files (D3). Returns 0 and sets
+ * *node_ready_soon if such a node should be ready shortly, as after an election or a power failure. */
 static uint32_t choose_node_to_delete_old_files(const struct decide *d, const struct vm *vm,
                                                 bool *node_ready_soon)
 {

@@ -296,8 +296,8 @@ bool drain_may_shut_down(const struct decide *d, const struct vm *vm, const stru
 /* Whether the VM would not restart automatically after a shutdown. A drain with the option `--blocked
  * shutdown` leaves such a VM running (L1). */
 bool vm_would_stay_off_if_stopped(const struct decide *d, const struct vm *vm);
-/* Returns how a running VM leaves its node now, and its target in *to. For OP_NONE, `why` has the
- * obstacle, and *soon says whether it might be temporary. */
+/* Returns how a running VM leaves its node now, and its target in *to. For OP_NONE, `why` has the obstacle,
+ * and *obstacle_is_temporary says whether it might be temporary. */
 enum op_kind drain_choose_vm_op_and_target(const struct decide *d, const struct vm *vm,
                                            const struct op *drain, uint32_t *to, bool *obstacle_is_temporary,
                                            char why[TEXT_SIZE]);

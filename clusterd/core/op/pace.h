@@ -62,7 +62,7 @@ void pace_record_save(struct pace *node_pace, struct vm_pace *vm, const char *st
 void pace_record_restore(struct pace *node_pace, const struct vm_pace *vm, const char *statistics);
 /* Returns the number after "KEY=" in an agent's statistics, or 0 if the key is missing. */
 uint64_t pace_parse_number(const char *statistics, const char *key);
-/* Sets the bandwidths in *l to the measured values, or to the default. */
+/* Sets the bandwidths in *capacity to the measured values, or to the default. */
 void pace_get_bandwidth(const struct pace *node_pace, struct exit_capacity *capacity);
 /* Returns the link's peak bandwidth in KiB/s. Returns 0 if it is unknown, or so old that the next
  * migration should measure it again. */

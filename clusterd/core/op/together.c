@@ -164,7 +164,7 @@ static int check_group_member_can_move(struct apply *a, struct vm *vm, uint32_t 
 }
 
 /* Checks each VM as if all others were already on the target, because VMs that fit alone might not fit
- * together. *bad receives the VM that was rejected. */
+ * together. *rejected_vm receives the VM that was rejected. */
 static int check_group_can_move_to_node(struct apply *a, struct vm **group, unsigned n, uint32_t to,
                                         const struct vm **rejected_vm)
 {

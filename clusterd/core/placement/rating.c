@@ -67,7 +67,7 @@ struct rating rating_of_node_for_vm(const struct decide *d, const struct vm *vm,
     return rate_node(d, vm, load_vm_cpu_demand(d->w->loads, vm), node);
 }
 
-/* Whether a is better than b. *ground receives the deciding criterion. */
+/* Whether a is better than b. Also sets *deciding_criterion. */
 static bool rating_is_better(const struct rating *a, const struct rating *b,
                              enum place_ground *deciding_criterion)
 {

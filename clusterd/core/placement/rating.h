@@ -26,8 +26,8 @@ struct rating {
 };
 
 struct rating rating_of_node_for_vm(const struct decide *d, const struct vm *vm, uint32_t node);
-/* Returns the best node of a non-empty set. *ground receives the first criterion by which it beats the
- * node with the most free memory. */
+/* Returns the best node of a non-empty set. *deciding_criterion receives the first criterion by which it
+ * beats the node with the most free memory. */
 uint32_t rating_choose_best_node(const struct decide *d, node_set nodes, const struct vm *vm,
                                  enum place_ground *deciding_criterion);
 /* Returns the CPU that the node and its VMs are expected to need, in thousandths of a CPU. */

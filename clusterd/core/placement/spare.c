@@ -278,8 +278,8 @@ static void compute_conservative_capacity_estimate(struct spare_search *r)
     }
 }
 
-/* Whether the conservative estimate (struct bound) shows that all VMs still fit after the loss of any n
- * nodes. *worst receives the n nodes whose loss costs the most capacity. */
+/* Whether the conservative estimate (struct bound) shows that all VMs still fit after the loss of any
+ * `lost_count` nodes. *costliest_nodes receives the nodes whose loss costs the most capacity. */
 static bool estimate_guarantees_capacity(struct spare_search *r, unsigned lost_count,
                                          node_set *costliest_nodes)
 {

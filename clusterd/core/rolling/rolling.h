@@ -99,7 +99,8 @@ bool rolling_skips_host(const struct rolling *u, const struct node *n);
 /* Returns the host in `pending` that is updated next. */
 uint32_t rolling_next_host(const struct state *s, node_set pending);
 /* Estimates the time from the start of the installation until the host has passed its checks and stayed
- * healthy for settle_ms. Sets *guess if a default is used, because no update has been timed yet. */
+ * healthy for settle_ms. Sets *is_default_guess if a default is used, because no update has been timed
+ * yet. */
 uint32_t rolling_estimate_host_update_ms(const struct state *s, uint32_t node, bool *is_default_guess);
 
 /* What a drain of the node would do with one of its running VMs. */

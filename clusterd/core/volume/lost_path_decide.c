@@ -19,7 +19,8 @@
 
 /* ---- decisions for one VM ---- */
 
-/* Counts the VM's failed live migrations off the node since this loss. *tried receives their targets. */
+/* Counts the VM's failed live migrations off the node since this loss. *failed_targets receives their
+ * targets. */
 static unsigned count_failed_migrations(const struct state *s, const struct vm *vm, uint32_t node,
                                         node_set *failed_targets)
 {
@@ -345,8 +346,8 @@ static bool vm_is_tied_to_stalled_vm(const struct state *s, const struct vm *vm,
     return false;
 }
 
-/* Whether this drain, real or hypothetical, can move all VMs off the node except those that have lost
- * their storage and await the fence. *rest says whether any such movable VM is still there. */
+/* Whether this drain, real or hypothetical, can move all VMs off the node except those that have lost their
+ * storage and await the fence. *some_remain says whether any such movable VM is still there. */
 static bool vms_with_storage_can_leave_node(struct decide *d, const struct op *drain, bool *some_remain,
                                             char why[TEXT_SIZE])
 {

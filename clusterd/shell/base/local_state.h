@@ -75,7 +75,7 @@ const char *local_state_node_name(const struct local_state *r, uint32_t node);
 bool local_state_has_member(const struct local_state *r, uint32_t node);
 /* Returns true if an operator has removed this node and has not added it again. */
 bool local_state_self_is_removed(const struct local_state *r);
-/* Returns the votes of the members in `nodes`, and stores the votes of all members in *all (A9). The
+/* Returns the votes of the members in `nodes`, and stores the votes of all members in *total_votes (A9). The
  * witness's vote is included if `nodes` is not empty, the witness is usable, and no node outside this
  * partition is known to be coordinator with the help of that vote (A12). */
 unsigned local_state_count_votes(const struct local_state *r, node_set nodes, unsigned *total_votes);

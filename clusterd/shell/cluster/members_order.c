@@ -120,7 +120,7 @@ static int explain_uncounted_voter(const struct members *ms, const struct journa
 }
 
 /* Checks that quorum can be forced from this node. `confirmed_off` has the nodes confirmed to be powered off.
- * The absent members, which will be evicted, are added to *given. */
+ * The absent members, which will be evicted, are added to *to_evict. */
 static int check_can_force_quorum(const struct members *ms, const struct journal_status *s,
                                   node_set confirmed_off, node_set *to_evict, struct err *err)
 {

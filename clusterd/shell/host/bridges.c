@@ -49,8 +49,8 @@ static struct vm_nic *list_vm_nics(const struct state *st, unsigned *n)
     return all;
 }
 
-/* Returns true if the network was missing at the previous check. The sorted b->missing is searched from
- * index *at, which is advanced, so names must be queried in ascending order. */
+/* Returns true if the network was missing at the previous check. The sorted b->missing is searched from index
+ * *search_index, which is advanced, so names must be queried in ascending order. */
 static bool network_was_missing(const struct bridges *b, unsigned *search_index, const char *name)
 {
     while (*search_index < b->missings && strcmp(b->missing[*search_index], name) < 0) {

@@ -11,7 +11,7 @@
 #include "common/agent_protocol.h"
 #include "core/event.h"
 
-/* Returns the next line and stores its length in *len, or returns NULL at the end. *at is the read
+/* Returns the next line and stores its length in *len, or returns NULL at the end. *cursor is the read
  * position: set it to the start of the output before the first call. */
 const char *output_next_line(const char **cursor, size_t *len);
 /* Returns true if the line begins with `key:`. */

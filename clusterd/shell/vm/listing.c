@@ -102,7 +102,7 @@ bool listing_vm_has_autostart(const struct listing *list, const char *uuid)
     return vm != NULL && vm->autostart;
 }
 
-/* Finds the next space-separated word in [*at, end). Returns false if there is none. */
+/* Finds the next space-separated word in [*cursor, end). Returns false if there is none. */
 static bool next_word(const char **cursor, const char *end, const char **word, size_t *len)
 {
     while (*cursor < end && **cursor == ' ') {
