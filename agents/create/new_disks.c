@@ -302,8 +302,8 @@ static int record_and_make_disks(struct creation *c, const struct new_disks_stre
     return rc;
 }
 
-int new_disks_create(struct json_object *request, const struct new_disks_stream *stream,
-                     struct json_object *result, struct err *e)
+int new_disks_run_request(struct json_object *request, const struct new_disks_stream *stream,
+                          struct json_object *result, struct err *e)
 {
     struct creation *c = calloc(1, sizeof *c);
     int rc;

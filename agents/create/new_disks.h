@@ -56,8 +56,8 @@ struct new_disks_stream {
 };
 
 /* `stream` may be NULL. After a failure, the disks are deleted again. */
-int new_disks_create(struct json_object *request, const struct new_disks_stream *stream,
-                     struct json_object *result, struct err *e);
+int new_disks_run_request(struct json_object *request, const struct new_disks_stream *stream,
+                          struct json_object *result, struct err *e);
 
 /* ---- new_disk.c: one disk ---- */
 

@@ -1,6 +1,8 @@
 libagents_a_SOURCES += \
+	agents/move/channel.c agents/move/channel.h \
 	agents/move/converge.c agents/move/converge.h \
 	agents/move/growing.c agents/move/growing.h \
+	agents/move/method.c agents/move/method.h \
 	agents/move/precopy.c agents/move/precopy.h \
 	agents/move/save_pace.c agents/move/save_pace.h \
 	agents/move/save_watch.c agents/move/save_watch.h \
@@ -14,6 +16,7 @@ agents_VirtualMachine_SOURCES += \
 	agents/move/canary.c \
 	agents/move/copying.c agents/move/copying.h \
 	agents/move/delete.c \
+	agents/move/lanes.c agents/move/lanes.h \
 	agents/move/last_cycle.c agents/move/last_cycle.h \
 	agents/move/media.c agents/move/media.h \
 	agents/move/migrate.c \

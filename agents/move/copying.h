@@ -9,9 +9,10 @@
 
 #include "common/err.h"
 #include "base/job.h"
+#include "move/lanes.h"
+#include "move/method.h"
 #include "move/route.h"
 #include "move/steer.h"
-#include "move/transport.h"
 
 struct copying {
     enum channel channel;

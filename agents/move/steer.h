@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "base/job.h"
-#include "move/route.h"
+#include "move/lanes.h"
 
 /*
  * A migration's share of its network's bandwidth. clusterd updates the share when other migrations start

@@ -48,7 +48,7 @@ int backup_list(struct json_object *request, struct json_object *result, struct 
  * Damage is not an error. */
 int backup_verify(struct json_object *request, struct json_object *result, struct err *e);
 /*
- * Restores a recovery point with new_disks_create(), whose request and result have more members here.
+ * Restores a recovery point with new_disks_run_request(), whose request and result have more members here.
  * - Request: "folder" (the backup), "point", "force" (continue after damage), and "copy", which is true if
  *   "uuid" is not the original's. The disks are those of the point.
  * - Result: "xml", "settings", "said" (messages for the operator),

@@ -40,7 +40,7 @@ struct restore {
     unsigned firmware_count;
     char firmware_dir[FIRMWARE_PATH_SIZE];
     const char *xml;                      /* the definition at the recovery point; owned by the store */
-    struct json_object *request, *result; /* of new_disks_create(); borrowed */
+    struct json_object *request, *result; /* of new_disks_run_request(); borrowed */
     const char *name, *volume;            /* the volume is that for the VM's files */
     bool copy, force;
     bool has_disk_set_id;            /* common/disk_set.h */
@@ -547,7 +547,7 @@ static int create_disks(struct restore *r, struct err *e)
         append_text(files, r->old_definition);
     }
     put_json(r->request, "disks", list_disks_to_create(r));
-    return new_disks_create(r->request, &stream, r->result, e);
+    return new_disks_run_request(r->request, &stream, r->result, e);
 }
 
 static int restore_from_recovery_point(struct restore *r, uint64_t point, struct err *e)

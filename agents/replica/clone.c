@@ -232,7 +232,7 @@ int clone_create_disks(struct json_object *request, struct json_object *result, 
     }
     list_streamed_disks(get_json(request, "disks"), &targets);
     if (targets.len == 1) {
-        return new_disks_create(request, NULL, result, e);
+        return new_disks_run_request(request, NULL, result, e);
     }
     c = targets.failed ? NULL : calloc(1, sizeof *c);
     if (c == NULL) {
@@ -242,7 +242,7 @@ int clone_create_disks(struct json_object *request, struct json_object *result, 
     if (rc == RC_OK) {
         const struct new_disks_stream stream = {copy_disks, c, c->source.uuid, c->scratch, NULL};
 
-        rc = new_disks_create(request, &stream, result, e);
+        rc = new_disks_run_request(request, &stream, result, e);
     }
     source_close(&c->source);
     free(c);

@@ -9,7 +9,7 @@
 
 #include "common/err.h"
 
-/* Like new_disks_create(). A disk of the kind "stream" is a copy of the disk with the same target in
+/* Like new_disks_run_request(). A disk of the kind "stream" is a copy of the disk with the same target in
  * "source_vm", which then has "uuid", and "definition" if it is stopped. All are read at one point in time.
  */
 int clone_create_disks(struct json_object *request, struct json_object *result, struct err *e);

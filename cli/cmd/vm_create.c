@@ -144,11 +144,11 @@ static int add_disk_from_image(struct creation *v, const char *location)
     drive = spec_add_drive(&v->spec, v->profile->disk_bus, false);
     drive->boot_order = 1;
     disk = json_object_array_get_idx(get_json(image, "disks"), 0);
-    (void)new_disks_add(&v->disks, &(struct new_disk){.kind = "image",
-                                                      .target = drive->target,
-                                                      .source = get_text(disk, "source"),
-                                                      .format = get_text(disk, "format"),
-                                                      .size = v->wanted.disk_bytes});
+    (void)new_disks_add(&v->disks, &(struct disk_request){.kind = "image",
+                                                          .target = drive->target,
+                                                          .source = get_text(disk, "source"),
+                                                          .format = get_text(disk, "format"),
+                                                          .size = v->wanted.disk_bytes});
     return 0;
 }
 
@@ -181,12 +181,13 @@ static int add_empty_disk_and_medium(struct creation *v, const char *location)
                  "yourself: clusterctl vm screen %s",
                  c->arg[0], c->arg[0]);
     }
-    (void)new_disks_add(&v->disks, &(struct new_disk){.kind = "empty", .target = disk->target, .size = size});
+    (void)new_disks_add(&v->disks,
+                        &(struct disk_request){.kind = "empty", .target = disk->target, .size = size});
     if (images_map_path_to_volume(out_get(volumes, "volumes"), "directory", v->iso)) {
         medium->file = v->iso;
     } else {
-        (void)new_disks_add(&v->disks,
-                            &(struct new_disk){.kind = "file", .target = medium->target, .source = v->iso});
+        (void)new_disks_add(
+            &v->disks, &(struct disk_request){.kind = "file", .target = medium->target, .source = v->iso});
     }
     return rc;
 }

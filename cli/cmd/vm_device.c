@@ -124,7 +124,7 @@ static int add_disk(struct device_edit *e)
     struct cli *c = e->c;
     CLEANUP(new_disks_fini) struct new_disks disks = NEW_DISKS_INIT;
     struct spec_drive drive = {.bus = cli_flag(c, "bus") ? cli_value(c, "bus") : spec_choose_bus(&e->d)};
-    struct new_disk disk = {.kind = "empty", .target = drive.target};
+    struct disk_request disk = {.kind = "empty", .target = drive.target};
     struct err err = ERR_INIT;
     int rc = disk_size_parse(c, c->arg[1], &disk.size);
 

@@ -5,7 +5,7 @@
 #include "request/client.h"
 #include "request/definition_check.h"
 #include "config/model.h"
-#include "vm/editor.h"
+#include "vm/draft.h"
 #include "vm/disk_images.h"
 #include "output/output.h"
 #include "request/query.h"

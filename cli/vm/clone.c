@@ -201,13 +201,13 @@ static int add_disks(struct clone *k)
             return RC_REFUSED;
         }
         o = new_disks_add(&k->disks,
-                          &(struct new_disk){.kind = k->is_linked ? "linked"
-                                                     : is_direct  ? "image"
-                                                                  : "stream",
-                                             .target = disk->target,
-                                             .source = disk->file,
-                                             .format = disk->format[0] != '\0' ? disk->format : "raw",
-                                             .size = size});
+                          &(struct disk_request){.kind = k->is_linked ? "linked"
+                                                         : is_direct  ? "image"
+                                                                      : "stream",
+                                                 .target = disk->target,
+                                                 .source = disk->file,
+                                                 .format = disk->format[0] != '\0' ? disk->format : "raw",
+                                                 .size = size});
         put_bool(o, "of_vm", true);
         size = 0; /* --disk applies to the first one */
     }
@@ -247,8 +247,9 @@ static int add_cloud_init_image(struct clone *k)
 static void add_firmware_file(struct clone *k, const char *name, const char *from, const char *to)
 {
     if (access(from, F_OK) == 0) {
-        put_text(new_disks_add(&k->disks, &(struct new_disk){.kind = "file", .target = name, .source = from}),
-                 "path", to);
+        put_text(
+            new_disks_add(&k->disks, &(struct disk_request){.kind = "file", .target = name, .source = from}),
+            "path", to);
     }
 }
 

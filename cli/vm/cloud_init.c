@@ -149,7 +149,8 @@ int cloud_init_put_user_data(struct cli *c, struct json_object *out)
 
 static struct json_object *request_image(struct new_disks *n, const char *target)
 {
-    struct json_object *disk = new_disks_add(n, &(struct new_disk){.kind = "cloud-init", .target = target});
+    struct json_object *disk =
+        new_disks_add(n, &(struct disk_request){.kind = "cloud-init", .target = target});
     struct cli_text host = cli_format("%s", out_text(n->request, "vm"));
     AUTO_JSON struct json_object *meta = NULL;
 

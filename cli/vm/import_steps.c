@@ -131,9 +131,10 @@ static void request_media(struct vm_import *im, const struct spec_drive *drive)
     const char *environment = get_text(im->foreign, "ovf_environment");
 
     for (size_t i = 0; i < out_length(media); i++) {
-        const struct new_disk medium = {.kind = "file",
-                                        .target = drive->target,
-                                        .source = get_text(json_object_array_get_idx(media, i), "source")};
+        const struct disk_request medium = {.kind = "file",
+                                            .target = drive->target,
+                                            .source =
+                                                get_text(json_object_array_get_idx(media, i), "source")};
 
         if (medium.source != NULL) {
             (void)new_disks_add(&im->disks, &medium);
@@ -141,7 +142,7 @@ static void request_media(struct vm_import *im, const struct spec_drive *drive)
         }
     }
     if (environment != NULL) {
-        const struct new_disk image = {.kind = "cloud-init", .target = drive->target};
+        const struct disk_request image = {.kind = "cloud-init", .target = drive->target};
 
         put_text(new_disks_add(&im->disks, &image), "ovf_environment", environment);
     }
@@ -153,11 +154,11 @@ void import_request_disks(struct vm_import *im)
 
     for (size_t i = 0; i < out_length(disks); i++) {
         struct json_object *o = json_object_array_get_idx(disks, i);
-        const struct new_disk disk = {.kind = get_text(o, "source") != NULL ? "image" : "empty",
-                                      .target = im->devices.spec.drive[i].target,
-                                      .source = get_text(o, "source"),
-                                      .format = get_text(o, "format"),
-                                      .size = (uint64_t)out_int(o, "size")};
+        const struct disk_request disk = {.kind = get_text(o, "source") != NULL ? "image" : "empty",
+                                          .target = im->devices.spec.drive[i].target,
+                                          .source = get_text(o, "source"),
+                                          .format = get_text(o, "format"),
+                                          .size = (uint64_t)out_int(o, "size")};
 
         (void)new_disks_add(&im->disks, &disk);
     }

@@ -77,7 +77,7 @@ int new_disks_init(struct new_disks *n, struct cli *c, const char *vm_name, cons
     return 0;
 }
 
-struct json_object *new_disks_add(struct new_disks *n, const struct new_disk *disk)
+struct json_object *new_disks_add(struct new_disks *n, const struct disk_request *disk)
 {
     struct json_object *o = client_args("kind", disk->kind, "target", disk->target, "source", disk->source,
                                         "format", disk->format, NULL);

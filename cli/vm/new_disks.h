@@ -4,7 +4,7 @@
  *     CLEANUP(new_disks_fini) struct new_disks n = NEW_DISKS_INIT;
  *
  *     new_disks_init(&n, c, name, NULL, volume, NULL);
- *     new_disks_add(&n, &(struct new_disk){.kind = "empty", .target = "vda", .size = 20 << 30});
+ *     new_disks_add(&n, &(struct disk_request){.kind = "empty", .target = "vda", .size = 20 << 30});
  *     new_disks_create(&n);
  *     new_disks_describe(&n, &drive);    and add or edit the VM
  *
@@ -19,7 +19,7 @@
 #include "cli.h"
 #include "domain/spec.h"
 
-struct new_disk {
+struct disk_request {
     /* "empty"; "image", a converted copy of `source`; "linked", an overlay of `source`; or "file", an exact
      * copy of `source` that is a file even if the disks are not, such as an ISO image. */
     const char *kind;
@@ -50,8 +50,8 @@ struct new_disks {
  * VM `near_vm`, or without that the default volume. */
 int new_disks_init(struct new_disks *n, struct cli *c, const char *vm_name, const char *uuid,
                    const char *volume, const char *near_vm);
-/* Returns the disk's part of the request (borrowed), for the members that struct new_disk lacks. */
-struct json_object *new_disks_add(struct new_disks *n, const struct new_disk *disk);
+/* Returns the disk's part of the request (borrowed), for the members that struct disk_request lacks. */
+struct json_object *new_disks_add(struct new_disks *n, const struct disk_request *disk);
 /* Checks the free space, and creates the disks. With --dry-run, only checks and prints them. */
 int new_disks_create(struct new_disks *n);
 /* Fills in the image and format of a drive whose `target` was created, and otherwise returns false. The texts

@@ -178,7 +178,7 @@ libcore_a_SOURCES = \
 	clusterd/core/vm/lock_wait.c clusterd/core/vm/lock_wait.h \
 	clusterd/core/vm/mobility.c \
 	clusterd/core/vm/order.c \
-	clusterd/core/vm/pending_definition.c \
+	clusterd/core/vm/pending_definition.c clusterd/core/vm/pending_definition.h \
 	clusterd/core/vm/processor.c clusterd/core/vm/processor.h \
 	clusterd/core/vm/new_disks.c clusterd/core/vm/new_disks.h \
 	clusterd/core/vm/open_save.c clusterd/core/vm/open_save.h \

@@ -7,9 +7,9 @@
 #include <libvirt/virterror.h>
 #include <string.h>
 
-#include "agents/move/transport.h"
+#include "agents/move/channel.h"
+#include "agents/move/method.h"
 #include "agents/move/steer.h"
-#include "agents/move/route.h"
 #include "common/rc.h"
 
 #define SSH "qemu+ssh://node2/system"

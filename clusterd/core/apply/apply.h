@@ -255,21 +255,6 @@ void definitions_settle(struct apply *a);
 /* The running VM has got what it can of its next definition; left: the rest, NULL: nothing. */
 void definition_left(struct vm *vm, const char *left);
 int cmd_vm_edit(struct apply *a);
-
-/* pending_definition.c */
-/* A VM that ran before it was added is compared for the first time: it is as it runs (taken over), and from
- * its next start on as it was given. Any other simply is as it runs. */
-void given_compare(struct apply *a, struct vm *vm, struct vm_next *running);
-bool given_has_key(const char *key); /* a pair of vm-add that is about the definition for later */
-/* Takes that definition from a vm-add, if it has one. */
-int given_later(struct apply *a, struct vm *vm);
-/* The VM's definition is to be `now`. True: it is being installed, and the one for later still counts, unless
- * it names a disk that has moved: a medium that the installer ejects is none. */
-bool given_follows(struct vm *vm, const struct vm_next *now);
-/* Whether the next definition may count, as far as an installation is concerned. */
-bool given_is_due(struct vm *vm);
-/* The guest has ended by itself: if that was its installation, it is to start again, with the next one. */
-bool given_ends_install(struct vm *vm);
 int apply_vm_disks(struct apply *a);
 
 /* placement/host.c */

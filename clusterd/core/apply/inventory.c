@@ -3,12 +3,13 @@
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
 #include "core/site/site.h"
+#include "core/vm/pending_definition.h"
 
 #include <string.h>
 
 bool vm_shut_down(struct vm *vm, uint64_t op)
 {
-    if (vm->wanted == WANT_RUNNING && vm->op == op && given_ends_install(vm)) {
+    if (vm->wanted == WANT_RUNNING && vm->op == op && pending_definition_end_install(vm)) {
         return true;
     }
     if (vm->wanted != WANT_RUNNING || vm->op != op || vm->set.on_guest_shutdown != 0) {

@@ -6,6 +6,7 @@
 #include "core/op/op.h"
 #include "core/site/site.h"
 #include "core/vm/template.h"
+#include "core/vm/pending_definition.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -62,8 +63,8 @@ static struct vm *vm_read(struct apply *a)
     text_copy(vm->uuid, sizeof vm->uuid, event_get(a->e, "uuid"));
     definition_take(vm, d);
     vm->backup.since_ms = backup_directory(a->s, vm)[0] != '\0' ? a->e->time_ms : 0;
-    if (given_later(a, vm) != 0 || images_init_record_of_added_vm(a, vm) != 0 || vm_host_added(a, vm) != 0 ||
-        template_check_new_vm(a, vm) != 0) {
+    if (pending_definition_read_from_event(a, vm) != 0 || images_init_record_of_added_vm(a, vm) != 0 ||
+        vm_host_added(a, vm) != 0 || template_check_new_vm(a, vm) != 0) {
         vm_free(vm);
         return NULL;
     }

@@ -16,6 +16,7 @@
 #include "core/vm/images.h"
 #include "core/vm/template.h"
 #include "core/vm/last_run.h"
+#include "core/vm/pending_definition.h"
 
 /* ---- reading a definition from an event ---- */
 
@@ -40,7 +41,7 @@ bool definition_has_key(const char *key)
             return true;
         }
     }
-    return given_has_key(key);
+    return pending_definition_has_key(key);
 }
 
 bool definition_is_whole(const struct event *e)
@@ -219,7 +220,7 @@ void definition_replace(const struct state *s, struct vm *vm, struct vm_next *d)
  */
 static void apply_pending_definition_if_stopped(const struct state *s, struct vm *vm)
 {
-    bool due = given_is_due(vm);
+    bool due = pending_definition_is_due(vm);
 
     if (vm->claims != 0 || vm->saved.tag != 0) {
         return;
@@ -418,7 +419,7 @@ static void rebase_pending_definition(struct apply *a, struct vm *vm, const stru
     struct vm_next *next = vm->next;
     char left[TEXT_SIZE];
 
-    if (given_follows(vm, new_definition) || next == NULL || !vm_next_counts(vm) ||
+    if (pending_definition_rebase_during_install(vm, new_definition) || next == NULL || !vm_next_counts(vm) ||
         hash_eq(new_definition->xml_hash, vm->xml_hash)) {
         return;
     }
@@ -508,7 +509,7 @@ static int update_definition_from_running_vm(struct apply *a, struct vm *vm, boo
     }
     rebase_pending_definition(a, vm, d);
     if (covers_all_settings) {
-        given_compare(a, vm, d);
+        pending_definition_adopt_running(a, vm, d);
     } else {
         definition_take(vm, d);
     }

@@ -5,6 +5,8 @@
  * next start. If `vm add` gets two definitions, as from virt-install, the first is used to install the
  * guest's operating system, and the second applies after the installation.
  */
+#include "core/vm/pending_definition.h"
+
 #include "core/guest/guest.h"
 #include "core/op/op.h"
 
@@ -51,7 +53,7 @@ static struct vm_next *detach_definition(struct vm *vm)
     return d;
 }
 
-void given_compare(struct apply *a, struct vm *vm, struct vm_next *running)
+void pending_definition_adopt_running(struct apply *a, struct vm *vm, struct vm_next *running)
 {
     struct vm_next *given = NULL;
 
@@ -79,7 +81,7 @@ void given_compare(struct apply *a, struct vm *vm, struct vm_next *running)
 
 /* ---- a VM whose operating system is installed first ---- */
 
-bool given_has_key(const char *key)
+bool pending_definition_has_key(const char *key)
 {
     return strncmp(key, PREFIX, sizeof PREFIX - 1) == 0;
 }
@@ -115,7 +117,7 @@ static void read_disk_and_network_lists(const struct event *e, struct vm_next *d
     }
 }
 
-int given_later(struct apply *a, struct vm *vm)
+int pending_definition_read_from_event(struct apply *a, struct vm *vm)
 {
     const struct event *e = a->e;
     const struct hash zero = {0, 0};
@@ -148,7 +150,7 @@ int given_later(struct apply *a, struct vm *vm)
     return definition_check(a, d);
 }
 
-bool given_follows(struct vm *vm, const struct vm_next *now)
+bool pending_definition_rebase_during_install(struct vm *vm, const struct vm_next *now)
 {
     struct vm_next *d = vm->next;
 
@@ -161,7 +163,7 @@ bool given_follows(struct vm *vm, const struct vm_next *now)
     return true;
 }
 
-bool given_is_due(struct vm *vm)
+bool pending_definition_is_due(struct vm *vm)
 {
     struct vm_next *d = vm->next;
 
@@ -177,7 +179,7 @@ bool given_is_due(struct vm *vm)
     return d->after == AFTER_NOTHING;
 }
 
-bool given_ends_install(struct vm *vm)
+bool pending_definition_end_install(struct vm *vm)
 {
     if (vm->next == NULL || vm->next->after == AFTER_NOTHING) {
         return false;

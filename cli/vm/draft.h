@@ -1,6 +1,6 @@
-/* editor.h - lets the user edit a text in a temporary file. */
-#ifndef CLI_EDITOR_H
-#define CLI_EDITOR_H
+/* draft.h - lets the user edit a text in a temporary file. */
+#ifndef CLI_DRAFT_H
+#define CLI_DRAFT_H
 
 #include "cli.h"
 

@@ -1,4 +1,4 @@
-#include "editor.h"
+#include "draft.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,0 +1,50 @@
+/* lanes.h - the migration networks, which are tried in turn until one works. */
+#ifndef CLUSTERD_AGENTS_LANES_H
+#define CLUSTERD_AGENTS_LANES_H
+
+#include <libvirt/libvirt.h>
+#include <stdbool.h>
+
+#include "move/channel.h"
+
+#define LANES_MAX 33 /* the maximum number of migration networks, plus one for corosync's network */
+
+struct lane {
+    /* The network's name, or "" for the route that is used to reach libvirt. */
+    char name[64];
+    char address[46];  /* the other node's address on this network */
+    unsigned long mib; /* bandwidth limit in MiB/s; 0: unlimited */
+};
+
+struct lanes {
+    struct lane lane[LANES_MAX]; /* in order of preference */
+    unsigned n, at;              /* the number of networks, and the index of the network in use */
+    char assigned[64];           /* the name of the network that clusterd chose, the first in its list */
+    unsigned changes;            /* number of lanes_replace_network_list() calls */
+    char passed[300];            /* why earlier networks were skipped or failed, or "" */
+};
+
+/* Parses a list of networks, "NAME=ADDRESS/MIB NAME=ADDRESS/MIB", where MIB is the bandwidth limit in
+ * MiB/s. The route used to reach libvirt is always appended as the last entry. */
+void lanes_parse_network_list(struct lanes *l, const char *text);
+/* Probes the networks, and reorders them so that those on which the other node answers promptly come
+ * first. */
+void lanes_put_reachable_networks_first(struct lanes *l);
+const struct lane *lanes_current_network(const struct lanes *l);
+/* Builds the URI to which QEMU sends the VM's memory on the current network. Returns false if the current
+ * entry is not a migration network but the route used to reach libvirt. */
+bool lanes_format_current_network_uri(const struct lanes *l, char *out, size_t size);
+/* Adds VIR_MIGRATE_PARAM_TLS_DESTINATION to a migration's parameters if it uses TLS on a migration
+ * network. Otherwise QEMU would check the peer's certificate against that network's address, which the
+ * certificate might lack; it does contain the address used to reach libvirt. Returns 0 or -1. */
+int lanes_add_tls_destination(const struct lanes *l, const struct route *route, virTypedParameterPtr *params,
+                              int *n_params, int *max_params);
+bool lanes_have_untried_network(const struct lanes *l); /* true if untried networks remain */
+/* Records why the current network failed, and advances to the next one. Returns false if none is left. */
+bool lanes_switch_to_next_network(struct lanes *l, const char *why);
+/* Replaces the networks with a new list from clusterd. */
+void lanes_replace_network_list(struct lanes *l, const struct lanes *new_list);
+/* Prints the network that was used and why others were skipped, unless the first choice was used. */
+void lanes_print_used_network(const struct lanes *l);
+
+#endif
