@@ -10,7 +10,7 @@ const struct command status_commands[] = {
                 "knew, and marks it as such.\n\n"
                 "Only the first 50 VMs with a problem are listed; the rest are counted. `clusterctl vm list` "
                 "shows all VMs, and `clusterctl explain vm VM` shows why a VM is waiting. "
-                "docs/troubleshooting.md explains each problem.",
+                "docs/problems.md explains each problem.",
      .arg = {{.option = "watch", .level = ACCESS_VIEW,
               .help = "refresh every second until Ctrl-C"},
              {.option = "changes", .level = ACCESS_VIEW,

@@ -2,7 +2,7 @@
  * problem.h - the problems that `clusterctl status` can report.
  *
  * Each problem has a code, such as "no-quorum", which appears as "code" in JSON and XML output. Programs
- * compare it, so a released code never changes. Each code has a row in docs/troubleshooting.md.
+ * compare it, so a released code never changes. Each code has a row in docs/problems.md.
  * `clusterctl validate` treats a code that begins with "vm-" as a problem of the VM that it is about.
  *
  * The last column is the problem's severity. `status` lists the most severe problems first.
