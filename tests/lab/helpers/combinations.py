@@ -10,6 +10,7 @@ import fnmatch
 import functools
 import html
 import os
+import pathlib
 import pwd
 import re
 import shutil
@@ -18,7 +19,9 @@ import time
 from xml.etree.ElementTree import canonicalize
 
 import exclusive
+from ceph import Ceph
 from disks import OUTSIDE
+from pool import Pool
 from san import San
 from shapes import SHAPES, VOLUMES, Vm
 from sites import PORT
@@ -50,6 +53,8 @@ REFUSED = {
     "read-only-disk:external": "libvirt copies only writable disks",
     "created:external": "libvirt copies only writable disks, and cloud-init's is read-only",
     "cloned:external": "libvirt copies only writable disks, and cloud-init's is read-only",
+    "default-*:external": "libvirt copies only writable disks, and cloud-init's is read-only",
+    "rbd-snapshot:*storage*": "the snapshot would be lost",
     "*-snapshot:external": "the snapshots would be lost",
     "no-disk:replica": "there is nothing to copy",
     "no-disk:*quick": "no volume would hold the saved state",
@@ -59,9 +64,9 @@ REFUSED = {
     "no-disk:disk-add": "no volume is the default",
     "saved*:snapshot": "the saved state is valid only with unchanged disks",
     "saved*:resize": "the saved state is valid only with unchanged disks",
-    **{f"{shape}:*snapshot*": "only qcow2 files hold snapshots" for shape in (
+    **{f"{shape}:*snapshot*": "only qcow2 files and Ceph images hold snapshots" for shape in (
         "raw*", "two-volumes", "*cd", "floppy", "empty-drive", "read-only-disk", "boot-files", "serial-log",
-        "no-disk")},
+        "no-disk", "default-lvm")},
 }
 
 
@@ -169,8 +174,9 @@ def back_up_and_restore(vm):
     for path, seen in vm.site.files().items():
         if path not in vm.foreign and not any(other.name in path for other in vm.others):
             seen.unlink()
+    vm.site.delete_devices()
     vm.ctl("vm", "restore", BACKUPS)
-    vm.snapshots = []
+    vm.snapshots, vm.ceph_snapshot = [], None
 
 
 def replicate(vm):
@@ -185,6 +191,7 @@ def replicate(vm):
     wait_until("the replica is complete", lambda: paris.ctl("replica", "list")["replicas"][0]["state"] == "ok", 90, 0.5)
     berlin.ctl("replica", "failover", vm.name, deadline_s=180)
     vm.site, vm.node, vm.state, vm.snapshots = berlin, "node1", "restarted", []
+    vm.ceph_snapshot = None
     eject(vm)
 
 
@@ -321,13 +328,54 @@ OPERATIONS = {
 # ---- the lab ----
 
 class Site(Cluster):
-    san = replica_site = None
+    san = replica_site = ceph = pool = None
+
+    def add_ceph(self, stack):
+        """Quick migration needs the admin keyring."""
+        self.ceph = stack.enter_context(Ceph(self))
+        for host in self.lab.hosts:
+            shutil.copy(self.ceph.dir / "etc/ceph.client.admin.keyring", host.file("/etc/ceph"))
+            host.run("sync", "-f", "/run/lab/disk")
+        self.ceph.add_volume()
+
+    def add_lvm(self, stack):
+        self.pool = Pool(self)
+        self.pool.source = pathlib.Path(f"{self.pool.source}-lvm")
+        if self.san:
+            self.pool.disks = self.san.disks  # so that the LUNs get different WWNs
+        stack.enter_context(self.pool)
+        for host in self.lab.hosts:
+            self.keep_tools(host)
+        self.ctl("volume", "add", "lvm", "--type", "device", "--source", self.pool.source)
+        wait_until("the locks are verified", lambda: self.ctl("volume", "show", "vol1")["locks_proven"], 60)
+
+    def keep_tools(self, host):
+        """LVM's programs hide those for the exclusive volume."""
+        if self.san:
+            host.run("sh", "-ec", "cp /run/tools/* /run/lvm")
+
+    def devices(self):
+        """The Ceph images and logical volumes."""
+        return {*(f"{self.ceph.source}/{name}" for name in (self.ceph.images() if self.ceph else [])),
+                *(f"{self.pool.source}/{name}" for name in (self.pool.volumes() if self.pool else []))}
+
+    def delete_devices(self):
+        for device in self.devices():
+            if device.startswith("rbd:"):
+                self.ceph.run("sh", "-ec", 'rbd snap purge "$0"; rbd rm "$0"', device.removeprefix("rbd:"))
+            else:
+                self.host("node1").run("lvremove", "--yes", device.removeprefix("/dev/"))
 
     def bring_back(self, host):
         host.power_on()
+        if self.ceph:
+            self.ceph.install(host)
         if self.san:
             host.run("sh", "-ec", exclusive.TOOLS)
             self.san.show(host, exclusive.NAME)
+        if self.pool:
+            self.pool.plant(host)
+            self.keep_tools(host)
         self.wait_nodes("online", deadline_s=120)
         wait_until("the volumes are online", lambda: all(host.name in one["nodes"] for one in self.status()["volumes"]
                                                          if one["name"] != exclusive.NAME), 60)
@@ -354,17 +402,22 @@ class Site(Cluster):
             self.ctl("vm", "remove", vm["name"])
         for seen in self.files().values():
             seen.unlink()
+        self.delete_devices()
 
 
-def prepare(stack, operations):
-    """Starts a lab with what these operations need."""
+def prepare(stack, shapes, operations):
+    """Starts a lab with what these shapes and operations need."""
     nodes = 3 if "failover" in operations else 2
     site = stack.enter_context(Site(nodes, volumes=3, plain=int("external" in operations)))
+    if shapes & {"default-ceph", "rbd-snapshot"}:  # first, because its programs would hide the others'
+        site.add_ceph(stack)
     if "external" in operations:
         site.host("outside1").run("sh", "-c", "umount /srv/vol*")
     if any(OPERATIONS[name][0] == exclusive.NAME for name in operations):
         site.san = stack.enter_context(San(site))
         exclusive.add_volume(site, site.san)
+    if "default-lvm" in shapes:
+        site.add_lvm(stack)
     if "replica" in operations:
         berlin = site.replica_site = stack.enter_context(Site(1, lab=f"{site.lab.name[:14]}-b"))
         for one in (site, berlin):
@@ -422,6 +475,8 @@ def check_files(vm, site):
     left = {path for path in files if path not in used and "/.clusterd/replica/" not in path}
     left -= {*vm.foreign, *with_link_targets({path for path in left if path in vm.told}, files)}
     check(not left, f"left over: {sorted(left)}")
+    left = vm.site.devices() - set(vm.show()["disks"])
+    check(not left, f"left over: {sorted(left)}")
     check(not site.san or not exclusive.placeholders(site), "placeholders are left over")
 
 
@@ -437,6 +492,11 @@ def check_vm(vm):
     if vm.snapshots:
         wait_until("libvirt has the snapshots", lambda: vm.virsh("snapshot-list", "--name").split() == vm.snapshots,
                    60, 0.5)
+    if vm.ceph_snapshot:
+        vm.ctl("vm", "snapshot", "revert", vm.name, "old")
+        vm.node = vm.show()["node"]
+        vm.contents.update(vm.ceph_snapshot)
+        vm.check_contents("after a revert to the older snapshot")
     return unreadable
 
 
@@ -469,7 +529,7 @@ def run(patterns):
     check(pairs, f"no pair matches {patterns}")
     failed = []
     with contextlib.ExitStack() as stack:
-        site = prepare(stack, {operation for _, operation in pairs})
+        site = prepare(stack, {shape for shape, _ in pairs}, {operation for _, operation in pairs})
         sites = [one for one in (site, site.replica_site) if one]
         for number, (shape, operation) in enumerate(pairs):
             begin = time.monotonic()

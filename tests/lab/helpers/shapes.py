@@ -385,6 +385,8 @@ def created(vm, cloned=False, default_volume=None):
     vm.host.file("/run/new.xml").write_text(text.replace("</domain>", MONITORS.format(name=vm.name) + "</domain>"))
     vm.ctl("vm", "edit", vm.name, "--file", "/run/new.xml")
     seen = vm.show()
+    if default_volume == "lvm":
+        data = data.ljust(8 * MIB, b"\0")  # whole extents
     vm.exists, vm.uuid, vm.writable = True, seen["uuid"], ["vda"]
     vm.contents = {"vda": bytearray(data), "vdb": vm.host.file(seen["disks"][1]).read_bytes()}
 
@@ -431,6 +433,9 @@ SHAPES = {
     "uefi-tpm": uefi_tpm,
     "created": created,
     "cloned": lambda vm: created(vm, cloned=True),
+    "default-ceph": lambda vm: created(vm, default_volume="ceph"),
+    "default-lvm": lambda vm: created(vm, default_volume="lvm"),
+    "rbd-snapshot": rbd_snapshot,
     "no-disk": lambda vm: None,
     "paused": then(lambda vm: vm.disk("qcow2"), pause),
     "saved": then(lambda vm: vm.disk("qcow2"), save),
