@@ -269,6 +269,17 @@ def a_failed_copy_leaves_no_files():
 
 
 @test
+def a_copy_waits_until_a_replication_has_closed_the_image():
+    copied = Copied("captured")
+    disk, target = copied.vm.disk, f"{SECOND}/captured/disk.raw"
+    sh(f"touch {disk}.clusterd-open; qemu-nbd --fork --format raw --socket /run/captured.sock "
+       f"--pid-file /run/captured.pid {disk} >/dev/null 2>&1")
+    sh(f"(sleep 3; kill $(cat /run/captured.pid); sleep 1; rm {disk}.clusterd-open) >/dev/null 2>&1 &")
+    copied.vm.ok(1, "copy", **copied.paths([disk, target]))
+    sh(f"cmp {disk} {target}")
+
+
+@test
 def a_copy_to_a_hung_volume_times_out():
     """The agent's child keeps the VM's lock while it is blocked in the kernel, and then deletes the partial copy."""
     copied = Copied("hanging")
