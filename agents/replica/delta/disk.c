@@ -20,7 +20,7 @@
 #define ZERO_MAX        (1ull << 30)
 #define DEPTH_QUERY_MAX (16u << 20) /* QEMU also maps this much for the other context */
 #define WRITEBACK_BYTES (16u << 20)
-#define SOCKET_BYTES    (2 << 20) /* so that a write needs few context switches */
+#define SOCKET_BYTES    (2 << 20)  /* so that a write needs few context switches */
 #define BEHIND_MAX      (2u << 20) /* what the socket takes without waiting */
 #define DEPTH_CONTEXT   "qemu:allocation-depth"
 

@@ -49,8 +49,8 @@ static bool has_backup_other_sizes(const struct cycle *c)
 
 /*
  * Finds what has changed since the replica's newest point, by merging all later marks into that point's
- * mark. This also recovers from any earlier failed cycle. Sets *needs_bulk_copy if a bulk copy is needed: either that
- * mark is missing, so all blocks must be compared, or the changes exceed c->large.
+ * mark. This also recovers from any earlier failed cycle. Sets *needs_bulk_copy if a bulk copy is needed:
+ * either that mark is missing, so all blocks must be compared, or the changes exceed c->large.
  */
 static int find_changes_since_replica_point(struct cycle *c, bool *needs_bulk_copy, struct err *e)
 {

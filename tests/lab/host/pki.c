@@ -1,5 +1,5 @@
-/* lab-pki CLUSTER HOST ADDRESS [HOST ADDRESS]... - creates a CA and a certificate for each host. It prints one request
- * for `host configure` per host. */
+/* lab-pki CLUSTER HOST ADDRESS [HOST ADDRESS]... - creates a CA and a certificate for each host. It prints
+ * one request for `host configure` per host. */
 #include <json-c/json.h>
 #include <stdio.h>
 
