@@ -138,6 +138,7 @@ static int refuse_full_volume_group(struct apply *a, const struct volume *v)
  * versions (A13). */
 int check_takes_disks(struct apply *a, const struct volume *v)
 {
+    /* released wording */
     const char *released = strcmp(v->type, "network") == 0 ? "a server's disks" : volume_has(v);
 
     if (storage_has_capabilities(v, STORAGE_ACTIVATE)) {
