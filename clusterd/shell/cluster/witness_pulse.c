@@ -2,10 +2,21 @@
 
 #define RENEW_MS   250
 #define UPLINKS_MS 2000
+#define RECENT_MS  1000
 
 static bool keeps_vms(const struct witness_pulse *wp)
 {
     return local_state_last_known(wp->local)->opt.no_quorum == NO_QUORUM_KEEP;
+}
+
+/* K5: a note can be from the node's previous daemon. Its heartbeat must not displace those of the daemon that
+ * corosync is delivering, or that one would never be answered. `pulse` is positioned at the session. */
+static bool is_from_other_daemon(const struct witness_pulse *wp, uint32_t node, struct rd pulse)
+{
+    const struct beat *last = &wp->pulse->heard[node];
+
+    return last->sent_ms != 0 && rd_u64(&pulse) != last->session &&
+           wp->base->now < wp->presence->peer[node].heard_ms + RECENT_MS;
 }
 
 static void read_note(struct witness_pulse *wp, uint32_t node, const struct journal_witness_note *note)
@@ -19,7 +30,8 @@ static void read_note(struct witness_pulse *wp, uint32_t node, const struct jour
     wp->survivor->fit_nodes = (wp->survivor->fit_nodes & ~bit) | ((flags & NOTE_FIT) != 0 ? bit : 0);
     rd_init(&r, note->data, note->len);
     (void)rd_u8(&r);
-    if (keeps_vms(wp) && rd_u8(&r) == SHELL_PULSE && rd_u8(&r) == SHELL_MESSAGE_FORMAT) {
+    if (keeps_vms(wp) && rd_u8(&r) == SHELL_PULSE && rd_u8(&r) == SHELL_MESSAGE_FORMAT &&
+        !is_from_other_daemon(wp, node, r)) {
         (void)pulse_on_message(wp->pulse, node, &r);
     }
 }
