@@ -9,10 +9,10 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/process.h"
 #include "common/rc.h"
 #include "common/units.h"
@@ -173,19 +173,11 @@ static void format_first_words_of_command(const char *const *args, char *out, si
     }
 }
 
-static time_t now_s(void)
-{
-    struct timespec now;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    return now.tv_sec;
-}
-
 static int run_with_timeout(const char *const *args, int seconds, int stdout_fd, int *code, struct err *e)
 {
     char limit[16], command[256], said[STDERR_MAX];
     const char *bounded[ARGS_MAX + 1] = {"timeout", "-k1", limit};
-    time_t deadline = now_s() + seconds;
+    int64_t deadline_ms = monotonic_ms() + seconds * 1000LL;
     int status = 0, rc;
 
     (void)snprintf(limit, sizeof limit, "%d", seconds);
@@ -198,7 +190,7 @@ static int run_with_timeout(const char *const *args, int seconds, int stdout_fd,
     }
     if (WIFEXITED(status)) {
         *code = WEXITSTATUS(status);
-    } else if (now_s() > deadline) { /* timeout(1) kills itself together with the program */
+    } else if (monotonic_ms() > deadline_ms) { /* timeout(1) kills itself together with the program */
         *code = PROGRAM_TIMED_OUT;
     }
     if (*code == 0) {

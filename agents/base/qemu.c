@@ -569,28 +569,18 @@ static bool line_gives_reason(const char *line, size_t len, const char *reason)
 }
 
 /* Returns true if the log ends with libvirt's reason and QEMU's immediate response to the signal that
- * follows. Without that response, libvirtd may have died before it sent the signal, and the guest ran on. */
+ * follows. Without that response, libvirtd may have died before it sent the signal, and the guest ran on.
+ * If it died, the next libvirtd may have sent the signal. That one first logs "crashed" because it cannot
+ * reach the monitor, so it has not resumed the guest (S7). */
 static bool ends_with_reason_and_exit(const char *log, size_t left, const char *reason)
 {
     size_t exit_len, shut_len;
     const char *exit_line = take_last(log, &left, &exit_len), *shut_line = take_last(log, &left, &shut_len);
 
+    if (strcmp(reason, "crashed") != 0 && line_gives_reason(shut_line, shut_len, "crashed")) {
+        shut_line = take_last(log, &left, &shut_len);
+    }
     return line_has(exit_line, exit_len, "terminating on signal") &&
-           line_gives_reason(shut_line, shut_len, reason) &&
-           line_time(exit_line) - line_time(shut_line) <= SIGNAL_DELAY_S;
-}
-
-/* Returns true if libvirtd died between its reason and the signal, and the next one killed QEMU immediately.
- * That one logs "crashed" because it cannot reach the monitor, so it has not resumed the guest (S7). */
-static bool was_killed_by_next_libvirtd(const char *log, size_t left, const char *reason)
-{
-    size_t exit_len, crash_len, shut_len;
-    const char *exit_line = take_last(log, &left, &exit_len);
-    const char *crash_line = take_last(log, &left, &crash_len);
-    const char *shut_line = take_last(log, &left, &shut_len);
-
-    return line_has(exit_line, exit_len, "terminating on signal") &&
-           line_gives_reason(crash_line, crash_len, "crashed") &&
            line_gives_reason(shut_line, shut_len, reason) &&
            line_time(exit_line) - line_time(shut_line) <= SIGNAL_DELAY_S;
 }
@@ -602,7 +592,7 @@ bool ending_reason_is(const char *log, const char *reason)
     if (left > 0 && log[left - 1] == '\n') {
         left--;
     }
-    if (was_killed_by_next_libvirtd(log, left, reason)) {
+    if (ends_with_reason_and_exit(log, left, reason)) {
         return true;
     }
     while (left > 0) {

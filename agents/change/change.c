@@ -8,6 +8,7 @@
 #include "common/units.h"
 #include "domain/snapshot.h"
 #include "domain/xml_read.h"
+#include "vm/image_marks.h"
 #include "vm/images.h"
 #include "volume/imagelock.h"
 #include "volume/volume.h"
@@ -45,8 +46,11 @@ struct json_object *change_query_image(const struct qmp *q, const struct domain_
 int change_begin(struct change *c)
 {
     for (size_t i = 0; c->dom == NULL && i < c->d->n_disks; i++) {
-        if (disk_is_writable_image(&c->d->disks[i]) &&
-            imagelock_wait_until_unused(c->d->disks[i].source, c->e) != RC_OK) {
+        if (!disk_is_writable_image(&c->d->disks[i])) {
+            continue;
+        }
+        image_mark_wait_until_closed(c->d->disks[i].source);
+        if (imagelock_wait_until_unused(c->d->disks[i].source, c->e) != RC_OK) {
             return c->e->rc;
         }
     }

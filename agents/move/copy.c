@@ -347,19 +347,6 @@ static int lock_original_file(const struct copy_file *f, struct err *e)
     return got != 0 ? RC_OK : set_file_in_use_error(f->from, e);
 }
 
-/* A backup or replication of the stopped VM gives way to this operation. It removes its marker once it has
- * closed the image and restored its modification time. A killed one leaves the marker, so the lock decides.
- */
-static void wait_for_capture_to_close(const char *image)
-{
-    enum { WAIT_MS = 20000, POLL_MS = 100 };
-    long until = ocf_now_ms() + WAIT_MS;
-
-    while (image_mark_exists(image, IMAGE_OPEN_MARK) && ocf_now_ms() < until && !bounded_cancelled()) {
-        ocf_sleep_ms(POLL_MS);
-    }
-}
-
 /*
  * Opens and locks the originals, and checks that the volumes are mounted and that no copy exists yet.
  * names holds n paths in FROM, TO pairs. d is the VM's definition, which gives the image formats.
@@ -382,7 +369,7 @@ static int open_and_lock_original_files(struct copy_files *c, const char *const 
 
         *f = (struct copy_file){.from = path_pairs[2 * i], .to = path_pairs[2 * i + 1], .in = -1, .out = -1};
         f->bare = copy_needs_qemu_img_convert(f->from, f->to);
-        wait_for_capture_to_close(f->from);
+        image_mark_wait_until_closed(f->from);
         rc = open_original_file(f, e);
         rc = rc == RC_OK ? check_destination(f, e) : rc;
         c->pace.total += f->folder || f->bare ? 0 : copy_estimate_bytes_for_file(&f->st);

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/bounded.h"
 #include "base/files.h"
 #include "base/ocf.h"
 #include "base/program.h"
@@ -25,6 +26,8 @@
 #define REVERT_KEY "clusterd.revert" /* in the metadata of an RBD image */
 
 #define MARK_MAX       8192
+#define CLOSE_WAIT_MS  20000
+#define CLOSE_POLL_MS  100
 #define COMPARE_MS     10000 /* for all disks together */
 #define EMPTY_CLUSTERS 4 /* of a new qcow2 image: the header, two for reference counts, and the L1 table */
 
@@ -65,6 +68,15 @@ bool image_mark_exists(const char *image, const char *mark)
         build_mark_path(image, mark, path) ? files_open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC) : -1;
 
     return fd >= 0;
+}
+
+void image_mark_wait_until_closed(const char *image)
+{
+    long until = ocf_now_ms() + CLOSE_WAIT_MS;
+
+    while (image_mark_exists(image, IMAGE_OPEN_MARK) && ocf_now_ms() < until && !bounded_cancelled()) {
+        ocf_sleep_ms(CLOSE_POLL_MS);
+    }
 }
 
 int image_mark_remove(const char *image, const char *mark, struct err *e)

@@ -18,6 +18,10 @@
 /* Functions that return int return RC_OK, or set e. */
 
 bool image_mark_exists(const char *image, const char *mark);
+/* A backup or replication of a stopped VM gives way to an operation. It removes its marker once it has closed
+ * the image and restored its modification time. This waits up to 20 s for that. A killed backup leaves the
+ * marker, so the caller must still check the image's lock. */
+void image_mark_wait_until_closed(const char *image);
 int image_mark_remove(const char *image, const char *mark, struct err *e);
 /* Removes the marker files of all disks. */
 int image_marks_remove(const struct domain *d, const char *mark, struct err *e);
