@@ -23,11 +23,14 @@ static const struct {
 } lists[] = {{"bridges", "bridges"}, {"features", "CPU features"}, {"machines", "machine types"}};
 
 /* True for a validation warning that a rolling update normally causes: versions differ between the hosts,
- * or a reboot is still due because the operator did not allow it. */
+ * a reboot is still due because the operator did not allow it, or its load slows the storage or network. */
 static bool is_expected_warning(const char *topic, struct json_object *test)
 {
     static const char *const tests[] = {"distribution", "kernel", "corosync", "libvirt", "qemu", "reboot"};
 
+    if (json_object_get_boolean(get_json(test, "depends_on_load"))) {
+        return true;
+    }
     for (size_t i = 0; i < sizeof tests / sizeof *tests; i++) {
         if (strcmp(topic, "system") == 0 && strcmp(get_text(test, "test"), tests[i]) == 0) {
             return strcmp(get_text(test, "result"), "warning") == 0;

@@ -152,6 +152,11 @@ void findings_set_last_test_title(struct findings *f, const char *title)
     put_sanitized_text(last_element(f->tests), "title", title);
 }
 
+void findings_mark_last_test_as_load_dependent(struct findings *f)
+{
+    put_json(last_element(f->tests), "depends_on_load", json_object_new_boolean(true));
+}
+
 static enum verdict verdict_of(struct json_object *test)
 {
     const char *result = get_text(test, "result");

@@ -35,6 +35,9 @@ void findings_add(struct findings *f, enum verdict verdict, const char *host, co
     __attribute__((format(printf, 6, 7)));
 /* Replaces the title of the test that was added last. */
 void findings_set_last_test_title(struct findings *f, const char *title);
+/* Adds "depends_on_load" to the last test. Such a warning does not stop a rolling update or a drill, whose
+ * migrations and storage recovery can cause it. */
+void findings_mark_last_test_as_load_dependent(struct findings *f);
 /* Sanitizes untrusted text into one line that is safe for JSON, XML and terminals. The caller owns the
  * result, which is NULL if `text` is NULL. */
 struct json_object *findings_sanitized_json_string(const char *text);

@@ -78,6 +78,7 @@ static void add_network_findings(struct network_summary *s, const char *network,
         findings_add(f, WARNING, NULL, network,
                      "connect the cluster's hosts to a dedicated low-latency local network",
                      "high latency: %s", listing_text(&s->slow));
+        findings_mark_last_test_as_load_dependent(f);
     }
     if (s->unreached.n + s->cut.n + s->lossy.n + s->slow.n == 0) {
         findings_add(f, PASSED, NULL, network, NULL,

@@ -108,6 +108,7 @@ static bool check_mount_write_test(const char *host, const char *test_name, stru
         findings_add(f, WARNING, host, test_name, "check the load on the storage and on its network",
                      "a synchronous write takes %.0f ms (at worst %.0f ms), so write-heavy VMs will be slow",
                      (double)us / 1000, (double)worst / 1000);
+        findings_mark_last_test_as_load_dependent(f);
         return false;
     }
     return true;
