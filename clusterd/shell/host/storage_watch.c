@@ -12,7 +12,7 @@
 #define TIMEOUT_MS 90000
 
 /* A change of one of these makes a check due immediately. */
-enum circumstance { USES_CEPH = 1, IN_UPDATE = 2, SETS_NOOUT = 4, CLEARS_NOOUT = 8 };
+enum circumstance { USES_CEPH = 1, IN_UPDATE = 2, SETS_NOOUT = 4, CLEARS_NOOUT = 8, IS_DEGRADED = 16 };
 
 static bool uses_ceph(const struct state *s, uint32_t node)
 {
@@ -32,6 +32,9 @@ static unsigned read_circumstances(const struct state *s, const struct node *sel
 
     if (s->rolling.node == self->id && rolling_running_op(s) != NULL) {
         bits |= IN_UPDATE;
+    }
+    if (self->storage.report.serves != 0 && storage_first_reporter(s, STORAGE_DEGRADED) != NULL) {
+        bits |= IS_DEGRADED; /* another host's fault changes whether the storage can lose this one */
     }
     if (self->storage.owns_noout) { /* N10: any other flag belongs to an administrator */
         bits |= storage_gate_wants_noout(s, self) ? SETS_NOOUT : CLEARS_NOOUT;
