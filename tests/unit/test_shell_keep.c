@@ -317,6 +317,33 @@ static struct journal_witness_note own_note(struct kit *k)
     return k->sh->replica.j->wit.note;
 }
 
+/* A stale witness can keep returning a header that the node's previous daemon wrote. */
+static void a_note_of_a_previous_daemon_does_not_displace_current_heartbeats(void **state)
+{
+    struct buf note = BUF_INIT;
+    struct wit_head *header;
+    struct kit k;
+
+    (void)state;
+    start_isolated(&k);
+    receive_heartbeats(&k);
+    buf_u8(&note, 0);
+    pulse_write_header(&note, 62, 900, false, 0);
+    k.sh->replica.j->wit.peer = calloc(WIT_NODES + 1, sizeof(struct wit_peer));
+    header = &k.sh->replica.j->wit.peer[2].head;
+    *header = (struct wit_head){.node = 2, .beat = 1, .note.len = note.len};
+    memcpy(header->note.data, note.data, note.len);
+    (void)own_note(&k);
+    assert_int_equal(k.sh->pulse.heard[2].session, 72);
+
+    kit_pass(&k, 1000); /* corosync delivers nothing more, so the note may be from a newer daemon */
+    header->beat++;
+    (void)own_note(&k);
+    assert_int_equal(k.sh->pulse.heard[2].session, 62);
+    buf_fini(&note);
+    kit_close(&k);
+}
+
 /* Its journal might have been restored from a backup. */
 static void a_voter_that_has_not_joined_since_its_boot_does_not_answer_on_the_witness(void **state)
 {
@@ -520,6 +547,7 @@ int main(void)
         cmocka_unit_test(an_answer_to_an_earlier_daemon_does_not_count),
         cmocka_unit_test(only_a_majority_with_the_same_voters_renews_the_lease),
         cmocka_unit_test(a_stored_entry_silences_a_voter_only_for_the_node_that_it_declares_lost),
+        cmocka_unit_test(a_note_of_a_previous_daemon_does_not_displace_current_heartbeats),
         cmocka_unit_test(a_voter_that_has_not_joined_since_its_boot_does_not_answer_on_the_witness),
         cmocka_unit_test(a_restarted_daemon_renews_the_watchdog_lease),
         cmocka_unit_test(after_an_outage_a_node_is_awaited_until_its_port_has_settled),
