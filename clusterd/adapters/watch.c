@@ -13,6 +13,7 @@
 #define WATCH_COALESCE_MS 50
 #define WATCH_RETRY_MS    5000
 #define WATCH_ABOVE_MAX   4
+#define MODIFY_JOB "<job type='modify' async='none'/>"
 /* Files come and go by rename; a close after writing is a state rewritten in place. */
 #define WATCH_EVENTS (IN_CREATE | IN_DELETE | IN_MOVED_TO | IN_MOVED_FROM | IN_CLOSE_WRITE | IN_ONLYDIR)
 
@@ -22,18 +23,74 @@ struct watch {
     unsigned aboves;
     void (*look)(void *ctx);
     void *ctx;
-    int fd;
+    int fd, dir_watch;
+    GHashTable *rewritten; /* the names of the status files that have changed since the timer began */
+    GHashTable *checksums; /* of the status files' contents at their last change, by name */
+    bool has_other_change;
     guint source, timer, retry;
     bool said;
 };
+
+/* Returns NULL if the file is gone. libvirt records a job in it for each QMP command that it passes on, and a
+ * backup sends dozens a second. That line is left out. */
+static char *checksum_status_file(const struct watch *w, const char *name)
+{
+    g_autofree char *path = g_build_filename(w->dir, name, NULL);
+    g_autofree char *text = NULL;
+    char *job, *line;
+
+    if (!g_file_get_contents(path, &text, NULL, NULL)) {
+        return NULL;
+    }
+    job = strstr(text, MODIFY_JOB);
+    if (job != NULL) {
+        for (line = job; line > text && g_ascii_isspace(line[-1]); line--) {
+        }
+        memmove(line, job + strlen(MODIFY_JOB), strlen(job + strlen(MODIFY_JOB)) + 1);
+    }
+    return g_compute_checksum_for_string(G_CHECKSUM_SHA1, text, -1);
+}
+
+static void compare_status_file(gpointer name, gpointer unused, gpointer ctx)
+{
+    struct watch *w = ctx;
+    char *checksum = checksum_status_file(w, name);
+
+    (void)unused;
+    if (checksum == NULL || g_strcmp0(checksum, g_hash_table_lookup(w->checksums, name)) != 0) {
+        w->has_other_change = true;
+    }
+    if (checksum == NULL) {
+        (void)g_hash_table_remove(w->checksums, name);
+    } else {
+        (void)g_hash_table_replace(w->checksums, g_strdup(name), checksum);
+    }
+}
 
 static gboolean on_timer(gpointer ctx)
 {
     struct watch *w = ctx;
 
     w->timer = 0;
-    w->look(w->ctx);
+    g_hash_table_foreach(w->rewritten, compare_status_file, w);
+    g_hash_table_remove_all(w->rewritten);
+    if (w->has_other_change) {
+        w->has_other_change = false;
+        w->look(w->ctx);
+    }
     return G_SOURCE_REMOVE;
+}
+
+/* libvirt writes NAME.xml.new, and renames it to NAME.xml. */
+static void record_change(struct watch *w, const struct inotify_event *e)
+{
+    const char *name = e->wd == w->dir_watch && e->len > 0 ? e->name : "";
+
+    if (g_str_has_suffix(name, ".xml")) {
+        (void)g_hash_table_add(w->rewritten, g_strdup(name));
+    } else if (!g_str_has_suffix(name, ".xml.new")) {
+        w->has_other_change = true;
+    }
 }
 
 static gboolean on_retry(gpointer ctx);
@@ -67,7 +124,8 @@ static void begin_all_below(struct watch *w)
 static void begin(struct watch *w)
 {
     begin_all_below(w);
-    if (inotify_add_watch(w->fd, w->dir, WATCH_EVENTS) < 0) {
+    w->dir_watch = inotify_add_watch(w->fd, w->dir, WATCH_EVENTS);
+    if (w->dir_watch < 0) {
         if (!w->said) {
             log_info("cannot watch '%s' (%s); until that works, VM state changes are detected only by "
                      "periodic checks",
@@ -77,6 +135,7 @@ static void begin(struct watch *w)
         w->retry = g_timeout_add(WATCH_RETRY_MS, on_retry, w);
     } else {
         w->said = false;
+        w->has_other_change = true;
         if (!w->timer) {
             w->timer = g_timeout_add(WATCH_COALESCE_MS, on_timer, w);
         }
@@ -106,6 +165,7 @@ static gboolean on_events(gint fd, GIOCondition cond, gpointer ctx)
         if ((e->mask & IN_IGNORED) && !w->retry) {
             w->retry = g_timeout_add(WATCH_COALESCE_MS, on_retry, w); /* the folder is gone */
         }
+        record_change(w, e);
         folders = folders || (e->mask & (IN_CREATE | IN_ISDIR)) == (IN_CREATE | IN_ISDIR);
         at += (ssize_t)(sizeof *e + e->len);
     }
@@ -125,6 +185,8 @@ struct watch *watch_new(const char *dir, void (*look)(void *ctx), void *ctx)
     w->dir = g_strdup(dir);
     w->look = look;
     w->ctx = ctx;
+    w->rewritten = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
+    w->checksums = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
     w->fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
     if (w->fd < 0) {
         log_warning("cannot initialize inotify: %s; VM state changes are detected only by periodic checks",
@@ -163,6 +225,8 @@ void watch_free(struct watch *w)
     for (unsigned i = 0; i < w->aboves; i++) {
         g_free(w->above[i]);
     }
+    g_hash_table_destroy(w->rewritten);
+    g_hash_table_destroy(w->checksums);
     g_free(w->dir);
     g_free(w);
 }

@@ -12,8 +12,9 @@
 
 struct watch;
 
-/* Calls look() at most once in 50 ms while there are changes. A folder that does not exist (libvirt was never
- * started) is looked for every few seconds. */
+/* Calls look() at most once in 50 ms while there are changes. Rewriting a status file with the same contents
+ * is not a change. A folder that does not exist (libvirt was never started) is looked for every few seconds.
+ */
 struct watch *watch_new(const char *dir, void (*look)(void *ctx), void *ctx);
 /* The same for the folders in `dir`, each with its files, as libvirt keeps a VM's snapshots. None need exist.
  */

@@ -327,6 +327,7 @@ static void a_note_of_a_previous_daemon_does_not_displace_current_heartbeats(voi
     (void)state;
     start_isolated(&k);
     receive_heartbeats(&k);
+    k.sh->presence.peer[2].heard_ms = k.sh->base.now;
     buf_u8(&note, 0);
     pulse_write_header(&note, 62, 900, false, 0);
     k.sh->replica.j->wit.peer = calloc(WIT_NODES + 1, sizeof(struct wit_peer));

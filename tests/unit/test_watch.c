@@ -97,6 +97,41 @@ static void changes_are_seen(void **state)
     assert_int_equal(rmdir(dir), 0);
 }
 
+static void rewrite_status(const char *dir, const char *state, const char *job)
+{
+    g_autofree char *path = g_build_filename(dir, "web1.xml", NULL), *next = g_strconcat(path, ".new", NULL);
+    FILE *file = fopen(next, "w");
+
+    fprintf(file, "<domstatus state='%s'>%s\n  <domain/>\n</domstatus>\n", state, job);
+    assert_int_equal(fclose(file) + rename(next, path), 0);
+}
+
+static void a_qmp_command_is_not_a_change(void **state)
+{
+    char dir[] = "/tmp/test_watch.XXXXXX";
+    struct watch *w;
+
+    (void)state;
+    assert_non_null(mkdtemp(dir));
+    w = watch_new(dir, on_look, NULL);
+    rewrite_status(dir, "running", "");
+    (void)wait_for(looks + 99, 300);
+    looks = 0;
+    rewrite_status(dir, "running", "\n  <job type='modify' async='none'/>");
+    (void)wait_for(1, 200);
+    rewrite_status(dir, "running", "");
+    (void)wait_for(1, 200);
+    assert_int_equal(looks, 0);
+    rewrite_status(dir, "running", "\n  <job type='none' async='migration out'/>");
+    (void)wait_for(1, 2000);
+    rewrite_status(dir, "paused", "");
+    (void)wait_for(2, 2000);
+    assert_int_equal(looks, 2);
+    watch_free(w);
+    remove_file(dir, "web1.xml");
+    assert_int_equal(rmdir(dir), 0);
+}
+
 /* libvirt keeps a VM's snapshots in SNAPSHOTS/VM/, which comes with the first one. */
 static void folders_below_are_seen(void **state)
 {
@@ -134,6 +169,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(folders_below_are_seen),
         cmocka_unit_test(changes_are_seen),
+        cmocka_unit_test(a_qmp_command_is_not_a_change),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

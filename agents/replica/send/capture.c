@@ -452,8 +452,8 @@ int capture_clean_up_leftovers(struct capture *c, struct err *e)
 #define READS    4 /* in flight, so that the storage is not idle while a reply is processed */
 #define LOOK_MS  50
 #define EXTENTS  4096
-/* QEMU is asked less often, because libvirt rewrites the VM's status file for each command, and clusterd then
- * probes its VMs. Only a migration that was begun outside the cluster does not hold the VM's lock. */
+/* QEMU is asked less often, because libvirt rewrites the VM's status file for each command. Only a migration
+ * that was begun outside the cluster does not hold the VM's lock. */
 #define QUERY_MIGRATE_MS 500
 
 struct extent {
