@@ -13,7 +13,7 @@
 #define WATCH_COALESCE_MS 50
 #define WATCH_RETRY_MS    5000
 #define WATCH_ABOVE_MAX   4
-#define MODIFY_JOB "<job type='modify' async='none'/>"
+#define MODIFY_JOB        "<job type='modify' async='none'/>"
 /* Files come and go by rename; a close after writing is a state rewritten in place. */
 #define WATCH_EVENTS (IN_CREATE | IN_DELETE | IN_MOVED_TO | IN_MOVED_FROM | IN_CLOSE_WRITE | IN_ONLYDIR)
 
