@@ -595,6 +595,23 @@ static bool fail_if_vm_had_to_restart(struct decide *d, const struct op *o, stru
     return false;
 }
 
+/* Returns the operation's target node, or 0 if none has been chosen. Reassigning stopped VMs does not record
+ * the target, so it is the node that has all of them. Choosing again could move them back and forth. */
+static uint32_t chosen_group_target(const struct op *o, struct vm *const *group, unsigned n)
+{
+    uint32_t node = n > 0 ? vm_current_or_assigned_node(group[0]) : 0;
+
+    if (o->to != 0) {
+        return o->to;
+    }
+    for (unsigned i = 0; i < n; i++) {
+        if (group[i]->claims != 0 || group[i]->owner != node) {
+            return 0;
+        }
+    }
+    return node != o->from ? node : 0;
+}
+
 static void decide_group_migration_step(struct decide *d, const struct op *o)
 {
     struct vm *group[RULE_VMS_MAX];
@@ -603,7 +620,7 @@ static void decide_group_migration_step(struct decide *d, const struct op *o)
     char why[TEXT_SIZE], reason[TEXT_SIZE];
     const char *trouble = NULL;
     const struct vm *stuck;
-    uint32_t to = o->to;
+    uint32_t to = chosen_group_target(o, group, n);
 
     for (unsigned i = 0; i < n; i++) {
         if (vm_is_busy(d, group[i])) {
