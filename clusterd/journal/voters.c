@@ -524,6 +524,16 @@ int jvoters_add(struct journal *j, uint32_t node)
     return voters_propose(j, &next);
 }
 
+/* A12: only members write to the witness. A coordinator that removes itself could not use the witness's vote,
+ * so nothing would be committed, and no lease renewed, until another node is elected. */
+static bool needs_witness_to_commit(struct journal *j, const struct journal_members *m)
+{
+    const struct journal_member *witness = jvoters_find(m, JOURNAL_WITNESS_ID);
+    unsigned live = live_votes(j, m), majority = jvoters_majority(m);
+
+    return witness != NULL && is_live(j, witness) && live >= majority && live - witness->votes < majority;
+}
+
 int jvoters_remove(struct journal *j, uint32_t node)
 {
     struct journal_members next = j->members;
@@ -540,6 +550,10 @@ int jvoters_remove(struct journal *j, uint32_t node)
     at = (size_t)(m - j->members.v);
     memmove(&next.v[at], &next.v[at + 1], (next.n - at - 1) * sizeof next.v[0]);
     next.n--;
+    if (node == j->config.node && needs_witness_to_commit(j, &next)) {
+        jrepl_resign(j, true, "this node is being removed, so another node takes over as coordinator");
+        return RC_BUSY;
+    }
     return voters_propose(j, &next);
 }
 

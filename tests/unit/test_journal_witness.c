@@ -243,6 +243,20 @@ static void a12_a_removal_taken_from_the_witness_is_in_force(void **unused)
     end(&one);
 }
 
+/* Node 2 and the witness would have to commit node 1's removal, but only a member writes to the witness. */
+static void a12_a_coordinator_hands_over_before_its_own_removal(void **unused)
+{
+    struct bench one, two;
+
+    (void)unused;
+    begin_both_nodes(&one, &two);
+    assert_int_equal(kit_change(&one.k, JOURNAL_EV_MEMBER_REMOVE, 1), RC_BUSY);
+    assert_false(journal_is_coordinator(one.k.j));
+    assert_non_null(kit_member(&one.k, 1));
+    kit_end(&two.k);
+    end(&one);
+}
+
 /* Opens the disk, and returns whether the node commits in a term of its own with only the witness. */
 static bool is_elected_alone(struct bench *b)
 {
@@ -493,6 +507,7 @@ int main(void)
         cmocka_unit_test(a12_a_failed_batch_is_not_overwritten),
         cmocka_unit_test(a12_the_losing_side_reports_that_it_lacks_the_witness_vote),
         cmocka_unit_test(a12_a_removal_taken_from_the_witness_is_in_force),
+        cmocka_unit_test(a12_a_coordinator_hands_over_before_its_own_removal),
         cmocka_unit_test(a12_an_uncommitted_removal_hides_no_header),
         cmocka_unit_test(a12_all_headers_of_a_large_witness_count),
         cmocka_unit_test(a12_a_replaced_coordinator_commits_nothing),
