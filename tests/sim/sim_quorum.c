@@ -150,9 +150,13 @@ static void note_served(struct host *h)
 /* W1, D7: a ring is not enough for a timed host. A heartbeat and its answer take up to four messages. */
 static void check_needed_if_timed(const struct host *h, int vm)
 {
-    uint64_t since = h->lease.answerable_at;
+    uint64_t since = h->lease.answerable_at, round_trip = 4 * net_delay_us(since);
+    uint64_t timeout = local_state_last_known(&h->sh->replica)->opt.no_quorum_timeout_ms * MS;
 
-    if (since != 0 && sim.now > since + SERVED_US + 4 * net_delay_us(since)) {
+    if (round_trip > timeout / 2 + SECOND) {
+        return; /* every answer arrives after the lease that it would renew has ended */
+    }
+    if (since != 0 && sim.now > since + SERVED_US + round_trip) {
         fail("W1: %s stops %s without need: a coordinator could answer it for %llu ms", h->name,
              sim.vm[vm].name, (unsigned long long)((sim.now - since) / MS));
     }
