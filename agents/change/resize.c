@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/bounded.h"
 #include "common/json_access.h"
 #include "common/units.h"
 #include "disk/image_set.h"
@@ -22,6 +23,7 @@ struct resize {
     const struct target_driver *driver;
     bool is_file, is_logical_volume;
     uint64_t old_size, new_size;
+    uint64_t old_volume_size; /* of a logical volume */
 };
 
 static int read_size(struct resize *r)
@@ -32,6 +34,7 @@ static int read_size(struct resize *r)
     /* A directory of LUNs has paths of the same form, but LVM does not know them. */
     r->is_logical_volume = lvm_is_volume_path(r->disk->source) &&
                            lvm_volume_get_size(r->disk->source, &bytes, NULL) == RC_OK && bytes > 0;
+    r->old_volume_size = bytes;
     if (r->c->dom != NULL) {
         if (virDomainGetBlockInfo(r->c->dom, r->disk->target, &info, 0) < 0) {
             return err_set(r->c->e, RC_FAILED, "cannot get the size of disk %s: %s", r->disk->target,
@@ -78,12 +81,31 @@ static int check_space(const struct resize *r)
                : RC_OK;
 }
 
-/* A logical volume grows by whole extents, and the guest gets all of it. */
+static int report_clearing_progress(uint64_t done, uint64_t total, struct err *e)
+{
+    ocf_say("progress: %.3f", (double)done / (double)total);
+    return done < total && bounded_cancelled()
+               ? err_set(e, RC_FAILED, "the disk has grown, but clearing its new space was cancelled")
+               : RC_OK;
+}
+
+/* A logical volume grows by whole extents, and the guest gets all of it. Only what this call has added is
+ * cleared, because the guest cannot have written there. */
 static int grow_logical_volume(struct resize *r)
 {
-    int rc = r->driver->grow(r->disk->source, r->new_size, r->c->e);
+    const char *path = r->disk->source;
+    struct err *e = r->c->e;
+    bool was_activated;
+    int rc;
 
-    return rc == RC_OK ? lvm_volume_get_size(r->disk->source, &r->new_size, r->c->e) : rc;
+    if (r->driver->grow(path, r->new_size, e) != RC_OK ||
+        lvm_volume_get_size(path, &r->new_size, e) != RC_OK ||
+        target_activate_logical_volume(path, &was_activated, e) != RC_OK) {
+        return e->rc;
+    }
+    rc = lvm_volume_clear(path, r->old_volume_size, report_clearing_progress, e);
+    target_deactivate_logical_volume(path, was_activated);
+    return rc;
 }
 
 /* QEMU refuses to resize an image with a bitmap that a crash has left inconsistent, and thus useless. */

@@ -25,7 +25,6 @@
 
 #define SECTOR     512
 #define MIB        (UINT64_C(1) << 20)
-#define ZERO_STEP  (256 * MIB)
 #define COPY_STEP  (16 * MIB)
 #define SMALL_FILE MIB /* the space to allow for a qcow2 header or a cloud-init image */
 
@@ -231,27 +230,20 @@ static int copy_file(const struct new_disk *d, struct err *e)
 
 /* ---- devices ---- */
 
-/* A new logical volume holds the data of deleted ones, which its guest must not see. */
+static int show_clearing_progress(uint64_t done, uint64_t total, struct err *e)
+{
+    progress_show((double)done / (double)total);
+    return progress_check(e);
+}
+
 static int zero_rest_of_logical_volume(const struct new_disk *d, struct err *e)
 {
-    AUTO_CLOSE int fd = open(d->path, O_WRONLY | O_CLOEXEC);
     const uint64_t from = d->source_size / MIB * MIB;
-    uint64_t size = 0;
-    int rc = RC_OK;
 
-    if (fd < 0 || ioctl(fd, BLKGETSIZE64, &size) < 0) {
-        return fail_io("open", d->path, e);
+    if (d->size > from + LVM_CLEAR_STEP) {
+        progress_begin_step("clearing disk %s (%s)", d->target, size_text(d->size - from).text);
     }
-    if (size > from + ZERO_STEP) {
-        progress_begin_step("clearing disk %s (%s)", d->target, size_text(size - from).text);
-    }
-    for (uint64_t at = from; at < size && rc == RC_OK; at += ZERO_STEP) {
-        uint64_t range[2] = {at, size - at < ZERO_STEP ? size - at : ZERO_STEP};
-
-        progress_show((double)(at - from) / (double)(size - from));
-        rc = ioctl(fd, BLKZEROOUT, range) == 0 ? progress_check(e) : fail_io("write", d->path, e);
-    }
-    return rc;
+    return lvm_volume_clear(d->path, from, show_clearing_progress, e);
 }
 
 static int allocate_device(struct new_disk *d, const char *vm_uuid, struct err *e)

@@ -1,10 +1,14 @@
 #include "volume/lvm.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <linux/fs.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 
 #include "base/program.h"
@@ -322,6 +326,27 @@ int lvm_volume_grow(const char *path, uint64_t bytes, struct err *e)
     }
     split_volume_path(path, group, &name);
     return program_run(strcmp(lvm_group_activation_mode(group), "sy") == 0 ? shared : plain, e);
+}
+
+int lvm_volume_clear(const char *path, uint64_t from,
+                     int (*on_step)(uint64_t done, uint64_t total, struct err *e), struct err *e)
+{
+    AUTO_CLOSE int fd = open(path, O_WRONLY | O_CLOEXEC);
+    uint64_t size = 0;
+    int rc = RC_OK;
+
+    if (fd < 0 || ioctl(fd, BLKGETSIZE64, &size) < 0) {
+        return err_set(e, RC_IO, "cannot open '%s': %s", path, strerror(errno));
+    }
+    for (uint64_t at = from; at < size && rc == RC_OK; at += LVM_CLEAR_STEP) {
+        uint64_t range[2] = {at, size - at < LVM_CLEAR_STEP ? size - at : LVM_CLEAR_STEP};
+
+        if (ioctl(fd, BLKZEROOUT, range) < 0) {
+            return err_set(e, RC_IO, "cannot write '%s': %s", path, strerror(errno));
+        }
+        rc = on_step(at + range[1] - from, size - from, e);
+    }
+    return rc;
 }
 
 /* Finds out whether the logical volume exists, has this VM's tag, and is open. */

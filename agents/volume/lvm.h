@@ -64,6 +64,11 @@ int lvm_check_space_for_volume(const char *path, uint64_t bytes, struct err *e);
 int lvm_volume_get_size(const char *path, uint64_t *bytes, struct err *e);
 /* Enlarges a logical volume to `bytes`, rounded up to whole extents, unless it is large enough. */
 int lvm_volume_grow(const char *path, uint64_t bytes, struct err *e);
+/* Zeroes an active logical volume from the offset `from` to its end. New extents hold the data of deleted
+ * volumes, which a guest must not see. An error from `on_step` stops the work. */
+#define LVM_CLEAR_STEP (UINT64_C(256) << 20)
+int lvm_volume_clear(const char *path, uint64_t from,
+                     int (*on_step)(uint64_t done, uint64_t total, struct err *e), struct err *e);
 /* Removes a logical volume. Returns RC_OK also if it does not exist, RC_REFUSED if it was not created for
  * this VM, or RC_BUSY if it is open on this host. */
 int lvm_volume_remove(const char *path, const char *vm_uuid, struct err *e);

@@ -243,7 +243,7 @@ def snapshot_and_revert(vm):
 
 def resize(vm):
     command(vm, "vm", "disk", "resize", vm.name, "vda", "+2M")
-    vm.contents["vda"] += bytes(2 << 20)
+    vm.contents["vda"] += bytes(-(-(2 << 20) // vm.extent) * vm.extent)
 
 
 def add_disk(vm):
@@ -256,7 +256,7 @@ def add_disk(vm):
     text = re.sub(f"<target dev=.{target}. bus=.virtio./>", rf"\g<0><alias name='ua-{target}'/>", vm.definition())
     vm.host.file("/run/edit.xml").write_text(text, "utf-8")
     command(vm, "vm", "edit", vm.name, "--file", "/run/edit.xml", dry_run=False)
-    vm.contents[target] = bytearray(6 << 20)
+    vm.contents[target] = bytearray(-(-(6 << 20) // vm.extent) * vm.extent)
     vm.writable.append(target)
 
 

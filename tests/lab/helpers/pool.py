@@ -51,7 +51,9 @@ class Pool(San):
 
     def __exit__(self, *error):
         for path in self.pool.glob("lv/*"):
-            run("losetup", "--detach", json.loads(path.read_text(encoding="ascii"))["device"], check=False)
+            device = json.loads(path.read_text(encoding="ascii"))["device"]
+            pathlib.Path(device).chmod(0o660)
+            run("losetup", "--detach", device, check=False)
         violated = (self.pool / "violated").exists()
         shutil.rmtree(self.pool)
         super().__exit__(*error)

@@ -102,6 +102,7 @@ class Vm:
         self.xml = {"loader": f"<loader type='rom'>{FIRMWARE}/halt.rom</loader>", "os": "", "top": "", "devices": ""}
         self.contents = {}  # target: the bytes that the guest must see
         self.writable = []  # targets
+        self.extent = 1  # the sizes of its disks are multiples of this
         self.media = {}  # target: path
         self.foreign = {}  # path: contents of a file that is not this VM's alone, and must never change
         self.boot_files = []  # paths
@@ -386,7 +387,8 @@ def created(vm, cloned=False, default_volume=None):
     vm.ctl("vm", "edit", vm.name, "--file", "/run/new.xml")
     seen = vm.show()
     if default_volume == "lvm":
-        data = data.ljust(8 * MIB, b"\0")  # whole extents
+        vm.extent = 4 * MIB
+        data = data.ljust(2 * vm.extent, b"\0")
     vm.exists, vm.uuid, vm.writable = True, seen["uuid"], ["vda"]
     vm.contents = {"vda": bytearray(data), "vdb": vm.host.file(seen["disks"][1]).read_bytes()}
 
