@@ -12,7 +12,7 @@ noinst_LIBRARIES += libagents.a
 libagents_a_SOURCES = clusterd/common/process.c clusterd/common/progress_line.c
 libagents_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS) $(VIRT_CFLAGS) $(XXHASH_CFLAGS) -pthread
 
-agents_VirtualMachine_SOURCES = agents/VirtualMachine.c
+agents_VirtualMachine_SOURCES = agents/VirtualMachine.c agents/details.c
 agents_VirtualMachine_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS) $(VIRT_CFLAGS) $(NBD_CFLAGS) -pthread
 agents_VirtualMachine_LDADD = libagents.a libjson.a libdomain.a libcommon.a $(JSON_LIBS) $(XML_LIBS) $(VIRT_LIBS) -lvirt-qemu $(XXHASH_LIBS) $(NBD_LIBS)
 

@@ -19,6 +19,7 @@ static const struct ocf_param params[] = {VM_AGENT_PARAMS(OCF_PARAM, OCF_PARAM) 
     X(checks)                                                                                                \
     X(guests)                                                                                                \
     X(load)                                                                                                  \
+    X(details)                                                                                               \
     X(processors)                                                                                            \
     X(resume)                                                                                                \
     X(adopt)                                                                                                 \

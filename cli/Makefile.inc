@@ -16,6 +16,7 @@ libcli_a_SOURCES = \
 	cli/cmd/cluster.c \
 	cli/cmd/commands.c \
 	cli/cmd/config.c \
+	cli/cmd/device_edit.c cli/cmd/device_edit.h \
 	cli/cmd/events.c \
 	cli/cmd/explain.c \
 	cli/cmd/failover.c \
@@ -42,13 +43,17 @@ libcli_a_SOURCES = \
 	cli/cmd/trial.c \
 	cli/cmd/drill.c \
 	cli/cmd/update.c \
+	cli/cmd/upload.c \
 	cli/cmd/validate.c \
+	cli/cmd/vlan.c \
 	cli/cmd/vm.c \
 	cli/cmd/vm_add.c \
 	cli/cmd/vm_clone.c \
 	cli/cmd/vm_console.c \
 	cli/cmd/vm_create.c \
 	cli/cmd/vm_device.c \
+	cli/cmd/vm_device_settings.c \
+	cli/cmd/vm_rename.c \
 	cli/cmd/vm_edit.c cli/cmd/vm_edit.h \
 	cli/cmd/vm_import.c \
 	cli/cmd/vm_screen.c \
@@ -119,6 +124,7 @@ libcli_a_SOURCES = \
 	cli/request/permission.c cli/request/permission.h \
 	cli/request/progress.c cli/request/progress.h \
 	cli/request/query.c cli/request/query.h \
+	cli/request/tags.c cli/request/tags.h \
 	cli/request/timestamp.c cli/request/timestamp.h \
 	cli/request/value.c cli/request/value.h \
 	cli/request/wait.c cli/request/wait.h \
@@ -170,6 +176,7 @@ libcli_a_SOURCES = \
 	cli/view/plan_text.c cli/view/plan_text.h \
 	cli/view/drill_report.c cli/view/drill_report.h \
 	cli/view/update_text.c cli/view/update_text.h \
+	cli/vm/choices.c cli/vm/choices.h \
 	cli/vm/clone.c cli/vm/clone.h \
 	cli/vm/creation.c cli/vm/creation.h cli/vm/creation_follow.c \
 	cli/vm/restore.c cli/vm/restore.h \

@@ -12,6 +12,7 @@ libcommon_a_SOURCES = \
 	clusterd/common/disk_set.c clusterd/common/disk_set.h \
 	clusterd/common/err.c clusterd/common/err.h \
 	clusterd/common/hash.c clusterd/common/hash.h \
+	clusterd/common/free_space.h \
 	clusterd/common/ipc.h \
 	clusterd/common/name.c clusterd/common/name.h \
 	clusterd/common/net_disk.c clusterd/common/net_disk.h \

@@ -60,12 +60,6 @@ static int apply_entries(struct state *s, const struct journal_load *load, struc
     return rc == 0 && secrets->failed ? err_set(err, RC_NO_MEMORY, "out of memory") : rc;
 }
 
-static struct json_object *put_list(struct json_object *o, const char *key)
-{
-    put_json(o, key, json_object_new_array());
-    return get_json(o, key);
-}
-
 static struct json_object *configuration_to_json(const struct view *v)
 {
     struct json_object *o = json_object_new_object();
@@ -77,6 +71,7 @@ static struct json_object *configuration_to_json(const struct view *v)
     put_json(o, "nodes", view_nodes(v));
     put_json(o, "volumes", view_volumes(v));
     put_json(o, "networks", view_networks(v));
+    put_json(o, "vlans", view_vlans(v));
     put_json(o, "sites", view_sites(v));
     put_json(o, "roles", view_roles(v));
     put_json(o, "options", view_options(v));

@@ -434,7 +434,8 @@ static int make_shell(struct daemon *d, struct err *err)
                              .migration_uri = d->conf.migration_uri,
                              .volume_dir = d->volume_dir,
                              .agent_lock_dir = d->lock_dir,
-                             .libvirt_run_dir = d->conf.libvirt_run_dir};
+                             .libvirt_run_dir = d->conf.libvirt_run_dir,
+                             .reports_vm_details = true};
     struct journal_load load;
     int rc;
 

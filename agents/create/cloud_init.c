@@ -89,7 +89,7 @@ int cloud_init_write_image(struct json_object *request, const char *path, struct
 {
     const char *environment = get_text(request, "ovf_environment");
     const char *label = environment != NULL ? "OVF ENV" : "cidata";
-    char dir[] = TEMPORARY, meta[PATH_MAX], user[PATH_MAX];
+    char dir[] = TEMPORARY, meta[PATH_MAX], user[PATH_MAX], network[PATH_MAX];
     const char *const args[] = {"xorriso", "-no_rc", "-as", "mkisofs", "-quiet", "-V", label,
                                 "-J",      "-R",     "-o",  path,      dir,      NULL};
     const char *source = get_text(request, "source");
@@ -100,15 +100,20 @@ int cloud_init_write_image(struct json_object *request, const char *path, struct
     }
     (void)snprintf(meta, sizeof meta, "%s/%s", dir, environment != NULL ? "ovf-env.xml" : "meta-data");
     (void)snprintf(user, sizeof user, "%s/user-data", dir);
+    (void)snprintf(network, sizeof network, "%s/network-config", dir);
     rc = write_text(meta, environment != NULL ? environment : get_text(request, "meta_data"), e);
     if (rc == RC_OK && environment == NULL) {
         rc = source != NULL ? extract_user_data(request, user, e)
                             : write_text(user, get_text(request, "user_data"), e);
     }
+    if (rc == RC_OK && get_text(request, "network_config") != NULL) {
+        rc = write_text(network, get_text(request, "network_config"), e);
+    }
     rc = rc == RC_OK ? run_xorriso(args, e) : rc;
     rc = rc == RC_OK ? pad_image(path, e) : rc;
     (void)remove(meta);
     (void)remove(user);
+    (void)remove(network);
     (void)rmdir(dir);
     return rc;
 }

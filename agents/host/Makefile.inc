@@ -42,6 +42,7 @@ agents_host_host_SOURCES = \
 	agents/host/report/unescape.c agents/host/report/unescape.h \
 	agents/host/snapshots.c \
 	agents/host/storage.c agents/host/storage.h \
+	agents/host/vlan.c agents/host/vlan.h \
 	agents/host/storage_ceph.c \
 	agents/host/storage_drbd.c \
 	agents/host/storage_rados.c \

@@ -15,6 +15,7 @@
 #include "host/drill.h"
 #include "host/storage.h"
 #include "host/update.h"
+#include "host/vlan.h"
 
 #define REQUEST_MAX  (1024 * 1024)
 #define LOCK_FILE    "/run/clusterd-host.lock"
@@ -41,6 +42,7 @@ static const struct action {
     {"life", find_node_activity_on_volumes, F_UNLCK},
     {"packages", update_list_planned_packages, F_UNLCK},
     {"check-domain", check_domain, F_UNLCK},
+    {"check-vlan", vlan_check_request, F_UNLCK},
     {"snapshots", list_vm_snapshots, F_UNLCK},
     {"creation", creation_exchange, F_UNLCK},
     {"report", report_collect_part, F_UNLCK},
@@ -128,6 +130,9 @@ int main(int argc, char **argv)
     if (argc == 2 && strcmp(argv[1], "storage") == 0) {
         return storage_run_check();
     }
+    if (argc == 2 && strcmp(argv[1], "vlans") == 0) {
+        return vlan_apply_all();
+    }
     if (argc == 2 && strcmp(argv[1], "create") == 0) {
         return creation_run_job();
     }
@@ -149,7 +154,7 @@ int main(int argc, char **argv)
     result = json_object_new_object();
     (void)err_set(&err, RC_USAGE,
                   "usage: host inspect|probe|configure|issue|fence-agents|ocf-agents|site-key|life|packages|"
-                  "link|check-domain|snapshots|creation|report|report-archive <REQUEST");
+                  "link|check-domain|check-vlan|snapshots|creation|report|report-archive <REQUEST");
     for (size_t i = 0; argc == 2 && i < sizeof actions / sizeof *actions; i++) {
         if (strcmp(argv[1], actions[i].name) == 0) {
             request = read_request(&err);

@@ -5,13 +5,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "common/free_space.h"
 #include "common/rc.h"
 #include "common/units.h"
-
-#define RESERVE_MAX (UINT64_C(1) << 30) /* the journal may be on the same file system */
 
 static const char *directory(void)
 {
@@ -40,18 +38,14 @@ int scratch_create(char path[PATH_MAX], struct err *e)
 
 int scratch_check_space(int fd, uint64_t bytes, struct err *e)
 {
-    struct statvfs status;
-    uint64_t available, reserve;
+    struct free_space space; /* the journal may be on the same file system */
 
-    if (fstatvfs(fd, &status) != 0) {
+    if (!free_space_read(fd, &space)) {
         return err_set(e, RC_IO, "cannot read the free space of '%s': %s", directory(), strerror(errno));
     }
-    available = (uint64_t)status.f_bavail * status.f_frsize;
-    reserve = (uint64_t)status.f_blocks * status.f_frsize / 10;
-    reserve = reserve < RESERVE_MAX ? reserve : RESERVE_MAX;
-    if (available < bytes + reserve) {
+    if (space.available < bytes + space.reserve) {
         (void)err_set(e, RC_REFUSED, "'%s' has only %s free for temporary files, and %s must stay free",
-                      directory(), size_text(available).text, size_text(reserve).text);
+                      directory(), size_text(space.available).text, size_text(space.reserve).text);
         err_hint(e, "set TMPDIR to a directory with more free space");
         return RC_REFUSED;
     }

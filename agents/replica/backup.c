@@ -66,7 +66,8 @@ static int open_store(const struct sender *s, bool create_if_missing, struct sto
     /* The backup keeps only the VM's current cluster settings, not one set per recovery point. */
     json_object_put(store->has->settings);
     store->has->settings = json_object_get(get_json(b->request, "settings"));
-    return history_check_writer(store->folder, &b->writer, e);
+    rc = history_check_writer(store->folder, &b->writer, e);
+    return rc == RC_OK ? store_set_name(store, s->vm->name, e) : rc;
 }
 
 int send_replica_state_request(struct sender *s, struct replica_state *out, struct err *e)

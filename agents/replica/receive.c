@@ -203,8 +203,12 @@ static int answer_replica_state_request(struct receiver *r, const struct request
     if (rc != RC_OK && rc != RC_NOT_FOUND) {
         return rc;
     }
+    if (rc == RC_OK && s.state == STORE_RECEIVING && store_set_name(&s, q->known_as, e) != RC_OK) {
+        return e->rc;
+    }
     *answer = message_new("state");
     put_bool(*answer, "there", rc == RC_OK);
+    put_text(*answer, "known_as", rc == RC_OK ? s.name : q->known_as);
     if (rc == RC_OK) {
         put_bool(*answer, "taken_over", s.state == STORE_TAKEN_OVER);
         message_put_number(*answer, "newest", s.newest);

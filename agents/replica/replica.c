@@ -297,6 +297,7 @@ static int ask_if_site_took_over_vm(struct task *t, void *ctx)
         }
     } else {
         rc = send_replica_state_request(&to, &there, &t->news.err);
+        memcpy(t->news.known_as, there.known_as, sizeof t->news.known_as);
         t->taken_over = there.taken_over;
     }
     t->paired = to.paired;
@@ -450,6 +451,23 @@ static void report_passed_boot_test(struct replicator *r, const struct schedule_
     (void)report_to_clusterd(r, "replica report", args);
 }
 
+/* `vm rename` waits for this report. */
+static void report_acknowledged_name(struct replicator *r, struct schedule_entry *t, const struct work_vm *vm)
+{
+    struct json_object *args;
+
+    if (vm->acknowledged || strcmp(vm->known_as, vm->name) == 0 || vm->known_as[0] == '\0' ||
+        strcmp(vm->known_as, t->known_as) != 0) {
+        return;
+    }
+    args = json_object_new_object();
+    put_text(args, "vm", vm->name);
+    put_text(args, "known_as", t->known_as);
+    if (report_to_clusterd(r, "replica report", args) == RC_OK) {
+        t->known_as[0] = '\0'; /* a later rename needs an answer of its own */
+    }
+}
+
 static void report_replica_health(struct replicator *r)
 {
     for (unsigned i = 0; i < r->schedule.turns; i++) {
@@ -457,6 +475,9 @@ static void report_replica_health(struct replicator *r)
         const struct work_vm *vm = schedule_find_vm_in_work_list(&r->work, t->uuid);
         struct json_object *args;
 
+        if (vm != NULL) {
+            report_acknowledged_name(r, t, vm);
+        }
         if (vm != NULL && t->proven_ms > vm->proven_ms) {
             report_passed_boot_test(r, t, vm);
         }
@@ -506,6 +527,9 @@ static void handle_finished_task(struct replicator *r, struct task *t)
     if (t->kind == TASK_BACKUP) {
         backup_runner_handle_task_end(&r->backups, t);
         r->soon = true;
+    }
+    if ((t->kind == TASK_ASK || t->kind == TASK_CYCLE) && turn != NULL) {
+        memcpy(turn->known_as, t->news.known_as, sizeof turn->known_as);
     }
     if (t->kind == TASK_ASK && turn != NULL) {
         schedule_record_takeover_answer(turn, vm, t->rc, &t->news.err, monotonic_ms());

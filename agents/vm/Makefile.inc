@@ -3,6 +3,7 @@ libagents_a_SOURCES += \
 	agents/vm/cause.c agents/vm/cause.h \
 	agents/vm/cpu.c agents/vm/cpu.h \
 	agents/vm/cpu_cluster.c agents/vm/cpu_cluster.h \
+	agents/vm/guest_info.c agents/vm/guest_info.h \
 	agents/vm/missing_media.c agents/vm/missing_media.h \
 	agents/vm/offers.c agents/vm/offers.h \
 	agents/vm/host_dependencies.c agents/vm/host_dependencies.h \

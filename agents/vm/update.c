@@ -13,6 +13,7 @@
 #include "base/files.h"
 #include "domain/change.h"
 #include "domain/size.h"
+#include "domain/xml_read.h"
 #include "vm/action.h"
 #include "vm/balloon.h"
 #include "vm/definition.h"
@@ -139,6 +140,44 @@ static bool apply_live_device_change(struct live_change *l)
     return l->c->part != CHANGE_DISK && call_libvirt_with_device_xml(l, l->c->is, virDomainUpdateDeviceFlags);
 }
 
+/* The children of <iotune> have the names of libvirt's parameters. This adds those that `except` lacks. */
+static bool add_limit_params(const xmlNode *limits, const xmlNode *except, bool as_zero,
+                             virTypedParameterPtr *params, int *n, int *capacity)
+{
+    for (xmlNode *limit = xmlFirstElementChild((xmlNode *)(uintptr_t)limits); limit != NULL;
+         limit = xmlNextElementSibling(limit)) {
+        const char *name = (const char *)limit->name;
+        AUTO_XML_TEXT xmlChar *value = xmlNodeGetContent(limit);
+        const int type = strcmp(name, "group_name") == 0 ? VIR_TYPED_PARAM_STRING : VIR_TYPED_PARAM_ULLONG;
+
+        if (xml_child(except, name, true) != NULL || (as_zero && type == VIR_TYPED_PARAM_STRING)) {
+            continue;
+        }
+        if (virTypedParamsAddFromString(params, n, capacity, name, type,
+                                        as_zero ? "0" : (const char *)value) < 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool change_disk_limits(struct live_change *l)
+{
+    const xmlNode *was = xml_child(l->c->was, "iotune", true), *is = xml_child(l->c->is, "iotune", true);
+    AUTO_XML_TEXT xmlChar *target = xml_value_at_path(l->c->is, "target@dev");
+    virTypedParameterPtr params = NULL;
+    int n = 0, capacity = 0;
+    bool done = add_limit_params(was, is, true, &params, &n, &capacity) &&
+                add_limit_params(is, NULL, false, &params, &n, &capacity) &&
+                virDomainSetBlockIoTune(l->dom, (const char *)target, params, n, VIR_DOMAIN_AFFECT_LIVE) == 0;
+
+    if (!done) {
+        (void)leave_pending(l, virt_why());
+    }
+    virTypedParamsFree(params, n);
+    return done;
+}
+
 /* ---- applying all changes ---- */
 
 static bool change_memory(struct live_change *l, uint64_t mib)
@@ -168,6 +207,8 @@ static bool apply_change(struct live_change *l)
     case CHANGE_CPUS:
         return virDomainSetVcpusFlags(l->dom, size.current_cpus, VIR_DOMAIN_AFFECT_LIVE) == 0 ||
                leave_pending(l, virt_why());
+    case CHANGE_DISK_LIMITS:
+        return change_disk_limits(l);
     case CHANGE_SCSI_CONTROLLER:
     case CHANGE_DISK:
     case CHANGE_MEDIUM:
@@ -253,9 +294,10 @@ static int read_pending_definition(struct action *a)
 const struct action_row action_update = {
     .name = "update",
     .timeout_s = 30,
-    .description = "updates a running VM from its old domain XML ('config') to its new one ('next'). Can "
-                   "change disks, media and network interfaces, and also memory and vCPUs up to their "
-                   "maximum. Reports the changes that must wait for the next cold start.",
+    .description =
+        "updates a running VM from its old domain XML ('config') to its new one ('next'). Can "
+        "change disks, their I/O limits, media and network interfaces, and also memory and vCPUs up to their "
+        "maximum. Reports the changes that must wait for the next cold start.",
     .needs = NEEDS_DEFINITION | NEEDS_LOCK | NEEDS_RUNNING,
     .params = {"next"},
     .prepare = read_pending_definition,

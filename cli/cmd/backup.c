@@ -13,6 +13,7 @@
 #include "request/client.h"
 #include "output/output.h"
 #include "request/query.h"
+#include "request/tags.h"
 #include "replica/received.h"
 #include "replica/replica_runner.h"
 #include "vm/backup_histories.h"
@@ -290,7 +291,7 @@ static int print_backup_plan(struct cli *c, struct json_object *plan)
     return 0;
 }
 
-static int run_backup(struct cli *c)
+static int back_up_one_vm(struct cli *c)
 {
     AUTO_JSON struct json_object *plan = NULL, *result = NULL;
     int rc;
@@ -320,6 +321,42 @@ static int run_backup(struct cli *c)
         print_backup_result(c, result);
     }
     return rc;
+}
+
+/* One at a time, like scheduled backups on one node. A failure does not stop the others. */
+static int back_up_each_vm(struct cli *c)
+{
+    AUTO_JSON struct json_object *document = json_object_new_object();
+    struct json_object *results = put_list(document, "results");
+    int first_failure = 0;
+
+    if (!cli_flag(c, "tag")) {
+        return back_up_one_vm(c);
+    }
+    for (; c->args > 0 && !cluster_backup_was_interrupted(); c->arg++, c->args--) {
+        AUTO_JSON struct json_object *printed = json_object_new_array();
+        struct json_object *result = client_args("vm", c->arg[0], NULL);
+        int rc;
+
+        c->collected = c->json || c->xml ? printed : NULL;
+        rc = back_up_one_vm(c);
+        c->collected = NULL;
+        first_failure = first_failure != 0 ? first_failure : rc;
+        put_json(result, rc == 0 ? "backup" : "error",
+                 json_object_get(rc == 0 ? json_object_array_get_idx(printed, 0)
+                                         : out_get(json_object_array_get_idx(printed, 0), "error")));
+        append_json(results, result);
+    }
+    (void)output_document(c, document, NULL);
+    return first_failure;
+}
+
+static int run_backup(struct cli *c)
+{
+    if (cli_flag(c, "tag") && (cli_flag(c, "list") || cli_flag(c, "cancel"))) {
+        return cli_refuse(c, RC_USAGE, NULL, "--cancel and --list cannot be combined with other options");
+    }
+    return tags_run_for_selection(c, NULL, back_up_each_vm);
 }
 
 /* ---- vm restore ---- */

@@ -453,8 +453,8 @@ static void add_removals(struct json_object *list, const struct changes *d, cons
 /* What is lost for good stands first, and of that what hurts most. */
 static int confirm_removals(struct cli *c, const struct changes *d)
 {
-    static const char *const objects[] = {"VM",    "replica", "fence device", "volume",
-                                          "alert", "site",    "rule",         "role"};
+    static const char *const objects[] = {"VM",   "replica", "fence device", "volume", "alert",
+                                          "site", "rule",    "role",         "VLAN"};
     AUTO_JSON struct json_object *list = json_object_new_array();
     int rc = 0;
 

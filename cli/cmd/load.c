@@ -102,12 +102,19 @@ static void print_loads(struct json_object *document)
 static int run_show_load(struct cli *c)
 {
     const char *vm = cli_value(c, "vm"), *node = cli_value(c, "node");
+    struct json_object *args;
 
     if (vm != NULL && node != NULL) {
         return cli_refuse(c, RC_USAGE, NULL, "--vm cannot be combined with --node");
     }
-    return query_print(c, "load", client_args("vm", vm, "node", node, NULL), NULL, print_loads,
-                       "show the load");
+    if (cli_flag(c, "hour") && vm == NULL && node == NULL) {
+        return cli_refuse(c, RC_USAGE, NULL, "--hour requires --vm or --node");
+    }
+    args = client_args("vm", vm, "node", node, NULL);
+    if (cli_flag(c, "hour")) {
+        put_bool(args, "hour", true);
+    }
+    return query_print(c, "load", args, NULL, print_loads, "show the load");
 }
 
 static int run_balance_load(struct cli *c)

@@ -14,6 +14,8 @@
 #include "view/plan_text.h"
 #include "request/permission.h"
 #include "request/query.h"
+#include "request/definition_check.h"
+#include "request/tags.h"
 #include "replica/replica_storage.h"
 #include "vm/references.h"
 #include "vm/storage.h"
@@ -32,7 +34,13 @@
 
 static int run_list(struct cli *c)
 {
-    return query_print(c, "vm list", NULL, NULL, list_vms, "list the VMs");
+    AUTO_JSON struct json_object *list = NULL;
+    int rc = tags_list_vms(c, &list);
+
+    if (rc == 0 && !output_document(c, list, NULL)) {
+        list_vms(list);
+    }
+    return rc;
 }
 
 static void print_pairs(const char *title, struct json_object *pairs)
@@ -87,6 +95,32 @@ static void print_moving(struct json_object *files)
     }
 }
 
+/* What the guest and the VM's node have reported. */
+static void print_guest_and_usage(struct json_object *vm)
+{
+    struct json_object *disks = out_get(vm, "disk_usage");
+
+    if (!out_is_null(vm, "os")) {
+        printf("  system       %s\n", out_text(vm, "os"));
+    }
+    if (!out_is_null(vm, "addresses")) {
+        printf("  addresses    %s\n", out_join(out_get(vm, "addresses")));
+    }
+    if (!out_is_null(vm, "memory_used_mib")) {
+        printf("  memory used  %s on the host\n", mib_text((uint64_t)out_int(vm, "memory_used_mib")).text);
+    }
+    for (size_t i = 0; i < out_length(disks); i++) {
+        struct json_object *disk = json_object_array_get_idx(disks, i);
+
+        printf("  disk %-7s %s", out_text(disk, "target"),
+               size_text((uint64_t)out_int(disk, "size_bytes")).text);
+        if (!out_is_null(disk, "allocated_bytes")) {
+            printf(", %s allocated", size_text((uint64_t)out_int(disk, "allocated_bytes")).text);
+        }
+        printf("\n");
+    }
+}
+
 static void print_vm(struct json_object *vm)
 {
     printf("VM %s\n", out_text(vm, "name"));
@@ -114,6 +148,7 @@ static void print_vm(struct json_object *vm)
            mib_text((uint64_t)out_int(vm, "memory_mib")).text, out_int(vm, "cpus"),
            out_int(vm, "cpus") == 1 ? "" : "s");
     load_print_current_and_long_term(vm);
+    print_guest_and_usage(vm);
     printf("  disks        %s\n", out_join(out_get(vm, "disks")));
     print_moving(out_get(vm, "moving_files"));
     if (out_length(out_get(vm, "linked_clones")) > 0) {
@@ -277,16 +312,10 @@ static bool to_stop_then(struct json_object *vm)
     return !is_down(vm);
 }
 
-/* Either names or --all; else it is printed. */
-static int check_all(struct cli *c)
+/* Whether the cluster's list determines the VMs, rather than their names. */
+static bool selects_from_list(const struct cli *c)
 {
-    if (cli_flag(c, "all") != (c->args > 0)) {
-        return 0;
-    }
-    return cli_refuse(c, RC_USAGE, NULL,
-                      c->args > 0 ? "'%s' takes VM names or --all, not both"
-                                  : "'%s' requires a VM name or --all",
-                      c->command->name);
+    return cli_flag(c, "all") || cli_flag(c, "tag");
 }
 
 /* Appends the names of those that --all means. */
@@ -401,7 +430,7 @@ static int for_each(struct cli *c, const char *command, const char *verb, struct
         if (n == 0) {
             cli_note(c, "no VMs match; nothing to do");
         }
-        rc = batch_finish(&b, cli_flag(c, "all") || n != 1, NULL);
+        rc = batch_finish(&b, selects_from_list(c) || n != 1, NULL);
         batch_fini(&b);
     }
     json_object_put(names);
@@ -413,16 +442,16 @@ static int run_start(struct cli *c)
 {
     AUTO_JSON struct json_object *independent = NULL;
     struct json_object *names, *options, *list = NULL;
-    int rc = check_all(c);
+    int rc = tags_check_selection(c);
 
     if (rc == 0 && c->args != 1) {
-        rc = query_get(c, "vm list", NULL, &list, "list the VMs");
+        rc = tags_list_vms(c, &list);
     }
     if (rc != 0) {
         return rc;
     }
     names = plan_names(c);
-    if (cli_flag(c, "all")) {
+    if (selects_from_list(c)) {
         add_names(names, out_get(list, "vms"), to_start);
     }
     names = order_sort_by_listed_start_after(names, out_get(list, "vms"));
@@ -467,7 +496,7 @@ static int stop_all(struct cli *c, bool force, bool save)
                                  *then = json_object_new_array(), *all = json_object_new_array(),
                                  *plain = stop_options(force, false), *options = stop_options(force, save);
     struct batch b;
-    int rc = query_get(c, "vm list", NULL, &list, "list the VMs");
+    int rc = tags_list_vms(c, &list);
 
     add_names(first, out_get(list, "vms"), to_stop_first);
     add_names(then, out_get(list, "vms"), to_stop_then);
@@ -499,8 +528,8 @@ static int run_stop(struct cli *c)
     if (force && save) {
         return cli_refuse(c, RC_USAGE, NULL, "--force cannot be combined with --save");
     }
-    rc = check_all(c);
-    if (rc != 0 || cli_flag(c, "all")) {
+    rc = tags_check_selection(c);
+    if (rc != 0 || selects_from_list(c)) {
         return rc != 0 ? rc : stop_all(c, force, save);
     }
     names = plan_names(c);
@@ -520,6 +549,14 @@ static int run_reset(struct cli *c)
         c->arg[0]);
 
     return rc != 0 ? rc : for_each(c, "vm reset", "reset VM", plan_names(c), json_object_new_object(), NULL);
+}
+
+static int run_reboot(struct cli *c)
+{
+    int rc = definition_check_next_start(c, c->arg[0]);
+
+    return rc != 0 ? rc
+                   : for_each(c, "vm reboot", "reboot VM", plan_names(c), json_object_new_object(), NULL);
 }
 
 /* What the options say of how, where and how fast, as members of the request. */
@@ -578,8 +615,11 @@ static int move_vms(struct cli *c)
     return for_each(c, "vm migrate", "migrate VM", plan_names(c), options, NULL);
 }
 
-static int run_migrate(struct cli *c)
+static int migrate_selected_vms(struct cli *c)
 {
+    if (c->args == 0) { /* all VMs with the tag are on the target node */
+        return for_each(c, "vm migrate", "migrate VM", plan_names(c), json_object_new_object(), NULL);
+    }
     if (cli_flag(c, "from-host")) {
         return from_host_migrate_unmanaged_vm(c);
     }
@@ -587,6 +627,16 @@ static int run_migrate(struct cli *c)
     return cli_flag(c, "to-site")                 ? to_site_migrate_vms(c)
            : replica_storage_move_is_requested(c) ? replica_storage_move_to_volume(c)
                                                   : move_vms(c);
+}
+
+static int run_migrate(struct cli *c)
+{
+    const bool moves_disks = cli_flag(c, "storage") || cli_flag(c, "disk");
+
+    if (cli_flag(c, "tag") && cli_flag(c, "from-host")) {
+        return cli_refuse(c, RC_USAGE, NULL, "--tag cannot be combined with --from-host");
+    }
+    return tags_run_for_selection(c, moves_disks ? NULL : cli_value(c, "to"), migrate_selected_vms);
 }
 
 static int run_reclaim(struct cli *c)
@@ -601,7 +651,9 @@ static int run_reclaim(struct cli *c)
 }
 
 const struct cli_handler cmd_vm[] = {
-    {"vm list", run_list},       {"vm show", run_show},       {"vm remove", run_remove},
-    {"vm start", run_start},     {"vm stop", run_stop},       {"vm reset", run_reset},
-    {"vm migrate", run_migrate}, {"vm reclaim", run_reclaim}, {NULL, NULL},
+    {"vm list", run_list},       {"vm show", run_show},
+    {"vm remove", run_remove},   {"vm start", run_start},
+    {"vm stop", run_stop},       {"vm reset", run_reset},
+    {"vm migrate", run_migrate}, {"vm reclaim", run_reclaim},
+    {"vm reboot", run_reboot},   {NULL, NULL},
 };

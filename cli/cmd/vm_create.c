@@ -10,6 +10,7 @@
 #include "output/output.h"
 #include "request/client.h"
 #include "request/query.h"
+#include "vm/choices.h"
 #include "vm/clone.h"
 #include "vm/cloud_init.h"
 #include "vm/creation.h"
@@ -38,7 +39,7 @@ struct creation {
     struct domain_spec spec;
     const struct profile *profile;
     struct hardware wanted;
-    char network[NEW_VM_NETWORK_SIZE], iso[PATH_MAX];
+    char network[NEW_VM_NETWORK_SIZE], mac[MAC_SIZE], iso[PATH_MAX];
 };
 
 static enum spec_firmware choose_firmware(const struct creation *v, struct json_object *image)
@@ -71,8 +72,8 @@ static void describe_machine(struct creation *v, struct json_object *image)
     v->spec.memory_mib = v->wanted.memory_mib != 0 ? v->wanted.memory_mib : v->profile->defaults.memory_mib;
     v->spec.cpus = v->wanted.cpus != 0 ? v->wanted.cpus : v->profile->defaults.cpus;
     if (v->network[0] != '\0') {
-        v->spec.nic[v->spec.nics++] =
-            (struct spec_nic){.network = v->network, .model = v->profile->nic_model};
+        v->spec.nic[v->spec.nics++] = (struct spec_nic){
+            .network = v->network, .model = v->profile->nic_model, .mac = v->mac[0] != '\0' ? v->mac : NULL};
     }
 }
 
@@ -199,7 +200,7 @@ static void add_cloud_init_drive(struct creation *v, const char *user_data)
 
     memcpy(wanted.target, drive->target, sizeof wanted.target);
     *drive = wanted;
-    cloud_init_add_image_with(&v->disks, drive->target, user_data);
+    cloud_init_add_image_with(&v->disks, drive->target, user_data, v->mac);
 }
 
 /* ---- the VM ---- */
@@ -208,7 +209,10 @@ static int read_options(struct creation *v)
 {
     int rc = hardware_read_options(v->disks.c, &v->wanted);
 
-    return rc != 0 ? rc : new_vm_choose_network(&v->disks, cli_value(v->disks.c, "network"), v->network);
+    if (rc == 0) {
+        rc = new_vm_choose_network(&v->disks, cli_value(v->disks.c, "network"), v->network);
+    }
+    return rc != 0 ? rc : cloud_init_choose_mac(v->disks.c, v->network[0] != '\0', v->mac);
 }
 
 static int create_from_file(struct cli *c)
@@ -272,6 +276,13 @@ static int run_create(struct cli *c)
 {
     const char *image = cli_value(c, "image");
 
+    if (cli_flag(c, "list")) {
+        return choices_print(c);
+    }
+    if (c->args == 0) {
+        return cli_refuse(c, RC_USAGE, "for example: clusterctl vm create web1 --image debian.qcow2",
+                          "missing argument: 'vm create' needs NAME");
+    }
     if (cli_flag(c, "image") == cli_flag(c, "iso")) {
         return cli_refuse(c, RC_USAGE, "for example: clusterctl vm create web1 --image debian.qcow2",
                           "give either --image or --iso");

@@ -1,7 +1,4 @@
-/*
- * vm_device.c - `vm disk add|remove`, `vm media insert|eject` and `vm nic add|remove`. Each edits one element
- * of the domain XML, keeps the rest of its text, and applies the result as `vm edit` does.
- */
+/* vm_device.c - `vm disk add|attach|remove`, `vm media insert|eject` and `vm nic add|remove`. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,96 +6,42 @@
 #include <strings.h>
 #include <sys/stat.h>
 
+#include "common/net_disk.h"
 #include "domain/snapshot.h"
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
 #include "output/output.h"
 #include "request/client.h"
 #include "request/query.h"
+#include "device_edit.h"
 #include "vm/disk_change.h"
 #include "vm/disk_images.h"
 #include "vm/new_vm.h"
-#include "vm_edit.h"
 
-#define X(text) ((const xmlChar *)(text))
-
-struct device_edit {
-    struct cli *c;
-    struct json_object *vm; /* owned */
-    struct domain d;
-    struct xml_edit text;
-    xmlNode *devices;
-    xmlNode *draft; /* owned; a copy of <devices> that receives new elements */
-};
-
-static void device_edit_fini(struct device_edit *e)
+/* A file on one host's own disk would keep the VM from migrating and from restarting elsewhere. */
+static int find_file_on_volume(struct cli *c, const char *given, char path[PATH_MAX])
 {
-    xmlFreeNode(e->draft);
-    xml_edit_fini(&e->text);
-    domain_fini(&e->d);
-    json_object_put(e->vm);
-}
+    AUTO_JSON struct json_object *answer = NULL;
+    int rc = query_get(c, "volume list", NULL, &answer, "list the volumes");
+    int error = realpath(given, path) != NULL ? 0 : errno;
+    struct stat st;
 
-static int fail(const struct device_edit *e, const struct err *err)
-{
-    return cli_fail(e->c, err, "cannot change VM '%.64s'", e->c->arg[0]);
-}
-
-static int load_definition(struct device_edit *e)
-{
-    struct err err = ERR_INIT;
-    int rc = vm_edit_fetch(e->c, &e->vm);
-    const char *xml = vm_edit_definition(e->vm);
-
-    if (rc != 0 || domain_load(xml, strlen(xml), "the VM's definition", &e->d, &err) != 0) {
-        return rc != 0 ? rc : fail(e, &err);
+    if (error != 0) {
+        (void)snprintf(path, PATH_MAX, "%s", given);
     }
-    xml_edit_init(&e->text, xml, strlen(xml));
-    e->devices = xml_child(xmlDocGetRootElement(e->d.tree), "devices", true);
-    e->draft = e->devices != NULL ? xmlDocCopyNode(e->devices, e->d.tree, 1) : NULL;
-    return e->draft != NULL ? 0
-                            : cli_refuse(e->c, RC_REFUSED, NULL, "the definition of VM '%s' has no <devices>",
-                                         e->c->arg[0]);
-}
-
-/* Adds the elements that were appended to the draft, and sends the edited definition. */
-static int apply(struct device_edit *e)
-{
-    unsigned long known = xmlChildElementCount(e->devices);
-    AUTO_FREE char *xml = NULL;
-
-    for (xmlNode *n = xmlFirstElementChild(e->draft); n != NULL; n = xmlNextElementSibling(n)) {
-        if (known > 0) {
-            known--;
-        } else {
-            xml_edit_append(&e->text, e->devices, n);
-        }
+    /* Only the VM's node may be able to see an exclusive volume. */
+    if (rc != 0 || images_map_path_to_volume(out_get(answer, "volumes"), "exclusive", path)) {
+        return rc;
     }
-    xml = xml_edit_apply(&e->text);
-    return xml != NULL ? vm_edit_apply(e->c, e->vm, xml)
-                       : cli_refuse(e->c, RC_NO_MEMORY, NULL, "out of memory");
-}
-
-static int run_edit(struct cli *c, int (*edit)(struct device_edit *e))
-{
-    CLEANUP(device_edit_fini) struct device_edit e = {.c = c};
-    int rc = load_definition(&e);
-
-    return rc != 0 ? rc : edit(&e);
-}
-
-/* Returns an attribute of a child element, or "". */
-static struct cli_text child_attribute(const xmlNode *parent, const char *child, const char *name)
-{
-    const xmlNode *n = xml_child(parent, child, true);
-    AUTO_XML_TEXT xmlChar *value = n != NULL ? xmlGetNoNsProp(n, X(name)) : NULL;
-
-    return cli_format("%s", value != NULL ? (const char *)value : "");
-}
-
-static void append_word(struct cli_text *list, const char *word)
-{
-    *list = cli_format("%s%s%s", list->text, list->text[0] != '\0' ? ", " : "", word);
+    if (error != 0 || stat(path, &st) < 0 || !S_ISREG(st.st_mode)) {
+        return cli_refuse(c, RC_BAD_INPUT, NULL, "cannot use '%s': %s", given,
+                          error != 0 ? strerror(error) : "it is not a regular file");
+    }
+    return images_map_path_to_volume(out_get(answer, "volumes"), "directory", path)
+               ? 0
+               : cli_refuse(c, RC_REFUSED,
+                            "copy the file to a volume; to list their paths: clusterctl volume list",
+                            "'%s' is not on a cluster volume, so other nodes cannot read it", given);
 }
 
 /* ---- disks ---- */
@@ -141,26 +84,94 @@ static int add_disk(struct device_edit *e)
         return rc;
     }
     (void)new_disks_describe(&disks, &drive);
-    return spec_attach_drive(e->draft, &drive, &err) == 0 ? apply(e) : fail(e, &err);
+    return spec_attach_drive(e->draft, &drive, &err) == 0 ? device_edit_apply(e) : device_edit_fail(e, &err);
 }
 
-/* Returns NULL after printing an error. */
-static const struct domain_disk *find_drive(const struct device_edit *e, const char *target)
+/* The format is never probed, because a guest can write a qcow2 header into its raw disk. */
+static int choose_format(struct cli *c, bool is_file, const char **format)
 {
-    const struct domain_disk *disk = domain_disk(&e->d, target);
-    struct cli_text names = {""};
+    const char *suffix = strrchr(c->arg[1], '.');
 
-    for (size_t i = 0; i < e->d.n_disks && disk == NULL; i++) {
-        if (e->d.disks[i].below == 0) {
-            append_word(&names, e->d.disks[i].target);
+    *format = cli_value(c, "format");
+    if (*format == NULL && (!is_file || (suffix != NULL && strcmp(suffix, ".raw") == 0))) {
+        *format = "raw";
+    } else if (*format == NULL && suffix != NULL && strcmp(suffix, ".qcow2") == 0) {
+        *format = "qcow2";
+    }
+    return *format != NULL ? 0
+                           : cli_refuse(c, RC_USAGE, "add --format qcow2 or --format raw",
+                                        "the name '%s' does not tell the image's format", c->arg[1]);
+}
+
+/* Returns another disk of the VM in the same Ceph pool, or NULL. */
+static const struct domain_disk *find_disk_in_same_pool(const struct domain *d, const char *image)
+{
+    char pool[NET_DISK_SIZE], other[NET_DISK_SIZE];
+
+    for (size_t i = 0; i < d->n_disks && net_disk_derive_volume_source(image, pool); i++) {
+        if (strncmp(d->disks[i].source, "rbd:", strlen("rbd:")) == 0 &&
+            net_disk_derive_volume_source(d->disks[i].source, other) && strcmp(pool, other) == 0) {
+            return &d->disks[i];
         }
     }
-    if (disk == NULL) {
-        (void)cli_refuse(e->c, RC_NOT_FOUND,
-                         names.text[0] != '\0' ? cli_format("its drives are: %s", names.text).text : NULL,
-                         "VM '%s' has no drive '%.64s'", e->c->arg[0], target);
+    return NULL;
+}
+
+/* Writes the `source_xml` of struct spec_drive. A Ceph image gets the monitors and the login of another. */
+static int describe_source(struct device_edit *e, const char *image, xmlBuffer *out)
+{
+    const struct domain_disk *like = find_disk_in_same_pool(&e->d, image);
+    const xmlNode *login = like != NULL ? xml_child(like->node, "auth", true) : NULL;
+    xmlNode *disk, *source;
+
+    if (image[0] != '/' && like == NULL) {
+        return cli_refuse(
+            e->c, RC_REFUSED, cli_format("add it in the XML: clusterctl vm edit %s", e->c->arg[0]).text,
+            "cannot tell how to reach '%s', because the VM has no other disk in that Ceph pool", image);
     }
-    return disk;
+    disk = xmlNewDocNode(e->d.tree, NULL, (const xmlChar *)"disk", NULL);
+    (void)xmlSetProp(disk, (const xmlChar *)"type", (const xmlChar *)(like != NULL ? "network" : "block"));
+    if (like == NULL) {
+        (void)spec_add_element(disk, "source", "dev", image, NULL);
+    } else {
+        source = xmlAddChild(disk, xmlDocCopyNode(like->source_node, e->d.tree, 1));
+        xml_remove_first_child_named(source, "slices");
+        (void)xmlSetProp(source, (const xmlChar *)"name", (const xmlChar *)(image + strlen("rbd:")));
+        (void)xmlAddChild(source, xmlDocCopyNode((xmlNode *)(uintptr_t)login, e->d.tree, 1));
+    }
+    (void)xmlNodeDump(out, e->d.tree, disk, 0, 0);
+    xmlFreeNode(disk);
+    return 0;
+}
+
+static int attach_disk(struct device_edit *e)
+{
+    struct cli *c = e->c;
+    const bool is_file = !disk_is_device_or_network(c->arg[1]);
+    struct spec_drive drive = {.bus = cli_flag(c, "bus") ? cli_value(c, "bus") : spec_choose_bus(&e->d)};
+    xmlBuffer *source = xmlBufferCreate();
+    struct err err = ERR_INIT;
+    char path[PATH_MAX];
+    int rc = is_file ? find_file_on_volume(c, c->arg[1], path) : describe_source(e, c->arg[1], source);
+
+    if (rc == 0) {
+        rc = choose_format(c, is_file, &drive.format);
+    }
+    for (size_t i = 0; i < e->d.n_disks && rc == 0; i++) {
+        if (strcmp(e->d.disks[i].source, is_file ? path : c->arg[1]) == 0) {
+            rc = cli_refuse(c, RC_REFUSED, NULL, "VM '%s' already uses this image, for disk %s", c->arg[0],
+                            e->d.disks[i].target);
+        }
+    }
+    if (rc == 0) {
+        drive.file = is_file ? path : NULL;
+        drive.source_xml = is_file ? NULL : (const char *)xmlBufferContent(source);
+        choose_target(e, &drive);
+        rc =
+            spec_attach_drive(e->draft, &drive, &err) == 0 ? device_edit_apply(e) : device_edit_fail(e, &err);
+    }
+    xmlBufferFree(source);
+    return rc;
 }
 
 static void warn_about_snapshots(struct cli *c, const struct domain_disk *disk)
@@ -179,7 +190,7 @@ static void warn_about_snapshots(struct cli *c, const struct domain_disk *disk)
 static int remove_disk(struct device_edit *e)
 {
     struct cli *c = e->c;
-    const struct domain_disk *disk = find_drive(e, c->arg[1]);
+    const struct domain_disk *disk = device_edit_find_drive(e, c->arg[1]);
     int rc = disk != NULL ? 0 : RC_NOT_FOUND;
 
     if (disk != NULL) {
@@ -194,7 +205,7 @@ static int remove_disk(struct device_edit *e)
         return rc;
     }
     xml_edit_remove(&e->text, disk->node);
-    rc = apply(e);
+    rc = device_edit_apply(e);
     if (rc == 0 && disk->source[0] != '\0' && !cli_flag(c, "dry-run") && !c->json && !c->xml) {
         printf("%s: its image '%s' was kept\n", c->arg[0], out_clean(disk->source));
     }
@@ -216,7 +227,7 @@ static int choose_cd_drive(const struct device_edit *e, bool wants_empty, const 
     struct cli_text names = {""};
     unsigned matches = 0;
 
-    *drive = name != NULL ? find_drive(e, name) : NULL;
+    *drive = name != NULL ? device_edit_find_drive(e, name) : NULL;
     if (name != NULL) {
         return *drive == NULL ? RC_NOT_FOUND
                : domain_disk_is_removable(*drive)
@@ -227,7 +238,7 @@ static int choose_cd_drive(const struct device_edit *e, bool wants_empty, const 
         const struct domain_disk *disk = &e->d.disks[i];
 
         if (is_cd_drive(disk)) {
-            append_word(&names, disk->target);
+            device_append_name(&names, disk->target);
         }
         if (is_cd_drive(disk) && (disk->source[0] == '\0') == wants_empty && matches++ == 0) {
             *drive = disk;
@@ -253,33 +264,7 @@ static int replace_medium(struct device_edit *e, const struct domain_disk *drive
         xml_edit_replace(&e->text, drive->node, copy);
     }
     xmlFreeNode(copy);
-    return rc == 0 ? apply(e) : fail(e, &err);
-}
-
-/* A medium on one host's own disk would keep the VM from migrating and from restarting elsewhere. */
-static int find_medium_on_volume(struct cli *c, const char *given, char path[PATH_MAX])
-{
-    AUTO_JSON struct json_object *answer = NULL;
-    int rc = query_get(c, "volume list", NULL, &answer, "list the volumes");
-    int error = realpath(given, path) != NULL ? 0 : errno;
-    struct stat st;
-
-    if (error != 0) {
-        (void)snprintf(path, PATH_MAX, "%s", given);
-    }
-    /* Only the VM's node may be able to see an exclusive volume. */
-    if (rc != 0 || images_map_path_to_volume(out_get(answer, "volumes"), "exclusive", path)) {
-        return rc;
-    }
-    if (error != 0 || stat(path, &st) < 0 || !S_ISREG(st.st_mode)) {
-        return cli_refuse(c, RC_BAD_INPUT, NULL, "cannot use '%s': %s", given,
-                          error != 0 ? strerror(error) : "it is not a regular file");
-    }
-    return images_map_path_to_volume(out_get(answer, "volumes"), "directory", path)
-               ? 0
-               : cli_refuse(c, RC_REFUSED,
-                            "copy the file to a volume; to list their paths: clusterctl volume list",
-                            "'%s' is not on a cluster volume, so other nodes cannot read it", given);
+    return rc == 0 ? device_edit_apply(e) : device_edit_fail(e, &err);
 }
 
 static int insert_medium(struct device_edit *e)
@@ -289,14 +274,14 @@ static int insert_medium(struct device_edit *e)
         .bus = spec_choose_cd_bus(&e->d), .is_cdrom = true, .format = "raw", .file = path};
     const struct domain_disk *drive = NULL;
     struct err err = ERR_INIT;
-    int rc = find_medium_on_volume(e->c, e->c->arg[1], path);
+    int rc = find_file_on_volume(e->c, e->c->arg[1], path);
 
     rc = rc != 0 ? rc : choose_cd_drive(e, true, &drive);
     if (rc != 0 || drive != NULL) {
         return rc != 0 ? rc : replace_medium(e, drive, path);
     }
     choose_target(e, &added);
-    return spec_attach_drive(e->draft, &added, &err) == 0 ? apply(e) : fail(e, &err);
+    return spec_attach_drive(e->draft, &added, &err) == 0 ? device_edit_apply(e) : device_edit_fail(e, &err);
 }
 
 static int eject_medium(struct device_edit *e)
@@ -314,23 +299,6 @@ static int eject_medium(struct device_edit *e)
 }
 
 /* ---- network interfaces ---- */
-
-static bool is_interface(const struct domain_device *device)
-{
-    return strcmp(device->kind, "interface") == 0;
-}
-
-static struct cli_text mac_of(const struct domain_device *nic)
-{
-    return child_attribute(nic->node, "mac", "address");
-}
-
-/* Whether this is the interface's MAC address or network, also written as "bridge:NAME". */
-static bool nic_matches(const struct domain_device *nic, const char *name)
-{
-    return strcasecmp(mac_of(nic).text, name) == 0 || strcmp(nic->source, name) == 0 ||
-           strcmp(cli_format("%s:%s", nic->type, nic->source).text, name) == 0;
-}
 
 static bool is_unicast_mac(const char *text)
 {
@@ -362,86 +330,71 @@ static int add_nic(struct device_edit *e)
     for (size_t i = 0; i < e->d.n_devices; i++) {
         const struct domain_device *other = &e->d.devices[i];
 
-        if (is_interface(other) && nic.mac != NULL && nic_matches(other, nic.mac)) {
+        if (device_is_interface(other) && nic.mac != NULL && device_nic_matches(other, nic.mac)) {
             return cli_refuse(c, RC_REFUSED, NULL, "VM '%s' already has an interface with address %s",
                               c->arg[0], nic.mac);
         }
-        if (is_interface(other) && model.text[0] == '\0') { /* the guest has a driver for it */
-            model = child_attribute(other->node, "model", "type");
+        if (device_is_interface(other) && model.text[0] == '\0') { /* the guest has a driver for it */
+            model = device_child_attribute(other->node, "model", "type");
         }
     }
     nic.model = model.text[0] != '\0' ? model.text : "virtio";
     nic.mac = nic.mac == NULL && cli_flag(c, "dry-run") ? "with a generated address" : nic.mac;
     spec_append_nic(e->draft, &nic);
-    return apply(e);
+    return device_edit_apply(e);
 }
 
 static int remove_nic(struct device_edit *e)
 {
-    struct cli *c = e->c;
-    const struct domain_device *found = NULL;
-    struct cli_text all = {""};
-    unsigned matches = 0;
+    const struct domain_device *nic = device_edit_find_nic(e, e->c->arg[1]);
 
-    for (size_t i = 0; i < e->d.n_devices; i++) {
-        const struct domain_device *nic = &e->d.devices[i];
-
-        if (is_interface(nic)) {
-            append_word(&all, cli_format("%s (%s)", mac_of(nic).text,
-                                         nic->source[0] != '\0' ? nic->source : nic->type)
-                                  .text);
-            found = nic_matches(nic, c->arg[1]) && matches++ == 0 ? nic : found;
-        }
+    if (nic == NULL) {
+        return e->rc;
     }
-    if (found == NULL || matches > 1) {
-        return cli_refuse(c, matches > 1 ? RC_USAGE : RC_NOT_FOUND,
-                          all.text[0] != '\0' ? cli_format("name one by its MAC address: %s", all.text).text
-                                              : NULL,
-                          "VM '%s' has %s network interface%s '%.64s'", c->arg[0],
-                          matches > 1 ? "several" : "no", matches > 1 ? "s on" : "", c->arg[1]);
-    }
-    xml_edit_remove(&e->text, found->node);
-    return apply(e);
+    xml_edit_remove(&e->text, nic->node);
+    return device_edit_apply(e);
 }
 
 /* ---- the commands ---- */
 
 static int run_disk_add(struct cli *c)
 {
-    return run_edit(c, add_disk);
+    return device_edit_run(c, add_disk);
+}
+
+static int run_disk_attach(struct cli *c)
+{
+    return device_edit_run(c, attach_disk);
 }
 
 static int run_disk_remove(struct cli *c)
 {
-    return run_edit(c, remove_disk);
+    return device_edit_run(c, remove_disk);
 }
 
 static int run_media_insert(struct cli *c)
 {
-    return run_edit(c, insert_medium);
+    return device_edit_run(c, insert_medium);
 }
 
 static int run_media_eject(struct cli *c)
 {
-    return run_edit(c, eject_medium);
+    return device_edit_run(c, eject_medium);
 }
 
 static int run_nic_add(struct cli *c)
 {
-    return run_edit(c, add_nic);
+    return device_edit_run(c, add_nic);
 }
 
 static int run_nic_remove(struct cli *c)
 {
-    return run_edit(c, remove_nic);
+    return device_edit_run(c, remove_nic);
 }
 
 const struct cli_handler cmd_vm_devices[] = {
-    {"vm disk add", run_disk_add},
-    {"vm disk remove", run_disk_remove},
-    {"vm media insert", run_media_insert},
-    {"vm media eject", run_media_eject},
-    {"vm nic add", run_nic_add},
-    {"vm nic remove", run_nic_remove},
-    {NULL, NULL},
+    {"vm disk add", run_disk_add},       {"vm disk attach", run_disk_attach},
+    {"vm disk remove", run_disk_remove}, {"vm media insert", run_media_insert},
+    {"vm media eject", run_media_eject}, {"vm nic add", run_nic_add},
+    {"vm nic remove", run_nic_remove},   {NULL, NULL},
 };

@@ -13,6 +13,8 @@
 #include "request/wait.h"
 
 #include "common/hash.h"
+#include "core/options.h"
+#include "core/state.h"
 #include "vm/reservations.h"
 #include "domain/admit.h"
 #include "domain/change.h"
@@ -240,13 +242,32 @@ static int run_change_vm_settings(struct cli *c)
     return rc;
 }
 
+/* Needs no VM, so that a playbook can be checked before it has created one. */
+static int check_setting_values(struct cli *c, struct json_object *pairs)
+{
+    struct vm_settings settings = {0};
+    struct err err = ERR_INIT;
+
+    JSON_EACH(pairs, it)
+    {
+        const char *key = json_object_iter_peek_name(&it);
+
+        if (strcmp(key, "memory") != 0 && strcmp(key, "cpus") != 0 && strcmp(key, "machine") != 0 &&
+            vm_settings_set(&settings, FEATURE_LEVEL, key, out_text(pairs, key), &err) != 0) {
+            return cli_fail(c, &err, "cannot change VM '%.64s'", c->arg[0]);
+        }
+    }
+    return 0;
+}
+
 static int check_vm_settings(struct cli *c)
 {
     AUTO_JSON struct json_object *answer = NULL;
     struct json_object *pairs = query_pairs(c, 1), *args;
     int rc;
 
-    if (pairs == NULL) {
+    if (pairs == NULL || check_setting_values(c, pairs) != 0) {
+        json_object_put(pairs);
         return RC_USAGE;
     }
     args = client_args("vm", c->arg[0], NULL);

@@ -82,7 +82,7 @@ static int fetch_config_section(struct cli *c, struct json_object *model, const 
     char command[NAME_SIZE];
     int rc;
 
-    (void)snprintf(command, sizeof command, "%s list", part->element);
+    (void)snprintf(command, sizeof command, "%s list", part->group != NULL ? part->group : part->element);
     if (part->secrets) {
         put_bool(args, "secrets", true);
     }
@@ -176,6 +176,9 @@ static int fetch_vms_into_model(struct cli *c, struct json_object *model, struct
 
 int config_from_cluster(struct cli *c, struct json_object *states, struct json_object **model)
 {
+    static const struct config_part *const later_parts[] = {&config_rules,    &config_alerts,   &config_sites,
+                                                            &config_replicas, &config_networks, &config_vlans,
+                                                            &config_roles};
     AUTO_JSON struct json_object *m = config_new();
     int rc = fetch_nondefault_options(c, m);
 
@@ -183,12 +186,9 @@ int config_from_cluster(struct cli *c, struct json_object *states, struct json_o
     rc = rc != 0 ? rc : fetch_witness_into_model(c, m);
     rc = rc != 0 ? rc : fetch_config_section(c, m, &config_fences);
     rc = rc != 0 ? rc : fetch_vms_into_model(c, m, states);
-    rc = rc != 0 ? rc : fetch_config_section(c, m, &config_rules);
-    rc = rc != 0 ? rc : fetch_config_section(c, m, &config_alerts);
-    rc = rc != 0 ? rc : fetch_config_section(c, m, &config_sites);
-    rc = rc != 0 ? rc : fetch_config_section(c, m, &config_replicas);
-    rc = rc != 0 ? rc : fetch_config_section(c, m, &config_networks);
-    rc = rc != 0 ? rc : fetch_config_section(c, m, &config_roles);
+    for (size_t i = 0; i < sizeof later_parts / sizeof later_parts[0] && rc == 0; i++) {
+        rc = fetch_config_section(c, m, later_parts[i]);
+    }
     *model = rc == 0 ? STEAL(m) : NULL;
     return rc;
 }

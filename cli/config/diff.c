@@ -8,6 +8,7 @@
 #include "request/client.h"
 #include "core/alert/alert.h"
 #include "core/options.h"
+#include "core/network/vlan.h"
 #include "core/role.h"
 #include "order.h"
 #include "output/output.h"
@@ -340,6 +341,19 @@ static void diff_alerts(struct changes *d, struct json_object *now, struct json_
     }
 }
 
+/* A changed VLAN is removed first, which the cluster refuses while a VM uses it. */
+static void vlan_add(struct changes *d, const char *name, struct json_object *v, bool replace)
+{
+    struct json_object *args = client_args("vlan", name, NULL);
+
+    if (replace) {
+        (void)diff_change(d, '-', "VLAN", name, "network vlan remove", client_args("vlan", name, NULL));
+    }
+    (void)diff_with_fields(args, &vlan_type, vlan_type.command, v);
+    say(diff_change(d, '+', "VLAN", name, vlan_type.command, args), "ID %s on %s", out_text(v, "id"),
+        out_text(v, "parent"));
+}
+
 static void role_add(struct changes *d, const char *name, struct json_object *r, bool replace)
 {
     struct json_object *args = diff_with_fields(client_args("role", name, NULL), &role_type, "role add", r);
@@ -634,6 +648,7 @@ void diff_make(struct changes *d, struct json_object *now, struct json_object *w
     /* Networks that go come first, for another may get their subnets. */
     diff_removed(d, now, wanted, &config_networks, "network", "network remove");
     diff_added(d, now, wanted, "networks", network_add);
+    diff_added(d, now, wanted, "vlans", vlan_add);
     diff_sites(d, now, wanted);
     diff_added(d, now, wanted, "fences", fence_add);
     diff_alerts(d, now, wanted);
@@ -646,6 +661,7 @@ void diff_make(struct changes *d, struct json_object *now, struct json_object *w
     diff_replicas(d, now, wanted);
     diff_vms_wanted(d, out_get(now, "vms"), out_get(wanted, "vms"),
                     strtoul(out_text(out_get(wanted, "options"), "spare_nodes"), NULL, 10) != 0);
+    diff_removed(d, now, wanted, &config_vlans, "VLAN", "network vlan remove");
     diff_removed(d, now, wanted, &config_sites, "site", "site remove");
     diff_removed(d, now, wanted, &config_fences, "fence device", "fence remove");
     /* The VMs have left the volumes by then. */

@@ -177,6 +177,7 @@ char *config_to_xml(struct json_object *model, const char *cluster)
     export_config_section(root, model, &config_sites);
     export_config_section(root, model, &config_replicas);
     export_config_section(root, model, &config_networks);
+    export_config_section(root, model, &config_vlans);
     export_config_section(root, model, &config_roles);
     xmlDocDumpFormatMemoryEnc(doc, &mem, &size, "UTF-8", 1);
     text = mem ? strdup((const char *)mem) : NULL;

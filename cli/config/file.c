@@ -523,6 +523,7 @@ static void load_object(struct loader *l, xmlNode *n)
         {&config_sites, finish_site, "site"},
         {&config_replicas, finish_replica, "replica"},
         {&config_networks, NULL, "network"},
+        {&config_vlans, NULL, "VLAN"},
         {&config_roles, NULL, "role"},
     };
     AUTO_ATTRIBUTE char *name = attribute(n, "name");

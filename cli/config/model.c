@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/network/vlan.h"
 #include "core/role.h"
 #include "output/output.h"
 #include "replica/replica_runner.h"
@@ -19,12 +20,14 @@ const struct config_part config_sites = {&site_type, "sites", "site", .optional 
 const struct config_part config_replicas = {&replica_type, "replicas", "replica", .optional = true,
                                             .first = "site,every_ms,points,limit,disks,paused"};
 const struct config_part config_networks = {&network_type, "networks", "network", .optional = true};
+const struct config_part config_vlans = {&vlan_type, "vlans", "vlan", .optional = true,
+                                         .group = "network vlan"};
 const struct config_part config_roles = {&role_type, "roles", "role", .optional = true};
 
 struct json_object *config_new(void)
 {
-    static const char *const parts[] = {"options", "volumes", "fences",   "vms",      "rules",
-                                        "alerts",  "sites",   "replicas", "networks", "roles"};
+    static const char *const parts[] = {"options", "volumes",  "fences",   "vms",   "rules", "alerts",
+                                        "sites",   "replicas", "networks", "vlans", "roles"};
     struct json_object *model = json_object_new_object();
 
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
@@ -53,6 +56,7 @@ void config_complete_import(struct json_object *wanted, struct json_object *now)
     if (out_get(wanted, "origin") != NULL) {
         keep_missing_entries(now, wanted, "options");
         keep_missing_entries(now, wanted, "networks");
+        keep_missing_entries(now, wanted, "vlans");
     }
 }
 

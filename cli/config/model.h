@@ -2,7 +2,7 @@
  * config/model.h - a configuration as a JSON object, whether it comes from a file or from the cluster:
  *
  *   {"options": {KEY: VALUE},                                       those that differ from their default
- *    "volumes", "fences", "alerts", "sites", "networks", "roles": {NAME: OBJECT},
+ *    "volumes", "fences", "alerts", "sites", "networks", "vlans", "roles": {NAME: OBJECT},
  *    "replicas": {VM: OBJECT},
  *    "rules":   {"KIND VM…": OBJECT},
  *    "witness": a volume's name, or a device's path;                 where there is one
@@ -40,9 +40,10 @@ struct config_part {
     bool optional;       /* older versions do not know it: they have none, and an empty list is not written */
     bool secrets;        /* `OBJECT list` masks values unless it is asked for them */
     const char *first;   /* "a,b": attributes that are written before the others, which are in table order */
+    const char *group;   /* the first words of its commands, if they differ from `element` */
 };
 extern const struct config_part config_volumes, config_fences, config_rules, config_alerts, config_sites,
-    config_replicas, config_networks, config_roles;
+    config_replicas, config_networks, config_vlans, config_roles;
 
 /* The key of a rule in a model; owned by the caller. */
 char *config_rule_name(struct json_object *rule);

@@ -254,9 +254,11 @@ int cli_confirm(struct cli *c, const char *fmt, ...)
 
 bool output_document(const struct cli *c, struct json_object *document, const char *element)
 {
-    AUTO_JSON struct json_object *pending = STEAL(notices);
+    AUTO_JSON struct json_object *pending = c->collected == NULL ? STEAL(notices) : NULL;
 
-    if (c->json) {
+    if (c->collected != NULL) {
+        append_json(c->collected, json_object_get(document));
+    } else if (c->json) {
         if (pending != NULL && json_object_is_type(document, json_type_object)) {
             put_json(document, "notices", STEAL(pending));
         }

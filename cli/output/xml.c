@@ -29,7 +29,8 @@ static const char *item_name(const char *list)
         {"snapshots", "snapshot"},  {"replicas", "replica"},
         {"networks", "network"},    {"roles", "role"},
         {"grants", "grant"},        {"commands", "command"},
-        {"arguments", "argument"},
+        {"arguments", "argument"},  {"vlans", "vlan"},
+        {"disk_usage", "disk"},
     };
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {

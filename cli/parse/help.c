@@ -270,8 +270,7 @@ void help_main(void)
         print_group_overview(g);
     }
     print_options("\nOptions for all commands:\n", &command_globals, OVERVIEW_INDENT);
-    printf("\nList the commands of a group:  clusterctl vm --help\n"
-           "Show the help for a command:   clusterctl vm start --help\n");
+    printf("\nHelp for a group or command: clusterctl vm --help, clusterctl vm start --help\n");
 }
 
 static void print_commands(const struct command_group *g)

@@ -68,3 +68,28 @@ int definition_check_discard(struct cli *c, const char *vm)
                       "VM '%s' cannot return to its previous definition, because '%s' was deleted (D16)", vm,
                       out_clean(text_at(missing, 0)));
 }
+
+int definition_check_next_start(struct cli *c, const char *vm)
+{
+    AUTO_JSON struct json_object *args = client_args("vm", vm, NULL);
+    AUTO_JSON struct json_object *answer = ask_node(c, "vm reboot", args);
+    struct json_object *files = out_get(answer, "missing_files"),
+                       *bridges = out_get(answer, "missing_bridges");
+    const char *verdict = out_is_null(answer, "invalid") ? "unsupported" : "invalid";
+    struct err err = ERR_INIT;
+
+    if (!out_is_null(answer, verdict)) {
+        (void)err_set(&err, RC_REFUSED, "libvirt rejects its definition: %s", out_text(answer, verdict));
+    } else if (out_length(files) + out_length(bridges) > 0) {
+        (void)err_set(&err, RC_REFUSED, "%s '%s' does not exist", out_length(files) > 0 ? "file" : "bridge",
+                      text_at(out_length(files) > 0 ? files : bridges, 0));
+    } else {
+        return 0;
+    }
+    err_hint(
+        &err,
+        "the VM keeps running; correct that, or drop its pending changes: clusterctl vm edit %s --discard",
+        vm);
+    return cli_fail(c, &err, "cannot reboot VM '%s', because it could not start again on node '%s'", vm,
+                    out_text(answer, "node"));
+}

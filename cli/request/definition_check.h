@@ -13,5 +13,7 @@ int definition_check_and_send(struct cli *c, const char *command, struct json_ob
 /* Refuses to discard a VM's changes if that brings back a deleted disk (D16). Returns 0, or the code of the
  * printed error. */
 int definition_check_discard(struct cli *c, const char *vm);
+/* Refuses a reboot if the VM's node could not start it with its pending changes. Returns the same. */
+int definition_check_next_start(struct cli *c, const char *vm);
 
 #endif

@@ -61,7 +61,8 @@ void progress_describe_operation(struct json_object *op, char *out, size_t size)
     }
     n = (size_t)snprintf(out, size, "%s: %s", about,
                          out_text(op, out_is_null(op, "action") ? "kind" : "action"));
-    if (n < size && !out_is_null(op, "from") && !out_is_null(op, "to")) {
+    if (n < size && !out_is_null(op, "from") && !out_is_null(op, "to") &&
+        strcmp(out_text(op, "kind"), "reboot") != 0) {
         (void)snprintf(out + n, size - n, " %s -> %s", out_text(op, "from"), out_text(op, "to"));
     } else if (n < size && !out_is_null(op, "to")) {
         (void)snprintf(out + n, size - n, " on %s", out_text(op, "to"));

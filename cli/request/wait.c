@@ -126,7 +126,7 @@ static bool vm_state_shows_operation_succeeded(struct json_object *op, struct js
 {
     const char *kind = out_text(op, "kind"), *state = out_text(vm, "state");
 
-    if (strcmp(kind, "start") == 0 || strcmp(kind, "reset") == 0) {
+    if (strcmp(kind, "start") == 0 || strcmp(kind, "reset") == 0 || strcmp(kind, "reboot") == 0) {
         return strcmp(state, "running") == 0;
     }
     if (strcmp(kind, "stop") == 0 || strcmp(kind, "save") == 0) {

@@ -72,14 +72,93 @@ static const char *vm_state(struct json_object *vm)
                                                                                              : state;
 }
 
+static struct cli_text first_address(struct json_object *vm)
+{
+    return cli_format("%s", out_clean(text_at(out_get(vm, "addresses"), 0)));
+}
+
+static struct cli_text operating_system(struct json_object *vm)
+{
+    return cli_format("%s", out_text(vm, "os"));
+}
+
+static struct cli_text memory_in_use(struct json_object *vm)
+{
+    return cli_format("%s of %s", mib_text((uint64_t)out_int(vm, "memory_used_mib")).text,
+                      mib_text((uint64_t)out_int(vm, "memory_mib")).text);
+}
+
+/* A disk whose allocation is unknown counts as full. */
+static struct cli_text disk_space_in_use(struct json_object *vm)
+{
+    struct json_object *disks = out_get(vm, "disk_usage");
+    uint64_t size = 0, allocated = 0;
+
+    for (size_t i = 0; i < out_length(disks); i++) {
+        struct json_object *disk = json_object_array_get_idx(disks, i);
+
+        size += (uint64_t)out_int(disk, "size_bytes");
+        allocated +=
+            (uint64_t)out_int(disk, out_is_null(disk, "allocated_bytes") ? "size_bytes" : "allocated_bytes");
+    }
+    return cli_format("%s of %s", size_text(allocated).text, size_text(size).text);
+}
+
+static struct cli_text tag_list(struct json_object *vm)
+{
+    return cli_format("%s", out_join(out_get(vm, "tags")));
+}
+
+/* Each of these columns is shown if any VM has its key. */
+static const struct {
+    const char *title, *key;
+    struct cli_text (*text)(struct json_object *vm);
+} extra_columns[] = {
+    {"ADDRESS", "addresses", first_address},    {"MEMORY", "memory_used_mib", memory_in_use},
+    {"DISKS", "disk_usage", disk_space_in_use}, {"TAGS", "tags", tag_list},
+    {"SYSTEM", "os", operating_system},
+};
+#define EXTRA_COLUMNS (sizeof extra_columns / sizeof *extra_columns)
+
+/* Returns a bit for each column. */
+static unsigned find_extra_columns(struct json_object *vms)
+{
+    unsigned bits = 0;
+
+    for (size_t i = 0; i < out_length(vms); i++) {
+        for (unsigned k = 0; k < EXTRA_COLUMNS; k++) {
+            bits |= out_is_null(json_object_array_get_idx(vms, i), extra_columns[k].key) ? 0 : 1u << k;
+        }
+    }
+    return bits;
+}
+
+/* Adds the titles if `vm` is NULL. */
+static void add_extra_cells(struct table *t, unsigned bits, struct json_object *vm)
+{
+    for (unsigned k = 0; k < EXTRA_COLUMNS; k++) {
+        if ((bits & 1u << k) == 0) {
+            continue;
+        }
+        if (vm == NULL) {
+            table_cell(t, "%s", extra_columns[k].title);
+        } else {
+            table_cell(t, "%s", out_is_null(vm, extra_columns[k].key) ? "-" : extra_columns[k].text(vm).text);
+        }
+    }
+}
+
 void list_vms(struct json_object *document)
 {
-    static const char *const titles[] = {"VM",       "STATE",     "NODE", "OWNER", "DESIRED",
-                                         "PRIORITY", "OPERATION", "",     NULL};
+    static const char *const titles[] = {"VM",      "STATE",    "NODE",      "OWNER",
+                                         "DESIRED", "PRIORITY", "OPERATION", NULL};
     struct json_object *list = out_get(document, "vms");
-    struct table *t = table_new(8);
+    const unsigned extras = find_extra_columns(list);
+    struct table *t = table_new(8 + (unsigned)__builtin_popcount(extras));
 
     head(t, titles);
+    add_extra_cells(t, extras, NULL);
+    table_cell(t, "%s", "");
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i);
 
@@ -90,6 +169,7 @@ void list_vms(struct json_object *document)
         table_cell(t, "%s", out_text(o, "wanted"));
         table_cell(t, "%s", out_text(o, "priority"));
         table_cell(t, "%s", out_is_null(o, "operation") ? "" : out_text(o, "operation"));
+        add_extra_cells(t, extras, o);
         table_cell(t, "%s",
                    strcmp(out_text(o, "guest"), "hangs") == 0 ? "guest not responding"
                    : !out_is_null(o, "restart_needed")        ? "restart needed"

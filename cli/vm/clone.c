@@ -29,6 +29,7 @@ struct clone {
     struct new_disks disks;
     struct hardware wanted;
     bool runs, is_linked;
+    char mac[MAC_SIZE];          /* of the interface that gets --address, or "" */
     struct spec_drive new_drive; /* for cloud-init; its target is "" if none is added */
 };
 
@@ -233,14 +234,14 @@ static int add_cloud_init_image(struct clone *k)
         const struct domain_disk *disk = &k->old.disks[i];
 
         if (cloud_init_is_drive(disk)) {
-            return cloud_init_add_image(&k->disks, disk->target, disk);
+            return cloud_init_add_image(&k->disks, disk->target, disk, k->mac);
         }
     }
     if (!cloud_init_is_requested(k->c)) {
         return 0;
     }
     choose_drive_for_cloud_init(k);
-    return cloud_init_add_image(&k->disks, k->new_drive.target, NULL);
+    return cloud_init_add_image(&k->disks, k->new_drive.target, NULL, k->mac);
 }
 
 /* A VM that has never started has no such file yet. */
@@ -270,6 +271,18 @@ static void add_firmware_state(struct clone *k)
 
 /* ---- the new definition ---- */
 
+static int prepare_interface_for_address(struct clone *k)
+{
+    xmlNode *nic =
+        xml_child(xml_child(xmlDocGetRootElement(k->copy.tree), "devices", true), "interface", true);
+    int rc = cloud_init_choose_mac(k->c, nic != NULL, k->mac);
+
+    if (k->mac[0] != '\0') {
+        (void)spec_add_element(nic, "mac", "address", k->mac, NULL);
+    }
+    return rc;
+}
+
 static int adapt_definition(struct clone *k, const char *name)
 {
     char network[NEW_VM_NETWORK_SIZE];
@@ -294,7 +307,11 @@ static int adapt_definition(struct clone *k, const char *name)
     if (rc != 0 && err.rc == 0) {
         (void)err_set(&err, rc, "out of memory");
     }
-    return rc != 0 ? fail(k, &err) : new_vm_place_firmware(&k->disks, &k->copy);
+    if (rc != 0) {
+        return fail(k, &err);
+    }
+    rc = prepare_interface_for_address(k);
+    return rc != 0 ? rc : new_vm_place_firmware(&k->disks, &k->copy);
 }
 
 static int put_new_images_in_definition(struct clone *k)

@@ -7,6 +7,8 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "common/guest_address.h"
+#include "domain/clone.h"
 #include "output/output.h"
 #include "read_file.h"
 #include "request/client.h"
@@ -19,9 +21,14 @@
 #define BLANKS       " \t\r"
 #define BOM          "\xef\xbb\xbf"
 
-bool cloud_init_is_requested(const struct cli *c)
+static bool has_user_data_option(const struct cli *c)
 {
     return cli_flag(c, "user") || cli_flag(c, "ssh-key") || cli_flag(c, "user-data");
+}
+
+bool cloud_init_is_requested(const struct cli *c)
+{
+    return has_user_data_option(c) || cli_flag(c, "address");
 }
 
 static bool has_cloud_init_label(const char *path)
@@ -68,8 +75,10 @@ static int put_ssh_keys(struct cli *c, struct json_object *config)
 
     put_json(config, "ssh_authorized_keys", keys);
     for (unsigned i = 0; (path = cli_nth_value(c, "ssh-key", i)) != NULL; i++) {
-        size_t length = 0;
-        AUTO_FREE char *text = read_file(c, path, FILE_MAX, "a file of SSH keys", &length);
+        size_t length = strlen(path);
+        AUTO_FREE char *text = ssh_keys_is_literal(path)
+                                   ? strdup(path)
+                                   : read_file(c, path, FILE_MAX, "a file of SSH keys", &length);
         struct err err = ERR_INIT;
         const char *start;
 
@@ -145,28 +154,58 @@ int cloud_init_put_user_data(struct cli *c, struct json_object *out)
     return cli_flag(c, "user-data") ? put_given_user_data(c, out) : put_generated_user_data(c, out);
 }
 
+/* ---- the address ---- */
+
+int cloud_init_choose_mac(struct cli *c, bool has_interface, char mac[MAC_SIZE])
+{
+    const char *address = cli_value(c, "address");
+    char random[40];
+
+    mac[0] = '\0';
+    if (address == NULL) {
+        return 0;
+    }
+    if (!guest_address_list_is_valid(address)) {
+        return cli_refuse(c, RC_USAGE, GUEST_ADDRESS_FORM ", such as 10.0.0.15/24,gateway=10.0.0.1",
+                          "'%.200s' is not a valid guest address", out_clean(address));
+    }
+    if (!has_interface) {
+        return cli_refuse(c, RC_USAGE, "add --network BRIDGE", "--address needs a network interface");
+    }
+    /* Unlike the cluster's 52:54:00:…, it is not compared with the other VMs, so it has more random bits. */
+    clone_generate_uuid(random);
+    (void)snprintf(mac, MAC_SIZE, "52:54:%.2s:%.2s:%.2s:%.2s", random, random + 2, random + 4, random + 6);
+    return 0;
+}
+
 /* ---- the image ---- */
 
-static struct json_object *request_image(struct new_disks *n, const char *target)
+static struct json_object *request_image(struct new_disks *n, const char *target, const char *mac)
 {
     struct json_object *disk =
         new_disks_add(n, &(struct disk_request){.kind = "cloud-init", .target = target});
     struct cli_text host = cli_format("%s", out_text(n->request, "vm"));
     AUTO_JSON struct json_object *meta = NULL;
+    char network[GUEST_NETWORK_CONFIG_SIZE];
 
     for (char *at = strchr(host.text, '_'); at != NULL; at = strchr(at, '_')) {
         *at = '-'; /* not allowed in a host name */
     }
     meta = client_args("instance-id", n->uuid, "local-hostname", host.text, NULL);
     put_text(disk, "meta_data", format_as_yaml(meta));
+    if (mac[0] != '\0') {
+        guest_address_format_network_config(cli_value(n->c, "address"), mac, network);
+        put_text(disk, "network_config", network);
+    }
     return disk;
 }
 
-int cloud_init_add_image(struct new_disks *n, const char *target, const struct domain_disk *earlier)
+int cloud_init_add_image(struct new_disks *n, const char *target, const struct domain_disk *earlier,
+                         const char *mac)
 {
-    struct json_object *disk = request_image(n, target);
+    struct json_object *disk = request_image(n, target, mac);
 
-    if (earlier != NULL && !cloud_init_is_requested(n->c)) {
+    if (earlier != NULL && !has_user_data_option(n->c)) {
         put_text(disk, "source", earlier->source);
         put_text(disk, "format", earlier->format[0] != '\0' ? earlier->format : "raw");
         return 0;
@@ -174,7 +213,8 @@ int cloud_init_add_image(struct new_disks *n, const char *target, const struct d
     return cloud_init_put_user_data(n->c, disk);
 }
 
-void cloud_init_add_image_with(struct new_disks *n, const char *target, const char *user_data)
+void cloud_init_add_image_with(struct new_disks *n, const char *target, const char *user_data,
+                               const char *mac)
 {
-    put_text(request_image(n, target), "user_data", user_data);
+    put_text(request_image(n, target, mac), "user_data", user_data);
 }

@@ -24,6 +24,11 @@ static void note_interrupt(int sig)
     interrupted = 1;
 }
 
+bool cluster_backup_was_interrupted(void)
+{
+    return interrupted != 0;
+}
+
 struct backup_wait {
     struct cli *c;
     struct json_object *plan;

@@ -1,9 +1,13 @@
-/* creation.c - decides where a command that makes a VM or a disk runs, and collects what it needs there. */
+/* creation.c - decides where a command that makes a VM, disk or image runs, and collects what it needs there.
+ */
 #include "creation.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -14,6 +18,7 @@
 #include "read_file.h"
 #include "request/client.h"
 #include "worker.h"
+#include "vm/ssh_keys.h"
 
 #define SMALL_FILE_MAX (1u << 20) /* each option has a lower limit of its own */
 #define NONE           (-1)
@@ -26,7 +31,7 @@ static const struct creating_command {
     int source; /* the file or directory to read; NONE: --image or --iso */
 } commands[] = {
     {"vm create", 0, NONE, NONE}, {"vm clone", 1, 0, NONE},      {"vm disk add", 0, 0, NONE},
-    {"vm import", NONE, NONE, 0}, {"vm restore", NONE, NONE, 0},
+    {"vm import", NONE, NONE, 0}, {"vm restore", NONE, NONE, 0}, {"volume upload", NONE, NONE, 0},
 };
 
 static const struct creating_command *find_row(const struct cli *c)
@@ -52,6 +57,14 @@ static bool changes_nothing(const struct cli *c)
 static const char *argument(const struct cli *c, int position)
 {
     return position != NONE && (unsigned)position < c->args ? c->arg[position] : NULL;
+}
+
+static const char *name_of_vm(const struct cli *c)
+{
+    if (strcmp(c->command->name, "volume upload") == 0) {
+        return NULL;
+    }
+    return find_row(c)->vm != NONE ? argument(c, find_row(c)->vm) : cli_value(c, "name");
 }
 
 /* ---- the source ---- */
@@ -97,12 +110,34 @@ static int check_user_can_read_source(struct cli *c)
                       "cannot read '%s': %s", path, strerror(EACCES));
 }
 
+/* The worker cannot open a socket through /proc, so a child process copies it into a pipe. */
+static void replace_input_socket_with_pipe(void)
+{
+    struct stat st;
+    int ends[2];
+
+    if (fstat(STDIN_FILENO, &st) < 0 || !S_ISSOCK(st.st_mode) || pipe2(ends, O_CLOEXEC) < 0) {
+        return;
+    }
+    if (fork() == 0) {
+        (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+        (void)dup2(ends[1], STDOUT_FILENO);
+        (void)execlp("cat", "cat", (char *)NULL);
+        _exit(1);
+    }
+    (void)dup2(ends[0], STDIN_FILENO);
+    (void)close(ends[0]);
+    (void)close(ends[1]);
+}
+
 /* A path such as /dev/stdin would name one of the worker's own descriptors. */
 static void name_own_descriptor(const char *path, struct json_object *words)
 {
     const char *number;
+    const bool is_dash = strcmp(path, "-") == 0;
 
-    if (strcmp(path, "/dev/stdin") == 0) {
+    if (is_dash || strcmp(path, "/dev/stdin") == 0) {
+        replace_input_socket_with_pipe();
         number = "0";
     } else if (has_prefix(path, "/dev/fd/") || has_prefix(path, "/proc/self/fd/")) {
         number = strrchr(path, '/') + 1;
@@ -112,7 +147,7 @@ static void name_own_descriptor(const char *path, struct json_object *words)
     for (size_t i = 0; i < list_length(words); i++) {
         const char *word = text_at(words, i), *at = strstr(word, path);
 
-        if (at != NULL && strcmp(at, path) == 0) {
+        if (at != NULL && strcmp(at, path) == 0 && (!is_dash || at == word)) {
             struct cli_text renamed =
                 cli_format("%.*s/proc/%d/fd/%s", (int)(at - word), word, (int)getpid(), number);
 
@@ -148,7 +183,9 @@ static int put_small_files(struct cli *c, struct json_object *order)
             continue;
         }
         for (unsigned i = 0; a->many && cli_nth_value(c, a->option, i) != NULL; i++) {
-            if (put_small_file(c, cli_nth_value(c, a->option, i), files) != 0) {
+            const char *value = cli_nth_value(c, a->option, i);
+
+            if (!ssh_keys_is_literal(value) && put_small_file(c, value, files) != 0) {
                 return RC_BAD_INPUT;
             }
         }
@@ -175,7 +212,7 @@ static int hand_over_to_worker(struct cli *c, struct json_object *plan, struct j
 {
     AUTO_JSON struct json_object *contents = json_object_new_object();
     AUTO_FREE char *directory = getcwd(NULL, 0);
-    const char *vm = find_row(c)->vm != NONE ? argument(c, find_row(c)->vm) : cli_value(c, "name");
+    const char *vm = name_of_vm(c);
     const char *source = find_local_source(c);
     const struct creation_order order = {out_text(plan, "node"), vm != NULL && name_valid(vm) ? vm : NULL,
                                          changes_nothing(c), contents};

@@ -64,38 +64,59 @@ static bool is_libvirt_network_here(const char *name)
     return access(cli_format("/etc/libvirt/qemu/networks/%s.xml", name).text, F_OK) == 0;
 }
 
-/* Ignores the bridges of libvirt's and Docker's NAT networks, which end at their host. */
-static bool find_only_bridge(char out[NEW_VM_NETWORK_SIZE])
+/* Omits the bridges of libvirt's and Docker's NAT networks, which end at their host. The caller owns the
+ * list. */
+static struct json_object *list_bridges(void)
 {
+    struct json_object *bridges = json_object_new_array();
     AUTO_CLOSEDIR DIR *dir = opendir(INTERFACES);
     const struct dirent *entry;
-    unsigned count = 0;
 
     while (dir != NULL && (entry = readdir(dir)) != NULL) {
         if (is_bridge_here(entry->d_name) && strncmp(entry->d_name, "virbr", strlen("virbr")) != 0 &&
             strncmp(entry->d_name, "docker", strlen("docker")) != 0) {
-            (void)snprintf(out, NEW_VM_NETWORK_SIZE, "bridge:%.*s", IF_NAMESIZE, entry->d_name);
-            count++;
+            append_text(bridges, cli_format("bridge:%.*s", IF_NAMESIZE, entry->d_name).text);
         }
     }
-    return count == 1;
+    return bridges;
+}
+
+struct json_object *new_vm_list_networks(struct json_object *place)
+{
+    struct json_object *list = list_bridges(), *used = out_get(place, "networks");
+
+    if (used == NULL) {
+        return list;
+    }
+    JSON_EACH(used, it)
+    {
+        if (!out_has(list, json_object_iter_peek_name(&it))) {
+            append_text(list, json_object_iter_peek_name(&it));
+        }
+    }
+    return list;
+}
+
+bool new_vm_find_default_network(struct json_object *place, char out[NEW_VM_NETWORK_SIZE])
+{
+    AUTO_JSON struct json_object *all = new_vm_list_networks(place);
+    int64_t most = out_length(all) == 1 ? -1 : 0;
+
+    out[0] = '\0';
+    for (size_t i = 0; i < out_length(all); i++) {
+        int64_t vms = out_int(out_get(place, "networks"), text_at(all, i));
+
+        if (vms > most) {
+            most = vms;
+            (void)snprintf(out, NEW_VM_NETWORK_SIZE, "%s", text_at(all, i));
+        }
+    }
+    return out[0] != '\0';
 }
 
 static int choose_default_network(const struct new_disks *n, char out[NEW_VM_NETWORK_SIZE])
 {
-    struct json_object *networks = out_get(n->place, "networks");
-    int64_t most = 0;
-
-    JSON_EACH(networks, it)
-    {
-        int64_t vms = json_object_get_int64(json_object_iter_peek_value(&it));
-
-        if (vms > most) {
-            most = vms;
-            (void)snprintf(out, NEW_VM_NETWORK_SIZE, "%s", json_object_iter_peek_name(&it));
-        }
-    }
-    if (most > 0 || find_only_bridge(out)) {
+    if (new_vm_find_default_network(n->place, out)) {
         return 0;
     }
     return cli_refuse(

@@ -18,6 +18,10 @@ int new_vm_begin(struct new_disks *n, struct cli *c, const char *name, const cha
 /* Writes "bridge:NAME" or "network:NAME" for the operator's NAME, which can also have that form already. For
  * NULL, chooses the network that most VMs use, or else this host's only bridge. For "none", writes "". */
 int new_vm_choose_network(const struct new_disks *n, const char *given, char out[NEW_VM_NETWORK_SIZE]);
+/* `place` is clusterd's answer to `disks target`, or NULL. The first lists this host's bridges and the
+ * networks that VMs use; the caller owns the list. */
+struct json_object *new_vm_list_networks(struct json_object *place);
+bool new_vm_find_default_network(struct json_object *place, char out[NEW_VM_NETWORK_SIZE]);
 /* Completes `spec` with the VM's name, UUID and domain type, creates the disks in n, and adds the VM. */
 int new_vm_create(struct new_disks *n, struct domain_spec *spec);
 /* The steps of new_vm_create() after new_disks_create(), for a caller that changes `d` between them. */

@@ -176,3 +176,11 @@ int ssh_keys_parse(const char *text, size_t length, struct json_object *keys, st
     }
     return list_length(keys) > before ? 0 : err_set(err, RC_BAD_INPUT, "the file holds no key");
 }
+
+bool ssh_keys_is_literal(const char *value)
+{
+    const char *space = strchr(value, ' ');
+
+    return space != NULL && memchr(value, '/', (size_t)(space - value)) == NULL &&
+           strncmp(space, " AAAA", strlen(" AAAA")) == 0;
+}

@@ -9,4 +9,7 @@
  * RC_BAD_INPUT or RC_NO_MEMORY. The error never quotes the file. */
 int ssh_keys_parse(const char *text, size_t length, struct json_object *keys, struct err *err);
 
+/* Whether the value of --ssh-key is a key itself, and not the name of a file. */
+bool ssh_keys_is_literal(const char *value);
+
 #endif

@@ -34,7 +34,7 @@ const struct command_group command_groups[] = {
     {.commands = quorum_commands},
     {.commands = arm_commands},
 
-    {.topic = "Storage and networks", .name = "volume", .summary = "shared volumes",
+    {.topic = "Storage and networks", .name = "volume", .summary = "VM storage",
      .commands = volume_commands},
     {.name = "network", .summary = "host subnets and their roles", .commands = network_commands},
 

@@ -1,6 +1,7 @@
 /* table_storage.c - the commands for storage and networks. */
 #include "commands/table.h"
 
+#include "core/network/vlan.h"
 #include "core/objects/field.h"
 
 /* clang-format off */
@@ -59,6 +60,19 @@ const struct command volume_commands[] = {
                 "the cluster option storage_limit applies.",
      .arg = {{.word = "VOLUME", .type = ARG_VOLUME, .key = "volume", .needed = ALWAYS},
              {.word = "KEY=VALUE…", .type = ARG_PAIRS, .many = true, .key = "set", .needed = ALWAYS}}},
+    {.name = "volume upload",
+     .summary = "store an ISO or disk image on a volume",
+     .details = "FILE is copied to images/NAME on a directory volume, where `clusterctl vm create` can use it "
+                "on every node. '-' reads standard input. An existing file is never replaced. The upload must "
+                "leave 1 GiB free, or a tenth of a volume below 10 GiB. An interrupted upload leaves nothing.",
+     .local = true,
+     .arg = {{.word = "FILE", .type = ARG_PATH, .needed = ON_LINE},
+             {.option = "storage", .value = "VOLUME", .type = ARG_VOLUME,
+              .help = "the volume (default: default_volume, else the only volume)"},
+             {.option = "name", .value = "NAME", .type = ARG_TEXT,
+              .help = "the file name on the volume (default: that of FILE)"},
+             {.option = "size", .value = "BYTES", .type = ARG_NUMBER,
+              .help = "the exact size; required for a pipe, so that a truncated upload is detected"}}},
     {.name = "volume drain",
      .summary = "move the disks of all VMs to another volume",
      .details = "The VMs keep running. The cluster options storage_migrations and storage_limit set the "
@@ -99,5 +113,21 @@ const struct command network_commands[] = {
      .summary = "remove a network from the cluster configuration",
      .details = "Migrations in progress on this network continue.",
      .arg = {{.word = "NAME", .type = ARG_NETWORK, .key = "network", .needed = ALWAYS}}},
+    {.name = "network vlan list", .level = ACCESS_VIEW,
+     .summary = "list the VLANs, and which nodes have a bridge for each"},
+    {.name = "network vlan add",
+     .summary = "give every node a bridge on a VLAN",
+     .details = "NAME is the name of the bridge, with up to 15 characters; VMs use it with --network NAME. Each "
+                "node creates the bridge again after a reboot, before it starts VMs. The host gets no address "
+                "on the VLAN, and clusterd changes only the interfaces that it has created.\n\n"
+                "The command is refused if an online node has an interface with that name, uses the VLAN "
+                "itself, or lacks the parent. The parent must not be a port of a bridge or bond; name that "
+                "bridge or bond instead. See docs/networks.md.",
+     .arg = {{.word = "NAME", .type = ARG_NAME, .key = "vlan", .needed = ALWAYS},
+             {.fields = &vlan_type},
+             {.key = "check", .type = ARG_NODE}}}, /* only asks this node */
+    {.name = "network vlan remove",
+     .summary = "delete the bridges of a VLAN that no VM uses",
+     .arg = {{.word = "NAME", .type = ARG_NAME, .key = "vlan", .needed = ALWAYS}}},
     {.name = NULL},
 };

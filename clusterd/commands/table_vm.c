@@ -17,16 +17,23 @@
     {.option = "cpus", .value = "N", .type = ARG_NUMBER, .help = "number of vCPUs"}, \
     {.option = "network", .value = "BRIDGE", .type = ARG_TEXT, \
      .help = "a bridge or libvirt network for the first interface, or 'none'"}, \
+    {.option = "address", .value = "ADDRESS", .type = ARG_TEXT, \
+     .help = "a static address for the first interface, through cloud-init, such as " \
+             "10.0.0.15/24,gateway=10.0.0.1,dns=10.0.0.53 (default: DHCP)"}, \
     {.option = "user", .value = "NAME", .type = ARG_TEXT, \
      .help = "the user that cloud-init creates for --ssh-key (default: the image's own)"}, \
     {.option = "ssh-key", .value = "FILE", .type = ARG_PATH, .many = true, \
-     .help = "public SSH keys that may log in; may be repeated"}, \
+     .help = "a file of public SSH keys that may log in, or one such key; may be repeated"}, \
     {.option = "user-data", .value = "FILE", .type = ARG_PATH, \
      .help = "user data for cloud-init, instead of --user and --ssh-key"}, \
     {.option = "priority", .value = "P", .type = ARG_WORD, .choices = "high|medium|low|none", \
      .help = "VMs with a higher priority are restarted and migrated first"}, \
     {.option = "start", .help = "start the new VM"}, \
     {.option = "dry-run", .help = "only check the free space, and show the disks and the domain XML"}
+
+#define TAG_OPTION(access) \
+    {.option = "tag", .value = "TAG", .type = ARG_TEXT, .many = true, .level = access, \
+     .help = "select the VMs that have this tag, as far as your roles allow; if repeated, all of the tags"}
 
 /* How `vm create` and `vm import` read their FILE. */
 #define SOURCE_OPTIONS \
@@ -41,7 +48,10 @@
     "$https_proxy, $http_proxy, $SSL_CERT_FILE, and a password from the address or ~/.netrc.\n\n"
 
 const struct command vm_commands[] = {
-    {.name = "vm list", .level = ACCESS_VIEW, .summary = "list the VMs"},
+    {.name = "vm list", .level = ACCESS_VIEW, .summary = "list the VMs",
+     .details = "Addresses and the operating system come from the guest agent. Memory is what the VM occupies "
+                "on its host. These figures are up to a minute old.",
+     .arg = {TAG_OPTION(ACCESS_VIEW)}},
     {.name = "vm show", .level = ACCESS_VIEW,
      .summary = "show a VM's details, settings and the reason for its placement",
      .details = "The stored domain XML tracks changes to the running VM: attached devices, media, memory, "
@@ -68,7 +78,8 @@ const struct command vm_commands[] = {
                 "Ctrl-C cancels the operation and deletes its disks. It continues if clusterctl is killed. See "
                 "docs/create-vms.md.",
      .local = true,
-     .arg = {{.word = "NAME", .type = ARG_NAME, .needed = ON_LINE},
+     .arg = {{.word = "NAME", .type = ARG_NAME},
+             {.option = "list", .help = "only list the templates, images and networks that a new VM can use"},
              {.option = "image", .value = "FILE|TEMPLATE", .type = ARG_PATH,
               .help = "a disk image, or a template"},
              {.option = "iso", .value = "FILE", .type = ARG_PATH, .help = "an installation medium"},
@@ -216,6 +227,22 @@ const struct command vm_commands[] = {
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
              {.option = "disks", .key = "disks", .help = "also delete the VM's own disks"},
              {.option = "dry-run", .help = "with --disks: only show which images would be deleted"}}},
+    {.name = "vm rename",
+     .summary = "give a stopped VM another name",
+     .details = "The VM keeps its rules, snapshots, firmware state, backups and replica. Its files and the "
+                "guest's host name do not change. The command lists the roles that gain or lose the VM. A "
+                "replicated VM is renamed only after its replica site has acknowledged the new name.",
+     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
+             {.word = "NEW", .type = ARG_NAME, .key = "to", .needed = ALWAYS},
+             {.key = "announce", .type = ARG_FLAG}}}, /* see core/vm/rename.h */
+    {.name = "vm boot-order",
+     .summary = "choose the devices that a VM boots from",
+     .details = "DEVICE is a disk or drive such as vda, or an interface's MAC address or network. The firmware "
+                "tries them in this order. A running VM uses the order from its next cold start.",
+     .local = true,
+     .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE},
+             {.word = "DEVICE…", .type = ARG_TEXT, .many = true, .needed = ON_LINE},
+             {.option = "dry-run", .help = "only show the change"}}},
     {.name = "vm set",
      .summary = "change a VM's settings, memory size or number of vCPUs",
      .details = "If one change is refused, none is applied. `clusterctl vm show VM` shows the current "
@@ -283,6 +310,7 @@ const struct command vm_commands[] = {
               .level = ACCESS_OPERATE},
              {.option = "all", .level = ACCESS_OPERATE,
               .help = "start all stopped VMs"},
+             TAG_OPTION(ACCESS_OPERATE),
              {.key = "confirm_images", .type = ARG_FLAG}, /* start even if the disks may be outdated */
              {.key = "requested_at", .type = ARG_NUMBER}, /* journal index before a command's first start */
              {.option = "node", .value = "NODE", .type = ARG_NODE, .key = "node", .level = ACCESS_OPERATE,
@@ -302,12 +330,20 @@ const struct command vm_commands[] = {
              {.option = "all", .level = ACCESS_OPERATE,
               .help = "stop all VMs that are running or should be running; a VM with an operation in "
                       "progress is stopped after that operation"},
+             TAG_OPTION(ACCESS_OPERATE),
              {.option = "force", .key = "force",
               .help = "power off immediately and discard any saved state; asks for confirmation. If the VM "
                       "is still using a deleted disk image, the data in that image is lost"},
              {.option = "save", .key = "save", .level = ACCESS_OPERATE,
               .help = "save the VM's memory to its shared volume; the next start resumes from this saved "
                       "state"}}},
+    {.name = "vm reboot", .level = ACCESS_OPERATE,
+     .summary = "shut a VM down and start it again",
+     .details = "The guest is shut down as by `clusterctl vm stop`. The new start applies the VM's pending "
+                "changes, on the same node if possible. The command first checks that the VM can start, and "
+                "otherwise leaves it running.",
+     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS, .level = ACCESS_OPERATE},
+             {.key = "check", .type = ARG_FLAG, .level = ACCESS_OPERATE}}}, /* see service/definition_check.h */
     {.name = "vm reset", .level = ACCESS_OPERATE,
      .summary = "reset a VM, like pressing its reset button",
      .details = "Data that the guest has not written to disk is lost. Asks for confirmation.",
@@ -336,8 +372,9 @@ const struct command vm_commands[] = {
                 "--to-site moves a running VM to another cluster without a reboot. Its replica at that site "
                 "is created or updated first. The VM is paused while its memory is transferred; with --live, "
                 "the memory is sent while the VM runs. A stopped VM stays stopped. See docs/replicas.md.",
-     .arg = {{.word = "VM…", .type = ARG_VM, .many = true, .key = "vm", .needed = ALWAYS,
+     .arg = {{.word = "VM…", .type = ARG_VM, .many = true, .key = "vm", .needed = IN_REQUEST,
               .level = ACCESS_OPERATE},
+             TAG_OPTION(ACCESS_OPERATE),
              {.option = "to", .value = "NODE", .type = ARG_NODE, .key = "to", .level = ACCESS_OPERATE,
               .help = "the target node; by default the cluster chooses one, but with --storage or --disk the "
                       "VM stays on its current node"},
@@ -428,6 +465,31 @@ const struct command vm_commands[] = {
              {.option = "bus", .value = "BUS", .type = ARG_WORD, .choices = "virtio|scsi|sata",
               .help = "how the disk is attached (default: like the VM's first disk)"},
              {.option = "dry-run", .help = "only show the disk, and check the free space"}}},
+    {.name = "vm disk attach",
+     .summary = "attach an existing disk to a VM",
+     .details = "IMAGE is a file on a volume, or a block device or Ceph image of a volume, such as one that "
+                "`clusterctl vm disk remove` has kept. It must not belong to another VM.",
+     .local = true,
+     .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE},
+             {.word = "IMAGE", .type = ARG_PATH, .needed = ON_LINE},
+             {.option = "format", .value = "FORMAT", .type = ARG_WORD, .choices = "qcow2|raw",
+              .help = "the image's format (default: qcow2 for a file named *.qcow2, raw for *.raw and for what "
+                      "is not a file)"},
+             {.option = "bus", .value = "BUS", .type = ARG_WORD, .choices = "virtio|scsi|sata",
+              .help = "how the disk is attached (default: like the VM's first disk)"},
+             {.option = "dry-run", .help = "only show the change"}}},
+    {.name = "vm disk limit",
+     .summary = "limit the I/O of a VM's disk",
+     .details = "DISK is a name such as vda. Each limit covers reads and writes together, and replaces separate "
+                "limits for them. A running VM gets the limits immediately.",
+     .local = true,
+     .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE},
+             {.word = "DISK", .type = ARG_TEXT, .needed = ON_LINE},
+             {.option = "bandwidth", .value = "RATE", .type = ARG_RATE,
+              .help = "bytes per second, such as 100M; 'none' removes the limit"},
+             {.option = "iops", .value = "N", .type = ARG_NUMBER,
+              .help = "requests per second; 0 removes the limit"},
+             {.option = "dry-run", .help = "only show the change"}}},
     {.name = "vm disk resize",
      .summary = "enlarge a disk of a running or stopped VM",
      .details = "DISK is a name such as vda. SIZE is the new size, such as 50G, or the increase, such as +10G. "
@@ -476,6 +538,15 @@ const struct command vm_commands[] = {
              {.option = "mac", .value = "ADDRESS", .type = ARG_TEXT,
               .help = "the MAC address (default: generated)"},
              {.option = "dry-run", .help = "only show the change"}}},
+    {.name = "vm nic link",
+     .summary = "connect or disconnect a VM's network interface",
+     .details = "Name the interface by its MAC address, or by its bridge or network. With 'down', the guest sees "
+                "an unplugged cable.",
+     .local = true,
+     .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE},
+             {.word = "MAC|NETWORK", .type = ARG_TEXT, .needed = ON_LINE},
+             {.word = "STATE", .type = ARG_WORD, .choices = "up|down", .needed = ON_LINE},
+             {.option = "dry-run", .help = "only show the change"}}},
     {.name = "vm nic remove",
      .summary = "remove a network interface from a VM",
      .details = "Name the interface by its MAC address, or by its bridge or network. If the guest does not "
@@ -494,7 +565,8 @@ const struct command vm_commands[] = {
                 "If the VM is busy, the command waits for up to 10 minutes, or for --timeout. An interrupted "
                 "backup does not affect earlier recovery points, and the next backup continues it. For regular "
                 "backups, set backup and backup_to for the VM or the cluster. See docs/backups.md.",
-     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS, .level = ACCESS_OPERATE},
+     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = IN_REQUEST, .level = ACCESS_OPERATE},
+             TAG_OPTION(ACCESS_OPERATE),
              {.option = "to", .value = "DIR", .type = ARG_PATH, .key = "to",
               .help = "an existing directory (default: the VM setting backup_to)"},
              {.option = "keep", .value = "N", .type = ARG_NUMBER, .key = "keep",
@@ -575,7 +647,9 @@ const struct command load_commands[] = {
      .arg = {{.option = "vm", .value = "VM", .type = ARG_VM, .key = "vm", .level = ACCESS_VIEW,
               .help = "show this VM's last day, in half hours"},
              {.option = "node", .value = "NODE", .type = ARG_NODE, .key = "node", .level = ACCESS_VIEW,
-              .help = "show this node's last day, in half hours"}}},
+              .help = "show this node's last day, in half hours"},
+             {.option = "hour", .key = "hour", .level = ACCESS_VIEW,
+              .help = "with --vm or --node: show the last hour, in minutes"}}},
     {.name = "balance",
      .summary = "live-migrate a VM off a node whose VMs wait for CPU or memory",
      .details = "Unlike the cluster option balance, this does not wait for the shortage to last for "

@@ -1,6 +1,7 @@
 #include "common/guest_address.h"
 
 #include <arpa/inet.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -70,4 +71,52 @@ bool guest_address_list_is_valid(const char *text)
         own = own || one.kind == GUEST_ADDRESS;
     }
     return own && *text == '\0';
+}
+
+/* ---- cloud-init ---- */
+
+static __attribute__((format(printf, 2, 3))) void append_format(char *out, const char *fmt, ...)
+{
+    const size_t len = strlen(out);
+    va_list ap;
+
+    va_start(ap, fmt);
+    (void)vsnprintf(out + len, GUEST_NETWORK_CONFIG_SIZE - len, fmt, ap);
+    va_end(ap);
+}
+
+/* Appends the entries of one kind, such as the DNS servers, as a YAML list. `heading` is written first,
+ * unless there are none. */
+static void append_netplan_list(char *out, const char *list, enum guest_address_kind kind,
+                                const char *heading, const char *indent)
+{
+    struct guest_address one;
+    bool any = false;
+
+    while (guest_address_parse_next_item(&list, &one)) {
+        if (one.kind == kind) {
+            append_format(out, "%s%s- '%s'\n", any ? "" : heading, indent, one.text);
+            any = true;
+        }
+    }
+}
+
+void guest_address_format_network_config(const char *list, const char *mac,
+                                         char out[GUEST_NETWORK_CONFIG_SIZE])
+{
+    struct guest_address one;
+    const char *at = list;
+    bool any = false;
+
+    out[0] = '\0';
+    append_format(out, "version: 2\nethernets:\n  card0:\n    match: {macaddress: '%s'}\n", mac);
+    append_netplan_list(out, list, GUEST_ADDRESS, "    addresses:\n", "    ");
+    while (guest_address_parse_next_item(&at, &one)) {
+        if (one.kind == GUEST_GATEWAY) {
+            append_format(out, "%s    - {to: '%s', via: '%s'}\n", any ? "" : "    routes:\n",
+                          one.six ? "::/0" : "0.0.0.0/0", one.text);
+            any = true;
+        }
+    }
+    append_netplan_list(out, list, GUEST_DNS, "    nameservers:\n      addresses:\n", "      ");
 }

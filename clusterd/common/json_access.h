@@ -35,6 +35,15 @@ static inline void put_bool(struct json_object *o, const char *key, bool b)
     put_json(o, key, json_object_new_boolean(b));
 }
 
+/* Adds an empty array, and returns it. */
+static inline struct json_object *put_list(struct json_object *o, const char *key)
+{
+    struct json_object *list = json_object_new_array();
+
+    put_json(o, key, list);
+    return list;
+}
+
 /* Takes ownership of the value. */
 static inline void append_json(struct json_object *list, struct json_object *value)
 {

@@ -76,6 +76,7 @@ libcore_a_SOURCES = \
 	clusterd/core/network/apply.c \
 	clusterd/core/network/choose_network.c \
 	clusterd/core/network/network.h \
+	clusterd/core/network/vlan.c clusterd/core/network/vlan.h \
 	clusterd/core/node/certificate.c clusterd/core/node/certificate.h \
 	clusterd/core/node/hung_libvirt.c clusterd/core/node/hung_libvirt.h \
 	clusterd/core/node/isolation.c clusterd/core/node/isolation.h \
@@ -110,6 +111,7 @@ libcore_a_SOURCES = \
 	clusterd/core/op/op.h \
 	clusterd/core/op/pace.c clusterd/core/op/pace.h \
 	clusterd/core/op/quick.c \
+	clusterd/core/op/reboot.c \
 	clusterd/core/op/replace.c clusterd/core/op/replace.h \
 	clusterd/core/op/reset.c \
 	clusterd/core/op/restart.c \
@@ -184,6 +186,7 @@ libcore_a_SOURCES = \
 	clusterd/core/vm/open_save.c clusterd/core/vm/open_save.h \
 	clusterd/core/vm/readiness.c clusterd/core/vm/readiness.h \
 	clusterd/core/vm/xml_facts.c clusterd/core/vm/xml_facts.h \
+	clusterd/core/vm/rename.c clusterd/core/vm/rename.h \
 	clusterd/core/vm/resume.c clusterd/core/vm/resume.h \
 	clusterd/core/vm/template.c clusterd/core/vm/template.h \
 	clusterd/core/volume/default_volume.c clusterd/core/volume/default_volume.h \

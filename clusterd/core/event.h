@@ -279,7 +279,15 @@
     /* D17: subject; the new definition, as in EV_CMD_VM_EDIT; id = its OP_CREATE */                         \
     X(EV_CMD_VM_REPLACE, "vm-replace", 'C', 9)                                                               \
     /* N10: node; index = applied when the check began; kv: the results of `host storage` */                 \
-    X(EV_NODE_STORAGE, "node-storage", 'F', 9)
+    X(EV_NODE_STORAGE, "node-storage", 'F', 9)                                                               \
+    X(EV_CMD_VM_REBOOT, "vm-reboot", 'C', 9) /* subject */                                                   \
+    /* subject; kv to; text: the new definition; num = xml_hash.lo of the old one. With kv announce, only    \
+     * the replica site learns the name (vm/rename.h). */                                                    \
+    X(EV_CMD_VM_RENAME, "vm-rename", 'C', 9)                                                                 \
+    X(EV_CMD_VLAN_ADD, "vlan-add", 'C', 9)       /* subject; kv id parent */                                 \
+    X(EV_CMD_VLAN_REMOVE, "vlan-remove", 'C', 9) /* subject */                                               \
+    /* node; index = applied when the work began; kv VLAN=ERROR, where "" means that its bridge works */     \
+    X(EV_NODE_VLANS, "node-vlans", 'F', 9)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"

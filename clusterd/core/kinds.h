@@ -80,7 +80,8 @@ struct op_row {
     /* D14: op/create.h; `subject` is the VM once its name is known, and `why` the command */                \
     X(OP_CREATE, 27, op_create, .word = "create", .since = 9)                                                \
     /* D17: op/replace.h; its parent is the creation */                                                      \
-    X(OP_REPLACE, 28, op_replace, .word = "replace", .subject = OF_VM, .since = 9)
+    X(OP_REPLACE, 28, op_replace, .word = "replace", .subject = OF_VM, .since = 9)                           \
+    X(OP_REBOOT, 29, op_reboot, .word = "reboot", .subject = OF_VM, .since = 9, .tries = 1)
 
 enum op_kind {
     OP_NONE = 0,

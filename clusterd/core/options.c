@@ -12,6 +12,7 @@
 
 static int validate_backup_schedule(const char *key, const char *value, struct err *err);
 static int validate_backup_directory(const char *key, const char *value, struct err *err);
+static bool list_is_valid(const char *value);
 
 static const struct option_row option_table[] = {
 #define X(field, dflt, min, max, level, help)                                                                \
@@ -80,6 +81,28 @@ static int validate_backup_directory(const char *key, const char *value, struct 
     return err_set(err, RC_USAGE,
                    "invalid value '%.200s' for %s: expected an absolute path of at most %d characters", value,
                    key, OPTION_TEXT_SIZE - 1);
+}
+
+static int validate_tags(const char *key, const char *value, struct err *err)
+{
+    if (strlen(value) < OPTION_TEXT_SIZE && list_is_valid(value)) {
+        return 0;
+    }
+    (void)err_set(err, RC_USAGE,
+                  "invalid value '%.200s' for %s: expected comma-separated names without duplicates, in at "
+                  "most %d characters",
+                  value, key, OPTION_TEXT_SIZE - 1);
+    err_hint(err, "a name has letters, digits, '.', '_' and '-'; for example: tags=web,prod");
+    return RC_USAGE;
+}
+
+static int validate_notes(const char *key, const char *value, struct err *err)
+{
+    if (strlen(value) < OPTION_TEXT_SIZE) {
+        return 0;
+    }
+    return err_set(err, RC_USAGE, "the value of %s has %zu bytes, but the limit is %d", key, strlen(value),
+                   OPTION_TEXT_SIZE - 1);
 }
 
 static const struct option_row vm_table[] = {
@@ -337,7 +360,7 @@ static int row_set(const struct option_row *row, void *base, const char *value, 
 static int rows_set(const struct option_row *rows, unsigned n, void *base, unsigned level, const char *what,
                     const char *hint, const char *key, const char *value, struct err *err)
 {
-    char known[512] = "memory, cpus, "; /* these two are in its definition */
+    char known[640] = "memory, cpus, "; /* these two are in its definition */
     size_t len = hint != NULL ? 0 : strlen(known);
 
     for (unsigned i = 0; i < n; i++) {

@@ -138,7 +138,7 @@
 /* X(field, level, help) for names of volumes; the field is empty for none */
 #define OPTION_VOLUMES(X)                                                                                    \
     X(default_volume, DEFAULT_VOLUME_LEVEL,                                                                  \
-      "volume for imported VMs and replicas if the command names no volume, or none")
+      "volume for new VMs, disks and replicas if the command names no volume, or none")
 
 /* X(field, level, validate, help), like VM_TEXTS */
 #define OPTION_TEXTS(X)                                                                                      \
@@ -216,7 +216,9 @@
       "backup schedule: " BACKUP_SCHEDULE_FORMS ", or none; default: use the cluster option")                \
     X(backup_to, BACKUP_LEVEL, validate_backup_directory,                                                    \
       "directory for the VM's backups, which must be mounted on every node; default: use the cluster "       \
-      "option")
+      "option")                                                                                              \
+    X(tags, 9, validate_tags, "labels for selecting VMs with --tag: NAME[,NAME], or none")                   \
+    X(notes, 9, validate_notes, "a line of free text about the VM, or none")
 
 #define BACKUP_LEVEL 8 /* of scheduled backups, and of `vm backup` through the cluster */
 /* Of cluster-wide defaults, lists of weekdays, retention rules, and backups in `ops list`. */

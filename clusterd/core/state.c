@@ -147,6 +147,9 @@ void state_free(struct state *s)
     for (unsigned i = 0; i < s->roles; i++) {
         free(s->role[i]);
     }
+    for (unsigned i = 0; i < s->vlans; i++) {
+        free(s->vlan[i]);
+    }
     processors_free(s);
     images_free_removed_vm_records(s);
     free(s->alert);
@@ -154,6 +157,7 @@ void state_free(struct state *s)
     free(s->site);
     free(s->network);
     free(s->role);
+    free(s->vlan);
     free(s->vm);
     free(s->by_uuid);
     free(s->volume);

@@ -445,6 +445,10 @@ struct vm_replica {
      * It stays once the VM was taken over: so nothing was lost. 0: none. */
     uint64_t wish;
     bool ran; /* … and it ran before that */
+    /* The announced name of a VM that is about to be renamed (vm/rename.h). Level 9. */
+    char new_name[NAME_SIZE];
+    int64_t new_name_ms;
+    bool new_name_acknowledged;
 };
 
 /* Where VMs may run. Hard: apart, together, possible owners. Soft: preferred owners, guests. */
@@ -830,7 +834,7 @@ struct alert {
     struct kv *param;          /* owned; its environment has them, too */
     unsigned params;
     uint32_t classes;      /* which notices it is for, … */
-    uint64_t events[2];    /* … and entries of which kinds besides, a bit each */
+    uint64_t events[3];    /* … and entries of which kinds besides, a bit each */
     uint64_t told;         /* the last notice that it is done with */
     uint32_t missed;       /* notices that were dropped or given up since one got through */
     uint32_t tries;        /* that failed in a row */
@@ -1155,6 +1159,8 @@ struct state {
     unsigned networks;
     struct role **role; /* role.h; level 8 */
     unsigned roles;
+    struct vlan **vlan; /* network/vlan.h; level 9 */
+    unsigned vlans;
     struct removed_vm removed[REMOVED_KEPT]; /* the oldest first; level 7 */
     unsigned removeds;
     /* Derived; neither written nor part of the digest. */

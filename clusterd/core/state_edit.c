@@ -121,6 +121,22 @@ int state_add_vm(struct state *s, struct vm *vm)
     return 0;
 }
 
+static int compare_vm_names(const void *a, const void *b)
+{
+    return strcmp((*(struct vm *const *)a)->name, (*(struct vm *const *)b)->name);
+}
+
+void state_rename_vm(struct state *s, struct vm *vm, const char *name)
+{
+    text_copy(vm->name, sizeof vm->name, name);
+    qsort(s->vm, s->vms, sizeof(struct vm *), compare_vm_names);
+    for (unsigned i = 0; i < vm->rules; i++) {
+        qsort(vm->rule[i]->vm, vm->rule[i]->vms, sizeof(struct vm *), compare_vm_names);
+    }
+    s->touches = s->looks = 0;
+    s->touched_all = s->lists_invalid = true; /* the derived lists are sorted by name too */
+}
+
 void state_remove_vm(struct state *s, struct vm *vm)
 {
     list_drop((void **)s->vm, s->vms, vm);

@@ -27,6 +27,8 @@ int fence_rename(struct fence_device *f, const char *node, const char *name);
 int state_add_vm(struct state *s, struct vm *vm);
 int state_add_volume(struct state *s, struct volume *v);
 int state_add_fence(struct state *s, struct fence_device *f);
+/* The name must be new. */
+void state_rename_vm(struct state *s, struct vm *vm, const char *name);
 void state_remove_vm(struct state *s, struct vm *vm);
 void state_remove_volume(struct state *s, struct volume *v);
 void state_remove_fence(struct state *s, struct fence_device *f);
@@ -42,6 +44,7 @@ void state_remove_job(struct state *s, struct job *j);
 int state_add_rule(struct state *s, struct rule *r);
 void state_remove_rule(struct state *s, struct rule *r);
 void rule_free(struct rule *r);
+bool vm_starts_after(const struct vm *vm, const char *name);
 /* order.c: the VM leaves the cluster, so none starts after it any more. */
 void order_forget(struct state *s, const char *name);
 /* Takes the VM out of all rules; one that says nothing any more goes. */

@@ -10,6 +10,7 @@
 
 #include "domain/machine.h"
 #include "domain/size.h"
+#include "domain/xml_edit.h"
 #include "domain/xml_read.h"
 
 #define X(text)  ((const xmlChar *)(text))
@@ -265,6 +266,46 @@ static void add_element_change(struct domain_changes *changes, xmlNode *old_elem
     }
 }
 
+static bool children_differ(const xmlNode *a, const xmlNode *b, const char *name)
+{
+    const xmlNode *x = xml_child(a, name, true), *y = xml_child(b, name, true);
+
+    return x == NULL || y == NULL ? x != y : !elements_are_equivalent(x, y, 0);
+}
+
+static xmlNode *copy_without_boot_order_and_limits(xmlNode *device)
+{
+    xmlNode *copy = xmlDocCopyNode(device, device->doc, 1);
+
+    if (copy != NULL) {
+        xml_remove_first_child_named(copy, "boot");
+        xml_remove_first_child_named(copy, "iotune");
+    }
+    return copy;
+}
+
+/* A device's boot order and I/O limits are changes of their own, because they take effect at other times. */
+static void add_changes_of_element(struct domain_changes *changes, xmlNode *was, xmlNode *is)
+{
+    const bool is_device = element_has_name(was, "disk") || element_has_name(was, "interface");
+    xmlNode *a = is_device ? copy_without_boot_order_and_limits(was) : NULL;
+    xmlNode *b = is_device ? copy_without_boot_order_and_limits(is) : NULL;
+    char key[KEY_SIZE];
+
+    get_device_identity_key(is, key);
+    if (a == NULL || b == NULL || !elements_are_equivalent(a, b, 0)) {
+        add_element_change(changes, was, is);
+    }
+    if (is_device && children_differ(was, is, "boot")) {
+        add_change(changes, CHANGE_REST, was, is, "boot order of %s changed", key);
+    }
+    if (is_device && children_differ(was, is, "iotune")) {
+        add_change(changes, CHANGE_DISK_LIMITS, was, is, "I/O limits of %s changed", key);
+    }
+    xmlFreeNode(a);
+    xmlFreeNode(b);
+}
+
 /* Returns true for children of the root that compare_children() skips. Memory, vCPUs and devices are
  * compared separately, and the name and UUID never change. */
 static bool is_compared_separately(const xmlNode *n, bool max_size_changed)
@@ -288,9 +329,13 @@ static void compare_children(xmlNode *old_parent, xmlNode *new_parent, bool pare
          n = skip_to_element(n->next)) {
         xmlNode *now = find_matching_element(n, new_parent);
 
-        if (!(parents_are_roots && is_compared_separately(n, max_size_changed)) &&
-            (now == NULL || !elements_are_equivalent(n, now, 0))) {
-            add_element_change(changes, n, now);
+        if (parents_are_roots && is_compared_separately(n, max_size_changed)) {
+            continue;
+        }
+        if (now == NULL) {
+            add_element_change(changes, n, NULL);
+        } else if (!elements_are_equivalent(n, now, 0)) {
+            add_changes_of_element(changes, n, now);
         }
     }
     for (xmlNode *n = new_parent ? skip_to_element(new_parent->children) : NULL; n != NULL;

@@ -15,6 +15,7 @@ enum change_part {
     CHANGE_CPUS,
     CHANGE_CPUS_MAX,
     CHANGE_DISK,
+    CHANGE_DISK_LIMITS,     /* <iotune> */
     CHANGE_MEDIUM,          /* the medium in a drive that both definitions have */
     CHANGE_CARD,            /* a network interface */
     CHANGE_SCSI_CONTROLLER, /* an added one */

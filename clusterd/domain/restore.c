@@ -25,37 +25,68 @@ static xmlNode *find_disk_set_element(const struct domain *d)
     return NULL;
 }
 
-bool restore_set_disk_set_active(struct domain *d, bool is_active)
+static bool rename_attribute(xmlNode *n, const char *from, const char *to)
 {
-    const char *from = is_active ? "inactive-id" : "id", *to = is_active ? "id" : "inactive-id";
-    xmlNode *n = find_disk_set_element(d);
-    AUTO_XML_TEXT xmlChar *id = n != NULL ? xmlGetNoNsProp(n, X(from)) : NULL;
+    AUTO_XML_TEXT xmlChar *value = n != NULL ? xmlGetNoNsProp(n, X(from)) : NULL;
 
-    if (id == NULL) {
+    if (value == NULL) {
         return false;
     }
     (void)xmlUnsetProp(n, X(from));
-    (void)xmlSetProp(n, X(to), id);
+    (void)xmlSetProp(n, X(to), value);
     return true;
 }
 
-void restore_set_disk_set_id(struct domain *d, const char *id)
+bool restore_set_disk_set_active(struct domain *d, bool is_active)
+{
+    static const char *const ids[] = {"inactive-id", "id"}, *const names[] = {"inactive-name", "name"};
+    xmlNode *n = find_disk_set_element(d);
+    bool has_id = rename_attribute(n, ids[!is_active], ids[is_active]);
+
+    return rename_attribute(n, names[!is_active], names[is_active]) || has_id;
+}
+
+/* Does nothing for an empty value. */
+static void set_disk_set_attribute(struct domain *d, const char *name, const char *value)
 {
     xmlNode *root = xmlDocGetRootElement(d->tree), *metadata = xml_child(root, "metadata", true);
     xmlNode *n = find_disk_set_element(d);
 
-    if (n != NULL) {
-        xml_remove_element(n);
-    }
-    if (id == NULL) {
+    if (value == NULL || value[0] == '\0') {
         return;
     }
     if (metadata == NULL) {
         metadata = xmlNewChild(root, NULL, X("metadata"), NULL);
     }
-    n = xmlNewChild(metadata, NULL, X("set"), NULL);
-    xmlSetNs(n, xmlNewNs(n, X(DISK_SET_URI), X(DISK_SET_PREFIX)));
-    (void)xmlSetProp(n, X("id"), X(id));
+    if (n == NULL) {
+        n = xmlNewChild(metadata, NULL, X("set"), NULL);
+        xmlSetNs(n, xmlNewNs(n, X(DISK_SET_URI), X(DISK_SET_PREFIX)));
+    }
+    (void)xmlSetProp(n, X(name), X(value));
+}
+
+void restore_set_disk_set_id(struct domain *d, const char *id)
+{
+    xmlNode *n = find_disk_set_element(d);
+
+    if (n != NULL) {
+        xml_remove_element(n);
+    }
+    set_disk_set_attribute(d, "id", id);
+}
+
+char *restore_rename_definition(const char *xml, const char *name)
+{
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+    char earlier[NAME_SIZE];
+
+    if (domain_load(xml, strlen(xml), "", &d, NULL) != RC_OK) {
+        return NULL;
+    }
+    disk_set_read_name(xml, earlier);
+    set_disk_set_attribute(&d, "name", earlier[0] != '\0' ? earlier : d.name);
+    xmlNodeSetContent(xml_child(xmlDocGetRootElement(d.tree), "name", true), X(name));
+    return domain_renew(&d) == RC_OK ? strdup(d.xml) : NULL;
 }
 
 static bool is_own_disk(const struct domain_disk *k)
@@ -77,11 +108,16 @@ static bool has_disk_with_name(const struct domain *d, const char *source)
 char *restore_keep_disk_set_id(const char *old_xml, const char *new_xml)
 {
     CLEANUP(domain_fini) struct domain old = {.tree = NULL}, edited = {.tree = NULL};
-    char id[DISK_SET_ID_SIZE], edited_id[DISK_SET_ID_SIZE];
+    char id[DISK_SET_ID_SIZE], edited_id[DISK_SET_ID_SIZE], name[NAME_SIZE], edited_name[NAME_SIZE];
 
     disk_set_read_id(old_xml, id);
     disk_set_read_id(new_xml, edited_id);
-    if (id[0] == '\0' || edited_id[0] != '\0' ||
+    disk_set_read_name(old_xml, name);
+    disk_set_read_name(new_xml, edited_name);
+    if (edited_id[0] != '\0' ? strcmp(id, edited_id) != 0 : id[0] == '\0' && name[0] == '\0') {
+        return NULL; /* the edit names another set, or there is nothing to keep */
+    }
+    if ((strcmp(id, edited_id) == 0 && (edited_name[0] != '\0' || name[0] == '\0')) ||
         domain_load(old_xml, strlen(old_xml), "", &old, NULL) != RC_OK ||
         domain_load(new_xml, strlen(new_xml), "", &edited, NULL) != RC_OK) {
         return NULL;
@@ -89,6 +125,7 @@ char *restore_keep_disk_set_id(const char *old_xml, const char *new_xml)
     for (size_t i = 0; i < old.n_disks; i++) {
         if (is_own_disk(&old.disks[i]) && has_disk_with_name(&edited, old.disks[i].source)) {
             restore_set_disk_set_id(&edited, id);
+            set_disk_set_attribute(&edited, "name", name);
             return domain_renew(&edited) == RC_OK ? strdup(edited.xml) : NULL;
         }
     }

@@ -12,8 +12,11 @@ void restore_set_disk_set_id(struct domain *d, const char *id);
  * Returns true if the definition has changed.
  */
 bool restore_set_disk_set_active(struct domain *d, bool is_active);
-/* If an edit has lost that ID but keeps a writable disk, returns the edited XML with the ID, which the caller
- * frees. Otherwise returns NULL. */
+/* Returns the definition with another VM name and the same firmware directory, or NULL. The caller frees it.
+ */
+char *restore_rename_definition(const char *xml, const char *name);
+/* If an edit has lost that ID or the earlier name but keeps a writable disk, returns the edited XML with
+ * them, which the caller frees. Otherwise returns NULL. */
 char *restore_keep_disk_set_id(const char *old_xml, const char *new_xml);
 /* Removes the paths of the UEFI variables and the TPM state, wherever they are. */
 void restore_clear_firmware_paths(struct domain *d);

@@ -54,6 +54,7 @@ libservice_a_SOURCES = \
 	clusterd/service/view_op.c \
 	clusterd/service/view_problem.c \
 	clusterd/service/view_problem_node.c \
+	clusterd/service/view_details.c clusterd/service/view_details.h \
 	clusterd/service/view_disk_locks.c \
 	clusterd/service/view_problem_volume.c \
 	clusterd/service/view_put.c \

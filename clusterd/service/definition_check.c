@@ -116,6 +116,21 @@ int definition_ask_node(struct call *c, const struct vm *vm)
     return ask(c, node, request);
 }
 
+int definition_ask_node_for_next_start(struct call *c, const struct vm *vm)
+{
+    const struct vm_next *next = vm_next_counts(vm) ? vm->next : NULL;
+    char(*network)[NAME_SIZE] = next != NULL ? next->network : vm->network;
+    int rc = event_set_text(&c->event, next != NULL ? next->xml : vm->xml);
+
+    for (unsigned i = 0; next != NULL && i < next->disks && rc == 0; i++) {
+        rc = event_put(&c->event, "disk", next->disk[i]);
+    }
+    for (unsigned i = 0; i < (next != NULL ? next->networks : vm->networks) && rc == 0; i++) {
+        rc = event_put(&c->event, "network", network[i]);
+    }
+    return rc == 0 ? definition_ask_node(c, vm) : err_set(c->err, rc, "out of memory");
+}
+
 int definition_ask_node_for_old_disks(struct call *c, const struct vm *vm)
 {
     AUTO_JSON struct json_object *request = json_object_new_object();

@@ -14,6 +14,8 @@ void definition_warn_about_capacity(const struct call *c, const struct vm *vm, s
 
 /* Checks the definition in c->event. `vm` is NULL for a new VM. */
 int definition_ask_node(struct call *c, const struct vm *vm);
+/* Checks the definition that the VM's next start uses. */
+int definition_ask_node_for_next_start(struct call *c, const struct vm *vm);
 /* Looks for the disks that `vm edit --discard` would bring back (D16). */
 int definition_ask_node_for_old_disks(struct call *c, const struct vm *vm);
 

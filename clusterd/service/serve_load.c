@@ -50,19 +50,19 @@ static struct json_object *list_node_and_vm_loads(const struct view *v)
     return o;
 }
 
-/* Lists the half-hour averages that have samples, oldest first. */
+/* Lists the means of the steps that have samples, oldest first. */
 static struct json_object *build_load_history_json(const struct loads *l, const struct load_series *series,
-                                                   bool is_node)
+                                                   enum load_period period, bool is_node)
 {
+    const int64_t step_ms = load_scales[period].step_ms;
     struct json_object *list = json_object_new_array();
 
-    for (unsigned ago = LOAD_DAY_STEPS; series != NULL && ago-- > 0;) {
-        const struct load *mean = load_mean_of_past_half_hour(l, series, ago);
+    for (unsigned ago = load_scales[period].steps; series != NULL && ago-- > 0;) {
+        const struct load *mean = load_mean_of_past_step(l, series, period, ago);
         struct json_object *o = mean != NULL ? json_object_new_object() : NULL;
 
         if (o != NULL) {
-            view_put_time(o, "time",
-                          l->wall_ms - (int64_t)(l->now_ms % LOAD_STEP_MS) - (int64_t)ago * LOAD_STEP_MS);
+            view_put_time(o, "time", l->wall_ms - (int64_t)l->now_ms % step_ms - ago * step_ms);
             view_put_load_figures(o, mean, is_node);
             append_json(list, o);
         }
@@ -76,13 +76,15 @@ static int handle_load_query(struct call *c, struct json_object **result)
     const struct node *n = arg_node(c, "node");
     const char *name = arg_text(c, "vm");
     const struct vm *vm = name != NULL ? state_vm(c->view.s, name) : NULL;
+    const enum load_period period = arg_flag(c, "hour") ? LOAD_HOUR : LOAD_DAY;
 
     if (name != NULL && vm == NULL) {
         return refuse_unknown(c, "VM", name);
     }
-    *result = vm != NULL  ? build_load_history_json(l, load_of_vm(l, vm), false)
-              : n != NULL ? build_load_history_json(l, l != NULL ? &l->node[n->id].series : NULL, true)
-                          : list_node_and_vm_loads(&c->view);
+    *result = vm != NULL ? build_load_history_json(l, load_of_vm(l, vm), period, false)
+              : n != NULL
+                  ? build_load_history_json(l, l != NULL ? &l->node[n->id].series : NULL, period, true)
+                  : list_node_and_vm_loads(&c->view);
     return 0;
 }
 

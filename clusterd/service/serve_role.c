@@ -4,18 +4,6 @@
 #include "common/ipc.h"
 #include "service/view_impl.h"
 
-/* Returns NULL for all VMs. */
-static struct json_object *list_patterns(const struct role *r)
-{
-    struct json_object *list = r->vms[0] != '\0' ? json_object_new_array() : NULL;
-    char pattern[NAME_SIZE];
-
-    for (const char *at = r->vms; list_next(&at, pattern);) {
-        append_text(list, pattern);
-    }
-    return list;
-}
-
 struct json_object *view_roles(const struct view *v)
 {
     struct json_object *list = json_object_new_array();
@@ -24,7 +12,7 @@ struct json_object *view_roles(const struct view *v)
         struct json_object *o = json_object_new_object();
 
         view_put_fields(v, o, &role_type, v->s->role[i]);
-        put_json(o, "vms", list_patterns(v->s->role[i]));
+        put_json(o, "vms", view_name_list(v->s->role[i]->vms));
         append_json(list, o);
     }
     return list;
@@ -43,7 +31,7 @@ static void append_grant(struct json_object *grants, const struct role *r, enum 
 
     view_put_text(o, "role", r != NULL ? r->name : "");
     view_put_text(o, "level", access_level_word(level));
-    view_put(o, "vms", r != NULL ? list_patterns(r) : NULL);
+    view_put(o, "vms", r != NULL ? view_name_list(r->vms) : NULL);
     append_json(grants, o);
 }
 

@@ -7,7 +7,9 @@
 #include "core/volume/default_volume.h"
 #include "core/exclusive/exclusive.h"
 #include "core/vm/images.h"
+#include "common/clock.h"
 #include "core/site/site.h"
+#include "core/vm/rename.h"
 #include "core/volume/storage_driver.h"
 #include "service/backup.h"
 #include "service/view_impl.h"
@@ -407,6 +409,8 @@ static void add_vm_to_replication_work_list(const struct view *v, const struct v
     view_put_int(o, "begin_ms", (uint64_t)r->begin_ms);
     view_put_int(o, "proven_ms", (uint64_t)r->proven_ms);
     view_put(o, "disks", json_object_new_string(r->disks));
+    view_put_text(o, "known_as", rename_name_for_replica(vm, realtime_ms()));
+    view_put_bool(o, "acknowledged", r->new_name_acknowledged);
     view_put(o, "folder", json_object_new_string(vm_replication_scratch_dir(v->s, vm, v->world.self)));
     append_json(list, o);
 }
@@ -466,6 +470,9 @@ static int handle_replica_report(struct call *c, struct json_object **result)
 {
     int rc = fill_subject(c, result);
 
+    if (arg_get(c, "known_as") != NULL) {
+        return fill_word(c, "known_as");
+    }
     if ((arg_get(c, "state") != NULL) + (arg_get(c, "taken_over") != NULL) + (arg_get(c, "proven") != NULL) !=
         1) {
         return err_set(c->err, RC_USAGE,

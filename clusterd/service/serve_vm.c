@@ -17,12 +17,18 @@
 #include "domain/warn.h"
 #include "service/plan.h"
 #include "service/serve_features.h"
+#include "service/view_details.h"
 #include "service/view_impl.h"
 #include "service/definition_check.h"
 
 static int handle_vm_list(struct call *c, struct json_object **result)
 {
-    *result = answer_wrap("vms", view_vms(&c->view));
+    struct json_object *list = view_vms(&c->view);
+
+    for (unsigned i = 0; i < c->view.s->vms; i++) {
+        view_put_vm_details(&c->view, c->view.s->vm[i], json_object_array_get_idx(list, i));
+    }
+    *result = answer_wrap("vms", list);
     return 0;
 }
 
@@ -43,6 +49,7 @@ static int handle_vm_show(struct call *c, struct json_object **result)
         return refuse_unknown(c, "VM", arg_text(c, "vm"));
     }
     *result = view_vm(&c->view, vm, true);
+    view_put_vm_details(&c->view, vm, *result);
     put_json(*result, "why", arg_flag(c, "brief") ? NULL : vm_state_explanation_json(&c->view, vm));
     if (arg_flag(c, "xml")) {
         put_text(*result, "xml", vm->xml);
@@ -320,8 +327,8 @@ static void validate_edited_definition(struct call *c, const struct domain_vm *d
 
     if (d->name[0] != '\0' && strcmp(d->name, edited_vm->name) != 0) {
         (void)errs_keep(c->all, err_set(errs_next(c->all), RC_REFUSED,
-                                        "renaming a VM is not supported: the VM is named '%s', but the new "
-                                        "domain XML has the name '%s'",
+                                        "the VM is named '%s', but the new domain XML has the name '%s'; to "
+                                        "rename a VM, use clusterctl vm rename",
                                         edited_vm->name, d->name));
     }
     if (domain_load(edited_vm->xml, strlen(edited_vm->xml), "the VM's domain XML", &old, NULL) == 0) {
@@ -600,6 +607,16 @@ static int handle_vm_stop(struct call *c, struct json_object **result)
     return fill_subject(c, result);
 }
 
+static int handle_vm_reboot(struct call *c, struct json_object **result)
+{
+    const struct vm *vm = state_vm(c->view.s, arg_text(c, "vm"));
+
+    if (vm == NULL) {
+        return refuse_unknown(c, "VM", arg_text(c, "vm"));
+    }
+    return arg_flag(c, "check") ? definition_ask_node_for_next_start(c, vm) : fill_subject(c, result);
+}
+
 const struct handler vm_handlers[] = {
     {"vm list", EV_NONE, handle_vm_list},
     {"vm show", EV_NONE, handle_vm_show},
@@ -608,6 +625,7 @@ const struct handler vm_handlers[] = {
     {"vm start", EV_CMD_VM_START, handle_vm_start_or_migrate},
     {"vm stop", EV_CMD_VM_STOP, handle_vm_stop},
     {"vm reset", EV_CMD_VM_RESET, fill_subject},
+    {"vm reboot", EV_CMD_VM_REBOOT, handle_vm_reboot},
     {"vm migrate", EV_CMD_VM_MIGRATE, handle_vm_migrate},
     {"vm reclaim", EV_CMD_VM_RECLAIM, fill_subject},
     {.name = NULL},

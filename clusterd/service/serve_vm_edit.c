@@ -1,4 +1,5 @@
-/* serve_vm_edit.c - handles `vm edit` and `vm set`, which change a VM's definition and settings. */
+/* serve_vm_edit.c - handles `vm edit`, `vm rename` and `vm set`, which change a VM's definition and settings.
+ */
 #include "service/handler.h"
 
 #include <inttypes.h>
@@ -130,6 +131,28 @@ static int handle_vm_discard(struct call *c, struct json_object **result)
     return arg_flag(c, "check") ? definition_ask_node_for_old_disks(c, vm) : fill_subject(c, result);
 }
 
+static int handle_vm_rename(struct call *c, struct json_object **result)
+{
+    const struct vm *vm = state_vm(c->view.s, arg_text(c, "vm"));
+    AUTO_FREE char *xml = NULL;
+
+    if (vm == NULL) {
+        return refuse_unknown(c, "VM", arg_text(c, "vm"));
+    }
+    if (fill_subject(c, result) != 0 || fill_word(c, "to") != 0) {
+        return c->err->rc;
+    }
+    if (arg_flag(c, "announce")) {
+        return event_put(&c->event, "announce", "yes");
+    }
+    xml = restore_rename_definition(vm->xml, arg_text(c, "to"));
+    if (xml == NULL || event_set_text(&c->event, xml) != 0) {
+        return err_set(c->err, RC_BAD_INPUT, "the domain XML of VM '%s' is too large", vm->name);
+    }
+    c->event.num = vm->xml_hash.lo;
+    return 0;
+}
+
 /* ---- settings ---- */
 
 /* Applies a setting that is stored in the domain XML: memory, cpus or machine. */
@@ -221,9 +244,7 @@ static int handle_vm_set_dry_run(struct call *c, struct json_object **result)
 }
 
 const struct handler vm_edit_handlers[] = {
-    {"vm edit", EV_CMD_VM_EDIT, handle_vm_edit},
-    {"vm discard", EV_CMD_VM_DISCARD, handle_vm_discard},
-    {"vm set", EV_CMD_VM_SET, handle_vm_set},
-    {"vm set plan", EV_NONE, handle_vm_set_dry_run},
-    {.name = NULL},
+    {"vm edit", EV_CMD_VM_EDIT, handle_vm_edit},       {"vm discard", EV_CMD_VM_DISCARD, handle_vm_discard},
+    {"vm rename", EV_CMD_VM_RENAME, handle_vm_rename}, {"vm set", EV_CMD_VM_SET, handle_vm_set},
+    {"vm set plan", EV_NONE, handle_vm_set_dry_run},   {.name = NULL},
 };

@@ -24,6 +24,8 @@ void view_put_time(struct json_object *o, const char *key, int64_t ms);
 void view_put_fields(const struct view *v, struct json_object *o, const struct object_type *type,
                      const void *object);
 struct json_object *view_text(const char *text, size_t len);
+/* Returns "a,b" as an array, or NULL for "". */
+struct json_object *view_name_list(const char *list);
 struct json_object *view_node_name(const struct view *v, uint32_t id);
 struct json_object *view_node_names(const struct view *v, node_set set);
 /* The nodes that are there, and lack it. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/network/network.h"
+#include "core/network/vlan.h"
 #include "service/view_impl.h"
 
 /* Returns a node's state in the network: "up" or "down" for its link, "missing" if it has no address
@@ -48,6 +49,42 @@ struct json_object *view_networks(const struct view *v)
     return list;
 }
 
+struct json_object *view_vlans(const struct view *v)
+{
+    struct json_object *list = json_object_new_array();
+    const node_set online = view_nodes_online(v->s);
+
+    for (unsigned i = 0; i < v->s->vlans; i++) {
+        const struct vlan *vlan = v->s->vlan[i];
+        struct json_object *o = json_object_new_object();
+
+        view_put_fields(v, o, &vlan_type, vlan);
+        view_put(o, "nodes", view_node_names(v, online & vlan->ready));
+        view_put(o, "missing_on", view_node_names(v, online & ~vlan->ready));
+        view_put_text(o, "error", (online & vlan->failed) != 0 ? vlan->error : NULL);
+        append_json(list, o);
+    }
+    return list;
+}
+
+static void report_vlan_problems(const struct view *v, struct json_object *problems)
+{
+    char names[512];
+
+    for (unsigned i = 0; i < v->s->vlans; i++) {
+        const struct vlan *vlan = v->s->vlan[i];
+        const node_set failed = vlan->failed & view_nodes_online(v->s);
+
+        if (failed != 0) {
+            view_put_problem(
+                problems, PROBLEM_VLAN_MISSING, vlan->name,
+                "correct the interfaces on those nodes (ip -d link); clusterd retries every 10 s",
+                "VLAN '%s' is not connected on %s: %s", vlan->name,
+                view_names_text(v, failed, names, sizeof names), vlan->error);
+        }
+    }
+}
+
 /* Returns the online nodes that have the given state in the network. */
 static node_set nodes_with_network_state(const struct view *v, const struct network *n, const char *state)
 {
@@ -88,6 +125,7 @@ void view_report_network_problems(const struct view *v, struct json_object *prob
 {
     char names[512], text[TEXT_SIZE], hint[SUBNET_SIZE + 120];
 
+    report_vlan_problems(v, problems);
     for (unsigned i = 0; i < v->s->networks; i++) {
         const struct network *n = v->s->network[i];
         node_set down = nodes_with_network_state(v, n, "down"),

@@ -7,7 +7,9 @@
 extern const struct handler network_handlers[]; /* serve_network.c */
 
 struct json_object *view_networks(const struct view *v);
-/* Reports networks whose link is down, and migration networks in which a node has no address. */
+struct json_object *view_vlans(const struct view *v);
+/* Reports networks whose link is down, migration networks in which a node has no address, and VLANs for which
+ * a node has no bridge. */
 void view_report_network_problems(const struct view *v, struct json_object *problems);
 
 #endif

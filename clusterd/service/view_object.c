@@ -243,6 +243,9 @@ struct json_object *view_vm(const struct view *v, const struct vm *vm, bool full
     if (vm_is_template(vm)) {
         view_put_bool(o, "template", true);
     }
+    if (vm->set.tags[0] != '\0') {
+        view_put(o, "tags", view_name_list(vm->set.tags));
+    }
     put_vm_health_and_restart_status(v, vm, o);
     if (full) {
         put_vm_show_details(v, vm, o);

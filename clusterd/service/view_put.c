@@ -317,3 +317,14 @@ int64_t view_now_ms(void)
     (void)clock_gettime(CLOCK_REALTIME, &now);
     return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
+
+struct json_object *view_name_list(const char *list)
+{
+    struct json_object *names = list[0] != '\0' ? json_object_new_array() : NULL;
+    char name[NAME_SIZE];
+
+    while (list_next(&list, name)) {
+        append_text(names, name);
+    }
+    return names;
+}

@@ -80,6 +80,9 @@ struct json_object *view_replica(const struct view *v, const struct vm *vm)
     view_put_fields(v, o, &replica_type, r);
     view_put_text(o, "disks", r->disks);
     view_put_bool(o, "asked", r->asked != 0);
+    if (r->new_name_acknowledged) {
+        view_put_text(o, "acknowledged_name", r->new_name);
+    }
     view_put_bool(o, "planned", r->taken_over && r->wish != 0);
     view_put_text(o, "folder", vm_replication_scratch_dir(v->s, vm, vm_replicating_node(v->s, vm)));
     return o;

@@ -42,6 +42,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/host/probe.c clusterd/shell/host/probe.h \
 	clusterd/shell/host/processors.c clusterd/shell/host/processors.h \
 	clusterd/shell/host/storage_watch.c clusterd/shell/host/storage_watch.h \
+	clusterd/shell/host/vlans.c clusterd/shell/host/vlans.h \
 	clusterd/shell/host/uplinks.c clusterd/shell/host/uplinks.h \
 	clusterd/shell/host/volume_check.c clusterd/shell/host/volume_check.h \
 	clusterd/shell/host/volumes.c clusterd/shell/host/volumes.h \
@@ -65,6 +66,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/shell_impl.h \
 	clusterd/shell/shell_query.c \
 	clusterd/shell/vm/app_checks.c clusterd/shell/vm/app_checks.h \
+	clusterd/shell/vm/details.c clusterd/shell/vm/details.h \
 	clusterd/shell/vm/firmware.c clusterd/shell/vm/firmware.h \
 	clusterd/shell/vm/follow.c clusterd/shell/vm/follow.h \
 	clusterd/shell/vm/guests.c clusterd/shell/vm/guests.h \

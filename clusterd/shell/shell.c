@@ -16,6 +16,7 @@ static const struct probe_row {
     size_t offset; /* offset of the probe's struct within struct shell */
     enum probe_stage stage;
 } probes[] = {
+    {&vlans_probe, offsetof(struct shell, vlans), BEFORE_INVENTORY},
     {&places_probe, offsetof(struct shell, places), BEFORE_INVENTORY},
     {&images_probe, offsetof(struct shell, images), BEFORE_INVENTORY},
     {&networks_probe, offsetof(struct shell, networks), BEFORE_INVENTORY},
@@ -27,6 +28,7 @@ static const struct probe_row {
     {&storage_watch_probe, offsetof(struct shell, storage_watch), AFTER_INVENTORY},
     {&processors_probe, offsetof(struct shell, processors), AFTER_INVENTORY},
     {&load_probe, offsetof(struct shell, load), AFTER_INVENTORY},
+    {&details_probe, offsetof(struct shell, details), AFTER_INVENTORY},
     {&lock_watch_probe, offsetof(struct shell, lock_watch), AFTER_INVENTORY},
     {NULL, 0, AFTER_INVENTORY},
 };
@@ -237,6 +239,8 @@ static void init_reporting_modules(struct shell *sh)
                                    .outbox = &sh->outbox,
                                    .runs = &sh->runs,
                                    .read_ms = sh->base.now};
+    sh->vlans = (struct vlans){.proposals = &sh->proposals, .runs = &sh->runs};
+    sh->details = (struct details){.runs = &sh->runs, .outbox = &sh->outbox};
     sh->lock_watch = (struct lock_watch){.proposals = &sh->proposals, .runs = &sh->runs};
     sh->certificates = (struct certificates){.base = &sh->base,
                                              .local = &sh->replica,

@@ -110,6 +110,8 @@ static bool dispatch_shell_message(struct shell *sh, uint32_t from, uint8_t type
     case SHELL_LOAD:
         sh->decider.dirty = true; /* new load figures might change a queued migration's target */
         return load_on_message(&sh->load, from, r);
+    case SHELL_DETAILS:
+        return details_on_message(&sh->details, r);
     case SHELL_DIGEST:
         return digest_on_message(&sh->digest, from, r);
     default:
@@ -286,6 +288,8 @@ static void dispatch_agent_result(struct shell *sh, struct run *r, const struct 
     case RUN_LIBVIRT:
     case RUN_PROCESSORS:
     case RUN_LOAD:
+    case RUN_DETAILS:
+    case RUN_VLANS:
     case RUN_LOCK_WATCH:
         shell_dispatch_probe_result(sh, r, res);
         break;

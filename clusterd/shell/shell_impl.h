@@ -40,6 +40,8 @@
 #include "shell/run/remote.h"
 #include "shell/cluster/self_stop.h"
 #include "shell/host/storage_watch.h"
+#include "shell/host/vlans.h"
+#include "shell/vm/details.h"
 #include "shell/host/uplinks.h"
 #include "shell/cluster/watchdog.h"
 #include "shell/cluster/witness_pulse.h"
@@ -84,6 +86,8 @@ struct shell {
     struct uplinks uplinks;
     struct certificates certificates;
     struct storage_watch storage_watch;
+    struct vlans vlans;
+    struct details details;
     struct lock_watch lock_watch;
     struct processors processors;
     struct load_watch load;

@@ -123,6 +123,11 @@ enum obs_state shell_own_vm_state(const struct shell *sh, const struct vm *vm)
     return outage_vm_state(&sh->outage, vm->uuid);
 }
 
+const char *shell_vm_details(const struct shell *sh, const struct vm *vm, bool *is_recent)
+{
+    return details_find(&sh->details, vm, is_recent);
+}
+
 uint32_t shell_ring_ms(const struct shell *sh)
 {
     return sh->base.p.msg.ring_ms(sh->base.p.msg.ctx);

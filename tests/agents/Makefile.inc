@@ -61,7 +61,8 @@ tests_agents_test_channel_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(VIRT_CFLAGS)
 tests_agents_test_channel_LDADD = libagents.a libdomain.a libcommon.a $(CMOCKA_LIBS) $(XML_LIBS) $(VIRT_LIBS) $(XXHASH_LIBS)
 
 agent_fuzzers = tests/agents/fuzz_state tests/agents/fuzz_kept tests/agents/fuzz_qemu tests/agents/fuzz_drbd \
-	tests/agents/fuzz_growing tests/agents/fuzz_volume_id tests/agents/fuzz_rbd_lock tests/agents/fuzz_qcow2
+	tests/agents/fuzz_growing tests/agents/fuzz_volume_id tests/agents/fuzz_rbd_lock tests/agents/fuzz_qcow2 \
+	tests/agents/fuzz_guest_info
 noinst_PROGRAMS += $(agent_fuzzers)
 EXTRA_DIST += tests/agents/run tests/agents/one tests/agents/corpus tests/agents/hosts.py \
 	tests/agents/t_contract.py \
@@ -100,6 +101,10 @@ tests_agents_fuzz_qemu_SOURCES = tests/agents/fuzz_qemu.c $(FUZZ_MAIN)
 tests_agents_fuzz_qemu_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_agents_fuzz_qemu_LDFLAGS = $(FUZZ_FLAGS)
 tests_agents_fuzz_qemu_LDADD = libagents.a libcommon.a $(XML_LIBS) $(XXHASH_LIBS)
+tests_agents_fuzz_guest_info_SOURCES = tests/agents/fuzz_guest_info.c $(FUZZ_MAIN)
+tests_agents_fuzz_guest_info_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
+tests_agents_fuzz_guest_info_LDFLAGS = $(FUZZ_FLAGS)
+tests_agents_fuzz_guest_info_LDADD = libagents.a libdomain.a libcommon.a $(JSON_LIBS) $(XML_LIBS)
 tests_agents_fuzz_drbd_SOURCES = tests/agents/fuzz_drbd.c $(FUZZ_MAIN)
 tests_agents_fuzz_drbd_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_agents_fuzz_drbd_LDFLAGS = $(FUZZ_FLAGS)

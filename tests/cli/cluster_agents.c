@@ -288,6 +288,12 @@ static void act(struct agent *a, struct run_result *r, GString *out)
         g_string_append(out, "trouble: \n"); /* nothing new */
     } else if (strcmp(a->action, "storage") == 0) {
         g_string_append(out, script.storage[a->host->id]);
+    } else if (strcmp(a->action, "vlans") == 0) {
+        for (const char *line = a->xml; *line != '\0'; line = strchr(line, '\n') + 1) {
+            g_string_append_printf(out, "%.*s=\n", (int)strcspn(line, " "), line);
+        }
+    } else if (strcmp(a->action, "details") == 0) {
+        return;
     } else if (strcmp(a->action, "load") == 0) {
         say_load(a, out);
     } else if (script.garbage && strcmp(a->action, "inventory") != 0) {
@@ -307,7 +313,7 @@ static void act(struct agent *a, struct run_result *r, GString *out)
         r->code = strcmp(a->action, "update-install") == 0 && a->fails_update;
         (void)snprintf(r->reason, sizeof r->reason, "%s",
                        r->code != 0 ? "'/bin/false' exited with status 1" : "");
-    } else if (strcmp(a->action, "check-domain") == 0) {
+    } else if (g_str_has_prefix(a->action, "check-")) {
         g_string_append(out, "{\"rc\": 0, \"result\": {}}\n");
     } else if (strcmp(a->name, "host") == 0) {
         g_string_append_printf(out,
@@ -387,7 +393,9 @@ int begin_agent(void *self, const struct run_spec *spec)
     a->host = self;
     a->id = spec->id;
     a->fence = spec->fence;
-    a->xml = g_strdup(spec->xml != NULL ? spec->xml : "");
+    a->xml = g_strdup(strcmp(spec->action, "vlans") == 0 ? spec->request
+                      : spec->xml != NULL                ? spec->xml
+                                                         : "");
     a->paths = g_strdup(spec->paths);
     (void)snprintf(a->name, sizeof a->name, "%s", spec->agent);
     (void)snprintf(a->action, sizeof a->action, "%s", spec->action);

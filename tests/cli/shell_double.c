@@ -242,6 +242,13 @@ enum obs_state shell_own_vm_state(const struct shell *sh, const struct vm *vm)
     return OBS_UNKNOWN;
 }
 
+const char *shell_vm_details(const struct shell *sh, const struct vm *vm, bool *is_recent)
+{
+    (void)sh, (void)vm;
+    *is_recent = false;
+    return NULL;
+}
+
 const char *shell_vms_end(const struct shell *sh)
 {
     (void)sh;

@@ -237,15 +237,18 @@ static void event_word(const struct rig *r, struct event *e, char *word)
     *eq = '\0';
     if (strcmp(word, "node") == 0) {
         e->node = node_id(value);
-    } else if (strcmp(word, "to") == 0 && e->kind != EV_CMD_VOLUME_DRAIN) { /* whose `to` is a volume */
+    } else if (strcmp(word, "to") == 0 && e->kind != EV_CMD_VOLUME_DRAIN &&
+               e->kind != EV_CMD_VM_RENAME) { /* whose `to` is a name */
         e->to = node_id(value);
-    } else if (strcmp(word, "id") == 0) {
+    } else if (strcmp(word, "id") == 0 && e->kind != EV_CMD_VLAN_ADD) {
         e->id = id_named(r, value);
     } else if (strcmp(word, "index") == 0) {
         e->index = strcmp(value, "loss") == 0   ? r->s->node[e->to].loss
                    : strcmp(value, "now") == 0  ? r->index
                    : strcmp(value, "step") == 0 ? r->s->rolling.step_index
                                                 : number(value);
+    } else if (strcmp(word, "num") == 0 && strcmp(value, "definition") == 0) {
+        e->num = state_vm(r->s, e->subject)->xml_hash.lo;
     } else if (strcmp(word, "num") == 0 || (strcmp(word, "level") == 0 && e->kind != EV_CMD_ROLE_ADD)) {
         e->num = number(value);
     } else if (strcmp(word, "job") == 0) {

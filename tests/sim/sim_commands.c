@@ -147,7 +147,7 @@ static void op_vm(struct event *e, const struct state *st)
     } else if (chance(30)) {
         e->kind = EV_CMD_VM_REMOVE;
     } else if (chance(80)) {
-        e->kind = EV_CMD_VM_RESET;
+        e->kind = st->level >= 9 && chance(500) ? EV_CMD_VM_REBOOT : EV_CMD_VM_RESET;
     } else if (FEATURE_LEVEL >= 6 && chance(150)) {
         op_order(e);
     } else if (chance(150)) {

@@ -173,6 +173,22 @@ static void print_stats(const struct record *r)
     printf("%s", column % 3 ? "\n" : "");
 }
 
+/* The counts come from the audit trail, which omits EV_NODE_POLICY. The other events have only scenarios,
+ * because none of them lets a node start or keep a VM. */
+static bool is_simulated(enum event_kind kind)
+{
+    static const enum event_kind others[] = {EV_NODE_POLICY,   EV_CMD_ROLE_ADD, EV_CMD_ROLE_REMOVE,
+                                             EV_CMD_VM_RENAME, EV_CMD_VLAN_ADD, EV_CMD_VLAN_REMOVE,
+                                             EV_NODE_VLANS};
+
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
+        if (others[i] == kind) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Returns how many faults and kinds of events were never reached. */
 static unsigned print_missing(const struct record *r)
 {
@@ -187,8 +203,7 @@ static unsigned print_missing(const struct record *r)
     FAULTS(X)
 #undef X
     for (int k = EV_OPEN; k < EV_COUNT; k++) {
-        /* The counts come from the audit trail, which omits EV_NODE_POLICY. No decision reads roles. */
-        if (r->applied[k] == 0 && k != EV_NODE_POLICY && k != EV_CMD_ROLE_ADD && k != EV_CMD_ROLE_REMOVE) {
+        if (r->applied[k] == 0 && is_simulated((enum event_kind)k)) {
             printf("never reached: %s\n", event_key((enum event_kind)k));
             missing++;
         }

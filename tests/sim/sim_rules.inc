@@ -4,6 +4,8 @@
  * not rare (seen less than 40 times in 2,000 seeds). A * stands for anything, and | separates alternatives, such as
  * the two texts of a WORDING(). The first row that fits counts.
  */
+{"job stop: a reboot of the VM was requested", false},
+{"vm-reboot rejected: *|op-end operation: the VM was not shut down, *|*so its guest cannot shut down", true},
 {"vm-fallback rejected: *|vm-discard rejected: *", true},
 {"vm-fallback*", false},
 {"* rejected: *template*", true},

@@ -489,20 +489,20 @@ static void the_digest_covers_every_field(void **unused)
     vm->next->xml = strdup("<domain/>");
     FILL(vm->name), FILL(vm->uuid), FILL(vm->saved.path), FILL(vm->error);
     FILL(vm->set.start_after), FILL(vm->set.check), FILL(vm->unclear_why);
-    FILL(vm->set.backup), FILL(vm->set.backup_to);
+    FILL(vm->set.backup), FILL(vm->set.backup_to), FILL(vm->set.tags), FILL(vm->set.notes);
     FILL(vm->restart), FILL(vm->end.cause), FILL(vm->end.text), FILL(vm->lacks_what), FILL(vm->tied);
     FLIP(s, vm, struct vm, END(struct vm, name), END(struct vm, uuid), FIELD(struct vm, xml),
          GAP(struct vm, cpus, disks), FIELD(struct vm, disks), FIELD(struct vm, networks),
          FIELD(struct vm, disk), FIELD(struct vm, network), GAP(struct vm, networks, disk),
          END(struct vm, set.start_after), END(struct vm, set.check), END(struct vm, set.backup),
-         END(struct vm, set.backup_to), GAP(struct vm, home, claim),
-         GAP(struct vm, claim[0].node, claim[0].index), GAP(struct vm, claim[0].ran, claim[0].arrived),
-         GAP(struct vm, claim[1].node, claim[1].index), GAP(struct vm, claim[1].ran, claim[1].arrived),
-         GAP(struct vm, claim[2].node, claim[2].index), GAP(struct vm, claim[2].ran, claim[2].arrived),
-         GAP(struct vm, claim[3].node, claim[3].index), GAP(struct vm, claim[3].ran, claim[3].arrived),
-         FIELD(struct vm, claims), GAP(struct vm, claims, saved), END(struct vm, saved.path),
-         GAP(struct vm, saved.path, open_save), GAP(struct vm, open_save.node, op),
-         GAP(struct vm, ended, tries), END(struct vm, unclear_why),
+         END(struct vm, set.backup_to), END(struct vm, set.tags), END(struct vm, set.notes),
+         GAP(struct vm, home, claim), GAP(struct vm, claim[0].node, claim[0].index),
+         GAP(struct vm, claim[0].ran, claim[0].arrived), GAP(struct vm, claim[1].node, claim[1].index),
+         GAP(struct vm, claim[1].ran, claim[1].arrived), GAP(struct vm, claim[2].node, claim[2].index),
+         GAP(struct vm, claim[2].ran, claim[2].arrived), GAP(struct vm, claim[3].node, claim[3].index),
+         GAP(struct vm, claim[3].ran, claim[3].arrived), FIELD(struct vm, claims),
+         GAP(struct vm, claims, saved), END(struct vm, saved.path), GAP(struct vm, saved.path, open_save),
+         GAP(struct vm, open_save.node, op), GAP(struct vm, ended, tries), END(struct vm, unclear_why),
          GAP(struct vm, restarts, restart_since_ms), END(struct vm, error), GAP(struct vm, error, restart),
          END(struct vm, restart), GAP(struct vm, suspended, end), GAP(struct vm, end.node, end.cause),
          END(struct vm, end.cause), END(struct vm, end.text), GAP(struct vm, end.text, lacks),

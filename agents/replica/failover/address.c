@@ -2,7 +2,6 @@
 
 #include <libxml/tree.h>
 #include <limits.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,74 +26,22 @@ static const char user_data[] = "#cloud-config\n"
                                 "disable_root: false\n"
                                 "users: []\n";
 
-struct text {
-    char data[2048];
-    size_t len;
-};
-
-static void append_format(struct text *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-static void append_format(struct text *t, const char *fmt, ...)
-{
-    va_list ap;
-
-    va_start(ap, fmt);
-    t->len += (size_t)vsnprintf(t->data + t->len, sizeof t->data - t->len, fmt, ap);
-    t->len = t->len < sizeof t->data ? t->len : sizeof t->data - 1;
-    va_end(ap);
-}
-
-/* Appends the entries of one kind in `address_spec`, such as its DNS servers, as a YAML list for netplan.
- * `heading` is written first, unless there are none. */
-static void append_netplan_list(struct text *t, const char *address_spec, enum guest_address_kind kind,
-                                const char *heading, const char *indent)
-{
-    struct guest_address one;
-    bool any = false;
-
-    while (guest_address_parse_next_item(&address_spec, &one)) {
-        if (one.kind == kind) {
-            append_format(t, "%s%s- '%s'\n", any ? "" : heading, indent, one.text);
-            any = true;
-        }
-    }
-}
-
-/* Writes cloud-init's network configuration in version 2, which is netplan's format. */
-static void write_network_config(struct text *t, const char *mac, const char *address_spec)
-{
-    struct guest_address one;
-    const char *at = address_spec;
-    bool any = false;
-
-    append_format(t, "version: 2\nethernets:\n  card0:\n    match: {macaddress: '%s'}\n", mac);
-    append_netplan_list(t, address_spec, GUEST_ADDRESS, "    addresses:\n", "    ");
-    while (guest_address_parse_next_item(&at, &one)) {
-        if (one.kind == GUEST_GATEWAY) {
-            append_format(t, "%s    - {to: '%s', via: '%s'}\n", any ? "" : "    routes:\n",
-                          one.six ? "::/0" : "0.0.0.0/0", one.text);
-            any = true;
-        }
-    }
-    append_netplan_list(t, address_spec, GUEST_DNS, "    nameservers:\n      addresses:\n", "      ");
-}
-
 static int make_cloud_init_image(const char *path, const char *mac, const char *address, struct err *err)
 {
-    struct text network = {.len = 0}, meta = {.len = 0};
+    char network[GUEST_NETWORK_CONFIG_SIZE], meta[64];
     uint8_t *image = malloc(FAT_BYTES);
     int rc;
 
     if (image == NULL) {
         return err_set(err, RC_NO_MEMORY, "out of memory");
     }
-    write_network_config(&network, mac, address);
+    guest_address_format_network_config(address, mac, network);
     /* A new ID makes cloud-init apply the config. */
-    append_format(&meta, "instance-id: clusterd-%lld\n", (long long)time(NULL));
-    rc = fat_build_image(image, "CIDATA",
-                         (const struct fat_file[]){{"meta-data", meta.data},
-                                                   {"user-data", user_data},
-                                                   {"network-config", network.data}},
-                         3);
+    (void)snprintf(meta, sizeof meta, "instance-id: clusterd-%lld\n", (long long)time(NULL));
+    rc = fat_build_image(
+        image, "CIDATA",
+        (const struct fat_file[]){{"meta-data", meta}, {"user-data", user_data}, {"network-config", network}},
+        3);
     rc = rc == 0 ? files_replace(path, image, FAT_BYTES, 0644, err)
                  : err_set(err, RC_BAD_INPUT, "the guest's network configuration is too long");
     free(image);

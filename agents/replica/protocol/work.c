@@ -61,6 +61,8 @@ static bool parse_vm_entry(struct json_object *o, struct work_vm *v)
     v->limit = message_get_number(o, "limit");
     v->begin_ms = (int64_t)message_get_number(o, "begin_ms");
     v->proven_ms = (int64_t)message_get_number(o, "proven_ms");
+    v->acknowledged = message_get_bool(o, "acknowledged");
+    (void)copy_json_string_member(o, "known_as", v->known_as, sizeof v->known_as);
     if (!copy_json_string_member(o, "name", v->name, sizeof v->name) || !name_valid(v->name)) {
         return false;
     }

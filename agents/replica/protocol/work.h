@@ -36,6 +36,8 @@
  *   "address"      "10.2.0.15/24": the guest's address at the replica site; "" to keep its own
  *   "begin_ms"     nothing is sent before this wall-clock time
  *   "proven_ms"    the time of the last successful boot test that clusterd knows of
+ *   "known_as"     the name that the site is to show; it differs from "name" before a rename
+ *   "acknowledged" clusterd knows that the site shows that new name
  *   "disks"        "vda vdb": the disks to replicate; "" for all
  *   "folder"       the volume for the spool (vm_replication_scratch_dir())
  *
@@ -83,7 +85,8 @@ struct work_site {
 };
 
 struct work_vm {
-    char name[NAME_SIZE], uuid[40], site[NAME_SIZE];
+    char name[NAME_SIZE], known_as[NAME_SIZE], uuid[40], site[NAME_SIZE];
+    bool acknowledged;
     bool running, off, paused, busy, ran, leaving;
     bool suspended; /* the guest is paused (whereas `paused` means that its replication is) */
     char memory[4096];

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/files.h"
 #include "base/virt.h"
@@ -189,6 +190,7 @@ static int open_vm_and_run_cycle(struct cycle *c, struct err *e)
     }
     told = send_replica_state_request(c->to, &c->there, e);
     c->news->proven_ms = c->there.proven_ms;
+    memcpy(c->news->known_as, c->there.known_as, sizeof c->news->known_as);
     (void)snprintf(c->news->unproven, sizeof c->news->unproven, "%s", c->there.unproven);
     if (told == RC_OK && c->there.taken_over) {
         (void)err_set(e, RC_REFUSED,

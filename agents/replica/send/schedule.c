@@ -52,6 +52,10 @@ int schedule_sync_with_work_list(struct schedule *s, const struct work *w, int64
             next[n].asked = w->vm[i].asked;
             next[n].off = w->vm[i].off;
             next[n].told = known->told && w->vm[i].leaving;
+            if (known->whole && w->vm[i].sync != known->sync) { /* no cycle will run, but `vm rename` waits */
+                next[n].sync = w->vm[i].sync;
+                next[n].due = now_ms;
+            }
             next[n].since = w->vm[i].paused ? now_ms : known->since;
             next[n++].whole = known->whole && w->vm[i].off && w->vm[i].changed == known->changed;
         } else {

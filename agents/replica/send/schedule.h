@@ -16,21 +16,22 @@ struct schedule_entry {
     char uuid[40];
     /* When the next cycle is due, and when scheduling of this VM began. */
     int64_t due, since;
-    bool runs;          /* a child process for this VM is running: a cycle or a takeover query */
-    bool copies;        /* its cycle is making a full copy */
-    bool rests;         /* its cycle began while the VM was stopped */
-    bool off;           /* the VM was stopped (work_vm.off) in the previous work list */
-    bool told;          /* the replica site was told that the VM will move with its memory (H1) */
-    bool whole;         /* the VM is stopped, and the replica has all its writes */
-    bool wanted;        /* the replica site has just confirmed that it still wants the failover (H1) */
-    uint64_t changed;   /* the VM's start and stop counter (work_vm.changed) when the last cycle began */
-    uint64_t asked;     /* clusterd's open takeover question (work_vm.asked) in the previous work list */
-    uint64_t sync;      /* the operator's last handled request for an immediate cycle (work_vm.sync) */
-    unsigned failures;  /* consecutive failures */
-    struct err err;     /* the last failure */
-    int64_t safe;       /* time of the replica's newest point; 0 if unknown */
-    int64_t proven_ms;  /* wall-clock time of the last passed boot test; 0 if unknown */
-    char unproven[512]; /* why the last boot test failed; "" if it passed */
+    bool runs;         /* a child process for this VM is running: a cycle or a takeover query */
+    bool copies;       /* its cycle is making a full copy */
+    bool rests;        /* its cycle began while the VM was stopped */
+    bool off;          /* the VM was stopped (work_vm.off) in the previous work list */
+    bool told;         /* the replica site was told that the VM will move with its memory (H1) */
+    bool whole;        /* the VM is stopped, and the replica has all its writes */
+    bool wanted;       /* the replica site has just confirmed that it still wants the failover (H1) */
+    uint64_t changed;  /* the VM's start and stop counter (work_vm.changed) when the last cycle began */
+    uint64_t asked;    /* clusterd's open takeover question (work_vm.asked) in the previous work list */
+    uint64_t sync;     /* the operator's last handled request for an immediate cycle (work_vm.sync) */
+    unsigned failures; /* consecutive failures */
+    struct err err;    /* the last failure */
+    int64_t safe;      /* time of the replica's newest point; 0 if unknown */
+    char known_as[NAME_SIZE];            /* the name that the site shows for the replica; empty if unknown */
+    int64_t proven_ms;                   /* wall-clock time of the last passed boot test; 0 if unknown */
+    char unproven[512];                  /* why the last boot test failed; "" if it passed */
     char state[12], text[512];           /* the current health */
     char told_state[12], told_text[512]; /* the health last reported to clusterd */
 };

@@ -202,6 +202,7 @@ int send_replica_state_request(struct sender *s, struct replica_state *out, stru
         message_put_number(question, "pending", (uint64_t)s->pending);
     }
     put_text(question, "address", s->vm->address);
+    put_text(question, "known_as", s->vm->known_as);
     rc = send_request_and_receive_reply(s, question, "state", &m, NULL, NULL, e);
 
     *out = (struct replica_state){.there = message_get_bool(m, "there"),
@@ -211,6 +212,7 @@ int send_replica_state_request(struct sender *s, struct replica_state *out, stru
                                   .parts = (uint32_t)message_get_number(m, "parts"),
                                   .proven_ms = (int64_t)message_get_number(m, "proven")};
     (void)snprintf(out->unproven, sizeof out->unproven, "%s", message_get_text(m, "unproven"));
+    (void)snprintf(out->known_as, sizeof out->known_as, "%s", message_get_text(m, "known_as"));
     s->taken_over = out->taken_over;
     return rc;
 }

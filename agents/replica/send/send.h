@@ -45,8 +45,9 @@ struct replica_state { /* `there`: the replica exists; for the other fields see 
     uint64_t disk_size[DELTA_DISKS_MAX]; /* at the newest point of a backup */
     uint64_t newest, coming;
     uint32_t parts;
-    int64_t proven_ms;  /* time of the last successful boot test; 0 for never */
-    char unproven[512]; /* why the last boot test failed; "" if it passed */
+    char known_as[NAME_SIZE]; /* the name that the site shows for the replica; empty if unknown */
+    int64_t proven_ms;        /* time of the last successful boot test; 0 for never */
+    char unproven[512];       /* why the last boot test failed; "" if it passed */
 };
 
 /* Initializes the sender without connecting. */

@@ -451,6 +451,36 @@ const char *store_history_suffix(const char *folder)
     return end > 0 && dot[end] == '\0' ? dot : folder + strlen(folder);
 }
 
+#define NAME_FILE "name"
+
+static void read_current_name(struct store *s)
+{
+    CLEANUP(buf_fini) struct buf text = BUF_INIT;
+    char path[STORE_PATH + sizeof NAME_FILE];
+
+    memcpy(s->first_name, s->name, sizeof s->first_name);
+    (void)snprintf(path, sizeof path, "%s/" NAME_FILE, s->folder);
+    if (files_read(path, sizeof s->name, &text, NULL) == RC_OK && text.len > 0 &&
+        name_valid((const char *)text.data)) {
+        (void)snprintf(s->name, sizeof s->name, "%s", (const char *)text.data);
+    }
+}
+
+int store_set_name(struct store *s, const char *name, struct err *e)
+{
+    char path[STORE_PATH + sizeof NAME_FILE];
+
+    if (name[0] == '\0' || strcmp(name, s->name) == 0) {
+        return RC_OK;
+    }
+    (void)snprintf(path, sizeof path, "%s/" NAME_FILE, s->folder);
+    if (files_replace(path, name, strlen(name), 0644, e) != RC_OK) {
+        return e->rc;
+    }
+    (void)snprintf(s->name, sizeof s->name, "%s", name);
+    return RC_OK;
+}
+
 /* Initializes the store from its path, which must have the form …/SITE/NAME-UUID. */
 static int init_store_from_path(struct store *s, const char *folder, struct err *e)
 {
@@ -476,6 +506,7 @@ static int init_store_from_path(struct store *s, const char *folder, struct err 
     }
     memcpy(s->folder, folder, strlen(folder) + 1);
     memcpy(s->uuid, name + 1 + len - UUID_LENGTH, UUID_LENGTH);
+    read_current_name(s);
     s->has = calloc(1, sizeof *s->has);
     return s->has != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
 }

@@ -57,6 +57,7 @@ struct store_point {
 
 struct store {
     char folder[4096], uuid[40], name[64], site[64];
+    char first_name[64]; /* the VM's name in those of the directory and the devices */
     enum store_state state;
     struct store_point point[STORE_POINTS_MAX]; /* the points that can be recovered, oldest first */
     unsigned points;
@@ -95,6 +96,8 @@ struct store {
 int store_open(struct store *s, const char *folder, bool create_if_missing, struct err *e);
 /* Opens a replica read-only, without taking its lock. */
 int store_open_readonly(struct store *s, const char *folder, struct err *e);
+/* Records that the VM was renamed. Does nothing if the name is empty or unchanged. */
+int store_set_name(struct store *s, const char *name, struct err *e);
 void store_close(struct store *s);
 
 /* Makes a replica that is still empty keep its disks in the LVM volume group or Ceph pool `storage`, which

@@ -84,8 +84,8 @@ int store_choose_storage(struct store *s, const char *storage, const char *secre
  * keeps it apart from the devices of an earlier replica of this VM (D3). */
 void store_device_name(const struct store *s, const struct layer_disk *d, char out[NET_DISK_SIZE])
 {
-    (void)snprintf(out, NET_DISK_SIZE, "%s/vm-%.16s-%s-%.36s.m%" PRIu64 "-%" PRIu32, s->has->storage, s->name,
-                   d->name, s->uuid, s->has->created, d->image);
+    (void)snprintf(out, NET_DISK_SIZE, "%s/vm-%.16s-%s-%.36s.m%" PRIu64 "-%" PRIu32, s->has->storage,
+                   s->first_name, d->name, s->uuid, s->has->created, d->image);
 }
 
 /* Returns the driver of the replica's storage, ready for use. */

@@ -172,7 +172,7 @@ static int read_kinds_and_params(struct apply *a, struct alert *al)
             return reject(a, RC_NO_MEMORY, "out of memory");
         }
     }
-    if (al->classes == 0 && al->events[0] == 0 && al->events[1] == 0) {
+    if (al->classes == 0 && (al->events[0] | al->events[1] | al->events[2]) == 0) {
         al->classes = ALERT_PROBLEM;
     }
     return 0;

@@ -14,6 +14,7 @@
 #include "core/vm/processor.h"
 #include "core/vm/readiness.h"
 #include "core/network/network.h"
+#include "core/network/vlan.h"
 #include "core/load/optimize.h"
 #include "core/rolling/drill.h"
 #include "core/site/site.h"
@@ -262,6 +263,7 @@ static const enum reach reaches[EV_COUNT] = {
     [EV_CMD_VM_START] = REACH_SUBJECT,
     [EV_CMD_VM_STOP] = REACH_SUBJECT,
     [EV_CMD_VM_RESET] = REACH_SUBJECT,
+    [EV_CMD_VM_REBOOT] = REACH_SUBJECT,
     [EV_CMD_VM_DISK_CHANGE] = REACH_SUBJECT,
     [EV_CMD_VM_BACKUP] = REACH_SUBJECT,
     [EV_CMD_BACKUP_REPORT] = REACH_SUBJECT,
@@ -320,6 +322,9 @@ static const enum reach reaches[EV_COUNT] = {
     [EV_CMD_ROLE_ADD] = REACH_NAMED,
     [EV_CMD_ROLE_REMOVE] = REACH_NAMED,
     [EV_NODE_NETWORKS] = REACH_NAMED,
+    [EV_CMD_VLAN_ADD] = REACH_NAMED,
+    [EV_CMD_VLAN_REMOVE] = REACH_NAMED,
+    [EV_NODE_VLANS] = REACH_NAMED,
     [EV_CLUSTER_ADDRESS] = REACH_NAMED,
     [EV_BALANCE_RESULT] = REACH_NAMED,
     [EV_CMD_RULE_ADD] = REACH_CLUSTER,
@@ -423,6 +428,7 @@ static int dispatch(struct apply *a)
         [EV_NODE_CERTIFICATE] = apply_node_certificate,
         [EV_NODE_LIBVIRT] = apply_node_libvirt_health,
         [EV_NODE_NETWORKS] = apply_node_networks,
+        [EV_NODE_VLANS] = apply_node_vlans,
         [EV_CLUSTER_ADDRESS] = apply_cluster_address_report,
         [EV_BALANCE_RESULT] = apply_balance_result,
         [EV_ROLLING_STEP] = apply_rolling_step,

@@ -7,6 +7,8 @@
 #include "core/volume/default_volume.h"
 #include "core/op/op.h"
 #include "core/network/network.h"
+#include "core/network/vlan.h"
+#include "core/vm/rename.h"
 #include "core/role.h"
 #include "core/rolling/rolling.h"
 #include "core/site/site.h"
@@ -160,6 +162,9 @@ int apply_command(struct apply *a)
         [EV_CMD_NETWORK_REMOVE] = cmd_network_remove,
         [EV_CMD_ROLE_ADD] = cmd_role_add,
         [EV_CMD_ROLE_REMOVE] = cmd_role_remove,
+        [EV_CMD_VM_RENAME] = apply_vm_rename,
+        [EV_CMD_VLAN_ADD] = cmd_vlan_add,
+        [EV_CMD_VLAN_REMOVE] = cmd_vlan_remove,
     };
 
     if (create_is_commit(a->e->kind)) {

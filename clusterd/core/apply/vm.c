@@ -140,7 +140,7 @@ int cmd_vm_add(struct apply *a)
 }
 
 /* Operations name their VM, so a new VM of the same name would inherit these failures. */
-static void clear_failures(struct state *s, const struct vm *vm)
+void vm_clear_failed_nodes(struct state *s, const struct vm *vm)
 {
     for (unsigned i = 0; i < s->ops && s->level >= 7; i++) {
         if (op_row(s->op[i].kind)->subject == OF_VM && strcmp(s->op[i].subject, vm->name) == 0) {
@@ -180,7 +180,7 @@ int check_vm_can_be_removed(struct apply *a, const struct vm *vm)
 
 void vm_remove_from_cluster(struct state *s, struct vm *vm)
 {
-    clear_failures(s, vm);
+    vm_clear_failed_nodes(s, vm);
     images_keep_record_of_removed_vm(s, vm);
     state_remove_vm(s, vm);
 }

@@ -7,6 +7,7 @@
  * are the same.
  */
 #include "core/codec/codec.h"
+#include "core/network/vlan.h"
 #include "core/role.h"
 #include "core/vm/processor.h"
 
@@ -91,6 +92,12 @@ static void encode(const struct state *s, struct buf *b, struct hash *digest)
         buf_u32(b, s->roles);
         for (unsigned i = 0; i < s->roles; i++) {
             c_fields(&c, &role_type, s->role[i]);
+        }
+    }
+    if (c.level >= VLAN_LEVEL) {
+        buf_u32(b, s->vlans);
+        for (unsigned i = 0; i < s->vlans; i++) {
+            c_fields(&c, &vlan_type, s->vlan[i]);
         }
     }
     digest_piece(b, digest);
@@ -313,6 +320,21 @@ static void read_roles(struct state *s, struct codec *c)
     }
 }
 
+static void read_vlans(struct state *s, struct codec *c)
+{
+    unsigned n = c->level >= VLAN_LEVEL ? read_count(c->r) : 0;
+
+    for (unsigned i = 0; i < n && !c->r->bad; i++) {
+        struct vlan *v = read_object(c, &vlan_type, sizeof *v);
+
+        if (c->r->bad || s->vlans == VLANS_MAX || state_vlan(s, v->name) != NULL ||
+            state_add_vlan(s, v) != 0) {
+            free(v);
+            c->r->bad = true;
+        }
+    }
+}
+
 static void read_processors(struct state *s, struct codec *c)
 {
     unsigned n = c->level >= 6 ? read_count(c->r) : 0;
@@ -363,6 +385,7 @@ struct state *state_decode(const void *data, size_t len, struct err *err)
         read_processors(s, &c);
         read_networks(s, &c);
         read_roles(s, &c);
+        read_vlans(s, &c);
         state_account(s);
     }
     if (!rd_done(&r)) {

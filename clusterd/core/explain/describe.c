@@ -430,6 +430,19 @@ static bool describe_vm_event(const struct state *s, const struct event *e, char
     return true;
 }
 
+static void describe_node_vlans_event(const char *name, const struct event *e, char *out, size_t size)
+{
+    text_format(out, size, "node '%s'", name);
+    for (unsigned i = 0; i < e->kvs; i++) {
+        const bool works = e->kv[i].value[0] == '\0';
+        size_t len = strlen(out);
+
+        text_format(out + len, size - len, "%s %s VLAN '%s'%s%s", i > 0 ? ";" : "",
+                    works ? "is connected to" : "cannot connect to", e->kv[i].key, works ? "" : ": ",
+                    e->kv[i].value);
+    }
+}
+
 static void describe_node_networks_event(const char *name, const struct event *e, char *out, size_t size)
 {
     text_format(out, size, "node '%s' has", name);
@@ -481,6 +494,8 @@ static bool describe_node_event(const struct state *s, const struct event *e, ch
         }
     } else if (e->kind == EV_NODE_NETWORKS) {
         describe_node_networks_event(name, e, out, size);
+    } else if (e->kind == EV_NODE_VLANS) {
+        describe_node_vlans_event(name, e, out, size);
     } else if (e->kind == EV_CLUSTER_ADDRESS) {
         describe_cluster_address_event(name, e, out, size);
     } else if (e->kind == EV_NODE_PROCESSOR) {

@@ -23,6 +23,8 @@
  * nothing. */
 #define READY_MIN (0.05f * ONE_CPU)
 
+const struct load_scale load_scales[LOAD_PERIODS] = {[LOAD_DAY] = {48, 1800000}, [LOAD_HOUR] = {60, 60000}};
+
 uint32_t load_sample_interval_ms(const struct options *opt)
 {
     uint32_t ms = opt->balance_window_ms / SAMPLES_PER_WINDOW;
@@ -77,7 +79,7 @@ static bool rebuild_table(struct loads *l)
         if (series_is_within_retention(l, &old[i])) {
             *find_slot_for_key(l, old[i].key) = old[i];
         } else {
-            free(old[i].day);
+            free(old[i].history);
         }
     }
     free(old);
@@ -87,10 +89,10 @@ static bool rebuild_table(struct loads *l)
 void loads_fini(struct loads *l)
 {
     for (unsigned i = 0; i < l->slots; i++) {
-        free(l->vm[i].day);
+        free(l->vm[i].history);
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        free(l->node[id].series.day);
+        free(l->node[id].series.history);
     }
     free(l->vm);
     memset(l, 0, sizeof *l);
@@ -116,17 +118,18 @@ static float new_sample_weight(const struct load_series *series, const struct op
     return 1.0f / (float)(series->samples < span ? series->samples : span);
 }
 
-static void add_sample_to_day_history(struct load_day *day, uint64_t now_ms, const struct load *sample)
+static void add_sample_to_history(struct load_history *h, const struct load_scale *scale, uint64_t now_ms,
+                                  const struct load *sample)
 {
-    uint64_t step = now_ms / LOAD_STEP_MS;
-    unsigned at = (unsigned)(step % LOAD_DAY_STEPS);
+    uint64_t step = now_ms / scale->step_ms;
+    unsigned at = (unsigned)(step % scale->steps);
 
-    for (uint64_t k = 0; k < step - day->step && k < LOAD_DAY_STEPS; k++) {
-        day->samples[(step - k) % LOAD_DAY_STEPS] = 0;
+    for (uint64_t k = 0; k < step - h->step && k < scale->steps; k++) {
+        h->samples[(step - k) % scale->steps] = 0;
     }
-    day->step = step;
-    day->samples[at] += day->samples[at] < UINT16_MAX;
-    blend_into_average(&day->mean[at], sample, 1.0f / (float)day->samples[at]);
+    h->step = step;
+    h->samples[at] += h->samples[at] < UINT16_MAX;
+    blend_into_average(&h->mean[at], sample, 1.0f / (float)h->samples[at]);
 }
 
 static void add_to_series(const struct loads *l, const struct options *opt, struct load_series *series,
@@ -137,11 +140,11 @@ static void add_to_series(const struct loads *l, const struct options *opt, stru
     series->last = *sample;
     blend_into_average(&series->window, sample, new_sample_weight(series, opt, 1));
     blend_into_average(&series->long_term, sample, new_sample_weight(series, opt, LONG_WINDOWS));
-    if (series->day == NULL) {
-        series->day = calloc(1, sizeof *series->day);
+    if (series->history == NULL) {
+        series->history = calloc(LOAD_PERIODS, sizeof *series->history);
     }
-    if (series->day != NULL) {
-        add_sample_to_day_history(series->day, l->now_ms, sample);
+    for (unsigned i = 0; series->history != NULL && i < LOAD_PERIODS; i++) {
+        add_sample_to_history(&series->history[i], &load_scales[i], l->now_ms, sample);
     }
 }
 
@@ -248,13 +251,15 @@ uint32_t load_vm_cpu_demand(const struct loads *l, const struct vm *vm)
     return (uint32_t)(now < most ? now : most);
 }
 
-const struct load *load_mean_of_past_half_hour(const struct loads *l, const struct load_series *series,
-                                               unsigned half_hours_ago)
+const struct load *load_mean_of_past_step(const struct loads *l, const struct load_series *series,
+                                          enum load_period period, unsigned steps_ago)
 {
-    uint64_t now = l->now_ms / LOAD_STEP_MS, step = now - half_hours_ago;
+    const struct load_scale *scale = &load_scales[period];
+    const struct load_history *h = series->history != NULL ? &series->history[period] : NULL;
+    uint64_t now = l->now_ms / scale->step_ms, step = now - steps_ago;
 
-    return series->day != NULL && half_hours_ago <= now && half_hours_ago < LOAD_DAY_STEPS &&
-                   step <= series->day->step && series->day->samples[step % LOAD_DAY_STEPS] != 0
-               ? &series->day->mean[step % LOAD_DAY_STEPS]
-               : NULL;
+    if (h == NULL || steps_ago > now || steps_ago >= scale->steps || step > h->step) {
+        return NULL;
+    }
+    return h->samples[step % scale->steps] != 0 ? &h->mean[step % scale->steps] : NULL;
 }

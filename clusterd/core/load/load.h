@@ -11,8 +11,7 @@
 #include "core/state.h"
 
 #define LOAD_LEVEL     7
-#define LOAD_DAY_STEPS 48
-#define LOAD_STEP_MS   1800000
+#define LOAD_STEPS_MAX 60
 #define LOAD_VMS_MAX   1024 /* most VMs in one sample */
 /* The long-term average spans this many times balance_window_ms. With the default window, that is one
  * hour. */
@@ -40,12 +39,19 @@ struct load {
     float of[LOAD_FIGURES];
 };
 
-/* A ring buffer of half-hourly means for the last 24 hours. */
-struct load_day {
-    /* The half hour that contains the newest sample: the sample's time divided by LOAD_STEP_MS. */
+/* The periods for which a history is kept: the last day by the half hour, and the last hour by the minute. */
+enum load_period { LOAD_DAY, LOAD_HOUR, LOAD_PERIODS };
+
+extern const struct load_scale {
+    unsigned steps, step_ms;
+} load_scales[LOAD_PERIODS];
+
+/* A ring buffer of the means of a period's steps. */
+struct load_history {
+    /* The step that contains the newest sample: the sample's time divided by the length of a step. */
     uint64_t step;
-    uint16_t samples[LOAD_DAY_STEPS];
-    struct load mean[LOAD_DAY_STEPS];
+    uint16_t samples[LOAD_STEPS_MAX];
+    struct load mean[LOAD_STEPS_MAX];
 };
 
 struct load_series {
@@ -54,7 +60,7 @@ struct load_series {
     uint32_t samples;
     /* The latest sample, its moving average over balance_window_ms, and its long-term moving average. */
     struct load last, window, long_term;
-    struct load_day *day; /* owned; NULL if the allocation failed */
+    struct load_history *history; /* owned; one for each period; NULL if the allocation failed */
 };
 
 enum shortage { SHORT_OF_CPU, SHORT_OF_MEMORY, SHORTAGES };
@@ -104,9 +110,8 @@ const struct load_series *load_of_vm(const struct loads *l, const struct vm *vm)
 /* Returns the CPU that the VM would use if it never had to wait, in thousandths of a CPU. Uses the larger
  * of the short and the long average. */
 uint32_t load_vm_cpu_demand(const struct loads *l, const struct vm *vm);
-/* Returns the mean load during a past half hour, or NULL if it has no samples. `half_hours_ago` counts half
- * hours back; 0 is the current one. */
-const struct load *load_mean_of_past_half_hour(const struct loads *l, const struct load_series *series,
-                                               unsigned half_hours_ago);
+/* Returns the mean load during a past step, or NULL if it has no samples. Step 0 is the current one. */
+const struct load *load_mean_of_past_step(const struct loads *l, const struct load_series *series,
+                                          enum load_period period, unsigned steps_ago);
 
 #endif

@@ -1,7 +1,8 @@
-/* tables.c - the fields of networks, volumes, fence devices, alerts, rules, sites, roles and nodes. */
+/* tables.c - the fields of networks, VLANs, volumes, fence devices, alerts, rules, sites, roles and nodes. */
 #include "core/codec/codec.h"
 #include "core/guest/guest.h"
 #include "core/network/network.h"
+#include "core/network/vlan.h"
 #include "core/role.h"
 #include "core/vm/processor.h"
 
@@ -112,6 +113,21 @@ static const struct field network_fields[] = {
     {.codec = serialize_network_addresses},
 };
 const struct object_type network_type = {"network add", network_fields, sizeof network_fields / sizeof network_fields[0]};
+
+static const struct field vlan_fields[] = {
+    {MEMBER(vlan, name), .use = IN_JSON, .name = "name"},
+    {MEMBER(vlan, id), .use = SETTING, .min = 1, .max = VLAN_ID_MAX,
+     .arg = {.option = "id", .value = "N", .type = ARG_NUMBER, .key = "id", .needed = ALWAYS,
+             .help = "the VLAN ID, from 1 to 4094"}},
+    {MEMBER(vlan, parent), .use = SETTING, .min = 1, .max = VLAN_NAME_SIZE - 1,
+     .arg = {.option = "parent", .value = "INTERFACE", .type = ARG_TEXT, .key = "parent", .needed = ALWAYS,
+             .help = "the interface, bond or bridge that carries the tagged traffic on every node, such as br0"}},
+    {MEMBER(vlan, added)},
+    {MEMBER(vlan, ready)},
+    {MEMBER(vlan, failed)},
+    {MEMBER(vlan, error)},
+};
+const struct object_type vlan_type = {"network vlan add", vlan_fields, sizeof vlan_fields / sizeof vlan_fields[0]};
 
 static const struct field volume_fields[] = {
     {MEMBER(volume, name), .use = IN_JSON, .name = "name"},
@@ -238,6 +254,7 @@ static const struct field alert_fields[] = {
     {MEMBER(alert, classes)},
     {MEMBER(alert, events[0])},
     {MEMBER(alert, events[1])},
+    {MEMBER(alert, events[2]), .level = 9},
     {MEMBER(alert, told)},
     {MEMBER(alert, missed)},
     {MEMBER(alert, tries)},

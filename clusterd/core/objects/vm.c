@@ -492,6 +492,9 @@ static const struct field replica_fields[] = {
     {MEMBER(vm_replica, taken_over)},
     {MEMBER(vm_replica, wish)},
     {MEMBER(vm_replica, ran)},
+    {MEMBER(vm_replica, new_name), .level = 9},
+    {MEMBER(vm_replica, new_name_ms), .level = 9},
+    {MEMBER(vm_replica, new_name_acknowledged), .level = 9},
 };
 const struct object_type replica_type = {"replica add", replica_fields, sizeof replica_fields / sizeof replica_fields[0]};
 

@@ -10,8 +10,10 @@ static enum cancel_effect cancel_effect_on_stop_job(const struct op *o, const st
     if ((j->flags & EVF_FORCE) != 0) {
         return CANCEL_AWAITS_STEP;
     }
-    return o != NULL && o->parent == 0 && !o->recovery && o->kind != OP_RESTART ? CANCEL_INTERRUPTS
-                                                                                : CANCEL_AWAITS_SHUTDOWN;
+    if (o == NULL || o->kind == OP_RESTART || o->kind == OP_REBOOT) {
+        return CANCEL_AWAITS_SHUTDOWN;
+    }
+    return o->parent == 0 && !o->recovery ? CANCEL_INTERRUPTS : CANCEL_AWAITS_SHUTDOWN;
 }
 
 enum cancel_effect cancel_effect_on_job(const struct state *s, const struct job *j)

@@ -6,6 +6,7 @@
 #include "core/node/certificate.h"
 #include "core/fence/disk_fence.h"
 #include "core/network/network.h"
+#include "core/network/vlan.h"
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
 
@@ -77,6 +78,7 @@ void member_purge_node(struct apply *a, struct node *n)
         copy_node_down(vm, id);
     }
     networks_remove_node(a->s, id);
+    vlans_remove_node(a->s, id);
     node_forget_storage_clients(a->s, id);
     for (unsigned i = 0; i < a->s->rules; i++) {
         a->s->rule[i]->possible &= ~NODE_BIT(id);

@@ -66,6 +66,8 @@ struct vm *require_vm(struct apply *a);
 int check_vm_not_busy(struct apply *a, const struct vm *vm);
 /* apply/vm.c: the checks of `vm remove` for a VM without an operation, and the removal, which frees vm. */
 int check_vm_can_be_removed(struct apply *a, const struct vm *vm);
+/* Makes placement ignore the nodes on which operations for a VM with this name have failed. */
+void vm_clear_failed_nodes(struct state *s, const struct vm *vm);
 void vm_remove_from_cluster(struct state *s, struct vm *vm);
 #define STUCK         "live migration is not possible%s: %.250s"
 #define WHY_STUCK(vm) (vm)->stuck_live ? " until the VM is restarted" : "", vm_stuck_live(vm)
@@ -74,6 +76,9 @@ int check_node_accepts_vms(struct apply *a, uint32_t node);
 int check_vm_target_node(struct apply *a, const struct vm *vm, uint32_t node);
 /* Rejects placing the VM on a node that has not mounted its exclusive volume v (D5). */
 int refuse_vm_bound_to_exclusive_volume(struct apply *a, const struct vm *vm, const struct volume *v);
+/* Whether the VM might exist on another node, host or site. It could then not be started again, so it is
+ * not shut down (L1). */
+bool vm_might_exist_elsewhere(const struct vm *vm);
 /* Begins an operation on the VM. Returns NULL after a rejection. */
 struct op *vm_begin_op(struct apply *a, struct vm *vm, enum op_kind kind);
 /* Clears the VM's earlier failures, so that they do not count against a new operation. */

@@ -5,14 +5,6 @@
 #include "common/ipc.h"
 #include "core/vm/images.h"
 #include "core/op/op.h"
-#include "core/site/site.h"
-
-/* Whether the VM might exist on another node, host or site. It could then not be started again, so it is
- * not shut down (L1). */
-static bool vm_might_exist_elsewhere(const struct vm *vm)
-{
-    return vm->unseen != 0 || vm->abroad != ABROAD_NO || vm_may_be_at_site(vm);
-}
 
 /* Rejects the command unless the operator has confirmed the restart with --restart. This runs after all
  * other checks, so the operator is asked to confirm only a restart that can happen. */

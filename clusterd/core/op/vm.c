@@ -2,6 +2,7 @@
 #include "core/exclusive/exclusive.h"
 #include "core/exclusive/exclusive_move.h"
 #include "core/op/op.h"
+#include "core/site/site.h"
 #include "core/volume/volume_identity.h"
 #include "core/vm/processor.h"
 #include "core/vm/template.h"
@@ -184,6 +185,11 @@ int check_vm_target_node(struct apply *a, const struct vm *vm, uint32_t id)
         }
     }
     return check_has_disks(a, vm, id);
+}
+
+bool vm_might_exist_elsewhere(const struct vm *vm)
+{
+    return vm->unseen != 0 || vm->abroad != ABROAD_NO || vm_may_be_at_site(vm);
 }
 
 struct op *vm_begin_op(struct apply *a, struct vm *vm, enum op_kind kind)

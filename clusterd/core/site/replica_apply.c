@@ -307,6 +307,10 @@ int cmd_replica_report(struct apply *a)
     if (taken_over != NULL) {
         return apply_takeover_report(a, vm, strcmp(taken_over, "1") == 0);
     }
+    if (event_get(a->e, "known_as") != NULL && a->s->level >= event_level(EV_CMD_VM_RENAME)) {
+        r->new_name_acknowledged = strcmp(event_get(a->e, "known_as"), r->new_name) == 0;
+        return 0;
+    }
     if (proven_ms != 0) {
         r->proven_ms = (int64_t)proven_ms;
         return 0;

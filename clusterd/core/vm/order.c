@@ -18,7 +18,7 @@
 
 /* ---- the setting start_after ---- */
 
-static bool vm_starts_after(const struct vm *vm, const char *name)
+bool vm_starts_after(const struct vm *vm, const char *name)
 {
     const char *at = vm->set.start_after;
     char other[NAME_SIZE];

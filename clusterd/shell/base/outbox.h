@@ -23,6 +23,7 @@ enum shell_message_type {
     SHELL_LOAD,  /* u8 format, struct node_sample (core/load/load.h): four u32, then for each VM u64 and six
                     u32 */
     SHELL_WITNESS, /* level 9: u8 format, u64 incarnation, u64 header number, u8 repair needed (A12) */
+    SHELL_DETAILS, /* level 9: u8 format, then for each VM its UUID and lines as strings (vm/details.h) */
 };
 #define SHELL_MESSAGE_FORMAT 1
 

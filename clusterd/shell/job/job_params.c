@@ -396,8 +396,9 @@ static const struct disk_change *find_disk_change(const struct state *st, const 
     return o != NULL ? &o->change : NULL;
 }
 
-static bool job_involves_volume(const struct vm_call *c, const struct volume *v)
+static bool job_involves_volume(const void *call, const struct volume *v)
 {
+    const struct vm_call *c = call;
     const struct disk_change *change = find_disk_change(c->st, &c->r->job);
 
     return change != NULL ? disk_change_involves_volume(c->st, c->vm, change, v)
@@ -422,23 +423,11 @@ static void put_lvm_lock_param(struct vm_call *c)
 /* Passes what the agent needs to access the block devices and network disks of the VM's storage migration. */
 static void put_target_disk_access_params(struct vm_call *c)
 {
-    char secrets[EVENT_VALUE_MAX], checked[TARGETS_MAX * 22];
+    char checked[TARGETS_MAX * 22];
     size_t len = 0;
 
     put_lvm_lock_param(c);
-    for (unsigned i = 0; i < c->st->volumes; i++) {
-        const struct volume *v = c->st->volume[i];
-
-        if (v->secret[0] != '\0' && job_involves_volume(c, v) &&
-            len + strlen(v->source) + sizeof v->secret + 2 < sizeof secrets) {
-            len += (size_t)snprintf(secrets + len, sizeof secrets - len, "%s%s=%s", len > 0 ? " " : "",
-                                    v->source, v->secret);
-        }
-    }
-    if (len > 0) {
-        params_put(&c->param, VM_PARAM(secrets), "%s", secrets);
-    }
-    len = 0;
+    run_put_volume_secrets(&c->param, c->st, job_involves_volume, c);
     for (unsigned i = 0; i < c->vm->targets; i++) {
         len += (size_t)snprintf(checked + len, sizeof checked - len, "%s%llu", i > 0 ? " " : "",
                                 (unsigned long long)c->vm->target[i].id);

@@ -274,6 +274,19 @@ static unsigned count_incoming_requests(const struct remote *rm)
     return n;
 }
 
+static bool is_allowed_action(const char *action)
+{
+    static const char *const actions[] = {"inspect", "probe",    "life",         "packages",  "snapshots",
+                                          "report",  "creation", "check-domain", "check-vlan"};
+
+    for (size_t i = 0; i < sizeof actions / sizeof *actions; i++) {
+        if (strcmp(actions[i], action) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool remote_on_request(struct remote *rm, uint32_t from, struct rd *r)
 {
     uint32_t to = rd_u32(r);
@@ -289,10 +302,7 @@ bool remote_on_request(struct remote *rm, uint32_t from, struct rd *r)
     }
     if (to != rm->base->cfg.self) {
         /* addressed to another node */
-    } else if (strcmp(action, "inspect") != 0 && strcmp(action, "probe") != 0 &&
-               strcmp(action, "life") != 0 && strcmp(action, "packages") != 0 &&
-               strcmp(action, "snapshots") != 0 && strcmp(action, "report") != 0 &&
-               strcmp(action, "creation") != 0 && strcmp(action, "check-domain") != 0) {
+    } else if (!is_allowed_action(action)) {
         send_failure_reply(rm, from, id,
                            "clusterd on that node does not accept this type of request from another node");
     } else if (rm->base->leaving) {

@@ -198,6 +198,26 @@ void run_read_only_vm_agent(struct runs *rs, struct run *r, const struct vm *vm,
     }
 }
 
+void run_put_volume_secrets(struct params *param, const struct state *st,
+                            bool (*is_needed)(const void *ctx, const struct volume *v), const void *ctx)
+{
+    char secrets[EVENT_VALUE_MAX];
+    size_t len = 0;
+
+    for (unsigned i = 0; i < st->volumes; i++) {
+        const struct volume *v = st->volume[i];
+
+        if (v->secret[0] != '\0' && (is_needed == NULL || is_needed(ctx, v)) &&
+            len + strlen(v->source) + sizeof v->secret + 2 < sizeof secrets) {
+            len += (size_t)snprintf(secrets + len, sizeof secrets - len, "%s%s=%s", len > 0 ? " " : "",
+                                    v->source, v->secret);
+        }
+    }
+    if (len > 0) {
+        params_put(param, VM_PARAM(secrets), "%s", secrets);
+    }
+}
+
 int run_volume_agent(struct runs *rs, struct run *r, const struct volume *v, const char *action,
                      uint32_t timeout_ms, struct params *param)
 {

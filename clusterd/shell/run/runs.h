@@ -42,6 +42,8 @@ enum run_purpose {
     RUN_LIBVIRT,      /* diagnoses an unresponsive libvirtd, and may restart it (N6) */
     RUN_PROCESSORS,   /* reads the CPU features that this host offers and that VMs use */
     RUN_LOAD,         /* samples the load of this host and its VMs */
+    RUN_DETAILS,      /* reads the VMs' addresses, and their use of memory and disk space */
+    RUN_VLANS,        /* creates and deletes the bridges of the cluster's VLANs */
     RUN_LOCK_WATCH,   /* tests the locks that keep VMs from starting (C7) */
     RUN_HOST,         /* inspects this host for a client on any node (remote.h) */
 };
@@ -85,6 +87,9 @@ struct runs {
     struct local_state *local;
     struct run *first;
     uint64_t last_id;
+    /* Set while this daemon first creates its VLAN bridges. Until then the host is not inspected, so the node
+     * neither becomes ready for VMs nor reports a bridge as missing. */
+    bool awaits_vlans;
     /* Set while an inventory runs. The VMs whose agents finish during that time are recorded in `touched`,
      * because the inventory might show an older state for them (C3). */
     bool inventory;
@@ -131,6 +136,9 @@ int run_vm_agent_with_spec(struct runs *rs, struct run *r, const struct vm *vm, 
  * inventory nor the VM's next job waits for such a run. */
 void run_read_only_vm_agent(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
                             struct params *param);
+/* Names the libvirt secrets of the volumes for which `is_needed` is true. If that is NULL, names all. */
+void run_put_volume_secrets(struct params *param, const struct state *st,
+                            bool (*is_needed)(const void *ctx, const struct volume *v), const void *ctx);
 /* Runs the SharedVolume agent for a volume. */
 int run_volume_agent(struct runs *rs, struct run *r, const struct volume *v, const char *action,
                      uint32_t timeout_ms, struct params *param);

@@ -170,7 +170,8 @@ static bool departure_needs_inventory(const struct inventory *inv)
 
 static bool may_start_inventory(const struct inventory *inv)
 {
-    if (inv->runs->inventory || (inv->base->leaving && !departure_needs_inventory(inv))) {
+    if (inv->runs->inventory || inv->runs->awaits_vlans ||
+        (inv->base->leaving && !departure_needs_inventory(inv))) {
         return false;
     }
     if (local_state_self(inv->local) == NULL || !local_state_is_current(inv->local)) {

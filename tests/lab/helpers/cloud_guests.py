@@ -25,13 +25,15 @@ lease_file /dev/null
 
 
 class CloudGuests(Creating):
+    WITH_AGENT = False
+
     def __enter__(self):
         super().__enter__()
         self.work = pathlib.Path(tempfile.mkdtemp(dir=self.lab.dir))
         self.on_network = ("nsenter", f"--net={self.lab.network.path}")
         self.server, self.leases, self.addresses = None, "", {}
         self.wait_volume()
-        shutil.copy(cloud_image.path(), self.host("node1").file("/srv/vol1/debian.qcow2"))
+        shutil.copy(cloud_image.path(self.WITH_AGENT), self.host("node1").file("/srv/vol1/debian.qcow2"))
         run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", self.work / "key")
         shutil.copy(self.work / "key.pub", self.host("node1").file("/run/key.pub"))
         return self

@@ -52,6 +52,12 @@ def _write_tree(root: pathlib.Path) -> None:
     run("chroot", root, "mkinitramfs", "-o", "/boot/initrd", version, deadline_s=900)
 
 
+def _add_guest_agent(root: pathlib.Path) -> None:
+    programs.copy_with_libraries("usr/sbin/qemu-ga", root)
+    for file in ("systemd/system/qemu-guest-agent.service", "udev/rules.d/60-qemu-guest-agent.rules"):
+        shutil.copy(next(programs.unpacked("usr/sbin/qemu-ga").glob(f"**/lib/{file}")), root / "lib" / file)
+
+
 def mbr_entry(first_mib: int, mib: int, kind: int, active: bool = False) -> bytes:
     return struct.pack("<B3xB3xII", 0x80 if active else 0, kind, first_mib * 2048, mib * 2048)
 
@@ -74,15 +80,17 @@ def _write_boot_loaders(work: pathlib.Path, disk: pathlib.Path) -> None:
     run("mcopy", "-s", "-i", partition, work / "EFI", "::")
 
 
-def path() -> pathlib.Path:
-    """The qcow2 image. It is built once, in minutes."""
+def path(with_agent: bool = False) -> pathlib.Path:
+    """The qcow2 image, optionally with the QEMU guest agent. It is built once, in minutes."""
     directory = CACHE / "cloud-image"
-    target = directory / "1.qcow2"
+    target = directory / ("1-agent.qcow2" if with_agent else "1.qcow2")
     directory.mkdir(parents=True, exist_ok=True)
     with locked(directory), tempfile.TemporaryDirectory(dir=directory) as name:
         if not target.exists():
             work = pathlib.Path(name)
             _write_tree(work / "root")
+            if with_agent:
+                _add_guest_agent(work / "root")
             _write_boot_loaders(work, work / "disk.raw")
             run("mkfs.ext4", "-q", "-F", "-L", "root", "-d", work / "root", "-E", f"offset={ROOT_AT_MIB * MIB}",
                 work / "disk.raw", f"{ROOT_MIB}M", deadline_s=600)

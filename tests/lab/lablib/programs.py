@@ -1,5 +1,6 @@
 """Debian's programs in a test guest: an archive that is appended to its initramfs, and a shell to run them."""
 
+import os
 import pathlib
 import re
 import shutil
@@ -46,17 +47,22 @@ def _copy(source: pathlib.Path, target: pathlib.Path) -> None:
     shutil.copy(source, target)
 
 
+def copy_with_libraries(program: str, root: pathlib.Path) -> None:
+    source = unpacked(program)
+    _copy(source / program, root / program)
+    needs = run("env", f"LD_LIBRARY_PATH={source}/usr/lib/x86_64-linux-gnu", "ldd", source / program).stdout
+    for library in map(pathlib.Path, re.findall(r"(/\S+) \(0x", needs)):
+        directory = "lib64" if library.name.startswith("ld-") else "lib/x86_64-linux-gnu"
+        if not os.path.lexists(root / directory / library.name):  # an absolute link would lead out of ROOT
+            _copy(library, root / directory / library.name)
+
+
 def append(initrd: pathlib.Path, programs: Iterable[str], script: str, scsi: bool = False) -> None:
     """Adds PROGRAMS with their libraries to an initramfs. The guest runs SCRIPT at each boot."""
     with tempfile.TemporaryDirectory() as work:
         root = pathlib.Path(work)
         for program in programs:
-            source = unpacked(program)
-            _copy(source / program, root / program)
-            needs = run("env", f"LD_LIBRARY_PATH={source}/usr/lib/x86_64-linux-gnu", "ldd", source / program).stdout
-            for library in map(pathlib.Path, re.findall(r"(/\S+) \(0x", needs)):
-                directory = "lib64" if library.name.startswith("ld-") else "lib/x86_64-linux-gnu"
-                _copy(library, root / directory / library.name)
+            copy_with_libraries(program, root)
         modules = [name for name in SCSI_MODULES if scsi and (kernel() / f"scsi/{name}.ko").exists()]
         for name in modules:
             _copy(kernel() / f"scsi/{name}.ko", root / "modules" / name)

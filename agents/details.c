@@ -1,0 +1,170 @@
+/*
+ * details.c - the action `details`: prints what `vm list` shows of each VM besides its state.
+ *
+ *     vm UUID
+ *     memory MIB                      what the VM's QEMU process occupies
+ *     os TEXT                         these two come from the guest agent
+ *     address IP
+ *     disk TARGET BYTES [ALLOCATED]
+ *     end
+ *
+ * It asks neither libvirt nor QEMU about the disks, because a query that hangs on lost storage would keep the
+ * VM from migrating away (D8). It opens no block device, because that would prevent its deactivation.
+ */
+#include <inttypes.h>
+#include <libvirt/libvirt-qemu.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+
+#include "disk/image.h"
+#include "domain/snapshot.h"
+#include "move/target.h"
+#include "vm/action.h"
+#include "vm/guest_info.h"
+
+#define INPUT_MAX (4u << 20)
+#define ANSWER_S  1
+#define SPARE_MS  300
+#define SECTOR    512
+
+/* ---- the guest ---- */
+
+static void print_guest(virConnectPtr conn, const struct domain *d)
+{
+    AUTO_DOMAIN virDomainPtr dom = virDomainLookupByUUIDString(conn, d->uuid);
+    AUTO_FREE char *interfaces = NULL, *system = NULL;
+    struct guest_addresses addresses;
+    char os[GUEST_OS_SIZE];
+
+    if (dom == NULL) {
+        return;
+    }
+    interfaces =
+        virDomainQemuAgentCommand(dom, "{\"execute\":\"guest-network-get-interfaces\"}", ANSWER_S, 0);
+    if (interfaces == NULL && guest_agent_failure(virGetLastError()) != GUEST_AGENT_REFUSED) {
+        return;
+    }
+    system = virDomainQemuAgentCommand(dom, "{\"execute\":\"guest-get-osinfo\"}", ANSWER_S, 0);
+    guest_info_parse_os(system, os);
+    if (os[0] != '\0') {
+        printf("os %s\n", os);
+    }
+    guest_info_parse_addresses(interfaces, d->xml, &addresses);
+    for (size_t i = 0; i < addresses.n; i++) {
+        printf("address %s\n", addresses.text[i]);
+    }
+}
+
+/* ---- disks ---- */
+
+/* Returns 0 if the size is unknown. */
+static uint64_t size_of_device_or_network_disk(const char *disk)
+{
+    const struct target_driver *driver = target_find_driver_for_disk(disk);
+    CLEANUP(buf_fini) struct buf sectors = BUF_INIT;
+    struct err e = ERR_INIT;
+    char path[64];
+    uint64_t bytes = 0;
+    struct stat st;
+
+    if (disk[0] == '/' && stat(disk, &st) == 0 && S_ISBLK(st.st_mode)) {
+        (void)snprintf(path, sizeof path, "/sys/dev/block/%u:%u/size", major(st.st_rdev), minor(st.st_rdev));
+        return files_read(path, 4096, &sectors, NULL) == RC_OK && sectors.len > 0
+                   ? strtoull((const char *)sectors.data, NULL, 10) * SECTOR
+                   : 0;
+    }
+    return driver != NULL && driver->get_size != NULL && driver->get_size(disk, &bytes, &e) == RC_OK ? bytes
+                                                                                                     : 0;
+}
+
+static void print_disk(const struct domain_disk *disk)
+{
+    struct qcow2 header = {.size = 0};
+    struct stat st;
+
+    if (disk->file[0] == '\0') {
+        uint64_t bytes = size_of_device_or_network_disk(disk->source);
+
+        if (bytes != 0) {
+            printf("disk %.16s %" PRIu64 "\n", disk->target, bytes);
+        }
+        return;
+    }
+    if (stat(disk->file, &st) < 0 ||
+        (strcmp(disk->format, "qcow2") == 0 && qcow2_read_header(disk->file, &header, NULL) != RC_OK)) {
+        return;
+    }
+    printf("disk %.16s %" PRIu64 " %" PRIu64 "\n", disk->target,
+           header.size != 0 ? header.size : (uint64_t)st.st_size, (uint64_t)st.st_blocks * SECTOR);
+}
+
+/* ---- the action ---- */
+
+static void print_vm(const struct domain *d, virConnectPtr conn, const struct qemu *running, int n)
+{
+    printf("vm %s\n", d->uuid);
+    for (int i = 0; i < n; i++) {
+        if (strcmp(running[i].uuid, d->uuid) == 0) {
+            printf("memory %llu\n", qemu_memory(running[i].pid) >> 20);
+        }
+    }
+    if (conn != NULL && strstr(ocf_get("guests"), d->uuid) != NULL) {
+        print_guest(conn, d);
+    }
+    for (size_t i = 0; i < d->n_disks; i++) {
+        if (disk_is_writable_image(&d->disks[i])) {
+            print_disk(&d->disks[i]);
+        }
+    }
+    printf("end\n");
+    (void)fflush(stdout); /* so that finished VMs survive a timeout of the action */
+}
+
+static int print_all_vms(void)
+{
+    CLEANUP(buf_fini) struct buf definitions = BUF_INIT;
+    AUTO_CONNECTION virConnectPtr conn = NULL;
+    AUTO_FREE struct qemu *running = NULL;
+    const int n = qemu_scan(&running);
+
+    if (files_read(ocf_get("paths"), INPUT_MAX, &definitions, NULL) != RC_OK || definitions.len == 0) {
+        return OCF_ERR_ARGS;
+    }
+    if (*ocf_get("guests") != '\0') {
+        (void)virt_open(ocf_get("hypervisor"), false, &conn, NULL);
+    }
+    for (const char *at = (const char *)definitions.data, *end; (end = strchr(at, '\f')) != NULL;
+         at = end + 1) {
+        CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+
+        if (domain_load(at, (size_t)(end - at), "the VM's definition", &d, NULL) == RC_OK) {
+            print_vm(&d, conn, running, n);
+        }
+    }
+    return OCF_SUCCESS;
+}
+
+static int run_details_action(struct action *a)
+{
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    int rc = bounded_ask(print_all_vms, ocf_left_ms() - SPARE_MS, &b);
+
+    (void)a;
+    (void)fwrite(b.data, 1, b.len, stdout);
+    return rc <= OCF_SUCCESS ? OCF_SUCCESS
+                             : ocf_fail(rc, "cannot read the definitions in '%s'", ocf_get("paths"));
+}
+
+const struct action_row action_details = {
+    .name = "details",
+    .timeout_s = 60,
+    .description =
+        "prints the memory and disk space that VMs use, and for those in `guests` also their "
+        "addresses and operating system. The file `paths` has their domain XML, each followed by a "
+        "form feed.",
+    .params = {"paths"},
+    .run = run_details_action,
+};

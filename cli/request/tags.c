@@ -1,0 +1,144 @@
+#include "tags.h"
+
+#include <fnmatch.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/cleanup.h"
+#include "output/output.h"
+#include "request/query.h"
+
+static bool has_all_tags(struct json_object *vm, struct json_object *tags)
+{
+    for (size_t i = 0; i < out_length(tags); i++) {
+        if (!out_has(out_get(vm, "tags"), text_at(tags, i))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool grant_covers(struct json_object *grant, const char *vm)
+{
+    struct json_object *patterns = out_get(grant, "vms");
+
+    if (strcmp(out_text(grant, "level"), "view") == 0) {
+        return false;
+    }
+    for (size_t i = 0; i < out_length(patterns); i++) {
+        if (fnmatch(text_at(patterns, i), vm, 0) == 0) {
+            return true;
+        }
+    }
+    return patterns == NULL;
+}
+
+/* clusterd checks each request again. */
+static bool may_operate(struct json_object *grants, const char *vm)
+{
+    for (size_t i = 0; i < out_length(grants); i++) {
+        if (grant_covers(json_object_array_get_idx(grants, i), vm)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void keep_selected(struct cli *c, struct json_object *list, struct json_object *grants)
+{
+    AUTO_JSON struct json_object *tags = query_split(cli_value(c, "tag")), *denied = json_object_new_array();
+    struct json_object *vms = out_get(list, "vms"), *kept = json_object_new_array();
+
+    for (size_t i = 0; i < out_length(vms); i++) {
+        struct json_object *vm = json_object_array_get_idx(vms, i);
+
+        if (!has_all_tags(vm, tags)) {
+            continue;
+        }
+        if (c->command->level == ACCESS_VIEW || may_operate(grants, out_text(vm, "name"))) {
+            append_json(kept, json_object_get(vm));
+        } else {
+            append_text(denied, out_text(vm, "name"));
+        }
+    }
+    if (out_length(denied) > 0) {
+        cli_warn(c, "skipping VMs outside your roles: %s", out_join(denied));
+    }
+    put_json(list, "vms", kept);
+}
+
+int tags_list_vms(struct cli *c, struct json_object **list)
+{
+    AUTO_JSON struct json_object *mine = NULL;
+    int rc = query_get(c, "vm list", NULL, list, "list the VMs");
+
+    if (rc != 0 || !cli_flag(c, "tag")) {
+        return rc;
+    }
+    if (cli_value(c, "tag")[strspn(cli_value(c, "tag"), ", ")] ==
+        '\0') { /* such as an unset shell variable */
+        return cli_refuse(c, RC_USAGE, NULL, "--tag needs the name of a tag");
+    }
+    rc = query_get(c, "role mine", NULL, &mine, "read your roles");
+    if (rc != 0) {
+        return rc;
+    }
+    keep_selected(c, *list, out_get(mine, "grants"));
+    if (out_length(out_get(*list, "vms")) > 0 || c->command->level == ACCESS_VIEW) {
+        return 0;
+    }
+    return cli_refuse(c, RC_NOT_FOUND, "list the VMs and their tags: clusterctl vm list",
+                      "none of your VMs has the tag '%.100s'", out_clean(cli_value(c, "tag")));
+}
+
+int tags_check_selection(struct cli *c)
+{
+    const char *name = c->command->name;
+    const bool has_all = cli_option(c, "all") != NULL;
+
+    if (cli_flag(c, "tag") && (c->args > 0 || cli_flag(c, "all"))) {
+        return cli_refuse(c, RC_USAGE, NULL, "--tag cannot be combined with VM names%s",
+                          has_all ? " or --all" : "");
+    }
+    if (c->args > 0 && cli_flag(c, "all")) {
+        return cli_refuse(c, RC_USAGE, NULL, "'%s' takes VM names or --all, not both", name);
+    }
+    if (c->args == 0 && !cli_flag(c, "all") && !cli_flag(c, "tag")) {
+        return cli_refuse(c, RC_USAGE, NULL, "'%s' requires a VM name%s or --tag", name,
+                          has_all ? ", --all" : "");
+    }
+    return 0;
+}
+
+int tags_run_for_selection(struct cli *c, const char *except_node, int (*run)(struct cli *c))
+{
+    AUTO_JSON struct json_object *list = NULL;
+    AUTO_FREE char **names = NULL;
+    struct json_object *vms;
+    int rc = tags_check_selection(c);
+
+    if (rc != 0 || !cli_flag(c, "tag")) {
+        return rc != 0 ? rc : run(c);
+    }
+    rc = tags_list_vms(c, &list);
+    if (rc != 0) {
+        return rc;
+    }
+    vms = out_get(list, "vms");
+    names = calloc(out_length(vms) + 1, sizeof *names);
+    if (names == NULL) {
+        return cli_refuse(c, RC_NO_MEMORY, NULL, "out of memory");
+    }
+    c->arg = names;
+    for (size_t i = 0; i < out_length(vms); i++) {
+        struct json_object *vm = json_object_array_get_idx(vms, i);
+
+        if (except_node == NULL || strcmp(out_text(vm, "owner"), except_node) != 0) {
+            names[c->args++] = (char *)(uintptr_t)get_text(vm, "name");
+        }
+    }
+    rc = run(c);
+    c->arg = NULL;
+    c->args = 0;
+    return rc;
+}
