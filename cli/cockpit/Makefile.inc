@@ -15,9 +15,12 @@ dist_cockpit_DATA = \
 	cli/cockpit/dialog.css \
 	cli/cockpit/dialog.js \
 	cli/cockpit/dom.js \
+	cli/cockpit/entries.js \
+	cli/cockpit/field_texts.js \
 	cli/cockpit/form.js \
 	cli/cockpit/hint_commands.js \
 	cli/cockpit/hints.js \
+	cli/cockpit/image_picker.js \
 	cli/cockpit/index.html \
 	cli/cockpit/listing.js \
 	cli/cockpit/load.js \
@@ -36,10 +39,12 @@ dist_cockpit_DATA = \
 	cli/cockpit/run_task.js \
 	cli/cockpit/state.js \
 	cli/cockpit/story.js \
+	cli/cockpit/tasks.js \
 	cli/cockpit/terminal.js \
 	cli/cockpit/theme.css \
 	cli/cockpit/theme.js \
 	cli/cockpit/timeline.js \
+	cli/cockpit/upload.js \
 	cli/cockpit/view_events.js \
 	cli/cockpit/view_node.js \
 	cli/cockpit/view_overview.js \
@@ -52,6 +57,7 @@ dist_cockpit_DATA = \
 	cli/cockpit/views.css \
 	cli/cockpit/vm_backups.js \
 	cli/cockpit/vm_devices.js \
+	cli/cockpit/vm_summary.js \
 	cli/cockpit/vm_table.js
 
 EXTRA_DIST += cli/cockpit/.eslintrc.json cli/cockpit/tsconfig.json cli/cockpit/types.d.ts

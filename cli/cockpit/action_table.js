@@ -1,5 +1,6 @@
 /* action_table.js - which commands the page offers where. Their forms come from clusterctl's command table. */
 import {call} from "./clusterctl.js";
+import {newVmOffers} from "./pickers.js";
 import {mayCancel} from "./rights.js";
 import {live} from "./state.js";
 
@@ -21,6 +22,8 @@ async function clusterOptions() {
     return Object.fromEntries(options.map(({key, value}) => [`${key}=`, value ?? ""]));
 }
 
+const mediumOffers = async () => ({2: (await newVmOffers())["--iso"]});
+
 const MOVES_DISKS = ["--storage", "--disk", "--keep"];
 const LEAVES_CLUSTER = ["--from-host", "--to-host", "--to-site", "--network", "--pool"];
 
@@ -40,7 +43,7 @@ export const ACTIONS = {
     ],
     node: [
         {command: "node drain", label: "Drain", follows: true, common: ["--blocked"],
-            labels: {"--blocked": "If blocked"}, can: (node) => node.mode !== "drained" && node.state === "online"},
+            can: (node) => node.mode !== "drained" && node.state === "online"},
         {command: "node resume", label: "Resume", follows: true, common: ["--failback"],
             initial: async () => ({"--failback": "now"}),
             can: (node) => node.mode !== "active" && (node.power ?? "awake") === "awake"},
@@ -53,8 +56,10 @@ export const ACTIONS = {
     fences: [{command: "fence add", label: "Add fence device", button: "Add", primary: true,
         common: ["2", "--from-file"]}],
     vms: [
-        {command: "vm create", label: "Create VM", button: "Create", primary: true,
-            common: ["--image", "--iso", "--os", "--memory", "--cpus", "--disk", "--network", "--start"]},
+        {command: "vm create", label: "Create VM", button: "Create", primary: true, needs: ["1"], omit: ["--list"],
+            says: "Create a VM from a disk image or template, or install one from an ISO image.", offers: newVmOffers,
+            common: ["--image", "--iso", "--os", "--memory", "--cpus", "--disk", "--storage", "--network", "--address",
+                "--ssh-key", "--start"]},
         {command: "vm import", label: "Import VM", button: "Import",
             common: ["1", "--name", "--storage", "--network", "--start"]},
         {command: "vm add", label: "Add libvirt VM", button: "Add", common: ["--from", "--storage", "--start"]},
@@ -64,36 +69,52 @@ export const ACTIONS = {
         {command: "vm start", label: "Start", follows: true, places: true, primary: true, common: ["--node"],
             can: (vm) => vm.operation === null && !vm.template && (isDown(vm) || vm.state === "paused")},
         {command: "vm stop", label: "Stop", follows: true, common: ["--save", "--force"],
-            labels: {"--force": "Power off"}, can: (vm) => !isDown(vm) || vm.wanted === "running"},
+            can: (vm) => !isDown(vm) || vm.wanted === "running"},
+        {command: "vm reboot", label: "Reboot", follows: true,
+            can: (vm) => vm.state === "running" && vm.operation === null},
         {command: "vm migrate", label: "Migrate", follows: true, common: ["--to"], says: "Move VMs to another node.",
             omit: [...MOVES_DISKS, ...LEAVES_CLUSTER], can: (vm) => vm.operation === null && live.nodes.size > 1},
         {command: "vm reset", label: "Reset", follows: true, danger: true,
             can: (vm) => vm.state === "running" && vm.operation === null},
         {command: "vm set", label: "Edit", button: "Save", initial: vmSettings,
-            common: ["memory=", "cpus=", "priority="]},
+            common: ["memory=", "cpus=", "priority=", "tags="]},
         {command: "vm edit", label: "Discard changes", title: "Discard pending changes of", button: "Discard",
             says: "Keep the VM as it runs now.", needs: ["--discard"], omit: ["--file"], can: (vm) => Boolean(vm.next)},
-        {command: "vm clone", label: "Clone", labels: {2: "Name"}, common: ["--storage", "--start"]},
-        {command: "vm remove", label: "Remove", danger: true, common: ["--disks"], labels: {"--disks": "Delete disks"},
+        {command: "vm clone", label: "Clone", common: ["--storage", "--address", "--start"]},
+        {command: "vm rename", label: "Rename", can: (vm) => vm.state === "stopped" && vm.operation === null},
+        {command: "vm remove", label: "Remove", danger: true, common: ["--disks"],
             can: isDown},
     ],
+    notes: [{command: "vm set", label: "Edit notes", title: "Edit the notes of", button: "Save", initial: vmSettings,
+        says: "Everyone who can see the VM can read its notes and tags.", common: ["notes=", "tags="]}],
+    boot: [{command: "vm boot-order", label: "Change order", title: "Change the boot order of", button: "Save"}],
     disks: [
         {command: "vm disk add", label: "Add disk", title: "Add a disk to", button: "Add", common: ["--storage"]},
-        {command: "vm media insert", label: "Insert medium", title: "Insert a medium into", button: "Insert"},
+        {command: "vm disk attach", label: "Attach disk", title: "Attach an existing disk to", button: "Attach"},
+        {command: "vm media insert", label: "Insert medium", title: "Insert a medium into", button: "Insert",
+            offers: mediumOffers},
         {command: "vm migrate", label: "Move disks", title: "Move the disks of", button: "Move", follows: true,
             says: "Move the disks to another volume. A running VM keeps running.", needs: ["--storage"],
             omit: ["--disk", ...LEAVES_CLUSTER], can: () => live.volumes.size > 1},
     ],
     disk: [
         {command: "vm disk resize", label: "Resize", can: (disk) => !disk.isReadOnly},
+        {command: "vm disk limit", label: "Limit", title: "Limit the I/O of", button: "Save",
+            common: ["--bandwidth", "--iops"]},
         {command: "vm disk remove", label: "Remove", danger: true},
     ],
     drive: [
-        {command: "vm media insert", label: "Insert", title: "Insert a medium into"},
+        {command: "vm media insert", label: "Insert", title: "Insert a medium into", offers: mediumOffers},
         {command: "vm media eject", label: "Eject", can: (drive) => drive.source !== ""},
     ],
     nics: [{command: "vm nic add", label: "Add interface", title: "Add a network interface to", button: "Add"}],
-    nic: [{command: "vm nic remove", label: "Remove", danger: true}],
+    nic: [
+        {command: "vm nic link", label: "Disconnect", fixed: {3: ["down"]}, says: "The guest sees an unplugged cable.",
+            can: (nic) => nic.isUp},
+        {command: "vm nic link", label: "Connect", fixed: {3: ["up"]}, says: "Plug the virtual cable in again.",
+            can: (nic) => !nic.isUp},
+        {command: "vm nic remove", label: "Remove", danger: true},
+    ],
     snapshots: [
         {command: "vm snapshot add", label: "Take snapshot", title: "Take a snapshot of",
             common: ["2", "--description"]},
@@ -103,14 +124,20 @@ export const ACTIONS = {
         {command: "vm snapshot remove", label: "Delete", danger: true},
     ],
     backups: [
-        {command: "vm backup", label: "Back up", common: ["--to"], omit: ["--cancel", "--list"],
-            labels: {"--to": "Directory"}},
+        {command: "vm backup", label: "Back up", common: ["--to"], omit: ["--cancel", "--list"]},
         {command: "vm set", label: "Schedule", title: "Schedule backups of", button: "Save", initial: vmSettings,
-            says: "Back up the VM regularly.", common: ["backup=", "backup_to=", "backup_keep="],
-            labels: {"backup=": "Schedule", "backup_to=": "Directory", "backup_keep=": "Keep"}},
+            says: "Back up the VM regularly.", common: ["backup=", "backup_to=", "backup_keep="]},
     ],
-    backup: [{command: "vm restore", label: "Restore", needs: ["--name"], common: ["--name", "--volume"],
-        omit: ["--list", "--verify", "--hand-over"]}],
+    backup: [
+        {command: "vm restore", label: "Restore as new VM", title: "Restore", button: "Restore", needs: ["--name"],
+            common: ["--name", "--volume"], omit: ["--list", "--verify", "--hand-over", "--replace"]},
+        {command: "vm restore", label: "Restore in place", title: "Restore", button: "Restore", danger: true,
+            fixed: {"--replace": [""]}, says: "Replace the disks of the stopped VM with those of this recovery point.",
+            omit: ["--list", "--verify", "--hand-over", "--name"], can: (vm) => vm.state === "stopped"},
+    ],
+    vlans: [{command: "network vlan add", label: "Add VLAN", button: "Add", primary: true,
+        common: ["--id", "--parent"]}],
+    vlan: [{command: "network vlan remove", label: "Remove", danger: true}],
     volumes: [{command: "volume add", label: "Add volume", button: "Add", primary: true,
         common: ["--source", "--type"]}],
     volume: [
@@ -126,7 +153,7 @@ export const ACTIONS = {
     ],
     site: [{command: "site remove", label: "Remove", danger: true}],
     replicas: [{command: "replica add", label: "Add replica", button: "Add", primary: true,
-        labels: {"--to": "Site"}, common: ["--every", "--points"]}],
+        common: ["--every", "--points"]}],
     replica: [
         {command: "replica sync", label: "Sync", can: (replica) => replica.state !== "paused"},
         {command: "replica pause", label: "Pause", can: (replica) => replica.state !== "paused"},
@@ -149,5 +176,5 @@ export const ACTIONS = {
     ],
     updates: [{command: "update", label: "Update hosts", button: "Update", follows: true, slow: true, primary: true,
         says: "Update the hosts one at a time, and stop if a check fails. If you select no node, all are updated.",
-        labels: {1: "Nodes", "--at": "Start at"}, common: ["1", "--reboot", "--at"]}],
+        common: ["1", "--reboot", "--at"]}],
 };

@@ -12,13 +12,13 @@ import {node} from "./view_node.js";
 import {overview} from "./view_overview.js";
 import {recoveries} from "./view_recoveries.js";
 import {replicas} from "./view_replicas.js";
-import {alerts, rules, volumes} from "./view_settings.js";
+import {alerts, networks, rules, volumes} from "./view_settings.js";
 import {updates} from "./view_updates.js";
 import {vm} from "./view_vm.js";
 import {vms} from "./view_vms.js";
 
 /** @type {View[]} */
-const views = [overview, vms, volumes, rules, replicas, alerts, updates, recoveries, events, vm, node];
+const views = [overview, vms, volumes, networks, rules, replicas, alerts, updates, recoveries, events, vm, node];
 
 const page = /** @type {HTMLElement} */ (document.getElementById("page"));
 const name = element("h1", {}, "Cluster");

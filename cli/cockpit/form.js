@@ -1,14 +1,15 @@
 /* form.js - builds a form from a command's row in the command table. */
 import {capitalized, isList, isPairs, isSetting, namedVms, splitWords} from "./commands.js";
 import {element} from "./dom.js";
+import {FIELD_TEXTS} from "./field_texts.js";
+import {imagePicker} from "./image_picker.js";
 import {choicesFor, completerFor} from "./pickers.js";
 import {may} from "./rights.js";
 
 const RADIOS_MAX = 5; /* more choices become a drop-down list */
-const SHORT_HELP_MAX = 40;
-const NEVER_SHOWN = ["--dry-run", "--all"];
+const SHORT_HELP_MAX = 40, SHORT_EXAMPLE_MAX = 20;
+const NEVER_SHOWN = ["--dry-run", "--all", "--tag"];
 
-/** @typedef {{element: HTMLElement, read: () => string[]}} Control */
 /** @typedef {{id: string, name: string, required: boolean, "aria-describedby": string}} Identity */
 
 let made = 0;
@@ -34,7 +35,8 @@ function textInput(identity, field, initial) {
     const complete = completerFor(field), list = element("datalist", {id: `${identity.id}-list`});
     const input = element("input", {
         ...identity, value: initial, list: complete && list.id, autocomplete: "off", spellcheck: "false",
-        placeholder: field.default || (isPairs(field) ? "KEY=VALUE …" : field.value?.includes("=") && field.value),
+        placeholder: field.default || field.example ||
+            (isPairs(field) ? "KEY=VALUE …" : field.value?.includes("=") && field.value),
     });
     const suggest = async () => list.replaceChildren(
         ...(await complete?.(input.value) || []).map((value) => element("option", {value})));
@@ -97,22 +99,26 @@ function dropDown(identity, choices, initial) {
  * @param {string} initial
  */
 async function controlFor(identity, field, initial) {
-    const offered = field.type === "flag" ? null : await choicesFor(field);
+    if (field.images) {
+        return imagePicker(identity.id, field.id, field.images,
+            textInput({...identity, id: `${identity.id}-path`, required: false}, field, ""));
+    }
+    const offered = field.type === "flag" ? null : field.offered || await choicesFor(field);
 
     if (!offered) {
         return field.type === "flag" ? checkbox(identity, initial) : textInput(identity, field, initial);
     }
     const chosen = initial || field.default || (identity.required && offered.length === 1 ? offered[0].value : "");
     const choices = chosen || identity.required || isList(field) ? offered
-        : [{value: "", label: isSetting(field) ? "unchanged" : "default"}, ...offered];
+        : [{value: "", label: isSetting(field) ? "unchanged" : field.example || "automatic"}, ...offered];
 
     return isList(field) || choices.length <= RADIOS_MAX ? choiceGroup(identity, isList(field), choices, chosen)
         : dropDown(identity, choices, chosen);
 }
 
 /** @param {Field} field whose help may fit beside its input */
-const isShort = ({type, choices, help}) =>
-    !choices && ["text", "number", "size"].includes(type) && help !== null && help.length <= SHORT_HELP_MAX;
+const isShort = ({type, choices, offered, help, example = ""}) => example.length <= SHORT_EXAMPLE_MAX &&
+    !(choices || offered) && ["text", "number", "size"].includes(type) && (help?.length ?? Infinity) <= SHORT_HELP_MAX;
 
 /**
  * @param {Field} field
@@ -129,6 +135,7 @@ async function row(field, required, initial) {
     return {
         element: field.type === "flag" ? element("div", {class: "row flag"}, control.element, label, help)
             : element("div", {class: isShort(field) ? "row short" : "row"}, label, control.element, help),
+        close: control.close,
         read() {
             const value = control.read();
 
@@ -141,17 +148,29 @@ async function row(field, required, initial) {
 }
 
 /**
+ * @param {Command} command
+ * @param {Field} field
+ * @returns {Field}
+ */
+function reworded(command, field) {
+    const [label, help = "", example] = FIELD_TEXTS[command.name]?.[field.id] || [];
+
+    return label ? {...field, label, help, example} : field;
+}
+
+/**
  * Builds the form for the arguments that are not fixed. The required ones and the action's common ones come first.
  * @param {Command} command
  * @param {Action} action
  * @param {Values} fixed
  * @param {Record<string, string>} initial by field ID
- * @returns {Promise<{element: HTMLFormElement, isEmpty: boolean, read: () => Values, isComplete: () => boolean}>}
  */
 export async function buildForm(command, action, fixed, initial) {
-    const {common = [], needs = [], omit = [], labels = {}} = action, vms = namedVms(command, fixed);
+    const {common = [], needs = [], omit = []} = action, vms = namedVms(command, fixed);
+    /** @type {Record<string, Partial<Field>>} */
+    const offers = await action.offers?.().catch(() => ({})) || {};
     const fields = command.fields.filter(({id, level}) => !fixed[id] && ![...NEVER_SHOWN, ...omit].includes(id) &&
-        (vms.length === 0 || may(level, vms))).map((field) => ({...field, label: labels[field.id] || field.label}));
+        (vms.length === 0 || may(level, vms))).map((field) => ({...reworded(command, field), ...offers[field.id]}));
     const isNeeded = (/** @type {Field} */ field) => field.required || needs.includes(field.id);
     const first = [...fields.filter((f) => isNeeded(f) && !common.includes(f.id)),
         ...common.flatMap((id) => fields.filter((f) => f.id === id))];
@@ -165,6 +184,7 @@ export async function buildForm(command, action, fixed, initial) {
         element: form,
         isEmpty: first.length === 0,
         read: () => ({...Object.fromEntries(ordered.map((f, i) => [f.id, rows[i].read()])), ...fixed}),
+        close: () => rows.forEach((one) => one.close?.()),
         isComplete: () => ordered.every((f, i) => !isNeeded(f) || rows[i].read().length > 0),
     };
 }

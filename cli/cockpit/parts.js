@@ -77,6 +77,7 @@ const WEIGHT = {
     draining: "busy", waking: "busy", asleep: "off", queued: "busy", waiting: "busy",
     ok: "good", receiving: "good", behind: "bad", unproven: "bad", new: "busy", copying: "busy",
     removing: "busy", partial: "bad", drained: "off", paused: "off", suspended: "off",
+    refused: "bad", "in progress": "busy",
 };
 
 /**
@@ -91,8 +92,8 @@ export function state(word) {
 
 /** @param {number} mib */
 export function memory(mib) {
-    return mib < 10240 && mib % 1024 ? `${mib} MiB` : mib < 1048576 ? `${Math.round(mib / 102.4) / 10} GiB`
-        : `${Math.round(mib / 104857.6) / 10} TiB`;
+    return mib < 1024 || (mib < 10240 && mib % 1024) ? `${mib} MiB`
+        : mib < 1048576 ? `${Math.round(mib / 102.4) / 10} GiB` : `${Math.round(mib / 104857.6) / 10} TiB`;
 }
 
 /** @param {number} bytes */
@@ -100,9 +101,17 @@ export function size(bytes) {
     return memory(Math.round(bytes / 1048576));
 }
 
+/** @param {number} share from 0 to 1 @param {string} text */
+export function meter(share, text) {
+    return element("span", {class: "space"},
+        element("span", {class: "bar", style: `--used: ${100 * Math.min(share, 1)}%`}), text);
+}
+
 /** @param {Volume} volume */
 export function spaceBar({size_bytes: total, free_bytes: free}) {
-    return !total ? "-" : element("span", {class: "space"},
-        element("span", {class: "bar", style: `--used: ${100 * (1 - free / total)}%`}),
-        `${size(free)} of ${size(total)} free`);
+    return !total ? "-" : meter(1 - free / total, `${size(free)} of ${size(total)} free`);
 }
+
+/** @param {string[]} names */
+export const tags = (names) => element("span", {class: "tags"},
+    ...names.map((name) => element("bdi", {class: "label"}, name)));

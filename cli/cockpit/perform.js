@@ -122,7 +122,10 @@ export async function perform(action, subject = {}) {
     /** @param {Trouble[]} refusals why the last attempt failed */
     function showForm(refusals) {
         errors.replaceChildren(...refusals.map(trouble));
-        box.closed = preview.clear;
+        box.closed = () => {
+            preview.clear();
+            form.close();
+        };
         box.body.replaceChildren(pane);
         box.foot.replaceChildren(line, submit, previewButton, button("Cancel", box.close, "link"));
         box.body.scrollTo(0, 0);

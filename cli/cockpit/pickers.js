@@ -42,6 +42,31 @@ export async function choicesFor(field) {
     return objects.length > 0 ? objects.map(({name}) => ({value: name})) : null;
 }
 
+/** @param {string} network such as "bridge:br0" */
+const networkName = (network) => network.replace(/^bridge:/, "");
+
+/**
+ * Returns the lists and defaults for a new VM, by field ID.
+ * @returns {Promise<Record<string, Partial<Field>>>}
+ */
+export async function newVmOffers() {
+    /** @type {{templates: string[], images: {path: string, kind: string, bytes: number}[], networks: string[],
+        network: string|null, volume: string|null}} */
+    const {templates, images, networks, network, volume} = await call("vm", "create", "--list");
+    const ofKind = (/** @type {string} */ wanted) => images.filter(({kind}) => kind === wanted)
+        .map(({path, bytes}) => ({value: path, label: path.slice(path.lastIndexOf("/") + 1), note: size(bytes)}));
+
+    return {
+        "--image": {images: [...templates.map((value) => ({value, note: "template"})), ...ofKind("image")]},
+        "--iso": {images: ofKind("iso")},
+        "--network": {
+            offered: [...networks, "none"].map((value) => ({value, label: networkName(value)})),
+            example: network ? `automatic (${networkName(network)})` : "automatic",
+        },
+        "--storage": volume ? {example: `automatic (${volume})`} : {},
+    };
+}
+
 /**
  * Lists a directory of this host with the user's permissions. Subdirectories end with a slash.
  * @param {string} path ends with a slash

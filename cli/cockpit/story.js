@@ -5,27 +5,27 @@ import {trouble} from "./hints.js";
 import {card} from "./listing.js";
 import {gently} from "./moments.js";
 import {place} from "./parts.js";
-import {eventRow} from "./view_events.js";
+import {finishedOperations, groupIntoTasks, taskList} from "./tasks.js";
 
-const EVENTS = 10;
+const TASKS = 10;
 
 /**
  * @param {"vm"|"node"} kind
  * @param {string} name
- * @returns {{elements: HTMLElement[], update: (change: Change) => void, close: () => void}}
+ * @returns {Part}
  */
 export function story(kind, name) {
-    const why = element("pre"), events = element("ol", {class: "events"}), failed = element("div");
+    const why = element("pre"), tasks = taskList(), failed = element("div");
     let goes = true;
 
     const ask = gently(async () => {
         try {
-            const [{text}, last] = await Promise.all(
-                [call("explain", kind, "--", name), lines("events", `--${kind}`, name)]);
+            const [{text}, events, finished] = await Promise.all(
+                [call("explain", kind, "--", name), lines("events", `--${kind}`, name), finishedOperations()]);
 
             if (goes) {
                 why.textContent = text;
-                events.replaceChildren(...last.slice(-EVENTS).reverse().map(eventRow));
+                tasks.draw(groupIntoTasks(events, finished).slice(0, TASKS));
                 failed.replaceChildren();
             }
         } catch (error) {
@@ -35,10 +35,9 @@ export function story(kind, name) {
 
     ask();
     return {
-        elements: [
-            card("Explanation", null, failed, why),
-            card("Recent events", element("a", {href: place("events", kind, name)}, "View all events"), events),
-        ],
+        element: element("div", {},
+            card("Recent events", element("a", {href: place("events", kind, name)}, "View all events"), tasks.element),
+            card("Explanation", null, failed, why)),
         update: (change) => {
             if (change.cluster || change.nodes.size > 0 || change[kind === "vm" ? "vms" : "nodes"].has(name)) {
                 ask();

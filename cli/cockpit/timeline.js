@@ -73,7 +73,8 @@ function line(vm, lost, all, y, height) {
             const not = end === null ? ` so far; not finished: ${vm.error || vm.why || vm.state}` : "";
 
             bars.push(svg("rect", {
-                class: end === null ? `${part} open` : part, x: percent(from, all), width: percent(to - from, all), y,
+                class: end !== null ? part : `${part} open${vm.error ? " failed" : ""}`,
+                x: percent(from, all), width: percent(to - from, all), y,
                 height: height > THIN ? height - 6 : height,
             }, svg("title", {}, `${vm.vm}: ${label}, ${seconds(to - from)}${not}`)));
         }

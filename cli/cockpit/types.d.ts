@@ -16,8 +16,11 @@ interface Process {
 
 declare const cockpit: {
     spawn(command: string[], options: {superuser?: "try" | "require"; err?: "message"; pty?: boolean}): Process;
-    channel(options: Record<string, string | boolean>): {
-        addEventListener(event: "message" | "close", then: (event: Event, text: string) => void): void;
+    channel(options: Record<string, string | string[] | boolean>): {
+        addEventListener(event: "message" | "control" | "close", then: (event: Event, data: any) => void): void;
+        send(data: Uint8Array): void;
+        control(message: {command: string; sequence?: number}): void;
+        close(options: {problem: string; message?: string}): void;
     };
     info: {version?: string};
     permission(options: {admin: boolean}): EventTarget & {allowed: boolean | null};
@@ -111,14 +114,57 @@ interface Vm {
     /** The VM was paused by an operator. */
     suspended: boolean;
     template?: boolean;
+    tags?: string[];
     /** The changes that wait for the next cold start. */
     next?: string | null;
     /** The last stop that the cluster did not order. */
     ended?: {time: string; node: string; text: string} | null;
 }
 
+interface DiskUsage {
+    target: string;
+    size_bytes: number;
+    allocated_bytes: number | null;
+}
+
+/** What `vm list` and `vm show` add to a VM's status. Unknown values are omitted. */
+interface VmUsage {
+    addresses?: string[];
+    os?: string;
+    memory_used_mib?: number;
+    disk_usage?: DiskUsage[];
+}
+
+interface SharedDetails {
+    get(): Promise<VmDetails>;
+    expire(): void;
+}
+
+interface Failover {
+    vm: string;
+    to: string | null;
+    down_ms: number | null;
+    measured: boolean;
+    why: string | null;
+}
+
+/** The output of `explain node --if-lost`. */
+interface NodeLoss {
+    keeps_quorum: boolean;
+    detection_ms: number;
+    fence_ms: number | null;
+    failovers: Failover[];
+}
+
+interface Vlan {
+    name: string;
+    id: number;
+    parent: string;
+    nodes: string[];
+}
+
 /** The output of `vm show`. Only administrators get the domain XML. */
-interface VmDetails extends Vm {
+interface VmDetails extends Vm, VmUsage {
     uuid: string;
     disks: string[];
     networks: string[];
@@ -405,6 +451,19 @@ interface Argument {
 interface Field extends Argument {
     id: string;
     label: string;
+    /** Shown while the field is empty. */
+    example?: string;
+    /** The values to choose from, instead of those of the argument's type. */
+    offered?: Choice[];
+    /** The field takes one of these images, an upload, or a path. */
+    images?: Choice[];
+}
+
+interface Control {
+    element: HTMLElement;
+    read(): string[];
+    /** Called when the dialog closes. */
+    close?(): void;
 }
 
 interface Command {
@@ -447,7 +506,8 @@ interface Action {
     common?: string[];
     needs?: string[];
     omit?: string[];
-    labels?: Record<string, string>;
+    /** Returns what the cluster offers for some fields. */
+    offers?(): Promise<Record<string, Partial<Field>>>;
     fixed?: Values;
     initial?(subject: Subject): Promise<Record<string, string>>;
     /** The command only begins operations, so it runs with --no-wait and the page follows them. */

@@ -14,9 +14,7 @@ import {unfiltered, vmTable} from "./vm_table.js";
 
 const REFRESH_MS = 10000; /* clusterd places all of the node's VMs for each answer */
 
-/** @typedef {{vm: string, to: string|null, down_ms: number|null, measured: boolean, why: string|null}} Failover */
-
-/** @param {{keeps_quorum: boolean, detection_ms: number, fence_ms: number|null}} loss */
+/** @param {NodeLoss} loss */
 function outlook({keeps_quorum: keepsQuorum, detection_ms: detection, fence_ms: fencing}) {
     if (!keepsQuorum) {
         return element("p", {class: "bad"}, "The cluster would lose quorum, so no VM would restart until it returns.");
@@ -39,7 +37,7 @@ function ifLost(name) {
                 intro.replaceChildren();
                 return [];
             }
-            /** @type {Parameters<typeof outlook>[0] & {failovers: Failover[]}} */
+            /** @type {NodeLoss} */
             const loss = await call("explain", "node", "--if-lost", "--", name);
 
             intro.replaceChildren(outlook(loss));
@@ -69,7 +67,7 @@ export const node = {
         const drill = element("p");
 
         root.append(heading("Node", name, tools.element), missing, wrong.element,
-            element("section", {}, row.element, drill), loss.element, vms, charts.element, ...tale.elements);
+            element("section", {}, row.element, drill), loss.element, vms, charts.element, tale.element);
         const table = vmTable(vms, unfiltered(), (one) => one.node === name || (!one.node && one.owner === name));
 
         vms.firstElementChild?.prepend(element("div", {class: "title"}, element("h3", {}, "Virtual machines")));

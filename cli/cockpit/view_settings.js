@@ -1,4 +1,4 @@
-/* view_settings.js - #/volumes, #/rules and #/alerts: lists of objects that an administrator adds and removes. */
+/* view_settings.js - #/volumes, #/networks, #/rules and #/alerts: objects that an administrator adds and removes. */
 import {offer} from "./actions.js";
 import {call} from "./clusterctl.js";
 import {element} from "./dom.js";
@@ -31,6 +31,20 @@ export const volumes = tab("volumes", "Volumes", () => [listing(/** @type {Listi
         Space: spaceBar,
     },
     buttons: (volume) => offer("volume", named(volume.name)),
+}))]);
+
+export const networks = tab("networks", "Networks", () => [listing(/** @type {Listing<Vlan>} */ ({
+    title: "VLANs", place: "vlans", rows: ROWS,
+    empty: "There are no VLANs. VMs use the bridges that the hosts already have.",
+    load: async () => (await call("network", "vlan", "list")).vlans,
+    key: (vlan) => vlan.name,
+    columns: {
+        Name: (vlan) => vlan.name,
+        "VLAN ID": (vlan) => vlan.id,
+        Parent: (vlan) => vlan.parent,
+        "Ready on": ({nodes}) => (nodes.length > 3 ? counted(nodes.length, "node") : links("node", nodes)),
+    },
+    buttons: (vlan) => offer("vlan", named(vlan.name)),
 }))]);
 
 /** @param {Rule} rule */

@@ -1,48 +1,34 @@
-/* view_vm.js - #/vm/NAME: a VM's state, console, devices, snapshots, backups and recent events. */
+/* view_vm.js - #/vm/NAME and #/vm/NAME/TAB: a VM's page. */
 import {actions, toolbar} from "./actions.js";
 import {call} from "./clusterctl.js";
-import {consoleView} from "./console.js";
 import {element} from "./dom.js";
-import {card, combined} from "./listing.js";
+import {combined} from "./listing.js";
 import {loadCharts} from "./load.js";
-import {gently, when} from "./moments.js";
-import {counted, facts, heading, link, memory, state} from "./parts.js";
+import {heading, place} from "./parts.js";
 import {problems} from "./problems.js";
 import {may} from "./rights.js";
 import {everything, live} from "./state.js";
 import {story} from "./story.js";
 import {backupCard, snapshotCard} from "./vm_backups.js";
-import {diskCard, nicCard} from "./vm_devices.js";
+import {bootCard, diskCard, nicCard} from "./vm_devices.js";
+import {summary} from "./vm_summary.js";
 
-const REFRESH_MS = 3000;
-
-/** @param {Vm} vm @param {VmDetails|null} more null until the reply to `vm show` arrives */
-function overview(vm, more) {
-    return facts([
-        ["State", element("span", {}, state(vm.state), vm.suspended && " (suspended by an operator)")],
-        ["Desired state", vm.wanted !== vm.state && vm.wanted],
-        ["Node", vm.node && link("node", vm.node)],
-        ["Owner", vm.owner !== vm.node && vm.owner && link("node", vm.owner)],
-        ["Memory", memory(vm.memory_mib)],
-        ["CPUs", counted(vm.cpus, "vCPU")],
-        ["Priority", vm.priority],
-        ["Template", vm.template && "yes"],
-        ["Last error", vm.error],
-        ["Last stop", vm.ended && `${when(vm.ended.time)} on node ${vm.ended.node}, because ${vm.ended.text}`],
-        ["Guest", vm.guest && vm.guest_since &&
-            `${vm.guest === "hangs" ? "not responding" : "responding"} since ${when(vm.guest_since)}`],
-        ["Application check", vm.check &&
-            [vm.check.probe, vm.check.state ?? "no result", vm.check.answer].filter(Boolean).join(": ")],
-        ["Pending changes", vm.next],
-        ["Restart needed", vm.restart_needed],
-        ["Replica", more?.replica && `at site ${more.replica.site}: ${more.replica.state}`],
-        ["UUID", more?.uuid],
-    ]);
-}
+/** @type {{path: string, title: string, level?: Level, parts: (name: string, details: SharedDetails) => Part[]}[]} */
+const TABS = [
+    {path: "", title: "Summary", parts: (name, details) => [summary(name, details)]},
+    {path: "hardware", title: "Hardware",
+        parts: (name, {get}) => [diskCard(name, get), nicCard(name, get),
+            ...may("admin", []) ? [bootCard(name, get)] : []]},
+    {path: "snapshots", title: "Snapshots", level: "operate", parts: (name) => [snapshotCard(name)]},
+    {path: "backups", title: "Backups", parts: (name, {get}) => [backupCard(name, get)]},
+    {path: "load", title: "Load", parts: (name) => [loadCharts("vm", name)]},
+    {path: "events", title: "Events", parts: (name) => [story("vm", name)]},
+];
 
 /**
- * Returns a function that runs `vm show`. The cards share one answer for each change of the state.
+ * Runs `vm show` for the cards, which share one answer for each change of the state.
  * @param {string} name
+ * @returns {SharedDetails}
  */
 function sharedDetails(name) {
     /** @type {Promise<VmDetails>|null} */
@@ -54,52 +40,11 @@ function sharedDetails(name) {
     };
 }
 
-/**
- * Returns the card with the VM's consoles, which is shown while the VM runs or restarts.
- * @param {string} name
- * @returns {Part}
- */
-function consoleCard(name) {
-    const content = element("div"), section = card("Console", null, content), isAllowed = may("operate", [name]);
-    /** @type {ReturnType<typeof consoleView>|null} */
-    let view = null;
-
-    function update() {
-        const vm = live.vms.get(name), isWanted = isAllowed && Boolean(vm?.node || (view && vm?.wanted === "running"));
-
-        section.hidden = !isWanted;
-        if (isWanted !== (view !== null)) {
-            view?.close();
-            view = isWanted ? consoleView(name) : null;
-            content.replaceChildren(view?.element || "");
-        }
-    }
-
-    update();
-    return {element: section, update, close: () => view?.close()};
-}
-
-/** @param {HTMLElement} root @param {string} name */
-function showExisting(root, name) {
+/** @param {HTMLElement} root @param {string} name @param {string} path of the tab */
+function showExisting(root, name, path) {
     const tools = toolbar(() => actions("vm", name)), wrong = problems((p) => p.about === name);
-    const summary = element("div"), details = sharedDetails(name);
-    const charts = loadCharts("vm", name), tale = story("vm", name), screen = consoleCard(name);
-    const cards = [diskCard(name, details.get), nicCard(name, details.get),
-        ...may("operate", [name]) ? [snapshotCard(name)] : [], backupCard(name, details.get)];
-    /** @type {VmDetails|null} */
-    let more = null;
-
-    function draw() {
-        const now = live.vms.get(name);
-
-        tools.update();
-        summary.replaceChildren(now ? overview(now, more) : "");
-    }
-
-    const fetchMore = gently(async () => {
-        more = await details.get().catch(() => more);
-        draw();
-    }, REFRESH_MS);
+    const tabs = TABS.filter(({level}) => !level || may(level, [name])), details = sharedDetails(name);
+    const current = tabs.find((tab) => tab.path === path) || tabs[0], parts = current.parts(name, details);
 
     /** @param {Change} change */
     function update(change) {
@@ -107,18 +52,16 @@ function showExisting(root, name) {
             details.expire();
         }
         if (change.vms.has(name)) {
-            fetchMore();
-            draw();
+            tools.update();
         }
     }
 
     root.append(heading("VM", name, tools.element), wrong.element,
-        element("div", {class: "cards"}, card("Overview", null, summary), screen.element),
-        ...cards.map((one) => one.element), charts.element, ...tale.elements);
+        element("nav", {class: "tabs", "aria-label": "VM"}, ...tabs.map((tab) => element("a", {
+            href: place("vm", name, ...tab.path ? [tab.path] : []), "aria-current": tab === current && "page",
+        }, tab.title))), ...parts.map((part) => part.element));
     wrong.update(everything());
-    fetchMore();
-    draw();
-    return combined({update}, wrong, screen, charts, tale, ...cards);
+    return combined({update}, wrong, ...parts);
 }
 
 /** @type {View} */
@@ -126,7 +69,7 @@ export const vm = {
     path: "vm",
     title: "VM",
     parent: "vms",
-    show(root, [name = ""]) {
+    show(root, [name = "", tab = ""]) {
         /** @type {Shown} */
         let shown = {};
         /** @type {boolean|null} */
@@ -141,7 +84,7 @@ export const vm = {
             shown.close?.();
             root.replaceChildren(...existed ? [] : [heading("VM", name),
                 element("section", {role: "alert"}, `VM '${name}' does not exist.`)]);
-            shown = existed ? showExisting(root, name) : {};
+            shown = existed ? showExisting(root, name, tab) : {};
         }
 
         update();

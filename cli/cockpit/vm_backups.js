@@ -6,6 +6,7 @@ import {listing} from "./listing.js";
 import {when} from "./moments.js";
 import {facts} from "./parts.js";
 import {may} from "./rights.js";
+import {live} from "./state.js";
 
 /** @typedef {{name: string, time_ms: number, description: string|null, current: boolean}} Snapshot */
 /** @typedef {{time_ms: number, quiesced: boolean, folder: string}} RecoveryPoint */
@@ -91,6 +92,6 @@ export function backupCard(name, details) {
         buttons: (point) => offer("backup", {
             name: `${name} as of ${when(new Date(point.time_ms))}`,
             values: {1: [point.folder], "--point": [new Date(point.time_ms).toISOString()]},
-        }),
+        }, live.vms.get(name) || {}),
     }));
 }

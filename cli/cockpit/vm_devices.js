@@ -2,10 +2,12 @@
 import {offer} from "./actions.js";
 import {element} from "./dom.js";
 import {listing} from "./listing.js";
+import {remark, size} from "./parts.js";
 import {may} from "./rights.js";
 
-/** @typedef {{target: string, isDrive: boolean, isReadOnly: boolean, bus: string, source: string}} Disk */
-/** @typedef {{mac: string, model: string, network: string}} Nic */
+/** @typedef {{target: string, isDrive: boolean, isReadOnly: boolean, bus: string, source: string, limits: string,
+    usage?: DiskUsage}} Disk */
+/** @typedef {{mac: string, model: string, network: string, isUp: boolean}} Nic */
 
 /**
  * Returns the devices of a kind in the definition for the VM's next start, which is the one that the commands
@@ -32,6 +34,14 @@ function attribute(device, child, ...names) {
     return names.map((name) => found?.getAttribute(name)).find(Boolean) || "";
 }
 
+/** @param {Element} disk */
+function limitsOf(disk) {
+    const limit = (/** @type {string} */ name) => Number(disk.querySelector(`:scope > iotune > ${name}`)?.textContent);
+    const bytes = limit("total_bytes_sec"), requests = limit("total_iops_sec");
+
+    return [bytes && `${size(bytes)}/s`, requests && `${requests} requests/s`].filter(Boolean).join(", ");
+}
+
 /** @param {VmDetails} vm @returns {Disk[]} */
 function disksOf(vm) {
     return devices(vm, "disk")?.map((disk) => ({
@@ -40,7 +50,9 @@ function disksOf(vm) {
         isReadOnly: disk.querySelector(":scope > readonly") !== null,
         bus: attribute(disk, "target", "bus"),
         source: attribute(disk, "source", "file", "dev", "name", "volume", "dir"),
-    })) || vm.disks.map((source) => ({target: "", isDrive: false, isReadOnly: false, bus: "", source}));
+        limits: limitsOf(disk),
+        usage: vm.disk_usage?.find(({target}) => target === attribute(disk, "target", "dev")),
+    })) || vm.disks.map((source) => ({target: "", isDrive: false, isReadOnly: false, bus: "", source, limits: ""}));
 }
 
 /** @param {VmDetails} vm @returns {Nic[]} */
@@ -50,7 +62,8 @@ function nicsOf(vm) {
         model: attribute(nic, "model", "type"),
         network: [nic.getAttribute("type"), attribute(nic, "source", "network", "bridge", "dev")]
             .filter(Boolean).join(":"),
-    })) || vm.networks.map((network) => ({mac: "", model: "", network}));
+        isUp: attribute(nic, "link", "state") !== "down",
+    })) || vm.networks.map((network) => ({mac: "", model: "", network, isUp: true}));
 }
 
 /**
@@ -66,6 +79,7 @@ export function diskCard(name, details) {
             Device: (disk) => disk.target,
             Type: (disk) => [disk.isDrive ? "drive" : disk.isReadOnly ? "read-only disk" : "disk",
                 disk.bus && ` (${disk.bus})`],
+            Size: ({usage, limits}) => [usage ? size(usage.size_bytes) : "-", remark(limits && `limit: ${limits}`)],
             Source: (disk) => element("span", {class: "path"}, disk.source || "no medium"),
         },
         buttons: (disk) => disk.target && offer(disk.isDrive ? "drive" : "disk", {
@@ -86,7 +100,30 @@ export function nicCard(name, details) {
         key: (nic) => nic.mac || nic.network,
         columns: !may("admin", []) ? {Network: (nic) => nic.network} : {
             Network: (nic) => nic.network, "MAC address": (nic) => nic.mac || "-", Model: (nic) => nic.model || "-",
+            Link: (nic) => (nic.isUp ? "connected" : "disconnected"),
         },
-        buttons: (nic) => nic.mac && offer("nic", {name: `${nic.mac} of ${name}`, values: {1: [name], 2: [nic.mac]}}),
+        buttons: (nic) => nic.mac &&
+            offer("nic", {name: `${nic.mac} of ${name}`, values: {1: [name], 2: [nic.mac]}}, nic),
+    }));
+}
+
+/**
+ * @param {string} name
+ * @param {() => Promise<VmDetails>} details
+ */
+export function bootCard(name, details) {
+    return listing(/** @type {Listing<{order: number, device: string}>} */ ({
+        title: "Boot order", place: "boot", subject: {name, values: {1: [name]}},
+        empty: "The VM uses the default order.",
+        async load() {
+            const vm = await details();
+
+            return [...devices(vm, "disk") || [], ...devices(vm, "interface") || []].map((device) => ({
+                order: Number(attribute(device, "boot", "order")),
+                device: attribute(device, "mac", "address") || attribute(device, "target", "dev"),
+            })).filter(({order}) => order > 0).sort((a, b) => a.order - b.order);
+        },
+        key: ({device}) => device,
+        columns: {Position: ({order}) => order, Device: ({device}) => device},
     }));
 }

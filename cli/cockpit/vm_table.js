@@ -1,9 +1,10 @@
 /* vm_table.js - a table of VMs with filtering and sorting. Only the visible rows are in the DOM, so thousands of VMs
    stay fast. ARIA attributes give the total and each row's position, and the arrow keys reach every row. */
 import {actions} from "./actions.js";
+import {call} from "./clusterctl.js";
 import {children, element} from "./dom.js";
 import {watchLoad} from "./load.js";
-import {link, memory, state} from "./parts.js";
+import {link, memory, place, size, state, tags} from "./parts.js";
 import {live} from "./state.js";
 
 const AHEAD = 8; /* extra rows above and below the visible ones */
@@ -15,16 +16,27 @@ const PRIORITIES = ["high", "medium", "low", "none"];
 
 /** @type {Map<string, Load>} of the running VMs, by name */
 let loads = new Map();
+/** @type {Map<string, VmUsage>} by name */
+let usages = new Map();
+
+/** @param {string} name */
+const diskBytes = (name) => (usages.get(name)?.disk_usage || []).reduce((sum, disk) => sum + disk.size_bytes, 0);
+/** @param {string} name */
+const addresses = (name) => usages.get(name)?.addresses || [];
 
 /** @type {{key: string, title: string, by: (vm: Vm) => string|number}[]} */
 const COLUMNS = [
     {key: "name", title: "VM", by: () => 0},
     {key: "state", title: "State", by: (vm) => STATES.indexOf(vm.state)},
     {key: "node", title: "Node", by: (vm) => live.nodes.get(vm.node || vm.owner || "")?.id || 0},
+    {key: "address", title: "IP address",
+        by: (vm) => (addresses(vm.name)[0] || "").split(".").reduce((sum, part) =>
+            256 * sum + Number(part), 0) || 2 ** 32},
     {key: "priority", title: "Priority", by: (vm) => PRIORITIES.indexOf(vm.priority)},
     {key: "memory", title: "Memory", by: (vm) => -vm.memory_mib},
+    {key: "disks", title: "Disks", by: (vm) => -diskBytes(vm.name)},
     {key: "cpus", title: "CPUs", by: (vm) => -vm.cpus},
-    {key: "load", title: "In use", by: (vm) => -(loads.get(vm.name)?.cpu ?? -1)},
+    {key: "load", title: "CPU use", by: (vm) => -(loads.get(vm.name)?.cpu ?? -1)},
     {key: "waiting", title: "Waiting", by: (vm) => -(loads.get(vm.name)?.cpu_ready ?? -1)},
 ];
 
@@ -54,8 +66,10 @@ function row(name, chosen) {
         : element("td", {class: `of-${key}`})));
     const box = element("input", {type: "checkbox", "aria-label": `Select ${name}`, value: name});
     const tr = element("tr", {}, element("td", {class: "of-choice"}, box), ...cells);
+    const labels = element("span"), disks = element("a", {href: place("vm", name, "hardware"), tabindex: -1});
 
-    cells[0].append(link("vm", name));
+    cells[0].append(link("vm", name), labels);
+    cells[6].append(disks);
     return {
         element: tr,
         /** @param {Vm} vm */
@@ -67,11 +81,15 @@ function row(name, chosen) {
                 text && element("span", {class: "note", title: text}, text));
             cells[2].replaceChildren(...vm.node ? [link("node", vm.node)]
                 : vm.owner ? ["(", link("node", vm.owner), ")"] : ["-"]); // a stopped VM's assigned node
-            cells[3].textContent = vm.priority;
-            cells[4].textContent = memory(vm.memory_mib);
-            cells[5].textContent = String(vm.cpus);
-            cells[6].textContent = loads.get(name)?.cpu.toFixed(2) ?? "-";
-            cells[7].textContent = loads.get(name)?.cpu_ready.toFixed(2) ?? "-";
+            labels.replaceChildren(tags(vm.tags || []));
+            cells[3].textContent = addresses(name)[0] || "-";
+            cells[3].title = addresses(name).join("\n");
+            cells[4].textContent = vm.priority;
+            cells[5].textContent = memory(vm.memory_mib);
+            disks.textContent = diskBytes(name) ? size(diskBytes(name)) : "show";
+            cells[7].textContent = String(vm.cpus);
+            cells[8].textContent = loads.get(name)?.cpu.toFixed(2) ?? "-";
+            cells[9].textContent = loads.get(name)?.cpu_ready.toFixed(2) ?? "-";
         },
     };
 }
@@ -156,7 +174,7 @@ export function vmTable(root, asked, within = () => true) {
     }});
     const table = element("table", {class: "vms", onkeydown: walk}, element("thead", {},
         element("tr", {"aria-rowindex": 1}, element("td", {class: "of-choice"}, every), ...heads)), body);
-    const search = element("input", {type: "search", placeholder: "Name, node or state", "aria-label": "Filter VMs",
+    const search = element("input", {type: "search", placeholder: "Name, tag, IP, node", "aria-label": "Filter VMs",
         value: asked.text, oninput: () => {
             asked.text = search.value;
             choose();
@@ -209,7 +227,7 @@ export function vmTable(root, asked, within = () => true) {
         const words = asked.text.toLowerCase().split(/\s+/).filter(Boolean);
         const by = COLUMNS.find((c) => c.key === asked.column);
         const found = all.filter((vm) => words.every((w) =>
-            `${vm.name} ${vm.node || vm.owner} ${vm.state}`.toLowerCase().includes(w)));
+            [vm.name, vm.node || vm.owner, vm.state, vm.tags, addresses(vm.name)].join(" ").toLowerCase().includes(w)));
         /** @type {Map<string, number>} */
         const counts = new Map();
 
@@ -272,7 +290,10 @@ export function vmTable(root, asked, within = () => true) {
     }
 
     const scroll = () => draw();
-    const stopLoad = watchLoad([], ({vm_loads: measured = []}) => {
+    const stopLoad = watchLoad([], async ({vm_loads: measured = []}) => {
+        const {vms: listed = []} = await call("vm", "list").catch(() => ({}));
+
+        usages = new Map(listed.map((/** @type {VmUsage & {name: string}} */ vm) => [vm.name, vm]));
         loads = new Map(measured.map((/** @type {Load & {name: string}} */ load) => [load.name, load]));
         choose(new Set(all.map((vm) => vm.name)));
     });

@@ -65,6 +65,12 @@ class Page:
         self.field(name)
         self.all(f"dialog [name='{name}'][value='{value}'], dialog [name='{name}'] [value='{value}']")[0].click()
 
+    def choose_text(self, name, start):
+        next(o for o in self.field(name).find_elements("tag name", "option") if o.text.startswith(start)).click()
+
+    def follow(self, place):
+        self.until(f"a link to {place}", lambda: self.all(f"a[href='#{place}']"))[0].click()
+
     def key(self, *keys):
         self.driver.switch_to.active_element.send_keys(*(getattr(Keys, k, k) for k in keys))
 

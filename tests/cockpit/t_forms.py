@@ -26,8 +26,15 @@ def test_the_table_of_actions_names_real_commands_and_fields(page):
     show(page, "three")
     assert in_module(page, "action_table", """import("./commands.js").then(({commands}) =>
         Object.values(m.ACTIONS).flat().flatMap((a) => (!commands.has(a.command) ? [a.command]
-            : [a.common, a.needs, a.omit, Object.keys({...a.labels, ...a.fixed})].flat().filter((id) => id &&
+            : [a.common, a.needs, a.omit, Object.keys(a.fixed || {})].flat().filter((id) => id &&
                 !commands.get(a.command).fields.some((f) => f.id === id)).map((id) => `${a.command} ${id}`))))""") == []
+
+
+def test_the_wording_of_fields_names_real_fields(page):
+    show(page, "three")
+    assert in_module(page, "field_texts", """import("./commands.js").then(({commands}) =>
+        Object.entries(m.FIELD_TEXTS).flatMap(([name, texts]) => Object.keys(texts).filter((id) =>
+            !commands.get(name)?.fields.some((f) => f.id === id)).map((id) => `${name} ${id}`)))""") == []
 
 
 def test_each_command_gets_a_labelled_form(page):
@@ -36,7 +43,7 @@ def test_each_command_gets_a_labelled_form(page):
         [...commands.values()].map(async (command) => {
             const form = await m.buildForm(command, {}, {}, {});
             const labels = [...form.element.querySelectorAll(".row > label")];
-            const shown = command.fields.filter((f) => !["--dry-run", "--all"].includes(f.id));
+            const shown = command.fields.filter((f) => !["--dry-run", "--all", "--tag"].includes(f.id));
 
             return labels.filter((label) => label.textContent).length === shown.length ? [] : [command.name];
         }))).then((wrong) => wrong.flat())""")
@@ -59,7 +66,7 @@ def test_a_new_option_needs_no_page_code(page):
 
 def test_values_are_never_parsed_as_options_or_shell_syntax(page):
     """The line that the dialog shows is, for a shell, the command that the page runs."""
-    show(page, "three", "/vm/db2")
+    show(page, "three", "/vm/db2/snapshots")
     page.click("Take snapshot")
     page.fill("2", "--yes")
     page.fill("--description", "--json it's $(id) `id`; \"x\"")
@@ -126,7 +133,7 @@ def test_an_error_keeps_the_input(page):
 
 def test_a_confirmation_prompt_waits_for_the_users_answer(page):
     for button, typed in (("Cancel", "n\n"), ("Continue", "y\n")):
-        show(page, "three", "/vm/db2")
+        show(page, "three", "/vm/db2/snapshots")
         page.click("Revert")
         page.see("would run", "dialog .preview")
         page.click_submit()
@@ -153,7 +160,7 @@ def test_long_work_shows_progress_and_can_be_interrupted(page):
 
 
 def test_a_recovery_point_is_restored(page):
-    show(page, "three", "/vm/db2")
+    show(page, "three", "/vm/db2/backups")
     page.click("Restore")
     page.fill("--name", "db2-old")
     page.see("clusterctl vm restore /mnt/backup/vm-3f1c9a52 --name db2-old --point 2026-01-31T02:00:07.250Z",
@@ -223,9 +230,11 @@ def test_a_hints_button_shows_a_dry_run_first(page):
 
 
 def test_an_operator_sees_only_what_is_allowed(page):
-    show(page, "operator", "/vm/web1")
-    page.see("before-upgrade")
-    assert [b.text for b in page.all(".actions button")] == ["Stop", "Migrate", "Reset", "Take snapshot", "Back up"]
+    for tab, text, more in (("hardware", "br0", []), ("snapshots", "before-upgrade", ["Take snapshot"]),
+                            ("backups", "daily", ["Back up"])):
+        show(page, "operator", f"/vm/web1/{tab}")
+        page.see(text)
+        assert [b.text for b in page.all(".actions button")] == ["Stop", "Reboot", "Migrate", "Reset", *more]
     page.click("Stop")
     page.field("--save")
     assert not page.all("dialog [name='--force']")

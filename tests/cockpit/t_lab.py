@@ -27,7 +27,7 @@ def ready():
 
 def test_a_vm_is_migrated(page):
     page.go("/vm/db1")
-    page.see("the VM is on this node")
+    page.see("restarts on")
     page.click("Migrate")
     page.see("1 VM would move", "dialog")
     page.click("Migrate", "dialog")
@@ -83,7 +83,7 @@ def test_html_in_a_disk_name_is_shown_as_text(page):
     xml.write_text(text, encoding="utf-8")
     page.lab.ctl("vm", "add", odd.xml)
     del page.lab.guests["odd1"]  # it is never started
-    page.go("/vm/odd1")
+    page.go("/vm/odd1/hardware")
     page.see(name)
     assert not page.all("main img")
     assert "hacked" not in page.driver.title
@@ -97,6 +97,6 @@ def test_a_read_only_user_sees_no_actions(page):
     page.lab.wait_nodes("online", ["node1"])
     with real.cockpit(host, 9091, ("runuser", "-u", "looker", "--")) as own:
         own.see("node1")
-        own.go("/vm/web1")
+        own.go("/vm/web1/events")
         own.see("the VM is on this node")
         assert not own.all("main .actions, header .actions"), own.text("main")

@@ -40,12 +40,12 @@ def test_each_view_renders_without_errors_for_each_cluster(page):
                 page.see("is explained here")
                 page.until("all cards", lambda: "Loading" not in page.text("main"))
                 assert not page.all(MARKUP), f"{scene}/{place}: a text is an element"
-        for view in ("vms", "volumes", "rules", "replicas", "alerts", "updates", "recoveries", "events"):
+        for view in ("vms", "volumes", "networks", "rules", "replicas", "alerts", "updates", "recoveries", "events"):
             page.go(f"/{view}")
             page.until(view, lambda: page.text("[aria-current=page]").lower() == view and
                        "Loading" not in page.text("main"))
             assert not page.all(MARKUP), f"{scene}/{view}: a text is an element"
-        page.see("event")
+        page.see("task")
         complaints = [text for text in page.complaints() if "novnc/core/rfb.js" not in text]  # the stand-in lacks it
         assert not complaints, f"{scene}: {complaints}"
 
@@ -74,7 +74,7 @@ def test_a_console_is_open_only_while_it_is_shown(page):
     for scene, name, consoles in (("three", "db2", 1), ("three", "old-wiki", 0), ("operator", "web1", 1),
                                   ("operator", "db2", 0)):
         show(page, scene, f"/vm/{name}")
-        page.see("is explained here")
+        page.see("Ask the DBAs")
         assert len(page.all(".console")) == consoles, f"{scene} {name}"
         if consoles:
             page.click("Serial", ".console")
@@ -95,6 +95,9 @@ def test_html_in_names_and_output_is_shown_as_text(page):
     show(page, "odd", "/vms")
     page.all("tbody a[title^='<img']")[0].click()
     page.see("<marquee>503</marquee>")
+    page.see("<img src=x onerror=alert(3)>", page.card("Notes"))
+    assert "<img src=x" in page.text(page.card("Overview")) and not page.all("main img"), "the guest's system"
+    page.all(".tabs a[href$='/snapshots']")[0].click()
     page.see("<img src=x onerror=alert(3)>", page.card("Snapshots"))
     page.driver.execute_script("stand.answers['vm snapshot'] = '<b>from the guest</b>'")
     page.click("Take snapshot")
@@ -109,9 +112,21 @@ def test_load_is_sorted_and_charted(page):
     page.see("0.10")
     page.click("Waiting")
     page.until("the VM that waits most", lambda: page.text("tbody th").startswith(busiest + "\n"))
-    page.go(f"/vm/{busiest}")
+    page.go(f"/vm/{busiest}/load")
     page.see("latest 2.90, peak 2.90")
     assert len(page.all(".charts figure:first-child rect")) == 30
+    assert page.text(".charts figure:last-child .values").split("\n")[0] == "2 MiB/s", "a low load stays low"
+    assert asked(page, "load", "--hour")
+
+
+def test_a_vms_first_screen_has_the_essentials(page):
+    show(page, "three", "/vm/db2")
+    for text in ("10.0.0.4", "Debian GNU/Linux 13", "% of", "11 GiB of 50 GiB", "restarts on",
+                 "2026-01-31", "Ask the DBAs"):
+        page.see(text)
+    page.go("/vms")
+    page.until("the filter", lambda: page.all("[type=search]"))[0].send_keys("10.0.0.12")
+    page.see("1 of ", ".count")
 
 
 def test_drain_shows_what_would_happen(page):
@@ -152,19 +167,31 @@ def test_several_selected_vms_are_migrated_together(page):
 
 def test_a_read_only_user_sees_no_actions(page):
     """The user is in the read-only group, and has no administrative access in Cockpit."""
-    show(page, "looks", "/vm/db2")
-    page.see("is explained here")
-    assert not page.all("main .actions, header .actions"), page.text("main")
+    for tab, text in (("", "Ask the DBAs"), ("/hardware", "br0"), ("/backups", "daily"),
+                      ("/events", "is explained here")):
+        show(page, "looks", f"/vm/db2{tab}")
+        page.see(text)
+        assert not page.all("main .actions, header .actions"), page.text("main")
+
+
+def test_events_are_grouped_into_tasks(page):
+    show(page, "three", "/events")
+    page.see("100 tasks")
+    newest = page.all(".tasks summary")[0]
+    assert all(text in newest.text for text in ("alice@node1", "vm start", "failed", "does not answer")), newest.text
+    newest.find_element("tag name", "time").click()
+    page.until("its entries", lambda: len(page.all(".tasks .events li")) == 5)
 
 
 def test_a_long_event_list_is_drawn_in_part_and_searched_in_full(page):
     show(page, "three", "/events")
+    page.all("[name=detail] [value=entries]")[0].click()
     page.see("500 events")
     page.driver.execute_script("const s = document.querySelector('select'); s.value = '3650d'; s.onchange()")
-    page.see("10000 events")
+    page.see("10,000 events")
     assert len(page.all(".events > li")) < 1000, "only some are drawn"
     page.all("[type=search]")[0].send_keys("start 'DB2'")
-    page.see("1000 events")
+    page.see("600 events")
 
 
 def test_recoveries_are_shown_as_a_timeline_and_a_table(page):

@@ -46,10 +46,18 @@ function trail(words, {nodes, vms, cluster}) {
     const search = (about("--search") || "").toLowerCase();
 
     return Array.from({length: n}, (_, i) => {
-        const vm = vms.length ? vms[i % vms.length].name : null, node = nodes[i % nodes.length].name;
+        const vm = vms.length ? vms[Math.floor(i / 5) % vms.length].name : null, node = nodes[i % nodes.length].name;
+        const entry = {time: at((i - n) * 60000), term: 4, index: cluster.index - n + i, node, vm,
+            op: vm && String(Math.floor(i / 5))};
 
+        if (vm && i % 5 === 0) {
+            return {...entry, kind: "vm-start", text: `vm-start ${vm}`, why: "requested by alice@node1"};
+        }
+        if (vm && i % 5 === 4) {
+            return {...entry, kind: "op-end", text: `operation ${entry.op} ${i % 20 === 19 ? "failed: the disk does not answer" : "done"}`, why: null};
+        }
         return {
-            time: at((i - n) * 60000), term: 4, index: cluster.index - n + i, kind: vm ? "job" : "node-up", node, vm, op: null,
+            ...entry, kind: vm ? "job" : "node-up",
             text: vm ? `start '${vm}' on node '${node}'` : `node-up node ${node}`,
             why: vm && `node '${node}' has the most free memory (${i} MiB) of 2 eligible nodes`,
         };
@@ -75,12 +83,12 @@ function plan(words, {nodes, vms}) {
     }))};
 }
 
-/** The load rises with each VM's position in the list, and with each half hour. */
+/** The load rises with each VM's position in the list, and with each step. */
 function load(words, {vms}) {
     const figures = (i) => ({cpu: 0.1 * i, cpu_ready: 0.01 * i, swap_mib: 0, disk_kib_s: 100 * i, network_kib_s: i});
 
     return words.length > 1
-        ? {history: Array.from({length: 30}, (_, i) => ({time: at((i - 29) * 1800000), ...figures(i)}))}
+        ? {history: Array.from({length: 30}, (_, i) => ({time: at((i - 30) * (words.includes("--hour") ? 60000 : 1800000)), ...figures(i)}))}
         : {vm_loads: vms.map((vm, i) => ({name: vm.name, ...figures(i)}))};
 }
 

@@ -10,12 +10,20 @@ const GRANTS = {
 /** A text that a user has written. */
 const note = (text) => (stand.scene === "odd" ? "<img src=x onerror=alert(3)>" : text);
 
+function vmUsage(vm, i) {
+    const running = vm.node && {addresses: [`10.0.${i >> 8}.${i % 256}`, "2001:db8::15"], os: note("Debian GNU/Linux 13 (trixie)"),
+        memory_used_mib: Math.round(0.6 * vm.memory_mib)};
+
+    return {...vm, ...running, disk_usage: [{target: "vda", size_bytes: 50 * 2 ** 30, allocated_bytes: 11 * 2 ** 30}]};
+}
+
 function vmDetails(vm, withXml) {
     const disk = `/var/lib/clusterd/volumes/vol1/${vm.name}.qcow2`, escaped = disk.replace(/[<&"]/g, (c) => `&#${c.charCodeAt(0)};`);
 
     return {
-        ...vm, uuid: "3f1c9a52-7d04-4b6e-9a31-52c0e8b7d611", disks: [disk], networks: ["bridge:br0"], replica: null,
-        settings: {priority: vm.priority, restart_limit: "5", backup: "daily 02:00", backup_to: "/mnt/backup", backup_keep: "7"},
+        ...vmUsage(vm, 4), uuid: "3f1c9a52-7d04-4b6e-9a31-52c0e8b7d611", disks: [disk], networks: ["bridge:br0"], replica: null,
+        settings: {priority: vm.priority, restart_limit: "5", backup: "daily 02:00", backup_to: "/mnt/backup", backup_keep: "7",
+            notes: note("Orders database. Ask the DBAs before a reboot.")},
         backup: {last: "2026-01-31T02:00:07.250Z", next: "2026-02-01T02:00:00.000Z", node: null, overdue: false, error: null},
         xml: !withXml ? undefined : `<domain><devices>
             <disk device="disk"><source file="${escaped}"/><target dev="vda" bus="virtio"/></disk>
@@ -55,6 +63,10 @@ function listed(words, status) {
     const answers = {
         "role mine": () => ({user: "alice", grants: GRANTS[stand.scene] || [{role: null, level: "admin", vms: null}]}),
         "vm show": () => vmDetails(status.vms.find((vm) => vm.name === name), words.includes("--domain")),
+        "vm list": () => ({vms: status.vms.map((vm, i) => vmUsage(vm, i + 11))}),
+        "vm create": () => (words.includes("--list") ? {templates: ["debian13"], networks: ["bridge:br0", "bridge:dmz"], network: "bridge:br0", volume: "vol1",
+            images: [{path: "/var/lib/clusterd/volumes/vol1/images/netinst.iso", kind: "iso", bytes: 7e8}]} : undefined),
+        "network vlan": () => (words[2] === "list" ? {vlans: some([{name: "dmz", id: 20, parent: "br0", nodes: ["node1"]}])} : undefined),
         "vm snapshot": () => ({snapshots: [{name: "before-upgrade", time_ms: Date.parse("2026-01-30T17:12:40Z"),
             description: note("PostgreSQL 15"), current: true}]}),
         "vm restore": () => ({backups: [{uuid: "3f1c9a52-7d04-4b6e-9a31-52c0e8b7d611", folder: "/mnt/backup/vm-3f1c9a52",
