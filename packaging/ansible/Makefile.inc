@@ -25,6 +25,7 @@ dist_ansiblemodules_DATA = \
 	packaging/ansible/plugins/modules/config.py \
 	packaging/ansible/plugins/modules/fence.py \
 	packaging/ansible/plugins/modules/node.py \
+	packaging/ansible/plugins/modules/vlan.py \
 	packaging/ansible/plugins/modules/vm.py \
 	packaging/ansible/plugins/modules/volume.py \
 	packaging/ansible/plugins/modules/witness.py

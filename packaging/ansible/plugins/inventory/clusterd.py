@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ipaddress
 import json
 import re
 import subprocess
@@ -16,14 +17,15 @@ DOCUMENTATION = r"""
 name: clusterd
 short_description: The nodes and VMs of a clusterd cluster
 description:
-  - Reads a YAML file whose name ends in C(clusterd.yml) or C(clusterd.yaml), and runs C(clusterctl --json status).
-    This needs root, or membership in the group C(clusterd).
+  - Reads a YAML file whose name ends in C(clusterd.yml) or C(clusterd.yaml), and runs C(clusterctl --json status) and
+    C(vm list). This needs root, or membership in the group C(clusterd).
   - Nodes are in the groups C(clusterd_nodes) and C(clusterd_nodes_STATE), such as C(clusterd_nodes_online).
     Their variable C(clusterd_node) has C(name), C(state), C(mode), C(memory_mib), C(cpus) and C(vms).
-  - VMs are in C(clusterd_vms), C(clusterd_vms_STATE), C(clusterd_priority_PRIORITY) and C(clusterd_on_NODE).
-    Their variable C(clusterd_vm) has C(name), C(state), C(wanted), C(node), C(owner), C(priority), C(memory_mib) and
-    C(cpus). Templates are left out.
-  - Ansible connects to each host by its name. To change that, set C(ansible_host) with I(compose).
+  - VMs are in C(clusterd_vms), C(clusterd_vms_STATE), C(clusterd_priority_PRIORITY), C(clusterd_on_NODE) and
+    C(clusterd_tag_TAG). Templates are left out.
+  - A VM's variable C(clusterd_vm) has C(name), C(state), C(wanted), C(node), C(owner), C(priority), C(memory_mib),
+    C(cpus), C(tags), C(memory_used_mib), C(disk_usage), and from the guest agent C(addresses) and C(os).
+  - Ansible connects to each host by its name. To change that, use I(connect_to_guest_address) or I(compose).
 options:
   plugin:
     description: Selects this plugin.
@@ -39,6 +41,12 @@ options:
     description: Is put before each VM's name. Needed if a VM has the same name as a node.
     type: str
     default: ""
+  connect_to_guest_address:
+    description:
+      - Sets C(ansible_host) to the first address that the VM's guest agent reports.
+      - A guest can report any address, such as that of another server. Use this only for guests that you trust.
+    type: bool
+    default: false
   timeout:
     description: How many seconds to wait for the command.
     type: int
@@ -63,14 +71,31 @@ NODE_KEYS = ("name", "state", "mode", "memory_mib", "cpus", "vms")
 VM_KEYS = ("name", "state", "wanted", "node", "owner", "priority", "memory_mib", "cpus")
 
 
+def is_address(text: str) -> bool:
+    try:
+        ipaddress.ip_address(text)
+    except ValueError:
+        return False
+    return "%" not in text  # a zone is free text
+
+
+def vm_variables(vm: Json) -> Json:
+    """The name of the operating system loses the characters that could make it a template."""
+    return {**{key: vm[key] for key in VM_KEYS}, "tags": vm.get("tags", []),
+            "memory_used_mib": vm.get("memory_used_mib"), "disk_usage": vm.get("disk_usage", []),
+            "addresses": [address for address in vm.get("addresses", []) if is_address(address)],
+            "os": re.sub(r"[^\w .,()/+-]", "", vm.get("os") or "") or None}
+
+
 class InventoryModule(BaseInventoryPlugin, Constructable):
     NAME = "clusterd.cluster.clusterd"
 
     def verify_file(self, path: str) -> bool:
         return bool(super().verify_file(path)) and path.endswith(("clusterd.yml", "clusterd.yaml"))
 
-    def _read_status(self) -> Json:
-        command = [*self.get_option("command"), "--json", "status"]
+    def _read(self, key: str, *words: str) -> Json:
+        """Returns the command's document, which must have the key."""
+        command = [*self.get_option("command"), "--json", *words]
         try:
             done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False,
                                   timeout=self.get_option("timeout"))
@@ -80,7 +105,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
             status: Json = json.loads(done.stdout)
         except ValueError:
             status = {}
-        if "cluster" not in status:
+        if key not in status:
             reason = describe_error(status) or done.stderr.strip() or "the command printed no status"
             raise AnsibleParserError(f"cannot read the cluster's status: {reason}")
         return status
@@ -98,11 +123,11 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
     def parse(self, inventory: Any, loader: Any, path: str, cache: bool = True) -> None:
         super().parse(inventory, loader, path, cache)
         self._read_config_data(path)
-        status = self._read_status()
+        status = self._read("cluster", "status")
         if not status["cluster"]["quorate"]:
             self.display.warning("the node has no quorum, so the inventory may be out of date")
         prefix = self.get_option("vm_prefix")
-        vms = {prefix + vm["name"]: vm for vm in status["vms"] if not vm.get("template")}
+        vms = {prefix + vm["name"]: vm for vm in self._read("vms", "vm", "list")["vms"] if not vm.get("template")}
         if both := vms.keys() & {node["name"] for node in status["nodes"]}:
             raise AnsibleParserError(f"'{both.pop()}' is the name of a node and of a VM; set vm_prefix in {path}")
 
@@ -110,6 +135,10 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
             self._add_host(node["name"], {"clusterd_node": {key: node[key] for key in NODE_KEYS}},
                            ["nodes", f"nodes_{node['state']}"])
         for name, vm in vms.items():
-            groups = ["vms", f"vms_{vm['state']}", f"priority_{vm['priority']}"]
-            self._add_host(name, {"clusterd_vm": {key: vm[key] for key in VM_KEYS}},
-                           groups + [f"on_{vm['node']}"] if vm["node"] else groups)
+            facts = vm_variables(vm)
+            variables: Json = {"clusterd_vm": facts}
+            groups = ["vms", f"vms_{vm['state']}", f"priority_{vm['priority']}",
+                      *(f"tag_{tag}" for tag in facts["tags"])]
+            if self.get_option("connect_to_guest_address") and facts["addresses"]:
+                variables["ansible_host"] = facts["addresses"][0]
+            self._add_host(name, variables, groups + [f"on_{vm['node']}"] if vm["node"] else groups)

@@ -22,11 +22,11 @@ SECRET_ASSIGNMENT = re.compile(r"(^|[,_=])(pass|passwd|password|passphrase|secre
 
 
 class Failure(Exception):
-    """The task fails with this message. `status` is the exit status of clusterctl, if it was run."""
+    """The task fails with this message. `status` and `code` are those of clusterctl, if it was run."""
 
-    def __init__(self, message: str, status: int | None = None) -> None:
+    def __init__(self, message: str, status: int | None = None, code: str | None = None) -> None:
         super().__init__(message)
-        self.status = status
+        self.status, self.code = status, code
 
 
 def options(values: Mapping[str, Any]) -> list[str]:
@@ -66,7 +66,8 @@ class Task:
         except ValueError:
             raise Failure(errors.strip() or f"clusterctl exited with status {status} and no JSON", status) from None
         if status != 0:
-            raise Failure(describe_error(answer) or errors.strip() or f"clusterctl exited with status {status}", status)
+            raise Failure(describe_error(answer) or errors.strip() or f"clusterctl exited with status {status}", status,
+                          (answer.get("error") or {}).get("code"))
         return answer
 
     def query(self, *words: str) -> Json:
@@ -85,14 +86,18 @@ class Task:
         """Runs a command that changes the cluster. In check mode, only records that there is a change."""
         answer = {} if self.check_mode else self.query(*words)
         self.result["changed"] = True
+        for notice in answer.get("notices", []):
+            self.module.warn(notice)
         return answer
 
     def preview(self, *words: str) -> None:
-        """In check mode, warns if the command would fail. It may succeed after the play's earlier tasks."""
+        """In check mode, fails on an invalid value. Other errors only warn, because earlier tasks may remove them."""
         if self.check_mode:
             try:
                 self.query(*words, "--dry-run")
             except Failure as failure:
+                if failure.code == "usage":
+                    raise
                 self.module.warn(f"this would fail in the cluster's current state: {failure}")
 
     def membership(self) -> Json | None:

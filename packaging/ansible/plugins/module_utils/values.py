@@ -46,7 +46,8 @@ def setting_text(key: str, value: object) -> str:
     text = ",".join(map(str, value)) if isinstance(value, list) else "" if value is None else str(value)
     if key == "start_after":
         return text.replace(" ", "")
-    unset = {"check": ("none",), "backup": ("default",), "backup_to": ("none", "default")}
+    unset = {"check": ("none",), "tags": ("none",), "notes": ("none",),
+             "backup": ("default",), "backup_to": ("none", "default")}
     if key in unset:
         return "" if text in unset[key] else text
     return duration_ms(text) if key.endswith("_ms") else text.lower()

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import json
 import os
 from xml.etree import ElementTree
 
-from ..module_utils.clusterctl import Failure, Json, Task, options, own_node_name
+from ..module_utils.clusterctl import Failure, Json, Task, options
 from ..module_utils.values import MIB, setting_text, size_mib
 
 DOCUMENTATION = r"""
@@ -15,7 +14,7 @@ short_description: Create, change, start, stop, migrate or remove a VM
 description:
   - A missing VM is created from I(image), I(template), I(iso) or I(xml).
   - For an existing VM, only I(state), I(node), I(memory), I(cpus) and I(settings) are changed.
-    A different I(network) or I(storage) gives a warning. So does I(disk), unless the VM runs on another host.
+    A different I(network), I(storage), I(disk) or I(firmware) gives a warning.
   - The module never confirms a risk for you. For example, a start from a disk that may be outdated fails.
 options:
   name:
@@ -41,7 +40,8 @@ options:
     description: The number of vCPUs. A running VM may get them only at its next cold start.
     type: int
   settings:
-    description: The keys of C(clusterctl vm set --help), such as C(priority). Other settings stay as they are.
+    description: The keys of C(clusterctl vm set --help), such as C(priority), C(tags) or C(notes).
+      Other settings stay as they are.
     type: dict
     default: {}
   image:
@@ -68,6 +68,9 @@ options:
     type: str
   network:
     description: The bridge or libvirt network of a new VM, or C(none).
+    type: str
+  address:
+    description: A static address for a new VM, such as C(10.0.0.15/24,gateway=10.0.0.1,dns=10.0.0.53).
     type: str
   os:
     description: Selects the devices of a new VM. The default is C(linux).
@@ -109,7 +112,7 @@ EXAMPLES = r"""
     template: debian13
     memory: 4G
     ssh_keys: ["{{ lookup('ansible.builtin.file', '~/.ssh/id_ed25519.pub') }}"]
-    settings: {priority: high, stop_timeout_ms: 5m}
+    settings: {priority: high, stop_timeout_ms: 5m, tags: [web, prod]}
 
 - name: Add a VM from domain XML, on node2
   clusterd.cluster.vm:
@@ -149,6 +152,7 @@ ARGUMENTS = {
     "storage": {"type": "str"},
     "disk": {"type": "str"},
     "network": {"type": "str"},
+    "address": {"type": "str"},
     "os": {"type": "str", "choices": ["linux", "windows"]},
     "firmware": {"type": "str", "choices": ["bios", "uefi", "secure-boot"]},
     "user": {"type": "str"},
@@ -157,7 +161,7 @@ ARGUMENTS = {
     "remove_disks": {"type": "bool", "default": False},
 }
 SOURCES = ("image", "template", "iso", "xml")
-CREATE_OPTIONS = ("storage", "disk", "network", "os", "firmware", "user")
+CREATE_OPTIONS = ("storage", "disk", "network", "address", "os", "firmware", "user")
 EXCLUSIVE = [SOURCES, *(("xml", other) for other in (*CREATE_OPTIONS, "ssh_keys", "user_data"))]
 
 
@@ -182,6 +186,17 @@ def current_values(vm: Json) -> dict[str, str]:
     values["memory"] = str(size_mib((memory.text or "").strip() + memory.get("unit", "KiB")))
     values["cpus"] = "1" if cpus is None else cpus.get("current", cpus.text or "1").strip()
     return values
+
+
+def validate_settings(task: Task, wanted: dict[str, str]) -> None:
+    """The values are checked even if the VM does not exist."""
+    if not wanted:
+        return
+    try:
+        task.query("vm", "set", task.params["name"], *(f"{key}={value}" for key, value in wanted.items()), "--dry-run")
+    except Failure as failure:
+        if failure.code == "usage":
+            raise
 
 
 def create(task: Task) -> None:
@@ -236,13 +251,12 @@ def update(task: Task, vm: Json, wanted: dict[str, str]) -> tuple[Json, Json]:
     return {key: before[key] for key in after}, after
 
 
-def disk_size_mib(task: Task, vm: Json, path: str) -> int | None:
-    """None if it is unknown. Opening the image of a VM that runs on another host would disturb NFS and SMB."""
-    program = task.module.get_bin_path("qemu-img")
-    if program is None or vm["node"] not in (None, own_node_name()) or not os.path.isfile(path):
-        return None
-    status, output, _ = task.module.run_command([program, "info", "-U", "--output=json", path])
-    return -(-json.loads(output)["virtual-size"] // MIB) if status == 0 else None
+def firmware_of(domain: ElementTree.Element) -> str:
+    if domain.find("os[@firmware='efi']") is None and domain.find("os/loader[@type='pflash']") is None:
+        return "bios"
+    is_secure = any(domain.find(f"os/{path}") is not None
+                    for path in ("loader[@secure='yes']", "firmware/feature[@name='secure-boot'][@enabled='yes']"))
+    return "secure-boot" if is_secure else "uefi"
 
 
 def warn_about_creation_options(task: Task, vm: Json) -> None:
@@ -258,11 +272,12 @@ def warn_about_creation_options(task: Task, vm: Json) -> None:
         warn("network", "nic")
     if storage is not None and name not in (task.find("volume", storage) or {}).get("vm_names", []):
         warn("storage", f"migrate {name} --storage {storage}")
-    source = domain.find("devices/disk[@device='disk']/source[@file]")
-    if size is not None and source is not None:
-        actual = disk_size_mib(task, vm, source.attrib["file"])
-        if actual is not None and actual != size_mib(size):
-            warn("disk", "disk resize")
+    if task.params["firmware"] not in (None, firmware_of(domain)):
+        warn("firmware", "edit")
+    first = next((target.get("dev") for target in domain.findall("devices/disk[@device='disk']/target")), None)
+    actual = [-(-disk["size_bytes"] // MIB) for disk in vm.get("disk_usage", []) if disk["target"] == first]
+    if size is not None and actual not in ([], [size_mib(size)]):
+        warn("disk", "disk resize")
 
 
 def remove(task: Task, vm: Json) -> None:
@@ -294,6 +309,7 @@ def converge(task: Task) -> None:
         task.show_difference(*update(task, vm, wanted))
     else:
         task.show_difference({"state": "absent"}, {"state": state, **wanted})
+        validate_settings(task, wanted)
         create(task)
         if not task.check_mode:
             update(task, task.query("vm", "show", "--domain", name), wanted)

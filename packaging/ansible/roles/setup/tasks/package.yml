@@ -38,3 +38,14 @@
       ansible.builtin.apt:
         deb: /var/cache/apt/archives/clusterd.deb
       when: clusterd_package_file != ''
+
+    # Unlike `apt install`, the module leaves out the packages that a package file recommends.
+    - name: Read the recommended packages
+      ansible.builtin.command: dpkg-query --show --showformat=${Recommends} clusterd
+      register: clusterd_recommended
+      changed_when: false
+
+    - name: Install the recommended packages, such as the fence agents
+      ansible.builtin.apt:
+        name: "{{ clusterd_recommended.stdout | regex_findall('(?:^|, )([^ ,]+)') }}"
+      when: clusterd_recommended.stdout != ''
