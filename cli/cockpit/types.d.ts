@@ -17,9 +17,9 @@ interface Process {
 declare const cockpit: {
     spawn(command: string[], options: {superuser?: "try" | "require"; err?: "message"; pty?: boolean}): Process;
     channel(options: Record<string, string | string[] | boolean>): {
-        addEventListener(event: "message" | "control" | "close", then: (event: Event, data: any) => void): void;
+        addEventListener(event: "message" | "close", then: (event: Event, data: any) => void): void;
         send(data: Uint8Array): void;
-        control(message: {command: string; sequence?: number}): void;
+        control(message: {command: string}): void;
         close(options: {problem: string; message?: string}): void;
     };
     info: {version?: string};

@@ -3,7 +3,7 @@ import {Refusal} from "./clusterctl.js";
 
 const MESSAGE_BYTES = 65536; /* cockpit-ws accepts no more than twice this */
 const BATCH_BYTES = 16 * MESSAGE_BYTES;
-const BATCHES_AHEAD = 4;
+const BATCHES_AHEAD = 8;
 
 let running = 0;
 
@@ -25,7 +25,7 @@ function pathOrThrow(printed, {problem, message}) {
 }
 
 /**
- * Cockpit answers a ping only while clusterctl keeps up with its input, which bounds the data in transit.
+ * Cockpit would buffer any amount of input, so the page stays only a few batches ahead of clusterctl.
  * @param {File} file
  * @param {string} volume "" for the default
  * @param {(bytes: number) => void} progress
@@ -34,8 +34,8 @@ function pathOrThrow(printed, {problem, message}) {
 export function upload(file, volume, progress) {
     const channel = cockpit.channel({
         payload: "stream", binary: true, err: "message", superuser: "try",
-        spawn: ["clusterctl", "--json", "volume", "upload", `--name=${file.name}`, `--size=${file.size}`,
-            ...volume ? [`--storage=${volume}`] : [], "-"],
+        spawn: ["clusterctl", "--json", "volume", "upload", "--acknowledge", `--name=${file.name}`,
+            `--size=${file.size}`, ...volume ? [`--storage=${volume}`] : [], "-"],
     });
     const decoder = new TextDecoder();
     let printed = "", acknowledged = 0, isOpen = true, wake = () => {};
@@ -53,17 +53,16 @@ export function upload(file, volume, progress) {
             for (let i = 0; i < batch.length && isOpen; i += MESSAGE_BYTES) {
                 channel.send(batch.subarray(i, i + MESSAGE_BYTES));
             }
-            isOpen && channel.control({command: "ping", sequence: at + batch.length});
         }
         isOpen && channel.control({command: "done"});
     }
 
-    channel.addEventListener("message", (_, data) => (printed += decoder.decode(data, {stream: true})));
-    channel.addEventListener("control", (_, {command, sequence}) => {
-        if (command === "pong") {
-            progress(acknowledged = sequence);
-            wake();
-        }
+    channel.addEventListener("message", (_, data) => {
+        printed = (printed + decoder.decode(data, {stream: true})).replace(/^(\d+)\n/gm, (_line, bytes) => {
+            progress(acknowledged = Number(bytes));
+            return "";
+        });
+        wake();
     });
     running++;
     send().catch((error) => channel.close({problem: "unreadable", message: `Cannot read the file: ${error.message}`}));

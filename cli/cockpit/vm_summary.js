@@ -26,6 +26,7 @@ function overview(vm, more) {
         ["IP addresses", more?.addresses?.join(", ") || (more && vm.node && "unknown (needs the guest agent)")],
         ["System", more?.os],
         ["Tags", vm.tags && tags(vm.tags)],
+        ["Notes", more?.settings.notes],
         ["Template", vm.template && "yes"],
         ["Last error", vm.error],
         ["Last stop", vm.ended && `${when(vm.ended.time)} on node ${vm.ended.node}, because ${vm.ended.text}`],
@@ -125,7 +126,7 @@ function consoleCard(name) {
  */
 export function summary(name, details) {
     const parts = {overview: element("div"), usage: element("div"), protection: element("div")};
-    const notes = element("p", {class: "notes"}), screen = consoleCard(name);
+    const screen = consoleCard(name);
     /** @type {{more: VmDetails|null, load?: Load, restart: Cell}} */
     const known = {more: null, restart: null};
 
@@ -139,8 +140,6 @@ export function summary(name, details) {
             show(parts.overview, overview(vm, known.more));
             show(parts.usage, usage(vm, known.more, known.load));
             show(parts.protection, protection(vm, known.more, known.restart));
-            show(notes, element("span", {class: !known.more?.settings.notes && "note"},
-                known.more?.settings.notes || "There are no notes."));
         }
     }
 
@@ -175,9 +174,8 @@ export function summary(name, details) {
     draw();
     return {
         element: element("div", {class: "cards"}, element("div", {},
-            card("Overview", null, parts.overview), card("Usage", null, parts.usage),
-            card("Protection", null, parts.protection),
-            card("Notes", offer("notes", {name, values: {1: [name]}}), notes)), screen.element),
+            card("Overview", offer("notes", {name, values: {1: [name]}}), parts.overview),
+            card("Usage", null, parts.usage), card("Protection", null, parts.protection)), screen.element),
         .../** @type {Omit<Part, "element">} */ (combined({update, close: stopLoad}, screen)),
     };
 }

@@ -110,20 +110,40 @@ static int check_user_can_read_source(struct cli *c)
                       "cannot read '%s': %s", path, strerror(EACCES));
 }
 
-/* The worker cannot open a socket through /proc, so a child process copies it into a pipe. */
-static void replace_input_socket_with_pipe(void)
+static void copy_input_and_exit(FILE *to, bool acknowledges)
 {
+    static char data[1 << 20];
+    unsigned long long total = 0;
+
+    for (size_t n; (n = fread(data, 1, sizeof data, stdin)) > 0;) {
+        if (fwrite(data, 1, n, to) != n || fflush(to) != 0) {
+            break;
+        }
+        if (acknowledges) {
+            (void)dprintf(STDOUT_FILENO, "%llu\n", total += n);
+        }
+    }
+    _exit(0);
+}
+
+/* A child process copies standard input into a pipe, for --acknowledge, or because the worker cannot open a
+ * socket through /proc. */
+static void relay_standard_input(const struct cli *c)
+{
+    const char *source = find_local_source(c);
+    const bool acknowledges = cli_flag(c, "acknowledge");
     struct stat st;
     int ends[2];
 
-    if (fstat(STDIN_FILENO, &st) < 0 || !S_ISSOCK(st.st_mode) || pipe2(ends, O_CLOEXEC) < 0) {
+    if (source == NULL || (strcmp(source, "-") != 0 && strcmp(source, "/dev/stdin") != 0) ||
+        fstat(STDIN_FILENO, &st) < 0 || !(acknowledges || S_ISSOCK(st.st_mode)) ||
+        pipe2(ends, O_CLOEXEC) < 0) {
         return;
     }
     if (fork() == 0) {
         (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-        (void)dup2(ends[1], STDOUT_FILENO);
-        (void)execlp("cat", "cat", (char *)NULL);
-        _exit(1);
+        (void)close(ends[0]);
+        copy_input_and_exit(fdopen(ends[1], "w"), acknowledges);
     }
     (void)dup2(ends[0], STDIN_FILENO);
     (void)close(ends[0]);
@@ -137,7 +157,6 @@ static void name_own_descriptor(const char *path, struct json_object *words)
     const bool is_dash = strcmp(path, "-") == 0;
 
     if (is_dash || strcmp(path, "/dev/stdin") == 0) {
-        replace_input_socket_with_pipe();
         number = "0";
     } else if (has_prefix(path, "/dev/fd/") || has_prefix(path, "/proc/self/fd/")) {
         number = strrchr(path, '/') + 1;
@@ -274,6 +293,7 @@ int creation_run(struct cli *c, const struct cli_handler *handler, struct json_o
     if (c->worker != NULL) {
         return run_as_worker(c, handler);
     }
+    relay_standard_input(c);
     rc = client_call(c, "creation plan", build_plan_request(c), &plan, &err);
     if (rc != 0 && geteuid() != 0 && !cli_flag(c, "list")) {
         return cli_fail(c, &err, "cannot run '%s'", c->command->name);

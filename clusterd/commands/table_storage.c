@@ -72,7 +72,10 @@ const struct command volume_commands[] = {
              {.option = "name", .value = "NAME", .type = ARG_TEXT,
               .help = "the file name on the volume (default: that of FILE)"},
              {.option = "size", .value = "BYTES", .type = ARG_NUMBER,
-              .help = "the exact size; required for a pipe, so that a truncated upload is detected"}}},
+              .help = "the exact size; required for a pipe, so that a truncated upload is detected"},
+             {.option = "acknowledge",
+              .help = "with '-': before the result, print the number of bytes read after each MiB, so that "
+                      "a sender can pace itself"}}},
     {.name = "volume drain",
      .summary = "move the disks of all VMs to another volume",
      .details = "The VMs keep running. The cluster options storage_migrations and storage_limit set the "

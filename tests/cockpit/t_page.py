@@ -95,8 +95,8 @@ def test_html_in_names_and_output_is_shown_as_text(page):
     show(page, "odd", "/vms")
     page.all("tbody a[title^='<img']")[0].click()
     page.see("<marquee>503</marquee>")
-    page.see("<img src=x onerror=alert(3)>", page.card("Notes"))
-    assert "<img src=x" in page.text(page.card("Overview")) and not page.all("main img"), "the guest's system"
+    page.see("<img src=x onerror=alert(3)>", page.card("Overview"))
+    assert page.text(page.card("Overview")).count("alert(3)") == 2 and not page.all("main img"), "notes and system"
     page.all(".tabs a[href$='/snapshots']")[0].click()
     page.see("<img src=x onerror=alert(3)>", page.card("Snapshots"))
     page.driver.execute_script("stand.answers['vm snapshot'] = '<b>from the guest</b>'")

@@ -32,7 +32,7 @@ class CloudGuests(Creating):
         self.work = pathlib.Path(tempfile.mkdtemp(dir=self.lab.dir))
         self.on_network = ("nsenter", f"--net={self.lab.network.path}")
         self.server, self.leases, self.addresses = None, "", {}
-        self.wait_volume()
+        self.wait_volume(len(self.lab.hosts))
         shutil.copy(cloud_image.path(self.WITH_AGENT), self.host("node1").file("/srv/vol1/debian.qcow2"))
         run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", self.work / "key")
         shutil.copy(self.work / "key.pub", self.host("node1").file("/run/key.pub"))
