@@ -7,7 +7,8 @@
 #include "domain/xml_read.h"
 #include "device_edit.h"
 
-#define X(text) ((const xmlChar *)(text))
+#define X(text)          ((const xmlChar *)(text))
+#define BOOT_DEVICES_MAX 64
 
 /* Makes `child` the device's only element with this name; NULL removes it. Frees `child`. */
 static void set_child(struct device_edit *e, const xmlNode *device, const char *name, xmlNode *child)
@@ -65,10 +66,10 @@ static unsigned position_of(const xmlNode *device, const xmlNode *const *order, 
 static int set_boot_order(struct device_edit *e)
 {
     const unsigned n = e->c->args - 1;
-    AUTO_FREE const xmlNode **order = calloc(n, sizeof(const xmlNode *));
+    const xmlNode *order[BOOT_DEVICES_MAX] = {NULL};
 
-    if (order == NULL) {
-        return cli_refuse(e->c, RC_NO_MEMORY, NULL, "out of memory");
+    if (n > BOOT_DEVICES_MAX) {
+        return cli_refuse(e->c, RC_USAGE, NULL, "name at most %d devices", BOOT_DEVICES_MAX);
     }
     for (unsigned i = 0; i < n; i++) {
         int rc = find_boot_device(e, e->c->arg[i + 1], &order[i]);

@@ -75,12 +75,12 @@ static int put_ssh_keys(struct cli *c, struct json_object *config)
 
     put_json(config, "ssh_authorized_keys", keys);
     for (unsigned i = 0; (path = cli_nth_value(c, "ssh-key", i)) != NULL; i++) {
+        const bool is_literal = ssh_keys_is_literal(path);
         size_t length = strlen(path);
-        AUTO_FREE char *text = ssh_keys_is_literal(path)
-                                   ? strdup(path)
-                                   : read_file(c, path, FILE_MAX, "a file of SSH keys", &length);
+        AUTO_FREE char *file =
+            is_literal ? NULL : read_file(c, path, FILE_MAX, "a file of SSH keys", &length);
+        const char *text = is_literal ? path : file, *start;
         struct err err = ERR_INIT;
-        const char *start;
 
         if (text == NULL) {
             return RC_BAD_INPUT;

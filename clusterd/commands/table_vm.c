@@ -32,7 +32,7 @@
     {.option = "dry-run", .help = "only check the free space, and show the disks and the domain XML"}
 
 #define TAG_OPTION(access) \
-    {.option = "tag", .value = "TAG", .type = ARG_TEXT, .many = true, .level = access, \
+    {.option = "tag", .value = "TAG", .type = ARG_TEXT, .many = true, .level = (access), \
      .help = "select the VMs that have this tag, as far as your roles allow; if repeated, all of the tags"}
 
 /* How `vm create` and `vm import` read their FILE. */

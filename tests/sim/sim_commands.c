@@ -115,8 +115,8 @@ static void op_vm(struct event *e, const struct state *st)
         op_add(e, st, vm);
     } else if (st->level >= 8 && there != NULL && chance(there->claims == 0 ? 200 : 20)) {
         template_toggle(e, there);
-        /* NOLINTNEXTLINE(bugprone-branch-clone): a VM that can be removed is removed more often */
     } else if (there != NULL && there->claims == 0 && there->op == 0 &&
+               /* NOLINTNEXTLINE(bugprone-branch-clone): a VM that can be removed is removed more often */
                chance(there->reverting[0] != '\0' ? 400 : 150)) {
         e->kind = EV_CMD_VM_REMOVE;
     } else if (st->level >= 9 && there != NULL &&

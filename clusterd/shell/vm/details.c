@@ -109,11 +109,11 @@ static bool is_reported_by(const struct state *s, const struct vm *vm, uint32_t 
 {
     const node_set able = vm_nodes_with_volumes_online(s, vm);
 
-    if (vm->op != 0 || vm->job != 0 || vm->abroad != ABROAD_NO) {
+    if (able == 0 || vm->op != 0 || vm->job != 0 || vm->abroad != ABROAD_NO) {
         return false;
     }
     if (vm->claims > 0) {
-        return vm->claims == 1 && vm->claim[0].node == node && (able & NODE_BIT(node)) != 0;
+        return vm->claims == 1 && vm->claim[0].node == node && (able & vm_claim_set(vm)) != 0;
     }
     return node == (vm->owner != 0 && (able & NODE_BIT(vm->owner)) != 0 ? vm->owner : node_set_first(able));
 }
