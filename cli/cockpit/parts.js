@@ -77,7 +77,7 @@ const WEIGHT = {
     draining: "busy", waking: "busy", asleep: "off", queued: "busy", waiting: "busy",
     ok: "good", receiving: "good", behind: "bad", unproven: "bad", new: "busy", copying: "busy",
     removing: "busy", partial: "bad", drained: "off", paused: "off", suspended: "off",
-    refused: "bad", "in progress": "busy",
+    refused: "bad", overdue: "bad", damaged: "bad", "in progress": "busy",
 };
 
 /**

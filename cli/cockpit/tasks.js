@@ -13,7 +13,30 @@ const ENDED = /^operation \d+ ([\w-]+)(?:: ([^]*))?/;
 const INCIDENTS = new Set(["node-up", "node-lost", "node-left", "node-stopped", "node-isolated", "node-unsteady",
     "quorum-forced", "quorum-outage", "feature-level", "vm-ended", "vm-guest", "vm-check"]);
 
+/** Entries without an operation ID that continue the latest task of another kind: the same user's, or the same VM's. */
+const CONTINUES = new Map([["create", "create"], ["vm-hold", "create"], ["backup-report", "backup"]]);
+
 /** @typedef {{entries: ClusterEvent[], operation?: Operation}} Task */
+
+/** @param {ClusterEvent} event is returned as the state with which it ends a backup, if it does */
+function backupEnd({kind, text}) {
+    return kind === "op-cancel" || (kind === "vm-backup" && text.includes(" cancel=")) ? "cancelled"
+        : / state=(done|failed|overdue|damaged)\b/.exec(text)?.[1];
+}
+
+/** @param {ClusterEvent} event */
+const belongsToTask = ({op, kind, why}) =>
+    op !== null || INCIDENTS.has(kind) || (REQUESTED.test(why || "") && kind !== "replica-report");
+
+/** @param {ClusterEvent} event */
+function topicOf({kind, vm, why}) {
+    const topic = kind === "vm-backup" ? "backup" : CONTINUES.get(kind);
+
+    return topic && `${topic} ${topic === "backup" ? vm : why}`;
+}
+
+/** @param {ClusterEvent} first a task's first entry */
+const isBackup = ({kind}) => CONTINUES.get(kind) === "backup" || kind === "vm-backup";
 
 /**
  * Returns the tasks, newest first.
@@ -24,13 +47,20 @@ const INCIDENTS = new Set(["node-up", "node-lost", "node-left", "node-stopped", 
 export function groupIntoTasks(events, finished) {
     /** @type {Map<string, Task>} */
     const tasks = new Map();
+    /** @type {Map<string, string>} the keys of the tasks that later entries may continue */
+    const open = new Map();
 
-    for (const event of events.filter((e) => e.op || INCIDENTS.has(e.kind) || REQUESTED.test(e.why || ""))) {
-        const key = event.op || String(event.index);
+    for (const event of events.filter(belongsToTask)) {
+        const topic = !event.text.includes(REJECTED) && topicOf(event);
+        const begins = event.op !== null || (event.kind === "vm-backup" && !backupEnd(event));
+        const key = (!begins && topic && open.get(topic)) || event.op || String(event.index);
         const task = tasks.get(key) || {entries: [], operation: live.operations.get(key) || finished.get(key)};
 
         task.entries.push(event);
         tasks.set(key, task);
+        if (topic) {
+            backupEnd(event) ? open.delete(topic) : open.set(topic, key);
+        }
     }
     return [...tasks].reverse();
 }
@@ -54,6 +84,9 @@ function result({entries, operation}) {
     if (first.text.includes(REJECTED)) {
         return ["refused", first.text.split(REJECTED)[1]];
     }
+    if (isBackup(first)) {
+        return [backupEnd(entries[entries.length - 1]) || "in progress", null];
+    }
     if (end) {
         return [end[1], end[1] === "done" ? null : end[2]];
     }
@@ -63,11 +96,22 @@ function result({entries, operation}) {
     return [!first.op && REQUESTED.test(first.why || "") ? "done" : "", null];
 }
 
-/** @param {ClusterEvent} first a task's first entry; a command is spelled as it is typed */
-function title(first) {
+/** @param {ClusterEvent[]} entries of a task; a command is spelled as it is typed */
+function title(entries) {
+    const [first] = entries, named = entries.find((entry) => entry.vm) || first;
     const text = first.text.split(REJECTED)[0].replace(/: operation started$/, "");
+    const command = isBackup(first) ? "vm backup" : first.kind === "create" && / command=(.*?) order=/.exec(text)?.[1];
 
-    return linked(text.startsWith(`${first.kind} `) ? text.replace("-", " ") : text, first);
+    if (command) {
+        return linked(`${command} ${named.vm || ""}`, named);
+    }
+    return linked(text.startsWith(`${first.kind} `) ? text.replace(first.kind, first.kind.replace("-", " ")) : text,
+        first);
+}
+
+/** @param {Task} task */
+function requester({entries: [{kind, why}], operation}) {
+    return (kind !== "backup-report" && REQUESTED.exec(why || "")?.[1]) || operation?.by || "cluster";
 }
 
 function taskRow() {
@@ -92,9 +136,8 @@ function taskRow() {
             }
             ({entries} = task);
             line.replaceChildren(element("time", {datetime: first.time, title: first.time}, when(first.time)),
-                element("span", {class: "who"},
-                    REQUESTED.exec(first.why || "")?.[1] || task.operation?.by || "cluster"),
-                element("span", {class: "what"}, ...title(first), error && element("small", {}, error)),
+                element("span", {class: "who"}, requester(task)),
+                element("span", {class: "what"}, ...title(entries), error && element("small", {}, error)),
                 word ? state(word) : element("span"));
             drawEntries();
         },

@@ -183,6 +183,25 @@ def test_events_are_grouped_into_tasks(page):
     page.until("its entries", lambda: len(page.all(".tasks .events li")) == 5)
 
 
+def test_a_backup_and_a_restore_are_one_task_each(page):
+    show(page, "three")
+    entries = [("vm-backup", None, "db1", "alice", "vm-backup db1 dir=/b"),
+               ("backup-report", None, "db1", "root", "backup-report db1 state=progress percent=31"),
+               ("backup-report", None, "db1", "root", "backup-report db1 state=done"),
+               ("backup-report", None, "db1", "root", "backup-report db1 state=running"),
+               ("create", "5", None, "alice", "create node1 command=vm restore order=b8c70176"),
+               ("create", None, "db1", "alice", "create db1"), ("vm-hold", None, "db1", "alice", "vm-hold db1"),
+               ("op-end", "5", "db1", None, "operation 5 failed: no space")]
+    page.driver.execute_script("stand.answers.events = arguments[0]", [
+        {"time": "2026-01-31T02:00:00Z", "index": i, "kind": kind, "op": op, "vm": vm, "node": None, "text": text,
+         "why": by and f"requested by {by}@node1"} for i, (kind, op, vm, by, text) in enumerate(entries)])
+    page.go("/events")
+    page.see("3 tasks")
+    assert [" ".join(row.text.split()[2:]) for row in page.all(".tasks summary")] == [
+        "alice@node1 vm restore db1 no space failed", "cluster vm backup db1 in progress",
+        "alice@node1 vm backup db1 done"], page.text(".tasks")
+
+
 def test_a_long_event_list_is_drawn_in_part_and_searched_in_full(page):
     show(page, "three", "/events")
     page.all("[name=detail] [value=entries]")[0].click()
