@@ -394,7 +394,8 @@ void effect_started(const struct host *h, struct agent *a)
     a->job = j->id;
     o = state_op(h->sh->replica.st, j->op);
     f = state_fence(h->sh->replica.st, j->subject);
-    a->moves = o != NULL && o->kind == OP_LIVE;
+    /* D7 stops a VM on a host without a key, whatever its operation. */
+    a->moves = o != NULL && o->kind == OP_LIVE && !(sim.has_san && !sim.hosts[a->host].has_key);
     r->started = room(r->started, &r->cap_started, r->n_started, sizeof *r->started);
     r->started[r->n_started++] = (struct started){.target = j->to,
                                                   .confirms = o != NULL && o->kind == OP_CONFIRM ? o->id : 0,
