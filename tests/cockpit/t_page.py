@@ -32,12 +32,14 @@ def test_each_view_renders_without_errors_for_each_cluster(page):
     """The browser logs no error, and no VM or node name is parsed as HTML."""
     for scene in SCENES:
         show(page, scene)
-        for place in ("node", "vm"):
+        for place, tab, text in (("node", [], "is explained here"), ("vm", [], "Last backup"),
+                                 ("vm", ["hardware"], "Network interfaces"), ("vm", ["backups"], "Schedule"),
+                                 ("vm", ["load"], "latest"), ("vm", ["events"], "is explained here")):
             name = page.driver.execute_script(f"return (stand.status.{place}s[0] || {{}}).name")
-            if name:
-                page.driver.execute_script("cockpit.location.go([arguments[0], arguments[1]])", place, name)
+            if name and (not tab or scene in ("three", "odd")):
+                page.driver.execute_script("cockpit.location.go(arguments[0])", [place, name, *tab])
                 page.until(f"{place} {name}", lambda name=name: name.strip()[:20] in page.text("main h2"))
-                page.see("is explained here")
+                page.see(text)
                 page.until("all cards", lambda: "Loading" not in page.text("main"))
                 assert not page.all(MARKUP), f"{scene}/{place}: a text is an element"
         for view in ("vms", "volumes", "networks", "rules", "replicas", "alerts", "updates", "recoveries", "events"):
