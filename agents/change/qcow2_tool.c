@@ -46,14 +46,7 @@ int qcow2_run_snapshot_command(const char *path, const char *option, const char 
 
 static bool bitmap_is_damaged(struct json_object *bitmap)
 {
-    struct json_object *flags = qmp_get_member(bitmap, "flags");
-
-    for (size_t i = 0; i < list_length(flags); i++) {
-        if (strcmp(text_at(flags, i), "in-use") == 0) {
-            return true;
-        }
-    }
-    return false;
+    return list_has(qmp_get_member(bitmap, "flags"), "in-use");
 }
 
 int qcow2_remove_bitmaps(const char *path, bool only_damaged, struct err *e)

@@ -7,6 +7,7 @@
 #include "base/bounded.h"
 #include "common/json_access.h"
 #include "common/units.h"
+#include "disk/copy_data.h"
 #include "disk/image_set.h"
 #include "disk/qemu_img.h"
 #include "domain/snapshot.h"
@@ -83,7 +84,7 @@ static int check_space(const struct resize *r)
 
 static int report_clearing_progress(uint64_t done, uint64_t total, struct err *e)
 {
-    ocf_say("progress: %.3f", (double)done / (double)total);
+    copy_print_progress(&(struct copy_pace){.total = total}, done);
     return done < total && bounded_cancelled()
                ? err_set(e, RC_FAILED, "the disk has grown, but clearing its new space was cancelled")
                : RC_OK;

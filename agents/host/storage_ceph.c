@@ -48,16 +48,6 @@ static const char *text_or_empty(const char *text)
     return text != NULL ? text : "";
 }
 
-static bool list_has(struct json_object *list, const char *text)
-{
-    for (size_t i = 0; i < list_length(list); i++) {
-        if (strcmp(text_or_empty(text_at(list, i)), text) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* ---- health ---- */
 
 /* An OSD that is out has no data that Ceph waits for. */

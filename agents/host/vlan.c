@@ -83,14 +83,7 @@ static bool has_vlan_id(struct json_object *link, const char *id)
 
 static bool is_up(struct json_object *link)
 {
-    struct json_object *flags = get_json(link, "flags");
-
-    for (size_t i = 0; i < list_length(flags); i++) {
-        if (strcmp(text_at(flags, i), "UP") == 0) {
-            return true;
-        }
-    }
-    return false;
+    return list_has(get_json(link, "flags"), "UP");
 }
 
 /* ---- what prevents a VLAN ---- */

@@ -333,7 +333,7 @@ static int back_up_each_vm(struct cli *c)
     if (!cli_flag(c, "tag")) {
         return back_up_one_vm(c);
     }
-    for (; c->args > 0 && !cluster_backup_was_interrupted(); c->arg++, c->args--) {
+    for (; c->args > 0 && !client_was_interrupted(); c->arg++, c->args--) {
         AUTO_JSON struct json_object *printed = json_object_new_array();
         struct json_object *result = client_args("vm", c->arg[0], NULL);
         int rc;

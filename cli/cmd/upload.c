@@ -40,14 +40,6 @@ struct upload {
     struct progress_line line;
 };
 
-static volatile sig_atomic_t interrupted;
-
-static void note_interrupt(int sig)
-{
-    (void)sig;
-    interrupted = 1;
-}
-
 static void upload_fini(struct upload *u)
 {
     progress_line_erase(&u->line);
@@ -182,7 +174,7 @@ static int read_chunk(struct upload *u, char *data, size_t *len, struct err *e)
     const int64_t until_ms = client_now_ms() + SILENT_MS;
     struct pollfd input = {.fd = u->input, .events = POLLIN};
 
-    while (!interrupted && client_now_ms() < until_ms) {
+    while (!client_was_interrupted() && client_now_ms() < until_ms) {
         ssize_t n = read(u->input, data, CHUNK);
 
         if (n >= 0) {
@@ -194,7 +186,7 @@ static int read_chunk(struct upload *u, char *data, size_t *len, struct err *e)
         }
         (void)poll(&input, 1, 200);
     }
-    return interrupted
+    return client_was_interrupted()
                ? err_set(e, RC_FAILED, "the upload was cancelled")
                : err_set(e, RC_TIMED_OUT, "no data has arrived for %s", duration_text(SILENT_MS).text);
 }
@@ -272,8 +264,8 @@ static int run_upload(struct cli *c)
     char path[PATH_MAX + NAME_MAX + 2];
     struct err e = ERR_INIT;
 
-    (void)signal(SIGINT, note_interrupt);
-    (void)signal(SIGTERM, note_interrupt);
+    client_catch_signal(SIGINT);
+    client_catch_signal(SIGTERM);
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
         if (steps[i](&u, &e) != 0) {
             progress_line_erase(&u.line);

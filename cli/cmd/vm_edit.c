@@ -195,12 +195,34 @@ static int report_edit_result(struct cli *c, struct json_object *vm_before, stru
 
 /* ---- vm set ---- */
 
+/* Whether this KEY or KEY=VALUE is stored in the domain XML, instead of the cluster's settings. */
+static bool is_definition_setting(const char *text)
+{
+    static const char *const keys[] = {"memory", "cpus", "machine"};
+    size_t length = strcspn(text, "=");
+
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        if (strlen(keys[i]) == length && strncmp(text, keys[i], length) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool changes_definition(const struct cli *c)
+{
+    for (unsigned i = 1; i < c->args; i++) {
+        if (is_definition_setting(c->arg[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int run_change_vm_settings(struct cli *c)
 {
     struct json_object *pairs = query_pairs(c, 1), *args, *was = NULL, *answer = NULL;
-    bool resized = json_object_object_get_ex(pairs, "memory", NULL) ||
-                   json_object_object_get_ex(pairs, "cpus", NULL) ||
-                   json_object_object_get_ex(pairs, "machine", NULL);
+    bool resized = changes_definition(c);
     const char *backup_to = get_text(pairs, "backup_to");
     bool backs_up = backup_to != NULL && backup_to[0] == '/';
     struct err err = ERR_INIT;
@@ -224,8 +246,7 @@ static int run_change_vm_settings(struct cli *c)
     }
     rc = query_get(c, "vm set", args, &answer, what);
     for (unsigned i = 1; rc == 0 && !c->json && !c->xml && i < c->args; i++) {
-        if (strncmp(c->arg[i], "memory=", 7) != 0 && strncmp(c->arg[i], "cpus=", 5) != 0 &&
-            strncmp(c->arg[i], "machine=", 8) != 0) {
+        if (!is_definition_setting(c->arg[i])) {
             printf("%s: %s\n", c->arg[0], c->arg[i]);
         }
     }
@@ -252,7 +273,7 @@ static int check_setting_values(struct cli *c, struct json_object *pairs)
     {
         const char *key = json_object_iter_peek_name(&it);
 
-        if (strcmp(key, "memory") != 0 && strcmp(key, "cpus") != 0 && strcmp(key, "machine") != 0 &&
+        if (!is_definition_setting(key) &&
             vm_settings_set(&settings, FEATURE_LEVEL, key, out_text(pairs, key), &err) != 0) {
             return cli_fail(c, &err, "cannot change VM '%.64s'", c->arg[0]);
         }

@@ -1,5 +1,4 @@
 /* vm_rename.c - `vm rename` (core/vm/rename.h). */
-#include <fnmatch.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,14 +10,6 @@
 
 #define SITE_WAIT_MS 60000
 #define POLL_MS      1000
-
-static volatile sig_atomic_t interrupted;
-
-static void note_interrupt(int sig)
-{
-    (void)sig;
-    interrupted = 1;
-}
 
 static int send_rename(struct cli *c, const char *name, bool announces, struct err *err)
 {
@@ -49,27 +40,16 @@ static int rename_with_replica(struct cli *c, struct err *err)
         return rc;
     }
     cli_note(c, "%s: waiting for the replica site to acknowledge the new name", c->arg[0]);
-    (void)signal(SIGINT, note_interrupt);
-    while (!interrupted && client_now_ms() < until_ms && !has_site_acknowledged(c)) {
+    client_catch_signal(SIGINT);
+    while (!client_was_interrupted() && client_now_ms() < until_ms && !has_site_acknowledged(c)) {
         client_pause(c, POLL_MS);
     }
-    rc = interrupted ? err_set(err, RC_FAILED, "interrupted") : send_rename(c, c->arg[1], false, err);
+    rc = client_was_interrupted() ? err_set(err, RC_FAILED, "interrupted")
+                                  : send_rename(c, c->arg[1], false, err);
     if (rc != 0) {
         (void)send_rename(c, c->arg[0], true, &(struct err)ERR_INIT);
     }
     return rc;
-}
-
-static bool role_covers(struct json_object *role, const char *vm)
-{
-    struct json_object *patterns = out_get(role, "vms");
-
-    for (size_t i = 0; i < out_length(patterns); i++) {
-        if (fnmatch(text_at(patterns, i), vm, 0) == 0) {
-            return true;
-        }
-    }
-    return patterns == NULL;
 }
 
 /* Lists the roles that cover the name `with`, but not the name `without`. */
@@ -80,7 +60,7 @@ static struct json_object *list_roles(struct json_object *roles, const char *wit
     for (size_t i = 0; i < out_length(roles); i++) {
         struct json_object *role = json_object_array_get_idx(roles, i);
 
-        if (role_covers(role, with) && !role_covers(role, without)) {
+        if (query_role_covers(role, with) && !query_role_covers(role, without)) {
             append_text(names, out_text(role, "name"));
         }
     }

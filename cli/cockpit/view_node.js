@@ -68,7 +68,7 @@ export const node = {
 
         root.append(heading("Node", name, tools.element), missing, wrong.element,
             element("section", {}, row.element, drill), loss.element, vms, charts.element, tale.element);
-        const table = vmTable(vms, unfiltered(), (one) => one.node === name || (!one.node && one.owner === name));
+        const table = vmTable(vms, unfiltered(), name);
 
         vms.firstElementChild?.prepend(element("div", {class: "title"}, element("h3", {}, "Virtual machines")));
         const fromState = combined(tools, wrong, row, table, {update() {

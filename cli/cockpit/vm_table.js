@@ -151,10 +151,11 @@ function choice(chosen, clear) {
 /**
  * @param {HTMLElement} root
  * @param {ReturnType<typeof unfiltered>} asked the filter and sort order, which the table updates in place
- * @param {(vm: Vm) => boolean} [within] selects the VMs; the default is all
+ * @param {string} [node] shows only this node's VMs
  * @returns {{update: (change: Change) => void, close: () => void}} first call update() with everything()
  */
-export function vmTable(root, asked, within = () => true) {
+export function vmTable(root, asked, node = "") {
+    const within = (/** @type {Vm} */ vm) => !node || (vm.node || vm.owner) === node;
     /** @type {Set<string>} the names of the selected VMs */
     const chosen = new Set();
     const body = element("tbody", {onchange: (event) => {
@@ -291,7 +292,7 @@ export function vmTable(root, asked, within = () => true) {
 
     const scroll = () => draw();
     const stopLoad = watchLoad([], async ({vm_loads: measured = []}) => {
-        const {vms: listed = []} = await call("vm", "list").catch(() => ({}));
+        const {vms: listed = []} = await call("vm", "list", ...node ? ["--node", node] : []).catch(() => ({}));
 
         usages = new Map(listed.map((/** @type {VmUsage & {name: string}} */ vm) => [vm.name, vm]));
         loads = new Map(measured.map((/** @type {Load & {name: string}} */ load) => [load.name, load]));

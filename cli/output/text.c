@@ -49,14 +49,7 @@ size_t out_length(struct json_object *list)
 
 bool out_has(struct json_object *list, const char *text)
 {
-    for (size_t i = 0; i < out_length(list); i++) {
-        const char *one = text_at(list, i);
-
-        if (one != NULL && strcmp(one, text) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return list_has(list, text);
 }
 
 struct json_object *out_find(struct json_object *list, const char *key, const char *text)

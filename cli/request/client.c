@@ -1,6 +1,7 @@
 #include "client.h"
 
 #include <poll.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <time.h>
 
@@ -31,6 +32,24 @@ int64_t client_now_ms(void)
 
     (void)clock_gettime(CLOCK_MONOTONIC, &t);
     return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
+}
+
+static volatile sig_atomic_t interrupted;
+
+static void note_interrupt(int number)
+{
+    (void)number;
+    interrupted = 1;
+}
+
+void client_catch_signal(int number)
+{
+    (void)sigaction(number, &(struct sigaction){.sa_handler = note_interrupt, .sa_flags = SA_RESTART}, NULL);
+}
+
+bool client_was_interrupted(void)
+{
+    return interrupted != 0;
 }
 
 void client_rest(struct cli *c)

@@ -18,6 +18,9 @@ void client_pause(struct cli *c, int ms);
 void client_rest(struct cli *c);
 /* Of a clock that nobody sets. */
 int64_t client_now_ms(void);
+/* From now on, this signal only interrupts the current wait, and makes client_was_interrupted() true. */
+void client_catch_signal(int number);
+bool client_was_interrupted(void);
 
 /* {"key": "value"}; NULL values are left out. The list ends with a NULL key. */
 struct json_object *client_args(const char *key, ...) __attribute__((sentinel));

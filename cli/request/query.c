@@ -1,5 +1,6 @@
 #include "query.h"
 
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -169,4 +170,16 @@ int query_window(struct cli *c, int64_t *start_ms, int64_t *until_ms)
                           "--until '%.64s' is not a time after the start of the %s", until, c->command->name);
     }
     return 0;
+}
+
+bool query_role_covers(struct json_object *role, const char *vm)
+{
+    struct json_object *patterns = out_get(role, "vms");
+
+    for (size_t i = 0; i < out_length(patterns); i++) {
+        if (fnmatch(text_at(patterns, i), vm, 0) == 0) {
+            return true;
+        }
+    }
+    return patterns == NULL;
 }

@@ -35,5 +35,7 @@ void query_fields(const struct cli *c, const struct object_type *type, struct js
 int query_window(struct cli *c, int64_t *start_ms, int64_t *until_ms);
 /* "a,b,c" as an array. */
 struct json_object *query_split(const char *text);
+/* Whether the VM patterns of a role, or of a user's grant, include this VM. */
+bool query_role_covers(struct json_object *role, const char *vm);
 
 #endif

@@ -1,11 +1,11 @@
 #include "tags.h"
 
-#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/cleanup.h"
 #include "output/output.h"
+#include "request/client.h"
 #include "request/query.h"
 
 static bool has_all_tags(struct json_object *vm, struct json_object *tags)
@@ -18,26 +18,13 @@ static bool has_all_tags(struct json_object *vm, struct json_object *tags)
     return true;
 }
 
-static bool grant_covers(struct json_object *grant, const char *vm)
-{
-    struct json_object *patterns = out_get(grant, "vms");
-
-    if (strcmp(out_text(grant, "level"), "view") == 0) {
-        return false;
-    }
-    for (size_t i = 0; i < out_length(patterns); i++) {
-        if (fnmatch(text_at(patterns, i), vm, 0) == 0) {
-            return true;
-        }
-    }
-    return patterns == NULL;
-}
-
 /* clusterd checks each request again. */
 static bool may_operate(struct json_object *grants, const char *vm)
 {
     for (size_t i = 0; i < out_length(grants); i++) {
-        if (grant_covers(json_object_array_get_idx(grants, i), vm)) {
+        struct json_object *grant = json_object_array_get_idx(grants, i);
+
+        if (strcmp(out_text(grant, "level"), "view") != 0 && query_role_covers(grant, vm)) {
             return true;
         }
     }
@@ -70,7 +57,9 @@ static void keep_selected(struct cli *c, struct json_object *list, struct json_o
 int tags_list_vms(struct cli *c, struct json_object **list)
 {
     AUTO_JSON struct json_object *mine = NULL;
-    int rc = query_get(c, "vm list", NULL, list, "list the VMs");
+    /* For the other commands, --node is a destination. */
+    const char *node = strcmp(c->command->name, "vm list") == 0 ? cli_value(c, "node") : NULL;
+    int rc = query_get(c, "vm list", client_args("node", node, NULL), list, "list the VMs");
 
     if (rc != 0 || !cli_flag(c, "tag")) {
         return rc;

@@ -16,19 +16,6 @@
 
 #define POLL_MS 500
 
-static volatile sig_atomic_t interrupted;
-
-static void note_interrupt(int sig)
-{
-    (void)sig;
-    interrupted = 1;
-}
-
-bool cluster_backup_was_interrupted(void)
-{
-    return interrupted != 0;
-}
-
 struct backup_wait {
     struct cli *c;
     struct json_object *plan;
@@ -105,7 +92,7 @@ static int cancel_and_fail(struct backup_wait *w, struct err *err)
     struct err ignored = ERR_INIT;
 
     (void)client_call(w->c, "vm backup", build_cancellation(w->c), &answer, &ignored);
-    if (interrupted) {
+    if (client_was_interrupted()) {
         return err_set(err, RC_FAILED, "the backup was cancelled");
     }
     (void)err_set(err, RC_BUSY, "timed out waiting for node '%s' to begin the backup",
@@ -163,7 +150,7 @@ static int poll_backup(struct backup_wait *w, int64_t begin_ms, struct json_obje
         w->until_ms = client_now_ms() + begin_ms;
         print_progress(w, vm);
     }
-    return interrupted || client_now_ms() > w->until_ms ? cancel_and_fail(w, err) : 0;
+    return client_was_interrupted() || client_now_ms() > w->until_ms ? cancel_and_fail(w, err) : 0;
 }
 
 static int wait_for_backup(struct cli *c, struct json_object *plan, int64_t begin_ms,
@@ -173,7 +160,7 @@ static int wait_for_backup(struct cli *c, struct json_object *plan, int64_t begi
     struct err err = ERR_INIT;
     int rc;
 
-    (void)sigaction(SIGINT, &(struct sigaction){.sa_handler = note_interrupt}, NULL);
+    client_catch_signal(SIGINT);
     while ((rc = poll_backup(&w, begin_ms, result, &err)) == 0 && *result == NULL) {
         client_pause(c, POLL_MS);
     }

@@ -15,7 +15,5 @@ int cluster_backup_cancel(struct cli *c);
 int cluster_backup_list(struct cli *c);
 /* Prints the member "backup" of `vm show`, which may be NULL. */
 void cluster_backup_print_status(struct json_object *backup);
-/* Whether Ctrl-C has cancelled a backup. */
-bool cluster_backup_was_interrupted(void);
 
 #endif

@@ -8,6 +8,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "common/json.h"
 
@@ -90,6 +91,19 @@ static inline size_t list_length(struct json_object *list)
 static inline const char *text_at(struct json_object *list, size_t i)
 {
     return json_object_get_string(json_object_array_get_idx(list, i));
+}
+
+/* Whether one of the list's elements is this text. */
+static inline bool list_has(struct json_object *list, const char *text)
+{
+    for (size_t i = 0; i < list_length(list); i++) {
+        const char *one = text_at(list, i);
+
+        if (one != NULL && strcmp(one, text) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 #endif

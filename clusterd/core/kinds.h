@@ -36,12 +36,14 @@ struct op_row {
     unsigned since; /* the feature level that it needs; 0: any */
     uint32_t tries; /* it fails after so many failed tries (L2); 0: nothing but its own next step ends it */
     bool moves;     /* its VM leaves its node with its memory, and has its place at the other one meanwhile */
+    bool starts;    /* it starts its VM on the node `to`, where capacity is reserved meanwhile */
+    bool restarts;  /* it shuts its VM down, and starts it again */
     const struct op_driver *driver; /* what it does: op/op.h */
 };
 
 /* X(kind, number, driver, row) */
 #define OP_LIST(X)                                                                                           \
-    X(OP_START, 1, op_start, .word = "start", .subject = OF_VM)                                              \
+    X(OP_START, 1, op_start, .word = "start", .subject = OF_VM, .starts = true)                              \
     X(OP_STOP, 2, op_stop, .word = "stop", .subject = OF_VM, .tries = 2)                                     \
     X(OP_SAVE, 3, op_save, .word = "save", .subject = OF_VM, .tries = 1)                                     \
     X(OP_RESET, 4, op_reset, .word = "reset", .subject = OF_VM, .tries = 1)                                  \
@@ -68,7 +70,7 @@ struct op_row {
     X(OP_TOGETHER, 21, op_together, .word = "move-together", .since = 6, .tries = 3)                         \
     /* a VM is shut down, and started on another node */                                                     \
     X(OP_RESTART, 22, op_restart, .word = "restart", .subject = OF_VM, .since = 7, .tries = 1,               \
-      .moves = true)                                                                                         \
+      .moves = true, .restarts = true)                                                                       \
     /* N7: a sleeping node is powered on; its tries are 15 s apart */                                        \
     X(OP_WAKE, 23, op_wake, .word = "wake", .subject = OF_NODE, .since = 7, .tries = 60)                     \
     /* N8: core/rolling/rolling.h; its node is the host that is being updated, or 0 */                       \
@@ -81,7 +83,8 @@ struct op_row {
     X(OP_CREATE, 27, op_create, .word = "create", .since = 9)                                                \
     /* D17: op/replace.h; its parent is the creation */                                                      \
     X(OP_REPLACE, 28, op_replace, .word = "replace", .subject = OF_VM, .since = 9)                           \
-    X(OP_REBOOT, 29, op_reboot, .word = "reboot", .subject = OF_VM, .since = 9, .tries = 1)
+    X(OP_REBOOT, 29, op_reboot, .word = "reboot", .subject = OF_VM, .since = 9, .tries = 1, .starts = true,  \
+      .restarts = true)
 
 enum op_kind {
     OP_NONE = 0,

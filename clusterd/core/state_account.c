@@ -59,7 +59,7 @@ static node_set reserves_on(const struct vm *vm, const struct op *o)
     node_set set = vm_claim_set(vm);
 
     if (o != NULL && o->to != 0 && o->state < OPS_DONE &&
-        (op_row(o->kind)->moves || o->kind == OP_START || o->kind == OP_REBOOT)) {
+        (op_row(o->kind)->moves || op_row(o->kind)->starts)) {
         set |= NODE_BIT(o->to);
     }
     if (o != NULL && o->kind == OP_STORAGE && (o->phase & FIRMWARE_SAVED) != 0) {

@@ -23,10 +23,25 @@
 
 static int handle_vm_list(struct call *c, struct json_object **result)
 {
-    struct json_object *list = view_vms(&c->view);
+    const struct state *s = c->view.s;
+    const char *name = arg_text(c, "node");
+    const struct node *node = name != NULL ? state_node_by_name(s, name) : NULL;
+    struct json_object *list;
 
-    for (unsigned i = 0; i < c->view.s->vms; i++) {
-        view_put_vm_details(&c->view, c->view.s->vm[i], json_object_array_get_idx(list, i));
+    if (name != NULL && node == NULL) {
+        return refuse_unknown_node(c, name);
+    }
+    list = json_object_new_array();
+    for (unsigned i = 0; i < s->vms; i++) {
+        uint32_t where = vm_where(s, s->vm[i]);
+        struct json_object *vm;
+
+        if (node != NULL && node->id != (where != 0 ? where : s->vm[i]->owner)) {
+            continue;
+        }
+        vm = view_vm(&c->view, s->vm[i], false);
+        view_put_vm_details(&c->view, s->vm[i], vm);
+        append_json(list, vm);
     }
     *result = answer_wrap("vms", list);
     return 0;

@@ -36,8 +36,7 @@ static void op_failed_try(const struct state *s, struct vm *vm, struct op *o, co
         o->tries++;
         o->tried |= NODE_BIT(j->kind == JOB_MIGRATE ? j->to : j->node);
         /* L2: where it has failed no place is kept for it; two such VMs would bar each other's. */
-        o->to =
-            s->level >= 2 && (o->kind == OP_START || o->kind == OP_REBOOT) && o->to == j->node ? 0 : o->to;
+        o->to = s->level >= 2 && op_row(o->kind)->starts && o->to == j->node ? 0 : o->to;
         if (j->kind != JOB_ASK && (o->error[0] == '\0' || j->kind != JOB_STOP || o->kind == OP_STOP)) {
             text_copy(o->error, sizeof o->error, why); /* clearing up after a failure is not its reason */
         }

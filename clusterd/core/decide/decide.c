@@ -429,8 +429,8 @@ static bool is_starting(const struct state *s, const struct vm *vm)
     const struct op *o = vm->queued == 0 && vm->op != 0 ? state_op(s, vm->op) : NULL;
 
     return vm->queued != 0 ||
-           (o != NULL &&
-            (o->kind == OP_START || ((op_row(o->kind)->moves || o->kind == OP_REBOOT) && vm->claims == 0)));
+           (o != NULL && (o->kind == OP_START ||
+                          ((op_row(o->kind)->moves || op_row(o->kind)->restarts) && vm->claims == 0)));
 }
 
 static void look_at_starting(struct decide *d, struct vm *const *vm, unsigned n, int priority)

@@ -10,7 +10,7 @@ static enum cancel_effect cancel_effect_on_stop_job(const struct op *o, const st
     if ((j->flags & EVF_FORCE) != 0) {
         return CANCEL_AWAITS_STEP;
     }
-    if (o == NULL || o->kind == OP_RESTART || o->kind == OP_REBOOT) {
+    if (o == NULL || op_row(o->kind)->restarts) {
         return CANCEL_AWAITS_SHUTDOWN;
     }
     return o->parent == 0 && !o->recovery ? CANCEL_INTERRUPTS : CANCEL_AWAITS_SHUTDOWN;

@@ -374,7 +374,7 @@ int last_copy_reject_if_held_by_vm(struct apply *a, const struct vm *vm)
 static bool op_terminates_qemu_without_force(const struct op *o)
 {
     return o->kind == OP_STOP ? (o->flags & EVF_FORCE) == 0 || op_is_automatic(o)
-                              : o->kind == OP_SAVE || o->kind == OP_REBOOT || op_row(o->kind)->moves;
+                              : o->kind == OP_SAVE || op_row(o->kind)->restarts || op_row(o->kind)->moves;
 }
 
 bool images_job_could_destroy_last_copy(const struct state *s, const struct vm *vm, enum job_kind kind,

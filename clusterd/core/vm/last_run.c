@@ -266,7 +266,7 @@ void last_run_record_job_result(const struct apply *a, struct vm *vm, const stru
 bool last_run_stays_current(const struct state *s, const struct vm *vm)
 {
     const struct op *o = state_op(s, vm->op);
-    bool is_requested = o != NULL && (o->kind == OP_REBOOT || (o->kind == OP_START && !op_is_automatic(o)));
+    bool is_requested = o != NULL && op_row(o->kind)->starts && !op_is_automatic(o);
 
     if (vm->wanted != WANT_RUNNING || is_requested) {
         return false;
