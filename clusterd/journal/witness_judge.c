@@ -83,6 +83,19 @@ static bool witness_has_vote(const struct journal *j)
     return m != NULL && m->votes > 0;
 }
 
+/* If no voter is left, an operator can force quorum, but only on a node that has the newest entries (A16). */
+static bool no_voter_is_in_view(const struct journal *j)
+{
+    for (size_t i = 0; i < j->members.n; i++) {
+        const struct journal_member *m = &j->members.v[i];
+
+        if (m->votes > 0 && (m->node == j->config.node || journal_in_view(j, m->node))) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Loading a journal copy from the witness is allowed only if there is no coordinator to send the missing
  * entries. It is also forbidden after a vote for another candidate, because that vote relied on this
  * node's current log (A3). */
@@ -107,8 +120,8 @@ static bool has_requested_vote(struct journal *j)
 static void start_loading_newer_copy_if_allowed(struct journal *j, bool has_newer_copy)
 {
     struct jwitness *w = &j->wit;
-    bool loads = has_newer_copy && j->role == JOURNAL_SEARCH && witness_has_vote(j) &&
-                 !headers_show_other_coordinator(j, false);
+    bool loads = has_newer_copy && j->role == JOURNAL_SEARCH &&
+                 (witness_has_vote(j) || no_voter_is_in_view(j)) && !headers_show_other_coordinator(j, false);
 
     if (loads && !wit_may_load_copy(j)) {
         w->kept_ms = w->kept_ms != 0 ? w->kept_ms : j->now_ms;

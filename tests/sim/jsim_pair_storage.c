@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "journal/internal.h"
+
 #define NOTICE_MS 3000  /* for connected nodes to notice a fault of a fast disk, and to repair it */
 #define VERIFY_MS 75000 /* for a node to read its copy back */
 #define BOOT_MS   3000  /* for a node that boots alone to open its term */
@@ -269,6 +271,38 @@ static void large_state(struct node *lead)
     pair_check_forecast(lead);
 }
 
+/* ---- without a vote ---- */
+
+/* A node leaves during an outage of the witness, so the coordinator gets the only vote. The witness returns,
+ * and then the coordinator is lost for good. */
+static void only_voter_lost(struct node *lead)
+{
+    struct node *other = pair_other(lead);
+    struct journal_event force = {.type = JOURNAL_EV_FORCE, .force = {.given = &lead->id, .n = 1}};
+    uint64_t committed;
+
+    lead->witness_lost_until = other->witness_lost_until = sim.now + 20000;
+    pair_run(15000);
+    for (unsigned i = 0; i < 50 && jvoters_votes(journal_members(lead->j)) > 1; i++) {
+        node_step(lead, &(struct journal_event){.type = JOURNAL_EV_MEMBER_LEAVES, .member = {other->id}});
+        pair_run(100);
+    }
+    expect(jvoters_votes(journal_members(lead->j)) == 1, "the coordinator has the only vote");
+    pair_run(500);
+    pair_crash(other, 0);
+    pair_work(30, 100, 500);
+    pair_run(NOTICE_MS);
+    committed = sim.truth.n;
+    pair_crash(lead, 0);
+    lead->gone = true;
+    pair_boot(other);
+    pair_run(2 * BOOT_MS);
+    expect(node_step(other, &force) == 0, "the operator can force quorum");
+    pair_run(BOOT_MS);
+    expect(pair_leads(other) && sim.truth.n > committed && sim.stats.lost_committed == 0,
+           "the forced cluster has all entries");
+}
+
 /* ---- running them ---- */
 
 static const struct {
@@ -288,6 +322,7 @@ static const struct {
     {"damaged-copy", damaged_copy, false},
     {"damaged-headers", damaged_headers, false},
     {"damaged-spare-headers", damaged_spare_headers, false},
+    {"only-voter-lost", only_voter_lost, true},
     {"long-log", long_log, true},
     {"many-batches", many_batches, true},
     {"large-state", large_state, true},
