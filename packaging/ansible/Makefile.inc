@@ -16,6 +16,7 @@ dist_ansibleinventory_DATA = packaging/ansible/plugins/inventory/clusterd.py
 ansiblemoduleutilsdir = $(ansibledir)/plugins/module_utils
 dist_ansiblemoduleutils_DATA = \
 	packaging/ansible/plugins/module_utils/clusterctl.py \
+	packaging/ansible/plugins/module_utils/devices.py \
 	packaging/ansible/plugins/module_utils/values.py
 
 ansiblemodulesdir = $(ansibledir)/plugins/modules

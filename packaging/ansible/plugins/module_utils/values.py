@@ -21,13 +21,17 @@ SIZE_BYTES = {"b": 1, "bytes": 1, **{
 MIB = 1 << 20
 
 
-def size_mib(text: str) -> int:
+def size_bytes(text: str) -> int:
     """Converts a size such as 4G. A number without a unit is in MiB."""
     match = re.fullmatch(QUANTITY, text)
     unit = (match[2].lower() or ("m" if match[1].isdigit() else "")) if match else ""
     if match is None or unit not in SIZE_BYTES:
-        raise Failure(f"'{text}' is not a valid memory size; use a size such as 4G")
-    return math.ceil(Fraction(match[1]) * SIZE_BYTES[unit] / MIB)
+        raise Failure(f"'{text}' is not a valid size; use a size such as 4G")
+    return math.ceil(Fraction(match[1]) * SIZE_BYTES[unit])
+
+
+def size_mib(text: str) -> int:
+    return -(-size_bytes(text) // MIB)
 
 
 def duration_ms(text: str) -> str:

@@ -6,6 +6,7 @@ import os
 from xml.etree import ElementTree
 
 from ..module_utils.clusterctl import Failure, Json, Task, options
+from ..module_utils.devices import device_changes
 from ..module_utils.values import MIB, setting_text, size_mib
 
 DOCUMENTATION = r"""
@@ -13,7 +14,8 @@ module: vm
 short_description: Create, change, start, stop, migrate or remove a VM
 description:
   - A missing VM is created from I(image), I(template), I(iso) or I(xml).
-  - For an existing VM, only I(state), I(node), I(memory), I(cpus) and I(settings) are changed.
+  - For an existing VM, only I(state), I(node), I(memory), I(cpus), I(settings), I(boot_order), I(disk_limits) and
+    I(links) are changed.
     A different I(network), I(storage), I(disk) or I(firmware) gives a warning.
   - The module never confirms a risk for you. For example, a start from a disk that may be outdated fails.
 options:
@@ -42,6 +44,18 @@ options:
   settings:
     description: The keys of C(clusterctl vm set --help), such as C(priority), C(tags) or C(notes).
       Other settings stay as they are.
+    type: dict
+    default: {}
+  boot_order:
+    description: The boot devices, each a disk such as C(vda), or an interface's MAC address or network.
+    type: list
+    elements: str
+  disk_limits:
+    description: For each disk, its C(bandwidth) per second and its C(iops). 0 removes a limit.
+    type: dict
+    default: {}
+  links:
+    description: For each interface, named by its MAC address or network, C(up) or C(down).
     type: dict
     default: {}
   image:
@@ -113,6 +127,7 @@ EXAMPLES = r"""
     memory: 4G
     ssh_keys: ["{{ lookup('ansible.builtin.file', '~/.ssh/id_ed25519.pub') }}"]
     settings: {priority: high, stop_timeout_ms: 5m, tags: [web, prod]}
+    disk_limits: {vda: {bandwidth: 100M, iops: 2000}}
 
 - name: Add a VM from domain XML, on node2
   clusterd.cluster.vm:
@@ -144,6 +159,9 @@ ARGUMENTS = {
     "memory": {"type": "str"},
     "cpus": {"type": "int"},
     "settings": {"type": "dict", "default": {}},
+    "boot_order": {"type": "list", "elements": "str"},
+    "disk_limits": {"type": "dict", "default": {}},
+    "links": {"type": "dict", "default": {}},
     "image": {"type": "path"},
     "template": {"type": "str"},
     "linked": {"type": "bool", "default": False},
@@ -240,6 +258,10 @@ def update(task: Task, vm: Json, wanted: dict[str, str]) -> tuple[Json, Json]:
     if pairs:
         task.preview("vm", "set", name, *pairs)
         task.change("vm", "set", name, *pairs)
+    for change in device_changes(task.params, ElementTree.fromstring(vm.get("next_xml") or vm["xml"])):
+        task.preview(*change.command)
+        task.change(*change.command)
+        current[change.key], after[change.key] = change.before, change.after
     if node not in (None, location(vm)):
         after["node"] = node
         if not starts or vm["node"] is not None:
