@@ -249,6 +249,9 @@ static int read_blocks(struct scan *s, uint64_t at, uint32_t len, struct err *e)
     bool has_failed = disk_read(s->disk, at, s->data, len, NULL) != RC_OK;
     int rc = report_progress(s, at, e);
 
+    if (!has_failed && len == sizeof s->data) {
+        disk_read_ahead(s->disk, at + len, len);
+    }
     for (uint32_t done = 0; done < len && rc == RC_OK; done += DELTA_BLOCK) {
         rc = check_block(s, at + done, s->data + done, has_failed, e);
     }

@@ -33,6 +33,12 @@ struct disk {
     uint64_t cached; /* bytes written since writeback was last started */
     int64_t cookie;  /* of the unfinished disk_begin_write(), or 0 */
     uint8_t *behind; /* its data; BEHIND_MAX bytes */
+    struct {
+        int64_t cookie; /* of the unfinished disk_read_ahead(), or 0 */
+        uint64_t offset;
+        uint32_t len;
+        uint8_t *data; /* DISK_AHEAD_MAX bytes */
+    } ahead;
     /* the last extent that qemu-nbd reported */
     uint64_t from, to;
     bool zero;
@@ -207,8 +213,36 @@ int disk_write_zeros(struct disk *d, uint64_t offset, uint64_t len, struct err *
     return RC_OK;
 }
 
+void disk_read_ahead(struct disk *d, uint64_t offset, uint32_t len)
+{
+    int64_t cookie;
+
+    if (d->write || d->ahead.cookie != 0 || len > DISK_AHEAD_MAX || offset + len > d->size ||
+        (d->ahead.data == NULL && (d->ahead.data = malloc(DISK_AHEAD_MAX)) == NULL)) {
+        return;
+    }
+    cookie = nbd_aio_pread(d->nbd, d->ahead.data, len, offset, NBD_NULL_COMPLETION, 0);
+    d->ahead.cookie = cookie > 0 ? cookie : 0;
+    d->ahead.offset = offset;
+    d->ahead.len = len;
+}
+
+/* Ends the read ahead. Returns true if it has delivered this range. */
+static bool has_read_ahead(struct disk *d, uint64_t offset, uint32_t len)
+{
+    int64_t cookie = d->ahead.cookie;
+
+    d->ahead.cookie = 0;
+    return cookie != 0 && disk_await_command(d->nbd, cookie) == 0 && d->ahead.offset == offset &&
+           len <= d->ahead.len;
+}
+
 int disk_read(struct disk *d, uint64_t offset, void *data, uint32_t len, struct err *e)
 {
+    if (has_read_ahead(d, offset, len)) {
+        memcpy(data, d->ahead.data, len);
+        return RC_OK;
+    }
     return nbd_pread(d->nbd, data, len, offset, 0) == 0 ? RC_OK : fail_nbd(d, "read", e);
 }
 
@@ -307,6 +341,7 @@ int disk_close(struct disk *d, struct err *e)
         nbd_close(d->nbd);
     }
     free(d->behind);
+    free(d->ahead.data);
     free(d->path);
     free(d);
     return rc;

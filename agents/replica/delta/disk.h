@@ -24,6 +24,9 @@ int disk_write(struct disk *d, uint64_t offset, const void *data, uint32_t len, 
 int disk_begin_write(struct disk *d, uint64_t offset, const void *data, uint32_t len, struct err *e);
 int disk_write_zeros(struct disk *d, uint64_t offset, uint64_t len, struct err *e);
 int disk_read(struct disk *d, uint64_t offset, void *data, uint32_t len, struct err *e);
+#define DISK_AHEAD_MAX (2u << 20)
+/* Begins to read the range that the next disk_read() will probably ask for. Only for a read-only disk. */
+void disk_read_ahead(struct disk *d, uint64_t offset, uint32_t len);
 uint64_t disk_size(const struct disk *d);
 /* Gets the length of the extent at `offset`. *reads_as_zeros is true if the extent reads as zeros. */
 int disk_query_extent(struct disk *d, uint64_t offset, uint64_t *len, bool *reads_as_zeros, struct err *e);
