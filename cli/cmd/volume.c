@@ -82,6 +82,7 @@ static void print_volume(struct json_object *v)
     }
     printf("  image locks  %s\n",
            out_length(out_get(v, "nodes")) < 2 ? "not tested: the volume is online on fewer than two nodes"
+           : out_bool(v, "locks_on_demand")    ? "tested between two nodes before their first migration"
            : out_bool(v, "locks_proven")
                ? "verified between the nodes"
                : "not verified between the nodes, so only fencing prevents two nodes from writing to one "

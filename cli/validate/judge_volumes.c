@@ -272,7 +272,7 @@ static bool check_cross_node_file_locks(const struct inspection *in, const char 
     struct json_object *volume = find_volume_status(in, path);
 
     if (out_is_null(volume, "locks_proven") || out_length(out_get(volume, "nodes")) < 2 ||
-        out_bool(volume, "locks_proven")) {
+        out_bool(volume, "locks_proven") || out_bool(volume, "locks_on_demand")) {
         return true;
     }
     findings_add(

@@ -191,6 +191,7 @@ libcore_a_SOURCES = \
 	clusterd/core/vm/template.c clusterd/core/vm/template.h \
 	clusterd/core/volume/default_volume.c clusterd/core/volume/default_volume.h \
 	clusterd/core/volume/host_storage.c clusterd/core/volume/host_storage.h \
+	clusterd/core/volume/lock_test.c clusterd/core/volume/lock_test.h \
 	clusterd/core/volume/lost_path.h \
 	clusterd/core/volume/lost_path_apply.c \
 	clusterd/core/volume/lost_path_decide.c \

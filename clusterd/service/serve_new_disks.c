@@ -145,7 +145,7 @@ static const struct volume *choose_home_volume(struct call *c, const struct volu
                       "verified (D6)",
                       lvm_lock_volume(c->view.s, v)->name);
         err_hint(c->err,
-                 "locks are verified automatically, but never on GlusterFS or with over 16 nodes; to check: "
+                 "locks are verified automatically, but never on GlusterFS; to check: "
                  "clusterctl volume show %s",
                  lvm_lock_volume(c->view.s, v)->name);
         return NULL;

@@ -8,6 +8,7 @@
 #include "service/view_load.h"
 #include "core/volume/volume_identity.h"
 #include "core/vm/template.h"
+#include "core/volume/lock_test.h"
 
 #include <string.h>
 
@@ -356,6 +357,9 @@ struct json_object *view_volume(const struct view *v, const struct volume *vol, 
         view_put_text(o, "owner_cluster", vol->id.owner);
         view_put_int(o, "nonce", vol->id.current);
         view_put_bool(o, "locks_proven", volume_locks_verified(vol, online));
+        if (lock_test_is_on_demand(v->s, vol) && vol->unproven == 0) {
+            view_put_bool(o, "locks_on_demand", true);
+        }
         if (!volume_has_files(vol)) {
             view_put_bool(o, "disk_locks_proven", view_disk_locks_proven(v->s, online));
         }

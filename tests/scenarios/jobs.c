@@ -89,7 +89,7 @@ static void end_job(struct rig *r, const struct job *j, uint64_t code, enum obs_
         event_put(&e, strcmp(extra, "io-error") == 0 ? "conflict" : extra,
                   strcmp(extra, "begun") == 0 || strcmp(extra, "switched") == 0 ? "no" : extra);
     }
-    if (code == 0 && (j->kind == JOB_LOCK_HOLD || j->kind == JOB_LOCK_TRY)) {
+    if (code == 0 && r->pairs == 0 && (j->kind == JOB_LOCK_HOLD || j->kind == JOB_LOCK_TRY)) {
         event_put(&e, "lock",
                   j->kind == JOB_LOCK_HOLD ? "held"
                   : j->flags & EVF_HELD    ? "refused"

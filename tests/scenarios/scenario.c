@@ -397,8 +397,8 @@ static void play_line(struct rig *r, char *text)
     r->quiet = false;
 }
 
-/* "three", "five": so many nodes, a volume, a fence device each, all online. */
-static void prelude(struct rig *r, unsigned nodes)
+/* "three", "five", "seventeen": so many nodes, a volume, a fence device each, all online. */
+static void prelude(struct rig *r, unsigned nodes, const char *count)
 {
     static const char *const lines[] = {"up @",
                                         "inventory @",
@@ -413,15 +413,17 @@ static void prelude(struct rig *r, unsigned nodes)
     play_line(r, text);
     for (unsigned i = 0; i < sizeof lines / sizeof lines[0]; i++) {
         for (unsigned id = 1; id <= (strchr(lines[i], '@') != NULL ? nodes : 1); id++) {
-            snprintf(text, sizeof text, "quietly %s", lines[i]);
-            for (char *at = strchr(text, '@'); at != NULL; at = strchr(text, '@')) {
-                *at = (char)('0' + id);
+            size_t used = (size_t)snprintf(text, sizeof text, "quietly ");
+
+            for (const char *at = lines[i]; *at != '\0'; at++) {
+                used += (size_t)(*at == '@' ? snprintf(text + used, sizeof text - used, "%u", id)
+                                            : snprintf(text + used, sizeof text - used, "%c", *at));
             }
             play_line(r, text);
         }
     }
     r->index = 99; /* a story's numbers do not depend on what was before it */
-    printf("--- %s nodes, one volume, a fence device each\n", nodes == 3 ? "three" : "five");
+    printf("--- %s nodes, one volume, a fence device each\n", count);
 }
 
 int main(int argc, char **argv)
@@ -453,7 +455,9 @@ int main(int argc, char **argv)
         }
         printf("> %s\n", text);
         if (strcmp(text, "three") == 0 || strcmp(text, "five") == 0) {
-            prelude(&r, strcmp(text, "three") == 0 ? 3 : 5);
+            prelude(&r, strcmp(text, "three") == 0 ? 3 : 5, text);
+        } else if (strcmp(text, "seventeen") == 0) {
+            prelude(&r, 17, text);
         } else {
             play_line(&r, text);
         }

@@ -22,6 +22,7 @@
 #include "core/volume/host_storage.h"
 #include "core/volume/volume_identity.h"
 #include "core/vm/last_run.h"
+#include "core/volume/lock_test.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -334,6 +335,16 @@ static const enum reach reaches[EV_COUNT] = {
     [EV_NODE_OFFERS] = REACH_CLUSTER,
 };
 
+/* A large cluster runs thousands of lock tests. They matter only to VMs with a migration, which every round
+ * of decisions looks at anyway. */
+static bool is_lock_test_of_large_volume(const struct state *s, uint64_t kind, const char *volume)
+{
+    const struct volume *v = kind == JOB_LOCK_HOLD || kind == JOB_LOCK_TRY ? state_volume(s, volume) : NULL;
+
+    return v != NULL && lock_test_is_large(v) && !v->removing &&
+           s->level >= 7; /* see state_touch_cluster() */
+}
+
 static void touch_subjects(struct apply *a)
 {
     const struct event *e = a->e;
@@ -354,6 +365,10 @@ static void touch_subjects(struct apply *a)
     } else if (reach == REACH_CLUSTER ||
                (e->kind == EV_DEADLINE && (e->num == DL_BOOT || e->num == DL_ORDER))) {
         state_touch_cluster(a->s);
+    } else if ((e->kind == EV_JOB && is_lock_test_of_large_volume(a->s, e->num, e->subject)) ||
+               (e->kind == EV_JOB_RESULT && j != NULL &&
+                is_lock_test_of_large_volume(a->s, j->kind, j->subject))) {
+        a->s->look_nodes = true;
     } else if (!named) {
         state_touch(a->s, NULL);
     }

@@ -6,6 +6,7 @@
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
 #include "core/volume/volume_identity.h"
+#include "core/volume/lock_test.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -138,36 +139,6 @@ int apply_volume_seen(struct apply *a)
 
 /* ---- what came of its jobs ---- */
 
-/*
- * C5: while one node held the lock, another was refused; released, it got it. What only one of the two showed
- * proves nothing: a file system that refuses always, or never.
- */
-static void result_lock(struct apply *a, struct volume *v, const struct job *j)
-{
-    const char *lock = event_get(a->e, "lock");
-    node_set bit = NODE_BIT(j->node);
-    bool good = a->e->num == 0 && lock != NULL;
-
-    v->busy &= ~bit;
-    if (j->kind == JOB_LOCK_HOLD) {
-        v->holding = false;
-        if (!good || strcmp(lock, "held") != 0) {
-            v->unproven |= bit;
-            v->prover = 0;
-        }
-    } else if (j->to != v->prover || !good ||
-               strcmp(lock, (j->flags & EVF_HELD) != 0 ? "refused" : "granted") != 0) {
-        v->unproven |= j->to == v->prover ? bit : 0;
-    } else if ((j->flags & EVF_HELD) != 0) {
-        v->refused |= bit;
-    } else {
-        v->granted |= bit;
-        if ((v->refused & bit) != 0) {
-            v->proven[v->prover] |= bit;
-        }
-    }
-}
-
 static bool is_lock(enum job_kind kind)
 {
     return kind == JOB_LOCK_HOLD || kind == JOB_LOCK_TRY;
@@ -235,7 +206,7 @@ void volume_result(struct apply *a, const struct job *j)
     struct volume *v = state_volume(a->s, j->subject);
 
     if (v != NULL && is_lock(j->kind)) {
-        result_lock(a, v, j);
+        lock_test_apply_result(a, v, j);
     } else if (v != NULL) {
         bool first = volume_is_new(a->s, v);
 

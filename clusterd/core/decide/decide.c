@@ -10,6 +10,7 @@
 #include "core/rolling/rolling.h"
 #include "core/site/site.h"
 #include "core/vm/last_run.h"
+#include "core/volume/lock_test.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -418,7 +419,7 @@ static void look_at_nodes(struct decide *d)
     }
     for (unsigned i = 0; i < d->s->volumes; i++) {
         decide_volume(d, d->s->volume[i]);
-        decide_locks(d, d->s->volume[i]);
+        lock_test_decide(d, d->s->volume[i]);
     }
 }
 

@@ -10,9 +10,8 @@
 #include "core/placement/placement.h"
 #include "core/state_edit.h"
 
-#define PROOF_NODES_MAX 16 /* image locks are proven between at most this many nodes (C5) */
-#define NODES_LOST_MAX  2  /* nodes that a VM may take down with it, before it is left to an operator */
-#define DRAIN_TRIES     3  /* failed tries after which a drain names the VM as blocked */
+#define NODES_LOST_MAX 2 /* nodes that a VM may take down with it, before it is left to an operator */
+#define DRAIN_TRIES    3 /* failed tries after which a drain names the VM as blocked */
 /* Looks in a row that told nothing of a VM (they take seconds, then a minute each) … */
 #define UNCLEAR_LOOKS_STOP 3  /* … after which it is stopped, or let go, without that word */
 #define UNCLEAR_LOOKS_MAX  10 /* … after which nothing waits for it */
@@ -161,11 +160,8 @@ bool vm_comes_back(const struct vm *vm);
 /* The next step of a VM's operation. Its claims are clear. */
 void decide_vm_op(struct decide *d, const struct vm *vm, const struct op *o);
 
-/* decide/volume.c: where it is to be mounted; the next step of the proof that its image locks hold. */
+/* decide/volume.c: where it is to be mounted. */
 void decide_volume(struct decide *d, const struct volume *v);
-void decide_locks(struct decide *d, const struct volume *v);
-/* The nodes of a volume between which image locks are, or are still to be, proven (C5). */
-node_set volume_provable(const struct decide *d, const struct volume *v);
 
 /* decide/node.c: is it lost, or off? */
 void decide_node(struct decide *d, const struct node *n);

@@ -122,7 +122,7 @@ static void describe_job(const struct state *s, const struct event *e, char *out
                     : kind == JOB_KEY      ? "register the disk reservation key of"
                                            : "query the status of",
                     node_name(s, e->to), e->subject, node_name(s, e->node));
-    } else if (kind == JOB_LOCK_TRY) {
+    } else if (kind == JOB_LOCK_TRY || (kind == JOB_LOCK_HOLD && e->to != 0)) {
         text_format(out, size, "%s '%s' on node '%s' against node '%s'", job_verb_phrase(kind), e->subject,
                     node_name(s, e->node), node_name(s, e->to));
     } else if (e->to != 0 && kind != JOB_RELEASE_LOCKS) {

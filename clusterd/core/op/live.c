@@ -6,24 +6,9 @@
 #include "core/volume/lost_path.h"
 #include "core/network/network.h"
 #include "core/op/op.h"
+#include "core/volume/lock_test.h"
 
 #include <string.h>
-
-/* Whether the cluster has yet to finish testing that disk image locks on the VM's volumes work between
- * nodes x and y. */
-static bool image_lock_test_is_pending(const struct decide *d, const struct vm *vm, uint32_t x, uint32_t y)
-{
-    node_set both = NODE_BIT(x) | NODE_BIT(y);
-
-    for (unsigned i = 0; i < vm->disks; i++) {
-        const struct volume *v = vm_volume(d->s, vm->disk[i]);
-
-        if (v == NULL || (volume_provable(d, v) & both) != both) {
-            return false;
-        }
-    }
-    return vm->disks > 0 && vm->shared == 0 && !vm_locks_proven(d->s, vm, x, y);
-}
 
 /*
  * Handles a VM whose node has lost its volume (D8). A paused VM would hang if it were resumed there, so it
@@ -98,9 +83,7 @@ static void emit_live_migration(struct decide *d, const struct vm *vm, const str
     if (to == 0) {
         return;
     }
-    if (direct && image_lock_test_is_pending(d, vm, from, to)) {
-        decide_note(d, "still testing whether disk image locks work between nodes '%s' and '%s' (C5)",
-                    decide_node_name(d, from), decide_node_name(d, to));
+    if (direct && lock_test_delays_migration(d, vm, from, to)) {
         return;
     }
     /* Unless disk image locks are known to work between the two nodes, the VM arrives paused. That applies

@@ -5,6 +5,7 @@
 #include "core/exclusive/exclusive_move.h"
 #include "core/guest/guest.h"
 #include "core/op/op.h"
+#include "core/volume/lock_test.h"
 
 static int check_quick_migration_allowed(struct apply *a, const struct vm *vm)
 {
@@ -42,6 +43,10 @@ static bool target_might_read_stale_data(const struct state *s, const struct vm 
     return s->opt.quick_method != QUICK_WARM && !vm_locks_proven(s, vm, vm->claim[0].node, to);
 }
 
+static const char locks_unverified[] =
+    "disk image locks are not known to work between the two nodes, so the target node might read outdated "
+    "disk data";
+
 /* Returns why the target cannot load the memory while it is being saved, or NULL if it can. */
 static const char *why_target_must_wait(const struct decide *d, const struct vm *vm, uint32_t to)
 {
@@ -49,12 +54,10 @@ static const char *why_target_must_wait(const struct decide *d, const struct vm 
            : vm_exclusive(d->s, vm) != NULL  ? "only one node at a time can mount the VM's volume"
            : vm->claim[0].obs != OBS_RUNNING ? "the VM was already paused"
            /* Such a VM's writes might stay in the host's page cache, unseen by the target (C4). */
-           : vm_stuck_live(vm) != NULL   ? vm_stuck_live(vm)
-           : vm_device(d->s, vm) != NULL ? "the VM has a block device or network disk"
-           : target_might_read_stale_data(d->s, vm, to)
-               ? "disk image locks are not known to work between the two nodes, so "
-                 "the target node might read outdated disk data"
-               : NULL;
+           : vm_stuck_live(vm) != NULL                  ? vm_stuck_live(vm)
+           : vm_device(d->s, vm) != NULL                ? "the VM has a block device or network disk"
+           : target_might_read_stale_data(d->s, vm, to) ? locks_unverified
+                                                        : NULL;
 }
 
 bool quick_can_save_while_running(const struct decide *d, const struct vm *vm)
@@ -62,11 +65,20 @@ bool quick_can_save_while_running(const struct decide *d, const struct vm *vm)
     node_set to = vm->claims == 1 && !warm_save_disabled(d->s) ? d->open & ~NODE_BIT(vm->claim[0].node) : 0;
 
     for (; to != 0; to &= to - 1) {
-        if (why_target_must_wait(d, vm, (uint32_t)__builtin_ctzll(to) + 1) == NULL) {
+        const char *why = why_target_must_wait(d, vm, node_set_first(to));
+
+        if (why == NULL || (why == locks_unverified && lock_test_is_expected_to_pass(d->s, vm))) {
             return true;
         }
     }
     return false;
+}
+
+/* A small cluster has usually tested its locks long before. A large one may do so only now. */
+static bool waits_for_lock_test(struct decide *d, const struct vm *vm, uint32_t to)
+{
+    return lock_test_is_expected_to_pass(d->s, vm) && why_target_must_wait(d, vm, to) == locks_unverified &&
+           lock_test_delays_migration(d, vm, vm->claim[0].node, to);
 }
 
 /* Schedules the save. Where possible, the target node gets a claim and reads the save file while it is
@@ -143,7 +155,7 @@ static void decide_quick_migration_step(struct decide *d, const struct vm *vm, c
     }
     to = vm_exclusive(d->s, vm) != NULL ? exclusive_quick_migration_target(d, vm, o, why)
                                         : choose_migration_target(d, vm, o, c->node, why);
-    if (to != 0) {
+    if (to != 0 && !waits_for_lock_test(d, vm, to)) {
         emit_save_job(d, vm, to, why);
     }
 }
