@@ -64,7 +64,6 @@ static int handle_vm_show(struct call *c, struct json_object **result)
         return refuse_unknown(c, "VM", arg_text(c, "vm"));
     }
     *result = view_vm(&c->view, vm, true);
-    view_put_vm_details(&c->view, vm, *result);
     put_json(*result, "why", arg_flag(c, "brief") ? NULL : vm_state_explanation_json(&c->view, vm));
     if (arg_flag(c, "xml")) {
         put_text(*result, "xml", vm->xml);
@@ -72,6 +71,7 @@ static int handle_vm_show(struct call *c, struct json_object **result)
             put_text(*result, "next_xml", vm->next->xml);
         }
     }
+    view_put_vm_details(&c->view, vm, *result); /* the schema has them last */
     return 0;
 }
 
