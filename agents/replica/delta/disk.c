@@ -337,6 +337,7 @@ int disk_close(struct disk *d, struct err *e)
         (void)close(d->file);
     }
     if (d->nbd != NULL) {
+        (void)has_read_ahead(d, 0, 0); /* qemu-nbd would complain that nobody reads its reply */
         (void)nbd_shutdown(d->nbd, 0);
         nbd_close(d->nbd);
     }
