@@ -120,8 +120,8 @@ export const ACTIONS = {
             common: ["2", "--description"]},
     ],
     snapshot: [
-        {command: "vm snapshot revert", label: "Revert", title: "Revert to", danger: true},
-        {command: "vm snapshot remove", label: "Delete", danger: true},
+        {command: "vm snapshot revert", label: "Revert", title: "Revert to", danger: true, asks: true},
+        {command: "vm snapshot remove", label: "Delete", danger: true, asks: true},
     ],
     backups: [
         {command: "vm backup", label: "Back up", common: ["--to"], omit: ["--cancel", "--list"]},

@@ -88,7 +88,7 @@ function context(command, action, vms) {
 }
 
 /**
- * Opens the action's dialog. A command that only shows something runs immediately.
+ * Opens the action's dialog. A command that only shows something, or asks first, runs immediately.
  * @param {Action} action
  * @param {Subject} [subject] the objects that the user has chosen
  */
@@ -152,7 +152,7 @@ export async function perform(action, subject = {}) {
         run();
     };
     showForm([]);
-    if (command.level === "view") {
+    if (command.level === "view" || action.asks) {
         run();
     } else if (box.body.isConnected) {
         /** @type {HTMLElement|null} */ (form.element.querySelector(":scope > .row :is(input, select)"))?.focus();

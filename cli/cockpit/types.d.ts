@@ -512,6 +512,8 @@ interface Action {
     initial?(subject: Subject): Promise<Record<string, string>>;
     /** The command only begins operations, so it runs with --no-wait and the page follows them. */
     follows?: boolean;
+    /** The command has no fields and always asks before it acts, so its question replaces the form. */
+    asks?: boolean;
     /** The dry run takes long, so it runs only on request. */
     slow?: boolean;
     /** The action places a VM but has no dry run, so the dialog shows the possible nodes from `explain`. */

@@ -76,7 +76,7 @@ export const events = {
     title: "Events",
     listed: true,
     show(root, [kind = "", name = ""]) {
-        const search = element("input", {type: "search", placeholder: "Text, reason, kind, VM or node"});
+        const search = element("input", {type: "search", placeholder: "Text, VM or node"});
         const since = element("select", {}, ...[
             ["", "Most recent"], ["1h", "Last hour"], ["1d", "Last 24 hours"], ["7d", "Last 7 days"],
             ["3650d", "All"],

@@ -135,8 +135,6 @@ def test_a_confirmation_prompt_waits_for_the_users_answer(page):
     for button, typed in (("Cancel", "n\n"), ("Continue", "y\n")):
         show(page, "three", "/vm/db2/snapshots")
         page.click("Revert")
-        page.see("would run", "dialog .preview")
-        page.click_submit()
         page.see("All data written since then is lost.", "dialog .question")
         assert page.focused() == "Cancel"
         page.click(button, "dialog")
