@@ -249,6 +249,7 @@ struct journal {
 
     /* A16. line: of the committed set; above: the highest that was heard of (both 0: never forced). */
     uint64_t line, above, line_ms;
+    uint64_t coordinator_line; /* in the last message of the coordinator that this node follows */
     uint64_t claimed,
         claimed_ms; /* a line above these that was heard of once (enum jdoubt says why); 0: none */
     struct {

@@ -519,6 +519,11 @@ bool jrepl_follow(struct journal *j, const struct jmsg *m)
 {
     struct journal_action *a;
 
+    /* A16: evicted nodes may have their own coordinator in this term. A node that has just received its first
+     * snapshot knows of the forced quorum only from its coordinator's last message. */
+    if (j->role == JOURNAL_FOLLOWER && j->coordinator != m->from && m->line < j->coordinator_line) {
+        return false;
+    }
     if (j->role == JOURNAL_LEADER || (j->role == JOURNAL_FOLLOWER && j->coordinator != m->from)) {
         if (!journal_said_twice(j, JDOUBT_COORDINATOR, m->from, m->term)) {
             return false;
@@ -528,6 +533,7 @@ bool jrepl_follow(struct journal *j, const struct jmsg *m)
         return false;
     }
     j->heard_ms = j->now_ms;
+    j->coordinator_line = m->line;
     if (j->role == JOURNAL_FOLLOWER) {
         return true;
     }
