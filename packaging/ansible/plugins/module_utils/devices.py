@@ -23,7 +23,7 @@ def names_of(device: Element) -> list[str]:
     """The names that clusterctl accepts for a disk or an interface, the unique one first."""
     if device.tag == "disk":
         return [target.get("dev", "") for target in device.findall("target")]
-    sources = [source.get("network") or source.get("bridge") or source.get("dev", "")
+    sources = [source.get("network") or source.get("bridge") or source.get("dev") or ""
                for source in device.findall("source")]
     macs = [mac.get("address", "").lower() for mac in device.findall("mac")]
     return [*macs, *(mac.upper() for mac in macs), *sources, *(f"{device.get('type')}:{name}" for name in sources)]
