@@ -26,6 +26,8 @@ static void a_remote_creator_has_ended_only_after_fencing_or_reboot(void **unuse
     assert_true(new_disks_creator_has_ended(&cluster, &creator, 2));
     *n = (struct node){.id = 2, .boot = "first", .state = NODE_OFFLINE, .fenced = true};
     assert_true(new_disks_creator_has_ended(&cluster, &creator, 1));
+    *n = (struct node){.id = 2, .state = NODE_OFFLINE}; /* removed, and added again */
+    assert_false(new_disks_creator_has_ended(&cluster, &creator, 1));
     *n = (struct node){.id = 2, .boot = "second", .state = NODE_ONLINE};
     assert_true(new_disks_creator_has_ended(&cluster, &creator, 1));
     cluster.index = 99; /* "second" is then an earlier boot */

@@ -49,6 +49,9 @@ bool new_disks_creator_has_ended(const struct state *s, const struct disk_creato
     if (n == NULL || s->index < creator->index) { /* an older state shows an earlier boot or fence */
         return false;
     }
+    if (n->boot[0] == '\0') { /* it was removed and added again, and has not announced itself since */
+        return false;
+    }
     /* A node that has only left the cluster is still running its processes. */
     return n->id == self || strcmp(n->boot, creator->boot) != 0 || (n->state == NODE_OFFLINE && n->fenced);
 }
