@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/name.h"
+#include "core/fence/fence.h"
 
 static int handle_fence_list(struct call *c, struct json_object **result)
 {
@@ -55,6 +56,10 @@ static int handle_fence_add(struct call *c, struct json_object **result)
         err_hint(c->err, "fence agent names begin with fence_, such as fence_ipmilan; to list them: "
                          "clusterctl fence agents");
         return RC_USAGE;
+    }
+    /* D7: below this level, the cluster would take the agent's success for a power-off. */
+    if (fence_kind(agent) != FENCE_POWER && c->view.s->level < 6) {
+        return refuse_level(c->err, agent, 6, c->view.s->level);
     }
     c->event.num = arg_number(c, "level", 1);
     if (c->event.num < 1 || c->event.num > 9) {

@@ -282,6 +282,20 @@ static void domains_that_people_have_are_adapted(void **unused)
 }
 
 /* clusterctl sends `saved` for every replica and backup; 0 means without memory. */
+/* D7 */
+static void a_disk_fence_device_needs_level_6(void **unused)
+{
+    static const char args[] =
+        "\"fence\":\"san\",\"agent\":\"fence_scsi\",\"nodes\":[\"node1\"],\"level\":\"2\"";
+
+    (void)unused;
+    double_state()->level = 5;
+    assert_int_equal(command("fence add", args), RC_REFUSED);
+    assert_non_null(strstr(at("error/message"), "requires feature level 6"));
+    double_state()->level = 6;
+    assert_int_equal(command("fence add", args), REQUEST_DEFERRED);
+}
+
 /* D15: an agent of level 8 would repeat an interrupted revert without the RBD disk, and then start the VM. */
 static void a_snapshot_on_ceph_needs_level_9(void **unused)
 {
@@ -832,6 +846,7 @@ int main(void)
         cmocka_unit_test_setup(pairs_cannot_smuggle_what_the_domain_says, setup),
         cmocka_unit_test_setup(two_vms_may_not_write_to_one_image, setup),
         cmocka_unit_test_setup(domains_that_people_have_are_adapted, setup),
+        cmocka_unit_test_setup(a_disk_fence_device_needs_level_6, setup),
         cmocka_unit_test_setup(a_snapshot_on_ceph_needs_level_9, setup),
         cmocka_unit_test_setup(only_new_vms_get_the_newest_machine_type, setup),
         cmocka_unit_test_setup(all_that_keeps_a_domain_out_is_told, setup),

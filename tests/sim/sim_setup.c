@@ -185,6 +185,10 @@ void setup_next(void)
     if (h == NULL || h->sh->base.leaving || sim.now < sim.step_retry_at) { /* who is being stopped refuses */
         return;
     }
+    if (sim.has_san && step == first_vm - 1 - sim.alone && shell_state(h->sh)->level < 6) {
+        sim.has_san = false; /* `fence add` refuses the device */
+        return;
+    }
     event_init(&e, EV_NONE);
     stream_use(&rng);
     if (step == 0) {
