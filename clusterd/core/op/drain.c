@@ -319,6 +319,11 @@ static bool drain_has_work_left(struct decide *d, const struct node *n, const st
         const struct vm *vm = d->s->vm[i];
         bool here = vm_claim(vm, n->id) != NULL || vm_might_restart_on_draining_node(d, vm, drain), blocked;
 
+        if (!here && drain->phase == DRAIN_HOST_STAYS && vm->open_save.job != 0 &&
+            vm->open_save.node == n->id) {
+            rest = *can_progress = true; /* C6: only this node can finish the interrupted save */
+            continue;
+        }
         if (!here && (vm->owner != n->id || drain->phase == DRAIN_HOST_LATE)) {
             continue;
         }
