@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
 #include "core/rolling/drill.h"
 #include "sim_load.h"
@@ -35,7 +36,8 @@ static bool discard(struct host *h, const struct state *st)
  * devices do not count, or the only node left reaches no BMC. */
 static bool needs_confirmation(const struct host *h, const struct state *st, const struct node *n)
 {
-    bool fails = n->error[0] != '\0' && sim.now > sim.healed_at + 60 * SECOND;
+    bool fails =
+        (n->error[0] != '\0' || node_is_disk_fenced(st, n->id)) && sim.now > sim.healed_at + 60 * SECOND;
     bool alone = h->blind && fence_nodes_known_running(st) == NODE_BIT(h->id + 1);
 
     return !fence_node_has_verified_level(st, n->id) || drill_forbids_fencing(st, n) ||
@@ -68,9 +70,10 @@ static bool confirm_unverified(struct host *h, const struct state *st)
     for (int i = 0; i < sim.n; i++) {
         const struct node *n = state_node(st, (uint32_t)i + 1);
         struct host *t = &sim.hosts[i];
+        bool stays_down = t->broken || (sim.has_san && !t->on); /* san_repair() has crashed it */
 
         if (n == NULL || t == h || (n->state != NODE_UNCLEAN && !n->stopped && !is_advised_to_fence(h, n)) ||
-            (!t->broken && !n->outcast && (state_leaving(st) & NODE_BIT(n->id)) == 0) ||
+            (!stays_down && !n->outcast && (state_leaving(st) & NODE_BIT(n->id)) == 0) ||
             (state_fences_of(st, n->id) == 0 && !n->outcast) || !needs_confirmation(h, st, n)) {
             continue;
         }
