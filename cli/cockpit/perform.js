@@ -66,13 +66,13 @@ function previewArea(command, form) {
         }
     }
 
-    return {
-        element: area, clear, show,
-        showSoon() {
-            clearTimeout(timer);
-            timer = window.setTimeout(show, PREVIEW_DELAY_MS);
-        },
-    };
+    function showSoon() {
+        clearTimeout(timer);
+        timer = window.setTimeout(() => (document.querySelector("dialog button:active") ? showSoon() : show()),
+            PREVIEW_DELAY_MS);
+    }
+
+    return {element: area, clear, show, showSoon};
 }
 
 /**
