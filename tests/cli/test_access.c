@@ -46,7 +46,7 @@ static const struct right {
     {"site list", ACCESS_VIEW, ""},
     {"status", ACCESS_VIEW, ""},
     {"status news", ACCESS_VIEW, "after"},
-    {"vm list", ACCESS_VIEW, ""},
+    {"vm list", ACCESS_VIEW, "node"},
     {"vm migrate plan", ACCESS_VIEW, "vms to storage disks keep limit mode=live|quick"},
     {"vm show", ACCESS_VIEW, "vm brief"},
     {"volume list", ACCESS_VIEW, "available"},

@@ -20,7 +20,7 @@ class Change(NamedTuple):
 
 
 def names_of(device: Element) -> list[str]:
-    """The names that clusterctl accepts for a disk or an interface, the unique one first."""
+    """The accepted names of a disk or an interface, the unique one first."""
     if device.tag == "disk":
         return [target.get("dev", "") for target in device.findall("target")]
     sources = [source.get("network") or source.get("bridge") or source.get("dev") or ""
