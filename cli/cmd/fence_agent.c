@@ -255,7 +255,7 @@ static int check_parameter_value(struct json_object *parameter, const char *key,
     struct json_object *choices = out_get(parameter, "choices");
     const char *type = out_text(parameter, "type");
 
-    if (out_length(choices) > 0 && !out_has(choices, value)) {
+    if (out_length(choices) > 0 && !list_has(choices, value)) {
         return err_set(err, RC_USAGE, "parameter %s must be one of: %s", key, out_join(choices));
     }
     if (strcmp(type, "boolean") == 0 && !is_boolean_text(value)) {

@@ -282,7 +282,7 @@ static int prepare_force(struct cli *c, struct json_object *q, struct json_objec
         if (life_node_keeps_vms(q, name)) {
             cli_note(c, "node '%s' keeps its VMs running while it is isolated (no_quorum=keep)", name);
         }
-        rc = confirm_down(c, name, out_has(l.alive, name));
+        rc = confirm_down(c, name, list_has(l.alive, name));
     }
     if (rc == 0) {
         say_what(c, q, l.absent);

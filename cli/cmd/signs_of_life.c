@@ -17,7 +17,7 @@ static void add_sign(struct life *l, const char *node, const char *words)
         struct json_object *name = json_object_array_get_idx(l->absent, i);
         const char *text = json_object_get_string(name);
 
-        if ((node == NULL || strcmp(node, text) == 0) && !out_has(l->alive, text)) {
+        if ((node == NULL || strcmp(node, text) == 0) && !list_has(l->alive, text)) {
             append_json(l->alive, json_object_get(name));
             news = true;
         }
@@ -59,7 +59,7 @@ void life_find_signs(struct cli *c, struct json_object *quorum, const char *only
     for (size_t i = 0; i < out_length(members); i++) {
         struct json_object *m = json_object_array_get_idx(members, i);
 
-        if (out_bool(m, "cut_off") && out_has(l->absent, out_text(m, "name"))) {
+        if (out_bool(m, "cut_off") && list_has(l->absent, out_text(m, "name"))) {
             l->on_witness = true;
             (void)snprintf(words, sizeof words, "%s is still writing to the witness", out_text(m, "name"));
             add_sign(l, out_text(m, "name"), words);

@@ -50,17 +50,17 @@ static int run_site_list(struct cli *c)
 /* Prints how to open the port in this host's firewall. */
 static void print_open_port_instructions(struct json_object *firewalls, int port)
 {
-    if (out_has(firewalls, "firewalld")) {
+    if (list_has(firewalls, "firewalld")) {
         printf("  for the zone that faces the other site (firewall-cmd --get-active-zones): firewall-cmd "
                "--permanent "
                "--zone=ZONE --add-port=%d/tcp; firewall-cmd --reload\n",
                port);
-    } else if (out_has(firewalls, "ufw")) {
+    } else if (list_has(firewalls, "ufw")) {
         printf("  ufw allow %d/tcp comment replicas\n", port);
-    } else if (out_has(firewalls, "nftables")) {
+    } else if (list_has(firewalls, "nftables")) {
         printf("  add to the input chain in /etc/nftables.conf, before any drop rule: tcp dport %d accept\n",
                port);
-    } else if (out_has(firewalls, "iptables")) {
+    } else if (list_has(firewalls, "iptables")) {
         printf("  iptables -I INPUT -p tcp --dport %d -j ACCEPT   # then save the rule so that it survives a "
                "reboot\n",
                port);

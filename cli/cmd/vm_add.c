@@ -57,7 +57,7 @@ static void record_source_disks(struct addition *a, const struct domain *d)
         const struct domain_disk *k = &d->disks[i];
 
         if (k->below == 0 && k->writable && !k->shareable && k->source[0] != '\0' &&
-            !out_has(out_get(a->survey, "keep"), k->source)) {
+            !list_has(out_get(a->survey, "keep"), k->source)) {
             buf_raw(&a->old, k->source, strlen(k->source));
             buf_raw(&a->old, "\n", 1);
         }

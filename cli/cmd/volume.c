@@ -119,7 +119,7 @@ static size_t count_active(struct cli *c, struct json_object *names)
     for (size_t i = 0; i < out_length(out_get(result, "nodes")); i++) {
         struct json_object *node = json_object_array_get_idx(out_get(result, "nodes"), i);
 
-        n += strcmp(out_text(node, "mode"), "active") == 0 && out_has(names, out_text(node, "name"));
+        n += strcmp(out_text(node, "mode"), "active") == 0 && list_has(names, out_text(node, "name"));
     }
     json_object_put(result);
     return n;

@@ -584,7 +584,7 @@ static bool rule_is_superseded(struct json_object *rule, struct json_object *wan
             strcmp(out_text(rule, "kind"), "guests") == 0 && strcmp(out_text(other, "kind"), "guests") == 0;
 
         for (size_t i = 0; i < out_length(vms) && has_all; i++) {
-            has_all = out_has(out_get(other, "vms"), text_at(vms, i));
+            has_all = list_has(out_get(other, "vms"), text_at(vms, i));
         }
         if (has_all) {
             return true;

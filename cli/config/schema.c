@@ -117,7 +117,7 @@ static bool pattern_allows(xmlNode *pattern, const char *value, struct json_obje
         const char *text =
             has_name(pattern, "value") ? text_of(pattern->children) : attribute_value(pattern, "expected");
 
-        if (allowed != NULL && text != NULL && !out_has(allowed, text)) {
+        if (allowed != NULL && text != NULL && !list_has(allowed, text)) {
             append_text(allowed, text);
         }
         return has_name(pattern, "value") ? xmlStrEqual(X(value), X(text))
@@ -171,7 +171,7 @@ static xmlNode *select_alternative(struct shape *s, xmlNode *choice)
             return alternative;
         }
         present = present || value != NULL;
-        if (!out_has(names, name.text)) {
+        if (!list_has(names, name.text)) {
             append_text(names, name.text);
         }
     }
@@ -222,7 +222,7 @@ static void report_unknown_attribute_or_element(struct shape *s, const xmlNode *
 
     for (unsigned i = 0; i < s->n; i++) {
         if (has_name(s->part[i].pattern, kind) &&
-            !out_has(names, name_of_schema_pattern(s->part[i].pattern))) {
+            !list_has(names, name_of_schema_pattern(s->part[i].pattern))) {
             append_text(names, name_of_schema_pattern(s->part[i].pattern));
         }
     }

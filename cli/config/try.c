@@ -104,7 +104,7 @@ static void collect_referenced_node_names(struct json_object *names, struct json
         struct json_object *nodes = out_get(json_object_iter_peek_value(&it), node_list_key);
 
         for (size_t i = 0; i < out_length(nodes) && out_length(names) <= NODES_MAX; i++) {
-            if (!out_has(names, text_at(nodes, i))) {
+            if (!list_has(names, text_at(nodes, i))) {
                 append_text(names, text_at(nodes, i));
             }
         }

@@ -16,7 +16,7 @@ static struct json_object *translate_alert_event_kinds(struct json_object *pacem
     struct json_object *list = json_object_new_array();
 
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
-        if (out_length(pacemaker_selectors) == 0 || out_has(pacemaker_selectors, kinds[i][0])) {
+        if (out_length(pacemaker_selectors) == 0 || list_has(pacemaker_selectors, kinds[i][0])) {
             append_text(list, kinds[i][1]);
         }
     }

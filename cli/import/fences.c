@@ -26,7 +26,7 @@ static const char *add_fence_target_node(struct import *im, const char *device_i
         import_add_remark(im, REMARK_DIFFERS, device_id, NULL,
                           "the device's target '%.*s' is ignored, because it is not a cluster node", (int)len,
                           name);
-    } else if (node != NULL && !out_has(nodes, node)) {
+    } else if (node != NULL && !list_has(nodes, node)) {
         append_text(nodes, node);
     }
     return node;
@@ -73,7 +73,7 @@ static void add_nodes_from_fencing_levels(struct import *im, const char *device_
     for (size_t i = 0; i < out_length(levels); i++) {
         struct json_object *l = json_object_array_get_idx(levels, i);
 
-        if (out_has(out_get(l, "devices"), device_id)) {
+        if (list_has(out_get(l, "devices"), device_id)) {
             (void)add_fence_target_node(im, device_id, nodes, out_text(l, "node"),
                                         strlen(out_text(l, "node")));
         }
@@ -91,7 +91,7 @@ static int device_fencing_level_for_node(struct import *im, const char *device_i
         struct json_object *l = json_object_array_get_idx(levels, i);
 
         if (strcasecmp(out_text(l, "node"), node) == 0) {
-            if (out_has(out_get(l, "devices"), device_id)) {
+            if (list_has(out_get(l, "devices"), device_id)) {
                 return (int)out_int(l, "level");
             }
             level = 0;
@@ -191,7 +191,7 @@ static struct json_object *copy_parameters_limited_to_nodes(struct json_object *
     {
         const char *key = json_object_iter_peek_name(&it), *dot = strchr(key, '.');
 
-        if (dot == NULL || out_has(nodes, dot + 1)) {
+        if (dot == NULL || list_has(nodes, dot + 1)) {
             put_json(own, key, json_object_get(json_object_iter_peek_value(&it)));
         }
     }

@@ -74,7 +74,7 @@ static void add_constraint_dependencies(struct import *im, struct json_object *c
 {
     size_t own = 0, n = out_length(constraint_sets);
 
-    while (own < n && !out_has(json_object_array_get_idx(constraint_sets, own), resource_id)) {
+    while (own < n && !list_has(json_object_array_get_idx(constraint_sets, own), resource_id)) {
         own++;
     }
     for (size_t i = 0; own < n && i < (is_colocation ? n : own); i++) {

@@ -28,8 +28,6 @@ bool out_bool(struct json_object *o, const char *key);
 struct json_object *out_get(struct json_object *o, const char *key);
 bool out_is_null(struct json_object *o, const char *key);
 size_t out_length(struct json_object *list);
-/* Whether it is one of the texts in the list. */
-bool out_has(struct json_object *list, const char *text);
 /* The first object in the list whose member `key` is this text, or NULL. */
 struct json_object *out_find(struct json_object *list, const char *key, const char *text);
 /* "a, b, c" of an array of texts; "-" when it is empty. Valid until 32 later calls of this kind. */

@@ -47,11 +47,6 @@ size_t out_length(struct json_object *list)
     return json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
 }
 
-bool out_has(struct json_object *list, const char *text)
-{
-    return list_has(list, text);
-}
-
 struct json_object *out_find(struct json_object *list, const char *key, const char *text)
 {
     for (size_t i = 0; i < out_length(list); i++) {

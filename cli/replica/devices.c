@@ -19,7 +19,7 @@ bool replica_devices_are_used_by_vm(struct json_object *replica, struct json_obj
     struct json_object *devices = out_get(replica, "devices");
 
     for (size_t i = 0; i < out_length(devices); i++) {
-        if (out_has(out_get(vm, "disks"), text_at(devices, i))) {
+        if (list_has(out_get(vm, "disks"), text_at(devices, i))) {
             return true;
         }
     }

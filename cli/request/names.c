@@ -360,7 +360,7 @@ static int refuse_unknown_names(struct cli *c, const struct command_arg *a,
 
     batch_init(&b, c, verb.text);
     for (unsigned i = 0; i < c->args; i++) {
-        if (!out_has(existing_names, c->arg[i])) {
+        if (!list_has(existing_names, c->arg[i])) {
             if (existing_names != NULL) {
                 set_unknown_name_error_with_hint(c, a, existing_names, c->arg[i], err);
             }
@@ -381,7 +381,7 @@ static void warn_about_unknown_names(struct cli *c, const struct command_arg *a,
                                      struct json_object *existing_names, struct err *err)
 {
     for (unsigned i = 0; existing_names != NULL && i < c->args; i++) {
-        if (!out_has(existing_names, c->arg[i]) && name_valid(c->arg[i])) {
+        if (!list_has(existing_names, c->arg[i]) && name_valid(c->arg[i])) {
             set_unknown_name_error_with_hint(c, a, existing_names, c->arg[i], err);
             cli_warn(c, "warning: %s, so the command would change nothing\nhint: %s", err->msg,
                      out_clean(err->hint));

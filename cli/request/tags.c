@@ -11,7 +11,7 @@
 static bool has_all_tags(struct json_object *vm, struct json_object *tags)
 {
     for (size_t i = 0; i < out_length(tags); i++) {
-        if (!out_has(out_get(vm, "tags"), text_at(tags, i))) {
+        if (!list_has(out_get(vm, "tags"), text_at(tags, i))) {
             return false;
         }
     }

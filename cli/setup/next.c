@@ -22,7 +22,7 @@ static struct json_object *host_bmc_directories_and_vms(const struct inspection 
 static bool has_fence_device(struct json_object *fences, const char *node_name)
 {
     for (size_t i = 0; i < out_length(fences); i++) {
-        if (out_has(out_get(json_object_array_get_idx(fences, i), "nodes"), node_name)) {
+        if (list_has(out_get(json_object_array_get_idx(fences, i), "nodes"), node_name)) {
             return true;
         }
     }
@@ -69,7 +69,7 @@ static const char *find_shared_directory(const struct setup_plan *plan, const st
 
         for (unsigned k = 1; k < plan->nodes; k++) {
             all =
-                all && out_has(out_get(host_bmc_directories_and_vms(in, &plan->node[k]), "folders"), folder);
+                all && list_has(out_get(host_bmc_directories_and_vms(in, &plan->node[k]), "folders"), folder);
         }
         if (all) {
             return folder;

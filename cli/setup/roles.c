@@ -57,7 +57,7 @@ static bool parse_roles_of_one_subnet(const char *subnet_text, const char *roles
     network = find_or_add_network_by_subnet(networks, subnet, text_at(list, 0));
     put_json(network, "roles", list);
     request = client_args("network", out_text(network, "name"), "subnet", subnet, "roles", roles, NULL);
-    if (out_has(list, "migration")) { /* keep an existing migration order and bandwidth limit */
+    if (list_has(list, "migration")) { /* keep an existing migration order and bandwidth limit */
         put_int(request, "order", out_int(network, "order"));
         put_int(request, "limit", out_int(network, "limit"));
     }

@@ -101,7 +101,7 @@ static struct json_object *list_migration_subnets(struct json_object *networks)
     for (size_t i = 0; i < out_length(networks); i++) {
         struct json_object *network = json_object_array_get_idx(networks, i);
 
-        if (out_has(out_get(network, "roles"), "migration")) {
+        if (list_has(out_get(network, "roles"), "migration")) {
             append_text(subnets, out_text(network, "subnet"));
         }
     }

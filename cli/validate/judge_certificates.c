@@ -35,7 +35,7 @@ static const char *address_missing_from_certificate(const struct inspected *host
         struct json_object *link = json_object_array_get_idx(links, i);
 
         if (out_bool(link, "here") &&
-            !out_has(out_get(certificate, "names"), judge_get_text_or_dash(link, "address"))) {
+            !list_has(out_get(certificate, "names"), judge_get_text_or_dash(link, "address"))) {
             return judge_get_text_or_dash(link, "address");
         }
     }

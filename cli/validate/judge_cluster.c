@@ -142,7 +142,7 @@ static void check_nodes_can_be_fenced(struct findings *f, struct json_object *fe
         bool reached = false;
 
         for (size_t k = 0; k < out_length(fences); k++) {
-            reached |= out_has(out_get(json_object_array_get_idx(fences, k), "nodes"), name);
+            reached |= list_has(out_get(json_object_array_get_idx(fences, k), "nodes"), name);
         }
         if (!reached && takeover > 0) {
             findings_add(

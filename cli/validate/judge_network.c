@@ -203,7 +203,7 @@ static void check_hosts_have_same_bridges(const struct inspection *in, struct fi
                 const char *name = text_at(list, k);
 
                 listing_add(&all, "%s", name);
-                if (own != NULL && !out_has(out_get(own, "bridges"), name)) {
+                if (own != NULL && !list_has(out_get(own, "bridges"), name)) {
                     listing_add(&missing, "%s", name);
                 }
             }

@@ -142,7 +142,7 @@ static unsigned list_missing_flags(struct json_object *all_flags, struct json_ob
     {
         const char *flag = json_object_iter_peek_name(&it);
 
-        if (!out_has(host_flags, flag) && n++ < NAMES_MAX && len < size) {
+        if (!list_has(host_flags, flag) && n++ < NAMES_MAX && len < size) {
             len += (size_t)snprintf(out + len, size - len, "%s%s", n > 1 ? ", " : "", flag);
         }
     }

@@ -13,7 +13,7 @@
 
 static bool has_role(struct json_object *network, const char *role)
 {
-    return out_has(out_get(network, "roles"), role);
+    return list_has(out_get(network, "roles"), role);
 }
 
 static bool network_contains(struct json_object *network, const char *address)
@@ -71,7 +71,7 @@ static void check_hosts_have_address_in_network(const struct inspection *in, str
             findings_add(f, WARNING, in->host[i].host, "roles", "give the host an address in that subnet",
                          "the host has no address in %s (%s)", subnet, out_join(out_get(network, "roles")));
         } else if (own != NULL && has_role(network, "clients") &&
-                   !out_has(out_get(facts, "bridges"), judge_get_text_or_dash(own, "interface"))) {
+                   !list_has(out_get(facts, "bridges"), judge_get_text_or_dash(own, "interface"))) {
             findings_add(f, WARNING, in->host[i].host, "roles",
                          "create a bridge on that interface, unless the VMs use macvtap or Open vSwitch",
                          "interface %s on the client network %s is not a bridge, so VMs cannot attach to it",

@@ -36,7 +36,7 @@ static void add_host_link_measurements(const struct inspected *host, struct json
         unsigned round_trip = clamped_json_integer(p, "median_us", ROUND_TRIP_MAX_US),
                  mtu = clamped_json_integer(p, "mtu", MTU_MAX);
 
-        if (replies == 0 || !out_has(link_addresses, judge_get_text_or_dash(p, "address"))) {
+        if (replies == 0 || !list_has(link_addresses, judge_get_text_or_dash(p, "address"))) {
             continue; /* not a corosync link, or no reply at all, which can be just a firewall */
         }
         sent += pings;
@@ -58,7 +58,7 @@ static void add_host_bonds(const struct inspected *host, struct json_object *lin
     for (size_t i = 0; i < out_length(own); i++) {
         struct json_object *a = json_object_array_get_idx(own, i);
 
-        if (!out_has(link_addresses, judge_get_text_or_dash(a, "address"))) {
+        if (!list_has(link_addresses, judge_get_text_or_dash(a, "address"))) {
             continue;
         }
         network->bond_delay_ms =
@@ -90,7 +90,7 @@ const char *ring_find_shared_port(const struct inspected *host, const char *addr
                        *other_ports = out_get(out_find(own, "address", other), "ports");
 
     for (size_t i = 0; i < out_length(ports); i++) {
-        if (out_has(other_ports, text_at(ports, i))) {
+        if (list_has(other_ports, text_at(ports, i))) {
             return text_at(ports, i);
         }
     }

@@ -51,7 +51,7 @@ static void add_images(struct json_object *volume, const char *node, struct json
     char directory[PATH_MAX];
     int n;
 
-    if (strcmp(out_text(volume, "type"), "directory") != 0 || !out_has(out_get(volume, "nodes"), node)) {
+    if (strcmp(out_text(volume, "type"), "directory") != 0 || !list_has(out_get(volume, "nodes"), node)) {
         return; /* a volume that this node has lost might hang */
     }
     (void)snprintf(directory, sizeof directory, "%s/" IMAGES_DIRECTORY, out_text(volume, "path"));

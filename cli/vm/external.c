@@ -71,7 +71,7 @@ static const char *prompt_for_replacement_network(const char *vm, const char *mi
         answer[strcspn(answer, "\n")] = '\0';
         for (size_t i = 0; i < out_length(available); i++) {
             if (strcmp(answer, text_at(available, i)) == 0 ||
-                (!out_has(available, answer) && strcmp(answer, cli_format("%zu", i + 1).text) == 0)) {
+                (!list_has(available, answer) && strcmp(answer, cli_format("%zu", i + 1).text) == 0)) {
                 return text_at(available, i);
             }
         }

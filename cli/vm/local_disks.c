@@ -59,7 +59,7 @@ static int check_target_volume(struct cli *c)
         return cli_refuse(c, RC_REFUSED, "choose a directory volume: clusterctl volume list",
                           "volume '%s' does not accept new image files", name);
     }
-    if (!out_has(out_get(v, "nodes"), node)) {
+    if (!list_has(out_get(v, "nodes"), node)) {
         return cli_refuse(c, RC_REFUSED, cli_format("see why: clusterctl volume show %s", name).text,
                           "volume '%s' is not online on node '%s'", name, node);
     }

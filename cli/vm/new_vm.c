@@ -90,7 +90,7 @@ struct json_object *new_vm_list_networks(struct json_object *place)
     }
     JSON_EACH(used, it)
     {
-        if (!out_has(list, json_object_iter_peek_name(&it))) {
+        if (!list_has(list, json_object_iter_peek_name(&it))) {
             append_text(list, json_object_iter_peek_name(&it));
         }
     }
