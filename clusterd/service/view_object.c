@@ -357,7 +357,7 @@ struct json_object *view_volume(const struct view *v, const struct volume *vol, 
         view_put_text(o, "owner_cluster", vol->id.owner);
         view_put_int(o, "nonce", vol->id.current);
         view_put_bool(o, "locks_proven", volume_locks_verified(vol, online));
-        if (lock_test_is_on_demand(v->s, vol) && vol->unproven == 0) {
+        if (lock_test_is_on_demand(v->s, vol)) {
             view_put_bool(o, "locks_on_demand", true);
         }
         if (!volume_has_files(vol)) {

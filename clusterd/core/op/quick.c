@@ -43,41 +43,49 @@ static bool target_might_read_stale_data(const struct state *s, const struct vm 
     return s->opt.quick_method != QUICK_WARM && !vm_locks_proven(s, vm, vm->claim[0].node, to);
 }
 
-static const char locks_unverified[] =
-    "disk image locks are not known to work between the two nodes, so the target node might read outdated "
-    "disk data";
-
-/* Returns why the target cannot load the memory while it is being saved, or NULL if it can. */
-static const char *why_target_must_wait(const struct decide *d, const struct vm *vm, uint32_t to)
+/* Returns why no target could load the memory while it is being saved, or NULL. */
+static const char *why_every_target_must_wait(const struct state *s, const struct vm *vm)
 {
-    return is_sequential(d->s)               ? "quick_method=cold"
-           : vm_exclusive(d->s, vm) != NULL  ? "only one node at a time can mount the VM's volume"
+    return is_sequential(s)                  ? "quick_method=cold"
+           : vm_exclusive(s, vm) != NULL     ? "only one node at a time can mount the VM's volume"
            : vm->claim[0].obs != OBS_RUNNING ? "the VM was already paused"
            /* Such a VM's writes might stay in the host's page cache, unseen by the target (C4). */
-           : vm_stuck_live(vm) != NULL                  ? vm_stuck_live(vm)
-           : vm_device(d->s, vm) != NULL                ? "the VM has a block device or network disk"
-           : target_might_read_stale_data(d->s, vm, to) ? locks_unverified
-                                                        : NULL;
+           : vm_stuck_live(vm) != NULL ? vm_stuck_live(vm)
+           : vm_device(s, vm) != NULL  ? "the VM has a block device or network disk"
+                                       : NULL;
+}
+
+static const char *why_target_must_wait(const struct state *s, const struct vm *vm, uint32_t to)
+{
+    const char *why = why_every_target_must_wait(s, vm);
+
+    if (why == NULL && target_might_read_stale_data(s, vm, to)) {
+        return "disk image locks are not known to work between the two nodes, so the target node might read "
+               "outdated disk data";
+    }
+    return why;
 }
 
 bool quick_can_save_while_running(const struct decide *d, const struct vm *vm)
 {
     node_set to = vm->claims == 1 && !warm_save_disabled(d->s) ? d->open & ~NODE_BIT(vm->claim[0].node) : 0;
 
+    if (to == 0 || why_every_target_must_wait(d->s, vm) != NULL) {
+        return false;
+    }
     for (; to != 0; to &= to - 1) {
-        const char *why = why_target_must_wait(d, vm, node_set_first(to));
-
-        if (why == NULL || (why == locks_unverified && lock_test_is_expected_to_pass(d->s, vm))) {
+        if (!target_might_read_stale_data(d->s, vm, node_set_first(to))) {
             return true;
         }
     }
-    return false;
+    return lock_test_is_expected_to_pass(d->s, vm);
 }
 
 /* A small cluster has usually tested its locks long before. A large one may do so only now. */
 static bool waits_for_lock_test(struct decide *d, const struct vm *vm, uint32_t to)
 {
-    return lock_test_is_expected_to_pass(d->s, vm) && why_target_must_wait(d, vm, to) == locks_unverified &&
+    return lock_test_is_expected_to_pass(d->s, vm) && why_every_target_must_wait(d->s, vm) == NULL &&
+           target_might_read_stale_data(d->s, vm, to) &&
            lock_test_delays_migration(d, vm, vm->claim[0].node, to);
 }
 
@@ -85,7 +93,7 @@ static bool waits_for_lock_test(struct decide *d, const struct vm *vm, uint32_t 
  * being written (C1). */
 static void emit_save_job(struct decide *d, const struct vm *vm, uint32_t to, const char *why)
 {
-    const char *cold = why_target_must_wait(d, vm, to);
+    const char *cold = why_target_must_wait(d->s, vm, to);
     char text[TEXT_SIZE];
     struct event *e;
 

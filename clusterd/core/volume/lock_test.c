@@ -28,7 +28,7 @@ bool lock_test_is_expected_to_pass(const struct state *s, const struct vm *vm)
     return is_large;
 }
 
-bool lock_test_is_on_demand(const struct state *s, const struct volume *v)
+static bool needs_only_some_pairs(const struct state *s, const struct volume *v)
 {
     for (unsigned i = 0; i < s->volumes; i++) {
         if (!volume_has_files(s->volume[i])) {
@@ -36,6 +36,21 @@ bool lock_test_is_on_demand(const struct state *s, const struct volume *v)
         }
     }
     return lock_test_is_large(v);
+}
+
+static bool has_passed_once(const struct volume *v)
+{
+    for (node_set left = v->online; left != 0; left &= left - 1) {
+        if (v->proven[node_set_first(left)] != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool lock_test_is_on_demand(const struct state *s, const struct volume *v)
+{
+    return needs_only_some_pairs(s, v) && v->unproven == 0 && has_passed_once(v);
 }
 
 /* A device's locks work only within its host, and an exclusive volume is mounted on one node. */
@@ -69,20 +84,27 @@ static const struct job *find_hold_job(const struct decide *d, const struct volu
     return NULL;
 }
 
-/* The nodes that still have to try the lock in the current phase of the round. */
-static node_set nodes_left_in_round(const struct decide *d, const struct volume *v)
+struct round {
+    bool in_progress;
+    bool is_tried; /* a node is trying the lock */
+    node_set left; /* the nodes that still have to try it in the current phase */
+};
+
+static struct round current_round(const struct decide *d, const struct volume *v)
 {
     const struct job *hold = find_hold_job(d, v);
-    node_set left;
+    struct round r = {.is_tried = volume_is_tried(d->s, v)};
 
-    if (v->prover == 0) {
-        return 0;
+    if (v->prover != 0) {
+        r.left = testable_nodes(d, v) & ~NODE_BIT(v->prover) & ~v->proven[v->prover];
     }
-    left = testable_nodes(d, v) & ~NODE_BIT(v->prover) & ~v->proven[v->prover];
     if (!v->holding) {
-        return left & v->refused & ~v->granted; /* the others came too late for this round */
+        r.left &= v->refused & ~v->granted; /* the others came too late for this round */
+    } else {
+        r.left &= ~v->refused & (hold != NULL && hold->to != 0 ? NODE_BIT(hold->to) : ~(node_set)0);
     }
-    return left & ~v->refused & (hold != NULL && hold->to != 0 ? NODE_BIT(hold->to) : ~(node_set)0);
+    r.in_progress = v->holding || r.is_tried || hold != NULL || r.left != 0;
+    return r;
 }
 
 static bool has_emitted_job(const struct decide *d, const struct volume *v)
@@ -95,12 +117,6 @@ static bool has_emitted_job(const struct decide *d, const struct volume *v)
         }
     }
     return false;
-}
-
-static bool is_round_in_progress(const struct decide *d, const struct volume *v)
-{
-    return v->holding || volume_is_tried(d->s, v) || find_hold_job(d, v) != NULL ||
-           nodes_left_in_round(d, v) != 0;
 }
 
 /* `other`: for a try, the node that holds the lock; for a hold, the only node to test, or 0 for all. */
@@ -119,11 +135,11 @@ static void emit_job(struct decide *d, const struct volume *v, enum job_kind kin
 }
 
 /* C5: one node tries at a time. Two could refuse each other, which would prove nothing. */
-static void emit_next_try(struct decide *d, const struct volume *v)
+static void emit_next_try(struct decide *d, const struct volume *v, const struct round *r)
 {
-    node_set idle = nodes_left_in_round(d, v) & ~v->busy;
+    node_set idle = r->left & ~v->busy;
 
-    if (idle == 0 || volume_is_tried(d->s, v)) {
+    if (idle == 0 || r->is_tried) {
         return;
     }
     emit_job(d, v, JOB_LOCK_TRY, node_set_first(idle), v->prover,
@@ -158,15 +174,31 @@ static uint32_t next_holder(const struct decide *d, const struct volume *v)
     return 0;
 }
 
+/* One round shows whether the file system has locks at all, before a migration depends on them. */
+static void begin_first_round(struct decide *d, const struct volume *v)
+{
+    node_set idle = testable_nodes(d, v) & ~v->busy, others = idle & (idle - 1);
+
+    if (others != 0 && v->unproven == 0 && !has_passed_once(v) && !has_emitted_job(d, v)) {
+        emit_job(d, v, JOB_LOCK_HOLD, node_set_first(idle), node_set_first(others),
+                 "checking whether the file system has locks that work between nodes");
+    }
+}
+
 void lock_test_decide(struct decide *d, const struct volume *v)
 {
+    const struct round r = current_round(d, v);
     uint32_t holder;
 
-    if (is_round_in_progress(d, v)) {
-        emit_next_try(d, v);
+    if (r.in_progress) {
+        emit_next_try(d, v, &r);
         return;
     }
-    holder = lock_test_is_on_demand(d->s, v) ? 0 : next_holder(d, v);
+    if (needs_only_some_pairs(d->s, v)) {
+        begin_first_round(d, v);
+        return;
+    }
+    holder = next_holder(d, v);
     if (holder == 0) {
         return;
     }
@@ -179,8 +211,8 @@ void lock_test_decide(struct decide *d, const struct volume *v)
 
 static void begin_round_for_pair(struct decide *d, const struct volume *v, uint32_t holder, uint32_t other)
 {
-    if ((v->proven[holder] & NODE_BIT(other)) != 0 || is_round_in_progress(d, v) || has_emitted_job(d, v) ||
-        (v->busy & (NODE_BIT(holder) | NODE_BIT(other))) != 0) {
+    if ((v->proven[holder] & NODE_BIT(other)) != 0 || current_round(d, v).in_progress ||
+        has_emitted_job(d, v) || (v->busy & (NODE_BIT(holder) | NODE_BIT(other))) != 0) {
         return;
     }
     emit_job(d, v, JOB_LOCK_HOLD, holder, other, "a migration between these two nodes needs the result");

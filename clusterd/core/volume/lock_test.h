@@ -4,9 +4,9 @@
  * In one round, one node holds a test lock. Each other node must be refused that lock, and must get it after
  * its release. A pair of nodes is verified after one such round in each direction.
  *
- * The work grows with the square of the number of nodes. So a large cluster tests a pair when a migration
- * needs it. It tests all pairs only if it has block devices or network disks, because their locks are files
- * that every node uses (C7, D6).
+ * The work grows with the square of the number of nodes. So a large cluster runs one round at first, and
+ * then tests a pair when a migration needs it. It tests all pairs only if it has block devices or network
+ * disks, because their locks are files that every node uses (C7, D6).
  */
 #ifndef CLUSTERD_CORE_LOCK_TEST_H
 #define CLUSTERD_CORE_LOCK_TEST_H
@@ -16,7 +16,7 @@
 
 /* Whether the volume is online on too many nodes to test all pairs before the first migration. */
 bool lock_test_is_large(const struct volume *v);
-/* Whether only the pairs that a migration needs are tested. */
+/* Whether the locks have passed a test and failed none, and further pairs are tested only for migrations. */
 bool lock_test_is_on_demand(const struct state *s, const struct volume *v);
 
 /* Emits the next job of the volume's background test. */
