@@ -6,6 +6,8 @@
 #define BACKLOG_BYTES (16 << 20) /* in addition, so that the speed can rise from zero */
 #define CORRECT_MS    300        /* the time in which a deviation from that backlog is to be corrected */
 #define MIN_MIB_S     2
+#define DOWNTIME_MS   100u
+#define DOUBLINGS_MAX 4
 
 /* Records a sample, and returns the bytes per second since the oldest one. */
 static int64_t measure_rate(struct save_pace *p, long now_ms, uint64_t consumed)
@@ -27,4 +29,19 @@ unsigned long save_pace_choose_speed(struct save_pace *p, long now_ms, uint64_t 
     int64_t speed = rate + (allowed - backlog) * 1000 / CORRECT_MS;
 
     return (unsigned long)MAX(speed / (1 << 20), MIN_MIB_S);
+}
+
+unsigned save_pace_choose_downtime(struct save_pace *p, unsigned pass, uint64_t written)
+{
+    uint64_t bytes = written - p->pass_began;
+
+    if (pass > p->pass && written >= p->pass_began) {
+        if (p->pass > 1 && bytes > p->pass_bytes / 4 * 3 && p->doublings < DOUBLINGS_MAX) {
+            p->doublings++;
+        }
+        p->pass = pass;
+        p->pass_began = written;
+        p->pass_bytes = bytes;
+    }
+    return DOWNTIME_MS << p->doublings;
 }

@@ -19,9 +19,14 @@ struct save_pace { /* starts as zeros */
         uint64_t consumed;
     } sample[SAVE_PACE_SAMPLES]; /* a ring */
     unsigned samples;
+    unsigned pass, doublings;        /* QEMU's pass over the memory; of the allowed downtime */
+    uint64_t pass_began, pass_bytes; /* the file offset of that pass; the size of the one before */
 };
 
 /* Returns the new limit in MiB/s. `written` and `consumed` are offsets in the file. */
 unsigned long save_pace_choose_speed(struct save_pace *p, long now_ms, uint64_t written, uint64_t consumed);
+/* Returns the downtime in ms at which QEMU may pause the guest. It rises only while the passes over the
+ * memory fail to shrink, so it depends on what the guest changes, and not on its size. */
+unsigned save_pace_choose_downtime(struct save_pace *p, unsigned pass, uint64_t written);
 
 #endif

@@ -73,21 +73,36 @@ static bool flush_new_data(struct save_watch *w, uint64_t size, bool in_steps)
     return true;
 }
 
+/* On NFS, stat() would first wait until the server has all the data. This host is the only writer, so its
+ * cached size is right. */
+static bool read_cached_size(int fd, const char *path, uint64_t *size)
+{
+    struct statx st;
+
+    if (statx(fd, path, AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_SIZE, &st) < 0) {
+        return false;
+    }
+    *size = st.stx_size;
+    return true;
+}
+
+uint64_t save_watch_written(const struct save_watch *w)
+{
+    uint64_t size = 0;
+
+    (void)read_cached_size(AT_FDCWD, w->path, &size);
+    return size;
+}
+
 /* Gets the file's size, which is 0 until the file exists. Returns false on failure. */
 static bool read_size(struct save_watch *w, uint64_t *size)
 {
-    struct stat st;
-
     *size = 0;
     w->file = w->file < 0 ? open(w->path, O_RDONLY | O_CLOEXEC) : w->file;
     if (w->file < 0) {
         return errno == ENOENT;
     }
-    if (fstat(w->file, &st) < 0) {
-        return false;
-    }
-    *size = (uint64_t)st.st_size;
-    return *size >= w->stored;
+    return read_cached_size(w->file, "", size) && *size >= w->stored;
 }
 
 bool save_watch_advance(struct save_watch *w, bool in_steps)

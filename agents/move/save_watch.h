@@ -26,6 +26,8 @@ struct save_watch {
 void save_watch_init(struct save_watch *w, const char *path);
 void save_watch_fini(struct save_watch *w);
 
+/* The file's size, or 0. Does not wait for the storage, and any thread may call it. */
+uint64_t save_watch_written(const struct save_watch *w);
 /*
  * Flushes and checksums new data, and returns true if there was any. With `in_steps`, handles only a few
  * megabytes, so that a reader on another host need not wait for all that has piled up in the page cache.

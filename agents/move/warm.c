@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/rc.h"
@@ -26,12 +25,9 @@
 #include "move/save_pace.h"
 #include "move/save_watch.h"
 
-#define X(s)      ((const xmlChar *)(s))
-#define POLL_MS   10
-#define PAUSE_MS  100   /* initial downtime limit */
-#define SLOWER_MS 10000 /* double the downtime limit after this long */
-#define PAUSE_MAX 1000
-#define EXIT_MS   2000 /* how long to wait for QEMU to exit if libvirtd died after signalling it */
+#define X(s)    ((const xmlChar *)(s))
+#define POLL_MS 10
+#define EXIT_MS 2000 /* how long to wait for QEMU to exit if libvirtd died after signalling it */
 
 #define PAUSED_BACKLOG  (96u << 20)
 #define SLOW_MIB_S      32
@@ -64,11 +60,12 @@ static struct {
     int qemu;            /* a pidfd */
 
     /* For the thread that sets the speed. */
-    atomic_bool copying; /* QEMU has begun to write the memory */
+    atomic_uint pass; /* QEMU's pass over the memory; 0 before the first */
     atomic_bool target_loads;
     bool replied, suspended;
     uint64_t loaded; /* bytes that the target has loaded, or 0 if unknown */
-    long began, pause_ms, copying_since, target_active_at;
+    unsigned downtime_ms;
+    long began, copying_since, target_active_at;
     unsigned long speed; /* the current limit in MiB/s */
     struct save_pace pace;
 } t = {.told = -1, .qemu = -1, .speed = UNLIMITED_MIB_S};
@@ -134,9 +131,8 @@ static void on_migration_iteration(virConnectPtr conn, virDomainPtr dom, int ite
 {
     (void)conn;
     (void)dom;
-    (void)iteration;
     (void)arg;
-    t.copying = true;
+    t.pass = (unsigned)iteration;
 }
 
 /* Opens a connection for each thread, and subscribes to the events for the guest's pause and the start of
@@ -205,14 +201,13 @@ static void *run_save_progress_thread(void *unused)
  * downtime limit, and finally pauses the guest. */
 static void force_save_to_converge(uint64_t written)
 {
-    long now = ocf_now_ms();
+    unsigned downtime_ms = save_pace_choose_downtime(&t.pace, t.pass, written);
 
-    if (!t.suspended && (written > t.w->most || now > t.began + (t.w->until - t.began) / 2)) {
+    if (!t.suspended && (written > t.w->most || ocf_now_ms() > t.began + (t.w->until - t.began) / 2)) {
         t.suspended = virDomainSuspend(t.beside) == 0;
-    } else if (now > t.began + SLOWER_MS && t.pause_ms < PAUSE_MAX) {
-        t.pause_ms *= 2;
-        t.began = now; /* restart the interval */
-        (void)virDomainMigrateSetMaxDowntime(t.beside, (unsigned long long)t.pause_ms, 0);
+    } else if (downtime_ms != t.downtime_ms &&
+               virDomainMigrateSetMaxDowntime(t.beside, downtime_ms, 0) == 0) {
+        t.downtime_ms = downtime_ms;
     }
 }
 
@@ -243,7 +238,7 @@ static unsigned long choose_speed(uint64_t written)
 {
     unsigned long speed;
 
-    if (t.failed || !t.copying) { /* libvirt clears a limit that is set before the copy */
+    if (t.failed || t.pass == 0) { /* libvirt clears a limit that is set before the copy */
         return UNLIMITED_MIB_S;
     }
     if (t.stopped != 0) { /* the progress would otherwise wait behind all the unwritten memory */
@@ -267,15 +262,14 @@ static void set_speed(unsigned long speed)
 static void *run_speed_thread(void *progress_fd)
 {
     while (!t.ended) {
-        struct stat st;
-        uint64_t written = stat(t.w->file, &st) == 0 ? (uint64_t)st.st_size : 0;
+        uint64_t written = save_watch_written(&t.watch);
 
         read_target_reply(*(int *)progress_fd);
         set_speed(choose_speed(written));
         if (!t.w->pause_first) {
             force_save_to_converge(written);
         }
-        ocf_sleep_ms(t.stopped != 0 || !t.copying ? POLL_MS : SAVE_PACE_MS);
+        ocf_sleep_ms(t.stopped != 0 || t.pass == 0 ? POLL_MS : SAVE_PACE_MS);
     }
     set_speed(UNLIMITED_MIB_S);
     return NULL;
@@ -370,7 +364,7 @@ enum job_end warm_save_running_vm_memory(virDomainPtr dom, const struct domain *
     t.dom = dom;
     t.w = w;
     t.began = ocf_now_ms();
-    t.pause_ms = PAUSE_MS;
+    t.downtime_ms = save_pace_choose_downtime(&t.pace, 0, 0);
     if (!prepare_warm_save(live)) {
         return JOB_FAILED;
     }
@@ -381,7 +375,7 @@ enum job_end warm_save_running_vm_memory(virDomainPtr dom, const struct domain *
     if (!ending_was(virDomainGetName(dom), "from snapshot", 0)) {
         t.qemu = bounded_pidfd(qemu_find(vm.uuid));
     }
-    (void)virDomainMigrateSetMaxDowntime(dom, PAUSE_MS, 0);
+    (void)virDomainMigrateSetMaxDowntime(dom, t.downtime_ms, 0);
     told = pthread_create(&teller, NULL, run_save_progress_thread, NULL) == 0;
     paced = pthread_create(&pacer, NULL, run_speed_thread, &replies) == 0;
     undefined = pthread_create(&undefiner, NULL, run_undefine_domain_thread, NULL) == 0;

@@ -215,3 +215,7 @@ tests_agents_test_import_SOURCES = tests/agents/test_import.c tests/agents/folde
 	tests/agents/vmdk_stream.h
 tests_agents_test_import_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) -DSAMPLES='"$(abs_top_srcdir)/tests/fuzz/corpus"'
 tests_agents_test_import_LDADD = $(import_libraries) $(CMOCKA_LIBS)
+
+noinst_PROGRAMS += tests/nfs/save_size
+tests_nfs_save_size_SOURCES = tests/nfs/save_size.c
+tests_nfs_save_size_LDADD = libagents.a libdomain.a libcommon.a $(XXHASH_LIBS) $(JSON_LIBS) $(XML_LIBS)

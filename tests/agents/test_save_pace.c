@@ -71,10 +71,35 @@ static void stalled_storage_gives_a_low_speed_but_not_zero(void **unused)
     }
 }
 
+/* Returns the allowed downtime after passes of these sizes. */
+static unsigned downtime_after(const unsigned *pass_mib, unsigned passes)
+{
+    struct save_pace pace = {.samples = 0};
+    unsigned ms = save_pace_choose_downtime(&pace, 1, 0);
+    uint64_t written = 0;
+
+    for (unsigned i = 0; i < passes; i++) {
+        for (unsigned mib = 0; mib < pass_mib[i]; mib++) {
+            (void)save_pace_choose_downtime(&pace, i + 1, written += MIB);
+        }
+        ms = save_pace_choose_downtime(&pace, i + 2, written);
+    }
+    return ms;
+}
+
+static void the_downtime_rises_only_while_passes_do_not_shrink(void **unused)
+{
+    (void)unused;
+    assert_int_equal(downtime_after((const unsigned[]){65536, 6000, 600, 60}, 4), 100);
+    assert_int_equal(downtime_after((const unsigned[]){512, 200, 200}, 3), 200);
+    assert_int_equal(downtime_after((const unsigned[]){512, 500, 500, 500, 500, 500, 500}, 7), 1600);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(the_storage_stays_busy_with_little_backlog),
-                                       cmocka_unit_test(stalled_storage_gives_a_low_speed_but_not_zero)};
+                                       cmocka_unit_test(stalled_storage_gives_a_low_speed_but_not_zero),
+                                       cmocka_unit_test(the_downtime_rises_only_while_passes_do_not_shrink)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,7 +3,7 @@
 # write to one image. Each case begins with the volume started on node1 and node2, and a lease of 90 s.
 export CASES='released released:version=4.1:unique_id=module:server=nas6
     released:version=4.0:identifier=sysfs:unique_id=module wrong_owner unsafe_mounts released_while_alive heartbeat
-    returns_before_release unreachable_server no_delegations'
+    returns_before_release unreachable_server no_delegations size_of_growing_file'
 
 unplug() { /usr/bin/ip link set "$1" nomaster; }
 plug() { /usr/bin/ip link set "$1" master br0; }
@@ -130,3 +130,5 @@ no_delegations() {
     crash node1
     within 1 agent node2 monitor 'down_query=3 1 boot'
 }
+
+size_of_growing_file() { on node1 save_size /mnt/memory "$D/export/memory" >/dev/console; }
