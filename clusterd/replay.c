@@ -8,6 +8,7 @@
 #include "common/rc.h"
 #include "core/core.h"
 #include "journal/journal.h"
+#include "shell/consensus/snapshot_codec.h"
 
 struct world replay_derive_membership(const struct state *s)
 {
@@ -119,7 +120,7 @@ struct state *replay_initial_state(const struct journal_load *load, struct err *
         (void)err_set(err, RC_CORRUPT, "the directory has no journal, or a damaged one");
         return NULL;
     }
-    s = load->snapshot.index != 0 ? state_decode(load->blob, load->snapshot.size, err) : state_new();
+    s = load->snapshot.index != 0 ? snapshot_decode(load->blob, load->snapshot.size, err) : state_new();
     if (s == NULL && err->rc == 0) {
         (void)err_set(err, RC_NO_MEMORY, "out of memory");
     }

@@ -170,6 +170,7 @@ static bool take_stored(struct journal *j, const struct journal_load *s)
     j->held.last = jlog_last(&j->log);
     commit = s->commit > commit ? s->commit : commit;
     j->commit = s->snapshot.index > commit ? s->snapshot.index : commit;
+    j->bytes_since = jlog_bytes(&j->log, s->snapshot.index, j->commit);
     j->store.stored = j->store.durable = jlog_last(&j->log);
     j->store.promise = j->promise; /* the next start reads it in the same way */
     j->store.mark = s->mark;

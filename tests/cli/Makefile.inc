@@ -3,7 +3,7 @@ noinst_PROGRAMS += tests/cli/cluster
 tests_cli_cluster_SOURCES = tests/cli/cluster.c tests/cli/cluster.h tests/cli/cluster_agents.c \
 	tests/cli/cluster_host.c tests/cli/cluster_net.c tests/cli/cluster_orders.c
 tests_cli_cluster_CFLAGS = $(AM_CFLAGS) $(GLIB_CFLAGS) $(JSON_CFLAGS)
-tests_cli_cluster_LDADD = libservice.a libjson.a libcommands.a libdomain.a libadapters.a libshell.a libjournal.a libcore.a libcommon.a \
+tests_cli_cluster_LDADD = libservice.a libjson.a libcommands.a libdomain.a libadapters.a libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) \
 	$(GLIB_LIBS) $(QB_LIBS) $(SQLITE_LIBS) $(JSON_LIBS) $(XML_LIBS) $(CPG_LIBS) $(QUORUM_LIBS) $(CMAP_LIBS)
 noinst_PROGRAMS += tests/cli/check_xml
 tests_cli_check_xml_SOURCES = tests/cli/check_xml.c

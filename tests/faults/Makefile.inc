@@ -11,7 +11,7 @@ life_ldflags = \
 	-Wl,--wrap=sqlite3_step,--wrap=sqlite3_exec,--wrap=sqlite3_wal_checkpoint_v2,--wrap=sqlite3_blob_read \
 	-Wl,--wrap=sqlite3_open_v2,--wrap=sqlite3_prepare_v2,--wrap=sqlite3_prepare_v3 \
 	-Wl,--wrap=sqlite3_blob_open,--wrap=sqlite3_column_blob
-life_ldadd = libservice.a libjson.a libcommands.a libdomain.a libadapters.a libshell.a libjournal.a libcore.a libcommon.a \
+life_ldadd = libservice.a libjson.a libcommands.a libdomain.a libadapters.a libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) \
 	$(SQLITE_LIBS) $(JSON_LIBS) $(XML_LIBS)
 tests_faults_faults_SOURCES = tests/faults/faults.c $(life_sources)
 tests_faults_faults_CFLAGS = $(life_cflags)

@@ -15,7 +15,7 @@ noinst_PROGRAMS += tests/fuzz/fuzz_snapshot
 tests_fuzz_fuzz_snapshot_SOURCES = tests/fuzz/fuzz_snapshot.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_snapshot_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_snapshot_LDFLAGS = $(FUZZ_FLAGS)
-tests_fuzz_fuzz_snapshot_LDADD = libcore.a libcommon.a
+tests_fuzz_fuzz_snapshot_LDADD = libshell.a libcore.a libcommon.a $(ZSTD_LIBS)
 
 noinst_PROGRAMS += tests/fuzz/fuzz_events
 tests_fuzz_fuzz_events_SOURCES = tests/fuzz/fuzz_events.c $(FUZZ_MAIN)
@@ -27,19 +27,19 @@ noinst_PROGRAMS += tests/fuzz/fuzz_shell_message
 tests_fuzz_fuzz_shell_message_SOURCES = tests/fuzz/fuzz_shell_message.c tests/unit/shell_kit.c tests/unit/shell_kit.h $(FUZZ_MAIN)
 tests_fuzz_fuzz_shell_message_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_shell_message_LDFLAGS = $(FUZZ_FLAGS)
-tests_fuzz_fuzz_shell_message_LDADD = libshell.a libjournal.a libcore.a libcommon.a
+tests_fuzz_fuzz_shell_message_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS)
 
 noinst_PROGRAMS += tests/fuzz/fuzz_inventory
 tests_fuzz_fuzz_inventory_SOURCES = tests/fuzz/fuzz_inventory.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_inventory_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_inventory_LDFLAGS = $(FUZZ_FLAGS)
-tests_fuzz_fuzz_inventory_LDADD = libshell.a libjournal.a libcore.a libcommon.a
+tests_fuzz_fuzz_inventory_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS)
 
 noinst_PROGRAMS += tests/fuzz/fuzz_load_counters
 tests_fuzz_fuzz_load_counters_SOURCES = tests/fuzz/fuzz_load_counters.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_load_counters_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_load_counters_LDFLAGS = $(FUZZ_FLAGS)
-tests_fuzz_fuzz_load_counters_LDADD = libshell.a libjournal.a libcore.a libcommon.a
+tests_fuzz_fuzz_load_counters_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS)
 
 noinst_PROGRAMS += tests/fuzz/fuzz_apt_list
 tests_fuzz_fuzz_apt_list_SOURCES = tests/fuzz/fuzz_apt_list.c agents/host/update_list.c $(FUZZ_MAIN)
@@ -81,7 +81,7 @@ noinst_PROGRAMS += tests/fuzz/fuzz_agent
 tests_fuzz_fuzz_agent_SOURCES = tests/fuzz/fuzz_agent.c tests/unit/shell_kit.c tests/unit/shell_kit.h $(FUZZ_MAIN)
 tests_fuzz_fuzz_agent_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_agent_LDFLAGS = $(FUZZ_FLAGS)
-tests_fuzz_fuzz_agent_LDADD = libshell.a libjournal.a libcore.a libcommon.a
+tests_fuzz_fuzz_agent_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS)
 
 noinst_PROGRAMS += tests/fuzz/fuzz_program
 tests_fuzz_fuzz_program_SOURCES = tests/fuzz/fuzz_program.c $(FUZZ_MAIN)
@@ -134,7 +134,7 @@ tests_fuzz_fuzz_config_xml_CPPFLAGS = $(clusterctl_CPPFLAGS)
 cli/config/tests_fuzz_fuzz_config_xml-schema.$(OBJEXT): cli/configuration_rng.h
 tests_fuzz_fuzz_config_xml_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(QB_CFLAGS) $(XML_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_config_xml_LDFLAGS = $(FUZZ_FLAGS)
-tests_fuzz_fuzz_config_xml_LDADD = libcli.a libservice.a libjson.a libcommands.a libdomain.a libadapters.a libshell.a libjournal.a libcore.a libcommon.a $(JSON_LIBS) $(QB_LIBS) $(XML_LIBS)
+tests_fuzz_fuzz_config_xml_LDADD = libcli.a libservice.a libjson.a libcommands.a libdomain.a libadapters.a libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(JSON_LIBS) $(QB_LIBS) $(XML_LIBS)
 
 noinst_PROGRAMS += tests/fuzz/fuzz_cib
 tests_fuzz_fuzz_cib_SOURCES = tests/fuzz/fuzz_cib.c tests/fuzz/fuzz_file.h $(FUZZ_MAIN)

@@ -4,13 +4,14 @@
 #include <assert.h>
 
 #include "core/core.h"
+#include "shell/consensus/snapshot_codec.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct world w = {.self = 1, .present = 3, .ring = 7};
     struct decisions d = {NULL, 0, 0};
     struct err err = ERR_INIT;
-    struct state *s = state_decode(data, size, &err), *again;
+    struct state *s = snapshot_decode(data, size, &err), *again;
     struct buf b = BUF_INIT;
 
     if (s == NULL) {

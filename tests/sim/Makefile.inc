@@ -69,7 +69,7 @@ simulated_world = \
 	tests/sim/sim_fence.c tests/sim/sim_migrate.c tests/sim/sim_volume.c \
 	tests/sim/sim_world.c
 tests_sim_sim_LDFLAGS = -Wl,--wrap=node_become,--wrap=op_become
-tests_sim_sim_LDADD = libshell.a libjournal.a libcore.a libcommon.a
+tests_sim_sim_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS)
 tests_sim_elections_LDFLAGS = $(tests_sim_sim_LDFLAGS)
 tests_sim_elections_LDADD = $(tests_sim_sim_LDADD)
 TESTS += tests/sim/check tests/sim/check_forced tests/sim/check_paths tests/sim/elections

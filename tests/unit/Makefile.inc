@@ -112,53 +112,53 @@ tests_unit_test_placement_LDADD = libcore.a libcommon.a $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/test_shell
 tests_unit_test_shell_SOURCES = tests/unit/test_shell.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_shell_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_test_shell_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)
+tests_unit_test_shell_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/test_shell_jobs
 tests_unit_test_shell_jobs_SOURCES = tests/unit/test_shell_jobs.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_shell_jobs_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_test_shell_jobs_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)
+tests_unit_test_shell_jobs_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/test_shell_quorum
 tests_unit_test_shell_quorum_SOURCES = tests/unit/test_shell_quorum.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_shell_quorum_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_test_shell_quorum_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)
+tests_unit_test_shell_quorum_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
 shell_with_peer = tests/unit/shell_kit.c tests/unit/shell_kit.h tests/unit/shell_peer.c tests/unit/shell_peer.h
 check_PROGRAMS += tests/unit/test_shell_nodes
 tests_unit_test_shell_nodes_SOURCES = tests/unit/test_shell_nodes.c $(shell_with_peer)
 tests_unit_test_shell_nodes_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_test_shell_nodes_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)
+tests_unit_test_shell_nodes_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/test_shell_fencing
 tests_unit_test_shell_fencing_SOURCES = tests/unit/test_shell_fencing.c $(shell_with_peer)
 tests_unit_test_shell_fencing_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_shell_fencing_LDFLAGS = -Wl,--wrap=journal_witness_status
-tests_unit_test_shell_fencing_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)
+tests_unit_test_shell_fencing_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/test_witness
 tests_unit_test_witness_SOURCES = tests/unit/test_witness.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_witness_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_test_witness_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)
+tests_unit_test_witness_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/test_shell_remote
 tests_unit_test_shell_remote_SOURCES = tests/unit/test_shell_remote.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_shell_remote_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_test_shell_remote_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)
+tests_unit_test_shell_remote_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/test_shell_images
 tests_unit_test_shell_images_SOURCES = tests/unit/test_shell_images.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_shell_images_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_test_shell_images_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)
+tests_unit_test_shell_images_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/test_address
 tests_unit_test_address_SOURCES = tests/unit/test_address.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_address_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_test_address_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)
+tests_unit_test_address_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/test_shell_decider
 tests_unit_test_shell_decider_SOURCES = tests/unit/test_shell_decider.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_shell_decider_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_shell_decider_LDFLAGS = -Wl,--wrap=core_apply
-tests_unit_test_shell_decider_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)
+tests_unit_test_shell_decider_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/test_shell_looks
 tests_unit_test_shell_looks_SOURCES = tests/unit/test_shell_looks.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_shell_looks_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_test_shell_looks_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)
+tests_unit_test_shell_looks_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/test_pki
 tests_unit_test_pki_SOURCES = tests/unit/test_pki.c
 tests_unit_test_pki_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(GNUTLS_CFLAGS)
@@ -166,24 +166,29 @@ tests_unit_test_pki_LDADD = libpki.a libcommon.a $(CMOCKA_LIBS) $(GNUTLS_LIBS)
 check_PROGRAMS += tests/unit/test_shell_arbiter
 tests_unit_test_shell_arbiter_SOURCES = tests/unit/test_shell_arbiter.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_shell_arbiter_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_test_shell_arbiter_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)
+tests_unit_test_shell_arbiter_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/test_shell_watchdog
 tests_unit_test_shell_watchdog_SOURCES = tests/unit/test_shell_watchdog.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_shell_watchdog_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_test_shell_watchdog_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)
+tests_unit_test_shell_watchdog_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/test_shell_locks
 tests_unit_test_shell_locks_SOURCES = tests/unit/test_shell_locks.c tests/unit/shell_vm.c $(shell_with_peer)
 tests_unit_test_shell_locks_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_shell_locks_LDFLAGS = -Wl,--wrap=journal_witness_status
-tests_unit_test_shell_locks_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)
+tests_unit_test_shell_locks_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/test_shell_keep
 tests_unit_test_shell_keep_SOURCES = tests/unit/test_shell_keep.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_shell_keep_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_test_shell_keep_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)
+tests_unit_test_shell_keep_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/test_shell_survivor
 tests_unit_test_shell_survivor_SOURCES = tests/unit/test_shell_survivor.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_shell_survivor_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_test_shell_survivor_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)
+tests_unit_test_shell_survivor_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/test_snapshot_codec
+tests_unit_test_snapshot_codec_SOURCES = tests/unit/test_snapshot_codec.c
+tests_unit_test_snapshot_codec_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_snapshot_codec_LDADD = libshell.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)

@@ -78,7 +78,7 @@ tests_unit_test_daemon_SOURCES = clusterd/main.c clusterd/command_line.c cluster
 tests_unit_test_daemon_LDFLAGS = -Wl,--wrap=main,--wrap=shell_new
 tests_unit_test_daemon_CPPFLAGS = $(clusterd_clusterd_CPPFLAGS)
 tests_unit_test_daemon_CFLAGS = $(clusterd_clusterd_CFLAGS) $(CMOCKA_CFLAGS) $(CPG_CFLAGS) $(QUORUM_CFLAGS) $(CMAP_CFLAGS)
-tests_unit_test_daemon_LDADD = libservice.a libjson.a libcommands.a libdomain.a libadapters.a libshell.a libjournal.a libcore.a libcommon.a \
+tests_unit_test_daemon_LDADD = libservice.a libjson.a libcommands.a libdomain.a libadapters.a libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) \
 	$(CMOCKA_LIBS) $(GLIB_LIBS) $(QB_LIBS) $(VOTEQUORUM_LIBS) $(COROSYNC_LIBS) $(SQLITE_LIBS) $(SYSTEMD_LIBS) \
 	$(JSON_LIBS) $(XML_LIBS)
 check_PROGRAMS += tests/unit/test_link_edit

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "shell/consensus/snapshot_codec.h"
+
 #define RELOAD_MS     1000
 #define RELOAD_MAX_MS 10000
 #define HEAR_MS       3000 /* minimum delay of a reload after a hang, so the lease can be renewed (S2) */
@@ -46,7 +48,7 @@ static struct state *decode_snapshot(struct persist *ps, const struct journal_sn
                                      const uint8_t *blob)
 {
     struct err err = ERR_INIT;
-    struct state *st = s->index == 0 ? state_new() : state_decode(blob, s->size, &err);
+    struct state *st = s->index == 0 ? state_new() : snapshot_decode(blob, s->size, &err);
 
     if (st != NULL && st->level > ps->base->cfg.feature_level) {
         base_refuse_newer_feature_level(ps->base, st->level, &err);
@@ -109,7 +111,7 @@ void persist_take_snapshot(struct persist *ps)
     if (ps->local->rebuild || !journal_snapshot_describe(ps->local->j, ps->local->applied, &s)) {
         return;
     }
-    state_encode(ps->local->st, &blob);
+    snapshot_encode(ps->local->st, &blob);
     if (blob.failed || blob.len > JOURNAL_SNAPSHOT_MAX) {
         base_log(ps->base, LOG_L_ERROR, "cannot take a journal snapshot: %s",
                  blob.failed ? "out of memory" : "the cluster state is too large");
