@@ -216,7 +216,8 @@ class Lab:
             raise LabError("--vms needs a configured cluster: remove --absent and --no-clusterd")
         if self.dir.exists() or self.network.path.exists():
             raise LabError(f"lab '{self.name}' is up already, or a part of it was left (lab down)")
-        build = pathlib.Path(os.environ.get("LAB_BUILD", SOURCE / "build/run")).resolve()
+        usual = SOURCE / ("build/run" if (SOURCE / "build/run").exists() else "build/tour")
+        build = pathlib.Path(os.environ.get("LAB_BUILD", usual)).resolve()
         if not (build / "tests/lab" / ("lab-libvirtd" if stand_in else "lab-init")).exists():
             raise LabError(f"no build in {build}: run ./tests/run, or set LAB_BUILD to a build tree")
         self._stage(build)
