@@ -3,6 +3,7 @@ script that runs as many migrations in parallel. The two variants alternate with
 
 import threading
 
+import released
 from figures import compare
 from storage import alternate, timed, turns
 from transports import shape
@@ -65,12 +66,14 @@ def daemons(t, verb):
         host.service("clusterd", verb)
 
 
-def drain(pairs, vms):
-    """The same VMs leave by a drain, and by the script while all clusterd are stopped, in turns."""
-    with Cluster() as t:
+def drain(pairs, vms, commit):
+    """The same VMs leave by a drain, and by the script while all clusterd are stopped, in turns.
+
+    corosync has the settings of `cluster setup`: with the lab's short timers, it takes an eighth of two cores."""
+    with released.cluster(commit, from_setup=1) as t:
         ready(t)
         t.ctl("node", "drain", "node3")
-        guests = [t.add(f"vm{n}", node="node1", memory=96, pace=10) for n in range(vms)]
+        guests = [t.add(f"vm{n}", node="node1", memory=96, pace=40) for n in range(vms)]
         for guest in guests:
             guest.wait_boots(1, 300)
         ways = turns(("node1", "node2"), ("node2", "node1"))

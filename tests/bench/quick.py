@@ -9,6 +9,7 @@ import threading
 import time
 from collections.abc import Iterator
 
+import released
 from downtimes import SMALL_MIB, downtime_ms, wait_for_lock_test
 from figures import compare, p50, row
 from storage import alternate, move, turns
@@ -17,15 +18,13 @@ from lablib.shell import run
 from vms import Cluster
 
 FULL_MIB = (512, 1024, 2048)
-SYSTEM_MIB = 384
+SYSTEM_MIB = 96
 RATE = 10  # MiB that it changes each second
 # REQ-Q4: each link's bytes per second, and the downtimes in seconds that were published for Hyper-V by MiB of memory.
 LINKS = {"1 GbE": (125_000_000, {512: 8, 1024: 16, 2048: 32, 4096: 64, 8192: 120}),
          "2 Gb FC": (250_000_000, {512: 4, 1024: 8, 2048: 16, 4096: 32, 8192: 64}),
          "4 Gb FC": (500_000_000, {512: 2, 1024: 4, 2048: 8, 4096: 16, 8192: 32})}
 SIZES = list(LINKS["1 GbE"][1])
-KERNEL_SHARE = 0.08  # of a guest's memory, plus KERNEL_MIB, cannot be filled
-KERNEL_MIB = 96
 
 
 def idle(pairs):
@@ -53,8 +52,7 @@ def quick(pairs):
     with Cluster(nodes=2) as t:
         wait_for_lock_test(t)
         for full in FULL_MIB:
-            guest = t.add(f"full{full}", node="node1", memory=full + SYSTEM_MIB, full_mib=full, dirty_rate=RATE)
-            guest.wait_boots(1, 200)
+            guest = full_guest(t, f"full{full}", full)
             target = turns("node2", "node1")
 
             def measure(method, guest=guest, target=target):
@@ -64,6 +62,31 @@ def quick(pairs):
             compare(f"quick migration, {full} MiB in use, downtime", *alternate(pairs, "warm", "cold", measure),
                     "<= 0.2 x", "saved first")
             t.ctl("vm", "stop", guest.name, "--force")
+
+
+def full_guest(t: Cluster, name: str, mib: int) -> Guest:
+    guest = t.add(name, node="node1", memory=SYSTEM_MIB, ballast_mib=mib, dirty_rate=RATE)
+    guest.wait_boots(1, 600)
+    return guest
+
+
+def first_and_later(runs: int, sizes: list[int], commit: str | None) -> None:
+    """In each run, a new VM of each size migrates twice. In a drain, nearly every quick migration is a VM's first."""
+    times: dict[int, tuple[list[float], list[float]]] = {mib: ([], []) for mib in sizes}
+    with released.cluster(commit, nodes=2) as t:
+        wait_for_lock_test(t)
+        for number, mib in itertools.product(range(runs), sizes):
+            guest = full_guest(t, f"full{mib}-{number}", mib)
+            for values, target in zip(times[mib], ("node2", "node1")):
+                time.sleep(2)  # lets the guest's boot, or the previous migration, finish its writes
+                values.append(downtime_ms(guest, functools.partial(move, t, guest.name, "--quick", "--to", target)))
+            print(f"  {guest.name}: {times[mib][0][-1]} ms, then {times[mib][1][-1]} ms", flush=True)
+            t.ctl("vm", "stop", guest.name, "--force")
+    for mib in sizes:
+        compare(f"first quick migration, {mib} MiB, downtime", *times[mib], "<= 1.2 x", "in the second")
+    for mib in sizes[1:]:
+        compare(f"first quick migration, {mib} MiB, downtime", times[mib][0], times[sizes[0]][0], "<= 2 x",
+                f"with {sizes[0]} MiB")
 
 
 @contextlib.contextmanager
@@ -136,9 +159,7 @@ def on_links(sizes: list[int]) -> None:
         wait_for_lock_test(t)
         run("losetup", "--direct-io=on", *t.lab.volume_devices())  # or this machine caches the storage's side too
         for mib in sizes:
-            guest = t.add(f"full{mib}", node="node1", memory=mib, dirty_rate=RATE,
-                          full_mib=int(mib * (1 - KERNEL_SHARE)) - KERNEL_MIB)
-            guest.wait_boots(1, 600)
+            guest = full_guest(t, f"full{mib}", mib)
             targets = turns("node2", "node1")
             for link, (rate, published) in LINKS.items():
                 runs: dict[str, list[tuple[float, int, int]]] = {"cold": [], "auto": []}

@@ -36,6 +36,11 @@ def daemons(host):
     return found
 
 
+def daemon_cpu_s(host):
+    """Of clusterd's main thread, since its start."""
+    return int(read(f"/proc/{daemons(host)['clusterd']}/schedstat").split()[0]) / 1e9
+
+
 class Meter:
     """Counters die with their process or host, so each is remembered by its owner. sample() a host before it is
     crashed or restarted: what it uses after its last sample counts as "other" CPU time, and not as traffic."""

@@ -32,6 +32,7 @@
 #include <sys/mman.h>
 #include <sys/reboot.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/sysinfo.h>
 #include <sys/time.h>
 #include <sys/timerfd.h>
@@ -289,11 +290,29 @@ static void agent(const char *path)
 static size_t n_pages;
 static uint8_t *memory;
 
+/* The memory of a PCI device, if the VM has one for that (BALLAST in lablib/guest.py). */
+static bool map_ballast(void)
+{
+    int fd = open("/sys/bus/pci/devices/0000:00:10.0/resource2", O_RDWR | O_CLOEXEC);
+    struct stat bar;
+
+    if (fd < 0 || fstat(fd, &bar) < 0)
+        return false;
+    n_pages = (size_t)bar.st_size / BLOCK;
+    memory = mmap(NULL, n_pages * BLOCK, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+    if (memory == MAP_FAILED)
+        die("map the ballast");
+    memset(memory, 0x5a, n_pages * BLOCK);
+    return true;
+}
+
 /* FULL_MIB, written once; 0: half of what is free, untouched. */
 static void get_memory(size_t full_mib)
 {
     struct sysinfo info;
 
+    if (map_ballast())
+        return;
     sysinfo(&info);
     n_pages = full_mib > 0 ? full_mib * 256 : info.freeram * info.mem_unit / 2 / BLOCK;
     memory = mmap(NULL, n_pages * BLOCK, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);

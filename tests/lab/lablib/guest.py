@@ -89,6 +89,13 @@ ODD = """
     <qemu:arg value='-m'/>
     <qemu:arg value='{kib}k'/>"""
 
+# Going page by page stalls the guest for 1 to 3 s per GiB when a migration begins, which KVM does not. So benchmarks
+# keep the main memory small, and fill this device's instead. A write that is lost there does no harm.
+BALLAST = """
+    <qemu:arg value='-object'/>
+    <qemu:arg value='memory-backend-ram,id=ballast,size={mib}M'/>
+    <qemu:arg value='-device'/>
+    <qemu:arg value='ivshmem-plain,memdev=ballast,master=on,addr=0x10'/>"""
 
 AGENT = """
     <channel type='unix'>
@@ -216,11 +223,12 @@ def _make_disk(path, size_mib, data_mib, form):
 
 def add(lab, name, memory_mib=128, dirty_mib_s=0, volume=1, uefi=False, tpm=False, host=None, disks=1,
         size_mib=DISK_MIB, data_mib=0, form="raw", moves=False, agent=False, plain=False, pace=1,
-        full_mib=0):
+        full_mib=0, ballast_mib=0):
     """Makes the disks (disk.raw, disk2.raw ...) and the XML on a shared volume, or on HOST's own disk; returns the
     XML's path on the hosts. MOVES: its disks will not stay there; what they hold is then for the guest alone to say.
     PLAIN: it never moves live, and has no hardware that only arguments of QEMU can give it. PACE: it says and
-    writes something so many times more seldom. FULL_MIB of its memory are in use."""
+    writes something so many times more seldom. FULL_MIB of its memory are in use. BALLAST_MIB, a power of two, are in
+    use beside it."""
     if not re.fullmatch(r"[a-z0-9][a-z0-9-]{0,29}", name):
         raise LabError(f"bad guest name '{name}' (a-z, 0-9 and -, at most 30)")
     known = guests(lab)
@@ -240,7 +248,8 @@ def add(lab, name, memory_mib=128, dirty_mib_s=0, volume=1, uefi=False, tpm=Fals
     (root / name / f"{name}.xml").write_text(XML.format(
         type="kvm" if lab.kvm else "qemu", name=name, uuid=uuid.uuid4(), memory=memory_mib, path=path,
         tcg="" if lab.kvm else "\n    <tcg>\n      <tb-cache unit='MiB'>64</tb-cache>\n    </tcg>",
-        odd="" if lab.kvm or plain else ODD.format(kib=1024 * memory_mib - 8),
+        odd=("" if lab.kvm or plain else ODD.format(kib=1024 * memory_mib - 8)) +
+        (BALLAST.format(mib=ballast_mib) if ballast_mib else ""),
         address=net.guest_address(number), prefix=net.PREFIX, collector=net.COLLECTOR, port=net.COLLECTOR_PORT,
         dirty=dirty_mib_s, mac=net.guest_mac(number),
         machine="q35" if uefi else "pc", uefi=UEFI if uefi else ">", tpm=TPM if tpm else "",
