@@ -56,11 +56,12 @@ bool shell_is_up_to_date(const struct shell *sh)
     return self != NULL && self->session == sh->base.cfg.session;
 }
 
-/* Such a command might still give new disks to a VM. */
+/* Such a command might still give new disks to a VM. So might one that has timed out: it is withdrawn from
+ * the queue, but the journal may have it already (D14). */
 static bool has_queued_definition(const struct shell *sh)
 {
     return proposal_waits(&sh->proposals, EV_CMD_VM_ADD) || proposal_waits(&sh->proposals, EV_CMD_VM_EDIT) ||
-           proposal_waits(&sh->proposals, EV_CMD_VM_REPLACE);
+           proposal_waits(&sh->proposals, EV_CMD_VM_REPLACE) || proposal_waits(&sh->proposals, EV_WITHDRAWN);
 }
 
 bool shell_knows_creator_has_ended(const struct shell *sh, const struct disk_creator *creator)

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "core/state_edit.h"
+#include "core/vm/new_disks.h"
 #include "journal/internal.h"
 #include "tests/unit/shell_kit.h"
 
@@ -477,6 +478,23 @@ static void a_command_that_timed_out_does_not_happen_later(void **state)
     assert_int_equal(k.answer_rc, RC_TIMED_OUT);
     assert_false(proposal_waits(&k.sh->proposals, EV_CMD_OPTION_SET));
     assert_true(proposal_waits(&k.sh->proposals, EV_WITHDRAWN));
+    kit_close(&k);
+}
+
+/* D14: the coordinator may have stored the command before it was withdrawn. */
+static void an_edit_that_timed_out_keeps_its_new_disks(void **state)
+{
+    const struct disk_creator creator = {.node = 1, .boot = ""};
+    struct kit k;
+
+    (void)state;
+    kit_open(&k);
+    assert_true(shell_knows_creator_has_ended(k.sh, &creator));
+    k.disk_full = true;
+    assert_int_equal(kit_command(&k, EV_CMD_VM_EDIT, "web", "<domain/>", NULL), 1);
+    kit_pass(&k, 11000);
+    assert_int_equal(k.answer_rc, RC_TIMED_OUT);
+    assert_false(shell_knows_creator_has_ended(k.sh, &creator));
     kit_close(&k);
 }
 
@@ -1270,6 +1288,7 @@ int main(void)
         cmocka_unit_test(a_node_with_a_discarded_journal_keeps_its_vms_for_a_while),
         cmocka_unit_test(a_discarded_journal_follows_nobody),
         cmocka_unit_test(a_command_that_timed_out_does_not_happen_later),
+        cmocka_unit_test(an_edit_that_timed_out_keeps_its_new_disks),
         cmocka_unit_test(slow_messages_extend_the_time_of_a_command),
         cmocka_unit_test(a_leaving_node_waits_for_a_slow_ring),
         cmocka_unit_test(corosync_expects_the_votes_of_the_members),
