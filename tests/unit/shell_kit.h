@@ -52,7 +52,6 @@ struct kit {
     uint32_t ring_ms;             /* as message_port says */
     const char *processors;       /* what the next `processors` actions print; NULL: nothing */
     const char *needs;       /* what the next looks at VMs say that they take from this host; NULL: nothing */
-    bool holds_images;       /* the test ends the `images` actions itself */
     bool silent;             /* corosync delivers nothing */
     bool busy;               /* … and takes nothing */
     unsigned leaves;         /* how often corosync was to end, as this node was removed */

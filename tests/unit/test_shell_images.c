@@ -206,40 +206,6 @@ static void an_accepted_volume_needs_no_second_confirmation(void **state)
     kit_close(&k);
 }
 
-static void finish_image_checks(struct kit *k)
-{
-    kit_pass(k, 300);
-    while (kit_find(k, "images") != NULL) {
-        kit_end(k, kit_find(k, "images"), 0, "record: " DISK "\nrecorded: running\n");
-        kit_pass(k, 300);
-    }
-}
-
-static void change_vm(struct kit *k, const char *priority)
-{
-    assert_int_equal(kit_command(k, EV_CMD_VM_SET, "web", NULL, "priority", priority, NULL), 0);
-    web(k)->changed = k->sh->replica.st->index;
-    kit_pass(k, 300);
-}
-
-static void a_migrated_vms_images_are_examined_once_its_arrival_is_confirmed(void **state)
-{
-    struct kit k;
-
-    (void)state;
-    kit_add_vm(&k);
-    k.holds_images = true;
-    kit_end(&k, kit_find(&k, "start"), 0, "record: " DISK "\nrecorded: running\nstate: running\n");
-    finish_image_checks(&k);
-    web(&k)->claim[0].arrived = k.sh->replica.st->index;
-    change_vm(&k, "low");
-    assert_null(kit_find(&k, "images"));
-    web(&k)->claim[0].arrived = 0;
-    change_vm(&k, "high");
-    assert_string_equal(param(&k, "images", "image_check"), "running");
-    kit_close(&k);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -250,7 +216,6 @@ int main(void)
         cmocka_unit_test(one_overlay_search_serves_all_starts_of_a_command),
         cmocka_unit_test(a_stop_that_finds_a_lost_image_fails),
         cmocka_unit_test(an_accepted_volume_needs_no_second_confirmation),
-        cmocka_unit_test(a_migrated_vms_images_are_examined_once_its_arrival_is_confirmed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

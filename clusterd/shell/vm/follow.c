@@ -8,8 +8,6 @@
 #include "common/cleanup.h"
 #include "shell/run/agent_output.h"
 
-#define SHORT_MIGRATION_MS 10000
-
 void follow_records_fini(struct follow *d)
 {
     noted_fini(&d->settled);
@@ -38,7 +36,7 @@ static void drop_records_of_absent_vms(struct follow *d, const struct listing *l
     }
 }
 
-bool follow_is_comparing(const struct follow *d, const struct vm *vm)
+static bool definition_is_being_compared(const struct follow *d, const struct vm *vm)
 {
     for (const struct run *r = d->runs->first; r != NULL; r = r->next) {
         if (r->purpose == RUN_FOLLOW && strcmp(r->job.subject, vm->name) == 0) {
@@ -62,19 +60,8 @@ static void start_definition_comparison(struct follow *d, const struct vm *vm, u
     run_read_only_vm_agent(d->runs, r, vm, &spec, &param);
 }
 
-/* Each phase of a live migration changes the VM's revision, and the target compares the VM when it arrives.
- * But a migration can take half an hour, and its source may crash meanwhile. */
-static bool has_just_begun_to_migrate(const struct follow *d, const struct vm *vm)
-{
-    for (const struct run *r = d->runs->first; r != NULL; r = r->next) {
-        if (r->purpose == RUN_JOB && r->job.id == vm->job && r->job.kind == JOB_MIGRATE) {
-            return d->base->now < r->created_ms + SHORT_MIGRATION_MS &&
-                   noted_get_vm_value(&d->settled, vm->uuid) != 0;
-        }
-    }
-    return false;
-}
-
+/* VMs with a running job are compared too, because a live migration can take half an hour and its source
+ * may crash meanwhile. */
 void follow_compare_changed_vms(struct follow *d, const struct listing *list)
 {
     if (d->local->st->level < event_level(EV_VM_DISKS)) {
@@ -86,7 +73,7 @@ void follow_compare_changed_vms(struct follow *d, const struct listing *list)
         const struct claim *c = vm != NULL ? vm_claim(vm, d->base->cfg.self) : NULL;
 
         if (c != NULL && (c->obs == OBS_RUNNING || list->vm[i].obs == OBS_RUNNING) &&
-            !follow_is_comparing(d, vm) && !has_just_begun_to_migrate(d, vm) &&
+            !definition_is_being_compared(d, vm) &&
             noted_get_vm_value(&d->settled, vm->uuid) !=
                 matched_definition_key(d, vm, list->vm[i].rev, vm->xml_hash)) {
             start_definition_comparison(d, vm, list->vm[i].rev);

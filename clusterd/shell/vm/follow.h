@@ -30,7 +30,6 @@ void follow_records_fini(struct follow *d);
 /* Starts comparing each running VM with its stored definition, if either might have changed since they
  * last matched. */
 void follow_compare_changed_vms(struct follow *d, const struct listing *list);
-bool follow_is_comparing(const struct follow *d, const struct vm *vm);
 /* Proposes the definition changes in an agent's output. Returns 0, RC_NOT_FOUND if the output does not
  * describe the definition, or another error. */
 int follow_report_definition_changes(struct follow *d, struct run *r, const char *output);

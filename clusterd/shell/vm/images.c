@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/exclusive/exclusive_move.h"
 #include "core/vm/images.h"
 #include "core/state_edit.h"
 #include "shell/run/agent_output.h"
@@ -135,17 +134,8 @@ static void start_check_of_all_images(struct image_watch *im)
     buf_fini(&list);
 }
 
-/* Each step of a migration makes the VM's images due. One examination after the last step is enough. */
-static bool will_be_due_again_soon(const struct image_watch *im, const struct vm *vm)
-{
-    return vm_runs_on_this_node(im, vm) && vm->images.learned &&
-           (vm_current_migration_op(im->local->st, vm) != NULL || vm->claim[0].arrived != 0 ||
-            follow_is_comparing(im->follow, vm));
-}
-
-/* Starts agents for the VMs that are due; a periodic round postpones none. Returns true if this node is
- * responsible for any VM. */
-static bool start_due_image_checks(struct image_watch *im, bool is_round)
+/* Starts agents for the VMs that are due. Returns true if this node is responsible for any VM. */
+static bool start_due_image_checks(struct image_watch *im)
 {
     const struct state *st = im->local->st;
     unsigned n, unsealed;
@@ -171,7 +161,7 @@ static bool start_due_image_checks(struct image_watch *im, bool is_round)
 
         any = any || now != 0;
         if (now != before && before != IMAGES_RETRY && vm->job == 0 &&
-            (is_round || !will_be_due_again_soon(im, vm)) && count_running_image_agents(im, vm->name) == 0 &&
+            count_running_image_agents(im, vm->name) == 0 &&
             count_running_image_agents(im, NULL) - count_running_image_agents(im, "") < EXAMINE_AGENTS_MAX) {
             noted_set_vm_value(&im->examined, vm->uuid, now);
             examine_vm_images(im, vm);
@@ -197,7 +187,7 @@ static void images_check_if_due(void *module)
         start_check_of_all_images(im);
     }
     im->look_ms = NEVER;
-    if (!start_due_image_checks(im, round)) {
+    if (!start_due_image_checks(im)) {
         im->watch_ms = NEVER;
     } else if (round || im->watch_ms == NEVER) {
         im->watch_ms = im->base->now + WATCH_MS;
