@@ -6,7 +6,6 @@
 #define BACKLOG_BYTES (16 << 20) /* in addition, so that the speed can rise from zero */
 #define CORRECT_MS    300        /* the time in which a deviation from that backlog is to be corrected */
 #define MIN_MIB_S     2
-#define DOWNTIME_MS   100u
 #define DOUBLINGS_MAX 4
 
 /* Records a sample, and returns the bytes per second since the oldest one. */
@@ -43,5 +42,5 @@ unsigned save_pace_choose_downtime(struct save_pace *p, unsigned pass, uint64_t 
         p->pass_began = written;
         p->pass_bytes = bytes;
     }
-    return DOWNTIME_MS << p->doublings;
+    return SAVE_PACE_FIRST_DOWNTIME_MS << p->doublings;
 }

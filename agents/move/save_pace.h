@@ -10,8 +10,9 @@
 
 #include <stdint.h>
 
-#define SAVE_PACE_MS      50 /* the interval between calls */
-#define SAVE_PACE_SAMPLES 10
+#define SAVE_PACE_MS                50 /* the interval between calls */
+#define SAVE_PACE_SAMPLES           10
+#define SAVE_PACE_FIRST_DOWNTIME_MS 100u
 
 struct save_pace { /* starts as zeros */
     struct {

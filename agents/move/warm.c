@@ -364,7 +364,7 @@ enum job_end warm_save_running_vm_memory(virDomainPtr dom, const struct domain *
     t.dom = dom;
     t.w = w;
     t.began = ocf_now_ms();
-    t.downtime_ms = save_pace_choose_downtime(&t.pace, 0, 0);
+    t.downtime_ms = SAVE_PACE_FIRST_DOWNTIME_MS;
     if (!prepare_warm_save(live)) {
         return JOB_FAILED;
     }

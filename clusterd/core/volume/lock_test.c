@@ -174,14 +174,24 @@ static uint32_t next_holder(const struct decide *d, const struct volume *v)
     return 0;
 }
 
+static void begin_round_for_pair(struct decide *d, const struct volume *v, uint32_t holder, uint32_t other,
+                                 const char *why)
+{
+    if ((v->proven[holder] & NODE_BIT(other)) != 0 || current_round(d, v).in_progress ||
+        has_emitted_job(d, v) || (v->busy & (NODE_BIT(holder) | NODE_BIT(other))) != 0) {
+        return;
+    }
+    emit_job(d, v, JOB_LOCK_HOLD, holder, other, why);
+}
+
 /* One round shows whether the file system has locks at all, before a migration depends on them. */
 static void begin_first_round(struct decide *d, const struct volume *v)
 {
     node_set idle = testable_nodes(d, v) & ~v->busy, others = idle & (idle - 1);
 
-    if (others != 0 && v->unproven == 0 && !has_passed_once(v) && !has_emitted_job(d, v)) {
-        emit_job(d, v, JOB_LOCK_HOLD, node_set_first(idle), node_set_first(others),
-                 "checking whether the file system has locks that work between nodes");
+    if (others != 0 && v->unproven == 0 && !has_passed_once(v)) {
+        begin_round_for_pair(d, v, node_set_first(idle), node_set_first(others),
+                             "checking whether the file system has locks that work between nodes");
     }
 }
 
@@ -209,15 +219,6 @@ void lock_test_decide(struct decide *d, const struct volume *v)
     emit_job(d, v, JOB_LOCK_HOLD, holder, 0, "checking that a lock held by this node blocks the other nodes");
 }
 
-static void begin_round_for_pair(struct decide *d, const struct volume *v, uint32_t holder, uint32_t other)
-{
-    if ((v->proven[holder] & NODE_BIT(other)) != 0 || current_round(d, v).in_progress ||
-        has_emitted_job(d, v) || (v->busy & (NODE_BIT(holder) | NODE_BIT(other))) != 0) {
-        return;
-    }
-    emit_job(d, v, JOB_LOCK_HOLD, holder, other, "a migration between these two nodes needs the result");
-}
-
 bool lock_test_delays_migration(struct decide *d, const struct vm *vm, uint32_t from, uint32_t to)
 {
     node_set both = NODE_BIT(from) | NODE_BIT(to);
@@ -236,8 +237,10 @@ bool lock_test_delays_migration(struct decide *d, const struct vm *vm, uint32_t 
         const struct volume *v = vm_volume(d->s, vm->disk[i]);
 
         if (lock_test_is_large(v)) {
-            begin_round_for_pair(d, v, from, to);
-            begin_round_for_pair(d, v, to, from);
+            const char *why = "a migration between these two nodes needs the result";
+
+            begin_round_for_pair(d, v, from, to, why);
+            begin_round_for_pair(d, v, to, from, why);
         }
     }
     decide_note(d, "still testing whether disk image locks work between nodes '%s' and '%s' (C5)",
