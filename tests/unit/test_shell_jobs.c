@@ -864,6 +864,23 @@ static struct kit_run *begin_migration(struct kit *k)
     return kit_find(k, "migrate_to");
 }
 
+/* The change would be lost if the source crashed during the migration. */
+static void a_virsh_change_is_noticed_although_a_migration_has_begun(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    kit_add_vm(&k);
+    kit_add_node(&k);
+    kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
+    look(&k, REV("1f"));
+    kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\n");
+    assert_non_null(begin_migration(&k));
+    look(&k, REV("20"));
+    assert_non_null(kit_find(&k, "disks"));
+    kit_close(&k);
+}
+
 /* S6, L2: nobody waits for a live migration's time-out who cancels it, or when its target is lost. */
 static void migration_ends(bool cancelled)
 {
@@ -1083,6 +1100,7 @@ int main(void)
         cmocka_unit_test(a_lock_conflict_is_told),
         cmocka_unit_test(what_a_migration_has_brought_is_told),
         cmocka_unit_test(a_definition_follows_its_disks),
+        cmocka_unit_test(a_virsh_change_is_noticed_although_a_migration_has_begun),
         cmocka_unit_test(addresses_keep_the_resources_and_wait_for_jobs),
         cmocka_unit_test(garbage_is_no_definition),
         cmocka_unit_test(a_fence_agent_is_told_its_target),
