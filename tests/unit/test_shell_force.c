@@ -1,0 +1,154 @@
+/* `quorum force` needs a confirmation for every absent node, is refused where older nodes would make it
+ * unsafe, and admits an evicted node only after its reboot (A16). */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+#include <cmocka.h>
+
+#include "journal/internal.h"
+#include "tests/unit/shell_kit.h"
+
+/* A16: node 3 had no vote, but may have received one since, and could then decide alone. */
+static void an_absent_node_must_be_confirmed_even_without_a_vote(void **state)
+{
+    struct journal_load l = kit_stored(3, FEATURE_LEVEL);
+    struct err err = ERR_INIT;
+    struct kit k;
+
+    (void)state;
+    l.snapshot.members.v[0].votes = l.snapshot.members.v[2].votes = 0;
+    assert_int_equal(kit_start_as(&k, 0, &l, NULL), 0);
+    shell_view(k.sh, 1, 1, false, 2);
+    kit_pass(&k, 1000);
+    assert_int_equal(shell_force(k.sh, NODE_BIT(2), 0, "root", &err), RC_REFUSED);
+    assert_non_null(strstr(err.msg, "is absent, but you did not confirm"));
+    assert_int_equal(shell_force(k.sh, NODE_BIT(2) | NODE_BIT(3), 0, "root", &err), 0);
+    kit_close(&k);
+}
+
+/* A16: the other nodes' decisions after that index are lost. */
+static void a_forced_quorum_records_the_last_known_index(void **state)
+{
+    struct journal_load l = kit_stored(2, FEATURE_LEVEL);
+    const struct journal_entry *entry;
+    struct err err = ERR_INIT;
+    unsigned found = 0;
+    struct kit k;
+
+    (void)state;
+    assert_int_equal(kit_start_as(&k, 0, &l, NULL), 0);
+    shell_view(k.sh, 1, 1, false, 2);
+    kit_pass(&k, 1000);
+    assert_int_equal(shell_force(k.sh, NODE_BIT(2), 0, "root", &err), 0);
+    kit_pass(&k, 1000);
+    for (uint64_t i = 2; (entry = journal_entry_at(k.sh->replica.j, i)) != NULL; i++) {
+        struct event e;
+
+        if (entry->kind == JOURNAL_DATA && event_decode(&e, entry->payload, entry->len, NULL) == 0) {
+            found += e.kind == EV_QUORUM_FORCED && e.index == 1;
+            event_fini(&e);
+        }
+    }
+    assert_int_equal(found, 1);
+    kit_close(&k);
+}
+
+/* A16: below level 7 the claims of an evicted node would be released although it is alive. */
+static void a_living_node_is_not_evicted_at_an_older_level(void **state)
+{
+    struct journal_load l = kit_stored(2, 6);
+    struct err err = ERR_INIT;
+    struct kit k;
+
+    (void)state;
+    assert_int_equal(kit_start_as(&k, 0, &l, NULL), 0);
+    shell_view(k.sh, 1, 1, false, 2);
+    kit_pass(&k, 1000);
+    assert_int_equal(shell_force(k.sh, NODE_BIT(2), NODE_BIT(2), "root", &err), RC_REFUSED);
+    assert_non_null(strstr(err.msg, "requires cluster feature level 7"));
+    assert_int_equal(shell_force(k.sh, NODE_BIT(2), 0, "root", &err), 0);
+    kit_close(&k);
+}
+
+/* A16: with its old boot it would be fenced, and its vote would take the quorum with it. */
+static void an_evicted_node_is_not_admitted_before_it_has_rebooted(void **state)
+{
+    struct journal_load l = kit_stored(2, FEATURE_LEVEL);
+    struct err err = ERR_INIT;
+    struct kit k;
+
+    (void)state;
+    assert_int_equal(kit_start_as(&k, 0, &l, NULL), 0);
+    k.sh->replica.st->node[2] = (struct node){.id = 2, .name = "other", .feature_level = FEATURE_LEVEL};
+    shell_view(k.sh, 1, 1, false, 2);
+    kit_pass(&k, 1000);
+    assert_int_equal(shell_force(k.sh, NODE_BIT(2), NODE_BIT(2), "root", &err), 0);
+    shell_view(k.sh, 1, 1, true, 3);
+    kit_pass(&k, 1000);
+    assert_int_equal(k.sh->replica.j->admitted & 3, NODE_BIT(1));
+    k.sh->replica.st->node[2].outcast = false; /* as the announcement of a new boot does */
+    kit_pass(&k, 1000);
+    assert_int_equal(k.sh->replica.j->admitted & 3, 3);
+    kit_close(&k);
+}
+
+static void the_node_with_the_highest_id_can_be_evicted(void **state)
+{
+    struct journal_load l = kit_stored(3, FEATURE_LEVEL);
+    struct err err = ERR_INIT;
+    struct kit k;
+
+    (void)state;
+    l.snapshot.members.v[2].node = NODES_MAX;
+    assert_int_equal(kit_start_as(&k, 0, &l, NULL), 0);
+    shell_view(k.sh, 1, 1, false, 2);
+    kit_pass(&k, 1000);
+    assert_int_equal(shell_force(k.sh, NODE_BIT(2) | NODE_BIT(NODES_MAX), 0, "root", &err), 0);
+    kit_close(&k);
+}
+
+/* A13, A16: a survivor of an older build could not read that the quorum was forced, and would stop. */
+static void forcing_is_refused_if_a_survivor_is_too_old(void **state)
+{
+    struct jmsg m = {
+        .type = JMSG_HELLO, .cluster.lo = 12, .from = 2, .incarnation = 12, .session = 99, .term = 1};
+    struct err err = ERR_INIT;
+    struct buf b = BUF_INIT;
+    struct kit k;
+
+    (void)state;
+    for (unsigned level = 1; level <= 2; level++) {
+        struct journal_load l = kit_stored(5, FEATURE_LEVEL);
+
+        assert_int_equal(kit_start_as(&k, 0, &l, NULL), 0);
+        shell_view(k.sh, 3, 3, false, 2);
+        k.sh->replica.st->node[2] = (struct node){.id = 2, .name = "old", .feature_level = level};
+        m.held_term = m.held_index = m.hello.last_term = m.hello.last_index = 1;
+        m.hello.flags = HELLO_SEARCHING;
+        buf_reset(&b);
+        jmsg_write(&b, &m);
+        shell_message(k.sh, 2, b.data, b.len);
+        err = (struct err)ERR_INIT;
+        assert_int_equal(shell_force(k.sh, NODE_BIT(3) | NODE_BIT(4) | NODE_BIT(5), 0, "root", &err),
+                         level == 1 ? RC_REFUSED : 0);
+        assert_true(level == 2 || strstr(err.msg, "feature level 1") != NULL);
+        kit_close(&k);
+    }
+    buf_fini(&b);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_absent_node_must_be_confirmed_even_without_a_vote),
+        cmocka_unit_test(a_forced_quorum_records_the_last_known_index),
+        cmocka_unit_test(a_living_node_is_not_evicted_at_an_older_level),
+        cmocka_unit_test(an_evicted_node_is_not_admitted_before_it_has_rebooted),
+        cmocka_unit_test(the_node_with_the_highest_id_can_be_evicted),
+        cmocka_unit_test(forcing_is_refused_if_a_survivor_is_too_old),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
