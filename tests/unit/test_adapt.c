@@ -1,5 +1,8 @@
-/* `vm add` corrects a domain XML where the fix is unambiguous, and otherwise leaves it alone or refuses
- * it. */
+/*
+ * Tests how `clusterctl vm add` adapts a libvirt domain XML for use in the cluster. A problem with one
+ * obvious fix, such as a missing cache mode, is corrected. Any other XML is accepted unchanged, or refused
+ * with the reasons.
+ */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -87,7 +90,7 @@ static void refused(const char *xml, const char *words)
     }
 }
 
-static void a_missing_cache_mode_becomes_none(void **unused)
+static void a_disk_without_a_cache_mode_gets_cache_mode_none(void **unused)
 {
     (void)unused;
     becomes(HEAD DISK("<driver name='qemu' type='qcow2' io='native'/>", VOLUMES "/v/a") "</domain>",
@@ -101,7 +104,7 @@ static void a_missing_cache_mode_becomes_none(void **unused)
     refused(HEAD DISK("<driver cache='writethrough'/>", VOLUMES "/v/a") "</domain>", "'writethrough'");
 }
 
-static void a_disk_path_is_rewritten_to_the_volumes_path(void **unused)
+static void a_disk_path_is_rewritten_to_the_mount_point_of_its_cluster_volume(void **unused)
 {
     (void)unused;
     becomes(HEAD DISK(NONE, "/var/lib/libvirt/images/a&amp;b.img") "</domain>", "libvirt",
@@ -131,7 +134,7 @@ static void a_disk_path_is_rewritten_to_the_volumes_path(void **unused)
     "<devices><disk type='" type "'>" NONE "<source " source "/><target dev='vda'/></disk></devices>"
 
 /* The VM's firmware files go to a directory volume. */
-static void a_block_device_keeps_its_path(void **unused)
+static void the_path_of_a_block_device_disk_is_not_rewritten(void **unused)
 {
     (void)unused;
     assert_int_equal(admit_xml(HEAD BLOCK("block", "dev='/dev/vg_san/web1'") "</domain>",
@@ -171,7 +174,7 @@ static void refused_served(const char *xml, const char *words, const char *hint)
 }
 
 /* A network disk is not changed. A file whose name looks like one does not count. */
-static void a_network_disk_needs_a_network_volume(void **unused)
+static void a_network_disk_is_accepted_only_if_it_belongs_to_a_cluster_volume(void **unused)
 {
     (void)unused;
     assert_int_equal(
@@ -292,7 +295,7 @@ static void a_missing_mac_address_is_generated_without_collision(void **unused)
     domain_vm_fini(&d);
 }
 
-static void installer_settings_are_removed_and_extra_xml_is_refused(void **unused)
+static void on_reboot_destroy_becomes_restart_and_xml_with_two_vms_is_refused(void **unused)
 {
     (void)unused;
     becomes(HEAD "<on_reboot> destroy\n</on_reboot></domain>", "destroy", "<on_reboot>restart</on_reboot>",
@@ -312,7 +315,7 @@ static void installer_settings_are_removed_and_extra_xml_is_refused(void **unuse
     "<domain type='kvm' "                                                                                    \
     "id='3'><name>a</name><uuid>6695eb01-f6a4-8304-79aa-97f2502e193f</uuid><memory>1024</memory>"
 
-static void libvirts_runtime_attributes_are_removed(void **unused)
+static void libvirts_runtime_attributes_are_removed_from_the_domain_xml(void **unused)
 {
     static const char chosen[] =
         "<seclabel type='static' model='dac'><label>+0:+0</label></seclabel>"
@@ -362,7 +365,7 @@ static void libvirts_runtime_attributes_are_removed(void **unused)
     assert_non_null(strstr(all.v[0].msg, "'/base' is not on a shared volume"));
 }
 
-static void every_reason_for_a_refusal_is_listed(void **unused)
+static void every_reason_for_refusing_a_domain_xml_is_listed(void **unused)
 {
     (void)unused;
     assert_int_equal(admit_xml("<domain type='kvm'><name>a b</name><devices>\n"
@@ -380,7 +383,7 @@ static void every_reason_for_a_refusal_is_listed(void **unused)
     assert_non_null(strstr(all.v[4].hint, "rbd:POOL"));
 }
 
-static void reasons_beyond_the_limit_are_only_counted(void **unused)
+static void xml_errors_that_overflow_the_error_list_are_counted_but_not_listed(void **unused)
 {
     char xml[8192] = HEAD "<devices>";
 
@@ -416,7 +419,7 @@ static void converts(const char *text, size_t len, const char *wanted)
 
 #define CONVERTS(text, wanted) converts(text, sizeof(text) - 1, wanted)
 
-static void utf16_and_latin1_are_converted_to_utf8(void **unused)
+static void domain_xml_in_utf16_or_latin1_is_converted_to_utf8(void **unused)
 {
     (void)unused;
     CONVERTS("\xff\xfe<\0a\0/\0>\0", "<a/>");
@@ -441,7 +444,7 @@ static void utf16_and_latin1_are_converted_to_utf8(void **unused)
 #define ARG(value) "<q:arg value='" value "'/>"
 #define ARGS(args) HEAD "<q:commandline xmlns:q='urn:q'>" args "</q:commandline></domain>"
 
-static void disks_in_qemu_arguments_are_found(void **unused)
+static void disks_given_as_raw_qemu_arguments_are_detected_in_the_domain_xml(void **unused)
 {
     static const struct {
         const char *xml, *found; /* for each disk: access, format and path */
@@ -482,7 +485,7 @@ static void disks_in_qemu_arguments_are_found(void **unused)
     }
 }
 
-static void a_disk_in_qemu_arguments_is_needed_on_the_host(void **unused)
+static void a_disk_in_qemu_arguments_is_recorded_as_a_file_that_the_host_must_have(void **unused)
 {
     struct domain_needs needs;
 
@@ -495,7 +498,7 @@ static void a_disk_in_qemu_arguments_is_needed_on_the_host(void **unused)
     domain_vm_fini(&d);
 }
 
-static void some_formats_block_migration(void **unused)
+static void disk_formats_such_as_vmdk_and_vdi_mark_a_vm_as_not_migratable(void **unused)
 {
     static const char *const cases[][2] = {
         {HEAD DISK("<driver type='vmdk'/>", IMAGES "/a") "</domain>", "VMDK"},
@@ -522,7 +525,7 @@ static void some_formats_block_migration(void **unused)
     }
 }
 
-static void mac_addresses_are_corrected_or_refused(void **unused)
+static void mac_address_notation_is_normalized_and_invalid_macs_are_refused(void **unused)
 {
     static const char *const bad[] = {HEAD CARD("52:54:00:aa:bb"), HEAD CARD("52:54:00:aa:bb:01:02"),
                                       HEAD CARD("52:54:00:aa:bb:0g"), HEAD CARD(""),
@@ -540,7 +543,7 @@ static void mac_addresses_are_corrected_or_refused(void **unused)
     }
 }
 
-static void a_shared_mac_address_is_found_in_any_spelling(void **unused)
+static void a_mac_address_used_by_another_vm_causes_a_warning_in_any_notation(void **unused)
 {
     static const char *const other[] = {
         HEAD CARD("52:54:00:0a:bb:01"), /* its own definition */
@@ -559,7 +562,7 @@ static void a_shared_mac_address_is_found_in_any_spelling(void **unused)
     domain_vm_fini(&d);
 }
 
-static void white_space_around_values_is_removed(void **unused)
+static void white_space_around_names_and_paths_in_the_domain_xml_is_trimmed(void **unused)
 {
     (void)unused;
     becomes("<domain type='kvm'><name> web1 </name><memory>9</memory></domain>", "> web1", ">web1<",
@@ -573,7 +576,7 @@ static void white_space_around_values_is_removed(void **unused)
         NONE "<serial> 1</serial>", VOLUMES "/v/a") "</domain>");
 }
 
-static void other_files_get_their_path_on_the_volume(void **unused)
+static void firmware_kernel_and_shared_directory_paths_are_rewritten_to_volume_paths(void **unused)
 {
     (void)unused;
     becomes(HEAD "<os><loader>" IMAGES "/bios</loader></os></domain>", IMAGES, VOLUMES "/images/bios",
@@ -588,25 +591,25 @@ static void other_files_get_their_path_on_the_volume(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_missing_cache_mode_becomes_none),
-        cmocka_unit_test(a_disk_path_is_rewritten_to_the_volumes_path),
-        cmocka_unit_test(a_block_device_keeps_its_path),
-        cmocka_unit_test(a_network_disk_needs_a_network_volume),
+        cmocka_unit_test(a_disk_without_a_cache_mode_gets_cache_mode_none),
+        cmocka_unit_test(a_disk_path_is_rewritten_to_the_mount_point_of_its_cluster_volume),
+        cmocka_unit_test(the_path_of_a_block_device_disk_is_not_rewritten),
+        cmocka_unit_test(a_network_disk_is_accepted_only_if_it_belongs_to_a_cluster_volume),
         cmocka_unit_test(uefi_and_tpm_state_move_to_the_first_disks_volume),
         cmocka_unit_test(every_form_of_an_empty_cd_drive_is_accepted),
         cmocka_unit_test(a_missing_mac_address_is_generated_without_collision),
-        cmocka_unit_test(installer_settings_are_removed_and_extra_xml_is_refused),
-        cmocka_unit_test(libvirts_runtime_attributes_are_removed),
-        cmocka_unit_test(every_reason_for_a_refusal_is_listed),
-        cmocka_unit_test(reasons_beyond_the_limit_are_only_counted),
-        cmocka_unit_test(utf16_and_latin1_are_converted_to_utf8),
-        cmocka_unit_test(disks_in_qemu_arguments_are_found),
-        cmocka_unit_test(a_disk_in_qemu_arguments_is_needed_on_the_host),
-        cmocka_unit_test(some_formats_block_migration),
-        cmocka_unit_test(mac_addresses_are_corrected_or_refused),
-        cmocka_unit_test(a_shared_mac_address_is_found_in_any_spelling),
-        cmocka_unit_test(white_space_around_values_is_removed),
-        cmocka_unit_test(other_files_get_their_path_on_the_volume),
+        cmocka_unit_test(on_reboot_destroy_becomes_restart_and_xml_with_two_vms_is_refused),
+        cmocka_unit_test(libvirts_runtime_attributes_are_removed_from_the_domain_xml),
+        cmocka_unit_test(every_reason_for_refusing_a_domain_xml_is_listed),
+        cmocka_unit_test(xml_errors_that_overflow_the_error_list_are_counted_but_not_listed),
+        cmocka_unit_test(domain_xml_in_utf16_or_latin1_is_converted_to_utf8),
+        cmocka_unit_test(disks_given_as_raw_qemu_arguments_are_detected_in_the_domain_xml),
+        cmocka_unit_test(a_disk_in_qemu_arguments_is_recorded_as_a_file_that_the_host_must_have),
+        cmocka_unit_test(disk_formats_such_as_vmdk_and_vdi_mark_a_vm_as_not_migratable),
+        cmocka_unit_test(mac_address_notation_is_normalized_and_invalid_macs_are_refused),
+        cmocka_unit_test(a_mac_address_used_by_another_vm_causes_a_warning_in_any_notation),
+        cmocka_unit_test(white_space_around_names_and_paths_in_the_domain_xml_is_trimmed),
+        cmocka_unit_test(firmware_kernel_and_shared_directory_paths_are_rewritten_to_volume_paths),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

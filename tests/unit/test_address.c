@@ -1,4 +1,7 @@
-/* The cluster's floating address must be valid and unused, and only a coordinator with quorum holds it. */
+/*
+ * Tests the cluster's floating IP address. The address must be a unicast address that no node uses as its
+ * own. Only the coordinator (the elected leader node) holds the address, and only while it has quorum.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,7 +20,7 @@ static const char *parsed(const char *text)
     return cluster_address_parse(text, address, NULL) == 0 ? address : "invalid";
 }
 
-static void only_unicast_addresses_are_valid(void **unused)
+static void the_floating_ip_must_be_a_routable_unicast_address(void **unused)
 {
     static const char *const invalid[] = {
         "10.0.0",      "10.0.0.256",  "10.0.0.5/24",     "10.0.0.5,10.0.0.6", "prod", "0.0.0.0", "127.0.0.2",
@@ -46,7 +49,7 @@ static unsigned interface_for(const char *address)
     return own != NULL ? own->interface : 0;
 }
 
-static void the_smallest_subnet_decides_the_interface(void **unused)
+static void the_floating_ip_uses_the_interface_with_the_smallest_matching_subnet(void **unused)
 {
     (void)unused;
     assert_int_equal(interface_for("10.0.0.255"), 1);
@@ -115,7 +118,7 @@ static const char *reported(const struct kit *k)
     return r != NULL ? r->error : "nothing";
 }
 
-static void the_coordinator_renews_changes_and_clears_the_address(void **unused)
+static void the_coordinator_renews_the_floating_ip_and_applies_a_change_or_removal(void **unused)
 {
     struct kit k;
 
@@ -134,7 +137,7 @@ static void the_coordinator_renews_changes_and_clears_the_address(void **unused)
     kit_close(&k);
 }
 
-static void the_address_is_released_without_quorum(void **unused)
+static void the_floating_ip_is_released_when_quorum_is_lost(void **unused)
 {
     struct kit k;
 
@@ -153,7 +156,7 @@ static void the_address_is_released_without_quorum(void **unused)
     kit_close(&k);
 }
 
-static void the_address_is_released_at_shutdown(void **unused)
+static void the_floating_ip_is_released_when_the_daemon_shuts_down(void **unused)
 {
     struct kit k;
 
@@ -164,7 +167,7 @@ static void the_address_is_released_at_shutdown(void **unused)
     kit_close(&k);
 }
 
-static void a_failure_is_reported_after_the_previous_holder_has_expired(void **unused)
+static void failure_to_add_the_floating_ip_is_reported_only_after_a_grace_period(void **unused)
 {
     struct kit k;
 
@@ -180,7 +183,7 @@ static void a_failure_is_reported_after_the_previous_holder_has_expired(void **u
     kit_close(&k);
 }
 
-static void an_address_report_is_stored_and_expires_with_its_term(void **unused)
+static void the_floating_ip_status_is_stored_and_expires_at_the_next_election(void **unused)
 {
     struct buf b = BUF_INIT;
     struct state *copy;
@@ -200,7 +203,7 @@ static void an_address_report_is_stored_and_expires_with_its_term(void **unused)
     kit_close(&k);
 }
 
-static void nodes_and_the_cluster_cannot_share_an_address(void **unused)
+static void the_floating_ip_and_a_node_address_must_differ(void **unused)
 {
     struct options old;
     struct event e;
@@ -259,15 +262,15 @@ static void an_incomplete_netlink_dump_is_detected(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_unicast_addresses_are_valid),
-        cmocka_unit_test(the_smallest_subnet_decides_the_interface),
-        cmocka_unit_test(the_coordinator_renews_changes_and_clears_the_address),
-        cmocka_unit_test(the_address_is_released_without_quorum),
-        cmocka_unit_test(the_address_is_released_at_shutdown),
+        cmocka_unit_test(the_floating_ip_must_be_a_routable_unicast_address),
+        cmocka_unit_test(the_floating_ip_uses_the_interface_with_the_smallest_matching_subnet),
+        cmocka_unit_test(the_coordinator_renews_the_floating_ip_and_applies_a_change_or_removal),
+        cmocka_unit_test(the_floating_ip_is_released_when_quorum_is_lost),
+        cmocka_unit_test(the_floating_ip_is_released_when_the_daemon_shuts_down),
         cmocka_unit_test(an_incomplete_netlink_dump_is_detected),
-        cmocka_unit_test(a_failure_is_reported_after_the_previous_holder_has_expired),
-        cmocka_unit_test(an_address_report_is_stored_and_expires_with_its_term),
-        cmocka_unit_test(nodes_and_the_cluster_cannot_share_an_address),
+        cmocka_unit_test(failure_to_add_the_floating_ip_is_reported_only_after_a_grace_period),
+        cmocka_unit_test(the_floating_ip_status_is_stored_and_expires_at_the_next_election),
+        cmocka_unit_test(the_floating_ip_and_a_node_address_must_differ),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -26,7 +26,7 @@ static void assert_next(const char *text, const char *after, const char *expecte
     assert_string_equal(next, expected);
 }
 
-static void daily_weekly_and_interval_schedules_give_the_next_time(void **unused)
+static void the_next_backup_time_is_computed_for_daily_weekly_and_interval_schedules(void **unused)
 {
     (void)unused;
     assert_next("daily 02:00", "2026-01-10 01:59 +0100", "2026-01-10 02:00 +0100");
@@ -71,7 +71,7 @@ static void invalid_schedules_are_refused(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(daily_weekly_and_interval_schedules_give_the_next_time),
+        cmocka_unit_test(the_next_backup_time_is_computed_for_daily_weekly_and_interval_schedules),
         cmocka_unit_test(no_backup_is_skipped_when_summer_time_begins),
         cmocka_unit_test(no_backup_is_repeated_when_summer_time_ends),
         cmocka_unit_test(invalid_schedules_are_refused),

@@ -1,5 +1,8 @@
-/* The link state, speed and route of the physical ports under a bridge are found, in a simulated sysfs and
- * with real kernel devices. */
+/*
+ * Tests how clusterd finds the physical network ports under a bridge or bond, and reads their link state and
+ * speed. Also tests whether two routes are recognized as using the same port. Some tests use a simulated
+ * sysfs, and others create real kernel network devices.
+ */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -32,7 +35,7 @@ static int remove_root(void **unused)
     return 0;
 }
 
-static void only_physical_ports_count_for_a_bridges_carrier(void **unused)
+static void a_bridges_link_state_is_derived_only_from_its_physical_ports(void **unused)
 {
     (void)unused;
     shell("for name in eth0 eth1 bond0 bond0.5 br0 br1 br2 container vx0 vx1 vnet0; do mkdir $name;"
@@ -52,7 +55,7 @@ static void only_physical_ports_count_for_a_bridges_carrier(void **unused)
     assert_int_equal(carrier_below(root, "br0"), CARRIER_DOWN);
 }
 
-static void guest_ports_do_not_count_for_the_speed(void **unused)
+static void a_bridges_link_speed_ignores_the_tap_devices_of_guests(void **unused)
 {
     (void)unused;
     shell("mkdir -p nic0/device nic1/device team/bonding vnet7 lan lan.5 wan;"
@@ -76,7 +79,7 @@ static void enter_empty_network(void)
     }
 }
 
-static void a_bonds_failover_delay_follows_its_link_monitor(void **unused)
+static void a_bonds_failover_delay_is_computed_from_its_mii_or_arp_monitor_settings(void **unused)
 {
     (void)unused;
     shell("mkdir -p pair/bonding above plain; touch above/lower_pair above/lower_plain; cd pair/bonding;"
@@ -125,7 +128,7 @@ static void a_lost_uplink_is_detected_although_the_bridge_is_up(void **unused)
     assert_true(carrier_is_host_only_bridge(CARRIER_SYSFS, "br0"));
 }
 
-static void routes_are_shared_if_they_use_the_same_port(void **unused)
+static void two_routes_through_the_same_physical_port_are_reported_as_shared(void **unused)
 {
     static const struct {
         const char *path;
@@ -178,11 +181,12 @@ static void routes_are_shared_if_they_use_the_same_port(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(only_physical_ports_count_for_a_bridges_carrier),
-                                       cmocka_unit_test(a_bonds_failover_delay_follows_its_link_monitor),
-                                       cmocka_unit_test(guest_ports_do_not_count_for_the_speed),
-                                       cmocka_unit_test(a_lost_uplink_is_detected_although_the_bridge_is_up),
-                                       cmocka_unit_test(routes_are_shared_if_they_use_the_same_port)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_bridges_link_state_is_derived_only_from_its_physical_ports),
+        cmocka_unit_test(a_bonds_failover_delay_is_computed_from_its_mii_or_arp_monitor_settings),
+        cmocka_unit_test(a_bridges_link_speed_ignores_the_tap_devices_of_guests),
+        cmocka_unit_test(a_lost_uplink_is_detected_although_the_bridge_is_up),
+        cmocka_unit_test(two_routes_through_the_same_physical_port_are_reported_as_shared)};
 
     return mkdtemp(root) == NULL || cmocka_run_group_tests(tests, NULL, remove_root);
 }

@@ -1,5 +1,8 @@
-/* The differences between two VM definitions are described correctly, and a new memory size or vCPU count
- * updates all related XML. */
+/*
+ * Tests the comparison and resizing of VM definitions (libvirt domain XML). Each difference between two
+ * definitions gets a short description, such as "disk vdb added". Setting the memory size or vCPU count also
+ * updates dependent elements, such as the NUMA cell and the CPU topology.
+ */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -51,7 +54,7 @@ static void differ(const char *was, const char *is, const char *texts)
     domain_fini(&b);
 }
 
-static void each_kind_of_change_is_described(void **unused)
+static void a_domain_xml_diff_names_each_added_removed_or_changed_device(void **unused)
 {
     (void)unused;
     differ(DOMAIN(SIZE, DISK("vda", "a")), DOMAIN(SIZE, DISK("vda", "a") DISK("vdb", "b")), "disk vdb added");
@@ -66,7 +69,7 @@ static void each_kind_of_change_is_described(void **unused)
            "<rng> removed, <clock> changed");
 }
 
-static void equivalent_xml_is_not_a_change(void **unused)
+static void equivalent_domain_xml_in_another_notation_is_not_reported_as_changed(void **unused)
 {
     (void)unused;
     differ(DOMAIN(SIZE, DISK("vda", "a")),
@@ -82,7 +85,7 @@ static void equivalent_xml_is_not_a_change(void **unused)
 }
 
 /* Only the current size can change while the VM runs. */
-static void current_and_maximum_size_are_separate_changes(void **unused)
+static void changes_to_current_and_maximum_memory_are_reported_separately(void **unused)
 {
     (void)unused;
     differ(DOMAIN(SIZE, ""), DOMAIN("<memory unit='GiB'>4</memory><vcpu>4</vcpu>", ""),
@@ -119,7 +122,7 @@ static void becomes(const char *size, uint64_t mib, uint32_t cpus, const char *a
     domain_fini(&d);
 }
 
-static void a_memory_change_updates_the_related_elements(void **unused)
+static void resizing_memory_updates_current_memory_max_memory_and_the_numa_cell(void **unused)
 {
     (void)unused;
     becomes("<memory>1048576</memory>", 4096, 0,
@@ -134,7 +137,7 @@ static void a_memory_change_updates_the_related_elements(void **unused)
         3072, 0, "memory=\"3072\" unit=\"MiB\"");
 }
 
-static void a_vcpu_change_adjusts_the_topology(void **unused)
+static void changing_the_vcpu_count_adjusts_the_cpu_topology(void **unused)
 {
     (void)unused;
     becomes("<memory>1</memory>", 0, 4, "<vcpu>4</vcpu>");
@@ -177,7 +180,7 @@ static void memory_sizes_are_parsed_with_their_units(void **unused)
     assert_true(size_parse_memory("1GB", &mib) && mib == 954);
 }
 
-static void a_stored_list_of_changes_can_be_searched(void **unused)
+static void a_vm_change_is_found_in_a_change_list_only_by_its_exact_text(void **unused)
 {
     struct change_list list = {.more = 0};
     char why[CHANGE_LIST_SIZE], text[32];
@@ -204,14 +207,14 @@ static void a_stored_list_of_changes_can_be_searched(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_kind_of_change_is_described),
-        cmocka_unit_test(equivalent_xml_is_not_a_change),
-        cmocka_unit_test(current_and_maximum_size_are_separate_changes),
-        cmocka_unit_test(a_memory_change_updates_the_related_elements),
-        cmocka_unit_test(a_vcpu_change_adjusts_the_topology),
+        cmocka_unit_test(a_domain_xml_diff_names_each_added_removed_or_changed_device),
+        cmocka_unit_test(equivalent_domain_xml_in_another_notation_is_not_reported_as_changed),
+        cmocka_unit_test(changes_to_current_and_maximum_memory_are_reported_separately),
+        cmocka_unit_test(resizing_memory_updates_current_memory_max_memory_and_the_numa_cell),
+        cmocka_unit_test(changing_the_vcpu_count_adjusts_the_cpu_topology),
         cmocka_unit_test(resizing_a_vm_with_several_numa_cells_is_refused),
         cmocka_unit_test(memory_sizes_are_parsed_with_their_units),
-        cmocka_unit_test(a_stored_list_of_changes_can_be_searched),
+        cmocka_unit_test(a_vm_change_is_found_in_a_change_list_only_by_its_exact_text),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

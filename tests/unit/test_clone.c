@@ -1,4 +1,8 @@
-/* A clone's definition shares no identity with its original, and disks that cannot be cloned are refused. */
+/*
+ * Tests the domain XML of cloned and newly created VMs. A clone does not inherit the original's name, UUID or
+ * MAC addresses. Shared and encrypted disks cannot be cloned. Generated XML has escaped paths and unique disk
+ * targets.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -44,7 +48,7 @@ static void load(const char *xml, struct domain *d)
     assert_int_equal(domain_load(xml, strlen(xml), "the test's XML", d, NULL), RC_OK);
 }
 
-static void a_clone_shares_no_identity(void **unused)
+static void a_clone_does_not_inherit_the_originals_name_uuid_or_mac_address(void **unused)
 {
     static const char *const gone[] = {"old", "1111", "52:54"};
     static const char *const kept[] = {"br0", "/vars.fd", "<serial>data", "name=\"agent\"", "<tpm>"};
@@ -63,7 +67,7 @@ static void a_clone_shares_no_identity(void **unused)
     }
 }
 
-static void shared_and_encrypted_disks_are_refused(void **unused)
+static void cloning_a_shared_or_encrypted_disk_is_refused(void **unused)
 {
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
 
@@ -98,8 +102,8 @@ static void paths_are_escaped_in_xml_and_disk_targets_are_unique(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_clone_shares_no_identity),
-        cmocka_unit_test(shared_and_encrypted_disks_are_refused),
+        cmocka_unit_test(a_clone_does_not_inherit_the_originals_name_uuid_or_mac_address),
+        cmocka_unit_test(cloning_a_shared_or_encrypted_disk_is_refused),
         cmocka_unit_test(paths_are_escaped_in_xml_and_disk_targets_are_unique)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);

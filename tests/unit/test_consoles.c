@@ -1,5 +1,8 @@
-/* A console socket serves only the user that it was opened for, and only once. The tests use the real
- * `console` program and libvirt's test driver. */
+/*
+ * Tests the sockets that give users access to a VM's console. Each socket is opened for one user, and serves
+ * a single connection from that user. The tests use clusterd's real `console` helper program and libvirt's
+ * test driver.
+ */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -70,7 +73,7 @@ static ssize_t fetch_reply(const char *name, char line[CONSOLE_LINE_SIZE])
     return recv(fd, line, CONSOLE_LINE_SIZE - 1, MSG_WAITALL);
 }
 
-static void test_the_socket_serves_its_user_once(void **state)
+static void a_console_socket_serves_only_one_connection_from_its_user(void **state)
 {
     char name[CONSOLE_SOCKET_SIZE], line[CONSOLE_LINE_SIZE];
     struct err e = ERR_INIT;
@@ -82,7 +85,7 @@ static void test_the_socket_serves_its_user_once(void **state)
     assert_int_equal(fetch_reply(name, line), -1);
 }
 
-static void test_another_user_gets_nothing_and_does_not_use_the_socket_up(void **state)
+static void a_console_socket_rejects_another_user_and_stays_open(void **state)
 {
     char name[CONSOLE_SOCKET_SIZE], line[CONSOLE_LINE_SIZE];
 
@@ -92,7 +95,7 @@ static void test_another_user_gets_nothing_and_does_not_use_the_socket_up(void *
     assert_int_equal(fetch_reply(name, line), 0);
 }
 
-static void test_a_user_at_the_limit_blocks_nobody_else(void **state)
+static void one_user_reaching_the_console_limit_does_not_block_other_users(void **state)
 {
     char name[CONSOLE_SOCKET_SIZE];
 
@@ -105,7 +108,7 @@ static void test_a_user_at_the_limit_blocks_nobody_else(void **state)
     assert_int_equal(open_for(0, name), RC_OK);
 }
 
-static void test_devices_are_found_in_the_definition(void **state)
+static void vnc_displays_and_serial_consoles_are_detected_in_the_domain_xml(void **state)
 {
     (void)state;
     assert_int_equal(domain_find_consoles(DOMAIN("<graphics type='spice'/>")).vnc_display, -1);
@@ -121,11 +124,13 @@ static void test_devices_are_found_in_the_definition(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_the_socket_serves_its_user_once, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_another_user_gets_nothing_and_does_not_use_the_socket_up, set_up,
+        cmocka_unit_test_setup_teardown(a_console_socket_serves_only_one_connection_from_its_user, set_up,
                                         tear_down),
-        cmocka_unit_test_setup_teardown(test_a_user_at_the_limit_blocks_nobody_else, set_up, tear_down),
-        cmocka_unit_test(test_devices_are_found_in_the_definition),
+        cmocka_unit_test_setup_teardown(a_console_socket_rejects_another_user_and_stays_open, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(one_user_reaching_the_console_limit_does_not_block_other_users,
+                                        set_up, tear_down),
+        cmocka_unit_test(vnc_displays_and_serial_consoles_are_detected_in_the_domain_xml),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,8 @@
-/* A definition stores the addresses and the generation ID that libvirt assigned, and keeps them through
- * edits. */
+/*
+ * libvirt assigns device addresses (such as PCI slots) and a VM generation ID when a VM starts. These tests
+ * check that clusterd copies those values into the VM's stored domain XML. The stored addresses must also
+ * survive later edits of the XML.
+ */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -71,7 +74,7 @@ static void check_edit(const char *stored, const char *edited, const char *expec
     free(result);
 }
 
-static void assigned_addresses_and_implicit_devices_are_stored(void **state)
+static void addresses_and_devices_that_libvirt_added_are_saved_in_the_definition(void **state)
 {
     (void)state;
     check_stored(VM(NIC(A, "") NIC(2, "<address type='pci'/>")),
@@ -82,7 +85,7 @@ static void assigned_addresses_and_implicit_devices_are_stored(void **state)
     check_stored(VM(SCSI("auto", "")), VM(SCSI("lsilogic", AT(1))), VM(SCSI("auto", "")));
 }
 
-static void only_outdated_addresses_are_replaced(void **state)
+static void a_stored_pci_address_is_replaced_only_if_the_running_vm_uses_another(void **state)
 {
     (void)state;
     check_stored(VM(NIC(1, AT(10))), VM(NIC(1, AT(0x0a))), VM(NIC(1, AT(10))));
@@ -90,7 +93,7 @@ static void only_outdated_addresses_are_replaced(void **state)
                  VM(NIC(1, AT(2)) NIC(2, AT(1))));
 }
 
-static void pending_changes_are_kept(void **state)
+static void saving_live_device_addresses_preserves_pending_edits_of_the_definition(void **state)
 {
     const char *current = VM(DISK("virtio", "") NIC(1, "") SCSI("virtio-scsi", ""));
     const char *live = VM(DISK("virtio", AT(2)) NIC(1, AT(1)) SCSI("virtio-scsi", AT(3)));
@@ -102,7 +105,7 @@ static void pending_changes_are_kept(void **state)
     check_pending(current, MACHINE("pc", NIC(1, "")), live, MACHINE("pc", NIC(1, "")));
 }
 
-static void a_file_without_addresses_inherits_them(void **state)
+static void edited_xml_without_device_addresses_inherits_the_stored_addresses(void **state)
 {
     const char *stored = VM(NIC(1, AT(1)) NIC(2, AT(2)) ROOT SCSI("lsilogic", AT(3)));
 
@@ -114,7 +117,7 @@ static void a_file_without_addresses_inherits_them(void **state)
     check_edit(stored, "<domain", NULL);
 }
 
-static void the_generation_id_is_stored_and_renewed(void **state)
+static void the_vm_generation_id_is_saved_from_the_live_xml_and_can_be_regenerated(void **state)
 {
     struct domain d = load(GENID(1)), without = load("<domain/>");
     char before[40], after[40];
@@ -137,11 +140,11 @@ static void the_generation_id_is_stored_and_renewed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(assigned_addresses_and_implicit_devices_are_stored),
-        cmocka_unit_test(only_outdated_addresses_are_replaced),
-        cmocka_unit_test(pending_changes_are_kept),
-        cmocka_unit_test(a_file_without_addresses_inherits_them),
-        cmocka_unit_test(the_generation_id_is_stored_and_renewed),
+        cmocka_unit_test(addresses_and_devices_that_libvirt_added_are_saved_in_the_definition),
+        cmocka_unit_test(a_stored_pci_address_is_replaced_only_if_the_running_vm_uses_another),
+        cmocka_unit_test(saving_live_device_addresses_preserves_pending_edits_of_the_definition),
+        cmocka_unit_test(edited_xml_without_device_addresses_inherits_the_stored_addresses),
+        cmocka_unit_test(the_vm_generation_id_is_saved_from_the_live_xml_and_can_be_regenerated),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

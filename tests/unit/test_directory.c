@@ -1,4 +1,7 @@
-/* User and group lookups are cached, so that a slow or failing directory server does not block clients. */
+/*
+ * Tests the daemon's cache of user and group lookups. A slow or failing directory server (such as LDAP) must
+ * not block the daemon's clients. Mocks replace getgrnam_r() and getpwuid_r().
+ */
 #include "service/directory.h"
 
 #include <errno.h>
@@ -78,7 +81,7 @@ static struct directory_answer await_group(const char *name, int64_t now_ms)
     return directory_find_group(directory, name, now_ms);
 }
 
-static void an_answer_is_kept_and_then_refreshed(void **unused)
+static void a_group_lookup_is_cached_until_the_refresh_interval_has_passed(void **unused)
 {
     (void)unused;
     assert_int_equal(await_group("ops", 0).gid, 100);
@@ -111,7 +114,7 @@ static void a_hung_directory_server_delays_only_the_first_lookup(void **unused)
     }
 }
 
-static void an_error_keeps_the_last_answer(void **unused)
+static void the_cached_group_is_used_when_the_directory_server_returns_an_error(void **unused)
 {
     (void)unused;
     assert_true(await_group("ops", 0).found);
@@ -120,7 +123,7 @@ static void an_error_keeps_the_last_answer(void **unused)
     assert_false(await_group("other", DIRECTORY_REFRESH_MS).found);
 }
 
-static void a_large_group_is_found(void **unused)
+static void a_group_lookup_succeeds_even_if_it_needs_a_very_large_buffer(void **unused)
 {
     (void)unused;
     assert_true(await_group("huge", 0).found);
@@ -141,8 +144,10 @@ int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
-        T(an_answer_is_kept_and_then_refreshed), T(a_hung_directory_server_delays_only_the_first_lookup),
-        T(an_error_keeps_the_last_answer),       T(a_large_group_is_found),
+        T(a_group_lookup_is_cached_until_the_refresh_interval_has_passed),
+        T(a_hung_directory_server_delays_only_the_first_lookup),
+        T(the_cached_group_is_used_when_the_directory_server_returns_an_error),
+        T(a_group_lookup_succeeds_even_if_it_needs_a_very_large_buffer),
         T(a_user_name_is_never_truncated),
     };
 

@@ -1,4 +1,8 @@
-/* Host features that a VM lacks are named, and the newest machine type that all hosts support is chosen. */
+/*
+ * Tests the check that a host offers what a VM's domain XML requires, such as a machine type or huge pages.
+ * The error must name the feature that the host lacks. Also tests the choice of the newest QEMU machine type
+ * that all hosts support.
+ */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -45,7 +49,7 @@ static void check(const char *type, const char *inside, const char *offers, cons
     domain_fini(&d);
 }
 
-static void missing_features_are_named(void **unused)
+static void the_error_names_the_feature_that_a_vm_needs_and_the_host_lacks(void **unused)
 {
     static const char *const table[][2] = {
         {OS("arch='x86_64' machine='pc-q35-rhel8.6.0'"), "clusterctl vm set web1 machine=cluster"},
@@ -100,7 +104,7 @@ static void missing_features_are_named(void **unused)
 #define BITS(n)    "<cpu><maxphysaddr mode='emulate' bits='" n "'/></cpu>"
 #define TSC(hertz) "<clock><timer name='tsc' frequency='" hertz "'/></clock>"
 
-static void a_host_must_offer_the_vms_address_width_and_tsc_frequency(void **unused)
+static void a_host_must_support_the_vms_physical_address_bits_and_tsc_frequency(void **unused)
 {
     static const char kvm_host[] = HOST " guest=x86_64/kvm phys-bits=43 fixed-tsc=2400000000";
 
@@ -113,7 +117,7 @@ static void a_host_must_offer_the_vms_address_width_and_tsc_frequency(void **unu
     check("kvm", TSC("2000000000"), HOST " guest=x86_64/kvm", NULL); /* this host scales the TSC */
 }
 
-static void the_newest_common_type_is_chosen(void **unused)
+static void the_newest_machine_type_that_all_hosts_support_is_chosen(void **unused)
 {
     static const char *const table[][4] = {
         {"q35", NEW, NEW, "pc-q35-10.0"},
@@ -138,7 +142,7 @@ static void the_newest_common_type_is_chosen(void **unused)
     domain_fini(&d);
 }
 
-static void an_alias_matches_its_own_family_only(void **unused)
+static void a_machine_alias_resolves_to_the_stored_type_only_for_the_same_chipset(void **unused)
 {
     static const char *const table[][3] = {
         {OS("machine='q35'"), OS("machine='pc-q35-7.2'"), "pc-q35-7.2"},
@@ -166,10 +170,10 @@ static void an_alias_matches_its_own_family_only(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(missing_features_are_named),
-        cmocka_unit_test(a_host_must_offer_the_vms_address_width_and_tsc_frequency),
-        cmocka_unit_test(the_newest_common_type_is_chosen),
-        cmocka_unit_test(an_alias_matches_its_own_family_only),
+        cmocka_unit_test(the_error_names_the_feature_that_a_vm_needs_and_the_host_lacks),
+        cmocka_unit_test(a_host_must_support_the_vms_physical_address_bits_and_tsc_frequency),
+        cmocka_unit_test(the_newest_machine_type_that_all_hosts_support_is_chosen),
+        cmocka_unit_test(a_machine_alias_resolves_to_the_stored_type_only_for_the_same_chipset),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,8 @@
-/* Changes to a running VM are copied into its stored definition. The samples are libvirt 9.0's XML after each
- * change, plus handwritten special cases. */
+/*
+ * Tests that changes made to a running VM, for example with virsh, are copied into the domain XML that the
+ * cluster stores. The inputs are XML dumps that libvirt 9.0 produced after each change, and XML written for
+ * special cases.
+ */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -107,7 +110,7 @@ static void differing(char *was, char *is, char gone[4096], char come[4096])
     "<model type='virtio'/>\n" SLOT link "</interface>\n"
 
 /* The changes are applied in the order in which virsh made them. */
-static void each_virsh_change_updates_only_its_own_lines(void **unused)
+static void a_virsh_change_alters_only_the_affected_lines_of_the_stored_xml(void **unused)
 {
     static const struct {
         const char *dump, *says, *gone, *come;
@@ -161,7 +164,7 @@ static uint64_t balloon(void)
 }
 
 /* The result of `virsh setmem` is stored in <currentMemory> once the balloon has reached it. */
-static void memory_follows_the_balloon(void **unused)
+static void a_new_balloon_size_is_saved_as_current_memory_in_the_stored_xml(void **unused)
 {
     static const struct {
         const char *defined, *runs, *becomes;
@@ -232,7 +235,7 @@ static void a_hot_plugged_host_device_is_reported_but_not_stored(void **unused)
 }
 
 /* The pending edits are kept. */
-static void live_changes_are_merged_into_a_pending_definition(void **unused)
+static void changes_to_a_running_vm_are_merged_into_the_xml_for_its_next_start(void **unused)
 {
     static const char frame[] =
         HEAD "<memory unit='MiB'>%s</memory><vcpu current='%s'>4</vcpu><devices>%s%s</devices></domain>";
@@ -273,7 +276,7 @@ static void live_changes_are_merged_into_a_pending_definition(void **unused)
     }
 }
 
-static void the_definition_catches_up_from_any_earlier_state(void **unused)
+static void the_stored_xml_matches_the_live_xml_after_one_update_from_any_state(void **unused)
 {
     static const char *const dumps[] = {"00-started",   "01-disk-attached", "02-ejected",
                                         "03-inserted",  "04-disk-detached", "05-card-attached",
@@ -304,7 +307,7 @@ static void the_definition_catches_up_from_any_earlier_state(void **unused)
     "</disk>"
 
 /* As in the released version, only disks that differ from the running VM's are changed. */
-static void a_definition_follows_the_running_disks(void **unused)
+static void the_stored_xml_gets_the_new_disk_source_after_a_snapshot_or_block_job(void **unused)
 {
     static const struct {
         const char *defined, *runs, *moved, *images, *becomes;
@@ -370,7 +373,7 @@ static bool is_bound(const char *a, const char *b)
 }
 
 /* A VM that libvirt started directly opens its image under the volume's source path. */
-static void another_path_to_the_same_file_is_not_a_change(void **unused)
+static void another_path_to_the_same_disk_image_is_not_reported_as_a_change(void **unused)
 {
     static const char *const runs[] = {"/srv/v/a", "/srv/v/b"};
 
@@ -396,13 +399,13 @@ static void another_path_to_the_same_file_is_not_a_change(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_virsh_change_updates_only_its_own_lines),
-        cmocka_unit_test(memory_follows_the_balloon),
+        cmocka_unit_test(a_virsh_change_alters_only_the_affected_lines_of_the_stored_xml),
+        cmocka_unit_test(a_new_balloon_size_is_saved_as_current_memory_in_the_stored_xml),
         cmocka_unit_test(a_hot_plugged_host_device_is_reported_but_not_stored),
-        cmocka_unit_test(live_changes_are_merged_into_a_pending_definition),
-        cmocka_unit_test(the_definition_catches_up_from_any_earlier_state),
-        cmocka_unit_test(a_definition_follows_the_running_disks),
-        cmocka_unit_test(another_path_to_the_same_file_is_not_a_change),
+        cmocka_unit_test(changes_to_a_running_vm_are_merged_into_the_xml_for_its_next_start),
+        cmocka_unit_test(the_stored_xml_matches_the_live_xml_after_one_update_from_any_state),
+        cmocka_unit_test(the_stored_xml_gets_the_new_disk_source_after_a_snapshot_or_block_job),
+        cmocka_unit_test(another_path_to_the_same_disk_image_is_not_reported_as_a_change),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,8 @@
-/* A drain's duration is estimated from earlier migrations, and its methods are chosen to meet a deadline. */
+/*
+ * Tests the estimate of how long it takes to drain a node (move all VMs off it). The estimate uses speeds
+ * measured in earlier migrations. To meet a deadline, a VM can be switched from live migration to quick
+ * migration (save and restore), or be stopped.
+ */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -33,7 +37,7 @@ static void about(uint32_t got, uint32_t want)
     assert_in_range(got, want - want / 50, want + want / 50 + 1);
 }
 
-static void sequential_migrations_add_up(void **unused)
+static void the_estimate_for_sequential_migrations_is_the_sum_of_their_durations(void **unused)
 {
     struct leaving_vm v[3] = {vm(WAY_LIVE, ANY), vm(WAY_QUICK, ANY), vm(WAY_LIVE, ANY)};
     struct exit_capacity l = LINE;
@@ -73,7 +77,7 @@ static void dirtied_memory_lengthens_a_migration(void **unused)
     assert_int_not_equal(forecast_end_times(v, 2, &l), FORECAST_NEVER);
 }
 
-static void elapsed_time_is_subtracted_from_the_estimate(void **unused)
+static void elapsed_time_is_subtracted_from_a_running_migrations_estimate(void **unused)
 {
     struct leaving_vm v = vm(WAY_LIVE, ANY);
     struct exit_capacity l = LINE;
@@ -88,7 +92,7 @@ static void elapsed_time_is_subtracted_from_the_estimate(void **unused)
     assert_int_equal(forecast_end_times(&v, 1, &l), 0);
 }
 
-static void only_as_many_vms_use_quick_migration_as_needed(void **unused)
+static void only_enough_vms_to_meet_the_drain_deadline_switch_to_quick_migration(void **unused)
 {
     struct leaving_vm v[3] = {vm(WAY_LIVE, ANY), vm(WAY_LIVE, ANY), vm(WAY_LIVE, ANY)};
     struct exit_capacity l = LINE;
@@ -104,7 +108,7 @@ static void only_as_many_vms_use_quick_migration_as_needed(void **unused)
     assert_true(v[0].way == WAY_LIVE && v[1].way == WAY_QUICK && v[2].way == WAY_LIVE);
 }
 
-static void vms_without_a_faster_method_are_counted_as_late(void **unused)
+static void vms_that_cannot_leave_a_node_by_the_drain_deadline_are_reported_as_late(void **unused)
 {
     struct leaving_vm v[3] = {vm(WAY_LIVE, WAY_BIT(WAY_LIVE)), vm(WAY_STAY, 0),
                               vm(WAY_LIVE, WAY_BIT(WAY_LIVE))};
@@ -119,7 +123,7 @@ static void vms_without_a_faster_method_are_counted_as_late(void **unused)
     assert_true(v[0].way == WAY_LIVE && v[1].way == WAY_STOP && v[2].way == WAY_STOP);
 }
 
-static void live_migration_is_kept_if_quick_would_also_miss_the_deadline(void **unused)
+static void a_vm_migrates_live_if_quick_migration_would_also_miss_the_deadline(void **unused)
 {
     struct leaving_vm v[2] = {vm(WAY_LIVE, WAY_BIT(WAY_LIVE)), vm(WAY_LIVE, ANY)};
     struct exit_capacity l = LINE;
@@ -146,7 +150,7 @@ static void a_slow_link_gets_one_migration_at_a_time(void **unused)
     assert_int_equal(pace_best_parallelism(&(struct pace){.begin_ms = 1}), 2);
 }
 
-static void migrations_and_saves_update_the_measured_speeds(void **unused)
+static void finished_migrations_and_vm_saves_update_the_throughput_estimates(void **unused)
 {
     struct pace n = {0};
     struct vm_pace v = {0};
@@ -184,7 +188,7 @@ static void migrations_and_saves_update_the_measured_speeds(void **unused)
 }
 
 /* Its byte count is too low to estimate the next migration on this link. */
-static void a_compressed_migration_is_measured_by_its_duration(void **unused)
+static void the_data_size_of_a_compressed_migration_is_estimated_from_its_duration(void **unused)
 {
     struct pace n = {0};
     struct vm_pace v = {0};
@@ -201,7 +205,7 @@ static void a_compressed_migration_is_measured_by_its_duration(void **unused)
 }
 
 /* An aborted migration counts too. */
-static void the_measured_bandwidth_follows_a_changed_link(void **unused)
+static void the_bandwidth_estimate_adapts_when_migrations_get_faster_or_slower(void **unused)
 {
     struct pace n = {0};
     struct vm_pace v = {0};
@@ -236,7 +240,7 @@ static void a_migration_of_terabytes_is_recorded_with_its_full_size(void **unuse
     assert_int_equal(before.kib, 329853488332 / 1024); /* as released nodes read it */
 }
 
-static void statistics_are_parsed_by_their_exact_key(void **unused)
+static void a_migration_statistic_is_parsed_only_if_its_whole_key_matches(void **unused)
 {
     (void)unused;
     assert_int_equal(pace_parse_number("a=1 total_ms=7", "total_ms"), 7);
@@ -252,19 +256,19 @@ static void statistics_are_parsed_by_their_exact_key(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(sequential_migrations_add_up),
+        cmocka_unit_test(the_estimate_for_sequential_migrations_is_the_sum_of_their_durations),
         cmocka_unit_test(concurrent_migrations_share_the_bandwidth),
         cmocka_unit_test(dirtied_memory_lengthens_a_migration),
-        cmocka_unit_test(elapsed_time_is_subtracted_from_the_estimate),
-        cmocka_unit_test(only_as_many_vms_use_quick_migration_as_needed),
-        cmocka_unit_test(vms_without_a_faster_method_are_counted_as_late),
-        cmocka_unit_test(live_migration_is_kept_if_quick_would_also_miss_the_deadline),
+        cmocka_unit_test(elapsed_time_is_subtracted_from_a_running_migrations_estimate),
+        cmocka_unit_test(only_enough_vms_to_meet_the_drain_deadline_switch_to_quick_migration),
+        cmocka_unit_test(vms_that_cannot_leave_a_node_by_the_drain_deadline_are_reported_as_late),
+        cmocka_unit_test(a_vm_migrates_live_if_quick_migration_would_also_miss_the_deadline),
         cmocka_unit_test(a_slow_link_gets_one_migration_at_a_time),
-        cmocka_unit_test(migrations_and_saves_update_the_measured_speeds),
-        cmocka_unit_test(a_compressed_migration_is_measured_by_its_duration),
-        cmocka_unit_test(the_measured_bandwidth_follows_a_changed_link),
+        cmocka_unit_test(finished_migrations_and_vm_saves_update_the_throughput_estimates),
+        cmocka_unit_test(the_data_size_of_a_compressed_migration_is_estimated_from_its_duration),
+        cmocka_unit_test(the_bandwidth_estimate_adapts_when_migrations_get_faster_or_slower),
         cmocka_unit_test(a_migration_of_terabytes_is_recorded_with_its_full_size),
-        cmocka_unit_test(statistics_are_parsed_by_their_exact_key),
+        cmocka_unit_test(a_migration_statistic_is_parsed_only_if_its_whole_key_matches),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,8 @@
-/* A guest's failover addresses and time-dependent bandwidth limits are parsed, and invalid ones are
- * refused. */
+/*
+ * Tests the parsers of two VM replication settings. The first lists the IP addresses, gateway and DNS servers
+ * that a guest gets after a failover to the replica site. The second is a bandwidth limit that varies with
+ * the time of day. Invalid values are refused.
+ */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -56,7 +59,7 @@ static void invalid_address_lists_are_refused(void **state)
     }
 }
 
-static void the_bandwidth_limit_follows_the_time_of_day(void **state)
+static void a_bandwidth_schedule_gives_the_limit_for_each_time_of_day(void **state)
 {
     char hours[RATE_HOURS_SIZE], text[200];
     uint64_t rate = 1;
@@ -114,7 +117,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(address_gateway_and_dns_items_are_parsed_in_order),
         cmocka_unit_test(invalid_address_lists_are_refused),
-        cmocka_unit_test(the_bandwidth_limit_follows_the_time_of_day),
+        cmocka_unit_test(a_bandwidth_schedule_gives_the_limit_for_each_time_of_day),
         cmocka_unit_test(invalid_bandwidth_schedules_are_refused),
     };
 

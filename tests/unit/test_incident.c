@@ -1,5 +1,8 @@
-/* `clusterctl quorum` predicts the right failure outcomes for configurations that the forecast-* lab tests do
- * not build. */
+/*
+ * `clusterctl quorum` predicts what happens to the VMs if a host, cable, switch or storage server fails.
+ * These tests check the predicted outcomes and times for different fencing, witness and network
+ * configurations. The forecast-* lab tests check further configurations on running clusters.
+ */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -35,7 +38,7 @@ static const struct incident_facts two_hosts = {.level = 9,
                                                 .rejoin_grace_ms = 120000,
                                                 .start_ms = 1000};
 
-static void restart_time_depends_on_fencing_and_storage_locks(void **unused)
+static void the_predicted_vm_restart_time_depends_on_fencing_and_storage_locks(void **unused)
 {
     struct incident_facts f = two_hosts;
 
@@ -59,7 +62,7 @@ static void restart_time_depends_on_fencing_and_storage_locks(void **unused)
     EXPECT(f, INCIDENT_CRASH, EFFECT_DOWN_PAUSED, 0);
 }
 
-static void no_restart_is_promised_without_a_node(void **unused)
+static void no_restart_is_predicted_for_vms_that_no_surviving_node_can_run(void **unused)
 {
     struct incident_outcome o[INCIDENT_OUTCOMES_MAX];
     struct incident_facts f = two_hosts;
@@ -73,7 +76,7 @@ static void no_restart_is_promised_without_a_node(void **unused)
     assert_true(o[0].effect == EFFECT_RESTART && o[0].vms_down == 2);
 }
 
-static void an_unknown_route_gives_both_outcomes(void **unused)
+static void a_switch_failure_gets_two_predictions_if_the_witness_route_is_unknown(void **unused)
 {
     struct incident_outcome o[INCIDENT_OUTCOMES_MAX];
     struct incident_facts f = two_hosts;
@@ -86,7 +89,7 @@ static void an_unknown_route_gives_both_outcomes(void **unused)
     EXPECT(f, INCIDENT_CRASH, EFFECT_RESTART, 3500);
 }
 
-static void a_bond_survives_a_cable_failure_but_maybe_not_a_switch_failure(void **unused)
+static void a_bond_is_predicted_to_survive_cable_loss_but_not_always_switch_loss(void **unused)
 {
     struct incident_outcome o[INCIDENT_OUTCOMES_MAX];
     struct incident_facts f = two_hosts;
@@ -99,7 +102,7 @@ static void a_bond_survives_a_cable_failure_but_maybe_not_a_switch_failure(void 
     assert_true(o[0].effect == EFFECT_STOP_TIMED && o[1].effect == EFFECT_NONE);
 }
 
-static void feature_level_8_is_forecast_by_its_old_behavior(void **unused)
+static void failure_predictions_use_the_older_rules_at_cluster_feature_level_8(void **unused)
 {
     struct incident_facts f = two_hosts;
 
@@ -115,7 +118,7 @@ static void feature_level_8_is_forecast_by_its_old_behavior(void **unused)
     EXPECT(f, INCIDENT_NAS_WITH_HOST_OFF, EFFECT_STOP_TIMED, 15000);
 }
 
-static void each_no_quorum_policy_gives_its_own_outcome(void **unused)
+static void the_predicted_outcome_of_quorum_loss_depends_on_the_no_quorum_policy(void **unused)
 {
     struct incident_facts f = two_hosts;
 
@@ -132,7 +135,7 @@ static void each_no_quorum_policy_gives_its_own_outcome(void **unused)
     EXPECT(f, INCIDENT_NAS_WITH_HOST_OFF, EFFECT_STOP, 15000);
 }
 
-static void failover_needs_a_third_vote(void **unused)
+static void two_host_failover_is_predicted_only_with_a_working_witness_or_qnetd(void **unused)
 {
     struct incident_facts f = two_hosts;
 
@@ -150,13 +153,13 @@ static void failover_needs_a_third_vote(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(restart_time_depends_on_fencing_and_storage_locks),
-        cmocka_unit_test(no_restart_is_promised_without_a_node),
-        cmocka_unit_test(an_unknown_route_gives_both_outcomes),
-        cmocka_unit_test(a_bond_survives_a_cable_failure_but_maybe_not_a_switch_failure),
-        cmocka_unit_test(feature_level_8_is_forecast_by_its_old_behavior),
-        cmocka_unit_test(each_no_quorum_policy_gives_its_own_outcome),
-        cmocka_unit_test(failover_needs_a_third_vote)};
+        cmocka_unit_test(the_predicted_vm_restart_time_depends_on_fencing_and_storage_locks),
+        cmocka_unit_test(no_restart_is_predicted_for_vms_that_no_surviving_node_can_run),
+        cmocka_unit_test(a_switch_failure_gets_two_predictions_if_the_witness_route_is_unknown),
+        cmocka_unit_test(a_bond_is_predicted_to_survive_cable_loss_but_not_always_switch_loss),
+        cmocka_unit_test(failure_predictions_use_the_older_rules_at_cluster_feature_level_8),
+        cmocka_unit_test(the_predicted_outcome_of_quorum_loss_depends_on_the_no_quorum_policy),
+        cmocka_unit_test(two_host_failover_is_predicted_only_with_a_working_witness_or_qnetd)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

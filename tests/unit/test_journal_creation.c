@@ -1,7 +1,11 @@
-/* A10: a cluster is created only when that is safe, and a node with an empty journal never votes. */
+/*
+ * Tests how nodes whose journal (the replicated log) is empty create a new cluster. Creation is automatic
+ * only if all configured nodes are present and none has belonged to a cluster; otherwise it needs an
+ * operator's command. A node with an empty journal never votes. See rule A10 in docs/dev/rules.md.
+ */
 #include "tests/unit/journal_kit.h"
 
-static void creation_needs_all_configured_nodes_present_and_empty(void **unused)
+static void automatic_cluster_creation_needs_all_nodes_present_with_empty_journals(void **unused)
 {
     struct kit k;
     struct jmsg m;
@@ -46,7 +50,7 @@ static void creation_needs_all_configured_nodes_present_and_empty(void **unused)
 }
 
 /* Node 2 is in the membership but hangs, so it may have joined another cluster meanwhile. */
-static void creation_needs_a_recent_message_from_every_node(void **unused)
+static void cluster_creation_needs_a_recent_message_from_every_node(void **unused)
 {
     struct kit k;
 
@@ -62,7 +66,7 @@ static void creation_needs_a_recent_message_from_every_node(void **unused)
 }
 
 /* A10: that node's cluster may still be running somewhere. */
-static void creation_needs_an_operator_if_a_node_has_lost_its_journal(void **unused)
+static void cluster_creation_needs_an_operator_if_a_node_has_lost_its_journal(void **unused)
 {
     struct journal_event ev = {.type = JOURNAL_EV_CREATE};
     struct kit k;
@@ -81,7 +85,7 @@ static void creation_needs_an_operator_if_a_node_has_lost_its_journal(void **unu
     kit_end(&k);
 }
 
-static void an_empty_node_joins_only_if_its_incarnation_is_listed(void **unused)
+static void a_new_node_joins_only_if_the_bootstrap_message_lists_its_incarnation_id(void **unused)
 {
     struct kit k;
     struct jmsg m;
@@ -109,7 +113,7 @@ static void an_empty_node_joins_only_if_its_incarnation_is_listed(void **unused)
     kit_end(&k);
 }
 
-static void an_empty_node_never_votes(void **unused)
+static void a_node_with_an_empty_journal_never_votes(void **unused)
 {
     struct kit k;
     struct jmsg m;
@@ -123,7 +127,7 @@ static void an_empty_node_never_votes(void **unused)
     kit_end(&k);
 }
 
-static void nothing_is_sent_before_the_incarnation_is_stored(void **unused)
+static void a_new_node_sends_no_message_until_its_incarnation_id_is_on_disk(void **unused)
 {
     struct journal_config c = {.node = 1, .session = 5};
     struct journal_load load = {.fresh = {77, {1, 1}}};
@@ -179,7 +183,7 @@ static void an_operator_may_create_a_cluster_with_nodes_missing(void **unused)
 }
 
 /* A10: node 1 creates the cluster as soon as the same messages reach it. */
-static void an_operator_does_not_race_the_automatic_creation(void **unused)
+static void manual_cluster_creation_is_refused_while_automatic_creation_is_imminent(void **unused)
 {
     struct journal_event ev = {.type = JOURNAL_EV_CREATE};
     struct kit k;
@@ -195,7 +199,7 @@ static void an_operator_does_not_race_the_automatic_creation(void **unused)
 }
 
 /* A16: waiting for a lost vote is pointless, and the operator must know that. */
-static void the_status_distinguishes_a_lost_vote_from_a_silent_node(void **unused)
+static void the_status_distinguishes_a_node_that_lost_its_journal_from_a_silent_node(void **unused)
 {
     struct journal_status st;
     struct kit k;
@@ -211,7 +215,7 @@ static void the_status_distinguishes_a_lost_vote_from_a_silent_node(void **unuse
 }
 
 /* Node 3 was powered off before storing the initial state, and returns after all others have compacted it. */
-static void a_vote_is_lost_if_its_initial_state_is_gone(void **unused)
+static void a_node_that_missed_cluster_creation_has_no_vote_after_log_compaction(void **unused)
 {
     struct journal_event ev = {.type = JOURNAL_EV_SNAPSHOT_TAKEN};
     struct journal_status st;
@@ -235,7 +239,7 @@ static void a_vote_is_lost_if_its_initial_state_is_gone(void **unused)
     kit_end(&k);
 }
 
-static void the_status_names_the_missing_nodes(void **unused)
+static void the_journal_status_names_the_nodes_that_are_missing_for_quorum(void **unused)
 {
     struct journal_status s;
     struct kit k;
@@ -252,17 +256,17 @@ static void the_status_names_the_missing_nodes(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(creation_needs_all_configured_nodes_present_and_empty),
-        cmocka_unit_test(creation_needs_a_recent_message_from_every_node),
-        cmocka_unit_test(creation_needs_an_operator_if_a_node_has_lost_its_journal),
-        cmocka_unit_test(an_empty_node_joins_only_if_its_incarnation_is_listed),
-        cmocka_unit_test(an_empty_node_never_votes),
-        cmocka_unit_test(nothing_is_sent_before_the_incarnation_is_stored),
+        cmocka_unit_test(automatic_cluster_creation_needs_all_nodes_present_with_empty_journals),
+        cmocka_unit_test(cluster_creation_needs_a_recent_message_from_every_node),
+        cmocka_unit_test(cluster_creation_needs_an_operator_if_a_node_has_lost_its_journal),
+        cmocka_unit_test(a_new_node_joins_only_if_the_bootstrap_message_lists_its_incarnation_id),
+        cmocka_unit_test(a_node_with_an_empty_journal_never_votes),
+        cmocka_unit_test(a_new_node_sends_no_message_until_its_incarnation_id_is_on_disk),
         cmocka_unit_test(an_operator_may_create_a_cluster_with_nodes_missing),
-        cmocka_unit_test(an_operator_does_not_race_the_automatic_creation),
-        cmocka_unit_test(the_status_distinguishes_a_lost_vote_from_a_silent_node),
-        cmocka_unit_test(a_vote_is_lost_if_its_initial_state_is_gone),
-        cmocka_unit_test(the_status_names_the_missing_nodes),
+        cmocka_unit_test(manual_cluster_creation_is_refused_while_automatic_creation_is_imminent),
+        cmocka_unit_test(the_status_distinguishes_a_node_that_lost_its_journal_from_a_silent_node),
+        cmocka_unit_test(a_node_that_missed_cluster_creation_has_no_vote_after_log_compaction),
+        cmocka_unit_test(the_journal_status_names_the_nodes_that_are_missing_for_quorum),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

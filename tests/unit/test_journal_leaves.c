@@ -1,9 +1,15 @@
-/* A9: before a planned reboot, votes are suspended as needed, so that the remaining nodes keep quorum. */
+/*
+ * Tests how a node leaves the cluster for a planned reboot. If the remaining nodes would lose quorum, the
+ * coordinator (the elected leader) first suspends the votes of leaving and absent nodes. A returning node
+ * regains its vote when its journal has caught up. See rule A9 in docs/dev/rules.md.
+ */
 #include "tests/unit/journal_kit.h"
 
-/* Of two nodes, node 2 reboots. Its vote is suspended before it leaves, and restored after it has caught
- * up. */
-static void a9_a_planned_reboot_costs_no_quorum(void **unused)
+/*
+ * A9: of two nodes, node 2 reboots. Its vote is suspended before it leaves, and restored after it has caught
+ * up.
+ */
+static void a_planned_reboot_of_one_of_two_nodes_preserves_quorum(void **unused)
 {
     struct kit k;
     struct jmsg m;
@@ -30,8 +36,8 @@ static void a9_a_planned_reboot_costs_no_quorum(void **unused)
     kit_end(&k);
 }
 
-/* The others may be silent because a ring is forming, so the time for a departure does not run out. */
-static void a9_a_departure_outlasts_a_stall(void **unused)
+/* A9: the others may be silent because a ring is forming, so the time for a departure does not run out. */
+static void a_request_to_leave_does_not_time_out_while_cluster_messages_are_stalled(void **unused)
 {
     struct kit k;
 
@@ -67,16 +73,19 @@ static bool leads_while_a_ring_forms(bool node2_leaves)
     return leads;
 }
 
-/* While the term stays open, the leaving node's shutdown would time out, and it would take its vote along. */
-static void a9_a_departure_ends_the_wait_for_a_ring(void **unused)
+/*
+ * A9: while the term stays open, the leaving node's shutdown would time out, and it would take its vote
+ * along.
+ */
+static void the_coordinator_steps_down_if_corosync_stalls_while_a_node_is_leaving(void **unused)
 {
     (void)unused;
     assert_true(leads_while_a_ring_forms(false));
     assert_false(leads_while_a_ring_forms(true));
 }
 
-/* It has no vote meanwhile. */
-static void a9_a_leaving_coordinator_leads_until_it_has_left(void **unused)
+/* A9: it has no vote meanwhile. */
+static void a_leaving_coordinator_remains_leader_after_its_vote_is_suspended(void **unused)
 {
     struct kit k;
 
@@ -92,8 +101,8 @@ static void a9_a_leaving_coordinator_leads_until_it_has_left(void **unused)
     kit_end(&k);
 }
 
-/* Node 2 suspended its own vote as the previous coordinator, and is still answering. */
-static void a9_a_leaving_node_does_not_get_its_vote_back(void **unused)
+/* A9: node 2 suspended its own vote as the previous coordinator, and is still answering. */
+static void a_leaving_node_regains_its_suspended_vote_only_after_it_restarts(void **unused)
 {
     struct kit k;
     struct jmsg m;
@@ -156,7 +165,8 @@ static void node_2_is_rebooted_without_node_3(bool snapshot)
     kit_end(&k);
 }
 
-static void a9_an_absent_nodes_vote_is_suspended_first(void **unused)
+/* A9 */
+static void an_absent_nodes_vote_is_suspended_before_a_leaving_nodes_vote(void **unused)
 {
     (void)unused;
     node_2_is_rebooted_without_node_3(false);
@@ -176,8 +186,8 @@ static void begin_without_node_3(struct kit *k)
     kit_wait(k, 1);
 }
 
-/* Node 2 may have just died unnoticed. Node 3 could then still return and restore quorum. */
-static void a9_no_vote_is_suspended_without_a_fresh_answer(void **unused)
+/* A9: node 2 may have just died unnoticed. Node 3 could then still return and restore quorum. */
+static void no_vote_is_suspended_until_the_leaving_node_confirms_it_is_alive(void **unused)
 {
     struct kit k;
 
@@ -191,8 +201,8 @@ static void a9_no_vote_is_suspended_without_a_fresh_answer(void **unused)
     kit_end(&k);
 }
 
-/* Node 2 answered for a departure that was cancelled, and may have died since. */
-static void a9_a_second_departure_needs_a_fresh_answer(void **unused)
+/* A9: node 2 answered for a departure that was cancelled, and may have died since. */
+static void a_reply_to_a_cancelled_leave_attempt_is_not_reused_for_the_next_attempt(void **unused)
 {
     struct kit k;
 
@@ -209,8 +219,8 @@ static void a9_a_second_departure_needs_a_fresh_answer(void **unused)
     kit_end(&k);
 }
 
-/* Node 3's daemon hangs while corosync still lists it. Node 2 reboots, and node 1 continues alone. */
-static void a9_a_hung_node_is_not_counted_for_quorum(void **unused)
+/* A9: node 3's daemon hangs while corosync still lists it. Node 2 reboots, and node 1 continues alone. */
+static void a_hung_nodes_vote_is_suspended_when_another_node_leaves(void **unused)
 {
     int rc = RC_BUSY;
     struct kit k;
@@ -235,9 +245,11 @@ static void a9_a_hung_node_is_not_counted_for_quorum(void **unused)
     kit_end(&k);
 }
 
-/* Node 3 answers, but has not stored this term's first entry, so nothing could be committed without node
- * 2. */
-static void a9_a_departure_waits_until_the_others_have_caught_up(void **unused)
+/*
+ * A9: node 3 answers, but has not stored this term's first entry, so nothing could be committed without node
+ * 2.
+ */
+static void a_node_may_leave_only_after_the_remaining_journals_have_caught_up(void **unused)
 {
     struct kit k;
 
@@ -253,9 +265,11 @@ static void a9_a_departure_waits_until_the_others_have_caught_up(void **unused)
     kit_end(&k);
 }
 
-/* Node 3 reported a longer log, but this node has followed a coordinator since. That old report must not stop
- * VMs when the coordinator is lost. */
-static void a9_an_outdated_hello_does_not_mark_a_node_as_left_behind(void **unused)
+/*
+ * A9: node 3 reported a longer log, but this node has followed a coordinator since. That old report must not
+ * stop VMs when the coordinator is lost.
+ */
+static void a_stale_hello_message_does_not_make_a_node_consider_its_log_outdated(void **unused)
 {
     struct kit k;
     struct jlog l;
@@ -281,8 +295,8 @@ static void a9_an_outdated_hello_does_not_mark_a_node_as_left_behind(void **unus
     kit_end(&k);
 }
 
-/* Node 3 leaves again before it has caught up, so it would vote with an empty journal. */
-static void a9_a_node_that_lost_its_journal_gets_no_vote_back(void **unused)
+/* A9: node 3 leaves again before it has caught up, so it would vote with an empty journal. */
+static void the_vote_of_an_absent_node_that_lost_its_journal_is_not_restored(void **unused)
 {
     struct kit k;
 
@@ -297,9 +311,11 @@ static void a9_a_node_that_lost_its_journal_gets_no_vote_back(void **unused)
     kit_end(&k);
 }
 
-/* A present node gets its vote back by catching up. During a departure, the vote would only be suspended
- * again. */
-static void a9_an_absent_nodes_vote_is_restored_only_if_nobody_leaves(void **unused)
+/*
+ * A9: a present node gets its vote back by catching up. During a departure, the vote would only be suspended
+ * again.
+ */
+static void an_absent_nodes_vote_is_restored_only_while_no_node_is_leaving(void **unused)
 {
     static const struct {
         bool here, leaves;
@@ -321,8 +337,8 @@ static void a9_an_absent_nodes_vote_is_restored_only_if_nobody_leaves(void **unu
     }
 }
 
-/* Any two of three nodes can then form quorum after a power failure. */
-static void a9_no_vote_is_suspended_if_the_others_are_a_majority(void **unused)
+/* A9: any two of three nodes can then form quorum after a power failure. */
+static void no_vote_is_suspended_for_a_reboot_if_the_remaining_nodes_are_a_majority(void **unused)
 {
     struct kit k;
 
@@ -357,8 +373,8 @@ static void has_no_room(struct kit *k)
     kit_hear(k, &m);
 }
 
-/* Node 2 reboots while node 3's disk is full. Node 1 continues alone, as if node 3 were off. */
-static void a9_a_node_with_a_full_disk_is_not_counted_for_quorum(void **unused)
+/* A9: node 2 reboots while node 3's disk is full. Node 1 continues alone, as if node 3 were off. */
+static void quorum_survives_a_planned_reboot_while_another_nodes_disk_is_full(void **unused)
 {
     int rc = RC_BUSY;
     struct kit k;
@@ -395,8 +411,8 @@ static void a9_a_node_with_a_full_disk_is_not_counted_for_quorum(void **unused)
     kit_end(&k);
 }
 
-/* Node 3's disk has only just filled up. */
-static void a9_a_departure_waits_until_a_full_disk_is_noticed(void **unused)
+/* A9: node 3's disk has only just filled up. */
+static void a_leaving_node_waits_until_a_peer_whose_disk_just_filled_loses_its_vote(void **unused)
 {
     int rc = RC_BUSY;
     uint64_t full;
@@ -424,8 +440,10 @@ static void a9_a_departure_waits_until_a_full_disk_is_noticed(void **unused)
     kit_end(&k);
 }
 
-/* Node 3 has not yet shown that it can store entries, so the coordinator waits for that before it leaves. */
-static void a9_a_node_that_has_just_returned_is_counted_for_quorum(void **unused)
+/*
+ * A9: node 3 has not yet shown that it can store entries, so the coordinator waits for that before it leaves.
+ */
+static void a_leaving_coordinator_waits_until_a_rejoined_node_can_hold_quorum_alone(void **unused)
 {
     struct kit k;
 
@@ -452,8 +470,8 @@ static void a9_a_node_that_has_just_returned_is_counted_for_quorum(void **unused
     kit_end(&k);
 }
 
-/* Node 3 has installed a snapshot, and still lacks the entries after it. */
-static void a9_a_departure_waits_for_a_node_with_a_new_snapshot(void **unused)
+/* A9: node 3 has installed a snapshot, and still lacks the entries after it. */
+static void a_leaving_node_waits_for_a_peer_that_is_catching_up_from_a_log_snapshot(void **unused)
 {
     struct jprogress *p;
     struct kit k;
@@ -477,8 +495,8 @@ static void a9_a_departure_waits_for_a_node_with_a_new_snapshot(void **unused)
     kit_end(&k);
 }
 
-/* Node 3 has just died unnoticed. If the coordinator left now, quorum would be lost. */
-static void a9_a_departure_needs_fresh_answers_from_the_others(void **unused)
+/* A9: node 3 has just died unnoticed. If the coordinator left now, quorum would be lost. */
+static void a_node_may_leave_only_after_the_remaining_nodes_confirm_they_are_alive(void **unused)
 {
     struct kit k;
 
@@ -501,25 +519,25 @@ static void a9_a_departure_needs_fresh_answers_from_the_others(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a9_a_planned_reboot_costs_no_quorum),
-        cmocka_unit_test(a9_a_departure_outlasts_a_stall),
-        cmocka_unit_test(a9_a_departure_ends_the_wait_for_a_ring),
-        cmocka_unit_test(a9_a_leaving_coordinator_leads_until_it_has_left),
-        cmocka_unit_test(a9_a_leaving_node_does_not_get_its_vote_back),
-        cmocka_unit_test(a9_an_absent_nodes_vote_is_suspended_first),
-        cmocka_unit_test(a9_no_vote_is_suspended_without_a_fresh_answer),
-        cmocka_unit_test(a9_a_second_departure_needs_a_fresh_answer),
-        cmocka_unit_test(a9_a_hung_node_is_not_counted_for_quorum),
-        cmocka_unit_test(a9_a_departure_waits_until_the_others_have_caught_up),
-        cmocka_unit_test(a9_an_outdated_hello_does_not_mark_a_node_as_left_behind),
-        cmocka_unit_test(a9_a_node_with_a_full_disk_is_not_counted_for_quorum),
-        cmocka_unit_test(a9_a_departure_waits_until_a_full_disk_is_noticed),
-        cmocka_unit_test(a9_a_node_that_has_just_returned_is_counted_for_quorum),
-        cmocka_unit_test(a9_a_departure_waits_for_a_node_with_a_new_snapshot),
-        cmocka_unit_test(a9_a_departure_needs_fresh_answers_from_the_others),
-        cmocka_unit_test(a9_a_node_that_lost_its_journal_gets_no_vote_back),
-        cmocka_unit_test(a9_an_absent_nodes_vote_is_restored_only_if_nobody_leaves),
-        cmocka_unit_test(a9_no_vote_is_suspended_if_the_others_are_a_majority),
+        cmocka_unit_test(a_planned_reboot_of_one_of_two_nodes_preserves_quorum),
+        cmocka_unit_test(a_request_to_leave_does_not_time_out_while_cluster_messages_are_stalled),
+        cmocka_unit_test(the_coordinator_steps_down_if_corosync_stalls_while_a_node_is_leaving),
+        cmocka_unit_test(a_leaving_coordinator_remains_leader_after_its_vote_is_suspended),
+        cmocka_unit_test(a_leaving_node_regains_its_suspended_vote_only_after_it_restarts),
+        cmocka_unit_test(an_absent_nodes_vote_is_suspended_before_a_leaving_nodes_vote),
+        cmocka_unit_test(no_vote_is_suspended_until_the_leaving_node_confirms_it_is_alive),
+        cmocka_unit_test(a_reply_to_a_cancelled_leave_attempt_is_not_reused_for_the_next_attempt),
+        cmocka_unit_test(a_hung_nodes_vote_is_suspended_when_another_node_leaves),
+        cmocka_unit_test(a_node_may_leave_only_after_the_remaining_journals_have_caught_up),
+        cmocka_unit_test(a_stale_hello_message_does_not_make_a_node_consider_its_log_outdated),
+        cmocka_unit_test(quorum_survives_a_planned_reboot_while_another_nodes_disk_is_full),
+        cmocka_unit_test(a_leaving_node_waits_until_a_peer_whose_disk_just_filled_loses_its_vote),
+        cmocka_unit_test(a_leaving_coordinator_waits_until_a_rejoined_node_can_hold_quorum_alone),
+        cmocka_unit_test(a_leaving_node_waits_for_a_peer_that_is_catching_up_from_a_log_snapshot),
+        cmocka_unit_test(a_node_may_leave_only_after_the_remaining_nodes_confirm_they_are_alive),
+        cmocka_unit_test(the_vote_of_an_absent_node_that_lost_its_journal_is_not_restored),
+        cmocka_unit_test(an_absent_nodes_vote_is_restored_only_while_no_node_is_leaving),
+        cmocka_unit_test(no_vote_is_suspended_for_a_reboot_if_the_remaining_nodes_are_a_majority),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,8 @@
-/* Several lagging members share one transfer of journal entries or of a snapshot (A7). */
+/*
+ * Tests how lagging nodes catch up with the journal (the replicated log). The leader sends them the missing
+ * entries, or a snapshot of the cluster state in chunks. Every node receives these messages, so data that
+ * several nodes lack is sent only once. See rule A7 in docs/dev/rules.md.
+ */
 #include "journal_kit.h"
 
 #define PIECE ((size_t)48 * 1024)
@@ -28,7 +32,7 @@ static void send_piece(struct kit *k, uint32_t to, size_t number)
     kit_hear(k, &m);
 }
 
-static void a_member_keeps_snapshot_pieces_sent_to_another(void **unused)
+static void a_lagging_node_reuses_journal_snapshot_chunks_addressed_to_another_node(void **unused)
 {
     struct kit k;
 
@@ -79,7 +83,7 @@ static bool acknowledge(struct kit *k, uint32_t node, size_t pieces)
     return k->said[JOURNAL_READ_SNAPSHOT] > 0;
 }
 
-static void snapshot_pieces_go_to_one_member_at_a_time(void **unused)
+static void journal_snapshot_chunks_are_sent_to_one_lagging_node_at_a_time(void **unused)
 {
     struct kit k;
 
@@ -93,7 +97,7 @@ static void snapshot_pieces_go_to_one_member_at_a_time(void **unused)
     kit_end(&k);
 }
 
-static void an_unresponsive_member_gives_up_its_transfer_to_a_waiting_one(void **unused)
+static void a_journal_snapshot_transfer_switches_from_a_silent_node_to_a_waiting_node(void **unused)
 {
     struct kit k;
 
@@ -151,7 +155,7 @@ static void entries_that_two_members_lack_are_sent_only_once(void **unused)
     kit_end(&k);
 }
 
-static void entries_are_resent_for_a_member_that_joined_later(void **unused)
+static void entries_are_resent_to_a_node_that_joined_after_they_were_first_sent(void **unused)
 {
     struct kit k;
 
@@ -166,11 +170,11 @@ static void entries_are_resent_for_a_member_that_joined_later(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_member_keeps_snapshot_pieces_sent_to_another),
-        cmocka_unit_test(snapshot_pieces_go_to_one_member_at_a_time),
-        cmocka_unit_test(an_unresponsive_member_gives_up_its_transfer_to_a_waiting_one),
+        cmocka_unit_test(a_lagging_node_reuses_journal_snapshot_chunks_addressed_to_another_node),
+        cmocka_unit_test(journal_snapshot_chunks_are_sent_to_one_lagging_node_at_a_time),
+        cmocka_unit_test(a_journal_snapshot_transfer_switches_from_a_silent_node_to_a_waiting_node),
         cmocka_unit_test(entries_that_two_members_lack_are_sent_only_once),
-        cmocka_unit_test(entries_are_resent_for_a_member_that_joined_later),
+        cmocka_unit_test(entries_are_resent_to_a_node_that_joined_after_they_were_first_sent),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,8 @@
-/* A12: the witness holds a usable journal copy whenever its writer dies, and never votes for an outdated
- * journal. */
+/*
+ * Tests the witness, a shared disk that has a tie-breaking vote and stores a copy of the journal (the
+ * replicated log). The copy must remain usable if the node that writes it crashes at any point. A node with
+ * an outdated journal must never get the witness's vote. See rule A12 in docs/dev/rules.md.
+ */
 #include "tests/unit/journal_kit.h"
 
 #define ENTRIES 12
@@ -131,7 +134,8 @@ static void end(struct bench *b)
     free(b->disk);
 }
 
-static void a12_a_new_copy_replaces_the_old_one_only_when_complete(void **unused)
+/* A12 */
+static void a_new_journal_copy_on_the_witness_replaces_the_old_only_when_complete(void **unused)
 {
     struct bench b;
     uint64_t last;
@@ -155,8 +159,8 @@ static void a12_a_new_copy_replaces_the_old_one_only_when_complete(void **unused
     end(&b);
 }
 
-/* Header writes and reads are always due there, and must not starve the copy. */
-static void a12_the_copy_completes_on_a_slow_disk(void **unused)
+/* A12: header writes and reads are always due there, and must not starve the copy. */
+static void copying_the_journal_to_a_slow_witness_disk_completes(void **unused)
 {
     struct bench b;
 
@@ -165,8 +169,8 @@ static void a12_the_copy_completes_on_a_slow_disk(void **unused)
     end(&b);
 }
 
-/* Another node may have read the batch, and would then look for later entries only after its end. */
-static void a12_a_failed_batch_is_not_overwritten(void **unused)
+/* A12: another node may have read the batch, and would then look for later entries only after its end. */
+static void entries_from_a_failed_witness_write_are_not_overwritten_by_later_entries(void **unused)
 {
     uint8_t batch[WIT_BLOCK];
     uint8_t *place;
@@ -187,8 +191,8 @@ static void a12_a_failed_batch_is_not_overwritten(void **unused)
     end(&b);
 }
 
-/* Both hosts reach the disk, so each seems to have a majority. */
-static void a12_the_losing_side_reports_that_it_lacks_the_witness_vote(void **unused)
+/* A12: both hosts reach the disk, so each seems to have a majority. */
+static void the_losing_partition_reports_that_it_lacks_the_witness_vote(void **unused)
 {
     struct journal_status s;
     struct bench b;
@@ -218,10 +222,10 @@ static void begin_both_nodes(struct bench *one, struct bench *two)
 }
 
 /*
- * A9, A10: node 2's removal has reached the witness alone, then node 1 loses its journal. Node 2 cannot know
- * that the removal was never committed, so it must not continue by the old set: a majority is lost.
+ * A12, A9, A10: node 2's removal has reached the witness alone, then node 1 loses its journal. Node 2 cannot
+ * know that the removal was never committed, so it must not continue by the old set: a majority is lost.
  */
-static void a12_a_removal_taken_from_the_witness_is_in_force(void **unused)
+static void a_node_that_reads_its_own_removal_from_the_witness_is_not_elected(void **unused)
 {
     struct bench one, two;
 
@@ -243,8 +247,10 @@ static void a12_a_removal_taken_from_the_witness_is_in_force(void **unused)
     end(&one);
 }
 
-/* Node 2 and the witness would have to commit node 1's removal, but only a member writes to the witness. */
-static void a12_a_coordinator_hands_over_before_its_own_removal(void **unused)
+/*
+ * A12: node 2 and the witness would have to commit node 1's removal, but only a member writes to the witness.
+ */
+static void a_coordinator_steps_down_before_it_is_removed_from_the_cluster(void **unused)
 {
     struct bench one, two;
 
@@ -265,8 +271,8 @@ static bool is_elected_alone(struct bench *b)
     return run_until(b, go_on_alone, term_is_open) && journal_is_coordinator(b->k.j);
 }
 
-/* Node 1 crashes when only its own disk has node 2's removal. Node 2 continues, and fails later. */
-static void a12_an_uncommitted_removal_hides_no_header(void **unused)
+/* A12: node 1 crashes when only its own disk has node 2's removal. Node 2 continues, and fails later. */
+static void a_nodes_witness_header_is_still_read_while_its_removal_is_uncommitted(void **unused)
 {
     struct bench one, two;
 
@@ -284,8 +290,8 @@ static void a12_an_uncommitted_removal_hides_no_header(void **unused)
     end(&one);
 }
 
-/* The disk has more areas than the first read covers, and an unknown node uses the last one. */
-static void a12_all_headers_of_a_large_witness_count(void **unused)
+/* A12: the disk has more areas than the first read covers, and an unknown node uses the last one. */
+static void an_election_reads_the_header_of_every_node_slot_on_a_large_witness(void **unused)
 {
     struct wit_head head = {.node = WIT_NODES, .session = 1, .beat = 2, .promise = 50};
     struct buf block = BUF_INIT;
@@ -311,8 +317,8 @@ static void a12_all_headers_of_a_large_witness_count(void **unused)
     end(&one);
 }
 
-/* Node 1 is frozen, along with its clock, while the witness elects node 2. */
-static void a12_a_replaced_coordinator_commits_nothing(void **unused)
+/* A12: node 1 is frozen, along with its clock, while the witness elects node 2. */
+static void an_old_coordinator_commits_nothing_after_the_witness_elects_another_node(void **unused)
 {
     struct bench one, two;
     uint64_t commit;
@@ -353,8 +359,8 @@ static void expect_to_load_log(struct bench *two, const struct jlog *log)
     assert_true(hash_eq(jlog_last_chain(&two->k.j->log), jlog_last_chain(log)));
 }
 
-/* Node 1 behaves like version 0.1.0 after a failed write. */
-static void a12_an_overwritten_batch_is_read_again(void **unused)
+/* A12: node 1 behaves like version 0.1.0 after a failed write. */
+static void journal_entries_that_were_overwritten_on_the_witness_are_read_again(void **unused)
 {
     struct bench one, two;
 
@@ -370,8 +376,8 @@ static void a12_an_overwritten_batch_is_read_again(void **unused)
     end(&one);
 }
 
-/* While node 2's read hangs, it acknowledges an entry of a later term, which may be committed. */
-static void a12_a_late_read_replaces_no_newer_entry(void **unused)
+/* A12: while node 2's read hangs, it acknowledges an entry of a later term, which may be committed. */
+static void a_delayed_witness_read_does_not_overwrite_newer_local_journal_entries(void **unused)
 {
     struct bench one, two;
     struct jlog *log;
@@ -415,8 +421,8 @@ static void expect_no_vote_from_damaged_copy(struct bench *two)
     assert_true(journal_is_coordinator(two->k.j));
 }
 
-/* Node 1's header describes a newer snapshot, but the disk has other bytes there. */
-static void a12_a_damaged_snapshot_prevents_the_vote(void **unused)
+/* A12: node 1's header describes a newer snapshot, but the disk has other bytes there. */
+static void a_witness_with_a_corrupt_journal_snapshot_does_not_grant_its_vote(void **unused)
 {
     struct buf block = BUF_INIT;
     struct bench one, two;
@@ -438,7 +444,8 @@ static void a12_a_damaged_snapshot_prevents_the_vote(void **unused)
     end(&one);
 }
 
-static void a12_a_damaged_batch_prevents_the_vote(void **unused)
+/* A12 */
+static void a_witness_with_corrupt_journal_entries_does_not_grant_its_vote(void **unused)
 {
     struct bench one, two;
     const struct wit_copy *copy = &one.head.copy;
@@ -454,8 +461,8 @@ static void a12_a_damaged_batch_prevents_the_vote(void **unused)
     end(&one);
 }
 
-/* The command is the first event after the disk has hung for a minute. */
-static void a12_a_witness_that_has_timed_out_does_not_block_a_forced_quorum(void **unused)
+/* A12: the command is the first event after the disk has hung for a minute. */
+static void a_witness_that_has_timed_out_does_not_block_a_forced_quorum(void **unused)
 {
     static const uint32_t evicted[] = {1, JOURNAL_WITNESS_ID};
     struct journal_event force = {.type = JOURNAL_EV_FORCE, .force = {.given = evicted, .n = 2}};
@@ -473,8 +480,8 @@ static void a12_a_witness_that_has_timed_out_does_not_block_a_forced_quorum(void
     end(&one);
 }
 
-/* Node 1 requests term 5, and its log ends with entry 10 of term 3. */
-static void a12_the_decision_follows_from_the_slots(void **unused)
+/* A12: node 1 requests term 5, and its log ends with entry 10 of term 3. */
+static void the_witness_votes_only_for_a_node_with_a_new_term_and_an_up_to_date_log(void **unused)
 {
     static const struct {
         struct wit_slot second, third;
@@ -502,21 +509,21 @@ static void a12_the_decision_follows_from_the_slots(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a12_a_new_copy_replaces_the_old_one_only_when_complete),
-        cmocka_unit_test(a12_the_copy_completes_on_a_slow_disk),
-        cmocka_unit_test(a12_a_failed_batch_is_not_overwritten),
-        cmocka_unit_test(a12_the_losing_side_reports_that_it_lacks_the_witness_vote),
-        cmocka_unit_test(a12_a_removal_taken_from_the_witness_is_in_force),
-        cmocka_unit_test(a12_a_coordinator_hands_over_before_its_own_removal),
-        cmocka_unit_test(a12_an_uncommitted_removal_hides_no_header),
-        cmocka_unit_test(a12_all_headers_of_a_large_witness_count),
-        cmocka_unit_test(a12_a_replaced_coordinator_commits_nothing),
-        cmocka_unit_test(a12_an_overwritten_batch_is_read_again),
-        cmocka_unit_test(a12_a_late_read_replaces_no_newer_entry),
-        cmocka_unit_test(a12_a_damaged_snapshot_prevents_the_vote),
-        cmocka_unit_test(a12_a_damaged_batch_prevents_the_vote),
-        cmocka_unit_test(a12_a_witness_that_has_timed_out_does_not_block_a_forced_quorum),
-        cmocka_unit_test(a12_the_decision_follows_from_the_slots),
+        cmocka_unit_test(a_new_journal_copy_on_the_witness_replaces_the_old_only_when_complete),
+        cmocka_unit_test(copying_the_journal_to_a_slow_witness_disk_completes),
+        cmocka_unit_test(entries_from_a_failed_witness_write_are_not_overwritten_by_later_entries),
+        cmocka_unit_test(the_losing_partition_reports_that_it_lacks_the_witness_vote),
+        cmocka_unit_test(a_node_that_reads_its_own_removal_from_the_witness_is_not_elected),
+        cmocka_unit_test(a_coordinator_steps_down_before_it_is_removed_from_the_cluster),
+        cmocka_unit_test(a_nodes_witness_header_is_still_read_while_its_removal_is_uncommitted),
+        cmocka_unit_test(an_election_reads_the_header_of_every_node_slot_on_a_large_witness),
+        cmocka_unit_test(an_old_coordinator_commits_nothing_after_the_witness_elects_another_node),
+        cmocka_unit_test(journal_entries_that_were_overwritten_on_the_witness_are_read_again),
+        cmocka_unit_test(a_delayed_witness_read_does_not_overwrite_newer_local_journal_entries),
+        cmocka_unit_test(a_witness_with_a_corrupt_journal_snapshot_does_not_grant_its_vote),
+        cmocka_unit_test(a_witness_with_corrupt_journal_entries_does_not_grant_its_vote),
+        cmocka_unit_test(a_witness_that_has_timed_out_does_not_block_a_forced_quorum),
+        cmocka_unit_test(the_witness_votes_only_for_a_node_with_a_new_term_and_an_up_to_date_log),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

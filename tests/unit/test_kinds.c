@@ -1,4 +1,8 @@
-/* The tables of operations and jobs (core/kinds.h) keep their stored numbers, and every row is complete. */
+/*
+ * Tests the tables in core/kinds.h, which describe each kind of operation (such as a migration) and job (one
+ * step that a node runs). The numeric ID of a kind is stored on disk, so it must never change. Each table row
+ * must have the callbacks and fields that its kind requires.
+ */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -18,7 +22,7 @@ static const char *const jobs[] = {"none",         "start",        "stop",      
                                    "resume",       "reset",        "migrate",     "probe",     "fence",
                                    "fence-status", "volume-start", "volume-stop", "lock-hold", "lock-try"};
 
-static void operation_and_job_kinds_keep_their_stored_numbers(void **unused)
+static void the_on_disk_ids_of_operation_and_job_kinds_do_not_change(void **unused)
 {
     (void)unused;
     for (size_t i = 0; i < sizeof ops / sizeof ops[0]; i++) {
@@ -29,7 +33,7 @@ static void operation_and_job_kinds_keep_their_stored_numbers(void **unused)
     }
 }
 
-static void an_unknown_kind_maps_to_none(void **unused)
+static void an_out_of_range_operation_or_job_kind_is_looked_up_as_kind_none(void **unused)
 {
     (void)unused;
     assert_string_equal(op_row(OP_KINDS)->word, "none");
@@ -38,7 +42,7 @@ static void an_unknown_kind_maps_to_none(void **unused)
     assert_string_equal(job_row((UINT64_C(1) << 32) + JOB_START)->word, "none");
 }
 
-static void each_operation_has_the_driver_functions_it_needs(void **unused)
+static void each_operation_kind_defines_its_required_callbacks(void **unused)
 {
     (void)unused;
     for (unsigned k = 1; k < OP_KINDS; k++) {
@@ -52,7 +56,7 @@ static void each_operation_has_the_driver_functions_it_needs(void **unused)
 }
 
 /* S1, C1: a job without that declaration could act on a VM that may be elsewhere. */
-static void each_vm_job_declares_the_claims_it_needs(void **unused)
+static void each_kind_of_vm_job_declares_what_ownership_of_the_vm_it_requires(void **unused)
 {
     (void)unused;
     for (unsigned k = 1; k < JOB_KINDS; k++) {
@@ -67,7 +71,7 @@ static void each_vm_job_declares_the_claims_it_needs(void **unused)
 }
 
 /* The handler may refuse the command. */
-static void each_command_has_a_handler(void **unused)
+static void the_state_machine_has_a_handler_for_every_operator_command(void **unused)
 {
     (void)unused;
     for (unsigned k = 1; k < EV_COUNT; k++) {
@@ -90,11 +94,11 @@ static void each_command_has_a_handler(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(operation_and_job_kinds_keep_their_stored_numbers),
-        cmocka_unit_test(an_unknown_kind_maps_to_none),
-        cmocka_unit_test(each_operation_has_the_driver_functions_it_needs),
-        cmocka_unit_test(each_vm_job_declares_the_claims_it_needs),
-        cmocka_unit_test(each_command_has_a_handler),
+        cmocka_unit_test(the_on_disk_ids_of_operation_and_job_kinds_do_not_change),
+        cmocka_unit_test(an_out_of_range_operation_or_job_kind_is_looked_up_as_kind_none),
+        cmocka_unit_test(each_operation_kind_defines_its_required_callbacks),
+        cmocka_unit_test(each_kind_of_vm_job_declares_what_ownership_of_the_vm_it_requires),
+        cmocka_unit_test(the_state_machine_has_a_handler_for_every_operator_command),
     };
 
     return cmocka_run_group_tests_name("kinds", tests, NULL, NULL);

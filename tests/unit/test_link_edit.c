@@ -1,4 +1,7 @@
-/* Adding or removing a link in a handwritten corosync.conf preserves its other settings. */
+/*
+ * Tests adding and removing a corosync network link (knet) in a corosync.conf that an administrator wrote.
+ * The edit must preserve the unrelated settings in the file.
+ */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -35,20 +38,20 @@ static void expect(const struct link_edit *edit, const char *text, const char *e
     buf_fini(&out);
 }
 
-static void missing_sections_are_added(void **unused)
+static void adding_a_link_creates_missing_interface_sections_in_corosync_conf(void **unused)
 {
     (void)unused;
     expect(&add, CONF("", "", ""), LINKED(INTERFACE(0) INTERFACE(1)));
 }
 
-static void other_settings_of_a_link_stay(void **unused)
+static void adding_a_corosync_link_preserves_an_existing_links_port_setting(void **unused)
 {
     (void)unused;
     expect(&add, CONF("interface {\nknet_pong_count: 1\nmcastport: 6000\n}\n", "", ""),
            LINKED("interface {\nmcastport: 6000\n" TIMERS "}\n" INTERFACE(1)));
 }
 
-static void a_removed_link_loses_its_section(void **unused)
+static void removing_a_link_deletes_its_interface_section_from_corosync_conf(void **unused)
 {
     (void)unused;
     expect(&(struct link_edit){.link = 1, .remove = true},
@@ -56,7 +59,7 @@ static void a_removed_link_loses_its_section(void **unused)
            CONF(INTERFACE(0), "", ""));
 }
 
-static void an_unknown_node_or_a_broken_file_is_refused(void **unused)
+static void adding_a_link_fails_if_corosync_conf_is_malformed_or_has_an_unknown_node(void **unused)
 {
     (void)unused;
     expect(&add, "nodelist {\nnode {\nnodeid: 3\n}\n}\n", NULL);
@@ -65,10 +68,11 @@ static void an_unknown_node_or_a_broken_file_is_refused(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(missing_sections_are_added),
-                                       cmocka_unit_test(other_settings_of_a_link_stay),
-                                       cmocka_unit_test(a_removed_link_loses_its_section),
-                                       cmocka_unit_test(an_unknown_node_or_a_broken_file_is_refused)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(adding_a_link_creates_missing_interface_sections_in_corosync_conf),
+        cmocka_unit_test(adding_a_corosync_link_preserves_an_existing_links_port_setting),
+        cmocka_unit_test(removing_a_link_deletes_its_interface_section_from_corosync_conf),
+        cmocka_unit_test(adding_a_link_fails_if_corosync_conf_is_malformed_or_has_an_unknown_node)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,8 @@
-/* For each kind of device and setting in a domain XML, `vm add` accepts it, refuses it, or records a host
- * dependency. The tables have one row per kind. */
+/*
+ * Tests how `clusterctl vm add` classifies each device and setting in a libvirt domain XML. It accepts the
+ * item, refuses it, or records something that a host must provide to run the VM, such as a bridge. The test
+ * tables below have one row for each kind of device or setting.
+ */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -220,7 +223,7 @@ static void check(const char *elements, const char *device, const char *outcome)
     domain_vm_fini(&d);
 }
 
-static void each_device_type_is_classified_correctly(void **unused)
+static void each_vm_device_type_is_accepted_refused_or_recorded_as_a_host_dependency(void **unused)
 {
     (void)unused;
     for (size_t i = 0; i < sizeof table / sizeof *table; i++) {
@@ -228,7 +231,7 @@ static void each_device_type_is_classified_correctly(void **unused)
     }
 }
 
-static void each_domain_setting_is_classified_correctly(void **unused)
+static void each_domain_setting_is_accepted_refused_or_recorded_as_a_host_dependency(void **unused)
 {
     (void)unused;
     for (size_t i = 0; i < sizeof settings / sizeof *settings; i++) {
@@ -239,7 +242,7 @@ static void each_domain_setting_is_classified_correctly(void **unused)
 #define QEMU_ARG(value)                                                                                      \
     "<commandline xmlns='http://libvirt.org/schemas/domain/qemu/1.0'><arg value='" value "'/></commandline>"
 
-static void qemu_is_queried_only_for_unusual_domains(void **unused)
+static void qemu_is_asked_for_migration_blockers_only_if_the_xml_suggests_a_blocker(void **unused)
 {
     static const struct {
         const char *xml;
@@ -264,9 +267,10 @@ static void qemu_is_queried_only_for_unusual_domains(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(each_device_type_is_classified_correctly),
-                                       cmocka_unit_test(each_domain_setting_is_classified_correctly),
-                                       cmocka_unit_test(qemu_is_queried_only_for_unusual_domains)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_vm_device_type_is_accepted_refused_or_recorded_as_a_host_dependency),
+        cmocka_unit_test(each_domain_setting_is_accepted_refused_or_recorded_as_a_host_dependency),
+        cmocka_unit_test(qemu_is_asked_for_migration_blockers_only_if_the_xml_suggests_a_blocker)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

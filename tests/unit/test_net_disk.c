@@ -1,4 +1,8 @@
-/* A network disk has one canonical name, however an operator or libvirt writes it. */
+/*
+ * Tests the names of network disks (RBD, NBD, iSCSI and Gluster). Different notations for the same disk, from
+ * an operator or from libvirt, are normalized to one name. An invalid server or pool specification is
+ * refused.
+ */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -45,7 +49,7 @@ static void a_network_disk_has_one_canonical_name(void **unused)
     assert_null(net_source_normalize("rbd:vms/blue", out)); /* a namespace */
 }
 
-static void invalid_network_sources_are_refused(void **unused)
+static void a_malformed_or_localhost_source_for_a_network_volume_is_refused(void **unused)
 {
     static const char *const wrong[][2] = {
         {"", "followed by a valid server"},
@@ -83,7 +87,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_network_disk_has_one_canonical_name),
-        cmocka_unit_test(invalid_network_sources_are_refused),
+        cmocka_unit_test(a_malformed_or_localhost_source_for_a_network_volume_is_refused),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

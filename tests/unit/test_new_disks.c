@@ -1,5 +1,9 @@
-/* The disks of an interrupted creation are deleted only when that is safe (D14), and its error reaches the
- * journal without credentials. */
+/*
+ * Tests the cleanup after the creation of a VM's disks was interrupted. The leftover disks may be deleted
+ * only if the process that created them cannot still be running, and no VM uses them (rule D14 in
+ * docs/dev/rules.md). Credentials in URLs are masked before the error message is stored in the cluster's
+ * journal.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,7 +16,7 @@
 
 static struct state cluster;
 
-static void a_remote_creator_has_ended_only_after_fencing_or_reboot(void **unused)
+static void disk_creation_on_a_peer_is_presumed_dead_only_after_fencing_or_reboot(void **unused)
 {
     const struct disk_creator creator = {.node = 2, .boot = "first", .index = 100};
     struct node *n = &cluster.node[2];
@@ -34,7 +38,7 @@ static void a_remote_creator_has_ended_only_after_fencing_or_reboot(void **unuse
     assert_false(new_disks_creator_has_ended(&cluster, &creator, 1));
 }
 
-static void current_pending_backing_and_kept_disks_count_as_used(void **unused)
+static void a_disk_is_in_use_if_a_current_pending_or_removed_vm_definition_needs_it(void **unused)
 {
     static char now[][PATH_SIZE] = {"/v/now"}, next[][PATH_SIZE] = {"/v/next"};
     static char record[] = "backing,vda,1,1,/v/backing;", xml[] = "<source file='/v/kept'/>";
@@ -74,8 +78,8 @@ static void credentials_in_urls_are_masked_in_errors(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_remote_creator_has_ended_only_after_fencing_or_reboot),
-        cmocka_unit_test(current_pending_backing_and_kept_disks_count_as_used),
+        cmocka_unit_test(disk_creation_on_a_peer_is_presumed_dead_only_after_fencing_or_reboot),
+        cmocka_unit_test(a_disk_is_in_use_if_a_current_pending_or_removed_vm_definition_needs_it),
         cmocka_unit_test(credentials_in_urls_are_masked_in_errors)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,8 @@
-/* GnuTLS accepts the cluster's certificates for their intended use, and rejects foreign or revoked ones. */
+/*
+ * Tests the TLS certificates that the cluster's CA issues for libvirt and QEMU. GnuTLS must accept a host's
+ * certificate for that host's names and addresses. It must reject revoked certificates and those from another
+ * CA.
+ */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -93,7 +97,7 @@ static void a_certificate_is_valid_for_its_hosts_names_and_addresses(void **unus
     assert_true(verify(&ca, "10.78.0.2", GNUTLS_KP_TLS_WWW_SERVER) & GNUTLS_CERT_UNEXPECTED_OWNER);
 }
 
-static void another_cluster_of_the_same_name_is_not_trusted(void **unused)
+static void a_certificate_from_another_cluster_with_the_same_name_is_not_trusted(void **unused)
 {
     (void)unused;
     assert_true(verify(&other, "node1", GNUTLS_KP_TLS_WWW_SERVER) & GNUTLS_CERT_INVALID);
@@ -160,7 +164,7 @@ static void the_qemu_certificate_is_not_valid_for_libvirt(void **unused)
     host = whole;
 }
 
-static void a_wrong_ca_or_a_mismatched_key_is_refused(void **unused)
+static void a_host_certificate_with_the_wrong_ca_or_private_key_is_refused(void **unused)
 {
     struct pki_pair second, mixed;
     struct err e = ERR_INIT;
@@ -176,7 +180,7 @@ static void a_wrong_ca_or_a_mismatched_key_is_refused(void **unused)
     pki_fini(&second);
 }
 
-static void names_and_remaining_validity_are_read_from_a_certificate(void **unused)
+static void subject_alt_names_and_remaining_validity_are_read_from_a_certificate(void **unused)
 {
     static const char *const names[] = {"node1", "10.78.0.1", "fd00::1", "node1.example.org"};
     char name[256];
@@ -250,13 +254,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_certificate_is_valid_for_its_hosts_names_and_addresses),
-        cmocka_unit_test(another_cluster_of_the_same_name_is_not_trusted),
+        cmocka_unit_test(a_certificate_from_another_cluster_with_the_same_name_is_not_trusted),
         cmocka_unit_test(certificates_have_the_extensions_that_libvirt_requires),
         cmocka_unit_test(an_invalid_ca_cannot_issue_a_certificate),
         cmocka_unit_test(valid_dh_parameters_are_provided_for_qemu),
         cmocka_unit_test(the_qemu_certificate_is_not_valid_for_libvirt),
-        cmocka_unit_test(a_wrong_ca_or_a_mismatched_key_is_refused),
-        cmocka_unit_test(names_and_remaining_validity_are_read_from_a_certificate),
+        cmocka_unit_test(a_host_certificate_with_the_wrong_ca_or_private_key_is_refused),
+        cmocka_unit_test(subject_alt_names_and_remaining_validity_are_read_from_a_certificate),
         cmocka_unit_test(certificates_issued_by_clusterd_are_recognized),
         cmocka_unit_test(revocation_rejects_only_the_listed_certificate),
     };

@@ -1,4 +1,6 @@
-/* A started program gets the requested streams, descriptors and signal actions, and a failed start says why.
+/*
+ * Tests the helper functions that start child processes. A child gets the standard streams, file descriptors
+ * and signal dispositions that the caller requested. A failed start returns the errno value.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,7 +18,7 @@
 
 #define SHELL(script) ((const char *const[]){"sh", "-c", script, NULL})
 
-static void streams_are_redirected(void **state)
+static void a_childs_standard_streams_are_redirected_as_requested(void **state)
 {
     AUTO_CLOSE int in = process_input_file("text", 4);
     AUTO_CLOSE int out = process_input_file("", 0);
@@ -44,7 +46,7 @@ static void failed_start_returns_errno_and_leaves_no_child(void **state)
     assert_int_equal(wait(NULL), -1);
 }
 
-static void other_descriptors_are_closed_on_request(void **state)
+static void a_child_inherits_no_extra_descriptors_if_close_other_fds_is_set(void **state)
 {
     AUTO_CLOSE int other = dup2(STDERR_FILENO, 40);
     struct process p = {.argv = SHELL("test -L /proc/self/fd/40"), .stdio = PROCESS_OUR_STDIO};
@@ -56,7 +58,7 @@ static void other_descriptors_are_closed_on_request(void **state)
     assert_false(process_succeeds(&p));
 }
 
-static void ignored_signal_does_not_end_the_program(void **state)
+static void a_child_survives_a_signal_that_it_was_configured_to_ignore(void **state)
 {
     struct process p = {.argv = SHELL("kill -USR1 $$"), .stdio = PROCESS_OUR_STDIO};
 
@@ -66,7 +68,7 @@ static void ignored_signal_does_not_end_the_program(void **state)
     assert_true(process_succeeds(&p));
 }
 
-static void interrupt_ends_only_the_interactive_program(void **state)
+static void sigint_terminates_an_interactive_child_but_not_its_parent(void **state)
 {
     int status = 0;
 
@@ -78,11 +80,11 @@ static void interrupt_ends_only_the_interactive_program(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(streams_are_redirected),
+        cmocka_unit_test(a_childs_standard_streams_are_redirected_as_requested),
         cmocka_unit_test(failed_start_returns_errno_and_leaves_no_child),
-        cmocka_unit_test(other_descriptors_are_closed_on_request),
-        cmocka_unit_test(ignored_signal_does_not_end_the_program),
-        cmocka_unit_test(interrupt_ends_only_the_interactive_program),
+        cmocka_unit_test(a_child_inherits_no_extra_descriptors_if_close_other_fds_is_set),
+        cmocka_unit_test(a_child_survives_a_signal_that_it_was_configured_to_ignore),
+        cmocka_unit_test(sigint_terminates_an_interactive_child_but_not_its_parent),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,8 @@
-/* corosync counts the witness's vote (A12): clusterd edits the device section of corosync.conf, and reports
- * the vote to a mock of votequorum. */
+/*
+ * clusterd acts as a corosync quorum device, so that corosync counts the vote of the witness (a shared
+ * tie-breaker disk). These tests check how clusterd edits the device section of corosync.conf, and how it
+ * reports the vote. A mock replaces the votequorum library. See rule A12 in docs/dev/rules.md.
+ */
 #include "adapters/corosync/device_section.h"
 #include "adapters/corosync/nodelist.h"
 #include "adapters/corosync/quorum_device.h"
@@ -43,7 +46,7 @@ static void becomes(const char *before, bool wanted, const char *expected)
     assert_string_equal(after, expected);
 }
 
-static void the_device_section_is_added_and_removed(void **state)
+static void the_witness_device_section_is_added_to_and_removed_from_corosync_conf(void **state)
 {
     (void)state;
     becomes(HEAD TAIL, true, HEAD OURS TAIL);
@@ -56,7 +59,7 @@ static void the_device_section_is_added_and_removed(void **state)
     becomes("nodelist {\n}\n", false, "nodelist {\n}\n");
 }
 
-static void another_quorum_device_is_never_replaced(void **state)
+static void an_existing_qnetd_device_in_corosync_conf_is_never_replaced(void **state)
 {
     char after[1024];
 
@@ -230,7 +233,7 @@ static int teardown(void **state)
     return close(corosync.fd);
 }
 
-static void the_vote_is_sent_for_each_new_membership(void **state)
+static void the_witness_vote_is_sent_to_corosync_after_each_membership_change(void **state)
 {
     unsigned says;
 
@@ -247,7 +250,7 @@ static void the_vote_is_sent_for_each_new_membership(void **state)
     quorum_device_free(*state);
 }
 
-static void the_vote_is_sent_after_corosync_starts_or_restarts(void **state)
+static void the_witness_vote_is_sent_after_corosync_starts_or_restarts(void **state)
 {
     LOCKED(corosync.runs = corosync.configured = false);
     quorum_device_set_vote(*state, true, true);
@@ -276,10 +279,10 @@ int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_device_section_is_added_and_removed),
-        cmocka_unit_test(another_quorum_device_is_never_replaced),
-        T(the_vote_is_sent_for_each_new_membership),
-        T(the_vote_is_sent_after_corosync_starts_or_restarts),
+        cmocka_unit_test(the_witness_device_section_is_added_to_and_removed_from_corosync_conf),
+        cmocka_unit_test(an_existing_qnetd_device_in_corosync_conf_is_never_replaced),
+        T(the_witness_vote_is_sent_to_corosync_after_each_membership_change),
+        T(the_witness_vote_is_sent_after_corosync_starts_or_restarts),
         T(no_device_is_registered_without_a_witness),
     };
 

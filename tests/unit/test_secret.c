@@ -1,5 +1,8 @@
-/* Only parameter values that are known to be harmless are shown. All others are masked in commands, output
- * and history. */
+/*
+ * Tests the masking of secrets in the parameters of fence devices, alerts and volumes. A value is shown only
+ * if it is known to be harmless, such as an IP address. All other values are replaced with asterisks in
+ * logged commands, agent output and the event history.
+ */
 #include "common/secret.h"
 
 #include <setjmp.h>
@@ -11,7 +14,7 @@
 
 #include "service/view_secret.h"
 
-static void only_known_parameters_are_shown(void **state)
+static void parameter_values_are_masked_unless_known_to_be_harmless(void **state)
 {
     static const struct {
         enum secret_owner owner;
@@ -70,7 +73,7 @@ static void only_the_secrets_in_a_command_are_masked(void **state)
     }
 }
 
-static void output_is_scrubbed(void **state)
+static void secret_parameter_values_are_masked_in_agent_output(void **state)
 {
     static const char *const rows[][2] = {
         {"ipmitool -H bmc1 -Pabc -y abcdefgh", "ipmitool -H bmc1 -P******** -y ********"},
@@ -109,7 +112,7 @@ static const char *text_of(struct json_object *events, size_t i, const char *key
     return json_object_get_string(json_object_object_get(json_object_array_get_idx(events, i), key));
 }
 
-static void rows_of_older_versions_are_masked_when_read(void **state)
+static void secrets_that_older_versions_stored_in_the_history_are_masked_when_read(void **state)
 {
     static const char rows[] =
         "[{'kind': 'job-result', 'text': 'status failed (1): Unable to run ipmitool -P abc123'},"
@@ -141,7 +144,7 @@ static void rows_of_older_versions_are_masked_when_read(void **state)
     json_object_put(events);
 }
 
-static void a_long_explanation_is_masked(void **state)
+static void a_password_at_the_end_of_a_long_multiline_message_is_masked(void **state)
 {
     static char key[] = "password", value[] = "abc123";
     static struct state s;
@@ -165,11 +168,11 @@ static void a_long_explanation_is_masked(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_known_parameters_are_shown),
+        cmocka_unit_test(parameter_values_are_masked_unless_known_to_be_harmless),
         cmocka_unit_test(only_the_secrets_in_a_command_are_masked),
-        cmocka_unit_test(output_is_scrubbed),
-        cmocka_unit_test(rows_of_older_versions_are_masked_when_read),
-        cmocka_unit_test(a_long_explanation_is_masked),
+        cmocka_unit_test(secret_parameter_values_are_masked_in_agent_output),
+        cmocka_unit_test(secrets_that_older_versions_stored_in_the_history_are_masked_when_read),
+        cmocka_unit_test(a_password_at_the_end_of_a_long_multiline_message_is_masked),
     };
 
     return cmocka_run_group_tests_name("secret", tests, NULL, NULL);

@@ -1,5 +1,8 @@
-/* A11: with corosync-qnetd, one of two hosts continues alone only after it has verifiably powered the other
- * off. */
+/*
+ * Tests a two-node cluster that uses corosync-qnetd as its tie-breaker. After a split, the node with qnetd's
+ * vote continues alone only when it has powered off its peer, and the fence device confirms that the peer is
+ * off. See rule A11 in docs/dev/rules.md.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -57,7 +60,7 @@ static bool is_open(const struct kit *k)
     return journal_is_open(k->sh->replica.j);
 }
 
-static void a_half_continues_once_the_other_is_off(void **state)
+static void the_node_with_the_qnetd_vote_continues_alone_once_its_peer_is_fenced(void **state)
 {
     struct kit k;
 
@@ -77,7 +80,7 @@ static void a_half_continues_once_the_other_is_off(void **state)
 }
 
 /* After a power failure, the other host may have continued alone without this one's knowledge. */
-static void a_half_that_has_just_started_waits(void **state)
+static void a_freshly_started_node_does_not_fence_its_peer_despite_the_qnetd_vote(void **state)
 {
     char why[JOURNAL_TEXT_MAX];
     struct kit k;
@@ -94,7 +97,7 @@ static void a_half_that_has_just_started_waits(void **state)
 }
 
 /* Each row violates one condition. */
-static void a_half_fences_only_if_every_condition_holds(void **state)
+static void a_node_does_not_fence_its_peer_if_any_qnetd_tie_break_precondition_fails(void **state)
 {
     (void)state;
     for (int row = 0; row < 8; row++) {
@@ -120,7 +123,7 @@ static void a_half_fences_only_if_every_condition_holds(void **state)
 }
 
 /* N5 */
-static void an_unverified_device_is_not_used(void **state)
+static void an_unverified_fence_device_is_not_used_to_break_a_tie(void **state)
 {
     char why[JOURNAL_TEXT_MAX];
     struct kit k;
@@ -137,7 +140,7 @@ static void an_unverified_device_is_not_used(void **state)
 }
 
 /* N5: the power-off may succeed at the first or the second attempt. */
-static void the_status_is_read_only_after_a_successful_power_off(void **state)
+static void the_peers_power_status_is_queried_only_after_a_successful_power_off(void **state)
 {
     (void)state;
     for (int second = 0; second < 2; second++) {
@@ -154,7 +157,7 @@ static void the_status_is_read_only_after_a_successful_power_off(void **state)
     }
 }
 
-static void only_a_clean_off_status_counts_as_fenced(void **state)
+static void a_peer_is_considered_fenced_only_if_agent_output_and_exit_code_say_off(void **state)
 {
     static const char *const said[] = {"Status: ON\n", OFF, OFF};
     static const int code[] = {0, 1, 0};
@@ -203,7 +206,7 @@ static void the_next_fence_level_is_tried_after_a_failure(void **state)
 }
 
 /* D7: the other daemon would keep running, and could get the quorum device's vote later. */
-static void disk_fencing_cannot_break_the_tie(void **state)
+static void scsi_fencing_is_not_used_to_break_a_tie_between_two_nodes(void **state)
 {
     char why[JOURNAL_TEXT_MAX];
     struct kit k;
@@ -220,7 +223,7 @@ static void disk_fencing_cannot_break_the_tie(void **state)
 }
 
 /* The result counts only while the other node stays away and this half keeps the device's vote. */
-static void a_membership_change_invalidates_a_power_off(void **state)
+static void fencing_starts_over_if_membership_changes_before_power_off_is_confirmed(void **state)
 {
     (void)state;
     for (int row = 0; row < 2; row++) {
@@ -259,7 +262,7 @@ static void half_of_the_nodes_cannot_create_a_cluster(void **state)
 }
 
 /* A12: corosync supports only one quorum device. */
-static void a_witness_is_refused_beside_qnetd(void **state)
+static void adding_a_witness_disk_is_refused_if_qnetd_is_configured(void **state)
 {
     struct kit k;
 
@@ -274,17 +277,17 @@ static void a_witness_is_refused_beside_qnetd(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_half_continues_once_the_other_is_off),
-        cmocka_unit_test(a_half_that_has_just_started_waits),
-        cmocka_unit_test(a_half_fences_only_if_every_condition_holds),
-        cmocka_unit_test(an_unverified_device_is_not_used),
-        cmocka_unit_test(the_status_is_read_only_after_a_successful_power_off),
-        cmocka_unit_test(only_a_clean_off_status_counts_as_fenced),
+        cmocka_unit_test(the_node_with_the_qnetd_vote_continues_alone_once_its_peer_is_fenced),
+        cmocka_unit_test(a_freshly_started_node_does_not_fence_its_peer_despite_the_qnetd_vote),
+        cmocka_unit_test(a_node_does_not_fence_its_peer_if_any_qnetd_tie_break_precondition_fails),
+        cmocka_unit_test(an_unverified_fence_device_is_not_used_to_break_a_tie),
+        cmocka_unit_test(the_peers_power_status_is_queried_only_after_a_successful_power_off),
+        cmocka_unit_test(a_peer_is_considered_fenced_only_if_agent_output_and_exit_code_say_off),
         cmocka_unit_test(the_next_fence_level_is_tried_after_a_failure),
-        cmocka_unit_test(disk_fencing_cannot_break_the_tie),
-        cmocka_unit_test(a_membership_change_invalidates_a_power_off),
+        cmocka_unit_test(scsi_fencing_is_not_used_to_break_a_tie_between_two_nodes),
+        cmocka_unit_test(fencing_starts_over_if_membership_changes_before_power_off_is_confirmed),
         cmocka_unit_test(half_of_the_nodes_cannot_create_a_cluster),
-        cmocka_unit_test(a_witness_is_refused_beside_qnetd),
+        cmocka_unit_test(adding_a_witness_disk_is_refused_if_qnetd_is_configured),
     };
 
     return cmocka_run_group_tests_name("shell arbiter", tests, NULL, NULL);

@@ -1,4 +1,8 @@
-/* L2: no VM waits forever because of a mistake in the coordinator's decisions. */
+/*
+ * Tests two safeguards against bugs in the coordinator (the elected leader), which decides the next step for
+ * each VM. An operation fails if the state machine keeps rejecting its next step, instead of waiting forever.
+ * Every VM is rechecked periodically, even if no event marks it as changed. See rule L2 in docs/dev/rules.md.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -53,7 +57,7 @@ static uint64_t begin_rejected_stop(struct kit *k)
     return k->answer_op;
 }
 
-static void an_operation_fails_if_its_step_is_always_rejected(void **state)
+static void a_vm_stop_fails_if_the_state_machine_keeps_rejecting_its_next_step(void **state)
 {
     const struct op *o;
     struct kit k;
@@ -70,7 +74,7 @@ static void an_operation_fails_if_its_step_is_always_rejected(void **state)
     kit_close(&k);
 }
 
-static void an_operation_survives_brief_rejections(void **state)
+static void a_vm_stop_succeeds_if_the_state_machine_rejects_its_step_only_briefly(void **state)
 {
     struct kit k;
     uint64_t id = begin_rejected_stop(&k);
@@ -84,7 +88,7 @@ static void an_operation_survives_brief_rejections(void **state)
     kit_close(&k);
 }
 
-static void an_overlooked_vm_is_examined_within_a_minute(void **state)
+static void a_vm_is_rechecked_within_a_minute_even_without_a_change_event(void **state)
 {
     struct kit k;
 
@@ -102,9 +106,9 @@ static void an_overlooked_vm_is_examined_within_a_minute(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_operation_fails_if_its_step_is_always_rejected),
-        cmocka_unit_test(an_operation_survives_brief_rejections),
-        cmocka_unit_test(an_overlooked_vm_is_examined_within_a_minute),
+        cmocka_unit_test(a_vm_stop_fails_if_the_state_machine_keeps_rejecting_its_next_step),
+        cmocka_unit_test(a_vm_stop_succeeds_if_the_state_machine_rejects_its_step_only_briefly),
+        cmocka_unit_test(a_vm_is_rechecked_within_a_minute_even_without_a_change_event),
     };
 
     return cmocka_run_group_tests_name("shell decider", tests, NULL, NULL);

@@ -1,4 +1,8 @@
-/* The daemon runs fence agents only when it may, and accepts only results that prove that a node is off. */
+/*
+ * Tests when the daemon starts and cancels fence agents, and how it interprets their results. A node may
+ * fence another only while it has quorum. Power fencing succeeds only if the power-off command succeeds and a
+ * status query then reports OFF.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,7 +17,7 @@
 #include "tests/unit/shell_peer.h"
 
 /* N5: a new device is queried, with growing pauses, until it reports ON. A failure is committed once. */
-static void a_device_is_queried_until_it_is_verified(void **state)
+static void a_new_fence_device_is_queried_with_backoff_until_it_reports_power_on(void **state)
 {
     const struct fence_device *f;
     uint64_t index = 0;
@@ -42,7 +46,7 @@ static void a_device_is_queried_until_it_is_verified(void **state)
 }
 
 /* Agents of one device run one after the other, so a query that hangs would delay a failover. */
-static void a_status_query_is_cancelled_for_fencing(void **state)
+static void a_running_status_query_is_cancelled_when_its_device_must_fence_a_node(void **state)
 {
     struct kit_run *query;
     struct kit k;
@@ -165,7 +169,7 @@ static enum node_state fence_node_that_writes_for(unsigned writes_ms)
 }
 
 /* K4: the device is on the wrong plug. */
-static void a_continuing_witness_heartbeat_overrules_an_off_status(void **state)
+static void a_node_reported_as_off_stays_unclean_if_it_still_writes_to_the_witness(void **state)
 {
     (void)state;
     assert_int_equal(fence_node_that_writes_for(500), NODE_OFFLINE); /* a write that was in progress */
@@ -181,7 +185,7 @@ static void two_nodes_and_a_device(struct kit *k)
 }
 
 /* All nodes are silent while corosync removes a dead host. The agents start in that time, but do not act. */
-static void missed_heartbeats_prestart_fence_agents(void **state)
+static void missed_heartbeats_launch_idle_fence_agents_but_power_off_no_node(void **state)
 {
     struct kit k;
 
@@ -203,7 +207,7 @@ static void missed_heartbeats_prestart_fence_agents(void **state)
     kit_close(&k);
 }
 
-static void a_long_heartbeat_interval_prestarts_no_agent_early(void **state)
+static void a_longer_heartbeat_interval_delays_the_launch_of_standby_fence_agents(void **state)
 {
     struct kit k;
 
@@ -219,7 +223,7 @@ static void a_long_heartbeat_interval_prestarts_no_agent_early(void **state)
 }
 
 /* N4 */
-static void no_agent_is_prestarted_while_disarmed(void **state)
+static void no_standby_fence_agent_is_launched_while_fencing_is_disarmed(void **state)
 {
     struct kit k;
 
@@ -259,7 +263,7 @@ static void lose_a_node_with_a_disk_fence(struct kit *k)
 }
 
 /* C2: quorum is lost while the node checks its own key. */
-static void a_node_without_quorum_removes_no_key(void **state)
+static void a_node_without_quorum_does_not_remove_a_peers_scsi_reservation_key(void **state)
 {
     struct kit k;
 
@@ -272,7 +276,7 @@ static void a_node_without_quorum_removes_no_key(void **state)
 }
 
 /* D7: disks that have lost all keys report every node as off, but let every node write. */
-static void disk_fencing_first_checks_the_nodes_own_key(void **state)
+static void a_node_checks_its_own_scsi_reservation_key_before_removing_a_peers_key(void **state)
 {
     struct kit_run *r;
     struct kit k;
@@ -298,7 +302,7 @@ static void disk_fencing_first_checks_the_nodes_own_key(void **state)
 
 /* S3: the first `off` fails because the BMC answers late. The status query skips the queue, so that the VMs
  * do not wait for the fencing of other hosts. */
-static void a_failed_power_off_is_repeated_if_the_status_is_off(void **state)
+static void fencing_repeats_a_failed_power_off_even_if_the_device_reports_off(void **state)
 {
     struct kit_run *r;
     struct kit k;
@@ -366,7 +370,7 @@ static enum node_state state_after_last_pdu_status(int code, const char *output)
 }
 
 /* S3 */
-static void both_power_supplies_must_be_off_together(void **state)
+static void a_node_with_two_pdus_is_fenced_only_if_both_report_off_at_the_same_time(void **state)
 {
     (void)state;
     assert_int_equal(state_after_last_pdu_status(2, "Status: OFF\n"), NODE_OFFLINE);
@@ -375,7 +379,7 @@ static void both_power_supplies_must_be_off_together(void **state)
 }
 
 /* C2 */
-static void the_second_power_off_needs_quorum(void **state)
+static void fencing_does_not_power_off_the_second_pdu_after_quorum_is_lost(void **state)
 {
     struct kit k;
 
@@ -389,7 +393,7 @@ static void the_second_power_off_needs_quorum(void **state)
 
 /* N2: the agent hangs on a dead BMC. The coordinator must still announce its planned reboot, or it would be
  * fenced while it boots. */
-static void a_leaving_coordinator_cancels_its_fence_agent(void **state)
+static void a_coordinator_that_is_shutting_down_cancels_its_hung_fence_agent(void **state)
 {
     struct kit_run *r;
     struct kit k;
@@ -418,21 +422,21 @@ static void a_leaving_coordinator_cancels_its_fence_agent(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_device_is_queried_until_it_is_verified),
-        cmocka_unit_test(a_status_query_is_cancelled_for_fencing),
+        cmocka_unit_test(a_new_fence_device_is_queried_with_backoff_until_it_reports_power_on),
+        cmocka_unit_test(a_running_status_query_is_cancelled_when_its_device_must_fence_a_node),
         cmocka_unit_test(an_off_status_after_a_failed_power_off_is_ignored),
         cmocka_unit_test(fencing_is_cancelled_when_the_node_returns),
         cmocka_unit_test(a_node_that_loses_quorum_cancels_its_fence_agent),
-        cmocka_unit_test(a_continuing_witness_heartbeat_overrules_an_off_status),
-        cmocka_unit_test(missed_heartbeats_prestart_fence_agents),
-        cmocka_unit_test(a_long_heartbeat_interval_prestarts_no_agent_early),
-        cmocka_unit_test(no_agent_is_prestarted_while_disarmed),
-        cmocka_unit_test(a_node_without_quorum_removes_no_key),
-        cmocka_unit_test(disk_fencing_first_checks_the_nodes_own_key),
-        cmocka_unit_test(a_failed_power_off_is_repeated_if_the_status_is_off),
-        cmocka_unit_test(both_power_supplies_must_be_off_together),
-        cmocka_unit_test(the_second_power_off_needs_quorum),
-        cmocka_unit_test(a_leaving_coordinator_cancels_its_fence_agent),
+        cmocka_unit_test(a_node_reported_as_off_stays_unclean_if_it_still_writes_to_the_witness),
+        cmocka_unit_test(missed_heartbeats_launch_idle_fence_agents_but_power_off_no_node),
+        cmocka_unit_test(a_longer_heartbeat_interval_delays_the_launch_of_standby_fence_agents),
+        cmocka_unit_test(no_standby_fence_agent_is_launched_while_fencing_is_disarmed),
+        cmocka_unit_test(a_node_without_quorum_does_not_remove_a_peers_scsi_reservation_key),
+        cmocka_unit_test(a_node_checks_its_own_scsi_reservation_key_before_removing_a_peers_key),
+        cmocka_unit_test(fencing_repeats_a_failed_power_off_even_if_the_device_reports_off),
+        cmocka_unit_test(a_node_with_two_pdus_is_fenced_only_if_both_report_off_at_the_same_time),
+        cmocka_unit_test(fencing_does_not_power_off_the_second_pdu_after_quorum_is_lost),
+        cmocka_unit_test(a_coordinator_that_is_shutting_down_cancels_its_hung_fence_agent),
     };
 
     return cmocka_run_group_tests_name("shell fencing", tests, NULL, NULL);

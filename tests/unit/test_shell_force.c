@@ -1,5 +1,9 @@
-/* `quorum force` needs a confirmation for every absent node, is refused where older nodes would make it
- * unsafe, and admits an evicted node only after its reboot (A16). */
+/*
+ * Tests `clusterctl quorum force`, which lets a minority of nodes continue by evicting the absent nodes. The
+ * operator must confirm the eviction of every absent node. The command is refused if nodes with an older
+ * clusterd version could not handle it safely. An evicted node may rejoin only after it has rebooted (rule
+ * A16 in docs/dev/rules.md).
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,7 +15,7 @@
 #include "tests/unit/shell_kit.h"
 
 /* A16: node 3 had no vote, but may have received one since, and could then decide alone. */
-static void an_absent_node_must_be_confirmed_even_without_a_vote(void **state)
+static void forcing_quorum_needs_confirmation_even_for_an_absent_non_voting_node(void **state)
 {
     struct journal_load l = kit_stored(3, FEATURE_LEVEL);
     struct err err = ERR_INIT;
@@ -29,7 +33,7 @@ static void an_absent_node_must_be_confirmed_even_without_a_vote(void **state)
 }
 
 /* A16: the other nodes' decisions after that index are lost. */
-static void a_forced_quorum_records_the_last_known_index(void **state)
+static void forcing_quorum_records_the_index_of_the_last_known_journal_entry(void **state)
 {
     struct journal_load l = kit_stored(2, FEATURE_LEVEL);
     const struct journal_entry *entry;
@@ -56,7 +60,7 @@ static void a_forced_quorum_records_the_last_known_index(void **state)
 }
 
 /* A16: below level 7 the claims of an evicted node would be released although it is alive. */
-static void a_living_node_is_not_evicted_at_an_older_level(void **state)
+static void forcing_quorum_cannot_evict_a_running_node_below_cluster_feature_level_7(void **state)
 {
     struct journal_load l = kit_stored(2, 6);
     struct err err = ERR_INIT;
@@ -73,7 +77,7 @@ static void a_living_node_is_not_evicted_at_an_older_level(void **state)
 }
 
 /* A16: with its old boot it would be fenced, and its vote would take the quorum with it. */
-static void an_evicted_node_is_not_admitted_before_it_has_rebooted(void **state)
+static void an_evicted_node_cannot_rejoin_until_it_has_rebooted(void **state)
 {
     struct journal_load l = kit_stored(2, FEATURE_LEVEL);
     struct err err = ERR_INIT;
@@ -94,7 +98,7 @@ static void an_evicted_node_is_not_admitted_before_it_has_rebooted(void **state)
     kit_close(&k);
 }
 
-static void the_node_with_the_highest_id_can_be_evicted(void **state)
+static void forcing_quorum_can_evict_a_node_with_the_maximum_node_id(void **state)
 {
     struct journal_load l = kit_stored(3, FEATURE_LEVEL);
     struct err err = ERR_INIT;
@@ -110,7 +114,7 @@ static void the_node_with_the_highest_id_can_be_evicted(void **state)
 }
 
 /* A13, A16: a survivor of an older build could not read that the quorum was forced, and would stop. */
-static void forcing_is_refused_if_a_survivor_is_too_old(void **state)
+static void forcing_quorum_is_refused_if_a_surviving_node_runs_too_old_a_version(void **state)
 {
     struct jmsg m = {
         .type = JMSG_HELLO, .cluster.lo = 12, .from = 2, .incarnation = 12, .session = 99, .term = 1};
@@ -142,12 +146,12 @@ static void forcing_is_refused_if_a_survivor_is_too_old(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_absent_node_must_be_confirmed_even_without_a_vote),
-        cmocka_unit_test(a_forced_quorum_records_the_last_known_index),
-        cmocka_unit_test(a_living_node_is_not_evicted_at_an_older_level),
-        cmocka_unit_test(an_evicted_node_is_not_admitted_before_it_has_rebooted),
-        cmocka_unit_test(the_node_with_the_highest_id_can_be_evicted),
-        cmocka_unit_test(forcing_is_refused_if_a_survivor_is_too_old),
+        cmocka_unit_test(forcing_quorum_needs_confirmation_even_for_an_absent_non_voting_node),
+        cmocka_unit_test(forcing_quorum_records_the_index_of_the_last_known_journal_entry),
+        cmocka_unit_test(forcing_quorum_cannot_evict_a_running_node_below_cluster_feature_level_7),
+        cmocka_unit_test(an_evicted_node_cannot_rejoin_until_it_has_rebooted),
+        cmocka_unit_test(forcing_quorum_can_evict_a_node_with_the_maximum_node_id),
+        cmocka_unit_test(forcing_quorum_is_refused_if_a_surviving_node_runs_too_old_a_version),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

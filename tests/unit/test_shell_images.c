@@ -1,4 +1,9 @@
-/* The daemon gives the agent the right facts to check a VM's images, and records the result (D10, D11). */
+/*
+ * Before a VM starts, its resource agent checks that no disk image was replaced, or is the backing file of
+ * another VM's overlay. These tests check the parameters that the daemon passes to the agent for those
+ * checks. They also check how the daemon records the agent's findings. See rules D10 and D11 in
+ * docs/dev/rules.md.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -44,7 +49,7 @@ static void stopped(struct kit *k)
     assert_string_equal(web(k)->images.record, STOPPED);
 }
 
-static void only_an_operator_confirms_an_image(void **state)
+static void an_operators_override_of_the_image_check_does_not_apply_to_a_crash_restart(void **state)
 {
     struct kit k;
 
@@ -64,7 +69,7 @@ static void only_an_operator_confirms_an_image(void **state)
 }
 
 /* Otherwise the VM's own writes would look like a restored copy, or a second attempt would skip the check. */
-static void recorded_image_times_apply_until_qemu_opens_the_files(void **state)
+static void recorded_image_timestamps_stay_valid_until_a_vm_start_launches_qemu(void **state)
 {
     struct kit k;
 
@@ -85,7 +90,7 @@ static void recorded_image_times_apply_until_qemu_opens_the_files(void **state)
 }
 
 /* The agent may rely on what it has read of other VMs' disks only if it did so after the request. */
-static void a_start_needs_a_scan_of_other_disks_newer_than_its_request(void **state)
+static void a_vm_start_requires_a_fresh_scan_of_the_disk_images_of_other_vms(void **state)
 {
     unsigned long long before;
     struct kit k;
@@ -135,7 +140,7 @@ static void add_five_vms_that_start_in_turn(struct kit *k)
     }
 }
 
-static void one_overlay_search_serves_all_starts_of_a_command(void **state)
+static void vms_started_by_one_command_share_one_scan_for_qcow2_overlays(void **state)
 {
     char before[24];
     uint64_t surveyed;
@@ -153,7 +158,7 @@ static void one_overlay_search_serves_all_starts_of_a_command(void **state)
     kit_close(&k);
 }
 
-static void an_overlay_search_serves_only_earlier_start_requests(void **state)
+static void a_scan_for_qcow2_overlays_is_reused_only_by_vm_starts_requested_earlier(void **state)
 {
     uint64_t surveyed;
     struct kit k;
@@ -176,7 +181,7 @@ static void an_overlay_search_serves_only_earlier_start_requests(void **state)
     kit_close(&k);
 }
 
-static void a_stop_that_finds_a_lost_image_fails(void **state)
+static void a_vm_is_left_running_if_a_stop_finds_that_its_open_image_was_deleted(void **state)
 {
     struct kit k;
 
@@ -190,7 +195,7 @@ static void a_stop_that_finds_a_lost_image_fails(void **state)
     kit_close(&k);
 }
 
-static void an_accepted_volume_needs_no_second_confirmation(void **state)
+static void accepting_a_changed_volume_resets_the_image_records_of_stopped_vms_only(void **state)
 {
     struct kit k;
 
@@ -209,13 +214,13 @@ static void an_accepted_volume_needs_no_second_confirmation(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_an_operator_confirms_an_image),
-        cmocka_unit_test(recorded_image_times_apply_until_qemu_opens_the_files),
-        cmocka_unit_test(a_start_needs_a_scan_of_other_disks_newer_than_its_request),
-        cmocka_unit_test(an_overlay_search_serves_only_earlier_start_requests),
-        cmocka_unit_test(one_overlay_search_serves_all_starts_of_a_command),
-        cmocka_unit_test(a_stop_that_finds_a_lost_image_fails),
-        cmocka_unit_test(an_accepted_volume_needs_no_second_confirmation),
+        cmocka_unit_test(an_operators_override_of_the_image_check_does_not_apply_to_a_crash_restart),
+        cmocka_unit_test(recorded_image_timestamps_stay_valid_until_a_vm_start_launches_qemu),
+        cmocka_unit_test(a_vm_start_requires_a_fresh_scan_of_the_disk_images_of_other_vms),
+        cmocka_unit_test(a_scan_for_qcow2_overlays_is_reused_only_by_vm_starts_requested_earlier),
+        cmocka_unit_test(vms_started_by_one_command_share_one_scan_for_qcow2_overlays),
+        cmocka_unit_test(a_vm_is_left_running_if_a_stop_finds_that_its_open_image_was_deleted),
+        cmocka_unit_test(accepting_a_changed_volume_resets_the_image_records_of_stopped_vms_only),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

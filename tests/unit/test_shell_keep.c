@@ -1,5 +1,9 @@
-/* With no_quorum=keep, a node writes signs of life, and renews its lease only from valid, current answers (K1
- * to K9). */
+/*
+ * Tests the policy no_quorum=keep, under which a node leaves its VMs running after it loses quorum. Such a
+ * node writes heartbeats to shared storage to show that it is alive. Also tests the node's lease, the period
+ * in which the other nodes will not take over its VMs. Only valid, recent replies to the node's heartbeats
+ * renew the lease. See rules K1 to K9 in docs/dev/rules.md.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -57,7 +61,7 @@ static void store_entry(struct kit *k, const struct event *e)
 
 /* ---- K1 ---- */
 
-static void keep_is_neither_the_default_nor_known_to_old_nodes(void **state)
+static void no_quorum_keep_is_not_the_default_and_is_refused_with_older_node_versions(void **state)
 {
     struct options o;
 
@@ -70,7 +74,7 @@ static void keep_is_neither_the_default_nor_known_to_old_nodes(void **state)
 
 /* ---- K2 ---- */
 
-static void a_shorter_timeout_counts_only_once_a_node_has_acknowledged_it(void **state)
+static void a_shorter_no_quorum_timeout_applies_only_to_nodes_that_acknowledged_it(void **state)
 {
     const struct state *st;
     struct kit k;
@@ -89,7 +93,7 @@ static void a_shorter_timeout_counts_only_once_a_node_has_acknowledged_it(void *
 
 /* ---- K3 ---- */
 
-static void only_a_node_without_a_disk_fence_keeps_its_vms(void **state)
+static void after_quorum_loss_vms_keep_running_only_on_a_node_without_scsi_fencing(void **state)
 {
     struct fence_device *san = malloc(sizeof *san);
     struct kit k;
@@ -118,7 +122,7 @@ static struct kit_run *next_volume_check(struct kit *k)
     return kit_find(k, "monitor");
 }
 
-static void a_keeping_node_writes_its_heartbeat_file(void **state)
+static void a_node_running_vms_without_quorum_writes_a_heartbeat_file_to_storage(void **state)
 {
     struct kit k;
 
@@ -144,7 +148,7 @@ static void the_heartbeat_file_names_the_hosts_that_were_declared_down(void **st
     kit_close(&k);
 }
 
-static void a_node_that_was_declared_down_kills_its_vms_before_its_lease_ends(void **state)
+static void an_isolated_node_kills_its_vms_as_soon_as_it_reads_it_was_declared_down(void **state)
 {
     struct kit k;
     struct state *st = start_isolated(&k);
@@ -166,7 +170,7 @@ static void a_node_that_was_declared_down_kills_its_vms_before_its_lease_ends(vo
 }
 
 /* The node might have rejoined while the check was hanging. */
-static void a_notice_from_before_the_last_entry_is_ignored(void **state)
+static void a_node_ignores_a_notice_declaring_it_down_if_it_may_have_rejoined_since(void **state)
 {
     struct kit_run *check;
     struct kit k;
@@ -216,7 +220,7 @@ static uint64_t own_member_list_hash(struct kit *k)
     return hash;
 }
 
-static void a_stale_answer_does_not_renew_the_lease(void **state)
+static void a_replayed_heartbeat_reply_does_not_extend_the_nodes_lease(void **state)
 {
     struct answer answer = {.from = 2, .from_coordinator = true};
     struct kit k;
@@ -234,7 +238,7 @@ static void a_stale_answer_does_not_renew_the_lease(void **state)
 }
 
 /* Its time might be from the clock of an earlier boot. */
-static void an_answer_to_an_earlier_daemon_does_not_count(void **state)
+static void a_heartbeat_reply_to_a_previous_daemon_process_does_not_renew_the_lease(void **state)
 {
     struct kit k;
 
@@ -245,7 +249,7 @@ static void an_answer_to_an_earlier_daemon_does_not_count(void **state)
     kit_close(&k);
 }
 
-static void only_a_majority_with_the_same_voters_renews_the_lease(void **state)
+static void lease_renewal_needs_replies_from_a_majority_with_the_same_member_list(void **state)
 {
     struct answer answer = {.from = 2};
     uint64_t hash;
@@ -282,7 +286,7 @@ static void receive_heartbeats(struct kit *k)
     kit_pass(k, 2 * PULSE_MS);
 }
 
-static void a_stored_entry_silences_a_voter_only_for_the_node_that_it_declares_lost(void **state)
+static void a_voter_stops_answering_heartbeats_only_of_nodes_its_log_declares_lost(void **state)
 {
     static const struct {
         struct event entry;
@@ -318,7 +322,7 @@ static struct journal_witness_note own_note(struct kit *k)
 }
 
 /* A stale witness can keep returning a header that the node's previous daemon wrote. */
-static void a_note_of_a_previous_daemon_does_not_displace_current_heartbeats(void **state)
+static void a_peers_stale_witness_heartbeat_does_not_override_its_network_heartbeat(void **state)
 {
     struct buf note = BUF_INIT;
     struct wit_head *header;
@@ -346,7 +350,7 @@ static void a_note_of_a_previous_daemon_does_not_displace_current_heartbeats(voi
 }
 
 /* Its journal might have been restored from a backup. */
-static void a_voter_that_has_not_joined_since_its_boot_does_not_answer_on_the_witness(void **state)
+static void a_rebooted_node_answers_no_heartbeats_via_the_witness_until_it_rejoins(void **state)
 {
     const size_t answer_len = sizeof(uint32_t) + 2 * sizeof(uint64_t);
     struct kit k;
@@ -367,7 +371,7 @@ static void record_feed_deadline(void *ctx, uint64_t until_ms, uint64_t span_ms)
     *(uint64_t *)ctx = until_ms;
 }
 
-static void a_restarted_daemon_renews_the_watchdog_lease(void **state)
+static void a_restarted_daemon_extends_the_watchdog_deadline_on_a_heartbeat_reply(void **state)
 {
     uint64_t until_ms = 0, sent_ms;
     struct kit k;
@@ -399,7 +403,7 @@ static node_set stragglers_after(struct kit *k, node_set present, unsigned ms)
     return k->sh->presence.world.straggling & 7;
 }
 
-static void after_an_outage_a_node_is_awaited_until_its_port_has_settled(void **state)
+static void after_a_network_outage_a_node_gets_a_grace_period_until_its_link_is_stable(void **state)
 {
     struct kit k;
 
@@ -417,7 +421,7 @@ static void after_an_outage_a_node_is_awaited_until_its_port_has_settled(void **
 
 /* ---- K9 ---- */
 
-static void a_node_reports_a_failed_volume_on_the_witness(void **state)
+static void a_node_with_a_failed_volume_marks_itself_as_degraded_on_the_witness_disk(void **state)
 {
     struct kit k;
 
@@ -432,7 +436,7 @@ static void a_node_reports_a_failed_volume_on_the_witness(void **state)
 
 /* ---- a slow witness ---- */
 
-static void an_elected_node_renews_its_lease_unless_its_log_declares_it_lost(void **state)
+static void a_new_coordinator_renews_its_own_lease_unless_it_is_recorded_as_lost(void **state)
 {
     (void)state;
     for (uint32_t lost = 1; lost <= 2; lost++) {
@@ -464,7 +468,7 @@ static void record_contact(void *ctx, struct last_contact contact)
 }
 
 /* no_quorum_timeout_ms is 30 s: guests are shut down after 15 s, and killed after 25.5 s. */
-static void a_restarted_daemon_continues_the_lease(void **state)
+static void a_restarted_daemon_resumes_the_countdown_to_stop_vms_after_quorum_loss(void **state)
 {
     static const struct {
         bool has_disk_fence;
@@ -499,7 +503,7 @@ static void a_restarted_daemon_continues_the_lease(void **state)
 }
 
 /* After `node fence`, the node still takes part in the term while the timer for its VMs runs. */
-static void a_term_does_not_renew_the_lease_of_a_lost_node_with_a_disk_fence(void **state)
+static void with_scsi_fencing_an_unclean_nodes_lease_expires_even_while_it_has_quorum(void **state)
 {
     struct kit k;
 
@@ -516,7 +520,7 @@ static void a_term_does_not_renew_the_lease_of_a_lost_node_with_a_disk_fence(voi
     kit_close(&k);
 }
 
-static void with_a_disk_fence_only_a_ring_without_a_coordinator_renews_the_lease(void **state)
+static void with_scsi_fencing_corosync_quorum_renews_a_lease_only_if_no_leader_exists(void **state)
 {
     (void)state;
     for (int has_coordinator = 0; has_coordinator <= 1; has_coordinator++) {
@@ -537,26 +541,26 @@ static void with_a_disk_fence_only_a_ring_without_a_coordinator_renews_the_lease
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(keep_is_neither_the_default_nor_known_to_old_nodes),
-        cmocka_unit_test(a_shorter_timeout_counts_only_once_a_node_has_acknowledged_it),
-        cmocka_unit_test(only_a_node_without_a_disk_fence_keeps_its_vms),
-        cmocka_unit_test(a_keeping_node_writes_its_heartbeat_file),
+        cmocka_unit_test(no_quorum_keep_is_not_the_default_and_is_refused_with_older_node_versions),
+        cmocka_unit_test(a_shorter_no_quorum_timeout_applies_only_to_nodes_that_acknowledged_it),
+        cmocka_unit_test(after_quorum_loss_vms_keep_running_only_on_a_node_without_scsi_fencing),
+        cmocka_unit_test(a_node_running_vms_without_quorum_writes_a_heartbeat_file_to_storage),
         cmocka_unit_test(the_heartbeat_file_names_the_hosts_that_were_declared_down),
-        cmocka_unit_test(a_node_that_was_declared_down_kills_its_vms_before_its_lease_ends),
-        cmocka_unit_test(a_notice_from_before_the_last_entry_is_ignored),
-        cmocka_unit_test(a_stale_answer_does_not_renew_the_lease),
-        cmocka_unit_test(an_answer_to_an_earlier_daemon_does_not_count),
-        cmocka_unit_test(only_a_majority_with_the_same_voters_renews_the_lease),
-        cmocka_unit_test(a_stored_entry_silences_a_voter_only_for_the_node_that_it_declares_lost),
-        cmocka_unit_test(a_note_of_a_previous_daemon_does_not_displace_current_heartbeats),
-        cmocka_unit_test(a_voter_that_has_not_joined_since_its_boot_does_not_answer_on_the_witness),
-        cmocka_unit_test(a_restarted_daemon_renews_the_watchdog_lease),
-        cmocka_unit_test(after_an_outage_a_node_is_awaited_until_its_port_has_settled),
-        cmocka_unit_test(a_node_reports_a_failed_volume_on_the_witness),
-        cmocka_unit_test(an_elected_node_renews_its_lease_unless_its_log_declares_it_lost),
-        cmocka_unit_test(a_restarted_daemon_continues_the_lease),
-        cmocka_unit_test(a_term_does_not_renew_the_lease_of_a_lost_node_with_a_disk_fence),
-        cmocka_unit_test(with_a_disk_fence_only_a_ring_without_a_coordinator_renews_the_lease),
+        cmocka_unit_test(an_isolated_node_kills_its_vms_as_soon_as_it_reads_it_was_declared_down),
+        cmocka_unit_test(a_node_ignores_a_notice_declaring_it_down_if_it_may_have_rejoined_since),
+        cmocka_unit_test(a_replayed_heartbeat_reply_does_not_extend_the_nodes_lease),
+        cmocka_unit_test(a_heartbeat_reply_to_a_previous_daemon_process_does_not_renew_the_lease),
+        cmocka_unit_test(lease_renewal_needs_replies_from_a_majority_with_the_same_member_list),
+        cmocka_unit_test(a_voter_stops_answering_heartbeats_only_of_nodes_its_log_declares_lost),
+        cmocka_unit_test(a_peers_stale_witness_heartbeat_does_not_override_its_network_heartbeat),
+        cmocka_unit_test(a_rebooted_node_answers_no_heartbeats_via_the_witness_until_it_rejoins),
+        cmocka_unit_test(a_restarted_daemon_extends_the_watchdog_deadline_on_a_heartbeat_reply),
+        cmocka_unit_test(after_a_network_outage_a_node_gets_a_grace_period_until_its_link_is_stable),
+        cmocka_unit_test(a_node_with_a_failed_volume_marks_itself_as_degraded_on_the_witness_disk),
+        cmocka_unit_test(a_new_coordinator_renews_its_own_lease_unless_it_is_recorded_as_lost),
+        cmocka_unit_test(a_restarted_daemon_resumes_the_countdown_to_stop_vms_after_quorum_loss),
+        cmocka_unit_test(with_scsi_fencing_an_unclean_nodes_lease_expires_even_while_it_has_quorum),
+        cmocka_unit_test(with_scsi_fencing_corosync_quorum_renews_a_lease_only_if_no_leader_exists),
     };
 
     return cmocka_run_group_tests_name("shell keep", tests, NULL, NULL);

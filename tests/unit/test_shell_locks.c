@@ -1,5 +1,9 @@
-/* The daemon releases a fenced node's storage locks only if that node shows no sign of life (C8), and watches
- * a lock that remains (C7). */
+/*
+ * A fenced node can leave locks on disk images at the storage server, which prevent its VMs from starting
+ * elsewhere. These tests check that the daemon releases those locks only if the fenced node's heartbeats have
+ * stopped. If an image stays locked, the daemon polls the lock and starts the VM when the image is free. See
+ * rules C7 and C8 in docs/dev/rules.md.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -53,7 +57,7 @@ static const struct node *fence_node2(struct kit *k, const char *no_quorum, bool
     return state_node(shell_state(k->sh), 2);
 }
 
-static void the_agent_gets_each_client_once_and_watches_a_keeping_node(void **state)
+static void the_lock_release_agent_is_passed_unique_clients_and_the_node_to_monitor(void **state)
 {
     struct kit k;
     const struct node *n = fence_node2(&k, "keep", false);
@@ -68,7 +72,7 @@ static void the_agent_gets_each_client_once_and_watches_a_keeping_node(void **st
     kit_close(&k);
 }
 
-static void a_heartbeat_on_the_witness_prevents_the_release(void **state)
+static void a_fenced_nodes_locks_are_not_released_while_it_writes_to_the_witness(void **state)
 {
     struct kit k;
     const struct node *n = fence_node2(&k, "stop", true);
@@ -84,7 +88,7 @@ static void a_heartbeat_on_the_witness_prevents_the_release(void **state)
     kit_close(&k);
 }
 
-static void a_last_heartbeat_only_delays_the_release(void **state)
+static void a_fenced_nodes_locks_are_released_once_its_witness_heartbeats_stop(void **state)
 {
     struct kit k;
 
@@ -95,7 +99,7 @@ static void a_last_heartbeat_only_delays_the_release(void **state)
     kit_close(&k);
 }
 
-static void the_release_is_retried_while_the_witness_stalls(void **state)
+static void a_fenced_nodes_locks_are_released_only_after_a_stalled_witness_recovers(void **state)
 {
     struct kit k;
 
@@ -110,7 +114,7 @@ static void the_release_is_retried_while_the_witness_stalls(void **state)
     kit_close(&k);
 }
 
-static void a_returning_node_waits_for_the_cancelled_release(void **state)
+static void a_rejoining_node_goes_online_only_after_the_release_of_its_locks_aborts(void **state)
 {
     struct kit k;
     const struct node *n = fence_node2(&k, "stop", false);
@@ -129,7 +133,7 @@ static void a_returning_node_waits_for_the_cancelled_release(void **state)
     kit_close(&k);
 }
 
-static void a_lock_is_tested_without_journal_entries_until_it_ends(void **state)
+static void a_locked_image_is_polled_without_journal_writes_until_the_vm_can_start(void **state)
 {
     uint64_t index;
     struct kit k;
@@ -151,12 +155,12 @@ static void a_lock_is_tested_without_journal_entries_until_it_ends(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_lock_is_tested_without_journal_entries_until_it_ends),
-        cmocka_unit_test(the_agent_gets_each_client_once_and_watches_a_keeping_node),
-        cmocka_unit_test(a_heartbeat_on_the_witness_prevents_the_release),
-        cmocka_unit_test(a_last_heartbeat_only_delays_the_release),
-        cmocka_unit_test(the_release_is_retried_while_the_witness_stalls),
-        cmocka_unit_test(a_returning_node_waits_for_the_cancelled_release),
+        cmocka_unit_test(a_locked_image_is_polled_without_journal_writes_until_the_vm_can_start),
+        cmocka_unit_test(the_lock_release_agent_is_passed_unique_clients_and_the_node_to_monitor),
+        cmocka_unit_test(a_fenced_nodes_locks_are_not_released_while_it_writes_to_the_witness),
+        cmocka_unit_test(a_fenced_nodes_locks_are_released_once_its_witness_heartbeats_stop),
+        cmocka_unit_test(a_fenced_nodes_locks_are_released_only_after_a_stalled_witness_recovers),
+        cmocka_unit_test(a_rejoining_node_goes_online_only_after_the_release_of_its_locks_aborts),
     };
 
     return cmocka_run_group_tests_name("shell locks", tests, NULL, NULL);

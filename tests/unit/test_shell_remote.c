@@ -1,5 +1,8 @@
-/* A node can have another node inspect its host for a client, and gets the complete answer or a clear
- * error. */
+/*
+ * Tests remote host inspection. On behalf of a client, one daemon asks the daemon on another node to run a
+ * read-only check of that node's host. The client gets either the complete output or an error that states the
+ * cause.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -19,7 +22,7 @@ static void ask(struct kit *k, uint32_t node, const char *action)
 }
 
 /* Its length is not a multiple of the piece size. */
-static void a_long_answer_is_reassembled(void **state)
+static void a_long_host_inspection_reply_is_reassembled_from_several_messages(void **state)
 {
     size_t len = 5 * REMOTE_PIECE / 2;
     char *text = malloc(len + 1);
@@ -46,7 +49,7 @@ static void a_long_answer_is_reassembled(void **state)
     free(text);
 }
 
-static void a_failed_inspection_returns_its_error(void **state)
+static void a_failed_host_inspection_returns_its_error_to_the_client(void **state)
 {
     struct kit k;
 
@@ -60,7 +63,7 @@ static void a_failed_inspection_returns_its_error(void **state)
     kit_close(&k);
 }
 
-static void only_read_only_actions_run_for_another_node(void **state)
+static void a_remote_request_may_run_only_read_only_agent_actions(void **state)
 {
     struct kit k;
 
@@ -83,7 +86,7 @@ static void a_request_to_an_absent_node_fails_immediately(void **state)
     kit_close(&k);
 }
 
-static void a_node_that_ignores_the_request_is_reported_as_too_old(void **state)
+static void a_node_that_ignores_a_remote_request_is_reported_as_running_an_old_version(void **state)
 {
     struct kit k;
 
@@ -98,7 +101,7 @@ static void a_node_that_ignores_the_request_is_reported_as_too_old(void **state)
     kit_close(&k);
 }
 
-static void a_request_fails_when_its_node_leaves(void **state)
+static void a_remote_request_fails_when_the_target_node_leaves_the_cluster(void **state)
 {
     struct kit k;
 
@@ -112,7 +115,7 @@ static void a_request_fails_when_its_node_leaves(void **state)
 }
 
 /* N2: otherwise they would delay its exit. */
-static void a_stopping_daemon_cancels_its_inspections(void **state)
+static void a_daemon_that_is_shutting_down_cancels_running_host_inspections(void **state)
 {
     struct kit k;
 
@@ -157,13 +160,13 @@ static void malformed_messages_are_dropped_and_counted(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_long_answer_is_reassembled),
-        cmocka_unit_test(a_failed_inspection_returns_its_error),
-        cmocka_unit_test(only_read_only_actions_run_for_another_node),
+        cmocka_unit_test(a_long_host_inspection_reply_is_reassembled_from_several_messages),
+        cmocka_unit_test(a_failed_host_inspection_returns_its_error_to_the_client),
+        cmocka_unit_test(a_remote_request_may_run_only_read_only_agent_actions),
         cmocka_unit_test(a_request_to_an_absent_node_fails_immediately),
-        cmocka_unit_test(a_node_that_ignores_the_request_is_reported_as_too_old),
-        cmocka_unit_test(a_request_fails_when_its_node_leaves),
-        cmocka_unit_test(a_stopping_daemon_cancels_its_inspections),
+        cmocka_unit_test(a_node_that_ignores_a_remote_request_is_reported_as_running_an_old_version),
+        cmocka_unit_test(a_remote_request_fails_when_the_target_node_leaves_the_cluster),
+        cmocka_unit_test(a_daemon_that_is_shutting_down_cancels_running_host_inspections),
         cmocka_unit_test(malformed_messages_are_dropped_and_counted),
     };
 

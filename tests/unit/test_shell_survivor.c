@@ -1,5 +1,9 @@
-/* K10: in a split of two nodes, a coordinator that has lost its uplink or a volume leaves the witness's vote
- * to a healthy peer. */
+/*
+ * When two nodes lose contact, the vote of the witness (a shared tie-breaker disk) decides which node
+ * continues. A node is degraded if it has lost its network uplink or a storage volume. These tests check that
+ * a degraded coordinator (the elected leader) yields the witness's vote to a healthy peer. See rule K10 in
+ * docs/dev/rules.md.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -58,7 +62,7 @@ static bool yields_after(struct kit *k, unsigned ms)
     return !journal_is_coordinator(k->sh->replica.j) && k->sh->replica.j->hold_ms > k->sh->base.now;
 }
 
-static void only_a_degraded_node_yields_and_only_to_a_healthy_one(void **state)
+static void only_a_degraded_node_yields_the_witness_vote_and_only_to_a_healthy_peer(void **state)
 {
     static const struct {
         enum uplink uplink;
@@ -88,7 +92,7 @@ static void only_a_degraded_node_yields_and_only_to_a_healthy_one(void **state)
     }
 }
 
-static void a_degraded_coordinator_decides_nothing_while_its_peer_might_be_alive(void **state)
+static void a_coordinator_without_uplink_defers_decisions_while_its_peer_may_be_alive(void **state)
 {
     struct kit k;
 
@@ -105,7 +109,7 @@ static void a_degraded_coordinator_decides_nothing_while_its_peer_might_be_alive
     kit_close(&k);
 }
 
-static void a_node_that_has_yielded_does_not_ask_for_the_vote_back(void **state)
+static void a_node_that_yielded_the_witness_vote_does_not_reclaim_it_after_recovering(void **state)
 {
     struct kit k;
 
@@ -121,7 +125,7 @@ static void a_node_that_has_yielded_does_not_ask_for_the_vote_back(void **state)
     kit_close(&k);
 }
 
-static void a_drained_node_does_not_offer_to_take_over(void **state)
+static void a_drained_node_does_not_offer_to_take_over_from_its_peer_in_a_split(void **state)
 {
     struct kit k;
 
@@ -133,7 +137,7 @@ static void a_drained_node_does_not_offer_to_take_over(void **state)
     kit_close(&k);
 }
 
-static void a_degraded_node_stops_yielding_if_its_peer_is_not_elected(void **state)
+static void a_degraded_node_reclaims_the_witness_vote_if_its_peer_is_not_elected(void **state)
 {
     struct kit k;
 
@@ -145,7 +149,7 @@ static void a_degraded_node_stops_yielding_if_its_peer_is_not_elected(void **sta
     kit_close(&k);
 }
 
-static void after_a_switch_reboot_the_slower_port_gets_time(void **state)
+static void after_a_switch_reboot_a_node_awaits_its_uplink_before_yielding_to_its_peer(void **state)
 {
     (void)state;
     for (int grace_ends = 0; grace_ends <= 1; grace_ends++) {
@@ -164,7 +168,7 @@ static void after_a_switch_reboot_the_slower_port_gets_time(void **state)
 }
 
 /* The election can take longer than half of no_quorum_timeout_ms on a slow witness. */
-static void the_node_that_expects_the_vote_keeps_its_vms_longer(void **state)
+static void in_a_split_a_node_that_expects_the_witness_vote_delays_stopping_its_vms(void **state)
 {
     struct kit k;
 
@@ -177,7 +181,7 @@ static void the_node_that_expects_the_vote_keeps_its_vms_longer(void **state)
 }
 
 /* K8: a crashed node gets a grace period only after an outage, not after the wait for the witness's vote. */
-static void a_slow_vote_is_not_an_outage(void **state)
+static void waiting_for_a_slow_witness_vote_is_not_mistaken_for_a_network_outage(void **state)
 {
     static const struct {
         uint32_t latency_ms, ring_ms, without_quorum_ms;
@@ -210,14 +214,14 @@ static void a_slow_vote_is_not_an_outage(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_slow_vote_is_not_an_outage),
-        cmocka_unit_test(only_a_degraded_node_yields_and_only_to_a_healthy_one),
-        cmocka_unit_test(a_degraded_coordinator_decides_nothing_while_its_peer_might_be_alive),
-        cmocka_unit_test(a_node_that_has_yielded_does_not_ask_for_the_vote_back),
-        cmocka_unit_test(a_drained_node_does_not_offer_to_take_over),
-        cmocka_unit_test(a_degraded_node_stops_yielding_if_its_peer_is_not_elected),
-        cmocka_unit_test(after_a_switch_reboot_the_slower_port_gets_time),
-        cmocka_unit_test(the_node_that_expects_the_vote_keeps_its_vms_longer),
+        cmocka_unit_test(waiting_for_a_slow_witness_vote_is_not_mistaken_for_a_network_outage),
+        cmocka_unit_test(only_a_degraded_node_yields_the_witness_vote_and_only_to_a_healthy_peer),
+        cmocka_unit_test(a_coordinator_without_uplink_defers_decisions_while_its_peer_may_be_alive),
+        cmocka_unit_test(a_node_that_yielded_the_witness_vote_does_not_reclaim_it_after_recovering),
+        cmocka_unit_test(a_drained_node_does_not_offer_to_take_over_from_its_peer_in_a_split),
+        cmocka_unit_test(a_degraded_node_reclaims_the_witness_vote_if_its_peer_is_not_elected),
+        cmocka_unit_test(after_a_switch_reboot_a_node_awaits_its_uplink_before_yielding_to_its_peer),
+        cmocka_unit_test(in_a_split_a_node_that_expects_the_witness_vote_delays_stopping_its_vms),
     };
 
     return cmocka_run_group_tests_name("shell survivor", tests, NULL, NULL);

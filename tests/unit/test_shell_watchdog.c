@@ -1,5 +1,9 @@
-/* The daemon arms its watchdog only when others can rely on it, and feeds it only under a lease (W1 to
- * W3). */
+/*
+ * Tests self-fencing by watchdog. The daemon arms the watchdog only if the device is trusted to reset the
+ * host, so that other nodes can safely take over its VMs. It then feeds the watchdog only until its lease
+ * expires. The lease is a deadline that replies to the node's heartbeats extend. See rules W1 to W3 in
+ * docs/dev/rules.md.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -62,7 +66,7 @@ static uint64_t send_pulse_request(struct kit *k, uint64_t sent_ms)
     return k->sh->pulse.answered[2].sent_ms;
 }
 
-static void a_lost_nodes_heartbeat_is_not_answered(void **state)
+static void the_coordinator_does_not_answer_heartbeats_from_an_unclean_node(void **state)
 {
     struct kit k;
 
@@ -93,7 +97,7 @@ static void a_replayed_heartbeat_is_ignored(void **state)
 }
 
 /* K7: the other voters are no majority, so none of them could take over after the watchdog's time. */
-static void a_keeping_node_does_not_arm_a_useless_watchdog(void **state)
+static void no_quorum_keep_disarms_the_watchdog_if_no_other_node_could_take_over(void **state)
 {
     struct dog d;
     struct kit k;
@@ -111,7 +115,7 @@ static void a_keeping_node_does_not_arm_a_useless_watchdog(void **state)
 }
 
 /* K3: the others might commit the entry after this node has lost contact with them. */
-static void a_node_obeys_its_lease_as_soon_as_it_proposes_to_arm_its_watchdog(void **state)
+static void a_nodes_lease_is_binding_as_soon_as_it_requests_to_arm_its_watchdog(void **state)
 {
     struct dog d;
     struct kit k;
@@ -129,7 +133,7 @@ static void a_node_obeys_its_lease_as_soon_as_it_proposes_to_arm_its_watchdog(vo
 }
 
 /* K2 */
-static void a_node_acknowledges_a_stricter_policy(void **state)
+static void a_node_acknowledges_a_no_quorum_policy_change_from_keep_to_stop(void **state)
 {
     struct kit k;
 
@@ -142,7 +146,7 @@ static void a_node_acknowledges_a_stricter_policy(void **state)
     kit_close(&k);
 }
 
-static void the_watchdog_follows_the_lease_until_it_is_disarmed(void **state)
+static void the_watchdog_is_fed_until_lease_expiry_if_armed_and_forever_if_disarmed(void **state)
 {
     struct dog d;
     struct kit k;
@@ -167,7 +171,7 @@ static void the_watchdog_follows_the_lease_until_it_is_disarmed(void **state)
 }
 
 /* An operator has ordered it fenced. The others start its VMs when its watchdog time has passed. */
-static void a_coordinator_that_counts_as_lost_does_not_answer_itself(void **state)
+static void a_coordinator_marked_unclean_does_not_renew_its_own_watchdog_lease(void **state)
 {
     struct dog d;
     struct kit k;
@@ -185,7 +189,7 @@ static void a_coordinator_that_counts_as_lost_does_not_answer_itself(void **stat
     kit_close(&k);
 }
 
-static void an_untrusted_watchdog_is_not_armed(void **state)
+static void a_watchdog_that_is_not_trusted_to_reset_the_host_is_not_armed(void **state)
 {
     struct dog d;
     struct kit k;
@@ -198,7 +202,7 @@ static void an_untrusted_watchdog_is_not_armed(void **state)
     kit_close(&k);
 }
 
-static void the_watchdog_is_released_after_the_departure_is_committed(void **state)
+static void a_stopping_daemon_disables_its_watchdog_after_the_cluster_records_its_exit(void **state)
 {
     struct dog d;
     struct kit k;
@@ -217,7 +221,7 @@ static void the_watchdog_is_released_after_the_departure_is_committed(void **sta
 }
 
 /* Leaving causes another membership change, during which no heartbeat is answered. */
-static void a_departure_from_a_new_ring_waits_for_heartbeat_answers(void **state)
+static void daemon_exit_after_a_membership_change_waits_so_peers_can_renew_leases(void **state)
 {
     struct kit k;
 
@@ -238,7 +242,7 @@ static void a_departure_from_a_new_ring_waits_for_heartbeat_answers(void **state
 }
 
 /* The same when it had proposed its departure before the new ring formed. */
-static void a_departure_committed_in_a_new_ring_waits_too(void **state)
+static void a_membership_change_delays_daemon_exit_even_if_the_node_is_marked_offline(void **state)
 {
     struct kit k;
 
@@ -301,17 +305,17 @@ static void the_watchdog_is_armed_only_while_the_peer_could_take_over(void **sta
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_lost_nodes_heartbeat_is_not_answered),
+        cmocka_unit_test(the_coordinator_does_not_answer_heartbeats_from_an_unclean_node),
         cmocka_unit_test(a_replayed_heartbeat_is_ignored),
-        cmocka_unit_test(a_keeping_node_does_not_arm_a_useless_watchdog),
-        cmocka_unit_test(a_node_obeys_its_lease_as_soon_as_it_proposes_to_arm_its_watchdog),
-        cmocka_unit_test(a_node_acknowledges_a_stricter_policy),
-        cmocka_unit_test(the_watchdog_follows_the_lease_until_it_is_disarmed),
-        cmocka_unit_test(a_coordinator_that_counts_as_lost_does_not_answer_itself),
-        cmocka_unit_test(an_untrusted_watchdog_is_not_armed),
-        cmocka_unit_test(the_watchdog_is_released_after_the_departure_is_committed),
-        cmocka_unit_test(a_departure_from_a_new_ring_waits_for_heartbeat_answers),
-        cmocka_unit_test(a_departure_committed_in_a_new_ring_waits_too),
+        cmocka_unit_test(no_quorum_keep_disarms_the_watchdog_if_no_other_node_could_take_over),
+        cmocka_unit_test(a_nodes_lease_is_binding_as_soon_as_it_requests_to_arm_its_watchdog),
+        cmocka_unit_test(a_node_acknowledges_a_no_quorum_policy_change_from_keep_to_stop),
+        cmocka_unit_test(the_watchdog_is_fed_until_lease_expiry_if_armed_and_forever_if_disarmed),
+        cmocka_unit_test(a_coordinator_marked_unclean_does_not_renew_its_own_watchdog_lease),
+        cmocka_unit_test(a_watchdog_that_is_not_trusted_to_reset_the_host_is_not_armed),
+        cmocka_unit_test(a_stopping_daemon_disables_its_watchdog_after_the_cluster_records_its_exit),
+        cmocka_unit_test(daemon_exit_after_a_membership_change_waits_so_peers_can_renew_leases),
+        cmocka_unit_test(a_membership_change_delays_daemon_exit_even_if_the_node_is_marked_offline),
         cmocka_unit_test(the_watchdog_is_armed_only_while_the_peer_could_take_over),
     };
 

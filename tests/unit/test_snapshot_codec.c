@@ -1,4 +1,8 @@
-/* Large snapshots are compressed only when every node can read that, and damaged ones are refused. */
+/*
+ * Tests the encoding of snapshots of the cluster state (not VM snapshots). A large snapshot is compressed
+ * only if every node runs a version that can decompress it. A snapshot that is truncated or has a newer
+ * format is refused.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -57,7 +61,7 @@ static bool round_trip(unsigned level, unsigned vms)
     return snapshot.len < plain.len;
 }
 
-static void only_a_large_state_from_level_9_is_compressed(void **unused)
+static void cluster_state_is_compressed_only_if_large_and_at_feature_level_9_or_later(void **unused)
 {
     (void)unused;
     assert_true(round_trip(9, MANY_VMS));
@@ -65,7 +69,7 @@ static void only_a_large_state_from_level_9_is_compressed(void **unused)
     assert_false(round_trip(9, 1));
 }
 
-static void a_truncated_or_newer_snapshot_is_refused(void **unused)
+static void a_cluster_state_snapshot_that_is_truncated_or_in_a_newer_format_is_refused(void **unused)
 {
     CLEANUP(buf_fini) struct buf snapshot = BUF_INIT;
     struct state *s = make_state(9, MANY_VMS);
@@ -86,8 +90,8 @@ static void a_truncated_or_newer_snapshot_is_refused(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_a_large_state_from_level_9_is_compressed),
-        cmocka_unit_test(a_truncated_or_newer_snapshot_is_refused),
+        cmocka_unit_test(cluster_state_is_compressed_only_if_large_and_at_feature_level_9_or_later),
+        cmocka_unit_test(a_cluster_state_snapshot_that_is_truncated_or_in_a_newer_format_is_refused),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

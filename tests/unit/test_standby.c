@@ -1,5 +1,9 @@
-/* A fence agent that is started in advance acts only when its fencing is committed. It never sees an empty
- * input, which it would take as `reboot`. */
+/*
+ * To speed up fencing, the daemon launches fence agents before it decides to fence a node. These standby
+ * agents wait for their parameters on stdin, each supervised by a fence-keeper process. The tests check that
+ * an agent acts only when the daemon orders a fence action. An agent must never read an empty input, because
+ * its default action is `reboot`.
+ */
 #include "adapters/runner/runner.h"
 
 #include <fcntl.h>
@@ -183,7 +187,7 @@ static void assert_told(const struct fixture *f, const char *wanted)
     g_free(told);
 }
 
-static void a_prestarted_agent_runs_the_next_fence_action(void **state)
+static void a_fence_action_uses_a_waiting_standby_agent_instead_of_a_new_process(void **state)
 {
     struct fixture *f = *state;
 
@@ -202,7 +206,7 @@ static void a_prestarted_agent_runs_the_next_fence_action(void **state)
     assert_told(f, "[action=off\nip=10.0.0.1]\n[action=status\nip=10.0.0.1]\n[action=status\nip=10.0.0.1]\n");
 }
 
-static void an_unneeded_agent_exits_without_acting(void **state)
+static void an_unneeded_standby_fence_agent_exits_without_fencing(void **state)
 {
     struct fixture *f = *state;
 
@@ -215,7 +219,7 @@ static void an_unneeded_agent_exits_without_acting(void **state)
 }
 
 /* The daemon is killed, as in a crash. */
-static void prestarted_agents_die_with_their_daemon(void **state)
+static void standby_fence_agents_exit_without_fencing_when_the_daemon_is_killed(void **state)
 {
     struct fixture *f = *state;
     int status;
@@ -234,7 +238,7 @@ static void prestarted_agents_die_with_their_daemon(void **state)
     assert_false(f->port.fence_orphans(f->port.ctx));
 }
 
-static void an_agent_whose_keeper_is_killed_does_not_act(void **state)
+static void a_standby_fence_agent_does_not_fence_when_its_supervisor_is_killed(void **state)
 {
     struct fixture *f = *state;
     char *path = g_strdup_printf("/proc/self/task/%d/children", (int)getpid()), *children = NULL;
@@ -281,7 +285,7 @@ static void a_restarted_daemon_waits_for_running_fence_agents_but_not_idle_ones(
 }
 
 /* A daemon can die while it writes the input. */
-static void a_keeper_passes_on_only_complete_input(void **state)
+static void truncated_parameters_are_never_forwarded_to_a_standby_fence_agent(void **state)
 {
     static const char *const given[] = {"", "action=off\n", "action=off\nip=10.0.0.1\n"};
     struct fixture *f = *state;
@@ -316,7 +320,7 @@ static bool has_ended(const struct fixture *f)
     return ended;
 }
 
-static void an_agent_that_exits_early_is_started_again_when_needed(void **state)
+static void a_standby_fence_agent_that_exited_is_started_again_for_a_fence_action(void **state)
 {
     struct fixture *f = *state;
 
@@ -332,15 +336,20 @@ static void an_agent_that_exits_early_is_started_again_when_needed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_prestarted_agent_runs_the_next_fence_action, setup, teardown),
-        cmocka_unit_test_setup_teardown(an_unneeded_agent_exits_without_acting, setup, teardown),
-        cmocka_unit_test_setup_teardown(prestarted_agents_die_with_their_daemon, setup, teardown),
-        cmocka_unit_test_setup_teardown(an_agent_whose_keeper_is_killed_does_not_act, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_fence_action_uses_a_waiting_standby_agent_instead_of_a_new_process,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(an_unneeded_standby_fence_agent_exits_without_fencing, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(standby_fence_agents_exit_without_fencing_when_the_daemon_is_killed,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(a_standby_fence_agent_does_not_fence_when_its_supervisor_is_killed,
+                                        setup, teardown),
         cmocka_unit_test_setup_teardown(a_restarted_daemon_waits_for_running_fence_agents_but_not_idle_ones,
                                         setup, teardown),
-        cmocka_unit_test_setup_teardown(a_keeper_passes_on_only_complete_input, setup, teardown),
-        cmocka_unit_test_setup_teardown(an_agent_that_exits_early_is_started_again_when_needed, setup,
-                                        teardown),
+        cmocka_unit_test_setup_teardown(truncated_parameters_are_never_forwarded_to_a_standby_fence_agent,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(a_standby_fence_agent_that_exited_is_started_again_for_a_fence_action,
+                                        setup, teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

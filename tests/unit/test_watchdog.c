@@ -1,5 +1,8 @@
-/* The watchdog is fed only until the lease ends, and a restarted daemon continues that lease (W1, W3, W6). A
- * FIFO replaces the device. */
+/*
+ * Tests the code that feeds the watchdog device. Feeding stops when the node's lease expires; the lease is a
+ * deadline that contact with the cluster extends. A restarted daemon inherits the deadline of the previous
+ * daemon. A FIFO stands in for the device. See rules W1, W3 and W6 in docs/dev/rules.md.
+ */
 #include "adapters/watchdog.h"
 
 #include <setjmp.h>
@@ -86,7 +89,7 @@ static int teardown(void **state)
     return rmdir(dir);
 }
 
-static void the_watchdog_is_fed_only_until_the_lease_ends(void **state)
+static void the_watchdog_is_fed_only_until_the_nodes_lease_expires(void **state)
 {
     struct watchdog_port p;
     struct err err;
@@ -108,7 +111,7 @@ static void the_watchdog_is_fed_only_until_the_lease_ends(void **state)
 }
 
 /* Closing the device feeds it once more, perhaps after the lease. The reset must still come in time. */
-static void the_timeout_is_halved_near_the_end_of_the_lease(void **state)
+static void the_watchdog_timeout_is_halved_shortly_before_the_nodes_lease_expires(void **state)
 {
     (void)state;
     for (uint32_t whole = 2000; whole <= 11000; whole += 1000) {
@@ -120,7 +123,7 @@ static void the_timeout_is_halved_near_the_end_of_the_lease(void **state)
     assert_int_equal(watchdog_wait_ms(10000, UINT64_MAX), 10000);
 }
 
-static void a_restarted_daemon_continues_the_same_lease(void **state)
+static void a_restarted_daemon_inherits_the_deadline_for_feeding_the_watchdog(void **state)
 {
     struct watchdog_port p;
     struct err err;
@@ -157,7 +160,7 @@ static void a_restarted_daemon_continues_the_same_lease(void **state)
 }
 
 /* S2 */
-static void the_last_contact_is_inherited_only_within_a_boot(void **state)
+static void the_time_of_last_cluster_contact_survives_a_daemon_restart_but_not_a_reboot(void **state)
 {
     struct contact_file f;
     struct contact_port p;
@@ -178,10 +181,10 @@ static void the_last_contact_is_inherited_only_within_a_boot(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_watchdog_is_fed_only_until_the_lease_ends),
-        cmocka_unit_test(the_timeout_is_halved_near_the_end_of_the_lease),
-        cmocka_unit_test(a_restarted_daemon_continues_the_same_lease),
-        cmocka_unit_test(the_last_contact_is_inherited_only_within_a_boot),
+        cmocka_unit_test(the_watchdog_is_fed_only_until_the_nodes_lease_expires),
+        cmocka_unit_test(the_watchdog_timeout_is_halved_shortly_before_the_nodes_lease_expires),
+        cmocka_unit_test(a_restarted_daemon_inherits_the_deadline_for_feeding_the_watchdog),
+        cmocka_unit_test(the_time_of_last_cluster_contact_survives_a_daemon_restart_but_not_a_reboot),
     };
 
     return cmocka_run_group_tests_name("watchdog", tests, setup, teardown);

@@ -1,5 +1,9 @@
-/* The quirks of Linux's ipmi_watchdog and iTCO_wdt drivers are handled (W2, W6). The device is /dev/null, and
- * the linker replaces ioctl() and fopen() with mocks. */
+/*
+ * Tests the handling of two Linux watchdog drivers. ipmi_watchdog is trusted only if its configured action
+ * resets the host. iTCO_wdt is assumed to need twice its timeout to reset the host. The tests use /dev/null
+ * as the device, and the linker replaces ioctl() and fopen() with mocks. See rules W2 and W6 in
+ * docs/dev/rules.md.
+ */
 #include "adapters/watchdog.h"
 
 #include <errno.h>
@@ -76,7 +80,7 @@ static bool is_trusted(struct watchdog_info info, const char *ipmi_action)
     return port.trusted;
 }
 
-static void ipmi_is_trusted_if_it_resets_the_host(void **state)
+static void the_ipmi_watchdog_is_trusted_only_if_its_action_resets_the_host(void **state)
 {
     (void)state;
     assert_true(is_trusted((struct watchdog_info){.identity = "IPMI"}, "reset"));
@@ -93,7 +97,7 @@ static void wait_for_timeout(int wanted)
     assert_int_equal(seconds, wanted);
 }
 
-static void the_itco_timeout_is_counted_twice(void **state)
+static void the_itco_watchdog_is_assumed_to_reset_the_host_after_twice_its_timeout(void **state)
 {
     struct watchdog_port port;
     struct clock_port clock;
@@ -138,8 +142,8 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(ipmi_is_trusted_if_it_resets_the_host),
-        cmocka_unit_test(the_itco_timeout_is_counted_twice),
+        cmocka_unit_test(the_ipmi_watchdog_is_trusted_only_if_its_action_resets_the_host),
+        cmocka_unit_test(the_itco_watchdog_is_assumed_to_reset_the_host_after_twice_its_timeout),
     };
 
     return cmocka_run_group_tests_name("watchdog drivers", tests, setup, teardown);

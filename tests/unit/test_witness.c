@@ -1,5 +1,8 @@
-/* The daemon opens the witness disk when it is needed, retries after failures, and carries out the journal's
- * reads and writes (A12). */
+/*
+ * Tests the daemon's access to the witness, a shared disk that has a tie-breaking vote and stores a copy of
+ * the journal (the replicated log). The daemon opens the configured witness, and reopens it after a failure.
+ * It performs the reads and writes that the journal code requests. See rule A12 in docs/dev/rules.md.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -118,7 +121,7 @@ static void opened(struct disk *d)
 }
 
 /* Mounting the volume needs quorum, which may need the witness's vote. */
-static void the_witness_is_opened_through_the_volumes_source_path(void **state)
+static void the_witness_file_is_opened_in_its_volumes_source_directory_not_the_mount(void **state)
 {
     struct disk *d = *state;
     struct volume *v;
@@ -135,7 +138,8 @@ static void the_witness_is_opened_through_the_volumes_source_path(void **state)
     assert_true(witness_waits_for_volume(&d->w, v)); /* somebody should mount it */
 }
 
-static void d9_the_witness_is_closed_while_only_others_have_its_volume(void **state)
+/* D9 */
+static void a_node_closes_the_witness_if_it_sees_a_different_volume_than_its_peers(void **state)
 {
     struct disk *d = *state;
     node_set self = NODE_BIT(d->k.sh->base.cfg.self);
@@ -158,7 +162,7 @@ static void d9_the_witness_is_closed_while_only_others_have_its_volume(void **st
     assert_int_equal(d->opens, 2);
 }
 
-static void a_failed_open_is_retried_with_growing_pauses(void **state)
+static void a_failed_open_of_the_witness_is_retried_with_backoff(void **state)
 {
     struct disk *d = *state;
     const struct err gone = {.rc = RC_IO, .msg = "cannot open"};
@@ -181,7 +185,7 @@ static void a_failed_open_is_retried_with_growing_pauses(void **state)
     assert_int_equal(d->k.alarms, 1); /* said once */
 }
 
-static void a_large_read_is_reassembled_from_pieces(void **state)
+static void a_large_witness_read_is_split_into_chunks_and_reassembled(void **state)
 {
     struct disk *d = *state;
     struct journal_action a = {.type = JOURNAL_WITNESS_IO,
@@ -206,7 +210,7 @@ static void a_large_read_is_reassembled_from_pieces(void **state)
     free(data);
 }
 
-static void a_snapshot_copy_is_padded_with_zeros(void **state)
+static void a_journal_snapshot_written_to_the_witness_is_zero_padded_to_a_full_block(void **state)
 {
     struct disk *d = *state;
     struct journal_action a = {.type = JOURNAL_WITNESS_IO,
@@ -322,13 +326,16 @@ static void a_removed_or_replaced_witness_is_closed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(the_witness_is_opened_through_the_volumes_source_path, set_up,
+        cmocka_unit_test_setup_teardown(
+            the_witness_file_is_opened_in_its_volumes_source_directory_not_the_mount, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(
+            a_node_closes_the_witness_if_it_sees_a_different_volume_than_its_peers, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_failed_open_of_the_witness_is_retried_with_backoff, set_up,
                                         tear_down),
-        cmocka_unit_test_setup_teardown(d9_the_witness_is_closed_while_only_others_have_its_volume, set_up,
+        cmocka_unit_test_setup_teardown(a_large_witness_read_is_split_into_chunks_and_reassembled, set_up,
                                         tear_down),
-        cmocka_unit_test_setup_teardown(a_failed_open_is_retried_with_growing_pauses, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_large_read_is_reassembled_from_pieces, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_snapshot_copy_is_padded_with_zeros, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(
+            a_journal_snapshot_written_to_the_witness_is_zero_padded_to_a_full_block, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_io_error_closes_the_witness, set_up, tear_down),
         cmocka_unit_test_setup_teardown(repeated_write_failures_lengthen_the_retry_pause, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_reloaded_journal_waits_for_pending_witness_io, set_up, tear_down),

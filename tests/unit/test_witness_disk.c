@@ -1,5 +1,9 @@
-/* The witness's I/O process creates and accesses its file or device safely. The tests use the real program,
- * on a file system with O_DIRECT. */
+/*
+ * Tests the helper process that reads and writes the witness, a shared file or block device with a
+ * tie-breaking vote. The helper creates a missing file, refuses a device that holds other data, and detects a
+ * truncated or replaced file. The tests run the real helper program, and need a file system that supports
+ * O_DIRECT.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -106,7 +110,7 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void a_sparse_witness_file_is_created_and_keeps_its_data(void **state)
+static void a_witness_file_is_created_sparse_and_its_data_survives_reopening(void **state)
 {
     struct test *t = *state;
     uint8_t *data = g_malloc0(WITNESS_PIECE);
@@ -135,7 +139,7 @@ static void a_sparse_witness_file_is_created_and_keeps_its_data(void **state)
     g_free(data);
 }
 
-static void a_volume_that_is_not_mounted_gets_no_file(void **state)
+static void no_witness_file_is_created_on_a_volume_that_is_not_mounted(void **state)
 {
     struct test *t = *state;
     char *folder = g_build_filename(t->dir, ".clusterd", NULL);
@@ -147,7 +151,7 @@ static void a_volume_that_is_not_mounted_gets_no_file(void **state)
     g_free(folder);
 }
 
-static void a_device_witness_must_be_a_block_device(void **state)
+static void a_witness_device_path_that_is_not_a_block_device_is_refused(void **state)
 {
     struct test *t = *state;
 
@@ -184,7 +188,7 @@ static void reading_a_replaced_witness_file_fails(void **state)
 }
 
 /* Needs root, and a kernel that has loop devices. */
-static void a_device_is_accepted_only_if_it_is_empty(void **state)
+static void a_block_device_is_accepted_as_a_new_witness_only_if_it_is_empty(void **state)
 {
     struct test *t = *state;
     char *make = g_strdup_printf("losetup --find --show '%s'", t->path), *device = NULL, *end;
@@ -250,13 +254,16 @@ static void a_missing_witness_program_is_reported(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_sparse_witness_file_is_created_and_keeps_its_data, set_up,
+        cmocka_unit_test_setup_teardown(a_witness_file_is_created_sparse_and_its_data_survives_reopening,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(no_witness_file_is_created_on_a_volume_that_is_not_mounted, set_up,
                                         tear_down),
-        cmocka_unit_test_setup_teardown(a_volume_that_is_not_mounted_gets_no_file, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_device_witness_must_be_a_block_device, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_witness_device_path_that_is_not_a_block_device_is_refused, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(reading_a_truncated_witness_file_fails, set_up, tear_down),
         cmocka_unit_test_setup_teardown(reading_a_replaced_witness_file_fails, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_device_is_accepted_only_if_it_is_empty, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_block_device_is_accepted_as_a_new_witness_only_if_it_is_empty,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(only_one_process_per_host_can_open_the_witness, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_missing_witness_program_is_reported, set_up, tear_down),
     };
