@@ -1,10 +1,11 @@
-"""What the agents say of themselves, and of bad calls."""
+"""The VirtualMachine and SharedVolume resource agents conform to the OCF API and pass ocf-tester. The VM agent rejects
+invalid actions, parameters and VM definitions with the right exit code and a reason."""
 
 from hosts import AGENTS, QUICK_STOP, VOLUME, Vm, agent, expect, host, test
 
 
 @test
-def ocf_tester_passes():
+def the_vm_and_volume_agents_pass_ocf_tester():
     vm = Vm("g1")
     for name, options in (("VirtualMachine", [f"config={vm.xml}", "grace_ms=200"]),
                           ("SharedVolume", ["name=test", "source=/srv/vol1"])):
@@ -14,7 +15,7 @@ def ocf_tester_passes():
 
 
 @test
-def bad_calls_say_what_is_wrong():
+def invalid_actions_and_parameters_fail_with_the_right_ocf_code_and_reason():
     vm = Vm("g1")
     expect(agent(1, "VirtualMachine", "dance").rc == 3)
     for action in ("start", "monitor", "stop", "validate-all"):
@@ -36,7 +37,7 @@ def bad_calls_say_what_is_wrong():
 
 
 @test
-def validate_names_what_is_wrong():
+def validate_all_names_the_error_in_an_invalid_vm_definition():
     vm = Vm("g1")
     text = vm.text()
     path = f"{VOLUME}/g1/bad.xml"
@@ -66,7 +67,7 @@ def validate_names_what_is_wrong():
 
 
 @test
-def libvirts_own_starters_are_refused():
+def a_vm_with_libvirt_autostart_or_a_managed_save_is_not_started():
     vm = Vm("g1")
     vm.ok(1, "stop", **QUICK_STOP)
     host(1).run("virsh", "define", vm.xml)

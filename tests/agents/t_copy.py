@@ -140,7 +140,7 @@ def a_reflink_copy_transfers_no_data():
 
 
 @test
-def a_saved_state_is_restored_with_the_copies():
+def a_saved_vm_is_restored_from_the_copies_of_its_disks_and_state_file():
     copied = Copied("sleeper")
     copied.vm.ok(1, "start", config=copied.config)
     before = copied.vm.booted().evidence()
@@ -164,7 +164,7 @@ def a_saved_state_is_restored_with_the_copies():
 
 
 @test
-def a_saved_state_is_refused_if_a_disk_was_modified():
+def a_saved_vm_is_not_copied_if_a_disk_was_modified_after_the_save():
     copied = Copied("stale")
     copied.vm.ok(1, "start", config=copied.config)
     copied.vm.booted()
@@ -176,7 +176,7 @@ def a_saved_state_is_refused_if_a_disk_was_modified():
 
 
 @test
-def snapshots_refer_to_the_copied_disks():
+def vm_snapshots_refer_to_the_new_disk_paths_after_a_copy():
     copied = Copied("snapshots")
     disk = f"{VOLUME}/snapshots/more-vda.qcow2"
     sh(f"qemu-img convert -O qcow2 {copied.vm.disk} {disk}")
@@ -211,7 +211,7 @@ def snapshots_refer_to_the_copied_disks():
 
 
 @test
-def firmware_state_is_copied_without_the_disks():
+def uefi_and_tpm_state_can_be_copied_separately_from_the_disks():
     """The disks were moved while the VM ran, so its snapshot metadata is already on the new volume (D4)."""
     copied = Copied("follower")
     old, new = copied.firmware(VOLUME), copied.firmware(SECOND)
@@ -299,7 +299,7 @@ def a_copy_to_a_hung_volume_times_out():
 
 
 @test
-def slow_preparation_is_not_a_stall():
+def slow_qemu_img_calls_before_a_copy_do_not_trigger_the_stall_timeout():
     """qemu-img runs three times. Each run takes less than stall_ms, and all together take more."""
     copied = Copied("sluggish")
     device, target = copied.use_block_disk("raw")
@@ -310,7 +310,7 @@ def slow_preparation_is_not_a_stall():
 
 
 @test
-def a_late_snapshot_prevents_a_raw_copy():
+def a_copy_to_raw_is_refused_if_the_disk_gains_a_snapshot_after_it_is_checked():
     """Another program creates the snapshot after the agent's first check of the disk."""
     copied = Copied("late")
     device, target = copied.use_block_disk("qcow2")

@@ -1,4 +1,5 @@
-"""A VM keeps its UEFI variables and TPM state when a live migration moves them to another volume."""
+"""A live migration can also move the files with a VM's UEFI variables and TPM state to another volume. Their contents
+survive that move. A VM start repairs the permissions of a firmware directory from an earlier release."""
 
 import re
 import threading
@@ -46,7 +47,7 @@ def follow(vm, config, old, new, while_paused):
 
 
 @test
-def tpm_state_moves_during_live_migration():
+def tpm_state_moves_to_another_volume_during_live_migration():
     vm, config, old, new = keeper("sealed", tpm=True)
 
     def words(number):
@@ -73,7 +74,7 @@ def tpm_state_moves_during_live_migration():
 
 
 @test
-def uefi_variables_move_during_live_migration():
+def uefi_variables_move_to_another_volume_during_live_migration():
     vm, config, old, new = keeper("uefi", uefi=True, memory_mib=256)
     size = host(1).file(f"{old}/variables.fd").stat().st_size
     stamp = b"written during the migration"
@@ -96,7 +97,7 @@ def uefi_variables_move_during_live_migration():
 
 
 @test
-def a_tpm_starts_in_a_firmware_directory_that_an_earlier_release_made_private():
+def starting_a_tpm_vm_repairs_a_firmware_directory_with_mode_700():
     vm, config, old, _ = keeper("sealed", tpm=True)
     vm.ok(1, "stop", config=config, **QUICK_STOP)
     host(1).run("chmod", "700", f"{VOLUME}/firmware", old)

@@ -63,7 +63,7 @@ def a_running_vm_migrates_to_an_external_host():
 
 
 @test
-def shared_disks_are_not_copied():
+def disks_shared_with_the_external_host_are_not_copied():
     vm = alone_again(Vm("g1"))
     answer = vm.ok(1, "hand_over", sources="vol1=/srv/vol1", **move())
     expect("there: paused" in answer.out and not any("behind:" in line for line in answer.out), answer)
@@ -73,7 +73,7 @@ def shared_disks_are_not_copied():
 
 
 @test
-def an_unsuitable_external_host_is_refused_beforehand():
+def an_unsuitable_external_host_is_refused_before_the_migration_starts():
     vm = alone_again(Vm("g1"))
     vm.fails(1, "hand_over", "network or bridge 'lan'", "--network br0=NAME", rc=6, networks="br0=lan", **move())
     vm.fails(1, "hand_over", "the same host", rc=6, **move(remote_uri="qemu+tcp://node1/system"))
@@ -88,7 +88,7 @@ def an_unsuitable_external_host_is_refused_beforehand():
 
 
 @test
-def the_check_refuses_too_little_memory_and_a_tpm():
+def the_export_check_refuses_a_target_short_of_memory_and_a_vm_with_a_tpm():
     vm, config, _, _ = keeper("stays", tpm=True)
     outside("sh", "-c", "sed -E 's/^(MemFree|Buffers|Cached):.*/\\1: 20480 kB/' /proc/meminfo >/run/meminfo; "
             "mount --bind /run/meminfo /proc/meminfo")
@@ -101,7 +101,7 @@ def the_check_refuses_too_little_memory_and_a_tpm():
 
 
 @test
-def a_network_failure_leaves_the_vm_in_the_cluster():
+def a_network_failure_during_an_export_leaves_the_vm_running_in_the_cluster():
     vm = alone_again(Vm("g1"))
     host(1).run("truncate", "-s", "+64M", vm.disk)  # unseen by the guest, and by QEMU
     with vm.background(1, "hand_over", **move(tag="119", limit="1048576")) as (process, _):

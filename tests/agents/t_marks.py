@@ -1,4 +1,5 @@
-"""Marker files beside the images prevent a start from outdated or half-reverted disks (D2, D15)."""
+"""The VM agent writes marker files beside a VM's disk images while it moves the disks or reverts them to a snapshot. If
+the operation is interrupted, the markers prevent the VM from starting on outdated or half-reverted disks (D2, D15)."""
 
 from hosts import QUICK_STOP, SECOND, expect, host, test
 from t_copy import Copied, qemu_img_replaced, sh
@@ -27,7 +28,7 @@ def crash(vm):
 
 
 @test
-def a_crash_in_the_switch_needs_no_confirmation():
+def a_vm_that_crashed_while_switching_to_copied_disks_starts_without_confirmation():
     moving = switched()
     vm = moving.vm
     crash(vm)
@@ -49,7 +50,7 @@ def a_crash_in_the_switch_needs_no_confirmation():
 
 
 @test
-def writes_after_a_manual_resume_are_not_lost():
+def a_start_from_the_old_disks_is_refused_if_the_guest_wrote_to_their_copies():
     moving = switched()
     vm, new = moving.vm, moving.pairs[0][1]
     host(1).run("virsh", "resume", vm.name)
@@ -71,7 +72,7 @@ def writes_after_a_manual_resume_are_not_lost():
 
 
 @test
-def a_recorded_switch_leaves_no_marker():
+def marker_files_are_deleted_once_a_disk_move_is_recorded():
     moving = switched()
     expect(len(markers()) == 3, markers())
     moving.vm.ok(1, "resume", **moving.parameters(disks_moved="1"))
@@ -80,7 +81,7 @@ def a_recorded_switch_leaves_no_marker():
 
 
 @test
-def an_unfinished_revert_is_recorded_beside_the_disks():
+def an_unfinished_snapshot_revert_leaves_a_marker_file_that_prevents_a_start():
     copied = Copied("reverted")
     vm, first = copied.vm, copied.more.replace("top", "first")
     sh(f"qemu-img create -q -f qcow2 {first} 16M")

@@ -1,4 +1,5 @@
-"""Live migration."""
+"""The VM agent live-migrates a VM between two hosts with real libvirt. A migration that is refused, is cancelled or
+fails before the switchover leaves the VM running on the source host."""
 
 import re
 import time
@@ -21,7 +22,7 @@ from hosts import (
 
 
 @test
-def a_guest_moves_live():
+def a_running_vm_migrates_live_to_another_node_and_back():
     vm = Vm("g1").fresh(1).booted()
     before = vm.evidence()
     vm.fails(1, "migrate_to", "Unsafe", "still running on node1", migrate_unsafe="0", **vm.move(1, 2))
@@ -49,7 +50,7 @@ def a_guest_moves_live():
 
 
 @test
-def a_migration_that_takes_too_long_leaves_the_guest_at_home():
+def a_migration_that_times_out_leaves_the_vm_running_on_the_source():
     vm = Vm("g1").fresh(1).booted()
     answer = vm.fails(1, "migrate_to", "timed out after", "still running on node1",
                       **{**vm.slow(1, 2), "CRM_meta_timeout": "10000"})  # a fifth of it is left for the abort
@@ -61,7 +62,7 @@ def a_migration_that_takes_too_long_leaves_the_guest_at_home():
 
 
 @test
-def the_canary_waits_for_a_slow_target():
+def the_migration_of_a_canary_vm_waits_for_a_slow_libvirtd_on_the_target():
     vm = Vm("g1")
     uuid = "c0ffee00-0000-4000-8000-000000000001"
     with vm.background(1, "canary", config="", uuid=uuid, **vm.slow(1, 2)) as (process, pid):
@@ -78,7 +79,7 @@ def the_canary_waits_for_a_slow_target():
 
 
 @test
-def rdma_needs_cards_for_it():
+def an_rdma_migration_is_refused_without_an_rdma_adapter():
     vm = Vm("g1").fresh(1)
     answer = vm.fails(1, "migrate_to", "no RDMA-capable network adapter", migrate_method="rdma", **vm.move(1, 2))
     expect("begun: no" in answer.out, answer)
@@ -86,7 +87,7 @@ def rdma_needs_cards_for_it():
 
 
 @test
-def what_this_host_cannot_protect_stays():
+def a_tls_or_ssh_migration_is_refused_with_a_plain_tcp_migration_uri():
     vm = Vm("g1").fresh(1)
     for transport, word in (("tls", "migration_transport=tls"), ("ssh", "migration_transport=ssh")):
         answer = vm.fails(1, "migrate_to", word, "remove migration_uri", migrate_transport=transport, **vm.move(1, 2))
@@ -96,7 +97,7 @@ def what_this_host_cannot_protect_stays():
 
 
 @test
-def each_method_moves_a_guest():
+def single_parallel_compressed_and_auto_methods_each_migrate_a_vm():
     vm = Vm("g1").fresh(1).booted()
     for method, source, target in (("single", 1, 2), ("parallel", 2, 1), ("compressed", 1, 2), ("auto", 2, 1)):
         vm.ok(source, "migrate_to", migrate_method=method, **vm.move(source, target))
@@ -104,7 +105,7 @@ def each_method_moves_a_guest():
 
 
 @test
-def a_slow_link_gets_the_compression_that_qemu_offers():
+def a_migration_over_a_slow_link_uses_compression_that_qemu_supports():
     vm = Vm("g1").fresh(1).booted()
     before = vm.evidence()
     slow = {"migrate_method": "compressed", "CRM_meta_timeout": "90000"}
@@ -117,7 +118,7 @@ def a_slow_link_gets_the_compression_that_qemu_offers():
 
 
 @test
-def a_busy_guest_goes_on_at_its_target_where_that_is_allowed():
+def post_copy_migrates_a_busy_vm_and_never_resumes_it_if_the_target_dies():
     """Post-copy: the first time it arrives; the second time its target dies meanwhile, and nothing of it is resumed."""
     vm = Vm("busy1", memory=192, dirty=60).fresh(1).booted()
     options = {"migrate_bandwidth": "8", "migrate_auto_converge": "0", "migrate_stop_max_ms": "300",
@@ -139,7 +140,7 @@ def a_busy_guest_goes_on_at_its_target_where_that_is_allowed():
 
 
 @test
-def a_target_that_hangs_or_has_it_is_found_before():
+def a_migration_does_not_start_if_the_target_hangs_or_already_runs_the_vm():
     vm = Vm("g1").fresh(1)
     with hung_libvirtd(2):
         answer = vm.fails(
@@ -161,7 +162,7 @@ def a_target_that_hangs_or_has_it_is_found_before():
 
 
 @test
-def an_incoming_half_is_not_a_vm():
+def a_vm_that_is_still_migrating_in_cannot_be_started_or_resumed_on_the_target():
     vm = Vm("g1").fresh(1).booted()
     with vm.background(1, "migrate_to", **vm.slow(1, 2)) as (process, pid):
         wait_progress(process)
@@ -181,7 +182,7 @@ def an_incoming_half_is_not_a_vm():
 
 
 @test
-def a_forced_stop_waits_for_no_other_agent():
+def a_forced_stop_kills_qemu_even_while_a_migration_holds_the_vms_lock():
     """S2: a node without quorum ends its VMs, whatever a migration towards the other side of the cut waits for."""
     vm = Vm("g1").fresh(1).booted()
     with vm.background(1, "migrate_to", **vm.slow(1, 2)) as (process, pid):
@@ -195,7 +196,7 @@ def a_forced_stop_waits_for_no_other_agent():
 
 
 @test
-def a_cancelled_or_killed_agent_leaves_the_guest_at_home():
+def cancelling_or_killing_the_migration_agent_leaves_the_vm_on_the_source():
     vm = Vm("g1").fresh(1).booted()
     for sig in ("-TERM", "-KILL"):
         with vm.background(1, "migrate_to", **vm.slow(1, 2)) as (process, pid):
@@ -219,7 +220,7 @@ def a_cancelled_or_killed_agent_leaves_the_guest_at_home():
 
 
 @test
-def a_migration_outlives_an_upgrade_of_libvirt():
+def a_migration_completes_despite_a_restart_of_the_source_libvirtd():
     """The source's libvirtd finishes it after its callers were cut off. Were that a failure, the guest would be ended at the target."""
     vm = Vm("g1").fresh(1).booted()
     boots = vm.evidence()["boots"]
@@ -235,7 +236,7 @@ def a_migration_outlives_an_upgrade_of_libvirt():
 
 
 @test
-def the_death_of_either_libvirtd_leaves_the_guest_at_home():
+def a_libvirtd_crash_on_source_or_target_leaves_the_vm_running_on_the_source():
     vm = Vm("g1").fresh(1).booted()
     boots = vm.evidence()["boots"]
     for number in (2, 1):
@@ -251,7 +252,7 @@ def the_death_of_either_libvirtd_leaves_the_guest_at_home():
 
 
 @test
-def a_late_migration_does_not_land_on_a_copy():
+def a_migration_is_refused_until_the_target_is_verified_to_mount_the_same_volume():
     """D9: after a start with hold_arrivals, libvirt's hook admits a VM only once the nonce has advanced."""
     cluster = {"cluster_id": "c" * 32, "cluster": "lab"}
     vm = Vm("g1").fresh(1).booted()

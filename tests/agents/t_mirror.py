@@ -186,7 +186,7 @@ def no_remains(moving):
 
 
 @test
-def internal_snapshots_survive_a_move_and_the_move_back():
+def internal_snapshots_survive_a_storage_migration_and_the_migration_back():
     """vda is raw and gets a block copy first. On the way back, all files are only updated."""
     moving = Moving()
     _, base = with_snapshot(moving)
@@ -234,7 +234,7 @@ def internal_snapshots_survive_a_move_and_the_move_back():
 
 
 @test
-def a_failed_exact_copy_leaves_the_vm_as_it_was():
+def a_failed_move_of_a_disk_with_internal_snapshots_leaves_the_vm_unchanged():
     moving = Moving()
     path, base = with_snapshot(moving)
     before = moving.start().vm.evidence()
@@ -281,7 +281,7 @@ def node_of(target):
 
 
 @test
-def a_full_volume_leaves_the_vm_as_it_was():
+def a_disk_move_to_a_full_volume_fails_and_leaves_the_vm_unchanged():
     moving = Moving()
     small = f"{SECOND}/small"
     host(1).run("sh", "-c", f"mkdir -p {small} && mount -t tmpfs -o size=90M none {small}")
@@ -306,7 +306,7 @@ def a_full_volume_leaves_the_vm_as_it_was():
 
 
 @test
-def a_cancelled_move_leaves_the_vm_as_it_was():
+def a_cancelled_disk_move_leaves_the_vm_running_on_its_old_disks():
     moving = Moving()
     moving.add("a.raw", "raw", data="write -P 1 0 200M")
     moving.start()
@@ -358,7 +358,7 @@ def the_block_jobs_of_a_killed_agent_are_aborted():
 
 
 @test
-def a_partial_switch_is_reported_and_can_be_completed():
+def a_move_that_pivoted_only_some_disks_is_reported_and_can_be_completed():
     """The agent died during the switch: one disk uses its new file, and the other disk's copy is ready."""
     moving = Moving()
     moving.add("a.raw", "raw", data="write -P 1 0 20M")
@@ -405,7 +405,7 @@ def a_pivot_that_libvirt_missed_is_undone():
 
 
 @test
-def snapshots_refer_to_the_copied_backing_file_after_a_partial_switch():
+def snapshots_name_the_copied_backing_file_even_if_only_some_disks_pivoted():
     """The agent has died after vdb switched to copies of its overlay and its backing file; vda has not switched."""
     moving = Moving()
     base = moving.add("a.qcow2", size="10M", moves=False)
@@ -426,7 +426,7 @@ def snapshots_refer_to_the_copied_backing_file_after_a_partial_switch():
 
 
 @test
-def a_move_survives_a_restart_of_libvirtd():
+def a_disk_move_survives_a_restart_of_libvirtd():
     moving = Moving()
     moving.add("a.raw", "raw", data="write -P 1 0 100M")
     before = moving.start().vm.evidence()
@@ -456,7 +456,7 @@ def block_nodes_left_by_a_crashed_libvirtd_do_not_prevent_a_move():
 
 
 @test
-def a_move_waits_for_another_programs_block_job():
+def a_disk_move_waits_for_another_programs_block_job():
     moving = Moving()
     moving.add("a.raw", "raw", data="write -P 1 0 20M")
     moving.start()
@@ -533,7 +533,7 @@ def write(moving, target, command):
 
 
 @test
-def a_guest_that_outpaces_the_copy_moves_only_with_quick():
+def a_disk_written_faster_than_it_is_copied_moves_only_if_the_vm_may_pause():
     """With `quick`, the guest is paused while the remaining blocks are copied."""
     moving = Moving()
     moving.add("a.raw", "raw", size="300M", data="write -P 1 0 300M")
@@ -569,7 +569,7 @@ def writing(moving, target, mib_s):
 
 
 @test
-def a_move_times_out_when_libvirtd_hangs():
+def a_disk_move_times_out_when_libvirtd_hangs():
     """L2: the agent's own time-out is days, and its check for progress is blocked in a call to libvirt."""
     moving = Moving()
     moving.add("a.qcow2", data="write -P 1 0 100M")

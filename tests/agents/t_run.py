@@ -1,4 +1,6 @@
-"""start, stop, monitor, inventory."""
+"""The VM agent starts, stops, monitors and lists VMs on hosts with real libvirt. It reports each VM's state and the
+cause of a stop correctly. If libvirtd crashes or hangs, the agent times out and never reports a running VM as
+stopped."""
 
 import datetime
 import re
@@ -25,7 +27,7 @@ from lablib.questions import ask
 
 
 @test
-def start_twice_here_and_there():
+def starting_a_running_vm_succeeds_on_its_host_and_fails_on_another_host():
     vm = Vm("g1").fresh(1)
     vm.ok(1, "start")
     vm.is_at(1)
@@ -42,7 +44,7 @@ def start_twice_here_and_there():
 
 
 @test
-def a_guest_shuts_down_in_order():
+def stop_shuts_a_guest_down_cleanly_and_destroys_it_after_the_grace_period():
     vm = Vm("g1").fresh(1)
     answer = vm.ok(1, "stop", CRM_meta_timeout="40000")  # while it boots: the request is sent again
     returned = time.time()
@@ -57,7 +59,7 @@ def a_guest_shuts_down_in_order():
 
 
 @test
-def a_guest_has_most_of_a_short_time():
+def a_guest_gets_most_of_a_short_stop_timeout_to_shut_down():
     """S2: without quorum there are some seconds only, and the ring may be back before they are over."""
     vm = Vm("g1")
     vm.ok(1, "stop", **QUICK_STOP)
@@ -69,7 +71,7 @@ def a_guest_has_most_of_a_short_time():
 
 
 @test
-def a_vm_that_libvirt_has_started_is_taken_over():
+def adopting_a_vm_started_by_libvirt_removes_its_persistent_definition():
     """S1: else its host would start it again at its next boot, when it runs elsewhere."""
     vm = Vm("g1")
     vm.ok(1, "stop", **QUICK_STOP)
@@ -94,7 +96,7 @@ def a_vm_that_libvirt_has_started_is_taken_over():
 
 
 @test
-def libvirt_tells_the_xml_of_any_domain():
+def dump_returns_a_remote_domains_xml_including_console_passwords():
     """From any host; with the passwords of its consoles, or they would be lost."""
     vm = Vm("foreign").fresh(1)
     vm.ok(1, "stop", **QUICK_STOP)
@@ -119,7 +121,7 @@ def libvirt_tells_the_xml_of_any_domain():
 
 
 @test
-def how_a_vm_ended_is_told():
+def the_inventory_reports_a_shutdown_only_if_the_vms_user_requested_it():
     """Only a guest that its owner has shut down stays down: not one that an agent, the host's shutdown or a crash has ended."""
     vm = Vm("g1").fresh(1).booted()
     asked = {"ended": f"{vm.uuid} {vm.name} 2bf6e765-61bc-43f6-9e92-854d597c9066 other"}
@@ -139,7 +141,7 @@ def how_a_vm_ended_is_told():
 
 
 @test
-def a_guest_that_moved_here_and_shuts_down_is_told():
+def a_guest_shutdown_after_a_live_migration_is_reported_by_the_target():
     """No agent is at work on a migration's target: the last note there may be of a stop, from before it came."""
     vm = Vm("g1").fresh(1).booted()
     expect("(stop)" in host(2).file(f"/run/clusterd/vms/{vm.uuid}.lock").read_text(encoding="ascii"))
@@ -151,7 +153,7 @@ def a_guest_that_moved_here_and_shuts_down_is_told():
 
 
 @test
-def a_guest_that_shuts_down_after_all_is_not_moved():
+def a_migration_or_save_fails_if_the_guest_obeys_an_earlier_stop_request():
     """A stop was called off, and a drain goes on: at the other end it would seem that the guest's owner wanted it off."""
     for way in ("migrate_to", "save"):
         vm = Vm("g1").fresh(1).booted()
@@ -178,7 +180,7 @@ def expect_rollback_without_blame(vm, action):
 
 
 @test
-def a_rollback_is_not_reported_as_virsh_destroy():
+def the_rollback_of_a_start_or_restore_is_not_reported_as_virsh_destroy():
     vm = Vm("g1").fresh(1)
     vm.ok(1, "save")
     expect_rollback_without_blame(vm, "restore")
@@ -187,7 +189,7 @@ def a_rollback_is_not_reported_as_virsh_destroy():
 
 
 @test
-def a_replaced_qemu_is_not_reported_as_virsh_destroy():
+def a_paused_qemu_that_the_agent_stops_is_not_reported_as_virsh_destroy():
     """A restore stops a paused QEMU, and then fails because there is no saved state."""
     vm = Vm("g1")
     ended = {"detail": "1", "ended": f"{vm.uuid} {vm.name}"}
@@ -205,7 +207,7 @@ def a_replaced_qemu_is_not_reported_as_virsh_destroy():
 
 
 @test
-def paused_is_neither_running_nor_absent():
+def a_paused_vm_is_reported_as_paused_and_can_be_resumed_or_stopped():
     vm = Vm("g1").fresh(1)
     host(1).run("virsh", "suspend", vm.name)
     vm.is_at(1, "paused")
@@ -222,7 +224,7 @@ def paused_is_neither_running_nor_absent():
 
 
 @test
-def what_clusterd_has_paused_is_no_hands_work():
+def a_pause_by_clusterd_is_distinguished_from_virsh_suspend():
     """W5: it is told from what an operator has suspended, until it goes on; a start finds it in the way, and ends it."""
     vm = Vm("g1").fresh(1)
     vm.ok(1, "pause")
@@ -242,7 +244,7 @@ def what_clusterd_has_paused_is_no_hands_work():
 
 
 @test
-def a_guest_in_a_snapshot_is_asked_after_it():
+def stop_waits_for_a_memory_dump_and_then_shuts_the_guest_down_cleanly():
     """libvirt has it paused for as long as it writes the guest's memory: no reason to cut its power."""
     vm = Vm("g1").fresh(1).booted()
     with background(1, ["sh", "-c", "echo $$; exec virsh dump $0 /run/dump", vm.name]) as (dump, _):
@@ -259,7 +261,7 @@ def a_guest_in_a_snapshot_is_asked_after_it():
 
 
 @test
-def a_crashed_guest_boots_anew():
+def resume_reboots_a_crashed_guest():
     """<on_crash>preserve</on_crash> keeps its QEMU for whoever wants to look; the cluster wants it to run."""
     vm = Vm("g1")
     vm.ok(1, "stop", **QUICK_STOP)
@@ -310,7 +312,7 @@ def expect_stopped_by_internal_error(vm):
 
 
 @test
-def a_guest_with_an_internal_error_is_stopped():
+def a_guest_with_a_kvm_internal_error_is_stopped():
     vm = Vm("g1")
     restore_with_internal_error(vm)
     host(1).run("mv", vm.disk, f"{vm.disk}.away")
@@ -330,7 +332,7 @@ def a_guest_with_an_internal_error_is_stopped():
 
 
 @test
-def what_libvirt_was_asked_to_start_is_compared():
+def a_vm_started_by_virsh_with_a_cached_disk_migrates_only_after_a_restart():
     """Its image under the name of the volume's source has not moved; one on the page cache stays until a restart."""
     vm = Vm("foreign").fresh(1)
     vm.ok(1, "stop", **QUICK_STOP)
@@ -354,7 +356,7 @@ def what_libvirt_was_asked_to_start_is_compared():
 
 
 @test
-def disks_that_have_moved_are_told():
+def disk_paths_changed_with_virsh_are_reported_so_that_no_write_is_lost():
     """A cold start from the old image would lose all that was written since; the new definition loses nothing."""
     vm = Vm("moved").fresh(1).booted()
     config, copy = f"{VOLUME}/moved/follow.xml", f"{VOLUME}/moved/copy.raw"
@@ -408,7 +410,7 @@ def disks_that_have_moved_are_told():
 
 
 @test
-def a_full_volume_is_told_and_outlived():
+def a_vm_paused_by_a_full_volume_is_reported_and_resumes_once_space_is_free():
     vm = Vm("full")  # its own: on another disk than before a guest misses what it has written
     folder, config = "/run/full", f"{VOLUME}/full/full.xml"
     host(1).run("sh", "-ec", f"mkdir -p {folder}; truncate -s 16M {folder}.img; mkfs.ext4 -q -F -m 0 {folder}.img; mount -o loop {folder}.img {folder};"
@@ -444,7 +446,7 @@ def a_full_volume_is_told_and_outlived():
 
 
 @test
-def a_restart_of_libvirtd_is_not_a_death():
+def a_running_vm_is_not_reported_as_stopped_while_libvirtd_is_down():
     vm = Vm("g1").fresh(1).booted()
     pid = vm.line(1)[4]
     boots = vm.evidence()["boots"]
@@ -462,7 +464,7 @@ def a_restart_of_libvirtd_is_not_a_death():
 
 
 @test
-def a_hung_libvirtd_hangs_nobody():
+def agent_actions_time_out_instead_of_hanging_when_libvirtd_hangs():
     vm, other = Vm("g1").fresh(1), Vm("g2")
     other.ok(1, "stop", **QUICK_STOP)
     with hung_libvirtd(1):
@@ -483,7 +485,7 @@ def a_hung_libvirtd_hangs_nobody():
 
 
 @test
-def a_stop_that_was_called_off_ends_nobody():
+def a_stop_cancelled_while_libvirtd_hangs_does_not_stop_the_vm_later():
     """S2: the quorum is back. What libvirt has kept of the stop meanwhile comes back later than the guest's time was over."""
     vm = Vm("g1").fresh(1)
     pid = vm.line(1)[4]
@@ -503,7 +505,7 @@ def a_stop_that_was_called_off_ends_nobody():
 
 
 @test
-def a_qemu_that_libvirt_does_not_know_is_seen_and_ended():
+def a_qemu_unknown_to_libvirt_is_detected_and_can_be_stopped():
     vm = Vm("g1").fresh(1)
     host(1).service("libvirtd", "stop")
     host(1).file(f"/run/libvirt/qemu/{vm.name}.xml").unlink()
@@ -517,7 +519,7 @@ def a_qemu_that_libvirt_does_not_know_is_seen_and_ended():
 
 
 @test
-def an_agent_whose_launcher_has_ended_does_nothing():
+def the_agent_starts_no_vm_if_the_process_that_launched_it_has_exited():
     vm = Vm("g1")
     vm.ok(1, "stop", **QUICK_STOP)
     vm.fails(1, "start", "(pid 999999) has exited", launcher="999999")
@@ -532,7 +534,7 @@ def images(number, vm):
 
 
 @test
-def images_below_a_disk_are_named_to_libvirt():
+def start_passes_the_whole_backing_chain_of_a_disk_to_libvirt():
     """What confines a VM (AppArmor) has its rules before any image is read, and knows not every name."""
     vm = Vm("g1")
     for number in (1, 2):
@@ -565,7 +567,7 @@ def images_below_a_disk_are_named_to_libvirt():
 
 
 @test
-def a_start_that_died_with_libvirtd_is_absent():
+def a_vm_is_reported_absent_if_libvirtd_died_before_launching_its_qemu():
     """libvirtd died before it launched QEMU. Its successor lists the domain as starting, and cannot destroy it."""
     vm = Vm("g1").fresh(1)
     path = host(1).file(f"/run/libvirt/qemu/{vm.name}.xml")

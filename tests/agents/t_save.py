@@ -1,4 +1,5 @@
-"""Save and restore."""
+"""The VM agent saves a running VM's memory to a file, and restores the VM from that file on any host. A failed save
+does not lose the guest's memory. A restore is refused if the file is damaged or a disk has changed since the save."""
 
 import fcntl
 import os
@@ -38,7 +39,7 @@ def saved_somewhere():
 
 
 @test
-def a_saved_state_is_restored_paused_and_once():
+def a_saved_vm_is_restored_paused_and_cannot_be_restored_twice():
     vm, before = saved_somewhere()
     vm.fails(2, "restore", "S7", "save ID", "'op-1'", "'op-2'", tag="op-2")
     vm.is_at(2, "absent")
@@ -58,7 +59,7 @@ def a_saved_state_is_restored_paused_and_once():
 
 
 @test
-def a_state_that_no_host_could_load_is_not_saved():
+def a_vm_with_hyperv_reenlightenment_is_neither_saved_nor_migrated():
     vm = Vm("g1").fresh(1)
     vm.ok(1, "stop", **QUICK_STOP)
     nested = f"{VOLUME}/g1/nested.xml"
@@ -77,7 +78,7 @@ def a_state_that_no_host_could_load_is_not_saved():
 
 
 @test
-def qemu_is_asked_for_blockers_only_with_a_reason_and_once():
+def migration_blockers_are_queried_only_when_suspected_and_are_then_cached():
     vm = Vm("g1").fresh(1)
     status = host(1).file("/run/libvirt/qemu/g1.xml")
 
@@ -100,7 +101,7 @@ def qemu_is_asked_for_blockers_only_with_a_reason_and_once():
 
 
 @test
-def a_second_life_made_by_hand_is_stopped_at_its_resumption():
+def a_duplicate_vm_made_by_virsh_restore_fails_to_resume_on_the_image_lock():
     """Two of one saved state stand paused: only libvirt's own restore, past claims and agent, can make the second.
     QEMU merely logs the lock conflict when that one resumes, so the agent sees it a moment later and suspends it; until then it may
     have ticked, which is why no evidence is asked here (C7: the second wall, never the barrier)."""
@@ -114,7 +115,7 @@ def a_second_life_made_by_hand_is_stopped_at_its_resumption():
 
 
 @test
-def a_state_that_does_not_fit_is_refused():
+def a_restore_is_refused_if_the_state_file_is_damaged_or_a_disk_has_changed():
     vm, _ = saved_somewhere()
     disk, state, meta = (host(1).file(path) for path in (vm.disk, vm.state, vm.state + ".meta"))
     was = disk.stat()
@@ -184,7 +185,7 @@ def a_save_that_fails_leaves_the_guest_running():
 
 
 @test
-def a_save_whose_libvirtd_dies_leaves_nothing():
+def a_libvirtd_crash_during_a_save_leaves_no_partial_state_file():
     """Half of a guest's memory would lie on the volume until its next save or start."""
     vm = Vm("g1").fresh(1).booted()
     boots = vm.evidence()["boots"]
@@ -203,7 +204,7 @@ def a_save_whose_libvirtd_dies_leaves_nothing():
 
 
 @test
-def a_save_outlives_an_upgrade_of_libvirt():
+def a_save_completes_despite_a_restart_of_libvirtd():
     """A libvirtd that ends in order cuts its callers off, and then finishes what they have asked for: QEMU is gone after all."""
     vm = Vm("g1").fresh(1).booted()
     boots = vm.evidence()["boots"]
@@ -223,7 +224,7 @@ def a_save_outlives_an_upgrade_of_libvirt():
 
 
 @test
-def a_completed_save_is_recovered_unless_the_disk_has_changed():
+def a_save_that_lacks_only_its_metadata_is_recovered_unless_a_disk_has_changed():
     """S7: libvirt has completed the save, but the agent died before it recorded the disks' fingerprints."""
     vm, before = saved_somewhere()
     meta, disk = host(1).file(f"{vm.state}.meta"), host(1).file(vm.disk)
@@ -241,7 +242,7 @@ def a_completed_save_is_recovered_unless_the_disk_has_changed():
 
 
 @test
-def a_save_that_nobody_waits_for_does_not_end_the_guest():
+def a_save_does_not_stop_the_vm_if_the_daemon_that_requested_it_has_died():
     """S7: the daemon that has launched it is gone, so nobody would ever restore what it saves."""
     vm = Vm("g1").fresh(1).booted()
     boots = vm.evidence()["boots"]
@@ -258,7 +259,7 @@ def a_save_that_nobody_waits_for_does_not_end_the_guest():
 
 
 @test
-def a_save_that_is_cancelled_at_its_very_end_is_undone():
+def a_save_cancelled_after_the_state_file_is_complete_restores_the_vm():
     """S7: its volume stalls when the state has its name already; its success would be heard by nobody."""
     vm = Vm("g1").fresh(1).booted()
     boots = vm.evidence()["boots"]

@@ -1,5 +1,5 @@
-"""The VM agent migrates a VM into the cluster from an external libvirt host. Whatever fails, only one side can run the
-VM afterwards (H1)."""
+"""The VM agent migrates a VM into the cluster from an external libvirt host. After any failure, the cluster and the
+external host are never both able to run the VM (H1)."""
 
 import re
 import time
@@ -85,7 +85,7 @@ def a_refused_or_cancelled_migration_leaves_the_vm_on_the_external_host():
 
 
 @test
-def a_stopped_vm_is_copied_without_being_started():
+def a_stopped_external_vm_is_imported_without_being_started():
     vm = Comer("comer")
     answer = vm.ok(2, "take_over", off="1")
     expect("state: absent" in answer.out and "abroad: no" in answer.out, answer)
@@ -95,14 +95,14 @@ def a_stopped_vm_is_copied_without_being_started():
 
 
 @test
-def the_outcome_is_unknown_if_the_external_host_is_unreachable():
+def an_import_reports_an_unknown_outcome_if_the_external_host_is_unreachable():
     vm = Comer("comer")
     answer = vm.fails(1, "take_over", "cannot determine whether", remote_uri="qemu+tcp://outside1:9/system")
     expect(not any(line.startswith("abroad:") for line in answer.out), answer)
 
 
 @test
-def a_network_failure_leaves_the_vm_on_the_external_host():
+def a_network_failure_during_an_import_leaves_the_vm_on_the_external_host():
     vm = Comer("comer").runs_there()
     with vm.background(1, "take_over", limit="1048576") as (process, _):
         wait_progress(process)
@@ -123,7 +123,7 @@ def a_network_failure_leaves_the_vm_on_the_external_host():
 
 
 @test
-def old_disks_are_deleted_unless_an_external_vm_may_use_them():
+def an_imported_vms_source_disks_are_deleted_unless_an_external_vm_may_use_them():
     for name in outside("virsh", "list", "--all", "--name").split():  # their disks have the same name
         outside("virsh", "destroy", name, check=False)
         outside("virsh", "undefine", name, check=False)
@@ -151,7 +151,7 @@ def old_disks_are_deleted_unless_an_external_vm_may_use_them():
 
 
 @test
-def a_disk_is_used_in_place_only_if_it_is_the_same_file():
+def an_import_reuses_a_shared_disk_only_if_both_hosts_see_the_same_file():
     vm = Comer("comer")
     note = "<metadata><i:import xmlns:i='https://clusterd.invalid/xml/import/1'><i:shared>vda</i:shared></i:import>"
     host(1).file(vm.xml).write_text(vm.text().replace("</uuid>", f"</uuid>{note}</metadata>"), encoding="utf-8")

@@ -1,4 +1,6 @@
-"""SharedVolume, and storage that fails."""
+"""The SharedVolume resource agent mounts, monitors and unmounts the storage for VM disks, and verifies that image locks
+work between hosts. The agents report the correct state when the storage is full, not yet mounted, disconnected or
+hung."""
 
 import contextlib
 import os
@@ -26,7 +28,7 @@ from lablib.loop import Disk
 
 
 @test
-def a_volume_is_bound_and_works():
+def start_bind_mounts_a_volume_and_monitor_reports_it_as_running():
     there = {"name": "two", "source": "/srv/vol1"}
     path = "/var/lib/clusterd/volumes/two"
     expect(agent(1, "SharedVolume", "monitor", **there).rc == 7)
@@ -54,7 +56,7 @@ def a_volume_is_bound_and_works():
 
 
 @test
-def what_one_node_mounts_is_surely_unmounted():
+def an_exclusive_volume_is_stopped_only_when_nothing_has_its_device_open():
     """Its agents' word is not enough: nothing on the host may have the disk open (D5)."""
     disk = Disk(LAB.dir / "lun7.img")
     disk.create(64, 64)
@@ -96,7 +98,7 @@ def what_one_node_mounts_is_surely_unmounted():
 
 
 @test
-def a_slow_check_is_not_a_fault():
+def a_slow_ocf_monitor_does_not_fail_a_mounted_exclusive_volume():
     """A slow OCF agent does not decide whether a mounted volume works, but must confirm an unmount (D5)."""
     disk = Disk(LAB.dir / "lun8.img")
     disk.create(64, 64)
@@ -134,7 +136,7 @@ WRITABLE_SBIN = """
 
 
 @test
-def storage_that_comes_later_is_mounted():
+def an_fstab_mount_that_failed_at_boot_is_mounted_once_its_server_is_up():
     """Its server boots later than the host, whose boot has given up; /etc/fstab says how."""
     comes = {"name": "comes", "source": "/run/comes"}
     host(1).run("sh", "-ec", WRITABLE_SBIN + """
@@ -160,7 +162,7 @@ END
 
 
 @test
-def nothing_is_written_into_a_bare_mount_point():
+def nothing_is_written_into_a_mount_point_whose_storage_is_not_mounted():
     """Even a file that is deleted again shows in the directory's modification time."""
     host(1).run("sh", "-ec", WRITABLE_SBIN + """
         mkdir -p /run/bare/fuse /run/bare/bg/vms /run/bare/unit
@@ -181,7 +183,7 @@ def nothing_is_written_into_a_bare_mount_point():
 
 
 @test
-def a_link_to_another_disk_is_no_second_volume():
+def a_volume_whose_path_contains_a_symlink_is_mounted_only_once():
     """The state's folder may have moved behind a link, and mountinfo knows no links: each look would bind it once more."""
     there = {"name": "linked", "source": "/srv/vol1", "path": "/run/link/linked"}
     host(1).run("sh", "-ec", "mkdir -p /run/fast; ln -sfn /run/fast /run/link")
@@ -197,7 +199,7 @@ def a_link_to_another_disk_is_no_second_volume():
 
 
 @test
-def a_full_volume_is_one_still():
+def a_volume_without_free_space_still_starts():
     source, there = "/srv/tight", {"name": "tight", "source": "/srv/tight"}
     host(1).run("sh", "-ec", f"mkdir -p {source}; truncate -s 8M /run/tight.img; mkfs.ext4 -q -F -m 0 /run/tight.img; mount -o loop /run/tight.img {source}")
     try:
@@ -215,7 +217,7 @@ def a_full_volume_is_one_still():
 
 
 @test
-def storage_that_is_not_mounted_yet_is_no_volume():
+def a_known_volume_does_not_start_until_its_storage_is_mounted():
     """A host's clusterd may be faster than its file server: what is written to then is a folder of the host."""
     there = {"name": "late", "source": "/run/late"}
     path = "/var/lib/clusterd/volumes/late"
@@ -267,7 +269,7 @@ def image_locks_of_a_fuse_file_system_are_not_relied_upon():
 
 
 @test
-def a_volume_whose_mount_has_died_comes_back():
+def a_volume_is_mounted_again_after_its_fuse_client_has_crashed():
     """The client of a GlusterFS crashes. Its storage is mounted anew; the volume, a bind of the old mount, has to be as well."""
     there = {"name": "dead", "source": "/run/dead", "known": "1"}
     path = "/var/lib/clusterd/volumes/dead"
@@ -303,7 +305,7 @@ def holder(number, proof):
 
 
 @test
-def image_locks_are_proven_between_two_nodes():
+def an_image_lock_held_on_one_node_is_refused_on_the_other():
     for one, other in ((1, 2), (2, 1)):
         with holder(one, "pair") as word:
             expect(word == "lock: held", word)
@@ -338,7 +340,7 @@ def image_locks_are_proven_between_two_nodes():
 
 
 @test
-def a_qemu_whose_last_writes_hang_has_not_ended():
+def a_killed_qemu_is_not_reported_as_stopped_while_its_writes_hang():
     """C4: the kernel has them (io='native'), and waits for them when the process has neither arguments nor memory any more."""
     vm = Vm("late")
     vm.ok(1, "stop", **QUICK_STOP)
@@ -368,7 +370,7 @@ def a_qemu_whose_last_writes_hang_has_not_ended():
 
 
 @test
-def storage_that_hangs_hangs_nobody():
+def agent_actions_time_out_instead_of_hanging_when_the_storage_hangs():
     """Last: it stops the whole volume. C4: a QEMU that hangs in a write has not ended."""
     vm = Vm("g1").fresh(1).booted()
     host(1).run("fsfreeze", "-f", "/srv/vol1")

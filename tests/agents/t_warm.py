@@ -1,5 +1,6 @@
-"""The target host loads a VM's memory while the source is still saving it. If either side fails, the VM keeps running
-on the source or is restored from the saved file."""
+"""A quick migration saves a VM's memory to a file on shared storage and restores the VM on another host. These tests
+check that the target host loads the file while the source host is still writing it. If either host's part fails, the VM
+keeps running on the source or is restored from the file."""
 
 import contextlib
 
@@ -35,7 +36,7 @@ def defined(number):
 
 
 @test
-def the_target_loads_memory_during_the_save():
+def a_quick_migration_target_loads_memory_while_the_source_still_saves_it():
     vm = begun()
     before = vm.evidence()
     with receiving(vm) as (process, _):
@@ -56,7 +57,7 @@ def the_target_loads_memory_during_the_save():
 
 
 @test
-def the_target_loads_a_paused_guests_memory_during_the_save():
+def a_quick_migration_target_loads_a_paused_vms_memory_during_the_save():
     vm = begun()
     before = vm.evidence()
     with receiving(vm) as (process, _):
@@ -71,7 +72,7 @@ def the_target_loads_a_paused_guests_memory_during_the_save():
 
 
 @test
-def a_save_is_throttled_until_the_target_replies():
+def a_quick_migration_throttles_its_save_until_the_target_replies():
     """Here the target never replies, like a node of an older release."""
     vm = begun()
     unlimited = host(1).run("virsh", "migrate-getspeed", vm.name).stdout
@@ -96,7 +97,7 @@ def hold_save_until_target_loads(vm, exited):
 
 
 @test
-def a_complete_save_survives_the_death_of_libvirtd():
+def a_vm_is_restored_from_a_finished_save_even_if_the_source_libvirtd_dies():
     """S7: libvirtd dies between QEMU's exit and its reply. A target that is loading finishes before that."""
     for received in (True, False):
         vm = begun()
@@ -124,7 +125,7 @@ def a_complete_save_survives_the_death_of_libvirtd():
 
 
 @test
-def a_header_that_is_longer_than_one_read_is_received():
+def a_quick_migration_target_loads_a_save_file_with_a_header_over_1_mib():
     vm = Vm("g1")
     notes = "".join(f"<note>{'x' * 1000}</note>" for _ in range(1000))  # with its padding, over 1 MiB
     for number in (1, 2):
@@ -141,7 +142,7 @@ def a_header_that_is_longer_than_one_read_is_received():
 
 
 @test
-def the_saved_file_is_used_if_the_targets_agent_ends_early():
+def a_quick_migration_restores_from_the_file_if_the_target_agent_is_killed():
     vm = begun()
     before = vm.evidence()
     with receiving(vm) as (process, pid):
@@ -159,7 +160,7 @@ def the_saved_file_is_used_if_the_targets_agent_ends_early():
 
 
 @test
-def a_cancelled_save_also_ends_the_targets_qemu():
+def cancelling_a_quick_migration_stops_the_qemu_on_the_target():
     vm = begun("busy1", memory=256, dirty=60)
     boots = vm.evidence()["boots"]
     with receiving(vm) as (process, _):
@@ -192,7 +193,7 @@ def killed_save(vm, warm, late):
 
 
 @test
-def an_unfinished_save_is_aborted_after_its_agent_is_killed():
+def the_next_agent_aborts_a_vm_save_that_a_killed_agent_left_unfinished():
     """S6: the next agent aborts the save, and the VM keeps running."""
     vm = begun("busy1", memory=256, dirty=60)
     boots = vm.evidence()["boots"]
@@ -213,7 +214,7 @@ def an_unfinished_save_is_aborted_after_its_agent_is_killed():
 
 
 @test
-def a_save_that_finished_after_its_agent_was_killed_is_used():
+def a_vm_save_that_finished_after_its_agent_was_killed_can_be_restored():
     """S7: the memory file still has its temporary name when the next agent starts."""
     for warm in "10":
         vm = begun("busy1", memory=256, dirty=60)

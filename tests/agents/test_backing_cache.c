@@ -1,4 +1,6 @@
-/* The search for overlays finds those of other VMs, and is reused only for earlier requests (D10). */
+/* The VM agent searches other VMs' disks for qcow2 overlays that use a given image as their backing file
+ * (D10). The results are cached. The cache answers only requests that were made before the cached search, so
+ * no request gets an outdated answer. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -29,7 +31,7 @@ static size_t overlays(const char *disk, const char *other, const char *times)
     return found.n;
 }
 
-static void a_search_for_one_vm_finds_the_overlays_of_another(void **unused)
+static void an_overlay_search_cached_for_one_vm_gives_correct_results_for_other_vms(void **unused)
 {
     (void)unused;
     make("cd $D; qemu-img create -q -f qcow2 base 1M; qemu-img create -q -f qcow2 plain 1M;"
@@ -40,7 +42,7 @@ static void a_search_for_one_vm_finds_the_overlays_of_another(void **unused)
     assert_int_equal(overlays("middle", "top", "1 22 12"), 1);
 }
 
-static void a_cached_search_serves_only_requests_made_before_it(void **unused)
+static void a_cached_overlay_search_is_reused_only_for_requests_older_than_the_search(void **unused)
 {
     (void)unused;
     make("cd $D; qemu-img create -q -f qcow2 template 1M; qemu-img create -q -f qcow2 clone 1M");
@@ -52,7 +54,7 @@ static void a_cached_search_serves_only_requests_made_before_it(void **unused)
     assert_int_equal(overlays("template", "clone", "1 30 21"), 1);
 }
 
-static void an_unreadable_image_is_tried_again(void **unused)
+static void an_image_that_was_unreadable_is_read_again_by_the_next_overlay_search(void **unused)
 {
     (void)unused;
     make("cd $D; qemu-img create -q -f qcow2 early 1M");
@@ -71,9 +73,9 @@ static int clean(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_search_for_one_vm_finds_the_overlays_of_another),
-        cmocka_unit_test(a_cached_search_serves_only_requests_made_before_it),
-        cmocka_unit_test(an_unreadable_image_is_tried_again),
+        cmocka_unit_test(an_overlay_search_cached_for_one_vm_gives_correct_results_for_other_vms),
+        cmocka_unit_test(a_cached_overlay_search_is_reused_only_for_requests_older_than_the_search),
+        cmocka_unit_test(an_image_that_was_unreadable_is_read_again_by_the_next_overlay_search),
     };
 
     if (mkdtemp(dir) == NULL || setenv("D", dir, 1) != 0) {

@@ -1,4 +1,5 @@
-/* A disk's backing chain is written into the domain XML, unless part of the chain is uncertain. */
+/* The VM agent writes a disk's whole backing chain into the domain XML as <backingStore> elements. If a
+ * backing file is missing, remote or not a plain image, the agent leaves the XML unchanged. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

@@ -1,4 +1,6 @@
-/* A live migration uses only the connections and methods that migration_transport and QEMU allow. */
+/* The cluster option migration_transport (auto, tls, plain or ssh) determines how a live migration connects
+ * to its target. Migration methods that this transport cannot carry, such as RDMA with TLS, are refused. If
+ * QEMU does not support a compression method, the next best method is used. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -40,7 +42,7 @@ static void does_not_go(enum channel c, bool certificate, bool addresses, const 
     assert_non_null(strstr(e.hint, remedy));
 }
 
-static void each_transport_allows_the_right_connections(void **unused)
+static void migration_transport_determines_which_libvirt_connections_are_tried(void **unused)
 {
     (void)unused;
     assert_route(CHANNEL_AUTO, true, true, SSH, true, true);
@@ -52,7 +54,7 @@ static void each_transport_allows_the_right_connections(void **unused)
     assert_route(CHANNEL_SSH, true, true, SSH, false, true);
 }
 
-static void an_unavailable_transport_is_refused_with_a_remedy(void **unused)
+static void an_unavailable_migration_transport_is_refused_with_a_hint(void **unused)
 {
     (void)unused;
     does_not_go(CHANNEL_TLS, false, true, SSH, "requires a cluster certificate", "cluster setup");
@@ -66,7 +68,7 @@ static const char *channel_used(enum channel c, struct route route, bool rdma)
     return channel_name_used_for_memory(&route, rdma);
 }
 
-static void the_transport_that_was_used_is_reported(void **unused)
+static void a_migration_reports_whether_it_used_tls_ssh_or_plain_tcp(void **unused)
 {
     const struct route ours = {.uri = TLS, .tls = true}, own = {.uri = TLS}, ssh = {.uri = SSH};
 
@@ -79,7 +81,7 @@ static void the_transport_that_was_used_is_reported(void **unused)
     assert_string_equal(channel_used(CHANNEL_SSH, ssh, false), "ssh");
 }
 
-static void methods_that_the_transport_cannot_encrypt_are_refused(void **unused)
+static void migration_methods_that_the_chosen_transport_cannot_encrypt_are_refused(void **unused)
 {
     struct err e = ERR_INIT;
 
@@ -92,7 +94,7 @@ static void methods_that_the_transport_cannot_encrypt_are_refused(void **unused)
     assert_int_equal(channel_check_supports_method(CHANNEL_SSH, false, true, &e), RC_REFUSED);
 }
 
-static void only_valid_transport_names_are_parsed(void **unused)
+static void only_valid_migration_transport_names_are_accepted(void **unused)
 {
     (void)unused;
     assert_int_equal(channel_parse("ssh"), CHANNEL_SSH);
@@ -101,7 +103,7 @@ static void only_valid_transport_names_are_parsed(void **unused)
     assert_int_equal(channel_parse(""), CHANNEL_COUNT);
 }
 
-static void post_copy_is_resumed_only_where_libvirt_survives_it(void **unused)
+static void post_copy_recovery_is_used_only_with_libvirt_versions_that_handle_it(void **unused)
 {
     (void)unused;
     assert_false(libvirt_can_resume_post_copy(8004000));
@@ -112,7 +114,7 @@ static void post_copy_is_resumed_only_where_libvirt_survives_it(void **unused)
     assert_true(libvirt_can_resume_post_copy(11004000));
 }
 
-static void a_slow_link_gets_the_best_available_compression(void **unused)
+static void a_migration_over_a_slow_link_uses_the_best_available_compression(void **unused)
 {
     const struct method_facts qemu7 = {.mt = true, .streams = true}, qemu10 = {.streams = true},
                               tunnelled = {.mt = true}, tunnelled10 = {.mt = false};
@@ -128,7 +130,7 @@ static void a_slow_link_gets_the_best_available_compression(void **unused)
     assert_int_equal(method_fallback_if_refused(METHOD_PARALLEL, &qemu10), METHOD_SINGLE);
 }
 
-static void only_an_unsupported_method_error_causes_a_fallback(void **unused)
+static void a_migration_falls_back_to_another_method_only_if_its_method_is_unsupported(void **unused)
 {
     (void)unused;
     assert_true(method_error_means_unsupported(VIR_ERR_ARGUMENT_UNSUPPORTED,
@@ -145,14 +147,14 @@ static void only_an_unsupported_method_error_causes_a_fallback(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(post_copy_is_resumed_only_where_libvirt_survives_it),
-        cmocka_unit_test(a_slow_link_gets_the_best_available_compression),
-        cmocka_unit_test(only_an_unsupported_method_error_causes_a_fallback),
-        cmocka_unit_test(each_transport_allows_the_right_connections),
-        cmocka_unit_test(an_unavailable_transport_is_refused_with_a_remedy),
-        cmocka_unit_test(the_transport_that_was_used_is_reported),
-        cmocka_unit_test(methods_that_the_transport_cannot_encrypt_are_refused),
-        cmocka_unit_test(only_valid_transport_names_are_parsed),
+        cmocka_unit_test(post_copy_recovery_is_used_only_with_libvirt_versions_that_handle_it),
+        cmocka_unit_test(a_migration_over_a_slow_link_uses_the_best_available_compression),
+        cmocka_unit_test(a_migration_falls_back_to_another_method_only_if_its_method_is_unsupported),
+        cmocka_unit_test(migration_transport_determines_which_libvirt_connections_are_tried),
+        cmocka_unit_test(an_unavailable_migration_transport_is_refused_with_a_hint),
+        cmocka_unit_test(a_migration_reports_whether_it_used_tls_ssh_or_plain_tcp),
+        cmocka_unit_test(migration_methods_that_the_chosen_transport_cannot_encrypt_are_refused),
+        cmocka_unit_test(only_valid_migration_transport_names_are_accepted),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,5 @@
-/* The console relay accepts only current nodes of its own cluster, and carries data unchanged. */
+/* The console relay forwards a VM's console to another node over TLS. It accepts connections only from
+ * current nodes of its own cluster, and forwards the data unchanged in both directions. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -134,7 +135,7 @@ static struct server try_from(const char *host)
 
 /* ---- tests ---- */
 
-static void test_a_member_is_accepted(void **state)
+static void test_a_console_request_from_a_cluster_member_is_accepted(void **state)
 {
     const struct server s = try_from(member);
 
@@ -146,14 +147,14 @@ static void test_a_member_is_accepted(void **state)
     assert_true(s.request.force);
 }
 
-static void test_another_cluster_is_refused(void **state)
+static void test_a_console_request_from_another_cluster_is_refused(void **state)
 {
     (void)state;
     assert_int_equal(try_from(other_site).rc, RC_DENIED);
     assert_int_equal(try_from(forger).rc, RC_DENIED);
 }
 
-static void test_both_cas_count_during_a_replacement(void **state)
+static void test_a_second_ca_is_trusted_while_the_cluster_ca_is_being_replaced(void **state)
 {
     (void)state;
     put_file(vm_node, PKI_OTHER_CA, other_ca.cert);
@@ -162,7 +163,7 @@ static void test_both_cas_count_during_a_replacement(void **state)
 }
 
 /* QEMU can read its certificate's key, and a guest might compromise QEMU. */
-static void test_the_certificate_of_qemu_is_refused(void **state)
+static void test_a_client_that_presents_qemus_certificate_is_refused(void **state)
 {
     struct pki_pair host, qemu;
     char dir[] = TEMPLATE, *qemu_ca = pki_extract_libvirt_or_qemu_pem(own_ca.cert, PKI_QEMU);
@@ -183,7 +184,7 @@ static void test_the_certificate_of_qemu_is_refused(void **state)
     free(qemu_ca);
 }
 
-static void test_a_removed_node_is_refused(void **state)
+static void test_a_client_with_a_removed_nodes_revoked_certificate_is_refused(void **state)
 {
     char serials[PKI_SERIALS_SIZE];
     gnutls_datum_t cert;
@@ -199,7 +200,7 @@ static void test_a_removed_node_is_refused(void **state)
     assert_int_equal(unlink(path_of(vm_node, "revoked")), 0);
 }
 
-static void test_no_request_is_sent_to_another_cluster(void **state)
+static void test_a_client_sends_no_console_request_to_a_relay_of_another_cluster(void **state)
 {
     struct server s = {.device = 0};
     struct err e = ERR_INIT;
@@ -257,7 +258,7 @@ static void receive_pattern(int fd, size_t *received)
     }
 }
 
-static void test_data_crosses_in_both_directions_simultaneously(void **state)
+static void test_console_data_is_relayed_in_both_directions_simultaneously(void **state)
 {
     size_t sent[2] = {0, 0}, received[2] = {0, 0};
     int viewer[2], vm[2];
@@ -288,7 +289,7 @@ static void test_data_crosses_in_both_directions_simultaneously(void **state)
 }
 
 /* A guest that reads no input must not keep the session of a viewer that has left. */
-static void test_a_stalled_receiver_does_not_hide_a_hang_up(void **state)
+static void test_a_viewer_disconnect_is_detected_even_if_the_guest_reads_no_input(void **state)
 {
     static const char block[4096];
     int viewer[2], vm[2];
@@ -311,14 +312,14 @@ static void test_a_stalled_receiver_does_not_hide_a_hang_up(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_member_is_accepted),
-        cmocka_unit_test(test_another_cluster_is_refused),
-        cmocka_unit_test(test_both_cas_count_during_a_replacement),
-        cmocka_unit_test(test_the_certificate_of_qemu_is_refused),
-        cmocka_unit_test(test_a_removed_node_is_refused),
-        cmocka_unit_test(test_no_request_is_sent_to_another_cluster),
-        cmocka_unit_test(test_data_crosses_in_both_directions_simultaneously),
-        cmocka_unit_test(test_a_stalled_receiver_does_not_hide_a_hang_up),
+        cmocka_unit_test(test_a_console_request_from_a_cluster_member_is_accepted),
+        cmocka_unit_test(test_a_console_request_from_another_cluster_is_refused),
+        cmocka_unit_test(test_a_second_ca_is_trusted_while_the_cluster_ca_is_being_replaced),
+        cmocka_unit_test(test_a_client_that_presents_qemus_certificate_is_refused),
+        cmocka_unit_test(test_a_client_with_a_removed_nodes_revoked_certificate_is_refused),
+        cmocka_unit_test(test_a_client_sends_no_console_request_to_a_relay_of_another_cluster),
+        cmocka_unit_test(test_console_data_is_relayed_in_both_directions_simultaneously),
+        cmocka_unit_test(test_a_viewer_disconnect_is_detected_even_if_the_guest_reads_no_input),
     };
 
     (void)alarm(300); /* a pump that hangs fails the test */

@@ -1,5 +1,5 @@
-/* A live migration that does not converge gets more downtime, then CPU throttling, then post-copy or an
- * abort. */
+/* The VM agent escalates step by step when a live migration does not converge. It first allows more downtime,
+ * then throttles the vCPUs, and finally switches to post-copy or aborts the migration. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -53,7 +53,7 @@ static void a_converging_migration_is_left_alone(void **unused)
     step_is(&f, CONVERGE_GOES_ON, 0);
 }
 
-static void downtime_then_throttling_then_post_copy_are_tried(void **unused)
+static void a_stuck_migration_gets_more_downtime_then_throttling_then_post_copy(void **unused)
 {
     struct converge_facts f = busy;
 
@@ -94,7 +94,7 @@ static void allowed_downtime_grows_only_as_far_as_needed(void **unused)
     step_is(&f, CONVERGE_GIVE_UP, 0);
 }
 
-static void throttling_matches_the_dirty_rate(void **unused)
+static void vcpu_throttling_increases_with_the_memory_dirty_rate(void **unused)
 {
     struct converge_facts f = busy;
 
@@ -125,9 +125,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_converging_migration_is_left_alone),
-        cmocka_unit_test(downtime_then_throttling_then_post_copy_are_tried),
+        cmocka_unit_test(a_stuck_migration_gets_more_downtime_then_throttling_then_post_copy),
         cmocka_unit_test(allowed_downtime_grows_only_as_far_as_needed),
-        cmocka_unit_test(throttling_matches_the_dirty_rate),
+        cmocka_unit_test(vcpu_throttling_increases_with_the_memory_dirty_rate),
         cmocka_unit_test(a_migration_that_would_time_out_is_aborted_early),
     };
 

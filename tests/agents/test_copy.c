@@ -1,5 +1,6 @@
-/* Copies of disk files are exact and sparse, and every reference to a moved file is updated. /dev/shm serves
- * as a volume named "shm", with /dev as the volumes' directory. */
+/* The VM agent copies disk files exactly and keeps them sparse. After a file has moved, its path is updated
+ * in the domain XML, in qcow2 headers and in saved-state metadata. The tests use /dev as the directory that
+ * contains the cluster's volumes, so /dev/shm acts as a volume named "shm". */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -89,7 +90,7 @@ static void a_sparse_file_is_copied_without_its_holes(void **unused)
 }
 
 /* The zeros were really written, and the copy goes to a different file system. */
-static void zeros_become_holes(void **unused)
+static void blocks_of_zeros_become_holes_in_the_copied_file(void **unused)
 {
     struct copy_pace pace = {.limit = 0};
 
@@ -167,7 +168,7 @@ static void every_path_of_a_moved_file_is_renamed_in_the_xml(void **unused)
 }
 
 /* A disk that changes its storage type becomes raw and loses its backing chain. Its other settings stay. */
-static void disk_xml_follows_a_move_to_another_storage_type(void **unused)
+static void disk_xml_is_rewritten_when_a_disk_moves_to_another_storage_type(void **unused)
 {
     static const char *const names[] = {"/v/a.qcow2", "/dev/vg/a", "nbd:storage/b", "/v/b.img",
                                         "/dev/vg/c",  "/v/c.img",  "/v/d",          "/w/d"};
@@ -203,7 +204,7 @@ static void disk_xml_follows_a_move_to_another_storage_type(void **unused)
 }
 
 /* C6: the saved state accepts the copied disks, and maps the old paths in its domain XML to the new ones. */
-static void a_saved_state_stays_valid_through_repeated_moves(void **unused)
+static void a_saved_vm_state_stays_valid_when_its_disks_are_moved_twice(void **unused)
 {
     const char *const first[] = {"/old/a", path_in(dir, "s1"), "/old/b", path_in(dir, "t1")};
     const char *const second[] = {path_in(dir, "s1"), path_in(dir, "s2")};
@@ -289,7 +290,7 @@ static void the_overlays_of_an_image_are_found(void **unused)
     assert_string_equal(v[2].above, "");
 }
 
-static void an_overlay_is_found_if_its_directory_is_renamed_meanwhile(void **unused)
+static void an_overlay_is_found_even_if_its_directory_is_renamed_during_the_scan(void **unused)
 {
     struct base_image base;
     struct err e = ERR_INIT;
@@ -321,14 +322,14 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_sparse_file_is_copied_without_its_holes),
-        cmocka_unit_test(zeros_become_holes),
+        cmocka_unit_test(blocks_of_zeros_become_holes_in_the_copied_file),
         cmocka_unit_test(a_copy_obeys_its_bandwidth_limit),
         cmocka_unit_test(the_backing_file_name_can_be_changed),
         cmocka_unit_test(every_path_of_a_moved_file_is_renamed_in_the_xml),
-        cmocka_unit_test(disk_xml_follows_a_move_to_another_storage_type),
-        cmocka_unit_test(a_saved_state_stays_valid_through_repeated_moves),
+        cmocka_unit_test(disk_xml_is_rewritten_when_a_disk_moves_to_another_storage_type),
+        cmocka_unit_test(a_saved_vm_state_stays_valid_when_its_disks_are_moved_twice),
         cmocka_unit_test(the_overlays_of_an_image_are_found),
-        cmocka_unit_test(an_overlay_is_found_if_its_directory_is_renamed_meanwhile),
+        cmocka_unit_test(an_overlay_is_found_even_if_its_directory_is_renamed_during_the_scan),
         cmocka_unit_test(a_read_lock_marks_an_image_as_used),
     };
 

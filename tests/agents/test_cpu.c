@@ -1,8 +1,8 @@
-/*
- * CPU compatibility between real generations of hosts. The fixtures are small, but have the traits of real
- * CPUs that matter: EPYC guests get topoext, which no host lists; libvirt's EPYC has monitor, its qemu64 svm
- * and its Icelake-Server mpx, which QEMU does not offer; Icelake drops a feature of Skylake.
- */
+/* A VM may start on a host, or migrate to it, only if the host has the CPU features that the VM needs. The
+ * simulated hosts have short feature lists that reproduce three quirks of real CPUs. EPYC guests get the
+ * feature `topoext`, which no host lists. Some libvirt models include a feature that QEMU does not offer:
+ * `monitor` in EPYC, `svm` in qemu64 and `mpx` in Icelake-Server. Icelake lacks a feature that the older
+ * Skylake has. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -108,7 +108,7 @@ static void load(struct domain *d, const char *cpu)
 #define ROME_GUEST      CUSTOM(MODEL("EPYC-Rome") REQUIRE("amd-ssbd") REQUIRE("topoext"))
 #define HOST_BITS(more) "<maxphysaddr mode='passthrough'" more "/>"
 
-static void running_guests_move_only_to_hosts_with_their_features(void **unused)
+static void a_running_guest_may_migrate_only_to_hosts_that_have_its_cpu_features(void **unused)
 {
     static const struct {
         const char *live_cpu;
@@ -154,7 +154,7 @@ static void running_guests_move_only_to_hosts_with_their_features(void **unused)
     }
 }
 
-static void a_reported_cpu_is_checked_on_its_new_host(void **unused)
+static void a_host_that_lacks_one_of_the_guests_reported_cpu_features_is_refused(void **unused)
 {
     (void)unused;
     assert_int_equal(cpu_check_host_has_features(&rome, "avx2 clwb phys-bits=48", NULL), RC_OK);
@@ -164,7 +164,7 @@ static void a_reported_cpu_is_checked_on_its_new_host(void **unused)
     assert_int_equal(cpu_check_host_has_features(&naples, "", NULL), RC_OK);
 }
 
-static void a_start_is_refused_only_if_a_feature_is_missing(void **unused)
+static void a_vm_start_is_refused_only_if_the_host_lacks_a_required_cpu_feature(void **unused)
 {
     static const struct {
         const char *cpu;
@@ -191,7 +191,7 @@ static void a_start_is_refused_only_if_a_feature_is_missing(void **unused)
     }
 }
 
-static void the_cluster_model_keeps_what_the_vm_needs(void **unused)
+static void applying_the_cluster_cpu_model_preserves_a_vms_features_and_topology(void **unused)
 {
     static const struct {
         const char *cpu, *must_select;
@@ -229,10 +229,10 @@ static void the_cluster_model_keeps_what_the_vm_needs(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(running_guests_move_only_to_hosts_with_their_features),
-        cmocka_unit_test(a_reported_cpu_is_checked_on_its_new_host),
-        cmocka_unit_test(a_start_is_refused_only_if_a_feature_is_missing),
-        cmocka_unit_test(the_cluster_model_keeps_what_the_vm_needs),
+        cmocka_unit_test(a_running_guest_may_migrate_only_to_hosts_that_have_its_cpu_features),
+        cmocka_unit_test(a_host_that_lacks_one_of_the_guests_reported_cpu_features_is_refused),
+        cmocka_unit_test(a_vm_start_is_refused_only_if_the_host_lacks_a_required_cpu_feature),
+        cmocka_unit_test(applying_the_cluster_cpu_model_preserves_a_vms_features_and_topology),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,6 @@
-/* Block devices, logical volumes and DRBD disks are identified in the same way on every host, and libvirt's
- * hook activates and locks them. sysfs is simulated, and scripts imitate LVM 2.03.16. */
+/* Every host computes the same ID for a shared block device, logical volume or DRBD disk. clusterd's libvirt
+ * hook activates and locks these disks before a VM starts. The tests simulate sysfs, and replace the commands
+ * of LVM 2.03.16 with scripts. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -108,7 +109,7 @@ static void stand_in(const char *program, const char *about, const char *text)
     assert_int_equal(chmod(path, 0755), 0);
 }
 
-static void a_volume_group_is_read_from_vgs(void **unused)
+static void a_volume_groups_size_and_disks_are_parsed_from_vgs_output(void **unused)
 {
     struct err e = ERR_INIT;
     struct lvm_group g;
@@ -132,7 +133,7 @@ static void a_volume_group_is_read_from_vgs(void **unused)
 }
 
 /* D1: the LVM UUID alone is not enough, because hosts installed from the same image share it. */
-static void a_logical_volume_id_includes_its_disks(void **unused)
+static void the_id_of_a_logical_volume_includes_the_ids_of_its_physical_volumes(void **unused)
 {
     char text[256], command[512];
     struct err e = ERR_INIT;
@@ -188,7 +189,7 @@ static const char drbd9[] =
     "        }\n    }\n}\n";
 
 /* Both hosts compute the same ID, even if the device's minor number differs. */
-static void a_drbd_disk_is_identified_by_its_endpoints(void **unused)
+static void a_drbd_disk_is_identified_by_its_resource_and_peer_addresses(void **unused)
 {
     bool fenced = false;
 
@@ -251,7 +252,7 @@ static void the_drbd_role_is_set_with_drbdadm_8_and_9(void **unused)
 }
 
 /* libvirt's hook activates them on the VM's host, and only in the cluster's volume groups. */
-static void the_hook_activates_logical_volumes(void **unused)
+static void the_libvirt_hook_activates_a_vms_logical_volumes(void **unused)
 {
     static const char hook[] =
         "cd $D && mkdir -p run/groups && touch run/groups/vg_san && printf '#!/bin/sh\\necho $* "
@@ -276,7 +277,7 @@ static void the_hook_activates_logical_volumes(void **unused)
 }
 
 /* With lvmlockd "y" takes an exclusive lock, and the target of a live migration could not get one. */
-static void a_shared_group_is_activated_in_shared_mode(void **unused)
+static void volumes_in_an_lvmlockd_volume_group_are_activated_in_shared_mode(void **unused)
 {
     (void)unused;
     stand_in("vgs", "vg_san", "  sanlock ");
@@ -288,7 +289,7 @@ static void a_shared_group_is_activated_in_shared_mode(void **unused)
 }
 
 /* C7: a missing, unexecutable or failing agent must not prevent any VM from starting. */
-static void the_hook_refuses_a_start_only_for_a_disk_in_use(void **unused)
+static void the_libvirt_hook_refuses_a_vm_start_only_if_a_disk_is_in_use(void **unused)
 {
     (void)unused;
     make("cd $D && mkdir -p run/stamps ocf/resource.d/clusterd && rm -rf run/groups && export "
@@ -301,7 +302,7 @@ static void the_hook_refuses_a_start_only_for_a_disk_in_use(void **unused)
 }
 
 /* C7: the agent below refuses every VM that is not an incoming migration. */
-static void an_incoming_migration_skips_the_lock_once_and_briefly(void **unused)
+static void the_disk_lock_exemption_of_an_incoming_migration_works_once_and_expires(void **unused)
 {
     (void)unused;
     write_file("ocf/resource.d/clusterd/VirtualMachine",
@@ -312,7 +313,7 @@ static void an_incoming_migration_skips_the_lock_once_and_briefly(void **unused)
          "[ ! -e run/arriving.web1 ]");
 }
 
-static void only_a_directory_in_dev_names_a_volume_group(void **unused)
+static void a_volume_group_name_is_taken_only_from_a_path_directly_under_dev(void **unused)
 {
     (void)unused;
     assert_string_equal(lvm_group_name("/dev/vg_san"), "vg_san");
@@ -325,16 +326,16 @@ int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_block_device_is_identified_by_its_wwid),
-        cmocka_unit_test(a_volume_group_is_read_from_vgs),
-        cmocka_unit_test(a_logical_volume_id_includes_its_disks),
-        cmocka_unit_test(a_drbd_disk_is_identified_by_its_endpoints),
+        cmocka_unit_test(a_volume_groups_size_and_disks_are_parsed_from_vgs_output),
+        cmocka_unit_test(the_id_of_a_logical_volume_includes_the_ids_of_its_physical_volumes),
+        cmocka_unit_test(a_drbd_disk_is_identified_by_its_resource_and_peer_addresses),
         cmocka_unit_test(an_outdated_drbd_disk_is_refused),
         cmocka_unit_test(the_drbd_role_is_set_with_drbdadm_8_and_9),
-        cmocka_unit_test(the_hook_activates_logical_volumes),
-        cmocka_unit_test(a_shared_group_is_activated_in_shared_mode),
-        cmocka_unit_test(the_hook_refuses_a_start_only_for_a_disk_in_use),
-        cmocka_unit_test(an_incoming_migration_skips_the_lock_once_and_briefly),
-        cmocka_unit_test(only_a_directory_in_dev_names_a_volume_group),
+        cmocka_unit_test(the_libvirt_hook_activates_a_vms_logical_volumes),
+        cmocka_unit_test(volumes_in_an_lvmlockd_volume_group_are_activated_in_shared_mode),
+        cmocka_unit_test(the_libvirt_hook_refuses_a_vm_start_only_if_a_disk_is_in_use),
+        cmocka_unit_test(the_disk_lock_exemption_of_an_incoming_migration_works_once_and_expires),
+        cmocka_unit_test(a_volume_group_name_is_taken_only_from_a_path_directly_under_dev),
     };
 
     return cmocka_run_group_tests(tests, set_up, clean);

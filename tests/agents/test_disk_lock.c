@@ -1,5 +1,5 @@
-/* Only one host at a time can lock a block device (C7). Each node keeps its locks in its own file on a
- * volume. */
+/* Disk locks prevent two VMs from using the same shared block device (C7). Two hosts may hold the same lock
+ * only during a live migration. Each node holds its locks in its own lock file on shared storage. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -50,7 +50,7 @@ static void refused(int rc, const char *why)
     assert_non_null(strstr(e.msg, why));
 }
 
-static void only_one_vm_locks_a_disk(void **unused)
+static void only_one_vm_at_a_time_can_lock_a_disk(void **unused)
 {
     int has = lock_disk_on_node("node1", "naa.600a", ""), other;
 
@@ -69,7 +69,7 @@ static void only_one_vm_locks_a_disk(void **unused)
 }
 
 /* A file server keeps a crashed host's locks for a while, although the cluster knows that it is off. */
-static void stale_locks_are_ignored(void **unused)
+static void disk_locks_of_a_node_that_is_known_to_be_off_are_ignored(void **unused)
 {
     int has = lock_disk_on_node("node1", "naa.600a", ""), next;
 
@@ -93,7 +93,7 @@ static void both_nodes_hold_the_lock_during_a_live_migration(void **unused)
     assert_int_equal(close(target), 0);
 }
 
-static void locking_fails_without_the_nodes_lock_file(void **unused)
+static void locking_a_disk_fails_if_the_nodes_lock_file_is_missing(void **unused)
 {
     (void)unused;
     assert_int_equal(lock_disk_on_node("node4", "naa.600a", ""), RC_IO);
@@ -102,10 +102,10 @@ static void locking_fails_without_the_nodes_lock_file(void **unused)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_one_vm_locks_a_disk),
-        cmocka_unit_test(stale_locks_are_ignored),
+        cmocka_unit_test(only_one_vm_at_a_time_can_lock_a_disk),
+        cmocka_unit_test(disk_locks_of_a_node_that_is_known_to_be_off_are_ignored),
         cmocka_unit_test(both_nodes_hold_the_lock_during_a_live_migration),
-        cmocka_unit_test(locking_fails_without_the_nodes_lock_file),
+        cmocka_unit_test(locking_a_disk_fails_if_the_nodes_lock_file_is_missing),
     };
 
     return cmocka_run_group_tests(tests, set_up, clean);

@@ -1,12 +1,13 @@
-/* A host believes that it was declared down only if a trusted node's heartbeat file has a current notice
- * (K4). */
+/* When the cluster declares an isolated host down, nodes with quorum write a notice into their heartbeat
+ * files on shared storage (K4). The isolated host reads all these files. It ignores notices that are
+ * outdated, incomplete or written by an evicted node. */
 #include "tests/agents/folder.h"
 
 #include "volume/down_notice.h"
 
 #define STAMP "node2 1700000000.000000000\n"
 
-static void only_a_current_notice_of_a_trusted_node_matches(void **state)
+static void a_declared_down_notice_is_accepted_only_if_current_and_from_a_trusted_node(void **state)
 {
     (void)state;
     assert_true(down_notice_matches(STAMP "down 2 101 other mine\n", "3 100 mine"));
@@ -20,7 +21,7 @@ static void only_a_current_notice_of_a_trusted_node_matches(void **state)
     assert_false(down_notice_matches(STAMP, "3 100 mine"));
 }
 
-static void all_heartbeat_files_are_read(void **state)
+static void every_nodes_heartbeat_file_is_searched_for_a_declared_down_notice(void **state)
 {
     (void)state;
     assert_false(down_notice_is_on_volume(dir, "3 100 mine"));
@@ -35,8 +36,8 @@ static void all_heartbeat_files_are_read(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_a_current_notice_of_a_trusted_node_matches),
-        cmocka_unit_test(all_heartbeat_files_are_read),
+        cmocka_unit_test(a_declared_down_notice_is_accepted_only_if_current_and_from_a_trusted_node),
+        cmocka_unit_test(every_nodes_heartbeat_file_is_searched_for_a_declared_down_notice),
     };
 
     return cmocka_run_group_tests_name("down notice", tests, folder_make, folder_remove);

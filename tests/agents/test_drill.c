@@ -1,5 +1,7 @@
-/* A drill crashes a host only if that is safe, and detects lost writes (N9). A directory replaces /, so
- * nothing here can reach the kernel. */
+/* A failover drill crashes a host on purpose to test recovery (N9). The drill refuses a container, and a host
+ * that runs unmanaged VMs or services that other hosts need. It also detects whether its test VM lost a disk
+ * write. The tests use a temporary directory as the root file system, so they cannot crash the real
+ * kernel. */
 #include "folder.h"
 
 #include <fcntl.h>
@@ -39,7 +41,7 @@ static void assert_refused(int rc, const char *words)
     assert_non_null(strstr(err.msg, words));
 }
 
-static void only_a_host_with_its_own_kernel_is_crashed(void **unused)
+static void a_failover_drill_crashes_the_kernel_of_a_host_but_never_of_a_container(void **unused)
 {
     (void)unused;
     put("proc/sysrq-trigger", "");
@@ -62,7 +64,7 @@ static void only_a_host_with_its_own_kernel_is_crashed(void **unused)
     (put("proc/7/comm", name "\n"), put("proc/7/cmdline", ""),                                               \
      write_at("proc/7/cmdline", 0, arguments, sizeof(arguments)))
 
-static void a_host_that_others_depend_on_is_refused(void **unused)
+static void a_failover_drill_refuses_a_host_with_unmanaged_vms_or_shared_services(void **unused)
 {
     (void)unused;
     RUN("qemu-system-x86", "/usr/bin/qemu-system-x86_64\0-name\0guest=web1\0-uuid\0" UUID);
@@ -104,7 +106,7 @@ static int check_canary(uint32_t boots, uint32_t counter_at_boot)
     return rc;
 }
 
-static void a_lost_write_is_found(void **unused)
+static void a_failover_drill_detects_a_lost_write_on_its_test_vms_disk(void **unused)
 {
     size_t size;
 
@@ -130,7 +132,7 @@ static void a_lost_write_is_found(void **unused)
     assert_int_equal(size_of("canary.raw.acknowledged"), -1);
 }
 
-static void another_file_is_neither_replaced_nor_deleted(void **unused)
+static void a_failover_drill_never_replaces_or_deletes_a_file_that_is_not_its_test_disk(void **unused)
 {
     (void)unused;
     put("other.raw", "data");
@@ -141,10 +143,11 @@ static void another_file_is_neither_replaced_nor_deleted(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(only_a_host_with_its_own_kernel_is_crashed),
-                                       cmocka_unit_test(a_host_that_others_depend_on_is_refused),
-                                       cmocka_unit_test(a_lost_write_is_found),
-                                       cmocka_unit_test(another_file_is_neither_replaced_nor_deleted)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_failover_drill_crashes_the_kernel_of_a_host_but_never_of_a_container),
+        cmocka_unit_test(a_failover_drill_refuses_a_host_with_unmanaged_vms_or_shared_services),
+        cmocka_unit_test(a_failover_drill_detects_a_lost_write_on_its_test_vms_disk),
+        cmocka_unit_test(a_failover_drill_never_replaces_or_deletes_a_file_that_is_not_its_test_disk)};
 
     return cmocka_run_group_tests(tests, folder_make, folder_remove);
 }

@@ -1,5 +1,6 @@
-/* The agents' file helpers: saved states and snapshot lists detect corruption, locks exclude each other, and
- * mount points and their disks are identified. */
+/* Tests the file helpers of the resource agents. Corruption is detected in the metadata of saved VMs and in
+ * lists of VM snapshots. A file lock has only one holder at a time. Mount points and the LUNs under them are
+ * identified correctly. */
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
@@ -38,7 +39,7 @@ static void fill(struct state *s, struct state_disk *disk)
     *disk = (struct state_disk){"/v/a disk.img", 1, UINT64_MAX, -5};
 }
 
-static void saved_state_metadata_round_trips_and_detects_damage(void **unused)
+static void saved_state_metadata_round_trips_and_is_refused_if_corrupt(void **unused)
 {
     struct state_disk disk;
     struct buf b = BUF_INIT;
@@ -66,7 +67,7 @@ static void saved_state_metadata_round_trips_and_detects_damage(void **unused)
     buf_fini(&b);
 }
 
-static void a_saved_state_tag_must_be_one_word(void **unused)
+static void the_id_tag_of_a_saved_vm_state_must_be_nonempty_without_whitespace(void **unused)
 {
     (void)unused;
     assert_true(state_tag_ok("a-B:17"));
@@ -83,7 +84,7 @@ static void set_time(const char *path, time_t t)
 }
 
 /* S7: a write, a resize and a replaced file are each detected. */
-static void a_disk_that_changed_after_the_save_is_detected(void **unused)
+static void a_disk_that_changed_after_its_vm_was_saved_is_detected(void **unused)
 {
     const char *path = in_dir("disk.img"), *other = in_dir("other.img");
     struct domain_disk k = {
@@ -117,7 +118,7 @@ static void a_disk_that_changed_after_the_save_is_detected(void **unused)
     state_fini(&s);
 }
 
-static void a_checksum_covers_each_byte(void **unused)
+static void changing_one_byte_of_a_saved_state_file_changes_its_checksum(void **unused)
 {
     const char *path = in_dir("state");
     struct err e = ERR_INIT;
@@ -143,7 +144,7 @@ static void a_checksum_covers_each_byte(void **unused)
 
 /* ---- what is kept of snapshots ---- */
 
-static void a_snapshot_list_round_trips_and_detects_damage(void **unused)
+static void a_vm_snapshot_list_round_trips_and_is_refused_if_corrupt(void **unused)
 {
     struct err e = ERR_INIT;
     struct buf b = BUF_INIT;
@@ -197,7 +198,7 @@ static void a_lock_can_be_tested_without_taking_it(void **unused)
     assert_int_equal(lock_held(locks, "x"), 0);
 }
 
-static void children_inherit_a_lock(void **unused)
+static void a_file_lock_stays_held_until_the_child_that_inherited_it_exits(void **unused)
 {
     const char *locks = in_dir("locks");
     struct err e = ERR_INIT;
@@ -221,7 +222,7 @@ static void children_inherit_a_lock(void **unused)
     assert_int_equal(lock_held(locks, "y"), 0);
 }
 
-static void writers_exclude_each_other(void **unused)
+static void only_one_writer_at_a_time_can_lock_a_disk_image(void **unused)
 {
     int a = open(in_dir("image"), O_RDWR | O_CREAT, 0600), b = open(in_dir("image"), O_RDWR);
 
@@ -236,7 +237,7 @@ static void writers_exclude_each_other(void **unused)
 }
 
 /* A running QEMU locks both bytes. A restored QEMU whose image another one uses locks only one. */
-static void a_lost_image_lock_is_not_a_conflict(void **unused)
+static void an_image_lock_that_the_file_server_lost_is_not_reported_as_a_conflict(void **unused)
 {
     const char *path = in_dir("image");
     int fd = open(path, O_RDWR | O_CREAT, 0600);
@@ -271,7 +272,7 @@ static void a_file_is_replaced_atomically(void **unused)
     buf_fini(&b);
 }
 
-static void files_are_read_whole_or_not_at_all(void **unused)
+static void reading_an_oversized_missing_or_non_regular_file_fails(void **unused)
 {
     const char *path = in_dir("huge.xml");
     int fd = open(path, O_WRONLY | O_CREAT, 0600);
@@ -288,7 +289,7 @@ static void files_are_read_whole_or_not_at_all(void **unused)
     buf_fini(&b);
 }
 
-static void mount_points_are_found(void **unused)
+static void mount_points_and_the_processes_that_use_them_are_found(void **unused)
 {
     static const char info[] = "22 1 254:0 / / rw - ext4 /dev/vda rw\n"
                                "30 22 7:0 / /srv/a\\040b rw - ext4 /dev/loop0 rw\n"
@@ -311,7 +312,7 @@ static void mount_points_are_found(void **unused)
 }
 
 /* These mounts failed at boot, or were never tried. */
-static void only_network_mounts_in_fstab_are_retried(void **unused)
+static void the_agent_retries_a_mount_only_if_fstab_lists_it_as_a_network_mount(void **unused)
 {
     static const char text[] = "nas:/a /mnt nfs defaults 0 0\n"
                                "nas:/b /mnt/vol1 nfs4 rw,bg 0 0\n"
@@ -343,7 +344,7 @@ static void only_network_mounts_in_fstab_are_retried(void **unused)
 }
 
 /* /var/lib/clusterd may be a link to a faster disk; mountinfo knows no links. */
-static void links_above_a_mount_point_are_resolved(void **unused)
+static void symlinks_in_the_parent_directories_of_a_mount_point_are_resolved(void **unused)
 {
     char out[PATH_MAX], real[PATH_MAX];
 
@@ -393,21 +394,21 @@ static void the_luns_under_a_file_system_are_listed(void **unused)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(files_are_read_whole_or_not_at_all),
-        cmocka_unit_test(saved_state_metadata_round_trips_and_detects_damage),
-        cmocka_unit_test(a_saved_state_tag_must_be_one_word),
-        cmocka_unit_test(a_disk_that_changed_after_the_save_is_detected),
-        cmocka_unit_test(a_checksum_covers_each_byte),
-        cmocka_unit_test(a_snapshot_list_round_trips_and_detects_damage),
+        cmocka_unit_test(reading_an_oversized_missing_or_non_regular_file_fails),
+        cmocka_unit_test(saved_state_metadata_round_trips_and_is_refused_if_corrupt),
+        cmocka_unit_test(the_id_tag_of_a_saved_vm_state_must_be_nonempty_without_whitespace),
+        cmocka_unit_test(a_disk_that_changed_after_its_vm_was_saved_is_detected),
+        cmocka_unit_test(changing_one_byte_of_a_saved_state_file_changes_its_checksum),
+        cmocka_unit_test(a_vm_snapshot_list_round_trips_and_is_refused_if_corrupt),
         cmocka_unit_test(a_lock_can_be_tested_without_taking_it),
-        cmocka_unit_test(children_inherit_a_lock),
-        cmocka_unit_test(writers_exclude_each_other),
-        cmocka_unit_test(a_lost_image_lock_is_not_a_conflict),
+        cmocka_unit_test(a_file_lock_stays_held_until_the_child_that_inherited_it_exits),
+        cmocka_unit_test(only_one_writer_at_a_time_can_lock_a_disk_image),
+        cmocka_unit_test(an_image_lock_that_the_file_server_lost_is_not_reported_as_a_conflict),
         cmocka_unit_test(a_file_is_replaced_atomically),
-        cmocka_unit_test(mount_points_are_found),
+        cmocka_unit_test(mount_points_and_the_processes_that_use_them_are_found),
         cmocka_unit_test(the_luns_under_a_file_system_are_listed),
-        cmocka_unit_test(only_network_mounts_in_fstab_are_retried),
-        cmocka_unit_test(links_above_a_mount_point_are_resolved),
+        cmocka_unit_test(the_agent_retries_a_mount_only_if_fstab_lists_it_as_a_network_mount),
+        cmocka_unit_test(symlinks_in_the_parent_directories_of_a_mount_point_are_resolved),
     };
 
     return cmocka_run_group_tests(tests, folder_make, folder_remove);

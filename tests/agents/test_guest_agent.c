@@ -1,4 +1,5 @@
-/* The guest agent errors of libvirt 9.0 and 11.2 are classified correctly. */
+/* When a call to the QEMU guest agent fails, libvirt's error is classified as "no reply", "refused" or
+ * "unknown". The test covers the different error codes of libvirt 9.0 and 11.2. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -11,7 +12,7 @@ static enum guest_agent_failure failure(int code, int domain, char *message)
     return guest_agent_failure(&(virError){.code = code, .domain = domain, .message = message});
 }
 
-static void guest_agent_errors_of_libvirt_9_and_11_are_classified(void **unused)
+static void libvirt_errors_distinguish_a_silent_guest_agent_from_one_that_refuses(void **unused)
 {
     char agent[] = "cannot acquire state change lock (held by agent=remoteDispatchDomainFSFreeze)";
     char monitor[] = "cannot acquire state change lock (held by monitor=remoteDispatchDomainSave)";
@@ -30,7 +31,7 @@ static void guest_agent_errors_of_libvirt_9_and_11_are_classified(void **unused)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(guest_agent_errors_of_libvirt_9_and_11_are_classified)};
+        cmocka_unit_test(libvirt_errors_distinguish_a_silent_guest_agent_from_one_that_refuses)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

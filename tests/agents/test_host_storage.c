@@ -1,5 +1,6 @@
-/* Whether the storage can spare a host (N10). The recordings are of Ceph 16 on three hosts, as node2 sees it,
- * and of DRBD 8.4. */
+/* A host that also serves Ceph or DRBD storage may be stopped only if the storage stays available without it
+ * (N10). The tests check this decision against recorded command output. The output comes from DRBD 8.4, and
+ * from node2 of a three-host Ceph 16 cluster. */
 #include "folder.h"
 
 #include <stdio.h>
@@ -72,7 +73,7 @@ static struct json_object *reply_to(struct json_object *recording, const char *c
     return get_json(get_json(get_json(recording, command), "reply"), key);
 }
 
-static void healthy_ceph_spares_one_host(void **unused)
+static void a_healthy_ceph_cluster_allows_one_host_to_be_stopped(void **unused)
 {
     AUTO_JSON struct json_object *recording = load("standby");
 
@@ -84,7 +85,7 @@ static void healthy_ceph_spares_one_host(void **unused)
     assert_string_equal(sent(recording, "mds ok-to-stop", "ids"), "[\"node2\"]");
 }
 
-static void ceph_needs_the_host_and_names_the_cause(void **unused)
+static void a_host_that_ceph_still_needs_is_reported_with_the_reason(void **unused)
 {
     (void)unused;
     ask("degraded");
@@ -98,7 +99,7 @@ static void ceph_needs_the_host_and_names_the_cause(void **unused)
     assert_says(STORAGE_NEEDS_HOST, "no standby MDS");
 }
 
-static void a_host_waits_for_its_own_osd_and_for_clean_groups(void **unused)
+static void a_ceph_host_is_not_ready_until_its_osd_is_up_and_all_pgs_are_clean(void **unused)
 {
     AUTO_JSON struct json_object *degraded = load("degraded"), *moving = load("healthy");
     struct json_object *states = get_json(reply_to(moving, "status", "pgmap"), "pgs_by_state");
@@ -114,7 +115,7 @@ static void a_host_waits_for_its_own_osd_and_for_clean_groups(void **unused)
     assert_report(0, 1);
 }
 
-static void a_missing_answer_means_no(void **unused)
+static void a_host_may_not_be_stopped_if_a_ceph_query_gets_no_answer(void **unused)
 {
     static const char *const commands[] = {"status",         "osd dump",       "node ls", "osd ok-to-stop",
                                            "mon ok-to-stop", "mds ok-to-stop", "osd find"};
@@ -136,7 +137,7 @@ static void a_missing_answer_means_no(void **unused)
     assert_says(STORAGE_NEEDS_HOST, "no active manager");
 }
 
-static void a_client_reports_only_the_health(void **unused)
+static void a_host_that_is_only_a_ceph_client_reports_health_without_ok_to_stop_checks(void **unused)
 {
     AUTO_JSON struct json_object *recording = load("degraded");
 
@@ -146,7 +147,7 @@ static void a_client_reports_only_the_health(void **unused)
     assert_string_equal(sent(recording, "osd ok-to-stop", "ids"), "");
 }
 
-static void noout_changes_only_by_order(void **unused)
+static void the_ceph_noout_flag_is_set_or_cleared_only_on_request(void **unused)
 {
     AUTO_JSON struct json_object *unset = load("healthy"), *set = load("noout");
 
@@ -179,7 +180,7 @@ static void ask_drbd(const char *name, size_t at_most)
     storage_check_drbd(events, &report);
 }
 
-static void drbd_needs_connected_and_current_peers(void **unused)
+static void a_drbd_host_may_stop_only_if_its_peers_are_connected_and_up_to_date(void **unused)
 {
     (void)unused;
     ask_drbd("up-to-date", 0);
@@ -203,7 +204,7 @@ static uint32_t serves(uint32_t expected)
     return report.serves;
 }
 
-static void servers_are_found_even_if_they_are_down(void **unused)
+static void storage_servers_on_this_host_are_detected_even_if_they_are_stopped(void **unused)
 {
     (void)unused;
     put("proc/7/comm", "ceph-fuse\n");
@@ -232,14 +233,15 @@ static void servers_are_found_even_if_they_are_down(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(healthy_ceph_spares_one_host),
-                                       cmocka_unit_test(ceph_needs_the_host_and_names_the_cause),
-                                       cmocka_unit_test(a_host_waits_for_its_own_osd_and_for_clean_groups),
-                                       cmocka_unit_test(a_missing_answer_means_no),
-                                       cmocka_unit_test(a_client_reports_only_the_health),
-                                       cmocka_unit_test(noout_changes_only_by_order),
-                                       cmocka_unit_test(drbd_needs_connected_and_current_peers),
-                                       cmocka_unit_test(servers_are_found_even_if_they_are_down)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_healthy_ceph_cluster_allows_one_host_to_be_stopped),
+        cmocka_unit_test(a_host_that_ceph_still_needs_is_reported_with_the_reason),
+        cmocka_unit_test(a_ceph_host_is_not_ready_until_its_osd_is_up_and_all_pgs_are_clean),
+        cmocka_unit_test(a_host_may_not_be_stopped_if_a_ceph_query_gets_no_answer),
+        cmocka_unit_test(a_host_that_is_only_a_ceph_client_reports_health_without_ok_to_stop_checks),
+        cmocka_unit_test(the_ceph_noout_flag_is_set_or_cleared_only_on_request),
+        cmocka_unit_test(a_drbd_host_may_stop_only_if_its_peers_are_connected_and_up_to_date),
+        cmocka_unit_test(storage_servers_on_this_host_are_detected_even_if_they_are_stopped)};
 
     return cmocka_run_group_tests(tests, folder_make, folder_remove);
 }

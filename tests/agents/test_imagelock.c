@@ -1,5 +1,6 @@
-/* A file that another NFS 4 client is reading counts as in use (D3). A mock of fcntl() behaves as Linux's
- * do_getlk() does with a read delegation. */
+/* A disk image is reported as in use while another NFS 4 client holds a read lock on it (D3). The test
+ * replaces fcntl() with a mock. The mock imitates the lock query of Linux's NFS client, do_getlk(), on a file
+ * with a read delegation. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -32,7 +33,7 @@ int __wrap_fcntl(int fd, int cmd, struct flock *l)
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
-static void a_reader_on_another_host_is_detected(void **unused)
+static void an_image_that_another_nfs_client_is_reading_is_reported_as_in_use(void **unused)
 {
     char path[] = "/tmp/imagelock.XXXXXX";
     int reader = mkstemp(path);
@@ -53,7 +54,8 @@ static void a_reader_on_another_host_is_detected(void **unused)
 
 int main(void)
 {
-    static const struct CMUnitTest tests[] = {cmocka_unit_test(a_reader_on_another_host_is_detected)};
+    static const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_image_that_another_nfs_client_is_reading_is_reported_as_in_use)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -54,7 +54,7 @@ struct refusal {
 
 /* ---- VMX ---- */
 
-static void a_vmx_is_read_however_it_is_saved(void **state)
+static void a_vmx_is_parsed_regardless_of_encoding_line_endings_and_case(void **state)
 {
     static const char *const filters[] = {
         "cat",
@@ -92,7 +92,7 @@ static void a_vmx_is_read_however_it_is_saved(void **state)
     }
 }
 
-static void the_declared_encoding_applies_unless_it_is_outdated(void **state)
+static void a_vmx_is_decoded_in_its_declared_encoding_unless_it_is_already_utf8(void **state)
 {
     static const char *const filters[] = {"cat", "iconv -f GBK -t UTF-8",
                                           "iconv -f GBK -t SJIS | sed s/GBK/Shift_JIS/"};
@@ -104,7 +104,7 @@ static void the_declared_encoding_applies_unless_it_is_outdated(void **state)
     }
 }
 
-static void the_uuid_has_the_byte_order_that_the_guest_saw(void **state)
+static void an_imported_uuid_has_the_byte_order_that_the_guest_saw_on_vmware(void **state)
 {
     static const char stated[] = "564d0203-0405-0607-0809-0a0b0c0d0e0f",
                       swapped[] = "03024d56-0504-0706-0809-0a0b0c0d0e0f";
@@ -156,7 +156,7 @@ static int parse_ovf(const char *text, size_t len, struct foreign_vm *out, struc
     return ovf_parse(text, len, &(struct ovf_choices){0}, out, &environment, e);
 }
 
-static void an_ovf_is_read_however_it_is_saved(void **state)
+static void an_ovf_is_parsed_regardless_of_encoding_line_endings_and_case(void **state)
 {
     static const char *const filters[] = {
         "cat",
@@ -189,14 +189,14 @@ static void an_ovf_is_read_however_it_is_saved(void **state)
     }
 }
 
-static void the_first_pcie_slot_is_free_without_pvscsi(void **state)
+static void an_imported_nic_gets_the_first_pcie_slot_if_the_vm_has_no_pvscsi(void **state)
 {
     (void)state;
     assert_int_equal(parse_sample(parse_ovf, "ovf/vsphere", "sed s/VirtualSCSI/lsilogic/"), RC_OK);
     assert_int_equal(vm.nic[0].slot, 160);
 }
 
-static void a_disk_that_no_device_uses_is_reported(void **state)
+static void an_ovf_disk_that_is_attached_to_no_device_is_reported(void **state)
 {
     unsigned notes;
 
@@ -210,7 +210,7 @@ static void a_disk_that_no_device_uses_is_reported(void **state)
     assert_non_null(memmem(vm.note, sizeof vm.note, "2 disk images", strlen("2 disk images")));
 }
 
-static void an_old_ovf_of_virtualbox_is_read(void **state)
+static void a_virtualbox_ovf_of_version_0_9_is_parsed(void **state)
 {
     (void)state;
     assert_int_equal(parse_sample(parse_ovf, "ovf/virtualbox-0.9", "cat"), RC_OK);
@@ -267,7 +267,7 @@ static int open_package(const char *command, const char *file)
 #define SNAPSHOT    "qemu-img create -q -f vmdk -F vmdk -b disk.vmdk newer.vmdk"
 #define RENAME(new) "sed -i 's|disk.vmdk|" new "|' vm.ovf vm.vmx"
 
-static void each_form_of_vmx_and_ovf_package_yields_its_disk(void **state)
+static void the_disk_is_read_correctly_from_every_supported_vmx_and_ovf_layout(void **state)
 {
     static const struct {
         const char *file, *command;
@@ -316,7 +316,7 @@ static void each_form_of_vmx_and_ovf_package_yields_its_disk(void **state)
     }
 }
 
-static void faulty_packages_are_refused(void **state)
+static void unsafe_or_incomplete_vmx_ovf_and_ova_packages_are_refused(void **state)
 {
     static const struct {
         const char *file, *command, *message;
@@ -367,7 +367,7 @@ static void faulty_packages_are_refused(void **state)
     }
 }
 
-static void ignoring_snapshots_accepts_no_truncation(void **state)
+static void a_truncated_vmdk_is_refused_even_when_snapshots_are_ignored(void **state)
 {
     (void)state;
     ignores_snapshots = true;
@@ -377,7 +377,7 @@ static void ignoring_snapshots_accepts_no_truncation(void **state)
     ignores_snapshots = false;
 }
 
-static void a_damaged_disk_fails_its_checksum(void **state)
+static void a_damaged_disk_in_an_ova_fails_the_manifest_checksum(void **state)
 {
     (void)state;
     assert_int_equal(open_package("cp ../data disk.vmdk; " MANIFEST
@@ -387,7 +387,7 @@ static void a_damaged_disk_fails_its_checksum(void **state)
     assert_fails(package_verify(&package, &error), "damage", "'disk.vmdk' does not match");
 }
 
-static void firmware_and_windows_are_detected_from_the_partition_table(void **state)
+static void the_partition_table_reveals_the_firmware_type_and_a_windows_guest(void **state)
 {
     static const struct {
         const char *table;
@@ -433,20 +433,20 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_vmx_is_read_however_it_is_saved),
-        cmocka_unit_test(the_declared_encoding_applies_unless_it_is_outdated),
-        cmocka_unit_test(the_uuid_has_the_byte_order_that_the_guest_saw),
+        cmocka_unit_test(a_vmx_is_parsed_regardless_of_encoding_line_endings_and_case),
+        cmocka_unit_test(a_vmx_is_decoded_in_its_declared_encoding_unless_it_is_already_utf8),
+        cmocka_unit_test(an_imported_uuid_has_the_byte_order_that_the_guest_saw_on_vmware),
         cmocka_unit_test(a_faulty_vmx_is_refused),
-        cmocka_unit_test(an_ovf_is_read_however_it_is_saved),
-        cmocka_unit_test(the_first_pcie_slot_is_free_without_pvscsi),
-        cmocka_unit_test(a_disk_that_no_device_uses_is_reported),
-        cmocka_unit_test(an_old_ovf_of_virtualbox_is_read),
+        cmocka_unit_test(an_ovf_is_parsed_regardless_of_encoding_line_endings_and_case),
+        cmocka_unit_test(an_imported_nic_gets_the_first_pcie_slot_if_the_vm_has_no_pvscsi),
+        cmocka_unit_test(an_ovf_disk_that_is_attached_to_no_device_is_reported),
+        cmocka_unit_test(a_virtualbox_ovf_of_version_0_9_is_parsed),
         cmocka_unit_test(a_faulty_ovf_is_refused),
-        cmocka_unit_test(each_form_of_vmx_and_ovf_package_yields_its_disk),
-        cmocka_unit_test(faulty_packages_are_refused),
-        cmocka_unit_test(ignoring_snapshots_accepts_no_truncation),
-        cmocka_unit_test(a_damaged_disk_fails_its_checksum),
-        cmocka_unit_test(firmware_and_windows_are_detected_from_the_partition_table),
+        cmocka_unit_test(the_disk_is_read_correctly_from_every_supported_vmx_and_ovf_layout),
+        cmocka_unit_test(unsafe_or_incomplete_vmx_ovf_and_ova_packages_are_refused),
+        cmocka_unit_test(a_truncated_vmdk_is_refused_even_when_snapshots_are_ignored),
+        cmocka_unit_test(a_damaged_disk_in_an_ova_fails_the_manifest_checksum),
+        cmocka_unit_test(the_partition_table_reveals_the_firmware_type_and_a_windows_guest),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);

@@ -1,5 +1,6 @@
-/* The cluster creates, grows and removes only its own logical volumes (D3, D6). Scripts imitate LVM 2.03.16
- * and record their arguments. */
+/* The agent creates, extends and removes LVM logical volumes for VM disks. It tags each new volume with the
+ * VM's UUID, and removes only volumes with that tag (D3, D6). Scripts replace the commands of LVM 2.03.16 and
+ * record their arguments. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -53,7 +54,7 @@ static void assert_said(const char *wants)
     make("[ \"$(cat $D/said)\" = \"$WANTS\" ] || { cat $D/said; false; }");
 }
 
-static void only_dev_group_name_paths_are_logical_volumes(void **unused)
+static void only_paths_of_the_form_dev_vg_lv_are_taken_for_logical_volumes(void **unused)
 {
     (void)unused;
     assert_true(lvm_is_volume_path(PATH));
@@ -66,7 +67,7 @@ static void only_dev_group_name_paths_are_logical_volumes(void **unused)
     assert_false(lvm_is_volume_path("web1"));
 }
 
-static void a_new_logical_volume_is_tagged_with_its_vm(void **unused)
+static void a_new_logical_volume_is_tagged_with_the_uuid_of_its_vm(void **unused)
 {
     struct err e = ERR_INIT;
 
@@ -77,7 +78,7 @@ static void a_new_logical_volume_is_tagged_with_its_vm(void **unused)
                 "--activate n --setautoactivation n --addtag clusterd-" UUID " -- vg_san");
 }
 
-static void a_full_group_is_refused_with_free_and_needed_size(void **unused)
+static void creating_a_volume_in_a_full_vg_fails_and_states_the_free_and_needed_space(void **unused)
 {
     struct err e = ERR_INIT;
 
@@ -88,7 +89,7 @@ static void a_full_group_is_refused_with_free_and_needed_size(void **unused)
     assert_said("");
 }
 
-static void only_tagged_volumes_are_removed(void **unused)
+static void a_logical_volume_is_removed_only_if_unused_and_tagged_with_the_vms_uuid(void **unused)
 {
     struct err e = ERR_INIT;
 
@@ -110,7 +111,7 @@ static void only_tagged_volumes_are_removed(void **unused)
     assert_said("");
 }
 
-static void a_volume_with_a_shared_lock_can_grow(void **unused)
+static void a_logical_volume_can_be_extended_under_a_shared_lvmlockd_lock(void **unused)
 {
     struct err e = ERR_INIT;
 
@@ -127,11 +128,11 @@ static void a_volume_with_a_shared_lock_can_grow(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_dev_group_name_paths_are_logical_volumes),
-        cmocka_unit_test(a_volume_with_a_shared_lock_can_grow),
-        cmocka_unit_test(a_new_logical_volume_is_tagged_with_its_vm),
-        cmocka_unit_test(a_full_group_is_refused_with_free_and_needed_size),
-        cmocka_unit_test(only_tagged_volumes_are_removed),
+        cmocka_unit_test(only_paths_of_the_form_dev_vg_lv_are_taken_for_logical_volumes),
+        cmocka_unit_test(a_logical_volume_can_be_extended_under_a_shared_lvmlockd_lock),
+        cmocka_unit_test(a_new_logical_volume_is_tagged_with_the_uuid_of_its_vm),
+        cmocka_unit_test(creating_a_volume_in_a_full_vg_fails_and_states_the_free_and_needed_space),
+        cmocka_unit_test(a_logical_volume_is_removed_only_if_unused_and_tagged_with_the_vms_uuid),
     };
 
     return cmocka_run_group_tests(tests, set_up, clean);

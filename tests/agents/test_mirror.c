@@ -1,5 +1,5 @@
-/* Storage migration preserves a qcow2 image's options and snapshots, and reports failures of the programs
- * that it runs. */
+/* A storage migration preserves the creation options and internal snapshots of a qcow2 image. If a helper
+ * program fails, times out or is not installed, the error message states the cause. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -84,7 +84,7 @@ static void a_failed_program_is_reported_with_its_last_error_line(void **unused)
     assert_string_equal(e.msg, "'sh' failed: two");
 }
 
-static void a_timeout_and_a_missing_program_are_reported(void **unused)
+static void a_helper_program_that_times_out_or_is_not_installed_is_reported(void **unused)
 {
     struct err e = ERR_INIT;
 
@@ -100,7 +100,7 @@ static void a_timeout_and_a_missing_program_are_reported(void **unused)
     assert_int_equal(program_run_with_timeout((const char *const[]){"true", NULL}, 60, NULL), RC_OK);
 }
 
-static void a_bounded_program_reports_its_output_and_status(void **unused)
+static void a_program_run_with_a_timeout_returns_its_output_and_exit_status(void **unused)
 {
     static const char *const prints[] = {"printf", "abc", NULL}, *const fails[] = {"sh", "-c", "exit 13",
                                                                                    NULL};
@@ -162,7 +162,7 @@ static void end_exact(void)
 }
 
 /* Only the overwrite in place is reported as written: the walk must find new mappings itself. */
-static void an_exact_copy_includes_writes_made_meanwhile(void **unused)
+static void an_exact_qcow2_copy_includes_writes_made_during_the_copy(void **unused)
 {
     static const char *const options[] = {"cluster_size=64k", "cluster_size=512,refcount_bits=64",
                                           "cluster_size=128k,extended_l2=on", "compat=0.10"};
@@ -186,7 +186,7 @@ static void an_exact_copy_includes_writes_made_meanwhile(void **unused)
     }
 }
 
-static void an_exact_copy_notices_a_replaced_snapshot(void **unused)
+static void an_exact_qcow2_copy_fails_if_an_internal_snapshot_is_replaced_meanwhile(void **unused)
 {
     (void)unused;
     begin_exact("cluster_size=64k");
@@ -196,7 +196,7 @@ static void an_exact_copy_notices_a_replaced_snapshot(void **unused)
 }
 
 /* Each L2 table of 64 KiB maps 512 MiB. Tables that the guest adds during the copy must not abort it. */
-static void the_l2_table_limit_applies_only_to_the_first_pass(void **unused)
+static void the_l2_table_size_limit_can_refuse_a_new_copy_but_not_abort_a_running_one(void **unused)
 {
     struct qcow2_walk limited = {.path = path, .most_l2_bytes = 64 << 10};
 
@@ -232,12 +232,12 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_copy_keeps_the_qcow2_options),
         cmocka_unit_test(an_invalid_qcow2_header_is_refused),
-        cmocka_unit_test(an_exact_copy_includes_writes_made_meanwhile),
-        cmocka_unit_test(an_exact_copy_notices_a_replaced_snapshot),
-        cmocka_unit_test(the_l2_table_limit_applies_only_to_the_first_pass),
+        cmocka_unit_test(an_exact_qcow2_copy_includes_writes_made_during_the_copy),
+        cmocka_unit_test(an_exact_qcow2_copy_fails_if_an_internal_snapshot_is_replaced_meanwhile),
+        cmocka_unit_test(the_l2_table_size_limit_can_refuse_a_new_copy_but_not_abort_a_running_one),
         cmocka_unit_test(a_failed_program_is_reported_with_its_last_error_line),
-        cmocka_unit_test(a_timeout_and_a_missing_program_are_reported),
-        cmocka_unit_test(a_bounded_program_reports_its_output_and_status),
+        cmocka_unit_test(a_helper_program_that_times_out_or_is_not_installed_is_reported),
+        cmocka_unit_test(a_program_run_with_a_timeout_returns_its_output_and_exit_status),
     };
 
     return cmocka_run_group_tests(tests, set_up, clean);

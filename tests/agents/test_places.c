@@ -1,5 +1,6 @@
-/* The agent finds the host files and devices that a VM depends on, following real links and backing chains.
- * /dev/shm serves as a volume named "shm", with /dev as the volumes' directory. */
+/* The VM agent finds the host-local files and devices that a VM needs, and reports any that are missing. The
+ * tests create real symbolic links and qcow2 backing chains for the agent to resolve. They use /dev as the
+ * directory that contains the cluster's volumes, so /dev/shm acts as a volume named "shm". */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -90,7 +91,7 @@ static void assert_mentions(const char *text, const char *words)
     "<disk type='file' device='disk'><driver type='" type "'/><source file='" path "'/></disk>"
 #define DOMAIN(devices) "<domain><devices>" devices "</devices></domain>"
 
-static void symbolic_links_are_followed(void **unused)
+static void the_target_of_a_symlink_decides_whether_a_disk_is_host_local(void **unused)
 {
     (void)unused;
     make("echo a >$V/a; echo b >$H/b; ln -s $V/a $H/to-a; ln -s $H/b $V/to-b; ln -s $H/none $V/to-none");
@@ -110,7 +111,7 @@ static void symbolic_links_are_followed(void **unused)
 }
 
 /* Otherwise the VM would be tied to a file that disappears when its volume is mounted (D13). */
-static void a_placeholder_is_not_a_host_file(void **unused)
+static void a_placeholder_for_a_disk_on_an_unmounted_volume_does_not_tie_a_vm_to_a_host(void **unused)
 {
     (void)unused;
     make("mkdir $H/lun; touch $H/lun/disk; chmod 1444 $H/lun/disk");
@@ -159,7 +160,7 @@ static void host_local_backing_files_are_found_at_any_depth(void **unused)
 }
 
 /* Identical files on two hosts get the same fingerprint. A different file at that path does not. */
-static void files_at_one_path_are_distinguished(void **unused)
+static void different_files_at_the_same_path_get_different_fingerprints(void **unused)
 {
     static const char xml[] = "<domain><os><kernel>$H/vmlinuz</kernel></os></domain>";
     uint64_t first;
@@ -184,7 +185,7 @@ static void files_at_one_path_are_distinguished(void **unused)
     assert_int_not_equal(found.files, first);
 }
 
-static void only_an_optional_cd_image_may_be_missing(void **unused)
+static void a_missing_cd_image_is_reported_unless_it_is_optional(void **unused)
 {
     (void)unused;
     check_dependencies(DOMAIN(
@@ -194,7 +195,7 @@ static void only_an_optional_cd_image_may_be_missing(void **unused)
     assert_mentions(found.lacks, "the VM's CD image '$H/no.iso' does not exist");
 }
 
-static void images_of_another_node_are_not_opened(void **unused)
+static void a_disk_image_is_not_opened_if_its_backing_chain_is_already_known(void **unused)
 {
     char given[1024], event[1024];
     int watch = inotify_init1(IN_NONBLOCK);
@@ -234,7 +235,7 @@ static bool ejects(const char *definition)
     return what[0] != '\0';
 }
 
-static void only_dispensable_deleted_media_are_ejected(void **unused)
+static void a_deleted_cd_image_is_ejected_only_if_the_vm_does_not_need_it(void **unused)
 {
     (void)unused;
     make("mkdir -p /dev/shm/.clusterd; touch $V/present.iso; ln -s /offline $V/library");
@@ -252,7 +253,7 @@ static void only_dispensable_deleted_media_are_ejected(void **unused)
     (void)rmdir("/dev/shm/.clusterd");
 }
 
-static void a_missing_directory_or_device_is_named(void **unused)
+static void a_missing_host_directory_or_device_that_a_vm_needs_is_reported(void **unused)
 {
     (void)unused;
     make("mkdir $H/share");
@@ -277,7 +278,7 @@ static void a_missing_directory_or_device_is_named(void **unused)
     assert_mentions(found.lacks, "the VM's serial port file '$H/none/log' has no parent directory");
 }
 
-static void paths_through_other_mounts_map_to_the_volume(void **unused)
+static void a_file_on_a_volume_is_recognized_through_another_mount_of_the_same_storage(void **unused)
 {
     static const char mounts[] = "1 0 8:1 / / rw - ext4 /dev/sda1 rw\n"
                                  "2 1 0:9 /export /srv/nfs\\040vol1 rw - nfs server:/export rw\n"
@@ -305,7 +306,7 @@ static void paths_through_other_mounts_map_to_the_volume(void **unused)
     "'/>"                                                                                                    \
     "<q:arg value='" value "'/></q:commandline></domain>"
 
-static void firmware_data_files_must_exist(void **unused)
+static void missing_fw_cfg_and_acpi_table_files_of_a_vm_are_reported(void **unused)
 {
     (void)unused;
     check_dependencies(
@@ -367,7 +368,7 @@ static bool offers_contain(const char *capabilities, const char *text)
     return has;
 }
 
-static void uncertain_host_features_are_not_reported(void **unused)
+static void a_host_omits_machine_types_and_hugepages_that_it_cannot_be_sure_of(void **unused)
 {
     static const char local_qemu[] =
         "<capabilities><host><cpu><arch>x86_64</arch></cpu></host><guest><os_type>hvm</os_type>"
@@ -391,19 +392,19 @@ static void uncertain_host_features_are_not_reported(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(symbolic_links_are_followed),
+        cmocka_unit_test(the_target_of_a_symlink_decides_whether_a_disk_is_host_local),
         cmocka_unit_test(files_on_an_unmounted_volume_are_not_reported_missing),
-        cmocka_unit_test(a_placeholder_is_not_a_host_file),
-        cmocka_unit_test(firmware_data_files_must_exist),
+        cmocka_unit_test(a_placeholder_for_a_disk_on_an_unmounted_volume_does_not_tie_a_vm_to_a_host),
+        cmocka_unit_test(missing_fw_cfg_and_acpi_table_files_of_a_vm_are_reported),
         cmocka_unit_test(a_host_reports_its_machine_types_and_hardware),
-        cmocka_unit_test(uncertain_host_features_are_not_reported),
+        cmocka_unit_test(a_host_omits_machine_types_and_hugepages_that_it_cannot_be_sure_of),
         cmocka_unit_test(host_local_backing_files_are_found_at_any_depth),
-        cmocka_unit_test(files_at_one_path_are_distinguished),
-        cmocka_unit_test(only_an_optional_cd_image_may_be_missing),
-        cmocka_unit_test(images_of_another_node_are_not_opened),
-        cmocka_unit_test(only_dispensable_deleted_media_are_ejected),
-        cmocka_unit_test(a_missing_directory_or_device_is_named),
-        cmocka_unit_test(paths_through_other_mounts_map_to_the_volume),
+        cmocka_unit_test(different_files_at_the_same_path_get_different_fingerprints),
+        cmocka_unit_test(a_missing_cd_image_is_reported_unless_it_is_optional),
+        cmocka_unit_test(a_disk_image_is_not_opened_if_its_backing_chain_is_already_known),
+        cmocka_unit_test(a_deleted_cd_image_is_ejected_only_if_the_vm_does_not_need_it),
+        cmocka_unit_test(a_missing_host_directory_or_device_that_a_vm_needs_is_reported),
+        cmocka_unit_test(a_file_on_a_volume_is_recognized_through_another_mount_of_the_same_storage),
     };
 
     if (mkdtemp(vol) == NULL || mkdtemp(host) == NULL || setenv("V", vol, 1) != 0 ||

@@ -1,4 +1,5 @@
-/* QEMU processes are found in /proc, and count as gone only when they can no longer write (C4). */
+/* The VM agent finds a VM's QEMU process by scanning /proc. It treats the process as stopped only when no
+ * thread remains that could write to the VM's disks (C4). */
 #include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
@@ -93,7 +94,7 @@ static void wait_found(const char *uuid, pid_t pid)
     assert_int_equal(qemu_find(uuid), pid);
 }
 
-static void a_qemu_is_found_and_its_exit_is_awaited(void **unused)
+static void a_qemu_process_is_found_by_uuid_or_open_image_until_it_exits(void **unused)
 {
     char path[] = "/tmp/clusterd-image-XXXXXX";
     int fd = mkstemp(path); /* its image: it inherits the descriptor */
@@ -121,7 +122,7 @@ static void a_qemu_is_found_and_its_exit_is_awaited(void **unused)
 }
 
 /* C4: after SIGKILL, the main thread can be gone while another one still hangs in a write. */
-static void a_qemu_with_a_surviving_thread_still_counts(void **unused)
+static void a_qemu_is_considered_running_while_any_of_its_threads_is_alive(void **unused)
 {
     const char *uuid = own_uuid('b');
     pid_t pid = spawn("half", uuid);
@@ -148,7 +149,7 @@ static void a_qemu_with_a_surviving_thread_still_counts(void **unused)
 }
 
 /* C4: an exiting process loses its arguments before it is gone. */
-static void a_qemu_without_arguments_is_awaited_until_it_exits(void **unused)
+static void waiting_for_a_qemu_to_exit_continues_after_its_cmdline_becomes_empty(void **unused)
 {
     const char *uuid = own_uuid('c');
     pid_t pid = spawn("nameless", uuid);
@@ -163,7 +164,7 @@ static void a_qemu_without_arguments_is_awaited_until_it_exits(void **unused)
     assert_int_equal(waitpid(pid, NULL, 0), pid);
 }
 
-static void the_pid_file_of_a_qemu_names_its_domain(void **unused)
+static void the_domain_name_is_derived_from_the_path_of_a_qemu_pid_file(void **unused)
 {
     char name[16];
 
@@ -197,7 +198,7 @@ static void put_exiting(const char *pid, const char *holds)
 }
 
 /* C3, S2: the remains of one VM's QEMU must not make the state of other VMs unknown. */
-static void an_unidentified_qemu_does_not_hide_other_vms(void **unused)
+static void an_unidentified_exiting_qemu_does_not_make_other_vms_states_unknown(void **unused)
 {
     static const char args[] = "qemu\0-uuid\0" UUID;
     const char *other = "11111111-1111-1111-1111-111111111111";
@@ -237,11 +238,11 @@ int main(int argc, char **argv)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(name_and_uuid_are_parsed_from_qemus_arguments),
-        cmocka_unit_test(a_qemu_is_found_and_its_exit_is_awaited),
-        cmocka_unit_test(a_qemu_with_a_surviving_thread_still_counts),
-        cmocka_unit_test(a_qemu_without_arguments_is_awaited_until_it_exits),
-        cmocka_unit_test(the_pid_file_of_a_qemu_names_its_domain),
-        cmocka_unit_test(an_unidentified_qemu_does_not_hide_other_vms),
+        cmocka_unit_test(a_qemu_process_is_found_by_uuid_or_open_image_until_it_exits),
+        cmocka_unit_test(a_qemu_is_considered_running_while_any_of_its_threads_is_alive),
+        cmocka_unit_test(waiting_for_a_qemu_to_exit_continues_after_its_cmdline_becomes_empty),
+        cmocka_unit_test(the_domain_name_is_derived_from_the_path_of_a_qemu_pid_file),
+        cmocka_unit_test(an_unidentified_exiting_qemu_does_not_make_other_vms_states_unknown),
     };
 
     if (argc > 1) {

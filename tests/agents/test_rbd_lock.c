@@ -1,5 +1,5 @@
-/* The client of a fenced host is blocklisted (C7). rbd and ceph are scripts that reply as Ceph 12 and 16 do.
- */
+/* If a fenced host still holds the lock on an RBD image, the agent blocklists that host's Ceph client (C7).
+ * The tests replace the `rbd` and `ceph` commands with scripts that imitate Ceph 12 and 16. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -57,7 +57,7 @@ static int break_locks(const char *locks, const char *command)
     return rbd_locks_break(&d, 600000, &e);
 }
 
-static void the_lock_holder_is_found_in_both_json_formats(void **unused)
+static void the_lock_holder_is_parsed_from_old_and_new_rbd_json_and_blocklisted(void **unused)
 {
     (void)unused;
     assert_int_equal(break_locks("[{\"id\":\"auto 1396\",\"locker\":\"client.42\",\"address\":\"" CLIENT
@@ -73,7 +73,7 @@ static void the_lock_holder_is_found_in_both_json_formats(void **unused)
     make("[ \"$(cat $D/blocked)\" = " CLIENT " ]");
 }
 
-static void an_unknown_format_is_reported(void **unused)
+static void unrecognized_output_of_rbd_lock_ls_is_an_error(void **unused)
 {
     static const char *const none[] = {"[]", "{}", ""};
     static const char *const unknown[] = {"1 lock", "[{\"cookie\":\"auto 1\"}]", "{\"locks\":[]}"};
@@ -100,7 +100,7 @@ static int break_locks_with_fault(const char *program, const char *script)
 }
 
 /* The exit status 124 is that of timeout(1). */
-static void a_timeout_is_retried(void **unused)
+static void an_rbd_or_ceph_command_that_times_out_is_retried(void **unused)
 {
     static const char once[] = "[ -e $D/once ] || { touch $D/once; exit 124; }";
 
@@ -111,7 +111,7 @@ static void a_timeout_is_retried(void **unused)
     make("[ \"$(cat $D/blocked)\" = " CLIENT " ]");
 }
 
-static void only_a_refusal_blames_the_keyring(void **unused)
+static void the_error_hint_mentions_the_ceph_keyring_only_if_access_was_denied(void **unused)
 {
     static const struct {
         const char *program, *script;
@@ -136,10 +136,10 @@ static void only_a_refusal_blames_the_keyring(void **unused)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_lock_holder_is_found_in_both_json_formats),
-        cmocka_unit_test(an_unknown_format_is_reported),
-        cmocka_unit_test(a_timeout_is_retried),
-        cmocka_unit_test(only_a_refusal_blames_the_keyring),
+        cmocka_unit_test(the_lock_holder_is_parsed_from_old_and_new_rbd_json_and_blocklisted),
+        cmocka_unit_test(unrecognized_output_of_rbd_lock_ls_is_an_error),
+        cmocka_unit_test(an_rbd_or_ceph_command_that_times_out_is_retried),
+        cmocka_unit_test(the_error_hint_mentions_the_ceph_keyring_only_if_access_was_denied),
     };
 
     return cmocka_run_group_tests(tests, set_up, clean);

@@ -1,4 +1,5 @@
-/* Kernel releases are compared by version, to find out whether a newer one is installed. */
+/* To detect that a host has a newer kernel installed than it runs, the agent compares kernel release strings.
+ * The comparison uses the version numbers, not the flavor (such as "cloud-amd64"). */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

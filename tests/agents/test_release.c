@@ -1,5 +1,5 @@
-/* A fenced host's NFS and CephFS locks are released, against scripted servers (C8). tests/nfs/run uses a real
- * NFS server. */
+/* The agent releases the file locks that a fenced host still holds on NFS or CephFS (C8). These tests use a
+ * mock NFS server and a mock `ceph` command. tests/nfs/run tests the release with a real NFS server. */
 #include "tests/agents/folder.h"
 
 #include <arpa/inet.h>
@@ -55,21 +55,21 @@ static int release_against(const uint32_t *errors, long timeout_ms)
     return rc;
 }
 
-static void a_busy_server_is_retried_but_a_credential_mismatch_is_not(void **state)
+static void an_nfs_lock_release_retries_on_a_busy_server_but_not_on_wrong_credentials(void **state)
 {
     (void)state;
     assert_int_equal(release_against((uint32_t[]){10008, 10017, 0}, 30000), RC_REFUSED);
     assert_non_null(strstr(e.msg, "Kerberos"));
 }
 
-static void a_timeout_resets_the_connection(void **state)
+static void an_nfs_lock_release_that_times_out_resets_its_connection(void **state)
 {
     (void)state;
     assert_int_equal(release_against((uint32_t[]){0}, 300), RC_IO);
     assert_non_null(strstr(e.msg, "timed out"));
 }
 
-static void only_a_ceph_address_with_a_nonce_is_accepted(void **state)
+static void a_ceph_client_address_is_accepted_only_with_a_nonzero_nonce(void **state)
 {
     char address[CEPH_ADDRESS_SIZE];
 
@@ -94,7 +94,7 @@ static int release_with_ceph_script(const char *script)
     return ceph_release_client(&client, &e);
 }
 
-static void a_cephfs_client_is_blocklisted(void **state)
+static void cephfs_locks_are_released_by_blocklisting_their_client(void **state)
 {
     (void)state;
     assert_int_equal(release_with_ceph_script("[ \"$1 $2 $3 $4\" = 'osd blocklist add 10.0.0.1:0/27' ]"),
@@ -106,10 +106,10 @@ static void a_cephfs_client_is_blocklisted(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_busy_server_is_retried_but_a_credential_mismatch_is_not),
-        cmocka_unit_test(a_timeout_resets_the_connection),
-        cmocka_unit_test(only_a_ceph_address_with_a_nonce_is_accepted),
-        cmocka_unit_test(a_cephfs_client_is_blocklisted),
+        cmocka_unit_test(an_nfs_lock_release_retries_on_a_busy_server_but_not_on_wrong_credentials),
+        cmocka_unit_test(an_nfs_lock_release_that_times_out_resets_its_connection),
+        cmocka_unit_test(a_ceph_client_address_is_accepted_only_with_a_nonzero_nonce),
+        cmocka_unit_test(cephfs_locks_are_released_by_blocklisting_their_client),
     };
 
     return cmocka_run_group_tests_name("lock release", tests, folder_make, folder_remove);

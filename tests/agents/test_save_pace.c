@@ -1,5 +1,6 @@
-/* The rate limit of a live save keeps the storage busy without a large backlog. The simulated storage syncs
- * all pending data in one go. */
+/* While a running VM's memory is saved to a file, the agent adjusts QEMU's write rate. The rate must keep the
+ * storage busy without piling up unsynced data. The tests simulate storage that flushes all pending data in
+ * each sync. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -45,7 +46,7 @@ static struct outcome play(uint64_t storage_rate, long latency_ms)
     return o;
 }
 
-static void the_storage_stays_busy_with_little_backlog(void **unused)
+static void the_rate_limit_of_a_vm_save_keeps_the_storage_busy_with_little_backlog(void **unused)
 {
     static const uint64_t rates[] = {50 * MIB, 125 * MIB, 500 * MIB, 1500 * MIB};
 
@@ -61,7 +62,7 @@ static void the_storage_stays_busy_with_little_backlog(void **unused)
 }
 
 /* libvirt takes a speed of 0 for no limit. */
-static void stalled_storage_gives_a_low_speed_but_not_zero(void **unused)
+static void the_rate_limit_of_a_vm_save_is_low_but_never_zero_on_stalled_storage(void **unused)
 {
     struct save_pace pace = {.samples = 0};
 
@@ -87,7 +88,7 @@ static unsigned downtime_after(const unsigned *pass_mib, unsigned passes)
     return ms;
 }
 
-static void the_downtime_rises_only_while_passes_do_not_shrink(void **unused)
+static void a_live_save_allows_more_downtime_only_while_dirty_memory_does_not_shrink(void **unused)
 {
     (void)unused;
     assert_int_equal(downtime_after((const unsigned[]){65536, 6000, 600, 60}, 4), 100);
@@ -97,9 +98,10 @@ static void the_downtime_rises_only_while_passes_do_not_shrink(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(the_storage_stays_busy_with_little_backlog),
-                                       cmocka_unit_test(stalled_storage_gives_a_low_speed_but_not_zero),
-                                       cmocka_unit_test(the_downtime_rises_only_while_passes_do_not_shrink)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_rate_limit_of_a_vm_save_keeps_the_storage_busy_with_little_backlog),
+        cmocka_unit_test(the_rate_limit_of_a_vm_save_is_low_but_never_zero_on_stalled_storage),
+        cmocka_unit_test(a_live_save_allows_more_downtime_only_while_dirty_memory_does_not_shrink)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
-/* The agent detects whether a storage server responds, which Ceph cluster a host uses, and whether a network
- * disk was written. The servers are simulated, and scripts imitate the tools of QEMU 7.2. */
+/* Tests the agent's checks of network disks (NBD and Ceph RBD). The agent detects whether the storage server
+ * responds, which Ceph cluster the host uses, and whether a disk was modified. The servers are simulated, and
+ * scripts imitate qemu-img and qemu-io 7.2. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -37,7 +38,7 @@ static int clean(void **unused)
     return 0;
 }
 
-static void the_cluster_is_read_from_ceph_conf(void **unused)
+static void the_ceph_fsid_and_monitors_are_read_from_ceph_conf(void **unused)
 {
     static const char *const monitors[][2] = {{"10.0.0.1", "3300"},
                                               {"10.0.0.1", "6789"},
@@ -97,7 +98,7 @@ static void end(pid_t pid)
     assert_int_equal(waitpid(pid, NULL, 0), pid);
 }
 
-static void an_unusable_server_is_reported_with_the_reason(void **unused)
+static void an_unusable_nbd_server_is_reported_with_the_reason(void **unused)
 {
     char port[8], why[256];
     pid_t pid = serve("NBDMAGICIHAVEOPT", port);
@@ -138,7 +139,7 @@ static void open_monitor(const char *address, bool silent, int fd[MONITOR_SOCKET
     }
 }
 
-static void a_silent_monitor_does_not_hide_the_others(void **unused)
+static void ceph_is_reachable_if_one_monitor_responds_while_another_times_out(void **unused)
 {
     char address[2][20], list[64], why[256];
     int fd[2][MONITOR_SOCKETS];
@@ -185,9 +186,9 @@ static void a_write_to_a_network_disk_changes_its_fingerprint(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_cluster_is_read_from_ceph_conf),
-        cmocka_unit_test(an_unusable_server_is_reported_with_the_reason),
-        cmocka_unit_test(a_silent_monitor_does_not_hide_the_others),
+        cmocka_unit_test(the_ceph_fsid_and_monitors_are_read_from_ceph_conf),
+        cmocka_unit_test(an_unusable_nbd_server_is_reported_with_the_reason),
+        cmocka_unit_test(ceph_is_reachable_if_one_monitor_responds_while_another_times_out),
         cmocka_unit_test(a_write_to_a_network_disk_changes_its_fingerprint),
     };
 

@@ -1,5 +1,6 @@
-/* An untrusted disk image is either refused or read with exactly the right contents. The real qemu-img
- * creates the images. */
+/* A disk image that is imported from an untrusted source may be malicious or truncated. Each such image must
+ * be either refused or read with exactly its original contents. The tests create the images with the real
+ * qemu-img. */
 #include "tests/agents/folder.h"
 
 #include <glob.h>
@@ -219,7 +220,7 @@ static unsigned cut_repeatedly(const char *file, const char *image)
 }
 
 /* Set SEED for other lengths. */
-static void a_truncated_image_is_refused_or_exact(void **state)
+static void a_truncated_image_is_refused_unless_its_contents_are_still_intact(void **state)
 {
     static const char *const commands[] = {
         CONVERT("qcow2") ON_TOP("qcow2"),
@@ -273,7 +274,7 @@ static void a_truncated_image_is_refused_or_exact(void **state)
 #define FLAT                         CONVERT("vmdk -o subformat=monolithicFlat") "a.vmdk"
 #define GUID                         "11111111-2222-3333-4444-555555555555"
 
-static void neighboring_files_reveal_an_incomplete_disk(void **state)
+static void neighboring_files_reveal_that_an_image_is_truncated_or_has_a_newer_snapshot(void **state)
 {
     static const struct {
         const char *command, *file;
@@ -318,7 +319,7 @@ static void neighboring_files_reveal_an_incomplete_disk(void **state)
 }
 
 /* A guest has written a qcow2 header to its raw disk. */
-static void a_raw_backing_file_is_not_probed(void **state)
+static void a_raw_backing_file_with_a_qcow2_header_is_still_read_as_raw(void **state)
 {
     CLEANUP(untrusted_image_fini) struct untrusted_image image = {0};
 
@@ -329,7 +330,7 @@ static void a_raw_backing_file_is_not_probed(void **state)
     make("qemu-img convert -O raw \"$SOURCE\" $T/copy; cmp $T/copy $T/import/b");
 }
 
-static void a_gpt_shows_that_a_smaller_raw_base_is_complete(void **state)
+static void a_raw_base_smaller_than_its_overlay_is_accepted_if_its_gpt_is_complete(void **state)
 {
     (void)state;
     prepare(
@@ -340,7 +341,7 @@ static void a_gpt_shows_that_a_smaller_raw_base_is_complete(void **state)
     assert_false(is_accepted(in_dir("import/image")));
 }
 
-static void a_member_is_read_inside_its_archive(void **state)
+static void an_image_in_a_tar_archive_is_read_without_extracting_it(void **state)
 {
     static const struct archive_member members[] = {{"link", 0, 0, false, ""},
                                                     {"disk", 512, 4 << 20, true, ""}};
@@ -358,7 +359,7 @@ static void a_member_is_read_inside_its_archive(void **state)
     assert_reads_data(&image);
 }
 
-static void messages_hold_no_control_characters(void **state)
+static void control_characters_in_untrusted_text_are_replaced_before_printing(void **state)
 {
     (void)state;
     assert_string_equal(printable("M\xc3\xbcller\x1b[2J\xfc\xc2\x9b").text, "M\xc3\xbcller?[2J???");
@@ -374,12 +375,12 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_supported_format_is_read_correctly),
         cmocka_unit_test(unsafe_and_unsupported_images_are_refused),
-        cmocka_unit_test(a_truncated_image_is_refused_or_exact),
-        cmocka_unit_test(neighboring_files_reveal_an_incomplete_disk),
-        cmocka_unit_test(a_raw_backing_file_is_not_probed),
-        cmocka_unit_test(a_gpt_shows_that_a_smaller_raw_base_is_complete),
-        cmocka_unit_test(a_member_is_read_inside_its_archive),
-        cmocka_unit_test(messages_hold_no_control_characters),
+        cmocka_unit_test(a_truncated_image_is_refused_unless_its_contents_are_still_intact),
+        cmocka_unit_test(neighboring_files_reveal_that_an_image_is_truncated_or_has_a_newer_snapshot),
+        cmocka_unit_test(a_raw_backing_file_with_a_qcow2_header_is_still_read_as_raw),
+        cmocka_unit_test(a_raw_base_smaller_than_its_overlay_is_accepted_if_its_gpt_is_complete),
+        cmocka_unit_test(an_image_in_a_tar_archive_is_read_without_extracting_it),
+        cmocka_unit_test(control_characters_in_untrusted_text_are_replaced_before_printing),
     };
 
     return cmocka_run_group_tests(tests, setup, folder_remove);

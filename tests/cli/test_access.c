@@ -1,6 +1,7 @@
-/* Each role permits exactly the expected requests. Every request in the command table is tried with each
- * argument, by each kind of user, on VMs inside and outside the role's patterns. The expected rights are
- * listed here, so a wrong level in that table fails the test. */
+/* Role-based access control permits each user exactly the expected requests. Every request in the command
+ * table is tried with each argument and by each kind of user. The requests target VMs that match the role's
+ * name patterns and VMs that do not. This file has its own list of the expected permissions, so a wrong
+ * access level in the command table fails the test. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

@@ -33,7 +33,7 @@ static struct json_object *member(struct json_object *all, size_t i, const char 
     return out_get(json_object_array_get_idx(all, i), key);
 }
 
-static void test_each_type_gets_an_add_command(void **state)
+static void test_each_type_of_available_storage_is_listed_with_a_volume_add_command(void **state)
 {
     static const char both[] = "{'id': 'a', 'kind': 'mount', 'path': '/mnt/fast'},"
                                "{'id': 'b', 'kind': 'volume-group', 'path': '/dev/vg_san'},"
@@ -53,7 +53,7 @@ static void test_each_type_gets_an_add_command(void **state)
     }
 }
 
-static void test_local_disks_are_omitted_and_missing_mounts_are_named(void **state)
+static void test_the_storage_list_omits_local_disks_and_names_nodes_that_lack_a_mount(void **state)
 {
     AUTO_JSON struct json_object *all =
         merge((const char *const[]){"{'id': 'a', 'kind': 'volume-group', 'path': '/dev/vg0'},"
@@ -66,7 +66,7 @@ static void test_local_disks_are_omitted_and_missing_mounts_are_named(void **sta
     assert_string_equal(out_join(member(all, 0, "missing_on")), "node2");
 }
 
-static void test_a_lun_is_unused_only_if_all_nodes_say_so(void **state)
+static void test_a_lun_is_listed_as_unused_only_if_all_responding_nodes_agree(void **state)
 {
     AUTO_JSON struct json_object *use =
         json_tokener_parse("{'volumes': [{'name': 'san', 'source': '/dev/mapper'}]}");
@@ -84,7 +84,7 @@ static void test_a_lun_is_unused_only_if_all_nodes_say_so(void **state)
     assert_string_equal(json_object_get_string(member(all, 0, "volume")), "san");
 }
 
-static void test_commands_use_free_names_and_survive_the_shell(void **state)
+static void test_suggested_volume_add_commands_use_unused_names_and_shell_escaping(void **state)
 {
     AUTO_JSON struct json_object *all =
         merge((const char *const[]){"{'id': 'a', 'kind': 'mount', 'path': '/nas/vol1'},"
@@ -101,10 +101,10 @@ static void test_commands_use_free_names_and_survive_the_shell(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_each_type_gets_an_add_command),
-        cmocka_unit_test(test_local_disks_are_omitted_and_missing_mounts_are_named),
-        cmocka_unit_test(test_a_lun_is_unused_only_if_all_nodes_say_so),
-        cmocka_unit_test(test_commands_use_free_names_and_survive_the_shell),
+        cmocka_unit_test(test_each_type_of_available_storage_is_listed_with_a_volume_add_command),
+        cmocka_unit_test(test_the_storage_list_omits_local_disks_and_names_nodes_that_lack_a_mount),
+        cmocka_unit_test(test_a_lun_is_listed_as_unused_only_if_all_responding_nodes_agree),
+        cmocka_unit_test(test_suggested_volume_add_commands_use_unused_names_and_shell_escaping),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

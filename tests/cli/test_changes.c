@@ -1,4 +1,5 @@
-/* The difference between two `clusterctl status` documents contains exactly what has changed. */
+/* Tests the diff between two successive JSON outputs of `clusterctl status`. The diff contains exactly the
+ * items, such as VMs and operations, that were added, changed or removed. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -35,7 +36,7 @@ static void expect(const char *status, bool some_vms, const char *wanted)
     json_object_put(changes);
 }
 
-static void only_changed_and_removed_items_are_reported(void **unused)
+static void a_status_diff_contains_only_new_changed_and_removed_items(void **unused)
 {
     (void)unused;
     (void)changes_since_last_status(known, NULL, false); /* no document, no change */
@@ -54,7 +55,7 @@ static void only_changed_and_removed_items_are_reported(void **unused)
            "\"vms\":{\"set\":[{\"name\":\"a\",\"node\":null},{\"name\":\"c\"}],\"gone\":[\"b\"]}}");
 }
 
-static void operations_are_matched_by_id(void **unused)
+static void a_status_diff_matches_operations_by_their_id(void **unused)
 {
     (void)unused;
     expect("{\"operations\":[{\"id\":\"7\",\"progress\":0.10}]}", false,
@@ -64,7 +65,7 @@ static void operations_are_matched_by_id(void **unused)
     expect("{\"operations\":[]}", false, "{\"operations\":{\"set\":[],\"gone\":[\"7\"]}}");
 }
 
-static void vms_omitted_from_a_partial_status_are_not_removed(void **unused)
+static void vms_omitted_from_a_partial_status_are_not_reported_as_removed(void **unused)
 {
     (void)unused;
     expect("{\"vms\":[{\"name\":\"a\"},{\"name\":\"b\"}],\"volumes\":[{\"name\":\"v\"}]}", false,
@@ -80,9 +81,11 @@ static void vms_omitted_from_a_partial_status_are_not_removed(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(only_changed_and_removed_items_are_reported, begin, end),
-        cmocka_unit_test_setup_teardown(operations_are_matched_by_id, begin, end),
-        cmocka_unit_test_setup_teardown(vms_omitted_from_a_partial_status_are_not_removed, begin, end),
+        cmocka_unit_test_setup_teardown(a_status_diff_contains_only_new_changed_and_removed_items, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(a_status_diff_matches_operations_by_their_id, begin, end),
+        cmocka_unit_test_setup_teardown(vms_omitted_from_a_partial_status_are_not_reported_as_removed, begin,
+                                        end),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

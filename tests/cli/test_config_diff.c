@@ -1,4 +1,5 @@
-/* `config diff` and `config apply` warn if a file that omits no_quorum would change that option. */
+/* The cluster option no_quorum determines what happens to VMs when their node loses quorum. A configuration
+ * file that omits the option resets it to "stop". `config diff` and `config apply` warn about that change. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -23,7 +24,7 @@ static void expect_one_change(const char *now_options, const char *wanted_option
 }
 
 /* K1: a file from an earlier version does not know that the cluster keeps its VMs. */
-static void a_file_without_no_quorum_gets_a_warning(void **state)
+static void the_diff_warns_if_a_file_resets_the_no_quorum_option_by_omitting_it(void **state)
 {
     const char *keep = "{'no_quorum': 'keep'}";
 
@@ -35,7 +36,8 @@ static void a_file_without_no_quorum_gets_a_warning(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_file_without_no_quorum_gets_a_warning)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_diff_warns_if_a_file_resets_the_no_quorum_option_by_omitting_it)};
 
     return cmocka_run_group_tests_name("config diff", tests, NULL, NULL);
 }

@@ -1,4 +1,5 @@
-/* A console request is directed to the VM's node, and is refused if that node is lost or too old. */
+/* A request to open a VM's console is sent to the node that runs the VM. The request is refused if that node
+ * is unreachable, or if its clusterd version is too old to relay consoles. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -76,14 +77,14 @@ static void the_request_names_the_vms_node_and_display(void **state)
 }
 
 /* RC_UNREACHABLE makes `vm console` fall back to virsh. */
-static void a_console_on_an_older_node_is_refused(void **state)
+static void a_console_is_refused_if_the_vms_node_runs_an_older_clusterd(void **state)
 {
     ((struct node *)*state)->feature_level = CONSOLE_LEVEL - 1;
     assert_int_equal(open_screen(), RC_UNREACHABLE);
     assert_non_null(strstr(message, "'node2' runs an older clusterd"));
 }
 
-static void a_console_on_a_lost_node_is_refused(void **state)
+static void a_console_is_refused_if_the_vms_node_is_unreachable(void **state)
 {
     ((struct node *)*state)->state = NODE_UNCLEAN;
     assert_int_equal(open_screen(), RC_UNREACHABLE);
@@ -94,8 +95,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(the_request_names_the_vms_node_and_display, set_up),
-        cmocka_unit_test_setup(a_console_on_an_older_node_is_refused, set_up),
-        cmocka_unit_test_setup(a_console_on_a_lost_node_is_refused, set_up),
+        cmocka_unit_test_setup(a_console_is_refused_if_the_vms_node_runs_an_older_clusterd, set_up),
+        cmocka_unit_test_setup(a_console_is_refused_if_the_vms_node_is_unreachable, set_up),
     };
 
     return cmocka_run_group_tests(tests, NULL, tear_down);

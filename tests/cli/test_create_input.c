@@ -1,4 +1,5 @@
-/* SSH keys and user data that would allow no login are refused, and a URL is shown without its secrets. */
+/* Tests the checks of user input for a new VM. Malformed SSH public keys are refused, and so is user data
+ * that cloud-init would ignore. An image URL is displayed without its credentials and query string. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -13,7 +14,7 @@
 #define TAIL "VvpOMvS5cBjyvrMvtUOWEIaxM0Yf8kqiQ1vM"
 #define KEY  "ssh-ed25519 " HEAD TAIL
 
-static void keys_are_read_in_both_formats(void **state)
+static void ssh_public_keys_are_parsed_in_openssh_and_rfc_4716_format(void **state)
 {
     static const char text[] = "# two\r\n---- BEGIN SSH2 PUBLIC KEY ----\r\nComment: \"a \\\r\nb\"\r\n" HEAD
                                "\r\n" TAIL "\r\n---- END SSH2 PUBLIC KEY ----\r\n\r\n no-pty\t" KEY " bob ";
@@ -26,7 +27,7 @@ static void keys_are_read_in_both_formats(void **state)
     assert_string_equal(text_at(keys, 1), "no-pty " KEY " bob");
 }
 
-static void a_key_that_is_cut_anywhere_is_refused(void **state)
+static void an_ssh_public_key_truncated_at_any_length_is_refused(void **state)
 {
     AUTO_JSON struct json_object *keys = json_object_new_array();
     char text[] = KEY;
@@ -38,7 +39,7 @@ static void a_key_that_is_cut_anywhere_is_refused(void **state)
     }
 }
 
-static void user_data_is_refused_only_if_cloud_init_ignores_it(void **state)
+static void user_data_is_refused_only_if_cloud_init_would_ignore_it(void **state)
 {
     static const struct {
         const char *text, *error;
@@ -65,7 +66,7 @@ static void user_data_is_refused_only_if_cloud_init_ignores_it(void **state)
     }
 }
 
-static void a_url_is_shown_without_secrets(void **state)
+static void an_import_url_is_shown_without_its_credentials_and_query(void **state)
 {
     (void)state;
     assert_string_equal(import_reader_display_name("/a@b/c?.ova").text, "/a@b/c?.ova");
@@ -77,10 +78,10 @@ static void a_url_is_shown_without_secrets(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(keys_are_read_in_both_formats),
-        cmocka_unit_test(a_key_that_is_cut_anywhere_is_refused),
-        cmocka_unit_test(user_data_is_refused_only_if_cloud_init_ignores_it),
-        cmocka_unit_test(a_url_is_shown_without_secrets),
+        cmocka_unit_test(ssh_public_keys_are_parsed_in_openssh_and_rfc_4716_format),
+        cmocka_unit_test(an_ssh_public_key_truncated_at_any_length_is_refused),
+        cmocka_unit_test(user_data_is_refused_only_if_cloud_init_would_ignore_it),
+        cmocka_unit_test(an_import_url_is_shown_without_its_credentials_and_query),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

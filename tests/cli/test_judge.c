@@ -10,7 +10,7 @@
 #include "judged.h"
 
 /* This happens if libvirtd hangs. The host's other checks are still evaluated. */
-static void test_a_check_that_times_out_is_reported(void **state)
+static void test_validate_reports_a_host_check_that_timed_out_as_failed(void **state)
 {
     struct judged j;
 
@@ -24,7 +24,7 @@ static void test_a_check_that_times_out_is_reported(void **state)
     "{'system': {'clusterd': '0.1.0', 'root': true, 'architecture': 'x86_64', 'distribution': 'Debian 12', " \
     "'corosync': '3.1.7', 'libvirt': '9.0.0', " extra "}}"
 
-static void test_identical_hosts_pass(void **state)
+static void test_validate_passes_hosts_with_identical_software_versions(void **state)
 {
     struct judged j;
 
@@ -42,7 +42,7 @@ static void test_identical_hosts_pass(void **state)
     judged_fini(&j);
 }
 
-static void test_versions_that_differ_are_named_with_their_hosts(void **state)
+static void test_validate_lists_differing_software_versions_with_their_hosts(void **state)
 {
     struct judged j;
 
@@ -64,7 +64,7 @@ static void test_versions_that_differ_are_named_with_their_hosts(void **state)
     judged_fini(&j);
 }
 
-static void test_corosync_3_0_is_too_old(void **state)
+static void test_validate_rejects_corosync_3_0_as_too_old(void **state)
 {
     struct judged j;
 
@@ -96,7 +96,7 @@ static void test_64_distinct_hosts_are_not_taken_for_clones(void **state)
 }
 
 /* Under load, an installed program may answer too late. */
-static void test_a_version_query_timeout_is_only_a_warning(void **state)
+static void test_validate_only_warns_if_reading_a_programs_version_times_out(void **state)
 {
     struct judged j;
 
@@ -111,7 +111,7 @@ static void test_a_version_query_timeout_is_only_a_warning(void **state)
     judged_fini(&j);
 }
 
-static void test_a_slow_token_and_ignored_settings_are_warnings(void **state)
+static void test_validate_warns_of_a_long_token_timeout_and_ignored_corosync_settings(void **state)
 {
     struct judged j;
 
@@ -151,7 +151,7 @@ static void expect_bond_warning(const char *bond, unsigned token_ms, const char 
     judged_fini(&j);
 }
 
-static void test_a_bond_that_is_slower_than_corosync_is_reported_once(void **state)
+static void test_validate_warns_once_if_bond_failover_is_slower_than_corosyncs_timeout(void **state)
 {
     (void)state;
     expect_bond_warning("'lacp_rate': 'slow'", 3000, "needs 90 s");
@@ -187,7 +187,7 @@ static void expect_outage_verdict(const char *links, const char *witness, enum v
     judged_fini(&j);
 }
 
-static void test_corosync_and_the_witness_on_one_network_is_a_warning(void **state)
+static void test_validate_warns_if_corosync_and_the_witness_depend_on_one_network(void **state)
 {
     (void)state;
     expect_outage_verdict("shared", "unknown", WARNING);
@@ -196,7 +196,7 @@ static void test_corosync_and_the_witness_on_one_network_is_a_warning(void **sta
 }
 
 /* libvirt compares its hosts' UUIDs, and refuses to move a VM to "the same host". */
-static void test_cloned_hosts_are_detected(void **state)
+static void test_validate_detects_hosts_with_the_same_machine_id_or_libvirt_uuid(void **state)
 {
     struct judged j;
 
@@ -216,7 +216,7 @@ static void test_cloned_hosts_are_detected(void **state)
     "{'processors': {'vendor': 'GenuineIntel', 'model': 'Xeon', 'kvm': 'works', 'guests': "                  \
     "{'features': " features ", 'models': " models "}}}"
 
-static void test_the_newest_common_model_is_one_that_all_can_run(void **state)
+static void test_validate_names_the_newest_cpu_model_that_all_hosts_can_run(void **state)
 {
     struct judged j;
 
@@ -248,7 +248,7 @@ static void test_the_newest_common_model_is_one_that_all_can_run(void **state)
     "{'processors': {'vendor': 'AuthenticAMD', 'kvm': '" kvm "', 'virtualization': false, "                  \
     "'guests': {'features': ['avx'], 'models': {'EPYC': 60}}}}"
 
-static void test_mixed_cpu_vendors_and_missing_kvm_fail(void **state)
+static void test_validate_fails_on_mixed_cpu_vendors_and_on_missing_kvm(void **state)
 {
     struct judged j;
 
@@ -268,7 +268,7 @@ static void test_mixed_cpu_vendors_and_missing_kvm_fail(void **state)
     judged_fini(&j);
 }
 
-static void test_libvirt_settings_that_interfere_are_reported(void **state)
+static void test_validate_reports_libvirt_settings_that_interfere_with_the_cluster(void **state)
 {
     struct judged j;
 
@@ -298,7 +298,7 @@ static void test_libvirt_settings_that_interfere_are_reported(void **state)
 }
 
 /* Before `cluster setup`, a host has no certificate and needs no socket. */
-static void test_an_inactive_tls_socket_is_a_warning(void **state)
+static void test_validate_warns_of_an_inactive_libvirt_tls_socket(void **state)
 {
     struct judged j;
 
@@ -318,7 +318,7 @@ static void test_an_inactive_tls_socket_is_a_warning(void **state)
 }
 
 /* A port without authentication counts only while it is open. */
-static void test_unauthenticated_libvirt_tcp_fails(void **state)
+static void test_validate_fails_if_libvirt_listens_on_tcp_without_authentication(void **state)
 {
     struct judged j;
 
@@ -334,7 +334,7 @@ static void test_unauthenticated_libvirt_tcp_fails(void **state)
     judged_fini(&j);
 }
 
-static void test_memory_problems_and_low_limits_are_reported(void **state)
+static void test_validate_reports_host_memory_problems_and_low_resource_limits(void **state)
 {
     struct judged j;
 
@@ -364,7 +364,7 @@ static void test_memory_problems_and_low_limits_are_reported(void **state)
 }
 
 /* The list comes from sysfs. A host without a watchdog passes too. */
-static void test_watchdogs_are_listed(void **state)
+static void test_validate_lists_the_watchdog_devices_of_each_host(void **state)
 {
     struct judged j;
 
@@ -385,7 +385,7 @@ static void test_watchdogs_are_listed(void **state)
 #define LINKS                                                                                                \
     "'network': {'links': [{'here': true, 'address': '10.0.0.1'}, {'here': false, 'address': '10.0.0.2'}]}"
 
-static void test_valid_certificates_pass(void **state)
+static void test_validate_passes_valid_host_certificates(void **state)
 {
     struct judged j;
 
@@ -424,7 +424,7 @@ static void test_mismatched_or_expiring_certificates_are_reported(void **state)
     judged_fini(&j);
 }
 
-static void test_a_missing_certificate_matters_only_with_tls(void **state)
+static void test_validate_warns_of_a_missing_certificate_only_if_migrations_need_tls(void **state)
 {
     static const char tls[] = "{'options': [{'key': 'migration_transport', 'value': 'tls'}]}";
     static const char none[] =
@@ -444,26 +444,26 @@ static void test_a_missing_certificate_matters_only_with_tls(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_check_that_times_out_is_reported),
-        cmocka_unit_test(test_identical_hosts_pass),
-        cmocka_unit_test(test_versions_that_differ_are_named_with_their_hosts),
-        cmocka_unit_test(test_a_slow_token_and_ignored_settings_are_warnings),
-        cmocka_unit_test(test_a_bond_that_is_slower_than_corosync_is_reported_once),
-        cmocka_unit_test(test_corosync_and_the_witness_on_one_network_is_a_warning),
-        cmocka_unit_test(test_cloned_hosts_are_detected),
-        cmocka_unit_test(test_corosync_3_0_is_too_old),
+        cmocka_unit_test(test_validate_reports_a_host_check_that_timed_out_as_failed),
+        cmocka_unit_test(test_validate_passes_hosts_with_identical_software_versions),
+        cmocka_unit_test(test_validate_lists_differing_software_versions_with_their_hosts),
+        cmocka_unit_test(test_validate_warns_of_a_long_token_timeout_and_ignored_corosync_settings),
+        cmocka_unit_test(test_validate_warns_once_if_bond_failover_is_slower_than_corosyncs_timeout),
+        cmocka_unit_test(test_validate_warns_if_corosync_and_the_witness_depend_on_one_network),
+        cmocka_unit_test(test_validate_detects_hosts_with_the_same_machine_id_or_libvirt_uuid),
+        cmocka_unit_test(test_validate_rejects_corosync_3_0_as_too_old),
         cmocka_unit_test(test_64_distinct_hosts_are_not_taken_for_clones),
-        cmocka_unit_test(test_a_version_query_timeout_is_only_a_warning),
-        cmocka_unit_test(test_the_newest_common_model_is_one_that_all_can_run),
-        cmocka_unit_test(test_mixed_cpu_vendors_and_missing_kvm_fail),
-        cmocka_unit_test(test_libvirt_settings_that_interfere_are_reported),
-        cmocka_unit_test(test_unauthenticated_libvirt_tcp_fails),
-        cmocka_unit_test(test_an_inactive_tls_socket_is_a_warning),
-        cmocka_unit_test(test_memory_problems_and_low_limits_are_reported),
-        cmocka_unit_test(test_watchdogs_are_listed),
-        cmocka_unit_test(test_valid_certificates_pass),
+        cmocka_unit_test(test_validate_only_warns_if_reading_a_programs_version_times_out),
+        cmocka_unit_test(test_validate_names_the_newest_cpu_model_that_all_hosts_can_run),
+        cmocka_unit_test(test_validate_fails_on_mixed_cpu_vendors_and_on_missing_kvm),
+        cmocka_unit_test(test_validate_reports_libvirt_settings_that_interfere_with_the_cluster),
+        cmocka_unit_test(test_validate_fails_if_libvirt_listens_on_tcp_without_authentication),
+        cmocka_unit_test(test_validate_warns_of_an_inactive_libvirt_tls_socket),
+        cmocka_unit_test(test_validate_reports_host_memory_problems_and_low_resource_limits),
+        cmocka_unit_test(test_validate_lists_the_watchdog_devices_of_each_host),
+        cmocka_unit_test(test_validate_passes_valid_host_certificates),
         cmocka_unit_test(test_mismatched_or_expiring_certificates_are_reported),
-        cmocka_unit_test(test_a_missing_certificate_matters_only_with_tls),
+        cmocka_unit_test(test_validate_warns_of_a_missing_certificate_only_if_migrations_need_tls),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

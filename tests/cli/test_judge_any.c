@@ -1,5 +1,6 @@
-/* `clusterctl validate` does not crash on reports from other versions. Each value in a sample report is
- * replaced by one of another JSON type. Null values are not tried, because validate.c removes them. */
+/* `clusterctl validate` must not crash when a host with another clusterd version sends JSON of an unexpected
+ * shape. The test replaces each value in a sample host report with a value of another JSON type. It does not
+ * try null, because validate.c removes null values first. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -83,7 +84,7 @@ static void walk(struct json_object *parent)
     }
 }
 
-static void test_values_of_the_wrong_type_cause_no_crash(void **state)
+static void test_validate_does_not_crash_on_json_values_of_the_wrong_type(void **state)
 {
     (void)state;
     all = json_object_from_file(FACTS);
@@ -95,7 +96,8 @@ static void test_values_of_the_wrong_type_cause_no_crash(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_values_of_the_wrong_type_cause_no_crash)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_validate_does_not_crash_on_json_values_of_the_wrong_type)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

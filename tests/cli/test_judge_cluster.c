@@ -1,5 +1,5 @@
-/* `clusterctl validate` reports missing votes, nodes without fencing, and VMs that no other node could
- * run. */
+/* `clusterctl validate` passes a healthy cluster. It reports missing quorum votes, nodes that cannot be
+ * fenced, and VMs that could not fail over to any other node. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,7 +17,7 @@
 #define NODE(name, state, mode) "{'name': '" name "', 'state': '" state "', 'mode': '" mode "'}"
 #define HOSTS                   "{'node1': {}, 'node2': {}, 'node3': {}}"
 
-static void test_two_hosts_or_a_member_of_another_cluster_get_a_warning(void **state)
+static void test_validate_warns_of_having_only_two_hosts_or_a_host_of_another_cluster(void **state)
 {
     struct judged j;
 
@@ -41,7 +41,7 @@ static void test_two_hosts_or_a_member_of_another_cluster_get_a_warning(void **s
     judged_fini(&j);
 }
 
-static void test_a_healthy_cluster_passes(void **state)
+static void test_validate_passes_a_healthy_cluster(void **state)
 {
     struct judged j;
 
@@ -58,7 +58,7 @@ static void test_a_healthy_cluster_passes(void **state)
     judged_fini(&j);
 }
 
-static void test_a_watchdog_can_replace_a_fence_device(void **state)
+static void test_validate_accepts_a_watchdog_in_place_of_a_fence_device(void **state)
 {
     struct judged j;
 
@@ -129,7 +129,7 @@ static void test_vms_that_no_other_node_could_run_are_reported(void **state)
 #define GUESTS(models, features)                                                                             \
     "{'processors': {'guests': {'models': {" models "}, 'features': [" features "]}}}"
 
-static void test_a_cpu_model_that_a_host_lacks_is_reported(void **state)
+static void test_validate_warns_of_a_vm_whose_cpu_model_a_host_lacks(void **state)
 {
     static const char status[] =
         "{'vms': [], 'models': {'old': 'Nehalem', 'new': 'EPYC', 'own': 'host-passthrough'}}";
@@ -154,12 +154,12 @@ static void test_a_cpu_model_that_a_host_lacks_is_reported(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_two_hosts_or_a_member_of_another_cluster_get_a_warning),
-        cmocka_unit_test(test_a_healthy_cluster_passes),
-        cmocka_unit_test(test_a_watchdog_can_replace_a_fence_device),
+        cmocka_unit_test(test_validate_warns_of_having_only_two_hosts_or_a_host_of_another_cluster),
+        cmocka_unit_test(test_validate_passes_a_healthy_cluster),
+        cmocka_unit_test(test_validate_accepts_a_watchdog_in_place_of_a_fence_device),
         cmocka_unit_test(test_every_problem_of_a_broken_cluster_is_reported),
         cmocka_unit_test(test_vms_that_no_other_node_could_run_are_reported),
-        cmocka_unit_test(test_a_cpu_model_that_a_host_lacks_is_reported),
+        cmocka_unit_test(test_validate_warns_of_a_vm_whose_cpu_model_a_host_lacks),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

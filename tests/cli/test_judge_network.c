@@ -1,5 +1,5 @@
-/* `clusterctl validate` reports problems with host names, clocks and networks. tests/cli/network checks the
- * same on real networks. */
+/* `clusterctl validate` reports problems with host names, clocks and networks. These tests supply prepared
+ * host reports; tests/cli/network runs the checks on real networks. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -12,7 +12,7 @@
 
 /* ---- clocks ---- */
 
-static void test_of_three_clocks_the_wrong_one_is_named(void **state)
+static void test_validate_names_the_host_whose_clock_differs_from_the_other_two(void **state)
 {
     /* it is the first one, from which the others are measured */
     static const char hosts[] =
@@ -41,7 +41,7 @@ static void test_of_three_clocks_the_wrong_one_is_named(void **state)
 }
 
 /* If the hosts cannot reach each other, only their own coarse time reports can be compared. */
-static void test_without_probes_only_a_large_clock_offset_fails(void **state)
+static void test_self_reported_host_clocks_fail_validation_only_if_far_apart(void **state)
 {
     struct judged j;
 
@@ -58,7 +58,7 @@ static void test_without_probes_only_a_large_clock_offset_fails(void **state)
 
 /* ---- names ---- */
 
-static void test_localhost_and_duplicate_host_names_fail(void **state)
+static void test_validate_rejects_localhost_and_duplicate_host_names(void **state)
 {
     struct judged j;
 
@@ -83,7 +83,7 @@ static void test_localhost_and_duplicate_host_names_fail(void **state)
     "                                     {'address': '10.0.0.2', 'inner': false}]}}}"
 
 /* With a certificate, migrations use the IP address instead of the name. */
-static void test_an_unresolvable_host_name_fails_only_without_a_certificate(void **state)
+static void test_an_unresolvable_host_name_is_an_error_only_if_the_host_has_no_certificate(void **state)
 {
     struct judged j;
 
@@ -123,7 +123,7 @@ static void judge_two(struct judged *j, const char *more1, const char *more2, in
     judged_init(j, both, NULL, judge_network);
 }
 
-static void test_a_healthy_network_passes(void **state)
+static void test_validate_passes_a_healthy_network(void **state)
 {
     struct judged j;
 
@@ -152,7 +152,7 @@ static void test_packet_loss_and_missing_bridges_are_warnings(void **state)
 }
 
 /* `cluster setup` opens these firewalls itself, so they must not keep it from starting. */
-static void test_a_firewall_that_setup_opens_is_a_warning(void **state)
+static void test_closed_ports_are_only_a_warning_if_cluster_setup_will_open_them(void **state)
 {
     struct judged j;
 
@@ -183,7 +183,7 @@ static void test_a_closed_console_port_is_a_warning(void **state)
     judged_fini(&j);
 }
 
-static void test_an_older_release_needs_no_console_port(void **state)
+static void test_validate_ignores_a_closed_console_port_on_a_host_with_an_older_release(void **state)
 {
     static const char hosts[] =
         "{'node1': {'network': {'addresses': [{'address': '10.0.0.1', 'network': '10.0.0.0/24'}]},"
@@ -201,7 +201,7 @@ static void test_an_older_release_needs_no_console_port(void **state)
 }
 
 /* An overloaded host does not report its addresses, so the others neither know it nor listen for it. */
-static void test_a_host_with_unknown_addresses_causes_no_false_findings(void **state)
+static void test_a_host_that_reports_no_addresses_causes_no_false_name_or_port_errors(void **state)
 {
     static const char hosts[] =
         "{'node1': {'names': {'name': 'node1'}, 'network': {'error': 'timed out'},"
@@ -221,7 +221,7 @@ static void test_a_host_with_unknown_addresses_causes_no_false_findings(void **s
     judged_fini(&j);
 }
 
-static void test_a_disconnected_corosync_link_fails(void **state)
+static void test_validate_fails_if_a_corosync_link_is_down(void **state)
 {
     static const char links[] =
         "'links': [{'here': true, 'node': 'node1', 'link': 0, 'address': '10.0.0.1', 'connected': true},"
@@ -246,7 +246,7 @@ static const char role_hosts[] =
     "                       'links': [{'here': true, 'link': 0, 'address': '10.1.0.1'}]},"
     "           'volumes': {'mounts': [{'path': '/mnt/vol1', 'options': 'rw,clientaddr=10.2.0.1,hard'}]}}}";
 
-static void test_networks_that_match_their_roles_pass(void **state)
+static void test_validate_passes_networks_that_are_used_as_their_roles_specify(void **state)
 {
     struct judged j;
 
@@ -263,7 +263,7 @@ static void test_networks_that_match_their_roles_pass(void **state)
     judged_fini(&j);
 }
 
-static void test_each_misused_role_is_named(void **state)
+static void test_validate_warns_of_each_network_whose_use_contradicts_its_role(void **state)
 {
     static const struct {
         const char *subnet, *roles, *host, *seen;
@@ -299,7 +299,7 @@ static void test_each_misused_role_is_named(void **state)
     "'10.0.0.8:1,mds:1:/'},"                                                                                 \
     "{'path': '/v/3', 'from': '/dev/sdb'}, {'path': '/home', 'from': 'homes:/'}]}}"
 
-static void test_names_that_recovery_needs_belong_in_the_hosts_file(void **state)
+static void test_validate_warns_if_a_name_needed_for_failover_is_not_in_etc_hosts(void **state)
 {
     struct judged j;
 
@@ -321,20 +321,20 @@ static void test_names_that_recovery_needs_belong_in_the_hosts_file(void **state
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_of_three_clocks_the_wrong_one_is_named),
-        cmocka_unit_test(test_without_probes_only_a_large_clock_offset_fails),
-        cmocka_unit_test(test_localhost_and_duplicate_host_names_fail),
-        cmocka_unit_test(test_an_unresolvable_host_name_fails_only_without_a_certificate),
-        cmocka_unit_test(test_names_that_recovery_needs_belong_in_the_hosts_file),
-        cmocka_unit_test(test_a_healthy_network_passes),
+        cmocka_unit_test(test_validate_names_the_host_whose_clock_differs_from_the_other_two),
+        cmocka_unit_test(test_self_reported_host_clocks_fail_validation_only_if_far_apart),
+        cmocka_unit_test(test_validate_rejects_localhost_and_duplicate_host_names),
+        cmocka_unit_test(test_an_unresolvable_host_name_is_an_error_only_if_the_host_has_no_certificate),
+        cmocka_unit_test(test_validate_warns_if_a_name_needed_for_failover_is_not_in_etc_hosts),
+        cmocka_unit_test(test_validate_passes_a_healthy_network),
         cmocka_unit_test(test_packet_loss_and_missing_bridges_are_warnings),
-        cmocka_unit_test(test_a_firewall_that_setup_opens_is_a_warning),
+        cmocka_unit_test(test_closed_ports_are_only_a_warning_if_cluster_setup_will_open_them),
         cmocka_unit_test(test_a_closed_console_port_is_a_warning),
-        cmocka_unit_test(test_an_older_release_needs_no_console_port),
-        cmocka_unit_test(test_a_host_with_unknown_addresses_causes_no_false_findings),
-        cmocka_unit_test(test_a_disconnected_corosync_link_fails),
-        cmocka_unit_test(test_networks_that_match_their_roles_pass),
-        cmocka_unit_test(test_each_misused_role_is_named),
+        cmocka_unit_test(test_validate_ignores_a_closed_console_port_on_a_host_with_an_older_release),
+        cmocka_unit_test(test_a_host_that_reports_no_addresses_causes_no_false_name_or_port_errors),
+        cmocka_unit_test(test_validate_fails_if_a_corosync_link_is_down),
+        cmocka_unit_test(test_validate_passes_networks_that_are_used_as_their_roles_specify),
+        cmocka_unit_test(test_validate_warns_of_each_network_whose_use_contradicts_its_role),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,5 @@
-/* `clusterctl validate` reports timeouts of corosync, fencing, watchdogs and storage that do not fit
- * together. */
+/* `clusterctl validate` compares the timeouts of corosync, fencing, watchdogs and storage. It warns if a
+ * timeout is too short or too long in relation to the others. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -20,7 +20,7 @@
     "'fences': [{'name': 'bmc', 'nodes': ['node1', 'node2'], 'parameters': {'power_wait': '4'}, 'test': "    \
     "{'started': '2026-01-01T00:00:00.000Z', 'ended': '2026-01-01T00:00:02.000Z'}}]"
 
-static void test_consistent_timeouts_pass(void **state)
+static void test_validate_passes_consistent_corosync_and_fencing_timeouts(void **state)
 {
     struct judged j;
 
@@ -61,7 +61,7 @@ static void test_inconsistent_timeouts_get_warnings_with_remedies(void **state)
 }
 
 /* The takeover delay is based on the timeout that the node reported earlier. */
-static void test_a_changed_watchdog_timeout_is_a_warning(void **state)
+static void test_validate_warns_if_a_watchdog_timeout_outgrows_the_failover_delay(void **state)
 {
     static const char cluster[] = "{" OPTIONS("30000", "15000", "60000") ", 'nodes': [{'name': 'node1', "
                                                                          "'takeover_ms': 41000}, {'name': "
@@ -83,7 +83,7 @@ static void test_a_changed_watchdog_timeout_is_a_warning(void **state)
     judged_fini(&j);
 }
 
-static void test_a_long_storage_lease_is_a_warning(void **state)
+static void test_validate_warns_of_a_long_lock_lease_on_a_file_server(void **state)
 {
     struct judged j;
 
@@ -100,7 +100,7 @@ static void test_a_long_storage_lease_is_a_warning(void **state)
 }
 
 /* Only the device in clusterd.conf counts, and iTCO_wdt resets after twice its timeout. */
-static void test_a_takeover_too_early_for_itco_is_a_warning(void **state)
+static void test_validate_warns_if_failover_could_start_before_an_itco_watchdog_resets(void **state)
 {
     static const char cluster[] =
         "{" OPTIONS("30000", "15000", "60000") ", 'nodes': [{'name': 'node1', 'takeover_ms': 42900}]}";
@@ -117,7 +117,7 @@ static void test_a_takeover_too_early_for_itco_is_a_warning(void **state)
     judged_fini(&j);
 }
 
-static void test_a_link_timeout_above_the_token_is_a_warning(void **state)
+static void test_validate_warns_if_the_knet_ping_timeout_exceeds_the_token_timeout(void **state)
 {
     struct judged j;
 
@@ -130,7 +130,7 @@ static void test_a_link_timeout_above_the_token_is_a_warning(void **state)
     judged_fini(&j);
 }
 
-static void test_a_short_link_restore_delay_is_a_warning(void **state)
+static void test_validate_warns_if_corosync_reuses_a_recovered_link_too_soon(void **state)
 {
     struct judged j;
 
@@ -164,7 +164,7 @@ static void judge_ring(struct judged *j, unsigned nodes, unsigned round_trip_us,
     judged_init(j, hosts, NULL, fn);
 }
 
-static void test_the_token_timeout_must_suit_size_and_latency(void **state)
+static void test_validate_checks_the_token_timeout_against_node_count_and_latency(void **state)
 {
     struct judged j;
 
@@ -185,7 +185,7 @@ static void test_the_token_timeout_must_suit_size_and_latency(void **state)
     judged_fini(&j);
 }
 
-static void test_a_cluster_that_has_grown_needs_send_join(void **state)
+static void test_validate_warns_if_a_large_cluster_lacks_corosyncs_send_join_setting(void **state)
 {
     struct judged j;
 
@@ -202,15 +202,15 @@ static void test_a_cluster_that_has_grown_needs_send_join(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_consistent_timeouts_pass),
+        cmocka_unit_test(test_validate_passes_consistent_corosync_and_fencing_timeouts),
         cmocka_unit_test(test_inconsistent_timeouts_get_warnings_with_remedies),
-        cmocka_unit_test(test_a_changed_watchdog_timeout_is_a_warning),
-        cmocka_unit_test(test_a_takeover_too_early_for_itco_is_a_warning),
-        cmocka_unit_test(test_a_link_timeout_above_the_token_is_a_warning),
-        cmocka_unit_test(test_a_short_link_restore_delay_is_a_warning),
-        cmocka_unit_test(test_the_token_timeout_must_suit_size_and_latency),
-        cmocka_unit_test(test_a_cluster_that_has_grown_needs_send_join),
-        cmocka_unit_test(test_a_long_storage_lease_is_a_warning),
+        cmocka_unit_test(test_validate_warns_if_a_watchdog_timeout_outgrows_the_failover_delay),
+        cmocka_unit_test(test_validate_warns_if_failover_could_start_before_an_itco_watchdog_resets),
+        cmocka_unit_test(test_validate_warns_if_the_knet_ping_timeout_exceeds_the_token_timeout),
+        cmocka_unit_test(test_validate_warns_if_corosync_reuses_a_recovered_link_too_soon),
+        cmocka_unit_test(test_validate_checks_the_token_timeout_against_node_count_and_latency),
+        cmocka_unit_test(test_validate_warns_if_a_large_cluster_lacks_corosyncs_send_join_setting),
+        cmocka_unit_test(test_validate_warns_of_a_long_lock_lease_on_a_file_server),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -16,7 +16,7 @@
 #define FSTAB(options)                                                                                       \
     "{'volumes': {'mounts': [], 'fstab': [{'path': '/mnt', 'type': 'nfs4', 'options': '" options "'}]}}"
 
-static void test_healthy_storage_gives_one_passed_finding(void **state)
+static void test_validate_reports_a_healthy_volume_as_a_single_passed_check(void **state)
 {
     struct judged j;
 
@@ -42,7 +42,7 @@ static void test_healthy_storage_gives_one_passed_finding(void **state)
 }
 
 /* With two servers or a copy, each node sees only its own heartbeat file advance. */
-static void test_different_storage_at_the_same_path_fails(void **state)
+static void test_validate_fails_if_hosts_mount_different_storage_at_the_same_path(void **state)
 {
     struct judged j;
 
@@ -111,7 +111,7 @@ static void test_every_storage_problem_is_reported_in_one_run(void **state)
 
 #define NFS_CLIENT(words) "'client': 'nfs4.2 " words " 10.0.0.9 2049 Linux NFSv4.2 one'"
 
-static void test_obstacles_to_the_lock_release_are_named(void **state)
+static void test_validate_warns_if_a_fenced_hosts_storage_locks_could_not_be_released(void **state)
 {
     static const struct {
         const char *facts, *option, *warning;
@@ -144,7 +144,7 @@ static void test_obstacles_to_the_lock_release_are_named(void **state)
     }
 }
 
-static void test_hosts_with_one_nfs_client_name_fail(void **state)
+static void test_validate_fails_if_two_hosts_have_the_same_nfs_client_name(void **state)
 {
 #define TWIN HOST(MOUNT(VOL1, NFS_CLIENT("none 90")))
     struct judged j;
@@ -155,7 +155,7 @@ static void test_hosts_with_one_nfs_client_name_fail(void **state)
     judged_fini(&j);
 }
 
-static void test_hosts_without_a_cluster_need_shared_storage(void **state)
+static void test_validate_warns_before_setup_if_the_hosts_have_no_shared_storage(void **state)
 {
     struct judged j;
 
@@ -174,7 +174,7 @@ static void test_hosts_without_a_cluster_need_shared_storage(void **state)
 }
 
 /* At shutdown, systemd unmounts early any file system that it did not wait for at boot. */
-static void test_a_mount_that_stops_before_the_drain_is_a_warning(void **state)
+static void test_validate_warns_if_shutdown_would_unmount_storage_before_the_node_drains(void **state)
 {
     struct judged j;
 
@@ -190,7 +190,7 @@ static void test_a_mount_that_stops_before_the_drain_is_a_warning(void **state)
     judged_fini(&j);
 }
 
-static void test_block_devices_are_judged_by_the_clusters_checks(void **state)
+static void test_validate_takes_the_health_of_block_volumes_from_the_cluster_status(void **state)
 {
     struct judged j;
 
@@ -209,7 +209,7 @@ static void test_block_devices_are_judged_by_the_clusters_checks(void **state)
 }
 
 /* C7: for example on OCFS2 with its default cluster stack. */
-static void test_block_devices_without_verified_locks_are_named(void **state)
+static void test_validate_warns_of_block_volumes_whose_disk_locking_is_unverified(void **state)
 {
     struct judged j;
 
@@ -228,7 +228,7 @@ static void test_block_devices_without_verified_locks_are_named(void **state)
     "{" NODE1 ", 'new': {'volumes': {'sources': [{'name': 'vol1', 'path': '" VOL1 "', "                      \
     "'source': '/mnt/vol1', " facts "}]}}}"
 
-static void test_a_new_host_needs_only_the_source_of_a_volume(void **state)
+static void test_validate_checks_a_volumes_source_directory_on_a_joining_host(void **state)
 {
     static const struct {
         const char *hosts;
@@ -258,7 +258,7 @@ static void test_a_new_host_needs_only_the_source_of_a_volume(void **state)
     }
 }
 
-static void test_an_exclusive_volume_is_mounted_on_one_host(void **state)
+static void test_validate_passes_an_exclusive_volume_that_only_one_host_mounts(void **state)
 {
     struct judged j;
 
@@ -270,7 +270,7 @@ static void test_an_exclusive_volume_is_mounted_on_one_host(void **state)
 }
 
 /* REQ-C3 */
-static void test_images_that_other_users_can_read_are_named(void **state)
+static void test_validate_warns_of_images_that_other_users_can_read(void **state)
 {
     struct judged j;
 
@@ -287,18 +287,18 @@ static void test_images_that_other_users_can_read_are_named(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_healthy_storage_gives_one_passed_finding),
-        cmocka_unit_test(test_a_new_host_needs_only_the_source_of_a_volume),
-        cmocka_unit_test(test_an_exclusive_volume_is_mounted_on_one_host),
-        cmocka_unit_test(test_images_that_other_users_can_read_are_named),
-        cmocka_unit_test(test_block_devices_are_judged_by_the_clusters_checks),
-        cmocka_unit_test(test_block_devices_without_verified_locks_are_named),
-        cmocka_unit_test(test_different_storage_at_the_same_path_fails),
+        cmocka_unit_test(test_validate_reports_a_healthy_volume_as_a_single_passed_check),
+        cmocka_unit_test(test_validate_checks_a_volumes_source_directory_on_a_joining_host),
+        cmocka_unit_test(test_validate_passes_an_exclusive_volume_that_only_one_host_mounts),
+        cmocka_unit_test(test_validate_warns_of_images_that_other_users_can_read),
+        cmocka_unit_test(test_validate_takes_the_health_of_block_volumes_from_the_cluster_status),
+        cmocka_unit_test(test_validate_warns_of_block_volumes_whose_disk_locking_is_unverified),
+        cmocka_unit_test(test_validate_fails_if_hosts_mount_different_storage_at_the_same_path),
         cmocka_unit_test(test_every_storage_problem_is_reported_in_one_run),
-        cmocka_unit_test(test_obstacles_to_the_lock_release_are_named),
-        cmocka_unit_test(test_hosts_with_one_nfs_client_name_fail),
-        cmocka_unit_test(test_hosts_without_a_cluster_need_shared_storage),
-        cmocka_unit_test(test_a_mount_that_stops_before_the_drain_is_a_warning),
+        cmocka_unit_test(test_validate_warns_if_a_fenced_hosts_storage_locks_could_not_be_released),
+        cmocka_unit_test(test_validate_fails_if_two_hosts_have_the_same_nfs_client_name),
+        cmocka_unit_test(test_validate_warns_before_setup_if_the_hosts_have_no_shared_storage),
+        cmocka_unit_test(test_validate_warns_if_shutdown_would_unmount_storage_before_the_node_drains),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,6 @@
-/* corosync links are chosen, added and removed safely, and short timeouts are proposed only with two
- * links. */
+/* Tests how clusterctl plans corosync links. It prefers a direct cable for the second link, refuses to add an
+ * unreliable link, and never removes the only working link. It proposes shorter failover timeouts only if two
+ * independent links work. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -76,7 +77,7 @@ static void change(const char *subnet, bool remove, const char *refusal)
     assert_true(refusal == NULL || strstr(err.msg, refusal) != NULL);
 }
 
-static void setup_prefers_the_direct_cable(void **unused)
+static void setup_prefers_a_direct_cable_for_the_second_corosync_link(void **unused)
 {
     (void)unused;
     given(FACTS("", ""), "{}", NULL);
@@ -84,7 +85,7 @@ static void setup_prefers_the_direct_cable(void **unused)
     assert_string_equal(plan.cluster.node[1].address[1], "10.0.2.2");
 }
 
-static void only_a_useful_link_is_added(void **unused)
+static void a_corosync_link_is_added_only_if_it_is_independent_and_reliable(void **unused)
 {
     static const char *const rows[][4] = {
         {FACTS(FIRST(true), TOKEN(1000)), PROBE(50, 5), "fd00::/64", "share port eno1"},
@@ -103,7 +104,7 @@ static void only_a_useful_link_is_added(void **unused)
     assert_int_equal(plan.ping_timeout, 400);
 }
 
-static void the_only_working_link_is_not_removed(void **unused)
+static void removing_the_only_working_corosync_link_is_refused(void **unused)
 {
     (void)unused;
     given(FACTS(FIRST(false) SECOND(true), TOKEN(1000)), "{}", NULL);
@@ -120,7 +121,7 @@ static bool proposes(const char *quorum_text, const struct forecast *f, struct s
     return advice_choose_short_timeouts(&plan.cluster, &in, f, quorum, out);
 }
 
-static void short_timeouts_need_two_links_and_a_fast_witness(void **unused)
+static void short_failover_timeouts_are_proposed_only_with_two_links_and_a_fast_witness(void **unused)
 {
     const char *fast = "{'witness': {'state': 'votes', 'latency_ms': 5}}";
     struct forecast f = {.detection_ms = 2200, .takeover_ms = 42915, .keeps_vms = true};
@@ -148,10 +149,11 @@ static void short_timeouts_need_two_links_and_a_fast_witness(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(setup_prefers_the_direct_cable),
-                                       cmocka_unit_test(only_a_useful_link_is_added),
-                                       cmocka_unit_test(the_only_working_link_is_not_removed),
-                                       cmocka_unit_test(short_timeouts_need_two_links_and_a_fast_witness)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(setup_prefers_a_direct_cable_for_the_second_corosync_link),
+        cmocka_unit_test(a_corosync_link_is_added_only_if_it_is_independent_and_reliable),
+        cmocka_unit_test(removing_the_only_working_corosync_link_is_refused),
+        cmocka_unit_test(short_failover_timeouts_are_proposed_only_with_two_links_and_a_fast_witness)};
 
     return cmocka_run_group_tests(tests, NULL, free_hosts);
 }

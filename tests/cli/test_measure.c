@@ -1,4 +1,5 @@
-/* The size estimate for a copy counts a file's data, not its holes. */
+/* clusterctl estimates how much data a copy of a VM's files must transfer. The estimate includes only
+ * allocated data, not the holes of sparse files. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -42,7 +43,7 @@ static void make(const char *path, off_t size, off_t at)
     free(data);
 }
 
-static void holes_do_not_count_as_data(void **unused)
+static void the_measured_data_size_of_a_sparse_file_excludes_its_holes(void **unused)
 {
     const char *path[] = {in_dir("sparse"), in_dir("nothing"), in_dir("folder"), in_dir("fifo")};
     int64_t bytes[4];
@@ -80,7 +81,7 @@ static int teardown(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(holes_do_not_count_as_data),
+        cmocka_unit_test(the_measured_data_size_of_a_sparse_file_excludes_its_holes),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);

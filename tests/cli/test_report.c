@@ -1,5 +1,6 @@
-/* The HTML and JSON reports of `clusterctl validate` are correct for healthy and for broken hosts.
- * `test_report DIRECTORY` saves both HTML pages there for inspection. */
+/* `clusterctl validate` writes correct HTML and JSON reports, both for healthy hosts and for hosts with
+ * problems. Run `test_report DIRECTORY` to save the HTML reports of these two cases in DIRECTORY for
+ * inspection. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -108,7 +109,7 @@ static unsigned count(const char *text, const char *what)
     return n;
 }
 
-static void test_a_passed_report_groups_hosts_and_has_no_remedies(void **state)
+static void test_a_passing_validation_report_groups_hosts_and_suggests_no_fixes(void **state)
 {
     struct validation v;
     char *page;
@@ -123,7 +124,7 @@ static void test_a_passed_report_groups_hosts_and_has_no_remedies(void **state)
     validate_fini(&v);
 }
 
-static void test_markup_and_control_characters_are_escaped(void **state)
+static void test_the_html_report_escapes_markup_and_control_characters(void **state)
 {
     struct validation v;
     char *page;
@@ -144,7 +145,7 @@ static void test_markup_and_control_characters_are_escaped(void **state)
     validate_fini(&v);
 }
 
-static void test_the_page_shows_titles_and_the_document_keeps_ids(void **state)
+static void test_the_html_report_shows_check_titles_and_the_json_report_has_check_ids(void **state)
 {
     struct json_object *test;
     struct validation v;
@@ -187,9 +188,9 @@ static void test_an_unwritable_report_path_is_an_error(void **state)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_passed_report_groups_hosts_and_has_no_remedies),
-        cmocka_unit_test(test_markup_and_control_characters_are_escaped),
-        cmocka_unit_test(test_the_page_shows_titles_and_the_document_keeps_ids),
+        cmocka_unit_test(test_a_passing_validation_report_groups_hosts_and_suggests_no_fixes),
+        cmocka_unit_test(test_the_html_report_escapes_markup_and_control_characters),
+        cmocka_unit_test(test_the_html_report_shows_check_titles_and_the_json_report_has_check_ids),
         cmocka_unit_test(test_an_unwritable_report_path_is_an_error),
     };
 

@@ -1,4 +1,5 @@
-/* `clusterctl report` masks secrets in logs and domain XML, and keeps the rest. */
+/* `clusterctl report` collects logs and domain XML for troubleshooting. It masks the passwords and other
+ * secrets in them, and leaves harmless text unchanged. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -22,7 +23,7 @@ static void assert_masked(const struct mask *mask, const char *text, const char 
     assert_string_equal(masked, expected);
 }
 
-static void a_known_secret_is_masked_in_each_escaping(void **state)
+static void a_known_secret_is_masked_however_it_is_escaped_or_encoded(void **state)
 {
     static const char *const forms[] = {
         SECRET,
@@ -48,7 +49,7 @@ static void a_known_secret_is_masked_in_each_escaping(void **state)
     assert_masked(mask, "cut off: p'a\"s\\s,\nnext", "cut off: " M "\nnext");
 }
 
-static void an_unknown_secret_is_masked_by_its_form(void **state)
+static void unknown_secrets_in_password_options_and_urls_are_masked_by_pattern(void **state)
 {
     static const char *const cases[][2] = {
         {"<graphics passwd='a b' port='1'/>", "<graphics passwd='" M "' port='1'/>"},
@@ -87,7 +88,7 @@ static void ordinary_text_is_not_masked(void **state)
     assert_masked(mask, text, text);
 }
 
-static void domain_xml_keeps_only_known_sections(void **state)
+static void domain_xml_is_masked_except_for_sections_known_to_be_harmless(void **state)
 {
     AUTO_MASK struct mask *mask = mask_new();
     g_autofree char *shown = definition_remove_secrets(
@@ -105,7 +106,7 @@ static void domain_xml_keeps_only_known_sections(void **state)
     assert_null(definition_remove_secrets("<domain passwd='x'", mask));
 }
 
-static void times_become_utc(void **state)
+static void log_timestamps_in_various_formats_are_converted_to_utc(void **state)
 {
     static const struct {
         const char *line;
@@ -144,7 +145,7 @@ static char *parse(const char *text, enum log_format format, size_t bytes_max)
     return g_string_free(out, FALSE);
 }
 
-static void the_newest_entries_are_kept(void **state)
+static void a_log_over_the_size_limit_is_reduced_to_its_newest_entries(void **state)
 {
     static const char text[] =
         "1798632003.0 c\n more\n1798632002.0 b\n1798632001.0 a\n1798631999.0 too old\n";
@@ -157,7 +158,7 @@ static void the_newest_entries_are_kept(void **state)
     assert_string_equal(untimed, "one|two|");
 }
 
-static void libvirt_and_qemu_keep_only_what_is_harmless(void **state)
+static void libvirt_debug_lines_are_dropped_and_sensitive_qemu_arguments_are_masked(void **state)
 {
     g_autofree char *libvirt =
         parse("rest of a\n1798632001.0 1: debug : f:1 : xml=\n<b/>\n1798632002.0 1: error : kept\n",
@@ -177,13 +178,13 @@ static void libvirt_and_qemu_keep_only_what_is_harmless(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_known_secret_is_masked_in_each_escaping),
-        cmocka_unit_test(an_unknown_secret_is_masked_by_its_form),
+        cmocka_unit_test(a_known_secret_is_masked_however_it_is_escaped_or_encoded),
+        cmocka_unit_test(unknown_secrets_in_password_options_and_urls_are_masked_by_pattern),
         cmocka_unit_test(ordinary_text_is_not_masked),
-        cmocka_unit_test(domain_xml_keeps_only_known_sections),
-        cmocka_unit_test(times_become_utc),
-        cmocka_unit_test(the_newest_entries_are_kept),
-        cmocka_unit_test(libvirt_and_qemu_keep_only_what_is_harmless),
+        cmocka_unit_test(domain_xml_is_masked_except_for_sections_known_to_be_harmless),
+        cmocka_unit_test(log_timestamps_in_various_formats_are_converted_to_utc),
+        cmocka_unit_test(a_log_over_the_size_limit_is_reduced_to_its_newest_entries),
+        cmocka_unit_test(libvirt_debug_lines_are_dropped_and_sensitive_qemu_arguments_are_masked),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

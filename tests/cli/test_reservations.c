@@ -1,5 +1,5 @@
-/* SCSI reservations on multipath are allowed only if qemu-pr-helper supports them. A directory simulates the
- * host. */
+/* A VM may use SCSI persistent reservations on a multipath device only if qemu-pr-helper was built with
+ * multipath support. A temporary directory simulates the host's /dev, /sys and /usr. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -47,7 +47,7 @@ static unsigned refusals(const char *xml, const char *previous_xml)
     return all.n;
 }
 
-static void multipath_needs_a_helper_that_supports_it(void **unused)
+static void scsi_reservations_on_multipath_are_refused_if_qemu_pr_helper_lacks_support(void **unused)
 {
     (void)unused;
     assert_non_null(mkdtemp(root));
@@ -65,8 +65,8 @@ static void multipath_needs_a_helper_that_supports_it(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(multipath_needs_a_helper_that_supports_it, remove_root)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test_teardown(
+        scsi_reservations_on_multipath_are_refused_if_qemu_pr_helper_lacks_support, remove_root)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
-/* `cluster setup` and `cluster join` derive the right plan from the hosts' reports, and refuse unsuitable
- * hosts. */
+/* `cluster setup` and `cluster join` inspect the hosts, and then plan the nodes, corosync settings and
+ * certificates. These tests supply prepared inspection results and check the plan. Unsuitable hosts, such as
+ * members of another cluster, are refused. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -59,7 +60,7 @@ static int free_fixture(void **unused)
     return 0;
 }
 
-static void bare_hosts_become_a_cluster(void **unused)
+static void setup_plans_a_new_cluster_and_its_corosync_conf_for_unconfigured_hosts(void **unused)
 {
     struct buf b = BUF_INIT;
 
@@ -97,7 +98,7 @@ static void bare_hosts_become_a_cluster(void **unused)
 #define TWO_LINKS(timeout) SECTION(0, timeout, 45) SECTION(1, timeout, 45)
 #define LARGE(join)        " join: " #join " send_join: 40"
 
-static void settings_follow_the_network_and_the_node_count(void **unused)
+static void totem_settings_are_derived_from_network_measurements_and_node_count(void **unused)
 {
     static const struct {
         unsigned nodes, links;
@@ -154,7 +155,7 @@ static void settings_follow_the_network_and_the_node_count(void **unused)
     }
 }
 
-static void the_token_timeout_stays_right_as_the_cluster_grows(void **unused)
+static void the_initial_token_settings_remain_suitable_as_nodes_are_added(void **unused)
 {
     static const struct totem_network networks[] = {NETWORK(200, 0, 1500), NETWORK(5000, 3, 1280),
                                                     NETWORK(50000, 0, 1500), NETWORK(900000, 0, 0)};
@@ -189,7 +190,7 @@ static void measure(unsigned received, unsigned full_received)
     json_object_put(host[0].probed);
 }
 
-static void only_the_cluster_links_are_measured(void **unused)
+static void setup_takes_latency_loss_and_mtu_only_from_the_corosync_links(void **unused)
 {
     (void)unused;
     add_host(0, NO_CONF);
@@ -225,7 +226,7 @@ static void an_interrupted_setup_is_resumed(void **unused)
     "true"
 
 /* An interrupted renewal continues with the CA that this host already has. */
-static void a_new_ca_is_created_only_if_all_hosts_share_the_old_one(void **unused)
+static void a_ca_renewal_creates_a_new_ca_only_if_all_hosts_still_have_the_old_ca(void **unused)
 {
     (void)unused;
     add_host(0, OF_CA("bb"));
@@ -265,7 +266,7 @@ static void a_host_of_another_cluster_is_refused(void **unused)
     assert_non_null(strstr(all.v[0].hint, "unfinished setup"));
 }
 
-static void a_different_cluster_of_the_same_name_is_refused(void **unused)
+static void a_host_of_a_different_cluster_with_the_same_name_is_refused(void **unused)
 {
     (void)unused;
     add_host(0, CONF("prod", TWO) ", \"key\": \"aa\", \"journal\": \"11\"");
@@ -277,7 +278,7 @@ static void a_different_cluster_of_the_same_name_is_refused(void **unused)
     assert_non_null(strstr(all.v[0].msg, "was started on node2"));
 }
 
-static void a_cluster_that_forms_meanwhile_is_not_created_again(void **unused)
+static void setup_creates_no_second_cluster_if_a_host_already_has_the_cluster_state(void **unused)
 {
     (void)unused;
     add_host(0, CONF("prod", TWO) ", \"key\": \"aa\"");
@@ -302,7 +303,7 @@ static void setup_cannot_change_an_existing_clusters_nodes(void **unused)
     assert_non_null(strstr(all.v[0].msg, "also includes node 'node2'"));
 }
 
-static void a_named_network_must_be_valid_and_present(void **unused)
+static void a_subnet_given_to_setup_must_be_valid_and_exist_on_the_hosts(void **unused)
 {
     (void)unused;
     add_host(0, NO_CONF);
@@ -320,7 +321,7 @@ static void a_named_network_must_be_valid_and_present(void **unused)
     "\", \"addresses\": [{\"interface\": \"eth0\", \"address\": \"10.0.0.1" n                                \
     "\", \"prefix\": 24}, {\"interface\": \"eth1\", \"address\": \"10.1.0." n "\", \"prefix\": 24}]"
 
-static void a_second_network_is_a_second_link(void **unused)
+static void a_second_shared_network_becomes_a_second_corosync_link(void **unused)
 {
     (void)unused;
     add_host(0, SECOND("1"));
@@ -366,7 +367,7 @@ static void a_new_host_joins_an_existing_cluster(void **unused)
     assert_non_null(strstr(all.v[0].msg, "does not belong to a cluster"));
 }
 
-static void duplicate_names_and_unresponsive_hosts_are_refused(void **unused)
+static void duplicate_host_names_and_unresponsive_hosts_are_refused(void **unused)
 {
     (void)unused;
     add_host(0, NO_CONF);
@@ -397,7 +398,7 @@ static const char *address_refusal(const char *address)
     return setup_address_check(address, &in, &err) == 0 ? "" : err.msg;
 }
 
-static void the_cluster_address_must_fit_every_host(void **unused)
+static void the_cluster_ip_address_must_be_unused_and_in_a_subnet_of_every_host(void **unused)
 {
     (void)unused;
     add_host(0, "");
@@ -411,7 +412,7 @@ static void the_cluster_address_must_fit_every_host(void **unused)
     assert_non_null(strstr(address_refusal("prod.example.org"), "expected one IPv4 or IPv6 address"));
 }
 
-static void each_host_is_told_the_migration_networks(void **unused)
+static void setup_sends_the_list_of_migration_networks_to_each_host(void **unused)
 {
     AUTO_JSON struct json_object *networks =
         json_tokener_parse("[{\"subnet\": \"10.8.0.0/24\", \"roles\": [\"clients\"]},"
@@ -433,23 +434,28 @@ static void each_host_is_told_the_migration_networks(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(the_cluster_address_must_fit_every_host, free_fixture),
-        cmocka_unit_test_teardown(each_host_is_told_the_migration_networks, free_fixture),
-        cmocka_unit_test_teardown(bare_hosts_become_a_cluster, free_fixture),
-        cmocka_unit_test(settings_follow_the_network_and_the_node_count),
-        cmocka_unit_test(the_token_timeout_stays_right_as_the_cluster_grows),
-        cmocka_unit_test_teardown(only_the_cluster_links_are_measured, free_fixture),
+        cmocka_unit_test_teardown(the_cluster_ip_address_must_be_unused_and_in_a_subnet_of_every_host,
+                                  free_fixture),
+        cmocka_unit_test_teardown(setup_sends_the_list_of_migration_networks_to_each_host, free_fixture),
+        cmocka_unit_test_teardown(setup_plans_a_new_cluster_and_its_corosync_conf_for_unconfigured_hosts,
+                                  free_fixture),
+        cmocka_unit_test(totem_settings_are_derived_from_network_measurements_and_node_count),
+        cmocka_unit_test(the_initial_token_settings_remain_suitable_as_nodes_are_added),
+        cmocka_unit_test_teardown(setup_takes_latency_loss_and_mtu_only_from_the_corosync_links,
+                                  free_fixture),
         cmocka_unit_test_teardown(an_interrupted_setup_is_resumed, free_fixture),
-        cmocka_unit_test_teardown(a_new_ca_is_created_only_if_all_hosts_share_the_old_one, free_fixture),
+        cmocka_unit_test_teardown(a_ca_renewal_creates_a_new_ca_only_if_all_hosts_still_have_the_old_ca,
+                                  free_fixture),
         cmocka_unit_test_teardown(the_ca_of_an_earlier_cluster_is_not_used, free_fixture),
         cmocka_unit_test_teardown(a_host_of_another_cluster_is_refused, free_fixture),
-        cmocka_unit_test_teardown(a_different_cluster_of_the_same_name_is_refused, free_fixture),
-        cmocka_unit_test_teardown(a_cluster_that_forms_meanwhile_is_not_created_again, free_fixture),
+        cmocka_unit_test_teardown(a_host_of_a_different_cluster_with_the_same_name_is_refused, free_fixture),
+        cmocka_unit_test_teardown(setup_creates_no_second_cluster_if_a_host_already_has_the_cluster_state,
+                                  free_fixture),
         cmocka_unit_test_teardown(setup_cannot_change_an_existing_clusters_nodes, free_fixture),
-        cmocka_unit_test_teardown(a_named_network_must_be_valid_and_present, free_fixture),
-        cmocka_unit_test_teardown(a_second_network_is_a_second_link, free_fixture),
+        cmocka_unit_test_teardown(a_subnet_given_to_setup_must_be_valid_and_exist_on_the_hosts, free_fixture),
+        cmocka_unit_test_teardown(a_second_shared_network_becomes_a_second_corosync_link, free_fixture),
         cmocka_unit_test_teardown(a_new_host_joins_an_existing_cluster, free_fixture),
-        cmocka_unit_test_teardown(duplicate_names_and_unresponsive_hosts_are_refused, free_fixture),
+        cmocka_unit_test_teardown(duplicate_host_names_and_unresponsive_hosts_are_refused, free_fixture),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

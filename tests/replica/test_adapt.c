@@ -1,5 +1,6 @@
-/* A replica's definition gets this site's network names, and a test copy is isolated from the original
- * (H3). */
+/* Before a replicated VM starts at the replica site, the network names in its domain XML are mapped to that
+ * site's networks. A copy that is started only as a test gets a new UUID and is isolated from the production
+ * networks (H3). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -32,7 +33,7 @@ static char *adapt(struct json_object *networks, bool test, const char *network)
     return xml;
 }
 
-static void networks_are_mapped_to_this_sites_names(void **unused)
+static void a_replicas_network_names_are_mapped_to_those_of_the_replica_site(void **unused)
 {
     struct json_object *networks = json_object_new_object();
     char *xml;
@@ -48,7 +49,7 @@ static void networks_are_mapped_to_this_sites_names(void **unused)
     json_object_put(networks);
 }
 
-static void a_test_copy_has_a_new_uuid_and_disconnected_nics(void **unused)
+static void a_test_failover_vm_has_a_new_uuid_and_disconnected_nics(void **unused)
 {
     const char *first, *second;
     char *xml = adapt(NULL, true, "");
@@ -66,7 +67,7 @@ static void a_test_copy_has_a_new_uuid_and_disconnected_nics(void **unused)
     free(xml);
 }
 
-static void a_test_copy_uses_only_the_chosen_test_network(void **unused)
+static void a_test_failover_vm_uses_only_the_chosen_test_network(void **unused)
 {
     char *xml = adapt(NULL, true, "cage");
 
@@ -78,7 +79,7 @@ static void a_test_copy_uses_only_the_chosen_test_network(void **unused)
     free(xml);
 }
 
-static void malformed_xml_is_refused(void **unused)
+static void malformed_domain_xml_of_a_replica_is_refused(void **unused)
 {
     struct err e = ERR_INIT;
 
@@ -87,7 +88,7 @@ static void malformed_xml_is_refused(void **unused)
     assert_int_equal(e.rc, RC_BAD_INPUT);
 }
 
-static void a_boot_test_copy_has_no_network_access(void **unused)
+static void the_vm_that_boot_tests_a_replica_has_no_network_access(void **unused)
 {
     struct err e = ERR_INIT;
     char *xml = adapt_definition_for_boot_test(
@@ -111,11 +112,11 @@ static void a_boot_test_copy_has_no_network_access(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(networks_are_mapped_to_this_sites_names),
-        cmocka_unit_test(a_test_copy_has_a_new_uuid_and_disconnected_nics),
-        cmocka_unit_test(a_test_copy_uses_only_the_chosen_test_network),
-        cmocka_unit_test(malformed_xml_is_refused),
-        cmocka_unit_test(a_boot_test_copy_has_no_network_access),
+        cmocka_unit_test(a_replicas_network_names_are_mapped_to_those_of_the_replica_site),
+        cmocka_unit_test(a_test_failover_vm_has_a_new_uuid_and_disconnected_nics),
+        cmocka_unit_test(a_test_failover_vm_uses_only_the_chosen_test_network),
+        cmocka_unit_test(malformed_domain_xml_of_a_replica_is_refused),
+        cmocka_unit_test(the_vm_that_boot_tests_a_replica_has_no_network_access),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -112,7 +112,7 @@ static void the_cloud_init_disk_contains_the_network_configuration(void **state)
     assert_memory_equal(text, "#cloud-config\n", 14);
 }
 
-static void the_cloud_init_disk_is_attached_last(void **state)
+static void the_cloud_init_disk_is_attached_after_all_other_disks(void **state)
 {
     struct err e = ERR_INIT;
     char *xml = assign_address(
@@ -125,7 +125,7 @@ static void the_cloud_init_disk_is_attached_last(void **state)
     free(xml);
 }
 
-static void a_vm_without_a_nic_is_refused(void **state)
+static void assigning_a_failover_ip_address_to_a_vm_without_a_nic_is_refused(void **state)
 {
     struct err e = ERR_INIT;
 
@@ -134,7 +134,7 @@ static void a_vm_without_a_nic_is_refused(void **state)
     assert_int_equal(e.rc, RC_REFUSED);
 }
 
-static void files_around_the_sector_size_are_stored_intact(void **state)
+static void files_of_about_one_sector_are_stored_intact_in_the_cloud_init_fat_image(void **state)
 {
     static char long_text[5000], out[sizeof long_text + 1];
 
@@ -159,9 +159,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_cloud_init_disk_contains_the_network_configuration),
-        cmocka_unit_test(the_cloud_init_disk_is_attached_last),
-        cmocka_unit_test(a_vm_without_a_nic_is_refused),
-        cmocka_unit_test(files_around_the_sector_size_are_stored_intact),
+        cmocka_unit_test(the_cloud_init_disk_is_attached_after_all_other_disks),
+        cmocka_unit_test(assigning_a_failover_ip_address_to_a_vm_without_a_nic_is_refused),
+        cmocka_unit_test(files_of_about_one_sector_are_stored_intact_in_the_cloud_init_fat_image),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

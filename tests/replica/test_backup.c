@@ -1,8 +1,9 @@
-/* Backups of a real QEMU restore exactly the disk contents of their time, despite later writes, pruning and
- * killed backups. Damage is detected.
+/* The tests back up the disks of a real QEMU process. Each backup must restore the data that the disks held
+ * when it was taken, even after later writes, pruning or a killed backup. Damaged backup files must be
+ * detected.
  *
- * The argument `all` kills backups at three times as many moments, and damages files in more places. Any
- * other argument is a pattern that selects tests. */
+ * With the argument `all`, backups are killed at 18 points in time instead of 6, and files are damaged at
+ * more offsets. Any other argument is a pattern that selects tests by name. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -322,7 +323,7 @@ static void assert_integrity(const char *expected)
 
 /* ---- tests ---- */
 
-static void each_backup_adds_an_exact_recovery_point(void **state)
+static void each_backup_adds_a_recovery_point_that_equals_the_disks_at_that_time(void **state)
 {
     static struct contents was[5];
 
@@ -348,7 +349,7 @@ static void each_backup_adds_an_exact_recovery_point(void **state)
     shell("[ $(ls $F/*.sums | wc -l) = 9 ]");
 }
 
-static void a_backup_leaves_the_replicas_dirty_bitmaps_alone(void **state)
+static void a_backup_does_not_change_the_dirty_bitmaps_that_replication_uses(void **state)
 {
     struct json_object *steps = json_object_new_array();
     struct monitor monitor;
@@ -480,7 +481,7 @@ static void check_restored(struct json_object *result)
     }
 }
 
-static void a_vm_is_restored_as_itself_or_as_a_copy(void **state)
+static void a_vm_is_restored_with_its_original_uuid_and_mac_or_with_new_ones(void **state)
 {
     struct json_object *same, *copy;
     const char *xml;
@@ -510,7 +511,7 @@ static void a_vm_is_restored_as_itself_or_as_a_copy(void **state)
     (void)json_object_put(copy);
 }
 
-static void a_restore_keeps_the_firmware_state_of_a_removed_vm(void **state)
+static void a_restore_sets_existing_firmware_state_aside_instead_of_overwriting_it(void **state)
 {
     (void)state;
     backup_ok(1);
@@ -588,7 +589,7 @@ static bool is_refused_or_exact(const char *path)
     return result == NULL;
 }
 
-static void damage_to_any_file_is_harmless_or_reported(void **state)
+static void a_restore_from_a_damaged_backup_is_either_correct_or_refused(void **state)
 {
     unsigned refused = 0, cases = 0;
     char pattern[300];
@@ -647,7 +648,7 @@ static void a_forced_restore_reports_the_damaged_ranges_and_restores_the_rest(vo
                           "{'disk': 'vda', 'offset': 131072, 'length': 393216}]");
 }
 
-static void a_damaged_history_is_kept_and_a_new_one_begins(void **state)
+static void a_damaged_backup_chain_is_set_aside_and_a_new_chain_is_started(void **state)
 {
     static const char *const damage[] = {"rm replica.json", "truncate -s -1 vda.0.qcow2", "rm vdb.1.qcow2",
                                          "echo x 1<>vda.0.sums"};
@@ -666,7 +667,7 @@ static void a_damaged_history_is_kept_and_a_new_one_begins(void **state)
     assert_null(get_json(answer, "damage"));
 }
 
-static void scheduled_backups_verify_weekly(void **state)
+static void scheduled_backups_verify_the_stored_data_once_a_week(void **state)
 {
     (void)state;
     put_bool(request, "verify", true);
@@ -681,7 +682,7 @@ static void scheduled_backups_verify_weekly(void **state)
     check_point(0, &is);
 }
 
-static void checksums_follow_a_resized_disk(void **state)
+static void backup_checksums_stay_valid_after_a_disk_is_resized(void **state)
 {
     static const char *const sizes[] = {"100k", "300M", "8M"};
 
@@ -699,7 +700,7 @@ static void checksums_follow_a_resized_disk(void **state)
 }
 
 /* As after a crash that has kept some writes to the incomplete point, and lost others. */
-static void a_resumed_copy_repairs_data_and_checksums(void **state)
+static void resuming_an_interrupted_backup_repairs_its_damaged_data_and_checksums(void **state)
 {
     struct err e = ERR_INIT;
 
@@ -717,7 +718,7 @@ static void a_resumed_copy_repairs_data_and_checksums(void **state)
 
 /* ---- retention ---- */
 
-static void operator_backups_prune_only_operator_points(void **state)
+static void a_backup_by_an_operator_prunes_only_recovery_points_made_by_operators(void **state)
 {
     static struct contents was[6];
     int64_t times[6];
@@ -779,7 +780,7 @@ static void assert_backup_goes_to(const char *cluster, const char *suffix)
     assert_string_equal(get_text(answer, "folder") + strlen(folder), suffix);
 }
 
-static void only_the_owning_vm_adds_to_a_backup_history(void **state)
+static void a_backup_chain_is_extended_only_by_the_vm_that_owns_it(void **state)
 {
     AUTO_JSON struct json_object *restored = NULL;
 
@@ -823,7 +824,7 @@ static void make_two_points_without_checksums(void)
     shell("rm $F/*.sums $F/writer.json");
 }
 
-static void a_history_without_checksums_restores_and_continues(void **state)
+static void a_backup_chain_without_checksums_can_be_restored_and_extended(void **state)
 {
     AUTO_JSON struct json_object *result = NULL;
 
@@ -841,7 +842,7 @@ static void a_history_without_checksums_restores_and_continues(void **state)
     assert_integrity("ddv");
 }
 
-static void an_old_history_continues_only_if_ownership_is_proven(void **state)
+static void an_old_format_backup_chain_is_not_extended_if_its_owner_is_unknown(void **state)
 {
     (void)state;
     make_two_points_without_checksums();
@@ -856,24 +857,35 @@ static void an_old_history_continues_only_if_ownership_is_proven(void **state)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(each_backup_adds_an_exact_recovery_point, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_backup_leaves_the_replicas_dirty_bitmaps_alone, setup, teardown),
+        cmocka_unit_test_setup_teardown(each_backup_adds_a_recovery_point_that_equals_the_disks_at_that_time,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(a_backup_does_not_change_the_dirty_bitmaps_that_replication_uses,
+                                        setup, teardown),
         cmocka_unit_test_setup_teardown(a_killed_backup_damages_no_recovery_point, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_vm_is_restored_as_itself_or_as_a_copy, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_restore_keeps_the_firmware_state_of_a_removed_vm, setup, teardown),
-        cmocka_unit_test_setup_teardown(damage_to_any_file_is_harmless_or_reported, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_vm_is_restored_with_its_original_uuid_and_mac_or_with_new_ones,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            a_restore_sets_existing_firmware_state_aside_instead_of_overwriting_it, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_restore_from_a_damaged_backup_is_either_correct_or_refused, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(a_forced_restore_reports_the_damaged_ranges_and_restores_the_rest,
                                         setup, teardown),
-        cmocka_unit_test_setup_teardown(a_damaged_history_is_kept_and_a_new_one_begins, setup, teardown),
-        cmocka_unit_test_setup_teardown(scheduled_backups_verify_weekly, setup, teardown),
-        cmocka_unit_test_setup_teardown(checksums_follow_a_resized_disk, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_resumed_copy_repairs_data_and_checksums, setup, teardown),
-        cmocka_unit_test_setup_teardown(operator_backups_prune_only_operator_points, setup, teardown),
-        cmocka_unit_test(pruning_daily_backups_keeps_weekly_and_monthly_points),
-        cmocka_unit_test_setup_teardown(only_the_owning_vm_adds_to_a_backup_history, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_history_without_checksums_restores_and_continues, setup, teardown),
-        cmocka_unit_test_setup_teardown(an_old_history_continues_only_if_ownership_is_proven, setup,
+        cmocka_unit_test_setup_teardown(a_damaged_backup_chain_is_set_aside_and_a_new_chain_is_started, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(scheduled_backups_verify_the_stored_data_once_a_week, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(backup_checksums_stay_valid_after_a_disk_is_resized, setup, teardown),
+        cmocka_unit_test_setup_teardown(resuming_an_interrupted_backup_repairs_its_damaged_data_and_checksums,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(a_backup_by_an_operator_prunes_only_recovery_points_made_by_operators,
+                                        setup, teardown),
+        cmocka_unit_test(pruning_daily_backups_keeps_weekly_and_monthly_points),
+        cmocka_unit_test_setup_teardown(a_backup_chain_is_extended_only_by_the_vm_that_owns_it, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(a_backup_chain_without_checksums_can_be_restored_and_extended, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(an_old_format_backup_chain_is_not_extended_if_its_owner_is_unknown,
+                                        setup, teardown),
     };
 
     moments *= argc > 1 && strcmp(argv[1], "all") == 0 ? 3 : 1;

@@ -1,5 +1,6 @@
-/* Change tracking on a real QEMU misses no write: a copy that receives only the captured changes stays equal
- * to the disks, even if processes die in between. */
+/* Replication uses QEMU's dirty bitmaps to capture the disk blocks that have changed. The tests apply only
+ * these blocks to a copy of a real QEMU's disks, and check that no write is missing. This must also hold
+ * after a capture was interrupted or its data was lost. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -126,7 +127,7 @@ static void expect(int disk, uint64_t offset, size_t len, int byte)
     }
 }
 
-static void test_a_capture_shows_the_disks_at_one_instant(void **state)
+static void test_a_disk_capture_excludes_writes_made_after_it_began(void **state)
 {
     struct stat st;
     char path[200];
@@ -173,7 +174,7 @@ static void test_a_capture_is_refused_until_old_bitmaps_are_merged(void **state)
     finish();
 }
 
-static void test_a_lost_delta_is_recaptured(void **state)
+static void test_the_changes_in_a_lost_delta_are_included_in_the_next_capture(void **state)
 {
     (void)state;
     begin(0, 1, true);
@@ -195,7 +196,7 @@ static void test_a_lost_delta_is_recaptured(void **state)
     expect(0, 3 * MIB, DELTA_BLOCK, 3);
 }
 
-static void test_a_capture_cleans_up_after_a_killed_one(void **state)
+static void test_a_killed_captures_block_jobs_are_removed_without_losing_changes(void **state)
 {
     struct err e = ERR_INIT;
     struct json_object *jobs;
@@ -221,7 +222,7 @@ static void test_a_capture_cleans_up_after_a_killed_one(void **state)
     expect(0, 2 * MIB, DELTA_BLOCK, 2);
 }
 
-static void test_bitmaps_need_a_clean_restart(void **state)
+static void test_dirty_bitmaps_survive_only_a_clean_qemu_restart_and_only_in_qcow2(void **state)
 {
     struct err e = ERR_INIT;
 
@@ -250,7 +251,7 @@ static void test_bitmaps_need_a_clean_restart(void **state)
 }
 
 /* After an external snapshot, the earlier writes are in a bitmap of the backing file. */
-static void test_writes_before_and_after_a_snapshot_are_captured(void **state)
+static void test_writes_before_and_after_an_external_disk_snapshot_are_captured(void **state)
 {
     struct err e = ERR_INIT;
     char path[200];
@@ -305,14 +306,18 @@ static void test_writes_during_a_bulk_copy_are_in_the_next_capture(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_a_capture_shows_the_disks_at_one_instant, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_disk_capture_excludes_writes_made_after_it_began, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(test_a_capture_is_refused_until_old_bitmaps_are_merged, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(test_a_lost_delta_is_recaptured, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_a_capture_cleans_up_after_a_killed_one, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_bitmaps_need_a_clean_restart, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_writes_before_and_after_a_snapshot_are_captured, setup,
-                                        teardown),
+        cmocka_unit_test_setup_teardown(test_the_changes_in_a_lost_delta_are_included_in_the_next_capture,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_killed_captures_block_jobs_are_removed_without_losing_changes,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            test_dirty_bitmaps_survive_only_a_clean_qemu_restart_and_only_in_qcow2, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_writes_before_and_after_an_external_disk_snapshot_are_captured,
+                                        setup, teardown),
         cmocka_unit_test_setup_teardown(test_writes_during_a_bulk_copy_are_in_the_next_capture, setup,
                                         teardown),
     };

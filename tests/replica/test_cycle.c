@@ -1,8 +1,9 @@
-/* Each replication cycle of a real QEMU produces a consistent recovery point of both disks, and the next
- * cycle has all remaining changes, even if a cycle is killed.
+/* A replication cycle sends a VM's changed disk blocks to the replica site. The tests run cycles on a real
+ * QEMU with two disks, and check that each recovery point shows the two disks at the same instant. If a cycle
+ * is killed, the next cycle must send all remaining changes. The replica site is simulated in shared memory,
+ * so it survives the kill.
  *
- * The replica site is simulated in shared memory, which outlives the cycle's process. The argument `all`
- * kills cycles at three times as many moments. */
+ * The argument `all` triples the number of points in time at which cycles are killed. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -281,7 +282,7 @@ static void test_only_changed_blocks_are_sent(void **state)
 }
 
 /* A raw image loses its dirty bitmaps when QEMU exits, so all blocks are compared. */
-static void test_lost_bitmaps_cause_a_comparison(void **state)
+static void test_all_blocks_are_compared_with_the_replica_if_dirty_bitmaps_are_lost(void **state)
 {
     (void)state;
     machine_io(&vm, "vda", "write -P 1 1M 5M");
@@ -305,7 +306,7 @@ static bool was_started(const struct sender *s)
 }
 
 /* No lock keeps another host from starting the VM while its block devices are read. */
-static void test_a_cycle_is_discarded_if_its_stopped_vm_starts(void **state)
+static void test_replication_of_a_stopped_vm_is_discarded_if_the_vm_starts_meanwhile(void **state)
 {
     const struct work_vm off = {.name = "a-vm"};
     struct sender to = {.vm = &off, .stayed_off = was_started};
@@ -327,7 +328,7 @@ static void test_a_cycle_is_discarded_if_its_stopped_vm_starts(void **state)
 }
 
 /* No dirty bitmap covers the new part of the disk. */
-static void test_a_grown_disk_is_compared_in_full(void **state)
+static void test_all_blocks_are_compared_with_the_replica_after_a_disk_has_grown(void **state)
 {
     (void)state;
     cycle_ok();
@@ -340,7 +341,7 @@ static void test_a_grown_disk_is_compared_in_full(void **state)
     assert_int_equal(site->asked, 2 * DISK_SIZE / DELTA_BLOCK);
 }
 
-static void test_a_broken_link_leaves_a_consistent_point(void **state)
+static void test_a_network_failure_during_replication_leaves_a_consistent_recovery_point(void **state)
 {
     struct err e = ERR_INIT;
 
@@ -357,7 +358,7 @@ static void test_a_broken_link_leaves_a_consistent_point(void **state)
     check_equal();
 }
 
-static void test_an_unsent_delta_is_sent_later_even_if_its_file_is_lost(void **state)
+static void test_unsent_changes_are_sent_later_even_if_their_delta_file_is_lost(void **state)
 {
     struct err e = ERR_INIT;
     char command[200];
@@ -383,7 +384,7 @@ static void test_an_unsent_delta_is_sent_later_even_if_its_file_is_lost(void **s
 }
 
 /* The backlog is sent in parts, so the final point-in-time capture is small. */
-static void test_a_large_backlog_is_sent_as_a_bulk_copy(void **state)
+static void test_a_large_backlog_of_changes_is_copied_in_bulk_before_the_final_capture(void **state)
 {
     (void)state;
     cycle_ok();
@@ -398,7 +399,7 @@ static void test_a_large_backlog_is_sent_as_a_bulk_copy(void **state)
     check_equal();
 }
 
-static void test_a_full_spool_loses_nothing(void **state)
+static void test_no_change_is_lost_if_there_is_no_space_for_the_delta_file(void **state)
 {
     struct rlimit was, none;
     struct err e = ERR_INIT;
@@ -440,7 +441,7 @@ static void killed_cycle(unsigned us, int by)
 }
 
 /* The service may stay stopped for days. */
-static void test_a_stopped_cycle_leaves_no_job_or_export_in_qemu(void **state)
+static void test_a_terminated_replication_cycle_leaves_no_block_job_or_export_in_qemu(void **state)
 {
     struct json_object *jobs, *exports;
 
@@ -460,7 +461,7 @@ static void test_a_stopped_cycle_leaves_no_job_or_export_in_qemu(void **state)
     check_equal();
 }
 
-static void test_a_killed_cycle_loses_nothing(void **state)
+static void test_no_guest_write_is_lost_if_a_replication_cycle_is_killed(void **state)
 {
     unsigned points = 0, takes;
     int64_t begin;
@@ -492,17 +493,24 @@ int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_only_changed_blocks_are_sent, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_lost_bitmaps_cause_a_comparison, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_a_cycle_is_discarded_if_its_stopped_vm_starts, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_a_grown_disk_is_compared_in_full, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_a_broken_link_leaves_a_consistent_point, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_an_unsent_delta_is_sent_later_even_if_its_file_is_lost, setup,
+        cmocka_unit_test_setup_teardown(
+            test_all_blocks_are_compared_with_the_replica_if_dirty_bitmaps_are_lost, setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            test_replication_of_a_stopped_vm_is_discarded_if_the_vm_starts_meanwhile, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_all_blocks_are_compared_with_the_replica_after_a_disk_has_grown,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            test_a_network_failure_during_replication_leaves_a_consistent_recovery_point, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_unsent_changes_are_sent_later_even_if_their_delta_file_is_lost,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            test_a_large_backlog_of_changes_is_copied_in_bulk_before_the_final_capture, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_no_change_is_lost_if_there_is_no_space_for_the_delta_file, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(test_a_large_backlog_is_sent_as_a_bulk_copy, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_a_full_spool_loses_nothing, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_a_stopped_cycle_leaves_no_job_or_export_in_qemu, setup,
+        cmocka_unit_test_setup_teardown(
+            test_a_terminated_replication_cycle_leaves_no_block_job_or_export_in_qemu, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_no_guest_write_is_lost_if_a_replication_cycle_is_killed, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(test_a_killed_cycle_loses_nothing, setup, teardown),
     };
 
     moments *= argc > 1 && strcmp(argv[1], "all") == 0 ? 3 : 1;

@@ -1,4 +1,5 @@
-/* A delta file returns exactly the disk changes that were written to it, and any damage to it is detected. */
+/* A delta file carries a VM's changed disk blocks to the replica site. Reading the file returns exactly the
+ * blocks that were written. A corrupt or truncated file is refused. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -84,7 +85,7 @@ static int sample(void)
     return fd;
 }
 
-static void test_a_delta_round_trips(void **state)
+static void test_a_delta_file_reads_back_the_blocks_that_were_written_to_it(void **state)
 {
     static struct delta_head got;
     struct err e = ERR_INIT;
@@ -115,7 +116,7 @@ static void test_a_delta_round_trips(void **state)
     (void)close(fd);
 }
 
-static void test_a_delta_adds_little_overhead(void **state)
+static void test_a_delta_file_is_barely_larger_than_the_changed_data(void **state)
 {
     uint64_t stored, changed;
     int fd = new_file();
@@ -156,7 +157,7 @@ static void test_blocks_out_of_order_or_range_are_refused(void **state)
 }
 
 /* The header is written last, so an unfinished file never looks complete. */
-static void test_an_unfinished_delta_is_refused(void **state)
+static void test_a_partly_written_delta_file_is_refused(void **state)
 {
     int fd = new_file();
     struct delta_writer *w = begin(fd);
@@ -223,10 +224,10 @@ static void test_invalid_and_duplicate_disk_names_are_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_a_delta_round_trips, setup),
-        cmocka_unit_test_setup(test_a_delta_adds_little_overhead, setup),
+        cmocka_unit_test_setup(test_a_delta_file_reads_back_the_blocks_that_were_written_to_it, setup),
+        cmocka_unit_test_setup(test_a_delta_file_is_barely_larger_than_the_changed_data, setup),
         cmocka_unit_test_setup(test_blocks_out_of_order_or_range_are_refused, setup),
-        cmocka_unit_test_setup(test_an_unfinished_delta_is_refused, setup),
+        cmocka_unit_test_setup(test_a_partly_written_delta_file_is_refused, setup),
         cmocka_unit_test_setup(test_flipped_bits_and_truncation_are_detected, setup),
         cmocka_unit_test_setup(test_invalid_and_duplicate_disk_names_are_refused, setup),
     };

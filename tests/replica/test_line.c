@@ -1,5 +1,6 @@
-/* The protocol between two sites: pairing, sending deltas, resuming after a broken connection, and handing a
- * VM over. */
+/* Tests the replication protocol between a primary site and a replica site. The sites pair with a one-time
+ * key, transfer changed disk blocks, and resume a transfer after a broken connection. In a planned failover,
+ * the primary site hands a VM over to the replica site. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -239,7 +240,7 @@ static int64_t now_ms(void)
 
 /* ---- tests ---- */
 
-static void a_pairing_key_works_only_once(void **state)
+static void a_key_for_pairing_two_sites_works_only_once(void **state)
 {
     struct server s = {.lines = 4};
     struct err e = ERR_INIT;
@@ -275,7 +276,7 @@ static void a_pairing_key_works_only_once(void **state)
     assert_int_equal(site.pairs, 1);
 }
 
-static void a_delta_is_received_only_if_it_fits_the_replica(void **state)
+static void a_delta_is_accepted_only_if_it_is_based_on_the_replicas_current_state(void **state)
 {
     struct server s = {.lines = 1};
     struct block_sum sum[SIZE / DELTA_BLOCK + 1];
@@ -311,7 +312,7 @@ static void a_delta_is_received_only_if_it_fits_the_replica(void **state)
 }
 
 /* The status includes the unsent bytes, the guest's failover address and the boot test's result. */
-static void the_sites_exchange_their_status(void **state)
+static void the_primary_and_replica_sites_exchange_a_vms_replication_status(void **state)
 {
     struct boot_test_result proof = {.proven_ms = 7000, .error = "it does not start"};
     struct server s = {.lines = 1};
@@ -355,7 +356,7 @@ static void note_first(void *ctx, uint64_t bytes)
 }
 
 /* The connection breaks after 600 KB, and the second attempt sends only the rest. */
-static void an_interrupted_transfer_resumes(void **state)
+static void an_interrupted_delta_transfer_resumes_where_it_stopped(void **state)
 {
     struct server s = {.lines = 2};
     struct relay r = {.harm = CUTS, .after = 600000, .piece = 20000};
@@ -384,7 +385,7 @@ static void an_interrupted_transfer_resumes(void **state)
     (void)fclose(f);
 }
 
-static void the_bandwidth_limit_is_obeyed(void **state)
+static void a_delta_transfer_obeys_the_bandwidth_limit(void **state)
 {
     struct server s = {.lines = 1};
     struct delta_head head;
@@ -405,7 +406,7 @@ static void the_bandwidth_limit_is_obeyed(void **state)
     (void)fclose(f);
 }
 
-static void a_site_that_was_removed_is_denied(void **state)
+static void requests_from_a_site_are_denied_after_its_pairing_is_removed(void **state)
 {
     struct server s = {.lines = 2};
     struct err e = ERR_INIT;
@@ -424,7 +425,7 @@ static void a_site_that_was_removed_is_denied(void **state)
 }
 
 /* Each address is tried, and the error lists why each has failed. */
-static void one_reachable_host_of_a_site_is_enough(void **state)
+static void connecting_to_a_site_succeeds_if_any_of_its_addresses_is_reachable(void **state)
 {
     struct server s = {.lines = 2};
     struct err e = ERR_INIT;
@@ -586,7 +587,7 @@ static int own_clusterd(void *ctx, const char *command, struct json_object *args
     return own.rc == RC_OK ? RC_OK : err_set(e, own.rc, "VM 'web1' is busy");
 }
 
-static void a_vm_is_handed_over_by_one_command(void **state)
+static void one_failover_command_at_the_replica_site_makes_the_primary_hand_over_a_vm(void **state)
 {
     struct server s = {.lines = 1};
     struct err e = ERR_INIT;
@@ -662,7 +663,7 @@ static void *end_line(void *arg)
     return NULL;
 }
 
-static void a_refused_failover_is_cancelled(void **state)
+static void a_failover_request_that_the_primary_site_refuses_is_cancelled(void **state)
 {
     const struct daemon daemon = {own_clusterd, NULL};
     struct server s = {.lines = 1};
@@ -705,7 +706,7 @@ static void *end_line_once_marked(void *arg)
 }
 
 /* K4: the request stays pending, because other nodes of the primary site might have quorum. */
-static void a_node_without_quorum_reports_that_it_is_running(void **state)
+static void a_primary_node_without_quorum_says_so_and_leaves_a_failover_request_pending(void **state)
 {
     const struct daemon daemon = {own_clusterd, NULL};
     struct server s = {.lines = 1};
@@ -735,7 +736,7 @@ static void a_node_without_quorum_reports_that_it_is_running(void **state)
 }
 
 /* The first copy is compared with the disks that this site kept when it handed the VM over. */
-static void reverse_replication_reuses_the_old_disks(void **state)
+static void reverse_replication_starts_from_the_disks_left_at_the_former_primary_site(void **state)
 {
     static uint8_t data[SIZE];
     char disk[] = VOLUME "/test_line_disk.XXXXXX";
@@ -788,19 +789,27 @@ static void reverse_replication_reuses_the_old_disks(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_pairing_key_works_only_once, begin, end),
-        cmocka_unit_test_setup_teardown(a_delta_is_received_only_if_it_fits_the_replica, begin, end),
-        cmocka_unit_test_setup_teardown(the_sites_exchange_their_status, begin, end),
-        cmocka_unit_test_setup_teardown(an_interrupted_transfer_resumes, begin, end),
-        cmocka_unit_test_setup_teardown(the_bandwidth_limit_is_obeyed, begin, end),
-        cmocka_unit_test_setup_teardown(a_site_that_was_removed_is_denied, begin, end),
-        cmocka_unit_test_setup_teardown(one_reachable_host_of_a_site_is_enough, begin, end),
+        cmocka_unit_test_setup_teardown(a_key_for_pairing_two_sites_works_only_once, begin, end),
+        cmocka_unit_test_setup_teardown(a_delta_is_accepted_only_if_it_is_based_on_the_replicas_current_state,
+                                        begin, end),
+        cmocka_unit_test_setup_teardown(the_primary_and_replica_sites_exchange_a_vms_replication_status,
+                                        begin, end),
+        cmocka_unit_test_setup_teardown(an_interrupted_delta_transfer_resumes_where_it_stopped, begin, end),
+        cmocka_unit_test_setup_teardown(a_delta_transfer_obeys_the_bandwidth_limit, begin, end),
+        cmocka_unit_test_setup_teardown(requests_from_a_site_are_denied_after_its_pairing_is_removed, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(connecting_to_a_site_succeeds_if_any_of_its_addresses_is_reachable,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(an_unknown_protocol_version_is_refused, begin, end),
-        cmocka_unit_test_setup_teardown(a_vm_is_handed_over_by_one_command, begin, end),
+        cmocka_unit_test_setup_teardown(
+            one_failover_command_at_the_replica_site_makes_the_primary_hand_over_a_vm, begin, end),
         cmocka_unit_test_setup_teardown(a_failover_request_is_cancelled_when_its_command_exits, begin, end),
-        cmocka_unit_test_setup_teardown(a_refused_failover_is_cancelled, begin, end),
-        cmocka_unit_test_setup_teardown(a_node_without_quorum_reports_that_it_is_running, begin, end),
-        cmocka_unit_test_setup_teardown(reverse_replication_reuses_the_old_disks, begin, end),
+        cmocka_unit_test_setup_teardown(a_failover_request_that_the_primary_site_refuses_is_cancelled, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(
+            a_primary_node_without_quorum_says_so_and_leaves_a_failover_request_pending, begin, end),
+        cmocka_unit_test_setup_teardown(
+            reverse_replication_starts_from_the_disks_left_at_the_former_primary_site, begin, end),
     };
 
     return cmocka_run_group_tests(tests, make_sites, remove_sites);

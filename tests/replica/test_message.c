@@ -1,4 +1,5 @@
-/* Messages from another site are parsed strictly, and unsafe names and lengths are refused. */
+/* The replication service strictly parses the messages that it receives from another site. It refuses
+ * malformed, empty and oversized messages, and VM or disk names that would be unsafe in a file path. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -85,7 +86,7 @@ static void malformed_requests_and_unsafe_names_are_refused(void **state)
     }
 }
 
-static void an_unknown_request_type_gets_its_own_error(void **state)
+static void an_unknown_request_type_is_refused_with_an_error_that_names_the_type(void **state)
 {
     struct err e = ERR_INIT;
     struct request r = {0};
@@ -139,7 +140,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(valid_requests_are_parsed),
         cmocka_unit_test(malformed_requests_and_unsafe_names_are_refused),
-        cmocka_unit_test(an_unknown_request_type_gets_its_own_error),
+        cmocka_unit_test(an_unknown_request_type_is_refused_with_an_error_that_names_the_type),
         cmocka_unit_test(an_error_round_trips_with_its_message_and_hint),
         cmocka_unit_test(empty_and_oversized_messages_are_refused),
     };

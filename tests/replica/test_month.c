@@ -213,7 +213,7 @@ static void check(const struct guest *g)
     }
 }
 
-static void replicas_catch_up_after_every_disturbance(void **state)
+static void replicas_catch_up_after_vm_moves_service_restarts_and_link_failures(void **state)
 {
     static const uint32_t every[] = {30000, 5 * MINUTE, 15 * MINUTE};
 
@@ -242,7 +242,8 @@ static void replicas_catch_up_after_every_disturbance(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(replicas_catch_up_after_every_disturbance)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(replicas_catch_up_after_vm_moves_service_restarts_and_link_failures)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

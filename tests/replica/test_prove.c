@@ -1,4 +1,5 @@
-/* The daily boot test of a replica records whether the guest started, and leaves nothing behind. */
+/* Once a day, the replica site boots a temporary copy of each replicated VM. This boot test records whether
+ * the guest started, and then removes the copy. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -220,7 +221,7 @@ static void prove(struct boot_test_result *p)
     nothing_is_left();
 }
 
-static void a_responding_guest_agent_passes_the_boot_test(void **state)
+static void a_replica_passes_its_boot_test_if_the_guest_agent_responds(void **state)
 {
     struct boot_test_result p;
 
@@ -237,7 +238,7 @@ static void a_responding_guest_agent_passes_the_boot_test(void **state)
     assert_int_equal(vm.starts, 1);
 }
 
-static void a_login_prompt_passes_the_boot_test(void **state)
+static void a_replica_passes_its_boot_test_if_the_console_shows_a_login_prompt(void **state)
 {
     struct boot_test_result p;
 
@@ -247,7 +248,7 @@ static void a_login_prompt_passes_the_boot_test(void **state)
     assert_string_equal(p.by, "its console");
 }
 
-static void a_kernel_panic_fails_the_boot_test(void **state)
+static void a_replica_fails_its_boot_test_if_the_guest_kernel_panics(void **state)
 {
     struct boot_test_result p;
 
@@ -269,7 +270,7 @@ static void a_kernel_panic_fails_the_boot_test(void **state)
     assert_int_equal(vm.unproven, 0);
 }
 
-static void a_copy_that_stops_early_fails_the_boot_test(void **state)
+static void a_replica_fails_its_boot_test_if_the_vm_stops_while_booting(void **state)
 {
     struct boot_test_result p;
 
@@ -279,7 +280,7 @@ static void a_copy_that_stops_early_fails_the_boot_test(void **state)
     assert_non_null(strstr(p.error, "stopped before it finished booting"));
 }
 
-static void the_boot_test_waits_if_production_needs_the_capacity(void **state)
+static void a_replicas_boot_test_is_postponed_if_production_vms_need_the_capacity(void **state)
 {
     struct boot_test_result p;
 
@@ -299,7 +300,7 @@ static void the_boot_test_waits_if_production_needs_the_capacity(void **state)
 }
 
 /* The boot tester was killed while its copy was running. */
-static void a_leftover_test_copy_is_removed(void **state)
+static void a_vm_left_behind_by_a_killed_boot_test_is_removed(void **state)
 {
     struct store s;
     struct boot_test_result p = {.tried_ms = 0};
@@ -320,7 +321,7 @@ static void a_leftover_test_copy_is_removed(void **state)
     nothing_is_left();
 }
 
-static void an_unrelated_vm_with_the_copys_name_is_left_alone(void **state)
+static void a_boot_test_does_not_remove_an_unrelated_vm_that_has_the_test_vms_name(void **state)
 {
     struct boot_test_result p;
 
@@ -337,13 +338,18 @@ static void an_unrelated_vm_with_the_copys_name_is_left_alone(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_responding_guest_agent_passes_the_boot_test, begin, end),
-        cmocka_unit_test_setup_teardown(a_login_prompt_passes_the_boot_test, begin, end),
-        cmocka_unit_test_setup_teardown(a_kernel_panic_fails_the_boot_test, begin, end),
-        cmocka_unit_test_setup_teardown(a_copy_that_stops_early_fails_the_boot_test, begin, end),
-        cmocka_unit_test_setup_teardown(the_boot_test_waits_if_production_needs_the_capacity, begin, end),
-        cmocka_unit_test_setup_teardown(a_leftover_test_copy_is_removed, begin, end),
-        cmocka_unit_test_setup_teardown(an_unrelated_vm_with_the_copys_name_is_left_alone, begin, end),
+        cmocka_unit_test_setup_teardown(a_replica_passes_its_boot_test_if_the_guest_agent_responds, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(a_replica_passes_its_boot_test_if_the_console_shows_a_login_prompt,
+                                        begin, end),
+        cmocka_unit_test_setup_teardown(a_replica_fails_its_boot_test_if_the_guest_kernel_panics, begin, end),
+        cmocka_unit_test_setup_teardown(a_replica_fails_its_boot_test_if_the_vm_stops_while_booting, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(a_replicas_boot_test_is_postponed_if_production_vms_need_the_capacity,
+                                        begin, end),
+        cmocka_unit_test_setup_teardown(a_vm_left_behind_by_a_killed_boot_test_is_removed, begin, end),
+        cmocka_unit_test_setup_teardown(
+            a_boot_test_does_not_remove_an_unrelated_vm_that_has_the_test_vms_name, begin, end),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,6 @@
-/* Replication cycles start at the right times, and changes in a replica's health are reported. */
+/* The replication scheduler decides when each VM's disk changes are sent to the replica site. It starts a
+ * transfer at the configured interval or on request, and retries failed transfers with backoff. It reports
+ * when a replica falls behind, fails or recovers. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -47,7 +49,7 @@ static void finish(struct schedule_entry *t, int rc, const char *why, int64_t ag
     schedule_record_cycle_result(t, schedule_find_vm_in_work_list(&work, t->uuid), rc, &e, age_ms, from, now);
 }
 
-static void a_cycle_begins_when_it_is_due(void **state)
+static void a_replication_cycle_starts_when_its_interval_has_elapsed(void **state)
 {
     struct schedule_entry *t = schedule_pick_next_due_vm(&schedule, &work, 0);
 
@@ -69,7 +71,7 @@ static void a_cycle_begins_when_it_is_due(void **state)
     assert_null(schedule_pick_next_due_vm(&schedule, &work, 5 * MINUTE));
 }
 
-static void a_pause_interrupts_a_running_cycle(void **state)
+static void pausing_replication_interrupts_a_running_cycle(void **state)
 {
     struct schedule_entry *t = schedule_pick_next_due_vm(&schedule, &work, 0);
 
@@ -84,7 +86,7 @@ static void a_pause_interrupts_a_running_cycle(void **state)
     assert_false(schedule_must_interrupt_cycle(t, &vm[0]));
 }
 
-static void replica_sync_starts_a_cycle_immediately(void **state)
+static void the_replica_sync_command_starts_a_replication_cycle_immediately(void **state)
 {
     struct schedule_entry *t = schedule_pick_next_due_vm(&schedule, &work, 0);
 
@@ -96,7 +98,7 @@ static void replica_sync_starts_a_cycle_immediately(void **state)
 }
 
 /* The pause never exceeds the replication interval. */
-static void failed_cycles_are_retried_with_growing_pauses(void **state)
+static void failed_replication_cycles_are_retried_with_exponential_backoff(void **state)
 {
     static const int64_t wait[] = {5000, 10000, 20000, 40000, 80000, 160000, 300000, 300000};
     struct schedule_entry *t = schedule_pick_next_due_vm(&schedule, &work, 0);
@@ -126,7 +128,7 @@ static unsigned begin_all(bool copies)
 }
 
 /* A first copy can take hours. */
-static void full_copies_do_not_block_other_cycles(void **state)
+static void full_disk_copies_do_not_block_the_replication_of_other_vms(void **state)
 {
     (void)state;
     work.vms = 20;
@@ -142,7 +144,7 @@ static void full_copies_do_not_block_other_cycles(void **state)
 }
 
 /* The VM has migrated away while its cycle is still running on this node. */
-static void a_vm_that_has_gone_is_kept_until_its_cycle_ends(void **state)
+static void a_vm_that_left_the_node_stays_in_the_schedule_until_its_cycle_finishes(void **state)
 {
     struct schedule_entry *t = schedule_pick_next_due_vm(&schedule, &work, 0);
 
@@ -189,7 +191,7 @@ static void changes_in_replica_health_are_reported(void **state)
     expect(t, 30 * MINUTE, "failed", "the volume is full there");
 }
 
-static void a_failed_boot_test_is_reported(void **state)
+static void a_failed_boot_test_is_reported_in_the_replicas_health(void **state)
 {
     struct schedule_entry *t = schedule_pick_next_due_vm(&schedule, &work, 0);
 
@@ -205,7 +207,7 @@ static void a_failed_boot_test_is_reported(void **state)
 }
 
 /* Its first copy was scheduled for hours later. */
-static void a_paused_replica_does_not_count_as_behind(void **state)
+static void time_with_replication_paused_is_not_reported_as_replication_lag(void **state)
 {
     (void)state;
     vm[0].paused = true;
@@ -216,7 +218,7 @@ static void a_paused_replica_does_not_count_as_behind(void **state)
     assert_false(schedule_update_replica_health(&schedule.turn[0], vm, 601 * MINUTE));
 }
 
-static void an_unanswered_takeover_query_is_reported(void **state)
+static void a_failure_to_ask_the_replica_site_whether_it_took_over_a_vm_is_reported(void **state)
 {
     struct schedule_entry *t = &schedule.turn[0];
 
@@ -232,7 +234,7 @@ static void an_unanswered_takeover_query_is_reported(void **state)
     assert_false(schedule_update_replica_health(t, vm, 3000));
 }
 
-static void a_cycle_interrupted_by_a_vm_start_is_not_a_failure(void **state)
+static void a_replication_cycle_interrupted_by_a_vm_start_is_not_a_failure(void **state)
 {
     struct schedule_entry *t;
 
@@ -249,7 +251,7 @@ static void a_cycle_interrupted_by_a_vm_start_is_not_a_failure(void **state)
     assert_ptr_equal(schedule_pick_next_due_vm(&schedule, &work, 1000), t);
 }
 
-static void a_stopped_vm_gets_one_final_cycle(void **state)
+static void a_stopped_vm_gets_one_final_replication_cycle(void **state)
 {
     struct schedule_entry *t = schedule_pick_next_due_vm(&schedule, &work, 0);
 
@@ -273,7 +275,7 @@ static void a_stopped_vm_gets_one_final_cycle(void **state)
 }
 
 /* H1: the replica site has requested a failover. */
-static void a_failover_sends_the_last_changes_before_the_handover(void **state)
+static void a_planned_failover_sends_the_last_changes_before_it_hands_over_the_vm(void **state)
 {
     struct schedule_entry *t = &schedule.turn[0];
 
@@ -305,7 +307,7 @@ static void a_failover_sends_the_last_changes_before_the_handover(void **state)
 }
 
 /* The VM was started and stopped again between two checks. */
-static void a_replica_is_incomplete_if_its_vm_has_run_since(void **state)
+static void a_replica_is_marked_outdated_if_its_stopped_vm_ran_after_the_last_cycle(void **state)
 {
     struct schedule_entry *t;
 
@@ -321,7 +323,7 @@ static void a_replica_is_incomplete_if_its_vm_has_run_since(void **state)
 }
 
 /* H1: the other site is notified first. */
-static void cycles_run_back_to_back_during_a_site_migration(void **state)
+static void replication_cycles_run_back_to_back_while_a_vm_migrates_to_another_site(void **state)
 {
     struct schedule_entry *t;
 
@@ -345,21 +347,31 @@ static void cycles_run_back_to_back_during_a_site_migration(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_cycle_begins_when_it_is_due, begin, end),
-        cmocka_unit_test_setup_teardown(a_pause_interrupts_a_running_cycle, begin, end),
-        cmocka_unit_test_setup_teardown(replica_sync_starts_a_cycle_immediately, begin, end),
-        cmocka_unit_test_setup_teardown(failed_cycles_are_retried_with_growing_pauses, begin, end),
-        cmocka_unit_test_setup_teardown(full_copies_do_not_block_other_cycles, begin, end),
-        cmocka_unit_test_setup_teardown(a_vm_that_has_gone_is_kept_until_its_cycle_ends, begin, end),
+        cmocka_unit_test_setup_teardown(a_replication_cycle_starts_when_its_interval_has_elapsed, begin, end),
+        cmocka_unit_test_setup_teardown(pausing_replication_interrupts_a_running_cycle, begin, end),
+        cmocka_unit_test_setup_teardown(the_replica_sync_command_starts_a_replication_cycle_immediately,
+                                        begin, end),
+        cmocka_unit_test_setup_teardown(failed_replication_cycles_are_retried_with_exponential_backoff, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(full_disk_copies_do_not_block_the_replication_of_other_vms, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(
+            a_vm_that_left_the_node_stays_in_the_schedule_until_its_cycle_finishes, begin, end),
         cmocka_unit_test_setup_teardown(changes_in_replica_health_are_reported, begin, end),
-        cmocka_unit_test_setup_teardown(a_failed_boot_test_is_reported, begin, end),
-        cmocka_unit_test_setup_teardown(a_paused_replica_does_not_count_as_behind, begin, end),
-        cmocka_unit_test_setup_teardown(a_stopped_vm_gets_one_final_cycle, begin, end),
-        cmocka_unit_test_setup_teardown(a_cycle_interrupted_by_a_vm_start_is_not_a_failure, begin, end),
-        cmocka_unit_test_setup_teardown(an_unanswered_takeover_query_is_reported, begin, end),
-        cmocka_unit_test_setup_teardown(a_failover_sends_the_last_changes_before_the_handover, begin, end),
-        cmocka_unit_test_setup_teardown(a_replica_is_incomplete_if_its_vm_has_run_since, begin, end),
-        cmocka_unit_test_setup_teardown(cycles_run_back_to_back_during_a_site_migration, begin, end),
+        cmocka_unit_test_setup_teardown(a_failed_boot_test_is_reported_in_the_replicas_health, begin, end),
+        cmocka_unit_test_setup_teardown(time_with_replication_paused_is_not_reported_as_replication_lag,
+                                        begin, end),
+        cmocka_unit_test_setup_teardown(a_stopped_vm_gets_one_final_replication_cycle, begin, end),
+        cmocka_unit_test_setup_teardown(a_replication_cycle_interrupted_by_a_vm_start_is_not_a_failure, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(
+            a_failure_to_ask_the_replica_site_whether_it_took_over_a_vm_is_reported, begin, end),
+        cmocka_unit_test_setup_teardown(a_planned_failover_sends_the_last_changes_before_it_hands_over_the_vm,
+                                        begin, end),
+        cmocka_unit_test_setup_teardown(
+            a_replica_is_marked_outdated_if_its_stopped_vm_ran_after_the_last_cycle, begin, end),
+        cmocka_unit_test_setup_teardown(
+            replication_cycles_run_back_to_back_while_a_vm_migrates_to_another_site, begin, end),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

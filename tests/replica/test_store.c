@@ -1,5 +1,6 @@
-/* The replica site's store, with real images: every recovery point that it offers equals the guest's disks at
- * that time. */
+/* The replica site stores the received disk changes of a VM as recovery points. Each recovery point must
+ * contain exactly the data that the VM's disks held when the point was captured. The tests use real disk
+ * images. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

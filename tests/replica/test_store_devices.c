@@ -1,4 +1,5 @@
-/* A replica can be stored on block devices that are larger than its disks and contain old data. */
+/* The replica site can store a VM's replicated disks on block devices instead of in files. The replica is
+ * correct even if a device is larger than the disk and still contains old data. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -112,7 +113,7 @@ static void added_resized_and_removed_disks_are_replicated(void **unused)
     assert_int_not_equal(access(m.folder, F_OK), 0);
 }
 
-static void an_existing_replica_stays_in_files(void **unused)
+static void an_existing_replica_stays_in_files_when_block_storage_is_configured(void **unused)
 {
     (void)unused;
     update(60);
@@ -122,7 +123,7 @@ static void an_existing_replica_stays_in_files(void **unused)
     assert_int_equal(count_files(pool, "*"), 0);
 }
 
-static void the_vm_runs_from_the_device_at_the_chosen_point(void **unused)
+static void failover_gives_the_vm_a_block_device_with_the_chosen_recovery_point(void **unused)
 {
     AUTO_FREE char *test_xml = NULL, *xml = NULL;
     char path[STORE_PATH], copy[320];
@@ -159,8 +160,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(added_resized_and_removed_disks_are_replicated, begin, end),
-        cmocka_unit_test_setup_teardown(an_existing_replica_stays_in_files, begin, end),
-        cmocka_unit_test_setup_teardown(the_vm_runs_from_the_device_at_the_chosen_point, begin, end),
+        cmocka_unit_test_setup_teardown(an_existing_replica_stays_in_files_when_block_storage_is_configured,
+                                        begin, end),
+        cmocka_unit_test_setup_teardown(failover_gives_the_vm_a_block_device_with_the_chosen_recovery_point,
+                                        begin, end),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

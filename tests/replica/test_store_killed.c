@@ -1,6 +1,6 @@
-/* If the replica store's process is killed before or after any file operation, every recovery point stays
- * intact, and a retry gives the same result as an undisturbed run. The argument `all` tries every step
- * instead of every seventh. */
+/* The tests kill the process that stores a VM's replica, just before or after a file operation. Every
+ * recovery point must stay intact, and a retry must give the same result as an uninterrupted run. By default,
+ * every seventh possible kill point is tried; the argument `all` tries each one. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -215,7 +215,7 @@ static void go_on(unsigned files)
     assert_int_equal(images(), files);
 }
 
-static void every_point_survives_any_kill(void **unused)
+static void all_recovery_points_survive_a_kill_of_the_store_process_at_any_step(void **unused)
 {
     char before[300];
     unsigned n = 1, files;
@@ -268,7 +268,7 @@ static void repeat_failover(unsigned files)
     assert_int_equal(images(), files);
 }
 
-static void a_kill_neither_damages_nor_leaks_a_device(void **unused)
+static void killing_the_store_process_neither_corrupts_nor_leaks_a_block_device(void **unused)
 {
     (void)unused;
     prepare(true);
@@ -280,8 +280,9 @@ static void a_kill_neither_damages_nor_leaks_a_device(void **unused)
 
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(every_point_survives_any_kill),
-                                       cmocka_unit_test(a_kill_neither_damages_nor_leaks_a_device)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(all_recovery_points_survive_a_kill_of_the_store_process_at_any_step),
+        cmocka_unit_test(killing_the_store_process_neither_corrupts_nor_leaks_a_block_device)};
 
     stride = argc > 1 && strcmp(argv[1], "all") == 0 ? 1 : stride;
     return cmocka_run_group_tests(tests, NULL, NULL);

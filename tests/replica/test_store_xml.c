@@ -1,4 +1,6 @@
-/* H3: a definition from another site cannot name any file, device or program of this host. */
+/* Domain XML that is received from another site is untrusted. The replica site removes its references to host
+ * files, devices and programs (H3). Firmware and kernels under /usr/share remain allowed, and the disks are
+ * redirected to the replica's images. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -73,7 +75,7 @@ static void disk_sources_are_replaced_by_the_replicas_images(void **unused)
     lacks(x, "id=\"7\"");
 }
 
-static void host_devices_are_removed(void **unused)
+static void host_devices_are_removed_from_a_replicas_domain_xml(void **unused)
 {
     const char *x = define(
         "<emulator>/tmp/mine</emulator>"
@@ -116,7 +118,7 @@ static void host_devices_are_removed(void **unused)
     }
 }
 
-static void only_packaged_firmware_and_kernels_are_allowed(void **unused)
+static void a_replicas_xml_may_name_only_firmware_and_kernels_from_host_packages(void **unused)
 {
     const char *x = define(
         "", "<os><type arch='x86_64' machine='q35'>hvm</type><kernel>/usr/share/k/vmlinuz</kernel>"
@@ -135,7 +137,7 @@ static void only_packaged_firmware_and_kernels_are_allowed(void **unused)
     lacks(x, "fwcfg");
 }
 
-static void a_repeated_element_cannot_name_a_host_file(void **unused)
+static void duplicate_xml_elements_cannot_smuggle_a_host_path_past_the_sanitizer(void **unused)
 {
     const char *x = define("<rng><backend model='builtin'/><backend model='random'>/etc/a</backend></rng>"
                            "<tpm><backend type='emulator'/><backend><device path='/etc/b'/></backend></tpm>",
@@ -167,9 +169,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(disk_sources_are_replaced_by_the_replicas_images),
-        cmocka_unit_test(host_devices_are_removed),
-        cmocka_unit_test(only_packaged_firmware_and_kernels_are_allowed),
-        cmocka_unit_test(a_repeated_element_cannot_name_a_host_file),
+        cmocka_unit_test(host_devices_are_removed_from_a_replicas_domain_xml),
+        cmocka_unit_test(a_replicas_xml_may_name_only_firmware_and_kernels_from_host_packages),
+        cmocka_unit_test(duplicate_xml_elements_cannot_smuggle_a_host_path_past_the_sanitizer),
         cmocka_unit_test(xml_that_is_not_a_valid_domain_is_refused),
     };
 

@@ -1,4 +1,5 @@
-/* The replica service gets the result of every child process, even one that hangs or crashes. */
+/* The replication service runs each task in a child process and collects the result. A child that hangs or
+ * crashes is reported as a failed task. Incoming connections cannot use up all task slots. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -38,7 +39,7 @@ static int answer(struct task *t, void *ctx)
     return *(const int *)ctx;
 }
 
-static void each_child_result_reaches_its_own_task(void **state)
+static void the_result_of_each_child_process_is_delivered_to_the_task_that_started_it(void **state)
 {
     struct tasks *t = *state;
     int codes[50];
@@ -78,7 +79,7 @@ static int crash(struct task *t, void *ctx)
     return RC_OK;
 }
 
-static void a_hung_or_crashed_child_fails_its_task(void **state)
+static void a_task_fails_if_its_child_process_hangs_or_crashes(void **state)
 {
     struct tasks *t = *state;
     struct task *one = tasks_allocate_slot(t, TASK_CYCLE);
@@ -93,7 +94,7 @@ static void a_hung_or_crashed_child_fails_its_task(void **state)
     one->kind = TASK_NONE;
 }
 
-static void incoming_connections_are_limited(void **state)
+static void incoming_connections_are_limited_without_blocking_outgoing_replication(void **state)
 {
     struct tasks *t = *state;
 
@@ -107,9 +108,10 @@ static void incoming_connections_are_limited(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(each_child_result_reaches_its_own_task, begin),
-        cmocka_unit_test_setup(a_hung_or_crashed_child_fails_its_task, begin),
-        cmocka_unit_test_setup(incoming_connections_are_limited, begin),
+        cmocka_unit_test_setup(the_result_of_each_child_process_is_delivered_to_the_task_that_started_it,
+                               begin),
+        cmocka_unit_test_setup(a_task_fails_if_its_child_process_hangs_or_crashes, begin),
+        cmocka_unit_test_setup(incoming_connections_are_limited_without_blocking_outgoing_replication, begin),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,5 @@
-/* The TLS connection between sites admits only the paired cluster, and detects a link that is corrupt, silent
- * or broken. */
+/* The TLS connection between two replication sites is established only with the paired cluster. Corrupted
+ * data, a peer that stops responding and a broken connection are all detected. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -183,7 +183,7 @@ static void paired_sites_authenticate_and_exchange_data(void **state)
 
 /* ---- who is not believed ---- */
 
-static void another_cluster_is_refused(void **state)
+static void a_connection_to_a_cluster_other_than_the_paired_one_is_refused(void **state)
 {
     struct site s = {0};
     struct err e = ERR_INIT;
@@ -285,7 +285,7 @@ static int over(struct relay *r, size_t len, long ms, struct site *s, struct err
     return rc;
 }
 
-static void a_slow_link_works(void **state)
+static void a_message_arrives_intact_over_a_slow_link(void **state)
 {
     struct relay r = {.piece = 1000};
     struct site s = {0};
@@ -366,11 +366,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(paired_sites_authenticate_and_exchange_data),
-        cmocka_unit_test(another_cluster_is_refused),
+        cmocka_unit_test(a_connection_to_a_cluster_other_than_the_paired_one_is_refused),
         cmocka_unit_test(a_certificate_from_another_ca_is_refused),
         cmocka_unit_test(an_expired_certificate_is_refused),
         cmocka_unit_test(a_client_without_tls_is_refused),
-        cmocka_unit_test(a_slow_link_works),
+        cmocka_unit_test(a_message_arrives_intact_over_a_slow_link),
         cmocka_unit_test(corrupted_data_is_never_delivered),
         cmocka_unit_test(a_broken_connection_is_detected),
         cmocka_unit_test(a_silent_connection_times_out),
