@@ -383,7 +383,7 @@ static void every_reason_for_refusing_a_domain_xml_is_listed(void **unused)
     assert_non_null(strstr(all.v[4].hint, "rbd:POOL"));
 }
 
-static void xml_errors_that_overflow_the_error_list_are_counted_but_not_listed(void **unused)
+static void domain_xml_errors_beyond_the_maximum_number_are_counted_but_not_listed(void **unused)
 {
     char xml[8192] = HEAD "<devices>";
 
@@ -485,7 +485,7 @@ static void disks_given_as_raw_qemu_arguments_are_detected_in_the_domain_xml(voi
     }
 }
 
-static void a_disk_in_qemu_arguments_is_recorded_as_a_file_that_the_host_must_have(void **unused)
+static void a_host_must_have_any_disk_file_that_a_vm_names_in_raw_qemu_arguments(void **unused)
 {
     struct domain_needs needs;
 
@@ -601,10 +601,10 @@ int main(void)
         cmocka_unit_test(on_reboot_destroy_becomes_restart_and_xml_with_two_vms_is_refused),
         cmocka_unit_test(libvirts_runtime_attributes_are_removed_from_the_domain_xml),
         cmocka_unit_test(every_reason_for_refusing_a_domain_xml_is_listed),
-        cmocka_unit_test(xml_errors_that_overflow_the_error_list_are_counted_but_not_listed),
+        cmocka_unit_test(domain_xml_errors_beyond_the_maximum_number_are_counted_but_not_listed),
         cmocka_unit_test(domain_xml_in_utf16_or_latin1_is_converted_to_utf8),
         cmocka_unit_test(disks_given_as_raw_qemu_arguments_are_detected_in_the_domain_xml),
-        cmocka_unit_test(a_disk_in_qemu_arguments_is_recorded_as_a_file_that_the_host_must_have),
+        cmocka_unit_test(a_host_must_have_any_disk_file_that_a_vm_names_in_raw_qemu_arguments),
         cmocka_unit_test(disk_formats_such_as_vmdk_and_vdi_mark_a_vm_as_not_migratable),
         cmocka_unit_test(mac_address_notation_is_normalized_and_invalid_macs_are_refused),
         cmocka_unit_test(a_mac_address_used_by_another_vm_causes_a_warning_in_any_notation),

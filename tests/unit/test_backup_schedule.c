@@ -1,4 +1,7 @@
-/* The next time of a scheduled backup is computed correctly, also across daylight saving changes. */
+/*
+ * Tests how the time of the next backup is computed from a daily, weekly or interval schedule. A daylight
+ * saving change must neither skip nor repeat a backup.
+ */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

@@ -180,7 +180,7 @@ static void memory_sizes_are_parsed_with_their_units(void **unused)
     assert_true(size_parse_memory("1GB", &mib) && mib == 954);
 }
 
-static void a_vm_change_is_found_in_a_change_list_only_by_its_exact_text(void **unused)
+static void searching_a_list_of_vm_changes_does_not_match_a_partial_description(void **unused)
 {
     struct change_list list = {.more = 0};
     char why[CHANGE_LIST_SIZE], text[32];
@@ -214,7 +214,7 @@ int main(void)
         cmocka_unit_test(changing_the_vcpu_count_adjusts_the_cpu_topology),
         cmocka_unit_test(resizing_a_vm_with_several_numa_cells_is_refused),
         cmocka_unit_test(memory_sizes_are_parsed_with_their_units),
-        cmocka_unit_test(a_vm_change_is_found_in_a_change_list_only_by_its_exact_text),
+        cmocka_unit_test(searching_a_list_of_vm_changes_does_not_match_a_partial_description),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -78,7 +78,7 @@ static void cloning_a_shared_or_encrypted_disk_is_refused(void **unused)
     assert_int_equal(clone_check_disk(domain_disk(&d, "vdc"), NULL), RC_OK);
 }
 
-static void paths_are_escaped_in_xml_and_disk_targets_are_unique(void **unused)
+static void generated_domain_xml_has_escaped_disk_paths_and_unique_disk_targets(void **unused)
 {
     static const char path[] = "/v/R&D's <\"neu\xc3\xa9\">.iso";
     struct domain_spec spec = {.name = "new", .uuid = NEW_UUID, .type = "kvm", .memory_mib = 64, .cpus = 1};
@@ -104,7 +104,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_clone_does_not_inherit_the_originals_name_uuid_or_mac_address),
         cmocka_unit_test(cloning_a_shared_or_encrypted_disk_is_refused),
-        cmocka_unit_test(paths_are_escaped_in_xml_and_disk_targets_are_unique)};
+        cmocka_unit_test(generated_domain_xml_has_escaped_disk_paths_and_unique_disk_targets)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

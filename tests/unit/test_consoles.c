@@ -73,7 +73,7 @@ static ssize_t fetch_reply(const char *name, char line[CONSOLE_LINE_SIZE])
     return recv(fd, line, CONSOLE_LINE_SIZE - 1, MSG_WAITALL);
 }
 
-static void a_console_socket_serves_only_one_connection_from_its_user(void **state)
+static void a_vm_console_socket_accepts_only_one_connection(void **state)
 {
     char name[CONSOLE_SOCKET_SIZE], line[CONSOLE_LINE_SIZE];
     struct err e = ERR_INIT;
@@ -124,8 +124,7 @@ static void vnc_displays_and_serial_consoles_are_detected_in_the_domain_xml(void
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_console_socket_serves_only_one_connection_from_its_user, set_up,
-                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_vm_console_socket_accepts_only_one_connection, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_console_socket_rejects_another_user_and_stays_open, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(one_user_reaching_the_console_limit_does_not_block_other_users,

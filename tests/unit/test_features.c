@@ -142,7 +142,7 @@ static void the_newest_machine_type_that_all_hosts_support_is_chosen(void **unus
     domain_fini(&d);
 }
 
-static void a_machine_alias_resolves_to_the_stored_type_only_for_the_same_chipset(void **unused)
+static void redefining_a_vm_with_an_alias_like_q35_preserves_its_machine_type_version(void **unused)
 {
     static const char *const table[][3] = {
         {OS("machine='q35'"), OS("machine='pc-q35-7.2'"), "pc-q35-7.2"},
@@ -173,7 +173,7 @@ int main(void)
         cmocka_unit_test(the_error_names_the_feature_that_a_vm_needs_and_the_host_lacks),
         cmocka_unit_test(a_host_must_support_the_vms_physical_address_bits_and_tsc_frequency),
         cmocka_unit_test(the_newest_machine_type_that_all_hosts_support_is_chosen),
-        cmocka_unit_test(a_machine_alias_resolves_to_the_stored_type_only_for_the_same_chipset),
+        cmocka_unit_test(redefining_a_vm_with_an_alias_like_q35_preserves_its_machine_type_version),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -276,7 +276,7 @@ static void changes_to_a_running_vm_are_merged_into_the_xml_for_its_next_start(v
     }
 }
 
-static void the_stored_xml_matches_the_live_xml_after_one_update_from_any_state(void **unused)
+static void one_sync_updates_the_stored_xml_even_after_several_changes_to_a_running_vm(void **unused)
 {
     static const char *const dumps[] = {"00-started",   "01-disk-attached", "02-ejected",
                                         "03-inserted",  "04-disk-detached", "05-card-attached",
@@ -403,7 +403,7 @@ int main(void)
         cmocka_unit_test(a_new_balloon_size_is_saved_as_current_memory_in_the_stored_xml),
         cmocka_unit_test(a_hot_plugged_host_device_is_reported_but_not_stored),
         cmocka_unit_test(changes_to_a_running_vm_are_merged_into_the_xml_for_its_next_start),
-        cmocka_unit_test(the_stored_xml_matches_the_live_xml_after_one_update_from_any_state),
+        cmocka_unit_test(one_sync_updates_the_stored_xml_even_after_several_changes_to_a_running_vm),
         cmocka_unit_test(the_stored_xml_gets_the_new_disk_source_after_a_snapshot_or_block_job),
         cmocka_unit_test(another_path_to_the_same_disk_image_is_not_reported_as_a_change),
     };

@@ -1,7 +1,7 @@
 /*
- * Tests the estimate of how long it takes to drain a node (move all VMs off it). The estimate uses speeds
- * measured in earlier migrations. To meet a deadline, a VM can be switched from live migration to quick
- * migration (save and restore), or be stopped.
+ * Tests the estimate of how long it takes to drain a node (move all VMs off it), based on the speed of
+ * earlier migrations. If live migration would miss the drain's deadline, the plan must choose a faster method
+ * for some VMs, such as save and restore.
  */
 #include <stdarg.h>
 #include <stddef.h>
@@ -92,7 +92,7 @@ static void elapsed_time_is_subtracted_from_a_running_migrations_estimate(void *
     assert_int_equal(forecast_end_times(&v, 1, &l), 0);
 }
 
-static void only_enough_vms_to_meet_the_drain_deadline_switch_to_quick_migration(void **unused)
+static void a_drain_uses_save_and_restore_for_only_enough_vms_to_meet_its_deadline(void **unused)
 {
     struct leaving_vm v[3] = {vm(WAY_LIVE, ANY), vm(WAY_LIVE, ANY), vm(WAY_LIVE, ANY)};
     struct exit_capacity l = LINE;
@@ -240,7 +240,7 @@ static void a_migration_of_terabytes_is_recorded_with_its_full_size(void **unuse
     assert_int_equal(before.kib, 329853488332 / 1024); /* as released nodes read it */
 }
 
-static void a_migration_statistic_is_parsed_only_if_its_whole_key_matches(void **unused)
+static void looking_up_a_migration_statistic_does_not_match_a_partial_key_name(void **unused)
 {
     (void)unused;
     assert_int_equal(pace_parse_number("a=1 total_ms=7", "total_ms"), 7);
@@ -260,7 +260,7 @@ int main(void)
         cmocka_unit_test(concurrent_migrations_share_the_bandwidth),
         cmocka_unit_test(dirtied_memory_lengthens_a_migration),
         cmocka_unit_test(elapsed_time_is_subtracted_from_a_running_migrations_estimate),
-        cmocka_unit_test(only_enough_vms_to_meet_the_drain_deadline_switch_to_quick_migration),
+        cmocka_unit_test(a_drain_uses_save_and_restore_for_only_enough_vms_to_meet_its_deadline),
         cmocka_unit_test(vms_that_cannot_leave_a_node_by_the_drain_deadline_are_reported_as_late),
         cmocka_unit_test(a_vm_migrates_live_if_quick_migration_would_also_miss_the_deadline),
         cmocka_unit_test(a_slow_link_gets_one_migration_at_a_time),
@@ -268,7 +268,7 @@ int main(void)
         cmocka_unit_test(the_data_size_of_a_compressed_migration_is_estimated_from_its_duration),
         cmocka_unit_test(the_bandwidth_estimate_adapts_when_migrations_get_faster_or_slower),
         cmocka_unit_test(a_migration_of_terabytes_is_recorded_with_its_full_size),
-        cmocka_unit_test(a_migration_statistic_is_parsed_only_if_its_whole_key_matches),
+        cmocka_unit_test(looking_up_a_migration_statistic_does_not_match_a_partial_key_name),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

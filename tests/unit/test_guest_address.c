@@ -15,7 +15,7 @@
 
 #define MIB 1048576
 
-static void address_gateway_and_dns_items_are_parsed_in_order(void **state)
+static void a_list_of_guest_ips_gateways_and_dns_servers_is_parsed_in_order(void **state)
 {
     const char *at = "10.2.0.15/24,gateway=10.2.0.1,2001:db8::5/64,dns=10.2.0.53";
     struct guest_address one;
@@ -115,7 +115,7 @@ static void invalid_bandwidth_schedules_are_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(address_gateway_and_dns_items_are_parsed_in_order),
+        cmocka_unit_test(a_list_of_guest_ips_gateways_and_dns_servers_is_parsed_in_order),
         cmocka_unit_test(invalid_address_lists_are_refused),
         cmocka_unit_test(a_bandwidth_schedule_gives_the_limit_for_each_time_of_day),
         cmocka_unit_test(invalid_bandwidth_schedules_are_refused),

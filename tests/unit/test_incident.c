@@ -1,7 +1,7 @@
 /*
- * `clusterctl quorum` predicts what happens to the VMs if a host, cable, switch or storage server fails.
- * These tests check the predicted outcomes and times for different fencing, witness and network
- * configurations. The forecast-* lab tests check further configurations on running clusters.
+ * `clusterctl quorum` predicts whether and when VMs are restarted or stopped if a host, cable, switch or
+ * storage server fails. These tests check those predictions for different fencing, tie-breaker and network
+ * configurations.
  */
 #include <stdarg.h>
 #include <stddef.h>
@@ -76,7 +76,7 @@ static void no_restart_is_predicted_for_vms_that_no_surviving_node_can_run(void 
     assert_true(o[0].effect == EFFECT_RESTART && o[0].vms_down == 2);
 }
 
-static void a_switch_failure_gets_two_predictions_if_the_witness_route_is_unknown(void **unused)
+static void both_outcomes_are_predicted_if_a_switch_failure_might_cut_off_the_witness(void **unused)
 {
     struct incident_outcome o[INCIDENT_OUTCOMES_MAX];
     struct incident_facts f = two_hosts;
@@ -102,7 +102,7 @@ static void a_bond_is_predicted_to_survive_cable_loss_but_not_always_switch_loss
     assert_true(o[0].effect == EFFECT_STOP_TIMED && o[1].effect == EFFECT_NONE);
 }
 
-static void failure_predictions_use_the_older_rules_at_cluster_feature_level_8(void **unused)
+static void predicted_failover_times_depend_on_the_cluster_feature_level(void **unused)
 {
     struct incident_facts f = two_hosts;
 
@@ -155,9 +155,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_predicted_vm_restart_time_depends_on_fencing_and_storage_locks),
         cmocka_unit_test(no_restart_is_predicted_for_vms_that_no_surviving_node_can_run),
-        cmocka_unit_test(a_switch_failure_gets_two_predictions_if_the_witness_route_is_unknown),
+        cmocka_unit_test(both_outcomes_are_predicted_if_a_switch_failure_might_cut_off_the_witness),
         cmocka_unit_test(a_bond_is_predicted_to_survive_cable_loss_but_not_always_switch_loss),
-        cmocka_unit_test(failure_predictions_use_the_older_rules_at_cluster_feature_level_8),
+        cmocka_unit_test(predicted_failover_times_depend_on_the_cluster_feature_level),
         cmocka_unit_test(the_predicted_outcome_of_quorum_loss_depends_on_the_no_quorum_policy),
         cmocka_unit_test(two_host_failover_is_predicted_only_with_a_working_witness_or_qnetd)};
 

@@ -85,7 +85,7 @@ static void cluster_creation_needs_an_operator_if_a_node_has_lost_its_journal(vo
     kit_end(&k);
 }
 
-static void a_new_node_joins_only_if_the_bootstrap_message_lists_its_incarnation_id(void **unused)
+static void a_node_ignores_a_cluster_creation_message_that_lists_it_with_a_wrong_id(void **unused)
 {
     struct kit k;
     struct jmsg m;
@@ -215,7 +215,7 @@ static void the_status_distinguishes_a_node_that_lost_its_journal_from_a_silent_
 }
 
 /* Node 3 was powered off before storing the initial state, and returns after all others have compacted it. */
-static void a_node_that_missed_cluster_creation_has_no_vote_after_log_compaction(void **unused)
+static void a_node_that_missed_cluster_creation_cannot_vote_once_the_log_is_compacted(void **unused)
 {
     struct journal_event ev = {.type = JOURNAL_EV_SNAPSHOT_TAKEN};
     struct journal_status st;
@@ -259,13 +259,13 @@ int main(void)
         cmocka_unit_test(automatic_cluster_creation_needs_all_nodes_present_with_empty_journals),
         cmocka_unit_test(cluster_creation_needs_a_recent_message_from_every_node),
         cmocka_unit_test(cluster_creation_needs_an_operator_if_a_node_has_lost_its_journal),
-        cmocka_unit_test(a_new_node_joins_only_if_the_bootstrap_message_lists_its_incarnation_id),
+        cmocka_unit_test(a_node_ignores_a_cluster_creation_message_that_lists_it_with_a_wrong_id),
         cmocka_unit_test(a_node_with_an_empty_journal_never_votes),
         cmocka_unit_test(a_new_node_sends_no_message_until_its_incarnation_id_is_on_disk),
         cmocka_unit_test(an_operator_may_create_a_cluster_with_nodes_missing),
         cmocka_unit_test(manual_cluster_creation_is_refused_while_automatic_creation_is_imminent),
         cmocka_unit_test(the_status_distinguishes_a_node_that_lost_its_journal_from_a_silent_node),
-        cmocka_unit_test(a_node_that_missed_cluster_creation_has_no_vote_after_log_compaction),
+        cmocka_unit_test(a_node_that_missed_cluster_creation_cannot_vote_once_the_log_is_compacted),
         cmocka_unit_test(the_journal_status_names_the_nodes_that_are_missing_for_quorum),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,7 +1,8 @@
 /*
- * Tests how a node leaves the cluster for a planned reboot. If the remaining nodes would lose quorum, the
- * coordinator (the elected leader) first suspends the votes of leaving and absent nodes. A returning node
- * regains its vote when its journal has caught up. See rule A9 in docs/dev/rules.md.
+ * Tests that the cluster keeps quorum when a node leaves for a planned reboot. If too few nodes would remain,
+ * the leader first takes the votes away from leaving and offline nodes, so that a majority needs fewer votes.
+ * A returning node regains its vote when its copy of the journal (the replicated log) has caught up. See rule
+ * A9 in docs/dev/rules.md.
  */
 #include "tests/unit/journal_kit.h"
 
@@ -85,7 +86,7 @@ static void the_coordinator_steps_down_if_corosync_stalls_while_a_node_is_leavin
 }
 
 /* A9: it has no vote meanwhile. */
-static void a_leaving_coordinator_remains_leader_after_its_vote_is_suspended(void **unused)
+static void a_leader_that_gives_up_its_vote_before_a_reboot_remains_leader(void **unused)
 {
     struct kit k;
 
@@ -102,7 +103,7 @@ static void a_leaving_coordinator_remains_leader_after_its_vote_is_suspended(voi
 }
 
 /* A9: node 2 suspended its own vote as the previous coordinator, and is still answering. */
-static void a_leaving_node_regains_its_suspended_vote_only_after_it_restarts(void **unused)
+static void a_node_that_gave_up_its_vote_to_shut_down_regains_it_only_after_restart(void **unused)
 {
     struct kit k;
     struct jmsg m;
@@ -166,7 +167,7 @@ static void node_2_is_rebooted_without_node_3(bool snapshot)
 }
 
 /* A9 */
-static void an_absent_nodes_vote_is_suspended_before_a_leaving_nodes_vote(void **unused)
+static void a_planned_reboot_removes_the_vote_of_an_offline_node_first(void **unused)
 {
     (void)unused;
     node_2_is_rebooted_without_node_3(false);
@@ -187,7 +188,7 @@ static void begin_without_node_3(struct kit *k)
 }
 
 /* A9: node 2 may have just died unnoticed. Node 3 could then still return and restore quorum. */
-static void no_vote_is_suspended_until_the_leaving_node_confirms_it_is_alive(void **unused)
+static void quorum_is_not_lowered_for_a_reboot_until_the_leaving_node_responds(void **unused)
 {
     struct kit k;
 
@@ -220,7 +221,7 @@ static void a_reply_to_a_cancelled_leave_attempt_is_not_reused_for_the_next_atte
 }
 
 /* A9: node 3's daemon hangs while corosync still lists it. Node 2 reboots, and node 1 continues alone. */
-static void a_hung_nodes_vote_is_suspended_when_another_node_leaves(void **unused)
+static void quorum_survives_a_planned_reboot_while_another_node_is_hung(void **unused)
 {
     int rc = RC_BUSY;
     struct kit k;
@@ -269,7 +270,7 @@ static void a_node_may_leave_only_after_the_remaining_journals_have_caught_up(vo
  * A9: node 3 reported a longer log, but this node has followed a coordinator since. That old report must not
  * stop VMs when the coordinator is lost.
  */
-static void a_stale_hello_message_does_not_make_a_node_consider_its_log_outdated(void **unused)
+static void a_node_that_has_caught_up_ignores_an_old_report_that_its_log_is_behind(void **unused)
 {
     struct kit k;
     struct jlog l;
@@ -296,7 +297,7 @@ static void a_stale_hello_message_does_not_make_a_node_consider_its_log_outdated
 }
 
 /* A9: node 3 leaves again before it has caught up, so it would vote with an empty journal. */
-static void the_vote_of_an_absent_node_that_lost_its_journal_is_not_restored(void **unused)
+static void an_offline_node_that_lost_its_journal_cannot_regain_its_vote(void **unused)
 {
     struct kit k;
 
@@ -338,7 +339,7 @@ static void an_absent_nodes_vote_is_restored_only_while_no_node_is_leaving(void 
 }
 
 /* A9: any two of three nodes can then form quorum after a power failure. */
-static void no_vote_is_suspended_for_a_reboot_if_the_remaining_nodes_are_a_majority(void **unused)
+static void a_planned_reboot_changes_no_votes_if_the_remaining_nodes_are_a_majority(void **unused)
 {
     struct kit k;
 
@@ -374,7 +375,7 @@ static void has_no_room(struct kit *k)
 }
 
 /* A9: node 2 reboots while node 3's disk is full. Node 1 continues alone, as if node 3 were off. */
-static void quorum_survives_a_planned_reboot_while_another_nodes_disk_is_full(void **unused)
+static void quorum_survives_a_planned_reboot_while_another_node_has_a_full_disk(void **unused)
 {
     int rc = RC_BUSY;
     struct kit k;
@@ -412,7 +413,7 @@ static void quorum_survives_a_planned_reboot_while_another_nodes_disk_is_full(vo
 }
 
 /* A9: node 3's disk has only just filled up. */
-static void a_leaving_node_waits_until_a_peer_whose_disk_just_filled_loses_its_vote(void **unused)
+static void a_planned_reboot_waits_until_quorum_excludes_a_peer_with_a_full_disk(void **unused)
 {
     int rc = RC_BUSY;
     uint64_t full;
@@ -443,7 +444,7 @@ static void a_leaving_node_waits_until_a_peer_whose_disk_just_filled_loses_its_v
 /*
  * A9: node 3 has not yet shown that it can store entries, so the coordinator waits for that before it leaves.
  */
-static void a_leaving_coordinator_waits_until_a_rejoined_node_can_hold_quorum_alone(void **unused)
+static void the_leader_delays_its_reboot_until_its_only_peer_can_hold_quorum_alone(void **unused)
 {
     struct kit k;
 
@@ -522,22 +523,22 @@ int main(void)
         cmocka_unit_test(a_planned_reboot_of_one_of_two_nodes_preserves_quorum),
         cmocka_unit_test(a_request_to_leave_does_not_time_out_while_cluster_messages_are_stalled),
         cmocka_unit_test(the_coordinator_steps_down_if_corosync_stalls_while_a_node_is_leaving),
-        cmocka_unit_test(a_leaving_coordinator_remains_leader_after_its_vote_is_suspended),
-        cmocka_unit_test(a_leaving_node_regains_its_suspended_vote_only_after_it_restarts),
-        cmocka_unit_test(an_absent_nodes_vote_is_suspended_before_a_leaving_nodes_vote),
-        cmocka_unit_test(no_vote_is_suspended_until_the_leaving_node_confirms_it_is_alive),
+        cmocka_unit_test(a_leader_that_gives_up_its_vote_before_a_reboot_remains_leader),
+        cmocka_unit_test(a_node_that_gave_up_its_vote_to_shut_down_regains_it_only_after_restart),
+        cmocka_unit_test(a_planned_reboot_removes_the_vote_of_an_offline_node_first),
+        cmocka_unit_test(quorum_is_not_lowered_for_a_reboot_until_the_leaving_node_responds),
         cmocka_unit_test(a_reply_to_a_cancelled_leave_attempt_is_not_reused_for_the_next_attempt),
-        cmocka_unit_test(a_hung_nodes_vote_is_suspended_when_another_node_leaves),
+        cmocka_unit_test(quorum_survives_a_planned_reboot_while_another_node_is_hung),
         cmocka_unit_test(a_node_may_leave_only_after_the_remaining_journals_have_caught_up),
-        cmocka_unit_test(a_stale_hello_message_does_not_make_a_node_consider_its_log_outdated),
-        cmocka_unit_test(quorum_survives_a_planned_reboot_while_another_nodes_disk_is_full),
-        cmocka_unit_test(a_leaving_node_waits_until_a_peer_whose_disk_just_filled_loses_its_vote),
-        cmocka_unit_test(a_leaving_coordinator_waits_until_a_rejoined_node_can_hold_quorum_alone),
+        cmocka_unit_test(a_node_that_has_caught_up_ignores_an_old_report_that_its_log_is_behind),
+        cmocka_unit_test(quorum_survives_a_planned_reboot_while_another_node_has_a_full_disk),
+        cmocka_unit_test(a_planned_reboot_waits_until_quorum_excludes_a_peer_with_a_full_disk),
+        cmocka_unit_test(the_leader_delays_its_reboot_until_its_only_peer_can_hold_quorum_alone),
         cmocka_unit_test(a_leaving_node_waits_for_a_peer_that_is_catching_up_from_a_log_snapshot),
         cmocka_unit_test(a_node_may_leave_only_after_the_remaining_nodes_confirm_they_are_alive),
-        cmocka_unit_test(the_vote_of_an_absent_node_that_lost_its_journal_is_not_restored),
+        cmocka_unit_test(an_offline_node_that_lost_its_journal_cannot_regain_its_vote),
         cmocka_unit_test(an_absent_nodes_vote_is_restored_only_while_no_node_is_leaving),
-        cmocka_unit_test(no_vote_is_suspended_for_a_reboot_if_the_remaining_nodes_are_a_majority),
+        cmocka_unit_test(a_planned_reboot_changes_no_votes_if_the_remaining_nodes_are_a_majority),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

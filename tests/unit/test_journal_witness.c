@@ -170,7 +170,7 @@ static void copying_the_journal_to_a_slow_witness_disk_completes(void **unused)
 }
 
 /* A12: another node may have read the batch, and would then look for later entries only after its end. */
-static void entries_from_a_failed_witness_write_are_not_overwritten_by_later_entries(void **unused)
+static void entries_that_reached_the_witness_despite_a_write_error_are_not_overwritten(void **unused)
 {
     uint8_t batch[WIT_BLOCK];
     uint8_t *place;
@@ -225,7 +225,7 @@ static void begin_both_nodes(struct bench *one, struct bench *two)
  * A12, A9, A10: node 2's removal has reached the witness alone, then node 1 loses its journal. Node 2 cannot
  * know that the removal was never committed, so it must not continue by the old set: a majority is lost.
  */
-static void a_node_that_reads_its_own_removal_from_the_witness_is_not_elected(void **unused)
+static void a_node_is_not_elected_if_the_witness_records_its_removal_from_the_cluster(void **unused)
 {
     struct bench one, two;
 
@@ -272,7 +272,7 @@ static bool is_elected_alone(struct bench *b)
 }
 
 /* A12: node 1 crashes when only its own disk has node 2's removal. Node 2 continues, and fails later. */
-static void a_nodes_witness_header_is_still_read_while_its_removal_is_uncommitted(void **unused)
+static void an_uncommitted_node_removal_is_undone_if_that_node_was_elected_meanwhile(void **unused)
 {
     struct bench one, two;
 
@@ -360,7 +360,7 @@ static void expect_to_load_log(struct bench *two, const struct jlog *log)
 }
 
 /* A12: node 1 behaves like version 0.1.0 after a failed write. */
-static void journal_entries_that_were_overwritten_on_the_witness_are_read_again(void **unused)
+static void a_node_rereads_journal_entries_that_its_peer_rewrote_on_the_witness(void **unused)
 {
     struct bench one, two;
 
@@ -511,14 +511,14 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_new_journal_copy_on_the_witness_replaces_the_old_only_when_complete),
         cmocka_unit_test(copying_the_journal_to_a_slow_witness_disk_completes),
-        cmocka_unit_test(entries_from_a_failed_witness_write_are_not_overwritten_by_later_entries),
+        cmocka_unit_test(entries_that_reached_the_witness_despite_a_write_error_are_not_overwritten),
         cmocka_unit_test(the_losing_partition_reports_that_it_lacks_the_witness_vote),
-        cmocka_unit_test(a_node_that_reads_its_own_removal_from_the_witness_is_not_elected),
+        cmocka_unit_test(a_node_is_not_elected_if_the_witness_records_its_removal_from_the_cluster),
         cmocka_unit_test(a_coordinator_steps_down_before_it_is_removed_from_the_cluster),
-        cmocka_unit_test(a_nodes_witness_header_is_still_read_while_its_removal_is_uncommitted),
+        cmocka_unit_test(an_uncommitted_node_removal_is_undone_if_that_node_was_elected_meanwhile),
         cmocka_unit_test(an_election_reads_the_header_of_every_node_slot_on_a_large_witness),
         cmocka_unit_test(an_old_coordinator_commits_nothing_after_the_witness_elects_another_node),
-        cmocka_unit_test(journal_entries_that_were_overwritten_on_the_witness_are_read_again),
+        cmocka_unit_test(a_node_rereads_journal_entries_that_its_peer_rewrote_on_the_witness),
         cmocka_unit_test(a_delayed_witness_read_does_not_overwrite_newer_local_journal_entries),
         cmocka_unit_test(a_witness_with_a_corrupt_journal_snapshot_does_not_grant_its_vote),
         cmocka_unit_test(a_witness_with_corrupt_journal_entries_does_not_grant_its_vote),

@@ -33,7 +33,7 @@ static void the_on_disk_ids_of_operation_and_job_kinds_do_not_change(void **unus
     }
 }
 
-static void an_out_of_range_operation_or_job_kind_is_looked_up_as_kind_none(void **unused)
+static void looking_up_an_out_of_range_operation_or_job_kind_returns_none(void **unused)
 {
     (void)unused;
     assert_string_equal(op_row(OP_KINDS)->word, "none");
@@ -56,7 +56,7 @@ static void each_operation_kind_defines_its_required_callbacks(void **unused)
 }
 
 /* S1, C1: a job without that declaration could act on a VM that may be elsewhere. */
-static void each_kind_of_vm_job_declares_what_ownership_of_the_vm_it_requires(void **unused)
+static void every_kind_of_job_that_acts_on_a_vm_declares_a_precondition(void **unused)
 {
     (void)unused;
     for (unsigned k = 1; k < JOB_KINDS; k++) {
@@ -95,9 +95,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_on_disk_ids_of_operation_and_job_kinds_do_not_change),
-        cmocka_unit_test(an_out_of_range_operation_or_job_kind_is_looked_up_as_kind_none),
+        cmocka_unit_test(looking_up_an_out_of_range_operation_or_job_kind_returns_none),
         cmocka_unit_test(each_operation_kind_defines_its_required_callbacks),
-        cmocka_unit_test(each_kind_of_vm_job_declares_what_ownership_of_the_vm_it_requires),
+        cmocka_unit_test(every_kind_of_job_that_acts_on_a_vm_declares_a_precondition),
         cmocka_unit_test(the_state_machine_has_a_handler_for_every_operator_command),
     };
 

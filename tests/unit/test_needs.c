@@ -242,7 +242,7 @@ static void each_domain_setting_is_accepted_refused_or_recorded_as_a_host_depend
 #define QEMU_ARG(value)                                                                                      \
     "<commandline xmlns='http://libvirt.org/schemas/domain/qemu/1.0'><arg value='" value "'/></commandline>"
 
-static void qemu_is_asked_for_migration_blockers_only_if_the_xml_suggests_a_blocker(void **unused)
+static void only_vms_with_possibly_unmigratable_devices_need_a_qemu_migration_check(void **unused)
 {
     static const struct {
         const char *xml;
@@ -270,7 +270,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_vm_device_type_is_accepted_refused_or_recorded_as_a_host_dependency),
         cmocka_unit_test(each_domain_setting_is_accepted_refused_or_recorded_as_a_host_dependency),
-        cmocka_unit_test(qemu_is_asked_for_migration_blockers_only_if_the_xml_suggests_a_blocker)};
+        cmocka_unit_test(only_vms_with_possibly_unmigratable_devices_need_a_qemu_migration_check)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

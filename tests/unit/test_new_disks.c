@@ -1,8 +1,7 @@
 /*
  * Tests the cleanup after the creation of a VM's disks was interrupted. The leftover disks may be deleted
- * only if the process that created them cannot still be running, and no VM uses them (rule D14 in
- * docs/dev/rules.md). Credentials in URLs are masked before the error message is stored in the cluster's
- * journal.
+ * only if no VM uses them and the process that created them is known to be dead. See rule D14 in
+ * docs/dev/rules.md.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,7 +15,7 @@
 
 static struct state cluster;
 
-static void disk_creation_on_a_peer_is_presumed_dead_only_after_fencing_or_reboot(void **unused)
+static void a_peer_is_assumed_to_be_still_creating_disks_until_fenced_or_rebooted(void **unused)
 {
     const struct disk_creator creator = {.node = 2, .boot = "first", .index = 100};
     struct node *n = &cluster.node[2];
@@ -78,7 +77,7 @@ static void credentials_in_urls_are_masked_in_errors(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(disk_creation_on_a_peer_is_presumed_dead_only_after_fencing_or_reboot),
+        cmocka_unit_test(a_peer_is_assumed_to_be_still_creating_disks_until_fenced_or_rebooted),
         cmocka_unit_test(a_disk_is_in_use_if_a_current_pending_or_removed_vm_definition_needs_it),
         cmocka_unit_test(credentials_in_urls_are_masked_in_errors)};
 

@@ -267,7 +267,7 @@ static void the_witness_vote_is_sent_after_corosync_starts_or_restarts(void **st
     assert_false(corosync.registered); /* in order */
 }
 
-static void no_device_is_registered_without_a_witness(void **state)
+static void no_corosync_quorum_device_is_registered_without_a_witness_disk(void **state)
 {
     quorum_device_set_vote(*state, false, true);
     g_usleep(100000);
@@ -283,7 +283,7 @@ int main(void)
         cmocka_unit_test(an_existing_qnetd_device_in_corosync_conf_is_never_replaced),
         T(the_witness_vote_is_sent_to_corosync_after_each_membership_change),
         T(the_witness_vote_is_sent_after_corosync_starts_or_restarts),
-        T(no_device_is_registered_without_a_witness),
+        T(no_corosync_quorum_device_is_registered_without_a_witness_disk),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

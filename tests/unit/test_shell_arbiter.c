@@ -97,7 +97,7 @@ static void a_freshly_started_node_does_not_fence_its_peer_despite_the_qnetd_vot
 }
 
 /* Each row violates one condition. */
-static void a_node_does_not_fence_its_peer_if_any_qnetd_tie_break_precondition_fails(void **state)
+static void a_node_does_not_fence_its_peer_in_unsafe_cases_such_as_no_qnetd_vote(void **state)
 {
     (void)state;
     for (int row = 0; row < 8; row++) {
@@ -279,7 +279,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_node_with_the_qnetd_vote_continues_alone_once_its_peer_is_fenced),
         cmocka_unit_test(a_freshly_started_node_does_not_fence_its_peer_despite_the_qnetd_vote),
-        cmocka_unit_test(a_node_does_not_fence_its_peer_if_any_qnetd_tie_break_precondition_fails),
+        cmocka_unit_test(a_node_does_not_fence_its_peer_in_unsafe_cases_such_as_no_qnetd_vote),
         cmocka_unit_test(an_unverified_fence_device_is_not_used_to_break_a_tie),
         cmocka_unit_test(the_peers_power_status_is_queried_only_after_a_successful_power_off),
         cmocka_unit_test(a_peer_is_considered_fenced_only_if_agent_output_and_exit_code_say_off),

@@ -1,7 +1,7 @@
 /*
- * Tests two safeguards against bugs in the coordinator (the elected leader), which decides the next step for
- * each VM. An operation fails if the state machine keeps rejecting its next step, instead of waiting forever.
- * Every VM is rechecked periodically, even if no event marks it as changed. See rule L2 in docs/dev/rules.md.
+ * Tests that a bug in the cluster's leader cannot leave a VM operation waiting forever. If the leader keeps
+ * proposing an invalid step, the operation fails with an error. If the leader misses a change to a VM, a
+ * periodic check finds the change. See rule L2 in docs/dev/rules.md.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -57,7 +57,7 @@ static uint64_t begin_rejected_stop(struct kit *k)
     return k->answer_op;
 }
 
-static void a_vm_stop_fails_if_the_state_machine_keeps_rejecting_its_next_step(void **state)
+static void a_vm_stop_that_is_repeatedly_rejected_internally_fails_within_a_minute(void **state)
 {
     const struct op *o;
     struct kit k;
@@ -74,7 +74,7 @@ static void a_vm_stop_fails_if_the_state_machine_keeps_rejecting_its_next_step(v
     kit_close(&k);
 }
 
-static void a_vm_stop_succeeds_if_the_state_machine_rejects_its_step_only_briefly(void **state)
+static void a_vm_stop_is_retried_and_succeeds_after_a_temporary_internal_rejection(void **state)
 {
     struct kit k;
     uint64_t id = begin_rejected_stop(&k);
@@ -88,7 +88,7 @@ static void a_vm_stop_succeeds_if_the_state_machine_rejects_its_step_only_briefl
     kit_close(&k);
 }
 
-static void a_vm_is_rechecked_within_a_minute_even_without_a_change_event(void **state)
+static void a_vm_that_should_be_stopped_is_stopped_even_if_the_change_event_is_missed(void **state)
 {
     struct kit k;
 
@@ -106,9 +106,9 @@ static void a_vm_is_rechecked_within_a_minute_even_without_a_change_event(void *
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_vm_stop_fails_if_the_state_machine_keeps_rejecting_its_next_step),
-        cmocka_unit_test(a_vm_stop_succeeds_if_the_state_machine_rejects_its_step_only_briefly),
-        cmocka_unit_test(a_vm_is_rechecked_within_a_minute_even_without_a_change_event),
+        cmocka_unit_test(a_vm_stop_that_is_repeatedly_rejected_internally_fails_within_a_minute),
+        cmocka_unit_test(a_vm_stop_is_retried_and_succeeds_after_a_temporary_internal_rejection),
+        cmocka_unit_test(a_vm_that_should_be_stopped_is_stopped_even_if_the_change_event_is_missed),
     };
 
     return cmocka_run_group_tests_name("shell decider", tests, NULL, NULL);

@@ -66,7 +66,7 @@ static void a_running_status_query_is_cancelled_when_its_device_must_fence_a_nod
 }
 
 /* N5: fence_virt reports OFF for a domain that it no longer knows, and only its `off` fails. */
-static void an_off_status_after_a_failed_power_off_is_ignored(void **state)
+static void a_node_stays_unclean_if_power_off_fails_even_if_the_device_reports_off(void **state)
 {
     struct kit k;
 
@@ -185,7 +185,7 @@ static void two_nodes_and_a_device(struct kit *k)
 }
 
 /* All nodes are silent while corosync removes a dead host. The agents start in that time, but do not act. */
-static void missed_heartbeats_launch_idle_fence_agents_but_power_off_no_node(void **state)
+static void missed_heartbeats_prespawn_fence_agents_but_do_not_trigger_fencing(void **state)
 {
     struct kit k;
 
@@ -207,7 +207,7 @@ static void missed_heartbeats_launch_idle_fence_agents_but_power_off_no_node(voi
     kit_close(&k);
 }
 
-static void a_longer_heartbeat_interval_delays_the_launch_of_standby_fence_agents(void **state)
+static void the_delay_before_prespawning_fence_agents_grows_with_the_heartbeat_interval(void **state)
 {
     struct kit k;
 
@@ -223,7 +223,7 @@ static void a_longer_heartbeat_interval_delays_the_launch_of_standby_fence_agent
 }
 
 /* N4 */
-static void no_standby_fence_agent_is_launched_while_fencing_is_disarmed(void **state)
+static void no_fence_agent_is_prespawned_while_fencing_is_disabled(void **state)
 {
     struct kit k;
 
@@ -424,13 +424,13 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_new_fence_device_is_queried_with_backoff_until_it_reports_power_on),
         cmocka_unit_test(a_running_status_query_is_cancelled_when_its_device_must_fence_a_node),
-        cmocka_unit_test(an_off_status_after_a_failed_power_off_is_ignored),
+        cmocka_unit_test(a_node_stays_unclean_if_power_off_fails_even_if_the_device_reports_off),
         cmocka_unit_test(fencing_is_cancelled_when_the_node_returns),
         cmocka_unit_test(a_node_that_loses_quorum_cancels_its_fence_agent),
         cmocka_unit_test(a_node_reported_as_off_stays_unclean_if_it_still_writes_to_the_witness),
-        cmocka_unit_test(missed_heartbeats_launch_idle_fence_agents_but_power_off_no_node),
-        cmocka_unit_test(a_longer_heartbeat_interval_delays_the_launch_of_standby_fence_agents),
-        cmocka_unit_test(no_standby_fence_agent_is_launched_while_fencing_is_disarmed),
+        cmocka_unit_test(missed_heartbeats_prespawn_fence_agents_but_do_not_trigger_fencing),
+        cmocka_unit_test(the_delay_before_prespawning_fence_agents_grows_with_the_heartbeat_interval),
+        cmocka_unit_test(no_fence_agent_is_prespawned_while_fencing_is_disabled),
         cmocka_unit_test(a_node_without_quorum_does_not_remove_a_peers_scsi_reservation_key),
         cmocka_unit_test(a_node_checks_its_own_scsi_reservation_key_before_removing_a_peers_key),
         cmocka_unit_test(fencing_repeats_a_failed_power_off_even_if_the_device_reports_off),

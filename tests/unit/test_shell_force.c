@@ -1,8 +1,7 @@
 /*
- * Tests `clusterctl quorum force`, which lets a minority of nodes continue by evicting the absent nodes. The
- * operator must confirm the eviction of every absent node. The command is refused if nodes with an older
- * clusterd version could not handle it safely. An evicted node may rejoin only after it has rebooted (rule
- * A16 in docs/dev/rules.md).
+ * Tests `clusterctl quorum force`, which lets a minority of nodes continue by evicting the unreachable nodes.
+ * The operator must confirm each eviction. An evicted node may rejoin only after it has rebooted. See rule
+ * A16 in docs/dev/rules.md.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -60,7 +59,7 @@ static void forcing_quorum_records_the_index_of_the_last_known_journal_entry(voi
 }
 
 /* A16: below level 7 the claims of an evicted node would be released although it is alive. */
-static void forcing_quorum_cannot_evict_a_running_node_below_cluster_feature_level_7(void **state)
+static void evicting_a_running_node_by_forced_quorum_requires_cluster_feature_level_7(void **state)
 {
     struct journal_load l = kit_stored(2, 6);
     struct err err = ERR_INIT;
@@ -148,7 +147,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(forcing_quorum_needs_confirmation_even_for_an_absent_non_voting_node),
         cmocka_unit_test(forcing_quorum_records_the_index_of_the_last_known_journal_entry),
-        cmocka_unit_test(forcing_quorum_cannot_evict_a_running_node_below_cluster_feature_level_7),
+        cmocka_unit_test(evicting_a_running_node_by_forced_quorum_requires_cluster_feature_level_7),
         cmocka_unit_test(an_evicted_node_cannot_rejoin_until_it_has_rebooted),
         cmocka_unit_test(forcing_quorum_can_evict_a_node_with_the_maximum_node_id),
         cmocka_unit_test(forcing_quorum_is_refused_if_a_surviving_node_runs_too_old_a_version),

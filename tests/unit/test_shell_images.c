@@ -1,8 +1,7 @@
 /*
- * Before a VM starts, its resource agent checks that no disk image was replaced, or is the backing file of
- * another VM's overlay. These tests check the parameters that the daemon passes to the agent for those
- * checks. They also check how the daemon records the agent's findings. See rules D10 and D11 in
- * docs/dev/rules.md.
+ * A VM must not start if one of its disk images was replaced, or is a backing file of another VM's disk. The
+ * resource agent detects both cases. These tests check that the daemon gives the agent the necessary image
+ * metadata, and stores the metadata that the agent returns. See rules D10 and D11 in docs/dev/rules.md.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -49,7 +48,7 @@ static void stopped(struct kit *k)
     assert_string_equal(web(k)->images.record, STOPPED);
 }
 
-static void an_operators_override_of_the_image_check_does_not_apply_to_a_crash_restart(void **state)
+static void a_manual_override_of_the_disk_image_check_applies_to_only_one_vm_start(void **state)
 {
     struct kit k;
 
@@ -69,7 +68,7 @@ static void an_operators_override_of_the_image_check_does_not_apply_to_a_crash_r
 }
 
 /* Otherwise the VM's own writes would look like a restored copy, or a second attempt would skip the check. */
-static void recorded_image_timestamps_stay_valid_until_a_vm_start_launches_qemu(void **state)
+static void a_failed_vm_start_marks_the_images_as_used_only_if_qemu_was_launched(void **state)
 {
     struct kit k;
 
@@ -158,7 +157,7 @@ static void vms_started_by_one_command_share_one_scan_for_qcow2_overlays(void **
     kit_close(&k);
 }
 
-static void a_scan_for_qcow2_overlays_is_reused_only_by_vm_starts_requested_earlier(void **state)
+static void a_vm_start_does_not_reuse_a_backing_file_scan_older_than_its_request(void **state)
 {
     uint64_t surveyed;
     struct kit k;
@@ -181,7 +180,7 @@ static void a_scan_for_qcow2_overlays_is_reused_only_by_vm_starts_requested_earl
     kit_close(&k);
 }
 
-static void a_vm_is_left_running_if_a_stop_finds_that_its_open_image_was_deleted(void **state)
+static void stopping_a_vm_is_aborted_if_its_open_disk_image_has_been_deleted(void **state)
 {
     struct kit k;
 
@@ -195,7 +194,7 @@ static void a_vm_is_left_running_if_a_stop_finds_that_its_open_image_was_deleted
     kit_close(&k);
 }
 
-static void accepting_a_changed_volume_resets_the_image_records_of_stopped_vms_only(void **state)
+static void resetting_the_recorded_image_metadata_of_a_volume_skips_running_vms(void **state)
 {
     struct kit k;
 
@@ -214,13 +213,13 @@ static void accepting_a_changed_volume_resets_the_image_records_of_stopped_vms_o
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_operators_override_of_the_image_check_does_not_apply_to_a_crash_restart),
-        cmocka_unit_test(recorded_image_timestamps_stay_valid_until_a_vm_start_launches_qemu),
+        cmocka_unit_test(a_manual_override_of_the_disk_image_check_applies_to_only_one_vm_start),
+        cmocka_unit_test(a_failed_vm_start_marks_the_images_as_used_only_if_qemu_was_launched),
         cmocka_unit_test(a_vm_start_requires_a_fresh_scan_of_the_disk_images_of_other_vms),
-        cmocka_unit_test(a_scan_for_qcow2_overlays_is_reused_only_by_vm_starts_requested_earlier),
+        cmocka_unit_test(a_vm_start_does_not_reuse_a_backing_file_scan_older_than_its_request),
         cmocka_unit_test(vms_started_by_one_command_share_one_scan_for_qcow2_overlays),
-        cmocka_unit_test(a_vm_is_left_running_if_a_stop_finds_that_its_open_image_was_deleted),
-        cmocka_unit_test(accepting_a_changed_volume_resets_the_image_records_of_stopped_vms_only),
+        cmocka_unit_test(stopping_a_vm_is_aborted_if_its_open_disk_image_has_been_deleted),
+        cmocka_unit_test(resetting_the_recorded_image_metadata_of_a_volume_skips_running_vms),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,8 +1,8 @@
 /*
- * Tests the policy no_quorum=keep, under which a node leaves its VMs running after it loses quorum. Such a
- * node writes heartbeats to shared storage to show that it is alive. Also tests the node's lease, the period
- * in which the other nodes will not take over its VMs. Only valid, recent replies to the node's heartbeats
- * renew the lease. See rules K1 to K9 in docs/dev/rules.md.
+ * Tests the safeguards against running a VM twice when its node loses quorum. With the policy no_quorum=keep,
+ * the node leaves its VMs running and writes heartbeats to shared storage to show that it is alive. The other
+ * nodes also do not take over its VMs before a deadline, called the node's lease. Invalid or old replies to
+ * the node's heartbeats must not extend that deadline. See rules K1 to K9 in docs/dev/rules.md.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -61,7 +61,7 @@ static void store_entry(struct kit *k, const struct event *e)
 
 /* ---- K1 ---- */
 
-static void no_quorum_keep_is_not_the_default_and_is_refused_with_older_node_versions(void **state)
+static void running_vms_without_quorum_is_opt_in_and_needs_all_nodes_to_support_it(void **state)
 {
     struct options o;
 
@@ -74,7 +74,7 @@ static void no_quorum_keep_is_not_the_default_and_is_refused_with_older_node_ver
 
 /* ---- K2 ---- */
 
-static void a_shorter_no_quorum_timeout_applies_only_to_nodes_that_acknowledged_it(void **state)
+static void a_node_is_assumed_to_use_the_old_quorum_loss_timeout_until_it_acks_the_new(void **state)
 {
     const struct state *st;
     struct kit k;
@@ -93,7 +93,7 @@ static void a_shorter_no_quorum_timeout_applies_only_to_nodes_that_acknowledged_
 
 /* ---- K3 ---- */
 
-static void after_quorum_loss_vms_keep_running_only_on_a_node_without_scsi_fencing(void **state)
+static void a_node_with_scsi_fencing_stops_its_vms_on_quorum_loss_despite_policy_keep(void **state)
 {
     struct fence_device *san = malloc(sizeof *san);
     struct kit k;
@@ -170,7 +170,7 @@ static void an_isolated_node_kills_its_vms_as_soon_as_it_reads_it_was_declared_d
 }
 
 /* The node might have rejoined while the check was hanging. */
-static void a_node_ignores_a_notice_declaring_it_down_if_it_may_have_rejoined_since(void **state)
+static void a_possibly_outdated_node_down_notice_does_not_make_the_node_stop_its_vms(void **state)
 {
     struct kit_run *check;
     struct kit k;
@@ -220,7 +220,7 @@ static uint64_t own_member_list_hash(struct kit *k)
     return hash;
 }
 
-static void a_replayed_heartbeat_reply_does_not_extend_the_nodes_lease(void **state)
+static void a_replayed_heartbeat_reply_does_not_extend_the_lease_of_a_node(void **state)
 {
     struct answer answer = {.from = 2, .from_coordinator = true};
     struct kit k;
@@ -286,7 +286,7 @@ static void receive_heartbeats(struct kit *k)
     kit_pass(k, 2 * PULSE_MS);
 }
 
-static void a_voter_stops_answering_heartbeats_only_of_nodes_its_log_declares_lost(void **state)
+static void a_node_does_not_answer_heartbeats_from_peers_that_are_declared_lost(void **state)
 {
     static const struct {
         struct event entry;
@@ -322,7 +322,7 @@ static struct journal_witness_note own_note(struct kit *k)
 }
 
 /* A stale witness can keep returning a header that the node's previous daemon wrote. */
-static void a_peers_stale_witness_heartbeat_does_not_override_its_network_heartbeat(void **state)
+static void an_old_heartbeat_on_the_witness_disk_does_not_replace_a_newer_network_one(void **state)
 {
     struct buf note = BUF_INIT;
     struct wit_head *header;
@@ -350,7 +350,7 @@ static void a_peers_stale_witness_heartbeat_does_not_override_its_network_heartb
 }
 
 /* Its journal might have been restored from a backup. */
-static void a_rebooted_node_answers_no_heartbeats_via_the_witness_until_it_rejoins(void **state)
+static void a_rebooted_node_writes_no_heartbeat_replies_to_disk_until_it_has_rejoined(void **state)
 {
     const size_t answer_len = sizeof(uint32_t) + 2 * sizeof(uint64_t);
     struct kit k;
@@ -403,7 +403,7 @@ static node_set stragglers_after(struct kit *k, node_set present, unsigned ms)
     return k->sh->presence.world.straggling & 7;
 }
 
-static void after_a_network_outage_a_node_gets_a_grace_period_until_its_link_is_stable(void **state)
+static void after_an_outage_a_node_is_considered_stable_only_once_it_stays_connected(void **state)
 {
     struct kit k;
 
@@ -436,7 +436,7 @@ static void a_node_with_a_failed_volume_marks_itself_as_degraded_on_the_witness_
 
 /* ---- a slow witness ---- */
 
-static void a_new_coordinator_renews_its_own_lease_unless_it_is_recorded_as_lost(void **state)
+static void a_newly_elected_leader_does_not_renew_its_lease_if_it_was_declared_lost(void **state)
 {
     (void)state;
     for (uint32_t lost = 1; lost <= 2; lost++) {
@@ -503,7 +503,7 @@ static void a_restarted_daemon_resumes_the_countdown_to_stop_vms_after_quorum_lo
 }
 
 /* After `node fence`, the node still takes part in the term while the timer for its VMs runs. */
-static void with_scsi_fencing_an_unclean_nodes_lease_expires_even_while_it_has_quorum(void **state)
+static void with_scsi_fencing_quorum_does_not_renew_the_lease_of_an_unclean_node(void **state)
 {
     struct kit k;
 
@@ -520,7 +520,7 @@ static void with_scsi_fencing_an_unclean_nodes_lease_expires_even_while_it_has_q
     kit_close(&k);
 }
 
-static void with_scsi_fencing_corosync_quorum_renews_a_lease_only_if_no_leader_exists(void **state)
+static void with_scsi_fencing_a_lease_expires_if_a_live_leader_ignores_the_heartbeats(void **state)
 {
     (void)state;
     for (int has_coordinator = 0; has_coordinator <= 1; has_coordinator++) {
@@ -541,26 +541,26 @@ static void with_scsi_fencing_corosync_quorum_renews_a_lease_only_if_no_leader_e
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(no_quorum_keep_is_not_the_default_and_is_refused_with_older_node_versions),
-        cmocka_unit_test(a_shorter_no_quorum_timeout_applies_only_to_nodes_that_acknowledged_it),
-        cmocka_unit_test(after_quorum_loss_vms_keep_running_only_on_a_node_without_scsi_fencing),
+        cmocka_unit_test(running_vms_without_quorum_is_opt_in_and_needs_all_nodes_to_support_it),
+        cmocka_unit_test(a_node_is_assumed_to_use_the_old_quorum_loss_timeout_until_it_acks_the_new),
+        cmocka_unit_test(a_node_with_scsi_fencing_stops_its_vms_on_quorum_loss_despite_policy_keep),
         cmocka_unit_test(a_node_running_vms_without_quorum_writes_a_heartbeat_file_to_storage),
         cmocka_unit_test(the_heartbeat_file_names_the_hosts_that_were_declared_down),
         cmocka_unit_test(an_isolated_node_kills_its_vms_as_soon_as_it_reads_it_was_declared_down),
-        cmocka_unit_test(a_node_ignores_a_notice_declaring_it_down_if_it_may_have_rejoined_since),
-        cmocka_unit_test(a_replayed_heartbeat_reply_does_not_extend_the_nodes_lease),
+        cmocka_unit_test(a_possibly_outdated_node_down_notice_does_not_make_the_node_stop_its_vms),
+        cmocka_unit_test(a_replayed_heartbeat_reply_does_not_extend_the_lease_of_a_node),
         cmocka_unit_test(a_heartbeat_reply_to_a_previous_daemon_process_does_not_renew_the_lease),
         cmocka_unit_test(lease_renewal_needs_replies_from_a_majority_with_the_same_member_list),
-        cmocka_unit_test(a_voter_stops_answering_heartbeats_only_of_nodes_its_log_declares_lost),
-        cmocka_unit_test(a_peers_stale_witness_heartbeat_does_not_override_its_network_heartbeat),
-        cmocka_unit_test(a_rebooted_node_answers_no_heartbeats_via_the_witness_until_it_rejoins),
+        cmocka_unit_test(a_node_does_not_answer_heartbeats_from_peers_that_are_declared_lost),
+        cmocka_unit_test(an_old_heartbeat_on_the_witness_disk_does_not_replace_a_newer_network_one),
+        cmocka_unit_test(a_rebooted_node_writes_no_heartbeat_replies_to_disk_until_it_has_rejoined),
         cmocka_unit_test(a_restarted_daemon_extends_the_watchdog_deadline_on_a_heartbeat_reply),
-        cmocka_unit_test(after_a_network_outage_a_node_gets_a_grace_period_until_its_link_is_stable),
+        cmocka_unit_test(after_an_outage_a_node_is_considered_stable_only_once_it_stays_connected),
         cmocka_unit_test(a_node_with_a_failed_volume_marks_itself_as_degraded_on_the_witness_disk),
-        cmocka_unit_test(a_new_coordinator_renews_its_own_lease_unless_it_is_recorded_as_lost),
+        cmocka_unit_test(a_newly_elected_leader_does_not_renew_its_lease_if_it_was_declared_lost),
         cmocka_unit_test(a_restarted_daemon_resumes_the_countdown_to_stop_vms_after_quorum_loss),
-        cmocka_unit_test(with_scsi_fencing_an_unclean_nodes_lease_expires_even_while_it_has_quorum),
-        cmocka_unit_test(with_scsi_fencing_corosync_quorum_renews_a_lease_only_if_no_leader_exists),
+        cmocka_unit_test(with_scsi_fencing_quorum_does_not_renew_the_lease_of_an_unclean_node),
+        cmocka_unit_test(with_scsi_fencing_a_lease_expires_if_a_live_leader_ignores_the_heartbeats),
     };
 
     return cmocka_run_group_tests_name("shell keep", tests, NULL, NULL);

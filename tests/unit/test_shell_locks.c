@@ -57,7 +57,7 @@ static const struct node *fence_node2(struct kit *k, const char *no_quorum, bool
     return state_node(shell_state(k->sh), 2);
 }
 
-static void the_lock_release_agent_is_passed_unique_clients_and_the_node_to_monitor(void **state)
+static void the_agent_that_releases_storage_locks_is_told_which_node_was_fenced(void **state)
 {
     struct kit k;
     const struct node *n = fence_node2(&k, "keep", false);
@@ -72,7 +72,7 @@ static void the_lock_release_agent_is_passed_unique_clients_and_the_node_to_moni
     kit_close(&k);
 }
 
-static void a_fenced_nodes_locks_are_not_released_while_it_writes_to_the_witness(void **state)
+static void image_locks_are_not_released_while_the_fenced_node_still_writes_heartbeats(void **state)
 {
     struct kit k;
     const struct node *n = fence_node2(&k, "stop", true);
@@ -88,7 +88,7 @@ static void a_fenced_nodes_locks_are_not_released_while_it_writes_to_the_witness
     kit_close(&k);
 }
 
-static void a_fenced_nodes_locks_are_released_once_its_witness_heartbeats_stop(void **state)
+static void image_locks_are_released_once_the_fenced_node_stops_writing_heartbeats(void **state)
 {
     struct kit k;
 
@@ -99,7 +99,7 @@ static void a_fenced_nodes_locks_are_released_once_its_witness_heartbeats_stop(v
     kit_close(&k);
 }
 
-static void a_fenced_nodes_locks_are_released_only_after_a_stalled_witness_recovers(void **state)
+static void image_locks_of_a_fenced_node_are_not_released_while_the_witness_disk_hangs(void **state)
 {
     struct kit k;
 
@@ -114,7 +114,7 @@ static void a_fenced_nodes_locks_are_released_only_after_a_stalled_witness_recov
     kit_close(&k);
 }
 
-static void a_rejoining_node_goes_online_only_after_the_release_of_its_locks_aborts(void **state)
+static void releasing_the_image_locks_of_a_fenced_node_is_cancelled_when_it_rejoins(void **state)
 {
     struct kit k;
     const struct node *n = fence_node2(&k, "stop", false);
@@ -156,11 +156,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_locked_image_is_polled_without_journal_writes_until_the_vm_can_start),
-        cmocka_unit_test(the_lock_release_agent_is_passed_unique_clients_and_the_node_to_monitor),
-        cmocka_unit_test(a_fenced_nodes_locks_are_not_released_while_it_writes_to_the_witness),
-        cmocka_unit_test(a_fenced_nodes_locks_are_released_once_its_witness_heartbeats_stop),
-        cmocka_unit_test(a_fenced_nodes_locks_are_released_only_after_a_stalled_witness_recovers),
-        cmocka_unit_test(a_rejoining_node_goes_online_only_after_the_release_of_its_locks_aborts),
+        cmocka_unit_test(the_agent_that_releases_storage_locks_is_told_which_node_was_fenced),
+        cmocka_unit_test(image_locks_are_not_released_while_the_fenced_node_still_writes_heartbeats),
+        cmocka_unit_test(image_locks_are_released_once_the_fenced_node_stops_writing_heartbeats),
+        cmocka_unit_test(image_locks_of_a_fenced_node_are_not_released_while_the_witness_disk_hangs),
+        cmocka_unit_test(releasing_the_image_locks_of_a_fenced_node_is_cancelled_when_it_rejoins),
     };
 
     return cmocka_run_group_tests_name("shell locks", tests, NULL, NULL);

@@ -127,7 +127,7 @@ static void a_daemon_that_is_shutting_down_cancels_running_host_inspections(void
     kit_close(&k);
 }
 
-static void malformed_messages_are_dropped_and_counted(void **state)
+static void malformed_remote_requests_and_replies_are_dropped_and_counted(void **state)
 {
     const uint8_t ask_short[] = {SHELL_ASK, SHELL_MESSAGE_FORMAT, 1, 0, 0, 0, 9};
     const uint8_t tell_long[] = {SHELL_TELL, SHELL_MESSAGE_FORMAT,
@@ -167,7 +167,7 @@ int main(void)
         cmocka_unit_test(a_node_that_ignores_a_remote_request_is_reported_as_running_an_old_version),
         cmocka_unit_test(a_remote_request_fails_when_the_target_node_leaves_the_cluster),
         cmocka_unit_test(a_daemon_that_is_shutting_down_cancels_running_host_inspections),
-        cmocka_unit_test(malformed_messages_are_dropped_and_counted),
+        cmocka_unit_test(malformed_remote_requests_and_replies_are_dropped_and_counted),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

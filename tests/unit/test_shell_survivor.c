@@ -62,7 +62,7 @@ static bool yields_after(struct kit *k, unsigned ms)
     return !journal_is_coordinator(k->sh->replica.j) && k->sh->replica.j->hold_ms > k->sh->base.now;
 }
 
-static void only_a_degraded_node_yields_the_witness_vote_and_only_to_a_healthy_peer(void **state)
+static void in_a_split_a_node_without_uplink_or_storage_lets_a_healthy_peer_take_over(void **state)
 {
     static const struct {
         enum uplink uplink;
@@ -92,7 +92,7 @@ static void only_a_degraded_node_yields_the_witness_vote_and_only_to_a_healthy_p
     }
 }
 
-static void a_coordinator_without_uplink_defers_decisions_while_its_peer_may_be_alive(void **state)
+static void a_leader_whose_network_link_is_down_takes_no_action_if_its_peer_may_be_up(void **state)
 {
     struct kit k;
 
@@ -109,7 +109,7 @@ static void a_coordinator_without_uplink_defers_decisions_while_its_peer_may_be_
     kit_close(&k);
 }
 
-static void a_node_that_yielded_the_witness_vote_does_not_reclaim_it_after_recovering(void **state)
+static void a_node_that_conceded_a_split_does_not_compete_again_when_its_link_returns(void **state)
 {
     struct kit k;
 
@@ -149,7 +149,7 @@ static void a_degraded_node_reclaims_the_witness_vote_if_its_peer_is_not_elected
     kit_close(&k);
 }
 
-static void after_a_switch_reboot_a_node_awaits_its_uplink_before_yielding_to_its_peer(void **state)
+static void if_both_nodes_lost_their_links_the_leader_waits_before_conceding_the_split(void **state)
 {
     (void)state;
     for (int grace_ends = 0; grace_ends <= 1; grace_ends++) {
@@ -181,7 +181,7 @@ static void in_a_split_a_node_that_expects_the_witness_vote_delays_stopping_its_
 }
 
 /* K8: a crashed node gets a grace period only after an outage, not after the wait for the witness's vote. */
-static void waiting_for_a_slow_witness_vote_is_not_mistaken_for_a_network_outage(void **state)
+static void quorum_delayed_by_a_slow_witness_disk_is_not_treated_as_a_network_outage(void **state)
 {
     static const struct {
         uint32_t latency_ms, ring_ms, without_quorum_ms;
@@ -214,13 +214,13 @@ static void waiting_for_a_slow_witness_vote_is_not_mistaken_for_a_network_outage
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(waiting_for_a_slow_witness_vote_is_not_mistaken_for_a_network_outage),
-        cmocka_unit_test(only_a_degraded_node_yields_the_witness_vote_and_only_to_a_healthy_peer),
-        cmocka_unit_test(a_coordinator_without_uplink_defers_decisions_while_its_peer_may_be_alive),
-        cmocka_unit_test(a_node_that_yielded_the_witness_vote_does_not_reclaim_it_after_recovering),
+        cmocka_unit_test(quorum_delayed_by_a_slow_witness_disk_is_not_treated_as_a_network_outage),
+        cmocka_unit_test(in_a_split_a_node_without_uplink_or_storage_lets_a_healthy_peer_take_over),
+        cmocka_unit_test(a_leader_whose_network_link_is_down_takes_no_action_if_its_peer_may_be_up),
+        cmocka_unit_test(a_node_that_conceded_a_split_does_not_compete_again_when_its_link_returns),
         cmocka_unit_test(a_drained_node_does_not_offer_to_take_over_from_its_peer_in_a_split),
         cmocka_unit_test(a_degraded_node_reclaims_the_witness_vote_if_its_peer_is_not_elected),
-        cmocka_unit_test(after_a_switch_reboot_a_node_awaits_its_uplink_before_yielding_to_its_peer),
+        cmocka_unit_test(if_both_nodes_lost_their_links_the_leader_waits_before_conceding_the_split),
         cmocka_unit_test(in_a_split_a_node_that_expects_the_witness_vote_delays_stopping_its_vms),
     };
 

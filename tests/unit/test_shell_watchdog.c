@@ -1,8 +1,7 @@
 /*
- * Tests self-fencing by watchdog. The daemon arms the watchdog only if the device is trusted to reset the
- * host, so that other nodes can safely take over its VMs. It then feeds the watchdog only until its lease
- * expires. The lease is a deadline that replies to the node's heartbeats extend. See rules W1 to W3 in
- * docs/dev/rules.md.
+ * Tests self-fencing by watchdog. The daemon arms a watchdog only if the device can be trusted to reset the
+ * host. If the cluster stops answering the node's heartbeats, a deadline (the lease) expires and the daemon
+ * stops feeding the watchdog. See rules W1 to W3 in docs/dev/rules.md.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -83,7 +82,7 @@ static void the_coordinator_does_not_answer_heartbeats_from_an_unclean_node(void
 }
 
 /* K5: the witness can deliver an old heartbeat after a newer one. */
-static void a_replayed_heartbeat_is_ignored(void **state)
+static void a_heartbeat_older_than_the_last_one_received_is_ignored(void **state)
 {
     struct kit k;
 
@@ -115,7 +114,7 @@ static void no_quorum_keep_disarms_the_watchdog_if_no_other_node_could_take_over
 }
 
 /* K3: the others might commit the entry after this node has lost contact with them. */
-static void a_nodes_lease_is_binding_as_soon_as_it_requests_to_arm_its_watchdog(void **state)
+static void a_node_assumes_peers_rely_on_its_watchdog_as_soon_as_it_asks_to_arm_it(void **state)
 {
     struct dog d;
     struct kit k;
@@ -133,7 +132,7 @@ static void a_nodes_lease_is_binding_as_soon_as_it_requests_to_arm_its_watchdog(
 }
 
 /* K2 */
-static void a_node_acknowledges_a_no_quorum_policy_change_from_keep_to_stop(void **state)
+static void setting_no_quorum_policy_back_to_stop_lets_peers_assume_that_vms_will_stop(void **state)
 {
     struct kit k;
 
@@ -202,7 +201,7 @@ static void a_watchdog_that_is_not_trusted_to_reset_the_host_is_not_armed(void *
     kit_close(&k);
 }
 
-static void a_stopping_daemon_disables_its_watchdog_after_the_cluster_records_its_exit(void **state)
+static void at_shutdown_the_watchdog_is_disabled_only_after_the_cluster_is_informed(void **state)
 {
     struct dog d;
     struct kit k;
@@ -221,7 +220,7 @@ static void a_stopping_daemon_disables_its_watchdog_after_the_cluster_records_it
 }
 
 /* Leaving causes another membership change, during which no heartbeat is answered. */
-static void daemon_exit_after_a_membership_change_waits_so_peers_can_renew_leases(void **state)
+static void daemon_shutdown_is_delayed_briefly_after_a_membership_change(void **state)
 {
     struct kit k;
 
@@ -306,15 +305,15 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_coordinator_does_not_answer_heartbeats_from_an_unclean_node),
-        cmocka_unit_test(a_replayed_heartbeat_is_ignored),
+        cmocka_unit_test(a_heartbeat_older_than_the_last_one_received_is_ignored),
         cmocka_unit_test(no_quorum_keep_disarms_the_watchdog_if_no_other_node_could_take_over),
-        cmocka_unit_test(a_nodes_lease_is_binding_as_soon_as_it_requests_to_arm_its_watchdog),
-        cmocka_unit_test(a_node_acknowledges_a_no_quorum_policy_change_from_keep_to_stop),
+        cmocka_unit_test(a_node_assumes_peers_rely_on_its_watchdog_as_soon_as_it_asks_to_arm_it),
+        cmocka_unit_test(setting_no_quorum_policy_back_to_stop_lets_peers_assume_that_vms_will_stop),
         cmocka_unit_test(the_watchdog_is_fed_until_lease_expiry_if_armed_and_forever_if_disarmed),
         cmocka_unit_test(a_coordinator_marked_unclean_does_not_renew_its_own_watchdog_lease),
         cmocka_unit_test(a_watchdog_that_is_not_trusted_to_reset_the_host_is_not_armed),
-        cmocka_unit_test(a_stopping_daemon_disables_its_watchdog_after_the_cluster_records_its_exit),
-        cmocka_unit_test(daemon_exit_after_a_membership_change_waits_so_peers_can_renew_leases),
+        cmocka_unit_test(at_shutdown_the_watchdog_is_disabled_only_after_the_cluster_is_informed),
+        cmocka_unit_test(daemon_shutdown_is_delayed_briefly_after_a_membership_change),
         cmocka_unit_test(a_membership_change_delays_daemon_exit_even_if_the_node_is_marked_offline),
         cmocka_unit_test(the_watchdog_is_armed_only_while_the_peer_could_take_over),
     };

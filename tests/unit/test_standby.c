@@ -1,8 +1,7 @@
 /*
- * To speed up fencing, the daemon launches fence agents before it decides to fence a node. These standby
- * agents wait for their parameters on stdin, each supervised by a fence-keeper process. The tests check that
- * an agent acts only when the daemon orders a fence action. An agent must never read an empty input, because
- * its default action is `reboot`.
+ * To speed up fencing, the daemon prespawns fence agents, which wait for their parameters on stdin. These
+ * tests check that such an agent never fences a node without an order from the daemon, even if the daemon is
+ * killed. The risk is that a fence agent defaults to `reboot` when its stdin is closed without any input.
  */
 #include "adapters/runner/runner.h"
 
@@ -187,7 +186,7 @@ static void assert_told(const struct fixture *f, const char *wanted)
     g_free(told);
 }
 
-static void a_fence_action_uses_a_waiting_standby_agent_instead_of_a_new_process(void **state)
+static void fencing_uses_a_prespawned_fence_agent_instead_of_a_new_process(void **state)
 {
     struct fixture *f = *state;
 
@@ -206,7 +205,7 @@ static void a_fence_action_uses_a_waiting_standby_agent_instead_of_a_new_process
     assert_told(f, "[action=off\nip=10.0.0.1]\n[action=status\nip=10.0.0.1]\n[action=status\nip=10.0.0.1]\n");
 }
 
-static void an_unneeded_standby_fence_agent_exits_without_fencing(void **state)
+static void an_unneeded_prespawned_fence_agent_exits_without_fencing(void **state)
 {
     struct fixture *f = *state;
 
@@ -219,7 +218,7 @@ static void an_unneeded_standby_fence_agent_exits_without_fencing(void **state)
 }
 
 /* The daemon is killed, as in a crash. */
-static void standby_fence_agents_exit_without_fencing_when_the_daemon_is_killed(void **state)
+static void prespawned_fence_agents_exit_without_fencing_when_the_daemon_is_killed(void **state)
 {
     struct fixture *f = *state;
     int status;
@@ -238,7 +237,7 @@ static void standby_fence_agents_exit_without_fencing_when_the_daemon_is_killed(
     assert_false(f->port.fence_orphans(f->port.ctx));
 }
 
-static void a_standby_fence_agent_does_not_fence_when_its_supervisor_is_killed(void **state)
+static void a_prespawned_fence_agent_exits_without_fencing_when_its_parent_is_killed(void **state)
 {
     struct fixture *f = *state;
     char *path = g_strdup_printf("/proc/self/task/%d/children", (int)getpid()), *children = NULL;
@@ -285,7 +284,7 @@ static void a_restarted_daemon_waits_for_running_fence_agents_but_not_idle_ones(
 }
 
 /* A daemon can die while it writes the input. */
-static void truncated_parameters_are_never_forwarded_to_a_standby_fence_agent(void **state)
+static void truncated_parameters_are_never_passed_to_a_prespawned_fence_agent(void **state)
 {
     static const char *const given[] = {"", "action=off\n", "action=off\nip=10.0.0.1\n"};
     struct fixture *f = *state;
@@ -320,7 +319,7 @@ static bool has_ended(const struct fixture *f)
     return ended;
 }
 
-static void a_standby_fence_agent_that_exited_is_started_again_for_a_fence_action(void **state)
+static void fencing_starts_a_new_agent_process_if_the_prespawned_one_has_exited(void **state)
 {
     struct fixture *f = *state;
 
@@ -336,19 +335,19 @@ static void a_standby_fence_agent_that_exited_is_started_again_for_a_fence_actio
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_fence_action_uses_a_waiting_standby_agent_instead_of_a_new_process,
-                                        setup, teardown),
-        cmocka_unit_test_setup_teardown(an_unneeded_standby_fence_agent_exits_without_fencing, setup,
+        cmocka_unit_test_setup_teardown(fencing_uses_a_prespawned_fence_agent_instead_of_a_new_process, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(standby_fence_agents_exit_without_fencing_when_the_daemon_is_killed,
-                                        setup, teardown),
-        cmocka_unit_test_setup_teardown(a_standby_fence_agent_does_not_fence_when_its_supervisor_is_killed,
-                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(an_unneeded_prespawned_fence_agent_exits_without_fencing, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(
+            prespawned_fence_agents_exit_without_fencing_when_the_daemon_is_killed, setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            a_prespawned_fence_agent_exits_without_fencing_when_its_parent_is_killed, setup, teardown),
         cmocka_unit_test_setup_teardown(a_restarted_daemon_waits_for_running_fence_agents_but_not_idle_ones,
                                         setup, teardown),
-        cmocka_unit_test_setup_teardown(truncated_parameters_are_never_forwarded_to_a_standby_fence_agent,
+        cmocka_unit_test_setup_teardown(truncated_parameters_are_never_passed_to_a_prespawned_fence_agent,
                                         setup, teardown),
-        cmocka_unit_test_setup_teardown(a_standby_fence_agent_that_exited_is_started_again_for_a_fence_action,
+        cmocka_unit_test_setup_teardown(fencing_starts_a_new_agent_process_if_the_prespawned_one_has_exited,
                                         setup, teardown),
     };
 

@@ -121,7 +121,7 @@ static void opened(struct disk *d)
 }
 
 /* Mounting the volume needs quorum, which may need the witness's vote. */
-static void the_witness_file_is_opened_in_its_volumes_source_directory_not_the_mount(void **state)
+static void the_witness_file_is_opened_without_waiting_for_clusterd_to_mount_its_volume(void **state)
 {
     struct disk *d = *state;
     struct volume *v;
@@ -139,7 +139,7 @@ static void the_witness_file_is_opened_in_its_volumes_source_directory_not_the_m
 }
 
 /* D9 */
-static void a_node_closes_the_witness_if_it_sees_a_different_volume_than_its_peers(void **state)
+static void a_node_stops_using_a_witness_file_on_a_volume_with_the_wrong_id(void **state)
 {
     struct disk *d = *state;
     node_set self = NODE_BIT(d->k.sh->base.cfg.self);
@@ -256,7 +256,7 @@ static void an_io_error_closes_the_witness(void **state)
 }
 
 /* On a full volume, opening and reading succeed, but each write fails. The error stays visible meanwhile. */
-static void repeated_write_failures_lengthen_the_retry_pause(void **state)
+static void repeated_witness_write_failures_are_retried_with_backoff(void **state)
 {
     struct disk *d = *state;
     uint8_t block[4096] = {0};
@@ -289,7 +289,7 @@ static void repeated_write_failures_lengthen_the_retry_pause(void **state)
 }
 
 /* It does not know of that I/O, and must not start another. */
-static void a_reloaded_journal_waits_for_pending_witness_io(void **state)
+static void after_a_journal_reload_the_witness_is_not_used_until_pending_io_completes(void **state)
 {
     struct disk *d = *state;
     uint8_t block[4096] = {0};
@@ -327,9 +327,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(
-            the_witness_file_is_opened_in_its_volumes_source_directory_not_the_mount, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(
-            a_node_closes_the_witness_if_it_sees_a_different_volume_than_its_peers, set_up, tear_down),
+            the_witness_file_is_opened_without_waiting_for_clusterd_to_mount_its_volume, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_node_stops_using_a_witness_file_on_a_volume_with_the_wrong_id,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_failed_open_of_the_witness_is_retried_with_backoff, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_large_witness_read_is_split_into_chunks_and_reassembled, set_up,
@@ -337,8 +337,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(
             a_journal_snapshot_written_to_the_witness_is_zero_padded_to_a_full_block, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_io_error_closes_the_witness, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(repeated_write_failures_lengthen_the_retry_pause, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_reloaded_journal_waits_for_pending_witness_io, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(repeated_witness_write_failures_are_retried_with_backoff, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(
+            after_a_journal_reload_the_witness_is_not_used_until_pending_io_completes, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_removed_or_replaced_witness_is_closed, set_up, tear_down),
     };
 

@@ -238,7 +238,7 @@ static void only_one_process_per_host_can_open_the_witness(void **state)
     witness_disk_free(other.disk);
 }
 
-static void a_missing_witness_program_is_reported(void **state)
+static void opening_the_witness_fails_if_its_helper_program_is_missing(void **state)
 {
     struct test *t = *state;
     const struct witness_disk_config c = {
@@ -265,7 +265,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_block_device_is_accepted_as_a_new_witness_only_if_it_is_empty,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(only_one_process_per_host_can_open_the_witness, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_missing_witness_program_is_reported, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(opening_the_witness_fails_if_its_helper_program_is_missing, set_up,
+                                        tear_down),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
