@@ -269,7 +269,7 @@ def a_failed_copy_leaves_no_files():
 
 
 @test
-def a_copy_waits_until_a_replication_has_closed_the_image():
+def a_disk_copy_waits_until_vm_replication_has_closed_the_source_image():
     copied = Copied("captured")
     disk, target = copied.vm.disk, f"{SECOND}/captured/disk.raw"
     sh(f"touch {disk}.clusterd-open; qemu-nbd --fork --format raw --socket /run/captured.sock "
@@ -299,7 +299,7 @@ def a_copy_to_a_hung_volume_times_out():
 
 
 @test
-def slow_qemu_img_calls_before_a_copy_do_not_trigger_the_stall_timeout():
+def a_disk_copy_does_not_time_out_while_qemu_img_is_slow_but_responding():
     """qemu-img runs three times. Each run takes less than stall_ms, and all together take more."""
     copied = Copied("sluggish")
     device, target = copied.use_block_disk("raw")
@@ -356,7 +356,7 @@ def files_in_use_are_not_deleted():
 
 
 @test
-def the_unused_disks_of_an_exported_vm_are_deleted():
+def the_disks_that_a_vm_left_behind_when_it_left_the_cluster_can_be_deleted():
     copied = Copied("left")
     disk, top, below = copied.files
     answer = copied.delete([disk, top])

@@ -1,5 +1,5 @@
-"""A live migration can also move the files with a VM's UEFI variables and TPM state to another volume. Their contents
-survive that move. A VM start repairs the permissions of a firmware directory from an earlier release."""
+"""A live migration can move the files that hold a VM's UEFI variables and TPM state to another storage volume. The VM
+has the same UEFI variables and TPM state after the move."""
 
 import re
 import threading
@@ -97,7 +97,7 @@ def uefi_variables_move_to_another_volume_during_live_migration():
 
 
 @test
-def starting_a_tpm_vm_repairs_a_firmware_directory_with_mode_700():
+def a_vm_start_changes_the_tpm_state_directory_from_mode_700_to_711():
     vm, config, old, _ = keeper("sealed", tpm=True)
     vm.ok(1, "stop", config=config, **QUICK_STOP)
     host(1).run("chmod", "700", f"{VOLUME}/firmware", old)

@@ -88,7 +88,7 @@ def an_unsuitable_external_host_is_refused_before_the_migration_starts():
 
 
 @test
-def the_export_check_refuses_a_target_short_of_memory_and_a_vm_with_a_tpm():
+def a_vm_export_is_refused_if_the_vm_has_a_tpm_or_the_target_lacks_memory():
     vm, config, _, _ = keeper("stays", tpm=True)
     outside("sh", "-c", "sed -E 's/^(MemFree|Buffers|Cached):.*/\\1: 20480 kB/' /proc/meminfo >/run/meminfo; "
             "mount --bind /run/meminfo /proc/meminfo")

@@ -28,7 +28,7 @@ def crash(vm):
 
 
 @test
-def a_vm_that_crashed_while_switching_to_copied_disks_starts_without_confirmation():
+def a_vm_that_crashed_in_a_disk_move_starts_from_its_old_disks_if_up_to_date():
     moving = switched()
     vm = moving.vm
     crash(vm)
@@ -72,7 +72,7 @@ def a_start_from_the_old_disks_is_refused_if_the_guest_wrote_to_their_copies():
 
 
 @test
-def marker_files_are_deleted_once_a_disk_move_is_recorded():
+def resuming_a_vm_after_a_completed_disk_move_deletes_the_marker_files():
     moving = switched()
     expect(len(markers()) == 3, markers())
     moving.vm.ok(1, "resume", **moving.parameters(disks_moved="1"))

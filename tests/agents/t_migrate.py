@@ -62,7 +62,7 @@ def a_migration_that_times_out_leaves_the_vm_running_on_the_source():
 
 
 @test
-def the_migration_of_a_canary_vm_waits_for_a_slow_libvirtd_on_the_target():
+def a_test_migration_succeeds_even_if_the_target_libvirtd_hangs_briefly():
     vm = Vm("g1")
     uuid = "c0ffee00-0000-4000-8000-000000000001"
     with vm.background(1, "canary", config="", uuid=uuid, **vm.slow(1, 2)) as (process, pid):
@@ -182,7 +182,7 @@ def a_vm_that_is_still_migrating_in_cannot_be_started_or_resumed_on_the_target()
 
 
 @test
-def a_forced_stop_kills_qemu_even_while_a_migration_holds_the_vms_lock():
+def a_forced_stop_kills_qemu_even_during_a_hung_migration():
     """S2: a node without quorum ends its VMs, whatever a migration towards the other side of the cut waits for."""
     vm = Vm("g1").fresh(1).booted()
     with vm.background(1, "migrate_to", **vm.slow(1, 2)) as (process, pid):
@@ -252,7 +252,7 @@ def a_libvirtd_crash_on_source_or_target_leaves_the_vm_running_on_the_source():
 
 
 @test
-def a_migration_is_refused_until_the_target_is_verified_to_mount_the_same_volume():
+def a_migration_is_refused_until_the_target_has_verified_its_shared_storage():
     """D9: after a start with hold_arrivals, libvirt's hook admits a VM only once the nonce has advanced."""
     cluster = {"cluster_id": "c" * 32, "cluster": "lab"}
     vm = Vm("g1").fresh(1).booted()

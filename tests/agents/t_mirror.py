@@ -146,7 +146,7 @@ def all_disks_switch_to_their_copies_together():
 
 
 @test
-def backing_files_are_copied_only_on_request():
+def a_disk_move_copies_only_the_backing_files_that_the_request_lists():
     moving = Moving()
     kept = moving.add("below.qcow2", data="write -P 1 0 40M", moves=False)
     goes = moving.add("gone.qcow2", size="", options=f"backing_file={kept},backing_fmt=qcow2",
@@ -381,7 +381,7 @@ def a_move_that_pivoted_only_some_disks_is_reported_and_can_be_completed():
 
 
 @test
-def a_pivot_that_libvirt_missed_is_undone():
+def a_vm_returns_to_its_old_disk_if_qemu_pivoted_without_libvirt_noticing():
     """D2: QEMU has switched to the new file and libvirt names the old one, as when libvirtd dies during a pivot."""
     for state in ("paused", "running"):
         moving = Moving()
@@ -405,7 +405,7 @@ def a_pivot_that_libvirt_missed_is_undone():
 
 
 @test
-def snapshots_name_the_copied_backing_file_even_if_only_some_disks_pivoted():
+def vm_snapshots_refer_to_the_moved_files_after_an_interrupted_disk_move():
     """The agent has died after vdb switched to copies of its overlay and its backing file; vda has not switched."""
     moving = Moving()
     base = moving.add("a.qcow2", size="10M", moves=False)
@@ -441,7 +441,7 @@ def a_disk_move_survives_a_restart_of_libvirtd():
 
 
 @test
-def block_nodes_left_by_a_crashed_libvirtd_do_not_prevent_a_move():
+def a_disk_move_succeeds_despite_qemu_block_nodes_left_by_a_libvirtd_crash():
     """libvirtd died while starting a copy. Its successor does not know those nodes, and would reuse their names."""
     moving = Moving()
     moving.add("a.raw", "raw", data="write -P 1 0 1M")

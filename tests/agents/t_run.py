@@ -59,7 +59,7 @@ def stop_shuts_a_guest_down_cleanly_and_destroys_it_after_the_grace_period():
 
 
 @test
-def a_guest_gets_most_of_a_short_stop_timeout_to_shut_down():
+def a_stop_with_a_6_second_timeout_waits_over_4_seconds_before_killing_qemu():
     """S2: without quorum there are some seconds only, and the ring may be back before they are over."""
     vm = Vm("g1")
     vm.ok(1, "stop", **QUICK_STOP)
@@ -121,7 +121,7 @@ def dump_returns_a_remote_domains_xml_including_console_passwords():
 
 
 @test
-def the_inventory_reports_a_shutdown_only_if_the_vms_user_requested_it():
+def a_vm_is_reported_as_shut_down_after_virsh_shutdown_but_not_after_a_kill():
     """Only a guest that its owner has shut down stays down: not one that an agent, the host's shutdown or a crash has ended."""
     vm = Vm("g1").fresh(1).booted()
     asked = {"ended": f"{vm.uuid} {vm.name} 2bf6e765-61bc-43f6-9e92-854d597c9066 other"}
@@ -153,7 +153,7 @@ def a_guest_shutdown_after_a_live_migration_is_reported_by_the_target():
 
 
 @test
-def a_migration_or_save_fails_if_the_guest_obeys_an_earlier_stop_request():
+def a_migration_or_save_fails_if_an_earlier_stop_request_shuts_the_guest_down():
     """A stop was called off, and a drain goes on: at the other end it would seem that the guest's owner wanted it off."""
     for way in ("migrate_to", "save"):
         vm = Vm("g1").fresh(1).booted()
@@ -180,7 +180,7 @@ def expect_rollback_without_blame(vm, action):
 
 
 @test
-def the_rollback_of_a_start_or_restore_is_not_reported_as_virsh_destroy():
+def an_aborted_vm_start_or_restore_is_not_mistaken_for_a_manual_virsh_destroy():
     vm = Vm("g1").fresh(1)
     vm.ok(1, "save")
     expect_rollback_without_blame(vm, "restore")
@@ -189,7 +189,7 @@ def the_rollback_of_a_start_or_restore_is_not_reported_as_virsh_destroy():
 
 
 @test
-def a_paused_qemu_that_the_agent_stops_is_not_reported_as_virsh_destroy():
+def the_agent_does_not_mistake_its_own_stop_of_a_paused_vm_for_virsh_destroy():
     """A restore stops a paused QEMU, and then fails because there is no saved state."""
     vm = Vm("g1")
     ended = {"detail": "1", "ended": f"{vm.uuid} {vm.name}"}
@@ -356,7 +356,7 @@ def a_vm_started_by_virsh_with_a_cached_disk_migrates_only_after_a_restart():
 
 
 @test
-def disk_paths_changed_with_virsh_are_reported_so_that_no_write_is_lost():
+def the_agent_reports_the_new_disk_path_after_a_virsh_snapshot_or_pivot():
     """A cold start from the old image would lose all that was written since; the new definition loses nothing."""
     vm = Vm("moved").fresh(1).booted()
     config, copy = f"{VOLUME}/moved/follow.xml", f"{VOLUME}/moved/copy.raw"

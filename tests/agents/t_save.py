@@ -78,7 +78,7 @@ def a_vm_with_hyperv_reenlightenment_is_neither_saved_nor_migrated():
 
 
 @test
-def migration_blockers_are_queried_only_when_suspected_and_are_then_cached():
+def a_device_that_blocks_migration_is_reported_until_a_restart_removes_it():
     vm = Vm("g1").fresh(1)
     status = host(1).file("/run/libvirt/qemu/g1.xml")
 
@@ -101,7 +101,7 @@ def migration_blockers_are_queried_only_when_suspected_and_are_then_cached():
 
 
 @test
-def a_duplicate_vm_made_by_virsh_restore_fails_to_resume_on_the_image_lock():
+def resuming_a_second_instance_of_a_vm_fails_because_its_disk_is_locked():
     """Two of one saved state stand paused: only libvirt's own restore, past claims and agent, can make the second.
     QEMU merely logs the lock conflict when that one resumes, so the agent sees it a moment later and suspends it; until then it may
     have ticked, which is why no evidence is asked here (C7: the second wall, never the barrier)."""
@@ -224,7 +224,7 @@ def a_save_completes_despite_a_restart_of_libvirtd():
 
 
 @test
-def a_save_that_lacks_only_its_metadata_is_recovered_unless_a_disk_has_changed():
+def retrying_a_vm_save_recreates_its_missing_metadata_unless_a_disk_changed():
     """S7: libvirt has completed the save, but the agent died before it recorded the disks' fingerprints."""
     vm, before = saved_somewhere()
     meta, disk = host(1).file(f"{vm.state}.meta"), host(1).file(vm.disk)
@@ -259,7 +259,7 @@ def a_save_does_not_stop_the_vm_if_the_daemon_that_requested_it_has_died():
 
 
 @test
-def a_save_cancelled_after_the_state_file_is_complete_restores_the_vm():
+def a_vm_is_restored_if_its_save_is_cancelled_after_all_memory_was_written():
     """S7: its volume stalls when the state has its name already; its success would be heard by nobody."""
     vm = Vm("g1").fresh(1).booted()
     boots = vm.evidence()["boots"]

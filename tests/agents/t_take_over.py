@@ -123,7 +123,7 @@ def a_network_failure_during_an_import_leaves_the_vm_on_the_external_host():
 
 
 @test
-def an_imported_vms_source_disks_are_deleted_unless_an_external_vm_may_use_them():
+def an_import_deletes_the_original_disks_only_if_no_external_vm_may_use_them():
     for name in outside("virsh", "list", "--all", "--name").split():  # their disks have the same name
         outside("virsh", "destroy", name, check=False)
         outside("virsh", "undefine", name, check=False)

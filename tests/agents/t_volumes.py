@@ -1,6 +1,5 @@
-"""The SharedVolume resource agent mounts, monitors and unmounts the storage for VM disks, and verifies that image locks
-work between hosts. The agents report the correct state when the storage is full, not yet mounted, disconnected or
-hung."""
+"""The SharedVolume resource agent mounts, monitors and unmounts the storage for VM disks. It also checks that a file
+locked on one host cannot be locked on another. If the storage hangs, the agent times out instead of hanging too."""
 
 import contextlib
 import os
@@ -98,7 +97,7 @@ def an_exclusive_volume_is_stopped_only_when_nothing_has_its_device_open():
 
 
 @test
-def a_slow_ocf_monitor_does_not_fail_a_mounted_exclusive_volume():
+def a_mounted_volume_is_reported_healthy_even_if_a_helper_ocf_agent_is_slow():
     """A slow OCF agent does not decide whether a mounted volume works, but must confirm an unmount (D5)."""
     disk = Disk(LAB.dir / "lun8.img")
     disk.create(64, 64)
@@ -217,7 +216,7 @@ def a_volume_without_free_space_still_starts():
 
 
 @test
-def a_known_volume_does_not_start_until_its_storage_is_mounted():
+def a_previously_used_volume_fails_to_start_until_its_storage_is_mounted():
     """A host's clusterd may be faster than its file server: what is written to then is a folder of the host."""
     there = {"name": "late", "source": "/run/late"}
     path = "/var/lib/clusterd/volumes/late"
@@ -258,7 +257,7 @@ while True:
 
 
 @test
-def image_locks_of_a_fuse_file_system_are_not_relied_upon():
+def a_volume_on_a_fuse_file_system_always_fails_the_file_locking_check():
     """GlusterFS grants and refuses them like any other, and loses them when its bricks restart (C5)."""
     host(1).run("mkdir", "-p", "/run/fuse")
     with background(1, ["python3", "-c", FUSE, "/run/fuse"]):

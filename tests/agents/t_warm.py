@@ -72,7 +72,7 @@ def a_quick_migration_target_loads_a_paused_vms_memory_during_the_save():
 
 
 @test
-def a_quick_migration_throttles_its_save_until_the_target_replies():
+def a_quick_migration_saves_memory_at_32_mib_per_s_if_the_target_is_silent():
     """Here the target never replies, like a node of an older release."""
     vm = begun()
     unlimited = host(1).run("virsh", "migrate-getspeed", vm.name).stdout
@@ -193,7 +193,7 @@ def killed_save(vm, warm, late):
 
 
 @test
-def the_next_agent_aborts_a_vm_save_that_a_killed_agent_left_unfinished():
+def a_vm_keeps_running_if_the_agent_is_killed_halfway_through_saving_it():
     """S6: the next agent aborts the save, and the VM keeps running."""
     vm = begun("busy1", memory=256, dirty=60)
     boots = vm.evidence()["boots"]

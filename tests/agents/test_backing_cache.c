@@ -1,6 +1,6 @@
-/* The VM agent searches other VMs' disks for qcow2 overlays that use a given image as their backing file
- * (D10). The results are cached. The cache answers only requests that were made before the cached search, so
- * no request gets an outdated answer. */
+/* The VM agent caches the backing chains that it reads from qcow2 images, so that concurrent requests need
+ * not read the same image again (D10). A request never gets outdated data: if a chain was cached before the
+ * request was made, the agent reads the image again. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -31,7 +31,7 @@ static size_t overlays(const char *disk, const char *other, const char *times)
     return found.n;
 }
 
-static void an_overlay_search_cached_for_one_vm_gives_correct_results_for_other_vms(void **unused)
+static void a_cached_backing_chain_lists_both_direct_and_indirect_backing_files(void **unused)
 {
     (void)unused;
     make("cd $D; qemu-img create -q -f qcow2 base 1M; qemu-img create -q -f qcow2 plain 1M;"
@@ -42,7 +42,7 @@ static void an_overlay_search_cached_for_one_vm_gives_correct_results_for_other_
     assert_int_equal(overlays("middle", "top", "1 22 12"), 1);
 }
 
-static void a_cached_overlay_search_is_reused_only_for_requests_older_than_the_search(void **unused)
+static void a_backing_chain_is_read_again_if_it_was_cached_before_the_request_was_made(void **unused)
 {
     (void)unused;
     make("cd $D; qemu-img create -q -f qcow2 template 1M; qemu-img create -q -f qcow2 clone 1M");
@@ -54,7 +54,7 @@ static void a_cached_overlay_search_is_reused_only_for_requests_older_than_the_s
     assert_int_equal(overlays("template", "clone", "1 30 21"), 1);
 }
 
-static void an_image_that_was_unreadable_is_read_again_by_the_next_overlay_search(void **unused)
+static void a_failure_to_read_the_backing_chain_of_an_image_is_not_cached(void **unused)
 {
     (void)unused;
     make("cd $D; qemu-img create -q -f qcow2 early 1M");
@@ -73,9 +73,9 @@ static int clean(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_overlay_search_cached_for_one_vm_gives_correct_results_for_other_vms),
-        cmocka_unit_test(a_cached_overlay_search_is_reused_only_for_requests_older_than_the_search),
-        cmocka_unit_test(an_image_that_was_unreadable_is_read_again_by_the_next_overlay_search),
+        cmocka_unit_test(a_cached_backing_chain_lists_both_direct_and_indirect_backing_files),
+        cmocka_unit_test(a_backing_chain_is_read_again_if_it_was_cached_before_the_request_was_made),
+        cmocka_unit_test(a_failure_to_read_the_backing_chain_of_an_image_is_not_cached),
     };
 
     if (mkdtemp(dir) == NULL || setenv("D", dir, 1) != 0) {

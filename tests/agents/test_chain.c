@@ -75,7 +75,7 @@ static void every_backing_file_is_written_into_the_xml(void **unused)
 }
 
 /* A chain that ends too early would hide the remaining backing files from the guest. */
-static void an_uncertain_backing_chain_is_left_to_libvirt(void **unused)
+static void the_domain_xml_is_unchanged_if_a_backing_file_is_not_a_plain_local_image(void **unused)
 {
     (void)unused;
     make("cd $D; qemu-img create -q -f qcow2 -u -b nbd://host/x -F raw far 1M;"
@@ -106,7 +106,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_backing_file_is_written_into_the_xml),
-        cmocka_unit_test(an_uncertain_backing_chain_is_left_to_libvirt),
+        cmocka_unit_test(the_domain_xml_is_unchanged_if_a_backing_file_is_not_a_plain_local_image),
     };
 
     if (mkdtemp(dir) == NULL || setenv("D", dir, 1) != 0) {

@@ -130,7 +130,7 @@ static void a_migration_over_a_slow_link_uses_the_best_available_compression(voi
     assert_int_equal(method_fallback_if_refused(METHOD_PARALLEL, &qemu10), METHOD_SINGLE);
 }
 
-static void a_migration_falls_back_to_another_method_only_if_its_method_is_unsupported(void **unused)
+static void an_unsupported_migration_option_is_distinguished_from_other_libvirt_errors(void **unused)
 {
     (void)unused;
     assert_true(method_error_means_unsupported(VIR_ERR_ARGUMENT_UNSUPPORTED,
@@ -149,7 +149,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(post_copy_recovery_is_used_only_with_libvirt_versions_that_handle_it),
         cmocka_unit_test(a_migration_over_a_slow_link_uses_the_best_available_compression),
-        cmocka_unit_test(a_migration_falls_back_to_another_method_only_if_its_method_is_unsupported),
+        cmocka_unit_test(an_unsupported_migration_option_is_distinguished_from_other_libvirt_errors),
         cmocka_unit_test(migration_transport_determines_which_libvirt_connections_are_tried),
         cmocka_unit_test(an_unavailable_migration_transport_is_refused_with_a_hint),
         cmocka_unit_test(a_migration_reports_whether_it_used_tls_ssh_or_plain_tcp),

@@ -184,7 +184,7 @@ static void test_a_client_that_presents_qemus_certificate_is_refused(void **stat
     free(qemu_ca);
 }
 
-static void test_a_client_with_a_removed_nodes_revoked_certificate_is_refused(void **state)
+static void test_a_client_with_a_revoked_certificate_is_refused(void **state)
 {
     char serials[PKI_SERIALS_SIZE];
     gnutls_datum_t cert;
@@ -316,7 +316,7 @@ int main(void)
         cmocka_unit_test(test_a_console_request_from_another_cluster_is_refused),
         cmocka_unit_test(test_a_second_ca_is_trusted_while_the_cluster_ca_is_being_replaced),
         cmocka_unit_test(test_a_client_that_presents_qemus_certificate_is_refused),
-        cmocka_unit_test(test_a_client_with_a_removed_nodes_revoked_certificate_is_refused),
+        cmocka_unit_test(test_a_client_with_a_revoked_certificate_is_refused),
         cmocka_unit_test(test_a_client_sends_no_console_request_to_a_relay_of_another_cluster),
         cmocka_unit_test(test_console_data_is_relayed_in_both_directions_simultaneously),
         cmocka_unit_test(test_a_viewer_disconnect_is_detected_even_if_the_guest_reads_no_input),

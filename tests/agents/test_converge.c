@@ -31,7 +31,7 @@ static void step_is(const struct converge_facts *f, enum converge_step step, uin
     assert_true(next.why[0] != '\0');
 }
 
-static void a_converging_migration_is_left_alone(void **unused)
+static void a_converging_migration_gets_neither_more_downtime_nor_vcpu_throttling(void **unused)
 {
     struct converge_facts f = busy;
 
@@ -124,7 +124,7 @@ static void a_migration_that_would_time_out_is_aborted_early(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_converging_migration_is_left_alone),
+        cmocka_unit_test(a_converging_migration_gets_neither_more_downtime_nor_vcpu_throttling),
         cmocka_unit_test(a_stuck_migration_gets_more_downtime_then_throttling_then_post_copy),
         cmocka_unit_test(allowed_downtime_grows_only_as_far_as_needed),
         cmocka_unit_test(vcpu_throttling_increases_with_the_memory_dirty_rate),

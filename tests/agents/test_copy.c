@@ -1,6 +1,6 @@
-/* The VM agent copies disk files exactly and keeps them sparse. After a file has moved, its path is updated
- * in the domain XML, in qcow2 headers and in saved-state metadata. The tests use /dev as the directory that
- * contains the cluster's volumes, so /dev/shm acts as a volume named "shm". */
+/* The VM agent moves a disk image by making an identical, sparse copy. It then replaces the old path with the
+ * new one in the domain XML, in qcow2 headers and in the metadata of a saved VM. In these tests, /dev/shm
+ * stands in for a shared storage volume. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -125,7 +125,7 @@ static void assert_backing_file(const char *image, const char *wants)
     assert_string_equal(b.backing, wants);
 }
 
-static void the_backing_file_name_can_be_changed(void **unused)
+static void the_backing_file_path_in_a_qcow2_header_can_be_rewritten(void **unused)
 {
     struct err e = ERR_INIT;
     char name[1024] = "/";
@@ -204,7 +204,7 @@ static void disk_xml_is_rewritten_when_a_disk_moves_to_another_storage_type(void
 }
 
 /* C6: the saved state accepts the copied disks, and maps the old paths in its domain XML to the new ones. */
-static void a_saved_vm_state_stays_valid_when_its_disks_are_moved_twice(void **unused)
+static void the_metadata_of_a_saved_vm_has_the_latest_disk_paths_after_two_disk_moves(void **unused)
 {
     const char *const first[] = {"/old/a", path_in(dir, "s1"), "/old/b", path_in(dir, "t1")};
     const char *const second[] = {path_in(dir, "s1"), path_in(dir, "s2")};
@@ -304,7 +304,7 @@ static void an_overlay_is_found_even_if_its_directory_is_renamed_during_the_scan
     assert_string_equal(base.above, path_in(vol, "busy/renamed/top"));
 }
 
-static void a_read_lock_marks_an_image_as_used(void **unused)
+static void a_disk_image_with_a_read_lock_is_reported_as_in_use(void **unused)
 {
     int one = open(path_in(dir, "a"), O_RDWR | O_CLOEXEC), two = open(path_in(dir, "a"), O_RDWR | O_CLOEXEC);
 
@@ -324,13 +324,13 @@ int main(void)
         cmocka_unit_test(a_sparse_file_is_copied_without_its_holes),
         cmocka_unit_test(blocks_of_zeros_become_holes_in_the_copied_file),
         cmocka_unit_test(a_copy_obeys_its_bandwidth_limit),
-        cmocka_unit_test(the_backing_file_name_can_be_changed),
+        cmocka_unit_test(the_backing_file_path_in_a_qcow2_header_can_be_rewritten),
         cmocka_unit_test(every_path_of_a_moved_file_is_renamed_in_the_xml),
         cmocka_unit_test(disk_xml_is_rewritten_when_a_disk_moves_to_another_storage_type),
-        cmocka_unit_test(a_saved_vm_state_stays_valid_when_its_disks_are_moved_twice),
+        cmocka_unit_test(the_metadata_of_a_saved_vm_has_the_latest_disk_paths_after_two_disk_moves),
         cmocka_unit_test(the_overlays_of_an_image_are_found),
         cmocka_unit_test(an_overlay_is_found_even_if_its_directory_is_renamed_during_the_scan),
-        cmocka_unit_test(a_read_lock_marks_an_image_as_used),
+        cmocka_unit_test(a_disk_image_with_a_read_lock_is_reported_as_in_use),
     };
 
     if (mkdtemp(vol) == NULL || mkdtemp(dir) == NULL || setenv("V", vol, 1) != 0 ||

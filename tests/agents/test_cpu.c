@@ -1,8 +1,7 @@
 /* A VM may start on a host, or migrate to it, only if the host has the CPU features that the VM needs. The
- * simulated hosts have short feature lists that reproduce three quirks of real CPUs. EPYC guests get the
- * feature `topoext`, which no host lists. Some libvirt models include a feature that QEMU does not offer:
- * `monitor` in EPYC, `svm` in qemu64 and `mpx` in Icelake-Server. Icelake lacks a feature that the older
- * Skylake has. */
+ * tests simulate AMD and Intel hosts. Even a newer CPU is refused if it has dropped a needed feature, as
+ * Icelake dropped Skylake's `mpx`. No host is refused over a feature that is only an artifact of the CPU
+ * model definitions, such as `topoext` and `monitor` in EPYC. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -154,7 +153,7 @@ static void a_running_guest_may_migrate_only_to_hosts_that_have_its_cpu_features
     }
 }
 
-static void a_host_that_lacks_one_of_the_guests_reported_cpu_features_is_refused(void **unused)
+static void a_host_fails_the_cpu_check_if_it_lacks_a_feature_that_the_guest_uses(void **unused)
 {
     (void)unused;
     assert_int_equal(cpu_check_host_has_features(&rome, "avx2 clwb phys-bits=48", NULL), RC_OK);
@@ -191,7 +190,7 @@ static void a_vm_start_is_refused_only_if_the_host_lacks_a_required_cpu_feature(
     }
 }
 
-static void applying_the_cluster_cpu_model_preserves_a_vms_features_and_topology(void **unused)
+static void a_vm_keeps_its_cpu_flags_and_topology_when_given_the_cluster_wide_cpu_model(void **unused)
 {
     static const struct {
         const char *cpu, *must_select;
@@ -230,9 +229,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_running_guest_may_migrate_only_to_hosts_that_have_its_cpu_features),
-        cmocka_unit_test(a_host_that_lacks_one_of_the_guests_reported_cpu_features_is_refused),
+        cmocka_unit_test(a_host_fails_the_cpu_check_if_it_lacks_a_feature_that_the_guest_uses),
         cmocka_unit_test(a_vm_start_is_refused_only_if_the_host_lacks_a_required_cpu_feature),
-        cmocka_unit_test(applying_the_cluster_cpu_model_preserves_a_vms_features_and_topology),
+        cmocka_unit_test(a_vm_keeps_its_cpu_flags_and_topology_when_given_the_cluster_wide_cpu_model),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

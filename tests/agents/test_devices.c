@@ -109,7 +109,7 @@ static void stand_in(const char *program, const char *about, const char *text)
     assert_int_equal(chmod(path, 0755), 0);
 }
 
-static void a_volume_groups_size_and_disks_are_parsed_from_vgs_output(void **unused)
+static void the_size_and_disks_of_a_volume_group_are_parsed_from_vgs_output(void **unused)
 {
     struct err e = ERR_INIT;
     struct lvm_group g;
@@ -252,7 +252,7 @@ static void the_drbd_role_is_set_with_drbdadm_8_and_9(void **unused)
 }
 
 /* libvirt's hook activates them on the VM's host, and only in the cluster's volume groups. */
-static void the_libvirt_hook_activates_a_vms_logical_volumes(void **unused)
+static void the_libvirt_hook_activates_logical_volumes_before_their_vm_starts(void **unused)
 {
     static const char hook[] =
         "cd $D && mkdir -p run/groups && touch run/groups/vg_san && printf '#!/bin/sh\\necho $* "
@@ -302,7 +302,7 @@ static void the_libvirt_hook_refuses_a_vm_start_only_if_a_disk_is_in_use(void **
 }
 
 /* C7: the agent below refuses every VM that is not an incoming migration. */
-static void the_disk_lock_exemption_of_an_incoming_migration_works_once_and_expires(void **unused)
+static void the_libvirt_hook_admits_a_vm_with_locked_disks_only_while_it_migrates_in(void **unused)
 {
     (void)unused;
     write_file("ocf/resource.d/clusterd/VirtualMachine",
@@ -326,15 +326,15 @@ int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_block_device_is_identified_by_its_wwid),
-        cmocka_unit_test(a_volume_groups_size_and_disks_are_parsed_from_vgs_output),
+        cmocka_unit_test(the_size_and_disks_of_a_volume_group_are_parsed_from_vgs_output),
         cmocka_unit_test(the_id_of_a_logical_volume_includes_the_ids_of_its_physical_volumes),
         cmocka_unit_test(a_drbd_disk_is_identified_by_its_resource_and_peer_addresses),
         cmocka_unit_test(an_outdated_drbd_disk_is_refused),
         cmocka_unit_test(the_drbd_role_is_set_with_drbdadm_8_and_9),
-        cmocka_unit_test(the_libvirt_hook_activates_a_vms_logical_volumes),
+        cmocka_unit_test(the_libvirt_hook_activates_logical_volumes_before_their_vm_starts),
         cmocka_unit_test(volumes_in_an_lvmlockd_volume_group_are_activated_in_shared_mode),
         cmocka_unit_test(the_libvirt_hook_refuses_a_vm_start_only_if_a_disk_is_in_use),
-        cmocka_unit_test(the_disk_lock_exemption_of_an_incoming_migration_works_once_and_expires),
+        cmocka_unit_test(the_libvirt_hook_admits_a_vm_with_locked_disks_only_while_it_migrates_in),
         cmocka_unit_test(a_volume_group_name_is_taken_only_from_a_path_directly_under_dev),
     };
 

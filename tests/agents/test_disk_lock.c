@@ -93,7 +93,7 @@ static void both_nodes_hold_the_lock_during_a_live_migration(void **unused)
     assert_int_equal(close(target), 0);
 }
 
-static void locking_a_disk_fails_if_the_nodes_lock_file_is_missing(void **unused)
+static void a_node_cannot_lock_a_disk_if_its_own_lock_file_is_missing(void **unused)
 {
     (void)unused;
     assert_int_equal(lock_disk_on_node("node4", "naa.600a", ""), RC_IO);
@@ -105,7 +105,7 @@ int main(void)
         cmocka_unit_test(only_one_vm_at_a_time_can_lock_a_disk),
         cmocka_unit_test(disk_locks_of_a_node_that_is_known_to_be_off_are_ignored),
         cmocka_unit_test(both_nodes_hold_the_lock_during_a_live_migration),
-        cmocka_unit_test(locking_a_disk_fails_if_the_nodes_lock_file_is_missing),
+        cmocka_unit_test(a_node_cannot_lock_a_disk_if_its_own_lock_file_is_missing),
     };
 
     return cmocka_run_group_tests(tests, set_up, clean);

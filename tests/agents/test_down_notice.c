@@ -1,13 +1,13 @@
-/* When the cluster declares an isolated host down, nodes with quorum write a notice into their heartbeat
- * files on shared storage (K4). The isolated host reads all these files. It ignores notices that are
- * outdated, incomplete or written by an evicted node. */
+/* A host that has lost its network can learn through shared storage that the cluster has declared it down
+ * (K4). The other nodes write a notice into their heartbeat files on that storage. The host must find a valid
+ * notice, and must ignore one that is outdated, incomplete or from a node that was itself evicted. */
 #include "tests/agents/folder.h"
 
 #include "volume/down_notice.h"
 
 #define STAMP "node2 1700000000.000000000\n"
 
-static void a_declared_down_notice_is_accepted_only_if_current_and_from_a_trusted_node(void **state)
+static void a_host_ignores_an_outdated_or_invalid_notice_that_it_was_declared_down(void **state)
 {
     (void)state;
     assert_true(down_notice_matches(STAMP "down 2 101 other mine\n", "3 100 mine"));
@@ -21,7 +21,7 @@ static void a_declared_down_notice_is_accepted_only_if_current_and_from_a_truste
     assert_false(down_notice_matches(STAMP, "3 100 mine"));
 }
 
-static void every_nodes_heartbeat_file_is_searched_for_a_declared_down_notice(void **state)
+static void a_host_learns_that_it_was_declared_down_from_the_heartbeat_file_of_a_peer(void **state)
 {
     (void)state;
     assert_false(down_notice_is_on_volume(dir, "3 100 mine"));
@@ -36,8 +36,8 @@ static void every_nodes_heartbeat_file_is_searched_for_a_declared_down_notice(vo
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_declared_down_notice_is_accepted_only_if_current_and_from_a_trusted_node),
-        cmocka_unit_test(every_nodes_heartbeat_file_is_searched_for_a_declared_down_notice),
+        cmocka_unit_test(a_host_ignores_an_outdated_or_invalid_notice_that_it_was_declared_down),
+        cmocka_unit_test(a_host_learns_that_it_was_declared_down_from_the_heartbeat_file_of_a_peer),
     };
 
     return cmocka_run_group_tests_name("down notice", tests, folder_make, folder_remove);

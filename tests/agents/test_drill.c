@@ -1,7 +1,6 @@
-/* A failover drill crashes a host on purpose to test recovery (N9). The drill refuses a container, and a host
- * that runs unmanaged VMs or services that other hosts need. It also detects whether its test VM lost a disk
- * write. The tests use a temporary directory as the root file system, so they cannot crash the real
- * kernel. */
+/* A failover drill crashes a host on purpose, to check that a test VM recovers without losing a disk write
+ * (N9). The drill must refuse to crash a host that runs unmanaged VMs, or services that other hosts need.
+ * These tests use a fake root directory, so they cannot crash the real kernel. */
 #include "folder.h"
 
 #include <fcntl.h>
@@ -106,7 +105,7 @@ static int check_canary(uint32_t boots, uint32_t counter_at_boot)
     return rc;
 }
 
-static void a_failover_drill_detects_a_lost_write_on_its_test_vms_disk(void **unused)
+static void a_failover_drill_detects_that_its_test_vm_lost_an_acknowledged_disk_write(void **unused)
 {
     size_t size;
 
@@ -132,7 +131,7 @@ static void a_failover_drill_detects_a_lost_write_on_its_test_vms_disk(void **un
     assert_int_equal(size_of("canary.raw.acknowledged"), -1);
 }
 
-static void a_failover_drill_never_replaces_or_deletes_a_file_that_is_not_its_test_disk(void **unused)
+static void a_failover_drill_refuses_to_overwrite_or_delete_an_unrelated_file(void **unused)
 {
     (void)unused;
     put("other.raw", "data");
@@ -146,8 +145,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_failover_drill_crashes_the_kernel_of_a_host_but_never_of_a_container),
         cmocka_unit_test(a_failover_drill_refuses_a_host_with_unmanaged_vms_or_shared_services),
-        cmocka_unit_test(a_failover_drill_detects_a_lost_write_on_its_test_vms_disk),
-        cmocka_unit_test(a_failover_drill_never_replaces_or_deletes_a_file_that_is_not_its_test_disk)};
+        cmocka_unit_test(a_failover_drill_detects_that_its_test_vm_lost_an_acknowledged_disk_write),
+        cmocka_unit_test(a_failover_drill_refuses_to_overwrite_or_delete_an_unrelated_file)};
 
     return cmocka_run_group_tests(tests, folder_make, folder_remove);
 }

@@ -1,6 +1,6 @@
-/* Tests the file helpers of the resource agents. Corruption is detected in the metadata of saved VMs and in
- * lists of VM snapshots. A file lock has only one holder at a time. Mount points and the LUNs under them are
- * identified correctly. */
+/* These are unit tests of the file handling in the resource agents. The agents must refuse corrupt metadata
+ * files, grant a file lock to one holder at a time, and replace files atomically. They must also find the
+ * processes that use a mount point and the LUNs that back it. */
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
@@ -67,7 +67,7 @@ static void saved_state_metadata_round_trips_and_is_refused_if_corrupt(void **un
     buf_fini(&b);
 }
 
-static void the_id_tag_of_a_saved_vm_state_must_be_nonempty_without_whitespace(void **unused)
+static void an_identifier_for_a_vm_save_is_refused_if_empty_or_containing_whitespace(void **unused)
 {
     (void)unused;
     assert_true(state_tag_ok("a-B:17"));
@@ -179,7 +179,7 @@ static void a_vm_snapshot_list_round_trips_and_is_refused_if_corrupt(void **unus
 
 /* ---- locks and files ---- */
 
-static void a_lock_can_be_tested_without_taking_it(void **unused)
+static void checking_whether_a_file_lock_is_held_neither_takes_nor_releases_the_lock(void **unused)
 {
     const char *locks = in_dir("locks/deep");
     struct err e = ERR_INIT;
@@ -237,7 +237,7 @@ static void only_one_writer_at_a_time_can_lock_a_disk_image(void **unused)
 }
 
 /* A running QEMU locks both bytes. A restored QEMU whose image another one uses locks only one. */
-static void an_image_lock_that_the_file_server_lost_is_not_reported_as_a_conflict(void **unused)
+static void an_unlocked_disk_image_is_not_reported_as_having_a_lock_conflict(void **unused)
 {
     const char *path = in_dir("image");
     int fd = open(path, O_RDWR | O_CREAT, 0600);
@@ -396,14 +396,14 @@ int main(void)
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(reading_an_oversized_missing_or_non_regular_file_fails),
         cmocka_unit_test(saved_state_metadata_round_trips_and_is_refused_if_corrupt),
-        cmocka_unit_test(the_id_tag_of_a_saved_vm_state_must_be_nonempty_without_whitespace),
+        cmocka_unit_test(an_identifier_for_a_vm_save_is_refused_if_empty_or_containing_whitespace),
         cmocka_unit_test(a_disk_that_changed_after_its_vm_was_saved_is_detected),
         cmocka_unit_test(changing_one_byte_of_a_saved_state_file_changes_its_checksum),
         cmocka_unit_test(a_vm_snapshot_list_round_trips_and_is_refused_if_corrupt),
-        cmocka_unit_test(a_lock_can_be_tested_without_taking_it),
+        cmocka_unit_test(checking_whether_a_file_lock_is_held_neither_takes_nor_releases_the_lock),
         cmocka_unit_test(a_file_lock_stays_held_until_the_child_that_inherited_it_exits),
         cmocka_unit_test(only_one_writer_at_a_time_can_lock_a_disk_image),
-        cmocka_unit_test(an_image_lock_that_the_file_server_lost_is_not_reported_as_a_conflict),
+        cmocka_unit_test(an_unlocked_disk_image_is_not_reported_as_having_a_lock_conflict),
         cmocka_unit_test(a_file_is_replaced_atomically),
         cmocka_unit_test(mount_points_and_the_processes_that_use_them_are_found),
         cmocka_unit_test(the_luns_under_a_file_system_are_listed),

@@ -137,7 +137,7 @@ static void a_host_may_not_be_stopped_if_a_ceph_query_gets_no_answer(void **unus
     assert_says(STORAGE_NEEDS_HOST, "no active manager");
 }
 
-static void a_host_that_is_only_a_ceph_client_reports_health_without_ok_to_stop_checks(void **unused)
+static void a_host_without_ceph_daemons_may_be_stopped_even_if_ceph_is_degraded(void **unused)
 {
     AUTO_JSON struct json_object *recording = load("degraded");
 
@@ -238,7 +238,7 @@ int main(void)
         cmocka_unit_test(a_host_that_ceph_still_needs_is_reported_with_the_reason),
         cmocka_unit_test(a_ceph_host_is_not_ready_until_its_osd_is_up_and_all_pgs_are_clean),
         cmocka_unit_test(a_host_may_not_be_stopped_if_a_ceph_query_gets_no_answer),
-        cmocka_unit_test(a_host_that_is_only_a_ceph_client_reports_health_without_ok_to_stop_checks),
+        cmocka_unit_test(a_host_without_ceph_daemons_may_be_stopped_even_if_ceph_is_degraded),
         cmocka_unit_test(the_ceph_noout_flag_is_set_or_cleared_only_on_request),
         cmocka_unit_test(a_drbd_host_may_stop_only_if_its_peers_are_connected_and_up_to_date),
         cmocka_unit_test(storage_servers_on_this_host_are_detected_even_if_they_are_stopped)};

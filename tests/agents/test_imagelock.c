@@ -1,6 +1,6 @@
-/* A disk image is reported as in use while another NFS 4 client holds a read lock on it (D3). The test
- * replaces fcntl() with a mock. The mock imitates the lock query of Linux's NFS client, do_getlk(), on a file
- * with a read delegation. */
+/* A disk image must be reported as in use while another NFS 4 client holds a read lock on it (D3). Linux can
+ * hide such a lock from a process that opens the file read-only, because of NFS read delegations. The test
+ * imitates this with a mock fcntl(), and checks that the agent still finds the lock. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

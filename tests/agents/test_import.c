@@ -267,7 +267,7 @@ static int open_package(const char *command, const char *file)
 #define SNAPSHOT    "qemu-img create -q -f vmdk -F vmdk -b disk.vmdk newer.vmdk"
 #define RENAME(new) "sed -i 's|disk.vmdk|" new "|' vm.ovf vm.vmx"
 
-static void the_disk_is_read_correctly_from_every_supported_vmx_and_ovf_layout(void **state)
+static void a_disk_imported_from_a_vmx_ovf_or_ova_package_has_its_original_contents(void **state)
 {
     static const struct {
         const char *file, *command;
@@ -442,7 +442,7 @@ int main(void)
         cmocka_unit_test(an_ovf_disk_that_is_attached_to_no_device_is_reported),
         cmocka_unit_test(a_virtualbox_ovf_of_version_0_9_is_parsed),
         cmocka_unit_test(a_faulty_ovf_is_refused),
-        cmocka_unit_test(the_disk_is_read_correctly_from_every_supported_vmx_and_ovf_layout),
+        cmocka_unit_test(a_disk_imported_from_a_vmx_ovf_or_ova_package_has_its_original_contents),
         cmocka_unit_test(unsafe_or_incomplete_vmx_ovf_and_ova_packages_are_refused),
         cmocka_unit_test(a_truncated_vmdk_is_refused_even_when_snapshots_are_ignored),
         cmocka_unit_test(a_damaged_disk_in_an_ova_fails_the_manifest_checksum),

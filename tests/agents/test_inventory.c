@@ -55,7 +55,7 @@ int __wrap_virDomainGetState(virDomainPtr dom, int *state, int *reason, unsigned
 /* NOLINTEND(bugprone-reserved-identifier) */
 
 /* C5: if libvirt has left a VM paused for a migration, another host may have a copy too. */
-static void a_vm_paused_by_a_migration_is_treated_as_possibly_running_elsewhere(void **unused)
+static void the_agent_assumes_that_a_vm_paused_for_migration_may_run_on_another_host(void **unused)
 {
     static const struct {
         int state, reason;
@@ -95,7 +95,7 @@ static void print_to(const struct inventory *inv, bool detail, char *out, size_t
 }
 
 /* C5: these errors prove that the source aborted, or that the target did not receive all memory. */
-static void errors_that_prove_a_migration_failed_before_switchover_are_recognized(void **unused)
+static void a_migration_failure_before_switchover_is_recognized_from_the_libvirt_error(void **unused)
 {
     (void)unused;
     assert_true(virt_never_switched("operation failed: migration out: failed due to I/O error"));
@@ -220,7 +220,7 @@ static void the_last_shutdown_reason_is_read_from_the_log(void **unused)
 }
 
 /* After an incoming live migration, the lock file still has the note from the VM's last stop on this host. */
-static void an_outdated_stop_request_is_not_taken_as_the_cause_of_a_later_qemu_exit(void **unused)
+static void a_qemu_exit_is_not_attributed_to_a_stop_request_from_before_qemu_started(void **unused)
 {
     static const char up[] = "2026-12-18 00:16:09.882+0000: starting up libvirt version: 9.0.0\nargs \\\n";
     const time_t began = 1797552969;
@@ -237,7 +237,7 @@ static void an_outdated_stop_request_is_not_taken_as_the_cause_of_a_later_qemu_e
     assert_false(ending_was_ordered("7 (stop)", began, began, began + 86400));  /* it was called off */
 }
 
-static void a_vms_uuid_is_read_from_the_last_start_entry_in_its_domain_log(void **unused)
+static void the_uuid_of_a_vm_is_read_from_the_last_qemu_command_line_in_its_log(void **unused)
 {
     static const char life[] = "t: starting up libvirt version: 9.0.0\nqemu \\\n-name guest=web1 \\\n"
                                "-uuid 0F0E0D0C-0b0a-0908-0706-050403020100 \\\n-S \\\n";
@@ -252,7 +252,7 @@ static void a_vms_uuid_is_read_from_the_last_start_entry_in_its_domain_log(void 
 }
 
 /* A log can be rotated while the VM runs. */
-static void a_vms_uuid_is_found_in_rotated_domain_logs_and_libvirt_status_files(void **unused)
+static void the_uuid_of_a_vm_is_found_in_rotated_domain_logs_and_libvirt_status_files(void **unused)
 {
     static const char noise[] = "t qemu: terminating on signal 15 from pid 51 (/usr/sbin/libvirtd)\n";
     char uuid[QEMU_UUID_SIZE];
@@ -305,15 +305,15 @@ int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_vm_whose_state_is_uncertain_is_reported_as_unknown_not_absent),
-        cmocka_unit_test(a_vm_paused_by_a_migration_is_treated_as_possibly_running_elsewhere),
-        cmocka_unit_test(errors_that_prove_a_migration_failed_before_switchover_are_recognized),
+        cmocka_unit_test(the_agent_assumes_that_a_vm_paused_for_migration_may_run_on_another_host),
+        cmocka_unit_test(a_migration_failure_before_switchover_is_recognized_from_the_libvirt_error),
         cmocka_unit_test(the_inventory_merges_libvirt_and_process_data_into_one_line_per_vm),
         cmocka_unit_test(the_inventory_says_why_the_state_of_a_vm_is_unknown),
         cmocka_unit_test(a_long_qemu_error_is_shortened_without_losing_its_cause),
         cmocka_unit_test(the_last_shutdown_reason_is_read_from_the_log),
-        cmocka_unit_test(an_outdated_stop_request_is_not_taken_as_the_cause_of_a_later_qemu_exit),
-        cmocka_unit_test(a_vms_uuid_is_read_from_the_last_start_entry_in_its_domain_log),
-        cmocka_unit_test(a_vms_uuid_is_found_in_rotated_domain_logs_and_libvirt_status_files),
+        cmocka_unit_test(a_qemu_exit_is_not_attributed_to_a_stop_request_from_before_qemu_started),
+        cmocka_unit_test(the_uuid_of_a_vm_is_read_from_the_last_qemu_command_line_in_its_log),
+        cmocka_unit_test(the_uuid_of_a_vm_is_found_in_rotated_domain_logs_and_libvirt_status_files),
     };
 
     return cmocka_run_group_tests(tests, folder_make, folder_remove);

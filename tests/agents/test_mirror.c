@@ -1,5 +1,6 @@
-/* A storage migration preserves the creation options and internal snapshots of a qcow2 image. If a helper
- * program fails, times out or is not installed, the error message states the cause. */
+/* When the VM agent copies a running VM's qcow2 image to other storage, the copy keeps the image's creation
+ * options and internal snapshots. The agent runs programs such as qemu-img for this. If such a program fails,
+ * times out or is not installed, the agent's error message says so. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -28,7 +29,7 @@ static void fill(const void *data, size_t len)
     assert_int_equal(fclose(f), 0);
 }
 
-static void a_copy_keeps_the_qcow2_options(void **unused)
+static void a_new_qcow2_image_has_the_requested_size_and_creation_options(void **unused)
 {
     static const struct qcow2 all[] = {
         {.size = 5 << 20, .version = 2, .cluster_bits = 16, .refcount_bits = 16},
@@ -71,7 +72,7 @@ static void an_invalid_qcow2_header_is_refused(void **unused)
     assert_int_equal(qcow2_read_header("/nonexistent", &is, &e), RC_IO);
 }
 
-static void a_failed_program_is_reported_with_its_last_error_line(void **unused)
+static void the_error_for_a_failed_helper_program_quotes_the_last_line_of_its_stderr(void **unused)
 {
     struct err e = ERR_INIT;
 
@@ -162,7 +163,7 @@ static void end_exact(void)
 }
 
 /* Only the overwrite in place is reported as written: the walk must find new mappings itself. */
-static void an_exact_qcow2_copy_includes_writes_made_during_the_copy(void **unused)
+static void a_copy_of_a_qcow2_image_includes_writes_made_while_it_was_being_copied(void **unused)
 {
     static const char *const options[] = {"cluster_size=64k", "cluster_size=512,refcount_bits=64",
                                           "cluster_size=128k,extended_l2=on", "compat=0.10"};
@@ -186,7 +187,7 @@ static void an_exact_qcow2_copy_includes_writes_made_during_the_copy(void **unus
     }
 }
 
-static void an_exact_qcow2_copy_fails_if_an_internal_snapshot_is_replaced_meanwhile(void **unused)
+static void copying_a_qcow2_image_fails_if_an_internal_snapshot_is_replaced_meanwhile(void **unused)
 {
     (void)unused;
     begin_exact("cluster_size=64k");
@@ -196,7 +197,7 @@ static void an_exact_qcow2_copy_fails_if_an_internal_snapshot_is_replaced_meanwh
 }
 
 /* Each L2 table of 64 KiB maps 512 MiB. Tables that the guest adds during the copy must not abort it. */
-static void the_l2_table_size_limit_can_refuse_a_new_copy_but_not_abort_a_running_one(void **unused)
+static void a_qcow2_image_is_refused_for_too_many_l2_tables_only_when_a_copy_starts(void **unused)
 {
     struct qcow2_walk limited = {.path = path, .most_l2_bytes = 64 << 10};
 
@@ -230,12 +231,12 @@ static int clean(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_copy_keeps_the_qcow2_options),
+        cmocka_unit_test(a_new_qcow2_image_has_the_requested_size_and_creation_options),
         cmocka_unit_test(an_invalid_qcow2_header_is_refused),
-        cmocka_unit_test(an_exact_qcow2_copy_includes_writes_made_during_the_copy),
-        cmocka_unit_test(an_exact_qcow2_copy_fails_if_an_internal_snapshot_is_replaced_meanwhile),
-        cmocka_unit_test(the_l2_table_size_limit_can_refuse_a_new_copy_but_not_abort_a_running_one),
-        cmocka_unit_test(a_failed_program_is_reported_with_its_last_error_line),
+        cmocka_unit_test(a_copy_of_a_qcow2_image_includes_writes_made_while_it_was_being_copied),
+        cmocka_unit_test(copying_a_qcow2_image_fails_if_an_internal_snapshot_is_replaced_meanwhile),
+        cmocka_unit_test(a_qcow2_image_is_refused_for_too_many_l2_tables_only_when_a_copy_starts),
+        cmocka_unit_test(the_error_for_a_failed_helper_program_quotes_the_last_line_of_its_stderr),
         cmocka_unit_test(a_helper_program_that_times_out_or_is_not_installed_is_reported),
         cmocka_unit_test(a_program_run_with_a_timeout_returns_its_output_and_exit_status),
     };

@@ -1,6 +1,6 @@
-/* The VM agent finds the host-local files and devices that a VM needs, and reports any that are missing. The
- * tests create real symbolic links and qcow2 backing chains for the agent to resolve. They use /dev as the
- * directory that contains the cluster's volumes, so /dev/shm acts as a volume named "shm". */
+/* A VM may depend on files and devices that are local to one host, instead of on shared storage. The VM agent
+ * finds these dependencies, even behind symbolic links and in qcow2 backing chains, and reports any that are
+ * missing. In these tests, /dev/shm stands in for a shared storage volume. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -111,7 +111,7 @@ static void the_target_of_a_symlink_decides_whether_a_disk_is_host_local(void **
 }
 
 /* Otherwise the VM would be tied to a file that disappears when its volume is mounted (D13). */
-static void a_placeholder_for_a_disk_on_an_unmounted_volume_does_not_tie_a_vm_to_a_host(void **unused)
+static void a_placeholder_file_in_a_mount_point_is_not_mistaken_for_a_host_local_disk(void **unused)
 {
     (void)unused;
     make("mkdir $H/lun; touch $H/lun/disk; chmod 1444 $H/lun/disk");
@@ -160,7 +160,7 @@ static void host_local_backing_files_are_found_at_any_depth(void **unused)
 }
 
 /* Identical files on two hosts get the same fingerprint. A different file at that path does not. */
-static void different_files_at_the_same_path_get_different_fingerprints(void **unused)
+static void the_fingerprint_of_a_host_local_file_changes_when_its_contents_change(void **unused)
 {
     static const char xml[] = "<domain><os><kernel>$H/vmlinuz</kernel></os></domain>";
     uint64_t first;
@@ -278,7 +278,7 @@ static void a_missing_host_directory_or_device_that_a_vm_needs_is_reported(void 
     assert_mentions(found.lacks, "the VM's serial port file '$H/none/log' has no parent directory");
 }
 
-static void a_file_on_a_volume_is_recognized_through_another_mount_of_the_same_storage(void **unused)
+static void a_file_is_recognized_as_on_a_shared_volume_even_via_another_mount_point(void **unused)
 {
     static const char mounts[] = "1 0 8:1 / / rw - ext4 /dev/sda1 rw\n"
                                  "2 1 0:9 /export /srv/nfs\\040vol1 rw - nfs server:/export rw\n"
@@ -368,7 +368,7 @@ static bool offers_contain(const char *capabilities, const char *text)
     return has;
 }
 
-static void a_host_omits_machine_types_and_hugepages_that_it_cannot_be_sure_of(void **unused)
+static void a_host_with_a_custom_qemu_and_hook_reports_no_machine_types_or_hugepages(void **unused)
 {
     static const char local_qemu[] =
         "<capabilities><host><cpu><arch>x86_64</arch></cpu></host><guest><os_type>hvm</os_type>"
@@ -394,17 +394,17 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_target_of_a_symlink_decides_whether_a_disk_is_host_local),
         cmocka_unit_test(files_on_an_unmounted_volume_are_not_reported_missing),
-        cmocka_unit_test(a_placeholder_for_a_disk_on_an_unmounted_volume_does_not_tie_a_vm_to_a_host),
+        cmocka_unit_test(a_placeholder_file_in_a_mount_point_is_not_mistaken_for_a_host_local_disk),
         cmocka_unit_test(missing_fw_cfg_and_acpi_table_files_of_a_vm_are_reported),
         cmocka_unit_test(a_host_reports_its_machine_types_and_hardware),
-        cmocka_unit_test(a_host_omits_machine_types_and_hugepages_that_it_cannot_be_sure_of),
+        cmocka_unit_test(a_host_with_a_custom_qemu_and_hook_reports_no_machine_types_or_hugepages),
         cmocka_unit_test(host_local_backing_files_are_found_at_any_depth),
-        cmocka_unit_test(different_files_at_the_same_path_get_different_fingerprints),
+        cmocka_unit_test(the_fingerprint_of_a_host_local_file_changes_when_its_contents_change),
         cmocka_unit_test(a_missing_cd_image_is_reported_unless_it_is_optional),
         cmocka_unit_test(a_disk_image_is_not_opened_if_its_backing_chain_is_already_known),
         cmocka_unit_test(a_deleted_cd_image_is_ejected_only_if_the_vm_does_not_need_it),
         cmocka_unit_test(a_missing_host_directory_or_device_that_a_vm_needs_is_reported),
-        cmocka_unit_test(a_file_on_a_volume_is_recognized_through_another_mount_of_the_same_storage),
+        cmocka_unit_test(a_file_is_recognized_as_on_a_shared_volume_even_via_another_mount_point),
     };
 
     if (mkdtemp(vol) == NULL || mkdtemp(host) == NULL || setenv("V", vol, 1) != 0 ||

@@ -198,7 +198,7 @@ static void put_exiting(const char *pid, const char *holds)
 }
 
 /* C3, S2: the remains of one VM's QEMU must not make the state of other VMs unknown. */
-static void an_unidentified_exiting_qemu_does_not_make_other_vms_states_unknown(void **unused)
+static void a_running_qemu_is_found_even_while_an_unidentifiable_qemu_is_exiting(void **unused)
 {
     static const char args[] = "qemu\0-uuid\0" UUID;
     const char *other = "11111111-1111-1111-1111-111111111111";
@@ -242,7 +242,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_qemu_is_considered_running_while_any_of_its_threads_is_alive),
         cmocka_unit_test(waiting_for_a_qemu_to_exit_continues_after_its_cmdline_becomes_empty),
         cmocka_unit_test(the_domain_name_is_derived_from_the_path_of_a_qemu_pid_file),
-        cmocka_unit_test(an_unidentified_exiting_qemu_does_not_make_other_vms_states_unknown),
+        cmocka_unit_test(a_running_qemu_is_found_even_while_an_unidentifiable_qemu_is_exiting),
     };
 
     if (argc > 1) {

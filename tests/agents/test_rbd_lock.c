@@ -57,7 +57,7 @@ static int break_locks(const char *locks, const char *command)
     return rbd_locks_break(&d, 600000, &e);
 }
 
-static void the_lock_holder_is_parsed_from_old_and_new_rbd_json_and_blocklisted(void **unused)
+static void the_holder_of_an_rbd_lock_is_blocklisted_on_both_old_and_new_ceph_versions(void **unused)
 {
     (void)unused;
     assert_int_equal(break_locks("[{\"id\":\"auto 1396\",\"locker\":\"client.42\",\"address\":\"" CLIENT
@@ -136,7 +136,7 @@ static void the_error_hint_mentions_the_ceph_keyring_only_if_access_was_denied(v
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_lock_holder_is_parsed_from_old_and_new_rbd_json_and_blocklisted),
+        cmocka_unit_test(the_holder_of_an_rbd_lock_is_blocklisted_on_both_old_and_new_ceph_versions),
         cmocka_unit_test(unrecognized_output_of_rbd_lock_ls_is_an_error),
         cmocka_unit_test(an_rbd_or_ceph_command_that_times_out_is_retried),
         cmocka_unit_test(the_error_hint_mentions_the_ceph_keyring_only_if_access_was_denied),

@@ -55,14 +55,14 @@ static int release_against(const uint32_t *errors, long timeout_ms)
     return rc;
 }
 
-static void an_nfs_lock_release_retries_on_a_busy_server_but_not_on_wrong_credentials(void **state)
+static void releasing_nfs_locks_is_retried_if_the_server_is_busy_but_not_if_denied(void **state)
 {
     (void)state;
     assert_int_equal(release_against((uint32_t[]){10008, 10017, 0}, 30000), RC_REFUSED);
     assert_non_null(strstr(e.msg, "Kerberos"));
 }
 
-static void an_nfs_lock_release_that_times_out_resets_its_connection(void **state)
+static void releasing_nfs_locks_times_out_if_the_server_does_not_reply(void **state)
 {
     (void)state;
     assert_int_equal(release_against((uint32_t[]){0}, 300), RC_IO);
@@ -106,8 +106,8 @@ static void cephfs_locks_are_released_by_blocklisting_their_client(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_nfs_lock_release_retries_on_a_busy_server_but_not_on_wrong_credentials),
-        cmocka_unit_test(an_nfs_lock_release_that_times_out_resets_its_connection),
+        cmocka_unit_test(releasing_nfs_locks_is_retried_if_the_server_is_busy_but_not_if_denied),
+        cmocka_unit_test(releasing_nfs_locks_times_out_if_the_server_does_not_reply),
         cmocka_unit_test(a_ceph_client_address_is_accepted_only_with_a_nonzero_nonce),
         cmocka_unit_test(cephfs_locks_are_released_by_blocklisting_their_client),
     };

@@ -1,6 +1,6 @@
-/* While a running VM's memory is saved to a file, the agent adjusts QEMU's write rate. The rate must keep the
- * storage busy without piling up unsynced data. The tests simulate storage that flushes all pending data in
- * each sync. */
+/* While QEMU saves a running VM's memory to a file, the VM agent limits QEMU's write rate. The tests simulate
+ * storage of several speeds. The limit must let QEMU write about as fast as the storage can, and leave at
+ * most one second of writes waiting in the page cache. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -46,7 +46,7 @@ static struct outcome play(uint64_t storage_rate, long latency_ms)
     return o;
 }
 
-static void the_rate_limit_of_a_vm_save_keeps_the_storage_busy_with_little_backlog(void **unused)
+static void a_vm_save_writes_at_about_the_speed_that_the_storage_can_sustain(void **unused)
 {
     static const uint64_t rates[] = {50 * MIB, 125 * MIB, 500 * MIB, 1500 * MIB};
 
@@ -88,7 +88,7 @@ static unsigned downtime_after(const unsigned *pass_mib, unsigned passes)
     return ms;
 }
 
-static void a_live_save_allows_more_downtime_only_while_dirty_memory_does_not_shrink(void **unused)
+static void saving_a_running_vm_raises_the_downtime_limit_if_it_does_not_converge(void **unused)
 {
     (void)unused;
     assert_int_equal(downtime_after((const unsigned[]){65536, 6000, 600, 60}, 4), 100);
@@ -99,9 +99,9 @@ static void a_live_save_allows_more_downtime_only_while_dirty_memory_does_not_sh
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_rate_limit_of_a_vm_save_keeps_the_storage_busy_with_little_backlog),
+        cmocka_unit_test(a_vm_save_writes_at_about_the_speed_that_the_storage_can_sustain),
         cmocka_unit_test(the_rate_limit_of_a_vm_save_is_low_but_never_zero_on_stalled_storage),
-        cmocka_unit_test(a_live_save_allows_more_downtime_only_while_dirty_memory_does_not_shrink)};
+        cmocka_unit_test(saving_a_running_vm_raises_the_downtime_limit_if_it_does_not_converge)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -54,7 +54,7 @@ static void assert_reads_data(const struct untrusted_image *image)
     make("qemu-img convert -O raw \"$SOURCE\" $T/copy; cmp $T/copy $T/data >&2");
 }
 
-static void each_supported_format_is_read_correctly(void **state)
+static void an_image_in_any_supported_format_is_read_with_its_original_contents(void **state)
 {
     static const struct {
         const char *format, *command;
@@ -220,7 +220,7 @@ static unsigned cut_repeatedly(const char *file, const char *image)
 }
 
 /* Set SEED for other lengths. */
-static void a_truncated_image_is_refused_unless_its_contents_are_still_intact(void **state)
+static void a_truncated_image_is_accepted_only_if_no_guest_data_was_cut_off(void **state)
 {
     static const char *const commands[] = {
         CONVERT("qcow2") ON_TOP("qcow2"),
@@ -274,7 +274,7 @@ static void a_truncated_image_is_refused_unless_its_contents_are_still_intact(vo
 #define FLAT                         CONVERT("vmdk -o subformat=monolithicFlat") "a.vmdk"
 #define GUID                         "11111111-2222-3333-4444-555555555555"
 
-static void neighboring_files_reveal_that_an_image_is_truncated_or_has_a_newer_snapshot(void **state)
+static void a_truncated_or_outdated_image_is_detected_from_the_image_files_beside_it(void **state)
 {
     static const struct {
         const char *command, *file;
@@ -330,7 +330,7 @@ static void a_raw_backing_file_with_a_qcow2_header_is_still_read_as_raw(void **s
     make("qemu-img convert -O raw \"$SOURCE\" $T/copy; cmp $T/copy $T/import/b");
 }
 
-static void a_raw_base_smaller_than_its_overlay_is_accepted_if_its_gpt_is_complete(void **state)
+static void a_raw_backing_file_is_refused_if_shorter_than_its_partition_table_says(void **state)
 {
     (void)state;
     prepare(
@@ -373,12 +373,12 @@ static int setup(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_supported_format_is_read_correctly),
+        cmocka_unit_test(an_image_in_any_supported_format_is_read_with_its_original_contents),
         cmocka_unit_test(unsafe_and_unsupported_images_are_refused),
-        cmocka_unit_test(a_truncated_image_is_refused_unless_its_contents_are_still_intact),
-        cmocka_unit_test(neighboring_files_reveal_that_an_image_is_truncated_or_has_a_newer_snapshot),
+        cmocka_unit_test(a_truncated_image_is_accepted_only_if_no_guest_data_was_cut_off),
+        cmocka_unit_test(a_truncated_or_outdated_image_is_detected_from_the_image_files_beside_it),
         cmocka_unit_test(a_raw_backing_file_with_a_qcow2_header_is_still_read_as_raw),
-        cmocka_unit_test(a_raw_base_smaller_than_its_overlay_is_accepted_if_its_gpt_is_complete),
+        cmocka_unit_test(a_raw_backing_file_is_refused_if_shorter_than_its_partition_table_says),
         cmocka_unit_test(an_image_in_a_tar_archive_is_read_without_extracting_it),
         cmocka_unit_test(control_characters_in_untrusted_text_are_replaced_before_printing),
     };
