@@ -1,7 +1,6 @@
-/* Role-based access control permits each user exactly the expected requests. Every request in the command
- * table is tried with each argument and by each kind of user. The requests target VMs that match the role's
- * name patterns and VMs that do not. This file has its own list of the expected permissions, so a wrong
- * access level in the command table fails the test. */
+/* Role-based access control allows a request only if the user's role covers both the command and the affected
+ * VMs. The tests send every request as each kind of user, and compare the result with a table of expected
+ * permissions. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -298,7 +297,7 @@ static void try_all_requests(const struct command *list)
     }
 }
 
-static void each_request_and_argument_has_its_level(void **unused)
+static void every_request_is_allowed_only_for_users_with_the_required_access_level(void **unused)
 {
     (void)unused;
     for (const struct command_group *g = command_groups; g->commands != NULL; g++) {
@@ -311,7 +310,7 @@ static void each_request_and_argument_has_its_level(void **unused)
     print_message("%u requests\n", attempts);
 }
 
-static void unknown_and_malformed_arguments_grant_nothing(void **unused)
+static void unknown_or_malformed_arguments_do_not_bypass_the_access_check(void **unused)
 {
     (void)unused;
     assert_int_equal(ask(LOOKER, "status", "{'x': 1}"), RC_DENIED);
@@ -324,7 +323,7 @@ static void unknown_and_malformed_arguments_grant_nothing(void **unused)
 
 /* ---- roles and VMs that change ---- */
 
-static void role_patterns_match_a_vms_current_name(void **unused)
+static void access_to_a_renamed_vm_is_decided_by_its_new_name(void **unused)
 {
     (void)unused;
     (void)add_vm("web2", 3, "vol1", 512);
@@ -349,7 +348,7 @@ static void a_changed_role_applies_to_the_next_request(void **unused)
     assert_int_equal(ask(DB_OPERATOR, "vm list", "{}"), RC_DENIED);
 }
 
-static void roles_need_their_feature_level_and_are_limited(void **unused)
+static void adding_a_role_is_refused_if_there_are_too_many_or_the_cluster_is_too_old(void **unused)
 {
     char args[100];
 
@@ -387,7 +386,7 @@ static void assert_web1_is_tied_to(const char *vm)
     assert_int_not_equal(ask(WEB_OPERATOR, "vm start", "{'vm': 'web1'}"), RC_DENIED);
 }
 
-static void moving_a_vm_needs_access_to_its_whole_together_group(void **unused)
+static void migrating_a_vm_needs_permission_for_all_vms_that_must_be_colocated_with_it(void **unused)
 {
     (void)unused;
     (void)add_vm("web2", 3, "vol1", 512);
@@ -397,14 +396,14 @@ static void moving_a_vm_needs_access_to_its_whole_together_group(void **unused)
     assert_web1_is_tied_to("VM 'db1'");
 }
 
-static void moving_a_vm_needs_access_to_its_whole_guest_cluster(void **unused)
+static void migrating_a_guest_cluster_member_needs_permission_for_all_member_vms(void **unused)
 {
     (void)unused;
     succeeds(ROOT, "rule add", "{'kind': 'guests', 'vms': ['web1', 'db1']}");
     assert_web1_is_tied_to("VM 'db1'");
 }
 
-static void moving_a_vm_needs_access_to_all_vms_on_its_exclusive_volume(void **unused)
+static void migrating_a_vm_on_a_single_host_volume_needs_permission_for_all_vms_on_it(void **unused)
 {
     (void)unused;
     succeeds(
@@ -430,7 +429,7 @@ static void assert_coordinator_leaves_alone(const char *vm)
     }
 }
 
-static void a_start_order_and_an_apart_rule_move_no_other_vm(void **unused)
+static void ordering_and_anti_affinity_rules_do_not_let_a_user_affect_forbidden_vms(void **unused)
 {
     (void)unused;
     (void)add_vm("web2", 3, "vol1", 512);
@@ -459,7 +458,7 @@ static uint64_t queue_operation_in_way_of_db2(const char *vm, enum op_kind kind,
     return double_state()->index;
 }
 
-static void a_start_may_not_displace_a_migration(void **unused)
+static void a_user_cannot_take_capacity_reserved_to_migrate_a_vm_of_another_user(void **unused)
 {
     (void)unused;
     (void)queue_operation_in_way_of_db2("web1", OP_LIVE, 1);
@@ -468,7 +467,7 @@ static void a_start_may_not_displace_a_migration(void **unused)
     succeeds(BOTH_OPERATOR, "vm start", "{'vm': 'db2'}");
 }
 
-static void a_start_may_not_displace_a_recovery(void **unused)
+static void a_user_cannot_take_capacity_reserved_to_restart_a_vm_of_another_user(void **unused)
 {
     (void)unused;
     add_vm("web2", 3, "vol1", 512)->wanted = WANT_RUNNING;
@@ -525,7 +524,7 @@ static void operators_cancel_only_their_own_backups(void **unused)
 
 /* ---- events ---- */
 
-static void an_event_names_its_user(void **unused)
+static void an_event_log_entry_shows_which_user_requested_the_action(void **unused)
 {
     static const struct {
         struct history_row row;
@@ -551,21 +550,21 @@ int main(void)
 {
 #define T(f) cmocka_unit_test_setup(f, setup)
     const struct CMUnitTest tests[] = {
-        T(each_request_and_argument_has_its_level),
-        T(unknown_and_malformed_arguments_grant_nothing),
-        T(role_patterns_match_a_vms_current_name),
+        T(every_request_is_allowed_only_for_users_with_the_required_access_level),
+        T(unknown_or_malformed_arguments_do_not_bypass_the_access_check),
+        T(access_to_a_renamed_vm_is_decided_by_its_new_name),
         T(a_changed_role_applies_to_the_next_request),
-        T(roles_need_their_feature_level_and_are_limited),
+        T(adding_a_role_is_refused_if_there_are_too_many_or_the_cluster_is_too_old),
         T(secrets_are_masked_for_all_but_admins),
-        T(moving_a_vm_needs_access_to_its_whole_together_group),
-        T(moving_a_vm_needs_access_to_its_whole_guest_cluster),
-        T(moving_a_vm_needs_access_to_all_vms_on_its_exclusive_volume),
-        T(a_start_order_and_an_apart_rule_move_no_other_vm),
-        T(a_start_may_not_displace_a_migration),
-        T(a_start_may_not_displace_a_recovery),
+        T(migrating_a_vm_needs_permission_for_all_vms_that_must_be_colocated_with_it),
+        T(migrating_a_guest_cluster_member_needs_permission_for_all_member_vms),
+        T(migrating_a_vm_on_a_single_host_volume_needs_permission_for_all_vms_on_it),
+        T(ordering_and_anti_affinity_rules_do_not_let_a_user_affect_forbidden_vms),
+        T(a_user_cannot_take_capacity_reserved_to_migrate_a_vm_of_another_user),
+        T(a_user_cannot_take_capacity_reserved_to_restart_a_vm_of_another_user),
         T(operators_cancel_only_their_own_operations),
         T(operators_cancel_only_their_own_backups),
-        T(an_event_names_its_user),
+        T(an_event_log_entry_shows_which_user_requested_the_action),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
 

@@ -53,7 +53,7 @@ static void test_each_type_of_available_storage_is_listed_with_a_volume_add_comm
     }
 }
 
-static void test_the_storage_list_omits_local_disks_and_names_nodes_that_lack_a_mount(void **state)
+static void test_storage_discovery_omits_local_disks_and_shows_where_a_mount_is_missing(void **state)
 {
     AUTO_JSON struct json_object *all =
         merge((const char *const[]){"{'id': 'a', 'kind': 'volume-group', 'path': '/dev/vg0'},"
@@ -102,7 +102,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_each_type_of_available_storage_is_listed_with_a_volume_add_command),
-        cmocka_unit_test(test_the_storage_list_omits_local_disks_and_names_nodes_that_lack_a_mount),
+        cmocka_unit_test(test_storage_discovery_omits_local_disks_and_shows_where_a_mount_is_missing),
         cmocka_unit_test(test_a_lun_is_listed_as_unused_only_if_all_responding_nodes_agree),
         cmocka_unit_test(test_suggested_volume_add_commands_use_unused_names_and_shell_escaping),
     };

@@ -65,7 +65,7 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void the_request_names_the_vms_node_and_display(void **state)
+static void a_console_request_is_addressed_to_the_node_that_runs_the_vm(void **state)
 {
     (void)state;
     double_quorate = false; /* a console is needed most when the cluster is in trouble */
@@ -94,7 +94,7 @@ static void a_console_is_refused_if_the_vms_node_is_unreachable(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(the_request_names_the_vms_node_and_display, set_up),
+        cmocka_unit_test_setup(a_console_request_is_addressed_to_the_node_that_runs_the_vm, set_up),
         cmocka_unit_test_setup(a_console_is_refused_if_the_vms_node_runs_an_older_clusterd, set_up),
         cmocka_unit_test_setup(a_console_is_refused_if_the_vms_node_is_unreachable, set_up),
     };

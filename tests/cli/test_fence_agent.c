@@ -58,7 +58,7 @@ static const char *check_parameter(const char *key, const char *value, unsigned 
     return all->n == 0 ? "" : all->v[0].hint[0] != '\0' ? all->v[0].hint : all->v[0].msg;
 }
 
-static void valid_parameters_are_accepted(void **state)
+static void parameters_that_match_the_fence_agent_metadata_are_accepted(void **state)
 {
     (void)state;
     assert_string_equal(check_parameter("ssl", "1", 1), "");
@@ -70,7 +70,7 @@ static void valid_parameters_are_accepted(void **state)
     assert_string_equal(check_parameter("ipaddr", "10.0.0.1", 0), ""); /* its older name */
 }
 
-static void invalid_parameters_are_refused_with_a_hint(void **state)
+static void invalid_fence_agent_parameters_are_reported_with_a_hint(void **state)
 {
     (void)state;
     assert_string_equal(check_parameter("pasword", "x", 1), "did you mean 'password'?");
@@ -92,8 +92,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(fence_agent_metadata_is_parsed),
-        cmocka_unit_test(valid_parameters_are_accepted),
-        cmocka_unit_test(invalid_parameters_are_refused_with_a_hint),
+        cmocka_unit_test(parameters_that_match_the_fence_agent_metadata_are_accepted),
+        cmocka_unit_test(invalid_fence_agent_parameters_are_reported_with_a_hint),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

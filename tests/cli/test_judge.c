@@ -75,7 +75,7 @@ static void test_validate_rejects_corosync_3_0_as_too_old(void **state)
     judged_fini(&j);
 }
 
-static void test_64_distinct_hosts_are_not_taken_for_clones(void **state)
+static void test_validate_reports_no_duplicate_ids_among_64_hosts_with_unique_ids(void **state)
 {
     char hosts[8192] = "{"; /* the rest is zeros */
     struct judged j;
@@ -452,7 +452,7 @@ int main(void)
         cmocka_unit_test(test_validate_warns_if_corosync_and_the_witness_depend_on_one_network),
         cmocka_unit_test(test_validate_detects_hosts_with_the_same_machine_id_or_libvirt_uuid),
         cmocka_unit_test(test_validate_rejects_corosync_3_0_as_too_old),
-        cmocka_unit_test(test_64_distinct_hosts_are_not_taken_for_clones),
+        cmocka_unit_test(test_validate_reports_no_duplicate_ids_among_64_hosts_with_unique_ids),
         cmocka_unit_test(test_validate_only_warns_if_reading_a_programs_version_times_out),
         cmocka_unit_test(test_validate_names_the_newest_cpu_model_that_all_hosts_can_run),
         cmocka_unit_test(test_validate_fails_on_mixed_cpu_vendors_and_on_missing_kvm),

@@ -1,6 +1,5 @@
-/* `clusterctl validate` must not crash when a host with another clusterd version sends JSON of an unexpected
- * shape. The test replaces each value in a sample host report with a value of another JSON type. It does not
- * try null, because validate.c removes null values first. */
+/* `clusterctl validate` collects a JSON report from each host, and must not crash if a report is malformed.
+ * The test replaces each value in a sample report with non-null values of other JSON types. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

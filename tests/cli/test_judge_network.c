@@ -1,5 +1,5 @@
-/* `clusterctl validate` reports problems with host names, clocks and networks. These tests supply prepared
- * host reports; tests/cli/network runs the checks on real networks. */
+/* `clusterctl validate` reports unresolvable host names, clock skew, packet loss, closed ports and other
+ * network problems. The tests use prepared measurements instead of real hosts. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -41,7 +41,7 @@ static void test_validate_names_the_host_whose_clock_differs_from_the_other_two(
 }
 
 /* If the hosts cannot reach each other, only their own coarse time reports can be compared. */
-static void test_self_reported_host_clocks_fail_validation_only_if_far_apart(void **state)
+static void test_the_fallback_clock_check_accepts_a_skew_of_seconds_but_not_of_hours(void **state)
 {
     struct judged j;
 
@@ -83,7 +83,7 @@ static void test_validate_rejects_localhost_and_duplicate_host_names(void **stat
     "                                     {'address': '10.0.0.2', 'inner': false}]}}}"
 
 /* With a certificate, migrations use the IP address instead of the name. */
-static void test_an_unresolvable_host_name_is_an_error_only_if_the_host_has_no_certificate(void **state)
+static void test_validate_fails_on_an_unresolvable_host_name_only_if_migrations_use_it(void **state)
 {
     struct judged j;
 
@@ -201,7 +201,7 @@ static void test_validate_ignores_a_closed_console_port_on_a_host_with_an_older_
 }
 
 /* An overloaded host does not report its addresses, so the others neither know it nor listen for it. */
-static void test_a_host_that_reports_no_addresses_causes_no_false_name_or_port_errors(void **state)
+static void test_validate_skips_dns_and_port_checks_that_need_an_unknown_host_address(void **state)
 {
     static const char hosts[] =
         "{'node1': {'names': {'name': 'node1'}, 'network': {'error': 'timed out'},"
@@ -246,7 +246,7 @@ static const char role_hosts[] =
     "                       'links': [{'here': true, 'link': 0, 'address': '10.1.0.1'}]},"
     "           'volumes': {'mounts': [{'path': '/mnt/vol1', 'options': 'rw,clientaddr=10.2.0.1,hard'}]}}}";
 
-static void test_validate_passes_networks_that_are_used_as_their_roles_specify(void **state)
+static void test_validate_passes_if_each_network_carries_the_traffic_assigned_to_it(void **state)
 {
     struct judged j;
 
@@ -263,7 +263,7 @@ static void test_validate_passes_networks_that_are_used_as_their_roles_specify(v
     judged_fini(&j);
 }
 
-static void test_validate_warns_of_each_network_whose_use_contradicts_its_role(void **state)
+static void test_validate_warns_if_a_network_is_not_used_for_its_configured_purpose(void **state)
 {
     static const struct {
         const char *subnet, *roles, *host, *seen;
@@ -322,19 +322,19 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_validate_names_the_host_whose_clock_differs_from_the_other_two),
-        cmocka_unit_test(test_self_reported_host_clocks_fail_validation_only_if_far_apart),
+        cmocka_unit_test(test_the_fallback_clock_check_accepts_a_skew_of_seconds_but_not_of_hours),
         cmocka_unit_test(test_validate_rejects_localhost_and_duplicate_host_names),
-        cmocka_unit_test(test_an_unresolvable_host_name_is_an_error_only_if_the_host_has_no_certificate),
+        cmocka_unit_test(test_validate_fails_on_an_unresolvable_host_name_only_if_migrations_use_it),
         cmocka_unit_test(test_validate_warns_if_a_name_needed_for_failover_is_not_in_etc_hosts),
         cmocka_unit_test(test_validate_passes_a_healthy_network),
         cmocka_unit_test(test_packet_loss_and_missing_bridges_are_warnings),
         cmocka_unit_test(test_closed_ports_are_only_a_warning_if_cluster_setup_will_open_them),
         cmocka_unit_test(test_a_closed_console_port_is_a_warning),
         cmocka_unit_test(test_validate_ignores_a_closed_console_port_on_a_host_with_an_older_release),
-        cmocka_unit_test(test_a_host_that_reports_no_addresses_causes_no_false_name_or_port_errors),
+        cmocka_unit_test(test_validate_skips_dns_and_port_checks_that_need_an_unknown_host_address),
         cmocka_unit_test(test_validate_fails_if_a_corosync_link_is_down),
-        cmocka_unit_test(test_validate_passes_networks_that_are_used_as_their_roles_specify),
-        cmocka_unit_test(test_validate_warns_of_each_network_whose_use_contradicts_its_role),
+        cmocka_unit_test(test_validate_passes_if_each_network_carries_the_traffic_assigned_to_it),
+        cmocka_unit_test(test_validate_warns_if_a_network_is_not_used_for_its_configured_purpose),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -61,7 +61,7 @@ static void test_inconsistent_timeouts_get_warnings_with_remedies(void **state)
 }
 
 /* The takeover delay is based on the timeout that the node reported earlier. */
-static void test_validate_warns_if_a_watchdog_timeout_outgrows_the_failover_delay(void **state)
+static void test_validate_warns_if_a_watchdog_timeout_exceeds_the_failover_delay(void **state)
 {
     static const char cluster[] = "{" OPTIONS("30000", "15000", "60000") ", 'nodes': [{'name': 'node1', "
                                                                          "'takeover_ms': 41000}, {'name': "
@@ -204,7 +204,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_validate_passes_consistent_corosync_and_fencing_timeouts),
         cmocka_unit_test(test_inconsistent_timeouts_get_warnings_with_remedies),
-        cmocka_unit_test(test_validate_warns_if_a_watchdog_timeout_outgrows_the_failover_delay),
+        cmocka_unit_test(test_validate_warns_if_a_watchdog_timeout_exceeds_the_failover_delay),
         cmocka_unit_test(test_validate_warns_if_failover_could_start_before_an_itco_watchdog_resets),
         cmocka_unit_test(test_validate_warns_if_the_knet_ping_timeout_exceeds_the_token_timeout),
         cmocka_unit_test(test_validate_warns_if_corosync_reuses_a_recovered_link_too_soon),

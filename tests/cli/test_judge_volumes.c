@@ -190,7 +190,7 @@ static void test_validate_warns_if_shutdown_would_unmount_storage_before_the_nod
     judged_fini(&j);
 }
 
-static void test_validate_takes_the_health_of_block_volumes_from_the_cluster_status(void **state)
+static void test_validate_fails_if_some_hosts_cannot_reach_a_shared_block_device(void **state)
 {
     struct judged j;
 
@@ -209,7 +209,7 @@ static void test_validate_takes_the_health_of_block_volumes_from_the_cluster_sta
 }
 
 /* C7: for example on OCFS2 with its default cluster stack. */
-static void test_validate_warns_of_block_volumes_whose_disk_locking_is_unverified(void **state)
+static void test_validate_warns_if_locking_of_shared_block_devices_has_not_been_verified(void **state)
 {
     struct judged j;
 
@@ -228,7 +228,7 @@ static void test_validate_warns_of_block_volumes_whose_disk_locking_is_unverifie
     "{" NODE1 ", 'new': {'volumes': {'sources': [{'name': 'vol1', 'path': '" VOL1 "', "                      \
     "'source': '/mnt/vol1', " facts "}]}}}"
 
-static void test_validate_checks_a_volumes_source_directory_on_a_joining_host(void **state)
+static void test_validate_reports_shared_storage_that_a_joining_host_cannot_use(void **state)
 {
     static const struct {
         const char *hosts;
@@ -258,7 +258,7 @@ static void test_validate_checks_a_volumes_source_directory_on_a_joining_host(vo
     }
 }
 
-static void test_validate_passes_an_exclusive_volume_that_only_one_host_mounts(void **state)
+static void test_validate_does_not_require_a_single_host_volume_to_be_mounted_everywhere(void **state)
 {
     struct judged j;
 
@@ -288,11 +288,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_validate_reports_a_healthy_volume_as_a_single_passed_check),
-        cmocka_unit_test(test_validate_checks_a_volumes_source_directory_on_a_joining_host),
-        cmocka_unit_test(test_validate_passes_an_exclusive_volume_that_only_one_host_mounts),
+        cmocka_unit_test(test_validate_reports_shared_storage_that_a_joining_host_cannot_use),
+        cmocka_unit_test(test_validate_does_not_require_a_single_host_volume_to_be_mounted_everywhere),
         cmocka_unit_test(test_validate_warns_of_images_that_other_users_can_read),
-        cmocka_unit_test(test_validate_takes_the_health_of_block_volumes_from_the_cluster_status),
-        cmocka_unit_test(test_validate_warns_of_block_volumes_whose_disk_locking_is_unverified),
+        cmocka_unit_test(test_validate_fails_if_some_hosts_cannot_reach_a_shared_block_device),
+        cmocka_unit_test(test_validate_warns_if_locking_of_shared_block_devices_has_not_been_verified),
         cmocka_unit_test(test_validate_fails_if_hosts_mount_different_storage_at_the_same_path),
         cmocka_unit_test(test_every_storage_problem_is_reported_in_one_run),
         cmocka_unit_test(test_validate_warns_if_a_fenced_hosts_storage_locks_could_not_be_released),

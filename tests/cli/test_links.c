@@ -121,7 +121,7 @@ static bool proposes(const char *quorum_text, const struct forecast *f, struct s
     return advice_choose_short_timeouts(&plan.cluster, &in, f, quorum, out);
 }
 
-static void short_failover_timeouts_are_proposed_only_with_two_links_and_a_fast_witness(void **unused)
+static void faster_failover_is_suggested_only_with_two_links_and_a_fast_quorum_witness(void **unused)
 {
     const char *fast = "{'witness': {'state': 'votes', 'latency_ms': 5}}";
     struct forecast f = {.detection_ms = 2200, .takeover_ms = 42915, .keeps_vms = true};
@@ -153,7 +153,7 @@ int main(void)
         cmocka_unit_test(setup_prefers_a_direct_cable_for_the_second_corosync_link),
         cmocka_unit_test(a_corosync_link_is_added_only_if_it_is_independent_and_reliable),
         cmocka_unit_test(removing_the_only_working_corosync_link_is_refused),
-        cmocka_unit_test(short_failover_timeouts_are_proposed_only_with_two_links_and_a_fast_witness)};
+        cmocka_unit_test(faster_failover_is_suggested_only_with_two_links_and_a_fast_quorum_witness)};
 
     return cmocka_run_group_tests(tests, NULL, free_hosts);
 }

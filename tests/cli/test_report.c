@@ -1,6 +1,7 @@
-/* `clusterctl validate` writes correct HTML and JSON reports, both for healthy hosts and for hosts with
- * problems. Run `test_report DIRECTORY` to save the HTML reports of these two cases in DIRECTORY for
- * inspection. */
+/* `clusterctl validate` can save its results as an HTML or JSON report. The tests check that a report lists
+ * the checks, suggests no fixes for healthy hosts, and escapes special characters in HTML.
+ *
+ * Run `test_report DIRECTORY` to save the generated HTML reports in DIRECTORY. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

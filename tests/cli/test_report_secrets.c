@@ -88,7 +88,7 @@ static void ordinary_text_is_not_masked(void **state)
     assert_masked(mask, text, text);
 }
 
-static void domain_xml_is_masked_except_for_sections_known_to_be_harmless(void **state)
+static void passwords_free_text_and_command_lines_in_domain_xml_are_masked(void **state)
 {
     AUTO_MASK struct mask *mask = mask_new();
     g_autofree char *shown = definition_remove_secrets(
@@ -181,7 +181,7 @@ int main(void)
         cmocka_unit_test(a_known_secret_is_masked_however_it_is_escaped_or_encoded),
         cmocka_unit_test(unknown_secrets_in_password_options_and_urls_are_masked_by_pattern),
         cmocka_unit_test(ordinary_text_is_not_masked),
-        cmocka_unit_test(domain_xml_is_masked_except_for_sections_known_to_be_harmless),
+        cmocka_unit_test(passwords_free_text_and_command_lines_in_domain_xml_are_masked),
         cmocka_unit_test(log_timestamps_in_various_formats_are_converted_to_utc),
         cmocka_unit_test(a_log_over_the_size_limit_is_reduced_to_its_newest_entries),
         cmocka_unit_test(libvirt_debug_lines_are_dropped_and_sensitive_qemu_arguments_are_masked),

@@ -1,5 +1,6 @@
-/* A VM may use SCSI persistent reservations on a multipath device only if qemu-pr-helper was built with
- * multipath support. A temporary directory simulates the host's /dev, /sys and /usr. */
+/* A VM may use SCSI persistent reservations on a multipath device only if the host's qemu-pr-helper was built
+ * with multipath support. The test simulates the device and qemu-pr-helper with files in a temporary
+ * directory. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

@@ -155,7 +155,7 @@ static void totem_settings_are_derived_from_network_measurements_and_node_count(
     }
 }
 
-static void the_initial_token_settings_remain_suitable_as_nodes_are_added(void **unused)
+static void the_corosync_token_timeout_stays_in_the_recommended_range_as_nodes_are_added(void **unused)
 {
     static const struct totem_network networks[] = {NETWORK(200, 0, 1500), NETWORK(5000, 3, 1280),
                                                     NETWORK(50000, 0, 1500), NETWORK(900000, 0, 0)};
@@ -226,7 +226,7 @@ static void an_interrupted_setup_is_resumed(void **unused)
     "true"
 
 /* An interrupted renewal continues with the CA that this host already has. */
-static void a_ca_renewal_creates_a_new_ca_only_if_all_hosts_still_have_the_old_ca(void **unused)
+static void resuming_an_interrupted_ca_renewal_does_not_generate_another_ca(void **unused)
 {
     (void)unused;
     add_host(0, OF_CA("bb"));
@@ -278,7 +278,7 @@ static void a_host_of_a_different_cluster_with_the_same_name_is_refused(void **u
     assert_non_null(strstr(all.v[0].msg, "was started on node2"));
 }
 
-static void setup_creates_no_second_cluster_if_a_host_already_has_the_cluster_state(void **unused)
+static void rerunning_setup_does_not_reinitialize_an_existing_cluster(void **unused)
 {
     (void)unused;
     add_host(0, CONF("prod", TWO) ", \"key\": \"aa\"");
@@ -440,17 +440,16 @@ int main(void)
         cmocka_unit_test_teardown(setup_plans_a_new_cluster_and_its_corosync_conf_for_unconfigured_hosts,
                                   free_fixture),
         cmocka_unit_test(totem_settings_are_derived_from_network_measurements_and_node_count),
-        cmocka_unit_test(the_initial_token_settings_remain_suitable_as_nodes_are_added),
+        cmocka_unit_test(the_corosync_token_timeout_stays_in_the_recommended_range_as_nodes_are_added),
         cmocka_unit_test_teardown(setup_takes_latency_loss_and_mtu_only_from_the_corosync_links,
                                   free_fixture),
         cmocka_unit_test_teardown(an_interrupted_setup_is_resumed, free_fixture),
-        cmocka_unit_test_teardown(a_ca_renewal_creates_a_new_ca_only_if_all_hosts_still_have_the_old_ca,
+        cmocka_unit_test_teardown(resuming_an_interrupted_ca_renewal_does_not_generate_another_ca,
                                   free_fixture),
         cmocka_unit_test_teardown(the_ca_of_an_earlier_cluster_is_not_used, free_fixture),
         cmocka_unit_test_teardown(a_host_of_another_cluster_is_refused, free_fixture),
         cmocka_unit_test_teardown(a_host_of_a_different_cluster_with_the_same_name_is_refused, free_fixture),
-        cmocka_unit_test_teardown(setup_creates_no_second_cluster_if_a_host_already_has_the_cluster_state,
-                                  free_fixture),
+        cmocka_unit_test_teardown(rerunning_setup_does_not_reinitialize_an_existing_cluster, free_fixture),
         cmocka_unit_test_teardown(setup_cannot_change_an_existing_clusters_nodes, free_fixture),
         cmocka_unit_test_teardown(a_subnet_given_to_setup_must_be_valid_and_exist_on_the_hosts, free_fixture),
         cmocka_unit_test_teardown(a_second_shared_network_becomes_a_second_corosync_link, free_fixture),

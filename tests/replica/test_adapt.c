@@ -1,6 +1,6 @@
-/* Before a replicated VM starts at the replica site, the network names in its domain XML are mapped to that
- * site's networks. A copy that is started only as a test gets a new UUID and is isolated from the production
- * networks (H3). */
+/* Before a replicated VM starts at the replica site, the network names in its domain XML are replaced with
+ * that site's network names. In a test failover, the VM also gets a new UUID and is isolated from the
+ * production networks (rule H3 in docs/dev/rules.md). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -88,7 +88,7 @@ static void malformed_domain_xml_of_a_replica_is_refused(void **unused)
     assert_int_equal(e.rc, RC_BAD_INPUT);
 }
 
-static void the_vm_that_boot_tests_a_replica_has_no_network_access(void **unused)
+static void a_replica_has_no_network_access_during_its_boot_test(void **unused)
 {
     struct err e = ERR_INIT;
     char *xml = adapt_definition_for_boot_test(
@@ -116,7 +116,7 @@ int main(void)
         cmocka_unit_test(a_test_failover_vm_has_a_new_uuid_and_disconnected_nics),
         cmocka_unit_test(a_test_failover_vm_uses_only_the_chosen_test_network),
         cmocka_unit_test(malformed_domain_xml_of_a_replica_is_refused),
-        cmocka_unit_test(the_vm_that_boot_tests_a_replica_has_no_network_access),
+        cmocka_unit_test(a_replica_has_no_network_access_during_its_boot_test),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,9 +1,9 @@
-/* The tests back up the disks of a real QEMU process. Each backup must restore the data that the disks held
- * when it was taken, even after later writes, pruning or a killed backup. Damaged backup files must be
- * detected.
+/* Restoring a backup must return the data that the VM's disks held when the backup was taken. This must hold
+ * even after older backups are pruned or a later backup is killed. Damaged backup files must be detected. The
+ * tests use a real QEMU.
  *
- * With the argument `all`, backups are killed at 18 points in time instead of 6, and files are damaged at
- * more offsets. Any other argument is a pattern that selects tests by name. */
+ * Run `test_backup all` to try more cases of killed and damaged backups, or `test_backup PATTERN` to select
+ * tests by name. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -589,7 +589,7 @@ static bool is_refused_or_exact(const char *path)
     return result == NULL;
 }
 
-static void a_restore_from_a_damaged_backup_is_either_correct_or_refused(void **state)
+static void restoring_a_damaged_backup_either_fails_or_returns_the_original_data(void **state)
 {
     unsigned refused = 0, cases = 0;
     char pattern[300];
@@ -780,7 +780,7 @@ static void assert_backup_goes_to(const char *cluster, const char *suffix)
     assert_string_equal(get_text(answer, "folder") + strlen(folder), suffix);
 }
 
-static void a_backup_chain_is_extended_only_by_the_vm_that_owns_it(void **state)
+static void a_backup_is_never_appended_to_the_backup_chain_of_another_vm(void **state)
 {
     AUTO_JSON struct json_object *restored = NULL;
 
@@ -866,8 +866,8 @@ int main(int argc, char **argv)
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(
             a_restore_sets_existing_firmware_state_aside_instead_of_overwriting_it, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_restore_from_a_damaged_backup_is_either_correct_or_refused, setup,
-                                        teardown),
+        cmocka_unit_test_setup_teardown(restoring_a_damaged_backup_either_fails_or_returns_the_original_data,
+                                        setup, teardown),
         cmocka_unit_test_setup_teardown(a_forced_restore_reports_the_damaged_ranges_and_restores_the_rest,
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(a_damaged_backup_chain_is_set_aside_and_a_new_chain_is_started, setup,
@@ -880,7 +880,7 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup_teardown(a_backup_by_an_operator_prunes_only_recovery_points_made_by_operators,
                                         setup, teardown),
         cmocka_unit_test(pruning_daily_backups_keeps_weekly_and_monthly_points),
-        cmocka_unit_test_setup_teardown(a_backup_chain_is_extended_only_by_the_vm_that_owns_it, setup,
+        cmocka_unit_test_setup_teardown(a_backup_is_never_appended_to_the_backup_chain_of_another_vm, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(a_backup_chain_without_checksums_can_be_restored_and_extended, setup,
                                         teardown),

@@ -127,7 +127,7 @@ static void expect(int disk, uint64_t offset, size_t len, int byte)
     }
 }
 
-static void test_a_disk_capture_excludes_writes_made_after_it_began(void **state)
+static void test_a_point_in_time_disk_copy_excludes_writes_made_after_it_began(void **state)
 {
     struct stat st;
     char path[200];
@@ -156,7 +156,7 @@ static void test_a_disk_capture_excludes_writes_made_after_it_began(void **state
 }
 
 /* A new bitmap would otherwise lose the changes in an earlier one. */
-static void test_a_capture_is_refused_until_old_bitmaps_are_merged(void **state)
+static void test_an_incremental_copy_is_refused_until_old_dirty_bitmaps_are_merged(void **state)
 {
     struct err e = ERR_INIT;
 
@@ -174,7 +174,7 @@ static void test_a_capture_is_refused_until_old_bitmaps_are_merged(void **state)
     finish();
 }
 
-static void test_the_changes_in_a_lost_delta_are_included_in_the_next_capture(void **state)
+static void test_if_an_incremental_copy_is_lost_the_next_one_includes_its_changes(void **state)
 {
     (void)state;
     begin(0, 1, true);
@@ -196,7 +196,7 @@ static void test_the_changes_in_a_lost_delta_are_included_in_the_next_capture(vo
     expect(0, 3 * MIB, DELTA_BLOCK, 3);
 }
 
-static void test_a_killed_captures_block_jobs_are_removed_without_losing_changes(void **state)
+static void test_cleanup_after_a_killed_disk_copy_removes_block_jobs_and_loses_no_writes(void **state)
 {
     struct err e = ERR_INIT;
     struct json_object *jobs;
@@ -283,7 +283,7 @@ static void test_writes_before_and_after_an_external_disk_snapshot_are_captured(
     expect(1, 2 * MIB, DELTA_BLOCK, 2);
 }
 
-static void test_writes_during_a_bulk_copy_are_in_the_next_capture(void **state)
+static void test_writes_during_a_full_disk_copy_are_included_in_the_next_incremental_copy(void **state)
 {
     (void)state;
     machine_io(&vm, "vda", "write -P 1 1M 20M");
@@ -306,20 +306,20 @@ static void test_writes_during_a_bulk_copy_are_in_the_next_capture(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_a_disk_capture_excludes_writes_made_after_it_began, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(test_a_capture_is_refused_until_old_bitmaps_are_merged, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(test_the_changes_in_a_lost_delta_are_included_in_the_next_capture,
+        cmocka_unit_test_setup_teardown(test_a_point_in_time_disk_copy_excludes_writes_made_after_it_began,
                                         setup, teardown),
-        cmocka_unit_test_setup_teardown(test_a_killed_captures_block_jobs_are_removed_without_losing_changes,
+        cmocka_unit_test_setup_teardown(
+            test_an_incremental_copy_is_refused_until_old_dirty_bitmaps_are_merged, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_if_an_incremental_copy_is_lost_the_next_one_includes_its_changes,
                                         setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            test_cleanup_after_a_killed_disk_copy_removes_block_jobs_and_loses_no_writes, setup, teardown),
         cmocka_unit_test_setup_teardown(
             test_dirty_bitmaps_survive_only_a_clean_qemu_restart_and_only_in_qcow2, setup, teardown),
         cmocka_unit_test_setup_teardown(test_writes_before_and_after_an_external_disk_snapshot_are_captured,
                                         setup, teardown),
-        cmocka_unit_test_setup_teardown(test_writes_during_a_bulk_copy_are_in_the_next_capture, setup,
-                                        teardown),
+        cmocka_unit_test_setup_teardown(
+            test_writes_during_a_full_disk_copy_are_included_in_the_next_incremental_copy, setup, teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,9 +1,8 @@
-/* A replication cycle sends a VM's changed disk blocks to the replica site. The tests run cycles on a real
- * QEMU with two disks, and check that each recovery point shows the two disks at the same instant. If a cycle
- * is killed, the next cycle must send all remaining changes. The replica site is simulated in shared memory,
- * so it survives the kill.
+/* A replication cycle sends a VM's changed disk blocks to the replica site. After each completed cycle, the
+ * replica must be a crash-consistent copy of the VM's disks. If a cycle is killed, the next cycle must send
+ * the remaining changes. The tests use a real QEMU and a simulated replica site.
  *
- * The argument `all` triples the number of points in time at which cycles are killed. */
+ * Run `test_cycle all` to try more cases of killed cycles. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -306,7 +305,7 @@ static bool was_started(const struct sender *s)
 }
 
 /* No lock keeps another host from starting the VM while its block devices are read. */
-static void test_replication_of_a_stopped_vm_is_discarded_if_the_vm_starts_meanwhile(void **state)
+static void test_no_recovery_point_is_created_if_a_vm_starts_during_an_offline_disk_copy(void **state)
 {
     const struct work_vm off = {.name = "a-vm"};
     struct sender to = {.vm = &off, .stayed_off = was_started};
@@ -384,7 +383,7 @@ static void test_unsent_changes_are_sent_later_even_if_their_delta_file_is_lost(
 }
 
 /* The backlog is sent in parts, so the final point-in-time capture is small. */
-static void test_a_large_backlog_of_changes_is_copied_in_bulk_before_the_final_capture(void **state)
+static void test_a_large_backlog_of_changes_is_replicated_as_a_consistent_recovery_point(void **state)
 {
     (void)state;
     cycle_ok();
@@ -496,7 +495,7 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup_teardown(
             test_all_blocks_are_compared_with_the_replica_if_dirty_bitmaps_are_lost, setup, teardown),
         cmocka_unit_test_setup_teardown(
-            test_replication_of_a_stopped_vm_is_discarded_if_the_vm_starts_meanwhile, setup, teardown),
+            test_no_recovery_point_is_created_if_a_vm_starts_during_an_offline_disk_copy, setup, teardown),
         cmocka_unit_test_setup_teardown(test_all_blocks_are_compared_with_the_replica_after_a_disk_has_grown,
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(
@@ -504,7 +503,7 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup_teardown(test_unsent_changes_are_sent_later_even_if_their_delta_file_is_lost,
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(
-            test_a_large_backlog_of_changes_is_copied_in_bulk_before_the_final_capture, setup, teardown),
+            test_a_large_backlog_of_changes_is_replicated_as_a_consistent_recovery_point, setup, teardown),
         cmocka_unit_test_setup_teardown(test_no_change_is_lost_if_there_is_no_space_for_the_delta_file, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(

@@ -141,7 +141,7 @@ static void test_a_delta_file_is_barely_larger_than_the_changed_data(void **stat
     (void)close(fd);
 }
 
-static void test_blocks_out_of_order_or_range_are_refused(void **state)
+static void writing_an_out_of_order_or_out_of_range_block_to_a_delta_file_fails(void **state)
 {
     int fd = new_file();
     struct delta_writer *w = begin(fd);
@@ -226,7 +226,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(test_a_delta_file_reads_back_the_blocks_that_were_written_to_it, setup),
         cmocka_unit_test_setup(test_a_delta_file_is_barely_larger_than_the_changed_data, setup),
-        cmocka_unit_test_setup(test_blocks_out_of_order_or_range_are_refused, setup),
+        cmocka_unit_test_setup(writing_an_out_of_order_or_out_of_range_block_to_a_delta_file_fails, setup),
         cmocka_unit_test_setup(test_a_partly_written_delta_file_is_refused, setup),
         cmocka_unit_test_setup(test_flipped_bits_and_truncation_are_detected, setup),
         cmocka_unit_test_setup(test_invalid_and_duplicate_disk_names_are_refused, setup),

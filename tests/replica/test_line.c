@@ -625,7 +625,7 @@ static void one_failover_command_at_the_replica_site_makes_the_primary_hand_over
 }
 
 /* Otherwise the VM would stay off at both sites. */
-static void a_failover_request_is_cancelled_when_its_command_exits(void **state)
+static void a_site_failover_is_cancelled_if_the_command_that_requested_it_exits_early(void **state)
 {
     struct server s = {.lines = 1};
     struct err e = ERR_INIT;
@@ -706,7 +706,7 @@ static void *end_line_once_marked(void *arg)
 }
 
 /* K4: the request stays pending, because other nodes of the primary site might have quorum. */
-static void a_primary_node_without_quorum_says_so_and_leaves_a_failover_request_pending(void **state)
+static void a_site_failover_stays_pending_if_a_node_at_the_primary_site_lacks_quorum(void **state)
 {
     const struct daemon daemon = {own_clusterd, NULL};
     struct server s = {.lines = 1};
@@ -803,11 +803,12 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_unknown_protocol_version_is_refused, begin, end),
         cmocka_unit_test_setup_teardown(
             one_failover_command_at_the_replica_site_makes_the_primary_hand_over_a_vm, begin, end),
-        cmocka_unit_test_setup_teardown(a_failover_request_is_cancelled_when_its_command_exits, begin, end),
+        cmocka_unit_test_setup_teardown(
+            a_site_failover_is_cancelled_if_the_command_that_requested_it_exits_early, begin, end),
         cmocka_unit_test_setup_teardown(a_failover_request_that_the_primary_site_refuses_is_cancelled, begin,
                                         end),
         cmocka_unit_test_setup_teardown(
-            a_primary_node_without_quorum_says_so_and_leaves_a_failover_request_pending, begin, end),
+            a_site_failover_stays_pending_if_a_node_at_the_primary_site_lacks_quorum, begin, end),
         cmocka_unit_test_setup_teardown(
             reverse_replication_starts_from_the_disks_left_at_the_former_primary_site, begin, end),
     };

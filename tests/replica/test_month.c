@@ -1,6 +1,6 @@
-/* Over a simulated month, replicas catch up after every disturbance: VMs move, stop and start, the service
- * restarts, and the link fails repeatedly. The scheduler and its status reports are real; QEMU, the link and
- * the other site are simulated. */
+/* The test runs the scheduler of VM disk replication for a simulated month. During that month, VMs migrate,
+ * stop and start, the replication service restarts, and the network between the sites fails. The replicas
+ * must catch up after each of these events. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -144,7 +144,7 @@ static void full_disk_copies_do_not_block_the_replication_of_other_vms(void **st
 }
 
 /* The VM has migrated away while its cycle is still running on this node. */
-static void a_vm_that_left_the_node_stays_in_the_schedule_until_its_cycle_finishes(void **state)
+static void a_migrated_vm_is_unscheduled_only_after_its_running_replication_finishes(void **state)
 {
     struct schedule_entry *t = schedule_pick_next_due_vm(&schedule, &work, 0);
 
@@ -218,7 +218,7 @@ static void time_with_replication_paused_is_not_reported_as_replication_lag(void
     assert_false(schedule_update_replica_health(&schedule.turn[0], vm, 601 * MINUTE));
 }
 
-static void a_failure_to_ask_the_replica_site_whether_it_took_over_a_vm_is_reported(void **state)
+static void an_unreachable_replica_site_is_reported_even_if_the_vm_is_not_running(void **state)
 {
     struct schedule_entry *t = &schedule.turn[0];
 
@@ -307,7 +307,7 @@ static void a_planned_failover_sends_the_last_changes_before_it_hands_over_the_v
 }
 
 /* The VM was started and stopped again between two checks. */
-static void a_replica_is_marked_outdated_if_its_stopped_vm_ran_after_the_last_cycle(void **state)
+static void a_replica_is_marked_outdated_if_its_vm_ran_briefly_since_the_last_sync(void **state)
 {
     struct schedule_entry *t;
 
@@ -356,7 +356,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(full_disk_copies_do_not_block_the_replication_of_other_vms, begin,
                                         end),
         cmocka_unit_test_setup_teardown(
-            a_vm_that_left_the_node_stays_in_the_schedule_until_its_cycle_finishes, begin, end),
+            a_migrated_vm_is_unscheduled_only_after_its_running_replication_finishes, begin, end),
         cmocka_unit_test_setup_teardown(changes_in_replica_health_are_reported, begin, end),
         cmocka_unit_test_setup_teardown(a_failed_boot_test_is_reported_in_the_replicas_health, begin, end),
         cmocka_unit_test_setup_teardown(time_with_replication_paused_is_not_reported_as_replication_lag,
@@ -364,12 +364,12 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_stopped_vm_gets_one_final_replication_cycle, begin, end),
         cmocka_unit_test_setup_teardown(a_replication_cycle_interrupted_by_a_vm_start_is_not_a_failure, begin,
                                         end),
-        cmocka_unit_test_setup_teardown(
-            a_failure_to_ask_the_replica_site_whether_it_took_over_a_vm_is_reported, begin, end),
+        cmocka_unit_test_setup_teardown(an_unreachable_replica_site_is_reported_even_if_the_vm_is_not_running,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(a_planned_failover_sends_the_last_changes_before_it_hands_over_the_vm,
                                         begin, end),
         cmocka_unit_test_setup_teardown(
-            a_replica_is_marked_outdated_if_its_stopped_vm_ran_after_the_last_cycle, begin, end),
+            a_replica_is_marked_outdated_if_its_vm_ran_briefly_since_the_last_sync, begin, end),
         cmocka_unit_test_setup_teardown(
             replication_cycles_run_back_to_back_while_a_vm_migrates_to_another_site, begin, end),
     };

@@ -82,7 +82,7 @@ static unsigned files(const char *ending)
 
 /* ---- tests ---- */
 
-static void a_received_point_is_usable_immediately(void **unused)
+static void a_recovery_point_can_be_restored_as_soon_as_it_is_received(void **unused)
 {
     (void)unused;
     assert_int_equal(s.newest, 0);
@@ -99,7 +99,7 @@ static void a_received_point_is_usable_immediately(void **unused)
     model_check(&m, &s, 3);
 }
 
-static void an_interrupted_upload_resumes(void **unused)
+static void an_interrupted_upload_of_disk_changes_resumes_where_it_stopped(void **unused)
 {
     char path[STORE_PATH];
     uint64_t at;
@@ -120,7 +120,7 @@ static void an_interrupted_upload_resumes(void **unused)
     ok(store_commit_delta(&s, 1, 0, &e));
 }
 
-static void a_point_counts_only_after_its_last_part(void **unused)
+static void a_recovery_point_is_available_only_after_all_its_parts_have_arrived(void **unused)
 {
     (void)unused;
     model_step(&m, 40, 0);
@@ -143,7 +143,7 @@ static void a_point_counts_only_after_its_last_part(void **unused)
     model_check(&m, &s, 3);
 }
 
-static void recovery_points_are_hourly(void **unused)
+static void pruning_keeps_one_recovery_point_per_hour_up_to_the_configured_number(void **unused)
 {
     (void)unused;
     s.keep = 3;
@@ -197,7 +197,7 @@ static void added_resized_and_removed_disks_are_replicated(void **unused)
     assert_int_equal(files("qcow2"), 4);
 }
 
-static void a_test_copy_protects_its_backing_files_from_pruning(void **unused)
+static void pruning_keeps_the_disk_images_that_a_test_failover_is_using(void **unused)
 {
     char test[300], path[400], *xml = NULL;
 
@@ -226,7 +226,7 @@ static void a_test_copy_protects_its_backing_files_from_pruning(void **unused)
     assert_int_equal(access(test, F_OK), -1);
 }
 
-static void nothing_is_received_after_a_failover(void **unused)
+static void a_replica_refuses_updates_from_the_primary_site_after_a_failover(void **unused)
 {
     char *xml = NULL;
     uint64_t base;
@@ -308,13 +308,13 @@ static void move_disk_away_and_receive_again(bool with_backing_file)
     model_check(&m, &s, m.point);
 }
 
-static void a_vm_whose_disks_were_moved_is_received_again(void **unused)
+static void replication_resumes_after_failback_even_if_a_replica_disk_image_is_missing(void **unused)
 {
     (void)unused;
     move_disk_away_and_receive_again(false);
 }
 
-static void a_vm_whose_backing_files_were_moved_is_received_again(void **unused)
+static void replication_resumes_after_failback_even_if_a_replica_backing_file_is_missing(void **unused)
 {
     (void)unused;
     move_disk_away_and_receive_again(true);
@@ -342,7 +342,7 @@ static void a_replica_can_move_to_another_volume(void **unused)
     assert_int_equal(system(remove), 0); /* NOLINT(cert-env33-c): a fixed command of the test */
 }
 
-static void a_second_writer_is_refused_but_a_reader_is_not(void **unused)
+static void a_replica_that_is_open_for_writing_admits_a_reader_but_no_second_writer(void **unused)
 {
     struct store other;
 
@@ -358,7 +358,7 @@ static void a_second_writer_is_refused_but_a_reader_is_not(void **unused)
 }
 
 /* H1: the VM starts only after the primary site has consented to that request. */
-static void a_handover_must_match_the_current_failover_request(void **unused)
+static void a_late_confirmation_of_a_cancelled_site_failover_is_refused(void **unused)
 {
     uint64_t first;
     char *xml = NULL;
@@ -398,7 +398,7 @@ static void a_handover_must_match_the_current_failover_request(void **unused)
 }
 
 /* C6, H1: a later request cannot use it. */
-static void saved_memory_belongs_to_one_failover_request(void **unused)
+static void cancelling_a_site_failover_deletes_the_received_vm_memory_image(void **unused)
 {
     static const char sum[] = "0123456789abcdef0123456789abcdef";
     const struct store_release gift = {.ran = true, .memory = true};
@@ -474,7 +474,7 @@ static void a_damaged_delta_is_refused_and_deleted(void **unused)
     model_check(&m, &s, 1);
 }
 
-static void bad_names_and_sizes_are_refused(void **unused)
+static void a_received_disk_with_an_invalid_name_or_size_is_refused(void **unused)
 {
     static const char *const names[] = {"a.b", "-x", "a/b", "..", "VDA", "a b"};
 
@@ -492,7 +492,7 @@ static void bad_names_and_sizes_are_refused(void **unused)
     assert_int_equal(files("delta") + files("part") + files("qcow2"), 0);
 }
 
-static void a_delta_with_the_wrong_base_is_refused(void **unused)
+static void an_incremental_update_is_refused_if_the_previous_update_was_not_received(void **unused)
 {
     (void)unused;
     step(10, 0);
@@ -521,7 +521,7 @@ static void a_site_cannot_exceed_its_quota(void **unused)
 
 /* ---- comparing ---- */
 
-static void block_checksums_cover_all_received_data(void **unused)
+static void the_block_checksums_of_a_replica_match_those_of_the_source_disk(void **unused)
 {
     static struct block_sum sums[200];
     const struct model_disk *d;
@@ -563,7 +563,7 @@ static void an_interrupted_first_copy_keeps_the_received_data(void **unused)
     model_check(&m, &s, 2);
 }
 
-static void a_seeded_disk_needs_only_the_differences(void **unused)
+static void only_differing_blocks_are_sent_to_a_replica_preloaded_from_a_disk_image(void **unused)
 {
     static struct block_sum sums[64];
     char file[300], path[STORE_PATH];
@@ -610,27 +610,27 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
 #define T(name) cmocka_unit_test_setup_teardown(name, begin, end)
-        T(a_received_point_is_usable_immediately),
-        T(an_interrupted_upload_resumes),
-        T(a_point_counts_only_after_its_last_part),
-        T(recovery_points_are_hourly),
+        T(a_recovery_point_can_be_restored_as_soon_as_it_is_received),
+        T(an_interrupted_upload_of_disk_changes_resumes_where_it_stopped),
+        T(a_recovery_point_is_available_only_after_all_its_parts_have_arrived),
+        T(pruning_keeps_one_recovery_point_per_hour_up_to_the_configured_number),
         T(added_resized_and_removed_disks_are_replicated),
-        T(a_test_copy_protects_its_backing_files_from_pruning),
-        T(nothing_is_received_after_a_failover),
-        T(a_handover_must_match_the_current_failover_request),
-        T(saved_memory_belongs_to_one_failover_request),
+        T(pruning_keeps_the_disk_images_that_a_test_failover_is_using),
+        T(a_replica_refuses_updates_from_the_primary_site_after_a_failover),
+        T(a_late_confirmation_of_a_cancelled_site_failover_is_refused),
+        T(cancelling_a_site_failover_deletes_the_received_vm_memory_image),
         T(replication_resumes_after_a_failback),
-        T(a_vm_whose_disks_were_moved_is_received_again),
-        T(a_vm_whose_backing_files_were_moved_is_received_again),
+        T(replication_resumes_after_failback_even_if_a_replica_disk_image_is_missing),
+        T(replication_resumes_after_failback_even_if_a_replica_backing_file_is_missing),
         T(a_replica_can_move_to_another_volume),
-        T(a_second_writer_is_refused_but_a_reader_is_not),
+        T(a_replica_that_is_open_for_writing_admits_a_reader_but_no_second_writer),
         T(a_damaged_delta_is_refused_and_deleted),
-        T(bad_names_and_sizes_are_refused),
-        T(a_delta_with_the_wrong_base_is_refused),
+        T(a_received_disk_with_an_invalid_name_or_size_is_refused),
+        T(an_incremental_update_is_refused_if_the_previous_update_was_not_received),
         T(a_site_cannot_exceed_its_quota),
-        T(block_checksums_cover_all_received_data),
+        T(the_block_checksums_of_a_replica_match_those_of_the_source_disk),
         T(an_interrupted_first_copy_keeps_the_received_data),
-        T(a_seeded_disk_needs_only_the_differences),
+        T(only_differing_blocks_are_sent_to_a_replica_preloaded_from_a_disk_image),
         T(a_seed_image_with_a_backing_file_is_refused),
     };
 

@@ -1,5 +1,6 @@
-/* The replica site can store a VM's replicated disks on block devices instead of in files. The replica is
- * correct even if a device is larger than the disk and still contains old data. */
+/* The replica site can store a VM's replicated disks on block devices instead of in files. The replica must
+ * contain the same data as the source disk, even on a device that is larger than the disk and was not zeroed
+ * first. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -113,7 +114,7 @@ static void added_resized_and_removed_disks_are_replicated(void **unused)
     assert_int_not_equal(access(m.folder, F_OK), 0);
 }
 
-static void an_existing_replica_stays_in_files_when_block_storage_is_configured(void **unused)
+static void configuring_block_storage_does_not_convert_an_existing_file_based_replica(void **unused)
 {
     (void)unused;
     update(60);
@@ -160,8 +161,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(added_resized_and_removed_disks_are_replicated, begin, end),
-        cmocka_unit_test_setup_teardown(an_existing_replica_stays_in_files_when_block_storage_is_configured,
-                                        begin, end),
+        cmocka_unit_test_setup_teardown(
+            configuring_block_storage_does_not_convert_an_existing_file_based_replica, begin, end),
         cmocka_unit_test_setup_teardown(failover_gives_the_vm_a_block_device_with_the_chosen_recovery_point,
                                         begin, end),
     };

@@ -1,6 +1,6 @@
-/* Domain XML that is received from another site is untrusted. The replica site removes its references to host
- * files, devices and programs (H3). Firmware and kernels under /usr/share remain allowed, and the disks are
- * redirected to the replica's images. */
+/* The replica site sanitizes the domain XML that it receives from another site, so that a replicated VM
+ * cannot access arbitrary host files, devices or programs. Disk paths are replaced with the paths of the
+ * replicated images. Other host paths are removed, except for firmware and kernels under /usr/share. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

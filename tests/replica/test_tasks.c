@@ -1,5 +1,6 @@
-/* The replication service runs each task in a child process and collects the result. A child that hangs or
- * crashes is reported as a failed task. Incoming connections cannot use up all task slots. */
+/* The replication service runs each task, such as sending or receiving disk changes, in a child process. A
+ * task is reported as failed if its process hangs or crashes. The number of receiving tasks is limited, so
+ * that they cannot prevent sending tasks from starting. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

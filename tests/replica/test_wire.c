@@ -335,7 +335,7 @@ static void a_silent_connection_times_out(void **state)
 }
 
 /* The reply takes longer than the timeout for a silent connection. */
-static void a_busy_peer_does_not_time_out(void **state)
+static void a_connection_does_not_time_out_while_the_peer_works_on_a_slow_request(void **state)
 {
     struct site s = {.busy_ms = 7500};
     struct err e = ERR_INIT;
@@ -374,7 +374,7 @@ int main(void)
         cmocka_unit_test(corrupted_data_is_never_delivered),
         cmocka_unit_test(a_broken_connection_is_detected),
         cmocka_unit_test(a_silent_connection_times_out),
-        cmocka_unit_test(a_busy_peer_does_not_time_out),
+        cmocka_unit_test(a_connection_does_not_time_out_while_the_peer_works_on_a_slow_request),
         cmocka_unit_test(a_missing_host_certificate_is_reported),
     };
 
