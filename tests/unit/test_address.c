@@ -183,7 +183,7 @@ static void failure_to_add_the_floating_ip_is_reported_only_after_a_grace_period
     kit_close(&k);
 }
 
-static void the_stored_floating_ip_status_is_ignored_after_a_new_leader_election(void **unused)
+static void the_stored_floating_ip_status_is_ignored_after_a_new_coordinator_election(void **unused)
 {
     struct buf b = BUF_INIT;
     struct state *copy;
@@ -269,7 +269,7 @@ int main(void)
         cmocka_unit_test(the_floating_ip_is_released_when_the_daemon_shuts_down),
         cmocka_unit_test(an_incomplete_netlink_dump_is_detected),
         cmocka_unit_test(failure_to_add_the_floating_ip_is_reported_only_after_a_grace_period),
-        cmocka_unit_test(the_stored_floating_ip_status_is_ignored_after_a_new_leader_election),
+        cmocka_unit_test(the_stored_floating_ip_status_is_ignored_after_a_new_coordinator_election),
         cmocka_unit_test(the_floating_ip_and_a_node_address_must_differ),
     };
 

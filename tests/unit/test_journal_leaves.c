@@ -1,8 +1,8 @@
 /*
  * Tests that the cluster keeps quorum when a node leaves for a planned reboot. If too few nodes would remain,
- * the leader first takes the votes away from leaving and offline nodes, so that a majority needs fewer votes.
- * A returning node regains its vote when its copy of the journal (the replicated log) has caught up. See rule
- * A9 in docs/dev/rules.md.
+ * the coordinator first takes the votes away from leaving and offline nodes, so that a majority needs fewer
+ * votes. A returning node regains its vote when its copy of the journal (the replicated log) has caught up.
+ * See rule A9 in docs/dev/rules.md.
  */
 #include "tests/unit/journal_kit.h"
 
@@ -86,7 +86,7 @@ static void the_coordinator_steps_down_if_corosync_stalls_while_a_node_is_leavin
 }
 
 /* A9: it has no vote meanwhile. */
-static void a_leader_that_gives_up_its_vote_before_a_reboot_remains_leader(void **unused)
+static void a_coordinator_that_gives_up_its_vote_before_a_reboot_remains_coordinator(void **unused)
 {
     struct kit k;
 
@@ -444,7 +444,7 @@ static void a_planned_reboot_waits_until_quorum_excludes_a_peer_with_a_full_disk
 /*
  * A9: node 3 has not yet shown that it can store entries, so the coordinator waits for that before it leaves.
  */
-static void the_leader_delays_its_reboot_until_its_only_peer_can_hold_quorum_alone(void **unused)
+static void the_coordinator_delays_its_reboot_until_its_only_peer_can_hold_quorum_alone(void **unused)
 {
     struct kit k;
 
@@ -523,7 +523,7 @@ int main(void)
         cmocka_unit_test(a_planned_reboot_of_one_of_two_nodes_preserves_quorum),
         cmocka_unit_test(a_request_to_leave_does_not_time_out_while_cluster_messages_are_stalled),
         cmocka_unit_test(the_coordinator_steps_down_if_corosync_stalls_while_a_node_is_leaving),
-        cmocka_unit_test(a_leader_that_gives_up_its_vote_before_a_reboot_remains_leader),
+        cmocka_unit_test(a_coordinator_that_gives_up_its_vote_before_a_reboot_remains_coordinator),
         cmocka_unit_test(a_node_that_gave_up_its_vote_to_shut_down_regains_it_only_after_restart),
         cmocka_unit_test(a_planned_reboot_removes_the_vote_of_an_offline_node_first),
         cmocka_unit_test(quorum_is_not_lowered_for_a_reboot_until_the_leaving_node_responds),
@@ -533,7 +533,7 @@ int main(void)
         cmocka_unit_test(a_node_that_has_caught_up_ignores_an_old_report_that_its_log_is_behind),
         cmocka_unit_test(quorum_survives_a_planned_reboot_while_another_node_has_a_full_disk),
         cmocka_unit_test(a_planned_reboot_waits_until_quorum_excludes_a_peer_with_a_full_disk),
-        cmocka_unit_test(the_leader_delays_its_reboot_until_its_only_peer_can_hold_quorum_alone),
+        cmocka_unit_test(the_coordinator_delays_its_reboot_until_its_only_peer_can_hold_quorum_alone),
         cmocka_unit_test(a_leaving_node_waits_for_a_peer_that_is_catching_up_from_a_log_snapshot),
         cmocka_unit_test(a_node_may_leave_only_after_the_remaining_nodes_confirm_they_are_alive),
         cmocka_unit_test(an_offline_node_that_lost_its_journal_cannot_regain_its_vote),

@@ -97,7 +97,7 @@ static void journal_snapshot_chunks_are_sent_to_one_lagging_node_at_a_time(void 
     kit_end(&k);
 }
 
-static void the_leader_sends_its_snapshot_to_the_next_node_if_the_first_stops_replying(void **unused)
+static void the_coordinator_sends_its_snapshot_to_the_next_node_if_the_first_stops_replying(void **unused)
 {
     struct kit k;
 
@@ -172,7 +172,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_lagging_node_reuses_journal_snapshot_chunks_addressed_to_another_node),
         cmocka_unit_test(journal_snapshot_chunks_are_sent_to_one_lagging_node_at_a_time),
-        cmocka_unit_test(the_leader_sends_its_snapshot_to_the_next_node_if_the_first_stops_replying),
+        cmocka_unit_test(the_coordinator_sends_its_snapshot_to_the_next_node_if_the_first_stops_replying),
         cmocka_unit_test(entries_that_two_members_lack_are_sent_only_once),
         cmocka_unit_test(entries_are_resent_to_a_node_that_joined_after_they_were_first_sent),
     };

@@ -1,7 +1,7 @@
 /*
- * Tests that a bug in the cluster's leader cannot leave a VM operation waiting forever. If the leader keeps
- * proposing an invalid step, the operation fails with an error. If the leader misses a change to a VM, a
- * periodic check finds the change. See rule L2 in docs/dev/rules.md.
+ * Tests that a bug in the cluster's coordinator cannot leave a VM operation waiting forever. If the
+ * coordinator keeps proposing an invalid step, the operation fails with an error. If the coordinator misses a
+ * change to a VM, a periodic check finds the change. See rule L2 in docs/dev/rules.md.
  */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -436,7 +436,7 @@ static void a_node_with_a_failed_volume_marks_itself_as_degraded_on_the_witness_
 
 /* ---- a slow witness ---- */
 
-static void a_newly_elected_leader_does_not_renew_its_lease_if_it_was_declared_lost(void **state)
+static void a_newly_elected_coordinator_does_not_renew_its_lease_if_it_was_declared_lost(void **state)
 {
     (void)state;
     for (uint32_t lost = 1; lost <= 2; lost++) {
@@ -520,7 +520,7 @@ static void with_scsi_fencing_quorum_does_not_renew_the_lease_of_an_unclean_node
     kit_close(&k);
 }
 
-static void with_scsi_fencing_a_lease_expires_if_a_live_leader_ignores_the_heartbeats(void **state)
+static void with_scsi_fencing_a_lease_expires_if_a_live_coordinator_ignores_the_heartbeats(void **state)
 {
     (void)state;
     for (int has_coordinator = 0; has_coordinator <= 1; has_coordinator++) {
@@ -557,10 +557,10 @@ int main(void)
         cmocka_unit_test(a_restarted_daemon_extends_the_watchdog_deadline_on_a_heartbeat_reply),
         cmocka_unit_test(after_an_outage_a_node_is_considered_stable_only_once_it_stays_connected),
         cmocka_unit_test(a_node_with_a_failed_volume_marks_itself_as_degraded_on_the_witness_disk),
-        cmocka_unit_test(a_newly_elected_leader_does_not_renew_its_lease_if_it_was_declared_lost),
+        cmocka_unit_test(a_newly_elected_coordinator_does_not_renew_its_lease_if_it_was_declared_lost),
         cmocka_unit_test(a_restarted_daemon_resumes_the_countdown_to_stop_vms_after_quorum_loss),
         cmocka_unit_test(with_scsi_fencing_quorum_does_not_renew_the_lease_of_an_unclean_node),
-        cmocka_unit_test(with_scsi_fencing_a_lease_expires_if_a_live_leader_ignores_the_heartbeats),
+        cmocka_unit_test(with_scsi_fencing_a_lease_expires_if_a_live_coordinator_ignores_the_heartbeats),
     };
 
     return cmocka_run_group_tests_name("shell keep", tests, NULL, NULL);

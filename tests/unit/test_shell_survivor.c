@@ -92,7 +92,7 @@ static void in_a_split_a_node_without_uplink_or_storage_lets_a_healthy_peer_take
     }
 }
 
-static void a_leader_whose_network_link_is_down_takes_no_action_if_its_peer_may_be_up(void **state)
+static void a_coordinator_whose_network_link_is_down_takes_no_action_if_its_peer_may_be_up(void **state)
 {
     struct kit k;
 
@@ -149,7 +149,7 @@ static void a_degraded_node_reclaims_the_witness_vote_if_its_peer_is_not_elected
     kit_close(&k);
 }
 
-static void if_both_nodes_lost_their_links_the_leader_waits_before_conceding_the_split(void **state)
+static void if_both_nodes_lost_their_links_the_coordinator_waits_before_conceding_the_split(void **state)
 {
     (void)state;
     for (int grace_ends = 0; grace_ends <= 1; grace_ends++) {
@@ -216,11 +216,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(quorum_delayed_by_a_slow_witness_disk_is_not_treated_as_a_network_outage),
         cmocka_unit_test(in_a_split_a_node_without_uplink_or_storage_lets_a_healthy_peer_take_over),
-        cmocka_unit_test(a_leader_whose_network_link_is_down_takes_no_action_if_its_peer_may_be_up),
+        cmocka_unit_test(a_coordinator_whose_network_link_is_down_takes_no_action_if_its_peer_may_be_up),
         cmocka_unit_test(a_node_that_conceded_a_split_does_not_compete_again_when_its_link_returns),
         cmocka_unit_test(a_drained_node_does_not_offer_to_take_over_from_its_peer_in_a_split),
         cmocka_unit_test(a_degraded_node_reclaims_the_witness_vote_if_its_peer_is_not_elected),
-        cmocka_unit_test(if_both_nodes_lost_their_links_the_leader_waits_before_conceding_the_split),
+        cmocka_unit_test(if_both_nodes_lost_their_links_the_coordinator_waits_before_conceding_the_split),
         cmocka_unit_test(in_a_split_a_node_that_expects_the_witness_vote_delays_stopping_its_vms),
     };
 
