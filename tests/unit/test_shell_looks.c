@@ -52,6 +52,32 @@ static void without_quorum_libvirt_is_not_waited_for(void **state)
     kit_close(&k);
 }
 
+/* The core ignores a report during the VM's job, which can be a migration of half an hour. */
+static void no_inventory_is_reported_for_a_vm_with_a_job_on_another_node(void **state)
+{
+    uint64_t index;
+    struct job *j;
+    struct kit k;
+
+    (void)state;
+    running(&k);
+    j = state_add_job(k.sh->replica.st, 9999, JOB_MIGRATE);
+    assert_non_null(j);
+    j->node = 2;
+    web(&k)->job = j->id;
+    web(&k)->unseen = NODE_BIT(1);
+    index = web(&k)->inventoried;
+    kit_end(&k, begin_look(&k), 0, RUNS);
+    assert_int_equal(web(&k)->inventoried, index);
+    kit_pass(&k, 500);
+    assert_null(kit_find(&k, "inventory"));
+    web(&k)->job = 0;
+    kit_pass(&k, 1000);
+    kit_end(&k, kit_find(&k, "inventory"), 0, RUNS);
+    assert_int_equal(web(&k)->unseen, 0);
+    kit_close(&k);
+}
+
 /* Lets the inventories fail until the node checks its libvirtd, and returns that program. */
 static struct kit_run *fail_inventories(struct kit *k)
 {
@@ -792,6 +818,7 @@ int main(void)
         cmocka_unit_test(a_failed_resume_reports_a_crashed_guest),
         cmocka_unit_test(what_never_ran_has_not_ended),
         cmocka_unit_test(what_was_suspended_by_hand_stays_so),
+        cmocka_unit_test(no_inventory_is_reported_for_a_vm_with_a_job_on_another_node),
         cmocka_unit_test(an_image_below_a_disk_is_needed),
         cmocka_unit_test(an_old_look_at_disks_tells_nothing),
         cmocka_unit_test(the_whole_definition_follows),

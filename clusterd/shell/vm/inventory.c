@@ -402,7 +402,7 @@ static int collect_vm_states(struct inventory *inv, const struct listing *list, 
         if (vm->changed > inv->index && (vm->unseen & NODE_BIT(inv->base->cfg.self)) != 0) {
             /* The VM changed meanwhile, and its start waits for this report (C1). */
             request_inventory_for_new_vm(inv, true);
-        } else if (obs == OBS_UNKNOWN) {
+        } else if (obs == OBS_UNKNOWN || vm->job != 0) { /* during a job, the core ignores reports (C1) */
             *any_unknown = true;
         } else if (copies || /* a disk copy agent that outlived its job has exited (D3) */
                    obs != (c != NULL ? c->obs : OBS_ABSENT) ||
@@ -544,8 +544,9 @@ void inventory_on_event_applied(struct inventory *inv, const struct event *e, co
     if (e->kind == EV_INVENTORY && e->node == inv->base->cfg.self && a->rc == 0 &&
         has_vm_awaiting_xml_comparison(inv)) {
         inventory_request_refresh(inv, true);
-    } else if (e->kind == EV_INVENTORY && a->rc == 0 && inventory_has_unseen_vms(inv)) {
-        request_inventory_for_new_vm(inv, false); /* the report predates the new VM, so another is needed */
+    } else if ((e->kind == EV_INVENTORY || e->kind == EV_JOB_RESULT) && a->rc == 0 &&
+               inventory_has_unseen_vms(inv)) {
+        request_inventory_for_new_vm(inv, false); /* the last report came too early, so another is needed */
     }
     if ((e->kind == EV_CMD_VM_ADD || e->kind == EV_QUORUM_FORCED) && a->rc == 0) {
         request_inventory_for_new_vm(inv, true);
