@@ -2,6 +2,7 @@
 script that runs as many migrations in parallel. The two variants alternate within one run."""
 
 import threading
+import time
 
 import released
 from figures import compare
@@ -13,6 +14,7 @@ FLAGS = ("--live", "--p2p", "--abort-on-error", "--unsafe", "--auto-converge")
 RATES_MIB_S = (0, 5, 20, 40)
 LINE, BURST = "1gbit", "2m"
 LANES = 2  # as migrations_per_node is by default
+SETTLE_S = 15  # restarted daemons test the locks and check all VMs, which is no part of the next drain
 
 
 def virsh(t, name, source, to, deadline_s=200):
@@ -96,6 +98,7 @@ def drain(pairs, vms, commit):
             daemons(t, "start")
             t.wait_nodes("online")
             arrive(to)
+            time.sleep(SETTLE_S)
             return took
         compare(f"{vms} VMs leave a node", *alternate(pairs, ours, bare, lambda way: way()), "<= 1.05 x",
                 f"a script, {LANES} at once")
