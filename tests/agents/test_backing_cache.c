@@ -1,6 +1,5 @@
-/* The VM agent caches the backing chains that it reads from qcow2 images, so that concurrent requests need
- * not read the same image again (D10). A request never gets outdated data: if a chain was cached before the
- * request was made, the agent reads the image again. */
+/* VM starts that were requested together share one reading of the qcow2 backing chains, through a cache. A
+ * later request reads the images again, so it never gets outdated data (D10). */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

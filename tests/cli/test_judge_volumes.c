@@ -1,5 +1,5 @@
-/* `clusterctl validate` passes healthy shared storage, and reports storage that is missing, different or
- * unsafe. */
+/* `clusterctl validate` passes healthy shared storage. It reports a host that cannot reach the storage, hosts
+ * that mount different storage at one path, and locks that are unverified or cannot be released. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

@@ -85,7 +85,7 @@ static void setup_prefers_a_direct_cable_for_the_second_corosync_link(void **unu
     assert_string_equal(plan.cluster.node[1].address[1], "10.0.2.2");
 }
 
-static void a_corosync_link_is_added_only_if_it_is_independent_and_reliable(void **unused)
+static void a_new_corosync_link_is_refused_if_it_shares_a_port_or_loses_packets(void **unused)
 {
     static const char *const rows[][4] = {
         {FACTS(FIRST(true), TOKEN(1000)), PROBE(50, 5), "fd00::/64", "share port eno1"},
@@ -151,7 +151,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(setup_prefers_a_direct_cable_for_the_second_corosync_link),
-        cmocka_unit_test(a_corosync_link_is_added_only_if_it_is_independent_and_reliable),
+        cmocka_unit_test(a_new_corosync_link_is_refused_if_it_shares_a_port_or_loses_packets),
         cmocka_unit_test(removing_the_only_working_corosync_link_is_refused),
         cmocka_unit_test(faster_failover_is_suggested_only_with_two_links_and_a_fast_quorum_witness)};
 

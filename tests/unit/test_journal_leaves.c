@@ -297,7 +297,7 @@ static void a_node_that_has_caught_up_ignores_an_old_report_that_its_log_is_behi
 }
 
 /* A9: node 3 leaves again before it has caught up, so it would vote with an empty journal. */
-static void an_offline_node_that_lost_its_journal_cannot_regain_its_vote(void **unused)
+static void a_node_that_lost_its_raft_log_gets_no_vote_while_it_is_offline(void **unused)
 {
     struct kit k;
 
@@ -339,7 +339,7 @@ static void an_absent_nodes_vote_is_restored_only_while_no_node_is_leaving(void 
 }
 
 /* A9: any two of three nodes can then form quorum after a power failure. */
-static void a_planned_reboot_changes_no_votes_if_the_remaining_nodes_are_a_majority(void **unused)
+static void a_rebooting_node_keeps_its_quorum_vote_if_the_others_are_a_majority(void **unused)
 {
     struct kit k;
 
@@ -536,9 +536,9 @@ int main(void)
         cmocka_unit_test(the_coordinator_delays_its_reboot_until_its_only_peer_can_hold_quorum_alone),
         cmocka_unit_test(a_leaving_node_waits_for_a_peer_that_is_catching_up_from_a_log_snapshot),
         cmocka_unit_test(a_node_may_leave_only_after_the_remaining_nodes_confirm_they_are_alive),
-        cmocka_unit_test(an_offline_node_that_lost_its_journal_cannot_regain_its_vote),
+        cmocka_unit_test(a_node_that_lost_its_raft_log_gets_no_vote_while_it_is_offline),
         cmocka_unit_test(an_absent_nodes_vote_is_restored_only_while_no_node_is_leaving),
-        cmocka_unit_test(a_planned_reboot_changes_no_votes_if_the_remaining_nodes_are_a_majority),
+        cmocka_unit_test(a_rebooting_node_keeps_its_quorum_vote_if_the_others_are_a_majority),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

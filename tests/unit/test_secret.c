@@ -112,7 +112,7 @@ static const char *text_of(struct json_object *events, size_t i, const char *key
     return json_object_get_string(json_object_object_get(json_object_array_get_idx(events, i), key));
 }
 
-static void secrets_that_older_versions_stored_in_the_history_are_masked_when_read(void **state)
+static void secrets_that_older_releases_wrote_to_the_audit_trail_are_masked_when_read(void **state)
 {
     static const char rows[] =
         "[{'kind': 'job-result', 'text': 'status failed (1): Unable to run ipmitool -P abc123'},"
@@ -171,7 +171,7 @@ int main(void)
         cmocka_unit_test(parameter_values_are_masked_unless_known_to_be_harmless),
         cmocka_unit_test(only_the_secrets_in_a_command_are_masked),
         cmocka_unit_test(secret_parameter_values_are_masked_in_agent_output),
-        cmocka_unit_test(secrets_that_older_versions_stored_in_the_history_are_masked_when_read),
+        cmocka_unit_test(secrets_that_older_releases_wrote_to_the_audit_trail_are_masked_when_read),
         cmocka_unit_test(a_password_at_the_end_of_a_long_multiline_message_is_masked),
     };
 

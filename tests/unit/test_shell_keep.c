@@ -170,7 +170,7 @@ static void an_isolated_node_kills_its_vms_as_soon_as_it_reads_it_was_declared_d
 }
 
 /* The node might have rejoined while the check was hanging. */
-static void a_possibly_outdated_node_down_notice_does_not_make_the_node_stop_its_vms(void **state)
+static void a_node_keeps_its_vms_if_the_notice_that_declares_it_down_may_be_stale(void **state)
 {
     struct kit_run *check;
     struct kit k;
@@ -403,7 +403,7 @@ static node_set stragglers_after(struct kit *k, node_set present, unsigned ms)
     return k->sh->presence.world.straggling & 7;
 }
 
-static void after_an_outage_a_node_is_considered_stable_only_once_it_stays_connected(void **state)
+static void after_an_outage_a_node_counts_as_rejoined_after_30_s_of_connection(void **state)
 {
     struct kit k;
 
@@ -547,7 +547,7 @@ int main(void)
         cmocka_unit_test(a_node_running_vms_without_quorum_writes_a_heartbeat_file_to_storage),
         cmocka_unit_test(the_heartbeat_file_names_the_hosts_that_were_declared_down),
         cmocka_unit_test(an_isolated_node_kills_its_vms_as_soon_as_it_reads_it_was_declared_down),
-        cmocka_unit_test(a_possibly_outdated_node_down_notice_does_not_make_the_node_stop_its_vms),
+        cmocka_unit_test(a_node_keeps_its_vms_if_the_notice_that_declares_it_down_may_be_stale),
         cmocka_unit_test(a_replayed_heartbeat_reply_does_not_extend_the_lease_of_a_node),
         cmocka_unit_test(a_heartbeat_reply_to_a_previous_daemon_process_does_not_renew_the_lease),
         cmocka_unit_test(lease_renewal_needs_replies_from_a_majority_with_the_same_member_list),
@@ -555,7 +555,7 @@ int main(void)
         cmocka_unit_test(an_old_heartbeat_on_the_witness_disk_does_not_replace_a_newer_network_one),
         cmocka_unit_test(a_rebooted_node_writes_no_heartbeat_replies_to_disk_until_it_has_rejoined),
         cmocka_unit_test(a_restarted_daemon_extends_the_watchdog_deadline_on_a_heartbeat_reply),
-        cmocka_unit_test(after_an_outage_a_node_is_considered_stable_only_once_it_stays_connected),
+        cmocka_unit_test(after_an_outage_a_node_counts_as_rejoined_after_30_s_of_connection),
         cmocka_unit_test(a_node_with_a_failed_volume_marks_itself_as_degraded_on_the_witness_disk),
         cmocka_unit_test(a_newly_elected_coordinator_does_not_renew_its_lease_if_it_was_declared_lost),
         cmocka_unit_test(a_restarted_daemon_resumes_the_countdown_to_stop_vms_after_quorum_loss),
