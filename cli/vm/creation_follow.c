@@ -163,7 +163,7 @@ static int print_new_output(struct follower *f, struct err *err)
 {
     for (bool has_more = true; has_more;) {
         struct json_object *args = json_object_new_object(), *result;
-        bool has_succeeded;
+        bool has_failed;
 
         put_int(args, CREATION_STDOUT, f->printed[0]);
         put_int(args, CREATION_STDERR, f->printed[1]);
@@ -171,9 +171,9 @@ static int print_new_output(struct follower *f, struct err *err)
             return err->rc;
         }
         result = get_json(f->poll, CREATION_RESULT);
-        has_succeeded = result != NULL && out_int(result, "rc") == 0; /* the result or the error comes last */
-        has_more = print_piece(f, has_succeeded ? stderr : stdout);
-        has_more = print_piece(f, has_succeeded ? stdout : stderr) || has_more;
+        has_failed = result != NULL && out_int(result, "rc") != 0; /* the result or the error comes last */
+        has_more = print_piece(f, has_failed ? stdout : stderr);
+        has_more = print_piece(f, has_failed ? stderr : stdout) || has_more;
     }
     return 0;
 }
