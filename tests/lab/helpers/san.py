@@ -38,11 +38,15 @@ class San:
             os.chmod(device, 0o660)
         run("rm", "-r", self.source)
 
-    def add(self, name, image, hosts=None):
-        """IMAGE becomes a disk that is called NAME on all hosts, and known by its own name on HOSTS."""
+    def attach(self, image):
         device = Disk(image).attach()
         self.devices.append(device)
         os.chmod(device, 0o666)  # a host that a VM has left takes it from QEMU's user, here on all hosts
+        return device
+
+    def add(self, name, image, hosts=None):
+        """IMAGE becomes a disk that is called NAME on all hosts, and known by its own name on HOSTS."""
+        device = self.attach(image)
         number = pathlib.Path(f"/sys/class/block/{device[5:]}/dev").read_text(encoding="ascii").strip()
         (self.source / name).symlink_to(device)
         self.disks[name] = (number, f"600a0b80{len(self.disks):08x}")
@@ -126,8 +130,8 @@ class Target(Server):
 LVM = """#!/bin/sh
 for about; do :; done
 case ${0##*/} in
-vgs) [ "$about" = GROUP ] && echo '  8388608|0||DEVICE' ;;
-lvs) [ "${about%/*}" = /dev/GROUP ] && echo "  1-${about##*/}|-wi-------|DEVICE(0)" ;;
+vgs) [ "$about" = GROUP ] && echo '  8388608|0||PHYSICAL' ;;
+lvs) [ "${about%/*}" = /dev/GROUP ] && echo "  1-${about##*/}|-wi-------|PHYSICAL(0)" ;;
 lvchange)
     echo "$*" >>/run/lvm.log
     case $2 in y) ln -s DEVICE "/dev/$about" ;; n) rm "/dev/$about" ;; esac ;;
@@ -147,9 +151,13 @@ class Group(San):
     """An LVM group of the hosts; its volumes are where somebody has activated them."""
 
     def add(self, name, image, hosts=None):
-        device = os.path.realpath(super().add(name, image, hosts))
+        """As with real LVM, only the physical volume has a WWN."""
+        empty = self.trial.lab.dir / f"{name}-physical.img"
+        empty.write_bytes(bytes(1 << 20))
+        physical = os.path.realpath(super().add(name, empty, hosts))
         (self.source / name).unlink()
-        text = LVM.replace("GROUP", self.source.name).replace("DEVICE", device)
+        text = LVM.replace("GROUP", self.source.name).replace("PHYSICAL", physical)
+        text = text.replace("DEVICE", self.attach(image))
         for host in hosts or self.trial.lab.hosts:
             host.run("sh", "-c", PLANT, "sh", self.source.name, input=text)
         return str(self.source / name)
