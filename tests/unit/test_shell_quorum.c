@@ -932,6 +932,39 @@ static void elect(struct kit *k)
     assert_true(journal_is_open(k->sh->replica.j));
 }
 
+/* W1: each answered heartbeat must have arrived before a message that a majority has acknowledged. */
+static void the_coordinator_answers_heartbeats_although_round_trips_are_slow(void **state)
+{
+    struct journal_load l = kit_stored(3, FEATURE_LEVEL);
+    const unsigned round_trip_ms = PULSE_MS + 200;
+    struct kit k;
+
+    (void)state;
+    assert_int_equal(kit_start_as(&k, 0, &l, NULL), 0);
+    all_online(&k);
+    shell_view(k.sh, 7, 7, true, 2);
+    elect(&k);
+    k.sh->replica.j->config.election_ms = 4 * PULSE_MS;
+    for (unsigned ms = 0; ms < 10 * PULSE_MS; ms += 100) {
+        struct jmsg ack = {.type = JMSG_ACK, .to = 1, .ack = {.ok = true}};
+        struct buf b = BUF_INIT;
+
+        kit_pass(&k, 100);
+        ack.ack.stamp = k.now - round_trip_ms;
+        ack.ack.index = ack.ack.last = jlog_last(&k.sh->replica.j->log);
+        says(&k, &ack);
+        if (ms % PULSE_MS == 0) {
+            pulse_write_header(&b, 72, k.now, false, 0);
+            shell_message(k.sh, 2, b.data, b.len);
+            buf_fini(&b);
+        }
+        assert_true(local_state_is_coordinator(&k.sh->replica));
+        assert_true(k.sh->pulse.answered[2].sent_ms <= ack.ack.stamp);
+    }
+    assert_true(k.sh->pulse.answered[2].sent_ms + round_trip_ms + PULSE_LATE_MS >= k.now);
+    kit_close(&k);
+}
+
 /* N2: forty nodes and more, and corosync's default times: when one host dies nobody hears anybody for longer
  * than a daemon may be silent. That is no silence of theirs: who speaks first in the new ring must not lose
  * the others. */
@@ -1143,6 +1176,7 @@ int main(void)
         cmocka_unit_test(who_leaves_waits_for_the_next_ring),
         cmocka_unit_test(who_is_needed_for_the_quorum_does_not_just_leave),
         cmocka_unit_test(a_disk_that_fails_slowly_ends_no_vms),
+        cmocka_unit_test(the_coordinator_answers_heartbeats_although_round_trips_are_slow),
         cmocka_unit_test(a_slow_ring_is_nobodys_silence),
         cmocka_unit_test(a_last_word_does_not_wait_for_a_vote),
         cmocka_unit_test(who_stays_away_has_its_vote_again),

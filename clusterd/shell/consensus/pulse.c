@@ -70,9 +70,12 @@ static void select_heartbeats_to_answer(struct pulse *p, uint32_t first_node, ui
     }
     lost = nodes_lost_by_unapplied_entries(p);
     for (uint32_t id = first_node; id <= last_node; id++) {
-        if (p->heard[id].sent_ms != 0 && p->heard[id].heard_ms <= until && (lost & NODE_BIT(id)) == 0 &&
+        const struct beat *beat = p->heard[id].heard_ms <= until ? &p->heard[id] : &p->waiting[id];
+
+        if (beat->sent_ms != 0 && beat->heard_ms <= until && (lost & NODE_BIT(id)) == 0 &&
             is_allowed_to_answer_heartbeat_of(p, id)) {
-            p->answered[id] = p->heard[id];
+            p->answered[id] = *beat;
+            p->waiting[id].sent_ms = 0;
         }
     }
 }
@@ -239,6 +242,9 @@ bool pulse_on_message(struct pulse *p, uint32_t from, struct rd *r)
     if (is_new_heartbeat(p, from, &beat)) {
         /* A coordinator can answer only older heartbeats, so do that first. */
         select_heartbeats_to_answer(p, from, from);
+        if (p->waiting[from].sent_ms == 0) {
+            p->waiting[from] = p->heard[from];
+        }
         p->heard[from] = beat;
         p->asked_ms = p->base->now;
     }

@@ -37,6 +37,9 @@ struct pulse {
         uint64_t session, sent_ms;
         uint64_t heard_ms;
     } heard[NODES_MAX + 1], answered[NODES_MAX + 1];
+    /* An earlier heartbeat than `heard`. If a round trip takes longer than PULSE_MS, the newest one is always
+     * too recent for the coordinator to answer (W1). */
+    struct beat waiting[NODES_MAX + 1];
     struct {
         uint64_t members; /* hash of the member list that the voter answered with */
         uint64_t sent_ms; /* send time of this node's newest heartbeat that the voter has answered */
