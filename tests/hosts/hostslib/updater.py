@@ -30,13 +30,13 @@ class Updater(Operator):
 
     def install_from_repository(self, packages):
         self.everywhere("rm -f /etc/apt/sources.list.d/*; echo 'deb [trusted=yes] file:/srv/shared/packages ./' "
-                        f">/etc/apt/sources.list && apt-get update && apt-get install -y {packages}")
+                        f">/etc/apt/sources.list && apt-get update && apt-get install -y {packages}", self.hosts.hosts)
 
     def versions(self, package):
         return self.everywhere(f"dpkg-query -W -f '${{Version}}' {package}")
 
     def cluster(self):
-        self.set_up_the_cluster(self.hosts.hosts)
+        self.set_up_the_cluster(self.nodes())
         self.add_fence_devices()
         self.on("node1", "clusterctl volume add vol1 --source /mnt/vol1")
         for number, name in enumerate(VMS):
