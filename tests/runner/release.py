@@ -23,7 +23,7 @@ LAB_TESTS = """
     migrate-exclusive migrate-warm-faults mirror-host-dies
     disk-last-copy disk-locks volume-lvm
     replica-failover
-    vm-clone vm-create-faults vm-create-operation vm-snapshots
+    manual-examples vm-clone vm-create-faults vm-create-operation vm-snapshots
 """.split()
 # These run alone, and their timed_check() limits are enforced. No benchmark measures what they limit.
 TIMED_LAB_TESTS = "migrate-each-kind network-limit fence-watchdog cli-setup-direct-cable forecast-two".split()
@@ -57,7 +57,7 @@ def tests() -> list[catalog.Test]:
         _command("default", 30, catalog.EVERYTHING, "tests/run"),  # the estimate includes the build
         *sorted(side_by_side, key=lambda test: -test.guessed_s),
         *catalog.by_name(catalog.agent_tests(), AGENT_TESTS),
-        _command("sim", 9, catalog.SIMULATORS, f"{catalog.SIM} --seeds 2001..3000"),
+        _command("sim", 9, catalog.SIMULATORS, f"{catalog.SIM} --seeds 1101..2100"),
         *catalog.by_name(catalog.parts(), PARTS),
         *(_timed(labs[name]) for name in TIMED_LAB_TESTS),
         _benchmark("moves", 3, pairs=5),
