@@ -139,5 +139,9 @@ int __wrap_main(void)
         cmocka_unit_test_setup_teardown(after_failures_it_observes_and_then_takes_part, setup, teardown),
     };
 
+    if (geteuid() != 0) {
+        puts("skipped: the daemon must run as root");
+        return 77;
+    }
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

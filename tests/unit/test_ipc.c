@@ -520,7 +520,7 @@ static void the_login_user_is_known(void **state)
         {"0", "root"}, {"4294967295", "root"}, {"1", "daemon"}, {"1999999", "uid-1999999"}};
 
     (void)state;
-    if (geteuid() != 0 || access("/proc/self/loginuid", W_OK) != 0) {
+    if (access("/proc/self/loginuid", W_OK) != 0) {
         skip();
     }
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -564,9 +564,6 @@ static void many_at_once(void **state)
 static void a_timed_out_connection_is_closed(void **state)
 {
     (void)state;
-    if (geteuid() != 0) {
-        skip();
-    }
     finish(begin(times_out_while_connecting));
 }
 
@@ -585,6 +582,10 @@ int main(void)
         T(a_timed_out_connection_is_closed),
     };
 
+    if (geteuid() != 0) {
+        puts("skipped: the clients must run as root and as other users");
+        return 77;
+    }
     (void)signal(SIGPIPE, SIG_IGN);
     (void)mallopt(M_PERTURB, 0xa5); /* what is read after it was freed is nonsense */
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -209,6 +209,9 @@ static void in_child(void (*fn)(void))
 static void a_full_disk_is_told(void **state)
 {
     (void)state;
+    if (geteuid() != 0) {
+        skip(); /* it mounts a file system */
+    }
     in_child(fill_disk);
 }
 
