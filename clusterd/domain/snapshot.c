@@ -186,7 +186,9 @@ char *snapshot_change_parent(struct snapshot *s, const char *parent)
 {
     xmlNode *root = xmlDocGetRootElement(s->tree);
 
-    xml_remove_first_child_named(root, "parent");
+    while (xml_child(root, "parent", true) != NULL) {
+        xml_remove_first_child_named(root, "parent");
+    }
     add_parent(root, parent);
     return format_tree(s->tree);
 }
