@@ -185,9 +185,10 @@ char *snapshot_build_xml(const struct domain *d, const struct domain *definition
 char *snapshot_change_parent(struct snapshot *s, const char *parent)
 {
     xmlNode *root = xmlDocGetRootElement(s->tree);
+    xmlNode *old;
 
-    while (xml_child(root, "parent", true) != NULL) {
-        xml_remove_first_child_named(root, "parent");
+    while ((old = xml_child(root, "parent", true)) != NULL) {
+        xml_remove_element(old);
     }
     add_parent(root, parent);
     return format_tree(s->tree);
