@@ -11,10 +11,11 @@ import tempfile
 from trial import check, run, wait_until
 from vms import Cluster
 
-__all__ = ["FROM_DISK", "FROM_MEDIUM", "KEY", "MIB", "SMALL", "VOLUMES", "Creating", "boot_sector", "check",
+__all__ = ["FROM_DISK", "FROM_MEDIUM", "KEY", "MIB", "SERVER", "SMALL", "VOLUMES", "Creating", "boot_sector", "check",
            "wait_until", "write_image", "write_iso"]
 
 VOLUMES = "/var/lib/clusterd/volumes"
+SERVER = "127.0.0.1:8099"
 MIB = 1 << 20
 CMOS_CELL, FROM_DISK, FROM_MEDIUM = 0x71, 0xD1, 0xCD
 SMALL = ("--memory", "64M", "--cpus", "1")
@@ -74,6 +75,12 @@ class Creating(Cluster):
         status, said = self.say(*words, node=node)
         check(status != 0 and reason in said, f"expected a refusal with '{reason}': {said}")
         check(self.files(node) == before, f"a refused command has left {self.files(node) - before}")
+
+    def serve_over_http(self, directory):
+        """Serves a directory of node1 at SERVER."""
+        host = self.host("node1")
+        host.run("setsid", "-f", "sh", "-c", f"exec busybox httpd -f -p {SERVER} -h {directory} <&- >/dev/null 2>&1")
+        wait_until("the server listens", lambda: SERVER in host.run("ss", "-ltn").stdout, 30)
 
     def begin_slowly(self, *words, node="node1"):
         """Returns once the command is copying. It leads a process group, like a command in a terminal."""
