@@ -145,10 +145,15 @@ class Hosts:
         if self.dir.exists():
             shutil.rmtree(self.dir)
 
-    def build(self, command):
-        """Runs a shell COMMAND at the top of the checkout, on the hosts' release. Returns its directory build/."""
-        run(TOP / "tests/on", self.release, "sh", "-ec", command, deadline_s=3600)
+    @property
+    def build_directory(self):
+        """The directory build/ of the hosts' release."""
         return TOP / "build" / ("" if self.release == OWN_RELEASE else self.release)
+
+    def build(self, command):
+        """Runs a shell COMMAND at the top of the checkout, on the hosts' release. Returns build_directory."""
+        run(TOP / "tests/on", self.release, "sh", "-ec", command, deadline_s=3600)
+        return self.build_directory
 
     def install(self, hosts):
         """Puts this checkout's build on HOSTS, as `make install` does."""
