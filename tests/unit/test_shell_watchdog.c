@@ -131,6 +131,28 @@ static void a_node_assumes_peers_rely_on_its_watchdog_as_soon_as_it_asks_to_arm_
     kit_close(&k);
 }
 
+/* K7: after an outage, quorum can return before the next heartbeat is answered. */
+static void the_watchdog_is_not_armed_until_a_recent_heartbeat_is_answered(void **state)
+{
+    struct dog d;
+    struct kit k;
+
+    (void)state;
+    kit_open(&k);
+    has_watchdog(&k, &d, false);
+    kit_pass(&k, 60000);
+    k.sh->base.p.watchdog.trusted = true;
+    k.sh->pulse.held_ms = k.now - 60000;
+    watchdog_update_feed_deadline(&k.sh->watchdog);
+    assert_true(d.until_ms == UINT64_MAX);
+    assert_false(lease_is_expired(&k.sh->lease));
+    kit_pass(&k, 1100);
+    kit_pass(&k, 100);
+    assert_int_not_equal(self(&k)->armed_ms, 0);
+    assert_true(d.until_ms > k.now);
+    kit_close(&k);
+}
+
 /* K2 */
 static void setting_no_quorum_policy_back_to_stop_lets_peers_assume_that_vms_will_stop(void **state)
 {
@@ -308,6 +330,7 @@ int main(void)
         cmocka_unit_test(a_heartbeat_older_than_the_last_one_received_is_ignored),
         cmocka_unit_test(no_quorum_keep_disarms_the_watchdog_if_no_other_node_could_take_over),
         cmocka_unit_test(a_node_assumes_peers_rely_on_its_watchdog_as_soon_as_it_asks_to_arm_it),
+        cmocka_unit_test(the_watchdog_is_not_armed_until_a_recent_heartbeat_is_answered),
         cmocka_unit_test(setting_no_quorum_policy_back_to_stop_lets_peers_assume_that_vms_will_stop),
         cmocka_unit_test(the_watchdog_is_fed_until_lease_expiry_if_armed_and_forever_if_disarmed),
         cmocka_unit_test(a_coordinator_marked_unclean_does_not_renew_its_own_watchdog_lease),

@@ -78,8 +78,12 @@ static bool must_announce_self_fence_time(const struct watchdog *w, const struct
     if (proposal_waits(w->proposals, EV_NODE_ARMED) || !local_state_is_current(w->local)) {
         return false;
     }
-    /* A nonzero time is announced only after a majority has answered one of this daemon's heartbeats. */
-    return wanted_ms == 0 || w->pulse->held_ms != 0;
+    if (wanted_ms == 0) {
+        return true;
+    }
+    /* K7: an armed watchdog counts from the last answered heartbeat. If that predates an outage, arming would
+     * stop the VMs immediately. */
+    return w->pulse->held_ms != 0 && (w->pulse->bound || lease_has_recent_heartbeat_answer(w->lease));
 }
 
 static void announce_self_fence_time(struct watchdog *w)

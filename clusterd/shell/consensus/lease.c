@@ -250,6 +250,14 @@ uint32_t lease_duration_ms(const struct lease *l)
     return (uint32_t)(PULSE_LATE_MS + lease_slow_ring_extension_ms(l) + percent_of_no_quorum_timeout(l, 100));
 }
 
+bool lease_has_recent_heartbeat_answer(const struct lease *l)
+{
+    uint64_t until_self_fencing =
+        lease_slow_ring_extension_ms(l) + percent_of_no_quorum_timeout(l, BEGIN_PERCENT);
+
+    return l->base->now <= l->pulse->held_ms + PULSE_LATE_MS + until_self_fencing / 2;
+}
+
 /* Returns true if the witness decides between the reachable nodes and the others, and favors the former. */
 static bool expects_witness_vote(const struct lease *l)
 {

@@ -61,6 +61,8 @@ uint64_t lease_time_at_timeout_percent(const struct lease *l, unsigned percent);
 uint32_t lease_overdue_ms(const struct lease *l);
 /* Returns the longest time from the last answered heartbeat until this node has stopped all its VMs. */
 uint32_t lease_duration_ms(const struct lease *l);
+/* Returns true if a lease that counts from the last answered heartbeat has at least half of its time left. */
+bool lease_has_recent_heartbeat_answer(const struct lease *l);
 /* lease_self_fencing_due_ms() returns when self-fencing is due. lease_end_ms() returns when it actually
  * starts, which is later if this daemon hung or has just started, and must first listen. */
 uint64_t lease_self_fencing_due_ms(const struct lease *l);
