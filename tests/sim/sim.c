@@ -209,7 +209,7 @@ static bool waits(struct host *h, const struct item *it)
 static void look(void)
 {
     check_look();
-    qnetd_consider();
+    qnetd_look();
     load_look();
     update_look();
     guest_look();

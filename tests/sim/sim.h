@@ -106,9 +106,10 @@ struct sim {
 
     /* The seed's character. */
     struct {
-        bool there;     /* a corosync-qnetd, which remembers nothing (A11) */
-        uint64_t ring;  /* the serial of that which has its word; 0: none */
-        uint64_t until; /* it is out of reach until then */
+        bool there;        /* a corosync-qnetd, which remembers nothing (A11) */
+        uint64_t ring;     /* the serial of that which has its word; 0: none */
+        uint64_t until;    /* it is out of reach until then */
+        uint64_t split_at; /* see split_in_halves(); 0: not planned yet; UINT64_MAX: done */
     } qnetd;
     uint32_t loss_fenced; /* the last node that was fenced for a lost volume */
     bool loss_last;       /* once all was well, a host has lost one for good */
@@ -516,6 +517,7 @@ void nodelist_ring(node_set group); /* these form a ring */
 void nodelist_expect(struct host *h, unsigned votes);
 void qnetd_draw(void);
 void qnetd_consider(void);
+void qnetd_look(void);
 bool qnetd_votes(const struct host *h);
 void nodelist_witness(struct host *h, bool there, bool vote); /* A12: its quorum device */
 void nodelist_copy(struct host *h);

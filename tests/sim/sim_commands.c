@@ -113,6 +113,8 @@ static void op_vm(struct event *e, const struct state *st)
         return;
     } else if (there == NULL && chance(500)) {
         op_add(e, st, vm);
+    } else if (there != NULL && there->set.migration == MIG_NONE && chance(500)) {
+        e->kind = EV_CMD_VM_MIGRATE; /* the setting is rare, so its refusal needs more attempts */
     } else if (st->level >= 8 && there != NULL && chance(there->claims == 0 ? 200 : 20)) {
         template_toggle(e, there);
     } else if (there != NULL && there->claims == 0 && there->op == 0 &&

@@ -3,6 +3,9 @@
  * vote, so corosync may briefly report quorum in both halves. */
 #include "sim.h"
 
+#define SETTLE_US (4 * SECOND)
+#define SPLIT_US  (20 * SECOND)
+
 /* One seed in six with an even number of hosts has one, and no draw of others changes by that. */
 void qnetd_draw(void)
 {
@@ -62,6 +65,32 @@ void qnetd_consider(void)
     for (int i = 0; i < sim.n && sim.qnetd.ring != before; i++) {
         at(sim.now + between(MS, 500 * MS), ITEM_QUORUM, i, 0, 0);
     }
+}
+
+/* Random faults rarely last as long as a tie-break. So before they begin, the cluster is split in halves. */
+static void split_in_halves(void)
+{
+    if (sim.qnetd.split_at == 0) {
+        sim.qnetd.split_at = (sim.calm_until > sim.now ? sim.calm_until : sim.now) + SETTLE_US;
+        sim.calm_until = sim.qnetd.split_at + SPLIT_US;
+        sim.chaos_us += SETTLE_US + SPLIT_US;
+        return;
+    }
+    trace("the cluster is split in halves");
+    for (int i = 0; i < sim.n; i++) {
+        sim.hosts[i].component = i % 2;
+    }
+    sim.qnetd.split_at = UINT64_MAX;
+    at(sim.calm_until, ITEM_HEAL, 0, ++sim.partition, 0);
+    net_changed();
+}
+
+void qnetd_look(void)
+{
+    if (sim.qnetd.there && sim.phase == PHASE_CHAOS && sim.now >= sim.qnetd.split_at) {
+        split_in_halves();
+    }
+    qnetd_consider();
 }
 
 bool qnetd_votes(const struct host *h)

@@ -392,6 +392,7 @@
 {"job stop: the result of the migration is unknown; * (C#, S#)", true},
 {"job stop: the VM is running on another node; a migration left an incomplete copy of it on this node (C#)", false},
 {"job stop: this copy of the VM must not resume: it was paused when its node lost quorum, and the VM may have run elsewhere since (W#)", true},
+{"job stop: this instance of the VM must not continue: fencing blocked *", true},
 {"job stop: a stop of the VM was requested|job stop: shutting down the VM, because its node is being drained", false},
 {"job stop: stopping the VM on the node where it is known to run, without waiting for another node that cannot report whether it has a copy", true},
 {"job stop: the previous stop attempt failed; forcing the VM off", true},
