@@ -19,6 +19,7 @@ const OBJECTS = {vm: live.vms, vms: live.vms, node: live.nodes, nodes: live.node
  * @param {string} value
  */
 function isValid(field, value) {
+    /** @type {string[]} */
     const placeholders = `${field.word} ${field.value} NAME VM NODE VOLUME KEY=VALUE`.match(/[A-Z=]+/g) || [];
 
     return !placeholders.includes(value) && (field.choices?.includes(value) ?? true) &&

@@ -15,7 +15,7 @@ DURATION_MS = {name: ms for names, ms in (
     ("ms msec millisecond milliseconds", 1), ("s sec secs second seconds", 1000), ("m min mins minute minutes", 60_000),
     ("h hr hrs hour hours", 3_600_000), ("d day days", 86_400_000), ("w week weeks", 604_800_000),
 ) for name in names.split()}
-SIZE_BYTES = {"b": 1, "bytes": 1, **{
+SIZE_BYTES: dict[str, int] = {"b": 1, "bytes": 1, **{
     prefix + suffix: (1000 if suffix == "b" else 1024) ** power
     for power, prefix in enumerate("kmgtp", 1) for suffix in ("", "b", "i", "ib")}}
 MIB = 1 << 20
