@@ -166,7 +166,7 @@ static bool crash(void)
     struct node *n = anyone(true, NULL), *lead = node_coordinator();
     const struct journal_members *m = lead != NULL ? journal_members(lead->j) : NULL;
     const struct journal_member *v = m != NULL ? jvoters_find(m, n->id) : NULL;
-    unsigned here = 0, all = m != NULL ? jvoters_votes(m) : 0;
+    unsigned survivors = there() - 1, here = 0, all = m != NULL ? jvoters_votes(m) : 0;
 
     for (size_t i = 0; m != NULL && i < m->n; i++) {
         const struct node *member = member_node(m->v[i].node);
@@ -185,7 +185,13 @@ static bool crash(void)
         return false;
     }
     lead = node_coordinator();
-    if (lead != NULL && jvoters_votes(journal_members(lead->j)) != all) {
+    if (lead == NULL) {
+        return !sim.failed;
+    }
+    m = journal_members(lead->j);
+    v = jvoters_find(m, n->id);
+    /* A node that a forced quorum evicted may have returned meanwhile, and got a new vote (A16). */
+    if (v == NULL || v->votes == 0 || (there() == survivors && jvoters_votes(m) != all)) {
         fail("the crash of node %u has changed the votes (A9)", n->id);
     }
     return !sim.failed;
