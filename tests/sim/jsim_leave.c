@@ -160,6 +160,33 @@ static bool come_back(void)
     return !sim.failed && go_on("a node is back");
 }
 
+/* A node that a forced quorum evicted can return at any time (A16). It then gets a vote, which in turn
+ * changes the witness's (A12). */
+static void check_votes_are_unchanged(const struct journal_members *before, bool a_node_returned)
+{
+    const struct node *lead = node_coordinator();
+    const struct journal_members *after;
+
+    if (lead == NULL) {
+        return;
+    }
+    after = journal_members(lead->j);
+    for (size_t i = 0; i < before->n; i++) {
+        const struct journal_member *old = &before->v[i], *now = jvoters_find(after, old->node);
+        bool has_returned = old->votes == 0 && member_node(old->node)->up;
+
+        if (a_node_returned && (old->kind == JOURNAL_WITNESS || has_returned)) {
+            continue;
+        }
+        if (now == NULL || now->votes != old->votes) {
+            fail("a crash has changed the vote of member %u (A9)", old->node);
+        }
+    }
+    if (!a_node_returned && jvoters_votes(after) != jvoters_votes(before)) {
+        fail("a crash has added a voter (A9)");
+    }
+}
+
 /* An ordinary crash changes no votes; it is one that the others can do without. */
 static bool crash(void)
 {
@@ -167,6 +194,7 @@ static bool crash(void)
     const struct journal_members *m = lead != NULL ? journal_members(lead->j) : NULL;
     const struct journal_member *v = m != NULL ? jvoters_find(m, n->id) : NULL;
     unsigned survivors = there() - 1, here = 0, all = m != NULL ? jvoters_votes(m) : 0;
+    struct journal_members before;
 
     for (size_t i = 0; m != NULL && i < m->n; i++) {
         const struct node *member = member_node(m->v[i].node);
@@ -180,20 +208,12 @@ static bool crash(void)
     if (v == NULL || v->votes == 0 || here - 1 < all / 2 + 1) {
         return true;
     }
+    before = *m;
     ends(n);
     if (!go_on("a node has died")) {
         return false;
     }
-    lead = node_coordinator();
-    if (lead == NULL) {
-        return !sim.failed;
-    }
-    m = journal_members(lead->j);
-    v = jvoters_find(m, n->id);
-    /* A node that a forced quorum evicted may have returned meanwhile, and got a new vote (A16). */
-    if (v == NULL || v->votes == 0 || (there() == survivors && jvoters_votes(m) != all)) {
-        fail("the crash of node %u has changed the votes (A9)", n->id);
-    }
+    check_votes_are_unchanged(&before, there() != survivors);
     return !sim.failed;
 }
 
