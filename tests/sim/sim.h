@@ -477,6 +477,10 @@ void agent_unbegun(struct agent *a);
 void drive_init(void);
 void drive_name_vm(int vm);
 void drive_fault(void);
+/* Postpones the random faults to leave time for a long partition, and returns when that should begin. */
+uint64_t drive_plan_long_partition(void);
+/* Splits the network by each host's `component`, until the random faults begin. */
+void drive_begin_long_partition(void);
 void drive_heal(uint64_t number);
 void drive_storm(uint64_t number, uint64_t left);
 void drive_liveness(void);

@@ -4,6 +4,9 @@
 
 #include "sim_load.h"
 
+#define SETTLE_US         (4 * SECOND)
+#define LONG_PARTITION_US (20 * SECOND)
+
 /* -------------------------------------------------------------------------------------------------- faults
  */
 
@@ -50,6 +53,21 @@ static void partition(struct host *h)
     }
     at(sim.now + (chance(500) ? between(50 * MS, 2 * SECOND) : between(2 * SECOND, 15 * SECOND)), ITEM_HEAL,
        0, ++sim.partition, 0);
+    net_changed();
+}
+
+uint64_t drive_plan_long_partition(void)
+{
+    uint64_t begin = (sim.calm_until > sim.now ? sim.calm_until : sim.now) + SETTLE_US;
+
+    sim.calm_until = begin + LONG_PARTITION_US;
+    sim.chaos_us += SETTLE_US + LONG_PARTITION_US;
+    return begin;
+}
+
+void drive_begin_long_partition(void)
+{
+    at(sim.calm_until, ITEM_HEAL, 0, ++sim.partition, 0);
     net_changed();
 }
 

@@ -3,9 +3,6 @@
  * vote, so corosync may briefly report quorum in both halves. */
 #include "sim.h"
 
-#define SETTLE_US (4 * SECOND)
-#define SPLIT_US  (20 * SECOND)
-
 /* One seed in six with an even number of hosts has one, and no draw of others changes by that. */
 void qnetd_draw(void)
 {
@@ -71,9 +68,7 @@ void qnetd_consider(void)
 static void split_in_halves(void)
 {
     if (sim.qnetd.split_at == 0) {
-        sim.qnetd.split_at = (sim.calm_until > sim.now ? sim.calm_until : sim.now) + SETTLE_US;
-        sim.calm_until = sim.qnetd.split_at + SPLIT_US;
-        sim.chaos_us += SETTLE_US + SPLIT_US;
+        sim.qnetd.split_at = drive_plan_long_partition();
         return;
     }
     trace("the cluster is split in halves");
@@ -81,8 +76,7 @@ static void split_in_halves(void)
         sim.hosts[i].component = i % 2;
     }
     sim.qnetd.split_at = UINT64_MAX;
-    at(sim.calm_until, ITEM_HEAL, 0, ++sim.partition, 0);
-    net_changed();
+    drive_begin_long_partition();
 }
 
 void qnetd_look(void)

@@ -8,9 +8,7 @@
 #include "sim_action.h"
 #include "sim_lease.h"
 
-#define DEVICE       "san"
-#define SETTLE_US    (4 * SECOND)
-#define ISOLATION_US (20 * SECOND)
+#define DEVICE "san"
 
 void san_setup(struct event *e)
 {
@@ -56,14 +54,11 @@ void san_look(void)
     h = choose_victim();
     sim.san_due_at = sim.now + (2 + sim.seed % 5) * SECOND;
     if (sim.san_step == 0) {
-        sim.san_due_at = (sim.calm_until > sim.now ? sim.calm_until : sim.now) + SETTLE_US;
-        sim.calm_until = sim.san_due_at + ISOLATION_US;
-        sim.chaos_us += SETTLE_US + ISOLATION_US;
+        sim.san_due_at = drive_plan_long_partition();
     } else if (sim.san_step == 1) {
         trace("%s: is isolated", h->name);
         h->component = 1;
-        at(sim.calm_until, ITEM_HEAL, 0, ++sim.partition, 0);
-        net_changed();
+        drive_begin_long_partition();
     } else if (sim.san_step <= 1 + sim.seed % 4) {
         daemon_kill(h);
     }
