@@ -98,12 +98,15 @@ class Test:
 
 
 def _lab_test(path):
+    source = path.read_text(encoding="utf-8")
+
     def marks(pattern):
-        return re.findall(f"^# {pattern}$", path.read_text(encoding="utf-8"), re.MULTILINE)
+        return re.findall(f"^# {pattern}$", source, re.MULTILINE)
 
     script = f"tests/lab/t/{path.name}"
     without_page = [] if path.name.startswith("cockpit-") else ["!cli/cockpit/*"]
-    inputs = [*LAB, *without_page, *with_imports(script, [*LAB_MODULES, "tests/cockpit"])]
+    manual_pages = [f"docs/{name}" for name in re.findall(r'"(?:docs/)?([\w-]+\.md)"', source)]
+    inputs = [*LAB, *without_page, *manual_pages, *with_imports(script, [*LAB_MODULES, "tests/cockpit"])]
     deadline_s = int((marks(r"deadline: (\d+)") or [300])[0])
     return Test(f"lab/{path.name}", script, inputs, deadline_s, deadline_s / 4, alone=bool(marks("alone")),
                 long=bool(marks("long")), preparations=(KERNEL, *marks("prepare: (.+)")))

@@ -56,10 +56,10 @@ class Snapshot:
         return [(path, Stamp(status.st_ino, status.st_mtime_ns, status.st_ctime_ns))]
 
     def stamps(self, inputs):
-        """The stamp of each file. INPUTS are files and directories; "!PATTERN" leaves out the paths that match."""
+        """The stamp of each file. INPUTS are files and directories; "!PATTERN" leaves out paths in the latter."""
         is_left_out = _matcher([one[1:] for one in inputs if one.startswith("!")])
         return {path: stamp for one in inputs if not one.startswith("!")
-                for path, stamp in self._stamps(one) if not is_left_out(path)}
+                for path, stamp in self._stamps(one) if path == one or not is_left_out(path)}
 
     def hash(self, inputs, *more):
         """Of the names and contents of the files, and of MORE."""
