@@ -7,6 +7,7 @@ from selenium.webdriver.common.keys import Keys
 
 PATIENCE_S = 60  # a busy machine takes long; what comes sooner is not waited for
 LOGS = os.path.normpath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../build/logs/cockpit"))
+NOVNC_WARNINGS = ("willReadFrequently", "A VideoFrame was garbage collected")  # the second is from its test for H.264
 
 
 class Page:
@@ -83,7 +84,9 @@ class Page:
 
     def complaints(self):
         """What the browser has said of the page's own files since it was asked last."""
-        return [e["message"] for e in self.driver.get_log("browser") if "/clusterd/" in e["message"]]
+        messages = [entry["message"] for entry in self.driver.get_log("browser")]
+        return [text for text in messages
+                if "/clusterd/" in text and not any(warning in text for warning in NOVNC_WARNINGS)]
 
     def picture(self, name):
         os.makedirs(LOGS, exist_ok=True)

@@ -98,6 +98,5 @@ def test_console_returns_after_a_restart_and_closes_with_the_view(page):
     page.see("Connected", ".console-state")
     page.go("/")
     page.until("no session is left", lambda: not any(map(consoles.programs_on, page.lab.lab.hosts)))
-    complaints = [text for text in page.complaints()  # noVNC causes these two; the second by its test for H.264
-                  if "willReadFrequently" not in text and "A VideoFrame was garbage collected" not in text]
+    complaints = page.complaints()
     assert not complaints, complaints
