@@ -1,6 +1,6 @@
 sbin_PROGRAMS += clusterctl
 clusterctl_SOURCES = cli/main.c
-clusterctl_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_HOST_PROGRAM='"$(pkglibexecdir)/host"' -DCLUSTERD_REPLICAS_PROGRAM='"$(pkglibexecdir)/replicas"' -DCLUSTERD_REPLICA_PROGRAM='"$(pkglibexecdir)/replica"' -DCLUSTERD_IMPORT_PROGRAM='"$(pkglibexecdir)/import"' -DCLUSTERD_PAGE_PROGRAM='"$(pkglibexecdir)/page"' -DCLUSTERD_OCF_ROOT='"$(ocfrootdir)"' -I$(top_srcdir)/cli -I$(top_builddir) -I$(top_builddir)/cli
+clusterctl_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_HOST_PROGRAM='"$(pkglibexecdir)/host"' -DCLUSTERD_DISKS_PROGRAM='"$(pkglibexecdir)/disks"' -DCLUSTERD_REPLICAS_PROGRAM='"$(pkglibexecdir)/replicas"' -DCLUSTERD_REPLICA_PROGRAM='"$(pkglibexecdir)/replica"' -DCLUSTERD_IMPORT_PROGRAM='"$(pkglibexecdir)/import"' -DCLUSTERD_PAGE_PROGRAM='"$(pkglibexecdir)/page"' -DCLUSTERD_OCF_ROOT='"$(ocfrootdir)"' -I$(top_srcdir)/cli -I$(top_builddir) -I$(top_builddir)/cli
 clusterctl_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(QB_CFLAGS) $(XML_CFLAGS)
 clusterctl_LDADD = libcli.a libservice.a libjson.a libcommands.a libdomain.a libadapters.a libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) \
 	$(JSON_LIBS) $(QB_LIBS) $(XML_LIBS) $(YAML_LIBS)
