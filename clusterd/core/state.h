@@ -545,6 +545,9 @@ struct vm_backup {
     struct backup_op *op[BACKUP_ORIGINS]; /* the latest of each */
     char *points;                         /* the list of recovery points after the last backup */
     char *deleted;                        /* the list of those that `request` deleted */
+    /* Level 10. */
+    uint64_t writer;           /* index of the event that added the VM; 0: it was added at a lower level */
+    uint32_t chosen_retention; /* a bit for each enum retention_setting that `vm set` has named */
 };
 
 /* C7: the lock that has refused the VM's last start (vm/lock_wait.h). Level 9. */
