@@ -217,6 +217,8 @@
     X(stay_paused, OCF_BOOLEAN, "0", false, false, "leave a suspended VM suspended",                          \
       "If set, the resume action deletes the saved state file but leaves the VM paused. Used for a VM that "  \
       "was suspended manually before it was moved.")                                                          \
+    X(set_clock, OCF_BOOLEAN, "0", false, false, "set the guest's clock after the resume",                    \
+      "If set, or if state_file is set, the resume action sets the clock through the guest agent.")           \
     X(warm, OCF_BOOLEAN, "0", false, false, "save the memory while the guest runs",                           \
       "If set, the 'save' action saves the VM's memory while the guest keeps running. On the target node, "   \
       "'receive' loads that memory in advance, and 'restore' then uses it.")                                  \
@@ -456,6 +458,7 @@ struct result_row {
     X(latency_ms, .to = TO_JOB, .level = 7)               /* latency of a synced write to a volume */        \
     X(update, .to = TO_JOB, .level = 7)      /* N8: "none" (no updates), or "reboot" (required) */           \
     X(domain_type, .to = TO_JOB, .level = 8) /* N9: "kvm" or "qemu", for the canary of a drill */            \
+    X(killed, .to = TO_JOB, .level = 10)     /* why a stop had to force the VM off */                        \
     X(state, .to = TO_SHELL)                 /* the VM's state after the action */                           \
     X(cold, .to = TO_SHELL)                  /* why memory was not saved with the guest running */           \
     X(progress, .to = TO_SHELL)              /* progress; clusterd reads it while the action runs */         \
@@ -557,8 +560,8 @@ struct result_row {
     X(transport, JOB_MIGRATE, OP_BIT(OP_LIVE) | OP_BIT(OP_QUICK), 6, 8)                                      \
     /* what was done to the VM's disks, for people */                                                        \
     X(summary, JOB_CHANGE_DISKS, OP_BIT(OP_DISK_CHANGE), 8, 320)                                             \
-    /* how the started VM differs from its definition */                                                     \
-    X(warning, JOB_START, OP_BIT(OP_START), 9, 320)
+    /* how the started VM differs from its definition; level 10: also why a stop had to force it off */      \
+    X(warning, JOB_START, OP_BIT(OP_START) | OP_BIT(OP_STOP) | OP_BIT(OP_REBOOT) | OP_BIT(OP_RESTART), 9, 320)
 
 #define X(key, ...) RESULT_##key,
 enum agent_result { AGENT_RESULTS(X) OPERATION_RESULTS(X) RESULT_COUNT };

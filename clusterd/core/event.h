@@ -287,7 +287,9 @@
     X(EV_CMD_VLAN_ADD, "vlan-add", 'C', 9)       /* subject; kv id parent */                                 \
     X(EV_CMD_VLAN_REMOVE, "vlan-remove", 'C', 9) /* subject */                                               \
     /* node; index = applied when the work began; kv VLAN=ERROR, where "" means that its bridge works */     \
-    X(EV_NODE_VLANS, "node-vlans", 'F', 9)
+    X(EV_NODE_VLANS, "node-vlans", 'F', 9)                                                                   \
+    /* node, subject, index as in an inventory; num = enum vm_condition */                                   \
+    X(EV_VM_CONDITION, "vm-condition", 'F', 10)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"

@@ -489,6 +489,15 @@ enum guest_state {
     GUESTS
 };
 
+/* Why the guest of a VM that libvirt lists as running makes no progress (vm/condition.h). Level 10. */
+enum vm_condition {
+    CONDITION_NORMAL,
+    CONDITION_SLEEPING, /* the guest has suspended itself to RAM (ACPI S3) */
+    CONDITION_STOPPED,  /* QEMU is frozen by a signal */
+    CONDITION_BLOCKED,  /* QEMU is frozen because its main thread is blocked */
+    CONDITIONS
+};
+
 /* D10, D11: the image files that a VM last ran on (images.h). */
 struct vm_images {
     char *record;            /* owned; common/image_list.h; NULL: an older version has added the VM */
@@ -677,6 +686,8 @@ struct vm {
     struct vm_lock lock;
     struct vm_pending pending;
     struct vm_last_run last_run;
+    uint32_t condition;   /* enum vm_condition, on the node of claim[0]; level 10 */
+    int64_t condition_ms; /* wall clock when it was reported; 0: CONDITION_NORMAL */
 
     /* Derived from the above and from the operation; neither written nor part of the digest. */
     struct rule **rule; /* owned array: the rules that name it, by id */

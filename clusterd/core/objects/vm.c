@@ -468,6 +468,8 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, backup.damage), .level = BACKUP_DAMAGE_LEVEL},
     {MEMBER(vm, backup.skipped_ms), .level = BACKUP_POLICY_LEVEL},
     {.codec = serialize_backup_ops_and_points, .level = BACKUP_POLICY_LEVEL},
+    {MEMBER(vm, condition), .level = 10, .range = CONDITIONS},
+    {MEMBER(vm, condition_ms), .level = 10},
     {MEMBER(vm, backup.writer), .level = 10},
     {MEMBER(vm, backup.chosen_retention), .level = 10},
 };
