@@ -2,6 +2,7 @@
 
 noinst_LIBRARIES += libreplica.a
 libreplica_a_SOURCES = \
+	agents/replica/backup.c agents/replica/backup.h \
 	agents/replica/backup_history.c agents/replica/backup_history.h \
 	agents/replica/backup_list.c agents/replica/backup_restore.c \
 	agents/replica/backup_report.c agents/replica/backup_report.h \
@@ -51,9 +52,7 @@ replica_libs = $(JSON_LIBS) $(GNUTLS_LIBS) $(VIRT_LIBS) -lvirt-qemu $(XML_LIBS) 
 
 # The helper through which `clusterctl replica` accesses the replicas on this host's volumes.
 pkglibexec_PROGRAMS += agents/replica/replicas
-agents_replica_replicas_SOURCES = \
-	agents/replica/backup.c agents/replica/backup.h \
-	agents/replica/replicas.c
+agents_replica_replicas_SOURCES = agents/replica/replicas.c
 agents_replica_replicas_CFLAGS = $(libreplica_a_CFLAGS)
 agents_replica_replicas_LDADD = libreplica.a libagents.a libdomain.a libpki.a libjson.a libcommon.a $(replica_libs)
 

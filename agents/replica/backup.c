@@ -32,7 +32,7 @@
 #include "volume/mounts.h"
 
 struct backup {
-    struct sender to; /* first, because send.h's functions get only this member */
+    struct sender to; /* first, because the target's functions get only this member */
     struct work work;
     struct work_site site;
     struct work_vm vm;
@@ -44,7 +44,7 @@ struct backup {
     int64_t wait_ms;
 };
 
-/* ---- send.h's functions, which here write to the backup directory instead of another site ---- */
+/* ---- the backup directory as the target of a cycle ---- */
 
 #define COPY_CHUNK (4u << 20)
 
@@ -70,7 +70,7 @@ static int open_store(const struct sender *s, bool create_if_missing, struct sto
     return rc == RC_OK ? store_set_name(store, s->vm->name, e) : rc;
 }
 
-int send_replica_state_request(struct sender *s, struct replica_state *out, struct err *e)
+static int get_state(struct sender *s, struct replica_state *out, struct err *e)
 {
     CLEANUP(store_close) struct store store = STORE_INIT;
     const struct layer *newest;
@@ -114,8 +114,8 @@ static int copy_rest_of_delta_file(const struct sender *s, int source_fd, const 
     return to >= 0 && (uint64_t)next >= total_size ? RC_OK : RC_IO;
 }
 
-int send_delta(struct sender *s, int fd, const struct delta_head *head,
-               void (*progress)(void *ctx, uint64_t bytes), void *ctx, struct err *e)
+static int store_delta(struct sender *s, int fd, const struct delta_head *head,
+                       void (*progress)(void *ctx, uint64_t bytes), void *ctx, struct err *e)
 {
     off_t size = lseek(fd, 0, SEEK_END);
     CLEANUP(store_close) struct store store = STORE_INIT;
@@ -146,14 +146,16 @@ int send_delta(struct sender *s, int fd, const struct delta_head *head,
     return store_flush(&store, e);
 }
 
-int send_block_checksums_request(struct sender *s, const char *disk, uint64_t first, size_t n,
-                                 struct block_sum *out, struct err *e)
+static int get_checksums(struct sender *s, const char *disk, uint64_t first, size_t n, struct block_sum *out,
+                         struct err *e)
 {
     CLEANUP(store_close) struct store store = STORE_INIT;
     int rc = open_store(s, false, &store, e);
 
     return rc == RC_OK ? store_compute_block_checksums(&store, disk, first, n, out, e) : rc;
 }
+
+static const struct sender_target backup_directory = {get_state, store_delta, get_checksums};
 
 #define FULL_BYTES (1u << 30) /* with less free space, a lack of it may be why a backup was refused */
 #define AGAIN_S    2
@@ -265,7 +267,8 @@ static int parse_backup_request(struct backup *b, struct json_object *request, s
     copy_json_string_member(b->vm.folder, sizeof b->vm.folder, request, "volume");
     b->vm.points = (uint32_t)message_get_number(request, "keep");
     b->wait_ms = (int64_t)message_get_number(request, "wait_ms");
-    b->to = (struct sender){.work = &b->work,
+    b->to = (struct sender){.target = &backup_directory,
+                            .work = &b->work,
                             .site = &b->site,
                             .vm = &b->vm,
                             .backup = true,

@@ -2,11 +2,10 @@
  * backup.h - backs up a VM's disks, definition and firmware state to a directory DIR/NAME-UUID.
  *
  * A backup is a replication cycle (cycle.h) whose target is that directory instead of another site.
- * backup.c implements the interface of send.h, and stores the data like a replica (store.h). An
- * interrupted backup therefore leaves the last complete recovery point intact, and the next backup resumes
- * it.
+ * It stores the data like a replica (store.h). An interrupted backup therefore leaves the last complete
+ * recovery point intact, and the next backup resumes it.
  *
- * These functions are actions of the program `replicas`, which links backup.c instead of send.c.
+ * These functions are actions of the program `replicas`.
  */
 #ifndef CLUSTERD_REPLICA_BACKUP_H
 #define CLUSTERD_REPLICA_BACKUP_H

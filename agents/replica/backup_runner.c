@@ -40,7 +40,7 @@ static int add_vm_details(const struct daemon *daemon, struct json_object *reque
     return RC_OK;
 }
 
-/* The backup is another program, because it replaces the functions that send data to a site. */
+/* The backup is another program, the same one that clusterctl runs. */
 static int execute_backup(struct task *t, void *ctx)
 {
     const struct launch *l = ctx;

@@ -35,7 +35,7 @@ static struct replica_state there;
 static uint64_t stored;
 static struct block_sum sums[2 * GIB / DELTA_BLOCK];
 
-int send_replica_state_request(struct sender *s, struct replica_state *out, struct err *e)
+static int get_state(struct sender *s, struct replica_state *out, struct err *e)
 {
     (void)s;
     (void)e;
@@ -43,8 +43,8 @@ int send_replica_state_request(struct sender *s, struct replica_state *out, stru
     return RC_OK;
 }
 
-int send_delta(struct sender *s, int fd, const struct delta_head *head,
-               void (*progress)(void *ctx, uint64_t bytes), void *ctx, struct err *e)
+static int store_delta(struct sender *s, int fd, const struct delta_head *head,
+                       void (*progress)(void *ctx, uint64_t bytes), void *ctx, struct err *e)
 {
     (void)s;
     (void)progress;
@@ -56,8 +56,8 @@ int send_delta(struct sender *s, int fd, const struct delta_head *head,
     return RC_OK;
 }
 
-int send_block_checksums_request(struct sender *s, const char *disk, uint64_t first, size_t n,
-                                 struct block_sum *out, struct err *e)
+static int get_checksums(struct sender *s, const char *disk, uint64_t first, size_t n, struct block_sum *out,
+                         struct err *e)
 {
     (void)s;
     (void)e;
@@ -67,6 +67,8 @@ int send_block_checksums_request(struct sender *s, const char *disk, uint64_t fi
     }
     return RC_OK;
 }
+
+static const struct sender_target fake_site = {get_state, store_delta, get_checksums};
 
 /* ---- figures ---- */
 
@@ -313,7 +315,7 @@ static void run_compare(void)
 static void run_domain(const char *uuid, const char *volume)
 {
     struct work_vm vm = {.every_ms = 30000};
-    struct sender to = {.vm = &vm};
+    struct sender to = {.target = &fake_site, .vm = &vm};
 
     (void)snprintf(vm.uuid, sizeof vm.uuid, "%s", uuid);
     (void)snprintf(vm.folder, sizeof vm.folder, "%s", volume);

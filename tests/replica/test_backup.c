@@ -179,7 +179,7 @@ int __wrap_cycle_run(struct sender *to, struct cycle_status *status, struct err 
     for (unsigned i = 0; i < source.disks.disks; i++) {
         source.disks.disk[i].backup = true;
     }
-    rc = send_replica_state_request(to, &c->there, e);
+    rc = to->target->get_state(to, &c->there, e);
     rc = rc == RC_OK ? cycle_run_on_opened_vm(c, e) : rc;
     replica_stats_write(&c->figures, c->spool.folder, true);
     spool_close(&c->spool);

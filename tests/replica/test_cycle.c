@@ -53,7 +53,7 @@ static struct contents *uppermost(void)
     return next->coming > site->at[site->now].newest ? next : &site->at[site->now];
 }
 
-int send_replica_state_request(struct sender *s, struct replica_state *out, struct err *e)
+static int get_state(struct sender *s, struct replica_state *out, struct err *e)
 {
     const struct contents *now = &site->at[site->now], *next = uppermost();
 
@@ -88,8 +88,8 @@ static void apply(struct contents *to, int fd)
     delta_close_reader(r);
 }
 
-int send_delta(struct sender *s, int fd, const struct delta_head *head,
-               void (*progress)(void *ctx, uint64_t bytes), void *ctx, struct err *e)
+static int store_delta(struct sender *s, int fd, const struct delta_head *head,
+                       void (*progress)(void *ctx, uint64_t bytes), void *ctx, struct err *e)
 {
     struct contents *now = &site->at[site->now], *next = &site->at[!site->now];
     uint64_t coming = uppermost() == next ? next->coming : 0;
@@ -124,8 +124,8 @@ int send_delta(struct sender *s, int fd, const struct delta_head *head,
     return RC_OK;
 }
 
-int send_block_checksums_request(struct sender *s, const char *disk, uint64_t first, size_t n,
-                                 struct block_sum *out, struct err *e)
+static int get_checksums(struct sender *s, const char *disk, uint64_t first, size_t n, struct block_sum *out,
+                         struct err *e)
 {
     const uint8_t *data = uppermost()->disk[strcmp(disk, "vda") != 0];
 
@@ -138,6 +138,8 @@ int send_block_checksums_request(struct sender *s, const char *disk, uint64_t fi
     site->asked += n;
     return RC_OK;
 }
+
+static const struct sender_target fake_site = {get_state, store_delta, get_checksums};
 
 /* ---- the VM ---- */
 
@@ -197,9 +199,12 @@ static int64_t size_there; /* of the disks, as the figures say; 0: they say noth
 
 static struct cycle *open_cycle(struct source *source, struct monitor *monitor)
 {
+    static const struct work_vm running = {.name = "a-vm"};
+    static struct sender to = {.target = &fake_site, .vm = &running};
     struct cycle *c = calloc(1, sizeof *c);
 
     assert_non_null(c);
+    c->to = &to;
     news = (struct cycle_status){.may_copy = true};
     c->news = &news;
     c->vm = source;
@@ -216,7 +221,7 @@ static int cycle(struct err *e)
     struct monitor monitor;
     struct source source;
     struct cycle *c = open_cycle(&source, &monitor);
-    int rc = send_replica_state_request(NULL, &c->there, e);
+    int rc = get_state(c->to, &c->there, e);
 
     rc = rc == RC_OK ? cycle_run_on_opened_vm(c, e) : rc;
     spool_close(&c->spool);
@@ -308,7 +313,7 @@ static bool was_started(const struct sender *s)
 static void test_no_recovery_point_is_created_if_a_vm_starts_during_an_offline_disk_copy(void **state)
 {
     const struct work_vm off = {.name = "a-vm"};
-    struct sender to = {.vm = &off, .stayed_off = was_started};
+    struct sender to = {.target = &fake_site, .vm = &off, .stayed_off = was_started};
     struct err e = ERR_INIT;
     struct monitor monitor;
     struct source source;

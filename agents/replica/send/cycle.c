@@ -129,7 +129,7 @@ static void set_unsent_bytes_for_replica_site(struct cycle *c)
 static void report_no_unsent_data(struct cycle *c)
 {
     c->to->pending = 0;
-    (void)send_replica_state_request(c->to, &c->there, NULL);
+    (void)c->to->target->get_state(c->to, &c->there, NULL);
 }
 
 /* If the VM is paused so that its memory can be saved for a move to the replica site, returns the ID of
@@ -188,7 +188,7 @@ static int open_vm_and_run_cycle(struct cycle *c, struct err *e)
     if (!c->to->backup) {
         set_unsent_bytes_for_replica_site(c);
     }
-    told = send_replica_state_request(c->to, &c->there, e);
+    told = c->to->target->get_state(c->to, &c->there, e);
     c->news->proven_ms = c->there.proven_ms;
     memcpy(c->news->known_as, c->there.known_as, sizeof c->news->known_as);
     (void)snprintf(c->news->unproven, sizeof c->news->unproven, "%s", c->there.unproven);

@@ -44,7 +44,7 @@ static int fetch_replica_checksums(struct cycle *c, struct err *e)
     c->sum_first = first;
     c->sums = left < CYCLE_SUMS ? (size_t)left : CYCLE_SUMS;
     do {
-        rc = send_block_checksums_request(c->to, d->name, first, c->sums, c->sum, e);
+        rc = c->to->target->get_checksums(c->to, d->name, first, c->sums, c->sum, e);
     } while (cycle_wait_if_link_down(c, rc, &waited));
     return rc;
 }

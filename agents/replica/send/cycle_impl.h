@@ -38,7 +38,7 @@ struct cycle {
 
 static inline bool cycle_is_backup(const struct cycle *c)
 {
-    return c->to != NULL && c->to->backup;
+    return c->to->backup;
 }
 
 /* Runs the cycle once the VM's disks have been opened for reading (c->vm, see source.h). */

@@ -89,7 +89,7 @@ static int finish_recovery_point(struct cycle *c, struct err *e)
 {
     int rc = spool_firmware_state(c, e);
 
-    if (rc == RC_OK && c->to != NULL && c->to->stayed_off != NULL && !c->to->stayed_off(c->to)) {
+    if (rc == RC_OK && c->to->stayed_off != NULL && !c->to->stayed_off(c->to)) {
         rc = err_set(e, RC_BUSY, "the VM may have been started while its disks were being read");
     }
     return rc == RC_OK ? spool_finish_delta_part(&c->spool, true, e) : rc;
@@ -98,7 +98,7 @@ static int finish_recovery_point(struct cycle *c, struct err *e)
 /* Writes to the spool all changes since the mark c->since, as they were at one instant on all disks. */
 static int capture_consistent_disk_changes(struct cycle *c, struct err *e)
 {
-    struct freeze freeze = {.uuid = c->to != NULL ? c->to->vm->uuid : ""};
+    struct freeze freeze = {.uuid = c->to->vm->uuid};
     struct capture *k = &c->vm->capture;
     int rc, ended;
 

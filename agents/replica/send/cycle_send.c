@@ -10,7 +10,7 @@
 
 void cycle_signal_alive(const struct cycle *c)
 {
-    if (c->to != NULL && c->to->alive != NULL) {
+    if (c->to->alive != NULL) {
         c->to->alive();
     }
 }
@@ -31,7 +31,7 @@ static int send_delta_with_retry(struct cycle *c, int fd, bool wait_out_outage, 
     int rc, waited = 0;
 
     do {
-        rc = send_delta(c->to, fd, &c->head, NULL, NULL, e);
+        rc = c->to->target->store_delta(c->to, fd, &c->head, NULL, NULL, e);
     } while (wait_out_outage && cycle_wait_if_link_down(c, rc, &waited));
     return rc;
 }

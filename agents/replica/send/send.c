@@ -23,7 +23,11 @@
 void send_init_sender(struct sender *s, const struct work *work, const struct work_vm *vm,
                       const char *pki_dir)
 {
-    *s = (struct sender){.work = work,
+    static const struct sender_target site = {send_replica_state_request, send_delta,
+                                              send_block_checksums_request};
+
+    *s = (struct sender){.target = &site,
+                         .work = work,
                          .site = work_find_site_by_name(work, vm->site),
                          .vm = vm,
                          .pki = pki_dir,

@@ -15,13 +15,27 @@
 #include "replica/protocol/wire.h"
 #include "replica/protocol/work.h"
 
+struct sender;
+struct replica_state;
+
+/* Where a cycle stores its recovery points: at another site, or in a backup directory. The functions have the
+ * contracts of send_replica_state_request(), send_delta() and send_block_checksums_request(). */
+struct sender_target {
+    int (*get_state)(struct sender *s, struct replica_state *out, struct err *e);
+    int (*store_delta)(struct sender *s, int fd, const struct delta_head *head,
+                       void (*progress)(void *ctx, uint64_t bytes), void *ctx, struct err *e);
+    int (*get_checksums)(struct sender *s, const char *disk, uint64_t first, size_t n, struct block_sum *out,
+                         struct err *e);
+};
+
 struct sender {
+    const struct sender_target *target;
     const struct work *work; /* borrowed, like the pointers below */
     const struct work_site *site;
     const struct work_vm *vm;
     const char *pki;
     const char *definition;    /* the VM's definition if it is stopped (source.h), or NULL if it runs */
-    bool backup;               /* the target is a backup directory (backup.c), not a site */
+    bool backup;               /* the target is a backup directory, not a site */
     bool is_template;          /* its disks must not be opened for writing (D10) */
     bool precopy;              /* the VM's memory is being saved and sent while it runs (move/precopy.h) */
     struct wire *wire;         /* NULL if not connected */
