@@ -40,3 +40,4 @@ include agents/external/Makefile.inc
 include agents/host/Makefile.inc
 include agents/import/Makefile.inc
 include agents/replica/Makefile.inc
+include agents/backup/Makefile.inc

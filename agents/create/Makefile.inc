@@ -1,4 +1,4 @@
-# New disks for VMs. The program `replicas` runs this code for clusterctl.
+# New disks for VMs. The program `disks` runs this code for clusterctl.
 libagents_a_SOURCES += \
 	agents/create/cloud_init.c agents/create/cloud_init.h \
 	agents/create/new_disk.c \

@@ -2,13 +2,6 @@
 
 noinst_LIBRARIES += libreplica.a
 libreplica_a_SOURCES = \
-	agents/replica/backup.c agents/replica/backup.h \
-	agents/replica/backup_history.c agents/replica/backup_history.h \
-	agents/replica/backup_list.c agents/replica/backup_restore.c \
-	agents/replica/backup_report.c agents/replica/backup_report.h \
-	agents/replica/backup_retention.c agents/replica/backup_retention.h \
-	agents/replica/backup_verify.c agents/replica/backup_verify.h \
-	agents/replica/clone.c agents/replica/clone.h \
 	agents/replica/delta/delta.c agents/replica/delta/delta.h \
 	agents/replica/delta/delta_format.h \
 	agents/replica/delta/disk.c agents/replica/delta/disk.h \
@@ -16,6 +9,7 @@ libreplica_a_SOURCES = \
 	agents/replica/failover/boot_test.c agents/replica/failover/boot_test.h \
 	agents/replica/failover/compatibility.c agents/replica/failover/compatibility.h \
 	agents/replica/failover/switchover.c agents/replica/failover/switchover.h \
+	agents/replica/protocol/actions.c agents/replica/protocol/actions.h \
 	agents/replica/protocol/failover_request.c agents/replica/protocol/failover_request.h \
 	agents/replica/protocol/message.c agents/replica/protocol/message.h \
 	agents/replica/protocol/notes.c agents/replica/protocol/notes.h \
@@ -53,15 +47,13 @@ replica_libs = $(JSON_LIBS) $(GNUTLS_LIBS) $(VIRT_LIBS) -lvirt-qemu $(XML_LIBS) 
 # The helper through which `clusterctl replica` accesses the replicas on this host's volumes.
 pkglibexec_PROGRAMS += agents/replica/replicas
 agents_replica_replicas_SOURCES = agents/replica/replicas.c
+agents_replica_replicas_CPPFLAGS = $(libbackup_a_CPPFLAGS)
 agents_replica_replicas_CFLAGS = $(libreplica_a_CFLAGS)
 agents_replica_replicas_LDADD = libreplica.a libagents.a libdomain.a libpki.a libjson.a libcommon.a $(replica_libs)
 
-# The replication service, which runs on each node alongside clusterd.
+# The replication service, which runs on each node alongside clusterd. It also runs the backups.
 pkglibexec_PROGRAMS += agents/replica/replica
-agents_replica_replica_SOURCES = \
-	agents/replica/backup_runner.c agents/replica/backup_runner.h \
-	agents/replica/replica.c
-agents_replica_replica_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_REPLICAS_PROGRAM='"$(pkglibexecdir)/replicas"'
+agents_replica_replica_SOURCES = agents/replica/replica.c
 agents_replica_replica_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(GNUTLS_CFLAGS) $(VIRT_CFLAGS) $(QB_CFLAGS) -pthread
-agents_replica_replica_LDADD = libreplica.a libagents.a libdomain.a libpki.a libjson.a libcommon.a $(replica_libs)
+agents_replica_replica_LDADD = libbackup.a libreplica.a libagents.a libdomain.a libpki.a libjson.a libcommon.a $(replica_libs)
 EXTRA_DIST += agents/replica/README.md agents/replica/file-formats.md

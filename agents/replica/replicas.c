@@ -1,12 +1,9 @@
 /*
  * replicas.c - the helper program `replicas`. It manages the replicas stored on a volume for `clusterctl
- * replica`, and backups for `clusterctl vm backup` (backup.h). It also creates disks (clone.h).
- *
- *     replicas ACTION <REQUEST >ANSWER
- *
- * The request and the answer are each one JSON object, as for the program `host` (agents/host/host.h).
+ * replica`. protocol/actions.h describes how it is called.
  */
 #include <dirent.h>
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +11,6 @@
 
 #include "base/files.h"
 #include "common/cleanup.h"
-#include "common/helper_reply.h"
 #include "common/json.h"
 #include "common/json_access.h"
 #include "common/rc.h"
@@ -23,20 +19,17 @@
 #include "domain/generation_id.h"
 #include "domain/restore.h"
 #include "replica/failover/address.h"
-#include "replica/backup.h"
-#include "replica/backup_history.h"
-#include "replica/backup_report.h"
-#include "replica/clone.h"
 #include "replica/failover/compatibility.h"
 #include "replica/store/definition.h"
 #include "replica/protocol/failover_request.h"
 #include "replica/store/firmware_disks.h"
 #include "replica/protocol/message.h"
+#include "replica/protocol/actions.h"
 #include "replica/protocol/notes.h"
 #include "replica/store/store_impl.h"
 #include "volume/volume.h"
 
-#define REQUEST_MAX (1u << 20) /* large enough for a request that contains a stopped VM's definition */
+#define SETTINGS_MAX (1u << 20)
 
 /* ---- the action `look`, which lists replicas and replication statistics ---- */
 
@@ -255,7 +248,7 @@ static void put_saved_vm_settings(const char *folder, struct json_object *result
     char path[4200];
 
     (void)snprintf(path, sizeof path, "%.4096s/" NOTES_SETTINGS, folder);
-    if (files_read(path, REQUEST_MAX, &b, NULL) == RC_OK) {
+    if (files_read(path, SETTINGS_MAX, &b, NULL) == RC_OK) {
         put_json(result, "settings", json_tokener_parse((const char *)b.data));
     }
 }
@@ -517,73 +510,41 @@ static int withdraw_failover_request(struct json_object *request, struct json_ob
 
 /* ---- main ---- */
 
-static const struct {
-    const char *name;
-    int (*run)(struct json_object *request, struct json_object *result, struct err *err);
-} actions[] = {{"look", list_replicas_and_statistics},
-               {"take-over", take_over_replica},
-               {"test", create_test_copy},
-               {"test-end", delete_test_copy},
-               {"seed", seed_replica},
-               {"move", move_replica},
-               {"delete", delete_replica},
-               {"receive", resume_receiving_replica},
-               {"fits", check_vm_can_resume_here},
-               {"wish", request_failover},
-               {"await", poll_and_refresh_failover_request},
-               {"unwish", withdraw_failover_request},
-               {"backup", backup_create},
-               {"backups", backup_list},
-               {"restore", backup_restore},
-               {"verify", backup_verify},
-               {"hand-over", backup_hand_over},
-               {"create-disks", clone_create_disks},
-               {"settle-disks", clone_settle_disks}};
+static const struct helper_action actions[] = {{"look", list_replicas_and_statistics},
+                                               {"take-over", take_over_replica},
+                                               {"test", create_test_copy},
+                                               {"test-end", delete_test_copy},
+                                               {"seed", seed_replica},
+                                               {"move", move_replica},
+                                               {"delete", delete_replica},
+                                               {"receive", resume_receiving_replica},
+                                               {"fits", check_vm_can_resume_here},
+                                               {"wish", request_failover},
+                                               {"await", poll_and_refresh_failover_request},
+                                               {"unwish", withdraw_failover_request},
+                                               {NULL, NULL}};
 
-static struct json_object *read_request(struct err *err)
+/* During an upgrade, the service or a clusterctl of version 1.1.0 may still ask this program for the actions
+ * of the program `disks`. */
+static bool is_disks_action(const char *name)
 {
-    static char request[REQUEST_MAX];
-    struct json_object *o = NULL;
-    size_t len = 0;
-    ssize_t n;
+    static const char *const moved[] = {"backup",    "backups",      "restore",     "verify",
+                                        "hand-over", "create-disks", "settle-disks"};
 
-    while (len < sizeof request - 1 &&
-           (n = read(STDIN_FILENO, request + len, sizeof request - 1 - len)) > 0) {
-        len += (size_t)n;
+    for (size_t i = 0; i < sizeof moved / sizeof *moved; i++) {
+        if (strcmp(name, moved[i]) == 0) {
+            return true;
+        }
     }
-    o = len < sizeof request - 1 ? json_tokener_parse(request) : NULL;
-    if (!json_object_is_type(o, json_type_object)) {
-        json_object_put(o);
-        o = NULL;
-        (void)err_set(err, RC_BAD_INPUT, "the request must be a JSON object smaller than %u bytes",
-                      REQUEST_MAX);
-    }
-    return o;
-}
-
-static int print_answer(int rc, struct json_object *result, const struct err *err)
-{
-    return helper_reply_print(rc, result, err) ? rc_exit_status(rc) : 1;
+    return false;
 }
 
 int main(int argc, char **argv)
 {
-    struct json_object *request;
-    AUTO_JSON struct json_object *result = json_object_new_object();
-    struct err err = ERR_INIT;
-    int rc = RC_USAGE;
-
-    (void)err_set(
-        &err, RC_USAGE,
-        "usage: replicas look|take-over|test|test-end|seed|move|delete|receive|fits|wish|await|unwish|"
-        "backup|backups|restore|verify|hand-over|create-disks|settle-disks <REQUEST");
-    history_on_damage = backup_report_damage;
-    for (size_t i = 0; argc == 2 && i < sizeof actions / sizeof *actions; i++) {
-        if (strcmp(argv[1], actions[i].name) == 0) {
-            request = read_request(&err);
-            rc = request == NULL ? err.rc : actions[i].run(request, result, &err);
-            json_object_put(request);
-        }
+    if (argc == 2 && is_disks_action(argv[1])) {
+        (void)execl(CLUSTERD_DISKS_PROGRAM, CLUSTERD_DISKS_PROGRAM, argv[1], (char *)NULL);
+        (void)fprintf(stderr, "cannot run '%s': %s\n", CLUSTERD_DISKS_PROGRAM, strerror(errno));
+        return 1;
     }
-    return print_answer(rc, result, &err);
+    return actions_main("replicas", actions, argc, argv);
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "output/output.h"
+#include "replica/replica_runner.h"
 
 #define READ_TIMEOUT_MS 3000
 
@@ -11,7 +12,7 @@ int replicas_run_local_action(const char *action, struct json_object *request, l
                               struct json_object **result, struct err *err)
 {
     struct asked asked = {
-        .host = "this host", .way = ASK_HERE, .program = CLUSTERD_REPLICAS_PROGRAM, .request = request};
+        .host = "this host", .way = ASK_HERE, .program = replica_runner_program(action), .request = request};
 
     ask_hosts_in_parallel(action, &asked, 1, timeout_ms);
     *result = asked.result;

@@ -8,7 +8,7 @@
 
 #include "host/ask.h"
 
-/* Runs an action of the program `replicas`. Returns 0 and sets *result (owned by the caller), or returns a
+/* Runs an action of `replicas` or `disks`. Returns 0 and sets *result (owned by the caller), or returns a
  * code and sets `err`. */
 int replicas_run_local_action(const char *action, struct json_object *request, long timeout_ms,
                               struct json_object **result, struct err *err);

@@ -19,19 +19,32 @@
 #define POLL_MS       500
 #define FIRST_POLL_MS 5 /* many actions take no time */
 
-/* Returns the program that implements the action. That is `replicas`, except for "go" (migrate a VM to
- * another site), which belongs to the replicator because it connects to that site. */
-static const char *program_path_for_action(const char *action)
+const char *replica_runner_program(const char *action)
 {
-    if (strcmp(action, "go") == 0) {
-        return CLUSTERD_REPLICA_PROGRAM;
+    static const struct {
+        const char *action, *program;
+    } others[] = {
+        {"backup", CLUSTERD_DISKS_PROGRAM},
+        {"backups", CLUSTERD_DISKS_PROGRAM},
+        {"restore", CLUSTERD_DISKS_PROGRAM},
+        {"verify", CLUSTERD_DISKS_PROGRAM},
+        {"hand-over", CLUSTERD_DISKS_PROGRAM},
+        {"create-disks", CLUSTERD_DISKS_PROGRAM},
+        {"settle-disks", CLUSTERD_DISKS_PROGRAM},
+        {"go", CLUSTERD_REPLICA_PROGRAM}, /* a migration to another site needs the replicator's connection */
+    };
+
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
+        if (strcmp(action, others[i].action) == 0) {
+            return others[i].program;
+        }
     }
     return CLUSTERD_REPLICAS_PROGRAM;
 }
 
 static int spawn_action(const char *action, int stdin_fd, int stdout_fd, pid_t *pid)
 {
-    const char *const argv[] = {program_path_for_action(action), action, NULL};
+    const char *const argv[] = {replica_runner_program(action), action, NULL};
     /* clusterctl ignores SIGINT, but the child must not. */
     const struct process p = {
         .argv = argv, .stdio = {stdin_fd, stdout_fd, STDERR_FILENO}, .default_signal = SIGINT};
@@ -85,7 +98,7 @@ int replica_runner_run_action(struct cli *c, const char *action, struct json_obj
 
     *result = NULL;
     if (error != 0) {
-        return err_set(err, RC_FAILED, "cannot run '%s': %s", program_path_for_action(action),
+        return err_set(err, RC_FAILED, "cannot run '%s': %s", replica_runner_program(action),
                        strerror(error));
     }
     if (wait_for_action(c, pid, should_continue, &status)) {

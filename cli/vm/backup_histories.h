@@ -1,5 +1,5 @@
 /* backup_histories.h - the forms of `vm restore` that restore nothing. Each returns 0, or the code of the
- * printed error. `found` is the answer of the action "backups" (agents/replica/backup.h). */
+ * printed error. `found` is the answer of the action "backups" (agents/backup/backup.h). */
 #ifndef CLI_BACKUP_HISTORIES_H
 #define CLI_BACKUP_HISTORIES_H
 

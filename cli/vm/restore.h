@@ -4,7 +4,7 @@
 
 #include "vm/new_disks.h"
 
-/* `backup` and `point` are entries of backup_list() (agents/replica/backup.h). */
+/* `backup` and `point` are entries of backup_list() (agents/backup/backup.h). */
 
 /* Like new_disks_create(), for the disks of a recovery point. n->result is that of backup_restore(). */
 int restore_create_disks(struct new_disks *n, struct json_object *backup, struct json_object *point);

@@ -25,9 +25,9 @@ struct json_object *view_backup_points(const char *list);
 struct json_object *view_backup_op(const struct view *v, const struct vm *vm, const struct backup_op *op);
 void view_backup_ops(const struct view *v, bool with_finished, struct json_object *list);
 
-/* Adds the member "writer", by which a backup finds the VM's history (agents/replica/backup_history.h). */
+/* Adds the member "writer", by which a backup finds the VM's history (agents/backup/history.h). */
 void backup_put_writer(const struct view *v, const struct vm *vm, struct json_object *answer);
-/* Adds the members "backups" and "overdue" to the answer to `replica work` (agents/replica/backup_runner.h).
+/* Adds the members "backups" and "overdue" to the answer to `replica work` (agents/backup/runner.h).
  */
 void backup_put_work(const struct view *v, struct json_object *answer);
 /* serve_site.c: returns vm->changed if this node can read the disks of the stopped VM now, and otherwise 0.

@@ -16,7 +16,7 @@ def memory_mib(namespace):
     pages = 0
     for process in Path("/proc").glob("[0-9]*"):
         try:
-            if (process / "comm").read_text().strip() in ("replicas", "qemu-nbd", "qemu-img") and \
+            if (process / "comm").read_text().strip() in ("disks", "qemu-nbd", "qemu-img") and \
                     os.readlink(process / "ns/pid") == namespace:
                 pages += int((process / "statm").read_text().split()[1])
         except OSError:

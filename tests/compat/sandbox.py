@@ -17,7 +17,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 EMPTIED = ("/run", "/etc/corosync", "/var/lib/clusterd")
 # These only work on the files that they are given. cib is built only where Pacemaker's libraries are installed.
 REAL_PROGRAMS = ("cli/validate/page", "cli/import/cib", "agents/import/import")
-MOCKED_PROGRAMS = ("host", "replica", "replicas", "ssh", "virsh")
+MOCKED_PROGRAMS = ("disks", "host", "replica", "replicas", "ssh", "virsh")
 
 
 def unshare():

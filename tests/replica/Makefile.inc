@@ -89,4 +89,4 @@ check_PROGRAMS += tests/replica/test_backup
 tests_replica_test_backup_SOURCES = tests/replica/test_backup.c tests/replica/machine.c tests/replica/machine.h
 tests_replica_test_backup_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS) $(VIRT_CFLAGS) $(XML_CFLAGS)
 tests_replica_test_backup_LDFLAGS = -Wl,--wrap=cycle_run,--wrap=lock_take,--wrap=pending_lock,--wrap=pending_write
-tests_replica_test_backup_LDADD = libreplica.a libagents.a libdomain.a libjson.a libcommon.a $(CMOCKA_LIBS) $(replica_libs)
+tests_replica_test_backup_LDADD = libbackup.a libreplica.a libagents.a libdomain.a libjson.a libcommon.a $(CMOCKA_LIBS) $(replica_libs)

@@ -1,13 +1,13 @@
-/* backup_list.c - lists and verifies the backups in a directory. */
-#include "replica/backup.h"
+/* list.c - lists and verifies the backups in a directory. */
+#include "backup/backup.h"
 
 #include <string.h>
 
 #include "common/json_access.h"
 #include "common/rc.h"
 #include "create/progress.h"
-#include "replica/backup_history.h"
-#include "replica/backup_verify.h"
+#include "backup/history.h"
+#include "backup/verify.h"
 #include "replica/protocol/message.h"
 #include "replica/store/firmware_disks.h"
 

@@ -1,4 +1,4 @@
-#include "replica/backup_runner.h"
+#include "backup/runner.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -10,7 +10,7 @@
 #include "base/files.h"
 #include "common/process.h"
 #include "common/rc.h"
-#include "replica/backup_report.h"
+#include "backup/report.h"
 #include "replica/protocol/message.h"
 
 #define WAIT_MS 600000 /* for another operation or backup to release the VM */
@@ -62,10 +62,9 @@ static int execute_backup(struct task *t, void *ctx)
     text = json_object_to_json_string(request);
     input = process_input_file(text, strlen(text));
     if (input >= 0 && dup2(input, STDIN_FILENO) >= 0 && dup2(l->run->answer, STDOUT_FILENO) >= 0) {
-        (void)execl(CLUSTERD_REPLICAS_PROGRAM, CLUSTERD_REPLICAS_PROGRAM, "backup", (char *)NULL);
+        (void)execl(CLUSTERD_DISKS_PROGRAM, CLUSTERD_DISKS_PROGRAM, "backup", (char *)NULL);
     }
-    return err_set(&t->news.err, RC_FAILED, "cannot run '%s': %s", CLUSTERD_REPLICAS_PROGRAM,
-                   strerror(errno));
+    return err_set(&t->news.err, RC_FAILED, "cannot run '%s': %s", CLUSTERD_DISKS_PROGRAM, strerror(errno));
 }
 
 /* ---- reports ---- */

@@ -1,4 +1,4 @@
-#include "replica/backup_history.h"
+#include "backup/history.h"
 
 #include <string.h>
 #include <sys/stat.h>
@@ -8,7 +8,7 @@
 #include "common/json_access.h"
 #include "common/rc.h"
 #include "domain/xml_read.h"
-#include "replica/backup_verify.h"
+#include "backup/verify.h"
 #include "replica/protocol/message.h"
 #include "replica/protocol/notes.h"
 

@@ -1,11 +1,11 @@
 /*
- * backup_history.h - chooses the history, a directory of recovery points, to which a VM's backup is added.
+ * history.h - chooses the history, a directory of recovery points, to which a VM's backup is added.
  *
  * A restore or failover keeps the VM's UUID, so several VMs can have it. Each history therefore records its
  * writer, and no other VM changes it. A damaged history is renamed, and is never written again.
  */
-#ifndef CLUSTERD_REPLICA_BACKUP_HISTORY_H
-#define CLUSTERD_REPLICA_BACKUP_HISTORY_H
+#ifndef CLUSTERD_BACKUP_HISTORY_H
+#define CLUSTERD_BACKUP_HISTORY_H
 
 #include <json-c/json.h>
 

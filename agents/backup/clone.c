@@ -1,4 +1,4 @@
-#include "replica/clone.h"
+#include "backup/clone.h"
 
 #include <limits.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /*
- * backup_runner.h - the part of the replicator that makes this node's scheduled and requested backups.
+ * runner.h - the part of the replicator that makes this node's scheduled and requested backups.
  *
  * clusterd's answer to `replica work` has "backups", a list of:
- *   "name", "uuid", "dir", "volume", "keep", "off_since", "must_be_mounted"   for `replicas backup`
+ *   "name", "uuid", "dir", "volume", "keep", "off_since", "must_be_mounted"   for `disks backup`
  *   "request"    the ID of the operator's request, or 0 for a scheduled backup
  *   "begin"      the backup should begin now
  *   "running"    clusterd believes that this node is making it
@@ -15,8 +15,8 @@
  * A backup is interrupted when its VM leaves this node, or is no longer stopped. It is then still due, and
  * the VM's node continues it.
  */
-#ifndef CLUSTERD_REPLICA_BACKUP_RUNNER_H
-#define CLUSTERD_REPLICA_BACKUP_RUNNER_H
+#ifndef CLUSTERD_BACKUP_RUNNER_H
+#define CLUSTERD_BACKUP_RUNNER_H
 
 #include "replica/protocol/work.h"
 #include "replica/send/tasks.h"

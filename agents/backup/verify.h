@@ -1,10 +1,10 @@
 /*
- * backup_verify.h - reads a backup's recovery points, and checks them against their checksums (store_sums.h).
+ * verify.h - reads a backup's recovery points, and checks them against their checksums (store_sums.h).
  *
  * RC_CORRUPT always means that the backup is damaged, and its message names the file.
  */
-#ifndef CLUSTERD_REPLICA_BACKUP_VERIFY_H
-#define CLUSTERD_REPLICA_BACKUP_VERIFY_H
+#ifndef CLUSTERD_BACKUP_VERIFY_H
+#define CLUSTERD_BACKUP_VERIFY_H
 
 #include "replica/store/store_impl.h"
 

@@ -1,4 +1,4 @@
-#include "replica/backup_verify.h"
+#include "backup/verify.h"
 
 #include <inttypes.h>
 #include <string.h>

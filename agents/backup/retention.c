@@ -1,4 +1,4 @@
-#include "replica/backup_retention.h"
+#include "backup/retention.h"
 
 #include <time.h>
 

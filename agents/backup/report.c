@@ -1,4 +1,4 @@
-#include "replica/backup_report.h"
+#include "backup/report.h"
 
 #include <string.h>
 #include <sys/stat.h>
@@ -7,7 +7,7 @@
 #include "common/clock.h"
 #include "common/json_access.h"
 #include "common/rc.h"
-#include "replica/backup_history.h"
+#include "backup/history.h"
 #include "replica/protocol/message.h"
 
 #define POLL_MS      2000

@@ -1,11 +1,11 @@
 /*
- * backup_report.h - what the program `replicas` itself reports to clusterd (core/vm/backup.h). A report that
+ * report.h - what the program `disks` itself reports to clusterd (core/vm/backup.h). A report that
  * fails is dropped, because backups and restores work without the cluster.
  *
  * `request` is that of backup_create().
  */
-#ifndef CLUSTERD_REPLICA_BACKUP_REPORT_H
-#define CLUSTERD_REPLICA_BACKUP_REPORT_H
+#ifndef CLUSTERD_BACKUP_REPORT_H
+#define CLUSTERD_BACKUP_REPORT_H
 
 #include <json-c/json.h>
 

@@ -1,9 +1,9 @@
 /*
- * clone.h - the actions of the program `replicas` that create disks (create/new_disks.h). They are here
+ * clone.h - the actions of the program `disks` that create disks (create/new_disks.h). They are here
  * because a clone reads a VM's disks in the same way as a backup.
  */
-#ifndef CLUSTERD_REPLICA_CLONE_H
-#define CLUSTERD_REPLICA_CLONE_H
+#ifndef CLUSTERD_BACKUP_CLONE_H
+#define CLUSTERD_BACKUP_CLONE_H
 
 #include <json-c/json.h>
 

@@ -1,12 +1,12 @@
 /*
- * backup_retention.h - decides which of a backup's recovery points are deleted.
+ * retention.h - decides which of a backup's recovery points are deleted.
  *
  * The newest `keep` points stay. So does the last point of each of `keep_weekly` weeks and `keep_monthly`
  * months before those of the newest point. Periods are in local time, and those without a point do not count.
  * The points of the role level `operate` are counted apart, and displace only each other.
  */
-#ifndef CLUSTERD_REPLICA_BACKUP_RETENTION_H
-#define CLUSTERD_REPLICA_BACKUP_RETENTION_H
+#ifndef CLUSTERD_BACKUP_RETENTION_H
+#define CLUSTERD_BACKUP_RETENTION_H
 
 #include <json-c/json.h>
 

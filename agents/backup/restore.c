@@ -1,5 +1,5 @@
-/* backup_restore.c - restores a recovery point to new disks (create/new_disks.h). */
-#include "replica/backup.h"
+/* restore.c - restores a recovery point to new disks (create/new_disks.h). */
+#include "backup/backup.h"
 
 #include <stdarg.h>
 #include <string.h>
@@ -18,8 +18,8 @@
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
 #include "move/target.h"
-#include "replica/backup_history.h"
-#include "replica/backup_verify.h"
+#include "backup/history.h"
+#include "backup/verify.h"
 #include "replica/delta/disk.h"
 #include "replica/protocol/message.h"
 #include "replica/protocol/notes.h"

@@ -1,4 +1,4 @@
-#include "replica/backup.h"
+#include "backup/backup.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -19,10 +19,10 @@
 #include "common/rc.h"
 #include "common/units.h"
 #include "common/clock.h"
-#include "replica/backup_history.h"
-#include "replica/backup_report.h"
-#include "replica/backup_retention.h"
-#include "replica/backup_verify.h"
+#include "backup/history.h"
+#include "backup/report.h"
+#include "backup/retention.h"
+#include "backup/verify.h"
 #include "replica/send/cycle.h"
 #include "replica/protocol/message.h"
 #include "replica/protocol/notes.h"

@@ -5,10 +5,10 @@
  * It stores the data like a replica (store.h). An interrupted backup therefore leaves the last complete
  * recovery point intact, and the next backup resumes it.
  *
- * These functions are actions of the program `replicas`.
+ * These functions are actions of the program `disks`.
  */
-#ifndef CLUSTERD_REPLICA_BACKUP_H
-#define CLUSTERD_REPLICA_BACKUP_H
+#ifndef CLUSTERD_BACKUP_H
+#define CLUSTERD_BACKUP_H
 
 #include <json-c/json.h>
 
@@ -22,13 +22,13 @@
  * - "volume": the volume for the spool;
  * - "dir": the directory in which the backup's own directory is created;
  * - "keep": the number of recovery points to keep, or 0 for no change;
- * - "keep_weekly", "keep_monthly" (no change if missing) and "by_operator": see backup_retention.h;
- * - "request": present if the replication service runs the backup (backup_runner.h), which also gets "list";
+ * - "keep_weekly", "keep_monthly" (no change if missing) and "by_operator": see retention.h;
+ * - "request": present if the replication service runs the backup (runner.h), which also gets "list";
  * - "definition": the domain XML, if the VM is stopped;
  * - "pending": the pending changes of a running VM, which the warning of a scheduled backup names;
  * - "off_since": the value of that name in clusterd's answer to `replica scratch`; it changes if the
  *   stopped VM is started or modified;
- * - "xml", and "writer" from clusterd's answer: they identify the VM (backup_history.h);
+ * - "xml", and "writer" from clusterd's answer: they identify the VM (history.h);
  * - "verify": also verify the history, unless that was done within a week;
  * - "wait_ms": how long to wait for other operations on the VM.
  *
