@@ -214,6 +214,8 @@
     X(detail, OCF_BOOLEAN, "0", false, false, "report why VMs are stopped or paused",                         \
       "If set, the 'inventory' action (which lists this host's VMs) reports why each VM in the 'ended' "      \
       "parameter has stopped, and which paused VMs were suspended manually.")                                 \
+    X(conditions, OCF_BOOLEAN, "0", false, false, "report sleeping guests and stalled QEMU processes",        \
+      "If set, the 'inventory' action reports guests in ACPI S3, and stopped or blocked QEMU processes.")     \
     X(stay_paused, OCF_BOOLEAN, "0", false, false, "leave a suspended VM suspended",                          \
       "If set, the resume action deletes the saved state file but leaves the VM paused. Used for a VM that "  \
       "was suspended manually before it was moved.")                                                          \
