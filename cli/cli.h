@@ -30,7 +30,7 @@ struct cli {
     char **arg; /* the arguments after the command's name; borrowed */
     unsigned args;
     char *value[COMMAND_ARGS_MAX];    /* owned; of the command's options; "" for a flag that was given */
-    int64_t number[COMMAND_ARGS_MAX]; /* of those that are durations, times, rates or sizes */
+    int64_t number[COMMAND_ARGS_MAX]; /* of the arguments that are numbers (request/value.h) */
     struct given_option *given;       /* owned; in the order of the command line */
     unsigned given_count;
     bool json, xml, no_wait, yes;
@@ -39,6 +39,8 @@ struct cli {
     struct worker *worker; /* NULL unless clusterd runs this process (worker.h) */
     /* Borrowed, or NULL. With --json or --xml, output_document() appends to this list instead of printing. */
     struct json_object *collected;
+    /* Owned, or NULL. By path, what read_file() has read, because a pipe cannot be read twice. */
+    struct json_object *files;
 };
 
 /* What is done for a command of commands/table*.c. */
@@ -66,9 +68,12 @@ const struct cli_handler *cli_handler_find(const char *name);
 const char *cli_value(const struct cli *c, const char *name);
 /* One value of a repeated option, exactly as it was typed. Counts from 0, and returns NULL after the last. */
 const char *cli_nth_value(const struct cli *c, const char *name, unsigned n);
-/* A duration or time in milliseconds, a size in bytes, or a rate in bytes per second; 0 if it was not given.
- */
+/* A whole number, a duration or time in milliseconds, a size in bytes, or a rate in bytes per second; 0 if it
+ * was not given. `name` is that of an option, or of a positional argument such as "SIZE". */
 int64_t cli_number(const struct cli *c, const char *name);
+/* Gives an option this value unless it has one. Does nothing for NULL, or an option that the command lacks.
+ */
+void cli_set_default(struct cli *c, const char *name, const char *value);
 /* NULL if the command has no such option. */
 const struct command_arg *cli_option(const struct cli *c, const char *name);
 static inline bool cli_flag(const struct cli *c, const char *name)

@@ -16,7 +16,8 @@ static const char *type_name(enum arg_type type)
     case ARG_DURATION: return "duration";
     case ARG_RATE: return "rate";
     case ARG_RATE_HOURS: return "rate-hours";
-    case ARG_SIZE: return "size";
+    case ARG_SIZE:
+    case ARG_BYTES: return "size";
     case ARG_FUTURE: return "future-time";
     case ARG_TIME: return "time";
     case ARG_TEXT: return "text";

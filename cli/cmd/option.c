@@ -96,8 +96,11 @@ static int run_set(struct cli *c)
     if (rc == 0 && (c->json || c->xml)) {
         rc = run_list(c);
     } else if (rc == 0) {
-        for (unsigned i = 0; i < c->args; i++) {
-            printf("%s\n", c->arg[i]);
+        JSON_EACH(pairs, it)
+        {
+            const char *key = json_object_iter_peek_name(&it);
+
+            printf("%s=%s\n", key, out_text(pairs, key));
         }
         note_problems(c, pairs);
     }

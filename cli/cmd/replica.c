@@ -292,6 +292,7 @@ static int put_replication_options(struct cli *c, struct json_object *args)
     if (out_int(args, "points") > POINTS_KEPT_MAX) {
         cli_warn(c, "warning: " POINTS_REDUCED_TEXT, POINTS_KEPT_MAX);
         put_int(args, "points", POINTS_KEPT_MAX);
+        c->number[command_arg_index(c->command, cli_option(c, "points"))] = POINTS_KEPT_MAX; /* as printed */
     }
     query_option(c, "limit", args);
     query_option(c, "at", args);

@@ -4,6 +4,7 @@
 #include "common/units.h"
 #include "output/output.h"
 #include "request/query.h"
+#include "request/value.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -75,6 +76,7 @@ static int run_add(struct cli *c)
         put_json(document, "rule", json_object_get(rule));
         if (!output_document(c, document, NULL)) {
             printf("rule %s: added\n", out_text(rule, "id"));
+            value_print_options(c, cli_format("rule %s", out_text(rule, "id")).text);
         }
     }
     return rc;

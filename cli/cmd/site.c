@@ -10,6 +10,7 @@
 #include "output/output.h"
 #include "replica/devices.h"
 #include "request/query.h"
+#include "request/value.h"
 #include "site_host.h"
 
 #define KEY_MS          20000
@@ -194,6 +195,7 @@ static int run_site_accept(struct cli *c)
         rc = query_get(c, "site accept", json_object_get(args), &result, "accept the site");
     }
     if (rc == 0) {
+        value_print_options(c, c->arg[0]);
         print_site_pairing_instructions(c, out_get(list, "here"), key.result, !known);
     }
     json_object_put(key.result);

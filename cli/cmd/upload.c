@@ -84,7 +84,7 @@ static int open_input(struct upload *u, struct err *e)
     if (!S_ISREG(st.st_mode) && !(S_ISFIFO(st.st_mode) && cli_flag(u->c, "size"))) {
         return err_set(e, RC_USAGE, "the input must be a regular file, or a pipe with --size");
     }
-    u->size = cli_flag(u->c, "size") ? strtoull(cli_value(u->c, "size"), NULL, 10) : (uint64_t)st.st_size;
+    u->size = cli_flag(u->c, "size") ? (uint64_t)cli_number(u->c, "size") : (uint64_t)st.st_size;
     return u->size > 0 ? 0 : err_set(e, RC_BAD_INPUT, "the file is empty");
 }
 

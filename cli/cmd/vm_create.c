@@ -207,18 +207,15 @@ static void add_cloud_init_drive(struct creation *v, const char *user_data)
 
 static int read_options(struct creation *v)
 {
-    int rc = hardware_read_options(v->disks.c, &v->wanted);
+    int rc = new_vm_choose_network(&v->disks, cli_value(v->disks.c, "network"), v->network);
 
-    if (rc == 0) {
-        rc = new_vm_choose_network(&v->disks, cli_value(v->disks.c, "network"), v->network);
-    }
     return rc != 0 ? rc : cloud_init_choose_mac(v->disks.c, v->network[0] != '\0', v->mac);
 }
 
 static int create_from_file(struct cli *c)
 {
     const char *image = cli_value(c, "image");
-    struct creation v = {.disks = NEW_DISKS_INIT};
+    struct creation v = {.disks = NEW_DISKS_INIT, .wanted = hardware_from_options(c)};
     AUTO_JSON struct json_object *login = json_object_new_object();
     int rc = cloud_init_put_user_data(c, login);
 

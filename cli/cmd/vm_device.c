@@ -67,14 +67,13 @@ static int add_disk(struct device_edit *e)
     struct cli *c = e->c;
     CLEANUP(new_disks_fini) struct new_disks disks = NEW_DISKS_INIT;
     struct spec_drive drive = {.bus = cli_flag(c, "bus") ? cli_value(c, "bus") : spec_choose_bus(&e->d)};
-    struct disk_request disk = {.kind = "empty", .target = drive.target};
+    struct disk_request disk = {
+        .kind = "empty", .target = drive.target, .size = (uint64_t)cli_number(c, "SIZE")};
     struct err err = ERR_INIT;
-    int rc = disk_size_parse(c, c->arg[1], &disk.size);
+    int rc;
 
     choose_target(e, &drive);
-    rc = rc != 0 ? rc
-                 : new_disks_init(&disks, c, c->arg[0], out_text(e->vm, "uuid"), cli_value(c, "storage"),
-                                  c->arg[0]);
+    rc = new_disks_init(&disks, c, c->arg[0], out_text(e->vm, "uuid"), cli_value(c, "storage"), c->arg[0]);
     if (rc != 0) {
         return rc;
     }

@@ -1,11 +1,11 @@
 /* vm_device_settings.c - `vm boot-order`, `vm disk limit` and `vm nic link`. */
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "domain/spec.h"
 #include "domain/xml_read.h"
 #include "device_edit.h"
+#include "request/value.h"
 
 #define X(text)          ((const xmlChar *)(text))
 #define BOOT_DEVICES_MAX 64
@@ -134,7 +134,7 @@ static int set_disk_limits(struct device_edit *e)
         replace_limit(limits, "bytes_sec", (uint64_t)cli_number(c, "bandwidth"));
     }
     if (cli_flag(c, "iops")) {
-        replace_limit(limits, "iops_sec", strtoull(cli_value(c, "iops"), NULL, 10));
+        replace_limit(limits, "iops_sec", (uint64_t)cli_number(c, "iops"));
     }
     if (xmlChildElementCount(limits) == (xml_child(limits, "group_name", true) != NULL ? 1 : 0)) {
         xmlFreeNode(STEAL(limits)); /* libvirt refuses a group without limits */
@@ -168,7 +168,14 @@ static int run_boot_order(struct cli *c)
 
 static int run_disk_limit(struct cli *c)
 {
-    return device_edit_run(c, set_disk_limits);
+    int rc = device_edit_run(c, set_disk_limits);
+
+    if (rc == 0) {
+        value_print_options(c, cli_format("%s: %slimits of %s", c->arg[0],
+                                          cli_flag(c, "dry-run") ? "planned " : "", c->arg[1])
+                                   .text);
+    }
+    return rc;
 }
 
 static int run_nic_link(struct cli *c)

@@ -219,9 +219,22 @@ static bool changes_definition(const struct cli *c)
     return false;
 }
 
+static void print_cluster_settings(const char *vm, struct json_object *pairs)
+{
+    JSON_EACH(pairs, it)
+    {
+        const char *key = json_object_iter_peek_name(&it);
+
+        if (!is_definition_setting(key)) {
+            printf("%s: %s=%s\n", vm, key, out_text(pairs, key));
+        }
+    }
+}
+
 static int run_change_vm_settings(struct cli *c)
 {
-    struct json_object *pairs = query_pairs(c, 1), *args, *was = NULL, *answer = NULL;
+    AUTO_JSON struct json_object *pairs = query_pairs(c, 1);
+    struct json_object *args, *was = NULL, *answer = NULL;
     bool resized = changes_definition(c);
     const char *backup_to = get_text(pairs, "backup_to");
     bool backs_up = backup_to != NULL && backup_to[0] == '/';
@@ -230,14 +243,13 @@ static int run_change_vm_settings(struct cli *c)
     int rc = pairs == NULL ? RC_USAGE : resized ? vm_edit_fetch(c, &was) : 0;
 
     if (rc != 0) {
-        json_object_put(pairs);
         return rc;
     }
     args = client_args("vm", c->arg[0], NULL);
     if (c->yes && json_object_object_get_ex(pairs, "memory", NULL)) {
         put_bool(args, "confirm_memory", true);
     }
-    put_json(args, "set", pairs);
+    put_json(args, "set", json_object_get(pairs));
     (void)snprintf(what, sizeof what, "change VM '%.64s'", c->arg[0]);
     if (resized && definition_check_request(c, "vm set", args, &err) != 0) {
         json_object_put(args);
@@ -245,10 +257,8 @@ static int run_change_vm_settings(struct cli *c)
         return cli_fail(c, &err, "cannot %s", what);
     }
     rc = query_get(c, "vm set", args, &answer, what);
-    for (unsigned i = 1; rc == 0 && !c->json && !c->xml && i < c->args; i++) {
-        if (!is_definition_setting(c->arg[i])) {
-            printf("%s: %s\n", c->arg[0], c->arg[i]);
-        }
+    if (rc == 0 && !c->json && !c->xml) {
+        print_cluster_settings(c->arg[0], pairs);
     }
     if (rc == 0 && backs_up) {
         advice_print_backup_omissions(c, c->arg[0]);

@@ -1,7 +1,6 @@
 /* vm_import.c - `vm import`: makes a new VM from another hypervisor's export or disk image. */
 #include "cli.h"
 #include "request/client.h"
-#include "vm/hardware.h"
 #include "vm/import_warm.h"
 
 static int convert_to_virtio(struct vm_import *im)
@@ -50,14 +49,12 @@ static void put_choices(const struct cli *c, struct json_object *request)
 }
 
 /* Finds the mistakes that do not depend on the source, before a long download. */
-static int check_name_and_sizes(struct cli *c)
+static int check_name_and_volume(struct cli *c)
 {
     CLEANUP(new_disks_fini) struct new_disks unused = NEW_DISKS_INIT;
-    struct hardware sizes;
-    int rc = hardware_read_options(c, &sizes);
 
-    if (rc != 0 || !cli_flag(c, "name")) {
-        return rc;
+    if (!cli_flag(c, "name")) {
+        return 0;
     }
     return new_vm_begin(&unused, c, cli_value(c, "name"), cli_value(c, "storage"), NULL);
 }
@@ -136,7 +133,7 @@ static int run_import(struct cli *c)
         }
     }
     im.source = c->arg[0];
-    rc = check_name_and_sizes(c);
+    rc = check_name_and_volume(c);
     if (rc != 0) {
         return rc;
     }

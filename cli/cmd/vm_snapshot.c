@@ -150,14 +150,9 @@ static int run_resize(struct cli *c)
     static const struct disk_change_command command = {"resize", "resize a disk of VM", NULL};
     bool relative = c->arg[2][0] == '+';
     struct json_object *args;
-    uint64_t bytes;
-    int rc = disk_size_parse(c, c->arg[2] + relative, &bytes);
 
-    if (rc != 0) {
-        return rc;
-    }
     args = client_args("vm", c->arg[0], "name", c->arg[1], NULL);
-    put_int(args, "bytes", (int64_t)bytes);
+    put_int(args, "bytes", cli_number(c, "SIZE"));
     put_bool(args, "relative", relative);
     return disk_change_run(c, &command, args);
 }

@@ -8,6 +8,7 @@
 #include "common/units.h"
 #include "output/output.h"
 #include "request/query.h"
+#include "request/value.h"
 #include "volume.h"
 #include "volume_agents.h"
 #include "request/wait.h"
@@ -303,7 +304,8 @@ static int run_set(struct cli *c)
     char what[128];
     int rc;
 
-    if (pairs == NULL) {
+    if (pairs == NULL || value_check_setting(c, "limit", out_text(pairs, "limit")) != 0) {
+        json_object_put(pairs);
         return RC_USAGE;
     }
     args = client_args("volume", c->arg[0], NULL);

@@ -8,7 +8,6 @@
 
 #include <libxml/xmlstring.h>
 
-#include "common/units.h"
 #include "request/names.h"
 #include "request/value.h"
 
@@ -69,15 +68,31 @@ const struct command_arg *cli_option(const struct cli *c, const char *name)
 
 int64_t cli_number(const struct cli *c, const char *name)
 {
+    EACH_ARG(c->command, a)
+    {
+        const char *own = a->option != NULL ? a->option : a->word;
+
+        if (own != NULL && strcmp(own, name) == 0) {
+            return c->number[command_arg_index(c->command, a)];
+        }
+    }
+    return 0;
+}
+
+void cli_set_default(struct cli *c, const char *name, const char *value)
+{
     const struct command_arg *a = cli_option(c, name);
 
-    return a != NULL ? c->number[command_arg_index(c->command, a)] : 0;
+    if (a != NULL && value != NULL && !cli_flag(c, name)) {
+        const unsigned i = command_arg_index(c->command, a);
+
+        c->value[i] = strdup(value);
+        (void)value_read_number(a, value, &c->number[i]);
+    }
 }
 
 static int set_global_option(struct cli *c, struct line *l, const char *name, const char *value)
 {
-    char *end = NULL;
-
     if (strcmp(name, "json") == 0) {
         c->json = true;
     } else if (strcmp(name, "xml") == 0) {
@@ -91,15 +106,7 @@ static int set_global_option(struct cli *c, struct line *l, const char *name, co
     } else if (strcmp(name, "version") == 0) {
         l->version = true;
     } else {
-        int64_t ms = 0;
-        bool has_unit = duration_parse(value, &ms);
-        double s = has_unit ? (double)ms / 1000 : strtod(value, &end);
-
-        if ((!has_unit && (*end != '\0' || end == value)) || !(s >= 0) || s > 1e6) {
-            return report_usage_error(
-                c, "option --%s needs a number of seconds or a duration such as 5min, not '%s'", name, value);
-        }
-        c->timeout_ms = (long)(s * 1000);
+        return value_parse_timeout(c, value);
     }
     return 0;
 }
@@ -342,7 +349,10 @@ static int check_positional_argument(struct cli *c, const struct command_arg *a,
         return report_usage_error(c, "invalid argument '%s' for '%s'; valid values: %s", word,
                                   c->command->name, a->choices);
     }
-    return check_argument_is_utf8(c, a, word);
+    if (check_argument_is_utf8(c, a, word) != 0) {
+        return RC_USAGE;
+    }
+    return value_parse_number(c, a, word, &c->number[command_arg_index(c->command, a)]);
 }
 
 static int check_option_presence_and_value(struct cli *c, const struct command_arg *a)

@@ -43,7 +43,7 @@ void line_print_notes(const struct cli *c)
     warn_about_repeated_options(c, &command_globals);
     EACH_ARG(c->command, a)
     {
-        if (a->option != NULL && a->value != NULL && (a->type == ARG_SIZE || strcmp(a->value, "SIZE") == 0)) {
+        if (a->option != NULL && (a->type == ARG_SIZE || a->type == ARG_BYTES)) {
             note_decimal_size(c, cli_value(c, a->option));
         }
     }
@@ -51,7 +51,7 @@ void line_print_notes(const struct cli *c)
         const struct command_arg *a = command_word(c->command, i);
         bool is_setting = a->type == ARG_SETTINGS || a->type == ARG_OPTIONS;
 
-        if (strcmp(a->word, "SIZE") == 0) {
+        if (a->type == ARG_BYTES) {
             note_decimal_size(c, c->arg[i]);
         } else if (is_setting && fnmatch("*@(memory|mib)=*", c->arg[i], FNM_CASEFOLD | FNM_EXTMATCH) == 0) {
             note_decimal_size(c, strchr(c->arg[i], '=') + 1);

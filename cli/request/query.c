@@ -37,6 +37,7 @@ int query_change(struct cli *c, const char *command, struct json_object *args, c
         document = client_args(member, c->arg[0], NULL);
         if (!output_document(c, document, NULL)) {
             printf("%s: %s\n", c->arg[0], text);
+            value_print_options(c, c->arg[0]);
         }
         json_object_put(document);
     }
@@ -82,8 +83,11 @@ struct json_object *query_pairs(struct cli *c, unsigned from)
         (void)snprintf(key, sizeof key, "%.*s", (int)(value - c->arg[i]), c->arg[i]);
         if (command_word(c->command, i)->type == ARG_PAIRS) {
             put_text(pairs, key, value + 1);
-        } else {
+        } else if (value_check_setting(c, key, value + 1) == 0) {
             value_put_setting(c->command, pairs, key, value + 1);
+        } else {
+            json_object_put(pairs);
+            return NULL;
         }
     }
     return pairs;
@@ -125,10 +129,11 @@ void query_option(const struct cli *c, const char *option, struct json_object *a
 {
     const struct command_arg *a = cli_option(c, option);
     const char *text = cli_value(c, option);
+    const bool has_unit = a != NULL && value_is_number(a) && a->type != ARG_NUMBER;
 
     if (text != NULL) {
         put_json(args, a->key,
-                 value_is_number(a)     ? json_object_new_int64(cli_number(c, option))
+                 has_unit               ? json_object_new_int64(cli_number(c, option))
                  : a->type == ARG_FLAG  ? json_object_new_boolean(true)
                  : a->type == ARG_NODES ? query_split(text)
                                         : json_object_new_string(text));

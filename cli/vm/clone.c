@@ -389,11 +389,13 @@ static int add_clone(struct clone *k)
 
 int clone_vm(struct cli *c, const char *original, const char *name)
 {
-    struct clone k = {
-        .c = c, .original = original, .disks = NEW_DISKS_INIT, .is_linked = cli_flag(c, "linked")};
-    int rc = hardware_read_options(c, &k.wanted);
+    struct clone k = {.c = c,
+                      .original = original,
+                      .disks = NEW_DISKS_INIT,
+                      .is_linked = cli_flag(c, "linked"),
+                      .wanted = hardware_from_options(c)};
+    int rc = load_original(&k);
 
-    rc = rc != 0 ? rc : load_original(&k);
     rc = rc != 0 ? rc : new_vm_begin(&k.disks, c, name, cli_value(c, "storage"), original);
     rc = rc != 0 ? rc : describe_original(&k);
     rc = rc != 0 ? rc : adapt_definition(&k, name);

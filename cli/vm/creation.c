@@ -272,15 +272,10 @@ static struct json_object *build_plan_request(const struct cli *c)
 
 static int run_as_worker(struct cli *c, const struct cli_handler *handler)
 {
-    const char *volume = get_text(c->worker->order, "storage");
-    const struct command_arg *option = cli_option(c, "storage");
-
     if (!creation_is_command(c) || (c->worker->op == 0 && !changes_nothing(c))) {
         return cli_refuse(c, RC_DENIED, NULL, "the cluster does not run '%s' for a user", c->command->name);
     }
-    if (volume != NULL && option != NULL && !cli_flag(c, "storage")) {
-        c->value[command_arg_index(c->command, option)] = strdup(volume);
-    }
+    cli_set_default(c, "storage", get_text(c->worker->order, "storage"));
     return worker_begin(c->worker) ? handler->run(c) : RC_IO;
 }
 

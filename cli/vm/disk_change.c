@@ -10,19 +10,6 @@
 #include "request/query.h"
 #include "request/wait.h"
 
-#define DISK_SIZE_MAX (UINT64_C(1) << 50)
-
-int disk_size_parse(struct cli *c, const char *text, uint64_t *bytes)
-{
-    bool has_unit = text[strspn(text, "0123456789., ")] != '\0';
-
-    if (has_unit && size_parse(text, 1, DISK_SIZE_MAX, bytes) && *bytes > 0) {
-        return 0;
-    }
-    return cli_refuse(c, RC_USAGE, "write the size with its unit, such as 500M or 20G",
-                      "'%.100s' is not a valid disk size", text);
-}
-
 static int fetch_plan(struct cli *c, const struct disk_change_command *command, struct json_object *args,
                       struct json_object **plan)
 {

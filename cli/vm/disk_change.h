@@ -14,8 +14,6 @@ struct disk_change_command {
 /* Takes ownership of `args`. With --dry-run, only prints the plan. Returns 0, or the code of the printed
  * error. */
 int disk_change_run(struct cli *c, const struct disk_change_command *command, struct json_object *args);
-/* Parses a size with a unit, such as 20G. Returns 0, or the code of the printed error. */
-int disk_size_parse(struct cli *c, const char *text, uint64_t *bytes);
 /* `vm remove --disks` */
 int disk_change_remove_vm(struct cli *c, const char *also_dropped);
 

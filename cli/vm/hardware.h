@@ -10,7 +10,6 @@ struct hardware {
     unsigned cpus;
 };
 
-/* Returns 0, or the code of the printed error. */
-int hardware_read_options(struct cli *c, struct hardware *out);
+struct hardware hardware_from_options(const struct cli *c);
 
 #endif

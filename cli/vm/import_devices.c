@@ -78,7 +78,7 @@ static size_t find_boot_disk(const struct cli *c, struct json_object *disks)
     size_t boot = 0;
 
     if (cli_flag(c, "boot-disk")) {
-        return strtoul(cli_value(c, "boot-disk"), NULL, 10) - 1;
+        return (size_t)cli_number(c, "boot-disk") - 1;
     }
     while (boot + 1 < out_length(disks) && !get_bool(json_object_array_get_idx(disks, boot), "boots")) {
         boot++;
@@ -150,12 +150,9 @@ int import_devices_choose(struct import_devices *out, const struct new_disks *n,
         cli_flag(n->c, "firmware") ? cli_value(n->c, "firmware") : get_text(foreign, "firmware");
     bool is_windows = import_devices_is_windows(n->c, foreign);
     struct domain_spec *spec = &out->spec;
-    struct hardware wanted;
-    int rc = hardware_read_options(n->c, &wanted);
+    const struct hardware wanted = hardware_from_options(n->c);
+    int rc;
 
-    if (rc != 0) {
-        return rc;
-    }
     memset(out, 0, sizeof *out);
     spec->os = choose_os(n->c, foreign);
     spec->firmware = spec_parse_firmware(firmware, SPEC_BIOS);

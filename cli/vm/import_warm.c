@@ -82,15 +82,6 @@ static int remove_record(struct vm_import *im, bool with_disks)
     return import_run_step(im, request, NULL);
 }
 
-static void set_option(struct cli *c, const char *name, const char *value)
-{
-    char **slot = &c->value[command_arg_index(c->command, cli_option(c, name))];
-
-    if (*slot == NULL && value != NULL) {
-        *slot = strdup(value);
-    }
-}
-
 /* Applies the options of the earlier commands that this one does not give. Returns all of them. */
 static struct json_object *merge_options(struct cli *c, const struct warm *w)
 {
@@ -99,7 +90,7 @@ static struct json_object *merge_options(struct cli *c, const struct warm *w)
     struct json_object *options = json_object_new_object();
 
     for (size_t i = 0; i < sizeof kept / sizeof *kept; i++) {
-        set_option(c, kept[i], get_text(get_json(w->record, "options"), kept[i]));
+        cli_set_default(c, kept[i], get_text(get_json(w->record, "options"), kept[i]));
         put_text(options, kept[i], cli_value(c, kept[i]));
     }
     return options;
@@ -411,7 +402,7 @@ int import_warm_finish(struct vm_import *im, const char *name)
     }
     cli_note(im->c, "%s: off and unregistered on %s; delete its files there once the VM works", name,
              out_text(w.record, "host"));
-    set_option(im->c, "start", get_bool(result, "was_running") ? "" : NULL);
+    cli_set_default(im->c, "start", get_bool(result, "was_running") ? "" : NULL);
     return add_copied_vm(im, &w);
 }
 

@@ -71,7 +71,7 @@ const struct command volume_commands[] = {
               .help = "the volume (default: default_volume, else the only volume)"},
              {.option = "name", .value = "NAME", .type = ARG_TEXT,
               .help = "the file name on the volume (default: that of FILE)"},
-             {.option = "size", .value = "BYTES", .type = ARG_NUMBER,
+             {.option = "size", .value = "BYTES", .type = ARG_BYTES, .unit = 1, .min = 1, .max = INT64_C(1) << 53,
               .help = "the exact size; required for a pipe, so that a truncated upload is detected"},
              {.option = "acknowledge",
               .help = "with '-': before the result, print the number of bytes read after each MiB, so that "

@@ -5,6 +5,16 @@
 
 /* clang-format off */
 
+#define MIB      (INT64_C(1) << 20)
+#define DISK_MAX (INT64_C(1) << 50)
+#define IOPS_MAX INT64_C(1000000000000000) /* libvirt's limit */
+
+/* More vCPUs need an IOMMU in the definition. */
+#define HARDWARE_OPTIONS \
+    {.option = "memory", .value = "SIZE", .type = ARG_BYTES, .unit = MIB, .min = 16 * MIB, \
+     .max = INT64_C(1) << 44, .help = "memory size, such as 4G"}, \
+    {.option = "cpus", .value = "N", .type = ARG_NUMBER, .min = 1, .max = 255, .help = "number of vCPUs"}
+
 /* The options that `vm create` and `vm clone` have in common. */
 #define NEW_VM_OPTIONS \
     {.option = "linked", \
@@ -12,9 +22,9 @@
     {.option = "storage", .value = "VOLUME", .type = ARG_VOLUME, \
      .help = "the volume for the disks (default: the original's volume, else default_volume, else the " \
              "only volume)"}, \
-    {.option = "disk", .value = "SIZE", .type = ARG_TEXT, .help = "size of the first disk, such as 20G"}, \
-    {.option = "memory", .value = "SIZE", .type = ARG_TEXT, .help = "memory size, such as 4G"}, \
-    {.option = "cpus", .value = "N", .type = ARG_NUMBER, .help = "number of vCPUs"}, \
+    {.option = "disk", .value = "SIZE", .type = ARG_BYTES, .unit = 1, .min = MIB, .max = DISK_MAX, \
+     .help = "size of the first disk, such as 20G"}, \
+    HARDWARE_OPTIONS, \
     {.option = "network", .value = "BRIDGE", .type = ARG_TEXT, \
      .help = "a bridge or libvirt network for the first interface, or 'none'"}, \
     {.option = "address", .value = "ADDRESS", .type = ARG_TEXT, \
@@ -133,15 +143,14 @@ const struct command vm_commands[] = {
               .help = "the bridge or libvirt network for the old network OLD, or for the adapter '#N'; 'none' "
                       "omits the interface. NEW alone applies to all other adapters, but to an isolated one "
                       "only if it is the VM's only adapter"},
-             {.option = "memory", .value = "SIZE", .type = ARG_TEXT, .help = "memory size, such as 4G"},
-             {.option = "cpus", .value = "N", .type = ARG_NUMBER, .help = "number of vCPUs"},
+             HARDWARE_OPTIONS,
              {.option = "os", .value = "OS", .type = ARG_WORD, .choices = "linux|windows|other",
               .help = "the guest's operating system, if it is not recognized"},
              {.option = "firmware", .value = "TYPE", .type = ARG_WORD, .choices = "bios|uefi|secure-boot",
               .help = "the firmware, if it is not recognized"},
              {.option = "bus", .value = "BUS", .type = ARG_WORD, .choices = "scsi|sata|virtio|ide",
               .help = "attach all disks to this bus; scsi is VMware's pvscsi, unless the VM had virtio-scsi"},
-             {.option = "boot-disk", .value = "N", .type = ARG_NUMBER,
+             {.option = "boot-disk", .value = "N", .type = ARG_NUMBER, .min = 1, .max = 64,
               .help = "boot from this disk, counted from 1 (default: the file's choice, else a bootable one)"},
              {.option = "vm", .value = "NAME", .type = ARG_TEXT,
               .help = "one VM of a vApp: its name, its ID, or its position as '#N'"},
@@ -461,7 +470,7 @@ const struct command vm_commands[] = {
                 "disk at its next cold start.",
      .local = true,
      .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE},
-             {.word = "SIZE", .type = ARG_TEXT, .needed = ON_LINE},
+             {.word = "SIZE", .type = ARG_BYTES, .min = 1, .max = DISK_MAX, .needed = ON_LINE},
              {.option = "storage", .value = "VOLUME", .type = ARG_VOLUME,
               .help = "the volume for the disk (default: that of the VM's first disk)"},
              {.option = "bus", .value = "BUS", .type = ARG_WORD, .choices = "virtio|scsi|sata",
@@ -489,7 +498,7 @@ const struct command vm_commands[] = {
              {.word = "DISK", .type = ARG_TEXT, .needed = ON_LINE},
              {.option = "bandwidth", .value = "RATE", .type = ARG_RATE,
               .help = "bytes per second, such as 100M; 'none' removes the limit"},
-             {.option = "iops", .value = "N", .type = ARG_NUMBER,
+             {.option = "iops", .value = "N", .type = ARG_NUMBER, .max = IOPS_MAX,
               .help = "requests per second; 0 removes the limit"},
              {.option = "dry-run", .help = "only show the change"}}},
     {.name = "vm disk resize",
@@ -499,7 +508,7 @@ const struct command vm_commands[] = {
                 "storage. Partitions and file systems in the guest do not change.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
              {.word = "DISK", .type = ARG_TEXT, .key = "name", .needed = ALWAYS},
-             {.word = "SIZE", .type = ARG_TEXT, .needed = ON_LINE},
+             {.word = "SIZE", .type = ARG_BYTES, .min = 1, .max = DISK_MAX, .relative = true, .needed = ON_LINE},
              {.option = "dry-run", .help = "only show which image would be enlarged"},
              {.key = "bytes", .type = ARG_NUMBER, .needed = IN_REQUEST},
              {.key = "relative", .type = ARG_FLAG}, /* `bytes` is the increase */

@@ -164,17 +164,23 @@ static int check_arg_is_whole_number(struct call *c, const struct command_arg *a
     return 0;
 }
 
-/* The error does not quote the value, because it may be a password. */
-static int check_short_printable_text(struct call *c, const char *arg_name, struct json_object *value)
+/* The error does not quote the value, because it may be a password. `limit` is the one that the error states.
+ */
+static int check_text_with_limit(struct call *c, const char *arg_name, struct json_object *value, int limit)
 {
-    return arg_is_value(value)
-               ? 0
-               : set_bad_value_error(c, arg_name,
-                                     "must be text of at most %d bytes without control characters",
-                                     EVENT_VALUE_MAX);
+    if (arg_is_value(value)) {
+        return 0;
+    }
+    return set_bad_value_error(c, arg_name, "must be text of at most %d bytes without control characters",
+                               limit);
 }
 
-static int check_key_value_pairs_arg(struct call *c, const char *arg, struct json_object *o)
+static int check_short_printable_text(struct call *c, const char *arg_name, struct json_object *value)
+{
+    return check_text_with_limit(c, arg_name, value, EVENT_VALUE_MAX);
+}
+
+static int check_key_value_pairs_arg(struct call *c, const char *arg, struct json_object *o, int limit)
 {
     int n = json_object_is_type(o, json_type_object) ? json_object_object_length(o) : -1;
 
@@ -193,7 +199,7 @@ static int check_key_value_pairs_arg(struct call *c, const char *arg, struct jso
                            "invalid key '%s': a key has 1 to 57 letters, digits, '.', '_' or '-'",
                            value_can_be_quoted_in_error(text) ? key : "…");
         }
-        if (check_short_printable_text(c, key, value) != 0) {
+        if (check_text_with_limit(c, key, value, limit) != 0) {
             return RC_USAGE;
         }
     }
@@ -240,6 +246,7 @@ static int check_arg(struct call *c, const struct command_arg *a, struct json_ob
     case ARG_RATE:
     case ARG_RATE_HOURS:
     case ARG_SIZE:
+    case ARG_BYTES:
     case ARG_FUTURE:
     case ARG_TIME:
     case ARG_OP:
@@ -270,9 +277,10 @@ static int check_arg(struct call *c, const struct command_arg *a, struct json_ob
     case ARG_MEMBERS:
         return check_arg_lists_existing_nodes(c, a, o);
     case ARG_PAIRS:
+        return check_key_value_pairs_arg(c, arg_label(a), o, EVENT_VALUE_MAX);
     case ARG_OPTIONS:
     case ARG_SETTINGS:
-        return check_key_value_pairs_arg(c, arg_label(a), o);
+        return check_key_value_pairs_arg(c, arg_label(a), o, OPTION_TEXT_SIZE - 1);
     }
     return set_bad_value_error(c, arg_label(a), "has an unknown type");
 }

@@ -89,6 +89,12 @@ tests_cli_test_create_input_CPPFLAGS = $(clusterctl_CPPFLAGS)
 tests_cli_test_create_input_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
 tests_cli_test_create_input_LDADD = $(clusterctl_LDADD) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/cli/test_values
+tests_cli_test_values_SOURCES = tests/cli/test_values.c
+tests_cli_test_values_CPPFLAGS = $(clusterctl_CPPFLAGS)
+tests_cli_test_values_CFLAGS = $(tests_cli_test_create_input_CFLAGS)
+tests_cli_test_values_LDADD = $(tests_cli_test_create_input_LDADD)
+
 check_PROGRAMS += tests/cli/test_measure
 tests_cli_test_measure_SOURCES = tests/cli/test_measure.c
 tests_cli_test_measure_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

@@ -5,6 +5,7 @@
 #define CLUSTERD_CORE_OBJECTS_ARGUMENT_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct object_type;
 
@@ -18,6 +19,7 @@ enum arg_type {
     ARG_RATE,
     ARG_RATE_HOURS, /* a rate that may depend on the time of day (common/rate_hours.h) */
     ARG_SIZE,       /* A size such as "500G". It is sent as bytes, where 0 means no limit. */
+    ARG_BYTES,      /* the size of a disk, a file or memory, such as "20G" */
     ARG_FUTURE,     /* like ARG_TIME, but "22:00" and "2h" refer to the future */
     ARG_TIME,       /* such as "2026-01-31 14:00"; sent as milliseconds since 1970 */
     ARG_TEXT,       /* up to EVENT_VALUE_MAX bytes, without control characters */
@@ -64,6 +66,10 @@ struct command_arg {
     const char *choices; /* the allowed words, in the form "a|b" */
     const char *dflt;    /* the value that the client sends if the option is omitted */
     const char *help;    /* the option's help text */
+    /* The range that clusterctl allows for an ARG_NUMBER or ARG_BYTES. It has none if `max` is 0. */
+    int64_t min, max;
+    uint32_t unit; /* ARG_BYTES: the bytes that a number without a unit counts; 0: it needs a unit */
+    bool relative; /* ARG_BYTES: it may begin with '+' */
     /* If true, the argument takes several values. The last positional argument may then be repeated. The
      * values of a repeated option are joined with commas. */
     bool many;
