@@ -105,14 +105,53 @@ static char *next_line(struct lines *lines)
     return line;
 }
 
-/* [OPTIONS] TYPE DATA [COMMENT]. The data begins with a small length, which base64 turns into "AAAA". */
-static bool parse_line(const char *line, struct json_object *keys)
+/* TYPE DATA [COMMENT] */
+static bool begins_with_key(const char *text)
 {
-    const char *data = strstr(line, " AAAA");
+    const size_t length = strcspn(text, BLANKS);
     char type[TYPE_SIZE];
 
-    if (data == NULL || !is_complete_key(data + 1, type) ||
-        memmem(line, (size_t)(data - line), type, strlen(type)) == NULL) {
+    return is_complete_key(text + length + strspn(text + length, BLANKS), type) && strlen(type) == length &&
+           strncmp(text, type, length) == 0;
+}
+
+/* Returns the rest of the text after one option of authorized_keys, or NULL if sshd would not know it. */
+static const char *skip_option(const char *text)
+{
+    static const char flags[] =
+        "@(?(no-)@(@(agent|port|x11)-forwarding|pty|user-rc|@(touch|verify)-required)|"
+        "restrict|cert-authority)";
+    static const char with_value[] =
+        "@(command|environment|expiry-time|from|permit@(listen|open)|principals|tunnel)";
+    const size_t length = strcspn(text, ",=" BLANKS);
+    char name[TYPE_SIZE];
+
+    (void)snprintf(name, sizeof name, "%.*s", (int)length, text);
+    text += length;
+    if (fnmatch(flags, name, FNM_EXTMATCH | FNM_CASEFOLD) == 0) {
+        return text;
+    }
+    if (fnmatch(with_value, name, FNM_EXTMATCH | FNM_CASEFOLD) != 0 || strncmp(text, "=\"", 2) != 0) {
+        return NULL;
+    }
+    for (text += 2; *text != '"' && *text != '\0'; text++) {
+        text += strncmp(text, "\\\"", 2) == 0;
+    }
+    return *text == '"' ? text + 1 : NULL;
+}
+
+static bool begins_with_options_and_key(const char *text)
+{
+    text = skip_option(text);
+    while (text != NULL && *text == ',') {
+        text = skip_option(text + 1);
+    }
+    return text != NULL && strspn(text, BLANKS) > 0 && begins_with_key(text + strspn(text, BLANKS));
+}
+
+static bool parse_line(const char *line, struct json_object *keys)
+{
+    if (!begins_with_key(line) && !begins_with_options_and_key(line)) {
         return false;
     }
     append_text(keys, line);
