@@ -262,9 +262,9 @@ bool output_document(const struct cli *c, struct json_object *document, const ch
         if (pending != NULL && json_object_is_type(document, json_type_object)) {
             put_json(document, "notices", STEAL(pending));
         }
-        printf("%s\n",
-               json_object_to_json_string_ext(document, JSON_C_TO_STRING_PRETTY | JSON_C_TO_STRING_SPACED |
-                                                            JSON_C_TO_STRING_NOSLASHESCAPE));
+        printf("%s\n", out_utf8(json_object_to_json_string_ext(
+                           document, JSON_C_TO_STRING_PRETTY | JSON_C_TO_STRING_SPACED |
+                                         JSON_C_TO_STRING_NOSLASHESCAPE)));
     } else if (c->xml) {
         output_xml(document, element, pending);
     }

@@ -36,6 +36,8 @@ const char *out_join(struct json_object *list);
 const char *out_setting(const char *key, const char *value);
 /* A text for a terminal: itself, or without its control characters and valid until 32 later calls. */
 const char *out_clean(const char *text);
+/* Likewise replaces what is not UTF-8, such as a file name in Latin-1. */
+const char *out_utf8(const char *text);
 /* "14:03:22" of the contract's time, or with the day when it is not today; local time. */
 const char *out_when(const char *time);
 /* "1.3 s", "4 min 10 s" between two of the contract's times, until now when `to` is NULL. */

@@ -108,6 +108,51 @@ const char *out_clean(const char *text)
     return out;
 }
 
+/* Returns the length of the UTF-8 character here, or 0 if it is invalid in UTF-8 or XML. */
+static size_t measure_character(const unsigned char *at)
+{
+    static const uint32_t lowest[] = {0, 0, 0x80, 0x800, 0x10000};
+    size_t length = 0;
+    uint32_t code;
+
+    while (length < 5 && (at[0] & 0x80 >> length) != 0) {
+        length++;
+    }
+    if (length < 2 || length > 4) {
+        return length == 0;
+    }
+    code = at[0] & 0x7fu >> length;
+    for (size_t i = 1; i < length; i++) {
+        if ((at[i] & 0xc0) != 0x80) {
+            return 0;
+        }
+        code = code << 6 | (at[i] & 0x3fu);
+    }
+    if (code < lowest[length] || code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff) ||
+        (code | 1) == 0xffff) {
+        return 0;
+    }
+    return length;
+}
+
+const char *out_utf8(const char *text)
+{
+    char *copy = NULL;
+
+    for (size_t i = 0; text[i] != '\0';) {
+        const size_t length = measure_character((const unsigned char *)text + i);
+
+        if (length == 0 && copy == NULL) {
+            copy = memcpy(allocate_temporary_string(strlen(text) + 1), text, strlen(text) + 1);
+        }
+        if (length == 0) {
+            copy[i++] = '?';
+        }
+        i += length;
+    }
+    return copy != NULL ? copy : text;
+}
+
 const char *out_join(struct json_object *list)
 {
     size_t n = out_length(list), size = 2;

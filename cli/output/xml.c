@@ -41,6 +41,11 @@ static const char *item_name(const char *list)
     return "item";
 }
 
+static const xmlChar *xml_text(struct json_object *value)
+{
+    return value != NULL ? X(out_utf8(out_clean(json_object_get_string(value)))) : NULL;
+}
+
 static void xml_add(xmlNode *parent, const char *key, struct json_object *value);
 
 static void xml_members(xmlNode *node, struct json_object *o)
@@ -61,7 +66,7 @@ static void xml_pairs(xmlNode *parent, const char *key, struct json_object *pair
         xmlNode *item = xmlNewChild(list, NULL, X("item"), NULL);
 
         (void)xmlNewProp(item, X("name"), X(json_object_iter_peek_name(&it)));
-        (void)xmlNewProp(item, X("value"), X(json_object_get_string(json_object_iter_peek_value(&it))));
+        (void)xmlNewProp(item, X("value"), xml_text(json_object_iter_peek_value(&it)));
     }
 }
 
@@ -75,7 +80,7 @@ static void xml_list(xmlNode *parent, const char *key, struct json_object *value
         if (json_object_is_type(item, json_type_object)) {
             xml_members(xmlNewChild(list, NULL, X(item_name(key)), NULL), item);
         } else {
-            (void)xmlNewTextChild(list, NULL, X("item"), X(json_object_get_string(item)));
+            (void)xmlNewTextChild(list, NULL, X("item"), xml_text(item));
         }
     }
 }
@@ -98,9 +103,9 @@ static void xml_add(xmlNode *parent, const char *key, struct json_object *value)
     } else {
         text = json_object_get_string(value);
         if (strchr(text, '\n') != NULL) {
-            (void)xmlNewTextChild(parent, NULL, X(key), X(out_clean(text)));
+            (void)xmlNewTextChild(parent, NULL, X(key), xml_text(value));
         } else {
-            (void)xmlNewProp(parent, X(key), X(out_clean(text)));
+            (void)xmlNewProp(parent, X(key), xml_text(value));
         }
     }
 }
