@@ -31,7 +31,8 @@ static bool may_operate(struct json_object *grants, const char *vm)
     return false;
 }
 
-static void keep_selected(struct cli *c, struct json_object *list, struct json_object *grants)
+/* Returns false if the user's roles exclude all VMs that have the tags. */
+static bool keep_selected(struct cli *c, struct json_object *list, struct json_object *grants)
 {
     AUTO_JSON struct json_object *tags = query_split(cli_value(c, "tag")), *denied = json_object_new_array();
     struct json_object *vms = out_get(list, "vms"), *kept = json_object_new_array();
@@ -48,10 +49,11 @@ static void keep_selected(struct cli *c, struct json_object *list, struct json_o
             append_text(denied, out_text(vm, "name"));
         }
     }
-    if (out_length(denied) > 0) {
+    if (out_length(denied) > 0 && out_length(kept) > 0) {
         cli_warn(c, "skipping VMs outside your roles: %s", out_join(denied));
     }
     put_json(list, "vms", kept);
+    return out_length(denied) == 0 || out_length(kept) > 0;
 }
 
 int tags_list_vms(struct cli *c, struct json_object **list)
@@ -72,12 +74,16 @@ int tags_list_vms(struct cli *c, struct json_object **list)
     if (rc != 0) {
         return rc;
     }
-    keep_selected(c, *list, out_get(mine, "grants"));
+    if (!keep_selected(c, *list, out_get(mine, "grants"))) {
+        return cli_refuse(c, RC_DENIED, "use sudo; to see your rights: clusterctl role mine",
+                          "you have no role with the level operate for any VM with the tag '%.100s'",
+                          out_clean(cli_value(c, "tag")));
+    }
     if (out_length(out_get(*list, "vms")) > 0 || c->command->level == ACCESS_VIEW) {
         return 0;
     }
     return cli_refuse(c, RC_NOT_FOUND, "list the VMs and their tags: clusterctl vm list",
-                      "none of your VMs has the tag '%.100s'", out_clean(cli_value(c, "tag")));
+                      "no VM has the tag '%.100s'", out_clean(cli_value(c, "tag")));
 }
 
 int tags_check_selection(struct cli *c)
