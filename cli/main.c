@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "common/call.h"
+#include "common/cleanup.h"
 
 static struct json_object *copy_words(char **word, unsigned n)
 {
@@ -86,6 +87,32 @@ static int run_command_line(struct cli *c, char **word, unsigned n)
     return rc != 0 ? rc : handler->run(c);
 }
 
+/* Returns the part of an argument that may be a secret, or NULL: an address, the
+ * value of a KEY=VALUE pair, a pairing key or an alert's recipient. */
+static char *find_secret(char *word, const char *previous)
+{
+    if (strcmp(previous, "--key") == 0 || strcmp(previous, "--recipient") == 0 || strchr(word, '@') != NULL ||
+        strstr(word, "://") != NULL) {
+        return word;
+    }
+    return strpbrk(word, "=?");
+}
+
+/* Every user of the host can read the arguments with ps. Returns a copy, which the caller owns. */
+static struct json_object *hide_arguments(char **word, unsigned n)
+{
+    struct json_object *copy = copy_words(word, n);
+
+    for (unsigned i = 0; i < n; i++) {
+        char *secret = find_secret(word[i], i > 0 ? text_at(copy, i - 1) : "");
+
+        if (secret != NULL) {
+            memset(secret, '*', strlen(secret));
+        }
+    }
+    return copy;
+}
+
 static int run(char **word, unsigned n, struct worker *worker)
 {
     struct cli c = {.timeout_ms = -1, .worker = worker};
@@ -106,13 +133,27 @@ static int run(char **word, unsigned n, struct worker *worker)
     return rc;
 }
 
+static int run_for_user(char **typed, unsigned n)
+{
+    AUTO_JSON struct json_object *copy = hide_arguments(typed, n);
+    AUTO_FREE char **word = calloc(n + 1, sizeof *word);
+
+    if (word == NULL) {
+        return RC_NO_MEMORY;
+    }
+    for (unsigned i = 0; i < n; i++) {
+        word[i] = (char *)(uintptr_t)text_at(copy, i);
+    }
+    return run(word, n, NULL);
+}
+
 int main(int argc, char **argv)
 {
     struct worker worker;
     int rc;
 
     if (argc != 3 || strcmp(argv[1], "_create") != 0) {
-        return rc_exit_status(run(argv + 1, (unsigned)argc - 1, NULL));
+        return rc_exit_status(run_for_user(argv + 1, (unsigned)argc - 1));
     }
     rc = worker_init(&worker, argv[2]) ? run(worker.word, worker.words, &worker) : RC_BAD_INPUT;
     worker_fini(&worker, rc);
