@@ -9,7 +9,6 @@
 
 #include "domain/xml_read.h"
 #include "common/units.h"
-#include "worker.h"
 
 #define FIRST_BYTES 65536
 
@@ -83,16 +82,24 @@ out:
     return data;
 }
 
-/* A worker has the copy that the user's clusterctl has read. */
+void read_file_keep(struct cli *c, const char *path, const char *data, size_t len)
+{
+    if (c->files != NULL && data != NULL) {
+        put_json(c->files, path, json_object_new_string_len(data, (int)len));
+    }
+}
+
+/* A worker has only the copies that the user's clusterctl has read. */
 char *read_file(struct cli *c, const char *path, size_t max, const char *what, size_t *len)
 {
-    struct json_object *copy;
+    struct json_object *copy = get_typed(c->files, path, json_type_string);
     char *data;
 
-    if (c->worker == NULL) {
-        return read_local_file(c, path, max, what, len);
+    if (copy == NULL && c->worker == NULL) {
+        data = read_local_file(c, path, max, what, len);
+        read_file_keep(c, path, data, data != NULL ? *len : 0);
+        return data;
     }
-    copy = get_typed(get_json(c->worker->order, "files"), path, json_type_string);
     *len = (size_t)json_object_get_string_len(copy);
     if (*len > max) {
         (void)too_big(c, path, max, what, (long long)*len);

@@ -10,7 +10,9 @@
  * error printed: it cannot be read, or has more than max bytes (then it is not read). what: "a domain XML".
  */
 char *read_file(struct cli *c, const char *path, size_t max, const char *what, size_t *len);
-/* The same of an XML file, in UTF-8 whatever it was written in. */
+/* If c->files is set, later calls of read_file() return this data, which may be NULL. */
+void read_file_keep(struct cli *c, const char *path, const char *data, size_t len);
+/* Like read_file(), of an XML file, in UTF-8 whatever it was written in. */
 char *read_xml(struct cli *c, const char *path, size_t max, const char *what, size_t *len);
 
 /* The last line of a file in memory that has a program's standard error; "": it is empty. */

@@ -6,7 +6,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "common/creation.h"
@@ -14,6 +17,10 @@
 
 #define ANSWER_MINUTES 10
 #define POLL_MS        100
+/* As for backups, in clusterd-replica.service */
+#define NICE          5
+#define IO_PRIORITY   (2 << 13 | 6) /* the class best-effort, level 6 */
+#define IO_OF_PROCESS 1
 
 /* Reads the file, and deletes it. */
 static struct json_object *take_file(const struct worker *w, const char *name)
@@ -78,6 +85,36 @@ static bool enter_empty_directory(void)
     return (mkdir(path, 0700) == 0 || errno == EEXIST) && chdir(path) == 0;
 }
 
+/* Makes the variable name a copy in memory of one of the user's files, if the order has it. */
+static bool provide_file(const struct worker *w, const char *key, const char *variable)
+{
+    const char *path = get_text(w->order, key);
+    const char *text = path != NULL ? get_text(get_json(w->order, "files"), path) : NULL;
+    char copy[64];
+    int fd;
+
+    if (text == NULL) {
+        return true;
+    }
+    fd = memfd_create(key, MFD_CLOEXEC); /* it stays open until the worker exits */
+    (void)snprintf(copy, sizeof copy, "/proc/%d/fd/%d", (int)getpid(), fd);
+    return fd >= 0 && write(fd, text, strlen(text)) == (ssize_t)strlen(text) &&
+           setenv(variable, copy, 1) == 0;
+}
+
+/* The worker has inherited clusterd's protection from the out-of-memory killer. That killer must choose the
+ * worker and its programs, such as virt-v2v, before any guest. */
+static void yield_to_guests(void)
+{
+    AUTO_CLOSE int score = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+
+    if (score >= 0) {
+        (void)dprintf(score, "1000");
+    }
+    (void)setpriority(PRIO_PROCESS, 0, NICE);
+    (void)syscall(SYS_ioprio_set, IO_OF_PROCESS, 0, IO_PRIORITY);
+}
+
 bool worker_begin(struct worker *w)
 {
     const char *directory = get_text(w->order, "directory");
@@ -87,6 +124,11 @@ bool worker_begin(struct worker *w)
         perror("cannot change the working directory");
         return false;
     }
+    if (!provide_file(w, "netrc", "NETRC") || !provide_file(w, "certificates", "SSL_CERT_FILE")) {
+        perror("cannot provide the files for the download");
+        return false;
+    }
+    yield_to_guests();
     (void)snprintf(progress_fd, sizeof progress_fd, "%d", dup(STDOUT_FILENO));
     if (setenv(CREATION_PROGRESS_FD, progress_fd, 1) < 0 || !redirect(w, STDOUT_FILENO, CREATION_STDOUT) ||
         !redirect(w, STDERR_FILENO, CREATION_STDERR)) {

@@ -28,6 +28,7 @@ libcommon_a_SOURCES = \
 	clusterd/common/watchdog_driver.h \
 	clusterd/common/rc.c clusterd/common/rc.h \
 	clusterd/common/creation.c clusterd/common/creation.h \
+	clusterd/common/uploads.c clusterd/common/uploads.h \
 	clusterd/common/dns_name.c clusterd/common/dns_name.h \
 	clusterd/common/storage_client.c clusterd/common/storage_client.h \
 	clusterd/common/host_storage.h \

@@ -15,6 +15,7 @@
 #include "common/json_access.h"
 #include "common/new_disks.h"
 #include "common/rc.h"
+#include "common/uploads.h"
 #include "move/target.h"
 #include "volume/volume.h"
 
@@ -351,6 +352,7 @@ int pending_settle_all(pending_end_read *end_read, struct err *e)
     for (size_t i = 0; i < list_length(volumes); i++) {
         if (volume_is_mounted(text_at(volumes, i))) {
             settle_records_on_volume(text_at(volumes, i), end_read, e);
+            uploads_delete_abandoned(text_at(volumes, i), (time_t)2 * UPLOAD_SILENT_S);
         }
     }
     return e->rc;

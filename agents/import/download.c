@@ -3,6 +3,7 @@
 #include <curl/curl.h>
 #include <string.h>
 
+#include "common/buf.h"
 #include "common/cleanup.h"
 #include "common/rc.h"
 #include "common/units.h"
@@ -73,13 +74,16 @@ static CURLcode perform(struct transfer *t, CURLU *url, const char *protocols)
         {CURLOPT_BUFFERSIZE, PIECE_SIZE},
         {CURLOPT_NETRC, CURL_NETRC_OPTIONAL},
     };
-    const char *certificates = getenv("SSL_CERT_FILE");
+    const char *certificates = getenv("SSL_CERT_FILE"), *netrc = getenv("NETRC");
     CURLcode code = curl_easy_setopt(t->curl, CURLOPT_PROTOCOLS_STR, protocols);
 
     for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
         (void)curl_easy_setopt(t->curl, numbers[i].option, numbers[i].value);
     }
-    if (certificates != NULL) {
+    if (netrc != NULL && *netrc != '\0') {
+        (void)curl_easy_setopt(t->curl, CURLOPT_NETRC_FILE, netrc);
+    }
+    if (certificates != NULL && *certificates != '\0') {
         (void)curl_easy_setopt(t->curl, CURLOPT_CAINFO, certificates);
     }
     (void)curl_easy_setopt(t->curl, CURLOPT_CURLU, url);
@@ -96,7 +100,7 @@ static int explain_status(long status, struct err *e)
                      "the server has answered with HTTP status %ld", status);
 
     err_hint(e, status == HTTP_UNAUTHORIZED
-                    ? "put the user and password into ~/.netrc, or write https://USER:PASSWORD@HOST/FILE"
+                    ? "add the line 'machine HOST login USER password PASSWORD' to your ~/.netrc"
                     : "check the address");
     return rc;
 }
@@ -107,8 +111,8 @@ static int explain_failure(CURLcode code, struct err *e)
     if (code == CURLE_UNSUPPORTED_PROTOCOL) {
         err_hint(e, "the server may have redirected from HTTPS to HTTP, which needs --checksum");
     } else if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE) {
-        err_hint(e,
-                 "install the package ca-certificates, or set SSL_CERT_FILE to the server's CA certificate");
+        err_hint(e, "set SSL_CERT_FILE to a file with the server's CA certificate; for a public CA, root can "
+                    "install the package ca-certificates on each node");
     } else {
         err_hint(e, "check the address and the network, then repeat the command; for a proxy, set "
                     "https_proxy or http_proxy");
@@ -146,6 +150,19 @@ static bool is_https(const char *address)
     return untrusted_name_matches(address, "https://*");
 }
 
+/* Browsers show, and accept, a space for %20. */
+static CURLUcode set_address(CURLU *url, const char *address)
+{
+    CLEANUP(buf_fini) struct buf encoded = BUF_INIT;
+
+    for (; *address != '\0'; address++) {
+        buf_raw(&encoded, *address == ' ' ? "%20" : address, *address == ' ' ? 3 : 1);
+    }
+    buf_u8(&encoded, 0);
+    return encoded.failed ? CURLUE_OUT_OF_MEMORY
+                          : curl_url_set(url, CURLUPART_URL, (const char *)encoded.data, 0);
+}
+
 /* The caller frees *path with curl_free(). */
 static int parse_address(const char *address, CURLU *url, unsigned path_flags, char **path, struct err *e)
 {
@@ -154,10 +171,10 @@ static int parse_address(const char *address, CURLU *url, unsigned path_flags, c
         err_hint(e, "copy the file to this host, and give its path");
         return RC_BAD_INPUT;
     }
-    if (curl_url_set(url, CURLUPART_URL, address, 0) != CURLUE_OK ||
+    if (set_address(url, address) != CURLUE_OK ||
         curl_url_get(url, CURLUPART_PATH, path, path_flags) != CURLUE_OK) {
         (void)err_set(e, RC_BAD_INPUT, "the address is not valid");
-        err_hint(e, "encode special characters, such as %%20 for a space and %%2F for a slash in a password");
+        err_hint(e, "encode special characters, such as %%2F for a slash in a password");
         return RC_BAD_INPUT;
     }
     return RC_OK;

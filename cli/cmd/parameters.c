@@ -26,6 +26,7 @@ static char *prompt_for_secret(struct cli *c, const char *key, size_t *len)
         return NULL;
     }
     *len = strlen(text);
+    read_file_keep(c, "-", text, *len);
     return text;
 }
 
@@ -35,7 +36,7 @@ static int read_parameter_from_file(struct cli *c, const char *key, const char *
                                     struct json_object *pairs)
 {
     size_t len = 0, skip, line;
-    char *text = strcmp(path, "-") == 0 && isatty(STDIN_FILENO)
+    char *text = strcmp(path, "-") == 0 && isatty(STDIN_FILENO) && get_json(c->files, path) == NULL
                      ? prompt_for_secret(c, key, &len)
                      : read_file(c, path, EVENT_VALUE_MAX, "a parameter value", &len);
     int rc = 0;

@@ -266,12 +266,13 @@ static int send_replica_change_command(struct cli *c, const char *command, struc
 static int put_guest_address_option(struct cli *c, struct json_object *args)
 {
     const char *text = cli_value(c, "address");
+    struct err err = ERR_INIT;
 
     if (text == NULL) {
         return 0;
     }
-    if (strcmp(text, "none") != 0 && !guest_address_list_is_valid(text)) {
-        return cli_refuse(c, RC_USAGE, GUEST_ADDRESS_HELP, "'%.200s' is not a valid guest address", text);
+    if (strcmp(text, "none") != 0 && guest_address_check_list(text, &err) != 0) {
+        return cli_refuse(c, RC_USAGE, err.hint[0] != '\0' ? err.hint : GUEST_ADDRESS_HELP, "%s", err.msg);
     }
     put_text(args, "address", strcmp(text, "none") != 0 ? text : "");
     return 0;

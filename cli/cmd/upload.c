@@ -2,9 +2,9 @@
  * upload.c - `volume upload`. It runs as a creation (docs/dev/creation.md), because only root may write to a
  * volume.
  */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
@@ -21,15 +21,16 @@
 #include "common/free_space.h"
 #include "common/progress_line.h"
 #include "common/units.h"
+#include "common/uploads.h"
 #include "output/output.h"
 #include "request/client.h"
 #include "request/query.h"
-#include "vm/choices.h"
+#include "vm/creation.h"
+#include "vm/import_reader.h"
 
-#define PARTIAL    ".upload-" /* the prefix of an unfinished file */
 #define CHUNK      (1u << 20)
 #define SYNC_BYTES (64u << 20) /* the page cache holds no more than this of an upload */
-#define SILENT_MS  120000
+#define SILENT_MS  (UPLOAD_SILENT_S * INT64_C(1000))
 
 struct upload {
     struct cli *c;
@@ -44,7 +45,7 @@ static void upload_fini(struct upload *u)
 {
     progress_line_erase(&u->line);
     if (u->output >= 0) {
-        (void)unlinkat(u->dir, u->partial, 0);
+        uploads_unlink(u->dir, u->partial, u->output);
     }
     cleanup_close(&u->output);
     cleanup_close(&u->dir);
@@ -53,22 +54,46 @@ static void upload_fini(struct upload *u)
 
 /* ---- preparing ---- */
 
-static int choose_name(struct upload *u, struct err *e)
+static const char *name_on_volume(const struct cli *c)
 {
-    const char *file = u->c->arg[0], *slash = strrchr(file, '/');
+    const char *slash = strrchr(c->arg[0], '/');
 
-    u->name = cli_flag(u->c, "name") ? cli_value(u->c, "name") : slash != NULL ? slash + 1 : file;
-    if (!cli_flag(u->c, "name") &&
-        (strcmp(file, "-") == 0 || strncmp(file, "/proc/", strlen("/proc/")) == 0)) {
-        return err_set(e, RC_USAGE, "standard input needs --name");
+    if (cli_flag(c, "name")) {
+        return cli_value(c, "name");
     }
-    if (u->name[0] == '\0' || u->name[0] == '.' || strchr(u->name, '/') != NULL ||
-        strlen(PARTIAL) + strlen(u->name) > NAME_MAX) {
-        (void)err_set(e, RC_USAGE, "the name is empty or too long, begins with '.', or contains '/'");
-        err_hint(e, "choose another one with --name");
-        return RC_USAGE;
+    return slash != NULL ? slash + 1 : c->arg[0];
+}
+
+static bool is_valid_name(const char *name)
+{
+    return name[0] != '\0' && name[0] != '.' && strpbrk(name, "/\n\t") == NULL &&
+           strlen(UPLOAD_PARTIAL) + strlen(name) <= NAME_MAX && strcmp(out_utf8(out_clean(name)), name) == 0;
+}
+
+int upload_check(struct cli *c)
+{
+    const char *file = c->arg[0];
+    const struct cli_text shown = import_reader_display_name(file);
+
+    if (strstr(file, "://") != NULL) {
+        return cli_refuse(
+            c, RC_BAD_INPUT,
+            "download it first, or give the address to clusterctl vm create with --image or --iso",
+            "cannot upload '%s': an upload needs a file, not an address", shown.text);
     }
-    (void)snprintf(u->partial, sizeof u->partial, PARTIAL "%s", u->name);
+    if (creation_check_source(c, "upload") != 0) {
+        return RC_BAD_INPUT;
+    }
+    if (!cli_flag(c, "name") &&
+        (strcmp(file, "-") == 0 || fnmatch("/@(proc/*|dev/stdin|dev/fd/*)", file, FNM_EXTMATCH) == 0)) {
+        return cli_refuse(c, RC_USAGE, NULL, "cannot upload '%s': standard input needs --name", file);
+    }
+    if (!is_valid_name(name_on_volume(c))) {
+        return cli_refuse(c, RC_USAGE, "choose another one with --name",
+                          "cannot upload '%s': the name is empty, too long or not UTF-8, begins with '.', or "
+                          "contains '/' or a control character",
+                          shown.text);
+    }
     return 0;
 }
 
@@ -111,22 +136,8 @@ static int open_directory(struct upload *u, struct err *e)
         err_hint(e, "choose another name with --name");
         return RC_REFUSED;
     }
+    uploads_delete_abandoned(out_text(place, "home"), 0);
     return 0;
-}
-
-/* A running upload holds a lock on its file. One without a lock was interrupted by a crash. */
-static void delete_abandoned_uploads(const struct upload *u)
-{
-    AUTO_CLOSEDIR DIR *entries = opendir(u->directory);
-
-    for (const struct dirent *f; entries != NULL && (f = readdir(entries)) != NULL;) {
-        const bool is_partial = strncmp(f->d_name, PARTIAL, strlen(PARTIAL)) == 0;
-        AUTO_CLOSE int fd = is_partial ? openat(u->dir, f->d_name, O_RDWR | O_CLOEXEC | O_NOFOLLOW) : -1;
-
-        if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0) {
-            (void)unlinkat(u->dir, f->d_name, 0);
-        }
-    }
 }
 
 static int check_space(const struct upload *u, struct err *e)
@@ -152,7 +163,6 @@ static int create_output(struct upload *u, struct err *e)
     const char *suffix = strrchr(u->name, '.');
     const mode_t mode = suffix != NULL && strcasecmp(suffix, ".iso") == 0 ? 0644 : 0600;
 
-    delete_abandoned_uploads(u);
     if (check_space(u, e) != 0) {
         return e->rc;
     }
@@ -243,27 +253,33 @@ static int copy_data(struct upload *u, struct err *e)
     return e->rc;
 }
 
-/* Unlike a rename, a link never replaces a file. */
+/* Unlike a rename, a link never replaces a file. It is made from the descriptor, because on a file system
+ * without shared locks, another host's upload can have taken over the unfinished file's name. */
 static int publish(struct upload *u, struct err *e)
 {
-    if (fsync(u->output) < 0 || linkat(u->dir, u->partial, u->dir, u->name, 0) < 0) {
-        return fail_to_write(u, e);
+    const struct cli_text own = cli_format("/proc/self/fd/%d", u->output);
+
+    if (fsync(u->output) < 0 || linkat(AT_FDCWD, own.text, u->dir, u->name, AT_SYMLINK_FOLLOW) < 0) {
+        return errno == ENOENT ? err_set(e, RC_IO, "the unfinished file was deleted meanwhile")
+                               : fail_to_write(u, e);
     }
+    uploads_unlink(u->dir, u->partial, u->output);
     cleanup_close(&u->output);
     u->output = -1;
-    (void)unlinkat(u->dir, u->partial, 0);
     return fsync(u->dir) == 0 ? 0 : fail_to_write(u, e);
 }
 
 static int run_upload(struct cli *c)
 {
-    static int (*const steps[])(struct upload *, struct err *) = {choose_name,   open_input, open_directory,
-                                                                  create_output, copy_data,  publish};
-    CLEANUP(upload_fini) struct upload u = {.c = c, .input = -1, .dir = -1, .output = -1};
+    static int (*const steps[])(struct upload *, struct err *) = {open_input, open_directory, create_output,
+                                                                  copy_data, publish};
+    CLEANUP(upload_fini)
+    struct upload u = {.c = c, .name = name_on_volume(c), .input = -1, .dir = -1, .output = -1};
     AUTO_JSON struct json_object *result = json_object_new_object();
     char path[PATH_MAX + NAME_MAX + 2];
     struct err e = ERR_INIT;
 
+    (void)snprintf(u.partial, sizeof u.partial, UPLOAD_PARTIAL "%s", u.name);
     client_catch_signal(SIGINT);
     client_catch_signal(SIGTERM);
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {

@@ -259,6 +259,11 @@ static int create_from_template(struct cli *c, const char *name)
                           cli_format("to copy it: clusterctl vm clone %s %s", name, c->arg[0]).text,
                           "VM '%s' is not a template", name);
     }
+    return clone_vm(c, name, c->arg[0]);
+}
+
+static int check_template_options(struct cli *c)
+{
     if (cli_flag(c, "os") || cli_flag(c, "firmware")) {
         return cli_refuse(c, RC_USAGE, NULL,
                           "--os and --firmware do not apply to a template, which has its own devices");
@@ -266,15 +271,26 @@ static int create_from_template(struct cli *c, const char *name)
     if (cli_flag(c, "checksum")) {
         return cli_refuse(c, RC_USAGE, NULL, "--checksum does not apply to a template");
     }
-    return clone_vm(c, name, c->arg[0]);
+    return 0;
 }
 
-static int run_create(struct cli *c)
+static int check_file_options(struct cli *c)
 {
-    const char *image = cli_value(c, "image");
+    if (cli_flag(c, "linked")) {
+        return cli_refuse(
+            c, RC_USAGE,
+            "create a VM from the file, then make it a template: clusterctl vm set VM template=yes",
+            "--linked needs a template, not a file");
+    }
+    return creation_check_source(c, "use");
+}
+
+int vm_create_check(struct cli *c)
+{
+    int rc;
 
     if (cli_flag(c, "list")) {
-        return choices_print(c);
+        return 0;
     }
     if (c->args == 0) {
         return cli_refuse(c, RC_USAGE, "for example: clusterctl vm create web1 --image debian.qcow2",
@@ -284,16 +300,22 @@ static int run_create(struct cli *c)
         return cli_refuse(c, RC_USAGE, "for example: clusterctl vm create web1 --image debian.qcow2",
                           "give either --image or --iso");
     }
-    if (creation_image_is_template(image)) {
-        return create_from_template(c, image);
+    rc = cloud_init_check_options(c);
+    if (rc != 0) {
+        return rc;
     }
-    if (cli_flag(c, "linked")) {
-        return cli_refuse(
-            c, RC_USAGE,
-            "create a VM from the file, then make it a template: clusterctl vm set VM template=yes",
-            "--linked needs a template, not a file");
+    return creation_image_is_template(cli_value(c, "image")) ? check_template_options(c)
+                                                             : check_file_options(c);
+}
+
+static int run_create(struct cli *c)
+{
+    const char *image = cli_value(c, "image");
+
+    if (cli_flag(c, "list")) {
+        return choices_print(c);
     }
-    return create_from_file(c);
+    return creation_image_is_template(image) ? create_from_template(c, image) : create_from_file(c);
 }
 
 const struct cli_handler cmd_vm_create[] = {

@@ -1,6 +1,12 @@
 /* vm_import.c - `vm import`: makes a new VM from another hypervisor's export or disk image. */
+#include <stdio.h>
+#include <string.h>
+
 #include "cli.h"
+#include "common/cleanup.h"
+#include "parameters.h"
 #include "request/client.h"
+#include "vm/creation.h"
 #include "vm/import_warm.h"
 
 static int convert_to_virtio(struct vm_import *im)
@@ -34,15 +40,40 @@ static int copy_disks(struct vm_import *im)
     return rc;
 }
 
-static void put_choices(const struct cli *c, struct json_object *request)
+/* Appends "KEY=VALUE" for each --property and --from-file. Errors never quote a value. */
+static int list_properties(struct cli *c, struct json_object *list)
 {
-    struct json_object *properties = cli_flag(c, "property") ? json_object_new_array() : NULL;
-    const char *pair;
+    AUTO_JSON struct json_object *from_files = NULL;
+    int rc = parameters_read(c, &from_files);
+    const char *given;
 
-    for (unsigned i = 0; (pair = cli_nth_value(c, "property", i)) != NULL; i++) {
-        append_text(properties, pair);
+    if (rc != 0) {
+        return rc;
     }
-    put_json(request, "properties", properties);
+    for (unsigned i = 0; (given = cli_nth_value(c, "property", i)) != NULL; i++) {
+        if (strchr(given, '=') == NULL) {
+            return cli_refuse(c, RC_USAGE, NULL, "--property needs KEY=VALUE");
+        }
+        append_text(list, given);
+    }
+    JSON_EACH(from_files, it)
+    {
+        const char *key = json_object_iter_peek_name(&it);
+        AUTO_FREE char *pair = NULL;
+
+        if (asprintf(&pair, "%s=%s", key, get_text(from_files, key)) < 0) {
+            abort();
+        }
+        append_text(list, pair);
+    }
+    return 0;
+}
+
+static void put_choices(struct cli *c, struct json_object *request)
+{
+    if (cli_flag(c, "property") || cli_flag(c, "from-file")) { /* vm_import_check() has read the files */
+        (void)list_properties(c, put_list(request, "properties"));
+    }
     put_text(request, "vm", cli_value(c, "vm"));
     put_text(request, "configuration", cli_value(c, "configuration"));
     put_text(request, "boot_disk", cli_value(c, "boot-disk"));
@@ -100,9 +131,9 @@ static int check_options(struct cli *c)
                           "--name and --storage cannot be changed after an import has begun");
     }
     if (c->args == 0 && (cli_flag(c, "checksum") || cli_flag(c, "vm") || cli_flag(c, "configuration") ||
-                         cli_flag(c, "property"))) {
+                         cli_flag(c, "property") || cli_flag(c, "from-file"))) {
         return cli_refuse(c, RC_USAGE, NULL,
-                          "--checksum, --vm, --configuration and --property do not apply to a warm import");
+                          "--checksum, --vm, --configuration and properties do not apply to a warm import");
     }
     if (cli_flag(c, "force") && !cli_flag(c, "cancel")) {
         return cli_refuse(c, RC_USAGE, NULL, "--force applies only to --cancel");
@@ -114,6 +145,17 @@ static int check_options(struct cli *c)
     return 0;
 }
 
+int vm_import_check(struct cli *c)
+{
+    AUTO_JSON struct json_object *unused = json_object_new_array();
+    int rc = check_options(c);
+
+    if (rc == 0) {
+        rc = creation_check_source(c, "import");
+    }
+    return rc != 0 ? rc : list_properties(c, unused);
+}
+
 static int run_import(struct cli *c)
 {
     static const struct {
@@ -121,11 +163,8 @@ static int run_import(struct cli *c)
         int (*run)(struct vm_import *im, const char *value);
     } warm[] = {{"from", import_warm_copy}, {"finish", import_warm_finish}, {"cancel", import_warm_cancel}};
     CLEANUP(import_fini) struct vm_import im = {.c = c, .disks = NEW_DISKS_INIT};
-    int rc = check_options(c);
+    int rc;
 
-    if (rc != 0) {
-        return rc;
-    }
     for (size_t i = 0; i < sizeof warm / sizeof *warm; i++) {
         im.source = cli_value(c, warm[i].option);
         if (im.source != NULL) {

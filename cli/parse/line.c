@@ -170,6 +170,7 @@ static bool record_given_option(struct cli *c, const char *name, const char *val
 
 void line_fini(struct cli *c)
 {
+    json_object_put(STEAL(c->files));
     free(STEAL(c->given));
     c->given_count = 0;
     for (unsigned i = 0; i < COMMAND_ARGS_MAX; i++) {

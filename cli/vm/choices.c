@@ -10,6 +10,7 @@
 
 #include "common/cleanup.h"
 #include "common/units.h"
+#include "common/uploads.h"
 #include "output/output.h"
 #include "request/client.h"
 #include "request/query.h"

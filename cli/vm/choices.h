@@ -4,8 +4,6 @@
 
 #include "cli.h"
 
-#define IMAGES_DIRECTORY "images" /* on a volume */
-
 /* Returns 0, or the code of the printed error. */
 int choices_print(struct cli *c);
 

@@ -154,6 +154,20 @@ int cloud_init_put_user_data(struct cli *c, struct json_object *out)
     return cli_flag(c, "user-data") ? put_given_user_data(c, out) : put_generated_user_data(c, out);
 }
 
+int cloud_init_check_options(struct cli *c)
+{
+    AUTO_JSON struct json_object *unused = json_object_new_object();
+    struct err err = ERR_INIT;
+
+    if (cli_flag(c, "address") && guest_address_check_list(cli_value(c, "address"), &err) != 0) {
+        return cli_refuse(c, RC_USAGE,
+                          err.hint[0] != '\0' ? err.hint
+                                              : GUEST_ADDRESS_FORM ", such as 10.0.0.15/24,gateway=10.0.0.1",
+                          "%s", err.msg);
+    }
+    return cloud_init_put_user_data(c, unused);
+}
+
 /* ---- the address ---- */
 
 int cloud_init_choose_mac(struct cli *c, bool has_interface, char mac[MAC_SIZE])
@@ -164,10 +178,6 @@ int cloud_init_choose_mac(struct cli *c, bool has_interface, char mac[MAC_SIZE])
     mac[0] = '\0';
     if (address == NULL) {
         return 0;
-    }
-    if (!guest_address_list_is_valid(address)) {
-        return cli_refuse(c, RC_USAGE, GUEST_ADDRESS_FORM ", such as 10.0.0.15/24,gateway=10.0.0.1",
-                          "'%.200s' is not a valid guest address", out_clean(address));
     }
     if (!has_interface) {
         return cli_refuse(c, RC_USAGE, "add --network BRIDGE", "--address needs a network interface");

@@ -8,6 +8,8 @@
 
 /* Whether any of these options was given. */
 bool cloud_init_is_requested(const struct cli *c);
+/* Checks those options and their files. Returns 0, or the code of the printed error. */
+int cloud_init_check_options(struct cli *c);
 /* Whether the drive has an image for cloud-init, from this program or from another one. */
 bool cloud_init_is_drive(const struct domain_disk *disk);
 /* Checks --address. If it was given, chooses the MAC address by which the guest will recognize its first

@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -18,20 +19,27 @@
 #include "read_file.h"
 #include "request/client.h"
 #include "worker.h"
-#include "vm/ssh_keys.h"
+#include "vm/cloud_init.h"
+#include "vm/import_reader.h"
+#include "vm/new_vm.h"
 
-#define SMALL_FILE_MAX (1u << 20) /* each option has a lower limit of its own */
-#define NONE           (-1)
+#define DOWNLOAD_FILE_MAX (1u << 20)
+#define NONE              (-1)
 
 /* The numbers are positions among the command's arguments. */
 static const struct creating_command {
     const char *name;
-    int vm;     /* the VM that gets the disks; NONE: --name */
-    int near;   /* the VM whose volume is the default */
-    int source; /* the file or directory to read; NONE: --image or --iso */
+    int vm;                      /* the VM that gets the disks; NONE: --name */
+    int near;                    /* the VM whose volume is the default */
+    int source;                  /* the file or directory to read; NONE: --image or --iso */
+    int (*check)(struct cli *c); /* may be NULL */
 } commands[] = {
-    {"vm create", 0, NONE, NONE}, {"vm clone", 1, 0, NONE},      {"vm disk add", 0, 0, NONE},
-    {"vm import", NONE, NONE, 0}, {"vm restore", NONE, NONE, 0}, {"volume upload", NONE, NONE, 0},
+    {"vm create", 0, NONE, NONE, vm_create_check},
+    {"vm clone", 1, 0, NONE, cloud_init_check_options},
+    {"vm disk add", 0, 0, NONE, NULL},
+    {"vm import", NONE, NONE, 0, vm_import_check},
+    {"vm restore", NONE, NONE, 0, NULL},
+    {"volume upload", NONE, NONE, 0, upload_check},
 };
 
 static const struct creating_command *find_row(const struct cli *c)
@@ -81,19 +89,52 @@ bool creation_image_is_template(const char *image)
     return image != NULL && name_valid(image) && (stat(image, &st) < 0 || S_ISDIR(st.st_mode));
 }
 
-/* Returns the path of the source, unless every node can read the same data by that name. */
-static const char *find_local_source(const struct cli *c)
+bool creation_is_download(const char *location)
+{
+    return location != NULL && (strncasecmp(location, "http://", strlen("http://")) == 0 ||
+                                strncasecmp(location, "https://", strlen("https://")) == 0);
+}
+
+/* Returns a path or an address, or NULL. */
+static const char *find_source(const struct cli *c)
 {
     const char *path = argument(c, find_row(c)->source);
 
-    if (path == NULL && !creation_image_is_template(cli_value(c, "image"))) {
-        path = cli_value(c, cli_flag(c, "image") ? "image" : "iso");
+    if (path != NULL || creation_image_is_template(cli_value(c, "image"))) {
+        return path;
     }
-    if (path == NULL || has_prefix(path, "http://") || has_prefix(path, "https://") ||
+    return cli_value(c, cli_flag(c, "image") ? "image" : "iso");
+}
+
+/* Returns the path of the source, unless every node can read the same data by that name. */
+static const char *find_local_source(const struct cli *c)
+{
+    const char *path = find_source(c);
+
+    if (path == NULL || creation_is_download(path) ||
         (has_prefix(path, VOLUME_DIR "/") && strstr(path, "/..") == NULL)) {
         return NULL;
     }
     return path;
+}
+
+/* A mistyped address is a path that does not exist. It must not reach an operation, whose error is stored. */
+int creation_check_source(struct cli *c, const char *verb)
+{
+    const char *path = find_local_source(c);
+    struct cli_text shown;
+
+    if (path == NULL || strcmp(path, "-") == 0 || access(path, F_OK) == 0 || errno == EACCES) {
+        return 0;
+    }
+    shown = import_reader_display_name(path);
+    if (strstr(path, "://") != NULL) {
+        return cli_refuse(c, RC_BAD_INPUT, "copy the file to this host, and give its path",
+                          "cannot %s '%s': only HTTP and HTTPS addresses are supported", verb, shown.text);
+    }
+    return cli_refuse(c, errno == ENOENT ? RC_NOT_FOUND : RC_IO,
+                      strcmp(shown.text, path) != 0 ? "an address must begin with https:// or http://" : NULL,
+                      "cannot %s '%s': %s", verb, shown.text, strerror(errno));
 }
 
 /* The worker is root. A backup is the cluster's own data, like a file on a volume. */
@@ -177,40 +218,27 @@ static void name_own_descriptor(const char *path, struct json_object *words)
 
 /* ---- the order ---- */
 
-static int put_small_file(struct cli *c, const char *path, struct json_object *files)
+/* curl's passwords and CA certificates are the user's, wherever the worker runs. */
+static int put_download_files(struct cli *c, struct json_object *order)
 {
-    size_t length = 0;
-    AUTO_FREE char *data = read_file(c, path, SMALL_FILE_MAX, "an option's file", &length);
+    const char *home = getenv("HOME"), *netrc = getenv("NETRC");
+    const struct cli_text usual = cli_format("%s/.netrc", home != NULL ? home : "");
+    const char *const paths[][2] = {
+        {"netrc", netrc == NULL && access(usual.text, R_OK) == 0 ? usual.text : netrc},
+        {"certificates", getenv("SSL_CERT_FILE")}};
 
-    if (data == NULL) {
-        return RC_BAD_INPUT;
-    }
-    put_json(files, path, json_object_new_string_len(data, (int)length));
-    return 0;
-}
+    for (size_t i = 0; i < sizeof paths / sizeof *paths; i++) {
+        const char *path = paths[i][1];
+        AUTO_FREE char *data = NULL;
 
-/* Files such as SSH keys are read here, with the user's rights. */
-static int put_small_files(struct cli *c, struct json_object *order)
-{
-    struct json_object *files = json_object_new_object();
-
-    put_json(order, "files", files);
-    EACH_ARG(c->command, a)
-    {
-        if (a->type != ARG_PATH || a->option == NULL || strcmp(a->option, "image") == 0 ||
-            strcmp(a->option, "iso") == 0) {
+        if (path == NULL || *path == '\0') {
             continue;
         }
-        for (unsigned i = 0; a->many && cli_nth_value(c, a->option, i) != NULL; i++) {
-            const char *value = cli_nth_value(c, a->option, i);
-
-            if (!ssh_keys_is_literal(value) && put_small_file(c, value, files) != 0) {
-                return RC_BAD_INPUT;
-            }
-        }
-        if (!a->many && cli_flag(c, a->option) && put_small_file(c, cli_value(c, a->option), files) != 0) {
+        data = read_file(c, path, DOWNLOAD_FILE_MAX, "this file", &(size_t){0});
+        if (data == NULL) {
             return RC_BAD_INPUT;
         }
+        put_text(order, paths[i][0], path);
     }
     return 0;
 }
@@ -233,8 +261,7 @@ static int hand_over_to_worker(struct cli *c, struct json_object *plan, struct j
     AUTO_FREE char *directory = getcwd(NULL, 0);
     const char *vm = name_of_vm(c);
     const char *source = find_local_source(c);
-    const struct creation_order order = {out_text(plan, "node"), vm != NULL && name_valid(vm) ? vm : NULL,
-                                         changes_nothing(c), contents};
+    const struct creation_order order = {out_text(plan, "node"), vm, changes_nothing(c), contents};
     int rc = check_user_can_read_source(c);
 
     if (rc != 0) {
@@ -250,7 +277,8 @@ static int hand_over_to_worker(struct cli *c, struct json_object *plan, struct j
     put_text(contents, "vm", order.vm);
     put_json(contents, "words", json_object_get(words));
     put_json(contents, "environment", list_environment(geteuid() == 0 && out_bool(plan, "local")));
-    rc = put_small_files(c, contents);
+    put_json(contents, "files", json_object_get(c->files));
+    rc = creation_is_download(find_source(c)) ? put_download_files(c, contents) : 0;
     return rc != 0 ? rc : creation_send_and_follow(c, &order);
 }
 
@@ -270,13 +298,31 @@ static struct json_object *build_plan_request(const struct cli *c)
     return args;
 }
 
+/* Also reads the options' files, such as SSH keys, with the user's rights. */
+static int check_usage(struct cli *c)
+{
+    const struct creating_command *row = find_row(c);
+
+    if (name_of_vm(c) != NULL && new_vm_check_name(c, name_of_vm(c)) != 0) {
+        return RC_USAGE;
+    }
+    return row->check != NULL ? row->check(c) : 0;
+}
+
 static int run_as_worker(struct cli *c, const struct cli_handler *handler)
 {
+    int rc;
+
     if (!creation_is_command(c) || (c->worker->op == 0 && !changes_nothing(c))) {
         return cli_refuse(c, RC_DENIED, NULL, "the cluster does not run '%s' for a user", c->command->name);
     }
     cli_set_default(c, "storage", get_text(c->worker->order, "storage"));
-    return worker_begin(c->worker) ? handler->run(c) : RC_IO;
+    c->files = json_object_get(get_json(c->worker->order, "files"));
+    if (!worker_begin(c->worker)) {
+        return RC_IO;
+    }
+    rc = check_usage(c); /* the user's clusterctl may be an older one */
+    return rc != 0 ? rc : handler->run(c);
 }
 
 int creation_run(struct cli *c, const struct cli_handler *handler, struct json_object *words)
@@ -288,9 +334,14 @@ int creation_run(struct cli *c, const struct cli_handler *handler, struct json_o
     if (c->worker != NULL) {
         return run_as_worker(c, handler);
     }
+    c->files = json_object_new_object();
+    rc = check_usage(c);
+    if (rc != 0) {
+        return rc;
+    }
     relay_standard_input(c);
     rc = client_call(c, "creation plan", build_plan_request(c), &plan, &err);
-    if (rc != 0 && geteuid() != 0 && !cli_flag(c, "list")) {
+    if (rc != 0 && geteuid() != 0 && (rc == RC_DENIED || !cli_flag(c, "list"))) {
         return cli_fail(c, &err, "cannot run '%s'", c->command->name);
     }
     if (rc != 0 || (geteuid() == 0 && changes_nothing(c) && out_bool(plan, "local"))) {

@@ -13,8 +13,18 @@ bool creation_is_command(const struct cli *c);
 /* Calls the handler in this process if it is the worker, or if root runs it and the cluster cannot. Otherwise
  * hands `words`, the command line, to a worker. */
 int creation_run(struct cli *c, const struct cli_handler *handler, struct json_object *words);
+/* Whether the location, which may be NULL, is an HTTP or HTTPS address. */
+bool creation_is_download(const char *location);
+/* Refuses a source that is not a download, and that does not exist on this host. `verb` is for the error. */
+int creation_check_source(struct cli *c, const char *verb);
 /* Whether the value of --image, which may be NULL, names a template. A file of that name takes precedence. */
 bool creation_image_is_template(const char *image);
+
+/* ---- the files in cmd/: the mistakes that need no operation to be found ---- */
+
+int vm_create_check(struct cli *c);
+int vm_import_check(struct cli *c);
+int upload_check(struct cli *c);
 
 /* ---- creation_follow.c ---- */
 

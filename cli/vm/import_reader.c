@@ -1,5 +1,6 @@
 #include "import_reader.h"
 
+#include <fnmatch.h>
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
@@ -17,11 +18,12 @@
 struct cli_text import_reader_display_name(const char *location)
 {
     const char *separator = strstr(location, ":/"), *rest, *host, *end;
+    const bool lacks_scheme = fnmatch("[!/.]@(*:*[@]*|*[?]*=*)", location, FNM_EXTMATCH) == 0;
 
-    if (separator == NULL) {
+    if (separator == NULL && !lacks_scheme) {
         return cli_format("%s", location);
     }
-    rest = separator + strspn(separator, ":/");
+    rest = separator != NULL ? separator + strspn(separator, ":/") : location;
     host = strchr(rest, '@') != NULL ? strrchr(rest, '@') + 1 : rest;
     end = rest + strcspn(rest, "?#");
     if (end < host) { /* either a password has a '?', or the query has an '@' */

@@ -32,17 +32,25 @@ static int fail(const struct new_disks *n, const struct err *err)
     return cli_fail(n->c, err, "cannot create VM '%s'", vm_name(n));
 }
 
+int new_vm_check_name(struct cli *c, const char *name)
+{
+    if (name_valid(name)) {
+        return 0;
+    }
+    return cli_refuse(c, RC_USAGE,
+                      "use up to 63 letters, digits, '.', '_' and '-', and begin with a letter or digit",
+                      "'%.100s' is not a valid VM name", out_clean(name));
+}
+
 int new_vm_begin(struct new_disks *n, struct cli *c, const char *name, const char *volume,
                  const char *near_vm)
 {
     AUTO_JSON struct json_object *vm = NULL;
     struct err err = ERR_INIT;
-    int rc;
+    int rc = new_vm_check_name(c, name);
 
-    if (!name_valid(name)) {
-        return cli_refuse(c, RC_USAGE,
-                          "use up to 63 letters, digits, '.', '_' and '-', and begin with a letter or digit",
-                          "'%.100s' is not a valid VM name", out_clean(name));
+    if (rc != 0) {
+        return rc;
     }
     rc = client_call(c, "vm show", client_args("vm", name, NULL), &vm, &err);
     if (rc == 0) {

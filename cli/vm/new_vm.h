@@ -15,6 +15,8 @@
 /* Refuses a name that is in use, and otherwise does the same as new_disks_init(). */
 int new_vm_begin(struct new_disks *n, struct cli *c, const char *name, const char *volume,
                  const char *near_vm);
+/* Checks only the spelling. */
+int new_vm_check_name(struct cli *c, const char *name);
 /* Writes "bridge:NAME" or "network:NAME" for the operator's NAME, which can also have that form already. For
  * NULL, chooses the network that most VMs use, or else this host's only bridge. For "none", writes "". */
 int new_vm_choose_network(const struct new_disks *n, const char *given, char out[NEW_VM_NETWORK_SIZE]);

@@ -55,7 +55,7 @@
     "FILE may be a link, a block device, or an HTTP or HTTPS address. It may be compressed (gzip, xz, zstd, " \
     "bzip2) or in an archive (tar, ZIP, 7-Zip). Downloads and unpacked files go to $TMPDIR or /var/tmp, also " \
     "with --dry-run. There, 1 GiB stays free, or a tenth of a file system below 10 GiB. A download uses " \
-    "$https_proxy, $http_proxy, $SSL_CERT_FILE, and a password from the address or ~/.netrc.\n\n"
+    "$https_proxy, $http_proxy, $SSL_CERT_FILE, and a password from ~/.netrc (or $NETRC) or the address.\n\n"
 
 const struct command vm_commands[] = {
     {.name = "vm list", .level = ACCESS_VIEW, .summary = "list the VMs",
@@ -158,6 +158,9 @@ const struct command vm_commands[] = {
               .help = "one of an appliance's sizes; --dry-run lists them"},
              {.option = "property", .value = "KEY=VALUE", .type = ARG_TEXT, .many = true,
               .help = "set an OVF property of an appliance; may be repeated"},
+             {.option = "from-file", .value = "KEY=FILE", .type = ARG_PAIRS, .many = true,
+              .help = "read a property's value from FILE ('-': standard input), to keep a password off the "
+                      "command line; may be repeated"},
              SOURCE_OPTIONS,
              {.option = "virtio",
               .help = "use the faster virtio devices; unless the guest is Debian, Ubuntu or FreeBSD, "

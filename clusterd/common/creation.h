@@ -16,7 +16,8 @@
 #define CREATION_PIECE     (16u << 10) /* bytes of a file in one request or reply */
 #define CREATION_ORDER_MAX (8u << 20)
 
-/* From clusterctl: {"words", "environment", "directory", "files": {PATH: contents}, "vm", "storage"} */
+/* From clusterctl: {"words", "environment", "directory", "files": {PATH: contents}, "vm", "storage", "netrc",
+ * "certificates"}. The last two are paths in "files". */
 #define CREATION_ORDER  "order"
 #define CREATION_ANSWER "answer" /* {}, or for SSH {"sockets", "rc", "message", "hint"} */
 /* From the worker */

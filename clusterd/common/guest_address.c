@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/rc.h"
+
 static bool is_valid_ip_address(const char *text, bool *is_ipv6)
 {
     unsigned char any[16];
@@ -73,6 +75,126 @@ bool guest_address_list_is_valid(const char *text)
     return own && *text == '\0';
 }
 
+/* ---- whether the items can work ---- */
+
+struct binary_address {
+    unsigned char byte[16];
+    unsigned bits, prefix;
+};
+
+static struct binary_address to_binary(struct guest_address item)
+{
+    struct binary_address a = {.bits = item.six ? 128 : 32};
+    char *slash = strchr(item.text, '/');
+
+    a.prefix = a.bits;
+    if (slash != NULL) {
+        *slash = '\0';
+        a.prefix = (unsigned)strtoul(slash + 1, NULL, 10);
+    }
+    (void)inet_pton(item.six ? AF_INET6 : AF_INET, item.text, a.byte);
+    return a;
+}
+
+static bool bit_of(const struct binary_address *a, unsigned i)
+{
+    return (a->byte[i / 8] >> (7 - i % 8) & 1) != 0;
+}
+
+static unsigned count_common_bits(const struct binary_address *a, const struct binary_address *b)
+{
+    unsigned n = 0;
+
+    while (n < a->bits && bit_of(a, n) == bit_of(b, n)) {
+        n++;
+    }
+    return n;
+}
+
+/* Whether `a` is the network or broadcast address of an IPv4 subnet with this prefix length. */
+static bool is_edge_of_subnet(const struct binary_address *a, unsigned prefix)
+{
+    unsigned ones = 0;
+
+    for (unsigned i = prefix; i < a->bits; i++) {
+        ones += bit_of(a, i);
+    }
+    return a->bits == 32 && prefix < 31 && (ones == 0 || ones == 32 - prefix);
+}
+
+/* Ordered by how well the guest reaches the gateway. */
+enum gateway_place { NO_OWN_ADDRESS, OUTSIDE_SUBNET, BESIDE_SINGLE_ADDRESS, ON_SUBNET, RESERVED_ADDRESS };
+
+static enum gateway_place place_relative_to(const struct binary_address *own,
+                                            const struct binary_address *gateway)
+{
+    const unsigned common = count_common_bits(own, gateway);
+
+    if (own->bits != gateway->bits) {
+        return NO_OWN_ADDRESS;
+    }
+    if (common < own->prefix) {
+        return own->prefix == own->bits ? BESIDE_SINGLE_ADDRESS : OUTSIDE_SUBNET;
+    }
+    return common == own->bits || is_edge_of_subnet(gateway, own->prefix) ? RESERVED_ADDRESS : ON_SUBNET;
+}
+
+static enum gateway_place locate_gateway(const char *list, struct guest_address item)
+{
+    const struct binary_address gateway = to_binary(item);
+    enum gateway_place best = NO_OWN_ADDRESS;
+
+    if (item.six && gateway.byte[0] == 0xfe && (gateway.byte[1] & 0xc0) == 0x80) { /* link-local */
+        return ON_SUBNET;
+    }
+    while (guest_address_parse_next_item(&list, &item)) {
+        const struct binary_address own = to_binary(item);
+
+        if (item.kind == GUEST_ADDRESS && place_relative_to(&own, &gateway) > best) {
+            best = place_relative_to(&own, &gateway);
+        }
+    }
+    return best;
+}
+
+static int check_item(const char *list, struct guest_address item, struct err *err)
+{
+    static const char *const obstacles[] = {
+        [NO_OWN_ADDRESS] = "is of an IP version for which the guest gets no address",
+        [OUTSIDE_SUBNET] = "is outside the guest's subnet",
+        [RESERVED_ADDRESS] = "is the guest's own address, or its subnet's network or broadcast address"};
+    const struct binary_address a = to_binary(item);
+    const enum gateway_place place = item.kind == GUEST_GATEWAY ? locate_gateway(list, item) : ON_SUBNET;
+
+    if (item.kind == GUEST_ADDRESS && is_edge_of_subnet(&a, a.prefix)) {
+        return err_set(err, RC_USAGE, "%s is its subnet's network or broadcast address", item.text);
+    }
+    if (obstacles[place] == NULL) {
+        return 0;
+    }
+    (void)err_set(err, RC_USAGE, "gateway %s %s", item.text, obstacles[place]);
+    if (place == OUTSIDE_SUBNET) {
+        err_hint(err, "if that is intended, as at some hosting providers, give the address the prefix /%u",
+                 a.bits);
+    }
+    return RC_USAGE;
+}
+
+int guest_address_check_list(const char *text, struct err *err)
+{
+    struct guest_address item;
+
+    if (!guest_address_list_is_valid(text)) {
+        return err_set(err, RC_USAGE, "'%.200s' is not a valid guest address", text);
+    }
+    for (const char *at = text; guest_address_parse_next_item(&at, &item);) {
+        if (check_item(text, item, err) != 0) {
+            return RC_USAGE;
+        }
+    }
+    return 0;
+}
+
 /* ---- cloud-init ---- */
 
 static __attribute__((format(printf, 2, 3))) void append_format(char *out, const char *fmt, ...)
@@ -113,8 +235,9 @@ void guest_address_format_network_config(const char *list, const char *mac,
     append_netplan_list(out, list, GUEST_ADDRESS, "    addresses:\n", "    ");
     while (guest_address_parse_next_item(&at, &one)) {
         if (one.kind == GUEST_GATEWAY) {
-            append_format(out, "%s    - {to: '%s', via: '%s'}\n", any ? "" : "    routes:\n",
-                          one.six ? "::/0" : "0.0.0.0/0", one.text);
+            append_format(out, "%s    - {to: '%s', via: '%s'%s}\n", any ? "" : "    routes:\n",
+                          one.six ? "::/0" : "0.0.0.0/0", one.text,
+                          locate_gateway(list, one) < ON_SUBNET ? ", on-link: true" : "");
             any = true;
         }
     }

@@ -7,6 +7,8 @@
 
 #include <stdbool.h>
 
+#include "common/err.h"
+
 #define GUEST_ADDRESS_SIZE        256
 #define GUEST_NETWORK_CONFIG_SIZE 2048
 #define GUEST_ADDRESS_FORM        "use ADDRESS/PREFIX[,gateway=ADDRESS][,dns=ADDRESS…]"
@@ -26,6 +28,9 @@ bool guest_address_parse_next_item(const char **at, struct guest_address *out);
 /* Whether all items are valid, and at least one is the guest's own address rather than a gateway or DNS
  * server. */
 bool guest_address_list_is_valid(const char *text);
+/* Also refuses valid items that cannot work, alone or together. The core must not call this, because it has
+ * accepted such lists. Returns 0 or RC_USAGE. */
+int guest_address_check_list(const char *text, struct err *err);
 /* Writes cloud-init's network configuration for the interface with this MAC address. It has version 2, which
  * is netplan's format. */
 void guest_address_format_network_config(const char *list, const char *mac,
