@@ -14,6 +14,7 @@
 #include "domain/firmware.h"
 #include "domain/mac.h"
 #include "domain/size.h"
+#include "domain/xml_edit.h"
 #include "domain/xml_read.h"
 
 #define UUID_TEXT_SIZE 64
@@ -333,6 +334,23 @@ static void drop_root_namespace_prefix(struct domain *d, struct buf *change_log)
 }
 
 /* Applies the adaptations that need no random numbers, and so give the same result each time. */
+/* libvirt 9.1 and later write this watchdog into every q35 definition, and add it again if it is missing.
+ * Older versions refuse it. */
+static void drop_implicit_watchdog(struct domain *d, struct buf *change_log)
+{
+    xmlNode *devices = xml_child(xmlDocGetRootElement(d->tree), "devices", true);
+
+    for (xmlNode *n = xmlFirstElementChild(devices); n != NULL; n = xmlNextElementSibling(n)) {
+        if (xml_is_named(n, "watchdog") && xml_value_is(n, "@model", "itco") &&
+            (xmlHasProp(n, (const xmlChar *)"action") == NULL || xml_value_is(n, "@action", "reset"))) {
+            xml_remove_element(n);
+            adapt_report_change(change_log, "removed the watchdog 'itco', which libvirt adds automatically "
+                                            "since version 9.1, and refuses before that");
+            return;
+        }
+    }
+}
+
 static int adapt_domain(struct domain_vm *vm, const struct admission *in, struct err *err)
 {
     struct domain *d = &vm->domain;
@@ -359,6 +377,9 @@ static int adapt_domain(struct domain_vm *vm, const struct admission *in, struct
         return err_set(err, RC_NO_MEMORY, "out of memory");
     }
     adapt_set_missing_cache_modes_to_none(d, &vm->adapted);
+    if (!in->as_level_6 && !in->keeps_itco) {
+        drop_implicit_watchdog(d, &vm->adapted);
+    }
     if (!in->first && !in->has_old_nodes) {
         adapt_make_local_media_optional(d, in->volume_dir, &vm->adapted);
     }

@@ -42,6 +42,7 @@ struct admission {
     bool first;      /* of several documents the first, by which the VM is installed; else the last */
     bool installs;   /* that is taken, too: nothing need be said of it */
     bool draft;      /* what would be drawn by lot, a UUID and MAC addresses, stays missing */
+    bool keeps_itco; /* the VM that is edited has this watchdog, so its removal would be a change */
     /* Adapt the XML as releases up to feature level 6 did, to recognise a definition that they stored. */
     bool as_level_6;
 };

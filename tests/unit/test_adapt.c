@@ -295,6 +295,15 @@ static void a_missing_mac_address_is_generated_without_collision(void **unused)
     domain_vm_fini(&d);
 }
 
+static void the_watchdog_that_a_newer_libvirt_adds_is_removed(void **unused)
+{
+    (void)unused;
+    becomes(HEAD
+            "<devices><watchdog model='itco' action='reset'/><watchdog model='i6300esb'/></devices></domain>",
+            "itco", "i6300esb", "removed the watchdog 'itco'");
+    stays(HEAD "<devices><watchdog model='itco' action='poweroff'/></devices></domain>");
+}
+
 static void on_reboot_destroy_becomes_restart_and_xml_with_two_vms_is_refused(void **unused)
 {
     (void)unused;
@@ -598,6 +607,7 @@ int main(void)
         cmocka_unit_test(uefi_and_tpm_state_move_to_the_first_disks_volume),
         cmocka_unit_test(every_form_of_an_empty_cd_drive_is_accepted),
         cmocka_unit_test(a_missing_mac_address_is_generated_without_collision),
+        cmocka_unit_test(the_watchdog_that_a_newer_libvirt_adds_is_removed),
         cmocka_unit_test(on_reboot_destroy_becomes_restart_and_xml_with_two_vms_is_refused),
         cmocka_unit_test(libvirts_runtime_attributes_are_removed_from_the_domain_xml),
         cmocka_unit_test(every_reason_for_refusing_a_domain_xml_is_listed),
