@@ -11,6 +11,7 @@
 
 #define SETTINGS_MAX 8192
 #define DEVICE_SIZE  32
+#define NIC_NUMBERS  256 /* more than VMware allows, so that a further adapter is imported or refused */
 #define CONTROLLERS  4
 #define UNITS        65 /* pvscsi has the most */
 
@@ -375,7 +376,7 @@ static int read_vm(const struct vmx *vmx, struct foreign_vm *vm, struct err *e)
     int rc = read_machine(vmx, vm, e);
 
     rc = rc != RC_OK ? rc : read_drives(vmx, vm, &has_pcie_controller, e);
-    for (unsigned i = 0; i < FOREIGN_NICS_MAX && rc == RC_OK; i++) {
+    for (unsigned i = 0; i < NIC_NUMBERS && rc == RC_OK; i++) {
         rc = read_nic(vmx, i, vm, e);
     }
     if (rc != RC_OK) {

@@ -138,6 +138,7 @@ static void a_faulty_vmx_is_refused(void **state)
         {"echo 'encryption.data = \"x\"'", "is encrypted"},
         {"sed s/debian12/arm-debian12/", "ARM"},
         {"seq 0 40 | sed 's/.*/nvme0:&.present=1\\nnvme0:&.fileName=a/'", "more than 40 disks"},
+        {"seq 0 10 | sed 's/.*/ethernet&.present=1/'", "more than 10 network adapters"},
         {"yes a=b | head -9000", "more than 8192 settings"},
     };
 
