@@ -15,7 +15,7 @@
 struct lookup {
     char group[ROLE_GROUP_SIZE]; /* empty: it looks up `uid` */
     uid_t uid;
-    struct directory_answer answer;
+    struct directory_answer last, answer;
     int error;
     gint done; /* atomic; the thread has set `answer` and `error` */
 };
@@ -45,6 +45,18 @@ static int query_group(struct lookup *l, char *buffer, size_t size)
     return error;
 }
 
+/* Whether the group ID that the name had now belongs to another group, which must not inherit its roles. */
+static bool has_lost_its_id(const struct lookup *l, char *buffer, size_t size)
+{
+    struct group group, *found = NULL;
+
+    if (!l->last.found) {
+        return false;
+    }
+    (void)getgrgid_r(l->last.gid, &group, buffer, size, &found);
+    return found != NULL && g_ascii_strcasecmp(group.gr_name, l->group) != 0;
+}
+
 static int query_user(struct lookup *l, char *buffer, size_t size)
 {
     struct passwd user, *found = NULL;
@@ -63,6 +75,9 @@ static gpointer run_lookup(gpointer data)
         char *buffer = g_malloc(size);
 
         l->error = l->group[0] != '\0' ? query_group(l, buffer, size) : query_user(l, buffer, size);
+        if (l->error != 0 && l->error != ERANGE && l->group[0] != '\0' && has_lost_its_id(l, buffer, size)) {
+            l->error = 0;
+        }
         g_free(buffer);
     }
     g_atomic_int_set(&l->done, 1);
@@ -89,6 +104,7 @@ static void start_lookup(struct entry *e, const struct lookup *question, int64_t
     e->slow = false;
     e->running = g_atomic_rc_box_new(struct lookup);
     *e->running = *question;
+    e->running->last = e->answer;
     thread = g_thread_try_new("directory", run_lookup, g_atomic_rc_box_acquire(e->running), NULL);
     if (thread == NULL) {
         g_atomic_rc_box_release(e->running);
@@ -103,7 +119,8 @@ static void collect_lookup(struct entry *e)
     if (e->running == NULL || g_atomic_int_get(&e->running->done) == 0) {
         return;
     }
-    if (e->running->error == 0 || e->running->error == ENOENT) {
+    /* glibc reports an unknown name without an error. ENOENT means that the service is unavailable. */
+    if (e->running->error == 0) {
         e->answer = e->running->answer;
     }
     release_lookup(e);

@@ -117,10 +117,22 @@ static void a_hung_directory_server_delays_only_the_first_lookup(void **unused)
 static void the_cached_group_is_used_when_the_directory_server_returns_an_error(void **unused)
 {
     (void)unused;
+    g_atomic_int_set(&server_gid, 1234567); /* no local group has it */
     assert_true(await_group("ops", 0).found);
     g_atomic_int_set(&server_error, EIO);
     assert_true(await_group("ops", DIRECTORY_REFRESH_MS).found);
     assert_false(await_group("other", DIRECTORY_REFRESH_MS).found);
+    g_atomic_int_set(&server_error, ENOENT); /* as from sssd or nslcd when it is not running */
+    assert_true(await_group("ops", INT64_C(2) * DIRECTORY_REFRESH_MS).found);
+}
+
+static void the_cached_group_is_dropped_when_a_local_group_has_its_id(void **unused)
+{
+    (void)unused;
+    g_atomic_int_set(&server_gid, 1); /* "daemon" or "bin" */
+    assert_true(await_group("ops", 0).found);
+    g_atomic_int_set(&server_error, ENOENT);
+    assert_false(await_group("ops", DIRECTORY_REFRESH_MS).found);
 }
 
 static void a_group_lookup_succeeds_even_if_it_needs_a_very_large_buffer(void **unused)
@@ -147,6 +159,7 @@ int main(void)
         T(a_group_lookup_is_cached_until_the_refresh_interval_has_passed),
         T(a_hung_directory_server_delays_only_the_first_lookup),
         T(the_cached_group_is_used_when_the_directory_server_returns_an_error),
+        T(the_cached_group_is_dropped_when_a_local_group_has_its_id),
         T(a_group_lookup_succeeds_even_if_it_needs_a_very_large_buffer),
         T(a_user_name_is_never_truncated),
     };
