@@ -1,6 +1,7 @@
 #include "disk/rbd_image.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -13,6 +14,7 @@
 #define PREFIX        "rbd:"
 #define ANSWER_S      90    /* a change first waits until the lock of a dead client has expired */
 #define CLIENT_END_MS 45000 /* Ceph drops a dead client after osd_client_watch_timeout, by default 30 s */
+#define MIRRORS_S     10
 #define POLL_MS       1000
 
 bool disk_is_rbd(const struct domain_disk *disk)
@@ -145,6 +147,48 @@ int rbd_image_roll_back(const struct domain_disk *disk, const char *name, struct
 
 /* ---- clients ---- */
 
+/* rbd-mirror watches each mirrored image, but does not use it. As in librbd, it is recognized by also
+ * watching the object rbd_mirroring. After a failure, `out` is empty. */
+static void list_mirror_daemons(const struct domain_disk *disk, struct buf *out)
+{
+    char pool[PATH_MAX], *image, *space;
+
+    (void)snprintf(pool, sizeof pool, "%s", rbd_image_name(disk));
+    image = strrchr(pool, '/');
+    if (image == NULL) {
+        return;
+    }
+    *image = '\0';
+    space = strchr(pool, '/'); /* POOL/NAMESPACE/IMAGE */
+    if (space != NULL) {
+        *space++ = '\0';
+    }
+    const char *const args[] = {
+        "rados", "listwatchers", "rbd_mirroring", "--pool", pool, "--namespace", space != NULL ? space : "",
+        NULL};
+
+    if (run_on_image(disk, args, &(struct ceph_call){.timeout_s = MIRRORS_S, .out = out},
+                     &(struct err)ERR_INIT) != RC_OK) {
+        out->len = 0;
+    }
+}
+
+static size_t count_mirror_daemons(const struct domain_disk *disk, struct json_object *watchers)
+{
+    CLEANUP(buf_fini) struct buf mirrors = BUF_INIT;
+    size_t count = 0;
+
+    list_mirror_daemons(disk, &mirrors);
+    for (size_t i = 0; i < list_length(watchers) && mirrors.len > 0; i++) {
+        const char *address = get_text(json_object_array_get_idx(watchers, i), "address");
+        char entry[128];
+
+        (void)snprintf(entry, sizeof entry, "watcher=%s ", address != NULL ? address : "");
+        count += strstr((const char *)mirrors.data, entry) != NULL;
+    }
+    return count;
+}
+
 int rbd_image_wait_for_clients(const struct domain_disk *disk, size_t allowed, struct err *e)
 {
     const char *const args[] = {"rbd", "status", "--format", "json", "--", rbd_image_name(disk), NULL};
@@ -153,9 +197,10 @@ int rbd_image_wait_for_clients(const struct domain_disk *disk, size_t allowed, s
     for (;;) {
         AUTO_JSON struct json_object *status = NULL;
         int rc = query_image(disk, args, json_type_object, &status, e);
-        size_t clients = list_length(get_json(status, "watchers"));
+        struct json_object *watchers = get_json(status, "watchers");
+        size_t clients = list_length(watchers);
 
-        if (rc != RC_OK || clients <= allowed) {
+        if (rc != RC_OK || clients <= allowed || clients - count_mirror_daemons(disk, watchers) <= allowed) {
             return rc;
         }
         if (ocf_now_ms() >= until || bounded_cancelled()) {

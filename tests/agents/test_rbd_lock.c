@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agents/disk/rbd_image.h"
 #include "agents/vm/rbd_lock.h"
 #include "shell.h"
 
@@ -133,10 +134,35 @@ static void the_error_hint_mentions_the_ceph_keyring_only_if_access_was_denied(v
     }
 }
 
+/* The VM's client is gone at the second query. */
+static void a_revert_waits_for_the_clients_of_an_image_but_not_for_rbd_mirror(void **unused)
+{
+    char source[] = "rbd:vms/web1";
+    struct domain_disk disk = {.source = source};
+
+    (void)unused;
+    make("cd $D; rm -f once again; cat >rados <<'E'; chmod +x rados\n"
+         "#!/bin/sh\n"
+         "[ \"$2 $4\" = 'rbd_mirroring vms' ] && echo 'watcher=10.9.0.1:0/77 client.4151 cookie=94'\n"
+         "E\n");
+    assert_int_equal(
+        setenv("LOCKS", "{\"watchers\":[{\"address\":\"10.9.0.1:0/77\"},{\"address\":\"10.9.0.1:0/7\"}]}", 1),
+        0);
+    assert_int_equal(setenv("RBD_FAULT",
+                            "[ -e $D/once ] && touch $D/again && "
+                            "LOCKS='{\"watchers\":[{\"address\":\"10.9.0.1:0/77\"}]}'; touch $D/once",
+                            1),
+                     0);
+    assert_int_equal(rbd_image_wait_for_clients(&disk, 0, &e), RC_OK);
+    assert_int_equal(unsetenv("RBD_FAULT"), 0);
+    make("[ -e $D/again ]");
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_holder_of_an_rbd_lock_is_blocklisted_on_both_old_and_new_ceph_versions),
+        cmocka_unit_test(a_revert_waits_for_the_clients_of_an_image_but_not_for_rbd_mirror),
         cmocka_unit_test(unrecognized_output_of_rbd_lock_ls_is_an_error),
         cmocka_unit_test(an_rbd_or_ceph_command_that_times_out_is_retried),
         cmocka_unit_test(the_error_hint_mentions_the_ceph_keyring_only_if_access_was_denied),
