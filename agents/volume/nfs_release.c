@@ -168,6 +168,12 @@ static int finish_call(struct connection *c)
     if (rc != RC_OK || c->reply.status == 0) {
         return rc;
     }
+    if (c->reply.status == NFS4ERR_CLID_INUSE && c->client->protocol == CLIENT_NFS40) {
+        return err_set(c->e, RC_REFUSED,
+                       "NFS server %s ties NFS 4.0 clients to their address, as Ganesha does, or to a keytab "
+                       "(NFS4ERR_CLID_INUSE); mount with vers=4.1 or later",
+                       c->client->server);
+    }
     if (c->reply.status == NFS4ERR_CLID_INUSE) {
         return err_set(
             c->e, RC_REFUSED,
