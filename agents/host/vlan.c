@@ -150,6 +150,7 @@ int vlan_check_request(struct json_object *request, struct json_object *result, 
     if (check_vlan(links, &v, &obstacle) != RC_OK) {
         put_text(result, "obstacle", obstacle.msg);
     }
+    put_bool(result, "parent_is_bridge", has_kind(find_link(links, v.parent), "bridge"));
     return RC_OK;
 }
 

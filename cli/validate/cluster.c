@@ -223,6 +223,16 @@ static void fetch_volume_details(struct cli *c, struct json_object *volumes)
     }
 }
 
+/* Adds the member "vlans" to the status. */
+static void fetch_vlans(struct cli *c, struct json_object *status)
+{
+    AUTO_JSON struct json_object *result = NULL;
+
+    if (client_call(c, "network vlan list", NULL, &result, NULL) == 0) {
+        put_json(status, "vlans", json_object_get(out_get(result, "vlans")));
+    }
+}
+
 void cluster_collect_validation_data(struct cli *c, struct inspection *in)
 {
     struct json_object *result = NULL;
@@ -232,6 +242,7 @@ void cluster_collect_validation_data(struct cli *c, struct inspection *in)
         in->options = json_object_get(out_get(result, "options"));
     }
     json_object_put(result);
+    fetch_vlans(c, in->status);
     (void)client_call(c, "quorum", NULL, &in->quorum, NULL);
     in->fences = cluster_test_fences(c);
     cluster_fetch_watchdog_wait_times(c, out_get(in->status, "nodes"));

@@ -64,7 +64,8 @@ const struct command volume_commands[] = {
      .summary = "store an ISO or disk image on a volume",
      .details = "FILE is copied to images/NAME on a directory volume, where `clusterctl vm create` can use it "
                 "on every node. '-' reads standard input. An existing file is never replaced. The upload must "
-                "leave 1 GiB free, or a tenth of a volume below 10 GiB. An interrupted upload leaves nothing.",
+                "leave 1 GiB free, or a tenth of a volume below 10 GiB. An interrupted upload leaves nothing; "
+                "after a crash, the cluster deletes the unfinished file.",
      .local = true,
      .arg = {{.word = "FILE", .type = ARG_PATH, .needed = ON_LINE},
              {.option = "storage", .value = "VOLUME", .type = ARG_VOLUME,
@@ -125,7 +126,8 @@ const struct command network_commands[] = {
                 "on the VLAN, and clusterd changes only the interfaces that it has created.\n\n"
                 "The command is refused if an online node has an interface with that name, uses the VLAN "
                 "itself, or lacks the parent. The parent must not be a port of a bridge or bond; name that "
-                "bridge or bond instead. See docs/networks.md.",
+                "bridge or bond instead. If the parent is a bridge, any guest on it can enter the VLAN by "
+                "tagging its frames. See docs/networks.md.",
      .arg = {{.word = "NAME", .type = ARG_NAME, .key = "vlan", .needed = ALWAYS},
              {.fields = &vlan_type},
              {.key = "check", .type = ARG_NODE}}}, /* only asks this node */

@@ -7,6 +7,7 @@
 #include "core/vm/images.h"
 #include "core/vm/last_run.h"
 #include "domain/adapt.h"
+#include "service/view_network.h"
 
 #define CHECK_MS 15000
 #define BRIDGE   "bridge:"
@@ -50,6 +51,27 @@ void definition_warn_about_capacity(const struct call *c, const struct vm *vm, s
         "capacity: clusterctl node list",
         mib_text(d->memory_mib).text, d->cpus, d->cpus == 1 ? "" : "s",
         fits_alone ? "no online node has that much free" : "no node is large enough");
+}
+
+/* ---- VLANs ---- */
+
+void definition_warn_about_vlans(const struct call *c, const struct vm *vm, struct domain_vm *d)
+{
+    const struct state *s = c->view.s;
+
+    for (unsigned i = 0; i < s->vlans; i++) {
+        const struct vlan *vlan = s->vlan[i];
+
+        if (vlan_parent_is_among(vlan, d->network, d->networks) &&
+            (vm == NULL || !vlan_parent_is_among(vlan, vm->network, vm->networks))) {
+            adapt_report_change(
+                &d->adapted,
+                "warning: on bridge '%s', the guest can enter VLAN '%s' and any other on that "
+                "bridge by tagging its frames; see docs/networks.md",
+                vlan->parent, vlan->name);
+            return;
+        }
+    }
 }
 
 /* ---- asking a node ---- */

@@ -49,6 +49,34 @@ struct json_object *view_networks(const struct view *v)
     return list;
 }
 
+bool vlan_parent_is_among(const struct vlan *vlan, char (*network)[NAME_SIZE], unsigned networks)
+{
+    static const char prefix[] = "bridge:";
+
+    for (unsigned i = 0; i < networks; i++) {
+        if (strncmp(network[i], prefix, strlen(prefix)) == 0 &&
+            strcmp(network[i] + strlen(prefix), vlan->parent) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct json_object *list_vms_on_parent(const struct state *s, const struct vlan *vlan)
+{
+    struct json_object *list = json_object_new_array();
+
+    for (unsigned i = 0; i < s->vms; i++) {
+        const struct vm *vm = s->vm[i];
+
+        if (vlan_parent_is_among(vlan, vm->network, vm->networks) ||
+            (vm->next != NULL && vlan_parent_is_among(vlan, vm->next->network, vm->next->networks))) {
+            append_text(list, vm->name);
+        }
+    }
+    return list;
+}
+
 struct json_object *view_vlans(const struct view *v)
 {
     struct json_object *list = json_object_new_array();
@@ -61,6 +89,7 @@ struct json_object *view_vlans(const struct view *v)
         view_put_fields(v, o, &vlan_type, vlan);
         view_put(o, "nodes", view_node_names(v, online & vlan->ready));
         view_put(o, "missing_on", view_node_names(v, online & ~vlan->ready));
+        view_put(o, "vms_on_parent", list_vms_on_parent(v->s, vlan));
         view_put_text(o, "error", (online & vlan->failed) != 0 ? vlan->error : NULL);
         append_json(list, o);
     }
