@@ -2,6 +2,7 @@
  * main.c - the daemon, top-down: settings, lock, log, corosync's word, the store, the shell, the loop, the
  * end.
  */
+#include "service/backup.h"
 #include "service/request.h"
 #include "adapters/net/addresses.h"
 #include "adapters/conf.h"
@@ -77,7 +78,7 @@ struct daemon {
     struct request_ctx command;
     GMainLoop *loop;
     struct ticker *ticker;
-    guint flush;
+    guint flush, backup_check;
     struct err waits; /* why corosync cannot be used yet, … */
     unsigned tries;   /* … and how often it was looked at */
     bool leaving;
@@ -317,6 +318,16 @@ static void on_request(void *ctx, const char *data, size_t len, uint64_t request
 
 /* ---- time ---- */
 
+static gboolean on_backup_check(gpointer ctx)
+{
+    struct daemon *d = ctx;
+
+    if (!d->leaving) {
+        backup_report_overdue(d->shell);
+    }
+    return G_SOURCE_CONTINUE;
+}
+
 static uint64_t next_tick_ms(void *ctx)
 {
     const struct daemon *d = ctx;
@@ -487,6 +498,7 @@ static int take_part(struct daemon *d, struct err *err)
     watch_below(d->watch, LIBVIRT_STATE_DIR "/snapshot");
     watch_below(d->watch, LIBVIRT_STATE_DIR "/checkpoint");
     d->ticker = ticker_new(&d->ports.clock, next_tick_ms, on_tick, d);
+    d->backup_check = g_timeout_add_seconds(BACKUP_CHECK_S, on_backup_check, d);
     log_notice("clusterd " PACKAGE_VERSION
                ": node '%s' (ID %u) of cluster '%s', %u nodes configured, %s of memory for VMs",
                d->info.name, d->info.self, d->info.cluster, d->info.nodes, mib_text(d->conf.memory_mib).text);
@@ -622,6 +634,9 @@ static void finish(struct daemon *d)
 {
     if (d->status != 0) {
         (void)on_dump(d);
+    }
+    if (d->backup_check) {
+        (void)g_source_remove(d->backup_check);
     }
     ticker_free(d->ticker);
     watch_free(d->watch);

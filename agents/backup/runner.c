@@ -279,8 +279,5 @@ bool backup_runner_update(struct backup_runner *r, const struct work *w)
         }
     }
     report_killed_local_backups(r, w->local_backups);
-    if (w->overdue_backup != NULL) {
-        (void)send_report(r, json_object_get(w->overdue_backup));
-    }
     return has_changed;
 }

@@ -10,7 +10,7 @@
  *   "changed"    increases with each operation on the VM
  *   "obstacle"   why the backup must fail, if it must
  * "local_backups" lists those that clusterctl is making on this node, with "name", "uuid" and "request".
- * "overdue" is a report to send. Reports are the command `backup report` (core/vm/backup.h).
+ * Reports are the command `backup report` (core/vm/backup.h).
  *
  * A backup is interrupted when its VM leaves this node, or is no longer stopped. It is then still due, and
  * the VM's node continues it.

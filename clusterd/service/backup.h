@@ -11,9 +11,10 @@
 int64_t backup_next_time(const struct backup_schedule *schedule, int64_t after_ms);
 /* Returns when the VM's next scheduled backup or its retry is due, which may be in the past, or 0 if it has
  * no schedule. */
-int64_t backup_attempt_time(const struct state *s, const struct vm *vm);
-/* Whether a backup has been due for one period of the schedule, or for 6 hours if that is less. */
-bool backup_is_overdue(const struct state *s, const struct vm *vm, int64_t now_ms);
+int64_t backup_attempt_time(const struct state *s, const struct vm *vm, int64_t now_ms);
+/* Whether a backup has been due for one period of the schedule, or for 6 hours if that is less. `self` is
+ * this node. */
+bool backup_is_overdue(const struct state *s, const struct vm *vm, uint32_t self, int64_t now_ms);
 
 /* The member "backup" of `vm show`, or NULL if the VM has neither a directory nor a request. */
 struct json_object *view_backup(const struct view *v, const struct vm *vm);
@@ -27,9 +28,12 @@ void view_backup_ops(const struct view *v, bool with_finished, struct json_objec
 
 /* Adds the member "writer", by which a backup finds the VM's history (agents/backup/history.h). */
 void backup_put_writer(const struct view *v, const struct vm *vm, struct json_object *answer);
-/* Adds the members "backups" and "overdue" to the answer to `replica work` (agents/backup/runner.h).
- */
+/* Adds the member "backups" to the answer to `replica work` (agents/backup/runner.h). */
 void backup_put_work(const struct view *v, struct json_object *answer);
+#define BACKUP_CHECK_S 10
+/* The daemon calls this every BACKUP_CHECK_S. It does not rely on the replication service, which may be the
+ * cause. */
+void backup_report_overdue(struct shell *shell);
 /* serve_site.c: returns vm->changed if this node can read the disks of the stopped VM now, and otherwise 0.
  */
 uint64_t vm_readable_while_off_since(const struct view *v, const struct vm *vm);

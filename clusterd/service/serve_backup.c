@@ -101,6 +101,7 @@ static void list_work(const struct view *v, int64_t now_ms, struct json_object *
     for (unsigned i = 0; i < v->s->vms; i++) {
         const struct vm *vm = v->s->vm[i];
         bool is_running = vm->backup.node == v->world.self, is_requested = backup_open_request(vm) != NULL;
+        int64_t due;
 
         if ((!is_running && !is_requested && backup_schedule_text(v->s, vm)[0] == '\0') ||
             vm_replicating_node(v->s, vm) != v->world.self) {
@@ -108,33 +109,17 @@ static void list_work(const struct view *v, int64_t now_ms, struct json_object *
         }
         if (is_running || is_requested) {
             append_work(v, vm, !is_running && can_begin(v, vm), list);
-        } else if (backup_attempt_time(v->s, vm) <= now_ms && backup_attempt_time(v->s, vm) < first_due &&
-                   can_begin(v, vm)) {
+            continue;
+        }
+        due = backup_attempt_time(v->s, vm, now_ms);
+        if (due <= now_ms && due < first_due && can_begin(v, vm)) {
             first = vm;
-            first_due = backup_attempt_time(v->s, vm);
+            first_due = due;
         }
     }
     if (first != NULL && backup_free_slots(v->s, now_ms) > 0) {
         append_work(v, first, true, list);
     }
-}
-
-/* Every node reports overdue backups, because the service of the VM's own node may be the cause. */
-static struct json_object *find_unreported_overdue_backup(const struct view *v, int64_t now_ms)
-{
-    for (unsigned i = 0; i < v->s->vms; i++) {
-        const struct vm *vm = v->s->vm[i];
-
-        if (!vm->backup.overdue && backup_is_overdue(v->s, vm, now_ms)) {
-            struct json_object *o = json_object_new_object();
-
-            put_text(o, "vm", vm->name);
-            put_text(o, "state", "overdue");
-            put_int(o, "id", vm->backup.done_ms);
-            return o;
-        }
-    }
-    return NULL;
 }
 
 static struct json_object *list_local_backups(const struct view *v)
@@ -163,9 +148,45 @@ void backup_put_work(const struct view *v, struct json_object *answer)
     if (v->quorate) { /* otherwise another node might be running the VMs */
         list_work(v, view_now_ms(), list);
         view_put(answer, "local_backups", list_local_backups(v));
-        view_put(answer, "overdue", find_unreported_overdue_backup(v, view_now_ms()));
     }
     view_put(answer, "backups", list);
+}
+
+/* ---- overdue backups ---- */
+
+#define OVERDUE_REPORTS_MAX 8 /* at a time, so that they do not delay commands */
+
+/* The coordinator reports too, because the VM's node may be down. */
+static bool must_report_overdue(const struct view *v, const struct vm *vm)
+{
+    return !vm->backup.overdue &&
+           (v->s->coordinator == v->world.self || vm_replicating_node(v->s, vm) == v->world.self) &&
+           backup_is_overdue(v->s, vm, v->world.self, view_now_ms());
+}
+
+void backup_report_overdue(struct shell *shell)
+{
+    struct event reports[OVERDUE_REPORTS_MAX];
+    unsigned n = 0;
+    struct view v;
+
+    view_init(&v, shell);
+    for (unsigned i = 0; v.quorate && i < v.s->vms && n < OVERDUE_REPORTS_MAX; i++) {
+        const struct vm *vm = v.s->vm[i];
+
+        if (must_report_overdue(&v, vm)) {
+            struct event *e = &reports[n++];
+
+            event_init(e, EV_CMD_BACKUP_REPORT);
+            text_copy(e->subject, sizeof e->subject, vm->name);
+            text_format(e->by, sizeof e->by, "root@%s", v.s->node[v.world.self].name);
+            e->id = (uint64_t)vm->backup.done_ms;
+            (void)event_put(e, "state", "overdue"); /* after a failure, the next call repeats the report */
+        }
+    }
+    for (unsigned i = 0; i < n; i++) { /* only now, because a command may change the state */
+        shell_command(shell, 0, &reports[i]);
+    }
 }
 
 /* ---- requests ---- */
@@ -196,6 +217,14 @@ static int fill_audit_text(struct call *c)
     return list_length(points) > 0 ? event_set_text(&c->event, text) : 0;
 }
 
+static int fill_clock(struct call *c)
+{
+    char now[24];
+
+    text_format(now, sizeof now, "%" PRId64, view_now_ms());
+    return c->view.s->level >= BACKUP_CLOCK_LEVEL ? event_put(&c->event, "clock_ms", now) : 0;
+}
+
 static int fill_details(struct call *c)
 {
     static const struct {
@@ -212,7 +241,7 @@ static int fill_details(struct call *c)
             return rc;
         }
     }
-    return fill_audit_text(c);
+    return fill_clock(c) != 0 ? RC_NO_MEMORY : fill_audit_text(c);
 }
 
 static int handle_backup_report(struct call *c, struct json_object **result)

@@ -489,8 +489,8 @@ static void add_backup_metrics(struct families *f)
         const struct vm *vm = s->vm[i];
 
         if (backup_schedule_text(s, vm)[0] != '\0') {
-            add_sample(f, vm->backup.failed_ms == 0 && !backup_is_overdue(s, vm, now_ms), "vm", vm->name,
-                       NULL);
+            add_sample(f, vm->backup.failed_ms == 0 && !backup_is_overdue(s, vm, f->v->world.self, now_ms),
+                       "vm", vm->name, NULL);
         }
     }
     begin_metric_family(f, "clusterd_vm_backup_timestamp_seconds", "gauge",

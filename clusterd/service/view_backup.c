@@ -6,13 +6,17 @@
 #include <time.h>
 
 #include "common/units.h"
+#include "core/site/site.h"
 #include "core/state_edit.h"
 #include "core/vm/backup.h"
 #include "service/view_impl.h"
 
-#define MINUTE_MS  INT64_C(60000)
-#define RETRY_MS   (10 * MINUTE_MS)
-#define OVERDUE_MS (360 * MINUTE_MS)
+#define MINUTE_MS   INT64_C(60000)
+#define RETRY_MS    (10 * MINUTE_MS)
+#define OVERDUE_MS  (360 * MINUTE_MS)
+#define SKEW_MS     (5 * MINUTE_MS) /* between the clocks of two nodes that are both about right */
+#define ZONE_WEST_H (-12)
+#define ZONE_EAST_H 14
 
 static struct tm local_time(int64_t ms)
 {
@@ -47,16 +51,43 @@ static bool read_schedule(const struct state *s, const struct vm *vm, struct bac
     return backup_schedule_parse(backup_schedule_text(s, vm), schedule);
 }
 
-static int64_t due_time(const struct vm_backup *b, const struct backup_schedule *schedule)
+/* The stored times of a VM's schedule; 0 for none. */
+struct schedule_times {
+    int64_t since_ms, done_ms, skipped_ms, failed_ms;
+};
+
+/* A time in the future comes from a wrong clock. Waiting for it would stop the backups. */
+static int64_t unless_in_future(int64_t ms, int64_t now_ms)
 {
-    int64_t last_ms = b->done_ms > b->skipped_ms ? b->done_ms : b->skipped_ms;
+    return ms > now_ms + SKEW_MS ? 0 : ms;
+}
 
-    if (schedule->minute < 0) {
-        int64_t next = last_ms != 0 ? backup_next_time(schedule, last_ms) : 0;
+static struct schedule_times read_past_times(const struct vm_backup *b, int64_t now_ms)
+{
+    return (struct schedule_times){.since_ms = unless_in_future(b->since_ms, now_ms),
+                                   .done_ms = unless_in_future(b->done_ms, now_ms),
+                                   .skipped_ms = unless_in_future(b->skipped_ms, now_ms),
+                                   .failed_ms = unless_in_future(b->failed_ms, now_ms)};
+}
 
-        return next > b->since_ms ? next : b->since_ms;
+static int64_t later(int64_t a_ms, int64_t b_ms)
+{
+    return a_ms > b_ms ? a_ms : b_ms;
+}
+
+/* `ahead_ms` is how far the time zone in question is ahead of this host's. Returns 0 if all times are 0. */
+static int64_t due_time(const struct schedule_times *t, const struct backup_schedule *schedule,
+                        int64_t ahead_ms)
+{
+    int64_t last_ms = later(t->done_ms, t->skipped_ms);
+
+    if (last_ms == 0 && (schedule->minute < 0 || t->since_ms == 0)) {
+        return t->since_ms;
     }
-    return backup_next_time(schedule, last_ms > b->since_ms ? last_ms : b->since_ms);
+    if (schedule->minute < 0) {
+        return later(backup_next_time(schedule, last_ms), t->since_ms);
+    }
+    return backup_next_time(schedule, later(last_ms, t->since_ms) + ahead_ms) - ahead_ms;
 }
 
 static int64_t at_most_one_period(const struct backup_schedule *schedule, int64_t ms)
@@ -64,24 +95,57 @@ static int64_t at_most_one_period(const struct backup_schedule *schedule, int64_
     return ms < schedule->period_ms ? ms : schedule->period_ms;
 }
 
-int64_t backup_attempt_time(const struct state *s, const struct vm *vm)
+int64_t backup_attempt_time(const struct state *s, const struct vm *vm, int64_t now_ms)
 {
     struct backup_schedule schedule;
+    struct schedule_times t;
+    int64_t due_ms;
 
     if (!read_schedule(s, vm, &schedule)) {
         return 0;
     }
-    return vm->backup.failed_ms > vm->backup.skipped_ms
-               ? vm->backup.failed_ms + at_most_one_period(&schedule, RETRY_MS)
-               : due_time(&vm->backup, &schedule);
+    /* At a lower level, results get the coordinator's time. If its clock were ahead and they were ignored,
+     * the backup would be repeated until all older points had been pruned. */
+    t = read_past_times(&vm->backup, s->level < BACKUP_CLOCK_LEVEL ? later(now_ms, s->time_ms) : now_ms);
+    if (t.failed_ms > t.skipped_ms) {
+        return t.failed_ms + at_most_one_period(&schedule, RETRY_MS);
+    }
+    due_ms = due_time(&t, &schedule, 0);
+    return due_ms != 0 ? due_ms : now_ms;
 }
 
-bool backup_is_overdue(const struct state *s, const struct vm *vm, int64_t now_ms)
+static bool is_late_in_every_zone(const struct schedule_times *t, const struct backup_schedule *schedule,
+                                  int64_t limit_ms)
 {
-    struct backup_schedule schedule;
+    int64_t own_offset_ms = local_time(limit_ms).tm_gmtoff * INT64_C(1000);
 
-    return read_schedule(s, vm, &schedule) &&
-           now_ms > due_time(&vm->backup, &schedule) + at_most_one_period(&schedule, OVERDUE_MS);
+    for (int hours = ZONE_WEST_H; hours <= ZONE_EAST_H; hours++) {
+        if (due_time(t, schedule, 60 * MINUTE_MS * hours - own_offset_ms) >= limit_ms) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool backup_is_overdue(const struct state *s, const struct vm *vm, uint32_t self, int64_t now_ms)
+{
+    struct schedule_times t = read_past_times(&vm->backup, now_ms);
+    struct backup_schedule schedule;
+    int64_t limit_ms;
+
+    if (!read_schedule(s, vm, &schedule)) {
+        return false;
+    }
+    if (t.done_ms != vm->backup.done_ms) { /* the coordinator's clock has timed its start */
+        t.done_ms = unless_in_future(vm->backup.began_ms, now_ms);
+    }
+    limit_ms = now_ms - at_most_one_period(&schedule, OVERDUE_MS);
+    if (due_time(&t, &schedule, 0) >= limit_ms) {
+        return false;
+    }
+    /* Only the VM's node knows the time zone of the schedule. */
+    return vm->backup.overdue || vm_replicating_node(s, vm) == self ||
+           is_late_in_every_zone(&t, &schedule, limit_ms);
 }
 
 /* ---- documents ---- */
@@ -142,9 +206,9 @@ struct json_object *view_backup(const struct view *v, const struct vm *vm)
     view_put_text(o, "schedule", backup_schedule_text(v->s, vm));
     view_put_text(o, "to", backup_directory(v->s, vm));
     view_put_time(o, "last", b->done_ms);
-    view_put_time(o, "next", backup_attempt_time(v->s, vm));
+    view_put_time(o, "next", backup_attempt_time(v->s, vm, view_now_ms()));
     view_put(o, "node", view_node_name(v, backup_running_on(v->s, vm)));
-    view_put_bool(o, "overdue", backup_is_overdue(v->s, vm, view_now_ms()));
+    view_put_bool(o, "overdue", backup_is_overdue(v->s, vm, v->world.self, view_now_ms()));
     view_put_text(o, "error", b->error);
     put_text(o, "damage", b->damage[0] != '\0' ? b->damage : NULL);
     if (b->request != NULL) {
@@ -205,7 +269,8 @@ void view_backup_problems(const struct view *v, struct json_object *list)
     for (unsigned i = 0; i < v->s->vms; i++) {
         const struct vm *vm = v->s->vm[i];
 
-        if ((vm->backup.failed_ms != 0 || backup_is_overdue(v->s, vm, now_ms)) && ++n <= VM_PROBLEMS_MAX) {
+        if ((vm->backup.failed_ms != 0 || backup_is_overdue(v->s, vm, v->world.self, now_ms)) &&
+            ++n <= VM_PROBLEMS_MAX) {
             report_backup_problem(vm, list);
         }
     }

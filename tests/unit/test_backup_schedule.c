@@ -1,12 +1,14 @@
 /*
  * Tests how the time of the next backup is computed from a daily, weekly or interval schedule. A daylight
- * saving change must neither skip nor repeat a backup.
+ * saving change must neither skip nor repeat a backup. A wrong clock must not stop backups, and other time
+ * zones must not make them overdue.
  */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
 #include <cmocka.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 #include "service/backup.h"
@@ -71,6 +73,83 @@ static void invalid_schedules_are_refused(void **unused)
     }
 }
 
+#define HOUR_MS    INT64_C(3600000)
+#define NOW_MS     INT64_C(1768478400000) /* 2026-01-15 12:00 UTC */
+#define FUTURE_MS  (NOW_MS + 30 * 24 * HOUR_MS)
+#define OWN_NODE   1
+#define OTHER_NODE 2
+
+static struct state cluster;
+static struct vm web1;
+
+static void schedule_web1(const char *text)
+{
+    cluster = (struct state){.level = BACKUP_CLOCK_LEVEL};
+    cluster.node[OWN_NODE] = (struct node){.id = OWN_NODE, .state = NODE_ONLINE};
+    web1 = (struct vm){.owner = OWN_NODE,
+                       .claims = 1,
+                       .claim = {{.node = OWN_NODE}},
+                       .backup.since_ms = NOW_MS - 1000 * HOUR_MS};
+    strcpy(web1.set.backup, text);
+}
+
+static bool is_due(void)
+{
+    int64_t at = backup_attempt_time(&cluster, &web1, NOW_MS);
+
+    return at != 0 && at <= NOW_MS;
+}
+
+static void a_stored_time_in_the_future_does_not_delay_a_backup(void **unused)
+{
+    int64_t *const times[] = {&web1.backup.since_ms, &web1.backup.done_ms, &web1.backup.failed_ms,
+                              &web1.backup.skipped_ms};
+
+    (void)unused;
+    for (size_t i = 0; i < 2 * sizeof times / sizeof *times; i++) {
+        schedule_web1(i % 2 == 0 ? "every 1h" : "daily 02:00");
+        *times[i / 2] = FUTURE_MS;
+        assert_true(is_due());
+        web1.backup.done_ms = NOW_MS;
+        assert_false(is_due());
+    }
+}
+
+static void a_coordinators_clock_that_stays_ahead_does_not_repeat_backups_at_level_9(void **unused)
+{
+    (void)unused;
+    schedule_web1("every 1h");
+    cluster.level = 9;
+    cluster.time_ms = web1.backup.done_ms = FUTURE_MS;
+    assert_false(is_due());
+    cluster.time_ms = NOW_MS;
+    assert_true(is_due());
+}
+
+static void a_backup_with_a_future_time_becomes_overdue(void **unused)
+{
+    (void)unused;
+    schedule_web1("every 1h");
+    web1.backup.done_ms = FUTURE_MS;
+    web1.backup.began_ms = NOW_MS;
+    assert_false(backup_is_overdue(&cluster, &web1, OTHER_NODE, NOW_MS + HOUR_MS));
+    assert_true(backup_is_overdue(&cluster, &web1, OTHER_NODE, NOW_MS + 3 * HOUR_MS));
+    web1.backup.began_ms = FUTURE_MS;
+    assert_true(backup_is_overdue(&cluster, &web1, OTHER_NODE, NOW_MS));
+}
+
+static void a_punctual_backup_in_another_time_zone_is_not_overdue(void **unused)
+{
+    (void)unused;
+    schedule_web1("daily 14:00");
+    web1.backup.done_ms = NOW_MS; /* 14:00 in Athens, but 13:00 here */
+    assert_false(backup_is_overdue(&cluster, &web1, OTHER_NODE, NOW_MS + 23 * HOUR_MS));
+    assert_true(backup_is_overdue(&cluster, &web1, OTHER_NODE, NOW_MS + 31 * HOUR_MS));
+    assert_true(backup_is_overdue(&cluster, &web1, OWN_NODE, NOW_MS + 8 * HOUR_MS));
+    web1.backup.overdue = true;
+    assert_true(backup_is_overdue(&cluster, &web1, OTHER_NODE, NOW_MS + 8 * HOUR_MS));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -78,6 +157,10 @@ int main(void)
         cmocka_unit_test(no_backup_is_skipped_when_summer_time_begins),
         cmocka_unit_test(no_backup_is_repeated_when_summer_time_ends),
         cmocka_unit_test(invalid_schedules_are_refused),
+        cmocka_unit_test(a_stored_time_in_the_future_does_not_delay_a_backup),
+        cmocka_unit_test(a_coordinators_clock_that_stays_ahead_does_not_repeat_backups_at_level_9),
+        cmocka_unit_test(a_backup_with_a_future_time_becomes_overdue),
+        cmocka_unit_test(a_punctual_backup_in_another_time_zone_is_not_overdue),
     };
 
     setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1);

@@ -99,7 +99,6 @@ int work_parse_list(struct work *w, struct json_object *answer, struct err *e)
     }
     w->backups = json_object_get(get_typed(answer, "backups", json_type_array));
     w->local_backups = json_object_get(get_typed(answer, "local_backups", json_type_array));
-    w->overdue_backup = json_object_get(get_typed(answer, "overdue", json_type_object));
     for (size_t i = 0; i < list_length(vms); i++) {
         w->vms += parse_vm_entry(json_object_array_get_idx(vms, i), &w->vm[w->vms]);
     }
@@ -111,7 +110,6 @@ void work_fini(struct work *w)
     free(w->vm);
     json_object_put(w->backups);
     json_object_put(w->local_backups);
-    json_object_put(w->overdue_backup);
     memset(w, 0, sizeof *w);
 }
 

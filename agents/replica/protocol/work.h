@@ -108,8 +108,7 @@ struct work {
     unsigned sites;
     struct work_vm *vm; /* owned */
     unsigned vms;
-    struct json_object *backups, *local_backups,
-        *overdue_backup; /* owned; may be NULL; see backup/runner.h */
+    struct json_object *backups, *local_backups; /* owned; may be NULL; see backup/runner.h */
 };
 
 /* The interface for calling clusterd: call_clusterd(), or a test double. */

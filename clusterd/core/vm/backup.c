@@ -26,7 +26,12 @@ unsigned backup_free_slots(const struct state *s, int64_t now_ms)
     unsigned used = 0;
 
     for (unsigned i = 0; i < s->vms; i++) {
-        used += backup_running_on(s, s->vm[i]) != 0 && now_ms - s->vm[i]->backup.began_ms < SLOT_MS;
+        int64_t age_ms = now_ms - s->vm[i]->backup.began_ms;
+
+        if (s->level >= BACKUP_CLOCK_LEVEL) {
+            age_ms = llabs(age_ms); /* the clock may have been set back */
+        }
+        used += backup_running_on(s, s->vm[i]) != 0 && age_ms < SLOT_MS;
     }
     return used < s->opt.parallel_backups ? s->opt.parallel_backups - used : 0;
 }
@@ -190,6 +195,14 @@ static int record_warnings_and_points(struct apply *a, struct vm *vm)
     return replace_list(a, &b->points, "list");
 }
 
+/* Returns the time of the report on its sender's clock. The event's own time is the coordinator's. */
+static int64_t time_of_report(const struct apply *a)
+{
+    uint64_t ms = a->s->level >= BACKUP_CLOCK_LEVEL ? event_get_u64(a->e, "clock_ms", 0) : 0;
+
+    return ms != 0 && ms < INT64_MAX / 2 ? (int64_t)ms : a->e->time_ms;
+}
+
 /* `error` is NULL after a success. A backup to backup_to counts for the schedule even if it was requested,
  * but only its user learns that a requested one failed. One by the level `operate` replaces no scheduled one.
  */
@@ -204,12 +217,17 @@ static void record_result(struct apply *a, struct vm *vm, const char *error)
         return;
     }
     text_copy(b->error, sizeof b->error, error);
-    b->failed_ms = error != NULL ? a->e->time_ms : 0;
+    b->failed_ms = error != NULL ? time_of_report(a) : 0;
     if (error == NULL) {
         /* Not earlier than its start, or a node with a slow clock would repeat the backup immediately. */
         int64_t point_ms = (int64_t)event_get_u64(a->e, "time_ms", 0);
+        int64_t began_ms = b->began_ms + (time_of_report(a) - a->e->time_ms);
 
-        b->done_ms = point_ms > b->began_ms ? point_ms : b->began_ms;
+        b->done_ms = point_ms > began_ms ? point_ms : began_ms;
+        if (a->s->level >= BACKUP_CLOCK_LEVEL &&
+            b->done_ms > time_of_report(a)) { /* the clock was set back */
+            b->done_ms = time_of_report(a);
+        }
         b->overdue = false;
     }
 }
