@@ -346,10 +346,11 @@ static int run_backup_cycle(struct backup *b, struct err *e)
 static int prune(const struct backup *b, struct store *s, struct err *e)
 {
     size_t before = list_length(b->deleted_ms), expired;
+    int64_t jump_ms = s->has->after_jump_ms;
 
     retention_expire_points(s, b->by_operator, b->deleted_ms);
     expired = list_length(b->deleted_ms) - before;
-    if (expired > 0 && store_save_index(s, e) != RC_OK) {
+    if ((expired > 0 || jump_ms != s->has->after_jump_ms) && store_save_index(s, e) != RC_OK) {
         (void)json_object_array_del_idx(b->deleted_ms, before, expired);
         return e->rc;
     }

@@ -84,6 +84,40 @@ void history_identify_writer(struct json_object *request, struct history_writer 
     read_restore_id(get_text(request, "xml"), out->restore_id);
 }
 
+/* Gets the path of the directory's next history of this UUID. */
+static bool next_history(DIR *entries, const char *dir, const char *uuid, char out[STORE_PATH])
+{
+    for (const struct dirent *f; (f = readdir(entries)) != NULL;) {
+        size_t len = (size_t)(store_history_suffix(f->d_name) - f->d_name);
+
+        if (len > strlen(uuid) && strncmp(f->d_name + len - strlen(uuid), uuid, strlen(uuid)) == 0 &&
+            snprintf(out, STORE_PATH, "%s/%s", dir, f->d_name) < STORE_PATH) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The writer uses the history that it got last, so this time must increase even if a clock was wrong. */
+static int64_t time_after_other_histories(const char *folder, const char *uuid)
+{
+    AUTO_CLOSEDIR DIR *entries = NULL;
+    char dir[STORE_PATH], other[STORE_PATH];
+    int64_t ms = realtime_ms();
+
+    store_site_dir(folder, dir);
+    entries = opendir(dir);
+    while (entries != NULL && next_history(entries, dir, uuid, other)) {
+        AUTO_JSON struct json_object *recorded = notes_read_json_file(other, WRITER_FILE);
+        int64_t since_ms = (int64_t)message_get_number(recorded, "since_ms");
+
+        if (since_ms >= ms && since_ms < INT64_MAX) {
+            ms = since_ms + 1;
+        }
+    }
+    return ms;
+}
+
 static int record_writer(const char *folder, const struct history_writer *w, struct err *e)
 {
     AUTO_JSON struct json_object *o = json_object_new_object();
@@ -91,7 +125,7 @@ static int record_writer(const char *folder, const struct history_writer *w, str
     put_text(o, "cluster", w->cluster);
     put_text(o, "cluster_id", w->cluster_id);
     put_text(o, "restore_id", w->restore_id);
-    put_int(o, "since_ms", realtime_ms());
+    put_int(o, "since_ms", time_after_other_histories(folder, w->uuid));
     return w->cluster_id[0] != '\0' ? write_json_file(folder, WRITER_FILE, o, e) : RC_OK;
 }
 
@@ -192,20 +226,6 @@ void history_describe(const char *folder, struct json_object *o)
 }
 
 /* ---- choosing a history ---- */
-
-/* Gets the path of the directory's next history of this UUID. */
-static bool next_history(DIR *entries, const char *dir, const char *uuid, char out[STORE_PATH])
-{
-    for (const struct dirent *f; (f = readdir(entries)) != NULL;) {
-        size_t len = (size_t)(store_history_suffix(f->d_name) - f->d_name);
-
-        if (len > strlen(uuid) && strncmp(f->d_name + len - strlen(uuid), uuid, strlen(uuid)) == 0 &&
-            snprintf(out, STORE_PATH, "%s/%s", dir, f->d_name) < STORE_PATH) {
-            return true;
-        }
-    }
-    return false;
-}
 
 struct search {
     const struct history_writer *writer;

@@ -742,33 +742,87 @@ static void a_backup_by_an_operator_prunes_only_recovery_points_made_by_operator
     check_point(0, &was[3]);
 }
 
-static void pruning_daily_backups_keeps_weekly_and_monthly_points(void **state)
+static struct dated_history {
+    struct store_index index;
+    struct layer layer[200];
+    struct store store;
+} dated;
+
+static void begin_dated_history(uint32_t keep, uint32_t weekly, uint32_t monthly)
 {
-    static struct store_index index = {.keep_weekly = 3, .keep_monthly = 2};
-    static struct layer layer[120];
-    static struct store s = {.keep = 2, .has = &index};
+    memset(&dated, 0, sizeof dated);
+    dated.store.has = &dated.index;
+    dated.store.keep = keep;
+    dated.index.keep_weekly = weekly;
+    dated.index.keep_monthly = monthly;
+}
+
+/* Day 0 is 1 October 2025, and day 119 is Wednesday, 28 January 2026. Returns the number of pruned points. */
+static size_t back_up_daily(int first_day, int last_day)
+{
     AUTO_JSON struct json_object *expired = json_object_new_array();
-    char kept[120 * 6 + 1] = "";
+
+    for (int day = first_day; day <= last_day; day++) {
+        struct tm tm = {.tm_year = 125, .tm_mon = 9, .tm_mday = 1 + day, .tm_hour = 23, .tm_isdst = -1};
+        struct layer *l = &dated.layer[dated.index.layers];
+
+        l->at = (struct store_point){.time_ms = mktime(&tm) * INT64_C(1000), .kept = true};
+        dated.index.layer[dated.index.layers++] = l;
+        retention_expire_points(&dated.store, false, expired);
+    }
+    return list_length(expired);
+}
+
+static void assert_kept_dates(const char *expected)
+{
+    char kept[200 * 6 + 1] = "";
     size_t len = 0;
 
-    (void)state;
-    for (int day = 0; day < 120; day++) { /* until Wednesday, 28 January 2026 */
-        struct tm tm = {.tm_year = 125, .tm_mon = 9, .tm_mday = 1 + day, .tm_hour = 23, .tm_isdst = -1};
-
-        layer[day].at = (struct store_point){.time_ms = mktime(&tm) * INT64_C(1000), .kept = true};
-        index.layer[index.layers++] = &layer[day];
-        retention_expire_points(&s, false, expired);
-    }
-    for (int day = 0; day < 120; day++) {
-        time_t seconds = (time_t)(layer[day].at.time_ms / 1000);
+    for (const struct layer *l = dated.layer; l < dated.layer + dated.index.layers; l++) {
+        time_t seconds = (time_t)(l->at.time_ms / 1000);
         struct tm tm;
 
-        if (layer[day].at.kept) {
+        if (l->at.kept) {
             len += strftime(kept + len, sizeof kept - len, "%m-%d ", localtime_r(&seconds, &tm));
         }
     }
-    assert_string_equal(kept, "11-30 12-31 01-11 01-18 01-25 01-27 01-28 ");
-    assert_int_equal(list_length(expired), 120 - 7);
+    assert_string_equal(kept, expected);
+}
+
+static void pruning_daily_backups_keeps_weekly_and_monthly_points(void **state)
+{
+    (void)state;
+    begin_dated_history(2, 3, 2);
+    assert_int_equal(back_up_daily(0, 119), 120 - 7);
+    assert_kept_dates("11-30 12-31 01-11 01-18 01-25 01-27 01-28 ");
+}
+
+static void backups_with_a_wrong_clock_prune_no_monthly_point(void **state)
+{
+    static const struct {
+        int wrong_day;
+        const char *kept;
+    } cases[] = {{-200, "10-31 11-30 12-31 01-28 03-19 01-30 01-31 "},
+                 {40, "10-31 11-30 12-31 01-28 11-14 01-30 01-31 "},
+                 {160, "10-31 11-30 12-31 01-28 03-14 01-30 01-31 "}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        begin_dated_history(2, 0, 3);
+        (void)back_up_daily(0, 119);
+        (void)back_up_daily(cases[i].wrong_day, cases[i].wrong_day + 4);
+        (void)back_up_daily(121, 122);
+        assert_kept_dates(cases[i].kept);
+    }
+}
+
+static void pruning_resumes_a_week_after_a_long_gap(void **state)
+{
+    (void)state;
+    begin_dated_history(2, 0, 3);
+    (void)back_up_daily(0, 119);
+    (void)back_up_daily(160, 168);
+    assert_kept_dates("11-30 12-31 01-28 03-17 03-18 ");
 }
 
 /* ---- writers ---- */
@@ -796,6 +850,7 @@ static void a_backup_is_never_appended_to_the_backup_chain_of_another_vm(void **
     assert_backup_goes_to("paris", ".history-3");
     shell("diff -r $F $F.good");
 
+    shell("sed -i 's/\"since_ms\": */&9/' $F.history-3/writer.json"); /* as if the clock had been ahead */
     put_text(request, "dir", folder);
     assert_int_equal(backup_hand_over(request, answer, NULL), RC_OK);
     put_text(request, "dir", directory);
@@ -880,6 +935,8 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup_teardown(a_backup_by_an_operator_prunes_only_recovery_points_made_by_operators,
                                         setup, teardown),
         cmocka_unit_test(pruning_daily_backups_keeps_weekly_and_monthly_points),
+        cmocka_unit_test(backups_with_a_wrong_clock_prune_no_monthly_point),
+        cmocka_unit_test(pruning_resumes_a_week_after_a_long_gap),
         cmocka_unit_test_setup_teardown(a_backup_is_never_appended_to_the_backup_chain_of_another_vm, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(a_backup_chain_without_checksums_can_be_restored_and_extended, setup,

@@ -43,7 +43,7 @@ struct layer {
     struct store_point at;
     uint64_t coming; /* the point still being received, or 0; `parts` of its delta files are applied */
     uint32_t parts;
-    bool by_operator; /* see backup_retention.h */
+    bool by_operator; /* see backup/retention.h */
     unsigned disks;
     struct layer_disk disk[DELTA_DISKS_MAX];
     char *xml; /* the VM's definition (owned); NULL if the same as in the layer below */
@@ -82,8 +82,9 @@ struct store_index {
     struct test_copy test[STORE_TESTS_MAX];
     struct pending_delta waiting[STORE_WAITING_MAX]; /* in the order to apply them */
     unsigned waitings;
-    struct json_object *settings;       /* in a backup, the VM's cluster settings; owned; may be NULL */
-    uint32_t keep_weekly, keep_monthly; /* see backup_retention.h */
+    struct json_object *settings;          /* in a backup, the VM's cluster settings; owned; may be NULL */
+    uint32_t keep_weekly, keep_monthly;    /* see backup/retention.h */
+    int64_t before_jump_ms, after_jump_ms; /* the points around a suspected jump of the clock; 0: none */
     uint64_t operator_point; /* the point whose layer gets `by_operator` when its delta is applied */
     bool lost;               /* replica.json could not be reloaded after an error */
 };

@@ -198,6 +198,8 @@ static bool parse_index(struct store *s, struct json_object *doc)
     s->keep = (uint32_t)get_uint_member(doc, "keep");
     h->keep_weekly = (uint32_t)get_uint_member(doc, "keep_weekly");
     h->keep_monthly = (uint32_t)get_uint_member(doc, "keep_monthly");
+    h->before_jump_ms = (int64_t)get_uint_member(doc, "before_jump_ms");
+    h->after_jump_ms = (int64_t)get_uint_member(doc, "after_jump_ms");
     h->operator_point = get_uint_member(doc, "operator_point");
     parse_failover_state(s, doc);
     json_object_put(h->settings);
@@ -335,6 +337,10 @@ static struct json_object *serialize_index(const struct store *s)
         put_number(doc, "keep_weekly", h->keep_weekly);
         put_number(doc, "keep_monthly", h->keep_monthly);
         put_number(doc, "operator_point", h->operator_point);
+    }
+    if (h->after_jump_ms != 0) {
+        put_number(doc, "before_jump_ms", (uint64_t)h->before_jump_ms);
+        put_number(doc, "after_jump_ms", (uint64_t)h->after_jump_ms);
     }
     put_failover_state(s, doc);
     put_number(doc, "image", h->image);
