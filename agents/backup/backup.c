@@ -48,6 +48,27 @@ struct backup {
 
 #define COPY_CHUNK (4u << 20)
 
+/* A count that the request does not name stays as it is. */
+static void set_retention(struct store *store, struct json_object *request)
+{
+    uint32_t keep = (uint32_t)message_get_number(request, "keep");
+    uint32_t at_least = (uint32_t)message_get_number(request, "keep_at_least");
+
+    if (keep > 0) {
+        store->keep = keep;
+    } else if (store->keep < at_least) {
+        store->keep = at_least;
+    } else if (store->keep == 0) {
+        store->keep = BACKUP_KEEP;
+    }
+    if (get_json(request, "keep_weekly") != NULL) {
+        store->has->keep_weekly = (uint32_t)message_get_number(request, "keep_weekly");
+    }
+    if (get_json(request, "keep_monthly") != NULL) {
+        store->has->keep_monthly = (uint32_t)message_get_number(request, "keep_monthly");
+    }
+}
+
 static int open_store(const struct sender *s, bool create_if_missing, struct store *store, struct err *e)
 {
     const struct backup *b = (const struct backup *)s;
@@ -57,11 +78,7 @@ static int open_store(const struct sender *s, bool create_if_missing, struct sto
         return rc;
     }
     store->each = true;
-    store->keep = s->vm->points > 0 ? s->vm->points : store->keep > 0 ? store->keep : BACKUP_KEEP;
-    if (get_json(b->request, "keep_weekly") != NULL) {
-        store->has->keep_weekly = (uint32_t)message_get_number(b->request, "keep_weekly");
-        store->has->keep_monthly = (uint32_t)message_get_number(b->request, "keep_monthly");
-    }
+    set_retention(store, b->request);
     store->on_progress = s->alive;
     /* The backup keeps only the VM's current cluster settings, not one set per recovery point. */
     json_object_put(store->has->settings);
@@ -265,7 +282,6 @@ static int parse_backup_request(struct backup *b, struct json_object *request, s
     copy_json_string_member(b->vm.name, sizeof b->vm.name, request, "name");
     copy_json_string_member(b->vm.uuid, sizeof b->vm.uuid, request, "uuid");
     copy_json_string_member(b->vm.folder, sizeof b->vm.folder, request, "volume");
-    b->vm.points = (uint32_t)message_get_number(request, "keep");
     b->wait_ms = (int64_t)message_get_number(request, "wait_ms");
     b->to = (struct sender){.target = &backup_directory,
                             .work = &b->work,

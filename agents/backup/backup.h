@@ -21,7 +21,7 @@
  * Backs up a VM. The request has "name", "uuid", "settings", "quiet" and:
  * - "volume": the volume for the spool;
  * - "dir": the directory in which the backup's own directory is created;
- * - "keep": the number of recovery points to keep, or 0 for no change;
+ * - "keep": the number of recovery points to keep, or 0 for no change except a rise to "keep_at_least";
  * - "keep_weekly", "keep_monthly" (no change if missing) and "by_operator": see retention.h;
  * - "request": present if the replication service runs the backup (runner.h), which also gets "list";
  * - "definition": the domain XML, if the VM is stopped;

@@ -166,7 +166,8 @@
     X(check_grace_ms, 120000, 0, 86400000, 7,                                                                \
       "time after a start or migration in which failures of the application check are ignored, in "          \
       "milliseconds")                                                                                        \
-    X(backup_keep, 7, 1, 255, BACKUP_LEVEL, "number of recovery points to keep in backup_to")                \
+    X(backup_keep, BACKUP_KEEP_DEFAULT, 1, 255, BACKUP_LEVEL,                                                \
+      "number of recovery points to keep in backup_to")                                                      \
     X(backup_keep_weekly, 0, 0, 254, BACKUP_POLICY_LEVEL,                                                    \
       "number of earlier weeks whose last recovery point is also kept")                                      \
     X(backup_keep_monthly, 0, 0, 254, BACKUP_POLICY_LEVEL,                                                   \
@@ -219,6 +220,8 @@
       "option")                                                                                              \
     X(tags, 9, validate_tags, "labels for selecting VMs with --tag: NAME[,NAME], or none")                   \
     X(notes, 9, validate_notes, "a line of free text about the VM, or none")
+
+#define BACKUP_KEEP_DEFAULT 7
 
 #define BACKUP_LEVEL 8 /* of scheduled backups, and of `vm backup` through the cluster */
 /* Of cluster-wide defaults, lists of weekdays, retention rules, and backups in `ops list`. */

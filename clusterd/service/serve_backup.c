@@ -62,6 +62,23 @@ void backup_put_writer(const struct view *v, const struct vm *vm, struct json_ob
     put_json(answer, "writer", o);
 }
 
+/* Returns 0 if the history keeps its own count. */
+static uint32_t chosen_count(const struct vm *vm)
+{
+    return backup_retention_is_chosen(vm, RETENTION_RECENT) ? vm->set.backup_keep : 0;
+}
+
+static void put_retention_of_backup_to(const struct vm *vm, struct json_object *o)
+{
+    view_put_int(o, "keep_at_least", vm->set.backup_keep);
+    if (backup_retention_is_chosen(vm, RETENTION_WEEKLY)) {
+        view_put_int(o, "keep_weekly", vm->set.backup_keep_weekly);
+    }
+    if (backup_retention_is_chosen(vm, RETENTION_MONTHLY)) {
+        view_put_int(o, "keep_monthly", vm->set.backup_keep_monthly);
+    }
+}
+
 static void append_work(const struct view *v, const struct vm *vm, bool begin, struct json_object *list)
 {
     const struct backup_request *r = backup_open_request(vm);
@@ -74,7 +91,7 @@ static void append_work(const struct view *v, const struct vm *vm, bool begin, s
     put_text(o, "volume", vm_replication_scratch_dir(v->s, vm, v->world.self));
     put_text(o, "obstacle", find_lasting_obstacle(vm));
     view_put_int(o, "request", r != NULL ? r->id : 0);
-    view_put_int(o, "keep", r != NULL ? r->keep : vm->set.backup_keep);
+    view_put_int(o, "keep", r != NULL ? r->keep : chosen_count(vm));
     view_put_int(o, "off_since", vm_readable_while_off_since(v, vm));
     view_put_int(o, "changed", vm->changed);
     view_put_bool(o, "must_be_mounted", strcmp(dir, backup_directory(v->s, vm)) == 0);
@@ -83,8 +100,7 @@ static void append_work(const struct view *v, const struct vm *vm, bool begin, s
                       (begin || !is_cancelled(vm->backup.op[BACKUP_SCHEDULED])));
     view_put_bool(o, "by_operator", r != NULL && r->by_operator);
     if (strcmp(dir, backup_directory(v->s, vm)) == 0) {
-        view_put_int(o, "keep_weekly", vm->set.backup_keep_weekly);
-        view_put_int(o, "keep_monthly", vm->set.backup_keep_monthly);
+        put_retention_of_backup_to(vm, o);
     }
     view_put_bool(o, "running", vm->backup.node == v->world.self);
     view_put_bool(o, "begin", begin);
@@ -277,6 +293,17 @@ static int check_backup_arguments(struct call *c)
     return vm_settings_set(&set, c->view.s->level, "backup_keep", keep, c->err);
 }
 
+/* Without a count in the event, the core would use backup_keep even if that is only the default. */
+static int fill_count(struct call *c)
+{
+    const struct vm *vm = state_vm(c->view.s, arg_text(c, "vm"));
+
+    if (vm != NULL && chosen_count(vm) == 0 && arg_get(c, "keep") == NULL && !arg_flag(c, "cancel")) {
+        return event_put(&c->event, "keep", "0");
+    }
+    return fill_number(c, "keep");
+}
+
 static int handle_vm_backup(struct call *c, struct json_object **result)
 {
     int rc = c->view.s->level < BACKUP_LEVEL
@@ -285,7 +312,7 @@ static int handle_vm_backup(struct call *c, struct json_object **result)
 
     rc = rc != 0 ? rc : fill_subject(c, result);
     rc = rc != 0 ? rc : fill_directory(c);
-    rc = rc != 0 ? rc : fill_number(c, "keep");
+    rc = rc != 0 ? rc : fill_count(c);
     if (rc == 0 && c->view.s->level >= BACKUP_POLICY_LEVEL && !access_allows(c, ACCESS_ADMIN, NULL)) {
         rc = event_put(&c->event, "by_operator", "yes");
     }

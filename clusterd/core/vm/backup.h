@@ -39,6 +39,11 @@ const char *backup_directory(const struct state *s, const struct vm *vm);
 int backup_check_settings(struct apply *a, const struct vm_settings *set);
 int backup_check_options(struct apply *a, const struct options *o);
 int backup_check_count(struct apply *a, const struct vm_settings *set, uint32_t keep);
+
+enum retention_setting { RETENTION_RECENT, RETENTION_WEEKLY, RETENTION_MONTHLY, RETENTION_SETTINGS };
+/* False while the setting merely has its default, which must not lower the count of an existing history. */
+bool backup_retention_is_chosen(const struct vm *vm, enum retention_setting setting);
+
 /* These must be called before the new values replace the old ones. */
 void backup_note_settings(const struct apply *a, struct vm *vm, const struct vm_settings *set);
 void backup_note_options(const struct apply *a, const struct options *o);

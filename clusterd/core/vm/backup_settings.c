@@ -8,7 +8,8 @@
 #include "core/op/op.h"
 #include "core/site/site.h"
 
-#define POINTS_MAX 255
+#define POINTS_MAX             255
+#define CHOSEN_RETENTION_LEVEL 10
 
 static const char *schedule_from(const struct options *o, const struct vm_settings *set)
 {
@@ -106,8 +107,25 @@ static void note_change(const struct apply *a, struct vm *vm, const struct optio
     }
 }
 
+bool backup_retention_is_chosen(const struct vm *vm, enum retention_setting setting)
+{
+    const bool differs[RETENTION_SETTINGS] = {vm->set.backup_keep != BACKUP_KEEP_DEFAULT,
+                                              vm->set.backup_keep_weekly != 0,
+                                              vm->set.backup_keep_monthly != 0};
+
+    return differs[setting] || (vm->backup.chosen_retention & 1u << setting) != 0;
+}
+
 void backup_note_settings(const struct apply *a, struct vm *vm, const struct vm_settings *set)
 {
+    static const char *const keys[RETENTION_SETTINGS] = {"backup_keep", "backup_keep_weekly",
+                                                         "backup_keep_monthly"};
+
+    for (unsigned i = 0; i < RETENTION_SETTINGS && a->s->level >= CHOSEN_RETENTION_LEVEL; i++) {
+        if (event_get(a->e, keys[i]) != NULL) {
+            vm->backup.chosen_retention |= 1u << i;
+        }
+    }
     note_change(a, vm, &a->s->opt, set);
 }
 
