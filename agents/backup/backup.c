@@ -299,7 +299,7 @@ static int parse_backup_request(struct backup *b, struct json_object *request, s
     now.quiet = message_get_bool(request, "quiet");
     now.hang_s = (unsigned)message_get_number(request, "hang_s");
     (void)alarm(now.hang_s);
-    if (dir[0] == '/' && netmount_check(dir, e) != RC_OK) {
+    if (dir[0] == '/' && mounts_check_fstab(dir, e) != RC_OK) {
         return e->rc;
     }
     if (dir[0] != '/' || stat(dir, &st) < 0 || !S_ISDIR(st.st_mode)) {

@@ -244,7 +244,7 @@ static bool is_ours(const struct mntent *m)
            !hasmntopt(m, "x-systemd.automount");
 }
 
-bool netmount_find(const char *fstab, const char *path, struct netmount *out)
+static bool find_fstab_entry(const char *fstab, const char *path, bool with_local, struct netmount *out)
 {
     FILE *in = setmntent(fstab, "re");
     struct mntent *m;
@@ -260,7 +260,7 @@ bool netmount_find(const char *fstab, const char *path, struct netmount *out)
         n = covers(m->mnt_dir, path);
         if (n > most && n < sizeof out->point) {
             most = n;
-            found = needs_network(m);
+            found = with_local || needs_network(m);
             out->is_ours = is_ours(m);
             out->is_nfs = strncmp(m->mnt_type, "nfs", 3) == 0;
             (void)snprintf(out->point, sizeof out->point, "%s", m->mnt_dir);
@@ -270,6 +270,11 @@ bool netmount_find(const char *fstab, const char *path, struct netmount *out)
         (void)endmntent(in);
     }
     return found;
+}
+
+bool netmount_find(const char *fstab, const char *path, struct netmount *out)
+{
+    return find_fstab_entry(fstab, path, false, out);
 }
 
 /* Resolves the links in as much of the path as exists. Below a bare mount point, the rest is missing. */
@@ -307,30 +312,40 @@ static bool is_mounted_from(const char *point, const char *path)
     return mounts_at(point) != 0;
 }
 
-/* Finds the network file system that should hold `path`, but is not mounted. */
-static bool find_missing_mount(const char *path, struct netmount *m)
+/* Finds the file system that should hold `path`, but is not mounted. */
+static bool find_missing_mount(const char *path, bool with_local, struct netmount *m)
 {
     char real_path[PATH_MAX], real_point[PATH_MAX];
 
     resolve_existing_part(path, real_path);
-    if (!netmount_find(FSTAB, real_path, m) && !netmount_find(FSTAB, path, m)) {
+    if (!find_fstab_entry(FSTAB, real_path, with_local, m) && !find_fstab_entry(FSTAB, path, with_local, m)) {
         return false;
     }
     resolve_existing_part(m->point, real_point);
     return !is_mounted_from(real_point, real_path);
 }
 
-int netmount_check(const char *path, struct err *e)
+static int check_mounted(const char *path, bool with_local, struct err *e)
 {
     struct netmount m;
 
-    if (!find_missing_mount(path, &m)) {
+    if (!find_missing_mount(path, with_local, &m)) {
         return RC_OK;
     }
-    (void)err_set(e, RC_NOT_FOUND, "the network file system at '%.200s' in " FSTAB " is not mounted",
-                  m.point);
+    (void)err_set(e, RC_NOT_FOUND, "the %sfile system at '%.200s' in " FSTAB " is not mounted",
+                  with_local ? "" : "network ", m.point);
     err_hint(e, "mount it on this host: mount %.200s", m.point);
     return RC_NOT_FOUND;
+}
+
+int netmount_check(const char *path, struct err *e)
+{
+    return check_mounted(path, false, e);
+}
+
+int mounts_check_fstab(const char *path, struct err *e)
+{
+    return check_mounted(path, true, e);
 }
 
 int netmount_try(const char *path, struct err *e)
@@ -339,7 +354,7 @@ int netmount_try(const char *path, struct err *e)
     const char *const nfs[] = {"mount", m.point, "-oretry=0", NULL}; /* or it retries for two minutes */
     const char *const other[] = {"mount", m.point, NULL};
 
-    if (!find_missing_mount(path, &m) || !m.is_ours) {
+    if (!find_missing_mount(path, false, &m) || !m.is_ours) {
         return RC_OK;
     }
     if (program_run_with_timeout(m.is_nfs ? nfs : other, MOUNT_S, e) != RC_OK) {

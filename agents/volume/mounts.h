@@ -65,6 +65,8 @@ bool netmount_find(const char *fstab, const char *path, struct netmount *out);
  */
 int netmount_check(const char *path, struct err *e);
 int netmount_try(const char *path, struct err *e);
+/* Like netmount_check(), for local file systems too. */
+int mounts_check_fstab(const char *path, struct err *e);
 /* For how many seconds the NFS server of what lies at path keeps the locks of a client that has died; 0: it
  * is no NFS 4, or not known. The storage is not touched. */
 long netmount_lease(const char *path);
