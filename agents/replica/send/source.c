@@ -257,8 +257,8 @@ int source_open_running_vm(struct source *s, const char *uuid, const char *selec
 
 /* ---- a stopped VM ---- */
 
-#define MEMORY    "64" /* MiB of memory for the paused QEMU that opens a stopped VM's disks */
-#define NAME_ENDS "-replica"
+#define MEMORY    "64"       /* MiB of memory for the paused QEMU that opens a stopped VM's disks */
+#define NAME_ENDS "+replica" /* no VM of the cluster can have a "+" in its name */
 
 /*
  * The state for restoring the modification times of a stopped VM's images. The paused helper QEMU that
