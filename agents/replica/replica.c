@@ -478,7 +478,7 @@ static void report_replica_health(struct replicator *r)
         if (vm != NULL) {
             report_acknowledged_name(r, t, vm);
         }
-        if (vm != NULL && t->proven_ms > vm->proven_ms) {
+        if (vm != NULL && t->proven_ms != 0 && t->proven_ms != vm->proven_ms) {
             report_passed_boot_test(r, t, vm);
         }
         if (vm == NULL || !schedule_update_replica_health(t, vm, monotonic_ms())) {

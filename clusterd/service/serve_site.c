@@ -406,7 +406,8 @@ static void add_vm_to_replication_work_list(const struct view *v, const struct v
     view_put_int(o, "limit", r->limit);
     view_put(o, "hours", json_object_new_string(r->hours));
     view_put(o, "address", json_object_new_string(r->address));
-    view_put_int(o, "begin_ms", (uint64_t)r->begin_ms);
+    /* Once the first copy has begun, a clock that is set back must not pause the replication. */
+    view_put_int(o, "begin_ms", r->health == REPLICA_NEW ? (uint64_t)r->begin_ms : 0);
     view_put_int(o, "proven_ms", (uint64_t)r->proven_ms);
     view_put(o, "disks", json_object_new_string(r->disks));
     view_put_text(o, "known_as", rename_name_for_replica(vm, realtime_ms()));

@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/rc.h"
 #include "model.h"
 #include "replica/protocol/message.h"
@@ -236,6 +237,11 @@ static void a_replica_passes_its_boot_test_if_the_guest_agent_responds(void **st
     assert_int_equal(vm.unproven, 0);
     assert_int_equal(boot_test_run_next_due(&boot_tester, &site, &e), 0); /* until tomorrow */
     assert_int_equal(vm.starts, 1);
+
+    p.tried_ms += INT64_C(30) * BOOT_TEST_EVERY_MS; /* as if the clock had been ahead */
+    boot_test_result_write(&p, replica);
+    prove(&p);
+    assert_int_equal(vm.starts, 2);
 }
 
 static void a_replica_passes_its_boot_test_if_the_console_shows_a_login_prompt(void **state)
@@ -315,7 +321,7 @@ static void a_vm_left_behind_by_a_killed_boot_test_is_removed(void **state)
     (void)snprintf(vm.disk, sizeof vm.disk, "%s/vda.qcow2", copy);
     vm.console = "";
     say_on_console();
-    p.tried_ms = 4000000000000; /* none is due */
+    p.tried_ms = realtime_ms(); /* none is due */
     boot_test_result_write(&p, replica);
     assert_int_equal(boot_test_run_next_due(&boot_tester, &site, &e), 0);
     nothing_is_left();

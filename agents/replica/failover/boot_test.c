@@ -66,9 +66,12 @@ static bool is_testable_replica(const char *folder)
 
 static int64_t next_test_due_ms(const struct boot_test_result *p)
 {
-    return p->tried_ms == 0 ? 0
-                            : p->tried_ms + (p->error[0] != '\0' || p->waits[0] != '\0' ? BOOT_TEST_RETRY_MS
-                                                                                        : BOOT_TEST_EVERY_MS);
+    if (p->tried_ms == 0 ||
+        p->tried_ms > realtime_ms() + BOOT_TEST_RETRY_MS) { /* never, or by a wrong clock */
+        return 0;
+    }
+    return p->tried_ms +
+           (p->error[0] != '\0' || p->waits[0] != '\0' ? BOOT_TEST_RETRY_MS : BOOT_TEST_EVERY_MS);
 }
 
 static DIR *open_per_site_subdirectory(const struct work_site *site, const char *subdirectory)
