@@ -1,5 +1,6 @@
 #include "backup/history.h"
 
+#include <inttypes.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -7,19 +8,16 @@
 #include "common/clock.h"
 #include "common/json_access.h"
 #include "common/rc.h"
-#include "domain/xml_read.h"
 #include "backup/verify.h"
 #include "replica/protocol/message.h"
 #include "replica/protocol/notes.h"
 
 #define WRITER_FILE   "writer.json"
 #define CHECK_FILE    "check.json"
-#define RESTORE_URI   "https://clusterd.invalid/xml/restore/1" /* an XML namespace, never fetched */
 #define VERIFY_MS     (INT64_C(7) * 86400000)
 #define LOCK_MS       2000
 #define HISTORIES_MAX 1000
 #define DIR_MAX       3600
-#define X(text)       ((const xmlChar *)(text))
 
 static int write_json_file(const char *folder, const char *name, struct json_object *o, struct err *e)
 {
@@ -32,43 +30,10 @@ static int write_json_file(const char *folder, const char *name, struct json_obj
 
 /* ---- the writer ---- */
 
-static xmlNode *find_restore_element(const xmlNode *root)
-{
-    const xmlNode *metadata = xml_child(root, "metadata", true);
-
-    for (xmlNode *n = metadata != NULL ? metadata->children : NULL; n != NULL; n = n->next) {
-        if (n->type == XML_ELEMENT_NODE && n->ns != NULL && xmlStrEqual(n->ns->href, X(RESTORE_URI))) {
-            return n;
-        }
-    }
-    return NULL;
-}
-
-void history_set_restore_id(struct domain *d, const char *id)
-{
-    xmlNode *root = xmlDocGetRootElement(d->tree), *n = find_restore_element(root);
-
-    if (xml_child(root, "metadata", true) == NULL) {
-        (void)xmlNewChild(root, NULL, X("metadata"), NULL);
-    }
-    if (n == NULL) {
-        n = xmlNewChild(xml_child(root, "metadata", true), NULL, X("restore"), NULL);
-        xmlSetNs(n, xmlNewNs(n, X(RESTORE_URI), X("clusterd-restore")));
-    }
-    (void)xmlSetProp(n, X("id"), X(id));
-}
-
-static void read_restore_id(const char *xml, char out[HISTORY_ID_SIZE])
-{
-    AUTO_XML_DOC xmlDoc *doc = xml != NULL ? xml_read(xml, strlen(xml), "the definition", NULL) : NULL;
-    AUTO_XML_TEXT xmlChar *id = xmlGetNoNsProp(find_restore_element(xmlDocGetRootElement(doc)), X("id"));
-
-    (void)snprintf(out, HISTORY_ID_SIZE, "%s", id != NULL ? (const char *)id : "");
-}
-
 void history_identify_writer(struct json_object *request, struct history_writer *out)
 {
     struct json_object *writer = get_json(request, "writer");
+    uint64_t added = message_get_number(writer, "added");
     struct replica_stats stats;
     char spool[STORE_PATH];
 
@@ -81,7 +46,11 @@ void history_identify_writer(struct json_object *request, struct history_writer 
         .cluster = message_get_text(writer, "cluster"),
         .cluster_id = message_get_text(writer, "cluster_id"),
         .made_ms = {stats.point_ms, (int64_t)message_get_number(writer, "scheduled_ms")}};
-    read_restore_id(get_text(request, "xml"), out->restore_id);
+    if (added != 0) {
+        (void)snprintf(out->id, sizeof out->id, "added-%" PRIu64, added);
+    } else {
+        restore_read_id(get_text(request, "xml"), out->id);
+    }
 }
 
 /* Gets the path of the directory's next history of this UUID. */
@@ -124,7 +93,7 @@ static int record_writer(const char *folder, const struct history_writer *w, str
 
     put_text(o, "cluster", w->cluster);
     put_text(o, "cluster_id", w->cluster_id);
-    put_text(o, "restore_id", w->restore_id);
+    put_text(o, "restore_id", w->id);
     put_int(o, "since_ms", time_after_other_histories(folder, w->uuid));
     return w->cluster_id[0] != '\0' ? write_json_file(folder, WRITER_FILE, o, e) : RC_OK;
 }
@@ -137,7 +106,7 @@ static enum ownership compare_writer(struct json_object *recorded, const struct 
         return OWNER_UNKNOWN;
     }
     if (strcmp(message_get_text(recorded, "cluster_id"), w->cluster_id) != 0 ||
-        strcmp(message_get_text(recorded, "restore_id"), w->restore_id) != 0) {
+        strcmp(message_get_text(recorded, "restore_id"), w->id) != 0) {
         return OWNER_OTHER;
     }
     return OWNER_SELF;
@@ -157,12 +126,12 @@ int history_check_writer(const char *folder, const struct history_writer *w, str
 
 static bool has_made_newest_point(const struct store *s, const struct history_writer *w)
 {
-    char restore_id[HISTORY_ID_SIZE];
+    char restore_id[RESTORE_ID_SIZE];
 
-    read_restore_id(store_domain_xml_for_layer(s, store_find_layer_for_point(s, 0)), restore_id);
+    restore_read_id(store_domain_xml_for_layer(s, store_find_layer_for_point(s, 0)), restore_id);
     for (size_t i = 0; i < sizeof w->made_ms / sizeof *w->made_ms; i++) {
         if (w->made_ms[i] == s->point[s->points - 1].time_ms) {
-            return strcmp(restore_id, w->restore_id) == 0;
+            return strcmp(restore_id, w->id) == 0;
         }
     }
     return false;

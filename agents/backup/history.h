@@ -1,23 +1,25 @@
 /*
  * history.h - chooses the history, a directory of recovery points, to which a VM's backup is added.
  *
- * A restore or failover keeps the VM's UUID, so several VMs can have it. Each history therefore records its
- * writer, and no other VM changes it. A damaged history is renamed, and is never written again.
+ * A restore, failover or repeated import keeps the VM's UUID, so several VMs can have it. Each history
+ * therefore records its writer, and no other VM changes it. A damaged history is renamed, and is never
+ * written again.
+ *
+ * The cluster state identifies a VM by the event that added it. A VM that was added below feature level 10
+ * has its restore ID instead (domain/restore.h), which may be empty.
  */
 #ifndef CLUSTERD_BACKUP_HISTORY_H
 #define CLUSTERD_BACKUP_HISTORY_H
 
 #include <json-c/json.h>
 
-#include "domain/domain.h"
+#include "domain/restore.h"
 #include "replica/store/store_impl.h"
-
-#define HISTORY_ID_SIZE 40
 
 struct history_writer {
     const char *name, *uuid;          /* of the VM; borrowed from the request */
     const char *cluster, *cluster_id; /* "" while this node's services are still an earlier version */
-    char restore_id[HISTORY_ID_SIZE]; /* "" unless a restore has made the VM */
+    char id[RESTORE_ID_SIZE];         /* distinguishes the cluster's VMs with this UUID */
     int64_t made_ms[2];               /* times of recovery points that the VM is known to have made */
 };
 
@@ -29,9 +31,6 @@ struct history_choice {
 
 /* Reads "name", "uuid", "xml", "volume" and "writer" of a backup request. */
 void history_identify_writer(struct json_object *request, struct history_writer *out);
-/* Gives a restored VM's definition an ID that distinguishes it from the original. Call domain_renew() next.
- */
-void history_set_restore_id(struct domain *d, const char *id);
 
 /* Finds or creates the writer's history in `dir`. */
 int history_choose(const char *dir, const struct history_writer *w, struct history_choice *out,

@@ -93,7 +93,7 @@ static int set_identity(struct restore *r, struct err *e)
     set_child_element_text(root, "uuid", uuid);
     if (!r->copy) {
         clone_generate_uuid(restore_id);
-        history_set_restore_id(&r->domain, restore_id);
+        restore_set_id(r->domain.tree, restore_id);
         return RC_OK;
     }
     return clone_set_identity(&r->domain, r->name, uuid) == RC_OK ? RC_OK

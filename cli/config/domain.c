@@ -11,6 +11,7 @@
 #include "domain/domain.h"
 #include "domain/firmware.h"
 #include "domain/generation_id.h"
+#include "domain/restore.h"
 #include "domain/machine.h"
 #include "domain/xml_read.h"
 
@@ -158,6 +159,8 @@ static bool are_same_domain(const char *a, const char *b)
         drop_generated_macs(x, y);
         xmlNodeSetContent(generation_id_find(x), NULL); /* the cluster renews it */
         xmlNodeSetContent(generation_id_find(y), NULL);
+        restore_set_id(x, ""); /* an edit cannot change it */
+        restore_set_id(y, "");
         machine_resolve_alias_as_in_stored_xml(y, x);
         firmware_strip_assigned_paths(x);
         firmware_strip_assigned_paths(y);

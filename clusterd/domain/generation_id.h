@@ -13,5 +13,8 @@ struct _xmlNode *generation_id_find(const struct _xmlDoc *domain);
 void generation_id_get(const struct _xmlDoc *domain, char id[40]);
 /* Replaces the ID with a random one, if the domain has a <genid>. Call domain_renew() afterwards. */
 void generation_id_renew(struct _xmlDoc *domain);
+/* If an edit has a <genid> without the VM's current ID, returns the edited XML with that ID, which the caller
+ * frees. Otherwise returns NULL. */
+char *generation_id_keep(const char *old_xml, const char *new_xml);
 
 #endif

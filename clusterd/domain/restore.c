@@ -1,5 +1,7 @@
 #include "domain/restore.h"
 
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/disk_set.h"
@@ -11,18 +13,74 @@
 
 #define X(text) ((const xmlChar *)(text))
 
-/* ---- the firmware directory ---- */
+#define RESTORE_URI "https://clusterd.invalid/xml/restore/1" /* an XML namespace, never fetched */
 
-static xmlNode *find_disk_set_element(const struct domain *d)
+static xmlNode *find_metadata_element(const xmlDoc *domain, const char *uri)
 {
-    xmlNode *metadata = xml_child(xmlDocGetRootElement(d->tree), "metadata", true);
+    xmlNode *metadata = xml_child(xmlDocGetRootElement(domain), "metadata", true);
 
     for (xmlNode *n = xmlFirstElementChild(metadata); n != NULL; n = xmlNextElementSibling(n)) {
-        if (n->ns != NULL && xmlStrEqual(n->ns->href, X(DISK_SET_URI))) {
+        if (n->ns != NULL && xmlStrEqual(n->ns->href, X(uri))) {
             return n;
         }
     }
     return NULL;
+}
+
+static xmlNode *add_metadata_element(xmlDoc *domain, const char *uri, const char *prefix, const char *name)
+{
+    xmlNode *root = xmlDocGetRootElement(domain), *metadata = xml_child(root, "metadata", true), *n;
+
+    if (metadata == NULL) {
+        metadata = xmlNewChild(root, NULL, X("metadata"), NULL);
+    }
+    n = xmlNewChild(metadata, NULL, X(name), NULL);
+    xmlSetNs(n, xmlNewNs(n, X(uri), X(prefix)));
+    return n;
+}
+
+/* ---- the restore ID ---- */
+
+void restore_read_id(const char *xml, char out[RESTORE_ID_SIZE])
+{
+    AUTO_XML_DOC xmlDoc *doc = xml != NULL ? xml_read(xml, strlen(xml), "the definition", NULL) : NULL;
+    AUTO_XML_TEXT xmlChar *id = xmlGetNoNsProp(find_metadata_element(doc, RESTORE_URI), X("id"));
+
+    (void)snprintf(out, RESTORE_ID_SIZE, "%s", id != NULL ? (const char *)id : "");
+}
+
+void restore_set_id(xmlDoc *domain, const char *id)
+{
+    xmlNode *n = find_metadata_element(domain, RESTORE_URI);
+
+    if (n != NULL) {
+        xml_remove_element(n);
+    }
+    if (id[0] != '\0') {
+        (void)xmlSetProp(add_metadata_element(domain, RESTORE_URI, "clusterd-restore", "restore"), X("id"),
+                         X(id));
+    }
+}
+
+char *restore_keep_id(const char *old_xml, const char *new_xml)
+{
+    CLEANUP(domain_fini) struct domain edited = {.tree = NULL};
+    char id[RESTORE_ID_SIZE], edited_id[RESTORE_ID_SIZE];
+
+    restore_read_id(old_xml, id);
+    restore_read_id(new_xml, edited_id);
+    if (strcmp(id, edited_id) == 0 || domain_load(new_xml, strlen(new_xml), "", &edited, NULL) != RC_OK) {
+        return NULL;
+    }
+    restore_set_id(edited.tree, id);
+    return domain_renew(&edited) == RC_OK ? strdup(edited.xml) : NULL;
+}
+
+/* ---- the firmware directory ---- */
+
+static xmlNode *find_disk_set_element(const struct domain *d)
+{
+    return find_metadata_element(d->tree, DISK_SET_URI);
 }
 
 static bool rename_attribute(xmlNode *n, const char *from, const char *to)
@@ -49,18 +107,13 @@ bool restore_set_disk_set_active(struct domain *d, bool is_active)
 /* Does nothing for an empty value. */
 static void set_disk_set_attribute(struct domain *d, const char *name, const char *value)
 {
-    xmlNode *root = xmlDocGetRootElement(d->tree), *metadata = xml_child(root, "metadata", true);
     xmlNode *n = find_disk_set_element(d);
 
     if (value == NULL || value[0] == '\0') {
         return;
     }
-    if (metadata == NULL) {
-        metadata = xmlNewChild(root, NULL, X("metadata"), NULL);
-    }
     if (n == NULL) {
-        n = xmlNewChild(metadata, NULL, X("set"), NULL);
-        xmlSetNs(n, xmlNewNs(n, X(DISK_SET_URI), X(DISK_SET_PREFIX)));
+        n = add_metadata_element(d->tree, DISK_SET_URI, DISK_SET_PREFIX, "set");
     }
     (void)xmlSetProp(n, X(name), X(value));
 }

@@ -4,6 +4,16 @@
 
 #include "domain/domain.h"
 
+#define RESTORE_ID_SIZE 40
+
+/* The restore ID distinguishes a restored VM from the original, as the writer of backups. It is "" for other
+ * VMs. */
+void restore_read_id(const char *xml, char out[RESTORE_ID_SIZE]);
+void restore_set_id(struct _xmlDoc *domain, const char *id);
+/* If an edit changes the restore ID, returns the edited XML with the old one, which the caller frees.
+ * Otherwise returns NULL. */
+char *restore_keep_id(const char *old_xml, const char *new_xml);
+
 /* Sets the ID of common/disk_set.h, or removes it if `id` is NULL. */
 void restore_set_disk_set_id(struct domain *d, const char *id);
 /*
@@ -23,7 +33,8 @@ void restore_clear_firmware_paths(struct domain *d);
 
 /*
  * Gives the present definition the drives of a recovery point's definition: adds those in `restored` (target
- * names, NULL-terminated) that it lacks, and detaches the writable disks that were added since. Appends a
+ * names, NULL-terminated) that it lacks, and detaches the writable disks that were added since. A disk that
+ * is needed for booting gets its place in the boot order back. Appends a
  * line to `notes` for each. Returns RC_REFUSED if the present hardware could not use the restored data.
  */
 int restore_match_drives(struct domain *present, const struct domain *point, const char *const *restored,

@@ -55,6 +55,7 @@ void backup_put_writer(const struct view *v, const struct vm *vm, struct json_ob
     }
     put_text(o, "cluster", v->cluster);
     put_text(o, "cluster_id", id);
+    view_put_int(o, "added", vm->backup.writer);
     put_int(o, "scheduled_ms", vm->backup.done_ms);
     put_text(o, "backup_to", backup_directory(v->s, vm));
     put_bool(o, "takes_reports", v->quorate && v->s->level >= BACKUP_POLICY_LEVEL);

@@ -8,9 +8,11 @@
 
 #include "common/cleanup.h"
 #include "common/json.h"
+#include "common/json_access.h"
 #include "core/vm/last_run.h"
 #include "domain/addresses.h"
 #include "domain/change.h"
+#include "domain/generation_id.h"
 #include "domain/restore.h"
 #include "domain/size.h"
 #include "service/plan.h"
@@ -80,15 +82,46 @@ static int keep_device_addresses(struct call *c, const struct vm *vm)
     return 0;
 }
 
+/* An old or hand-written XML file must not change the values that the cluster owns. Returns the XML with
+ * those values, which the caller frees, or NULL if it already has them. */
+static char *keep_cluster_values(const struct vm *vm, const char *xml)
+{
+    static char *(*const keepers[])(const char *old_xml, const char *new_xml) = {
+        restore_keep_disk_set_id, restore_keep_id, generation_id_keep};
+    char *result = NULL;
+
+    for (size_t i = 0; i < sizeof keepers / sizeof *keepers; i++) {
+        char *kept = keepers[i](vm->xml, result != NULL ? result : xml);
+
+        if (kept != NULL) {
+            free(result);
+            result = kept;
+        }
+    }
+    return result;
+}
+
+static void note_kept_generation_id(struct call *c, const struct vm *vm, const char *xml)
+{
+    AUTO_FREE char *kept = generation_id_keep(vm->xml, xml);
+
+    if (kept == NULL) {
+        return;
+    }
+    if (c->adapted == NULL) {
+        c->adapted = json_object_new_array();
+    }
+    append_text(c->adapted, "the VM keeps its current generation ID, because the cluster manages <genid>");
+}
+
 /* Validates the edited domain XML `xml`, and adds it to the event with a list of its changes. `base_xml_hash`
  * is the hash of the definition that the edit started from. */
 static int add_edited_definition_to_event(struct call *c, const struct vm *vm, const char *xml, size_t len,
                                           const char *base_xml_hash)
 {
     struct change_list list = {.more = 0};
-    AUTO_FREE char *with_id = restore_keep_disk_set_id(vm->xml, xml);
-    int rc =
-        with_id != NULL ? fill_definition(c, vm, with_id, strlen(with_id)) : fill_definition(c, vm, xml, len);
+    AUTO_FREE char *kept = keep_cluster_values(vm, xml);
+    int rc = kept != NULL ? fill_definition(c, vm, kept, strlen(kept)) : fill_definition(c, vm, xml, len);
 
     if (rc == 0) {
         rc = keep_device_addresses(c, vm);
@@ -102,6 +135,7 @@ static int add_edited_definition_to_event(struct call *c, const struct vm *vm, c
     if (arg_flag(c, "check")) {
         return definition_ask_node(c, vm);
     }
+    note_kept_generation_id(c, vm, xml);
     list_domain_xml_changes(vm->xml, c->event.text, &list);
     rc = event_put(&c->event, "was", base_xml_hash);
     rc = rc != 0 ? rc : event_put(&c->event, "left", list.text);

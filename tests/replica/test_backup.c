@@ -859,6 +859,13 @@ static void a_backup_is_never_appended_to_the_backup_chain_of_another_vm(void **
     check_point(0, &is);
     json_object_object_del(request, "xml");
     assert_backup_goes_to("paris", ".history-4");
+
+    put_int(get_json(request, "writer"), "added", 41); /* removed, and added again */
+    assert_backup_goes_to("paris", ".history-5");
+    put_text(request, "xml", get_text(restored, "xml"));
+    assert_backup_goes_to("paris", ".history-5");
+    put_int(get_json(request, "writer"), "added", 42);
+    assert_backup_goes_to("paris", ".history-6");
 }
 
 /* Removes all that earlier versions do not store. */

@@ -10,10 +10,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/cleanup.h"
 #include "common/rc.h"
 #include "domain/addresses.h"
 #include "domain/follow.h"
 #include "domain/generation_id.h"
+#include "domain/restore.h"
 
 #define MACHINE(type, devices)                                                                               \
     "<domain><os><type machine='" type "'>hvm</type></os><devices>" devices "</devices></domain>"
@@ -137,6 +139,42 @@ static void the_vm_generation_id_is_saved_from_the_live_xml_and_can_be_regenerat
     domain_fini(&without);
 }
 
+static void an_edit_cannot_bring_back_an_old_generation_id(void **state)
+{
+    AUTO_FREE char *from_old = generation_id_keep(GENID(2), GENID(1));
+    AUTO_FREE char *from_empty = generation_id_keep(GENID(2), "<domain><genid/></domain>");
+
+    (void)state;
+    assert_string_equal(from_old, GENID(2));
+    assert_string_equal(from_empty, GENID(2));
+    assert_null(generation_id_keep(GENID(2), GENID(2)));
+    assert_null(generation_id_keep(GENID(2), "<domain/>"));
+    assert_null(generation_id_keep("<domain/>", GENID(1)));
+}
+
+#define RESTORED(id)                                                                                         \
+    "<domain><metadata><r:restore xmlns:r='https://clusterd.invalid/xml/restore/1' id='" id                  \
+    "'/></metadata></domain>"
+
+static void check_restore_id(const char *old_xml, const char *new_xml, const char *expected)
+{
+    AUTO_FREE char *kept = restore_keep_id(old_xml, new_xml);
+    char id[RESTORE_ID_SIZE];
+
+    assert_non_null(kept);
+    restore_read_id(kept, id);
+    assert_string_equal(id, expected);
+}
+
+static void an_edit_cannot_change_the_restore_id(void **state)
+{
+    (void)state;
+    check_restore_id(RESTORED("a"), "<domain/>", "a");
+    check_restore_id(RESTORED("a"), RESTORED("b"), "a");
+    check_restore_id("<domain/>", RESTORED("b"), "");
+    assert_null(restore_keep_id(RESTORED("a"), RESTORED("a")));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -145,6 +183,8 @@ int main(void)
         cmocka_unit_test(saving_live_device_addresses_preserves_pending_edits_of_the_definition),
         cmocka_unit_test(edited_xml_without_device_addresses_inherits_the_stored_addresses),
         cmocka_unit_test(the_vm_generation_id_is_saved_from_the_live_xml_and_can_be_regenerated),
+        cmocka_unit_test(an_edit_cannot_bring_back_an_old_generation_id),
+        cmocka_unit_test(an_edit_cannot_change_the_restore_id),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

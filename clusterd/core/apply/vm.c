@@ -62,7 +62,7 @@ static struct vm *vm_read(struct apply *a)
     text_copy(vm->name, sizeof vm->name, a->e->subject);
     text_copy(vm->uuid, sizeof vm->uuid, event_get(a->e, "uuid"));
     definition_take(vm, d);
-    vm->backup.since_ms = backup_directory(a->s, vm)[0] != '\0' ? a->e->time_ms : 0;
+    backup_note_new_vm(a, vm);
     if (pending_definition_read_from_event(a, vm) != 0 || images_init_record_of_added_vm(a, vm) != 0 ||
         vm_host_added(a, vm) != 0 || template_check_new_vm(a, vm) != 0) {
         vm_free(vm);

@@ -44,6 +44,8 @@ enum retention_setting { RETENTION_RECENT, RETENTION_WEEKLY, RETENTION_MONTHLY, 
 /* False while the setting merely has its default, which must not lower the count of an existing history. */
 bool backup_retention_is_chosen(const struct vm *vm, enum retention_setting setting);
 
+/* Gives the VM its identity as the writer of backup histories, and begins its schedule. */
+void backup_note_new_vm(const struct apply *a, struct vm *vm);
 /* These must be called before the new values replace the old ones. */
 void backup_note_settings(const struct apply *a, struct vm *vm, const struct vm_settings *set);
 void backup_note_options(const struct apply *a, const struct options *o);

@@ -10,6 +10,7 @@
 
 #define POINTS_MAX             255
 #define CHOSEN_RETENTION_LEVEL 10
+#define WRITER_LEVEL           10
 
 static const char *schedule_from(const struct options *o, const struct vm_settings *set)
 {
@@ -85,6 +86,12 @@ int backup_check_options(struct apply *a, const struct options *o)
         }
     }
     return 0;
+}
+
+void backup_note_new_vm(const struct apply *a, struct vm *vm)
+{
+    vm->backup.writer = a->s->level >= WRITER_LEVEL ? a->index : 0;
+    vm->backup.since_ms = backup_directory(a->s, vm)[0] != '\0' ? a->e->time_ms : 0;
 }
 
 static void note_change(const struct apply *a, struct vm *vm, const struct options *o,
