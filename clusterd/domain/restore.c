@@ -1,5 +1,6 @@
 #include "domain/restore.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -227,16 +228,93 @@ static bool is_same_drive(const struct domain_disk *a, const struct domain_disk 
     return strcmp(a->device, b->device) == 0 && xmlStrEqual(serial_a, serial_b);
 }
 
+static xmlNode *first_device(const struct domain *d)
+{
+    return xmlFirstElementChild(xml_child(xmlDocGetRootElement(d->tree), "devices", true));
+}
+
+/* Returns 0 if the device is not in the boot order. */
+static unsigned long boot_position(const xmlNode *device)
+{
+    AUTO_XML_TEXT xmlChar *order = xmlGetNoNsProp(xml_child(device, "boot", true), X("order"));
+
+    return order != NULL ? strtoul((const char *)order, NULL, 10) : 0;
+}
+
+static void set_boot_position(xmlNode *device, unsigned long position)
+{
+    xmlNode *boot = xml_child(device, "boot", true);
+    char order[24];
+
+    (void)snprintf(order, sizeof order, "%lu", position);
+    (void)xmlSetProp(boot != NULL ? boot : xmlNewChild(device, NULL, X("boot"), NULL), X("order"), X(order));
+}
+
+static bool has_boot_device_between(const struct domain *d, unsigned long first, unsigned long last)
+{
+    for (xmlNode *n = first_device(d); n != NULL; n = xmlNextElementSibling(n)) {
+        if (boot_position(n) >= first && boot_position(n) <= last) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A definition without an order of devices boots from its first disk. */
+static unsigned long boot_position_at_point(const struct domain *point, const struct domain_disk *drive)
+{
+    const struct domain_disk *first = point->disks;
+
+    if (has_boot_device_between(point, 1, ULONG_MAX)) {
+        return boot_position(drive->node);
+    }
+    while (first < drive && !is_own_disk(first)) {
+        first++;
+    }
+    return first == drive ? 1 : 0;
+}
+
+/* With an order of devices, QEMU boots from no other device. libvirt refuses one beside an order of types. */
+static void insert_into_boot_order(struct domain *d, xmlNode *drive, unsigned long position)
+{
+    bool is_taken = has_boot_device_between(d, position, position);
+
+    if (position == 0 || boot_position(drive) != 0 || !has_boot_device_between(d, 1, ULONG_MAX)) {
+        return;
+    }
+    for (xmlNode *n = first_device(d); n != NULL && is_taken; n = xmlNextElementSibling(n)) {
+        if (boot_position(n) >= position) {
+            set_boot_position(n, boot_position(n) + 1);
+        }
+    }
+    set_boot_position(drive, position);
+}
+
+static bool was_added_later(const struct domain_disk *k, const struct domain *point)
+{
+    return is_own_disk(k) && domain_disk(point, k->target) == NULL;
+}
+
+static bool boots_from_later_disk(const struct domain *present, const struct domain *point)
+{
+    for (const struct domain_disk *k = present->disks; k < present->disks + present->n_disks; k++) {
+        if (was_added_later(k, point) && boot_position(k->node) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Another device may have taken the drive's address or boot position. So it gets those of `successor`, which
- * it replaces, or none. */
-static int attach_drive_again(struct domain *d, const struct domain_disk *drive,
-                              const struct domain_disk *successor)
+ * it replaces, or none. Returns the new element, or NULL. */
+static xmlNode *attach_drive_again(struct domain *d, const struct domain_disk *drive,
+                                   const struct domain_disk *successor)
 {
     static const char *const unique[] = {"address", "boot", "alias"};
     xmlNode *copy = xmlDocCopyNode(drive->node, d->tree, 1);
 
     if (copy == NULL) {
-        return RC_NO_MEMORY;
+        return NULL;
     }
     for (size_t i = 0; i < sizeof unique / sizeof *unique; i++) {
         xml_remove_first_child_named(copy, unique[i]);
@@ -249,17 +327,20 @@ static int attach_drive_again(struct domain *d, const struct domain_disk *drive,
     } else {
         (void)xmlAddChild(xml_child(xmlDocGetRootElement(d->tree), "devices", true), copy);
     }
-    return RC_OK;
+    return copy;
 }
 
 int restore_match_drives(struct domain *present, const struct domain *point, const char *const *restored,
                          struct buf *notes, struct err *e)
 {
+    bool loses_boot_disk = boots_from_later_disk(present, point);
+
     if (check_firmware(present, point, e) != RC_OK) {
         return RC_REFUSED;
     }
     for (; *restored != NULL; restored++) {
         const struct domain_disk *was = domain_disk(point, *restored), *is = domain_disk(present, *restored);
+        xmlNode *attached;
 
         if (was != NULL && is != NULL && is->shareable) {
             (void)err_set(e, RC_REFUSED, "disk %s is shared with other VMs, which would keep the old one",
@@ -267,17 +348,25 @@ int restore_match_drives(struct domain *present, const struct domain *point, con
             err_hint(e, "restore the backup as another VM, with --name NAME instead of --replace");
             return RC_REFUSED;
         }
-        if (was == NULL || (is != NULL && is_same_drive(was, is))) {
+        if (was == NULL) {
             continue;
         }
-        if (attach_drive_again(present, was, is) != RC_OK) {
+        if (is != NULL && is_same_drive(was, is)) {
+            if (loses_boot_disk) {
+                insert_into_boot_order(present, is->node, boot_position_at_point(point, was));
+            }
+            continue;
+        }
+        attached = attach_drive_again(present, was, is);
+        if (attached == NULL) {
             return err_set(e, RC_NO_MEMORY, "out of memory");
         }
+        insert_into_boot_order(present, attached, boot_position_at_point(point, was));
         adapt_report_change(notes, "disk %s was removed after the recovery point, and is attached again",
                             was->target);
     }
     for (const struct domain_disk *k = present->disks; k < present->disks + present->n_disks; k++) {
-        if (is_own_disk(k) && domain_disk(point, k->target) == NULL) {
+        if (was_added_later(k, point)) {
             adapt_report_change(notes, "disk %s was added after the recovery point, and is detached",
                                 k->target);
             xml_remove_element(k->node);

@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <setjmp.h>
 #include <cmocka.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -175,6 +176,56 @@ static void an_edit_cannot_change_the_restore_id(void **state)
     assert_null(restore_keep_id(RESTORED("a"), RESTORED("a")));
 }
 
+#define BOOT(order) "<boot order='" #order "'/>"
+#define DRIVE(target, boot)                                                                                  \
+    "<disk type='file' device='disk'><source file='/v/" target "'/><target dev='" target "'/>" boot "</"     \
+    "disk>"
+#define CDROM(boot) "<disk type='file' device='cdrom'><target dev='sdc'/><readonly/>" boot "</disk>"
+
+/* `expected` lists the drives after vda is restored, with their boot positions. */
+static void check_restored_boot_order(const char *point_xml, const char *present_xml, const char *expected)
+{
+    struct domain point = load(point_xml), present = load(present_xml);
+    struct buf notes = BUF_INIT;
+    char found[100] = "";
+    size_t len = 0;
+
+    assert_int_equal(restore_match_drives(&present, &point, (const char *const[]){"vda", NULL}, &notes, NULL),
+                     RC_OK);
+    assert_int_equal(domain_renew(&present), RC_OK);
+    for (size_t i = 0; i < present.n_disks; i++) {
+        const char *target = present.disks[i].target, *drive, *order;
+        char attribute[20];
+
+        (void)snprintf(attribute, sizeof attribute, "dev=\"%s\"", target);
+        drive = strstr(present.xml, attribute);
+        assert_non_null(drive);
+        order = strstr(drive, "order=\"");
+        order = order != NULL && order < strstr(drive, "</disk>") ? order + strlen("order=\"") : "";
+        len += (size_t)snprintf(found + len, sizeof found - len, "%s=%.1s ", target, order);
+    }
+    assert_string_equal(found, expected);
+    buf_fini(&notes);
+    domain_fini(&point);
+    domain_fini(&present);
+}
+
+static void a_restored_boot_disk_returns_to_the_boot_order(void **state)
+{
+    const char *point = VM(DRIVE("vda", BOOT(1)) CDROM(BOOT(2)));
+
+    (void)state;
+    check_restored_boot_order(point, VM(CDROM(BOOT(2))), "sdc=2 vda=1 ");
+    check_restored_boot_order(point, VM(CDROM(BOOT(1))), "sdc=2 vda=1 ");
+    check_restored_boot_order(point, VM(DRIVE("sda", BOOT(1)) CDROM(BOOT(2))), "sdc=3 vda=1 ");
+    check_restored_boot_order(point, VM(DRIVE("vda", "") DRIVE("vdb", BOOT(1)) CDROM(BOOT(2))),
+                              "vda=1 sdc=3 ");
+    check_restored_boot_order(VM(DRIVE("vda", "")), VM(CDROM(BOOT(1))), "sdc=2 vda=1 ");
+    check_restored_boot_order(point, VM(CDROM("")), "sdc= vda= ");
+    check_restored_boot_order(point, VM(DRIVE("vda", "") CDROM(BOOT(1))),
+                              "vda= sdc=1 "); /* the operator's choice */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -185,6 +236,7 @@ int main(void)
         cmocka_unit_test(the_vm_generation_id_is_saved_from_the_live_xml_and_can_be_regenerated),
         cmocka_unit_test(an_edit_cannot_bring_back_an_old_generation_id),
         cmocka_unit_test(an_edit_cannot_change_the_restore_id),
+        cmocka_unit_test(a_restored_boot_disk_returns_to_the_boot_order),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
