@@ -226,6 +226,11 @@ static int issue_host_certificate_from_one_ca(const struct cert_and_key *issuer,
     int rc = read_cluster_name(issuer->cert, org, sizeof org);
 
     rc = rc == 0 ? generate_key_and_init_certificate(&m, org, host_name, HOST_DAYS) : rc;
+    /* If this host's clock is ahead, the certificate must still be valid once the clock has been corrected.
+     */
+    rc = rc == 0
+             ? gnutls_x509_crt_set_activation_time(m.cert, gnutls_x509_crt_get_activation_time(issuer->cert))
+             : rc;
     rc = rc == 0 ? set_key_usage(m.cert) : rc;
     rc = rc == 0 ? add_subject_alt_name(m.cert, host_name) : rc;
     for (unsigned i = 0; i < alt_name_count && rc == 0; i++) {
@@ -365,6 +370,9 @@ int pki_validity_left_percent(const char *cert)
     if (load_libvirt_or_qemu_cert_and_key(cert, NULL, 0, &m) == 0) {
         from = gnutls_x509_crt_get_activation_time(m.cert);
         to = gnutls_x509_crt_get_expiration_time(m.cert);
+        if (gnutls_x509_crt_get_ca_status(m.cert, NULL) <= 0 && to - from > (HOST_DAYS + 1) * DAY) {
+            from = to - (HOST_DAYS + 1) * DAY; /* it is backdated to its CA */
+        }
         percent = now < to && from < to ? (int)((to - now) * 100 / (to - from)) : 0;
     }
     cert_and_key_fini(&m);

@@ -196,6 +196,34 @@ static void subject_alt_names_and_remaining_validity_are_read_from_a_certificate
     assert_int_equal(pki_validity_left_percent("no certificate"), 0);
 }
 
+static time_t clock_error_s;
+
+/* Replaces the C library's. */
+time_t time(time_t *out)
+{
+    struct timespec now;
+
+    (void)clock_gettime(CLOCK_REALTIME, &now);
+    now.tv_sec += clock_error_s;
+    if (out != NULL) {
+        *out = now.tv_sec;
+    }
+    return now.tv_sec;
+}
+
+static void a_certificate_issued_with_a_clock_ahead_is_valid_after_the_correction(void **unused)
+{
+    struct pki_pair renewed;
+
+    (void)unused;
+    clock_error_s = 15 * 365 * 86400L;
+    assert_int_equal(pki_issue_host_certificate(&ca, "node1", NULL, 0, &renewed, NULL), RC_OK);
+    assert_in_range(pki_validity_left_percent(renewed.cert), 99, 100);
+    clock_error_s = 0;
+    assert_int_equal(pki_verify_host_certificate(ca.cert, &renewed, NULL), RC_OK);
+    pki_fini(&renewed);
+}
+
 static void certificates_issued_by_clusterd_are_recognized(void **unused)
 {
     (void)unused;
@@ -261,6 +289,7 @@ int main(void)
         cmocka_unit_test(the_qemu_certificate_is_not_valid_for_libvirt),
         cmocka_unit_test(a_host_certificate_with_the_wrong_ca_or_private_key_is_refused),
         cmocka_unit_test(subject_alt_names_and_remaining_validity_are_read_from_a_certificate),
+        cmocka_unit_test(a_certificate_issued_with_a_clock_ahead_is_valid_after_the_correction),
         cmocka_unit_test(certificates_issued_by_clusterd_are_recognized),
         cmocka_unit_test(revocation_rejects_only_the_listed_certificate),
     };
