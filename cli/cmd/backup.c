@@ -159,12 +159,12 @@ static void warn_about_backup_location(struct cli *c, const char *dir, struct js
     }
 }
 
-static int report_backup_failure(struct cli *c, struct json_object *vm, const char *dir,
-                                 const struct err *err)
+static int report_backup_failure(struct cli *c, struct json_object *vm, struct json_object *scratch,
+                                 const char *dir, const struct err *err)
 {
     char hint[PATH_MAX + 400];
 
-    if (err->rc != RC_NOT_FOUND || out_is_null(vm, "node")) {
+    if (err->rc != RC_NOT_FOUND || out_is_null(vm, "node") || out_bool(scratch, "is_active_here")) {
         return cli_fail(c, err, "cannot back up VM '%s'", c->arg[0]);
     }
     (void)snprintf(hint, sizeof hint,
@@ -221,7 +221,7 @@ static int try_backup(struct cli *c, struct json_object *volumes, const char *di
                                    is_vm_stopped_and_idle(vm) ? is_vm_still_stopped : NULL, &result, &err);
     *should_retry = rc == RC_BUSY && is_vm_stopped_and_idle(vm) && !is_vm_still_stopped(c);
     if (rc != 0 && !*should_retry) {
-        rc = report_backup_failure(c, vm, dir, &err);
+        rc = report_backup_failure(c, vm, scratch, dir, &err);
     } else if (rc == 0 && !output_document(c, result, "backup")) {
         print_backup_result(c, result);
     }

@@ -457,6 +457,7 @@ static int handle_backup_scratch_dir_query(struct call *c, struct json_object **
     *result =
         answer_wrap("folder", json_object_new_string(vm_replication_scratch_dir(v->s, vm, v->world.self)));
     view_put_int(*result, "off_since", vm_readable_while_off_since(v, vm));
+    view_put_bool(*result, "is_active_here", vm_claim(vm, v->world.self) != NULL);
     backup_put_writer(v, vm, *result);
     return 0;
 }
