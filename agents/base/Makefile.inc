@@ -3,6 +3,7 @@ libagents_a_SOURCES += \
 	agents/base/files.c agents/base/files.h \
 	agents/base/freeze.c agents/base/freeze.h \
 	agents/base/job.c agents/base/job.h \
+	agents/base/meter.c agents/base/meter.h \
 	agents/base/ocf.c agents/base/ocf.h \
 	agents/base/pause.c agents/base/pause.h \
 	agents/base/program.c agents/base/program.h \

@@ -13,6 +13,9 @@
 #define SAY_MS  500
 #define FREE_MS 3000 /* an abort that has not helped by then will not */
 
+#define PREPARING_CHECK_MS 2000
+#define SCAN_REPORTED_MS   1000 /* a shorter scan of empty memory counts as part of the transfer */
+
 struct job {
     int (*call)(void *);
     void *arg;
@@ -101,6 +104,10 @@ static void say_progress(virDomainPtr dom, const struct job_watch *w, struct pro
     pace_read(&p->pace, params, n);
     p->stands = w->gets_on != NULL && !w->gets_on(w->arg, &p->pace);
     virTypedParamsFree(params, n);
+    if (p->gone == 0 && w->preparing != NULL && ocf_now_ms() - p->moved_ms > PREPARING_CHECK_MS &&
+        w->preparing(w->arg)) {
+        p->moved_ms = ocf_now_ms();
+    }
     if (!total) {
         return;
     }
@@ -191,13 +198,6 @@ enum job_end job_run_watched(virDomainPtr dom, int (*call)(void *), void *arg, c
     return why;
 }
 
-enum job_end job_run(virDomainPtr dom, int (*call)(void *), void *arg, long until, long long *remaining)
-{
-    const struct job_watch w = {.until = until};
-
-    return job_run_watched(virt_beside(dom), call, arg, &w, remaining);
-}
-
 /* ---- migration statistics ---- */
 
 #define MIB 1048576.0
@@ -226,6 +226,15 @@ void pace_read(struct pace *p, virTypedParameterPtr params, int n)
     if (virTypedParamsGetInt(params, n, VIR_DOMAIN_JOB_AUTO_CONVERGE_THROTTLE, &throttle) == 1) {
         p->throttle = (unsigned)throttle;
     }
+    meter_add_sample(&p->meter, &(struct meter_sample){
+                                    .ms = number(params, n, VIR_DOMAIN_JOB_TIME_ELAPSED, p->meter.last.ms),
+                                    .pass = p->pass,
+                                    .sent = p->sent,
+                                    .left = p->left,
+                                    .total = p->total,
+                                    .empty_pages = number(params, n, VIR_DOMAIN_JOB_MEMORY_CONSTANT,
+                                                          p->meter.last.empty_pages),
+                                    .rate = p->rate});
 }
 
 /* ---- the last figures ---- */
@@ -235,28 +244,66 @@ static struct {
     pthread_cond_t came;
     bool awaited, done;
     struct pace pace;
+    long paused_at; /* ocf_now_ms(); 0: the guest has not been paused */
 } last = {.mutex = PTHREAD_MUTEX_INITIALIZER, .came = PTHREAD_COND_INITIALIZER};
 
 static void on_completed(virConnectPtr conn, virDomainPtr dom, virTypedParameterPtr params, int n, void *arg)
 {
-    unsigned long long ms;
-
     (void)conn;
     (void)dom;
     (void)arg;
     (void)pthread_mutex_lock(&last.mutex);
     pace_read(&last.pace, params, n);
     last.pace.stop_ms = number(params, n, VIR_DOMAIN_JOB_DOWNTIME, 0);
-    ms = number(params, n, VIR_DOMAIN_JOB_TIME_ELAPSED, 0);
-    last.pace.rate =
-        ms > 0 ? last.pace.sent * 1000 / ms : 0; /* the mean; it has only that of the last pass */
     last.done = true;
     (void)pthread_cond_signal(&last.came);
     (void)pthread_mutex_unlock(&last.mutex);
 }
 
+static int on_lifecycle_event(virConnectPtr conn, virDomainPtr dom, int event, int detail, void *arg)
+{
+    (void)conn;
+    (void)dom;
+    (void)arg;
+    if (event == VIR_DOMAIN_EVENT_SUSPENDED) {
+        (void)pthread_mutex_lock(&last.mutex);
+        last.paused_at = detail == VIR_DOMAIN_EVENT_SUSPENDED_MIGRATED ? ocf_now_ms() : 0;
+        (void)pthread_mutex_unlock(&last.mutex);
+    }
+    return 0;
+}
+
+/* Returns the mean rate of a completed migration without its scan of empty memory, or 0 if nothing else is
+ * left. libvirt reports only the rate of the last moment. */
+static unsigned long long mean_rate(const struct meter *m)
+{
+    uint64_t ms = m->last.ms, sent = m->last.sent;
+
+    if (m->scan_ms >= SCAN_REPORTED_MS) {
+        ms -= m->scan_ms;
+        sent -= m->scan_sent;
+    }
+    return ms > 0 ? sent * 1000 / ms : 0;
+}
+
+static void take_final_statistics(struct pace *p, long exited_at)
+{
+    struct pace final = last.pace;
+    long exit_ms = exited_at - last.paused_at - (long) final.stop_ms;
+
+    final.meter = p->meter;
+    meter_add_sample(&final.meter, &last.pace.meter.last);
+    final.rate = mean_rate(&final.meter);
+    final.dirty_max = p->dirty_max;
+    final.exit_ms = last.paused_at != 0 && exit_ms > 0 ? (unsigned long long)exit_ms : 0;
+    *p = final;
+}
+
 void pace_await_last(virDomainPtr dom)
 {
+    (void)virConnectDomainEventRegisterAny(virDomainGetConnect(dom), dom, VIR_DOMAIN_EVENT_ID_LIFECYCLE,
+                                           VIR_DOMAIN_EVENT_CALLBACK((void (*)(void))on_lifecycle_event),
+                                           NULL, NULL);
     last.awaited = virConnectDomainEventRegisterAny(
                        virDomainGetConnect(dom), dom, VIR_DOMAIN_EVENT_ID_JOB_COMPLETED,
                        VIR_DOMAIN_EVENT_CALLBACK((void (*)(void))on_completed), NULL, NULL) >= 0;
@@ -264,6 +311,7 @@ void pace_await_last(virDomainPtr dom)
 
 void pace_take_last(struct pace *p, long ms)
 {
+    long exited_at = ocf_now_ms();
     struct timespec until;
     int rc = 0;
 
@@ -280,15 +328,14 @@ void pace_take_last(struct pace *p, long ms)
         rc = pthread_cond_timedwait(&last.came, &last.mutex, &until);
     }
     if (last.done) {
-        last.pace.dirty_max = p->dirty_max;
-        *p = last.pace;
+        take_final_statistics(p, exited_at);
     }
     (void)pthread_mutex_unlock(&last.mutex);
 }
 
 void pace_say_tried(const struct pace *p, unsigned long long line, bool packed)
 {
-    if (p->sent != 0) {
+    if (p->sent != 0 && p->meter.link_ms > p->meter.scan_ms) { /* otherwise the rates are not the link's */
         ocf_say("tried: bytes=%llu dirty_mib_s=%.1f rate_mib_s=%.1f line_mib_s=%.1f packed=%d", p->sent,
                 (double)p->dirty_max / MIB, (double)p->rate / MIB, (double)line / MIB, packed);
     }
@@ -296,8 +343,11 @@ void pace_say_tried(const struct pace *p, unsigned long long line, bool packed)
 
 void pace_say_moved(const struct pace *p, long total_ms, unsigned long long line, bool packed)
 {
+    bool scanned = p->meter.scan_ms >= SCAN_REPORTED_MS;
+
     ocf_say("migrated: total_ms=%ld downtime_ms=%llu bytes=%llu dirty_mib_s=%.1f rate_mib_s=%.1f "
-            "line_mib_s=%.1f packed=%d passes=%u",
+            "line_mib_s=%.1f packed=%d passes=%u scan_ms=%llu scan_bytes=%llu exit_ms=%llu",
             total_ms, p->stop_ms, p->sent, (double)p->dirty_max / MIB, (double)p->rate / MIB,
-            (double)line / MIB, packed, p->pass);
+            (double)line / MIB, packed, p->pass, scanned ? p->meter.scan_ms : 0ull,
+            scanned ? p->meter.scan_sent : 0ull, p->exit_ms);
 }

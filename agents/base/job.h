@@ -7,6 +7,8 @@
 #include <libvirt/libvirt.h>
 #include <stdbool.h>
 
+#include "base/meter.h"
+
 /*
  * ---- how the memory of a VM gets on in a live migration, as libvirt counts it ----
  *
@@ -22,6 +24,8 @@ struct pace {
     unsigned long long stop_ms;           /* how long the guest stood still */
     unsigned pass;                        /* from 1 */
     unsigned throttle;                    /* percent of its time that the guest is kept from running */
+    unsigned long long exit_ms;           /* from the switch to the target until the source's QEMU was gone */
+    struct meter meter;
 };
 
 /* Adds what a job's statistics say. */
@@ -30,7 +34,7 @@ void pace_read(struct pace *p, virTypedParameterPtr params, int n);
 /*
  * libvirt forgets a VM that has left, and its job with it: the last figures come as an event. Call the first
  * before the migration, of a domain whose connection was opened after virt_run_events(); the second waits for
- * them, at most ms, and keeps what it has if none come.
+ * them, at most ms, and keeps what it has if none come. Call it as soon as QEMU has exited.
  */
 void pace_await_last(virDomainPtr dom);
 void pace_take_last(struct pace *p, long ms);
@@ -60,18 +64,18 @@ struct job_watch {
     bool (*lost)(void *arg);  /* the other side does not answer any more: it is freed at once, and fails */
     void (*free)(void *arg);  /* frees a call that an abort does not end */
     bool (*gets_on)(void *arg, const struct pace *p); /* asked twice a second; false: JOB_TIMED_OUT */
+    bool (*preparing)(void *arg); /* true while no data can be expected yet: stalled_ms does not run */
     void *arg;
 };
 
 /*
  * Runs call(arg) (0 or -1) in a thread and prints "progress: FRACTION remaining=BYTES total=BYTES" at most
  * twice a second; of memory that is copied while the VM runs also "dirty=BYTES pass=N". Aborts the domain's
- * job at `until` (ocf_now_ms) or on bounded_cancelled(), and then still waits for the call to return, which a
+ * job as `w` says, or on bounded_cancelled(), and then still waits for the call to return, which a
  * hung libvirtd may delay for ever: the caller is in a child of bounded.h. A call that was done before the
  * abort reached it is JOB_DONE. remaining, in bytes, is the last that was heard; -1 when nothing was.
+ * dom is one by another connection than that of the call: virt_beside().
  */
-enum job_end job_run(virDomainPtr dom, int (*call)(void *), void *arg, long until, long long *remaining);
-/* The same, watched by w. dom is one by another connection than that of the call: virt_beside(). */
 enum job_end job_run_watched(virDomainPtr dom, int (*call)(void *), void *arg, const struct job_watch *w,
                              long long *remaining);
 

@@ -8,6 +8,7 @@ libagents_a_SOURCES += \
 	agents/move/save_watch.c agents/move/save_watch.h \
 	agents/move/target.c agents/move/target.h \
 	agents/move/target_drivers.c \
+	agents/move/memory_data.c agents/move/memory_data.h \
 	agents/move/transport.c agents/move/transport.h
 
 agents_VirtualMachine_SOURCES += \
@@ -38,5 +39,10 @@ agents_VirtualMachine_SOURCES += \
 	agents/move/route.c agents/move/route.h \
 	agents/move/save.c \
 	agents/move/save_files.c agents/move/save_files.h \
+	agents/move/save_limit.c agents/move/save_limit.h \
+	agents/move/tls_rekey.c agents/move/tls_rekey.h \
 	agents/move/steer.c agents/move/steer.h \
 	agents/move/warm.c agents/move/warm.h
+
+qemudatadir = $(datadir)/qemu
+dist_qemudata_DATA = agents/move/clusterd-gnutls.conf

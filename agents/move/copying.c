@@ -4,16 +4,20 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "common/rc.h"
 #include "common/units.h"
 #include "base/ocf.h"
 #include "vm/vm.h"
+#include "move/memory_data.h"
+#include "move/tls_rekey.h"
 
 #define DEFAULT_DOWNTIME_MS 300   /* QEMU's default downtime */
 #define STALLED_MS          15000 /* after this long without data, try another network */
 #define FINAL_STATS_MS      500   /* time to wait for the migration's final statistics */
+#define SETUP_KIB_PER_MS    16384 /* QEMU prepares its dirty page log before it sends anything */
 #define BUSY_PERCENT        40
 
 /* Enables auto-converge, which QEMU accepts only at the start of a migration. Throttling starts at one
@@ -84,6 +88,16 @@ static void save_libvirt_error(struct copying *c)
     (void)snprintf(c->why, sizeof c->why, "%.*s", (int)strcspn(own, "\n"), own);
 }
 
+static int add_target_xml_param(const struct copying *c, unsigned flags, virTypedParameterPtr *params, int *n,
+                                int *max)
+{
+    bool single_tls_stream = (flags & VIR_MIGRATE_TLS) != 0 && !method_is_parallel(c->method) && !c->resumes;
+    AUTO_FREE char *changed = single_tls_stream ? tls_rekey_build_target_xml(c->dom, c->xml) : NULL;
+    const char *xml = changed != NULL ? changed : c->xml;
+
+    return xml != NULL ? virTypedParamsAddString(params, n, max, VIR_MIGRATE_PARAM_DEST_XML, xml) : 0;
+}
+
 static int call_libvirt_migrate(void *arg)
 {
     struct copying *c = arg;
@@ -97,8 +111,8 @@ static int call_libvirt_migrate(void *arg)
         rc = virTypedParamsAddString(&params, &n, &max, VIR_MIGRATE_PARAM_URI, uri);
     }
     rc = rc == 0 ? lanes_add_tls_destination(&c->lanes, &c->route, &params, &n, &max) : rc;
-    if (rc == 0 && c->xml != NULL) {
-        rc = virTypedParamsAddString(&params, &n, &max, VIR_MIGRATE_PARAM_DEST_XML, c->xml);
+    if (rc == 0) {
+        rc = add_target_xml_param(c, flags, &params, &n, &max);
     }
     if (rc == 0 && c->limit_mib != 0) {
         rc = add_bandwidth_params(c, c->limit_mib, &params, &n, &max);
@@ -215,12 +229,17 @@ static void select_compression_method_for_slow_link(struct copying *c)
 
 /* Compresses from the start if earlier migrations showed that the network link is slow. Otherwise steer.c
  * detects a slow link after some data has been sent. */
-static void compress_if_link_is_slow(struct copying *c, virDomainPtr dom)
+static void compress_if_link_is_slow(struct copying *c, uint64_t memory_bytes)
 {
-    unsigned long long kib_s = (unsigned long long)ocf_int("migrate_line_kib_s");
+    uint64_t kib_s = (uint64_t)ocf_int("migrate_line_kib_s");
+    struct compression_facts facts = {.link_rate = kib_s * 1024, .memory = memory_bytes};
 
-    if (kib_s != 0 && transport_should_compress(
-                          kib_s * 1024, virt_memory_stat(dom, VIR_DOMAIN_MEMORY_STAT_RSS) * 1000 / kib_s)) {
+    if (kib_s == 0 || !transport_link_is_slow(facts.link_rate)) {
+        return;
+    }
+    facts.data = MIN(memory_data_of_vm(vm.uuid), memory_bytes);
+    facts.left_ms = facts.data * 1000 / facts.link_rate;
+    if (transport_should_compress(&facts)) {
         select_compression_method_for_slow_link(c);
         ocf_say("progress: step: compressing memory because the network link is slow (%.1f MiB/s)",
                 (double)kib_s / 1024);
@@ -239,7 +258,7 @@ static void choose_memory_copy_method(struct copying *c, virDomainPtr dom)
     c->method = method_for_transport(
         c->transport == TRANSPORT_AUTO ? transport_choose_single_or_parallel(&facts) : c->transport);
     if (c->may_pack) {
-        compress_if_link_is_slow(c, dom);
+        compress_if_link_is_slow(c, facts.memory);
     }
 }
 
@@ -351,7 +370,9 @@ enum job_end copying_migrate_with_retries(struct copying *c, virDomainPtr dom, c
                               .lost = post_copy_is_stalled,
                               .free = post_copy_pause_if_stalled,
                               .gets_on = steer_running_migration,
+                              .preparing = steer_target_is_starting,
                               .arg = &c->steer};
+    long stalled_ms = STALLED_MS + (long)(virDomainGetMaxMemory(dom) / SETUP_KIB_PER_MS);
     virDomainPtr beside;
 
     enum job_end end;
@@ -367,11 +388,11 @@ enum job_end copying_migrate_with_retries(struct copying *c, virDomainPtr dom, c
                              can_use_configured_migration_networks(c) ? ocf_get("migration_networks") : "");
     lanes_put_reachable_networks_first(&c->lanes);
     do {
-        watch.stalled_ms = lanes_have_untried_network(&c->lanes) ? STALLED_MS : 0;
+        watch.stalled_ms = lanes_have_untried_network(&c->lanes) ? stalled_ms : 0;
         init_convergence_control(c, beside, deadline_ms);
         end = job_run_watched(beside, call_libvirt_migrate, c, &watch, remaining_bytes);
-        if (!method_compresses_all_pages(c->method) && c->steer.rate_max != 0) {
-            c->link_rate = c->steer.rate_max;
+        if (!method_compresses_all_pages(c->method) && c->steer.pace.meter.link_peak_rate != 0) {
+            c->link_rate = c->steer.pace.meter.link_peak_rate;
         }
     } while (prepare_retry_if_possible(c, end, deadline_ms));
     return resume_post_copy(c, &watch, end, remaining_bytes);
@@ -406,6 +427,9 @@ void copying_print_stats(struct copying *c, long began_ms)
     ocf_say("transport: %s", channel_name_used_for_memory(&c->route, c->method == METHOD_RDMA));
     lanes_print_used_network(&c->lanes);
     pace_take_last(&c->steer.pace, FINAL_STATS_MS);
+    if (c->steer.switched) { /* the source went on copying after the guest had left it */
+        c->steer.pace.exit_ms = 0;
+    }
     pace_say_moved(&c->steer.pace, ocf_now_ms() - began_ms, c->link_rate,
                    method_compresses_all_pages(c->method));
 }

@@ -24,7 +24,7 @@
 
 #define POLL_MS  10
 #define WAIT_MS  100
-#define STALL_MS 60000 /* timeout for libvirt to read the pipe; long, as it starts QEMU first */
+#define STALL_MS 60000 /* timeout for QEMU to read more from the pipe */
 
 enum restore_state { RESTORE_NOT_BEGUN, RESTORE_RUNNING, RESTORE_DONE, RESTORE_FAILED };
 
@@ -99,7 +99,9 @@ bool restore_pipe_is_being_read(void)
 
 static int check_not_stalled(long last_read_ms, struct err *e)
 {
-    if (ocf_now_ms() - last_read_ms > STALL_MS) {
+    /* Before its first read, QEMU may allocate all of the VM's memory. Only the action's timeout limits that.
+     */
+    if (restore_pipe_is_being_read() && ocf_now_ms() - last_read_ms > STALL_MS) {
         return err_set(e, RC_TIMED_OUT,
                        "the restore stalled: libvirt has not read any of the VM's saved memory for %s",
                        duration_text(STALL_MS).text);

@@ -38,6 +38,7 @@
 #include "move/media.h"
 #include "move/precopy.h"
 #include "move/save_files.h"
+#include "move/save_limit.h"
 #include "move/save_watch.h"
 #include "move/warm.h"
 
@@ -99,7 +100,7 @@ static int report_failed_save_without_restoring(enum job_end end, enum virt_stat
     }
     tell_target_node_save_result(false);
     return ocf_fail(OCF_ERR_GENERIC, "cannot save VM '%s': %s; its state on this host is now %s", vm.name,
-                    end == JOB_TIMED_OUT   ? "the save timed out and was aborted"
+                    end == JOB_TIMED_OUT   ? save_limit_why_aborted()
                     : end == JOB_CANCELLED ? "the operation was cancelled"
                                            : s.why,
                     virt_state_word(state));
@@ -441,12 +442,14 @@ static int recover_interrupted_save(void)
 
 /* ---- running a new save ---- */
 
+/* Returns the size of a save file with one copy of the memory, at most. */
 static unsigned long long vm_memory_bytes(void)
 {
     int pid = qemu_find(vm.uuid);
+    unsigned long long all = virDomainGetMaxMemory(s.dom) * 1024ull;
     unsigned long long used = pid > 0 ? qemu_memory(pid) : 0;
 
-    return used != 0 ? used : virDomainGetMaxMemory(s.dom) * 1024ull;
+    return (used != 0 ? used : all) + all / METER_PAGE_BYTES * METER_EMPTY_PAGE_BYTES;
 }
 
 /* Returns true if the save file's volume has `needed_bytes` bytes free, or if its free space is unknown.
@@ -493,11 +496,10 @@ static bool save_memory_while_running(enum job_end *end)
     int rc = warm_check_live_save_possible(&s.live, &e);
 
     s.warm = (struct warm){.file = files.tmp, .most = used + used / 2, .saved = commit_saved_state_files};
-    s.warm.until = ocf_now_ms() + ocf_left_ms() / 2; /* leaves time for a save with the VM paused */
+    s.warm.until = save_limit_deadline(s.dom);
     if (ocf_bool("pause_first")) {
         s.warm.pause_first = true;
         s.warm.most = used;
-        s.warm.until = ocf_now_ms() + ocf_left_ms() * 3 / 4;
     }
     if (rc == RC_OK && !has_free_space(s.warm.most, &room)) {
         rc = err_set(&e, RC_REFUSED,
@@ -540,7 +542,6 @@ static void *run_watch_thread(void *arg)
 static enum job_end save_memory_while_paused(void)
 {
     struct watched_save w = {.ended = false};
-    long long remaining;
     enum job_end end;
     pthread_t watcher;
     bool watched;
@@ -548,7 +549,7 @@ static enum job_end save_memory_while_paused(void)
     save_watch_init(&w.watch, files.tmp);
     watched = pthread_create(&watcher, NULL, run_watch_thread, &w) == 0;
     s.warm.stopped = s.state.was_running ? ocf_now_ms() : 0;
-    end = job_run(s.dom, call_libvirt_save, NULL, ocf_now_ms() + ocf_left_ms() * 3 / 4, &remaining);
+    end = save_limit_run(s.dom, call_libvirt_save, save_limit_deadline(s.dom));
     w.ended = true;
     if (watched) {
         (void)pthread_join(watcher, NULL);

@@ -16,6 +16,7 @@
 #include "base/ocf.h"
 #include "vm/vm.h"
 #include "move/converge.h"
+#include "move/memory_data.h"
 #include "move/transport.h"
 
 #define UNLIMITED_MIB       (INT64_MAX >> 20) /* libvirt's value for unlimited */
@@ -23,7 +24,7 @@
 #define NETWORK_CHANGES_MAX 3    /* few restarts on another network, because a link might flap */
 #define SHORT_MS            1000 /* a migration is left alone for this long at its start */
 #define STOP_TOLD_MAX_MS    1000000
-#define RATE_MS             10000 /* how long the first pass runs before its rate is judged */
+#define RATE_MS             10000 /* how long the first pass copies data before its rate is judged */
 #define RETRY_MS            1000
 #define ASK_MS              10000
 
@@ -160,6 +161,16 @@ bool steer_qemu_has_capability(virDomainPtr dom, const char *capability)
     return false;
 }
 
+bool steer_target_is_starting(void *steer)
+{
+    AUTO_JSON json_object *state =
+        run_qmp_command(((struct steer *)steer)->dom, "{\"execute\":\"query-migrate\"}");
+    const char *status = json_object_get_string(json_object_object_get(state, "status"));
+
+    return state != NULL &&
+           (status == NULL || (strcmp(status, "setup") != 0 && strcmp(status, "active") != 0));
+}
+
 /*
  * Has QEMU measure the guest's dirty rate over one second: the first call starts the measurement, and
  * later calls fetch the result. libvirt's own figure is not used, because it counts each page once per
@@ -241,16 +252,19 @@ static bool apply_converge_step(struct steer *s, const struct converge_next *nex
 }
 
 /*
- * Returns the rate of the pass over the memory that has just ended, in bytes of guest memory per second.
- * Zero or compressed pages make it higher than the network's rate. Short passes appear slower than they
- * are, because they are sampled only twice a second. The result is therefore never less than half the rate
- * of the pass before (s->speed).
+ * Returns the rate of the pass over the memory that has just ended, in bytes of guest memory per second, or 0
+ * if it is unknown. Compressed pages make it higher than the network's rate. Short passes appear slower than
+ * they are, because they are sampled only twice a second. The result is therefore never less than half the
+ * rate of the pass before (s->speed).
  */
 static unsigned long long previous_pass_rate(const struct steer *s, const struct pace *p, long now)
 {
-    unsigned long long ms = (unsigned long long)(now - s->pass_began) + 1,
-                       speed = (p->pass > 1 ? s->left : p->total - p->left) * 1000 / ms;
+    unsigned long long speed = s->left * 1000 / ((unsigned long long)(now - s->pass_began) + 1);
 
+    if (s->pass <= 1 &&
+        p->meter.scan_ms > SHORT_MS) { /* later passes have no empty memory to speed them up */
+        return p->meter.link_ms >= SHORT_MS ? meter_data_rate(&p->meter) : 0;
+    }
     return s->pass > 2 && s->speed / 2 > speed ? s->speed / 2 : speed;
 }
 
@@ -309,23 +323,29 @@ static bool apply_convergence_steps_for_pass(struct steer *s, unsigned long long
     return true;
 }
 
-/* Decides once, in the first pass, whether the link is so slow that a restart with compression would
- * finish sooner. */
+/* Decides once, when the first pass has copied some data, whether the link is so slow that a restart with
+ * compression would finish sooner. */
 static bool should_restart_with_compression(struct steer *s, const struct pace *p, long now)
 {
-    unsigned long long ms = (unsigned long long)(now - s->began) + 1, gone = p->total - p->left;
+    struct compression_facts facts = {.link_rate = p->meter.link_peak_rate, .memory = p->total};
 
-    s->slow_link = p->pass == 1 && gone > 0 && transport_should_compress(s->rate_max, p->left * ms / gone);
+    if (p->pass > 1 || p->meter.link_ms < SHORT_MS) {
+        return false;
+    }
+    facts.data = memory_data_of_vm(vm.uuid);
+    facts.left_ms = meter_data_left_ms(&p->meter, facts.data);
+    facts.spent_ms = (uint64_t)(now - s->began);
+    s->slow_link = transport_should_compress(&facts);
     if (s->slow_link) {
         ocf_say("progress: step: restarting with memory compression because the network link is slow (%.1f "
                 "MiB/s)",
-                (double)s->rate_max / (double)MIB);
+                (double)facts.link_rate / (double)MIB);
     }
     s->may_pack = false;
     return s->slow_link;
 }
 
-/* Records the latest statistics, the peak rate and whether throttling has taken effect. */
+/* Records the latest statistics, and whether throttling has taken effect. */
 static void record_migration_statistics(struct steer *s, const struct pace *p, long now)
 {
     if (s->began == 0 && p->pass > 0) {
@@ -333,11 +353,21 @@ static void record_migration_statistics(struct steer *s, const struct pace *p, l
         s->left = p->total;
     }
     s->pace = *p;
-    s->rate_max = p->rate > s->rate_max ? p->rate : s->rate_max;
     if (!s->slowed && s->slow != 0 && p->throttle >= s->slow) {
         s->slowed = true;
         s->slow_since = p->pass;
     }
+}
+
+/* Aborts the first pass if the memory that is not empty cannot be copied in time. */
+static bool judge_first_pass(struct steer *s, const struct pace *p)
+{
+    if (p->meter.link_ms < RATE_MS || meter_data_rate(&p->meter) == 0) {
+        return true;
+    }
+    s->pass = 1;
+    s->speed = meter_data_rate(&p->meter);
+    return apply_convergence_steps_for_pass(s, meter_data_left(&p->meter, memory_data_of_vm(vm.uuid)));
 }
 
 bool steer_running_migration(void *arg, const struct pace *p)
@@ -360,18 +390,19 @@ bool steer_running_migration(void *arg, const struct pace *p)
         measure_dirty_rate(s);
     }
     scale_downtime_limit(s, p);
-    if (p->pass == s->pass || (p->pass == 1 && (now - s->began < RATE_MS || p->left == p->total))) {
+    if (p->pass == s->pass) {
         return true;
+    }
+    if (p->pass == 1) {
+        return judge_first_pass(s, p);
     }
     s->speed = previous_pass_rate(s, p, now);
     /* Estimates what was left when the pass began. */
-    left = p->left + (p->pass > 1 ? s->speed * (unsigned long long)since_ms / 2000 : 0);
+    left = p->left + s->speed * (unsigned long long)since_ms / 2000;
     s->pass = p->pass;
-    gets_on = apply_convergence_steps_for_pass(s, left);
-    if (p->pass > 1) {
-        s->left = left;
-        s->pass_began = now;
-    }
+    gets_on = s->speed == 0 || apply_convergence_steps_for_pass(s, left);
+    s->left = left;
+    s->pass_began = now;
     return gets_on;
 }
 

@@ -52,7 +52,6 @@ struct steer {
     /* `left` is the number of bytes to copy at the start of the current pass. `speed` is the transfer rate
      * of the previous pass, in bytes per second. */
     unsigned long long left, speed;
-    unsigned long long rate_max;     /* peak rate on the network link */
     unsigned long long stop_told_ms; /* the downtime limit last set in QEMU */
     uint32_t slow;
     /* `slowed` is set once QEMU has reached the requested throttling, and `switched` once the migration
@@ -68,6 +67,9 @@ struct steer {
 /* Whether the VM's QEMU lists this migration capability. */
 bool steer_qemu_has_capability(virDomainPtr dom, const char *capability);
 
+/* Callback for struct job_watch: whether libvirt has yet to tell QEMU to migrate. The target's QEMU may need
+ * minutes to start if it allocates the VM's memory in advance. */
+bool steer_target_is_starting(void *steer);
 /* Callback for struct job_watch: given the migration's latest statistics, adjusts its bandwidth limit and
  * helps it converge. Returns false to abort the migration. */
 bool steer_running_migration(void *steer, const struct pace *p);

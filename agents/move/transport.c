@@ -27,9 +27,19 @@ enum transport transport_parse_migration_method(const char *word)
     return (enum transport)i;
 }
 
-bool transport_should_compress(unsigned long long link_rate, unsigned long long left_ms)
+bool transport_link_is_slow(uint64_t link_rate)
 {
-    return link_rate < SLOW_LINK_RATE && left_ms > WORTH_MS;
+    return link_rate < SLOW_LINK_RATE;
+}
+
+bool transport_should_compress(const struct compression_facts *f)
+{
+    uint64_t empty = f->memory > f->data ? f->memory - f->data : 0;
+    /* Compression saves about half of the remaining time. But the copy starts over, and QEMU's compression
+     * threads take as long for an empty page as for any other. */
+    uint64_t cost_ms = f->spent_ms + empty * 1000 / SLOW_LINK_RATE;
+
+    return transport_link_is_slow(f->link_rate) && f->left_ms > WORTH_MS && f->left_ms / 2 > cost_ms;
 }
 
 enum transport transport_choose_single_or_parallel(const struct transport_facts *f)

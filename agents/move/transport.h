@@ -4,6 +4,7 @@
 
 #include <libvirt/libvirt.h>
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "common/err.h"
 
@@ -39,11 +40,16 @@ struct transport_facts {
 };
 enum transport transport_choose_single_or_parallel(const struct transport_facts *f);
 
-/*
- * Returns true if restarting the migration with all memory compressed is worthwhile. link_rate is in
- * bytes per second, and left_ms is the estimated remaining time.
- */
-bool transport_should_compress(unsigned long long link_rate, unsigned long long left_ms);
+struct compression_facts {
+    uint64_t link_rate;    /* bytes per second */
+    uint64_t memory, data; /* bytes of all the VM's memory, and of the part that is not empty */
+    uint64_t left_ms;      /* the time that the remaining data needs without compression */
+    uint64_t spent_ms;     /* on an attempt that would have to start over */
+};
+
+bool transport_link_is_slow(uint64_t link_rate);
+/* Returns true if compressing all memory would finish the migration sooner. */
+bool transport_should_compress(const struct compression_facts *f);
 
 /* Checks that both hosts have an RDMA device and that the VM has a memory hard limit. `target_uri` is the
  * target's libvirt URI. On failure, e says what is missing. */

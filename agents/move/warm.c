@@ -22,6 +22,7 @@
 #include "base/virt.h"
 #include "vm/vm.h"
 #include "move/growing.h"
+#include "move/save_limit.h"
 #include "move/save_pace.h"
 #include "move/save_watch.h"
 
@@ -202,8 +203,10 @@ static void *run_save_progress_thread(void *unused)
 static void force_save_to_converge(uint64_t written)
 {
     unsigned downtime_ms = save_pace_choose_downtime(&t.pace, t.pass, written);
+    /* The first pass always makes progress, and a pause would not shorten it. */
+    bool late = t.pass > 1 && ocf_now_ms() > t.began + (t.w->until - t.began) / 4;
 
-    if (!t.suspended && (written > t.w->most || ocf_now_ms() > t.began + (t.w->until - t.began) / 2)) {
+    if (!t.suspended && (written > t.w->most || late)) {
         t.suspended = virDomainSuspend(t.beside) == 0;
     } else if (downtime_ms != t.downtime_ms &&
                virDomainMigrateSetMaxDowntime(t.beside, downtime_ms, 0) == 0) {
@@ -358,7 +361,6 @@ enum job_end warm_save_running_vm_memory(virDomainPtr dom, const struct domain *
     AUTO_CLOSE int replies = fcntl(t.told, F_DUPFD_CLOEXEC, 0);
     pthread_t teller, pacer, undefiner;
     enum job_end end = JOB_FAILED;
-    long long remaining;
     bool told, paced, undefined;
 
     t.dom = dom;
@@ -382,7 +384,7 @@ enum job_end warm_save_running_vm_memory(virDomainPtr dom, const struct domain *
     (void)snprintf(w->why, sizeof w->why, "cannot start a thread");
     if (told && paced && undefined) {
         t.stopped = w->pause_first ? ocf_now_ms() : 0;
-        end = job_run(dom, take_memory_snapshot, NULL, w->until, &remaining);
+        end = save_limit_run(dom, take_memory_snapshot, w->until);
     }
     t.ended = true;
     if (told) {

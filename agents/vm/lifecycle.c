@@ -17,6 +17,8 @@
 #include <unistd.h>
 
 #include "common/state_files.h"
+#include "common/memory_time.h"
+#include "domain/address_width.h"
 #include "base/files.h"
 #include "disk/disk_keeper.h"
 #include "disk/image_set.h"
@@ -263,7 +265,8 @@ static int start(struct action *a)
                                    io_error_pauses(&vm.domain) != RC_OK ||
                                    (*ocf_get("cpu_model") != '\0' &&
                                     cpu_use_cluster_model(a->conn, &vm.domain, ocf_get("cpu_model"),
-                                                          ocf_get("cpu_flags")) != RC_OK))
+                                                          ocf_get("cpu_flags")) != RC_OK) ||
+                                   domain_widen_addresses_for_memory(&vm.domain) != RC_OK)
                  ? ocf_fail(OCF_ERR_GENERIC, "VM '%s': out of memory", vm.name)
                  : rc;
         rc = rc == OCF_SUCCESS ? vm_lock_disks() : rc;
@@ -322,9 +325,7 @@ const struct action_row action_start = {
  * the guest has most (S2); by half of this QEMU gets its signals from us, should libvirt not be done. */
 static long force_ms(void)
 {
-    long ms = ocf_timeout_ms() / 6;
-
-    return ms > 20000 ? 20000 : ms;
+    return (long)stop_force_ms((uint64_t)ocf_timeout_ms());
 }
 
 /* How long the guest has to shut down by itself. */

@@ -106,6 +106,7 @@ libcore_a_SOURCES = \
 	clusterd/core/op/member.c \
 	clusterd/core/op/migrate.c \
 	clusterd/core/op/move.c \
+	clusterd/core/op/move_time.c clusterd/core/op/move_time.h \
 	clusterd/core/op/node_add.c \
 	clusterd/core/op/node_remove.c \
 	clusterd/core/op/op.h \

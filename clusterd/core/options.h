@@ -147,12 +147,14 @@
     X(backup_to, BACKUP_POLICY_LEVEL, validate_backup_directory,                                             \
       "backup directory of VMs without their own, or none")
 
+#define START_TIMEOUT_DEFAULT_MS 120000
 #define VM_NUMBERS(X)                                                                                        \
     X(restart_limit, 5, 0, 1000, 1,                                                                          \
       "maximum automatic restarts within restart_window_ms; after that the VM stays failed")                 \
     X(restart_window_ms, 3600000, 1000, 604800000, 1,                                                        \
       "period in which restarts count towards restart_limit, in milliseconds")                               \
-    X(start_timeout_ms, 120000, 1000, 3600000, 1, "timeout for starting the VM, in milliseconds")            \
+    X(start_timeout_ms, START_TIMEOUT_DEFAULT_MS, 1000, 3600000, 1,                                          \
+      "timeout for starting the VM, in milliseconds; the default grows if QEMU allocates much memory first") \
     X(stop_timeout_ms, 90000, 1000, 3600000, 1,                                                              \
       "timeout for stopping the VM, in milliseconds; the guest has most of this time to shut down before "   \
       "it is powered off")                                                                                   \

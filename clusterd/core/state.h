@@ -721,6 +721,7 @@ struct vm {
     struct vm_leaves {
         enum exit_method way;
         uint32_t end_ms, still_ms, quick_ms;
+        uint32_t takes_ms; /* end_ms without the wait for a migration slot */
     } leaves;
     int64_t down_ms; /* when it was lost or ended by itself, until it runs again (tally.h); 0: it was not */
     enum tally_cause down_by;

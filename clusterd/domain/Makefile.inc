@@ -5,6 +5,7 @@ libdomain_a_SOURCES = \
 	clusterd/domain/adapt.c clusterd/domain/adapt.h \
 	clusterd/domain/adapt_values.c \
 	clusterd/domain/addresses.c clusterd/domain/addresses.h \
+	clusterd/domain/address_width.c clusterd/domain/address_width.h \
 	clusterd/domain/admit.c clusterd/domain/admit.h clusterd/domain/admit_impl.h \
 	clusterd/domain/admit_devices.c \
 	clusterd/domain/admit_disks.c \

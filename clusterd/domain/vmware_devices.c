@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "domain/xml_edit.h"
 #include "domain/xml_read.h"
 
-#define X(text)        ((const xmlChar *)(text))
-#define QEMU_NAMESPACE "http://libvirt.org/schemas/domain/qemu/1.0"
+#define X(text) ((const xmlChar *)(text))
 
 struct number {
     char text[16];
@@ -27,23 +27,10 @@ static bool has_attribute(const xmlNode *n, const char *name, const char *value)
     return xmlStrEqual(text, X(value)) != 0;
 }
 
-/* Returns the root's child <qemu:NAME>, after adding it if necessary. Its children inherit the namespace. */
-static xmlNode *qemu_element(xmlNode *root, const char *name)
-{
-    xmlNode *existing = xml_child(root, name, false);
-    xmlNs *qemu = xmlSearchNsByHref(root->doc, root, X(QEMU_NAMESPACE));
-
-    if (existing != NULL) {
-        return existing;
-    }
-    return xmlNewChild(root, qemu != NULL ? qemu : xmlNewNs(root, X(QEMU_NAMESPACE), X("qemu")), X(name),
-                       NULL);
-}
-
 /* The guest sees the slot numbers of root ports only with native PCIe hotplug. */
 static void disable_acpi_hotplug(xmlNode *root)
 {
-    xmlNode *commandline = qemu_element(root, "commandline");
+    xmlNode *commandline = xml_qemu_element(root, "commandline");
 
     (void)spec_add_element(commandline, "arg", "value", "-global", NULL);
     (void)spec_add_element(commandline, "arg", "value", "ICH9-LPC.acpi-pci-hotplug-with-bridge-support=off",
@@ -61,7 +48,7 @@ static void place_in_slot(xmlNode *root, xmlNode *interface, unsigned port, unsi
     (void)snprintf(alias, sizeof alias, "ua-nic%u", port);
     (void)spec_add_element(controller, "alias", "name", alias, NULL);
     (void)spec_add_element(interface, "address", "type", "pci", "bus", number(port).text, "slot", "0", NULL);
-    device = spec_add_element(qemu_element(root, "override"), "device", "alias", alias, NULL);
+    device = spec_add_element(xml_qemu_element(root, "override"), "device", "alias", alias, NULL);
     (void)spec_add_element(spec_add_element(device, "frontend", NULL), "property", "name", "slot", "type",
                            "unsigned", "value", number(slot).text, NULL);
 }

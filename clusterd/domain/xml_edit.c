@@ -410,3 +410,15 @@ void xml_remove_first_child_named(xmlNode *n, const char *name)
         xml_remove_element(child);
     }
 }
+
+xmlNode *xml_qemu_element(xmlNode *root, const char *name)
+{
+    static const char uri[] = "http://libvirt.org/schemas/domain/qemu/1.0";
+    xmlNode *existing = xml_child(root, name, false);
+    xmlNs *qemu = xmlSearchNsByHref(root->doc, root, X(uri));
+
+    if (existing != NULL) {
+        return existing;
+    }
+    return xmlNewChild(root, qemu != NULL ? qemu : xmlNewNs(root, X(uri), X("qemu")), X(name), NULL);
+}

@@ -53,6 +53,8 @@ void xml_edit_set_content(struct xml_edit *e, const xmlNode *element, const char
  * memory ran out. */
 char *xml_edit_apply(struct xml_edit *e);
 
+/* Returns the root's child <qemu:NAME>, after adding it if necessary. Its children inherit the namespace. */
+xmlNode *xml_qemu_element(xmlNode *root, const char *name);
 /* Removes an element from its tree, along with its indentation, and frees it. */
 void xml_remove_element(xmlNode *n);
 /* Like xml_remove_element(), for the first child with this name, if there is one. */

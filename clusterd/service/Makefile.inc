@@ -12,6 +12,7 @@ libservice_a_SOURCES = \
 	clusterd/service/keep_times.c \
 	clusterd/service/login.c clusterd/service/login.h \
 	clusterd/service/plan.c clusterd/service/plan.h clusterd/service/plan_storage.c \
+	clusterd/service/plan_limits.c clusterd/service/plan_limits.h \
 	clusterd/service/problem.h \
 	clusterd/service/request.c clusterd/service/request.h clusterd/service/request_check.c \
 	clusterd/service/serve_alert.c \

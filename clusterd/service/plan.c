@@ -9,6 +9,7 @@
 #include "core/explain/explain.h"
 #include "core/op/op.h"
 #include "core/volume/volume_identity.h"
+#include "service/plan_limits.h"
 
 /* Limit on simulated decision passes; a drain creates its migrations in one, and chooses their targets in the
  * next. */
@@ -169,13 +170,19 @@ static void add_migration_row(struct plan *p, const struct vm *vm, const struct 
     struct migrate_method m = migrate_choose_method(p->s, vm, p->mode, e->to);
     bool explains = p->migrates && o != NULL && o->id >= p->first_index && m.kind == kind;
     const char *fallback = explains ? fallback_find_enabling_setting(p->s, vm, o, false) : NULL;
-    char why[3 * TEXT_SIZE], otherwise[TEXT_SIZE] = "";
+    struct plan_limits limits = plan_limits_of_migration(p->s, vm, e->node, kind);
+    char why[4 * TEXT_SIZE], otherwise[TEXT_SIZE] = "";
 
     if (fallback != NULL) {
         text_format(otherwise, sizeof otherwise, "; if it fails, quick migration is used (%s)", fallback);
     }
-    text_format(why, sizeof why, "%s%s%s; %s", m.reason, m.detail, otherwise, e->why);
-    add_vm_row(p, vm->name, e->node, e->to, op_row(kind)->word, explains ? why : e->why);
+    if (explains) {
+        text_format(why, sizeof why, "%s%s%s; %s%s", m.reason, m.detail, otherwise, e->why, limits.warning);
+    } else {
+        text_format(why, sizeof why, "%s%s", e->why, limits.warning);
+    }
+    add_vm_row_with_hint(p, vm->name, e->node, e->to, op_row(kind)->word, why,
+                         limits.hint[0] != '\0' ? limits.hint : NULL);
 }
 
 /* Adds a row if the decision moves or stops a VM, or ends its migration unsuccessfully. */

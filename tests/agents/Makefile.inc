@@ -50,6 +50,11 @@ tests_agents_test_converge_SOURCES = tests/agents/test_converge.c
 tests_agents_test_converge_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_agents_test_converge_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/agents/test_large_vm
+tests_agents_test_large_vm_SOURCES = tests/agents/test_large_vm.c
+tests_agents_test_large_vm_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_agents_test_large_vm_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS) $(VIRT_LIBS) $(XXHASH_LIBS)
+
 check_PROGRAMS += tests/agents/test_save_pace
 tests_agents_test_save_pace_SOURCES = tests/agents/test_save_pace.c
 tests_agents_test_save_pace_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

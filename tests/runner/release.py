@@ -20,7 +20,7 @@ LAB_TESTS = """
     vm-restart-checks vm-restart-random vm-pending vm-same-hardware
     backup-damage backup-markers backup-policy backup-replace backup-restore
     fence-disks quorum-keep-two-hosts witness-copied witness-slow witness-split
-    migrate-exclusive migrate-warm-faults mirror-host-dies
+    migrate-96-gib migrate-exclusive migrate-warm-faults mirror-host-dies
     disk-last-copy disk-locks volume-lvm
     replica-failover
     manual-examples vm-clone vm-create-faults vm-create-operation vm-snapshots

@@ -22,6 +22,8 @@
 #include "core/site/site.h"
 #include "core/volume/volume_identity.h"
 #include "core/vm/template.h"
+#include "core/vm/xml_facts.h"
+#include "common/memory_time.h"
 
 #include <string.h>
 
@@ -29,6 +31,9 @@
 #define MOUNT_MS     120000u
 #define LOSS_MIB_S   50                        /* of memory that a slow network moves in a second */
 #define COPY_MS      (UINT32_C(10) * 86400000) /* disks: as long as it goes on; agents take no more than 10^9 */
+
+#define ALLOWANCE_MIN_MS 10000 /* the timeouts already leave this much */
+#define ALLOWANCE_MAX_MS 86400000
 
 static uint32_t job_timeout_ms(const struct state *s, enum job_time time, const struct vm *vm)
 {
@@ -51,6 +56,21 @@ static uint32_t job_timeout_ms(const struct state *s, enum job_time time, const 
         break;
     }
     return QUICK_JOB_MS;
+}
+
+/* Returns the time that a job gets on top of its timeout, because the VM's memory is large. */
+static uint32_t large_vm_allowance_ms(const struct state *s, enum job_kind kind, const struct vm *vm)
+{
+    uint64_t ms = vm != NULL && s->level >= LARGE_VM_LEVEL ? memory_slowest_ms(vm->memory_mib) : 0;
+    bool applies = kind == JOB_STOP || kind == JOB_RESUME; /* they free the memory, or delete a saved state */
+
+    if (ms < ALLOWANCE_MIN_MS) {
+        return 0;
+    }
+    if (kind == JOB_START) { /* a timeout that an operator has chosen stays as it is */
+        applies = vm->set.start_timeout_ms == START_TIMEOUT_DEFAULT_MS && xml_preallocates_memory(vm->xml);
+    }
+    return applies ? (uint32_t)(ms < ALLOWANCE_MAX_MS ? ms : ALLOWANCE_MAX_MS) : 0;
 }
 
 /* A host that goes down waits for none of its VMs longer than that. */
@@ -704,7 +724,8 @@ int apply_job(struct apply *a)
     j->op = row->subject == OF_VM ? vm->op : e->id;
     j->loss = row->bars_node || kind == JOB_ALERT ? e->index : 0;
     j->flags = e->flags;
-    j->timeout_ms = loss_move_ms(a->s, vm, bounded_ms(a->s, e->node, job_timeout_ms(a->s, time, vm)));
+    j->timeout_ms = job_timeout_ms(a->s, time, vm) + large_vm_allowance_ms(a->s, kind, vm);
+    j->timeout_ms = loss_move_ms(a->s, vm, bounded_ms(a->s, e->node, j->timeout_ms));
     within = event_get_u64(e, "within_ms", j->timeout_ms);
     j->timeout_ms = within < j->timeout_ms ? (uint32_t)within : j->timeout_ms;
     text_copy(j->subject, sizeof j->subject, e->subject);

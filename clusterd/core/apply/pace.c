@@ -57,18 +57,19 @@ void pace_learn(struct apply *a, struct vm *vm, const struct job *j)
         const char *said = event_get(a->e, "migrated");
 
         if (!limited) {
-            pace_record_migration(p, &vm->pace, said, job_duration_ms(a, o),
+            pace_record_migration(p, &vm->pace, vm->memory_mib, said, job_duration_ms(a, o),
                                   count_parallel_migrations(a->s, j), a->s->level);
         }
         if (o != NULL) {
             o->stood_ms = (uint32_t)pace_parse_number(said, "downtime_ms");
+            o->stood_ms += (j->flags & EVF_PAUSED) != 0 ? vm->pace.exit_ms : 0;
         }
         return;
     }
     if (j->kind == JOB_SAVE) {
-        pace_record_save(p, &vm->pace, event_get(a->e, "saved"), a->s->level);
+        pace_record_save(p, &vm->pace, vm->memory_mib, event_get(a->e, "saved"), a->s->level);
     } else if (j->kind == JOB_RESTORE) {
-        pace_record_restore(p, &vm->pace, event_get(a->e, "restored"));
+        pace_record_restore(p, &vm->pace, vm->memory_mib, event_get(a->e, "restored"), a->s->level);
     } else if (j->kind != JOB_RESUME) {
         return;
     }

@@ -28,6 +28,8 @@ void members_spread_across_nodes(struct decide *d);
 
 /* Returns the downtime limit that QEMU gets for the live migration of a member. */
 uint32_t member_max_downtime_ms(const struct rule *r);
+/* Whether the VM is known to arrive paused after any live migration (C5). */
+bool vm_must_arrive_paused(const struct state *s, const struct vm *vm);
 /* Returns why any live migration would make the VM miss a heartbeat (a static string), or NULL. */
 const char *member_live_migration_obstacle(const struct state *s, const struct vm *vm);
 /* For a migration in which the VM arrives paused and is resumed afterwards: returns true if that pause

@@ -5,6 +5,7 @@
 #include "common/units.h"
 #include "core/exclusive/exclusive.h"
 #include "core/guest/guest.h"
+#include "core/op/move_time.h"
 #include "core/load/optimize.h"
 #include "core/placement/impl.h"
 
@@ -141,9 +142,14 @@ uint32_t member_max_downtime_ms(const struct rule *r)
     return r->heartbeat_ms / 3;
 }
 
-static uint32_t paused_arrival_downtime_ms(const struct rule *r)
+static uint32_t paused_arrival_overhead_ms(const struct state *s, const struct vm *vm)
 {
-    return member_max_downtime_ms(r) + SWITCH_MS + PAUSED_ARRIVAL_MS;
+    return SWITCH_MS + PAUSED_ARRIVAL_MS + move_time_exit_ms(s, vm);
+}
+
+static uint32_t paused_arrival_downtime_ms(const struct state *s, const struct vm *vm, const struct rule *r)
+{
+    return member_max_downtime_ms(r) + paused_arrival_overhead_ms(s, vm);
 }
 
 /* Whether every live migration leaves the VM paused on the target, until a separate job resumes it. That
@@ -171,6 +177,12 @@ static bool has_failed_lock_test(const struct state *s, const struct vm *vm)
     return false;
 }
 
+bool vm_must_arrive_paused(const struct state *s, const struct vm *vm)
+{
+    return s->opt.live_arrival == ARRIVE_PAUSED || is_always_paused_after_migration(s, vm) ||
+           has_failed_lock_test(s, vm);
+}
+
 const char *member_live_migration_obstacle(const struct state *s, const struct vm *vm)
 {
     const struct rule *r = vm_guests_rule(vm);
@@ -178,9 +190,7 @@ const char *member_live_migration_obstacle(const struct state *s, const struct v
     if (r != NULL && vm_exclusive(s, vm) != NULL) {
         return "the VM is in a guest cluster, and would stay paused until its exclusive volume has followed";
     }
-    if (r != NULL && paused_arrival_downtime_ms(r) > r->heartbeat_ms &&
-        (s->opt.live_arrival == ARRIVE_PAUSED || is_always_paused_after_migration(s, vm) ||
-         has_failed_lock_test(s, vm))) {
+    if (r != NULL && paused_arrival_downtime_ms(s, vm, r) > r->heartbeat_ms && vm_must_arrive_paused(s, vm)) {
         return "the VM must arrive paused (C5), and would miss a heartbeat of its guest cluster";
     }
     return NULL;
@@ -190,19 +200,19 @@ bool member_paused_arrival_misses_heartbeat(const struct state *s, const struct 
 {
     const struct rule *r = vm_guests_rule(vm);
 
-    if (r == NULL || paused_arrival_downtime_ms(r) <= r->heartbeat_ms) {
+    if (r == NULL || paused_arrival_downtime_ms(s, vm, r) <= r->heartbeat_ms) {
         return false;
     }
     text_format(why, TEXT_SIZE,
                 "the VM must arrive paused (C5), and the predicted pause of %s exceeds the heartbeat of its "
                 "guest cluster (%s, rule %llu); %sraise the guests' timeout and --heartbeat to at least %s, "
                 "or stop the VM and start it on the other node",
-                duration_text(paused_arrival_downtime_ms(r)).text, duration_text(r->heartbeat_ms).text,
+                duration_text(paused_arrival_downtime_ms(s, vm, r)).text, duration_text(r->heartbeat_ms).text,
                 (unsigned long long)r->id,
                 is_always_paused_after_migration(s, vm) ? ""
                 : s->opt.live_arrival == ARRIVE_PAUSED  ? "set the option live_arrival=direct, or "
                                                         : "use a volume with working image locks, or ",
-                duration_text((SWITCH_MS + PAUSED_ARRIVAL_MS) * 3 / 2).text);
+                duration_text((int64_t)paused_arrival_overhead_ms(s, vm) * 3 / 2).text);
     return true;
 }
 

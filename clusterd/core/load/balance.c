@@ -6,6 +6,7 @@
  * move.
  */
 #include "core/load/optimize.h"
+#include "core/op/move_time.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -138,18 +139,17 @@ static bool estimate_migration_times_if_converging(const struct state *s, struct
 {
     const struct vm *vm = c->vm;
     const struct pace *pace = &state_measured(s, vm->claim[0].node)->pace;
-    uint64_t kib = vm->pace.kib != 0 ? vm->pace.kib : vm->memory_mib * 1024, ms;
+    struct leaving_vm estimate;
     struct exit_capacity capacity;
 
     pace_get_bandwidth(pace, &capacity);
     if (vm->pace.dirty_kib_s >= capacity.kib_s) {
         return false;
     }
-    ms = kib * 1000 / (capacity.kib_s - vm->pace.dirty_kib_s) +
-         (pace->begin_ms != 0 ? pace->begin_ms : GUESS_BEGIN_MS);
-    c->takes_ms = (uint32_t)ms;
-    c->still_ms = vm->pace.still_ms != 0 ? vm->pace.still_ms : GUESS_DOWNTIME_MS;
-    return ms < vm->set.migrate_timeout_ms;
+    move_time_estimate(s, vm, vm->claim[0].node, false, &estimate);
+    c->takes_ms = move_time_live_ms(s, vm, vm->claim[0].node, 0);
+    c->still_ms = estimate.still_ms[WAY_LIVE];
+    return c->takes_ms < vm->set.migrate_timeout_ms;
 }
 
 /* Estimates by how much the migration reduces the node's waiting vCPUs, in thousandths. For the current

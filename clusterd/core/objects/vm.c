@@ -472,6 +472,8 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, condition_ms), .level = 10},
     {MEMBER(vm, backup.writer), .level = 10},
     {MEMBER(vm, backup.chosen_retention), .level = 10},
+    {MEMBER(vm, pace.scan_ms), .level = LARGE_VM_LEVEL},
+    {MEMBER(vm, pace.exit_ms), .level = LARGE_VM_LEVEL},
 };
 const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};
 

@@ -3,54 +3,21 @@
  * accept downtime so that the drain meets its deadline (REQ-F5). forecast.c does the arithmetic.
  */
 #include "common/units.h"
+#include "core/op/move_time.h"
 #include "core/op/op.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define QUICK_MORE_MS 1000 /* overhead of a quick migration, beyond writing and reading the memory */
 /* Once VMs are moving, a drain switches to faster methods only if it would exceed its allowed time by more
  * than this percentage. */
 #define LATE_PERCENT 10
 
 /* ---- estimates for one VM ---- */
 
-static uint32_t transfer_ms(uint64_t kib, uint32_t kib_s)
-{
-    uint64_t ms = kib * 1000 / (kib_s != 0 ? kib_s : GUESS_DISK_KIB_S);
-
-    return ms < FORECAST_NEVER / 4 ? (uint32_t)ms : FORECAST_NEVER / 4;
-}
-
 static enum exit_method exit_method_of(enum op_kind kind)
 {
     return kind == OP_LIVE ? WAY_LIVE : kind == OP_QUICK ? WAY_QUICK : kind == OP_STOP ? WAY_STOP : WAY_STAY;
-}
-
-/* Estimates the duration and downtime of a quick migration. Either the memory is written and then read
- * while the VM is paused, or both happen in parallel while the VM keeps running. */
-static void estimate_quick_migration(const struct decide *d, const struct vm *vm, const struct pace *p,
-                                     struct leaving_vm *estimate)
-{
-    uint32_t writes = transfer_ms(estimate->kib, p->save_kib_s),
-             reads = transfer_ms(estimate->kib, p->restore_kib_s);
-    bool runs_on = quick_can_save_while_running(d, vm);
-
-    estimate->still_ms[WAY_QUICK] = QUICK_MORE_MS + (runs_on ? 0 : writes + reads);
-    estimate->takes_ms[WAY_QUICK] = QUICK_MORE_MS + (!runs_on         ? writes + reads
-                                                     : writes > reads ? writes
-                                                                      : reads);
-}
-
-static void estimate_vm_move_times(const struct decide *d, const struct vm *vm, const struct pace *p,
-                                   struct leaving_vm *estimate)
-{
-    estimate->kib = vm->pace.kib != 0 ? vm->pace.kib : vm->memory_mib * 1024;
-    estimate->dirty_kib_s = vm->pace.dirty_kib_s;
-    estimate->takes_ms[WAY_LIVE] = p->begin_ms != 0 ? p->begin_ms : GUESS_BEGIN_MS;
-    estimate->still_ms[WAY_LIVE] = vm->pace.still_ms != 0 ? vm->pace.still_ms : GUESS_DOWNTIME_MS;
-    estimate_quick_migration(d, vm, p, estimate);
-    estimate->takes_ms[WAY_STOP] = estimate->still_ms[WAY_STOP] = GUESS_STOP_MS;
 }
 
 /* Sets the VM's default method of leaving and its alternatives. A VM whose job is running has no
@@ -135,7 +102,8 @@ static void forecast_drain(struct decide *d, const struct op *drain, struct vm *
     memset(scratch_forecasts, 0, n * sizeof *scratch_forecasts);
     pace_get_bandwidth(p, &l);
     for (unsigned i = 0; i < n; i++) {
-        estimate_vm_move_times(d, scratch_vms[i], p, &scratch_forecasts[i]);
+        move_time_estimate(d->s, scratch_vms[i], drain->node, quick_can_save_while_running(d, scratch_vms[i]),
+                           &scratch_forecasts[i]);
         set_allowed_exit_methods(d, scratch_vms[i], drain, &scratch_forecasts[i]);
     }
     if (drain->by_ms == 0) {
@@ -145,11 +113,14 @@ static void forecast_drain(struct decide *d, const struct op *drain, struct vm *
                                                time_to_deadline_ms(d->s, drain, has_child_ops(d->s, drain)));
     }
     for (unsigned i = 0; i < n; i++) {
-        scratch_vms[i]->leaves = (struct vm_leaves){scratch_forecasts[i].way, scratch_forecasts[i].end_ms,
-                                                    scratch_forecasts[i].still_ms[scratch_forecasts[i].way],
-                                                    (scratch_forecasts[i].may & WAY_BIT(WAY_QUICK)) != 0
-                                                        ? scratch_forecasts[i].takes_ms[WAY_QUICK]
-                                                        : 0};
+        const struct leaving_vm *v = &scratch_forecasts[i];
+
+        scratch_vms[i]->leaves =
+            (struct vm_leaves){.way = v->way,
+                               .end_ms = v->end_ms,
+                               .still_ms = v->still_ms[v->way],
+                               .quick_ms = (v->may & WAY_BIT(WAY_QUICK)) != 0 ? v->takes_ms[WAY_QUICK] : 0,
+                               .takes_ms = v->end_ms - v->begin_ms};
     }
 }
 

@@ -103,6 +103,7 @@ uint32_t forecast_end_times(struct leaving_vm *v, unsigned n, const struct exit_
     while (next < n || flying > 0) {
         for (; next < n && flying < lanes; next++) {
             v[next].end_ms = FORECAST_NEVER;
+            v[next].begin_ms = v[next].way == WAY_STOP ? 0 : clamp_ms(now);
             if (v[next].way == WAY_STOP) { /* a shutdown needs no migration slot */
                 v[next].end_ms = v[next].takes_ms[WAY_STOP];
                 last = v[next].end_ms > last ? v[next].end_ms : last;

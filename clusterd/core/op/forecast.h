@@ -26,6 +26,7 @@ struct leaving_vm {
     uint32_t gone_ms;        /* time since the move began, or 0 if it has not begun */
     /* Set by the forecast to the time until the VM has left, or to FORECAST_NEVER if the VM stays. */
     uint32_t end_ms;
+    uint32_t begin_ms; /* set by the forecast to the time until the VM's turn */
 };
 
 /* The node's capacity for outgoing migrations. */

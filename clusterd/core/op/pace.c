@@ -102,23 +102,54 @@ static void update_bandwidth(struct pace *node_pace, uint64_t kib, uint64_t peak
     }
 }
 
-void pace_record_migration(struct pace *node_pace, struct vm_pace *vm, const char *statistics,
-                           uint32_t took_ms, unsigned other_migrations, unsigned feature_level)
+static uint64_t excess(uint64_t value, uint64_t base)
+{
+    return value > base ? value - base : 0;
+}
+
+static uint32_t parse_ms(const char *statistics, const char *key)
+{
+    uint64_t ms = pace_parse_number(statistics, key);
+
+    return ms < FORECAST_NEVER / 8 ? (uint32_t)ms : FORECAST_NEVER / 8;
+}
+
+/* Records the times that depend on the size of the VM and not on the link. Subtracts them from *took_ms, and
+ * what was sent for empty memory from *kib, so that they do not distort the node's figures. */
+static void record_memory_overhead(struct vm_pace *vm, uint64_t memory_mib, const char *statistics,
+                                   uint64_t *kib, uint32_t *took_ms)
+{
+    vm->scan_ms = parse_ms(statistics, "scan_ms");
+    vm->exit_ms = memory_mib >= LARGE_VM_MIB ? parse_ms(statistics, "exit_ms") : 0;
+    *took_ms = (uint32_t)excess(*took_ms, vm->scan_ms + vm->exit_ms);
+    *kib = excess(*kib, pace_parse_number(statistics, "scan_bytes") / 1024);
+    if (*kib < SMALL_KIB && vm->scan_ms != 0) {
+        vm->kib = (uint32_t)*kib + 1; /* 0 would mean that it is not known */
+    }
+}
+
+void pace_record_migration(struct pace *node_pace, struct vm_pace *vm, uint64_t memory_mib,
+                           const char *statistics, uint32_t took_ms, unsigned other_migrations,
+                           unsigned feature_level)
 {
     uint64_t kib = parse_sent_kib(statistics, feature_level),
              rate = parse_rate_kib_s(statistics, "rate_mib_s");
     uint64_t dirty = parse_rate_kib_s(statistics, "dirty_mib_s"),
              still = pace_parse_number(statistics, "downtime_ms");
-    uint64_t sent_ms = rate != 0 ? kib * 1000 / rate : 0, again = dirty * sent_ms / 1000;
-    uint64_t peak = parse_rate_kib_s(statistics, "line_mib_s"), bandwidth;
+    uint64_t peak = parse_rate_kib_s(statistics, "line_mib_s"), bandwidth, sent_ms, again;
     bool packed = pace_parse_number(statistics, "packed") != 0;
 
     if (still != 0) {
         update_average(&vm->still_ms, still);
     }
+    if (feature_level >= LARGE_VM_LEVEL && kib != 0) {
+        record_memory_overhead(vm, memory_mib, statistics, &kib, &took_ms);
+    }
     if (kib == 0 || rate == 0) {
         return;
     }
+    sent_ms = kib * 1000 / rate;
+    again = dirty * sent_ms / 1000;
     if (packed) { /* compressed: use the amount that the link could have sent in that time */
         bandwidth = node_pace->line_kib_s != 0 ? node_pace->line_kib_s : peak * (other_migrations + 1);
         kib = bandwidth != 0 ? sent_ms * bandwidth / (other_migrations + 1) / 1000 : kib;
@@ -145,24 +176,37 @@ void pace_record_aborted_migration(struct pace *node_pace, const char *statistic
     }
 }
 
-void pace_record_save(struct pace *node_pace, struct vm_pace *vm, const char *statistics,
+/* Saving or restoring such a VM does not measure the storage. */
+static bool is_large_and_mostly_empty(uint64_t data_kib, uint64_t memory_mib, unsigned feature_level)
+{
+    return feature_level >= LARGE_VM_LEVEL && memory_mib >= LARGE_VM_MIB && data_kib < memory_mib * 1024 / 4;
+}
+
+void pace_record_save(struct pace *node_pace, struct vm_pace *vm, uint64_t memory_mib, const char *statistics,
                       unsigned feature_level)
 {
     uint64_t kib = parse_sent_kib(statistics, feature_level);
     uint64_t ms = pace_parse_number(statistics, "save_ms") + pace_parse_number(statistics, "fsync_ms") +
                   pace_parse_number(statistics, "checksum_ms");
+    uint32_t kib_s = node_pace->save_kib_s != 0 ? node_pace->save_kib_s : GUESS_DISK_KIB_S;
 
-    if (kib != 0 && ms != 0) {
+    if (kib == 0 || ms == 0) {
+        return;
+    }
+    update_average(&vm->kib, kib);
+    if (!is_large_and_mostly_empty(kib, memory_mib, feature_level)) {
         update_average(&node_pace->save_kib_s, kib * 1000 / ms);
-        update_average(&vm->kib, kib);
+    } else if (vm->scan_ms == 0) {
+        vm->scan_ms = (uint32_t)excess(parse_ms(statistics, "save_ms"), kib * 1000 / kib_s);
     }
 }
 
-void pace_record_restore(struct pace *node_pace, const struct vm_pace *vm, const char *statistics)
+void pace_record_restore(struct pace *node_pace, const struct vm_pace *vm, uint64_t memory_mib,
+                         const char *statistics, unsigned feature_level)
 {
     uint64_t ms = pace_parse_number(statistics, "checksum_ms") + pace_parse_number(statistics, "restore_ms");
 
-    if (vm->kib != 0 && ms != 0) {
+    if (vm->kib != 0 && ms != 0 && !is_large_and_mostly_empty(vm->kib, memory_mib, feature_level)) {
         update_average(&node_pace->restore_kib_s, (uint64_t)vm->kib * 1000 / ms);
     }
 }

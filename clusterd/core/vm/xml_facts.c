@@ -16,6 +16,27 @@ bool xml_uses_huge_pages(const char *xml, bool parse)
            (!parse || xml_scan_has(xml, "/domain/memoryBacking/hugepages", NULL));
 }
 
+bool xml_uses_small_pages(const char *xml)
+{
+    if (!contains(xml, "<memoryBacking") || xml_uses_huge_pages(xml, true)) {
+        return false;
+    }
+    return xml_scan_has(xml, "/domain/memoryBacking/source@type", "memfd") ||
+           xml_scan_has(xml, "/domain/memoryBacking/source@type", "file") ||
+           xml_scan_has(xml, "/domain/memoryBacking/access@mode", "shared");
+}
+
+bool xml_preallocates_memory(const char *xml)
+{
+    if (!contains(xml, "<memoryBacking") && !contains(xml, "hostdev")) {
+        return false;
+    }
+    return xml_uses_huge_pages(xml, true) || xml_scan_has(xml, "/domain/memoryBacking/locked", NULL) ||
+           xml_scan_has(xml, "/domain/memoryBacking/allocation@mode", "immediate") ||
+           xml_scan_has(xml, "/domain/devices/hostdev", NULL) ||
+           xml_scan_has(xml, "/domain/devices/interface@type", "hostdev");
+}
+
 bool xml_uses_host_cpu(const char *xml, bool parse)
 {
     if (!contains(xml, "host-passthrough") && !contains(xml, "'maximum'") && !contains(xml, "\"maximum\"")) {

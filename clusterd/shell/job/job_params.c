@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/memory_time.h"
 #include "common/cleanup.h"
 #include "common/net_disk.h"
 #include "core/vm/processor.h"
@@ -123,6 +124,11 @@ static void put_start_params(struct vm_call *c)
 
 static void put_stop_params(struct vm_call *c)
 {
+    uint32_t ms = c->vm->set.stop_timeout_ms;
+
+    if (c->r->job.timeout_ms > ms) { /* the additional time is for QEMU's exit, not for the guest */
+        params_put(&c->param, VM_PARAM(grace_ms), "%u", ms - (uint32_t)stop_force_ms(ms));
+    }
     if (job_has_flag(c, EVF_FORCE)) {
         params_put(&c->param, VM_PARAM(force), "1");
     }
