@@ -115,6 +115,21 @@ static struct json_object *list_bridges(void)
     return list;
 }
 
+/* Returns the STP delay in milliseconds by the bridge's name, for the bridges that have one. */
+static struct json_object *list_stp_delays(struct json_object *bridges)
+{
+    struct json_object *delays = json_object_new_object();
+
+    for (size_t i = 0; i < list_length(bridges); i++) {
+        long ms = carrier_stp_delay_ms(CARRIER_SYSFS, text_at(bridges, i));
+
+        if (ms > 0) {
+            put_int(delays, text_at(bridges, i), ms);
+        }
+    }
+    return delays;
+}
+
 static struct json_object *list_unwatched_bridges(struct json_object *bridges)
 {
     struct json_object *list = json_object_new_array();
@@ -406,6 +421,7 @@ void inspect_network(struct json_object *request, struct json_object *facts)
     put_json(facts, "addresses", addresses);
     put_json(facts, "bridges", list_bridges());
     put_json(facts, "unwatched_bridges", list_unwatched_bridges(get_json(facts, "bridges")));
+    put_json(facts, "stp_delays", list_stp_delays(get_json(facts, "bridges")));
     put_bool(facts, "corosync", corosync);
     put_json(facts, "firewalls", network_list_active_firewalls());
     /* Ignore a corosync that listens only on 127.0.0.1, as with Debian's sample configuration. */

@@ -69,6 +69,10 @@ static struct json_object *drain_args(struct cli *c)
     struct json_object *args = client_args("mode", mode(c), "blocked", cli_value(c, "blocked"), NULL);
 
     query_option(c, "by", args);
+    query_option(c, "ignore-uplink", args);
+    if (cli_flag(c, "until-boot")) {
+        put_text(args, "until", "boot");
+    }
     return args;
 }
 
@@ -124,9 +128,6 @@ static int run_drain(struct cli *c)
         if (until_ms != 0) {
             put_int(args, "until_ms", until_ms);
         }
-        if (cli_flag(c, "until-boot")) {
-            put_text(args, "until", "boot");
-        }
         (void)batch_send(&b, "node drain", c->arg[i], args);
         print_warnings(&b);
     }
@@ -142,8 +143,11 @@ static int run_resume(struct cli *c)
 
     batch_init(&b, c, "resume node");
     for (unsigned i = 0; i < c->args; i++) {
-        rc = batch_send(&b, "node resume", c->arg[i],
-                        client_args("node", c->arg[i], "failback", cli_value(c, "failback"), NULL));
+        struct json_object *args = client_args("node", c->arg[i], "failback", cli_value(c, "failback"), NULL);
+
+        query_option(c, "after-crash", args);
+        query_option(c, "ignore-uplink", args);
+        rc = batch_send(&b, "node resume", c->arg[i], args);
         if (rc == 0 && !c->json && !c->xml) {
             printf("%s: active, accepts VMs again\n", c->arg[i]);
         }

@@ -1,4 +1,6 @@
 /* judge_network.c - checks that the network between the hosts is good enough for a cluster. */
+#include "common/carrier.h"
+#include "common/units.h"
 #include "judge.h"
 
 #include <inttypes.h>
@@ -250,6 +252,22 @@ static void check_vlan_isolation(const struct inspection *in, struct findings *f
 
 /* ---- each host ---- */
 
+static void check_stp_delays(const struct inspected *host, struct findings *f)
+{
+    struct json_object *facts = judge_get_host_topic_facts(host, "network"),
+                       *bridges = out_get(facts, "bridges");
+
+    for (size_t i = 0; i < out_length(bridges); i++) {
+        int64_t ms = out_int(out_get(facts, "stp_delays"), text_at(bridges, i));
+
+        if (ms > 0) {
+            findings_add(f, WARNING, host->host, text_at(bridges, i), CARRIER_STP_HINT,
+                         "the bridge runs STP, so a VM that migrates or restarts here is unreachable for %s",
+                         duration_text(ms).text);
+        }
+    }
+}
+
 static void check_host_network_interfaces(const struct inspection *in, const struct inspected *host,
                                           struct findings *f)
 {
@@ -295,6 +313,7 @@ void judge_network(const struct inspection *in, struct findings *f)
     for (unsigned i = 0; i < in->hosts; i++) {
         if (judge_get_host_topic_facts(&in->host[i], "network") != NULL) {
             check_host_network_interfaces(in, &in->host[i], f);
+            check_stp_delays(&in->host[i], f);
         }
     }
     check_connectivity_per_network(in, &w, f);

@@ -229,7 +229,7 @@ void list_operations(struct json_object *document)
         table_cell(t, "%s", out_text(o, "id"));
         table_cell(t, "%s", out_text(o, "kind"));
         table_cell(t, "%s", subject(o));
-        table_cell(t, "%s", out_text(o, "from"));
+        table_cell(t, "%s", out_text(o, strcmp(out_text(o, "kind"), "create") == 0 ? "node" : "from"));
         table_cell(t, "%s", out_text(o, "to"));
         table_cell(t, "%s", out_text(o, "state"));
         if (out_is_null(o, "progress")) {

@@ -38,6 +38,8 @@ const struct command node_commands[] = {
               .help = "start at this time, such as 22:00 or 'Sat 22:00', and return immediately"},
              {.option = "until", .value = "TIME", .type = ARG_TEXT,
               .help = "resume the node at this time, such as 04:00, even if the drain has not finished"},
+             {.option = "ignore-uplink", .key = "ignore_uplink",
+              .help = "also move VMs to a node where their network has no uplink"},
              {.option = "dry-run", .help = "only show where each VM would go"},
              /* request members that clusterctl derives from --live, --quick, --until and --until-boot: */
              {.key = "until_ms", .type = ARG_NUMBER},
@@ -45,11 +47,17 @@ const struct command node_commands[] = {
              {.key = "until", .type = ARG_WORD, .choices = "boot"}}},
     {.name = "node resume",
      .summary = "allow drained nodes to run VMs again",
+     .details = "A failback names each VM that did not return, and the exit status is then 1. Run the command "
+                "again to retry, or with --failback no to leave those VMs where they are.",
      .arg = {{.word = "NODE…", .type = ARG_NODE, .many = true, .key = "node", .needed = ALWAYS},
              {.option = "failback", .value = "WHEN", .type = ARG_WORD, .choices = "now|later|no",
               .key = "failback",
               .help = "when to move back the VMs that the drain moved away: now, later (in the hours set by "
-                      "the cluster option quiet_hours), or no (the default)"}}},
+                      "the cluster option quiet_hours), or no (the default)"},
+             {.option = "after-crash", .key = "after_crash",
+              .help = "with --failback now or later: also move back the VMs that a crash of the node moved away"},
+             {.option = "ignore-uplink", .key = "ignore_uplink",
+              .help = "with --failback now: also move back VMs whose network has no uplink on the node"}}},
     {.name = "node sleep",
      .summary = "empty a node and power it off until it is needed",
      .details = "The cluster option power_saving must be ask or auto. The command is refused if the other "

@@ -80,6 +80,8 @@ const struct command command_requests[] = {
     {.name = "node drain plan", .level = ACCESS_VIEW,
      .arg = {{.key = "nodes", .type = ARG_NODES, .needed = IN_REQUEST, .level = ACCESS_VIEW},
              {.key = "by_ms", .type = ARG_DURATION, .level = ACCESS_VIEW},
+             {.key = "ignore_uplink", .level = ACCESS_VIEW},
+             {.key = "until", .type = ARG_WORD, .choices = "boot", .level = ACCESS_VIEW},
              {.key = "mode", .type = ARG_WORD, .choices = "live|quick", .level = ACCESS_VIEW},
              {.key = "blocked", .type = ARG_WORD, .choices = "wait|quick|shutdown", .level = ACCESS_VIEW}}},
     {.name = "vm migrate plan", .level = ACCESS_VIEW,
@@ -88,6 +90,7 @@ const struct command command_requests[] = {
              {.key = "storage", .type = ARG_VOLUME, .level = ACCESS_VIEW},
              {.key = "disks", .type = ARG_PAIRS, .level = ACCESS_VIEW},
              {.key = "keep", .level = ACCESS_VIEW},
+             {.key = "ignore_uplink", .level = ACCESS_VIEW},
              {.key = "limit", .type = ARG_RATE, .level = ACCESS_VIEW},
              {.key = "mode", .type = ARG_WORD, .choices = "live|quick", .level = ACCESS_VIEW}}},
     /* Requests of the replication service (agents/replica/protocol/work.h). */

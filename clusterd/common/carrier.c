@@ -219,6 +219,16 @@ const char *carrier_lacp_rate(const char *sysfs, const char *interface)
     return find_lacp_rate(sysfs, interface, 0);
 }
 
+long carrier_stp_delay_ms(const char *sysfs, const char *bridge)
+{
+    if (read_number(sysfs, bridge, "bridge/stp_state", 0) != 1 ||
+        carrier_is_host_only_bridge(sysfs, bridge)) {
+        return 0;
+    }
+    /* A port listens for one forward delay and learns for another. sysfs counts hundredths of a second. */
+    return 2 * 10 * read_number(sysfs, bridge, "bridge/forward_delay", 0);
+}
+
 bool carrier_is_host_only_bridge(const char *sysfs, const char *interface)
 {
     AUTO_CLOSEDIR DIR *dir = open_device(sysfs, interface, 0);

@@ -31,6 +31,16 @@ long carrier_bond_delay_ms(const char *sysfs, const char *interface);
 /* Returns "slow" or "fast" for an LACP bond, or a bridge or VLAN above one. Otherwise returns NULL. */
 const char *carrier_lacp_rate(const char *sysfs, const char *interface);
 
+/* Returns how long a new port of the bridge carries no traffic because of STP. Returns 0 if the kernel does
+ * not run STP there, and for a host-only bridge, whose guests lose their connections in any migration. */
+long carrier_stp_delay_ms(const char *sysfs, const char *bridge);
+
+/* The remedy for such a delay. */
+#define CARRIER_STP_HINT                                                                                     \
+    "turn STP off in the bridge's configuration (bridge_stp off, or nmcli connection modify NAME "           \
+    "bridge.stp no), "                                                                                       \
+    "and now: ip link set BRIDGE type bridge stp_state 0"
+
 /* Whether the interface is a bridge whose ports all belong to VMs and containers. */
 bool carrier_is_host_only_bridge(const char *sysfs, const char *interface);
 

@@ -95,6 +95,7 @@ libcore_a_SOURCES = \
 	clusterd/core/op/drain_time.c \
 	clusterd/core/op/drain_vm.c \
 	clusterd/core/op/exclusive_start.c \
+	clusterd/core/op/failback.c \
 	clusterd/core/op/fallback.c \
 	clusterd/core/op/fence.c \
 	clusterd/core/op/fence_test.c \

@@ -1,6 +1,7 @@
 /* claim.c - updates a VM's claims, the nodes where the VM might exist, from committed evidence (C1). */
 #include "core/fence/disk_fence.h"
 #include "core/storage_move/copy.h"
+#include "core/op/op.h"
 #include "core/vm/lock_wait.h"
 #include "core/vm/open_save.h"
 #include "core/vm/processor.h"
@@ -210,6 +211,7 @@ static bool release_claim_of_down_node(struct apply *a, struct vm *vm, uint32_t 
     claim_seen(a, vm, c, c->from != 0 || brought ? OBS_UNKNOWN : OBS_ABSENT);
     reset_failure_counters(a->s, vm);
     lock_wait_record_lost_node(a->s, vm, node);
+    failback_record_lost_node(a->s, vm, node);
     return brought;
 }
 

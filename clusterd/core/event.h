@@ -289,7 +289,10 @@
     /* node; index = applied when the work began; kv VLAN=ERROR, where "" means that its bridge works */     \
     X(EV_NODE_VLANS, "node-vlans", 'F', 9)                                                                   \
     /* node, subject, index as in an inventory; num = enum vm_condition */                                   \
-    X(EV_VM_CONDITION, "vm-condition", 'F', 10)
+    X(EV_VM_CONDITION, "vm-condition", 'F', 10)                                                              \
+    /* node; text = the networks of VMs with an STP delay there, one for each line; num = the longest, in ms \
+     */                                                                                                      \
+    X(EV_NODE_STP, "node-stp", 'F', 10)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"
@@ -324,6 +327,9 @@ enum event_kind {
 #define EVF_BALANCE 1024u /* OP_LIVE: the balancer chose it; kv waiting, expected as in struct advice */
 #define EVF_SLEEP   2048u /* OP_DRAIN: the host is powered off afterwards, to save power (N7) */
 #define EVF_CHECK   4096u /* OP_RESET, OP_STOP: the VM's application check has failed (G3) */
+/* Level 10. */
+#define EVF_IGNORE_UPLINK 8192u  /* a migration, drain or failback may take VMs off their network */
+#define EVF_AFTER_CRASH   16384u /* EV_CMD_NODE_RESUME: the VMs that went down with the node return too */
 
 /* What is known of one VM on one node (C3). Only OBS_ABSENT frees a claim. */
 enum obs_state {

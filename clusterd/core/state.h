@@ -124,6 +124,10 @@ struct node_drill {
 struct node_uplinks {
     char lost[UPLINKS_SIZE]; /* one for each line, named as in struct vm */
     int64_t since_ms;        /* wall clock when the last one was added */
+    /* Level 10: the networks whose bridge holds back a new port because of STP, and the longest such delay.
+     */
+    char delayed[TEXT_SIZE];
+    uint32_t delay_ms;
 };
 
 /* K2: a policy for the loss of quorum that has been replaced, but that the node might still follow. */
@@ -688,6 +692,9 @@ struct vm {
     struct vm_last_run last_run;
     uint32_t condition;   /* enum vm_condition, on the node of claim[0]; level 10 */
     int64_t condition_ms; /* wall clock when it was reported; 0: CONDITION_NORMAL */
+    /* Level 10 (op/failback.c). */
+    uint32_t lost_from;        /* the node that the VM went down with, until it returns; 0: none */
+    uint64_t left_by_failback; /* the last failback that could not return it */
 
     /* Derived from the above and from the operation; neither written nor part of the digest. */
     struct rule **rule; /* owned array: the rules that name it, by id */

@@ -5,6 +5,8 @@
 #ifndef CLUSTERD_PORTS_NETWORK_H
 #define CLUSTERD_PORTS_NETWORK_H
 
+#include <stdint.h>
+
 #include "common/subnet.h"
 #include "common/wiring.h"
 
@@ -21,6 +23,8 @@ struct network_port {
     /* Returns UPLINK_NONE if the network's bridge has no uplink (a port that is not a VM's), UPLINK_UP if
      * an uplink has a carrier, and otherwise UPLINK_DOWN. */
     enum uplink (*uplink)(void *ctx, const char *name);
+    /* Returns how long a VM that arrives on the network is unreachable because of STP. May be NULL. */
+    uint32_t (*stp_delay_ms)(void *ctx, const char *name);
     /* `link_addresses` are this host's own, separated by commas. */
     struct wiring (*wiring)(void *ctx, const char *link_addresses, const char *witness_path);
 };

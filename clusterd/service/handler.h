@@ -73,6 +73,8 @@ int fill_number(struct call *c, const char *arg);
 int fill_fields(struct call *c, const struct object_type *type);
 /* serve_node.c: the time that a drain has. */
 int fill_by(struct call *c);
+/* Sets EVF_IGNORE_UPLINK if the request asks for it. */
+void fill_ignore_uplink(struct call *c);
 /* serve_update.c: the time for which an operation is scheduled. */
 int fill_start_time(struct call *c);
 /* What the core needs of a domain XML that was admitted; else c->all has what is in the way. of: the VM that

@@ -170,7 +170,7 @@ static void add_migration_row(struct plan *p, const struct vm *vm, const struct 
     struct migrate_method m = migrate_choose_method(p->s, vm, p->mode, e->to);
     bool explains = p->migrates && o != NULL && o->id >= p->first_index && m.kind == kind;
     const char *fallback = explains ? fallback_find_enabling_setting(p->s, vm, o, false) : NULL;
-    struct plan_limits limits = plan_limits_of_migration(p->s, vm, e->node, kind);
+    struct plan_limits limits = plan_limits_of_migration(p->s, vm, e, kind);
     char why[4 * TEXT_SIZE], otherwise[TEXT_SIZE] = "";
 
     if (fallback != NULL) {

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "common/carrier.h"
 #include "common/units.h"
 #include "core/core.h"
 #include "core/guest/guest.h"
@@ -30,8 +31,9 @@ static void warn_of_time_limit(const struct state *s, const struct vm *vm, const
     uint64_t minutes = (uint64_t)ms * 2 / 60000 + 1;
 
     if (drain != NULL && drain->kind == OP_DRAIN && drain->phase != DRAIN_HOST_STAYS && ms > HOST_DOWN_MS) {
-        text_format(out->warning, TEXT_SIZE, "; the migration needs about %s, but a host shutdown allows %s%s",
-                    duration_text(ms).text, duration_text(HOST_DOWN_MS).text, unless);
+        text_format(out->warning, TEXT_SIZE,
+                    "; the migration needs about %s, but a host shutdown allows %s%s", duration_text(ms).text,
+                    duration_text(HOST_DOWN_MS).text, unless);
         text_format(out->hint, TEXT_SIZE, "drain the node before the shutdown: clusterctl node drain %s",
                     s->node[drain->node].name);
     } else if (ms > vm->set.migrate_timeout_ms) {
@@ -43,23 +45,48 @@ static void warn_of_time_limit(const struct state *s, const struct vm *vm, const
     }
 }
 
-struct plan_limits plan_limits_of_migration(const struct state *s, const struct vm *vm, uint32_t node,
-                                            enum op_kind kind)
+static void warn_of_exit_time(const struct state *s, const struct vm *vm, enum op_kind kind,
+                              struct plan_limits *out)
+{
+    uint32_t ms = move_time_exit_ms(s, vm);
+    size_t len = strlen(out->warning);
+
+    if (ms >= NOTICEABLE_PAUSE_MS && (kind == OP_QUICK || vm_must_arrive_paused(s, vm))) {
+        text_format(out->warning + len, TEXT_SIZE - len,
+                    "; the VM stays paused for about %s more, until its old QEMU has freed its memory (C4)",
+                    duration_text(ms).text);
+    }
+}
+
+static void warn_of_stp_delay(const struct state *s, const struct vm *vm, uint32_t to,
+                              struct plan_limits *out)
+{
+    const char *network = vm_find_network_with_stp_delay(s, vm, to);
+    size_t len = strlen(out->warning);
+    char name[TEXT_SIZE];
+
+    if (network == NULL) {
+        return;
+    }
+    uplinks_format_list(network, name);
+    text_format(out->warning + len, TEXT_SIZE - len,
+                "; %s runs STP on node '%s', so the guest is unreachable for %s", name, s->node[to].name,
+                duration_text(s->node[to].uplinks.delay_ms).text);
+    len = strlen(out->hint);
+    text_format(out->hint + len, TEXT_SIZE - len, "%son node '%s', " CARRIER_STP_HINT, len > 0 ? "; " : "",
+                s->node[to].name);
+}
+
+struct plan_limits plan_limits_of_migration(const struct state *s, const struct vm *vm,
+                                            const struct event *job, enum op_kind kind)
 {
     const struct op *o = state_op(s, vm->op);
-    uint32_t exit_ms = move_time_exit_ms(s, vm);
     struct plan_limits out = {"", ""};
-    size_t len;
 
-    if (o == NULL || (kind != OP_LIVE && kind != OP_QUICK)) {
-        return out;
+    if (o != NULL && (kind == OP_LIVE || kind == OP_QUICK)) {
+        warn_of_time_limit(s, vm, o, longest_job_ms(s, vm, o, job->node, kind), &out);
+        warn_of_exit_time(s, vm, kind, &out);
     }
-    warn_of_time_limit(s, vm, o, longest_job_ms(s, vm, o, node, kind), &out);
-    len = strlen(out.warning);
-    if (exit_ms >= NOTICEABLE_PAUSE_MS && (kind == OP_QUICK || vm_must_arrive_paused(s, vm))) {
-        text_format(out.warning + len, TEXT_SIZE - len,
-                    "; the VM stays paused for about %s more, until its old QEMU has freed its memory (C4)",
-                    duration_text(exit_ms).text);
-    }
+    warn_of_stp_delay(s, vm, job->to, &out);
     return out;
 }

@@ -1,4 +1,4 @@
-/* plan_limits.h - what a dry run says about a migration that will hit a time limit or pause its VM for long. */
+/* plan_limits.h - what a dry run says about a migration that will hit a time limit or interrupt its guest. */
 #ifndef CLUSTERD_SERVICE_PLAN_LIMITS_H
 #define CLUSTERD_SERVICE_PLAN_LIMITS_H
 
@@ -9,8 +9,8 @@ struct plan_limits {
     char hint[TEXT_SIZE];
 };
 
-/* `kind` is the kind of operation that moves the VM off the node. */
-struct plan_limits plan_limits_of_migration(const struct state *s, const struct vm *vm, uint32_t node,
-                                            enum op_kind kind);
+/* `job` is the decision that begins to move the VM, and `kind` the kind of its operation. */
+struct plan_limits plan_limits_of_migration(const struct state *s, const struct vm *vm,
+                                            const struct event *job, enum op_kind kind);
 
 #endif

@@ -101,6 +101,7 @@ enum severity {
     X(GUEST_HUNG, "guest-hung", DOWN) \
     X(CHECK_FAILED, "check-failed", DOWN) \
     X(UPLINK_LOST, "uplink-lost", DOWN) \
+    X(STP_DELAY, "stp-delay", RISK) /* a bridge would interrupt a VM that migrates to it */ \
     X(OVERLAY_CORRUPT, "overlay-corrupt", DOWN) /* another VM writes to the backing file of a VM's disk */ \
     X(OVERLAY_LEFT_OVER, "overlay-left-over", INFO) /* an unused overlay whose backing file was modified */ \
     /* Other problems. */ \

@@ -1,5 +1,7 @@
 /* serve_node.c - handles the `node` requests. */
 #include "service/handler.h"
+#include "core/guest/guest.h"
+#include "core/op/op.h"
 #include "service/view_host_storage.h"
 
 #include <stdio.h>
@@ -36,6 +38,28 @@ int fill_by(struct call *c)
     return ms == 0 ? 0 : event_putf(&c->event, "by_ms", "%llu", (unsigned long long)ms);
 }
 
+void fill_ignore_uplink(struct call *c)
+{
+    if (arg_flag(c, "ignore_uplink") && c->view.s->level >= UPLINK_GUARD_LEVEL) { /* lower levels always do */
+        c->event.flags |= EVF_IGNORE_UPLINK;
+    }
+}
+
+static int fill_after_crash(struct call *c)
+{
+    if (!arg_flag(c, "after_crash")) {
+        return 0;
+    }
+    if (arg_get(c, "failback") == NULL || strcmp(arg_text(c, "failback"), "no") == 0) {
+        return err_set(c->err, RC_USAGE, "--after-crash requires --failback now or --failback later");
+    }
+    if (c->view.s->level < FAILBACK_LEVEL) {
+        return refuse_level(c->err, "--after-crash", FAILBACK_LEVEL, c->view.s->level);
+    }
+    c->event.flags |= EVF_AFTER_CRASH;
+    return 0;
+}
+
 static int handle_drain_resume_or_fence_command(struct call *c, struct json_object **result)
 {
     int rc;
@@ -43,6 +67,10 @@ static int handle_drain_resume_or_fence_command(struct call *c, struct json_obje
     (void)result;
     c->event.node = arg_node(c, "node")->id;
     c->event.flags |= arg_flag(c, "force") ? EVF_FORCE : 0;
+    fill_ignore_uplink(c);
+    if (fill_after_crash(c) != 0) {
+        return c->err->rc;
+    }
     if (c->event.kind == EV_CMD_NODE_DRAIN) {
         c->adapted = view_storage_drain_warnings(&c->view, NODE_BIT(c->event.node));
     }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "common/ipc.h"
+#include "core/op/op.h"
 #include "service/plan.h"
 #include "service/view_host_storage.h"
 
@@ -12,12 +13,15 @@
 
 static int simulate_command_with_migration_args(struct call *c, struct plan *p)
 {
-    int rc = fill_by(c);
+    int rc;
 
-    rc = rc != 0 ? rc : fill_word(c, "mode");
-
-    rc = rc != 0 ? rc : fill_word(c, "blocked");
-    rc = rc != 0 ? rc : plan_command(p, &c->event, c->err);
+    fill_ignore_uplink(c);
+    if (fill_by(c) != 0 || fill_word(c, "mode") != 0 || fill_word(c, "blocked") != 0 ||
+        fill_word(c, "until") != 0 || fill_number(c, "limit") != 0) {
+        rc = err_set(c->err, RC_NO_MEMORY, "out of memory");
+    } else {
+        rc = plan_command(p, &c->event, c->err);
+    }
     event_fini(&c->event);
     return rc;
 }
@@ -83,6 +87,23 @@ static int handle_vm_migrate_dry_run(struct call *c, struct json_object **result
     return rc;
 }
 
+/* Returns the warnings of a drain's dry run, or NULL if there are none. */
+static struct json_object *list_drain_warnings(const struct view *v, node_set drained)
+{
+    struct json_object *warnings = view_storage_drain_warnings(v, drained);
+    char why[TEXT_SIZE];
+
+    for (; drained != 0; drained &= drained - 1) {
+        for (unsigned i = 0; i < v->s->ops; i++) {
+            if (drain_waits_for_op(v->s, node_set_first(drained), &v->s->op[i], why)) {
+                warnings = warnings != NULL ? warnings : json_object_new_array();
+                append_text(warnings, why);
+            }
+        }
+    }
+    return warnings;
+}
+
 static int handle_node_drain_dry_run(struct call *c, struct json_object **result)
 {
     struct json_object *nodes;
@@ -101,7 +122,7 @@ static int handle_node_drain_dry_run(struct call *c, struct json_object **result
         rc = simulate_command_with_migration_args(c, &p);
     }
     if (rc == 0) {
-        struct json_object *risks = view_storage_drain_warnings(&c->view, drained);
+        struct json_object *risks = list_drain_warnings(&c->view, drained);
 
         *result = answer_wrap("plan", plan_finish(&p, drained));
         put_json(*result, "guess", view_guess(c->view.s, drained));

@@ -554,6 +554,7 @@ static int handle_vm_start_or_migrate(struct call *c, struct json_object **resul
     (void)fill_subject(c, result);
     c->event.to = to ? to->id : 0;
     c->event.flags = arg_flag(c, "force") ? EVF_FORCE : 0; /* start despite a site failover (H2) */
+    fill_ignore_uplink(c);
     if (c->event.kind == EV_CMD_VM_START && refuse_start_if_it_uses_spare_capacity(c) != 0) {
         return c->err->rc;
     }

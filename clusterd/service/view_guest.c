@@ -1,4 +1,6 @@
 /* view_guest.c - shows application checks and lost uplinks in the status and in `explain`. */
+#include "common/carrier.h"
+#include "common/units.h"
 #include "core/guest/guest.h"
 #include "service/view_impl.h"
 
@@ -31,6 +33,20 @@ void view_app_check_problem(const struct view *v, const struct vm *vm, struct js
                      excuse != NULL ? excuse : "");
 }
 
+static void put_stp_problem(const struct node *n, struct json_object *list)
+{
+    char names[TEXT_SIZE];
+
+    if (n == NULL || n->state != NODE_ONLINE || n->uplinks.delay_ms == 0) {
+        return;
+    }
+    uplinks_format_list(n->uplinks.delayed, names);
+    view_put_problem(
+        list, PROBLEM_STP_DELAY, n->name, CARRIER_STP_HINT,
+        "node '%s' runs STP on %.200s, so a VM that migrates or restarts there is unreachable for %s",
+        n->name, names, duration_text(n->uplinks.delay_ms).text);
+}
+
 void view_uplink_problems(const struct view *v, struct json_object *list)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -39,6 +55,7 @@ void view_uplink_problems(const struct view *v, struct json_object *list)
         unsigned count, cut = 0, stay = 0;
         struct vm *const *on;
 
+        put_stp_problem(n, list);
         if (n == NULL || n->state != NODE_ONLINE || n->uplinks.lost[0] == '\0') {
             continue;
         }

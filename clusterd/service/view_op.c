@@ -191,6 +191,23 @@ static void put_stopped_vms_left_by_drain(const struct state *s, const struct op
     }
 }
 
+static void append_other_work_on_node(const struct view *v, const struct op *drain, struct json_object *list)
+{
+    char why[TEXT_SIZE];
+
+    for (unsigned i = 0; i < v->s->ops && drain->state == OPS_RUNNING; i++) {
+        const struct op *other = &v->s->op[i];
+
+        if (drain_waits_for_op(v->s, drain->node, other, why)) {
+            struct json_object *o = json_object_new_object();
+
+            view_put_text(o, "vm", other->subject[0] != '\0' ? other->subject : "new VM");
+            view_put_text(o, "why", why);
+            append_json(list, o);
+        }
+    }
+}
+
 /* Lists the VMs that block a drain, with the reasons. */
 static struct json_object *list_vms_blocking_drain(const struct view *v, const struct op *op,
                                                    struct waits *waits)
@@ -213,6 +230,7 @@ static struct json_object *list_vms_blocking_drain(const struct view *v, const s
             append_json(list, o);
         }
     }
+    append_other_work_on_node(v, op, list);
     return list;
 }
 

@@ -212,21 +212,39 @@ static uint64_t id_named(const struct rig *r, const char *word)
     return number(word);
 }
 
+static uint32_t flag_of_word(const char *word)
+{
+    static const struct {
+        const char *word;
+        uint32_t flag;
+    } flags[] = {
+        {"force", EVF_FORCE},
+        {"save", EVF_SAVE},
+        {"warm", EVF_WARM},
+        {"sleep", EVF_SLEEP},
+        {"loss", EVF_LOSS},
+        {"check", EVF_CHECK},
+        {"paused", EVF_PAUSED},
+        {"volume", EVF_VOLUME},
+        {"ignore-uplink", EVF_IGNORE_UPLINK},
+        {"after-crash", EVF_AFTER_CRASH},
+    };
+
+    for (size_t i = 0; i < sizeof flags / sizeof *flags; i++) {
+        if (strcmp(word, flags[i].word) == 0) {
+            return flags[i].flag;
+        }
+    }
+    return 0;
+}
+
 /* One word behind KIND. A field of the event, a flag, the subject, or a pair of its own. */
 static void event_word(const struct rig *r, struct event *e, char *word)
 {
     char *eq = strchr(word, '='), *value = eq ? eq + 1 : NULL;
 
     if (eq == NULL) {
-        uint32_t flag = strcmp(word, "force") == 0    ? EVF_FORCE
-                        : strcmp(word, "save") == 0   ? EVF_SAVE
-                        : strcmp(word, "warm") == 0   ? EVF_WARM
-                        : strcmp(word, "sleep") == 0  ? EVF_SLEEP
-                        : strcmp(word, "loss") == 0   ? EVF_LOSS
-                        : strcmp(word, "check") == 0  ? EVF_CHECK
-                        : strcmp(word, "paused") == 0 ? EVF_PAUSED
-                        : strcmp(word, "volume") == 0 ? EVF_VOLUME
-                                                      : 0;
+        uint32_t flag = flag_of_word(word);
 
         e->flags |= flag;
         if (flag == 0) {

@@ -79,6 +79,18 @@ static void enter_empty_network(void)
     }
 }
 
+static void a_bridge_with_stp_delays_a_new_port_by_two_forward_delays(void **unused)
+{
+    (void)unused;
+    shell("mkdir -p stp/bridge port/device; touch stp/lower_port; cd stp/bridge; echo 1500 >forward_delay;"
+          "echo 1 >stp_state");
+    assert_int_equal(carrier_stp_delay_ms(root, "stp"), 30000);
+    shell("echo 0 >stp/bridge/stp_state");
+    assert_int_equal(carrier_stp_delay_ms(root, "stp"), 0);
+    shell("echo 1 >stp/bridge/stp_state; rm stp/lower_port"); /* like libvirt's NAT bridge */
+    assert_int_equal(carrier_stp_delay_ms(root, "stp"), 0);
+}
+
 static void a_bonds_failover_delay_is_computed_from_its_mii_or_arp_monitor_settings(void **unused)
 {
     (void)unused;
@@ -183,6 +195,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_bridges_link_state_is_derived_only_from_its_physical_ports),
+        cmocka_unit_test(a_bridge_with_stp_delays_a_new_port_by_two_forward_delays),
         cmocka_unit_test(a_bonds_failover_delay_is_computed_from_its_mii_or_arp_monitor_settings),
         cmocka_unit_test(a_bridges_link_speed_ignores_the_tap_devices_of_guests),
         cmocka_unit_test(a_lost_uplink_is_detected_although_the_bridge_is_up),

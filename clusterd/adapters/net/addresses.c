@@ -99,6 +99,22 @@ static bool find_bridge(const char *network, char bridge[IF_NAMESIZE])
     return false;
 }
 
+static bool find_bridge_of_vm_network(const char *vm_network, char bridge[IF_NAMESIZE])
+{
+    return sscanf(vm_network, "bridge:%15s", bridge) == 1 ||
+           (strncmp(vm_network, "network:", 8) == 0 && find_bridge(vm_network + 8, bridge));
+}
+
+static uint32_t get_stp_delay_ms(void *ctx, const char *vm_network)
+{
+    char bridge[IF_NAMESIZE];
+
+    (void)ctx;
+    return find_bridge_of_vm_network(vm_network, bridge)
+               ? (uint32_t)carrier_stp_delay_ms(CARRIER_SYSFS, bridge)
+               : 0;
+}
+
 static enum uplink get_uplink_state(void *ctx, const char *vm_network)
 {
     static const enum uplink states[] = {
@@ -106,8 +122,7 @@ static enum uplink get_uplink_state(void *ctx, const char *vm_network)
     char bridge[IF_NAMESIZE];
 
     (void)ctx;
-    if (sscanf(vm_network, "bridge:%15s", bridge) != 1 &&
-        (strncmp(vm_network, "network:", 8) != 0 || !find_bridge(vm_network + 8, bridge))) {
+    if (!find_bridge_of_vm_network(vm_network, bridge)) {
         return UPLINK_NONE;
     }
     return states[carrier_below(CARRIER_SYSFS, bridge)];
@@ -118,5 +133,6 @@ void addresses_init_network_port(struct network_port *out)
     *out = (struct network_port){.find = find_host_address,
                                  .has = has_vm_network,
                                  .uplink = get_uplink_state,
+                                 .stp_delay_ms = get_stp_delay_ms,
                                  .wiring = addresses_find_wiring};
 }

@@ -77,6 +77,9 @@ void op_finish(struct apply *a, struct op *o, enum op_state st, const char *erro
                                                            (o->kind == OP_START && st != OPS_DONE)))) {
             vm->home = 0;
         }
+        if (vm->lost_from == vm->owner && vm->claims != 0) {
+            vm->lost_from = 0;
+        }
     }
     if (st == OPS_CANCELLED) {
         op_cancel_parts(
@@ -227,7 +230,7 @@ int apply_op_end(struct apply *a)
                 op_row(o->kind)->driver->undone(vm, false);
             }
             if (parent != NULL && parent->kind == OP_RESUME) {
-                vm->home = 0; /* it could not go home; it stays where it is */
+                failback_give_up_vm(a->s, vm, parent);
             }
             vm->tries += failed_uncounted(a->s, vm, o, (enum op_state)a->e->num);
             vm->wait = vm->tries > 0; /* a next try of the cluster's own waits a little */
@@ -253,7 +256,9 @@ static void part_is_cancelled(const struct state *s, struct vm *vm, const struct
     const struct op *parent = state_op(s, o->parent);
 
     if (s->level >= 2 && vm != NULL && vm->op == o->id && parent != NULL) {
-        vm->home = parent->kind == OP_RESUME ? 0 : vm->home;
+        if (parent->kind == OP_RESUME) {
+            failback_give_up_vm(s, vm, parent);
+        }
         vm->tries += parent->kind == OP_DRAIN;
         vm->wait = parent->kind == OP_DRAIN;
     }

@@ -295,8 +295,10 @@ int apply_assign(struct apply *a)
                       "cannot change the owner node of VM '%s': the VM must exist and be stopped",
                       a->e->subject);
     }
-    if (parent != NULL && (parent->kind == OP_DRAIN || parent->kind == OP_RESUME)) {
-        vm->home = parent->kind == OP_DRAIN ? home_of(a->s, vm, parent->node) : 0;
+    if (parent != NULL && parent->kind == OP_DRAIN) {
+        vm->home = home_of(a->s, vm, parent->node);
+    } else if (parent != NULL && parent->kind == OP_RESUME) {
+        failback_give_up_vm(a->s, vm, parent);
     }
     vm->owner = a->e->to;
     vm->changed = a->index;

@@ -149,6 +149,9 @@ bool op_is_spent(const struct op *o)
 
 void decide_vm_op(struct decide *d, const struct vm *vm, const struct op *o)
 {
+    if (failback_fails_blocked_migration(d, vm, o)) {
+        return;
+    }
     if (op_row(o->kind)->driver->next_of_vm != NULL) {
         op_row(o->kind)->driver->next_of_vm(d, vm, o);
     }

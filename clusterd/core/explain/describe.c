@@ -511,6 +511,12 @@ static bool describe_node_event(const struct state *s, const struct event *e, ch
                     duration_text((int64_t)(e->num & INT64_MAX)).text, e->text != NULL ? e->text : "?");
     } else if (e->kind == EV_NODE_STORAGE) {
         storage_describe_report(e, name, out, size);
+    } else if (e->kind == EV_NODE_STP) {
+        char delayed[TEXT_SIZE];
+
+        uplinks_format_list(e->text != NULL ? e->text : "", delayed);
+        text_format(out, size, "node '%s' has %s%s", name,
+                    e->text != NULL ? "an STP delay on " : "no STP delay on any VM network", delayed);
     } else if (e->kind == EV_NODE_UPLINKS) {
         char lost[TEXT_SIZE];
 

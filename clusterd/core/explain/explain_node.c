@@ -154,6 +154,18 @@ static void explain_storage_locks(const struct explanation *e, const struct node
     }
 }
 
+static void explain_work_that_drain_awaits(const struct explanation *e, const struct state *s,
+                                           const struct node *n)
+{
+    char why[TEXT_SIZE];
+
+    for (unsigned i = 0; i < s->ops && n->mode == MODE_DRAINING && n->op != 0; i++) {
+        if (drain_waits_for_op(s, n->id, &s->op[i], why)) {
+            explain_line(e, "%s", why);
+        }
+    }
+}
+
 void explain_node(const struct state *s, const struct world *w, const struct node *n,
                   const struct explanation *e)
 {
@@ -178,6 +190,7 @@ void explain_node(const struct state *s, const struct world *w, const struct nod
     explain_node_migration_settings(e, s, n);
     explain_power_saving_state(e, n);
     explain_rolling_update(e, s, n);
+    explain_work_that_drain_awaits(e, s, n);
     place_plan(&d, s->vm, s->vms);
     decide_node(&d, n);
     if (d.note[0] != '\0') {

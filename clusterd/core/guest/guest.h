@@ -95,7 +95,19 @@ int app_check_begin_recovery(struct apply *a, struct vm *vm);
 
 /* ---- uplink.c: a VM's network has no connection on one node ---- */
 
+/* From this feature level on, no planned move goes from a working uplink to a lost one. */
+#define UPLINK_GUARD_LEVEL 10
+
 int apply_node_uplinks(struct apply *a);
+int apply_node_stp(struct apply *a);
+/* Returns the first of the VM's networks whose bridge on the node delays a new port because of STP, or NULL.
+ */
+const char *vm_find_network_with_stp_delay(const struct state *s, const struct vm *vm, uint32_t node);
+/* Returns a network that rules out moving the running VM to the node, because it works where the VM is and
+ * has no uplink there. Returns NULL if there is none, or if the move is forced or a last resort. */
+const char *vm_find_network_lost_by_move(const struct decide *d, const struct vm *vm, uint32_t to);
+/* Appends a warning to the reason for choosing the node, if a network of the VM has no uplink there. */
+void uplink_warn_if_lost(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE]);
 /* Formats a newline-separated list of networks for display, such as "bridge 'br0', network 'lan'". */
 void uplinks_format_list(const char *list, char out[TEXT_SIZE]);
 /* Whether the node has reported that the VM network has no working physical link. `network` has the form

@@ -4,6 +4,8 @@
  */
 #include "core/guest/guest.h"
 #include "core/load/optimize.h"
+#include "core/op/op.h"
+#include "core/volume/lost_path.h"
 
 #include <string.h>
 
@@ -52,6 +54,31 @@ int apply_node_uplinks(struct apply *a)
     return 0;
 }
 
+int apply_node_stp(struct apply *a)
+{
+    const struct event *e = a->e;
+    struct node *n = state_node(a->s, e->node);
+    const char *delayed = e->text != NULL ? e->text : "";
+
+    if (n == NULL || e->node != e->origin || strlen(delayed) >= sizeof n->uplinks.delayed ||
+        e->num > UINT32_MAX) {
+        return reject(a, RC_BAD_INPUT, "an invalid report about the bridges of node %u is ignored", e->node);
+    }
+    text_copy(n->uplinks.delayed, sizeof n->uplinks.delayed, delayed);
+    n->uplinks.delay_ms = (uint32_t)e->num;
+    return 0;
+}
+
+const char *vm_find_network_with_stp_delay(const struct state *s, const struct vm *vm, uint32_t node)
+{
+    for (unsigned i = 0; i < vm->networks; i++) {
+        if (list_contains_name(s->node[node].uplinks.delayed, vm->network[i], strlen(vm->network[i]))) {
+            return vm->network[i];
+        }
+    }
+    return NULL;
+}
+
 const char *vm_find_network_without_uplink(const struct state *s, const struct vm *vm, uint32_t node)
 {
     for (unsigned i = 0; i < vm->networks && s->node[node].uplinks.lost[0] != '\0'; i++) {
@@ -70,6 +97,56 @@ node_set vm_nodes_without_uplink(const struct decide *d, const struct vm *vm)
         set |= vm_find_network_without_uplink(d->s, vm, node_set_first(left)) != NULL ? left & -left : 0;
     }
     return set;
+}
+
+static bool op_may_take_vm_off_network(const struct op *o)
+{
+    return o != NULL && ((o->flags & (EVF_IGNORE_UPLINK | EVF_LOSS)) != 0 ||
+                         (o->kind == OP_DRAIN && o->phase != DRAIN_HOST_STAYS));
+}
+
+/* Whether the VM's move is forced, or is a last resort because its host shuts down or has lost its storage.
+ */
+static bool may_lose_network(const struct decide *d, const struct vm *vm)
+{
+    const struct op *o = state_op(d->s, vm->op);
+    uint32_t node = vm->claim[0].node;
+
+    if (d->forecasts_loss || vm_find_volume_lost_on_node(d->s, vm, node) != NULL) {
+        return true;
+    }
+    if (o != NULL) {
+        return op_may_take_vm_off_network(o) || op_may_take_vm_off_network(state_op(d->s, o->parent));
+    }
+    return op_may_take_vm_off_network(decide_node_op(d, node, OP_DRAIN)) ||
+           op_may_take_vm_off_network(failback_of_vm(d, vm));
+}
+
+const char *vm_find_network_lost_by_move(const struct decide *d, const struct vm *vm, uint32_t to)
+{
+    if (d->s->level < UPLINK_GUARD_LEVEL || vm->claims == 0) {
+        return NULL;
+    }
+    for (unsigned i = 0; i < vm->networks && d->s->node[to].uplinks.lost[0] != '\0'; i++) {
+        if (uplink_is_lost(&d->s->node[to], vm->network[i]) &&
+            !uplink_is_lost(&d->s->node[vm->claim[0].node], vm->network[i])) {
+            return may_lose_network(d, vm) ? NULL : vm->network[i];
+        }
+    }
+    return NULL;
+}
+
+void uplink_warn_if_lost(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
+{
+    const char *lost = vm_find_network_without_uplink(s, vm, node);
+    size_t len = strlen(why);
+    char name[TEXT_SIZE];
+
+    if (lost != NULL) {
+        uplinks_format_list(lost, name);
+        text_format(why + len, TEXT_SIZE - len,
+                    "; warning: %s has no uplink there, so the VM is off that network", name);
+    }
 }
 
 bool vm_moves_on_network_loss(const struct state *s, const struct vm *vm)

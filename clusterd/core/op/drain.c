@@ -301,6 +301,33 @@ static bool vm_might_restart_on_draining_node(const struct decide *d, const stru
            o->from == drain->node;
 }
 
+static bool copies_disks_on_node(const struct state *s, uint32_t node, const struct op *o)
+{
+    const struct vm *vm = state_vm(s, o->subject);
+    const struct job *j = vm != NULL && vm->op == o->id ? state_job(s, vm->job) : NULL;
+
+    return j != NULL && j->node == node && job_row(j->kind)->time == TIME_COPY && vm_claim(vm, node) == NULL;
+}
+
+bool drain_waits_for_op(const struct state *s, uint32_t node, const struct op *o, char *why)
+{
+    bool creates = o->kind == OP_CREATE && o->node == node;
+
+    if (o->state >= OPS_DONE || (!creates && !copies_disks_on_node(s, node, o))) {
+        return false;
+    }
+    if (why != NULL) {
+        text_format(
+            why, TEXT_SIZE,
+            "operation %llu is %s disks%s%s%s on node '%s', and the drain waits for it; to cancel it: "
+            "clusterctl ops cancel %llu",
+            (unsigned long long)o->id, creates ? "creating, importing or restoring" : "copying",
+            o->subject[0] != '\0' ? " of VM '" : "", o->subject, o->subject[0] != '\0' ? "'" : "",
+            s->node[node].name, (unsigned long long)o->id);
+    }
+    return true;
+}
+
 /* Returns false once the node is empty and all its VMs have arrived elsewhere. Otherwise *can_progress says
  * whether any VM can still make progress, and *blocked_vm is a blocked VM or NULL. */
 static bool drain_has_work_left(struct decide *d, const struct node *n, const struct op *drain,
@@ -311,7 +338,9 @@ static bool drain_has_work_left(struct decide *d, const struct node *n, const st
     *can_progress = false;
     *blocked_vm = NULL;
     for (unsigned i = 0; i < d->s->ops && drain->phase != DRAIN_HOST_LATE; i++) {
-        if (d->s->op[i].parent == drain->id && d->s->op[i].state < OPS_DONE) {
+        const struct op *o = &d->s->op[i];
+
+        if ((o->parent == drain->id && o->state < OPS_DONE) || drain_waits_for_op(d->s, n->id, o, NULL)) {
             rest = *can_progress = true;
         }
     }

@@ -207,7 +207,7 @@ bool vm_state_stays_unresolved(const struct vm *vm)
     return has_leftover && vm->op == 0 && vm->wait && vm->unclear_looks == 0 && vm->tries >= DRAIN_TRIES;
 }
 
-static const char *why_vm_cannot_leave_node(const struct decide *d, const struct vm *vm)
+const char *why_vm_cannot_leave_node(const struct decide *d, const struct vm *vm)
 {
     bool off = vm->claims == 1 && live_migration_has_no_target(d, vm->claim[0].node) &&
                (vm_preferred_move_kind(d, vm) == OP_NONE ||

@@ -72,6 +72,7 @@ void member_purge_node(struct apply *a, struct node *n)
         vm->unseen &= ~NODE_BIT(id);
         vm->owner = vm->owner == id ? 0 : vm->owner;
         vm->home = vm->home == id ? 0 : vm->home;
+        vm->lost_from = vm->lost_from == id ? 0 : vm->lost_from;
         /* A disk that only this node had is now on no node. */
         vm->disk_only_on = vm->disk_only_on == id ? 0 : vm->disk_only_on;
         vm_host_forget(vm, id);

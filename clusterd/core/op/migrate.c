@@ -206,7 +206,7 @@ int migrate_begin(struct apply *a)
     }
     balance_record_migration_start(a, o);
     vm_reset_failures(vm);
-    vm->home = 0; /* a manual migration cancels the failback */
+    vm->home = vm->lost_from = 0; /* a manual migration cancels the failback */
     return 0;
 }
 

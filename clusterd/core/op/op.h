@@ -312,6 +312,11 @@ void drain_decide_vm_move(struct decide *d, const struct vm *vm, const struct op
 void drain_stop_ambiguous_vm(struct decide *d, const struct vm *vm);
 /* Whether the VM blocks the drain until an operator intervenes. If so, d->note says why. */
 bool drain_vm_is_blocked(struct decide *d, const struct vm *vm, const struct op *drain);
+/* Returns why no kind of migration can move the VM. */
+const char *why_vm_cannot_leave_node(const struct decide *d, const struct vm *vm);
+/* Whether the operation runs on the node without having a VM there, as a creation or a disk copy does. A
+ * drain waits for it. If so, and `why` is not NULL, describes that wait. */
+bool drain_waits_for_op(const struct state *s, uint32_t node, const struct op *o, char *why);
 /* Whether repeated attempts have failed to determine the VM's state, or to stop a QEMU process that a
  * migration left behind. Operations do not wait for such a VM (L2). */
 bool vm_state_stays_unresolved(const struct vm *vm);
@@ -381,8 +386,32 @@ void resume_node(const struct apply *a, struct node *n, bool keep_failback_pendi
  * Invalidates pointers to operations. */
 void resume_schedule_end_of_window(struct apply *a, const struct node *n, const struct op *drain);
 void resume_cancel_scheduled(struct apply *a, const struct node *n, const char *why);
-/* Whether a failback skips the VM, because it is running and cannot or should not migrate back. */
-bool failback_skips_vm(const struct decide *d, const struct vm *vm);
+
+/* ---- failback.c ---- */
+
+/* From this feature level on, a VM that a failback leaves keeps its original node, and VMs can return after a
+ * crash. */
+#define FAILBACK_LEVEL 10
+
+/* Whether any VM has the node as its original node and has not failed back yet. */
+bool failback_has_vms(const struct state *s, const struct node *n);
+/* Records that the VM went down with the node. */
+void failback_record_lost_node(const struct state *s, struct vm *vm, uint32_t node);
+/* Whether any VM went down with the node and is now on another. */
+bool failback_has_crashed_vms(const struct state *s, const struct node *n);
+/* Makes the node the original node of those VMs. */
+void failback_include_crashed_vms(struct state *s, const struct node *n);
+/* Keeps this failback from trying the VM again (L2). */
+void failback_give_up_vm(const struct state *s, struct vm *vm, const struct op *resume);
+/* Returns the failback that has yet to move the VM, or NULL. */
+const struct op *failback_of_vm(const struct decide *d, const struct vm *vm);
+/* Returns why the running VM cannot or should not migrate back, or NULL. */
+const char *failback_obstacle(const struct decide *d, const struct vm *vm);
+/* Fails the VM's operation if it is a failback's migration that has such an obstacle, and then returns true.
+ */
+bool failback_fails_blocked_migration(struct decide *d, const struct vm *vm, const struct op *o);
+/* Ends the failback once no VM is left to try. It fails if any VM has not returned. */
+void failback_decide_end(struct decide *d, const struct op *resume);
 /* Begins the node's postponed failback (--failback later) during the quiet hours. */
 void failback_decide_deferred_start(struct decide *d, const struct node *n);
 /* Decides the VM's next step in a failback. */

@@ -2,26 +2,13 @@
  * resume.c - `node resume`: lets a drained node accept VMs again, and optionally fails its VMs back
  * (REQ-F5).
  */
-#include "core/exclusive/exclusive.h"
 #include "core/node/losses.h"
 #include "core/op/op.h"
-#include "core/load/optimize.h"
 #include "core/rolling/rolling.h"
 
 #include <string.h>
 
 /* ---- beginning and finishing the operation ---- */
-
-/* Whether any VM that a drain moved off the node has not failed back yet. */
-static bool has_vms_to_fail_back(const struct state *s, const struct node *n)
-{
-    for (unsigned i = 0; i < s->vms; i++) {
-        if (s->vm[i]->home == n->id) {
-            return true;
-        }
-    }
-    return false;
-}
 
 /* Rejects `--failback later` unless the feature level allows it and quiet_hours is set. */
 static int check_deferred_failback_allowed(struct apply *a)
@@ -48,6 +35,31 @@ void resume_node(const struct apply *a, struct node *n, bool keep_failback_pendi
     }
 }
 
+/* An active node can be resumed only to fail its VMs back, as after a reboot has ended a drain with
+ * --until-boot, or to cancel that failback with --failback no. */
+static bool active_node_has_failback(const struct apply *a, const struct node *n, bool moves_vms)
+{
+    bool cancels = a->s->level >= FAILBACK_LEVEL && event_get(a->e, "failback") != NULL;
+
+    if (n->op != 0 || (!moves_vms && !cancels)) {
+        return false;
+    }
+    return failback_has_vms(a->s, n) ||
+           ((a->e->flags & EVF_AFTER_CRASH) != 0 && failback_has_crashed_vms(a->s, n));
+}
+
+static int reject_active_node(struct apply *a, const struct node *n)
+{
+    (void)reject(a, RC_REFUSED, "node '%s' is already active", n->name);
+    if (failback_has_crashed_vms(a->s, n)) {
+        advise(a,
+               "to return the VMs that its crash moved away: clusterctl node resume %s --failback now "
+               "--after-crash",
+               n->name);
+    }
+    return RC_REFUSED;
+}
+
 static int begin_node_resume(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
@@ -71,10 +83,8 @@ static int begin_node_resume(struct apply *a)
         losses_clear_node_history(n);
         return 0;
     }
-    /* An active node can be resumed only to fail its VMs back, as after a reboot has ended a drain with
-     * --until-boot. */
-    if (n->mode == MODE_ACTIVE && ((!now && !later) || n->op != 0 || !has_vms_to_fail_back(a->s, n))) {
-        return reject(a, RC_REFUSED, "node '%s' is already active", n->name);
+    if (n->mode == MODE_ACTIVE && !active_node_has_failback(a, n, now || later)) {
+        return reject_active_node(a, n);
     }
     if (node_is_leaving(a->s, n)) {
         return reject(a, RC_REFUSED, "node '%s' is being removed", n->name);
@@ -107,6 +117,9 @@ static int begin_node_resume(struct apply *a)
     /* The operator has dealt with the failed update. */
     a->s->rolling.failed_ms = n->update.held ? 0 : a->s->rolling.failed_ms;
     resume_node(a, n, now || later);
+    if ((a->e->flags & EVF_AFTER_CRASH) != 0) {
+        failback_include_crashed_vms(a->s, n);
+    }
     resume_cancel_scheduled(a, n, "the node was resumed");
     return 0;
 }
@@ -130,9 +143,9 @@ static int begin_deferred_failback(struct apply *a)
     return 0;
 }
 
-/* Cancels the pending failback of the VMs that have not returned to the node. The exception is an
- * operation that the cluster itself cancelled, as when the host shuts down: those VMs can still fail back
- * later. */
+/* Below FAILBACK_LEVEL, cancels the pending failback of the VMs that have not returned to the node. The
+ * exception is an operation that the cluster itself cancelled, as when the host shuts down: those VMs can
+ * still fail back later. */
 static void handle_node_resume_end(struct apply *a, const struct op *o)
 {
     struct node *n = state_node(a->s, o->node);
@@ -145,7 +158,7 @@ static void handle_node_resume_end(struct apply *a, const struct op *o)
     }
     for (unsigned i = 0; (o->state != OPS_CANCELLED || o->cancel) && i < a->s->vms; i++) {
         if (a->s->vm[i]->home == o->node) {
-            a->s->vm[i]->home = 0;
+            failback_give_up_vm(a->s, a->s->vm[i], o);
         }
     }
 }
@@ -218,71 +231,7 @@ static void resume_at_end_of_window(struct apply *a, struct op *o, const char *m
     op_finish(a, o, OPS_DONE, NULL);
 }
 
-/* ---- failback of one VM ---- */
-
-bool failback_skips_vm(const struct decide *d, const struct vm *vm)
-{
-    /* A VM on an exclusive volume stays with the volume and its other VMs (D5). */
-    return vm->claims != 0 &&
-           (vm_preferred_move_kind(d, vm) == OP_NONE || vm_exclusive(d->s, vm) != NULL ||
-            (vm->home != 0 && (optimize_acceptable_targets_for_vm(d, vm) & NODE_BIT(vm->home)) == 0));
-}
-
-void failback_vm(struct decide *d, const struct vm *vm, const struct op *resume)
-{
-    const struct place p = {.prefer = resume->node, .need_room = vm->claims != 0};
-    bool soon = false, fits;
-    char why[TEXT_SIZE];
-
-    if (failback_skips_vm(d, vm)) {
-        return;
-    }
-    fits = vm->plan == resume->node || place_fits(d, vm, resume->node, &p, &soon, why);
-    if (!fits) {
-        decide_note(d, "the VM should fail back to node '%s', but %s", decide_node_name(d, resume->node),
-                    why);
-        if (soon) {
-            return;
-        }
-    }
-    if (vm->claims == 0) {
-        decide_emit_assign(
-            d, vm, fits ? resume->node : vm->owner, resume->id,
-            fits ? "failback to the original node; the VM is stopped, so only its owner node changes"
-                 : "failback skipped: the original node cannot run the VM, so it stays on its current node");
-        return;
-    }
-    (void)decide_emit_begin(
-        d, vm, vm_preferred_move_kind(d, vm) == OP_QUICK && vm_moves_saved(d->s, vm) ? OP_QUICK : OP_LIVE,
-        resume->id, vm->claim[0].node, resume->node, "failback to the VM's original node");
-}
-
-/* Whether the VM cannot fail back now, so that the operation must not wait for it (L2). */
-static bool failback_is_blocked(const struct decide *d, const struct vm *vm)
-{
-    return vm_state_stays_unresolved(vm) ||
-           (vm->op == 0 && (vm_unheard(d, vm) != 0 || failback_skips_vm(d, vm))) ||
-           (vm_comes_back(vm) && vm_cannot_start_now(d, vm));
-}
-
-/* ---- failback of all VMs ---- */
-
-void failback_decide_deferred_start(struct decide *d, const struct node *n)
-{
-    struct event *e;
-
-    if (!n->home_later || n->mode != MODE_ACTIVE || n->op != 0 || !d->w->quiet || !decide_ready(d, n->id) ||
-        !has_vms_to_fail_back(d->s, n)) {
-        return;
-    }
-    e = decide_emit(d, EV_OP_BEGIN,
-                    "quiet hours have begun, so the VMs drained from node '%s' now fail back (quiet_hours)",
-                    n->name);
-    if (e != NULL) {
-        e->num = OP_RESUME;
-        e->node = n->id;
-    }
-}
+/* ---- the operation's steps ---- */
 
 static void decide_node_resume_step(struct decide *d, const struct op *o)
 {
@@ -298,14 +247,7 @@ static void decide_node_resume_step(struct decide *d, const struct op *o)
                       "the next window");
         return;
     }
-    for (unsigned i = 0; i < d->s->vms; i++) {
-        const struct vm *vm = d->s->vm[i];
-
-        if (vm->home == o->node && (vm->owner != o->node || vm->op != 0) && !failback_is_blocked(d, vm)) {
-            return;
-        }
-    }
-    decide_op_end(d, o, OPS_DONE, "all VMs that could fail back have returned to the node");
+    failback_decide_end(d, o);
 }
 
 const struct op_driver op_resume = {.command = EV_CMD_NODE_RESUME,

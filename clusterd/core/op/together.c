@@ -229,7 +229,7 @@ int together_begin_group_migration(struct apply *a, struct vm *vm)
     for (unsigned i = 0; i < n; i++) {
         state_touch(a->s, group[i]);
         vm_reset_failures(group[i]);
-        group[i]->home = 0;
+        group[i]->home = group[i]->lost_from = 0;
         group[i]->changed = a->index;
     }
     return 0;

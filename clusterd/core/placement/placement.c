@@ -232,6 +232,23 @@ static bool is_being_left(const struct state *s, uint32_t node)
     return false;
 }
 
+static bool keeps_its_networks(const struct decide *d, const struct vm *vm, uint32_t node,
+                               char why[TEXT_SIZE])
+{
+    const char *lost = vm_find_network_lost_by_move(d, vm, node);
+    char name[TEXT_SIZE];
+
+    if (lost == NULL) {
+        return true;
+    }
+    uplinks_format_list(lost, name);
+    text_format(why, TEXT_SIZE,
+                "%.100s has no uplink there, so the VM would lose its network; repair the uplink, or add "
+                "--ignore-uplink",
+                name);
+    return false;
+}
+
 bool place_fits(const struct decide *d, const struct vm *vm, uint32_t node, const struct place *p, bool *soon,
                 char why[TEXT_SIZE])
 {
@@ -274,7 +291,7 @@ bool place_fits(const struct decide *d, const struct vm *vm, uint32_t node, cons
         text_format(why, TEXT_SIZE, "an earlier attempt to start or move the VM failed on this node");
         return false;
     }
-    if (!volumes_fit(d, vm, node, soon, why) ||
+    if (!volumes_fit(d, vm, node, soon, why) || !keeps_its_networks(d, vm, node, why) ||
         (!p->alone && vm_cpu_is_incompatible_with_node(d->s, vm, node, why))) { /* REQ-L9 */
         return false;
     }
@@ -294,6 +311,7 @@ bool place_fits(const struct decide *d, const struct vm *vm, uint32_t node, cons
     text_format(why, TEXT_SIZE, "eligible: %s of %s memory is free",
                 mib_text(own_free_mib(d->s, &d->used, vm, node)).text,
                 mib_text(node_memory_mib(d->s, n)).text);
+    uplink_warn_if_lost(d->s, vm, node, why);
     return true;
 }
 
@@ -334,6 +352,11 @@ static node_set ways_to(const struct decide *d, const struct vm *vm)
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
 
         set &= live_excludes_target(d, vm, id) ? ~NODE_BIT(id) : ~(node_set)0;
+    }
+    for (node_set left = d->no_uplink; left != 0; left &= left - 1) {
+        if (vm_find_network_lost_by_move(d, vm, node_set_first(left)) != NULL) {
+            set &= ~NODE_BIT(node_set_first(left));
+        }
     }
     return set;
 }
@@ -574,6 +597,7 @@ uint32_t place_choose(const struct decide *d, const struct vm *vm, const struct 
     place_note_figures(d, vm, fit, &c);
     say_choice(d, &c, why);
     say_parted(d, vm, c.node, why);
+    uplink_warn_if_lost(d->s, vm, c.node, why);
     return c.node;
 }
 
@@ -621,6 +645,7 @@ uint32_t place_of(const struct decide *d, const struct vm *vm, const struct plac
     }
     say_choice(d, &d->unit[vm->unit - 1].choice, why);
     say_parted(d, vm, vm->plan, why);
+    uplink_warn_if_lost(d->s, vm, vm->plan, why);
     return vm->plan;
 }
 

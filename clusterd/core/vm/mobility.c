@@ -431,7 +431,7 @@ static void without_op(struct decide *d, const struct vm *vm)
             return;
         }
     }
-    o = vm->home != 0 && vm->home != vm->owner ? decide_node_op(d, vm->home, OP_RESUME) : NULL;
+    o = failback_of_vm(d, vm);
     if (o != NULL && !vm->wait && (vm->claims != 0 || !vm_comes_back(vm))) { /* else it is started first */
         failback_vm(d, vm, o);
         return;
@@ -514,8 +514,7 @@ static bool idle_needs_place(const struct decide *d, const struct vm *vm, struct
 {
     uint32_t node = vm->claims ? vm->claim[0].node : vm->owner;
     const struct op *drain = decide_node_op(d, node, OP_DRAIN);
-    const struct op *resume =
-        vm->home != 0 && vm->home != vm->owner ? decide_node_op(d, vm->home, OP_RESUME) : NULL;
+    const struct op *resume = failback_of_vm(d, vm);
 
     if (vm->wait) {
         return false;
@@ -536,7 +535,7 @@ static bool idle_needs_place(const struct decide *d, const struct vm *vm, struct
     }
     p->prefer = vm->home;
     p->only = vm->home ? NODE_BIT(vm->home) : 0;
-    return resume != NULL && !failback_skips_vm(d, vm);
+    return resume != NULL && failback_obstacle(d, vm) == NULL;
 }
 
 bool decide_needs_place(const struct decide *d, const struct vm *vm, struct place *p)

@@ -12,8 +12,40 @@
 struct survey {
     struct uplinks *u;
     const struct node *self;
-    char lost[UPLINKS_SIZE];
+    struct node_uplinks found;
 };
+
+static void append_line(char *list, size_t size, const char *name)
+{
+    size_t len = strlen(list);
+
+    if (len + strlen(name) + 1 < size) {
+        text_format(list + len, size - len, "%s%s", len > 0 ? "\n" : "", name);
+    }
+}
+
+static void record_stp_delay(struct survey *s, const struct network_port *port, const char *name)
+{
+    uint32_t ms = port->stp_delay_ms != NULL ? port->stp_delay_ms(port->ctx, name) : 0;
+
+    if (ms > 0) {
+        append_line(s->found.delayed, sizeof s->found.delayed, name);
+        s->found.delay_ms = ms > s->found.delay_ms ? ms : s->found.delay_ms;
+    }
+}
+
+static void report_stp_delay_if_changed(const struct survey *s)
+{
+    const struct node_uplinks *known = &s->self->uplinks;
+    struct event report = {.kind = EV_NODE_STP, .num = s->found.delay_ms};
+
+    if (s->u->local->st->level < event_level(EV_NODE_STP) || proposal_waits(s->u->proposals, EV_NODE_STP) ||
+        (strcmp(s->found.delayed, known->delayed) == 0 && s->found.delay_ms == known->delay_ms)) {
+        return;
+    }
+    (void)propose_event_about_subject(s->u->proposals, "", &report,
+                                      report.num != 0 ? s->found.delayed : NULL);
+}
 
 static bool has_had_uplink(const struct uplinks *u, uint64_t network_name_hash)
 {
@@ -32,7 +64,6 @@ static void record_network_uplink_state(void *arg, const char *name)
     const struct network_port *port = &u->base->cfg.networks;
     enum uplink state = port->uplink(port->ctx, name);
     bool had = has_had_uplink(u, name_hash(name));
-    size_t len = strlen(s->lost);
     uint64_t *more = state != UPLINK_NONE && !had && u->hads < HAD_MAX
                          ? realloc(u->had, (u->hads + 1) * sizeof *more)
                          : NULL;
@@ -41,10 +72,10 @@ static void record_network_uplink_state(void *arg, const char *name)
         u->had = more;
         u->had[u->hads++] = name_hash(name);
     }
-    if ((state == UPLINK_DOWN || (state == UPLINK_NONE && (had || uplink_is_lost(s->self, name)))) &&
-        len + strlen(name) + 1 < sizeof s->lost) {
-        text_format(s->lost + len, sizeof s->lost - len, "%s%s", len > 0 ? "\n" : "", name);
+    if (state == UPLINK_DOWN || (state == UPLINK_NONE && (had || uplink_is_lost(s->self, name)))) {
+        append_line(s->found.lost, sizeof s->found.lost, name);
     }
+    record_stp_delay(s, port, name);
 }
 
 static uint64_t uplinks_next_wakeup_ms(const void *module)
@@ -65,11 +96,12 @@ static void uplinks_check_if_due(void *module)
     }
     u->next_ms = u->base->now + INTERVAL_MS;
     bridges_for_each_vm_network(u->local->st, record_network_uplink_state, &s);
-    if (strcmp(s.lost, s.self->uplinks.lost) != 0) {
+    if (strcmp(s.found.lost, s.self->uplinks.lost) != 0) {
         /* If the proposal fails, the next check reports the change again. */
         (void)propose_event_about_subject(u->proposals, "", &(struct event){.kind = EV_NODE_UPLINKS},
-                                          s.lost[0] != '\0' ? s.lost : NULL);
+                                          s.found.lost[0] != '\0' ? s.found.lost : NULL);
     }
+    report_stp_delay_if_changed(&s);
 }
 
 bool uplinks_local_vm_has_lost_one(const struct base *base, const struct state *st)

@@ -1,0 +1,216 @@
+/*
+ * failback.c - returns VMs to the node that a drain or a crash took them from (REQ-F5). resume.c begins the
+ * operation.
+ */
+#include "core/guest/guest.h"
+#include "core/exclusive/exclusive.h"
+#include "core/op/op.h"
+
+#include <string.h>
+
+#define NAMES_SIZE 280 /* for the VMs that the operation's error names */
+
+/* ---- what the VMs remember ---- */
+
+bool failback_has_vms(const struct state *s, const struct node *n)
+{
+    for (unsigned i = 0; i < s->vms; i++) {
+        if (s->vm[i]->home == n->id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void failback_record_lost_node(const struct state *s, struct vm *vm, uint32_t node)
+{
+    const struct node *earlier = state_node(s, vm->lost_from);
+
+    /* If the VM's refuge fails too, the VM still belongs on the first node. */
+    if (s->level >= FAILBACK_LEVEL && vm->claims == 0 && (earlier == NULL || earlier->state == NODE_ONLINE)) {
+        vm->lost_from = node;
+    }
+}
+
+static bool returns_after_crash(const struct vm *vm, const struct node *n)
+{
+    return vm->lost_from == n->id && vm->owner != n->id;
+}
+
+bool failback_has_crashed_vms(const struct state *s, const struct node *n)
+{
+    for (unsigned i = 0; i < s->vms; i++) {
+        if (returns_after_crash(s->vm[i], n)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void failback_include_crashed_vms(struct state *s, const struct node *n)
+{
+    for (unsigned i = 0; i < s->vms; i++) {
+        if (returns_after_crash(s->vm[i], n)) {
+            s->vm[i]->home = n->id;
+            s->vm[i]->lost_from = 0;
+        }
+    }
+}
+
+void failback_give_up_vm(const struct state *s, struct vm *vm, const struct op *resume)
+{
+    if (s->level >= FAILBACK_LEVEL) {
+        vm->left_by_failback = resume->id;
+    } else {
+        vm->home = 0;
+    }
+}
+
+/* ---- one VM ---- */
+
+const struct op *failback_of_vm(const struct decide *d, const struct vm *vm)
+{
+    const struct op *resume = vm->home != vm->owner ? decide_node_op(d, vm->home, OP_RESUME) : NULL;
+
+    return resume != NULL && vm->left_by_failback != resume->id ? resume : NULL;
+}
+
+const char *failback_obstacle(const struct decide *d, const struct vm *vm)
+{
+    if (vm->claims == 0) {
+        return NULL;
+    }
+    if (vm_preferred_move_kind(d, vm) == OP_NONE) {
+        return why_vm_cannot_leave_node(d, vm);
+    }
+    if (vm_exclusive(d->s, vm) != NULL) {
+        return "the VM stays with its exclusive volume (D5); clusterctl vm migrate moves both";
+    }
+    if ((member_nodes_with_no_more_members_than(vm, vm->claim[0].node) & NODE_BIT(vm->home)) == 0) {
+        return "the original node has more members of the VM's guest cluster than its current node";
+    }
+    return NULL;
+}
+
+/* Below FAILBACK_LEVEL, such a VM gets no operation. From that level on it gets one that fails with the
+ * reason. */
+static bool is_skipped_silently(const struct decide *d, const struct vm *vm)
+{
+    return d->s->level < FAILBACK_LEVEL && vm->claims != 0 &&
+           (failback_obstacle(d, vm) != NULL || vm_find_network_without_uplink(d->s, vm, vm->home) != NULL);
+}
+
+bool failback_fails_blocked_migration(struct decide *d, const struct vm *vm, const struct op *o)
+{
+    const struct op *parent = o->state == OPS_QUEUED && !o->cancel ? state_op(d->s, o->parent) : NULL;
+    const char *obstacle;
+
+    if (d->s->level < FAILBACK_LEVEL || parent == NULL || parent->kind != OP_RESUME || vm->home == 0) {
+        return false;
+    }
+    obstacle = failback_obstacle(d, vm);
+    if (obstacle != NULL) {
+        decide_op_failed(d, o, obstacle);
+    }
+    return obstacle != NULL;
+}
+
+void failback_vm(struct decide *d, const struct vm *vm, const struct op *resume)
+{
+    const struct place p = {.prefer = resume->node, .need_room = vm->claims != 0};
+    bool soon = false, fits;
+    char why[TEXT_SIZE], text[TEXT_SIZE];
+
+    if (is_skipped_silently(d, vm)) {
+        return;
+    }
+    fits = vm->plan == resume->node || place_fits(d, vm, resume->node, &p, &soon, why);
+    if (!fits) {
+        decide_note(d, "the VM should fail back to node '%s', but %s", decide_node_name(d, resume->node),
+                    why);
+        if (soon) {
+            return;
+        }
+    }
+    if (vm->claims != 0) {
+        (void)decide_emit_begin(
+            d, vm, vm_preferred_move_kind(d, vm) == OP_QUICK && vm_moves_saved(d->s, vm) ? OP_QUICK : OP_LIVE,
+            resume->id, vm->claim[0].node, resume->node, "failback to the VM's original node");
+    } else if (fits) {
+        decide_emit_assign(
+            d, vm, resume->node, resume->id,
+            "failback to the original node; the VM is stopped, so only its owner node changes");
+    } else {
+        text_format(text, sizeof text, "failback skipped, so the VM stays on its current node: %.400s", why);
+        decide_emit_assign(d, vm, vm->owner, resume->id, text);
+    }
+}
+
+/* ---- all VMs of a node ---- */
+
+void failback_decide_deferred_start(struct decide *d, const struct node *n)
+{
+    struct event *e;
+
+    if (!n->home_later || n->mode != MODE_ACTIVE || n->op != 0 || !d->w->quiet || !decide_ready(d, n->id) ||
+        !failback_has_vms(d->s, n)) {
+        return;
+    }
+    e = decide_emit(d, EV_OP_BEGIN,
+                    "quiet hours have begun, so the VMs drained from node '%s' now fail back (quiet_hours)",
+                    n->name);
+    if (e != NULL) {
+        e->num = OP_RESUME;
+        e->node = n->id;
+    }
+}
+
+/* Whether the VM cannot fail back now, so that the operation must not wait for it (L2). */
+static bool is_left(const struct decide *d, const struct vm *vm, const struct op *resume)
+{
+    if (vm_state_stays_unresolved(vm) || (vm_comes_back(vm) && vm_cannot_start_now(d, vm))) {
+        return true;
+    }
+    return vm->op == 0 &&
+           (vm->left_by_failback == resume->id || vm_unheard(d, vm) != 0 || is_skipped_silently(d, vm));
+}
+
+static void append_name(char names[NAMES_SIZE], const char *name)
+{
+    size_t len = strlen(names);
+
+    if (len + strlen(name) + sizeof ", '', ..." <= NAMES_SIZE) {
+        text_format(names + len, NAMES_SIZE - len, "%s'%s'", len > 0 ? ", " : "", name);
+    } else if (names[len - 1] != '.') {
+        text_format(names + len, NAMES_SIZE - len, ", ...");
+    }
+}
+
+void failback_decide_end(struct decide *d, const struct op *resume)
+{
+    const char *node = decide_node_name(d, resume->node);
+    char names[NAMES_SIZE] = "", why[TEXT_SIZE];
+    unsigned left = 0;
+
+    for (unsigned i = 0; i < d->s->vms; i++) {
+        const struct vm *vm = d->s->vm[i];
+
+        if (vm->home != resume->node || (vm->owner == resume->node && vm->op == 0)) {
+            continue;
+        }
+        if (!is_left(d, vm, resume)) {
+            return;
+        }
+        append_name(names, vm->name);
+        left++;
+    }
+    if (left == 0 || d->s->level < FAILBACK_LEVEL) {
+        decide_op_end(d, resume, OPS_DONE, "all VMs that could fail back have returned to the node");
+        return;
+    }
+    text_format(
+        why, sizeof why,
+        "%u VM%s did not return to node '%s': %s; to try again: clusterctl node resume %s --failback now",
+        left, left == 1 ? "" : "s", node, names, node);
+    decide_op_end(d, resume, OPS_FAILED, why);
+}
