@@ -387,6 +387,7 @@ static int validate_vm_definition(struct call *c, struct domain_vm *d, const str
         add_domain_warnings(c, d, in);
         features_warn_missing(c, d);
         definition_warn_about_capacity(c, edited_vm, d);
+        definition_warn_about_vlans(c, edited_vm, d);
     }
     return rc;
 }
@@ -467,6 +468,7 @@ int fill_definition(struct call *c, const struct vm *of, const char *xml, size_t
     rc = admission_init(&in, c);
     in.installs = of == NULL && arg_flag(c, "install") && c->view.s->level >= 3;
     rc = rc != 0 || of != NULL ? rc : arriving_init(&from, c, &in);
+    in.keeps_itco = of != NULL && (strstr(of->xml, "'itco'") != NULL || strstr(of->xml, "\"itco\"") != NULL);
     in.host_cache = in.host_cache || (of != NULL && of->set.host_cache != 0);
     rc = rc != 0 ? rc : validate_vm_definition(c, d, &in, of, xml, len);
     rc = rc != 0 || of != NULL || in.installs ? rc : note_host_dependencies(c, &in, d);
