@@ -282,6 +282,7 @@ static int parse_backup_request(struct backup *b, struct json_object *request, s
     copy_json_string_member(b->vm.name, sizeof b->vm.name, request, "name");
     copy_json_string_member(b->vm.uuid, sizeof b->vm.uuid, request, "uuid");
     copy_json_string_member(b->vm.folder, sizeof b->vm.folder, request, "volume");
+    b->vm.no_freeze = strcmp(message_get_text(get_json(request, "settings"), "freeze"), "no") == 0;
     b->wait_ms = (int64_t)message_get_number(request, "wait_ms");
     b->to = (struct sender){.target = &backup_directory,
                             .work = &b->work,

@@ -216,6 +216,7 @@ static int open_source(struct clone *c, struct json_object *request, const char 
              ? source_open_stopped_vm(&c->source, definition, targets, c->scratch_path, true, e)
              : source_open_running_vm(&c->source, message_get_text(vm, "uuid"), targets, c->scratch_path,
                                       false, e);
+    c->source.agent = c->source.agent && strcmp(message_get_text(vm, "freeze"), "no") != 0;
     rc = rc == RC_OK ? marks_query_dirty_bitmaps(&c->source.qmp, &c->source.disks, e) : rc;
     return rc == RC_OK ? put_sizes(c, get_json(request, "disks"), e) : rc;
 }

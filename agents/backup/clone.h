@@ -10,7 +10,8 @@
 #include "common/err.h"
 
 /* Like new_disks_run_request(). A disk of the kind "stream" is a copy of the disk with the same target in
- * "source_vm", which then has "uuid", and "definition" if it is stopped. All are read at one point in time.
+ * "source_vm", which then has "uuid", the setting "freeze", and "definition" if it is stopped. All are read
+ * at one point in time.
  */
 int clone_create_disks(struct json_object *request, struct json_object *result, struct err *e);
 /* Finishes the creation "id" on the volume "home", like pending_settle(). With "keep", the disks stay even if

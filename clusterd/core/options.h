@@ -205,7 +205,10 @@
     X(network_loss, 0, "default|wait|move", 7,                                                               \
       "action when the VM's bridge loses its uplink on its node; default: use the cluster option")           \
     X(template, 0, "no|yes", 8,                                                                              \
-      "whether the VM is a template, which never starts and from which VMs are cloned")
+      "whether the VM is a template, which never starts and from which VMs are cloned")                      \
+    X(freeze, 1, "no|yes", 10,                                                                               \
+      "whether the guest agent freezes the guest's file systems for backups, snapshots, clones and "         \
+      "replicas")
 
 /* X(field, level, help) for lists of VMs; the field holds their names, with commas */
 #define VM_LISTS(X)                                                                                          \

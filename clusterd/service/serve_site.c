@@ -393,6 +393,7 @@ static void add_vm_to_replication_work_list(const struct view *v, const struct v
     view_put(o, "memory", json_object_new_string(failover_includes_saved_memory(vm) ? vm->saved.path : ""));
     view_put(o, "error", json_object_new_string(vm_is_failing_over(vm) ? vm->error : ""));
     view_put_int(o, "memory_tag", failover_includes_saved_memory(vm) ? vm->saved.tag : 0);
+    view_put_bool(o, "no_freeze", vm->set.freeze == 0);
     view_put_bool(o, "paused", r->paused);
     view_put_int(o, "sync", r->sync);
     view_put_int(o, "asked", r->asked);

@@ -45,6 +45,7 @@ static bool parse_vm_entry(struct json_object *o, struct work_vm *v)
     memset(v, 0, sizeof *v);
     v->running = message_get_bool(o, "running");
     v->suspended = message_get_bool(o, "suspended");
+    v->no_freeze = message_get_bool(o, "no_freeze");
     v->off = message_get_bool(o, "off");
     v->paused = message_get_bool(o, "paused");
     v->sync = message_get_number(o, "sync");

@@ -21,6 +21,7 @@
  * A VM has:
  *   "name", "uuid", "site", "running", "suspended", "priority"
  *   "off"          the VM is stopped, and nothing is using its disks
+ *   "no_freeze"    its file systems must not be frozen
  *   "paused"       its replication is paused
  *   "sync"         increases when an operator requests an immediate cycle
  *   "asked"        the number of an open question whether the site has taken the VM over, or 0
@@ -88,6 +89,7 @@ struct work_vm {
     char name[NAME_SIZE], known_as[NAME_SIZE], uuid[40], site[NAME_SIZE];
     bool acknowledged;
     bool running, off, paused, busy, ran, leaving;
+    bool no_freeze; /* the VM has the setting freeze=no */
     bool suspended; /* the guest is paused (whereas `paused` means that its replication is) */
     char memory[4096];
     uint64_t memory_tag;

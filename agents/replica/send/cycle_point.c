@@ -65,7 +65,7 @@ static int spool_disk_range(void *ctx, unsigned disk, uint64_t offset, const voi
  * only for points that will be kept: a backup, or the first point of each hour. */
 static bool should_freeze_guest(const struct cycle *c)
 {
-    return c->vm->agent &&
+    return c->vm->agent && !c->to->vm->no_freeze &&
            (cycle_is_backup(c) || store_times_in_different_hours(c->figures.point_ms, realtime_ms()));
 }
 
