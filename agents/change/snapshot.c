@@ -274,7 +274,7 @@ static int snapshot_running_disks(const struct snapshot_change *s, bool *quiesce
         }
         append_json(actions, qmp_build_transaction_action("blockdev-snapshot-internal-sync", args));
     }
-    if (guest_agent_is_usable(c)) {
+    if (ocf_bool("freeze") && guest_agent_is_usable(c)) {
         freeze_or_thaw_guest(&freeze, true);
     }
     rc = qmp_call(&q, "transaction", qmp_build_object("actions:o", json_object_get(actions)), NULL, c->e);

@@ -133,6 +133,7 @@ static int describe_original(struct clone *k)
     struct err err = ERR_INIT;
     int64_t off_since = 0;
 
+    put_text(source, "freeze", get_text(out_get(k->vm, "settings"), "freeze"));
     put_json(k->disks.request, "source_vm", source);
     if (k->runs && strcmp(out_text(k->vm, "node"), out_text(k->disks.place, "node_name")) != 0) {
         (void)err_set(&err, RC_REFUSED, "the VM runs on node '%s'", out_text(k->vm, "node"));

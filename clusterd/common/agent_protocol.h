@@ -269,6 +269,8 @@
       "'delete' action, 'delete' means that the VM is being removed together with its disks.")                \
     X(change_name, OCF_STRING, "", false, false, "name of the snapshot or disk to change",                    \
       "The name of the snapshot or, for a resize, the disk's target, such as vda.")                           \
+    X(freeze, OCF_BOOLEAN, "1", false, false, "freeze the guest's file systems for a snapshot",               \
+      "If not set, the snapshot of a running VM is crash-consistent even if the guest runs an agent.")        \
     X(description, OCF_STRING, "", false, false, "description of a new snapshot",                             \
       "A text that is stored with the snapshot.")                                                             \
     X(size, OCF_STRING, "", false, false, "new size of a disk, in bytes",                                     \

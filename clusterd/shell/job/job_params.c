@@ -473,6 +473,9 @@ static void put_disk_change_params(struct vm_call *c)
     params_put(&c->param, VM_PARAM(change), "%s", disk_action_key(change->action));
     params_put(&c->param, VM_PARAM(change_name), "%s", change->name);
     params_put(&c->param, VM_PARAM(description), "%s", change->description);
+    if (c->vm->set.freeze == 0) {
+        params_put(&c->param, VM_PARAM(freeze), "0");
+    }
     params_put(&c->param, VM_PARAM(size), "%s%llu", change->relative ? "+" : "",
                (unsigned long long)change->bytes);
     if (change->action == DISKS_DELETE) {

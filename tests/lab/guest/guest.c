@@ -46,7 +46,7 @@
 #define TICK_NS    10000000L
 #define WRITE_NS   100000000L
 #define INPUTS_MAX 8
-#define SLOW_S     8
+#define SLOW_S     12
 #define WORK       2000000
 #define MAGIC      0x4742414cu /* "LABG" */
 
