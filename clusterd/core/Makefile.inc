@@ -1,6 +1,7 @@
 # The core: the cluster's state and all decisions. It does no I/O.
 noinst_LIBRARIES += libcore.a
 libcore_a_SOURCES = \
+	clusterd/core/age.h \
 	clusterd/core/alert/alert.c clusterd/core/alert/alert.h \
 	clusterd/core/alert/apply.c \
 	clusterd/core/alert/decide.c \

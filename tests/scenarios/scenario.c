@@ -305,7 +305,7 @@ static void verb_hold(struct rig *r, char **w, unsigned n)
 static void verb_wait(struct rig *r, char **w, unsigned n)
 {
     (void)n;
-    r->now_ms += (int64_t)number(w[0]);
+    r->now_ms += w[0][0] == '-' ? -(int64_t)number(w[0] + 1) : (int64_t)number(w[0]);
 }
 
 /* It is one of the quiet_hours, or none. */

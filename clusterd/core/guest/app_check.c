@@ -5,6 +5,7 @@
  * the conditions that need the state of the whole cluster.
  */
 #include "core/guest/guest.h"
+#include "core/age.h"
 #include "core/vm/images.h"
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
@@ -35,7 +36,7 @@ static void mark_simultaneous_failures(struct apply *a, struct vm *vm)
 {
     for (unsigned i = 0; i < a->s->vms && vm->check.passed_at != 0; i++) {
         struct vm *other = a->s->vm[i];
-        int64_t ago = a->e->time_ms - other->check.since_ms;
+        int64_t ago = age_ms(a->s, a->e->time_ms, other->check.since_ms);
 
         if (other != vm && other->check.state == CHECK_FAILED && other->check.passed_at != 0 &&
             ago <= TOGETHER_MS + reaction_delay_ms(other)) {
@@ -117,7 +118,7 @@ const char *app_check_why_no_action(const struct state *s, const struct vm *vm)
         return "checks of other VMs failed at the same time, so the cause is probably outside this VM";
     }
     if (vm->restarts >= vm->set.restart_limit &&
-        s->time_ms - vm->restart_since_ms <=
+        age_ms(s, s->time_ms, vm->restart_since_ms) <=
             (vm->set.restart_limit > 0 ? vm->set.restart_window_ms : INT64_MAX)) {
         return "the VM has reached its restart_limit";
     }

@@ -1,4 +1,5 @@
 /* placement.c - one VM: what rules a node out, and which of the others is best (REQ-P1: with its reasons). */
+#include "core/age.h"
 #include "core/fence/disk_fence.h"
 #include "core/exclusive/exclusive.h"
 #include "core/guest/guest.h"
@@ -372,7 +373,7 @@ node_set place_reachable(const struct decide *d, const struct vm *vm)
 /* Its host has ended it there a moment ago: it shuts down, or has no memory left. */
 static bool host_has_ended_it(const struct state *s, const struct vm *vm, uint32_t node)
 {
-    return vm->end.node == node && s->time_ms - vm->end.time_ms <= HOST_ENDS_MS &&
+    return vm->end.node == node && age_ms(s, s->time_ms, vm->end.time_ms) <= HOST_ENDS_MS &&
            (strcmp(vm->end.cause, "host") == 0 || strcmp(vm->end.cause, "memory") == 0);
 }
 
@@ -411,7 +412,7 @@ uint32_t place_best(const struct decide *d, node_set nodes, node_set preferred, 
     if (was != 0 &&
         (host_has_ended_it(d->s, vm, was) ||
          (vm->restarts >= CRASHES_THERE &&
-          d->s->time_ms - vm->restart_since_ms <= (int64_t)vm->set.restart_window_ms)) &&
+          age_ms(d->s, d->s->time_ms, vm->restart_since_ms) <= (int64_t)vm->set.restart_window_ms)) &&
         (nodes & ~NODE_BIT(was)) != 0) {
         *ground = (nodes & NODE_BIT(was)) == 0       ? GROUND_ROOM
                   : host_has_ended_it(d->s, vm, was) ? GROUND_HOST

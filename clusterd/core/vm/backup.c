@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/age.h"
 #include "core/op/op.h"
 #include "core/site/site.h"
 #include "core/vm/backup_op.h"
@@ -26,12 +27,7 @@ unsigned backup_free_slots(const struct state *s, int64_t now_ms)
     unsigned used = 0;
 
     for (unsigned i = 0; i < s->vms; i++) {
-        int64_t age_ms = now_ms - s->vm[i]->backup.began_ms;
-
-        if (s->level >= BACKUP_CLOCK_LEVEL) {
-            age_ms = llabs(age_ms); /* the clock may have been set back */
-        }
-        used += backup_running_on(s, s->vm[i]) != 0 && age_ms < SLOT_MS;
+        used += backup_running_on(s, s->vm[i]) != 0 && age_ms(s, now_ms, s->vm[i]->backup.began_ms) < SLOT_MS;
     }
     return used < s->opt.parallel_backups ? s->opt.parallel_backups - used : 0;
 }
