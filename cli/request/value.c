@@ -81,6 +81,9 @@ static bool parse_whole_number(const struct command_arg *a, const char *text, in
 
 static bool parse_bytes(const struct command_arg *a, const char *text, int64_t *bytes)
 {
+    if (a->unit == 1 && parse_whole_number(a, text, bytes)) { /* it may have more digits than a decimal */
+        return true;
+    }
     return size_parse(text + (a->relative && *text == '+'), a->unit, INT64_MAX, (uint64_t *)bytes);
 }
 
