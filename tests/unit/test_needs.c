@@ -109,7 +109,7 @@ static const struct {
     {"<rng model='virtio'><backend model='random'>/dev/urandom</backend></rng>", FINE},
     {"<rng model='virtio'><backend model='random'>/dev/hwrng</backend></rng>",
      TIED("the VM's random number source")},
-    {"<panic model='isa'/><watchdog model='itco' action='reset'/><memballoon model='virtio'/>", FINE},
+    {"<panic model='isa'/><watchdog model='i6300esb' action='reset'/><memballoon model='virtio'/>", FINE},
     {"<sound model='ich9'/><audio id='1' type='alsa'/>", FINE},
     {"<video><model type='virtio' heads='1'><acceleration accel3d='yes'/></model></video>", FINE},
     {"<iommu model='intel'/><crypto model='virtio' type='qemu'><backend model='builtin' "
