@@ -52,6 +52,7 @@ static const struct ocf_param params[] = {VM_AGENT_PARAMS(OCF_PARAM, OCF_PARAM) 
     X(transfer)                                                                                              \
     X(survey)                                                                                                \
     X(reset)                                                                                                 \
+    X(wake)                                                                                                  \
     X(pause)
 
 #define X(name) extern const struct action_row action_##name;

@@ -220,6 +220,13 @@ bool virt_has_io_error(virDomainPtr dom)
            reason == VIR_DOMAIN_PAUSED_IOERROR;
 }
 
+bool virt_is_sleeping(virDomainPtr dom)
+{
+    int state;
+
+    return virDomainGetState(dom, &state, NULL, 0) == 0 && state == VIR_DOMAIN_PMSUSPENDED;
+}
+
 bool virt_is_held(virDomainPtr dom)
 {
     int state, reason;

@@ -77,6 +77,8 @@ bool virt_is_halted(virDomainPtr dom);
 bool virt_is_by_hand(int state, int reason);
 /* It stands paused because its disk could not be written: the volume is full, or its storage has failed. */
 bool virt_has_io_error(virDomainPtr dom);
+/* Whether the guest has suspended itself to RAM (ACPI S3). Such a VM counts as VIRT_RUNNING. */
+bool virt_is_sleeping(virDomainPtr dom);
 /* It stands paused for as long as libvirt saves it, dumps it or takes a snapshot; then it goes on by itself.
  */
 bool virt_is_held(virDomainPtr dom);

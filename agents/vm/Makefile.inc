@@ -1,6 +1,7 @@
 libagents_a_SOURCES += \
 	clusterd/common/hugepages.c \
 	agents/vm/cause.c agents/vm/cause.h \
+	agents/vm/clock.c agents/vm/clock.h \
 	agents/vm/cpu.c agents/vm/cpu.h \
 	agents/vm/cpu_cluster.c agents/vm/cpu_cluster.h \
 	agents/vm/guest_info.c agents/vm/guest_info.h \
@@ -11,6 +12,7 @@ libagents_a_SOURCES += \
 	agents/vm/image_marks.c agents/vm/image_marks.h \
 	agents/vm/installer_key.c agents/vm/installer_key.h \
 	agents/vm/inventory.c agents/vm/inventory.h \
+	agents/vm/stall.c agents/vm/stall.h \
 	agents/vm/rbd_snapshots.c agents/vm/rbd_snapshots.h \
 	agents/vm/snapshot_file.c agents/vm/snapshot_file.h \
 	agents/vm/snapshot_list.c agents/vm/snapshot_list.h \

@@ -16,7 +16,9 @@
 
 #define ROWS_MAX        64
 #define LOCK_WAIT_MS    5000
-#define SHUTDOWN_WAIT_S 60 /* most guests shut down within this time */
+#define UNLOCK_MS       2000 /* for an agent to exit after the QEMU that it waited for was killed */
+#define SHUTDOWN_WAIT_S 60   /* most guests shut down within this time */
+#define WAKE_MS         5000
 #define POLL_MS         100
 
 /* Global, because a process runs only one action and the callbacks of ocf.h and bounded.h take no
@@ -134,8 +136,29 @@ static int run_and_pass_files_on(struct action *a)
     return rc;
 }
 
+/* QEMU before 9.0 would wake the guest in the last step of a migration or save, which can then hang. */
+static int wake_guest_before_transfer(virDomainPtr dom)
+{
+    long until = ocf_now_ms() + WAKE_MS;
+
+    if (dom == NULL || !virt_is_sleeping(dom)) {
+        return OCF_SUCCESS;
+    }
+    if (virDomainPMWakeup(dom, 0) < 0) {
+        return vm_fail("wake");
+    }
+    while (virt_is_sleeping(dom) && ocf_now_ms() < until) {
+        ocf_sleep_ms(POLL_MS);
+    }
+    return OCF_SUCCESS;
+}
+
 static int run_row(struct action *a)
 {
+    if (action_has_requirement(a, NEEDS_NO_PENDING_STOP) &&
+        wake_guest_before_transfer(a->dom) != OCF_SUCCESS) {
+        return OCF_ERR_GENERIC;
+    }
     if (a->row.remote != NULL) {
         return run_with_external_host_connection(a);
     }
@@ -274,10 +297,16 @@ static int run_action_under_vm_lock(const struct bounded_last *last_resort)
     long launcher = ocf_int("launcher");
 
     lock_fd = lock_take(ocf_get("lock_dir"), vm.uuid, wait_ms, &e);
-    if (lock_fd < 0) {
-        if (last_resort && last_resort->without_lock) {
-            (void)last_resort->fn();
+    if (lock_fd < 0 && last_resort && last_resort->without_lock) {
+        int rc = last_resort->fn();
+
+        if (rc != OCF_SUCCESS) {
+            return rc;
         }
+        wait_ms = ocf_left_ms() / 2 < UNLOCK_MS ? ocf_left_ms() / 2 : UNLOCK_MS;
+        lock_fd = lock_take(ocf_get("lock_dir"), vm.uuid, wait_ms, &e);
+    }
+    if (lock_fd < 0) {
         err_wrap(&e, "action %s on VM '%s' failed", ocf_action(), vm.name);
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
     }

@@ -48,7 +48,8 @@ enum action_needs {
     NEEDS_PATH_PAIRS = 1 << 5 | NEEDS_PATHS,
     /* The action is cancelled if the process that launched the agent exits. */
     NEEDS_LAUNCHER = 1 << 6,
-    /* Wait for the outcome of a recent shutdown request, and fail if the VM stops (S2). */
+    /* For an action that transfers the VM's memory: wait for the outcome of a recent shutdown request, and
+     * fail if the VM stops (S2). Also wakes a sleeping guest before run(). */
     NEEDS_NO_PENDING_STOP = 1 << 7,
     /*
      * For every action that changes a VM: take its lock (C3) and check its volumes (D9). If the action's

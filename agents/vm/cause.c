@@ -18,6 +18,7 @@
 
 #define GUESTS_LIST "/var/lib/libvirt/libvirt-guests"
 #define GUESTS_S    3600 /* max. seconds for libvirt-guests to stop all VMs, at up to 5 minutes each */
+#define OVERTAKEN_S 15   /* a job can begin this long after a shutdown that the cluster has not noticed */
 #define LIST_MAX    65536
 #define LINE_SHOWN  160
 
@@ -223,6 +224,27 @@ void cause_describe_kvm_internal_error(const char *log, struct cause *c)
     }
 }
 
+/* Whether the lock file names an action that only works on an existing QEMU, and so begins no new run. */
+static bool action_needs_running_vm(const char *note)
+{
+    static const char *const actions[] = {"(save)",      "(migrate_to)",   "(mirror)",
+                                          "(hand_over)", "(change_disks)", "(update)",
+                                          "(resume)",    "(reset)",        "(wake)"};
+
+    for (size_t i = 0; i < sizeof actions / sizeof *actions; i++) {
+        if (strstr(note, actions[i]) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool cause_log_is_current(const char *log, time_t ended, const char *note, time_t noted)
+{
+    return ended >= noted || (noted - ended <= OVERTAKEN_S && action_needs_running_vm(note) &&
+                              ending_reason_is(log, "shutdown"));
+}
+
 bool cause_find_why_vm_stopped(const char *lock_dir, const char *uuid, const char *name, struct cause *c)
 {
     char log[ENDING_TAIL], last[128];
@@ -239,7 +261,7 @@ bool cause_find_why_vm_stopped(const char *lock_dir, const char *uuid, const cha
     if (ending_was_ordered(last, noted, began, ended)) {
         return false;
     }
-    if (ended < noted) {
+    if (!cause_log_is_current(log, ended, last, noted)) {
         return true; /* the log is from an earlier run */
     }
     if (strstr(last, "(migrate_to)") != NULL && ending_reason_is(log, "migrated")) {

@@ -57,6 +57,9 @@ bool cause_read_last_qemu_message(const char *domain_name, char *line, size_t si
  * of that service's list file, and `list_mtime` is the file's modification time. */
 bool cause_matches_libvirt_guests_stop(const char *list_contents, time_t list_mtime, const char *uuid,
                                        time_t vm_start_time, time_t vm_stop_time);
+/* Whether the domain's log, last written at `ended`, describes the run that the last agent worked on. `note`
+ * and `noted` are the contents and the time of the VM's lock file. */
+bool cause_log_is_current(const char *log, time_t ended, const char *note, time_t noted);
 /*
  * Finds out why the VM last stopped on this host. Returns false if the guest never ran, or if the VM's
  * lock file in lock_dir shows that one of our agents stopped, saved or migrated it.

@@ -75,6 +75,8 @@ static int add_line(struct inventory *inv, char *line)
         v->autostart = true;
     } else if (strcmp(state, "defined") == 0) {
         v->defined = true;
+    } else if (strcmp(state, "sleeping") == 0) {
+        v->sleeping = true;
     } else {
         v->suspended = strcmp(state, "suspended") == 0;
         v->halted = strcmp(state, "halted") == 0;
@@ -217,6 +219,20 @@ static void print_why_unsettled(const struct inventory_vm *v, enum virt_state st
     put_text(why, out);
 }
 
+static void print_condition(const struct inventory_vm *v, FILE *out)
+{
+    if (v->stall.kind == STALL_STOPPED) {
+        (void)fputs(" stopped", out);
+        return;
+    }
+    if (v->sleeping) {
+        (void)fputs(" sleeping", out);
+    }
+    if (v->stall.kind == STALL_BLOCKED) {
+        (void)fprintf(out, " blocked=%" PRIx64, v->stall.progress);
+    }
+}
+
 void inventory_print(const struct inventory *inv, bool detail, FILE *out)
 {
     size_t n = 0;
@@ -244,6 +260,7 @@ void inventory_print(const struct inventory *inv, bool detail, FILE *out)
         } else if (detail && inv->answered) {
             print_why_unsettled(v, state, out);
         }
+        print_condition(v, out);
         (void)fputc('\n', out);
         n++;
     }

@@ -12,6 +12,7 @@
 #include "base/qemu.h"
 #include "base/virt.h"
 #include "vm/cause.h"
+#include "vm/stall.h"
 
 struct inventory_seen {
     bool answered;        /* libvirt did answer */
@@ -31,8 +32,10 @@ struct inventory_vm {
     uint64_t rev;   /* another one whenever libvirt may describe the VM in another way; 0: not known */
     bool suspended; /* it stands paused because somebody has suspended it by hand */
     bool halted;    /* … or because clusterd has paused it for want of a quorum (W5) */
+    bool sleeping;  /* it counts as running, but its guest is in ACPI S3 */
     bool ended;     /* if it is absent: `cause` is known */
     struct cause cause;
+    struct stall stall;
     char lock_holder[64]; /* "PID (ACTION)" of the agent that holds its lock; may be empty */
     struct inventory_seen seen;
 };
@@ -52,8 +55,8 @@ enum virt_state inventory_settle(const struct inventory_seen *s);
 
 void inventory_init(struct inventory *inv);
 void inventory_fini(struct inventory *inv);
-/* Lines "UUID STATE marked|- NAME" of ask_all(); "autostart" or "defined" in place of a STATE says that
- * alone. RC_OK, RC_NO_MEMORY, or RC_IO for a line of another shape.
+/* Lines "UUID STATE marked|- NAME" of ask_all(); "autostart", "defined" or "sleeping" in place of a STATE
+ * says that alone. RC_OK, RC_NO_MEMORY, or RC_IO for a line of another shape.
  */
 int inventory_add_answer(struct inventory *inv, const char *text, size_t len);
 int inventory_add_qemu(struct inventory *inv, const struct qemu *q);
@@ -64,13 +67,15 @@ bool inventory_doubts(const struct inventory *inv);
 /*
  * libvirt: ok|unreachable
  * vm UUID STATE NAME pid=PID lock=free|held [rev=HEX] [marked] [autostart] [defined] [cause=WORD why=TEXT]
+ *    [stopped] [sleeping] [blocked=PROGRESS]
  * end N
  *
  * What is absent is not listed, but for a VM whose guest has shut itself down, where that was asked (its
- * STATE is shutdown), and for one that libvirt would start at this host's boot. In detail, each VM is listed
- * whose end was asked for and is known, with its cause (cause.h), and STATE may be suspended: paused by hand;
- * or halted: paused by clusterd for want of a quorum. A VM whose state is unsettled has why=TEXT alone. Bytes
- * of NAME and TEXT outside of printable ASCII, and
+ * STATE is shutdown), and for one that libvirt would start at this host's boot. The last three words are
+ * printed on request, and describe the guest or QEMU (stall.h). In detail, each VM is listed whose end was
+ * asked for and is known, with its cause (cause.h), and STATE may be suspended: paused by hand; or halted:
+ * paused by clusterd for want of a quorum. A VM whose state is unsettled has why=TEXT alone. Bytes of NAME
+ * and TEXT outside of printable ASCII, and
  * '%', stand as %XX.
  */
 void inventory_print(const struct inventory *inv, bool detail, FILE *out);

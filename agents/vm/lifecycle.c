@@ -1,4 +1,5 @@
-/* The actions that change the run state of a VM on this host: start, stop, resume, pause, reset; and sync. */
+/* The actions that change the run state of a VM on this host: start, stop, resume, pause, reset, wake; and
+ * sync. */
 #include <errno.h>
 #include <fcntl.h>
 #include <libvirt/libvirt.h>
@@ -26,6 +27,7 @@
 #include "domain/domain.h"
 #include "domain/xml_read.h"
 #include "vm/action.h"
+#include "vm/clock.h"
 #include "vm/cpu_cluster.h"
 #include "vm/definition.h"
 #include "vm/failed_guest.h"
@@ -158,48 +160,6 @@ static bool io_error_is_stale(virDomainPtr dom, pid_t qemu)
         stale = !is_file(k) || (k->below == 0 && strcmp(k->device, "disk") != 0) || image_works(k, qemu);
     }
     return stale;
-}
-
-/* ---- the guest's clock ---- */
-
-#define ANSWER_S 2 /* for each of its two answers; the VM's next job waits for them */
-
-static bool has_agent(virDomainPtr dom)
-{
-    AUTO_FREE char *xml = virDomainGetXMLDesc(dom, 0);
-
-    return xml != NULL && strstr(xml, GUEST_AGENT_CONNECTED) != NULL;
-}
-
-/* How far the guest is behind this host. False: its agent does not answer. */
-static bool clock_lag(virDomainPtr dom, double *behind_s)
-{
-    struct timespec now;
-    long long s = 0;
-    unsigned ns = 0;
-
-    if (virDomainGetTime(dom, &s, &ns, 0) < 0) {
-        return false;
-    }
-    (void)clock_gettime(CLOCK_REALTIME, &now);
-    *behind_s = (double)(now.tv_sec - s) + ((double)now.tv_nsec - (double)ns) / 1e9;
-    return true;
-}
-
-/* Has the guest agent of a VM that was restored, and runs again, set the guest's clock (REQ-Q5), and says how
- * far it was behind. It takes seconds at most; a guest without an agent that answers is left as it is. */
-static void clock_set(virDomainPtr dom)
-{
-    double behind_s;
-
-    if (!has_agent(dom) || virDomainAgentSetResponseTimeout(dom, ANSWER_S, 0) < 0) {
-        return;
-    }
-    if (clock_lag(dom, &behind_s) && virDomainSetTime(dom, 0, 0, VIR_DOMAIN_TIME_SYNC) == 0) {
-        (void)ocf_fail(OCF_SUCCESS, "corrected the guest clock, which was %.1f s behind", behind_s);
-    }
-    /* This is libvirt's initial value. Its "DEFAULT" means 5 s, which is too short for a freeze. */
-    (void)virDomainAgentSetResponseTimeout(dom, VIR_DOMAIN_AGENT_RESPONSE_TIMEOUT_BLOCK, 0);
 }
 
 #define RESEND_MS       5000 /* a guest that boots or is busy misses the first request */
@@ -337,6 +297,16 @@ static long grace_ms(void)
     return wish && wish < left ? wish : left;
 }
 
+#define GRACE_EXPIRED "its guest did not shut down in time (stop_timeout_ms)"
+
+/* Reports that the guest gets no more time to shut down. A forced stop gave it none. */
+static void say_killed(const char *why)
+{
+    if (!ocf_bool("force")) {
+        ocf_say("killed: the VM was forced off, because %s", why);
+    }
+}
+
 /*
  * Ends QEMU without libvirt: it is down, hangs, or does not know this QEMU. The pid that is still there, 0,
  * or a negative code when /proc does not tell. Not in a child that was cancelled: libvirt may have kept it
@@ -345,13 +315,18 @@ static long grace_ms(void)
 static int end_by_signal(void)
 {
     long left = ocf_left_ms() / 2;
-    int pid = qemu_find(vm.uuid);
+    struct qemu q;
+    int pid = qemu_get(vm.uuid, &q);
 
+    pid = pid > 0 ? q.pid : pid;
     if (pid <= 0 || bounded_cancelled()) {
         return pid;
     }
     ocf_say("note: cannot stop the VM through libvirt; sending SIGTERM, then SIGKILL, to QEMU process %d",
             pid);
+    if (!q.exits) {
+        say_killed(GRACE_EXPIRED);
+    }
     qemu_signal(vm.uuid, SIGTERM);
     pid = qemu_wait_end(vm.uuid, left < SIGTERM_WAIT_MS ? left : SIGTERM_WAIT_MS);
     if (pid > 0) {
@@ -372,6 +347,7 @@ static int fail_undead(int pid)
     }
     return ocf_fail(OCF_ERR_GENERIC,
                     "cannot stop VM '%s': QEMU process %d cannot be killed and may be stuck on its storage; "
+                    "it could still write, so the VM cannot start elsewhere; "
                     "if it does not exit, this host must be fenced (C4)",
                     vm.name, pid);
 }
@@ -404,12 +380,29 @@ static bool shut_down(virDomainPtr dom, long until)
             break; /* a paused guest hears nothing, and must not be resumed for it (S7) */
         }
         action_record_action_in_lock_file();
+        if (virt_is_sleeping(dom)) {
+            (void)virDomainPMWakeup(dom, 0);
+        }
         (void)virDomainShutdownFlags(dom, ways[asked++ % 2]); /* a refusal now (a job in the way) may pass */
         if (qemu_wait_end(vm.uuid, left < RESEND_MS ? left : RESEND_MS) == 0) {
             return true;
         }
     }
     return qemu_wait_end(vm.uuid, 0) == 0;
+}
+
+static void power_off(virDomainPtr dom)
+{
+    enum virt_state state = virt_state(dom);
+
+    if (state == VIRT_RUNNING) {
+        say_killed(GRACE_EXPIRED);
+    } else if (state == VIRT_PAUSED || state == VIRT_CRASHED) {
+        say_killed("a paused or crashed guest cannot shut down");
+    }
+    if (virDomainDestroy(dom) < 0) {
+        ocf_say("note: libvirt could not forcibly stop the VM: %s", virt_why());
+    }
 }
 
 static char *last_xml; /* of the VM that is being stopped; owned */
@@ -427,8 +420,8 @@ static int stop_in(virConnectPtr conn, long until)
         if (!ocf_bool("force")) {
             snapshots_save_before_stop(dom);
         }
-        if (!shut_down(dom, until) && !bounded_cancelled() && virDomainDestroy(dom) < 0) {
-            ocf_say("note: libvirt could not forcibly stop the VM: %s", virt_why());
+        if (!shut_down(dom, until) && !bounded_cancelled()) {
+            power_off(dom);
         }
     }
     if (found == 0 || ocf_now_ms() >= until) {
@@ -517,7 +510,7 @@ const struct action_row action_stop = {
     .finish = finish_stop,
 };
 
-/* ---- resume, pause, reset ---- */
+/* ---- resume, pause, reset, wake ---- */
 
 /* It was paused by an I/O error: only its next writes show whether there is room again. */
 static int watch_writes(virDomainPtr dom)
@@ -542,8 +535,8 @@ static int watch_writes(virDomainPtr dom)
     return OCF_SUCCESS;
 }
 
-/* H1: a VM that comes from another site with its memory goes on; the history says how long it stood still. */
-static void say_moved(void)
+/* H1: returns how long a VM that came from another site with its memory was paused, or 0. */
+static double site_move_downtime_s(void)
 {
     const char *file = ocf_get("state_file");
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -552,11 +545,28 @@ static void say_moved(void)
     char path[PATH_MAX];
 
     (void)snprintf(path, sizeof path, "%.4000s.meta", file);
-    if (*file != '\0' && files_read(path, STATE_META_MAX, &b, NULL) == RC_OK &&
-        state_parse((const char *)b.data, b.len, &st, NULL) == RC_OK && st.moved_ms != 0) {
-        (void)clock_gettime(CLOCK_REALTIME, &now);
-        (void)ocf_fail(OCF_SUCCESS, "the VM arrived from another site after %.1f s of downtime",
-                       (double)((int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000 - st.moved_ms) / 1000);
+    if (*file == '\0' || files_read(path, STATE_META_MAX, &b, NULL) != RC_OK ||
+        state_parse((const char *)b.data, b.len, &st, NULL) != RC_OK || st.moved_ms == 0) {
+        return 0;
+    }
+    (void)clock_gettime(CLOCK_REALTIME, &now);
+    return (double)((int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000 - st.moved_ms) / 1000;
+}
+
+/* Corrects the guest's clock if it should, and describes the pause for the event history. */
+static void finish_pause(virDomainPtr dom)
+{
+    double downtime_s = site_move_downtime_s();
+    char clock[320] = "";
+
+    if (ocf_bool("set_clock") || (*ocf_get("state_file") != '\0' && clock_is_settable(dom))) {
+        clock_correct(dom, clock, sizeof clock);
+    }
+    if (downtime_s != 0) {
+        (void)ocf_fail(OCF_SUCCESS, "the VM arrived from another site after %.1f s of downtime%s%s",
+                       downtime_s, clock[0] != '\0' ? "; " : "", clock);
+    } else if (clock[0] != '\0') {
+        (void)ocf_fail(OCF_SUCCESS, "%s", clock);
     }
 }
 
@@ -642,15 +652,14 @@ static int resume(struct action *a)
             (void)virt_note_halt(a->dom, false);
         }
     }
+    finish_pause(a->dom);
     if (*ocf_get("state_file") != '\0') {
-        clock_set(a->dom);
         vm_report_assigned_values(a->dom, false);
     }
     if (ocf_bool("disks_moved")) {
         unmark_old_images();
         snapshots_sync_and_report(a->dom);
     }
-    say_moved();
     spent();
     if (io_error && watch_writes(a->dom) != OCF_SUCCESS) {
         return OCF_ERR_GENERIC;
@@ -713,6 +722,21 @@ const struct action_row action_reset = {
     .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_RUNNING,
     .avoids_storage = true,
     .run = reset,
+};
+
+/* The guest reads the time from its real-time clock when it wakes up. */
+static int wake(struct action *a)
+{
+    return virt_is_sleeping(a->dom) && virDomainPMWakeup(a->dom, 0) < 0 ? vm_fail("wake") : OCF_SUCCESS;
+}
+
+const struct action_row action_wake = {
+    .name = "wake",
+    .timeout_s = 30,
+    .description = "wakes a guest that has suspended itself to RAM (ACPI S3).",
+    .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_RUNNING | NEEDS_LIVE_NAME,
+    .avoids_storage = true,
+    .run = wake,
 };
 
 /* ---- sync: what an exited QEMU wrote through this host's page cache reaches its volumes (C4) ---- */

@@ -157,6 +157,9 @@ static int say_active(virConnectPtr conn)
                    : virt_state_word(virt_state_of(recs[i]->dom, state, reason)),
                ocf_bool("marks") && virt_is_marked(recs[i]->dom) ? "marked" : "-",
                virDomainGetName(recs[i]->dom));
+        if (state == VIR_DOMAIN_PMSUSPENDED && ocf_bool("conditions")) {
+            printf("%s sleeping - %s\n", uuid, virDomainGetName(recs[i]->dom));
+        }
     }
     virDomainStatsRecordListFree(recs);
     return rc;
@@ -280,6 +283,28 @@ static void take_orphan_starts(struct inventory *inv)
     }
 }
 
+static enum stall_phase expected_phase(const struct inventory_seen *seen)
+{
+    if (seen->said != VIRT_RUNNING && seen->said != VIRT_PAUSED) {
+        return PHASE_TRANSIENT;
+    }
+    return seen->locked || seen->migrates ? PHASE_JOB : PHASE_IDLE;
+}
+
+/* A QEMU that exits is not sampled: freeing a large VM's memory takes minutes. */
+static void take_stalls(struct inventory *inv)
+{
+    for (size_t i = 0; i < inv->n && ocf_bool("conditions"); i++) {
+        struct inventory_vm *v = &inv->vms[i];
+        char process[32];
+
+        if (v->seen.pid > 0 && !v->seen.exits) {
+            (void)snprintf(process, sizeof process, "/proc/%d", (int)v->seen.pid);
+            v->stall = stall_sample(process, expected_phase(&v->seen));
+        }
+    }
+}
+
 static void keep_libvirt_error(struct inventory *inv, struct buf *output)
 {
     const char *last_line;
@@ -323,6 +348,7 @@ static int take(struct inventory *inv)
     }
     if (rc == RC_OK) {
         take_orphan_starts(inv);
+        take_stalls(inv);
     }
     return rc == RC_OK ? take_endings(inv) : rc;
 }

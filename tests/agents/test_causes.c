@@ -134,12 +134,24 @@ static void oom_kills_and_segfaults_are_found_in_the_kernel_log(void **unused)
                      KERNLOG_NOTHING);
 }
 
+static void a_shutdown_just_before_a_job_counts_unless_the_job_starts_the_vm(void **unused)
+{
+    static const char log[] = "2027-01-02 10:00:00.000+0000: shutting down, reason=shutdown\n";
+
+    (void)unused;
+    assert_true(cause_log_is_current(log, 100, "42 (start)", 100));
+    assert_true(cause_log_is_current(log, 100, "42 (save)", 102));
+    assert_false(cause_log_is_current(log, 100, "42 (start)", 102));
+    assert_false(cause_log_is_current(log, 100, "42 (save)", 1000));
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_stop_cause_is_read_from_the_domain_log),
         cmocka_unit_test(a_kvm_internal_error_is_quoted_from_the_log),
         cmocka_unit_test(a_shutdown_by_libvirt_guests_is_recognized),
+        cmocka_unit_test(a_shutdown_just_before_a_job_counts_unless_the_job_starts_the_vm),
         cmocka_unit_test(oom_kills_and_segfaults_are_found_in_the_kernel_log),
     };
 

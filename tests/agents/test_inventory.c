@@ -6,6 +6,7 @@
 
 #include "agents/base/qemu.h"
 #include "agents/vm/inventory.h"
+#include "agents/vm/stall.h"
 #include "agents/base/ocf.h"
 #include "common/rc.h"
 #include "tests/agents/folder.h"
@@ -301,6 +302,43 @@ static void a_long_qemu_error_is_shortened_without_losing_its_cause(void **unuse
     }
 }
 
+static struct stall sample(char state, const char *function, int sleeps, int cpu_ticks,
+                           enum stall_phase phase)
+{
+    char text[200];
+
+    (void)snprintf(text, sizeof text, "7 (qemu (x) T) %c 1 7 7 0 -1 0 0 0 0 0 %d 0 0 0\n", state, cpu_ticks);
+    put("7/stat", text);
+    (void)snprintf(text, sizeof text, "Name:\tqemu\nvoluntary_ctxt_switches:\t%d\n", sleeps);
+    put("7/status", text);
+    put("7/wchan", function);
+    return stall_sample(in_dir("7"), phase);
+}
+
+/* Whether a blocked QEMU counts as working if only its other threads use the CPU. */
+static bool cpu_time_is_progress(char state, const char *function, enum stall_phase phase)
+{
+    return sample(state, function, 5, 100, phase).progress != sample(state, function, 5, 200, phase).progress;
+}
+
+static void a_frozen_qemu_is_distinguished_from_an_idle_or_busy_one(void **unused)
+{
+    (void)unused;
+    assert_int_equal(sample('S', "do_sys_poll", 5, 1, PHASE_IDLE).kind, STALL_NONE);
+    assert_int_equal(sample('R', "0", 5, 1, PHASE_IDLE).kind, STALL_NONE);
+    assert_int_equal(stall_sample(in_dir("gone"), PHASE_IDLE).kind, STALL_NONE);
+    assert_int_equal(sample('T', "do_signal_stop", 5, 1, PHASE_JOB).kind, STALL_STOPPED);
+    assert_int_equal(sample('D', "rpc_wait", 5, 1, PHASE_IDLE).kind, STALL_BLOCKED);
+    assert_int_equal(sample('S', "futex_wait_queue", 5, 1, PHASE_IDLE).kind, STALL_BLOCKED);
+    assert_int_not_equal(sample('D', "0", 5, 1, PHASE_IDLE).progress,
+                         sample('D', "0", 6, 1, PHASE_IDLE).progress);
+
+    assert_true(cpu_time_is_progress('D', "0", PHASE_TRANSIENT));            /* preallocation */
+    assert_true(cpu_time_is_progress('S', "futex_wait_queue", PHASE_JOB));   /* the end of a migration */
+    assert_false(cpu_time_is_progress('S', "futex_wait_queue", PHASE_IDLE)); /* a deadlock */
+    assert_false(cpu_time_is_progress('D', "rpc_wait", PHASE_JOB));          /* hung storage */
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -310,6 +348,7 @@ int main(void)
         cmocka_unit_test(the_inventory_merges_libvirt_and_process_data_into_one_line_per_vm),
         cmocka_unit_test(the_inventory_says_why_the_state_of_a_vm_is_unknown),
         cmocka_unit_test(a_long_qemu_error_is_shortened_without_losing_its_cause),
+        cmocka_unit_test(a_frozen_qemu_is_distinguished_from_an_idle_or_busy_one),
         cmocka_unit_test(the_last_shutdown_reason_is_read_from_the_log),
         cmocka_unit_test(a_qemu_exit_is_not_attributed_to_a_stop_request_from_before_qemu_started),
         cmocka_unit_test(the_uuid_of_a_vm_is_read_from_the_last_qemu_command_line_in_its_log),

@@ -18,7 +18,6 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <linux/input.h>
-#include <linux/rtc.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -224,35 +223,43 @@ static void *writer(void *unused)
     return NULL;
 }
 
-/* As hwclock does for the real agent. */
-static void set_clock(void)
+/* Like the real agent in a guest without hwclock, it needs the time in the request. */
+static void set_clock(const char *request)
 {
-    struct rtc_time t;
-    int fd = open("/dev/rtc0", O_RDONLY | O_CLOEXEC);
+    const char *argument = strstr(request, "\"time\":");
+    long long ns = argument != NULL ? strtoll(argument + 7, NULL, 10) : 0;
+    struct timespec now = {.tv_sec = ns / 1000000000LL, .tv_nsec = ns % 1000000000LL};
 
-    if (fd >= 0 && ioctl(fd, RTC_RD_TIME, &t) == 0) {
-        struct tm tm = {.tm_sec = t.tm_sec,
-                        .tm_min = t.tm_min,
-                        .tm_hour = t.tm_hour,
-                        .tm_mday = t.tm_mday,
-                        .tm_mon = t.tm_mon,
-                        .tm_year = t.tm_year};
-        struct timeval now = {.tv_sec = timegm(&tm)};
+    if (argument != NULL)
+        clock_settime(CLOCK_REALTIME, &now);
+}
 
-        settimeofday(&now, NULL);
-    }
+static long long clock_ns(void)
+{
+    struct timespec now;
+
+    clock_gettime(CLOCK_REALTIME, &now);
+    return 1000000000LL * now.tv_sec + now.tv_nsec;
+}
+
+static void suspend_to_ram(void)
+{
+    int fd = open("/sys/power/state", O_WRONLY | O_CLOEXEC);
+
+    (void)!write(fd, "mem", 3);
     close(fd);
 }
 
 /* As qemu-guest-agent replies: "guest-sync" wants its number back. No file system is really frozen. */
 static void reply(int fd, const char *line)
 {
-    static bool slow, frozen;
+    static bool slow, frozen, keeps_clock;
     const char *id = strstr(line, "\"id\":");
 
     slow = slow || strstr(line, "lab-slow-freeze") != NULL;
-    if (strstr(line, "guest-set-time") != NULL)
-        set_clock();
+    keeps_clock = keeps_clock || strstr(line, "lab-keep-clock") != NULL;
+    if (strstr(line, "guest-set-time") != NULL && !keeps_clock)
+        set_clock(line);
     if (strstr(line, "guest-fsfreeze-status") != NULL) {
         dprintf(fd, "{\"return\": \"%s\"}\n", frozen ? "frozen" : "thawed");
     } else if (strstr(line, "guest-fsfreeze-") != NULL) {
@@ -260,8 +267,7 @@ static void reply(int fd, const char *line)
         sleep(frozen && slow ? SLOW_S : 0);
         dprintf(fd, "{\"return\": 1}\n");
     } else {
-        dprintf(fd, "{\"return\": %lld}\n",
-                id != NULL ? strtoll(id + 5, NULL, 10) : 1000000000LL * time(NULL));
+        dprintf(fd, "{\"return\": %lld}\n", id != NULL ? strtoll(id + 5, NULL, 10) : clock_ns());
     }
 }
 
@@ -279,6 +285,8 @@ static void agent(const char *path)
             continue;
         }
         reply(fd, line);
+        if (strstr(line, "lab-sleep") != NULL)
+            suspend_to_ram();
         if (strstr(line, "lab-hang") != NULL) { /* libvirt has its reply, and so suspects nothing */
             *hangs = true;
             raise(SIGSTOP);
