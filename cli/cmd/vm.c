@@ -128,6 +128,10 @@ static void print_vm(struct json_object *vm)
            out_text(vm, "state"), colour(COLOUR_NONE), is_suspended(vm) ? " (suspended manually)" : "",
            out_text(vm, "wanted"));
     print_end(vm);
+    if (!out_is_null(vm, "condition")) {
+        printf("  condition    %s since %s\n", out_text(vm, "condition"),
+               out_when(out_text(vm, "condition_since")));
+    }
     if (!out_is_null(vm, "guest")) {
         printf("  guest        %s since %s\n",
                strcmp(out_text(vm, "guest"), "hangs") == 0 ? "not responding" : "responding",

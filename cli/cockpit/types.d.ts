@@ -108,6 +108,7 @@ interface Vm {
     error: string | null;
     restart_needed: string | null;
     restart_gives: string | null;
+    condition?: "frozen" | "sleeping";
     guest?: "answers" | "hangs" | null;
     guest_since?: string | null;
     check?: { probe: string; state: string | null; answer: string | null };

@@ -54,7 +54,8 @@ function note(vm) {
 
     return op ? `${op.kind}${op.to && op.to !== vm.node ? ` to ${op.to}` : ""}${
         op.progress === null ? "" : ` ${Math.round(op.progress * 100)} %`}`
-        : vm.error || (vm.guest === "hangs" ? "guest not responding" : vm.restart_needed ? "restart needed" : "");
+        : vm.condition || vm.error ||
+            (vm.guest === "hangs" ? "guest not responding" : vm.restart_needed ? "restart needed" : "");
 }
 
 /**

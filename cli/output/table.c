@@ -122,6 +122,7 @@ enum colour state_colour(const char *state)
         {"saving", COLOUR_YELLOW},         {"restoring", COLOUR_YELLOW}, {"migrating", COLOUR_YELLOW},
         {"draining", COLOUR_YELLOW},       {"drained", COLOUR_YELLOW},   {"paused", COLOUR_YELLOW},
         {"daemon-stopped", COLOUR_YELLOW}, {"queued", COLOUR_YELLOW},    {"suspended", COLOUR_YELLOW},
+        {"sleeping", COLOUR_YELLOW},       {"frozen", COLOUR_RED},
     };
 
     for (size_t i = 0; i < sizeof shades / sizeof shades[0]; i++) {

@@ -68,6 +68,9 @@ static const char *vm_state(struct json_object *vm)
     if (strcmp(state, "stopped") == 0 && out_bool(vm, "template")) {
         return "template";
     }
+    if (strcmp(state, "running") == 0 && !out_is_null(vm, "condition")) {
+        return out_text(vm, "condition");
+    }
     return strcmp(state, "paused") == 0 && json_object_get_boolean(out_get(vm, "suspended")) ? "suspended"
                                                                                              : state;
 }

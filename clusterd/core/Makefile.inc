@@ -176,6 +176,7 @@ libcore_a_SOURCES = \
 	clusterd/core/vm/backup_op.c clusterd/core/vm/backup_op.h \
 	clusterd/core/vm/backup_settings.c \
 	clusterd/core/vm/blocker.c clusterd/core/vm/blocker.h \
+	clusterd/core/vm/condition.c clusterd/core/vm/condition.h \
 	clusterd/core/vm/definition.c \
 	clusterd/core/vm/images.c clusterd/core/vm/images.h \
 	clusterd/core/vm/last_run.c clusterd/core/vm/last_run.h \

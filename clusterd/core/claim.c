@@ -2,6 +2,7 @@
 #include "core/fence/disk_fence.h"
 #include "core/storage_move/copy.h"
 #include "core/op/op.h"
+#include "core/vm/condition.h"
 #include "core/vm/lock_wait.h"
 #include "core/vm/open_save.h"
 #include "core/vm/processor.h"
@@ -17,6 +18,9 @@ static void claim_drop(struct vm *vm, uint32_t node)
             vm->unclear_looks = 0;
             vm->unclear_why[0] = '\0';
             memset(&vm->claim[vm->claims], 0, sizeof vm->claim[0]);
+            if (i == 0) {
+                condition_forget(vm);
+            }
             if (vm->claims == 0) {
                 guest_forget(vm);
                 copy_gone(vm);

@@ -261,7 +261,10 @@ struct job_row {
       .since = 9, .bars_node = true)                                                                         \
     /* D14: runs the command of an OP_CREATE */                                                              \
     X(JOB_CREATE, 46, .word = "create", .noun = "disk creation", .action = "create", .subject = OF_NODE,     \
-      .since = 9, .time = TIME_COPY)
+      .since = 9, .time = TIME_COPY)                                                                         \
+    /* a guest in ACPI S3 (vm/condition.h) */                                                                \
+    X(JOB_WAKE, 47, .word = "wake", .noun = "wake-up", .action = "wake", .subject = OF_VM, .since = 10,      \
+      .needs = NEEDS_ONLY_HERE, .past = "woken", .completes = true)
 
 enum job_kind {
 #define X(kind, number, ...) kind = number,

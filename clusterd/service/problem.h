@@ -98,6 +98,8 @@ enum severity {
     X(VM_HOLDS_LAST_COPY, "vm-holds-last-copy", RISK) /* runs from a deleted image; a stop loses it (D11) */ \
     X(VM_AT_BOTH_SITES, "vm-at-both-sites", DOWN) /* runs here, but has failed over to another site (H2) */ \
     X(MORE_VM_PROBLEMS, "more-vm-problems", RISK) /* the number of further VMs with problems */ \
+    X(QEMU_FROZEN, "qemu-frozen", DOWN) \
+    X(GUEST_SLEEPING, "guest-sleeping", INFO) \
     X(GUEST_HUNG, "guest-hung", DOWN) \
     X(CHECK_FAILED, "check-failed", DOWN) \
     X(UPLINK_LOST, "uplink-lost", DOWN) \

@@ -4,6 +4,7 @@
 #include "core/vm/processor.h"
 #include "service/view_fence.h"
 #include "service/backup.h"
+#include "core/vm/condition.h"
 #include "service/view_impl.h"
 #include "service/view_load.h"
 #include "core/volume/volume_identity.h"
@@ -142,6 +143,10 @@ static void put_vm_health_and_restart_status(const struct view *v, const struct 
     view_put_text(o, "restart_gives", vm_cpu_model_changes_on_restart(v->s, vm, gives) ? gives : NULL);
     view_put_bool(o, "taking_over", vm->found);
     view_put_bool(o, "suspended", vm->suspended);
+    if (vm->condition != CONDITION_NORMAL) {
+        view_put_text(o, "condition", condition_key(vm));
+        view_put_time(o, "condition_since", vm->condition_ms);
+    }
     view_put_text(o, "guest", guest_key(vm));
     view_put_time(o, "guest_since", vm->guest_ms);
     if (vm->set.check[0] != '\0') {

@@ -3,6 +3,7 @@
  * problems are in view_problem_node.c and view_problem_volume.c.
  */
 #include "core/fence/lock_release.h"
+#include "core/vm/condition.h"
 #include "core/vm/lock_wait.h"
 #include "service/address.h"
 #include "service/view_fence.h"
@@ -400,6 +401,24 @@ static void report_hung_guest(const struct vm *vm, struct json_object *problems)
                      "the guest OS of VM '%s' has not responded since %s", vm->name, since);
 }
 
+static void report_frozen_or_sleeping_vm(const struct view *v, const struct vm *vm,
+                                         struct json_object *problems)
+{
+    char hint[TEXT_SIZE], since[32] = "?";
+
+    (void)view_local_time(vm->condition_ms, since);
+    if (vm_is_frozen(vm)) {
+        condition_freeze_hint(v->s, vm, hint);
+        view_put_problem(problems, PROBLEM_QEMU_FROZEN, vm->name, hint,
+                         "VM '%s' has not responded since %s: %s", vm->name, since,
+                         condition_text(vm->condition));
+        return;
+    }
+    text_format(hint, sizeof hint, "to wake the guest: clusterctl vm start %s", vm->name);
+    view_put_problem(problems, PROBLEM_GUEST_SLEEPING, vm->name, hint,
+                     "the guest OS of VM '%s' has been sleeping (ACPI S3) since %s", vm->name, since);
+}
+
 #define UNCLEAR_LOOKS_REPORTED 4 /* failed state checks of a VM in a row, which take about 15 s */
 
 /* Returns the node that has repeatedly failed to determine the VM's state, or NULL. A node that is lost is
@@ -434,7 +453,7 @@ static void report_vm_of_unknown_state(const struct vm *vm, const struct node *n
 static bool vm_has_outage(const struct view *v, const struct vm *vm)
 {
     return vm_should_start_or_move_but_is_idle(v, vm) || vm_waits_for_lock(vm) || vm->guest == GUEST_HANGS ||
-           vm->check.state == CHECK_FAILED || node_unsure_of_vm(v, vm) != NULL;
+           vm->check.state == CHECK_FAILED || node_unsure_of_vm(v, vm) != NULL || vm_is_frozen(vm);
 }
 
 static void report_problems_of_vm(const struct view *v, struct waits *waits, const struct vm *vm,
@@ -444,7 +463,10 @@ static void report_problems_of_vm(const struct view *v, struct waits *waits, con
     const struct node *unsure = node_unsure_of_vm(v, vm);
     bool stalled = (amiss || unsure != NULL) && vm_is_stalled_on_unreachable_volume(v->s, vm);
 
-    if (unsure != NULL && !stalled) {
+    if (vm->condition != CONDITION_NORMAL && v->s->node[vm->claim[0].node].state == NODE_ONLINE) {
+        report_frozen_or_sleeping_vm(v, vm, problems);
+    }
+    if (unsure != NULL && !stalled && !vm_is_frozen(vm)) {
         report_vm_of_unknown_state(vm, unsure, problems);
     }
     if (vm_waits_for_lock(vm) && (vm->wait || vm->op != 0)) {
@@ -488,7 +510,7 @@ static void report_vm_problems(const struct view *v, struct json_object *problem
                 report_problems_of_vm(v, waits, vm, problems);
             } else {
                 more += has_outage || vm_is_unmigratable_or_tied_to_hosts(v, vm) || vm->restart[0] != '\0' ||
-                        runs_without_pending_changes(vm);
+                        runs_without_pending_changes(vm) || vm->condition != CONDITION_NORMAL;
             }
         }
     }

@@ -2,6 +2,7 @@
  * view_stall.c - reports operations that make no progress, and what a cancelled operation still waits for
  * (L2).
  */
+#include "core/vm/condition.h"
 #include "service/view_impl.h"
 
 #include <inttypes.h>
@@ -181,6 +182,10 @@ static int64_t stalled_since(const struct view *v, const struct scan *scan, cons
     if (op->kind == OP_CREATE && op->state == OPS_RUNNING && v->shell != NULL &&
         (shell_progress(v->shell, op->id) < 0 || shell_progress(v->shell, op->id) >= 1)) {
         return 0;
+    }
+    if (op_row(op->kind)->subject == OF_VM && state_vm(v->s, op->subject) != NULL &&
+        vm_is_frozen(state_vm(v->s, op->subject))) {
+        return 0; /* the freeze is reported instead */
     }
     if (count_unfinished_child_ops(v->s, op, &since) != 0) {
         return 0;

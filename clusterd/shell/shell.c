@@ -396,6 +396,7 @@ void shell_free(struct shell *sh)
         probes_fini(sh);
         other_disks_fini(&sh->other_disks);
         firmware_fini(&sh->firmware);
+        stalls_fini(&sh->inventory.stalls);
         volume_checks_fini(&sh->volume_checks);
         fence_probe_fini(&sh->fence_probe);
         self_stop_fini(&sh->self_stop);

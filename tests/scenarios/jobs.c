@@ -176,7 +176,7 @@ static enum obs_state good_end(const struct job *j, const struct vm *vm)
         [JOB_RESTORE] = OBS_PAUSED,   [JOB_STOP] = OBS_ABSENT,        [JOB_SAVE] = OBS_ABSENT,
         [JOB_MIGRATE] = OBS_ABSENT,   [JOB_PROBE] = OBS_ABSENT,       [JOB_UPDATE] = OBS_RUNNING,
         [JOB_TAKE_OVER] = OBS_PAUSED, [JOB_MIRROR] = OBS_PAUSED,      [JOB_SETTLE] = OBS_PAUSED,
-        [JOB_COPY] = OBS_ABSENT,      [JOB_FINISH_SAVE] = OBS_ABSENT,
+        [JOB_COPY] = OBS_ABSENT,      [JOB_FINISH_SAVE] = OBS_ABSENT, [JOB_WAKE] = OBS_RUNNING,
     };
 
     if (j->kind == JOB_CHANGE_DISKS) {

@@ -11,6 +11,7 @@
 
 #include "core/state_edit.h"
 #include "journal/internal.h"
+#include "shell/vm/stalls.h"
 #include "tests/unit/shell_kit.h"
 
 /* ----------------------------------------------------------------------------------------------- inventory
@@ -739,9 +740,44 @@ static void a_pause_is_no_longer_than_asked_for(void **state)
     kit_close(&k);
 }
 
+/* Records an inventory in which the VM's line ends with `words`, and updates the VM's condition. */
+static enum vm_condition condition_at(struct stalls *stalls, struct vm *vm, const char *words,
+                                      uint64_t now_ms)
+{
+    struct listing list;
+    char text[200];
+
+    (void)snprintf(text, sizeof text, "libvirt: ok\nvm %s running a pid=7 lock=free %s\nend 1\n", vm->uuid,
+                   words);
+    assert_int_equal(listing_parse(text, &list, NULL), 0);
+    stalls_update(stalls, &list, now_ms);
+    vm->condition = stalls_condition_of_vm(stalls, &list, vm, now_ms);
+    listing_fini(&list);
+    return vm->condition;
+}
+
+static void a_blocked_qemu_is_frozen_only_while_it_makes_no_progress(void **unused)
+{
+    struct vm vm = {.uuid = "0f0e0d0c-0b0a-0908-0706-050403020100"};
+    struct stalls stalls = {0};
+
+    (void)unused;
+    assert_int_equal(condition_at(&stalls, &vm, "blocked=1", 0), CONDITION_NORMAL);
+    assert_int_equal(condition_at(&stalls, &vm, "blocked=2", 40000), CONDITION_NORMAL);
+    assert_int_equal(condition_at(&stalls, &vm, "blocked=2", 69000), CONDITION_NORMAL);
+    assert_int_equal(condition_at(&stalls, &vm, "sleeping blocked=2", 70000), CONDITION_BLOCKED);
+    stalls_fini(&stalls); /* the daemon restarts */
+    assert_int_equal(condition_at(&stalls, &vm, "blocked=2", 71000), CONDITION_BLOCKED);
+    assert_int_equal(condition_at(&stalls, &vm, "sleeping blocked=3", 72000), CONDITION_SLEEPING);
+    assert_int_equal(condition_at(&stalls, &vm, "stopped", 73000), CONDITION_STOPPED);
+    assert_int_equal(condition_at(&stalls, &vm, "", 74000), CONDITION_NORMAL);
+    stalls_fini(&stalls);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_blocked_qemu_is_frozen_only_while_it_makes_no_progress),
         cmocka_unit_test(inventory_states),
         cmocka_unit_test(inventory_refuses),
         cmocka_unit_test(the_journal_has_its_timings),

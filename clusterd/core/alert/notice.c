@@ -7,6 +7,7 @@
  */
 #include "core/alert/alert.h"
 #include "core/fence/verify.h"
+#include "core/vm/condition.h"
 #include "core/vm/images.h"
 #include "core/volume/host_storage.h"
 #include "core/volume/lost_path.h"
@@ -240,6 +241,9 @@ static void fill_vm_op_notice(const struct apply *a, struct vm *vm, const struct
         set_notice(n, ALERT_VM | ALERT_PROBLEM, false,
                    "VM '%s' is running again on node '%s', but without its pending changes: %s%s%s", vm->name,
                    n->node, vm->pending.failure, o->warning[0] != '\0' ? "; " : "", o->warning);
+    } else if (o->state == OPS_DONE && o->warning[0] != '\0' && o->kind != OP_START) {
+        set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "operation %s on VM '%s' is done, but %s",
+                   op_row(o->kind)->word, vm->name, o->warning);
     } else if (o->state == OPS_DONE && o->warning[0] != '\0') {
         set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "VM '%s' is running on node '%s', but %s", vm->name,
                    n->node, o->warning);
@@ -335,6 +339,10 @@ static void fill_vm_notice(const struct apply *a, const struct notice_baseline *
         set_notice_node(a->s, n, a->e->node);
         set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "the guest OS of VM '%s' is hung%s%s", vm->name,
                    a->e->text ? ": " : "", a->e->text ? a->e->text : "");
+    } else if (a->e->kind == EV_VM_CONDITION && vm_is_frozen(vm)) {
+        set_notice_node(a->s, n, a->e->node);
+        set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "VM '%s' is not responding: %s", vm->name,
+                   condition_text(vm->condition));
     } else if (a->e->kind == EV_VM_CHECK && vm->check.state == CHECK_FAILED) {
         set_notice_node(a->s, n, a->e->node);
         set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "the application check of VM '%s' has failed: %s",

@@ -7,6 +7,7 @@
 #include "core/guest/guest.h"
 #include "core/node/hung_libvirt.h"
 #include "core/vm/blocker.h"
+#include "core/vm/condition.h"
 #include "core/vm/images.h"
 #include "core/node/isolation.h"
 #include "core/node/losses.h"
@@ -295,6 +296,7 @@ static const enum reach reaches[EV_COUNT] = {
     [EV_VM_DOWN] = REACH_SUBJECT,
     [EV_VM_READINESS] = REACH_NAMED,
     [EV_VM_GUEST] = REACH_SUBJECT,
+    [EV_VM_CONDITION] = REACH_SUBJECT,
     [EV_VM_CHECK] = REACH_SUBJECT,
     [EV_NODE_UPLINKS] = REACH_CLUSTER,
     [EV_NODE_STORAGE] = REACH_CLUSTER,
@@ -423,6 +425,7 @@ static int dispatch(struct apply *a)
         [EV_VM_DOWN] = apply_vm_down,
         [EV_VM_READINESS] = apply_vm_readiness,
         [EV_VM_GUEST] = apply_vm_guest,
+        [EV_VM_CONDITION] = apply_vm_condition,
         [EV_VM_CHECK] = apply_app_check_result,
         [EV_NODE_UPLINKS] = apply_node_uplinks,
         [EV_NODE_STP] = apply_node_stp,

@@ -3,6 +3,7 @@
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
 #include "core/site/site.h"
+#include "core/vm/open_save.h"
 #include "core/vm/pending_definition.h"
 
 #include <string.h>
@@ -17,6 +18,19 @@ bool vm_shut_down(struct vm *vm, uint64_t op)
     }
     vm->wanted = WANT_STOPPED; /* respect a shutdown from inside the guest */
     return true;
+}
+
+bool vm_shut_down_between_jobs(const struct state *s, struct vm *vm, uint32_t node, uint64_t op)
+{
+    const struct op *o = state_op(s, vm->op);
+    bool requested = o != NULL && (o->kind == OP_STOP || op_row(o->kind)->restarts);
+
+    /* The target of a failed migration may report the end of an earlier run there. */
+    if (s->level < STOP_CAUSES_LEVEL || requested || node != vm->owner) {
+        return vm_shut_down(vm, op);
+    }
+    vm_forget_incomplete_save(vm);
+    return vm_shut_down(vm, vm->op);
 }
 
 void vm_count_restart(struct apply *a, struct vm *vm)
@@ -40,7 +54,8 @@ static void handle_unexpected_vm_stop(struct apply *a, const struct node *n, str
                                       const char *reported_state)
 {
     if (vm->wanted != WANT_RUNNING ||
-        (strcmp(reported_state, "shutdown") == 0 && vm_shut_down(vm, vm_move_waits(a->s, vm))) ||
+        (strcmp(reported_state, "shutdown") == 0 &&
+         vm_shut_down_between_jobs(a->s, vm, n->id, vm_move_waits(a->s, vm))) ||
         vm->op != 0) {
         return;
     }
@@ -148,7 +163,7 @@ static void update_claim_from_inventory(struct apply *a, struct node *n, struct 
             handle_unexpected_vm_stop(a, n, vm, reported_state);
         } else if (a->s->level >= 2 && strcmp(reported_state, "shutdown") == 0) {
             /* The guest shut itself down before the cluster had seen it running. */
-            (void)vm_shut_down(vm, vm_move_waits(a->s, vm));
+            (void)vm_shut_down_between_jobs(a->s, vm, n->id, vm_move_waits(a->s, vm));
         }
     } else if (obs == OBS_RUNNING) {
         /* Keep the count of failed attempts on a draining node, because the drain needs it to limit its

@@ -7,6 +7,7 @@
 #include "core/storage_move/copy.h"
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
+#include "core/vm/condition.h"
 #include "core/vm/images.h"
 #include "core/vm/lock_wait.h"
 #include "core/vm/open_save.h"
@@ -23,6 +24,16 @@
 
 #define LOCK_CONFLICTS_MAX 10 /* C7: with the pauses between them, six minutes */
 
+static void op_avoid_node_of_failed_job(const struct state *s, struct op *o, const struct job *j)
+{
+    if (s->level >= STOP_CAUSES_LEVEL && j->kind == JOB_STOP && op_row(o->kind)->restarts) {
+        return; /* a failed stop does not show that the VM cannot start there */
+    }
+    o->tried |= NODE_BIT(j->kind == JOB_MIGRATE ? j->to : j->node);
+    /* L2: where it has failed no place is kept for it; two such VMs would bar each other's. */
+    o->to = s->level >= 2 && op_row(o->kind)->starts && o->to == j->node ? 0 : o->to;
+}
+
 /* An operation that brings a VM up tries one node after the other: for the VM that is one try. */
 static void op_failed_try(const struct state *s, struct vm *vm, struct op *o, const struct job *j,
                           const char *why)
@@ -34,9 +45,7 @@ static void op_failed_try(const struct state *s, struct vm *vm, struct op *o, co
     vm->tries += s->level < 2 || !its || !job_row(j->kind)->brings_up || o->tries == 0;
     if (its) {
         o->tries++;
-        o->tried |= NODE_BIT(j->kind == JOB_MIGRATE ? j->to : j->node);
-        /* L2: where it has failed no place is kept for it; two such VMs would bar each other's. */
-        o->to = s->level >= 2 && op_row(o->kind)->starts && o->to == j->node ? 0 : o->to;
+        op_avoid_node_of_failed_job(s, o, j);
         if (j->kind != JOB_ASK && (o->error[0] == '\0' || j->kind != JOB_STOP || o->kind == OP_STOP)) {
             text_copy(o->error, sizeof o->error, why); /* clearing up after a failure is not its reason */
         }
@@ -78,7 +87,8 @@ static void result_migrate(struct apply *a, struct vm *vm, const struct job *j)
     } else if (explains_failure && result_says_no(a->e, "switched") && from != NULL) {
         from->half = false; /* the target's half never ran; whether it is gone has yet to be seen */
     }
-    if (explains_failure && a->e->obs == OBS_ABSENT && event_get(a->e, "ended") != NULL) {
+    if (explains_failure && a->s->level < STOP_CAUSES_LEVEL && a->e->obs == OBS_ABSENT &&
+        event_get(a->e, "ended") != NULL) {
         (void)vm_shut_down(vm, j->op); /* a move is no reason for a guest to shut down */
     }
 }
@@ -138,6 +148,15 @@ static bool is_io_error(const struct apply *a, const struct job *j)
     return a->s->level >= 2 && j->kind == JOB_RESUME && conflict != NULL && strcmp(conflict, "io-error") == 0;
 }
 
+/* Whether the guest has shut down during the job, which did not ask for that. */
+static bool guest_shut_down_during_job(const struct apply *a, const struct job *j)
+{
+    if (a->s->level < STOP_CAUSES_LEVEL || j->kind == JOB_STOP || j->kind == JOB_PROBE) {
+        return false;
+    }
+    return a->e->obs == OBS_ABSENT && event_get(a->e, "ended") != NULL;
+}
+
 /* Why it counts as failed; NULL: it does not. L2: an agent may say for ever that it did its work. */
 static const char *vm_failure(const struct apply *a, const struct vm *vm, const struct job *j)
 {
@@ -150,6 +169,9 @@ static const char *vm_failure(const struct apply *a, const struct vm *vm, const 
      * first: its QEMU may have inactive disks, and would then crash in another save. */
     if (j->kind == JOB_FINISH_SAVE && obs != OBS_PAUSED) {
         return NULL;
+    }
+    if (a->e->num != 0 && guest_shut_down_during_job(a, j)) {
+        return "the guest OS shut down";
     }
     if (a->e->num != 0) {
         return a->e->text ? a->e->text : NO_REASON(a->s);
@@ -216,7 +238,7 @@ static void vm_job_failed(struct apply *a, struct vm *vm, const struct job *j, c
 static void result_probe(struct apply *a, struct vm *vm, enum obs_state seen, bool late)
 {
     if (a->s->level >= 2 && !late && a->e->obs == OBS_ABSENT && event_get(a->e, "ended") != NULL) {
-        (void)vm_shut_down(vm, 0);
+        (void)vm_shut_down_between_jobs(a->s, vm, a->e->node, 0);
     }
     vm->wait = seen == OBS_UNKNOWN; /* look again, but not in a busy loop */
     vm->unclear_looks += vm->wait && a->s->level >= 2;
@@ -247,9 +269,36 @@ static enum obs_state left_there(const struct apply *a, const struct vm *vm, con
                                                     : loss_adjust_observation(a->s, vm, j->node, a->e->obs);
 }
 
+/* Returns why the stop job has forced the VM off although its operation asked for a shutdown, or NULL. */
+static const char *why_killed(const struct apply *a, const struct op *o, const struct job *j)
+{
+    bool shuts_down = (o->kind == OP_STOP && (o->flags & EVF_FORCE) == 0) || op_row(o->kind)->restarts;
+
+    if (a->s->level < STOP_CAUSES_LEVEL || j->kind != JOB_STOP || !shuts_down || o->warning[0] != '\0') {
+        return NULL;
+    }
+    if ((j->flags & EVF_FORCE) != 0 && o->kind == OP_STOP && o->tries > 0) {
+        return "the VM was forced off, because the attempt to shut it down had failed";
+    }
+    return event_get(a->e, "killed");
+}
+
+/* Stores the job's results in its operation. A reboot keeps the warnings of both its stop and its start. */
 static void store_op_results(struct apply *a, const struct job *j)
 {
     struct op *o = state_op(a->s, j->op);
+    const char *killed = o != NULL ? why_killed(a, o, j) : NULL;
+
+    if (killed != NULL) {
+        text_copy(o->warning, sizeof o->warning, killed);
+    }
+    if (o != NULL && j->kind == JOB_START && op_row(o->kind)->restarts && o->warning[0] != '\0' &&
+        a->s->level >= STOP_CAUSES_LEVEL && event_get(a->e, "warning") != NULL) {
+        size_t len = strlen(o->warning);
+
+        text_format(o->warning + len, sizeof o->warning - len, "; %s", event_get(a->e, "warning"));
+        return;
+    }
 
 #define X(key, job, ops, since, size)                                                                        \
     if (o != NULL && j->kind == (job) && a->s->level >= (since) && event_get(a->e, #key) != NULL) {          \
@@ -257,6 +306,12 @@ static void store_op_results(struct apply *a, const struct job *j)
     }
     OPERATION_RESULTS(X)
 #undef X
+}
+
+/* A stop may have replaced the job's operation (op/stop.c). */
+static bool was_replaced(const struct state *s, const struct vm *vm, const struct job *j)
+{
+    return s->level >= CONDITION_LEVEL && vm->op != j->op;
 }
 
 static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
@@ -283,6 +338,8 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
         apply_vm_import_result(a, vm);
     } else if (j->kind == JOB_UPDATE && a->e->num == 0) {
         definition_left(vm, event_get(a->e, "left"));
+    } else if (j->kind == JOB_WAKE && a->e->num == 0) {
+        condition_forget(vm);
     }
     if (a->s->level >= 8 && !late && event_get(a->e, "sent") != NULL) {
         (void)claim_record_arrival(a->s, vm, j->node, 0);
@@ -301,7 +358,10 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
         claim_seen(a, vm, c, late ? OBS_UNKNOWN : seen); /* C1: the agent has ended; this is what it left */
     }
     result_end(a, vm, j);
-    if (j->kind == JOB_MIRROR && a->e->obs == OBS_ABSENT && event_get(a->e, "ended") != NULL) {
+    if (guest_shut_down_during_job(a, j)) {
+        vm_forget_incomplete_save(vm);
+        (void)vm_shut_down(vm, vm->op);
+    } else if (j->kind == JOB_MIRROR && a->e->obs == OBS_ABSENT && event_get(a->e, "ended") != NULL) {
         (void)vm_shut_down(vm, j->op);
     }
     if (j->kind == JOB_PROBE) {
@@ -323,7 +383,7 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
     if (why != NULL) {
         order_uncount_start(a, vm, j);
         vm_job_failed(a, vm, j, why);
-    } else if (job_row(j->kind)->completes && state_op(a->s, j->op) != NULL) {
+    } else if (job_row(j->kind)->completes && state_op(a->s, j->op) != NULL && !was_replaced(a->s, vm, j)) {
         op_finish(a, state_op(a->s, j->op), OPS_DONE, NULL);
     } else if (a->e->obs == OBS_RUNNING && (j->kind == JOB_START || j->kind == JOB_RESUME)) {
         result_runs(a->s, vm);

@@ -3,6 +3,7 @@
 #include "core/core.h"
 #include "core/fence/fence.h"
 #include "core/guest/guest.h"
+#include "core/vm/condition.h"
 #include "core/vm/images.h"
 #include "core/vm/readiness.h"
 #include "core/rolling/rolling.h"
@@ -219,6 +220,17 @@ static void describe_job_result(const struct state *s, const struct event *e, ch
     text_format(out, size, "%s on node '%s' %s%s%s%s%s", what, node_name(s, e->node), end,
                 of_vm || !j ? ", VM " : "", of_vm || !j ? obs_key(e->obs) : "", text ? ": " : "",
                 text ? text : "");
+    if (event_get(e, "killed") != NULL) {
+        size_t len = strlen(out);
+
+        text_format(out + len, size - len, "%s %s", text != NULL ? ";" : ":", event_get(e, "killed"));
+    }
+    if (event_get(e, "ended") != NULL) {
+        size_t len = strlen(out);
+
+        text_format(out + len, size - len, "%s the guest OS has shut down without a request from the cluster",
+                    text != NULL ? ";" : ":");
+    }
     if (event_get(e, "network") != NULL && event_get(e, "passed") != NULL) {
         size_t len = strlen(out);
 
@@ -377,6 +389,9 @@ static bool describe_vm_event(const struct state *s, const struct event *e, char
         text_format(out, size, "VM '%s' was assigned to node '%s'", e->subject, node_name(s, e->to));
     } else if (e->kind == EV_VM_DOWN) {
         text_format(out, size, "VM '%s' is down and cannot be started at the moment", e->subject);
+    } else if (e->kind == EV_VM_CONDITION) {
+        text_format(out, size, "VM '%s' on node '%s': %s", e->subject, node_name(s, e->node),
+                    condition_text(e->num));
     } else if (e->kind == EV_VM_GUEST) {
         text_format(out, size, "the guest %s of VM '%s' %s%s%s", e->num == GUEST_HANGS ? "OS" : "agent",
                     e->subject,

@@ -6,6 +6,7 @@
  */
 #include "core/guest/guest.h"
 #include "core/age.h"
+#include "core/vm/condition.h"
 #include "core/vm/images.h"
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
@@ -113,6 +114,9 @@ const char *app_check_why_no_action(const struct state *s, const struct vm *vm)
     }
     if (vm_holds_last_copy_of_image(s, vm, NULL)) {
         return "only the running VM still has the data of a deleted disk image (D11)";
+    }
+    if (vm_is_frozen(vm)) {
+        return condition_text(vm->condition);
     }
     if (vm->check.with_others) {
         return "checks of other VMs failed at the same time, so the cause is probably outside this VM";

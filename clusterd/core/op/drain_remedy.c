@@ -4,6 +4,7 @@
  */
 #include "common/units.h"
 #include "core/guest/guest.h"
+#include "core/vm/condition.h"
 #include "core/vm/images.h"
 #include "core/op/op.h"
 #include "core/placement/impl.h"
@@ -155,9 +156,15 @@ void drain_suggest_remedy(const struct decide *d, const struct vm *vm, char out[
     char why[TEXT_SIZE];
 
     out[0] = '\0';
-    if (last_copy_describe_data_loss_risk(d->s, vm, why, out) || drain == NULL ||
-        drain->phase != DRAIN_HOST_STAYS || vm->op != 0 || vm->job != 0 || !decide_ready(d, n->id) ||
-        vm_state_stays_unresolved(vm)) {
+    if (last_copy_describe_data_loss_risk(d->s, vm, why, out)) {
+        return;
+    }
+    if (vm_is_frozen(vm)) {
+        condition_freeze_hint(d->s, vm, out);
+        return;
+    }
+    if (drain == NULL || drain->phase != DRAIN_HOST_STAYS || vm->op != 0 || vm->job != 0 ||
+        !decide_ready(d, n->id) || vm_state_stays_unresolved(vm)) {
         return;
     }
     p.avoid = NODE_BIT(n->id);

@@ -1,6 +1,7 @@
 /* drain_vm.c - decides how one VM leaves a draining node (REQ-F5). */
 #include "core/exclusive/exclusive_move.h"
 #include "core/guest/guest.h"
+#include "core/vm/condition.h"
 #include "core/vm/images.h"
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
@@ -15,7 +16,7 @@
 enum op_kind vm_preferred_move_kind(const struct decide *d, const struct vm *vm)
 {
     if (vm->fixed[0] != '\0' || vm_cpu_rules_out_all_targets(d->s, vm, d->open) ||
-        vm_holds_last_copy_of_image(d->s, vm, NULL)) {
+        vm_holds_last_copy_of_image(d->s, vm, NULL) || freeze_blocks_vm(d->s, vm)) {
         return OP_NONE;
     }
     if (!vm->suspended && vm->set.migration != MIG_NONE && vm_stuck_live(vm) == NULL &&
@@ -117,6 +118,9 @@ bool drain_may_shut_down(const struct decide *d, const struct vm *vm, const stru
     if (vm_holds_last_copy_of_image(d->s, vm, NULL)) { /* D11 */
         return false;
     }
+    if (freeze_blocks_vm(d->s, vm)) { /* the shutdown would end in a kill */
+        return false;
+    }
     if (rolling_owns_drain(d->s, drain) && !rolling_may_stop_vm(d->s, vm)) { /* N8 */
         return false;
     }
@@ -216,6 +220,9 @@ const char *why_vm_cannot_leave_node(const struct decide *d, const struct vm *vm
 
     if (vm_holds_last_copy_of_image(d->s, vm, NULL)) {
         return "a disk image was deleted or replaced, and only the running VM still has its data (D11)";
+    }
+    if (vm_is_frozen(vm)) {
+        return condition_text(vm->condition);
     }
     if (vm->fixed[0] != '\0') {
         return vm->fixed;

@@ -180,6 +180,12 @@ bool vm_cannot_start_now(const struct decide *d, const struct vm *vm)
     return place_of(d, vm, &p, &soon, why) == 0 && !soon && place_back(d, vm, vm->owner, 0) == 0;
 }
 
+/* Nothing else changes the desired state during an operation, except a drill for its canary. */
+static bool guest_shut_down_during_op(const struct state *s, const struct vm *vm, const struct op *o)
+{
+    return s->level >= STOP_CAUSES_LEVEL && vm->wanted == WANT_STOPPED && !drill_owns_op(s, o);
+}
+
 void decide_step_to_get_vm_running(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct claim *c = &vm->claim[0];
@@ -188,6 +194,8 @@ void decide_step_to_get_vm_running(struct decide *d, const struct vm *vm, const 
 
     if ((vm->claims == 0 || c->obs != OBS_RUNNING) && vm_waits_for_site(vm, why)) {
         decide_op_failed(d, o, why); /* do not wait: the site may never say whether it runs the VM (L2) */
+    } else if (vm->claims == 0 && guest_shut_down_during_op(d->s, vm, o)) {
+        decide_op_end(d, o, OPS_FAILED, "the guest has shut down (on_guest_shutdown=stay)");
     } else if (vm->claims == 0) {
         launch_inactive_vm(d, vm, o);
     } else if (c->obs == OBS_RUNNING) {

@@ -1,5 +1,6 @@
 /* start.c - `vm start`: boots a VM, or restores its saved state. */
 #include "core/guest/guest.h"
+#include "core/vm/condition.h"
 #include "core/vm/images.h"
 #include "core/vm/resume.h"
 #include "core/op/disk_change.h"
@@ -55,6 +56,22 @@ static int check_requested_node(struct apply *a, struct vm *vm, uint32_t to)
     return a->out->rc;
 }
 
+static int begin_wake_or_refuse_start(struct apply *a, struct vm *vm)
+{
+    uint32_t node = vm->claim[0].node;
+    char hint[TEXT_SIZE];
+
+    if (vm->condition == CONDITION_SLEEPING && (a->e->to == 0 || a->e->to == node)) {
+        return vm_begin_start_op(a, vm, node);
+    }
+    (void)reject(a, RC_REFUSED, "VM '%s' is already running on node '%s'", vm->name, a->s->node[node].name);
+    if (vm_is_frozen(vm)) {
+        condition_freeze_hint(a->s, vm, hint);
+        advise(a, "%s; %.300s", condition_text(vm->condition), hint);
+    }
+    return RC_REFUSED;
+}
+
 static int begin_requested_vm_start(struct apply *a)
 {
     struct vm *vm = require_vm(a);
@@ -63,8 +80,7 @@ static int begin_requested_vm_start(struct apply *a)
         return a->out->rc;
     }
     if (vm->claims == 1 && vm->claim[0].obs == OBS_RUNNING && vm->wanted == WANT_RUNNING) {
-        return reject(a, RC_REFUSED, "VM '%s' is already running on node '%s'", vm->name,
-                      a->s->node[vm->claim[0].node].name);
+        return begin_wake_or_refuse_start(a, vm);
     }
     if (vm->abroad != ABROAD_NO) {
         (void)reject(a, RC_REFUSED,
@@ -91,7 +107,18 @@ static void revert_wanted_state_after_start(struct vm *vm, bool cancelled)
     }
 }
 
+static void decide_vm_start_step(struct decide *d, const struct vm *vm, const struct op *o)
+{
+    if (vm->condition != CONDITION_SLEEPING || vm->claim[0].obs != OBS_RUNNING || op_is_automatic(o)) {
+        decide_step_to_get_vm_running(d, vm, o);
+    } else if (o->cancel || o->tries > 0) {
+        decide_op_failed(d, o, "");
+    } else {
+        (void)decide_emit_job(d, vm, JOB_WAKE, vm->claim[0].node, condition_text(vm->condition));
+    }
+}
+
 const struct op_driver op_start = {.command = EV_CMD_VM_START,
                                    .begin = begin_requested_vm_start,
                                    .undone = revert_wanted_state_after_start,
-                                   .next_of_vm = decide_step_to_get_vm_running};
+                                   .next_of_vm = decide_vm_start_step};

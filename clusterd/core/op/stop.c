@@ -1,4 +1,5 @@
 /* stop.c - `vm stop`: shuts a VM down. With --save, it begins a save operation instead (save.c). */
+#include "core/vm/condition.h"
 #include "core/vm/images.h"
 #include "core/op/op.h"
 #include "core/op/storage_firmware.h"
@@ -43,27 +44,58 @@ static bool stop_cancels_storage_migration(const struct apply *a, const struct v
            (o->phase & FIRMWARE_SAVED) == 0 && (a->e->flags & EVF_SAVE) == 0;
 }
 
+/* Whether this forced stop replaces operation `o`, which is stuck on a frozen QEMU. Operations that share the
+ * VM with an external host or move its firmware or volume must be cancelled instead, so that they can clean
+ * up (H1, D4, D13). */
+static bool stop_kills_frozen_vm(const struct apply *a, const struct vm *vm, const struct op *o)
+{
+    if (!vm_is_frozen(vm) || (a->e->flags & (EVF_FORCE | EVF_SAVE)) != EVF_FORCE ||
+        frozen_vm_must_be_killed(a->s, vm)) {
+        return false;
+    }
+    return o->kind != OP_STORAGE && vm->abroad == ABROAD_NO && vm->claim[0].placeholders == PLACEHOLDERS_NONE;
+}
+
+static bool stop_replaces_op(const struct apply *a, const struct vm *vm, const struct op *o)
+{
+    /* Asking the operator to cancel a migration that a drain or failback has queued would not help, because
+     * the drain or failback would begin it again. */
+    bool queued_by_parent = o->parent != 0 && vm_move_waits(a->s, vm) != 0;
+
+    return (vm->job == 0 && (o->kind == OP_START || queued_by_parent)) ||
+           stop_cancels_running_start(a, vm, o) || stop_cancels_storage_migration(a, vm, o) ||
+           stop_kills_frozen_vm(a, vm, o);
+}
+
+static int refuse_to_shut_down_frozen_vm(struct apply *a, const struct vm *vm)
+{
+    char hint[TEXT_SIZE];
+
+    (void)reject(a, RC_REFUSED, "VM '%s' cannot be shut down or saved: %s", vm->name,
+                 condition_text(vm->condition));
+    condition_freeze_hint(a->s, vm, hint);
+    advise(a, "%s", hint);
+    return RC_REFUSED;
+}
+
 static int begin_vm_stop(struct apply *a)
 {
     struct vm *vm = require_vm(a);
     bool save = (a->e->flags & EVF_SAVE) != 0, force = (a->e->flags & EVF_FORCE) != 0;
     enum op_kind kind = save ? OP_SAVE : OP_STOP;
     struct op *o, *old;
-    bool usable, turn;
+    bool usable;
 
     if (vm == NULL) {
         return a->out->rc;
     }
     usable = vm_is_saved(vm);
     old = state_op(a->s, vm->op);
-    /* The stop replaces a migration that a drain or failback has queued. Asking the operator to cancel
-     * that migration would not help, because the drain or failback would begin it again. */
-    turn = old != NULL && old->parent != 0 && vm_move_waits(a->s, vm) != 0;
-    /* A VM that is only waiting to start can be stopped immediately. */
-    if (old != NULL && !stop_cancels_running_start(a, vm, old) &&
-        !stop_cancels_storage_migration(a, vm, old) && (vm->job != 0 || (old->kind != OP_START && !turn)) &&
-        check_vm_not_busy(a, vm) != 0) {
-        return a->out->rc;
+    if (vm_is_frozen(vm) && (!force || save)) {
+        return refuse_to_shut_down_frozen_vm(a, vm);
+    }
+    if (old != NULL && !stop_replaces_op(a, vm, old)) {
+        return check_vm_not_busy(a, vm);
     }
     if (usable && !force && vm->wanted != WANT_RUNNING) {
         (void)reject(a, RC_REFUSED, "VM '%s' is saved and not running, so there is nothing to stop",
@@ -99,6 +131,14 @@ static void revert_wanted_state_after_stop(struct vm *vm, bool cancelled)
 {
     if (cancelled && vm->claims != 0) {
         vm_set_wanted_running(vm);
+    }
+}
+
+/* The agent announces a kill before it knows that QEMU has exited. */
+static void handle_vm_stop_end(struct apply *a, const struct op *o)
+{
+    if (o->state != OPS_DONE) {
+        state_op(a->s, o->id)->warning[0] = '\0';
     }
 }
 
@@ -144,4 +184,5 @@ const struct op_driver op_stop = {.command = EV_CMD_VM_STOP,
                                   .begin = begin_vm_stop,
                                   .check = check_vm_stop_allowed,
                                   .undone = revert_wanted_state_after_stop,
+                                  .ended = handle_vm_stop_end,
                                   .next_of_vm = decide_vm_stop_step};

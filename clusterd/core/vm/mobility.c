@@ -9,6 +9,7 @@
 #include "core/exclusive/exclusive_move.h"
 #include "core/fence/disk_fence.h"
 #include "core/guest/guest.h"
+#include "core/vm/condition.h"
 #include "core/vm/images.h"
 #include "core/vm/open_save.h"
 #include "core/vm/resume.h"
@@ -418,7 +419,7 @@ static void without_op(struct decide *d, const struct vm *vm)
     if ((o == NULL || (o->flags & EVF_LOSS) != 0) && decide_vm_after_storage_loss(d, vm)) {
         return;
     }
-    if (decide_vm_with_stale_files(d, vm)) {
+    if (!freeze_blocks_vm(d->s, vm) && decide_vm_with_stale_files(d, vm)) {
         return;
     }
     if (exclusive_vm_must_follow_volume(d, vm)) { /* decide_vms_following_volume() begins that */
@@ -440,6 +441,10 @@ static void without_op(struct decide *d, const struct vm *vm)
         if (vm->wanted == WANT_RUNNING) {
             recover(d, vm);
         }
+        return;
+    }
+    if (freeze_blocks_vm(d->s, vm)) {
+        decide_to_leave_frozen_vm(d, vm, NULL);
         return;
     }
     if (vm->wanted == WANT_RUNNING && c->obs == OBS_PAUSED && vm->suspended) {
@@ -628,9 +633,21 @@ void decide_vm(struct decide *d, const struct vm *vm)
                         ? "the %s task on node '%s' is in progress, but the node cannot report the result: %s"
                         : "the %s action on node '%s' is in progress",
                     job_noun(j->kind), decide_node_name(d, j->node), mute);
+        if (mute == NULL && vm_is_frozen(vm) && !frozen_vm_must_be_killed(d->s, vm)) {
+            decide_to_leave_frozen_vm(d, vm, NULL);
+        }
         return;
     }
     if (decide_to_protect_last_image_copy(d, vm, o)) {
+        return;
+    }
+    if (frozen_vm_must_be_killed(d->s, vm) && decide_ready(d, vm->claim[0].node)) {
+        decide_vm_op(d, vm, o); /* no probe or cleanup can succeed while QEMU is frozen */
+        return;
+    }
+    if (o != NULL && freeze_blocks_vm(d->s, vm) && decide_ready(d, vm->claim[0].node) &&
+        (vm->claims == 1 || o->kind == OP_STOP)) {
+        decide_to_leave_frozen_vm(d, vm, o);
         return;
     }
     if (unheard != 0) {

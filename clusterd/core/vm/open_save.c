@@ -7,6 +7,14 @@ void open_save_forget(struct vm *vm)
     vm->open_save = (struct open_save){0};
 }
 
+void vm_forget_incomplete_save(struct vm *vm)
+{
+    open_save_forget(vm);
+    if (vm->saved.tag == 0) {
+        vm->saved = (struct saved_state){0};
+    }
+}
+
 void vm_record_saved_state(struct vm *vm, uint64_t tag)
 {
     vm->saved.tag = tag;

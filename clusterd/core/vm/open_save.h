@@ -12,6 +12,8 @@
 
 /* Forgets the VM's open save, whose file is then never restored. */
 void open_save_forget(struct vm *vm);
+/* S7: the guest has shut down, so nothing that a save has written so far is ever restored. */
+void vm_forget_incomplete_save(struct vm *vm);
 /* Records that the job with ID `tag` has saved the VM. */
 void vm_record_saved_state(struct vm *vm, uint64_t tag);
 /* Rejects a JOB_FINISH_SAVE unless the VM has an open save on the job's node. */

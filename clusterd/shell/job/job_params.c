@@ -199,6 +199,18 @@ static void put_restore_params(struct vm_call *c)
     params_put(&c->param, VM_PARAM(warm), "%d", job_has_flag(c, EVF_WARM));
 }
 
+/* The switchover of a live migration or disk copy is too short to be worth a request to the guest agent. */
+static bool pause_was_brief(const struct vm *vm, const struct op *o)
+{
+    if (o == NULL || (o->flags & EVF_LOSS) != 0 || vm_is_halted(vm) || vm->saved.consumed) {
+        return false;
+    }
+    if (o->kind == OP_STORAGE) {
+        return vm->copy == NULL || !vm->copy->quick;
+    }
+    return o->kind == OP_LIVE || o->kind == OP_ARRIVE;
+}
+
 static void put_resume_params(struct vm_call *c)
 {
     const struct op *o = state_op(c->st, c->r->job.op);
@@ -206,6 +218,9 @@ static void put_resume_params(struct vm_call *c)
     c->spec.urgent = true; /* the guest is paused until this job runs */
     if (o != NULL && o->kind == OP_STORAGE) {
         params_put(&c->param, VM_PARAM(disks_moved), "1");
+    }
+    if (!pause_was_brief(c->vm, o)) {
+        params_put(&c->param, VM_PARAM(set_clock), "1");
     }
     if (c->vm->saved.consumed) {
         /* The agent deletes the file with the saved memory, which is obsolete once the VM runs. */
@@ -660,13 +675,32 @@ int job_run_vm_agent(struct jobs *js, struct run *r)
     return run_vm_agent_with_spec(js->runs, r, vm, &c.spec, &c.param);
 }
 
+/* Whether this host's record of the VM's last stop can concern this job, and not only an earlier run. */
+static bool guest_could_have_stopped_during_job(const struct jobs *js, const struct run *r,
+                                                const struct vm *vm)
+{
+    const struct claim *c = vm_claim(vm, js->base->cfg.self);
+    enum job_kind kind = r->job.kind;
+
+    if (kind == JOB_PROBE || kind == JOB_MIGRATE || kind == JOB_MIRROR || kind == JOB_SAVE ||
+        kind == JOB_RESUME) {
+        return true;
+    }
+    if (js->local->st->level < STOP_CAUSES_LEVEL || c == NULL || kind == JOB_STOP) {
+        return false;
+    }
+    if (kind == JOB_START) {
+        return event_get(&r->result, "ran") == NULL && event_get(&r->result, "begun") == NULL;
+    }
+    return c->ran && vm->owner == c->node;
+}
+
 int job_run_vm_state_check(struct jobs *js, struct run *r, const struct vm *vm)
 {
     struct params param = {0};
 
     r->purpose = RUN_LOOK;
-    if (r->job.kind == JOB_PROBE || r->job.kind == JOB_MIGRATE || r->job.kind == JOB_MIRROR ||
-        r->job.kind == JOB_SAVE || r->job.kind == JOB_RESUME) {
+    if (guest_could_have_stopped_during_job(js, r, vm)) {
         params_put(&param, VM_PARAM(ended), "%s %s", vm->uuid, vm->name);
         params_put(&param, VM_PARAM(detail), "1");
     } else if (job_reports_suspension(js->local->st, r->job.kind)) {

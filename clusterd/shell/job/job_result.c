@@ -58,6 +58,19 @@ static bool start_agent_to_finish_killed_save(struct jobs *js, struct run *r, co
     return job_run_vm_agent(js, r) == 0;
 }
 
+/* If this node has aborted the job, r->reason already says why (jobs.c). That replaces the name of the signal
+ * that ended the agent, and precedes the agent's own message. */
+static void store_reason(struct run *r, const struct run_result *res)
+{
+    size_t len = r->cancelled && r->code != 0 ? strlen(r->reason) : 0;
+
+    if (len == 0) {
+        text_copy(r->reason, sizeof r->reason, res->reason);
+    } else if (res->code > 0) {
+        text_format(r->reason + len, sizeof r->reason - len, "; %s", res->reason);
+    }
+}
+
 static void handle_job_action_result(struct jobs *js, struct run *r, const struct run_result *res)
 {
     const struct vm *vm =
@@ -70,7 +83,7 @@ static void handle_job_action_result(struct jobs *js, struct run *r, const struc
         return;
     }
     r->code = !res->started ? CODE_NOT_STARTED : res->timed_out ? CODE_TIMED_OUT : res->code;
-    snprintf(r->reason, sizeof r->reason, "%s", res->reason);
+    store_reason(r, res);
     if (r->code == 0 && (r->job.flags & EVF_WARM) != 0 &&
         output_find_value(res->output, RESULT_cold, cold, sizeof cold)) {
         snprintf(r->reason, sizeof r->reason,
@@ -130,12 +143,16 @@ static void handle_job_action_result(struct jobs *js, struct run *r, const struc
     job_finish(js, r, (uint64_t)(int64_t)r->code, obs, r->reason);
 }
 
-/* A failed save or resume can itself stop the VM, and the host would attribute that stop to an operator.
- * After these jobs, the cause of a stop is therefore relevant only if the guest crashed. */
-static bool stop_cause_is_relevant_to_job(const struct job *job, const struct listed_vm *stopped_vm)
+/* Some jobs stop the VM themselves, at least when they fail, and the host would attribute that stop to an
+ * operator. After these, the cause of a stop is relevant only if it lies in the guest. */
+static bool stop_cause_is_relevant_to_job(const struct state *s, const struct job *job,
+                                          const struct listed_vm *stopped_vm)
 {
-    return (job->kind != JOB_SAVE && job->kind != JOB_RESUME) ||
-           strcmp(stopped_vm->cause, "internal-error") == 0;
+    bool can_stop_vm = job->kind == JOB_SAVE || job->kind == JOB_FINISH_SAVE || job->kind == JOB_RESUME ||
+                       job->kind == JOB_START || job->kind == JOB_HAND_OVER;
+
+    return !can_stop_vm || strcmp(stopped_vm->cause, "internal-error") == 0 ||
+           (s->level >= STOP_CAUSES_LEVEL && stopped_vm->shut_down);
 }
 
 /* Returns true if an incoming VM never arrived: it was never seen running here, and the host knows no
@@ -172,7 +189,8 @@ static void handle_vm_state_check_result(struct jobs *js, struct run *r, const s
             listing_vm_is_suspended(&list, r->uuid)) {
             base_add_event_field(js->base, &r->result, "suspended", "yes");
         }
-        if (end != NULL && js->local->st->level >= 3 && stop_cause_is_relevant_to_job(&r->job, end) &&
+        if (end != NULL && js->local->st->level >= 3 &&
+            stop_cause_is_relevant_to_job(js->local->st, &r->job, end) &&
             !vm_never_arrived(vm, js->base->cfg.self, end)) {
             base_add_event_field(js->base, &r->result, "cause", "%s", end->cause);
             base_add_event_field(js->base, &r->result, "why", "%s", end->why);

@@ -1,9 +1,11 @@
 #include "shell/job/jobs.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 
 #include "core/exclusive/exclusive_move.h"
 #include "core/rolling/rolling.h"
+#include "core/vm/condition.h"
 #include "core/volume/volume_identity.h"
 #include "shell/job/alerting.h"
 #include "shell/job/cancel.h"
@@ -190,6 +192,23 @@ void jobs_start(struct jobs *js)
 
 /* ---- cancelling ---- */
 
+/* Cancels the job's agent, and stores the cause for the job's result. */
+static void abort_job(struct jobs *js, struct run *r, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+static void abort_job(struct jobs *js, struct run *r, const char *fmt, ...)
+{
+    char cause[TEXT_SIZE];
+    va_list ap;
+
+    va_start(ap, fmt);
+    (void)vsnprintf(cause, sizeof cause, fmt, ap);
+    va_end(ap);
+    base_log(js->base, LOG_L_NOTICE, "aborting job %s '%s': %s", job_row(r->job.kind)->word, r->job.subject,
+             cause);
+    text_format(r->reason, sizeof r->reason, "aborted, because %s", cause);
+    run_cancel(js->runs, r);
+}
+
 /* Cancels a save, migration or copy whose job is no longer in the state, for example because this node was
  * lost for a while. Its result would be ignored: saved memory would be discarded, and a VM that arrived
  * paused on the target would count as incomplete. After the cancellation, the VM keeps running here (S6,
@@ -200,10 +219,7 @@ static bool cancel_if_job_is_gone(struct jobs *js, struct run *r)
         return false;
     }
     if (!r->cancelled) {
-        base_log(js->base, LOG_L_NOTICE,
-                 "aborting the %s action for '%s': the cluster is no longer waiting for its result",
-                 job_row(r->job.kind)->word, r->job.subject);
-        run_cancel(js->runs, r);
+        abort_job(js, r, "the cluster is no longer waiting for its result");
     }
     return true;
 }
@@ -231,10 +247,7 @@ static bool cancel_copy_blocking_remount(struct jobs *js, struct run *r)
     const struct volume *v = copy_find_unmounted_job_volume(js->local->st, &r->job);
 
     if (v != NULL) {
-        base_log(js->base, LOG_L_NOTICE,
-                 "aborting the disk copy of VM '%s': volume '%s' has failed on this node (D9)",
-                 r->job.subject, v->name);
-        run_cancel(js->runs, r);
+        abort_job(js, r, "volume '%s' has failed on this node (D9)", v->name);
     }
     return v != NULL;
 }
@@ -250,17 +263,44 @@ static bool job_sends_data_to_lost_node(const struct run *r, const struct node *
     return target != NULL && (target->state == NODE_UNCLEAN || target->state == NODE_OFFLINE);
 }
 
+/* Whether the job keeps an operator's forced stop from killing the frozen QEMU on this node. */
+static bool job_delays_kill(const struct jobs *js, const struct run *r, const struct vm *vm)
+{
+    return frozen_vm_must_be_killed(js->local->st, vm) && vm->claim[0].node == js->base->cfg.self &&
+           r->job.op != vm->op;
+}
+
+static void abort_job_if_futile(struct jobs *js, struct run *r)
+{
+    const struct state *st = js->local->st;
+    const struct node *to = state_node(st, r->job.to);
+    const struct op *o = state_op(st, r->job.op);
+    const struct vm *vm = job_row(r->job.kind)->subject == OF_VM ? state_vm(st, r->job.subject) : NULL;
+    bool moves = vm != NULL && to != NULL;
+
+    if (moves && vm_has_different_storage_on_node(st, vm, to->id)) {
+        abort_job(js, r, "node '%s' and the other nodes use different storage for the VM's volume (D9)",
+                  to->name);
+    } else if (moves && (r->job.flags & EVF_VOLUME) != 0 &&
+               exclusive_move_is_blocked_by_other_vm(st, vm, r->job.node)) {
+        abort_job(js, r, "another VM on its exclusive volume is staying");
+    } else if (job_sends_data_to_lost_node(r, to)) {
+        abort_job(js, r, "the target node '%s' was lost", to->name);
+    } else if (cancel_should_interrupt_agent(js, r)) {
+        abort_job(js, r, "the operation was cancelled");
+    } else if (vm != NULL && job_delays_kill(js, r, vm)) {
+        abort_job(js, r, "the VM is frozen, and a forced stop was requested");
+    } else if (o != NULL && job_row(r->job.kind)->time == TIME_COPY && o->state >= OPS_DONE) {
+        abort_job(js, r, "its operation has ended");
+    }
+}
+
 /* Cancels running jobs that cannot succeed or are no longer needed. For example, a migration whose target
  * is lost or whose operation was cancelled would otherwise run until its timeout. Cancelling it lets the
  * VM continue on the source (S6). The VM's state is checked afterwards as usual. */
 void jobs_cancel(struct jobs *js)
 {
     for (struct run *r = js->runs->first; r != NULL; r = r->next) {
-        const struct node *to = state_node(js->local->st, r->job.to);
-        const struct op *o = state_op(js->local->st, r->job.op);
-        const struct vm *vm = to != NULL && job_row(r->job.kind)->subject == OF_VM
-                                  ? state_vm(js->local->st, r->job.subject)
-                                  : NULL;
         bool copies = job_row(r->job.kind)->time == TIME_COPY;
 
         if (r->purpose == RUN_RECEIVE) {
@@ -278,7 +318,7 @@ void jobs_cancel(struct jobs *js)
         if (r->purpose == RUN_JOB && js->base->leaving && !r->cancelled &&
             (r->job.kind == JOB_LOCK_HOLD || r->job.kind == JOB_LOCK_TRY || r->job.kind == JOB_CREATE ||
              job_is_of_rolling(r->job.kind))) {
-            run_cancel(js->runs, r); /* the job must not delay a clean shutdown (N2) */
+            abort_job(js, r, "clusterd is stopping on this node"); /* a job must not delay that (N2) */
             continue;
         }
         if (r->job.kind == JOB_RELEASE_LOCKS) {
@@ -289,27 +329,8 @@ void jobs_cancel(struct jobs *js)
             alerting_cancel_if_exiting(js, r);
             continue;
         }
-        if (r->purpose != RUN_JOB || r->cancelled || cancel_copy_blocking_remount(js, r)) {
-            continue;
-        }
-        if (vm != NULL && vm_has_different_storage_on_node(
-                              js->local->st, vm, to->id)) { /* the target sees different storage (D9) */
-            base_log(js->base, LOG_L_NOTICE,
-                     "aborting action %s '%s': node '%s' and the other nodes use different storage for the "
-                     "VM's volume",
-                     job_row(r->job.kind)->word, r->job.subject, to->name);
-            run_cancel(js->runs, r);
-        } else if (vm != NULL && (r->job.flags & EVF_VOLUME) != 0 &&
-                   exclusive_move_is_blocked_by_other_vm(js->local->st, vm, r->job.node)) {
-            base_log(js->base, LOG_L_NOTICE,
-                     "aborting the live migration of VM '%s': another VM on its exclusive volume is staying",
-                     vm->name);
-            run_cancel(js->runs, r);
-        } else if (job_sends_data_to_lost_node(r, to) || cancel_should_interrupt_agent(js, r) ||
-                   (o != NULL && copies && o->state >= OPS_DONE)) {
-            base_log(js->base, LOG_L_NOTICE, "aborting job %s '%s': %s", job_row(r->job.kind)->word,
-                     r->job.subject, o != NULL && o->cancel ? "cancelled" : "the target node is lost");
-            run_cancel(js->runs, r);
+        if (r->purpose == RUN_JOB && !r->cancelled && !cancel_copy_blocking_remount(js, r)) {
+            abort_job_if_futile(js, r);
         }
     }
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/state_edit.h"
+#include "core/vm/condition.h"
 
 #define MIN_INTERVAL_MS 100  /* minimum interval of requested inventories */
 #define BUSY_DELAY_MS   1000 /* delay of an inventory while VM jobs run; their results report most changes */
@@ -85,6 +86,9 @@ void inventory_start(struct inventory *inv)
     inv->term = inv->local->st->term;
     inv->last_ms = inv->base->now;
     params_put(&param, VM_PARAM(detail), "1");
+    if (inv->local->st->level >= CONDITION_LEVEL) {
+        params_put(&param, VM_PARAM(conditions), "1");
+    }
     if (lease_is_expired(inv->lease)) { /* self-fencing cannot wait for a hung libvirt (S2) */
         uint32_t least = local_state_last_known(inv->local)->opt.no_quorum_timeout_ms / 10;
         uint32_t past = lease_overdue_ms(inv->lease);
@@ -414,6 +418,33 @@ static int collect_vm_states(struct inventory *inv, const struct listing *list, 
     return 0;
 }
 
+/* Reports VMs that have frozen, fallen asleep or recovered. Unlike a VM's state, this is also reported
+ * during a job, which a freeze would hold up. */
+static void report_changed_conditions(struct inventory *inv, const struct listing *list)
+{
+    unsigned n;
+    struct vm *const *here = state_on(inv->local->st, inv->base->cfg.self, &n);
+
+    stalls_update(&inv->stalls, list, inv->base->now);
+    if (proposal_waits(inv->proposals, EV_VM_CONDITION)) {
+        return;
+    }
+    for (unsigned i = 0; i < n; i++) {
+        const struct vm *vm = here[i];
+        const struct event e = {.kind = EV_VM_CONDITION,
+                                .index = inv->index,
+                                .num = stalls_condition_of_vm(&inv->stalls, list, vm, inv->base->now)};
+
+        if (e.num == vm->condition || vm->claims == 0 || vm->claim[0].node != inv->base->cfg.self ||
+            listing_obs(list, vm->uuid) == OBS_ABSENT) {
+            continue;
+        }
+        if (propose_event_about_subject(inv->proposals, vm->name, &e, NULL) != 0) {
+            base_fail_fatally(inv->base, "cannot report the condition of VM '%s' to the cluster", vm->name);
+        }
+    }
+}
+
 static void propose_inventory(struct inventory *inv, const struct listing *list)
 {
     struct event e;
@@ -445,6 +476,7 @@ static void propose_inventory(struct inventory *inv, const struct listing *list)
     }
     inv->ends_vms = inv->ends_vms && open;
     event_fini(&e);
+    report_changed_conditions(inv, list);
     follow_compare_changed_vms(inv->follow, list);
     schedule_or_reset_inventory_retry(inv, open);
 }

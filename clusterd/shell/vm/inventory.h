@@ -8,6 +8,7 @@
 #include "shell/vm/firmware.h"
 #include "shell/vm/follow.h"
 #include "shell/vm/outage.h"
+#include "shell/vm/stalls.h"
 #include "shell/vm/writes.h"
 
 struct inventory {
@@ -20,6 +21,7 @@ struct inventory {
     struct firmware *firmware;
     struct writes *writes;
     struct outage *outage;
+    struct stalls stalls;
     bool again;        /* another inventory is requested */
     bool deferred;     /* an inventory is requested, but waits while many VMs are being added */
     bool failed;       /* the last inventory failed, as when libvirt does not respond */

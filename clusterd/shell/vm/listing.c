@@ -27,54 +27,54 @@ static int compare_uuid_with_vm(const void *uuid, const void *vm)
     return strcmp(uuid, ((const struct listed_vm *)vm)->uuid);
 }
 
-static const struct listed_vm *find_listed_vm(const struct listing *list, const char *uuid)
+const struct listed_vm *listing_find_vm(const struct listing *list, const char *uuid)
 {
     return list->n > 0 ? bsearch(uuid, list->vm, list->n, sizeof *list->vm, compare_uuid_with_vm) : NULL;
 }
 
 bool listing_has_vm(const struct listing *list, const char *uuid)
 {
-    return find_listed_vm(list, uuid) != NULL;
+    return listing_find_vm(list, uuid) != NULL;
 }
 
 enum obs_state listing_obs(const struct listing *list, const char *uuid)
 {
-    const struct listed_vm *vm = find_listed_vm(list, uuid);
+    const struct listed_vm *vm = listing_find_vm(list, uuid);
 
     return vm != NULL ? vm->obs : OBS_ABSENT;
 }
 
 bool listing_vm_was_shut_down(const struct listing *list, const char *uuid)
 {
-    const struct listed_vm *vm = find_listed_vm(list, uuid);
+    const struct listed_vm *vm = listing_find_vm(list, uuid);
 
     return vm != NULL && vm->shut_down && vm->obs == OBS_ABSENT;
 }
 
 bool listing_vm_is_defined(const struct listing *list, const char *uuid)
 {
-    const struct listed_vm *vm = find_listed_vm(list, uuid);
+    const struct listed_vm *vm = listing_find_vm(list, uuid);
 
     return vm != NULL && vm->defined;
 }
 
 bool listing_vm_is_suspended(const struct listing *list, const char *uuid)
 {
-    const struct listed_vm *vm = find_listed_vm(list, uuid);
+    const struct listed_vm *vm = listing_find_vm(list, uuid);
 
     return vm != NULL && vm->suspended && vm->obs == OBS_PAUSED;
 }
 
 bool listing_vm_paused_for_no_quorum(const struct listing *list, const char *uuid)
 {
-    const struct listed_vm *vm = find_listed_vm(list, uuid);
+    const struct listed_vm *vm = listing_find_vm(list, uuid);
 
     return vm != NULL && vm->halted && vm->obs == OBS_PAUSED;
 }
 
 const struct listed_vm *listing_find_stopped_vm(const struct listing *list, const char *uuid)
 {
-    const struct listed_vm *vm = find_listed_vm(list, uuid);
+    const struct listed_vm *vm = listing_find_vm(list, uuid);
 
     bool has_stopped = vm != NULL && vm->cause[0] != '\0' && vm->obs == OBS_ABSENT;
 
@@ -83,21 +83,21 @@ const struct listed_vm *listing_find_stopped_vm(const struct listing *list, cons
 
 bool listing_vm_was_sent(const struct listing *list, const char *uuid)
 {
-    const struct listed_vm *vm = find_listed_vm(list, uuid);
+    const struct listed_vm *vm = listing_find_vm(list, uuid);
 
     return vm != NULL && vm->obs == OBS_ABSENT && strcmp(vm->cause, "sent") == 0;
 }
 
 const char *listing_why_vm_is_unknown(const struct listing *list, const char *uuid)
 {
-    const struct listed_vm *vm = find_listed_vm(list, uuid);
+    const struct listed_vm *vm = listing_find_vm(list, uuid);
 
     return vm != NULL && vm->obs == OBS_UNKNOWN ? vm->why : NULL;
 }
 
 bool listing_vm_has_autostart(const struct listing *list, const char *uuid)
 {
-    const struct listed_vm *vm = find_listed_vm(list, uuid);
+    const struct listed_vm *vm = listing_find_vm(list, uuid);
 
     return vm != NULL && vm->autostart;
 }
@@ -231,6 +231,12 @@ static bool parse_optional_vm_fields(const char *at, const char *end, struct lis
             vm->autostart = true;
         } else if (word_equals(w, len, "defined")) {
             vm->defined = true;
+        } else if (word_equals(w, len, "sleeping")) {
+            vm->sleeping = true;
+        } else if (word_equals(w, len, "stopped")) {
+            vm->stopped = true;
+        } else if (len > 8 && memcmp(w, "blocked=", 8) == 0 && parse_hex(w + 8, len - 8, &vm->progress)) {
+            vm->blocked = true;
         } else if (len > 4 && memcmp(w, "rev=", 4) == 0 && parse_hex(w + 4, len - 4, &vm->rev)) {
             continue;
         } else if (!parse_stop_cause(w, len, vm, no_memory)) {
@@ -248,7 +254,7 @@ static bool starts_with(const char *line, const char *end, const char *prefix)
 }
 
 /* Parses "UUID STATE NAME pid=PID lock=free|held [rev=HEX] [marked] [autostart] [defined] [cause=WORD
- * why=TEXT]". */
+ * why=TEXT] [stopped] [sleeping] [blocked=HEX]". */
 static bool parse_vm_line(const char *at, const char *end, struct listed_vm *vm, bool *no_memory)
 {
     const char *w;

@@ -18,6 +18,11 @@ struct listed_vm {
     bool autostart; /* libvirt would start the VM when this host boots */
     /* The VM is off, but defined in libvirt. The agent reports this only on request. */
     bool defined;
+    /* The agent reports these only on request (agents/vm/stall.h). */
+    bool sleeping;     /* the guest is in ACPI S3 */
+    bool stopped;      /* a signal has stopped QEMU */
+    bool blocked;      /* QEMU's main thread is blocked at the moment, … */
+    uint64_t progress; /* … and has done no work for as long as this stays the same */
     /* Why an absent VM stopped; listed only on request. Empty if the cause is unknown or a cluster job
      * stopped it. */
     char cause[NAME_SIZE];
@@ -34,6 +39,8 @@ struct listing {
  * failure. */
 int listing_parse(const char *text, struct listing *out, struct err *err);
 void listing_fini(struct listing *list);
+/* Returns NULL if the VM is not listed. */
+const struct listed_vm *listing_find_vm(const struct listing *list, const char *uuid);
 bool listing_has_vm(const struct listing *list, const char *uuid);
 /* Returns the VM's observed state, or OBS_ABSENT if the VM is not listed. */
 enum obs_state listing_obs(const struct listing *list, const char *uuid);
