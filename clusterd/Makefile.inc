@@ -33,6 +33,7 @@ libcommon_a_SOURCES = \
 	clusterd/common/dns_name.c clusterd/common/dns_name.h \
 	clusterd/common/storage_client.c clusterd/common/storage_client.h \
 	clusterd/common/host_storage.h \
+	clusterd/common/store_path.c clusterd/common/store_path.h \
 	clusterd/common/subnet.c clusterd/common/subnet.h \
 	clusterd/common/time_of_day.c clusterd/common/time_of_day.h \
 	clusterd/common/why.c clusterd/common/why.h

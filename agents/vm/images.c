@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/store_path.h"
 #include "base/files.h"
 #include "disk/image_set.h"
 #include "vm/action.h"
@@ -235,11 +236,42 @@ static bool overlay_blocks_start(const struct images_scan *c, const struct image
     (void)snprintf(why, REASON_SIZE,
                    overlay->foreign
                        ? "image '%.100s' (disk %s) is the backing file of another VM's disk "
-                         "'%.100s'; starting this VM would corrupt that disk"
+                         "'%.100s'; a write by this VM would corrupt that disk"
                        : "image '%.100s' (disk %s) has a newer overlay, '%.100s'; if started, the VM would "
                          "not see the overlay's data, and its writes would corrupt the overlay",
                    path_tail(base->path), base->target, path_tail(overlay->entry.path));
     return true;
+}
+
+/* A link can hide from clusterd that a new disk is in a backup. A disk that the VM has used before stays
+ * allowed. */
+static bool is_new_disk_in_backup(const struct images_scan *c, const struct image_file *file,
+                                  char why[REASON_SIZE])
+{
+    AUTO_FREE char *real = NULL;
+
+    if (file->entry.kind != IMAGE_DISK || image_check_mode_is("first") ||
+        find_recorded_entry(c, file->entry.path) != NULL) {
+        return false;
+    }
+    real = realpath(file->entry.path, NULL);
+    if (real == NULL || !store_path_is_forbidden(real, vm.uuid)) {
+        return false;
+    }
+    (void)snprintf(why, REASON_SIZE,
+                   "image '%.100s' (disk %s) belongs to a backup or replica, and a write would damage its "
+                   "recovery points",
+                   path_tail(real), file->entry.target);
+    return true;
+}
+
+/* Judges entry `i` of the scan's files, followed by its overlays. */
+static bool image_blocks_start(const struct images_scan *c, size_t i, char why[REASON_SIZE])
+{
+    if (i >= c->files.n) {
+        return overlay_blocks_start(c, &c->overlays.v[i - c->files.n], why);
+    }
+    return image_differs_from_record(c, &c->files.v[i], why) || is_new_disk_in_backup(c, &c->files.v[i], why);
 }
 
 /* D2, D15. A change to the disks is how an unfinished revert is repeated or given up. */
@@ -264,8 +296,7 @@ static unsigned print_image_problems_blocking_start(const struct images_scan *c,
         n++;
     }
     for (size_t i = 0; i < c->files.n + c->overlays.n; i++) {
-        if (i < c->files.n ? image_differs_from_record(c, &c->files.v[i], why)
-                           : overlay_blocks_start(c, &c->overlays.v[i - c->files.n], why)) {
+        if (image_blocks_start(c, i, why)) {
             ocf_say("stale: %s", why);
             if (n++ == 0) {
                 memcpy(first_reason, why, REASON_SIZE);
@@ -327,6 +358,33 @@ int images_check_before_vm_start(void)
 
     return *ocf_get("image_check") == '\0' ? OCF_SUCCESS
                                            : free_scan_and_return_ocf_code(&c, check_and_accept_images(&c));
+}
+
+static int check_hotplugged_images(struct images_scan *c, const struct domain *added)
+{
+    char why[REASON_SIZE];
+
+    if (read_recorded_image_list(c) != RC_OK ||
+        image_set_collect_from_domain(added, ocf_get("volume_dir"), &c->files, &c->e) != RC_OK ||
+        image_marks_check_successors(added, &c->e) != RC_OK) {
+        return RC_FAILED;
+    }
+    if (find_overlays(c, true) != RC_OK) {
+        return RC_FAILED;
+    }
+    for (size_t i = 0; i < c->files.n + c->overlays.n; i++) {
+        if (image_blocks_start(c, i, why)) {
+            return err_set(&c->e, RC_REFUSED, "%s", why);
+        }
+    }
+    return RC_OK;
+}
+
+int images_check_before_hotplug(const struct domain *added)
+{
+    struct images_scan c = {.e = ERR_INIT};
+
+    return free_scan_and_return_ocf_code(&c, check_hotplugged_images(&c, added));
 }
 
 /* A quick first pass before many VMs are added to the cluster: prints the VMs whose disks might have an

@@ -12,6 +12,9 @@
  * modified, or has a newer overlay (D10) or a marker (image_marks.h). Returns an OCF code. */
 int images_check_before_vm_start(void);
 
+/* The same for the disks that are about to be hot-plugged, which are the only disks in `added`. */
+struct domain;
+int images_check_before_hotplug(const struct domain *added);
 /* Before a stop or save, fails if an image was deleted or replaced, so that only the running QEMU still
  * has its data (D11). Returns an OCF code. */
 int images_refuse_stop_if_image_deleted(void);

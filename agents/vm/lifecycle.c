@@ -30,6 +30,7 @@
 #include "vm/clock.h"
 #include "vm/cpu_cluster.h"
 #include "vm/definition.h"
+#include "vm/disk_defaults.h"
 #include "vm/failed_guest.h"
 #include "vm/firmware.h"
 #include "vm/image_marks.h"
@@ -43,35 +44,6 @@
 
 #define BLOCK_BYTES 4096
 #define FREE_BYTES  (16ull << 20) /* a volume with less counts as full */
-#define X(text)     ((const xmlChar *)(text))
-
-/*
- * QEMU tells a guest of all I/O errors but a full disk, and the guest's file systems are read-only from then
- * on. Its disks get a policy to pause it, but where the owner has chosen one. 0, or RC_NO_MEMORY.
- */
-static int io_error_pauses(struct domain *d)
-{
-    bool changed = false;
-
-    for (size_t i = 0; i < d->n_disks; i++) {
-        const struct domain_disk *k = &d->disks[i];
-        xmlNode *driver = xml_child(k->node, "driver", false);
-        /* A guest cluster must see the error, so that another member takes over. */
-        const char *policy = k->shareable ? "report" : "stop";
-
-        if (k->below > 0 || (strcmp(k->device, "disk") != 0 && !(k->shareable && k->writable)) ||
-            driver == NULL || xmlHasProp(driver, X("error_policy")) != NULL ||
-            xmlHasProp(driver, X("rerror_policy")) != NULL) {
-            continue;
-        }
-        if (xmlSetProp(driver, X("error_policy"), X(policy)) == NULL ||
-            xmlSetProp(driver, X("rerror_policy"), X(policy)) == NULL) {
-            return RC_NO_MEMORY;
-        }
-        changed = true;
-    }
-    return changed ? domain_renew(d) : RC_OK;
-}
 
 /* A new file beside the image takes a block. It belongs to the image's owner, so that a quota applies. */
 static bool accepts_write(const char *image, const struct stat *st, const void *block)
@@ -221,8 +193,7 @@ static int start(struct action *a)
     }
     if (!found) {
         rc = vm_check_needs();
-        rc = rc == OCF_SUCCESS && (domain_add_backing_chains(&vm.domain) != RC_OK ||
-                                   io_error_pauses(&vm.domain) != RC_OK ||
+        rc = rc == OCF_SUCCESS && (disk_defaults_apply(&vm.domain) != RC_OK ||
                                    (*ocf_get("cpu_model") != '\0' &&
                                     cpu_use_cluster_model(a->conn, &vm.domain, ocf_get("cpu_model"),
                                                           ocf_get("cpu_flags")) != RC_OK) ||

@@ -17,7 +17,12 @@
 #include "vm/action.h"
 #include "vm/balloon.h"
 #include "vm/definition.h"
+#include "common/net_disk.h"
+#include "domain/xml_edit.h"
+#include "vm/disk_defaults.h"
 #include "vm/hotplug_disk.h"
+#include "vm/images.h"
+#include "volume/imagelock.h"
 
 #define GONE_MS  100
 #define SPARE_MS 3000 /* stop waiting for the guest this long before the action's deadline */
@@ -25,6 +30,8 @@
 /* The pending definition, and its differences from the current one. */
 static struct domain next;
 static struct domain_changes changes;
+/* The pending definition with only the disks to attach, completed as for a start. */
+static struct domain added;
 
 /* Has a file for each hot-unplug that a guest has ignored, so that later changes do not wait for it again. */
 #define IGNORED_UNPLUGS "/run/clusterd/unplugs"
@@ -80,7 +87,19 @@ static const struct domain_disk *disk_of_device(const struct domain *d, const xm
     return NULL;
 }
 
-/* Attaching a file is safe, because QEMU refuses an image that another QEMU has open (S8). */
+/* Returns the disk's element in `added`, or for another device its own. */
+static const xmlNode *element_to_attach(const struct domain_disk *disk, const xmlNode *device)
+{
+    for (size_t i = 0; disk != NULL && i < added.n_disks; i++) {
+        if (added.disks[i].below == 0 && strcmp(added.disks[i].target, disk->target) == 0) {
+            return added.disks[i].node;
+        }
+    }
+    return device;
+}
+
+/* check_disks_to_attach() has checked the image. QEMU also refuses one that another QEMU has opened since
+ * (S8). */
 static bool attach_device(struct live_change *l)
 {
     const struct domain_disk *disk = disk_of_device(&next, l->c->is);
@@ -92,7 +111,7 @@ static bool attach_device(struct live_change *l)
     if (hotplug_disk_acquire(l->dom, disk, &e) != RC_OK) {
         return leave_pending(l, e.msg);
     }
-    if (!call_libvirt_with_device_xml(l, l->c->is, virDomainAttachDeviceFlags)) {
+    if (!call_libvirt_with_device_xml(l, element_to_attach(disk, l->c->is), virDomainAttachDeviceFlags)) {
         hotplug_disk_release(l->dom, disk);
         return false;
     }
@@ -178,6 +197,60 @@ static bool change_disk_limits(struct live_change *l)
     return done;
 }
 
+/* ---- the disks to attach ---- */
+
+static bool is_to_be_attached(virDomainPtr dom, const xmlNode *device)
+{
+    for (unsigned i = 0; i < changes.n; i++) {
+        if (changes.v[i].is == device && changes.v[i].was == NULL) {
+            return !vm_has_device(dom, device, true);
+        }
+    }
+    return false;
+}
+
+static int collect_disks_to_attach(virDomainPtr dom, struct err *e)
+{
+    int rc = domain_parse(next.xml, strlen(next.xml), "the VM's pending definition", &added, e);
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    for (size_t i = 0; i < next.n_disks; i++) { /* both lists have the same order */
+        if (next.disks[i].below == 0 && !is_to_be_attached(dom, next.disks[i].node)) {
+            xml_remove_element(added.disks[i].node);
+        }
+    }
+    if (domain_renew(&added) != RC_OK || disk_defaults_apply(&added) != RC_OK) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    return RC_OK;
+}
+
+/* The VM itself may still hold an image that this change moves to another drive. */
+static bool is_locked_by_another_process(const struct domain_disk *disk)
+{
+    for (size_t i = 0; i < vm.domain.n_disks; i++) {
+        if (strcmp(vm.domain.disks[i].source, disk->source) == 0) {
+            return false;
+        }
+    }
+    return disk->writable && !disk->shareable && !disk_is_device_or_network(disk->source) &&
+           (imagelock_is_written(disk->source) == 1 || imagelock_is_used(disk->source) == 1);
+}
+
+/* Applies the checks of a start (S8, D10), before anything is changed. */
+static int check_disks_to_attach(void)
+{
+    for (size_t i = 0; i < added.n_disks; i++) {
+        if (is_locked_by_another_process(&added.disks[i])) {
+            return ocf_fail(OCF_ERR_GENERIC, "image '%s' is locked by another process, such as qemu-nbd (S8)",
+                            added.disks[i].source);
+        }
+    }
+    return added.n_disks > 0 ? images_check_before_hotplug(&added) : OCF_SUCCESS;
+}
+
 /* ---- applying all changes ---- */
 
 static bool change_memory(struct live_change *l, uint64_t mib)
@@ -242,6 +315,13 @@ static int run_live_update_action(struct action *a)
     struct change_list left = {.more = 0};
     bool any_applied = false;
 
+    if (collect_disks_to_attach(a->dom, &a->error) != RC_OK) {
+        return ocf_fail_err(OCF_ERR_GENERIC, &a->error);
+    }
+    if (check_disks_to_attach() != OCF_SUCCESS) {
+        ocf_say("refused: yes");
+        return OCF_ERR_GENERIC;
+    }
     for (enum phase phase = PHASE_REMOVALS; phase < PHASES; phase++) {
         for (unsigned i = 0; i < changes.n; i++) {
             struct live_change l = {.dom = a->dom, .c = &changes.v[i]};

@@ -119,7 +119,8 @@
       "elsewhere, whose images must not be opened.")                                                          \
     X(image_check, OCF_STRING, "", false, false, "how to check the VM's image files",                         \
       "Before a start or restore: 'start' refuses to run the VM from outdated disk images; 'first' does "     \
-      "the same, but ignores overlays that no VM uses; 'confirmed' accepts outdated images. Before a stop "   \
+      "the same, but ignores overlays that no VM uses; 'confirmed' accepts outdated images. Before an "       \
+      "update: 'start' checks the new disks in the same way. Before a stop "                                  \
       "or save: 'guard' refuses the action if only the running VM still has the data of a deleted image. "    \
       "For the 'images' action, use 'running', 'stopped', 'watch', 'add' or 'screen'. If unset, nothing is "  \
       "checked.")                                                                                             \
@@ -462,6 +463,7 @@ struct result_row {
     X(latency_ms, .to = TO_JOB, .level = 7)               /* latency of a synced write to a volume */        \
     X(update, .to = TO_JOB, .level = 7)      /* N8: "none" (no updates), or "reboot" (required) */           \
     X(domain_type, .to = TO_JOB, .level = 8) /* N9: "kvm" or "qemu", for the canary of a drill */            \
+    X(refused, .to = TO_JOB, .level = 10)    /* an update changed nothing, because a new disk is unsafe */   \
     X(killed, .to = TO_JOB, .level = 10)     /* why a stop had to force the VM off */                        \
     X(state, .to = TO_SHELL)                 /* the VM's state after the action */                           \
     X(cold, .to = TO_SHELL)                  /* why memory was not saved with the guest running */           \

@@ -178,6 +178,7 @@ libcore_a_SOURCES = \
 	clusterd/core/vm/blocker.c clusterd/core/vm/blocker.h \
 	clusterd/core/vm/condition.c clusterd/core/vm/condition.h \
 	clusterd/core/vm/definition.c \
+	clusterd/core/vm/disk_owner.c clusterd/core/vm/disk_owner.h \
 	clusterd/core/vm/images.c clusterd/core/vm/images.h \
 	clusterd/core/vm/last_run.c clusterd/core/vm/last_run.h \
 	clusterd/core/vm/last_run_decide.c \

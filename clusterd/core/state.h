@@ -919,6 +919,8 @@ enum drain_phase {
 #define STORAGE_PARTIAL  8u
 /* OP_QUICK: its source cannot mount the exclusive volume again. */
 #define QUICK_NO_RETURN 1u
+/* OP_UPDATE: the pending definition has no earlier changes. Level 10. */
+#define UPDATE_IS_ONLY_CHANGE 1u
 /* OP_START: it has waited long enough for those that it starts after. */
 #define START_WAITED 1u
 /* D10: the VM was not wanted running before; the operator has confirmed its images as they are. */

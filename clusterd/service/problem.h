@@ -105,6 +105,7 @@ enum severity {
     X(UPLINK_LOST, "uplink-lost", DOWN) \
     X(STP_DELAY, "stp-delay", RISK) /* a bridge would interrupt a VM that migrates to it */ \
     X(OVERLAY_CORRUPT, "overlay-corrupt", DOWN) /* another VM writes to the backing file of a VM's disk */ \
+    X(DISK_MISASSIGNED, "disk-misassigned", RISK) /* an image of another VM, a backup or a replica */ \
     X(OVERLAY_LEFT_OVER, "overlay-left-over", INFO) /* an unused overlay whose backing file was modified */ \
     /* Other problems. */ \
     X(REPLICA_BEHIND, "replica-behind", RISK) /* replication lags or fails */ \

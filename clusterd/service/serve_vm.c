@@ -8,6 +8,8 @@
 #include <time.h>
 
 #include "core/guest/guest.h"
+#include "common/store_path.h"
+#include "core/vm/disk_owner.h"
 #include "core/vm/images.h"
 #include "core/vm/template.h"
 #include "domain/admit.h"
@@ -128,6 +130,59 @@ static int add_shared_disks_to_event(struct event *e, const struct domain_vm *d,
     return rc;
 }
 
+static bool has_setting(const struct call *c, const char *key, const char *value)
+{
+    const char *given = get_text(arg_get(c, "set"), key);
+
+    return given != NULL && strcmp(given, value) == 0;
+}
+
+static bool xml_writes_to(const char *xml, const char *path)
+{
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+
+    if (domain_load(xml, strlen(xml), "the VM's domain XML", &d, NULL) != 0) {
+        return true;
+    }
+    for (size_t i = 0; i < d.n_disks; i++) {
+        if (d.disks[i].writable && strcmp(d.disks[i].source, path) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* `vm` is NULL for a VM that is being added. */
+static bool is_or_becomes_template(const struct call *c, const struct vm *vm)
+{
+    return vm != NULL ? vm_is_template(vm) : has_setting(c, "template", "yes");
+}
+
+/* Whether the command lets the VM write to an image that it could not write to before. A template never runs.
+ */
+static bool is_new_writable_disk(const struct call *c, const struct vm *vm, const struct domain_path *disk)
+{
+    if (!disk->writable || is_or_becomes_template(c, vm)) {
+        return false;
+    }
+    if (vm == NULL || !vm_has_or_will_have_disk(vm, disk->path)) {
+        return true;
+    }
+    return !xml_writes_to(vm->xml, disk->path) &&
+           (vm->next == NULL || !xml_writes_to(vm->next->xml, disk->path));
+}
+
+static int add_new_disks_to_event(struct call *c, const struct vm *vm, const struct domain_vm *d)
+{
+    for (unsigned i = 0; i < d->disks && c->view.s->level >= DISK_OWNER_LEVEL; i++) {
+        if (is_new_writable_disk(c, vm, &d->disk[i]) &&
+            event_put(&c->event, NEW_DISK_KEY, d->disk[i].path) != 0) {
+            return err_set(c->err, RC_BAD_INPUT, "the domain XML of VM '%s' is too large", d->name);
+        }
+    }
+    return 0;
+}
+
 /* Adds the domain XML to the event, and the parts that the core needs as key-value pairs. */
 static int add_domain_to_event(struct call *c, const struct domain_vm *d)
 {
@@ -176,13 +231,6 @@ static int validate_vm_settings(struct call *c, struct err *err)
     return rc;
 }
 
-static bool has_setting(const struct call *c, const char *key, const char *value)
-{
-    const char *given = get_text(arg_get(c, "set"), key);
-
-    return given != NULL && strcmp(given, value) == 0;
-}
-
 static bool might_be_top_image(const char *xml, const char *path)
 {
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
@@ -198,11 +246,24 @@ static bool might_be_top_image(const char *xml, const char *path)
 static bool is_template_disk_below(const struct call *c, const char *vm_name, const char *path,
                                    const struct vm *clone)
 {
-    const struct vm *vm = state_vm(c->view.s, vm_name);
-
-    return (vm != NULL ? vm_is_template(vm) : has_setting(c, "template", "yes")) &&
-           !might_be_top_image(clone->xml, path) &&
+    return is_or_becomes_template(c, state_vm(c->view.s, vm_name)) && !might_be_top_image(clone->xml, path) &&
            (clone->next == NULL || !might_be_top_image(clone->next->xml, path));
+}
+
+/* Refuses a writable image that no VM lists as its disk, but that holds the data of a VM or a backup (D10).
+ */
+static int refuse_image_with_dependents(const struct call *c, const struct domain_vm *d, const char *vm_name,
+                                        const char *path, struct err *err)
+{
+    if (store_path_is_forbidden(path, d->uuid)) {
+        (void)err_set(
+            err, RC_REFUSED,
+            "image '%s' belongs to a backup or replica, and a write would damage its recovery points", path);
+        err_hint(err,
+                 "restore the backup as a new VM (clusterctl vm restore DIR --name NAME), or use a copy");
+        return RC_REFUSED;
+    }
+    return disk_owner_refuse_backing_file(c->view.s, vm_name, path, err);
 }
 
 /* Refuses a disk that another VM writes to (S8). Otherwise QEMU's image locks would reject the second VM
@@ -222,10 +283,7 @@ static int refuse_disk_used_by_other_vm(const struct call *c, const char *vm_nam
     for (unsigned v = 0; v < s->vms; v++) {
         const struct vm *vm = s->vm[v];
 
-        bool has = disks_have(vm->disk, vm->disks, path) || /* uses it now, or from its next start */
-                   (vm->next != NULL && disks_have(vm->next->disk, vm->next->disks, path));
-
-        if (strcmp(vm->name, vm_name) != 0 && has &&
+        if (strcmp(vm->name, vm_name) != 0 && vm_has_or_will_have_disk(vm, path) &&
             !(disk->shared && vm_shares_or_will_share_disk(vm, path)) &&
             !is_template_disk_below(c, vm_name, path, vm)) {
             (void)err_set(err, RC_REFUSED, "disk '%s' already belongs to VM '%s'", path, vm->name);
@@ -356,6 +414,23 @@ static void validate_edited_definition(struct call *c, const struct domain_vm *d
     }
 }
 
+/* Adds an error to c->all for each image that the VM must not write to. */
+static void check_writable_disks(struct call *c, const struct domain_vm *d, const struct vm *edited_vm)
+{
+    const char *name = edited_vm != NULL ? edited_vm->name : d->name;
+
+    for (unsigned i = 0; i < d->disks; i++) {
+        const struct domain_path *disk = &d->disk[i];
+        struct err *err = errs_next(c->all);
+        int rc = disk->writable ? refuse_disk_used_by_other_vm(c, name, disk, err) : 0;
+
+        if (rc == 0 && is_new_writable_disk(c, edited_vm, disk)) {
+            rc = refuse_image_with_dependents(c, d, name, disk->path, err);
+        }
+        (void)errs_keep(c->all, rc);
+    }
+}
+
 /* Validates a domain XML, and collects all errors in c->all. `edited_vm` is the VM being edited, or NULL for
  * a new VM. */
 static int validate_vm_definition(struct call *c, struct domain_vm *d, const struct admission *in,
@@ -371,13 +446,7 @@ static int validate_vm_definition(struct call *c, struct domain_vm *d, const str
         }
         (void)errs_keep(c->all, validate_vm_settings(c, errs_next(c->all)));
         (void)domain_check_volumes(d, in, c->all);
-        for (unsigned i = 0; i < d->disks; i++) {
-            if (d->disk[i].writable) {
-                (void)errs_keep(c->all,
-                                refuse_disk_used_by_other_vm(c, edited_vm != NULL ? edited_vm->name : d->name,
-                                                             &d->disk[i], errs_next(c->all)));
-            }
-        }
+        check_writable_disks(c, d, edited_vm);
         rc = c->all->n > 0 ? c->all->v[0].rc : 0;
     }
     if (rc == 0 && edited_vm == NULL) {
@@ -475,6 +544,9 @@ int fill_definition(struct call *c, const struct vm *of, const char *xml, size_t
     rc = rc != 0       ? rc
          : in.installs ? add_install_definitions_to_event(c, d, in, xml, len)
                        : add_domain_to_event(c, d);
+    if (rc == 0) {
+        rc = add_new_disks_to_event(c, of, d);
+    }
     rc = rc != 0 || in.arrival == NULL ? rc : fill_arrival(c, d);
     if (rc == 0 && !in.installs && d->adapted.len > 0) {
         c->adapted = json_lines(&d->adapted);

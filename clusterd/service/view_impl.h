@@ -123,6 +123,7 @@ bool view_image_is_deleted(const struct vm *vm);
 /* view_guest.c */
 struct json_object *view_app_check(const struct view *v, const struct vm *vm);
 void view_app_check_problem(const struct view *v, const struct vm *vm, struct json_object *list);
+void view_disk_owner_problems(const struct view *v, struct json_object *list);
 void view_uplink_problems(const struct view *v, struct json_object *list);
 /* Returns true if the volume's image locks were verified in both directions between all pairs of these nodes
  * (C5, C7). */

@@ -642,6 +642,7 @@ struct json_object *view_problems(const struct view *v)
     view_update_problem(v, list);
     view_stall_problems(v, list);
     view_image_problems(v, list);
+    view_disk_owner_problems(v, list);
     view_backup_problems(v, list);
     view_uplink_problems(v, list);
     report_vm_problems(v, list);

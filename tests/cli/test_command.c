@@ -10,6 +10,7 @@
 
 #include "service/request.h"
 #include "service/view_impl.h"
+#include "common/store_path.h"
 #include "common/rc.h"
 #include "core/vm/processor.h"
 #include "core/state_edit.h"
@@ -225,6 +226,38 @@ static void two_vms_may_not_write_to_one_image(void **unused)
     (void)unused;
     assert_int_equal(command("vm add", "\"xml\":\"" DOMAIN("web1") "\",\"name\":\"web9\""), RC_REFUSED);
     assert_non_null(strstr(at("error/message"), "already belongs to VM 'web1'"));
+}
+
+#define BACKUP_IMAGE "/var/lib/clusterd/volumes/vol1/db-01234567-89ab-cdef-0123-456789abcdef/vda.0.qcow2"
+
+static void images_of_backups_are_recognized_by_their_paths(void **unused)
+{
+    const char *own = "01234567-89ab-cdef-0123-456789abcdef", *other = "11111111-89ab-cdef-0123-456789abcdef";
+    const char *replica = "/v/replicas/rome/db-01234567-89ab-cdef-0123-456789abcdef/vda.12.qcow2";
+
+    (void)unused;
+    assert_true(store_path_is_forbidden(BACKUP_IMAGE, own));
+    assert_true(
+        store_path_is_forbidden("/v/db-01234567-89ab-cdef-0123-456789abcdef.history-2/sdb.3.qcow2", own));
+    assert_true(store_path_is_forbidden(replica, other));
+    assert_false(store_path_is_forbidden(replica, own)); /* after a failover */
+    assert_false(store_path_is_forbidden("/v/db-01234567-89ab-cdef-0123-456789abcdef/vda.qcow2", other));
+    assert_false(store_path_is_forbidden("/v/db/vda.0.qcow2", other));
+    assert_false(store_path_is_forbidden("rbd:vms/db", other));
+}
+
+static void an_existing_disk_in_a_backup_is_a_problem(void **unused)
+{
+    struct vm *vm = state_vm(double_state(), "web1");
+
+    (void)unused;
+    assert_int_equal(command("status", ""), 0);
+    assert_null(strstr(at("result/problems"), "disk-misassigned"));
+    (void)snprintf(vm->disk[0], PATH_SIZE, BACKUP_IMAGE);
+    free(vm->images.record);
+    vm->images.record = strdup("disk,vda,1,1," BACKUP_IMAGE ";");
+    assert_int_equal(command("status", ""), 0);
+    assert_non_null(strstr(at("result/problems"), "disk-misassigned"));
 }
 
 #define CASE(disks) "<domain type='kvm'><name>web9</name><memory unit='MiB'>512</memory>" disks "</domain>"
@@ -845,6 +878,8 @@ int main(void)
         cmocka_unit_test_setup(commands_become_events, setup),
         cmocka_unit_test_setup(pairs_cannot_smuggle_what_the_domain_says, setup),
         cmocka_unit_test_setup(two_vms_may_not_write_to_one_image, setup),
+        cmocka_unit_test_setup(images_of_backups_are_recognized_by_their_paths, setup),
+        cmocka_unit_test_setup(an_existing_disk_in_a_backup_is_a_problem, setup),
         cmocka_unit_test_setup(domains_that_people_have_are_adapted, setup),
         cmocka_unit_test_setup(a_disk_fence_device_needs_level_6, setup),
         cmocka_unit_test_setup(a_snapshot_on_ceph_needs_level_9, setup),

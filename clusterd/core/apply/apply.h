@@ -259,6 +259,9 @@ void definition_forget_missing_resources(const struct state *s, struct vm *vm);
 void definitions_settle(struct apply *a);
 /* The running VM has got what it can of its next definition; left: the rest, NULL: nothing. */
 void definition_left(struct vm *vm, const char *left);
+/* Fails an update whose agent has refused a new disk, and drops the change unless others are pending with it.
+ */
+void definition_handle_refused_update(struct apply *a, struct vm *vm, const struct job *j);
 int cmd_vm_edit(struct apply *a);
 int apply_vm_disks(struct apply *a);
 

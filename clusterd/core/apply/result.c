@@ -8,6 +8,7 @@
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
 #include "core/vm/condition.h"
+#include "core/vm/disk_owner.h"
 #include "core/vm/images.h"
 #include "core/vm/lock_wait.h"
 #include "core/vm/open_save.h"
@@ -370,6 +371,10 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
     }
     if (a->e->obs == OBS_RUNNING && vm->claims == 1) {
         vm->owner = j->node;
+    }
+    if (j->kind == JOB_UPDATE && a->s->level >= DISK_OWNER_LEVEL && event_get(a->e, "refused") != NULL) {
+        definition_handle_refused_update(a, vm, j);
+        return;
     }
     if (j->kind == JOB_CHANGE_DISKS) {
         disk_change_apply_job_result(a, vm, j);

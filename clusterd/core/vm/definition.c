@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "common/net_disk.h"
+#include "core/vm/disk_owner.h"
 #include "core/vm/blocker.h"
 #include "core/vm/images.h"
 #include "core/vm/template.h"
@@ -32,9 +33,9 @@ static unsigned count_event_pairs_with_key(const struct event *e, const char *ke
 
 bool definition_has_key(const char *key)
 {
-    static const char *const keys[] = {"uuid",  "memory_mib", "cpus",     "disk",  "network",
-                                       "was",   "left",       "from_uri", "limit", "off",
-                                       "saved", "shared",     "reserved"};
+    static const char *const keys[] = {"uuid",  "memory_mib", "cpus",     "disk",      "network",
+                                       "was",   "left",       "from_uri", "limit",     "off",
+                                       "saved", "shared",     "reserved", NEW_DISK_KEY};
 
     for (unsigned i = 0; i < sizeof keys / sizeof keys[0]; i++) {
         if (strcmp(keys[i], key) == 0) {
@@ -116,6 +117,9 @@ int definition_check(struct apply *a, const struct vm_next *d)
                       "clusterctl volume list");
             return RC_REFUSED;
         }
+    }
+    if (disk_owner_check_event(a, d) != 0) {
+        return a->out->rc;
     }
     return shared_disk_check_vm_definition(a, vm, d);
 }
@@ -288,6 +292,8 @@ void definitions_settle(struct apply *a)
 static int store_edit(struct apply *a, struct vm *vm, struct vm_next *d)
 {
     bool applies_now = vm->claims == 0 && vm->saved.tag == 0 && vm->next == NULL;
+    bool had_pending = vm->next != NULL;
+    struct op *update;
 
     drop_pending_definition(vm);
     if (hash_eq(d->xml_hash, vm->xml_hash)) {
@@ -305,7 +311,33 @@ static int store_edit(struct apply *a, struct vm *vm, struct vm_next *d)
         return 0;
     }
     vm->pending.unconfirmed = event_get(a->e, "unconfirmed") != NULL;
-    return vm_begin_op(a, vm, OP_UPDATE) == NULL ? a->out->rc : 0;
+    update = vm_begin_op(a, vm, OP_UPDATE);
+    if (update == NULL) {
+        return a->out->rc;
+    }
+    if (a->s->level >= DISK_OWNER_LEVEL && !had_pending) {
+        update->phase = UPDATE_IS_ONLY_CHANGE;
+    }
+    return 0;
+}
+
+void definition_handle_refused_update(struct apply *a, struct vm *vm, const struct job *j)
+{
+    struct op *o = state_op(a->s, j->op);
+    const char *why = a->e->text != NULL ? a->e->text : "";
+    char error[TEXT_SIZE];
+
+    if (o == NULL || o->state >= OPS_DONE) {
+        return;
+    }
+    if (o->phase == UPDATE_IS_ONLY_CHANGE) {
+        drop_pending_definition(vm);
+        text_format(error, sizeof error, "%.400s; the VM is unchanged", why);
+    } else { /* dropping the pending definition would lose the earlier changes in it */
+        text_format(error, sizeof error,
+                    "%.330s; remove the disk from the pending changes: clusterctl vm edit %s", why, vm->name);
+    }
+    op_finish(a, o, OPS_FAILED, error);
 }
 
 int cmd_vm_edit(struct apply *a)

@@ -9,7 +9,7 @@
 
 /* ---- linked clones ---- */
 
-static bool has_backing_file(const struct vm *vm, const char *path)
+bool vm_has_backing_file(const struct vm *vm, const char *path)
 {
     const char *at = vm->images.record;
     struct image_entry entry;
@@ -28,7 +28,7 @@ static bool has_backing_file(const struct vm *vm, const char *path)
 /* A VM's list of disks can include its backing files. Two VMs that only share one are not linked. */
 static bool is_linked_through(const struct vm *clone, const struct vm *base, const char *path)
 {
-    return clone != base && has_backing_file(clone, path) && !has_backing_file(base, path);
+    return clone != base && vm_has_backing_file(clone, path) && !vm_has_backing_file(base, path);
 }
 
 bool vm_is_linked_clone_of(const struct vm *clone, const struct vm *base)

@@ -29,4 +29,7 @@ int template_check_definition(struct apply *a, const struct vm *vm, const struct
 /* For anything that changes, moves or deletes the VM's images. */
 int template_check_no_linked_clones(struct apply *a, const struct vm *vm);
 
+/* Whether the VM's record of images has the path as a backing file. */
+bool vm_has_backing_file(const struct vm *vm, const char *path);
+
 #endif

@@ -565,6 +565,17 @@ static bool list_disks_in_use_and_their_users(const struct state *st, const stru
     return true;
 }
 
+/* Such a disk gets the checks of a start. */
+static bool update_adds_disk(const struct vm *vm, const struct job *job)
+{
+    for (unsigned i = 0; job->kind == JOB_UPDATE && vm->next != NULL && i < vm->next->disks; i++) {
+        if (vm_disk_is_only_pending(vm, vm->next->disk[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Lists the images that the agent checks before a start, a stop or a change to a stopped VM's disks (D10,
  * D11). Returns false if no check applies. */
 static bool list_images_to_check(const struct jobs *js, struct run *r, const struct vm *vm, struct buf *b,
@@ -575,7 +586,7 @@ static bool list_images_to_check(const struct jobs *js, struct run *r, const str
     uint32_t self = js->base->cfg.self;
     bool starts = r->job.kind == JOB_START ||
                   (r->job.kind == JOB_RESTORE && o != NULL && o->kind == OP_START) ||
-                  disk_change_job_is_offline(vm, &r->job);
+                  disk_change_job_is_offline(vm, &r->job) || update_adds_disk(vm, &r->job);
     bool confirmed =
         o != NULL && (o->kind == OP_START || o->kind == OP_DISK_CHANGE) && (o->phase & START_CONFIRMED) != 0;
     bool asked = o != NULL && !o->recovery && o->parent == 0;
