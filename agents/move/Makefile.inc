@@ -43,6 +43,3 @@ agents_VirtualMachine_SOURCES += \
 	agents/move/tls_rekey.c agents/move/tls_rekey.h \
 	agents/move/steer.c agents/move/steer.h \
 	agents/move/warm.c agents/move/warm.h
-
-qemudatadir = $(datadir)/qemu
-dist_qemudata_DATA = agents/move/clusterd-gnutls.conf

@@ -2,9 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "base/ocf.h"
 #include "common/cleanup.h"
 #include "common/rc.h"
 #include "domain/domain.h"
@@ -12,9 +10,7 @@
 #include "domain/xml_edit.h"
 
 #define VARIABLE "GNUTLS_SYSTEM_PRIORITY_FILE"
-/* libvirt's AppArmor profile lets QEMU read this directory. */
-#define TLS_1_2_CONFIG "/usr/share/qemu/clusterd-gnutls.conf"
-#define SYSTEM_CONFIG  "/etc/gnutls/config"
+#define TLS_1_2_CONFIG "/etc/pki/qemu/clusterd-gnutls.conf" /* written on the target by qemu.d/clusterd */
 /* A smaller VM would need more than 16 complete passes to reach the limit. */
 #define AFFECTED_KIB (2ul << 20)
 
@@ -39,12 +35,6 @@ char *tls_rekey_build_target_xml(virDomainPtr dom, const char *xml)
     AUTO_FREE char *running = NULL;
 
     if (virDomainGetMaxMemory(dom) <= AFFECTED_KIB) {
-        return NULL;
-    }
-    if (access(SYSTEM_CONFIG, F_OK) == 0) { /* ours would replace the administrator's policy */
-        ocf_say("note: " SYSTEM_CONFIG
-                " chooses the TLS version; with TLS 1.3, a migration in a single stream "
-                "can fail after 32 GiB");
         return NULL;
     }
     if (xml == NULL) {

@@ -5,7 +5,7 @@
  * thread that reads the target's replies from the same connection. Parallel streams carry no replies.
  *
  * libvirt before 11.6 cannot set QEMU's TLS versions. So the target's QEMU, and no other process, is started
- * with a GnuTLS configuration that allows only TLS 1.2, which keeps its key.
+ * with a copy of the host's GnuTLS configuration that also disables TLS 1.3.
  */
 #ifndef CLUSTERD_AGENTS_TLS_REKEY_H
 #define CLUSTERD_AGENTS_TLS_REKEY_H

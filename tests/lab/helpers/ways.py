@@ -80,7 +80,7 @@ def take_own_way(t):
         host.run("sed", "-i", "/migration_uri/d", "/etc/clusterd/clusterd.conf")
         host.service("clusterd", "restart")
     t.wait_nodes("online")
-    t.wait_volume()
+    t.wait_volume(len(t.lab.hosts))
     # Without that proof libvirt would have to know that the disks are shared, which it cannot in the lab.
     wait_until("image locks are proven", lambda: t.ctl("volume", "show", "vol1").get("locks_proven"), 60)
 
