@@ -9,7 +9,7 @@
 #include "domain/spec.h"
 #include "domain/xml_edit.h"
 
-#define VARIABLE "GNUTLS_SYSTEM_PRIORITY_FILE"
+#define VARIABLE       "GNUTLS_SYSTEM_PRIORITY_FILE"
 #define TLS_1_2_CONFIG "/etc/pki/qemu/clusterd-gnutls.conf" /* written on the target by qemu.d/clusterd */
 /* A smaller VM would need more than 16 complete passes to reach the limit. */
 #define AFFECTED_KIB (2ul << 20)

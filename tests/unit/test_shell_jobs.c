@@ -881,6 +881,35 @@ static void a_virsh_change_is_noticed_although_a_migration_has_begun(void **stat
     kit_close(&k);
 }
 
+static void a_migration_is_aborted_when_its_target_loses_an_uplink(void **unused)
+{
+    struct kit_run *r;
+    struct state *st;
+    struct vm *vm;
+    struct kit k;
+
+    (void)unused;
+    kit_add_vm(&k);
+    kit_add_node(&k);
+    kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
+    r = begin_migration(&k);
+    st = k.sh->replica.st;
+    vm = st->vm[0];
+    free(vm->network);
+    vm->network = calloc(1, sizeof *vm->network);
+    vm->networks = 1;
+    text_copy(vm->network[0], NAME_SIZE, "bridge:br0");
+    st->node[2].state = NODE_ONLINE;
+    text_copy(st->node[2].uplinks.lost, UPLINKS_SIZE, "bridge:br0");
+    state_op(st, 9998)->flags = EVF_IGNORE_UPLINK;
+    jobs_cancel(&k.sh->jobs);
+    assert_false(r->cancelled);
+    state_op(st, 9998)->flags = 0;
+    jobs_cancel(&k.sh->jobs);
+    assert_true(r->cancelled);
+    kit_close(&k);
+}
+
 /* S6, L2: nobody waits for a live migration's time-out who cancels it, or when its target is lost. */
 static void migration_ends(bool cancelled)
 {
@@ -1080,6 +1109,7 @@ static void an_agent_without_a_job_is_minded(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_migration_is_aborted_when_its_target_loses_an_uplink),
         cmocka_unit_test(a_job_runs_once_and_its_state_line_counts),
         cmocka_unit_test(a_volume_is_made_once),
         cmocka_unit_test(a_volume_start_holds_late_arrivals),

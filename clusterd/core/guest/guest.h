@@ -106,6 +106,8 @@ const char *vm_find_network_with_stp_delay(const struct state *s, const struct v
 /* Returns a network that rules out moving the running VM to the node, because it works where the VM is and
  * has no uplink there. Returns NULL if there is none, or if the move is forced or a last resort. */
 const char *vm_find_network_lost_by_move(const struct decide *d, const struct vm *vm, uint32_t to);
+/* The same for a live migration in progress, whose target may have lost an uplink since it began. */
+bool migration_job_takes_vm_off_network(const struct state *s, const struct vm *vm, const struct job *j);
 /* Appends a warning to the reason for choosing the node, if a network of the VM has no uplink there. */
 void uplink_warn_if_lost(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE]);
 /* Formats a newline-separated list of networks for display, such as "bridge 'br0', network 'lan'". */

@@ -105,6 +105,11 @@ static bool op_may_take_vm_off_network(const struct op *o)
                          (o->kind == OP_DRAIN && o->phase != DRAIN_HOST_STAYS));
 }
 
+static bool op_or_parent_may_take_vm_off_network(const struct state *s, const struct op *o)
+{
+    return op_may_take_vm_off_network(o) || (o != NULL && op_may_take_vm_off_network(state_op(s, o->parent)));
+}
+
 /* Whether the VM's move is forced, or is a last resort because its host shuts down or has lost its storage.
  */
 static bool may_lose_network(const struct decide *d, const struct vm *vm)
@@ -116,24 +121,39 @@ static bool may_lose_network(const struct decide *d, const struct vm *vm)
         return true;
     }
     if (o != NULL) {
-        return op_may_take_vm_off_network(o) || op_may_take_vm_off_network(state_op(d->s, o->parent));
+        return op_or_parent_may_take_vm_off_network(d->s, o);
     }
     return op_may_take_vm_off_network(decide_node_op(d, node, OP_DRAIN)) ||
            op_may_take_vm_off_network(failback_of_vm(d, vm));
 }
 
-const char *vm_find_network_lost_by_move(const struct decide *d, const struct vm *vm, uint32_t to)
+static const char *find_network_working_only_on_source(const struct state *s, const struct vm *vm,
+                                                       uint32_t from, uint32_t to)
 {
-    if (d->s->level < UPLINK_GUARD_LEVEL || vm->claims == 0) {
+    if (s->level < UPLINK_GUARD_LEVEL || s->node[to].uplinks.lost[0] == '\0') {
         return NULL;
     }
-    for (unsigned i = 0; i < vm->networks && d->s->node[to].uplinks.lost[0] != '\0'; i++) {
-        if (uplink_is_lost(&d->s->node[to], vm->network[i]) &&
-            !uplink_is_lost(&d->s->node[vm->claim[0].node], vm->network[i])) {
-            return may_lose_network(d, vm) ? NULL : vm->network[i];
+    for (unsigned i = 0; i < vm->networks; i++) {
+        if (uplink_is_lost(&s->node[to], vm->network[i]) && !uplink_is_lost(&s->node[from], vm->network[i])) {
+            return vm->network[i];
         }
     }
     return NULL;
+}
+
+const char *vm_find_network_lost_by_move(const struct decide *d, const struct vm *vm, uint32_t to)
+{
+    const char *lost =
+        vm->claims != 0 ? find_network_working_only_on_source(d->s, vm, vm->claim[0].node, to) : NULL;
+
+    return lost != NULL && !may_lose_network(d, vm) ? lost : NULL;
+}
+
+bool migration_job_takes_vm_off_network(const struct state *s, const struct vm *vm, const struct job *j)
+{
+    return j->kind == JOB_MIGRATE && (j->flags & EVF_LOSS) == 0 &&
+           find_network_working_only_on_source(s, vm, j->node, j->to) != NULL &&
+           !op_or_parent_may_take_vm_off_network(s, state_op(s, j->op));
 }
 
 void uplink_warn_if_lost(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])

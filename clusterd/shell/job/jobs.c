@@ -4,9 +4,11 @@
 #include <stdio.h>
 
 #include "core/exclusive/exclusive_move.h"
+#include "core/guest/guest.h"
 #include "core/rolling/rolling.h"
 #include "core/vm/condition.h"
 #include "core/volume/volume_identity.h"
+#include "shell/base/progress.h"
 #include "shell/job/alerting.h"
 #include "shell/job/cancel.h"
 #include "shell/job/drill_step.h"
@@ -286,6 +288,9 @@ static void abort_job_if_futile(struct jobs *js, struct run *r)
         abort_job(js, r, "another VM on its exclusive volume is staying");
     } else if (job_sends_data_to_lost_node(r, to)) {
         abort_job(js, r, "the target node '%s' was lost", to->name);
+    } else if (moves && migration_job_takes_vm_off_network(st, vm, &r->job) &&
+               !progress_is_post_copy(progress_get_live_migration(js->progress, r->job.op))) {
+        abort_job(js, r, "the target node '%s' has lost the uplink of one of the VM's networks", to->name);
     } else if (cancel_should_interrupt_agent(js, r)) {
         abort_job(js, r, "the operation was cancelled");
     } else if (vm != NULL && job_delays_kill(js, r, vm)) {
