@@ -239,7 +239,7 @@ static bool is_locked_by_another_process(const struct domain_disk *disk)
            (imagelock_is_written(disk->source) == 1 || imagelock_is_used(disk->source) == 1);
 }
 
-/* Applies the checks of a start (S8, D10), before anything is changed. */
+/* Applies the checks of a start (D18), before anything is changed. */
 static int check_disks_to_attach(void)
 {
     for (size_t i = 0; i < added.n_disks; i++) {

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 
 /*
- * Whether the VM with this UUID would damage a backup or a replica by writing to the image (D10). Such an
+ * Whether the VM with this UUID would damage a backup or a replica by writing to the image (D18). Such an
  * image is NAME-UUID/DISK.NUMBER.qcow2 (agents/replica/file-formats.md). The exception is the VM's own
  * replica, because the VM runs in that directory after a failover.
  */

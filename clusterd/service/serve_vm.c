@@ -250,7 +250,7 @@ static bool is_template_disk_below(const struct call *c, const char *vm_name, co
            (clone->next == NULL || !might_be_top_image(clone->next->xml, path));
 }
 
-/* Refuses a writable image that no VM lists as its disk, but that holds the data of a VM or a backup (D10).
+/* Refuses a writable image that no VM lists as its disk, but that holds the data of a VM or a backup (D18).
  */
 static int refuse_image_with_dependents(const struct call *c, const struct domain_vm *d, const char *vm_name,
                                         const char *path, struct err *err)

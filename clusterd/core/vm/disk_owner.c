@@ -20,7 +20,7 @@ int disk_owner_refuse_backing_file(const struct state *s, const char *vm_name, c
         if (vm_has_backing_file(other, path) && strcmp(other->name, vm_name) != 0) {
             (void)err_set(
                 err, RC_REFUSED,
-                "image '%.200s' is a backing file of VM '%s', and a write would corrupt that VM's disk (D10)",
+                "image '%.200s' is a backing file of VM '%s', and a write would corrupt that VM's disk (D18)",
                 path, other->name);
             err_hint(err, "use a copy of the image, or make the disk <readonly/>");
             return RC_REFUSED;
@@ -46,7 +46,7 @@ static int check_new_disk(struct apply *a, const char *path, bool shareable)
 
         if (vm_has_or_will_have_disk(other, path) && strcmp(other->name, a->e->subject) != 0 &&
             !(shareable && vm_shares_or_will_share_disk(other, path))) {
-            return reject(a, RC_REFUSED, "disk '%.200s' has just been given to VM '%s' (S8)", path,
+            return reject(a, RC_REFUSED, "disk '%.200s' has just been given to VM '%s' (D18)", path,
                           other->name);
         }
     }

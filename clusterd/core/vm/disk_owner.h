@@ -1,5 +1,5 @@
 /*
- * disk_owner.h - a VM is never newly given a writable image that another VM uses (S8, D10).
+ * disk_owner.h - a VM is never newly given a writable image that another VM uses (D18).
  *
  * The node that takes a command checks this against its copy of the state. It also lists the new writable
  * disks in the event, so that the core can check them again: another command may have been committed in
