@@ -38,6 +38,7 @@ class Vm:
     points: list = dataclasses.field(default_factory=list)  # sets of disks, oldest first
     history: str = None  # the directory of the points
     replicated: bool = False
+    old_files: dict = dataclasses.field(default_factory=dict)  # saved definitions, by the name and paths in them
 
     def drives(self):
         return sorted(set(self.disks) - {FIRMWARE})
