@@ -74,39 +74,59 @@ static bool storage_can_grow(const struct resize *r)
 
 static int check_space(const struct resize *r)
 {
+    const uint64_t added = r->new_size - r->old_size;
+    uint64_t reserved = 0; /* by an interrupted resize */
+    char extension[PATH_MAX];
+
     if (r->is_file) {
         return change_check_space(r->disk->source, r->c->e);
     }
-    return storage_can_grow(r)
-               ? r->driver->check_space(r->disk->source, r->new_size - r->old_size, 0, r->c->e)
-               : RC_OK;
+    if (r->is_logical_volume) {
+        lvm_extension_path(r->disk->source, extension);
+        (void)lvm_volume_get_size(extension, &reserved, NULL);
+    }
+    if (!storage_can_grow(r) || added <= reserved) {
+        return RC_OK;
+    }
+    return r->driver->check_space(r->disk->source, added - reserved, 0, r->c->e);
 }
 
 static int report_clearing_progress(uint64_t done, uint64_t total, struct err *e)
 {
     copy_print_progress(&(struct copy_pace){.total = total}, done);
     return done < total && bounded_cancelled()
-               ? err_set(e, RC_FAILED, "the disk has grown, but clearing its new space was cancelled")
+               ? err_set(e, RC_FAILED, "the resize was cancelled, and the disk is unchanged")
                : RC_OK;
 }
 
-/* A logical volume grows by whole extents, and the guest gets all of it. Only what this call has added is
- * cleared, because the guest cannot have written there. */
-static int grow_logical_volume(struct resize *r)
+static int add_cleared_extents(const struct resize *r)
 {
     const char *path = r->disk->source;
     struct err *e = r->c->e;
-    bool was_activated;
-    int rc;
+    char extension[PATH_MAX];
 
-    if (r->driver->grow(path, r->new_size, e) != RC_OK ||
-        lvm_volume_get_size(path, &r->new_size, e) != RC_OK ||
-        target_activate_logical_volume(path, &was_activated, e) != RC_OK) {
+    lvm_extension_path(path, extension);
+    if (target_change_volume_group(lvm_extension_create, path, vm.uuid, r->new_size - r->old_volume_size,
+                                   e) != RC_OK) {
         return e->rc;
     }
-    rc = lvm_volume_clear(path, r->old_volume_size, report_clearing_progress, e);
-    target_deactivate_logical_volume(path, was_activated);
-    return rc;
+    if (lvm_volume_activate(extension, true, e) != RC_OK ||
+        lvm_volume_clear(extension, 0, report_clearing_progress, e) != RC_OK ||
+        lvm_volume_activate(extension, false, e) != RC_OK ||
+        target_change_volume_group(lvm_extension_append, path, vm.uuid, r->new_size, e) != RC_OK) {
+        (void)r->driver->remove(extension, vm.uuid, &(struct err)ERR_INIT);
+        return e->rc;
+    }
+    return RC_OK;
+}
+
+/* A logical volume grows by whole extents, and the guest gets all of it. */
+static int grow_logical_volume(struct resize *r)
+{
+    if (r->new_size > r->old_volume_size && add_cleared_extents(r) != RC_OK) {
+        return r->c->e->rc;
+    }
+    return lvm_volume_get_size(r->disk->source, &r->new_size, r->c->e);
 }
 
 /* QEMU refuses to resize an image with a bitmap that a crash has left inconsistent, and thus useless. */

@@ -62,6 +62,10 @@ void target_set_access(const struct target_access *settings);
 
 /* Returns the driver for this disk name, or NULL if there is none. */
 const struct target_driver *target_find_driver_for_disk(const char *disk);
+/* Calls a function of lvm.h that changes a volume group, under the lock that D6 requires. */
+typedef int lvm_change(const char *path, const char *vm_uuid, uint64_t bytes, struct err *e);
+int target_change_volume_group(lvm_change *change, const char *disk, const char *vm_uuid, uint64_t bytes,
+                               struct err *e);
 /* D3: whether the cluster created this Ceph image for the VM, and may therefore delete it. */
 bool target_rbd_image_belongs_to_vm(const char *disk, const char *vm_uuid);
 

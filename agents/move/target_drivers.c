@@ -101,11 +101,8 @@ static void lvm_lock_release(struct lvm_lock *lock)
 static int device_create_logical_volume(const char *disk, const char *vm_uuid, uint64_t virtual_size,
                                         uint64_t data_bytes, struct err *e)
 {
-    CLEANUP(lvm_lock_release) struct lvm_lock lock = {.fd = -1};
-    int rc = lvm_lock_take(&lock, e);
-
     (void)data_bytes;
-    return rc == RC_OK ? lvm_volume_create(disk, vm_uuid, virtual_size, e) : rc;
+    return target_change_volume_group(lvm_volume_create, disk, vm_uuid, virtual_size, e);
 }
 
 static int device_check_space(const char *disk, uint64_t virtual_size, uint64_t data_bytes, struct err *e)
@@ -122,15 +119,29 @@ static int device_grow_logical_volume(const char *disk, uint64_t bytes, struct e
     return rc == RC_OK ? lvm_volume_grow(disk, bytes, e) : rc;
 }
 
+int target_change_volume_group(lvm_change *change, const char *disk, const char *vm_uuid, uint64_t bytes,
+                               struct err *e)
+{
+    CLEANUP(lvm_lock_release) struct lvm_lock lock = {.fd = -1};
+    int rc = lvm_lock_take(&lock, e);
+
+    return rc == RC_OK ? change(disk, vm_uuid, bytes, e) : rc;
+}
+
 static int device_remove_logical_volume(const char *disk, const char *vm_uuid, struct err *e)
 {
     CLEANUP(lvm_lock_release) struct lvm_lock lock = {.fd = -1};
+    char extension[PATH_MAX];
     int rc = lvm_lock_take(&lock, e);
 
     if (rc != RC_OK) {
         return rc;
     }
     rc = lvm_is_volume_path(disk) ? lvm_volume_remove(disk, vm_uuid, e) : RC_NOT_FOUND;
+    if (rc == RC_OK) { /* a crash during a resize may have left one */
+        lvm_extension_path(disk, extension);
+        (void)lvm_volume_remove(extension, vm_uuid, NULL);
+    }
     /* A path /dev/NAME/DISK looks like a logical volume, but /dev/NAME might be a directory of LUNs, and
      * LVM then fails. So if the cluster did not generate the name, refuse instead of failing: a retry
      * would not help. */

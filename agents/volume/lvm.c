@@ -16,7 +16,9 @@
 #include "common/rc.h"
 #include "common/units.h"
 
-#define DISKS_MAX 32
+#define DISKS_MAX   32
+#define EXTEND_ARGS 7 /* of lvextend, before the ranges of extents */
+#define SPACE       " \n"
 
 const char *lvm_group_name(const char *path)
 {
@@ -236,7 +238,8 @@ static int check_free_space(const char *group, uint64_t bytes, struct err *e)
     return rc;
 }
 
-int lvm_volume_create(const char *path, const char *vm_uuid, uint64_t bytes, struct err *e)
+static int create_volume(const char *path, const char *vm_uuid, uint64_t bytes, const char *stripes,
+                         struct err *e)
 {
     char group[256], size[32], tag[80];
     const char *name;
@@ -251,8 +254,8 @@ int lvm_volume_create(const char *path, const char *vm_uuid, uint64_t bytes, str
          * prompt about old signatures. */
         const char *const args[] = {"lvcreate",
                                     "--yes",
-                                    "--type",
-                                    "linear",
+                                    stripes != NULL ? "--stripes" : "--type",
+                                    stripes != NULL ? stripes : "linear",
                                     "--name",
                                     name,
                                     "--size",
@@ -274,6 +277,11 @@ int lvm_volume_create(const char *path, const char *vm_uuid, uint64_t bytes, str
         rc = program_run(args, e);
     }
     return rc;
+}
+
+int lvm_volume_create(const char *path, const char *vm_uuid, uint64_t bytes, struct err *e)
+{
+    return create_volume(path, vm_uuid, bytes, NULL, e);
 }
 
 int lvm_check_space_for_volume(const char *path, uint64_t bytes, struct err *e)
@@ -305,27 +313,99 @@ int lvm_volume_get_size(const char *path, uint64_t *bytes, struct err *e)
     return rc;
 }
 
+/* Lists a field of each of the volume's segments, in their order. */
+static int read_segments(const char *path, const char *field, struct buf *out, struct err *e)
+{
+    const char *const args[] = {"lvs", "--noheadings", "--segments", "-o", field, "--", path, NULL};
+
+    if (program_capture_output(args, out, e) != RC_OK) {
+        return e->rc;
+    }
+    buf_u8(out, 0);
+    return out->failed ? err_set(e, RC_NO_MEMORY, "out of memory") : RC_OK;
+}
+
+/* `extents` lists the physical extents to use, separated by white space, and is modified. "" means any. */
+static int extend_volume(const char *path, uint64_t bytes, char *extents, struct err *e)
+{
+    /* Each range takes at least two characters. */
+    AUTO_FREE const char **args = calloc(EXTEND_ARGS + strlen(extents) / 2 + 2, sizeof *args);
+    char size[32], group[256], *rest;
+    const char *name;
+    size_t n = 0;
+
+    if (args == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    (void)snprintf(size, sizeof size, "%" PRIu64 "k", (bytes + 1023) / 1024);
+    split_volume_path(path, group, &name);
+    args[n++] = "lvextend";
+    /* lvmlockd would refuse because of the VM's shared lock. No other host uses the volume now (D15). */
+    if (strcmp(lvm_group_activation_mode(group), "sy") == 0) {
+        args[n++] = "--lockopt";
+        args[n++] = "shupdate,norefresh";
+    }
+    args[n++] = "--size";
+    args[n++] = size;
+    args[n++] = "--";
+    args[n++] = lvm_name_of_path(path);
+    args[n] = strtok_r(extents, SPACE, &rest);
+    while (args[n] != NULL) {
+        args[++n] = strtok_r(NULL, SPACE, &rest);
+    }
+    return program_run(args, e);
+}
+
 int lvm_volume_grow(const char *path, uint64_t bytes, struct err *e)
 {
-    char size[32], group[256];
-    const char *const plain[] = {"lvextend", "--size", size, "--", lvm_name_of_path(path), NULL};
-    /* lvmlockd would refuse because of the VM's shared lock. No other host uses the volume now (D15). */
-    const char *const shared[] = {"lvextend", "--lockopt", "shupdate,norefresh",   "--size",
-                                  size,       "--",        lvm_name_of_path(path), NULL};
-    const char *name;
     uint64_t has;
     int rc = lvm_volume_get_size(path, &has, e);
 
     if (rc != RC_OK || has >= bytes) {
         return rc;
     }
-    (void)snprintf(size, sizeof size, "%" PRIu64 "k", (bytes + 1023) / 1024);
     rc = lvm_check_space_for_volume(path, bytes - has, e);
-    if (rc != RC_OK) {
-        return rc;
+    return rc == RC_OK ? extend_volume(path, bytes, (char[]){""}, e) : rc;
+}
+
+void lvm_extension_path(const char *path, char out[PATH_MAX])
+{
+    (void)snprintf(out, PATH_MAX, "%.4000s+grow", path);
+}
+
+int lvm_extension_create(const char *path, const char *vm_uuid, uint64_t bytes, struct err *e)
+{
+    CLEANUP(buf_fini) struct buf segments = BUF_INIT;
+    char extension[PATH_MAX], *rest;
+    const char *stripes = "1";
+
+    lvm_extension_path(path, extension);
+    if (lvm_volume_remove(extension, vm_uuid, e) != RC_OK ||
+        read_segments(path, "stripes", &segments, e) != RC_OK) {
+        return e->rc;
     }
-    split_volume_path(path, group, &name);
-    return program_run(strcmp(lvm_group_activation_mode(group), "sy") == 0 ? shared : plain, e);
+    /* lvextend uses as many stripes as the last segment has. */
+    for (const char *word = strtok_r((char *)segments.data, SPACE, &rest); word != NULL;
+         word = strtok_r(NULL, SPACE, &rest)) {
+        stripes = word;
+    }
+    return create_volume(extension, vm_uuid, bytes, strcmp(stripes, "1") != 0 ? stripes : NULL, e);
+}
+
+int lvm_extension_append(const char *path, const char *vm_uuid, uint64_t bytes, struct err *e)
+{
+    CLEANUP(buf_fini) struct buf extents = BUF_INIT;
+    char extension[PATH_MAX];
+
+    lvm_extension_path(path, extension);
+    if (read_segments(extension, "seg_pe_ranges", &extents, e) != RC_OK ||
+        lvm_volume_remove(extension, vm_uuid, e) != RC_OK) {
+        return e->rc;
+    }
+    if (strchr((char *)extents.data, ':') == NULL) {
+        return err_set(e, RC_FAILED, "LVM did not list the extents of '%s'", extension);
+    }
+    return extend_volume(path, bytes, (char *)extents.data, e);
 }
 
 int lvm_volume_clear(const char *path, uint64_t from,

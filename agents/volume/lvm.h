@@ -7,6 +7,7 @@
 #ifndef CLUSTERD_AGENTS_LVM_H
 #define CLUSTERD_AGENTS_LVM_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -64,6 +65,15 @@ int lvm_check_space_for_volume(const char *path, uint64_t bytes, struct err *e);
 int lvm_volume_get_size(const char *path, uint64_t *bytes, struct err *e);
 /* Enlarges a logical volume to `bytes`, rounded up to whole extents, unless it is large enough. */
 int lvm_volume_grow(const char *path, uint64_t bytes, struct err *e);
+/*
+ * An extension is a temporary logical volume that holds the extents by which the volume at `path` will grow.
+ * They can be cleared there, so the volume never contains uncleared space, even after a crash.
+ */
+void lvm_extension_path(const char *path, char out[PATH_MAX]);
+/* Creates an inactive extension of `bytes`. Replaces one that an interrupted resize has left. */
+int lvm_extension_create(const char *path, const char *vm_uuid, uint64_t bytes, struct err *e);
+/* Removes the extension, and enlarges the volume to `bytes` with its extents. */
+int lvm_extension_append(const char *path, const char *vm_uuid, uint64_t bytes, struct err *e);
 /* Zeroes an active logical volume from the offset `from` to its end. New extents hold the data of deleted
  * volumes, which a guest must not see. An error from `on_step` stops the work. */
 #define LVM_CLEAR_STEP (UINT64_C(256) << 20)
