@@ -198,6 +198,12 @@ void action_pass_lock_to_programs(void)
     (void)program_inherit_fd(lock_fd);
 }
 
+void action_close_lock_in_child(void)
+{
+    cleanup_close(&lock_fd);
+    lock_fd = -1;
+}
+
 void action_record_action_in_lock_file(void)
 {
     lock_note(lock_fd, ocf_action());

@@ -149,6 +149,8 @@ int action_report_launch_not_possible(struct action *a, enum action_unmet what);
 /* Makes the programs that this action runs hold the VM's lock too. The VM's state then stays unknown to the
  * cluster until they have exited, even if this agent is killed (C3). */
 void action_pass_lock_to_programs(void);
+/* For a forked child that changes nothing: it no longer keeps the VM's lock if it outlives the agent. */
+void action_close_lock_in_child(void);
 /* Records this action and the current time in the VM's lock file. Later agents read that to detect a
  * pending shutdown (NEEDS_NO_PENDING_STOP) and to tell why the VM stopped (cause.h). */
 void action_record_action_in_lock_file(void);

@@ -25,6 +25,7 @@
 #include "vm/missing_media.h"
 #include "vm/offers.h"
 #include "vm/start_forecast.h"
+#include "vm/storage_probe.h"
 #include "volume/volume.h"
 
 DEFINE_CLEANUP(cleanup_network, virNetworkPtr, virNetworkFree)
@@ -369,14 +370,25 @@ static int check_needs(void)
     return rc == RC_OK ? still_so(&p) : ocf_fail_err(OCF_ERR_GENERIC, &e);
 }
 
+static int check_before_launch(char ejected[MISSING_MEDIA_SIZE])
+{
+    int rc = storage_probe_vm_files();
+
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    if (missing_media_eject(&vm.domain, ocf_get("volume_dir"), ejected) != RC_OK) {
+        return ocf_fail(OCF_ERR_GENERIC, "VM '%s': out of memory", vm.name);
+    }
+    rc = check_needs();
+    return rc == OCF_SUCCESS ? images_check_before_vm_start() : rc;
+}
+
 int vm_check_needs(void)
 {
-    char ejected[MISSING_MEDIA_SIZE];
-    int rc = missing_media_eject(&vm.domain, ocf_get("volume_dir"), ejected) == RC_OK
-                 ? check_needs()
-                 : ocf_fail(OCF_ERR_GENERIC, "VM '%s': out of memory", vm.name);
+    char ejected[MISSING_MEDIA_SIZE] = "";
+    int rc = check_before_launch(ejected);
 
-    rc = rc == OCF_SUCCESS ? images_check_before_vm_start() : rc;
     if (rc != OCF_SUCCESS) {
         ocf_say("begun: no");
     } else if (ejected[0] != '\0') {
