@@ -106,16 +106,16 @@ int image_marks_remove(const struct domain *d, const char *mark, struct err *e)
 
 /* ---- an unfinished revert (D15) ---- */
 
-/* A host on which `rbd` fails must still be able to start VMs, so only a timeout is an error. QEMU would have
- * to wait for Ceph as well. */
+/* A host that lacks `rbd` or its key finds no marker. It cannot revert either. */
 static int read_rbd_revert_mark(const struct domain_disk *disk, struct buf *name, struct err *e)
 {
     AUTO_JSON struct json_object *metadata = NULL;
     struct err why = ERR_INIT;
+    int rc = rbd_image_read_metadata(disk, &metadata, &why);
     const char *text;
 
-    if (rbd_image_read_metadata(disk, &metadata, &why) == RC_TIMED_OUT) {
-        return err_set(e, RC_TIMED_OUT, "%s", why.msg);
+    if (rc != RC_OK && !rbd_host_lacks_access(rc)) {
+        return err_set(e, rc, "%s", why.msg);
     }
     text = get_text(metadata, REVERT_KEY);
     if (text != NULL) {
@@ -178,9 +178,16 @@ int image_marks_check_revert(const struct domain *d, struct err *e)
 {
     for (size_t i = 0; i < d->n_disks; i++) {
         CLEANUP(buf_fini) struct buf name = BUF_INIT;
+        struct err why = ERR_INIT;
+        int rc = read_revert_mark(&d->disks[i], &name, &why);
 
-        if (read_revert_mark(&d->disks[i], &name, e) != RC_OK) {
-            return e->rc;
+        /* A host on which `rbd` fails must still start VMs; the journal also records the revert. After a
+         * timeout, QEMU would have to wait for Ceph as well. */
+        if (rc != RC_OK && (rc == RC_TIMED_OUT || !disk_is_rbd(&d->disks[i]))) {
+            return err_set(e, rc, "%s", why.msg);
+        }
+        if (rc != RC_OK) {
+            ocf_say("note: cannot check for an unfinished revert: %s", why.msg);
         }
         if (name.len > 0) {
             return err_set(e, RC_REFUSED,
