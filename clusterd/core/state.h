@@ -196,6 +196,8 @@ struct node {
     int64_t lost_ms[LOSSES_KEPT]; /* wall clock of its last losses, the newest first; 0: there were no more */
     enum patience patience;
     bool unsteady;   /* it was lost again and again: it gets VMs only where no other node can take them */
+    bool unattended; /* NODE_UNCLEAN: its clusterd was stopped before, so nothing stops its VMs (D7); level 10
+                      */
     bool ended;      /* NODE_UNCLEAN: it has had the time in which it ends its VMs itself (S2); level 6 */
     uint64_t booted; /* the entry that brought its boot id; level 6 */
     struct pace pace;

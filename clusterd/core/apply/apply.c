@@ -76,6 +76,7 @@ void node_become(struct apply *a, struct node *n, enum node_state st)
         n->sleep.state = SLEEP_AWAKE; /* like any lost node, it is powered on only by an operator */
     }
     lock_release_on_node_state(n, st);
+    n->unattended = a->s->level >= STOP_CAUSES_LEVEL && st == NODE_UNCLEAN && (n->stopped || n->unattended);
     n->state = st;
     n->stopped = false;
     n->patience = PATIENCE_NONE;

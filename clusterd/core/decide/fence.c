@@ -3,6 +3,7 @@
  * (S3, N1, N3).
  */
 #include "core/fence/disk_fence.h"
+#include "core/fence/fence.h"
 #include "core/fence/verify.h"
 #include "core/node/isolation.h"
 #include "core/node/losses.h"
@@ -33,14 +34,26 @@ static const struct fence_device *first_device_of_unfinished_level(const struct 
     return best;
 }
 
-/* Like first_device_of_unfinished_level(), but skips levels with an unverified device, whose plug might
- * belong to another host (N5). */
+/* D7: below feature level 6, any successful fence job counts as a power-off. */
+static bool level_would_pass_for_power_off(const struct state *s, uint32_t node, uint32_t fence_level)
+{
+    const struct fence_device *f = state_fence_next(s, node, fence_level, "");
+
+    while (f != NULL && fence_kind(f->agent) != FENCE_POWER) {
+        f = state_fence_next(s, node, fence_level, f->name);
+    }
+    return f == NULL && s->level < 6;
+}
+
+/* Like first_device_of_unfinished_level(), but skips such levels, and those with an unverified device, whose
+ * plug might belong to another host (N5). */
 static const struct fence_device *first_device_of_verified_level(const struct state *s, uint32_t node,
                                                                  uint64_t min_fence_level)
 {
     const struct fence_device *f = first_device_of_unfinished_level(s, node, min_fence_level);
 
-    while (f != NULL && fence_find_unverified_in_level(s, node, f->level) != NULL) {
+    while (f != NULL && (fence_find_unverified_in_level(s, node, f->level) != NULL ||
+                         level_would_pass_for_power_off(s, node, f->level))) {
         f = first_device_of_unfinished_level(s, node, (uint64_t)f->level + 1);
     }
     return f;
@@ -173,6 +186,12 @@ static void explain_unfenceable_node(struct decide *d, const struct node *n)
         explain_watchdog_wait(d, n);
     } else if (fence_why_device_unverified_for_node(d->s, n->id, why) != NULL) {
         decide_note(d, "%.250s; power off the host, then run: clusterctl node confirm-down %s", why, n->name);
+    } else if (n->unattended && node_is_disk_fenced(d->s, n->id)) {
+        decide_note(d,
+                    "fencing blocked the node's access to the shared disks, but its clusterd was stopped, so "
+                    "its VMs may still be on the network (D7); start clusterd there, or power the host off "
+                    "and run: clusterctl node confirm-down %s",
+                    n->name);
     } else if (node_is_disk_fenced(d->s, n->id)) {
         decide_note(d,
                     "fencing blocked the node's access to the shared disks, but no fence device can power it "
@@ -181,9 +200,9 @@ static void explain_unfenceable_node(struct decide *d, const struct node *n)
                     n->name);
     } else {
         decide_note(d,
-                    "the node is lost and has no fence device; bring it back online, or power it off and "
+                    "the node is lost and has no fence device%s; bring it back online, or power it off and "
                     "then run: clusterctl node confirm-down %s",
-                    n->name);
+                    state_fences_of(d->s, n->id) > 0 ? " that cuts the power" : "", n->name);
     }
 }
 
@@ -293,6 +312,9 @@ const char *decide_unheard(const struct decide *d, uint32_t node)
                    ? "fencing has blocked the node's access to the shared disks, but the node may still "
                      "be running"
                    : NULL;
+    }
+    if (first_device_of_verified_level(d->s, node, 0) == NULL && d->s->level < 6) {
+        return "the node is lost and has no fence device that cuts the power";
     }
     if (d->s->disarm.index != 0 && !n->fence_wanted) {
         return fencing_paused;

@@ -78,10 +78,11 @@ bool disk_fence_apply_job_result(struct apply *a, struct node *n, const struct j
     return true;
 }
 
-/* K2: evicted nodes might be a majority by their own journals, and then never stop their VMs. */
+/* K2: evicted nodes might be a majority by their own journals, and then never stop their VMs. D7: neither
+ * does a node without clusterd. */
 static bool might_never_stop_vms(const struct state *s, const struct node *n)
 {
-    return s->level >= KEEP_LEVEL && (n->outcast || node_max_stop_ms(s, n) == NEVER_STOPS);
+    return s->level >= KEEP_LEVEL && (n->outcast || n->unattended || node_max_stop_ms(s, n) == NEVER_STOPS);
 }
 
 bool disk_fence_timer_runs(const struct state *s, const struct node *n)
