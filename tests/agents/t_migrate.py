@@ -31,9 +31,8 @@ def a_running_vm_migrates_live_to_another_node_and_back():
     expect("state: absent" in answer.out, answer)
     figures = dict(re.findall(r"(\w+)=([0-9.]+)", next(line for line in answer.out if line.startswith("migrated: "))))
     expect(list(figures) == ["total_ms", "downtime_ms", "bytes", "dirty_mib_s", "rate_mib_s", "line_mib_s", "packed",
-                             "passes"], answer)
-    expect(all(float(figures[key]) > 0 for key in figures if key not in ("dirty_mib_s", "line_mib_s", "packed")),
-           figures)
+                             "passes", "scan_ms", "scan_bytes", "exit_ms"], answer)
+    expect(all(float(figures[key]) > 0 for key in ("total_ms", "downtime_ms", "bytes", "rate_mib_s", "passes")), figures)
     answer = vm.ok(2, "migrate_from", **vm.move(1, 2))
     expect("state: running" in answer.out and any("downtime_ms=" in line for line in answer.out), answer)
     vm.is_at(1, "absent")
