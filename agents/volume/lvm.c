@@ -13,6 +13,7 @@
 
 #include "base/program.h"
 #include "common/cleanup.h"
+#include "common/hash.h"
 #include "common/rc.h"
 #include "common/units.h"
 
@@ -370,7 +371,13 @@ int lvm_volume_grow(const char *path, uint64_t bytes, struct err *e)
 
 void lvm_extension_path(const char *path, char out[PATH_MAX])
 {
-    (void)snprintf(out, PATH_MAX, "%.4000s+grow", path);
+    char group[256], digest[33];
+    const char *name;
+
+    /* The volume's own name may be too long for a suffix. */
+    split_volume_path(path, group, &name);
+    hash_hex(hash_bytes((struct hash){0}, name, strlen(name)), digest);
+    (void)snprintf(out, PATH_MAX, DEV "%s/resize+%s", group, digest);
 }
 
 int lvm_extension_create(const char *path, const char *vm_uuid, uint64_t bytes, struct err *e)
