@@ -372,6 +372,9 @@ static bool is_same(const struct stat *a, const struct stat *b)
                                : a->st_dev == b->st_dev && a->st_ino == b->st_ino;
 }
 
+#define CLOSE_TO_EXIT_MS 2000
+#define EXIT_POLL_MS     50
+
 int qemu_has_open(pid_t pid, const struct stat *file)
 {
     char path[64];
@@ -386,6 +389,23 @@ int qemu_has_open(pid_t pid, const struct stat *file)
         found = fstatat(dirfd(d), de->d_name, &st, 0) == 0 && is_same(file, &st);
     }
     return found;
+}
+
+bool qemu_runs_without_file(pid_t pid, const struct stat *file)
+{
+    char path[64], first;
+
+    if (qemu_has_open(pid, file) != 0) {
+        return false;
+    }
+    (void)snprintf(path, sizeof path, "/proc/%d/exe", (int)pid);
+    for (int waited_ms = 0; readlink(path, &first, 1) > 0; waited_ms += EXIT_POLL_MS) {
+        if (waited_ms >= CLOSE_TO_EXIT_MS) {
+            return true;
+        }
+        (void)usleep(EXIT_POLL_MS * 1000);
+    }
+    return errno != ENOENT && errno != ESRCH;
 }
 
 int qemu_with_file(const char *path, struct qemu *out)

@@ -42,6 +42,9 @@ int qemu_find(const char *uuid);
 struct stat;
 /* 1 the process has that very file open, 0 it has not or has gone. */
 int qemu_has_open(pid_t pid, const struct stat *file);
+/* Whether the process does not have the file open, and keeps running. QEMU closes its disks just before it
+ * exits, so the answer true takes two seconds. */
+bool qemu_runs_without_file(pid_t pid, const struct stat *file);
 /* The QEMU of this host that has the file open: 1 and *out, 0: none, or RC_IO, RC_NO_MEMORY. */
 int qemu_with_file(const char *path, struct qemu *out);
 /* When a process began, in seconds since 1970; 0 when that is not known. */

@@ -335,8 +335,8 @@ static void check_disk_not_replaced(struct dependency_check *l, const struct dom
 {
     struct stat st;
 
-    if (l->running > 0 && need->writable && !placeholder_is_open(l->running) && /* D13 */
-        stat(need->name, &st) == 0 && qemu_has_open(l->running, &st) == 0) {
+    if (l->running > 0 && need->writable && !l->out->unnamed && !placeholder_is_open(l->running) && /* D13 */
+        stat(need->name, &st) == 0 && qemu_runs_without_file(l->running, &st)) {
         l->out->unnamed = true;
         (void)snprintf(l->out->own, sizeof l->out->own,
                        "%s: '%.300s' was replaced, and the running VM still uses the old file", need->what,

@@ -234,6 +234,23 @@ static void a_running_qemu_is_found_even_while_an_unidentifiable_qemu_is_exiting
     free(list);
 }
 
+static void a_process_that_exits_does_not_count_as_running_without_its_disk(void **unused)
+{
+    struct stat disk;
+    pid_t pid = fork();
+
+    (void)unused;
+    if (pid == 0) {
+        (void)usleep(100000);
+        _exit(0);
+    }
+    put("closed.img", "");
+    assert_int_equal(stat(in_dir("closed.img"), &disk), 0);
+    assert_false(qemu_runs_without_file(pid, &disk));
+    assert_int_equal(waitpid(pid, NULL, 0), pid);
+    assert_true(qemu_runs_without_file(getpid(), &disk));
+}
+
 int main(int argc, char **argv)
 {
     static const struct CMUnitTest tests[] = {
@@ -243,6 +260,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(waiting_for_a_qemu_to_exit_continues_after_its_cmdline_becomes_empty),
         cmocka_unit_test(the_domain_name_is_derived_from_the_path_of_a_qemu_pid_file),
         cmocka_unit_test(a_running_qemu_is_found_even_while_an_unidentifiable_qemu_is_exiting),
+        cmocka_unit_test(a_process_that_exits_does_not_count_as_running_without_its_disk),
     };
 
     if (argc > 1) {
