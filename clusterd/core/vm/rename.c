@@ -23,7 +23,8 @@ static int check_name_is_free(struct apply *a, const char *name)
     if (state_vm(a->s, name) != NULL) {
         return reject(a, RC_REFUSED, "VM '%s' already exists", name);
     }
-    for (const struct op *o = a->s->op; o < a->s->op + a->s->ops; o++) {
+    for (unsigned i = 0; i < a->s->ops; i++) {
+        const struct op *o = &a->s->op[i];
         bool has_name = strcmp(o->subject, name) == 0 || strcmp(o->subject, a->e->subject) == 0;
 
         if (o->kind == OP_CREATE && o->state < OPS_DONE && has_name) {
