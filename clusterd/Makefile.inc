@@ -29,7 +29,6 @@ libcommon_a_SOURCES = \
 	clusterd/common/watchdog_driver.h \
 	clusterd/common/rc.c clusterd/common/rc.h \
 	clusterd/common/creation.c clusterd/common/creation.h \
-	clusterd/common/uploads.c clusterd/common/uploads.h \
 	clusterd/common/dns_name.c clusterd/common/dns_name.h \
 	clusterd/common/storage_client.c clusterd/common/storage_client.h \
 	clusterd/common/host_storage.h \
@@ -47,6 +46,7 @@ libjson_a_SOURCES = \
 	clusterd/common/process.c clusterd/common/process.h \
 	clusterd/common/progress_line.c clusterd/common/progress_line.h \
 	clusterd/common/pump.c clusterd/common/pump.h \
+	clusterd/common/uploads.c clusterd/common/uploads.h \
 	clusterd/common/json.c clusterd/common/json.h clusterd/common/json_access.h \
 	clusterd/common/new_disks.h \
 	clusterd/common/warm_import.h \

@@ -90,7 +90,7 @@ static struct binary_address to_binary(struct guest_address item)
     a.prefix = a.bits;
     if (slash != NULL) {
         *slash = '\0';
-        a.prefix = (unsigned)strtoul(slash + 1, NULL, 10);
+        a.prefix = (unsigned)strtol(slash + 1, NULL, 10);
     }
     (void)inet_pton(item.six ? AF_INET6 : AF_INET, item.text, a.byte);
     return a;

@@ -1,11 +1,11 @@
 #include "common/store_path.h"
 
-#include <fnmatch.h>
 #include <string.h>
 
-#define HEX4  "[0-9a-f][0-9a-f][0-9a-f][0-9a-f]"
-#define UUID  HEX4 HEX4 "-" HEX4 "-" HEX4 "-" HEX4 "-" HEX4 HEX4 HEX4
-#define IMAGE "/[a-z]*.[0-9]*.qcow2"
+#define DIGITS       "0123456789"
+#define LETTERS      "abcdefghijklmnopqrstuvwxyz"
+#define UUID_PATTERN "-xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"
+#define REPLICAS     "/replicas/"
 
 /* Returns the end of the path from the slash before its last `count` components, or "" if it has fewer. */
 static const char *last_components(const char *path, unsigned count)
@@ -18,13 +18,61 @@ static const char *last_components(const char *path, unsigned count)
     return "";
 }
 
+/* Matches "/DISK.NUMBER.qcow2". */
+static bool is_layer_name(const char *text)
+{
+    const char *dot = strchr(text, '.');
+
+    if (text[0] != '/' || strspn(text + 1, LETTERS) == 0 || dot == NULL || strspn(dot + 1, DIGITS) == 0) {
+        return false;
+    }
+    return strcmp(dot + 1 + strspn(dot + 1, DIGITS), ".qcow2") == 0;
+}
+
+/* Returns the text after a leading hyphen and UUID, or NULL. */
+static const char *skip_uuid(const char *text)
+{
+    for (const char *p = UUID_PATTERN; *p != '\0'; p++, text++) {
+        if (*text == '\0' || (*p == '-' ? *text != '-' : strchr(DIGITS "abcdef", *text) == NULL)) {
+            return NULL;
+        }
+    }
+    return text;
+}
+
+/* Skips the suffix of a directory that was set aside, such as ".damaged-1". */
+static const char *skip_suffix(const char *text)
+{
+    const char *number;
+
+    if (text[0] != '.') {
+        return text;
+    }
+    number = text + 1 + strspn(text + 1, LETTERS);
+    return number[0] == '-' && strspn(number + 1, DIGITS) > 0 ? number + 1 + strspn(number + 1, DIGITS)
+                                                              : text;
+}
+
+/* Matches "/NAME-UUID/DISK.NUMBER.qcow2". */
+static bool is_store_image(const char *tail)
+{
+    for (const char *at = strchr(tail, '-'); at != NULL; at = strchr(at + 1, '-')) {
+        const char *rest = skip_uuid(at);
+
+        if (rest != NULL && is_layer_name(skip_suffix(rest))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool store_path_is_forbidden(const char *path, const char *vm_uuid)
 {
     const char *tail = last_components(path, 2);
 
-    /* A directory that was set aside has a suffix such as ".damaged-1". */
-    if (fnmatch("/*-" UUID IMAGE, tail, 0) != 0 && fnmatch("/*-" UUID ".*-[0-9]*" IMAGE, tail, 0) != 0) {
+    if (!is_store_image(tail)) {
         return false;
     }
-    return strstr(tail, vm_uuid) == NULL || fnmatch("/replicas/*", last_components(path, 4), 0) != 0;
+    return strstr(tail, vm_uuid) == NULL ||
+           strncmp(last_components(path, 4), REPLICAS, strlen(REPLICAS)) != 0;
 }
