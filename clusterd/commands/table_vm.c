@@ -421,7 +421,7 @@ const struct command vm_commands[] = {
               .help = "allow shutting down a VM that can be neither live-migrated nor saved, to start it on "
                       "the target node; --yes does not allow this"},
              {.option = "keep", .key = "keep", .help = "keep the old files of moved disks"},
-             {.option = "ignore-uplink", .key = "ignore_uplink", .level = ACCESS_OPERATE,
+             {.option = "ignore-uplink", .key = "ignore_uplink",
               .help = "also move VMs to a node where their network has no uplink"},
              {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit", .level = ACCESS_OPERATE,
               .help = "bandwidth limit for copying memory or disks, such as 100M (100 MiB/s), 1G or "
