@@ -12,10 +12,9 @@
 #include "base/virt.h"
 #include "common/rc.h"
 
-#define LOCKS     "/run/clusterd/freezes"
-#define LOCK_MS   2000
-#define FREEZE_MS 65000 /* the Windows agent gives applications 60 s to flush, and then reports the result   \
-                         */
+#define LOCKS        "/run/clusterd/freezes"
+#define LOCK_MS      2000
+#define FREEZE_MS    65000 /* the Windows agent gives applications 60 s to flush */
 #define HOLD_MS      5000
 #define THAW_MS      (24L * 3600 * 1000)
 #define PAUSE_MAX_MS 5000

@@ -38,7 +38,8 @@ char *tls_rekey_build_target_xml(virDomainPtr dom, const char *xml)
         return NULL;
     }
     if (xml == NULL) {
-        xml = running = virDomainGetXMLDesc(dom, VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_MIGRATABLE);
+        running = virDomainGetXMLDesc(dom, VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_MIGRATABLE);
+        xml = running;
     }
     return xml != NULL && strstr(xml, VARIABLE) == NULL ? add_variable(xml) : NULL;
 }
