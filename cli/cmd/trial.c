@@ -115,6 +115,9 @@ static int run_replica_test(struct cli *c)
     (void)snprintf(name, sizeof name, "%.58s-test", out_text(replica, "vm"));
     format_test_copy_directory(replica, name, folder, sizeof folder);
     args = arrival_build_recovery_point_request(replica, point);
+    if (cli_value(c, "point") == NULL) {
+        put_int(args, "point", 0); /* the newest; the next replication may replace the one that was listed */
+    }
     put_text(args, "copy", folder);
     rc = cli_flag(c, "end") ? remove_replica_test_vm(c, name, replica, args)
                             : start_replica_test_vm(c, name, args);
