@@ -384,5 +384,6 @@ int store_save_index(struct store *s, struct err *e)
         memcpy(text + at, checksum, CHECKSUM_DIGITS);
     }
     store_format_file_path(s, path, STORE_INDEX_FILE);
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the analyzer does not know AUTO_FREE */
     return files_replace(path, text, strlen(text), 0600, e);
 }
