@@ -837,6 +837,12 @@ struct fence_device {
     node_set said_off;    /* it has reported OFF while they counted as up, … */
     uint64_t said_off_at; /* … the last time by this entry */
     node_set refuted;     /* they were alive after that */
+    /* Level 10 (fence/health.h). */
+    node_set failed_once;        /* the last query about these nodes failed */
+    node_set failing;            /* so did the one before it, or it was an operator's test */
+    node_set rejected;           /* the last failure might have been a rejected login */
+    uint32_t query_turn;         /* selects the node that runs the queries */
+    char query_error[TEXT_SIZE]; /* of the last failure; empty if failed_once is */
 };
 
 /* What somebody may want to know, and who is told: alert.h. */

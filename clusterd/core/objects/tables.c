@@ -232,6 +232,11 @@ static const struct field fence_fields[] = {
     {MEMBER(fence_device, said_off), .level = 7},
     {MEMBER(fence_device, said_off_at), .level = 7},
     {MEMBER(fence_device, refuted), .level = 7},
+    {MEMBER(fence_device, failed_once), .level = 10},
+    {MEMBER(fence_device, failing), .level = 10},
+    {MEMBER(fence_device, rejected), .level = 10},
+    {MEMBER(fence_device, query_turn), .level = 10},
+    {MEMBER(fence_device, query_error), .level = 10},
 };
 const struct object_type fence_type = {"fence add", fence_fields, sizeof fence_fields / sizeof fence_fields[0]};
 
