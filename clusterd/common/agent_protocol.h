@@ -440,7 +440,7 @@ struct result_row {
     X(copied, .to = TO_JOB)               /* statistics of a disk copy */                                    \
     X(stays, .to = TO_JOB)                /* a file that was not moved or deleted, and why */                \
     X(there, .to = TO_JOB)                /* H1: state of the VM on the external host */                     \
-    /* In a job: the external host's UUID. From `processors`: the preceding CPU lists describe this host. */ \
+    /* In a job: the external host's UUID. From `processors`: this host's UUID, after its CPU lists. */      \
     X(host, .to = TO_JOB | TO_SHELL)                                                                         \
     X(abroad, .to = TO_JOB)                  /* H1: import outcome: "no" (VM left the host) or "there" */    \
     X(settled, .to = TO_JOB)                 /* D2: "yes" if the VM's files are known after a disk move */   \
@@ -463,7 +463,7 @@ struct result_row {
     X(latency_ms, .to = TO_JOB, .level = 7)               /* latency of a synced write to a volume */        \
     X(update, .to = TO_JOB, .level = 7)      /* N8: "none" (no updates), or "reboot" (required) */           \
     X(domain_type, .to = TO_JOB, .level = 8) /* N9: "kvm" or "qemu", for the canary of a drill */            \
-    X(refused, .to = TO_JOB, .level = 10)    /* an update changed nothing, because a new disk is unsafe */   \
+    X(refused, .to = TO_JOB, .level = 10)    /* why an update or a restore can succeed on no node */         \
     X(killed, .to = TO_JOB, .level = 10)     /* why a stop had to force the VM off */                        \
     X(state, .to = TO_SHELL)                 /* the VM's state after the action */                           \
     X(cold, .to = TO_SHELL)                  /* why memory was not saved with the guest running */           \

@@ -204,6 +204,7 @@ struct node {
     bool home_later;    /* VMs that a drain took from it come home in the quiet hours */
     bool no_live;       /* live migration is switched off there: none leaves it live, and none comes so */
     uint64_t processor; /* what guests can have there (processor.h); 0: not known */
+    char host_uuid[40]; /* as libvirt reports it; empty: not known; level 10 */
     uint64_t offers;    /* its other host features, kept like a CPU's; 0: not known; level 7 */
     char serials[70];   /* of its certificates (certificate.h) … */
     char certificate[TEXT_SIZE]; /* … and what is wrong with them */
@@ -283,6 +284,8 @@ struct saved_state {
     uint64_t tag;  /* id of the job that saved it; 0: there is none */
     bool consumed; /* a restored QEMU may have run since: never restore it again (S7) */
     char path[PATH_SIZE];
+    /* Why a node has refused to restore it. Only `vm start` tries again. Level 10. */
+    char refusal[TEXT_SIZE];
 };
 
 /* A save whose outcome is not known yet (vm/open_save.h). Level 8. */
@@ -1242,6 +1245,8 @@ bool node_has_come(const struct state *s, const struct node *n);
 bool node_may_come(const struct state *s, const struct node *n);
 /* It is being removed: it gets nothing to do any more. */
 bool node_is_leaving(const struct state *s, const struct node *n);
+/* The other online nodes with this node's host UUID. libvirt refuses to migrate VMs between such hosts. */
+node_set state_nodes_with_same_host_uuid(const struct state *s, uint32_t node);
 node_set state_leaving(const struct state *s); /* the nodes that are being removed */
 struct vm *state_vm(const struct state *s, const char *name);
 /* Its guest hangs by the word of the node that runs it, and nothing was done with it since; and its owner
@@ -1332,6 +1337,11 @@ const char *vm_stuck_live(const struct vm *vm);
 /* C6: it goes on from its saved state. It did not crash: the cluster saved it, to move it, or an operator
  * did. */
 bool vm_is_saved(const struct vm *vm);
+/* S7: the VM stays off until an operator discards its saved state, or tries it again. */
+static inline bool vm_saved_state_is_refused(const struct vm *vm)
+{
+    return vm->saved.refusal[0] != '\0' && vm_is_saved(vm);
+}
 struct claim *vm_claim(const struct vm *vm, uint32_t node); /* NULL: no claim there */
 node_set vm_claim_set(const struct vm *vm);
 /* C1: some VM may exist there. */

@@ -60,6 +60,8 @@ enum severity {
     X(LIBVIRT_UNRESPONSIVE, "libvirt-unresponsive", DOWN) \
     X(DRAIN_INCOMPLETE, "drain-incomplete", INFO) \
     X(MEMORY_OVERCOMMITTED, "memory-overcommitted", RISK) \
+    X(DRAINED_NODE_NEEDED, "drained-node-needed", RISK) /* no active node could restart VMs, but it could */ \
+    X(DUPLICATE_HOST_UUID, "duplicate-host-uuid", RISK) /* libvirt refuses to migrate between the hosts */ \
     X(BAD_CERTIFICATE, "bad-certificate", RISK) \
     /* Fence devices. */ \
     X(NO_FENCE_DEVICE, "no-fence-device", RISK) /* a node has neither a fence device nor a watchdog */ \
@@ -97,6 +99,8 @@ enum severity {
     X(VM_REVERT_UNFINISHED, "vm-revert-unfinished", DOWN) /* its disks may not match each other (D15) */ \
     X(VM_HOLDS_LAST_COPY, "vm-holds-last-copy", RISK) /* runs from a deleted image; a stop loses it (D11) */ \
     X(VM_AT_BOTH_SITES, "vm-at-both-sites", DOWN) /* runs here, but has failed over to another site (H2) */ \
+    X(VM_CANNOT_RESTORE, "vm-cannot-restore", DOWN) /* its saved state is damaged or outdated (S7) */ \
+    X(RULE_VIOLATED, "rule-violated", RISK) /* a placement rule does not hold */ \
     X(MORE_VM_PROBLEMS, "more-vm-problems", RISK) /* the number of further VMs with problems */ \
     X(QEMU_FROZEN, "qemu-frozen", DOWN) \
     X(GUEST_SLEEPING, "guest-sleeping", INFO) \

@@ -445,6 +445,7 @@ static const struct field node_fields[] = {
     {MEMBER(node, uplinks.delayed), .level = 10},
     {MEMBER(node, uplinks.delay_ms), .level = 10},
     {MEMBER(node, unattended), .level = 10},
+    {MEMBER(node, host_uuid), .level = 10},
 };
 const struct object_type node_type = {"node add", node_fields, sizeof node_fields / sizeof node_fields[0]};
 

@@ -476,6 +476,7 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, pace.exit_ms), .level = LARGE_VM_LEVEL},
     {MEMBER(vm, lost_from), .level = 10, .range = NODES_MAX + 1},
     {MEMBER(vm, left_by_failback), .level = 10},
+    {MEMBER(vm, saved.refusal), .level = 10},
 };
 const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};
 

@@ -367,6 +367,19 @@ void processors_update_compatibility(struct state *s)
 
 /* ---- reports ---- */
 
+node_set state_nodes_with_same_host_uuid(const struct state *s, uint32_t node)
+{
+    const char *uuid = s->node[node].host_uuid;
+    node_set same = 0;
+
+    for (uint32_t id = 1; id <= NODES_MAX && uuid[0] != '\0'; id++) {
+        if (id != node && s->node[id].state == NODE_ONLINE && strcmp(s->node[id].host_uuid, uuid) == 0) {
+            same |= NODE_BIT(id);
+        }
+    }
+    return same;
+}
+
 int apply_node_cpu_report(struct apply *a)
 {
     const struct event *e = a->e;
@@ -384,6 +397,9 @@ int apply_node_cpu_report(struct apply *a)
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
     n->processor = p->id;
+    if (a->s->level >= 10) {
+        text_copy(n->host_uuid, sizeof n->host_uuid, event_get(e, "host_uuid"));
+    }
     processors_update_compatibility(a->s);
     return 0;
 }
