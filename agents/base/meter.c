@@ -2,14 +2,11 @@
 
 #include <sys/param.h>
 
+#include "common/units.h"
+
 /* An interval measures the link if it has at most this many bytes of empty pages for each byte of data. A
  * busy host scans empty pages at about 500 MiB/s, so such an interval is never slow because of them. */
 #define EMPTY_PER_DATA_MAX 3
-
-static uint64_t excess(uint64_t value, uint64_t base)
-{
-    return value > base ? value - base : 0;
-}
 
 /* Returns the guest memory that the first pass has covered between two samples. */
 static uint64_t first_pass_progress(const struct meter_sample *before, const struct meter_sample *now)

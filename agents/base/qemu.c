@@ -373,7 +373,6 @@ static bool is_same(const struct stat *a, const struct stat *b)
 }
 
 #define CLOSE_TO_EXIT_MS 2000
-#define EXIT_POLL_MS     50
 
 int qemu_has_open(pid_t pid, const struct stat *file)
 {
@@ -393,19 +392,16 @@ int qemu_has_open(pid_t pid, const struct stat *file)
 
 bool qemu_runs_without_file(pid_t pid, const struct stat *file)
 {
-    char path[64], first;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    struct qemu q;
+    char process[40];
 
-    if (qemu_has_open(pid, file) != 0) {
+    (void)snprintf(process, sizeof process, "/proc/%d", (int)pid);
+    if (qemu_has_open(pid, file) != 0 || look(AT_FDCWD, process, &b, &q) != 1 ||
+        qemu_wait_end(q.uuid, CLOSE_TO_EXIT_MS) != pid) {
         return false;
     }
-    (void)snprintf(path, sizeof path, "/proc/%d/exe", (int)pid);
-    for (int waited_ms = 0; readlink(path, &first, 1) > 0; waited_ms += EXIT_POLL_MS) {
-        if (waited_ms >= CLOSE_TO_EXIT_MS) {
-            return true;
-        }
-        (void)usleep(EXIT_POLL_MS * 1000);
-    }
-    return errno != ENOENT && errno != ESRCH;
+    return look(AT_FDCWD, process, &b, &q) == 1 && !q.exits;
 }
 
 int qemu_with_file(const char *path, struct qemu *out)

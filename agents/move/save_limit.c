@@ -11,7 +11,6 @@
 #include "vm/vm.h"
 
 #define SYNC_MS 60000
-#define RATE_MS 10000 /* how long data is written before its rate is judged */
 
 static char why_aborted[200] = "the save timed out and was aborted";
 
@@ -27,7 +26,7 @@ static bool can_finish_in_time(void *until, const struct pace *p)
 {
     uint64_t need_ms;
 
-    if (p->pass != 1 || p->meter.link_ms < RATE_MS) {
+    if (p->pass != 1 || p->meter.link_ms < METER_JUDGE_MS) {
         return true;
     }
     need_ms = meter_data_left_ms(&p->meter, memory_data_of_vm(vm.uuid));

@@ -24,7 +24,6 @@
 #define NETWORK_CHANGES_MAX 3    /* few restarts on another network, because a link might flap */
 #define SHORT_MS            1000 /* a migration is left alone for this long at its start */
 #define STOP_TOLD_MAX_MS    1000000
-#define RATE_MS             10000 /* how long the first pass copies data before its rate is judged */
 #define RETRY_MS            1000
 #define ASK_MS              10000
 
@@ -362,7 +361,7 @@ static void record_migration_statistics(struct steer *s, const struct pace *p, l
 /* Aborts the first pass if the memory that is not empty cannot be copied in time. */
 static bool judge_first_pass(struct steer *s, const struct pace *p)
 {
-    if (p->meter.link_ms < RATE_MS || meter_data_rate(&p->meter) == 0) {
+    if (p->meter.link_ms < METER_JUDGE_MS || meter_data_rate(&p->meter) == 0) {
         return true;
     }
     s->pass = 1;

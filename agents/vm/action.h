@@ -49,7 +49,7 @@ enum action_needs {
     /* The action is cancelled if the process that launched the agent exits. */
     NEEDS_LAUNCHER = 1 << 6,
     /* For an action that transfers the VM's memory: wait for the outcome of a recent shutdown request, and
-     * fail if the VM stops (S2). Also wakes a sleeping guest before run(). */
+     * fail if the VM stops (S2). */
     NEEDS_NO_PENDING_STOP = 1 << 7,
     /*
      * For every action that changes a VM: take its lock (C3) and check its volumes (D9). If the action's
@@ -67,6 +67,8 @@ enum action_needs {
     NEEDS_LIVE_NAME = 1 << 12 | NEEDS_DOMAIN,
     /* Load a->live with vm_load_live(), if the VM is active. */
     NEEDS_LIVE_XML = 1 << 13 | NEEDS_DOMAIN,
+    /* Wake a sleeping guest before run(). */
+    NEEDS_AWAKE_GUEST = 1 << 14,
 };
 
 /* The precondition that failed, so that run() cannot be called. */

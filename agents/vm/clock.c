@@ -1,5 +1,6 @@
 #include "vm/clock.h"
 
+#include <math.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -48,11 +49,6 @@ static bool read_lag(virDomainPtr dom, double *lag_s)
     return true;
 }
 
-static double magnitude(double lag_s)
-{
-    return lag_s < 0 ? -lag_s : lag_s;
-}
-
 static const char *direction(double lag_s)
 {
     return lag_s < 0 ? "ahead" : "behind";
@@ -70,7 +66,7 @@ static void set_and_verify(virDomainPtr dom, char *outcome, size_t size)
         (void)snprintf(outcome, size, NOT_CHECKED "the guest agent did not report the time");
         return;
     }
-    if (magnitude(before) < TOLERANCE_S) {
+    if (fabs(before) < TOLERANCE_S) {
         return;
     }
     (void)clock_gettime(CLOCK_REALTIME, &now);
@@ -80,13 +76,13 @@ static void set_and_verify(virDomainPtr dom, char *outcome, size_t size)
     if (!read_lag(dom, &after)) {
         (void)snprintf(outcome, size,
                        "the guest clock was %.1f s %s, and the guest agent has not confirmed the correction",
-                       magnitude(before), direction(before));
-    } else if (magnitude(after) < TOLERANCE_S) {
-        (void)snprintf(outcome, size, "corrected the guest clock, which was %.1f s %s", magnitude(before),
+                       fabs(before), direction(before));
+    } else if (fabs(after) < TOLERANCE_S) {
+        (void)snprintf(outcome, size, "corrected the guest clock, which was %.1f s %s", fabs(before),
                        direction(before));
     } else {
         (void)snprintf(outcome, size, "the guest clock is still %.1f s %s after an attempt to set it%s",
-                       magnitude(after), direction(after), refusal);
+                       fabs(after), direction(after), refusal);
     }
 }
 

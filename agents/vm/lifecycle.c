@@ -17,6 +17,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/state_files.h"
 #include "common/memory_time.h"
 #include "domain/address_width.h"
@@ -168,6 +169,24 @@ static int fail_creation(virConnectPtr conn)
     return rc;
 }
 
+/* Adapts vm.domain to this host and the cluster's settings, and takes what its QEMU needs. */
+static int prepare_launch(virConnectPtr conn)
+{
+    const char *cpu_model = ocf_get("cpu_model");
+    int rc = vm_check_needs();
+
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    if (disk_defaults_apply(&vm.domain) != RC_OK ||
+        (*cpu_model != '\0' && cpu_use_cluster_model(conn, &vm.domain, cpu_model, ocf_get("cpu_flags")) != RC_OK) ||
+        domain_widen_addresses_for_memory(&vm.domain) != RC_OK) {
+        return ocf_fail(OCF_ERR_GENERIC, "VM '%s': out of memory", vm.name);
+    }
+    rc = vm_lock_disks();
+    return rc == OCF_SUCCESS ? firmware_prepare_start(&vm.domain) : rc;
+}
+
 static int start(struct action *a)
 {
     int found, rc = vm_refuse_other_starters(a->conn);
@@ -192,16 +211,7 @@ static int start(struct action *a)
                         vm.name);
     }
     if (!found) {
-        rc = vm_check_needs();
-        rc = rc == OCF_SUCCESS && (disk_defaults_apply(&vm.domain) != RC_OK ||
-                                   (*ocf_get("cpu_model") != '\0' &&
-                                    cpu_use_cluster_model(a->conn, &vm.domain, ocf_get("cpu_model"),
-                                                          ocf_get("cpu_flags")) != RC_OK) ||
-                                   domain_widen_addresses_for_memory(&vm.domain) != RC_OK)
-                 ? ocf_fail(OCF_ERR_GENERIC, "VM '%s': out of memory", vm.name)
-                 : rc;
-        rc = rc == OCF_SUCCESS ? vm_lock_disks() : rc;
-        rc = rc == OCF_SUCCESS ? firmware_prepare_start(&vm.domain) : rc;
+        rc = prepare_launch(a->conn);
         if (rc != OCF_SUCCESS) {
             ocf_say("ran: no");
             disk_keeper_stop(vm.uuid);
@@ -511,7 +521,6 @@ static double site_move_downtime_s(void)
 {
     const char *file = ocf_get("state_file");
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
-    struct timespec now;
     CLEANUP(state_fini) struct state st = {.n_names = 0};
     char path[PATH_MAX];
 
@@ -520,8 +529,7 @@ static double site_move_downtime_s(void)
         state_parse((const char *)b.data, b.len, &st, NULL) != RC_OK || st.moved_ms == 0) {
         return 0;
     }
-    (void)clock_gettime(CLOCK_REALTIME, &now);
-    return (double)((int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000 - st.moved_ms) / 1000;
+    return (double)(realtime_ms() - st.moved_ms) / 1000;
 }
 
 /* Corrects the guest's clock if it should, and describes the pause for the event history. */

@@ -7,6 +7,12 @@
 
 #define DAY_MS INT64_C(86400000)
 
+/* Returns by how much `value` exceeds `base`, or 0. */
+static inline uint64_t excess(uint64_t value, uint64_t base)
+{
+    return value > base ? value - base : 0;
+}
+
 /* Returned by value, so that `duration_text(ms).text` can be an argument of printf. */
 struct unit_text {
     char text[32];

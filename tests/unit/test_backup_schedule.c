@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <setjmp.h>
 #include <cmocka.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -90,7 +91,7 @@ static void schedule_web1(const char *text)
                        .claims = 1,
                        .claim = {{.node = OWN_NODE}},
                        .backup.since_ms = NOW_MS - 1000 * HOUR_MS};
-    strcpy(web1.set.backup, text);
+    (void)snprintf(web1.set.backup, sizeof web1.set.backup, "%s", text);
 }
 
 static bool is_due(void)

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "common/units.h"
+
 #define LANES_UNKNOWN 2           /* migrations to run in parallel while the bandwidth is unknown */
 #define MEASURE_EVERY 10          /* measure the link's bandwidth at least once in this many migrations */
 #define SMALL_KIB     (16 * 1024) /* a smaller transfer is too short to measure the bandwidth */
@@ -100,11 +102,6 @@ static void update_bandwidth(struct pace *node_pace, uint64_t kib, uint64_t peak
     if (rate_kib_s != 0 && other_migrations == 0) {
         update_bandwidth_average(&node_pace->one_kib_s, rate_kib_s);
     }
-}
-
-static uint64_t excess(uint64_t value, uint64_t base)
-{
-    return value > base ? value - base : 0;
 }
 
 static uint32_t parse_ms(const char *statistics, const char *key)
