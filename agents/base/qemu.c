@@ -21,8 +21,10 @@
 #include "common/cleanup.h"
 #include "common/rc.h"
 
-#define ARGS_MAX (2u << 20) /* more than the kernel lets a process have */
-#define RUN_DIR  "/run/libvirt/qemu"
+#define ARGS_MAX      (2u << 20) /* more than the kernel lets a process have */
+#define RUN_DIR       "/run/libvirt/qemu"
+#define BLIND_MS      1000
+#define BLIND_POLL_MS 20
 
 static char likely_pid_file[PATH_MAX];
 
@@ -342,6 +344,7 @@ static bool get_by_pid_file(const char *uuid, struct qemu *out)
 
 int qemu_get(const char *uuid, struct qemu *out)
 {
+    const long until = ocf_now_ms() + BLIND_MS;
     struct qemu *list, likely;
     int n;
 
@@ -349,7 +352,10 @@ int qemu_get(const char *uuid, struct qemu *out)
         *out = likely;
         return 1;
     }
-    n = qemu_scan_in("/proc", uuid, &list);
+    /* Another VM's QEMU can be unidentifiable for a moment while it exits. */
+    while ((n = qemu_scan_in("/proc", uuid, &list)) == RC_IO && ocf_now_ms() < until) {
+        ocf_sleep_ms(BLIND_POLL_MS);
+    }
     if (n > 0) {
         *out = list[0];
         free(list);

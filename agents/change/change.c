@@ -64,15 +64,26 @@ int change_begin(struct change *c)
     return RC_OK;
 }
 
+static int check_vm_has_no_qemu(const struct change *c)
+{
+    int pid = qemu_find(vm.uuid);
+
+    if (pid < 0) {
+        return err_set(c->e, RC_BUSY, "cannot check that the VM is stopped: " QEMU_BLIND " (S1)");
+    }
+    if (pid > 0) {
+        return err_set(c->e, RC_BUSY, "the VM has a QEMU process (%d) that libvirt does not manage (S1)",
+                       pid);
+    }
+    return RC_OK;
+}
+
 static int check_vm_is_idle(const struct change *c)
 {
     virDomainJobInfo job;
 
     if (c->dom == NULL) {
-        return vm_is_gone(c->conn) == 1
-                   ? RC_OK
-                   : err_set(c->e, RC_BUSY,
-                             "the VM may have a QEMU process that libvirt does not manage (S1)");
+        return check_vm_has_no_qemu(c);
     }
     if (virt_state(c->dom) != VIRT_RUNNING && virt_state(c->dom) != VIRT_PAUSED) {
         return err_set(c->e, RC_BUSY, "the VM is %s", virt_state_word(virt_state(c->dom)));
