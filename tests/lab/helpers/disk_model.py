@@ -14,7 +14,18 @@ FIRMWARE = "firmware"
 BACKUPS = "/srv/vol2/backups"
 READ_IMAGES = """n=0
 while [ $# -gt 0 ]; do
-    qemu-img convert -U ${2:+-l "snapshot.name=$2"} -O raw "$1" "$0-$n"
+    image=$1
+    if [ -n "$2" ]; then  # convert -l would give the snapshot the image's present size, so revert a copy
+        image=$0.qcow2
+        cp "$1" "$image"
+        # Clearing the autoclear bits drops the bitmaps, which would prevent the revert.
+        dd if=/dev/zero of="$image" bs=8 seek=11 count=1 conv=notrunc status=none
+        backing=$(qemu-img info -U "$1" | sed -n 's/^backing file: .*(actual path: \\(.*\\))$/\\1/p')
+        [ -z "$backing" ] || qemu-img rebase -u -b "$backing" -F "$(qemu-img info -U "$1" |
+            sed -n 's/^backing file format: //p')" "$image"
+        qemu-img snapshot -a "$2" "$image"
+    fi
+    qemu-img convert -U -O raw "$image" "$0-$n"
     n=$((n + 1)); shift 2
 done"""
 
@@ -69,8 +80,6 @@ def compare_images(host, images):
     host.run("sh", "-ec", READ_IMAGES, copy, *(word for image in images for word in image[:2]), deadline_s=120)
     for number, (path, snapshot, disk) in enumerate(images):
         seen = host.file(f"{copy}-{number}").read_bytes()
-        if snapshot:  # qemu-img gives it the present size of the image
-            seen = seen[:len(disk.data)]
         if seen != disk.data:
             raise AssertionError(f"{path} {snapshot} has {len(seen)} bytes, and the model {len(disk.data)}; "
                                  f"they differ from byte {len(os.path.commonprefix([seen, disk.data]))}")
