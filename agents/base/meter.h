@@ -11,8 +11,8 @@
 #include <stdint.h>
 
 #define METER_PAGE_BYTES       4096
-#define METER_EMPTY_PAGE_BYTES 9 /* what QEMU sends for an empty page */
-#define METER_JUDGE_MS 10000 /* how long data is copied before its rate is judged */
+#define METER_EMPTY_PAGE_BYTES 9     /* what QEMU sends for an empty page */
+#define METER_JUDGE_MS         10000 /* how long data is copied before its rate is judged */
 
 /* libvirt's statistics at one moment. */
 struct meter_sample {

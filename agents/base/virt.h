@@ -14,6 +14,8 @@
 #include "common/cleanup.h"
 #include "common/err.h"
 
+#define VIRT_STATUS_MAX (16 << 20) /* the size of libvirt's status file of a running domain */
+
 DEFINE_CLEANUP(cleanup_domain, virDomainPtr, virDomainFree)
 DEFINE_CLEANUP(cleanup_connection, virConnectPtr, virConnectClose)
 #define AUTO_DOMAIN CLEANUP(cleanup_domain)

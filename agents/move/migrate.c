@@ -462,7 +462,8 @@ static int migrate_to(struct action *a)
 const struct action_row action_migrate_to = {
     .name = "migrate_to",
     .timeout_s = 600,
-    .needs = NEEDS_UUID | NEEDS_NO_PENDING_STOP | NEEDS_AWAKE_GUEST | NEEDS_LOCK | NEEDS_RUNNING | NEEDS_LIVE_NAME,
+    .needs =
+        NEEDS_UUID | NEEDS_NO_PENDING_STOP | NEEDS_AWAKE_GUEST | NEEDS_LOCK | NEEDS_RUNNING | NEEDS_LIVE_NAME,
     .passes_files_on = true,
     .prepare = prepare_migrate_to,
     .unmet = unmet_migrate_to,

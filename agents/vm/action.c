@@ -155,8 +155,7 @@ static int wake_guest_before_transfer(virDomainPtr dom)
 
 static int run_row(struct action *a)
 {
-    if (action_has_requirement(a, NEEDS_AWAKE_GUEST) &&
-        wake_guest_before_transfer(a->dom) != OCF_SUCCESS) {
+    if (action_has_requirement(a, NEEDS_AWAKE_GUEST) && wake_guest_before_transfer(a->dom) != OCF_SUCCESS) {
         return OCF_ERR_GENERIC;
     }
     if (a->row.remote != NULL) {

@@ -18,8 +18,6 @@
 #include "base/qmp.h"
 #include "vm/vm.h"
 
-#define STATUS_MAX (16 << 20)
-
 /* The cached result of the last query for QEMU's migration blockers. Each query rewrites libvirt's status
  * file, which makes clusterd check the VM again. Without this cache, the checks would repeat forever. */
 struct answer {
@@ -56,7 +54,7 @@ static bool has_custom_monitor_taint(void)
     char path[PATH_MAX];
 
     libvirt_status_file_path(path);
-    return files_read(path, STATUS_MAX, &status, NULL) == RC_OK && status.len > 0 &&
+    return files_read(path, VIRT_STATUS_MAX, &status, NULL) == RC_OK && status.len > 0 &&
            strstr((const char *)status.data, "<taint flag='custom-monitor'/>") != NULL;
 }
 

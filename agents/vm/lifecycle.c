@@ -179,7 +179,8 @@ static int prepare_launch(virConnectPtr conn)
         return rc;
     }
     if (disk_defaults_apply(&vm.domain) != RC_OK ||
-        (*cpu_model != '\0' && cpu_use_cluster_model(conn, &vm.domain, cpu_model, ocf_get("cpu_flags")) != RC_OK) ||
+        (*cpu_model != '\0' &&
+         cpu_use_cluster_model(conn, &vm.domain, cpu_model, ocf_get("cpu_flags")) != RC_OK) ||
         domain_widen_addresses_for_memory(&vm.domain) != RC_OK) {
         return ocf_fail(OCF_ERR_GENERIC, "VM '%s': out of memory", vm.name);
     }

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "base/files.h"
+#include "common/hash.h"
 #include "vm/action.h"
 #include "vm/cause.h"
 #include "vm/failed_guest.h"
@@ -197,6 +198,25 @@ static uint64_t revision(const char *dir, const char *name, const char *ext)
 }
 
 /*
+ * libvirt rewrites the status file in each phase of an outgoing migration, during which the VM cannot be
+ * changed. Returns a revision that covers only the domain XML then, or 0 if the VM is not migrating.
+ */
+static uint64_t revision_during_migration(const char *name)
+{
+    CLEANUP(buf_fini) struct buf status = BUF_INIT;
+    char path[PATH_MAX];
+    const char *xml;
+
+    (void)snprintf(path, sizeof path, "%s/%s.xml", ocf_get("libvirt_run_dir"), name);
+    if (files_read(path, VIRT_STATUS_MAX, &status, NULL) != RC_OK || status.len == 0 ||
+        strstr((const char *)status.data, " async='migration out'") == NULL) {
+        return 0;
+    }
+    xml = strstr((const char *)status.data, "<domain ");
+    return xml != NULL ? hash_bytes((struct hash){0, 0}, xml, strlen(xml)).lo : 0;
+}
+
+/*
  * libvirt writes the file of a running domain anew when its disks have moved, and seldom else. Where it keeps
  * none (another version of it), each VM is worth a look once a minute.
  */
@@ -208,7 +228,8 @@ static void take_revisions(struct inventory *inv)
         if (v->seen.said == VIRT_ABSENT) {
             continue;
         }
-        v->rev = revision(ocf_get("libvirt_run_dir"), v->name, ".xml");
+        v->rev = revision_during_migration(v->name);
+        v->rev = v->rev ? v->rev : revision(ocf_get("libvirt_run_dir"), v->name, ".xml");
         v->rev = v->rev ? v->rev : (uint64_t)ocf_now_ms() / 60000 + 1;
         v->rev += 3 * revision(SNAPSHOTS, v->name, "") + 5 * revision(CHECKPOINTS, v->name, "");
     }

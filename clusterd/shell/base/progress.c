@@ -6,8 +6,10 @@
 
 #include "common/buf.h"
 
-#define PROGRESS_MS  500 /* minimum interval between multicasts for one operation */
-#define RATE_SAMPLES 16  /* number of samples in the moving average of the rate */
+/* The minimum interval between multicasts for one operation. Each multicast keeps corosync's token
+ * circulating on all nodes for a while. */
+#define PROGRESS_MS  1000
+#define RATE_SAMPLES 16 /* number of samples in the moving average of the rate */
 
 /* Returns the operation's slot. A new operation takes over the least recently updated slot. */
 static unsigned find_or_take_slot(struct progress *p, uint64_t op)
