@@ -23,6 +23,7 @@ libcli_a_SOURCES = \
 	cli/cmd/fence.c \
 	cli/cmd/fence_agent.c cli/cmd/fence_agent.h \
 	cli/cmd/fence_agents.c \
+	cli/cmd/fence_cipher.c cli/cmd/fence_cipher.h \
 	cli/cmd/load.c cli/cmd/load.h \
 	cli/cmd/metrics.c \
 	cli/cmd/network.c \

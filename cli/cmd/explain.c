@@ -76,7 +76,7 @@ static void print_failovers(struct json_object *document)
         printf("the cluster would lose quorum, so no VM would restart until it is restored\n");
     }
     if (out_is_null(document, "fence_ms")) {
-        printf("the node has no verified power fence device and no watchdog, so its VMs may wait for an "
+        printf("the node has no working power fence device and no watchdog, so its VMs may wait for an "
                "operator\n");
     } else {
         printf("detecting the loss takes %s, and fencing about %s; each guest's boot time is additional\n",

@@ -3,6 +3,7 @@
 #include "request/advice.h"
 #include "request/client.h"
 #include "fence_agent.h"
+#include "fence_cipher.h"
 #include "output/output.h"
 #include "parameters.h"
 #include "request/query.h"
@@ -14,8 +15,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
-#define SLOW_MS 5000 /* a device that takes longer for its power state is worth a word */
+#define SLOW_MS   5000 /* a device that takes longer for its power state is worth a word */
+#define FENCE_DIR "/usr/sbin"
 
 static const char *parameters(struct json_object *pairs, char *out, size_t size)
 {
@@ -57,6 +60,14 @@ static void print_list(struct json_object *document)
         table_cell(t, "%s", parameters(out_get(o, "parameters"), text, sizeof text));
     }
     table_print(t, 0);
+    for (size_t i = 0; i < out_length(list); i++) {
+        struct json_object *o = json_object_array_get_idx(list, i);
+
+        if (!out_is_null(o, "failing")) {
+            printf("%s is failing for %s: %s\n", out_text(o, "name"), out_join(out_get(o, "failing")),
+                   out_text(o, "error"));
+        }
+    }
 }
 
 static int run_list(struct cli *c)
@@ -123,8 +134,99 @@ static void tell_reach(struct cli *c, struct json_object *pairs)
     }
 }
 
+/* Returns the device that the command names, as `fence list` has it, or NULL. The caller owns it. */
+static struct json_object *read_device(struct cli *c)
+{
+    AUTO_JSON struct json_object *result = NULL;
+    struct json_object *list;
+
+    (void)client_call(c, "fence list", NULL, &result, NULL);
+    list = out_get(result, "fences");
+    for (size_t i = 0; i < out_length(list); i++) {
+        struct json_object *device = json_object_array_get_idx(list, i);
+
+        if (strcmp(out_text(device, "name"), c->arg[0]) == 0) {
+            return json_object_get(device);
+        }
+    }
+    return NULL;
+}
+
+/* Whether the node might still run VMs, but is out of contact. */
+static bool node_is_missing(struct json_object *node)
+{
+    const char *state = out_text(node, "state");
+
+    return strcmp(state, "online") != 0 && strcmp(state, "joining") != 0 && strcmp(state, "offline") != 0;
+}
+
+/* N5: new settings cannot be verified for a lost node. `old` is the device that was replaced. */
+static void warn_of_unfenceable_nodes(struct cli *c, struct json_object *old)
+{
+    AUTO_JSON struct json_object *device = read_device(c), *result = NULL;
+    struct json_object *nodes;
+
+    (void)client_call(c, "node list", NULL, &result, NULL);
+    nodes = out_get(result, "nodes");
+    for (size_t i = 0; i < out_length(nodes) && device != NULL; i++) {
+        struct json_object *node = json_object_array_get_idx(nodes, i);
+        const char *name = out_text(node, "name");
+
+        if (node_is_missing(node) && list_has(out_get(old, "verified"), name) &&
+            !list_has(out_get(device, "verified"), name)) {
+            cli_warn(c,
+                     "warning: %s can no longer fence the lost node '%s', because new settings are verified "
+                     "only while their node is online (N5). If no other device or watchdog fences the node, "
+                     "power its host off, then run: clusterctl node confirm-down %s",
+                     c->arg[0], name, name);
+        }
+    }
+}
+
+/* After a failed test, looks for an IPMI cipher suite that works. Returns true if it has found one. */
+static bool suggest_cipher(struct cli *c, struct json_object *pairs, struct json_object *test)
+{
+    AUTO_JSON struct json_object *device = read_device(c);
+    struct json_object *nodes = out_get(device, out_is_null(device, "failing") ? "nodes" : "failing");
+    const char *agent = cli_value(c, "agent"), *cipher = NULL;
+    enum cipher_finding finding;
+    char program[sizeof FENCE_DIR + NAME_SIZE];
+
+    (void)snprintf(program, sizeof program, FENCE_DIR "/%s", agent);
+    if (out_length(nodes) == 0 || access(program, X_OK) != 0 ||
+        !fence_cipher_might_help(agent, pairs, text_at(nodes, 0), out_text(test, "error"))) {
+        return false;
+    }
+    cli_note(c, "%s: trying other IPMI ciphers from this host", c->arg[0]);
+    finding = fence_cipher_search(program, pairs, text_at(nodes, 0), &cipher);
+    if (finding == CIPHER_WORKS) {
+        cli_note(c, "%s: the BMC answers with cipher %s; repeat the command with --replace and cipher=%s",
+                 c->arg[0], cipher, cipher);
+    } else if (finding == CIPHER_LOGIN_REJECTED) {
+        cli_note(c,
+                 "%s: the BMC rejected the user name, password or privilege level; further attempts might "
+                 "lock the account",
+                 c->arg[0]);
+    } else {
+        cli_note(c, "%s: no other cipher helps; check the address, and that IPMI over LAN is enabled",
+                 c->arg[0]);
+    }
+    return finding == CIPHER_WORKS;
+}
+
+static void explain_failed_test(struct cli *c, struct json_object *pairs, struct json_object *tests)
+{
+    if (out_length(tests) > 0 && suggest_cipher(c, pairs, json_object_array_get_idx(tests, 0))) {
+        return;
+    }
+    cli_note(c,
+             "%s was added but cannot fence yet. Correct its parameters (repeat the command with "
+             "--replace) or repair the device, then run: clusterctl fence test %s",
+             c->arg[0], c->arg[0]);
+}
+
 /* Whether it works, and how fast, is said at once. It is added all the same: the device may come later. */
-static void try_out(struct cli *c)
+static void try_out(struct cli *c, struct json_object *pairs)
 {
     int64_t begin_ms = client_now_ms(), took_ms;
     struct batch b;
@@ -132,10 +234,7 @@ static void try_out(struct cli *c)
     batch_init(&b, c, "test fence device");
     (void)batch_send(&b, "fence test", c->arg[0], client_args("fence", c->arg[0], NULL));
     if (batch_finish(&b, false, NULL) != 0) {
-        cli_note(c,
-                 "%s was added but cannot fence yet. Correct its parameters (repeat the command with "
-                 "--replace) or repair the device, then run: clusterctl fence test %s",
-                 c->arg[0], c->arg[0]);
+        explain_failed_test(c, pairs, b.ops);
     } else if ((took_ms = client_now_ms() - begin_ms) > SLOW_MS) {
         cli_note(c,
                  "%s took %" PRId64
@@ -161,6 +260,7 @@ static int check_agent(struct cli *c)
 static int run_add(struct cli *c)
 {
     AUTO_JSON struct json_object *args = client_args("fence", c->arg[0], NULL), *pairs = NULL, *result = NULL;
+    AUTO_JSON struct json_object *old = NULL;
     char what[128];
     int rc = parameters_read(c, &pairs);
 
@@ -173,11 +273,17 @@ static int run_add(struct cli *c)
     if (!c->json && !c->xml) {
         tell_reach(c, pairs);
     }
-    put_json(args, "set", STEAL(pairs));
+    put_json(args, "set", json_object_get(pairs));
     advice_print(c, "fence add", args);
     put_bool(args, "replace", cli_flag(c, "replace"));
     (void)snprintf(what, sizeof what, "add fence device '%.64s'", c->arg[0]);
+    if (cli_flag(c, "replace")) {
+        old = read_device(c);
+    }
     rc = query_get(c, "fence add", STEAL(args), &result, what);
+    if (rc == 0 && old != NULL) {
+        warn_of_unfenceable_nodes(c, old);
+    }
     if (rc == 0) {
         AUTO_JSON struct json_object *document = client_args("fence", c->arg[0], NULL);
 
@@ -185,7 +291,7 @@ static int run_add(struct cli *c)
             printf("%s: added; to test it: clusterctl fence test %s\n", c->arg[0], c->arg[0]);
         } else if (!c->json && !c->xml) {
             printf("%s: added\n", c->arg[0]);
-            try_out(c);
+            try_out(c, pairs);
         }
     }
     return rc;

@@ -236,16 +236,16 @@ static bool is_whole_number(const char *value)
     return value[0] != '\0' && value[strspn(value, "0123456789")] == '\0';
 }
 
+bool fence_agent_value_is_true(const char *value)
+{
+    return strcmp(value, "1") == 0 || strcasecmp(value, "yes") == 0 || strcasecmp(value, "on") == 0 ||
+           strcasecmp(value, "true") == 0;
+}
+
 static bool is_boolean_text(const char *value)
 {
-    static const char *const words[] = {"1", "0", "yes", "no", "on", "off", "true", "false"};
-
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-        if (strcasecmp(value, words[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return fence_agent_value_is_true(value) || strcmp(value, "0") == 0 || strcasecmp(value, "no") == 0 ||
+           strcasecmp(value, "off") == 0 || strcasecmp(value, "false") == 0;
 }
 
 /* The error never quotes the value, which may be a secret. */

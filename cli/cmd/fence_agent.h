@@ -18,6 +18,8 @@ struct json_object *fence_agents_list(struct err *err);
 /* Adds a hint to an "agent not found" error: a similar agent name, or the command that lists the agents.
  * Returns true if a similar name exists. */
 bool fence_agent_suggest_similar_name(const char *agent, struct err *err);
+/* Whether an agent reads the value of a boolean parameter as true. */
+bool fence_agent_value_is_true(const char *value);
 /* Checks the parameters in `given_parameters` (KEY or KEY.NODE). `errors` receives the errors: misspelled
  * names and invalid values. `warnings` receives the warnings: other unknown names, which the agent ignores,
  * and missing required parameters. */

@@ -53,6 +53,7 @@ libcore_a_SOURCES = \
 	clusterd/core/fence/disk_fence.c clusterd/core/fence/disk_fence.h \
 	clusterd/core/fence/disk_fence_apply.c \
 	clusterd/core/fence/fence.c clusterd/core/fence/fence.h \
+	clusterd/core/fence/health.c clusterd/core/fence/health.h \
 	clusterd/core/fence/policy.c clusterd/core/fence/policy.h \
 	clusterd/core/fence/lock_release.c clusterd/core/fence/lock_release.h \
 	clusterd/core/fence/self_fence.c \

@@ -547,9 +547,10 @@ static void add_fence_device_metrics(struct families *f)
         "succeeded and it has reported ON for each of its nodes while that node was running.");
     for (unsigned i = 0; i < f->v->s->fences; i++) {
         const struct fence_device *d = f->v->s->fence[i];
+        bool failed = d->error[0] != '\0' || d->failing != 0;
 
-        add_sample(f, d->tested && d->error[0] == '\0' && fence_unverified_nodes(f->v->s, d) == 0, "device",
-                   d->name, NULL);
+        add_sample(f, d->tested && !failed && fence_unverified_nodes(f->v->s, d) == 0, "device", d->name,
+                   NULL);
     }
 }
 

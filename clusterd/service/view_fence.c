@@ -3,15 +3,69 @@
 #include <stdio.h>
 
 #include "core/fence/fence.h"
+#include "core/fence/health.h"
 #include "core/fence/verify.h"
 #include "service/view_impl.h"
 
 /* Adds the nodes for which the fence device is "verified" and "unverified". Below feature level
- * FENCE_VERIFY_LEVEL, verification is not recorded, so both lists can be empty. */
+ * FENCE_VERIFY_LEVEL, verification is not recorded, so both lists can be empty. A failing device also gets
+ * "failing" and "error". */
 void view_put_fence_verification(const struct view *v, const struct fence_device *f, struct json_object *o)
 {
     view_put(o, "verified", view_node_names(v, f->verified));
     view_put(o, "unverified", view_node_names(v, fence_unverified_nodes(v->s, f)));
+    if (f->failing != 0) {
+        view_put(o, "failing", view_node_names(v, f->failing));
+        view_put_text(o, "error", f->query_error);
+    }
+}
+
+node_set view_nodes_with_unprotected_vms(const struct view *v)
+{
+    node_set found = 0;
+
+    for (node_set left = fence_nodes_unprotected_by_failures(v->s); left != 0; left &= left - 1) {
+        if (view_vms_on(v->s, node_set_first(left)) > 0) {
+            found |= NODE_BIT(node_set_first(left));
+        }
+    }
+    return found;
+}
+
+void view_fence_caveat(const struct view *v, char *out, size_t size)
+{
+    node_set nodes = view_nodes_with_unprotected_vms(v);
+    char names[150];
+
+    out[0] = '\0';
+    if (nodes != 0) {
+        text_format(out, size, "; but %s cannot be fenced, because a fence device is failing",
+                    view_names_text(v, nodes, names, sizeof names));
+    }
+}
+
+static void report_failing_fence_device(const struct view *v, const struct fence_device *f, node_set nodes,
+                                        struct json_object *problems)
+{
+    node_set unprotected = nodes & fence_nodes_unprotected_by_failures(v->s);
+    const char *cause = "", *check = "the device's address, power and network";
+    char names[150], effect[300] = "", hint[600];
+
+    if ((f->rejected & nodes) != 0) {
+        cause = "; it may have rejected the login, so it is now queried only daily";
+        check = "the device's user name and password";
+    }
+    if (unprotected != 0) {
+        (void)snprintf(effect, sizeof effect, "; VMs would stay down after a crash of %s",
+                       view_names_text(v, unprotected, names, sizeof names));
+    }
+    (void)snprintf(hint, sizeof hint,
+                   "check %s; to change a setting: clusterctl fence add %s --replace --agent %s --nodes NODE "
+                   "--level %u KEY=VALUE; after a repair: clusterctl fence test %s",
+                   check, f->name, f->agent, f->level, f->name);
+    view_put_problem(problems, PROBLEM_FENCE_DEVICE_FAILED, f->name, hint,
+                     "fence device '%s' cannot be queried about %s: %s%s%s", f->name,
+                     view_names_text(v, nodes, names, sizeof names), f->query_error, cause, effect);
 }
 
 static void report_unverified_fence_device(const struct view *v, const struct fence_device *f, node_set nodes,
@@ -63,10 +117,13 @@ void view_report_fence_problems(const struct view *v, struct json_object *proble
         node_set unverified = fence_unverified_nodes(v->s, f);
 
         (void)snprintf(hint, sizeof hint, "fix the device, then: clusterctl fence test %s", f->name);
+        if ((f->failing & ~unverified) != 0) {
+            report_failing_fence_device(v, f, f->failing & ~unverified, problems);
+        }
         if (unverified != 0) {
             report_unverified_fence_device(v, f, unverified & f->refuted, true, problems);
             report_unverified_fence_device(v, f, unverified & ~f->refuted, false, problems);
-        } else if (f->error[0] != '\0') {
+        } else if (f->error[0] != '\0' && f->failing == 0) {
             view_put_problem(problems, PROBLEM_FENCE_DEVICE_FAILED, f->name, hint,
                              "fence device '%s' failed its last test: %s", f->name, f->error);
         } else if (!f->tested && v->s->level >= 2 && v->s->level < FENCE_VERIFY_LEVEL && len < sizeof names) {

@@ -190,7 +190,7 @@ static const char *remedy(const struct state *s, enum incident incident,
         return "to see which VMs stay down, and why: clusterctl explain node NODE --if-lost";
     }
     if (effect == EFFECT_DOWN_UNFENCED) {
-        return incident == INCIDENT_CRASH ? "give each host a verified fence device or a watchdog"
+        return incident == INCIDENT_CRASH ? "give each host a working fence device or a watchdog"
                                           : "give each host a watchdog, or a PDU on its own fencing level";
     }
     if (effect == EFFECT_RESTART_AFTER_LOCK || effect == EFFECT_RESTART_AFTER_UNKNOWN_LOCK) {

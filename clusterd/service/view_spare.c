@@ -1,5 +1,6 @@
 /* view_spare.c - reports how many nodes can fail, and which VMs could not restart on another node. */
 #include "service/view_impl.h"
+#include "service/view_fence.h"
 #include "service/view_host_storage.h"
 
 #include <limits.h>
@@ -49,6 +50,9 @@ unsigned view_spare_nodes(const struct view *v, const struct spare *sp)
 {
     uint32_t storage = storage_tolerated_losses(v->s);
 
+    if (view_nodes_with_unprotected_vms(v) != 0) {
+        return 0;
+    }
     return sp->nodes < storage ? sp->nodes : storage;
 }
 
@@ -88,6 +92,7 @@ void view_put_spare(const struct view *v, const struct journal_status *j, struct
         }
         view_storage_caveat(v, borne > 0 && borne < sp.nodes ? borne : sp.nodes, text + strlen(text),
                             sizeof text - strlen(text));
+        view_fence_caveat(v, text + strlen(text), sizeof text - strlen(text));
     }
     view_put(o, "spare_nodes", known ? json_object_new_int((int)view_spare_nodes(v, &sp)) : NULL);
     view_put_text(o, "room", known ? text : NULL);
@@ -100,6 +105,13 @@ void view_spare_problem(const struct view *v, struct json_object *list)
 
     if (v->s->opt.spare_nodes == 0 || !view_spare(v, &sp) ||
         view_spare_nodes(v, &sp) >= v->s->opt.spare_nodes) {
+        return;
+    }
+    if (sp.nodes >= v->s->opt.spare_nodes && view_nodes_with_unprotected_vms(v) != 0) {
+        view_fence_caveat(v, without, sizeof without);
+        view_put_problem(list, PROBLEM_LOW_FAILOVER_CAPACITY, v->cluster,
+                         "repair the failing fence devices; to see them: clusterctl fence list",
+                         "the option spare_nodes is %u%s", v->s->opt.spare_nodes, without);
         return;
     }
     if (sp.nodes >= v->s->opt.spare_nodes) {

@@ -164,7 +164,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Fence device {{ $labels.device }} of cluster {{ $labels.cluster }} failed its last test or has never been tested'
+          summary: 'Fence device {{ $labels.device }} of cluster {{ $labels.cluster }} is failing or has not been verified'
           description: 'Fix the device, then test it (clusterctl fence test {{ $labels.device }}). Until then, VMs may stay down if a node that relies on this device is lost.'
 
       - alert: ClusterdNoRoomForALoss

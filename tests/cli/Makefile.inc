@@ -174,6 +174,12 @@ tests_cli_test_fence_agent_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
 tests_cli_test_fence_agent_LDADD = libcli.a libjson.a libcommands.a libdomain.a libcore.a libcommon.a \
 	$(CMOCKA_LIBS) $(JSON_LIBS) $(QB_LIBS) $(XML_LIBS)
 
+check_PROGRAMS += tests/cli/test_fence_cipher
+tests_cli_test_fence_cipher_SOURCES = tests/cli/test_fence_cipher.c
+tests_cli_test_fence_cipher_CPPFLAGS = $(tests_cli_test_fence_agent_CPPFLAGS)
+tests_cli_test_fence_cipher_CFLAGS = $(tests_cli_test_fence_agent_CFLAGS)
+tests_cli_test_fence_cipher_LDADD = $(tests_cli_test_fence_agent_LDADD)
+
 check_PROGRAMS += tests/cli/test_reservations
 tests_cli_test_reservations_SOURCES = tests/cli/test_reservations.c
 tests_cli_test_reservations_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/cli

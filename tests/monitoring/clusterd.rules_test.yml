@@ -155,7 +155,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, device: f, severity: warning}
             exp_annotations:
-              summary: 'Fence device f of cluster c failed its last test or has never been tested'
+              summary: 'Fence device f of cluster c is failing or has not been verified'
               description: 'Fix the device, then test it (clusterctl fence test f). Until then, VMs may stay down if a node that relies on this device is lost.'
 
   - name: the VMs of the largest node must fit on the other nodes

@@ -1,6 +1,7 @@
 /* The operator sets the cluster up: options, volumes, fence devices and VMs. */
 #include <stdio.h>
 
+#include "core/fence/health.h"
 #include "core/fence/verify.h"
 #include "sim_action.h"
 #include "sim_load.h"
@@ -37,6 +38,9 @@ static void setup_options(struct event *e, unsigned level)
     }
     if (level >= job_row(JOB_RELEASE_LOCKS)->since && locks_release_is_played()) {
         event_put(e, "release_locks", "yes");
+    }
+    if (level >= FENCE_HEALTH_LEVEL && sim.seed % 4 == 0) {
+        event_put(e, "fence_query_interval_ms", "10000");
     }
     if (level >= 7 && chance(600)) {
         event_put(e, "libvirt_fence_ms", "1000");
@@ -112,6 +116,10 @@ void setup_mistype_plug(struct event *e, const struct state *st, unsigned permil
 {
     if (st->level >= FENCE_VERIFY_LEVEL && chance(permille)) {
         event_put(e, "param.plug", "mistyped");
+    }
+    if (st->level >=
+        FENCE_HEALTH_LEVEL) { /* a new password keeps the verification, but a new plug must not */
+        event_putf(e, "param.password", "secret%llu", (unsigned long long)st->index);
     }
 }
 

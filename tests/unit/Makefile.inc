@@ -135,6 +135,10 @@ tests_unit_test_shell_fencing_SOURCES = tests/unit/test_shell_fencing.c $(shell_
 tests_unit_test_shell_fencing_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_shell_fencing_LDFLAGS = -Wl,--wrap=journal_witness_status
 tests_unit_test_shell_fencing_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/test_shell_fence_queries
+tests_unit_test_shell_fence_queries_SOURCES = tests/unit/test_shell_fence_queries.c $(shell_with_peer)
+tests_unit_test_shell_fence_queries_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_shell_fence_queries_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/test_witness
 tests_unit_test_witness_SOURCES = tests/unit/test_witness.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_witness_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

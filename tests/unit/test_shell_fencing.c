@@ -16,7 +16,8 @@
 #include "journal/internal.h"
 #include "tests/unit/shell_peer.h"
 
-/* N5: a new device is queried, with growing pauses, until it reports ON. A failure is committed once. */
+/* N5: a new device is queried, with growing pauses, until it reports ON. Only the first two
+ * failures are committed. */
 static void a_new_fence_device_is_queried_with_backoff_until_it_reports_power_on(void **state)
 {
     const struct fence_device *f;
@@ -31,7 +32,7 @@ static void a_new_fence_device_is_queried_with_backoff_until_it_reports_power_on
         kit_end(&k, kit_find(&k, "status"), 1, "");
         kit_pass(&k, pause - 1000);
         assert_null(kit_find(&k, "status"));
-        index = index != 0 ? index : shell_state(k.sh)->index;
+        index = pause > 4000 ? index : shell_state(k.sh)->index;
         assert_int_equal(shell_state(k.sh)->index, index);
         kit_pass(&k, 1000);
     }

@@ -81,6 +81,7 @@ struct notice_baseline {
     /* `spent` is true if all fence devices of the node have been tried. `broken` is true if the volume has
      * an error. */
     bool spent, broken;
+    bool device_failing; /* the fence device is failing for some node */
     bool backup_failed, backup_overdue;
     struct hash backup_damage;
     uint32_t unproven; /* number of the site's replicas that failed their test boot */

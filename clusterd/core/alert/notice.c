@@ -48,6 +48,13 @@ static struct hash hash_backup_damage(const struct vm *vm)
     return hash_bytes((struct hash){0, 0}, text, strlen(text));
 }
 
+static bool fence_device_is_failing(const struct state *s, const char *name)
+{
+    const struct fence_device *f = state_fence(s, name);
+
+    return f != NULL && f->failing != 0;
+}
+
 /* ---- before the entry is applied ---- */
 
 void notice_capture_baseline(const struct apply *a, struct notice_baseline *b)
@@ -76,6 +83,7 @@ void notice_capture_baseline(const struct apply *a, struct notice_baseline *b)
         text_copy(b->node, sizeof b->node, n->name); /* copied, because the entry might remove the node */
         b->spent = fence_is_spent(a->s, n);
     }
+    b->device_failing = fence_device_is_failing(a->s, b->subject);
     vm = state_vm(a->s, b->subject);
     b->op = vm != NULL ? vm->op : 0;
     b->end_ms = vm != NULL ? vm->end.time_ms : 0;
@@ -192,6 +200,24 @@ static void fill_rolling_update_or_drain_notice(const struct apply *a, const str
                                           : "scheduled drain",
                    failed ? "failed: " : "is ", failed ? o->error : op_state_key(o->state));
     }
+}
+
+static void fill_fence_device_notice(const struct apply *a, const struct notice_baseline *b, struct notice *n)
+{
+    const struct fence_device *f = state_fence(a->s, b->subject);
+    bool is_query = a->e->kind == EV_FENCE_SEEN || b->job.kind == JOB_FENCE_STATUS || b->job.kind == JOB_KEY;
+
+    if (!is_query || f == NULL || b->device_failing == (f->failing != 0)) {
+        return;
+    }
+    if (f->failing == 0) {
+        set_notice(n, ALERT_FENCING | ALERT_PROBLEM, true, "fence device '%s' works again", f->name);
+        return;
+    }
+    set_notice_node(a->s, n, node_set_first(f->failing));
+    set_notice(n, ALERT_FENCING | ALERT_PROBLEM, false,
+               "fence device '%s' is failing, so it might not fence node '%s' when needed: %s", f->name,
+               n->node, f->query_error);
 }
 
 /* A failed fence attempt is retried, so it is urgent only once all of the node's fence devices have
@@ -469,6 +495,7 @@ int notice_queue_for_changes(struct apply *a, const struct notice_baseline *b)
     text_copy(n.why, sizeof n.why, a->e->why);
     fill_node_notice(a, b, &n);
     fill_rolling_update_or_drain_notice(a, b, &n);
+    fill_fence_device_notice(a, b, &n);
     fill_fence_notice(a, b, &n);
     fill_volume_notice(a, b, &n);
     fill_storage_health_notice(a, b, &n);

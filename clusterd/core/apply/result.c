@@ -2,6 +2,7 @@
 #include "core/apply/result.h"
 
 #include "core/alert/alert.h"
+#include "core/fence/health.h"
 #include "core/fence/lock_release.h"
 #include "core/op/create.h"
 #include "core/storage_move/copy.h"
@@ -409,7 +410,7 @@ static void result_fence(struct apply *a, const struct job *j)
         return;
     }
     if (failure == NULL) {
-        fence_note(a, j->subject, "");
+        fence_record_fencing(a, j->subject, n->id);
     } else if (event_get(a->e, "keys") != NULL) {
         disk_fence_record_keys_lost(a, j->subject);
     }

@@ -24,7 +24,7 @@ static void explain_capacity(const struct explanation *e, const struct state *s,
     }
 }
 
-/* Describes the node's watchdog (W2) and its unverified fence devices (N5). */
+/* Describes the node's watchdog (W2) and its failing or unverified fence devices (N5). */
 static void explain_fencing(const struct explanation *e, const struct state *s, const struct node *n)
 {
     char text[TEXT_SIZE];
@@ -42,6 +42,8 @@ static void explain_fencing(const struct explanation *e, const struct state *s, 
         if ((fence_unverified_nodes(s, f) & NODE_BIT(n->id)) != 0) {
             explain_line(e, "fencing: %s (N5)",
                          fence_why_unverified(f, (f->refuted & NODE_BIT(n->id)) != 0, n->name, text));
+        } else if ((f->failing & NODE_BIT(n->id)) != 0) {
+            explain_line(e, "fencing: fence device '%s' is failing: %s", f->name, f->query_error);
         }
     }
 }

@@ -2,20 +2,16 @@
 #include "core/explain/incident.h"
 #include "core/explain/outlook.h"
 #include "core/fence/disk_fence.h"
+#include "core/fence/health.h"
 #include "core/fence/lock_release.h"
 #include "core/fence/policy.h"
-#include "core/fence/verify.h"
 #include "core/op/op.h"
-
-#define DEAD_BMC_MS                                                                                          \
-    21000 /* the fence agents' default power_timeout, and the pause before the next attempt                  \
-           */
 
 static bool level_has_only_outlets(const struct state *s, uint32_t node, uint32_t level)
 {
     for (const struct fence_device *f = state_fence_next(s, node, level, ""); f != NULL;
          f = state_fence_next(s, node, level, f->name)) {
-        if (!fence_switches_outlets(f) || !fence_is_verified(s, f, node)) {
+        if (!fence_switches_outlets(f)) {
             return false;
         }
     }
@@ -28,28 +24,11 @@ static uint32_t unpowered_fence_ms(const struct state *s, const struct node *n)
     const struct fence_device *f;
 
     for (uint32_t i = 0; (f = fence_device_after(s, n->id, i)) != NULL; i++) {
-        if (level_has_only_outlets(s, n->id, f->level)) {
-            return i * DEAD_BMC_MS + outlook_estimate_fence_ms(s, n);
+        if (level_has_only_outlets(s, n->id, f->level) && fence_level_works(s, n->id, f->level)) {
+            return i * DEAD_DEVICE_MS + outlook_estimate_power_off_ms(s, n);
         }
     }
     return INCIDENT_NEVER;
-}
-
-static bool disk_fence_covers_vms(const struct state *s, const struct node *n)
-{
-    unsigned count;
-    struct vm *const *vms = state_on(s, n->id, &count);
-
-    for (unsigned i = 0; i < s->volumes; i++) {
-        bool covered = volume_is_disk_fenced(s, s->volume[i], n->id, true);
-
-        for (unsigned k = 0; k < count && !covered; k++) {
-            if (vm_uses_volume(vms[k], s->volume[i])) {
-                return false;
-            }
-        }
-    }
-    return true;
 }
 
 static uint32_t timeout_ms(const struct state *s, const struct node *n)
@@ -57,7 +36,8 @@ static uint32_t timeout_ms(const struct state *s, const struct node *n)
     uint32_t watchdog_ms = n->armed_ms != 0 ? core_takeover_ms(s, n) : INCIDENT_NEVER;
     uint64_t disks_ms = (uint64_t)node_max_stop_ms(s, n) + ENDED_MARGIN_MS;
 
-    if (node_has_disk_fence(s, n->id) && disks_ms < watchdog_ms && disk_fence_covers_vms(s, n)) {
+    if (fence_node_has_working_disk_level(s, n->id) && disks_ms < watchdog_ms &&
+        disk_fence_would_cover_vms(s, n->id)) {
         return (uint32_t)disks_ms;
     }
     return watchdog_ms;
@@ -91,7 +71,7 @@ static bool others_are_drained(const struct state *s, const struct node *n)
 
 void incident_read_state(const struct state *s, const struct node *n, struct incident_facts *f)
 {
-    bool has_power_fence = count_power_fences(s, n->id) != 0 && fence_node_has_verified_level(s, n->id);
+    bool has_power_fence = fence_node_has_working_power_level(s, n->id);
     struct lock_forecast locks;
 
     lock_release_forecast(s, n, &locks);

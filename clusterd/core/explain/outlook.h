@@ -33,6 +33,10 @@ struct vm_failover {
 };
 
 #define FENCE_NEVER UINT32_MAX
+/* The fence agents' default power_timeout, and the pause before the next attempt. */
+#define DEAD_DEVICE_MS 21000
+/* Returns how long a working fence device takes to power the node off. */
+uint32_t outlook_estimate_power_off_ms(const struct state *s, const struct node *n);
 /* Returns the time from detecting the node's loss until its VMs are allowed to start elsewhere, or
  * FENCE_NEVER if an operator would have to confirm that the node is off. */
 uint32_t outlook_estimate_fence_ms(const struct state *s, const struct node *n);

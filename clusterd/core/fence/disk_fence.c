@@ -1,6 +1,7 @@
 /* disk_fence.c - determines which volumes and VMs are covered by fencing that blocks disk access (D7). */
 #include "core/fence/disk_fence.h"
 #include "core/fence/fence.h"
+#include "core/op/op.h"
 
 #include <string.h>
 
@@ -170,6 +171,23 @@ bool volume_is_disk_fenced(const struct state *s, const struct volume *v, uint32
     while ((lun = next_lun(&at, &len)) != NULL) {
         if (!lun_is_fenced(s, node, lun, len, only_check_if_possible)) {
             return false;
+        }
+    }
+    return true;
+}
+
+bool disk_fence_would_cover_vms(const struct state *s, uint32_t node)
+{
+    unsigned count;
+    struct vm *const *vms = state_on(s, node, &count);
+
+    for (unsigned i = 0; i < s->volumes; i++) {
+        bool covered = volume_is_disk_fenced(s, s->volume[i], node, true);
+
+        for (unsigned k = 0; k < count && !covered; k++) {
+            if (vm_uses_volume(vms[k], s->volume[i])) {
+                return false;
+            }
         }
     }
     return true;

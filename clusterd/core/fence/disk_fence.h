@@ -45,6 +45,8 @@ bool volume_is_disk_fenced(const struct state *s, const struct volume *v, uint32
                            bool only_check_if_possible);
 /* Whether fencing has blocked the node's writes to all files of the VM, as D7 requires. */
 bool vm_is_disk_fenced(const struct state *s, const struct vm *vm, uint32_t node);
+/* Whether disk fencing would block the node's writes to the volumes of all its VMs. */
+bool disk_fence_would_cover_vms(const struct state *s, uint32_t node);
 
 /* Whether the device controls the node's access to at least one LUN of the volume. */
 bool fence_covers_volume(const struct state *s, const struct fence_device *f, const struct volume *v,

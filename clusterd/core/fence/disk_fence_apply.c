@@ -1,5 +1,6 @@
 /* disk_fence_apply.c - applies the results of disk fencing and of reservation key registrations (D7). */
 #include "core/fence/disk_fence.h"
+#include "core/fence/health.h"
 #include "core/fence/policy.h"
 #include "core/fence/verify.h"
 #include "core/guest/guest.h"
@@ -135,6 +136,7 @@ void disk_fence_remove_node(struct state *s, uint32_t node)
     for (unsigned i = 0; i < s->fences; i++) {
         s->fence[i]->verified &= ~NODE_BIT(node);
         s->fence[i]->refuted &= ~NODE_BIT(node);
+        fence_clear_failures(s->fence[i], NODE_BIT(node));
     }
     for (unsigned i = 0; i < s->volumes; i++) {
         s->volume[i]->on_luns &= ~NODE_BIT(node);

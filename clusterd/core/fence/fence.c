@@ -39,6 +39,47 @@ int fence_check_agent(const char *agent, struct err *err)
     return RC_USAGE;
 }
 
+/* Whether the first `len` bytes of `text` are one of the words, which end with NULL. */
+static bool is_listed(const char *const *words, const char *text, size_t len)
+{
+    for (; *words != NULL; words++) {
+        if (strncmp(*words, text, len) == 0 && (*words)[len] == '\0') {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Source: the "symlink" list in fence_ipmilan. */
+bool fence_uses_ipmitool(const char *agent)
+{
+    static const char *const agents[] = {"fence_ipmilan", "fence_ipmilanplus", "fence_ilo3",  "fence_ilo4",
+                                         "fence_ilo5",    "fence_imm",         "fence_idrac", NULL};
+
+    return is_listed(agents, agent, strlen(agent));
+}
+
+/* An SNMP community is not listed, because it can select a context on the device. */
+bool fence_key_is_password(const char *key)
+{
+    static const char *const keys[] = {"password",
+                                       "passwd",
+                                       "password_script",
+                                       "passwd_script",
+                                       "snmp_priv_passwd",
+                                       "snmp_priv_passwd_script",
+                                       NULL};
+
+    return is_listed(keys, key, strcspn(key, "."));
+}
+
+bool fence_key_is_address_or_user(const char *key)
+{
+    static const char *const keys[] = {"ip", "ipaddr", "ipport", "username", "login", NULL};
+
+    return is_listed(keys, key, strcspn(key, "."));
+}
+
 const char *fence_own(const struct kv *param, unsigned params, const char *key, size_t len, const char *node)
 {
     for (unsigned i = 0; i < params; i++) {

@@ -25,6 +25,15 @@ bool fence_is_message(const char *agent);
 /* Refuses such an agent for a new device (RC_USAGE, err says why). Stored ones and documents stay valid. */
 int fence_check_agent(const char *agent, struct err *err);
 
+/* Whether the agent is fence_ipmilan, or another name of it. */
+bool fence_uses_ipmitool(const char *agent);
+/* The error of such an agent whenever ipmitool fails before the agent's own timeout. */
+#define FENCE_NO_STATUS "Unable to obtain correct plug status"
+
+/* These classify a parameter's name, which is KEY or KEY.NODE. A password does not select a machine. */
+bool fence_key_is_password(const char *key);
+bool fence_key_is_address_or_user(const char *key);
+
 /* What KEY (the first len bytes of key) is for this node alone; NULL: nothing of its own. */
 const char *fence_own(const struct kv *param, unsigned params, const char *key, size_t len, const char *node);
 /*

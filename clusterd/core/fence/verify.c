@@ -5,6 +5,7 @@
 
 #include "core/fence/disk_fence.h"
 #include "core/fence/fence.h"
+#include "core/fence/health.h"
 
 bool fence_is_verified(const struct state *s, const struct fence_device *f, uint32_t node)
 {
@@ -122,6 +123,9 @@ void fence_record_status(struct apply *a, struct fence_device *f, uint32_t node,
     if (!status_is_current(a->s, f, node, queried_after_index)) {
         return;
     }
+    if (powered_on || !fence_has_keys(a->s, f)) {
+        fence_record_answer(f, node);
+    }
     if (powered_on) {
         f->verified |= NODE_BIT(node);
         f->said_off &= ~NODE_BIT(node);
@@ -135,24 +139,46 @@ void fence_record_status(struct apply *a, struct fence_device *f, uint32_t node,
     }
 }
 
+static void record_failed_query(struct apply *a, struct fence_device *f, uint32_t node, const char *error)
+{
+    char text[TEXT_SIZE];
+
+    fence_record_failure(a, f, node, error, false);
+    if (a->s->level < FENCE_HEALTH_LEVEL || !fence_is_verified(a->s, f, node)) {
+        text_format(text, sizeof text, "node '%s': %.300s", a->s->node[node].name, error);
+        fence_note(a, f->name, text);
+    }
+}
+
+/* D7: disks that have lost their keys let every node write, so all nodes register again. */
+static void record_missing_key(struct apply *a, struct fence_device *f, uint32_t node)
+{
+    if ((f->keyed & NODE_BIT(node)) != 0) {
+        fence_record_failure(a, f, node, "the node's reservation key has disappeared from the disks (D7)",
+                             false);
+        disk_fence_record_keys_lost(a, f->name);
+    }
+}
+
 int apply_fence_status_report(struct apply *a)
 {
     const struct event *e = a->e;
     struct fence_device *f = state_fence(a->s, e->subject);
-    char text[TEXT_SIZE];
 
     if (f == NULL || !status_is_current(a->s, f, e->to, e->index)) {
         return reject(a, RC_REFUSED, "the status that fence device '%s' reported for node %u is out of date",
                       e->subject, e->to);
     }
     if (e->num != FENCE_SAYS_ON && e->num != FENCE_SAYS_OFF) {
-        text_format(text, sizeof text, "node '%s': %.300s", a->s->node[e->to].name,
-                    e->text != NULL ? e->text : NO_REASON(a->s));
-        fence_note(a, f->name, text);
+        record_failed_query(a, f, e->to, e->text != NULL ? e->text : NO_REASON(a->s));
+        return 0;
+    }
+    if (e->num == FENCE_SAYS_OFF && fence_has_keys(a->s, f) && a->s->level >= FENCE_HEALTH_LEVEL) {
+        record_missing_key(a, f, e->to);
         return 0;
     }
     fence_record_status(a, f, e->to, e->index, e->num == FENCE_SAYS_ON);
-    if ((f->nodes & fence_nodes_known_running(a->s) & ~f->verified) == 0) {
+    if ((f->nodes & fence_nodes_known_running(a->s) & ~f->verified) == 0 && f->failed == 0) {
         fence_note(a, f->name, "");
     }
     return 0;
@@ -226,9 +252,10 @@ static const char *fence_param_value_for_node(const struct fence_device *f, cons
     return value;
 }
 
-/* Whether each parameter of f has the same value in `other`, for this node. */
-static bool params_are_subset(const struct fence_device *f, const struct fence_device *other,
-                              const char *node)
+/* Whether each parameter of f that might select the machine has the same value in `other`, for this node
+ * (N5). */
+static bool params_are_subset(const struct state *s, const struct fence_device *f,
+                              const struct fence_device *other, const char *node)
 {
     for (unsigned i = 0; i < f->params; i++) {
         const char *key = f->param[i].key;
@@ -236,6 +263,9 @@ static bool params_are_subset(const struct fence_device *f, const struct fence_d
         const char *x = fence_param_value_for_node(f, key, len, node),
                    *y = fence_param_value_for_node(other, key, len, node);
 
+        if (s->level >= FENCE_HEALTH_LEVEL && fence_key_is_password(key)) {
+            continue;
+        }
         if (x != NULL && (y == NULL || strcmp(x, y) != 0)) {
             return false;
         }
@@ -257,7 +287,7 @@ void fence_inherit_verification(struct apply *a, struct fence_device *f, const s
         const char *name = a->s->node[id].name;
         node_set bit = f->nodes & NODE_BIT(id);
 
-        if (bit != 0 && params_are_subset(f, old, name) && params_are_subset(old, f, name)) {
+        if (bit != 0 && params_are_subset(a->s, f, old, name) && params_are_subset(a->s, old, f, name)) {
             f->verified |= old->verified & bit;
             f->said_off |= old->said_off & bit;
             f->refuted |= old->refuted & bit;

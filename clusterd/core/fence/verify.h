@@ -3,12 +3,12 @@
  *
  * Some agents report OFF for every plug that they do not know, so OFF alone means nothing. A device is
  * verified for a node once it has reported ON for that node's plug while the node was up. The verification
- * is part of the cluster state, and lasts until the settings for that node change.
+ * is part of the cluster state, and lasts until a setting for that node changes, other than a password.
  *
  * An OFF report for a running node revokes the verification, but not immediately: a node that counts as
  * online may just have lost power, and its device is then needed most. So the report is at first only
  * recorded (said_off). The verification is revoked when the node itself replies that it is still running
- * and has not rebooted since. A failed query changes nothing.
+ * and has not rebooted since. A failed query revokes nothing (see health.h).
  */
 #ifndef CLUSTERD_CORE_FENCE_VERIFY_H
 #define CLUSTERD_CORE_FENCE_VERIFY_H
@@ -44,7 +44,7 @@ node_set fence_nodes_known_running(const struct state *s);
 void fence_record_status(struct apply *a, struct fence_device *f, uint32_t node, uint64_t queried_after_index,
                          bool powered_on);
 /* Copies the verifications from the replaced device `old`, which may be NULL, for each node whose settings
- * are unchanged. */
+ * are unchanged, apart from passwords. */
 void fence_inherit_verification(struct apply *a, struct fence_device *f, const struct fence_device *old);
 /* Revokes the verification of a node's devices, because the fenced node returned without having rebooted. */
 void fence_revoke_verification(struct state *s, uint32_t node);

@@ -1,5 +1,6 @@
 /* fence_test.c - `fence test`: queries a fence device for the power status of each of its nodes. */
 #include "core/fence/disk_fence.h"
+#include "core/fence/health.h"
 #include "core/fence/verify.h"
 #include "core/op/op.h"
 
@@ -67,6 +68,11 @@ static void handle_fence_test_power_status(struct apply *a, struct op *o, const 
     if (f != NULL && power != POWER_UNKNOWN) {
         /* The answer counts towards the device's verification (N5). */
         fence_record_status(a, f, j->to, j->id, power == POWER_ON);
+    }
+    if (f != NULL && power == POWER_UNKNOWN && j->id >= f->added) {
+        fence_record_failure(a, f, j->to, error, true);
+    } else if (f != NULL && j->id >= f->added) {
+        fence_record_answer(f, j->to); /* also about a node that is down */
     }
     if (power == POWER_UNKNOWN) {
         fail_fence_test(a, o, j, error);

@@ -1,34 +1,24 @@
 /*
- * fence_probe.h - queries each fence device until it is verified: it has reported power ON for each of its
- * running nodes (N5). If a device has reported this running node as off, this node tells the cluster that
- * the device is wrong (core/fence/verify.h).
+ * fence_probe.h - queries fence devices about their running nodes, until they are verified (N5) and then
+ * regularly (core/fence/health.h). If a device has reported this running node as off, this node tells the
+ * cluster that the device is wrong (core/fence/verify.h).
  *
- * All nodes follow the same schedule with growing delays, and take turns, because one node's route to a
- * device might be broken. An answer is proposed only if it changes the cluster state.
+ * All nodes keep the same schedule, and derive from the cluster state which of them runs a query. An answer
+ * is proposed only if it changes that state. Queries are cancelled when a job needs their device.
  */
 #ifndef CLUSTERD_SHELL_FENCE_PROBE_H
 #define CLUSTERD_SHELL_FENCE_PROBE_H
 
 #include "shell/job/job.h"
 
-/* The query schedule of a device that is unverified for some running node. */
-struct fence_pending {
-    struct fence_pending *next;
-    char name[NAME_SIZE];
-    /* Copy of the device's `added`. If the two differ, the device has new settings and the schedule
-     * restarts. */
-    uint64_t added;
-    /* The nodes for which the device is unverified. The schedule restarts when a node is added to this
-     * set. */
-    node_set missing;
-    node_set todo; /* nodes whose power state this node has yet to query, one at a time */
-    unsigned rounds;
-    uint64_t next_ms; /* time of the next round */
-};
+struct fence_schedule;
 
 struct fence_probe {
     struct jobs *jobs;
-    struct fence_pending *first; /* owned */
+    struct fence_schedule *first; /* owned; one for each device */
+    /* The schedules need no update until next_ms, unless the applied index or the group changes. */
+    uint64_t next_ms, applied;
+    node_set group;
 };
 
 void fence_probe_fini(struct fence_probe *fp);

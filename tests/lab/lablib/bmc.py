@@ -36,6 +36,7 @@ class Bmc:
         self.lab, self.name, self.number = lab, name, number
         self.dir = lab.dir / name
         self.pid_file = self.dir / "bmc.pid"
+        self.address, self.password = net.bmc_address(number), PASSWORD
 
     def start(self):
         """Fine when it runs already."""
@@ -44,8 +45,8 @@ class Bmc:
         state = self.dir / "bmc"
         state.mkdir(exist_ok=True)
         (state / "lan.conf").write_text(LAN_CONF.format(
-            name=self.name, address=net.bmc_address(self.number), guid=f"{self.number:032x}",
-            power=self.lab.tool("lab-power"), dir=self.dir, user=USER, password=PASSWORD), encoding="ascii")
+            name=self.name, address=self.address, guid=f"{self.number:032x}",
+            power=self.lab.tool("lab-power"), dir=self.dir, user=USER, password=self.password), encoding="ascii")
         (state / "emulator").write_text(EMULATOR, encoding="ascii")
         self.pid_file.write_text(str(self.lab.spawn_outside(
             ["ipmi_sim", "-n", "-c", state / "lan.conf", "-f", state / "emulator", "-s", state],
@@ -59,6 +60,16 @@ class Bmc:
             os.kill(int(self.pid_file.read_text(encoding="ascii")), signal.SIGKILL)
             wait_until(f"the BMC of {self.name} ended", lambda: not self.alive(), 5, 0.01)
 
+    def reconfigure(self, address=None, password=None):
+        """Restarts it with these settings. Nothing answers at its old address."""
+        self.kill()
+        if address:
+            self.lab.network.ip("address", "del", f"{self.address}/{net.PREFIX}", "dev", net.BRIDGE)
+            self.lab.network.ip("address", "add", f"{address}/{net.PREFIX}", "dev", net.BRIDGE)
+        self.address, self.password = address or self.address, password or self.password
+        self.start()
+        self.wait_ready()
+
     def wait_ready(self):
         wait_until(f"the BMC of {self.name} answers", lambda: self._ipmitool().returncode == 0, 10)
 
@@ -69,9 +80,9 @@ class Bmc:
 
     def _ipmitool(self):
         return run("nsenter", f"--net={self.lab.network.path}", "ipmitool", "-I", "lanplus", "-C", 3, "-N", 1, "-R", 1,
-                   "-H", net.bmc_address(self.number), "-U", USER, "-P", PASSWORD, "chassis", "power", "status",
+                   "-H", self.address, "-U", USER, "-P", self.password, "chassis", "power", "status",
                    check=False)
 
     def fence_parameters(self):
-        return [f"ip={net.bmc_address(self.number)}", "ipport=623", f"username={USER}", f"password={PASSWORD}",
+        return [f"ip={self.address}", "ipport=623", f"username={USER}", f"password={self.password}",
                 "lanplus=1", "cipher=3", "power_wait=0"] # without a cipher ipmitool asks, and waits 10 s in vain
