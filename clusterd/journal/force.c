@@ -158,7 +158,7 @@ static int check_present(const struct journal *j)
 static int check_members(const struct journal *j, const struct journal_event *event,
                          struct journal_members *next)
 {
-    unsigned given = 0, votes = 0;
+    unsigned given = 0, votes = 0, node_votes = 0;
     bool voter = jvoters_self(j);
 
     *next = j->members;
@@ -176,6 +176,7 @@ static int check_members(const struct journal *j, const struct journal_event *ev
             continue;
         }
         votes += m->votes;
+        node_votes += m->kind == JOURNAL_NODE ? m->votes : 0;
         if (m->node == j->config.node) {
             m->votes = 1;
             m->rests = false;
@@ -198,7 +199,7 @@ static int check_members(const struct journal *j, const struct journal_event *ev
     if (given == 0 || votes >= jvoters_majority(&j->members)) {
         return RC_REFUSED;
     }
-    return voter || votes == 0 ? RC_OK : RC_REFUSED; /* else one is here who has a vote */
+    return voter || node_votes == 0 ? RC_OK : RC_REFUSED; /* else a node is here that has a vote */
 }
 
 /*

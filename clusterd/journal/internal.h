@@ -297,6 +297,7 @@ struct journal {
     uint64_t leaves_ms; /* coordinator: since when this daemon wants to end; 0: it does not */
     uint64_t left_ms;   /* … and who asked last, this one or another */
     uint64_t rest_ms;   /* … since when a vote is to rest for that; 0: none */
+    uint32_t rest_node; /* … and whose, or the witness if it is to get one first (A17) */
     uint8_t ends;       /* ENDS_…: this daemon is about to end */
     bool yielded;       /* it gave its vote to another, who may win now */
     uint64_t vote_incarnation;
@@ -316,6 +317,7 @@ struct journal {
     uint64_t admitted, admitted_term; /* JOURNAL_EV_ADMIT: its nodes, and the term for which they count */
     bool members_due;                 /* look whether the members need a change */
     bool foreign_alarmed;
+    struct journal_stand_in stand_in;
     struct {
         uint64_t from, upto;              /* the entries from + 1 … upto */
         uint64_t ms;                      /* when the first of them was sent; 0: none */

@@ -1,7 +1,7 @@
 /*
  * journal.h - the replicated journal: Raft as a pure step function.
  *
- * docs/dev/journal.md explains it, docs/dev/rules.md lists its rules (A1 to A16). They are Raft's: Ongaro and
+ * docs/dev/journal.md explains it, docs/dev/rules.md lists its rules (A1 to A17). They are Raft's: Ongaro and
  * Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014; Ongaro's thesis for membership and
  * snapshots. The journal does no I/O and has no clock, no globals, no log: everything it may know arrives in
  * an event, everything it wants done leaves as an action. Time is milliseconds of any monotonic clock of this
@@ -449,6 +449,13 @@ bool journal_heard_lately(const struct journal *j, uint64_t now_ms);
 bool journal_is_coordinator(const struct journal *j);
 /* Keeps this node from standing for election before until_ms. It still votes. */
 void journal_hold_candidacy(struct journal *j, uint64_t until_ms);
+/* A17: whether a coordinator lets the witness vote in place of nodes that leave or are off. No safety depends
+ * on these values. */
+struct journal_stand_in {
+    bool allowed;
+    uint64_t off; /* bit n - 1: node n is known to be off, or its daemon was stopped */
+};
+void journal_set_stand_in(struct journal *j, struct journal_stand_in stand_in);
 /* When the coordinator was last heard, this node's clock (at the coordinator: the send time of the newest
  * append that a majority of votes has answered). 0: never. It is heard while the store fails, too. S2 and W1
  * build on it. */

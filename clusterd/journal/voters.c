@@ -15,12 +15,17 @@
  * former. A vote wakes when its node is back, as another daemon, and has caught up; or while it is away,
  * where the others need no more votes for a majority then: it may be back when one of them is gone. Who is
  * lost without a word keeps its vote: nobody can know that it does not decide elsewhere.
+ *
+ * A17: with a witness, votes are also suspended so that the cluster survives one more failure. The witness
+ * gets its vote first. Three nodes thus go from {1, 2, 3} through {1, 2, 3, W} to {1, 2, W}, and each of
+ * these lists has a majority without any one node. {1, 2} would need both after a power failure.
  */
 #include "journal/internal.h"
 
 #include <string.h>
 
-#define LEAVES_MS 5000 /* then it goes all the same */
+#define LEAVES_MS   5000 /* then it goes all the same */
+#define STAND_IN_MS 2500 /* a leaving node waits this long for the witness to take its place */
 
 const struct journal_member *jvoters_find(const struct journal_members *m, uint32_t node)
 {
@@ -207,6 +212,8 @@ static bool change_allowed(const struct journal *j)
            j->quorate;
 }
 
+static bool witness_is_to_stand_in(const struct journal *j);
+
 /* A12: the witness votes while the nodes' votes are even in number: else a majority would only need one more.
  */
 static bool witness_votes(const struct journal *j)
@@ -247,7 +254,7 @@ static bool member_due(struct journal *j, const struct journal_member *old, stru
     const struct jprogress *p;
 
     *wanted = *old;
-    if (old->kind == JOURNAL_WITNESS && old->votes > 0 && !witness_votes(j)) {
+    if (old->kind == JOURNAL_WITNESS && old->votes > 0 && !witness_votes(j) && !witness_is_to_stand_in(j)) {
         wanted->votes = 0;
         return true;
     }
@@ -347,31 +354,45 @@ bool jvoters_departure_pending(const struct journal *j)
     return j->ends != 0 || somebody_leaves(j);
 }
 
-/*
- * Whose vote rests next, because somebody leaves and those who stay would be no majority; 0: nobody's. Of
- * those who leave the first goes first: it may have been free to go, and be gone already, when another began
- * to leave.
- */
-static uint32_t rest_due(const struct journal *j)
+/* The node is off or leaves on purpose, as opposed to one that is merely silent. */
+static bool has_departed(const struct journal *j, uint32_t node)
 {
-    unsigned leaving, staying;
+    bool is_off = node <= 64 && (j->stand_in.off >> (node - 1) & 1) != 0;
+
+    return (is_off || leaves_since(j, node) != 0) && member_going(j, node) != GOING_STAYS;
+}
+
+struct node_votes {
+    unsigned all, staying, departed;
+};
+
+static struct node_votes count_node_votes(const struct journal *j)
+{
+    struct node_votes votes = {0};
+
+    for (const struct journal_member *m = j->members.v; m < j->members.v + j->members.n; m++) {
+        if (m->kind == JOURNAL_NODE && m->votes > 0) {
+            votes.all++;
+            votes.staying += member_going(j, m->node) == GOING_STAYS;
+            votes.departed += has_departed(j, m->node);
+        }
+    }
+    return votes;
+}
+
+/* Returns the voter whose vote is suspended first: an absent one, or else the one that asked to leave first.
+ * That one may have been free to go, and be gone already, when another began to leave. */
+static uint32_t first_to_rest(const struct journal *j, bool only_departed)
+{
     uint64_t first = UINT64_MAX;
     uint32_t found = 0;
 
-    if (!somebody_leaves(j)) {
-        return 0; /* as a rule */
-    }
-    (void)count_going(j, GOING_LEAVES, &leaving);
-    (void)count_going(j, GOING_STAYS, &staying);
-    if (leaving == 0 || staying == 0 || staying >= jvoters_majority(&j->members)) {
-        return 0;
-    }
-    for (size_t i = 0; i < j->members.n; i++) {
-        const struct journal_member *m = &j->members.v[i];
+    for (const struct journal_member *m = j->members.v; m < j->members.v + j->members.n; m++) {
         enum going going = member_going(j, m->node);
         uint64_t since = going == GOING_AWAY ? 0 : leaves_since(j, m->node);
+        bool may_rest = only_departed ? has_departed(j, m->node) : going != GOING_STAYS;
 
-        if (m->votes > 0 && going != GOING_STAYS && since < first) {
+        if (m->votes > 0 && may_rest && since < first) {
             first = since;
             found = m->node;
         }
@@ -379,19 +400,75 @@ static uint32_t rest_due(const struct journal *j)
     return found;
 }
 
-/* Votes in that set of those who have answered something that was sent since, and have stored what opened
- * this term: who has just died, or has a full disk, is not known to. Those who leave count or not. */
+/* A9: somebody leaves, and those who stay would be no majority. The witness alone could not continue. */
+static bool quorum_needs_rest(const struct journal *j)
+{
+    unsigned leaving, staying;
+
+    if (!somebody_leaves(j)) {
+        return false; /* as a rule */
+    }
+    (void)count_going(j, GOING_LEAVES, &leaving);
+    (void)count_going(j, GOING_STAYS, &staying);
+    return leaving > 0 && staying < jvoters_majority(&j->members) && count_node_votes(j).staying > 0;
+}
+
+static bool witness_can_stand_in(const struct journal *j)
+{
+    return j->stand_in.allowed && wit_disk_is_current_member(j) &&
+           member_going(j, JOURNAL_WITNESS_ID) == GOING_STAYS;
+}
+
+/* Whether the staying nodes survive one failure, given that the witness votes if `all` is even. */
+static bool has_spare_vote(unsigned staying, unsigned all)
+{
+    return staying > (all + 1) / 2;
+}
+
+/* A17: one more failure would cost quorum, but not without the votes of the departed nodes. */
+static bool spare_vote_needs_rest(const struct journal *j)
+{
+    struct node_votes votes;
+
+    if (!witness_can_stand_in(j) || (j->stand_in.off == 0 && !somebody_leaves(j))) {
+        return false;
+    }
+    votes = count_node_votes(j);
+    return !has_spare_vote(votes.staying, votes.all) &&
+           has_spare_vote(votes.staying, votes.all - votes.departed);
+}
+
+/* A17: a vote is about to be suspended, so the witness must get or keep its own. */
+static bool witness_is_to_stand_in(const struct journal *j)
+{
+    return witness_can_stand_in(j) && (quorum_needs_rest(j) || spare_vote_needs_rest(j));
+}
+
+void journal_set_stand_in(struct journal *j, struct journal_stand_in stand_in)
+{
+    j->stand_in = stand_in;
+}
+
+/* It has answered something that was sent since, and has stored what opened this term: who has just died, or
+ * has a full disk, is not known to. */
+static bool has_answered_since(struct journal *j, const struct journal_member *m, uint64_t since)
+{
+    const struct jprogress *p = jrepl_progress(j, m->node, m->incarnation);
+
+    return m->node == j->config.node ||
+           (p != NULL && p->stamp_ms >= since && p->match >= j->open_index && p->match >= j->kept);
+}
+
+/* Votes in that set of those who have answered since. Those who leave count or not. */
 static unsigned answered_since(struct journal *j, const struct journal_members *m, uint64_t since,
                                bool leavers)
 {
     unsigned votes = 0;
 
     for (size_t i = 0; i < m->n; i++) {
-        const struct jprogress *p = jrepl_progress(j, m->v[i].node, m->v[i].incarnation);
-        bool answered = m->v[i].node == j->config.node || (p != NULL && p->stamp_ms >= since &&
-                                                           p->match >= j->open_index && p->match >= j->kept);
+        bool counts = leavers || member_going(j, m->v[i].node) == GOING_STAYS;
 
-        votes += answered && (leavers || member_going(j, m->v[i].node) == GOING_STAYS) ? m->v[i].votes : 0;
+        votes += counts && has_answered_since(j, &m->v[i], since) ? m->v[i].votes : 0;
     }
     return votes;
 }
@@ -421,6 +498,10 @@ int jvoters_leaves(struct journal *j, uint32_t node)
         answered_since(j, &j->members, *since, true) >= jvoters_majority(&j->members)) {
         return RC_OK;
     }
+    /* A17: while the leaving node still votes, the others do not depend on the witness's first commit. */
+    if (j->now_ms <= *since + STAND_IN_MS && spare_vote_needs_rest(j)) {
+        return RC_BUSY;
+    }
     return journal_members_settled(j) && (m->votes == 0 || answered_since(j, &j->members, *since, false) >=
                                                                jvoters_majority(&j->members))
                ? RC_OK
@@ -436,33 +517,46 @@ void jvoters_stays(struct journal *j, uint32_t node)
 }
 
 /*
- * Somebody's vote rests. Were those gone who are needed for that, maybe the very node that leaves, the change
- * would stand in the others' logs for ever, and whoever comes back could not help: so they are asked first.
+ * Suspends a member's vote, or gives it one. Were those gone who are needed for that, maybe the very node
+ * that leaves, the change would stand in the others' logs for ever, and whoever comes back could not help: so
+ * they are asked first.
  */
-static void rest(struct journal *j, uint32_t node)
+static void change_vote_once_answered(struct journal *j, uint32_t node, bool votes)
 {
     struct journal_members next = j->members;
+    struct journal_member *m = &next.v[jvoters_find(&next, node) - next.v];
 
-    for (size_t i = 0; i < next.n; i++) {
-        if (next.v[i].node == node) {
-            next.v[i].votes = 0;
-            next.v[i].rests = true;
-        }
-    }
-    if (j->rest_ms == 0) {
+    m->votes = votes;
+    m->rests = !votes;
+    if (j->rest_ms == 0 || j->rest_node != node) {
         j->rest_ms = j->heartbeat_ms = j->now_ms;
+        j->rest_node = node;
     }
-    if (answered_since(j, &next, j->rest_ms, true) < jvoters_majority(&next)) {
+    if (answered_since(j, &next, j->rest_ms, true) < jvoters_majority(&next) ||
+        (votes && !has_answered_since(j, m, j->rest_ms))) {
         j->members_due = true;
     } else if (voters_propose(j, &next) == RC_OK) {
         j->rest_ms = 0; /* for the next one they are asked again */
     }
 }
 
+/* A17: the witness gets its vote first. The present quorum does not wait for that indefinitely. */
+static void suspend_next_vote(struct journal *j)
+{
+    bool for_quorum = quorum_needs_rest(j);
+    bool is_urgent = for_quorum && j->now_ms > j->left_ms + STAND_IN_MS;
+
+    if (!for_quorum && !spare_vote_needs_rest(j)) {
+        j->rest_ms = 0;
+    } else if (witness_can_stand_in(j) && !jvoters_has_vote(j, JOURNAL_WITNESS_ID) && !is_urgent) {
+        change_vote_once_answered(j, JOURNAL_WITNESS_ID, true);
+    } else {
+        change_vote_once_answered(j, first_to_rest(j, !for_quorum), false);
+    }
+}
+
 void jvoters_drive(struct journal *j)
 {
-    uint32_t rests;
-
     if (!j->members_due || !change_allowed(j)) {
         return;
     }
@@ -479,11 +573,8 @@ void jvoters_drive(struct journal *j)
             }
         }
     }
-    rests = change_allowed(j) ? rest_due(j) : 0;
-    if (rests != 0) {
-        rest(j, rests);
-    } else if (change_allowed(j)) {
-        j->rest_ms = 0;
+    if (change_allowed(j)) {
+        suspend_next_vote(j);
     }
 }
 
@@ -567,6 +658,9 @@ int jvoters_wake(struct journal *j, uint32_t node)
     }
     if (m == NULL || m->votes > 0 || journal_in_view(j, node) || somebody_leaves(j) || !m->rests) {
         return RC_REFUSED;
+    }
+    if (spare_vote_needs_rest(j)) {
+        return RC_REFUSED; /* A17: that would undo the last suspension */
     }
     next.v[m - j->members.v].votes = 1;
     next.v[m - j->members.v].rests = false;

@@ -7,6 +7,7 @@
 #include "core/apply/apply.h"
 #include "core/explain/incident.h"
 #include "core/volume/host_storage.h"
+#include "shell/cluster/members.h"
 
 #define FAILOVER_IOS 20 /* on the witness, to commit the loss, the fencing and a start */
 
@@ -102,8 +103,11 @@ static struct incident_facts read_cluster_facts(const struct view *v, const stru
         } else if (p->member.kind == JOURNAL_NODE && p->member.votes > 0) {
             f.voters++;
             present |= p->present ? NODE_BIT(p->member.node) : 0;
+        } else if (p->member.rests) {
+            f.vote_is_suspended = true;
         }
     }
+    f.witness_ms += f.vote_is_suspended ? MEMBERS_EXPECT_MS : 0;
     f.present = (unsigned)__builtin_popcountll(present);
     f.witness_works = (present & ~shell_witness_writers(v->shell)) == 0;
     f.fate[LIFELINE_PEERS] = fate_of_route(wiring->links);

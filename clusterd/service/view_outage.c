@@ -69,6 +69,18 @@ static bool node_stays_timed(const struct state *s, const struct node *n)
     return withdraws_watchdog ? node_is_timed_by_disk_fence(s, n->id) : node_is_timed(s, n);
 }
 
+/* A17: the witness votes in place of the nodes that are off. */
+static bool only_two_nodes_vote(const struct view *v)
+{
+    const struct journal_members *m = v->journal != NULL ? journal_members(v->journal) : NULL;
+    unsigned votes = 0;
+
+    for (size_t i = 0; m != NULL && i < m->n; i++) {
+        votes += m->v[i].kind == JOURNAL_NODE ? m->v[i].votes : 0;
+    }
+    return votes == 2;
+}
+
 static enum prediction predict_for_node(const struct view *v, const struct node *n, unsigned node_count,
                                         const struct wiring *wiring)
 {
@@ -86,7 +98,7 @@ static enum prediction predict_for_node(const struct view *v, const struct node 
     if (has_witness && wiring->witness == ROUTE_SHARED && wiring->links == ROUTE_SHARED) {
         return node_stays_timed(v->s, n) ? STOPS_WITH_WITNESS_LOST : KEEPS;
     }
-    if (node_count == 2 && has_witness) {
+    if (has_witness && (node_count == 2 || only_two_nodes_vote(v))) {
         return node_stays_timed(v->s, n) ? LOSER_IS_FENCED_OR_BOTH_STOP : LOSER_OF_WITNESS_IS_FENCED;
     }
     if (node_count == 2 && v->shell != NULL && shell_has_arbiter(v->shell)) {

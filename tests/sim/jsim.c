@@ -302,11 +302,12 @@ static void draw_lists(void)
 
 void run_reset(uint64_t seed)
 {
-    bool tracing = sim.trace, with_witness = sim.with_witness;
+    bool tracing = sim.trace, with_witness = sim.with_witness, with_stand_in = sim.with_stand_in;
 
     memset(&sim, 0, sizeof sim);
     sim.trace = tracing;
     sim.with_witness = with_witness;
+    sim.with_stand_in = with_stand_in;
     sim.seed = sim.rng = seed;
 }
 
@@ -430,5 +431,6 @@ bool run_seed(uint64_t seed)
     }
     /* Where each message costs an fsync of half a second no leave is over in time. */
     return converges(committed) &&
-           (sim.stand_ms > 0 || (leave_all() && converges(committed) && witness_takes_turns()));
+           (sim.stand_ms > 0 || (leave_all() && converges(committed) && witness_takes_turns() &&
+                                 stand_in_goes_through_maintenance()));
 }

@@ -181,6 +181,8 @@ struct item {
     X(set_aside)                                                                                             \
     X(reloads)                                                                                               \
     X(resigned)                                                                                              \
+    X(stand_ins)                                                                                             \
+    X(cold_starts)                                                                                           \
     X(leaves)                                                                                                \
     X(member_changes)                                                                                        \
     X(create_tries)                                                                                          \
@@ -220,7 +222,8 @@ struct history {
 struct sim {
     uint64_t seed, rng, now, order;
     bool trace, failed, healed;
-    bool with_witness; /* every seed has one, most with two nodes */
+    bool with_witness;  /* every seed has one, most with two nodes */
+    bool with_stand_in; /* every seed has a witness and three to six nodes */
     char failure[512];
     unsigned n;
     struct node nodes[NODES_MAX];
@@ -255,6 +258,7 @@ struct sim {
     bool returns_planned;
     bool force_begun; /* an operator has given those up who are gone: they stay so */
     bool planned;     /* all is well; nodes leave in order */
+    uint64_t off;     /* … and these, a bit for each, are known to be off (A17) */
     struct hash base_members;
     struct journal_members members; /* the last set that was committed */
     struct seen *seen;              /* owned by jsim_raft.c */
@@ -366,6 +370,13 @@ bool pair_run_storage_faults(const char *name);
 /* jsim_leave.c */
 bool go_on(const char *what); /* those who are there commit something new; false: the run has failed */
 bool leave_all(void);         /* until one is there; then all come back. False: it has failed */
+struct node *anyone(bool up, const struct node *but);
+bool may_leave(const struct node *n);
+void ends_in_order(struct node *n);
+
+/* jsim_stand_in.c */
+struct journal_stand_in stand_in_as_told_by_shell(void);
+bool stand_in_goes_through_maintenance(void); /* false: the run has failed */
 
 /* jsim_check.c */
 /* After each step, with what it asked for. */

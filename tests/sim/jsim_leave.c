@@ -22,7 +22,7 @@ static unsigned there(void)
     return n;
 }
 
-static struct node *anyone(bool up, const struct node *but)
+struct node *anyone(bool up, const struct node *but)
 {
     for (unsigned first = (unsigned)draw(sim.n), i = 0; i < sim.n; i++) {
         struct node *n = &sim.nodes[(first + i) % sim.n];
@@ -43,7 +43,7 @@ static void ends(struct node *n)
 }
 
 /* A daemon that may end takes a moment, in which it hears and answers. */
-static void ends_in_order(struct node *n)
+void ends_in_order(struct node *n)
 {
     struct journal_event resign = {.type = JOURNAL_EV_RESIGN};
 
@@ -76,7 +76,7 @@ bool go_on(const char *what)
 }
 
 /* As the shell does: it asks the coordinator, whoever that is, again and again. */
-static bool may_leave(const struct node *n)
+bool may_leave(const struct node *n)
 {
     struct journal_event ev = {.type = JOURNAL_EV_MEMBER_LEAVES, .member = {n->id}};
     struct node *lead = node_coordinator();

@@ -5,6 +5,7 @@
  *   jsim --seeds A..B [--first]  a range; prints what failed, what was covered, and seeds/s; --first ends it
  *                                with the first that failed
  *   jsim --pair --seeds A..B     only the second part of a seed with a witness: faults at I/O boundaries
+ *   jsim --stand-in --seeds A..B every seed has a witness and three to six nodes (A17)
  *   jsim --sequences N           all sequences of N failures of two nodes with a witness
  *   jsim --storage NAME|all      lasting faults of the witness's storage
  */
@@ -25,12 +26,23 @@ static void add_stats(struct stats *total)
 
 static bool run_both_parts(uint64_t seed, struct stats *total)
 {
-    if (!run_seed(seed) || !sim.witness) {
+    if (!run_seed(seed) || !sim.witness || sim.with_stand_in) {
         return !sim.failed;
     }
     add_stats(total);
     run_end();
     return pair_run_seed(seed);
+}
+
+static const char *mode_option(bool pair_only)
+{
+    if (pair_only) {
+        return " --pair";
+    }
+    if (sim.with_stand_in) {
+        return " --stand-in";
+    }
+    return sim.with_witness ? " --witness" : "";
 }
 
 static int run_range(uint64_t first, uint64_t last, bool first_only, bool pair_only)
@@ -47,10 +59,7 @@ static int run_range(uint64_t first, uint64_t last, bool first_only, bool pair_o
         if (!good) {
             failed++;
             printf("seed %llu: %s\n  replay: jsim --seed %llu%s --trace\n", (unsigned long long)seed,
-                   sim.failure, (unsigned long long)seed,
-                   pair_only          ? " --pair"
-                   : sim.with_witness ? " --witness"
-                                      : "");
+                   sim.failure, (unsigned long long)seed, mode_option(pair_only));
             (void)fflush(stdout);
         }
         add_stats(&total);
@@ -86,6 +95,8 @@ int main(int argc, char **argv)
             sim.trace = true;
         } else if (strcmp(argv[i], "--witness") == 0) {
             sim.with_witness = true;
+        } else if (strcmp(argv[i], "--stand-in") == 0) {
+            sim.with_stand_in = true;
         } else if (strcmp(argv[i], "--first") == 0) {
             first_only = true;
         } else if (strcmp(argv[i], "--pair") == 0) {
@@ -111,7 +122,8 @@ int main(int argc, char **argv)
         }
     }
     if (!have) {
-        (void)fprintf(stderr, "usage: jsim [--witness | --pair] --seed N [--trace] | --seeds A..B [--first]\n"
+        (void)fprintf(stderr, "usage: jsim [--witness | --stand-in | --pair] --seed N [--trace]\n"
+                              "       jsim [--witness | --stand-in | --pair] --seeds A..B [--first]\n"
                               "       jsim --sequences N | --storage NAME|all\n");
         return 2;
     }

@@ -57,8 +57,10 @@ void witness_begin(void)
     uint64_t rng = sim.rng;
 
     sim.rng = (sim.seed + 1) * UINT64_C(0x8cb92ba72f3d8dd7);
-    sim.witness = chance(sim.with_witness ? 1000 : 200);
-    if (sim.witness) {
+    sim.witness = chance(sim.with_witness || sim.with_stand_in ? 1000 : 200);
+    if (sim.with_stand_in) {
+        sim.n = (unsigned)(chance(500) ? 3 : 4 + draw(3));
+    } else if (sim.witness) {
         sim.n = (unsigned)(chance(700) ? 2 : 2 + draw(4));
     }
     sim.witness_ms = (unsigned)(1 + draw(chance(700) ? 8 : 60));

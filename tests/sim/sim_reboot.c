@@ -2,9 +2,10 @@
  * A planned reboot once all is well (A9): a node is drained, its daemon ends in order, its host goes off.
  * Those who stay have the quorum and end no VMs, however few they are; also where another one is rebooted at
  * the same time, dies in that moment, or has a full disk. Then it comes back, sometimes after the others have
- * lost their power as well.
+ * lost their power as well. Where the witness stands in for it, another host may crash meanwhile (A17).
  */
 #include "journal/internal.h"
+#include "shell/cluster/members.h"
 #include "sim.h"
 
 #define DRAIN_US  (60 * SECOND) /* what cannot leave keeps it; that is no matter here */
@@ -206,6 +207,58 @@ static bool is_lost(const struct host *by, const struct host *h)
     return n != NULL && n->state == NODE_UNCLEAN;
 }
 
+/* Returns the coordinator if only the rebooting host is missing, and all others reach the witness. */
+static const struct host *healthy_coordinator_with_witness(void)
+{
+    const struct host *lead = NULL;
+    int staying = 0;
+
+    for (const struct host *s = sim.hosts; s < sim.hosts + sim.n; s++) {
+        if (s->id == sim.reboot.host || !member_expected(s)) {
+            continue;
+        }
+        if (!stays(s) || s->sh == NULL || !journal_witness_favours(s->sh->replica.j)) {
+            return NULL;
+        }
+        lead = local_state_is_coordinator(&s->sh->replica) ? s : lead;
+        staying++;
+    }
+    if (lead == NULL || staying < 2 || lead->sh->replica.st->level < STAND_IN_LEVEL) {
+        return NULL;
+    }
+    return (lead->sh->presence.group | NODE_BIT(sim.reboot.host + 1)) == sim.members ? lead : NULL;
+}
+
+/* A17: returns true if another host has crashed. away() then checks that the rest keep their quorum. */
+static bool another_crashes(void)
+{
+    const struct host *lead = healthy_coordinator_with_witness();
+    struct host *victim;
+    unsigned all, present;
+
+    if (lead == NULL || sim.reboot.blind) {
+        return false;
+    }
+    present = local_state_count_votes(&lead->sh->replica, lead->sh->presence.group, &all);
+    if (2 * (present - 1) <= all) {
+        fail("A17: %s was rebooted as planned, and %u of %u votes leave none to spare",
+             sim.hosts[sim.reboot.host].name, present, all);
+    }
+    if (chance(300)) {
+        return false;
+    }
+    do {
+        victim = &sim.hosts[draw((uint64_t)sim.n)];
+    } while (!stays(victim));
+    sim.reboot.other = victim->id;
+    sim.reboot.beside = BESIDE_DIES;
+    sim.reboot.left_at = sim.now;
+    sim.reboot.until = sim.now + sim.ring_us + between(14 * SECOND, 40 * SECOND);
+    sim.stats.reboots_with_later_crash++;
+    goes_off(victim);
+    return true;
+}
+
 static void away(struct host *h)
 {
     for (int i = 0; i < sim.n; i++) {
@@ -224,7 +277,7 @@ static void away(struct host *h)
             fail("A9: %s was rebooted as planned, and %s has no quorum", h->name, s->name);
         }
     }
-    if (sim.now > sim.reboot.until) {
+    if (sim.now > sim.reboot.until && !another_crashes()) {
         comes_back(h);
     }
 }

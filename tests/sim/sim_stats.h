@@ -162,6 +162,7 @@
     X(reboots_of_two)                                                                                        \
     X(reboots_beside_deaths)                                                                                 \
     X(reboots_beside_sick_disks)                                                                             \
+    X(reboots_with_later_crash)                                                                              \
     X(reboots_of_few)                                                                                        \
     X(leaves)                                                                                                \
     X(downgrades)                                                                                            \

@@ -135,6 +135,18 @@ static void the_predicted_outcome_of_quorum_loss_depends_on_the_no_quorum_policy
     EXPECT(f, INCIDENT_NAS_WITH_HOST_OFF, EFFECT_STOP, 15000);
 }
 
+/* A17: the third host is off, and the witness has its vote. */
+static void three_hosts_in_maintenance_are_predicted_like_two_with_a_witness(void **unused)
+{
+    struct incident_facts f = two_hosts;
+
+    (void)unused;
+    f.vote_is_suspended = true;
+    EXPECT(f, INCIDENT_CRASH, EFFECT_RESTART, 3500);
+    EXPECT(f, INCIDENT_SWITCH, EFFECT_STOP_TIMED, 15000);
+    EXPECT(f, INCIDENT_NAS_WITH_HOST_OFF, EFFECT_IO_WAITS, 0);
+}
+
 static void two_host_failover_is_predicted_only_with_a_working_witness_or_qnetd(void **unused)
 {
     struct incident_facts f = two_hosts;
@@ -159,6 +171,7 @@ int main(void)
         cmocka_unit_test(a_bond_is_predicted_to_survive_cable_loss_but_not_always_switch_loss),
         cmocka_unit_test(predicted_failover_times_depend_on_the_cluster_feature_level),
         cmocka_unit_test(the_predicted_outcome_of_quorum_loss_depends_on_the_no_quorum_policy),
+        cmocka_unit_test(three_hosts_in_maintenance_are_predicted_like_two_with_a_witness),
         cmocka_unit_test(two_host_failover_is_predicted_only_with_a_working_witness_or_qnetd)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -506,6 +506,183 @@ static void the_witness_votes_only_for_a_node_with_a_new_term_and_an_up_to_date_
     }
 }
 
+/* ---- the witness stands in for a node (A17) ---- */
+
+/* Time passes, in which all nodes in the view answer. */
+static void nodes_answer(struct bench *b)
+{
+    struct kit *k = &b->k;
+
+    kit_wait(k, b->io_ms);
+    for (uint32_t node = 2; node <= k->n; node++) {
+        if (journal_in_view(k->j, node)) {
+            kit_ack(k, node, k->j->promise.term, jlog_last(&k->j->log));
+        }
+    }
+    kit_forget(k);
+}
+
+static void all_answer(struct bench *b)
+{
+    nodes_answer(b);
+    (void)complete_io(b);
+}
+
+static bool node_3_is_suspended(const struct bench *b)
+{
+    return kit_member(&b->k, 3)->rests;
+}
+
+static bool node_4_is_suspended(const struct bench *b)
+{
+    return kit_member(&b->k, 4)->rests;
+}
+
+static void begin_with_nodes(struct bench *b, unsigned nodes, struct journal_stand_in stand_in)
+{
+    *b = (struct bench){.io_ms = 20, .disk = calloc(1, JOURNAL_WITNESS_MIN)};
+    assert_non_null(b->disk);
+    kit_begin(&b->k, 1, nodes);
+    kit_elect(&b->k, true);
+    open_disk(b);
+    assert_int_equal(kit_change(&b->k, JOURNAL_EV_MEMBER_ADD, JOURNAL_WITNESS_ID), RC_OK);
+    journal_set_stand_in(b->k.j, stand_in);
+    for (unsigned i = 0; i < 100; i++) {
+        all_answer(b);
+    }
+    assert_true(copy_is_whole(b));
+    assert_int_equal(witness_votes(b), nodes % 2 == 0);
+}
+
+static void a_node_leaves_only_after_the_witness_has_taken_its_vote(void **unused)
+{
+    struct bench b;
+
+    (void)unused;
+    begin_with_nodes(&b, 3, (struct journal_stand_in){.allowed = true});
+    for (unsigned i = 0; kit_change(&b.k, JOURNAL_EV_MEMBER_LEAVES, 3) == RC_BUSY; i++) {
+        assert_true(i < 100);
+        assert_true(jvoters_votes(&b.k.j->members) >= 3); /* never only nodes 1 and 2 */
+        all_answer(&b);
+    }
+    assert_true(witness_votes(&b) && node_3_is_suspended(&b) && journal_members_settled(b.k.j));
+    end(&b);
+}
+
+/* With a usable witness, a cold start must not need node 1. */
+static void two_nodes_that_leave_at_once_wait_only_for_a_witness_that_answers(void **unused)
+{
+    (void)unused;
+    for (int answers = 0; answers <= 1; answers++) {
+        struct bench b;
+
+        begin_with_nodes(&b, 3, (struct journal_stand_in){.allowed = true});
+        assert_int_equal(kit_change(&b.k, JOURNAL_EV_MEMBER_LEAVES, 2), RC_BUSY);
+        for (unsigned i = 0; kit_change(&b.k, JOURNAL_EV_MEMBER_LEAVES, 3) == RC_BUSY; i++) {
+            assert_true(i < 200);
+            nodes_answer(&b);
+            if (answers && i > 10) {
+                (void)complete_io(&b);
+            }
+        }
+        assert_int_equal(jvoters_votes(&b.k.j->members), answers ? 3 : 1);
+        assert_int_equal(witness_votes(&b), answers);
+        end(&b);
+    }
+}
+
+static void an_absent_node_keeps_its_vote_unless_it_is_off_and_the_level_allows_it(void **unused)
+{
+    static const struct {
+        struct journal_stand_in stand_in;
+        bool is_suspended;
+    } cases[] = {{{true, 1 << 2}, true}, {{true, 1 << 1}, false}, {{false, 1 << 2}, false}};
+
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct bench b;
+
+        begin_with_nodes(&b, 3, cases[i].stand_in);
+        kit_view(&b.k, true, 2, 1U, 2U);
+        assert_int_equal(run_until(&b, all_answer, node_3_is_suspended), cases[i].is_suspended);
+        assert_int_equal(witness_votes(&b), cases[i].is_suspended);
+        end(&b);
+    }
+}
+
+/* Nodes 1 and 2 would otherwise lose quorum, with two of four votes. */
+static void a_witness_that_has_just_failed_gets_no_vote(void **unused)
+{
+    struct bench b;
+
+    (void)unused;
+    begin_with_nodes(&b, 3, (struct journal_stand_in){.allowed = true, .off = 1 << 2});
+    kit_view(&b.k, true, 2, 1U, 2U);
+    assert_false(run_until(&b, nodes_answer, witness_votes));
+    assert_true(journal_is_open(b.k.j) && !node_3_is_suspended(&b));
+    end(&b);
+}
+
+static void a_vote_is_not_restored_between_two_suspensions(void **unused)
+{
+    struct bench b;
+
+    (void)unused;
+    begin_with_nodes(&b, 4, (struct journal_stand_in){.allowed = true, .off = 3 << 2});
+    kit_view(&b.k, true, 2, 1U, 2U);
+    assert_true(run_until(&b, all_answer, node_3_is_suspended));
+    for (unsigned i = 0; !node_4_is_suspended(&b); i++) {
+        assert_true(i < 100 && witness_votes(&b));
+        assert_int_not_equal(kit_change(&b.k, JOURNAL_EV_MEMBER_WAKE, 3), RC_OK);
+        all_answer(&b);
+    }
+    end(&b);
+}
+
+/* Node 1 leaves just as node 3 returns, while node 2 is off. */
+static void the_witness_never_becomes_the_only_voter(void **unused)
+{
+    struct bench b;
+
+    (void)unused;
+    begin_with_nodes(&b, 3, (struct journal_stand_in){.allowed = true, .off = 3 << 1});
+    kit_view(&b.k, true, 2, 1U, 2U);
+    assert_true(run_until(&b, all_answer, node_3_is_suspended));
+    all_answer(&b);
+    kit_view(&b.k, true, 2, 1U, 3U);
+    for (unsigned i = 0; i < 50; i++) {
+        kit_hello(&b.k, 3, b.k.j->promise.term, 0, 0);
+        (void)kit_change(&b.k, JOURNAL_EV_MEMBER_LEAVES, 1);
+        go_on_alone(&b);
+    }
+    assert_true(jvoters_self(b.k.j) && jvoters_has_vote(b.k.j, 2) && witness_votes(&b));
+    end(&b);
+}
+
+static bool node_1_is_suspended(const struct bench *b)
+{
+    return kit_member(&b->k, 1)->rests && journal_members_settled(b->k.j);
+}
+
+/* A16: both voting nodes are destroyed during node 1's maintenance. */
+static void a_node_whose_vote_the_witness_took_can_force_quorum(void **unused)
+{
+    static const uint32_t evicted[] = {2, 3};
+    struct journal_event force = {.type = JOURNAL_EV_FORCE, .force = {.given = evicted, .n = 2}};
+    struct bench b;
+
+    (void)unused;
+    begin_with_nodes(&b, 3, (struct journal_stand_in){.allowed = true});
+    assert_int_equal(kit_change(&b.k, JOURNAL_EV_MEMBER_LEAVES, 1), RC_BUSY);
+    assert_true(run_until(&b, all_answer, node_1_is_suspended));
+    kit_view(&b.k, true, 1, 1U);
+    assert_false(run_until(&b, go_on_alone, term_is_open));
+    assert_int_equal(kit_step(&b.k, &force), RC_OK);
+    assert_true(run_until(&b, go_on_alone, term_is_open));
+    assert_true(jvoters_self(b.k.j));
+    end(&b);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -524,6 +701,13 @@ int main(void)
         cmocka_unit_test(a_witness_with_corrupt_journal_entries_does_not_grant_its_vote),
         cmocka_unit_test(a_witness_that_has_timed_out_does_not_block_a_forced_quorum),
         cmocka_unit_test(the_witness_votes_only_for_a_node_with_a_new_term_and_an_up_to_date_log),
+        cmocka_unit_test(a_node_leaves_only_after_the_witness_has_taken_its_vote),
+        cmocka_unit_test(two_nodes_that_leave_at_once_wait_only_for_a_witness_that_answers),
+        cmocka_unit_test(an_absent_node_keeps_its_vote_unless_it_is_off_and_the_level_allows_it),
+        cmocka_unit_test(a_witness_that_has_just_failed_gets_no_vote),
+        cmocka_unit_test(a_vote_is_not_restored_between_two_suspensions),
+        cmocka_unit_test(the_witness_never_becomes_the_only_voter),
+        cmocka_unit_test(a_node_whose_vote_the_witness_took_can_force_quorum),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

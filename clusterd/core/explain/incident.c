@@ -191,7 +191,7 @@ static struct incident_outcome suppose(struct supposition *s, enum incident inci
     case INCIDENT_NAS_WITH_HOST_OFF:
     case INCIDENTS:
     default:
-        return nas_reboots(f, f->present < f->voters ? f->present : f->present - 1);
+        return nas_reboots(f, f->present < f->voters || f->vote_is_suspended ? f->present : f->present - 1);
     }
 }
 

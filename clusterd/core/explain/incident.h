@@ -28,6 +28,7 @@ struct incident_facts {
     bool paused;              /* high availability is paused (N4) */
     unsigned voters, present; /* nodes with a vote, and those of them that are online */
     unsigned quorum;
+    bool vote_is_suspended;            /* a node is off, and `voters` does not count it (A9, A17) */
     bool others_drained;               /* no other node would take VMs */
     bool storage_needs_host;           /* the storage stops without the node (N10) */
     unsigned vms_restarting, vms_down; /* of the node, according to core_forecast_restarts() */

@@ -1,5 +1,7 @@
 #include "shell/cluster/departure.h"
 
+#include "shell/consensus/intake.h"
+
 #define LEFT_AGAIN_MS 200
 /* The shutdown's time limit while it waits for a migration whose VM arrives paused, or for a new corosync
  * ring. systemd waits 60 s. */
@@ -64,6 +66,9 @@ static bool other_nodes_need_own_vote(const struct departure *dp)
                                                    dp->presence->group & ~NODE_BIT(dp->base->cfg.self), &all);
     unsigned own = local_state_count_votes(dp->local, NODE_BIT(dp->base->cfg.self), &all);
 
+    if (!departure_may_suspend_votes(dp->local, dp->base->cfg.self)) {
+        return false;
+    }
     return others > 0 && 2 * others <= all && 2 * (others + own) > all;
 }
 

@@ -6,7 +6,6 @@
 #define MEMBERS_RETRY_MS 200
 #define LISTS_RETRY_MS   10000 /* retry delay if writing or reporting corosync's node list fails */
 #define ARBITER_LEVEL    6
-#define EXPECT_MS        600 /* wait before lowering expected votes, as corosync can report quorum late */
 
 /* ---- the journal's members ---- */
 
@@ -96,6 +95,23 @@ static void suspend_votes_of_nodes_to_fence(struct members *ms)
 static bool witness_is_configured(const struct members *ms)
 {
     return ms->local->st->witness.index != 0 && !ms->local->st->witness.removing;
+}
+
+/* A17: every node tells its journal, so that a new coordinator knows from its first step. */
+static void update_witness_stand_in(const struct members *ms)
+{
+    const struct state *st = ms->local->st;
+    struct journal_stand_in stand_in = {.allowed = st->level >= STAND_IN_LEVEL && witness_is_configured(ms)};
+
+    for (uint32_t id = 1; id <= NODES_MAX && stand_in.allowed; id++) {
+        const struct node *n = state_node(st, id);
+
+        if (n != NULL && (n->state == NODE_OFFLINE || n->stopped) &&
+            departure_may_suspend_votes(ms->local, id)) {
+            stand_in.off |= NODE_BIT(id);
+        }
+    }
+    journal_set_stand_in(ms->local->j, stand_in);
 }
 
 /* Adds or removes the witness as a journal member (A12). The removal waits while the present nodes need
@@ -204,6 +220,9 @@ static unsigned build_corosync_nodelist(const struct members *ms, struct member_
  *
  * corosync also counts the witness while it still has a vote in the journal. A coordinator might need that
  * vote to commit the witness's removal, and it needs corosync's quorum too.
+ *
+ * A witness that only stands in for a node (A17) is not counted, or each reboot of a host would rewrite and
+ * reload corosync.conf. See votes_to_expect().
  */
 static bool corosync_counts_witness(const struct members *ms)
 {
@@ -214,6 +233,9 @@ static bool corosync_counts_witness(const struct members *ms)
     for (size_t i = 0; i < m->n; i++) {
         voters += m->v[i].kind == JOURNAL_NODE && (m->v[i].votes > 0 || m->v[i].rests);
         votes = votes || (m->v[i].kind == JOURNAL_WITNESS && m->v[i].votes > 0);
+    }
+    if (voters % 2 != 0 && ms->local->st->level >= STAND_IN_LEVEL) {
+        return false;
     }
     return votes || (witness_is_configured(ms) && voters > 0 && voters % 2 == 0);
 }
@@ -315,17 +337,27 @@ static bool has_newest_journal(const struct members *ms)
     return newest && (ms->persist->error[0] == '\0' || !others);
 }
 
+/* A17: if this node has the witness's vote but corosync does not count it, corosync must need one vote less
+ * for quorum, and so expect two less. */
+static unsigned votes_to_expect(const struct members *ms)
+{
+    unsigned votes, nodes = 0, with_witness = local_state_count_votes(ms->local, ~(node_set)0, &votes);
+    const struct journal_members *m = journal_members(ms->local->j);
+
+    for (size_t i = 0; i < m->n; i++) {
+        nodes += m->v[i].kind == JOURNAL_NODE ? m->v[i].votes : 0;
+    }
+    return with_witness > nodes && !corosync_counts_witness(ms) ? votes - 2 : votes;
+}
+
 static void lower_expected_votes(struct members *ms)
 {
-    unsigned votes;
-
     if (!expected_votes_too_high(ms)) {
-        ms->expect_ms = ms->base->now + EXPECT_MS;
+        ms->expect_ms = ms->base->now + MEMBERS_EXPECT_MS;
     } else if (ms->base->now >= ms->expect_ms) {
-        ms->expect_ms = ms->base->now + 2 * EXPECT_MS;
+        ms->expect_ms = ms->base->now + 2 * MEMBERS_EXPECT_MS;
         if (has_newest_journal(ms)) {
-            (void)local_state_count_votes(ms->local, 0, &votes);
-            ms->base->p.member.expect(ms->base->p.member.ctx, votes);
+            ms->base->p.member.expect(ms->base->p.member.ctx, votes_to_expect(ms));
         }
     }
 }
@@ -343,6 +375,7 @@ static void update_witness_vote(const struct members *ms)
 
 void members_sync_with_state(struct members *ms)
 {
+    update_witness_stand_in(ms);
     update_witness_vote(ms);
     lower_expected_votes(ms);
     if (local_state_is_coordinator(ms->local) && local_state_is_current(ms->local)) {

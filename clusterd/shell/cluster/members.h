@@ -10,6 +10,9 @@
 #include "shell/consensus/proposals.h"
 #include "shell/consensus/status.h"
 
+#define STAND_IN_LEVEL    10  /* from this level on, the witness votes in place of a node that is off (A17) */
+#define MEMBERS_EXPECT_MS 600 /* wait before lowering expected votes, as corosync can report quorum late */
+
 struct members {
     struct base *base;
     struct local_state *local;

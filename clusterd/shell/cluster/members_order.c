@@ -119,6 +119,17 @@ static int explain_uncounted_voter(const struct members *ms, const struct journa
     return rc;
 }
 
+/* The witness does not count, because nobody can force quorum there. */
+static bool voting_node_is_present(const struct journal_status *s)
+{
+    for (const struct journal_peer_status *p = s->peers; p < s->peers + s->n_peers; p++) {
+        if (p->member.kind == JOURNAL_NODE && p->member.votes > 0 && p->present && !p->anew) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Checks that quorum can be forced from this node. `confirmed_off` has the nodes confirmed to be powered off.
  * The absent members, which will be evicted, are added to *to_evict. */
 static int check_can_force_quorum(const struct members *ms, const struct journal_status *s,
@@ -131,7 +142,7 @@ static int check_can_force_quorum(const struct members *ms, const struct journal
             err, RC_REFUSED,
             "there is no need to force quorum: the cluster has already elected a coordinator node");
     }
-    if (s->role == JOURNAL_EMPTY || !s->member || (!s->voter && s->present_votes > 0)) {
+    if (s->role == JOURNAL_EMPTY || !s->member || (!s->voter && voting_node_is_present(s))) {
         (void)err_set(err, RC_REFUSED, "this node has no vote, so quorum cannot be forced from this node");
         err_hint(err,
                  "run this command on a node that has a vote; to list the votes, run: clusterctl quorum");

@@ -23,6 +23,11 @@ static bool is_next_in_sequence(const struct intake *in, const struct event *e, 
     return e->seq == last.seq + 1;
 }
 
+bool departure_may_suspend_votes(const struct local_state *local, uint32_t node)
+{
+    return local_state_has_member(local, node);
+}
+
 /* Returns false to delay a node's leave announcement, or a command to fence it, until the other nodes have
  * quorum without its vote (A9). The sender repeats the proposal until then. EVF_FORCE skips the wait: a
  * stopping daemon with running VMs uses it when time is nearly up, because its host would otherwise be
@@ -34,7 +39,8 @@ static bool proposal_keeps_quorum(struct intake *in, const struct event *e)
     bool ordered = e->kind == EV_CMD_NODE_FENCE && n != NULL && n->state != NODE_OFFLINE &&
                    fence_node_has_verified_level(in->local->st, n->id);
     bool stops = e->kind == EV_NODE_STOPPED;
-    bool leaves = e->kind == EV_NODE_LEFT || ordered || stops;
+    bool leaves =
+        ordered || ((e->kind == EV_NODE_LEFT || stops) && departure_may_suspend_votes(in->local, e->node));
 
     if (ordered) {
         in->ordered |= NODE_BIT(e->node);

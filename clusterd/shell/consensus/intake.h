@@ -19,6 +19,8 @@ struct intake {
     uint64_t ordered_ms; /* time by which the latest fence command should be applied or refused */
 };
 
+/* A9, A17: whether votes may be suspended because this node leaves or is off. All such decisions ask here. */
+bool departure_may_suspend_votes(const struct local_state *local, uint32_t node);
 /* Appends a node's encoded proposal. Returns true if it was appended now or earlier. */
 bool intake_accept_proposal(struct intake *in, uint32_t from, const void *data, size_t len);
 void intake_on_event_applied(struct intake *in, const struct event *e, const struct applied *a);
