@@ -27,6 +27,7 @@ enum severity {
     X(STATE_MISMATCH, "state-mismatch", RISK) /* the replicated state differs between nodes (A14) */ \
     X(HISTORY_UNWRITABLE, "history-unwritable", RISK) /* this node cannot write its event history */ \
     X(NO_WITNESS, "no-witness", RISK) /* two nodes without a tie-breaker */ \
+    X(NO_SPARE_VOTE, "no-spare-vote", RISK) /* a member is missing, and one more failure costs quorum */ \
     X(WITNESS_DEGRADED, "witness-degraded", RISK) /* nearly too small, or a copy on it was damaged */ \
     X(WITNESS_ON_NODES, "witness-on-nodes", RISK) /* a node serves its storage (A12) */ \
     X(WITNESS_SLOW, "witness-slow", RISK) \

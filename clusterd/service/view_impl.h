@@ -91,6 +91,8 @@ node_set view_far_from_witness(const struct view *v);
 /* What a witness would change, and how to have one. Returns the number of voting nodes; 0: it would change
  * nothing, or there is one. */
 unsigned view_witness_advice(const struct view *v, char *text, size_t size, char *hint, size_t hint_size);
+/* Reports that a member is missing, so that one more failure would cost quorum. */
+void view_spare_vote_problem(const struct view *v, struct json_object *list);
 /* A11: a half of the votes suffices, for corosync-qnetd chooses one. */
 bool view_half_goes_on(const struct view *v);
 /* view_spare.c: whether it can be said how many nodes may be lost; the same as members of the cluster; and

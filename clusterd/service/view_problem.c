@@ -623,6 +623,7 @@ struct json_object *view_problems(const struct view *v)
     report_local_witness_access_problem(v, list);
     report_peers_not_reaching_witness(v, list);
     report_two_nodes_without_witness(v, list);
+    view_spare_vote_problem(v, list);
     report_slow_failure_detection(v, list);
     report_unsafe_quorum_setting(v, list);
     report_self_fencing(v, list);

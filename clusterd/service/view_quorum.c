@@ -8,6 +8,7 @@
 
 #include "common/units.h"
 #include "core/fence/policy.h"
+#include "shell/cluster/members.h"
 
 static bool is_witness(const struct journal_peer_status *p)
 {
@@ -221,6 +222,91 @@ unsigned view_witness_advice(const struct view *v, char *text, size_t size, char
         nodes);
     (void)snprintf(hint, hint_size, "clusterctl quorum witness add %s", volume != NULL ? volume : "VOLUME");
     return nodes;
+}
+
+/* Returns the nodes whose clusterd is absent or cannot vote. Sets *votes to the other members' votes. */
+static node_set nodes_unable_to_vote(const struct view *v, const struct journal_status *j, unsigned *votes)
+{
+    node_set unable = v->world.observing | v->world.unstored;
+
+    *votes = 0;
+    for (const struct journal_peer_status *p = j->peers; p < j->peers + j->n_peers; p++) {
+        node_set bit = is_witness(p) ? 0 : NODE_BIT(p->member.node);
+
+        if (!p->present) {
+            unable |= bit;
+        } else if ((unable & bit) == 0) {
+            *votes += p->member.votes;
+        }
+    }
+    return unable;
+}
+
+static bool witness_is_missing(const struct journal_status *j)
+{
+    for (const struct journal_peer_status *p = j->peers; p < j->peers + j->n_peers; p++) {
+        if (is_witness(p) && !p->present) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A17: a witness gives a spare vote if two nodes are left. */
+static void suggest_spare_vote(const struct view *v, const struct journal_status *j, node_set unable,
+                               char *hint, size_t size)
+{
+    const char *volume = suggest_witness_volume(v);
+    char names[400];
+
+    if (unable == 0) {
+        text_format(hint, size, "repair the witness; for its state: clusterctl quorum witness");
+        return;
+    }
+    view_names_text(v, unable, names, sizeof names);
+    if (witness_is_missing(j)) {
+        text_format(hint, size, "bring %s back online, or repair the witness: clusterctl quorum witness",
+                    names);
+    } else if (v->s->witness.index == 0 && v->s->level >= STAND_IN_LEVEL &&
+               __builtin_popcountll(v->world.members & ~unable) >= 2 &&
+               (v->shell == NULL || !shell_has_arbiter(v->shell))) {
+        text_format(hint, size, "bring %s back online, or add a witness: clusterctl quorum witness add %s",
+                    names, volume != NULL ? volume : "VOLUME");
+    } else {
+        text_format(hint, size, "bring %s back online; to see the votes: clusterctl quorum", names);
+    }
+}
+
+static void report_no_spare_vote(const struct view *v, const struct journal_status *j,
+                                 struct json_object *list)
+{
+    unsigned votes;
+    node_set unable = nodes_unable_to_vote(v, j, &votes);
+    char hint[TEXT_SIZE + 400];
+
+    /* With all members present, two nodes without a witness have their own problem. */
+    if ((unable == 0 && !witness_is_missing(j)) || __builtin_popcountll(v->world.members) < 2) {
+        return;
+    }
+    if (votes > j->quorum || (votes == j->quorum && view_half_goes_on(v))) {
+        return;
+    }
+    suggest_spare_vote(v, j, unable, hint, sizeof hint);
+    view_put_problem(
+        list, PROBLEM_NO_SPARE_VOTE, v->cluster, hint,
+        "one more failure would cost the cluster its quorum: it needs %u vote%s, and has no more", j->quorum,
+        j->quorum == 1 ? "" : "s");
+}
+
+void view_spare_vote_problem(const struct view *v, struct json_object *list)
+{
+    struct journal_status *j = calloc(1, sizeof *j);
+
+    if (j != NULL && v->journal != NULL && v->quorate) {
+        journal_status(v->journal, j);
+        report_no_spare_vote(v, j, list);
+    }
+    free(j);
 }
 
 struct json_object *view_quorum(const struct view *v)

@@ -54,9 +54,9 @@ class Forecasts:
 
     # ---- the hardware ----
 
-    def mount_nas(self):
+    def mount_nas(self, hosts=None):
         source = "10.77.0.254:/vol1" if self.nas_on_switch else "nas:/vol1"
-        for host in self.hosts:
+        for host in hosts or self.hosts:
             if not host.file(NAS_PID).exists():
                 host.run("sh", "-ec", MOUNT, source)
 
