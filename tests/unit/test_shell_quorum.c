@@ -698,6 +698,33 @@ static void corosync_expects_the_votes_of_the_members(void **state)
     kit_close(&k);
 }
 
+/* A17: node 3 is off, node 2 has crashed, and corosync has no quorum device. */
+static void corosync_expects_one_vote_if_the_witness_stands_in(void **state)
+{
+    struct journal_load l = kit_stored(3, FEATURE_LEVEL);
+    struct journal *j;
+    struct kit k;
+
+    (void)state;
+    assert_int_equal(kit_start_as(&k, 0, &l, NULL), 0);
+    shell_view(k.sh, 1, 1, false, 2);
+    j = k.sh->replica.j;
+    j->members.v[2].votes = 0;
+    j->members.v[2].rests = true;
+    j->members.v[j->members.n++] = (struct journal_member){JOURNAL_WITNESS_ID, 6, 1, JOURNAL_WITNESS, false};
+    j->wit.peer = calloc(WIT_NODES + 1, sizeof *j->wit.peer);
+    j->wit.label.incarnation = 6;
+    kit_pass(&k, 2000);
+    assert_int_equal(k.expects, 0); /* the witness does not answer */
+    for (int i = 0; i < 10; i++) {
+        j->wit.here = true;
+        j->wit.answered_ms = k.now;
+        kit_pass(&k, 100);
+    }
+    assert_int_equal(k.expects, 1);
+    kit_close(&k);
+}
+
 /* S2: two were added while its disk was full. Now it is cut off with node 2, and two of five are no quorum.
  */
 static void who_has_missed_entries_says_nothing_of_votes(void **state)
@@ -1194,6 +1221,7 @@ int main(void)
         cmocka_unit_test(slow_messages_extend_the_time_of_a_command),
         cmocka_unit_test(a_leaving_node_waits_for_a_slow_ring),
         cmocka_unit_test(corosync_expects_the_votes_of_the_members),
+        cmocka_unit_test(corosync_expects_one_vote_if_the_witness_stands_in),
         cmocka_unit_test(whose_vote_alone_counts_has_missed_nothing),
         cmocka_unit_test(who_has_missed_entries_says_nothing_of_votes),
         cmocka_unit_test(an_old_set_has_no_majority),
