@@ -223,6 +223,17 @@ static int open_device(struct watchdog_device *w, struct err *err)
     return rc;
 }
 
+/* hpwdt panics the host 9 s before its timeout, which can be sooner than the next keepalive. */
+static void disable_pretimeout(const struct watchdog_device *w)
+{
+    int seconds = 0;
+
+    if ((w->info.options & WDIOF_PRETIMEOUT) != 0 && ioctl(w->fd, WDIOC_SETPRETIMEOUT, &seconds) < 0) {
+        log_warning("cannot disable the pretimeout of the watchdog '%s': %s; it may reset this host early",
+                    w->path, strerror(errno));
+    }
+}
+
 /* Chooses w->timeout_ms so that the device supports half of it, because the timeout is halved near the end
  * of the lease. The result may be longer than configured if the device supports only a few values. */
 static int negotiate_timeout(struct watchdog_device *w, struct err *err)
@@ -339,7 +350,10 @@ static int activate_watchdog(struct watchdog_device *w, const struct conf *conf,
 {
     int rc = open_device(w, err);
 
-    rc = rc ? rc : negotiate_timeout(w, err);
+    if (rc == 0) {
+        disable_pretimeout(w);
+        rc = negotiate_timeout(w, err);
+    }
     if (rc == 0 && start_feeder(w) != 0) {
         rc = err_set(err, RC_FAILED, "cannot start the watchdog thread");
     }

@@ -1,8 +1,8 @@
 /*
- * Tests the handling of two Linux watchdog drivers. ipmi_watchdog is trusted only if its configured action
- * resets the host. iTCO_wdt is assumed to need twice its timeout to reset the host. The tests use /dev/null
- * as the device, and the linker replaces ioctl() and fopen() with mocks. See rules W2 and W6 in
- * docs/dev/rules.md.
+ * Tests the handling of three Linux watchdog drivers. ipmi_watchdog is trusted only if its configured action
+ * resets the host. iTCO_wdt is assumed to need twice its timeout to reset the host. hpwdt's pretimeout is
+ * disabled. The tests use /dev/null as the device, and the linker replaces ioctl() and fopen() with mocks.
+ * See rules W2 and W6 in docs/dev/rules.md.
  */
 #include "adapters/watchdog.h"
 
@@ -27,6 +27,7 @@ static char dir[] = "/tmp/test_watchdog_drivers.XXXXXX";
 static struct watchdog_info driver;
 static char action[32]; /* the module parameter of ipmi_watchdog */
 static atomic_int seconds;
+static int pretimeout_s;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker chooses these names */
 int __wrap_ioctl(int fd, unsigned long request, void *argument);
@@ -37,6 +38,8 @@ int __wrap_ioctl(int fd, unsigned long request, void *argument)
     (void)fd;
     if (request == WDIOC_GETSUPPORT) {
         *(struct watchdog_info *)argument = driver;
+    } else if (request == WDIOC_SETPRETIMEOUT) {
+        pretimeout_s = *(int *)argument;
     } else if (request == WDIOC_SETTIMEOUT) {
         if (strcmp((char *)driver.identity, "iTCO_wdt") == 0 && *(int *)argument * 10 / 6 < 4) {
             errno = EINVAL; /* fewer than four ticks of 0.6 s */
@@ -123,6 +126,16 @@ static void the_itco_watchdog_is_assumed_to_reset_the_host_after_twice_its_timeo
     watchdog_close(w);
 }
 
+static void the_hpe_watchdog_does_not_fire_before_its_timeout(void **state)
+{
+    (void)state;
+    pretimeout_s = 9;
+    assert_true(is_trusted((struct watchdog_info){.options = WDIOF_PRETIMEOUT | WDIOF_MAGICCLOSE,
+                                                  .identity = "HPE iLO2+ HW Watchdog Timer"},
+                           ""));
+    assert_int_equal(pretimeout_s, 0);
+}
+
 static int setup(void **state)
 {
     (void)state;
@@ -143,6 +156,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_ipmi_watchdog_is_trusted_only_if_its_action_resets_the_host),
+        cmocka_unit_test(the_hpe_watchdog_does_not_fire_before_its_timeout),
         cmocka_unit_test(the_itco_watchdog_is_assumed_to_reset_the_host_after_twice_its_timeout),
     };
 
