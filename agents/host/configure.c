@@ -73,6 +73,11 @@ const struct apparmor_rule apparmor_rules[] = {
      "/var/lib/clusterd/volumes/*/.clusterd/replica/** rwk,"},
     {FOLDER "usr.sbin.libvirtd", FOLDER "local/abstractions/libvirt-qemu", "/run/clusterd/replica/** rw,"},
     {FOLDER "usr.sbin.libvirtd", FOLDER "local/usr.sbin.libvirtd", CLUSTERD_OCF_DIR "/VirtualMachine PUx,"},
+    /* Ubuntu confines swtpm. It needs the VM's TPM state, and the socket and log that vm/tpm.c passes to it.
+     */
+    {FOLDER "usr.bin.swtpm", FOLDER "local/usr.bin.swtpm", "owner /var/lib/clusterd/volumes/** rwk,"},
+    {FOLDER "usr.bin.swtpm", FOLDER "local/usr.bin.swtpm", "/run/clusterd/tpm/*.sock rw,"},
+    {FOLDER "usr.bin.swtpm", FOLDER "local/usr.bin.swtpm", "/var/log/swtpm/libvirt/qemu/*-swtpm.log w,"},
     {NULL, NULL, NULL},
 };
 
