@@ -275,6 +275,6 @@ void setup_print_result(struct cli *c, const struct setup_plan *plan, const stru
         advice_print_after_setup(plan, in, &forecast, quorum);
         (void)client_call(c, "status", NULL, &status, NULL);
         (void)client_call(c, "fence list", NULL, &fences, NULL);
-        next_print_steps_after_setup(plan, in, status, out_get(fences, "fences"));
+        next_print_steps_after_setup(plan, in, status, quorum, out_get(fences, "fences"));
     }
 }

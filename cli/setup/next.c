@@ -117,12 +117,12 @@ static void print_add_first_vm_step(const struct setup_plan *plan, const struct 
 }
 
 /* Warns now about the limits of a cluster with one or two hosts, rather than when a host fails. */
-static void print_small_cluster_warning(const struct setup_plan *plan)
+static void print_small_cluster_warning(const struct setup_plan *plan, struct json_object *quorum)
 {
     if (plan->nodes == 1) {
         printf("\nONE HOST: crashed VMs are restarted, but there is no other host to fail over to. To add a "
                "host:\n\n   clusterctl cluster join HOST\n");
-    } else if (plan->nodes == 2) {
+    } else if (plan->nodes == 2 && out_is_null(quorum, "witness")) {
         printf("\nTWO HOSTS: VMs can migrate, and either host can be rebooted cleanly. But if one host "
                "crashes, the\nother loses quorum: it cannot start or restart any VM until both "
                "hosts are back.\nTo allow failover, add a witness (a third vote, stored in "
@@ -131,7 +131,8 @@ static void print_small_cluster_warning(const struct setup_plan *plan)
 }
 
 void next_print_steps_after_setup(const struct setup_plan *plan, const struct inspection *in,
-                                  struct json_object *status, struct json_object *fences)
+                                  struct json_object *status, struct json_object *quorum,
+                                  struct json_object *fences)
 {
     unsigned step = 0;
 
@@ -143,6 +144,6 @@ void next_print_steps_after_setup(const struct setup_plan *plan, const struct in
     if (out_length(out_get(status, "vms")) == 0) {
         print_add_first_vm_step(plan, in, ++step);
     }
-    print_small_cluster_warning(plan);
+    print_small_cluster_warning(plan, quorum);
     printf("\nTo check the cluster and see any problems: clusterctl status\n");
 }

@@ -4,9 +4,10 @@
 
 #include "decide.h"
 
-/* Prints how to add what the cluster still lacks. `in` has the hosts' inspection results; `status` and
- * `fences` come from the cluster. */
+/* Prints how to add what the cluster still lacks. `in` has the hosts' inspection results; the other
+ * documents come from the cluster. */
 void next_print_steps_after_setup(const struct setup_plan *plan, const struct inspection *in,
-                                  struct json_object *status, struct json_object *fences);
+                                  struct json_object *status, struct json_object *quorum,
+                                  struct json_object *fences);
 
 #endif
