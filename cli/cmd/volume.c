@@ -269,17 +269,34 @@ static int wait_accepted(struct cli *c, const char *name, struct json_object **v
     }
 }
 
+/* S7: a saved state is restored only onto the very files that the VM was saved with. */
+static void warn_of_saved_vms(struct cli *c, const char *name)
+{
+    AUTO_JSON struct json_object *volume = NULL;
+
+    (void)client_call(c, "volume show", client_args("volume", name, NULL), &volume, NULL);
+    if (out_length(out_get(volume, "saved_vms")) > 0) {
+        cli_warn(
+            c,
+            "warning: these saved VMs cannot resume if their disks were copied or have changed: %s. To "
+            "boot such a VM without its saved memory: clusterctl vm stop --force VM; then: clusterctl vm "
+            "start VM",
+            out_join(out_get(volume, "saved_vms")));
+    }
+}
+
 static int run_accept(struct cli *c)
 {
     AUTO_JSON struct json_object *result = NULL, *volume = NULL;
     const char *name = c->arg[0];
     char what[128];
-    int rc =
-        cli_confirm(c,
-                    "VMs on volume '%s' will start from the storage that is mounted now. If that storage is "
-                    "an older snapshot or backup, everything that the VMs wrote since then is lost.",
-                    name);
+    int rc;
 
+    warn_of_saved_vms(c, name);
+    rc = cli_confirm(c,
+                     "VMs on volume '%s' will start from the storage that is mounted now. If that storage is "
+                     "an older snapshot or backup, everything that the VMs wrote since then is lost.",
+                     name);
     (void)snprintf(what, sizeof what, "accept the storage of volume '%.64s'", name);
     if (rc == 0) {
         rc = query_get(c, "volume accept", client_args("volume", name, "node", cli_value(c, "node"), NULL),
@@ -298,9 +315,46 @@ static int run_accept(struct cli *c)
     return rc;
 }
 
+/* Whether `volume accept` can follow, or a node has failed and the others have had their time. */
+static bool nodes_have_tried_source(struct json_object *volume, long waited)
+{
+    return out_length(out_get(volume, "different_on")) >= out_length(out_get(volume, "missing_on")) ||
+           (!out_is_null(volume, "error") && waited >= ACCEPT_OTHERS_MS);
+}
+
+static int wait_for_new_source(struct cli *c, const char *name)
+{
+    long max = c->timeout_ms >= 0 ? c->timeout_ms : ONLINE_MAX_MS;
+
+    for (long waited = 0;; waited += ONLINE_POLL_MS) {
+        AUTO_JSON struct json_object *volume = NULL;
+        int rc = query_get(c, "volume show", client_args("volume", name, NULL), &volume, "show the volume");
+        bool tried = nodes_have_tried_source(volume, waited);
+
+        if (rc != 0 || c->no_wait || strcmp(out_text(volume, "state"), "online") == 0) {
+            return rc;
+        }
+        if (tried && out_length(out_get(volume, "different_on")) > 0) {
+            cli_warn(c,
+                     "warning: volume '%s' is offline until you confirm that '%s' has its latest data: "
+                     "clusterctl volume accept %s",
+                     name, out_text(volume, "source"), name);
+            return 0;
+        }
+        if (tried || waited >= max) {
+            return cli_refuse(c, tried ? RC_FAILED : RC_TIMED_OUT,
+                              "mount the storage at that path on every host, or correct the source",
+                              "the source of volume '%s' was changed, but the volume is not online: %s", name,
+                              tried ? out_text(volume, "error") : "the nodes are still mounting it");
+        }
+        client_pause(c, ONLINE_POLL_MS);
+    }
+}
+
 static int run_set(struct cli *c)
 {
     struct json_object *pairs = query_pairs(c, 1), *args, *result;
+    bool sets_source = !out_is_null(pairs, "source");
     char what[128];
     int rc;
 
@@ -313,6 +367,9 @@ static int run_set(struct cli *c)
     (void)snprintf(what, sizeof what, "change volume '%.64s'", c->arg[0]);
     rc = query_get(c, "volume set", args, &result, what);
     json_object_put(result);
+    if (rc == 0 && sets_source) {
+        rc = wait_for_new_source(c, c->arg[0]);
+    }
     if (rc != 0) {
         return rc;
     }

@@ -262,7 +262,7 @@ static void diff_volumes(struct changes *d, struct json_object *now, struct json
             say(c, "source %s -> %s", out_text(n, "source"), out_text(w, "source"));
             (void)snprintf(
                 c->refusal, sizeof c->refusal,
-                "the source of a volume cannot be changed; add a new volume and migrate the disks to it");
+                "this command does not change the storage of a volume; see: clusterctl volume set --help");
         } else if (json_object_equal(out_get(n, "agents"), out_get(w, "agents")) == 0) {
             struct change *c = diff_change(d, '~', "volume", name, NULL, NULL);
 

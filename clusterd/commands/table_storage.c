@@ -50,14 +50,18 @@ const struct command volume_commands[] = {
                 "snapshot or restored backup of a whole volume counts as different storage, so no VM starts "
                 "from it. This command tells the cluster to use the restored copy as the volume. The "
                 "volume's VMs then start from the restored disks, and everything that they wrote after the "
-                "copy was made is lost. Asks for confirmation.",
+                "copy was made is lost. A saved VM cannot resume from disks that were copied as files. Asks "
+                "for confirmation.",
      .arg = {{.word = "VOLUME", .type = ARG_VOLUME, .key = "volume", .needed = ALWAYS},
              {.option = "node", .value = "NODE", .type = ARG_NODE, .key = "node",
               .help = "accept the storage that NODE sees, if the nodes see different storage"}}},
     {.name = "volume set",
      .summary = "change a volume's settings",
      .details = "limit=100M limits the bandwidth of each storage migration to this volume. With limit=none, "
-                "the cluster option storage_limit applies.",
+                "the cluster option storage_limit applies.\n\n"
+                "source=DIR makes all nodes mount a directory volume from DIR, for example after you have "
+                "copied it to a new NAS. First stop the volume's VMs, and remove a witness from it. The "
+                "volume is then offline until you run `clusterctl volume accept VOLUME`. See docs/replace.md.",
      .arg = {{.word = "VOLUME", .type = ARG_VOLUME, .key = "volume", .needed = ALWAYS},
              {.word = "KEY=VALUE…", .type = ARG_PAIRS, .many = true, .key = "set", .needed = ALWAYS}}},
     {.name = "volume upload",

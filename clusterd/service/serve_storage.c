@@ -202,32 +202,7 @@ static int handle_volume_drain(struct call *c, struct json_object **result)
     return rc != 0 ? rc : add_rate_limit_to_event(c);
 }
 
-static int handle_volume_set(struct call *c, struct json_object **result)
-{
-    int rc = fill_subject(c, result);
-
-    rc = rc != 0 ? rc : check_volume_exists(c, c->event.subject);
-    JSON_EACH(arg_get(c, "set"), it)
-    {
-        const char *key = json_object_iter_peek_name(&it);
-        const char *value = json_object_get_string(json_object_iter_peek_value(&it));
-        uint64_t limit;
-
-        if (rc == 0 && strcmp(key, "limit") != 0) {
-            rc = err_set(c->err, RC_USAGE, "'%s' is not a volume setting", key);
-            err_hint(c->err, "the only volume setting is 'limit'");
-        } else if (rc == 0 && !rate_parse(value, &limit)) {
-            rc = err_set(c->err, RC_USAGE, "'%.63s' is not a valid rate for 'limit'", value);
-            err_hint(c->err, RATE_HELP);
-        } else if (rc == 0) {
-            rc = event_putf(&c->event, "limit", "%" PRIu64, limit);
-        }
-    }
-    return rc;
-}
-
 const struct handler storage_handlers[] = {
     {"volume drain", EV_CMD_VOLUME_DRAIN, handle_volume_drain},
-    {"volume set", EV_CMD_VOLUME_SET, handle_volume_set},
     {.name = NULL},
 };

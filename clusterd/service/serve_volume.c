@@ -1,13 +1,16 @@
 /* serve_volume.c - handles the `volume` requests. */
 #include "service/handler.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "common/json_access.h"
 #include "common/ocf_agents.h"
+#include "common/rate.h"
 #include "core/op/op.h"
 #include "core/site/site.h"
 #include "core/storage_move/copy.h"
+#include "core/volume/volume_identity.h"
 #include "domain/domain.h"
 
 static bool vm_has_files_on_volume(const struct state *s, const struct vm *vm, const struct volume *v)
@@ -128,6 +131,16 @@ static int add_volume_agents_to_event(struct call *c)
     return rc;
 }
 
+static int refuse_source_path(struct call *c, const char *source)
+{
+    (void)err_set(c->err, RC_USAGE,
+                  "the source '%.255s' of volume '%s' must be a normalized absolute path of at most %d bytes",
+                  source, c->event.subject, PATH_SIZE - 1);
+    err_hint(c->err, "give the directory where each node mounts the shared file system, such as "
+                     "/srv/vms, without '.', '..' or '//'");
+    return RC_USAGE;
+}
+
 static int handle_volume_add(struct call *c, struct json_object **result)
 {
     const char *source = arg_text(c, "source");
@@ -135,19 +148,62 @@ static int handle_volume_add(struct call *c, struct json_object **result)
 
     (void)fill_subject(c, result);
     if (strcmp(arg_text(c, "type"), "network") != 0 && !path_is_normalized(source)) {
-        (void)err_set(
-            c->err, RC_USAGE,
-            "the source '%.255s' of volume '%s' must be a normalized absolute path of at most %d bytes",
-            source, c->event.subject, PATH_SIZE - 1);
-        err_hint(c->err, "give the directory where each node mounts the shared file system, such as "
-                         "/srv/vms, without '.', '..' or '//'");
-        return RC_USAGE;
+        return refuse_source_path(c, source);
     }
     c->event.flags |= arg_flag(c, "force") ? EVF_FORCE : 0;
     rc = fill_fields(c, &volume_type);
     rc = rc != 0 ? rc : add_secret_uuid_to_event(c);
     rc = rc != 0 ? rc : add_volume_agents_to_event(c);
     return rc != 0 ? rc : event_putf(&c->event, "path", "%s/%s", c->ctx->volume_dir, c->event.subject);
+}
+
+static int add_source_to_event(struct call *c, const char *source)
+{
+    if (c->view.s->level < VOLUME_SOURCE_LEVEL) {
+        (void)err_set(c->err, RC_REFUSED, "not all nodes can change the source of a volume yet");
+        err_hint(c->err, LEVEL_HINT);
+        return RC_REFUSED;
+    }
+    return path_is_normalized(source) ? event_put(&c->event, "source", source)
+                                      : refuse_source_path(c, source);
+}
+
+static int add_setting_to_event(struct call *c, const char *key, const char *value)
+{
+    uint64_t limit;
+
+    if (strcmp(key, "source") == 0) {
+        return add_source_to_event(c, value);
+    }
+    if (strcmp(key, "limit") != 0) {
+        (void)err_set(c->err, RC_USAGE, "'%s' is not a volume setting", key);
+        err_hint(c->err, "the volume settings are 'limit' and 'source'");
+        return RC_USAGE;
+    }
+    if (!rate_parse(value, &limit)) {
+        (void)err_set(c->err, RC_USAGE, "'%.63s' is not a valid rate for 'limit'", value);
+        err_hint(c->err, RATE_HELP);
+        return RC_USAGE;
+    }
+    return event_putf(&c->event, "limit", "%" PRIu64, limit);
+}
+
+static int handle_volume_set(struct call *c, struct json_object **result)
+{
+    (void)fill_subject(c, result);
+    if (state_volume(c->view.s, c->event.subject) == NULL) {
+        return refuse_unknown(c, "volume", c->event.subject);
+    }
+    JSON_EACH(arg_get(c, "set"), it)
+    {
+        int rc = add_setting_to_event(c, json_object_iter_peek_name(&it),
+                                      json_object_get_string(json_object_iter_peek_value(&it)));
+
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    return 0;
 }
 
 static int handle_volume_accept(struct call *c, struct json_object **result)
@@ -162,6 +218,7 @@ const struct handler volume_handlers[] = {
     {"volume list", EV_NONE, handle_volume_list},
     {"volume show", EV_NONE, handle_volume_show},
     {"volume add", EV_CMD_VOLUME_ADD, handle_volume_add},
+    {"volume set", EV_CMD_VOLUME_SET, handle_volume_set},
     {"volume accept", EV_CMD_VOLUME_ACCEPT, handle_volume_accept},
     {"volume remove", EV_CMD_VOLUME_REMOVE, fill_subject},
     {.name = NULL},

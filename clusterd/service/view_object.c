@@ -55,7 +55,7 @@ struct json_object *view_node(const struct view *v, const struct node *n, bool f
     view_put_text(o, "state", node_state_key(v->s, n));
     view_put_text(o, "mode", node_mode_key(n->mode));
     view_put_text(o, "power", view_node_power_state_name(n));
-    view_put_int(o, "memory_mib", n->memory_mib);
+    view_put_int(o, "memory_mib", node_memory_mib(v->s, n));
     view_put_int(o, "memory_used_mib", node_memory_used_mib(v->s, n->id));
     view_put_int(o, "cpus", n->cpus);
     view_put_int(o, "cpus_used", node_vcpus_used(v->s, n->id));
@@ -319,6 +319,23 @@ static struct json_object *volume_agents_to_json(const struct view *v, const str
     return list;
 }
 
+/* Lists the VMs whose saved state depends on the volume's files, if there are any. */
+static void put_saved_vms(const struct state *s, const struct volume *vol, struct json_object *o)
+{
+    AUTO_JSON struct json_object *names = json_object_new_array();
+
+    for (unsigned i = 0; i < s->vms; i++) {
+        const struct vm *vm = s->vm[i];
+
+        if (vm_is_saved(vm) && (view_is_on_volume(s, vm, vol) || vm_volume(s, vm->saved.path) == vol)) {
+            append_text(names, vm->name);
+        }
+    }
+    if (json_object_array_length(names) > 0) {
+        view_put(o, "saved_vms", STEAL(names));
+    }
+}
+
 struct json_object *view_volume(const struct view *v, const struct volume *vol, bool full)
 {
     struct json_object *o = json_object_new_object();
@@ -359,6 +376,7 @@ struct json_object *view_volume(const struct view *v, const struct volume *vol, 
         view_put_text(o, "drains_to", vol->drains_to);
         view_put(o, "missing_on", view_node_names(v, volume_missing(v->s, vol)));
         view_put(o, "different_on", view_node_names(v, vol->id.different));
+        put_saved_vms(v->s, vol, o);
         view_put_text(o, "owner_cluster", vol->id.owner);
         view_put_int(o, "nonce", vol->id.current);
         view_put_bool(o, "locks_proven", volume_locks_verified(vol, online));

@@ -30,23 +30,6 @@ int check_shared(struct apply *a, const struct volume *v)
     return RC_REFUSED;
 }
 
-int cmd_volume_set(struct apply *a)
-{
-    struct volume *v = state_volume(a->s, a->e->subject);
-    const char *limit = event_get(a->e, "limit");
-
-    if (v == NULL) {
-        return reject(a, RC_NOT_FOUND, "volume '%s' does not exist", a->e->subject);
-    }
-    if (limit == NULL || event_get_u64(a->e, "limit", UINT64_MAX) == UINT64_MAX) {
-        return reject(a, RC_USAGE,
-                      "'limit' must be a number: the maximum rate for copies to the volume in bytes per "
-                      "second, or 0 for the cluster default");
-    }
-    v->limit = event_get_u64(a->e, "limit", 0);
-    return 0;
-}
-
 void volume_set_error_node(const struct state *s, struct volume *v, uint32_t node)
 {
     v->error_node = s->level >= 8 ? node : 0;

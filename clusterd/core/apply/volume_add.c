@@ -1,10 +1,11 @@
-/* volume_add.c - applies `volume add`, and validates the source of each volume type. */
+/* volume_add.c - applies `volume add` and `volume set`, and validates the source of each volume type. */
 #include "core/exclusive/exclusive.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/net_disk.h"
+#include "core/storage_move/copy.h"
 #include "core/volume/volume_identity.h"
 
 static int check_source_is_absolute(struct apply *a, const char *source)
@@ -128,12 +129,8 @@ static int check_volume_type_and_source(struct apply *a, const char *type_name, 
     return type->check(a, source, canonical_source);
 }
 
-/* Rejects a name or a source that another volume already has. */
-static int check_name_and_source_are_unused(struct apply *a, const char *source)
+static int check_source_is_unused(struct apply *a, const char *source)
 {
-    if (state_volume(a->s, a->e->subject) != NULL) {
-        return reject(a, RC_REFUSED, "volume '%s' already exists", a->e->subject);
-    }
     for (unsigned i = 0; i < a->s->volumes; i++) {
         if (strcmp(a->s->volume[i]->source, source) == 0) {
             return reject(a, RC_REFUSED, "the storage at '%.200s' already belongs to volume '%s'", source,
@@ -141,6 +138,14 @@ static int check_name_and_source_are_unused(struct apply *a, const char *source)
         }
     }
     return 0;
+}
+
+static int check_name_and_source_are_unused(struct apply *a, const char *source)
+{
+    if (state_volume(a->s, a->e->subject) != NULL) {
+        return reject(a, RC_REFUSED, "volume '%s' already exists", a->e->subject);
+    }
+    return check_source_is_unused(a, source);
 }
 
 int cmd_volume_add(struct apply *a)
@@ -183,5 +188,104 @@ int cmd_volume_add(struct apply *a)
         free(v);
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
+    return 0;
+}
+
+/* ---- volume set ---- */
+
+/* D9: a VM would keep writing to the old storage, and later start from the new one. */
+static int check_no_vm_has_volume_open(struct apply *a, const struct volume *v)
+{
+    for (unsigned i = 0; i < a->s->vms; i++) {
+        const struct vm *vm = a->s->vm[i];
+
+        if ((vm->claims != 0 || vm->job != 0) &&
+            (copy_vm_has_files_on_volume(a->s, vm, v) || vm_home_volume(a->s, vm) == v)) {
+            (void)reject(a, RC_REFUSED, "VM '%s' is using the current storage of volume '%s' (D9)", vm->name,
+                         v->name);
+            advise(a, "stop the VM first: clusterctl vm stop %s", vm->name);
+            return RC_REFUSED;
+        }
+    }
+    return 0;
+}
+
+static bool volume_has_job(const struct state *s, const struct volume *v)
+{
+    for (unsigned i = 0; i < s->jobs; i++) {
+        if (job_row(s->job[i].kind)->subject == OF_VOLUME && strcmp(s->job[i].subject, v->name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int check_source_can_change(struct apply *a, const struct volume *v)
+{
+    if (strcmp(v->type, "directory") != 0) {
+        (void)reject(a, RC_REFUSED,
+                     "volume '%s' has type %s, but only a directory volume can change its source", v->name,
+                     v->type);
+        advise(a,
+               "add the new storage as a volume, then move the disks: clusterctl volume drain %s --to VOLUME",
+               v->name);
+        return RC_REFUSED;
+    }
+    if (strcmp(a->s->witness.volume, v->name) == 0) { /* A12: the nodes would use two copies of it */
+        (void)reject(a, RC_REFUSED, "the witness is on volume '%s'", v->name);
+        advise(a, "remove the witness first: clusterctl quorum witness remove");
+        return RC_REFUSED;
+    }
+    if (check_no_vm_has_volume_open(a, v) != 0) {
+        return RC_REFUSED;
+    }
+    if (v->removing || volume_has_job(a->s, v)) {
+        (void)reject(a, RC_REFUSED, "a node is mounting, testing or unmounting volume '%s'", v->name);
+        advise(a, "try again in a moment");
+        return RC_REFUSED;
+    }
+    return 0;
+}
+
+/* Makes every node mount the volume again. D9: even a copy of a moment ago may lack writes, so no existing
+ * nonce is current any more, and the volume stays offline until `volume accept`. */
+static int change_source(struct apply *a, struct volume *v, const char *source)
+{
+    if (check_source_is_absolute(a, source) != 0 || check_source_is_unused(a, source) != 0 ||
+        check_source_can_change(a, v) != 0) {
+        return a->out->rc;
+    }
+    text_copy(v->source, sizeof v->source, source);
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        volume_forget(v, id);
+    }
+    if (v->id.has_nonce) {
+        v->id.current = ++v->id.pending;
+    }
+    v->id.accepted = 0;
+    v->id.disputed = false;
+    text_copy(v->error, sizeof v->error, "");
+    state_touch(a->s, NULL);
+    return 0;
+}
+
+int cmd_volume_set(struct apply *a)
+{
+    struct volume *v = state_volume(a->s, a->e->subject);
+    const char *source = a->s->level >= VOLUME_SOURCE_LEVEL ? event_get(a->e, "source") : NULL;
+    bool sets_limit = source == NULL || event_get(a->e, "limit") != NULL;
+
+    if (v == NULL) {
+        return reject(a, RC_NOT_FOUND, "volume '%s' does not exist", a->e->subject);
+    }
+    if (sets_limit && event_get_u64(a->e, "limit", UINT64_MAX) == UINT64_MAX) {
+        return reject(a, RC_USAGE,
+                      "'limit' must be a number: the maximum rate for copies to the volume in bytes per "
+                      "second, or 0 for the cluster default");
+    }
+    if (source != NULL && strcmp(source, v->source) != 0 && change_source(a, v, source) != 0) {
+        return a->out->rc;
+    }
+    v->limit = event_get_u64(a->e, "limit", v->limit);
     return 0;
 }

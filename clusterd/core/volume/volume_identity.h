@@ -16,7 +16,8 @@
 
 #include "core/apply/apply.h"
 
-#define IDENTITY_LEVEL 7
+#define IDENTITY_LEVEL      7
+#define VOLUME_SOURCE_LEVEL 10 /* `volume set source=` */
 
 /* What an EV_VOLUME_NONCE reports, in its `num`. Stored in the journal: add new values at the end. */
 enum nonce_step {
