@@ -51,6 +51,15 @@ static int refuse_restore(const char *reason)
                     vm.name, f.file, reason);
 }
 
+/* Tells the cluster if the files themselves are wrong, because every other node would refuse them too. */
+static int refuse_saved_state(const struct err *e)
+{
+    if (e->rc == RC_REFUSED || e->rc == RC_CORRUPT || e->rc == RC_NOT_FOUND) {
+        ocf_say("refused: %.340s", e->msg);
+    }
+    return refuse_restore(e->msg);
+}
+
 /* Checks that the state belongs to this VM and to the expected save. */
 static int check_state_belongs_to_vm(const struct state *st, struct err *e)
 {
@@ -106,7 +115,8 @@ static int check_saved_state_and_disks(const struct state *st, struct err *e)
     m.state = st;
     m.file = open(f.file, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (m.file < 0 || fstat(m.file, &file) < 0 || (n = pread(m.file, head, sizeof head, 0)) < 0) {
-        return err_set(e, RC_IO, "cannot read '%s': %s", f.file, strerror(errno));
+        return err_set(e, errno == ENOENT ? RC_NOT_FOUND : RC_IO, "cannot read '%s': %s", f.file,
+                       strerror(errno));
     }
     if ((uint64_t)file.st_size != st->bytes) {
         return report_damage("size", e);
@@ -174,7 +184,7 @@ static int load_saved_memory(virConnectPtr conn, const char *xml)
         return vm_fail_start("restore");
     }
     return e.rc == RC_CORRUPT || e.rc == RC_IO
-               ? refuse_restore(e.msg)
+               ? refuse_saved_state(&e)
                : ocf_fail(OCF_ERR_GENERIC, "cannot restore VM '%s': %s; the saved state is unchanged",
                           vm.name, e.msg);
 }
@@ -430,7 +440,7 @@ static int run_restore(struct action *a)
         rc = vm_refuse_other_starters(a->conn);
     }
     if (rc == OCF_SUCCESS && (known != RC_OK || check_saved_state_and_disks(&st, &e) != RC_OK)) {
-        rc = refuse_restore(e.msg);
+        rc = refuse_saved_state(&e);
     }
     if (rc == OCF_SUCCESS && cpu_check_host_has_features(a->conn, ocf_get("cpu_features"), &e) != RC_OK) {
         rc = ocf_fail(OCF_ERR_GENERIC, "cannot restore VM '%s': %s; the saved state is unchanged", vm.name,

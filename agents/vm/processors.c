@@ -107,11 +107,16 @@ static void print_usable_cpu_models(const struct host *host)
 
 static void print_host_cpu_and_models(struct host *host)
 {
+    char uuid[QEMU_UUID_SIZE] = "";
+
+    if (host->capabilities != NULL) {
+        cpu_get_xpath_text(host->capabilities, "/capabilities/host/uuid", uuid, sizeof uuid);
+    }
     cpu_get_xpath_text(host->for_domains, "/domainCapabilities/domain", host->type, sizeof host->type);
     if (cpu_parse_host(host->conn, NULL, host->for_domains, host->capabilities, &host->cpu)) {
         print_cpu_features(&host->cpu);
         print_usable_cpu_models(host);
-        (void)puts("host: yes");
+        printf("host: %s\n", uuid[0] != '\0' ? uuid : "unknown");
     }
     (void)puts("end: yes");
 }

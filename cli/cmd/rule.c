@@ -9,6 +9,14 @@
 #include <stdio.h>
 #include <string.h>
 
+static void print_violation(struct json_object *rule)
+{
+    if (!out_is_null(rule, "violation")) {
+        printf("warning: rule %s is violated: %s\nhint: %s\n", out_text(rule, "id"),
+               out_text(rule, "violation"), out_text(rule, "hint"));
+    }
+}
+
 static void print_list(struct json_object *document)
 {
     struct json_object *list = out_get(document, "rules");
@@ -35,6 +43,9 @@ static void print_list(struct json_object *document)
         table_cell(t, "%s", out_length(preferred) ? out_join(preferred) : "");
     }
     table_print(t, 0);
+    for (size_t i = 0; i < out_length(list); i++) {
+        print_violation(json_object_array_get_idx(list, i));
+    }
 }
 
 static int run_list(struct cli *c)
@@ -77,6 +88,7 @@ static int run_add(struct cli *c)
         if (!output_document(c, document, NULL)) {
             printf("rule %s: added\n", out_text(rule, "id"));
             value_print_options(c, cli_format("rule %s", out_text(rule, "id")).text);
+            print_violation(rule);
         }
     }
     return rc;

@@ -188,6 +188,7 @@ interface Rule {
     possible?: string[];
     preferred?: string[];
     heartbeat_ms?: number;
+    violation?: string;
 }
 
 interface Alert {

@@ -61,7 +61,12 @@ export const rules = tab("rules", "Rules", () => [listing(/** @type {Listing<Rul
     empty: "There are no rules. A rule keeps VMs apart, together, or on certain nodes.",
     load: async () => (await call("rule", "list")).rules,
     key: (rule) => rule.id,
-    columns: {Rule: (rule) => rule.id, Kind: (rule) => rule.kind, VMs: (rule) => links("vm", rule.vms), Effect: effect},
+    columns: {
+        Rule: (rule) => rule.id,
+        Kind: (rule) => rule.kind,
+        VMs: (rule) => links("vm", rule.vms),
+        Effect: (rule) => [effect(rule), remark(rule.violation && `Violated: ${rule.violation}`)],
+    },
     buttons: (rule) => offer("rule", {name: `rule ${rule.id}`, values: {1: [rule.id]}}),
 }))]);
 

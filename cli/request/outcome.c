@@ -72,8 +72,10 @@ void outcome_report_failures(struct batch *b)
             err.rc = RC_REFUSED;
             err_hint(&err, "to start the VM from its current disk image anyway: clusterctl --yes vm start %s",
                      out_text(op, "vm"));
+        } else if (!out_is_null(op, "remedy")) {
+            err_hint(&err, "%s", out_text(op, "remedy"));
         } else if (progress_op_is_rolling_update(op)) {
-            err_hint(&err, "%s", out_is_null(op, "remedy") ? "clusterctl events" : out_text(op, "remedy"));
+            err_hint(&err, "clusterctl events");
         } else if (!out_is_null(op, "vm")) {
             err_hint(&err, "clusterctl explain vm %s", out_text(op, "vm"));
         } else if (!out_is_null(op, "node")) {

@@ -198,27 +198,30 @@ static const char *host_identifier(const struct inspected *host, const void *top
     return out_is_null(facts, member[1]) ? NULL : judge_get_text_or_dash(facts, member[1]);
 }
 
-/* Reports the first two hosts that have the same ID, and returns true if there are any. member[0] and
+/* Reports each host that has the ID of an earlier one, and returns true if there are any. member[0] and
  * member[1] are the ID's topic and key in a host's facts. `id_description` completes the message "A and B
  * have the same …". */
 static bool report_duplicate_host_id(const struct inspection *in, const char *const topic_and_key[2],
                                      const char *test_id, enum verdict verdict, const char *id_description,
                                      const char *remedy, struct findings *f)
 {
+    bool found = false;
+
     for (unsigned i = 0; i < in->hosts; i++) {
         const char *a = host_identifier(&in->host[i], topic_and_key);
 
-        for (unsigned k = i + 1; k < in->hosts && a != NULL; k++) {
+        for (unsigned k = 0; k < i && a != NULL; k++) {
             const char *b = host_identifier(&in->host[k], topic_and_key);
 
             if (b != NULL && strcmp(a, b) == 0) {
                 findings_add(f, verdict, NULL, test_id, remedy, "%s and %s have the same %s",
-                             in->host[i].host, in->host[k].host, id_description);
-                return true;
+                             in->host[k].host, in->host[i].host, id_description);
+                found = true;
+                break;
             }
         }
     }
-    return false;
+    return found;
 }
 
 static void check_host_ids_are_unique(const struct inspection *in, struct findings *f)

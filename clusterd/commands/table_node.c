@@ -90,7 +90,7 @@ const struct command node_commands[] = {
                 "Only one node can be added or removed at a time. All members must be online, because a node "
                 "with an outdated corosync.conf prevents a stable membership. Remove a dead node before you "
                 "add its replacement.\n\n"
-                "To change a node's address, remove the node and add it again.",
+                "To change a node's address, remove the node and add it again; see docs/replace.md.",
      .arg = {{.word = "NODE", .type = ARG_NAME, .key = "node", .needed = ALWAYS},
              {.option = "address", .value = "ADDRESS", .type = ARG_TEXT, .key = "address", .needed = ALWAYS,
               .help = "the node's IP addresses for corosync, one per link, separated by commas"},

@@ -647,7 +647,7 @@ const struct command rule_commands[] = {
                 "Repeat the command to add members or to change the heartbeat.\n\n"
                 "All rules except 'guests' and --preferred are mandatory, for automatic placement and for your commands. "
                 "A rule that conflicts with another rule is refused. A running VM that violates a new rule "
-                "is not moved; `clusterctl explain vm VM` reports the violation. After a VM or host crash, a "
+                "is not moved; this command, `rule list` and `status` report it. After a VM or host crash, a "
                 "VM in a 'together' rule restarts on another node if it cannot run with its group.",
      .arg = {{.fields = &rule_type}}},
     {.name = "rule remove",

@@ -46,6 +46,7 @@ libcore_a_SOURCES = \
 	clusterd/core/explain/describe.c \
 	clusterd/core/explain/explain.c clusterd/core/explain/explain.h \
 	clusterd/core/explain/explain_node.c \
+	clusterd/core/explain/explain_remedy.c \
 	clusterd/core/explain/explain_vm.c \
 	clusterd/core/explain/incident.c clusterd/core/explain/incident.h \
 	clusterd/core/explain/incident_facts.c \

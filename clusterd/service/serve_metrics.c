@@ -212,8 +212,7 @@ static const char *metric_node_mode(const struct state *s, const struct node *n)
 
 static uint64_t metric_node_memory(const struct state *s, const struct node *n)
 {
-    (void)s;
-    return n->memory_mib * MIB;
+    return node_memory_mib(s, n) * MIB;
 }
 
 static uint64_t metric_node_memory_used(const struct state *s, const struct node *n)

@@ -1,12 +1,20 @@
 /* serve_rule.c - handles the `rule` requests, which manage placement rules. */
 #include "service/handler.h"
+#include "service/view_impl.h"
 
 static int handle_rule_list(struct call *c, struct json_object **result)
 {
     struct json_object *list = json_object_new_array();
 
     for (unsigned i = 0; i < c->view.s->rules; i++) {
-        append_json(list, view_rule(&c->view, c->view.s->rule[i]));
+        struct json_object *rule = view_rule(&c->view, c->view.s->rule[i]);
+        struct rule_violation violation;
+
+        if (view_find_rule_violation(c->view.s, c->view.s->rule[i], &violation)) {
+            view_put_text(rule, "violation", violation.text);
+            view_put_text(rule, "hint", violation.hint);
+        }
+        append_json(list, rule);
     }
     *result = answer_wrap("rules", list);
     return 0;

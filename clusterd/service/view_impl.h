@@ -115,6 +115,15 @@ bool view_disk_locks_proven(const struct state *s, node_set nodes);
 bool view_volume_is_unreachable(const struct state *s, const struct volume *vol);
 void view_volume_problems(const struct view *v, struct json_object *list);
 
+/* view_problem_rules.c */
+struct rule_violation {
+    char text[TEXT_SIZE], hint[TEXT_SIZE];
+};
+/* Returns false if the rule holds, or will hold once the current migrations have finished. Must not be called
+ * between core_waits_new() and core_waits_free(). */
+bool view_find_rule_violation(const struct state *s, const struct rule *r, struct rule_violation *out);
+void view_rule_problems(const struct view *v, struct json_object *list);
+
 /* view_problem_images.c */
 void view_image_problems(const struct view *v, struct json_object *list);
 /* D10: it is wanted running, and its images are why it does not. */

@@ -338,6 +338,23 @@ static void put_operation_wait_reason(const struct view *v, const struct op *op,
     core_waits_free(waits);
 }
 
+static void put_remedy_of_failed_start(const struct view *v, const struct op *op, struct json_object *o)
+{
+    const struct vm *vm = state_vm(v->s, op->subject);
+    char hint[TEXT_SIZE];
+    struct decide d;
+
+    if (vm == NULL) {
+        return;
+    }
+    decide_init(&d, v->s, &v->world, NULL);
+    explain_suggest_remedy(&d, vm, hint);
+    decide_fini(&d);
+    if (hint[0] != '\0') {
+        view_put_text(o, "remedy", hint);
+    }
+}
+
 struct json_object *view_operation(const struct view *v, const struct op *op, bool full)
 {
     struct json_object *o = json_object_new_object();
@@ -393,6 +410,8 @@ struct json_object *view_operation(const struct view *v, const struct op *op, bo
         view_put(o, "blocked", list_vms_blocking_volume_drain(v, op));
     } else if (full && op->kind == OP_RESUME) {
         view_put(o, "blocked", json_object_new_array());
+    } else if (full && op->kind == OP_START && op->state == OPS_FAILED) {
+        put_remedy_of_failed_start(v, op, o);
     }
     return o;
 }

@@ -205,6 +205,28 @@ static void report_mixed_versions(const struct view *v, struct json_object *prob
     }
 }
 
+/* Reports each group of hosts with the same UUID once. */
+static void report_duplicate_host_uuids(const struct view *v, struct json_object *problems)
+{
+    node_set left = view_nodes_online(v->s);
+    char names[400];
+
+    while (left != 0) {
+        const struct node *n = &v->s->node[node_set_first(left)];
+        node_set same = state_nodes_with_same_host_uuid(v->s, n->id) | NODE_BIT(n->id);
+
+        left &= ~same;
+        if (same != NODE_BIT(n->id)) {
+            view_put_problem(problems, PROBLEM_DUPLICATE_HOST_UUID, n->name,
+                             "on all but one of these hosts, set host_uuid in /etc/libvirt/libvirtd.conf to "
+                             "the output of uuidgen, and restart libvirt: systemctl restart libvirtd",
+                             "%s have the same system UUID (%s), so libvirt refuses to live-migrate VMs "
+                             "between them",
+                             view_names_text(v, same, names, sizeof names), n->host_uuid);
+        }
+    }
+}
+
 static bool vm_owner_node_is_draining(const struct view *v, const struct vm *vm)
 {
     const struct node *owner = state_node(v->s, vm->owner);
@@ -231,7 +253,8 @@ static bool vm_should_start_or_move_but_is_idle(const struct view *v, const stru
     if (vm->op != 0 || vm->job != 0 || strcmp(state, "unknown") == 0) {
         return false;
     }
-    if (view_start_is_refused(vm) || (vm->claims == 0 && view_image_is_deleted(vm))) {
+    if (view_start_is_refused(vm) || vm_saved_state_is_refused(vm) ||
+        (vm->claims == 0 && view_image_is_deleted(vm))) {
         return false;
     }
     if (vm_owner_node_is_draining(v, vm)) {
@@ -247,16 +270,26 @@ static void report_stuck_vm(const struct view *v, struct waits *waits, const str
 {
     const char *why = core_waits_of(waits, vm);
     bool leaving = vm_owner_node_is_draining(v, vm);
-    char hint[160];
+    char hint[TEXT_SIZE];
 
     if (why[0] != '\0' || vm->error[0] != '\0') {
-        (void)snprintf(hint, sizeof hint, "clusterctl explain vm %s", vm->name);
+        text_format(hint, sizeof hint, "clusterctl explain vm %s", vm->name);
+        (void)explain_suggest_drained_node(explain_round(waits), vm, hint);
         view_put_problem(problems, leaving ? PROBLEM_VM_BLOCKS_DRAIN : PROBLEM_VM_NOT_RUNNING, vm->name, hint,
                          "VM '%s' %s (state: %s): %s", vm->name,
                          leaving ? "cannot leave its node, which is being drained"
                                  : "should be running but is not",
                          vm_state_key(v->s, vm), why[0] != '\0' ? why : vm->error);
     }
+}
+
+static void report_refused_saved_state(const struct vm *vm, struct json_object *problems)
+{
+    char hint[TEXT_SIZE];
+
+    explain_suggest_cold_boot(vm, hint);
+    view_put_problem(problems, PROBLEM_VM_CANNOT_RESTORE, vm->name, hint,
+                     "VM '%s' cannot resume from its saved state: %s", vm->name, vm->saved.refusal);
 }
 
 static void report_locked_vm(const struct view *v, const struct vm *vm, struct json_object *problems)
@@ -453,7 +486,8 @@ static void report_vm_of_unknown_state(const struct vm *vm, const struct node *n
 static bool vm_has_outage(const struct view *v, const struct vm *vm)
 {
     return vm_should_start_or_move_but_is_idle(v, vm) || vm_waits_for_lock(vm) || vm->guest == GUEST_HANGS ||
-           vm->check.state == CHECK_FAILED || node_unsure_of_vm(v, vm) != NULL || vm_is_frozen(vm);
+           vm->check.state == CHECK_FAILED || node_unsure_of_vm(v, vm) != NULL || vm_is_frozen(vm) ||
+           vm_saved_state_is_refused(vm);
 }
 
 static void report_problems_of_vm(const struct view *v, struct waits *waits, const struct vm *vm,
@@ -473,6 +507,9 @@ static void report_problems_of_vm(const struct view *v, struct waits *waits, con
         report_locked_vm(v, vm, problems);
     } else if (amiss && !stalled && !vm_fits_no_node(v, vm)) {
         report_stuck_vm(v, waits, vm, problems);
+    }
+    if (vm_saved_state_is_refused(vm)) {
+        report_refused_saved_state(vm, problems);
     }
     if (vm_is_unmigratable_or_tied_to_hosts(v, vm)) {
         report_unmigratable_or_tied_vm(v, vm, problems);
@@ -633,6 +670,7 @@ struct json_object *view_problems(const struct view *v)
     report_mixed_versions(v, list);
     report_nodes_unable_to_join(v, list);
     view_node_problems(v, list);
+    report_duplicate_host_uuids(v, list);
     view_report_fence_problems(v, list);
     view_alert_problems(v, list);
     view_replica_problems(v, list);
@@ -648,5 +686,6 @@ struct json_object *view_problems(const struct view *v)
     view_uplink_problems(v, list);
     report_vm_problems(v, list);
     view_restart_problems(v, list);
+    view_rule_problems(v, list);
     return view_rank_problems(list);
 }

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/placement/impl.h"
 #include "core/vm/images.h"
 #include "core/vm/readiness.h"
 #include "core/volume/host_storage.h"
@@ -98,9 +99,31 @@ void view_put_spare(const struct view *v, const struct journal_status *j, struct
     view_put_text(o, "room", known ? text : NULL);
 }
 
+/* Names a drained node if it could take one of the VMs that lack a node. */
+static void suggest_more_capacity(const struct view *v, const struct spare *sp, char hint[TEXT_SIZE])
+{
+    struct decide d;
+    uint32_t node;
+
+    decide_init(&d, v->s, &v->world, NULL);
+    node = sp->without == 0 ? node_set_first(explain_resumable_nodes(&d)) : 0;
+    for (unsigned i = 0; i < sp->without && i < SPARE_NAMED && node == 0; i++) {
+        node = explain_drained_node_for_failover(&d, sp->vm[i]);
+    }
+    decide_fini(&d);
+    if (node != 0) {
+        text_format(hint, TEXT_SIZE, "use the capacity of drained node '%s': clusterctl node resume %s",
+                    v->s->node[node].name, v->s->node[node].name);
+        return;
+    }
+    text_copy(hint, TEXT_SIZE,
+              "bring a node back, stop or shrink VMs, or add a node; as a last resort, exclude a VM from "
+              "failover: clusterctl vm set VM priority=none");
+}
+
 void view_spare_problem(const struct view *v, struct json_object *list)
 {
-    char without[900];
+    char without[900], hint[TEXT_SIZE];
     struct spare sp;
 
     if (v->s->opt.spare_nodes == 0 || !view_spare(v, &sp) ||
@@ -122,19 +145,20 @@ void view_spare_problem(const struct view *v, struct json_object *list)
         return;
     }
     describe_unplaced_vms(v, &sp, without, sizeof without);
+    suggest_more_capacity(v, &sp, hint);
     view_put_problem(
-        list, PROBLEM_LOW_FAILOVER_CAPACITY, v->cluster,
-        "bring a node back, add a node, or stop VMs; to exclude a VM from failover: clusterctl "
-        "vm set VM priority=none",
+        list, PROBLEM_LOW_FAILOVER_CAPACITY, v->cluster, hint,
         "the cluster has enough capacity to lose %u node%s, but the option spare_nodes requires %u%s%s",
         sp.nodes, sp.nodes == 1 ? "" : "s", v->s->opt.spare_nodes, without[0] ? ": " : "", without);
 }
 
 /* ---- single VMs ---- */
 
+/* The first VMs that would stay down. They are collected, because the forecast's callback must not ask about
+ * placement. */
 struct restart_problems {
-    const struct view *v;
-    struct json_object *list;
+    const struct state *s;
+    struct restart_forecast first[VM_PROBLEMS_MAX];
     unsigned count;
 };
 
@@ -152,21 +176,86 @@ static bool has_more_specific_problem(const struct state *s, const struct restar
            (vm_is_tied(s, f->vm, &hosts, NULL) && (hosts & ~NODE_BIT(f->from)) == 0);
 }
 
-static void report_vm_that_would_stay_down(void *ctx, const struct restart_forecast *f)
+static void collect_vm_that_would_stay_down(void *ctx, const struct restart_forecast *f)
 {
     struct restart_problems *p = ctx;
-    char hint[TEXT_SIZE];
 
-    if (f->to != 0 || f->no_other_node || has_more_specific_problem(p->v->s, f) ||
-        ++p->count > VM_PROBLEMS_MAX) {
+    if (f->to != 0 || (f->no_other_node && p->count >= VM_PROBLEMS_MAX) ||
+        has_more_specific_problem(p->s, f)) {
         return;
     }
-    text_format(hint, sizeof hint,
-                "fix the cause; or, if the VM needs no automatic restart: clusterctl vm set %s priority=none",
-                f->vm->name);
-    view_put_problem(p->list, PROBLEM_VM_CANNOT_FAIL_OVER, f->vm->name, hint,
-                     "VM '%s' would stay down if node '%s' failed: %s", f->vm->name,
-                     p->v->s->node[f->from].name, f->why);
+    if (p->count < VM_PROBLEMS_MAX) {
+        p->first[p->count] = *f;
+    }
+    p->count++;
+}
+
+/* Whether another node could restart the VM if it had more free capacity. */
+static bool lacks_only_capacity(const struct decide *d, const struct restart_forecast *f)
+{
+    return (place_restart_nodes(d, f->vm) & ~place_kept_apart(f->vm) & ~NODE_BIT(f->from)) != 0;
+}
+
+static void report_vm_that_would_stay_down(const struct decide *d, const struct restart_forecast *f,
+                                           struct json_object *list)
+{
+    const struct node *drained = state_node(d->s, explain_drained_node_for_failover(d, f->vm));
+    char hint[TEXT_SIZE];
+
+    if (drained != NULL) {
+        text_format(hint, sizeof hint, "drained node '%s' could take the VM: clusterctl node resume %s",
+                    drained->name, drained->name);
+    } else if (lacks_only_capacity(d, f)) {
+        text_format(hint, sizeof hint,
+                    "free capacity on another node: migrate, shrink or stop VMs; or add a node. For the "
+                    "capacity of each node: clusterctl explain vm %s",
+                    f->vm->name);
+    } else {
+        text_format(hint, sizeof hint, "fix the cause; for details: clusterctl explain vm %s", f->vm->name);
+    }
+    view_put_problem(list, PROBLEM_VM_CANNOT_FAIL_OVER, f->vm->name, hint,
+                     "VM '%s' would stay down if node '%s' failed: %s", f->vm->name, d->s->node[f->from].name,
+                     f->why);
+}
+
+/* For a VM on the only active node. Reports a drained node that could restart it, and then returns true. */
+static bool report_needed_drained_node(const struct decide *d, const struct restart_forecast *f,
+                                       struct json_object *list)
+{
+    const struct node *drained = state_node(d->s, explain_drained_node_for_failover(d, f->vm));
+    char hint[TEXT_SIZE];
+
+    if (drained == NULL) {
+        return false;
+    }
+    text_format(hint, sizeof hint, "after the maintenance: clusterctl node resume %s", drained->name);
+    view_put_problem(list, PROBLEM_DRAINED_NODE_NEEDED, drained->name, hint,
+                     "node '%s' is drained, so no node could restart the VMs of node '%s'", drained->name,
+                     d->s->node[f->from].name);
+    return true;
+}
+
+static void report_collected_vms(const struct view *v, const struct restart_problems *p,
+                                 struct json_object *list)
+{
+    bool named_drained_node = false;
+    struct decide d;
+
+    decide_init(&d, v->s, &v->world, NULL);
+    d.forecasts_loss = true;
+    for (unsigned i = 0; i < p->count && i < VM_PROBLEMS_MAX; i++) {
+        if (!p->first[i].no_other_node) {
+            report_vm_that_would_stay_down(&d, &p->first[i], list);
+        } else if (!named_drained_node) {
+            named_drained_node = report_needed_drained_node(&d, &p->first[i], list);
+        }
+    }
+    decide_fini(&d);
+    if (p->count > VM_PROBLEMS_MAX) {
+        view_put_problem(list, PROBLEM_MORE_VM_PROBLEMS, v->cluster,
+                         "to list those of one node: clusterctl explain node NODE --if-lost",
+                         "%u more VMs would stay down if their node failed", p->count - VM_PROBLEMS_MAX);
+    }
 }
 
 static void report_missing_media(const struct view *v, struct json_object *list)
@@ -189,13 +278,11 @@ static void report_missing_media(const struct view *v, struct json_object *list)
 
 void view_restart_problems(const struct view *v, struct json_object *list)
 {
-    struct restart_problems p = {v, list, 0};
+    struct restart_problems p = {.s = v->s};
 
-    if (v->quorate && core_forecast_restarts(v->s, &v->world, report_vm_that_would_stay_down, &p) == 0 &&
-        p.count > VM_PROBLEMS_MAX) {
-        view_put_problem(list, PROBLEM_MORE_VM_PROBLEMS, v->cluster,
-                         "to list those of one node: clusterctl explain node NODE --if-lost",
-                         "%u more VMs would stay down if their node failed", p.count - VM_PROBLEMS_MAX);
+    if (v->quorate && core_forecast_restarts(v->s, &v->world, collect_vm_that_would_stay_down, &p) == 0 &&
+        p.count > 0) {
+        report_collected_vms(v, &p, list);
     }
     report_missing_media(v, list);
 }

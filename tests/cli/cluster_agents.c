@@ -189,6 +189,10 @@ static void say_offers(const struct agent *a, GString *out)
     GHashTableIter it;
     gpointer uuid, value;
 
+    if (g_str_has_prefix(script.offers[a->host->id], "host: ")) {
+        g_string_append_printf(out, "%s\nend: yes\n", script.offers[a->host->id]);
+        return;
+    }
     g_string_append_printf(out, "offers: %s\nend: yes\n", script.offers[a->host->id]);
     g_hash_table_iter_init(&it, guests);
     while (g_hash_table_iter_next(&it, &uuid, &value)) {
@@ -273,6 +277,7 @@ static void act(struct agent *a, struct run_result *r, GString *out)
     if (strcmp(script.fail_action, a->action) == 0) {
         r->code = 1;
         (void)snprintf(r->reason, sizeof r->reason, "%s", script.fail_reason);
+        g_string_append_printf(out, "%s\n", g_str_has_prefix(r->reason, "refused: ") ? r->reason : "");
         script.fail_action[0] = script.keeps_failing ? script.fail_action[0] : '\0';
     } else if (cannot_leave(a)) {
         r->code = 1;

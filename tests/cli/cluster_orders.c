@@ -3,6 +3,7 @@
  *
  *   cut N       node N is cut off from the others          heal      and joined again
  *   fail ACTION REASON…   the next agent with that action fails so
+ *   fail ACTION refused: REASON…   … and reports that result
  *   broken ACTION REASON…   every agent with that action fails so from now on
  *   stays VM    its migrations fail from now on; "stays -": no more
  *   slow MS     agents take that long (50)                 garbage   the next agent prints garbage
@@ -17,6 +18,7 @@
  *   room BYTES  each volume has this much free, of 1000000000
  *   needs N WORDS  the host dependencies that node N's agent reports from now on; '|' ends a line
  *   offers N WORDS  host N's features (domain/features.h) from now on; it reports them immediately
+ *   offers N host: UUID   the same for its host UUID
  *   storage N WORDS  the output of `host storage` on host N from now on, as in `needs`; it checks immediately
  *   load N CPU READY [THROTTLED]  percent of a CPU for each VM on host N; all hosts report load
  *   lacks N     host N finds no new volume's storage; 0: all do

@@ -210,6 +210,13 @@ static void test_validate_detects_hosts_with_the_same_machine_id_or_libvirt_uuid
         judged_seen(&j, FAILED, NULL, "host UUID"),
         "node1 and node2 have the same libvirt host UUID, so libvirt refuses to migrate VMs between them");
     judged_fini(&j);
+
+    judged_init(&j,
+                "{'node1': {'libvirt': {'uuid': 'u'}}, 'node2': {'libvirt': {'uuid': 'u'}}, "
+                "'node3': {'libvirt': {'uuid': 'u'}}}",
+                NULL, judge_system);
+    assert_non_null(strstr(json_object_to_json_string(j.f.topics), "node1 and node3 have the same"));
+    judged_fini(&j);
 }
 
 #define GUESTS(features, models)                                                                             \

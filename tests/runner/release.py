@@ -23,7 +23,7 @@ LAB_TESTS = """
     migrate-96-gib migrate-exclusive migrate-warm-faults mirror-host-dies
     disk-last-copy disk-locks volume-lvm
     replica-failover
-    manual-examples vm-clone vm-create-faults vm-create-operation vm-snapshots
+    manual-examples replace-parts vm-clone vm-create-faults vm-create-operation vm-snapshots
 """.split()
 # These run alone, and their timed_check() limits are enforced. No benchmark measures what they limit.
 TIMED_LAB_TESTS = "migrate-each-kind network-limit fence-watchdog cli-setup-direct-cable forecast-two".split()

@@ -204,12 +204,31 @@ static const char *vm_failure(const struct apply *a, const struct vm *vm, const 
     return NULL;
 }
 
+/* S7: the saved state is damaged or does not match the disks, so a start tries no other node. A quick
+ * migration does, because it can still return to the node that has saved the VM. */
+static bool fail_start_if_saved_state_is_refused(struct apply *a, struct vm *vm, const struct job *j)
+{
+    const char *why = j->kind == JOB_RESTORE && a->s->level >= 10 ? event_get(a->e, "refused") : NULL;
+    struct op *o = state_op(a->s, vm->op);
+
+    if (why == NULL || o == NULL || o->kind != OP_START || !vm_is_saved(vm) || vm->claims != 0) {
+        return false;
+    }
+    text_copy(vm->saved.refusal, sizeof vm->saved.refusal, why);
+    text_format(vm->error, sizeof vm->error, "the saved state cannot be restored: %s", why);
+    op_finish(a, o, OPS_FAILED, vm->error);
+    return true;
+}
+
 static void vm_job_failed(struct apply *a, struct vm *vm, const struct job *j, const char *why)
 {
     struct op *o = state_op(a->s, vm->op);
     bool io_error = is_io_error(a, j);
     char text[TEXT_SIZE];
 
+    if (fail_start_if_saved_state_is_refused(a, vm, j)) {
+        return;
+    }
     if (j->kind == JOB_MIGRATE && a->s->level >= 2) {
         text_format(text, sizeof text, "migrate from node '%s' to node '%s': %s", a->s->node[j->node].name,
                     a->s->node[j->to].name, why);

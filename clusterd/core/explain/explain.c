@@ -83,6 +83,11 @@ void core_waits_free(struct waits *r)
     }
 }
 
+const struct decide *explain_round(const struct waits *r)
+{
+    return r != NULL ? &r->round : NULL;
+}
+
 const char *core_waits_of(struct waits *r, const struct vm *vm)
 {
     struct vm *mine = (struct vm *)(uintptr_t)vm; /* its scratch is the round's */
@@ -114,6 +119,6 @@ const char *core_remedy_of(struct waits *r, const struct vm *vm)
     if (r == NULL) {
         return "";
     }
-    drain_suggest_remedy(&r->round, vm, r->remedy);
+    explain_suggest_remedy(&r->round, vm, r->remedy);
     return r->remedy;
 }

@@ -59,6 +59,23 @@ void explain_blocker(const struct explanation *e, const char *label, const char 
 struct decide;
 bool explain_confirm_hint(const struct decide *d, const struct node *n, char hint[TEXT_SIZE]);
 
+/* ---- explain_remedy.c ---- */
+
+/* Returns the drained nodes that only wait for `node resume`. */
+node_set explain_resumable_nodes(const struct decide *d);
+/* Returns such a node that could restart the running VM if its own node failed, or 0. */
+uint32_t explain_drained_node_for_failover(const struct decide *d, const struct vm *vm);
+/* If the VM needs a node now, and only a drained node could take it, writes the hint and returns true. `d`
+ * may be NULL. */
+bool explain_suggest_drained_node(const struct decide *d, const struct vm *vm, char hint[TEXT_SIZE]);
+/* Writes what would let the VM start, or leave its draining node. The cheapest remedy is first. */
+void explain_suggest_remedy(const struct decide *d, const struct vm *vm, char hint[TEXT_SIZE]);
+/* Writes how to start a VM whose saved state cannot be restored. */
+void explain_suggest_cold_boot(const struct vm *vm, char hint[TEXT_SIZE]);
+
+/* The round of decisions behind r, or NULL if r is NULL. */
+const struct decide *explain_round(const struct waits *r);
+
 /* The label of a line that says what the coordinator waits for. Released versions of clusterctl search for
  * it. */
 #define EXPLAIN_WAITS "waits: "

@@ -13,6 +13,15 @@
 
 #define RECENT_FAILURE_MS 600000 /* a failure older than this is not held against a node */
 
+/* Only a restore shows whether the file and the disks are unchanged (S7). */
+static const char *saved_state_condition(const struct vm *vm)
+{
+    if (vm->saved.consumed) {
+        return "already used";
+    }
+    return vm_saved_state_is_refused(vm) ? "cannot be restored" : "not restored yet";
+}
+
 static void explain_claims(const struct explanation *e, const struct decide *d, const struct vm *vm)
 {
     char gives[TEXT_SIZE];
@@ -30,8 +39,7 @@ static void explain_claims(const struct explanation *e, const struct decide *d, 
         explain_line(e, "  %s", gives);
     }
     if (vm->saved.tag != 0) {
-        explain_line(e, "  saved state (%s): %s", vm->saved.consumed ? "already used" : "usable",
-                     vm->saved.path);
+        explain_line(e, "  saved state (%s): %s", saved_state_condition(vm), vm->saved.path);
     }
 }
 
@@ -351,7 +359,7 @@ static void explain_what_vm_waits_for(const struct explanation *e, struct decide
 {
     char reason[TEXT_SIZE], hint[TEXT_SIZE];
 
-    drain_suggest_remedy(d, vm, hint); /* must precede decide_vm(), which reserves capacity */
+    explain_suggest_remedy(d, vm, hint); /* must precede decide_vm(), which reserves capacity */
     decide_vm(d, vm);
     if (d->note[0] != '\0' && vm_job_is_progressing(d, vm)) {
         explain_line(e, EXPLAIN_WAITS "%s", d->note);
@@ -361,6 +369,8 @@ static void explain_what_vm_waits_for(const struct explanation *e, struct decide
             text_format(hint, sizeof hint, "to start the VM manually: clusterctl vm start %s", vm->name);
         }
         explain_blocker(e, EXPLAIN_WAITS, d->note, hint);
+    } else if (vm_saved_state_is_refused(vm)) {
+        explain_blocker(e, "the saved state cannot be restored: ", vm->saved.refusal, hint);
     } else if (hint[0] != '\0') {
         if (!last_copy_describe_data_loss_risk(d->s, vm, reason, hint)) {
             text_format(reason, sizeof reason, "the VM cannot leave node '%s', which is being drained",

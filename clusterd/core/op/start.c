@@ -23,6 +23,7 @@ int vm_begin_start_op(struct apply *a, struct vm *vm, uint32_t to)
         o->phase |= event_get(a->e, "confirm_images") != NULL ? START_CONFIRMED : 0;
         memset(vm->images.refusal, 0, sizeof vm->images.refusal);
     }
+    memset(vm->saved.refusal, 0, sizeof vm->saved.refusal);
     vm_reset_failures(vm);
     vm_set_wanted_running(vm);
     vm->suspended = false;

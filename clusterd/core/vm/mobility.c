@@ -306,7 +306,7 @@ bool vm_comes_back(const struct vm *vm)
 {
     return vm->wanted == WANT_RUNNING && (vm->set.priority != PRIO_NONE || vm_is_saved(vm)) &&
            vm->restarts <= vm->set.restart_limit && vm->nodes_lost_in_start < NODES_LOST_MAX &&
-           !vm_may_be_at_site(vm) && vm->reverting[0] == '\0';
+           !vm_may_be_at_site(vm) && vm->reverting[0] == '\0' && !vm_saved_state_is_refused(vm);
 }
 
 /* The feature level may have risen since the text was stored, so both wordings count. */
@@ -335,6 +335,10 @@ static void recover(struct decide *d, const struct vm *vm)
     } else if (vm->reverting[0] != '\0') {
         disk_change_describe_open_revert(vm, why, text);
         decide_note(d, "%s; %s", why, text);
+        decide_vm_down_alert(d, vm, why);
+    } else if (vm_saved_state_is_refused(vm)) {
+        text_format(why, sizeof why, "the saved state cannot be restored: %s", vm->saved.refusal);
+        decide_note(d, "%s", why);
         decide_vm_down_alert(d, vm, why);
     } else if (vm->set.priority == PRIO_NONE && !vm_is_saved(vm)) {
         decide_note(d, "priority=none: the VM is never restarted automatically");

@@ -2,6 +2,8 @@
 
 #include "core/site/site.h"
 
+#include <string.h>
+
 void open_save_forget(struct vm *vm)
 {
     vm->open_save = (struct open_save){0};
@@ -19,6 +21,7 @@ void vm_record_saved_state(struct vm *vm, uint64_t tag)
 {
     vm->saved.tag = tag;
     vm->saved.consumed = false;
+    memset(vm->saved.refusal, 0, sizeof vm->saved.refusal);
     open_save_forget(vm);
 }
 

@@ -63,6 +63,12 @@ static bool host_lacks_features_for_a_vm(const struct processors *p)
     return false;
 }
 
+/* The host is then checked often too, so that the problem disappears soon after its repair. */
+static bool host_uuid_is_duplicate(const struct processors *p)
+{
+    return state_nodes_with_same_host_uuid(p->local->st, p->base->cfg.self) != 0;
+}
+
 /* Writes the UUIDs of this node's VMs whose machine type or CPU features are unknown, and that have
  * changed since journal entry `changed_after_index`. Returns their number. */
 static unsigned list_vms_with_unknown_cpu_or_machine(const struct processors *p, uint64_t changed_after_index,
@@ -141,7 +147,8 @@ static void processors_on_event_applied(void *module, const struct event *e)
     } else if (e->node == p->base->cfg.self && (e->kind == EV_NODE_OFFERS || (is_vm_report && p->more))) {
         schedule_full_check_within(p, SOON_MS);
     } else if ((e->kind == EV_VM_HOST && e->node == p->base->cfg.self && event_get(e, "feature") != NULL) ||
-               (e->kind == EV_CMD_VM_ADD && event_get(e, "lacks") != NULL)) {
+               (e->kind == EV_CMD_VM_ADD && event_get(e, "lacks") != NULL) ||
+               ((e->kind == EV_NODE_PROCESSOR || e->kind == EV_INVENTORY) && host_uuid_is_duplicate(p))) {
         schedule_full_check_within(p, RETRY_MS);
     }
     if ((e->kind == EV_JOB_RESULT || e->kind == EV_INVENTORY || e->kind == EV_LEVEL) &&
@@ -166,17 +173,24 @@ static void propose_feature_report(struct processors *p, struct event *e, const 
     }
 }
 
-static void report_host_cpu_features(struct processors *p, const char *features, const char *models)
+static void report_host_cpu_and_uuid(struct processors *p, const char *features, const char *models,
+                                     const char *uuid)
 {
     const struct node *self = local_state_self(p->local);
     const struct processor *was = self != NULL ? processor_find(p->local->st, self->processor) : NULL;
     struct event e;
 
+    if (p->local->st->level < 10 || strlen(uuid) != UUID_SIZE - 1) {
+        uuid = "";
+    }
     event_init(&e, EV_NODE_PROCESSOR);
     e.node = p->base->cfg.self;
-    if (self != NULL &&
-        (was == NULL || strcmp(was->features, features) != 0 || strcmp(was->models, models) != 0)) {
+    if (self != NULL && (was == NULL || strcmp(was->features, features) != 0 ||
+                         strcmp(was->models, models) != 0 || strcmp(self->host_uuid, uuid) != 0)) {
         base_add_event_field(p->base, &e, "models", "%s", models);
+        if (uuid[0] != '\0') {
+            base_add_event_field(p->base, &e, "host_uuid", "%s", uuid);
+        }
         propose_feature_report(p, &e, features);
     }
     event_fini(&e);
@@ -277,8 +291,8 @@ static void handle_agent_output_line(struct processors *p, uint64_t check_start_
         append_space_separated(l->offers, sizeof l->offers, value);
     } else if ((value = line_value_for_key(line, &len, RESULT_machine)) != NULL) {
         report_vm_machine_type(p, check_start_index, value);
-    } else if (line_value_for_key(line, &len, RESULT_host) != NULL) {
-        report_host_cpu_features(p, l->features, l->models);
+    } else if ((value = line_value_for_key(line, &len, RESULT_host)) != NULL) {
+        report_host_cpu_and_uuid(p, l->features, l->models, value);
     } else if ((value = line_value_for_key(line, &len, RESULT_vm)) != NULL) {
         report_vm_cpu_features(p, check_start_index, value, l);
     } else if (line_value_for_key(line, &len, RESULT_end) != NULL) {
@@ -307,7 +321,7 @@ static void processors_on_agent_done(void *module, struct run *r, const struct r
     size_t len;
     bool failed = !res->started || res->timed_out || res->code != 0;
 
-    if (host_lacks_features_for_a_vm(p) ||
+    if (host_lacks_features_for_a_vm(p) || host_uuid_is_duplicate(p) ||
         (failed && node_reported_host_features(p->local->st, p->base->cfg.self)[0] != '\0')) {
         schedule_full_check_within(p, RETRY_MS);
     }

@@ -11,6 +11,39 @@ CONF = "/etc/corosync/corosync.conf"
 LOG = "/var/log/setup.log"
 
 
+def make_bare(host):
+    """Turns a booted lab host into one where clusterd is only installed."""
+    host.service("clusterd", "stop")
+    host.service("corosync", "stop")
+    host.run("sh", "-c", f"rm -f {CONF} /var/lib/clusterd/clusterd.*")
+    accept_ssh(host, net.host_address(host.number))
+
+
+def accept_ssh(host, address):
+    serve_ssh(host, address)
+    wait_until("its SSH server listens", lambda: f"{address}:2222 " in host.run("ss", "-ltn").stdout, 20)
+
+
+def configure_hosts(first, hosts, command, configured="waiting for quorum"):
+    """Runs `cluster setup` or `cluster join` on FIRST, and returns its output. Starts the services of HOSTS once the
+    output contains CONFIGURED."""
+    first.run("sh", "-c", f': >{LOG}; ("$@"; echo "exit $?") >{LOG} 2>&1 &', "sh", *command)
+
+    def output(pattern):
+        text = first.run("cat", LOG, check=False).stdout
+        return text if re.search(pattern, text, re.MULTILINE) else None
+
+    text = wait_until("the hosts are configured", lambda: output(f"{configured}|^exit "), 90, 0.5)
+    check(configured in text, text)
+    for service in ("corosync", "clusterd"):  # the lab has no systemd to do this
+        for host in hosts:
+            if host.services()[service][0] != "ready":
+                host.service(service, "start")
+    text = wait_until("the setup ends", lambda: output("^exit "), 60, 0.5)
+    check(text.endswith("exit 0\n"), text)
+    return text
+
+
 class BareHosts(Cluster):
     """Running hosts without a cluster."""
 
@@ -21,32 +54,15 @@ class BareHosts(Cluster):
         Trial.__enter__(self)
         for host in self.lab.hosts:
             self.lab.power_on([host])
-            host.service("clusterd", "stop")
-            host.service("corosync", "stop")
-            host.run("sh", "-c", f"rm -f {CONF} /var/lib/clusterd/clusterd.*")
-            serve_ssh(host, net.host_address(host.number))
-            wait_until("its SSH server listens", lambda host=host: ":2222 " in host.run("ss", "-ltn").stdout, 20)
+            make_bare(host)
         give_ssh(self.lab.hosts[0])
         return self
 
     def set_up(self, *options, force=True):
         """Runs `cluster setup` and returns its output. --force is needed if the hosts lack KVM."""
         first, *others = self.lab.hosts
-        first.run("sh", "-c", f'(clusterctl cluster setup "$@"; echo "exit $?") >{LOG} 2>&1 &', "sh", self.lab.name,
-                  *[host.name for host in others], *["--force"] * force, *options)
-
-        def output(pattern):
-            text = first.run("cat", LOG, check=False).stdout
-            return text if re.search(pattern, text, re.MULTILINE) else None
-
-        text = wait_until("the hosts are configured", lambda: output("waiting for quorum|^exit "), 90, 0.5)
-        check("waiting for quorum" in text, text)
-        for service in ("corosync", "clusterd"):  # the lab has no systemd to do this
-            for host in self.lab.hosts:
-                host.service(service, "start")
-        text = wait_until("the setup ends", lambda: output("^exit "), 60, 0.5)
-        check(text.endswith("exit 0\n"), text)
-        return text
+        return configure_hosts(first, self.lab.hosts, ["clusterctl", "cluster", "setup", self.lab.name,
+                                                       *[host.name for host in others], *["--force"] * force, *options])
 
     def add_fences(self, output):
         """Runs the commands that the setup has printed."""

@@ -187,9 +187,7 @@ class Vm:
             self.host.file("/run/new.xml").write_text(XML.format(name=self.name, uuid=self.uuid, **self.xml), "utf-8")
             self.ctl("vm", "add", "/run/new.xml")
         self.ctl("vm", "start", self.name, "--node", self.node)
-        with self.monitor() as qemu:
-            qemu.human(f"o /b 0x70 {CMOS_CELL}")
-            qemu.human(f"o /b 0x71 {CMOS_MARK}")
+        self.mark_memory()
         self.write("write -P 17 5M 3k", 5 * MIB, bytes([17]) * 3072)
         for step in self.after_start:
             step(self)
@@ -220,6 +218,11 @@ class Vm:
 
     def monitor(self):
         return (Monitor if self.site is self.first_site else LibvirtMonitor)(self.host, self.name)
+
+    def mark_memory(self):
+        with self.monitor() as qemu:
+            qemu.human(f"o /b 0x70 {CMOS_CELL}")
+            qemu.human(f"o /b 0x71 {CMOS_MARK}")
 
     def has_its_memory(self):
         with self.monitor() as qemu:
