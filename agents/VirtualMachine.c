@@ -21,6 +21,8 @@ static const struct ocf_param params[] = {VM_AGENT_PARAMS(OCF_PARAM, OCF_PARAM) 
     X(load)                                                                                                  \
     X(details)                                                                                               \
     X(processors)                                                                                            \
+    X(test_start)                                                                                            \
+    X(software)                                                                                              \
     X(resume)                                                                                                \
     X(adopt)                                                                                                 \
     X(disks)                                                                                                 \

@@ -21,6 +21,7 @@ libcommon_a_SOURCES = \
 	clusterd/common/units.c clusterd/common/units.h \
 	clusterd/common/rate_hours.c clusterd/common/rate_hours.h \
 	clusterd/common/image_list.c clusterd/common/image_list.h \
+	clusterd/common/start_profile.c clusterd/common/start_profile.h \
 	clusterd/common/xml_scan.c clusterd/common/xml_scan.h \
 	clusterd/common/drill_canary.h \
 	clusterd/common/guest_address.c clusterd/common/guest_address.h \

@@ -446,6 +446,8 @@ static int make_shell(struct daemon *d, struct err *err)
                              .volume_dir = d->volume_dir,
                              .agent_lock_dir = d->lock_dir,
                              .libvirt_run_dir = d->conf.libvirt_run_dir,
+                             /* The lab sets this variable, so that its tests see no canaries. */
+                             .tests_vm_starts = getenv("CLUSTERD_NO_START_TEST") == NULL,
                              .reports_vm_details = true};
     struct journal_load load;
     int rc;

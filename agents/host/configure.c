@@ -76,6 +76,7 @@ const struct apparmor_rule apparmor_rules[] = {
     /* Ubuntu confines swtpm. It needs the VM's TPM state, and the socket and log that vm/tpm.c passes to it.
      */
     {FOLDER "usr.bin.swtpm", FOLDER "local/usr.bin.swtpm", "owner /var/lib/clusterd/volumes/** rwk,"},
+    {FOLDER "usr.bin.swtpm", FOLDER "local/usr.bin.swtpm", "owner /run/clusterd/tpm/canary/** rwk,"},
     {FOLDER "usr.bin.swtpm", FOLDER "local/usr.bin.swtpm", "/run/clusterd/tpm/*.sock rw,"},
     {FOLDER "usr.bin.swtpm", FOLDER "local/usr.bin.swtpm", "/var/log/swtpm/libvirt/qemu/*-swtpm.log w,"},
     {NULL, NULL, NULL},

@@ -16,6 +16,7 @@
 #include "base/virt.h"
 #include "common/cleanup.h"
 #include "common/rc.h"
+#include "common/start_profile.h"
 #include "common/watchdog_driver.h"
 #include "config.h"
 #include "host/host.h"
@@ -330,7 +331,9 @@ static void put_libvirt_vm_names(struct json_object *facts)
     int n = answers ? virConnectListAllDomains(conn, &domain, 0) : 0;
 
     for (int i = 0; i < n; i++) {
-        append_text(list, virDomainGetName(domain[i]));
+        if (strcmp(virDomainGetName(domain[i]), START_TEST_NAME) != 0) {
+            append_text(list, virDomainGetName(domain[i]));
+        }
         (void)virDomainFree(domain[i]);
     }
     free(domain);

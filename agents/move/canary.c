@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "domain/canary.h"
 #include "move/copying.h"
 #include "vm/action.h"
 
@@ -31,21 +32,28 @@ static void stop_remote_canary(const char *uri)
     }
 }
 
-/* Starts the canary VM. The caller owns the returned domain. Returns NULL if libvirt refuses. */
-static virDomainPtr start_canary(virConnectPtr conn)
+/* Starts the canary VM. The caller owns the returned domain. Returns NULL and sets e on failure. */
+static virDomainPtr start_canary(virConnectPtr conn, struct err *e)
 {
     AUTO_FREE char *capabilities = virConnectGetCapabilities(conn);
     bool kvm = capabilities != NULL && strstr(capabilities, "<domain type='kvm'") != NULL;
-    char xml[512];
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+    virDomainPtr dom;
+    char xml[128];
 
-    (void)snprintf(
-        xml, sizeof xml,
-        "<domain type='%s'><name>" CANARY_NAME "</name><uuid>%s</uuid>"
-        "<memory unit='MiB'>32</memory><os><type>hvm</type></os>"
-        "<devices><controller type='usb' model='none'/><memballoon model='none'/></devices></domain>",
-        kvm ? "kvm" : "qemu", vm.uuid);
+    (void)snprintf(xml, sizeof xml, "<domain type='%s'><os><type>hvm</type></os></domain>",
+                   kvm ? "kvm" : "qemu");
+    if (domain_load(xml, strlen(xml), "the canary's definition", &d, NULL) != RC_OK ||
+        canary_from_domain(&d, CANARY_NAME, vm.uuid, "") != RC_OK) {
+        (void)err_set(e, RC_NO_MEMORY, "out of memory");
+        return NULL;
+    }
     stop_canary(conn);
-    return virDomainCreateXML(conn, xml, 0);
+    dom = virDomainCreateXML(conn, d.xml, 0);
+    if (dom == NULL) {
+        (void)err_set(e, RC_FAILED, "cannot start the canary VM: %s", virt_why());
+    }
+    return dom;
 }
 
 static int migrate_canary(struct action *a, struct copying *c, const char *target)
@@ -54,8 +62,8 @@ static int migrate_canary(struct action *a, struct copying *c, const char *targe
     enum virt_state there;
     long long remaining;
 
-    if (!ocf_bool("again") && (dom = start_canary(a->conn)) == NULL) {
-        return err_set(&a->error, RC_FAILED, "cannot start the canary VM: %s", virt_why());
+    if (!ocf_bool("again") && (dom = start_canary(a->conn, &a->error)) == NULL) {
+        return a->error.rc;
     }
     if (dom == NULL && virt_find(a->conn, vm.uuid, &dom) <= 0) {
         return err_set(&a->error, RC_FAILED, "the canary VM has stopped on the updated host");

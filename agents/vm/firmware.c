@@ -374,8 +374,8 @@ const char *firmware_why_host_cannot_run_tpm(const struct domain *d)
     if (tpm == NULL) {
         return NULL;
     }
-    if (access("/usr/bin/swtpm", X_OK) < 0 && access("/usr/local/bin/swtpm", X_OK) < 0) {
-        return "the host has no TPM emulator (Debian: apt install swtpm swtpm-tools)";
+    if (!tpm_is_installed()) {
+        return TPM_NOT_INSTALLED;
     }
     if (tpm->source[0] == '\0' && check_libvirt_tpm_state(d, &(struct err)ERR_INIT) != RC_OK) {
         return "the VM's TPM keys are not on the host (in '" SWTPM_DIR "')";

@@ -224,6 +224,9 @@ static int check_backing_files(struct dependency_check *l, const struct domain_n
                            : err_set(l->e, RC_REFUSED,
                                      "the backing chain of '%s' is too long or contains a loop", need->name);
     }
+    if (b.backing[0] != '\0' && l->backing->on_backing_file != NULL) {
+        l->backing->on_backing_file(b.backing);
+    }
     if (b.data[0] != '\0') {
         rc = check_file_dependency(l, need, b.data, "raw", need->writable && depth == 0, depth + 1);
     }

@@ -30,7 +30,8 @@ struct host_backing {
     /* If not NULL, the list from the VM's own host, which ends at the next IMAGE_VM entry. It replaces the
      * headers of the images, which are then not opened. */
     const char *given;
-    struct buf found; /* otherwise receives the list */
+    struct buf found;                          /* otherwise receives the list */
+    void (*on_backing_file)(const char *path); /* optional; called for each one that is not given */
 };
 
 /*

@@ -564,6 +564,19 @@ static void record_obsolete_overlays(struct images_scan *c, int pid)
     }
 }
 
+/* The other overlays are recorded as obsolete, or belong to a snapshot that is being taken. */
+static void print_overlay_that_blocks_next_start(const struct images_scan *c)
+{
+    char why[REASON_SIZE];
+
+    for (size_t i = 0; i < c->overlays.n; i++) {
+        if (c->overlays.v[i].foreign && overlay_blocks_start(c, &c->overlays.v[i], why)) {
+            ocf_say("next_refusal: %s" IMAGE_RULE, why);
+            return;
+        }
+    }
+}
+
 /* Prints the record of a running VM's images. With `only_if_image_lost` (the check before a stop), does so
  * only if an open image was deleted or replaced, and then returns RC_REFUSED. */
 static int report_running_vm_images(struct images_scan *c, bool only_if_image_lost)
@@ -580,6 +593,7 @@ static int report_running_vm_images(struct images_scan *c, bool only_if_image_lo
     if (rc == RC_OK) {
         ownership_repair(&vm.domain, ownership_get_user(pid));
         record_obsolete_overlays(c, pid);
+        print_overlay_that_blocks_next_start(c);
         rc = print_image_record(c, "running");
     }
     return only_if_image_lost ? RC_REFUSED : rc;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/rc.h"
+#include "common/start_profile.h"
 
 enum virt_state inventory_settle(const struct inventory_seen *s)
 {
@@ -52,6 +53,12 @@ static struct inventory_vm *entry(struct inventory *inv, const char *uuid)
     return v;
 }
 
+/* The canary of a start test is not a VM to the cluster, because it has no disks and lives for a moment. */
+static bool is_canary(const char *uuid)
+{
+    return strcmp(uuid, START_TEST_UUID) == 0;
+}
+
 static int add_line(struct inventory *inv, char *line)
 {
     char *state = strchr(line, ' '), *mark = state ? strchr(state + 1, ' ') : NULL;
@@ -66,6 +73,9 @@ static int add_line(struct inventory *inv, char *line)
     *name++ = '\0';
     if (!qemu_uuid(line, uuid)) {
         return RC_IO;
+    }
+    if (is_canary(uuid)) {
+        return RC_OK;
     }
     v = entry(inv, uuid);
     if (!v) {
@@ -110,8 +120,12 @@ int inventory_add_answer(struct inventory *inv, const char *text, size_t len)
 
 int inventory_add_qemu(struct inventory *inv, const struct qemu *q)
 {
-    struct inventory_vm *v = entry(inv, q->uuid);
+    struct inventory_vm *v;
 
+    if (is_canary(q->uuid)) {
+        return RC_OK;
+    }
+    v = entry(inv, q->uuid);
     if (!v) {
         return RC_NO_MEMORY;
     }

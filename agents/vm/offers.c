@@ -126,28 +126,52 @@ void offers_collect_host_features(const char *capabilities, const char *path_pre
     }
 }
 
-const char *offers_host_fingerprint(void)
+#define QEMU_FILES                                                                                           \
+    "/usr/bin/qemu-system-*,/usr/libexec/qemu-kvm,/dev/kvm,/usr/share/qemu/firmware/*,/etc/qemu/firmware/*," \
+    "/usr/share/libvirt/cpu_map"
+
+static void append_file_versions(const char *pattern, struct buf *facts)
 {
-    static const char files[] = "{/usr/bin/qemu-system-*,/usr/libexec/qemu-kvm,/dev/kvm,"
-                                "/usr/share/qemu/firmware/*,/etc/qemu/firmware/*,/usr/share/libvirt/cpu_map}";
-    static char fingerprint[33];
-    CLEANUP(buf_fini) struct buf facts = BUF_INIT;
     glob_t found;
     struct stat st;
+
+    if (glob(pattern, GLOB_BRACE, NULL, &found) != 0) {
+        return;
+    }
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        if (stat(found.gl_pathv[i], &st) == 0) {
+            buf_u64(facts, st.st_ino);
+            buf_u64(facts, (uint64_t)st.st_ctime);
+        }
+    }
+    globfree(&found);
+}
+
+const char *offers_host_fingerprint(void)
+{
+    static char fingerprint[33];
+    CLEANUP(buf_fini) struct buf facts = BUF_INIT;
 
     if (fingerprint[0] != '\0') {
         return fingerprint;
     }
     offers_collect_host_features("<capabilities/>", "", &facts);
-    if (glob(files, GLOB_BRACE, NULL, &found) == 0) {
-        for (size_t i = 0; i < found.gl_pathc; i++) {
-            if (stat(found.gl_pathv[i], &st) == 0) {
-                buf_u64(&facts, st.st_ino);
-                buf_u64(&facts, (uint64_t)st.st_ctime);
-            }
-        }
-        globfree(&found);
-    }
+    append_file_versions("{" QEMU_FILES "}", &facts);
+    hash_hex(hash_bytes((struct hash){0, 0}, facts.data, facts.len), fingerprint);
+    return fingerprint;
+}
+
+const char *offers_software_fingerprint(void)
+{
+    static char fingerprint[33];
+    CLEANUP(buf_fini) struct buf facts = BUF_INIT;
+
+    /* A directory changes when a package replaces a file in it, and a PID file when its daemon restarts. */
+    append_file_versions(
+        "{" QEMU_FILES ",/usr/lib/*/qemu,/usr/share/{qemu,seabios,OVMF,AAVMF},/usr/bin/swtpm,"
+        "/usr/sbin/{libvirtd,virtqemud},/run/{libvirtd,virtqemud}.pid,/etc/libvirt/qemu.conf,"
+        "/etc/libvirt/hooks/qemu{,.d/*},/etc/pki/{qemu,libvirt-vnc,libvirt-spice}/*.pem}",
+        &facts);
     hash_hex(hash_bytes((struct hash){0, 0}, facts.data, facts.len), fingerprint);
     return fingerprint;
 }

@@ -13,5 +13,7 @@ void offers_collect_host_features(const char *capabilities, const char *path_pre
 /* Returns a word (static storage) that changes with the host's QEMU, firmware, CPUs or huge pages. It is
  * cheap, because it needs no libvirt. */
 const char *offers_host_fingerprint(void);
+/* The same for the programs, firmware, settings and certificates that the start of a VM depends on. */
+const char *offers_software_fingerprint(void);
 
 #endif

@@ -248,6 +248,14 @@ static void say_what_prevents_failover(const struct host_dependencies *p, bool r
     }
 }
 
+/* A running VM that writes to this file could not be restarted (D10). */
+static void say_base_image(const char *path)
+{
+    AUTO_FREE char *real = realpath(path, NULL);
+
+    ocf_say("base_image: %s", real != NULL ? real : path);
+}
+
 /* pid: of the VM's QEMU on this host; otherwise 0 or negative. */
 static int say_needs(struct action *a, int pid, const struct buf *vms_elsewhere)
 {
@@ -261,6 +269,7 @@ static int say_needs(struct action *a, int pid, const struct buf *vms_elsewhere)
         domain_needs(&vm.domain, &needs) != RC_OK) {
         return err_set(&a->error, RC_NO_MEMORY, "out of memory");
     }
+    backing.on_backing_file = pid > 0 ? NULL : say_base_image;
     rc = look(&needs, pid > 0 ? pid : 0, &backing, &p, &a->error);
     for (const char *at = image_list_text(&backing.found); *at != '\0'; at += strcspn(at, ";") + 1) {
         ocf_say("backing: %.*s;", (int)strcspn(at, ";"), at);

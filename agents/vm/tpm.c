@@ -23,8 +23,7 @@
 #include "domain/firmware.h"
 #include "domain/xml_read.h"
 
-#define LOG_DIR      "/var/log/swtpm/libvirt/qemu" /* where libvirt puts its own swtpm logs */
-#define QEMU_DIR     "/var/lib/libvirt/qemu"       /* owned by the user that libvirt runs QEMU as */
+#define QEMU_DIR     "/var/lib/libvirt/qemu" /* owned by the user that libvirt runs QEMU as */
 #define CA_DIR       "/var/lib/swtpm-localca"
 #define ARGS_MAX     24
 #define CTRL_FD      3
@@ -37,6 +36,11 @@
 void tpm_socket_path(const char *uuid, char out[TPM_SOCKET_SIZE])
 {
     (void)snprintf(out, TPM_SOCKET_SIZE, TPM_DIR "/%s.sock", uuid);
+}
+
+bool tpm_is_installed(void)
+{
+    return access("/usr/bin/" EMULATOR, X_OK) == 0 || access("/usr/local/bin/" EMULATOR, X_OK) == 0;
 }
 
 /* ---- the emulator's user ---- */
@@ -133,8 +137,8 @@ static int open_swtpm_log(const char *vm_name, struct err *e)
     char path[PATH_MAX];
     int fd;
 
-    (void)snprintf(path, sizeof path, LOG_DIR "/%.200s-swtpm.log", vm_name);
-    if (files_mkdirs(LOG_DIR, 0711, e) != RC_OK) {
+    (void)snprintf(path, sizeof path, TPM_LOG_DIR "/%.200s-swtpm.log", vm_name);
+    if (files_mkdirs(TPM_LOG_DIR, 0711, e) != RC_OK) {
         return RC_IO;
     }
     fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0640);
@@ -166,7 +170,7 @@ static int run_as_user(const char *const *args, struct owner who, const char *vm
         err_hint(e, "install the packages swtpm and swtpm-tools");
         return RC_NOT_FOUND;
     }
-    return err_set(e, RC_FAILED, "'%s' failed; see " LOG_DIR "/%s-swtpm.log", args[0], vm_name);
+    return err_set(e, RC_FAILED, "'%s' failed; see " TPM_LOG_DIR "/%s-swtpm.log", args[0], vm_name);
 }
 
 /* Starts a program that outlives the agent: a double fork makes it a child of init. */

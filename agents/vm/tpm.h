@@ -18,7 +18,11 @@
 #include "domain/domain.h"
 
 #define TPM_DIR         "/run/clusterd/tpm"
-#define TPM_SOCKET_SIZE 108 /* the size of sun_path in struct sockaddr_un */
+#define TPM_LOG_DIR     "/var/log/swtpm/libvirt/qemu" /* where libvirt puts its own swtpm logs */
+#define TPM_SOCKET_SIZE 108                           /* the size of sun_path in struct sockaddr_un */
+
+#define TPM_NOT_INSTALLED "the host has no TPM emulator (Debian: apt install swtpm swtpm-tools)"
+bool tpm_is_installed(void);
 
 /* Gets the path of the socket on which the VM's emulator listens. */
 void tpm_socket_path(const char *uuid, char out[TPM_SOCKET_SIZE]);

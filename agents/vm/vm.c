@@ -240,18 +240,28 @@ int vm_fail_locked(const char *image)
                     vm.name, disk, image, holder);
 }
 
+const char *vm_why_start_failed(void)
+{
+    static char text[2048];
+    const char *why = virt_why();
+    char last[256];
+
+    /* On a busy host libvirt reads the log before virtlogd has written QEMU's error to it. */
+    if (!strstr(why, "closed the monitor") || !cause_read_last_qemu_message(vm.name, last, sizeof last) ||
+        strstr(why, last)) {
+        return why;
+    }
+    (void)snprintf(text, sizeof text, "%s: %s", why, last);
+    return text;
+}
+
 int vm_fail_start(const char *what)
 {
     const char *why = virt_why(), *path = strstr(why, "using the image [");
-    char image[512] = "", last[256];
+    char image[512] = "";
 
     if (!strstr(why, "Failed to get ") || !strstr(why, "lock")) {
-        /* On a busy host libvirt reads the log before virtlogd has written QEMU's error to it. */
-        if (strstr(why, "closed the monitor") && cause_read_last_qemu_message(vm.name, last, sizeof last) &&
-            !strstr(why, last)) {
-            return ocf_fail(OCF_ERR_GENERIC, "cannot %s VM '%s': %s: %s", what, vm.name, why, last);
-        }
-        return vm_fail(what);
+        return ocf_fail(OCF_ERR_GENERIC, "cannot %s VM '%s': %s", what, vm.name, vm_why_start_failed());
     }
     if (path) {
         path += strlen("using the image [");

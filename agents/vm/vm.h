@@ -69,6 +69,8 @@ int vm_refuse_other_starters(virConnectPtr conn);
  * fence is the barrier, the lock the second wall).
  */
 int vm_fail_start(const char *what);
+/* Returns libvirt's last error together with QEMU's, in static storage. */
+const char *vm_why_start_failed(void);
 /* The same after virDomainResume(). */
 int vm_fail_resume(virDomainPtr dom);
 int vm_fail_locked(const char *image);

@@ -483,6 +483,7 @@ struct result_row {
     X(unfit, .to = TO_HOST, .level = 9)                    /* this and the next two: enum start_finding */   \
     X(missing, .to = TO_HOST, .level = 9)                                                                    \
     X(empty_drive, .to = TO_HOST, .level = 9)                                                                \
+    X(base_image, .to = TO_SHELL)  /* a backing file of a VM that is off */                                  \
     X(unfit_cpu, .to = TO_SHELL)   /* like `unfit`, unless the cluster chooses the CPU model */              \
     X(fingerprint, .to = TO_SHELL) /* changes if the result of `processors` might have changed */            \
     X(needs, .to = TO_SHELL)       /* marks the output as complete */                                        \
@@ -504,11 +505,12 @@ struct result_row {
     X(event, .to = TO_SHELL)           /* a snapshot or checkpoint that was lost, and why */                 \
     X(again, .to = TO_SHELL)           /* the action must be repeated */                                     \
     /* Results of `images` (D10, D11). */                                                                    \
-    X(record, .to = TO_SHELL)   /* a piece of the VM's image list (common/image_list.h) */                   \
-    X(recorded, .to = TO_SHELL) /* ends the record */                                                        \
-    X(changed, .to = TO_SHELL)  /* a VM whose image files may differ from its recorded list */               \
-    X(layered, .to = TO_SHELL)  /* another VM's disk that has a backing file */                              \
-    X(surveyed, .to = TO_SHELL) /* ends those: the journal index after which all disks were read */          \
+    X(record, .to = TO_SHELL)       /* a piece of the VM's image list (common/image_list.h) */               \
+    X(recorded, .to = TO_SHELL)     /* ends the record */                                                    \
+    X(changed, .to = TO_SHELL)      /* a VM whose image files may differ from its recorded list */           \
+    X(next_refusal, .to = TO_SHELL) /* why the next start of the running VM would be refused */              \
+    X(layered, .to = TO_SHELL)      /* another VM's disk that has a backing file */                          \
+    X(surveyed, .to = TO_SHELL)     /* ends those: the journal index after which all disks were read */      \
     /* Results of `processors`. */                                                                           \
     X(features, .to = TO_SHELL)                                                                              \
     X(host_cpu, .to = TO_SHELL) /* the VM's CPU model is copied from whichever host it moves to */           \

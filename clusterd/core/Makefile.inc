@@ -84,6 +84,7 @@ libcore_a_SOURCES = \
 	clusterd/core/node/hung_libvirt.c clusterd/core/node/hung_libvirt.h \
 	clusterd/core/node/isolation.c clusterd/core/node/isolation.h \
 	clusterd/core/node/losses.c clusterd/core/node/losses.h \
+	clusterd/core/node/start_test.c clusterd/core/node/start_test.h \
 	clusterd/core/objects/argument.h \
 	clusterd/core/objects/field.c clusterd/core/objects/field.h \
 	clusterd/core/objects/tables.c \

@@ -290,6 +290,8 @@
     X(EV_NODE_VLANS, "node-vlans", 'F', 9)                                                                   \
     /* node, subject, index as in an inventory; num = enum vm_condition */                                   \
     X(EV_VM_CONDITION, "vm-condition", 'F', 10)                                                              \
+    /* node; kv profile, for each that fails its start test; text = the error of the first */                \
+    X(EV_NODE_START_TEST, "node-start-test", 'F', 10)                                                        \
     /* node; text = the networks of VMs with an STP delay there, one for each line; num = the longest, in ms \
      */                                                                                                      \
     X(EV_NODE_STP, "node-stp", 'F', 10)

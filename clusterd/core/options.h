@@ -85,7 +85,9 @@
       "writes to the witness, in milliseconds; 0: no delay")                                                 \
     X(starts_per_volume_max, 0, 0, 65536, 8,                                                                 \
       "limit to which starts_per_volume can rise while a file volume stays fast; 0: it never rises")         \
-    X(parallel_backups, 2, 1, 256, BACKUP_LEVEL, "maximum simultaneous scheduled backups in the cluster")       \
+    X(parallel_backups, 2, 1, 256, BACKUP_LEVEL, "maximum simultaneous scheduled backups in the cluster")    \
+    X(start_test_interval_ms, 86400000, 0, 2592000000, 10,                                                   \
+      "interval at which each node tests that it can start a VM, in milliseconds; 0: no tests")              \
     X(fence_query_interval_ms, 3600000, 1000, 86400000, 10,                                                  \
       "interval at which fence devices are queried to check that they still work, in milliseconds")
 /* X(field, default, "choice|choice", level, help) for words; the field holds the choice's number, from 0 */

@@ -163,6 +163,13 @@ struct node_storage {
     bool owns_noout;  /* the host's flag noout is the cluster's to set and clear */
 };
 
+/* The profiles of VMs that a node cannot start (node/start_test.h). Level 10. */
+#define START_PROFILES_MAX 32
+struct node_start_test {
+    char failed[START_PROFILES_MAX * 9 + 1]; /* each as eight hexadecimal digits and a space */
+    char error[TEXT_SIZE];                   /* of the first one */
+};
+
 struct node {
     uint32_t id; /* 0: this slot is free */
     char name[NAME_SIZE];
@@ -222,6 +229,7 @@ struct node {
     struct node_drill drill;
     struct node_locks locks;
     struct node_storage storage;
+    struct node_start_test start_test;
 };
 
 /* K8: it is absent, and the cluster waits for it instead of declaring it lost (node/isolation.h). */
@@ -517,6 +525,8 @@ struct vm_images {
     uint32_t lost_on;        /* the node whose QEMU has the only copy of an image; 0: none */
     uint64_t lost_claim;     /* the index of its claim there */
     char refusal[TEXT_SIZE]; /* why its last start was refused; empty: it was not */
+    /* Why the next start of the running VM would be refused, or empty. Only for forecasts. Level 10. */
+    char next_refusal[TEXT_SIZE];
 };
 
 /* The last `vm backup` that was requested through the cluster, and its result. */
@@ -709,6 +719,9 @@ struct vm {
     uint64_t reserved_mib;      /* what it needs there */
     uint64_t reserved_huge_mib; /* the part of it that is in huge pages */
     uint32_t reserved_cpus;
+    /* The cache of vm_start_profile(), and the xml_hash that it is valid for. */
+    uint32_t start_profile;
+    uint64_t start_profile_xml;
     bool has_backing_files; /* according to its image record */
     bool parse_xml;         /* the cluster has XML_FACTS_LEVEL (vm/xml_facts.h) */
     uint64_t

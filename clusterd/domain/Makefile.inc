@@ -11,6 +11,7 @@ libdomain_a_SOURCES = \
 	clusterd/domain/admit_disks.c \
 	clusterd/domain/agent.c \
 	clusterd/domain/blockers.c clusterd/domain/blockers.h \
+	clusterd/domain/canary.c clusterd/domain/canary.h \
 	clusterd/domain/change.c clusterd/domain/change.h \
 	clusterd/domain/clone.c clusterd/domain/clone.h \
 	clusterd/domain/consoles.c clusterd/domain/consoles.h \

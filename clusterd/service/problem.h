@@ -60,6 +60,7 @@ enum severity {
     X(JOURNAL_UNWRITABLE, "journal-unwritable", RISK) \
     X(LIBVIRT_UNRESPONSIVE, "libvirt-unresponsive", DOWN) \
     X(DRAIN_INCOMPLETE, "drain-incomplete", INFO) \
+    X(START_TEST_FAILED, "start-test-failed", RISK) /* a node cannot start a test VM */ \
     X(MEMORY_OVERCOMMITTED, "memory-overcommitted", RISK) \
     X(DRAINED_NODE_NEEDED, "drained-node-needed", RISK) /* no active node could restart VMs, but it could */ \
     X(DUPLICATE_HOST_UUID, "duplicate-host-uuid", RISK) /* libvirt refuses to migrate between the hosts */ \

@@ -1,9 +1,11 @@
 /* view_problem_node.c - reports problems with nodes. */
+#include "common/start_profile.h"
 #include "common/units.h"
 #include "core/fence/disk_fence.h"
 #include "core/fence/lock_release.h"
 #include "core/fence/verify.h"
 #include "core/node/hung_libvirt.h"
+#include "core/node/start_test.h"
 #include "core/op/op.h"
 #include "service/view_impl.h"
 
@@ -414,8 +416,33 @@ static void report_doubtful_wake(const struct view *v, const struct node *n, str
                      o->error[0] != '\0' ? o->error : why);
 }
 
+static void report_failed_start_test(const struct view *v, const struct node *n, struct json_object *problems)
+{
+    const struct vm *first = NULL;
+    unsigned count = 0;
+    char others[48] = "";
+
+    for (unsigned i = v->s->vms; i-- > 0;) {
+        if (start_test_failed_nodes(v->s, v->s->vm[i], NODE_BIT(n->id)) != 0) {
+            first = v->s->vm[i];
+            count++;
+        }
+    }
+    if (first == NULL) {
+        return;
+    }
+    if (count > 1) {
+        (void)snprintf(others, sizeof others, " (and %u more)", count - 1);
+    }
+    view_put_problem(problems, PROBLEM_START_TEST_FAILED, n->name,
+                     "fix the cause on that host (QEMU's log is /var/log/libvirt/qemu/" START_TEST_NAME
+                     ".log); the test is repeated every minute",
+                     "node '%s' cannot start a test VM like VM '%s'%s: %s", n->name, first->name, others,
+                     n->start_test.error);
+}
+
 /* Reports the node's problems that can occur alongside its main one: it delays a `node add`, was evicted,
- * was lost repeatedly, or has a bad certificate. */
+ * was lost repeatedly, has a bad certificate, or cannot start VMs. */
 static void report_additional_node_problems(const struct view *v, const struct node *n,
                                             struct json_object *problems)
 {
@@ -432,6 +459,9 @@ static void report_additional_node_problems(const struct view *v, const struct n
     }
     if (n->certificate[0] != '\0') {
         report_certificate_problem(n, problems);
+    }
+    if (start_test_has_failed(v->s, n) && n->state == NODE_ONLINE && n->mode == MODE_ACTIVE) {
+        report_failed_start_test(v, n, problems);
     }
 }
 

@@ -42,6 +42,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/host/networks.c clusterd/shell/host/networks.h \
 	clusterd/shell/host/probe.c clusterd/shell/host/probe.h \
 	clusterd/shell/host/processors.c clusterd/shell/host/processors.h \
+	clusterd/shell/host/start_tests.c clusterd/shell/host/start_tests.h \
 	clusterd/shell/host/storage_watch.c clusterd/shell/host/storage_watch.h \
 	clusterd/shell/host/vlans.c clusterd/shell/host/vlans.h \
 	clusterd/shell/host/uplinks.c clusterd/shell/host/uplinks.h \

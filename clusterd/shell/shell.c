@@ -27,6 +27,7 @@ static const struct probe_row {
     {&certificates_probe, offsetof(struct shell, certificates), AFTER_INVENTORY},
     {&storage_watch_probe, offsetof(struct shell, storage_watch), AFTER_INVENTORY},
     {&processors_probe, offsetof(struct shell, processors), AFTER_INVENTORY},
+    {&start_tests_probe, offsetof(struct shell, start_tests), AFTER_INVENTORY},
     {&load_probe, offsetof(struct shell, load), AFTER_INVENTORY},
     {&details_probe, offsetof(struct shell, details), AFTER_INVENTORY},
     {&lock_watch_probe, offsetof(struct shell, lock_watch), AFTER_INVENTORY},
@@ -207,6 +208,7 @@ static void init_reporting_modules(struct shell *sh)
                                    .proposals = &sh->proposals,
                                    .runs = &sh->runs};
     sh->places = (struct places){.processors = &sh->processors,
+                                 .images = &sh->images,
                                  .base = &sh->base,
                                  .local = &sh->replica,
                                  .proposals = &sh->proposals,
@@ -249,6 +251,8 @@ static void init_reporting_modules(struct shell *sh)
                                              .look_ms = sh->base.now + CERTIFICATES_FIRST_MS};
     sh->storage_watch = (struct storage_watch){
         .proposals = &sh->proposals, .runs = &sh->runs, .due_ms = sh->base.now + STORAGE_FIRST_MS};
+    sh->start_tests =
+        (struct start_tests){.proposals = &sh->proposals, .runs = &sh->runs, .started_ms = sh->base.now};
     sh->processors = (struct processors){.base = &sh->base,
                                          .local = &sh->replica,
                                          .proposals = &sh->proposals,

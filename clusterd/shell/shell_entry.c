@@ -287,6 +287,7 @@ static void dispatch_agent_result(struct shell *sh, struct run *r, const struct 
     case RUN_STORAGE:
     case RUN_LIBVIRT:
     case RUN_PROCESSORS:
+    case RUN_START_TEST:
     case RUN_LOAD:
     case RUN_DETAILS:
     case RUN_VLANS:

@@ -39,6 +39,7 @@
 #include "shell/base/progress.h"
 #include "shell/run/remote.h"
 #include "shell/cluster/self_stop.h"
+#include "shell/host/start_tests.h"
 #include "shell/host/storage_watch.h"
 #include "shell/host/vlans.h"
 #include "shell/vm/details.h"
@@ -90,6 +91,7 @@ struct shell {
     struct details details;
     struct lock_watch lock_watch;
     struct processors processors;
+    struct start_tests start_tests;
     struct load_watch load;
     struct jobs jobs;
     struct fence_probe fence_probe;

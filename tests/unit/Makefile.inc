@@ -81,6 +81,11 @@ tests_unit_test_admit_SOURCES = tests/unit/test_admit.c
 tests_unit_test_admit_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_admit_LDADD = libdomain.a libcommon.a $(CMOCKA_LIBS) $(XML_LIBS)
 
+check_PROGRAMS += tests/unit/test_canary
+tests_unit_test_canary_SOURCES = tests/unit/test_canary.c
+tests_unit_test_canary_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_canary_LDADD = libdomain.a libcommon.a $(CMOCKA_LIBS) $(XML_LIBS)
+
 check_PROGRAMS += tests/unit/test_needs
 tests_unit_test_needs_SOURCES = tests/unit/test_needs.c
 tests_unit_test_needs_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
@@ -167,6 +172,10 @@ check_PROGRAMS += tests/unit/test_shell_looks
 tests_unit_test_shell_looks_SOURCES = tests/unit/test_shell_looks.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_shell_looks_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_shell_looks_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/test_shell_start_tests
+tests_unit_test_shell_start_tests_SOURCES = tests/unit/test_shell_start_tests.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
+tests_unit_test_shell_start_tests_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_shell_start_tests_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/test_pki
 tests_unit_test_pki_SOURCES = tests/unit/test_pki.c
 tests_unit_test_pki_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(GNUTLS_CFLAGS)

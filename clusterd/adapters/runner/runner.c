@@ -257,7 +257,8 @@ static void build_ocf(struct run *run, const struct run_spec *spec)
 
         if (path) {
             add_ocf_param(env, "config", path);
-        } else if (is_uuid(spec->xml_uuid) && strcmp(spec->action, "start") != 0) {
+        } else if (is_uuid(spec->xml_uuid) && strcmp(spec->action, "start") != 0 &&
+                   strcmp(spec->action, "test-start") != 0) {
             g_clear_pointer(&run->refused, g_free); /* S2: what ends a VM needs its UUID only, and no room */
         }
         g_free(path);

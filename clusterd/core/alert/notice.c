@@ -164,6 +164,9 @@ static void fill_node_notice(const struct apply *a, const struct notice_baseline
     if (node != NULL && a->e->kind == EV_QUORUM_OUTAGE && a->e->subject[0] == '\0') {
         set_notice(n, ALERT_NODE | ALERT_PROBLEM, true, "%s", b->text);
     }
+    if (node != NULL && a->e->kind == EV_NODE_START_TEST) {
+        set_notice(n, ALERT_NODE | ALERT_PROBLEM, a->e->kvs == 0, "%s", b->text);
+    }
     if (node != NULL && a->e->kind == EV_NODE_UPLINKS) {
         set_notice(n, ALERT_NODE | ALERT_PROBLEM, a->e->text == NULL, "%s", b->text);
     }

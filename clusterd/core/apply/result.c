@@ -134,6 +134,9 @@ static void result_runs(const struct state *s, struct vm *vm)
  */
 static bool is_lock_conflict(const struct apply *a, const struct vm *vm, const struct job *j)
 {
+    if (vm->last_run.lost && vm_lock_is_on_new_disk(a->s, vm)) {
+        return false; /* D16: the VM falls back instead of waiting */
+    }
     return a->s->level >= 2 && event_get(a->e, "conflict") != NULL && vm->conflicts < LOCK_CONFLICTS_MAX &&
            job_row(j->kind)->brings_up;
 }

@@ -6,6 +6,7 @@
 #include "core/fence/disk_fence.h"
 #include "core/volume/lost_path.h"
 #include "core/op/disk_change.h"
+#include "core/node/start_test.h"
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
 #include "core/site/site.h"
@@ -43,6 +44,7 @@ void decide_init(struct decide *d, const struct state *s, const struct world *w,
         const struct node *n = &s->node[id];
 
         d->no_uplink |= n->id != 0 && n->uplinks.lost[0] != '\0' ? NODE_BIT(id) : 0;
+        d->failing_start_test |= start_test_has_failed(s, n) ? NODE_BIT(id) : 0;
         d->releasing = n->locks.holds_starts ? id : d->releasing;
         if (n->id != 0 && n->mode == MODE_ACTIVE && decide_ready(d, id) && core_ailment(w, id) == NULL) {
             d->open |= NODE_BIT(id);

@@ -31,6 +31,7 @@ enum place_ground {
     GROUND_GUESTS,
     GROUND_CHECK,
     GROUND_UPLINK,
+    GROUND_CAN_START,
     GROUND_ASIDE
 };
 
@@ -85,6 +86,7 @@ struct decide {
     node_set live_closed;           /* nodes that no VM moves live from, or to */
     node_set to_update;             /* nodes that a rolling update will drain */
     node_set no_uplink;             /* nodes where a network of VMs has no uplink */
+    node_set failing_start_test;    /* nodes that cannot start some profile (node/start_test.h) */
     uint32_t releasing;             /* C8: starts wait for the release of this node's locks; 0: none */
     bool has_keys;                  /* some fence device uses reservation keys (D7) */
     node_set unsteady;              /* of them, those that do only where no other can */
@@ -216,6 +218,8 @@ uint32_t place_back(const struct decide *d, const struct vm *vm, uint32_t node, 
 void place_take(struct decide *d, const struct vm *vm, uint32_t node);
 /* Nodes that can take VMs now, as far as the VM's disks and possible owners go. */
 node_set place_reachable(const struct decide *d, const struct vm *vm);
+/* Nodes where the VM's start would probably fail. Forecasts exclude them; real decisions only avoid them. */
+node_set place_doubtful_nodes(const struct decide *d, const struct vm *vm);
 /* D1: a node that could run the VM, which was never started, once it has said which disk is there; 0: none.
  */
 uint32_t place_awaits(const struct decide *d, const struct vm *vm);

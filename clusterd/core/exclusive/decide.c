@@ -45,17 +45,31 @@ static unsigned count_fitting_vms(const struct decide *d, const struct volume *v
     return n;
 }
 
+static node_set doubtful_nodes_of_volume(const struct decide *d, const struct volume *v)
+{
+    node_set nodes = 0;
+
+    for (unsigned i = 0; i < d->s->vms; i++) {
+        if (vm_on_volume_should_run(d->s->vm[i], v)) {
+            nodes |= place_doubtful_nodes(d, d->s->vm[i]);
+        }
+    }
+    return nodes;
+}
+
 /* Returns the node that can run the most of the volume's VMs, with free memory breaking ties, or 0 if `nodes`
- * is empty. Avoids nodes that were lost repeatedly, and those where the volume failed. *total_vms receives
- * the number of VMs that should run, and *fitting_vms the number that fit on that node. */
+ * is empty. Avoids nodes that were lost repeatedly, where the volume failed, or where a VM might not start.
+ * *total_vms receives the number of VMs that should run, and *fitting_vms the number that fit on that node.
+ */
 static uint32_t choose_best_node_for_volume(const struct decide *d, const struct volume *v, node_set nodes,
                                             unsigned *fitting_vms, unsigned *total_vms)
 {
     uint32_t best = 0;
 
     *fitting_vms = *total_vms = 0;
-    nodes &= (nodes & ~v->failed) != 0 ? ~v->failed : ~(node_set)0;
-    nodes &= (nodes & ~d->unsteady) != 0 ? ~d->unsteady : ~(node_set)0;
+    nodes = avoid_if_possible(nodes, v->failed);
+    nodes = avoid_if_possible(nodes, doubtful_nodes_of_volume(d, v));
+    nodes = avoid_if_possible(nodes, d->unsteady);
     for (node_set left = nodes; left != 0; left &= left - 1) {
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
         unsigned n = count_fitting_vms(d, v, id, total_vms);

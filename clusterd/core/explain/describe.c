@@ -5,6 +5,7 @@
 #include "core/guest/guest.h"
 #include "core/vm/condition.h"
 #include "core/vm/images.h"
+#include "core/node/start_test.h"
 #include "core/vm/readiness.h"
 #include "core/rolling/rolling.h"
 #include "core/state_edit.h"
@@ -526,6 +527,8 @@ static bool describe_node_event(const struct state *s, const struct event *e, ch
                     duration_text((int64_t)(e->num & INT64_MAX)).text, e->text != NULL ? e->text : "?");
     } else if (e->kind == EV_NODE_STORAGE) {
         storage_describe_report(e, name, out, size);
+    } else if (e->kind == EV_NODE_START_TEST) {
+        start_test_describe_event(e, name, out, size);
     } else if (e->kind == EV_NODE_STP) {
         char delayed[TEXT_SIZE];
 

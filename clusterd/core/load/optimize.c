@@ -61,7 +61,8 @@ bool optimize_may_rebalance_vm(const struct decide *d, const struct vm *vm)
 
 node_set optimize_acceptable_targets_for_vm(const struct decide *d, const struct vm *vm)
 {
-    return member_nodes_with_no_more_members_than(vm, vm->claim[0].node) & ~vm_nodes_without_uplink(d, vm);
+    return member_nodes_with_no_more_members_than(vm, vm->claim[0].node) & ~vm_nodes_without_uplink(d, vm) &
+           ~place_doubtful_nodes(d, vm);
 }
 
 /* Whether the wall clock time since_ms is less than span_ms ago. A future time, which occurs after the

@@ -444,6 +444,8 @@ static const struct field node_fields[] = {
     {MEMBER(node, storage.owns_noout), .level = 9},
     {MEMBER(node, uplinks.delayed), .level = 10},
     {MEMBER(node, uplinks.delay_ms), .level = 10},
+    {MEMBER(node, start_test.failed), .level = 10},
+    {MEMBER(node, start_test.error), .level = 10},
     {MEMBER(node, unattended), .level = 10},
     {MEMBER(node, host_uuid), .level = 10},
 };

@@ -477,6 +477,7 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, lost_from), .level = 10, .range = NODES_MAX + 1},
     {MEMBER(vm, left_by_failback), .level = 10},
     {MEMBER(vm, saved.refusal), .level = 10},
+    {MEMBER(vm, images.next_refusal), .level = 10},
 };
 const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};
 

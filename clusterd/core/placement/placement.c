@@ -3,6 +3,7 @@
 #include "core/fence/disk_fence.h"
 #include "core/exclusive/exclusive.h"
 #include "core/guest/guest.h"
+#include "core/node/start_test.h"
 #include "core/op/op.h"
 #include "core/placement/impl.h"
 #include "core/placement/rating.h"
@@ -377,9 +378,10 @@ static bool host_has_ended_it(const struct state *s, const struct vm *vm, uint32
            (strcmp(vm->end.cause, "host") == 0 || strcmp(vm->end.cause, "memory") == 0);
 }
 
-static node_set avoid_if_possible(node_set nodes, node_set avoid)
+node_set place_doubtful_nodes(const struct decide *d, const struct vm *vm)
 {
-    return (nodes & ~avoid) != 0 ? nodes & ~avoid : nodes;
+    return vm->readiness.reporters[FINDING_UNFIT_HOST] |
+           start_test_failed_nodes(d->s, vm, d->failing_start_test);
 }
 
 /* Preferred owners before others; then where it was; then by rating.h; then the lowest id. But
@@ -392,6 +394,10 @@ uint32_t place_best(const struct decide *d, node_set nodes, node_set preferred, 
     enum place_ground rated;
 
     *ground = GROUND_ROOM;
+    if (avoid_if_possible(nodes, place_doubtful_nodes(d, vm)) != nodes) {
+        nodes &= ~place_doubtful_nodes(d, vm);
+        *ground = GROUND_CAN_START;
+    }
     if (avoid_if_possible(nodes, vm_nodes_without_uplink(d, vm)) != nodes) {
         nodes &= ~vm_nodes_without_uplink(d, vm);
         *ground = GROUND_UPLINK;
@@ -490,6 +496,11 @@ static void say_choice(const struct decide *d, const struct choice *c, char why[
         return;
     case GROUND_GUESTS:
         text_format(why, TEXT_SIZE, "node '%s' has the fewest other members of the VM's guest cluster", name);
+        return;
+    case GROUND_CAN_START:
+        text_format(why, TEXT_SIZE,
+                    "node '%s' was chosen, because the VM would probably not start on another eligible node",
+                    name);
         return;
     case GROUND_UPLINK:
         text_format(why, TEXT_SIZE, "node '%s' has an uplink for all networks of the VM", name);
@@ -655,7 +666,7 @@ uint32_t place_of(const struct decide *d, const struct vm *vm, const struct plac
 /* why may be NULL. */
 static bool cannot_start_anywhere(const struct state *s, const struct vm *vm, char *why)
 {
-    const char *missing = readiness_finding(s, vm, FINDING_MISSING_FILE);
+    const char *obstacle = readiness_finding(s, vm, FINDING_MISSING_FILE);
     struct image_entry lost;
 
     if (vm_holds_last_copy_of_image(s, vm, &lost)) {
@@ -664,10 +675,13 @@ static bool cannot_start_anywhere(const struct state *s, const struct vm *vm, ch
         }
         return true;
     }
-    if (missing != NULL && why != NULL) {
-        text_copy(why, TEXT_SIZE, missing);
+    if (obstacle == NULL && vm->images.next_refusal[0] != '\0') {
+        obstacle = vm->images.next_refusal;
     }
-    return missing != NULL || (vm->shared != 0 && shared_disk_has_conflict(s, vm, why));
+    if (obstacle != NULL && why != NULL) {
+        text_copy(why, TEXT_SIZE, obstacle);
+    }
+    return obstacle != NULL || (vm->shared != 0 && shared_disk_has_conflict(s, vm, why));
 }
 
 node_set place_restart_nodes(const struct decide *d, const struct vm *vm)
@@ -675,8 +689,7 @@ node_set place_restart_nodes(const struct decide *d, const struct vm *vm)
     if (cannot_start_anywhere(d->s, vm, NULL)) {
         return 0;
     }
-    return d->open & with_its_disks(d, vm) & place_possible(vm) &
-           ~vm->readiness.reporters[FINDING_UNFIT_HOST];
+    return d->open & with_its_disks(d, vm) & place_possible(vm) & ~place_doubtful_nodes(d, vm);
 }
 
 void place_why_no_restart(const struct decide *d, const struct vm *vm, node_set among, char why[TEXT_SIZE])
@@ -698,6 +711,8 @@ void place_why_no_restart(const struct decide *d, const struct vm *vm, node_set 
     }
     if ((vm->readiness.reporters[FINDING_UNFIT_HOST] & NODE_BIT(node)) != 0) {
         text_copy(reason, sizeof reason, vm->readiness.finding[FINDING_UNFIT_HOST]);
+    } else if (start_test_failed_nodes(d->s, vm, NODE_BIT(node)) != 0) {
+        text_format(reason, sizeof reason, "the start test fails: %s", d->s->node[node].start_test.error);
     } else if (volumes_fit(d, vm, node, &soon, reason)) {
         (void)barred(d->s, &d->used, vm, node, true, reason);
     }

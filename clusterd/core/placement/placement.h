@@ -13,6 +13,11 @@ unsigned place_group(struct vm *vm, struct vm *out[RULE_VMS_MAX]);
 node_set place_possible(const struct vm *vm);
 node_set place_preferred(const struct vm *vm);
 
+static inline node_set avoid_if_possible(node_set nodes, node_set avoid)
+{
+    return (nodes & ~avoid) != 0 ? nodes & ~avoid : nodes;
+}
+
 enum place_bar { BAR_NONE, BAR_RULE, BAR_ROOM };
 /* The first thing in force against the VM's being put on a node that is there: a rule, or what is spoken for
  * there (u). why names it, with the values; it may be NULL. */

@@ -63,6 +63,11 @@ int apply_vm_images_report(struct apply *a)
     if (set_vm_image_record(a, vm, e->text) != 0) {
         return a->out->rc;
     }
+    if (a->s->level >= NEXT_REFUSAL_LEVEL) {
+        const char *refusal = event_get(e, "start_refusal");
+
+        text_copy(vm->images.next_refusal, sizeof vm->images.next_refusal, refusal != NULL ? refusal : "");
+    }
     vm->images.changed = a->index;
     vm->images.learned = true;
     vm->images.sealed = sealed;

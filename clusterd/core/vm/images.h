@@ -12,8 +12,9 @@
 #include "common/image_list.h"
 #include "core/state.h"
 
-#define IMAGES_LEVEL      7
-#define IMAGE_MARKS_LEVEL 9 /* all agents read and remove the markers of agents/vm/image_marks.h */
+#define IMAGES_LEVEL       7
+#define IMAGE_MARKS_LEVEL  9 /* all agents read and remove the markers of agents/vm/image_marks.h */
+#define NEXT_REFUSAL_LEVEL 10
 
 struct apply;
 struct decide;

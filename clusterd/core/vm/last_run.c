@@ -282,7 +282,8 @@ bool vm_may_fall_back(const struct state *s, const struct vm *vm)
         return false;
     }
     o = state_op(s, vm->op);
-    if (vm_waits_for_lock(vm) && (o != NULL || vm->wait)) { /* C7: the holder may be writing */
+    /* C7: the holder may be writing. */
+    if (vm_waits_for_lock(vm) && (o != NULL || vm->wait) && !vm_lock_is_on_new_disk(s, vm)) {
         return false;
     }
     return o == NULL || (o->kind == OP_START && op_is_automatic(o));
@@ -317,6 +318,9 @@ int apply_vm_fallback(struct apply *a)
     vm->next = copy_current_definition(vm);
     if (vm->next == NULL) {
         return reject(a, RC_NO_MEMORY, "out of memory");
+    }
+    if (vm_lock_is_on_new_disk(a->s, vm)) {
+        vm->lock.met_on = 0;
     }
     vm->next->based_on = vm->last_run.definition->xml_hash;
     text_copy(vm->next->left, sizeof vm->next->left, vm->last_run.definition->left);

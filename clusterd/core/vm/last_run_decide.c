@@ -1,6 +1,7 @@
 /* last_run_decide.c - decides which automatic restarts do without their pending changes (D16). */
 #include "core/op/op.h"
 #include "core/vm/last_run.h"
+#include "core/vm/lock_wait.h"
 
 /* An invalid definition fails on every node, and the VM must not wait until all have tried. */
 #define FAILED_STARTS_MAX 3
@@ -56,6 +57,10 @@ static bool changes_keep_vm_down(const struct decide *d, const struct vm *vm, ch
     bool soon = false;
     bool has_node = place_of(d, vm, &p, &soon, why) != 0 || place_back(d, vm, vm->owner, p.tried) != 0;
 
+    if (vm_lock_is_on_new_disk(d->s, vm)) {
+        text_format(why, TEXT_SIZE, "the new disk '%s' is locked by another process", vm->lock.disk);
+        return last_run_fits(d, vm);
+    }
     if (o != NULL && o->tries > 0) {
         text_copy(why, TEXT_SIZE, o->error);
         return (o->tries >= FAILED_STARTS_MAX || (!has_node && !soon)) && last_run_fits(d, vm);

@@ -5,6 +5,17 @@
 /* L2: if the test cannot see the lock that refuses QEMU, the VM must not be started every two seconds. */
 #define FALSE_REPORTS_MAX 3
 
+#define NEW_DISK_LEVEL 10
+
+bool vm_lock_is_on_new_disk(const struct state *s, const struct vm *vm)
+{
+    const struct vm_next *last = vm->last_run.definition;
+
+    return s->level >= NEW_DISK_LEVEL && vm->lock.met_on != 0 && last != NULL &&
+           disks_have(vm->disk, vm->disks, vm->lock.disk) &&
+           !disks_have(last->disk, last->disks, vm->lock.disk);
+}
+
 void lock_wait_record_lost_node(const struct state *s, struct vm *vm, uint32_t node)
 {
     if (s->level >= event_level(EV_VM_UNLOCKED) && vm->claims == 0 && vm->wanted == WANT_RUNNING) {
@@ -23,7 +34,7 @@ static void record_conflict(struct apply *a, struct vm *vm, const struct job *j,
     }
     vm->lock.met_on = j->node;
     text_copy(vm->lock.disk, sizeof vm->lock.disk, disk);
-    if (lost != NULL && lost->locks.state != RELEASE_DUE) {
+    if (lost != NULL && lost->locks.state != RELEASE_DUE && !vm_lock_is_on_new_disk(a->s, vm)) {
         lost->locks.delayed_vm = true;
     }
 }
@@ -71,5 +82,5 @@ int apply_vm_unlocked(struct apply *a)
 
 const struct node *vm_lock_holder(const struct state *s, const struct vm *vm)
 {
-    return state_node(s, vm->lock.lost_node);
+    return vm_lock_is_on_new_disk(s, vm) ? NULL : state_node(s, vm->lock.lost_node);
 }

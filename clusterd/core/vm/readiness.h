@@ -2,8 +2,8 @@
  * readiness.h - whether a running VM could restart on another node.
  *
  * Besides missing resources, which exclude a node (placement/host.c), EV_VM_HOST carries findings. They
- * affect only core_forecast_restarts() and the failover capacity. A real failover still tries the node, so
- * that a wrong prediction cannot keep a VM down.
+ * count in core_forecast_restarts() and the failover capacity. A real failover prefers other nodes, but still
+ * tries the node, so that a wrong prediction cannot keep a VM down.
  */
 #ifndef CLUSTERD_CORE_READINESS_H
 #define CLUSTERD_CORE_READINESS_H

@@ -31,6 +31,7 @@ struct shell_config {
     const char *libvirt_run_dir; /* the agents' `libvirt_run_dir`; NULL for their default */
     uint32_t snapshot_entries;   /* journal entries between snapshots; 0 selects the default */
     bool reports_vm_details;     /* see vm/details.h */
+    bool tests_vm_starts;        /* see host/start_tests.h */
     struct network_port networks;
     /* The highest feature level that this daemon supports (A13). The value 0 selects FEATURE_LEVEL;
      * simulations set a lower level. */

@@ -41,6 +41,7 @@ enum run_purpose {
     RUN_STORAGE,      /* checks the storage that this host serves or uses (N10) */
     RUN_LIBVIRT,      /* diagnoses an unresponsive libvirtd, and may restart it (N6) */
     RUN_PROCESSORS,   /* reads the CPU features that this host offers and that VMs use */
+    RUN_START_TEST,   /* tests whether this host can start a VM, or whether its software has changed */
     RUN_LOAD,         /* samples the load of this host and its VMs */
     RUN_DETAILS,      /* reads the VMs' addresses, and their use of memory and disk space */
     RUN_VLANS,        /* creates and deletes the bridges of the cluster's VLANs */

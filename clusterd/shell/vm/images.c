@@ -14,6 +14,8 @@
 #define NO_VM              "00000000-0000-0000-0000-000000000000"
 /* In `examined`: retry the VM at the next periodic check; real hashes there are odd. */
 #define IMAGES_RETRY 2
+/* Likewise: a disk of another VM is an overlay of one of this VM's disks. */
+#define IMAGES_HAS_OVERLAY 4
 
 static void images_fini(void *module)
 {
@@ -83,7 +85,7 @@ static unsigned count_running_image_agents(const struct image_watch *im, const c
     return n;
 }
 
-static void examine_vm_images(struct image_watch *im, const struct vm *vm)
+static void examine_vm_images(struct image_watch *im, const struct vm *vm, bool has_overlay)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "images", .timeout_ms = AGENT_MS};
     struct run *r = run_new(im->runs, RUN_IMAGES);
@@ -95,8 +97,8 @@ static void examine_vm_images(struct image_watch *im, const struct vm *vm)
     }
     images_list_recorded_files(vm, &list);
     if (vm->claims != 0) {
-        /* Results of any age suffice, as each start checks again. */
-        other_disks_list(im->other_disks, vm, false, 0, r, &list, &param);
+        /* Results of any age suffice, unless this check must predict that of the next start. */
+        other_disks_list(im->other_disks, vm, false, has_overlay ? im->local->applied : 0, r, &list, &param);
     }
     spec.images = image_list_text(&list);
     params_put(&param, VM_PARAM(image_check), "%s", vm->claims != 0 ? "running" : "stopped");
@@ -164,7 +166,7 @@ static bool start_due_image_checks(struct image_watch *im)
             count_running_image_agents(im, vm->name) == 0 &&
             count_running_image_agents(im, NULL) - count_running_image_agents(im, "") < EXAMINE_AGENTS_MAX) {
             noted_set_vm_value(&im->examined, vm->uuid, now);
-            examine_vm_images(im, vm);
+            examine_vm_images(im, vm, before == IMAGES_HAS_OVERLAY || vm->images.next_refusal[0] != '\0');
         }
     }
     return any;
@@ -179,7 +181,9 @@ static void images_check_if_due(void *module)
         return;
     }
     for (unsigned i = im->examined.vms; round && i-- > 0;) {
-        if (im->examined.vm[i].value == IMAGES_RETRY) {
+        const struct vm *vm = state_vm_by_uuid(im->local->st, im->examined.vm[i].uuid);
+
+        if (im->examined.vm[i].value == IMAGES_RETRY || (vm != NULL && vm->images.next_refusal[0] != '\0')) {
             im->examined.vm[i] = im->examined.vm[--im->examined.vms];
         }
     }
@@ -210,20 +214,59 @@ static void images_on_event_applied(void *module, const struct event *e)
     schedule_image_check_soon(im);
 }
 
+static bool writes_to_image(const struct vm *vm, const char *path)
+{
+    const char *at = vm->images.record;
+    struct image_entry entry;
+
+    while (image_list_parse_next_entry(&at, &entry)) {
+        if (entry.kind == IMAGE_DISK && strcmp(entry.path, path) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void images_recheck_writers(struct image_watch *im, const char *path)
+{
+    unsigned n;
+    struct vm *const *here = state_on(im->local->st, im->base->cfg.self, &n);
+
+    for (unsigned i = 0; i < n; i++) {
+        if (disks_have(here[i]->disk, here[i]->disks, path) && writes_to_image(here[i], path)) {
+            noted_set_vm_value(&im->examined, here[i]->uuid, IMAGES_HAS_OVERLAY);
+            schedule_image_check_soon(im);
+        }
+    }
+}
+
 /* ---- the agent's output ---- */
 
 static void propose_image_list_if_changed(struct image_watch *im, const struct run *r, const struct vm *vm,
-                                          const char *image_list, bool has_final_mtimes)
+                                          const char *image_list, bool has_final_mtimes, const char *output)
 {
-    const struct event e = {.kind = EV_VM_IMAGES, .index = r->index, .num = has_final_mtimes};
+    char refusal[TEXT_SIZE] = "";
+    struct event e;
 
+    if (im->local->st->level >= NEXT_REFUSAL_LEVEL) {
+        (void)output_find_value(output, RESULT_next_refusal, refusal, sizeof refusal);
+    }
     if (vm->images.learned && vm->images.launches == 0 && vm->images.sealed == has_final_mtimes &&
-        strcmp(vm->images.record, image_list) == 0) {
+        strcmp(vm->images.record, image_list) == 0 && strcmp(vm->images.next_refusal, refusal) == 0) {
         return;
     }
-    if (propose_event_about_subject(im->proposals, vm->name, &e, image_list) != 0) {
+    event_init(&e, EV_VM_IMAGES);
+    e.node = im->base->cfg.self;
+    e.index = r->index;
+    e.num = has_final_mtimes;
+    snprintf(e.subject, sizeof e.subject, "%s", vm->name);
+    if (refusal[0] != '\0') {
+        base_add_event_field(im->base, &e, "start_refusal", "%s", refusal);
+    }
+    if (event_set_text(&e, image_list) != 0 || propose_event(im->proposals, &e, 0) != 0) {
         base_fail_fatally(im->base, "cannot report the disk images of VM '%s' to the cluster", vm->name);
     }
+    event_fini(&e);
 }
 
 /* Proposes the list of the VM's image files (its image record) that the agent printed. Returns false if
@@ -232,7 +275,7 @@ static bool report_image_list_from_output(struct image_watch *im, const struct r
 {
     const struct vm *vm = state_vm(im->local->st, r->job.subject);
     struct buf record = BUF_INIT;
-    const char *line, *value;
+    const char *at = output, *line, *value;
     char end[16];
     size_t len;
     bool whole;
@@ -241,7 +284,7 @@ static bool report_image_list_from_output(struct image_watch *im, const struct r
         !hash_eq(vm->xml_hash, r->xml_hash) || vm->images.changed > r->index) {
         return false;
     }
-    while ((line = output_next_line(&output, &len)) != NULL) {
+    while ((line = output_next_line(&at, &len)) != NULL) {
         if ((value = line_value_for_key(line, &len, RESULT_record)) != NULL) {
             buf_raw(&record, value, len);
         }
@@ -249,7 +292,8 @@ static bool report_image_list_from_output(struct image_watch *im, const struct r
     buf_u8(&record, 0);
     whole = !record.failed && record.len <= IMAGE_RECORD_MAX && image_list_is_valid((char *)record.data);
     if (whole) {
-        propose_image_list_if_changed(im, r, vm, (const char *)record.data, strcmp(end, "stopped") == 0);
+        propose_image_list_if_changed(im, r, vm, (const char *)record.data, strcmp(end, "stopped") == 0,
+                                      output);
     }
     buf_fini(&record);
     return whole;

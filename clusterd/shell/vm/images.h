@@ -30,5 +30,7 @@ extern const struct probe images_probe;
 /* Call when any agent exits, before its job's result is reported. If a job's agent printed a list of the
  * VM's image files, proposes that list. */
 void images_on_agent_done(struct image_watch *im, const struct run *r, const struct run_result *res);
+/* Examines the local VMs that write to this image again, because it is the backing file of another disk. */
+void images_recheck_writers(struct image_watch *im, const char *path);
 
 #endif

@@ -583,6 +583,20 @@ static void report_check_failure(struct places *p, const struct vm *vm, const ch
     }
 }
 
+static void recheck_writers_of_base_images(struct places *p, const char *output)
+{
+    const char *line, *value;
+    char path[IMAGE_PATH_SIZE];
+    size_t len;
+
+    while ((line = output_next_line(&output, &len)) != NULL) {
+        if ((value = line_value_for_key(line, &len, RESULT_base_image)) != NULL) {
+            (void)snprintf(path, sizeof path, "%.*s", (int)len, value);
+            images_recheck_writers(p->images, path);
+        }
+    }
+}
+
 /* Reports the result of one VM's dependency check, if it differs from the state. `xml_hash` identifies the
  * definition that the agent checked. */
 static void handle_vm_dependency_result(struct places *p, const struct run *r, const struct vm *vm,
@@ -592,6 +606,9 @@ static void handle_vm_dependency_result(struct places *p, const struct run *r, c
 
     if (vm == NULL || !hash_eq(vm->xml_hash, xml_hash) || r->cancelled) {
         return; /* a changed definition gets its own check */
+    }
+    if (res->started) {
+        recheck_writers_of_base_images(p, res->output);
     }
     event_init(&e, EV_VM_HOST);
     e.node = p->base->cfg.self;

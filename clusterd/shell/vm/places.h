@@ -16,6 +16,7 @@
 #include "shell/host/bridges.h"
 #include "shell/host/probe.h"
 #include "shell/host/processors.h"
+#include "shell/vm/images.h"
 
 /* Maximum number of agents that run these checks simultaneously. They do not block other work. */
 #define PLACES_AT_ONCE 2
@@ -36,6 +37,7 @@ struct places {
     struct proposals *proposals;
     struct runs *runs;
     struct processors *processors;
+    struct image_watch *images;
     uint64_t look_ms; /* the next periodic check of VMs with host dependencies */
     unsigned rounds;  /* number of periodic checks so far */
     char (*due)[40];  /* owned; UUIDs of the VMs waiting to be checked */

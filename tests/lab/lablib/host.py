@@ -85,6 +85,8 @@ class Host:
         self._write("conf/services", self._services())
         if self.stand_in:
             self._write("conf/stand-in", "")
+        if os.environ.get("LAB_START_TEST"):
+            self._write("conf/start-test", "")
         if self.lab.large:
             self._write("conf/neighbours", net.neighbours(len(self.lab.every_host())))
         if not self.lab.kvm:
