@@ -15,6 +15,7 @@ libcommon_a_SOURCES = \
 	clusterd/common/free_space.h \
 	clusterd/common/ipc.h \
 	clusterd/common/memory_time.h \
+	clusterd/common/shutdown_time.h \
 	clusterd/common/name.c clusterd/common/name.h \
 	clusterd/common/net_disk.c clusterd/common/net_disk.h \
 	clusterd/common/rate.c clusterd/common/rate.h \

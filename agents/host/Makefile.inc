@@ -27,6 +27,7 @@ agents_host_host_SOURCES = \
 	agents/host/libvirtd.c \
 	agents/host/link.c \
 	agents/host/link_edit.c agents/host/link_edit.h \
+	agents/host/local_stop.c \
 	agents/host/power.c \
 	agents/host/probe.c agents/host/probe.h \
 	agents/host/probe_path.c \
@@ -58,6 +59,7 @@ agents_host_host_SOURCES = \
 agents_host_host_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_OCF_DIR='"$(ocfdir)"' -I$(top_builddir) \
 	-DCLUSTERD_STATE_DIR='"$(localstatedir)/lib/clusterd"' -DCLUSTERD_HOST_PROGRAM='"$(pkglibexecdir)/host"' \
 	-DCLUSTERD_DRILL_PROGRAM='"$(sysconfdir)/clusterd/drill-host"' \
+	-DCLUSTERD_RESCUE_PROGRAM='"$(pkglibexecdir)/rescue-disks"' \
 	-DCLUSTERD_CACHE_DIR='"$(localstatedir)/cache/clusterd"' \
 	-DCLUSTERD_CTL_PROGRAM='"$(sbindir)/clusterctl"' -DCLUSTERD_DAEMON_PROGRAM='"$(sbindir)/clusterd"'
 agents_host_host_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(CMAP_CFLAGS) $(XML_CFLAGS) $(VIRT_CFLAGS) $(GNUTLS_CFLAGS) $(FENCING_CFLAGS) \

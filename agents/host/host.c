@@ -139,6 +139,15 @@ int main(int argc, char **argv)
     if (argc == 2 && strcmp(argv[1], "power-off") == 0) {
         return power_off_this_host();
     }
+    if (argc == 2 && strcmp(argv[1], "stop-vms") == 0) {
+        return local_stop_vms();
+    }
+    if (argc == 2 && strcmp(argv[1], "shut-down") == 0) {
+        return local_stop_vms_and_host();
+    }
+    if (argc == 2 && strcmp(argv[1], "rescue-disks") == 0) {
+        return local_rescue_disks();
+    }
     if (argc == 2 && strcmp(argv[1], "wake-on-lan") == 0) {
         return wake_on_lan();
     }

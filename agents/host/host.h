@@ -77,6 +77,13 @@ int diagnose_and_restart_libvirtd(bool may_restart);
  * address from stdin. Both return the exit status. */
 int power_off_this_host(void);
 int wake_on_lan(void);
+/* `host stop-vms` stops this host's VMs in order, and `host shut-down` then also powers the host off. Both
+ * read from stdin within how many milliseconds the VMs must have stopped (0: no limit), and print what they
+ * did. `host rescue-disks` reads the name of a VM whose images were deleted (D11). All return the exit
+ * status. */
+int local_stop_vms(void);
+int local_stop_vms_and_host(void);
+int local_rescue_disks(void);
 /* Runs `systemctl VERB`, where VERB is "reboot" or "poweroff". If a program inhibits the shutdown, retries
  * for at most `wait_ms` and 15 s. Waiting longer would be unsafe, because the cluster checked before the call
  * that it can do without this host (N7, N8). */

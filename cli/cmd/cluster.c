@@ -3,6 +3,7 @@
 #include "output/output.h"
 #include "request/query.h"
 #include "setup/setup.h"
+#include "cmd/cluster_shutdown.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -60,7 +61,11 @@ static int run_create(struct cli *c)
 }
 
 const struct cli_handler cmd_cluster[] = {
-    {"cluster setup", setup_cluster},     {"cluster join", setup_join_host_to_cluster},
-    {"cluster link add", setup_add_link}, {"cluster link remove", setup_remove_link},
-    {"cluster create", run_create},       {NULL, NULL},
+    {"cluster setup", setup_cluster},
+    {"cluster join", setup_join_host_to_cluster},
+    {"cluster link add", setup_add_link},
+    {"cluster link remove", setup_remove_link},
+    {"cluster create", run_create},
+    {"cluster shutdown", run_cluster_shutdown},
+    {NULL, NULL},
 };

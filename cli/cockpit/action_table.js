@@ -35,6 +35,9 @@ export const ACTIONS = {
         {command: "arm", label: "Resume high availability", button: "Resume", can: (cluster) => !cluster.armed},
         {command: "option set", label: "Options", title: "Cluster options", button: "Save", initial: clusterOptions,
             common: ["no_quorum=", "spare_nodes=", "balance=", "default_volume="]},
+        {command: "cluster shutdown", label: "Shut down cluster", button: "Shut down", danger: true,
+            says: "Stop all VMs in order, and power off all hosts. The VMs start again when the hosts boot.",
+            common: ["--by", "--save"]},
     ],
     operation: [
         {command: "ops pause", label: "Pause", can: (op) => op.update?.paused === false},

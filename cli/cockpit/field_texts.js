@@ -14,6 +14,7 @@ const POINTS = ["Recovery points", "Hourly, besides the latest state."];
 
 /** @type {Record<string, Record<string, FieldText>>} by command and field ID */
 export const FIELD_TEXTS = {
+    "cluster shutdown": {"--by": ["Hosts off within", "Such as 5m. Guests that are too slow are killed."]},
     "disarm": {"--for": ["Resume after", "Such as 30m or 2h."]},
     "option set": {
         "no_quorum=": ["Without quorum", "What an isolated node does with its VMs."],

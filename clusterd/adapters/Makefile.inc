@@ -69,11 +69,11 @@ clusterd_witness_SOURCES = clusterd/witness.c
 clusterd_witness_LDADD = libcommon.a
 
 dist_man_MANS += clusterd/clusterd.8
-pkglibexec_SCRIPTS = clusterd/drain-on-shutdown
+pkglibexec_SCRIPTS = clusterd/drain-on-shutdown clusterd/rescue-disks
 systemdsystemunit_DATA = clusterd/clusterd.service clusterd/clusterd-mounted.service clusterd/clusterd-drain.service \
 	clusterd/clusterd-certificate.service clusterd/clusterd-corosync.service clusterd/clusterd-replica.service \
 	clusterd/clusterd-metrics.service clusterd/clusterd-metrics.timer clusterd/clusterd-metrics.path
-EXTRA_DIST += $(systemdsystemunit_DATA:=.in) clusterd/drain-on-shutdown
+EXTRA_DIST += $(systemdsystemunit_DATA:=.in) clusterd/drain-on-shutdown clusterd/rescue-disks
 CLEANFILES += $(systemdsystemunit_DATA)
 $(systemdsystemunit_DATA): %: %.in Makefile
 	$(AM_V_GEN)$(MKDIR_P) clusterd && \

@@ -77,6 +77,7 @@ const struct command command_requests[] = {
     {.name = "explain loss", .level = ACCESS_VIEW,
      .arg = {{.key = "node", .type = ARG_NODE, .needed = IN_REQUEST, .level = ACCESS_VIEW}}},
     {.name = "state copy"}, /* see service/trial.h */
+    {.name = "cluster shutdown plan", .arg = {{.key = "by_ms", .type = ARG_DURATION}, {.key = "save"}}},
     {.name = "node drain plan", .level = ACCESS_VIEW,
      .arg = {{.key = "nodes", .type = ARG_NODES, .needed = IN_REQUEST, .level = ACCESS_VIEW},
              {.key = "by_ms", .type = ARG_DURATION, .level = ACCESS_VIEW},

@@ -66,6 +66,21 @@ const struct command cluster_commands[] = {
      .local = true,
      .arg = {{.word = "SUBNET", .type = ARG_TEXT, .needed = ON_LINE},
              {.word = "[HOST…]", .type = ARG_TEXT, .many = true}}},
+    {.name = "cluster shutdown",
+     .summary = "stop all VMs in order, and power off all hosts",
+     .details = "The VMs stop in reverse start order, and nothing is migrated. The hosts power off after the "
+                "last VM has stopped. When a majority of them boots again, the VMs that ran start "
+                "automatically. Asks for confirmation.\n\n"
+                "Repeating the command joins the running shutdown, and can only shorten its deadline. Until "
+                "the hosts are ordered to power off, `clusterctl ops cancel` ends it and restarts the VMs.\n\n"
+                "Without quorum or clusterd, the command needs root, and shuts down only this host and its "
+                "VMs. See docs/power-failures.md.",
+     .arg = {{.option = "by", .value = "DURATION", .type = ARG_DURATION, .key = "by_ms",
+              .help = "have the hosts off within this time, such as 5m, and kill the guests that are too slow "
+                      "(default: each VM gets its stop_timeout_ms)"},
+             {.option = "save", .key = "save",
+              .help = "save the VMs instead, as far as time and space allow; guest clusters are shut down"},
+             {.option = "dry-run", .help = "only show the order and the time needed"}}},
     {.name = "cluster create",
      .summary = "create the cluster even though some nodes in corosync.conf are offline",
      .details = "Normally an empty cluster is created automatically, once all nodes in corosync's node list "

@@ -569,7 +569,9 @@ struct result_row {
     /* what was done to the VM's disks, for people */                                                        \
     X(summary, JOB_CHANGE_DISKS, OP_BIT(OP_DISK_CHANGE), 8, 320)                                             \
     /* how the started VM differs from its definition; level 10: also why a stop had to force it off */      \
-    X(warning, JOB_START, OP_BIT(OP_START) | OP_BIT(OP_STOP) | OP_BIT(OP_REBOOT) | OP_BIT(OP_RESTART), 9, 320)
+    X(warning, JOB_START,                                                                                    \
+      OP_BIT(OP_START) | OP_BIT(OP_STOP) | OP_BIT(OP_REBOOT) | OP_BIT(OP_RESTART) | OP_BIT(OP_SHUTDOWN), 9,  \
+      320)
 
 #define X(key, ...) RESULT_##key,
 enum agent_result { AGENT_RESULTS(X) OPERATION_RESULTS(X) RESULT_COUNT };

@@ -155,6 +155,11 @@ libcore_a_SOURCES = \
 	clusterd/core/rolling/rolling.h \
 	clusterd/core/rolling/steps.h \
 	clusterd/core/rolling/storage_gate.c \
+	clusterd/core/shutdown/apply.c \
+	clusterd/core/shutdown/commands.c \
+	clusterd/core/shutdown/decide.c \
+	clusterd/core/shutdown/shutdown.h \
+	clusterd/core/shutdown/time.c \
 	clusterd/core/site/apply.c \
 	clusterd/core/site/replica_apply.c \
 	clusterd/core/site/site.h \

@@ -112,8 +112,9 @@ enum deadline_kind {
     DL_SCHEDULE,   /* id = op, n = tries: its scheduled time may have come (REQ-F12) */
     DL_ROLLING,    /* id = op, n = rolling.timer: a step of the update has waited long enough */
     DL_TURN,       /* id = hash of the VM's name: a guest cluster member has rested, or is overdue (G1) */
-    DL_RELEASE_HOLD, /* id = node, n = loss: VMs no longer wait for the release of its locks (C8) */
-    DL_RELEASE_RETRY /* id = node, n = tries: pause before the next attempt at that release */
+    DL_RELEASE_HOLD,  /* id = node, n = loss: VMs no longer wait for the release of its locks (C8) */
+    DL_RELEASE_RETRY, /* id = node, n = tries: pause before the next attempt at that release */
+    DL_SHUTDOWN       /* id = 0 for the deadline of a cluster shutdown, or 1 for a wait; n = shutdown.since */
 };
 struct deadline {
     enum deadline_kind kind;

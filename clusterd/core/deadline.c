@@ -9,6 +9,7 @@
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
+#include "core/shutdown/shutdown.h"
 
 #include <string.h>
 
@@ -45,7 +46,8 @@ const char *deadline_key(enum deadline_kind k)
                                        [DL_ROLLING] = "update",
                                        [DL_TURN] = "guest-cluster",
                                        [DL_RELEASE_HOLD] = "hold",
-                                       [DL_RELEASE_RETRY] = "release"};
+                                       [DL_RELEASE_RETRY] = "release",
+                                       [DL_SHUTDOWN] = "shutdown"};
 
     return (unsigned)k < sizeof keys / sizeof keys[0] && keys[k] != NULL ? keys[k] : "unknown";
 }
@@ -192,6 +194,7 @@ void core_deadlines(const struct state *s, void (*cb)(void *ctx, const struct de
     vm_deadlines(s, cb, ctx);
     schedule_list_deadlines(s, cb, ctx);
     rolling_list_deadlines(s, cb, ctx);
+    shutdown_list_deadlines(s, cb, ctx);
     for (unsigned i = 0; i < s->volumes; i++) {
         uint32_t ms = order_volume_start_delay_ms(s, s->volume[i]);
 
@@ -368,6 +371,8 @@ int apply_deadline(struct apply *a)
     case DL_RELEASE_HOLD:
     case DL_RELEASE_RETRY:
         return apply_lock_release_timeout(a, n);
+    case DL_SHUTDOWN:
+        return apply_shutdown_timeout(a);
     default:
         return reject(a, RC_BAD_INPUT, "unknown kind of timer");
     }

@@ -294,7 +294,12 @@
     X(EV_NODE_START_TEST, "node-start-test", 'F', 10)                                                        \
     /* node; text = the networks of VMs with an STP delay there, one for each line; num = the longest, in ms \
      */                                                                                                      \
-    X(EV_NODE_STP, "node-stp", 'F', 10)
+    X(EV_NODE_STP, "node-stp", 'F', 10)                                                                      \
+    X(EV_CMD_SHUTDOWN, "cluster-shutdown", 'C', 10) /* N11: kv by_ms; flag save */                           \
+    /* id = the shutdown's operation, num = the next enum shutdown_phase */                                  \
+    X(EV_SHUTDOWN_STEP, "shutdown-step", 'D', 10)                                                            \
+    /* an empty node is gone after a cluster shutdown: node, id = its session */                             \
+    X(EV_SHUTDOWN_HOST_OFF, "shutdown-host-off", 'D', 10)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"

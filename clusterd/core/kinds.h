@@ -84,7 +84,9 @@ struct op_row {
     /* D17: op/replace.h; its parent is the creation */                                                      \
     X(OP_REPLACE, 28, op_replace, .word = "replace", .subject = OF_VM, .since = 9)                           \
     X(OP_REBOOT, 29, op_reboot, .word = "reboot", .subject = OF_VM, .since = 9, .tries = 1, .starts = true,  \
-      .restarts = true)
+      .restarts = true)                                                                                      \
+    /* N11: core/shutdown/shutdown.h */                                                                      \
+    X(OP_SHUTDOWN, 30, op_shutdown, .word = "cluster-shutdown", .since = 10)
 
 enum op_kind {
     OP_NONE = 0,
@@ -264,7 +266,10 @@ struct job_row {
       .since = 9, .time = TIME_COPY)                                                                         \
     /* a guest in ACPI S3 (vm/condition.h) */                                                                \
     X(JOB_WAKE, 47, .word = "wake", .noun = "wake-up", .action = "wake", .subject = OF_VM, .since = 10,      \
-      .needs = NEEDS_ONLY_HERE, .past = "woken", .completes = true)
+      .needs = NEEDS_ONLY_HERE, .past = "woken", .completes = true)                                          \
+    /* D11: copies the deleted images of the running VM `subject` to new files */                            \
+    X(JOB_RESCUE_DISKS, 48, .word = "rescue-disks", .noun = "disk rescue", .action = "rescue-disks",         \
+      .subject = OF_NODE, .since = 10, .time = TIME_COPY)
 
 enum job_kind {
 #define X(kind, number, ...) kind = number,

@@ -13,6 +13,7 @@
 #include "common/host_storage.h"
 #include "common/ocf_agents.h"
 #include "common/rate_hours.h"
+#include "common/shutdown_time.h"
 #include "common/storage_client.h"
 #include "common/subnet.h"
 #include "core/event.h"
@@ -602,6 +603,15 @@ struct vm_readiness {
     bool changing; /* derived: the coordinator's last forecast contradicted `alerted` */
 };
 
+/* What a cluster shutdown does with a VM (shutdown/shutdown.h). Level 10. */
+struct vm_shutdown {
+    bool restarts; /* it ran before, so it starts again whatever its priority */
+    bool saves;    /* it is to be saved instead of shut down */
+    bool killed;
+    uint32_t stops;  /* stop operations that have ended */
+    uint64_t rescue; /* D11: the job that rescues its deleted disks; 0: there was none */
+};
+
 /* D10: a VM that was removed may be added again with older disks. */
 #define REMOVED_KEPT 64
 struct removed_vm {
@@ -710,6 +720,7 @@ struct vm {
     /* Level 10 (op/failback.c). */
     uint32_t lost_from;        /* the node that the VM went down with, until it returns; 0: none */
     uint64_t left_by_failback; /* the last failback that could not return it */
+    struct vm_shutdown shutdown;
 
     /* Derived from the above and from the operation; neither written nor part of the digest. */
     struct rule **rule; /* owned array: the rules that name it, by id */
@@ -740,6 +751,9 @@ struct vm {
     /* In that round: a more important VM that starts after it, so it starts with that one's priority. NULL:
      * there is none (order.c). */
     const struct vm *ahead_of;
+    const struct vm *stops_after; /* in that round: a VM that depends on it and stops first, or NULL */
+    struct stop_chain chain;      /* the VMs that stop after it, … */
+    uint64_t chain_index;         /* … as computed for this entry (shutdown/time.c) */
     /* In that round, of one on a node that is being drained: how it goes, when it has left, counted from now,
      * how long it stands still, and what it would take by way of the storage; 0: it does not go that way
      * (drain_time.c). */
@@ -1028,6 +1042,28 @@ struct disarm {
     char by[NAME_SIZE];
 };
 
+/* N11: a cluster shutdown, and the cold start after it (shutdown/shutdown.h). Level 10. */
+enum shutdown_phase {
+    SHUTDOWN_NONE,
+    SHUTDOWN_STOPPING,
+    SHUTDOWN_POWER_OFF,
+    SHUTDOWN_AWAITS_HOSTS,
+    SHUTDOWN_STARTING,
+    SHUTDOWN_PHASES
+};
+struct shutdown {
+    uint32_t phase; /* enum shutdown_phase */
+    uint64_t op;
+    uint64_t since;          /* the entry that began the phase, or shortened the deadline */
+    int64_t stop_ms, off_ms; /* wall clock by which the VMs are stopped, and the hosts off; 0: no deadline */
+    bool save;
+    bool late;             /* stop_ms has passed */
+    bool waited;           /* the phase has waited long enough */
+    node_set members;      /* the nodes that took part */
+    node_set hosts;        /* those that have not rebooted since; only they power off */
+    struct disarm earlier; /* the operator's pause, which continues afterwards */
+};
+
 /* The last term whose coordinator had itself just booted, and its first entry: what is older may have been
  * lost because the power of all was. 0: none that is known. Level 2. */
 struct cold_start {
@@ -1175,6 +1211,7 @@ struct state {
     /* Of them, those that every corosync.conf goes on naming, since that of a node that is away does (A9). */
     node_set lingering;
     struct disarm disarm;
+    struct shutdown shutdown;
     struct options opt;
     struct address_report address;
     struct rolling rolling;

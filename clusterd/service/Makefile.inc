@@ -38,6 +38,7 @@ libservice_a_SOURCES = \
 	clusterd/service/serve_role.c \
 	clusterd/service/serve_replace.c \
 	clusterd/service/serve_rule.c \
+	clusterd/service/serve_shutdown.c \
 	clusterd/service/serve_site.c \
 	clusterd/service/serve_storage.c \
 	clusterd/service/serve_features.c clusterd/service/serve_features.h \

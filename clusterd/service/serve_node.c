@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "adapters/corosync/nodelist.h"
+#include "core/shutdown/shutdown.h"
 
 #define URI_SIZE 512
 #define HOST_MS  24000 /* timeout for a `host` agent action; slightly shorter than clusterctl's own */
@@ -60,6 +61,19 @@ static int fill_after_crash(struct call *c)
     return 0;
 }
 
+/* A host that is shutting down first waits to learn whether others are too (core/op/drain.c). */
+static int fill_end_at_boot(struct call *c)
+{
+    const char *blocked = arg_text(c, "blocked");
+    bool goes_down = arg_get(c, "until") != NULL && blocked != NULL && strcmp(blocked, "shutdown") == 0;
+    int rc = fill_word(c, "until");
+
+    if (rc != 0 || !goes_down || c->view.s->level < SHUTDOWN_LEVEL) {
+        return rc;
+    }
+    return event_put(&c->event, "await_others", "yes");
+}
+
 static int handle_drain_resume_or_fence_command(struct call *c, struct json_object **result)
 {
     int rc;
@@ -84,7 +98,7 @@ static int handle_drain_resume_or_fence_command(struct call *c, struct json_obje
         rc = event_put(&c->event, "at_ms", "0"); /* as soon as possible */
     }
     rc = rc != 0 ? rc : fill_number(c, "until_ms");
-    rc = rc != 0 ? rc : fill_word(c, "until");
+    rc = rc != 0 ? rc : fill_end_at_boot(c);
     rc = rc != 0 ? rc : fill_start_time(c);
     return rc != 0 ? rc : fill_word(c, "failback");
 }

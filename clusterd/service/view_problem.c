@@ -17,6 +17,7 @@
 
 #include "common/units.h"
 #include "core/state_edit.h"
+#include "core/shutdown/shutdown.h"
 
 /* Reports that this node cannot write its event history. This is the first sign of a full disk, because
  * the journal has reserved space. */
@@ -158,6 +159,20 @@ static void report_unsafe_quorum_setting(const struct view *v, struct json_objec
     }
 }
 
+static void report_cluster_shutdown(const struct view *v, struct json_object *problems, const char *since)
+{
+    const struct shutdown *sd = &v->s->shutdown;
+    char hint[TEXT_SIZE] = "the VMs start automatically when the hosts boot again";
+
+    if (sd->phase == SHUTDOWN_STOPPING) {
+        text_format(hint, sizeof hint, "to keep the cluster running: clusterctl ops cancel %llu",
+                    (unsigned long long)sd->op);
+    }
+    view_put_problem(problems, PROBLEM_SHUTTING_DOWN, v->cluster, hint,
+                     "the cluster is shutting down (by %s, since %s): %s", v->s->disarm.by, since,
+                     shutdown_phase_text((enum shutdown_phase)sd->phase));
+}
+
 /* Reports that high availability is paused (N4). */
 static void report_disarmed_cluster(const struct view *v, struct json_object *problems)
 {
@@ -168,6 +183,10 @@ static void report_disarmed_cluster(const struct view *v, struct json_object *pr
         return;
     }
     (void)view_local_time(p->since_ms, since);
+    if (shutdown_is_active(v->s)) {
+        report_cluster_shutdown(v, problems, since);
+        return;
+    }
     if (p->ms != 0) {
         (void)view_local_time(p->since_ms + p->ms, until);
     }
@@ -250,7 +269,7 @@ static bool vm_should_start_or_move_but_is_idle(const struct view *v, const stru
 {
     const char *state = vm_state_key(v->s, vm);
 
-    if (vm->op != 0 || vm->job != 0 || strcmp(state, "unknown") == 0) {
+    if (vm->op != 0 || vm->job != 0 || strcmp(state, "unknown") == 0 || shutdown_is_active(v->s)) {
         return false;
     }
     if (view_start_is_refused(vm) || vm_saved_state_is_refused(vm) ||

@@ -339,6 +339,7 @@ static void init_acting_modules(struct shell *sh)
                                    .status = &sh->status,
                                    .members = &sh->members};
     sh->address = (struct address){.base = &sh->base, .local = &sh->replica, .proposals = &sh->proposals};
+    sh->power_off = (struct power_off){.base = &sh->base, .local = &sh->replica, .runs = &sh->runs};
     sh->departure = (struct departure){.base = &sh->base,
                                        .local = &sh->replica,
                                        .presence = &sh->presence,
@@ -466,6 +467,7 @@ void shell_run_pending_work(struct shell *sh)
         remote_expire_requests(&sh->remote);
         self_stop_enforce_lease(&sh->self_stop);
         outage_track_quorum(&sh->outage);
+        power_off_if_due(&sh->power_off);
         departure_advance_shutdown(&sh->departure);
         status_log_no_quorum(&sh->status);
         members_sync_with_state(&sh->members);
@@ -509,6 +511,8 @@ uint64_t shell_next_ms(const struct shell *sh)
         address_next_wakeup_ms(&sh->address),
         presence_next_wakeup_ms(&sh->presence),
         fence_prestart_next_wakeup_ms(&sh->doubt),
+        jobs_next_wakeup_ms(&sh->jobs),
+        power_off_next_wakeup_ms(&sh->power_off),
         departure_next_wakeup_ms(&sh->departure),
     };
     uint64_t next = NEVER;

@@ -297,6 +297,9 @@ static void dispatch_agent_result(struct shell *sh, struct run *r, const struct 
     case RUN_HOST:
         remote_on_program_done(&sh->remote, r, res);
         break;
+    case RUN_POWER_OFF:
+        power_off_on_program_done(&sh->power_off, r, res);
+        break;
     case RUN_SELF_STOP:
         self_stop_on_agent_done(&sh->self_stop, r, res);
         break;

@@ -34,6 +34,7 @@
 #include "shell/vm/libvirt_watch.h"
 #include "shell/host/load.h"
 #include "shell/cluster/members.h"
+#include "shell/cluster/power_off.h"
 #include "shell/host/networks.h"
 #include "shell/host/processors.h"
 #include "shell/base/progress.h"
@@ -104,6 +105,7 @@ struct shell {
     struct members members;
     struct arbiter arbiter;
     struct departure departure;
+    struct power_off power_off;
     bool busy;        /* a shell_*() call is running; ports must not call the shell meanwhile */
     uint64_t dropped; /* number of malformed messages */
     bool newer_said;  /* the alarm about a newer message format was logged (A13) */

@@ -24,6 +24,9 @@ static void ops_ended(const struct state *s, const struct event *e)
         if (o->state >= OPS_DONE && o->ended_ms == e->time_ms) { /* no two events have one time */
             printf("      operation %llu, %s, is %s%s%s\n", (unsigned long long)o->id, op_row(o->kind)->word,
                    op_state_key(o->state), o->error[0] ? ": " : "", o->error);
+            if (o->kind == OP_SHUTDOWN && o->warning[0] != '\0') {
+                printf("      warning: %s\n", o->warning);
+            }
         }
     }
 }

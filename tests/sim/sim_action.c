@@ -9,6 +9,7 @@
 #include "sim_update.h"
 #include "sim_lease.h"
 #include "sim_pending.h"
+#include "sim_shutdown.h"
 
 /* C7: another has the image open, or a dead host's lock is still there. */
 static bool image_locked(struct agent *a)
@@ -525,6 +526,7 @@ const struct action acts[ACTS] = {
     [ACT_RESTART_LIBVIRTD] = {"host", "restart-libvirtd", 5, 1000, false, check_libvirtd},
     [ACT_LOAD] = {"VirtualMachine", "load", 5, 40, false, load_counters},
     [ACT_POWER_OFF] = {"host", "power-off", 5, 400, false, load_power_off},
+    [ACT_SHUT_DOWN] = {"host", "shut-down", 5, 400, false, shutdown_power_off},
     [ACT_UPDATE_PREPARE] = {"host", "update-prepare", 5, 400, false, update_prepare},
     [ACT_UPDATE_RECORD] = {"host", "update-record", 5, 400, false, update_check},
     [ACT_UPDATE_INSTALL] = {"host", "update-install", 50, 2000, false, update_install},

@@ -8,6 +8,7 @@
 #include "sim.h"
 #include "sim_lease.h"
 #include "sim_pending.h"
+#include "sim_shutdown.h"
 
 void check_init(void)
 {
@@ -190,7 +191,9 @@ void check_outdated(const struct host *h)
  * itself to move it comes up again. */
 static void check_paused(const struct state *st, uint64_t before)
 {
-    for (uint32_t id = 1; id <= NODES_MAX && st->disarm.index == st->index && !sim.paused; id++) {
+    for (uint32_t id = 1;
+         id <= NODES_MAX && st->disarm.index == st->index && !sim.paused && st->shutdown.op != st->index;
+         id++) {
         if (state_node(st, id) != NULL && state_node(st, id)->state == NODE_UNCLEAN) {
             fail("N4: high availability is paused although node%u is unclean", id);
         }
@@ -219,6 +222,7 @@ static void check_paused(const struct state *st, uint64_t before)
         }
     }
     sim.paused = st->disarm.index != 0;
+    shutdown_check_jobs(st);
 }
 
 /* S7: what is saved and not consumed is discarded by an operator's explicit word only, or when the VM runs

@@ -106,7 +106,8 @@ static void shut_down(struct host *h)
         daemon_left(h);
     } else if (h->sh == NULL || (h->shuts_down && !h->sh->base.leaving) ||
                sim.now > h->shutdown_at + SHUTDOWN_US) {
-        trace("%s: %s", h->name, h->reboots ? "is rebooted by the update" : "is powered off to save power");
+        trace("%s: %s", h->name,
+              h->reboots ? "is shut down, and will boot again" : "is powered off to save power");
         sim.stats.hosts_slept += !h->reboots;
         h->asleep = !h->reboots;
         h->power = false;

@@ -208,11 +208,12 @@ struct host {
     bool fsync_fails;            /* the next one, */
     bool fsync_of_snapshot;      /* … of a snapshot that this node takes, or of its journal */
     uint64_t clock_base;
-    uint64_t load_at, cpu_us; /* when its load was last read; the CPU time that it has used */
-    uint64_t shutdown_at;     /* N7: it shuts down from then on; 0: it does not */
-    bool shuts_down, asleep;  /* its daemon was asked to end; it stays off until it is woken */
-    bool reboots, upgrades;   /* an update shuts it down instead; or restarts its daemon */
-    bool libvirt;             /* answers */
+    uint64_t load_at, cpu_us;    /* when its load was last read; the CPU time that it has used */
+    uint64_t asked_to_shut_down; /* N11: the last of its `powers` in which an operator asked it for that */
+    uint64_t shutdown_at;        /* N7: it shuts down from then on; 0: it does not */
+    bool shuts_down, asleep;     /* its daemon was asked to end; it stays off until it is woken */
+    bool reboots, upgrades;      /* an update shuts it down instead; or restarts its daemon */
+    bool libvirt;                /* answers */
     uint64_t libvirt_killed_at, libvirt_killed_by; /* the last restart by clusterd, and its session */
     bool hung_until_boot;                          /* no restart of libvirtd helps */
     bool corosync;
@@ -406,6 +407,7 @@ enum act {
     ACT_RESTART_LIBVIRTD,
     ACT_LOAD,
     ACT_POWER_OFF,
+    ACT_SHUT_DOWN,
     ACT_UPDATE_PREPARE,
     ACT_UPDATE_RECORD,
     ACT_UPDATE_INSTALL,

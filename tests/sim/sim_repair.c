@@ -9,6 +9,7 @@
 #include "sim_operator.h"
 #include "sim_update.h"
 #include "sim_lease.h"
+#include "core/shutdown/shutdown.h"
 
 /* S7, A16: the majority that is gone had consumed it, or written the disks since: it fits them no more, and
  * only the operator may say that it is void. */
@@ -98,7 +99,7 @@ void repair_next(struct host *h)
     char why[128];
     struct event e;
 
-    if (st->disarm.index != 0 && st->disarm.ms == 0) {
+    if (st->disarm.index != 0 && st->disarm.ms == 0 && !shutdown_is_active(st)) {
         event_init(&e, EV_CMD_ARM);
         operator_asks(h, &e);
         return;

@@ -570,12 +570,17 @@ static void the_digest_covers_every_field(void **unused)
          END(struct rolling, drill.volume), GAP(struct rolling, drill.on, drill.volume),
          GAP(struct rolling, drill.volume, drill.power), GAP(struct rolling, drill.has_disk, drill.began_ms),
          END(struct rolling, drill.failure));
-    FLIP(s, s, struct state, FIELD(struct state, rolling), GAP(struct state, level, term),
-         GAP(struct state, startup, cold), END(struct state, opt.address), END(struct state, opt.backup),
-         END(struct state, opt.backup_to), END(struct state, opt.default_volume),
-         GAP(struct state, opt.address, address), END(struct state, address.error),
-         GAP(struct state, disarm.ms, disarm.since_ms), END(struct state, disarm.by),
-         FIELD(struct state, node), offsetof(struct state, vm),
+    FILL(s->shutdown.earlier.by);
+    FLIP(s, &s->shutdown, struct shutdown, GAP(struct shutdown, phase, op),
+         GAP(struct shutdown, waited, members), GAP(struct shutdown, earlier.ms, earlier.since_ms),
+         END(struct shutdown, earlier.by));
+    FLIP(s, &vm->shutdown, struct vm_shutdown, GAP(struct vm_shutdown, killed, stops));
+    FLIP(s, s, struct state, FIELD(struct state, rolling), FIELD(struct state, shutdown),
+         GAP(struct state, level, term), GAP(struct state, startup, cold), END(struct state, opt.address),
+         END(struct state, opt.backup), END(struct state, opt.backup_to),
+         END(struct state, opt.default_volume), GAP(struct state, opt.address, address),
+         END(struct state, address.error), GAP(struct state, disarm.ms, disarm.since_ms),
+         END(struct state, disarm.by), FIELD(struct state, node), offsetof(struct state, vm),
          sizeof(struct state) - offsetof(struct state, vm));
     /* What is owned, apart. */
     flip_all(s, vm->xml, strlen(vm->xml), NULL, 0, "a VM's XML");

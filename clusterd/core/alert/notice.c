@@ -13,6 +13,7 @@
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
+#include "core/shutdown/shutdown.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -505,5 +506,6 @@ int notice_queue_for_changes(struct apply *a, const struct notice_baseline *b)
     fill_vm_notice(a, b, &n);
     fill_site_notice(a, b, &n);
     fill_quorum_notice(a, b, &n);
+    shutdown_filter_notice(a, state_op(a->s, b->op), &n);
     return notice_add(a, &n);
 }

@@ -25,6 +25,7 @@
 #include "core/volume/volume_identity.h"
 #include "core/vm/last_run.h"
 #include "core/volume/lock_test.h"
+#include "core/shutdown/shutdown.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -456,6 +457,8 @@ static int dispatch(struct apply *a)
         [EV_CLUSTER_ADDRESS] = apply_cluster_address_report,
         [EV_BALANCE_RESULT] = apply_balance_result,
         [EV_ROLLING_STEP] = apply_rolling_step,
+        [EV_SHUTDOWN_STEP] = apply_shutdown_step,
+        [EV_SHUTDOWN_HOST_OFF] = apply_shutdown_host_off,
     };
     enum event_kind kind = a->e->kind;
 

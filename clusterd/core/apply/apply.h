@@ -198,6 +198,8 @@ int apply_deadline(struct apply *a);
 int apply_op_begin(struct apply *a);
 int apply_op_end(struct apply *a);
 int cmd_op_cancel(struct apply *a);
+/* Cancels the operation as `ops cancel` would. If that is refused, the operation goes on. */
+void op_cancel_if_possible(struct apply *a, struct op *o, const char *why);
 void op_finish(struct apply *a, struct op *o, enum op_state st, const char *error);
 /* What has not begun of a drain or failback does not begin any more. */
 void op_cancel_parts(struct apply *a, uint64_t parent, const char *why);

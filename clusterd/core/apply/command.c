@@ -15,6 +15,7 @@
 #include "core/vm/backup.h"
 #include "core/volume/volume_identity.h"
 #include "core/vm/last_run.h"
+#include "core/shutdown/shutdown.h"
 
 #include <string.h>
 
@@ -167,6 +168,9 @@ int apply_command(struct apply *a)
         [EV_CMD_VLAN_REMOVE] = cmd_vlan_remove,
     };
 
+    if (shutdown_intercepts_command(a)) {
+        return a->out->rc;
+    }
     if (create_is_commit(a->e->kind)) {
         return create_apply_commit(a, commands[a->e->kind]);
     }

@@ -24,8 +24,10 @@
 #include "core/vm/template.h"
 #include "core/vm/xml_facts.h"
 #include "common/memory_time.h"
+#include "core/shutdown/shutdown.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #define QUICK_JOB_MS 30000u /* resume, reset, probe, mounts: seconds at most */
 #define MOUNT_MS     120000u
@@ -432,6 +434,9 @@ static int check_vm_job(struct apply *a, enum job_kind kind, const struct vm *vm
         !(launch && binds_to_recovery(a->e, o))) {
         return reject(a, RC_REFUSED, "the operation that requested this task has finished or was replaced");
     }
+    if (shutdown_check_job(a, kind) != 0) {
+        return a->out->rc;
+    }
     if (launch && o->kind == OP_REPLACE) {
         return reject(a, RC_REFUSED, "VM '%s' cannot start while its disks are being replaced (D17)",
                       vm->name);
@@ -683,7 +688,7 @@ int apply_job(struct apply *a)
     const struct event *e = a->e;
     enum job_kind kind = job_kind_of(e->num);
     const struct job_row *row = job_row(kind);
-    const struct vm *vm = job_is_of_rolling(kind) || kind == JOB_CREATE ? NULL : state_vm(a->s, e->subject);
+    struct vm *vm = job_is_of_rolling(kind) || kind == JOB_CREATE ? NULL : state_vm(a->s, e->subject);
     const struct volume *v = row->subject == OF_VOLUME ? state_volume(a->s, e->subject) : NULL;
     enum job_time time = v != NULL && volume_is_exclusive(v) ? TIME_MOUNT : row->time;
     uint64_t within;
@@ -703,6 +708,8 @@ int apply_job(struct apply *a)
         rc = rolling_apply_job_start(a, kind);
     } else if (kind == JOB_CREATE) {
         rc = create_apply_job_start(a);
+    } else if (kind == JOB_RESCUE_DISKS) {
+        rc = shutdown_apply_rescue_job(a);
     } else if (kind == JOB_RELEASE_LOCKS) {
         rc = lock_release_apply_job_start(a);
     } else if (row->subject == OF_FENCE) {
@@ -727,6 +734,9 @@ int apply_job(struct apply *a)
     j->timeout_ms = job_timeout_ms(a->s, time, vm) + large_vm_allowance_ms(a->s, kind, vm);
     j->timeout_ms = loss_move_ms(a->s, vm, bounded_ms(a->s, e->node, j->timeout_ms));
     within = event_get_u64(e, "within_ms", j->timeout_ms);
+    if ((e->flags & EVF_FORCE) == 0) {
+        within = MIN(within, shutdown_job_limit_ms(a->s, vm, kind));
+    }
     j->timeout_ms = within < j->timeout_ms ? (uint32_t)within : j->timeout_ms;
     text_copy(j->subject, sizeof j->subject, e->subject);
     if (event_get(e, "network") != NULL) {

@@ -98,7 +98,8 @@ void node_down(struct apply *a, struct node *n, bool fenced)
 {
     uint64_t loss = n->loss;
 
-    n->declared_down = a->e->kind != EV_NODE_LEFT && node_might_keep_vms(a->s, n);
+    n->declared_down =
+        a->e->kind != EV_NODE_LEFT && a->e->kind != EV_SHUTDOWN_HOST_OFF && node_might_keep_vms(a->s, n);
     node_become(a, n, NODE_OFFLINE);
     n->session = 0;
     n->loss = 0;
@@ -317,6 +318,9 @@ int apply_node_up(struct apply *a)
         blame_launches(a, n);
     }
     sleep_handle_node_up(a, n, new_boot || is_soft_reboot(a, n));
+    if (new_boot || is_soft_reboot(a, n)) {
+        a->s->shutdown.hosts &= ~NODE_BIT(e->node); /* N11: the order to power off was for its last boot */
+    }
     if ((new_boot || is_soft_reboot(a, n)) && n->until_boot) {
         op_end_of_node(a, n->id, OP_DRAIN, OPS_DONE, NULL); /* whatever it did not get to is over */
         n->mode = MODE_ACTIVE;

@@ -4,6 +4,7 @@
 #include "core/load/optimize.h"
 #include "core/rolling/rolling.h"
 #include "core/transition.h"
+#include "core/shutdown/shutdown.h"
 
 #include <string.h>
 
@@ -69,6 +70,7 @@ void op_finish(struct apply *a, struct op *o, enum op_state st, const char *erro
         volume_drain_handle_child_op_end(a->s, vm, o, st);
         together_handle_child_op_end(a, o, st, error);
         balance_record_migration_end(a, vm, o);
+        shutdown_handle_vm_op_end(a->s, vm, o);
         if (o->cancel && st == OPS_CANCELLED && driver->undone != NULL) {
             driver->undone(vm, true);
         }
@@ -136,6 +138,9 @@ int apply_op_begin(struct apply *a)
     }
     if (row->subject != OF_VM) {
         return reject(a, RC_BAD_INPUT, "this kind of operation does not apply to a VM");
+    }
+    if (shutdown_check_op(a, (enum op_kind)e->num) != 0) {
+        return a->out->rc;
     }
     if (e->id == 0 && e->num == OP_START && a->s->disarm.index != 0 && !vm_is_saved(vm) &&
         !vm_is_halted(vm)) {
@@ -264,24 +269,11 @@ static void part_is_cancelled(const struct state *s, struct vm *vm, const struct
     }
 }
 
-int cmd_op_cancel(struct apply *a)
+static int op_cancel(struct apply *a, struct op *o, const char *why)
 {
-    struct op *o = state_op(a->s, a->e->id);
-    const struct op_driver *driver;
+    const struct op_driver *driver = op_row(o->kind)->driver;
     struct vm *vm;
 
-    if (a->e->id == a->s->rolling.op && a->s->rolling.failed_ms != 0 &&
-        !rolling_blocks_feature_level_raise(a->s)) {
-        a->s->rolling.failed_ms = 0; /* the status no longer shows its failure */
-        return 0;
-    }
-    if (o == NULL) {
-        return reject(a, RC_NOT_FOUND, "operation %llu does not exist", (unsigned long long)a->e->id);
-    }
-    if (o->state >= OPS_DONE) {
-        return reject(a, RC_REFUSED, "operation %llu has already finished", (unsigned long long)o->id);
-    }
-    driver = op_row(o->kind)->driver;
     if (!op_is_scheduled(o) && driver->cancel != NULL &&
         (driver->cancel(a, o) != 0 || o->state >= OPS_DONE)) {
         return a->out->rc;
@@ -294,7 +286,34 @@ int cmd_op_cancel(struct apply *a)
     }
     if (vm == NULL || vm->op != o->id || vm->job == 0) {
         part_is_cancelled(a->s, vm, o);
-        op_finish(a, o, OPS_CANCELLED, "cancelled by the operator");
+        op_finish(a, o, OPS_CANCELLED, why);
     } /* else the job in flight ends first; decide ends the operation then */
     return 0;
+}
+
+void op_cancel_if_possible(struct apply *a, struct op *o, const char *why)
+{
+    struct applied result = {.rc = 0};
+    struct apply attempt = {a->s, a->e, a->index, &result};
+
+    (void)op_cancel(&attempt, o, why);
+    a->out->broken = result.broken != NULL ? result.broken : a->out->broken;
+}
+
+int cmd_op_cancel(struct apply *a)
+{
+    struct op *o = state_op(a->s, a->e->id);
+
+    if (a->e->id == a->s->rolling.op && a->s->rolling.failed_ms != 0 &&
+        !rolling_blocks_feature_level_raise(a->s)) {
+        a->s->rolling.failed_ms = 0; /* the status no longer shows its failure */
+        return 0;
+    }
+    if (o == NULL) {
+        return reject(a, RC_NOT_FOUND, "operation %llu does not exist", (unsigned long long)a->e->id);
+    }
+    if (o->state >= OPS_DONE) {
+        return reject(a, RC_REFUSED, "operation %llu has already finished", (unsigned long long)o->id);
+    }
+    return op_cancel(a, o, "cancelled by the operator");
 }

@@ -3,6 +3,7 @@
  * saves.
  */
 #include "core/apply/apply.h"
+#include "core/shutdown/shutdown.h"
 
 /* Counts the other live migrations that are leaving the same node. */
 static unsigned count_parallel_migrations(const struct state *s, const struct job *j)
@@ -34,6 +35,14 @@ void pace_learn_fence(struct apply *a, struct node *n)
     }
 }
 
+/* A guest that had to be killed would have needed longer, perhaps its whole timeout. */
+static void learn_stop(const struct apply *a, struct vm *vm, const struct op *o)
+{
+    uint32_t ms = event_get(a->e, "killed") != NULL ? vm->set.stop_timeout_ms : job_duration_ms(a, o);
+
+    vm->pace.stop_ms = ms != 0 ? ms : 1;
+}
+
 void pace_learn(struct apply *a, struct vm *vm, const struct job *j)
 {
     struct op *o = state_op(a->s, j->op);
@@ -52,6 +61,9 @@ void pace_learn(struct apply *a, struct vm *vm, const struct job *j)
     }
     if (j->kind == JOB_START && a->s->level >= 7) {
         vm->pace.start_ms = job_duration_ms(a, o);
+    }
+    if (j->kind == JOB_STOP && (j->flags & EVF_FORCE) == 0 && o != NULL && a->s->level >= SHUTDOWN_LEVEL) {
+        learn_stop(a, vm, o);
     }
     if (j->kind == JOB_MIGRATE) {
         const char *said = event_get(a->e, "migrated");

@@ -5,6 +5,7 @@
 #include "core/codec/codec.h"
 #include "core/vm/processor.h"
 #include "core/rolling/rolling.h"
+#include "core/shutdown/shutdown.h"
 
 static void serialize_disk_change(struct codec *c, struct disk_change *change)
 {
@@ -125,6 +126,29 @@ static void serialize_cluster_options(struct codec *c, struct options *o)
 #undef X
 }
 
+static void serialize_disarm(struct codec *c, struct disarm *p)
+{
+    serialize_u64(c, &p->index);
+    serialize_u32(c, &p->ms);
+    serialize_i64(c, &p->since_ms);
+    C_STR(c, p->by);
+}
+
+static void serialize_shutdown(struct codec *c, struct shutdown *sd)
+{
+    C_ENUM(c, sd->phase, uint32_t, SHUTDOWN_PHASES);
+    serialize_u64(c, &sd->op);
+    serialize_u64(c, &sd->since);
+    serialize_i64(c, &sd->stop_ms);
+    serialize_i64(c, &sd->off_ms);
+    serialize_bool(c, &sd->save);
+    serialize_bool(c, &sd->late);
+    serialize_bool(c, &sd->waited);
+    serialize_u64(c, &sd->members);
+    serialize_u64(c, &sd->hosts);
+    serialize_disarm(c, &sd->earlier);
+}
+
 void serialize_cluster_wide_state(struct codec *c, struct state *s)
 {
     serialize_u64(c, &s->term);
@@ -138,10 +162,7 @@ void serialize_cluster_wide_state(struct codec *c, struct state *s)
         serialize_u64(c, &s->listed);
         serialize_u64(c, &s->former);
         serialize_u64(c, &s->lingering);
-        serialize_u64(c, &s->disarm.index);
-        serialize_u32(c, &s->disarm.ms);
-        serialize_i64(c, &s->disarm.since_ms);
-        C_STR(c, s->disarm.by);
+        serialize_disarm(c, &s->disarm);
     }
     if (c->level >= 6) {
         serialize_u64(c, &s->witness.index);
@@ -167,6 +188,9 @@ void serialize_cluster_wide_state(struct codec *c, struct state *s)
     }
     if (c->level >= ROLLING_LEVEL) {
         c_fields(c, &rolling_type, &s->rolling);
+    }
+    if (c->level >= SHUTDOWN_LEVEL) {
+        serialize_shutdown(c, &s->shutdown);
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         bool there = s->node[id].id != 0;

@@ -12,6 +12,7 @@
 #include "core/site/site.h"
 #include "core/vm/last_run.h"
 #include "core/volume/lock_test.h"
+#include "core/shutdown/shutdown.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -73,6 +74,7 @@ void decide_init(struct decide *d, const struct state *s, const struct world *w,
         }
     }
     drain_update_forecasts(d);
+    order_plan_stops(d);
 }
 
 void decide_fini(struct decide *d)
@@ -136,12 +138,26 @@ void decide_op_end(struct decide *d, const struct op *o, enum op_state st, const
     }
 }
 
+static const char *why_cancelled(const struct decide *d, const struct op *o)
+{
+    const struct op *drain = op_row(o->kind)->moves ? decide_node_op(d, o->to, OP_DRAIN) : NULL;
+
+    if (shutdown_is_active(d->s)) {
+        return "the cluster is shutting down";
+    }
+    if (drain != NULL && drain->phase != DRAIN_HOST_STAYS && o->to != o->from) {
+        return "the target host is shutting down";
+    }
+    return "cancelled by the operator";
+}
+
 void decide_op_failed(struct decide *d, const struct op *o, const char *otherwise)
 {
-    decide_op_end(d, o, o->cancel ? OPS_CANCELLED : OPS_FAILED,
-                  o->cancel     ? "cancelled by the operator"
-                  : o->error[0] ? o->error
-                                : otherwise);
+    if (o->cancel) {
+        decide_op_end(d, o, OPS_CANCELLED, why_cancelled(d, o));
+    } else {
+        decide_op_end(d, o, OPS_FAILED, o->error[0] != '\0' ? o->error : otherwise);
+    }
 }
 
 bool op_is_spent(const struct op *o)
@@ -190,6 +206,10 @@ bool decide_paused(struct decide *d)
 
     if (p->index == 0) {
         return false;
+    }
+    if (shutdown_is_active(d->s)) {
+        decide_note(d, "high availability is paused, because the cluster is shutting down (N11)");
+        return true;
     }
     decide_note(d, "high availability was paused by %s %s (N4); to resume it, run: clusterctl arm",
                 p->by[0] ? p->by : "root", p->ms ? "for a limited time" : "until further notice");
@@ -346,8 +366,8 @@ static bool is_settled(const struct decide *d, const struct vm *vm)
     if (vm->claims == 0) {
         return vm->wanted != WANT_RUNNING;
     }
-    return vm->claims == 1 && vm->claim[0].obs == OBS_RUNNING && vm->wanted == WANT_RUNNING &&
-           !guest_is_reset(vm) && decide_ready(d, vm->claim[0].node) &&
+    return !shutdown_is_active(d->s) && vm->claims == 1 && vm->claim[0].obs == OBS_RUNNING &&
+           vm->wanted == WANT_RUNNING && !guest_is_reset(vm) && decide_ready(d, vm->claim[0].node) &&
            vm_find_volume_lost_on_node(d->s, vm, vm->claim[0].node) == NULL;
 }
 
@@ -491,6 +511,7 @@ int core_decide_all(const struct state *s, const struct world *w, struct decisio
     look_at_nodes(&d);
     look_at_vms(&d, s->vm, s->vms);
     decide_alert_jobs(&d);
+    shutdown_decide_phase(&d);
     decide_fini(&d);
     return d.rc;
 }
@@ -544,6 +565,7 @@ int core_decide(struct state *s, const struct world *w, struct decisions *out)
     look_at_vms(&d, s->look, s->looks);
     s->look_nodes = d.nodes_wait;
     decide_alert_jobs(&d);
+    shutdown_decide_phase(&d);
     decide_fini(&d);
     s->look_all = s->look_all || d.rc != 0;
     return d.rc;

@@ -6,6 +6,7 @@
 #include "core/node/losses.h"
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
+#include "core/shutdown/shutdown.h"
 
 #include <stdio.h>
 
@@ -219,6 +220,9 @@ static void note_barred(struct decide *d, const struct node *n)
 void decide_node(struct decide *d, const struct node *n)
 {
     d->note[0] = '\0';
+    if (shutdown_decide_absent_node(d, n)) {
+        return;
+    }
     note_barred(d, n);
     decide_lost(d, n);
     decide_given_up(d, n);

@@ -5,6 +5,7 @@
 #include "core/exclusive/exclusive_move.h"
 #include "core/op/op.h"
 #include "core/volume/volume_identity.h"
+#include "core/shutdown/shutdown.h"
 
 /* L1: a node that cannot write its journal neither announces nor confirms a nonce. Others must not wait for
  * it. */
@@ -25,7 +26,7 @@ static void decide_unverified(struct decide *d, const struct volume *v)
 /* D5, D13: the exclusive volume is not where it should stay, or one of its VMs may take it elsewhere. */
 static bool depends_on_vms(const struct state *s, const struct volume *v)
 {
-    if (v->online == 0 || v->held != v->online || v->removing ||
+    if (v->online == 0 || v->held != v->online || v->removing || shutdown_is_active(s) ||
         s->node[node_set_first(v->online)].mode != MODE_ACTIVE) {
         return true;
     }

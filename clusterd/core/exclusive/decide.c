@@ -4,6 +4,7 @@
 #include "core/op/op.h"
 #include "core/placement/impl.h"
 #include "core/rolling/rolling.h"
+#include "core/shutdown/shutdown.h"
 
 #include <string.h>
 
@@ -295,6 +296,17 @@ static const char *why_volume_must_leave_node(const struct decide *d, const stru
                : NULL;
 }
 
+/* D13: such a VM needs the volume before it can resume and shut down. */
+static bool has_vm_on_placeholders(const struct state *s, const struct volume *v)
+{
+    for (unsigned i = 0; i < s->vms; i++) {
+        if (vm_is_on_placeholders(s->vm[i]) && vm_uses_volume(s->vm[i], v)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns why the volume must be unmounted on the node, or NULL if it stays. */
 static const char *why_volume_must_unmount(const struct decide *d, const struct volume *v, uint32_t node)
 {
@@ -306,6 +318,9 @@ static const char *why_volume_must_unmount(const struct decide *d, const struct 
     }
     if (v->removing) {
         return "the volume is being removed";
+    }
+    if (shutdown_is_active(d->s) && !has_vm_on_placeholders(d->s, v)) {
+        return "the cluster is shutting down, and no VM uses the volume any longer";
     }
     if (exclusive_destination_node(d, v) == node) {
         return NULL; /* VMs that migrated here need the volume before they can resume or leave (D13) */
@@ -370,7 +385,8 @@ void decide_exclusive_volume_jobs(struct decide *d, const struct volume *v)
             emit_volume_job(d, v, JOB_VOLUME_STOP, id, why_volume_must_unmount(d, v, id));
         }
     }
-    if (v->held == 0 && v->busy == 0 && !v->removing) {
+    if (v->held == 0 && v->busy == 0 && !v->removing &&
+        (!shutdown_holds_starts(d->s) || has_vm_on_placeholders(d->s, v))) {
         decide_where_to_mount_volume(d, v);
     }
     decide_vms_following_volume(d, v);

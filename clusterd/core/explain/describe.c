@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "common/units.h"
+#include "core/shutdown/shutdown.h"
 
 static void append_node_names(const struct state *s, const char *prefix, node_set set, char *out, size_t size)
 {
@@ -100,6 +101,7 @@ static const char *job_verb_phrase(enum job_kind kind)
         [JOB_DRILL_CRASH] = "crash host",
         [JOB_DRILL_DELETE] = "delete the canary's disk after the test of host",
         [JOB_CREATE] = "create disks for",
+        [JOB_RESCUE_DISKS] = "rescue the deleted disks of",
         [JOB_RELEASE_LOCKS] = "release the storage locks of node",
     };
 
@@ -303,6 +305,7 @@ static const char *deadline_phrase(uint64_t kind)
         [DL_ROLLING] = "time that a step of the rolling update waits",
         [DL_RELEASE_HOLD] = "time that VMs wait for the release of a fenced node's locks",
         [DL_RELEASE_RETRY] = "delay before the release of a fenced node's locks is retried",
+        [DL_SHUTDOWN] = "a cluster shutdown has reached its deadline, or has waited long enough",
     };
 
     return kind < sizeof phrases / sizeof phrases[0] && phrases[kind] != NULL ? phrases[kind] : "no details";
@@ -570,6 +573,7 @@ static bool describe_membership_event(const struct state *s, const struct event 
         [EV_NODE_POLICY] = "has applied the changed settings for a loss of quorum",
         [EV_NODE_LEFT] = "left the cluster cleanly",
         [EV_NODE_DRAINED] = "is drained",
+        [EV_SHUTDOWN_HOST_OFF] = "went down with the cluster",
         [EV_NODE_DOWN] = "is confirmed as powered off",
         [EV_NODE_ADDED] = "was added to the cluster",
         [EV_NODE_REMOVED] = "was removed from the cluster",
@@ -600,6 +604,8 @@ static bool describe_cluster_event(const struct state *s, const struct event *e,
         text_format(out, size, "%s of node '%s': %s", rolling_noun(s), node_name(s, e->node),
                     e->num != ROLLING_CHECK && e->num < ROLLING_STEPS ? rolling_table[e->num].activity
                                                                       : "done");
+    } else if (e->kind == EV_SHUTDOWN_STEP && e->num < SHUTDOWN_PHASES) {
+        text_format(out, size, "cluster shutdown: %s", shutdown_phase_text((enum shutdown_phase)e->num));
     } else if (e->kind == EV_WITNESS_REMOVED) {
         text_format(out, size, "the witness was removed");
     } else if (e->kind == EV_VOLUME_SEEN && e->num == 0 && event_get(e, "latency_ms") != NULL) {

@@ -476,6 +476,12 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, pace.exit_ms), .level = LARGE_VM_LEVEL},
     {MEMBER(vm, lost_from), .level = 10, .range = NODES_MAX + 1},
     {MEMBER(vm, left_by_failback), .level = 10},
+    {MEMBER(vm, pace.stop_ms), .level = 10},
+    {MEMBER(vm, shutdown.restarts), .level = 10},
+    {MEMBER(vm, shutdown.saves), .level = 10},
+    {MEMBER(vm, shutdown.killed), .level = 10},
+    {MEMBER(vm, shutdown.stops), .level = 10},
+    {MEMBER(vm, shutdown.rescue), .level = 10},
     {MEMBER(vm, saved.refusal), .level = 10},
     {MEMBER(vm, images.next_refusal), .level = 10},
 };

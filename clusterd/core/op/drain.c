@@ -6,6 +6,7 @@
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
+#include "core/shutdown/shutdown.h"
 
 #include <string.h>
 
@@ -24,6 +25,30 @@ static void cancel_storage_migration(struct apply *a, struct vm *vm)
             op_finish(a, o, OPS_CANCELLED,
                       WORDING(a->s, "the VM's host is shutting down", "its host goes down"));
         }
+    }
+}
+
+/* Hosts often shut down together. Migrations to this one would only waste the time that is left. */
+static void cancel_incoming_migrations(struct apply *a, const struct node *n)
+{
+    for (unsigned i = 0; i < a->s->ops; i++) {
+        struct op *o = &a->s->op[i];
+
+        if (o->state == OPS_RUNNING && (o->kind == OP_LIVE || o->kind == OP_QUICK) && o->to == n->id &&
+            o->from != n->id) {
+            op_cancel_if_possible(a, o, "the target host is shutting down");
+        }
+    }
+}
+
+/* Gives each VM of the node the pause that otherwise follows a failure, so that other hosts which were told
+ * to shut down at the same moment can announce that first. */
+static void await_other_hosts(struct apply *a, const struct node *n)
+{
+    for (unsigned i = 0; i < a->s->vms; i++) {
+        struct vm *vm = a->s->vm[i];
+
+        vm->wait = vm->wait || (vm->op == 0 && vm->job == 0 && vm_claim(vm, n->id) != NULL);
     }
 }
 
@@ -177,6 +202,12 @@ static int begin_requested_drain(struct apply *a)
     read_drain_settings(a->e, o, a->e->time_ms);
     o->phase = until != NULL && strcmp(o->blocked, "shutdown") == 0 ? DRAIN_HOST_DOWN : DRAIN_HOST_STAYS;
     drain_start(a, n, o, until != NULL);
+    if (o->phase == DRAIN_HOST_DOWN && a->s->level >= SHUTDOWN_LEVEL) {
+        cancel_incoming_migrations(a, n);
+        if (event_get(a->e, "await_others") != NULL) {
+            await_other_hosts(a, n);
+        }
+    }
     return 0;
 }
 

@@ -491,11 +491,10 @@ void drain_decide_vm_move(struct decide *d, const struct vm *vm, const struct op
             decide_node_name(d, drain->node), why);
         return;
     }
-    if (kind == OP_STOP && drain->phase == DRAIN_HOST_DOWN &&
-        order_find_dependent_to_stop_first(d, vm, drain) != NULL) {
+    if (kind == OP_STOP && drain->phase == DRAIN_HOST_DOWN && vm->stops_after != NULL) {
         decide_note(
             d, "the host is shutting down; this VM stops after VM '%s', which depends on it (start_after)",
-            order_find_dependent_to_stop_first(d, vm, drain)->name);
+            vm->stops_after->name);
         return;
     }
     if (kind == OP_STOP) {

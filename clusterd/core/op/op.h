@@ -181,9 +181,8 @@ void order_reset_priorities(const struct state *s, struct vm *const *vm, unsigne
  * appends the reason for an inherited priority to `why`. */
 uint32_t order_priority(const struct vm *vm);
 void order_append_priority_reason(const struct vm *vm, char why[TEXT_SIZE]);
-/* When the host shuts down, returns a VM there that depends on this one and must stop first, or NULL. */
-const struct vm *order_find_dependent_to_stop_first(const struct decide *d, const struct vm *vm,
-                                                    const struct op *drain);
+/* Sets vm->stops_after at the start of a round of decisions, while the cluster or any host shuts down. */
+void order_plan_stops(const struct decide *d);
 
 /* ---- migrate.c: the method and target of a migration ---- */
 

@@ -37,6 +37,7 @@ struct vm_pace {
     /* From LARGE_VM_LEVEL on. */
     uint32_t scan_ms; /* time that a migration or save spends on empty memory, which `kib` excludes */
     uint32_t exit_ms; /* time that QEMU needs to exit after a live migration */
+    uint32_t stop_ms; /* duration of the guest's last shutdown */
 };
 
 /* From this feature level on, forecasts and timeouts allow for the time that a large VM's memory costs even

@@ -5,6 +5,7 @@
 #include "core/guest/guest.h"
 #include "core/op/op.h"
 #include "core/site/site.h"
+#include "core/shutdown/shutdown.h"
 
 static int check_vm_save_allowed(struct apply *a, const struct vm *vm)
 {
@@ -56,7 +57,8 @@ static void decide_vm_save_step(struct decide *d, const struct vm *vm, const str
                     vm->fixed);
         decide_op_failed(d, o, why);
     } else {
-        (void)decide_emit_job(d, vm, JOB_SAVE, vm->claim[0].node, "requested by an operator");
+        (void)decide_emit_job(d, vm, JOB_SAVE, vm->claim[0].node,
+                              shutdown_owns_op(d->s, o) ? o->why : "requested by an operator");
     }
 }
 

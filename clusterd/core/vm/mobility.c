@@ -18,6 +18,7 @@
 #include "core/op/op.h"
 #include "core/rolling/drill.h"
 #include "core/site/site.h"
+#include "core/shutdown/shutdown.h"
 
 #include <string.h>
 
@@ -302,9 +303,15 @@ static bool owner_soon(const struct decide *d, const struct vm *vm)
            soon;
 }
 
+/* A VM that the cluster itself has saved or shut down comes back even with priority=none. */
+static bool priority_allows_restart(const struct vm *vm)
+{
+    return vm->set.priority != PRIO_NONE || vm_is_saved(vm) || vm->shutdown.restarts;
+}
+
 bool vm_comes_back(const struct vm *vm)
 {
-    return vm->wanted == WANT_RUNNING && (vm->set.priority != PRIO_NONE || vm_is_saved(vm)) &&
+    return vm->wanted == WANT_RUNNING && priority_allows_restart(vm) &&
            vm->restarts <= vm->set.restart_limit && vm->nodes_lost_in_start < NODES_LOST_MAX &&
            !vm_may_be_at_site(vm) && vm->reverting[0] == '\0' && !vm_saved_state_is_refused(vm);
 }
@@ -340,7 +347,7 @@ static void recover(struct decide *d, const struct vm *vm)
         text_format(why, sizeof why, "the saved state cannot be restored: %s", vm->saved.refusal);
         decide_note(d, "%s", why);
         decide_vm_down_alert(d, vm, why);
-    } else if (vm->set.priority == PRIO_NONE && !vm_is_saved(vm)) {
+    } else if (!priority_allows_restart(vm)) {
         decide_note(d, "priority=none: the VM is never restarted automatically");
     } else if (vm->restarts > vm->set.restart_limit) {
         decide_note(d,
@@ -553,7 +560,7 @@ bool decide_needs_place(const struct decide *d, const struct vm *vm, struct plac
 
     memset(p, 0, sizeof *p);
     p->need_room = true;
-    if (vm->job != 0) {
+    if (vm->job != 0 || (o == NULL && shutdown_holds_starts(d->s))) {
         return false;
     }
     return o != NULL ? op_needs_place(d, vm, o, p) : idle_needs_place(d, vm, p);
@@ -642,7 +649,7 @@ void decide_vm(struct decide *d, const struct vm *vm)
         }
         return;
     }
-    if (decide_to_protect_last_image_copy(d, vm, o)) {
+    if (shutdown_ends_launch(d, vm, o) || decide_to_protect_last_image_copy(d, vm, o)) {
         return;
     }
     if (frozen_vm_must_be_killed(d->s, vm) && decide_ready(d, vm->claim[0].node)) {
@@ -664,7 +671,7 @@ void decide_vm(struct decide *d, const struct vm *vm)
     }
     if (o != NULL) {
         decide_vm_op(d, vm, o);
-    } else if (!decide_external_host_query(d, vm) && !is_abroad(d, vm)) {
+    } else if (!shutdown_decide_vm(d, vm) && !decide_external_host_query(d, vm) && !is_abroad(d, vm)) {
         without_op(d, vm);
     }
 }

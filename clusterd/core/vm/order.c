@@ -13,6 +13,7 @@
 #include <sys/param.h>
 
 #include "common/units.h"
+#include "core/shutdown/shutdown.h"
 
 #define CHAIN_MAX 20 /* longest chain of start_after dependencies */
 
@@ -253,21 +254,56 @@ void order_append_priority_reason(const struct vm *vm, char why[TEXT_SIZE])
 
 /* ---- stop order ---- */
 
-const struct vm *order_find_dependent_to_stop_first(const struct decide *d, const struct vm *vm,
-                                                    const struct op *drain)
+/* Whether the VM's host is shutting down, and the VM will be stopped rather than migrated. */
+static bool stops_with_its_host(const struct decide *d, const struct vm *vm)
 {
-    unsigned n;
-    struct vm *const *on = state_on(d->s, drain->node, &n);
+    const struct op *drain = vm->claims != 0 ? decide_node_op(d, vm->claim[0].node, OP_DRAIN) : NULL;
+    const struct op *o = state_op(d->s, vm->op);
+    bool has_no_target = d->open == 0;
 
-    for (unsigned i = 0; i < n; i++) {
-        const struct op *o = state_op(d->s, on[i]->op);
+    if (drain == NULL || drain->phase == DRAIN_HOST_STAYS || !decide_ready(d, drain->node)) {
+        return false;
+    }
+    if (o != NULL) {
+        return o->kind == OP_STOP || has_no_target;
+    }
+    return has_no_target ? drain_may_shut_down(d, vm, drain) : drain_choose_op_kind(d, vm, drain) == OP_STOP;
+}
 
-        if (vm_starts_after(on[i], vm->name) && vm_claim(on[i], drain->node) != NULL &&
-            (o != NULL ? o->kind == OP_STOP : drain_choose_op_kind(d, on[i], drain) == OP_STOP)) {
-            return on[i];
+/* Makes the VM's dependencies, recursively, stop after VM `dependent`. */
+static void hold_dependencies(const struct state *s, const struct vm *vm, const struct vm *dependent)
+{
+    const char *at = vm->set.start_after;
+    char name[NAME_SIZE];
+
+    while (list_next(&at, name)) {
+        struct vm *first = state_vm(s, name);
+
+        if (first != NULL && first->stops_after == NULL) {
+            first->stops_after = dependent;
+            hold_dependencies(s, first, dependent);
         }
     }
-    return NULL;
+}
+
+void order_plan_stops(const struct decide *d)
+{
+    const struct state *s = d->s;
+
+    if (s->node_ops == 0) {
+        return;
+    }
+    for (unsigned i = 0; i < s->vms; i++) {
+        s->vm[i]->stops_after = NULL;
+    }
+    for (unsigned i = 0; i < s->vms; i++) {
+        const struct vm *vm = s->vm[i];
+
+        if (vm->set.start_after[0] != '\0' &&
+            (shutdown_is_active(s) ? shutdown_will_stop_vm(d, vm) : stops_with_its_host(d, vm))) {
+            hold_dependencies(s, vm, vm);
+        }
+    }
 }
 
 int deadline_expire_start_after_wait(struct apply *a)

@@ -144,7 +144,7 @@ static void add_timer_for_deadline(void *timer_list, const struct deadline *d)
     struct collected *c = timer_list;
     uint64_t from;
 
-    if ((d->kind == DL_ARM || d->kind == DL_STEADY || d->kind == DL_SCHEDULE) &&
+    if ((d->kind == DL_ARM || d->kind == DL_STEADY || d->kind == DL_SCHEDULE || d->kind == DL_SHUTDOWN) &&
         c->dl->local->st->index == c->dl->local->opened) {
         return; /* these depend on the state's wall clock time, which an OPEN entry does not update */
     }

@@ -48,6 +48,21 @@ static bool is_watchdog_useless_for_failover(const struct watchdog *w)
     return w->local->st->opt.no_quorum == NO_QUORUM_KEEP && 2 * others <= all;
 }
 
+/* If all hosts are shutting down, no node is left to take over. The last ones may lose quorum before they can
+ * leave, and their watchdogs would then reset them, so they disarm while a commit is possible (W3). */
+static bool all_hosts_are_shutting_down(const struct state *s)
+{
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = &s->node[id];
+        bool goes_down = n->until_boot && n->mode != MODE_ACTIVE;
+
+        if (n->id != 0 && n->state != NODE_OFFLINE && !goes_down) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Returns the self-fencing time to announce: how long after its last answered heartbeat this node is
  * certain to be reset. It is 0 if there is no trusted watchdog (W4, W6) or the cluster is disarmed (N4). */
 static uint32_t wanted_self_fence_ms(const struct watchdog *w)
@@ -58,6 +73,9 @@ static uint32_t wanted_self_fence_ms(const struct watchdog *w)
         return 0;
     }
     if (is_watchdog_useless_for_failover(w)) {
+        return 0;
+    }
+    if (all_hosts_are_shutting_down(s)) {
         return 0;
     }
     return lease_duration_ms(w->lease) + get_watchdog_port(w)->timeout_ms;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "core/fence/verify.h"
+#include "core/shutdown/shutdown.h"
 
 #define ORDERED_MS 10000
 
@@ -25,6 +26,11 @@ static bool is_next_in_sequence(const struct intake *in, const struct event *e, 
 
 bool departure_may_suspend_votes(const struct local_state *local, uint32_t node)
 {
+    const struct state *s = local->st;
+
+    if (shutdown_is_active(s) && (s->shutdown.members & NODE_BIT(node)) != 0) {
+        return false; /* N11: any majority must be able to start the cluster again */
+    }
     return local_state_has_member(local, node);
 }
 

@@ -2,6 +2,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "core/exclusive/exclusive_move.h"
 #include "core/guest/guest.h"
@@ -18,9 +19,9 @@
 
 /* ---- starting ---- */
 
-/* Runs the `host` program to power this host off, or to wake the host whose address is the job's subject
- * (N7). */
-static int run_host_power_action(struct jobs *js, struct run *r)
+/* Runs the `host` program with the job's subject as its input: to power this host off, to wake the host with
+ * that address (N7), or to rescue that VM's disks (D11). */
+static int run_host_action(struct jobs *js, struct run *r)
 {
     struct run_spec spec = {.agent = "host",
                             .action = job_row(r->job.kind)->action,
@@ -93,7 +94,7 @@ static int start_agent(struct jobs *js, struct run *r)
         }
         return r->job.kind == JOB_CANARY        ? job_run_canary_migration(js, r)
                : job_is_of_rolling(r->job.kind) ? run_update_step(js, r)
-                                                : run_host_power_action(js, r);
+                                                : run_host_action(js, r);
     case OF_NONE:
         break;
     }
@@ -272,6 +273,24 @@ static bool job_delays_kill(const struct jobs *js, const struct run *r, const st
            r->job.op != vm->op;
 }
 
+/* Returns when the job runs out of time, if a cluster shutdown has shortened its timeout since it began. */
+static uint64_t shortened_end_ms(const struct jobs *js, const struct run *r)
+{
+    const struct job *j = r->purpose == RUN_JOB && !r->cancelled ? state_job(js->local->st, r->job.id) : NULL;
+
+    return j != NULL && j->timeout_ms < r->job.timeout_ms ? r->created_ms + j->timeout_ms : NEVER;
+}
+
+uint64_t jobs_next_wakeup_ms(const struct jobs *js)
+{
+    uint64_t next = NEVER;
+
+    for (const struct run *r = js->runs->first; r != NULL; r = r->next) {
+        next = MIN(next, shortened_end_ms(js, r));
+    }
+    return next;
+}
+
 static void abort_job_if_futile(struct jobs *js, struct run *r)
 {
     const struct state *st = js->local->st;
@@ -293,6 +312,8 @@ static void abort_job_if_futile(struct jobs *js, struct run *r)
         abort_job(js, r, "the target node '%s' has lost the uplink of one of the VM's networks", to->name);
     } else if (cancel_should_interrupt_agent(js, r)) {
         abort_job(js, r, "the operation was cancelled");
+    } else if (js->base->now >= shortened_end_ms(js, r)) {
+        abort_job(js, r, "the deadline of the cluster shutdown leaves no more time");
     } else if (vm != NULL && job_delays_kill(js, r, vm)) {
         abort_job(js, r, "the VM is frozen, and a forced stop was requested");
     } else if (o != NULL && job_row(r->job.kind)->time == TIME_COPY && o->state >= OPS_DONE) {

@@ -10,5 +10,6 @@
 void jobs_start(struct jobs *js);
 /* Cancels running jobs that cannot succeed or are no longer needed, such as a migration to a lost node. */
 void jobs_cancel(struct jobs *js);
+uint64_t jobs_next_wakeup_ms(const struct jobs *js);
 
 #endif

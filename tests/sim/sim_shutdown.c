@@ -1,0 +1,84 @@
+/* sim_shutdown.c - in one seed of eight, the cluster is shut down amid the faults. Its hosts boot again at
+ * random times (N11). */
+#include "sim_shutdown.h"
+
+#include <string.h>
+
+#include "core/shutdown/shutdown.h"
+#include "sim_operator.h"
+
+static bool is_played(void)
+{
+    return sim.seed % 8 == 6;
+}
+
+bool shutdown_wish(struct host *h)
+{
+    const struct state *st = shell_state(h->sh);
+    bool stopping = st->shutdown.phase == SHUTDOWN_STOPPING;
+    struct event e;
+
+    if (!is_played() || st->level < SHUTDOWN_LEVEL || !local_state_is_current(&h->sh->replica) ||
+        !chance(stopping ? 150 : 200)) {
+        return false;
+    }
+    if (stopping && chance(400)) {
+        event_init(&e, EV_CMD_OP_CANCEL);
+        e.id = st->shutdown.op;
+    } else {
+        event_init(&e, EV_CMD_SHUTDOWN);
+        e.flags = chance(300) ? EVF_SAVE : 0;
+        event_putf(&e, "by_ms", "%u", chance(600) ? (unsigned)between(SHUTDOWN_BY_MIN_MS, 40000) : 0);
+        h->asked_to_shut_down = h->powers;
+    }
+    operator_asks(h, &e);
+    return true;
+}
+
+static bool runs_vm_that_counts_as_stopped(const struct host *h, const struct state *st,
+                                           const struct vm_world *w)
+{
+    const struct vm *vm = state_vm(st, w->name);
+    node_set unmanaged = w->by_hand | w->in_shutdown | w->unmarked | w->stray;
+
+    return w->q[h->id] == Q_RUNNING && w->known && !w->lied && (unmanaged & NODE_BIT(h->id + 1)) == 0 &&
+           vm != NULL && vm->claims == 0 && vm->unseen == 0;
+}
+
+void shutdown_check_power_off(const struct host *h)
+{
+    const struct state *st = h->sh->replica.st;
+    const struct node *n = &st->node[h->id + 1];
+    bool booted_since = strcmp(n->boot, h->boot) != 0 || n->booted > st->shutdown.since;
+
+    if (!shutdown_is_active(st) || (booted_since && h->asked_to_shut_down != h->powers)) {
+        fail("N11: %s powers off, although no shutdown was ordered in its present boot", h->name);
+    }
+    for (int i = 0; i < sim.vms && st->shutdown.phase == SHUTDOWN_POWER_OFF; i++) {
+        if (runs_vm_that_counts_as_stopped(h, st, &sim.vm[i]) && !sim.forced) {
+            fail("N11: %s powers off while it runs %s, which counts as stopped", h->name, sim.vm[i].name);
+        }
+    }
+}
+
+/* VMs that are still here end with the host. */
+void shutdown_power_off(struct agent *a)
+{
+    struct host *h = &sim.hosts[a->host];
+
+    h->reboots = true;
+    if (h->shutdown_at == 0) {
+        h->shutdown_at = sim.now + between(10 * MS, chance(300) ? 20 * SECOND : SECOND);
+    }
+}
+
+void shutdown_check_jobs(const struct state *st)
+{
+    for (unsigned i = 0; i < st->jobs && shutdown_is_active(st); i++) {
+        const struct job *j = &st->job[i];
+
+        if ((j->kind == JOB_START || j->kind == JOB_MIGRATE) && j->id > st->shutdown.op) {
+            fail("N11: %s is started or migrated while the cluster shuts down", j->subject);
+        }
+    }
+}
