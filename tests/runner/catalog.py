@@ -87,12 +87,6 @@ class Test:
     extent: str = ""  # how much it tries, for tests/results.md
     shows_output: bool = False  # also when it passes
 
-    @property
-    def part(self) -> str:
-        """Its row in tests/results.md."""
-        group = self.name.partition("/")[0]
-        return f"{group}/" if group in ("lab", "agents") else self.name
-
     def hash(self, snapshot):
         return snapshot.hash(self.inputs, self.command, *build.environment())
 

@@ -18,6 +18,7 @@ class Result(NamedTuple):
     time: float
     seconds: float
     log: str
+    commit: str = ""  # as results.current_commit() gives it
 
 
 class Record:
@@ -30,8 +31,8 @@ class Record:
                     result = Result(**json.loads(line))
                     self.results[result.test].append(result)
 
-    def add(self, test, source_hash, outcome, seconds, log=""):
-        result = Result(test, source_hash, outcome, round(time.time(), 3), round(seconds, 1), str(log))
+    def add(self, test, source_hash, outcome, seconds, log="", commit=""):
+        result = Result(test, source_hash, outcome, round(time.time(), 3), round(seconds, 1), str(log), commit)
         self.results[test].append(result)
         self.path.parent.mkdir(parents=True, exist_ok=True)
         with open(self.path, "ab+", buffering=0) as file:  # one write, because other runs may share the file

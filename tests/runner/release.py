@@ -3,10 +3,13 @@
 import argparse
 import dataclasses
 import re
+import textwrap
 
 from . import build, catalog, results, run
+from .record import Record
 from .sources import TOP
 
+PREVIOUS_RELEASE = "27472658"
 SEED = "1001"
 JOBS = 2
 BUDGET_S = 2 * 3600
@@ -23,7 +26,7 @@ LAB_TESTS = """
     migrate-96-gib migrate-exclusive migrate-warm-faults mirror-host-dies
     disk-last-copy disk-locks volume-lvm
     replica-failover
-    manual-examples replace-parts vm-clone vm-create-faults vm-create-operation vm-snapshots
+    manual-examples vm-clone vm-create-faults vm-create-operation vm-snapshots
 """.split()
 # These run alone, and their timed_check() limits are enforced. No benchmark measures what they limit.
 TIMED_LAB_TESTS = "migrate-each-kind network-limit fence-watchdog cli-setup-direct-cable forecast-two".split()
@@ -69,6 +72,23 @@ def estimate_s(chosen: list[catalog.Test]) -> float:
     return PREPARATIONS_S + sum(test.guessed_s / (1 if test.alone else JOBS) for test in chosen)
 
 
+def stale_tests(record: Record) -> list[str]:
+    """The tests outside the gate that have not passed since the previous release, or have failed since their pass."""
+    position = {commit: n for n, commit in enumerate(results.commits_since(PREVIOUS_RELEASE))}
+    passes = results.Results().passes
+    in_gate = {test.name.replace("timed/", "lab/") for test in tests()}
+
+    def last_outcome(name: str) -> str:
+        runs = [(one.commit, one.time, one.outcome) for one in record.results[name] if one.outcome != "skipped"]
+        if name in passes:
+            runs.append((passes[name].commit, 0, "passed"))
+        in_order = sorted((position[commit], time, outcome) for commit, time, outcome in runs if commit in position)
+        return in_order[-1][2] if in_order else "never run"
+
+    return [test.name for test in catalog.every_test()
+            if test.name not in in_gate and last_outcome(test.name) != "passed"]
+
+
 def refusal() -> str | None:
     """Why this checkout cannot be released, whatever the tests would say."""
     blockers = results.Results().release_blockers()
@@ -80,6 +100,12 @@ def refusal() -> str | None:
         return "cannot test a release: the sources are not those of one commit\nhint: see git status"
     if build.source_directory() != TOP:
         return f"cannot test a release: {build.TREE} is not a build of this checkout\nhint: run tests/run --release"
+    stale = stale_tests(Record())
+    if stale:
+        names = textwrap.fill(" ".join(stale), 120, initial_indent="    ", subsequent_indent="    ",
+                              break_on_hyphens=False, break_long_words=False)
+        return (f"cannot test a release: {len(stale)} tests have not passed since {PREVIOUS_RELEASE}, or have failed "
+                f"since their last pass:\n{names}\nhint: run them with tests/run --long NAME...")
     return None
 
 

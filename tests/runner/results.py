@@ -14,6 +14,7 @@ SAFETY, OTHER = "safety", "other"
 FAILED_SEED = re.compile(r"^(?:seed|sequence) \d+(?: FAILED)?: (.*)\n +replay: (.*)$", re.MULTILINE)
 LIVENESS = re.compile(r"L\d+:|liveness:|not settled")
 WHAT_MAX = 120
+COMMIT_DIGITS = 10
 
 
 class Failure(NamedTuple):
@@ -41,8 +42,13 @@ def _git(*words: str) -> str:
 
 def current_commit() -> str:
     """Ends with "+" if the sources are not exactly those of a commit. The tables themselves may differ."""
-    commit = _git("rev-parse", "--short=10", "HEAD")
+    commit = _git("rev-parse", "HEAD")[:COMMIT_DIGITS]
     return commit if commit and not _git("status", "--porcelain", "--", ".", f":!{FILE}") else f"{commit}+"
+
+
+def commits_since(release: str) -> list[str]:
+    """The commits that followed a release, oldest first, abbreviated as in the tables."""
+    return [commit[:COMMIT_DIGITS] for commit in _git("rev-list", "--reverse", f"{release}..HEAD").split()]
 
 
 def failed_seeds(test: str, commit: str, log: str) -> list[Failure]:

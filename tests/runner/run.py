@@ -12,7 +12,7 @@ import signal
 import subprocess
 import time
 
-from . import build, catalog
+from . import build, catalog, results
 from .process import Process
 from .record import Record
 from .sources import TOP, Snapshot, touch_backdated
@@ -210,7 +210,7 @@ class Run:
         if one.has_stale_sources():
             remark += " (not recorded: its sources changed meanwhile)"
         elif self.is_recorded:
-            self.record.add(test.name, one.hash, outcome, seconds, process.log)
+            self.record.add(test.name, one.hash, outcome, seconds, process.log, results.current_commit())
         self.counts[outcome] += 1
         print(f"{outcome}  {test.name}  {seconds:.1f} s{remark}", flush=True)
         if outcome == "failed" or test.shows_output:

@@ -4,7 +4,6 @@ import argparse
 import os
 
 from . import catalog, results, run
-from .sources import Snapshot
 
 
 class Search(run.Run):
@@ -16,7 +15,7 @@ class Search(run.Run):
         """What has waited longest runs first. The committed table stands in for a record that another machine has."""
         table = results.Results()
         return sorted(super().choose(tests, options),
-                      key=lambda test: max(self.record.last_run(test.name), table.last_passed(test.part)))
+                      key=lambda test: max(self.record.last_run(test.name), table.last_passed(test.name)))
 
     def _commit(self) -> str:
         """Ends with "+" if the checkout has changed since the run began."""
@@ -32,14 +31,5 @@ class Search(run.Run):
         if failures:
             results.Results().add_failures(failures)
             print(f"    {results.FILE} lists this as open", flush=True)
-        elif outcome == "passed" and self.is_recorded and test.part == test.name:
-            results.Results().add_pass(test.part, self._commit(), test.extent)
-
-    def conclude(self, tests: list[catalog.Test]) -> int:
-        """The lab tests share one row, and so do the agent tests. It needs a pass of each on these sources."""
-        snapshot = Snapshot()
-        for part in {test.part for test in tests if test.part != test.name}:
-            members = [test for test in catalog.every_test() if test.part == part]
-            if self.is_recorded and all(self.record.state(one.name, one.hash(snapshot)) == "passed" for one in members):
-                results.Results().add_pass(part, self._commit(), f"{len(members)} tests")
-        return super().conclude(tests)
+        elif outcome == "passed" and self.is_recorded:
+            results.Results().add_pass(test.name, self._commit(), test.extent)
