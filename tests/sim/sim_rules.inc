@@ -4,6 +4,10 @@
  * not rare (seen less than 40 times in 2,000 seeds). A * stands for anything, and | separates alternatives, such as
  * the two texts of a WORDING(). The first row that fits counts.
  */
+{"shutdown-step cluster: all VMs have stopped", false},
+{"shutdown-step cluster: the hosts that have quorum have booted since the shutdown", false},
+{"shutdown-*|deadline: shutdown timer expired *", true},
+{"*the cluster is shutting down*|*cluster shutdown*|*the target host is shutting down", true},
 {"job stop: a reboot of the VM was requested", false},
 {"vm-reboot rejected: *|op-end operation: the VM was not shut down, *|*so its guest cannot shut down", true},
 {"vm-fallback rejected: *|vm-discard rejected: *", true},
