@@ -96,9 +96,8 @@ static struct guest *add_guest(struct local_stop *s, const char *name)
 /* Adds the VMs that clusterd has started on this host. */
 static void list_local_vms(struct local_stop *s)
 {
-    static const char *const command[] = {
-        "env", "OCF_RESKEY_marks=1", "OCF_RESKEY_CRM_meta_timeout=" G_STRINGIFY(AGENT_SHORT_MS),
-        agent, "inventory",          NULL};
+    static const char timeout[] = "OCF_RESKEY_CRM_meta_timeout=" G_STRINGIFY(AGENT_SHORT_MS);
+    static const char *const command[] = {"env", "OCF_RESKEY_marks=1", timeout, agent, "inventory", NULL};
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
     struct err err = ERR_INIT;
     g_auto(GStrv) lines = NULL;

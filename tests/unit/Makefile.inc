@@ -184,6 +184,11 @@ check_PROGRAMS += tests/unit/test_shell_arbiter
 tests_unit_test_shell_arbiter_SOURCES = tests/unit/test_shell_arbiter.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_shell_arbiter_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_shell_arbiter_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/test_shell_power_off
+tests_unit_test_shell_power_off_SOURCES = tests/unit/test_shell_power_off.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
+tests_unit_test_shell_power_off_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_shell_power_off_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/test_shell_watchdog
 tests_unit_test_shell_watchdog_SOURCES = tests/unit/test_shell_watchdog.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_shell_watchdog_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

@@ -285,6 +285,29 @@ static void a_membership_change_delays_daemon_exit_even_if_the_node_is_marked_of
 }
 
 /* K7: two nodes and a witness. */
+static void the_watchdog_is_disarmed_once_all_hosts_are_shutting_down(void **state)
+{
+    struct node *peer;
+    struct dog d;
+    struct kit k;
+
+    (void)state;
+    kit_open(&k);
+    has_watchdog(&k, &d, true);
+    peer = &k.sh->replica.st->node[2];
+    *peer = (struct node){.id = 2, .state = NODE_ONLINE};
+    k.sh->replica.st->node[1].mode = MODE_DRAINING;
+    k.sh->replica.st->node[1].until_boot = true;
+    watchdog_update_feed_deadline(&k.sh->watchdog);
+    assert_int_not_equal(k.sh->watchdog.asked_ms, 0);
+    peer->mode = MODE_DRAINING;
+    peer->until_boot = true;
+    watchdog_update_feed_deadline(&k.sh->watchdog);
+    assert_int_equal(k.sh->watchdog.asked_ms, 0);
+    assert_true(d.until_ms != UINT64_MAX && !d.released); /* W3: until the commit */
+    kit_close(&k);
+}
+
 static void the_watchdog_is_armed_only_while_the_peer_could_take_over(void **state)
 {
     static const struct {
@@ -338,6 +361,7 @@ int main(void)
         cmocka_unit_test(at_shutdown_the_watchdog_is_disabled_only_after_the_cluster_is_informed),
         cmocka_unit_test(daemon_shutdown_is_delayed_briefly_after_a_membership_change),
         cmocka_unit_test(a_membership_change_delays_daemon_exit_even_if_the_node_is_marked_offline),
+        cmocka_unit_test(the_watchdog_is_disarmed_once_all_hosts_are_shutting_down),
         cmocka_unit_test(the_watchdog_is_armed_only_while_the_peer_could_take_over),
     };
 
