@@ -372,6 +372,7 @@ static bool stop_local_vms(int64_t deadline_ms, bool rescues)
     g_autoptr(GHashTable) by_name = g_hash_table_new(g_str_hash, g_str_equal);
     struct local_stop s = {.guests = guests, .by_name = by_name, .deadline_ms = deadline_ms};
 
+    (void)lock;
     list_local_vms(&s);
     if (guests->len == 0) {
         return !s.failed;
