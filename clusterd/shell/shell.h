@@ -88,7 +88,8 @@ const struct journal *shell_journal(const struct shell *sh);
 void shell_world(const struct shell *sh, struct world *w);
 /* True while commands can be taken here: an open term that was heard lately. why says what is missing. */
 bool shell_quorate(const struct shell *sh, char *why, size_t size);
-/* True if the state has all that was committed before this daemon joined. */
+/* True if the state has all that was committed before this daemon joined, and all that it has applied since.
+ */
 bool shell_is_up_to_date(const struct shell *sh);
 /* D14: like new_disks_creator_has_ended(), but false while this node's state may lack the creator's VM. */
 struct disk_creator;

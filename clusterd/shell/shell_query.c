@@ -53,6 +53,10 @@ bool shell_is_up_to_date(const struct shell *sh)
 {
     const struct node *self = state_node(sh->replica.st, sh->base.cfg.self);
 
+    /* After a resynchronization (A14), the same daemon replays older states. */
+    if (sh->replica.rebuild || sh->replica.known != NULL) {
+        return false;
+    }
     return self != NULL && self->session == sh->base.cfg.session;
 }
 

@@ -498,6 +498,23 @@ static void an_edit_that_timed_out_keeps_its_new_disks(void **state)
     kit_close(&k);
 }
 
+/* D14: the state that is replayed after a resynchronization (A14) may not have the VM's new disk yet. */
+static void a_node_that_replays_older_states_deletes_no_new_disk(void **state)
+{
+    const struct disk_creator creator = {.node = 1, .boot = ""};
+    struct state *newer = state_new();
+    struct kit k;
+
+    (void)state;
+    kit_open(&k);
+    newer->index = k.sh->replica.st->index + 1;
+    local_state_keep_old_if_newer(&k.sh->replica, newer, k.sh->replica.st);
+    assert_false(shell_knows_creator_has_ended(k.sh, &creator));
+    local_state_drop_old_if_caught_up(&k.sh->replica);
+    assert_true(shell_knows_creator_has_ended(k.sh, &creator));
+    kit_close(&k);
+}
+
 /* The answer must still come before clusterctl stops waiting, which it does after 30 s. */
 static void slow_messages_extend_the_time_of_a_command(void **state)
 {
@@ -1218,6 +1235,7 @@ int main(void)
         cmocka_unit_test(a_discarded_journal_follows_nobody),
         cmocka_unit_test(a_command_that_timed_out_does_not_happen_later),
         cmocka_unit_test(an_edit_that_timed_out_keeps_its_new_disks),
+        cmocka_unit_test(a_node_that_replays_older_states_deletes_no_new_disk),
         cmocka_unit_test(slow_messages_extend_the_time_of_a_command),
         cmocka_unit_test(a_leaving_node_waits_for_a_slow_ring),
         cmocka_unit_test(corosync_expects_the_votes_of_the_members),
