@@ -232,7 +232,7 @@ class Auditor:
     def judge(self, now):
         by_vm = collections.defaultdict(list)
         for qemu in self.qemus():
-            if qemu.running():
+            if qemu.running() and qemu.vm != "clusterd+canary":  # each host has its own, without disks
                 by_vm[qemu.uuid].append(qemu)
         going_on = {}
         for uuid, qemus in by_vm.items():
