@@ -236,19 +236,23 @@ static void a_running_qemu_is_found_even_while_an_unidentifiable_qemu_is_exiting
 
 static void a_process_that_exits_does_not_count_as_running_without_its_disk(void **unused)
 {
+    const char *uuid = own_uuid('f');
+    pid_t pid = spawn("sleep", uuid), killer;
     struct stat disk;
-    pid_t pid = fork();
 
     (void)unused;
-    if (pid == 0) {
-        (void)usleep(100000);
-        _exit(0);
-    }
+    wait_found(uuid, pid);
     put("closed.img", "");
     assert_int_equal(stat(in_dir("closed.img"), &disk), 0);
+    assert_true(qemu_runs_without_file(pid, &disk));
+    killer = fork();
+    if (killer == 0) {
+        (void)usleep(100000);
+        _exit(kill(pid, SIGKILL));
+    }
     assert_false(qemu_runs_without_file(pid, &disk));
+    assert_int_equal(waitpid(killer, NULL, 0), killer);
     assert_int_equal(waitpid(pid, NULL, 0), pid);
-    assert_true(qemu_runs_without_file(getpid(), &disk));
 }
 
 int main(int argc, char **argv)
