@@ -354,6 +354,9 @@ static bool can_start_io(const struct journal *j)
 
 void jwitness_start_due_io(struct journal *j)
 {
+    if (wit_disk_is_current_member(j)) {
+        j->wit.formatted = 0; /* if the witness is removed and added again, it needs a new incarnation */
+    }
     if (can_start_io(j)) {
         start_next_io(j);
     }

@@ -206,8 +206,7 @@ struct jwitness {
     struct wit_label label;
     bool strange;      /* the disk holds foreign data */
     bool needs_repair; /* the last poll found headers missing or damaged */
-    /* The incarnation that this node gave the disk when it last initialized it, or 0 if it has not done so
-     * since opening the disk. */
+    /* The incarnation that this node has given the disk, until the member list has it. Otherwise 0. */
     uint64_t formatted;
     uint64_t format_ms; /* the earliest time to initialize it again */
     /* This node's header as it is stored on the disk. While own.node is 0, this node must not write. */
