@@ -353,8 +353,8 @@ bool wit_reader_has_stated_batches(const struct wit_reader *r);
 /* Whether loading the copy needs its snapshot, because this node's log does not contain the snapshot's
  * last entry. */
 bool wit_loading_copy_needs_its_snapshot(const struct journal *j, const struct wit_copy *c);
-/* Loads a finished reader's copy into this node's log. Returns false if the data is inconsistent, or
- * contradicts committed entries. */
+/* Loads a finished reader's copy into this node's log. Returns false if the data is inconsistent,
+ * contradicts committed entries, or was written by evicted nodes. */
 bool wit_load_journal_copy_into_log(struct journal *j, struct wit_reader *r);
 
 #endif

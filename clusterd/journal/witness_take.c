@@ -95,11 +95,27 @@ static bool append_copied_entry_to_log(struct journal *j, const struct journal_e
     return !j->oom;
 }
 
+/* A16: evicted nodes that return as a majority can write a copy with a higher term. Its member list lacks the
+ * forced quorum. The copy's n entries are in j->scratch. */
+static bool copy_lacks_forced_quorum(const struct journal *j, const struct wit_copy *c, size_t n)
+{
+    struct journal_members members;
+
+    while (n-- > 0) {
+        const struct journal_entry *e = &j->scratch[n];
+
+        if (e->kind == JOURNAL_CONFIG && journal_members_decode(&members, e->payload, e->len)) {
+            return members.forced < j->members.forced;
+        }
+    }
+    return c->snapshot.members.forced < j->members.forced;
+}
+
 bool wit_load_journal_copy_into_log(struct journal *j, struct wit_reader *r)
 {
     const struct wit_copy *c = &r->stated;
     size_t n = decode_entries(j, c, &r->batches);
-    bool ok = n != SIZE_MAX;
+    bool ok = n != SIZE_MAX && !copy_lacks_forced_quorum(j, c, n);
 
     if (ok && wit_loading_copy_needs_its_snapshot(j, c)) {
         if (!wit_reader_has_snapshot(r)) {
