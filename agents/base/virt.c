@@ -1,14 +1,19 @@
 #include "base/virt.h"
 
 #include <libvirt/virterror.h>
+#include <limits.h>
 #include <pthread.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/files.h"
 #include "base/ocf.h"
 #include "base/pause.h"
 #include "common/rc.h"
+
+#define STATUS_FILE_MAX (16 << 20)
 
 static const struct {
     const char *word;
@@ -310,4 +315,15 @@ uint64_t virt_memory_stat(virDomainPtr dom, int tag)
         }
     }
     return 0;
+}
+
+const char *virt_read_status_file(const char *name, struct buf *out)
+{
+    char path[PATH_MAX];
+
+    (void)snprintf(path, sizeof path, "%s/%s.xml", ocf_get("libvirt_run_dir"), name);
+    if (files_read(path, STATUS_FILE_MAX, out, NULL) != RC_OK || out->len == 0) {
+        return "";
+    }
+    return (const char *)out->data;
 }

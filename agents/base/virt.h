@@ -11,10 +11,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/buf.h"
 #include "common/cleanup.h"
 #include "common/err.h"
-
-#define VIRT_STATUS_MAX (16 << 20) /* the size of libvirt's status file of a running domain */
 
 DEFINE_CLEANUP(cleanup_domain, virDomainPtr, virDomainFree)
 DEFINE_CLEANUP(cleanup_connection, virConnectPtr, virConnectClose)
@@ -110,6 +109,8 @@ enum guest_agent_failure {
 
 /* error: from virGetLastError(); may be NULL. */
 enum guest_agent_failure guest_agent_failure(const virError *error);
+/* Reads libvirt's status file of a running domain, which never waits for QEMU. Returns the text, or "". */
+const char *virt_read_status_file(const char *name, struct buf *out);
 /* One of VIR_DOMAIN_MEMORY_STAT_*, in KiB; 0: unknown. */
 uint64_t virt_memory_stat(virDomainPtr dom, int tag);
 

@@ -35,11 +35,6 @@ int vm_check_no_migration_blockers(const struct domain *live_domain)
     return ocf_fail(OCF_ERR_GENERIC, "VM '%s' cannot be live-migrated or saved: %s", vm.name, blocker);
 }
 
-static void libvirt_status_file_path(char path[PATH_MAX])
-{
-    (void)snprintf(path, PATH_MAX, "%s/%s.xml", ocf_get("libvirt_run_dir"), vm.name);
-}
-
 static void blocker_cache_path(char path[PATH_MAX])
 {
     (void)snprintf(path, PATH_MAX, "%s/%s.blockers", ocf_get("lock_dir"), vm.uuid);
@@ -51,11 +46,8 @@ static void blocker_cache_path(char path[PATH_MAX])
 static bool has_custom_monitor_taint(void)
 {
     CLEANUP(buf_fini) struct buf status = BUF_INIT;
-    char path[PATH_MAX];
 
-    libvirt_status_file_path(path);
-    return files_read(path, VIRT_STATUS_MAX, &status, NULL) == RC_OK && status.len > 0 &&
-           strstr((const char *)status.data, "<taint flag='custom-monitor'/>") != NULL;
+    return strstr(virt_read_status_file(vm.name, &status), "<taint flag='custom-monitor'/>") != NULL;
 }
 
 /* A cached answer is valid for one QEMU process with one set of devices. A cached blocker also expires
@@ -66,7 +58,7 @@ static struct hash blocker_cache_key(const struct domain *live, const struct ans
     char path[PATH_MAX];
     struct stat st;
 
-    libvirt_status_file_path(path);
+    (void)snprintf(path, sizeof path, "%s/%s.xml", ocf_get("libvirt_run_dir"), vm.name);
     if (answer->reasons[0] != '\0' && stat(path, &st) == 0) {
         key = hash_bytes(key, &st.st_mtim, sizeof st.st_mtim);
     }

@@ -204,15 +204,9 @@ static uint64_t revision(const char *dir, const char *name, const char *ext)
 static uint64_t revision_during_migration(const char *name)
 {
     CLEANUP(buf_fini) struct buf status = BUF_INIT;
-    char path[PATH_MAX];
-    const char *xml;
+    const char *job = strstr(virt_read_status_file(name, &status), " async='migration out'");
+    const char *xml = job != NULL ? strstr(job, "<domain ") : NULL;
 
-    (void)snprintf(path, sizeof path, "%s/%s.xml", ocf_get("libvirt_run_dir"), name);
-    if (files_read(path, VIRT_STATUS_MAX, &status, NULL) != RC_OK || status.len == 0 ||
-        strstr((const char *)status.data, " async='migration out'") == NULL) {
-        return 0;
-    }
-    xml = strstr((const char *)status.data, "<domain ");
     return xml != NULL ? hash_bytes((struct hash){0, 0}, xml, strlen(xml)).lo : 0;
 }
 
@@ -228,7 +222,7 @@ static void take_revisions(struct inventory *inv)
         if (v->seen.said == VIRT_ABSENT) {
             continue;
         }
-        v->rev = revision_during_migration(v->name);
+        v->rev = v->seen.locked ? revision_during_migration(v->name) : 0; /* an agent is at work */
         v->rev = v->rev ? v->rev : revision(ocf_get("libvirt_run_dir"), v->name, ".xml");
         v->rev = v->rev ? v->rev : (uint64_t)ocf_now_ms() / 60000 + 1;
         v->rev += 3 * revision(SNAPSHOTS, v->name, "") + 5 * revision(CHECKPOINTS, v->name, "");

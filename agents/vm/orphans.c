@@ -7,31 +7,25 @@
 
 #include "common/buf.h"
 #include "common/rc.h"
-#include "domain/domain.h"
 #include "base/bounded.h"
 #include "base/files.h"
 #include "base/ocf.h"
 #include "base/virt.h"
 
-#define STATUS_FILE_MAX (4 * DOMAIN_XML_MAX)
-
 static const char *uuid_to_abort;
 
 bool orphan_migration_exists(const char *uuid, const char *name)
 {
-    static const char job[] = "async='migration out'";
     CLEANUP(buf_fini) struct buf status = BUF_INIT;
-    char last_action[128], path[PATH_MAX];
+    char last_action[128];
     time_t noted;
 
     if (!lock_last(ocf_get("lock_dir"), uuid, last_action, sizeof last_action, &noted) ||
         strstr(last_action, "(migrate_to)") == NULL) {
         return false;
     }
-    /* libvirt's status file is read, because a query for the job would block if QEMU hangs. */
-    (void)snprintf(path, sizeof path, "%s/%s.xml", ocf_get("libvirt_run_dir"), name);
-    return files_read(path, STATUS_FILE_MAX, &status, NULL) == RC_OK && status.len > 0 &&
-           memmem(status.data, status.len, job, sizeof job - 1) != NULL;
+    /* A query for the job would block if QEMU hangs. */
+    return strstr(virt_read_status_file(name, &status), "async='migration out'") != NULL;
 }
 
 static int abort_job(void)
