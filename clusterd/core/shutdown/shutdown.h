@@ -85,7 +85,8 @@ struct stop_forecast {
     uint32_t step; /* from 1; the VMs of one step do not depend on each other */
     uint64_t begin_ms, takes_ms;
     bool measured;
-    bool killed; /* the deadline leaves it less time than it needs */
+    bool killed;   /* the deadline leaves it less time than it needs */
+    unsigned next; /* the index of the next VM in stop order */
 };
 /* Fills out[i] for each s->vm[i]. `step` is 0 for a VM that is off. */
 void shutdown_forecast(const struct state *s, struct stop_forecast *out);

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "core/placement/impl.h"
+#include "core/state_edit.h"
 
 #define STALL_MS       60000 /* the shutdown waits this long while no job makes progress (L2) */
 #define AWAIT_HOSTS_MS 60000
@@ -228,21 +229,13 @@ int apply_shutdown_timeout(struct apply *a)
 
 /* ---- the forecast ---- */
 
-static struct stop_forecast *forecast_of(const struct state *s, struct stop_forecast *all, const char *name)
+/* Returns the VM's index in s->vm, or s->vms if it does not exist. */
+static unsigned vm_position(const struct state *s, const char *name)
 {
-    unsigned low = 0, high = s->vms;
+    bool found;
+    unsigned at = list_position((void *const *)s->vm, s->vms, offsetof(struct vm, name), name, &found);
 
-    while (low < high) {
-        unsigned middle = low + (high - low) / 2;
-        int order = strcmp(name, s->vm[middle]->name);
-
-        if (order == 0) {
-            return &all[middle];
-        }
-        low = order > 0 ? middle + 1 : low;
-        high = order < 0 ? middle : high;
-    }
-    return NULL;
+    return found ? at : s->vms;
 }
 
 static void forecast_duration(const struct state *s, struct vm *vm, struct stop_forecast *f)
@@ -260,45 +253,50 @@ static void forecast_duration(const struct state *s, struct vm *vm, struct stop_
     f->takes_ms = f->killed ? share : f->takes_ms;
 }
 
-/* Delays the VMs that `vm` depends on until it has stopped. Returns whether any of them changed. */
-static bool delay_dependencies(const struct state *s, const struct vm *vm, const struct stop_forecast *f,
-                               struct stop_forecast *all)
+/* Links VM i into the list that begins at *first, ahead of the VMs that it depends on. */
+static void link_in_stop_order(const struct state *s, unsigned i, struct stop_forecast *all, unsigned *first)
 {
-    const char *at = vm->set.start_after;
-    uint32_t step = f->step + (vm->claims != 0);
-    uint64_t end_ms = f->begin_ms + f->takes_ms;
     char name[NAME_SIZE];
-    bool changed = false;
 
-    while (list_next(&at, name)) {
-        struct stop_forecast *first = forecast_of(s, all, name);
+    if (i == s->vms || all[i].step != 0) {
+        return;
+    }
+    all[i].step = 1;
+    for (const char *at = s->vm[i]->set.start_after; list_next(&at, name);) {
+        link_in_stop_order(s, vm_position(s, name), all, first);
+    }
+    all[i].next = *first;
+    *first = i;
+}
 
-        if (first != NULL && (first->step < step || first->begin_ms < end_ms)) {
-            first->step = MAX(first->step, step);
-            first->begin_ms = MAX(first->begin_ms, end_ms);
-            changed = true;
+/* Delays the VMs that VM i depends on until it has stopped. */
+static void delay_dependencies(const struct state *s, unsigned i, struct stop_forecast *all)
+{
+    char name[NAME_SIZE];
+
+    for (const char *at = s->vm[i]->set.start_after; list_next(&at, name);) {
+        unsigned k = vm_position(s, name);
+
+        if (k < s->vms) {
+            all[k].step = MAX(all[k].step, all[i].step + (s->vm[i]->claims != 0));
+            all[k].begin_ms = MAX(all[k].begin_ms, all[i].begin_ms + all[i].takes_ms);
         }
     }
-    return changed;
 }
 
 void shutdown_forecast(const struct state *s, struct stop_forecast *out)
 {
-    bool changed = true;
+    unsigned first = s->vms;
 
+    memset(out, 0, s->vms * sizeof *out);
     for (unsigned i = 0; i < s->vms; i++) {
-        out[i] = (struct stop_forecast){.step = 1};
+        link_in_stop_order(s, i, out, &first);
     }
-    for (unsigned pass = 0; changed && pass <= s->vms; pass++) {
-        changed = false;
-        for (unsigned i = 0; i < s->vms; i++) {
-            if (s->vm[i]->claims != 0) {
-                forecast_duration(s, s->vm[i], &out[i]);
-            }
-            changed = delay_dependencies(s, s->vm[i], &out[i], out) || changed;
+    for (unsigned i = first; i < s->vms; i = out[i].next) {
+        if (s->vm[i]->claims != 0) {
+            forecast_duration(s, s->vm[i], &out[i]);
         }
-    }
-    for (unsigned i = 0; i < s->vms; i++) {
+        delay_dependencies(s, i, out);
         out[i].step = s->vm[i]->claims != 0 ? out[i].step : 0;
     }
 }
