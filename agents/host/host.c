@@ -49,6 +49,18 @@ static const struct action {
     {"report-archive", report_write_archive, F_UNLCK},
 };
 
+/* The actions without a JSON request. They return the exit status. */
+static const struct {
+    const char *name;
+    int (*run)(void);
+} tasks[] = {
+    {"renew", renew_host_cert_at_startup}, {"certificates", run_periodic_certificate_maintenance},
+    {"storage", storage_run_check},        {"vlans", vlan_apply_all},
+    {"create", creation_run_job},          {"power-off", power_off_this_host},
+    {"stop-vms", local_stop_vms},          {"shut-down", local_stop_vms_and_host},
+    {"rescue-disks", local_rescue_disks},  {"wake-on-lan", wake_on_lan},
+};
+
 /* Only root can open the lock file. Other users run without it, so they cannot block a setup. */
 static int run_action(const struct action *a, struct json_object *request, struct json_object *result,
                       struct err *err)
@@ -118,38 +130,13 @@ int main(int argc, char **argv)
     struct err err = ERR_INIT;
     int rc = RC_USAGE;
 
-    if (argc == 2 && strcmp(argv[1], "renew") == 0) {
-        return renew_host_cert_at_startup();
-    }
-    if (argc == 2 && strcmp(argv[1], "certificates") == 0) {
-        return run_periodic_certificate_maintenance();
+    for (size_t i = 0; argc == 2 && i < sizeof tasks / sizeof *tasks; i++) {
+        if (strcmp(argv[1], tasks[i].name) == 0) {
+            return tasks[i].run();
+        }
     }
     if (argc == 2 && (strcmp(argv[1], "check-libvirtd") == 0 || strcmp(argv[1], "restart-libvirtd") == 0)) {
         return diagnose_and_restart_libvirtd(strcmp(argv[1], "restart-libvirtd") == 0);
-    }
-    if (argc == 2 && strcmp(argv[1], "storage") == 0) {
-        return storage_run_check();
-    }
-    if (argc == 2 && strcmp(argv[1], "vlans") == 0) {
-        return vlan_apply_all();
-    }
-    if (argc == 2 && strcmp(argv[1], "create") == 0) {
-        return creation_run_job();
-    }
-    if (argc == 2 && strcmp(argv[1], "power-off") == 0) {
-        return power_off_this_host();
-    }
-    if (argc == 2 && strcmp(argv[1], "stop-vms") == 0) {
-        return local_stop_vms();
-    }
-    if (argc == 2 && strcmp(argv[1], "shut-down") == 0) {
-        return local_stop_vms_and_host();
-    }
-    if (argc == 2 && strcmp(argv[1], "rescue-disks") == 0) {
-        return local_rescue_disks();
-    }
-    if (argc == 2 && strcmp(argv[1], "wake-on-lan") == 0) {
-        return wake_on_lan();
     }
     if (argc == 3 && strcmp(argv[1], "update-task") == 0) {
         return update_run_named_task(argv[2]);
