@@ -1,5 +1,6 @@
 #include "base/files.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -161,6 +162,17 @@ static int write_all(int fd, const char *data, size_t len)
         }
     }
     return 0;
+}
+
+void files_remove_directory(const char *path)
+{
+    AUTO_CLOSEDIR DIR *dir = opendir(path);
+    const struct dirent *entry;
+
+    while (dir != NULL && (entry = readdir(dir)) != NULL) {
+        (void)unlinkat(dirfd(dir), entry->d_name, 0);
+    }
+    (void)rmdir(path);
 }
 
 int files_sync_folder(const char *path, struct err *e)

@@ -42,6 +42,8 @@ int files_read(const char *path, size_t max, struct buf *out, struct err *e);
 int files_replace(const char *path, const void *data, size_t len, mode_t mode, struct err *e);
 /* Copies a file of at most max bytes, with its times, by files_replace(). */
 int files_copy(const char *from, const char *to, size_t max, struct err *e);
+/* Removes a directory and the files in it, if it has no subdirectory. */
+void files_remove_directory(const char *path);
 /* fsync of the folder that `path` is in. */
 int files_sync_folder(const char *path, struct err *e);
 /* Makes a new file an empty raw image of this size. Returns false and sets errno on failure. */

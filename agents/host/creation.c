@@ -64,20 +64,6 @@ static bool is_unused_for(const char *path, time_t seconds)
     return stat(path, &st) < 0 || st.st_nlink == 0 || time(NULL) - st.st_mtime > seconds;
 }
 
-static void remove_directory(const char *id)
-{
-    AUTO_CLOSEDIR DIR *dir = chdir(CREATION_DIR) == 0 ? opendir(id) : NULL;
-    const struct dirent *entry;
-
-    if (dir == NULL) {
-        return;
-    }
-    while ((entry = readdir(dir)) != NULL) {
-        (void)unlinkat(dirfd(dir), entry->d_name, 0);
-    }
-    (void)rmdir(id);
-}
-
 static int make_directory(const char *id, struct err *e)
 {
     AUTO_CLOSEDIR DIR *all = NULL;
@@ -90,7 +76,7 @@ static int make_directory(const char *id, struct err *e)
     while (all != NULL && (entry = readdir(all)) != NULL) {
         if (creation_id_is_valid(entry->d_name) && is_unused_for(entry->d_name, KEEP_S) &&
             !has_worker(entry->d_name)) {
-            remove_directory(entry->d_name);
+            files_remove_directory(entry->d_name);
         }
     }
     return mkdir(id, 0700) == 0 ? RC_OK : fail_io(id, e);
@@ -278,7 +264,9 @@ int creation_exchange(struct json_object *request, struct json_object *result, s
         return files_replace(CREATION_ANSWER, data.data, data.len, 0600, e);
     }
     if (strcmp(step, "remove") == 0) {
-        remove_directory(id);
+        if (chdir(CREATION_DIR) == 0) {
+            files_remove_directory(id);
+        }
     } else {
         poll_worker(request, result);
     }

@@ -19,6 +19,7 @@
 #include "base/files.h"
 #include "base/program.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/process.h"
 #include "common/rc.h"
 #include "common/shutdown_time.h"
@@ -30,14 +31,13 @@
 #define DEADLINE_FILE WORK_DIR "/deadline" /* a second caller's deadline, for the caller that is at work */
 #define DONE_FILE     WORK_DIR "/powering-off" /* tells drain-on-shutdown that nothing is left to do */
 
-#define NO_DEADLINE        (INT64_MAX / 4)
-#define DEFAULT_TIMEOUT_MS 90000 /* of stop_timeout_ms */
-#define AGENT_SHORT_MS     10000 /* for an inventory or a kill */
-#define AGENT_EXIT_MS      2000  /* an agent may exceed its timeout by this */
-#define OVERTIME_MS        5000  /* after the deadline, for the last kills */
-#define RESCUE_MS          1200000
-#define INHIBITORS_MS      300000
-#define POLL_US            50000
+#define NO_DEADLINE    (INT64_MAX / 4)
+#define AGENT_SHORT_MS 10000 /* for an inventory or a kill */
+#define AGENT_EXIT_MS  2000  /* an agent may exceed its timeout by this */
+#define OVERTIME_MS    5000  /* after the deadline, for the last kills */
+#define RESCUE_MS      1200000
+#define INHIBITORS_MS  300000
+#define POLL_US        50000
 
 static const char agent[] = CLUSTERD_OCF_DIR "/VirtualMachine";
 
@@ -64,11 +64,6 @@ struct local_stop {
     bool failed;
 };
 
-static int64_t now_ms(void)
-{
-    return monotonic_us() / 1000;
-}
-
 static void guest_free(void *guest)
 {
     struct guest *g = guest;
@@ -85,7 +80,7 @@ static struct guest *add_guest(struct local_stop *s, const char *name)
 
     g->name = g_strdup(name);
     g->start_after = g_new0(char *, 1);
-    g->timeout_ms = DEFAULT_TIMEOUT_MS;
+    g->timeout_ms = STOP_TIMEOUT_DEFAULT_MS;
     g_ptr_array_add(s->guests, g);
     g_hash_table_insert(s->by_name, g->name, g);
     return g;
@@ -132,7 +127,7 @@ static void take_settings(struct local_stop *s, struct json_object *vm)
     }
     g = g_hash_table_lookup(s->by_name, name);
     g = g != NULL ? g : add_guest(s, name);
-    g->timeout_ms = timeout_ms > 0 ? timeout_ms : DEFAULT_TIMEOUT_MS;
+    g->timeout_ms = timeout_ms > 0 ? timeout_ms : STOP_TIMEOUT_DEFAULT_MS;
     g_strfreev(g->start_after);
     g->start_after = g_strsplit(start_after != NULL ? start_after : "", ",", -1);
 }
@@ -146,7 +141,7 @@ static void read_settings(struct local_stop *s)
     vms = get_json(k.dump, "vms");
     if (vms == NULL) {
         printf("cannot read the VMs' order and timeouts, so they all stop simultaneously, within %s: %s\n",
-               duration_text(DEFAULT_TIMEOUT_MS).text, k.err.msg);
+               duration_text(STOP_TIMEOUT_DEFAULT_MS).text, k.err.msg);
     }
     for (size_t i = 0; i < list_length(vms); i++) {
         take_settings(s, json_object_array_get_idx(vms, i));
@@ -206,7 +201,7 @@ static void plan_order(struct local_stop *s)
 
 static int64_t allowed_ms(const struct local_stop *s, const struct guest *g)
 {
-    return MIN(g->timeout_ms, (int64_t)shutdown_share_ms(s->deadline_ms - now_ms(), g->chain));
+    return MIN(g->timeout_ms, (int64_t)shutdown_share_ms(s->deadline_ms - monotonic_ms(), g->chain));
 }
 
 /* ---- one VM ---- */
@@ -232,7 +227,7 @@ static void start_agent(struct local_stop *s, struct guest *g, enum progress pro
 
     g->output = output;
     g->progress = progress;
-    g->end_ms = now_ms() + timeout_ms + AGENT_EXIT_MS;
+    g->end_ms = monotonic_ms() + timeout_ms + AGENT_EXIT_MS;
     if (rc != 0) {
         (void)close(output);
         give_up(s, g, strerror(rc));
@@ -243,7 +238,7 @@ static void begin_stop(struct local_stop *s, struct guest *g)
 {
     int64_t ms = allowed_ms(s, g);
 
-    g->began_ms = now_ms();
+    g->began_ms = monotonic_ms();
     if (ms < SHUTDOWN_STOP_MIN_MS) {
         start_agent(s, g, KILLING, AGENT_SHORT_MS);
     } else {
@@ -263,7 +258,7 @@ static void handle_agent_exit(struct local_stop *s, struct guest *g, bool succee
         bool killed = g->progress == KILLING || strstr(output, "killed: ") != NULL;
 
         printf("VM '%s' %s after %s\n", g->name, killed ? "was killed" : "has shut down",
-               duration_text(now_ms() - g->began_ms).text);
+               duration_text(monotonic_ms() - g->began_ms).text);
         g->progress = FINISHED;
     } else if (g->progress == SHUTTING_DOWN) {
         start_agent(s, g, KILLING, AGENT_SHORT_MS);
@@ -277,13 +272,13 @@ static void advance(struct local_stop *s, struct guest *g)
     int status;
 
     if (g->progress == WAITING) {
-        if (!g->has_dependent || now_ms() >= s->deadline_ms) {
+        if (!g->has_dependent || monotonic_ms() >= s->deadline_ms) {
             begin_stop(s, g);
         }
     } else if (waitpid(g->agent, &status, WNOHANG) == g->agent) {
         handle_agent_exit(s, g, status == 0);
-    } else if (now_ms() >= g->end_ms) {
-        (void)kill(g->agent, now_ms() >= g->end_ms + AGENT_EXIT_MS ? SIGKILL : SIGTERM);
+    } else if (monotonic_ms() >= g->end_ms) {
+        (void)kill(g->agent, monotonic_ms() >= g->end_ms + AGENT_EXIT_MS ? SIGKILL : SIGTERM);
     }
 }
 
@@ -301,18 +296,18 @@ static void adopt_shorter_deadline(struct local_stop *s)
         struct guest *g = s->guests->pdata[i];
 
         if (g->progress == SHUTTING_DOWN) {
-            g->end_ms = MIN(g->end_ms, now_ms() + allowed_ms(s, g));
+            g->end_ms = MIN(g->end_ms, monotonic_ms() + allowed_ms(s, g));
         }
     }
 }
 
 static void stop_in_order(struct local_stop *s)
 {
-    int64_t began_ms = now_ms();
+    int64_t began_ms = monotonic_ms();
     bool busy = true;
 
     while (busy) {
-        bool is_over = now_ms() > MAX(s->deadline_ms, began_ms) + OVERTIME_MS;
+        bool is_over = monotonic_ms() > MAX(s->deadline_ms, began_ms) + OVERTIME_MS;
 
         busy = false;
         plan_order(s);
@@ -346,8 +341,8 @@ static int take_turn(int64_t deadline_ms)
             (void)files_replace(DEADLINE_FILE, text, strlen(text), 0600, &err);
         }
         printf("this host is already stopping its VMs\n");
-        lock =
-            lock_take(WORK_DIR, "stop", MIN(deadline_ms - now_ms(), SHUTDOWN_BY_MAX_MS) + OVERTIME_MS, &err);
+        lock = lock_take(WORK_DIR, "stop",
+                         MIN(deadline_ms - monotonic_ms(), SHUTDOWN_BY_MAX_MS) + OVERTIME_MS, &err);
     }
     (void)unlink(DEADLINE_FILE);
     return lock;
@@ -355,7 +350,7 @@ static int take_turn(int64_t deadline_ms)
 
 static void rescue_disks(const struct local_stop *s)
 {
-    int64_t seconds = MIN((s->deadline_ms - now_ms()) / 3, RESCUE_MS) / 1000;
+    int64_t seconds = MIN((s->deadline_ms - monotonic_ms()) / 3, RESCUE_MS) / 1000;
     struct err err = ERR_INIT;
 
     if (seconds > 0 && program_run_with_timeout((const char *const[]){CLUSTERD_RESCUE_PROGRAM, NULL},
@@ -382,7 +377,7 @@ static bool stop_local_vms(int64_t deadline_ms, bool rescues)
     if (rescues) {
         rescue_disks(&s);
     }
-    if (now_ms() < deadline_ms) {
+    if (monotonic_ms() < deadline_ms) {
         read_settings(&s);
     }
     s.lock_dir = find_lock_dir();
@@ -401,7 +396,7 @@ static int64_t begin_action(void)
 
     (void)signal(SIGPIPE, SIG_IGN);
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
-    return ms > 0 && ms <= SHUTDOWN_BY_MAX_MS ? now_ms() + ms : NO_DEADLINE;
+    return ms > 0 && ms <= SHUTDOWN_BY_MAX_MS ? monotonic_ms() + ms : NO_DEADLINE;
 }
 
 int local_stop_vms(void)
@@ -417,8 +412,8 @@ int local_stop_vms_and_host(void)
     struct err err = ERR_INIT;
 
     (void)stop_local_vms(deadline_ms, true);
-    if (now_ms() < deadline_ms) {
-        power_await_inhibitors((long)MIN(deadline_ms - now_ms(), INHIBITORS_MS));
+    if (monotonic_ms() < deadline_ms) {
+        power_await_inhibitors((long)MIN(deadline_ms - monotonic_ms(), INHIBITORS_MS));
     }
     (void)files_replace(DONE_FILE, "", 0, 0600, &err);
     if (program_run(power_off, &err) != RC_OK) {

@@ -5,11 +5,11 @@
  * libvirt destroys the canary when this agent's connection closes. If libvirtd crashes too, or the agent is
  * killed before it has deleted the canary's files, the next of these two actions cleans up.
  */
-#include <dirent.h>
 #include <signal.h>
 #include <stdio.h>
 #include <unistd.h>
 
+#include "base/files.h"
 #include "common/start_profile.h"
 #include "domain/canary.h"
 #include "domain/firmware.h"
@@ -22,17 +22,6 @@
 #define EXIT_MS       2000
 #define CANARY_DIR    TPM_DIR "/canary"
 #define TPM_STATE_DIR CANARY_DIR FIRMWARE_TPM
-
-static void remove_directory_with_files(const char *path)
-{
-    AUTO_CLOSEDIR DIR *dir = opendir(path);
-    const struct dirent *entry;
-
-    while (dir != NULL && (entry = readdir(dir)) != NULL) {
-        (void)unlinkat(dirfd(dir), entry->d_name, 0);
-    }
-    (void)rmdir(path);
-}
 
 /* The directory is created first and deleted last, so it shows whether anything else can exist. */
 static void remove_canary(void)
@@ -48,8 +37,8 @@ static void remove_canary(void)
     }
     tpm_socket_path(START_TEST_UUID, socket);
     (void)unlink(socket);
-    remove_directory_with_files(TPM_STATE_DIR);
-    remove_directory_with_files(CANARY_DIR);
+    files_remove_directory(TPM_STATE_DIR);
+    files_remove_directory(CANARY_DIR);
 }
 
 static void remove_logs(void)

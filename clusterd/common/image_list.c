@@ -86,6 +86,18 @@ bool image_list_parse_next_entry(const char **at, struct image_entry *out)
     return true;
 }
 
+enum image_kind image_list_kind_of(const char *list, const char *path)
+{
+    struct image_entry entry;
+
+    while (image_list_parse_next_entry(&list, &entry)) {
+        if (strcmp(entry.path, path) == 0) {
+            return entry.kind;
+        }
+    }
+    return IMAGE_KINDS;
+}
+
 bool image_list_is_valid(const char *text)
 {
     struct image_entry entry;

@@ -51,6 +51,8 @@ struct image_entry {
 /* Reads the entry at *at and advances *at. Returns false at the end of the list, if *at is NULL, or if the
  * entry is malformed. *at then still points to the malformed entry. */
 bool image_list_parse_next_entry(const char **at, struct image_entry *out);
+/* Returns the kind of the first entry with this path, or IMAGE_KINDS. `list` may be NULL. */
+enum image_kind image_list_kind_of(const char *list, const char *path);
 /* Whether the whole text consists of entries. */
 bool image_list_is_valid(const char *text);
 /* Appends an entry with its ';'. The buffer stays NUL-terminated; len does not count the NUL. */

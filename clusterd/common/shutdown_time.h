@@ -5,6 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define STOP_TIMEOUT_DEFAULT_MS 90000
 #define SHUTDOWN_BY_MIN_MS      10000
 #define SHUTDOWN_BY_MAX_MS      86400000
 #define SHUTDOWN_RESERVE_MAX_MS 40000

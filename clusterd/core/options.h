@@ -11,6 +11,7 @@
 #include "common/cluster_address.h"
 #include "common/err.h"
 #include "common/name.h"
+#include "common/shutdown_time.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -159,7 +160,7 @@
       "period in which restarts count towards restart_limit, in milliseconds")                               \
     X(start_timeout_ms, START_TIMEOUT_DEFAULT_MS, 1000, 3600000, 1,                                          \
       "timeout for starting the VM, in milliseconds; the default grows if QEMU allocates much memory first") \
-    X(stop_timeout_ms, 90000, 1000, 3600000, 1,                                                              \
+    X(stop_timeout_ms, STOP_TIMEOUT_DEFAULT_MS, 1000, 3600000, 1,                                            \
       "timeout for stopping the VM, in milliseconds; the guest has most of this time to shut down before "   \
       "it is powered off")                                                                                   \
     X(migrate_timeout_ms, 1800000, 1000, 86400000, 1,                                                        \

@@ -13,19 +13,13 @@
 #define X(text)    ((const xmlChar *)(text))
 #define MEMORY_MIB "32"
 
-static void remove_node(xmlNode *n)
-{
-    xmlUnlinkNode(n);
-    xmlFreeNode(n);
-}
-
 static void keep_only_profile(xmlNode *element, const char *parent_path)
 {
     char path[256], item[320];
 
     (void)snprintf(path, sizeof path, "%.120s/%.120s", parent_path, (const char *)element->name);
     if (parent_path[0] != '\0' && (element->ns != NULL || !start_profile_includes(path))) {
-        remove_node(element);
+        xml_remove_element(element);
         return;
     }
     for (xmlAttr *a = element->properties, *next; a != NULL; a = next) {
@@ -40,7 +34,7 @@ static void keep_only_profile(xmlNode *element, const char *parent_path)
         if (n->type == XML_ELEMENT_NODE) {
             keep_only_profile(n, path);
         } else if (n->type == XML_COMMENT_NODE || xmlIsBlankNode(n)) {
-            remove_node(n);
+            xml_remove_element(n);
         }
     }
 }
@@ -78,7 +72,7 @@ static bool adapt_devices(xmlNode *devices)
 
         next = n->next;
         if (xml_is_named(n, "tpm") && !xml_value_is(n, "backend@type", "emulator")) {
-            remove_node(n);
+            xml_remove_element(n);
         } else if (listens && !add_element(n, "listen", "type", "none", NULL)) {
             return false;
         }

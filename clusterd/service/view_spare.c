@@ -203,8 +203,7 @@ static void report_vm_that_would_stay_down(const struct decide *d, const struct 
     char hint[TEXT_SIZE];
 
     if (drained != NULL) {
-        text_format(hint, sizeof hint, "drained node '%s' could take the VM: clusterctl node resume %s",
-                    drained->name, drained->name);
+        explain_suggest_resume(drained, hint);
     } else if (lacks_only_capacity(d, f)) {
         text_format(hint, sizeof hint,
                     "free capacity on another node: migrate, shrink or stop VMs; or add a node. For the "

@@ -65,6 +65,7 @@ bool explain_confirm_hint(const struct decide *d, const struct node *n, char hin
 node_set explain_resumable_nodes(const struct decide *d);
 /* Returns such a node that could restart the running VM if its own node failed, or 0. */
 uint32_t explain_drained_node_for_failover(const struct decide *d, const struct vm *vm);
+void explain_suggest_resume(const struct node *drained, char hint[TEXT_SIZE]);
 /* If the VM needs a node now, and only a drained node could take it, writes the hint and returns true. `d`
  * may be NULL. */
 bool explain_suggest_drained_node(const struct decide *d, const struct vm *vm, char hint[TEXT_SIZE]);

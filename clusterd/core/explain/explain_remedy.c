@@ -58,6 +58,12 @@ uint32_t explain_drained_node_for_failover(const struct decide *d, const struct 
     return choose_other_node(&resumed, vm, true);
 }
 
+void explain_suggest_resume(const struct node *drained, char hint[TEXT_SIZE])
+{
+    text_format(hint, TEXT_SIZE, "drained node '%s' could take the VM: clusterctl node resume %s",
+                drained->name, drained->name);
+}
+
 static bool vm_needs_node(const struct state *s, const struct vm *vm)
 {
     if (vm->op != 0 || vm->plan != 0) {
@@ -79,8 +85,7 @@ bool explain_suggest_drained_node(const struct decide *d, const struct vm *vm, c
     if (node == 0 || choose_other_node(d, vm, false) != 0) {
         return false;
     }
-    text_format(hint, TEXT_SIZE, "drained node '%s' could take the VM: clusterctl node resume %s",
-                decide_node_name(d, node), decide_node_name(d, node));
+    explain_suggest_resume(&d->s->node[node], hint);
     return true;
 }
 

@@ -4,18 +4,6 @@
 
 #include "core/vm/images.h"
 
-static bool record_has_image(const char *record, const char *path)
-{
-    struct image_entry entry;
-
-    while (image_list_parse_next_entry(&record, &entry)) {
-        if (strcmp(entry.path, path) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool vm_has_disk(const struct vm *vm, const char *path)
 {
     for (unsigned i = 0; vm->copy != NULL && i < vm->copy->files; i++) {
@@ -37,9 +25,9 @@ bool new_disk_is_used(const struct state *s, const char *vm_uuid, const char *pa
             return true;
         }
     }
-    return (vm != NULL && record_has_image(vm->images.record, path)) ||
+    return (vm != NULL && image_list_kind_of(vm->images.record, path) != IMAGE_KINDS) ||
            (removed != NULL &&
-            (strstr(removed->xml, path) != NULL || record_has_image(removed->record, path)));
+            (strstr(removed->xml, path) != NULL || image_list_kind_of(removed->record, path) != IMAGE_KINDS));
 }
 
 bool new_disks_creator_has_ended(const struct state *s, const struct disk_creator *creator, uint32_t self)

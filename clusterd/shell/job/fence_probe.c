@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/units.h"
 #include "core/fence/disk_fence.h"
 #include "core/fence/fence.h"
 #include "core/fence/health.h"
@@ -13,11 +14,10 @@
 /* Delay before the first query of a new device. `fence add` tests the device itself, and some devices allow
  * only one login at a time. */
 #define FIRST_MS      1000
-#define AFTER_BOOT_MS 10000    /* delay after a node has joined, which leaves the CPU to starting VMs */
-#define PAUSE_MS      2000     /* delay between the first and the second query of an unverified device */
-#define PAUSE_MAX_MS  60000    /* PAUSE_MS doubles with each query, up to this limit */
-#define RETRY_SHARE   30       /* a failed query is repeated after this fraction of the interval */
-#define DAY_MS        86400000 /* delay after rejected logins, more of which might lock the account */
+#define AFTER_BOOT_MS 10000 /* delay after a node has joined, which leaves the CPU to starting VMs */
+#define PAUSE_MS      2000  /* delay between the first and the second query of an unverified device */
+#define PAUSE_MAX_MS  60000 /* PAUSE_MS doubles with each query, up to this limit */
+#define RETRY_SHARE   30    /* a failed query is repeated after this fraction of the interval */
 
 #define NO_ANSWER 1 /* in EV_FENCE_SEEN */
 
@@ -81,7 +81,7 @@ static uint64_t pause_ms(const struct state *s, const struct target *t)
     case REJECTED:
     case NOT_QUERIED:
     default:
-        return DAY_MS;
+        return DAY_MS; /* more rejected logins might lock the account */
     }
 }
 

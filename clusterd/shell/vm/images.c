@@ -214,26 +214,14 @@ static void images_on_event_applied(void *module, const struct event *e)
     schedule_image_check_soon(im);
 }
 
-static bool writes_to_image(const struct vm *vm, const char *path)
-{
-    const char *at = vm->images.record;
-    struct image_entry entry;
-
-    while (image_list_parse_next_entry(&at, &entry)) {
-        if (entry.kind == IMAGE_DISK && strcmp(entry.path, path) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void images_recheck_writers(struct image_watch *im, const char *path)
 {
     unsigned n;
     struct vm *const *here = state_on(im->local->st, im->base->cfg.self, &n);
 
     for (unsigned i = 0; i < n; i++) {
-        if (disks_have(here[i]->disk, here[i]->disks, path) && writes_to_image(here[i], path)) {
+        if (disks_have(here[i]->disk, here[i]->disks, path) &&
+            image_list_kind_of(here[i]->images.record, path) == IMAGE_DISK) {
             noted_set_vm_value(&im->examined, here[i]->uuid, IMAGES_HAS_OVERLAY);
             schedule_image_check_soon(im);
         }
