@@ -1,6 +1,7 @@
 #include "core/op/pace.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/units.h"
 
@@ -116,12 +117,18 @@ static uint32_t parse_ms(const char *statistics, const char *key)
 static void record_memory_overhead(struct vm_pace *vm, uint64_t memory_mib, const char *statistics,
                                    uint64_t *kib, uint32_t *took_ms)
 {
+    uint64_t scan_kib = pace_parse_number(statistics, "scan_bytes") / 1024;
+    uint64_t rate = parse_rate_kib_s(statistics, "rate_mib_s");
+
     vm->scan_ms = parse_ms(statistics, "scan_ms");
     vm->exit_ms = memory_mib >= LARGE_VM_MIB ? parse_ms(statistics, "exit_ms") : 0;
     *took_ms = (uint32_t)excess(*took_ms, vm->scan_ms + vm->exit_ms);
-    *kib = excess(*kib, pace_parse_number(statistics, "scan_bytes") / 1024);
-    if (*kib < SMALL_KIB && vm->scan_ms != 0) {
+    *kib = excess(*kib, scan_kib);
+    if (vm->scan_ms != 0 && *kib < MAX(SMALL_KIB, scan_kib / 2)) {
+        /* So little data does not measure the link: QEMU's own work has taken the rest of the time too. */
+        vm->scan_ms += (uint32_t)MIN(rate != 0 ? *kib * 1000 / rate : 0, *took_ms);
         vm->kib = (uint32_t)*kib + 1; /* 0 would mean that it is not known */
+        *kib = 0;
     }
 }
 
