@@ -15,6 +15,7 @@ libcli_a_SOURCES = \
 	cli/cmd/changes.c cli/cmd/changes.h \
 	cli/cmd/cluster.c \
 	cli/cmd/cluster_shutdown.c cli/cmd/cluster_shutdown.h \
+	cli/cmd/make_room.c cli/cmd/make_room.h \
 	cli/cmd/commands.c \
 	cli/cmd/config.c \
 	cli/cmd/device_edit.c cli/cmd/device_edit.h \

@@ -1,5 +1,6 @@
 /* explain.c - why a VM or a node is as it is. */
 #include "cli.h"
+#include "cmd/make_room.h"
 #include "request/client.h"
 #include "common/units.h"
 #include "output/output.h"
@@ -103,6 +104,12 @@ static void print_failovers(struct json_object *document)
         table_cell(t, "%s", out_text(o, "why"));
     }
     table_print(t, 0);
+    if (out_length(out_get(document, "room_steps")) > 0) {
+        printf("\n%s:\n", out_bool(document, "needs_approval")
+                              ? "`clusterctl make-room` would then start more VMs"
+                              : "the cluster would make room automatically");
+        make_room_print_steps(out_get(document, "room_steps"));
+    }
 }
 
 static int run_vm(struct cli *c)
@@ -116,14 +123,30 @@ static int run_vm(struct cli *c)
     return run(c, "explain vm", NULL, c->arg[0], what);
 }
 
+static struct json_object *loss_args(const struct cli *c)
+{
+    struct json_object *args = client_args("node", c->arg[0], NULL), *others;
+
+    if (c->args > 1) {
+        others = json_object_new_array();
+        for (unsigned i = 1; i < c->args; i++) {
+            append_text(others, c->arg[i]);
+        }
+        put_json(args, "nodes", others);
+    }
+    return args;
+}
+
 static int run_node(struct cli *c)
 {
     char what[128];
 
     (void)snprintf(what, sizeof what, "explain node '%.64s'", c->arg[0]);
     if (cli_flag(c, "if-lost")) {
-        return query_print(c, "explain loss", client_args("node", c->arg[0], NULL), NULL, print_failovers,
-                           what);
+        return query_print(c, "explain loss", loss_args(c), NULL, print_failovers, what);
+    }
+    if (c->args > 1) {
+        return cli_refuse(c, RC_USAGE, NULL, "several nodes can be named only with --if-lost");
     }
     return run(c, "explain node", c->arg[0], NULL, what);
 }

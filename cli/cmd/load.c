@@ -1,5 +1,6 @@
 /* load.c - the commands `load` and `balance`: show the measured load, and balance it. */
 #include "load.h"
+#include "cmd/make_room.h"
 
 #include "request/client.h"
 #include "common/units.h"
@@ -144,5 +145,6 @@ static int run_balance_load(struct cli *c)
 const struct cli_handler cmd_load[] = {
     {"load", run_show_load},
     {"balance", run_balance_load},
+    {"make-room", run_make_room},
     {NULL, NULL},
 };

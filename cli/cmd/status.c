@@ -108,6 +108,10 @@ static void print_status(struct json_object *status)
     if (!out_is_null(out_get(status, "cluster"), "room")) {
         printf("failover capacity: %s\n", out_text(out_get(status, "cluster"), "room"));
     }
+    if (!out_is_null(out_get(status, "cluster"), "room_by_priority")) {
+        printf("failover capacity by priority: %s\n",
+               out_text(out_get(status, "cluster"), "room_by_priority"));
+    }
     print_advice(out_get(status, "cluster"));
     if (out_length(out_get(status, "vms")) > 0) {
         printf("\n");

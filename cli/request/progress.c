@@ -50,7 +50,8 @@ void progress_describe_operation(struct json_object *op, char *out, size_t size)
     const char *about = out_text(op, "vm");
     size_t n;
 
-    if (progress_op_is_rolling_update(op) || strcmp(out_text(op, "kind"), "cluster-shutdown") == 0) {
+    if (progress_op_is_rolling_update(op) || strcmp(out_text(op, "kind"), "cluster-shutdown") == 0 ||
+        strcmp(out_text(op, "kind"), "make-room") == 0) {
         about = "cluster";
     } else if (!out_is_null(op, "vms")) {
         about = out_join(out_get(op, "vms"));

@@ -59,6 +59,7 @@ const struct command command_requests[] = {
      .arg = {{.key = "vms", .type = ARG_VMS, .needed = IN_REQUEST, .level = ACCESS_OPERATE},
              {.key = "place", .level = ACCESS_OPERATE}}},
     {.name = "balance plan", .level = ACCESS_VIEW},
+    {.name = "make-room plan", .level = ACCESS_VIEW},
     {.name = "update plan",
      .arg = {{.key = "nodes", .type = ARG_NODES},
              {.key = "idle", .type = ARG_NODES}, /* nodes with nothing to install */
@@ -75,7 +76,8 @@ const struct command command_requests[] = {
     {.name = "explain where", .level = ACCESS_VIEW,
      .arg = {{.key = "vm", .type = ARG_VM, .needed = IN_REQUEST, .level = ACCESS_VIEW}}},
     {.name = "explain loss", .level = ACCESS_VIEW,
-     .arg = {{.key = "node", .type = ARG_NODE, .needed = IN_REQUEST, .level = ACCESS_VIEW}}},
+     .arg = {{.key = "node", .type = ARG_NODE, .needed = IN_REQUEST, .level = ACCESS_VIEW},
+             {.key = "nodes", .type = ARG_NODES, .level = ACCESS_VIEW}}}, /* that fail with it */
     {.name = "state copy"}, /* see service/trial.h */
     {.name = "cluster shutdown plan", .arg = {{.key = "by_ms", .type = ARG_DURATION}, {.key = "save"}}},
     {.name = "node drain plan", .level = ACCESS_VIEW,

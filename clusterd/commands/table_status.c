@@ -29,10 +29,11 @@ const struct command explain_commands[] = {
               .help = "instead, rank all nodes for the VM, with the figures that decide (see docs/load.md)"}}},
     {.name = "explain node", .level = ACCESS_VIEW,
      .summary = "explain what a node is doing, what it is waiting for, and what is waiting for the node",
-     .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS, .level = ACCESS_VIEW},
+     .arg = {{.word = "NODE…", .type = ARG_NODE, .many = true, .key = "node", .needed = ALWAYS,
+              .level = ACCESS_VIEW},
              {.option = "if-lost", .level = ACCESS_VIEW,
-              .help = "instead, show where each VM would restart if the node failed, and how long it would "
-                      "be down"}}},
+              .help = "instead, show where each VM would restart if the nodes failed together, how long it "
+                      "would be down, and which VMs would make room"}}},
     {.name = NULL},
 };
 

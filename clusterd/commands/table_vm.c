@@ -671,5 +671,12 @@ const struct command load_commands[] = {
      .details = "Unlike the cluster option balance, this does not wait for the shortage to last for "
                 "balance_window_ms. If no migration helps, the command says why and exits with 0.",
      .arg = {{.option = "dry-run", .help = "only show the migration and its expected gain"}}},
+    {.name = "make-room",
+     .summary = "make room for VMs that should run but fit on no node",
+     .details = "Live-migrates other VMs, or shuts down VMs of lower priority if that is not enough or would take "
+                "minutes longer. Shows the plan, and asks for confirmation. The VMs that were shut down restart "
+                "when there is capacity. With the cluster option make_room=auto, the cluster does this "
+                "automatically. If no plan helps, the command says why and exits with 0. See docs/make-room.md.",
+     .arg = {{.option = "dry-run", .help = "only show the plan"}, {.key = "id", .type = ARG_TEXT}}},
     {.name = NULL},
 };

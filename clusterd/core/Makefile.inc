@@ -48,6 +48,7 @@ libcore_a_SOURCES = \
 	clusterd/core/explain/explain_node.c \
 	clusterd/core/explain/explain_remedy.c \
 	clusterd/core/explain/explain_vm.c \
+	clusterd/core/explain/failover.c clusterd/core/explain/failover.h \
 	clusterd/core/explain/incident.c clusterd/core/explain/incident.h \
 	clusterd/core/explain/incident_facts.c \
 	clusterd/core/explain/outlook.c clusterd/core/explain/outlook.h \
@@ -155,6 +156,10 @@ libcore_a_SOURCES = \
 	clusterd/core/rolling/rolling.h \
 	clusterd/core/rolling/steps.h \
 	clusterd/core/rolling/storage_gate.c \
+	clusterd/core/room/op.c \
+	clusterd/core/room/plan.c \
+	clusterd/core/room/room.h \
+	clusterd/core/room/search.c \
 	clusterd/core/shutdown/apply.c \
 	clusterd/core/shutdown/commands.c \
 	clusterd/core/shutdown/decide.c \

@@ -156,6 +156,9 @@ struct spare {
     unsigned without; /* VMs without a place if one more is; 0: that is not known for certain */
     const struct vm *vm[SPARE_NAMED]; /* the first of them */
     node_set lost;                    /* the nodes with which it would be so */
+    /* With spare_case.by_priority: `nodes` for the VMs of each priority and above, given that room is made
+     * for them (L3). `priorities` has a bit for each priority that one of the VMs has. */
+    unsigned nodes_by_priority[PRIO_HIGH + 1], priorities;
 };
 /* more: as if that VM were started now, on node `to` (0: any). RC_REFUSED: it has no place itself. Writes to
  * the scratch of VMs, as core_waits_new() does. RC_NO_MEMORY, or 0. */
@@ -167,6 +170,7 @@ struct spare_case {
     uint32_t to;
     node_set without; /* these nodes are emptied and powered off */
     unsigned enough;  /* the search ends at this many nodes; 0: it does not */
+    bool by_priority;
 };
 int core_spare_if(const struct state *s, const struct world *w, const struct spare_case *what,
                   struct spare *out);
@@ -179,9 +183,14 @@ struct restart_forecast {
     char why[TEXT_SIZE]; /* it would stay down; empty with no_other_node */
 };
 /* Calls cb, node by node, for each VM that runs and is restarted automatically. core_spare() uses the same
- * simulation. cb must not ask the core about placement. Returns 0 or RC_NO_MEMORY. */
+ * simulation, but without the plans of make_room=auto. cb must not ask the core about placement. Returns 0 or
+ * RC_NO_MEMORY. */
 int core_forecast_restarts(const struct state *s, const struct world *w,
                            void (*cb)(void *ctx, const struct restart_forecast *f), void *ctx);
+
+/* The same for the VMs of these nodes, if they fail together. */
+int core_forecast_joint_loss(const struct state *s, const struct world *w, node_set nodes,
+                             void (*cb)(void *ctx, const struct restart_forecast *f), void *ctx);
 
 /* "apart a b": a rule in words. */
 void core_describe_rule(const struct state *s, const struct rule *r, char *out, size_t size);

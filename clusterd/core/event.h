@@ -299,7 +299,12 @@
     /* id = the shutdown's operation, num = the next enum shutdown_phase */                                  \
     X(EV_SHUTDOWN_STEP, "shutdown-step", 'D', 10)                                                            \
     /* an empty node is gone after a cluster shutdown: node, id = its session */                             \
-    X(EV_SHUTDOWN_HOST_OFF, "shutdown-host-off", 'D', 10)
+    X(EV_SHUTDOWN_HOST_OFF, "shutdown-host-off", 'D', 10)                                                    \
+    /* L3: kv for=VM, then its steps: displace, migrate or start = "NODE VM"; EV_OP_BEGIN has the same */    \
+    X(EV_CMD_MAKE_ROOM, "make-room", 'C', 10)                                                                \
+    /* id = the plan, subject = the waiting VM whose remaining steps are dropped; text = why it has failed   \
+     */                                                                                                      \
+    X(EV_ROOM_RELEASED, "room-released", 'D', 10)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"

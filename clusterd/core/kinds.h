@@ -86,7 +86,9 @@ struct op_row {
     X(OP_REBOOT, 29, op_reboot, .word = "reboot", .subject = OF_VM, .since = 9, .tries = 1, .starts = true,  \
       .restarts = true)                                                                                      \
     /* N11: core/shutdown/shutdown.h */                                                                      \
-    X(OP_SHUTDOWN, 30, op_shutdown, .word = "cluster-shutdown", .since = 10)
+    X(OP_SHUTDOWN, 30, op_shutdown, .word = "cluster-shutdown", .since = 10)                                 \
+    /* L3: core/room/room.h */                                                                               \
+    X(OP_MAKE_ROOM, 31, op_make_room, .word = "make-room", .since = 10)
 
 enum op_kind {
     OP_NONE = 0,

@@ -125,7 +125,10 @@
       "they are live-migrated to a node where it works")                                                     \
     X(release_locks, 0, "no|yes", 9,                                                                         \
       "whether a fenced host's locks on NFS 4 and CephFS are released, so that its VMs need not wait for "   \
-      "the locks to expire")
+      "the locks to expire")                                                                                 \
+    X(make_room, 1, "off|ask|auto", 10,                                                                      \
+      "when a VM fits on no node; ask: propose in the status to migrate other VMs or shut down less "        \
+      "important ones; auto: do so")
 
 /* X(field, level, help) for hours of the day; the field holds HOURS(), 0 for none. By default none. */
 #define OPTION_HOURS(X)                                                                                      \
@@ -203,7 +206,8 @@
       "during that phase, the VM crashes")                                                                   \
     X(on_live_failed, 0, "stay|quick", 7,                                                                    \
       "action when a live migration fails; stay: the VM stays on its node; quick: use quick migration")      \
-    X(balance, 1, "no|yes", 7, "whether the cluster may migrate the VM to balance load or to save power")    \
+    X(balance, 1, "no|yes", 7,                                                                               \
+      "whether the cluster may migrate the VM to balance load, save power or make room")                     \
     X(on_check_failed, 0, "report|reset|restart|move", 7,                                                    \
       "action when the application check has failed; restart: shut the VM down and start it; move: the "     \
       "same, on another node if possible")                                                                   \
@@ -213,7 +217,8 @@
       "whether the VM is a template, which never starts and from which VMs are cloned")                      \
     X(freeze, 1, "no|yes", 10,                                                                               \
       "whether the guest agent freezes the guest's file systems for backups, snapshots, clones and "         \
-      "replicas")
+      "replicas")                                                                                            \
+    X(displace, 1, "no|yes", 10, "whether the VM may be shut down to make room for a VM of higher priority")
 
 /* X(field, level, help) for lists of VMs; the field holds their names, with commas */
 #define VM_LISTS(X)                                                                                          \

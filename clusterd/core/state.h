@@ -253,7 +253,7 @@ enum on_busy { BUSY_QUICK, BUSY_STAY };                               /* the opt
 enum vm_on_busy { VM_BUSY_DEFAULT, VM_BUSY_QUICK, VM_BUSY_STAY };     /* … the setting's */
 enum on_live_failed { LIVE_FAILED_STAY, LIVE_FAILED_QUICK };          /* the setting's */
 enum migration_transport { MEMORY_BY_ANY, MEMORY_BY_TLS, MEMORY_PLAIN, MEMORY_BY_SSH }; /* the option's */
-enum optimize_mode { OPTIMIZE_OFF, OPTIMIZE_ASK, OPTIMIZE_AUTO }; /* the options balance and power_saving */
+enum optimize_mode { OPTIMIZE_OFF, OPTIMIZE_ASK, OPTIMIZE_AUTO }; /* balance, power_saving and make_room */
 enum on_check_failed { CHECK_REPORT, CHECK_RESET, CHECK_RESTART, CHECK_MOVE }; /* the setting's */
 enum migration_mode { MIG_AUTO, MIG_LIVE, MIG_QUICK, MIG_NONE };
 
@@ -612,6 +612,18 @@ struct vm_shutdown {
     uint64_t rescue; /* D11: the job that rescues its deleted disks; 0: there was none */
 };
 
+/* L3: the VM's part in making room (room/room.h). Level 10. */
+enum room_action { ROOM_NONE, ROOM_DISPLACE, ROOM_MIGRATE, ROOM_ARRIVE, ROOM_ACTIONS };
+struct vm_room {
+    uint32_t action;        /* enum room_action: its step in the running plan, until that step begins */
+    uint32_t to, order;     /* the step's target node or 0, and its position in the plan */
+    char serves[NAME_SIZE]; /* the waiting VM of its last step */
+    uint32_t plans;         /* that have served this VM since its last successful operation */
+    /* The plan that shut the VM down, and for which VM. Cleared when the VM runs again. */
+    uint64_t displaced_in;
+    char displaced_by[NAME_SIZE];
+};
+
 /* D10: a VM that was removed may be added again with older disks. */
 #define REMOVED_KEPT 64
 struct removed_vm {
@@ -721,6 +733,7 @@ struct vm {
     uint32_t lost_from;        /* the node that the VM went down with, until it returns; 0: none */
     uint64_t left_by_failback; /* the last failback that could not return it */
     struct vm_shutdown shutdown;
+    struct vm_room room;
 
     /* Derived from the above and from the operation; neither written nor part of the digest. */
     struct rule **rule; /* owned array: the rules that name it, by id */
@@ -730,6 +743,7 @@ struct vm {
     uint64_t reserved_mib;      /* what it needs there */
     uint64_t reserved_huge_mib; /* the part of it that is in huge pages */
     uint32_t reserved_cpus;
+    uint32_t held_on; /* the node where a plan holds that much for it; 0: none */
     /* The cache of vm_start_profile(), and the xml_hash that it is valid for. */
     uint32_t start_profile;
     uint64_t start_profile_xml;
@@ -752,8 +766,13 @@ struct vm {
      * there is none (order.c). */
     const struct vm *ahead_of;
     const struct vm *stops_after; /* in that round: a VM that depends on it and stops first, or NULL */
-    struct stop_chain chain;      /* the VMs that stop after it, … */
-    uint64_t chain_index;         /* … as computed for this entry (shutdown/time.c) */
+    /* In that round, by room/search.c: the target of its step; whether it is shut down instead; and the
+     * highest priority of the VMs that depend on it. */
+    uint32_t room_planned_on;
+    bool is_to_be_displaced;
+    uint32_t needed_by;
+    struct stop_chain chain; /* the VMs that stop after it, … */
+    uint64_t chain_index;    /* … as computed for this entry (shutdown/time.c) */
     /* In that round, of one on a node that is being drained: how it goes, when it has left, counted from now,
      * how long it stands still, and what it would take by way of the storage; 0: it does not go that way
      * (drain_time.c). */
@@ -987,7 +1006,7 @@ struct op {
     uint64_t parent; /* drain or resume that it serves, or 0 */
     uint32_t phase;  /* drain: enum drain_phase; confirmation: what its devices have said, CONFIRM_…;
                         STORAGE_…; START_WAITED */
-    node_set tried;  /* nodes where it failed */
+    node_set tried;  /* nodes where it failed; OP_MAKE_ROOM: the nodes of its steps */
     uint32_t tries;
     uint32_t flags;               /* EVF_FORCE, EVF_SAVE */
     enum migration_mode mode;     /* as asked: auto, live, quick */
@@ -1082,12 +1101,20 @@ struct witness {
     bool removing;
 };
 
+/* L3: capacity that a plan holds for the VMs that will come to each node. It can exceed the free capacity. */
+struct held_capacity {
+    uint64_t mib[NODES_MAX + 1];
+    uint32_t cpus[NODES_MAX + 1];
+    uint32_t vms[NODES_MAX + 1];
+};
+
 /* What is spoken for on each node. */
 struct usage {
     uint64_t mib[NODES_MAX + 1];
     uint64_t huge_mib[NODES_MAX + 1]; /* the part of mib that is in huge pages */
     uint32_t cpus[NODES_MAX + 1];
     uint32_t vms[NODES_MAX + 1];
+    struct held_capacity held; /* not included in the above */
 };
 
 /* What the coordinator has reported about the floating address (core/network/address.h). Level 7. */
@@ -1299,6 +1326,8 @@ bool node_is_leaving(const struct state *s, const struct node *n);
 node_set state_nodes_with_same_host_uuid(const struct state *s, uint32_t node);
 node_set state_leaving(const struct state *s); /* the nodes that are being removed */
 struct vm *state_vm(const struct state *s, const char *name);
+/* Returns the VM's index in s->vm, or s->vms if it does not exist. */
+unsigned state_vm_position(const struct state *s, const char *name);
 /* Its guest hangs by the word of the node that runs it, and nothing was done with it since; and its owner
  * wants it to be reset then. */
 bool guest_hangs(const struct vm *vm);

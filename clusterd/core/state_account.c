@@ -68,6 +68,20 @@ static node_set reserves_on(const struct vm *vm, const struct op *o)
     return set;
 }
 
+static uint32_t holds_on(const struct vm *vm)
+{
+    return vm->room.action != ROOM_NONE ? vm->room.to : 0;
+}
+
+static void hold(struct held_capacity *held, const struct vm *vm, int sign)
+{
+    if (vm->held_on != 0) {
+        held->mib[vm->held_on] += (uint64_t)(sign * (int64_t)vm->reserved_mib);
+        held->cpus[vm->held_on] += (uint32_t)(sign * (int64_t)vm->reserved_cpus);
+        held->vms[vm->held_on] += (uint32_t)sign;
+    }
+}
+
 static void spend(struct state *s, const struct vm *vm, bool back)
 {
     for (node_set left = vm->reserved_on; left != 0; left &= left - 1) {
@@ -78,6 +92,7 @@ static void spend(struct state *s, const struct vm *vm, bool back)
         s->used.cpus[id] += back ? -vm->reserved_cpus : vm->reserved_cpus;
         s->used.vms[id] = back ? s->used.vms[id] - 1 : s->used.vms[id] + 1;
     }
+    hold(&s->used.held, vm, back ? -1 : 1);
 }
 
 void state_account_gone(struct state *s, const struct vm *vm)
@@ -110,6 +125,8 @@ void state_account_vm(struct state *s, struct vm *vm)
     vm->reserved_mib = vm->memory_mib + s->opt.vm_overhead_mib;
     vm->reserved_huge_mib = vm_huge_mib(vm);
     vm->reserved_cpus = vm->cpus;
+    s->room += vm->held_on != holds_on(vm);
+    vm->held_on = holds_on(vm);
     vm->has_backing_files = images_record_has_backing_files(vm);
     vm->directories = images_directory_filter(vm);
     spend(s, vm, false);
@@ -122,6 +139,7 @@ void state_account_vm(struct state *s, struct vm *vm)
     s->room += (before & ~vm->reserved_on) != 0 || (before != vm->reserved_on && vm->rules > 0);
     s->room += vm->reserved_mib < mib || vm->reserved_cpus < cpus; /* it was made smaller */
     s->room += vm->reserved_huge_mib != huge_mib;
+    s->room += s->opt.make_room == OPTIMIZE_AUTO && vm->op == 0; /* a plan might migrate or displace it now */
     s->room +=
         is_kept_together(vm); /* whether it is to run as well, or not any more, is the others' matter too */
 }
@@ -283,10 +301,11 @@ bool state_accounts(const struct state *s)
 
         if (vm->reserved_on != reserves_on(vm, vm->op ? state_op(s, vm->op) : NULL) ||
             vm->on != (vm_claim_set(vm) | vm->unseen) || vm->subsets != subsets_of(vm) ||
-            vm->has_backing_files != images_record_has_backing_files(vm) ||
+            vm->held_on != holds_on(vm) || vm->has_backing_files != images_record_has_backing_files(vm) ||
             vm->directories != images_directory_filter(vm)) {
             return false;
         }
+        hold(&u.held, vm, 1);
         for (node_set left = vm->reserved_on; left != 0; left &= left - 1) {
             u.mib[__builtin_ctzll(left) + 1] += vm->memory_mib + s->opt.vm_overhead_mib;
             u.huge_mib[__builtin_ctzll(left) + 1] += vm_huge_mib(vm);

@@ -63,6 +63,14 @@ struct vm *state_vm(const struct state *s, const char *name)
     return find((void *const *)s->vm, s->vms, offsetof(struct vm, name), name);
 }
 
+unsigned state_vm_position(const struct state *s, const char *name)
+{
+    bool found;
+    unsigned at = list_position((void *const *)s->vm, s->vms, offsetof(struct vm, name), name, &found);
+
+    return found ? at : s->vms;
+}
+
 struct vm *state_vm_by_uuid(const struct state *s, const char *uuid)
 {
     return find((void *const *)s->by_uuid, s->vms, offsetof(struct vm, uuid), uuid);

@@ -41,6 +41,17 @@ const struct node *arg_node(const struct call *c, const char *name)
     return text ? state_node_by_name(c->view.s, text) : NULL;
 }
 
+node_set arg_nodes(const struct call *c, const char *name)
+{
+    struct json_object *names = arg_get(c, name);
+    node_set nodes = 0;
+
+    for (size_t i = 0; names != NULL && i < json_object_array_length(names); i++) {
+        nodes |= NODE_BIT(state_node_by_name(c->view.s, text_at(names, i))->id);
+    }
+    return nodes;
+}
+
 uint32_t arg_member_id(const struct call *c, const char *text)
 {
     const struct node *n = state_node_by_name(c->view.s, text);

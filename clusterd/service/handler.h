@@ -40,7 +40,7 @@ extern const struct handler cluster_handlers[], node_handlers[], vm_handlers[], 
     fence_handlers[], rule_handlers[], ops_handlers[], plan_handlers[], vm_edit_handlers[],
     storage_handlers[], metrics_handlers[], alert_handlers[], witness_handlers[], site_handlers[],
     explain_handlers[], load_handlers[], update_handlers[], new_disks_handlers[], replace_handlers[],
-    disk_handlers[], backup_handlers[], shutdown_handlers[];
+    disk_handlers[], backup_handlers[], shutdown_handlers[], room_handlers[];
 extern const struct handler console_handlers[];
 extern const struct handler *const handlers[]; /* all these lists (handlers.c); ends with NULL */
 /* NULL when there is none. */
@@ -58,6 +58,8 @@ const char *arg_text(const struct call *c, const char *name);
 bool arg_flag(const struct call *c, const char *name);
 uint64_t arg_number(const struct call *c, const char *name, uint64_t dflt);
 const struct node *arg_node(const struct call *c, const char *name);
+/* For an ARG_NODES argument. The set is empty if the request lacks it. */
+node_set arg_nodes(const struct call *c, const char *name);
 /* The id of the node called `text`. One of the first corosync.conf that has never come has no name here, but
  * an id (`clusterctl quorum`): "node 3" or "3". 0 if there is none. */
 uint32_t arg_member_id(const struct call *c, const char *text);

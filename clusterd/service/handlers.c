@@ -5,11 +5,12 @@
 #include <string.h>
 
 const struct handler *const handlers[] = {
-    cluster_handlers,   node_handlers, vm_handlers,      volume_handlers,  fence_handlers,   rule_handlers,
-    ops_handlers,       plan_handlers, vm_edit_handlers, storage_handlers, metrics_handlers, alert_handlers,
-    witness_handlers,   site_handlers, network_handlers, explain_handlers, load_handlers,    update_handlers,
-    new_disks_handlers, disk_handlers, backup_handlers,  role_handlers,    console_handlers, replace_handlers,
-    shutdown_handlers,  NULL,
+    cluster_handlers, node_handlers,  vm_handlers,      volume_handlers,    fence_handlers,
+    rule_handlers,    ops_handlers,   plan_handlers,    vm_edit_handlers,   storage_handlers,
+    metrics_handlers, alert_handlers, witness_handlers, site_handlers,      network_handlers,
+    explain_handlers, load_handlers,  update_handlers,  new_disks_handlers, disk_handlers,
+    backup_handlers,  role_handlers,  console_handlers, replace_handlers,   shutdown_handlers,
+    room_handlers,    NULL,
 };
 
 const struct handler *handler_find(const char *name)

@@ -210,6 +210,27 @@ static void add_decision_row(struct plan *p, const struct event *e)
     }
 }
 
+/* A dry run finishes no job, so these migrations of a plan never get their turn. */
+static void add_rows_for_planned_migrations(struct plan *p)
+{
+    char why[TEXT_SIZE];
+    struct decide d;
+
+    decide_init(&d, p->s, &p->world, NULL);
+    for (unsigned i = 0; i < p->s->vms && d.room_op != NULL && d.room_op->id >= p->first_index; i++) {
+        const struct vm *vm = p->s->vm[i];
+        const struct op *drain = decide_node_op(&d, vm->owner, OP_DRAIN);
+
+        if (vm->held_on != 0 && vm->claims != 0) {
+            text_format(why, sizeof why, "the drain rearranges other VMs to make room for VM '%s'",
+                        vm->room.serves);
+            add_vm_row(p, vm->name, vm->owner, vm->held_on,
+                       op_row(drain != NULL ? drain_choose_op_kind(&d, vm, drain) : OP_LIVE)->word, why);
+        }
+    }
+    decide_fini(&d);
+}
+
 /* Adds a row, with the reason, for each VM that could not leave the drained nodes. */
 static void add_rows_for_vms_that_cannot_leave(struct plan *p, node_set drained)
 {
@@ -270,6 +291,7 @@ struct json_object *plan_finish(struct plan *p, node_set drained)
             break;
         }
     }
+    add_rows_for_planned_migrations(p);
     add_rows_for_vms_that_cannot_leave(p, drained);
     return json_object_get(p->rows);
 }

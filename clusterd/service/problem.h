@@ -87,6 +87,7 @@ enum severity {
     X(STORAGE_UNKNOWN, "storage-health-unknown", RISK) \
     X(STORAGE_NOOUT_LEFT, "storage-noout-left", RISK) \
     /* VMs. */ \
+    X(ROOM_CAN_BE_MADE, "room-can-be-made", DOWN) /* with make_room=ask, a plan waits for approval (L3) */ \
     X(VM_NOT_RUNNING, "vm-not-running", DOWN) \
     X(VM_BLOCKS_DRAIN, "vm-blocks-drain", INFO) \
     X(VM_TIED_TO_HOST, "vm-tied-to-host", RISK) /* needs a disk, file or device that some nodes lack */ \

@@ -2,7 +2,6 @@
 #include "service/handler.h"
 
 #include "core/explain/outlook.h"
-#include "service/plan.h"
 #include "service/view_host_storage.h"
 #include "service/view_impl.h"
 #include "service/view_load.h"
@@ -163,7 +162,7 @@ static int handle_node_wake(struct call *c, struct json_object **result)
     return 0;
 }
 
-/* ---- explain --where, --if-lost ---- */
+/* ---- explain --where ---- */
 
 static struct json_object *int_or_null(bool known, int64_t value)
 {
@@ -199,59 +198,6 @@ static int handle_explain_vm_placement(struct call *c, struct json_object **resu
     return 0;
 }
 
-struct failovers {
-    const struct view *v;
-    struct json_object *list;
-    bool automatic;
-};
-
-static void append_predicted_failover(void *ctx, const struct vm_failover *f)
-{
-    struct failovers *all = ctx;
-    struct json_object *o = json_object_new_object();
-
-    view_put_text(o, "vm", f->vm->name);
-    view_put(o, "to", view_node_name(all->v, f->to));
-    view_put(o, "down_ms", int_or_null(f->to != 0 && all->automatic, f->down_ms));
-    view_put_bool(o, "measured", f->measured);
-    view_put_text(o, "why", f->why);
-    append_json(all->list, o);
-}
-
-static int handle_explain_node_loss(struct call *c, struct json_object **result)
-{
-    const struct view *v = &c->view;
-    const struct node *n = arg_node(c, "node");
-    uint32_t detection_ms = n->drill.passed_ms != 0 ? n->drill.times.detection_ms : shell_ring_ms(v->shell);
-    uint32_t fence_ms = outlook_estimate_fence_ms(v->s, n);
-    struct failovers all = {v, NULL, fence_ms != FENCE_NEVER};
-    struct json_object *cluster;
-    struct plan p;
-    int rc = plan_init(&p, v, c->err);
-
-    if (rc != 0) {
-        return rc;
-    }
-    all.list = json_object_new_array();
-    rc = outlook_predict_node_failover(p.s, &p.world, n->id, all.automatic ? detection_ms + fence_ms : 0,
-                                       append_predicted_failover, &all);
-    plan_fini(&p);
-    if (rc != 0) {
-        json_object_put(all.list);
-        return err_set(c->err, rc, "out of memory");
-    }
-    cluster = view_cluster(v);
-    *result = answer_wrap("failovers", all.list);
-    view_put_int(*result, "detection_ms", detection_ms);
-    view_put_time(*result, "drill_passed", n->drill.passed_ms);
-    view_put(*result, "fence_ms", int_or_null(all.automatic, fence_ms));
-    view_put_bool(*result, "keeps_quorum",
-                  json_object_get_int(get_json(cluster, "can_lose")) > 0 || view_half_goes_on(v) ||
-                      (v->world.present & NODE_BIT(n->id)) == 0);
-    json_object_put(cluster);
-    return 0;
-}
-
 const struct handler load_handlers[] = {
     {"load", EV_NONE, handle_load_query},
     {"balance plan", EV_NONE, handle_balance_dry_run},
@@ -259,6 +205,5 @@ const struct handler load_handlers[] = {
     {"node sleep", EV_CMD_NODE_DRAIN, handle_node_sleep},
     {"node wake", EV_CMD_NODE_WAKE, handle_node_wake},
     {"explain where", EV_NONE, handle_explain_vm_placement},
-    {"explain loss", EV_NONE, handle_explain_node_loss},
     {.name = NULL},
 };

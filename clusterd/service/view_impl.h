@@ -100,6 +100,7 @@ bool view_half_goes_on(const struct view *v);
 bool view_spare(const struct view *v, struct spare *sp);
 unsigned view_spare_nodes(const struct view *v, const struct spare *sp); /* also limited by the storage */
 void view_put_spare(const struct view *v, const struct journal_status *j, struct json_object *o);
+void view_room_problem(const struct view *v, struct json_object *list);
 void view_spare_problem(const struct view *v, struct json_object *list);
 /* Reports the VMs that could not restart on another node, or only with an empty drive. */
 void view_restart_problems(const struct view *v, struct json_object *list);

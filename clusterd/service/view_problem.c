@@ -703,6 +703,7 @@ struct json_object *view_problems(const struct view *v)
     view_disk_owner_problems(v, list);
     view_backup_problems(v, list);
     view_uplink_problems(v, list);
+    view_room_problem(v, list);
     report_vm_problems(v, list);
     view_restart_problems(v, list);
     view_rule_problems(v, list);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "core/placement/impl.h"
+#include "core/room/room.h"
 #include "core/vm/images.h"
 #include "core/vm/readiness.h"
 #include "core/volume/host_storage.h"
@@ -69,12 +70,41 @@ static unsigned tolerated_node_losses(const struct view *v, const struct journal
     return spare == 0 && view_half_goes_on(v) ? 1 : spare;
 }
 
+/* Like view_spare_nodes(), the figures count no more losses than fencing and the storage tolerate. */
+static void put_spare_by_priority(const struct view *v, const struct spare *sp, struct json_object *o)
+{
+    static const char *const plans[] = {[OPTIMIZE_OFF] = "",
+                                        [OPTIMIZE_ASK] = " (after `clusterctl make-room`)",
+                                        [OPTIMIZE_AUTO] = " (by making room)"};
+    struct json_object *figures = json_object_new_object();
+    char text[TEXT_SIZE] = "";
+    bool differs = false;
+
+    for (enum priority p = PRIO_HIGH; p > PRIO_NONE; p--) {
+        unsigned nodes = view_spare_nodes(v, &(struct spare){.nodes = sp->nodes_by_priority[p]});
+        bool has_vms = (sp->priorities & 1U << p) != 0;
+        size_t len = strlen(text);
+
+        view_put(figures, priority_key(p), has_vms ? json_object_new_int((int)nodes) : NULL);
+        if (has_vms) {
+            text_format(text + len, sizeof text - len, "%s%s: any %u node%s", len > 0 ? ", " : "",
+                        priority_key(p), nodes, nodes == 1 ? "" : "s");
+            differs = differs || nodes != view_spare_nodes(v, sp);
+        }
+    }
+    text_copy(text + strlen(text), sizeof text - strlen(text), plans[room_mode(v->s)]);
+    view_put(o, "spare_nodes_by_priority", figures);
+    view_put_text(o, "room_by_priority", differs ? text : NULL);
+}
+
 void view_put_spare(const struct view *v, const struct journal_status *j, struct json_object *o)
 {
     char text[1400], without[900];
     unsigned borne = tolerated_node_losses(v, j);
-    struct spare sp;
-    bool known = view_spare(v, &sp);
+    struct spare sp = {.vms = 0};
+    bool known = v->quorate &&
+                 core_spare_if(v->s, &v->world, &(struct spare_case){.by_priority = true}, &sp) == 0 &&
+                 sp.vms > 0;
 
     if (known) {
         describe_unplaced_vms(v, &sp, without, sizeof without);
@@ -97,6 +127,7 @@ void view_put_spare(const struct view *v, const struct journal_status *j, struct
     }
     view_put(o, "spare_nodes", known ? json_object_new_int((int)view_spare_nodes(v, &sp)) : NULL);
     view_put_text(o, "room", known ? text : NULL);
+    put_spare_by_priority(v, &sp, o);
 }
 
 /* Names a drained node if it could take one of the VMs that lack a node. */
@@ -152,6 +183,36 @@ void view_spare_problem(const struct view *v, struct json_object *list)
         sp.nodes, sp.nodes == 1 ? "" : "s", v->s->opt.spare_nodes, without[0] ? ": " : "", without);
 }
 
+static bool any_vm_waits_for_node(const struct state *s)
+{
+    for (unsigned i = 0; i < s->vms; i++) {
+        if (s->vm[i]->claims == 0 && s->vm[i]->op == 0 && vm_comes_back(s->vm[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void view_room_problem(const struct view *v, struct json_object *list)
+{
+    char plan[TEXT_SIZE];
+    struct decide d;
+    unsigned steps;
+
+    if (!v->quorate || room_mode(v->s) != OPTIMIZE_ASK || !any_vm_waits_for_node(v->s)) {
+        return;
+    }
+    room_propose(&d, v->s, &v->world);
+    (void)room_steps(&d, &steps);
+    if (steps > 0) {
+        room_describe_plan(&d, plan);
+        view_put_problem(list, PROBLEM_ROOM_CAN_BE_MADE, v->cluster,
+                         "to see the plan and carry it out: clusterctl make-room",
+                         "VMs are down for lack of capacity, but %s", plan);
+    }
+    decide_fini(&d);
+}
+
 /* ---- single VMs ---- */
 
 /* The first VMs that would stay down. They are collected, because the forecast's callback must not ask about
@@ -205,10 +266,11 @@ static void report_vm_that_would_stay_down(const struct decide *d, const struct 
     if (drained != NULL) {
         explain_suggest_resume(drained, hint);
     } else if (lacks_only_capacity(d, f)) {
-        text_format(hint, sizeof hint,
-                    "free capacity on another node: migrate, shrink or stop VMs; or add a node. For the "
-                    "capacity of each node: clusterctl explain vm %s",
-                    f->vm->name);
+        text_format(
+            hint, sizeof hint,
+            "free capacity on another node: migrate, shrink or stop VMs; or add a node. To see whether "
+            "room could be made after the failure: clusterctl explain node %s --if-lost",
+            d->s->node[f->from].name);
     } else {
         text_format(hint, sizeof hint, "fix the cause; for details: clusterctl explain vm %s", f->vm->name);
     }

@@ -6,6 +6,7 @@
 
 #include "core/load/optimize.h"
 #include "core/vm/readiness.h"
+#include "core/explain/failover.h"
 #include "core/explain/outlook.h"
 
 /* Reads NAME=A/B/C from the words; what is missing is 0. */
@@ -122,17 +123,56 @@ static void print_failover(void *ctx, const struct vm_failover *f)
     printf("    %s: to node %u after %u ms: %s\n", f->vm->name, f->to, f->down_ms, f->why);
 }
 
+static void print_room_step(void *ctx, const struct room_step *step)
+{
+    (void)ctx;
+    printf("    %s %s: from node %u to node %u, for %s\n", room_action_key(step->action), step->vm->name,
+           step->from, step->to, step->serves != NULL ? step->serves->name : "itself");
+}
+
+void play_make_room(struct rig *r, char **w, unsigned n)
+{
+    struct event e;
+    struct decide d;
+    unsigned count;
+    const struct room_step *step;
+
+    (void)w;
+    event_init(&e, EV_CMD_MAKE_ROOM);
+    text_copy(e.by, sizeof e.by, "root");
+    room_propose(&d, r->s, &r->w);
+    step = room_steps(&d, &count);
+    for (unsigned i = 0; i < count; i++) {
+        print_room_step(NULL, &step[i]);
+    }
+    if (room_fill_event(&d, &e) != 0) {
+        die("out of memory", "");
+    }
+    decide_fini(&d);
+    if (count == 0) {
+        printf("    no plan\n");
+    }
+    if (count == 0 || n > 0) {
+        event_fini(&e);
+        return;
+    }
+    fact(r, &e, r->w.self);
+}
+
 void play_if_lost(struct rig *r, char **w, unsigned n)
 {
+    const struct failover_listener listener = {print_failover, print_room_step, NULL};
+    node_set nodes = 0;
     struct buf b = BUF_INIT;
     struct state *copy;
     struct err err;
 
-    (void)n;
+    for (unsigned i = 0; i < n; i++) {
+        nodes |= NODE_BIT(node_id(w[i]));
+    }
     state_encode(r->s, &b);
     copy = state_decode(b.data, b.len, &err);
-    if (copy == NULL ||
-        outlook_predict_node_failover(copy, &r->w, node_id(w[0]), 10000, print_failover, NULL) != 0) {
+    if (copy == NULL || failover_predict(copy, &r->w, nodes, 10000, &listener) != 0) {
         die("out of memory", "");
     }
     state_free(copy);

@@ -281,8 +281,9 @@ static void event_word(const struct rig *r, struct event *e, char *word)
         event_set_text(e, value);
     } else {
         for (char *plus = strchr(value, '+');
-             plus != NULL && (e->kind == EV_NODE_STORAGE || strcmp(word, "backup") == 0 ||
-                              strcmp(word, "storage_client") == 0);
+             plus != NULL &&
+             (e->kind == EV_NODE_STORAGE || e->kind == EV_CMD_MAKE_ROOM || e->kind == EV_OP_BEGIN ||
+              strcmp(word, "backup") == 0 || strcmp(word, "storage_client") == 0);
              plus = strchr(plus, '+')) {
             *plus = ' ';
         }

@@ -76,6 +76,7 @@ void play_load(struct rig *r, char **w, unsigned n);
 void play_advice(struct rig *r, char **w, unsigned n);
 void play_where(struct rig *r, char **w, unsigned n);
 void play_readiness(struct rig *r, char **w, unsigned n);
+void play_make_room(struct rig *r, char **w, unsigned n);
 void play_if_lost(struct rig *r, char **w, unsigned n);
 
 #endif

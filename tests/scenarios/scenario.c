@@ -367,6 +367,7 @@ static const struct verb {
     {"where", 1, play_where, false},
     {"readiness", 0, play_readiness, false},
     {"if-lost", 1, play_if_lost, false},
+    {"make-room", 0, play_make_room, false},
 };
 
 static void play_line(struct rig *r, char *text)

@@ -49,7 +49,8 @@ static void each_operation_kind_defines_its_required_callbacks(void **unused)
         const struct op_row *row = op_row(k);
 
         /* No VM's own. */
-        assert_true((row->subject == OF_NONE) == (k == OP_TOGETHER || k == OP_CREATE || k == OP_SHUTDOWN));
+        assert_true((row->subject == OF_NONE) ==
+                    (k == OP_TOGETHER || k == OP_CREATE || k == OP_SHUTDOWN || k == OP_MAKE_ROOM));
         assert_true((row->driver->next_of_vm != NULL) == (row->subject == OF_VM));
         /* A shutdown outlasts its operation, so shutdown_decide_phase() decides its steps. */
         assert_true((row->driver->next != NULL) == (row->subject != OF_VM && k != OP_SHUTDOWN));

@@ -19,6 +19,7 @@
 #include "core/network/vlan.h"
 #include "core/load/optimize.h"
 #include "core/rolling/drill.h"
+#include "core/room/room.h"
 #include "core/site/site.h"
 #include "core/transition.h"
 #include "core/volume/host_storage.h"
@@ -459,6 +460,7 @@ static int dispatch(struct apply *a)
         [EV_ROLLING_STEP] = apply_rolling_step,
         [EV_SHUTDOWN_STEP] = apply_shutdown_step,
         [EV_SHUTDOWN_HOST_OFF] = apply_shutdown_host_off,
+        [EV_ROOM_RELEASED] = apply_room_released,
     };
     enum event_kind kind = a->e->kind;
 

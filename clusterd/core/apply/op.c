@@ -3,6 +3,7 @@
 #include "core/op/op.h"
 #include "core/load/optimize.h"
 #include "core/rolling/rolling.h"
+#include "core/room/room.h"
 #include "core/transition.h"
 #include "core/shutdown/shutdown.h"
 
@@ -71,6 +72,7 @@ void op_finish(struct apply *a, struct op *o, enum op_state st, const char *erro
         together_handle_child_op_end(a, o, st, error);
         balance_record_migration_end(a, vm, o);
         shutdown_handle_vm_op_end(a->s, vm, o);
+        room_handle_op_end(a, vm, o);
         if (o->cancel && st == OPS_CANCELLED && driver->undone != NULL) {
             driver->undone(vm, true);
         }
@@ -139,7 +141,7 @@ int apply_op_begin(struct apply *a)
     if (row->subject != OF_VM) {
         return reject(a, RC_BAD_INPUT, "this kind of operation does not apply to a VM");
     }
-    if (shutdown_check_op(a, (enum op_kind)e->num) != 0) {
+    if (shutdown_check_op(a, (enum op_kind)e->num) != 0 || room_check_op_begin(a, vm, parent) != 0) {
         return a->out->rc;
     }
     if (e->id == 0 && e->num == OP_START && a->s->disarm.index != 0 && !vm_is_saved(vm) &&
@@ -170,6 +172,7 @@ int apply_op_begin(struct apply *a)
     o->ends_ms = (uint32_t)event_get_u64(e, "ends_ms", 0);
     o->still_ms = (uint32_t)event_get_u64(e, "still_ms", 0);
     balance_record_migration_start(a, o);
+    room_handle_op_begin(a, vm, o);
     if (op_is_part_of_group_migration(a->s, o)) {
         together_handle_child_op_start(state_op(a->s, o->parent), o);
     }

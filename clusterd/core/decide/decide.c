@@ -9,6 +9,7 @@
 #include "core/node/start_test.h"
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
+#include "core/room/room.h"
 #include "core/site/site.h"
 #include "core/vm/last_run.h"
 #include "core/volume/lock_test.h"
@@ -37,6 +38,7 @@ void decide_init(struct decide *d, const struct state *s, const struct world *w,
     d->used = s->used;
     d->live_closed = live_migration_excluded_nodes(s);
     d->to_update = rolling_pending_nodes(s);
+    d->room_op = room_running_op(s);
     d->placed = malloc((s->vms + 1) * sizeof(struct vm *));
     if (d->placed == NULL) {
         d->rc = RC_NO_MEMORY;
@@ -79,6 +81,7 @@ void decide_init(struct decide *d, const struct state *s, const struct world *w,
 
 void decide_fini(struct decide *d)
 {
+    room_search_end(d);
     place_forget(d);
 }
 
@@ -480,6 +483,7 @@ static void look_at_vms(struct decide *d, struct vm *const *vm, unsigned n)
     if (place_plan(d, vm, n) || decide_definition_fallbacks(d)) {
         return;
     }
+    room_plan_round(d, false);
     for (unsigned i = 0; i < d->units; i++) {
         /* REQ-F6: a VM that is placed now must not take the start slot of one with higher priority. */
         while (d->unit[i].down && starting > (int)d->unit[i].priority) {
@@ -497,6 +501,7 @@ static void look_at_vms(struct decide *d, struct vm *const *vm, unsigned n)
             }
         }
     }
+    room_decide_begin(d);
     if (d->s->node_ops > 0) {
         decide_ops(d);
     }

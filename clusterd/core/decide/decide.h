@@ -68,6 +68,9 @@ struct unit {
     bool locked;   /* is being moved aside for */
     bool left_out; /* no place could be made */
     struct choice choice;
+    /* L3: where room may be made for it, and the priority below which VMs may be displaced for that. */
+    node_set room_nodes;
+    uint32_t displaces_below;
 };
 #define UNIT_NONE UINT32_MAX /* vm->unit: to be placed, and in no unit yet */
 
@@ -109,6 +112,9 @@ struct decide {
     bool planned;
     struct vm *const *round; /* borrowed: the VMs that it has looked at; NULL before */
     unsigned round_n;
+
+    const struct op *room_op; /* the running OP_MAKE_ROOM, or NULL */
+    struct room_search *room; /* owned; NULL unless this round has looked for a plan (room/room.h) */
 };
 
 /* decide_fini() takes back what the round has written to the VMs. */

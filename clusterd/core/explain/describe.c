@@ -322,6 +322,8 @@ static bool describe_op_job_or_timer_event(const struct state *s, const struct e
     } else if (e->kind == EV_OP_BEGIN) {
         if (e->num == OP_CONFIRM) {
             text_format(out, size, "checking whether node '%s' is powered off", node_name(s, e->node));
+        } else if (e->num == OP_MAKE_ROOM) {
+            text_format(out, size, "making room for VMs that fit on no node");
         } else {
             bool vm = op_row(e->num)->subject != OF_NODE || e->subject[0] != '\0';
 
@@ -606,6 +608,10 @@ static bool describe_cluster_event(const struct state *s, const struct event *e,
                                                                       : "done");
     } else if (e->kind == EV_SHUTDOWN_STEP && e->num < SHUTDOWN_PHASES) {
         text_format(out, size, "cluster shutdown: %s", shutdown_phase_text((enum shutdown_phase)e->num));
+    } else if (e->kind == EV_CMD_MAKE_ROOM) {
+        text_format(out, size, "make-room");
+    } else if (e->kind == EV_ROOM_RELEASED) {
+        text_format(out, size, "the plan is given up for VM '%s'", e->subject);
     } else if (e->kind == EV_WITNESS_REMOVED) {
         text_format(out, size, "the witness was removed");
     } else if (e->kind == EV_VOLUME_SEEN && e->num == 0 && event_get(e, "latency_ms") != NULL) {

@@ -3,6 +3,7 @@
 
 #include "core/exclusive/exclusive.h"
 #include "core/op/op.h"
+#include "core/room/room.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -68,6 +69,7 @@ struct waits *core_waits_new(const struct state *s, const struct world *w)
     decide_init(&r->round, s, w, NULL);
     r->round.all = true;
     place_plan(&r->round, s->vm, s->vms);
+    room_plan_round(&r->round, false);
     if (r->round.rc != 0) {
         core_waits_free(r);
         return NULL;

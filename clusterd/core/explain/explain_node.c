@@ -9,6 +9,7 @@
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
 #include "core/volume/host_storage.h"
+#include "core/room/room.h"
 
 static void explain_capacity(const struct explanation *e, const struct state *s, const struct node *n)
 {
@@ -194,6 +195,7 @@ void explain_node(const struct state *s, const struct world *w, const struct nod
     explain_rolling_update(e, s, n);
     explain_work_that_drain_awaits(e, s, n);
     place_plan(&d, s->vm, s->vms);
+    room_plan_round(&d, false);
     decide_node(&d, n);
     if (d.note[0] != '\0') {
         (void)explain_confirm_hint(&d, n, hint);

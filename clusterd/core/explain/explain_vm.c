@@ -7,6 +7,7 @@
 #include "core/vm/processor.h"
 #include "core/site/site.h"
 #include "core/vm/last_run.h"
+#include "core/room/room.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -399,6 +400,7 @@ void explain_vm(const struct state *s, const struct world *w, const struct vm *v
     explain_guest_cluster(e, &d, vm);
     explain_host_dependencies(e, vm);
     place_plan(&d, s->vm, s->vms);
+    room_plan_round(&d, false);
     if (vm->ahead_of != NULL) {
         explain_line(e, "the VM starts with priority %s, because VM '%s' depends on it (start_after)",
                      priority_key((enum priority)order_priority(vm)), vm->ahead_of->name);

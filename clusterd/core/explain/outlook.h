@@ -1,4 +1,4 @@
-/* outlook.h - predicts placement decisions for `explain vm --where` and `explain node --if-lost`. */
+/* outlook.h - predicts placement decisions for `explain vm --where`, and the times of a failover. */
 #ifndef CLUSTERD_CORE_OUTLOOK_H
 #define CLUSTERD_CORE_OUTLOOK_H
 
@@ -24,14 +24,6 @@ struct node_rank {
 unsigned outlook_rank_nodes(const struct state *s, const struct world *w, const struct vm *vm,
                             struct node_rank out[NODES_MAX]);
 
-struct vm_failover {
-    const struct vm *vm;
-    uint32_t to;      /* the node that restarts the VM, or 0 if the VM stays down */
-    uint32_t down_ms; /* from the failure until QEMU runs, excluding the guest's boot */
-    bool measured;    /* the VM's start time was measured, not guessed */
-    char why[TEXT_SIZE];
-};
-
 #define FENCE_NEVER UINT32_MAX
 /* The fence agents' default power_timeout, and the pause before the next attempt. */
 #define DEAD_DEVICE_MS 21000
@@ -42,11 +34,5 @@ uint32_t outlook_estimate_power_off_ms(const struct state *s, const struct node 
 uint32_t outlook_estimate_fence_ms(const struct state *s, const struct node *n);
 /* Returns how long a VM of the lost node takes to start elsewhere. `vm` may be NULL. */
 uint32_t outlook_estimate_start_ms(const struct node *lost, const struct vm *vm);
-/* Simulates the loss of the node, and calls cb for each of its VMs in start order. `scratch_state` must be a
- * scratch state, because the node is fenced in it. first_ms is the time from the failure until the first
- * VM can start. Returns 0 or RC_NO_MEMORY. */
-int outlook_predict_node_failover(struct state *scratch_state, const struct world *w, uint32_t node,
-                                  uint32_t earliest_start_ms,
-                                  void (*cb)(void *ctx, const struct vm_failover *f), void *ctx);
 
 #endif

@@ -484,6 +484,13 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, shutdown.rescue), .level = 10},
     {MEMBER(vm, saved.refusal), .level = 10},
     {MEMBER(vm, images.next_refusal), .level = 10},
+    {MEMBER(vm, room.action), .level = 10, .range = ROOM_ACTIONS},
+    {MEMBER(vm, room.to), .level = 10, .range = NODES_MAX + 1},
+    {MEMBER(vm, room.order), .level = 10},
+    {MEMBER(vm, room.serves), .level = 10},
+    {MEMBER(vm, room.plans), .level = 10},
+    {MEMBER(vm, room.displaced_in), .level = 10},
+    {MEMBER(vm, room.displaced_by), .level = 10, .use = IN_JSON, .name = "displaced_by"},
 };
 const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};
 

@@ -65,6 +65,7 @@ void drain_start(struct apply *a, struct node *n, const struct op *o, bool until
     for (unsigned i = 0; i < a->s->vms; i++) {
         if (a->s->vm[i]->owner == n->id) {
             a->s->vm[i]->tries = 0;
+            a->s->vm[i]->room.plans = 0;
             a->s->vm[i]->wait = false;
         }
         if (until_boot && vm_claim(a->s->vm[i], n->id) != NULL) {

@@ -312,7 +312,9 @@ enum op_kind drain_choose_vm_op_and_target(const struct decide *d, const struct 
     if (*to != 0) {
         return kind;
     }
+    /* One plan runs at a time, and the next one might make room for this VM. */
     *obstacle_is_temporary = *obstacle_is_temporary ||
+                             (d->room_op != NULL && drain->phase == DRAIN_HOST_STAYS) ||
                              (kind != OP_STOP && vm->rules > 0 && together_partner_is_stopping(d, vm, drain));
     return (drain->phase != DRAIN_HOST_STAYS || rolling_owns_drain(d->s, drain)) && !*obstacle_is_temporary &&
                    drain_may_shut_down(d, vm, drain)

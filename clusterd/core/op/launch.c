@@ -5,6 +5,7 @@
 #include "core/load/optimize.h"
 #include "core/op/op.h"
 #include "core/rolling/drill.h"
+#include "core/room/room.h"
 #include "core/site/site.h"
 #include "core/volume/volume_identity.h"
 
@@ -174,7 +175,8 @@ bool vm_cannot_start_now(const struct decide *d, const struct vm *vm)
     if (vm->claims != 0 || vm->op != 0) {
         return false;
     }
-    if (!vm_comes_back(vm) || d->s->disarm.index != 0 || vm->tries >= DRAIN_TRIES) {
+    if (!vm_comes_back(vm) || d->s->disarm.index != 0 || vm->tries >= DRAIN_TRIES ||
+        room_delays_return(d, vm)) {
         return true;
     }
     return place_of(d, vm, &p, &soon, why) == 0 && !soon && place_back(d, vm, vm->owner, 0) == 0;

@@ -223,7 +223,7 @@ bool op_has_fixed_target(const struct state *s, const struct op *o)
 
     return o->to != 0 && (!op_is_automatic(o) || (o->flags & EVF_BALANCE) != 0 ||
                           (parent != NULL && (parent->kind == OP_RESUME || parent->kind == OP_TOGETHER ||
-                                              parent->kind == OP_DRILL)));
+                                              parent->kind == OP_DRILL || parent->kind == OP_MAKE_ROOM)));
 }
 
 /* Whether the running VM cannot be moved, or was set to migration=none after the cluster began this

@@ -3,6 +3,7 @@
 #include "core/vm/images.h"
 #include "core/op/op.h"
 #include "core/op/storage_firmware.h"
+#include "core/room/room.h"
 #include "core/shutdown/shutdown.h"
 
 /* Whether the VM was restored from its saved state but has not resumed. That state is already marked so
@@ -150,7 +151,7 @@ static const char *stop_job_reason(const struct state *s, const struct op *o)
     if (o->tries != 0) {
         return "the previous stop attempt failed; forcing the VM off";
     }
-    if ((o->flags & EVF_CHECK) != 0 || shutdown_owns_op(s, o)) {
+    if ((o->flags & EVF_CHECK) != 0 || shutdown_owns_op(s, o) || room_owns_op(s, o)) {
         return o->why;
     }
     return parent != NULL && parent->kind == OP_DRAIN

@@ -9,6 +9,8 @@
 bool place_has_rule(const struct vm *vm, enum rule_kind kind);
 /* Where it is or may come: the plan of this round goes before what was reserved until now. */
 node_set place_occupied(const struct vm *vm);
+/* The node where a plan makes room for the VM, or is about to; 0: none (room/room.h). */
+uint32_t place_held_on(const struct vm *vm);
 /* Where it will be when what is under way has ended; 0: that is open. Two that are placed anew together begin
  * one after the other: the place that the second has had until then must not bar the first. */
 node_set place_bound_for(const struct state *s, const struct vm *vm);
@@ -42,6 +44,12 @@ void place_why_no_restart(const struct decide *d, const struct vm *vm, node_set 
 /* ---- plan.c ---- */
 /* Places d->unit[at], and moves earlier units aside if necessary. */
 void place_unit(struct decide *d, unsigned at);
+/* The same, but never splits a unit. Returns whether the unit has a node. */
+bool place_whole_unit(struct decide *d, unsigned at);
+void place_put_unit(struct decide *d, struct unit *u, uint32_t node);
+void place_lift_unit(struct decide *d, struct unit *u);
+/* Brings the round's units into placement order. */
+void place_sort_units(struct decide *d);
 /* Whether this round may still search for such moves. */
 bool place_may_search(const struct decide *d);
 

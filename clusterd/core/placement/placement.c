@@ -49,7 +49,7 @@ static uint64_t own_free_mib(const struct state *s, const struct usage *u, const
 {
     uint64_t total = node_memory_mib(s, &s->node[node]), used = u->mib[node];
 
-    used -= (place_occupied(vm) & NODE_BIT(node)) != 0 ? place_need_mib(s, vm) : 0;
+    used += (place_occupied(vm) & NODE_BIT(node)) != 0 ? -place_need_mib(s, vm) : u->held.mib[node];
     used += idle_huge_mib(s, u, vm, node);
     return used < total ? total - used : 0;
 }
@@ -59,7 +59,7 @@ static uint32_t own_free_vcpus(const struct state *s, const struct usage *u, con
 {
     uint32_t total = node_vcpus(s, &s->node[node]), used = u->cpus[node];
 
-    used -= (place_occupied(vm) & NODE_BIT(node)) != 0 ? vm->cpus : 0;
+    used += (place_occupied(vm) & NODE_BIT(node)) != 0 ? -vm->cpus : u->held.cpus[node];
     return total == UINT32_MAX ? total : used < total ? total - used : 0;
 }
 
@@ -560,6 +560,12 @@ void place_say_none(const struct decide *d, const struct vm *vm, const struct pl
     char reason[TEXT_SIZE], last[TEXT_SIZE] = "";
     unsigned closest = 0;
 
+    if (place_held_on(vm) != 0) {
+        *soon = true;
+        text_format(why, TEXT_SIZE, "the VM fits on no node yet; room is being made on node '%s'",
+                    decide_node_name(d, place_held_on(vm)));
+        return;
+    }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         if (d->s->node[id].id == 0) {
             continue;

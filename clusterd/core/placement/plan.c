@@ -12,6 +12,7 @@
 #include "core/op/op.h"
 #include "core/placement/impl.h"
 #include "core/placement/rating.h"
+#include "core/room/room.h"
 #include "core/vm/processor.h"
 
 #include <stdlib.h>
@@ -37,9 +38,9 @@ static bool has_room(const struct decide *d, const struct unit *u, uint32_t node
 {
     uint64_t idle = node_idle_huge_mib(&d->s->node[node], d->used.huge_mib[node] + u->huge_mib);
 
-    return d->used.mib[node] + u->mib + idle <= d->total.mib[node] &&
-           (uint64_t)d->used.cpus[node] + u->cpus <= d->total.cpus[node] &&
-           place_within_vm_limit(d->s, d->used.vms[node] + u->vms);
+    return d->used.mib[node] + d->used.held.mib[node] + u->mib + idle <= d->total.mib[node] &&
+           (uint64_t)d->used.cpus[node] + d->used.held.cpus[node] + u->cpus <= d->total.cpus[node] &&
+           place_within_vm_limit(d->s, d->used.vms[node] + d->used.held.vms[node] + u->vms);
 }
 
 static bool unit_fits(struct decide *d, const struct unit *u, uint32_t node)
@@ -48,7 +49,7 @@ static bool unit_fits(struct decide *d, const struct unit *u, uint32_t node)
     return (u->nodes & NODE_BIT(node)) != 0 && has_room(d, u, node) && (in_its_way(u) & NODE_BIT(node)) == 0;
 }
 
-static void unit_put(struct decide *d, struct unit *u, uint32_t node)
+void place_put_unit(struct decide *d, struct unit *u, uint32_t node)
 {
     d->used.mib[node] += u->mib;
     d->used.huge_mib[node] += u->huge_mib;
@@ -62,7 +63,7 @@ static void unit_put(struct decide *d, struct unit *u, uint32_t node)
     }
 }
 
-static void unit_lift(struct decide *d, struct unit *u)
+void place_lift_unit(struct decide *d, struct unit *u)
 {
     d->used.mib[u->choice.node] -= u->mib;
     d->used.huge_mib[u->choice.node] -= u->huge_mib;
@@ -118,7 +119,7 @@ static bool unit_choose(struct decide *d, struct unit *u)
     }
     u->choice.node = node;
     place_note_figures(d, u->vm[0], fit, &u->choice);
-    unit_put(d, u, node);
+    place_put_unit(d, u, node);
     return true;
 }
 
@@ -129,7 +130,7 @@ static bool make_room(struct decide *d, struct unit *u, unsigned before, unsigne
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
 
         if (unit_fits(d, u, id)) {
-            unit_put(d, u, id);
+            place_put_unit(d, u, id);
             return true;
         }
     }
@@ -140,9 +141,9 @@ static bool make_room(struct decide *d, struct unit *u, unsigned before, unsigne
         if (v == u || v->locked || node == 0 || (u->nodes & NODE_BIT(node)) == 0) {
             continue;
         }
-        unit_lift(d, v);
+        place_lift_unit(d, v);
         if (unit_fits(d, u, node)) {
-            unit_put(d, u, node);
+            place_put_unit(d, u, node);
             u->locked = true;
             if (make_room(d, v, before, depth - 1)) {
                 v->choice.ground = GROUND_ASIDE;
@@ -150,9 +151,9 @@ static bool make_room(struct decide *d, struct unit *u, unsigned before, unsigne
                 return true;
             }
             u->locked = false;
-            unit_lift(d, u);
+            place_lift_unit(d, u);
         }
-        unit_put(d, v, node);
+        place_put_unit(d, v, node);
     }
     return false;
 }
@@ -172,12 +173,12 @@ static bool assign_all(struct decide *d, unsigned at, unsigned n)
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
 
         if (unit_fits(d, u, id)) {
-            unit_put(d, u, id);
+            place_put_unit(d, u, id);
             if (assign_all(d, at + 1, n)) {
                 u->choice.ground = GROUND_ASIDE;
                 return true;
             }
-            unit_lift(d, u);
+            place_lift_unit(d, u);
         }
     }
     return false;
@@ -190,7 +191,7 @@ static bool try_all(struct decide *d, unsigned n)
     for (unsigned i = 0; i + 1 < n; i++) {
         before[i] = d->unit[i].choice.node;
         if (before[i] != 0) {
-            unit_lift(d, &d->unit[i]);
+            place_lift_unit(d, &d->unit[i]);
         }
     }
     if (assign_all(d, 0, n)) {
@@ -198,7 +199,7 @@ static bool try_all(struct decide *d, unsigned n)
     }
     for (unsigned i = 0; i + 1 < n; i++) {
         if (before[i] != 0) {
-            unit_put(d, &d->unit[i], before[i]);
+            place_put_unit(d, &d->unit[i], before[i]);
         }
     }
     return false;
@@ -380,7 +381,7 @@ static const struct op *gives_way(const struct decide *d, const struct vm *vm, u
     const struct op *o = vm->op != 0 && vm->job == 0 && vm->unit == 0 ? state_op(d->s, vm->op) : NULL;
     bool start = o != NULL && vm->queued != 0 && o->recovery && order_priority(vm) < priority;
     bool move = o != NULL && op_row(o->kind)->moves && o->state == OPS_QUEUED && op_is_automatic(o) &&
-                o->to != 0 && !is_down(d, vm);
+                o->to != 0 && !is_down(d, vm) && !room_owns_op(d->s, o);
 
     if ((!start && !move) || place_has_rule(vm, RULE_TOGETHER)) {
         return NULL;
@@ -515,10 +516,11 @@ static bool make_way(struct decide *d, unsigned n)
             uint64_t idle =
                 node_idle_huge_mib(&d->s->node[id], d->used.huge_mib[id] - w->huge_mib[id] + u->huge_mib);
 
-            if (w->mib[id] > 0 && d->used.mib[id] - w->mib[id] + u->mib + idle <= d->total.mib[id] &&
+            if (w->mib[id] > 0 && d->used.held.vms[id] == 0 &&
+                d->used.mib[id] - w->mib[id] + u->mib + idle <= d->total.mib[id] &&
                 (uint64_t)d->used.cpus[id] - w->cpus[id] + u->cpus <= d->total.cpus[id]) {
                 clear_way(d, u, id);
-                unit_put(d, u, id);
+                place_put_unit(d, u, id);
                 sum_ways(d, ways);
                 made = true;
             }
@@ -555,12 +557,12 @@ static bool rating_places_all(struct decide *d)
     }
     for (unsigned i = 0; i < d->units; i++) {
         if (!d->unit[i].left_out) {
-            unit_lift(d, &d->unit[i]);
+            place_lift_unit(d, &d->unit[i]);
         }
     }
     for (unsigned i = 0; i < d->units; i++) {
         if (d->unit[i].left_out && all && unit_choose(d, &d->unit[i])) {
-            unit_lift(d, &d->unit[i]);
+            place_lift_unit(d, &d->unit[i]);
             all = false;
         }
         d->unit[i].left_out = false;
@@ -568,13 +570,29 @@ static bool rating_places_all(struct decide *d)
     return all;
 }
 
-void place_unit(struct decide *d, unsigned at)
+bool place_whole_unit(struct decide *d, unsigned at)
 {
+    d->unit[at].left_out = false;
     if (!unit_choose(d, &d->unit[at])) {
         look_back(d, at);
     }
-    if (d->unit[at].choice.node == 0 && d->unit[at].together) {
+    return d->unit[at].choice.node != 0;
+}
+
+void place_unit(struct decide *d, unsigned at)
+{
+    if (!place_whole_unit(d, at) && d->unit[at].together) {
         unit_split(d, at);
+    }
+}
+
+void place_sort_units(struct decide *d)
+{
+    qsort(d->unit, d->units, sizeof *d->unit, unit_cmp);
+    for (unsigned i = 0; i < d->units; i++) {
+        for (unsigned k = 0; k < d->unit[i].vms; k++) {
+            d->unit[i].vm[k]->unit = i + 1;
+        }
     }
 }
 
@@ -605,12 +623,7 @@ bool place_plan(struct decide *d, struct vm *const *vm, unsigned n)
         return false;
     }
     units_make(d);
-    qsort(d->unit, d->units, sizeof *d->unit, unit_cmp);
-    for (unsigned i = 0; i < d->units; i++) {
-        for (unsigned k = 0; k < d->unit[i].vms; k++) {
-            d->unit[i].vm[k]->unit = i + 1;
-        }
-    }
+    place_sort_units(d);
     units = d->units;
     d->by_memory = units > 1 && !rating_places_all(d);
     for (; at < units && d->unit[at].down; at++) {

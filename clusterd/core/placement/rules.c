@@ -66,6 +66,16 @@ node_set place_occupied(const struct vm *vm)
     return (vm->unit != 0 ? vm_claim_set(vm) : vm->reserved_on) | (vm->plan != 0 ? NODE_BIT(vm->plan) : 0);
 }
 
+uint32_t place_held_on(const struct vm *vm)
+{
+    return vm->room_planned_on != 0 ? vm->room_planned_on : vm->held_on;
+}
+
+static node_set occupied_or_held(const struct vm *vm)
+{
+    return place_occupied(vm) | (place_held_on(vm) != 0 ? NODE_BIT(place_held_on(vm)) : 0);
+}
+
 /* A move that has not begun, or has only resumed its VM so far, and may go elsewhere than where its place is:
  * nobody said where to. */
 static bool may_be_placed_anew(const struct state *s, const struct vm *vm, const struct op *o)
@@ -82,6 +92,9 @@ node_set place_bound_for(const struct state *s, const struct vm *vm)
 
     if (vm->plan != 0) {
         return NODE_BIT(vm->plan);
+    }
+    if (place_held_on(vm) != 0) {
+        return NODE_BIT(place_held_on(vm));
     }
     if (o != NULL && (may_be_placed_anew(s, vm, o) || o->kind == OP_STOP)) {
         return 0;
@@ -100,7 +113,7 @@ node_set place_kept_apart(const struct vm *vm)
         const struct rule *r = vm->rule[i];
 
         for (unsigned k = 0; k < r->vms; k++) {
-            set |= rule_separates(r, vm, r->vm[k]) ? place_occupied(r->vm[k]) : 0;
+            set |= rule_separates(r, vm, r->vm[k]) ? occupied_or_held(r->vm[k]) : 0;
         }
     }
     return set;
@@ -113,7 +126,7 @@ static const struct vm *in_the_way(const struct vm *vm, uint32_t node, const str
         const struct rule *r = vm->rule[i];
 
         for (unsigned k = 0; k < r->vms; k++) {
-            if ((place_occupied(r->vm[k]) & NODE_BIT(node)) != 0 && rule_separates(r, vm, r->vm[k])) {
+            if ((occupied_or_held(r->vm[k]) & NODE_BIT(node)) != 0 && rule_separates(r, vm, r->vm[k])) {
                 *rule = r;
                 return r->vm[k];
             }

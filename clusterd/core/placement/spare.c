@@ -15,6 +15,7 @@
  */
 #include "core/op/op.h"
 #include "core/placement/impl.h"
+#include "core/room/room.h"
 #include "core/vm/last_run.h"
 
 #include <stdlib.h>
@@ -60,6 +61,8 @@ struct spare_search {
     node_set *mounted_on; /* owned; by failover_item.volume: the nodes that remain for that volume's VMs */
     struct unit *unit;    /* owned; for reassign_vms() */
     struct spare *out;
+    bool makes_room;              /* VMs that do not fit get a plan, … */
+    enum priority displace_below; /* … which may displace such VMs */
 };
 
 static int compare_by_placement_order(const void *a, const void *b)
@@ -140,6 +143,9 @@ static void undo_placement(struct spare_search *r, const struct usage *before)
             r->moved[i]->vm->plan = 0;
         }
     }
+    if (r->d.room != NULL) {
+        room_search_reset(&r->d, 0, PRIO_NONE);
+    }
     r->d.used = *before;
 }
 
@@ -158,14 +164,20 @@ static void reassign_vms(struct spare_search *r, node_set lost)
                                    .huge_mib = it->huge_mib,
                                    .nodes = has_place ? 0 : it->nodes & ~lost & r->mounted_on[it->volume],
                                    .preferred = place_preferred(it->vm),
-                                   .ruled = it->ruled};
+                                   .ruled = it->ruled,
+                                   .displaces_below = it->priority};
+        r->unit[i].room_nodes = r->unit[i].nodes;
         place_unit(&r->d, i);
+    }
+    if (r->makes_room && room_search_begin(&r->d)) {
+        room_search_reset(&r->d, lost, r->displace_below);
+        room_place_units(&r->d, r->moves);
     }
     for (unsigned i = 0; i < r->moves; i++) {
         struct failover_item *it = r->moved[i];
 
         if (r->unit[i].nodes != 0) {
-            it->to = r->unit[i].choice.node;
+            it->to = it->vm->room_planned_on != 0 ? it->vm->room_planned_on : r->unit[i].choice.node;
         }
         it->vm->plan = it->ruled ? it->to : 0;
     }
@@ -194,7 +206,8 @@ static void place_vms_of_lost_nodes(struct spare_search *r, node_set failing, co
         }
         lacks_capacity |= it->to == 0 && it->on != 0 && (it->nodes & ~lost) != 0;
     }
-    if (lacks_capacity && __builtin_popcountll(failing) == 1 && place_may_search(&r->d)) {
+    if (lacks_capacity &&
+        (r->makes_room || (__builtin_popcountll(failing) == 1 && place_may_search(&r->d)))) {
         undo_placement(r, before);
         reassign_vms(r, lost);
     }
@@ -249,14 +262,33 @@ static bool too_many_node_sets_to_simulate(const struct spare_search *r, unsigne
                            : sets * (SET_COST + r->items + DOWN_COST * r->down) > WORK_MAX;
 }
 
+static void release_displaceable_capacity(struct spare_search *r)
+{
+    if (!r->makes_room || !room_search_begin(&r->d)) {
+        return;
+    }
+    room_search_reset(&r->d, 0, r->displace_below);
+    for (node_set left = r->d.open; left != 0; left &= left - 1) {
+        uint32_t id = node_set_first(left);
+        struct demand freed = room_displaceable(&r->d, id);
+
+        r->d.used.mib[id] -= (uint64_t)freed.mib;
+        r->d.used.huge_mib[id] -= (uint64_t)freed.huge_mib;
+        r->d.used.cpus[id] -= (uint32_t)freed.cpus;
+    }
+}
+
 static void compute_conservative_capacity_estimate(struct spare_search *r)
 {
-    const struct decide *d = &r->d;
+    struct decide *d = &r->d;
+    const struct usage before = d->used;
     struct bound *b = &r->bound;
     uint64_t mib = 0;
     uint32_t cpus = 0;
 
     r->bounded = true;
+    memset(b, 0, sizeof *b);
+    release_displaceable_capacity(r);
     for (unsigned i = 0; i < r->items; i++) {
         mib = r->item[i].mib > mib ? r->item[i].mib : mib;
         cpus = r->item[i].cpus > cpus ? r->item[i].cpus : cpus;
@@ -276,6 +308,7 @@ static void compute_conservative_capacity_estimate(struct spare_search *r)
     for (unsigned i = 0; i < r->items; i++) {
         b->needs[r->item[i].on] += r->item[i].mib + r->item[i].cpus * b->vcpu_mib;
     }
+    d->used = before;
 }
 
 /* Whether the conservative estimate (struct bound) shows that all VMs still fit after the loss of any
@@ -408,9 +441,8 @@ static bool place_requested_vm(struct spare_search *r, struct vm *vm, uint32_t t
     return node != 0;
 }
 
-static void sort_items_by_node(struct spare_search *r)
+static void link_items_by_node(struct spare_search *r)
 {
-    qsort(r->item, r->items, sizeof *r->item, compare_by_placement_order);
     for (uint32_t id = 0; id <= NODES_MAX; id++) {
         r->first[id] = r->items;
     }
@@ -420,17 +452,46 @@ static void sort_items_by_node(struct spare_search *r)
     }
 }
 
+static void sort_items_by_node(struct spare_search *r)
+{
+    qsort(r->item, r->items, sizeof *r->item, compare_by_placement_order);
+    link_items_by_node(r);
+}
+
 static void count_tolerated_node_losses(struct spare_search *r, unsigned stop_at_count)
 {
     unsigned nodes = (unsigned)__builtin_popcountll(r->alive);
 
-    sort_items_by_node(r);
     while (r->items > 0 && r->out->nodes + 1 < nodes &&
            (stop_at_count == 0 || r->out->nodes < stop_at_count) &&
            tolerates_n_node_losses(r, r->out->nodes + 1)) {
         r->out->nodes++;
     }
     r->out->vms = r->items;
+}
+
+/* Repeats the count without the least important VMs, which are the last items, until none is left. */
+static void count_by_priority(struct spare_search *r)
+{
+    struct spare *all = r->out, part = {.nodes = all->nodes};
+
+    r->out = &part;
+    r->makes_room = room_mode(r->d.s) != OPTIMIZE_OFF;
+    while (r->items > 0) {
+        uint32_t priority = r->item[r->items - 1].priority;
+
+        part = (struct spare){.nodes = part.nodes};
+        r->displace_below = (enum priority)priority;
+        r->bounded = false;
+        link_items_by_node(r);
+        count_tolerated_node_losses(r, 0);
+        all->nodes_by_priority[priority] = part.nodes;
+        all->priorities |= 1U << priority;
+        for (; r->items > 0 && r->item[r->items - 1].priority == priority; r->items--) {
+            r->down -= r->item[r->items - 1].on == 0;
+        }
+    }
+    r->out = all;
 }
 
 int core_spare(const struct state *s, const struct world *w, const struct vm *more, uint32_t to,
@@ -490,7 +551,12 @@ int core_spare_if(const struct state *s, const struct world *w, const struct spa
         rc = RC_REFUSED;
     }
     if (rc == 0) {
+        sort_items_by_node(&r);
         count_tolerated_node_losses(&r, what->enough);
+    }
+    if (rc == 0 && what->by_priority) {
+        count_by_priority(&r);
+        rc = r.d.rc;
     }
     search_fini(&r);
     return rc;
@@ -498,18 +564,19 @@ int core_spare_if(const struct state *s, const struct world *w, const struct spa
 
 /* ---- the forecast for each VM ---- */
 
-static void forecast_loss_of_node(struct spare_search *r, uint32_t node,
-                                  void (*cb)(void *ctx, const struct restart_forecast *f), void *ctx)
+static void forecast_loss_of_nodes(struct spare_search *r, node_set nodes,
+                                   void (*cb)(void *ctx, const struct restart_forecast *f), void *ctx)
 {
     const struct usage before = r->d.used;
-    const node_set others = r->d.open & ~r->lost & ~NODE_BIT(node);
+    const node_set others = r->d.open & ~r->lost & ~nodes;
 
-    place_vms_of_lost_nodes(r, NODE_BIT(node), &before);
+    place_vms_of_lost_nodes(r, nodes, &before);
     for (unsigned i = 0; i < r->moves; i++) {
         const struct failover_item *it = r->moved[i];
-        struct restart_forecast f = {.vm = it->vm, .from = node, .to = it->to, .no_other_node = others == 0};
+        struct restart_forecast f = {
+            .vm = it->vm, .from = it->on, .to = it->to, .no_other_node = others == 0};
 
-        if (it->on != node || it->vm->claims == 0) {
+        if (it->on == 0 || (nodes & NODE_BIT(it->on)) == 0 || it->vm->claims == 0) {
             continue;
         }
         if (f.to == 0 && !f.no_other_node) {
@@ -520,10 +587,11 @@ static void forecast_loss_of_node(struct spare_search *r, uint32_t node,
     undo_placement(r, &before);
 }
 
-int core_forecast_restarts(const struct state *s, const struct world *w,
-                           void (*cb)(void *ctx, const struct restart_forecast *f), void *ctx)
+/* Forecasts the joint loss of these nodes, or the loss of each single node if the set is empty. */
+static int forecast_restarts(const struct state *s, const struct world *w, node_set together,
+                             void (*cb)(void *ctx, const struct restart_forecast *f), void *ctx)
 {
-    struct spare_search r = {.out = NULL};
+    struct spare_search r = {.makes_room = room_mode(s) == OPTIMIZE_AUTO, .displace_below = PRIO_HIGH};
 
     if (search_init(&r, s, w, &(struct spare_case){.vm = NULL}) != 0) {
         search_fini(&r);
@@ -534,9 +602,24 @@ int core_forecast_restarts(const struct state *s, const struct world *w,
         r.first[0] = r.items; /* omit the hundreds of VMs that are already down */
     }
     r.d.forecasts_loss = true;
-    for (node_set left = r.alive; left != 0; left &= left - 1) {
-        forecast_loss_of_node(&r, node_set_first(left), cb, ctx);
+    if (together != 0) {
+        forecast_loss_of_nodes(&r, together & r.alive, cb, ctx);
+    }
+    for (node_set left = together == 0 ? r.alive : 0; left != 0; left &= left - 1) {
+        forecast_loss_of_nodes(&r, NODE_BIT(node_set_first(left)), cb, ctx);
     }
     search_fini(&r);
-    return 0;
+    return r.d.rc;
+}
+
+int core_forecast_restarts(const struct state *s, const struct world *w,
+                           void (*cb)(void *ctx, const struct restart_forecast *f), void *ctx)
+{
+    return forecast_restarts(s, w, 0, cb, ctx);
+}
+
+int core_forecast_joint_loss(const struct state *s, const struct world *w, node_set nodes,
+                             void (*cb)(void *ctx, const struct restart_forecast *f), void *ctx)
+{
+    return nodes != 0 ? forecast_restarts(s, w, nodes, cb, ctx) : 0;
 }

@@ -3,6 +3,7 @@
 #include "core/op/op.h"
 #include "core/rolling/drill.h"
 #include "core/volume/volume_identity.h"
+#include "core/room/room.h"
 
 #include <stdlib.h>
 
@@ -204,6 +205,10 @@ static void predict_move(struct decide *d, struct vm *vm, struct rolling_move *m
     *m = (struct rolling_move){.vm = vm, .end_ms = vm->leaves.end_ms, .still_ms = vm->leaves.still_ms};
     m->may_stop = drain_may_shut_down(d, vm, &stopping);
     m->kind = drain_choose_vm_op_and_target(d, vm, d->assumed, &m->to, &m->soon, m->why);
+    if (vm->room_planned_on != 0) { /* the drain will rearrange other VMs for it */
+        m->kind = drain_choose_op_kind(d, vm, d->assumed);
+        m->to = vm->room_planned_on;
+    }
     m->no_room = m->to == 0 && op_row(drain_choose_op_kind(d, vm, d->assumed))->moves &&
                  any_target_node_lacks_capacity_for_vm(d, vm);
     if (m->kind == OP_STOP && m->to != 0) {
@@ -228,6 +233,7 @@ int rolling_predict_drain(const struct state *s, const struct world *w, uint32_t
     d.open &= ~NODE_BIT(node);
     drain_update_forecasts(&d);
     (void)place_plan(&d, on, n);
+    room_plan_round(&d, false);
     for (unsigned i = 0; i < n && d.rc == 0; i++) {
         if (on[i]->claims == 1 && on[i]->claim[0].node == node) {
             predict_move(&d, on[i], &m);

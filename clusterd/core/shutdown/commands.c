@@ -12,7 +12,7 @@
 static void end_other_op(struct apply *a, struct op *o)
 {
     const uint64_t finished_now = OP_BIT(OP_DRAIN) | OP_BIT(OP_RESUME) | OP_BIT(OP_TOGETHER) |
-                                  OP_BIT(OP_WAKE) | OP_BIT(OP_VOLUME_DRAIN);
+                                  OP_BIT(OP_WAKE) | OP_BIT(OP_VOLUME_DRAIN) | OP_BIT(OP_MAKE_ROOM);
     const uint64_t cancelled = OP_BIT(OP_LIVE) | OP_BIT(OP_QUICK) | OP_BIT(OP_STORAGE) | OP_BIT(OP_LEAVE) |
                                OP_BIT(OP_ARRIVE) | OP_BIT(OP_CREATE) | OP_BIT(OP_ROLLING) | OP_BIT(OP_DRILL);
 

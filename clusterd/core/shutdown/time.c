@@ -5,7 +5,6 @@
 #include <sys/param.h>
 
 #include "core/placement/impl.h"
-#include "core/state_edit.h"
 
 #define STALL_MS       60000 /* the shutdown waits this long while no job makes progress (L2) */
 #define AWAIT_HOSTS_MS 60000
@@ -229,15 +228,6 @@ int apply_shutdown_timeout(struct apply *a)
 
 /* ---- the forecast ---- */
 
-/* Returns the VM's index in s->vm, or s->vms if it does not exist. */
-static unsigned vm_position(const struct state *s, const char *name)
-{
-    bool found;
-    unsigned at = list_position((void *const *)s->vm, s->vms, offsetof(struct vm, name), name, &found);
-
-    return found ? at : s->vms;
-}
-
 static void forecast_duration(const struct state *s, struct vm *vm, struct stop_forecast *f)
 {
     uint64_t share = shutdown_share_ms(time_left_ms(s) - (int64_t)f->begin_ms, chain_after(s, vm));
@@ -263,7 +253,7 @@ static void link_in_stop_order(const struct state *s, unsigned i, struct stop_fo
     }
     all[i].step = 1;
     for (const char *at = s->vm[i]->set.start_after; list_next(&at, name);) {
-        link_in_stop_order(s, vm_position(s, name), all, first);
+        link_in_stop_order(s, state_vm_position(s, name), all, first);
     }
     all[i].next = *first;
     *first = i;
@@ -275,7 +265,7 @@ static void delay_dependencies(const struct state *s, unsigned i, struct stop_fo
     char name[NAME_SIZE];
 
     for (const char *at = s->vm[i]->set.start_after; list_next(&at, name);) {
-        unsigned k = vm_position(s, name);
+        unsigned k = state_vm_position(s, name);
 
         if (k < s->vms) {
             all[k].step = MAX(all[k].step, all[i].step + (s->vm[i]->claims != 0));

@@ -17,6 +17,7 @@
 #include "core/op/disk_change.h"
 #include "core/op/op.h"
 #include "core/rolling/drill.h"
+#include "core/room/room.h"
 #include "core/site/site.h"
 #include "core/shutdown/shutdown.h"
 
@@ -306,7 +307,8 @@ static bool owner_soon(const struct decide *d, const struct vm *vm)
 /* A VM that the cluster itself has saved or shut down comes back even with priority=none. */
 static bool priority_allows_restart(const struct vm *vm)
 {
-    return vm->set.priority != PRIO_NONE || vm_is_saved(vm) || vm->shutdown.restarts;
+    return vm->set.priority != PRIO_NONE || vm_is_saved(vm) || vm->shutdown.restarts ||
+           vm->room.displaced_in != 0;
 }
 
 bool vm_comes_back(const struct vm *vm)
@@ -364,6 +366,11 @@ static void recover(struct decide *d, const struct vm *vm)
         return;
     } else if (vm->wait) {
         decide_note(d, "%s; will retry automatically", vm->error);
+    } else if (room_delays_return(d, vm)) {
+        text_format(why, sizeof why, "operation %llu is still making room",
+                    (unsigned long long)d->room_op->id);
+        room_explain_down_vm(vm, why);
+        decide_note(d, "%s", why);
     } else if (vm->unit == 0 && owner_soon(d, vm)) {
         decide_note(d, "waiting for the VM's previous node '%s', which is expected to be ready shortly",
                     decide_node_name(d, vm->owner));
@@ -374,6 +381,7 @@ static void recover(struct decide *d, const struct vm *vm)
             text_format(why, sizeof why, "no other node can take the VM, so it starts on its previous node");
         }
         if (node == 0) {
+            room_explain_down_vm(vm, why);
             decide_note(d, "%s", why);
             if (!soon) {
                 decide_vm_down_alert(d, vm, why);
@@ -535,9 +543,10 @@ static bool idle_needs_place(const struct decide *d, const struct vm *vm, struct
     if (vm->wait) {
         return false;
     }
+    p->avoid = room_nodes_to_avoid(d, vm);
     if (vm->claims == 0) {
         return (d->s->disarm.index == 0 || vm_is_saved(vm)) && vm_comes_back(vm) && vm->unseen == 0 &&
-               !vm->saved.consumed && !owner_soon(d, vm);
+               !vm->saved.consumed && !owner_soon(d, vm) && !room_delays_return(d, vm);
     }
     if (!settled_on(d, vm, node)) {
         return false;
@@ -545,7 +554,7 @@ static bool idle_needs_place(const struct decide *d, const struct vm *vm, struct
     if (drain != NULL) {
         enum op_kind kind = drain_choose_op_kind(d, vm, drain);
 
-        p->avoid = NODE_BIT(node);
+        p->avoid |= NODE_BIT(node);
         p->tried = drain_failed_targets(d, vm, drain);
         return op_row(kind)->moves;
     }

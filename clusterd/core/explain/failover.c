@@ -1,0 +1,300 @@
+#include "core/explain/failover.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "core/explain/outlook.h"
+#include "core/placement/impl.h"
+
+#define ROUNDS_MAX 12 /* a displaced VM can displace others in the next round */
+
+/* Simulates how long VMs wait to start after a failover. A node starts starts_per_node VMs at a time, and
+ * a volume allows a limited number of starts in each BOOT_MS interval. */
+struct queues {
+    uint64_t work_ms[NODES_MAX + 1];
+    unsigned starts[NODES_MAX + 1];
+    unsigned *on_volume; /* owned; starts so far on each volume, indexed like s->volume */
+};
+
+static uint64_t queue_start_and_estimate_delay_ms(const struct state *s, struct queues *q,
+                                                  const struct vm *vm, uint32_t node,
+                                                  uint32_t start_duration_ms)
+{
+    uint32_t slots = s->opt.starts_per_node;
+    uint64_t ms =
+        q->starts[node] < slots ? 0 : q->work_ms[node] / q->starts[node] * (q->starts[node] / slots);
+
+    q->work_ms[node] += start_duration_ms;
+    q->starts[node]++;
+    for (unsigned i = 0; i < s->volumes; i++) {
+        uint32_t most = order_volume_start_limit(s, s->volume[i]);
+        uint64_t turn_ms = most != 0 && vm_uses_volume(vm, s->volume[i])
+                               ? (uint64_t)(q->on_volume[i]++ / most) * BOOT_MS
+                               : 0;
+
+        ms = turn_ms > ms ? turn_ms : ms;
+    }
+    return ms;
+}
+
+struct vm_fate {
+    struct vm_failover failover; /* `from` is 0 unless the VM's node is lost */
+    /* What core_forecast_joint_loss() says. It knows the obstacles that a real start only runs into. */
+    uint32_t forecast_to;
+    bool forecast_down, excluded;
+    /* The VM's node after the current round, if `moves` is set. */
+    bool moves;
+    uint32_t node;
+};
+
+struct simulation {
+    struct state *s;
+    struct world w;
+    const struct failover_listener *listener;
+    struct vm_fate *fate; /* owned; indexed like s->vm */
+    struct vm **movable;  /* owned */
+    unsigned *started;    /* owned; the lost VMs that restart, in order */
+    unsigned starts;
+    struct queues queues;
+    uint64_t round_ms; /* when the current round begins */
+};
+
+static struct vm_fate *fate_of(const struct simulation *sim, const struct vm *vm)
+{
+    return &sim->fate[state_vm_position(sim->s, vm->name)];
+}
+
+static void keep_forecast(void *ctx, const struct restart_forecast *f)
+{
+    struct vm_fate *fate = fate_of(ctx, f->vm);
+
+    fate->forecast_to = f->to;
+    fate->forecast_down = f->to == 0 && !f->no_other_node;
+    if (fate->forecast_down) {
+        text_format(fate->failover.why, TEXT_SIZE, "no node can take the VM; %s", f->why);
+    }
+}
+
+static void mark_lost_vms(struct simulation *sim, node_set nodes)
+{
+    struct decide d;
+
+    decide_init(&d, sim->s, &sim->w, NULL);
+    d.forecasts_loss = true;
+    for (unsigned i = 0; i < sim->s->vms; i++) {
+        struct vm *vm = sim->s->vm[i];
+        struct vm_fate *fate = &sim->fate[i];
+
+        fate->failover.vm = vm;
+        fate->failover.from = node_set_first(vm_claim_set(vm) & nodes);
+        fate->excluded =
+            fate->forecast_down && (vm->next != NULL || (place_restart_nodes(&d, vm) & ~nodes) == 0);
+        vm->lacks |= fate->failover.from != 0 ? vm->readiness.reporters[FINDING_UNFIT_HOST] : 0;
+    }
+    decide_fini(&d);
+}
+
+static void lose_nodes(struct simulation *sim, node_set nodes)
+{
+    struct state *s = sim->s;
+    const struct event e = {.kind = EV_NODE_DOWN, .time_ms = s->time_ms};
+    struct applied applied = {0};
+    struct apply a = {s, &e, ++s->index, &applied};
+
+    sim->w.present &= ~nodes;
+    sim->w.ring &= ~nodes;
+    state_touch_begin(s);
+    state_touch(s, NULL);
+    if (room_running_op(s) != NULL) {
+        op_finish(&a, state_op(s, room_running_op(s)->id), OPS_CANCELLED, "");
+    }
+    for (; nodes != 0; nodes &= nodes - 1) {
+        node_lose(&a, &s->node[node_set_first(nodes)], NODE_UNCLEAN);
+        node_down(&a, &s->node[node_set_first(nodes)], true);
+    }
+    state_touch_end(s);
+}
+
+/* ---- one round of placement ---- */
+
+static void record_restart(struct simulation *sim, struct vm_fate *fate, uint32_t node, uint32_t delay_ms)
+{
+    struct vm_failover *f = &fate->failover;
+    uint32_t start_ms = outlook_estimate_start_ms(&sim->s->node[f->from], f->vm);
+    uint64_t queue_ms = queue_start_and_estimate_delay_ms(sim->s, &sim->queues, f->vm, node, start_ms);
+
+    f->to = node;
+    f->down_ms = (uint32_t)MIN(sim->round_ms + MAX(queue_ms, delay_ms) + start_ms, UINT32_MAX);
+    f->measured = f->vm->pace.start_ms != 0;
+    sim->started[sim->starts++] = (unsigned)(fate - sim->fate);
+}
+
+/* Returns where a VM of a lost node starts automatically in this round, or 0. */
+static uint32_t predict_restart(struct simulation *sim, const struct decide *d, struct vm_fate *fate)
+{
+    const struct place p = {.need_room = true};
+    struct vm_failover *f = &fate->failover;
+    char why[TEXT_SIZE];
+    bool soon = false;
+    uint32_t node = place_of(d, f->vm, &p, &soon, why), delay_ms = 0;
+
+    if (f->vm->room_planned_on != 0) {
+        node = f->vm->room_planned_on;
+        delay_ms = room_ready_ms(d, node);
+        text_format(why, sizeof why, "room is made on node '%s'", decide_node_name(d, node));
+    } else if (node == 0 && fate->forecast_to != 0 &&
+               (f->vm->next != NULL || d->unit[f->vm->unit - 1].nodes == 0)) {
+        node = fate->forecast_to; /* its exclusive volume moves, or it starts without pending changes */
+        text_format(why, sizeof why, "node '%s' can start the VM as it runs now", decide_node_name(d, node));
+    }
+    if (node != 0 || !fate->forecast_down) {
+        text_copy(f->why, sizeof f->why, why);
+    }
+    if (node != 0) {
+        record_restart(sim, fate, node, delay_ms);
+    }
+    return node;
+}
+
+static void predict_start(struct simulation *sim, const struct decide *d, struct vm *vm, bool is_automatic)
+{
+    struct vm_fate *fate = fate_of(sim, vm);
+
+    if (is_automatic && fate->failover.from != 0 && fate->failover.to == 0) {
+        fate->node = predict_restart(sim, d, fate);
+    } else {
+        fate->node = vm->plan;
+        if (vm->plan != 0 && (vm->room.displaced_in != 0 || !is_automatic)) {
+            sim->listener->step(sim->listener->ctx,
+                                &(struct room_step){.action = ROOM_ARRIVE, .vm = vm, .to = vm->plan});
+        }
+    }
+    fate->moves = fate->node != 0;
+}
+
+static void note_why_unplaced_vms_wait(struct simulation *sim, struct decide *d)
+{
+    for (struct vm_fate *fate = sim->fate; fate < sim->fate + sim->s->vms; fate++) {
+        if (fate->failover.from != 0 && !fate->forecast_down && fate->failover.vm->unit == 0) {
+            decide_vm(d, fate->failover.vm);
+            text_copy(fate->failover.why, TEXT_SIZE, d->note);
+        }
+    }
+}
+
+static void predict_steps(struct simulation *sim, const struct decide *d)
+{
+    unsigned count;
+    const struct room_step *step = room_steps(d, &count);
+    uint32_t longest_ms = 0;
+
+    for (unsigned i = 0; i < count; i++) {
+        struct vm_fate *fate = fate_of(sim, step[i].vm);
+
+        fate->moves = true;
+        fate->node = step[i].to;
+        longest_ms = MAX(longest_ms, room_ready_ms(d, step[i].to));
+        sim->listener->step(sim->listener->ctx, &step[i]);
+    }
+    sim->round_ms += longest_ms;
+}
+
+/* Gives the VMs their nodes, as if all jobs had succeeded. Returns whether any VM has moved. */
+static bool move_vms(struct simulation *sim)
+{
+    bool moved = false;
+
+    for (struct vm_fate *fate = sim->fate; fate < sim->fate + sim->s->vms; fate++) {
+        struct vm *vm = fate->failover.vm;
+
+        if (fate->moves) {
+            vm->claims = fate->node != 0;
+            vm->claim[0] = (struct claim){.node = fate->node, .index = sim->s->index, .obs = OBS_RUNNING};
+            vm->owner = fate->node != 0 ? fate->node : vm->owner;
+            vm->room.displaced_in = fate->node == 0 ? sim->s->index : 0;
+            vm->op = 0;
+            moved = true;
+        }
+        fate->moves = false;
+    }
+    state_account(sim->s);
+    return moved;
+}
+
+/* With make_room=ask, the operator approves a plan in every second round. */
+static int simulate_round(struct simulation *sim, unsigned round)
+{
+    bool asks = room_mode(sim->s) == OPTIMIZE_ASK;
+    struct decide d;
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < sim->s->vms; i++) {
+        if (sim->s->vm[i]->claims == 0 && !sim->fate[i].excluded) {
+            sim->movable[n++] = sim->s->vm[i];
+        }
+    }
+    decide_init(&d, sim->s, &sim->w, NULL);
+    d.all = true;
+    (void)place_plan(&d, sim->movable, n);
+    room_plan_round(&d, asks && round % 2 == 1);
+    for (unsigned i = 0; i < d.units && d.rc == 0; i++) {
+        for (unsigned k = 0; k < d.unit[i].vms; k++) {
+            if (d.unit[i].vm[k]->claims == 0) {
+                predict_start(sim, &d, d.unit[i].vm[k], !asks || round == 0);
+            }
+        }
+    }
+    if (round == 0) {
+        note_why_unplaced_vms_wait(sim, &d);
+    }
+    predict_steps(sim, &d);
+    decide_fini(&d);
+    return d.rc;
+}
+
+static int simulate(struct simulation *sim, node_set nodes)
+{
+    int rc = core_forecast_joint_loss(sim->s, &sim->w, nodes, keep_forecast, sim);
+
+    mark_lost_vms(sim, nodes);
+    lose_nodes(sim, nodes);
+    for (unsigned round = 0; round < ROUNDS_MAX && rc == 0; round++) {
+        rc = simulate_round(sim, round);
+        if ((!move_vms(sim) && round % 2 == 1) || room_mode(sim->s) == OPTIMIZE_OFF) {
+            break;
+        }
+    }
+    return rc;
+}
+
+int failover_predict(struct state *scratch, const struct world *w, node_set nodes, uint32_t earliest_start_ms,
+                     const struct failover_listener *listener)
+{
+    struct simulation sim = {.s = scratch, .w = *w, .listener = listener, .round_ms = earliest_start_ms};
+    int rc = RC_NO_MEMORY;
+
+    sim.fate = calloc(scratch->vms + 1, sizeof *sim.fate);
+    sim.movable = calloc(scratch->vms + 1, sizeof(struct vm *));
+    sim.started = calloc(scratch->vms + 1, sizeof *sim.started);
+    sim.queues.on_volume = calloc(scratch->volumes + 1, sizeof *sim.queues.on_volume);
+    if (sim.fate != NULL && sim.movable != NULL && sim.started != NULL && sim.queues.on_volume != NULL) {
+        rc = simulate(&sim, nodes);
+    }
+    for (unsigned i = 0; i < sim.starts && rc == 0; i++) {
+        listener->vm(listener->ctx, &sim.fate[sim.started[i]].failover);
+    }
+    for (int priority = PRIO_HIGH; priority >= PRIO_NONE && rc == 0; priority--) {
+        for (unsigned i = 0; i < scratch->vms; i++) {
+            const struct vm_failover *f = &sim.fate[i].failover;
+
+            if (f->from != 0 && f->to == 0 && (int)f->vm->set.priority == priority) {
+                listener->vm(listener->ctx, f);
+            }
+        }
+    }
+    free(sim.fate);
+    free(sim.movable);
+    free(sim.started);
+    free(sim.queues.on_volume);
+    return rc;
+}
