@@ -12,6 +12,10 @@ noinst_PROGRAMS += tests/bench/balance
 tests_bench_balance_SOURCES = tests/bench/balance.c tests/bench/model.c tests/bench/model.h \
 	tests/bench/workload.c tests/bench/workload.h
 tests_bench_balance_LDADD = libcore.a libcommon.a -lm
+EXTRA_DIST += tests/bench/making_room.py
+noinst_PROGRAMS += tests/bench/room
+tests_bench_room_SOURCES = tests/bench/room.c tests/bench/crowded.c tests/bench/crowded.h tests/bench/model.c
+tests_bench_room_LDADD = libcore.a libcommon.a
 noinst_PROGRAMS += tests/bench/replica
 tests_bench_replica_SOURCES = tests/bench/replica.c tests/replica/machine.c tests/replica/machine.h
 tests_bench_replica_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS) $(VIRT_CFLAGS)
