@@ -8,6 +8,7 @@
 #include "sim.h"
 #include "sim_lease.h"
 #include "sim_pending.h"
+#include "sim_room.h"
 #include "sim_shutdown.h"
 
 void check_init(void)
@@ -223,6 +224,7 @@ static void check_paused(const struct state *st, uint64_t before)
     }
     sim.paused = st->disarm.index != 0;
     shutdown_check_jobs(st);
+    room_check_displaced_vms(st, before);
 }
 
 /* S7: what is saved and not consumed is discarded by an operator's explicit word only, or when the VM runs

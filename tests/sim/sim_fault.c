@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "sim_load.h"
+#include "sim_room.h"
 
 #define SETTLE_US         (4 * SECOND)
 #define LONG_PARTITION_US (20 * SECOND)
@@ -630,6 +631,7 @@ static void draw_character(void)
     sim.fsync_us = chance(50) ? between(100 * MS, 200 * MS) : 0;
     sim.vms = options.vms > 0 ? options.vms : sim.vms;
     sim.chaos_us = options.chaos_ms > 0 ? options.chaos_ms * MS : sim.chaos_us;
+    room_draw_host_memory();
     member_draw();
 }
 

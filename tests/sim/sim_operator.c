@@ -1,5 +1,6 @@
 /* The operator: sends commands, receives the answers, and chooses what to do in each phase. */
 #include "sim_operator.h"
+#include "sim_room.h"
 #include "sim_shutdown.h"
 
 #include <stdio.h>
@@ -138,7 +139,8 @@ void drive_operator(void)
         } else {
             end_volume_dispute(h);
         }
-    } else if (h != NULL && sim.phase == PHASE_CHAOS && kept(STREAM_COMMAND, number) && !shutdown_wish(h)) {
+    } else if (h != NULL && sim.phase == PHASE_CHAOS && kept(STREAM_COMMAND, number) && !shutdown_wish(h) &&
+               !room_wish(h)) {
         commands_draw(h);
     }
     stream_use(NULL);

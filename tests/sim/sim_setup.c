@@ -6,6 +6,7 @@
 #include "sim_action.h"
 #include "sim_load.h"
 #include "sim_operator.h"
+#include "sim_room.h"
 #include "sim_guest.h"
 #include "sim_update.h"
 #include "sim_lease.h"
@@ -202,6 +203,7 @@ void setup_next(void)
     if (step == 0) {
         setup_options(&e, shell_state(h->sh)->level);
         load_options(&e, shell_state(h->sh));
+        room_options(&e, shell_state(h->sh));
     } else if (step <= sim.volumes) {
         setup_volume(&e, step - 1);
     } else if (sim.alone && step == first_vm - 1) {
