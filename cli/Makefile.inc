@@ -16,6 +16,7 @@ libcli_a_SOURCES = \
 	cli/cmd/cluster.c \
 	cli/cmd/cluster_shutdown.c cli/cmd/cluster_shutdown.h \
 	cli/cmd/make_room.c cli/cmd/make_room.h \
+	cli/cmd/zone.c cli/cmd/zone.h \
 	cli/cmd/commands.c \
 	cli/cmd/config.c \
 	cli/cmd/device_edit.c cli/cmd/device_edit.h \
@@ -77,6 +78,7 @@ libcli_a_SOURCES = \
 	cli/config/order.c cli/config/order.h \
 	cli/config/schema.c \
 	cli/config/try.c \
+	cli/config/zones.c \
 	cli/handlers.c \
 	cli/host/ask.c cli/host/ask.h \
 	cli/host/libvirt.c cli/host/libvirt.h \

@@ -1,6 +1,7 @@
 /* explain.c - why a VM or a node is as it is. */
 #include "cli.h"
 #include "cmd/make_room.h"
+#include "cmd/zone.h"
 #include "request/client.h"
 #include "common/units.h"
 #include "output/output.h"
@@ -77,8 +78,8 @@ static void print_failovers(struct json_object *document)
         printf("the cluster would lose quorum, so no VM would restart until it is restored\n");
     }
     if (out_is_null(document, "fence_ms")) {
-        printf("the node has no working power fence device and no watchdog, so its VMs may wait for an "
-               "operator\n");
+        printf("neither a working power fence device nor a watchdog confirms the loss, so the VMs may wait "
+               "for an operator\n");
     } else {
         printf("detecting the loss takes %s, and fencing about %s; each guest's boot time is additional\n",
                duration_text(out_int(document, "detection_ms")).text,
@@ -123,30 +124,31 @@ static int run_vm(struct cli *c)
     return run(c, "explain vm", NULL, c->arg[0], what);
 }
 
-static struct json_object *loss_args(const struct cli *c)
+static int explain_loss(struct cli *c, struct json_object *nodes, const char *what)
 {
-    struct json_object *args = client_args("node", c->arg[0], NULL), *others;
+    struct json_object *args = client_args("node", text_at(nodes, 0), "zone", cli_value(c, "zone"), NULL);
 
-    if (c->args > 1) {
-        others = json_object_new_array();
-        for (unsigned i = 1; i < c->args; i++) {
-            append_text(others, c->arg[i]);
-        }
-        put_json(args, "nodes", others);
+    if (out_length(nodes) > 1) {
+        put_json(args, "nodes", json_object_get(nodes));
     }
-    return args;
+    return query_print(c, "explain loss", args, NULL, print_failovers, what);
 }
 
 static int run_node(struct cli *c)
 {
+    AUTO_JSON struct json_object *nodes = NULL;
+    int rc = zone_select_nodes(c, NULL, "", &nodes);
     char what[128];
 
-    (void)snprintf(what, sizeof what, "explain node '%.64s'", c->arg[0]);
-    if (cli_flag(c, "if-lost")) {
-        return query_print(c, "explain loss", loss_args(c), NULL, print_failovers, what);
+    if (rc != 0) {
+        return rc;
     }
-    if (c->args > 1) {
-        return cli_refuse(c, RC_USAGE, NULL, "several nodes can be named only with --if-lost");
+    (void)snprintf(what, sizeof what, "explain node '%.64s'", text_at(nodes, 0));
+    if (cli_flag(c, "if-lost")) {
+        return explain_loss(c, nodes, what);
+    }
+    if (c->args != 1) {
+        return cli_refuse(c, RC_USAGE, NULL, "several nodes or a zone can be named only with --if-lost");
     }
     return run(c, "explain node", c->arg[0], NULL, what);
 }

@@ -1,5 +1,6 @@
 /* node.c - nodes: looking at them, maintenance, fencing. */
 #include "cli.h"
+#include "cmd/zone.h"
 #include "signs_of_life.h"
 #include "request/client.h"
 #include "view/lists.h"
@@ -26,6 +27,9 @@ static void print_node(struct json_object *n)
     printf("node %s (id %" PRId64 ")\n", out_text(n, "name"), out_int(n, "id"));
     printf("  state        %s%s%s, %s\n", colour(state_colour(out_text(n, "state"))), out_text(n, "state"),
            colour(COLOUR_NONE), out_text(n, "mode"));
+    if (!out_is_null(n, "zone")) {
+        printf("  zone         %s\n", out_text(n, "zone"));
+    }
     printf("  memory       %s of %s used by VMs\n", mib_text((uint64_t)out_int(n, "memory_used_mib")).text,
            mib_text((uint64_t)out_int(n, "memory_mib")).text);
     printf("  CPUs         %" PRId64 "\n", out_int(n, "cpus"));
@@ -76,11 +80,11 @@ static struct json_object *drain_args(struct cli *c)
     return args;
 }
 
-static struct json_object *plan_args(struct cli *c)
+static struct json_object *plan_args(struct cli *c, struct json_object *nodes)
 {
     struct json_object *args = drain_args(c);
 
-    put_json(args, "nodes", plan_names(c));
+    put_json(args, "nodes", json_object_get(nodes));
     return args;
 }
 
@@ -105,54 +109,86 @@ static void print_warnings(const struct batch *b)
     }
 }
 
-static int run_drain(struct cli *c)
+static bool is_not_drained(const struct cli *c, struct json_object *list, struct json_object *node)
 {
-    struct batch b;
-    int64_t until_ms = 0;
-    int rc = exclusive(c, "live", "quick");
-
-    rc = rc != 0 ? rc : parse_end_of_window(c, &until_ms);
-    if (rc != 0 || cli_flag(c, "dry-run")) {
-        return rc != 0 ? rc : plan_print(c, "node drain plan", plan_args(c), "plan the drain");
-    }
-    if (cli_flag(c, "by") && !c->json && !c->xml) {
-        plan_announce(c, plan_args(c));
-    }
-    c->no_wait = c->no_wait || cli_flag(c, "at");
-    batch_init(&b, c, "drain node");
-    for (unsigned i = 0; i < c->args; i++) {
-        struct json_object *args = drain_args(c);
-
-        put_text(args, "node", c->arg[i]);
-        query_option(c, "at", args);
-        if (until_ms != 0) {
-            put_int(args, "until_ms", until_ms);
-        }
-        (void)batch_send(&b, "node drain", c->arg[i], args);
-        print_warnings(&b);
-    }
-    rc = batch_finish(&b, c->args > 1, NULL);
-    batch_fini(&b);
-    return rc;
+    (void)c;
+    (void)list;
+    return strcmp(out_text(node, "mode"), "drained") != 0;
 }
 
-static int run_resume(struct cli *c)
+static int drain_nodes(struct cli *c, struct json_object *nodes, int64_t until_ms)
 {
     struct batch b;
     int rc;
 
+    if (cli_flag(c, "by") && !c->json && !c->xml) {
+        plan_announce(c, plan_args(c, nodes));
+    }
+    c->no_wait = c->no_wait || cli_flag(c, "at");
+    batch_init(&b, c, "drain node");
+    for (size_t i = 0; i < out_length(nodes); i++) {
+        struct json_object *args = drain_args(c);
+
+        put_text(args, "node", text_at(nodes, i));
+        query_option(c, "at", args);
+        if (until_ms != 0) {
+            put_int(args, "until_ms", until_ms);
+        }
+        if (cli_flag(c, "zone")) {
+            put_json(args, "with", json_object_get(nodes));
+        }
+        (void)batch_send(&b, "node drain", text_at(nodes, i), args);
+        print_warnings(&b);
+    }
+    rc = batch_finish(&b, c->args != 1, NULL);
+    batch_fini(&b);
+    return rc;
+}
+
+static int run_drain(struct cli *c)
+{
+    AUTO_JSON struct json_object *nodes = NULL;
+    int64_t until_ms = 0;
+    int rc;
+
+    if ((rc = exclusive(c, "live", "quick")) != 0 || (rc = parse_end_of_window(c, &until_ms)) != 0 ||
+        (rc = zone_select_nodes(c, is_not_drained, "already drained", &nodes)) != 0) {
+        return rc;
+    }
+    if (cli_flag(c, "dry-run")) {
+        return plan_print(c, "node drain plan", plan_args(c, nodes), "plan the drain");
+    }
+    return drain_nodes(c, nodes, until_ms);
+}
+
+static bool can_be_resumed(const struct cli *c, struct json_object *list, struct json_object *node)
+{
+    return strcmp(out_text(node, "mode"), "active") != 0 ||
+           (cli_flag(c, "failback") && list_has(out_get(list, "failback_nodes"), out_text(node, "name")));
+}
+
+static int run_resume(struct cli *c)
+{
+    AUTO_JSON struct json_object *nodes = NULL;
+    struct batch b;
+    int rc = zone_select_nodes(c, can_be_resumed, "already active", &nodes);
+
+    if (rc != 0) {
+        return rc;
+    }
     batch_init(&b, c, "resume node");
-    for (unsigned i = 0; i < c->args; i++) {
-        struct json_object *args = client_args("node", c->arg[i], "failback", cli_value(c, "failback"), NULL);
+    for (size_t i = 0; i < out_length(nodes); i++) {
+        const char *name = text_at(nodes, i);
+        struct json_object *args = client_args("node", name, "failback", cli_value(c, "failback"), NULL);
 
         query_option(c, "after-crash", args);
         query_option(c, "ignore-uplink", args);
-        rc = batch_send(&b, "node resume", c->arg[i], args);
+        rc = batch_send(&b, "node resume", name, args);
         if (rc == 0 && !c->json && !c->xml) {
-            printf("%s: active, accepts VMs again\n", c->arg[i]);
+            printf("%s: active, accepts VMs again\n", name);
         }
     }
-    rc = batch_finish(&b, c->args > 1, NULL);
+    rc = batch_finish(&b, c->args != 1, NULL);
     batch_fini(&b);
     return rc;
 }
@@ -237,23 +273,60 @@ static int run_remove(struct cli *c)
     return rc;
 }
 
+static bool is_not_offline(const struct cli *c, struct json_object *list, struct json_object *node)
+{
+    (void)c;
+    (void)list;
+    return strcmp(out_text(node, "state"), "offline") != 0;
+}
+
+/* Begins the operations of all nodes before it waits for any. */
+static int run_for_each_node(struct cli *c, const char *verb, struct json_object *nodes)
+{
+    struct batch b;
+    int rc;
+
+    batch_init(&b, c, verb);
+    for (size_t i = 0; i < out_length(nodes); i++) {
+        struct json_object *args = client_args("node", text_at(nodes, i), NULL);
+
+        if (strcmp(c->command->name, "node confirm-down") == 0) {
+            put_bool(args, "force", cli_flag(c, "force"));
+        }
+        (void)batch_send(&b, c->command->name, text_at(nodes, i), args);
+        print_warnings(&b);
+    }
+    rc = batch_finish(&b, c->args != 1, NULL);
+    batch_fini(&b);
+    return rc;
+}
+
+static struct cli_text name_nodes(const struct cli *c, struct json_object *nodes)
+{
+    return c->args == 1 ? cli_format("node '%s'", c->arg[0])
+                        : cli_format("zone '%s' (%s)", cli_value(c, "zone"), out_join(nodes));
+}
+
 static int run_fence(struct cli *c)
 {
-    int rc = cli_confirm(
-        c, "This powers off node '%s' immediately. Its VMs crash and are restarted on other nodes.",
-        c->arg[0]);
+    AUTO_JSON struct json_object *nodes = NULL;
+    int rc = zone_select_nodes(c, is_not_offline, "already offline", &nodes);
 
-    return rc != 0 ? rc : one(c, "node fence", "fence node", client_args("node", c->arg[0], NULL));
+    if (rc != 0) {
+        return rc;
+    }
+    rc = cli_confirm(c, "This powers off %s immediately. Its VMs crash and are restarted on other nodes.",
+                     name_nodes(c, nodes).text);
+    return rc != 0 ? rc : run_for_each_node(c, "fence node", nodes);
 }
 
 /* K4: a node that keeps its VMs would go on writing to their disks after a wrong confirmation. */
-static int refuse_if_node_shows_life(struct cli *c, struct json_object *quorum)
+static int refuse_if_nodes_show_life(struct cli *c, struct json_object *quorum, struct json_object *nodes)
 {
-    AUTO_JSON struct json_object *absent = json_object_new_array(), *alive = json_object_new_array();
-    struct life life = {.absent = absent, .alive = alive};
+    AUTO_JSON struct json_object *alive = json_object_new_array();
+    struct life life = {.absent = nodes, .alive = alive};
 
-    append_text(absent, c->arg[0]);
-    life_find_signs(c, quorum, c->arg[0], &life);
+    life_find_signs(c, quorum, c->args == 1 ? c->arg[0] : NULL, &life);
     if (out_length(alive) == 0) {
         return 0;
     }
@@ -261,34 +334,48 @@ static int refuse_if_node_shows_life(struct cli *c, struct json_object *quorum)
                       life.on_witness ? "repair the network, or power the host off and try again"
                                       : "repair the network, or power the host off and try again; if you are "
                                         "sure that it is already off, add --force",
-                      "cannot confirm the power-off of node '%s': it may still be running: %s (K4)",
-                      c->arg[0], life.said);
+                      "cannot confirm the power-off of %s: it may still be running: %s (K4)",
+                      name_nodes(c, nodes).text, life.said);
+}
+
+/* A zone is never evidence (S3). If one of its nodes runs, the operator is wrong about all of them. */
+static int refuse_if_zone_has_present_node(struct cli *c, struct json_object *quorum,
+                                           struct json_object *nodes)
+{
+    for (size_t i = 0; i < out_length(nodes) && c->args == 0; i++) {
+        if (out_bool(out_find(out_get(quorum, "members"), "name", text_at(nodes, i)), "present")) {
+            return cli_refuse(c, RC_REFUSED,
+                              "check each host, and confirm it: clusterctl node confirm-down NODE",
+                              "cannot confirm the power-off of zone '%s': node '%s' is running",
+                              cli_value(c, "zone"), text_at(nodes, i));
+        }
+    }
+    return 0;
 }
 
 static int run_confirm(struct cli *c)
 {
-    AUTO_JSON struct json_object *quorum = NULL;
-    struct json_object *args;
-    bool keeps_vms;
-    int rc;
+    AUTO_JSON struct json_object *quorum = NULL, *nodes = NULL;
+    bool keeps_vms = false;
+    int rc = zone_select_nodes(c, is_not_offline, "already offline", &nodes);
 
+    if (rc != 0) {
+        return rc;
+    }
     (void)client_call(c, "quorum", NULL, &quorum, NULL);
-    keeps_vms = life_node_keeps_vms(quorum, c->arg[0]);
-    rc = keeps_vms && !cli_flag(c, "force") ? refuse_if_node_shows_life(c, quorum) : 0;
-    if (rc != 0) {
+    for (size_t i = 0; i < out_length(nodes); i++) {
+        keeps_vms = keeps_vms || life_node_keeps_vms(quorum, text_at(nodes, i));
+    }
+    if ((rc = refuse_if_zone_has_present_node(c, quorum, nodes)) != 0 ||
+        (keeps_vms && !cli_flag(c, "force") && (rc = refuse_if_nodes_show_life(c, quorum, nodes)) != 0)) {
         return rc;
     }
-    rc =
-        cli_confirm(c,
-                    "You confirm that node '%s' is powered off. Its VMs will then restart on other nodes. If "
-                    "the node is still running, the VMs run twice and their disks are corrupted.%s",
-                    c->arg[0], keeps_vms ? " This host keeps its VMs running while it is isolated." : "");
-    if (rc != 0) {
-        return rc;
-    }
-    args = client_args("node", c->arg[0], NULL);
-    put_bool(args, "force", cli_flag(c, "force"));
-    return one(c, "node confirm-down", "confirm the power-off of node", args);
+    rc = cli_confirm(c,
+                     "You confirm that %s is powered off. Its VMs will then restart on other nodes. If "
+                     "%s is still running, the VMs run twice and their disks are corrupted.%s",
+                     name_nodes(c, nodes).text, c->args == 1 ? "the node" : "a node",
+                     keeps_vms ? " This host keeps its VMs running while it is isolated." : "");
+    return rc != 0 ? rc : run_for_each_node(c, "confirm the power-off of node", nodes);
 }
 
 static int run_sleep(struct cli *c)

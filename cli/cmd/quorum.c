@@ -80,7 +80,7 @@ static void print_forecasts(struct json_object *forecasts)
             printf("%sIf %s:\n", i == 0 ? "\n" : "", title);
         }
         printf("  ");
-        if (!out_bool(o, "all_nodes")) {
+        if (!out_bool(o, "all_nodes") && out_is_null(o, "zone")) {
             printf("%s: ", out_join(out_get(o, "nodes")));
         }
         if (!out_is_null(o, "condition")) {
@@ -130,6 +130,7 @@ static void print_quorum(struct json_object *q)
     print_votes(q);
     if (out_length(out_get(q, "forecasts")) > 0) {
         print_forecasts(out_get(q, "forecasts"));
+        print_forecasts(out_get(q, "zone_forecasts"));
         print_wiring(out_get(q, "wiring"));
     } else if (out_bool(q, "quorate")) { /* the daemon is not upgraded yet */
         print_network_outage(out_get(q, "network_outage"));

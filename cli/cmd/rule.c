@@ -17,6 +17,18 @@ static void print_violation(struct json_object *rule)
     }
 }
 
+static void put_nodes_cell(struct table *t, struct json_object *rule, const char *key)
+{
+    struct json_object *nodes = out_get(rule, key);
+    const char *zone = get_text(rule, cli_format("%s_zone", key).text);
+
+    if (zone != NULL) {
+        table_cell(t, "zone %s (%s)", zone, out_join(nodes));
+    } else {
+        table_cell(t, "%s", out_length(nodes) > 0 ? out_join(nodes) : "");
+    }
+}
+
 static void print_list(struct json_object *document)
 {
     struct json_object *list = out_get(document, "rules");
@@ -29,7 +41,6 @@ static void print_list(struct json_object *document)
     table_cell(t, "PREFERRED NODES");
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i);
-        struct json_object *possible = out_get(o, "possible"), *preferred = out_get(o, "preferred");
 
         table_cell(t, "%s", out_text(o, "id"));
         if (strcmp(out_text(o, "kind"), "guests") == 0) {
@@ -39,8 +50,8 @@ static void print_list(struct json_object *document)
             table_cell(t, "%s", out_text(o, "kind"));
         }
         table_cell(t, "%s", out_join(out_get(o, "vms")));
-        table_cell(t, "%s", out_length(possible) ? out_join(possible) : "");
-        table_cell(t, "%s", out_length(preferred) ? out_join(preferred) : "");
+        put_nodes_cell(t, o, "possible");
+        put_nodes_cell(t, o, "preferred");
     }
     table_print(t, 0);
     for (size_t i = 0; i < out_length(list); i++) {

@@ -62,6 +62,9 @@ static void print_volume(struct json_object *v)
            colour(COLOUR_NONE));
     printf("  source       %s\n", out_text(v, "source"));
     printf("  path         %s\n", out_text(v, "path"));
+    if (!out_is_null(v, "zone")) {
+        printf("  zone         %s\n", out_text(v, "zone"));
+    }
     if (!out_is_null(v, "secret")) {
         printf("  secret       %s\n", out_text(v, "secret"));
     }

@@ -41,6 +41,9 @@ void witness_print(struct json_object *w)
     printf("witness on %s since %s: %s%s%s%s%s\n", witness_location(w), out_when(out_text(w, "since")),
            colour(c), says, colour(COLOUR_NONE), out_is_null(w, "problem") ? "" : "; ",
            out_is_null(w, "problem") ? "" : out_text(w, "problem"));
+    if (!out_is_null(w, "zone")) {
+        printf("the witness is in zone '%s'\n", out_text(w, "zone"));
+    }
     if (out_length(out_get(w, "heartbeats")) > 0) {
         printf("heartbeats on the witness: %s\n", out_join(out_get(w, "heartbeats")));
     }
@@ -159,11 +162,29 @@ static int remove_witness(struct cli *c)
     return rc != 0 ? rc : wait_until_witness_removed(c);
 }
 
+static int set_witness(struct cli *c)
+{
+    AUTO_JSON struct json_object *result = NULL;
+    struct json_object *pairs = query_pairs(c, 1), *args;
+    int rc;
+
+    if (pairs == NULL) {
+        return RC_USAGE;
+    }
+    args = json_object_new_object();
+    put_json(args, "set", pairs);
+    rc = query_get(c, "quorum witness set", args, &result, "change the witness");
+    return rc != 0 ? rc : show_witness(c);
+}
+
 static int run_quorum_witness_command(struct cli *c)
 {
     bool adds = c->args > 0 && strcmp(c->arg[0], "add") == 0;
     bool removes = c->args > 0 && strcmp(c->arg[0], "remove") == 0;
 
+    if (c->args > 0 && strcmp(c->arg[0], "set") == 0) {
+        return set_witness(c);
+    }
     if (adds != (c->args == 2)) {
         return cli_refuse(
             c, RC_USAGE,

@@ -49,6 +49,13 @@ static void copy_field_from_list_reply(struct json_object *config_object, const 
     }
 }
 
+static void omit_nodes_of_zone(struct json_object *rule, const char *nodes_key, const char *zone_key)
+{
+    if (!out_is_null(rule, zone_key)) {
+        put_json(rule, nodes_key, json_object_new_array());
+    }
+}
+
 static void copy_object_from_list_reply(struct json_object *config_section, const struct config_part *part,
                                         struct json_object *reply_entry)
 {
@@ -61,6 +68,8 @@ static void copy_object_from_list_reply(struct json_object *config_section, cons
         }
     }
     if (part == &config_rules) {
+        omit_nodes_of_zone(o, "possible", "possible_zone");
+        omit_nodes_of_zone(o, "preferred", "preferred_zone");
         put_json(o, "id", json_object_get(out_get(reply_entry, "id")));
         (void)config_put_rule(config_section, o);
     } else if (part == &config_replicas) {
@@ -107,6 +116,9 @@ static int fetch_witness_into_model(struct cli *c, struct json_object *model)
 
     if (w != NULL && strcmp(out_text(w, "state"), "removing") != 0) {
         put_text(model, "witness", out_text(w, out_is_null(w, "volume") ? "device" : "volume"));
+        if (!out_is_null(w, "zone")) {
+            put_text(out_get(model, "zones"), "witness", out_text(w, "zone"));
+        }
     }
     return rc;
 }
@@ -188,6 +200,9 @@ int config_from_cluster(struct cli *c, struct json_object *states, struct json_o
     rc = rc != 0 ? rc : fetch_vms_into_model(c, m, states);
     for (size_t i = 0; i < sizeof later_parts / sizeof later_parts[0] && rc == 0; i++) {
         rc = fetch_config_section(c, m, later_parts[i]);
+    }
+    if (rc == 0) {
+        rc = config_fetch_zones(c, m);
     }
     *model = rc == 0 ? STEAL(m) : NULL;
     return rc;

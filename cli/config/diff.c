@@ -653,6 +653,7 @@ void diff_make(struct changes *d, struct json_object *now, struct json_object *w
     diff_added(d, now, wanted, "fences", fence_add);
     diff_alerts(d, now, wanted);
     diff_rules_removed(d, now, wanted);
+    diff_zones(d, now, wanted);
     diff_replicas_removed(d, now, wanted);
     diff_vms_removed(d, out_get(now, "vms"), out_get(wanted, "vms"), states);
     diff_vms(d, out_get(now, "vms"), out_get(wanted, "vms"));
@@ -660,7 +661,8 @@ void diff_make(struct changes *d, struct json_object *now, struct json_object *w
     diff_rules_added(d, now, wanted);
     diff_replicas(d, now, wanted);
     diff_vms_wanted(d, out_get(now, "vms"), out_get(wanted, "vms"),
-                    strtoul(out_text(out_get(wanted, "options"), "spare_nodes"), NULL, 10) != 0);
+                    strtoul(out_text(out_get(wanted, "options"), "spare_nodes"), NULL, 10) != 0 ||
+                        out_get(out_get(wanted, "options"), "spare_zones") != NULL);
     diff_removed(d, now, wanted, &config_vlans, "VLAN", "network vlan remove");
     diff_removed(d, now, wanted, &config_sites, "site", "site remove");
     diff_removed(d, now, wanted, &config_fences, "fence device", "fence remove");

@@ -57,6 +57,7 @@ bool diff_settings_differ(const struct object_type *type, const char *command, s
 bool diff_vm_leaves(const char *name, struct json_object *now, struct json_object *wanted);
 /* The individual commands, each at its place: before VMs and volumes go, after VMs have come. */
 void diff_sites(struct changes *d, struct json_object *now, struct json_object *wanted);
+void diff_zones(struct changes *d, struct json_object *now, struct json_object *wanted);
 void diff_replicas_removed(struct changes *d, struct json_object *now, struct json_object *wanted);
 void diff_replicas(struct changes *d, struct json_object *now, struct json_object *wanted);
 

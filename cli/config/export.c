@@ -145,6 +145,31 @@ static void add_pacemaker_origin_element(xmlNode *root, struct json_object *orig
     add_element_per_name(n, "resource", out_get(origin, "resources"));
 }
 
+static xmlNode *find_or_add_zone_element(xmlNode *list, const char *name)
+{
+    for (xmlNode *zone = list->children; zone != NULL; zone = zone->next) {
+        if (xmlStrEqual(zone->properties->children->content, X(name))) {
+            return zone;
+        }
+    }
+    return add_element(list, "zone", name, NULL);
+}
+
+static void export_zones(xmlNode *root, struct json_object *zones)
+{
+    xmlNode *list = NULL;
+
+    JSON_EACH(zones, it)
+    {
+        const char *key = json_object_iter_peek_name(&it), *name = strchr(key, ' ');
+
+        list = list != NULL ? list : add_element(root, "zones", NULL, NULL);
+        (void)add_element(find_or_add_zone_element(list, out_text(zones, key)),
+                          cli_format("%.*s", (int)strcspn(key, " "), key).text,
+                          name != NULL ? name + 1 : NULL, NULL);
+    }
+}
+
 char *config_to_xml(struct json_object *model, const char *cluster)
 {
     xmlDoc *doc = xmlNewDoc(X("1.0"));
@@ -170,6 +195,7 @@ char *config_to_xml(struct json_object *model, const char *cluster)
         (void)xmlNewProp(add_element(root, "witness", NULL, NULL), X(place[0] == '/' ? "device" : "volume"),
                          X(place));
     }
+    export_zones(root, out_get(model, "zones"));
     export_config_section(root, model, &config_fences);
     export_vm_elements(root, out_get(model, "vms"));
     export_config_section(root, model, &config_rules);

@@ -566,6 +566,26 @@ static void load_witness(struct loader *l, xmlNode *witness)
     keep_line(l, witness, "witness", volume != NULL ? volume : device, before);
 }
 
+static void load_zone(struct loader *l, xmlNode *zone)
+{
+    AUTO_ATTRIBUTE char *label = attribute(zone, "name");
+    struct json_object *zones = out_get(l->model, "zones");
+
+    for (xmlNode *n = next_element(zone->children); n != NULL; n = next_element(n->next)) {
+        AUTO_ATTRIBUTE char *name = attribute(n, "name");
+        const struct cli_text key = config_zone_key((const char *)n->name, name);
+
+        if (out_get(zones, key.text) != NULL) {
+            fail_at(l, n, "%s is already in zone '%s'", key.text, out_text(zones, key.text));
+        } else if ((is_element(n, "volume") && out_get(out_get(l->model, "volumes"), name) == NULL) ||
+                   (is_element(n, "witness") && out_get(l->model, "witness") == NULL)) {
+            fail_at(l, n, "%s is not defined in this file", key.text);
+        } else {
+            put_text(zones, key.text, label);
+        }
+    }
+}
+
 static void load(struct loader *l, xmlNode *root)
 {
     for (xmlNode *part = next_element(root->children); part != NULL; part = next_element(part->next)) {
@@ -585,6 +605,8 @@ static void load(struct loader *l, xmlNode *root)
                 load_option(l, n, out_get(l->model, "options"), false);
             } else if (is_element(n, "rule")) {
                 load_rule(l, n);
+            } else if (is_element(n, "zone")) {
+                load_zone(l, n);
             } else if (is_element(n, "vm")) {
                 load_vm(l, n);
             } else {

@@ -7,6 +7,7 @@
 
 #include "core/network/vlan.h"
 #include "core/role.h"
+#include "core/state_edit.h"
 #include "output/output.h"
 #include "replica/replica_runner.h"
 
@@ -27,7 +28,7 @@ const struct config_part config_roles = {&role_type, "roles", "role", .optional 
 struct json_object *config_new(void)
 {
     static const char *const parts[] = {"options", "volumes",  "fences",   "vms",   "rules", "alerts",
-                                        "sites",   "replicas", "networks", "vlans", "roles"};
+                                        "sites",   "replicas", "networks", "vlans", "roles", "zones"};
     struct json_object *model = json_object_new_object();
 
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
@@ -57,6 +58,7 @@ void config_complete_import(struct json_object *wanted, struct json_object *now)
         keep_missing_entries(now, wanted, "options");
         keep_missing_entries(now, wanted, "networks");
         keep_missing_entries(now, wanted, "vlans");
+        keep_missing_entries(now, wanted, "zones");
     }
 }
 
@@ -105,6 +107,12 @@ char *config_rule_name(struct json_object *rule)
                      : i == 1 ? ", possible on "
                               : ", preferably on ",
                      out_get(rule, lists[i]));
+    }
+    if (!out_is_null(rule, "possible_zone")) {
+        text_append(name, RULE_TEXT_MAX, ", possible in zone %s", out_text(rule, "possible_zone"));
+    }
+    if (!out_is_null(rule, "preferred_zone")) {
+        text_append(name, RULE_TEXT_MAX, ", preferably in zone %s", out_text(rule, "preferred_zone"));
     }
     if (heartbeat_ms != 0 && heartbeat_ms != 1000) { /* the default */
         (void)snprintf(name + strlen(name), RULE_TEXT_MAX - strlen(name), ", heartbeat %lu ms", heartbeat_ms);

@@ -5,6 +5,7 @@
  *    "volumes", "fences", "alerts", "sites", "networks", "vlans", "roles": {NAME: OBJECT},
  *    "replicas": {VM: OBJECT},
  *    "rules":   {"KIND VM…": OBJECT},
+ *    "zones":   {"node NAME", "volume NAME" or "witness": ZONE},
  *    "witness": a volume's name, or a device's path;                 where there is one
  *    "origin":  {"manager": "pacemaker", "nodes": [NAME…], "resources": [ID…]},
  *                                               in a document made of Pacemaker's (import/released.c)
@@ -99,6 +100,9 @@ void config_add_cause(struct json_object *causes, int rc, const char *message, c
 /* What the cluster has: 0 and *model (owned by the caller), or a code with the error printed. states: {VM:
  * state}, for what may be changed (may be NULL). */
 int config_from_cluster(struct cli *c, struct json_object *states, struct json_object **model);
+/* zones.c: the key in "zones", where the witness has no name; and the labels of the nodes and volumes. */
+struct cli_text config_zone_key(const char *kind, const char *name);
+int config_fetch_zones(struct cli *c, struct json_object *model);
 /* The document that `config apply` reads, as text (owned by the caller). */
 char *config_to_xml(struct json_object *model, const char *cluster);
 /* domain_text.c: a copy of a <domain> for another document, which may indent it again. */

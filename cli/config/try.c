@@ -111,6 +111,19 @@ static void collect_referenced_node_names(struct json_object *names, struct json
     }
 }
 
+static void collect_nodes_in_zones(struct json_object *names, struct json_object *zones)
+{
+    JSON_EACH(zones, it)
+    {
+        const char *key = json_object_iter_peek_name(&it), *name = key + strlen("node ");
+
+        if (strncmp(key, "node ", strlen("node ")) == 0 && out_length(names) <= NODES_MAX &&
+            !list_has(names, name)) {
+            append_text(names, name);
+        }
+    }
+}
+
 void config_try_alone(struct config_file *f)
 {
     AUTO_JSON struct json_object *names = json_object_new_array(), *failed = json_object_new_object();
@@ -120,6 +133,7 @@ void config_try_alone(struct config_file *f)
     collect_referenced_node_names(names, out_get(f->model, "fences"), "nodes");
     collect_referenced_node_names(names, out_get(f->model, "rules"), "possible");
     collect_referenced_node_names(names, out_get(f->model, "rules"), "preferred");
+    collect_nodes_in_zones(names, out_get(f->model, "zones"));
     if (out_length(names) > NODES_MAX) {
         config_fault(f, 0, "", "the file names more than %d nodes, which is the limit", NODES_MAX);
         return;

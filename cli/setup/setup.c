@@ -3,6 +3,7 @@
 #include "address.h"
 #include "core/event.h"
 #include "core/fence/lock_release.h"
+#include "core/node/zone.h"
 #include "core/options.h"
 #include "host/ask.h"
 #include "next.h"
@@ -170,6 +171,8 @@ static void set_options_of_new_cluster(struct cli *c)
     set_options(
         c, LOCK_RELEASE_LEVEL, client_args("release_locks", "yes", NULL),
         "a failover will wait for the failed host's locks, because release_locks=yes could not be set");
+    set_options(c, ZONE_LEVEL, client_args("on_split", "keep", NULL),
+                "a split may stop VMs that cannot restart, because on_split=keep could not be set");
 }
 
 static int configure_cluster(struct cli *c, struct setup *s)

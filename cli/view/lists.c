@@ -23,10 +23,10 @@ static const char *node_mode(struct json_object *node)
     return strcmp(power, "asleep") == 0 || strcmp(power, "waking") == 0 ? power : out_text(node, "mode");
 }
 
-static bool any_node_has_passed_drill(struct json_object *nodes)
+static bool any_node_has(struct json_object *nodes, const char *key)
 {
     for (size_t i = 0; i < out_length(nodes); i++) {
-        if (!out_is_null(json_object_array_get_idx(nodes, i), "drill_passed")) {
+        if (!out_is_null(json_object_array_get_idx(nodes, i), key)) {
             return true;
         }
     }
@@ -36,16 +36,20 @@ static bool any_node_has_passed_drill(struct json_object *nodes)
 void list_nodes(struct json_object *document)
 {
     struct json_object *list = out_get(document, "nodes");
-    bool drilled = any_node_has_passed_drill(list);
+    bool drilled = any_node_has(list, "drill_passed"), zoned = any_node_has(list, "zone");
     const char *const titles[] = {
-        "NODE", "STATE", "MODE", "VMS", "MEMORY USED", "CPUS", drilled ? "DRILL PASSED" : NULL, NULL};
-    struct table *t = table_new(drilled ? 7 : 6);
+        "STATE", "MODE", "VMS", "MEMORY USED", "CPUS", drilled ? "DRILL PASSED" : NULL, NULL};
+    struct table *t = table_new(6 + drilled + zoned);
 
+    head(t, (const char *const[]){"NODE", zoned ? "ZONE" : NULL, NULL});
     head(t, titles);
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i);
 
         table_cell(t, "%s", out_text(o, "name"));
+        if (zoned) {
+            table_cell(t, "%s", out_text(o, "zone"));
+        }
         table_cell(t, "%s", out_text(o, "state"));
         table_cell(t, "%s", node_mode(o));
         table_cell(t, "%" PRId64, out_int(o, "vms"));

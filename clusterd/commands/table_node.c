@@ -18,7 +18,8 @@ const struct command node_commands[] = {
                 "(`clusterctl node resume NODE`).\n\n"
                 "VMs that cannot be moved stay on the node and are listed, and the exit status is 1. Run the "
                 "command again to retry. See docs/maintenance.md.",
-     .arg = {{.word = "NODE…", .type = ARG_NODE, .many = true, .key = "node", .needed = ALWAYS},
+     .arg = {{.word = "NODE…|--zone ZONE", .type = ARG_NODE, .many = true, .key = "node", .needed = IN_REQUEST},
+             {.option = "zone", .value = "ZONE", .type = ARG_NAME, .help = "drain all nodes of this zone"},
              {.option = "live", .help = "use live migration for all VMs"},
              {.option = "quick", .help = "use quick migration for all VMs"},
              {.option = "by", .value = "DURATION", .type = ARG_DURATION, .key = "by_ms",
@@ -44,12 +45,14 @@ const struct command node_commands[] = {
              /* request members that clusterctl derives from --live, --quick, --until and --until-boot: */
              {.key = "until_ms", .type = ARG_NUMBER},
              {.key = "mode", .type = ARG_WORD, .choices = "live|quick"},
-             {.key = "until", .type = ARG_WORD, .choices = "boot"}}},
+             {.key = "until", .type = ARG_WORD, .choices = "boot"},
+             {.key = "with", .type = ARG_NODES}}}, /* the nodes that are drained together */
     {.name = "node resume",
      .summary = "allow drained nodes to run VMs again",
      .details = "A failback names each VM that did not return, and the exit status is then 1. Run the command "
                 "again to retry, or with --failback no to leave those VMs where they are.",
-     .arg = {{.word = "NODE…", .type = ARG_NODE, .many = true, .key = "node", .needed = ALWAYS},
+     .arg = {{.word = "NODE…|--zone ZONE", .type = ARG_NODE, .many = true, .key = "node", .needed = IN_REQUEST},
+             {.option = "zone", .value = "ZONE", .type = ARG_NAME, .help = "resume all nodes of this zone"},
              {.option = "failback", .value = "WHEN", .type = ARG_WORD, .choices = "now|later|no",
               .key = "failback",
               .help = "when to move back the VMs that the drain moved away: now, later (in the hours set by "
@@ -78,7 +81,9 @@ const struct command node_commands[] = {
                 "wake=MAC wakes the sleeping node by Wake-on-LAN. wake=fence, the default, uses its fence "
                 "devices.\n\n"
                 "default_volume=VOLUME overrides that cluster option for VMs that are imported to the node or "
-                "restored on it. default_volume=none removes the override.",
+                "restored on it. default_volume=none removes the override.\n\n"
+                "zone=NAME names the room, rack or power feed that the node can fail with; see docs/zones.md. "
+                "zone=none removes the label.",
      .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS},
              {.word = "KEY=VALUE…", .type = ARG_PAIRS, .many = true, .key = "set", .needed = ALWAYS}}},
     {.name = "node add",
@@ -108,8 +113,10 @@ const struct command node_commands[] = {
     {.name = "node fence",
      .summary = "power off a node through its fence device",
      .details = "The node's VMs stop without a shutdown. They restart on other nodes once the fence device "
-                "confirms that the node is off. Asks for confirmation.",
-     .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS}}},
+                "confirms that the node is off. An isolated node needs no device if its watchdog is armed. Asks "
+                "for confirmation.",
+     .arg = {{.word = "NODE|--zone ZONE", .type = ARG_NODE, .key = "node", .needed = IN_REQUEST},
+             {.option = "zone", .value = "ZONE", .type = ARG_NAME, .help = "fence all nodes of this zone"}}},
     {.name = "node confirm-down",
      .summary = "confirm manually that a lost node is powered off",
      .details = "Use this for a lost node that cannot be fenced. Check the machine first: if it is still "
@@ -118,7 +125,8 @@ const struct command node_commands[] = {
                 "node writes to the witness, or a fence device reports that it is on. Asks for confirmation.\n\n"
                 "With no_quorum=keep, activity on the shared volumes also needs --force, and a heartbeat on the "
                 "witness cannot be overruled.",
-     .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS},
+     .arg = {{.word = "NODE|--zone ZONE", .type = ARG_NODE, .key = "node", .needed = IN_REQUEST},
+             {.option = "zone", .value = "ZONE", .type = ARG_NAME, .help = "confirm all nodes of this zone, each with the same checks"},
              {.option = "force", .key = "force",
               .help = "skip the checks that the node is off: do not query its fence devices, and ignore its "
                       "heartbeat on the witness"}}},
@@ -291,7 +299,7 @@ const struct command quorum_group_commands[] = {
               .help = "also evict nodes that still seem to be running; no VM starts until they are fenced or "
                       "confirmed down"}}},
     {.name = "quorum witness",
-     .summary = "show, add or remove the disk witness",
+     .summary = "show, add, label or remove the disk witness",
      .details = "A witness is a small disk that has a vote. It is either a sparse file of at most 1 GiB on a "
                 "volume, or a whole LUN. A LUN must have the same path below /dev on all nodes. The storage "
                 "must be independent of the nodes; a disk that is detected as local to a node is refused.\n\n"
@@ -300,10 +308,11 @@ const struct command quorum_group_commands[] = {
                 "failure. While the number of voting nodes is odd, the witness is on standby and has no "
                 "vote. If the witness fails, only its vote is lost.\n\n"
                 "'add' waits until the witness has its vote, or reports why it has none. 'remove' is refused "
-                "while the vote is needed for quorum. See docs/quorum.md.",
+                "while the vote is needed for quorum. 'set zone=NAME' names the zone that the witness fails "
+                "with; the default is its volume's. See docs/quorum.md.",
      .local = true,
-     .arg = {{.word = "[add|remove]", .type = ARG_WORD, .choices = "add|remove"},
-             {.word = "[VOLUME|DEVICE]", .type = ARG_VOLUME}}},
+     .arg = {{.word = "[add|remove|set]", .type = ARG_WORD, .choices = "add|remove|set"},
+             {.word = "[VOLUME|DEVICE|zone=NAME]", .type = ARG_VOLUME}}},
     {.name = NULL},
 };
 

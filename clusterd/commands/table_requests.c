@@ -77,7 +77,8 @@ const struct command command_requests[] = {
      .arg = {{.key = "vm", .type = ARG_VM, .needed = IN_REQUEST, .level = ACCESS_VIEW}}},
     {.name = "explain loss", .level = ACCESS_VIEW,
      .arg = {{.key = "node", .type = ARG_NODE, .needed = IN_REQUEST, .level = ACCESS_VIEW},
-             {.key = "nodes", .type = ARG_NODES, .level = ACCESS_VIEW}}}, /* that fail with it */
+             {.key = "nodes", .type = ARG_NODES, .level = ACCESS_VIEW}, /* that fail with it */
+             {.key = "zone", .type = ARG_NAME, .level = ACCESS_VIEW}}}, /* whose power fails */
     {.name = "state copy"}, /* see service/trial.h */
     {.name = "cluster shutdown plan", .arg = {{.key = "by_ms", .type = ARG_DURATION}, {.key = "save"}}},
     {.name = "node drain plan", .level = ACCESS_VIEW,
@@ -167,6 +168,7 @@ const struct command command_requests[] = {
     {.name = "quorum witness add",
      .arg = {{.key = "volume", .type = ARG_VOLUME}, {.key = "path", .type = ARG_PATH}}},
     {.name = "quorum witness remove"},
+    {.name = "quorum witness set", .arg = {{.key = "set", .type = ARG_PAIRS, .needed = IN_REQUEST}}},
     {.name = "ops show", .level = ACCESS_VIEW,
      .arg = {{.key = "op", .type = ARG_OP, .needed = IN_REQUEST, .level = ACCESS_VIEW}}},
     {.name = NULL},

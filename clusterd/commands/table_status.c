@@ -29,8 +29,10 @@ const struct command explain_commands[] = {
               .help = "instead, rank all nodes for the VM, with the figures that decide (see docs/load.md)"}}},
     {.name = "explain node", .level = ACCESS_VIEW,
      .summary = "explain what a node is doing, what it is waiting for, and what is waiting for the node",
-     .arg = {{.word = "NODE…", .type = ARG_NODE, .many = true, .key = "node", .needed = ALWAYS,
+     .arg = {{.word = "NODE…|--zone ZONE", .type = ARG_NODE, .many = true, .key = "node", .needed = IN_REQUEST,
               .level = ACCESS_VIEW},
+             {.option = "zone", .value = "ZONE", .type = ARG_NAME, .level = ACCESS_VIEW,
+              .help = "with --if-lost: the zone loses power, with its fence devices and volumes"},
              {.option = "if-lost", .level = ACCESS_VIEW,
               .help = "instead, show where each VM would restart if the nodes failed together, how long it "
                       "would be down, and which VMs would make room"}}},

@@ -61,7 +61,8 @@ const struct command volume_commands[] = {
                 "the cluster option storage_limit applies.\n\n"
                 "source=DIR makes all nodes mount a directory volume from DIR, for example after you have "
                 "copied it to a new NAS. First stop the volume's VMs, and remove a witness from it. The "
-                "volume is then offline until you run `clusterctl volume accept VOLUME`. See docs/replace.md.",
+                "volume is then offline until you run `clusterctl volume accept VOLUME`. See docs/replace.md.\n\n"
+                "zone=NAME tells the forecasts that the storage fails with this zone; zone=none removes that.",
      .arg = {{.word = "VOLUME", .type = ARG_VOLUME, .key = "volume", .needed = ALWAYS},
              {.word = "KEY=VALUE…", .type = ARG_PAIRS, .many = true, .key = "set", .needed = ALWAYS}}},
     {.name = "volume upload",

@@ -84,6 +84,7 @@ libcore_a_SOURCES = \
 	clusterd/core/node/certificate.c clusterd/core/node/certificate.h \
 	clusterd/core/node/hung_libvirt.c clusterd/core/node/hung_libvirt.h \
 	clusterd/core/node/isolation.c clusterd/core/node/isolation.h \
+	clusterd/core/node/zone.c clusterd/core/node/zone.h \
 	clusterd/core/node/losses.c clusterd/core/node/losses.h \
 	clusterd/core/node/start_test.c clusterd/core/node/start_test.h \
 	clusterd/core/objects/argument.h \

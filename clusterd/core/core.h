@@ -159,6 +159,7 @@ struct spare {
     /* With spare_case.by_priority: `nodes` for the VMs of each priority and above, given that room is made
      * for them (L3). `priorities` has a bit for each priority that one of the VMs has. */
     unsigned nodes_by_priority[PRIO_HIGH + 1], priorities;
+    node_set short_zones; /* with spare_case.by_zone: the nodes of each zone whose loss leaves VMs down */
 };
 /* more: as if that VM were started now, on node `to` (0: any). RC_REFUSED: it has no place itself. Writes to
  * the scratch of VMs, as core_waits_new() does. RC_NO_MEMORY, or 0. */
@@ -171,9 +172,15 @@ struct spare_case {
     node_set without; /* these nodes are emptied and powered off */
     unsigned enough;  /* the search ends at this many nodes; 0: it does not */
     bool by_priority;
+    /* Instead of counting nodes, simulate the loss of each zone, or of these nodes together. `without` and
+     * `lost` then describe the worst loss, and with `failing`, `vms` counts the VMs of those nodes. */
+    bool by_zone;
+    node_set failing;
 };
 int core_spare_if(const struct state *s, const struct world *w, const struct spare_case *what,
                   struct spare *out);
+/* Whether the VMs of each zone still fit elsewhere after the change, if they did before. */
+bool core_spare_keeps_zones(const struct state *s, const struct world *w, const struct spare_case *change);
 
 /* What would happen to a running VM if its node failed. */
 struct restart_forecast {

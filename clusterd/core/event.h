@@ -304,7 +304,9 @@
     X(EV_CMD_MAKE_ROOM, "make-room", 'C', 10)                                                                \
     /* id = the plan, subject = the waiting VM whose remaining steps are dropped; text = why it has failed   \
      */                                                                                                      \
-    X(EV_ROOM_RELEASED, "room-released", 'D', 10)
+    X(EV_ROOM_RELEASED, "room-released", 'D', 10)                                                            \
+    X(EV_CMD_WITNESS_SET, "witness-set", 'C', 10) /* kv zone */                                              \
+    X(EV_SPLIT_KEPT, "split-kept", 'D', 10)       /* K11: id = the isolated nodes that are left running */
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"

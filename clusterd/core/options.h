@@ -90,7 +90,8 @@
     X(start_test_interval_ms, 86400000, 0, 2592000000, 10,                                                   \
       "interval at which each node tests that it can start a VM, in milliseconds; 0: no tests")              \
     X(fence_query_interval_ms, 3600000, 1000, 86400000, 10,                                                  \
-      "interval at which fence devices are queried to check that they still work, in milliseconds")
+      "interval at which fence devices are queried to check that they still work, in milliseconds")          \
+    X(spare_zones, 0, 0, 1, 10, "1: reserve failover capacity for the loss of any one zone, like spare_nodes")
 /* X(field, default, "choice|choice", level, help) for words; the field holds the choice's number, from 0 */
 #define OPTION_WORDS(X)                                                                                      \
     X(no_quorum, 0, "stop|pause|reset|keep", 1,                                                              \
@@ -128,7 +129,10 @@
       "the locks to expire")                                                                                 \
     X(make_room, 1, "off|ask|auto", 10,                                                                      \
       "when a VM fits on no node; ask: propose in the status to migrate other VMs or shut down less "        \
-      "important ones; auto: do so")
+      "important ones; auto: do so")                                                                         \
+    X(on_split, 0, "recover|keep", 10,                                                                       \
+      "with no_quorum=keep, for isolated nodes that still write to the witness; recover: fence them after "  \
+      "rejoin_grace_ms; keep: only if all their VMs can restart elsewhere")
 
 /* X(field, level, help) for hours of the day; the field holds HOURS(), 0 for none. By default none. */
 #define OPTION_HOURS(X)                                                                                      \

@@ -231,6 +231,9 @@ struct node {
     struct node_locks locks;
     struct node_storage storage;
     struct node_start_test start_test;
+    /* Level 10. */
+    char zone[NAME_SIZE]; /* empty: none (node/zone.h) */
+    bool left_running;    /* K11: it is isolated, and alerts know that it is not fenced */
 };
 
 /* K8: it is absent, and the cluster waits for it instead of declaring it lost (node/isolation.h). */
@@ -245,6 +248,7 @@ enum live_arrival { ARRIVE_DIRECT, ARRIVE_PAUSED }; /* the option's choices */
 enum quick_method { QUICK_COLD, QUICK_WARM, QUICK_AUTO, QUICK_SEQUENTIAL };
 #define QUICK_WARM_LEVEL 6
 enum no_quorum { NO_QUORUM_STOP, NO_QUORUM_PAUSE, NO_QUORUM_RESET, NO_QUORUM_KEEP };
+enum on_split { SPLIT_RECOVER, SPLIT_KEEP };
 enum vm_cpu { CPU_DEFINITION, CPU_CLUSTER };                          /* the setting's */
 enum on_hang { HANG_REPORT, HANG_RESET };                             /* the setting's */
 enum storage_loss { LOSS_WAIT, LOSS_MOVE };                           /* the option's, and … */
@@ -479,6 +483,8 @@ struct rule {
     unsigned vms;
     node_set possible, preferred; /* owners: 0: any node, none */
     uint32_t heartbeat_ms;        /* guests: the longest pause that the guest cluster tolerates; level 7 */
+    /* If set, `possible` or `preferred` follows the nodes of this zone. Level 10. */
+    char possible_zone[NAME_SIZE], preferred_zone[NAME_SIZE];
 };
 
 /* G1: the other members of the VM's guest cluster wait for it (guest/turn.c). Level 7. */
@@ -855,6 +861,7 @@ struct volume {
     /* Level 9, C8: the nodes whose last boot has a client at the volume's file server, and those clients. */
     node_set clients;
     char client[NODES_MAX + 1][STORAGE_CLIENT_SIZE];
+    char zone[NAME_SIZE]; /* that its storage fails with; empty: none; level 10 */
     /* Derived: … that are being started from it, as the round of decisions counts them. */
     uint32_t booting;
 };
@@ -1006,7 +1013,8 @@ struct op {
     uint64_t parent; /* drain or resume that it serves, or 0 */
     uint32_t phase;  /* drain: enum drain_phase; confirmation: what its devices have said, CONFIRM_…;
                         STORAGE_…; START_WAITED */
-    node_set tried;  /* nodes where it failed; OP_MAKE_ROOM: the nodes of its steps */
+    node_set tried;  /* nodes where it failed; OP_MAKE_ROOM: the nodes of its steps; OP_DRAIN: those drained
+                        with it */
     uint32_t tries;
     uint32_t flags;               /* EVF_FORCE, EVF_SAVE */
     enum migration_mode mode;     /* as asked: auto, live, quick */
@@ -1099,6 +1107,7 @@ struct witness {
     /* It is to go, and may have a vote yet that is needed until the others are there: who starts meanwhile
      * has to find it. */
     bool removing;
+    char zone[NAME_SIZE]; /* level 10 */
 };
 
 /* L3: capacity that a plan holds for the VMs that will come to each node. It can exceed the free capacity. */

@@ -27,6 +27,16 @@ void text_format(char *out, size_t size, const char *fmt, ...)
     va_end(ap);
 }
 
+void text_append(char *out, size_t size, const char *fmt, ...)
+{
+    size_t len = strlen(out);
+    va_list ap;
+
+    va_start(ap, fmt);
+    (void)vsnprintf(out + len, size - len, fmt, ap);
+    va_end(ap);
+}
+
 void fence_forget(struct fence_device *f, const char *node)
 {
     unsigned kept = 0;

@@ -12,6 +12,7 @@ void text_copy(char *out, size_t size, const char *text);
 
 /* The same for a formatted text. */
 void text_format(char *out, size_t size, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
+void text_append(char *out, size_t size, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 
 void next_free(struct vm_next *d);
 void copy_free(struct vm_copy *c);

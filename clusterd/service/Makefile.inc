@@ -68,6 +68,7 @@ libservice_a_SOURCES = \
 	clusterd/service/view_secret.c clusterd/service/view_secret.h \
 	clusterd/service/view_site.c \
 	clusterd/service/view_spare.c \
+	clusterd/service/view_zone.c clusterd/service/view_zone.h \
 	clusterd/service/view_stall.c \
 	clusterd/service/view_problem_images.c clusterd/service/view_problem_owners.c \
 	clusterd/service/view_together.c

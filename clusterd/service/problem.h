@@ -66,6 +66,12 @@ enum severity {
     X(DRAINED_NODE_NEEDED, "drained-node-needed", RISK) /* no active node could restart VMs, but it could */ \
     X(DUPLICATE_HOST_UUID, "duplicate-host-uuid", RISK) /* libvirt refuses to migrate between the hosts */ \
     X(BAD_CERTIFICATE, "bad-certificate", RISK) \
+    /* Zones. */ \
+    X(ZONE_HOLDS_QUORUM, "zone-holds-quorum", RISK) /* the cluster loses quorum with the zone */ \
+    X(ZONE_HOLDS_VOLUME, "zone-holds-volume", RISK) \
+    X(ZONE_WITHOUT_WATCHDOG, "zone-without-watchdog", RISK) \
+    X(ZONE_HOLDS_GROUP, "zone-holds-group", RISK) /* all VMs of an `apart` or `guests` rule are in one zone */ \
+    X(ZONE_FAILBACK, "zone-failback-pending", INFO) \
     /* Fence devices. */ \
     X(NO_FENCE_DEVICE, "no-fence-device", RISK) /* a node has neither a fence device nor a watchdog */ \
     X(NO_POWER_FENCE_DEVICE, "no-power-fence-device", RISK) /* disk fencing does not cover a volume (D7) */ \

@@ -8,6 +8,7 @@
  * cluster's total.
  */
 #include "core/fence/verify.h"
+#include "core/node/zone.h"
 #include "core/state_edit.h"
 #include "service/handler.h"
 #include "service/backup.h"
@@ -17,6 +18,7 @@
 #include "config.h"
 #include "core/volume/host_storage.h"
 #include "core/volume/volume_identity.h"
+#include "service/view_zone.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -278,6 +280,35 @@ static void add_node_metrics(struct families *f)
                    metric_node_vm_count);
     add_node_gauge(f, "clusterd_node_drill_timestamp_seconds",
                    "Time when the node last passed a drill, or 0 if it never has.", metric_node_drill_time);
+}
+
+static void add_zone_metrics(struct families *f)
+{
+    const struct state *s = f->v->s;
+
+    if (zone_next(s, NULL) == NULL) {
+        return;
+    }
+    begin_metric_family(f, "clusterd_node_zone", "gauge",
+                        "A label gives the node's zone. The value is always 1.");
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if (s->node[id].zone[0] != '\0') {
+            add_sample(f, 1, "node", s->node[id].name, "zone", s->node[id].zone, NULL);
+        }
+    }
+    begin_metric_family(f, "clusterd_zone_nodes_online", "gauge",
+                        "Number of the zone's nodes that are online.");
+    EACH_ZONE(s, zone)
+    {
+        add_sample(f, (uint64_t)__builtin_popcountll(zone_nodes(s, zone) & view_nodes_online(s)), "zone",
+                   zone, NULL);
+    }
+    begin_metric_family(f, "clusterd_zone_loss_keeps_quorum", "gauge",
+                        "Whether the other nodes would keep quorum if the zone failed.");
+    EACH_ZONE(s, zone)
+    {
+        add_sample(f, view_zone_power_loss(f->v, zone).keeps_quorum, "zone", zone, NULL);
+    }
 }
 
 /* ---- VMs ---- */
@@ -583,6 +614,7 @@ static void add_cluster_wide_metrics(struct families *f)
     }
     add_gauge(f, "clusterd_spare_nodes_wanted", "Value of the spare_nodes option.", f->v->s->opt.spare_nodes);
     add_node_metrics(f);
+    add_zone_metrics(f);
     add_node_loads(f);
     add_vm_metrics(f);
     add_backup_metrics(f);

@@ -1,6 +1,7 @@
 /* serve_node.c - handles the `node` requests. */
 #include "service/handler.h"
 #include "core/guest/guest.h"
+#include "core/node/zone.h"
 #include "core/op/op.h"
 #include "service/view_host_storage.h"
 
@@ -9,13 +10,26 @@
 
 #include "adapters/corosync/nodelist.h"
 #include "core/shutdown/shutdown.h"
+#include "service/view_impl.h"
 
 #define URI_SIZE 512
 #define HOST_MS  24000 /* timeout for a `host` agent action; slightly shorter than clusterctl's own */
 
 static int handle_node_list(struct call *c, struct json_object **result)
 {
+    node_set origins = 0;
+
+    for (unsigned i = 0; i < c->view.s->vms; i++) {
+        const struct vm *vm = c->view.s->vm[i];
+
+        origins |= vm->home != 0 ? NODE_BIT(vm->home) : 0;
+        origins |= vm->lost_from != 0 && vm->lost_from != vm->owner ? NODE_BIT(vm->lost_from) : 0;
+    }
     *result = answer_wrap("nodes", view_nodes(&c->view));
+    view_put(*result, "failback_nodes", view_node_names(&c->view, origins));
+    view_put(*result, "self", view_node_name(&c->view, c->view.world.self));
+    view_put(*result, "coordinator",
+             c->view.quorate ? view_node_name(&c->view, c->view.s->coordinator) : NULL);
     return 0;
 }
 
@@ -28,6 +42,9 @@ static int handle_node_show(struct call *c, struct json_object **result)
 static int handle_node_set(struct call *c, struct json_object **result)
 {
     (void)result;
+    if (get_json(arg_get(c, "set"), "zone") != NULL && c->view.s->level < ZONE_LEVEL) {
+        return refuse_level(c->err, "zone", ZONE_LEVEL, c->view.s->level);
+    }
     c->event.node = arg_node(c, "node")->id;
     return fill_pairs(c, "set", "");
 }
@@ -87,6 +104,10 @@ static int handle_drain_resume_or_fence_command(struct call *c, struct json_obje
     }
     if (c->event.kind == EV_CMD_NODE_DRAIN) {
         c->adapted = view_storage_drain_warnings(&c->view, NODE_BIT(c->event.node));
+    }
+    if (arg_nodes(c, "with") != 0 && c->view.s->level >= ZONE_LEVEL &&
+        event_putf(&c->event, "with", "%llu", (unsigned long long)arg_nodes(c, "with")) != 0) {
+        return RC_NO_MEMORY;
     }
     if ((rc = fill_by(c)) != 0 || (rc = fill_word(c, "mode")) != 0 || (rc = fill_word(c, "blocked")) != 0) {
         return rc;

@@ -9,6 +9,7 @@
 #include "core/explain/outlook.h"
 #include "service/plan.h"
 #include "service/view_impl.h"
+#include "service/view_zone.h"
 
 static struct json_object *step_to_json(const struct view *v, const struct room_step *step)
 {
@@ -184,11 +185,24 @@ static bool keeps_quorum_without(const struct view *v, node_set nodes)
            (view_half_goes_on(v) && 2 * lost <= __builtin_popcountll(v->world.present));
 }
 
+/* No fence device answers, and the witness may be lost too. Returns whether the other nodes keep quorum. */
+static bool assume_zone_loses_power(const struct view *v, const char *zone, struct loss_times *t)
+{
+    const struct group_outcome o = view_zone_power_loss(v, zone);
+    uint32_t wait_ms = o.own.after_ms - o.own.start_ms;
+
+    t->fence_ms = o.own.start_ms != 0 ? wait_ms - MIN(t->detection_ms, wait_ms) : FENCE_NEVER;
+    t->drill_passed_ms = 0;
+    return o.keeps_quorum;
+}
+
 static int handle_explain_node_loss(struct call *c, struct json_object **result)
 {
     const struct view *v = &c->view;
     node_set nodes = NODE_BIT(arg_node(c, "node")->id) | arg_nodes(c, "nodes");
     struct loss_times t = estimate_loss_times(v, nodes);
+    const char *zone = v->shell != NULL && v->journal != NULL ? arg_text(c, "zone") : NULL;
+    bool keeps_quorum = zone != NULL ? assume_zone_loses_power(v, zone, &t) : keeps_quorum_without(v, nodes);
     struct failovers all = {.v = v, .automatic = t.fence_ms != FENCE_NEVER};
     struct plan p;
     int rc = plan_init(&p, v, c->err);
@@ -196,6 +210,7 @@ static int handle_explain_node_loss(struct call *c, struct json_object **result)
     if (rc != 0) {
         return rc;
     }
+    view_lose_volumes_of_zone(p.s, zone != NULL ? zone : "");
     all.vms = json_object_new_array();
     all.steps = json_object_new_array();
     rc = failover_predict(p.s, &p.world, nodes, all.automatic ? t.detection_ms + t.fence_ms : 0,
@@ -212,7 +227,7 @@ static int handle_explain_node_loss(struct call *c, struct json_object **result)
     view_put_int(*result, "detection_ms", t.detection_ms);
     view_put_time(*result, "drill_passed", t.drill_passed_ms);
     view_put(*result, "fence_ms", all.automatic ? json_object_new_int64(t.fence_ms) : NULL);
-    view_put_bool(*result, "keeps_quorum", keeps_quorum_without(v, nodes));
+    view_put_bool(*result, "keeps_quorum", keeps_quorum);
     return 0;
 }
 

@@ -593,6 +593,25 @@ static bool start_uses_spare_capacity(const struct call *c, const struct state *
     return core_spare(s, &c->view.world, vm, c->event.to, &after) == 0 && after.nodes < wanted;
 }
 
+static int refuse_start_if_it_uses_spare_zone(struct call *c)
+{
+    const struct state *s = c->view.s;
+    const struct vm *vm = state_vm(s, c->event.subject);
+
+    if (s->opt.spare_zones == 0 || arg_flag(c, "use_spare") || vm == NULL || vm->claims != 0 || vm->op != 0 ||
+        core_spare_keeps_zones(s, &c->view.world, &(struct spare_case){.vm = vm, .to = c->event.to})) {
+        return 0;
+    }
+    (void)err_set(
+        c->err, RC_REFUSED,
+        "starting VM '%s' would leave too little capacity to restart all VMs after the loss of a zone "
+        "(cluster option spare_zones)",
+        vm->name);
+    err_hint(c->err, "free some capacity first, or start the VM anyway: clusterctl vm start --use-spare %s",
+             vm->name);
+    return RC_REFUSED;
+}
+
 static int refuse_start_if_it_uses_spare_capacity(struct call *c)
 {
     const char *name = c->event.subject;
@@ -629,7 +648,8 @@ static int handle_vm_start_or_migrate(struct call *c, struct json_object **resul
     c->event.to = to ? to->id : 0;
     c->event.flags = arg_flag(c, "force") ? EVF_FORCE : 0; /* start despite a site failover (H2) */
     fill_ignore_uplink(c);
-    if (c->event.kind == EV_CMD_VM_START && refuse_start_if_it_uses_spare_capacity(c) != 0) {
+    if (c->event.kind == EV_CMD_VM_START &&
+        (refuse_start_if_it_uses_spare_capacity(c) != 0 || refuse_start_if_it_uses_spare_zone(c) != 0)) {
         return c->err->rc;
     }
     if (arg_flag(c, "confirm_images") && event_put(&c->event, "confirm_images", "yes") != 0) {

@@ -7,6 +7,7 @@
 #include "common/json_access.h"
 #include "common/ocf_agents.h"
 #include "common/rate.h"
+#include "core/node/zone.h"
 #include "core/op/op.h"
 #include "core/site/site.h"
 #include "core/storage_move/copy.h"
@@ -175,9 +176,13 @@ static int add_setting_to_event(struct call *c, const char *key, const char *val
     if (strcmp(key, "source") == 0) {
         return add_source_to_event(c, value);
     }
+    if (strcmp(key, "zone") == 0) {
+        return c->view.s->level >= ZONE_LEVEL ? event_put(&c->event, key, value)
+                                              : refuse_level(c->err, key, ZONE_LEVEL, c->view.s->level);
+    }
     if (strcmp(key, "limit") != 0) {
         (void)err_set(c->err, RC_USAGE, "'%s' is not a volume setting", key);
-        err_hint(c->err, "the volume settings are 'limit' and 'source'");
+        err_hint(c->err, "the volume settings are 'limit', 'source' and 'zone'");
         return RC_USAGE;
     }
     if (!rate_parse(value, &limit)) {

@@ -58,8 +58,18 @@ static int handle_witness_remove(struct call *c, struct json_object **result)
     return 0;
 }
 
+static int handle_witness_set(struct call *c, struct json_object **result)
+{
+    (void)result;
+    if (json_object_object_length(arg_get(c, "set")) != 1 || get_json(arg_get(c, "set"), "zone") == NULL) {
+        return err_set(c->err, RC_USAGE, "the witness has only one setting: zone=NAME|none");
+    }
+    return fill_pairs(c, "set", "");
+}
+
 const struct handler witness_handlers[] = {
     {"quorum witness add", EV_CMD_WITNESS_ADD, handle_witness_add},
     {"quorum witness remove", EV_CMD_WITNESS_REMOVE, handle_witness_remove},
+    {"quorum witness set", EV_CMD_WITNESS_SET, handle_witness_set},
     {.name = NULL},
 };

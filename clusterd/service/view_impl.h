@@ -5,7 +5,9 @@
 #ifndef CLUSTERD_SERVICE_VIEW_IMPL_H
 #define CLUSTERD_SERVICE_VIEW_IMPL_H
 
+#include "common/units.h"
 #include "core/explain/explain.h"
+#include "core/explain/incident.h"
 #include "service/problem.h"
 #include "service/view.h"
 
@@ -34,6 +36,8 @@ node_set volume_missing(const struct state *s, const struct volume *vol);
 int64_t view_now_ms(void);
 /* "node1, node2" of a set. Returns out. */
 const char *view_names_text(const struct view *v, node_set set, char *out, size_t size);
+/* Writes a text such as "33 medium, 23 low". Returns out. */
+const char *view_count_by_priority(const unsigned count[PRIO_HIGH + 1], char out[TEXT_SIZE]);
 /* Adds a problem to their list. about: the object's name; hint may be NULL. */
 void view_put_problem(struct json_object *list, enum problem problem, const char *about, const char *hint,
                       const char *fmt, ...) __attribute__((format(printf, 5, 6)));
@@ -54,6 +58,8 @@ struct json_object *view_problems(const struct view *v);
 
 /* view_problem_node.c */
 void view_node_problems(const struct view *v, struct json_object *list);
+/* Says whether and when an isolated node is fenced. */
+void view_describe_isolation(const struct view *v, const struct node *n, char out[TEXT_SIZE]);
 /* A blocker for each of these nodes that has not joined since a cold start. */
 void view_explain_awaited(const struct view *v, node_set nodes, const struct explanation *e);
 
@@ -84,6 +90,10 @@ const char *view_keep_hint(const struct state *s);
 /* view_incident.c */
 struct json_object *view_incident_forecasts(const struct view *v, const struct journal_status *j,
                                             const struct wiring *wiring);
+/* The votes and times of the whole cluster, without its wiring. */
+struct incident_facts view_incident_facts(const struct view *v);
+const char *view_effect_key(enum incident_effect effect);
+struct unit_text view_whole_seconds(uint32_t ms);
 struct json_object *view_wiring(const struct view *v, const struct wiring *wiring);
 /* view_quorum.c: nodes that do not reach the witness, though it votes: left alone with half of the votes they
  * stop. */
@@ -101,6 +111,7 @@ bool view_spare(const struct view *v, struct spare *sp);
 unsigned view_spare_nodes(const struct view *v, const struct spare *sp); /* also limited by the storage */
 void view_put_spare(const struct view *v, const struct journal_status *j, struct json_object *o);
 void view_room_problem(const struct view *v, struct json_object *list);
+void view_spare_zone_problem(const struct view *v, struct json_object *list);
 void view_spare_problem(const struct view *v, struct json_object *list);
 /* Reports the VMs that could not restart on another node, or only with an empty drive. */
 void view_restart_problems(const struct view *v, struct json_object *list);

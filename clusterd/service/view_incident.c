@@ -1,6 +1,7 @@
 /* view_incident.c - builds the forecasts of `clusterctl quorum`. */
 #include "service/view_impl.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/units.h"
@@ -108,10 +109,24 @@ static struct incident_facts read_cluster_facts(const struct view *v, const stru
         }
     }
     f.witness_ms += f.vote_is_suspended ? MEMBERS_EXPECT_MS : 0;
+    f.present_nodes = present;
     f.present = (unsigned)__builtin_popcountll(present);
     f.witness_works = (present & ~shell_witness_writers(v->shell)) == 0;
     f.fate[LIFELINE_PEERS] = fate_of_route(wiring->links);
     f.fate[LIFELINE_WITNESS] = fate_of_route(wiring->witness);
+    return f;
+}
+
+struct incident_facts view_incident_facts(const struct view *v)
+{
+    struct journal_status *j = calloc(1, sizeof *j);
+    struct incident_facts f = {0};
+
+    if (j != NULL) {
+        journal_status(v->journal, j);
+        f = read_cluster_facts(v, j, &(struct wiring){0});
+    }
+    free(j);
     return f;
 }
 
@@ -142,9 +157,14 @@ static void add_outcome(struct rows *rows, const struct incident_outcome *o, uin
 
 /* ---- the words ---- */
 
-static struct unit_text whole_seconds(uint32_t ms)
+struct unit_text view_whole_seconds(uint32_t ms)
 {
     return duration_text(((int64_t)ms + 999) / 1000 * 1000);
+}
+
+const char *view_effect_key(enum incident_effect effect)
+{
+    return effects[effect].key;
 }
 
 static void put_description(struct json_object *o, const struct incident_outcome *outcome)
@@ -154,13 +174,13 @@ static void put_description(struct json_object *o, const struct incident_outcome
     if (outcome->reset_ms != 0) {
         text_format(exception, sizeof exception,
                     "; if storage blocks the stop, the watchdog resets the host within %s",
-                    whole_seconds(outcome->reset_ms).text);
+                    view_whole_seconds(outcome->reset_ms).text);
     } else if (outcome->vms_down != 0) {
         text_format(exception, sizeof exception, "; but no other node can start %u of its VMs",
                     outcome->vms_down);
     }
     text_format(text, sizeof text, "%s%s%s%s", effects[outcome->effect].text,
-                outcome->after_ms != 0 ? whole_seconds(outcome->after_ms).text : "",
+                outcome->after_ms != 0 ? view_whole_seconds(outcome->after_ms).text : "",
                 effects[outcome->effect].rest, exception);
     view_put_text(o, "text", text);
 }

@@ -54,6 +54,7 @@ struct json_object *view_node(const struct view *v, const struct node *n, bool f
     view_put_int(o, "id", n->id);
     view_put_text(o, "state", node_state_key(v->s, n));
     view_put_text(o, "mode", node_mode_key(n->mode));
+    view_put_text(o, "zone", n->zone);
     view_put_text(o, "power", view_node_power_state_name(n));
     view_put_int(o, "memory_mib", node_memory_mib(v->s, n));
     view_put_int(o, "memory_used_mib", node_memory_used_mib(v->s, n->id));

@@ -3,6 +3,7 @@
  * problems are in view_problem_node.c and view_problem_volume.c.
  */
 #include "core/fence/lock_release.h"
+#include "core/node/isolation.h"
 #include "core/vm/condition.h"
 #include "core/vm/lock_wait.h"
 #include "service/address.h"
@@ -18,6 +19,7 @@
 #include "common/units.h"
 #include "core/state_edit.h"
 #include "core/shutdown/shutdown.h"
+#include "service/view_zone.h"
 
 /* Reports that this node cannot write its event history. This is the first sign of a full disk, because
  * the journal has reserved space. */
@@ -620,9 +622,37 @@ static void report_nodes_unable_to_join(const struct view *v, struct json_object
     }
 }
 
+/* K11: repeats the other side's decision, with the last state that this node knows. */
+static void describe_fate_of_this_side(const struct view *v, char out[TEXT_SIZE])
+{
+    node_set side = v->world.present | NODE_BIT(v->world.self);
+    struct world w = v->world;
+    struct split_forecast f;
+
+    out[0] = '\0';
+    if (v->shell == NULL || !shell_keeps_vms_running(v->shell)) {
+        return;
+    }
+    text_copy(out, TEXT_SIZE, "; the VMs on this node keep running (no_quorum=keep)");
+    w.present = w.ring = view_nodes_online(v->s);
+    if (v->s->opt.on_split != SPLIT_KEEP || (v->world.beating & ~side) == 0 ||
+        !split_forecast(v->s, &w, side, &f)) {
+        return;
+    }
+    if (f.keeps) {
+        text_append(
+            out, TEXT_SIZE,
+            ", and the other nodes do not fence this side, because %u of its %u protected VMs could not "
+            "restart there (on_split=keep)",
+            f.stay_down, f.vms);
+    } else {
+        text_append(out, TEXT_SIZE, " until the other nodes, which can restart them all, fence this side");
+    }
+}
+
 static void report_no_quorum(const struct view *v, struct json_object *problems)
 {
-    char names[400], hint[TEXT_SIZE + 200] = "to see the votes: clusterctl quorum";
+    char names[400], fate[TEXT_SIZE], hint[TEXT_SIZE + 200] = "to see the votes: clusterctl quorum";
     node_set asleep = 0;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -636,13 +666,11 @@ static void report_no_quorum(const struct view *v, struct json_object *problems)
                     "them without quorum: %s",
                     view_names_text(v, asleep, names, sizeof names));
     }
+    describe_fate_of_this_side(v, fate);
     view_put_problem(
         problems, PROBLEM_NO_QUORUM, v->cluster, hint,
         "no quorum: %s; changes are refused, and this status may be out of date (reachable nodes: %s)%s",
-        v->problem, view_who_answers(v, names),
-        v->shell != NULL && shell_keeps_vms_running(v->shell)
-            ? "; the VMs on this node keep running (no_quorum=keep)"
-            : "");
+        v->problem, view_who_answers(v, names), fate);
 }
 
 struct json_object *view_problems(const struct view *v)
@@ -686,9 +714,11 @@ struct json_object *view_problems(const struct view *v)
     report_nodes_without_watchdog(v, list);
     report_disarmed_cluster(v, list);
     view_spare_problem(v, list);
+    view_spare_zone_problem(v, list);
     report_mixed_versions(v, list);
     report_nodes_unable_to_join(v, list);
     view_node_problems(v, list);
+    view_zone_problems(v, list);
     report_duplicate_host_uuids(v, list);
     view_report_fence_problems(v, list);
     view_alert_problems(v, list);

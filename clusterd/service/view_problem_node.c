@@ -5,6 +5,7 @@
 #include "core/fence/lock_release.h"
 #include "core/fence/verify.h"
 #include "core/node/hung_libvirt.h"
+#include "core/node/isolation.h"
 #include "core/node/start_test.h"
 #include "core/op/op.h"
 #include "service/view_impl.h"
@@ -281,16 +282,32 @@ static bool is_absent_since_quorum_loss(const struct view *v, const struct node 
            (v->world.coming & ~v->world.present & NODE_BIT(n->id)) != 0;
 }
 
+void view_describe_isolation(const struct view *v, const struct node *n, char out[TEXT_SIZE])
+{
+    node_set isolated = split_isolated_nodes(v->s, &v->world);
+    struct split_forecast f;
+
+    if (v->s->opt.on_split == SPLIT_KEEP && (isolated & NODE_BIT(n->id)) != 0 &&
+        split_forecast(v->s, &v->world, isolated, &f) && f.keeps) {
+        text_format(
+            out, TEXT_SIZE,
+            "it is not fenced, because %u of the %u protected VMs on isolated nodes could not restart "
+            "elsewhere (on_split=keep)",
+            f.stay_down, f.vms);
+    } else if (n->patience == PATIENCE_RUNS) {
+        text_format(out, TEXT_SIZE, "it has up to %s to rejoin before it is fenced (rejoin_grace_ms)",
+                    duration_text(v->s->opt.rejoin_grace_ms).text);
+    } else {
+        text_copy(out, TEXT_SIZE, "it is not fenced while none of its VMs could restart elsewhere");
+    }
+}
+
 /* Reports a node that is not fenced yet, because its VMs are probably running (K8). */
 static void report_isolated_node(const struct view *v, const struct node *n, struct json_object *problems)
 {
-    char hint[300], outlook[120] = "it is not fenced while none of its VMs could restart elsewhere";
+    char hint[300], outlook[TEXT_SIZE];
 
-    if (n->patience == PATIENCE_RUNS) {
-        (void)snprintf(outlook, sizeof outlook,
-                       "it has up to %s to rejoin before it is fenced (rejoin_grace_ms)",
-                       duration_text(v->s->opt.rejoin_grace_ms).text);
-    }
+    view_describe_isolation(v, n, outlook);
     (void)snprintf(
         hint, sizeof hint,
         "restore the host's connection to the cluster network; to power it off and restart its VMs "

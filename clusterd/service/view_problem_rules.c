@@ -5,6 +5,7 @@
 #include "service/view_impl.h"
 
 #include "core/guest/guest.h"
+#include "core/node/zone.h"
 #include "core/placement/impl.h"
 
 /* The members of one rule, and the node of each that stays where it is. */
@@ -190,6 +191,74 @@ bool view_find_rule_violation(const struct state *s, const struct rule *r, struc
     return false;
 }
 
+/* Returns the active node outside `zone` that the VM's rules allow and that has the most free memory, or 0.
+ */
+static uint32_t find_node_in_other_zone(const struct state *s, const struct vm *vm, node_set zone)
+{
+    node_set allowed = place_possible(vm) & ~place_kept_apart(vm) & ~zone & view_nodes_online(s);
+    int64_t most_mib = INT64_MIN;
+    uint32_t best = 0;
+
+    for (; allowed != 0; allowed &= allowed - 1) {
+        const struct node *n = &s->node[node_set_first(allowed)];
+        int64_t free_mib = (int64_t)node_memory_mib(s, n) - (int64_t)node_memory_used_mib(s, n->id);
+
+        if (n->mode == MODE_ACTIVE && free_mib > most_mib) {
+            most_mib = free_mib;
+            best = n->id;
+        }
+    }
+    return best;
+}
+
+/* Reports a rule whose running VMs are all in one zone, although one could run elsewhere. */
+static bool report_group_in_one_zone(const struct state *s, const struct rule *r, struct json_object *list)
+{
+    const struct vm *first = NULL, *smallest = NULL;
+    node_set used = 0, zone;
+    char id[32], hint[TEXT_SIZE];
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < r->vms; i++) {
+        uint32_t node = settled_node(s, r->vm[i]);
+
+        first = first == NULL && node != 0 ? r->vm[i] : first;
+        used |= node != 0 ? NODE_BIT(node) : 0;
+        count += node != 0;
+    }
+    zone = zone_nodes(s, s->node[node_set_first(used)].zone);
+    for (unsigned i = 0; i < r->vms && count > 1 && (used & ~zone) == 0; i++) {
+        const struct vm *vm = r->vm[i];
+
+        if (settled_node(s, vm) != 0 && find_node_in_other_zone(s, vm, zone) != 0 &&
+            (smallest == NULL || vm->memory_mib <= smallest->memory_mib)) {
+            smallest = vm;
+        }
+    }
+    if (smallest == NULL) {
+        return false;
+    }
+    text_format(id, sizeof id, "rule %llu", (unsigned long long)r->id);
+    text_format(hint, sizeof hint, "migrate one to another zone: clusterctl vm migrate %s --to %s",
+                smallest->name, s->node[find_node_in_other_zone(s, smallest, zone)].name);
+    view_put_problem(
+        list, PROBLEM_ZONE_HOLDS_GROUP, id, hint,
+        "VM '%s' and the other running VM%s of %s (%s) are in zone '%s', and would fail together",
+        first->name, count > 2 ? "s" : "", id, rule_kind_key(r->kind), s->node[node_set_first(used)].zone);
+    return true;
+}
+
+static void report_groups_in_one_zone(const struct state *s, struct json_object *list)
+{
+    unsigned count = zone_next(s, NULL) != NULL ? 0 : VM_PROBLEMS_MAX;
+
+    for (unsigned i = 0; i < s->rules && count < VM_PROBLEMS_MAX; i++) {
+        if (s->rule[i]->kind == RULE_APART || s->rule[i]->kind == RULE_GUESTS) {
+            count += report_group_in_one_zone(s, s->rule[i], list);
+        }
+    }
+}
+
 void view_rule_problems(const struct view *v, struct json_object *list)
 {
     unsigned count = 0;
@@ -209,4 +278,5 @@ void view_rule_problems(const struct view *v, struct json_object *list)
         view_put_problem(list, PROBLEM_RULE_VIOLATED, v->cluster, "to list them: clusterctl rule list",
                          "%u more rules are violated", count - VM_PROBLEMS_MAX);
     }
+    report_groups_in_one_zone(v->s, list);
 }

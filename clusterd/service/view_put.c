@@ -232,6 +232,18 @@ const char *view_who_answers(const struct view *v, char out[400])
 static const char *const severity_names[] = {
     [SEVERITY_DOWN] = "down", [SEVERITY_RISK] = "risk", [SEVERITY_INFO] = "info"};
 
+const char *view_count_by_priority(const unsigned count[PRIO_HIGH + 1], char out[TEXT_SIZE])
+{
+    out[0] = '\0';
+    for (int p = PRIO_HIGH; p >= PRIO_NONE; p--) {
+        if (count[p] > 0) {
+            text_append(out, TEXT_SIZE, "%s%u %s", out[0] != '\0' ? ", " : "", count[p],
+                        p == PRIO_NONE ? "with priority=none" : priority_key((enum priority)p));
+        }
+    }
+    return out;
+}
+
 void view_put_problem(struct json_object *list, enum problem problem, const char *about, const char *hint,
                       const char *fmt, ...)
 {

@@ -8,6 +8,7 @@
 
 #include "common/units.h"
 #include "core/fence/policy.h"
+#include "service/view_zone.h"
 #include "shell/cluster/members.h"
 
 static bool is_witness(const struct journal_peer_status *p)
@@ -89,6 +90,7 @@ static struct json_object *witness_status_to_json(const struct view *v, const st
     o = json_object_new_object();
     view_put_text(o, "volume", w->volume);
     view_put_text(o, "device", w->volume[0] == '\0' ? w->path : NULL);
+    view_put_text(o, "zone", w->zone);
     view_put_time(o, "since", w->since_ms);
     view_put_text(o, "state", w->removing ? "removing" : witness_state(j, s.here));
     view_put_text(o, "problem", err.msg[0] != '\0' ? err.msg : s.slow_ms != 0 ? slow : s.warning);
@@ -330,6 +332,7 @@ struct json_object *view_quorum(const struct view *v)
     view_put(o, "wiring", view_wiring(v, &wiring));
     if (j != NULL) {
         view_put(o, "forecasts", view_incident_forecasts(v, j, &wiring));
+        view_put(o, "zone_forecasts", view_zone_forecasts(v));
         put_failure_tolerance(o, v, j);
     }
     (void)view_witness_advice(v, advice, sizeof advice, hint, sizeof hint);

@@ -183,6 +183,22 @@ void view_spare_problem(const struct view *v, struct json_object *list)
         sp.nodes, sp.nodes == 1 ? "" : "s", v->s->opt.spare_nodes, without[0] ? ": " : "", without);
 }
 
+void view_spare_zone_problem(const struct view *v, struct json_object *list)
+{
+    char without[900], hint[TEXT_SIZE];
+    struct spare sp;
+
+    if (v->s->opt.spare_zones == 0 || !v->quorate ||
+        core_spare_if(v->s, &v->world, &(struct spare_case){.by_zone = true}, &sp) != 0 || sp.without == 0) {
+        return;
+    }
+    describe_unplaced_vms(v, &sp, without, sizeof without);
+    suggest_more_capacity(v, &sp, hint);
+    view_put_problem(list, PROBLEM_LOW_FAILOVER_CAPACITY, v->cluster, hint,
+                     "the option spare_zones requires enough capacity to lose zone '%s', but %s",
+                     v->s->node[node_set_first(sp.lost)].zone, without);
+}
+
 static bool any_vm_waits_for_node(const struct state *s)
 {
     for (unsigned i = 0; i < s->vms; i++) {

@@ -22,7 +22,7 @@ static const struct right {
     {"alert list", ACCESS_VIEW, ""},
     {"balance plan", ACCESS_VIEW, ""},
     {"events", ACCESS_VIEW, "recoveries since_ms vm node search after_index before_index limit"},
-    {"explain loss", ACCESS_VIEW, "node nodes"},
+    {"explain loss", ACCESS_VIEW, "node nodes zone"},
     {"explain node", ACCESS_VIEW, "node"},
     {"explain vm", ACCESS_VIEW, "vm"},
     {"explain where", ACCESS_VIEW, "vm"},

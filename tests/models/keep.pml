@@ -7,6 +7,9 @@
  * stops the VM: SHORT, LONG, or NEVER for a keeping node without a disk fence. The operator changes the policy at any
  * time. X might learn a change late or never, and its acknowledgement might be committed after further changes.
  *
+ * Invariant (K11): until X is declared lost, prompt answers keep its VM running, however long the split lasts. Time is
+ * stored as ages, so the search covers every duration.
+ *
  * Answers pass through the witness. X can read an answer any number of times, however late, as from a stale copy of
  * the disk. After a forced quorum, the evicted voters go on answering X. lease.pml covers clock drift and elections.
  *
@@ -15,6 +18,7 @@
  *   BUG_OLD_ACK  an acknowledgement of an earlier change counts
  *   BUG_REPLAY   the lease runs from the time of reading an answer
  *   BUG_SLOT     X runs while its slot on the witness shows no eviction, as with sbd
+ *   BUG_EXPIRES  an isolated node gets answers only for a limited time
  *   BUG_EVICTED  the deadline runs for an evicted node
  *
  * @holds
@@ -23,6 +27,7 @@
  * @breaks -DBUG_REPLAY
  * @breaks -DBUG_SLOT
  * @breaks -DBUG_EVICTED
+ * @breaks -DBUG_EXPIRES
  */
 #define SHORT 2
 #define LONG 4
@@ -45,6 +50,15 @@ byte acknowledged = NONE;  /* an acknowledgement that is not committed yet */
 byte lease_age;            /* ticks since it sent its newest answered heartbeat, up to LONG */
 byte answer_age = LONG;    /* the same for the answer on X's copy of the witness */
 bool running = true;
+bool prompt = true; /* no tick has passed without a heartbeat that X sent and whose answer it read */
+bool beat;          /* in this tick */
+byte isolated;      /* ticks, up to LONG */
+
+#ifdef BUG_EXPIRES
+#define ANSWERS (!lost && isolated < LONG)
+#else
+#define ANSWERS (!lost)
+#endif
 
 #ifdef BUG_FORGET
 #define DEADLINE policy[changes]
@@ -74,9 +88,14 @@ active proctype world()
         if :: answer_age < LONG -> answer_age++ :: else fi;
         if :: lease_age >= policy[learned] -> running = false :: else fi;
         if :: TIMER_RUNS && waited < LONG -> waited++ :: else fi;
-        assert(!(TIMER_RUNS && waited >= DEADLINE && running)) /* S3 */
+        if :: isolated < LONG -> isolated++ :: else fi;
+        prompt = prompt && beat;
+        beat = false;
+        assert(!(TIMER_RUNS && waited >= DEADLINE && running)); /* S3 */
+        assert(lost || !prompt || running)                      /* K11 */
     }
     /* -- heartbeats -- */
+    :: d_step { beat = true; if :: ANSWERS -> answer_age = 0; lease_age = 0 :: else fi }
     :: d_step { !lost || evicted -> answer_age = 0 }
     :: d_step { answer_age < LONG ->
 #ifdef BUG_REPLAY

@@ -58,6 +58,7 @@ simulated_world = \
 	tests/sim/sim_rules.inc \
 	tests/sim/sim_served.c tests/sim/sim_settled.c \
 	tests/sim/sim_room.c tests/sim/sim_room.h \
+	tests/sim/sim_zone.c tests/sim/sim_zone.h \
 	tests/sim/sim_shutdown.c tests/sim/sim_shutdown.h \
 	tests/sim/sim_site.c \
 	tests/sim/sim_effect.c tests/sim/sim_effect.h \

@@ -8,6 +8,7 @@
 #include "sim_load.h"
 #include "sim_guest.h"
 #include "sim_update.h"
+#include "sim_zone.h"
 
 #define ITEMS_MAX UINT64_C(50000000)
 #define SETUP_US  (240 * SECOND)
@@ -214,6 +215,7 @@ static void look(void)
     update_look();
     guest_look();
     san_look();
+    zone_look();
     at(sim.now + 50 * MS, ITEM_LOOK, 0, 0, 0);
 }
 
@@ -315,7 +317,7 @@ void run_seed(uint64_t seed, bool traced)
             drive_liveness();
         } else if (sim.phase == PHASE_SETUP && sim.now > SETUP_US) {
             fail("the cluster could not be set up: step %u", sim.step);
-        } else if (sim.stats.items > ITEMS_MAX) {
+        } else if (sim.stats.items > ITEMS_MAX + 10 * options.split_ms) {
             fail("it does not come to rest");
         }
     }

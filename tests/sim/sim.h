@@ -114,7 +114,11 @@ struct sim {
     uint32_t loss_fenced; /* the last node that was fenced for a lost volume */
     bool loss_last;       /* once all was well, a host has lost one for good */
     uint64_t chaos_us;    /* how long the faults last */
-    uint64_t calm_until;  /* load_is_calm() */
+    struct {
+        enum { SPLIT_UNPLANNED, SPLIT_PLANNED, SPLIT_RUNS, SPLIT_OVER } step;
+        uint64_t at, qemus;
+    } split;             /* of --split */
+    uint64_t calm_until; /* load_is_calm() */
     uint64_t fault_mean_us, operator_mean_us;
     unsigned agent_fault_permille, guest_end_permille, crash_weight;
     int flip;          /* the host where, when flipped */
@@ -192,6 +196,7 @@ extern struct sim_options {
     bool forced_quorum; /* a majority is lost for good, unless an earlier fault rules that out */
     uint64_t events;    /* the faults last for so many */
     uint64_t chaos_ms;  /* … or for so long */
+    uint64_t split_ms;  /* the zones are split for so long before the faults begin (sim_zone.c) */
     bool keeps;         /* of faults, commands and agents' faults only those in keep happen */
     uint64_t *keep;     /* sorted; as in sim.happened */
     size_t n_keep;

@@ -11,6 +11,7 @@
 
 #include "core/vm/backup.h"
 #include "sim_pending.h"
+#include "sim_zone.h"
 
 /* One that was removed comes back; it may run already (REQ-F7). */
 static void op_add(struct event *e, const struct state *st, int vm)
@@ -336,7 +337,7 @@ static void one_wish(struct host *h)
         (chance(sim.grows ? 200 : 0) && member_wish(&e, shell_state(h->sh))) ||
         (chance(150) && site_wish(&e, shell_state(h->sh))) ||
         (chance(30) && network_wish(&e, shell_state(h->sh))) || guest_wish(&e, h) || update_wish(&e, h) ||
-        load_wish(&e, h) || keep_wish(&e, shell_state(h->sh))) {
+        load_wish(&e, h) || keep_wish(&e, shell_state(h->sh)) || zone_wish(&e, shell_state(h->sh))) {
         ; /* that is it */
     } else if (chance(60)) {
         place_wish(&e, shell_state(h->sh));
@@ -397,7 +398,7 @@ void operator_together(struct host *h, int vm)
 {
     struct event e;
 
-    if (h->sh == NULL || h->inside || sim.phase != PHASE_CHAOS) {
+    if (h->sh == NULL || h->inside || sim.phase != PHASE_CHAOS || zone_split_is_pending()) {
         return;
     }
     if (chance(600)) {

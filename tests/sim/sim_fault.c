@@ -4,6 +4,7 @@
 
 #include "sim_load.h"
 #include "sim_room.h"
+#include "sim_zone.h"
 
 #define SETTLE_US         (4 * SECOND)
 #define LONG_PARTITION_US (20 * SECOND)
@@ -482,6 +483,7 @@ void drive_fault(void)
         if (chance(30)) {
             messages_slow();
         }
+        zone_fault();
         if (options.forced_quorum && chance(400)) {
             member_majority_gone(&sim.hosts[draw((uint64_t)sim.n)]);
         }
@@ -632,6 +634,7 @@ static void draw_character(void)
     sim.vms = options.vms > 0 ? options.vms : sim.vms;
     sim.chaos_us = options.chaos_ms > 0 ? options.chaos_ms * MS : sim.chaos_us;
     room_draw_host_memory();
+    zone_draw_character();
     member_draw();
 }
 
@@ -687,7 +690,8 @@ void drive_init(void)
     }
     stream_use(&alone);
     sim.alone = !sim.mixed_builds && chance(300);
-    sim.has_san = sim.seed % 7 == 0 && !sim.mixed_builds && !sim.creates && !sim.qnetd.there;
+    sim.has_san =
+        sim.seed % 7 == 0 && options.split_ms == 0 && !sim.mixed_builds && !sim.creates && !sim.qnetd.there;
     stream_use(&devices);
     sim.hosts[draw((uint64_t)sim.n0)].blind = sim.n0 > 2 && chance(200);
     rng = stream(STREAM_SETUP, 1 << 20);

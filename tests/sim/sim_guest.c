@@ -10,7 +10,7 @@
 
 bool guest_is_played(void)
 {
-    return sim.seed % 3 == 0;
+    return sim.seed % 3 == 0 && options.split_ms == 0;
 }
 
 /* The check of these VMs names the wrong port. */

@@ -5,13 +5,14 @@
 #include "journal/internal.h"
 #include "sim.h"
 #include "sim_lease.h"
+#include "sim_zone.h"
 
 #define SPLIT_PERIOD_US (20 * SECOND)
 #define DISARM_US       (3 * SECOND)
 
 bool keep_is_played(void)
 {
-    return sim.seed % 3 == 0;
+    return sim.seed % 3 == 0 || options.split_ms != 0;
 }
 
 /* K2: a node can be isolated before it learns of the change. */
@@ -79,7 +80,8 @@ void keep_check_self_stop(const struct host *h, int vm)
 void keep_replay_notes(const struct host *h, uint8_t *blocks, size_t len)
 {
     const struct jwitness *w = &h->sh->replica.j->wit;
-    bool is_split = keep_is_played() && chaos() && (sim.now / SPLIT_PERIOD_US + (uint64_t)h->id) % 3 == 0;
+    bool is_split = keep_is_played() && chaos() && !zone_split_is_pending() &&
+                    (sim.now / SPLIT_PERIOD_US + (uint64_t)h->id) % 3 == 0;
 
     for (size_t at = 0; is_split && blocks != NULL && w->peer != NULL && at < len; at += WIT_BLOCK) {
         uint8_t pair[2 * WIT_BLOCK] = {0};

@@ -14,7 +14,7 @@
 
 bool load_is_played(void)
 {
-    return sim.seed % (sim.n0 >= 5 ? 2 : 8) == 1;
+    return sim.seed % (sim.n0 >= 5 ? 2 : 8) == 1 && options.split_ms == 0;
 }
 
 static bool optimizes(const struct state *st)

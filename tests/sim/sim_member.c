@@ -35,7 +35,7 @@ void member_draw(void)
     int room = HOSTS_MAX - sim.n;
 
     sim.n0 = sim.n;
-    sim.grows = chance(300);
+    sim.grows = chance(300) && options.split_ms == 0;
     sim.creates = chance(60) && sim.n0 >= 3 && !sim.early_faults;
     sim.forces = (chance(150) || options.forced_quorum) && sim.n0 >= 2;
     sim.n += sim.grows ? (int)between(1, SPARES_MAX) : 0;

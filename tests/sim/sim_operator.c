@@ -2,6 +2,7 @@
 #include "sim_operator.h"
 #include "sim_room.h"
 #include "sim_shutdown.h"
+#include "sim_zone.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -139,8 +140,8 @@ void drive_operator(void)
         } else {
             end_volume_dispute(h);
         }
-    } else if (h != NULL && sim.phase == PHASE_CHAOS && kept(STREAM_COMMAND, number) && !shutdown_wish(h) &&
-               !room_wish(h)) {
+    } else if (h != NULL && sim.phase == PHASE_CHAOS && !zone_split_is_pending() &&
+               kept(STREAM_COMMAND, number) && !shutdown_wish(h) && !room_wish(h)) {
         commands_draw(h);
     }
     stream_use(NULL);

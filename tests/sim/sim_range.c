@@ -138,6 +138,9 @@ void print_options(void)
     if (options.chaos_ms > 0) {
         printf(" --chaos %llu", (unsigned long long)options.chaos_ms);
     }
+    if (options.split_ms > 0) {
+        printf(" --split %llu", (unsigned long long)options.split_ms);
+    }
     if (options.keeps) {
         printf(" --keep ");
         print_keep();
@@ -352,6 +355,7 @@ static int usage(void)
         "  --witness               they have a disk witness\n"
         "  --forced-quorum         a majority is lost, and the operator forces the quorum\n"
         "  --events N, --chaos MS  the faults last for so many events, for so long\n"
+        "  --split MS              two full zones are first split for so long, and no VM may stop\n"
         "  --keep LIST             of faults f1, commands c1 and agents' faults a1 only these (or none)\n");
     return 2;
 }
@@ -399,6 +403,9 @@ static bool parse_value(struct args *a, const char *name, const char *value)
         options.events = n;
     } else if (strcmp(name, "--chaos") == 0) {
         options.chaos_ms = n;
+    } else if (strcmp(name, "--split") == 0) {
+        options.split_ms = n;
+        options.witness = true;
     } else if (strcmp(name, "--keep") == 0) {
         ok = parse_keep(value);
     } else if (strcmp(name, "--jobs") == 0) {

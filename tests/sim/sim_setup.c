@@ -10,6 +10,7 @@
 #include "sim_guest.h"
 #include "sim_update.h"
 #include "sim_lease.h"
+#include "sim_zone.h"
 
 #define STEP_WAIT (20 * SECOND)
 
@@ -204,6 +205,7 @@ void setup_next(void)
         setup_options(&e, shell_state(h->sh)->level);
         load_options(&e, shell_state(h->sh));
         room_options(&e, shell_state(h->sh));
+        zone_options(&e, shell_state(h->sh));
     } else if (step <= sim.volumes) {
         setup_volume(&e, step - 1);
     } else if (sim.alone && step == first_vm - 1) {

@@ -181,6 +181,9 @@
     X(witness_ios)                                                                                           \
     X(witness_cuts)                                                                                          \
     X(witness_hangs)                                                                                         \
+    X(zone_splits)                                                                                           \
+    X(zone_power_losses)                                                                                     \
+    X(long_splits_survived)                                                                                  \
     X(witness_replayed)                                                                                      \
     X(witness_late)                                                                                          \
     X(witness_torn)                                                                                          \

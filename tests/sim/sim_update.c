@@ -15,7 +15,7 @@
 
 bool update_is_played(void)
 {
-    return sim.seed % 4 == 3;
+    return sim.seed % 4 == 3 && options.split_ms == 0;
 }
 
 bool update_plays_drills(void)

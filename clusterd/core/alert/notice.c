@@ -162,6 +162,13 @@ static void fill_node_notice(const struct apply *a, const struct notice_baseline
     if (node != NULL && a->e->kind == EV_NODE_ISOLATED) {
         set_notice(n, ALERT_NODE | ALERT_PROBLEM, false, "%s", b->text);
     }
+    if (a->e->kind == EV_SPLIT_KEPT) {
+        set_notice_node(a->s, n, node_set_first(a->e->id));
+        set_notice(n, ALERT_NODE | ALERT_PROBLEM, false,
+                   "%.200s; users may be unable to reach their VMs; to restart what fits on the other nodes: "
+                   "clusterctl node fence NODE",
+                   b->text);
+    }
     if (node != NULL && a->e->kind == EV_QUORUM_OUTAGE && a->e->subject[0] == '\0') {
         set_notice(n, ALERT_NODE | ALERT_PROBLEM, true, "%s", b->text);
     }

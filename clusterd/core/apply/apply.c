@@ -81,7 +81,7 @@ void node_become(struct apply *a, struct node *n, enum node_state st)
     lock_release_on_node_state(n, st);
     n->unattended = a->s->level >= STOP_CAUSES_LEVEL && st == NODE_UNCLEAN && (n->stopped || n->unattended);
     n->state = st;
-    n->stopped = false;
+    n->stopped = n->left_running = false;
     n->patience = PATIENCE_NONE;
     policies_remember_lenient(a, &before); /* K7: a node might not learn that it is no longer the last one */
 }
@@ -440,6 +440,7 @@ static int dispatch(struct apply *a)
         [EV_NODE_UNSTEADY] = apply_node_unsteady,
         [EV_NODE_ARMED] = apply_node_armed,
         [EV_NODE_ISOLATED] = apply_node_isolated,
+        [EV_SPLIT_KEPT] = apply_split_kept,
         [EV_NODE_POLICY] = apply_node_policy_acknowledged,
         [EV_QUORUM_OUTAGE] = apply_nothing,
         [EV_FENCE_SEEN] = apply_fence_status_report,

@@ -2,6 +2,7 @@
 #include "core/network/address.h"
 #include "core/alert/alert.h"
 #include "core/fence/policy.h"
+#include "core/node/zone.h"
 #include "core/op/create.h"
 #include "core/op/replace.h"
 #include "core/volume/default_volume.h"
@@ -149,6 +150,7 @@ int apply_command(struct apply *a)
         [EV_CMD_ALERT_TEST] = cmd_alert_test,
         [EV_CMD_WITNESS_ADD] = cmd_witness_add,
         [EV_CMD_WITNESS_REMOVE] = cmd_witness_remove,
+        [EV_CMD_WITNESS_SET] = cmd_witness_set,
         [EV_CMD_SITE_ACCEPT] = cmd_site_accept,
         [EV_CMD_SITE_ADD] = cmd_site_add,
         [EV_CMD_SITE_REMOVE] = cmd_site_remove,

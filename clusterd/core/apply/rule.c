@@ -2,6 +2,7 @@
 #include "common/units.h"
 #include "core/apply/apply.h"
 #include "core/guest/guest.h"
+#include "core/node/zone.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -304,7 +305,7 @@ static int rule_fill(struct apply *a, struct rule *r)
     }
     fields_set_from_event(&rule_type, rule_type.command, a->e, a->s->level, r);
     if (check_nodes(a, "possible", r->possible) != 0 || check_nodes(a, "preferred", r->preferred) != 0 ||
-        rule_vms(a, r) != 0) {
+        zone_resolve_new_rule(a, r) != 0 || rule_vms(a, r) != 0) {
         return a->out->rc;
     }
     if (r->kind != RULE_OWNERS && (r->possible | r->preferred) != 0) {

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/net_disk.h"
+#include "core/node/zone.h"
 #include "core/storage_move/copy.h"
 #include "core/volume/volume_identity.h"
 
@@ -273,7 +274,9 @@ int cmd_volume_set(struct apply *a)
 {
     struct volume *v = state_volume(a->s, a->e->subject);
     const char *source = a->s->level >= VOLUME_SOURCE_LEVEL ? event_get(a->e, "source") : NULL;
-    bool sets_limit = source == NULL || event_get(a->e, "limit") != NULL;
+    const char *zone = a->s->level >= ZONE_LEVEL ? event_get(a->e, "zone") : NULL;
+    char label[NAME_SIZE];
+    bool sets_limit = (source == NULL && zone == NULL) || event_get(a->e, "limit") != NULL;
 
     if (v == NULL) {
         return reject(a, RC_NOT_FOUND, "volume '%s' does not exist", a->e->subject);
@@ -283,9 +286,15 @@ int cmd_volume_set(struct apply *a)
                       "'limit' must be a number: the maximum rate for copies to the volume in bytes per "
                       "second, or 0 for the cluster default");
     }
+    if (zone != NULL && zone_read_label(a, zone, label) != 0) {
+        return a->out->rc;
+    }
     if (source != NULL && strcmp(source, v->source) != 0 && change_source(a, v, source) != 0) {
         return a->out->rc;
     }
     v->limit = event_get_u64(a->e, "limit", v->limit);
+    if (zone != NULL) {
+        text_copy(v->zone, sizeof v->zone, label);
+    }
     return 0;
 }

@@ -191,6 +191,7 @@ void serialize_cluster_wide_state(struct codec *c, struct state *s)
     }
     if (c->level >= SHUTDOWN_LEVEL) {
         serialize_shutdown(c, &s->shutdown);
+        C_STR(c, s->witness.zone);
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         bool there = s->node[id].id != 0;

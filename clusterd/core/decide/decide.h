@@ -29,6 +29,7 @@ enum place_ground {
     GROUND_HOST,
     GROUND_UPDATED,
     GROUND_GUESTS,
+    GROUND_ZONE,
     GROUND_CHECK,
     GROUND_UPLINK,
     GROUND_CAN_START,
@@ -112,6 +113,12 @@ struct decide {
     bool planned;
     struct vm *const *round; /* borrowed: the VMs that it has looked at; NULL before */
     unsigned round_n;
+
+    enum {
+        SPLIT_UNDECIDED,
+        SPLIT_FENCES,
+        SPLIT_KEEPS
+    } split; /* K11: for all isolated nodes, in this round */
 
     const struct op *room_op; /* the running OP_MAKE_ROOM, or NULL */
     struct room_search *room; /* owned; NULL unless this round has looked for a plan (room/room.h) */

@@ -287,6 +287,9 @@ const char *decide_unheard(const struct decide *d, uint32_t node)
     const struct node *n = state_node(d->s, node);
     const char *ails = core_ailment(d->w, node);
 
+    if (ails == NULL && n != NULL && n->left_running) {
+        return "the node is isolated, and is left running because of on_split=keep";
+    }
     if (ails == NULL && n != NULL && node_is_isolated(n) && n->patience == PATIENCE_OVER) {
         return "the node is isolated, and is not fenced while none of its VMs could restart elsewhere";
     }

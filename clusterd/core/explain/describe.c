@@ -44,7 +44,13 @@ void core_describe_rule(const struct state *s, const struct rule *r, char *out, 
         }
     }
     append_node_names(s, ", possible owners: ", r->possible, out, size);
+    if (r->possible_zone[0] != '\0') {
+        text_append(out, size, " (zone '%s')", r->possible_zone);
+    }
     append_node_names(s, ", preferred owners: ", r->preferred, out, size);
+    if (r->preferred_zone[0] != '\0') {
+        text_append(out, size, " (zone '%s')", r->preferred_zone);
+    }
     if (r->kind == RULE_GUESTS) {
         text_format(out + strlen(out), size - strlen(out), ", heartbeat: %s",
                     duration_text(r->heartbeat_ms).text);
@@ -612,6 +618,9 @@ static bool describe_cluster_event(const struct state *s, const struct event *e,
         text_format(out, size, "make-room");
     } else if (e->kind == EV_ROOM_RELEASED) {
         text_format(out, size, "the plan is given up for VM '%s'", e->subject);
+    } else if (e->kind == EV_SPLIT_KEPT) {
+        out[0] = '\0';
+        append_node_names(s, "isolated nodes are left running: ", e->id, out, size);
     } else if (e->kind == EV_WITNESS_REMOVED) {
         text_format(out, size, "the witness was removed");
     } else if (e->kind == EV_VOLUME_SEEN && e->num == 0 && event_get(e, "latency_ms") != NULL) {

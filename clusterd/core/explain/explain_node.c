@@ -185,6 +185,9 @@ void explain_node(const struct state *s, const struct world *w, const struct nod
     if (n->unlisted) {
         explain_line(e, "corosync.conf on this node does not yet list the node that is being added");
     }
+    if (n->zone[0] != '\0') {
+        explain_line(e, "zone: %s", n->zone);
+    }
     explain_capacity(e, s, n);
     explain_fencing(e, s, n);
     explain_storage_locks(e, n);

@@ -142,6 +142,9 @@ static struct incident_outcome cable_fails(struct supposition *s)
         if (f->others_drained) {
             return outcome(EFFECT_NONE, 0); /* K8: fencing would only stop the VMs */
         }
+        if (f->vms_down > 0 && (f->keeps_on_split || f->vms_restarting == 0)) {
+            return outcome(EFFECT_KEEPS_WITHOUT_QUORUM, 0); /* K8, K11 */
+        }
         o.after_ms += f->rejoin_grace_ms; /* K8 */
     }
     o.effect = can_win ? EFFECT_RESTART_EITHER : o.effect;
@@ -159,6 +162,9 @@ static struct incident_outcome switch_reboots(struct supposition *s)
         return isolated(s);
     }
     if (exchanges_notes(s) && (f->level >= SURVIVOR_LEVEL || survives(s, LIFELINE_VM_UPLINK))) {
+        if (f->keeps_on_split && f->vms_down > 0) {
+            return outcome(EFFECT_KEEPS_WITHOUT_QUORUM, 0); /* K11 */
+        }
         return outcome(EFFECT_TAKEOVER, f->detection_ms + f->rejoin_grace_ms); /* K8 */
     }
     return outcome(EFFECT_TAKEOVER, f->detection_ms);
@@ -222,4 +228,43 @@ unsigned incident_forecast(const struct incident_facts *facts, enum incident inc
         }
     }
     return n;
+}
+
+/* ---- several nodes ---- */
+
+/* K5: the witness carries the heartbeats only if both sides reach it. */
+static struct incident_outcome side_is_isolated(const struct incident_facts *f, bool shares_witness)
+{
+    return without_quorum(f, f->timed && !(f->policy == NO_QUORUM_KEEP && shares_witness));
+}
+
+struct group_outcome incident_forecast_group(const struct incident_facts *facts,
+                                             const struct group_facts *group)
+{
+    const bool shares_witness =
+        group->is_split && facts->witness_works && group->reaches_witness && group->others_reach_witness;
+    const bool is_awaited = facts->policy == NO_QUORUM_KEEP && shares_witness && !group->loses_volume;
+    /* The BMCs are probably behind the failed link, so only a node without a timeout is taken to be fenced.
+     */
+    const uint32_t fence_ms =
+        group->is_split && facts->timeout_ms == INCIDENT_NEVER ? facts->fence_ms : INCIDENT_NEVER;
+    struct incident_facts f = *facts; /* as if the group were a single node */
+    struct group_outcome o = {.needs_fence_devices = fence_ms != INCIDENT_NEVER};
+
+    f.present = facts->present + 1 - group->voters;
+    f.witness_works = facts->witness_works && group->others_reach_witness;
+    o.keeps_quorum = others_continue(&f, fence_ms);
+    o.own = host_is_lost(&f, fence_ms);
+    o.others = o.keeps_quorum ? outcome(EFFECT_NONE, 0) : side_is_isolated(facts, shares_witness);
+    if (!group->is_split) {
+        return o;
+    }
+    if (o.own.after_ms == 0) {
+        o.own = side_is_isolated(facts, shares_witness);
+    } else if (is_awaited && group->is_left_running) {
+        o.own = outcome(EFFECT_KEEPS_WITHOUT_QUORUM, 0);
+    } else if (is_awaited) {
+        o.own.after_ms += f.rejoin_grace_ms; /* K8 */
+    }
+    return o;
 }

@@ -27,7 +27,9 @@ struct incident_facts {
     enum no_quorum policy;
     bool paused;              /* high availability is paused (N4) */
     unsigned voters, present; /* nodes with a vote, and those of them that are online */
+    node_set present_nodes;
     unsigned quorum;
+    bool keeps_on_split;               /* on_split=keep (K11) */
     bool vote_is_suspended;            /* a node is off, and `voters` does not count it (A9, A17) */
     bool others_drained;               /* no other node would take VMs */
     bool storage_needs_host;           /* the storage stops without the node (N10) */
@@ -97,5 +99,25 @@ struct incident_outcome {
 /* Writes one outcome, or several if the facts do not decide between them. Returns their number. */
 unsigned incident_forecast(const struct incident_facts *facts, enum incident incident,
                            struct incident_outcome out[INCIDENT_OUTCOMES_MAX]);
+
+/* Several nodes that lose their power together with their fence devices, or that a split isolates. */
+struct group_facts {
+    unsigned voters; /* of those that are present */
+    bool is_split;
+    bool others_reach_witness;
+    /* Only for a split. */
+    bool reaches_witness, loses_volume;
+    bool is_left_running; /* K11 */
+};
+
+struct group_outcome {
+    bool keeps_quorum; /* the other nodes do */
+    bool needs_fence_devices;
+    struct incident_outcome own, others;
+};
+
+/* `facts` are those of one node of the group. */
+struct group_outcome incident_forecast_group(const struct incident_facts *facts,
+                                             const struct group_facts *group);
 
 #endif

@@ -79,6 +79,7 @@ void incident_read_state(const struct state *s, const struct node *n, struct inc
     f->lock_time_unknown = locks.kept != 0 && locks.lease_ms == 0;
     f->level = s->level;
     f->policy = (enum no_quorum)s->opt.no_quorum;
+    f->keeps_on_split = s->opt.on_split == SPLIT_KEEP;
     f->paused = s->disarm.index != 0;
     f->others_drained = others_are_drained(s, n);
     f->timed = node_is_timed(s, n);

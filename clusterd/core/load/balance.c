@@ -287,7 +287,8 @@ static bool keeps_failover_capacity(const struct decide *d, const struct vm *vm,
     struct spare_case what = {.vm = vm, .to = to, .enough = optimize_required_spare_nodes(d->s)};
     struct spare before, after;
 
-    if (core_spare_if(d->s, d->w, &what, &after) != 0) {
+    if (core_spare_if(d->s, d->w, &what, &after) != 0 ||
+        (d->s->opt.spare_zones != 0 && !core_spare_keeps_zones(d->s, d->w, &what))) {
         return false;
     }
     what.vm = NULL;

@@ -2,6 +2,7 @@
 
 #include "core/exclusive/exclusive.h"
 #include "core/guest/guest.h"
+#include "core/node/zone.h"
 #include "core/op/create.h"
 #include "core/vm/images.h"
 #include "core/volume/lost_path.h"
@@ -61,7 +62,8 @@ bool optimize_may_rebalance_vm(const struct decide *d, const struct vm *vm)
 
 node_set optimize_acceptable_targets_for_vm(const struct decide *d, const struct vm *vm)
 {
-    return member_nodes_with_no_more_members_than(vm, vm->claim[0].node) & ~vm_nodes_without_uplink(d, vm) &
+    return member_nodes_with_no_more_members_than(vm, vm->claim[0].node) &
+           zone_nodes_with_no_more_peers_than(d->s, vm, vm->claim[0].node) & ~vm_nodes_without_uplink(d, vm) &
            ~place_doubtful_nodes(d, vm);
 }
 

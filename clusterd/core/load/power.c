@@ -9,6 +9,7 @@
 #include "core/load/optimize.h"
 
 #include "core/exclusive/exclusive.h"
+#include "core/node/zone.h"
 #include "core/op/op.h"
 #include "core/op/create.h"
 #include "core/placement/rating.h"
@@ -220,6 +221,18 @@ static bool has_just_woken(const struct decide *d, uint32_t id)
     return ms >= 0 && ms < load_sample_interval_ms(&d->s->opt);
 }
 
+/* With spare_zones, returns those of `sleepers` that could help after the loss of the worst zone. */
+static node_set sleepers_outside_short_zones(const struct decide *d, node_set sleepers)
+{
+    struct spare sp;
+
+    if (d->s->opt.spare_zones == 0 ||
+        core_spare_if(d->s, d->w, &(struct spare_case){.by_zone = true}, &sp) != 0 || sp.without == 0) {
+        return 0;
+    }
+    return sleepers & ~zone_nodes(d->s, d->s->node[node_set_first(sp.lost)].zone);
+}
+
 /* Advises waking one of `sleepers` if the cluster needs it. Nodes that are waking normally count as
  * available. */
 static void recommend_node_to_wake(const struct decide *d, node_set sleepers, struct advice *out)
@@ -249,6 +262,9 @@ static void recommend_node_to_wake(const struct decide *d, node_set sleepers, st
     } else if (what != NULL) {
         text_format(out->why, TEXT_SIZE, "the running nodes lack the %s to survive the loss of %u node%s",
                     what, optimize_required_spare_nodes(s), optimize_required_spare_nodes(s) == 1 ? "" : "s");
+    } else if (coming == 0 && sleepers_outside_short_zones(d, sleepers) != 0) {
+        sleepers = sleepers_outside_short_zones(d, sleepers);
+        text_format(out->why, TEXT_SIZE, "the running nodes lack the capacity to survive the loss of a zone");
     } else {
         return;
     }
@@ -272,6 +288,17 @@ static const struct vm *find_vm_unable_to_leave_node(const struct decide *d, uin
         }
     }
     return NULL;
+}
+
+static bool zone_losses_stay_survivable(const struct decide *d, node_set off)
+{
+    EACH_ZONE(d->s, zone)
+    {
+        if (zone_loss_leaves_quorum(d->s, zone, 0) && !zone_loss_leaves_quorum(d->s, zone, off)) {
+            return false;
+        }
+    }
+    return core_spare_keeps_zones(d->s, d->w, &(struct spare_case){.without = off});
 }
 
 static bool node_may_sleep(const struct decide *d, struct resources need, const struct node *n,
@@ -298,8 +325,14 @@ static bool node_may_sleep(const struct decide *d, struct resources need, const 
         text_format(why, TEXT_SIZE, "the other nodes would lack the %s to survive the loss of %u node%s",
                     what, optimize_required_spare_nodes(d->s),
                     optimize_required_spare_nodes(d->s) == 1 ? "" : "s");
+        return false;
     }
-    return what == NULL;
+    if (!zone_losses_stay_survivable(d, NODE_BIT(n->id))) {
+        text_format(why, TEXT_SIZE,
+                    "the other nodes would lack the votes or the capacity to survive the loss of a zone");
+        return false;
+    }
+    return true;
 }
 
 bool power_node_can_be_powered_off(const struct state *s, const struct world *w, const struct node *n,

@@ -4,10 +4,12 @@
 #include "core/exclusive/exclusive.h"
 #include "core/fence/policy.h"
 #include "core/node/losses.h"
+#include <sys/param.h>
 
 static bool waits_for_isolated_nodes(const struct state *s)
 {
-    return s->opt.no_quorum == NO_QUORUM_KEEP && s->opt.rejoin_grace_ms != 0;
+    return s->opt.no_quorum == NO_QUORUM_KEEP &&
+           (s->opt.rejoin_grace_ms != 0 || s->opt.on_split == SPLIT_KEEP);
 }
 
 bool node_is_keeping_straggler(const struct state *s, const struct world *w, const struct node *n)
@@ -74,6 +76,92 @@ static void emit_node_isolated(struct decide *d, const struct node *n, const cha
     }
 }
 
+/* ---- on_split=keep (K11) ---- */
+
+bool split_forecast(const struct state *s, const struct world *w, node_set nodes, struct split_forecast *out)
+{
+    struct spare sp;
+
+    if (core_spare_if(s, w, &(struct spare_case){.failing = nodes}, &sp) != 0) {
+        return false;
+    }
+    out->vms = sp.vms;
+    out->stay_down = MIN(sp.without, sp.vms); /* `without` includes the VMs of nodes that are already lost */
+    out->keeps = s->opt.on_split == SPLIT_KEEP && out->stay_down > 0;
+    return true;
+}
+
+node_set split_isolated_nodes(const struct state *s, const struct world *w)
+{
+    node_set nodes = 0;
+
+    for (node_set left = (w->beating | w->fading) & ~w->impaired & ~w->present; left != 0; left &= left - 1) {
+        const struct node *n = state_node(s, node_set_first(left));
+
+        if (n != NULL && n->state != NODE_OFFLINE && n->state != NODE_UNCLEAN && !n->outcast) {
+            nodes |= NODE_BIT(n->id);
+        }
+    }
+    return nodes;
+}
+
+/* Waits until all of the nodes are isolated, so that one alert names them. */
+static void report_kept_nodes(struct decide *d, node_set nodes, const struct split_forecast *f)
+{
+    bool is_news = false;
+    struct event *e;
+
+    for (node_set left = nodes; left != 0; left &= left - 1) {
+        const struct node *n = &d->s->node[node_set_first(left)];
+
+        if (!node_is_isolated(n) || !is_healthy_on_witness(d->w, n)) {
+            return;
+        }
+        is_news = is_news || !n->left_running;
+    }
+    e = is_news ? decide_emit(d, EV_SPLIT_KEPT,
+                              "%u of their %u protected VMs could not restart elsewhere (on_split=keep, K11)",
+                              f->stay_down, f->vms)
+                : NULL;
+    if (e != NULL) {
+        e->id = nodes;
+    }
+}
+
+/* Decides once per round, and before any loss is committed, because that ends the node's lease (W1). */
+static bool split_keeps_node(struct decide *d, const struct node *n)
+{
+    node_set nodes = d->s->opt.on_split == SPLIT_KEEP ? split_isolated_nodes(d->s, d->w) : 0;
+    struct split_forecast f = {.keeps = true};
+
+    if ((nodes & NODE_BIT(n->id)) == 0) {
+        return false;
+    }
+    if (d->split == SPLIT_UNDECIDED) {
+        if (split_forecast(d->s, d->w, nodes, &f) && f.keeps) {
+            report_kept_nodes(d, nodes, &f);
+        }
+        d->split = f.keeps ? SPLIT_KEEPS : SPLIT_FENCES;
+    }
+    d->nodes_wait = true; /* a change to any VM might change the forecast */
+    return d->split == SPLIT_KEEPS;
+}
+
+int apply_split_kept(struct apply *a)
+{
+    for (node_set left = a->e->id; left != 0; left &= left - 1) {
+        if (!node_is_isolated(&a->s->node[node_set_first(left)])) {
+            return reject(a, RC_REFUSED, "node %u is no longer isolated", node_set_first(left));
+        }
+    }
+    for (node_set left = a->e->id; left != 0; left &= left - 1) {
+        a->s->node[node_set_first(left)].left_running = true;
+    }
+    return 0;
+}
+
+/* ---- the wait (K8) ---- */
+
 /* Whether the wait continues after rejoin_grace_ms. */
 static bool extends_wait(struct decide *d, const struct node *n)
 {
@@ -96,6 +184,14 @@ bool isolation_delays_loss(struct decide *d, const struct node *n)
 
     if (!waits_for_isolated_nodes(d->s) || n->outcast) {
         return false;
+    }
+    if (node_is_isolated(n) && split_keeps_node(d, n)) {
+        decide_note(
+            d,
+            "the node is isolated but running, and is not fenced because some VMs of the isolated nodes "
+            "could not restart elsewhere (on_split=keep); to fence it anyway: clusterctl node fence %s",
+            n->name);
+        return true;
     }
     if (node_is_isolated(n) && n->patience == PATIENCE_OVER) {
         return extends_wait(d, n);

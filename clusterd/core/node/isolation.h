@@ -18,4 +18,15 @@ bool node_is_keeping_straggler(const struct state *s, const struct world *w, con
 bool isolation_delays_loss(struct decide *d, const struct node *n);
 int apply_node_isolated(struct apply *a);
 
+/* K11: what fencing isolated nodes together would do to their VMs, without displacing any other. */
+struct split_forecast {
+    unsigned vms, stay_down; /* protected VMs */
+    bool keeps;              /* the nodes are left running because of on_split=keep */
+};
+/* Returns false if memory runs out. Uses the VMs' scratch members, like core_spare(). */
+bool split_forecast(const struct state *s, const struct world *w, node_set nodes, struct split_forecast *out);
+/* The absent nodes that are not lost yet, and are or might be healthy according to the witness. */
+node_set split_isolated_nodes(const struct state *s, const struct world *w);
+int apply_split_kept(struct apply *a);
+
 #endif

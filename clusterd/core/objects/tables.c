@@ -203,6 +203,7 @@ static const struct field volume_fields[] = {
     {MEMBER(volume, extra_starts), .level = 8},
     {MEMBER(volume, clients), .level = 9},
     {.codec = serialize_volume_clients, .level = 9},
+    {MEMBER(volume, zone), .level = 10, .use = IN_JSON, .name = "zone"}, /* set by `volume set` */
 };
 const struct object_type volume_type = {"volume add", volume_fields, sizeof volume_fields / sizeof volume_fields[0]};
 
@@ -285,6 +286,12 @@ static const struct field rule_fields[] = {
     {MEMBER(rule, heartbeat_ms), .level = GUESTS_LEVEL, .use = SETTING, .max = UINT32_MAX,
      .arg = {.option = "heartbeat", .value = "DURATION", .type = ARG_DURATION, .key = "heartbeat_ms",
              .help = "for 'guests': the longest pause that the guest cluster tolerates (default: 1s)"}},
+    {MEMBER(rule, possible_zone), .level = 10, .use = SETTING,
+     .arg = {.option = "possible-zone", .value = "ZONE", .type = ARG_NAME, .key = "possible_zone",
+             .help = "the only zone that may run the VM, instead of --possible"}},
+    {MEMBER(rule, preferred_zone), .level = 10, .use = SETTING,
+     .arg = {.option = "preferred-zone", .value = "ZONE", .type = ARG_NAME, .key = "preferred_zone",
+             .help = "the zone to prefer, instead of --preferred"}},
 };
 const struct object_type rule_type = {"rule add", rule_fields, sizeof rule_fields / sizeof rule_fields[0]};
 
@@ -448,6 +455,8 @@ static const struct field node_fields[] = {
     {MEMBER(node, start_test.error), .level = 10},
     {MEMBER(node, unattended), .level = 10},
     {MEMBER(node, host_uuid), .level = 10},
+    {MEMBER(node, zone), .level = 10},
+    {MEMBER(node, left_running), .level = 10},
 };
 const struct object_type node_type = {"node add", node_fields, sizeof node_fields / sizeof node_fields[0]};
 

@@ -82,6 +82,7 @@ static void read_drain_settings(const struct event *e, struct op *o, int64_t sta
     const char *mode = event_get(e, "mode"), *blocked = event_get(e, "blocked");
     uint64_t by = event_get_u64(e, "by_ms", 0);
 
+    o->tried = event_get_u64(e, "with", 0); /* only from level 10 on */
     o->by_ms = by != 0 ? start_ms + (int64_t)by : 0;
     o->mode = mode == NULL ? MIG_AUTO : strcmp(mode, "quick") == 0 ? MIG_QUICK : MIG_LIVE;
     text_copy(o->blocked, sizeof o->blocked, blocked ? blocked : "wait");

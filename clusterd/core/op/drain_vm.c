@@ -285,7 +285,7 @@ enum op_kind drain_choose_vm_op_and_target(const struct decide *d, const struct 
                                            char why[TEXT_SIZE])
 {
     enum op_kind kind = drain_choose_op_kind(d, vm, drain);
-    const struct place p = {.avoid = NODE_BIT(drain->node),
+    const struct place p = {.avoid = NODE_BIT(drain->node) | drain->tried,
                             .tried = drain_failed_targets(d, vm, drain),
                             .need_room = true,
                             .alone = kind == OP_STOP};
@@ -334,7 +334,8 @@ static bool vm_shuts_down_with_host(const struct decide *d, const struct vm *vm,
 
 bool drain_vm_is_blocked(struct decide *d, const struct vm *vm, const struct op *drain)
 {
-    const struct place p = {.avoid = NODE_BIT(drain->node), .tried = drain_failed_targets(d, vm, drain)};
+    const struct place p = {.avoid = NODE_BIT(drain->node) | drain->tried,
+                            .tried = drain_failed_targets(d, vm, drain)};
     uint32_t to, unheard = vm_unheard(d, vm);
     bool soon = false;
     char why[TEXT_SIZE];

@@ -6,6 +6,7 @@
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
 #include "core/node/hung_libvirt.h"
+#include "core/node/zone.h"
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
 
@@ -39,12 +40,21 @@ static int reject_unverified_fencing(struct apply *a, const struct node *n)
     return RC_REFUSED;
 }
 
+/* The committed loss ends the node's lease, so its watchdog fences it (W1, K11). */
+static bool watchdog_will_fence(const struct state *s, const struct node *n)
+{
+    return s->level >= ZONE_LEVEL && n->armed_ms != 0;
+}
+
 static int begin_requested_fence(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
 
     if (n == NULL) {
         return a->out->rc;
+    }
+    if (node_is_isolated(n) && watchdog_will_fence(a->s, n)) {
+        return start_fence_op(a, n);
     }
     if (state_fences_of(a->s, n->id) == 0) {
         (void)reject(a, RC_REFUSED, "node '%s' has no fence device", n->name);
@@ -124,6 +134,9 @@ static void decide_fence_op_step(struct decide *d, const struct op *o)
 
     if (n == NULL || n->state != NODE_UNCLEAN) {
         decide_op_end(d, o, OPS_FAILED, "the node rejoined before it was fenced");
+        return;
+    }
+    if (watchdog_will_fence(d->s, n) && ((d->w->present | d->w->ring) & NODE_BIT(n->id)) == 0) {
         return;
     }
     if (state_fences_of(d->s, n->id) == 0) {

@@ -4,6 +4,7 @@
  * migration_transport=tls, nodes without certificates are excluded too. This file also applies `node set`.
  */
 #include "core/volume/default_volume.h"
+#include "core/node/zone.h"
 #include "core/op/op.h"
 
 #include <string.h>
@@ -22,10 +23,13 @@ int cmd_node_set(struct apply *a)
     if (a->e->kvs == 1 && event_get(a->e, "default_volume") != NULL && a->s->level >= DEFAULT_VOLUME_LEVEL) {
         return default_volume_set(a, n, event_get(a->e, "default_volume"));
     }
+    if (a->e->kvs == 1 && event_get(a->e, "zone") != NULL && a->s->level >= ZONE_LEVEL) {
+        return zone_set_for_node(a, n, event_get(a->e, "zone"));
+    }
     if (a->e->kvs != 1 || value == NULL || (strcmp(value, "auto") != 0 && strcmp(value, "off") != 0)) {
-        return reject(
-            a, RC_USAGE,
-            "specify exactly one setting: migration=auto|off, wake=fence|MAC or default_volume=VOLUME|none");
+        return reject(a, RC_USAGE,
+                      "specify exactly one setting: migration=auto|off, wake=fence|MAC, "
+                      "default_volume=VOLUME|none or zone=NAME|none");
     }
     n->no_live = strcmp(value, "off") == 0;
     return 0;

@@ -45,7 +45,7 @@ static bool active_node_has_failback(const struct apply *a, const struct node *n
         return false;
     }
     return failback_has_vms(a->s, n) ||
-           ((a->e->flags & EVF_AFTER_CRASH) != 0 && failback_has_crashed_vms(a->s, n));
+           (((a->e->flags & EVF_AFTER_CRASH) != 0 || !moves_vms) && failback_has_crashed_vms(a->s, n));
 }
 
 static int reject_active_node(struct apply *a, const struct node *n)
@@ -116,10 +116,10 @@ static int begin_node_resume(struct apply *a)
     n->home_later = later;
     /* The operator has dealt with the failed update. */
     a->s->rolling.failed_ms = n->update.held ? 0 : a->s->rolling.failed_ms;
-    resume_node(a, n, now || later);
-    if ((a->e->flags & EVF_AFTER_CRASH) != 0) {
-        failback_include_crashed_vms(a->s, n);
+    if ((a->e->flags & EVF_AFTER_CRASH) != 0 || (failback != NULL && !now && !later)) {
+        failback_include_crashed_vms(a->s, n); /* --failback no then drops them */
     }
+    resume_node(a, n, now || later);
     resume_cancel_scheduled(a, n, "the node was resumed");
     return 0;
 }

@@ -4,6 +4,7 @@
 #include "core/exclusive/exclusive.h"
 #include "core/guest/guest.h"
 #include "core/node/start_test.h"
+#include "core/node/zone.h"
 #include "core/op/op.h"
 #include "core/placement/impl.h"
 #include "core/placement/rating.h"
@@ -429,12 +430,17 @@ uint32_t place_best(const struct decide *d, node_set nodes, node_set preferred, 
         nodes &= preferred;
         *ground = GROUND_PREFERRED;
     }
+    if (!d->by_memory &&
+        zone_least_crowded_nodes(d->s, vm, nodes) != nodes) { /* L1: no VM stays down for it */
+        nodes = zone_least_crowded_nodes(d->s, vm, nodes);
+        *ground = *ground == GROUND_PREFERRED ? *ground : GROUND_ZONE;
+    }
     if (was != 0 && (nodes & NODE_BIT(was)) != 0) {
         *ground = *ground == GROUND_PREFERRED ? *ground : GROUND_WAS;
         return was;
     }
     best = rating_choose_best_node(d, nodes, vm, &rated);
-    *ground = rated != GROUND_ROOM && *ground != GROUND_PREFERRED ? rated : *ground;
+    *ground = rated != GROUND_ROOM && *ground != GROUND_PREFERRED && *ground != GROUND_ZONE ? rated : *ground;
     return best;
 }
 
@@ -496,6 +502,10 @@ static void say_choice(const struct decide *d, const struct choice *c, char why[
         return;
     case GROUND_GUESTS:
         text_format(why, TEXT_SIZE, "node '%s' has the fewest other members of the VM's guest cluster", name);
+        return;
+    case GROUND_ZONE:
+        text_format(why, TEXT_SIZE, "node '%s' is in the zone with the fewest VMs that this one avoids",
+                    name);
         return;
     case GROUND_CAN_START:
         text_format(why, TEXT_SIZE,

@@ -14,6 +14,7 @@
  * once no node has as much free capacity as the largest VM needs. The bound ignores rules and volumes.
  */
 #include "core/op/op.h"
+#include "core/node/zone.h"
 #include "core/placement/impl.h"
 #include "core/room/room.h"
 #include "core/vm/last_run.h"
@@ -494,6 +495,42 @@ static void count_by_priority(struct spare_search *r)
     r->out = all;
 }
 
+static void simulate_zone_losses(struct spare_search *r)
+{
+    node_set short_zones = 0;
+
+    EACH_ZONE(r->d.s, zone)
+    {
+        node_set nodes = zone_nodes(r->d.s, zone);
+
+        if ((nodes & r->alive) != 0 && simulate_loss_of_nodes(r, nodes & r->alive) > 0) {
+            short_zones |= nodes;
+        }
+    }
+    r->out->short_zones = short_zones;
+    r->out->vms = r->items;
+}
+
+static void simulate_joint_loss(struct spare_search *r, node_set failing)
+{
+    (void)simulate_loss_of_nodes(r, failing);
+    for (unsigned i = 0; i < r->items; i++) {
+        r->out->vms += r->item[i].on != 0 && (failing & NODE_BIT(r->item[i].on)) != 0;
+    }
+}
+
+static void simulate_case(struct spare_search *r, const struct spare_case *what)
+{
+    sort_items_by_node(r);
+    if (what->by_zone) {
+        simulate_zone_losses(r);
+    } else if (what->failing != 0) {
+        simulate_joint_loss(r, what->failing);
+    } else {
+        count_tolerated_node_losses(r, what->enough);
+    }
+}
+
 int core_spare(const struct state *s, const struct world *w, const struct vm *more, uint32_t to,
                struct spare *out)
 {
@@ -551,8 +588,7 @@ int core_spare_if(const struct state *s, const struct world *w, const struct spa
         rc = RC_REFUSED;
     }
     if (rc == 0) {
-        sort_items_by_node(&r);
-        count_tolerated_node_losses(&r, what->enough);
+        simulate_case(&r, what);
     }
     if (rc == 0 && what->by_priority) {
         count_by_priority(&r);
@@ -560,6 +596,19 @@ int core_spare_if(const struct state *s, const struct world *w, const struct spa
     }
     search_fini(&r);
     return rc;
+}
+
+bool core_spare_keeps_zones(const struct state *s, const struct world *w, const struct spare_case *change)
+{
+    struct spare_case what = *change;
+    struct spare before, after;
+
+    what.by_zone = true;
+    if (zone_next(s, NULL) == NULL || core_spare_if(s, w, &what, &after) != 0 || after.short_zones == 0) {
+        return true;
+    }
+    return core_spare_if(s, w, &(struct spare_case){.by_zone = true}, &before) == 0 &&
+           (after.short_zones & ~before.short_zones) == 0;
 }
 
 /* ---- the forecast for each VM ---- */

@@ -554,7 +554,7 @@ static bool idle_needs_place(const struct decide *d, const struct vm *vm, struct
     if (drain != NULL) {
         enum op_kind kind = drain_choose_op_kind(d, vm, drain);
 
-        p->avoid |= NODE_BIT(node);
+        p->avoid |= NODE_BIT(node) | drain->tried;
         p->tried = drain_failed_targets(d, vm, drain);
         return op_row(kind)->moves;
     }

@@ -6,6 +6,7 @@ import re
 import time
 
 from vms import check, wait_until
+from witness import FILE
 
 TIMEOUT_S = 8  # no_quorum_timeout_ms
 
@@ -86,6 +87,14 @@ def frozen(host, volume):
         yield
     finally:
         host.run("fsfreeze", "-u", f"/srv/{volume}")
+
+
+def lose_witness(t, node):
+    """The host's I/O to the witness hangs, and it cannot open the witness again."""
+    host = t.host(node)
+    host.run("mount", "--bind", "/dev/null", f"/var/lib/clusterd/volumes/vol1/{FILE}")
+    host.run("kill", "-STOP", *host.run("pgrep", "-x", "witness").stdout.split())
+    wait_until("the host reports it", lambda: t.problems("witness-unreachable", node), 30)
 
 
 def isolate_all(t, seconds):

@@ -20,6 +20,7 @@ description:
   - Reads a YAML file whose name ends in C(clusterd.yml) or C(clusterd.yaml), and runs C(clusterctl --json status) and
     C(vm list). This needs root, or membership in the group C(clusterd).
   - Nodes are in the groups C(clusterd_nodes) and C(clusterd_nodes_STATE), such as C(clusterd_nodes_online).
+    A node with a zone is also in C(clusterd_zone_ZONE).
     Their variable C(clusterd_node) has C(name), C(state), C(mode), C(memory_mib), C(cpus) and C(vms).
   - VMs are in C(clusterd_vms), C(clusterd_vms_STATE), C(clusterd_priority_PRIORITY), C(clusterd_on_NODE) and
     C(clusterd_tag_TAG). Templates are left out.
@@ -133,7 +134,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
 
         for node in status["nodes"]:
             self._add_host(node["name"], {"clusterd_node": {key: node[key] for key in NODE_KEYS}},
-                           ["nodes", f"nodes_{node['state']}"])
+                           ["nodes", f"nodes_{node['state']}", *([f"zone_{node['zone']}"] if node.get("zone") else [])])
         for name, vm in vms.items():
             facts = vm_variables(vm)
             variables: Json = {"clusterd_vm": facts}

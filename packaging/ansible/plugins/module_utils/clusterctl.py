@@ -117,6 +117,14 @@ class Task:
         if before != after:
             self.result["diff"] = {"before": before, "after": after}
 
+    def set_zone(self, current: Json, *command: str) -> None:
+        """Applies the parameter `zone` to the node, volume or witness that is now as in `current`."""
+        before, after = current.get("zone") or "none", self.params["zone"]
+        if after not in (None, before):
+            diff = self.result.setdefault("diff", {"before": {}, "after": {}})
+            diff["before"]["zone"], diff["after"]["zone"] = before, after
+            self.change(*command, f"zone={after}")
+
     def private_file(self, text: str) -> str:
         """The path of a file in memory, which disappears with this process. Other users cannot open it."""
         file = self._files.enter_context(tempfile.TemporaryFile("w", encoding="utf-8", dir="/dev/shm"))

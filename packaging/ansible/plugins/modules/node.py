@@ -6,7 +6,7 @@ from ..module_utils.clusterctl import Task, options
 
 DOCUMENTATION = r"""
 module: node
-short_description: Drain a node for maintenance, or resume it
+short_description: Drain or resume a node, or set its zone
 description:
   - A drain moves all VMs to other nodes. The task fails if a VM stays on the node; run it again to retry.
 options:
@@ -18,7 +18,9 @@ options:
     description: A drained node has no VMs and accepts none.
     type: str
     choices: [drained, active]
-    required: true
+  zone:
+    description: The room, rack or power feed that the node can fail with, or C(none). By default, it is not changed.
+    type: str
   method:
     description: Use this kind of migration for all VMs. By default, the cluster chooses for each VM.
     type: str
@@ -68,7 +70,8 @@ node:
 
 ARGUMENTS = {
     "name": {"type": "str", "required": True},
-    "state": {"type": "str", "choices": ["drained", "active"], "required": True},
+    "state": {"type": "str", "choices": ["drained", "active"]},
+    "zone": {"type": "str"},
     "method": {"type": "str", "choices": ["live", "quick"]},
     "blocked": {"type": "str", "choices": ["wait", "quick", "shutdown"]},
     "by": {"type": "str"},
@@ -87,9 +90,11 @@ def drain(task: Task) -> None:
 
 
 def converge(task: Task) -> None:
-    name, state = task.params["name"], task.params["state"]
+    name = task.params["name"]
     node = task.query("node", "show", name)
+    state = task.params["state"] or node["mode"]
     task.show_difference({"state": node["mode"]}, {"state": state})
+    task.set_zone(node, "node", "set", name)
     if node["mode"] != state and state == "drained":
         drain(task)
     elif node["mode"] != state:

@@ -9,7 +9,7 @@ module: volume
 short_description: Add or remove a shared volume
 description:
   - The storage must already be mounted or attached on every host.
-  - An existing volume cannot be changed, so the task fails if the volume differs.
+  - Only the zone of an existing volume can be changed, so the task fails if the volume differs otherwise.
 options:
   name:
     description: The volume's name.
@@ -38,6 +38,9 @@ options:
     type: list
     elements: str
     default: []
+  zone:
+    description: The zone that the storage fails with, or C(none). By default, it is not changed.
+    type: str
 extends_documentation_fragment: clusterd.cluster.common
 """
 
@@ -69,6 +72,7 @@ ARGUMENTS = {
     "source": {"type": "str"},
     "secret_uuid": {"type": "str", "no_log": False},
     "agents": {"type": "list", "elements": "str", "default": []},
+    "zone": {"type": "str"},
 }
 
 
@@ -99,6 +103,7 @@ def converge(task: Task) -> None:
         elif differing := [key for key, value in wanted.items() if (volume.get(key) or None) != (value or None)]:
             raise Failure(f"volume '{name}' exists with a different {' and '.join(differing)}, which cannot be "
                           f"changed; add a new volume and move the disks: clusterctl volume drain {name} --to VOLUME")
+        task.set_zone(volume or {}, "volume", "set", name)
     task.result["volume"] = task.find("volume", name)
     if task.result["volume"] is not None:
         task.result["volume"].pop("agents", None)  # they may contain passwords

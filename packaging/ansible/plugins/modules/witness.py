@@ -18,6 +18,9 @@ options:
     type: str
     choices: [present, absent]
     default: present
+  zone:
+    description: The zone that the witness fails with, or C(none). By default, it is not changed.
+    type: str
 extends_documentation_fragment: clusterd.cluster.common
 """
 
@@ -37,6 +40,7 @@ witness:
 ARGUMENTS = {
     "location": {"type": "str"},
     "state": {"type": "str", "choices": ["present", "absent"], "default": "present"},
+    "zone": {"type": "str"},
 }
 
 
@@ -49,6 +53,8 @@ def converge(task: Task) -> None:
         task.change("--yes", "quorum", "witness", "remove")
     if wanted not in (None, current):
         task.change("quorum", "witness", "add", str(wanted))
+    if wanted is not None:
+        task.set_zone(witness if wanted == current else {}, "quorum", "witness", "set")
     task.result["witness"] = task.query("quorum").get("witness")
 
 
