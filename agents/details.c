@@ -3,6 +3,7 @@
  *
  *     vm UUID
  *     memory MIB                      what the VM's QEMU process occupies
+ *     guest-memory MIB                what the guest uses, according to its balloon driver
  *     os TEXT                         these two come from the guest agent
  *     address IP
  *     disk TARGET BYTES [ALLOCATED]
@@ -18,6 +19,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
+#include <time.h>
 
 #include "disk/image.h"
 #include "domain/snapshot.h"
@@ -25,12 +27,34 @@
 #include "vm/action.h"
 #include "vm/guest_info.h"
 
-#define INPUT_MAX (4u << 20)
-#define ANSWER_S  1
-#define SPARE_MS  300
-#define SECTOR    512
+#define INPUT_MAX       (4u << 20)
+#define ANSWER_S        1
+#define SPARE_MS        300
+#define SECTOR          512
+#define STATS_MAX_AGE_S 300
 
 /* ---- the guest ---- */
+
+/* Without <stats period>, the driver reports only once, at boot. */
+static void print_guest_memory(virDomainPtr dom)
+{
+    virDomainMemoryStatStruct stats[VIR_DOMAIN_MEMORY_STAT_NR];
+    uint64_t of[VIR_DOMAIN_MEMORY_STAT_NR] = {0}, total_kib, free_kib;
+    int n = virDomainMemoryStats(dom, stats, VIR_DOMAIN_MEMORY_STAT_NR, 0);
+
+    for (int i = 0; i < n; i++) {
+        if (stats[i].tag >= 0 && stats[i].tag < VIR_DOMAIN_MEMORY_STAT_NR) {
+            of[stats[i].tag] = stats[i].val;
+        }
+    }
+    total_kib = of[VIR_DOMAIN_MEMORY_STAT_AVAILABLE];
+    free_kib = of[VIR_DOMAIN_MEMORY_STAT_USABLE] != 0 ? of[VIR_DOMAIN_MEMORY_STAT_USABLE]
+                                                      : of[VIR_DOMAIN_MEMORY_STAT_UNUSED];
+    if (total_kib > free_kib &&
+        of[VIR_DOMAIN_MEMORY_STAT_LAST_UPDATE] + STATS_MAX_AGE_S > (uint64_t)time(NULL)) {
+        printf("guest-memory %" PRIu64 "\n", (total_kib - free_kib) >> 10);
+    }
+}
 
 static void print_guest(virConnectPtr conn, const struct domain *d)
 {
@@ -46,6 +70,9 @@ static void print_guest(virConnectPtr conn, const struct domain *d)
         virDomainQemuAgentCommand(dom, "{\"execute\":\"guest-network-get-interfaces\"}", ANSWER_S, 0);
     if (interfaces == NULL && guest_agent_failure(virGetLastError()) != GUEST_AGENT_REFUSED) {
         return;
+    }
+    if (strstr(d->xml, "<stats period=") != NULL) { /* the agent's answer shows that QEMU does not hang */
+        print_guest_memory(dom);
     }
     system = virDomainQemuAgentCommand(dom, "{\"execute\":\"guest-get-osinfo\"}", ANSWER_S, 0);
     guest_info_parse_os(system, os);

@@ -98,6 +98,13 @@ static void write_mail_body_field(FILE *f, const char *label, const char *value)
     }
 }
 
+static void write_mail_body_list(FILE *f, const char *lines)
+{
+    if (lines[0] != '\0') {
+        (void)fprintf(f, "%s\n", lines);
+    }
+}
+
 static void write_mail(FILE *f)
 {
     char subject[1024], to[512];
@@ -111,6 +118,8 @@ static void write_mail(FILE *f)
                 "Content-Transfer-Encoding: 8bit\n\n",
                 f);
     (void)fprintf(f, "%s\n\n", getenv_or_empty("CLUSTERD_TEXT"));
+    write_mail_body_list(f, getenv_or_empty("CLUSTERD_EVENTS"));
+    write_mail_body_list(f, getenv_or_empty("CLUSTERD_VM_EVENTS"));
     write_mail_body_field(f, "Reason:", getenv_or_empty("CLUSTERD_WHY"));
     write_mail_body_field(f, "Time:", getenv_or_empty("CLUSTERD_TIME"));
     write_mail_body_field(f, "Node:", getenv_or_empty("CLUSTERD_NODE"));

@@ -48,6 +48,17 @@ struct backup {
 
 #define COPY_CHUNK (4u << 20)
 
+static void set_count(uint32_t *count, struct json_object *request, const char *key, const char *default_key)
+{
+    uint32_t at_least = (uint32_t)message_get_number(request, default_key);
+
+    if (get_json(request, key) != NULL) {
+        *count = (uint32_t)message_get_number(request, key);
+    } else if (*count < at_least) {
+        *count = at_least;
+    }
+}
+
 /* A count that the request does not name stays as it is. */
 static void set_retention(struct store *store, struct json_object *request)
 {
@@ -61,12 +72,8 @@ static void set_retention(struct store *store, struct json_object *request)
     } else if (store->keep == 0) {
         store->keep = BACKUP_KEEP;
     }
-    if (get_json(request, "keep_weekly") != NULL) {
-        store->has->keep_weekly = (uint32_t)message_get_number(request, "keep_weekly");
-    }
-    if (get_json(request, "keep_monthly") != NULL) {
-        store->has->keep_monthly = (uint32_t)message_get_number(request, "keep_monthly");
-    }
+    set_count(&store->has->keep_weekly, request, "keep_weekly", "keep_weekly_at_least");
+    set_count(&store->has->keep_monthly, request, "keep_monthly", "keep_monthly_at_least");
 }
 
 static int open_store(const struct sender *s, bool create_if_missing, struct store *store, struct err *e)

@@ -10,6 +10,7 @@
 #include "backup/verify.h"
 #include "replica/protocol/message.h"
 #include "replica/store/firmware_disks.h"
+#include "replica/store/store_sums.h"
 
 /* Lists the paths of the disk images of a recovery point, without the firmware state. */
 static struct json_object *list_recovery_point_image_paths(struct store *s, uint64_t point)
@@ -22,6 +23,29 @@ static struct json_object *list_recovery_point_image_paths(struct store *s, uint
         store_image_path(s, &l->disk[i], path);
         if (firmware_disk_state_file_name(l->disk[i].name) == NULL) {
             append_text(list, path);
+        }
+    }
+    return list;
+}
+
+/* Lists the files of the point's layer, and of the layers between it and the previous point. */
+static struct json_object *list_files_added_by_point(struct store *s, unsigned position)
+{
+    const struct layer *own = store_find_layer_for_point(s, s->point[position].point);
+    uint64_t previous = position > 0 ? s->point[position - 1].point : 0;
+    struct json_object *list = json_object_new_array();
+    char path[STORE_PATH];
+
+    for (unsigned i = 0; own != NULL && i < s->has->layers; i++) {
+        const struct layer *l = s->has->layer[i];
+
+        for (unsigned k = 0; k < l->disks && l->at.point > previous && l->at.point <= own->at.point; k++) {
+            store_image_path(s, &l->disk[k], path);
+            append_text(list, path);
+            if (l->disk[k].sums.exist) {
+                sums_path(s, &l->disk[k], path);
+                append_text(list, path);
+            }
         }
     }
     return list;
@@ -52,6 +76,10 @@ static struct json_object *describe_backup(struct store *s)
     put_text(o, "folder", s->folder);
     put_json(o, "disk", s->points > 0 ? first_writable_disk_path(s) : NULL);
     history_describe(s->folder, o);
+    if (s->has != NULL) {
+        put_int(o, "keep_weekly", s->has->keep_weekly);
+        put_int(o, "keep_monthly", s->has->keep_monthly);
+    }
     for (unsigned i = 0; i < s->points; i++) {
         struct json_object *p = json_object_new_object();
 
@@ -60,6 +88,7 @@ static struct json_object *describe_backup(struct store *s)
         put_bool(p, "quiesced", s->point[i].quiesced);
         put_bool(p, "checksums", backup_has_checksums(store_find_layer_for_point(s, s->point[i].point)));
         put_json(p, "images", list_recovery_point_image_paths(s, s->point[i].point));
+        put_json(p, "files", list_files_added_by_point(s, i));
         append_json(points, p);
     }
     put_json(o, "points", points);

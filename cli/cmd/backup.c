@@ -323,40 +323,14 @@ static int back_up_one_vm(struct cli *c)
     return rc;
 }
 
-/* One at a time, like scheduled backups on one node. A failure does not stop the others. */
-static int back_up_each_vm(struct cli *c)
-{
-    AUTO_JSON struct json_object *document = json_object_new_object();
-    struct json_object *results = put_list(document, "results");
-    int first_failure = 0;
-
-    if (!cli_flag(c, "tag")) {
-        return back_up_one_vm(c);
-    }
-    for (; c->args > 0 && !client_was_interrupted(); c->arg++, c->args--) {
-        AUTO_JSON struct json_object *printed = json_object_new_array();
-        struct json_object *result = client_args("vm", c->arg[0], NULL);
-        int rc;
-
-        c->collected = c->json || c->xml ? printed : NULL;
-        rc = back_up_one_vm(c);
-        c->collected = NULL;
-        first_failure = first_failure != 0 ? first_failure : rc;
-        put_json(result, rc == 0 ? "backup" : "error",
-                 json_object_get(rc == 0 ? json_object_array_get_idx(printed, 0)
-                                         : out_get(json_object_array_get_idx(printed, 0), "error")));
-        append_json(results, result);
-    }
-    (void)output_document(c, document, NULL);
-    return first_failure;
-}
-
+/* One at a time, like scheduled backups on one node. */
 static int run_backup(struct cli *c)
 {
-    if (cli_flag(c, "tag") && (cli_flag(c, "list") || cli_flag(c, "cancel"))) {
-        return cli_refuse(c, RC_USAGE, NULL, "--cancel and --list cannot be combined with other options");
+    if ((cli_flag(c, "tag") || cli_flag(c, "all") || c->args > 1) &&
+        (cli_flag(c, "list") || cli_flag(c, "cancel"))) {
+        return cli_refuse(c, RC_USAGE, NULL, "--cancel and --list take one VM, and no other options");
     }
-    return tags_run_for_selection(c, NULL, back_up_each_vm);
+    return tags_run_for_each(c, 0, c->args, "backup", back_up_one_vm);
 }
 
 /* ---- vm restore ---- */

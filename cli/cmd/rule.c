@@ -4,6 +4,7 @@
 #include "common/units.h"
 #include "output/output.h"
 #include "request/query.h"
+#include "request/tags.h"
 #include "request/value.h"
 
 #include <stdio.h>
@@ -83,7 +84,7 @@ static struct json_object *newest(struct cli *c, const char *kind)
     return rule;
 }
 
-static int run_add(struct cli *c)
+static int add_rule(struct cli *c)
 {
     AUTO_JSON struct json_object *args = client_args("kind", c->arg[0], NULL), *result = NULL, *rule = NULL;
     int rc;
@@ -103,6 +104,34 @@ static int run_add(struct cli *c)
         }
     }
     return rc;
+}
+
+static int add_owners_rule(struct cli *c)
+{
+    AUTO_JSON struct json_object *args = client_args("kind", c->arg[0], NULL), *result = NULL;
+    int rc;
+
+    put_json(args, "vms", query_words(c, 1));
+    query_fields(c, &rule_type, args);
+    rc = query_get(c, "rule add", STEAL(args), &result,
+                   cli_format("add the rule for VM '%.64s'", c->arg[1]).text);
+    if (rc == 0 && !c->json && !c->xml) {
+        printf("%s: rule added\n", c->arg[1]);
+    }
+    return rc;
+}
+
+static int run_add(struct cli *c)
+{
+    bool selects = cli_flag(c, "tag") || cli_flag(c, "all");
+
+    if (strcmp(c->arg[0], "owners") == 0) {
+        return tags_run_for_each(c, 1, c->args - 1, NULL, c->args == 2 ? add_rule : add_owners_rule);
+    }
+    if (selects || c->args < 2) {
+        return cli_refuse(c, RC_USAGE, NULL, "name the VMs of the rule; only 'owners' takes --tag or --all");
+    }
+    return add_rule(c);
 }
 
 static int run_remove(struct cli *c)

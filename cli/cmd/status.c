@@ -13,8 +13,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define WATCH_MS   1000
-#define CHANGES_MS 500 /* twice a second, … */
+#define CONSEQUENCES_SHOWN 4
+#define WATCH_MS           1000
+#define CHANGES_MS         500 /* twice a second, … */
 #define CHANGES_SHARE                                                                                        \
     10 /* … and at most a tenth of the time is clusterd asked, which has other things to do */
 #define CHANGES_MS_MAX 5000
@@ -46,17 +47,42 @@ static enum colour problem_colour(struct json_object *problem)
                                            : COLOUR_RED;
 }
 
-static void print_problems(struct json_object *problems)
+static void print_problem(struct json_object *p, bool with_hint)
 {
+    const char *indent = out_is_null(p, "cause") ? "  " : "      ";
+
+    printf("%s%s%s%s %s\n", indent, colour(problem_colour(p)), out_is_null(p, "cause") ? "!" : "-",
+           colour(COLOUR_NONE), out_text(p, "text"));
+    if (!out_is_null(p, "impact")) {
+        printf("%s    %s\n", indent, out_text(p, "impact"));
+    }
+    if (with_hint && !out_is_null(p, "hint")) {
+        printf("%s    hint: %s\n", indent, out_text(p, "hint"));
+    }
+}
+
+/* The consequences of a cause follow it. Many of them would hide the next cause. */
+static void print_problems(struct json_object *problems, bool all)
+{
+    size_t next;
+
     if (out_length(problems) > 0) {
         printf("\n%sproblems%s\n", colour(COLOUR_BOLD), colour(COLOUR_NONE));
     }
-    for (size_t i = 0; i < out_length(problems); i++) {
-        struct json_object *p = json_object_array_get_idx(problems, i);
+    for (size_t i = 0; i < out_length(problems); i = next) {
+        size_t shown;
 
-        printf("  %s!%s %s\n", colour(problem_colour(p)), colour(COLOUR_NONE), out_text(p, "text"));
-        if (!out_is_null(p, "hint")) {
-            printf("      hint: %s\n", out_text(p, "hint"));
+        for (next = i + 1; next < out_length(problems) &&
+                           !out_is_null(json_object_array_get_idx(problems, next), "cause");) {
+            next++;
+        }
+        shown = all || next - i <= 1 + CONSEQUENCES_SHOWN ? next : i + CONSEQUENCES_SHOWN;
+        for (size_t k = i; k < shown; k++) {
+            print_problem(json_object_array_get_idx(problems, k), k == i || shown == next);
+        }
+        if (shown < next) {
+            printf("      - and %zu more consequences; to list them: clusterctl status --all\n",
+                   next - shown);
         }
     }
 }
@@ -99,10 +125,10 @@ static void print_advice(struct json_object *cluster)
     }
 }
 
-static void print_status(struct json_object *status)
+static void print_status(const struct cli *c, struct json_object *status)
 {
     print_cluster(out_get(status, "cluster"));
-    print_problems(out_get(status, "problems"));
+    print_problems(out_get(status, "problems"), cli_flag(c, "all"));
     printf("\n");
     list_nodes(status);
     if (!out_is_null(out_get(status, "cluster"), "room")) {
@@ -149,7 +175,7 @@ static int watch(struct cli *c)
         if (rc != 0) {
             printf("%s\n", err.msg);
         } else if (!output_document(c, result, NULL)) {
-            print_status(result);
+            print_status(c, result);
             printf("%s", tty ? "" : "\n");
         }
         json_object_put(result);
@@ -257,6 +283,9 @@ static int print_changes(struct cli *c)
 
 static int run_status(struct cli *c)
 {
+    AUTO_JSON struct json_object *status = NULL;
+    int rc;
+
     if (cli_flag(c, "changes") && (!c->json || c->xml || cli_flag(c, "watch"))) {
         return cli_refuse(c, RC_USAGE, "for a live text view: clusterctl status --watch",
                           "--changes requires --json and cannot be combined with --xml or --watch");
@@ -267,7 +296,11 @@ static int run_status(struct cli *c)
     if (cli_flag(c, "watch")) {
         return watch(c);
     }
-    return query_print(c, "status", NULL, NULL, print_status, "show the status");
+    rc = query_get(c, "status", NULL, &status, "show the status");
+    if (rc == 0 && !output_document(c, status, NULL)) {
+        print_status(c, status);
+    }
+    return rc;
 }
 
 const struct cli_handler cmd_status[] = {

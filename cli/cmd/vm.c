@@ -106,7 +106,11 @@ static void print_guest_and_usage(struct json_object *vm)
     if (!out_is_null(vm, "addresses")) {
         printf("  addresses    %s\n", out_join(out_get(vm, "addresses")));
     }
-    if (!out_is_null(vm, "memory_used_mib")) {
+    if (!out_is_null(vm, "guest_memory_used_mib")) {
+        printf("  memory used  %s in the guest, %s on the host\n",
+               mib_text((uint64_t)out_int(vm, "guest_memory_used_mib")).text,
+               mib_text((uint64_t)out_int(vm, "memory_used_mib")).text);
+    } else if (!out_is_null(vm, "memory_used_mib")) {
         printf("  memory used  %s on the host\n", mib_text((uint64_t)out_int(vm, "memory_used_mib")).text);
     }
     for (size_t i = 0; i < out_length(disks); i++) {

@@ -5,6 +5,7 @@
 #include "request/client.h"
 #include "request/definition_check.h"
 #include "config/model.h"
+#include "request/tags.h"
 #include "vm/draft.h"
 #include "vm/disk_images.h"
 #include "output/output.h"
@@ -316,7 +317,17 @@ static int check_vm_settings(struct cli *c)
 
 static int run_vm_set(struct cli *c)
 {
-    return cli_flag(c, "dry-run") ? check_vm_settings(c) : run_change_vm_settings(c);
+    unsigned vms = 0;
+
+    while (vms < c->args && strchr(c->arg[vms], '=') == NULL) {
+        vms++;
+    }
+    if (vms == c->args) {
+        return cli_refuse(c, RC_USAGE, "use the form KEY=VALUE", "'%.100s' is not a KEY=VALUE pair",
+                          c->arg[vms - 1]);
+    }
+    return tags_run_for_each(c, 0, vms, NULL,
+                             cli_flag(c, "dry-run") ? check_vm_settings : run_change_vm_settings);
 }
 
 /* ---- vm edit ---- */

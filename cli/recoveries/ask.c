@@ -103,7 +103,7 @@ static void add_waiting_vms(struct cli *c, const struct search_request *w, struc
 {
     unsigned n = 0;
 
-    for (size_t i = 0; i < out_length(vms) && n < WAITS_MAX; i++) {
+    for (size_t i = 0; i < out_length(vms); i++) {
         struct json_object *vm = json_object_array_get_idx(vms, i);
         const char *state = out_text(vm, "state");
 
@@ -113,8 +113,11 @@ static void add_waiting_vms(struct cli *c, const struct search_request *w, struc
         if (strcmp(out_text(vm, "wanted"), "running") == 0 &&
             (strcmp(state, "stopped") == 0 || strcmp(state, "failed") == 0 ||
              strcmp(state, "unknown") == 0)) {
-            add_waiting_vm_with_reason(c, r, vm);
-            n++;
+            if (n++ < WAITS_MAX) {
+                add_waiting_vm_with_reason(c, r, vm);
+            } else {
+                recoveries_add_waiting_vm(r, out_text(vm, "name"), out_text(vm, "owner"), "");
+            }
         }
     }
 }

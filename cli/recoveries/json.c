@@ -70,7 +70,8 @@ static const char *speed_up_hint(const struct recovery *v, const struct recovere
                : v->how == HOW_OPERATOR
                    ? "add a fence device, so that a lost node is powered off automatically: clusterctl fence "
                      "add NAME --agent AGENT --nodes NODE KEY=VALUE…"
-               : v->how == HOW_FENCED && v->confirmed_ms - v->fence_ms > v->fence_ms - v->lost_ms
+               : v->how == HOW_FENCED && v->fences > 0 && strcmp(v->off_by, "watchdog") != 0 &&
+                       v->confirmed_ms - v->fence_ms > v->fence_ms - v->lost_ms
                    ? "if the fence agent supports it, set power_wait=0 on the fence device; the wait is "
                      "unnecessary, because the agent checks the power state"
                    : NULL;
@@ -178,6 +179,7 @@ static struct json_object *recovery_json(const struct recovery *v)
     put_bool(o, "seen", !v->unseen);
     put_time(o, "confirmed", v->confirmed_ms);
     put_text_or_null(o, "how", down_confirmation_method_json_name(v->how));
+    put_text_or_null(o, "off_by", v->off_by);
     put_int(o, "fences", v->fences);
     put_text_or_null(o, "error", v->error);
     put_time(o, "back", v->back_ms);

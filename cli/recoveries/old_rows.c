@@ -22,6 +22,7 @@ enum phrase {
     OP_DONE,
     GUEST_ANSWERS,
     END_CAUSE,
+    WATCHDOG_RESET,
     PHRASES
 };
 
@@ -42,6 +43,7 @@ static const char *const phrases[PHRASES][WORDINGS] = {
     [OP_DONE] = {" done"},
     [GUEST_ANSWERS] = {"' answers"},
     [END_CAUSE] = {"did not request it: ", "did not order it: "},
+    [WATCHDOG_RESET] = {"its watchdog has reset it"},
     [DEVICES_CONFIRM] = {"fence devices"},
     [NOT_RUNNING] = {"is not running on any node (", "exists nowhere ("},
     [ENDED_UNHEARD] = {"; the VM had stopped by the time its node was reachable again",
@@ -145,13 +147,24 @@ static void parse_job_result(struct json_object *fields, const char *text)
     }
 }
 
+bool old_row_is_watchdog_takeover(const char *kind, struct json_object *fields, const char *why)
+{
+    const char *result = get_text(fields, "result");
+
+    return strcmp(kind, "deadline") == 0 && get_text(fields, "off_by") == NULL && result != NULL &&
+           strcmp(result, "applied") == 0 && has_phrase(why, WATCHDOG_RESET);
+}
+
 struct json_object *old_row_parse_fields(const char *kind, const char *text, const char *why)
 {
     struct json_object *fields = json_object_new_object();
     const char *cause = NULL;
 
     put_text(fields, "result", has_phrase(text, REJECTED) ? "rejected" : "applied");
-    if (strcmp(kind, "node-lost") == 0) {
+    if (old_row_is_watchdog_takeover(kind, fields, why)) {
+        put_text(fields, "off_by", "watchdog");
+        put_quoted_name(fields, "off_nodes", why, 0);
+    } else if (strcmp(kind, "node-lost") == 0) {
         parse_node_lost(fields, why);
     } else if (strcmp(kind, "node-up") == 0) {
         put_flag(fields, "same_boot", has_phrase(text, SAME_BOOT));

@@ -1,6 +1,7 @@
 #include "recoveries/recoveries.h"
 
 #include "common/why.h"
+#include "core/options.h"
 #include "output/output.h"
 #include "recoveries/old_rows.h"
 
@@ -275,6 +276,7 @@ static void record_node_up(struct recoveries *r, const struct row *e)
     if (v != NULL && v->how == HOW_OPEN) {
         v->how = HOW_RETURNED;
         v->confirmed_ms = e->ms;
+        copy_text(v->off_by, sizeof v->off_by, field_or(e, "off_by", ""));
     }
     if (v != NULL && v->back_ms == 0) {
         v->back_ms = e->ms;
@@ -326,11 +328,38 @@ static void record_fencing_result(struct recoveries *r, const struct row *e)
         return;
     }
     v->by[0] = '\0';
-    if (!has_field(e, "failed")) {
-        record_node_confirmed_off(r, e, v->node, HOW_FENCED);
-    } else {
+    if (has_field(e, "failed")) {
         (void)snprintf(v->error, sizeof v->error, "device '%.63s' from node '%.63s': %.220s", by, from,
                        field_or(e, "detail", "no reason given"));
+    } else if (!has_field(e, "still_lost")) {
+        record_node_confirmed_off(r, e, v->node, HOW_FENCED);
+    }
+}
+
+/* Any kind of row can declare nodes off. A node that a forced quorum evicts has no row for its loss. */
+static void record_nodes_declared_off(struct recoveries *r, const struct row *e)
+{
+    const char *by = field_or(e, "off_by", ""), *names = field_or(e, "off_nodes", "");
+    bool by_operator = strcmp(by, "operator") == 0 || strcmp(by, "forced-quorum") == 0;
+    bool at_start = strcmp(by, "power-status") == 0 || strcmp(by, "forced-quorum") == 0;
+    char name[NAME_SIZE];
+
+    while (strcmp(by, "reboot") != 0 && list_next(&names, name)) {
+        struct recovery *v = find_latest_node_loss(r, name);
+
+        if (v == NULL && (r->cut || r->gap_ms != 0) && !at_start) {
+            continue; /* the row of its loss is missing */
+        }
+        if (v == NULL || v->how != HOW_OPEN) {
+            v = add_recovery(r, name, e);
+            v->unseen = true;
+            copy_text(v->why, sizeof v->why, "the node was absent when the cluster got quorum");
+        }
+        copy_text(v->off_by, sizeof v->off_by, by);
+        record_node_confirmed_off(r, e, name,
+                                  by_operator                       ? HOW_OPERATOR
+                                  : strcmp(by, "power-status") == 0 ? HOW_OFF
+                                                                    : HOW_FENCED);
     }
 }
 
@@ -575,7 +604,7 @@ void recoveries_add_row(struct recoveries *r, struct json_object *event)
                     .op = strtoull(member_text_or_empty(event, "op"), NULL, 10)};
     AUTO_JSON struct json_object *parsed = NULL;
 
-    if (e.fields == NULL) {
+    if (e.fields == NULL || old_row_is_watchdog_takeover(e.kind, e.fields, e.why)) {
         e.fields = parsed = old_row_parse_fields(e.kind, member_text_or_empty(event, "text"), e.why);
     }
     if (strcmp(field_or(&e, "result", ""), "rejected") == 0) {
@@ -585,6 +614,7 @@ void recoveries_add_row(struct recoveries *r, struct json_object *event)
         r->gap_ms = e.ms;
     }
     r->begun = true;
+    record_nodes_declared_off(r, &e);
     if (strcmp(e.kind, "job") == 0 && has_action(&e, "fence")) {
         record_fencing_begin(r, &e);
     } else if (strcmp(e.kind, "job-result") == 0 && has_action(&e, "fence")) {

@@ -15,7 +15,16 @@ static const char *down_confirmation_method_text(struct json_object *recovery)
                                            {"off", "confirmed off by its fence devices"},
                                            {"operator", "confirmed off by an operator"},
                                            {"returned", "rejoined"}};
+    static const char *const ways[][2] = {{"watchdog", "fenced by its watchdog"},
+                                          {"reservation", "fenced from its disks"},
+                                          {"forced-quorum", "declared off when quorum was forced"},
+                                          {"reboot", "rebooted and rejoined"}};
 
+    for (size_t i = 0; i < sizeof ways / sizeof ways[0]; i++) {
+        if (strcmp(out_text(recovery, "off_by"), ways[i][0]) == 0) {
+            return ways[i][1];
+        }
+    }
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
         if (strcmp(out_text(recovery, "how"), words[i][0]) == 0) {
             return words[i][1];

@@ -6,6 +6,7 @@
 #include "common/cleanup.h"
 #include "output/output.h"
 #include "request/client.h"
+#include "request/names.h"
 #include "request/query.h"
 
 static bool has_all_tags(struct json_object *vm, struct json_object *tags)
@@ -34,7 +35,8 @@ static bool may_operate(struct json_object *grants, const char *vm)
 /* Returns false if the user's roles exclude all VMs that have the tags. */
 static bool keep_selected(struct cli *c, struct json_object *list, struct json_object *grants)
 {
-    AUTO_JSON struct json_object *tags = query_split(cli_value(c, "tag")), *denied = json_object_new_array();
+    AUTO_JSON struct json_object *tags = cli_flag(c, "tag") ? query_split(cli_value(c, "tag")) : NULL;
+    AUTO_JSON struct json_object *denied = json_object_new_array();
     struct json_object *vms = out_get(list, "vms"), *kept = json_object_new_array();
 
     for (size_t i = 0; i < out_length(vms); i++) {
@@ -136,4 +138,117 @@ int tags_run_for_selection(struct cli *c, const char *except_node, int (*run)(st
     c->arg = NULL;
     c->args = 0;
     return rc;
+}
+
+/* ---- one VM at a time ---- */
+
+static int list_vms_within_roles(struct cli *c, struct json_object **list)
+{
+    AUTO_JSON struct json_object *mine = NULL;
+    int rc = tags_list_vms(c, list);
+
+    if (rc != 0 || cli_flag(c, "tag")) {
+        return rc;
+    }
+    rc = query_get(c, "role mine", NULL, &mine, "read your roles");
+    if (rc == 0 && !keep_selected(c, *list, out_get(mine, "grants"))) {
+        return cli_refuse(c, RC_DENIED, "use sudo; to see your rights: clusterctl role mine",
+                          "you have no role with the level operate for any VM");
+    }
+    return rc;
+}
+
+static int select_vms(struct cli *c, unsigned first, unsigned count, struct json_object *names)
+{
+    AUTO_JSON struct json_object *list = NULL;
+    const unsigned args = c->args;
+    int rc;
+
+    c->args = count;
+    rc = tags_check_selection(c);
+    c->args = args;
+    if (rc != 0 || (count == 0 && (rc = list_vms_within_roles(c, &list)) != 0)) {
+        return rc;
+    }
+    for (unsigned i = 0; i < count; i++) {
+        append_text(names, c->arg[first + i]);
+    }
+    for (size_t i = 0; i < out_length(out_get(list, "vms")); i++) {
+        append_text(names, get_text(json_object_array_get_idx(out_get(list, "vms"), i), "name"));
+    }
+    return 0;
+}
+
+static int run_and_collect(struct cli *c, const char *key, int (*run)(struct cli *c),
+                           struct json_object *result)
+{
+    AUTO_JSON struct json_object *printed = json_object_new_array();
+    int rc;
+
+    c->collected = c->json || c->xml ? printed : NULL;
+    rc = run(c);
+    c->collected = NULL;
+    if (rc != 0) {
+        put_json(result, "error", json_object_get(out_get(json_object_array_get_idx(printed, 0), "error")));
+    } else if (key != NULL) {
+        put_json(result, key, json_object_get(json_object_array_get_idx(printed, 0)));
+    }
+    return rc;
+}
+
+/* Returns the first name that no VM has, or NULL. */
+static const char *find_unknown_vm(struct cli *c, struct json_object *names)
+{
+    struct err err = ERR_INIT;
+    AUTO_JSON struct json_object *existing = names_fetch_existing(c, ARG_VM, &err);
+
+    for (size_t i = 0; existing != NULL && i < out_length(names); i++) {
+        if (!list_has(existing, text_at(names, i))) {
+            return text_at(names, i);
+        }
+    }
+    return NULL;
+}
+
+int tags_run_for_each(struct cli *c, unsigned first, unsigned count, const char *key,
+                      int (*run)(struct cli *c))
+{
+    AUTO_JSON struct json_object *names = json_object_new_array(), *document = json_object_new_object();
+    AUTO_FREE char **words = calloc(c->args + 1, sizeof *words);
+    struct json_object *results = put_list(document, "results");
+    char **const arg = c->arg;
+    const unsigned args = c->args;
+    int first_failure = select_vms(c, first, count, names);
+
+    if (first_failure != 0 || count == 1) {
+        return first_failure != 0 ? first_failure : run(c);
+    }
+    if (words == NULL) {
+        return cli_refuse(c, RC_NO_MEMORY, NULL, "out of memory");
+    }
+    for (unsigned i = 0; i < args - count; i++) {
+        words[i < first ? i : i + 1] = arg[i < first ? i : i + count];
+    }
+    c->arg = words;
+    c->args = args - count + 1;
+    words[first] = (char *)(uintptr_t)(count > 0 ? find_unknown_vm(c, names) : NULL);
+    if (words[first] != NULL) { /* the command reports the typo, and no VM is changed */
+        first_failure = run(c);
+        c->arg = arg;
+        c->args = args;
+        return first_failure;
+    }
+    for (size_t i = 0; i < out_length(names) && !client_was_interrupted(); i++) {
+        struct json_object *result = client_args("vm", text_at(names, i), NULL);
+        int rc;
+
+        words[first] = (char *)(uintptr_t)text_at(names, i);
+        rc = run_and_collect(c, key, run, result);
+        first_failure = first_failure != 0 ? first_failure : rc;
+        append_json(results, result);
+    }
+    c->arg = arg;
+    c->args = args;
+    (void)output_document(c, document, NULL);
+    return first_failure;
 }

@@ -12,5 +12,10 @@ int tags_check_selection(struct cli *c);
 /* Calls `run` with the selected VMs as the command's arguments. VMs on the node `except_node` are left out.
  */
 int tags_run_for_selection(struct cli *c, const char *except_node, int (*run)(struct cli *c));
+/* The VMs are the `count` arguments from `first` on, or those of --tag or --all. Calls `run` for each, with
+ * that VM in their place. A failure does not stop the others. Unless exactly one VM was named, --json and
+ * --xml print one list of results, which have what `run` prints under `key`, if that is not NULL. */
+int tags_run_for_each(struct cli *c, unsigned first, unsigned count, const char *key,
+                      int (*run)(struct cli *c));
 
 #endif

@@ -91,7 +91,9 @@ static struct cli_text operating_system(struct json_object *vm)
 
 static struct cli_text memory_in_use(struct json_object *vm)
 {
-    return cli_format("%s of %s", mib_text((uint64_t)out_int(vm, "memory_used_mib")).text,
+    const char *key = out_is_null(vm, "guest_memory_used_mib") ? "memory_used_mib" : "guest_memory_used_mib";
+
+    return cli_format("%s of %s", mib_text((uint64_t)out_int(vm, key)).text,
                       mib_text((uint64_t)out_int(vm, "memory_mib")).text);
 }
 

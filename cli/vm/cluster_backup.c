@@ -198,6 +198,9 @@ void cluster_backup_print_status(struct json_object *backup)
         } else if (!out_is_null(backup, "next")) {
             printf(", next %s", out_when(out_text(backup, "next")));
         }
+        if (!out_is_null(backup, "keep_at_least")) {
+            printf(", keeps at least %d", (int)out_int(backup, "keep_at_least"));
+        }
         printf("%s%s%s\n", out_bool(backup, "overdue") ? " (overdue)" : "",
                out_is_null(backup, "error") ? "" : "; failed: ",
                out_is_null(backup, "error") ? "" : out_text(backup, "error"));

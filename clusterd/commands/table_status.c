@@ -11,7 +11,8 @@ const struct command status_commands[] = {
                 "Only the first 50 VMs with a problem are listed; the rest are counted. `clusterctl vm list` "
                 "shows all VMs, and `clusterctl explain vm VM` shows why a VM is waiting. "
                 "docs/problems.md explains each problem.",
-     .arg = {{.option = "watch", .level = ACCESS_VIEW,
+     .arg = {{.option = "all", .level = ACCESS_VIEW, .help = "list all consequences of each cause, with their hints"},
+             {.option = "watch", .level = ACCESS_VIEW,
               .help = "refresh every second until Ctrl-C"},
              {.option = "changes", .level = ACCESS_VIEW,
               .help = "with --json: print the status once, then each change as one JSON object per line, "

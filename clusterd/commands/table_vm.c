@@ -259,15 +259,17 @@ const struct command vm_commands[] = {
              {.option = "dry-run", .help = "only show the change"}}},
     {.name = "vm set",
      .summary = "change a VM's settings, memory size or number of vCPUs",
-     .details = "If one change is refused, none is applied. `clusterctl vm show VM` shows the current "
+     .details = "If one change is refused, the VM gets none, but other VMs are still changed. `clusterctl vm show VM` shows the current "
                 "values.\n\n"
                 "Besides the keys below, memory=4G (or 4096M, or a number of MiB) and cpus=4 are accepted. "
                 "So is machine=cluster, which selects the newest version of the VM's machine type that all "
                 "nodes have. They change the domain XML, like `clusterctl vm edit`.\n\n"
                 "Taking more than half of a running VM's memory needs --yes. Without it, the change stays "
                 "pending until you stop and start the VM; automatic restarts do not apply it.",
-     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
+     .arg = {{.word = "VM…|--all", .type = ARG_VM, .key = "vm", .needed = IN_REQUEST},
              {.word = "KEY=VALUE…", .type = ARG_SETTINGS, .many = true, .key = "set", .needed = ON_LINE},
+             {.option = "all", .help = "change all VMs"},
+             TAG_OPTION(ACCESS_ADMIN),
              {.option = "dry-run", .help = "only check the values"},
              {.key = "check", .type = ARG_FLAG}, /* see service/definition_check.h */
              {.key = "confirm_memory", .type = ARG_FLAG}}},
@@ -581,7 +583,9 @@ const struct command vm_commands[] = {
                 "If the VM is busy, the command waits for up to 10 minutes, or for --timeout. An interrupted "
                 "backup does not affect earlier recovery points, and the next backup continues it. For regular "
                 "backups, set backup and backup_to for the VM or the cluster. See docs/backups.md.",
-     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = IN_REQUEST, .level = ACCESS_OPERATE},
+     .arg = {{.word = "VM…|--all", .type = ARG_VM, .many = true, .key = "vm", .needed = IN_REQUEST,
+              .level = ACCESS_OPERATE},
+             {.option = "all", .level = ACCESS_OPERATE, .help = "back up all VMs that your roles allow, one at a time"},
              TAG_OPTION(ACCESS_OPERATE),
              {.option = "to", .value = "DIR", .type = ARG_PATH, .key = "to",
               .help = "an existing directory (default: the VM setting backup_to)"},
@@ -649,7 +653,9 @@ const struct command rule_commands[] = {
                 "A rule that conflicts with another rule is refused. A running VM that violates a new rule "
                 "is not moved; this command, `rule list` and `status` report it. After a VM or host crash, a "
                 "VM in a 'together' rule restarts on another node if it cannot run with its group.",
-     .arg = {{.fields = &rule_type}}},
+     .arg = {{.fields = &rule_type},
+             {.option = "all", .help = "for 'owners': give each VM such a rule"},
+             TAG_OPTION(ACCESS_ADMIN)}},
     {.name = "rule remove",
      .summary = "remove a placement rule",
      .arg = {{.word = "RULE", .type = ARG_RULE, .key = "rule", .needed = ALWAYS}}},

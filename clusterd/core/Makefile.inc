@@ -6,6 +6,7 @@ libcore_a_SOURCES = \
 	clusterd/core/alert/apply.c \
 	clusterd/core/alert/decide.c \
 	clusterd/core/alert/notice.c \
+	clusterd/core/alert/outage.c \
 	clusterd/core/apply/apply.c clusterd/core/apply/apply.h \
 	clusterd/core/apply/command.c \
 	clusterd/core/apply/fence.c \
@@ -83,6 +84,7 @@ libcore_a_SOURCES = \
 	clusterd/core/network/vlan.c clusterd/core/network/vlan.h \
 	clusterd/core/node/certificate.c clusterd/core/node/certificate.h \
 	clusterd/core/node/hung_libvirt.c clusterd/core/node/hung_libvirt.h \
+	clusterd/core/node/failure.c clusterd/core/node/failure.h \
 	clusterd/core/node/isolation.c clusterd/core/node/isolation.h \
 	clusterd/core/node/zone.c clusterd/core/node/zone.h \
 	clusterd/core/node/losses.c clusterd/core/node/losses.h \

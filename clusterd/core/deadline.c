@@ -212,8 +212,11 @@ void core_deadlines(const struct state *s, void (*cb)(void *ctx, const struct de
     }
     for (unsigned i = 0; i < s->alerts; i++) {
         if (s->alert[i]->wait) {
-            cb(ctx, &(struct deadline){DL_ALERT, name_hash(s->alert[i]->name), s->alert[i]->tries,
-                                       backoff_ms(2000, s->alert[i]->tries, ALERT_PAUSE_MS)});
+            uint32_t tries = s->alert[i]->tries;
+            uint32_t ms = tries == 0 && s->level >= OUTAGE_LEVEL ? s->opt.mail_interval_ms
+                                                                 : backoff_ms(2000, tries, ALERT_PAUSE_MS);
+
+            cb(ctx, &(struct deadline){DL_ALERT, name_hash(s->alert[i]->name), tries, ms});
         }
     }
     if (s->startup) {

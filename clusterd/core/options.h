@@ -91,7 +91,15 @@
       "interval at which each node tests that it can start a VM, in milliseconds; 0: no tests")              \
     X(fence_query_interval_ms, 3600000, 1000, 86400000, 10,                                                  \
       "interval at which fence devices are queried to check that they still work, in milliseconds")          \
-    X(spare_zones, 0, 0, 1, 10, "1: reserve failover capacity for the loss of any one zone, like spare_nodes")
+    X(spare_zones, 0, 0, 1, 10,                                                                              \
+      "1: reserve failover capacity for the loss of any one zone, like spare_nodes")                         \
+    X(mail_interval_ms, 120000, 0, 3600000, 10,                                                              \
+      "after an alert's mail, further events are collected for this many milliseconds; 0: one mail for "     \
+      "each")                                                                                                \
+    X(backup_keep, BACKUP_KEEP_DEFAULT, 1, 255, 10,                                                          \
+      "least number of recovery points for VMs without their own backup_keep")                               \
+    X(backup_keep_weekly, 0, 0, 254, 10, "the same for backup_keep_weekly")                                  \
+    X(backup_keep_monthly, 0, 0, 254, 10, "the same for backup_keep_monthly")
 /* X(field, default, "choice|choice", level, help) for words; the field holds the choice's number, from 0 */
 #define OPTION_WORDS(X)                                                                                      \
     X(no_quorum, 0, "stop|pause|reset|keep", 1,                                                              \

@@ -171,6 +171,25 @@ struct node_start_test {
     char error[TEXT_SIZE];                   /* of the first one */
 };
 
+/* How the cluster learned that a failed node no longer runs its VMs (node/failure.h). Level 10. */
+enum off_by {
+    OFF_BY_NOTHING,
+    OFF_BY_POWER,
+    OFF_BY_QUERY,
+    OFF_BY_RESERVATION,
+    OFF_BY_WATCHDOG,
+    OFF_BY_OPERATOR,
+    OFF_BY_FORCE,
+    OFF_BY_REBOOT,
+    OFF_WAYS
+};
+struct node_failure {
+    uint32_t by;     /* enum off_by */
+    uint64_t index;  /* the entry that declared the node off */
+    int64_t time_ms; /* wall clock of the failure */
+    bool lasts;      /* the node has not returned */
+};
+
 struct node {
     uint32_t id; /* 0: this slot is free */
     char name[NAME_SIZE];
@@ -232,8 +251,10 @@ struct node {
     struct node_storage storage;
     struct node_start_test start_test;
     /* Level 10. */
-    char zone[NAME_SIZE]; /* empty: none (node/zone.h) */
-    bool left_running;    /* K11: it is isolated, and alerts know that it is not fenced */
+    char zone[NAME_SIZE];        /* empty: none (node/zone.h) */
+    bool left_running;           /* K11: it is isolated, and alerts know that it is not fenced */
+    int64_t absent_ms;           /* wall clock since which it is neither online nor joining; 0: it is */
+    struct node_failure failure; /* the last one */
 };
 
 /* K8: it is absent, and the cluster waits for it instead of declaring it lost (node/isolation.h). */
@@ -1097,6 +1118,12 @@ struct cold_start {
     uint64_t term, index;
 };
 
+/* A failure that the alerts were told of, until its VMs run again (alert/outage.c). Level 10. */
+struct announced_outage {
+    uint64_t index; /* of its first notice; 0: there is none */
+    int64_t since_ms;
+};
+
 /* A12: the disk witness. Level 6. */
 #define WITNESS_FILE "clusterd-witness" /* on its volume */
 struct witness {
@@ -1271,6 +1298,7 @@ struct state {
     unsigned alerts;
     struct notice **notice; /* by index: those that an alert has yet to tell */
     unsigned notices;
+    struct announced_outage outage;
     struct site **site; /* level 6 */
     unsigned sites;
     struct processor *processor; /* owned; processor.h; level 6 */

@@ -383,7 +383,7 @@ void spec_append_nic(xmlNode *devices, const struct spec_nic *nic)
     (void)add(interface, "model", "type", nic->model, NULL);
 }
 
-static void add_console_and_display(xmlNode *devices)
+static void add_standard_devices(xmlNode *devices)
 {
     (void)add(devices, "serial", "type", "pty", NULL);
     (void)add(add(devices, "channel", "type", "unix", NULL), "target", "type", "virtio", "name",
@@ -391,6 +391,7 @@ static void add_console_and_display(xmlNode *devices)
     (void)add(devices, "input", "type", "tablet", "bus", "usb", NULL);
     (void)add(add(devices, "graphics", "type", "vnc", NULL), "listen", "type", "socket", NULL);
     (void)add(add(devices, "video", NULL), "model", "type", "vga", NULL);
+    (void)add(add(devices, "memballoon", "model", "virtio", NULL), "stats", "period", "30", NULL);
 }
 
 static int add_devices(xmlNode *root, const struct domain_spec *spec, struct err *e)
@@ -405,7 +406,7 @@ static int add_devices(xmlNode *root, const struct domain_spec *spec, struct err
     for (unsigned i = 0; i < spec->nics; i++) {
         spec_append_nic(devices, &spec->nic[i]);
     }
-    add_console_and_display(devices);
+    add_standard_devices(devices);
     if (spec->has_tpm) {
         (void)add(add(devices, "tpm", "model", "tpm-crb", NULL), "backend", "type", "emulator", "version",
                   "2.0", NULL);

@@ -62,6 +62,8 @@ libservice_a_SOURCES = \
 	clusterd/service/view_problem_rules.c \
 	clusterd/service/view_problem_volume.c \
 	clusterd/service/view_put.c \
+	clusterd/service/view_cause.c clusterd/service/view_cause.h \
+	clusterd/service/view_impact.c \
 	clusterd/service/view_incident.c \
 	clusterd/service/view_outage.c \
 	clusterd/service/view_quorum.c \

@@ -66,6 +66,11 @@ enum severity {
     X(DRAINED_NODE_NEEDED, "drained-node-needed", RISK) /* no active node could restart VMs, but it could */ \
     X(DUPLICATE_HOST_UUID, "duplicate-host-uuid", RISK) /* libvirt refuses to migrate between the hosts */ \
     X(BAD_CERTIFICATE, "bad-certificate", RISK) \
+    /* Causes that involve several nodes or volumes (view_cause.h). */ \
+    X(ZONE_DOWN, "zone-down", DOWN) \
+    X(NODES_DOWN, "nodes-down", DOWN) \
+    X(NODES_ISOLATED, "nodes-isolated", DOWN) \
+    X(VOLUMES_LOST, "volumes-lost", DOWN) \
     /* Zones. */ \
     X(ZONE_HOLDS_QUORUM, "zone-holds-quorum", RISK) /* the cluster loses quorum with the zone */ \
     X(ZONE_HOLDS_VOLUME, "zone-holds-volume", RISK) \

@@ -69,9 +69,12 @@ static uint32_t chosen_count(const struct vm *vm)
     return backup_retention_is_chosen(vm, RETENTION_RECENT) ? vm->set.backup_keep : 0;
 }
 
-static void put_retention_of_backup_to(const struct vm *vm, struct json_object *o)
+/* The cluster's defaults only raise the counts of a history. */
+static void put_retention_of_backup_to(const struct state *s, const struct vm *vm, struct json_object *o)
 {
-    view_put_int(o, "keep_at_least", vm->set.backup_keep);
+    view_put_int(o, "keep_at_least", backup_least_points(s, vm));
+    view_put_int(o, "keep_weekly_at_least", s->opt.backup_keep_weekly);
+    view_put_int(o, "keep_monthly_at_least", s->opt.backup_keep_monthly);
     if (backup_retention_is_chosen(vm, RETENTION_WEEKLY)) {
         view_put_int(o, "keep_weekly", vm->set.backup_keep_weekly);
     }
@@ -101,7 +104,7 @@ static void append_work(const struct view *v, const struct vm *vm, bool begin, s
                       (begin || !is_cancelled(vm->backup.op[BACKUP_SCHEDULED])));
     view_put_bool(o, "by_operator", r != NULL && r->by_operator);
     if (strcmp(dir, backup_directory(v->s, vm)) == 0) {
-        put_retention_of_backup_to(vm, o);
+        put_retention_of_backup_to(v->s, vm, o);
     }
     view_put_bool(o, "running", vm->backup.node == v->world.self);
     view_put_bool(o, "begin", begin);

@@ -8,6 +8,7 @@
  * cluster's total.
  */
 #include "core/fence/verify.h"
+#include "core/node/failure.h"
 #include "core/node/zone.h"
 #include "core/state_edit.h"
 #include "service/handler.h"
@@ -100,7 +101,8 @@ static void add_local_metrics(struct families *f, bool is_coordinator)
         is_coordinator);
     if (j != NULL && f->v->journal != NULL) {
         journal_status(f->v->journal, j);
-        add_gauge(f, "clusterd_votes", "Number of votes present, as seen by this node.", j->present_votes);
+        add_gauge(f, "clusterd_votes", "Number of votes present, as seen by this node.",
+                  view_present_votes(f->v, j));
         add_gauge(f, "clusterd_votes_expected", "Total number of votes of all cluster members.", j->votes);
         add_gauge(f, "clusterd_votes_needed", "Number of votes needed for quorum.", j->quorum);
         add_gauge(f, "clusterd_votes_spare", "Number of votes that can be lost without losing quorum.",
@@ -148,6 +150,9 @@ static void add_event_counter_metrics(struct families *f)
 {
     struct tally t;
 
+    if (f->v->shell == NULL) {
+        return;
+    }
     shell_tally(f->v->shell, &t);
     begin_metric_family(f, "clusterd_operations_ended_total", "counter",
                         "Number of operations that finished while this node was the coordinator.");
@@ -250,6 +255,26 @@ static uint64_t metric_node_drill_time(const struct state *s, const struct node 
     return (uint64_t)n->drill.passed_ms / 1000;
 }
 
+static uint64_t metric_node_failed(const struct state *s, const struct node *n)
+{
+    (void)s;
+    return failure_lasts(n);
+}
+
+static void add_node_failure_times(struct families *f)
+{
+    begin_metric_family(f, "clusterd_node_failure_timestamp_seconds", "gauge",
+                        "Time of the node's last failure. A label says how the node was declared off.");
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = &f->v->s->node[id];
+
+        if (n->failure.by != OFF_BY_NOTHING) {
+            add_sample(f, (uint64_t)n->failure.time_ms / 1000, "node", n->name, "off_by",
+                       failure_key(n->failure.by), NULL);
+        }
+    }
+}
+
 static void add_node_metrics(struct families *f)
 {
     static const char *const states[] = {"online",         "joining",     "awaited",
@@ -276,6 +301,9 @@ static void add_node_metrics(struct families *f)
                    metric_node_cpus_used);
     add_node_gauge(f, "clusterd_node_asleep",
                    "1 if the node is powered off to save power, or is being woken.", metric_node_asleep);
+    add_node_gauge(f, "clusterd_node_failed",
+                   "1 if the node has failed, was declared off, and has not returned.", metric_node_failed);
+    add_node_failure_times(f);
     add_node_gauge(f, "clusterd_node_vms", "Number of VMs that are running, or may be running, on the node.",
                    metric_node_vm_count);
     add_node_gauge(f, "clusterd_node_drill_timestamp_seconds",

@@ -14,6 +14,7 @@
 #include "core/vm/template.h"
 #include "domain/admit.h"
 #include "domain/firmware.h"
+#include "service/backup.h"
 #include "domain/mac.h"
 #include "domain/needs.h"
 #include "domain/warn.h"
@@ -36,13 +37,17 @@ static int handle_vm_list(struct call *c, struct json_object **result)
     list = json_object_new_array();
     for (unsigned i = 0; i < s->vms; i++) {
         uint32_t where = vm_where(s, s->vm[i]);
-        struct json_object *vm;
+        struct json_object *vm, *backup;
 
         if (node != NULL && node->id != (where != 0 ? where : s->vm[i]->owner)) {
             continue;
         }
         vm = view_vm(&c->view, s->vm[i], false);
         view_put_vm_details(&c->view, s->vm[i], vm);
+        backup = view_backup(&c->view, s->vm[i]);
+        if (backup != NULL) {
+            view_put(vm, "backup", backup);
+        }
         append_json(list, vm);
     }
     *result = answer_wrap("vms", list);

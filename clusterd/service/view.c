@@ -9,6 +9,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+unsigned view_present_votes(const struct view *v, const struct journal_status *j)
+{
+    for (const struct journal_peer_status *p = j->peers; p < j->peers + j->n_peers; p++) {
+        if (!v->quorate && !j->quorate && p->member.kind == JOURNAL_WITNESS && p->present && !p->anew) {
+            return j->present_votes - p->member.votes;
+        }
+    }
+    return j->present_votes;
+}
+
 /* Appends the vote counts to the reason why there is no quorum. */
 static void append_votes_to_no_quorum_reason(struct view *v)
 {
@@ -17,10 +27,10 @@ static void append_votes_to_no_quorum_reason(struct view *v)
 
     if (j != NULL && v->journal != NULL) {
         journal_status(v->journal, j);
-        if (j->present_votes < j->quorum &&
+        if (view_present_votes(v, j) < j->quorum &&
             j->votes > 0) { /* add counts only if too few votes are the cause */
             (void)snprintf(v->problem + len, sizeof v->problem - len,
-                           " (%u of %u votes are present, %u are needed)", j->present_votes, j->votes,
+                           " (%u of %u votes are present, %u are needed)", view_present_votes(v, j), j->votes,
                            j->quorum);
         }
     }
@@ -96,10 +106,10 @@ struct json_object *view_cluster(const struct view *v)
     view_put_int(o, "term", v->s->term);
     view_put_int(o, "index", v->s->index);
     put_disarm_status(o, &v->s->disarm);
-    view_put_int(o, "votes", j ? j->present_votes : 0);
+    view_put_int(o, "votes", j ? view_present_votes(v, j) : 0);
     view_put_int(o, "expected_votes", j ? j->votes : 0);
     view_put_int(o, "quorum", j ? j->quorum : 0);
-    put_votes_that_can_be_lost(o, v, j ? j->present_votes : 0, j && j->votes > 0 ? j->quorum : 0);
+    put_votes_that_can_be_lost(o, v, j ? view_present_votes(v, j) : 0, j && j->votes > 0 ? j->quorum : 0);
     view_put_spare(v, j, o);
     view_put_balance_and_power_advice(v, o);
     view_put_int(o, "feature_level", v->s->level);

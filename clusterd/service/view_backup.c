@@ -205,6 +205,7 @@ struct json_object *view_backup(const struct view *v, const struct vm *vm)
     o = json_object_new_object();
     view_put_text(o, "schedule", backup_schedule_text(v->s, vm));
     view_put_text(o, "to", backup_directory(v->s, vm));
+    view_put_int(o, "keep_at_least", backup_least_points(v->s, vm));
     view_put_time(o, "last", b->done_ms);
     view_put_time(o, "next", backup_attempt_time(v->s, vm, view_now_ms()));
     view_put(o, "node", view_node_name(v, backup_running_on(v->s, vm)));

@@ -33,6 +33,8 @@ static void put_of_running_vm(const struct vm *vm, const char *key, const char *
         append_json(get_or_add_list(o, "addresses"), view_text(value, strlen(value)));
     } else if (strcmp(key, "os") == 0) {
         view_put_text(o, "os", value);
+    } else if (strcmp(key, "guest-memory") == 0) {
+        view_put_int(o, "guest_memory_used_mib", number_of(value, 0));
     } else if (strcmp(key, "memory") == 0) { /* the figure includes QEMU's own memory */
         uint64_t mib = number_of(value, 0);
 

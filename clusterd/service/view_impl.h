@@ -41,8 +41,6 @@ const char *view_count_by_priority(const unsigned count[PRIO_HIGH + 1], char out
 /* Adds a problem to their list. about: the object's name; hint may be NULL. */
 void view_put_problem(struct json_object *list, enum problem problem, const char *about, const char *hint,
                       const char *fmt, ...) __attribute__((format(printf, 5, 6)));
-/* Returns the list ordered by severity, and otherwise unchanged. Takes ownership of `problems`. */
-struct json_object *view_rank_problems(struct json_object *problems);
 
 /* A disk of the VM lies there. */
 bool view_is_on_volume(const struct state *s, const struct vm *vm, const struct volume *vol);
@@ -52,6 +50,10 @@ node_set view_nodes_online(const struct state *s);
 
 /* view.c: the status with these VMs, which it takes over. */
 struct json_object *view_status_of(const struct view *v, struct json_object *vms);
+
+/* The votes that count for this node. Without quorum, the witness is reachable but may have voted elsewhere.
+ */
+unsigned view_present_votes(const struct view *v, const struct journal_status *j);
 
 /* view_problem.c: all that is wrong, as a list. */
 struct json_object *view_problems(const struct view *v);

@@ -1,5 +1,6 @@
 /* view_object.c - builds the JSON documents for nodes, VMs, volumes, fence devices and rules. */
 #include "common/secret.h"
+#include "core/node/failure.h"
 #include "core/volume/default_volume.h"
 #include "core/vm/processor.h"
 #include "service/view_fence.h"
@@ -64,6 +65,8 @@ struct json_object *view_node(const struct view *v, const struct node *n, bool f
     view_put_id(o, "operation", n->op);
     view_put_text(o, "error", n->error);
     view_put_time(o, "drill_passed", n->drill.passed_ms);
+    view_put_time(o, "last_failure", n->failure.time_ms);
+    view_put_text(o, "off_by", failure_key(n->failure.by));
     if (full) {
         put_node_details(v, n, o);
     }

@@ -7,6 +7,7 @@
 #include "core/vm/condition.h"
 #include "core/vm/lock_wait.h"
 #include "service/address.h"
+#include "service/view_cause.h"
 #include "service/view_fence.h"
 #include "service/backup.h"
 #include "service/view_host_storage.h"
@@ -549,35 +550,62 @@ static void report_problems_of_vm(const struct view *v, struct waits *waits, con
     }
 }
 
-/* Reports the VMs with an outage first, so that minor problems cannot push them beyond VM_PROBLEMS_MAX. */
+static bool vm_has_minor_problem(const struct view *v, const struct vm *vm)
+{
+    return vm_is_unmigratable_or_tied_to_hosts(v, vm) || vm->restart[0] != '\0' ||
+           runs_without_pending_changes(vm) || vm->condition != CONDITION_NORMAL;
+}
+
+static void report_unlisted_vms(const struct view *v, unsigned down, unsigned minor,
+                                struct json_object *problems)
+{
+    if (down + minor == 0) {
+        return;
+    }
+    view_put_problem(problems, PROBLEM_MORE_VM_PROBLEMS, v->cluster,
+                     "to list all VMs: clusterctl vm list; for details of one: clusterctl explain vm VM",
+                     "%u more VMs have problems", down + minor);
+    if (down > 0) {
+        view_mark_capacity_problem(problems);
+    }
+}
+
+/* Reports the VMs with an outage first and by priority, so that others cannot push them beyond
+ * VM_PROBLEMS_MAX. */
 static void report_vm_problems(const struct view *v, struct json_object *problems)
 {
     size_t most = json_object_array_length(problems) + VM_PROBLEMS_MAX;
     struct waits *waits = core_waits_new(v->s, &v->world);
-    unsigned more = 0;
+    unsigned down = 0, minor = 0;
 
-    for (unsigned pass = 0; pass < 2; pass++) {
+    for (int priority = PRIO_HIGH; priority >= PRIO_NONE; priority--) {
         for (unsigned i = 0; i < v->s->vms; i++) {
             const struct vm *vm = v->s->vm[i];
-            bool has_outage = vm_has_outage(v, vm);
 
-            if (has_outage != (pass == 0)) {
+            if ((int)vm->set.priority != priority || !vm_has_outage(v, vm)) {
                 continue;
             }
             if (json_object_array_length(problems) < most) {
                 report_problems_of_vm(v, waits, vm, problems);
             } else {
-                more += has_outage || vm_is_unmigratable_or_tied_to_hosts(v, vm) || vm->restart[0] != '\0' ||
-                        runs_without_pending_changes(vm) || vm->condition != CONDITION_NORMAL;
+                down++;
             }
         }
     }
-    core_waits_free(waits);
-    if (more > 0) {
-        view_put_problem(problems, PROBLEM_MORE_VM_PROBLEMS, v->cluster,
-                         "to list all VMs: clusterctl vm list; for details of one: clusterctl explain vm VM",
-                         "%u more VMs have problems", more);
+    for (unsigned i = 0; i < v->s->vms; i++) {
+        const struct vm *vm = v->s->vm[i];
+
+        if (!vm_has_minor_problem(v, vm) || vm_has_outage(v, vm)) {
+            continue;
+        }
+        if (json_object_array_length(problems) < most) {
+            report_problems_of_vm(v, waits, vm, problems);
+        } else {
+            minor++;
+        }
     }
+    core_waits_free(waits);
+    report_unlisted_vms(v, down, minor, problems);
 }
 
 /* Returns true if any node is not online. */
@@ -660,6 +688,11 @@ static void report_no_quorum(const struct view *v, struct json_object *problems)
     }
     if (v->world.present == 0) {
         text_copy(hint, sizeof hint, "check corosync on this host: systemctl status corosync");
+    } else if (v->world.beating != 0) {
+        text_format(hint, sizeof hint,
+                    "repair the network to %s, which still %s to the witness; do not force quorum",
+                    view_names_text(v, v->world.beating, names, sizeof names),
+                    (v->world.beating & (v->world.beating - 1)) == 0 ? "writes" : "write");
     } else if (asleep != 0) {
         text_format(hint, sizeof hint,
                     "power on the hosts that are only asleep to save power, because the cluster cannot wake "
@@ -737,5 +770,5 @@ struct json_object *view_problems(const struct view *v)
     report_vm_problems(v, list);
     view_restart_problems(v, list);
     view_rule_problems(v, list);
-    return view_rank_problems(list);
+    return view_group_problems(v, list);
 }

@@ -4,6 +4,7 @@
 #include "core/fence/disk_fence.h"
 #include "core/fence/lock_release.h"
 #include "core/fence/verify.h"
+#include "core/node/failure.h"
 #include "core/node/hung_libvirt.h"
 #include "core/node/isolation.h"
 #include "core/node/start_test.h"
@@ -291,7 +292,7 @@ void view_describe_isolation(const struct view *v, const struct node *n, char ou
         split_forecast(v->s, &v->world, isolated, &f) && f.keeps) {
         text_format(
             out, TEXT_SIZE,
-            "it is not fenced, because %u of the %u protected VMs on isolated nodes could not restart "
+            "nothing is fenced, because %u of the %u protected VMs on isolated nodes could not restart "
             "elsewhere (on_split=keep)",
             f.stay_down, f.vms);
     } else if (n->patience == PATIENCE_RUNS) {
@@ -408,12 +409,14 @@ static void report_certificate_problem(const struct node *n, struct json_object 
 
 static void report_fenced_node(const struct node *n, struct json_object *problems)
 {
-    char hint[200];
+    enum off_by by = n->failure.lasts ? n->failure.by : OFF_BY_NOTHING;
+    char hint[200], since[32] = "";
 
-    (void)snprintf(hint, sizeof hint,
-                   "find out why the node was lost (clusterctl events --node %s), then power it on", n->name);
-    view_put_problem(problems, PROBLEM_NODE_FENCED, n->name, hint, "node '%s' %s%s", n->name,
-                     n->error[0] != '\0' ? "is powered off: " : "was fenced and is powered off", n->error);
+    (void)snprintf(hint, sizeof hint, "find out why the node was lost (clusterctl events --node %s), then %s",
+                   n->name, by == OFF_BY_RESERVATION ? "reboot it" : "power it on");
+    (void)view_local_time(n->absent_ms, since);
+    view_put_problem(problems, PROBLEM_NODE_FENCED, n->name, hint, "node '%s' is down%s%s: it %s", n->name,
+                     since[0] != '\0' ? " since " : "", since, failure_phrase(by, false));
 }
 
 /* Reports a wake-up that continues although an attempt has failed or the boot is overdue. */
@@ -491,6 +494,8 @@ static void report_most_serious_node_problem(const struct view *v, const struct 
 
     if (node_may_come(v->s, n) && (v->world.present & bit) == 0) {
         report_node_absent_since_cluster_start(v, n, problems);
+    } else if (n->state == NODE_UNCLEAN && failure_lasts(n) && view_vms_on(v->s, n->id) == 0) {
+        report_fenced_node(n, problems); /* by a reservation (D7) */
     } else if (n->state == NODE_UNCLEAN) {
         report_lost_node(v, n, problems);
     } else if (node_is_isolated(n)) {
@@ -517,7 +522,7 @@ static void report_most_serious_node_problem(const struct view *v, const struct 
                          n->name, duration_text(v->s->opt.restart_grace_ms).text);
     } else if (n->state == NODE_ONLINE && n->mode == MODE_DRAINING && n->op == 0) {
         report_incomplete_drain(v, n, problems);
-    } else if (n->state == NODE_OFFLINE && n->fenced) {
+    } else if (n->state == NODE_OFFLINE && failure_lasts(n) && n->sleep.state == SLEEP_AWAKE) {
         report_fenced_node(n, problems);
     } else if (n->sleep.state == SLEEP_FAILED) {
         view_put_problem(problems, PROBLEM_NODE_NOT_WOKEN, n->name,

@@ -270,23 +270,6 @@ void view_put_problem(struct json_object *list, enum problem problem, const char
     append_json(list, o);
 }
 
-struct json_object *view_rank_problems(struct json_object *problems)
-{
-    struct json_object *ranked = json_object_new_array();
-
-    for (size_t rank = 0; rank < sizeof severity_names / sizeof *severity_names; rank++) {
-        for (size_t i = 0; i < list_length(problems); i++) {
-            struct json_object *problem = json_object_array_get_idx(problems, i);
-
-            if (strcmp(get_text(problem, "severity"), severity_names[rank]) == 0) {
-                append_json(ranked, json_object_get(problem));
-            }
-        }
-    }
-    json_object_put(problems);
-    return ranked;
-}
-
 bool view_is_on_volume(const struct state *s, const struct vm *vm, const struct volume *vol)
 {
     for (unsigned i = 0; i < vm->disks; i++) {

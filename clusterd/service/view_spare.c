@@ -1,5 +1,6 @@
 /* view_spare.c - reports how many nodes can fail, and which VMs could not restart on another node. */
 #include "service/view_impl.h"
+#include "service/view_cause.h"
 #include "service/view_fence.h"
 #include "service/view_host_storage.h"
 
@@ -293,6 +294,9 @@ static void report_vm_that_would_stay_down(const struct decide *d, const struct 
     view_put_problem(list, PROBLEM_VM_CANNOT_FAIL_OVER, f->vm->name, hint,
                      "VM '%s' would stay down if node '%s' failed: %s", f->vm->name, d->s->node[f->from].name,
                      f->why);
+    if (lacks_only_capacity(d, f)) {
+        view_mark_capacity_problem(list);
+    }
 }
 
 /* For a VM on the only active node. Reports a drained node that could restart it, and then returns true. */
@@ -332,6 +336,7 @@ static void report_collected_vms(const struct view *v, const struct restart_prob
         view_put_problem(list, PROBLEM_MORE_VM_PROBLEMS, v->cluster,
                          "to list those of one node: clusterctl explain node NODE --if-lost",
                          "%u more VMs would stay down if their node failed", p->count - VM_PROBLEMS_MAX);
+        view_mark_capacity_problem(list);
     }
 }
 

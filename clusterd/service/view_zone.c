@@ -198,14 +198,15 @@ static const char *name_of_stop(const struct incident_outcome *o)
     return o->effect == EFFECT_PAUSE ? "paused" : "stopped";
 }
 
-static void describe_restarts(const struct group_outcome *o, const struct fates *fates, char text[ZONE_TEXT_SIZE])
+static void describe_restarts(const struct group_outcome *o, const struct fates *fates,
+                              char text[ZONE_TEXT_SIZE])
 {
     if (fates->restarting == 0) {
         text_append(text, ZONE_TEXT_SIZE, "none of its VMs can restart elsewhere");
         return;
     }
-    text_append(text, ZONE_TEXT_SIZE, "VMs that restart elsewhere: %u of %u, after about %s", fates->restarting,
-                fates->own, view_whole_seconds(fates->first_ms).text);
+    text_append(text, ZONE_TEXT_SIZE, "VMs that restart elsewhere: %u of %u, after about %s",
+                fates->restarting, fates->own, view_whole_seconds(fates->first_ms).text);
     if (fates->last_ms > fates->first_ms + 1000) {
         text_append(text, ZONE_TEXT_SIZE, " to %s", view_whole_seconds(fates->last_ms).text);
     }
@@ -214,8 +215,8 @@ static void describe_restarts(const struct group_outcome *o, const struct fates 
     }
 }
 
-static void describe_own_vms(const struct failure *f, const struct group_outcome *o, const struct fates *fates,
-                             char text[ZONE_TEXT_SIZE])
+static void describe_own_vms(const struct failure *f, const struct group_outcome *o,
+                             const struct fates *fates, char text[ZONE_TEXT_SIZE])
 {
     if (fates->own == 0) {
         text_append(text, ZONE_TEXT_SIZE, "no VM runs there");
@@ -224,8 +225,8 @@ static void describe_own_vms(const struct failure *f, const struct group_outcome
     } else if (!stops_vms(&o->own)) {
         text_append(text, ZONE_TEXT_SIZE, "its VMs (%u) keep running, but cannot be managed", fates->own);
     } else if (f->is_split) {
-        text_append(text, ZONE_TEXT_SIZE, "its VMs (%u) are %s after about %s", fates->own, name_of_stop(&o->own),
-                    view_whole_seconds(o->own.after_ms).text);
+        text_append(text, ZONE_TEXT_SIZE, "its VMs (%u) are %s after about %s", fates->own,
+                    name_of_stop(&o->own), view_whole_seconds(o->own.after_ms).text);
     } else {
         text_append(text, ZONE_TEXT_SIZE, "its VMs (%u) stay down%s", fates->own,
                     o->own.effect == EFFECT_DOWN_UNFENCED ? " until you confirm that the hosts are off"
@@ -242,8 +243,7 @@ static void describe_failure(const struct failure *f, const struct group_outcome
     text_copy(text, ZONE_TEXT_SIZE, o->keeps_quorum ? "quorum holds; " : "the cluster loses quorum; ");
     describe_own_vms(f, o, fates, text);
     if (stops_vms(&o->others)) {
-        text_append(text, ZONE_TEXT_SIZE, "; all other VMs are %s after about %s",
-                    name_of_stop(&o->others),
+        text_append(text, ZONE_TEXT_SIZE, "; all other VMs are %s after about %s", name_of_stop(&o->others),
                     view_whole_seconds(o->others.after_ms).text);
     } else if (o->own.start_ms != 0 && list_length(fates->down) > 0) {
         text_append(text, ZONE_TEXT_SIZE, "; %zu stay%s down (%s)", list_length(fates->down),

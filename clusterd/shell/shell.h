@@ -107,7 +107,7 @@ const struct err *shell_refusal(const struct shell *sh, uint32_t node);
 uint32_t shell_slow_ring_ms(const struct shell *sh);
 /* S2, W5: without quorum for too long, what becomes of this node's VMs; NULL: they may run. */
 const char *shell_vms_end(const struct shell *sh);
-/* K3: this node would leave its VMs running, however long it had no quorum. */
+/* See self_stop_keeps_vms(). */
 bool shell_keeps_vms_running(const struct shell *sh);
 /* Without quorum, the VM's state on this node by its own inventory; otherwise OBS_UNKNOWN. */
 enum obs_state shell_own_vm_state(const struct shell *sh, const struct vm *vm);

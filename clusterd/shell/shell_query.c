@@ -120,7 +120,7 @@ const char *shell_vms_end(const struct shell *sh)
 
 bool shell_keeps_vms_running(const struct shell *sh)
 {
-    return self_stop_policy(&sh->self_stop) == NO_QUORUM_KEEP;
+    return self_stop_keeps_vms(&sh->self_stop);
 }
 
 enum obs_state shell_own_vm_state(const struct shell *sh, const struct vm *vm)

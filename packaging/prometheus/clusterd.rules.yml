@@ -32,8 +32,33 @@ groups:
           summary: 'Cluster {{ $labels.cluster }} will lose quorum if one more node fails'
           description: 'List the missing nodes (clusterctl quorum) and bring them back online.'
 
+      # A zone that is down, and many VMs that are down, each give one alert instead of one for each node or VM.
+      - record: clusterd:node_in_down_zone
+        expr: |
+          max by (cluster, node, zone) (clusterd_node_zone
+            and on (cluster, zone) clusterd_zone_nodes_online == 0
+            and on (cluster, node) clusterd_node_mode{mode="active"} == 1)
+
+      - alert: ClusterdZoneDown
+        expr: count by (cluster, zone) (clusterd:node_in_down_zone)
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Zone {{ $labels.zone }} of cluster {{ $labels.cluster }} is down or unreachable, with {{ $value }} nodes'
+          description: 'Check its power and network. For what it costs and the next step, run: clusterctl status'
+
+      - alert: ClusterdManyVmsDown
+        expr: count by (cluster) (max by (cluster, vm) (clusterd_vm_up) == 0) > 3
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $value }} VMs of cluster {{ $labels.cluster }} should be running but are not'
+          description: 'For the cause and the next step, run: clusterctl status'
+
       - alert: ClusterdNodeLost
-        expr: max by (cluster, node) (clusterd_node_state{state=~"unclean|fencing"}) == 1
+        expr: max by (cluster, node) (clusterd_node_state{state=~"unclean|fencing"}) == 1 unless on (cluster, node) clusterd:node_in_down_zone
         for: 1m
         labels:
           severity: critical
@@ -42,7 +67,7 @@ groups:
           description: 'Find out why fencing has not succeeded (clusterctl status). If you have verified that the host is powered off, run: clusterctl node confirm-down {{ $labels.node }}'
 
       - alert: ClusterdNodeOff
-        expr: max by (cluster, node) (clusterd_node_state{state=~"offline|awaited"} == 1 and on (cluster, node) clusterd_node_mode{mode="active"} == 1)
+        expr: max by (cluster, node) (clusterd_node_state{state=~"offline|awaited"} == 1 and on (cluster, node) clusterd_node_mode{mode="active"} == 1) unless on (cluster, node) clusterd:node_in_down_zone
         for: 10m
         labels:
           severity: warning
@@ -69,7 +94,7 @@ groups:
           description: 'Check the metrics timer and service on that host: systemctl status clusterd-metrics.timer clusterd-metrics.service'
 
       - alert: ClusterdVmDown
-        expr: max by (cluster, vm) (clusterd_vm_up) == 0
+        expr: max by (cluster, vm) (clusterd_vm_up) == 0 unless on (cluster) ALERTS{alertname="ClusterdManyVmsDown",alertstate="firing"}
         for: 2m
         labels:
           severity: critical

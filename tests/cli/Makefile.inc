@@ -34,6 +34,14 @@ tests_cli_tell_LDADD = libcli.a libjson.a libcommands.a libdomain.a libcore.a li
 TESTS += tests/cli/recoveries
 EXTRA_DIST += tests/cli/recoveries tests/cli/recoveries.txt tests/cli/released
 
+# The final states of scenarios, as `status` and `metrics` show them.
+noinst_PROGRAMS += tests/cli/show_state
+tests_cli_show_state_SOURCES = tests/cli/show_state.c
+tests_cli_show_state_CFLAGS = $(tests_cli_cluster_CFLAGS)
+tests_cli_show_state_LDADD = $(tests_cli_cluster_LDADD)
+TESTS += tests/cli/declared-off
+EXTRA_DIST += tests/cli/declared-off
+
 # `clusterctl report`: the whole command, and its parsers.
 TESTS += tests/cli/report
 EXTRA_DIST += tests/cli/report

@@ -220,3 +220,38 @@ tests:
               summary: 'Cluster c cannot check its Ceph or DRBD, which may have stopped'
               description: 'To see the cause, run: clusterctl status'
       - {eval_time: 25m, alertname: ClusterdStorageHealthUnknown}
+
+  - name: a zone fails with five VMs
+    interval: 1m
+    input_series:
+      - {series: 'clusterd_node_zone{cluster="c",node="node3",zone="b"}', values: '1x20'}
+      - {series: 'clusterd_node_zone{cluster="c",node="node4",zone="b"}', values: '1x20'}
+      - {series: 'clusterd_zone_nodes_online{cluster="c",zone="b"}', values: '2 0x19'}
+      - {series: 'clusterd_node_mode{cluster="c",node="node3",mode="active"}', values: '1x20'}
+      - {series: 'clusterd_node_mode{cluster="c",node="node4",mode="active"}', values: '1x20'}
+      - {series: 'clusterd_node_state{cluster="c",node="node3",state="unclean"}', values: '0 1x19'}
+      - {series: 'clusterd_node_state{cluster="c",node="node4",state="offline"}', values: '0 1x19'}
+      - {series: 'clusterd_vm_up{cluster="c",vm="web1"}', values: '1 0x19'}
+      - {series: 'clusterd_vm_up{cluster="c",vm="web2"}', values: '1 0x19'}
+      - {series: 'clusterd_vm_up{cluster="c",vm="web3"}', values: '1 0x19'}
+      - {series: 'clusterd_vm_up{cluster="c",vm="web4"}', values: '1 0x19'}
+      - {series: 'clusterd_vm_up{cluster="c",vm="web5"}', values: '1 0x19'}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: ClusterdZoneDown
+        exp_alerts:
+          - exp_labels: {cluster: c, zone: b, severity: critical}
+            exp_annotations:
+              summary: 'Zone b of cluster c is down or unreachable, with 2 nodes'
+              description: 'Check its power and network. For what it costs and the next step, run: clusterctl status'
+      - eval_time: 3m
+        alertname: ClusterdManyVmsDown
+        exp_alerts:
+          - exp_labels: {cluster: c, severity: critical}
+            exp_annotations:
+              summary: '5 VMs of cluster c should be running but are not'
+              description: 'For the cause and the next step, run: clusterctl status'
+      - {eval_time: 3m, alertname: ClusterdVmDown}
+      - {eval_time: 15m, alertname: ClusterdVmDown}
+      - {eval_time: 15m, alertname: ClusterdNodeLost}
+      - {eval_time: 15m, alertname: ClusterdNodeOff}

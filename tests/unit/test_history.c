@@ -144,17 +144,19 @@ static void rows_about_recoveries_are_found_by_themselves(void **state)
                                  told(5, "job-result", "fence 'pdu' on node 'node1' done"),
                                  told(6, "op-begin", "start VM 'web1' begins"),
                                  told(7, "op-end", "operation 6 done: it runs"),
-                                 told(8, "op-end", "operation 4 cancelled")};
+                                 told(8, "op-end", "operation 4 cancelled"),
+                                 told(9, "deadline", "self-fence timer expired")};
     struct seen s;
 
     (void)state;
+    strcpy(rows[8].fields, "result=applied\noff_by=watchdog\noff_nodes=node3\n");
     for (unsigned i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         assert_int_equal(port.history_add(port.ctx, &rows[i]), 0);
     }
     s = look(&port, &(struct history_filter){.limit = 100, .recoveries = true});
-    assert_int_equal(s.n, 5);
+    assert_int_equal(s.n, 6);
     assert_int_equal(s.first, 2);
-    assert_int_equal(s.last, 7);
+    assert_int_equal(s.last, 9);
     s = look(&port, &(struct history_filter){.limit = 2, .recoveries = true, .before_index = 6});
     assert_int_equal(s.first, 3);
     assert_int_equal(s.last, 5);

@@ -21,14 +21,17 @@
 #define IS_RECOVERY_ROW(row) \
     "(" row "kind IN ('node-lost', 'node-fence', 'node-up', 'node-confirmed-down', 'vm-ended', 'vm-stop'," \
     " 'vm-remove', 'vm-guest', 'missing') OR (" row "kind IN ('op-begin', 'op-end', 'job', 'job-result') AND" \
-    " ifnull(instr(" row "fields, char(10) || 'action='), " OLD_ROW_HAS_ACTION(row) ")))"
+    " ifnull(instr(" row "fields, char(10) || 'action='), " OLD_ROW_HAS_ACTION(row) ")) OR " DECLARES_NODES_OFF(row) ")"
+
+#define DECLARES_NODES_OFF(row) "ifnull(instr(" row "fields, char(10) || 'off_by='), 0) > 0"
 
 #define OLD_ROW_HAS_ACTION(row) \
     "substr(" row "text, 1, 6) IN ('start ', 'fence ') OR substr(" row "text, 1, 8) = 'restore ' OR" \
     " instr(" row "text, ' done: the VM is running') > 0 OR instr(" row "text, ' done: it runs') > 0"
 /* clang-format on */
 
-#define IS_FAILURE_ROW(row) "(" row "kind IN ('node-lost', 'node-fence', 'vm-ended', 'op-begin'))"
+#define IS_FAILURE_ROW(row)                                                                                  \
+    "(" row "kind IN ('node-lost', 'node-fence', 'vm-ended', 'op-begin') OR " DECLARES_NODES_OFF(row) ")"
 
 /* Older rows cannot explain a failure. This exceeds LATE_MS in cli/recoveries/recoveries.c. */
 #define BEFORE_FAILURE_MS (2 * HISTORY_SKEW_MS)
@@ -54,7 +57,7 @@ int history_list(struct history *h)
  * `highest_unindexed_id` downwards. One batch takes a few milliseconds. */
 static int index_older_recovery_rows(struct history *h, int64_t highest_unindexed_id)
 {
-    char sql[1024];
+    char sql[1536];
 
     (void)snprintf(
         sql, sizeof sql,

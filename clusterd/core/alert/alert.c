@@ -68,6 +68,21 @@ const struct notice *alert_next_notice(const struct state *s, const struct alert
     return NULL;
 }
 
+bool alert_combines_notices(const struct state *s, const struct alert *al)
+{
+    return s->level >= OUTAGE_LEVEL && s->opt.mail_interval_ms != 0 && al->program[0] == '\0';
+}
+
+const struct notice *alert_last_notice_of_job(const struct state *s, const struct alert *al)
+{
+    for (unsigned i = s->notices; i-- > 0 && alert_combines_notices(s, al);) {
+        if (s->notice[i]->index > al->told && alert_subscribes_to(al, s->notice[i])) {
+            return s->notice[i];
+        }
+    }
+    return alert_next_notice(s, al);
+}
+
 const struct job *alert_find_running_job(const struct state *s, const struct alert *al)
 {
     for (unsigned i = 0; i < s->jobs; i++) {

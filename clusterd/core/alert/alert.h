@@ -6,6 +6,8 @@
  * continues the delivery. A notice is sent once, but might be repeated if a node is lost before it reports
  * the program's result.
  *
+ * From OUTAGE_LEVEL, a mail carries all queued notices, and the next one waits for mail_interval_ms.
+ *
  * The set of entries that cause a notice must not change without a new feature level, like any other
  * effect of an event (A13).
  */
@@ -17,7 +19,9 @@
 
 #define ALERTS_MAX 32
 /* Maximum length of the queue. If it overflows, the oldest notice is dropped and counted as missed. */
-#define NOTICES_MAX 100
+#define NOTICES_MAX     1000
+#define NOTICES_MAX_OLD 100 /* below OUTAGE_LEVEL */
+#define OUTAGE_LEVEL    10
 /* The maximum number of attempts to send one notice; with the delays between them, they take two hours.
  * Once that many have failed, each further notice gets only one attempt, until a delivery succeeds. */
 #define ALERT_TRIES    20
@@ -53,6 +57,9 @@ const char *alert_next_subscribed_kind(const struct alert *al, const char *previ
 const char *notice_class_name(const struct notice *n);
 /* Returns the next notice that the alert must send, or NULL. */
 const struct notice *alert_next_notice(const struct state *s, const struct alert *al);
+bool alert_combines_notices(const struct state *s, const struct alert *al);
+/* Returns the last notice that the alert's next job sends, or NULL. */
+const struct notice *alert_last_notice_of_job(const struct state *s, const struct alert *al);
 /* Returns the alert's running job, or NULL. */
 const struct job *alert_find_running_job(const struct state *s, const struct alert *al);
 /* Whether the node is allowed to run an alert's program. The node need not have reported its VMs yet. */
@@ -97,6 +104,15 @@ int notice_queue_for_changes(struct apply *a, const struct notice_baseline *b);
 int notice_add(struct apply *a, const struct notice *n);
 /* Removes the notices that no alert still has to send. */
 void notices_tidy(struct state *s);
+
+/* ---- outage.c ---- */
+
+/* Begins an outage if the notice reports a lost node, a lost volume or a VM that is down. */
+void outage_note_notice(struct apply *a, const struct notice *n);
+/* Writes what is wrong now, such as "node1, node2 are off; 56 VMs are down", or nothing. */
+void outage_describe(const struct state *s, char out[TEXT_SIZE]);
+void decide_outage_end(struct decide *d);
+int apply_outage_over(struct apply *a);
 
 /* ---- alert/decide.c ---- */
 

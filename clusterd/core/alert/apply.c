@@ -52,7 +52,8 @@ int notice_add(struct apply *a, const struct notice *n)
     if (!wanted) {
         return 0;
     }
-    if (s->notices == NOTICES_MAX) {
+    outage_note_notice(a, n);
+    if (s->notices >= (s->level >= OUTAGE_LEVEL ? NOTICES_MAX : NOTICES_MAX_OLD)) {
         drop_oldest_notice(s);
     }
     kept = malloc(sizeof *kept);
@@ -266,14 +267,40 @@ int apply_alert_job_start(struct apply *a)
 {
     const struct alert *al = state_alert(a->s, a->e->subject);
     const struct notice *n = al != NULL ? alert_next_notice(a->s, al) : NULL;
+    bool is_due =
+        n != NULL && (alert_combines_notices(a->s, al) ? a->e->index >= n->index && a->e->index < a->index
+                                                       : a->e->index == n->index);
 
-    if (n == NULL || n->index != a->e->index || al->wait || alert_find_running_job(a->s, al) != NULL) {
+    if (!is_due || al->wait || alert_find_running_job(a->s, al) != NULL) {
         return reject(a, RC_REFUSED,
                       "alert '%s' cannot send this notification now: the alert is busy, or the notification "
                       "is not next in its queue",
                       a->e->subject);
     }
     return state_add_job(a->s, a->index, JOB_ALERT) ? 0 : reject(a, RC_NO_MEMORY, "out of memory");
+}
+
+/* Counts the notices that the job was to send, without test messages if `real_only` is set. */
+static unsigned count_notices_of_job(const struct state *s, const struct alert *al, const struct job *j,
+                                     bool real_only)
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < s->notices; i++) {
+        const struct notice *n = s->notice[i];
+
+        count += n->index > al->told && n->index <= j->loss && alert_subscribes_to(al, n) &&
+                 (!real_only || (n->classes & ALERT_TEST) == 0);
+    }
+    return count;
+}
+
+/* Whether a notice is queued that must not wait for the next interval: the first of an outage, or a test. */
+static bool has_urgent_notice(const struct state *s, const struct alert *al)
+{
+    const struct notice *last = alert_last_notice_of_job(s, al);
+
+    return last != NULL && (s->outage.index > al->told || (last->classes & ALERT_TEST) != 0);
 }
 
 void alert_apply_job_result(struct apply *a, const struct job *j, const char *error)
@@ -284,7 +311,10 @@ void alert_apply_job_result(struct apply *a, const struct job *j, const char *er
         return; /* the alert was removed or replaced while the job ran */
     }
     if (error == NULL) {
+        bool pauses = alert_combines_notices(a->s, al) && count_notices_of_job(a->s, al, j, true) > 0;
+
         al->told = j->loss;
+        al->wait = al->wait || (pauses && !has_urgent_notice(a->s, al));
         al->missed = al->tries = 0;
         memset(al->error, 0, sizeof al->error);
     } else {
@@ -292,8 +322,8 @@ void alert_apply_job_result(struct apply *a, const struct job *j, const char *er
         al->wait = true;
         text_format(al->error, sizeof al->error, "on node '%s': %s", a->s->node[j->node].name, error);
         if (al->tries == ALERT_TRIES) {
+            al->missed += alert_combines_notices(a->s, al) ? count_notices_of_job(a->s, al, j, false) : 1;
             al->told = j->loss;
-            al->missed++;
         }
     }
     notices_tidy(a->s);

@@ -27,7 +27,7 @@ void decide_alert_jobs(struct decide *d)
 {
     for (unsigned i = 0; i < d->s->alerts; i++) {
         const struct alert *al = d->s->alert[i];
-        const struct notice *n = al->wait ? NULL : alert_next_notice(d->s, al);
+        const struct notice *n = al->wait ? NULL : alert_last_notice_of_job(d->s, al);
         uint32_t node =
             n != NULL && alert_find_running_job(d->s, al) == NULL ? choose_alert_node(d, al->tries) : 0;
         struct event *e = node != 0 ? decide_emit(d, EV_JOB, "%s", n->text) : NULL;

@@ -6,7 +6,9 @@
  * before the entry is applied, and notice_queue_for_changes() compares them afterwards.
  */
 #include "core/alert/alert.h"
+#include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
+#include "core/node/failure.h"
 #include "core/vm/condition.h"
 #include "core/vm/images.h"
 #include "core/volume/host_storage.h"
@@ -137,7 +139,7 @@ static void fill_node_notice(const struct apply *a, const struct notice_baseline
         {EV_NODE_DRAINED, ALERT_NODE, "is drained"},
         {EV_NODE_ADDED, ALERT_NODE, "was added"},
         {EV_NODE_REMOVED, ALERT_NODE, "was removed"},
-        {EV_NODE_DOWN, ALERT_FENCING, "was confirmed as powered off by an operator"},
+        {EV_NODE_DOWN, ALERT_FENCING, "was confirmed as powered off"},
         {EV_NODE_AWAITED, ALERT_NODE, "is lost; fencing is delayed to give the node time to rejoin"},
     };
     bool over = a->e->kind == EV_DEADLINE && a->e->num == DL_GRACE;
@@ -253,8 +255,28 @@ static void fill_fence_notice(const struct apply *a, const struct notice_baselin
                    node->name);
     } else if (node->state == NODE_UNCLEAN) {
         set_notice(n, ALERT_FENCING | (!b->spent && fence_is_spent(a->s, node) ? ALERT_PROBLEM : 0), false,
-                   "node '%s' could not be fenced, so its VMs cannot be restarted on other nodes: %s",
+                   node_is_disk_fenced(a->s, node->id)
+                       ? "node '%s' is not powered off: %s"
+                       : "node '%s' could not be fenced, so its VMs cannot be restarted on other nodes: %s",
                    node->name, node->error);
+    }
+}
+
+/* Every way of declaring a node off gives the same kind of notice. A forced quorum has its own. */
+static void fill_failure_notice(const struct apply *a, const struct notice_baseline *b, struct notice *n)
+{
+    for (uint32_t id = 1; id <= NODES_MAX && a->s->level >= FAILURE_LEVEL; id++) {
+        const struct node *node = &a->s->node[id];
+
+        if (node->failure.index == a->index && a->e->kind != EV_QUORUM_FORCED) {
+            set_notice_node(a->s, n, id);
+            set_notice(n, (node->failure.lasts ? ALERT_FENCING : ALERT_NODE) | ALERT_PROBLEM,
+                       node->failure.lasts, "node '%s' %s", node->name,
+                       failure_phrase(node->failure.by, false));
+        }
+    }
+    if (a->e->kind == EV_OUTAGE_OVER) {
+        set_notice(n, ALERT_PROBLEM, true, "%.100s: %.280s", b->text, a->e->why);
     }
 }
 
@@ -508,6 +530,7 @@ int notice_queue_for_changes(struct apply *a, const struct notice_baseline *b)
     fill_rolling_update_or_drain_notice(a, b, &n);
     fill_fence_device_notice(a, b, &n);
     fill_fence_notice(a, b, &n);
+    fill_failure_notice(a, b, &n);
     fill_volume_notice(a, b, &n);
     fill_storage_health_notice(a, b, &n);
     fill_vm_notice(a, b, &n);

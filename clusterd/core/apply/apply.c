@@ -78,6 +78,12 @@ void node_become(struct apply *a, struct node *n, enum node_state st)
         }
         n->sleep.state = SLEEP_AWAKE; /* like any lost node, it is powered on only by an operator */
     }
+    if (st == NODE_ONLINE || st == NODE_JOINING) {
+        n->absent_ms = 0;
+        n->failure.lasts = false;
+    } else if (n->state == NODE_ONLINE || n->state == NODE_JOINING) {
+        n->absent_ms = a->e->time_ms;
+    }
     lock_release_on_node_state(n, st);
     n->unattended = a->s->level >= STOP_CAUSES_LEVEL && st == NODE_UNCLEAN && (n->stopped || n->unattended);
     n->state = st;
@@ -440,6 +446,7 @@ static int dispatch(struct apply *a)
         [EV_NODE_UNSTEADY] = apply_node_unsteady,
         [EV_NODE_ARMED] = apply_node_armed,
         [EV_NODE_ISOLATED] = apply_node_isolated,
+        [EV_OUTAGE_OVER] = apply_outage_over,
         [EV_SPLIT_KEPT] = apply_split_kept,
         [EV_NODE_POLICY] = apply_node_policy_acknowledged,
         [EV_QUORUM_OUTAGE] = apply_nothing,

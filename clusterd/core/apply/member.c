@@ -5,6 +5,7 @@
  * an operation that lasts until the journal has done it: so a new coordinator finishes what an old one began.
  */
 #include "core/fence/lock_release.h"
+#include "core/node/failure.h"
 #include "core/op/op.h"
 
 #include <string.h>
@@ -122,6 +123,7 @@ int apply_quorum_forced(struct apply *a)
         if (a->s->node[id].id != 0 && (a->e->id & NODE_BIT(id)) != 0) {
             a->s->node[id].given_up = 0;
             node_down(a, &a->s->node[id], true); /* S3 */
+            failure_record(a, &a->s->node[id], OFF_BY_POWER);
         }
     }
     return 0;
@@ -140,7 +142,7 @@ int apply_node_given_up(struct apply *a)
     if (o == NULL) {
         return a->out->rc;
     }
-    text_copy(o->by, sizeof o->by, "quorum force");
+    text_copy(o->by, sizeof o->by, BY_FORCED_QUORUM);
     n->given_up = 0;
     return 0;
 }

@@ -4,7 +4,9 @@
 #include "core/fence/lock_release.h"
 #include "core/fence/policy.h"
 #include "core/fence/verify.h"
+#include "core/node/failure.h"
 #include "core/node/losses.h"
+#include "core/shutdown/shutdown.h"
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
 #include "core/rolling/drill.h"
@@ -279,6 +281,18 @@ static void await_inventory(struct apply *a, const struct node *n)
     }
 }
 
+/* For a node with a new boot ID: whether that ends a loss, or reveals a crash that nobody has noticed. */
+static bool has_rebooted_unexpectedly(const struct state *s, const struct node *n)
+{
+    unsigned vms = 0;
+
+    if (n->id == 0 || n->state == NODE_OFFLINE || n->failure.lasts) {
+        return false;
+    }
+    (void)state_on(s, n->id, &vms);
+    return n->state == NODE_UNCLEAN || (vms > 0 && !shutdown_holds_starts(s));
+}
+
 int apply_node_up(struct apply *a)
 {
     const struct event *e = a->e;
@@ -328,6 +342,9 @@ int apply_node_up(struct apply *a)
     }
     if (take_name(a, n, name) != 0) {
         return a->out->rc;
+    }
+    if (new_boot && has_rebooted_unexpectedly(a->s, n)) {
+        failure_record(a, n, OFF_BY_REBOOT);
     }
     take_announcement(a, n, new_boot, level);
     node_become(a, n, NODE_JOINING);

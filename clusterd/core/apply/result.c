@@ -4,6 +4,7 @@
 #include "core/alert/alert.h"
 #include "core/fence/health.h"
 #include "core/fence/lock_release.h"
+#include "core/node/failure.h"
 #include "core/op/create.h"
 #include "core/storage_move/copy.h"
 #include "core/fence/disk_fence.h"
@@ -448,6 +449,7 @@ static void result_fence(struct apply *a, const struct job *j)
         drill_record_fencing(a, n);
         lock_release_begin(a, n);
         node_down(a, n, true); /* S3, C1: the confirmed fence of that very loss */
+        failure_record(a, n, OFF_BY_POWER);
         op_end_of_node(a, n->id, OP_FENCE, OPS_DONE, NULL);
         return;
     }

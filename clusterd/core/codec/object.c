@@ -192,6 +192,8 @@ void serialize_cluster_wide_state(struct codec *c, struct state *s)
     if (c->level >= SHUTDOWN_LEVEL) {
         serialize_shutdown(c, &s->shutdown);
         C_STR(c, s->witness.zone);
+        serialize_u64(c, &s->outage.index);
+        serialize_i64(c, &s->outage.since_ms);
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         bool there = s->node[id].id != 0;

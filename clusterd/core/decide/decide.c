@@ -569,6 +569,7 @@ int core_decide(struct state *s, const struct world *w, struct decisions *out)
     }
     look_at_vms(&d, s->look, s->looks);
     s->look_nodes = d.nodes_wait;
+    decide_outage_end(&d);
     decide_alert_jobs(&d);
     shutdown_decide_phase(&d);
     decide_fini(&d);

@@ -1,5 +1,6 @@
 /* describe.c - describes each event in one line, for the log and the audit trail. */
 #include "core/fence/disk_fence.h"
+#include "core/age.h"
 #include "core/core.h"
 #include "core/fence/fence.h"
 #include "core/guest/guest.h"
@@ -297,7 +298,7 @@ static const char *deadline_phrase(uint64_t kind)
         [DL_ARM] = "pause of high availability",
         [DL_DRAIN] = "time to migrate VMs off a host that is shutting down",
         [DL_COPY] = "delay before a step of a storage migration is retried",
-        [DL_ALERT] = "delay before an alert is retried",
+        [DL_ALERT] = "delay before an alert's next delivery",
         [DL_ORDER] = "maximum wait for the VMs listed in a VM's start_after setting",
         [DL_BOOT] = "delay before more VMs may start from a volume",
         [DL_SELF_FENCE] = "time for the watchdog to reset a lost node",
@@ -621,6 +622,9 @@ static bool describe_cluster_event(const struct state *s, const struct event *e,
     } else if (e->kind == EV_SPLIT_KEPT) {
         out[0] = '\0';
         append_node_names(s, "isolated nodes are left running: ", e->id, out, size);
+    } else if (e->kind == EV_OUTAGE_OVER) {
+        text_format(out, size, "the outage is over after %s",
+                    duration_text(age_ms(s, e->time_ms, s->outage.since_ms) / 1000 * 1000).text);
     } else if (e->kind == EV_WITNESS_REMOVED) {
         text_format(out, size, "the witness was removed");
     } else if (e->kind == EV_VOLUME_SEEN && e->num == 0 && event_get(e, "latency_ms") != NULL) {

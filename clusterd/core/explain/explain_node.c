@@ -4,6 +4,7 @@
 #include "common/units.h"
 #include "core/fence/lock_release.h"
 #include "core/fence/verify.h"
+#include "core/node/failure.h"
 #include "core/node/hung_libvirt.h"
 #include "core/node/losses.h"
 #include "core/op/op.h"
@@ -187,6 +188,12 @@ void explain_node(const struct state *s, const struct world *w, const struct nod
     }
     if (n->zone[0] != '\0') {
         explain_line(e, "zone: %s", n->zone);
+    }
+    if (n->failure.by != OFF_BY_NOTHING) {
+        explain_line(e, "%s: the node %s", n->failure.lasts ? "failure" : "last failure",
+                     n->failure.by == OFF_BY_POWER && !n->failure.lasts
+                         ? "was fenced"
+                         : failure_phrase(n->failure.by, false));
     }
     explain_capacity(e, s, n);
     explain_fencing(e, s, n);

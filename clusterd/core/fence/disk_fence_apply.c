@@ -4,6 +4,7 @@
 #include "core/fence/policy.h"
 #include "core/fence/verify.h"
 #include "core/guest/guest.h"
+#include "core/node/failure.h"
 
 #include <string.h>
 
@@ -15,6 +16,9 @@ static void release_disk_fenced_vms(struct apply *a, struct node *n)
 {
     if (n->ended && node_is_disk_fenced(a->s, n->id)) {
         node_drop_cut_off(a, n->id, n->loss);
+        if (!n->failure.lasts) {
+            failure_record(a, n, OFF_BY_RESERVATION);
+        }
     }
 }
 

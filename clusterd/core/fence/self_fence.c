@@ -6,6 +6,7 @@
  * node's VMs.
  */
 #include "core/fence/lock_release.h"
+#include "core/node/failure.h"
 #include "core/op/op.h"
 
 #include <stdio.h>
@@ -113,6 +114,7 @@ int deadline_self_fence(struct apply *a)
     }
     lock_release_begin(a, n);
     node_down(a, n, false);
+    failure_record(a, n, OFF_BY_WATCHDOG);
     op_end_of_node(a, n->id, OP_FENCE, OPS_DONE, NULL);
     if (n->state == NODE_OFFLINE) {
         text_format(

@@ -272,10 +272,10 @@ const struct object_type alert_type = {"alert add", alert_fields, sizeof alert_f
 static const struct field rule_fields[] = {
     {MEMBER(rule, id), .use = IN_JSON, .name = "id", .arg = {.type = ARG_RULE}},
     {MEMBER(rule, kind), .range = RULE_KINDS, .use = IN_JSON | IN_CONFIG,
-     .arg = {.word = "apart VM VM…|together VM VM…|guests VM VM…|owners VM", .type = ARG_WORD,
+     .arg = {.word = "apart VM VM…|together VM VM…|guests VM VM…|owners VM…", .type = ARG_WORD,
              .choices = "apart|together|owners|guests", .key = "kind", .needed = ALWAYS}},
     {.use = IN_CONFIG, .element = "vm", /* codec/state.c stores the VM names after the rule */
-     .arg = {.word = "", .type = ARG_VMS, .many = true, .key = "vms", .needed = ALWAYS}},
+     .arg = {.word = "", .type = ARG_VMS, .many = true, .key = "vms", .needed = IN_REQUEST}},
     {MEMBER(rule, possible), .use = SETTING, .element = "possible",
      .arg = {.option = "possible", .value = "NODE,…", .type = ARG_NODES, .key = "possible",
              .help = "the only nodes that may run the VM"}},
@@ -457,6 +457,11 @@ static const struct field node_fields[] = {
     {MEMBER(node, host_uuid), .level = 10},
     {MEMBER(node, zone), .level = 10},
     {MEMBER(node, left_running), .level = 10},
+    {MEMBER(node, absent_ms), .level = 10},
+    {MEMBER(node, failure.by), .level = 10, .range = OFF_WAYS},
+    {MEMBER(node, failure.index), .level = 10},
+    {MEMBER(node, failure.time_ms), .level = 10},
+    {MEMBER(node, failure.lasts), .level = 10},
 };
 const struct object_type node_type = {"node add", node_fields, sizeof node_fields / sizeof node_fields[0]};
 

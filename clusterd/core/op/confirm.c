@@ -8,7 +8,10 @@
 #include "core/fence/lock_release.h"
 #include "core/fence/policy.h"
 #include "core/fence/verify.h"
+#include "core/node/failure.h"
 #include "core/op/op.h"
+
+#include <string.h>
 
 static int begin_confirm_down(struct apply *a)
 {
@@ -65,6 +68,14 @@ static bool confirmation_is_current(const struct state *s, const struct node *n,
     return n->loss < o->id && !op_is_refuted(o);
 }
 
+static enum off_by way_of_confirmation(const struct op *o)
+{
+    if (o->recovery) {
+        return OFF_BY_QUERY;
+    }
+    return strcmp(o->by, BY_FORCED_QUORUM) == 0 ? OFF_BY_FORCE : OFF_BY_OPERATOR;
+}
+
 int apply_node_confirmed(struct apply *a)
 {
     struct node *n = state_node(a->s, a->e->node);
@@ -83,6 +94,7 @@ int apply_node_confirmed(struct apply *a)
         lock_release_begin(a, n);
     }
     node_down(a, n, o->recovery);
+    failure_record(a, n, way_of_confirmation(o));
     /* End any fence operation, unless node_down() left the node lost because a VM might have migrated
      * there since the confirmation. */
     if (n->state == NODE_OFFLINE) {

@@ -43,6 +43,8 @@ int backup_check_count(struct apply *a, const struct vm_settings *set, uint32_t 
 enum retention_setting { RETENTION_RECENT, RETENTION_WEEKLY, RETENTION_MONTHLY, RETENTION_SETTINGS };
 /* False while the setting merely has its default, which must not lower the count of an existing history. */
 bool backup_retention_is_chosen(const struct vm *vm, enum retention_setting setting);
+/* The number of recent recovery points by the VM's setting, or else by the cluster's default. */
+uint32_t backup_least_points(const struct state *s, const struct vm *vm);
 
 /* Gives the VM its identity as the writer of backup histories, and begins its schedule. */
 void backup_note_new_vm(const struct apply *a, struct vm *vm);

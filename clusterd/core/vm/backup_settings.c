@@ -70,6 +70,12 @@ int backup_check_settings(struct apply *a, const struct vm_settings *set)
 
 int backup_check_options(struct apply *a, const struct options *o)
 {
+    const struct vm_settings defaults = {.backup_keep_weekly = o->backup_keep_weekly,
+                                         .backup_keep_monthly = o->backup_keep_monthly};
+
+    if (backup_check_count(a, &defaults, o->backup_keep) != 0) {
+        return a->out->rc;
+    }
     if (o->backup[0] != '\0' && o->backup_to[0] == '\0') {
         (void)reject(a, RC_USAGE, "a backup schedule needs a directory in the option backup_to");
         advise(a, "set both: clusterctl option set backup='daily 02:00' backup_to=DIR");
@@ -112,6 +118,14 @@ static void note_change(const struct apply *a, struct vm *vm, const struct optio
         b->overdue = false;
         memset(b->error, 0, sizeof b->error);
     }
+}
+
+uint32_t backup_least_points(const struct state *s, const struct vm *vm)
+{
+    bool is_raised =
+        !backup_retention_is_chosen(vm, RETENTION_RECENT) && s->opt.backup_keep > vm->set.backup_keep;
+
+    return is_raised ? s->opt.backup_keep : vm->set.backup_keep;
 }
 
 bool backup_retention_is_chosen(const struct vm *vm, enum retention_setting setting)

@@ -34,6 +34,16 @@ enum no_quorum self_stop_policy(const struct self_stop *s)
     return way == NO_QUORUM_RESET && !s->lease->pulse->bound ? NO_QUORUM_STOP : way;
 }
 
+bool self_stop_keeps_vms(const struct self_stop *s)
+{
+    if (self_stop_policy(s) == NO_QUORUM_KEEP) {
+        return true;
+    }
+    return local_state_last_known(s->local)->opt.no_quorum == NO_QUORUM_KEEP && !s->begun &&
+           lease_is_renewed_by_heartbeats(s->lease) &&
+           s->lease->base->now < lease_time_at_timeout_percent(s->lease, 50);
+}
+
 /* K4: a node that was declared down does not wait for its lease, because its VMs might be restarting. */
 static bool is_policy_due(const struct self_stop *s)
 {

@@ -42,6 +42,8 @@ struct self_stop {
 
 /* Returns the no_quorum policy in effect on this node. */
 enum no_quorum self_stop_policy(const struct self_stop *s);
+/* Whether the VMs keep running without quorum: always (K3), or because the witness renews the lease (K5). */
+bool self_stop_keeps_vms(const struct self_stop *s);
 /* Returns true if this node has begun to stop or pause its VMs. */
 bool self_stop_is_stopping_vms(const struct self_stop *s);
 void self_stop_enforce_lease(struct self_stop *s);

@@ -141,6 +141,8 @@ void trail_write_history_row(struct trail *t, const struct event *e, const struc
     if (a->rc != 0) {
         snprintf(row->text + len, sizeof row->text - len, " - rejected: %s", a->err.msg);
         trail_set_fields_of_rejected_event(row);
+    } else {
+        trail_add_fields_of_applied_event(t->local->st, e, row);
     }
     why = strstr(row->text, row->why) == NULL ? row->why : ""; /* omit a reason that is in the text */
     base_log(t->base, level, "%s%s%s%s", row->text, why[0] ? " (" : "", why, why[0] ? ")" : "");

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "core/apply/apply.h"
+#include "core/node/failure.h"
 
 static void put_field(struct history_row *row, const char *key, const char *value)
 {
@@ -129,6 +130,25 @@ void trail_set_fields(const struct state *s, const struct event *e, struct histo
     } else if (e->kind < EV_COUNT && put[e->kind] != NULL) {
         put[e->kind](s, e, row);
     }
+}
+
+void trail_add_fields_of_applied_event(const struct state *s, const struct event *e, struct history_row *row)
+{
+    const struct node *fenced = e->kind == EV_JOB_RESULT ? state_node_by_name(s, row->node) : NULL;
+    char names[TEXT_SIZE] = "";
+    enum off_by by = OFF_BY_NOTHING;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if (s->node[id].failure.index == s->index) {
+            text_append(names, sizeof names, "%s%s", by != OFF_BY_NOTHING ? "," : "", s->node[id].name);
+            by = s->node[id].failure.by;
+        }
+    }
+    put_field(row, "off_by", failure_key(by));
+    put_field(row, "off_nodes", by != OFF_BY_NOTHING ? names : NULL);
+    put_flag(row, "still_lost",
+             by == OFF_BY_NOTHING && fenced != NULL && fenced->state == NODE_UNCLEAN &&
+                 strstr(row->fields, "action=fence") != NULL);
 }
 
 void trail_set_fields_of_rejected_event(struct history_row *row)

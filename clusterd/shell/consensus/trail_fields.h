@@ -25,6 +25,9 @@
 
 /* `s` is the state before the event. */
 void trail_set_fields(const struct state *s, const struct event *e, struct history_row *row);
+/* Adds `off_by` and `off_nodes` if the event has declared nodes off (core/node/failure.h), or `still_lost` if
+ * a fencing result has not. */
+void trail_add_fields_of_applied_event(const struct state *s, const struct event *e, struct history_row *row);
 void trail_set_fields_of_rejected_event(struct history_row *row);
 
 #endif

@@ -1,6 +1,7 @@
 #include "shell/job/alerting.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <time.h>
 
 #include "common/secret.h"
@@ -91,23 +92,95 @@ static void put_notification_vars(struct jobs *js, struct params *param, const s
     }
 }
 
+/* ---- several notices in one mail ---- */
+
+struct event_list {
+    char text[EVENT_VALUE_MAX];
+    unsigned omitted;
+};
+
+static void list_notice(struct event_list *list, const struct notice *n)
+{
+    time_t seconds = (time_t)(n->time_ms / 1000);
+    char when[16] = "", text[TEXT_SIZE];
+    struct tm tm;
+
+    if (list->omitted > 0 || strlen(list->text) + 2 * sizeof text > sizeof list->text) {
+        list->omitted++;
+        return;
+    }
+    if (gmtime_r(&seconds, &tm) != NULL) {
+        (void)strftime(when, sizeof when, "%H:%M:%SZ", &tm);
+    }
+    text_copy(text, sizeof text, n->text);
+    secret_mask_command(text, sizeof text);
+    text_append(list->text, sizeof list->text, "%s %s\n", when, text);
+}
+
+static void put_event_list(struct params *param, const char *name, struct event_list *list)
+{
+    if (list->omitted > 0) {
+        text_append(list->text, sizeof list->text, "and %u more; to list them: clusterctl events\n",
+                    list->omitted);
+    }
+    params_put(param, name, "%s", list->text);
+}
+
+/* Sets *last to the job's last notice, and returns how many it has. If there are several, lists them, with
+ * those of VMs apart so that they cannot crowd out their cause. */
+static unsigned put_combined_notices(const struct state *s, const struct alert *al, const struct job *j,
+                                     struct params *param, struct notice *last)
+{
+    struct event_list lists[2] = {{.omitted = 0}, {.omitted = 0}};
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < s->notices && s->notice[i]->index <= j->loss; i++) {
+        if (s->notice[i]->index > al->told && alert_subscribes_to(al, s->notice[i])) {
+            *last = *s->notice[i];
+            list_notice(&lists[(last->classes & ALERT_VM) != 0], last);
+            count++;
+        }
+    }
+    if (count > 1) {
+        put_event_list(param, "CLUSTERD_EVENTS", &lists[0]);
+        put_event_list(param, "CLUSTERD_VM_EVENTS", &lists[1]);
+    }
+    return count;
+}
+
+/* The subject gives the present state, or else the last event. */
+static void summarize(const struct state *s, unsigned count, struct notice *last)
+{
+    char now[TEXT_SIZE] = "", text[TEXT_SIZE];
+
+    if (s->outage.index != 0) {
+        outage_describe(s, now);
+    }
+    text_format(text, sizeof text, "%.340s (%u events)", now[0] != '\0' ? now : last->text, count);
+    text_copy(last->text, sizeof last->text, text);
+    last->why[0] = last->node[0] = last->subject[0] = '\0';
+}
+
 /* ---- running the program ---- */
 
 int alerting_start_alert_program(struct jobs *js, struct run *r)
 {
     const struct alert *al = state_alert(js->local->st, r->job.subject);
-    const struct notice *n = al != NULL ? alert_next_notice(js->local->st, al) : NULL;
     struct run_spec spec = {.agent = "alert", .action = "alert", .timeout_ms = r->job.timeout_ms};
     struct params param = {0};
-    struct notice masked;
+    struct notice masked = {.index = 0};
+    unsigned count = al != NULL ? put_combined_notices(js->local->st, al, &r->job, &param, &masked) : 0;
 
-    if (n == NULL || n->index != r->job.loss) {
+    if (count == 0 || masked.index != r->job.loss) {
+        params_fini(&param);
         return RC_NOT_FOUND;
+    }
+    if (count > 1) {
+        summarize(js->local->st, count, &masked);
     }
     for (unsigned i = 0; i < al->params; i++) {
         params_put(&param, al->param[i].key, "%s", al->param[i].value);
     }
-    masked = *n;
     secret_mask_command(masked.text, sizeof masked.text);
     put_notification_vars(js, &param, al, &masked);
     spec.program = al->program;

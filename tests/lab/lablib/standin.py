@@ -1,5 +1,6 @@
 """Stand-in hosts and their VMs: only libvirt and QEMU are replaced, by the programs in tests/lab/standin."""
 
+import contextlib
 import pathlib
 import re
 import shutil
@@ -55,6 +56,19 @@ def provide(lab):
     meminfo = pathlib.Path("/proc/meminfo").read_text(encoding="ascii")
     (shared / "meminfo").write_text(
         re.sub(r"(?m)^(Mem\w+:) +\d+", rf"\1 {HOST_MEMORY_MIB << 10}", meminfo), encoding="ascii")
+
+
+@contextlib.contextmanager
+def failing_writes(lab, names):
+    """These VMs pause with an I/O error, as QEMU does when their volume is full."""
+    directory = lab.dir / "stand-in/io-errors"
+    directory.mkdir()
+    for name in names:
+        (directory / name).touch()
+    try:
+        yield
+    finally:
+        shutil.rmtree(directory)
 
 
 def vm_name(number):

@@ -2,6 +2,8 @@
  */
 #include "daemon.h"
 
+#define IO_ERRORS_DIR "/run/lab/stand-in/io-errors"
+
 #include <errno.h>
 #include <libxml/parser.h>
 #include <netinet/in.h>
@@ -217,10 +219,26 @@ static bool find_domain(struct request *r)
     return true;
 }
 
+/* A test creates io-errors/NAME while the guest's writes fail. */
+static void pause_on_io_error(void *uuid, void *domain, void *unused)
+{
+    struct domain *d = domain;
+    g_autofree char *path = g_build_filename(IO_ERRORS_DIR, d->name, NULL);
+
+    (void)uuid;
+    (void)unused;
+    if (d->state == VIR_DOMAIN_RUNNING && g_file_test(path, G_FILE_TEST_EXISTS)) {
+        domain_pause(d, VIR_DOMAIN_PAUSED_IOERROR);
+    }
+}
+
 static bool dispatch(struct request *r)
 {
     const char *name = message_next(&r->in);
 
+    if (g_file_test(IO_ERRORS_DIR, G_FILE_TEST_IS_DIR)) {
+        g_hash_table_foreach(domains, pause_on_io_error, NULL);
+    }
     for (size_t i = 0; i < G_N_ELEMENTS(verbs); i++) {
         if (strcmp(verbs[i].name, name) == 0) {
             return (!verbs[i].has_domain || find_domain(r)) && verbs[i].run(r);

@@ -115,7 +115,8 @@ class Trial:
 
     def problems(self, code, node="node1"):
         """The problems with this code in `status`."""
-        return [problem for problem in self.ctl("status", node=node)["problems"] if problem["code"] == code]
+        return [problem for problem in self.ctl("status", node=node, check=False).get("problems", [])
+                if problem["code"] == code]
 
     def need_clusterd(self):
         """Skips the test when the build has none."""
