@@ -17,6 +17,7 @@ dist_cockpit_DATA = \
 	cli/cockpit/dom.js \
 	cli/cockpit/entries.js \
 	cli/cockpit/field_texts.js \
+	cli/cockpit/forecasts.js \
 	cli/cockpit/form.js \
 	cli/cockpit/hint_commands.js \
 	cli/cockpit/hints.js \
@@ -37,6 +38,7 @@ dist_cockpit_DATA = \
 	cli/cockpit/rights.js \
 	cli/cockpit/run_operations.js \
 	cli/cockpit/run_task.js \
+	cli/cockpit/search.js \
 	cli/cockpit/state.js \
 	cli/cockpit/story.js \
 	cli/cockpit/tasks.js \
@@ -45,6 +47,7 @@ dist_cockpit_DATA = \
 	cli/cockpit/theme.js \
 	cli/cockpit/timeline.js \
 	cli/cockpit/upload.js \
+	cli/cockpit/view_backups.js \
 	cli/cockpit/view_events.js \
 	cli/cockpit/view_node.js \
 	cli/cockpit/view_overview.js \
@@ -54,6 +57,7 @@ dist_cockpit_DATA = \
 	cli/cockpit/view_updates.js \
 	cli/cockpit/view_vm.js \
 	cli/cockpit/view_vms.js \
+	cli/cockpit/view_volume.js \
 	cli/cockpit/views.css \
 	cli/cockpit/vm_backups.js \
 	cli/cockpit/vm_devices.js \

@@ -7,8 +7,13 @@ import {live} from "./state.js";
 /** @param {Vm} vm */
 const isDown = (vm) => ["stopped", "saved", "failed"].includes(vm.state);
 
-/** @param {Subject} subject a VM, whose size and settings are returned by field ID */
-async function vmSettings({name = ""}) {
+/** @param {Subject} subject a VM, whose size and settings are returned by field ID; several VMs have none */
+async function vmSettings({values = {}}) {
+    const [name, ...others] = values[1];
+
+    if (others.length > 0) {
+        return {};
+    }
     const {settings, memory_mib: mib, cpus} = await call("vm", "show", "--", name);
     const all = {...settings, memory: mib % 1024 ? `${mib}M` : `${mib / 1024}G`, cpus};
 
@@ -34,7 +39,7 @@ export const ACTIONS = {
             initial: async () => ({"--for": "30m"}), can: (cluster) => cluster.armed},
         {command: "arm", label: "Resume high availability", button: "Resume", can: (cluster) => !cluster.armed},
         {command: "option set", label: "Options", title: "Cluster options", button: "Save", initial: clusterOptions,
-            common: ["no_quorum=", "spare_nodes=", "balance=", "default_volume="]},
+            common: ["no_quorum=", "spare_nodes=", "make_room=", "balance=", "default_volume="]},
         {command: "cluster shutdown", label: "Shut down cluster", button: "Shut down", danger: true,
             says: "Stop all VMs in order, and power off all hosts. The VMs start again when the hosts boot.",
             common: ["--by", "--save"]},
@@ -45,16 +50,16 @@ export const ACTIONS = {
         {command: "ops cancel", label: "Cancel", button: "Cancel operation", can: mayCancel},
     ],
     node: [
-        {command: "node drain", label: "Drain", follows: true, common: ["--blocked"],
+        {command: "node drain", label: "Drain", follows: true, common: ["--blocked"], omit: ["--zone"],
             can: (node) => node.mode !== "drained" && node.state === "online"},
-        {command: "node resume", label: "Resume", follows: true, common: ["--failback"],
+        {command: "node resume", label: "Resume", follows: true, common: ["--failback"], omit: ["--zone"],
             initial: async () => ({"--failback": "now"}),
             can: (node) => node.mode !== "active" && (node.power ?? "awake") === "awake"},
         {command: "node wake", label: "Wake", follows: true, can: (node) => ["asleep", "failed"].includes(node.power)},
-        {command: "node fence", label: "Fence", follows: true, danger: true,
+        {command: "node fence", label: "Fence", follows: true, danger: true, omit: ["--zone"],
             can: (node) => ["online", "unclean"].includes(node.state)},
         {command: "node confirm-down", label: "Confirm power-off", title: "Confirm power-off of", danger: true,
-            can: (node) => ["unclean", "fencing"].includes(node.state)},
+            omit: ["--zone"], can: (node) => ["unclean", "fencing"].includes(node.state)},
     ],
     fences: [{command: "fence add", label: "Add fence device", button: "Add", primary: true,
         common: ["2", "--from-file"]}],
@@ -79,7 +84,7 @@ export const ACTIONS = {
             omit: [...MOVES_DISKS, ...LEAVES_CLUSTER], can: (vm) => vm.operation === null && live.nodes.size > 1},
         {command: "vm reset", label: "Reset", follows: true, danger: true,
             can: (vm) => vm.state === "running" && vm.operation === null},
-        {command: "vm set", label: "Edit", button: "Save", initial: vmSettings,
+        {command: "vm set", label: "Edit", button: "Save", initial: vmSettings, many: true,
             common: ["memory=", "cpus=", "priority=", "tags="]},
         {command: "vm edit", label: "Discard changes", title: "Discard pending changes of", button: "Discard",
             says: "Keep the VM as it runs now.", needs: ["--discard"], omit: ["--file"], can: (vm) => Boolean(vm.next)},
@@ -90,6 +95,7 @@ export const ACTIONS = {
     ],
     notes: [{command: "vm set", label: "Edit notes", title: "Edit the notes of", button: "Save", initial: vmSettings,
         says: "Everyone who can see the VM can read its notes and tags.", common: ["notes=", "tags="]}],
+    size: [{command: "vm set", label: "Resize", button: "Save", initial: vmSettings, common: ["memory=", "cpus="]}],
     boot: [{command: "vm boot-order", label: "Change order", title: "Change the boot order of", button: "Save"}],
     disks: [
         {command: "vm disk add", label: "Add disk", title: "Add a disk to", button: "Add", common: ["--storage"]},
@@ -125,6 +131,12 @@ export const ACTIONS = {
     snapshot: [
         {command: "vm snapshot revert", label: "Revert", title: "Revert to", danger: true, asks: true},
         {command: "vm snapshot remove", label: "Delete", danger: true, asks: true},
+    ],
+    allBackups: [
+        {command: "vm backup", label: "Back up all", title: "Back up all VMs", button: "Back up",
+            fixed: {"--all": [""]}, common: ["--to"], omit: ["1", "--cancel", "--list"]},
+        {command: "option set", label: "Default schedule", button: "Save", initial: clusterOptions,
+            says: "For the VMs without a schedule of their own.", common: ["backup=", "backup_to=", "backup_keep="]},
     ],
     backups: [
         {command: "vm backup", label: "Back up", common: ["--to"], omit: ["--cancel", "--list"]},

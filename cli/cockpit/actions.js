@@ -96,7 +96,7 @@ function selection(kind, names) {
 export function actions(kind, ...names) {
     const about = selection(kind, names).name;
 
-    return group(about, ACTIONS[kind].filter((action) => names.length === 1 || action.follows)
+    return group(about, ACTIONS[kind].filter((action) => names.length === 1 || action.follows || action.many)
         .map((action) => ({action, n: applicable(kind, names, action).length})).filter(({n}) => n > 0)
         .map(({action, n}) => actionButton(action, `${kind} ${about}`,
             () => selection(kind, applicable(kind, names, action)), n < names.length && ` (${n})`)));

@@ -4,9 +4,11 @@ import {loadCommands} from "./commands.js";
 import {element} from "./dom.js";
 import {notice} from "./notice.js";
 import {place} from "./parts.js";
-import {worstSeverity} from "./problems.js";
+import {byCause, worstSeverity} from "./problems.js";
 import {administrativeAccess, loadRights} from "./rights.js";
+import {search} from "./search.js";
 import {connect, live, watch} from "./state.js";
+import {backups} from "./view_backups.js";
 import {events} from "./view_events.js";
 import {node} from "./view_node.js";
 import {overview} from "./view_overview.js";
@@ -16,9 +18,11 @@ import {alerts, networks, rules, volumes} from "./view_settings.js";
 import {updates} from "./view_updates.js";
 import {vm} from "./view_vm.js";
 import {vms} from "./view_vms.js";
+import {volume} from "./view_volume.js";
 
 /** @type {View[]} */
-const views = [overview, vms, volumes, networks, rules, replicas, alerts, updates, recoveries, events, vm, node];
+const views = [overview, vms, volumes, networks, rules, backups, replicas, alerts, updates, recoveries, events, vm,
+    node, volume];
 
 const page = /** @type {HTMLElement} */ (document.getElementById("page"));
 const name = element("h1", {}, "Cluster");
@@ -79,7 +83,7 @@ function update(change) {
     }
     if (change.problems) { // show the count in the tab, so that it is visible in every view
         wrong.className = `wrong ${worstSeverity()}`;
-        wrong.replaceChildren(...live.problems.length ? [` ${live.problems.length}`,
+        wrong.replaceChildren(...live.problems.length ? [` ${byCause(live.problems).length}`,
             element("span", {class: "aloud"}, " problems")] : []);
     }
     if (shown) {
@@ -90,7 +94,8 @@ function update(change) {
 }
 
 tabs[0].append(wrong);
-document.getElementById("header")?.append(name, tools.element, element("nav", {"aria-label": "Cluster"}, ...tabs));
+document.getElementById("header")?.append(name, search(), tools.element,
+    element("nav", {"aria-label": "Cluster"}, ...tabs));
 watch(update);
 cockpit.addEventListener("locationchanged", () => navigate());
 administrativeAccess.addEventListener("changed", () => (live.error ? connect() : learnRights()));

@@ -18,7 +18,7 @@ export const capitalized = (text) => text.charAt(0).toUpperCase() + text.slice(1
 
 /** @param {string} name such as "ssh-key", "restart_window_ms" or "[MAC|NETWORK]" */
 function labelOf(name) {
-    const words = name.toLowerCase().replace(/\|--all|[[\]…]/g, "").replace(/\|/g, " or ").split(/[-_ ]/);
+    const words = name.toLowerCase().replace(/\|--.*|[[\]…]/g, "").replace(/\|/g, " or ").split(/[-_ ]/);
 
     return capitalized(words.map((word) => SPELLINGS.get(word) || word).join(" "));
 }

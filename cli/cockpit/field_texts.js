@@ -11,6 +11,12 @@ const ADDRESS = ["Static address", "Set through cloud-init. Leave it empty for D
 const INTERVAL = ["Interval", "The most data that a failover can lose.", "5m"];
 /** @type {FieldText} */
 const POINTS = ["Recovery points", "Hourly, besides the latest state."];
+/** @type {FieldText} */
+const SCHEDULE = ["Backup schedule", "Also 'weekly Sat 02:00', 'every 6h' or 'none'.", "daily 02:00"];
+/** @type {FieldText} */
+const BACKUP_DIRECTORY = ["Backup directory", "It must be mounted on every node."];
+/** @type {FieldText} */
+const KEPT_POINTS = ["Recovery points", "Older ones are deleted."];
 
 /** @type {Record<string, Record<string, FieldText>>} by command and field ID */
 export const FIELD_TEXTS = {
@@ -19,6 +25,10 @@ export const FIELD_TEXTS = {
     "option set": {
         "no_quorum=": ["Without quorum", "What an isolated node does with its VMs."],
         "spare_nodes=": ["Spare nodes", "Capacity is reserved for this many node failures."],
+        "make_room=": ["Make room", "Whether less important VMs are moved or stopped when capacity is short."],
+        "backup=": SCHEDULE,
+        "backup_to=": BACKUP_DIRECTORY,
+        "backup_keep=": KEPT_POINTS,
         "balance=": ["Load balancing", "'ask' proposes migrations, and 'auto' performs them."],
         "default_volume=": ["Default volume", "For new VMs and replicas."],
     },
@@ -74,9 +84,9 @@ export const FIELD_TEXTS = {
         "priority=": ["Restart priority", "With 'none', the VM is not restarted after a failure."],
         "tags=": ["Tags", "Separated by commas.", "web,prod"],
         "notes=": ["Notes"],
-        "backup=": ["Schedule", "Also 'weekly Sat 02:00', 'every 6h' or 'none'.", "daily 02:00"],
-        "backup_to=": ["Directory", "It must be mounted on every node."],
-        "backup_keep=": ["Recovery points", "Older ones are deleted."],
+        "backup=": SCHEDULE,
+        "backup_to=": BACKUP_DIRECTORY,
+        "backup_keep=": KEPT_POINTS,
     },
     "vm clone": {"2": ["Name"], "--storage": ["Volume"], "--address": ADDRESS, "--start": START},
     "vm rename": {"2": ["New name"]},

@@ -55,9 +55,11 @@ function readArgument(command, values, word, rest) {
  */
 function isComplete(command, values) {
     const settings = command.fields.filter(isSetting);
+    /** @param {Field} field such as "NODE|--zone ZONE" */
+    const lacksAlternative = (field) => /\|--/.test(field.word || "") && !values["--all"] && !values["--zone"];
 
     return (settings.length === 0 || settings.some((f) => values[f.id])) &&
-        command.fields.every((f) => values[f.id] || !(f.required || (f.word?.endsWith("|--all") && !values["--all"])));
+        command.fields.every((f) => values[f.id] || !(f.required || lacksAlternative(f)));
 }
 
 /**

@@ -11,8 +11,8 @@ export function place(...path) {
 }
 
 /**
- * Returns a link to a VM's or node's page. Users choose the names, so they may have any length and text direction.
- * @param {"vm"|"node"} kind
+ * Returns a link to an object's page. Users choose the names, so they may have any length and text direction.
+ * @param {"vm"|"node"|"volume"} kind
  * @param {string} name
  */
 export function link(kind, name) {

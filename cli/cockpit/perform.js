@@ -18,7 +18,7 @@ const PREVIEW_DELAY_MS = 300;
  * @returns {Values[]}
  */
 function runsOf(command, values) {
-    const isSingle = command.fields.some((field) => field.id === "1" && !field.many);
+    const isSingle = command.fields.some((field) => field.id === "1" && !field.many && !field.word?.includes("…"));
 
     return isSingle && values[1]?.length > 1 ? values[1].map((name) => ({...values, 1: [name]})) : [values];
 }

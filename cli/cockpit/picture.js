@@ -1,8 +1,9 @@
 /* picture.js - draws each node's memory as a frame, with one block per VM. All nodes share one scale, so that an
    imbalance is visible with 3 nodes or 64. The blocks of a kind form one SVG path, so thousands of VMs draw quickly. */
 import {children, element, svg} from "./dom.js";
-import {link, memory, menu, state} from "./parts.js";
-import {live} from "./state.js";
+import {watchLoad} from "./load.js";
+import {counted, link, memory, menu, state} from "./parts.js";
+import {everything, live} from "./state.js";
 
 const ROOMY = 12; /* with more nodes, each gets a single compact line */
 const LABEL = 1 / 24; /* a block narrower than this fraction of the widest frame gets no name */
@@ -168,8 +169,13 @@ function row(name) {
         element: element("li", {}, head, element("div", {class: "memory"}, box.element, text),
             element("div", {class: "cpus"}, cpus, cpusText),
             element("div", {class: "tools"}, menu("node", name))),
-        /** @param {ClusterNode} n @param {Block[]} blocks @param {{memory: number, cpus: number}} widest */
-        draw(n, blocks, widest) {
+        /**
+         * @param {ClusterNode} n
+         * @param {Block[]} blocks
+         * @param {{memory: number, cpus: number}} widest
+         * @param {Load|undefined} load
+         */
+        draw(n, blocks, widest, load) {
             const normal = n.state === "online" && n.mode === "active";
 
             this.element.className = normal ? "" : `not ${n.state} ${n.mode}`;
@@ -181,39 +187,87 @@ function row(name) {
             box.draw(blocks, n.memory_mib, widest.memory);
             text.textContent = `${memory(n.memory_used_mib)} of ${memory(n.memory_mib)}, ` +
                 `${n.vms} ${n.vms === 1 ? "VM" : "VMs"}`;
-            cpus.style.setProperty("--used", `${100 * n.cpus_used / widest.cpus}%`);
+            cpus.style.setProperty("--used", `${100 * (load?.cpu ?? 0) / widest.cpus}%`);
             cpus.style.setProperty("--all", `${100 * n.cpus / widest.cpus}%`);
-            cpusText.textContent = `${n.cpus_used} of ${n.cpus} CPUs allocated`;
-            cpus.title = `${n.cpus_used} virtual CPUs are allocated to VMs. This is not the CPU load.`;
+            cpusText.textContent = load ? `${load.cpu.toFixed(1)} of ${n.cpus} CPUs in use` : counted(n.cpus, "CPU");
+            cpus.title = `VMs have ${counted(n.cpus_used, "vCPU")}.`;
+        },
+    };
+}
+
+function zoneRow() {
+    const item = element("li", {class: "zone"});
+
+    return {
+        element: item,
+        /** @param {ClusterNode[]} nodes */
+        set(nodes) {
+            const online = nodes.filter((n) => n.state === "online");
+            const sum = (/** @type {"memory_mib"|"memory_used_mib"} */ key) =>
+                memory(online.reduce((total, n) => total + n[key], 0));
+
+            item.replaceChildren(element("h3", {}, nodes[0].zone ? `Zone ${nodes[0].zone}` : "No zone"),
+                element("span", {class: online.length < nodes.length ? "bad" : "note"},
+                    `${online.length} of ${counted(nodes.length, "node")} online`),
+                online.length > 0 ? element("span", {class: "note"},
+                    `${sum("memory_used_mib")} of ${sum("memory_mib")} allocated`) : "");
         },
     };
 }
 
 /**
+ * Returns the list's items: the nodes, below a heading for each zone if there are several. Headings have "\n" keys.
+ * @param {ClusterNode[]} nodes
+ * @returns {[string, any][]}
+ */
+function byZone(nodes) {
+    const zones = [...new Set(nodes.map((n) => n.zone || ""))].sort();
+
+    return zones.flatMap((zone) => {
+        const members = nodes.filter((n) => (n.zone || "") === zone);
+        /** @type {[string, any][]} */
+        const title = zones.length > 1 ? [[`\n${zone}`, members]] : [];
+
+        return title.concat(members.map((n) => [n.name, n]));
+    });
+}
+
+/**
  * @param {(node: ClusterNode) => boolean} [chosen] selects the nodes; the default is all
- * @returns {{element: HTMLElement, update: (change: Change) => void}} first call update() with everything()
+ * @returns {Part} first call update() with everything()
  */
 export function picture(chosen = () => true) {
     const list = element("ul", {class: "nodes"});
     const placed = places();
     /** @type {Map<string, ReturnType<typeof row>>} */
     const rows = new Map();
+    /** @type {(items: [string, any][]) => void} */
     const arrange = children(list, (_, name) => {
+        if (name[0] === "\n") {
+            return zoneRow();
+        }
         const made = row(name);
 
         rows.set(name, made);
         return made;
     });
+    /** @type {Map<string, Load>} */
+    let loads = new Map();
     let scale = "";
 
-    return {
+    const part = {
         element: list,
+        close: watchLoad([], ({node_loads: measured = []}) => {
+            loads = new Map(measured.map((/** @type {Load & {name: string}} */ load) => [load.name, load]));
+            part.update(everything());
+        }),
+        /** @param {Change} change */
         update(change) {
             let touched = placed.update(change);
             const nodes = [...live.nodes.values()].filter(chosen), on = nodes.filter((n) => n.state === "online");
             const widest = {
                 memory: Math.max(1, ...nodes.map((n) => Math.max(n.memory_mib, n.memory_used_mib))),
-                cpus: Math.max(1, ...nodes.map((n) => Math.max(n.cpus, n.cpus_used))),
+                cpus: Math.max(1, ...nodes.map((n) => n.cpus)),
             };
             const used = on.reduce((sum, n) => sum + n.memory_used_mib, 0);
             const there = on.reduce((sum, n) => sum + n.memory_mib, 0);
@@ -224,15 +278,18 @@ export function picture(chosen = () => true) {
             list.classList.toggle("dense", nodes.length > ROOMY);
             list.classList.toggle("alone", on.length < 2);
             list.style.setProperty("--mean-at", `${100 * used / (there || 1)}%`);
-            arrange(nodes.map((n) => [n.name, n]));
+            arrange(byZone(nodes));
             if (scale !== (scale = JSON.stringify(widest))) {
                 touched = new Set(live.nodes.keys());
             }
             for (const n of nodes) {
                 if (touched.has(n.name)) {
-                    rows.get(n.name)?.draw(n, placed.blocks(n.name), widest);
+                    rows.get(n.name)?.draw(n, placed.blocks(n.name), widest,
+                        n.state === "online" ? loads.get(n.name) : undefined);
                 }
             }
         },
     };
+
+    return part;
 }

@@ -1,4 +1,4 @@
-/* problems.js - lists the cluster's problems by severity, with their hints, as clusterctl words them. */
+/* problems.js - lists the cluster's problems by severity and cause, with their hints, as clusterctl words them. */
 import {capitalized} from "./commands.js";
 import {button} from "./dialog.js";
 import {children, element} from "./dom.js";
@@ -12,7 +12,10 @@ const GROUPS = [
     {severity: "risk", title: "At risk", first: 3},
     {severity: "info", title: "For information", first: 2},
 ];
+const CONSEQUENCES_FIRST = 3;
 const ANNOUNCED_MAX = 6;
+
+/** @typedef {Problem & {consequences: Problem[]}} Cause */
 
 /** @param {Problem} p from an older clusterd has no severity */
 const severityOf = (p) => p.severity || "risk";
@@ -34,44 +37,106 @@ function said({text, about}) {
         : [[before, ...after].join(`'${about}'`)];
 }
 
-function row() {
-    const item = element("li");
+/**
+ * Returns the problems that have no cause among the others, each with its consequences.
+ * @param {Problem[]} all in clusterctl's order
+ * @returns {Cause[]}
+ */
+export function byCause(all) {
+    /** @type {Map<string|undefined, Cause>} */
+    const known = new Map();
+    /** @type {Cause[]} */
+    const causes = [];
+
+    for (const p of all) {
+        const cause = p.cause ? known.get(p.cause) : undefined;
+
+        if (cause) {
+            cause.consequences.push(p);
+        } else {
+            causes.push({...p, consequences: []});
+            known.set(p.id, causes[causes.length - 1]);
+        }
+    }
+    return causes;
+}
+
+/**
+ * A list that shows its first problems, and the others on request.
+ * @template {Problem} T
+ * @param {number} first
+ * @param {() => import("./dom.js").Row<T>} makeRow
+ * @param {string} noun for the hidden problems
+ */
+function shortList(first, makeRow, noun) {
+    const list = element("ul"), arrange = children(list, makeRow);
+    const more = button("", () => {
+        isExpanded = !isExpanded;
+        draw(mine);
+    }, "link");
+    /** @type {T[]} */
+    let mine = [];
+    let isExpanded = false;
+
+    /** @param {T[]} all */
+    function draw(all) {
+        mine = all;
+        more.hidden = all.length <= first + 1;
+        more.textContent = isExpanded ? "Show fewer" : `Show ${all.length - first} more${noun}`;
+        arrange((isExpanded || more.hidden ? all : all.slice(0, first)).map((p) => [p.id || p.text, p]));
+    }
+
+    return {elements: [list, more], draw};
+}
+
+/** @param {HTMLElement} item */
+function row(item = element("li")) {
     let drawn = "";
 
     return {
         element: item,
         /** @param {Problem} p */
         set(p) {
-            if (drawn !== (drawn = `${p.text}\n${p.hint}`)) { // otherwise its buttons would lose the focus
-                item.replaceChildren(element("p", {class: "text"}, ...said(p)), hint(p.hint));
+            if (drawn !== (drawn = `${p.text}\n${p.impact}\n${p.hint}`)) { // otherwise its buttons would lose the focus
+                item.replaceChildren(element("p", {class: "text"}, ...said(p)),
+                    p.impact ? element("p", {class: "impact"}, capitalized(p.impact)) : "", hint(p.hint));
             }
+        },
+    };
+}
+
+function causeRow() {
+    const own = row(element("div")), consequences = shortList(CONSEQUENCES_FIRST, () => row(), " consequences");
+    const below = element("div", {class: "consequences"}, ...consequences.elements);
+
+    return {
+        element: element("li", {}, own.element, below),
+        /** @param {Cause} cause */
+        set(cause) {
+            own.set(cause);
+            below.hidden = cause.consequences.length === 0;
+            consequences.draw(cause.consequences);
         },
     };
 }
 
 /** @param {typeof GROUPS[number]} kind */
 function group({severity, title, first}) {
-    const count = element("span", {class: "label"}), list = element("ul"), arrange = children(list, row);
-    const more = button("", () => {
-        isExpanded = !isExpanded;
-        draw(mine);
-    }, "link");
-    const section = element("section", {class: `problems ${severity}`}, element("h2", {}, title, count), list, more);
-    /** @type {Problem[]} */
-    let mine = [];
-    let isExpanded = false;
+    const count = element("span", {class: "label"}), list = shortList(first, causeRow, "");
+    const section = element("section", {class: `problems ${severity}`}, element("h2", {}, title, count),
+        ...list.elements);
 
-    /** @param {Problem[]} all */
-    function draw(all) {
-        mine = all.filter((p) => severityOf(p) === severity);
-        section.hidden = mine.length === 0;
-        count.textContent = String(mine.length);
-        more.hidden = mine.length <= first + 1;
-        more.textContent = isExpanded ? "Show fewer" : `Show ${mine.length - first} more`;
-        arrange((isExpanded || more.hidden ? mine : mine.slice(0, first)).map((p) => [p.text, p]));
-    }
+    return {
+        element: section,
+        /** @param {Cause[]} all */
+        draw(all) {
+            const mine = all.filter((p) => severityOf(p) === severity);
 
-    return {element: section, draw};
+            section.hidden = mine.length === 0;
+            count.textContent = String(mine.length);
+            list.draw(mine);
+        },
+    };
 }
 
 /**
@@ -84,7 +149,7 @@ export function problems(chosen = () => true) {
     let known = null;
 
     function draw() {
-        const all = live.problems.filter(chosen);
+        const all = byCause(live.problems.filter(chosen));
         const fresh = known ? all.filter((p) => !known?.has(p.text)).slice(0, ANNOUNCED_MAX) : [];
 
         aloud.textContent = fresh.map((p) => p.text).join("; ");

@@ -9,6 +9,7 @@ import {live} from "./state.js";
 const REQUESTED = /^requested by (\S+?):?(?: |$)/;
 const REJECTED = " - rejected: ";
 const ENDED = /^operation \d+ ([\w-]+)(?:: ([^]*))?/;
+const DISK_CHANGE = / action=(\S+)(?: name=(\S+))?/;
 /** The kinds of entries that get a row although no operation or command has caused them. */
 const INCIDENTS = new Set(["node-up", "node-lost", "node-left", "node-stopped", "node-isolated", "node-unsteady",
     "quorum-forced", "quorum-outage", "feature-level", "vm-ended", "vm-guest", "vm-check"]);
@@ -49,15 +50,29 @@ export function groupIntoTasks(events, finished) {
     const tasks = new Map();
     /** @type {Map<string, string>} the keys of the tasks that later entries may continue */
     const open = new Map();
+    /** @type {Map<string|null, string>} the keys of the tasks that contain an operation, by its ID */
+    const parents = new Map();
+    /** @type {Task|undefined} */
+    let vlan;
 
-    for (const event of events.filter(belongsToTask)) {
+    for (const event of events) {
+        if (event.kind === "node-vlans" && vlan?.entries.every((e, i) => i === 0 || e.node !== event.node)) {
+            vlan.entries.push(event); // each node's first report after `vlan add`
+        }
+        if (!belongsToTask(event)) {
+            continue;
+        }
         const topic = !event.text.includes(REJECTED) && topicOf(event);
-        const begins = event.op !== null || (event.kind === "vm-backup" && !backupEnd(event));
-        const key = (!begins && topic && open.get(topic)) || event.op || String(event.index);
+        const begins = event.kind === "vm-backup" ? !backupEnd(event) : event.op !== null && event.kind !== "vm-hold";
+        const key = (!begins && topic && open.get(topic)) || parents.get(event.op) || event.op || String(event.index);
         const task = tasks.get(key) || {entries: [], operation: live.operations.get(key) || finished.get(key)};
 
         task.entries.push(event);
         tasks.set(key, task);
+        vlan = event.kind === "vlan-add" ? task : vlan;
+        if (event.op !== null) {
+            parents.set(event.op, key);
+        }
         if (topic) {
             backupEnd(event) ? open.delete(topic) : open.set(topic, key);
         }
@@ -73,16 +88,27 @@ export async function finishedOperations() {
     return new Map(operations.map((op) => [op.id, op]));
 }
 
+/** @param {ClusterEvent[]} entries of `vlan add`; the first node's error is returned */
+function vlanError([command, ...reports]) {
+    const failure = `cannot connect to VLAN '${command.text.split(" ")[1]}'`;
+
+    return reports.find(({text}) => text.includes(failure))?.text;
+}
+
 /**
  * Returns the task's state and error. The state is empty for an incident, and if it is no longer known.
  * @param {Task} task
  * @returns {[string, string|null|undefined]}
  */
 function result({entries, operation}) {
-    const [first] = entries, end = ENDED.exec(entries.find((e) => e.kind === "op-end")?.text || "");
+    const [first] = entries, last = entries.find((e) => e.kind === "op-end" && e.op === (first.op ?? e.op));
+    const end = ENDED.exec(last?.text || "");
 
     if (first.text.includes(REJECTED)) {
         return ["refused", first.text.split(REJECTED)[1]];
+    }
+    if (first.kind === "vlan-add" && vlanError(entries)) {
+        return ["failed", vlanError(entries)];
     }
     if (isBackup(first)) {
         return [backupEnd(entries[entries.length - 1]) || "in progress", null];
@@ -101,7 +127,12 @@ function title(entries) {
     const [first] = entries, named = entries.find((entry) => entry.vm) || first;
     const text = first.text.split(REJECTED)[0].replace(/: operation started$/, "");
     const command = isBackup(first) ? "vm backup" : first.kind === "create" && / command=(.*?) order=/.exec(text)?.[1];
+    const [, change, name = ""] = first.kind === "vm-disk-change" && DISK_CHANGE.exec(text) || [];
 
+    if (change) {
+        return linked(`vm ${change.includes("-") ? change.replace("-", " ") : `disk ${change}`} ${first.vm} ${name}`,
+            first);
+    }
     if (command) {
         return linked(`${command} ${named.vm || ""}`, named);
     }

@@ -73,13 +73,28 @@ interface Problem {
     code?: string;
     /** An older clusterd omits it. */
     severity?: "down" | "risk" | "info";
+    /** Only a cause has an ID and an impact. Its consequences have that ID as their `cause`. */
+    id?: string;
+    impact?: string;
+    cause?: string | null;
     about: string;
+    text: string;
+    hint: string | null;
+}
+
+interface Forecast {
+    title: string;
+    zone?: string | null;
+    nodes: string[];
+    all_nodes?: boolean;
+    condition: string | null;
     text: string;
     hint: string | null;
 }
 
 interface ClusterNode {
     name: string;
+    zone?: string | null;
     id: number;
     state: "online" | "joining" | "offline" | "unclean" | "fencing";
     mode: "active" | "draining" | "drained";
@@ -133,6 +148,7 @@ interface VmUsage {
     addresses?: string[];
     os?: string;
     memory_used_mib?: number;
+    guest_memory_used_mib?: number;
     disk_usage?: DiskUsage[];
 }
 
@@ -176,6 +192,7 @@ interface VmDetails extends Vm, VmUsage {
     backup?: {
         schedule?: string | null;
         to?: string | null;
+        damage?: string | null;
         last: string | null; next: string | null; node: string | null; overdue: boolean; error: string | null;
         request?: {folder: string | null; error: string | null};
     };
@@ -367,6 +384,7 @@ interface Recovery {
     /** When and how the VMs were confirmed stopped ("off": reported by the fence devices, "ended": by the node). */
     confirmed: string | null;
     how: "fenced" | "off" | "operator" | "returned" | "ended" | null;
+    off_by?: string | null;
     /** The number of fencing attempts, and the last failed attempt's error. */
     fences: number;
     error: string | null;
@@ -514,6 +532,8 @@ interface Action {
     initial?(subject: Subject): Promise<Record<string, string>>;
     /** The command only begins operations, so it runs with --no-wait and the page follows them. */
     follows?: boolean;
+    /** The action is also offered for several objects, like one that `follows`. */
+    many?: boolean;
     /** The command has no fields and always asks before it acts, so its question replaces the form. */
     asks?: boolean;
     /** The dry run takes long, so it runs only on request. */

@@ -1,7 +1,9 @@
 /* view_overview.js - #/: the cluster at a glance, problems first. */
 import {actions, offer, toolbar} from "./actions.js";
 import {children, element} from "./dom.js";
+import {forecasts} from "./forecasts.js";
 import {hint} from "./hints.js";
+import {combined} from "./listing.js";
 import {link, place, size, state} from "./parts.js";
 import {picture} from "./picture.js";
 import {problems} from "./problems.js";
@@ -86,7 +88,7 @@ function volume() {
         element: element("li", {}, text, bar, amount),
         /** @param {Volume} v */
         set(v) {
-            text.replaceChildren(element("bdi", {title: v.path}, v.name), " ", state(v.state),
+            text.replaceChildren(link("volume", v.name), " ", state(v.state),
                 element("span", {class: "note"}, v.error || v.type));
             bar.style.setProperty("--used", `${100 * (1 - v.free_bytes / (v.size_bytes || 1))}%`);
             amount.textContent = v.size_bytes ? `${size(v.free_bytes)} of ${size(v.size_bytes)} free` : "";
@@ -100,7 +102,7 @@ export const overview = {
     title: "Overview",
     listed: true,
     show(root) {
-        const wrong = problems(), nodes = picture();
+        const wrong = problems(), nodes = picture(), outlook = forecasts();
         const calm = element("p", {class: "calm"}), quorum = element("p", {class: "votes"});
         const room = element("p"), advice = element("div");
         const summary = element("p", {class: "counts"}), todo = element("section", {class: "next"});
@@ -114,8 +116,8 @@ export const overview = {
         root.append(wrong.element, element("section", {class: "summary"}, calm, quorum, room, advice), todo,
             element("section", {class: "picture"}, element("h2", {}, "Nodes"), summary, nodes.element,
                 element("p", {class: "legend"}, ...LEGEND.map(([kind, text]) => element("span", {class: kind}, text))),
-                element("p", {class: "note"}, "The bars show the memory and CPUs allocated to VMs, not the load.")),
-            element("div", {class: "columns"}, under_way, storage));
+                element("p", {class: "note"}, "The frames show the memory allocated to VMs.")),
+            element("div", {class: "columns"}, under_way, storage), outlook.element);
 
         /** @param {Change} change */
         function update(change) {
@@ -152,6 +154,6 @@ export const overview = {
         }
 
         update(everything());
-        return {update};
+        return combined({update, close: nodes.close}, outlook);
     },
 };

@@ -11,6 +11,11 @@ const HOW = {
     fenced: "fenced", off: "confirmed off by its fence devices", operator: "confirmed off by an operator",
     returned: "rejoined",
 };
+/** @type {Record<string, string>} the ways that `how` does not tell apart */
+const OFF_BY = {
+    watchdog: "fenced by its watchdog", reservation: "fenced from its disks", reboot: "rebooted",
+    "forced-quorum": "declared off by a forced quorum",
+};
 
 /** @param {string|null} from @param {string|null} to */
 const lasted = (from, to) => (from && to ? seconds(Date.parse(to) - Date.parse(from)) : "-");
@@ -23,7 +28,7 @@ function beginning(r) {
     if (r.how === "ended") {
         return `VMs on ${r.node} were found stopped at ${when(r.lost)}`;
     }
-    const how = r.how ? HOW[r.how] : "";
+    const how = OFF_BY[r.off_by || ""] || (r.how ? HOW[r.how] : "");
 
     if (!r.seen) {
         return `${r.node} went down at an unknown time, ${how} at ${when(r.lost)}`;

@@ -4,7 +4,7 @@ import {call} from "./clusterctl.js";
 import {element} from "./dom.js";
 import {listing, tab} from "./listing.js";
 import {seconds} from "./moments.js";
-import {counted, links, remark, spaceBar, state} from "./parts.js";
+import {counted, link, links, remark, spaceBar, state} from "./parts.js";
 import {live} from "./state.js";
 
 const ROWS = 100;
@@ -23,7 +23,7 @@ export const volumes = tab("volumes", "Volumes", () => [listing(/** @type {Listi
     isAffected: (change) => change.volumes.size > 0,
     key: (volume) => volume.name,
     columns: {
-        Name: (volume) => volume.name,
+        Name: (volume) => link("volume", volume.name),
         State: (volume) => [state(volume.state), remark(volume.error)],
         Type: (volume) => volume.type,
         Source: (volume) => element("span", {class: "path"}, volume.source),

@@ -10,14 +10,14 @@ import {may} from "./rights.js";
 import {everything, live} from "./state.js";
 import {story} from "./story.js";
 import {backupCard, snapshotCard} from "./vm_backups.js";
-import {bootCard, diskCard, nicCard} from "./vm_devices.js";
+import {bootCard, diskCard, nicCard, sizeCard} from "./vm_devices.js";
 import {summary} from "./vm_summary.js";
 
 /** @type {{path: string, title: string, level?: Level, parts: (name: string, details: SharedDetails) => Part[]}[]} */
 const TABS = [
     {path: "", title: "Summary", parts: (name, details) => [summary(name, details)]},
     {path: "hardware", title: "Hardware",
-        parts: (name, {get}) => [diskCard(name, get), nicCard(name, get),
+        parts: (name, {get}) => [sizeCard(name, get), diskCard(name, get), nicCard(name, get),
             ...may("admin", []) ? [bootCard(name, get)] : []]},
     {path: "snapshots", title: "Snapshots", level: "operate", parts: (name) => [snapshotCard(name)]},
     {path: "backups", title: "Backups", parts: (name, {get}) => [backupCard(name, get)]},

@@ -1,8 +1,8 @@
-/* vm_devices.js - the cards for a VM's disks, media and network interfaces. */
+/* vm_devices.js - the cards for a VM's memory, CPUs, disks, media and network interfaces. */
 import {offer} from "./actions.js";
 import {element} from "./dom.js";
 import {listing} from "./listing.js";
-import {remark, size} from "./parts.js";
+import {memory, remark, size} from "./parts.js";
 import {may} from "./rights.js";
 
 /** @typedef {{target: string, isDrive: boolean, isReadOnly: boolean, bus: string, source: string, limits: string,
@@ -64,6 +64,19 @@ function nicsOf(vm) {
             .filter(Boolean).join(":"),
         isUp: attribute(nic, "link", "state") !== "down",
     })) || vm.networks.map((network) => ({mac: "", model: "", network, isUp: true}));
+}
+
+/**
+ * @param {string} name
+ * @param {() => Promise<VmDetails>} details
+ */
+export function sizeCard(name, details) {
+    return listing(/** @type {Listing<VmDetails>} */ ({
+        title: "Memory and CPUs", place: "size", subject: {name, values: {1: [name]}}, empty: "",
+        load: async () => [await details()],
+        key: () => name,
+        columns: {Memory: (vm) => memory(vm.memory_mib), vCPUs: (vm) => vm.cpus, "Pending": (vm) => vm.next || "-"},
+    }));
 }
 
 /**

@@ -46,13 +46,14 @@ function diskMeter({size_bytes: total, allocated_bytes: allocated}) {
 
 /** @param {Vm} vm @param {VmDetails|null} more @param {Load|undefined} load */
 function usage(vm, more, load) {
-    const cpus = counted(vm.cpus, "vCPU"), used = more?.memory_used_mib;
+    const cpus = counted(vm.cpus, "vCPU");
+    const inGuest = more?.guest_memory_used_mib, used = inGuest ?? more?.memory_used_mib;
 
     return facts([
         ["CPU", load && vm.node ? meter(load.cpu / vm.cpus, `${Math.round(100 * load.cpu / vm.cpus)} % of ${cpus}`)
             : cpus],
-        ["Memory", used ? meter(used / vm.memory_mib, `${memory(used)} of ${memory(vm.memory_mib)}`)
-            : memory(vm.memory_mib)],
+        ["Memory", !used ? memory(vm.memory_mib) : meter(used / vm.memory_mib,
+            `${memory(used)} of ${memory(vm.memory_mib)} ${inGuest ? "in the guest" : "on the host"}`)],
         ...(more?.disk_usage || []).map((disk) =>
             /** @type {[string, Cell]} */ ([`Disk ${disk.target}`, diskMeter(disk)])),
     ]);

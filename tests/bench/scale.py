@@ -387,7 +387,8 @@ def cockpit_page(t):
                 page.driver.refresh()
             page.see(text)
             notes.append(f"{name} {time.monotonic() - begin:.1f} s")
-        check(not (complaints := page.complaints()), f"the browser reports no errors: {complaints}")
+        complaints = page.complaints(importlib.import_module("page").NOVNC_WARNINGS)  # the VM's page has a console
+        check(not complaints, f"the browser reports no errors: {complaints}")
 
 
 def idle(t):

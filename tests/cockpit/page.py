@@ -82,11 +82,11 @@ class Page:
         """By the address, as a link does: the page is not loaded anew."""
         self.driver.execute_script("location.hash = arguments[0]", place)
 
-    def complaints(self):
+    def complaints(self, ignored=()):
         """What the browser has said of the page's own files since it was asked last."""
         messages = [entry["message"] for entry in self.driver.get_log("browser")]
         return [text for text in messages
-                if "/clusterd/" in text and not any(warning in text for warning in NOVNC_WARNINGS)]
+                if "/clusterd/" in text and not any(warning in text for warning in ignored)]
 
     def picture(self, name):
         os.makedirs(LOGS, exist_ok=True)

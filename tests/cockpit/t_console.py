@@ -5,6 +5,7 @@ import pathlib
 import sys
 
 import real
+from page import NOVNC_WARNINGS
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lab/t"))
 from vms import Cluster  # noqa: E402
@@ -98,5 +99,5 @@ def test_console_returns_after_a_restart_and_closes_with_the_view(page):
     page.see("Connected", ".console-state")
     page.go("/")
     page.until("no session is left", lambda: not any(map(consoles.programs_on, page.lab.lab.hosts)))
-    complaints = page.complaints()
+    complaints = page.complaints(NOVNC_WARNINGS)
     assert not complaints, complaints

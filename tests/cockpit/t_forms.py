@@ -224,7 +224,7 @@ def test_a_hints_button_shows_a_dry_run_first(page):
     assert all("--dry-run" in line for line in asked(page, "node", "drain"))
     page.click("Run", "dialog")
     page.see("Done.", "dialog")
-    assert last_run(page) == ["node", "drain", "node4"]
+    assert asked(page, "node", "drain")[-1] == "node drain node4"
 
 
 def test_an_operator_sees_only_what_is_allowed(page):

@@ -117,7 +117,7 @@ def test_thousands_of_vms_can_be_navigated_sorted_and_filtered(page):
     assert page.focused() == "vm8000", "who scrolls keeps the focus"
     page.click("Memory")
     page.until("the largest first", lambda: "16 GiB" in page.all("tbody tr:not(.gap)")[0].text)
-    page.all("[type=search]")[0].send_keys("vm7 node2")
+    page.all("main [type=search]")[0].send_keys("vm7 node2")
     page.until("a few", lambda: "of 8,000 VMs" in page.text(".count"))
     page.click("stopped")
     left = page.text(".count")
@@ -133,7 +133,7 @@ def test_the_vm_filter_does_not_apply_to_a_nodes_view(page):
     page.go("/vms")
     page.until("all VMs", lambda: page.text(".count") != unfiltered)
     page.click("running")
-    page.all("[type=search]")[0].send_keys("nothing-matches")
+    page.all("main [type=search]")[0].send_keys("nothing-matches")
     page.see("0 of", ".count")
     page.go("/node/node2")
     page.see("Node node2")
@@ -154,11 +154,11 @@ def test_selecting_moves_no_row(page):
         assert run(page, "return document.querySelector('.choice').getBoundingClientRect().bottom <= innerHeight + 1")
 
 
-def test_bars_say_that_they_show_allocation(page):
+def test_bars_say_whether_they_show_allocation_or_load(page):
     show(page, "three", "/node/node2")
-    page.see("CPUs allocated", ".cpus")
+    page.see("CPUs in use", ".cpus")
     show(page, "big")
-    page.see("allocated to VMs, not the load")
+    page.see("the memory allocated to VMs")
 
 
 def test_closing_a_dialog_does_not_scroll(page):

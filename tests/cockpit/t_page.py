@@ -5,7 +5,7 @@ import contextlib
 import browser
 from page import Page
 
-SCENES = ("empty", "three", "big", "broken", "noquorum", "odd")
+SCENES = ("empty", "three", "big", "broken", "room", "noquorum", "odd")
 MARKUP = "main :is(img, script, iframe, marquee, b)"
 
 
@@ -42,7 +42,8 @@ def test_each_view_renders_without_errors_for_each_cluster(page):
                 page.see(text)
                 page.until("all cards", lambda: "Loading" not in page.text("main"))
                 assert not page.all(MARKUP), f"{scene}/{place}: a text is an element"
-        for view in ("vms", "volumes", "networks", "rules", "replicas", "alerts", "updates", "recoveries", "events"):
+        for view in ("vms", "volumes", "networks", "rules", "backups", "replicas", "alerts", "updates", "recoveries",
+                     "events"):
             page.go(f"/{view}")
             page.until(view, lambda: page.text("[aria-current=page]").lower() == view and
                        "Loading" not in page.text("main"))
@@ -93,6 +94,54 @@ def test_problems_are_ranked(page):
     assert page.all("nav .wrong.down")
 
 
+def test_a_lost_room_is_one_problem(page):
+    show(page, "room")
+    assert page.text(".problems.down li").startswith("Zone 'a' is down since 03:12")
+    page.see("56 VMs are down for lack of memory", ".problems .impact")
+    assert len(page.all(".consequences li")) == 3 and page.text("nav .wrong").split()[0] == "1"
+    page.click("Show 53 more consequences")
+    page.until("all consequences", lambda: len(page.all(".consequences li")) == 56)
+    page.see("Zone a\n0 of 3 nodes online", ".nodes")
+    page.see("15.0 of 32 CPUs in use", ".nodes")
+    page.see("Zone 'b' loses power", page.card("What would happen if"))
+    page.go("/vm/vm7")
+    page.see("should be running", ".problems")
+
+
+def test_the_search_finds_names_tags_and_addresses(page):
+    show(page, "room")
+    search = page.all(".search input")[0]
+    for text, first in (("node5", "node5"), ("web", "vm2"), ("VM15", "vm15"), ("10.0.0.110", "vm100")):
+        search.send_keys(text)
+        page.until(first, lambda first=first: page.text(".search a bdi").split("\n")[0] == first)
+        page.key("ENTER")
+        page.until("its page", lambda first=first: page.text("main h2").split()[1:2] == [first])
+
+
+def test_selected_vms_are_edited_together(page):
+    show(page, "three", "/vms")
+    for name in ("web1", "web2"):
+        page.all(f"tbody input[value={name}]")[0].click()
+    page.click("Edit", ".choice")
+    page.choose("priority=", "low")
+    page.until("one command", lambda: page.text("dialog .line") == "clusterctl vm set web1 web2 priority=low")
+
+
+def test_failed_backups_come_first(page):
+    show(page, "three", "/backups")
+    page.see("no space left on device")
+    assert page.text("tbody tr").split()[:2] == ["web1", "failed"]
+    page.click("Back up all")
+    page.see("clusterctl vm backup --all", "dialog .line")
+
+
+def test_a_volume_lists_its_vms_and_images(page):
+    show(page, "three", "/volumes")
+    page.follow("/volume/vol1")
+    page.see("11 GiB")
+    page.see("netinst.iso")
+
+
 def test_html_in_names_and_output_is_shown_as_text(page):
     show(page, "odd", "/vms")
     page.all("tbody a[title^='<img']")[0].click()
@@ -127,7 +176,7 @@ def test_a_vms_first_screen_has_the_essentials(page):
                  "2026-01-31", "Ask the DBAs"):
         page.see(text)
     page.go("/vms")
-    page.until("the filter", lambda: page.all("[type=search]"))[0].send_keys("10.0.0.12")
+    page.until("the filter", lambda: page.all("main [type=search]"))[0].send_keys("10.0.0.12")
     page.see("1 of ", ".count")
 
 
@@ -185,21 +234,28 @@ def test_events_are_grouped_into_tasks(page):
     page.until("its entries", lambda: len(page.all(".tasks .events li")) == 5)
 
 
-def test_a_backup_and_a_restore_are_one_task_each(page):
+def test_each_command_is_one_task_with_its_real_result(page):
     show(page, "three")
     entries = [("vm-backup", None, "db1", "alice", "vm-backup db1 dir=/b"),
                ("backup-report", None, "db1", "root", "backup-report db1 state=progress percent=31"),
                ("backup-report", None, "db1", "root", "backup-report db1 state=done"),
                ("backup-report", None, "db1", "root", "backup-report db1 state=running"),
                ("create", "5", None, "alice", "create node1 command=vm restore order=b8c70176"),
-               ("create", None, "db1", "alice", "create db1"), ("vm-hold", None, "db1", "alice", "vm-hold db1"),
-               ("op-end", "5", "db1", None, "operation 5 failed: no space")]
+               ("create", None, "db1", "alice", "create db1"), ("vm-hold", "6", "db1", "alice", "vm-hold db1"),
+               ("op-end", "6", "db1", None, "operation 6 done"),
+               ("op-end", "5", "db1", None, "operation 5 failed: no space"),
+               ("vm-disk-change", None, "db1", "alice", "vm-disk-change db1 action=resize name=vda disk=/db1.img"),
+               ("vlan-add", None, None, "alice", "vlan-add dmz id=20 parent=br0"),
+               ("node-vlans", None, None, None, "node 1 cannot connect to VLAN 'dmz': no device")]
     page.driver.execute_script("stand.answers.events = arguments[0]", [
-        {"time": "2026-01-31T02:00:00Z", "index": i, "kind": kind, "op": op, "vm": vm, "node": None, "text": text,
-         "why": by and f"requested by {by}@node1"} for i, (kind, op, vm, by, text) in enumerate(entries)])
+        {"time": "2026-01-31T02:00:00Z", "index": i, "kind": kind, "op": op, "vm": vm, "text": text,
+         "node": "node1" if kind == "node-vlans" else None, "why": by and f"requested by {by}@node1"}
+        for i, (kind, op, vm, by, text) in enumerate(entries)])
     page.go("/events")
-    page.see("3 tasks")
+    page.see("5 tasks")
     assert [" ".join(row.text.split()[2:]) for row in page.all(".tasks summary")] == [
+        "alice@node1 vlan add dmz id=20 parent=br0 node 1 cannot connect to VLAN 'dmz': no device failed",
+        "alice@node1 vm disk resize db1 vda done",
         "alice@node1 vm restore db1 no space failed", "cluster vm backup db1 in progress",
         "alice@node1 vm backup db1 done"], page.text(".tasks")
 
@@ -211,7 +267,7 @@ def test_a_long_event_list_is_drawn_in_part_and_searched_in_full(page):
     page.driver.execute_script("const s = document.querySelector('select'); s.value = '3650d'; s.onchange()")
     page.see("10,000 events")
     assert len(page.all(".events > li")) < 1000, "only some are drawn"
-    page.all("[type=search]")[0].send_keys("start 'DB2'")
+    page.all("main [type=search]")[0].send_keys("start 'DB2'")
     page.see("600 events")
 
 

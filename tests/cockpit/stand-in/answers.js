@@ -84,12 +84,13 @@ function plan(words, {nodes, vms}) {
 }
 
 /** The load rises with each VM's position in the list, and with each step. */
-function load(words, {vms}) {
+function load(words, {vms, nodes}) {
     const figures = (i) => ({cpu: 0.1 * i, cpu_ready: 0.01 * i, swap_mib: 0, disk_kib_s: 100 * i, network_kib_s: i});
 
     return words.length > 1
         ? {history: Array.from({length: 30}, (_, i) => ({time: at((i - 30) * (words.includes("--hour") ? 60000 : 1800000)), ...figures(i)}))}
-        : {vm_loads: vms.map((vm, i) => ({name: vm.name, ...figures(i)}))};
+        : {vm_loads: vms.map((vm, i) => ({name: vm.name, ...figures(i)})),
+            node_loads: nodes.map((node, i) => ({name: node.name, ...figures(30 + 40 * (i % 6))}))};
 }
 
 const ended = {}; // operations, by id

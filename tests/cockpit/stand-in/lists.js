@@ -17,6 +17,11 @@ function vmUsage(vm, i) {
     return {...vm, ...running, disk_usage: [{target: "vda", size_bytes: 50 * 2 ** 30, allocated_bytes: 11 * 2 ** 30}]};
 }
 
+function vmBackup(i) {
+    return i % 5 === 4 ? undefined : {to: "/mnt/backup", last: at(-9 * HOUR_MS), next: at(15 * HOUR_MS), node: null,
+        overdue: false, error: i === 2 ? note("no space left on device") : null};
+}
+
 function vmDetails(vm, withXml) {
     const disk = `/var/lib/clusterd/volumes/vol1/${vm.name}.qcow2`, escaped = disk.replace(/[<&"]/g, (c) => `&#${c.charCodeAt(0)};`);
 
@@ -63,7 +68,14 @@ function listed(words, status) {
     const answers = {
         "role mine": () => ({user: "alice", grants: GRANTS[stand.scene] || [{role: null, level: "admin", vms: null}]}),
         "vm show": () => vmDetails(status.vms.find((vm) => vm.name === name), words.includes("--domain")),
-        "vm list": () => ({vms: status.vms.map((vm, i) => vmUsage(vm, i + 11))}),
+        "vm list": () => ({vms: status.vms.map((vm, i) => ({...vmUsage(vm, i + 11), backup: vmBackup(i)}))}),
+        "volume show": () => ({vms: names.slice(0, 5)}),
+        quorum: () => ({
+            forecasts: [{title: "a node loses power", nodes: [], all_nodes: true, condition: null, hint: null,
+                text: "quorum holds; its VMs restart after about 4 s"}],
+            zone_forecasts: !status.nodes[0].zone ? [] : [{title: "zone 'b' loses power", zone: "b", nodes: [], condition: null,
+                text: "the cluster loses quorum; its 94 VMs stay down", hint: "to see the votes: clusterctl quorum"}],
+        }),
         "vm create": () => (words.includes("--list") ? {templates: ["debian13"], networks: ["bridge:br0", "bridge:dmz"], network: "bridge:br0", volume: "vol1",
             images: [{path: "/var/lib/clusterd/volumes/vol1/images/netinst.iso", kind: "iso", bytes: 7e8}]} : undefined),
         "network vlan": () => (words[2] === "list" ? {vlans: some([{name: "dmz", id: 20, parent: "br0", nodes: ["node1"]}])} : undefined),

@@ -180,6 +180,28 @@ const scenes = {
         });
     },
 
+    /** One of two rooms has lost power, and 56 of its 75 VMs do not fit in the other. */
+    room() {
+        const nodes = [1, 2, 3, 4, 5, 6].map((i) =>
+            aNode(i, {zone: i > 3 ? "b" : "a", state: i > 3 ? "online" : "offline", memory_mib: 286720}));
+        const vms = Array.from({length: 150}, (_, i) => aVm(`vm${i + 1}`, i < 56 ? null : `node${4 + i % 3}`, {
+            state: i < 56 ? "stopped" : "running", memory_mib: 8192, tags: [i % 2 ? "web" : "lab"],
+            priority: i < 33 ? "medium" : i < 100 ? "low" : "high",
+        }));
+
+        return aStatus(nodes, vms, [aVolume("vol1", ["node4", "node5", "node6"])], [], [{
+            id: "zone-down:a", code: "zone-down", severity: "down", about: "a",
+            text: "zone 'a' is down since 03:12: node1, node2, node3 were fenced by their watchdogs",
+            impact: "56 VMs are down for lack of memory (33 medium, 23 low); 19 VMs have restarted on other nodes",
+            hint: "check the power and network of these hosts, and power them on. Meanwhile, less important VMs could be " +
+                "shut down for the others; to see that plan first: clusterctl make-room",
+        }, ...vms.slice(0, 56).map(({name}) => ({
+            cause: "zone-down:a", code: "vm-not-running", severity: "down", about: name,
+            text: `VM '${name}' should be running but is not (state: stopped): no node can take the VM`,
+            hint: `clusterctl explain vm ${name}`,
+        }))], {quorate: true, votes: 4, expected_votes: 7, quorum: 4, outlook: "losing one more vote would lose quorum", room: null});
+    },
+
     /** A minority. */
     noquorum() {
         const status = scenes.three();

@@ -1,0 +1,28 @@
+/* forecasts.js - the card with the forecasts of `clusterctl quorum`. */
+import {call} from "./clusterctl.js";
+import {capitalized} from "./commands.js";
+import {element} from "./dom.js";
+import {hint} from "./hints.js";
+import {listing} from "./listing.js";
+import {remark} from "./parts.js";
+
+const REFRESH_MS = 30000; /* clusterd places the VMs of each zone for each answer */
+
+/** @param {Forecast} f */
+const scope = (f) => [!f.all_nodes && !f.zone && f.nodes.join(", "), f.condition && `if ${f.condition}`]
+    .filter(Boolean).join(", ");
+
+export const forecasts = () => listing(/** @type {Listing<Forecast>} */ ({
+    title: "What would happen if", refreshMs: REFRESH_MS, empty: "There is no forecast now.",
+    async load() {
+        const {zone_forecasts: zones, forecasts: others} = await call("quorum");
+
+        return [...zones || [], ...others || []];
+    },
+    isAffected: (change) => change.nodes.size > 0 || change.problems,
+    key: (f) => `${f.title} ${scope(f)}`,
+    columns: {
+        Failure: (f) => [capitalized(f.title), remark(scope(f))],
+        Outcome: (f) => [element("p", {}, capitalized(f.text)), hint(f.hint)],
+    },
+}));
