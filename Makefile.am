@@ -3,7 +3,7 @@ AM_CPPFLAGS = -I$(top_srcdir)/clusterd -I$(top_srcdir)/agents -I$(top_srcdir) -D
 AM_CFLAGS = -std=gnu11 $(WARN_CFLAGS)
 ARFLAGS = cr
 
-EXTRA_DIST = autogen.sh NEWS README.md CONTRIBUTING.md docs .clang-format .clang-tidy
+EXTRA_DIST = autogen.sh NEWS README.md CONTRIBUTING.md SECURITY.md docs .clang-format .clang-tidy
 CLEANFILES =
 BUILT_SOURCES =
 noinst_LIBRARIES =
