@@ -197,6 +197,12 @@ static int64_t free_mib_with(struct room_search *r, uint32_t node, struct demand
     return free_mib_after(r, node, sum(r->change[node], need, sign));
 }
 
+/* An upper bound for the node's free memory after all steps, which is much quicker to compute. */
+static int64_t gap_mib(const struct room_search *r, uint32_t node)
+{
+    return (int64_t)(r->d->total.mib[node] - r->d->used.mib[node]) - r->change[node].mib;
+}
+
 static bool is_overfull(struct room_search *r, uint32_t node)
 {
     return free_mib_after(r, node, r->change[node]) < 0;
@@ -276,11 +282,17 @@ static uint32_t choose_target(struct room_search *r, struct resident *v, node_se
     uint32_t best = 0;
 
     for (; nodes != 0; nodes &= nodes - 1) {
-        int64_t mib = free_mib_with(r, node_set_first(nodes), v->need, 1);
+        uint32_t id = node_set_first(nodes);
+        int64_t mib;
 
+        if (gap_mib(r, id) < v->need.mib) {
+            r->work++;
+            continue;
+        }
+        mib = free_mib_with(r, id, v->need, 1);
         if (mib >= 0 && mib < least) {
             least = mib;
-            best = node_set_first(nodes);
+            best = id;
         }
     }
     return best;
@@ -308,9 +320,7 @@ static int64_t largest_gap_mib(struct room_search *r, uint32_t except)
     int64_t most = 0;
 
     for (node_set left = d->open & ~r->lost & ~NODE_BIT(except); left != 0; left &= left - 1) {
-        uint32_t id = node_set_first(left);
-
-        most = MAX(most, (int64_t)(d->total.mib[id] - d->used.mib[id]) - r->change[id].mib);
+        most = MAX(most, gap_mib(r, node_set_first(left)));
         r->work++;
     }
     return most;
