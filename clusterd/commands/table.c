@@ -42,10 +42,9 @@ const struct command_group command_groups[] = {
      .commands = site_commands},
     {.name = "replica", .summary = "remote copies of VMs", .commands = replica_commands},
 
-    {.topic = "Monitoring", .name = "alert", .summary = "event notifications", .commands = alert_commands},
+    {.topic = "Monitoring and setup", .name = "alert", .summary = "event notifications", .commands = alert_commands},
     {.commands = metrics_commands},
-
-    {.topic = "Setup and configuration", .name = "cluster", .summary = "cluster setup",
+    {.name = "cluster", .summary = "cluster setup",
      .commands = cluster_commands},
     {.name = "option", .summary = "cluster-wide options", .commands = option_commands},
     {.name = "role", .summary = "access rights", .commands = role_commands},

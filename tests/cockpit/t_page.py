@@ -161,8 +161,8 @@ def test_load_is_sorted_and_charted(page):
     show(page, "three", "/vms")
     busiest = page.driver.execute_script("return stand.status.vms.at(-1).name")
     page.see("0.10")
-    page.click("Waiting")
-    page.until("the VM that waits most", lambda: page.text("tbody th").startswith(busiest + "\n"))
+    page.click("CPU use")
+    page.until("the busiest VM", lambda: page.text("tbody th").startswith(busiest + "\n"))
     page.go(f"/vm/{busiest}/load")
     page.see("latest 2.90, peak 2.90")
     assert len(page.all(".charts figure:first-child rect")) == 30

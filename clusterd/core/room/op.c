@@ -64,9 +64,12 @@ void room_explain_down_vm(const struct vm *vm, char why[TEXT_SIZE])
 static bool read_step(const struct apply *a, unsigned i, struct room_step *step)
 {
     const struct kv *kv = &a->e->kv[i];
-    char *name;
-    unsigned long to = strtoul(kv->value, &name, 10);
+    const char *name = kv->value;
+    unsigned long to = 0;
 
+    for (; *name >= '0' && *name <= '9' && to <= NODES_MAX; name++) {
+        to = 10 * to + (unsigned long)(*name - '0');
+    }
     step->action = ROOM_NONE;
     if (strcmp(kv->key, "for") == 0) {
         step->serves = state_vm(a->s, kv->value);

@@ -132,14 +132,19 @@ static unsigned put_combined_notices(const struct state *s, const struct alert *
                                      struct params *param, struct notice *last)
 {
     struct event_list lists[2] = {{.omitted = 0}, {.omitted = 0}};
+    const struct notice *over = NULL;
     unsigned count = 0;
 
     for (unsigned i = 0; i < s->notices && s->notice[i]->index <= j->loss; i++) {
         if (s->notice[i]->index > al->told && alert_subscribes_to(al, s->notice[i])) {
             *last = *s->notice[i];
             list_notice(&lists[(last->classes & ALERT_VM) != 0], last);
+            over = last->event == EV_OUTAGE_OVER ? s->notice[i] : over;
             count++;
         }
+    }
+    if (over != NULL) { /* the recovery matters more than the events after it */
+        text_copy(last->text, sizeof last->text, over->text);
     }
     if (count > 1) {
         put_event_list(param, "CLUSTERD_EVENTS", &lists[0]);
