@@ -371,13 +371,11 @@ static void emit_due_steps(struct decide *d, const struct op *o, struct vm *cons
     for (unsigned i = 0; i < n; i++) {
         uint32_t to = vm[i]->room.to;
         node_set target = to != 0 ? NODE_BIT(to) : 0;
-        bool soon = false;
+        bool waits = !is_ready_for_step(d, vm[i]) || (queued & target) != 0, soon = false;
 
-        if (!is_ready_for_step(d, vm[i]) || (queued & target) != 0) {
-            queued |= target;
-        } else if (to == 0 || place_fits(d, vm[i], to, &p, &soon, why)) {
+        if (!waits && (to == 0 || place_fits(d, vm[i], to, &p, &soon, why))) {
             emit_step(d, o, vm[i]);
-        } else if (soon || ((clearing & d->open & target) != 0)) {
+        } else if (waits || soon || (clearing & d->open & target) != 0) {
             queued |= target;
         } else {
             text_format(text, sizeof text, "node '%s' cannot take VM '%s': %s", decide_node_name(d, to),
