@@ -159,7 +159,7 @@ export const ACTIONS = {
         {command: "volume drain", label: "Drain", follows: true, can: () => live.volumes.size > 1},
         {command: "volume remove", label: "Remove", danger: true},
     ],
-    rules: [{command: "rule add", label: "Add rule", button: "Add", primary: true,
+    rules: [{command: "rule add", label: "Add rule", button: "Add", primary: true, needs: ["2"],
         common: ["--possible", "--preferred"]}],
     rule: [{command: "rule remove", label: "Remove", danger: true}],
     sites: [
