@@ -185,6 +185,12 @@ static void decide_emptied(struct decide *d, const struct node *n)
             return;
         }
     }
+    for (unsigned i = 0; i < d->s->ops; i++) {
+        if (drain_waits_for_op(d->s, n->id, &d->s->op[i], NULL)) {
+            d->nodes_wait = true;
+            return;
+        }
+    }
     e = decide_emit(d, EV_NODE_DRAINED, "the drain of node '%s' did not finish, but no VM is left on it now",
                     n->name);
     if (e != NULL) {

@@ -361,6 +361,12 @@ bool drain_waits_for_op(const struct state *s, uint32_t node, const struct op *o
     return true;
 }
 
+/* L2: an unhealthy node might never report that its disk work has ended. A host shutdown has a deadline. */
+static bool cannot_report_work(const struct decide *d, const struct op *drain)
+{
+    return drain->phase == DRAIN_HOST_STAYS && core_ailment(d->w, drain->node) != NULL;
+}
+
 /* Returns false once the node is empty and all its VMs have arrived elsewhere. Otherwise *can_progress says
  * whether any VM can still make progress, and *blocked_vm is a blocked VM or NULL. */
 static bool drain_has_work_left(struct decide *d, const struct node *n, const struct op *drain,
@@ -373,8 +379,11 @@ static bool drain_has_work_left(struct decide *d, const struct node *n, const st
     for (unsigned i = 0; i < d->s->ops && drain->phase != DRAIN_HOST_LATE; i++) {
         const struct op *o = &d->s->op[i];
 
-        if ((o->parent == drain->id && o->state < OPS_DONE) || drain_waits_for_op(d->s, n->id, o, NULL)) {
+        if (o->parent == drain->id && o->state < OPS_DONE) {
             rest = *can_progress = true;
+        } else if (drain_waits_for_op(d->s, n->id, o, NULL)) {
+            rest = true;
+            *can_progress |= !cannot_report_work(d, drain);
         }
     }
     for (unsigned i = 0; i < d->s->vms; i++) {
@@ -426,6 +435,12 @@ static void decide_drain_step(struct decide *d, const struct op *o)
             (void)drain_vm_is_blocked(d, stuck, o);
             d->noting = false;
             text_format(why, sizeof why, "VM '%s' could not be moved off the node: %s", stuck->name, d->note);
+            decide_op_end(d, o, OPS_FAILED, why);
+        } else if (!moving) {
+            text_format(why, sizeof why,
+                        "node '%s' may still be creating or copying disks, and is unhealthy: %s; repair the "
+                        "node, and drain it again",
+                        n->name, core_ailment(d->w, n->id));
             decide_op_end(d, o, OPS_FAILED, why);
         }
         return;
