@@ -185,6 +185,7 @@ struct sim {
     uint64_t newest_index;
     bool paused; /* high availability was, in the newest state before */
     uint64_t healed_at, quiet_at, quiet_index;
+    bool turn_delayed_settling; /* G1: see converge_limit_us() */
 };
 
 extern struct sim sim;

@@ -131,6 +131,20 @@ static bool knows_nobody(const struct host *h)
     return h->sh != NULL && h->sh->persist.error[0] != '\0' && journal_members(h->sh->replica.j)->n == 0;
 }
 
+/* Without the witness, the daemons in its ring are no majority, and one I/O can outlast a lease. */
+static bool depends_on_slow_witness(const struct host *h)
+{
+    const struct journal_members *m = journal_members(h->sh->replica.j);
+    unsigned votes = 0;
+
+    for (size_t i = 0; i < m->n; i++) {
+        const struct host *voter = m->v[i].kind == JOURNAL_NODE ? &sim.hosts[m->v[i].node - 1] : NULL;
+
+        votes += voter != NULL && voter->sh != NULL && voter->net.ring == h->net.ring ? m->v[i].votes : 0;
+    }
+    return sim.witness.slow_until > sim.now && 2 * votes <= jvoters_votes(m);
+}
+
 static void note_served(struct host *h)
 {
     /* Who waits for a slow disk every other moment hears little, and S2's least time is short for that. */
@@ -138,7 +152,8 @@ static void note_served(struct host *h)
                     (served(h) || gathered(h, true) || (h->served_at != 0 && forming(h)));
 
     h->served_at = !all_well ? 0 : h->served_at != 0 ? h->served_at : sim.now;
-    if (!all_well || h->daemon_paused || h->paused || !host_is_answerable(h) || !served(h)) {
+    if (!all_well || h->daemon_paused || h->paused || !host_is_answerable(h) || !served(h) ||
+        (h->sh != NULL && depends_on_slow_witness(h))) {
         h->lease.answerable_at = 0;
     } else if (h->lease.answerable_at == 0) {
         h->lease.answerable_at = sim.now;

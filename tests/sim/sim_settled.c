@@ -422,18 +422,27 @@ static bool no_majority(void)
     return 2 * most <= sim.n;
 }
 
-/* G1: a member of a guest cluster may begin to migrate late, and the others then wait until it is overdue. */
-static uint64_t converge_limit_us(void)
+static bool guest_turn_is_open(void)
 {
     char why[512];
-    const struct state *st = sim.now > sim.healed_at + CONVERGE_US ? agreed(why, sizeof why) : NULL;
+    const struct state *st = agreed(why, sizeof why);
 
     for (unsigned i = 0; st != NULL && i < st->vms; i++) {
         if (st->vm[i]->turn.index != 0) {
-            return CONVERGE_US + TURN_OVERDUE_US;
+            return true;
         }
     }
-    return CONVERGE_US;
+    return false;
+}
+
+/* G1: a member of a guest cluster may begin to migrate late, and the others then wait until it is overdue.
+ * The work that has waited, such as the rest of a rolling update, still needs its time afterwards. */
+static uint64_t converge_limit_us(void)
+{
+    if (sim.now > sim.healed_at + CONVERGE_US && guest_turn_is_open()) {
+        sim.turn_delayed_settling = true;
+    }
+    return CONVERGE_US + (sim.turn_delayed_settling ? TURN_OVERDUE_US : 0);
 }
 
 void check_look(void)
