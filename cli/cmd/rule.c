@@ -3,6 +3,7 @@
 #include "request/client.h"
 #include "common/units.h"
 #include "output/output.h"
+#include "request/names.h"
 #include "request/query.h"
 #include "request/tags.h"
 #include "request/value.h"
@@ -84,15 +85,21 @@ static struct json_object *newest(struct cli *c, const char *kind)
     return rule;
 }
 
-static int add_rule(struct cli *c)
+static int request_rule(struct cli *c, const char *what)
 {
-    AUTO_JSON struct json_object *args = client_args("kind", c->arg[0], NULL), *result = NULL, *rule = NULL;
-    int rc;
+    AUTO_JSON struct json_object *result = NULL;
+    struct json_object *args = client_args("kind", c->arg[0], NULL);
 
     put_json(args, "vms", query_words(c, 1));
     query_fields(c, &rule_type, args);
-    rc = query_get(c, "rule add", STEAL(args), &result, "add the rule");
-    rule = rc == 0 ? newest(c, c->arg[0]) : NULL;
+    return query_get(c, "rule add", args, &result, what);
+}
+
+static int add_rule(struct cli *c)
+{
+    int rc = request_rule(c, "add the rule");
+    AUTO_JSON struct json_object *rule = rc == 0 ? newest(c, c->arg[0]) : NULL;
+
     if (rule != NULL) {
         AUTO_JSON struct json_object *document = json_object_new_object();
 
@@ -106,19 +113,26 @@ static int add_rule(struct cli *c)
     return rc;
 }
 
-static int add_owners_rule(struct cli *c)
+static int add_rule_for_one_of_several_vms(struct cli *c)
 {
-    AUTO_JSON struct json_object *args = client_args("kind", c->arg[0], NULL), *result = NULL;
-    int rc;
+    int rc = request_rule(c, cli_format("add the rule for VM '%.64s'", c->arg[1]).text);
 
-    put_json(args, "vms", query_words(c, 1));
-    query_fields(c, &rule_type, args);
-    rc = query_get(c, "rule add", STEAL(args), &result,
-                   cli_format("add the rule for VM '%.64s'", c->arg[1]).text);
     if (rc == 0 && !c->json && !c->xml) {
         printf("%s: rule added\n", c->arg[1]);
     }
     return rc;
+}
+
+/* Each VM gets a rule of its own. */
+static int add_owners_rules(struct cli *c)
+{
+    const unsigned vms = c->args - 1;
+    int rc = names_check_vms_exist(c, 1, vms, "add the rule for VM");
+
+    if (rc != 0) {
+        return rc;
+    }
+    return tags_run_for_each(c, 1, vms, NULL, vms == 1 ? add_rule : add_rule_for_one_of_several_vms);
 }
 
 static int run_add(struct cli *c)
@@ -126,7 +140,7 @@ static int run_add(struct cli *c)
     bool selects = cli_flag(c, "tag") || cli_flag(c, "all");
 
     if (strcmp(c->arg[0], "owners") == 0) {
-        return tags_run_for_each(c, 1, c->args - 1, NULL, c->args == 2 ? add_rule : add_owners_rule);
+        return add_owners_rules(c);
     }
     if (selects || c->args < 2) {
         return cli_refuse(c, RC_USAGE, NULL, "name the VMs of the rule; only 'owners' takes --tag or --all");

@@ -5,6 +5,7 @@
 #include "request/client.h"
 #include "request/definition_check.h"
 #include "config/model.h"
+#include "request/names.h"
 #include "request/tags.h"
 #include "vm/draft.h"
 #include "vm/disk_images.h"
@@ -318,6 +319,7 @@ static int check_vm_settings(struct cli *c)
 static int run_vm_set(struct cli *c)
 {
     unsigned vms = 0;
+    int rc;
 
     while (vms < c->args && strchr(c->arg[vms], '=') == NULL) {
         vms++;
@@ -325,6 +327,10 @@ static int run_vm_set(struct cli *c)
     if (vms == c->args) {
         return cli_refuse(c, RC_USAGE, "use the form KEY=VALUE", "'%.100s' is not a KEY=VALUE pair",
                           c->arg[vms - 1]);
+    }
+    rc = names_check_vms_exist(c, 0, vms, "change VM");
+    if (rc != 0) {
+        return rc;
     }
     return tags_run_for_each(c, 0, vms, NULL,
                              cli_flag(c, "dry-run") ? check_vm_settings : run_change_vm_settings);

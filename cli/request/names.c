@@ -346,20 +346,17 @@ static void set_unknown_name_error_with_hint(struct cli *c, const struct command
     }
 }
 
-/* Reports an error for each name on the command line that is not among the existing `existing_names`, in the
- * format that the command itself would use. If `existing_names` is NULL, they could not be fetched, and *err
- * is reported for each name. */
-static int refuse_unknown_names(struct cli *c, const struct command_arg *a,
-                                struct json_object *existing_names, struct err *err)
+/* Reports an error for each of the `count` arguments from `first` on that is not among `existing_names`, in
+ * the format that the command itself would use. If `existing_names` is NULL, they could not be fetched, and
+ * *err is reported for each name. */
+static int refuse_unknown_names(struct cli *c, const struct command_arg *a, unsigned first, unsigned count,
+                                const char *verb, struct json_object *existing_names, struct err *err)
 {
-    const char *space = strchr(c->command->name, ' ');
-    struct cli_text verb = cli_format("%s %s", space != NULL ? space + 1 : c->command->name,
-                                      list_query_for_arg_type(a->type)->noun);
     struct batch b;
     int rc;
 
-    batch_init(&b, c, verb.text);
-    for (unsigned i = 0; i < c->args; i++) {
+    batch_init(&b, c, verb);
+    for (unsigned i = first; i < first + count; i++) {
         if (!list_has(existing_names, c->arg[i])) {
             if (existing_names != NULL) {
                 set_unknown_name_error_with_hint(c, a, existing_names, c->arg[i], err);
@@ -367,10 +364,10 @@ static int refuse_unknown_names(struct cli *c, const struct command_arg *a,
             outcome_report_error(&b, c->arg[i], err);
         }
     }
-    if (b.rc != 0 && c->args > 1) {
+    if (b.rc != 0 && count > 1) {
         cli_note(c, "nothing was changed");
     }
-    rc = b.rc != 0 ? batch_finish(&b, c->args > 1, NULL) : 0;
+    rc = b.rc != 0 ? batch_finish(&b, count > 1, NULL) : 0;
     batch_fini(&b);
     return rc;
 }
@@ -392,7 +389,9 @@ static void warn_about_unknown_names(struct cli *c, const struct command_arg *a,
 int names_check_arguments_exist(struct cli *c)
 {
     const struct command_arg *a = command_word(c->command, 0);
+    const char *space = strchr(c->command->name, ' ');
     AUTO_JSON struct json_object *names = NULL;
+    struct cli_text verb;
     struct err err = ERR_INIT;
 
     if (c->args == 0 || !a->many || list_query_for_arg_type(a->type)->noun == NULL || cli_flag(c, "all") ||
@@ -414,5 +413,20 @@ int names_check_arguments_exist(struct cli *c)
         warn_about_unknown_names(c, a, names, &err);
         return 0;
     }
-    return refuse_unknown_names(c, a, names, &err);
+    verb = cli_format("%s %s", space != NULL ? space + 1 : c->command->name,
+                      list_query_for_arg_type(a->type)->noun);
+    return refuse_unknown_names(c, a, 0, c->args, verb.text, names, &err);
+}
+
+int names_check_vms_exist(struct cli *c, unsigned first, unsigned count, const char *verb)
+{
+    static const struct command_arg vms = {.word = "VM", .type = ARG_VM, .many = true};
+    AUTO_JSON struct json_object *names = NULL;
+    struct err err = ERR_INIT;
+
+    if (count < 2) {
+        return 0;
+    }
+    names = names_fetch_existing(c, ARG_VM, &err);
+    return refuse_unknown_names(c, &vms, first, count, verb, names, &err);
 }

@@ -12,6 +12,8 @@ struct json_object *names_fetch_existing(struct cli *c, enum arg_type type, stru
 /* Refuses a command for several VMs or nodes unless all of them exist, so that a typo never makes it run
  * only in part. Returns 0, or the code of the printed error. */
 int names_check_arguments_exist(struct cli *c);
+/* The same check for a command whose VMs are only the `count` arguments from `first` on. */
+int names_check_vms_exist(struct cli *c, unsigned first, unsigned count, const char *verb);
 /* If the error is about an unknown name or key on the command line, suggests a similar one in its hint. */
 void names_add_hint_to_error(struct cli *c, struct err *err);
 

@@ -6,7 +6,6 @@
 #include "common/cleanup.h"
 #include "output/output.h"
 #include "request/client.h"
-#include "request/names.h"
 #include "request/query.h"
 
 static bool has_all_tags(struct json_object *vm, struct json_object *tags)
@@ -107,41 +106,6 @@ int tags_check_selection(struct cli *c)
     return 0;
 }
 
-int tags_run_for_selection(struct cli *c, const char *except_node, int (*run)(struct cli *c))
-{
-    AUTO_JSON struct json_object *list = NULL;
-    AUTO_FREE char **names = NULL;
-    struct json_object *vms;
-    int rc = tags_check_selection(c);
-
-    if (rc != 0 || !cli_flag(c, "tag")) {
-        return rc != 0 ? rc : run(c);
-    }
-    rc = tags_list_vms(c, &list);
-    if (rc != 0) {
-        return rc;
-    }
-    vms = out_get(list, "vms");
-    names = calloc(out_length(vms) + 1, sizeof *names);
-    if (names == NULL) {
-        return cli_refuse(c, RC_NO_MEMORY, NULL, "out of memory");
-    }
-    c->arg = names;
-    for (size_t i = 0; i < out_length(vms); i++) {
-        struct json_object *vm = json_object_array_get_idx(vms, i);
-
-        if (except_node == NULL || strcmp(out_text(vm, "owner"), except_node) != 0) {
-            names[c->args++] = (char *)(uintptr_t)get_text(vm, "name");
-        }
-    }
-    rc = run(c);
-    c->arg = NULL;
-    c->args = 0;
-    return rc;
-}
-
-/* ---- one VM at a time ---- */
-
 static int list_vms_within_roles(struct cli *c, struct json_object **list)
 {
     AUTO_JSON struct json_object *mine = NULL;
@@ -158,7 +122,10 @@ static int list_vms_within_roles(struct cli *c, struct json_object **list)
     return rc;
 }
 
-static int select_vms(struct cli *c, unsigned first, unsigned count, struct json_object *names)
+/* Appends the `count` arguments from `first` on to `names`, or else the VMs of --tag or --all that are not on
+ * the node `except_node`. */
+static int select_vms(struct cli *c, unsigned first, unsigned count, const char *except_node,
+                      struct json_object *names)
 {
     AUTO_JSON struct json_object *list = NULL;
     const unsigned args = c->args;
@@ -174,10 +141,42 @@ static int select_vms(struct cli *c, unsigned first, unsigned count, struct json
         append_text(names, c->arg[first + i]);
     }
     for (size_t i = 0; i < out_length(out_get(list, "vms")); i++) {
-        append_text(names, get_text(json_object_array_get_idx(out_get(list, "vms"), i), "name"));
+        struct json_object *vm = json_object_array_get_idx(out_get(list, "vms"), i);
+
+        if (except_node == NULL || strcmp(out_text(vm, "owner"), except_node) != 0) {
+            append_text(names, get_text(vm, "name"));
+        }
     }
     return 0;
 }
+
+int tags_run_for_selection(struct cli *c, const char *except_node, int (*run)(struct cli *c))
+{
+    AUTO_JSON struct json_object *names = json_object_new_array();
+    AUTO_FREE char **words = NULL;
+    char **const arg = c->arg;
+    const unsigned args = c->args;
+    int rc = select_vms(c, 0, args, except_node, names);
+
+    if (rc != 0) {
+        return rc;
+    }
+    words = calloc(out_length(names) + 1, sizeof *words);
+    if (words == NULL) {
+        return cli_refuse(c, RC_NO_MEMORY, NULL, "out of memory");
+    }
+    for (size_t i = 0; i < out_length(names); i++) {
+        words[i] = (char *)(uintptr_t)text_at(names, i);
+    }
+    c->arg = words;
+    c->args = (unsigned)out_length(names);
+    rc = run(c);
+    c->arg = arg;
+    c->args = args;
+    return rc;
+}
+
+/* ---- one VM at a time ---- */
 
 static int run_and_collect(struct cli *c, const char *key, int (*run)(struct cli *c),
                            struct json_object *result)
@@ -196,20 +195,6 @@ static int run_and_collect(struct cli *c, const char *key, int (*run)(struct cli
     return rc;
 }
 
-/* Returns the first name that no VM has, or NULL. */
-static const char *find_unknown_vm(struct cli *c, struct json_object *names)
-{
-    struct err err = ERR_INIT;
-    AUTO_JSON struct json_object *existing = names_fetch_existing(c, ARG_VM, &err);
-
-    for (size_t i = 0; existing != NULL && i < out_length(names); i++) {
-        if (!list_has(existing, text_at(names, i))) {
-            return text_at(names, i);
-        }
-    }
-    return NULL;
-}
-
 int tags_run_for_each(struct cli *c, unsigned first, unsigned count, const char *key,
                       int (*run)(struct cli *c))
 {
@@ -218,7 +203,7 @@ int tags_run_for_each(struct cli *c, unsigned first, unsigned count, const char 
     struct json_object *results = put_list(document, "results");
     char **const arg = c->arg;
     const unsigned args = c->args;
-    int first_failure = select_vms(c, first, count, names);
+    int first_failure = select_vms(c, first, count, NULL, names);
 
     if (first_failure != 0 || count == 1) {
         return first_failure != 0 ? first_failure : run(c);
@@ -231,13 +216,6 @@ int tags_run_for_each(struct cli *c, unsigned first, unsigned count, const char 
     }
     c->arg = words;
     c->args = args - count + 1;
-    words[first] = (char *)(uintptr_t)(count > 0 ? find_unknown_vm(c, names) : NULL);
-    if (words[first] != NULL) { /* the command reports the typo, and no VM is changed */
-        first_failure = run(c);
-        c->arg = arg;
-        c->args = args;
-        return first_failure;
-    }
     for (size_t i = 0; i < out_length(names) && !client_was_interrupted(); i++) {
         struct json_object *result = client_args("vm", text_at(names, i), NULL);
         int rc;
