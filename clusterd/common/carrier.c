@@ -241,16 +241,24 @@ bool carrier_is_host_only_bridge(const char *sysfs, const char *interface)
     return has_attribute(sysfs, interface, "bridge");
 }
 
-/* A virtual function shares its cable. A veth, which is linked to a peer, is the cable of a container. */
+/* A veth is linked to its peer. If that has the same index in another namespace, only the speed tells the
+ * veth from a dummy device or an Open vSwitch port. */
+static bool is_veth(const char *sysfs, const char *device)
+{
+    if (is_tunnel(sysfs, device) || has_attribute(sysfs, device, "tun_flags")) {
+        return false;
+    }
+    return read_number(sysfs, device, "iflink", 0) != read_number(sysfs, device, "ifindex", 0) ||
+           read_number(sysfs, device, "speed", 0) > 0;
+}
+
+/* A virtual function shares its cable. A veth is the cable of a container. */
 static bool has_own_cable(const char *sysfs, const char *device)
 {
-    char index[LINE_SIZE];
-
     if (has_attribute(sysfs, device, "device")) {
         return !has_attribute(sysfs, device, "device/physfn");
     }
-    return !is_tunnel(sysfs, device) && read_attribute(sysfs, device, "ifindex", index) &&
-           !attribute_begins_with(sysfs, device, "iflink", index);
+    return has_attribute(sysfs, device, "ifindex") && is_veth(sysfs, device);
 }
 
 static void collect_ports(const char *sysfs, const char *device, unsigned depth, struct carrier_ports *out)

@@ -70,6 +70,15 @@ static void a_bridges_link_speed_ignores_the_tap_devices_of_guests(void **unused
     assert_int_equal(carrier_speed(root, "lan"), -1);
 }
 
+static void a_veth_is_a_cable_even_if_its_peer_has_the_same_index(void **unused)
+{
+    (void)unused;
+    shell("mkdir same; echo 4 | tee same/ifindex >same/iflink");
+    assert_false(carrier_list_ports(root, "same").complete); /* like a dummy device */
+    shell("echo 10000 >same/speed");
+    assert_true(carrier_list_ports(root, "same").complete);
+}
+
 static void enter_empty_network(void)
 {
     if (unshare(CLONE_NEWNET | CLONE_NEWNS) != 0 ||
@@ -198,6 +207,7 @@ int main(void)
         cmocka_unit_test(a_bridge_with_stp_delays_a_new_port_by_two_forward_delays),
         cmocka_unit_test(a_bonds_failover_delay_is_computed_from_its_mii_or_arp_monitor_settings),
         cmocka_unit_test(a_bridges_link_speed_ignores_the_tap_devices_of_guests),
+        cmocka_unit_test(a_veth_is_a_cable_even_if_its_peer_has_the_same_index),
         cmocka_unit_test(a_lost_uplink_is_detected_although_the_bridge_is_up),
         cmocka_unit_test(two_routes_through_the_same_physical_port_are_reported_as_shared)};
 

@@ -15,9 +15,7 @@ class Link:
         lab.network.ip("link", "add", name, "type", "bridge", "forward_delay", 0)
         lab.network.ip("link", "set", name, "up")
         for host in lab.hosts:
-            # clusterd recognizes a veth as a cable only if its two ends have different indexes.
-            lab.network.ip("link", "add", self.port(host), "index", 1000 * number + host.number, "type", "veth",
-                           "peer", "name", name, "netns", host.pid())
+            lab.network.ip("link", "add", self.port(host), "type", "veth", "peer", "name", name, "netns", host.pid())
             lab.network.ip("link", "set", self.port(host), "master", name, "up")
             host.run("ip", "address", "add", f"10.{number}.0.{host.number}/24", "dev", name)
             host.run("ip", "link", "set", name, "up")
