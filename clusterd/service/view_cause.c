@@ -97,16 +97,6 @@ static void add_node_causes(struct grouping *g)
     g->isolated = add_node_cause(g, g->isolated_nodes, true);
 }
 
-static bool is_full(const struct volume *vol)
-{
-    return vol->online != 0 && volume_has_files(vol) && vol->free_bytes < volume_low_bytes(vol->size_bytes);
-}
-
-static bool is_paused_by_error(const struct vm *vm)
-{
-    return vm->claims == 1 && vm->claim[0].obs == OBS_PAUSED && vm->wanted == WANT_RUNNING && !vm->suspended;
-}
-
 /* Returns the problem of a volume that keeps the VM from working, or NULL. */
 static struct json_object *find_volume_cause(const struct grouping *g, const struct vm *vm)
 {
@@ -119,7 +109,7 @@ static struct json_object *find_volume_cause(const struct grouping *g, const str
         if (vol != NULL && (vol->lost & vm_claim_set(vm)) != 0) {
             return find_problem(g, "volume-lost", vol->name);
         }
-        if (vol != NULL && is_paused_by_error(vm) && is_full(vol)) {
+        if (vol != NULL && view_vm_is_paused_by_full_volume(vm, vol)) {
             return find_problem(g, "volume-nearly-full", vol->name);
         }
     }
@@ -253,15 +243,6 @@ struct entry {
     int key[6]; /* compared in order */
 };
 
-static int rank_of_severity(struct json_object *problem)
-{
-    const char *severity = get_text(problem, "severity");
-
-    return strcmp(severity, "down") == 0   ? SEVERITY_DOWN
-           : strcmp(severity, "risk") == 0 ? SEVERITY_RISK
-                                           : SEVERITY_INFO;
-}
-
 static bool repeats_cause(struct json_object *problem)
 {
     return has_code(problem, "@(node-fenced|node-isolated)");
@@ -289,19 +270,6 @@ static int position_of(struct json_object *list, struct json_object *problem)
     return at;
 }
 
-/* A paused VM's own problem would quote the result of its last resume. */
-static void blame_full_volume(struct json_object *problem, struct json_object *cause)
-{
-    char text[TEXT_SIZE];
-
-    if (has_code(problem, "vm-not-running") && has_code(cause, "volume-nearly-full")) {
-        text_format(text, sizeof text,
-                    "VM '%s' is paused, and resumes automatically when volume '%s' has space",
-                    get_text(problem, "about"), get_text(cause, "about"));
-        view_put_text(problem, "text", text);
-    }
-}
-
 static struct entry assign_cause(const struct grouping *g, struct json_object *problem, int position)
 {
     struct json_object *cause = get_text(problem, "id") == NULL ? find_cause(g, problem) : NULL;
@@ -310,14 +278,12 @@ static struct entry assign_cause(const struct grouping *g, struct json_object *p
     cause = get_text(cause, "id") != NULL ? cause : NULL; /* a volume that affects no VM is not a cause */
     head = cause != NULL ? cause : problem;
     view_put_text(problem, "cause", cause != NULL ? get_text(cause, "id") : NULL);
-    if (cause != NULL) {
-        blame_full_volume(problem, cause);
-    }
     return (struct entry){problem,
-                          {rank_of_severity(head), get_text(head, "id") == NULL, position_of(g->list, head),
+                          {(int)view_problem_severity(head), get_text(head, "id") == NULL,
+                           position_of(g->list, head),
                            cause == NULL            ? 0
                            : repeats_cause(problem) ? INT_MAX
-                                                    : 1 + rank_of_severity(problem),
+                                                    : 1 + (int)view_problem_severity(problem),
                            cause != NULL ? rank_of_consequence(g->v->s, problem) : 0, position}};
 }
 

@@ -36,6 +36,7 @@ node_set volume_missing(const struct state *s, const struct volume *vol);
 int64_t view_now_ms(void);
 /* "node1, node2" of a set. Returns out. */
 const char *view_names_text(const struct view *v, node_set set, char *out, size_t size);
+enum severity view_problem_severity(struct json_object *problem);
 /* Writes a text such as "33 medium, 23 low". Returns out. */
 const char *view_count_by_priority(const unsigned count[PRIO_HIGH + 1], char out[TEXT_SIZE]);
 /* Adds a problem to their list. about: the object's name; hint may be NULL. */
@@ -127,6 +128,8 @@ bool view_disk_locks_proven(const struct state *s, node_set nodes);
 /* view_problem_volume.c */
 /* Whether the volume was in use, and now no online node has access to it. */
 bool view_volume_is_unreachable(const struct state *s, const struct volume *vol);
+/* Whether a VM that has a disk on the volume is paused against its desired state while the volume is full. */
+bool view_vm_is_paused_by_full_volume(const struct vm *vm, const struct volume *vol);
 void view_volume_problems(const struct view *v, struct json_object *list);
 
 /* view_problem_rules.c */

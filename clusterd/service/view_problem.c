@@ -285,24 +285,44 @@ static bool vm_should_start_or_move_but_is_idle(const struct view *v, const stru
     return vm->wanted == WANT_RUNNING && !vm->suspended && strcmp(state, "running") != 0;
 }
 
+static const struct volume *find_volume_that_paused_vm(const struct state *s, const struct vm *vm)
+{
+    for (unsigned i = 0; i < vm->disks; i++) {
+        const struct volume *vol = vm_volume(s, vm->disk[i]);
+
+        if (vol != NULL && view_vm_is_paused_by_full_volume(vm, vol)) {
+            return vol;
+        }
+    }
+    return NULL;
+}
+
 /* Reports a VM that is not running or not leaving its draining node, with the reason. Without a known
  * reason or error it reports nothing, because the cluster is about to start or move the VM. */
 static void report_stuck_vm(const struct view *v, struct waits *waits, const struct vm *vm,
                             struct json_object *problems)
 {
     const char *why = core_waits_of(waits, vm);
+    const struct volume *full = find_volume_that_paused_vm(v->s, vm);
     bool leaving = vm_owner_node_is_draining(v, vm);
     char hint[TEXT_SIZE];
 
-    if (why[0] != '\0' || vm->error[0] != '\0') {
-        text_format(hint, sizeof hint, "clusterctl explain vm %s", vm->name);
-        (void)explain_suggest_drained_node(explain_round(waits), vm, hint);
-        view_put_problem(problems, leaving ? PROBLEM_VM_BLOCKS_DRAIN : PROBLEM_VM_NOT_RUNNING, vm->name, hint,
-                         "VM '%s' %s (state: %s): %s", vm->name,
-                         leaving ? "cannot leave its node, which is being drained"
-                                 : "should be running but is not",
-                         vm_state_key(v->s, vm), why[0] != '\0' ? why : vm->error);
+    if (why[0] == '\0' && vm->error[0] == '\0') {
+        return;
     }
+    text_format(hint, sizeof hint, "clusterctl explain vm %s", vm->name);
+    if (full != NULL && !leaving) {
+        view_put_problem(problems, PROBLEM_VM_NOT_RUNNING, vm->name, hint,
+                         "VM '%s' is paused, and resumes automatically when volume '%s' has space", vm->name,
+                         full->name);
+        return;
+    }
+    (void)explain_suggest_drained_node(explain_round(waits), vm, hint);
+    view_put_problem(problems, leaving ? PROBLEM_VM_BLOCKS_DRAIN : PROBLEM_VM_NOT_RUNNING, vm->name, hint,
+                     "VM '%s' %s (state: %s): %s", vm->name,
+                     leaving ? "cannot leave its node, which is being drained"
+                             : "should be running but is not",
+                     vm_state_key(v->s, vm), why[0] != '\0' ? why : vm->error);
 }
 
 static void report_refused_saved_state(const struct vm *vm, struct json_object *problems)

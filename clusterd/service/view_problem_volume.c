@@ -137,6 +137,15 @@ bool view_volume_is_unreachable(const struct state *s, const struct volume *vol)
            !vol->removing;
 }
 
+bool view_vm_is_paused_by_full_volume(const struct vm *vm, const struct volume *vol)
+{
+    bool is_full =
+        vol->online != 0 && volume_has_files(vol) && vol->free_bytes < volume_low_bytes(vol->size_bytes);
+
+    return is_full && vm->claims == 1 && vm->claim[0].obs == OBS_PAUSED && vm->wanted == WANT_RUNNING &&
+           !vm->suspended;
+}
+
 /* Reports once what would otherwise be reported for each node and VM. No VM is moved then (D8). */
 static void report_unreachable_volume(const struct view *v, const struct volume *vol,
                                       struct json_object *problems)

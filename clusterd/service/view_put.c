@@ -232,6 +232,16 @@ const char *view_who_answers(const struct view *v, char out[400])
 static const char *const severity_names[] = {
     [SEVERITY_DOWN] = "down", [SEVERITY_RISK] = "risk", [SEVERITY_INFO] = "info"};
 
+enum severity view_problem_severity(struct json_object *problem)
+{
+    enum severity severity = SEVERITY_DOWN;
+
+    while (severity < SEVERITY_INFO && strcmp(get_text(problem, "severity"), severity_names[severity]) != 0) {
+        severity++;
+    }
+    return severity;
+}
+
 const char *view_count_by_priority(const unsigned count[PRIO_HIGH + 1], char out[TEXT_SIZE])
 {
     out[0] = '\0';
