@@ -291,28 +291,63 @@ static int deadline_volume(struct apply *a)
                   "the retry timer is obsolete, because the volume is no longer waiting for a retry");
 }
 
+static int apply_grace_timeout(struct apply *a, struct node *n)
+{
+    if (n == NULL || n->state != NODE_GRACE || n->loss != a->e->index) {
+        return reject(a, RC_REFUSED,
+                      "the timer for the node's grace period is obsolete, because clusterd on the node "
+                      "is running again");
+    }
+    node_become(a, n, NODE_UNCLEAN); /* N2 */
+    losses_record_node_loss(a, n);
+    return 0;
+}
+
+static int apply_fence_retry_timeout(struct apply *a, struct node *n)
+{
+    if (n == NULL || !n->fence_wait || n->fence_tries != a->e->index) {
+        return reject(
+            a, RC_REFUSED,
+            "the retry timer is obsolete, because fencing of the node is no longer waiting for a retry");
+    }
+    n->fence_wait = false;
+    return 0;
+}
+
+static int apply_startup_timeout(struct apply *a)
+{
+    if (a->e->id != a->s->term) {
+        return reject(a, RC_REFUSED,
+                      "the timer is obsolete, because a coordinator was elected after it was set");
+    }
+    if (a->s->level >= 6 && a->e->index != startup_n(a->s)) {
+        return reject(a, RC_REFUSED,
+                      "the timer is obsolete, because startup_grace_ms has changed since the timer was set");
+    }
+    a->s->startup = false;
+    return 0;
+}
+
+static int apply_pause_timeout(struct apply *a)
+{
+    if (a->e->id != a->s->disarm.index) {
+        return reject(a, RC_REFUSED,
+                      "the timer to end a pause of high availability is obsolete, because that pause was "
+                      "already ended or replaced");
+    }
+    memset(&a->s->disarm, 0, sizeof a->s->disarm);
+    return 0;
+}
+
 int apply_deadline(struct apply *a)
 {
     struct node *n = state_node(a->s, (uint32_t)a->e->id);
 
     switch ((enum deadline_kind)a->e->num) {
     case DL_GRACE:
-        if (n == NULL || n->state != NODE_GRACE || n->loss != a->e->index) {
-            return reject(a, RC_REFUSED,
-                          "the timer for the node's grace period is obsolete, because clusterd on the node "
-                          "is running again");
-        }
-        node_become(a, n, NODE_UNCLEAN); /* N2 */
-        losses_record_node_loss(a, n);
-        return 0;
+        return apply_grace_timeout(a, n);
     case DL_FENCE:
-        if (n == NULL || !n->fence_wait || n->fence_tries != a->e->index) {
-            return reject(
-                a, RC_REFUSED,
-                "the retry timer is obsolete, because fencing of the node is no longer waiting for a retry");
-        }
-        n->fence_wait = false;
-        return 0;
+        return apply_fence_retry_timeout(a, n);
     case DL_VM:
         return deadline_vm(a);
     case DL_VOLUME:
@@ -320,25 +355,9 @@ int apply_deadline(struct apply *a)
     case DL_JOB:
         return apply_job_overdue(a);
     case DL_STARTUP:
-        if (a->e->id != a->s->term) {
-            return reject(a, RC_REFUSED,
-                          "the timer is obsolete, because a coordinator was elected after it was set");
-        }
-        if (a->s->level >= 6 && a->e->index != startup_n(a->s)) {
-            return reject(
-                a, RC_REFUSED,
-                "the timer is obsolete, because startup_grace_ms has changed since the timer was set");
-        }
-        a->s->startup = false;
-        return 0;
+        return apply_startup_timeout(a);
     case DL_ARM:
-        if (a->e->id != a->s->disarm.index) {
-            return reject(a, RC_REFUSED,
-                          "the timer to end a pause of high availability is obsolete, because that pause was "
-                          "already ended or replaced");
-        }
-        memset(&a->s->disarm, 0, sizeof a->s->disarm);
-        return 0;
+        return apply_pause_timeout(a);
     case DL_DRAIN:
         return deadline_drain(a);
     case DL_COPY:

@@ -149,7 +149,8 @@ static void rows_about_recoveries_are_found_by_themselves(void **state)
     struct seen s;
 
     (void)state;
-    strcpy(rows[8].fields, "result=applied\noff_by=watchdog\noff_nodes=node3\n");
+    (void)snprintf(rows[8].fields, sizeof rows[8].fields,
+                   "result=applied\noff_by=watchdog\noff_nodes=node3\n");
     for (unsigned i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         assert_int_equal(port.history_add(port.ctx, &rows[i]), 0);
     }

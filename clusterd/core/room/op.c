@@ -64,12 +64,10 @@ void room_explain_down_vm(const struct vm *vm, char why[TEXT_SIZE])
 static bool read_step(const struct apply *a, unsigned i, struct room_step *step)
 {
     const struct kv *kv = &a->e->kv[i];
-    const char *name = kv->value;
-    unsigned long to = 0;
+    const char *name = strchr(kv->value, ' '); /* the value is "NODE VM" */
+    char node[8];
+    uint64_t to;
 
-    for (; *name >= '0' && *name <= '9' && to <= NODES_MAX; name++) {
-        to = 10 * to + (unsigned long)(*name - '0');
-    }
     step->action = ROOM_NONE;
     if (strcmp(kv->key, "for") == 0) {
         step->serves = state_vm(a->s, kv->value);
@@ -80,7 +78,12 @@ static bool read_step(const struct apply *a, unsigned i, struct room_step *step)
             step->action = action;
         }
     }
-    if (step->action == ROOM_NONE || step->serves == NULL || name[0] != ' ' || to > NODES_MAX) {
+    if (step->action == ROOM_NONE || step->serves == NULL || name == NULL) {
+        return false;
+    }
+    text_format(node, sizeof node, "%.*s", (int)(name - kv->value), kv->value);
+    to = number_of(node, UINT64_MAX);
+    if (to > NODES_MAX) {
         return false;
     }
     step->vm = state_vm(a->s, name + 1);

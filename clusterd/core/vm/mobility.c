@@ -324,8 +324,7 @@ static bool ended_unheard(const struct vm *vm)
     return strcmp(vm->error, ENDED_UNHEARD_CURRENT) == 0 || strcmp(vm->error, ENDED_UNHEARD_OLD) == 0;
 }
 
-/* Wanted running, and nowhere. */
-static void recover(struct decide *d, const struct vm *vm)
+static void place_and_restart(struct decide *d, const struct vm *vm)
 {
     /* cli/recoveries/recoveries.c parses this, also on nodes that run an older version. */
     const char *wanted =
@@ -335,6 +334,44 @@ static void recover(struct decide *d, const struct vm *vm)
     char why[TEXT_SIZE], text[TEXT_SIZE];
     bool soon = false, slot;
     uint32_t node;
+
+    node = place_of(d, vm, &p, &soon, why);
+    if (node == 0 && !soon && decide_ready(d, vm->owner) && place_back(d, vm, vm->owner, 0) != 0) {
+        node = vm->owner;
+        text_format(why, sizeof why, "no other node can take the VM, so it starts on its previous node");
+    }
+    if (node == 0) {
+        room_explain_down_vm(vm, why);
+        decide_note(d, "%s", why);
+        if (!soon) {
+            decide_vm_down_alert(d, vm, why);
+        }
+    } else if (vm->saved.tag != 0 && vm->saved.consumed) {
+        decide_emit_vm(d, vm, EV_VOID,
+                       "the VM crashed after it was restored, so the outdated saved state is discarded "
+                       "and the VM is cold-started (C6)");
+    } else {
+        /* Where no start is free there it has its place at least: those that need one are placed as a
+         * set. */
+        slot = decide_may_start(d, vm, node);
+        text_format(
+            text, sizeof text, "%s%s%s%s%s%s", wanted, ended_unheard(vm) ? "; " : "",
+            ended_unheard(vm) ? ENDED_UNHEARD(d->s) : "",
+            vm->suspended && vm->saved.tag == 0 ? "; the VM was suspended, but its memory state is lost" : "",
+            slot ? "" : "; ", slot ? "" : why);
+        place_take(d, vm, node);
+        if (decide_emit_begin(d, vm, OP_START, 0, vm->owner, node, text) != NULL && slot) {
+            /* In the same batch, so that a recovery costs one commit: it binds to the operation just
+             * begun. */
+            decide_launch_on_node(d, vm, node, why);
+        }
+    }
+}
+
+/* Wanted running, and nowhere. */
+static void recover(struct decide *d, const struct vm *vm)
+{
+    char why[TEXT_SIZE], text[TEXT_SIZE];
 
     if (vm_waits_for_site(vm, why)) {
         decide_note(d, "%s", why);
@@ -375,38 +412,7 @@ static void recover(struct decide *d, const struct vm *vm)
         decide_note(d, "waiting for the VM's previous node '%s', which is expected to be ready shortly",
                     decide_node_name(d, vm->owner));
     } else {
-        node = place_of(d, vm, &p, &soon, why);
-        if (node == 0 && !soon && decide_ready(d, vm->owner) && place_back(d, vm, vm->owner, 0) != 0) {
-            node = vm->owner;
-            text_format(why, sizeof why, "no other node can take the VM, so it starts on its previous node");
-        }
-        if (node == 0) {
-            room_explain_down_vm(vm, why);
-            decide_note(d, "%s", why);
-            if (!soon) {
-                decide_vm_down_alert(d, vm, why);
-            }
-        } else if (vm->saved.tag != 0 && vm->saved.consumed) {
-            decide_emit_vm(d, vm, EV_VOID,
-                           "the VM crashed after it was restored, so the outdated saved state is discarded "
-                           "and the VM is cold-started (C6)");
-        } else {
-            /* Where no start is free there it has its place at least: those that need one are placed as a
-             * set. */
-            slot = decide_may_start(d, vm, node);
-            text_format(text, sizeof text, "%s%s%s%s%s%s", wanted, ended_unheard(vm) ? "; " : "",
-                        ended_unheard(vm) ? ENDED_UNHEARD(d->s) : "",
-                        vm->suspended && vm->saved.tag == 0
-                            ? "; the VM was suspended, but its memory state is lost"
-                            : "",
-                        slot ? "" : "; ", slot ? "" : why);
-            place_take(d, vm, node);
-            if (decide_emit_begin(d, vm, OP_START, 0, vm->owner, node, text) != NULL && slot) {
-                /* In the same batch, so that a recovery costs one commit: it binds to the operation just
-                 * begun. */
-                decide_launch_on_node(d, vm, node, why);
-            }
-        }
+        place_and_restart(d, vm);
     }
 }
 
