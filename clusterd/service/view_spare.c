@@ -72,14 +72,15 @@ static unsigned tolerated_node_losses(const struct view *v, const struct journal
 }
 
 /* Like view_spare_nodes(), the figures count no more losses than fencing and the storage tolerate. */
-static void put_spare_by_priority(const struct view *v, const struct spare *sp, struct json_object *o)
+static void put_spare_by_priority(const struct view *v, const struct spare *sp, unsigned tolerated_losses,
+                                  struct json_object *o)
 {
     static const char *const plans[] = {[OPTIMIZE_OFF] = "",
                                         [OPTIMIZE_ASK] = " (after `clusterctl make-room`)",
                                         [OPTIMIZE_AUTO] = " (by making room)"};
     struct json_object *figures = json_object_new_object();
     char text[TEXT_SIZE] = "";
-    bool differs = false;
+    bool differs = false, exceeds_quorum = false;
 
     for (enum priority p = PRIO_HIGH; p > PRIO_NONE; p--) {
         unsigned nodes = view_spare_nodes(v, &(struct spare){.nodes = sp->nodes_by_priority[p]});
@@ -91,9 +92,14 @@ static void put_spare_by_priority(const struct view *v, const struct spare *sp, 
             text_format(text + len, sizeof text - len, "%s%s: any %u node%s", len > 0 ? ", " : "",
                         priority_key(p), nodes, nodes == 1 ? "" : "s");
             differs = differs || nodes != view_spare_nodes(v, sp);
+            exceeds_quorum = exceeds_quorum || nodes > tolerated_losses;
         }
     }
-    text_copy(text + strlen(text), sizeof text - strlen(text), plans[room_mode(v->s)]);
+    text_append(text, sizeof text, "%s", plans[room_mode(v->s)]);
+    if (exceeds_quorum) {
+        text_append(text, sizeof text, "; however, the cluster loses quorum if it loses %u node%s",
+                    tolerated_losses + 1, tolerated_losses == 0 ? "" : "s");
+    }
     view_put(o, "spare_nodes_by_priority", figures);
     view_put_text(o, "room_by_priority", differs ? text : NULL);
 }
@@ -128,7 +134,7 @@ void view_put_spare(const struct view *v, const struct journal_status *j, struct
     }
     view_put(o, "spare_nodes", known ? json_object_new_int((int)view_spare_nodes(v, &sp)) : NULL);
     view_put_text(o, "room", known ? text : NULL);
-    put_spare_by_priority(v, &sp, o);
+    put_spare_by_priority(v, &sp, borne, o);
 }
 
 /* Names a drained node if it could take one of the VMs that lack a node. */

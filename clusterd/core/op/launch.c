@@ -162,6 +162,7 @@ static void launch_inactive_vm(struct decide *d, const struct vm *vm, const stru
     } else if (soon) {
         decide_note(d, "%s", why);
     } else if (!waits_for_sleeping_node(d, vm, o)) {
+        room_explain_failed_start(d, vm, o, why);
         decide_op_failed(d, o, why);
     }
 }

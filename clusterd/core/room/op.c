@@ -58,6 +58,21 @@ void room_explain_down_vm(const struct vm *vm, char why[TEXT_SIZE])
     }
 }
 
+void room_explain_failed_start(const struct decide *d, const struct vm *vm, const struct op *o,
+                               char why[TEXT_SIZE])
+{
+    char text[TEXT_SIZE];
+
+    if (room_mode(d->s) != OPTIMIZE_AUTO || o->kind != OP_START || op_is_automatic(o) || o->to != 0 ||
+        o->tries > 0 || place_restart_nodes(d, vm) == 0) {
+        return;
+    }
+    text_format(text, sizeof text,
+                "there is no room yet, but the VM starts if other VMs can make room (make_room=auto); %s",
+                why);
+    text_copy(why, TEXT_SIZE, text);
+}
+
 /* ---- beginning a plan ---- */
 
 /* Reads the event's pair i. Returns false if it is not a valid step. A pair `for` gives ROOM_NONE. */

@@ -88,6 +88,10 @@ bool room_delays_return(const struct decide *d, const struct vm *vm);
 node_set room_nodes_to_avoid(const struct decide *d, const struct vm *vm);
 /* Adds to `why`, the reason why a VM is down, that the VM was displaced or that no more plans serve it. */
 void room_explain_down_vm(const struct vm *vm, char why[TEXT_SIZE]);
+/* Adds to `why`, the reason why an operator's start has found no node, that a plan might still start the VM.
+ */
+void room_explain_failed_start(const struct decide *d, const struct vm *vm, const struct op *o,
+                               char why[TEXT_SIZE]);
 /* These three must be called for EV_OP_BEGIN, and for every operation of a VM that finishes. */
 int room_check_op_begin(struct apply *a, const struct vm *vm, const struct op *parent);
 void room_handle_op_begin(struct apply *a, struct vm *vm, struct op *o);
