@@ -16,7 +16,7 @@
 #define LATE_PERCENT 20    /* % of the timeout to backdate ring contact; messages can predate a split */
 #define QUIET_MS     1500  /* a ring has no coordinator after this long without its messages */
 #define START_MS     2500  /* time for a new daemon's first contact; less than DL_ENDED's margin allows */
-#define SAVE_MS      250   /* shortest interval at which the last contact is saved */
+#define SAVE_MS      250   /* the last contact is saved after this long, or when it has advanced this far */
 
 static bool has_disk_fence_timer(const struct lease *l)
 {
@@ -201,13 +201,13 @@ static void save_contact_if_due(struct lease *l)
 {
     const struct contact_port *port = &l->base->p.contact;
     struct last_contact c = inherited_record(l);
-    uint64_t own;
+    uint64_t own = l->contact_ms;
 
-    if (port->save == NULL || l->base->now < l->saved_ms + SAVE_MS) {
+    if (port->save == NULL || (l->base->now < l->saved_ms + SAVE_MS && own < l->saved_contact_ms + SAVE_MS)) {
         return;
     }
     l->saved_ms = l->base->now;
-    own = own_last_contact_ms(l);
+    l->saved_contact_ms = own;
     c.at_ms = MAX(own, c.at_ms);
     c.waited_ms = l->base->now - MAX(own, inherited_contact_without_downtime_ms(l));
     port->save(port->ctx, c);

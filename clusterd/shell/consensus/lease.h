@@ -21,13 +21,14 @@ struct lease {
     struct local_state *local;
     struct presence *presence;
     struct pulse *pulse;
-    uint64_t started_ms;  /* when this daemon started */
-    uint64_t contact_ms;  /* its last contact with a majority, as of the last check, or 0 */
-    uint64_t saved_ms;    /* when it last saved the contact for its successor */
-    uint64_t woke_ms;     /* when this daemon last resumed after hanging */
-    uint64_t open_ms;     /* the last contact with an active coordinator, or as one with a majority */
-    uint64_t term_ms;     /* the last such contact that renewed the lease, or 0 */
-    uint64_t gathered_ms; /* the last moment in a ring with a majority of the voters, or 0 */
+    uint64_t started_ms;       /* when this daemon started */
+    uint64_t contact_ms;       /* its last contact with a majority, as of the last check, or 0 */
+    uint64_t saved_ms;         /* when it last saved the contact for its successor */
+    uint64_t saved_contact_ms; /* its own contact at that time */
+    uint64_t woke_ms;          /* when this daemon last resumed after hanging */
+    uint64_t open_ms;          /* the last contact with an active coordinator, or as one with a majority */
+    uint64_t term_ms;          /* the last such contact that renewed the lease, or 0 */
+    uint64_t gathered_ms;      /* the last moment in a ring with a majority of the voters, or 0 */
     /* `looked_ms` is the time of the last check. After a hang, this daemon reads its queued messages until
      * listen_ms, and stops no VM before then. */
     uint64_t looked_ms, listen_ms;
