@@ -74,4 +74,5 @@ libservice_a_SOURCES = \
 	clusterd/service/view_stall.c \
 	clusterd/service/view_problem_images.c clusterd/service/view_problem_owners.c \
 	clusterd/service/view_together.c
+libservice_a_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_RESCUE_PROGRAM='"$(pkglibexecdir)/rescue-disks"'
 libservice_a_CFLAGS = $(AM_CFLAGS) $(GLIB_CFLAGS) $(JSON_CFLAGS) $(QB_CFLAGS) $(XML_CFLAGS)

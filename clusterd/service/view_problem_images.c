@@ -52,20 +52,23 @@ static void report_deleted_image(const struct vm *vm, struct json_object *proble
 static void report_vm_running_from_deleted_image(const struct view *v, const struct vm *vm,
                                                  struct json_object *problems)
 {
-    char why[TEXT_SIZE], backup[TEXT_SIZE], hint[4 * TEXT_SIZE];
-    const struct volume *volume;
+    char why[TEXT_SIZE], backup[TEXT_SIZE], copy[TEXT_SIZE], hint[4 * TEXT_SIZE];
     struct image_entry lost;
 
     if (!vm_holds_last_copy_of_image(v->s, vm, &lost) ||
         !last_copy_describe_data_loss_risk(v->s, vm, why, backup)) {
         return;
     }
-    volume = vm_volume(v->s, lost.path);
+    if (vm_volume(v->s, lost.path) != NULL) {
+        (void)snprintf(copy, sizeof copy, CLUSTERD_RESCUE_PROGRAM " %s", vm->name);
+    } else {
+        (void)snprintf(copy, sizeof copy, "virsh blockcopy %s %s /var/tmp/%s-%s.rescued --wait --pivot",
+                       vm->name, lost.target, vm->name, lost.target);
+    }
     (void)snprintf(hint, sizeof hint,
-                   "%s; then copy the disk to a new file while the VM runs: virsh blockcopy %s %s "
-                   "%s/%s-%s.rescued --wait --pivot; or, to discard the data: clusterctl vm stop --force %s",
-                   backup, vm->name, lost.target, volume != NULL ? volume->path : "/var/tmp", vm->name,
-                   lost.target, vm->name);
+                   "%s; then copy the disk to a new file while the VM runs: %s; or, to discard the data: "
+                   "clusterctl vm stop --force %s",
+                   backup, copy, vm->name);
     view_put_problem(problems, PROBLEM_VM_HOLDS_LAST_COPY, vm->name, hint,
                      "VM '%s' will lose all data on disk %s when it stops: %s", vm->name, lost.target, why);
 }
