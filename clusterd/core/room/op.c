@@ -61,11 +61,16 @@ void room_explain_down_vm(const struct vm *vm, char why[TEXT_SIZE])
 void room_explain_failed_start(const struct decide *d, const struct vm *vm, const struct op *o,
                                char why[TEXT_SIZE])
 {
+    const struct place ignoring_capacity = {.need_room = false};
     char text[TEXT_SIZE];
+    bool soon = false;
 
     if (room_mode(d->s) != OPTIMIZE_AUTO || o->kind != OP_START || op_is_automatic(o) || o->to != 0 ||
-        o->tries > 0 || place_restart_nodes(d, vm) == 0) {
+        o->tries > 0) {
         return;
+    }
+    if (place_choose(d, vm, &ignoring_capacity, &soon, text) == 0) {
+        return; /* room would not help */
     }
     text_format(text, sizeof text,
                 "there is no room yet, but the VM starts if other VMs can make room (make_room=auto); %s",
