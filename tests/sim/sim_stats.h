@@ -50,6 +50,7 @@
     X(forces_asked)                                                                                          \
     X(snapshots)                                                                                             \
     X(installs)                                                                                              \
+    X(long_splits_survived)                                                                                  \
     X(converged_ms)
 
 /* Faults, and what only they bring about: one that 1,000 seeds never reach makes the run fail. */
@@ -183,7 +184,6 @@
     X(witness_hangs)                                                                                         \
     X(zone_splits)                                                                                           \
     X(zone_power_losses)                                                                                     \
-    X(long_splits_survived)                                                                                  \
     X(witness_replayed)                                                                                      \
     X(witness_late)                                                                                          \
     X(witness_torn)                                                                                          \
