@@ -139,6 +139,8 @@ void state_account_vm(struct state *s, struct vm *vm)
     s->room += (before & ~vm->reserved_on) != 0 || (before != vm->reserved_on && vm->rules > 0);
     s->room += vm->reserved_mib < mib || vm->reserved_cpus < cpus; /* it was made smaller */
     s->room += vm->reserved_huge_mib != huge_mib;
+    /* An incoming VM can overfill its node, so that a queued start must go elsewhere (H1). */
+    s->room += before != vm->reserved_on && o != NULL && o->kind == OP_ARRIVE;
     s->room += s->opt.make_room == OPTIMIZE_AUTO && vm->op == 0; /* a plan might migrate or displace it now */
     s->room +=
         is_kept_together(vm); /* whether it is to run as well, or not any more, is the others' matter too */
