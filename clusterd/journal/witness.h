@@ -184,6 +184,7 @@ struct wit_peer {
     struct wit_head head;
     uint64_t previous_beat;
     uint64_t beat_ms;         /* when the node's heartbeat was last seen to change */
+    uint64_t polled_ms;       /* when its header was last read */
     uint64_t gap_ms;          /* the time between its last two changes, or 0 */
     bool writing;             /* no poll since then has found the heartbeat overdue */
     uint64_t stands_until_ms; /* the node's last election might take until then */

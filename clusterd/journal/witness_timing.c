@@ -98,12 +98,16 @@ void wit_track_heartbeat(const struct journal *j, struct wit_peer *p, const stru
     uint64_t gap_ms = j->now_ms - p->beat_ms;
     /* The result of a read that has hung describes the past. */
     uint64_t read_ms = j->wit.asked_ms + capped(j->now_ms - j->wit.asked_ms);
+    /* If this node itself was paused, it cannot know how often the other one wrote meanwhile. */
+    bool was_watched = j->now_ms - p->polled_ms <= gap_ms / 2;
+    bool is_plausible = h->session == p->head.session && gap_ms <= (uint64_t)CYCLE_IOS * LATENCY_MAX_MS;
 
+    p->polled_ms = j->now_ms;
     if (h->beat == p->head.beat) {
         p->writing = p->writing && read_ms <= p->beat_ms + heartbeat_timeout_ms(j, p);
         return;
     }
-    p->gap_ms = h->session == p->head.session && gap_ms <= (uint64_t)CYCLE_IOS * LATENCY_MAX_MS ? gap_ms : 0;
+    p->gap_ms = was_watched && is_plausible ? gap_ms : 0;
     p->beat_ms = j->now_ms;
     p->writing = h->node != 0;
     if (p->head.node != 0 && h->promise > p->head.promise) {

@@ -683,12 +683,41 @@ static void a_node_whose_vote_the_witness_took_can_force_quorum(void **unused)
     end(&b);
 }
 
+/* Polls a node's header every 100 ms for this long, and returns whether the node still counts as running. */
+static bool poll_header(struct journal *j, struct wit_peer *p, uint64_t beat, uint64_t for_ms)
+{
+    const struct wit_head head = {.node = 2, .session = 1, .beat = beat};
+
+    for (uint64_t end_ms = j->now_ms + for_ms; j->now_ms < end_ms;) {
+        j->wit.asked_ms = j->now_ms += 100;
+        wit_track_heartbeat(j, p, &head);
+        p->head = head;
+    }
+    return p->writing;
+}
+
+static void a_nodes_own_pause_does_not_make_it_wait_longer_for_a_dead_peer(void **unused)
+{
+    struct wit_peer peer = {0};
+    struct kit k;
+
+    (void)unused;
+    kit_begin(&k, 1, 2);
+    assert_false(poll_header(k.j, &peer, 1, 8000));
+    assert_true(poll_header(k.j, &peer, 2, 8000)); /* the peer's path to the disk is slow */
+    assert_true(poll_header(k.j, &peer, 3, 100));
+    k.j->now_ms += 8000;
+    assert_false(poll_header(k.j, &peer, 60, 2000));
+    kit_end(&k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_new_journal_copy_on_the_witness_replaces_the_old_only_when_complete),
         cmocka_unit_test(copying_the_journal_to_a_slow_witness_disk_completes),
         cmocka_unit_test(entries_that_reached_the_witness_despite_a_write_error_are_not_overwritten),
+        cmocka_unit_test(a_nodes_own_pause_does_not_make_it_wait_longer_for_a_dead_peer),
         cmocka_unit_test(the_losing_partition_reports_that_it_lacks_the_witness_vote),
         cmocka_unit_test(a_node_is_not_elected_if_the_witness_records_its_removal_from_the_cluster),
         cmocka_unit_test(a_coordinator_steps_down_before_it_is_removed_from_the_cluster),
