@@ -199,7 +199,7 @@ int tags_run_for_each(struct cli *c, unsigned first, unsigned count, const char 
                       int (*run)(struct cli *c))
 {
     AUTO_JSON struct json_object *names = json_object_new_array(), *document = json_object_new_object();
-    AUTO_FREE char **words = calloc(c->args + 1, sizeof *words);
+    AUTO_FREE char **words = NULL;
     struct json_object *results = put_list(document, "results");
     char **const arg = c->arg;
     const unsigned args = c->args;
@@ -208,6 +208,7 @@ int tags_run_for_each(struct cli *c, unsigned first, unsigned count, const char 
     if (first_failure != 0 || count == 1) {
         return first_failure != 0 ? first_failure : run(c);
     }
+    words = calloc(args + 1, sizeof *words);
     if (words == NULL) {
         return cli_refuse(c, RC_NO_MEMORY, NULL, "out of memory");
     }
