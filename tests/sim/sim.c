@@ -63,7 +63,7 @@ bool chance(unsigned permille)
 
 bool chaos(void)
 {
-    return sim.phase == PHASE_CHAOS ||
+    return (sim.phase == PHASE_CHAOS && sim.split.step != SPLIT_RUNS) ||
            (sim.phase == PHASE_SETUP && sim.early_faults && sim.now < 40 * SECOND);
 }
 

@@ -8,7 +8,6 @@
 
 #include "core/volume/volume_identity.h"
 #include "sim.h"
-#include "sim_zone.h"
 
 static bool has_copy(const struct host *h, unsigned volume)
 {
@@ -52,8 +51,7 @@ static void heal_if_due(struct host *h, unsigned volume)
 /* Only the nonce goes back: what an accepted copy lacks is the operator's decision, and is not checked. */
 static void restore_now_and_then(const struct agent *a)
 {
-    if (a->volume < VOLUMES_MAX && sim.nonce[a->volume] != 0 && chaos() && !zone_split_is_pending() &&
-        chance(3)) {
+    if (a->volume < VOLUMES_MAX && sim.nonce[a->volume] != 0 && chaos() && chance(3)) {
         trace("vol%u is restored from a backup", a->volume);
         sim.stats.volumes_restored++;
         sim.restored_from[a->volume] = sim.nonce[a->volume];
