@@ -48,6 +48,9 @@ void decide_init(struct decide *d, const struct state *s, const struct world *w,
 
         d->no_uplink |= n->id != 0 && n->uplinks.lost[0] != '\0' ? NODE_BIT(id) : 0;
         d->failing_start_test |= start_test_has_failed(s, n) ? NODE_BIT(id) : 0;
+        if (n->id != 0 && n->state == NODE_UNCLEAN && decide_unheard(d, id) == NULL) {
+            d->fencing |= NODE_BIT(id);
+        }
         d->releasing = n->locks.holds_starts ? id : d->releasing;
         if (n->id != 0 && n->mode == MODE_ACTIVE && decide_ready(d, id) && core_ailment(w, id) == NULL) {
             d->open |= NODE_BIT(id);
@@ -556,7 +559,9 @@ int core_decide(struct state *s, const struct world *w, struct decisions *out)
     struct decide d;
 
     decide_init(&d, s, w, out);
-    d.all = looks_anew(s, w);
+    /* If fencing fails, the capacity that was held for that node's VMs is free again. */
+    d.all = looks_anew(s, w) || (s->looked_fencing & ~d.fencing) != 0;
+    s->looked_fencing = d.fencing;
     if (d.all) {
         s->look_all = false;
         s->looked_term = s->term;

@@ -68,6 +68,7 @@ struct unit {
     bool down;     /* it does not run, or will not for long */
     bool locked;   /* is being moved aside for */
     bool left_out; /* no place could be made */
+    bool deferred; /* it fits only into capacity that is held for the VMs of decide.fencing */
     struct choice choice;
     /* L3: where room may be made for it, and the priority below which VMs may be displaced for that. */
     node_set room_nodes;
@@ -91,6 +92,7 @@ struct decide {
     node_set to_update;             /* nodes that a rolling update will drain */
     node_set no_uplink;             /* nodes where a network of VMs has no uplink */
     node_set failing_start_test;    /* nodes that cannot start some profile (node/start_test.h) */
+    node_set fencing;               /* lost nodes that will soon be fenced, or reset by their watchdog */
     uint32_t releasing;             /* C8: starts wait for the release of this node's locks; 0: none */
     bool has_keys;                  /* some fence device uses reservation keys (D7) */
     node_set unsteady;              /* of them, those that do only where no other can */

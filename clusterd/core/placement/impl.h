@@ -41,6 +41,11 @@ node_set place_restart_nodes(const struct decide *d, const struct vm *vm);
 /* Explains why none of the nodes in `among`, which must be open, could do that, given d->used. */
 void place_why_no_restart(const struct decide *d, const struct vm *vm, node_set among, char why[TEXT_SIZE]);
 
+/* ---- spare.c ---- */
+/* Simulates the recovery of the nodes in d->fencing, together with the VMs that are already down. needs[p]
+ * receives what these nodes' VMs of priority p will need on each node. Returns 0 or RC_NO_MEMORY. */
+int place_forecast_needs(const struct decide *d, struct held_capacity needs[PRIO_HIGH + 1]);
+
 /* ---- plan.c ---- */
 /* Places d->unit[at], and moves earlier units aside if necessary. */
 void place_unit(struct decide *d, unsigned at);

@@ -667,6 +667,13 @@ uint32_t place_of(const struct decide *d, const struct vm *vm, const struct plac
     if (vm->unit == 0 || vm->unit > d->units) {
         return place_choose(d, vm, p, soon, why);
     }
+    if (vm->plan == 0 && d->unit[vm->unit - 1].deferred) {
+        text_format(why, TEXT_SIZE,
+                    "the free capacity is reserved for the VMs of node '%s', which is being fenced",
+                    decide_node_name(d, node_set_first(d->fencing)));
+        *soon = true;
+        return 0;
+    }
     if (vm->plan == 0) {
         place_say_none(d, vm, p, soon, why);
         return 0;

@@ -596,9 +596,68 @@ void place_sort_units(struct decide *d)
     }
 }
 
+/* Holds `before`, and what `needs` lists for this priority and above. */
+static void hold_capacity(struct decide *d, const struct held_capacity *before,
+                          const struct held_capacity needs[PRIO_HIGH + 1], uint32_t priority)
+{
+    d->used.held = *before;
+    for (uint32_t p = priority; p <= PRIO_HIGH; p++) {
+        for (node_set left = d->open; left != 0; left &= left - 1) {
+            uint32_t id = node_set_first(left);
+
+            d->used.held.mib[id] += needs[p].mib[id];
+            d->used.held.cpus[id] += needs[p].cpus[id];
+            d->used.held.vms[id] += needs[p].vms[id];
+        }
+    }
+}
+
+static void defer_if_it_fits_now(struct decide *d, struct unit *u)
+{
+    for (node_set left = u->choice.node == 0 ? u->nodes : 0; left != 0; left &= left - 1) {
+        if (unit_fits(d, u, node_set_first(left))) {
+            u->deferred = true;
+            u->nodes = 0;
+            return;
+        }
+    }
+}
+
+/* Places the units that are down, which are the first ones, and returns their number.
+ *
+ * Nodes that fail together are fenced one after the other. The VMs of the first must not take what the
+ * forecast has promised to those of the next, so that capacity is held until fencing succeeds or fails. */
+static unsigned place_down_units(struct decide *d)
+{
+    const struct held_capacity before = d->used.held;
+    struct held_capacity needs[PRIO_HIGH + 1] = {0};
+    const unsigned units = d->units;
+    const bool holds = d->fencing != 0 && d->unit[0].down;
+    unsigned down = 0;
+
+    if (holds) {
+        d->rc = place_forecast_needs(d, needs);
+        hold_capacity(d, &before, needs, PRIO_NONE);
+    }
+    d->by_memory = units > 1 && !rating_places_all(d);
+    for (; down < units && d->unit[down].down; down++) {
+        if (holds) {
+            hold_capacity(d, &before, needs, d->unit[down].priority);
+        }
+        place_unit(d, down);
+    }
+    d->used.held = before;
+    for (unsigned i = 0; holds && i < d->units; i++) {
+        if (d->unit[i].down) {
+            defer_if_it_fits_now(d, &d->unit[i]);
+        }
+    }
+    return down;
+}
+
 bool place_plan(struct decide *d, struct vm *const *vm, unsigned n)
 {
-    unsigned first = d->placed_n, units, at = 0;
+    unsigned first = d->placed_n, units, at;
     struct place p;
 
     if (d->planned || d->rc != 0 || d->placed == NULL) {
@@ -625,10 +684,7 @@ bool place_plan(struct decide *d, struct vm *const *vm, unsigned n)
     units_make(d);
     place_sort_units(d);
     units = d->units;
-    d->by_memory = units > 1 && !rating_places_all(d);
-    for (; at < units && d->unit[at].down; at++) {
-        place_unit(d, at);
-    }
+    at = place_down_units(d);
     if (d->out != NULL && make_way(d, at)) {
         return true;
     }

@@ -611,6 +611,33 @@ bool core_spare_keeps_zones(const struct state *s, const struct world *w, const 
            (after.short_zones & ~before.short_zones) == 0;
 }
 
+int place_forecast_needs(const struct decide *d, struct held_capacity needs[PRIO_HIGH + 1])
+{
+    struct spare_search r = {.makes_room = false};
+    int rc = search_init(&r, d->s, d->w, &(struct spare_case){.vm = NULL});
+    const struct usage before = r.d.used;
+
+    if (rc != 0) {
+        search_fini(&r);
+        return rc;
+    }
+    sort_items_by_node(&r);
+    r.lost = 0; /* the VMs of other lost nodes may never restart */
+    place_vms_of_lost_nodes(&r, d->fencing, &before);
+    for (unsigned i = 0; i < r.moves; i++) {
+        const struct failover_item *it = r.moved[i];
+
+        if (it->on != 0 && it->to != 0 && (it->reserved & NODE_BIT(it->to)) == 0) {
+            needs[it->priority].mib[it->to] += it->mib;
+            needs[it->priority].cpus[it->to] += it->cpus;
+            needs[it->priority].vms[it->to]++;
+        }
+    }
+    undo_placement(&r, &before);
+    search_fini(&r);
+    return 0;
+}
+
 /* ---- the forecast for each VM ---- */
 
 static void forecast_loss_of_nodes(struct spare_search *r, node_set nodes,

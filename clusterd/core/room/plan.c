@@ -177,12 +177,6 @@ void room_propose(struct decide *d, const struct state *s, const struct world *w
     room_plan_round(d, true);
 }
 
-/* Its VMs might be more important than those that wait now. */
-static bool node_is_about_to_be_fenced(const struct decide *d, const struct node *n)
-{
-    return n->state == NODE_UNCLEAN && decide_unheard(d, n->id) == NULL;
-}
-
 /* The node is joining, or is mounting the VM's volumes. */
 static bool node_is_about_to_suit(const struct decide *d, const struct vm *vm, const struct node *n)
 {
@@ -201,13 +195,14 @@ void room_decide_begin(struct decide *d)
     char why[TEXT_SIZE];
     struct event *e;
 
-    if (count == 0) {
+    /* The VMs of a node that is being fenced might be more important than those that wait now. */
+    if (count == 0 || d->fencing != 0) {
         return;
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(d->s, id);
 
-        if (n != NULL && (node_is_about_to_be_fenced(d, n) || node_is_about_to_suit(d, step->serves, n))) {
+        if (n != NULL && node_is_about_to_suit(d, step->serves, n)) {
             return;
         }
     }
