@@ -274,9 +274,13 @@ static void on_expect(void *ctx, unsigned votes)
     }
 }
 
+/* The witness votes for as long as corosync.conf names it. corosync cannot be told to expect fewer votes than
+ * its nodes and its device have, and the file is rewritten only with quorum. */
 static void on_witness(void *ctx, bool there, bool vote)
 {
-    quorum_device_set_vote(((struct members *)ctx)->device, there, vote);
+    const struct members *m = ctx;
+
+    quorum_device_set_vote(m->device, there || m->witness, vote);
 }
 
 struct members *members_new(const char *path, uint32_t self)
@@ -286,6 +290,7 @@ struct members *members_new(const char *path, uint32_t self)
     (void)snprintf(m->path, sizeof m->path, "%s", path);
     m->self = self;
     m->all = true;
+    m->witness = nodelist_has_witness(path);
     m->device = quorum_device_new();
     return m;
 }

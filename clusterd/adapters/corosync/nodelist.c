@@ -278,3 +278,17 @@ int nodelist_update(const char *path, const struct member_node *node, unsigned n
     buf_fini(&b);
     return rc;
 }
+
+bool nodelist_has_witness(const char *path)
+{
+    struct buf without = BUF_INIT;
+    struct err err = ERR_INIT;
+    struct stat st;
+    char *text = read_all(path, &st, &err);
+    bool found = text != NULL && device_section_set_disk_witness(text, false, &without, &err) == 0 &&
+                 without.len < strlen(text);
+
+    free(text);
+    buf_fini(&without);
+    return found;
+}

@@ -25,5 +25,7 @@ const char *nodelist_refuses(const char *addresses, const char *old);
  * *changed: it was not so already. RC_IO when it cannot be read or written. */
 int nodelist_update(const char *path, const struct member_node *node, unsigned nodes, bool witness,
                     bool *changed, struct err *err);
+/* Whether the file has the witness as its quorum device. False if it cannot be read. */
+bool nodelist_has_witness(const char *path);
 
 #endif
