@@ -256,13 +256,15 @@ class Auditor:
         real_hosts = [path for path in self.dir.iterdir() if path.name not in self.stand_in_hosts]
         for path in [log for host in real_hosts for log in host.glob("log/libvirt/qemu/*.log")]:
             state = self.logs.setdefault(path, [0, False])
-            if path.stat().st_size > state[0]:
-                with open(path, "rb") as file:
-                    file.seek(state[0])
-                    text = file.read()
-                end = text.rfind(b"\n") + 1
-                state[0] += end
-                self._judge_log(path, state, text[:end], now)
+            text = b""
+            with contextlib.suppress(FileNotFoundError):  # a start test deletes its log
+                if path.stat().st_size > state[0]:
+                    with open(path, "rb") as file:
+                        file.seek(state[0])
+                        text = file.read()
+            end = text.rfind(b"\n") + 1
+            state[0] += end
+            self._judge_log(path, state, text[:end], now)
 
     def _judge_log(self, path, state, text, now):
         for line in text.splitlines():

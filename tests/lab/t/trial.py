@@ -161,7 +161,10 @@ class Trial:
 
     def _verdict(self):
         """What no test may ever see: S1, S8, and a lost acknowledged write."""
-        violations = self.lab.audit()["violations"]
+        try:
+            violations = self.lab.audit()["violations"]
+        except OSError as error:
+            raise LabError(f"the auditor has died; see auditor.log: {error}") from error
         check(not violations, f"the auditor saw {violations}")
         for name, one in self.guests.items():
             seen = one.evidence()
