@@ -150,13 +150,25 @@ static int select_vms(struct cli *c, unsigned first, unsigned count, const char 
     return 0;
 }
 
+static int run_with_arguments(struct cli *c, char **words, unsigned count, int (*run)(struct cli *c))
+{
+    char **const arg = c->arg;
+    const unsigned args = c->args;
+    int rc;
+
+    c->arg = words;
+    c->args = count;
+    rc = run(c);
+    c->arg = arg;
+    c->args = args;
+    return rc;
+}
+
 int tags_run_for_selection(struct cli *c, const char *except_node, int (*run)(struct cli *c))
 {
     AUTO_JSON struct json_object *names = json_object_new_array();
     AUTO_FREE char **words = NULL;
-    char **const arg = c->arg;
-    const unsigned args = c->args;
-    int rc = select_vms(c, 0, args, except_node, names);
+    int rc = select_vms(c, 0, c->args, except_node, names);
 
     if (rc != 0) {
         return rc;
@@ -168,24 +180,19 @@ int tags_run_for_selection(struct cli *c, const char *except_node, int (*run)(st
     for (size_t i = 0; i < out_length(names); i++) {
         words[i] = (char *)(uintptr_t)text_at(names, i);
     }
-    c->arg = words;
-    c->args = (unsigned)out_length(names);
-    rc = run(c);
-    c->arg = arg;
-    c->args = args;
-    return rc;
+    return run_with_arguments(c, words, (unsigned)out_length(names), run);
 }
 
 /* ---- one VM at a time ---- */
 
-static int run_and_collect(struct cli *c, const char *key, int (*run)(struct cli *c),
-                           struct json_object *result)
+static int run_and_collect(struct cli *c, char **words, unsigned count, const char *key,
+                           int (*run)(struct cli *c), struct json_object *result)
 {
     AUTO_JSON struct json_object *printed = json_object_new_array();
     int rc;
 
     c->collected = c->json || c->xml ? printed : NULL;
-    rc = run(c);
+    rc = run_with_arguments(c, words, count, run);
     c->collected = NULL;
     if (rc != 0) {
         put_json(result, "error", json_object_get(out_get(json_object_array_get_idx(printed, 0), "error")));
@@ -201,7 +208,6 @@ int tags_run_for_each(struct cli *c, unsigned first, unsigned count, const char 
     AUTO_JSON struct json_object *names = json_object_new_array(), *document = json_object_new_object();
     AUTO_FREE char **words = NULL;
     struct json_object *results = put_list(document, "results");
-    char **const arg = c->arg;
     const unsigned args = c->args;
     int first_failure = select_vms(c, first, count, NULL, names);
 
@@ -213,21 +219,17 @@ int tags_run_for_each(struct cli *c, unsigned first, unsigned count, const char 
         return cli_refuse(c, RC_NO_MEMORY, NULL, "out of memory");
     }
     for (unsigned i = 0; i < args - count; i++) {
-        words[i < first ? i : i + 1] = arg[i < first ? i : i + count];
+        words[i < first ? i : i + 1] = c->arg[i < first ? i : i + count];
     }
-    c->arg = words;
-    c->args = args - count + 1;
     for (size_t i = 0; i < out_length(names) && !client_was_interrupted(); i++) {
         struct json_object *result = client_args("vm", text_at(names, i), NULL);
         int rc;
 
         words[first] = (char *)(uintptr_t)text_at(names, i);
-        rc = run_and_collect(c, key, run, result);
+        rc = run_and_collect(c, words, args - count + 1, key, run, result);
         first_failure = first_failure != 0 ? first_failure : rc;
         append_json(results, result);
     }
-    c->arg = arg;
-    c->args = args;
     (void)output_document(c, document, NULL);
     return first_failure;
 }

@@ -11,24 +11,37 @@
 #define KILL_US   (2 * SECOND) /* time to find and kill the VMs */
 #define SAVED_US  SECOND       /* the record of the last contact is at most this old */
 
+enum voters { ALL_HOSTS, WITH_OWN_JOURNAL, WITH_DAEMON };
+
+/* The votes of such hosts in the ring of `h`, without the witness's. */
+static unsigned votes_in_ring(const struct journal_members *m, const struct host *h, enum voters which)
+{
+    unsigned votes = 0;
+
+    for (size_t i = 0; i < m->n; i++) {
+        const struct host *voter = m->v[i].kind == JOURNAL_NODE ? &sim.hosts[m->v[i].node - 1] : NULL;
+
+        if (voter == NULL || voter->net.ring != h->net.ring || (which == WITH_DAEMON && voter->sh == NULL) ||
+            (which == WITH_OWN_JOURNAL && voter->disk.incarnation != m->v[i].incarnation)) {
+            continue;
+        }
+        votes += m->v[i].votes;
+    }
+    return votes;
+}
+
 /* A majority of the voters is in its ring: nobody else can decide, whether their daemons run or not. `told`:
  * and corosync has told it of the quorum. */
 static bool gathered(const struct host *h, bool told)
 {
     const struct net *net = &h->net;
     const struct journal_members *m = h->sh != NULL ? lease_members(&h->sh->lease) : NULL;
-    unsigned votes = 0;
 
     if (m == NULL || !net->joined || (told && !net->quorate) || net->ring == NULL || net->ring->broken) {
         return false;
     }
-    for (size_t i = 0; i < m->n; i++) {
-        votes += m->v[i].kind == JOURNAL_NODE && sim.hosts[m->v[i].node - 1].net.ring == net->ring
-                     ? m->v[i].votes
-                     : 0;
-    }
-    votes += lun_votes(h);
-    return 2 * votes > jvoters_votes(m) && !journal_others_went_on(h->sh->replica.j);
+    return 2 * (votes_in_ring(m, h, ALL_HOSTS) + lun_votes(h)) > jvoters_votes(m) &&
+           !journal_others_went_on(h->sh->replica.j);
 }
 
 /* S2: it is in an open term. Not now, but when a majority was heard: a coordinator may not know yet that it
@@ -81,17 +94,10 @@ void check_excuse(struct host *h)
 static bool can_commit(const struct host *lead)
 {
     const struct journal_members *m = journal_members(lead->sh->replica.j);
-    unsigned votes = 0;
+    unsigned votes = votes_in_ring(m, lead, WITH_OWN_JOURNAL);
 
     for (size_t i = 0; i < m->n; i++) {
-        const struct host *h = m->v[i].kind == JOURNAL_NODE ? &sim.hosts[m->v[i].node - 1] : NULL;
-
-        if (h == NULL) {
-            votes += m->v[i].kind == JOURNAL_WITNESS ? lun_votes(lead) : 0;
-            continue;
-        }
-        votes +=
-            h->net.ring == lead->net.ring && h->disk.incarnation == m->v[i].incarnation ? m->v[i].votes : 0;
+        votes += m->v[i].kind == JOURNAL_WITNESS ? lun_votes(lead) : 0;
     }
     return 2 * votes > jvoters_votes(m);
 }
@@ -135,14 +141,8 @@ static bool knows_nobody(const struct host *h)
 static bool depends_on_slow_witness(const struct host *h)
 {
     const struct journal_members *m = journal_members(h->sh->replica.j);
-    unsigned votes = 0;
 
-    for (size_t i = 0; i < m->n; i++) {
-        const struct host *voter = m->v[i].kind == JOURNAL_NODE ? &sim.hosts[m->v[i].node - 1] : NULL;
-
-        votes += voter != NULL && voter->sh != NULL && voter->net.ring == h->net.ring ? m->v[i].votes : 0;
-    }
-    return sim.witness.slow_until > sim.now && 2 * votes <= jvoters_votes(m);
+    return sim.witness.slow_until > sim.now && 2 * votes_in_ring(m, h, WITH_DAEMON) <= jvoters_votes(m);
 }
 
 static void note_served(struct host *h)

@@ -31,7 +31,7 @@ static bool is_healthy_on_witness(const struct world *w, const struct node *n)
 static bool vm_could_restart_elsewhere(struct decide *d, const struct vm *vm, uint32_t node)
 {
     const struct place p = {.avoid = NODE_BIT(node), .need_room = true, .alone = true};
-    node_set live_closed = d->live_closed, no_uplink = d->no_uplink;
+    const node_set live_closed = d->live_closed;
     char why[TEXT_SIZE];
     bool soon = false, fits;
 
@@ -39,10 +39,10 @@ static bool vm_could_restart_elsewhere(struct decide *d, const struct vm *vm, ui
         return vm_comes_back(vm);
     }
     d->live_closed = 0; /* a restart needs no live migration */
-    d->no_uplink = 0;   /* a failover may take the VM off its network */
+    d->forecasts_loss = true;
     fits = place_choose(d, vm, &p, &soon, why) != 0;
     d->live_closed = live_closed;
-    d->no_uplink = no_uplink;
+    d->forecasts_loss = false;
     return fits;
 }
 
