@@ -43,11 +43,11 @@ ODD = """
 
 class Guest:
     """Its name ends with its number: 'web1'. Its files are on the volume AT, and so is its disk, unless that is the
-    block device DISK. PACE: as the lab's guests have it. ODD: without KVM, use the lab's workaround for the writes that
+    block device DISK. PACE: as the lab's guests have it. Without KVM, it has the lab's workaround for the writes that
     QEMU loses during a live migration."""
 
-    def __init__(self, hosts, name, at=AT, disk=None, pace=1, odd=False):
-        self.hosts, self.name, self.at, self.disk, self.pace, self.odd = hosts, name, at, disk, pace, odd
+    def __init__(self, hosts, name, at=AT, disk=None, pace=1):
+        self.hosts, self.name, self.at, self.disk, self.pace = hosts, name, at, disk, pace
         self.address = net.guest_address(int(name[-1]))
         self.socket = hosts.dir / "collector.sock"
         if not self.socket.exists():
@@ -87,7 +87,7 @@ class Guest:
         (folder / f"{self.name}.xml").write_text(XML.format(
             name=self.name, at=self.at, kind="kvm" if kvm else "qemu", cpu="qemu64" if kvm else "Nehalem",
             type="block" if self.disk else "file", source=f"dev='{self.disk}'" if self.disk else file,
-            devices=devices, cmdline=self._cmdline(), odd=ODD if self.odd and not kvm else ""), encoding="ascii")
+            devices=devices, cmdline=self._cmdline(), odd="" if kvm else ODD), encoding="ascii")
         self._copy_files(host, volume)
 
     def virt_install(self, host, volume):

@@ -40,7 +40,7 @@ class Updater(Operator):
         self.add_fence_devices()
         self.on("node1", "clusterctl volume add vol1 --source /mnt/vol1")
         for number, name in enumerate(VMS):
-            guest = Guest(self.hosts, name, pace=3, odd=True)
+            guest = Guest(self.hosts, name, pace=3)
             guest.copy_to(self.hosts.host("node1"), "/mnt/vol1")
             self.on("node1", f"clusterctl vm add /root/{name}/{name}.xml --priority high && "
                              f"clusterctl vm start {name} --node {NODES[number % len(NODES)]}")
