@@ -163,6 +163,12 @@ def test_load_is_sorted_and_charted(page):
     page.see("0.10")
     page.click("CPU use")
     page.until("the busiest VM", lambda: page.text("tbody th").startswith(busiest + "\n"))
+    browser.resize(page.driver, 1920, 1080)  # narrower windows omit this column
+    page.click("VM", "thead")
+    page.until("another VM", lambda: not page.text("tbody th").startswith(busiest + "\n"))
+    page.click("Waiting")
+    page.until("the VM that waits most", lambda: page.text("tbody th").startswith(busiest + "\n"))
+    browser.resize(page.driver, 1280, 900)
     page.go(f"/vm/{busiest}/load")
     page.see("latest 2.90, peak 2.90")
     assert len(page.all(".charts figure:first-child rect")) == 30
