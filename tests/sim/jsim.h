@@ -64,6 +64,7 @@ struct node {
     uint64_t lead_term, lead_last, lead_commit, commit;
     struct hash lead_chain;
     uint64_t lead_since;      /* by its own clock */
+    bool had_timed_out;       /* its search had, when the current step began */
     uint64_t stood;           /* the last term in which it stood */
     bool more;                /* another event follows: what this one causes is said and written then */
     uint64_t told, told_term; /* the mark that it announced last to all, as coordinator of that term */

@@ -166,6 +166,9 @@ static void check_stands(struct node *n)
     if (!n->quorate) {
         fail("node %u stands without corosync's quorum (A2)", n->id);
     }
+    if (n->had_timed_out) {
+        return; /* a late message in the same step may have postponed fallback_ms since */
+    }
     for (size_t i = 0; i < j->members.n && j->now_ms < j->fallback_ms; i++) {
         const struct journal_member *m = &j->members.v[i];
         const struct jpeer *p = journal_peer_find(j, m->node);

@@ -358,6 +358,7 @@ int node_step(struct node *n, struct journal_event *ev)
     }
     ev->now_ms = node_now(n);
     n->more = ev->more;
+    n->had_timed_out = n->j->role == JOURNAL_SEARCH && ev->now_ms >= n->j->fallback_ms;
     journal_set_stand_in(n->j, stand_in_as_told_by_shell());
     rc = journal_step(n->j, ev, &out);
     sim.stats.events++;
