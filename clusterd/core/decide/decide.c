@@ -406,6 +406,10 @@ static void look_at(struct decide *d, struct vm *vm)
         !migrates_with_exclusive_volume(d->s, vm) && (vm->unit != 0 ? vm->plan == 0 : vm->queued != 0)) {
         vm->stuck = d->s->room;
     }
+    /* Capacity that is held during fencing follows a forecast, which almost any fact can change. */
+    if (vm->unit != 0 && vm->unit <= d->units && d->unit[vm->unit - 1].deferred) {
+        vm->stuck = 0;
+    }
     vm->planned = vm->plan != 0;
 }
 
@@ -559,9 +563,7 @@ int core_decide(struct state *s, const struct world *w, struct decisions *out)
     struct decide d;
 
     decide_init(&d, s, w, out);
-    /* If fencing fails, the capacity that was held for that node's VMs is free again. */
-    d.all = looks_anew(s, w) || (s->looked_fencing & ~d.fencing) != 0;
-    s->looked_fencing = d.fencing;
+    d.all = looks_anew(s, w);
     if (d.all) {
         s->look_all = false;
         s->looked_term = s->term;
