@@ -58,6 +58,7 @@ struct effects {
         enum node_state state;
         uint64_t loss, lost_at, grace_at, session;
         bool again;       /* … though it was proven off: by a word about a migration to it */
+        bool received;    /* it was off when it was lost, but a VM may have migrated to it (C5) */
         unsigned devices; /* that reach it, and did when a decision that is committed now was taken */
         uint64_t more_at; /* there are more since; 0: there are not */
         bool barred;      /* its fence was ordered, or it was given up */

@@ -418,7 +418,7 @@ static void check_cold(const struct host *h)
         if (j->kind == JOB_FENCE && j->id > r->index && j->loss == st->node[j->to].loss &&
             check_term(j->id) == st->term && !r->said[j->loss].order && !st->node[j->to].fence_wanted &&
             !st->node[j->to].outcast && !had_come(j->to, j->loss) && !r->node[j->to].again &&
-            r->node[j->to].state != NODE_OFFLINE && !fool_began(h, j->id) &&
+            r->node[j->to].state != NODE_OFFLINE && !fool_began(h, j->id) && !r->node[j->to].received &&
             !may_have_received(st, &st->node[j->to])) {
             fail("N2: node%u is fenced %llu ms after a cold start", j->to,
                  (unsigned long long)((sim.effects->now - r->cold_at) / MS));
@@ -481,6 +481,7 @@ void effect_state(const struct host *h)
             if (sim.effects->node[n->id].again && dog_took_again(h, n)) {
                 world_returned(t);
             }
+            sim.effects->node[n->id].received = may_have_received(st, n);
             sim.effects->node[n->id].loss = n->loss;
         }
         if (n->state == NODE_GRACE && sim.effects->node[n->id].state != NODE_GRACE) {
