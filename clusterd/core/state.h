@@ -1325,7 +1325,6 @@ struct state {
     unsigned looks;
     bool look_all;             /* … or all of them, and the nodes */
     bool look_nodes;           /* the nodes and volumes once more */
-    node_set looked_fencing;   /* decide.fencing in the last round */
     uint64_t looked_term;      /* of the last look; another term looks at all … */
     unsigned char looked[160]; /* … and so does another struct world */
     uint64_t room;             /* grows when something was given back that a VM may wait for */
