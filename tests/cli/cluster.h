@@ -41,6 +41,7 @@ struct script {
     bool keeps_failing, garbage, dies;
     char packages[512];    /* the members of each host's list of packages, as JSON */
     char stays[NAME_SIZE]; /* the VM whose migrations fail */
+    char unclear[128];     /* why inventories cannot tell the state of any VM; empty: they can */
     char unknown[64];      /* the request that is refused */
     char needs[HOSTS_MAX + 1][400];
     char offers[HOSTS_MAX + 1][400];

@@ -52,7 +52,11 @@ static void inventory(const struct agent *a, GString *out)
     while (g_hash_table_iter_next(&it, &uuid, &value)) {
         const struct guest *g = value;
 
-        if (g->node == a->host->id) {
+        if (g->node == a->host->id && script.unclear[0] != '\0') {
+            g_string_append_printf(out, "vm %s unknown x pid=7 lock=free why=%s\n", (const char *)uuid,
+                                   script.unclear);
+            n++;
+        } else if (g->node == a->host->id) {
             g_string_append_printf(out, "vm %s %s x pid=7 lock=free\n", (const char *)uuid,
                                    g->suspended ? "suspended"
                                    : g->paused  ? "paused"

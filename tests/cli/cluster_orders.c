@@ -6,6 +6,7 @@
  *   fail ACTION refused: REASON…   … and reports that result
  *   broken ACTION REASON…   every agent with that action fails so from now on
  *   stays VM    its migrations fail from now on; "stays -": no more
+ *   unclear REASON   inventories list each VM's state as unknown from now on; write spaces as %20
  *   slow MS     agents take that long (50)                 garbage   the next agent prints garbage
  *   start N     host N comes, or boots again               off N     host N has no power any more
  *   alone N     host N starts with an empty journal, and with only itself in its node list
@@ -148,6 +149,8 @@ static void order_with_argument(const char *word, char *rest)
         (void)sscanf(rest, "%31s %255[^\n]", script.fail_action, script.fail_reason);
     } else if (strcmp(word, "packages") == 0) {
         (void)snprintf(script.packages, sizeof script.packages, "%s", rest);
+    } else if (strcmp(word, "unclear") == 0) {
+        (void)snprintf(script.unclear, sizeof script.unclear, "%s", rest);
     } else if (strcmp(word, "stays") == 0) {
         (void)snprintf(script.stays, sizeof script.stays, "%s", rest);
     } else if (node_of(rest) != 0) {
