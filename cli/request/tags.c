@@ -206,7 +206,7 @@ int tags_run_for_each(struct cli *c, unsigned first, unsigned count, const char 
                       int (*run)(struct cli *c))
 {
     AUTO_JSON struct json_object *names = json_object_new_array(), *document = json_object_new_object();
-    AUTO_FREE char **words = NULL;
+    char **words;
     struct json_object *results = put_list(document, "results");
     const unsigned args = c->args;
     int first_failure = select_vms(c, first, count, NULL, names);
@@ -230,6 +230,7 @@ int tags_run_for_each(struct cli *c, unsigned first, unsigned count, const char 
         first_failure = first_failure != 0 ? first_failure : rc;
         append_json(results, result);
     }
+    free(words);
     (void)output_document(c, document, NULL);
     return first_failure;
 }
