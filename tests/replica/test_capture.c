@@ -222,6 +222,27 @@ static void test_cleanup_after_a_killed_disk_copy_removes_block_jobs_and_loses_n
     expect(0, 2 * MIB, DELTA_BLOCK, 2);
 }
 
+/* A backup, a replication and a clone query the disks before they wait for each other. */
+static void test_disks_that_are_queried_during_another_capture_can_be_captured_after_it(void **state)
+{
+    struct mark_disks before;
+    struct err e = ERR_INIT;
+
+    (void)state;
+    begin(0, 1, true);
+    before = disks;
+    query_marks();
+    finish();
+    for (int i = 0; i < MACHINE_DISKS; i++) {
+        assert_string_equal(disks.disk[i].node, before.disk[i].node);
+        assert_int_equal(disks.disk[i].keeps, before.disk[i].keeps);
+    }
+    capture.since = 1;
+    capture.point = 2;
+    ok(capture_begin_disk_export(&capture, &e), &e);
+    finish();
+}
+
 static void test_dirty_bitmaps_survive_only_a_clean_qemu_restart_and_only_in_qcow2(void **state)
 {
     struct err e = ERR_INIT;
@@ -314,6 +335,8 @@ int main(void)
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(
             test_cleanup_after_a_killed_disk_copy_removes_block_jobs_and_loses_no_writes, setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            test_disks_that_are_queried_during_another_capture_can_be_captured_after_it, setup, teardown),
         cmocka_unit_test_setup_teardown(
             test_dirty_bitmaps_survive_only_a_clean_qemu_restart_and_only_in_qcow2, setup, teardown),
         cmocka_unit_test_setup_teardown(test_writes_before_and_after_an_external_disk_snapshot_are_captured,

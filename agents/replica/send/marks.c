@@ -17,10 +17,32 @@ void mark_format_bitmap_name(char out[80], uint64_t number, const struct mark_di
 
 /* ---- querying the bitmaps ---- */
 
-static int find_disk_block_node(struct json_object *query_block_result, struct mark_disk *d, struct err *e)
+/* QEMU does not name a filter's child, so it is found by its file and format. */
+static struct json_object *find_node_below_filter(struct json_object *nodes, struct json_object *filter)
 {
-    struct json_object *in = qmp_find_inserted_image(query_block_result, d->device);
+    const char *file = qmp_get_member_text(filter, "image.backing-image.filename");
+    const char *format = qmp_get_member_text(filter, "image.backing-image.format");
 
+    for (size_t i = 0; i < json_object_array_length(nodes); i++) {
+        struct json_object *node = json_object_array_get_idx(nodes, i);
+
+        if (strcmp(qmp_get_member_text(node, "file"), file) == 0 &&
+            strcmp(qmp_get_member_text(node, "drv"), format) == 0) {
+            return node;
+        }
+    }
+    return NULL;
+}
+
+static int find_disk_block_node(struct json_object *blocks, struct json_object *nodes, struct mark_disk *d,
+                                struct err *e)
+{
+    struct json_object *in = qmp_find_inserted_image(blocks, d->device);
+
+    /* While a backup, a replication or a clone reads the disk, QEMU has a temporary filter on top of it. */
+    if (in != NULL && strcmp(qmp_get_member_text(in, "drv"), "copy-before-write") == 0) {
+        in = find_node_below_filter(nodes, in);
+    }
     if (in == NULL) {
         return err_set(e, RC_NOT_FOUND, "the VM's QEMU process does not report a disk named %s", d->name);
     }
@@ -82,22 +104,21 @@ static int collect_node_dirty_bitmaps(struct mark_disks *d, struct json_object *
 
 int marks_query_dirty_bitmaps(const struct qmp *q, struct mark_disks *d, struct err *e)
 {
-    struct json_object *list;
-    int rc = qmp_call(q, "query-block", NULL, &list, e);
+    AUTO_JSON struct json_object *blocks = NULL;
+    AUTO_JSON struct json_object *nodes = NULL;
+    int rc = qmp_call(q, "query-block", NULL, &blocks, e);
 
-    for (unsigned i = 0; i < d->disks && rc == RC_OK; i++) {
-        d->disk[i].marks = 0;
-        rc = find_disk_block_node(list, &d->disk[i], e);
-    }
-    (void)json_object_put(list);
     if (rc != RC_OK) {
         return rc;
     }
-    rc = qmp_call(q, "query-named-block-nodes", qmp_build_object("flat:b", true), &list, e);
-    for (size_t i = 0; rc == RC_OK && i < json_object_array_length(list); i++) {
-        rc = collect_node_dirty_bitmaps(d, json_object_array_get_idx(list, i), e);
+    rc = qmp_call(q, "query-named-block-nodes", qmp_build_object("flat:b", true), &nodes, e);
+    for (unsigned i = 0; i < d->disks && rc == RC_OK; i++) {
+        d->disk[i].marks = 0;
+        rc = find_disk_block_node(blocks, nodes, &d->disk[i], e);
     }
-    (void)json_object_put(list);
+    for (size_t i = 0; rc == RC_OK && i < json_object_array_length(nodes); i++) {
+        rc = collect_node_dirty_bitmaps(d, json_object_array_get_idx(nodes, i), e);
+    }
     return rc;
 }
 
