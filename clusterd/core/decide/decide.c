@@ -407,7 +407,7 @@ static void look_at(struct decide *d, struct vm *vm)
         vm->stuck = d->s->room;
     }
     /* Capacity that is held during fencing follows a forecast, which almost any fact can change. */
-    if (vm->unit != 0 && vm->unit <= d->units && d->unit[vm->unit - 1].deferred) {
+    if (place_is_deferred(d, vm)) {
         vm->stuck = 0;
     }
     vm->planned = vm->plan != 0;

@@ -244,7 +244,9 @@ bool place_fits(const struct decide *d, const struct vm *vm, uint32_t node, cons
 /* The best node, or 0; why explains the choice. *soon as above, for any node. */
 uint32_t place_choose(const struct decide *d, const struct vm *vm, const struct place *p, bool *soon,
                       char why[TEXT_SIZE]);
-/* The same, as the plan has it for a VM that is in it. */
+/* Whether the plan lets the VM wait for capacity that is reserved for the nodes being fenced. */
+bool place_is_deferred(const struct decide *d, const struct vm *vm);
+/* Like place_choose(), but as the plan has it for a VM that is in it. */
 uint32_t place_of(const struct decide *d, const struct vm *vm, const struct place *p, bool *soon,
                   char why[TEXT_SIZE]);
 

@@ -661,13 +661,18 @@ void place_take(struct decide *d, const struct vm *vm, uint32_t node)
     }
 }
 
+bool place_is_deferred(const struct decide *d, const struct vm *vm)
+{
+    return vm->unit != 0 && vm->unit <= d->units && d->unit[vm->unit - 1].deferred;
+}
+
 uint32_t place_of(const struct decide *d, const struct vm *vm, const struct place *p, bool *soon,
                   char why[TEXT_SIZE])
 {
     if (vm->unit == 0 || vm->unit > d->units) {
         return place_choose(d, vm, p, soon, why);
     }
-    if (vm->plan == 0 && d->unit[vm->unit - 1].deferred) {
+    if (vm->plan == 0 && place_is_deferred(d, vm)) {
         text_format(why, TEXT_SIZE,
                     "the free capacity is reserved for the VMs of node '%s', which is being fenced",
                     decide_node_name(d, node_set_first(d->fencing)));
