@@ -315,6 +315,18 @@ static bool may_have_received(const struct state *st, const struct node *n)
     return false;
 }
 
+/* For each new loss. The host may have booted by the time that it is fenced. */
+static void note_receivers(const struct state *st)
+{
+    for (uint32_t id = 1; id <= (uint32_t)sim.n; id++) {
+        const struct node *n = state_node(st, id);
+
+        if (n != NULL && n->state == NODE_UNCLEAN && sim.effects->node[id].loss != n->loss) {
+            sim.effects->node[id].received = may_have_received(st, n);
+        }
+    }
+}
+
 /* After a cold start, a slow boot is no reason to be fenced: who has not spoken yet gets its time. */
 static void check_startup(const struct state *st, const struct node *n)
 {
@@ -418,8 +430,7 @@ static void check_cold(const struct host *h)
         if (j->kind == JOB_FENCE && j->id > r->index && j->loss == st->node[j->to].loss &&
             check_term(j->id) == st->term && !r->said[j->loss].order && !st->node[j->to].fence_wanted &&
             !st->node[j->to].outcast && !had_come(j->to, j->loss) && !r->node[j->to].again &&
-            r->node[j->to].state != NODE_OFFLINE && !fool_began(h, j->id) && !r->node[j->to].received &&
-            !may_have_received(st, &st->node[j->to])) {
+            r->node[j->to].state != NODE_OFFLINE && !fool_began(h, j->id) && !r->node[j->to].received) {
             fail("N2: node%u is fenced %llu ms after a cold start", j->to,
                  (unsigned long long)((sim.effects->now - r->cold_at) / MS));
         }
@@ -462,6 +473,7 @@ void effect_state(const struct host *h)
     check_locked(st);
     check_shut_down(st);
     template_check_state(st);
+    note_receivers(st);
     check_cold(h);
     for (int i = 0; i < sim.n; i++) {
         const struct node *n = state_node(st, (uint32_t)i + 1);
@@ -481,7 +493,6 @@ void effect_state(const struct host *h)
             if (sim.effects->node[n->id].again && dog_took_again(h, n)) {
                 world_returned(t);
             }
-            sim.effects->node[n->id].received = may_have_received(st, n);
             sim.effects->node[n->id].loss = n->loss;
         }
         if (n->state == NODE_GRACE && sim.effects->node[n->id].state != NODE_GRACE) {
