@@ -275,53 +275,149 @@ static bool cannot_leave(const struct agent *a)
     return strcmp(a->action, "migrate_to") == 0 && vm != NULL && strcmp(vm->uuid, a->uuid) == 0;
 }
 
-static void act(struct agent *a, struct run_result *r, GString *out)
+static void say_no_trouble(const struct agent *a, GString *out)
 {
-    r->started = true;
-    if (strcmp(script.fail_action, a->action) == 0) {
-        r->code = 1;
-        (void)snprintf(r->reason, sizeof r->reason, "%s", script.fail_reason);
-        g_string_append_printf(out, "%s\n", g_str_has_prefix(r->reason, "refused: ") ? r->reason : "");
-        script.fail_action[0] = script.keeps_failing ? script.fail_action[0] : '\0';
-    } else if (cannot_leave(a)) {
-        r->code = 1;
-        (void)snprintf(r->reason, sizeof r->reason, "there is no way for it");
-    } else if ((script.lacks & 1u << a->host->id) != 0 && strcmp(a->name, "SharedVolume") == 0 &&
-               strcmp(a->action, "start") == 0) {
-        r->code = 5;
-        (void)snprintf(r->reason, sizeof r->reason, "its storage is not there");
-    } else if (strcmp(a->action, "processors") == 0 && script.offers[a->host->id][0] != '\0') {
-        say_offers(a, out);
-    } else if (strcmp(a->action, "certificates") == 0 || strcmp(a->action, "processors") == 0 ||
-               strcmp(a->action, "images") == 0) {
-        g_string_append(out, "trouble: \n"); /* nothing new */
-    } else if (strcmp(a->action, "storage") == 0) {
-        g_string_append(out, script.storage[a->host->id]);
-    } else if (strcmp(a->action, "vlans") == 0) {
-        for (const char *line = a->xml; *line != '\0'; line = strchr(line, '\n') + 1) {
-            g_string_append_printf(out, "%.*s=\n", (int)strcspn(line, " "), line);
-        }
-    } else if (strcmp(a->action, "details") == 0) {
+    (void)a;
+    g_string_append(out, "trouble: \n");
+}
+
+static void say_processors(const struct agent *a, GString *out)
+{
+    if (script.offers[a->host->id][0] == '\0') {
+        say_no_trouble(a, out);
         return;
-    } else if (strcmp(a->action, "load") == 0) {
-        say_load(a, out);
-    } else if (script.garbage && strcmp(a->action, "inventory") != 0) {
-        r->code = 1;
-        (void)snprintf(r->reason, sizeof r->reason, "\x1b[31m\xff\xfe <garbage> \x01");
+    }
+    say_offers(a, out);
+}
+
+static void say_storage(const struct agent *a, GString *out)
+{
+    g_string_append(out, script.storage[a->host->id]);
+}
+
+static void say_vlans(const struct agent *a, GString *out)
+{
+    for (const char *line = a->xml; *line != '\0'; line = strchr(line, '\n') + 1) {
+        g_string_append_printf(out, "%.*s=\n", (int)strcspn(line, " "), line);
+    }
+}
+
+static void say_nothing(const struct agent *a, GString *out)
+{
+    (void)a;
+    (void)out;
+}
+
+static void say_packages(const struct agent *a, GString *out)
+{
+    (void)a;
+    g_string_append_printf(out, "{\"rc\": 0, \"result\": {%s}}\n", script.packages);
+}
+
+static void say_snapshots(const struct agent *a, GString *out)
+{
+    (void)a;
+    g_string_append(out, "{\"rc\": 0, \"result\": {\"snapshots\": [{\"name\": \"first\", \"time_ms\": 1000, "
+                         "\"kind\": \"internal\", \"memory\": false, \"current\": true, \"parent\": null, "
+                         "\"description\": \"R&D <1>\"}]}}\n");
+}
+
+static void say_needs(const struct agent *a, GString *out)
+{
+    feature_action(a, out);
+    g_string_append_printf(out, "%s\nneeds: 1\n", script.needs[a->host->id]);
+}
+
+static void say_needs_of_many(const struct agent *a, GString *out)
+{
+    for (const char *at = a->xml; (at = strstr(at, "<uuid>")) != NULL; at++) {
+        g_string_append_printf(out, "vm: %.36s\n%s\nneeds: 1\n", at + strlen("<uuid>"),
+                               script.needs[a->host->id]);
+    }
+}
+
+/* The actions that succeed, whichever agent is called. */
+static const struct action {
+    const char *name;
+    void (*answer)(const struct agent *a, GString *out);
+    bool background; /* the daemon runs it on its own, so the order `garbage` skips it */
+} actions[] = {
+    {"certificates", say_no_trouble, true},
+    {"details", say_nothing, true},
+    {"images", say_no_trouble, true},
+    {"inventory", inventory, true},
+    {"load", say_load, true},
+    {"processors", say_processors, true},
+    {"storage", say_storage, true},
+    {"vlans", say_vlans, true},
+    {"copy", disk_action, false},
+    {"delete", disk_action, false},
+    {"mirror", disk_action, false},
+    {"needs", say_needs, false},
+    {"needs-many", say_needs_of_many, false},
+    {"packages", say_packages, false},
+    {"settle", disk_action, false},
+    {"snapshots", say_snapshots, false},
+};
+
+static const struct action *find_action(const char *name)
+{
+    for (size_t i = 0; i < G_N_ELEMENTS(actions); i++) {
+        if (strcmp(actions[i].name, name) == 0) {
+            return &actions[i];
+        }
+    }
+    return NULL;
+}
+
+static bool fail_with(struct run_result *r, int code, const char *reason)
+{
+    r->code = code;
+    (void)g_strlcpy(r->reason, reason, sizeof r->reason);
+    return true;
+}
+
+/* Whether an order makes this agent fail. */
+static bool fails(const struct agent *a, bool background, struct run_result *r, GString *out)
+{
+    if (strcmp(script.fail_action, a->action) == 0) {
+        g_string_append_printf(out, "%s\n",
+                               g_str_has_prefix(script.fail_reason, "refused: ") ? script.fail_reason : "");
+        if (!script.keeps_failing) {
+            script.fail_action[0] = '\0';
+        }
+        return fail_with(r, 1, script.fail_reason);
+    }
+    if (cannot_leave(a)) {
+        return fail_with(r, 1, "there is no way for it");
+    }
+    if ((script.lacks & 1u << a->host->id) != 0 && strcmp(a->name, "SharedVolume") == 0 &&
+        strcmp(a->action, "start") == 0) {
+        return fail_with(r, 5, "its storage is not there");
+    }
+    if (script.garbage && !background) {
         script.garbage = false;
-    } else if (strcmp(a->action, "packages") == 0) {
-        g_string_append_printf(out, "{\"rc\": 0, \"result\": {%s}}\n", script.packages);
-    } else if (strcmp(a->action, "snapshots") == 0) {
-        g_string_append(out,
-                        "{\"rc\": 0, \"result\": {\"snapshots\": [{\"name\": \"first\", \"time_ms\": 1000, "
-                        "\"kind\": \"internal\", \"memory\": false, \"current\": true, \"parent\": null, "
-                        "\"description\": \"R&D <1>\"}]}}\n");
+        return fail_with(r, 1, "\x1b[31m\xff\xfe <garbage> \x01");
+    }
+    if (strcmp(a->action, "update-install") == 0 && a->fails_update) {
+        return fail_with(r, 1, "'/bin/false' exited with status 1");
+    }
+    return false;
+}
+
+static void act(const struct agent *a, struct run_result *r, GString *out)
+{
+    const struct action *action = find_action(a->action);
+
+    r->started = true;
+    if (fails(a, action != NULL && action->background, r, out) || g_str_has_prefix(a->action, "update-") ||
+        strcmp(a->action, "canary") == 0) {
+        return;
+    }
+    if (action != NULL) {
+        action->answer(a, out);
     } else if (a->change[0] != '\0') {
         change_disks(a, out);
-    } else if (g_str_has_prefix(a->action, "update-") || strcmp(a->action, "canary") == 0) {
-        r->code = strcmp(a->action, "update-install") == 0 && a->fails_update;
-        (void)snprintf(r->reason, sizeof r->reason, "%s",
-                       r->code != 0 ? "'/bin/false' exited with status 1" : "");
     } else if (g_str_has_prefix(a->action, "check-")) {
         g_string_append(out, "{\"rc\": 0, \"result\": {}}\n");
     } else if (strcmp(a->name, "host") == 0) {
@@ -334,18 +430,6 @@ static void act(struct agent *a, struct run_result *r, GString *out)
     } else if (strcmp(a->name, "SharedVolume") == 0) {
         r->code = a->exclusive ? exclusive_action(a) : 0;
         g_string_append_printf(out, "size_bytes: 1000000000\nfree_bytes: %u\n", script.room);
-    } else if (strcmp(a->action, "inventory") == 0) {
-        inventory(a, out);
-    } else if (strcmp(a->action, "needs") == 0) {
-        feature_action(a, out);
-        g_string_append_printf(out, "%s\nneeds: 1\n", script.needs[a->host->id]);
-    } else if (strcmp(a->action, "needs-many") == 0) {
-        for (const char *at = a->xml; (at = strstr(at, "<uuid>")) != NULL; at++) {
-            g_string_append_printf(out, "vm: %.36s\n%s\nneeds: 1\n", at + strlen("<uuid>"),
-                                   script.needs[a->host->id]);
-        }
-    } else if (moves_disks(a) || strcmp(a->action, "settle") == 0 || strcmp(a->action, "delete") == 0) {
-        disk_action(a, out);
     } else {
         vm_action(a, out);
     }

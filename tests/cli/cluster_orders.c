@@ -6,7 +6,7 @@
  *   fail ACTION refused: REASON…   … and reports that result
  *   broken ACTION REASON…   every agent with that action fails so from now on
  *   stays VM    its migrations fail from now on; "stays -": no more
- *   unclear REASON   inventories list each VM's state as unknown from now on; write spaces as %20
+ *   unclear REASON…   inventories list each VM's state as unknown from now on
  *   slow MS     agents take that long (50)                 garbage   the next agent prints garbage
  *   start N     host N comes, or boots again               off N     host N has no power any more
  *   alone N     host N starts with an empty journal, and with only itself in its node list
@@ -38,6 +38,16 @@
 
 struct script script = {.slow_ms = 50, .room = 400000000};
 
+/* As an agent writes a value in an inventory. */
+static void escape_spaces(char *out, size_t size, const char *text)
+{
+    GString *escaped = g_string_new(text);
+
+    (void)g_string_replace(escaped, " ", "%20", 0);
+    (void)g_strlcpy(out, escaped->str, size);
+    (void)g_string_free(escaped, TRUE);
+}
+
 /* "VM", or "VM CAUSE TEXT": it ends. */
 static void by_hand(const char *rest)
 {
@@ -56,12 +66,7 @@ static void by_hand(const char *rest)
         g->ended_on = g->node;
         g->node = 0;
         (void)snprintf(g->cause, sizeof g->cause, "%s", cause);
-        g->why[0] = '\0';
-        for (size_t i = 0; why[i] != '\0'; i++) {
-            size_t len = strlen(g->why);
-
-            (void)snprintf(g->why + len, sizeof g->why - len, why[i] == ' ' ? "%%20" : "%c", why[i]);
-        }
+        escape_spaces(g->why, sizeof g->why, why);
     }
     shell_look(hosts[g->node != 0 ? g->node : g->ended_on].sh);
     rearm(&hosts[g->node != 0 ? g->node : g->ended_on]);
@@ -150,7 +155,7 @@ static void order_with_argument(const char *word, char *rest)
     } else if (strcmp(word, "packages") == 0) {
         (void)snprintf(script.packages, sizeof script.packages, "%s", rest);
     } else if (strcmp(word, "unclear") == 0) {
-        (void)snprintf(script.unclear, sizeof script.unclear, "%s", rest);
+        escape_spaces(script.unclear, sizeof script.unclear, rest);
     } else if (strcmp(word, "stays") == 0) {
         (void)snprintf(script.stays, sizeof script.stays, "%s", rest);
     } else if (node_of(rest) != 0) {
