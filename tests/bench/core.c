@@ -312,6 +312,46 @@ static void measure_size(void)
          64);
 }
 
+/* A zone with almost half of the nodes is lost, and the others have no capacity for all of its VMs. While its
+ * nodes are fenced one by one, capacity is reserved for them, and each round plans the waiting VMs again. */
+static void measure_zone_loss(void)
+{
+    const unsigned usual_mib = host_mib;
+    const node_set lost = ~(node_set)0 << (NODES / 2 + 1);
+    double worst = 0, worst_idle = 0;
+    unsigned ignored;
+
+    host_mib = 512 * 1024;
+    build_nodes(NODES, 2);
+    host_mib = usual_mib;
+    option("starts_per_node", "256");
+    add_vms(VMS);
+    add_rules();
+    want_all();
+    (void)settle(&ignored);
+    jobs_end(OBS_RUNNING);
+    w.present &= ~lost;
+    w.ring &= ~lost;
+    (void)settle(&ignored);
+    if (fence_job() == NULL) {
+        fprintf(stderr, "no lost node is fenced\n");
+        exit(2);
+    }
+    while (fence_job() != NULL) {
+        struct job fence = *fence_job();
+        double spent;
+
+        result(&fence, OBS_UNKNOWN);
+        spent = settle(&ignored);
+        worst = spent > worst ? spent : worst;
+        spent = settle(&ignored);
+        worst_idle = spent > worst_idle ? spent : worst_idle;
+    }
+    goal("one round while 31 lost nodes are fenced, worst", worst_idle * 1e3, "ms", 100);
+    printf("  (all rounds after one of them is fenced, worst: %.0f ms)\n", worst * 1e3);
+    state_free(s);
+}
+
 /* ---- growth ---- */
 
 enum step { ADD, RULE, APPLY, TIMERS, DECIDE, INVENTORIES, NEW_TERM, STEPS };
@@ -440,6 +480,7 @@ int main(int argc, char **argv)
         printf("the state is broken: %s\n", wrong);
     }
     state_free(s);
+    measure_zone_loss();
     measure_growth();
     return wrong != NULL ? 2 : goals_missed > 0;
 }
