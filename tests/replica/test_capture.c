@@ -243,6 +243,25 @@ static void test_disks_that_are_queried_during_another_capture_can_be_captured_a
     finish();
 }
 
+static void test_a_disk_below_another_capture_is_busy_if_two_nodes_have_its_file(void **state)
+{
+    struct err e = ERR_INIT;
+    struct json_object *file;
+    char path[128];
+
+    (void)state;
+    (void)snprintf(path, sizeof path, "%s/vda.raw", vm.folder);
+    file = qmp_build_object("driver:s filename:s locking:s", "file", path, "off");
+    ok(qmp_call(&vm.qmp, "blockdev-add", qmp_build_object("driver:s node-name:s file:o", "raw", "left", file),
+                NULL, &e),
+       &e);
+    begin(0, 1, true);
+    assert_int_equal(marks_query_dirty_bitmaps(&vm.qmp, &disks, &e), RC_BUSY);
+    finish();
+    query_marks();
+    assert_string_equal(disks.disk[0].node, "vda-node");
+}
+
 static void test_dirty_bitmaps_survive_only_a_clean_qemu_restart_and_only_in_qcow2(void **state)
 {
     struct err e = ERR_INIT;
@@ -337,6 +356,8 @@ int main(void)
             test_cleanup_after_a_killed_disk_copy_removes_block_jobs_and_loses_no_writes, setup, teardown),
         cmocka_unit_test_setup_teardown(
             test_disks_that_are_queried_during_another_capture_can_be_captured_after_it, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_disk_below_another_capture_is_busy_if_two_nodes_have_its_file,
+                                        setup, teardown),
         cmocka_unit_test_setup_teardown(
             test_dirty_bitmaps_survive_only_a_clean_qemu_restart_and_only_in_qcow2, setup, teardown),
         cmocka_unit_test_setup_teardown(test_writes_before_and_after_an_external_disk_snapshot_are_captured,

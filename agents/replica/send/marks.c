@@ -17,21 +17,25 @@ void mark_format_bitmap_name(char out[80], uint64_t number, const struct mark_di
 
 /* ---- querying the bitmaps ---- */
 
-/* QEMU does not name a filter's child, so it is found by its file and format. */
+/* QEMU does not name a filter's child, so it is found by its file and format. Returns NULL unless exactly one
+ * node has these: a crash of libvirtd can leave a node for a deleted file of the same name. */
 static struct json_object *find_node_below_filter(struct json_object *nodes, struct json_object *filter)
 {
     const char *file = qmp_get_member_text(filter, "image.backing-image.filename");
     const char *format = qmp_get_member_text(filter, "image.backing-image.format");
+    struct json_object *found = NULL;
+    unsigned matches = 0;
 
     for (size_t i = 0; i < json_object_array_length(nodes); i++) {
         struct json_object *node = json_object_array_get_idx(nodes, i);
 
         if (strcmp(qmp_get_member_text(node, "file"), file) == 0 &&
             strcmp(qmp_get_member_text(node, "drv"), format) == 0) {
-            return node;
+            found = node;
+            matches++;
         }
     }
-    return NULL;
+    return matches == 1 ? found : NULL;
 }
 
 static int find_disk_block_node(struct json_object *blocks, struct json_object *nodes, struct mark_disk *d,
@@ -39,12 +43,15 @@ static int find_disk_block_node(struct json_object *blocks, struct json_object *
 {
     struct json_object *in = qmp_find_inserted_image(blocks, d->device);
 
+    if (in == NULL) {
+        return err_set(e, RC_NOT_FOUND, "the VM's QEMU process does not report a disk named %s", d->name);
+    }
     /* While a backup, a replication or a clone reads the disk, QEMU has a temporary filter on top of it. */
-    if (in != NULL && strcmp(qmp_get_member_text(in, "drv"), "copy-before-write") == 0) {
+    if (strcmp(qmp_get_member_text(in, "drv"), "copy-before-write") == 0) {
         in = find_node_below_filter(nodes, in);
     }
     if (in == NULL) {
-        return err_set(e, RC_NOT_FOUND, "the VM's QEMU process does not report a disk named %s", d->name);
+        return err_set(e, RC_BUSY, "a backup, replication or clone is reading disk %s", d->name);
     }
     (void)snprintf(d->node, sizeof d->node, "%s", qmp_get_member_text(in, "node-name"));
     d->size = (uint64_t)json_object_get_int64(qmp_get_member(in, "image.virtual-size"));

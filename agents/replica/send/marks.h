@@ -48,7 +48,7 @@ struct mark_disks {
 };
 
 /* Queries QEMU for each disk's node, size and marks. Returns RC_NOT_FOUND if the VM lacks one of the
- * disks. */
+ * disks, and RC_BUSY if another capture hides its node. */
 int marks_query_dirty_bitmaps(const struct qmp *q, struct mark_disks *d, struct err *e);
 /* Returns the number of the newest mark on any disk, or 0 if there is none. */
 uint64_t marks_newest_bitmap_number(const struct mark_disks *d);
