@@ -414,10 +414,10 @@ static void act(const struct agent *a, struct run_result *r, GString *out)
         strcmp(a->action, "canary") == 0) {
         return;
     }
-    if (action != NULL) {
-        action->answer(a, out);
-    } else if (a->change[0] != '\0') {
+    if (a->change[0] != '\0') {
         change_disks(a, out);
+    } else if (action != NULL) {
+        action->answer(a, out);
     } else if (g_str_has_prefix(a->action, "check-")) {
         g_string_append(out, "{\"rc\": 0, \"result\": {}}\n");
     } else if (strcmp(a->name, "host") == 0) {
