@@ -33,7 +33,8 @@ enum place_ground {
     GROUND_CHECK,
     GROUND_UPLINK,
     GROUND_CAN_START,
-    GROUND_ASIDE
+    GROUND_ASIDE,
+    GROUNDS
 };
 
 struct choice {

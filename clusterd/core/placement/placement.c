@@ -453,77 +453,47 @@ void place_note_figures(const struct decide *d, const struct vm *vm, node_set fi
     }
 }
 
+/* The explanations that need no figures. Each follows the node's name. */
+static const char *const plain_grounds[GROUNDS] = {
+    [GROUND_ASKED] = "was requested and can take the VM",
+    [GROUND_WAS] = "is the VM's previous node",
+    [GROUND_PREFERRED] = "is a preferred owner of the VM",
+    [GROUND_START_QUEUE] = "can start the VM sooner than the node with the most free memory",
+    [GROUND_UPDATED] = "is not waiting for the update, so the VM need not move again",
+    [GROUND_GUESTS] = "has the fewest other members of the VM's guest cluster",
+    [GROUND_ZONE] = "is in the zone with the fewest VMs that this one avoids",
+    [GROUND_CHECK] = "was chosen, because the VM failed its check on its previous node",
+    [GROUND_UPLINK] = "has an uplink for all networks of the VM",
+    [GROUND_CAN_START] = "was chosen, because the VM would probably not start on another eligible node",
+    [GROUND_ASIDE] = "was chosen to leave capacity for the other VMs that are waiting to be placed",
+};
+
 static void say_choice(const struct decide *d, const struct choice *c, char why[TEXT_SIZE])
 {
     const char *name = decide_node_name(d, c->node);
 
-    switch (c->ground) {
-    case GROUND_ASKED:
-        text_format(why, TEXT_SIZE, "node '%s' was requested and can take the VM", name);
-        return;
-    case GROUND_WAS:
-        text_format(why, TEXT_SIZE, "node '%s' is the VM's previous node", name);
-        return;
-    case GROUND_PREFERRED:
-        text_format(why, TEXT_SIZE, "node '%s' is a preferred owner of the VM", name);
-        return;
-    case GROUND_ROOM:
+    if (c->ground == GROUND_ROOM) {
         text_format(why, TEXT_SIZE, "node '%s' has the most free memory (%s) of %u eligible node%s", name,
                     mib_text(c->free_mib).text, c->possible, c->possible == 1 ? "" : "s");
-        return;
-    case GROUND_NOT_OVERLOADED:
+    } else if (c->ground == GROUND_NOT_OVERLOADED) {
         text_format(
             why, TEXT_SIZE,
             "node '%s' has an expected CPU load of %u %% with the VM; the node with the most free memory is "
             "overloaded or would be",
             name, c->cpu_percent);
-        return;
-    case GROUND_START_QUEUE:
-        text_format(why, TEXT_SIZE,
-                    "node '%s' can start the VM sooner than the node with the most free memory", name);
-        return;
-    case GROUND_LOAD:
+    } else if (c->ground == GROUND_LOAD) {
         text_format(why, TEXT_SIZE,
                     "node '%s' has a lower expected CPU load (%u %% with the VM) than the node with the most "
                     "free memory",
                     name, c->cpu_percent);
-        return;
-    case GROUND_HOST:
-    case GROUND_ELSEWHERE:
+    } else if (c->ground == GROUND_HOST || c->ground == GROUND_ELSEWHERE) {
         text_format(why, TEXT_SIZE, "%s; node '%s' has the most free memory (%s) of %u other eligible node%s",
                     c->ground == GROUND_HOST
                         ? "the VM's previous node terminated the VM (for example, on running out of memory)"
                         : "the VM stopped repeatedly on its previous node",
                     name, mib_text(c->free_mib).text, c->possible - 1, c->possible == 2 ? "" : "s");
-        return;
-    case GROUND_UPDATED:
-        text_format(why, TEXT_SIZE, "node '%s' is not waiting for the update, so the VM need not move again",
-                    name);
-        return;
-    case GROUND_GUESTS:
-        text_format(why, TEXT_SIZE, "node '%s' has the fewest other members of the VM's guest cluster", name);
-        return;
-    case GROUND_ZONE:
-        text_format(why, TEXT_SIZE, "node '%s' is in the zone with the fewest VMs that this one avoids",
-                    name);
-        return;
-    case GROUND_CAN_START:
-        text_format(why, TEXT_SIZE,
-                    "node '%s' was chosen, because the VM would probably not start on another eligible node",
-                    name);
-        return;
-    case GROUND_UPLINK:
-        text_format(why, TEXT_SIZE, "node '%s' has an uplink for all networks of the VM", name);
-        return;
-    case GROUND_CHECK:
-        text_format(why, TEXT_SIZE,
-                    "node '%s' was chosen, because the VM failed its check on its previous node", name);
-        return;
-    case GROUND_ASIDE:
-        text_format(why, TEXT_SIZE,
-                    "node '%s' was chosen to leave capacity for the other VMs that are waiting to be placed",
-                    name);
-        return;
+    } else {
+        text_format(why, TEXT_SIZE, "node '%s' %s", name, plain_grounds[c->ground]);
     }
 }
 
