@@ -102,6 +102,16 @@ static void want_all(void)
     state_account(s);
 }
 
+/* The largest cluster, with every VM waiting to start. */
+static void build_cluster(void)
+{
+    build_nodes(NODES, 2);
+    option("starts_per_node", "256");
+    add_vms(VMS);
+    add_rules();
+    want_all();
+}
+
 static void storage_is(node_set online, const char *error)
 {
     for (unsigned i = 0; i < s->volumes; i++) {
@@ -322,12 +332,8 @@ static void measure_zone_loss(void)
     unsigned ignored;
 
     host_mib = 512 * 1024;
-    build_nodes(NODES, 2);
+    build_cluster();
     host_mib = usual_mib;
-    option("starts_per_node", "256");
-    add_vms(VMS);
-    add_rules();
-    want_all();
     (void)settle(&ignored);
     jobs_end(OBS_RUNNING);
     w.present &= ~lost;
@@ -461,12 +467,8 @@ int main(int argc, char **argv)
 
     (void)mallopt(M_MMAP_THRESHOLD, 1 << 30); /* so that mallinfo2 sees all of it */
     measure_clock();
-    build_nodes(NODES, 2);
-    option("starts_per_node", "256");
-    add_vms(VMS);
-    add_rules();
+    build_cluster();
     printf("%d nodes, %u VMs, %u rules, %d volumes\n", NODES, s->vms, s->rules, 4);
-    want_all();
     measure_status();
     measure_from_nothing();
     measure_news();

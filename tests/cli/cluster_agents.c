@@ -350,6 +350,7 @@ static const struct action {
     {"processors", say_processors, true},
     {"storage", say_storage, true},
     {"vlans", say_vlans, true},
+    {"canary", say_nothing, false},
     {"copy", disk_action, false},
     {"delete", disk_action, false},
     {"mirror", disk_action, false},
@@ -358,6 +359,11 @@ static const struct action {
     {"packages", say_packages, false},
     {"settle", disk_action, false},
     {"snapshots", say_snapshots, false},
+    {"update-install", say_nothing, false},
+    {"update-prepare", say_nothing, false},
+    {"update-reboot", say_nothing, false},
+    {"update-record", say_nothing, false},
+    {"update-verify", say_nothing, false},
 };
 
 static const struct action *find_action(const char *name)
@@ -410,8 +416,7 @@ static void act(const struct agent *a, struct run_result *r, GString *out)
     const struct action *action = find_action(a->action);
 
     r->started = true;
-    if (fails(a, action != NULL && action->background, r, out) || g_str_has_prefix(a->action, "update-") ||
-        strcmp(a->action, "canary") == 0) {
+    if (fails(a, action != NULL && action->background, r, out)) {
         return;
     }
     if (a->change[0] != '\0') {

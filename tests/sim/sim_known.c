@@ -315,13 +315,18 @@ static bool may_have_received(const struct state *st, const struct node *n)
     return false;
 }
 
+static bool is_new_loss(const struct node *n)
+{
+    return n->state == NODE_UNCLEAN && sim.effects->node[n->id].loss != n->loss;
+}
+
 /* For each new loss. The host may have booted by the time that it is fenced. */
 static void note_receivers(const struct state *st)
 {
     for (uint32_t id = 1; id <= (uint32_t)sim.n; id++) {
         const struct node *n = state_node(st, id);
 
-        if (n != NULL && n->state == NODE_UNCLEAN && sim.effects->node[id].loss != n->loss) {
+        if (n != NULL && is_new_loss(n)) {
             sim.effects->node[id].received = may_have_received(st, n);
         }
     }
@@ -485,7 +490,7 @@ void effect_state(const struct host *h)
             continue;
         }
         check_observer(st, t, n);
-        if (n->state == NODE_UNCLEAN && sim.effects->node[n->id].loss != n->loss) {
+        if (is_new_loss(n)) {
             sim.effects->node[n->id].lost_at = sim.effects->now;
             /* Unclean before as well: proven off and lost anew, with one entry. */
             sim.effects->node[n->id].again = sim.effects->node[n->id].state == NODE_OFFLINE ||
