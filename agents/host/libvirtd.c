@@ -27,6 +27,7 @@
 
 #define ACTIVE_SAMPLES 3  /* samples that must show activity; fewer might be a timer or a new client */
 #define LOOP_PERCENT   75 /* of one CPU */
+#define TREE_DEPTH     8  /* generations of helper processes that are checked */
 
 struct daemon {
     const char *name; /* libvirtd, or virtqemud with modular daemons */
@@ -125,16 +126,16 @@ static bool process_has_thread_in_state(pid_t pid, const char *state_letters)
     return found;
 }
 
-/* Like process_has_thread_in_state(), but also checks the child processes, because libvirt uses one to
- * open files on NFS and to set their owner. */
-static bool process_tree_has_thread_in_state(pid_t pid, const char *state_letters)
+/* Like process_has_thread_in_state(), but also checks `depth` generations of descendants. libvirt opens files
+ * on NFS in a child, and a great-grandchild compiles a VM's AppArmor profile. QEMU is no descendant. */
+static bool process_tree_has_thread_in_state(pid_t pid, const char *state_letters, int depth)
 {
     char pattern[64], children[512];
     glob_t lists;
     bool found = process_has_thread_in_state(pid, state_letters);
 
     (void)snprintf(pattern, sizeof pattern, "/proc/%d/task/*/children", (int)pid);
-    if (found || glob(pattern, GLOB_NOSORT, NULL, &lists) != 0) {
+    if (found || depth == 0 || glob(pattern, GLOB_NOSORT, NULL, &lists) != 0) {
         return found;
     }
     for (size_t i = 0; i < lists.gl_pathc && !found; i++) {
@@ -142,17 +143,17 @@ static bool process_tree_has_thread_in_state(pid_t pid, const char *state_letter
 
         (void)read_first_line_of_file(lists.gl_pathv[i], children, sizeof children);
         for (long child; !found && (child = strtol(at, &at, 10)) > 0;) {
-            found = process_has_thread_in_state((pid_t)child, state_letters);
+            found = process_tree_has_thread_in_state((pid_t)child, state_letters, depth - 1);
         }
     }
     globfree(&lists);
     return found;
 }
 
-/* True if a thread of the process or of a child is in uninterruptible sleep, as on hung storage. */
+/* True if a thread of the process or of a descendant is in uninterruptible sleep, as on hung storage. */
 static bool process_tree_waits_in_kernel(pid_t pid)
 {
-    return process_tree_has_thread_in_state(pid, "D");
+    return process_tree_has_thread_in_state(pid, "D", TREE_DEPTH);
 }
 
 /* Returns the user and system CPU time that the process has used, or 0 if the process is gone. */
@@ -172,7 +173,7 @@ static long process_cpu_time_ms(pid_t pid)
 }
 
 /*
- * Tells a slow daemon from a hung one. A slow daemon has threads or children that run, or that wait for a
+ * Tells a slow daemon from a hung one. A slow daemon has threads or descendants that run, or that wait for a
  * CPU or a disk. In a deadlock they all sleep, and in an endless loop the daemon itself uses most of a
  * CPU.
  */
@@ -182,7 +183,7 @@ static bool is_daemon_slow_but_working(pid_t pid)
     int active = 0;
 
     for (int i = 0; i < SAMPLES; i++) {
-        active += process_tree_has_thread_in_state(pid, "RD");
+        active += process_tree_has_thread_in_state(pid, "RD", TREE_DEPTH);
         ocf_sleep_ms(SAMPLE_MS);
     }
     return active >= ACTIVE_SAMPLES &&

@@ -223,7 +223,7 @@ class Operator:
 
     def disable_apparmor(self):
         """libvirtd does not answer while it loads a VM's AppArmor profile. That takes up to a minute on an emulated
-        host, and then clusterd restarts libvirtd."""
+        host, during which the node takes no VMs."""
         self.everywhere("echo 'security_driver = \"none\"' >>/etc/libvirt/qemu.conf && systemctl restart libvirtd")
 
     def shared(self, name, addresses=""):
