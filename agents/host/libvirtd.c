@@ -127,7 +127,7 @@ static bool process_has_thread_in_state(pid_t pid, const char *state_letters)
 }
 
 /* Like process_has_thread_in_state(), but also checks `depth` generations of descendants. libvirt opens files
- * on NFS in a child, and a great-grandchild compiles a VM's AppArmor profile. QEMU is no descendant. */
+ * on NFS in a child, and a great-grandchild compiles a VM's AppArmor profile. QEMU runs detached. */
 static bool process_tree_has_thread_in_state(pid_t pid, const char *state_letters, int depth)
 {
     char pattern[64], children[512];
