@@ -34,7 +34,6 @@ enum place_ground {
     GROUND_UPLINK,
     GROUND_CAN_START,
     GROUND_ASIDE,
-    GROUNDS
 };
 
 struct choice {

@@ -453,48 +453,83 @@ void place_note_figures(const struct decide *d, const struct vm *vm, node_set fi
     }
 }
 
-/* The explanations that need no figures. Each follows the node's name. */
-static const char *const plain_grounds[GROUNDS] = {
-    [GROUND_ASKED] = "was requested and can take the VM",
-    [GROUND_WAS] = "is the VM's previous node",
-    [GROUND_PREFERRED] = "is a preferred owner of the VM",
-    [GROUND_START_QUEUE] = "can start the VM sooner than the node with the most free memory",
-    [GROUND_UPDATED] = "is not waiting for the update, so the VM need not move again",
-    [GROUND_GUESTS] = "has the fewest other members of the VM's guest cluster",
-    [GROUND_ZONE] = "is in the zone with the fewest VMs that this one avoids",
-    [GROUND_CHECK] = "was chosen, because the VM failed its check on its previous node",
-    [GROUND_UPLINK] = "has an uplink for all networks of the VM",
-    [GROUND_CAN_START] = "was chosen, because the VM would probably not start on another eligible node",
-    [GROUND_ASIDE] = "was chosen to leave capacity for the other VMs that are waiting to be placed",
-};
+/* Writes why the node was chosen, in words that follow its name. */
+static void say_ground(const struct choice *c, char text[TEXT_SIZE])
+{
+    const char *plain = "";
+
+    switch (c->ground) {
+    case GROUND_ROOM:
+        text_format(text, TEXT_SIZE, "has the most free memory (%s) of %u eligible node%s",
+                    mib_text(c->free_mib).text, c->possible, c->possible == 1 ? "" : "s");
+        return;
+    case GROUND_HOST:
+    case GROUND_ELSEWHERE:
+        text_format(text, TEXT_SIZE, "has the most free memory (%s) of %u other eligible node%s",
+                    mib_text(c->free_mib).text, c->possible - 1, c->possible == 2 ? "" : "s");
+        return;
+    case GROUND_NOT_OVERLOADED:
+        text_format(
+            text, TEXT_SIZE,
+            "has an expected CPU load of %u %% with the VM; the node with the most free memory is overloaded "
+            "or would be",
+            c->cpu_percent);
+        return;
+    case GROUND_LOAD:
+        text_format(
+            text, TEXT_SIZE,
+            "has a lower expected CPU load (%u %% with the VM) than the node with the most free memory",
+            c->cpu_percent);
+        return;
+    case GROUND_ASKED:
+        plain = "was requested and can take the VM";
+        break;
+    case GROUND_WAS:
+        plain = "is the VM's previous node";
+        break;
+    case GROUND_PREFERRED:
+        plain = "is a preferred owner of the VM";
+        break;
+    case GROUND_START_QUEUE:
+        plain = "can start the VM sooner than the node with the most free memory";
+        break;
+    case GROUND_UPDATED:
+        plain = "is not waiting for the update, so the VM need not move again";
+        break;
+    case GROUND_GUESTS:
+        plain = "has the fewest other members of the VM's guest cluster";
+        break;
+    case GROUND_ZONE:
+        plain = "is in the zone with the fewest VMs that this one avoids";
+        break;
+    case GROUND_CHECK:
+        plain = "was chosen, because the VM failed its check on its previous node";
+        break;
+    case GROUND_UPLINK:
+        plain = "has an uplink for all networks of the VM";
+        break;
+    case GROUND_CAN_START:
+        plain = "was chosen, because the VM would probably not start on another eligible node";
+        break;
+    case GROUND_ASIDE:
+        plain = "was chosen to leave capacity for the other VMs that are waiting to be placed";
+        break;
+    }
+    text_format(text, TEXT_SIZE, "%s", plain);
+}
 
 static void say_choice(const struct decide *d, const struct choice *c, char why[TEXT_SIZE])
 {
-    const char *name = decide_node_name(d, c->node);
+    const char *cause = "";
+    char ground[TEXT_SIZE];
 
-    if (c->ground == GROUND_ROOM) {
-        text_format(why, TEXT_SIZE, "node '%s' has the most free memory (%s) of %u eligible node%s", name,
-                    mib_text(c->free_mib).text, c->possible, c->possible == 1 ? "" : "s");
-    } else if (c->ground == GROUND_NOT_OVERLOADED) {
-        text_format(
-            why, TEXT_SIZE,
-            "node '%s' has an expected CPU load of %u %% with the VM; the node with the most free memory is "
-            "overloaded or would be",
-            name, c->cpu_percent);
-    } else if (c->ground == GROUND_LOAD) {
-        text_format(why, TEXT_SIZE,
-                    "node '%s' has a lower expected CPU load (%u %% with the VM) than the node with the most "
-                    "free memory",
-                    name, c->cpu_percent);
-    } else if (c->ground == GROUND_HOST || c->ground == GROUND_ELSEWHERE) {
-        text_format(why, TEXT_SIZE, "%s; node '%s' has the most free memory (%s) of %u other eligible node%s",
-                    c->ground == GROUND_HOST
-                        ? "the VM's previous node terminated the VM (for example, on running out of memory)"
-                        : "the VM stopped repeatedly on its previous node",
-                    name, mib_text(c->free_mib).text, c->possible - 1, c->possible == 2 ? "" : "s");
-    } else {
-        text_format(why, TEXT_SIZE, "node '%s' %s", name, plain_grounds[c->ground]);
+    if (c->ground == GROUND_HOST) {
+        cause = "the VM's previous node terminated the VM (for example, on running out of memory); ";
+    } else if (c->ground == GROUND_ELSEWHERE) {
+        cause = "the VM stopped repeatedly on its previous node; ";
     }
+    say_ground(c, ground);
+    text_format(why, TEXT_SIZE, "%snode '%s' %s", cause, decide_node_name(d, c->node), ground);
 }
 
 /* L1: it comes back without one that a rule keeps together with it. */
