@@ -221,11 +221,6 @@ class Operator:
         self.reduce_idle_load(hosts, crypto_cipher="none", crypto_hash="none")
         self.on("node1", "clusterctl option set migration_transport=plain")
 
-    def disable_apparmor(self):
-        """libvirtd does not answer while it loads a VM's AppArmor profile. That takes up to a minute on an emulated
-        host, during which the node takes no VMs."""
-        self.everywhere("echo 'security_driver = \"none\"' >>/etc/libvirt/qemu.conf && systemctl restart libvirtd")
-
     def shared(self, name, addresses=""):
         """Both hosts log in to the iSCSI LUN (../lun). Returns its path, which is the same on both."""
         first, second = self.everywhere(f"./lun use {name} {addresses}")
