@@ -49,6 +49,7 @@ class BareHosts(Cluster):
 
     def __init__(self, **options):
         super().__init__(absent=1, **options)  # while a node is absent, the lab creates no cluster
+        self.force = ["--force"]  # hosts without KVM fail the validation
 
     def __enter__(self):
         Trial.__enter__(self)
@@ -58,11 +59,11 @@ class BareHosts(Cluster):
         give_ssh(self.lab.hosts[0])
         return self
 
-    def set_up(self, *options, force=True):
-        """Runs `cluster setup` and returns its output. --force is needed if the hosts lack KVM."""
+    def set_up(self, *options):
+        """Runs `cluster setup` and returns its output."""
         first, *others = self.lab.hosts
         return configure_hosts(first, self.lab.hosts, ["clusterctl", "cluster", "setup", self.lab.name,
-                                                       *[host.name for host in others], *["--force"] * force, *options])
+                                                       *[host.name for host in others], *self.force, *options])
 
     def add_fences(self, output):
         """Runs the commands that the setup has printed."""
