@@ -149,7 +149,7 @@ def _with_new_seeds(test: Test) -> Test:
 def every_test():
     """Of `tests/run --long`."""
     labs = [_with_new_seeds(test) for test in lab_tests()
-            if test.name != "lab/combinations-dozen"]  # combinations-all includes it
+            if test.name != "lab/combinations-dozen"]  # the other combination tests include it
     return labs + agent_tests() + _simulations() + _fuzzers() + parts()
 
 

@@ -1,4 +1,5 @@
-"""The combination test: tries operations on the kinds of VM in shapes.py. A new operation is one row of OPERATIONS.
+"""The combination test: tries operations on the kinds of VM in shapes.py. A new operation is one row of GROUPS.
+Each group has a test, t/combinations-GROUP.
 
 After each pair, the reported result must be true and the disks' contents equal. The VM must survive a TRIM and a
 restart, and no file may be left over, missing or unreadable for QEMU. A pair in REFUSED must instead be refused before
@@ -296,33 +297,44 @@ def export_and_apply(vm):
 
 
 # name: the VM's volume, and the operation
-OPERATIONS = {
-    "live": ("vol1", lambda vm: migrate(vm, "--live")),
-    "quick": ("vol1", lambda vm: migrate(vm, "--quick")),
-    "storage": ("vol1", move_storage),
-    "storage-stopped": ("vol1", stopped(move_storage)),
-    "storage-and-node": ("vol1", lambda vm: move_storage(vm, node=other_node(vm))),
-    "exclusive-live": (exclusive.NAME, lambda vm: migrate(vm, "--live")),
-    "exclusive-quick": (exclusive.NAME, lambda vm: migrate(vm, "--quick")),
-    "exclusive-storage": (exclusive.NAME, move_storage),
-    "exclusive-drain": (exclusive.NAME, drain_node),
-    "drain": ("vol1", drain_node),
-    "volume-drain": ("vol1", drain_volume),
-    "volume-drain-stopped": ("vol1", stopped(drain_volume)),
-    "backup": ("vol1", back_up_and_restore),
-    "edit": ("vol1", edit),
-    "snapshot": ("vol1", snapshot_and_revert),
-    "snapshot-stopped": ("vol1", stopped(snapshot_and_revert)),
-    "exclusive-snapshot": (exclusive.NAME, stopped(snapshot_and_revert)),
-    "resize": ("vol1", resize),
-    "resize-stopped": ("vol1", stopped(resize)),
-    "disk-add": ("vol1", add_disk),
-    "remove-disks": ("vol1", remove_with_disks),
-    "export": ("vol1", export_and_apply),
-    "external": ("vol1", leave_and_return),
-    "replica": ("vol1", replicate),
-    "failover": ("vol1", fail_over),
+GROUPS = {
+    "migrate": {
+        "live": ("vol1", lambda vm: migrate(vm, "--live")),
+        "quick": ("vol1", lambda vm: migrate(vm, "--quick")),
+        "drain": ("vol1", drain_node),
+        "external": ("vol1", leave_and_return),
+        "failover": ("vol1", fail_over),
+    },
+    "storage": {
+        "storage": ("vol1", move_storage),
+        "storage-stopped": ("vol1", stopped(move_storage)),
+        "storage-and-node": ("vol1", lambda vm: move_storage(vm, node=other_node(vm))),
+        "volume-drain": ("vol1", drain_volume),
+        "volume-drain-stopped": ("vol1", stopped(drain_volume)),
+    },
+    "exclusive": {
+        "exclusive-live": (exclusive.NAME, lambda vm: migrate(vm, "--live")),
+        "exclusive-quick": (exclusive.NAME, lambda vm: migrate(vm, "--quick")),
+        "exclusive-storage": (exclusive.NAME, move_storage),
+        "exclusive-drain": (exclusive.NAME, drain_node),
+        "exclusive-snapshot": (exclusive.NAME, stopped(snapshot_and_revert)),
+    },
+    "disks": {
+        "edit": ("vol1", edit),
+        "resize": ("vol1", resize),
+        "resize-stopped": ("vol1", stopped(resize)),
+        "disk-add": ("vol1", add_disk),
+        "remove-disks": ("vol1", remove_with_disks),
+    },
+    "copies": {
+        "backup": ("vol1", back_up_and_restore),
+        "snapshot": ("vol1", snapshot_and_revert),
+        "snapshot-stopped": ("vol1", stopped(snapshot_and_revert)),
+        "export": ("vol1", export_and_apply),
+        "replica": ("vol1", replicate),
+    },
 }
+OPERATIONS = {name: row for group in GROUPS.values() for name, row in group.items()}
 
 
 # ---- the lab ----
@@ -542,3 +554,7 @@ def run(patterns):
             for one in sites:
                 one.clear()
         check(not failed, f"{len(failed)} of {len(pairs)} pairs have failed: {' '.join(failed)}")
+
+
+def run_group(name):
+    run([f"*:{operation}" for operation in GROUPS[name]])
