@@ -150,8 +150,9 @@ static int collect_disks_to_copy(struct source *s, const char *selected_disks, s
         }
     }
     if (rc == RC_OK && s->disks.disks == 0) {
-        rc = err_set(e, RC_REFUSED, "the VM has no disk to replicate (disks selected with --disks: %s)",
-                     *selected_disks != '\0' ? selected_disks : "all");
+        rc = *selected_disks == '\0'
+                 ? err_set(e, RC_REFUSED, "the VM has no disk to copy")
+                 : err_set(e, RC_REFUSED, "the VM has no disk to copy among '--disks %s'", selected_disks);
     }
     s->agent = rc == RC_OK && has_connected_guest_agent(&d);
     return rc;
