@@ -282,6 +282,26 @@ static bool member_due(struct journal *j, const struct journal_member *old, stru
 
 enum going { GOING_STAYS, GOING_LEAVES, GOING_AWAY };
 
+static bool somebody_leaves(const struct journal *j)
+{
+    bool leaves = j->leaves_ms != 0;
+
+    for (size_t i = 0; i < j->n_peers && !leaves; i++) {
+        leaves = j->peers[i].leaves_ms != 0;
+    }
+    return leaves;
+}
+
+/* How long a member can be silent, or store nothing, before it counts as away. Recent delays extend this,
+ * but a leaving node waits only LEAVES_MS, and the votes must be suspended before it is gone (A9). */
+static uint64_t away_after_ms(const struct journal *j)
+{
+    if (j->now_ms > j->left_ms + LEAVES_MS / 2 && somebody_leaves(j)) {
+        return j->config.commit_ms;
+    }
+    return journal_allow_ms(j, j->config.commit_ms);
+}
+
 /* Its disk is full, or fails: it is there, and can commit nothing. Who has just come, and has all, can: no
  * heartbeat has shown that yet. So does who is still given the state. */
 static bool cannot_store(const struct journal *j, uint32_t node)
@@ -292,8 +312,7 @@ static bool cannot_store(const struct journal *j, uint32_t node)
         if (p->node == node) {
             uint64_t kept = p->kept_ms > j->lead_ms ? p->kept_ms : j->lead_ms;
 
-            return p->feed != FEED_SNAPSHOT && p->match < j->commit &&
-                   j->now_ms - kept > journal_allow_ms(j, j->config.commit_ms);
+            return p->feed != FEED_SNAPSHOT && p->match < j->commit && j->now_ms - kept > away_after_ms(j);
         }
     }
     return false;
@@ -308,8 +327,7 @@ static enum going member_going(const struct journal *j, uint32_t node)
     if (node == j->config.node) {
         return j->leaves_ms != 0 ? GOING_LEAVES : GOING_STAYS;
     }
-    if (p == NULL || !p->present || j->now_ms - p->heard_ms > journal_allow_ms(j, j->config.commit_ms) ||
-        cannot_store(j, node)) {
+    if (p == NULL || !p->present || j->now_ms - p->heard_ms > away_after_ms(j) || cannot_store(j, node)) {
         return GOING_AWAY;
     }
     return p->leaves_ms != 0 || p->ends == ENDS_NOW ? GOING_LEAVES : GOING_STAYS;
@@ -337,16 +355,6 @@ static uint64_t leaves_since(const struct journal *j, uint32_t node)
     const struct jpeer *p = journal_peer_find(j, node);
 
     return node == j->config.node ? j->leaves_ms : p != NULL ? p->leaves_ms : 0;
-}
-
-static bool somebody_leaves(const struct journal *j)
-{
-    bool leaves = j->leaves_ms != 0;
-
-    for (size_t i = 0; i < j->n_peers && !leaves; i++) {
-        leaves = j->peers[i].leaves_ms != 0;
-    }
-    return leaves;
 }
 
 bool jvoters_departure_pending(const struct journal *j)

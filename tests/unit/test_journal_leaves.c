@@ -412,6 +412,41 @@ static void quorum_survives_a_planned_reboot_while_another_node_has_a_full_disk(
     kit_end(&k);
 }
 
+/* A9: late messages have just extended the timeouts. Node 3 hangs, or its disk is full. */
+static void node_2_is_rebooted_after_late_messages(bool node3_answers)
+{
+    int rc = RC_BUSY;
+    struct kit k;
+
+    kit_begin(&k, 1, 3);
+    kit_elect(&k, true);
+    k.j->delay.ms = 5000;
+    k.j->delay.confirmed_ms = k.now;
+    for (int i = 0; i < 70 && rc == RC_BUSY; i++) {
+        kit_forget(&k);
+        kit_propose(&k, "a");
+        kit_ack(&k, 2, 1, jlog_last(&k.j->log));
+        if (node3_answers && i % 10 == 0) {
+            has_no_room(&k);
+        }
+        if (i >= 5) { /* node 3 has fallen behind */
+            rc = kit_change(&k, JOURNAL_EV_MEMBER_LEAVES, 2);
+        }
+        kit_wait(&k, 100);
+    }
+    assert_int_equal(rc, RC_OK);
+    assert_int_equal(jvoters_votes(&k.j->members), 1);
+    assert_int_equal(kit_member(&k, 1)->votes, 1);
+    kit_end(&k);
+}
+
+static void quorum_survives_a_planned_reboot_while_timeouts_are_extended(void **unused)
+{
+    (void)unused;
+    node_2_is_rebooted_after_late_messages(false);
+    node_2_is_rebooted_after_late_messages(true);
+}
+
 /* A9: node 3's disk has only just filled up. */
 static void a_planned_reboot_waits_until_quorum_excludes_a_peer_with_a_full_disk(void **unused)
 {
@@ -532,6 +567,7 @@ int main(void)
         cmocka_unit_test(a_node_may_leave_only_after_the_remaining_journals_have_caught_up),
         cmocka_unit_test(a_node_that_has_caught_up_ignores_an_old_report_that_its_log_is_behind),
         cmocka_unit_test(quorum_survives_a_planned_reboot_while_another_node_has_a_full_disk),
+        cmocka_unit_test(quorum_survives_a_planned_reboot_while_timeouts_are_extended),
         cmocka_unit_test(a_planned_reboot_waits_until_quorum_excludes_a_peer_with_a_full_disk),
         cmocka_unit_test(the_coordinator_delays_its_reboot_until_its_only_peer_can_hold_quorum_alone),
         cmocka_unit_test(a_leaving_node_waits_for_a_peer_that_is_catching_up_from_a_log_snapshot),
