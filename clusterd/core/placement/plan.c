@@ -612,22 +612,29 @@ static void hold_capacity(struct decide *d, const struct held_capacity *before,
     }
 }
 
-static void defer_if_it_fits_now(struct decide *d, struct unit *u)
+/* Defers a unit without a place if it fits on some nodes now, and returns those nodes. */
+static node_set defer_if_it_fits_now(struct decide *d, struct unit *u)
 {
+    node_set fit = 0;
+
     for (node_set left = u->choice.node == 0 ? u->nodes : 0; left != 0; left &= left - 1) {
-        if (unit_fits(d, u, node_set_first(left))) {
-            u->deferred = true;
-            u->nodes = 0;
-            return;
-        }
+        uint32_t id = node_set_first(left);
+
+        fit |= unit_fits(d, u, id) ? NODE_BIT(id) : 0;
     }
+    if (fit != 0) {
+        u->deferred = true;
+        u->nodes = 0;
+    }
+    return fit;
 }
 
-/* Places the units that are down, which are the first ones, and returns their number.
+/* Places the units that are down, which are the first ones, and returns their number. `awaited` gets the
+ * nodes that deferred units are waiting for.
  *
  * Nodes that fail together are fenced one after the other. The VMs of the first must not take what the
  * forecast has promised to those of the next, so that capacity is held until fencing succeeds or fails. */
-static unsigned place_down_units(struct decide *d)
+static unsigned place_down_units(struct decide *d, node_set *awaited)
 {
     const struct held_capacity before = d->used.held;
     struct held_capacity needs[PRIO_HIGH + 1] = {0};
@@ -649,15 +656,30 @@ static unsigned place_down_units(struct decide *d)
     d->used.held = before;
     for (unsigned i = 0; holds && i < d->units; i++) {
         if (d->unit[i].down) {
-            defer_if_it_fits_now(d, &d->unit[i]);
+            *awaited |= defer_if_it_fits_now(d, &d->unit[i]);
         }
     }
     return down;
 }
 
+/* A migration waits for the awaited nodes too. If it took their capacity, make_way() would cancel it. */
+static void place_running_unit(struct decide *d, unsigned at, node_set awaited)
+{
+    struct unit *u = &d->unit[at];
+    const node_set postponed = u->nodes & awaited;
+
+    u->nodes &= ~postponed;
+    place_unit(d, at);
+    if (postponed != 0 && u->choice.node == 0) {
+        u->nodes |= postponed;
+        (void)defer_if_it_fits_now(d, u);
+    }
+}
+
 bool place_plan(struct decide *d, struct vm *const *vm, unsigned n)
 {
     unsigned first = d->placed_n, units, at;
+    node_set awaited = 0;
     struct place p;
 
     if (d->planned || d->rc != 0 || d->placed == NULL) {
@@ -684,12 +706,12 @@ bool place_plan(struct decide *d, struct vm *const *vm, unsigned n)
     units_make(d);
     place_sort_units(d);
     units = d->units;
-    at = place_down_units(d);
+    at = place_down_units(d, &awaited);
     if (d->out != NULL && make_way(d, at)) {
         return true;
     }
     for (; at < units; at++) {
-        place_unit(d, at);
+        place_running_unit(d, at, awaited);
     }
     return false;
 }
