@@ -406,8 +406,8 @@ static void look_at(struct decide *d, struct vm *vm)
         !migrates_with_exclusive_volume(d->s, vm) && (vm->unit != 0 ? vm->plan == 0 : vm->queued != 0)) {
         vm->stuck = d->s->room;
     }
-    /* Capacity that is held during fencing follows a forecast, which almost any fact can change. */
-    if (place_is_deferred(d, vm)) {
+    /* Almost any fact can change the capacity that is held during fencing, or a plan that has not begun. */
+    if (place_is_deferred(d, vm) || vm->room_planned_on != 0) {
         vm->stuck = 0;
     }
     vm->planned = vm->plan != 0;
