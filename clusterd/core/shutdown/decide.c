@@ -145,15 +145,25 @@ static node_set ready_nodes(const struct decide *d)
     return ready;
 }
 
-/* A node that has rebooted leaves `hosts` with its announcement, so until then it counts as not rebooted. */
+static node_set joining_nodes(const struct decide *d)
+{
+    node_set joining = 0;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        joining |= d->s->node[id].id != 0 && d->s->node[id].state == NODE_JOINING ? NODE_BIT(id) : 0;
+    }
+    return joining & d->w->present;
+}
+
+/* A node that has rebooted leaves `hosts` with its announcement, so until then it counts as not rebooted.
+ * If its libvirt hangs, it never gets beyond joining. */
 static bool hosts_have_rebooted(const struct decide *d)
 {
     const struct shutdown *sd = &d->s->shutdown;
-    node_set rebooted = ready_nodes(d) & ~sd->hosts;
+    node_set ready = ready_nodes(d) & ~sd->hosts, rebooted = ready | (joining_nodes(d) & ~sd->hosts);
 
-    return rebooted != 0 &&
-           ((d->w->present & sd->hosts) == 0 ||
-            2 * __builtin_popcountll(rebooted) > __builtin_popcountll(sd->members | rebooted));
+    return ready != 0 && ((d->w->present & sd->hosts) == 0 ||
+                          2 * __builtin_popcountll(rebooted) > __builtin_popcountll(sd->members | rebooted));
 }
 
 /* ---- phases ---- */
