@@ -267,6 +267,12 @@ static void stall(struct host *h)
     }
 }
 
+/* A16, C2: only a host that was falsely reported as off can. Its daemon exits, and systemd restarts it. */
+static bool has_outlived_forced_quorum(const struct host *h)
+{
+    return h->belied && journal_members(h->sh->replica.j)->forced > h->sh->persist.forced_term;
+}
+
 void daemon_left(struct host *h)
 {
     h->inside = false;
@@ -288,6 +294,8 @@ void daemon_left(struct host *h)
     if (shell_outdated(h->sh) && h->sh->base.cfg.feature_level < FEATURE_LEVEL) {
         sim.stats.outdated++; /* A13: it met what needs a newer build */
         check_outdated(h);
+        daemon_kill(h);
+    } else if (h->sh->base.failed && has_outlived_forced_quorum(h)) {
         daemon_kill(h);
     } else if (h->sh->base.failed) {
         fail("%s: the daemon has given up", h->name);

@@ -304,8 +304,8 @@ struct vm_world {
     unsigned crashes; /* its QEMU ended by itself so often */
     enum q q[HOSTS_MAX];
     uint64_t life[HOSTS_MAX]; /* number of the QEMU process */
-    uint64_t
-        came[HOSTS_MAX]; /* when another host, or an agent whose daemon had ended, brought it; 0: neither */
+    /* When another host or an orphaned agent brought it there, or it became stoppable again; 0: neither. */
+    uint64_t came[HOSTS_MAX];
     uint64_t resumed_by; /* the job whose agent resumes it at this moment; 0: none */
     uint64_t restored[HOSTS_MAX],
         restored_gen[HOSTS_MAX];    /* paused with this saved state's memory; tag 0: not */

@@ -54,7 +54,10 @@ void check_heard(struct host *h)
         heard = (journal_heard_ms(h->sh->replica.j) - h->clock_base) * MS;
         h->open_at = heard > h->open_at ? heard : h->open_at;
         for (int vm = 0; vm < sim.vms; vm++) {
-            sim.vm[vm].unstoppable &= ~NODE_BIT(h->id + 1);
+            if ((sim.vm[vm].unstoppable & NODE_BIT(h->id + 1)) != 0) {
+                sim.vm[vm].unstoppable &= ~NODE_BIT(h->id + 1);
+                sim.vm[vm].came[h->id] = sim.now; /* the time to stop it begins only now */
+            }
         }
     }
     if (h->sh != NULL && journal_is_coordinator(h->sh->replica.j) &&

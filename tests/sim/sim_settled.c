@@ -176,6 +176,7 @@ static bool awaits_volume_of_the_sick(const struct state *st, const struct vm *v
     for (int k = 0; v != NULL && k < sim.n; k++) {
         if (sim.hosts[k].sick != SICK_NOT && (v->held & NODE_BIT(k + 1)) != 0 &&
             (sim.hosts[k].sick == SICK_DISK || st->node[k + 1].state == NODE_JOINING ||
+             st->node[k + 1].inventory_term != st->term ||
              exclusive_find_vm_using_volume(st, v, (uint32_t)k + 1) != NULL)) {
             return true;
         }
@@ -206,6 +207,11 @@ static bool op_waits_for_the_sick(const struct state *st, const struct op *o)
 
     if (vm != NULL && (copied_on_a_sick_host(vm) || (o->kind == OP_START && is_locked_by_a_sick_host(vm)))) {
         return true;
+    }
+    if (o->kind == OP_REPLACE) { /* it ends with its creation */
+        const struct op *creation = state_op(st, o->parent);
+
+        return creation != NULL && creation->state < OPS_DONE && op_waits_for_the_sick(st, creation);
     }
     if (o->kind == OP_ARRIVE && !has_healthy_node(st)) { /* H1: no node can ask the external host */
         return true;
