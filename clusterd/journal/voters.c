@@ -292,14 +292,19 @@ static bool somebody_leaves(const struct journal *j)
     return leaves;
 }
 
-/* How long a member can be silent, or store nothing, before it counts as away. Recent delays extend this,
- * but a leaving node waits only LEAVES_MS, and the votes must be suspended before it is gone (A9). */
-static uint64_t away_after_ms(const struct journal *j)
+/*
+ * Whether a member that was last heard, or last stored an entry, at `last_ms` counts as away. Recent delays
+ * extend its time, but a leaving node waits only LEAVES_MS, and the votes must be suspended before it is gone
+ * (A9). The extension then ends if a majority has answered meanwhile, so that no ring is forming.
+ */
+static bool is_overdue(const struct journal *j, uint64_t last_ms)
 {
-    if (j->now_ms > j->left_ms + LEAVES_MS / 2 && somebody_leaves(j)) {
-        return j->config.commit_ms;
+    uint64_t majority_ms = somebody_leaves(j) ? jrepl_quorum_ms(j) : 0;
+
+    if (majority_ms > j->left_ms + LEAVES_MS / 2 && majority_ms > last_ms + j->config.commit_ms) {
+        return true;
     }
-    return journal_allow_ms(j, j->config.commit_ms);
+    return j->now_ms - last_ms > journal_allow_ms(j, j->config.commit_ms);
 }
 
 /* Its disk is full, or fails: it is there, and can commit nothing. Who has just come, and has all, can: no
@@ -312,7 +317,7 @@ static bool cannot_store(const struct journal *j, uint32_t node)
         if (p->node == node) {
             uint64_t kept = p->kept_ms > j->lead_ms ? p->kept_ms : j->lead_ms;
 
-            return p->feed != FEED_SNAPSHOT && p->match < j->commit && j->now_ms - kept > away_after_ms(j);
+            return p->feed != FEED_SNAPSHOT && p->match < j->commit && is_overdue(j, kept);
         }
     }
     return false;
@@ -327,7 +332,7 @@ static enum going member_going(const struct journal *j, uint32_t node)
     if (node == j->config.node) {
         return j->leaves_ms != 0 ? GOING_LEAVES : GOING_STAYS;
     }
-    if (p == NULL || !p->present || j->now_ms - p->heard_ms > away_after_ms(j) || cannot_store(j, node)) {
+    if (p == NULL || !p->present || is_overdue(j, p->heard_ms) || cannot_store(j, node)) {
         return GOING_AWAY;
     }
     return p->leaves_ms != 0 || p->ends == ENDS_NOW ? GOING_LEAVES : GOING_STAYS;

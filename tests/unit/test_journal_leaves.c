@@ -53,6 +53,23 @@ static void a_request_to_leave_does_not_time_out_while_cluster_messages_are_stal
     kit_end(&k);
 }
 
+/* A9: if all others counted as away, the coordinator would leave without suspending a vote. */
+static void a_stall_within_the_extended_timeouts_does_not_release_a_leaving_node(void **unused)
+{
+    struct kit k;
+
+    (void)unused;
+    kit_begin(&k, 1, 3);
+    kit_elect(&k, true);
+    kit_wait(&k, 10);
+    k.j->delay.ms = 1000;
+    k.j->delay.confirmed_ms = k.now;
+    assert_int_equal(kit_change(&k, JOURNAL_EV_MEMBER_LEAVES, 1), RC_BUSY);
+    kit_wait(&k, 3000);
+    assert_int_equal(kit_change(&k, JOURNAL_EV_MEMBER_LEAVES, 1), RC_BUSY);
+    kit_end(&k);
+}
+
 static bool leads_while_a_ring_forms(bool node2_leaves)
 {
     struct kit k;
@@ -557,6 +574,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_planned_reboot_of_one_of_two_nodes_preserves_quorum),
         cmocka_unit_test(a_request_to_leave_does_not_time_out_while_cluster_messages_are_stalled),
+        cmocka_unit_test(a_stall_within_the_extended_timeouts_does_not_release_a_leaving_node),
         cmocka_unit_test(the_coordinator_steps_down_if_corosync_stalls_while_a_node_is_leaving),
         cmocka_unit_test(a_coordinator_that_gives_up_its_vote_before_a_reboot_remains_coordinator),
         cmocka_unit_test(a_node_that_gave_up_its_vote_to_shut_down_regains_it_only_after_restart),
