@@ -337,13 +337,21 @@ void together_handle_child_op_end(struct apply *a, const struct op *child_op, en
 
 /* ---- deciding the next step ---- */
 
+/* Returns the VM's job if its node cannot report the result. An offline copy has no deadline (L2). */
+static const struct job *find_job_on_unheard_node(const struct decide *d, const struct vm *vm)
+{
+    const struct job *j = vm->job != 0 ? state_job(d->s, vm->job) : NULL;
+
+    return j != NULL && decide_unheard(d, j->node) != NULL ? j : NULL;
+}
+
 /* Whether the group must wait for the VM: it has an operation or job, is about to restart, or is in an
  * unknown state that the cluster can still determine. */
 static bool vm_is_busy(const struct decide *d, const struct vm *vm)
 {
     const struct claim *c = &vm->claim[0];
 
-    if (vm_unheard(d, vm) != 0 || vm_state_stays_unresolved(vm)) {
+    if (vm_unheard(d, vm) != 0 || vm_state_stays_unresolved(vm) || find_job_on_unheard_node(d, vm) != NULL) {
         return false;
     }
     if (vm->claims == 0 && vm->wanted == WANT_RUNNING && !vm_cannot_start_now(d, vm)) {
@@ -500,6 +508,7 @@ static const char *why_node_unavailable(const struct decide *d, uint32_t node, c
  * (L2). */
 static const char *why_vm_state_is_unknown(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE])
 {
+    const struct job *job = find_job_on_unheard_node(d, vm);
     uint32_t mute = vm_unheard(d, vm);
     char text[TEXT_SIZE];
 
@@ -507,6 +516,13 @@ static const char *why_vm_state_is_unknown(const struct decide *d, const struct 
         text_format(why, TEXT_SIZE,
                     "VM '%s' may be running on node '%s', which cannot report its status: %s (S3)", vm->name,
                     decide_node_name(d, mute), decide_unheard_text(d, mute, text));
+        return why;
+    }
+    if (job != NULL) {
+        text_format(why, TEXT_SIZE,
+                    "the %s task of VM '%s' is on node '%s', which cannot report the result: %s",
+                    job_noun(job->kind), vm->name, decide_node_name(d, job->node),
+                    decide_unheard_text(d, job->node, text));
         return why;
     }
     if (vm_state_stays_unresolved(vm)) {
