@@ -241,7 +241,9 @@ void check_definition(struct vm_world *w, const struct vm *vm)
     struct images set = vm != NULL ? images_defined(vm->xml) : (struct images){{0}};
 
     for (unsigned d = 0; vm != NULL && d < w->disks; d++) {
-        if (set.of[d] < w->defined.of[d] && !sim.forced && !w->lied) {
+        bool is_new = vm->abroad == ABROAD_COMES && w->files[set.of[d]].gone; /* a late `vm add` names it */
+
+        if (set.of[d] < w->defined.of[d] && !is_new && !sim.forced && !w->lied) {
             fail("S6: the definition of %s goes back from %s to %s", w->name, w->files[w->defined.of[d]].path,
                  w->files[set.of[d]].path);
         }
