@@ -171,6 +171,17 @@ static void check_replaced_vm(const struct state *st, const struct op *hold)
     }
 }
 
+/* D15, D17: an unfinished revert concerns only the old disks. */
+static void note_replacement(const struct op *done)
+{
+    for (struct vm_world *w = sim.vm; w < sim.vm + sim.vms; w++) {
+        if (strcmp(w->name, done->subject) == 0 && w->replaced_in < done->id) {
+            w->replaced_in = done->id;
+            w->half_reverted = false;
+        }
+    }
+}
+
 void create_check(const struct host *h)
 {
     const struct state *st = shell_state(h->sh);
@@ -178,6 +189,9 @@ void create_check(const struct host *h)
     for (unsigned i = 0; sim.new_disks > 0 && i < st->ops; i++) {
         if (st->op[i].kind == OP_REPLACE) {
             check_replaced_vm(st, &st->op[i]);
+        }
+        if (st->op[i].kind == OP_REPLACE && st->op[i].state == OPS_DONE) {
+            note_replacement(&st->op[i]);
         }
     }
     /* A16: after a forced quorum, the same IDs can name other operations. */

@@ -340,6 +340,7 @@ struct vm_world {
     uint64_t lockless;     /* the life of a QEMU whose open files fail for good; 0: none */
     bool hangs;            /* the guest is unresponsive until the VM is reset or restarted */
     bool app_hangs;        /* the same for only its application */
+    uint64_t replaced_in;  /* D17: the last operation that gave it new disks */
     bool half_reverted;    /* D15: a revert has changed only some of its disks */
     bool revert_marked;    /* that revert has left markers */
     bool revert_removed;   /* the VM was removed from the cluster since that revert */
