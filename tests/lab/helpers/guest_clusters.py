@@ -21,10 +21,12 @@ NODES = "".join(f"node {{\nname: {name}\nnodeid: {name[-1]}\nring0_addr: {addres
                 for name, address in zip(NAMES, ADDRESSES))
 SCRIPT = f"""me=${{lab_address%/*}}
 insmod /modules/virtio_balloon
+# etcd preallocates two log files of 64 MB. The root file system has no room for both, and etcd exits if it is full.
+mkdir /tmp/etcd && mount -t tmpfs -o size=160m tmpfs /tmp/etcd
 etcd --name $lab_name --data-dir /tmp/etcd --initial-cluster {PEERS} --election-timeout {TIMEOUT_MS} \\
     --heartbeat-interval {TIMEOUT_MS // 10} --listen-peer-urls http://$me:2380 \\
     --initial-advertise-peer-urls http://$me:2380 --listen-client-urls http://0.0.0.0:2379 \\
-    --advertise-client-urls http://$me:2379 >/tmp/etcd.log 2>&1 &
+    --advertise-client-urls http://$me:2379 >/tmp/etcd.log 2>&1 || tail -n 60 /tmp/etcd.log >&2 &
 mkdir -p /etc/corosync /var/lib/corosync
 cat >/etc/corosync/corosync.conf <<END
 totem {{
@@ -50,10 +52,10 @@ class GuestCluster(Cluster):
         super().__init__(nodes=4)
         self.members = []
 
-    def boot(self, dirty_rate=0):
+    def boot(self):
         self.wait_volume(4)
         self.members = [applications.add(self, name, ["usr/bin/etcd", "usr/sbin/corosync"], SCRIPT,
-                                         [applications.BALLOON], memory=320, pace=3, dirty_rate=dirty_rate)
+                                         [applications.BALLOON], memory=320, pace=3)
                         for name in NAMES]
         self.ctl("rule", "add", "guests", *NAMES, "--heartbeat", f"{TIMEOUT_MS}ms")
         for name in NAMES:
