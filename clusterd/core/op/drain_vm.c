@@ -336,10 +336,17 @@ bool drain_vm_is_blocked(struct decide *d, const struct vm *vm, const struct op 
 {
     const struct place p = {.avoid = NODE_BIT(drain->node) | drain->tried,
                             .tried = drain_failed_targets(d, vm, drain)};
+    const struct job *job = state_job(d->s, vm->job);
     uint32_t to, unheard = vm_unheard(d, vm);
     bool soon = false;
     char why[TEXT_SIZE];
 
+    if (job != NULL && vm->claims == 0 && decide_unheard(d, job->node) != NULL) {
+        /* L2: an offline copy has no deadline. */
+        decide_note(d, "its %s task is on node '%s', which cannot report the result: %s", job_noun(job->kind),
+                    decide_node_name(d, job->node), decide_unheard_text(d, job->node, why));
+        return true;
+    }
     if (vm->op != 0 || vm->job != 0) {
         return false;
     }
