@@ -629,12 +629,25 @@ static node_set defer_if_it_fits_now(struct decide *d, struct unit *u)
     return fit;
 }
 
-/* Places the units that are down, which are the first ones, and returns their number. `awaited` gets the
- * nodes that deferred units are waiting for.
+/* Adds what a deferred unit needs on each of `nodes`. With a rule, any other VM there might exclude it. */
+static void await_capacity(const struct decide *d, const struct unit *u, node_set nodes,
+                           struct held_capacity *awaited)
+{
+    for (; nodes != 0; nodes &= nodes - 1) {
+        uint32_t id = node_set_first(nodes);
+
+        awaited->mib[id] += u->ruled ? d->total.mib[id] : u->mib;
+        awaited->cpus[id] += u->cpus;
+        awaited->vms[id] += u->vms;
+    }
+}
+
+/* Places the units that are down, which are the first ones, and returns their number. Adds the capacity
+ * that deferred units are waiting for to `awaited`.
  *
  * Nodes that fail together are fenced one after the other. The VMs of the first must not take what the
  * forecast has promised to those of the next, so that capacity is held until fencing succeeds or fails. */
-static unsigned place_down_units(struct decide *d, node_set *awaited)
+static unsigned place_down_units(struct decide *d, struct held_capacity *awaited)
 {
     const struct held_capacity before = d->used.held;
     struct held_capacity needs[PRIO_HIGH + 1] = {0};
@@ -656,30 +669,33 @@ static unsigned place_down_units(struct decide *d, node_set *awaited)
     d->used.held = before;
     for (unsigned i = 0; holds && i < d->units; i++) {
         if (d->unit[i].down) {
-            *awaited |= defer_if_it_fits_now(d, &d->unit[i]);
+            await_capacity(d, &d->unit[i], defer_if_it_fits_now(d, &d->unit[i]), awaited);
         }
     }
     return down;
 }
 
-/* A migration waits for the awaited nodes too. If it took their capacity, make_way() would cancel it. */
-static void place_running_unit(struct decide *d, unsigned at, node_set awaited)
+/* Places the units from `first` up to `end`. If one took awaited capacity, make_way() would cancel its
+ * migration, so it is deferred too. */
+static void place_running_units(struct decide *d, unsigned first, unsigned end,
+                                const struct held_capacity *awaited)
 {
-    struct unit *u = &d->unit[at];
-    const node_set postponed = u->nodes & awaited;
+    const struct held_capacity before = d->used.held;
 
-    u->nodes &= ~postponed;
-    place_unit(d, at);
-    if (postponed != 0 && u->choice.node == 0) {
-        u->nodes |= postponed;
-        (void)defer_if_it_fits_now(d, u);
+    d->used.held = *awaited;
+    for (unsigned i = first; i < end; i++) {
+        place_unit(d, i);
+    }
+    d->used.held = before;
+    for (unsigned i = first; d->fencing != 0 && i < end; i++) {
+        (void)defer_if_it_fits_now(d, &d->unit[i]);
     }
 }
 
 bool place_plan(struct decide *d, struct vm *const *vm, unsigned n)
 {
     unsigned first = d->placed_n, units, at;
-    node_set awaited = 0;
+    struct held_capacity awaited;
     struct place p;
 
     if (d->planned || d->rc != 0 || d->placed == NULL) {
@@ -706,13 +722,12 @@ bool place_plan(struct decide *d, struct vm *const *vm, unsigned n)
     units_make(d);
     place_sort_units(d);
     units = d->units;
+    awaited = d->used.held;
     at = place_down_units(d, &awaited);
     if (d->out != NULL && make_way(d, at)) {
         return true;
     }
-    for (; at < units; at++) {
-        place_running_unit(d, at, awaited);
-    }
+    place_running_units(d, at, units, &awaited);
     return false;
 }
 
