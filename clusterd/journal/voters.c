@@ -299,12 +299,16 @@ static bool somebody_leaves(const struct journal *j)
  */
 static bool is_overdue(const struct journal *j, uint64_t last_ms)
 {
-    uint64_t majority_ms = somebody_leaves(j) ? jrepl_quorum_ms(j) : 0;
+    uint64_t silent_ms = j->now_ms - last_ms, majority_ms;
 
-    if (majority_ms > j->left_ms + LEAVES_MS / 2 && majority_ms > last_ms + j->config.commit_ms) {
+    if (silent_ms <= j->config.commit_ms) {
+        return false;
+    }
+    if (silent_ms > journal_allow_ms(j, j->config.commit_ms)) {
         return true;
     }
-    return j->now_ms - last_ms > journal_allow_ms(j, j->config.commit_ms);
+    majority_ms = somebody_leaves(j) ? jrepl_quorum_ms(j) : 0;
+    return majority_ms > j->left_ms + LEAVES_MS / 2 && majority_ms > last_ms + j->config.commit_ms;
 }
 
 /* Its disk is full, or fails: it is there, and can commit nothing. Who has just come, and has all, can: no
