@@ -187,10 +187,11 @@ void create_check(const struct host *h)
     const struct state *st = shell_state(h->sh);
 
     for (unsigned i = 0; sim.new_disks > 0 && i < st->ops; i++) {
-        if (st->op[i].kind == OP_REPLACE) {
-            check_replaced_vm(st, &st->op[i]);
+        if (st->op[i].kind != OP_REPLACE) {
+            continue;
         }
-        if (st->op[i].kind == OP_REPLACE && st->op[i].state == OPS_DONE) {
+        check_replaced_vm(st, &st->op[i]);
+        if (st->op[i].state == OPS_DONE) {
             note_replacement(&st->op[i]);
         }
     }

@@ -337,12 +337,32 @@ void together_handle_child_op_end(struct apply *a, const struct op *child_op, en
 
 /* ---- deciding the next step ---- */
 
-/* Returns the VM's job if its node cannot report the result. An offline copy has no deadline (L2). */
-static const struct job *find_job_on_unheard_node(const struct decide *d, const struct vm *vm)
+/* Returns why the VM's state cannot be determined, or NULL. The operation does not wait for such a VM
+ * (L2). */
+static const char *why_vm_state_is_unknown(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE])
 {
-    const struct job *j = vm->job != 0 ? state_job(d->s, vm->job) : NULL;
+    const struct job *job = state_job(d->s, vm->job);
+    uint32_t mute = vm_unheard(d, vm);
+    char text[TEXT_SIZE];
 
-    return j != NULL && decide_unheard(d, j->node) != NULL ? j : NULL;
+    if (mute != 0) {
+        text_format(why, TEXT_SIZE,
+                    "VM '%s' may be running on node '%s', which cannot report its status: %s (S3)", vm->name,
+                    decide_node_name(d, mute), decide_unheard_text(d, mute, text));
+        return why;
+    }
+    if (job != NULL && decide_unheard(d, job->node) != NULL) { /* an offline copy has no deadline */
+        text_format(why, TEXT_SIZE,
+                    "the %s task of VM '%s' is on node '%s', which cannot report the result: %s",
+                    job_noun(job->kind), vm->name, decide_node_name(d, job->node),
+                    decide_unheard_text(d, job->node, text));
+        return why;
+    }
+    if (vm_state_stays_unresolved(vm)) {
+        text_format(why, TEXT_SIZE, "VM '%s': %.300s", vm->name, vm->error);
+        return why;
+    }
+    return NULL;
 }
 
 /* Whether the group must wait for the VM: it has an operation or job, is about to restart, or is in an
@@ -350,8 +370,9 @@ static const struct job *find_job_on_unheard_node(const struct decide *d, const 
 static bool vm_is_busy(const struct decide *d, const struct vm *vm)
 {
     const struct claim *c = &vm->claim[0];
+    char why[TEXT_SIZE];
 
-    if (vm_unheard(d, vm) != 0 || vm_state_stays_unresolved(vm) || find_job_on_unheard_node(d, vm) != NULL) {
+    if (why_vm_state_is_unknown(d, vm, why) != NULL) {
         return false;
     }
     if (vm->claims == 0 && vm->wanted == WANT_RUNNING && !vm_cannot_start_now(d, vm)) {
@@ -502,34 +523,6 @@ static const char *why_node_unavailable(const struct decide *d, uint32_t node, c
                 : there   ? node_mode_key(n->mode)
                           : node_state_text(d->s, n));
     return why;
-}
-
-/* Returns why the VM's state cannot be determined, or NULL. The operation does not wait for such a VM
- * (L2). */
-static const char *why_vm_state_is_unknown(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE])
-{
-    const struct job *job = find_job_on_unheard_node(d, vm);
-    uint32_t mute = vm_unheard(d, vm);
-    char text[TEXT_SIZE];
-
-    if (mute != 0) {
-        text_format(why, TEXT_SIZE,
-                    "VM '%s' may be running on node '%s', which cannot report its status: %s (S3)", vm->name,
-                    decide_node_name(d, mute), decide_unheard_text(d, mute, text));
-        return why;
-    }
-    if (job != NULL) {
-        text_format(why, TEXT_SIZE,
-                    "the %s task of VM '%s' is on node '%s', which cannot report the result: %s",
-                    job_noun(job->kind), vm->name, decide_node_name(d, job->node),
-                    decide_unheard_text(d, job->node, text));
-        return why;
-    }
-    if (vm_state_stays_unresolved(vm)) {
-        text_format(why, TEXT_SIZE, "VM '%s': %.300s", vm->name, vm->error);
-        return why;
-    }
-    return NULL;
 }
 
 /* Returns a VM of the group that is not on the node, or NULL. With `with_unknown_state`, searches only the

@@ -135,24 +135,21 @@ bool shutdown_decide_absent_node(struct decide *d, const struct node *n)
     return true;
 }
 
-static node_set ready_nodes(const struct decide *d)
+static bool is_joining(const struct decide *d, uint32_t node)
 {
-    node_set ready = 0;
+    const struct node *n = state_node(d->s, node);
 
-    for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        ready |= decide_ready(d, id) ? NODE_BIT(id) : 0;
-    }
-    return ready;
+    return n != NULL && n->state == NODE_JOINING && (d->w->present & NODE_BIT(node)) != 0;
 }
 
-static node_set joining_nodes(const struct decide *d)
+static node_set nodes_where(const struct decide *d, bool (*holds)(const struct decide *, uint32_t))
 {
-    node_set joining = 0;
+    node_set nodes = 0;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        joining |= d->s->node[id].id != 0 && d->s->node[id].state == NODE_JOINING ? NODE_BIT(id) : 0;
+        nodes |= holds(d, id) ? NODE_BIT(id) : 0;
     }
-    return joining & d->w->present;
+    return nodes;
 }
 
 /* A node that has rebooted leaves `hosts` with its announcement, so until then it counts as not rebooted.
@@ -160,7 +157,8 @@ static node_set joining_nodes(const struct decide *d)
 static bool hosts_have_rebooted(const struct decide *d)
 {
     const struct shutdown *sd = &d->s->shutdown;
-    node_set ready = ready_nodes(d) & ~sd->hosts, rebooted = ready | (joining_nodes(d) & ~sd->hosts);
+    node_set ready = nodes_where(d, decide_ready) & ~sd->hosts;
+    node_set rebooted = ready | (nodes_where(d, is_joining) & ~sd->hosts);
 
     return ready != 0 && ((d->w->present & sd->hosts) == 0 ||
                           2 * __builtin_popcountll(rebooted) > __builtin_popcountll(sd->members | rebooted));
@@ -219,7 +217,7 @@ static bool any_vm_may_run(const struct state *s)
  * this round's other decisions, such as the alert or the unmount of an exclusive volume (D5). */
 static void decide_power_off(struct decide *d)
 {
-    if ((ready_nodes(d) & d->s->shutdown.hosts) == 0 || has_work_left(d) ||
+    if ((nodes_where(d, decide_ready) & d->s->shutdown.hosts) == 0 || has_work_left(d) ||
         (d->out->n > 0 && !d->s->shutdown.waited)) {
         return;
     }
@@ -254,7 +252,7 @@ void shutdown_decide_phase(struct decide *d)
         decide_power_off(d);
     } else if (sd->phase == SHUTDOWN_POWER_OFF && sd->waited) {
         emit_step(d, SHUTDOWN_AWAITS_HOSTS, "the hosts have not powered off within 15 minutes (L2)");
-    } else if (sd->phase == SHUTDOWN_AWAITS_HOSTS && (sd->members & ~ready_nodes(d)) == 0) {
+    } else if (sd->phase == SHUTDOWN_AWAITS_HOSTS && (sd->members & ~nodes_where(d, decide_ready)) == 0) {
         emit_step(d, SHUTDOWN_STARTING, "all hosts are back");
     } else if (sd->phase == SHUTDOWN_AWAITS_HOSTS && sd->waited) {
         emit_step(d, SHUTDOWN_STARTING, "the other hosts have not come back in time");
