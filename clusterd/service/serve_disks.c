@@ -160,24 +160,13 @@ static void keep_image(struct selection *s, const char *path, const char *why)
     append_json(s->kept, o);
 }
 
-/* A VM that stops right after an external snapshot still has the snapshot's base recorded as its disk. */
-static bool has_become_backing_file(const struct selection *s, const struct image_entry *entry)
-{
-    for (size_t i = 0; i < s->d.n_disks; i++) {
-        if (strcmp(s->d.disks[i].source, entry->path) == 0) {
-            return false;
-        }
-    }
-    return entry->kind == IMAGE_DISK && disks_have(s->vm->disk, s->vm->disks, entry->path);
-}
-
 /* A definition need not name its backing files, although they can hold most of the guest's data. */
 static void keep_recorded_backing_files(struct selection *s)
 {
     struct image_entry entry;
 
     for (const char *at = s->vm->images.record; image_list_parse_next_entry(&at, &entry);) {
-        if (entry.kind == IMAGE_BACKING || has_become_backing_file(s, &entry)) {
+        if (entry.kind == IMAGE_BACKING) {
             keep_image(s, entry.path, "it is a backing file");
         }
     }

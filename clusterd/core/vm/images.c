@@ -138,25 +138,53 @@ void images_free_removed_vm_records(struct state *s)
     }
 }
 
-/* A file that the VM no longer uses, as after a block commit, stays in the record as IMAGE_KNOWN.
- * Otherwise it could be mistaken for an overlay with newer data, and block the next start (D10). */
+static bool event_has_pair(const struct event *e, const char *key, const char *value)
+{
+    for (unsigned i = 0; i < e->kvs; i++) {
+        if (strcmp(e->kv[i].key, key) == 0 && strcmp(e->kv[i].value, value) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* An external snapshot makes a disk a backing file, and a block commit does the reverse. A file that the VM
+ * no longer uses stays in the record as IMAGE_KNOWN. Otherwise it could be mistaken for an overlay with
+ * newer data, and block the next start (D10). */
+static enum image_kind kind_in_new_definition(const struct apply *a, const struct vm *vm,
+                                              const struct image_entry *entry)
+{
+    if ((entry->kind == IMAGE_DISK || entry->kind == IMAGE_LOST) &&
+        !disks_have(vm->disk, vm->disks, entry->path)) {
+        return IMAGE_KNOWN;
+    }
+    if (a->s->level < IMAGE_ROLES_LEVEL || (entry->kind != IMAGE_DISK && entry->kind != IMAGE_BACKING)) {
+        return entry->kind;
+    }
+    if (event_has_pair(a->e, "below", entry->path)) {
+        return IMAGE_BACKING;
+    }
+    return event_has_pair(a->e, "disk", entry->path) ? IMAGE_DISK : entry->kind;
+}
+
 int images_sync_with_definition(struct apply *a, struct vm *vm)
 {
     const char *at = vm->images.record;
     struct image_entry entry;
     struct buf b = BUF_INIT;
-    bool left = false;
+    bool changed = false;
     int rc;
 
     if (at == NULL) {
         return 0;
     }
     while (image_list_parse_next_entry(&at, &entry)) {
-        if ((entry.kind == IMAGE_DISK || entry.kind == IMAGE_LOST) &&
-            !disks_have(vm->disk, vm->disks, entry.path)) {
-            entry.kind = IMAGE_KNOWN;
-            entry.mtime_ns = 0;
-            left = true;
+        enum image_kind kind = kind_in_new_definition(a, vm, &entry);
+
+        if (kind != entry.kind) {
+            entry.kind = kind;
+            entry.mtime_ns = kind == IMAGE_KNOWN ? 0 : entry.mtime_ns;
+            changed = true;
         }
         if (b.len + 4 * sizeof entry < IMAGE_RECORD_MAX) {
             image_list_add(&b, &entry);
@@ -164,7 +192,7 @@ int images_sync_with_definition(struct apply *a, struct vm *vm)
     }
     rc =
         b.failed ? reject(a, RC_NO_MEMORY, "out of memory") : set_vm_image_record(a, vm, image_list_text(&b));
-    vm->images.changed = left ? a->index : vm->images.changed;
+    vm->images.changed = changed ? a->index : vm->images.changed;
     buf_fini(&b);
     return rc;
 }
