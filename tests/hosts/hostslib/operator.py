@@ -2,6 +2,7 @@
 
 import argparse
 import concurrent.futures
+import contextlib
 import json
 import subprocess
 import time
@@ -64,11 +65,19 @@ class Operator:
         except (LabError, subprocess.CalledProcessError) as error:
             failed = 1
             say(f"FAILED: {error}")
+            self.show_the_cluster()
         finally:
             if not keep:
                 self.hosts.down()
         print(f"{passed} passed, {failed} failed, {len(steps) - passed - failed} skipped")
         return failed
+
+    def show_the_cluster(self):
+        """Prints the status and events of the first node that answers, because the hosts are removed next."""
+        for host in self.nodes():
+            with contextlib.suppress(LabError):
+                print(host.run("clusterctl status; clusterctl events --since 30m").stdout, flush=True)
+                return
 
     def up(self, release):
         """By default, two machines and the host 'storage'."""
