@@ -19,6 +19,16 @@ static uint32_t kit_ring_ms(void *ctx)
     return ((struct kit *)ctx)->ring_ms;
 }
 
+static int fail_fsync_once(struct kit *k, bool *failed, struct err *err)
+{
+    if (!k->fsync_fails) {
+        return 0;
+    }
+    k->fsync_fails = false;
+    *failed = true;
+    return err_set(err, RC_IO, "fsync failed");
+}
+
 static int kit_persist(void *ctx, const struct journal *j, const struct journal_persist *p, bool *failed,
                        struct err *err)
 {
@@ -26,10 +36,8 @@ static int kit_persist(void *ctx, const struct journal *j, const struct journal_
 
     (void)j, (void)p;
     k->writes++;
-    if (k->fsync_fails) {
-        k->fsync_fails = false;
-        *failed = true;
-        return err_set(err, RC_IO, "fsync failed");
+    if (fail_fsync_once(k, failed, err) != 0) {
+        return RC_IO;
     }
     k->now += k->disk_full ? k->disk_ms : 0;
     return k->disk_full ? err_set(err, RC_IO, "No space left on device") : 0;
@@ -38,8 +46,8 @@ static int kit_persist(void *ctx, const struct journal *j, const struct journal_
 static int kit_snapshot(void *ctx, const struct journal_snapshot *s, const uint8_t *blob, bool *failed,
                         struct err *err)
 {
-    (void)ctx, (void)s, (void)blob, (void)failed, (void)err;
-    return 0;
+    (void)s, (void)blob;
+    return fail_fsync_once(ctx, failed, err);
 }
 
 static int kit_snapshot_read(void *ctx, uint64_t index, uint64_t offset, void *out, size_t len)

@@ -513,6 +513,21 @@ static void a_snapshot_stored_by_a_failed_write_is_taken(void **state)
     kit_close(&k);
 }
 
+/* A4 */
+static void the_store_is_set_aside_after_a_failed_snapshot_fsync(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    kit_open(&k);
+    k.fsync_fails = true;
+    persist_take_snapshot(&k.sh->persist);
+    assert_false(k.fsync_fails);
+    (void)kit_command(&k, EV_CMD_OPTION_SET, "", NULL, "starts_per_node", "9", NULL);
+    assert_int_equal(k.set_asides, 1);
+    kit_close(&k);
+}
+
 /* ------------------------------------------------------------------------------------------- feature level
  */
 
@@ -798,6 +813,7 @@ int main(void)
         cmocka_unit_test(bytes_are_told_to_all),
         cmocka_unit_test(a_failed_fsync_sets_the_store_aside),
         cmocka_unit_test(a_snapshot_stored_by_a_failed_write_is_taken),
+        cmocka_unit_test(the_store_is_set_aside_after_a_failed_snapshot_fsync),
         cmocka_unit_test(the_level_rises_with_the_builds),
         cmocka_unit_test(the_level_rises_without_who_never_came),
         cmocka_unit_test(newer_messages_are_told),
