@@ -98,7 +98,8 @@ static void a_device_is_failing_from_its_second_failure_until_it_answers(void **
     assert_int_equal(f->verified, NODE_BIT(2));
 
     index = shell_state(k.sh)->index;
-    assert_int_equal(answer_for(&k, 2 * INTERVAL_MS + RETRY_MS, TIMEOUT), 2);
+    assert_int_equal(answer_for(&k, INTERVAL_MS * 3 / 4, TIMEOUT), 4); /* after 2, 6, 14 and 30 s */
+    assert_int_equal(answer_for(&k, 2 * INTERVAL_MS, TIMEOUT), 2);
     assert_int_equal(shell_state(k.sh)->index, index);
     assert_int_equal(answer_for(&k, INTERVAL_MS, ON), 1);
     assert_int_equal(f->failing, 0);

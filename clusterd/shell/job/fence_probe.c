@@ -22,7 +22,7 @@
 #define NO_ANSWER 1 /* in EV_FENCE_SEEN */
 
 /* What the cluster knows about a device for one node. This decides how often it is queried. */
-enum standing { NOT_QUERIED, UNVERIFIED, STEADY, FAILED_ONCE, REJECTED };
+enum standing { NOT_QUERIED, UNVERIFIED, STEADY, FAILED_ONCE, FAILING, REJECTED };
 
 struct target {
     enum standing standing;
@@ -60,7 +60,10 @@ static enum standing standing_of(const struct state *s, const struct fence_devic
     if (s->level < FENCE_HEALTH_LEVEL) {
         return NOT_QUERIED;
     }
-    return (f->failed_once & ~f->failing & bit) != 0 ? FAILED_ONCE : STEADY;
+    if ((f->failing & bit) != 0) {
+        return FAILING;
+    }
+    return (f->failed_once & bit) != 0 ? FAILED_ONCE : STEADY;
 }
 
 static uint64_t retry_ms(const struct state *s)
@@ -76,6 +79,8 @@ static uint64_t pause_ms(const struct state *s, const struct target *t)
         return MIN((uint64_t)(PAUSE_MS / 2) << MIN(t->rounds, 8), PAUSE_MAX_MS);
     case FAILED_ONCE:
         return retry_ms(s);
+    case FAILING: /* after a short outage, such as a switch reboot, the problem clears soon */
+        return MIN(retry_ms(s) << MIN(t->rounds, 8), s->opt.fence_query_interval_ms);
     case STEADY:
         return s->opt.fence_query_interval_ms;
     case REJECTED:
