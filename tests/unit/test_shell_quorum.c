@@ -490,10 +490,11 @@ static void an_edit_that_timed_out_keeps_its_new_disks(void **state)
     (void)state;
     kit_open(&k);
     assert_true(shell_knows_creator_has_ended(k.sh, &creator));
-    k.disk_full = true;
+    k.disk_full = k.disk_gone = true;
     assert_int_equal(kit_command(&k, EV_CMD_VM_EDIT, "web", "<domain/>", NULL), 1);
     kit_pass(&k, 11000);
     assert_int_equal(k.answer_rc, RC_TIMED_OUT);
+    assert_true(shell_is_up_to_date(k.sh));
     assert_false(shell_knows_creator_has_ended(k.sh, &creator));
     kit_close(&k);
 }
