@@ -309,7 +309,7 @@ static const char *deadline_phrase(uint64_t kind)
         [DL_TURN] = "wait for a guest cluster member after its migration or reset",
         [DL_WAKE] = "delay before a node that is being woken is powered on again",
         [DL_SCHEDULE] = "time until a scheduled operation is checked or started",
-        [DL_ROLLING] = "time that a step of the rolling update waits",
+        [DL_ROLLING] = "time limit of a step in a rolling update or drill",
         [DL_RELEASE_HOLD] = "time that VMs wait for the release of a fenced node's locks",
         [DL_RELEASE_RETRY] = "delay before the release of a fenced node's locks is retried",
         [DL_SHUTDOWN] = "a cluster shutdown has reached its deadline, or has waited long enough",
