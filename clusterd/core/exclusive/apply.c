@@ -6,6 +6,8 @@
 #include "core/exclusive/exclusive_move.h"
 #include "core/op/op.h"
 
+#define HOLDER_UNMOUNTS_LEVEL 10 /* an unmount is rejected on a node that cannot have the volume mounted */
+
 #include <string.h>
 
 void exclusive_assume_mounted_on_all_nodes(const struct state *s, struct volume *v)
@@ -66,18 +68,29 @@ static int check_volume_can_be_mounted(struct apply *a, const struct volume *v)
     return v->removing ? reject(a, RC_REFUSED, "volume '%s' is being removed", v->name) : 0;
 }
 
-int check_exclusive_job(struct apply *a, const struct volume *v)
+static int check_volume_can_be_unmounted(struct apply *a, const struct volume *v)
 {
     const struct vm *user = exclusive_find_vm_using_volume(a->s, v, a->e->node);
+    const char *node = a->s->node[a->e->node].name;
 
+    if (user != NULL) { /* unmounting might kill any process that has a file open on the volume */
+        return reject(a, RC_REFUSED, "VM '%s' may still be using volume '%s' on node '%s' (D5)", user->name,
+                      v->name, node);
+    }
+    /* Only holders retry a failed unmount. Any other node could never mount the volume again. */
+    if (a->s->level >= HOLDER_UNMOUNTS_LEVEL && (v->held & NODE_BIT(a->e->node)) == 0) {
+        return reject(a, RC_REFUSED, "exclusive volume '%s' is not mounted on node '%s'", v->name, node);
+    }
+    return 0;
+}
+
+int check_exclusive_job(struct apply *a, const struct volume *v)
+{
     switch (a->e->num) {
     case JOB_VOLUME_START:
         return check_volume_can_be_mounted(a, v);
-    case JOB_VOLUME_STOP: /* unmounting might kill any process that has a file open on the volume */
-        return user != NULL
-                   ? reject(a, RC_REFUSED, "VM '%s' may still be using volume '%s' on node '%s' (D5)",
-                            user->name, v->name, a->s->node[a->e->node].name)
-                   : 0;
+    case JOB_VOLUME_STOP:
+        return check_volume_can_be_unmounted(a, v);
     case JOB_VOLUME_LOOK:
         return 0;
     default:
