@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#define COPY_AGENT_LEVEL 10 /* a removal waits until the node's copy agents have exited */
+
 /* Rejects the removal while a VM, a mounted exclusive volume or a job might still be on the node (C1). */
 static int check_node_is_empty(struct apply *a, const struct node *n)
 {
@@ -41,6 +43,23 @@ static int check_node_is_empty(struct apply *a, const struct node *n)
             (void)reject(a, RC_REFUSED, "node '%s' is still busy with an action: %s '%s'", n->name,
                          job_noun(j->kind), j->subject);
             advise(a, "try again when that work has finished");
+            return RC_REFUSED;
+        }
+    }
+    return 0;
+}
+
+/* D3: after the removal, another node would clean up while a killed agent's child can still create files. */
+static int check_copy_agents_have_exited(struct apply *a, const struct node *n)
+{
+    for (unsigned i = 0; i < a->s->vms && a->s->level >= COPY_AGENT_LEVEL; i++) {
+        const struct vm *vm = a->s->vm[i];
+
+        if (vm->copy != NULL && vm->copy->agent_on == n->id) {
+            (void)reject(a, RC_REFUSED,
+                         "node '%s' may still be modifying files from a storage migration of VM '%s' (D3)",
+                         n->name, vm->name);
+            advise(a, "try again in a moment");
             return RC_REFUSED;
         }
     }
@@ -90,7 +109,8 @@ static int node_remove_begin(struct apply *a)
                n->name, n->name);
         return RC_REFUSED;
     }
-    if (check_node_is_empty(a, n) != 0 || member_check_removal_against_rules(a, n) != 0) {
+    if (check_node_is_empty(a, n) != 0 || check_copy_agents_have_exited(a, n) != 0 ||
+        member_check_removal_against_rules(a, n) != 0) {
         return a->out->rc;
     }
     o = op_begin_node(a, n, OP_NODE_REMOVE);
