@@ -11,7 +11,7 @@
 #define KILL_US   (2 * SECOND) /* time to find and kill the VMs */
 #define SAVED_US  SECOND       /* the record of the last contact is at most this old */
 
-enum voters { ALL_HOSTS, WITH_OWN_JOURNAL, WITH_DAEMON };
+enum voters { ALL_HOSTS, WITH_OWN_JOURNAL, WITH_RUNNING_DAEMON };
 
 /* The votes of such hosts in the ring of `h`, without the witness's. */
 static unsigned votes_in_ring(const struct journal_members *m, const struct host *h, enum voters which)
@@ -21,7 +21,8 @@ static unsigned votes_in_ring(const struct journal_members *m, const struct host
     for (size_t i = 0; i < m->n; i++) {
         const struct host *voter = m->v[i].kind == JOURNAL_NODE ? &sim.hosts[m->v[i].node - 1] : NULL;
 
-        if (voter == NULL || voter->net.ring != h->net.ring || (which == WITH_DAEMON && voter->sh == NULL) ||
+        if (voter == NULL || voter->net.ring != h->net.ring ||
+            (which == WITH_RUNNING_DAEMON && (voter->sh == NULL || voter->paused || voter->daemon_paused)) ||
             (which == WITH_OWN_JOURNAL && voter->disk.incarnation != m->v[i].incarnation)) {
             continue;
         }
@@ -145,7 +146,8 @@ static bool depends_on_slow_witness(const struct host *h)
 {
     const struct journal_members *m = journal_members(h->sh->replica.j);
 
-    return sim.witness.slow_until > sim.now && 2 * votes_in_ring(m, h, WITH_DAEMON) <= jvoters_votes(m);
+    return sim.witness.slow_until > sim.now &&
+           2 * votes_in_ring(m, h, WITH_RUNNING_DAEMON) <= jvoters_votes(m);
 }
 
 static void note_served(struct host *h)
