@@ -88,6 +88,39 @@ static void without_a_majority_nothing_is_decided(void **state)
     kit_close(&k);
 }
 
+static bool answers_digest_of_node_2(struct kit *k)
+{
+    const uint8_t *message;
+    struct rd sent;
+    size_t len;
+
+    buf_reset(&k->sent);
+    tell_digest(k, 2, false);
+    for (rd_init(&sent, k->sent.data, k->sent.len); rd_left(&sent) > 0;) {
+        message = rd_blob(&sent, &len);
+        if (message != NULL && message[0] == SHELL_DIGEST) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Node 2 has missed the digests that ended a dispute. It decides nothing until a majority answers. */
+static void a_repeated_digest_is_answered(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    digests_begin(&k, 3, 0);
+    shell_tick(k.sh);
+    assert_false(answers_digest_of_node_2(&k));
+    assert_true(answers_digest_of_node_2(&k));
+    assert_false(answers_digest_of_node_2(&k)); /* two nodes must not answer each other forever */
+    kit_pass(&k, 2500);
+    assert_true(answers_digest_of_node_2(&k));
+    kit_close(&k);
+}
+
 static void a_committed_job_waits_during_a_dispute(void **state)
 {
     struct kit k;
@@ -1184,6 +1217,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_odd_one_of_three_begins_anew),
         cmocka_unit_test(without_a_majority_nothing_is_decided),
+        cmocka_unit_test(a_repeated_digest_is_answered),
         cmocka_unit_test(a_committed_job_waits_during_a_dispute),
         cmocka_unit_test(who_has_all_votes_is_no_more_right),
         cmocka_unit_test(a_journal_that_the_majority_needs_is_kept),

@@ -222,9 +222,21 @@ void digest_applied(struct digest *d, const struct event *e)
     }
 }
 
+/* A node repeats its digest while it sees no majority. It may have missed the digests that ended the
+ * dispute for the others, and would then decide nothing as the coordinator. */
+static void answer_repeated_digest(struct digest *d, const struct digest_report *report)
+{
+    if (d->local->rebuild || d->base->now < d->again_ms || report->index != d->local->st->index) {
+        return;
+    }
+    d->again_ms = d->base->now + AGAIN_MS;
+    send_digest(d);
+}
+
 bool digest_on_message(struct digest *d, uint32_t from, struct rd *r)
 {
     struct digest_report report;
+    bool repeated;
 
     report.term = rd_u64(r);
     report.index = rd_u64(r);
@@ -233,9 +245,14 @@ bool digest_on_message(struct digest *d, uint32_t from, struct rd *r)
     if (!rd_done(r) || from < 1 || from > NODES_MAX) {
         return false;
     }
-    if (from != d->base->cfg.self) {
-        store_digest_report(d, from, &report);
-        compare_digests(d, report.term, report.index);
+    if (from == d->base->cfg.self) {
+        return true;
+    }
+    repeated = find_digest_report(d, from, report.term, report.index) != NULL;
+    store_digest_report(d, from, &report);
+    compare_digests(d, report.term, report.index);
+    if (repeated) {
+        answer_repeated_digest(d, &report);
     }
     return true;
 }
