@@ -341,8 +341,8 @@ bool drain_vm_is_blocked(struct decide *d, const struct vm *vm, const struct op 
     bool soon = false;
     char why[TEXT_SIZE];
 
-    if (job != NULL && vm->claims == 0 && decide_unheard(d, job->node) != NULL) {
-        /* L2: an offline copy has no deadline. */
+    if (job != NULL && (vm->claims == 0 || unheard == job->node) && decide_unheard(d, job->node) != NULL) {
+        /* L2: a disk copy has no deadline. */
         decide_note(d, "its %s task is on node '%s', which cannot report the result: %s", job_noun(job->kind),
                     decide_node_name(d, job->node), decide_unheard_text(d, job->node, why));
         return true;
