@@ -191,7 +191,7 @@ void exclusive_why_unusable(const struct decide *d, const struct volume *v, uint
         return;
     }
     if (v->online != 0) {
-        *may_be_temporary |= draining_node_volume_can_leave(d, v, &stays) != 0;
+        *may_be_temporary |= draining_node_volume_can_leave(d, v, &stays) != 0 && answers;
         text_format(why, TEXT_SIZE, "exclusive volume '%s' is mounted on node '%s'%s%s%s (D5)", v->name,
                     decide_node_name(d, (uint32_t)__builtin_ctzll(v->online) + 1),
                     stays != NULL ? ", and VM '" : "", stays != NULL ? stays->name : "",
