@@ -490,6 +490,7 @@ struct journal_witness_status {
     uint64_t slow_ms;                /* so long it takes for one answer; 0: it is quick */
     /* By node: no read has found its heartbeat overdue. This allows for the disk's latency and stalls. */
     bool writing[JOURNAL_WITNESS_ID];
+    uint64_t interval_ms; /* between two heartbeats of a node; it grows with election_ms */
     uint64_t latency_ms;  /* the recent time per I/O, apart from single stalls */
     uint64_t takeover_ms; /* the I/O time from a coordinator's crash to an open term that needs the witness */
 };

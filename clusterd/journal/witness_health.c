@@ -145,6 +145,7 @@ void journal_witness_status(const struct journal *j, struct journal_witness_stat
         s->slow_ms = io_duration_ms_if_slow(j);
         describe_risk(j, s->warning);
     }
+    s->interval_ms = wit_heartbeat_interval_ms(j);
     s->latency_ms = j->wit.latency.sustained_ms;
     s->takeover_ms = TAKEOVER_IOS * s->latency_ms;
     memcpy(s->why, j->wit.why, sizeof s->why);

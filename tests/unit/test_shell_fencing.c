@@ -136,6 +136,7 @@ static void a_node_that_loses_quorum_cancels_its_fence_agent(void **state)
 }
 
 static uint64_t node2_heartbeat_ms; /* when node 2 last wrote to the witness; 0 if there is no witness */
+static uint64_t witness_interval_ms;
 
 /* NOLINTNEXTLINE(bugprone-reserved-identifier): the linker requires this name */
 void __wrap_journal_witness_status(const struct journal *j, struct journal_witness_status *s);
@@ -143,6 +144,8 @@ void __wrap_journal_witness_status(const struct journal *j, struct journal_witne
 {
     (void)j;
     *s = (struct journal_witness_status){.here = node2_heartbeat_ms != 0, .beat_ms[2] = node2_heartbeat_ms};
+    s->interval_ms = witness_interval_ms;
+    s->writing[2] = witness_interval_ms != 0;
 }
 
 /* Fences node 2 with a device that reports OFF, while the node writes to the witness for `writes_ms` more.
@@ -175,6 +178,23 @@ static void a_node_reported_as_off_stays_unclean_if_it_still_writes_to_the_witne
     (void)state;
     assert_int_equal(fence_node_that_writes_for(500), NODE_OFFLINE); /* a write that was in progress */
     assert_int_equal(fence_node_that_writes_for(2500), NODE_UNCLEAN);
+}
+
+/* With election_ms=9000. A drill fails if a node seems to have lost the witness between two heartbeats. */
+static void a_node_with_rare_heartbeats_counts_as_using_the_witness(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    two_nodes(&k);
+    witness_interval_ms = 2800;
+    node2_heartbeat_ms = k.now;
+    kit_pass(&k, 2 * witness_interval_ms);
+    assert_int_equal(k.sh->presence.world.witnessed, NODE_BIT(2));
+    kit_pass(&k, 2 * witness_interval_ms);
+    assert_int_equal(k.sh->presence.world.witnessed, 0);
+    witness_interval_ms = node2_heartbeat_ms = 0;
+    kit_close(&k);
 }
 
 static void two_nodes_and_a_device(struct kit *k)
@@ -429,6 +449,7 @@ int main(void)
         cmocka_unit_test(fencing_is_cancelled_when_the_node_returns),
         cmocka_unit_test(a_node_that_loses_quorum_cancels_its_fence_agent),
         cmocka_unit_test(a_node_reported_as_off_stays_unclean_if_it_still_writes_to_the_witness),
+        cmocka_unit_test(a_node_with_rare_heartbeats_counts_as_using_the_witness),
         cmocka_unit_test(missed_heartbeats_prespawn_fence_agents_but_do_not_trigger_fencing),
         cmocka_unit_test(the_delay_before_prespawning_fence_agents_grows_with_the_heartbeat_interval),
         cmocka_unit_test(no_fence_agent_is_prespawned_while_fencing_is_disabled),

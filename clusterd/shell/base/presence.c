@@ -165,6 +165,12 @@ static bool was_stopped_cleanly(struct presence *p, uint32_t node)
            (*gone == 0 || p->base->now < *gone + p->local->st->opt.restart_grace_ms);
 }
 
+/* A high election_ms makes the heartbeats rarer, and also the reads that find them. */
+static uint64_t max_heartbeat_age_ms(const struct journal_witness_status *s)
+{
+    return (3 * s->interval_ms > BEAT_MS ? 3 * s->interval_ms : BEAT_MS) + s->takeover_ms;
+}
+
 /* Finds the nodes that write to the witness, and those that still do so after leaving the ring (A12). */
 static void check_witness_heartbeats(struct presence *p, struct world *w)
 {
@@ -177,7 +183,7 @@ static void check_witness_heartbeats(struct presence *p, struct world *w)
 
         if (s.here && s.beat_ms[id] != 0 && (s.writing[id] || p->base->now < s.beat_ms[id] + BEAT_MS)) {
             p->writing |= NODE_BIT(id);
-            w->witnessed |= p->base->now < s.beat_ms[id] + BEAT_MS + s.takeover_ms ? NODE_BIT(id) : 0;
+            w->witnessed |= p->base->now < s.beat_ms[id] + max_heartbeat_age_ms(&s) ? NODE_BIT(id) : 0;
             w->beating |= gone != 0 && s.beat_ms[id] > gone + LAST_MS + 3 * s.latency_ms ? NODE_BIT(id) : 0;
             w->fading |=
                 gone != 0 && (s.writing[id] || p->base->now < s.beat_ms[id] + FRESH_MS) ? NODE_BIT(id) : 0;
