@@ -213,12 +213,19 @@ static bool any_vm_may_run(const struct state *s)
     return false;
 }
 
+static bool is_stuck_joining(const struct decide *d, uint32_t node)
+{
+    return is_joining(d, node) && (d->w->unstored & NODE_BIT(node)) == 0 && decide_unheard(d, node) != NULL;
+}
+
 /* Only a host that has not rebooted shows that the shutdown is still the present. The order also waits for
  * this round's other decisions, such as the alert or the unmount of an exclusive volume (D5). */
 static void decide_power_off(struct decide *d)
 {
-    if ((nodes_where(d, decide_ready) & d->s->shutdown.hosts) == 0 || has_work_left(d) ||
-        (d->out->n > 0 && !d->s->shutdown.waited)) {
+    const struct shutdown *sd = &d->s->shutdown;
+    node_set running = nodes_where(d, decide_ready) | (sd->waited ? nodes_where(d, is_stuck_joining) : 0);
+
+    if ((running & sd->hosts) == 0 || has_work_left(d) || (d->out->n > 0 && !sd->waited)) {
         return;
     }
     emit_step(d, SHUTDOWN_POWER_OFF,
