@@ -252,11 +252,27 @@ static void emit_fence_job(struct decide *d, const struct node *lost_node, const
     }
 }
 
+/* Skips a level that no node can run, such as disk fencing if no remaining node has the disks. Waiting for
+ * it would keep the other levels from being tried again (L1). */
+static void fence_at_next_usable_level(struct decide *d, const struct node *n, unsigned levels)
+{
+    for (uint32_t attempt = n->fence_tries; attempt < n->fence_tries + levels; attempt++) {
+        unsigned count;
+        const struct fence_device *f = pick_fence_device_for_attempt(d->s, n->id, attempt, &count);
+        uint32_t executor = fence_executor(d, f, n->id, attempt / levels);
+
+        if (executor != 0) {
+            emit_fence_job(d, n, f, executor);
+            return;
+        }
+    }
+    decide_note(d, "no other node is ready to run the fence agent yet");
+}
+
 void decide_fence(struct decide *d, const struct node *n)
 {
     unsigned levels;
     const struct fence_device *f = pick_fence_device_for_attempt(d->s, n->id, n->fence_tries, &levels);
-    uint32_t executor;
 
     if (n->state != NODE_UNCLEAN || (f != NULL && !n->fence_wanted && node_is_in_rejoin_grace_period(d, n))) {
         return;
@@ -272,12 +288,7 @@ void decide_fence(struct decide *d, const struct node *n)
     if (fence_must_wait(d, n)) {
         return;
     }
-    executor = fence_executor(d, f, n->id, n->fence_tries / levels);
-    if (executor == 0) {
-        decide_note(d, "no other node is ready to run the fence agent yet");
-        return;
-    }
-    emit_fence_job(d, n, f, executor);
+    fence_at_next_usable_level(d, n, levels);
 }
 
 static const char fencing_paused[] = "the node is lost, and is not fenced while high availability is paused";
