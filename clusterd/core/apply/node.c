@@ -9,6 +9,7 @@
 #include "core/shutdown/shutdown.h"
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
+#include "core/storage_move/copy.h"
 #include "core/rolling/drill.h"
 
 #include <string.h>
@@ -420,15 +421,14 @@ int apply_node_left(struct apply *a)
             return reject(a, RC_REFUSED, "node '%s' is not empty: VM '%s' may be running on it", n->name,
                           a->s->vm[i]->name);
         }
-        /* D3: an agent of an earlier daemon may yet write files that nobody would delete any more. */
-        if (a->s->level >= 6 && a->s->vm[i]->copy != NULL && a->s->vm[i]->copy->agent_on == n->id) {
-            return reject(a, RC_REFUSED, "node '%s' may still be carrying out tasks for the cluster",
-                          n->name);
-        }
         if ((a->s->vm[i]->unseen & NODE_BIT(n->id)) != 0) {
             return reject(a, RC_REFUSED, "node '%s' has not yet reported whether it is running VM '%s' (C1)",
                           n->name, a->s->vm[i]->name);
         }
+    }
+    /* D3: an agent of an earlier daemon may yet write files that nobody would delete any more. */
+    if (a->s->level >= 6 && copy_find_vm_with_agent_on(a->s, n->id) != NULL) {
+        return reject(a, RC_REFUSED, "node '%s' may still be carrying out tasks for the cluster", n->name);
     }
     if (node_holds_mounts(a->s, n->id)) {
         return reject(a, RC_REFUSED, "node '%s' may still have an exclusive volume mounted (D5)", n->name);

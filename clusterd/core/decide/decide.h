@@ -168,7 +168,10 @@ bool decide_stuck(const struct decide *d, const struct vm *vm);
  * none.
  */
 uint32_t vm_unheard(const struct decide *d, const struct vm *vm);
-/* The error of an operation that fails because of such a node. */
+/* Returns the VM's job if its node cannot report the result, or NULL. Nothing may wait for such a job,
+ * because a disk copy has no deadline (L2). */
+const struct job *vm_unheard_job(const struct decide *d, const struct vm *vm);
+/* The error of an operation that fails because of a node that vm_unheard() returned. */
 void vm_why_unheard(const struct decide *d, uint32_t node, char why[TEXT_SIZE]);
 void decide_vm(struct decide *d, const struct vm *vm);
 /* The cluster starts it again by itself when it is gone. */

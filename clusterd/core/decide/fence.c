@@ -59,20 +59,25 @@ static const struct fence_device *first_device_of_verified_level(const struct st
     return f;
 }
 
-/* Chooses the fence level for attempt number `attempt`, cycling through the verified levels. Returns its
- * first device, or NULL. *verified_level_count receives the number of verified levels. */
-static const struct fence_device *pick_fence_device_for_attempt(const struct state *s, uint32_t node,
-                                                                uint32_t attempt,
-                                                                unsigned *verified_level_count)
+static unsigned count_verified_levels(const struct state *s, uint32_t node)
+{
+    unsigned count = 0;
+
+    for (const struct fence_device *f = first_device_of_verified_level(s, node, 0); f != NULL;
+         f = first_device_of_verified_level(s, node, (uint64_t)f->level + 1)) {
+        count++;
+    }
+    return count;
+}
+
+/* Returns the first device of the node's verified level at `position`, which counts from 0 and must be less
+ * than count_verified_levels(). */
+static const struct fence_device *first_device_of_level_at(const struct state *s, uint32_t node,
+                                                           unsigned position)
 {
     const struct fence_device *f = first_device_of_verified_level(s, node, 0);
 
-    *verified_level_count = 0;
-    for (const struct fence_device *l = f; l != NULL;
-         l = first_device_of_verified_level(s, node, (uint64_t)l->level + 1)) {
-        ++*verified_level_count;
-    }
-    for (attempt = *verified_level_count == 0 ? 0 : attempt % *verified_level_count; attempt > 0; attempt--) {
+    for (; position > 0; position--) {
         f = first_device_of_verified_level(s, node, (uint64_t)f->level + 1);
     }
     return f;
@@ -138,10 +143,7 @@ bool fence_runs(const struct state *s, uint32_t node)
 
 bool fence_is_spent(const struct state *s, const struct node *n)
 {
-    unsigned levels;
-
-    (void)pick_fence_device_for_attempt(s, n->id, 0, &levels);
-    return n->fence_tries >= op_row(OP_FENCE)->tries * levels;
+    return n->fence_tries >= op_row(OP_FENCE)->tries * count_verified_levels(s, n->id);
 }
 
 /* ---- fencing a lost node ---- */
@@ -257,8 +259,7 @@ static void emit_fence_job(struct decide *d, const struct node *lost_node, const
 static void fence_at_next_usable_level(struct decide *d, const struct node *n, unsigned levels)
 {
     for (uint32_t attempt = n->fence_tries; attempt < n->fence_tries + levels; attempt++) {
-        unsigned count;
-        const struct fence_device *f = pick_fence_device_for_attempt(d->s, n->id, attempt, &count);
+        const struct fence_device *f = first_device_of_level_at(d->s, n->id, attempt % levels);
         uint32_t executor = fence_executor(d, f, n->id, attempt / levels);
 
         if (executor != 0) {
@@ -271,17 +272,17 @@ static void fence_at_next_usable_level(struct decide *d, const struct node *n, u
 
 void decide_fence(struct decide *d, const struct node *n)
 {
-    unsigned levels;
-    const struct fence_device *f = pick_fence_device_for_attempt(d->s, n->id, n->fence_tries, &levels);
+    unsigned levels = count_verified_levels(d->s, n->id);
 
-    if (n->state != NODE_UNCLEAN || (f != NULL && !n->fence_wanted && node_is_in_rejoin_grace_period(d, n))) {
+    if (n->state != NODE_UNCLEAN ||
+        (levels > 0 && !n->fence_wanted && node_is_in_rejoin_grace_period(d, n))) {
         return;
     }
     if ((d->w->present & ~d->w->late & NODE_BIT(n->id)) != 0 && !n->outcast && !n->fence_wanted) {
         decide_note(d, "the node is back; waiting for it to report which VMs it runs (N1)");
         return;
     }
-    if (f == NULL) {
+    if (levels == 0) {
         explain_unfenceable_node(d, n);
         return;
     }

@@ -6,9 +6,9 @@
 #include "core/exclusive/exclusive_move.h"
 #include "core/op/op.h"
 
-#define HOLDER_UNMOUNTS_LEVEL 10 /* an unmount is rejected on a node that cannot have the volume mounted */
-
 #include <string.h>
+
+#define HOLDER_UNMOUNTS_LEVEL 10 /* an unmount is rejected on a node that cannot have the volume mounted */
 
 void exclusive_assume_mounted_on_all_nodes(const struct state *s, struct volume *v)
 {

@@ -336,13 +336,12 @@ bool drain_vm_is_blocked(struct decide *d, const struct vm *vm, const struct op 
 {
     const struct place p = {.avoid = NODE_BIT(drain->node) | drain->tried,
                             .tried = drain_failed_targets(d, vm, drain)};
-    const struct job *job = state_job(d->s, vm->job);
+    const struct job *job = vm_unheard_job(d, vm);
     uint32_t to, unheard = vm_unheard(d, vm);
     bool soon = false;
     char why[TEXT_SIZE];
 
-    if (job != NULL && (vm->claims == 0 || unheard == job->node) && decide_unheard(d, job->node) != NULL) {
-        /* L2: a disk copy has no deadline. */
+    if (job != NULL && (vm->claims == 0 || unheard == job->node)) {
         decide_note(d, "its %s task is on node '%s', which cannot report the result: %s", job_noun(job->kind),
                     decide_node_name(d, job->node), decide_unheard_text(d, job->node, why));
         return true;

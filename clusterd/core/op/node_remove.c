@@ -1,6 +1,7 @@
 /* node_remove.c - removes an empty node from the cluster (A9). */
 #include "core/exclusive/exclusive.h"
 #include "core/op/op.h"
+#include "core/storage_move/copy.h"
 
 #include <string.h>
 
@@ -52,18 +53,16 @@ static int check_node_is_empty(struct apply *a, const struct node *n)
 /* D3: after the removal, another node would clean up while a killed agent's child can still create files. */
 static int check_copy_agents_have_exited(struct apply *a, const struct node *n)
 {
-    for (unsigned i = 0; i < a->s->vms && a->s->level >= COPY_AGENT_LEVEL; i++) {
-        const struct vm *vm = a->s->vm[i];
+    const struct vm *vm = copy_find_vm_with_agent_on(a->s, n->id);
 
-        if (vm->copy != NULL && vm->copy->agent_on == n->id) {
-            (void)reject(a, RC_REFUSED,
-                         "node '%s' may still be modifying files from a storage migration of VM '%s' (D3)",
-                         n->name, vm->name);
-            advise(a, "try again in a moment");
-            return RC_REFUSED;
-        }
+    if (vm == NULL || a->s->level < COPY_AGENT_LEVEL) {
+        return 0;
     }
-    return 0;
+    (void)reject(a, RC_REFUSED,
+                 "node '%s' may still be modifying files from a storage migration of VM '%s' (D3)", n->name,
+                 vm->name);
+    advise(a, "try again in a moment");
+    return RC_REFUSED;
 }
 
 static int node_remove_begin(struct apply *a)

@@ -341,7 +341,7 @@ void together_handle_child_op_end(struct apply *a, const struct op *child_op, en
  * (L2). */
 static const char *why_vm_state_is_unknown(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE])
 {
-    const struct job *job = state_job(d->s, vm->job);
+    const struct job *job = vm_unheard_job(d, vm);
     uint32_t mute = vm_unheard(d, vm);
     char text[TEXT_SIZE];
 
@@ -351,7 +351,7 @@ static const char *why_vm_state_is_unknown(const struct decide *d, const struct 
                     decide_node_name(d, mute), decide_unheard_text(d, mute, text));
         return why;
     }
-    if (job != NULL && decide_unheard(d, job->node) != NULL) { /* an offline copy has no deadline */
+    if (job != NULL) {
         text_format(why, TEXT_SIZE,
                     "the %s task of VM '%s' is on node '%s', which cannot report the result: %s",
                     job_noun(job->kind), vm->name, decide_node_name(d, job->node),

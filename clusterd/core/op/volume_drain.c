@@ -200,10 +200,9 @@ static bool firmware_copy_is_pending(const struct vm *vm)
 static bool has_other_job_on_unresponsive_node(const struct decide *d, const struct vm *vm,
                                                const struct op *drain)
 {
-    const struct job *j = state_job(d->s, vm->job);
     const struct op *part = state_op(d->s, vm->op);
 
-    return j != NULL && decide_unheard(d, j->node) != NULL && (part == NULL || part->parent != drain->id);
+    return vm_unheard_job(d, vm) != NULL && (part == NULL || part->parent != drain->id);
 }
 
 /* Whether an older, unfinished volume drain has given up on the VM. vm->stays records only one such drain,

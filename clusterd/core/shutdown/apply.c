@@ -5,6 +5,7 @@
 
 #include "common/units.h"
 #include "core/alert/alert.h"
+#include "core/storage_move/copy.h"
 #include "core/vm/images.h"
 
 #define NAMES_SIZE 110 /* two such lists fit into an operation's warning */
@@ -169,8 +170,7 @@ bool shutdown_node_is_empty(const struct state *s, const struct node *n)
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *vm = s->vm[i];
 
-        if (vm_claim(vm, n->id) != NULL || (vm->unseen & NODE_BIT(n->id)) != 0 ||
-            (vm->copy != NULL && vm->copy->agent_on == n->id)) {
+        if (vm_claim(vm, n->id) != NULL || (vm->unseen & NODE_BIT(n->id)) != 0) {
             return false;
         }
     }
@@ -179,7 +179,7 @@ bool shutdown_node_is_empty(const struct state *s, const struct node *n)
             return false;
         }
     }
-    return !node_holds_mounts(s, n->id);
+    return copy_find_vm_with_agent_on(s, n->id) == NULL && !node_holds_mounts(s, n->id);
 }
 
 /* N2: the shutdown stands in for the announcement that a host can no longer commit once quorum is gone. */

@@ -182,6 +182,16 @@ bool copy_might_have_files_open_on_volume(const struct state *s, const struct vm
             (claim != NULL && (c->unsettled || might_have_postponed_file_open(s, vm, claim))));
 }
 
+const struct vm *copy_find_vm_with_agent_on(const struct state *s, uint32_t node)
+{
+    for (unsigned i = 0; i < s->vms; i++) {
+        if (s->vm[i]->copy != NULL && s->vm[i]->copy->agent_on == node) {
+            return s->vm[i];
+        }
+    }
+    return NULL;
+}
+
 bool copy_vm_block_devices_are_identified(const struct state *s, const struct vm *vm, uint32_t node)
 {
     return vm->claims != 0 || vm_device(s, vm) == NULL ||

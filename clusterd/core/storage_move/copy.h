@@ -81,6 +81,8 @@ bool copy_vm_block_devices_are_identified(const struct state *s, const struct vm
  * files, deleting old files, or copying files that had to wait until the VM stopped. Only the first is due
  * while the VM has an operation. */
 bool copy_cleanup_is_due(const struct state *s, const struct vm *vm);
+/* Returns a VM whose files a copy agent on that node may still be modifying, or NULL (D3). */
+const struct vm *copy_find_vm_with_agent_on(const struct state *s, uint32_t node);
 /* Whether any source or target of the copy is on the volume. */
 bool copy_involves_volume(const struct vm_copy *c, const struct volume *v);
 /* Whether the VM's QEMU or an agent might have a file of its storage migration open on that volume and

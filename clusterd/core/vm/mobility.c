@@ -601,6 +601,13 @@ uint32_t vm_unheard(const struct decide *d, const struct vm *vm)
     return 0;
 }
 
+const struct job *vm_unheard_job(const struct decide *d, const struct vm *vm)
+{
+    const struct job *job = state_job(d->s, vm->job);
+
+    return job != NULL && decide_unheard(d, job->node) != NULL ? job : NULL;
+}
+
 void vm_why_unheard(const struct decide *d, uint32_t node, char why[TEXT_SIZE])
 {
     char text[TEXT_SIZE];
