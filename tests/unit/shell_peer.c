@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "core/state_edit.h"
+#include "journal/internal.h"
 
 void tell_as(struct kit *k, uint32_t from, struct event *e, uint64_t seq)
 {
@@ -76,4 +77,16 @@ struct fence_device *add_unverified(struct kit *k)
 void add_device(struct kit *k)
 {
     add_unverified(k)->verified = NODE_BIT(2);
+}
+
+void node_2_leads(struct kit *k)
+{
+    struct jmsg m = {.type = JMSG_APPEND, .cluster.lo = 12, .from = 2, .incarnation = 12, .session = 72};
+    struct buf b = BUF_INIT;
+
+    m.term = m.held_term = m.held_index = m.append.prev_index = m.append.prev_term = m.append.commit = 1;
+    m.append.stamp = k->now;
+    jmsg_write(&b, &m);
+    shell_message(k->sh, 2, b.data, b.len);
+    buf_fini(&b);
 }

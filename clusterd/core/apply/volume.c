@@ -11,8 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define STOP_ENDS_DELAY_LEVEL 10 /* a deactivation ends the node's retry delay */
-
 int check_has_files(struct apply *a, const struct volume *v)
 {
     a->out->rc = volume_check_can_store_files(v, &a->out->err);
@@ -176,9 +174,6 @@ static void result_volume(struct apply *a, struct volume *v, const struct job *j
     }
     if (j->kind == JOB_VOLUME_START && (v->failed & bit) != 0 && a->s->level >= 8) {
         v->wait &= ~v->failed; /* the other nodes probably failed for the same reason, so they retry now */
-    }
-    if (j->kind == JOB_VOLUME_STOP && a->s->level >= STOP_ENDS_DELAY_LEVEL) {
-        v->wait &= ~bit; /* without its bit in `failed`, the node would not retry with the others */
     }
     v->failed &= ~bit;
     if (j->kind == JOB_VOLUME_START) {

@@ -183,7 +183,18 @@ static bool timer_survives_election(const struct deadlines *dl, enum deadline_ki
     return kind == DL_SELF_FENCE || (kind == DL_OUTAGE && dl->presence->changed_ms < dl->led_ms);
 }
 
-/* Rebuilds the timers from the state. A deadline that was already seen in this term keeps its expiry time. */
+/* A volume's retry delay grows with the number of nodes that wait ahead of this one, up to ten minutes. It
+ * must shrink again when they stop waiting. Other timers keep their expiry time. */
+static void continue_timer(struct deadline_timer *timer, const struct deadline_timer *old)
+{
+    if (timer->kind != DL_VOLUME || old->due_ms < timer->due_ms) {
+        timer->due_ms = old->due_ms;
+    }
+    timer->expired_ms = old->expired_ms;
+    timer->put_off = old->put_off;
+}
+
+/* Rebuilds the timers from the state. A timer that was already started in this term keeps running. */
 static void rebuild_timers(struct deadlines *dl)
 {
     struct collected c = {dl, NULL, 0, 0, false};
@@ -204,9 +215,7 @@ static void rebuild_timers(struct deadlines *dl)
             bsearch(&c.v[i], dl->watched, dl->watches, sizeof *old, compare_deadline_timers);
 
         if (old != NULL && (same_term || timer_survives_election(dl, old->kind))) {
-            c.v[i].due_ms = old->due_ms;
-            c.v[i].expired_ms = old->expired_ms;
-            c.v[i].put_off = old->put_off;
+            continue_timer(&c.v[i], old);
         }
     }
     free(dl->watched);
