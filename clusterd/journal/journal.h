@@ -39,7 +39,7 @@
 #define JOURNAL_PAYLOAD_MAX  (60 * 1024) /* bytes in one entry */
 #define JOURNAL_MESSAGE_MAX  (64 * 1024) /* bytes in one message, header included */
 #define JOURNAL_SNAPSHOT_MAX (256u << 20)
-#define JOURNAL_TERM_MAX     (UINT64_C(1) << 62) /* larger numbers in a message are garbage */
+#define JOURNAL_TERM_MAX     (UINT64_C(1) << 62) /* larger terms and indexes are invalid */
 /* No cluster elects so often, nor is forced (A16), that a node could miss so many terms: damage. */
 #define JOURNAL_TERM_STEP_MAX (UINT64_C(1) << 40)
 #define JOURNAL_TEXT_MAX      256

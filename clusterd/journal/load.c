@@ -26,6 +26,10 @@ static const char *check_log(const struct journal_load *s)
     struct hash chain = s->prev.chain, at_snapshot = s->prev.chain;
     struct journal_members members;
 
+    /* These bound the other stored indexes and terms, so that counting on from them cannot overflow. */
+    if (index >= JOURNAL_TERM_MAX || s->promise.term >= JOURNAL_TERM_MAX) {
+        return "this node's cluster database (journal) has an index or a term that is out of range";
+    }
     for (size_t i = 0; i < s->n_entries; i++) {
         const struct journal_entry *e = &s->entries[i];
 

@@ -171,6 +171,33 @@ static void a4_a_store_that_no_journal_has_written_is_set_aside(void **unused)
     }
 }
 
+static void a4_a_store_with_an_index_or_term_out_of_range_is_set_aside(void **unused)
+{
+    static const struct {
+        uint64_t index, term;
+        unsigned set_aside;
+    } row[] = {{7, 7, 0}, {UINT64_MAX, 7, 1}, {JOURNAL_TERM_MAX, 7, 1}, {7, UINT64_MAX, 1}};
+    struct journal_event ev = {.type = JOURNAL_EV_START};
+    struct kit k;
+
+    (void)unused;
+    for (size_t i = 0; i < sizeof row / sizeof row[0]; i++) {
+        struct journal_load load = {.incarnation = 101, .promise.term = row[i].term, .fresh = {5, {5, 5}}};
+
+        kit_begin(&k, 1, 3);
+        load.cluster = k.j->cluster;
+        load.mark = (struct journal_mark){101, k.j->cluster, 1, 2, {0}};
+        load.snapshot = k.j->snapshot;
+        load.prev.index = load.snapshot.index = load.commit = row[i].index;
+        load.prev.term = load.snapshot.term = 1;
+        load.prev.chain = load.snapshot.chain;
+        assert_int_equal(journal_load(k.j, &load), RC_OK);
+        assert_int_equal(kit_step(&k, &ev), RC_OK);
+        assert_int_equal(k.said[JOURNAL_SET_ASIDE], row[i].set_aside);
+        kit_end(&k);
+    }
+}
+
 /* A4: a write has failed, and what is read again is an older image of the disk, mark and all. This very
  * session has acknowledged more. */
 static void a10_a_session_remembers_what_it_has_acknowledged(void **unused)
@@ -625,6 +652,7 @@ int main(void)
         cmocka_unit_test(a10_a_lost_journal_is_not_replaced_when_the_rest_could_not_go_on),
         cmocka_unit_test(a10_a_shortened_store_is_set_aside),
         cmocka_unit_test(a4_a_store_that_no_journal_has_written_is_set_aside),
+        cmocka_unit_test(a4_a_store_with_an_index_or_term_out_of_range_is_set_aside),
         cmocka_unit_test(a10_a_store_without_its_mark_is_set_aside),
         cmocka_unit_test(a10_a_session_remembers_what_it_has_acknowledged),
         cmocka_unit_test(a10_a_bare_store_without_its_mark_begins_as_another_journal),
