@@ -272,10 +272,13 @@ static void fence_at_next_usable_level(struct decide *d, const struct node *n, u
 
 void decide_fence(struct decide *d, const struct node *n)
 {
-    unsigned levels = count_verified_levels(d->s, n->id);
+    unsigned levels;
 
-    if (n->state != NODE_UNCLEAN ||
-        (levels > 0 && !n->fence_wanted && node_is_in_rejoin_grace_period(d, n))) {
+    if (n->state != NODE_UNCLEAN) {
+        return;
+    }
+    levels = count_verified_levels(d->s, n->id);
+    if (levels > 0 && !n->fence_wanted && node_is_in_rejoin_grace_period(d, n)) {
         return;
     }
     if ((d->w->present & ~d->w->late & NODE_BIT(n->id)) != 0 && !n->outcast && !n->fence_wanted) {
