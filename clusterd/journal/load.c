@@ -23,6 +23,7 @@ void journal_load_fini(struct journal_load *load)
 static const char *check_log(const struct journal_load *s)
 {
     uint64_t index = s->prev.index, term = s->prev.term, last = index + s->n_entries;
+    uint64_t term_at_snapshot = term;
     struct hash chain = s->prev.chain, at_snapshot = s->prev.chain;
     struct journal_members members;
 
@@ -47,10 +48,11 @@ static const char *check_log(const struct journal_load *s)
         }
         if (index == s->snapshot.index) {
             at_snapshot = chain;
+            term_at_snapshot = term;
         }
     }
     if (s->snapshot.index < s->prev.index || s->snapshot.index > last ||
-        !hash_eq(at_snapshot, s->snapshot.chain)) {
+        s->snapshot.term != term_at_snapshot || !hash_eq(at_snapshot, s->snapshot.chain)) {
         return "the stored log of cluster changes (journal) does not match the stored snapshot of the "
                "cluster state";
     }

@@ -79,6 +79,7 @@ static bool read_load(struct rd *r, struct journal_load *load, uint8_t flags)
     load->prev.chain = meta.prev_chain;
     if (flags & 1) {
         load->snapshot.index = load->prev.index;
+        load->snapshot.term = load->prev.term;
         load->snapshot.chain = load->prev.chain;
     }
     read_entries(r, load, flags & 1);

@@ -144,7 +144,7 @@ static void a4_a_store_that_no_journal_has_written_is_set_aside(void **unused)
     struct kit k;
 
     (void)unused;
-    for (unsigned wrong = 0; wrong < 4; wrong++) {
+    for (unsigned wrong = 0; wrong < 5; wrong++) {
         struct journal_load load = {.incarnation = 101, .promise.term = 1, .fresh = {5, {5, 5}}};
         struct jlog l;
 
@@ -163,6 +163,7 @@ static void a4_a_store_that_no_journal_has_written_is_set_aside(void **unused)
         l.v[1].kind = wrong == 1 ? JOURNAL_OPEN : JOURNAL_DATA;
         load.snapshot.chain.lo ^= wrong == 2;
         load.commit = wrong == 3 ? 3 : 2;
+        load.snapshot.term += wrong == 4;
         assert_int_equal(journal_load(k.j, &load), RC_OK);
         assert_int_equal(kit_step(&k, &ev), RC_OK);
         assert_int_equal(k.said[JOURNAL_SET_ASIDE], wrong != 0);
