@@ -86,11 +86,12 @@ static int make_directory(const char *id, struct err *e)
 
 static void set_variable(const char *assignment)
 {
-    AUTO_FREE char *name = strndup(assignment, strcspn(assignment, "="));
+    char *name = strndup(assignment, strcspn(assignment, "="));
 
     if (name != NULL && assignment[strlen(name)] == '=') {
         (void)setenv(name, assignment + strlen(name) + 1, 1);
     }
+    free(name);
 }
 
 /* The worker has its own session, so that it can clean up after clusterd has killed this process group. Its
