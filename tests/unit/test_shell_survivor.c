@@ -211,10 +211,37 @@ static void quorum_delayed_by_a_slow_witness_disk_is_not_treated_as_a_network_ou
     }
 }
 
+/* After a switch reboot, the witness can answer before corosync has found the peer again. */
+static void a_peer_gets_time_to_rejoin_after_an_outage_in_which_corosync_kept_quorum(void **state)
+{
+    struct presence *p;
+    struct kit k;
+
+    (void)state;
+    begin_split(&k, UPLINK_UP, 0);
+    p = &k.sh->presence;
+    k.sh->base.now += k.sh->replica.st->opt.restart_grace_ms;
+    k.sh->replica.j->wit.here = false;
+    (void)presence_refresh_if_due(p, false, false);
+    k.sh->base.now += 10000;
+    (void)presence_refresh_if_due(p, false, false);
+    assert_int_equal(p->world.coming & PEER, 0);
+
+    k.sh->replica.j->wit.here = true;
+    assert_true(presence_refresh_if_due(p, false, false));
+    assert_int_equal(p->world.coming & PEER, PEER);
+
+    k.sh->base.now += k.sh->replica.st->opt.restart_grace_ms;
+    (void)presence_refresh_if_due(p, false, false);
+    assert_int_equal(p->world.coming & PEER, 0);
+    kit_close(&k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(quorum_delayed_by_a_slow_witness_disk_is_not_treated_as_a_network_outage),
+        cmocka_unit_test(a_peer_gets_time_to_rejoin_after_an_outage_in_which_corosync_kept_quorum),
         cmocka_unit_test(in_a_split_a_node_without_uplink_or_storage_lets_a_healthy_peer_take_over),
         cmocka_unit_test(a_coordinator_whose_network_link_is_down_takes_no_action_if_its_peer_may_be_up),
         cmocka_unit_test(a_node_that_conceded_a_split_does_not_compete_again_when_its_link_returns),

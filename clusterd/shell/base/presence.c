@@ -92,6 +92,12 @@ static node_set nodes_expected_back(const struct presence *p)
     return since != 0 && p->base->now < since + p->local->st->opt.restart_grace_ms ? ~p->seen : 0;
 }
 
+static void begin_restart_grace(struct presence *p)
+{
+    p->gathered_ms = p->base->now;
+    p->seen = p->ring;
+}
+
 /* Returns how long a survivor can lack quorum although the witness works. That time is part of an ordinary
  * failover, not an outage (K8). corosync counts the vote with its next token, which it holds while idle. */
 static uint64_t witness_vote_ms(const struct presence *p)
@@ -120,6 +126,10 @@ static void expect_stragglers(struct presence *p)
         p->stragglers = ~(node_set)0;
         p->settle_ms = SETTLE_MS;
         p->majority_ms = p->base->now;
+        /* corosync can keep its quorum during an outage, if its expected votes were lowered (A9). */
+        if (p->gathered_ms <= p->minority_ms) {
+            begin_restart_grace(p);
+        }
     }
 }
 
@@ -206,7 +216,6 @@ static void compute_presence_and_health(struct presence *p, struct world *w)
 {
     w->present = w->stopped = w->observing = w->blind = w->slow = w->unstored = w->late = w->barred = 0;
     w->ring = p->ring;
-    w->coming = nodes_expected_back(p);
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         node_set bit = NODE_BIT(id);
 
@@ -236,6 +245,7 @@ static void compute_presence_and_health(struct presence *p, struct world *w)
     w->quiet = in_quiet_hours(p);
     check_witness_heartbeats(p, w);
     w->straggling = update_stragglers(p) & ~(w->beating & p->stopping);
+    w->coming = nodes_expected_back(p);
 }
 
 /* Logs each health problem once, when it begins. `status` shows it for as long as it lasts. */
@@ -266,7 +276,8 @@ bool presence_refresh_if_due(struct presence *p, bool libvirt_unresponsive, bool
 {
     struct world w = p->world;
 
-    if (p->base->now < p->look_ms) {
+    /* The witness's vote can restore the majority without any notice from corosync. */
+    if (p->base->now < p->look_ms && group_has_majority(p) == p->has_majority) {
         return false;
     }
     if (p->base->now >= p->said_ms + CHECK_INTERVAL_MS) {
@@ -299,9 +310,10 @@ void presence_on_membership(struct presence *p, node_set daemon_nodes, node_set 
     if (quorate && p->quorate && daemon_nodes == p->group && corosync_nodes == p->ring) {
         return;
     }
+    p->changed_ms = corosync_nodes != p->ring ? p->base->now : p->changed_ms;
+    p->ring = corosync_nodes;
     if (quorate && !p->quorate && p->base->now >= p->alone_ms + ALONE_MS + witness_vote_ms(p)) {
-        p->gathered_ms = p->base->now;
-        p->seen = 0;
+        begin_restart_grace(p);
     } else if (!quorate && p->quorate) {
         p->alone_ms = p->base->now;
     }
@@ -311,9 +323,7 @@ void presence_on_membership(struct presence *p, node_set daemon_nodes, node_set 
             p->peer[id].came_ms = p->base->now;
         }
     }
-    p->changed_ms = corosync_nodes != p->ring ? p->base->now : p->changed_ms;
     p->group = daemon_nodes;
-    p->ring = corosync_nodes;
     p->quorate = quorate;
     p->formed_ms = p->base->now;
     p->look_ms = 0;

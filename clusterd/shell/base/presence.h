@@ -29,8 +29,8 @@ struct presence {
     uint64_t formed_ms;  /* when corosync reported this ring */
     uint64_t changed_ms; /* when a node last entered or left the ring */
     uint64_t steady_ms;  /* since when corosync has delivered messages without a gap */
-    /* `alone_ms` is when corosync last lost quorum. `gathered_ms` is when it last regained quorum after an
-     * outage of at least ALONE_MS. */
+    /* `alone_ms` is when corosync last lost quorum. `gathered_ms` is when the cluster last regained
+     * quorum after an outage. */
     uint64_t alone_ms, gathered_ms;
     node_set seen; /* nodes seen in the ring since gathered_ms */
     /* K8: whether the daemons in `group` have a majority, whether they ever had one since this daemon
