@@ -605,7 +605,8 @@ void recoveries_add_row(struct recoveries *r, struct json_object *event)
     AUTO_JSON struct json_object *parsed = NULL;
 
     if (e.fields == NULL || old_row_is_watchdog_takeover(e.kind, e.fields, e.why)) {
-        e.fields = parsed = old_row_parse_fields(e.kind, member_text_or_empty(event, "text"), e.why);
+        parsed = old_row_parse_fields(e.kind, member_text_or_empty(event, "text"), e.why);
+        e.fields = parsed;
     }
     if (strcmp(field_or(&e, "result", ""), "rejected") == 0) {
         return; /* a rejected event changed nothing */
