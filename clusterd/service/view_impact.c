@@ -31,18 +31,19 @@ static const char *zone_of_exactly(const struct state *s, node_set nodes)
 static void describe_subject(const struct state *s, node_set nodes, const char *state,
                              char out[LONG_TEXT_SIZE])
 {
+    const char *zone = zone_of_exactly(s, nodes);
     int64_t since_ms = 0;
     char since[32];
 
-    if (zone_of_exactly(s, nodes) != NULL) {
-        text_format(out, LONG_TEXT_SIZE, "zone '%s' is %s", zone_of_exactly(s, nodes), state);
-    } else {
-        text_format(out, LONG_TEXT_SIZE, "%d nodes are %s", __builtin_popcountll(nodes), state);
-    }
-    for (; nodes != 0; nodes &= nodes - 1) {
-        int64_t ms = s->node[node_set_first(nodes)].absent_ms;
+    for (node_set left = nodes; left != 0; left &= left - 1) {
+        int64_t ms = s->node[node_set_first(left)].absent_ms;
 
         since_ms = ms > since_ms ? ms : since_ms;
+    }
+    if (zone != NULL) {
+        text_format(out, LONG_TEXT_SIZE, "zone '%s' is %s", zone, state);
+    } else {
+        text_format(out, LONG_TEXT_SIZE, "%d nodes are %s", __builtin_popcountll(nodes), state);
     }
     if (view_local_time(since_ms, since)) {
         text_append(out, LONG_TEXT_SIZE, " since %s", since);

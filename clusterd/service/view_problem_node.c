@@ -494,6 +494,7 @@ static void report_most_serious_node_problem(const struct view *v, const struct 
 
     if (node_may_come(v->s, n) && (v->world.present & bit) == 0) {
         report_node_absent_since_cluster_start(v, n, problems);
+        /* NOLINTNEXTLINE(bugprone-branch-clone): the order of the branches matters */
     } else if (n->state == NODE_UNCLEAN && failure_lasts(n) && view_vms_on(v->s, n->id) == 0) {
         report_fenced_node(n, problems); /* by a reservation (D7) */
     } else if (n->state == NODE_UNCLEAN) {

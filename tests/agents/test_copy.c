@@ -241,10 +241,12 @@ static void the_metadata_of_a_saved_vm_has_the_latest_disk_paths_after_two_disk_
 
 /* ---- D3 ---- */
 
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker's names */
 int __real_mounts_at(const char *path);
 int __wrap_mounts_at(const char *path);
 int __real_image_read_backing_info(const char *path, const char *format, struct image_backing *out);
 int __wrap_image_read_backing_info(const char *path, const char *format, struct image_backing *out);
+/* NOLINTEND(bugprone-reserved-identifier) */
 
 /* Makes the test's directory a volume, so that a scan does not see other tests' files. */
 int __wrap_mounts_at(const char *path)

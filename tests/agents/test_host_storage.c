@@ -9,6 +9,10 @@
 #include "ceph_replay.h"
 #include "common/cleanup.h"
 
+#ifndef RECORDINGS
+#define RECORDINGS "tests/fuzz/corpus/host_storage"
+#endif
+
 #define HAS(finding) (1U << STORAGE_##finding)
 #define WAITS        (HAS(NEEDS_HOST) | HAS(OUTDATED))
 

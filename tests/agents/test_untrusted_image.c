@@ -41,6 +41,11 @@ static int check_path(const char *path, struct untrusted_image *out, struct err 
     return rc != RC_OK ? rc : untrusted_image_check_file(&files, &file, out, e);
 }
 
+static void export_source(const struct untrusted_image *image)
+{
+    assert_true(image->source != NULL && setenv("SOURCE", image->source, 1) == 0);
+}
+
 static void assert_reads_data(const struct untrusted_image *image)
 {
     struct err e = ERR_INIT;
@@ -50,7 +55,7 @@ static void assert_reads_data(const struct untrusted_image *image)
         fail_msg("%s: %s", image->source, e.msg);
     }
     assert_int_equal(size, 1 << 20);
-    assert_int_equal(setenv("SOURCE", image->source, 1), 0);
+    export_source(image);
     make("qemu-img convert -O raw \"$SOURCE\" $T/copy; cmp $T/copy $T/data >&2");
 }
 
@@ -186,7 +191,7 @@ static bool is_accepted(const char *path)
     if (check_path(path, &image, &e) != RC_OK || untrusted_image_examine(&image, &size, &e) != RC_OK) {
         return false;
     }
-    assert_int_equal(setenv("SOURCE", image.source, 1), 0);
+    export_source(&image);
     make("cd $T/import; qemu-img convert -O raw \"$SOURCE\" ../copy; [ -e ../whole ] || cp ../copy ../whole;"
          "cmp ../copy ../whole >&2 || { echo \"$COMMAND\" >&2; ls -l >&2; false; }");
     return true;
@@ -326,7 +331,7 @@ static void a_raw_backing_file_with_a_qcow2_header_is_still_read_as_raw(void **s
     (void)state;
     prepare(OVERLAY("../data") "; truncate -s 1M image; mv image b; " OVERLAY("b"));
     assert_int_equal(check_path(in_dir("import/image"), &image, NULL), RC_OK);
-    assert_int_equal(setenv("SOURCE", image.source, 1), 0);
+    export_source(&image);
     make("qemu-img convert -O raw \"$SOURCE\" $T/copy; cmp $T/copy $T/import/b");
 }
 

@@ -15,7 +15,7 @@
 static void play_small_cluster(unsigned seed)
 {
     const struct crowd c = {.seed = seed, .nodes = 3 + seed % 3, .percent = 70 + seed % 26, .sizes = 7};
-    uint32_t before[NODE_VMS_MAX];
+    uint32_t before[NODE_VMS_MAX] = {0};
 
     host_mib = 256 * 1024;
     crowded_build(&c);

@@ -22,7 +22,7 @@ static void check_report(const struct host_storage *report)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    AUTO_FREE char *text = strndup((const char *)data, size);
+    char *text = strndup((const char *)data, size);
     AUTO_JSON struct json_object *recording = text != NULL ? json_tokener_parse(text) : NULL;
     struct host_storage ceph = {.serves = SERVES_CEPH, .tolerance = TOLERANCE_UNLIMITED};
     struct host_storage drbd = {.serves = SERVES_DRBD, .tolerance = TOLERANCE_UNLIMITED};
@@ -31,5 +31,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check_report(&ceph);
     storage_check_drbd(text != NULL ? text : "", &drbd);
     check_report(&drbd);
+    free(text);
     return 0;
 }

@@ -3,9 +3,9 @@
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>
+#include <stdlib.h>
 #include <string.h>
 
-#include "common/cleanup.h"
 #include "volume/ceph_blocklist.h"
 
 static bool ends_with(const char *text, const char *end)
@@ -15,7 +15,7 @@ static bool ends_with(const char *text, const char *end)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    AUTO_FREE char *text = strndup((const char *)data, size);
+    char *text = strndup((const char *)data, size);
     char line[STORAGE_CLIENT_SIZE], address[CEPH_ADDRESS_SIZE];
     struct storage_client client, again;
 
@@ -27,5 +27,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (text != NULL && ceph_parse_client_status(text, address)) {
         assert(ends_with(text, address) && address[0] != '-' && !ends_with(address, "/0"));
     }
+    free(text);
     return 0;
 }

@@ -57,11 +57,12 @@ static bool is_inside(const char *path)
 /* Scans a descriptor as loosely as QEMU does. */
 static void assert_extents_are_inside(const char *quoted_path)
 {
-    AUTO_FREE char *path = strndup(quoted_path, strcspn(quoted_path, "\""));
+    char *path = strndup(quoted_path, strcspn(quoted_path, "\""));
     AUTO_FCLOSE FILE *descriptor = fopen(path, "re");
     char line[1024];
 
     assert(strncmp(path, "/proc/", 6) == 0 && descriptor != NULL);
+    free(path);
     while (fgets(line, sizeof line, descriptor) != NULL) {
         assert(strstr(line, "RW") == NULL || is_inside(strchr(line, '"') + 1));
     }

@@ -138,9 +138,11 @@ static char *definition(void)
     return xml;
 }
 
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker's names */
 int __real_lock_take(const char *dir, const char *name, long wait_ms, struct err *e);
 int __wrap_lock_take(const char *dir, const char *name, long wait_ms, struct err *e);
 int __wrap_cycle_run(struct sender *to, struct cycle_status *status, struct err *e);
+/* NOLINTEND(bugprone-reserved-identifier) */
 
 int __wrap_lock_take(const char *dir, const char *name, long wait_ms, struct err *e)
 {
@@ -417,8 +419,10 @@ static void a_killed_backup_damages_no_recovery_point(void **state)
 }
 
 /* The lock and the record of a creation belong to a cluster node; the lab tests cover them. */
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker's names */
 int __wrap_pending_lock(const char *id, struct err *e);
 int __wrap_pending_write(const char *volume, struct json_object *record, struct err *e);
+/* NOLINTEND(bugprone-reserved-identifier) */
 
 int __wrap_pending_lock(const char *id, struct err *e)
 {

@@ -172,7 +172,8 @@ void pending_check(const struct state *st, struct vm_world *w, const struct vm *
         check_kept_definition(w, vm);
     }
     /* Linked clones use a template's disks by right. */
-    if ((vm->last_run.own_disks & 1) != 0 && vm->op == 0 && vm->claims == 0 && vm->changed == st->index) {
+    if (vm->last_run.definition != NULL && (vm->last_run.own_disks & 1) != 0 && vm->op == 0 &&
+        vm->claims == 0 && vm->changed == st->index) {
         check_disk_given_away(st, vm);
     }
     if (vm->pending.fallback != FALLBACK_NONE && w->flaw_that_ran != 0 &&

@@ -209,16 +209,15 @@ unsigned incident_forecast(const struct incident_facts *facts, enum incident inc
     for (unsigned surviving = 0; surviving < INCIDENT_OUTCOMES_MAX; surviving++) {
         struct supposition s = {.facts = facts, .surviving = surviving};
         struct incident_outcome o = suppose(&s, incident);
+        bool either_wins = o.effect == EFFECT_TAKEOVER || o.effect == EFFECT_RESTART_EITHER;
 
         if (o.start_ms != 0 && facts->storage_needs_host) {
             o = outcome(EFFECT_STORAGE_STOPS, 0);
         } else if (o.start_ms != 0 && facts->others_drained) {
             o = outcome(EFFECT_DOWN_DRAINED, 0);
-        } else if (o.effect == EFFECT_TAKEOVER || o.effect == EFFECT_RESTART_EITHER) {
-            o.vms_down = facts->vms_down;
-        } else if (o.start_ms != 0 && facts->vms_down > 0 && facts->vms_restarting == 0) {
+        } else if (o.start_ms != 0 && !either_wins && facts->vms_down > 0 && facts->vms_restarting == 0) {
             o = outcome(EFFECT_DOWN_NO_NODE, 0);
-        } else if (o.start_ms != 0) {
+        } else if (o.start_ms != 0 || either_wins) {
             o.vms_down = facts->vms_down;
         }
         if ((surviving & ~s.asked) == 0) { /* otherwise it repeats an earlier combination */

@@ -77,7 +77,7 @@ static bool count_peers(const struct state *s, const struct vm *vm, unsigned in_
         for (unsigned k = 0; k < r->vms && (r->kind == RULE_APART || r->kind == RULE_GUESTS); k++) {
             uint32_t node = r->vm[k] != vm ? node_set_first(nodes_of_peer(r->vm[k])) : 0;
 
-            if (s->node[node].zone[0] != '\0') {
+            if (node != 0 && s->node[node].zone[0] != '\0') {
                 on_node[node]++;
                 occupied |= NODE_BIT(node);
             }
