@@ -29,15 +29,16 @@ static bool headers_show_other_coordinator(const struct journal *j, bool only_un
 }
 
 /* Whether another node's election is in progress and has precedence: by its term, or else its lower ID. On a
- * slow disk, two nodes would otherwise keep outbidding each other. An election for an earlier term is over.
- */
+ * slow disk, two nodes would otherwise keep outbidding each other. An election is over if it was for an
+ * earlier term, or if this node has entries of its term. */
 static bool headers_show_other_candidate(const struct journal *j)
 {
     for (uint32_t id = 1; id <= WIT_NODES; id++) {
         const struct wit_peer *p = &j->wit.peer[id];
         uint64_t own = j->wit.own.promise;
+        bool is_over = p->head.promise < j->promise.term || p->head.promise <= jlog_last_term(&j->log);
 
-        if (j->now_ms < p->stands_until_ms && !p->head.leads && p->head.promise >= j->promise.term &&
+        if (j->now_ms < p->stands_until_ms && !p->head.leads && !is_over &&
             (p->head.promise > own || (p->head.promise == own && id < j->config.node))) {
             return true;
         }
