@@ -293,6 +293,7 @@ void jelect_note(struct jpeer *p, const struct jmsg *m, uint64_t index)
 bool jelect_recall(struct journal *j, const struct jmsg *m)
 {
     struct jpeer *p = journal_peer(j, m->from);
+    const struct jprogress *progress = jrepl_progress(j, m->from, m->incarnation);
     bool shorter, gone;
     struct jmsg out;
 
@@ -303,8 +304,8 @@ bool jelect_recall(struct journal *j, const struct jmsg *m)
     shorter =
         p->acked.incarnation == m->incarnation && p->acked_session != m->session &&
         (m->held_term < p->acked.term || (m->held_term == p->acked.term && m->held_index < p->acked.index));
-    gone = is_gone(j, m->from, m->incarnation) ||
-           (p->forsaken == m->incarnation && j->role == JOURNAL_LEADER && j->line == j->members.forced);
+    gone = is_gone(j, m->from, m->incarnation) || (progress != NULL && progress->forsaken &&
+                                                   j->role == JOURNAL_LEADER && j->line == j->members.forced);
     if ((!shorter && !gone) || p->recall_ms > j->now_ms) {
         return shorter;
     }

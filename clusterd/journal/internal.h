@@ -159,7 +159,6 @@ struct jpeer {
     uint64_t recall_ms;        /* do not RECALL it again before */
     bool foreign;              /* its last message was of another cluster */
     bool alarmed;              /* its committed history differs from ours: said once */
-    uint64_t forsaken;         /* A16: the incarnation whose committed history was given up */
 };
 
 enum jfeed { FEED_LIVE, FEED_LOG, FEED_SNAPSHOT }; /* by multicast alone; by directed entries; by chunks */
@@ -180,6 +179,7 @@ struct jprogress {
     uint64_t offset;   /* … and how much the member has of it */
     uint64_t moved_ms; /* … since when it has that much */
     bool reading;      /* … and a piece of it was asked of the store */
+    bool forsaken;     /* A16: it has committed entries of the evicted nodes, and is being recalled */
 };
 
 struct jstore {

@@ -265,6 +265,9 @@ static void feed_start(struct journal *j, struct jprogress *p, const struct jmsg
 {
     struct jpeer *peer = journal_peer(j, m->from);
 
+    if (p->forsaken) {
+        return; /* A16: a snapshot would let it earn a vote, just before it sets its journal aside */
+    }
     if (chain_is(j, m->ack.last, m->ack.last_chain)) {
         p->next = m->ack.last + 1;
     } else if (m->ack.commit < j->log.prev_index) {
@@ -272,11 +275,11 @@ static void feed_start(struct journal *j, struct jprogress *p, const struct jmsg
         return;
     } else if (chain_is(j, m->ack.commit, m->ack.commit_chain)) {
         p->next = m->ack.commit + 1;
-    } else if (peer != NULL && m->ack.superseded) {
+    } else if (m->ack.superseded) {
         /* A16: those given up have taken in the very journal that has a place here. It cannot tell by itself
          * where what could be compared is trimmed: it is recalled. Its terms say nothing: they may have ruled
          * in any. */
-        peer->forsaken = m->incarnation;
+        p->forsaken = true;
         return;
     } else {
         if (peer != NULL && !peer->alarmed) {
