@@ -1,6 +1,8 @@
 /* One seed from its beginning to its end: drawing, the queue of what happens. */
 #include "tests/sim/jsim.h"
 
+#include "journal/internal.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -43,6 +45,33 @@ void trace(const char *fmt, ...)
     printf("\n");
 }
 
+void trace_members(const char *what, const struct journal_members *m)
+{
+    if (!sim.trace) {
+        return;
+    }
+    printf("%8llu %s (node/incarnation/votes):", (unsigned long long)sim.now, what);
+    for (size_t i = 0; i < m->n; i++) {
+        printf(" %u/%llu/%u%s", m->v[i].node, (unsigned long long)m->v[i].incarnation, m->v[i].votes,
+               m->v[i].rests ? " (suspended)" : "");
+    }
+    printf("\n");
+}
+
+static void trace_journals(void)
+{
+    for (unsigned i = 0; i < sim.n; i++) {
+        const struct node *n = &sim.nodes[i];
+
+        if (n->up && n->j != NULL) {
+            trace("node %u: incarnation %llu, term %llu, committed %llu of %llu", n->id,
+                  (unsigned long long)n->j->incarnation, (unsigned long long)n->j->promise.term,
+                  (unsigned long long)n->j->commit, (unsigned long long)jlog_last(&n->j->log));
+            trace_members("  its members", journal_members(n->j));
+        }
+    }
+}
+
 void fail(const char *fmt, ...)
 {
     va_list ap;
@@ -54,6 +83,7 @@ void fail(const char *fmt, ...)
     va_start(ap, fmt);
     (void)vsnprintf(sim.failure, sizeof sim.failure, fmt, ap);
     va_end(ap);
+    trace_journals();
     trace("FAILED: %s", sim.failure);
 }
 
@@ -413,7 +443,7 @@ static bool converges(uint64_t committed)
             return true;
         }
     }
-    if (!sim.failed) {
+    if (!sim.failed && !force_has_lost_witness()) {
         fail("liveness: %s", why[0] ? why : "nothing new was committed");
     }
     return false;
@@ -430,7 +460,9 @@ bool run_seed(uint64_t seed)
         fault_heal();
     }
     /* Where each message costs an fsync of half a second no leave is over in time. */
-    return converges(committed) &&
-           (sim.stand_ms > 0 || (leave_all() && converges(committed) && witness_takes_turns() &&
-                                 stand_in_goes_through_maintenance()));
+    if (!converges(committed) || sim.stand_ms > 0) {
+        return !sim.failed;
+    }
+    return leave_all() && converges(committed) && witness_takes_turns() &&
+           stand_in_goes_through_maintenance();
 }

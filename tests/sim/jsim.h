@@ -253,6 +253,7 @@ struct sim {
     struct history truth, lost; /* lost: what it was when the quorum was forced (A16) */
     uint64_t line;              /* term of the force; 0: none that is committed */
     unsigned returns_due;       /* so many of those given up are to come back */
+    unsigned operator_at;       /* index of the node on which quorum was last to be forced */
     bool word_broken;           /* those given up come back together, a majority by their own word */
     bool sides_taken;           /* … and are cut off from the survivors */
     bool just_forced;           /* in this step */
@@ -276,6 +277,7 @@ void run_end(void);
 uint64_t draw(uint64_t below); /* 0 when below is 0 */
 bool chance(unsigned permille);
 void trace(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+void trace_members(const char *what, const struct journal_members *m);
 /* The run has failed; the first word counts. */
 void fail(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 /* The array `v` of *n things, larger when it has no place for number `needed`; what is new is zeroed. */
@@ -339,6 +341,7 @@ void force_take_sides(void);
 void force_reunite(void);
 /* Those given up and the survivors must not hear each other yet. */
 bool force_apart(void);
+bool force_has_lost_witness(void);
 
 /* jsim_witness.c */
 void witness_begin(void);

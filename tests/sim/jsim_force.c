@@ -143,13 +143,41 @@ void force_come_back(struct node *n)
     node_boot(n);
 }
 
+/* As the manual says: a voter that has lost its journal is powered off, and evicted too. */
+static void power_off_empty_voters(const struct node *survivor)
+{
+    for (struct node *n = sim.nodes; n < sim.nodes + sim.n; n++) {
+        const struct journal_member *m = jvoters_find(journal_members(survivor->j), n->id);
+
+        if (n->up && journal_is_empty(n->j) && m != NULL && m->votes > 0 &&
+            m->incarnation != n->j->incarnation) {
+            node_crash(n, true);
+            n->gone = n->host_down = true;
+            trace("node %u: powered off by the operator", n->id);
+            net_reform(0);
+        }
+    }
+}
+
+/* Once the faults have ended, the operator tries the running nodes in turn. */
+static struct node *next_running_node(void)
+{
+    for (unsigned i = 0; i < sim.n; i++) {
+        sim.operator_at = (sim.operator_at + 1) % sim.n;
+        if (sim.nodes[sim.operator_at].up) {
+            break;
+        }
+    }
+    return &sim.nodes[sim.operator_at];
+}
+
 /* He tries until the force is committed; then those given up may come back. */
 void operator_tries(void)
 {
     struct node *n = &sim.nodes[draw(sim.n)];
 
-    for (unsigned i = 0; sim.healed && !n->up && i < sim.n; i++) { /* he has tried the dead ones by then */
-        n = n + 1 < sim.nodes + sim.n ? n + 1 : sim.nodes;
+    if (sim.healed) {
+        n = next_running_node();
     }
     for (unsigned i = 0; sim.line > 0 && i < sim.n; i++) {
         const struct node *s = &sim.nodes[i];
@@ -161,6 +189,9 @@ void operator_tries(void)
     }
     if (count_gone() == 0) {
         return; /* all was healed before he could do anything */
+    }
+    if (sim.healed && sim.line == 0 && n->up) {
+        power_off_empty_voters(n);
     }
     for (unsigned tries = chance(100) ? 2 : 1; tries > 0; tries--) { /* two operators, each at another node */
         if (n->up && !node_stands(n) && !n->strange && sim.line == 0 && !sim.failed) {
@@ -228,6 +259,24 @@ void force_take_sides(void)
         sim.nodes[i].component = sim.nodes[i].left_behind;
     }
     net_reform(draw(100));
+}
+
+/* The survivors need the witness, but refuse the newer copy that the evicted nodes have written to it. Only
+ * a second forced quorum helps then, which is not simulated. */
+bool force_has_lost_witness(void)
+{
+    for (const struct node *n = sim.nodes; sim.word_broken && n < sim.nodes + sim.n; n++) {
+        if (!n->up || n->left_behind || n->j->wit.peer == NULL || !jwitness_is_needed_for_majority(n->j)) {
+            continue;
+        }
+        for (unsigned i = 0; i < sim.n; i++) {
+            if (sim.nodes[i].left_behind &&
+                n->j->wit.peer[i + 1].unreadable.term > jlog_last_term(&n->j->log)) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 bool force_apart(void)

@@ -267,6 +267,7 @@ static void take_members(const struct journal_entry *e)
     struct journal_members before = sim.members;
 
     (void)journal_members_decode(&sim.members, e->payload, e->len);
+    trace_members("committed members", &sim.members);
     for (size_t i = 0; i < before.n; i++) {
         const struct journal_member *m = jvoters_find(&sim.members, before.v[i].node);
 

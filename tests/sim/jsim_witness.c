@@ -288,7 +288,8 @@ static void answer(struct node *n, const struct wio *io)
     }
     sim.stats.witness_taken += n->j->role != JOURNAL_LEADER && jlog_last(&n->j->log) > last;
     trace_witness_state(n);
-    if (journal_witness_favours(n->j) != n->witness_favours) { /* corosync hears of it */
+    /* corosync hears of the witness's vote, and of the members in a loaded copy (A9). */
+    if (journal_witness_favours(n->j) != n->witness_favours || (!n->quorate && n->j->members_index > last)) {
         net_deliver_view(n, true);
     }
 }
