@@ -294,10 +294,11 @@ static uint32_t node_of(const char *name)
 static void check_params(const struct run_spec *spec)
 {
     bool vm = strcmp(spec->agent, "VirtualMachine") == 0, move = strcmp(spec->action, "migrate_to") == 0;
+    bool is_batch = strcmp(spec->action, "needs-many") == 0; /* its definitions name the VMs */
     const char *state_file = param(spec, "state_file");
 
     if ((vm && (param(spec, "hypervisor") == NULL || param(spec, "lock_dir") == NULL)) ||
-        (vm && spec->xml_uuid != NULL && param(spec, "uuid") == NULL) ||
+        (vm && !is_batch && spec->xml_uuid != NULL && param(spec, "uuid") == NULL) ||
         (move && (node_of(param(spec, "CRM_meta_migrate_target")) == 0 || !param(spec, "migration_uri") ||
                   (!param(spec, "migrate_paused") && !param(spec, "migrate_unsafe")))) ||
         (vm && (strcmp(spec->action, "save") == 0 || strcmp(spec->action, "restore") == 0) &&
