@@ -235,16 +235,23 @@ void jelect_view(struct journal *j, const struct journal_event *event)
 }
 
 /* Coordinator: the place of this incarnation was given to another one, or the node was removed, and that is
- * committed (A9, A10). */
+ * committed (A9, A10). Or its journal has entries of the nodes that a forced quorum evicted (A16). */
 static bool is_gone(struct journal *j, uint32_t node, uint64_t incarnation)
 {
     const struct journal_members *committed = &j->members;
     const struct journal_member *member;
+    const struct jprogress *progress;
     struct journal_members before;
 
-    if (j->role != JOURNAL_LEADER || j->commit < j->open_index ||
-        jrepl_progress(j, node, incarnation) != NULL) {
-        return false; /* a change that brings it in is under way */
+    if (j->role != JOURNAL_LEADER) {
+        return false;
+    }
+    progress = jrepl_progress(j, node, incarnation);
+    if (progress != NULL) { /* it is a member, or is being added */
+        return progress->forsaken && j->line == j->members.forced;
+    }
+    if (j->commit < j->open_index) {
+        return false;
     }
     if (j->members_index > j->commit) {
         (void)jvoters_at(j, j->commit, &before);
@@ -293,7 +300,6 @@ void jelect_note(struct jpeer *p, const struct jmsg *m, uint64_t index)
 bool jelect_recall(struct journal *j, const struct jmsg *m)
 {
     struct jpeer *p = journal_peer(j, m->from);
-    const struct jprogress *progress = jrepl_progress(j, m->from, m->incarnation);
     bool shorter, gone;
     struct jmsg out;
 
@@ -304,8 +310,7 @@ bool jelect_recall(struct journal *j, const struct jmsg *m)
     shorter =
         p->acked.incarnation == m->incarnation && p->acked_session != m->session &&
         (m->held_term < p->acked.term || (m->held_term == p->acked.term && m->held_index < p->acked.index));
-    gone = is_gone(j, m->from, m->incarnation) || (progress != NULL && progress->forsaken &&
-                                                   j->role == JOURNAL_LEADER && j->line == j->members.forced);
+    gone = is_gone(j, m->from, m->incarnation);
     if ((!shorter && !gone) || p->recall_ms > j->now_ms) {
         return shorter;
     }
