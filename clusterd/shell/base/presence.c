@@ -92,6 +92,8 @@ static node_set nodes_expected_back(const struct presence *p)
     return since != 0 && p->base->now < since + p->local->st->opt.restart_grace_ms ? ~p->seen : 0;
 }
 
+/* Called when corosync regains quorum, and when the daemons regain the majority. The latter needs a longer
+ * outage, or a quick restart of one daemon would delay the failover of another node. */
 static void begin_restart_grace(struct presence *p)
 {
     p->gathered_ms = p->base->now;
@@ -274,12 +276,14 @@ static bool worlds_are_equal(const struct world *a, const struct world *b)
 
 bool presence_refresh_if_due(struct presence *p, bool libvirt_unresponsive, bool journal_unwritable)
 {
+    bool has_witness_vote = journal_witness_favours(p->local->j);
     struct world w = p->world;
 
     /* The witness's vote can restore the majority without any notice from corosync. */
-    if (p->base->now < p->look_ms && group_has_majority(p) == p->has_majority) {
+    if (p->base->now < p->look_ms && has_witness_vote == p->has_witness_vote) {
         return false;
     }
+    p->has_witness_vote = has_witness_vote;
     if (p->base->now >= p->said_ms + CHECK_INTERVAL_MS) {
         p->said_ms = p->base->now;
         send_health_report(p, libvirt_unresponsive, journal_unwritable);

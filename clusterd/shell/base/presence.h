@@ -37,9 +37,10 @@ struct presence {
      * started, and when they last lost and regained it. */
     bool has_majority, had_majority;
     uint64_t minority_ms, majority_ms;
-    node_set stragglers; /* nodes that are not steadily back since the last outage */
-    uint32_t settle_ms;  /* how long a straggler must be in `group` to count as steadily back */
-    uint64_t word_ms;    /* when the last message arrived from any node, including this one */
+    bool has_witness_vote; /* as of the last refresh of `world` */
+    node_set stragglers;   /* nodes that are not steadily back since the last outage */
+    uint32_t settle_ms;    /* how long a straggler must be in `group` to count as steadily back */
+    uint64_t word_ms;      /* when the last message arrived from any node, including this one */
 
     /* Computed from corosync's reports and the nodes' messages. */
     struct world world; /* `members` is unset here; see presence_get_cluster_health() */
