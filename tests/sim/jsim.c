@@ -443,7 +443,12 @@ static bool converges(uint64_t committed)
             return true;
         }
     }
-    if (!sim.failed && !force_has_lost_witness()) {
+    if (sim.failed) {
+        return false;
+    }
+    if (force_has_lost_witness()) {
+        sim.stats.liveness_unchecked++;
+    } else {
         fail("liveness: %s", why[0] ? why : "nothing new was committed");
     }
     return false;

@@ -198,7 +198,14 @@ struct item {
     X(witness_replaced)                                                                                      \
     X(disasters)                                                                                             \
     X(force_tries)                                                                                           \
-    X(forced) X(given_up) X(returned) X(returned_whole) X(word_broken) X(lost_committed) X(old_rulers)
+    X(forced)                                                                                                \
+    X(given_up)                                                                                              \
+    X(returned)                                                                                              \
+    X(returned_whole)                                                                                        \
+    X(word_broken)                                                                                           \
+    X(lost_committed)                                                                                        \
+    X(old_rulers)                                                                                            \
+    X(liveness_unchecked)
 
 struct stats {
 #define X(name) uint64_t name;
