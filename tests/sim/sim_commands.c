@@ -246,6 +246,17 @@ static void op_device(struct event *e, const struct state *st)
     }
 }
 
+/* A random node rarely has VMs that could fail back. */
+static uint32_t node_to_resume(const struct state *st, uint32_t random_node)
+{
+    for (unsigned i = 0; i < st->vms; i++) {
+        if (st->vm[i]->home != 0) {
+            return st->vm[i]->home;
+        }
+    }
+    return random_node;
+}
+
 static void op_node(struct event *e, const struct state *st)
 {
     e->node = (uint32_t)between(1, (uint64_t)sim.n);
@@ -278,6 +289,7 @@ static void op_node(struct event *e, const struct state *st)
         }
     } else if (chance(850)) {
         e->kind = EV_CMD_NODE_RESUME;
+        e->node = node_to_resume(st, e->node);
         event_put(e, "failback", chance(500) ? "now" : FEATURE_LEVEL >= 6 && chance(400) ? "later" : "no");
     } else if (chance(500) || sim.hosts[e->node - 1].begins_anew || sim.hosts[e->node - 1].gone) {
         /* Not of one that has just lost its journal: while a third is away the votes of the others would come
