@@ -443,12 +443,7 @@ static bool converges(uint64_t committed)
             return true;
         }
     }
-    if (sim.failed) {
-        return false;
-    }
-    if (force_has_lost_witness()) {
-        sim.stats.liveness_unchecked++;
-    } else {
+    if (!sim.failed) {
         fail("liveness: %s", why[0] ? why : "nothing new was committed");
     }
     return false;

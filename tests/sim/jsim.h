@@ -198,14 +198,7 @@ struct item {
     X(witness_replaced)                                                                                      \
     X(disasters)                                                                                             \
     X(force_tries)                                                                                           \
-    X(forced)                                                                                                \
-    X(given_up)                                                                                              \
-    X(returned)                                                                                              \
-    X(returned_whole)                                                                                        \
-    X(word_broken)                                                                                           \
-    X(lost_committed)                                                                                        \
-    X(old_rulers)                                                                                            \
-    X(liveness_unchecked)
+    X(forced) X(given_up) X(returned) X(returned_whole) X(word_broken) X(lost_committed) X(old_rulers)
 
 struct stats {
 #define X(name) uint64_t name;
@@ -348,7 +341,6 @@ void force_take_sides(void);
 void force_reunite(void);
 /* Those given up and the survivors must not hear each other yet. */
 bool force_apart(void);
-bool force_has_lost_witness(void);
 
 /* jsim_witness.c */
 void witness_begin(void);

@@ -261,24 +261,6 @@ void force_take_sides(void)
     net_reform(draw(100));
 }
 
-/* The survivors need the witness, but refuse the newer copy that the evicted nodes have written to it. Only
- * a second forced quorum helps then, which is not simulated. */
-bool force_has_lost_witness(void)
-{
-    for (const struct node *n = sim.nodes; sim.word_broken && n < sim.nodes + sim.n; n++) {
-        if (!n->up || n->left_behind || n->j->wit.peer == NULL || !jwitness_is_needed_for_majority(n->j)) {
-            continue;
-        }
-        for (unsigned i = 0; i < sim.n; i++) {
-            if (sim.nodes[i].left_behind &&
-                n->j->wit.peer[i + 1].unreadable.term > jlog_last_term(&n->j->log)) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
 bool force_apart(void)
 {
     return sim.word_broken && !check_line_everywhere(true);
