@@ -1,5 +1,6 @@
 libagents_a_SOURCES += \
 	agents/base/bounded.c agents/base/bounded.h \
+	agents/base/captures.c agents/base/captures.h \
 	agents/base/files.c agents/base/files.h \
 	agents/base/freeze.c agents/base/freeze.h \
 	agents/base/job.c agents/base/job.h \

@@ -69,11 +69,6 @@ bool lock_last(const char *dir, const char *name, char *what, size_t size, time_
 /* 1 held by somebody, 0 free, RC_IO when that cannot be told. */
 int lock_held(const char *dir, const char *name);
 
-/* The directory of the locks that a backup or replication holds while QEMU exports a VM's disks for it, and
- * the longest time that this takes. */
-#define VM_CAPTURE_LOCKS   "/run/clusterd/captures"
-#define VM_CAPTURE_WAIT_MS 60000
-
 /* ---- the files that an action is about: parameter `paths` names a file with one path a line ---- */
 
 #define PATHS_MAX 1024

@@ -112,17 +112,6 @@ static int run_change(struct change *c)
     return err_set(c->e, RC_USAGE, "'%s' is not a known change", ocf_get("change"));
 }
 
-/* A backup or replication gives up its capture of the disks when it sees the VM's lock. Waits for that. */
-static int take_capture_lock(const struct change *c)
-{
-    int fd = lock_take(VM_CAPTURE_LOCKS, vm.uuid, VM_CAPTURE_WAIT_MS, c->e);
-
-    if (fd < 0) {
-        err_wrap(c->e, "a backup or replication is still reading the disks");
-    }
-    return fd;
-}
-
 static int change_disks(struct action *a)
 {
     struct change c = {.conn = a->conn,
@@ -130,8 +119,7 @@ static int change_disks(struct action *a)
                        .d = a->dom != NULL ? &a->live : &vm.domain,
                        .name = ocf_get("change_name"),
                        .e = &a->error};
-    AUTO_CLOSE int capture = take_capture_lock(&c);
-    int rc = capture >= 0 ? check_vm_is_idle(&c) : capture;
+    int rc = check_vm_is_idle(&c);
 
     action_pass_lock_to_programs();
     rc = rc == RC_OK ? run_change(&c) : rc;
@@ -157,7 +145,7 @@ const struct action_row action_change_disks = {
     .description =
         "adds, reverts to or removes an internal snapshot of the VM's disks and firmware state, or "
         "enlarges a disk. A revert powers a running VM off.",
-    .needs = NEEDS_DEFINITION | NEEDS_LOCK | NEEDS_LIVE_XML,
+    .needs = NEEDS_DEFINITION | NEEDS_LOCK | NEEDS_LIVE_XML | NEEDS_NO_CAPTURE,
     .params = {"change", "change_name"},
     .unmet = report_nothing_changed,
     .run = change_disks,

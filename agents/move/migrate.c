@@ -433,14 +433,14 @@ static int prepare_migrate_to(struct action *a)
     return rc;
 }
 
-/* C1: a VM that is not here may be at the target, so only a failed connection releases the target's claim. */
+/* C1: a VM that is not here may be at the target, so its absence does not release the target's claim. */
 static int unmet_migrate_to(struct action *a, enum action_unmet what)
 {
     if (what == UNMET_RUNNING) {
         return ocf_fail(OCF_ERR_GENERIC, "cannot migrate VM '%s': it is not running on %s", vm.name,
                         ocf_meta("migrate_source"));
     }
-    if (what == UNMET_LIBVIRT) {
+    if (what == UNMET_LIBVIRT || what == UNMET_CAPTURE) {
         ocf_say("begun: no");
     }
     return action_report_unmet_precondition(a, what);
@@ -462,8 +462,8 @@ static int migrate_to(struct action *a)
 const struct action_row action_migrate_to = {
     .name = "migrate_to",
     .timeout_s = 600,
-    .needs =
-        NEEDS_UUID | NEEDS_NO_PENDING_STOP | NEEDS_AWAKE_GUEST | NEEDS_LOCK | NEEDS_RUNNING | NEEDS_LIVE_NAME,
+    .needs = NEEDS_UUID | NEEDS_NO_PENDING_STOP | NEEDS_AWAKE_GUEST | NEEDS_LOCK | NEEDS_RUNNING |
+             NEEDS_LIVE_NAME | NEEDS_NO_CAPTURE,
     .passes_files_on = true,
     .prepare = prepare_migrate_to,
     .unmet = unmet_migrate_to,

@@ -573,7 +573,8 @@ const struct action_row action_mirror = {
     .timeout_s = 604800,
     .description = "copies a running VM's disks to new files and switches the VM to them. Leaves the VM "
                    "paused and prints its new domain XML. A failure before the switch changes nothing.",
-    .needs = NEEDS_DEFINITION | NEEDS_LAUNCHER | NEEDS_LOCK | NEEDS_RUNNING | NEEDS_LIVE_NAME,
+    .needs =
+        NEEDS_DEFINITION | NEEDS_LAUNCHER | NEEDS_LOCK | NEEDS_RUNNING | NEEDS_LIVE_NAME | NEEDS_NO_CAPTURE,
     .hangs = "libvirtd or a volume of the VM",
     .prepare = set_mirror_stall_timeout,
     .unmet = report_unmet_precondition,

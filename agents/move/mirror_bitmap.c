@@ -10,6 +10,7 @@
 #include "common/json_access.h"
 #include "common/rc.h"
 #include "base/bounded.h"
+#include "base/captures.h"
 #include "base/ocf.h"
 #include "base/qemu.h"
 #include "base/qmp.h"
@@ -19,7 +20,6 @@
 #define RECORDING "storage-migration"
 #define READING   "storage-migration-pass"
 #define CONTEXT   "qemu:dirty-bitmap:" READING
-#define SOCKETS   "/run/clusterd/replica" /* AppArmor lets QEMU create sockets here */
 #define PATH_SIZE 100
 /* NBD's maximum, aligned; more requests would pause the guest longer. */
 #define STATUS_REQUEST_MAX 0xffff0000u
@@ -27,12 +27,12 @@
 
 DEFINE_CLEANUP(cleanup_nbd, struct nbd_handle *, nbd_close)
 
-/* Builds the path of the VM's directory under SOCKETS (`suffix` is ""), or of the NBD socket in it ("/nbd").
+/* Builds the path of the VM's directory (`suffix` is ""), or of the NBD socket in it ("/nbd").
  * The directory exists for as long as QEMU might still have our bitmaps. The socket exists while we use
  * QEMU's NBD server. */
 static const char *build_vm_runtime_dir_path(const char *suffix, char out[PATH_SIZE])
 {
-    (void)snprintf(out, PATH_SIZE, SOCKETS "/move-%.40s%.8s", vm.uuid, suffix);
+    (void)snprintf(out, PATH_SIZE, CAPTURE_SOCKETS "/move-%.40s%.8s", vm.uuid, suffix);
     return out;
 }
 
@@ -55,7 +55,7 @@ int bitmap_start_tracking_writes(const struct mirrors *m, const char *block_node
     char folder[PATH_SIZE];
     uid_t uid;
     gid_t gid;
-    int rc = files_mkdirs(SOCKETS, 0711, e);
+    int rc = files_mkdirs(CAPTURE_SOCKETS, 0711, e);
 
     rc = rc == RC_OK ? files_mkdirs(build_vm_runtime_dir_path("", folder), 0700, e) : rc;
     if (rc == RC_OK && (qemu_user(m->pace.qemu, &uid, &gid) != RC_OK || chown(folder, uid, gid) < 0)) {

@@ -5,9 +5,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
+#include "base/captures.h"
 #include "base/files.h"
 #include "base/program.h"
 #include "vm/images.h"
@@ -45,6 +47,7 @@ int action_report_unmet_precondition(struct action *a, enum action_unmet what)
         return ocf_fail(OCF_ERR_GENERIC, "VM '%s': action %s failed: the VM is not running on this host",
                         vm.name, ocf_action());
     case UNMET_LIVE_XML:
+    case UNMET_CAPTURE:
         return RC_FAILED;
     case UNMET_REMOTE:
         break;
@@ -155,6 +158,14 @@ static int wake_guest_before_transfer(virDomainPtr dom)
 
 static int run_row(struct action *a)
 {
+    AUTO_CLOSE int no_captures = -1;
+
+    if (action_has_requirement(a, NEEDS_NO_CAPTURE) && a->dom != NULL) {
+        no_captures = captures_block(a->dom, vm.uuid, MIN(CAPTURE_WAIT_MS, ocf_left_ms() / 2), &a->error);
+        if (no_captures < 0) {
+            return handle_unmet_precondition(a, UNMET_CAPTURE);
+        }
+    }
     if (action_has_requirement(a, NEEDS_AWAKE_GUEST) && wake_guest_before_transfer(a->dom) != OCF_SUCCESS) {
         return OCF_ERR_GENERIC;
     }

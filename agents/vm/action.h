@@ -69,6 +69,8 @@ enum action_needs {
     NEEDS_LIVE_XML = 1 << 13 | NEEDS_DOMAIN,
     /* Wake a sleeping guest before run(). */
     NEEDS_AWAKE_GUEST = 1 << 14,
+    /* No backup, clone or replication reads the disks of the running VM during run() (base/captures.h). */
+    NEEDS_NO_CAPTURE = 1 << 15,
 };
 
 /* The precondition that failed, so that run() cannot be called. */
@@ -77,6 +79,7 @@ enum action_unmet {
     UNMET_LOOKUP,   /* libvirt did not say whether the VM is active */
     UNMET_RUNNING,  /* the VM is not running on this host */
     UNMET_LIVE_XML, /* the live XML could not be read; see a->error */
+    UNMET_CAPTURE,  /* a capture of the running VM has not ended; see a->error */
     UNMET_REMOTE,   /* remote->open() failed and has printed the reason */
 };
 

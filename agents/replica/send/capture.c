@@ -9,11 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
-#include <sys/socket.h>
 #include <sys/statvfs.h>
 #include <sys/types.h>
-#include <sys/un.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/files.h"
@@ -104,9 +101,6 @@ static int create_copy_before_write_image(const char *path, uint64_t size, uid_t
 
 /* ---- helpers ---- */
 
-#define JOB_MS  30000 /* a cancelled job stops within this time unless its disk hangs */
-#define POLL_NS 2000000
-
 static void capture_job_name(char out[64], const struct mark_disk *d)
 {
     (void)snprintf(out, 64, CAPTURE_PREFIX "%s", d->name);
@@ -130,12 +124,9 @@ static int map_qemu_job_conflict_to_rc_busy(int rc, struct err *e)
     return rc;
 }
 
-static int check_vm_not_locked(const struct capture *c, struct err *e)
+static int check_not_blocked(const struct capture *c, struct err *e)
 {
-    if (c->uuid != NULL && !c->leaving && lock_held(CAPTURE_LOCKS, c->uuid) == 1) {
-        return err_set(e, RC_BUSY, "another operation on the VM is in progress");
-    }
-    return RC_OK;
+    return c->uuid == NULL || c->leaving ? RC_OK : captures_check_not_blocked(c->uuid, e);
 }
 
 /* Returns RC_BUSY if the VM is being migrated or saved, so that the capture gives way instead of delaying
@@ -145,7 +136,7 @@ static int check_vm_not_migrating(const struct capture *c, struct err *e)
     static const char *const still[] = {"", "none", "completed", "failed", "cancelled"};
     AUTO_JSON struct json_object *m = NULL;
     bool moves;
-    int rc = check_vm_not_locked(c, e);
+    int rc = check_not_blocked(c, e);
 
     if (rc != RC_OK || c->precopy) {
         return rc;
@@ -165,7 +156,7 @@ static int check_vm_not_migrating(const struct capture *c, struct err *e)
  * capture at the same time. */
 static int take_vm_capture_lock(struct capture *c, struct err *e)
 {
-    c->turn = c->uuid != NULL ? lock_take(VM_CAPTURE_LOCKS, c->uuid, VM_CAPTURE_WAIT_MS, e) : -1;
+    c->turn = c->uuid != NULL ? lock_take(CAPTURE_LOCKS, c->uuid, CAPTURE_WAIT_MS, e) : -1;
     return c->uuid == NULL || c->turn >= 0 ? RC_OK : c->turn;
 }
 
@@ -205,45 +196,6 @@ static void unlock_and_restore_signals(struct capture *c)
 
 /* ---- removing a capture from QEMU ---- */
 
-static bool has_capture_prefix(const char *name)
-{
-    return strncmp(name, CAPTURE_PREFIX, sizeof CAPTURE_PREFIX - 1) == 0;
-}
-
-/* Returns the number of QEMU block jobs that belong to a capture, or a negative error code. */
-static int count_capture_block_jobs(const struct capture *c, struct err *e)
-{
-    AUTO_JSON struct json_object *jobs = NULL;
-    int rc = qmp_call(c->qmp, "query-block-jobs", NULL, &jobs, e), n = 0;
-
-    for (size_t i = 0; rc == RC_OK && i < json_object_array_length(jobs); i++) {
-        n += has_capture_prefix(qmp_get_member_text(json_object_array_get_idx(jobs, i), "device"));
-    }
-    return rc == RC_OK ? n : rc;
-}
-
-static int cancel_capture_block_jobs(const struct capture *c, struct err *e)
-{
-    const struct timespec poll = {0, POLL_NS};
-    char job[64];
-    int left;
-
-    for (unsigned i = 0; i < c->disks->disks; i++) {
-        capture_job_name(job, &c->disks->disk[i]);
-        (void)qmp_call(c->qmp, "block-job-cancel", qmp_build_object("device:s", job), NULL, NULL);
-    }
-    left = count_capture_block_jobs(c, e);
-    for (long waited = 0; left > 0; waited += POLL_NS / 1000000) {
-        if (waited > JOB_MS) {
-            return err_set(e, RC_TIMED_OUT,
-                           "timed out waiting for QEMU to stop its backup job; a disk may be hanging");
-        }
-        (void)nanosleep(&poll, NULL);
-        left = count_capture_block_jobs(c, e);
-    }
-    return left;
-}
-
 static void delete_copy_before_write_images(const struct capture *c)
 {
     char path[4096], node[64];
@@ -268,7 +220,7 @@ static int tear_down_capture(struct capture *c, struct err *e)
         c->serving = false;
     }
     if (rc == RC_OK && c->moment) {
-        rc = cancel_capture_block_jobs(c, e);
+        rc = captures_cancel_jobs(c->qmp, e);
         delete_copy_before_write_images(c);
     }
     return rc;
@@ -406,15 +358,6 @@ int capture_end_disk_export(struct capture *c, struct err *e)
     return rc;
 }
 
-static bool is_socket_listening(const char *path)
-{
-    struct sockaddr_un to = {.sun_family = AF_UNIX};
-    AUTO_CLOSE int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-    (void)snprintf(to.sun_path, sizeof to.sun_path, "%s", path);
-    return fd >= 0 && connect(fd, (struct sockaddr *)&to, sizeof to) == 0;
-}
-
 /* True if an earlier capture has left its socket or temporary images. If it has not, QEMU has no leftovers
  * either, because the files are created before QEMU's objects and removed after them. */
 static bool has_leftover_files(const struct capture *c)
@@ -436,7 +379,7 @@ int capture_clean_up_leftovers(struct capture *c, struct err *e)
     if (rc == RC_OK && has_leftover_files(c)) {
         /* Stop the NBD server only if this QEMU is listening. The socket might be left from an earlier
          * QEMU process. */
-        c->serving = access(c->socket, F_OK) == 0 && is_socket_listening(c->socket);
+        c->serving = captures_is_socket_listening(c->socket);
         (void)unlink(c->socket);
         c->moment = true;
         rc = tear_down_capture(c, e);
@@ -453,7 +396,7 @@ int capture_clean_up_leftovers(struct capture *c, struct err *e)
 #define LOOK_MS  50
 #define EXTENTS  4096
 /* QEMU is asked less often, because libvirt rewrites the VM's status file for each command. Only a migration
- * that was begun outside the cluster does not hold the VM's lock. */
+ * that was begun outside the cluster does not block captures. */
 #define QUERY_MIGRATE_MS 500
 
 struct extent {
@@ -536,7 +479,7 @@ static int check_capture_abort_conditions(struct capture_reader *r, struct err *
         return RC_IO;
     }
     if (ms - r->queried_ms < QUERY_MIGRATE_MS) {
-        return check_vm_not_locked(r->c, e);
+        return check_not_blocked(r->c, e);
     }
     r->queried_ms = ms;
     return check_vm_not_migrating(r->c, e);

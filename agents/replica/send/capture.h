@@ -16,6 +16,7 @@
 #include <signal.h>
 #include <sys/types.h>
 
+#include "base/captures.h"
 #include "replica/send/marks.h"
 
 struct capture {
@@ -32,10 +33,9 @@ struct capture {
     uint64_t point;
     bool moment;   /* read a point-in-time view, instead of the live disks */
     bool unmarked; /* begin such a view although `point` is 0, as for a clone */
-    /* The VM's UUID, used to check whether a migrating agent holds the VM's lock. If NULL, no lock is
-     * checked or taken. */
+    /* The VM's UUID, which names the locks of base/captures.h. If NULL, no lock is checked or taken. */
     const char *uuid;
-    bool leaving; /* the agent that holds the VM's lock is waiting for this capture, so ignore the lock */
+    bool leaving; /* the action that blocks captures is waiting for this one, so ignore its lock */
     bool precopy; /* a pre-copy migration waits for this capture (move/precopy.h) */
     int turn;     /* fd of the lock that allows only one capture of the VM at a time */
     /* Freezes (hold is true) or thaws the guest's file systems. May be NULL. */
@@ -70,8 +70,7 @@ int capture_begin_disk_export(struct capture *c, struct err *e);
  * to the next multiple of CAPTURE_ZEROS. If take() returns anything but RC_OK, capture_read_disks()
  * returns that code, and another capture can continue at the same position.
  *
- * take() must not block, except on writes to the volume, because a live migration cannot complete during a
- * capture and would fail.
+ * take() must not block, except on writes to the volume, because a migration waits for the capture to end.
  */
 typedef int capture_take(void *ctx, unsigned disk, uint64_t offset, const void *data, uint64_t len,
                          struct err *e);
@@ -84,10 +83,5 @@ int capture_end_disk_export(struct capture *c, struct err *e);
  * RC_BUSY if a running capture holds the lock for too long.
  */
 int capture_clean_up_leftovers(struct capture *c, struct err *e);
-
-/* Name prefix of the jobs, exports and nodes that a capture creates in QEMU. The disk's name follows it. */
-#define CAPTURE_PREFIX "clusterd-replica-"
-
-#define CAPTURE_LOCKS "/run/clusterd/vms" /* the VMs' locks; must match the agents' parameter lock_dir */
 
 #endif

@@ -29,7 +29,6 @@
 #include "domain/xml_read.h"
 #include "replica/send/capture.h"
 
-#define SOCKETS  "/run/clusterd/replica"
 #define X(text)  ((const xmlChar *)(text))
 #define PID_FILE "/run/libvirt/qemu/%s.pid"
 
@@ -211,9 +210,9 @@ static int make_socket_dir(struct source *s, const char *uuid, struct err *e)
     char folder[100];
     int rc;
 
-    (void)snprintf(folder, sizeof folder, SOCKETS "/%.40s", uuid);
+    (void)snprintf(folder, sizeof folder, CAPTURE_SOCKETS "/%.40s", uuid);
     (void)snprintf(s->socket, sizeof s->socket, "%s/nbd", folder);
-    rc = files_mkdirs(SOCKETS, 0711, e);
+    rc = files_mkdirs(CAPTURE_SOCKETS, 0711, e);
     rc = rc == RC_OK ? files_mkdirs(folder, 0700, e) : rc;
     return rc == RC_OK && chown(folder, s->capture.uid, s->capture.gid) < 0
                ? err_set(e, RC_IO, "cannot give the QEMU user ownership of '%s': %s", folder, strerror(errno))
@@ -221,13 +220,13 @@ static int make_socket_dir(struct source *s, const char *uuid, struct err *e)
 }
 
 static int open_domain_for_capture(struct source *s, const char *uuid, const char *selected_disks,
-                                   const char *spool_dir, bool ignore_vm_lock, struct err *e)
+                                   const char *spool_dir, bool ignore_block, struct err *e)
 {
     int rc;
 
     (void)snprintf(s->uuid, sizeof s->uuid, "%s", uuid);
-    if (!ignore_vm_lock && lock_held(CAPTURE_LOCKS, uuid) == 1) {
-        return err_set(e, RC_BUSY, "another operation on the VM is in progress");
+    if (!ignore_block && captures_check_not_blocked(uuid, e) != RC_OK) {
+        return RC_BUSY;
     }
     rc = virt_open("qemu:///system", false, &s->conn, e);
     if (rc != RC_OK) {
@@ -242,7 +241,7 @@ static int open_domain_for_capture(struct source *s, const char *uuid, const cha
     s->capture =
         (struct capture){.qmp = &s->qmp, .disks = &s->disks, .socket = s->socket, .folder = spool_dir};
     s->capture.uuid = s->uuid;
-    s->capture.leaving = ignore_vm_lock;
+    s->capture.leaving = ignore_block;
     rc = collect_disks_to_copy(s, selected_disks, e);
     rc = rc == RC_OK ? read_portable_vm_definition(s, e) : rc;
     rc = rc == RC_OK ? find_qemu_user(s, e) : rc;
@@ -250,10 +249,10 @@ static int open_domain_for_capture(struct source *s, const char *uuid, const cha
 }
 
 int source_open_running_vm(struct source *s, const char *uuid, const char *selected_disks,
-                           const char *spool_dir, bool ignore_vm_lock, struct err *e)
+                           const char *spool_dir, bool ignore_block, struct err *e)
 {
     memset(s, 0, sizeof *s);
-    return open_domain_for_capture(s, uuid, selected_disks, spool_dir, ignore_vm_lock, e);
+    return open_domain_for_capture(s, uuid, selected_disks, spool_dir, ignore_block, e);
 }
 
 /* ---- a stopped VM ---- */

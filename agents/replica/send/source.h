@@ -24,15 +24,15 @@ struct source {
 
 /*
  * Opens a running VM. `selected_disks` lists the disks to copy, as in "vda vdb", or is "" for all writable
- * disks. `spool_dir` is the spool directory, which also holds a capture's temporary images. `ignore_vm_lock`
- * means that the VM's lock is ignored, because the agent that holds it is waiting for this cycle
+ * disks. `spool_dir` is the spool directory, which also holds a capture's temporary images. `ignore_block`
+ * means that captures_block() is ignored, because the action that called it is waiting for this cycle
  * (agents/move/last_cycle.h).
  *
- * Returns RC_OK; RC_NOT_FOUND if the VM is not running here; RC_BUSY if an agent has locked it; RC_REFUSED
+ * Returns RC_OK; RC_NOT_FOUND if the VM is not running here; RC_BUSY if an action blocks captures; RC_REFUSED
  * if a disk cannot be replicated. Always call source_close() afterwards.
  */
 int source_open_running_vm(struct source *s, const char *uuid, const char *selected_disks,
-                           const char *spool_dir, bool ignore_vm_lock, struct err *e);
+                           const char *spool_dir, bool ignore_block, struct err *e);
 void source_close(struct source *s);
 /* Returns RC_REFUSED if a selected disk is missing from s->disks, because it is a passed-through LUN or is
  * shared. */
