@@ -32,7 +32,7 @@
  * that reset themselves, guests that hang, an order of starts, replicas at other sites. 7: volumes, disk
  * images and fence devices are verified. 8: guests that get their host's CPU; no_quorum=keep. */
 #ifndef FEATURE_LEVEL
-#define FEATURE_LEVEL 10
+#define FEATURE_LEVEL 11
 #endif
 
 /* X(kind, key in the audit trail, who, feature level since which it exists: A13). New ones go to the end: a

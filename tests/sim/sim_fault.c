@@ -643,7 +643,7 @@ static void draw_character(void)
 static void draw_builds(struct host *h)
 {
     /* The releases, and less often level 1, at which every journal begins. */
-    static const unsigned levels[] = {1, 2, 6, 7, 8, 9, 9};
+    static const unsigned levels[] = {1, 2, 6, 7, 8, 9, 10, 10};
     uint64_t when = between(SECOND, 40 * SECOND);
     unsigned older = levels[draw(sizeof levels / sizeof levels[0])];
 
