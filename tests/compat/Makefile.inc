@@ -9,4 +9,5 @@ tests_compat_replay_SOURCES = tests/compat/replay.c
 tests_compat_replay_LDADD = libcore.a libcommon.a
 TESTS += tests/compat/digests
 EXTRA_DIST += tests/compat/README.md tests/compat/digests tests/compat/record.c \
-	tests/compat/digests6.tar.xz tests/compat/digests7.tar.xz tests/compat/digests8.tar.xz tests/compat/digests9.tar.xz
+	tests/compat/digests6.tar.xz tests/compat/digests7.tar.xz tests/compat/digests8.tar.xz tests/compat/digests9.tar.xz \
+	tests/compat/digests10.tar.xz
