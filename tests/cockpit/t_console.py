@@ -20,7 +20,6 @@ LIT_PIXELS = """const canvas = document.querySelector(".console canvas");
 def ready():
     os.environ.setdefault("LAB", f"con{os.getpid()}"[:16])
     with Cluster(nodes=2) as lab:
-        lab.certify(lab.lab.hosts)
         guest = consoles.start_guest(lab, "web1", "node2")
         with real.cockpit(lab.host("node1")) as page:
             page.lab, page.guest = lab, guest

@@ -432,8 +432,6 @@ def prepare(stack, shapes, operations):
         site.add_lvm(stack)
     if "replica" in operations:
         berlin = site.replica_site = stack.enter_context(Site(1, lab=f"{site.lab.name[:14]}-b"))
-        for one in (site, berlin):
-            one.certify(one.lab.hosts)
         line = Relay(site.lab, berlin.lab, berlin.lab.hosts[0], PORT)
         key = berlin.ctl("site", "accept", "paris", "--volume", "vol1")["key"]
         site.ctl("site", "add", "berlin", "--address", line.address, "--key", key)

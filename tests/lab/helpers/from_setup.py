@@ -5,7 +5,7 @@ import re
 from trial import Trial, check, wait_until
 from lablib import bmc, net
 from vms import Cluster
-from ways import give_ssh, serve_ssh
+from ways import give_ssh, listen, serve_ssh
 
 CONF = "/etc/corosync/corosync.conf"
 LOG = "/var/log/setup.log"
@@ -24,6 +24,13 @@ def accept_ssh(host, address):
     wait_until("its SSH server listens", lambda: f"{address}:2222 " in host.run("ss", "-ltn").stdout, 20)
 
 
+def migrate_over_tls(host):
+    """Once it has its certificates, and before its clusterd starts."""
+    host.run("sed", "-i", "/migration_uri/d", "/etc/clusterd/clusterd.conf")
+    if host.lab.vms:
+        listen(host)
+
+
 def configure_hosts(first, hosts, command, configured="waiting for quorum"):
     """Runs `cluster setup` or `cluster join` on FIRST, and returns its output. Starts the services of HOSTS once the
     output contains CONFIGURED."""
@@ -35,6 +42,8 @@ def configure_hosts(first, hosts, command, configured="waiting for quorum"):
 
     text = wait_until("the hosts are configured", lambda: output(f"{configured}|^exit "), 90, 0.5)
     check(configured in text, text)
+    for host in hosts:
+        migrate_over_tls(host)
     for service in ("corosync", "clusterd"):  # the lab has no systemd to do this
         for host in hosts:
             if host.services()[service][0] != "ready":
@@ -48,7 +57,8 @@ class BareHosts(Cluster):
     """Running hosts without a cluster."""
 
     def __init__(self, **options):
-        super().__init__(absent=1, **options)  # while a node is absent, the lab creates no cluster
+        # While a node is absent, the lab creates no cluster.
+        super().__init__(absent=1, certificates=False, **options)
         self.force = ["--force"]  # hosts without KVM fail the validation
 
     def __enter__(self):

@@ -19,8 +19,6 @@ def sites(nodes=1, paris_nodes=None, **options):
     """Paris, Berlin, and the line from the first one's hosts to the second one's first; it is not open yet."""
     with (Cluster(paris_nodes or nodes, **options) as paris,
           Cluster(nodes, lab=f"{paris.lab.name[:14]}-b", **options) as berlin):
-        for site in (paris, berlin):
-            site.certify(site.lab.hosts)
         yield paris, berlin, Relay(paris.lab, berlin.lab, berlin.lab.hosts[0], PORT)
 
 

@@ -39,8 +39,8 @@ group = "root"
 dynamic_ownership = 0
 """
 
-# Between real hosts a migration goes through ssh; plain TCP is for the lab only.
-CLUSTERD_CONF = "migration_uri = qemu+tcp://%s/system\n"
+# Without certificates, real hosts migrate through SSH, which the lab's hosts lack.
+UNENCRYPTED = "migration_uri = qemu+tcp://%s/system\n"
 
 # name, restarted after a death, says READY=1, after, command
 SERVICES = """corosync no yes - /usr/sbin/corosync -f
@@ -81,7 +81,7 @@ class Host:
         self._write("conf/libvirtd.conf", LIBVIRTD_CONF.format(uuid=uuid.uuid4()))
         self._write("conf/qemu.conf", QEMU_CONF + ("" if self.lab.clusterd else ROOTS_QEMU))
         self._write("conf/clusterd.conf",
-                    CLUSTERD_CONF + self._watchdog_conf() + self._memory_conf() + self._timer_conf())
+                    self._migration_conf() + self._watchdog_conf() + self._memory_conf() + self._timer_conf())
         self._write("conf/services", self._services())
         if self.stand_in:
             self._write("conf/stand-in", "")
@@ -96,6 +96,17 @@ class Host:
         elif not self.lab.clusterd:
             self._write("conf/bind-volumes", "")
         self.disk.create(PLAIN_DISK_MIB if self.plain else DISK_MIB, 8192)
+
+    def give_certificates(self, request):
+        """Its first boot passes REQUEST to the program that `cluster setup` runs on each host."""
+        self._write("conf/certificates.json", request)
+
+    def withhold_certificates(self):
+        """Before its first boot, for a spare host that will not join this cluster."""
+        (self.dir / "conf/certificates.json").unlink()
+
+    def _migration_conf(self):
+        return "" if self.lab.certificates else UNENCRYPTED
 
     def _memory_conf(self):
         if not self.lab.stand_in:

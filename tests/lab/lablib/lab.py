@@ -114,6 +114,7 @@ class Lab:
                         for number, kind in enumerate(settings["volumes"], 1)]
         members = settings["nodes"] + settings["spare"]
         self.stand_in, self.real = settings.get("stand_in", False), settings.get("real", 0)
+        self.certificates = settings.get("certificates", False) and self.clusterd and not self.stand_in
         # A stand-in lab has the same settings at every size, so that sizes can be compared.
         self.large = self.stand_in or members >= LARGE_FROM
         self.very_large = members > 32
@@ -187,6 +188,11 @@ class Lab:
             NODE.format(number=host.number, address=net.host_address(host.number))
             for host in self.hosts[:self.settings["nodes"]]))
 
+    def issue_certificates(self, hosts):
+        """Creates a certificate authority. Returns the request that `cluster setup` would send to each of HOSTS."""
+        words = [word for host in hosts for word in (host.name, net.host_address(host.number))]
+        return list(zip(hosts, run(self.tool("lab-pki"), self.name, *words).stdout.splitlines(), strict=True))
+
     def volume_devices(self):
         return [volume.device() for volume in self.volumes]
 
@@ -200,13 +206,15 @@ class Lab:
     # ---- up and down ----
 
     def up(self, nodes, volumes=1, vms=True, clusterd=True, spare=0, absent=0, plain=0, arbiter=False, watchdog=0,
-           stand_in=False, real=0, from_setup=0):
+           stand_in=False, real=0, from_setup=0, certificates=True):
         """VOLUMES: how many, or a list of their kinds. SPARE hosts are prepared and no members; the last ABSENT nodes
         stay off, and nothing is configured then. PLAIN hosts have libvirt alone. ARBITER: one more has corosync-qnetd.
         WATCHDOG: so many ms after its last petting a host is reset; 0: they have none.
         STAND_IN: libvirt and QEMU are replaced on all nodes but the first REAL. VMS: whether the hosts have libvirt,
         or, with STAND_IN, the number of stopped VMs to add to the cluster.
-        FROM_SETUP: corosync gets the settings of `cluster setup`, with all times multiplied by this number."""
+        FROM_SETUP: corosync gets the settings of `cluster setup`, with all times multiplied by this number.
+        CERTIFICATES: nodes with clusterd and the real libvirt get them, and migrate over TLS. Otherwise, their
+        clusterd.conf chooses unencrypted migration."""
         count, vms = 0 if isinstance(vms, bool) else vms, bool(vms) or stand_in
         if not 1 <= nodes <= NODES_MAX or not 0 <= real <= nodes or count < 0:
             raise LabError(f"--nodes must be 1 to {NODES_MAX}, --real at most --nodes, and --vms not negative")
@@ -224,7 +232,7 @@ class Lab:
         CACHE.mkdir(parents=True, exist_ok=True)
         self._configure({"nodes": nodes, "spare": spare, "absent": absent, "plain": plain, "vms": vms, "kvm": False,
                          "arbiter": arbiter, "stand_in": stand_in, "real": real,
-                         "watchdog": watchdog, "from_setup": from_setup,
+                         "watchdog": watchdog, "from_setup": from_setup, "certificates": certificates,
                          "volumes": ["ext4"] * volumes if isinstance(volumes, int) else volumes,
                          "build": str(build), "clusterd": clusterd and self._installed("sbin/clusterd")})
         self.kvm = self.settings["kvm"] = self._has_real_qemu() and guest.kvm_works(self)
@@ -257,6 +265,9 @@ class Lab:
             volume.create(VOLUMES[kind][1], 65536 if self.stand_in and kind != "small" else 16384)
         for host in self.every_host():
             host.create()
+        if self.certificates:
+            for host, request in self.issue_certificates(self.hosts):
+                host.give_certificates(request)
         self._report(f"created {len(self.every_host())} hosts")
         if self.stand_in:
             standin.provide(self)

@@ -3,8 +3,7 @@
 import json
 import time
 
-from trial import Trial, check, run, timed_check, wait_until
-from lablib import net
+from trial import Trial, check, timed_check, wait_until
 
 __all__ = ["Cluster", "check", "play_systemd", "timed_check", "wait_until"]
 
@@ -69,9 +68,7 @@ class Cluster(Trial):
     def certify(self, hosts):
         """A new authority of the cluster, and the certificates that `cluster setup` would give HOSTS; the notes."""
         notes = []
-        words = [word for host in hosts for word in (host.name, net.host_address(host.number))]
-        requests = run(self.lab.tool("lab-pki"), self.lab.name, *words).stdout.splitlines()
-        for host, request in zip(hosts, requests, strict=True):
+        for host, request in self.lab.issue_certificates(hosts):
             answer = json.loads(host.run("clusterctl", "_host", "configure", input=request).stdout)
             check(answer["rc"] == 0, answer)
             notes += answer["result"]["notes"]
