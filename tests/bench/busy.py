@@ -10,15 +10,16 @@ from storage import alternate, timed, turns
 from transports import shape
 from vms import Cluster, wait_until
 
-FLAGS = ("--live", "--p2p", "--abort-on-error", "--unsafe", "--auto-converge")
+FLAGS = ("--live", "--p2p", "--tls", "--abort-on-error", "--unsafe")
 RATES_MIB_S = (0, 5, 20, 40)
 LINE, BURST = "1gbit", "2m"
 LANES = 2  # as migrations_per_node is by default
 SETTLE_S = 15  # restarted daemons test the locks and check all VMs, which is no part of the next drain
 
 
-def virsh(t, name, source, to, deadline_s=200):
-    t.host(source).run("virsh", "migrate", *FLAGS, name, f"qemu+tcp://{to}/system", deadline_s=deadline_s)
+def virsh(t, name, source, to, deadline_s=200, flags=("--auto-converge",)):
+    """As with clusterd, TLS encrypts both libvirt's connection and the memory."""
+    t.host(source).run("virsh", "migrate", *FLAGS, *flags, name, f"qemu+tls://{to}/system", deadline_s=deadline_s)
 
 
 def ready(t):

@@ -127,18 +127,6 @@ class Disks(Cluster):
         wait_until(f"the cluster knows whose {one.name} is",
                    lambda: not self.ctl("vm", "show", one.name, node=ask, check=False).get("abroad"), deadline_s, 0.5)
 
-    def stops_ms(self, name, since):
-        """How long each stop of its QEMU took, by QEMU's own clock."""
-        stops, begin = [], None
-        for h in self.lab.audit(history=True)["history"]:
-            if h["vm"] == name and h["time"] >= since:
-                if h["what"] == "stopped":
-                    begin = h["time"]
-                elif h["what"] == "running" and begin:
-                    stops.append(round((h["time"] - begin) * 1000))
-                    begin = None
-        return stops
-
 
 def read(path):
     try:

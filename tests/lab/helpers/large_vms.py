@@ -19,11 +19,11 @@ def raise_host_memory(t, gib):
         t.wait_nodes("online", ask=host.name)
 
 
-def guest(t, name, dimms):
+def guest(t, name, dimms, pace=3):
     """A guest with that many DIMMs, which QEMU migrates and the guest does not see. Only its boot memory has the odd
     size of lablib/guest.py."""
     memory_mib = BOOT_MIB + dimms * DIMM_GIB * 1024
-    one = t.guest(name, memory=memory_mib, pace=3)
+    one = t.guest(name, memory=memory_mib, pace=pace)
     odd, boot = f"{memory_mib * 1024 - 8}k", f"{BOOT_MIB * 1024 - 8}k"
     words = [f"{boot},slots={dimms},maxmem={dimms * DIMM_GIB + 1}G"]
     for number in range(dimms):

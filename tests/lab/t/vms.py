@@ -65,6 +65,18 @@ class Cluster(Trial):
         check(done["kind"] == "live-migrate" and done["state"] == "done", done)
         self.moved(one, since, node, gap_ms)
 
+    def stops_ms(self, name, since):
+        """How long each stop of its QEMU took, by QEMU's own clock."""
+        stops, begin = [], None
+        for h in self.lab.audit(history=True)["history"]:
+            if h["vm"] == name and h["time"] >= since:
+                if h["what"] == "stopped":
+                    begin = h["time"]
+                elif h["what"] == "running" and begin:
+                    stops.append(round((h["time"] - begin) * 1000))
+                    begin = None
+        return stops
+
     def certify(self, hosts):
         """A new authority of the cluster, and the certificates that `cluster setup` would give HOSTS; the notes."""
         notes = []
