@@ -1,9 +1,11 @@
-# What the releases (commits c52f9d1, 4088aa94, 3d94991f, be71953e and 27472658) offered and stored keeps working.
+# What the releases in README.md offered and stored keeps working.
 TESTS += tests/compat/store tests/compat/command-line
 EXTRA_DIST += tests/compat/store tests/compat/level1.tar.xz tests/compat/level2.tar.xz tests/compat/level6.tar.xz \
-	tests/compat/level7.tar.xz tests/compat/level8.tar.xz tests/compat/level9.tar.xz tests/compat/make-store tests/compat/desk.py \
+	tests/compat/level7.tar.xz tests/compat/level8.tar.xz tests/compat/level9.tar.xz tests/compat/level10.tar.xz \
+	tests/compat/make-store tests/compat/desk.py \
 	tests/compat/command-line tests/compat/output_keys.py tests/compat/sandbox.py tests/compat/mock \
-	tests/compat/c52f9d1 tests/compat/4088aa94 tests/compat/3d94991f tests/compat/be71953e tests/compat/27472658
+	tests/compat/c52f9d1 tests/compat/4088aa94 tests/compat/3d94991f tests/compat/be71953e tests/compat/27472658 \
+	tests/compat/c5e12064
 noinst_PROGRAMS += tests/compat/replay
 tests_compat_replay_SOURCES = tests/compat/replay.c
 tests_compat_replay_LDADD = libcore.a libcommon.a

@@ -9,7 +9,7 @@ from . import build, catalog, results, run
 from .record import Record
 from .sources import TOP
 
-PREVIOUS_RELEASE = "27472658"
+PREVIOUS_RELEASE = "c5e12064"
 SEED = "1001"
 JOBS = 2
 BUDGET_S = 2 * 3600
@@ -17,7 +17,7 @@ PREPARATIONS_S = 5 * 60  # mostly the build of the previous release
 
 # These run two at a time. The default list has more: a failover, fencing, a partition, a drain and migrations.
 LAB_TESTS = """
-    upgrade-level-9
+    upgrade-level-10
     forecast-mixed forecast-storage-network forecast-watchdog-two
     failover-stale-lock
     vm-restart-checks vm-restart-random vm-pending vm-same-hardware

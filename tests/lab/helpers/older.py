@@ -16,6 +16,7 @@ LEVEL_6 = "4088aa94"  # a release from before the stored texts were reworded
 LEVEL_7 = "3d94991f"
 LEVEL_8 = "be71953e"
 LEVEL_9 = "27472658"
+LEVEL_10 = "c5e12064"
 PLACE = "/var/lib/clusterd/older"
 DAEMON = {"clusterd/clusterd": "/usr/sbin/clusterd"}
 AGENTS = {f"agents/{name}": f"/usr/lib/ocf/resource.d/clusterd/{name}" for name in ("VirtualMachine", "SharedVolume")}
