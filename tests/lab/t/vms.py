@@ -7,9 +7,12 @@ from trial import Trial, check, timed_check, wait_until
 
 __all__ = ["Cluster", "check", "play_systemd", "timed_check", "wait_until"]
 
+TLS_SOCKET_IS_ACTIVE = "case $* in is-active*libvirtd-tls.socket) exit ;; esac"  # clusterd checks that by itself
+
 
 def play_systemd(host, systemctl):
     """The lab has no systemd. Until the host boots again, the script SYSTEMCTL stands in for it."""
+    systemctl = systemctl.replace("\n", f"\n{TLS_SOCKET_IS_ACTIVE}\n", 1)
     host.run("sh", "-ec", "mkdir -p /run/systemd/system /run/usr/bin; cat >/run/usr/bin/systemctl; "
              "chmod +x /run/usr/bin/systemctl; mount -t overlay -o ro,lowerdir=/run/usr:/usr usr /usr",
              input=systemctl)
