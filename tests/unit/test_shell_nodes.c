@@ -223,6 +223,9 @@ static void after_a_loss_of_quorum_the_others_get_time(void **state)
     shell_view(k.sh, 3, 3, true, 5);
     kit_pass(&k, 100);
     assert_true((seen(&k).coming & 7) == 4);
+    shell_view(k.sh, 3, 7, true, 6); /* its corosync is back, but not its clusterd */
+    kit_pass(&k, 100);
+    assert_true((seen(&k).coming & 7) == 4);
     shell_view(k.sh, 7, 7, true, 6);
     kit_pass(&k, 100);
     assert_int_equal(seen(&k).coming & 7, 0);

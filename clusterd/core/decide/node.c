@@ -72,7 +72,7 @@ static void decide_lost(struct decide *d, const struct node *n)
         decide_note(d, "the cluster has just started; waiting up to startup_grace_ms for the node to join");
         return;
     }
-    if ((d->w->coming & NODE_BIT(n->id)) != 0) {
+    if (!ring && (d->w->coming & NODE_BIT(n->id)) != 0) { /* in the ring, DL_GRACE gives it that time */
         decide_note(d,
                     "quorum has just been restored; waiting up to restart_grace_ms for the node to rejoin");
         return;

@@ -83,8 +83,8 @@ static bool inventory_is_overdue(struct presence *p, uint32_t node)
     return unsaid && p->base->now >= *since + (lost ? BACK_MS : LATE_MS);
 }
 
-/* Returns the nodes that have not been in corosync's ring since quorum was regained, or none once
- * restart_grace_ms has passed. Their switch port or host might just be slower to come back. */
+/* Returns the nodes whose clusterd has not joined since quorum was regained, or none once restart_grace_ms
+ * has passed. Their switch port, host or daemon might just be slower to come back. */
 static node_set nodes_expected_back(const struct presence *p)
 {
     uint64_t since = p->gathered_ms;
@@ -97,7 +97,7 @@ static node_set nodes_expected_back(const struct presence *p)
 static void begin_restart_grace(struct presence *p)
 {
     p->gathered_ms = p->base->now;
-    p->seen = p->ring;
+    p->seen = p->group;
 }
 
 /* Returns how long a survivor can lack quorum although the witness works. That time is part of an ordinary
@@ -117,6 +117,11 @@ static bool group_has_majority(const struct presence *p)
     return p->quorate && (2 * here > all || (p->base->cfg.arbiter && 2 * here == all));
 }
 
+bool presence_has_lost_majority(const struct presence *p)
+{
+    return !p->has_majority && p->base->now >= p->minority_ms + OUTAGE_MS + witness_vote_ms(p);
+}
+
 /* A restarted daemon does not know whether there was an outage, so it waits for the nodes that are absent.
  * After a reboot, startup_grace_ms applies instead. */
 static void expect_stragglers(struct presence *p)
@@ -124,7 +129,7 @@ static void expect_stragglers(struct presence *p)
     if (!p->had_majority) {
         p->stragglers = local_state_own_node_of_this_boot(p->local) != NULL ? ~p->group : 0;
         p->majority_ms = p->base->now;
-    } else if (p->base->now >= p->minority_ms + OUTAGE_MS + witness_vote_ms(p)) {
+    } else if (presence_has_lost_majority(p)) {
         p->stragglers = ~(node_set)0;
         p->settle_ms = SETTLE_MS;
         p->majority_ms = p->base->now;
@@ -316,18 +321,18 @@ void presence_on_membership(struct presence *p, node_set daemon_nodes, node_set 
     }
     p->changed_ms = corosync_nodes != p->ring ? p->base->now : p->changed_ms;
     p->ring = corosync_nodes;
-    if (quorate && !p->quorate && p->base->now >= p->alone_ms + ALONE_MS + witness_vote_ms(p)) {
-        begin_restart_grace(p);
-    } else if (!quorate && p->quorate) {
-        p->alone_ms = p->base->now;
-    }
-    p->seen |= corosync_nodes;
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         if ((daemon_nodes & ~p->group & NODE_BIT(id)) != 0) {
             p->peer[id].came_ms = p->base->now;
         }
     }
     p->group = daemon_nodes;
+    p->seen |= daemon_nodes;
+    if (quorate && !p->quorate && p->base->now >= p->alone_ms + ALONE_MS + witness_vote_ms(p)) {
+        begin_restart_grace(p);
+    } else if (!quorate && p->quorate) {
+        p->alone_ms = p->base->now;
+    }
     p->quorate = quorate;
     p->formed_ms = p->base->now;
     p->look_ms = 0;

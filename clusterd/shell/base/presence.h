@@ -32,7 +32,7 @@ struct presence {
     /* `alone_ms` is when corosync last lost quorum. `gathered_ms` is when the cluster last regained
      * quorum after an outage. */
     uint64_t alone_ms, gathered_ms;
-    node_set seen; /* nodes seen in the ring since gathered_ms */
+    node_set seen; /* nodes seen in `group` since gathered_ms */
     /* K8: whether the daemons in `group` have a majority, whether they ever had one since this daemon
      * started, and when they last lost and regained it. */
     bool has_majority, had_majority;
@@ -88,6 +88,8 @@ bool presence_corosync_delivery_is_stuck(const struct presence *p);
 const struct err *presence_join_refusal(const struct presence *p, uint32_t node);
 /* Returns true if corosync has had no quorum for longer than an ordinary change of the membership takes. */
 bool presence_has_lost_quorum(const struct presence *p);
+/* Returns true if the daemons in contact have had no majority for longer than an ordinary failover takes. */
+bool presence_has_lost_majority(const struct presence *p);
 /* Returns when the node's heartbeat on the witness last advanced, or 0 if that is too long ago for a running
  * node. */
 uint64_t presence_recent_witness_heartbeat_ms(const struct presence *p, uint32_t node);
