@@ -68,6 +68,24 @@ static void print_ranking(struct json_object *document)
     table_print(t, 0);
 }
 
+static void print_room_steps(struct json_object *document, bool need_approval, const char *title)
+{
+    struct json_object *all = out_get(document, "room_steps");
+    AUTO_JSON struct json_object *steps = json_object_new_array();
+
+    for (size_t i = 0; i < out_length(all); i++) {
+        struct json_object *step = json_object_array_get_idx(all, i);
+
+        if (out_bool(step, "needs_approval") == need_approval) {
+            append_json(steps, json_object_get(step));
+        }
+    }
+    if (out_length(steps) > 0) {
+        printf("\n%s:\n", title);
+        make_room_print_steps(steps);
+    }
+}
+
 static void print_failovers(struct json_object *document)
 {
     static const char *const titles[] = {"VM", "RESTARTS ON", "DOWN FOR", "REASON"};
@@ -105,12 +123,8 @@ static void print_failovers(struct json_object *document)
         table_cell(t, "%s", out_text(o, "why"));
     }
     table_print(t, 0);
-    if (out_length(out_get(document, "room_steps")) > 0) {
-        printf("\n%s:\n", out_bool(document, "needs_approval")
-                              ? "`clusterctl make-room` would then start more VMs"
-                              : "the cluster would make room automatically");
-        make_room_print_steps(out_get(document, "room_steps"));
-    }
+    print_room_steps(document, false, "the cluster would make room automatically");
+    print_room_steps(document, true, "`clusterctl make-room` would then start more VMs");
 }
 
 static int run_vm(struct cli *c)

@@ -141,7 +141,7 @@ void state_account_vm(struct state *s, struct vm *vm)
     s->room += vm->reserved_huge_mib != huge_mib;
     /* An incoming VM can overfill its node, so that a queued start must go elsewhere (H1). */
     s->room += before != vm->reserved_on && o != NULL && o->kind == OP_ARRIVE;
-    s->room += s->opt.make_room == OPTIMIZE_AUTO && vm->op == 0; /* a plan might migrate or displace it now */
+    s->room += s->opt.make_room != OPTIMIZE_OFF && vm->op == 0; /* a plan might migrate or displace it now */
     s->room +=
         is_kept_together(vm); /* whether it is to run as well, or not any more, is the others' matter too */
 }

@@ -131,7 +131,7 @@ static int handle_make_room(struct call *c, struct json_object **result)
 struct failovers {
     const struct view *v;
     struct json_object *vms, *steps;
-    bool automatic;
+    bool automatic, needs_approval;
 };
 
 static void append_failover(void *ctx, const struct vm_failover *f)
@@ -148,11 +148,14 @@ static void append_failover(void *ctx, const struct vm_failover *f)
     append_json(all->vms, o);
 }
 
-static void append_step(void *ctx, const struct room_step *step)
+static void append_step(void *ctx, const struct room_step *step, bool needs_approval)
 {
     struct failovers *all = ctx;
+    struct json_object *o = step_to_json(all->v, step);
 
-    append_json(all->steps, step_to_json(all->v, step));
+    view_put_bool(o, "needs_approval", needs_approval);
+    append_json(all->steps, o);
+    all->needs_approval |= needs_approval;
 }
 
 /* The slowest node determines each time. */
@@ -213,8 +216,9 @@ static int handle_explain_node_loss(struct call *c, struct json_object **result)
     view_lose_volumes_of_zone(p.s, zone != NULL ? zone : "");
     all.vms = json_object_new_array();
     all.steps = json_object_new_array();
-    rc = failover_predict(p.s, &p.world, nodes, all.automatic ? t.detection_ms + t.fence_ms : 0,
-                          &(struct failover_listener){append_failover, append_step, &all});
+    rc = failover_predict(
+        p.s, &p.world, nodes, all.automatic ? t.detection_ms + t.fence_ms : 0,
+        &(struct failover_listener){.vm = append_failover, .step = append_step, .ctx = &all});
     plan_fini(&p);
     if (rc != 0) {
         json_object_put(all.vms);
@@ -223,7 +227,7 @@ static int handle_explain_node_loss(struct call *c, struct json_object **result)
     }
     *result = answer_wrap("failovers", all.vms);
     view_put(*result, "room_steps", all.steps);
-    view_put_bool(*result, "needs_approval", room_mode(v->s) == OPTIMIZE_ASK);
+    view_put_bool(*result, "needs_approval", all.needs_approval);
     view_put_int(*result, "detection_ms", t.detection_ms);
     view_put_time(*result, "drill_passed", t.drill_passed_ms);
     view_put(*result, "fence_ms", all.automatic ? json_object_new_int64(t.fence_ms) : NULL);

@@ -219,6 +219,8 @@ static bool any_vm_waits_for_node(const struct state *s)
 void view_room_problem(const struct view *v, struct json_object *list)
 {
     char plan[TEXT_SIZE];
+    const struct room_step *step;
+    bool displaces = false;
     struct decide d;
     unsigned steps;
 
@@ -226,8 +228,11 @@ void view_room_problem(const struct view *v, struct json_object *list)
         return;
     }
     room_propose(&d, v->s, &v->world);
-    (void)room_steps(&d, &steps);
-    if (steps > 0) {
+    step = room_steps(&d, &steps);
+    for (unsigned i = 0; i < steps; i++) {
+        displaces |= step[i].action == ROOM_DISPLACE;
+    }
+    if (displaces) { /* other plans need no approval */
         room_describe_plan(&d, plan);
         view_put_problem(list, PROBLEM_ROOM_CAN_BE_MADE, v->cluster,
                          "to see the plan and carry it out: clusterctl make-room",

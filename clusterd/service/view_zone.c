@@ -128,10 +128,11 @@ static void count_restart(void *ctx, const struct vm_failover *f)
     }
 }
 
-static void ignore_step(void *ctx, const struct room_step *step)
+static void ignore_step(void *ctx, const struct room_step *step, bool needs_approval)
 {
     (void)ctx;
     (void)step;
+    (void)needs_approval;
 }
 
 static bool stops_vms(const struct incident_outcome *o)
@@ -173,12 +174,10 @@ static void forecast_fates(const struct view *v, const struct failure *f, const 
         return;
     }
     lose_volumes_at(p.s, f->nodes);
-    if (room_mode(p.s) == OPTIMIZE_ASK) {
-        p.s->opt.make_room = OPTIMIZE_OFF; /* the forecast is for an unattended cluster */
-    }
     (void)failover_predict(p.s, &p.world, f->nodes & view_nodes_online(v->s),
                            o->own.after_ms - o->own.start_ms,
-                           &(struct failover_listener){count_restart, ignore_step, fates});
+                           &(struct failover_listener){
+                               .vm = count_restart, .step = ignore_step, .ctx = fates, .unattended = true});
     list_fates(v, f, o, p.s, fates);
     plan_fini(&p);
 }

@@ -123,11 +123,12 @@ static void print_failover(void *ctx, const struct vm_failover *f)
     printf("    %s: to node %u after %u ms: %s\n", f->vm->name, f->to, f->down_ms, f->why);
 }
 
-static void print_room_step(void *ctx, const struct room_step *step)
+static void print_room_step(void *ctx, const struct room_step *step, bool needs_approval)
 {
     (void)ctx;
-    printf("    %s %s: from node %u to node %u, for %s\n", room_action_key(step->action), step->vm->name,
-           step->from, step->to, step->serves != NULL ? step->serves->name : "itself");
+    printf("    %s %s: from node %u to node %u, for %s%s\n", room_action_key(step->action), step->vm->name,
+           step->from, step->to, step->serves != NULL ? step->serves->name : "itself",
+           needs_approval ? ", after approval" : "");
 }
 
 void play_make_room(struct rig *r, char **w, unsigned n)
@@ -143,7 +144,7 @@ void play_make_room(struct rig *r, char **w, unsigned n)
     room_propose(&d, r->s, &r->w);
     step = room_steps(&d, &count);
     for (unsigned i = 0; i < count; i++) {
-        print_room_step(NULL, &step[i]);
+        print_room_step(NULL, &step[i], false);
     }
     if (room_fill_event(&d, &e) != 0) {
         die("out of memory", "");
@@ -161,7 +162,7 @@ void play_make_room(struct rig *r, char **w, unsigned n)
 
 void play_if_lost(struct rig *r, char **w, unsigned n)
 {
-    const struct failover_listener listener = {print_failover, print_room_step, NULL};
+    const struct failover_listener listener = {.vm = print_failover, .step = print_room_step};
     node_set nodes = 0;
     struct buf b = BUF_INIT;
     struct state *copy;

@@ -107,18 +107,21 @@ static void check_plan(void)
 /* ---- forecast and outcome ---- */
 
 struct forecast {
+    uint32_t restarted[VMS_MAX]; /* each VM's node after its restart; a later plan may move it */
     uint32_t automatic[VMS_MAX]; /* each VM's node before any approval */
     uint32_t final[VMS_MAX];
 };
 
 static void record_failover(void *ctx, const struct vm_failover *f)
 {
-    ((struct forecast *)ctx)->automatic[state_vm_position(s, f->vm->name)] = f->to;
+    ((struct forecast *)ctx)->restarted[state_vm_position(s, f->vm->name)] = f->to;
 }
 
-static void record_step(void *ctx, const struct room_step *step)
+static void record_step(void *ctx, const struct room_step *step, bool needs_approval)
 {
-    ((struct forecast *)ctx)->final[state_vm_position(s, step->vm->name)] = step->to;
+    struct forecast *f = ctx;
+
+    (needs_approval ? f->final : f->automatic)[state_vm_position(s, step->vm->name)] = step->to;
 }
 
 static void predict(node_set lost, struct forecast *f)
@@ -131,12 +134,15 @@ static void predict(node_set lost, struct forecast *f)
     assert_non_null(copy);
     assert_true(s->vms <= VMS_MAX);
     for (unsigned i = 0; i < s->vms; i++) {
-        f->automatic[i] = node_of(s->vm[i]);
-        f->final[i] = UINT32_MAX;
+        f->restarted[i] = node_of(s->vm[i]);
+        f->automatic[i] = f->final[i] = UINT32_MAX;
     }
     assert_int_equal(
-        failover_predict(copy, &w, lost, 0, &(struct failover_listener){record_failover, record_step, f}), 0);
+        failover_predict(copy, &w, lost, 0,
+                         &(struct failover_listener){.vm = record_failover, .step = record_step, .ctx = f}),
+        0);
     for (unsigned i = 0; i < s->vms; i++) {
+        f->automatic[i] = f->automatic[i] != UINT32_MAX ? f->automatic[i] : f->restarted[i];
         f->final[i] = f->final[i] != UINT32_MAX ? f->final[i] : f->automatic[i];
     }
     state_free(copy);

@@ -6,7 +6,7 @@
 #include "core/explain/outlook.h"
 #include "core/placement/impl.h"
 
-#define ROUNDS_MAX 12 /* a displaced VM can displace others in the next round */
+#define ROUNDS_MAX 18 /* a displaced VM can displace others in the next round */
 
 /* Simulates how long VMs wait to start after a failover. A node starts starts_per_node VMs at a time, and
  * a volume allows a limited number of starts in each BOOT_MS interval. */
@@ -57,6 +57,7 @@ struct simulation {
     unsigned starts;
     struct queues queues;
     uint64_t round_ms; /* when the current round begins */
+    bool approved;     /* an operator has stepped in */
 };
 
 static struct vm_fate *fate_of(const struct simulation *sim, const struct vm *vm)
@@ -156,17 +157,18 @@ static uint32_t predict_restart(struct simulation *sim, const struct decide *d, 
     return node;
 }
 
-static void predict_start(struct simulation *sim, const struct decide *d, struct vm *vm, bool is_automatic)
+static void predict_start(struct simulation *sim, const struct decide *d, struct vm *vm)
 {
     struct vm_fate *fate = fate_of(sim, vm);
 
-    if (is_automatic && fate->failover.from != 0 && fate->failover.to == 0) {
+    if (!sim->approved && fate->failover.from != 0 && fate->failover.to == 0) {
         fate->node = predict_restart(sim, d, fate);
     } else {
         fate->node = vm->plan;
-        if (vm->plan != 0 && (vm->room.displaced_in != 0 || !is_automatic)) {
+        if (vm->plan != 0 && (vm->room.displaced_in != 0 || sim->approved)) {
             sim->listener->step(sim->listener->ctx,
-                                &(struct room_step){.action = ROOM_ARRIVE, .vm = vm, .to = vm->plan});
+                                &(struct room_step){.action = ROOM_ARRIVE, .vm = vm, .to = vm->plan},
+                                sim->approved);
         }
     }
     fate->moves = fate->node != 0;
@@ -194,7 +196,7 @@ static void predict_steps(struct simulation *sim, const struct decide *d)
         fate->moves = true;
         fate->node = step[i].to;
         longest_ms = MAX(longest_ms, room_ready_ms(d, step[i].to));
-        sim->listener->step(sim->listener->ctx, &step[i]);
+        sim->listener->step(sim->listener->ctx, &step[i], sim->approved);
     }
     sim->round_ms += longest_ms;
 }
@@ -221,10 +223,8 @@ static bool move_vms(struct simulation *sim)
     return moved;
 }
 
-/* With make_room=ask, the operator approves a plan in every second round. */
-static int simulate_round(struct simulation *sim, unsigned round)
+static int simulate_round(struct simulation *sim, unsigned round, bool approves)
 {
-    bool asks = room_mode(sim->s) == OPTIMIZE_ASK;
     struct decide d;
     unsigned n = 0;
 
@@ -236,11 +236,11 @@ static int simulate_round(struct simulation *sim, unsigned round)
     decide_init(&d, sim->s, &sim->w, NULL);
     d.all = true;
     (void)place_plan(&d, sim->movable, n);
-    room_plan_round(&d, asks && round % 2 == 1);
+    room_plan_round(&d, approves);
     for (unsigned i = 0; i < d.units && d.rc == 0; i++) {
         for (unsigned k = 0; k < d.unit[i].vms; k++) {
             if (d.unit[i].vm[k]->claims == 0) {
-                predict_start(sim, &d, d.unit[i].vm[k], !asks || round == 0);
+                predict_start(sim, &d, d.unit[i].vm[k]);
             }
         }
     }
@@ -252,17 +252,24 @@ static int simulate_round(struct simulation *sim, unsigned round)
     return d.rc;
 }
 
+/* With make_room=ask, the operator approves a plan whenever nothing more happens automatically. */
 static int simulate(struct simulation *sim, node_set nodes)
 {
+    bool can_approve = room_mode(sim->s) == OPTIMIZE_ASK && !sim->listener->unattended, approves = false;
     int rc = core_forecast_joint_loss(sim->s, &sim->w, nodes, keep_forecast, sim);
 
     mark_lost_vms(sim, nodes);
     lose_nodes(sim, nodes);
     for (unsigned round = 0; round < ROUNDS_MAX && rc == 0; round++) {
-        rc = simulate_round(sim, round);
-        if ((!move_vms(sim) && round % 2 == 1) || room_mode(sim->s) == OPTIMIZE_OFF) {
+        bool moved;
+
+        rc = simulate_round(sim, round, approves);
+        moved = move_vms(sim);
+        if (room_mode(sim->s) == OPTIMIZE_OFF || (!moved && (approves || !can_approve))) {
             break;
         }
+        approves = !moved;
+        sim->approved |= approves;
     }
     return rc;
 }

@@ -17,10 +17,11 @@ struct vm_failover {
 struct failover_listener {
     /* Called for each VM of the lost nodes, in start order. */
     void (*vm)(void *ctx, const struct vm_failover *f);
-    /* Called before that for each step of the plans that follow, which need approval with make_room=ask. The
-     * return of a displaced VM is a step that serves no VM. */
-    void (*step)(void *ctx, const struct room_step *step);
+    /* Called before that for each step of the plans that follow. The return of a displaced VM is a step that
+     * serves no VM. With make_room=ask, the last steps may need an operator's approval. */
+    void (*step)(void *ctx, const struct room_step *step, bool needs_approval);
     void *ctx;
+    bool unattended; /* nobody approves a plan */
 };
 
 /* The nodes are fenced in `scratch`, and its VMs moved. earliest_start_ms is the time from the failure until

@@ -667,7 +667,8 @@ static void forecast_loss_of_nodes(struct spare_search *r, node_set nodes,
 static int forecast_restarts(const struct state *s, const struct world *w, node_set together,
                              void (*cb)(void *ctx, const struct restart_forecast *f), void *ctx)
 {
-    struct spare_search r = {.makes_room = room_mode(s) == OPTIMIZE_AUTO, .displace_below = PRIO_HIGH};
+    struct spare_search r = {.makes_room = room_mode(s) != OPTIMIZE_OFF,
+                             .displace_below = room_displaces_below(s)};
 
     if (search_init(&r, s, w, &(struct spare_case){.vm = NULL}) != 0) {
         search_fini(&r);

@@ -110,7 +110,7 @@ static bool drain_may_rearrange(const struct decide *d, const struct vm *vm)
 }
 
 /* Returns the nodes where the VM is expected to run if it had room, or none if no plan may serve it. */
-static node_set nodes_worth_a_plan(const struct decide *d, const struct vm *vm, bool serves_down_vms)
+static node_set nodes_worth_a_plan(const struct decide *d, const struct vm *vm)
 {
     if (vm->op != 0 || vm->room.plans >= ROOM_PLANS_MAX) {
         return 0;
@@ -118,18 +118,18 @@ static node_set nodes_worth_a_plan(const struct decide *d, const struct vm *vm, 
     if (vm->claims != 0) {
         return drain_may_rearrange(d, vm) ? d->open : 0;
     }
-    if (!serves_down_vms || vm->tries >= DRAIN_TRIES || vm->images.refusal[0] != '\0') {
+    if (vm->tries >= DRAIN_TRIES || vm->images.refusal[0] != '\0') {
         return 0;
     }
     return place_restart_nodes(d, vm) & ~vm_nodes_without_uplink(d, vm);
 }
 
-static void prepare_unit(const struct decide *d, struct unit *u, bool serves_down_vms)
+static void prepare_unit(const struct decide *d, struct unit *u)
 {
     u->room_nodes = avoid_if_possible(u->nodes, d->unsteady);
     u->displaces_below = PRIO_NONE;
     for (unsigned i = 0; i < u->vms; i++) {
-        u->room_nodes &= nodes_worth_a_plan(d, u->vm[i], serves_down_vms);
+        u->room_nodes &= nodes_worth_a_plan(d, u->vm[i]);
         if (u->vm[i]->claims == 0) {
             u->displaces_below = MAX(u->displaces_below, u->vm[i]->set.priority);
         }
@@ -152,17 +152,18 @@ static bool any_unit_is_left_out(const struct decide *d)
 
 void room_plan_round(struct decide *d, bool approved)
 {
-    bool serves_down_vms = approved || room_mode(d->s) == OPTIMIZE_AUTO, wanted = false;
+    bool wanted = false;
 
     if (room_mode(d->s) == OPTIMIZE_OFF || d->s->disarm.index != 0 || d->room_op != NULL || d->rc != 0 ||
         !any_unit_is_left_out(d)) {
         return;
     }
     for (unsigned i = 0; i < d->units; i++) {
-        prepare_unit(d, &d->unit[i], serves_down_vms);
+        prepare_unit(d, &d->unit[i]);
         wanted = wanted || (d->unit[i].choice.node == 0 && d->unit[i].room_nodes != 0);
     }
     if (wanted && room_search_begin(d)) {
+        room_search_reset(d, 0, approved ? PRIO_HIGH : room_displaces_below(d->s));
         place_sort_units(d);
         d->steps = 0;
         room_place_units(d, d->units);

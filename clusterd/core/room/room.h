@@ -20,6 +20,12 @@ static inline enum optimize_mode room_mode(const struct state *s)
     return s->level >= ROOM_LEVEL ? (enum optimize_mode)s->opt.make_room : OPTIMIZE_OFF;
 }
 
+/* L3: without an operator's approval, a plan displaces only VMs below this priority. */
+static inline enum priority room_displaces_below(const struct state *s)
+{
+    return room_mode(s) == OPTIMIZE_AUTO ? PRIO_HIGH : PRIO_NONE;
+}
+
 /* Capacity that a VM needs, or a change of a node's usage. */
 struct demand {
     int64_t mib, huge_mib, cpus, vms;
@@ -62,8 +68,8 @@ bool room_vm_can_be_displaced(const struct state *s, const struct vm *vm);
 /* Places d->unit[0] to d->unit[count - 1] again, with plans for those that fit nowhere, so that less
  * important units get only what is left. Changes nothing if no plan helps. d->room must exist. */
 void room_place_units(struct decide *d, unsigned count);
-/* Follows place_plan(). Plans for VMs that a drain cannot move, and for VMs that are down if make_room is
- * `auto` or `approved` is set. A VM with a plan has `room_planned_on` set, not `plan`. */
+/* Follows place_plan(). Plans for VMs that are down or that a drain cannot move. Displaces VMs only if
+ * make_room is `auto` or `approved` is set. A VM with a plan has `room_planned_on` set, not `plan`. */
 void room_plan_round(struct decide *d, bool approved);
 /* Emits the beginning of the round's plan, unless a node is about to return or to be fenced. */
 void room_decide_begin(struct decide *d);
