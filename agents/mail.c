@@ -131,10 +131,13 @@ static void write_mail(FILE *f)
                       "them, run: clusterctl events\n",
                       getenv_or_empty("CLUSTERD_MISSED"));
     }
-    (void)fprintf(f,
-                  "\nThis is event %s, sent by alert '%s'. For the current state of the cluster, run: "
-                  "clusterctl status\n",
-                  getenv_or_empty("CLUSTERD_INDEX"), getenv_or_empty("CLUSTERD_ALERT"));
+    if (getenv_or_empty("CLUSTERD_INDEX")[0] != '\0') {
+        (void)fprintf(f, "\nThis is event %s, sent", getenv_or_empty("CLUSTERD_INDEX"));
+    } else {
+        (void)fputs("\nThis was sent", f);
+    }
+    (void)fprintf(f, " by alert '%s'. For the current state of the cluster, run: clusterctl status\n",
+                  getenv_or_empty("CLUSTERD_ALERT"));
 }
 
 static int fail_with_errno(const char *message, const char *program)

@@ -37,9 +37,9 @@ static void put_pacemaker_resource_vars(struct params *param, const struct notic
     params_put(param, "CRM_alert_status", "%d", n->good ? 0 : 4);
 }
 
-static void put_pacemaker_vars(struct jobs *js, struct params *param, const struct notice *n)
+static void put_pacemaker_vars(const struct state *s, struct params *param, const struct notice *n)
 {
-    const struct node *node = state_node_by_name(js->local->st, n->node);
+    const struct node *node = state_node_by_name(s, n->node);
     const char *kind = "attribute", *desc = n->text;
 
     if ((n->classes & ALERT_NODE) != 0) {
@@ -64,14 +64,14 @@ static void put_pacemaker_vars(struct jobs *js, struct params *param, const stru
     params_put(param, "CRM_alert_node_sequence", "%llu", (unsigned long long)n->index);
 }
 
-static void put_notification_vars(struct jobs *js, struct params *param, const struct alert *al,
+static void put_notification_vars(const struct runs *rs, struct params *param, const struct alert *al,
                                   const struct notice *n)
 {
-    bool volume = (n->classes & ALERT_VOLUME) != 0, vm = state_vm(js->local->st, n->subject) != NULL;
+    bool volume = (n->classes & ALERT_VOLUME) != 0, vm = state_vm(rs->local->st, n->subject) != NULL;
 
-    params_put(param, "CLUSTERD_CLUSTER", "%s", js->base->cfg.cluster);
+    params_put(param, "CLUSTERD_CLUSTER", "%s", rs->base->cfg.cluster);
     params_put(param, "CLUSTERD_ALERT", "%s", al->name);
-    params_put(param, "CLUSTERD_INDEX", "%llu", (unsigned long long)n->index);
+    params_put(param, "CLUSTERD_INDEX", "%.0llu", (unsigned long long)n->index); /* empty for 0 */
     params_put(param, "CLUSTERD_CLASS", "%s", notice_class_name(n));
     params_put(param, "CLUSTERD_SEVERITY", "%s",
                n->good                             ? "ok"
@@ -85,7 +85,7 @@ static void put_notification_vars(struct jobs *js, struct params *param, const s
     params_put(param, "CLUSTERD_WHY", "%s", why_strip_rule_prefix(n->why));
     params_put(param, "CLUSTERD_MISSED", "%u", al->missed);
     put_timestamp_vars(param, n->time_ms);
-    put_pacemaker_vars(js, param, n);
+    put_pacemaker_vars(rs->local->st, param, n);
     if (al->recipient[0] != '\0') {
         params_put(param, "CRM_alert_recipient", "%s", al->recipient);
         params_put(param, "CLUSTERD_RECIPIENT", "%s", al->recipient);
@@ -168,10 +168,29 @@ static void summarize(const struct state *s, unsigned count, struct notice *last
 
 /* ---- running the program ---- */
 
+static int run_with_params(struct runs *rs, struct run *r, const struct alert *al, const struct notice *n,
+                           struct params *param)
+{
+    struct run_spec spec = {
+        .agent = "alert", .action = "alert", .program = al->program, .timeout_ms = r->job.timeout_ms};
+
+    for (unsigned i = 0; i < al->params; i++) {
+        params_put(param, al->param[i].key, "%s", al->param[i].value);
+    }
+    put_notification_vars(rs, param, al, n);
+    return run_program(rs, r, &spec, param);
+}
+
+int alerting_run_program(struct runs *rs, struct run *r, const struct alert *al, const struct notice *n)
+{
+    struct params param = {0};
+
+    return run_with_params(rs, r, al, n, &param);
+}
+
 int alerting_start_alert_program(struct jobs *js, struct run *r)
 {
     const struct alert *al = state_alert(js->local->st, r->job.subject);
-    struct run_spec spec = {.agent = "alert", .action = "alert", .timeout_ms = r->job.timeout_ms};
     struct params param = {0};
     struct notice masked = {.index = 0};
     unsigned count = al != NULL ? put_combined_notices(js->local->st, al, &r->job, &param, &masked) : 0;
@@ -183,13 +202,8 @@ int alerting_start_alert_program(struct jobs *js, struct run *r)
     if (count > 1) {
         summarize(js->local->st, count, &masked);
     }
-    for (unsigned i = 0; i < al->params; i++) {
-        params_put(&param, al->param[i].key, "%s", al->param[i].value);
-    }
     secret_mask_command(masked.text, sizeof masked.text);
-    put_notification_vars(js, &param, al, &masked);
-    spec.program = al->program;
-    return run_program(js->runs, r, &spec, &param);
+    return run_with_params(js->runs, r, al, &masked, &param);
 }
 
 void alerting_on_program_done(struct jobs *js, struct run *r, const struct run_result *res)

@@ -73,7 +73,7 @@ static void begin_outage(struct outage *o, uint64_t began_ms)
     }
 }
 
-static bool is_in_outage(const struct outage *o)
+bool outage_is_in_progress(const struct outage *o)
 {
     return o->unreported && o->ended_ms == 0;
 }
@@ -92,7 +92,7 @@ void outage_record_action(struct outage *o, const struct vm *vm, enum outage_fat
 
 void outage_record_inventory(struct outage *o, const struct listing *list)
 {
-    for (unsigned i = 0; i < o->vms && is_in_outage(o); i++) {
+    for (unsigned i = 0; i < o->vms && outage_is_in_progress(o); i++) {
         struct outage_vm *vm = &o->vm[i];
 
         vm->obs = list != NULL && list->reachable ? listing_obs(list, vm->uuid) : OBS_UNKNOWN;
@@ -104,7 +104,7 @@ void outage_record_inventory(struct outage *o, const struct listing *list)
 
 enum obs_state outage_vm_state(const struct outage *o, const char *uuid)
 {
-    const struct outage_vm *vm = is_in_outage(o) ? find_vm(o, uuid) : NULL;
+    const struct outage_vm *vm = outage_is_in_progress(o) ? find_vm(o, uuid) : NULL;
 
     return vm != NULL ? vm->obs : OBS_UNKNOWN;
 }
@@ -171,13 +171,13 @@ static void report_outage(struct outage *o)
 void outage_track_quorum(struct outage *o)
 {
     if (!journal_is_open(o->local->j) || lease_is_expired(o->lease)) {
-        if (!is_in_outage(o) && o->base->now >= o->quorum_ms + MIN_OUTAGE_MS) {
+        if (!outage_is_in_progress(o) && o->base->now >= o->quorum_ms + MIN_OUTAGE_MS) {
             begin_outage(o, o->quorum_ms);
         }
         return;
     }
     o->quorum_ms = journal_heard_ms(o->local->j);
-    o->ended_ms = is_in_outage(o) ? o->base->now : o->ended_ms;
+    o->ended_ms = outage_is_in_progress(o) ? o->base->now : o->ended_ms;
     if (!local_state_has_joined(o->local) || o->base->leaving) {
         return;
     }

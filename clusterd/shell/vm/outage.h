@@ -32,6 +32,7 @@ struct outage {
 void outage_fini(struct outage *o);
 /* Detects the beginning and the end of an outage, and reports it afterwards. */
 void outage_track_quorum(struct outage *o);
+bool outage_is_in_progress(const struct outage *o);
 /* Records that this node pauses, shuts down or kills the VM for lack of quorum (S2). */
 void outage_record_action(struct outage *o, const struct vm *vm, enum outage_fate fate);
 void outage_record_inventory(struct outage *o, const struct listing *list);
