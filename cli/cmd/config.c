@@ -80,6 +80,7 @@ static int run_export(struct cli *c)
         rc = config_from_cluster(c, NULL, &model);
     }
     if (rc == 0 && c->json && cli_value(c, "output") == NULL) {
+        json_object_object_del(model, "earlier_defaults");
         printf("%s\n",
                json_object_to_json_string_ext(model, JSON_C_TO_STRING_PRETTY | JSON_C_TO_STRING_SPACED |
                                                          JSON_C_TO_STRING_NOSLASHESCAPE));

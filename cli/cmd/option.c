@@ -23,7 +23,11 @@ static void print_list(struct json_object *document)
 
         table_cell(t, "%s", key);
         table_cell(t, "%s", out_setting(key, out_text(o, "value")));
-        table_cell(t, "%s", same ? "" : out_setting(key, out_text(o, "default")));
+        if (!out_is_null(o, "next_default")) {
+            table_cell(t, "soon %s", out_setting(key, out_text(o, "next_default")));
+        } else {
+            table_cell(t, "%s", same ? "" : out_setting(key, out_text(o, "default")));
+        }
         if (out_is_null(o, "choices")) {
             table_cell(t, "%s", out_text(o, "help"));
         } else {

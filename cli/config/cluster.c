@@ -5,12 +5,29 @@
 #include <string.h>
 
 #include "request/client.h"
-#include "core/options.h"
+#include "core/defaults.h"
 #include "output/output.h"
 #include "request/query.h"
 #include "request/advice.h"
 
 #define WHAT "read the cluster's configuration"
+
+/* An upgraded cluster has some earlier defaults until the new ones apply (K1). */
+static void note_earlier_default(struct json_object *model, struct json_object *option)
+{
+    struct options built_in;
+    char text[OPTION_TEXT_SIZE];
+    const struct option_row *row = option_find(out_text(option, "key"));
+
+    if (row == NULL) {
+        return;
+    }
+    options_init(&built_in);
+    option_text(row, &built_in, text, sizeof text);
+    if (strcmp(text, out_text(option, "default")) != 0) {
+        put_json(out_get(model, "earlier_defaults"), row->key, json_object_get(option));
+    }
+}
 
 static int fetch_nondefault_options(struct cli *c, struct json_object *model)
 {
@@ -21,9 +38,12 @@ static int fetch_nondefault_options(struct cli *c, struct json_object *model)
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i);
 
-        if (strcmp(out_text(o, "value"), out_text(o, "default")) != 0) {
+        /* Where releases differ in the default, the file must name the operator's choice to preserve it. */
+        if (strcmp(out_text(o, "value"), out_text(o, "default")) != 0 ||
+            (out_bool(o, "explicit") && defaults_differ_by_level(out_text(o, "key")))) {
             put_text(out_get(model, "options"), out_text(o, "key"), out_text(o, "value"));
         }
+        note_earlier_default(model, o);
     }
     return rc;
 }

@@ -176,9 +176,10 @@ static struct json_object *with_related_pairs(struct json_object *args, const ch
     return args;
 }
 
-/* Each row's value in both; a key that a model does not have is at its default. vm NULL: options. */
+/* Each row's value in both; a key that a model does not have is at its default. vm NULL: options, and
+ * `earlier_defaults` has the cluster's rows of those whose default is not the built-in one yet (K1). */
 static void diff_rows(struct changes *d, const char *vm, struct json_object *now, struct json_object *wanted,
-                      bool of_volumes)
+                      struct json_object *earlier_defaults, bool of_volumes)
 {
     struct options options;
     struct vm_settings settings;
@@ -190,6 +191,8 @@ static void diff_rows(struct changes *d, const char *vm, struct json_object *now
     vm_settings_init(&settings);
     for (unsigned i = 0; i < n; i++) {
         const char *key = rows[i].key, *a, *b;
+        struct json_object *earlier = out_get(earlier_defaults, key);
+        bool keeps_old_value = !out_is_null(earlier, "next_default") && out_get(wanted, key) != NULL;
         struct change *c;
 
         if (rows[i].list || rows[i].volume != of_volumes) {
@@ -197,9 +200,12 @@ static void diff_rows(struct changes *d, const char *vm, struct json_object *now
         }
 
         option_text(&rows[i], vm ? (const void *)&settings : &options, dflt, sizeof dflt);
+        if (earlier != NULL && strcmp(out_text(now, key), dflt) != 0) {
+            (void)snprintf(dflt, sizeof dflt, "%s", out_text(earlier, "default"));
+        }
         a = out_get(now, key) ? out_text(now, key) : dflt;
         b = out_get(wanted, key) ? out_text(wanted, key) : dflt;
-        if (strcmp(a, b) == 0) {
+        if (strcmp(a, b) == 0 && !keeps_old_value) {
             continue;
         }
         if (vm != NULL) {
@@ -209,17 +215,12 @@ static void diff_rows(struct changes *d, const char *vm, struct json_object *now
             c = diff_change(d, '~', "option", key, "option set",
                             with_related_pairs(forced(), key, b, now, wanted));
         }
-        if (strcmp(key, "no_quorum") == 0 && out_get(wanted, key) == NULL) { /* K1 */
-            say(c, "%s -> %s (the file does not set it; a network outage will then stop VMs)", a, b);
+        if (strcmp(a, b) == 0) {
+            say(c, "stays %s, instead of the announced default %s", a, out_text(earlier, "next_default"));
             continue;
         }
         say(c, vm ? "%s: %s -> %s" : "%.0s%s -> %s", key, a, b);
     }
-}
-
-static void diff_pairs(struct changes *d, const char *vm, struct json_object *now, struct json_object *wanted)
-{
-    diff_rows(d, vm, now, wanted, false);
 }
 
 /* ---- volumes, networks, fence devices, alerts and roles ---- */
@@ -478,7 +479,7 @@ static void diff_vms(struct changes *d, struct json_object *now, struct json_obj
         struct json_object *w = json_object_iter_peek_value(&it), *n = out_get(now, name);
 
         if (same_domain(n, w)) {
-            diff_pairs(d, name, out_get(n, "settings"), out_get(w, "settings"));
+            diff_rows(d, name, out_get(n, "settings"), out_get(w, "settings"), NULL, false);
         } else {
             vm_add(d, name, w);
         }
@@ -641,9 +642,9 @@ void diff_make(struct changes *d, struct json_object *now, struct json_object *w
                struct json_object *states)
 {
     memset(d, 0, sizeof *d);
-    diff_pairs(d, NULL, out_get(now, "options"), out_get(wanted, "options"));
+    diff_rows(d, NULL, out_get(now, "options"), out_get(wanted, "options"), out_get(now, "earlier_defaults"), false);
     diff_volumes(d, out_get(now, "volumes"), out_get(wanted, "volumes"));
-    diff_rows(d, NULL, out_get(now, "options"), out_get(wanted, "options"), true);
+    diff_rows(d, NULL, out_get(now, "options"), out_get(wanted, "options"), NULL, true);
     diff_witness(d, now, wanted);
     /* Networks that go come first, for another may get their subnets. */
     diff_removed(d, now, wanted, &config_networks, "network", "network remove");
@@ -662,7 +663,7 @@ void diff_make(struct changes *d, struct json_object *now, struct json_object *w
     diff_replicas(d, now, wanted);
     diff_vms_wanted(d, out_get(now, "vms"), out_get(wanted, "vms"),
                     strtoul(out_text(out_get(wanted, "options"), "spare_nodes"), NULL, 10) != 0 ||
-                        out_get(out_get(wanted, "options"), "spare_zones") != NULL);
+                        strcmp(out_text(out_get(wanted, "options"), "spare_zones"), "1") == 0);
     diff_removed(d, now, wanted, &config_vlans, "VLAN", "network vlan remove");
     diff_removed(d, now, wanted, &config_sites, "site", "site remove");
     diff_removed(d, now, wanted, &config_fences, "fence device", "fence remove");

@@ -136,11 +136,10 @@ static void convert_cluster_properties(struct import *im)
             "no fence device was imported, so the VMs of a lost host will not be restarted automatically");
     }
     if (policy != NULL) {
-        import_add_remark(
-            im, REMARK_DIFFERS, "no-quorum-policy", remedy_for_quorum_policy(policy),
-            "the policy '%s' is not imported; after 'cluster setup', a node without quorum keeps "
-            "its VMs running until it is fenced (option no_quorum)",
-            policy);
+        import_add_remark(im, REMARK_DIFFERS, "no-quorum-policy", remedy_for_quorum_policy(policy),
+                          "the policy '%s' is not imported; by default, a node without quorum keeps "
+                          "its VMs running until it is fenced (option no_quorum)",
+                          policy);
     }
     if (watchdog != NULL && strtol(watchdog, NULL, 10) != 0) {
         import_add_remark(
@@ -204,7 +203,7 @@ static void warn_about_unsupported_resource(struct import *im, struct json_objec
     if (strcmp(class, "ocf") == 0 && (strcmp(type, "ping") == 0 || strcmp(type, "ethmonitor") == 0)) {
         (void)snprintf(
             remedy, sizeof remedy,
-            "to move VMs off a host whose bridge loses its uplink: clusterctl option set network_loss=move");
+            "none is needed to move VMs off a host whose bridge loses its uplink; see docs/networks.md");
     } else if (strcmp(class, "ocf") == 0) {
         (void)snprintf(remedy, sizeof remedy, "%s",
                        get_text(resource, "clone") != NULL

@@ -2,9 +2,6 @@
 
 #include "address.h"
 #include "core/event.h"
-#include "core/fence/lock_release.h"
-#include "core/node/zone.h"
-#include "core/options.h"
 #include "host/ask.h"
 #include "next.h"
 #include "output/output.h"
@@ -148,33 +145,6 @@ static void summarize_network_for_corosync_conf(struct cli *c, struct setup *s)
     }
 }
 
-/* Takes ownership of `options`. A failure is only a warning, because the cluster works. */
-static void set_options(struct cli *c, unsigned level, struct json_object *options, const char *warning)
-{
-    AUTO_JSON struct json_object *result = NULL;
-    struct json_object *args = json_object_new_object();
-    struct err err = ERR_INIT;
-
-    setup_wait_for_feature_level(c, level);
-    put_json(args, "set", options);
-    if (client_call(c, "option set", args, &result, &err) != 0) {
-        cli_warn(c, "warning: %s: %s", warning, err.msg);
-    }
-}
-
-/* Chooses no_quorum=keep (K1) and faster recovery for a new cluster. The built-in defaults stay, so that an
- * upgrade changes nothing. Each level has its own request, because a host may run an older version. */
-static void set_options_of_new_cluster(struct cli *c)
-{
-    set_options(c, KEEP_LEVEL, client_args("no_quorum", "keep", "starts_per_volume_max", "256", NULL),
-                "a network outage will stop the VMs, because no_quorum=keep could not be set");
-    set_options(
-        c, LOCK_RELEASE_LEVEL, client_args("release_locks", "yes", NULL),
-        "a failover will wait for the failed host's locks, because release_locks=yes could not be set");
-    set_options(c, ZONE_LEVEL, client_args("on_split", "keep", NULL),
-                "a split may stop VMs that cannot restart, because on_split=keep could not be set");
-}
-
 static int configure_cluster(struct cli *c, struct setup *s)
 {
     struct err err = ERR_INIT;
@@ -192,7 +162,7 @@ static int configure_cluster(struct cli *c, struct setup *s)
     cli_note(c, "waiting for quorum");
     rc = setup_wait_for_nodes_and_quorum(c, &s->plan, &quorum);
     if (rc == 0 && s->plan.empty) {
-        set_options_of_new_cluster(c);
+        setup_wait_for_feature_level(c, 2); /* the defaults come with the first rise (K1) */
     }
     rc = rc != 0 ? rc : setup_address_set_and_wait_until_held(c);
     rc = rc != 0 ? rc : setup_roles_add_cluster_networks(c, s->new_networks);

@@ -43,10 +43,9 @@ struct world {
     node_set unstored;  /* it cannot write its journal, so it learns of nothing */
     node_set blind;     /* their libvirt does not answer */
     node_set slow;      /* `blind` for less than LIBVIRT_SLOW_MS: queued migrations wait for them */
-    node_set late;   /* what they run is not known in this term, after a long time (lost: after a moment) */
-    node_set barred; /* a fence agent may still act against them, after a long time (node_barred_by()) */
-    node_set
-        coming; /* absent since all had lost the quorum: they may come back a little later than the others */
+    node_set late;    /* what they run is not known in this term, after a long time (lost: after a moment) */
+    node_set barred;  /* a fence agent may still act against them, after a long time (node_barred_by()) */
+    node_set coming;  /* their clusterd is absent since all had lost quorum, and may just be a little late */
     node_set beating; /* out of the ring, and their heartbeat on the witness moves: cut off, and alive (N3) */
     node_set fading;  /* out of the ring so briefly that it is not known yet whether they are `beating` */
     node_set impaired; /* `beating`, but they have lost an uplink or volume, or are stopping VMs (K9) */
@@ -114,7 +113,8 @@ enum deadline_kind {
     DL_TURN,       /* id = hash of the VM's name: a guest cluster member has rested, or is overdue (G1) */
     DL_RELEASE_HOLD,  /* id = node, n = loss: VMs no longer wait for the release of its locks (C8) */
     DL_RELEASE_RETRY, /* id = node, n = tries: pause before the next attempt at that release */
-    DL_SHUTDOWN       /* id = 0 for the deadline of a cluster shutdown, or 1 for a wait; n = shutdown.since */
+    DL_SHUTDOWN,      /* id = 0 for the deadline of a cluster shutdown, or 1 for a wait; n = shutdown.since */
+    DL_DEFAULTS       /* id = n = 0: announced defaults may be due (K1); its entry only advances the clock */
 };
 struct deadline {
     enum deadline_kind kind;
@@ -190,7 +190,7 @@ struct restart_forecast {
     char why[TEXT_SIZE]; /* it would stay down; empty with no_other_node */
 };
 /* Calls cb, node by node, for each VM that runs and is restarted automatically. core_spare() uses the same
- * simulation, but without the plans of make_room=auto. cb must not ask the core about placement. Returns 0 or
+ * simulation, but without the plans that make room. cb must not ask the core about placement. Returns 0 or
  * RC_NO_MEMORY. */
 int core_forecast_restarts(const struct state *s, const struct world *w,
                            void (*cb)(void *ctx, const struct restart_forecast *f), void *ctx);

@@ -1,5 +1,6 @@
 /* deadline.c - the times that the state waits for, and what follows when they are over (N2, L2). */
 #include "core/alert/alert.h"
+#include "core/defaults.h"
 #include "core/fence/disk_fence.h"
 #include "core/fence/lock_release.h"
 #include "core/fence/policy.h"
@@ -47,7 +48,8 @@ const char *deadline_key(enum deadline_kind k)
                                        [DL_TURN] = "guest-cluster",
                                        [DL_RELEASE_HOLD] = "hold",
                                        [DL_RELEASE_RETRY] = "release",
-                                       [DL_SHUTDOWN] = "shutdown"};
+                                       [DL_SHUTDOWN] = "shutdown",
+[DL_DEFAULTS] = "defaults"};
 
     return (unsigned)k < sizeof keys / sizeof keys[0] && keys[k] != NULL ? keys[k] : "unknown";
 }
@@ -195,6 +197,7 @@ void core_deadlines(const struct state *s, void (*cb)(void *ctx, const struct de
     schedule_list_deadlines(s, cb, ctx);
     rolling_list_deadlines(s, cb, ctx);
     shutdown_list_deadlines(s, cb, ctx);
+    defaults_list_deadlines(s, cb, ctx);
     for (unsigned i = 0; i < s->volumes; i++) {
         uint32_t ms = order_volume_start_delay_ms(s, s->volume[i]);
 
@@ -395,6 +398,8 @@ int apply_deadline(struct apply *a)
         return apply_lock_release_timeout(a, n);
     case DL_SHUTDOWN:
         return apply_shutdown_timeout(a);
+    case DL_DEFAULTS:
+        return 0;
     default:
         return reject(a, RC_BAD_INPUT, "unknown kind of timer");
     }

@@ -307,7 +307,9 @@
     X(EV_ROOM_RELEASED, "room-released", 'D', 10)                                                            \
     X(EV_CMD_WITNESS_SET, "witness-set", 'C', 10) /* kv zone */                                              \
     X(EV_SPLIT_KEPT, "split-kept", 'D', 10)       /* K11: id = the isolated nodes that are left running */   \
-    X(EV_OUTAGE_OVER, "outage-over", 'D', 10)
+    X(EV_OUTAGE_OVER, "outage-over", 'D', 10)                                                                \
+    /* K1: the announced defaults replace the values of the options that nobody has set */                   \
+    X(EV_DEFAULTS, "new-defaults", 'D', 11)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"

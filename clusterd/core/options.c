@@ -136,6 +136,16 @@ const struct option_row *option_rows(unsigned *n)
     return option_table;
 }
 
+const struct option_row *option_find(const char *key)
+{
+    for (unsigned i = 0; i < ROWS(option_table); i++) {
+        if (strcmp(option_table[i].key, key) == 0) {
+            return &option_table[i];
+        }
+    }
+    return NULL;
+}
+
 const struct option_row *vm_setting_rows(unsigned *n)
 {
     *n = ROWS(vm_table);
@@ -396,6 +406,9 @@ static int check_choice(unsigned level, const char *key, const char *value, stru
     if (strcmp(key, "quick_method") == 0 && strcmp(value, "sequential") == 0 && level < QUICK_OVERLAP_LEVEL) {
         return refuse_level(err, "quick_method=sequential", QUICK_OVERLAP_LEVEL, level);
     }
+    if (strcmp(key, "storage_loss") == 0 && strcmp(value, "migrate") == 0 && level < DEFAULTS_LEVEL) {
+        return refuse_level(err, "storage_loss=migrate", DEFAULTS_LEVEL, level);
+    }
     if (strcmp(key, "quiet_hours") == 0 && time_of_day_has_short_hour(value) && level < SHORT_HOUR_LEVEL) {
         return err_set(err, RC_USAGE,
                        "invalid value '%s' for %s: write each hour with two digits, as in 22:00-04:00", value,
@@ -418,6 +431,9 @@ int vm_settings_set(struct vm_settings *s, unsigned level, const char *key, cons
 {
     bool is_schedule = strcmp(key, "backup") == 0;
 
+    if (strcmp(key, "storage_loss") == 0 && check_choice(level, key, value, err) != 0) {
+        return RC_REFUSED;
+    }
     if (level < BACKUP_POLICY_LEVEL && is_schedule && strpbrk(value, ",-") != NULL) {
         return refuse_level(err, "a list of weekdays", BACKUP_POLICY_LEVEL, level);
     }

@@ -66,8 +66,7 @@
       "a guest counts as hung after this many milliseconds with no activity and no response from its guest " \
       "agent")                                                                                               \
     X(storage_loss_ms, 30000, 1000, 3600000, 6,                                                              \
-      "with storage_loss=move, the delay between a node losing access to a volume and the move of the "      \
-      "affected VMs, in milliseconds")                                                                       \
+      "delay between a node losing access to a volume and the move of the affected VMs, in milliseconds")    \
     X(libvirt_fence_ms, 0, 0, 86400000, 7,                                                                   \
       "delay before fencing a node whose libvirtd still hangs after a restart, in milliseconds; 0: never "   \
       "fence such a node")                                                                                   \
@@ -84,7 +83,7 @@
       "with no_quorum=keep, the delay before fencing a node that is slow to return after an outage or "      \
       "still "                                                                                               \
       "writes to the witness, in milliseconds; 0: no delay")                                                 \
-    X(starts_per_volume_max, 0, 0, 65536, 8,                                                                 \
+    X(starts_per_volume_max, 256, 0, 65536, 8,                                                               \
       "limit to which starts_per_volume can rise while a file volume stays fast; 0: it never rises")         \
     X(parallel_backups, 2, 1, 256, BACKUP_LEVEL, "maximum simultaneous scheduled backups in the cluster")    \
     X(start_test_interval_ms, 86400000, 0, 2592000000, 10,                                                   \
@@ -102,7 +101,7 @@
     X(backup_keep_monthly, 0, 0, 254, 10, "the same for backup_keep_monthly")
 /* X(field, default, "choice|choice", level, help) for words; the field holds the choice's number, from 0 */
 #define OPTION_WORDS(X)                                                                                      \
-    X(no_quorum, 0, "stop|pause|reset|keep", 1,                                                              \
+    X(no_quorum, 3, "stop|pause|reset|keep", 1,                                                              \
       "action when a node loses quorum: shut down its VMs, pause them, reset the host by watchdog, or keep " \
       "them running")                                                                                        \
     X(quick_priority, 1, "none|low|medium|high", 1,                                                          \
@@ -114,9 +113,10 @@
       "when quick migration pauses the guest; cold: before saving its memory; warm: after saving most of "   \
       "it; auto: warm if the VM and its volume allow it; sequential: cold, and the target waits for the "    \
       "save")                                                                                                \
-    X(storage_loss, 0, "wait|move", 6,                                                                       \
+    X(storage_loss, 2, "wait|move|migrate", 6,                                                               \
       "what happens to VMs whose node loses a volume that other nodes can still use; wait: they stay on "    \
-      "the node; move: they move to other nodes, which may require fencing the node")                        \
+      "the node; migrate: they are live-migrated if possible; move: the node is also fenced if they cannot " \
+      "migrate")                                                                                             \
     X(on_busy, 0, "quick|stay", 6,                                                                           \
       "action when a VM changes its memory too fast for live migration: use quick migration, or leave the "  \
       "VM on its node")                                                                                      \
@@ -129,16 +129,16 @@
       "when VMs wait for CPU or memory; ask: propose a live migration in the status; auto: perform it")      \
     X(power_saving, 0, "off|ask|auto", 7,                                                                    \
       "when a node is not needed; ask: propose in the status to power it off; auto: do so")                  \
-    X(network_loss, 0, "wait|move", 7,                                                                       \
+    X(network_loss, 1, "wait|move", 7,                                                                       \
       "what happens to VMs whose bridge loses its uplink on one node; wait: they stay on the node; move: "   \
       "they are live-migrated to a node where it works")                                                     \
-    X(release_locks, 0, "no|yes", 9,                                                                         \
+    X(release_locks, 1, "no|yes", 9,                                                                         \
       "whether a fenced host's locks on NFS 4 and CephFS are released, so that its VMs need not wait for "   \
       "the locks to expire")                                                                                 \
     X(make_room, 1, "off|ask|auto", 10,                                                                      \
-      "when a VM fits on no node; ask: propose in the status to migrate other VMs or shut down less "        \
-      "important ones; auto: do so")                                                                         \
-    X(on_split, 0, "recover|keep", 10,                                                                       \
+      "when a VM fits on no node; ask: live-migrate other VMs, but only propose to shut down less "          \
+      "important ones; auto: shut them down too")                                                            \
+    X(on_split, 1, "recover|keep", 10,                                                                       \
       "with no_quorum=keep, for isolated nodes that still write to the witness; recover: fence them after "  \
       "rejoin_grace_ms; keep: only if all their VMs can restart elsewhere")
 
@@ -208,7 +208,7 @@
     X(host_cache, 0, "refuse|accept", 3,                                                                     \
       "whether the VM's disks may use the host's page cache for writes; with 'accept', the VM cannot be "    \
       "live-migrated")                                                                                       \
-    X(storage_loss, 0, "default|wait|move", 6,                                                               \
+    X(storage_loss, 0, "default|wait|move|migrate", 6,                                                       \
       "action when the VM's node loses access to its volume; default: use the cluster option")               \
     X(on_busy, 0, "default|quick|stay", 6,                                                                   \
       "action when the guest writes to memory too fast for live migration; quick: save and restore; stay: "  \
@@ -269,8 +269,18 @@
 #define SURVIVOR_LEVEL 9
 /* From this feature level on, the target of a quick migration loads the memory during a cold save too. */
 #define QUICK_OVERLAP_LEVEL 8
+/* Of the present defaults (defaults.h), and of storage_loss=migrate. */
+#define DEFAULTS_LEVEL 11
 
 #define OPTION_TEXT_SIZE 256 /* any value as text, with its NUL */
+
+/* An option's index in option_rows(). It is never stored, because a new option shifts the later ones. */
+#define X(field, ...) OPTION_##field,
+enum option_id {
+    OPTION_NUMBERS(X) OPTION_WORDS(X) OPTION_HOURS(X) OPTION_ADDRESSES(X) OPTION_VOLUMES(X) OPTION_TEXTS(X)
+        OPTION_IDS
+};
+#undef X
 
 struct options {
 #define X(field, dflt, min, max, level, help) uint32_t field;
@@ -323,6 +333,7 @@ struct option_row {
 /* This minute of the day is among those hours. */
 bool hours_have(uint32_t hours, unsigned minute);
 const struct option_row *option_rows(unsigned *n);
+const struct option_row *option_find(const char *key); /* NULL: there is no such cluster option */
 const struct option_row *vm_setting_rows(unsigned *n);
 
 void options_init(struct options *o);

@@ -1,4 +1,5 @@
 /* state.c - allocates and frees the state and its objects. */
+#include "core/defaults.h"
 #include "core/guest/guest.h"
 #include "core/vm/images.h"
 #include "core/vm/processor.h"
@@ -16,8 +17,7 @@ struct state *state_new(void)
         s->level = 1;
         s->look_all = true;
         s->room = 1;
-        options_init(&s->opt);
-        s->opt.startup_grace_ms = STARTUP_GRACE_1_MS; /* until level_raise() */
+        defaults_init_first_level(&s->opt);
     }
     return s;
 }

@@ -270,13 +270,13 @@ enum quick_method { QUICK_COLD, QUICK_WARM, QUICK_AUTO, QUICK_SEQUENTIAL };
 #define QUICK_WARM_LEVEL 6
 enum no_quorum { NO_QUORUM_STOP, NO_QUORUM_PAUSE, NO_QUORUM_RESET, NO_QUORUM_KEEP };
 enum on_split { SPLIT_RECOVER, SPLIT_KEEP };
-enum vm_cpu { CPU_DEFINITION, CPU_CLUSTER };                          /* the setting's */
-enum on_hang { HANG_REPORT, HANG_RESET };                             /* the setting's */
-enum storage_loss { LOSS_WAIT, LOSS_MOVE };                           /* the option's, and … */
-enum vm_storage_loss { VM_LOSS_DEFAULT, VM_LOSS_WAIT, VM_LOSS_MOVE }; /* … the setting's */
-enum on_busy { BUSY_QUICK, BUSY_STAY };                               /* the option's, and … */
-enum vm_on_busy { VM_BUSY_DEFAULT, VM_BUSY_QUICK, VM_BUSY_STAY };     /* … the setting's */
-enum on_live_failed { LIVE_FAILED_STAY, LIVE_FAILED_QUICK };          /* the setting's */
+enum vm_cpu { CPU_DEFINITION, CPU_CLUSTER };              /* the setting's */
+enum on_hang { HANG_REPORT, HANG_RESET };                 /* the setting's */
+enum storage_loss { LOSS_WAIT, LOSS_MOVE, LOSS_MIGRATE }; /* the option's, and … */
+enum vm_storage_loss { VM_LOSS_DEFAULT, VM_LOSS_WAIT, VM_LOSS_MOVE, VM_LOSS_MIGRATE }; /* … the setting's */
+enum on_busy { BUSY_QUICK, BUSY_STAY };                           /* the option's, and … */
+enum vm_on_busy { VM_BUSY_DEFAULT, VM_BUSY_QUICK, VM_BUSY_STAY }; /* … the setting's */
+enum on_live_failed { LIVE_FAILED_STAY, LIVE_FAILED_QUICK };      /* the setting's */
 enum migration_transport { MEMORY_BY_ANY, MEMORY_BY_TLS, MEMORY_PLAIN, MEMORY_BY_SSH }; /* the option's */
 enum optimize_mode { OPTIMIZE_OFF, OPTIMIZE_ASK, OPTIMIZE_AUTO }; /* balance, power_saving and make_room */
 enum on_check_failed { CHECK_REPORT, CHECK_RESET, CHECK_RESTART, CHECK_MOVE }; /* the setting's */
@@ -1124,6 +1124,12 @@ struct announced_outage {
     int64_t since_ms;
 };
 
+/* K1: which options follow the built-in values (defaults.h). Level 11. */
+struct defaults {
+    bool is_explicit[OPTION_IDS]; /* an operator has set it */
+    int64_t due_ms;               /* wall clock from which the announced values apply; 0: none are awaited */
+};
+
 /* A12: the disk witness. Level 6. */
 #define WITNESS_FILE "clusterd-witness" /* on its volume */
 struct witness {
@@ -1276,6 +1282,7 @@ struct state {
     struct disarm disarm;
     struct shutdown shutdown;
     struct options opt;
+    struct defaults defaults;
     struct address_report address;
     struct rolling rolling;
     struct node node[NODES_MAX + 1]; /* by id; [0] unused */

@@ -39,6 +39,7 @@ enum severity {
     X(HA_PAUSED, "ha-paused", RISK) /* by `clusterctl disarm` */ \
     X(LOW_FAILOVER_CAPACITY, "low-failover-capacity", RISK) /* less than the option spare_nodes asks for */ \
     X(MIXED_VERSIONS, "mixed-versions", INFO) /* an older clusterd keeps the feature level from rising */ \
+    X(DEFAULTS_WILL_CHANGE, "defaults-will-change", INFO) /* after an upgrade (K1) */ \
     X(ADDRESS_UNASSIGNED, "address-unassigned", DOWN) /* the floating address cannot be assigned */ \
     /* Nodes. */ \
     X(NODE_LOST, "node-lost", DOWN) /* its VMs wait until it is fenced or confirmed to be off */ \

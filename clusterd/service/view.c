@@ -5,6 +5,8 @@
 #include "service/view_load.h"
 #include "service/view_network.h"
 
+#include "core/defaults.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -149,10 +151,11 @@ struct json_object *view_options(const struct view *v)
     struct json_object *list = json_object_new_array();
     unsigned n;
     const struct option_row *rows = option_rows(&n);
-    struct options dflt;
+    struct options dflt, built_in;
     char text[OPTION_TEXT_SIZE];
 
-    options_init(&dflt);
+    defaults_of_cluster(v->s, &dflt);
+    options_init(&built_in);
     for (unsigned i = 0; i < n; i++) {
         struct json_object *o = json_object_new_object();
 
@@ -161,6 +164,11 @@ struct json_object *view_options(const struct view *v)
         view_put_text(o, "value", text);
         option_text(&rows[i], &dflt, text, sizeof text);
         view_put_text(o, "default", text);
+        if (defaults_will_change_option(v->s, (enum option_id)i)) {
+            option_text(&rows[i], &built_in, text, sizeof text);
+            view_put_text(o, "next_default", text);
+        }
+        view_put_bool(o, "explicit", v->s->defaults.is_explicit[i]);
         view_put_text(o, "choices", rows[i].choices);
         if (rows[i].choices == NULL) {
             view_put_int(o, "min", rows[i].min);

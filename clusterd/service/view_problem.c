@@ -2,6 +2,7 @@
  * view_problem.c - lists the problems that `clusterctl status` reports, each with a hint. Node and volume
  * problems are in view_problem_node.c and view_problem_volume.c.
  */
+#include "core/defaults.h"
 #include "core/fence/lock_release.h"
 #include "core/node/isolation.h"
 #include "core/vm/condition.h"
@@ -225,6 +226,21 @@ static void report_mixed_versions(const struct view *v, struct json_object *prob
                          "of %u, because an older clusterd version runs on %s",
                          v->s->level, newest, view_names_text(v, old, names, sizeof names));
     }
+}
+
+static void report_announced_defaults(const struct view *v, struct json_object *problems)
+{
+    char values[TEXT_SIZE], hint[TEXT_SIZE], due[32] = "?";
+
+    if (!defaults_are_announced(v->s)) {
+        return;
+    }
+    defaults_list_old_values(v->s, values);
+    text_format(hint, sizeof hint, "to keep the old values: clusterctl option set %s", values);
+    defaults_list_new_values(v->s, values);
+    (void)view_local_time(v->s->defaults.due_ms, due);
+    view_put_problem(problems, PROBLEM_DEFAULTS_WILL_CHANGE, v->cluster, hint,
+                     "new defaults apply after %s, as soon as all nodes are online: %s", due, values);
 }
 
 /* Reports each group of hosts with the same UUID once. */
@@ -769,6 +785,7 @@ struct json_object *view_problems(const struct view *v)
     view_spare_problem(v, list);
     view_spare_zone_problem(v, list);
     report_mixed_versions(v, list);
+    report_announced_defaults(v, list);
     report_nodes_unable_to_join(v, list);
     view_node_problems(v, list);
     view_zone_problems(v, list);

@@ -1,6 +1,6 @@
 /*
  * cluster.c - a cluster of three hosts (and a fourth that may come) in one process, for tests of the command
- * line. `cluster DIR [new]`; new: host 3 is absent and nothing was created yet.
+ * line. `cluster DIR [new|old]`; new: host 3 is absent and nothing was created yet; old: the hosts need an upgrade.
  *
  * Real are the shell, the journal, the core, the stores (SQLite, in DIR/node1 …), the commands and the IPC,
  * which clusterctl reaches at node1. Made up are the network between the hosts (always in order, no loss but
@@ -130,7 +130,8 @@ int main(int argc, char **argv)
     guests = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
     loop = g_main_loop_new(NULL, FALSE);
     dir = ok ? argv[1] : NULL;
-    fresh = argc == 3;
+    fresh = argc == 3 && strcmp(argv[2], "new") == 0;
+    script.is_old = argc == 3 && strcmp(argv[2], "old") == 0;
     for (uint32_t i = 1; ok && i <= (fresh ? HOSTS - 1 : HOSTS); i++) {
         ok = host_start(&hosts[i], i, i, false);
     }

@@ -49,6 +49,8 @@ struct script {
     /* The percent of a CPU that each VM there uses, waits for, and loses to its quota. */
     unsigned load[HOSTS_MAX + 1][3];
     bool measures;
+    bool is_old;               /* hosts that start run the release before DEFAULTS_LEVEL */
+    int64_t later_ms;          /* all wall clocks are ahead by this much */
     unsigned configured_votes; /* corosync.conf's expected_votes; 0: it has none */
 };
 

@@ -40,7 +40,7 @@ static uint64_t now_ms(void *unused)
 static int64_t wall_ms(void *unused)
 {
     (void)unused;
-    return g_get_real_time() / 1000;
+    return g_get_real_time() / 1000 + script.later_ms;
 }
 
 static uint64_t random_u64(void *unused)
@@ -126,6 +126,7 @@ bool host_start(struct host *h, uint32_t id, uint32_t name, bool alone)
     (void)snprintf(c.cluster, sizeof c.cluster, "desk");
     (void)snprintf(c.boot, sizeof c.boot, "boot-%u-%u", id, ++h->boots);
     c.session = random_u64(NULL);
+    c.feature_level = script.is_old ? DEFAULTS_LEVEL - 1 : FEATURE_LEVEL;
     if (script.configured_votes != 0) {
         (void)err_set(&c.odd_quorum, RC_REFUSED, "corosync.conf sets 'quorum.expected_votes: %u'",
                       script.configured_votes);

@@ -25,6 +25,7 @@
  *   lacks N     host N finds no new volume's storage; 0: all do
  *   late N      host N's volume agents do not finish; 0: they do again
  *   unknown REQUEST…   the daemon does not know this request, like an older one
+ *   upgrade N   host N boots with the present release      later MS   the wall clocks advance
  *   die  at the next request, before it is answered
  *   quit
  *
@@ -95,6 +96,9 @@ static void host_order(const char *word, uint32_t id, const char *rest)
     } else if (strcmp(word, "start") == 0) {
         h->unwritten = false;
         start(id, id, false);
+    } else if (strcmp(word, "upgrade") == 0) {
+        script.is_old = false;
+        start(id, id, false);
     } else if (strcmp(word, "alone") == 0) {
         start(id, id, true);
     } else if (strcmp(word, "posing") == 0 && strlen(rest) == 11 && node_of(rest + 6) != 0) {
@@ -112,6 +116,8 @@ static void order_with_argument(const char *word, char *rest)
 {
     if (strcmp(word, "votes") == 0) {
         script.configured_votes = (unsigned)strtoul(rest, NULL, 10);
+    } else if (strcmp(word, "later") == 0) {
+        script.later_ms += strtol(rest, NULL, 10);
     } else if (strcmp(word, "slow") == 0) {
         script.slow_ms = (unsigned)strtoul(rest, NULL, 10);
     } else if (strcmp(word, "left") == 0) {

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/defaults.h"
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
 #include "rig.h"
@@ -151,6 +152,23 @@ static void show(struct rig *r, char **w, unsigned n)
                j->subject, j->node, j->timeout_ms / 1000, j->network[0] != '\0' ? ", network " : "",
                j->network);
     }
+}
+
+/* The options whose default has changed (K1). */
+static void show_options(struct rig *r, char **w, unsigned n)
+{
+    static const char *const keys[] = {
+        "no_quorum", "on_split", "release_locks", "starts_per_volume_max", "storage_loss", "network_loss"};
+    char text[TEXT_SIZE];
+
+    (void)w, (void)n;
+    printf("   ");
+    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+        option_text(option_find(keys[i]), &r->s->opt, text, sizeof text);
+        printf(" %s=%s", keys[i], text);
+    }
+    defaults_list_new_values(r->s, text);
+    printf("\n    announced: %s\n", text[0] != '\0' ? text : "nothing");
 }
 
 /* What a status says of many VMs at once is what is said of each alone. */
@@ -353,6 +371,7 @@ static const struct verb {
     {"well", 0, play_well, false},
     {"deadline", 0, play_deadline, false},
     {"show", 0, show, false},
+    {"options", 0, show_options, false},
     {"beating", 0, verb_beating, false},
     {"explain", 2, explain, false},
     {"fading", 0, verb_fading, false},

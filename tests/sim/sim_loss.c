@@ -239,7 +239,7 @@ static bool uses(const struct vm_world *w, int host, unsigned volume)
 static bool is_free(const struct state *st, const struct vm *vm)
 {
     return vm->rules == 0 && vm->fixed[0] == '\0' && vm->set.migration != MIG_NONE && !vm->suspended &&
-           vm_comes_back(vm) && vm_moves_on_storage_loss(st, vm);
+           vm_comes_back(vm) && vm_storage_loss_policy(st, vm) == LOSS_MOVE;
 }
 
 /* Another node alone has room for all that is on this one. */
@@ -359,8 +359,8 @@ void loss_fences(const struct state *st, uint32_t node)
     for (unsigned i = 0; i < st->vms; i++) {
         const struct vm *vm = st->vm[i];
 
-        if (vm_claim(vm, node) != NULL &&
-            (vm_find_volume_lost_on_node(st, vm, node) == NULL || !vm_moves_on_storage_loss(st, vm))) {
+        if (vm_claim(vm, node) != NULL && (vm_find_volume_lost_on_node(st, vm, node) == NULL ||
+                                           vm_storage_loss_policy(st, vm) != LOSS_MOVE)) {
             fail("D8: %s is fenced for a lost volume, and %s is there, which needs no fence",
                  sim.hosts[node - 1].name, vm->name);
         }

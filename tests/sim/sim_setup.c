@@ -14,6 +14,15 @@
 
 #define STEP_WAIT (20 * SECOND)
 
+static void setup_storage_loss(struct event *e)
+{
+    if (chance(600)) {
+        event_put(e, "storage_loss", "move");
+    } else if (sim.seed % 4 == 0) { /* the other seeds keep the default */
+        event_put(e, "storage_loss", "wait");
+    }
+}
+
 static void setup_options(struct event *e, unsigned level)
 {
     static const char *const ways[] = {"stop", "pause", "pause", "reset"};
@@ -31,15 +40,15 @@ static void setup_options(struct event *e, unsigned level)
         event_put(e, "unsteady_window_ms", "60000");
         event_put(e, "guest_hang_ms", "8000");
         event_put(e, "no_quorum", level >= KEEP_LEVEL && keep_is_played() ? "keep" : way);
-        event_put(e, "storage_loss", chance(600) ? "move" : "wait");
+        setup_storage_loss(e);
         event_put(e, "storage_loss_ms", "2000");
         event_put(e, "migration_transport", chance(300) ? "tls" : "auto");
     }
     if (level >= KEEP_LEVEL) {
         event_put(e, "rejoin_grace_ms", "4000");
     }
-    if (level >= job_row(JOB_RELEASE_LOCKS)->since && locks_release_is_played()) {
-        event_put(e, "release_locks", "yes");
+    if (level >= job_row(JOB_RELEASE_LOCKS)->since) {
+        event_put(e, "release_locks", locks_release_is_played() ? "yes" : "no");
     }
     if (level >= FENCE_HEALTH_LEVEL && sim.seed % 4 == 0) {
         event_put(e, "fence_query_interval_ms", "10000");

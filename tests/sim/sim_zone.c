@@ -35,8 +35,8 @@ void zone_draw_character(void)
 
 void zone_options(struct event *e, const struct state *st)
 {
-    if (is_played() && st->level >= ZONE_LEVEL) {
-        event_put(e, "on_split", "keep");
+    if (st->level >= ZONE_LEVEL && (is_played() || sim.seed % 2 == 0)) { /* others keep the default */
+        event_put(e, "on_split", is_played() ? "keep" : "recover");
     }
 }
 

@@ -304,6 +304,11 @@ void kit_settle(struct kit *k)
     kit_pass(k, 100);
 }
 
+void kit_use_no_quorum_stop(struct kit *k)
+{
+    k->sh->replica.st->opt.no_quorum = NO_QUORUM_STOP;
+}
+
 void kit_close(struct kit *k)
 {
     for (unsigned i = 0; i < k->runs; i++) {

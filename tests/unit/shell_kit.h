@@ -65,6 +65,8 @@ struct kit {
 /* Starts it, and brings it to an open term with its session known and its first inventory answered: nothing
  * runs here. */
 void kit_open(struct kit *k);
+/* Gives the cluster no_quorum=stop, as if no node had ever known the default (K2). */
+void kit_use_no_quorum_stop(struct kit *k);
 void kit_start(struct kit *k); /* only starts it */
 /* The same as a build that knows this feature level (0: this one's), from what is stored (taken over; NULL:
  * nothing is). 0, or shell_new's error. */

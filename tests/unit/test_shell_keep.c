@@ -61,13 +61,13 @@ static void store_entry(struct kit *k, const struct event *e)
 
 /* ---- K1 ---- */
 
-static void running_vms_without_quorum_is_opt_in_and_needs_all_nodes_to_support_it(void **state)
+static void running_vms_without_quorum_is_the_default_and_needs_all_nodes_to_support_it(void **state)
 {
     struct options o;
 
     (void)state;
     options_init(&o);
-    assert_int_equal(o.no_quorum, NO_QUORUM_STOP);
+    assert_int_equal(o.no_quorum, NO_QUORUM_KEEP);
     assert_int_not_equal(options_set(&o, KEEP_LEVEL - 1, "no_quorum", "keep", NULL), 0);
     assert_int_equal(options_set(&o, KEEP_LEVEL, "no_quorum", "keep", NULL), 0);
 }
@@ -81,6 +81,7 @@ static void a_node_is_assumed_to_use_the_old_quorum_loss_timeout_until_it_acks_t
 
     (void)state;
     kit_open(&k);
+    kit_use_no_quorum_stop(&k);
     kit_add_node(&k);
     st = shell_state(k.sh);
     assert_int_equal(kit_command(&k, EV_CMD_OPTION_SET, NULL, NULL, "no_quorum_timeout_ms", "20000", NULL),
@@ -541,7 +542,7 @@ static void with_scsi_fencing_a_lease_expires_if_a_live_coordinator_ignores_the_
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(running_vms_without_quorum_is_opt_in_and_needs_all_nodes_to_support_it),
+        cmocka_unit_test(running_vms_without_quorum_is_the_default_and_needs_all_nodes_to_support_it),
         cmocka_unit_test(a_node_is_assumed_to_use_the_old_quorum_loss_timeout_until_it_acks_the_new),
         cmocka_unit_test(a_node_with_scsi_fencing_stops_its_vms_on_quorum_loss_despite_policy_keep),
         cmocka_unit_test(a_node_running_vms_without_quorum_writes_a_heartbeat_file_to_storage),

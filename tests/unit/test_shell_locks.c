@@ -44,6 +44,7 @@ static const struct node *fence_node2(struct kit *k, const char *no_quorum, bool
     node2_heartbeat_ms = 0;
     two_nodes(k);
     add_device(k);
+    kit_use_no_quorum_stop(k);
     assert_int_equal(
         kit_command(k, EV_CMD_OPTION_SET, "", NULL, "release_locks", "yes", "no_quorum", no_quorum, NULL), 0);
     add_nfs_volume(k, "a", "/a");

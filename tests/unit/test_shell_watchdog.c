@@ -103,6 +103,7 @@ static void no_quorum_keep_disarms_the_watchdog_if_no_other_node_could_take_over
 
     (void)state;
     kit_open(&k);
+    kit_use_no_quorum_stop(&k);
     has_watchdog(&k, &d, true);
     assert_int_not_equal(self(&k)->armed_ms, 0);
     assert_int_equal(kit_command(&k, EV_CMD_OPTION_SET, NULL, NULL, "no_quorum", "keep", NULL), 0);
@@ -121,6 +122,7 @@ static void a_node_assumes_peers_rely_on_its_watchdog_as_soon_as_it_asks_to_arm_
 
     (void)state;
     kit_open(&k);
+    kit_use_no_quorum_stop(&k);
     has_watchdog(&k, &d, false);
     assert_false(lease_is_relied_on(&k.sh->lease));
     k.sh->base.p.watchdog.trusted = true;
@@ -139,6 +141,7 @@ static void the_watchdog_is_not_armed_until_a_recent_heartbeat_is_answered(void 
 
     (void)state;
     kit_open(&k);
+    kit_use_no_quorum_stop(&k);
     has_watchdog(&k, &d, false);
     kit_pass(&k, 60000);
     k.sh->base.p.watchdog.trusted = true;
@@ -175,6 +178,7 @@ static void the_watchdog_is_fed_until_lease_expiry_if_armed_and_forever_if_disar
 
     (void)state;
     kit_open(&k);
+    kit_use_no_quorum_stop(&k);
     has_watchdog(&k, &d, true);
     armed = self(&k)->armed_ms;
     assert_int_equal(armed, lease_duration_ms(&k.sh->lease) + BITES_MS);
@@ -230,6 +234,7 @@ static void at_shutdown_the_watchdog_is_disabled_only_after_the_cluster_is_infor
 
     (void)state;
     kit_open(&k);
+    kit_use_no_quorum_stop(&k);
     has_watchdog(&k, &d, true);
     assert_int_not_equal(self(&k)->armed_ms, 0);
     shell_leave(k.sh);
@@ -293,6 +298,7 @@ static void the_watchdog_is_disarmed_once_all_hosts_are_shutting_down(void **sta
 
     (void)state;
     kit_open(&k);
+    kit_use_no_quorum_stop(&k);
     has_watchdog(&k, &d, true);
     peer = &k.sh->replica.st->node[2];
     *peer = (struct node){.id = 2, .state = NODE_ONLINE};
@@ -327,6 +333,7 @@ static void the_watchdog_is_armed_only_while_the_peer_could_take_over(void **sta
         struct kit k;
 
         kit_open(&k);
+        kit_use_no_quorum_stop(&k);
         has_watchdog(&k, &d, true);
         j = k.sh->replica.j;
         j->members.v[j->members.n++] = (struct journal_member){2, 5, 1, JOURNAL_NODE, false};

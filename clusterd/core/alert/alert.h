@@ -22,6 +22,8 @@
 #define NOTICES_MAX     1000
 #define NOTICES_MAX_OLD 100 /* below OUTAGE_LEVEL */
 #define OUTAGE_LEVEL    10
+/* From this level, the class `quorum` includes the return of quorum. */
+#define QUORUM_ALERT_LEVEL 11
 /* The maximum number of attempts to send one notice; with the delays between them, they take two hours.
  * Once that many have failed, each further notice gets only one attempt, until a delivery succeeds. */
 #define ALERT_TRIES    20

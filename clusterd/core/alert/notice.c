@@ -6,6 +6,7 @@
  * before the entry is applied, and notice_queue_for_changes() compares them afterwards.
  */
 #include "core/alert/alert.h"
+#include "core/defaults.h"
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
 #include "core/node/failure.h"
@@ -172,7 +173,9 @@ static void fill_node_notice(const struct apply *a, const struct notice_baseline
                    b->text);
     }
     if (node != NULL && a->e->kind == EV_QUORUM_OUTAGE && a->e->subject[0] == '\0') {
-        set_notice(n, ALERT_NODE | ALERT_PROBLEM, true, "%s", b->text);
+        uint32_t class = a->s->level >= QUORUM_ALERT_LEVEL ? ALERT_QUORUM : 0;
+
+        set_notice(n, ALERT_NODE | ALERT_PROBLEM | class, true, "%s", b->text);
     }
     if (node != NULL && a->e->kind == EV_NODE_START_TEST) {
         set_notice(n, ALERT_NODE | ALERT_PROBLEM, a->e->kvs == 0, "%s", b->text);
@@ -504,6 +507,21 @@ static void fill_quorum_notice(const struct apply *a, const struct notice_baseli
     }
 }
 
+static void fill_defaults_notice(const struct apply *a, const struct notice_baseline *b, struct notice *n)
+{
+    char new_values[TEXT_SIZE], old_values[TEXT_SIZE];
+
+    if (a->e->kind == EV_DEFAULTS) {
+        set_notice(n, ALERT_PROBLEM, true, "%s", b->text);
+    } else if (a->e->kind == EV_LEVEL && defaults_are_announced(a->s)) {
+        defaults_list_new_values(a->s, new_values);
+        defaults_list_old_values(a->s, old_values);
+        set_notice(n, ALERT_PROBLEM, false,
+                   "in 24 hours, new defaults apply: %s; to keep the old values: clusterctl option set %s",
+                   new_values, old_values);
+    }
+}
+
 /* Entries about alerts cause no notices, because each delivery would otherwise trigger another one. */
 static bool is_about_alerts(const struct event *e, const struct notice_baseline *b)
 {
@@ -536,6 +554,7 @@ int notice_queue_for_changes(struct apply *a, const struct notice_baseline *b)
     fill_vm_notice(a, b, &n);
     fill_site_notice(a, b, &n);
     fill_quorum_notice(a, b, &n);
+    fill_defaults_notice(a, b, &n);
     shutdown_filter_notice(a, state_op(a->s, b->op), &n);
     return notice_add(a, &n);
 }

@@ -1,6 +1,7 @@
 #include "core/fence/lock_release.h"
 #include "core/network/address.h"
 #include "core/alert/alert.h"
+#include "core/defaults.h"
 #include "core/node/certificate.h"
 #include "core/fence/policy.h"
 #include "core/fence/verify.h"
@@ -188,6 +189,7 @@ int level_raise(struct apply *a, unsigned level)
         a->s->cold = (struct cold_start){a->s->term, a->index};
     }
     a->s->level = level;
+    defaults_handle_level_raise(a, old.level);
     processor_record_host_cpu_for_all_vms(a->s);
     return 0;
 }
@@ -448,6 +450,7 @@ static int dispatch(struct apply *a)
         [EV_NODE_ISOLATED] = apply_node_isolated,
         [EV_OUTAGE_OVER] = apply_outage_over,
         [EV_SPLIT_KEPT] = apply_split_kept,
+        [EV_DEFAULTS] = apply_new_defaults,
         [EV_NODE_POLICY] = apply_node_policy_acknowledged,
         [EV_QUORUM_OUTAGE] = apply_nothing,
         [EV_FENCE_SEEN] = apply_fence_status_report,

@@ -1,6 +1,7 @@
 /* command.c - what an operator asked for: checked, refused with a reason, or begun. */
 #include "core/network/address.h"
 #include "core/alert/alert.h"
+#include "core/defaults.h"
 #include "core/fence/policy.h"
 #include "core/node/zone.h"
 #include "core/op/create.h"
@@ -49,6 +50,9 @@ static int cmd_option_set(struct apply *a)
     }
     backup_note_options(a, &o);
     a->s->opt = o;
+    for (unsigned i = 0; i < a->e->kvs; i++) {
+        defaults_note_explicit(a->s, a->e->kv[i].key);
+    }
     return 0;
 }
 

@@ -126,6 +126,19 @@ static void serialize_cluster_options(struct codec *c, struct options *o)
 #undef X
 }
 
+static void serialize_defaults(struct codec *c, struct defaults *d)
+{
+    unsigned count;
+    const struct option_row *rows = option_rows(&count);
+
+    for (unsigned i = 0; i < count; i++) {
+        if (c->level >= rows[i].level) {
+            serialize_bool(c, &d->is_explicit[i]);
+        }
+    }
+    serialize_i64(c, &d->due_ms);
+}
+
 static void serialize_disarm(struct codec *c, struct disarm *p)
 {
     serialize_u64(c, &p->index);
@@ -194,6 +207,9 @@ void serialize_cluster_wide_state(struct codec *c, struct state *s)
         C_STR(c, s->witness.zone);
         serialize_u64(c, &s->outage.index);
         serialize_i64(c, &s->outage.since_ms);
+    }
+    if (c->level >= DEFAULTS_LEVEL) {
+        serialize_defaults(c, &s->defaults);
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         bool there = s->node[id].id != 0;

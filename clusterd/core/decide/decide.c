@@ -1,5 +1,6 @@
 /* decide.c - a round of the coordinator's decisions: who is looked at, and in which order. */
 #include "core/alert/alert.h"
+#include "core/defaults.h"
 #include "core/storage_move/copy.h"
 #include "core/decide/decide.h"
 #include "core/exclusive/exclusive.h"
@@ -522,6 +523,7 @@ int core_decide_all(const struct state *s, const struct world *w, struct decisio
     d.all = true;
     look_at_nodes(&d);
     look_at_vms(&d, s->vm, s->vms);
+    decide_new_defaults(&d);
     decide_alert_jobs(&d);
     shutdown_decide_phase(&d);
     decide_fini(&d);
@@ -577,6 +579,7 @@ int core_decide(struct state *s, const struct world *w, struct decisions *out)
     look_at_vms(&d, s->look, s->looks);
     s->look_nodes = d.nodes_wait;
     decide_outage_end(&d);
+    decide_new_defaults(&d);
     decide_alert_jobs(&d);
     shutdown_decide_phase(&d);
     decide_fini(&d);

@@ -63,8 +63,8 @@ void core_deadline_why(const struct state *s, enum deadline_kind kind, uint64_t 
                     duration_text(s->opt.startup_grace_ms).text);
     } else if (kind == DL_LOSS) {
         text_format(why, TEXT_SIZE,
-                    "a node has had no access to a volume for %s (storage_loss_ms), so VMs with "
-                    "storage_loss=move are moved off that node (D8)",
+                    "a node has had no access to a volume for %s (storage_loss_ms), so its VMs are "
+                    "moved off that node unless they have storage_loss=wait (D8)",
                     duration_text(s->opt.storage_loss_ms).text);
     }
 }

@@ -1,6 +1,6 @@
 /*
- * uplink.c - keeps VMs off a node whose bridge has lost its physical link (uplink). A VM with
- * network_loss=move is also migrated away from such a node.
+ * uplink.c - keeps VMs off a node whose bridge has lost its physical link (uplink). A VM is also
+ * migrated away from such a node, unless it has network_loss=wait.
  */
 #include "core/guest/guest.h"
 #include "core/load/optimize.h"

@@ -3,8 +3,8 @@
  *
  * The node's VMs stall: QEMU pauses them on an I/O error, or hangs in the kernel. Depending on
  * storage_loss, they wait and resume automatically when access returns, or they leave the node. They leave
- * by live migration if possible. Otherwise the node is fenced, because its kernel could still write a dead
- * QEMU's data to the storage.
+ * by live migration if possible. Otherwise only storage_loss=move restarts them elsewhere. The node is fenced
+ * for that, because its kernel could still write a dead QEMU's data to the storage.
  */
 #ifndef CLUSTERD_CORE_LOST_PATH_H
 #define CLUSTERD_CORE_LOST_PATH_H
@@ -32,10 +32,12 @@ const struct volume *vm_find_volume_lost_on_node(const struct state *s, const st
  * writes may still be in the node's kernel (C4). */
 enum obs_state loss_adjust_observation(const struct state *s, const struct vm *vm, uint32_t node,
                                        enum obs_state obs);
-/* Whether storage_loss=move applies to the VM. */
-bool vm_moves_on_storage_loss(const struct state *s, const struct vm *vm);
-/* Whether the VM must now leave the node: the loss has lasted for storage_loss_ms, and other nodes can
- * write to each lost volume. */
+/* Returns the VM's storage_loss setting, or the option if it has none. */
+enum storage_loss vm_storage_loss_policy(const struct state *s, const struct vm *vm);
+/* Whether the VM should now live-migrate off the node: the loss has lasted for storage_loss_ms, and other
+ * nodes can write to each lost volume. */
+bool vm_should_migrate_after_loss(const struct state *s, const struct vm *vm, uint32_t node);
+/* Whether it must also leave if that takes a fence and a restart (storage_loss=move). */
 bool vm_must_leave_after_loss(const struct state *s, const struct vm *vm, uint32_t node);
 /* Whether it is safe to fence a running node: a fence device is verified for it, no other node is failing,
  * and the others keep quorum (D8, N6). Otherwise `why` has the reason. */

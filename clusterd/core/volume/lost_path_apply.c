@@ -55,14 +55,14 @@ static void clear_loss(struct volume *v, uint32_t node)
 }
 
 /* Lets the node's VMs that use the volume retry immediately, and resets their failure counts. Without
- * `for_all_vms`, this applies only to VMs with storage_loss=move. */
+ * `for_all_vms`, VMs with storage_loss=wait are left out. */
 static void cancel_retry_delays(struct apply *a, const struct volume *v, uint32_t node, bool for_all_vms)
 {
     for (unsigned i = 0; i < a->s->vms; i++) {
         struct vm *vm = a->s->vm[i];
 
         if (vm_claim(vm, node) != NULL && vm_uses_volume(vm, v) &&
-            (for_all_vms || vm_moves_on_storage_loss(a->s, vm))) {
+            (for_all_vms || vm_storage_loss_policy(a->s, vm) != LOSS_WAIT)) {
             vm->wait = false;
             vm->tries = vm->conflicts = 0;
             resume_reset_failure_counts(vm);
@@ -248,10 +248,11 @@ enum obs_state loss_adjust_observation(const struct state *s, const struct vm *v
     return obs == OBS_ABSENT && vm_find_volume_lost_on_node(s, vm, node) != NULL ? OBS_UNKNOWN : obs;
 }
 
-bool vm_moves_on_storage_loss(const struct state *s, const struct vm *vm)
+enum storage_loss vm_storage_loss_policy(const struct state *s, const struct vm *vm)
 {
-    return vm->set.storage_loss == VM_LOSS_DEFAULT ? s->opt.storage_loss == LOSS_MOVE
-                                                   : vm->set.storage_loss == VM_LOSS_MOVE;
+    /* The setting has the option's choices, after "default". */
+    return (enum storage_loss)(vm->set.storage_loss == VM_LOSS_DEFAULT ? s->opt.storage_loss
+                                                                       : vm->set.storage_loss - 1);
 }
 
 /* Whether another online node has written to the volume since storage_loss_ms expired. */
@@ -265,7 +266,7 @@ static bool other_node_can_write(const struct state *s, const struct volume *v, 
     return false;
 }
 
-bool vm_must_leave_after_loss(const struct state *s, const struct vm *vm, uint32_t node)
+bool vm_should_migrate_after_loss(const struct state *s, const struct vm *vm, uint32_t node)
 {
     bool leaves = false;
 
@@ -283,7 +284,13 @@ bool vm_must_leave_after_loss(const struct state *s, const struct vm *vm, uint32
             return false;
         }
     }
-    return leaves && vm_moves_on_storage_loss(s, vm) && vm_comes_back(vm) && !vm->suspended;
+    return leaves && vm_storage_loss_policy(s, vm) != LOSS_WAIT && !vm->suspended;
+}
+
+bool vm_must_leave_after_loss(const struct state *s, const struct vm *vm, uint32_t node)
+{
+    return vm_storage_loss_policy(s, vm) == LOSS_MOVE && vm_comes_back(vm) &&
+           vm_should_migrate_after_loss(s, vm, node);
 }
 
 /* ---- consequences for the node ---- */
@@ -401,7 +408,7 @@ bool loss_allows_node_drain_or_fence(const struct state *s, const struct node *n
 void loss_describe_affected_vms(const struct state *s, const struct volume *v, uint32_t node,
                                 char out[TEXT_SIZE])
 {
-    unsigned vms = 0, moving = 0;
+    unsigned vms = 0, moving = 0, waiting = 0;
     char names[VMS_NAMED * (NAME_SIZE + 4) + 32] = "";
     size_t len = 0;
 
@@ -411,7 +418,8 @@ void loss_describe_affected_vms(const struct state *s, const struct volume *v, u
         if (vm_claim(vm, node) == NULL || !vm_uses_volume(vm, v)) {
             continue;
         }
-        moving += vm_moves_on_storage_loss(s, vm);
+        moving += vm_storage_loss_policy(s, vm) == LOSS_MOVE;
+        waiting += vm_storage_loss_policy(s, vm) == LOSS_WAIT;
         if (vms++ < VMS_NAMED) {
             len += (size_t)snprintf(names + len, sizeof names - len, "%s'%s'", len ? ", " : "", vm->name);
         }
@@ -425,7 +433,9 @@ void loss_describe_affected_vms(const struct state *s, const struct volume *v, u
     }
     text_format(out, TEXT_SIZE, "VM%s %s %s stalled on that node%s", vms == 1 ? "" : "s", names,
                 vms == 1 ? "is" : "are",
-                moving == 0     ? " until the volume is available again (storage_loss=wait)"
+                waiting == vms  ? " until the volume is available again (storage_loss=wait)"
                 : moving == vms ? " and will be moved if other nodes keep access (storage_loss=move)"
-                                : "; VMs with storage_loss=move will be moved if other nodes keep access");
+                : waiting == 0
+                    ? "; live migration is tried if other nodes keep access"
+                    : "; live migration is tried if other nodes keep access, except with storage_loss=wait");
 }

@@ -57,16 +57,11 @@ static bool live_migration_is_worth_trying(const struct state *s, const struct v
     return c->obs != OBS_UNKNOWN || (tries == 0 && vm->unclear_looks < UNCLEAR_LOOKS_STOP);
 }
 
-static void explain_storage_wait(struct decide *d, const struct vm *vm, const struct volume *v, uint32_t node)
+static void explain_storage_wait(struct decide *d, const struct volume *v, uint32_t node)
 {
     const char *name = decide_node_name(d, node);
 
-    if (!vm_moves_on_storage_loss(d->s, vm)) {
-        decide_note(d,
-                    "node '%s' has lost access to volume '%s'; with storage_loss=wait, the VM resumes "
-                    "automatically when access returns (D8)",
-                    name, v->name);
-    } else if ((v->lost_long & NODE_BIT(node)) == 0 && loss_count_failed_fences(d->s, v, node) != 0) {
+    if ((v->lost_long & NODE_BIT(node)) == 0 && loss_count_failed_fences(d->s, v, node) != 0) {
         decide_note(d,
                     "node '%s' has lost access to volume '%s', and fencing the node failed; will retry "
                     "automatically (D8)",
@@ -104,8 +99,7 @@ static void start_live_migration_after_loss(struct decide *d, const struct vm *v
     }
     place_take(d, vm, to);
     text_format(text, sizeof text,
-                "node '%s' has lost access to volume '%s', which other nodes can still write to "
-                "(storage_loss=move); %.200s (D8)",
+                "node '%s' has lost access to volume '%s', which other nodes can still write to; %.200s (D8)",
                 decide_node_name(d, from), v->name, why);
     e = decide_emit_begin(d, vm, OP_LIVE, 0, from, to, text);
     if (e != NULL) {
@@ -114,6 +108,20 @@ static void start_live_migration_after_loss(struct decide *d, const struct vm *v
 }
 
 static const struct vm *vm_requiring_evacuation(struct decide *d, const struct node *n);
+
+/* Whether the VM can only wait on its node. It is then resumed periodically, because the mount might work
+ * after all. Other VMs are not, because their QEMU could hang in the kernel and then no longer migrate. */
+static bool vm_can_only_wait(const struct state *s, const struct vm *vm, const struct volume *v,
+                             uint32_t node)
+{
+    enum storage_loss policy = vm_storage_loss_policy(s, vm);
+    node_set tried;
+
+    if (policy != LOSS_MIGRATE) {
+        return policy == LOSS_WAIT;
+    }
+    return (v->online & ~NODE_BIT(node)) == 0 || !live_migration_is_worth_trying(s, vm, node, &tried);
+}
 
 bool decide_vm_after_storage_loss(struct decide *d, const struct vm *vm)
 {
@@ -124,12 +132,18 @@ bool decide_vm_after_storage_loss(struct decide *d, const struct vm *vm)
     if (v == NULL || vm->wanted != WANT_RUNNING || vm->suspended) {
         return false;
     }
-    if (!vm_must_leave_after_loss(d->s, vm, node)) {
-        explain_storage_wait(d, vm, v, node);
-        /* Return false to let the caller resume the VM periodically, because the mount might work after
-         * all. Do not resume a VM with storage_loss=move, because its QEMU could hang in the kernel and
-         * then no longer migrate. */
-        return vm->wait || vm_moves_on_storage_loss(d->s, vm);
+    if (vm_can_only_wait(d->s, vm, v, node)) {
+        decide_note(d,
+                    "node '%s' has lost access to volume '%s'; %s, the VM resumes automatically when access "
+                    "returns (D8)",
+                    decide_node_name(d, node), v->name,
+                    vm_storage_loss_policy(d->s, vm) == LOSS_WAIT ? "with storage_loss=wait"
+                                                                  : "because it cannot be live-migrated");
+        return vm->wait;
+    }
+    if (!vm_should_migrate_after_loss(d->s, vm, node)) {
+        explain_storage_wait(d, v, node);
+        return true;
     }
     if (decide_paused(d)) {
         return true;

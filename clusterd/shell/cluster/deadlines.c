@@ -95,7 +95,7 @@ static uint64_t deadline_duration_with_backoff(const struct deadlines *dl, const
         /* The lost node has the same corosync timeouts. */
         return ms + lease_slow_ring_extension_ms(dl->lease);
     }
-    if (d->kind == DL_SCHEDULE) {
+    if (d->kind == DL_SCHEDULE || d->kind == DL_DEFAULTS) {
         return ms < WALL_CLOCK_MS ? ms : WALL_CLOCK_MS;
     }
     if (r != NULL && volume_has_waiting_vms(dl, d->id)) {
@@ -227,12 +227,22 @@ static void rebuild_timers(struct deadlines *dl)
     dl->renewals = dl->local->renewals;
 }
 
-/* Restarts the timer of a scheduled operation, and returns true, if the wall clock has not reached its time.
- */
+/* Returns the wall clock time that the timer waits for, or 0 if it measures a duration. */
+static int64_t scheduled_time_ms(const struct state *s, const struct deadline_timer *w)
+{
+    const struct op *o = w->kind == DL_SCHEDULE ? state_op(s, w->id) : NULL;
+
+    if (w->kind == DL_DEFAULTS) {
+        return s->defaults.due_ms;
+    }
+    return o != NULL ? o->at_ms : 0;
+}
+
+/* Restarts such a timer, and returns true, if the wall clock has not reached its time. */
 static bool postpone_until_scheduled_time(const struct deadlines *dl, struct deadline_timer *w)
 {
-    const struct op *o = w->kind == DL_SCHEDULE ? state_op(dl->local->st, w->id) : NULL;
-    int64_t left_ms = o != NULL ? o->at_ms - dl->base->p.clock.wall_ms(dl->base->p.clock.ctx) : 0;
+    int64_t at_ms = scheduled_time_ms(dl->local->st, w);
+    int64_t left_ms = at_ms != 0 ? at_ms - dl->base->p.clock.wall_ms(dl->base->p.clock.ctx) : 0;
 
     if (left_ms <= 0) {
         return false;
