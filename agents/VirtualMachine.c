@@ -35,6 +35,7 @@ static const struct ocf_param params[] = {VM_AGENT_PARAMS(OCF_PARAM, OCF_PARAM) 
     X(images)                                                                                                \
     X(sync)                                                                                                  \
     X(dump)                                                                                                  \
+    X(test_route)                                                                                            \
     X(reach)                                                                                                 \
     X(take_over)                                                                                             \
     X(discard)                                                                                               \

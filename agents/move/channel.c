@@ -20,12 +20,38 @@ enum channel channel_parse(const char *word)
     return (enum channel)i;
 }
 
-static bool uri_uses_transport(const char *uri, const char *protocol)
+const char *channel_word(enum channel c)
 {
-    const char *plus = strchr(uri, '+');
+    return channel_words[c];
+}
 
-    return plus != NULL && strncmp(plus + 1, protocol, strlen(protocol)) == 0 &&
-           strncmp(plus + 1 + strlen(protocol), "://", 3) == 0;
+enum uri_kind channel_uri_kind(const char *uri)
+{
+    /* What follows the driver's name. The first match counts. */
+    static const struct {
+        const char *prefix;
+        enum uri_kind kind;
+    } kinds[] = {
+        {":///", URI_LOCAL},  {"+unix:///", URI_LOCAL}, {"+tcp://localhost/", URI_LOCAL},
+        {"+tcp://", URI_TCP}, {"://", URI_TLS},         {"+tls://", URI_TLS},
+        {"+ssh://", URI_SSH}, {"+libssh://", URI_SSH},  {"+libssh2://", URI_SSH},
+    };
+    const char *rest = uri + strcspn(uri, "+:");
+
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+        if (strncmp(rest, kinds[i].prefix, strlen(kinds[i].prefix)) == 0) {
+            return kinds[i].kind;
+        }
+    }
+    return URI_OTHER;
+}
+
+static int refuse_unknown_encryption(const char *uri, struct err *e)
+{
+    (void)err_set(e, RC_REFUSED, "this host's migration_uri '%.200s' uses neither TLS nor SSH", uri);
+    err_hint(e, "remove migration_uri from /etc/clusterd/clusterd.conf and restart clusterd, or run: "
+                "clusterctl option set migration_transport=plain");
+    return RC_REFUSED;
 }
 
 static int refuse_conflicting_uri(const char *uri, const char *word, struct err *e)
@@ -40,9 +66,14 @@ static int refuse_conflicting_uri(const char *uri, const char *word, struct err 
 int channel_get_allowed_route_kinds(enum channel c, bool has_certificate, bool has_addresses, const char *uri,
                                     bool *try_tls_addresses, bool *try_uri, struct err *e)
 {
+    enum uri_kind kind = channel_uri_kind(uri);
+
     *try_tls_addresses = c != CHANNEL_SSH && has_certificate && has_addresses;
-    *try_uri = c != CHANNEL_TLS || uri_uses_transport(uri, "tls");
-    if (c == CHANNEL_SSH && !uri_uses_transport(uri, "ssh")) {
+    *try_uri = c != CHANNEL_TLS || kind == URI_TLS;
+    if (c == CHANNEL_AUTO && (kind == URI_LOCAL || kind == URI_OTHER)) {
+        return refuse_unknown_encryption(uri, e);
+    }
+    if (c == CHANNEL_SSH && kind != URI_SSH) {
         return refuse_conflicting_uri(uri, "ssh", e);
     }
     if (*try_tls_addresses || *try_uri) {
@@ -60,9 +91,26 @@ int channel_get_allowed_route_kinds(enum channel c, bool has_certificate, bool h
 
 void channel_apply_to_route(enum channel c, struct route *route)
 {
-    route->tls =
-        c != CHANNEL_PLAIN && (route->tls || (c == CHANNEL_TLS && uri_uses_transport(route->uri, "tls")));
-    route->tunnelled = c == CHANNEL_SSH;
+    enum uri_kind kind = channel_uri_kind(route->uri);
+
+    route->tls = c != CHANNEL_PLAIN && kind == URI_TLS;
+    route->tunnelled = c != CHANNEL_PLAIN && kind == URI_SSH;
+}
+
+bool channel_error_blames_certificate(const char *error)
+{
+    return strcasestr(error, "certificate") != NULL || strstr(error, "credentials") != NULL ||
+           strstr(error, "TLS directory") != NULL;
+}
+
+bool channel_fall_back_to_tunnel(enum channel c, struct route *route, const char *error)
+{
+    if (c != CHANNEL_AUTO || !route->tls || !channel_error_blames_certificate(error)) {
+        return false;
+    }
+    route->tls = false;
+    route->tunnelled = true;
+    return true;
 }
 
 int channel_check_supports_method(enum channel c, bool wants_rdma, bool wants_parallel_streams, struct err *e)
@@ -87,5 +135,24 @@ int channel_check_supports_method(enum channel c, bool wants_rdma, bool wants_pa
 
 const char *channel_name_used_for_memory(const struct route *route, bool rdma)
 {
-    return route->tunnelled ? "ssh" : route->tls && !rdma ? "tls" : "plain";
+    if (rdma || (!route->tls && !route->tunnelled)) {
+        return channel_word(CHANNEL_PLAIN);
+    }
+    return channel_word(channel_uri_kind(route->uri) == URI_SSH ? CHANNEL_SSH : CHANNEL_TLS);
+}
+
+enum channel channel_for_external_hosts(const char *from_uri, const char *to_uri)
+{
+    enum uri_kind from = channel_uri_kind(from_uri), to = channel_uri_kind(to_uri);
+
+    if (from == URI_TCP || to == URI_TCP) {
+        return CHANNEL_PLAIN;
+    }
+    if (from == URI_TLS || to == URI_TLS) {
+        return CHANNEL_TLS;
+    }
+    if (from == URI_OTHER || to == URI_OTHER) {
+        return CHANNEL_COUNT;
+    }
+    return from == URI_SSH || to == URI_SSH ? CHANNEL_SSH : CHANNEL_COUNT;
 }

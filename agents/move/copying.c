@@ -39,6 +39,12 @@ static int add_bandwidth_params(const struct copying *c, unsigned long long mib_
                : rc;
 }
 
+/* An operator's choice of RDMA overrides the tunnel. The method that replaces a refused RDMA does not. */
+static bool uses_tunnel(const struct copying *c)
+{
+    return c->route.tunnelled && c->method != METHOD_RDMA;
+}
+
 static unsigned migration_flags(const struct copying *c)
 {
     unsigned flags = VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER;
@@ -52,7 +58,7 @@ static unsigned migration_flags(const struct copying *c)
     flags |= c->steer.may_post_copy ? VIR_MIGRATE_POSTCOPY : 0;
     flags |= c->resumes ? post_copy_resume_flag() : 0;
     flags |= c->route.tls && c->method != METHOD_RDMA ? VIR_MIGRATE_TLS : 0;
-    flags |= c->route.tunnelled ? VIR_MIGRATE_TUNNELLED : 0;
+    flags |= uses_tunnel(c) ? VIR_MIGRATE_TUNNELLED : 0;
     return flags;
 }
 
@@ -107,7 +113,7 @@ static int call_libvirt_migrate(void *arg)
     char uri[600];
 
     build_migration_data_uri(c, uri);
-    if (uri[0] != '\0' && !c->route.tunnelled) {
+    if (uri[0] != '\0' && !uses_tunnel(c)) {
         rc = virTypedParamsAddString(&params, &n, &max, VIR_MIGRATE_PARAM_URI, uri);
     }
     rc = rc == 0 ? lanes_add_tls_destination(&c->lanes, &c->route, &params, &n, &max) : rc;
@@ -157,7 +163,7 @@ static void limit_downtime_for_guest_heartbeat(struct steer *s, uint32_t heartbe
 
 static bool can_use_configured_migration_networks(const struct copying *c)
 {
-    return c->data_uri[0] == '\0' && !c->route.tunnelled;
+    return c->data_uri[0] == '\0' && !uses_tunnel(c);
 }
 
 /* Initialises c->steer for a new attempt. Post-copy is disabled with parallel streams, because QEMU
@@ -246,6 +252,19 @@ static void compress_if_link_is_slow(struct copying *c, uint64_t memory_bytes)
     }
 }
 
+/* The tunnel is a single stream on libvirt's own connection. */
+static void adapt_to_tunnel(struct copying *c)
+{
+    if (!uses_tunnel(c)) {
+        return;
+    }
+    if (method_is_parallel(c->method)) {
+        ocf_say("progress: step: continuing with one stream, because the memory travels through a tunnel");
+        c->method = METHOD_SINGLE;
+    }
+    lanes_skip_migration_networks(&c->lanes, "is not used, because the memory travels through a tunnel");
+}
+
 static void choose_memory_copy_method(struct copying *c, virDomainPtr dom)
 {
     struct transport_facts facts = {.memory = virDomainGetMaxMemory(dom) * 1024ull,
@@ -326,6 +345,13 @@ static bool prepare_retry_if_possible(struct copying *c, enum job_end attempt_re
     if (switch_to_newly_assigned_network(c) || disable_post_copy_if_target_refused(c)) {
         return true;
     }
+    if (!stalled && channel_fall_back_to_tunnel(c->channel, &c->route, c->why)) {
+        ocf_say(
+            "progress: step: continuing through libvirt's connection, because QEMU cannot use TLS: %.150s",
+            c->why);
+        adapt_to_tunnel(c);
+        return true;
+    }
     if (!stalled && fall_back_to_next_method(c)) {
         return true;
     }
@@ -384,8 +410,8 @@ enum job_end copying_migrate_with_retries(struct copying *c, virDomainPtr dom, c
     beside = virt_beside(dom);
     pace_await_last(beside);
     choose_memory_copy_method(c, dom);
-    lanes_parse_network_list(&c->lanes,
-                             can_use_configured_migration_networks(c) ? ocf_get("migration_networks") : "");
+    lanes_parse_network_list(&c->lanes, c->data_uri[0] == '\0' ? ocf_get("migration_networks") : "");
+    adapt_to_tunnel(c);
     lanes_put_reachable_networks_first(&c->lanes);
     do {
         watch.stalled_ms = lanes_have_untried_network(&c->lanes) ? stalled_ms : 0;

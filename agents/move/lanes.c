@@ -187,6 +187,16 @@ bool lanes_switch_to_next_network(struct lanes *l, const char *why)
     return true;
 }
 
+void lanes_skip_migration_networks(struct lanes *l, const char *why)
+{
+    if (lanes_have_untried_network(l)) {
+        record_skipped_network(l, &l->lane[l->at], why);
+    }
+    l->lane[0] = l->lane[l->n - 1];
+    l->n = 1;
+    l->at = 0;
+}
+
 void lanes_replace_network_list(struct lanes *l, const struct lanes *new_list)
 {
     struct lanes next = *new_list;

@@ -42,6 +42,8 @@ int lanes_add_tls_destination(const struct lanes *l, const struct route *route, 
 bool lanes_have_untried_network(const struct lanes *l); /* true if untried networks remain */
 /* Records why the current network failed, and advances to the next one. Returns false if none is left. */
 bool lanes_switch_to_next_network(struct lanes *l, const char *why);
+/* Leaves only the route that is used to reach libvirt, and records why. */
+void lanes_skip_migration_networks(struct lanes *l, const char *why);
 /* Replaces the networks with a new list from clusterd. */
 void lanes_replace_network_list(struct lanes *l, const struct lanes *new_list);
 /* Prints the network that was used and why others were skipped, unless the first choice was used. */

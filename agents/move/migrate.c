@@ -194,6 +194,7 @@ static int check_target(const char *source, const char *target)
     }
     if (route_find_reachable(m.c.channel, ocf_get("node_addresses"), m.uri, ocf_left_ms() / 3, &m.c.route,
                              &there, &e) != RC_OK) {
+        route_say_closed(&e);
         ocf_say("begun: no");
         return ocf_fail(OCF_ERR_GENERIC, "cannot migrate VM '%s': %s; the VM is still running on %s; %s",
                         vm.name, e.msg, source, e.hint);

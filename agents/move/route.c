@@ -11,8 +11,10 @@
 #include "base/ocf.h"
 #include "vm/action.h"
 #include "vm/vm.h"
+#include "move/copying.h"
 
 #define ROUTES_MAX 8
+#define NO_VM      "00000000-0000-0000-0000-000000000000"
 /* Timeout for each attempt to reach another node's libvirt. It is long enough for a booting or swapping
  * host, but limited because the VM's lock is held. */
 #define ROUTE_MS 15000L
@@ -46,14 +48,26 @@ static unsigned list_tls_routes(const char *addresses, struct route *routes, uns
     return n;
 }
 
-/* Replaces a vague TLS error with its likely cause. libvirt only logs what is wrong with a certificate,
- * and then closes the connection. */
-static const char *explain_tls_error(const char *libvirt_error)
+/* Returns the part of libvirt's error that names the cause, and may cut `error`, because an event has little
+ * space. libvirt only logs what is wrong with a certificate, and then closes the connection. */
+static const char *extract_cause(char *error)
 {
-    return strstr(libvirt_error, "verify peer's certificate") != NULL ||
-                   strstr(libvirt_error, "TLS confirmation") != NULL
-               ? "a host's TLS certificate is expired, revoked or not from this cluster (clusterctl validate)"
-               : libvirt_error;
+    char *ssh = strstr(error, "Cannot recv data: "), *reset = strstr(error, ": Connection reset by peer");
+    char *port = strstr(error, "unable to connect to server at '") != NULL ? strstr(error, "': ") : NULL;
+
+    if (strstr(error, "verify peer's certificate") != NULL || strstr(error, "TLS confirmation") != NULL) {
+        return "a host's TLS certificate is expired, revoked or not from this cluster (clusterctl validate)";
+    }
+    if (ssh != NULL && reset != NULL) {
+        *reset = '\0';
+    }
+    error[strcspn(error, "\r\n")] = '\0';
+    return port != NULL ? port + strlen("': ") : ssh != NULL ? ssh + strlen("Cannot recv data: ") : error;
+}
+
+static bool host_has_certificate(void)
+{
+    return access(PKI_DIR "/host.pem", F_OK) == 0;
 }
 
 /* Lists the routes to the other node's libvirt that `channel` (the migration_transport setting) allows,
@@ -64,8 +78,8 @@ static unsigned list_allowed_routes(enum channel channel, const char *addresses,
     bool tls, other;
     unsigned n = 0;
 
-    if (channel_get_allowed_route_kinds(channel, access(PKI_DIR "/host.pem", F_OK) == 0, *addresses != '\0',
-                                        fallback_uri, &tls, &other, err) != RC_OK) {
+    if (channel_get_allowed_route_kinds(channel, host_has_certificate(), *addresses != '\0', fallback_uri,
+                                        &tls, &other, err) != RC_OK) {
         return 0;
     }
     n = tls ? list_tls_routes(addresses, routes, ROUTES_MAX - 1) : 0;
@@ -105,13 +119,17 @@ int route_find_reachable(enum channel channel, const char *addresses, const char
             return RC_OK;
         }
         len += (size_t)snprintf(why + len, sizeof why - len, "%s'%s' (%s)", i > 0 ? " or at " : "",
-                                route->uri, explain_tls_error(e.msg));
+                                route->uri, extract_cause(e.msg));
         len = len < sizeof why ? len : sizeof why - 1;
     }
     if (channel == CHANNEL_TLS) {
         (void)err_set(err, RC_UNREACHABLE, "cannot reach libvirt (migration_transport=tls) at %.440s", why);
         err_hint(err,
                  "check the certificates (clusterctl validate), or allow other transports: " CHANNEL_ANY);
+    } else if (channel != CHANNEL_SSH && *addresses != '\0') {
+        (void)err_set(err, RC_UNREACHABLE, "cannot reach libvirt at %.440s%s", why,
+                      host_has_certificate() ? "" : ", and this host has no TLS certificate");
+        err_hint(err, "check TCP port 16514 and the certificates (clusterctl validate), or root's SSH login");
     } else {
         (void)err_set(err, RC_UNREACHABLE, "cannot reach libvirt at %.480s", why);
         err_hint(err, "test the connection: virsh -c %s list", routes[0].uri);
@@ -119,13 +137,19 @@ int route_find_reachable(enum channel channel, const char *addresses, const char
     return RC_UNREACHABLE;
 }
 
+void route_say_closed(const struct err *why)
+{
+    ocf_say("no_route: %.300s", why->msg);
+}
+
 static int print_reachable_libvirt_uri(struct action *a)
 {
     enum virt_state state;
     struct route route;
 
-    (void)snprintf(vm.uuid, sizeof vm.uuid, "00000000-0000-0000-0000-000000000000"); /* matches no VM */
-    if (route_find_reachable(CHANNEL_AUTO, ocf_get("node_addresses"), ocf_get("hypervisor"), ocf_left_ms(),
+    (void)snprintf(vm.uuid, sizeof vm.uuid, NO_VM);
+    /* No guest data is sent, so every route is allowed. */
+    if (route_find_reachable(CHANNEL_PLAIN, ocf_get("node_addresses"), ocf_get("hypervisor"), ocf_left_ms(),
                              &route, &state, &a->error) != RC_OK) {
         return RC_UNREACHABLE;
     }
@@ -140,4 +164,35 @@ const struct action_row action_reach = {
     .description = "prints the URI at which this host can reach another host's libvirt. Tries the addresses "
                    "in parameter 'node_addresses' first, then the URI in parameter 'hypervisor'.",
     .run = print_reachable_libvirt_uri,
+};
+
+static int test_route(struct action *a)
+{
+    enum channel channel = channel_parse(ocf_get("migrate_transport"));
+    enum virt_state state;
+    struct route route;
+    char uri[sizeof route.uri];
+    int rc = migrate_fill_uri("migration_uri", ocf_meta("migrate_target"), uri, sizeof uri);
+
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    if (channel_uri_kind(uri) == URI_SSH && strchr(uri, '?') == NULL) {
+        /* Otherwise ssh tries empty passwords, and the repeated test could get root locked out. */
+        (void)snprintf(uri + strlen(uri), sizeof uri - strlen(uri), "?no_tty=1");
+    }
+    (void)snprintf(vm.uuid, sizeof vm.uuid, NO_VM);
+    rc = route_find_reachable(channel, ocf_get("node_addresses"), uri, ocf_left_ms() * 3 / 4, &route, &state,
+                              &a->error);
+    if (rc != RC_OK) {
+        route_say_closed(&a->error);
+    }
+    return rc;
+}
+
+const struct action_row action_test_route = {
+    .name = "test-route",
+    .timeout_s = 180,
+    .description = "tests whether the 'migrate_to' action could reach libvirt on its target node.",
+    .run = test_route,
 };

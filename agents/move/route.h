@@ -16,5 +16,7 @@
 int route_find_reachable(enum channel channel, const char *addresses, const char *fallback_uri,
                          long timeout_ms, struct route *route, enum virt_state *vm_state_there,
                          struct err *err);
+/* Tells clusterd that route_find_reachable() has failed with this error. */
+void route_say_closed(const struct err *why);
 
 #endif

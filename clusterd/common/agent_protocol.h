@@ -9,6 +9,7 @@
 #define CLUSTERD_COMMON_AGENT_PROTOCOL_H
 
 #include <stdbool.h>
+#include <string.h>
 
 /* ---- parameters ---- */
 
@@ -63,7 +64,7 @@
     X(migration_data_uri, OCF_STRING, NULL, false, false, "URI for the migration data",                       \
       "URI to which a live migration sends the VM's memory, such as tcp://%s or "                             \
       "tcp://%s.migration.example; %s is replaced by the target's name. If unset, the target's libvirt "      \
-      "chooses the address.")                                                                                 \
+      "chooses the address. A tunnel does not use this URI.")                                                 \
     X(migration_networks, OCF_STRING, "", false, false, "networks for the migration data",                    \
       "Space-separated list of NAME=ADDRESS/MIB, preferred network first. ADDRESS is the target's address "   \
       "in network NAME. MIB is the bandwidth limit in MiB/s (0: no limit). If a network fails, the next is "  \
@@ -94,8 +95,8 @@
       "Bandwidth measured in earlier migrations, in KiB/s, or 0 if unknown. If this value shows that the "    \
       "link is slow, the VM's memory is compressed from the start of the migration.")                         \
     X(migrate_transport, OCF_STRING, "auto", false, false, "encryption of the migration data",                \
-      "auto: encrypted if both hosts have a cluster certificate; tls: encrypted, or the migration fails; "    \
-      "plain: never encrypted; ssh: tunnelled through SSH.")                                                  \
+      "auto: TLS, or else a tunnel through SSH; unencrypted only if migration_uri uses qemu+tcp. tls: only "  \
+      "TLS. plain: never encrypted. ssh: only the tunnel.")                                                   \
     X(migrate_stop_max_ms, OCF_INTEGER, "2000", false, false,                                                 \
       "maximum downtime when migrating a busy VM, in ms",                                                     \
       "If the guest dirties memory as fast as it is transferred, the allowed downtime is raised step by "     \
@@ -188,6 +189,8 @@
     X(keep, OCF_BOOLEAN, "0", false, false, "keep the old disks",                                             \
       "If set, the 'transfer' and 'hand_over' actions do not delete the old disks. The 'mirror' and "         \
       "'copy' actions record the old files, so that a move back can reuse them.")                             \
+    X(unencrypted, OCF_BOOLEAN, "0", false, false, "allow an unencrypted migration with an external host",    \
+      "If set, the 'hand_over', 'take_over' and 'transfer' actions send memory and disks unencrypted.")       \
     X(cluster_vm, OCF_STRING, "", false, false, "UUID of a VM that a cluster manages",                        \
       "The 'transfer' action refuses to move the VM with this UUID.")                                         \
     X(marks, OCF_BOOLEAN, "0", false, false, "report which VMs clusterd has started",                         \
@@ -465,6 +468,8 @@ struct result_row {
     X(domain_type, .to = TO_JOB, .level = 8) /* N9: "kvm" or "qemu", for the canary of a drill */            \
     X(refused, .to = TO_JOB, .level = 10)    /* why an update or a restore can succeed on no node */         \
     X(killed, .to = TO_JOB, .level = 10)     /* why a stop had to force the VM off */                        \
+    X(no_route, .to = TO_JOB | TO_SHELL, .level = 11) /* why no route leads to the migration's target */     \
+    X(encryption, .to = TO_JOB, .level = 11) /* of a migration with an external host: tls, ssh or plain */   \
     X(state, .to = TO_SHELL)                 /* the VM's state after the action */                           \
     X(cold, .to = TO_SHELL)                  /* why memory was not saved with the guest running */           \
     X(progress, .to = TO_SHELL)              /* progress; clusterd reads it while the action runs */         \
@@ -565,7 +570,8 @@ struct result_row {
  */
 #define OPERATION_RESULTS(X)                                                                                 \
     /* how the VM's memory was sent: tls, plain or ssh */                                                    \
-    X(transport, JOB_MIGRATE, OP_BIT(OP_LIVE) | OP_BIT(OP_QUICK), 6, 8)                                      \
+    X(transport, JOB_MIGRATE, OP_BIT(OP_LIVE) | OP_BIT(OP_QUICK) | OP_BIT(OP_LEAVE) | OP_BIT(OP_ARRIVE), 6,  \
+      8)                                                                                                     \
     /* what was done to the VM's disks, for people */                                                        \
     X(summary, JOB_CHANGE_DISKS, OP_BIT(OP_DISK_CHANGE), 8, 320)                                             \
     /* how the started VM differs from its definition; level 10: also why a stop had to force it off */      \
@@ -576,5 +582,13 @@ struct result_row {
 #define X(key, ...) RESULT_##key,
 enum agent_result { AGENT_RESULTS(X) OPERATION_RESULTS(X) RESULT_COUNT };
 #undef X
+
+/* Describes a value of the results `transport` and `encryption`, for people. */
+static inline const char *transport_text(const char *word)
+{
+    return strcmp(word, "tls") == 0   ? "encrypted with TLS"
+           : strcmp(word, "ssh") == 0 ? "through an SSH tunnel"
+                                      : "unencrypted";
+}
 
 #endif

@@ -59,6 +59,7 @@ static void an_unavailable_migration_transport_is_refused_with_a_hint(void **unu
     (void)unused;
     does_not_go(CHANNEL_TLS, false, true, SSH, "requires a cluster certificate", "cluster setup");
     does_not_go(CHANNEL_TLS, true, false, TCP, TCP, "remove migration_uri");
+    does_not_go(CHANNEL_AUTO, true, false, "qemu+ext://node2/system", "neither TLS nor SSH", "=plain");
     does_not_go(CHANNEL_SSH, true, false, TLS, TLS, "remove migration_uri");
 }
 
@@ -70,15 +71,47 @@ static const char *channel_used(enum channel c, struct route route, bool rdma)
 
 static void a_migration_reports_whether_it_used_tls_ssh_or_plain_tcp(void **unused)
 {
-    const struct route ours = {.uri = TLS, .tls = true}, own = {.uri = TLS}, ssh = {.uri = SSH};
+    const struct route tls = {.uri = TLS}, ssh = {.uri = SSH}, tcp = {.uri = TCP};
 
     (void)unused;
-    assert_string_equal(channel_used(CHANNEL_AUTO, ours, false), "tls");
-    assert_string_equal(channel_used(CHANNEL_AUTO, ours, true), "plain"); /* RDMA */
-    assert_string_equal(channel_used(CHANNEL_AUTO, ssh, false), "plain");
-    assert_string_equal(channel_used(CHANNEL_PLAIN, ours, false), "plain");
-    assert_string_equal(channel_used(CHANNEL_TLS, own, false), "tls");
+    assert_string_equal(channel_used(CHANNEL_AUTO, tls, false), "tls");
+    assert_string_equal(channel_used(CHANNEL_AUTO, ssh, false), "ssh");
+    assert_string_equal(channel_used(CHANNEL_AUTO, tcp, false), "plain");
+    assert_string_equal(channel_used(CHANNEL_AUTO, tls, true), "plain"); /* RDMA */
+    assert_string_equal(channel_used(CHANNEL_AUTO, ssh, true), "plain");
+    assert_string_equal(channel_used(CHANNEL_PLAIN, tls, false), "plain");
+    assert_string_equal(channel_used(CHANNEL_PLAIN, ssh, false), "plain");
+    assert_string_equal(channel_used(CHANNEL_TLS, tls, false), "tls");
     assert_string_equal(channel_used(CHANNEL_SSH, ssh, false), "ssh");
+}
+
+static void only_auto_replaces_a_qemu_without_certificates_by_the_tunnel(void **unused)
+{
+    static const char lacks[] = "Unable to access credentials /etc/pki/qemu/ca-cert.pem";
+    struct route route = {.uri = TLS, .tls = true};
+
+    (void)unused;
+    assert_false(channel_fall_back_to_tunnel(CHANNEL_TLS, &route, lacks));
+    assert_false(channel_fall_back_to_tunnel(CHANNEL_AUTO, &route, "No route to host"));
+    assert_true(channel_fall_back_to_tunnel(CHANNEL_AUTO, &route, lacks));
+    assert_true(route.tunnelled);
+    assert_string_equal(channel_name_used_for_memory(&route, false), "tls");
+    assert_false(channel_fall_back_to_tunnel(CHANNEL_AUTO, &route, lacks));
+}
+
+static void external_hosts_get_unencrypted_data_only_with_a_tcp_uri(void **unused)
+{
+    static const char local[] = "qemu:///system";
+
+    (void)unused;
+    assert_int_equal(channel_for_external_hosts(local, SSH), CHANNEL_SSH);
+    assert_int_equal(channel_for_external_hosts("qemu+libssh2://a/system", local), CHANNEL_SSH);
+    assert_int_equal(channel_for_external_hosts("qemu+tcp://localhost/system", SSH), CHANNEL_SSH);
+    assert_int_equal(channel_for_external_hosts(local, "qemu://a/system"), CHANNEL_TLS);
+    assert_int_equal(channel_for_external_hosts(SSH, TLS), CHANNEL_TLS);
+    assert_int_equal(channel_for_external_hosts(TCP, SSH), CHANNEL_PLAIN);
+    assert_int_equal(channel_for_external_hosts(local, "qemu+unix:///system?socket=/run/a"), CHANNEL_COUNT);
+    assert_int_equal(channel_for_external_hosts("qemu+ext:///system?command=a", SSH), CHANNEL_COUNT);
 }
 
 static void migration_methods_that_the_chosen_transport_cannot_encrypt_are_refused(void **unused)
@@ -153,6 +186,8 @@ int main(void)
         cmocka_unit_test(migration_transport_determines_which_libvirt_connections_are_tried),
         cmocka_unit_test(an_unavailable_migration_transport_is_refused_with_a_hint),
         cmocka_unit_test(a_migration_reports_whether_it_used_tls_ssh_or_plain_tcp),
+        cmocka_unit_test(only_auto_replaces_a_qemu_without_certificates_by_the_tunnel),
+        cmocka_unit_test(external_hosts_get_unencrypted_data_only_with_a_tcp_uri),
         cmocka_unit_test(migration_methods_that_the_chosen_transport_cannot_encrypt_are_refused),
         cmocka_unit_test(only_valid_migration_transport_names_are_accepted),
     };

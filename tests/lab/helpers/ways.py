@@ -119,3 +119,12 @@ def refused(t, one, target, *words):
         check(False, f"it has moved to {target}")
     wait_until("it ticks", one.ticking, 20)
     check(one.hosts() == [node], f"it runs on on {node}")
+
+
+def close_tls_port(host):
+    host.run("nft", "add table inet tls; add chain inet tls in { type filter hook input priority 0; }; "
+             "add rule inet tls in tcp dport 16514 reject with tcp reset")
+
+
+def open_tls_port(host):
+    host.run("nft", "delete table inet tls")
