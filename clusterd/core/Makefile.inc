@@ -83,6 +83,7 @@ libcore_a_SOURCES = \
 	clusterd/core/network/network.h \
 	clusterd/core/network/vlan.c clusterd/core/network/vlan.h \
 	clusterd/core/node/certificate.c clusterd/core/node/certificate.h \
+	clusterd/core/node/routes.c clusterd/core/node/routes.h \
 	clusterd/core/node/hung_libvirt.c clusterd/core/node/hung_libvirt.h \
 	clusterd/core/node/failure.c clusterd/core/node/failure.h \
 	clusterd/core/node/isolation.c clusterd/core/node/isolation.h \

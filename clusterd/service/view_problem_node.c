@@ -407,6 +407,24 @@ static void report_certificate_problem(const struct node *n, struct json_object 
         n->name, n->certificate);
 }
 
+/* Reports the nodes to which this node cannot live-migrate (core/node/routes.h). */
+static void report_closed_routes(const struct view *v, const struct node *n, struct json_object *problems)
+{
+    const struct routes *r = &n->pace.routes;
+    node_set closed = r->closed & view_nodes_online(v->s);
+    char names[TEXT_SIZE];
+
+    if (closed == 0 || n->state != NODE_ONLINE || n->no_tls) {
+        return;
+    }
+    view_put_problem(
+        problems, PROBLEM_BAD_CERTIFICATE, n->name,
+        "open TCP port 16514 between the nodes and test the certificates (clusterctl validate), or "
+        "let root log in by SSH; until then, a drain uses quick migration where necessary",
+        "node '%s' has a connection or certificate problem that prevents live migration to %s%s%s", n->name,
+        view_names_text(v, closed, names, sizeof names), r->why[0] != '\0' ? ": " : "", r->why);
+}
+
 static void report_fenced_node(const struct node *n, struct json_object *problems)
 {
     enum off_by by = n->failure.lasts ? n->failure.by : OFF_BY_NOTHING;
@@ -480,6 +498,7 @@ static void report_additional_node_problems(const struct view *v, const struct n
     if (n->certificate[0] != '\0') {
         report_certificate_problem(n, problems);
     }
+    report_closed_routes(v, n, problems);
     if (start_test_has_failed(v->s, n) && n->state == NODE_ONLINE && n->mode == MODE_ACTIVE) {
         report_failed_start_test(v, n, problems);
     }

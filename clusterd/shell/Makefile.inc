@@ -37,6 +37,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/consensus/witness.c clusterd/shell/consensus/witness.h \
 	clusterd/shell/host/address.c clusterd/shell/host/address.h \
 	clusterd/shell/host/bridges.c clusterd/shell/host/bridges.h \
+	clusterd/shell/host/route_tests.c clusterd/shell/host/route_tests.h \
 	clusterd/shell/host/certificates.c clusterd/shell/host/certificates.h \
 	clusterd/shell/host/load.c clusterd/shell/host/load.h \
 	clusterd/shell/host/load_counters.c clusterd/shell/host/load_counters.h \

@@ -25,6 +25,7 @@ static const struct probe_row {
     {&app_checks_probe, offsetof(struct shell, app_checks), AFTER_INVENTORY},
     {&uplinks_probe, offsetof(struct shell, uplinks), AFTER_INVENTORY},
     {&certificates_probe, offsetof(struct shell, certificates), AFTER_INVENTORY},
+    {&route_tests_probe, offsetof(struct shell, route_tests), AFTER_INVENTORY},
     {&storage_watch_probe, offsetof(struct shell, storage_watch), AFTER_INVENTORY},
     {&processors_probe, offsetof(struct shell, processors), AFTER_INVENTORY},
     {&start_tests_probe, offsetof(struct shell, start_tests), AFTER_INVENTORY},
@@ -249,6 +250,7 @@ static void init_reporting_modules(struct shell *sh)
                                              .proposals = &sh->proposals,
                                              .runs = &sh->runs,
                                              .look_ms = sh->base.now + CERTIFICATES_FIRST_MS};
+    sh->route_tests = (struct route_tests){.proposals = &sh->proposals, .runs = &sh->runs};
     sh->storage_watch = (struct storage_watch){
         .proposals = &sh->proposals, .runs = &sh->runs, .due_ms = sh->base.now + STORAGE_FIRST_MS};
     sh->start_tests =

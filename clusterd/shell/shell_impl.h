@@ -20,6 +20,7 @@
 #include "shell/vm/app_checks.h"
 #include "shell/cluster/arbiter.h"
 #include "shell/host/certificates.h"
+#include "shell/host/route_tests.h"
 #include "shell/consensus/counts.h"
 #include "shell/cluster/deadlines.h"
 #include "shell/cluster/decider.h"
@@ -87,6 +88,7 @@ struct shell {
     struct app_checks app_checks;
     struct uplinks uplinks;
     struct certificates certificates;
+    struct route_tests route_tests;
     struct storage_watch storage_watch;
     struct vlans vlans;
     struct details details;

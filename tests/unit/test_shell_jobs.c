@@ -1074,6 +1074,37 @@ static void a_migration_knows_its_way(void **state)
     }
 }
 
+static void end_route_test(struct kit *k, unsigned after_ms, int code, const char *output)
+{
+    kit_pass(k, after_ms - 1000);
+    assert_null(kit_find(k, "test-route"));
+    kit_pass(k, 1500);
+    assert_non_null(kit_find(k, "test-route"));
+    kit_end(k, kit_find(k, "test-route"), code, output);
+    kit_pass(k, 100);
+}
+
+static void a_route_closes_after_two_failed_tests_and_opens_after_one_success(void **state)
+{
+    const struct routes *routes;
+    struct kit k;
+
+    (void)state;
+    kit_open(&k);
+    kit_add_node(&k);
+    k.sh->base.cfg.migration_uri = "";
+    k.sh->replica.st->node[2].state = NODE_ONLINE;
+    routes = &k.sh->replica.st->node[1].pace.routes;
+    end_route_test(&k, 30000, 1, "no_route: refused\n");
+    assert_int_equal(routes->closed, 0);
+    end_route_test(&k, 5000, 1, "no_route: refused\n");
+    assert_int_equal(routes->closed, NODE_BIT(2));
+    assert_string_equal(routes->why, "refused");
+    end_route_test(&k, 5000, 0, "");
+    assert_int_equal(routes->closed, 0);
+    kit_close(&k);
+}
+
 static void a_migration_that_is_in_vain_ends(void **state)
 {
     (void)state;
@@ -1149,6 +1180,7 @@ int main(void)
         cmocka_unit_test(a_cancel_awaits_what_cannot_be_undone),
         cmocka_unit_test(only_new_figures_are_progress),
         cmocka_unit_test(a_migration_knows_its_way),
+        cmocka_unit_test(a_route_closes_after_two_failed_tests_and_opens_after_one_success),
         cmocka_unit_test(an_agent_without_a_job_is_minded),
     };
 

@@ -69,6 +69,7 @@ static void result_migrate(struct apply *a, struct vm *vm, const struct job *j)
     const struct node *n = state_node(a->s, j->to);
     const bool explains_failure = a->s->level >= 2 && a->e->num != 0;
 
+    routes_apply_migration_result(a, j);
     if (event_get(a->e, "network") != NULL) { /* another one than was decided on */
         network_record_on_op(a->s, j->op, event_get(a->e, "network"));
     }

@@ -7,6 +7,7 @@
  */
 #include "core/load/optimize.h"
 #include "core/op/move_time.h"
+#include "core/op/op.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -266,6 +267,7 @@ static uint32_t choose_target_node(const struct search *se, const struct candida
              source_percent = rating_of_node_for_vm(&se->d, c->vm, from).cpu_percent;
     node_set preferred = place_preferred(c->vm), nodes = 0;
     node_set allowed = ~(se->busy | se->d.unsteady | se->d.live_closed | NODE_BIT(from)) &
+                       ~live_migration_unreachable_nodes(&se->d, from) &
                        optimize_acceptable_targets_for_vm(&se->d, c->vm) &
                        ((preferred & NODE_BIT(from)) != 0 ? preferred : ~(node_set)0);
     char why[TEXT_SIZE];

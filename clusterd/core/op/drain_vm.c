@@ -146,6 +146,9 @@ static enum op_kind drain_op_kind_if_savable(const struct decide *d, const struc
     if (vm->tries >= tries + DRAIN_TRIES) { /* the fallback method has limited attempts too (L2) */
         return OP_NONE;
     }
+    if (way == OP_QUICK && live_migration_unreachable_nodes(d, drain->node) != 0) {
+        return OP_QUICK; /* refused live migrations may have used up the attempts */
+    }
     if (drain_may_shut_down(d, vm, drain)) {
         return OP_STOP;
     }
@@ -241,6 +244,10 @@ const char *why_vm_cannot_leave_node(const struct decide *d, const struct vm *vm
     if (vm_stuck_live(vm) != NULL && !failed) {
         return vm_stuck_live(vm);
     }
+    if (off && !failed && live_migration_unreachable_nodes(d, vm->claim[0].node) != 0) {
+        return "the VM can only be live-migrated, but its node has no route to another node (clusterctl "
+               "status)";
+    }
     if (off && !failed) {
         return d->s->opt.migration_transport == MEMORY_BY_TLS
                    ? "the VM can be neither saved nor live-migrated; live migration must be enabled, with "
@@ -280,6 +287,16 @@ static bool together_partner_is_stopping(const struct decide *d, const struct vm
     return false;
 }
 
+/* Whether quick migration replaces the live migration, because the drained node has no route to `to`. */
+static bool quick_replaces_live(const struct decide *d, const struct vm *vm, const struct op *drain,
+                                uint32_t to)
+{
+    return (live_migration_unreachable_nodes(d, drain->node) & NODE_BIT(to)) != 0 &&
+           drain->mode != MIG_LIVE && vm->set.migration == MIG_AUTO && vm_moves_saved(d->s, vm) &&
+           vm_exclusive(d->s, vm) == NULL && !drill_owns_op(d->s, drain) &&
+           vm_find_volume_lost_on_node(d->s, vm, drain->node) == NULL;
+}
+
 enum op_kind drain_choose_vm_op_and_target(const struct decide *d, const struct vm *vm,
                                            const struct op *drain, uint32_t *to, bool *obstacle_is_temporary,
                                            char why[TEXT_SIZE])
@@ -310,7 +327,7 @@ enum op_kind drain_choose_vm_op_and_target(const struct decide *d, const struct 
     }
     *to = place_of(d, vm, &p, obstacle_is_temporary, why);
     if (*to != 0) {
-        return kind;
+        return kind == OP_LIVE && quick_replaces_live(d, vm, drain, *to) ? OP_QUICK : kind;
     }
     /* One plan runs at a time, and the next one might make room for this VM. */
     *obstacle_is_temporary = *obstacle_is_temporary ||
@@ -402,6 +419,10 @@ static const char *migration_method_reason(const struct decide *d, const struct 
     if (vm_exclusive(d->s, vm) != NULL) {
         return kind == OP_LIVE ? "together with its exclusive volume"
                                : "because the VM's exclusive volume must move with it";
+    }
+    if (kind == OP_QUICK && live_migration_unreachable_nodes(d, drain->node) != 0 &&
+        (live_migration_has_no_target(d, drain->node) || drain_choose_op_kind(d, vm, drain) == OP_LIVE)) {
+        return "because live migration has no route to the target";
     }
     if (kind == OP_QUICK && live_migration_has_no_target(d, drain->node)) {
         return d->s->opt.migration_transport == MEMORY_BY_TLS

@@ -1,7 +1,8 @@
 /*
  * live_off.c - nodes that take no part in live migration, as source or target (REQ-L5). An operator can
  * disable it for a node, for example if the node's CPUs or network cards are unsuitable. With
- * migration_transport=tls, nodes without certificates are excluded too. This file also applies `node set`.
+ * migration_transport=tls, nodes without certificates are excluded too, and a pair of nodes can lack a route
+ * (node/routes.h). This file also applies `node set`.
  */
 #include "core/volume/default_volume.h"
 #include "core/node/zone.h"
@@ -78,10 +79,16 @@ void live_migration_explain_exclusion(const struct node *n, char why[TEXT_SIZE])
     }
 }
 
+node_set live_migration_unreachable_nodes(const struct decide *d, uint32_t from)
+{
+    return d->s->node[from].pace.routes.closed & d->open;
+}
+
 bool live_migration_has_no_target(const struct decide *d, uint32_t from)
 {
-    return d->live_closed != 0 &&
-           ((d->live_closed & NODE_BIT(from)) != 0 || (d->open & ~d->live_closed & ~NODE_BIT(from)) == 0);
+    node_set closed = d->live_closed | live_migration_unreachable_nodes(d, from);
+
+    return closed != 0 && ((closed & NODE_BIT(from)) != 0 || (d->open & ~closed & ~NODE_BIT(from)) == 0);
 }
 
 bool live_excludes_target(const struct decide *d, const struct vm *vm, uint32_t node)

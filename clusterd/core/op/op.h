@@ -363,8 +363,10 @@ const struct node *live_migration_find_node_without_tls(const struct state *s, u
 node_set live_migration_excluded_nodes(const struct state *s);
 /* Writes why the node is in live_migration_excluded_nodes(). */
 void live_migration_explain_exclusion(const struct node *n, char why[TEXT_SIZE]);
+/* Returns the available nodes to which the node has no route (node/routes.h). */
+node_set live_migration_unreachable_nodes(const struct decide *d, uint32_t from);
 /* Whether no VM can leave the node by live migration, because this node or all other available nodes are
- * in live_migration_excluded_nodes(). */
+ * in live_migration_excluded_nodes() or unreachable. */
 bool live_migration_has_no_target(const struct decide *d, uint32_t from);
 /* Whether the VM would move by live migration, but cannot move to this node because the node is in
  * live_migration_excluded_nodes(). */

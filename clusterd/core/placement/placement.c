@@ -403,6 +403,9 @@ uint32_t place_best(const struct decide *d, node_set nodes, node_set preferred, 
         nodes &= ~vm_nodes_without_uplink(d, vm);
         *ground = GROUND_UPLINK;
     }
+    if (vm->claims == 1 && decide_ready(d, vm->claim[0].node)) {
+        nodes = avoid_if_possible(nodes, live_migration_unreachable_nodes(d, vm->claim[0].node));
+    }
     nodes = avoid_if_possible(nodes, d->unsteady);
     if (vm->check_avoids != 0 && avoid_if_possible(nodes, NODE_BIT(vm->check_avoids)) != nodes) {
         nodes &= ~NODE_BIT(vm->check_avoids);

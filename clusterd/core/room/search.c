@@ -13,6 +13,7 @@
 #include "core/guest/guest.h"
 #include "core/load/optimize.h"
 #include "core/op/move_time.h"
+#include "core/op/op.h"
 #include "core/placement/impl.h"
 #include "core/rolling/drill.h"
 #include "core/vm/images.h"
@@ -139,6 +140,7 @@ static node_set targets_of(struct room_search *r, struct resident *v)
         optimize_may_rebalance_vm(d, vm)) {
         v->targets = place_reachable(d, vm) & vm_cpu_compatible_nodes(d->s, vm) &
                      optimize_acceptable_targets_for_vm(d, vm) & ~d->live_closed & ~d->unsteady &
+                     ~live_migration_unreachable_nodes(d, vm->claim[0].node) &
                      ~state_nodes_with_same_host_uuid(d->s, vm->claim[0].node) & ~vm_claim_set(vm);
     }
     v->has_targets = true;

@@ -18,6 +18,7 @@
 #include "core/volume/default_volume.h"
 #include "core/volume/storage_driver.h"
 #include "core/volume/volume_identity.h"
+#include "shell/host/route_tests.h"
 
 #define CANARY_UUID "c1a57e4d-ca4a-4400-8000-000000000001"
 #define WAYS_SIZE   (NETWORKS_KEPT * (NAME_SIZE + SUBNET_ADDRESS + 16))
@@ -233,19 +234,6 @@ static void put_resume_params(struct vm_call *c)
 
 /* ---- live migration ---- */
 
-/* Passes the configured migration_uri, or else the target's corosync addresses. */
-static void put_migration_uri_or_addresses(struct vm_call *c)
-{
-    const struct node *n = state_node(c->st, c->r->job.to);
-    const char *uri = c->js->base->cfg.migration_uri;
-
-    if (uri != NULL && uri[0] != '\0') {
-        params_put(&c->param, VM_PARAM(migration_uri), "%s", uri);
-    } else if (n != NULL && n->address[0] != '\0') {
-        params_put(&c->param, VM_PARAM(node_addresses), "%s", n->address);
-    }
-}
-
 /* Passes the method that an operator chose for this migration, or else the cluster's option. */
 static void put_migration_method(struct vm_call *c)
 {
@@ -334,10 +322,8 @@ static void put_migrate_params(struct vm_call *c)
     const struct job *j = &c->r->job;
 
     put_host_files_checksum(c);
-    params_put(&c->param, META_PARAM(migrate_source), "%s", cfg->name);
-    params_put(&c->param, META_PARAM(migrate_target), "%s", local_state_node_name(c->js->local, j->to));
+    route_put_params(c->js->runs, j->to, &c->param);
     put_cpu_features(&c->param, c->st, c->vm);
-    put_migration_uri_or_addresses(c);
     put_migration_method(c);
     params_put(&c->param, VM_PARAM(migrate_stop_max_ms), "%u", c->vm->set.migrate_downtime_ms);
     params_put(&c->param, VM_PARAM(migrate_line_kib_s), "%u",
@@ -737,11 +723,9 @@ int job_run_canary_migration(struct jobs *js, struct run *r)
 
     c.spec =
         (struct run_spec){.agent = "VirtualMachine", .action = "canary", .timeout_ms = r->job.timeout_ms};
-    params_put(&c.param, META_PARAM(migrate_source), "%s", js->base->cfg.name);
-    params_put(&c.param, META_PARAM(migrate_target), "%s", local_state_node_name(js->local, r->job.to));
+    route_put_params(js->runs, r->job.to, &c.param);
     params_put(&c.param, VM_PARAM(uuid), "%s", CANARY_UUID);
     params_put(&c.param, VM_PARAM(again), "%d", r->job.node == c.st->rolling.node);
-    put_migration_uri_or_addresses(&c);
     put_cluster_option_param(&c, VM_PARAM(migrate_transport), offsetof(struct options, migration_transport));
     return run_agent(js->runs, r, &c.spec, &c.param);
 }

@@ -38,6 +38,7 @@ enum run_purpose {
     RUN_APP_CHECKS,   /* runs the guests' application checks */
     RUN_GUESTS,       /* checks that the guests respond */
     RUN_CERTIFICATES, /* checks this host's certificates */
+    RUN_ROUTE_TEST,   /* tests whether a live migration could reach another node */
     RUN_STORAGE,      /* checks the storage that this host serves or uses (N10) */
     RUN_LIBVIRT,      /* diagnoses an unresponsive libvirtd, and may restart it (N6) */
     RUN_PROCESSORS,   /* reads the CPU features that this host offers and that VMs use */
