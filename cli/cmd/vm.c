@@ -589,6 +589,7 @@ static int migrate_options(struct cli *c, struct json_object *options)
         put_bool(options, "keep", true);
     }
     query_option(c, "limit", options);
+    query_option(c, "unencrypted", options);
     query_option(c, "ignore-uplink", options);
     return rc;
 }

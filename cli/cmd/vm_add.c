@@ -138,7 +138,7 @@ static struct json_object *build_vm_add_args(struct cli *c, const struct additio
  * are also allowed for a VM with disks on a node's local storage. */
 static int check_import_only_options(struct cli *c)
 {
-    static const char *const only[] = {"storage", "limit", "keep", "to", "network"};
+    static const char *const only[] = {"storage", "limit", "keep", "to", "network", "unencrypted"};
 
     for (size_t i = local_disks_move_is_requested(c) ? 3 : 0;
          i < sizeof only / sizeof *only && !is_external_import(c); i++) {
@@ -171,6 +171,7 @@ static int put_import_options(struct cli *c, const struct addition *a, struct js
     rc = query_option_pairs(c, "network", "networks", "use the form OLD=NEW, for example --network br0=lan",
                             args);
     query_option(c, "limit", args);
+    query_option(c, "unencrypted", args);
     if (shared != NULL && json_object_object_length(shared) > 0) {
         put_json(args, "shared", json_object_get(shared));
     }

@@ -30,7 +30,7 @@ async function clusterOptions() {
 const mediumOffers = async () => ({2: (await newVmOffers())["--iso"]});
 
 const MOVES_DISKS = ["--storage", "--disk", "--keep"];
-const LEAVES_CLUSTER = ["--from-host", "--to-host", "--to-site", "--network", "--pool"];
+const LEAVES_CLUSTER = ["--from-host", "--to-host", "--to-site", "--network", "--pool", "--unencrypted"];
 
 /** @type {Record<string, Action[]>} by place */
 export const ACTIONS = {

@@ -277,7 +277,8 @@ static int migrate_one_vm_to_site(struct cli *c, const char *name, struct json_o
 /* Refuses options that belong to other kinds of migration. */
 static int refuse_incompatible_options(struct cli *c)
 {
-    static const char *const others[] = {"to", "storage", "disk", "to-host", "pool", "quick", "keep"};
+    static const char *const others[] = {"to",   "storage", "disk", "to-host",
+                                         "pool", "quick",   "keep", "unencrypted"};
     char named[200] = "";
 
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {

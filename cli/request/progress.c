@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "client.h"
+#include "common/agent_protocol.h"
 #include "common/units.h"
 #include "output/output.h"
 
@@ -70,6 +71,11 @@ void progress_describe_operation(struct json_object *op, char *out, size_t size)
     }
 }
 
+static bool involves_external_host(struct json_object *op)
+{
+    return strcmp(out_text(op, "kind"), "hand-over") == 0 || strcmp(out_text(op, "kind"), "take-over") == 0;
+}
+
 /* Prints an operation's result. Adds the error only for a sub-operation, such as a drain's migration; a
  * top-level error is printed later. */
 static void print_operation_result(struct json_object *op, const char *indent)
@@ -86,6 +92,8 @@ static void print_operation_result(struct json_object *op, const char *indent)
         printf("; warning: %s", out_clean(out_text(op, "warning")));
     } else if (!out_is_null(op, "summary")) {
         printf(": %s", out_text(op, "summary"));
+    } else if (strcmp(state, "done") == 0 && involves_external_host(op) && !out_is_null(op, "transport")) {
+        printf("; memory and disks: %s", transport_text(out_text(op, "transport")));
     }
     printf("\n");
 }

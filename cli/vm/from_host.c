@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "request/client.h"
+#include "common/agent_protocol.h"
 #include "common/units.h"
 #include "external.h"
 #include "host/libvirt.h"
@@ -36,6 +37,9 @@ static int check_from_host_options(struct cli *c)
     if (cli_flag(c, to_host ? "quick" : "network")) {
         return cli_refuse(c, RC_USAGE, NULL, "with --from-host, --%s applies only to a migration %s",
                           to_host ? "quick" : "network", to_host ? "within one host" : "to another host");
+    }
+    if (!to_host && cli_flag(c, "unencrypted")) {
+        return cli_refuse(c, RC_USAGE, NULL, "--unencrypted can only be used with --to-host");
     }
     if (c->no_wait || c->timeout_ms >= 0) {
         return cli_refuse(c, RC_USAGE, "the command itself drives the migration; to cancel it, press Ctrl-C",
@@ -83,7 +87,8 @@ static struct json_object *build_migration_agent_params(struct cli *c)
         "domain", c->arg[0], "hypervisor", cli_value(c, "from-host"), "remote_uri", cli_value(c, "to-host"),
         "remote_pool", cli_value(c, "pool"), "cluster_vm", get_text(managed, "uuid"), "limit",
         cli_format("%" PRId64, cli_number(c, "limit")).text, "keep", cli_flag(c, "keep") ? "1" : "0", "quick",
-        cli_flag(c, "quick") ? "1" : "0", "check", cli_flag(c, "dry-run") ? "1" : "0", NULL);
+        cli_flag(c, "quick") ? "1" : "0", "check", cli_flag(c, "dry-run") ? "1" : "0", "unencrypted",
+        cli_flag(c, "unencrypted") ? "1" : "0", NULL);
 }
 
 static struct json_object *run_vm_migration(struct cli *c, int64_t *took_ms, struct err *err)
@@ -146,6 +151,9 @@ static void print_migration_result(struct json_object *migration, bool dry_run)
         printf(", because %s\n", out_text(migration, "reason"));
     } else {
         printf(": done after %s\n", duration_text(out_int(migration, "took_ms")).text);
+    }
+    if (!out_is_null(migration, "transport")) {
+        printf("  memory and disks: %s\n", transport_text(out_text(migration, "transport")));
     }
     for (size_t i = 0; i < out_length(disks); i++) {
         print_disk_migration(json_object_array_get_idx(disks, i), dry_run);

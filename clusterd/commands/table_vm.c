@@ -194,6 +194,7 @@ const struct command vm_commands[] = {
                 "docs/vms.md lists the adaptations.\n\n"
                 "With --from URI (qemu+ssh://HOST/system), the VM and its disks are migrated from a libvirt "
                 "host outside the cluster, live if the VM is running. The VM is then undefined on that host. "
+                "Memory and disks travel encrypted, except with a qemu+tcp URI or --unencrypted. "
                 "Disks that are already on a cluster volume are used in place. "
                 "Once it runs in the cluster, its old disks are deleted, unless another VM or image on that "
                 "host may use them. Disks that are kept are listed. If the migration fails, the VM stays on "
@@ -213,6 +214,8 @@ const struct command vm_commands[] = {
              {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit",
               .help = "with --from: bandwidth limit, such as 100M (MiB/s), 1G or 800Mbit/s"},
              {.option = "keep", .help = "with --from URI: keep the old disks on the source host"},
+             {.option = "unencrypted", .key = "unencrypted",
+              .help = "with --from URI: send memory and disks unencrypted"},
              {.option = "name", .value = "NAME", .type = ARG_NAME, .key = "name",
               .help = "use this name instead of the name in the domain XML"},
              {.option = "priority", .value = "P", .type = ARG_WORD, .choices = "high|medium|low|none",
@@ -385,6 +388,8 @@ const struct command vm_commands[] = {
                 "With --to-host, the VM moves between two libvirt hosts; disks that both hosts share are not "
                 "copied. With only --pool, its disks move to another storage pool of the same host. Ctrl-C "
                 "cancels the migration. See docs/external-hosts.md.\n\n"
+                "With --to-host, memory and disks travel through SSH or with TLS, as the URI says. Only a "
+                "qemu+tcp URI or --unencrypted sends them unencrypted.\n\n"
                 "--to-site moves a running VM to another cluster without a reboot. Its replica at that site "
                 "is created or updated first. The VM is paused while its memory is transferred; with --live, "
                 "the memory is sent while the VM runs. A stopped VM stays stopped. See docs/replicas.md.",
@@ -410,6 +415,8 @@ const struct command vm_commands[] = {
                       "target's (NEW)"},
              {.option = "pool", .value = "POOL", .type = ARG_TEXT, .key = "pool",
               .help = "with --to-host or --from-host: the storage pool or directory for the copied disks"},
+             {.option = "unencrypted", .key = "unencrypted",
+              .help = "with --to-host: send memory and disks unencrypted"},
              {.option = "live", .level = ACCESS_OPERATE,
               .help = "use only live migration; fail if it is not possible"},
              {.option = "method", .value = "METHOD", .type = ARG_WORD, .key = "method",

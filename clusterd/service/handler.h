@@ -96,6 +96,8 @@ int arriving_init(struct arriving *from, struct call *c, struct admission *in);
 void arriving_fini(struct arriving *from);
 /* What the core needs of it besides. */
 int fill_arrival(struct call *c, const struct domain_vm *d);
+/* Passes on --unencrypted, for a migration to or from an external host. */
+int fill_unencrypted(struct call *c);
 
 /* Each pair of an argument, as PREFIXkey. */
 int fill_pairs(struct call *c, const char *arg, const char *prefix);

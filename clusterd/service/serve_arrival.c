@@ -10,6 +10,7 @@
 
 #include "common/json.h"
 #include "common/json_access.h"
+#include "core/op/op.h"
 #include "core/storage_move/copy.h"
 #include "core/volume/default_volume.h"
 #include "core/volume/storage_driver.h"
@@ -139,12 +140,27 @@ void arriving_fini(struct arriving *from)
     free((void *)(uintptr_t)from->arrival.network);
 }
 
+int fill_unencrypted(struct call *c)
+{
+    if (!arg_flag(c, "unencrypted")) {
+        return 0;
+    }
+    if (c->view.s->level < UNENCRYPTED_LEVEL) {
+        return refuse_level(c->err, "--unencrypted", UNENCRYPTED_LEVEL, c->view.s->level);
+    }
+    return event_put(&c->event, "unencrypted", "yes") == 0 ? 0
+                                                           : err_set(c->err, RC_NO_MEMORY, "out of memory");
+}
+
 int fill_arrival(struct call *c, const struct domain_vm *d)
 {
     const struct node *to = arg_node(c, "to");
     uint64_t limit = arg_number(c, "limit", 0);
     int rc = fill_word(c, "from_uri");
 
+    if (fill_unencrypted(c) != 0) {
+        return c->err->rc;
+    }
     c->event.to = to != NULL ? to->id : 0;
     rc = rc != 0 || limit == 0 ? rc : event_putf(&c->event, "limit", "%" PRIu64, limit);
     return rc != 0 || d->runs ? rc : event_put(&c->event, "off", "1");

@@ -678,6 +678,9 @@ static int handle_vm_migrate_to_external_host(struct call *c, struct json_object
         return err_set(c->err, RC_USAGE,
                        "--to-host cannot be used with --to, --storage, --disk, --live or --quick");
     }
+    if (fill_unencrypted(c) != 0) {
+        return c->err->rc;
+    }
     c->event.kind = EV_CMD_VM_LEAVE;
     (void)fill_subject(c, result);
     rc = event_put(&c->event, "uri", arg_text(c, "to_host"));
@@ -695,6 +698,9 @@ static int handle_vm_migrate(struct call *c, struct json_object **result)
     }
     if (arg_get(c, "networks") != NULL || arg_get(c, "pool") != NULL || arg_flag(c, "check")) {
         return err_set(c->err, RC_USAGE, "--network and --pool can only be used with --to-host");
+    }
+    if (arg_flag(c, "unencrypted")) {
+        return err_set(c->err, RC_USAGE, "--unencrypted can only be used with --to-host");
     }
     if (arg_get(c, "storage") != NULL || arg_get(c, "disks") != NULL) {
         c->event.kind = EV_CMD_VM_STORAGE;

@@ -21,6 +21,8 @@ int settings_take(struct apply *a, struct vm_settings *set)
             (a->s->level < 9 || e->kind != EV_CMD_VM_EDIT || strcmp(e->kv[i].key, "unconfirmed") != 0) &&
             (a->s->level < 7 || e->kind != EV_CMD_VM_ADD || strcmp(e->kv[i].key, "lacks") != 0) &&
             (a->s->level < 8 || e->kind != EV_CMD_VM_ADD || strcmp(e->kv[i].key, "linked_to") != 0) &&
+            (a->s->level < UNENCRYPTED_LEVEL || e->kind != EV_CMD_VM_ADD ||
+             strcmp(e->kv[i].key, "unencrypted") != 0) &&
             strcmp(e->kv[i].key, "wanted") != 0) {
             int rc = vm_settings_set(set, a->s->level, e->kv[i].key, e->kv[i].value, &a->out->err);
 

@@ -248,13 +248,16 @@ static void describe_job_result(const struct state *s, const struct event *e, ch
                     event_get(e, "passed"));
     }
     if (event_get(e, "transport") != NULL) {
-        const char *way = event_get(e, "transport");
         size_t len = strlen(out);
 
         text_format(out + len, size - len, "; memory was transferred %s",
-                    strcmp(way, "tls") == 0   ? "encrypted with TLS"
-                    : strcmp(way, "ssh") == 0 ? "through an SSH tunnel"
-                                              : "unencrypted");
+                    transport_text(event_get(e, "transport")));
+    }
+    if (event_get(e, "encryption") != NULL) {
+        size_t len = strlen(out);
+
+        text_format(out + len, size - len, "; memory and disks travel %s",
+                    transport_text(event_get(e, "encryption")));
     }
 }
 

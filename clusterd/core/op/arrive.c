@@ -25,6 +25,7 @@ int vm_begin_import(struct apply *a, struct vm *vm)
         return a->out->rc;
     }
     o->to = a->e->to;
+    external_record_unencrypted(a, o);
     vm->abroad = ABROAD_COMES;
     text_copy(vm->abroad_uri, sizeof vm->abroad_uri, event_get(a->e, "from_uri"));
     vm->abroad_limit = event_get_u64(a->e, "limit", 0);
@@ -57,6 +58,7 @@ void apply_vm_import_result(struct apply *a, struct vm *vm)
     const char *word = event_get(a->e, "abroad");
     struct op *o = state_op(a->s, vm->op);
 
+    external_record_encryption(a, o);
     if (vm->abroad != ABROAD_COMES || word == NULL) {
         return;
     }

@@ -54,6 +54,27 @@ static void list_undeletable_disks(const struct state *s, const struct vm *vm, c
     }
 }
 
+/* ---- encryption ---- */
+
+void external_record_unencrypted(const struct apply *a, struct op *o)
+{
+    if (a->s->level >= UNENCRYPTED_LEVEL && event_get(a->e, "unencrypted") != NULL) {
+        o->flags |= EVF_FORCE;
+    }
+}
+
+bool external_op_is_unencrypted(const struct op *o)
+{
+    return o != NULL && (o->kind == OP_LEAVE || o->kind == OP_ARRIVE) && (o->flags & EVF_FORCE) != 0;
+}
+
+void external_record_encryption(const struct apply *a, struct op *o)
+{
+    if (a->s->level >= UNENCRYPTED_LEVEL && o != NULL && event_get(a->e, "encryption") != NULL) {
+        text_copy(o->transport, sizeof o->transport, event_get(a->e, "encryption"));
+    }
+}
+
 /* ---- the command ---- */
 
 static int read_network_mappings(struct apply *a, struct vm_away *migration)
@@ -165,6 +186,7 @@ static int begin_external_migration(struct apply *a)
     text_copy(vm->abroad_uri, sizeof vm->abroad_uri, event_get(a->e, "uri"));
     text_copy(vm->abroad_text, sizeof vm->abroad_text, "");
     o->from = vm->claim[0].node;
+    external_record_unencrypted(a, o);
     if (vm_device(a->s, vm) != NULL) {
         text_copy(o->why, sizeof o->why,
                   "block devices and network disks are copied, because only files can be verified as shared");
@@ -306,6 +328,7 @@ void external_apply_job_result(struct apply *a, struct vm *vm, const struct job 
     if (vm->away == NULL || (j->kind != JOB_HAND_OVER && j->kind != JOB_ASK && j->kind != JOB_RELEASE)) {
         return;
     }
+    external_record_encryption(a, o);
     if (host != NULL && vm->away->host[0] == '\0') {
         text_copy(vm->away->host, sizeof vm->away->host, host);
     }

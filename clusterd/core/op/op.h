@@ -93,6 +93,16 @@ int vm_begin_start_op(struct apply *a, struct vm *vm, uint32_t to);
  * libvirt during a live migration to another site. */
 void save_record_operator_suspend(const struct apply *a, struct vm *vm, enum obs_state observed_state);
 
+/* ---- leave.c and arrive.c: the encryption of a migration with an external host ---- */
+
+#define UNENCRYPTED_LEVEL 11
+
+/* Records in the new operation that its command has --unencrypted. */
+void external_record_unencrypted(const struct apply *a, struct op *o);
+bool external_op_is_unencrypted(const struct op *o); /* `o` may be NULL */
+/* Records in the operation, which may be NULL, how its job sends the data. */
+void external_record_encryption(const struct apply *a, struct op *o);
+
 /* ---- arrive.c: migration from an external host (H1) ---- */
 
 /* Begins to fetch a VM that was added with `from_uri`. */

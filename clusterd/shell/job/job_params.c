@@ -14,6 +14,7 @@
 #include "core/vm/images.h"
 #include "core/network/network.h"
 #include "core/op/disk_change.h"
+#include "core/op/op.h"
 #include "core/site/site.h"
 #include "core/volume/default_volume.h"
 #include "core/volume/storage_driver.h"
@@ -351,10 +352,18 @@ static void put_migrate_params(struct vm_call *c)
 
 /* ---- external hosts ---- */
 
+static void put_unencrypted(struct vm_call *c)
+{
+    if (external_op_is_unencrypted(state_op(c->st, c->r->job.op))) {
+        params_put(&c->param, VM_PARAM(unencrypted), "1");
+    }
+}
+
 static void put_import_from_external_host_params(struct vm_call *c)
 {
     params_put(&c->param, VM_PARAM(remote_uri), "%s", c->vm->abroad_uri);
     params_put(&c->param, VM_PARAM(limit), "%llu", (unsigned long long)c->vm->abroad_limit);
+    put_unencrypted(c);
     params_put(&c->param, VM_PARAM(off), "%d", c->vm->wanted == WANT_STOPPED);
     params_put(&c->param, VM_PARAM(stays), "%d", job_has_flag(c, EVF_STAYS));
     params_put(&c->param, VM_PARAM(tag), "%llu", (unsigned long long)c->vm->op);
@@ -390,6 +399,7 @@ static void put_external_host_params(struct vm_call *c)
     params_put(&c->param, VM_PARAM(sources), "%s", sources);
     params_put(&c->param, VM_PARAM(check), "%d", w->check);
     params_put(&c->param, VM_PARAM(keep), "%d", w->keep);
+    put_unencrypted(c);
     params_put(&c->param, VM_PARAM(force), "%d", job_has_flag(c, EVF_FORCE));
 }
 
