@@ -95,7 +95,8 @@ def from_release(t, tree, level):
     wait_until("the level has risen", lambda: t.status()["cluster"]["feature_level"] == older.CURRENT_LEVEL, 10)
     t.same_everywhere([host.name for host in t.lab.hosts])
     wait_until("the volume has a nonce", lambda: t.ctl("volume", "show", "vol1")["nonce"] > 0, 30)
-    wait_until("volumes and fence devices are verified", lambda: t.status()["problems"] == [], 30)
+    wait_until("volumes and fence devices are verified, and the new defaults are announced",
+               lambda: [problem["code"] for problem in t.status()["problems"]] == ["defaults-will-change"], 30)
     t.note("all are upgraded")
 
     for one in vms:
