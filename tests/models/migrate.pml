@@ -7,9 +7,11 @@
  *
  * One VM, two nodes; a third decides and fences. The agent at the source may reach the target late, even in its next
  * boot. After the switch the source stands paused; the last answer may be lost (a partition between the two): then the
- * source resumes by itself while the target may have started; or its libvirt dies and leaves it paused. The target
- * arrives paused; with -DLOCKS it arrives running and the image locks hold between the two nodes (then ONLY_S1 is
- * checked, see below). Claims, `from`, results, inventories, probes, losses, fences, new boots and surprises: as
+ * source resumes by itself; or its libvirt dies and leaves it paused. The target arrives paused, and the cluster
+ * resumes it. With -DLOCKS the image locks hold between the two nodes, and the source's agent resumes it sooner
+ * (agents/move/switchover.c): once libvirt has confirmed the arrival, it kills its own QEMU, which exits later. With
+ * -DPOST_COPY as well, libvirt resumes the target, so ONLY_S1 is checked.
+ * Claims, `from`, results, inventories, probes, losses, fences, new boots and surprises: as
  * core_apply has them; jobs as core_decide chooses them (settle, stop_half, learn). Nodes lag, jobs begin late,
  * results come late or never, guests end by themselves, and may be started again once.
  * Budgets: MOVES migrations, OFFS power-offs (crashes and fences), LOSSES, RESTARTS of daemons.
@@ -19,20 +21,26 @@
  * What breaks without a rule that the product has (docs/dev/testing.md, "Models"):
  * BUG_RESUME whatever stands paused alone is resumed; BUG_LATE_BOOT a new boot ends the claim of a VM that was migrated
  * to that very boot; BUG_LATE_FENCE the fence of a loss ends the claim of a migration that ended after the loss;
- * BUG_LATE_PROBE a probe counts although the other end has spoken since it was decided. And LOCKS without
- * ONLY_S1: libvirt's own resume of the source runs old memory, when the target has run and died meanwhile.
+ * BUG_LATE_PROBE a probe counts although the other end has spoken since it was decided. BUG_NO_KILL the
+ * agent resumes the target before it has killed the source; BUG_KILL_EARLY it kills the source before the target has
+ * finished. And POST_COPY without ONLY_S1: libvirt's own resume of the source runs old memory, when the target has run
+ * and died meanwhile.
  *
  * @holds
- * @holds -DLOCKS -DONLY_S1 -DOFFS=1
+ * @holds -DLOCKS
+ * @holds -DLOCKS -DPOST_COPY -DONLY_S1 -DOFFS=1
  * @breaks -DBUG_SOURCE
  * @breaks -DBUG_LOST_END
  * @breaks -DBUG_UNPROVEN -DONLY_S1
  * @breaks -DBUG_RESUME
- * @breaks -DLOCKS -DONLY_S1 -DOFFS=1 -DBUG_LATE_BOOT
- * @breaks -DLOCKS -DONLY_S1 -DOFFS=1 -DBUG_LATE_FENCE
- * @breaks -DLOCKS -DONLY_S1 -DOFFS=1 -DBUG_LATE_PROBE
- * @breaks -DLOCKS
+ * @breaks -DLOCKS -DPOST_COPY -DONLY_S1 -DOFFS=1 -DBUG_LATE_BOOT
+ * @breaks -DLOCKS -DPOST_COPY -DONLY_S1 -DOFFS=1 -DBUG_LATE_FENCE
+ * @breaks -DLOCKS -DPOST_COPY -DONLY_S1 -DOFFS=1 -DBUG_LATE_PROBE
+ * @breaks -DLOCKS -DPOST_COPY
+ * @breaks -DLOCKS -DBUG_NO_KILL
+ * @breaks -DLOCKS -DBUG_KILL_EARLY
  * @long -DOFFS=1 -DRESTARTS=1
+ * @long -DLOCKS -DOFFS=1 -DRESTARTS=1
  */
 #ifndef MOVES
 #define MOVES 1
@@ -67,6 +75,8 @@
 #define INCOMING 3
 #define UNKNOWN 4
 #define NOTHING 5 /* no message */
+#define KILLED  6 /* it has not exited yet, and is seen as UNKNOWN */
+#define LOOKS(n) (qemu[n] == KILLED -> UNKNOWN : qemu[n])
 
 /* The committed state. */
 byte st[N];
@@ -94,7 +104,8 @@ byte qemu[N];
 bool memory[N];           /* INCOMING: the whole memory has arrived */
 bool stale_memory[N];     /* the other end has run since */
 
-/* libvirt's migration: 1 begun; 2 the target is incoming; 3 switched; 4 the target has finished. */
+/* libvirt's migration: 1 begun; 2 the target is incoming; 3 switched; 4 the target has finished; 5 the agent has
+ * killed the source; 6 and resumed the target. */
 byte move, source;
 
 /* Under way to the coordinator. */
@@ -238,14 +249,16 @@ inline power_off(n)
 #else
 #define LOCK_FREE(n) true
 #endif
-#if defined(LOCKS) || defined(BUG_UNPROVEN)
+#if defined(POST_COPY) || defined(BUG_UNPROVEN)
 #define ARRIVES_RUNNING
+#elif defined(LOCKS)
+#define AGENT_RESUMES
 #endif
 
 inline agent_ends(ok) /* its result, if its job is in flight: what there is of the VM */
 {
     agent[me] = 0;
-    if :: job_node == me && taken && announced[me] -> result[me] = qemu[me]; success = ok :: else fi
+    if :: job_node == me && taken && announced[me] -> result[me] = LOOKS(me); success = ok :: else fi
 }
 
 inline move_ends(ok)
@@ -304,7 +317,7 @@ inline apply_result()
     :: job == MIGRATE && success && i_ == ABSENT ->
         if
         :: claim[OTHER(me)] && st[OTHER(me)] != OFFLINE ->
-#ifdef ARRIVES_RUNNING
+#if defined(ARRIVES_RUNNING) || defined(AGENT_RESUMES)
             obs[OTHER(me)] = RUNS;
 #else
             obs[OTHER(me)] = PAUSED;
@@ -329,7 +342,8 @@ inline apply_result()
 #define OBS_RUNS(n) (claim[n] && READY(n) && obs[n] == RUNS)
 #define KNOWN(n)    (!claim[n] || !READY(n) || obs[n] != UNKNOWN)
 #define STOP_IT(n)  (claim[n] && READY(n) && KNOWN(0) && KNOWN(1) && obs[n] != ABSENT && obs[n] != RUNS && \
-    (obs[n] == INCOMING || claim[OTHER(n)] && (OBS_RUNS(OTHER(n)) || older == OTHER(n) && READY(OTHER(n)))))
+    (obs[n] == INCOMING && (!from[n] || READY(OTHER(n))) || \
+     claim[OTHER(n)] && (OBS_RUNS(OTHER(n)) || older == OTHER(n) && READY(OTHER(n)))))
 
 #define DOUBTED(n)  (ALONE(n) && READY(n) && obs[n] == PAUSED && !RESUMABLE(n))
 
@@ -382,7 +396,7 @@ proctype node(byte me)
         todo[me] = (job_node == me && !taken -> job : 0) }
     :: d_step { announced[me] && todo[me] != 0 && agent[me] == 0 && orphan[me] == 0 -> begin() }
     :: d_step { announced[me] && inventory[me] == NOTHING && agent[me] == 0 && orphan[me] == 0 && todo[me] == 0 ->
-        inventory[me] = qemu[me]; stale[me] = behind[me] }
+        inventory[me] = LOOKS(me); stale[me] = behind[me] }
     :: d_step { up[me] && orphan[me] == 0 && restarts < RESTARTS ->
         restarts++; orphan[me] = agent[me]; agent[me] = 0;
         announced[me] = false; behind[me] = true; todo[me] = 0; old[me] = false }
@@ -394,7 +408,24 @@ proctype node(byte me)
     :: d_step { move == 2 && source == me && qemu[me] == RUNS && qemu[OTHER(me)] == INCOMING ->
         move = 3; qemu[me] = PAUSED; memory[OTHER(me)] = true }
     :: d_step { move == 3 && source == me && qemu[OTHER(me)] == INCOMING -> move = 4; finish(OTHER(me)) }
+#ifdef AGENT_RESUMES
+#ifdef BUG_KILL_EARLY
+    :: d_step { (move == 3 || move == 4) && source == me ->
+#else
+    :: d_step { move == 4 && source == me ->
+#endif
+        assert(move == 4); /* S6: the only complete memory is never given up */
+        move = 5; qemu[me] = KILLED }
+#ifdef BUG_NO_KILL
+    :: d_step { move == 4 && source == me && qemu[OTHER(me)] == PAUSED -> run_on(OTHER(me)) }
+#endif
+    :: d_step { move == 5 && source == me && qemu[OTHER(me)] == PAUSED -> move = 6; run_on(OTHER(me)) }
+    :: d_step { qemu[me] == KILLED -> qemu_ends(me) }
+    :: d_step { move == 6 && source == me && qemu[me] == ABSENT -> move_ends(true) }
+    :: d_step { move == 4 && source == me -> qemu_ends(me); move_ends(false) } /* libvirt finishes without the agent */
+#else
     :: d_step { move == 4 && source == me -> qemu_ends(me); move_ends(true) }
+#endif
     :: d_step { move != 0 && source == me -> /* it fails, or the answer is lost: the source goes on */
         if :: qemu[me] == PAUSED && LOCK_FREE(me) -> run_on(me) :: else fi;
         move_ends(false) }

@@ -2,7 +2,9 @@
  * warm.pml - a quick migration in which the source saves a running guest's memory to a file, while the target already
  * loads it (C4, C5, C6; S1, S6, S7).
  *
- * Invariants: (S1) the VM runs on at most one node. (C4) The target does not open the disks while the source may write.
+ * Invariants: (S1) the VM runs on at most one node. (S8) The target does not open the disks while the source may write,
+ * and the source does not continue while the target has them open. (C6) The source's QEMU is stopped only for a state
+ * that another QEMU has loaded, and it continues only while the journal has no valid saved state.
  * (S7) A saved state is restored only if it is complete and the VM has not run since. (S6) A running VM has the newest
  * memory. The VM boots afresh only if no complete saved state is left, if it was allowed to continue since the save, or
  * if the target was also lost before any node knew of the save.
@@ -15,22 +17,24 @@
  *   seen(), claim_ends()  core/claim.c; MAY_HAVE: claim_may_be_received()
  *   result()              core/apply/result.c
  *   agent = WRITES        agents/move/warm.c: warm_save_running_vm_memory()
- *                         `file` is PART while libvirt writes it, and WHOLE once QEMU has exited
- *   NAMES                 agents/move/save.c: publish_saved_state(); a NAMED file is synced and has its checksum
- *   TOLD                  warm_write_save_status(), which comes only after that
- *   BACK, GOES            agents/move/save.c: restore_vm_after_failed_save()
- *   again, AGAIN          shell/job/job_result.c: take_over_killed_save(); agents/move/save.c: recover_interrupted_save()
+ *                         `file` is PART while QEMU writes it, and WHOLE once QEMU has paused and closed its disks
+ *   NAMES                 agents/move/save_state.c: save_commit_files(); a NAMED file is synced and has its checksum
+ *   TOLD, accepted        agents/move/save.c: offer_state_to_target(); agents/move/warm.c: warm_await_acceptance()
+ *   again, AGAIN          shell/job/job_result.c: start_agent_to_finish_killed_save();
+ *                         agents/move/save_recovery.c: save_recover_interrupted()
  *   INCOMING, told        agents/move/receive.c: feed_available_memory_to_libvirt(), finish_receiving_memory()
  *   restore()             agents/move/restore.c: check_vm_absent_or_preloaded(), lock_and_restore_vm()
  *
  * Bounds: OFFS power-offs, KILLS of an agent, RESTARTS of a daemon, LOSSES of a node that is still running.
  *
- * Not modelled: late observations of a VM (see migrate.pml), and older saves, which their tags identify. If a daemon is
- * killed together with all processes of its agent, a complete state keeps its temporary name and is never used.
+ * Not modelled: late observations of a VM (see migrate.pml), and older saves, which their tags identify.
  *
  * Seeded errors:
- *   BUG_TELL_EARLY  the target gets the end of the state before the source's QEMU has exited
- *   BUG_RUN_FIRST   a cancelled save resumes the VM before it withdraws the saved state
+ *   BUG_TELL_EARLY  the target gets the end of the state before the source's QEMU has closed its disks
+ *   BUG_NO_WAIT     the source's QEMU is stopped before the target has accepted the state
+ *   BUG_RUN_FIRST   the agent resumes the VM itself, after the target may have got the end of the state
+ *   BUG_RUN_AGAIN   the agent that replaces a killed one resumes the VM
+ *   BUG_RUN_BESIDE  the cluster resumes the source while the target still has its claim
  *   BUG_UNCONSUMED  the VM resumes before "consumed" is committed
  *   BUG_NOT_TRIED   a lost result counts as a failed save
  *   BUG_TRY_EARLY   the target tries to restore the VM while the source may still have it
@@ -39,7 +43,10 @@
  * @holds
  * @holds -DOFFS=1 -DRESTARTS=2 -DKILLS=2
  * @breaks -DBUG_TELL_EARLY
+ * @breaks -DBUG_NO_WAIT
  * @breaks -DBUG_RUN_FIRST
+ * @breaks -DBUG_RUN_AGAIN
+ * @breaks -DBUG_RUN_BESIDE
  * @breaks -DBUG_UNCONSUMED
  * @breaks -DBUG_NOT_TRIED
  * @breaks -DBUG_TRY_EARLY
@@ -80,12 +87,11 @@
 #define WHOLE 2
 #define NAMED 3
 /* the save's agent */
-#define WRITES 1 /* it waits for libvirt */
-#define NAMES  2 /* the state has its name; now it can still be called off */
+#define WRITES 1 /* it copies QEMU's stream to the file */
+#define NAMES  2 /* the state has its name */
 #define TOLD   3 /* the target may have the end */
-#define BACK   4 /* called off: it stands paused here, restored */
-#define GOES   5 /* … and may run on */
-#define AGAIN  6 /* the one before was killed */
+#define DONE   4 /* it has stopped its QEMU */
+#define AGAIN  5 /* the one before was killed */
 
 /* The committed state. */
 bool claim[2], half[2], lost[2];
@@ -108,7 +114,9 @@ bool spent;          /* "consumed" was committed */
 bool let_go;         /* it was allowed to run on, from there or where it stood */
 bool stopped;        /* what came to the target was ended by order, and nobody else had the VM */
 bool none_there;     /* the target had nothing, or was lost as well, before anybody knew of the save */
-bool writes;         /* libvirt is at it, whoever asked */
+bool writes;         /* QEMU sends its memory */
+bool loadable;       /* whether a new QEMU can load the state; an update of all hosts may have changed that */
+bool accepted;       /* the target's reply */
 byte agent;          /* the save's */
 bool again;          /* it was killed, and its daemon has seen it */
 bool told;
@@ -133,6 +141,8 @@ byte offs, kills, restarts, losses, starts;
 inline runs_on(n)
 {
     assert(qemu[OTHER(n)] != RUNS);  /* S1 */
+    assert(n == T || qemu[T] == ABSENT || qemu[T] == INCOMING && !told); /* S8 */
+    assert(!saved || consumed);      /* C6 */
     assert(claim[n]);                /* C1 */
     assert(!old[n]);                 /* S6 */
     qemu[n] = RUNS;
@@ -197,6 +207,11 @@ inline power_off(n)
     fi
 }
 
+inline agent_ends(success)
+{
+    agent = 0; ended[S] = (job == SAVE && daemon[S]); well = (success && ended[S])
+}
+
 inline result()
 {
     if
@@ -219,7 +234,7 @@ inline restore(n)
     :: else ->
         ends(n);
         if
-        :: file == NAMED -> assert(!file_old); qemu[n] = PAUSED; well = true /* S7 */
+        :: file == NAMED && loadable -> assert(!file_old); qemu[n] = PAUSED; well = true /* S7 */
         :: else -> well = false
         fi
     fi
@@ -231,7 +246,7 @@ inline work(n)
     :: job == RESTORE -> restore(n)
     :: job == RESUME && LOOKS(n) == PAUSED -> assert(qemu[n] != INCOMING); runs_on(n) /* all of its memory is there */
     :: job == START && qemu[n] == ABSENT ->
-        assert(let_go || none_there || file != NAMED || file_old); /* its memory is not thrown away */
+        assert(let_go || none_there || file != NAMED || file_old || !loadable); /* its memory is not thrown away */
         runs_on(n)
     :: job == STOP -> ends(n)
     :: else
@@ -261,6 +276,9 @@ inline decisions(n)
 #endif
         true ->
         let_go = true; decide(RESUME, n)
+#ifdef BUG_RUN_BESIDE
+    :: n == S && claim[S] && obs[S] == PAUSED && READY(S) && claim[T] && !READY(T) -> decide(RESUME, S)
+#endif
     :: n == T && claim[T] && half[T] && obs[T] == PAUSED && READY(T) &&
         (claim[S] && READY(S) && (obs[S] == RUNS || obs[S] == PAUSED) || !claim[S] && !saved && !MAY_HAVE) ->
         stopped = !claim[S]; decide(STOP, T)
@@ -270,7 +288,12 @@ inline decisions(n)
     fi
 }
 
-#define CAN_DECIDE(n) ( \
+#ifdef BUG_RUN_BESIDE
+#define WRONGLY(n) (n == S && claim[S] && obs[S] == PAUSED && READY(S) && claim[T] && !READY(T))
+#else
+#define WRONGLY(n) false
+#endif
+#define CAN_DECIDE(n) (WRONGLY(n) || \
     n == S && ALONE(S) && obs[S] == RUNS && READY(S) && READY(T) && !moved || \
     saved && !consumed && ALONE(T) && half[T] && n == T && READY(T) || \
     n == T && MAY_HAVE || \
@@ -313,49 +336,51 @@ proctype node(byte me)
         :: qemu[S] == RUNS -> agent = WRITES; writes = true; file = PART; file_old = false
         :: else -> ended[S] = true
         fi }
-    :: d_step { me == S && agent == WRITES && !writes ->
-        if
-        :: qemu[S] == ABSENT && file == WHOLE -> file = NAMED; agent = NAMES
-        :: else -> agent = 0; ended[S] = (job == SAVE && daemon[S])
-        fi }
+    :: d_step { me == S && agent == WRITES && file == WHOLE && qemu[S] == PAUSED -> file = NAMED; agent = NAMES }
     :: d_step { me == S && agent == NAMES -> agent = TOLD; told = true }
 #ifdef BUG_TELL_EARLY
     :: d_step { me == S && agent == WRITES -> told = true }
 #endif
-    :: d_step { me == S && agent == TOLD -> agent = 0; ended[S] = (job == SAVE && daemon[S]); well = ended[S] }
-    /* … is called off */
-    :: d_step { me == S && agent == WRITES && writes -> writes = false; file = NONE }
-    :: d_step { me == S && agent == NAMES && qemu[S] == ABSENT -> qemu[S] = PAUSED; old[S] = false; agent = BACK }
-#ifdef BUG_RUN_FIRST
-    :: d_step { me == S && agent == BACK -> runs_on(S); agent = GOES }
-    :: d_step { me == S && agent == GOES -> file = NONE; agent = 0; ended[S] = (job == SAVE && daemon[S]) }
+#ifdef BUG_NO_WAIT
+    :: d_step { me == S && agent == TOLD -> assert(loadable); ends(S); agent = DONE }
 #else
-    :: d_step { me == S && agent == BACK -> file = NONE; agent = GOES }
-    :: d_step { me == S && agent == GOES && daemon[S] -> runs_on(S); agent = 0; ended[S] = (job == SAVE) }
-    :: d_step { me == S && agent == GOES -> agent = 0; ended[S] = (job == SAVE && daemon[S]) } /* it stays paused */
+    :: d_step { me == S && agent == TOLD && accepted -> assert(loadable); ends(S); agent = DONE } /* C6 */
 #endif
-    /* … or killed, with all its processes */
-    :: d_step { me == S && agent != 0 && kills < KILLS -> kills++; agent = 0; again = (daemon[S] && job == SAVE) }
+    :: d_step { me == S && agent == DONE -> agent_ends(true) }
+    /* … fails or is cancelled: before the state has its name, the VM may continue immediately */
+    :: d_step { me == S && agent == WRITES -> writes = false; file = NONE; agent_ends(false) }
+    :: d_step { me == S && agent == WRITES && qemu[S] == PAUSED && daemon[S] -> file = NONE; runs_on(S); agent_ends(false) }
+    /* … and afterwards it stays paused. The storage may fail to delete the file. */
+    :: d_step { me == S && (agent == NAMES || agent == TOLD) -> file = NONE; agent_ends(false) }
+    :: d_step { me == S && (agent == NAMES || agent == TOLD) -> agent_ends(false) }
+#ifdef BUG_RUN_FIRST
+    :: d_step { me == S && agent == TOLD && qemu[S] == PAUSED -> file = NONE; runs_on(S); agent_ends(false) }
+#endif
+    /* … or is killed, with all its processes, which closes QEMU's pipe */
+    :: d_step { me == S && agent != 0 && kills < KILLS ->
+        kills++; agent = 0; writes = false; again = (daemon[S] && job == SAVE) }
     :: d_step { me == S && again -> again = false; agent = AGAIN }
-    :: d_step { me == S && agent == AGAIN && qemu[S] != ABSENT -> /* it simply goes on */
-        writes = false; file = NONE;
-        if :: qemu[S] == PAUSED -> agent = GOES :: else -> agent = 0; ended[S] = (job == SAVE && daemon[S]) fi }
+    :: d_step { me == S && agent == AGAIN && qemu[S] == PAUSED && file == NAMED && accepted -> agent = TOLD }
+    :: d_step { me == S && agent == AGAIN && qemu[S] != ABSENT && !(qemu[S] == PAUSED && file == NAMED && accepted) ->
+        file = NONE;
+#ifdef BUG_RUN_AGAIN
+        if :: qemu[S] == PAUSED -> runs_on(S) :: else fi;
+#endif
+        agent_ends(false) }
     :: d_step { me == S && agent == AGAIN && qemu[S] == ABSENT ->
         if
-        :: file == WHOLE -> file = NAMED; agent = NAMES
-        :: file == NAMED -> agent = TOLD; told = true /* the target may have the end already */
-        :: else -> agent = 0; ended[S] = (job == SAVE && daemon[S])
+        :: file == NAMED -> told = true; agent = DONE
+        :: else -> agent_ends(false)
         fi }
 
-    /* libvirt: the rest is written while the guest stands still, then QEMU ends; or the volume is full */
-    :: d_step { me == S && writes && qemu[S] == RUNS -> writes = false; file = WHOLE; file_old = false; ends(S) }
-    :: d_step { me == S && writes -> writes = false; file = NONE }
+    /* QEMU: pauses the guest, closes the disks and sends the rest */
+    :: d_step { me == S && writes && qemu[S] == RUNS -> writes = false; file = WHOLE; file_old = false; qemu[S] = PAUSED }
 
     /* the target reads */
     :: d_step { me == T && claim[T] && half[T] && job == SAVE && READY(T) && qemu[T] == ABSENT -> qemu[T] = INCOMING }
-    :: d_step { me == T && qemu[T] == INCOMING && told ->
-        assert(qemu[S] == ABSENT); /* C4 */
-        qemu[T] = PAUSED }
+    :: d_step { me == T && qemu[T] == INCOMING && told && loadable ->
+        assert(qemu[S] != RUNS); /* S8 */
+        qemu[T] = PAUSED; accepted = true }
     :: d_step { me == T && qemu[T] == INCOMING -> ends(T) } /* it fails, its agent dies, or nobody waits for it */
 
     :: d_step { qemu[me] == RUNS -> ends(me); if :: me == S -> writes = false; if :: file == PART -> file = NONE :: else fi :: else fi }
@@ -364,5 +389,6 @@ proctype node(byte me)
 
 init
 {
+    if :: loadable = true :: skip fi;
     atomic { claim[S] = true; obs[S] = RUNS; qemu[S] = RUNS; run node(S); run node(T) }
 }
