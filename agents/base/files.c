@@ -148,8 +148,10 @@ int files_read(const char *path, size_t max, struct buf *out, struct err *e)
     return RC_OK;
 }
 
-static int write_all(int fd, const char *data, size_t len)
+int files_write_all(int fd, const void *bytes, size_t len)
 {
+    const char *data = bytes;
+
     while (len) {
         ssize_t n = write(fd, data, len);
 
@@ -207,7 +209,7 @@ int files_replace(const char *path, const void *data, size_t len, mode_t mode, s
     if (fd < 0) {
         return err_set(e, RC_IO, "cannot create '%s': %s", tmp, strerror(errno));
     }
-    if (write_all(fd, data, len) < 0 || fsync(fd) < 0) {
+    if (files_write_all(fd, data, len) < 0 || fsync(fd) < 0) {
         rc = err_set(e, RC_IO, "cannot write '%s': %s", tmp, strerror(errno));
     }
     if (close(fd) < 0 && rc == RC_OK) {

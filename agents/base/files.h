@@ -40,6 +40,8 @@ int files_read(const char *path, size_t max, struct buf *out, struct err *e);
  * one behind.
  */
 int files_replace(const char *path, const void *data, size_t len, mode_t mode, struct err *e);
+/* Returns 0, or -1 with errno. */
+int files_write_all(int fd, const void *bytes, size_t len);
 /* Copies a file of at most max bytes, with its times, by files_replace(). */
 int files_copy(const char *from, const char *to, size_t max, struct err *e);
 /* Removes a directory and the files in it, if it has no subdirectory. */

@@ -57,6 +57,32 @@ static bool ended_soon(struct job *j)
     return done;
 }
 
+static int get_libvirt_statistics(virDomainPtr dom, virTypedParameterPtr *params, int *n)
+{
+    int type;
+
+    return virDomainGetJobStats(dom, &type, params, n, 0);
+}
+
+static void abort_libvirt_migration(virDomainPtr dom)
+{
+    (void)virt_abort_job(dom, VIR_DOMAIN_JOB_OPERATION_MIGRATION_OUT);
+}
+
+static void abort_libvirt_save(virDomainPtr dom)
+{
+    (void)virt_abort_job(dom, VIR_DOMAIN_JOB_OPERATION_SAVE);
+}
+
+const struct job_driver job_libvirt_save = {get_libvirt_statistics, abort_libvirt_save};
+
+static const struct job_driver *driver_of(const struct job_watch *w)
+{
+    static const struct job_driver migration = {get_libvirt_statistics, abort_libvirt_migration};
+
+    return w->driver != NULL ? w->driver : &migration;
+}
+
 struct progress {
     double fraction; /* never goes back, though a later pass of a migration has more to do than the end of the
                         one before */
@@ -94,10 +120,10 @@ static void say_progress(virDomainPtr dom, const struct job_watch *w, struct pro
 {
     unsigned long long total = 0, remaining = 0;
     virTypedParameterPtr params = NULL;
-    int n = 0, type = VIR_DOMAIN_JOB_NONE;
+    int n = 0;
     double fraction;
 
-    if (ocf_now_ms() - p->said_ms < SAY_MS || virDomainGetJobStats(dom, &type, &params, &n, 0) < 0) {
+    if (ocf_now_ms() - p->said_ms < SAY_MS || driver_of(w)->get_statistics(dom, &params, &n) < 0) {
         return;
     }
     count(params, n, p, &total, &remaining);
@@ -189,7 +215,7 @@ enum job_end job_run_watched(virDomainPtr dom, int (*call)(void *), void *arg, c
             w->free(w->arg);
             free_at = ocf_now_ms() + FREE_MS;
         }
-        (void)virDomainAbortJob(dom); /* again and again: the call may not have begun its job yet */
+        driver_of(w)->abort(dom); /* again and again: the call may not have begun its job yet */
     }
     (void)pthread_join(thread, NULL);
     *remaining = p.remaining;
@@ -244,7 +270,8 @@ static struct {
     pthread_cond_t came;
     bool awaited, done;
     struct pace pace;
-    long paused_at; /* ocf_now_ms(); 0: the guest has not been paused */
+    long paused_at;  /* ocf_now_ms(); 0: the guest has not been paused */
+    long resumed_at; /* likewise, on the target */
 } last = {.mutex = PTHREAD_MUTEX_INITIALIZER, .came = PTHREAD_COND_INITIALIZER};
 
 static void on_completed(virConnectPtr conn, virDomainPtr dom, virTypedParameterPtr params, int n, void *arg)
@@ -289,8 +316,12 @@ static unsigned long long mean_rate(const struct meter *m)
 static void take_final_statistics(struct pace *p, long exited_at)
 {
     struct pace final = last.pace;
-    long exit_ms = exited_at - last.paused_at - (long) final.stop_ms;
+    long exit_ms;
 
+    if (last.paused_at != 0 && last.resumed_at - last.paused_at > (long) final.stop_ms) {
+        final.stop_ms = (unsigned long long)(last.resumed_at - last.paused_at);
+    }
+    exit_ms = exited_at - last.paused_at - (long) final.stop_ms;
     final.meter = p->meter;
     meter_add_sample(&final.meter, &last.pace.meter.last);
     final.rate = mean_rate(&final.meter);
@@ -307,6 +338,13 @@ void pace_await_last(virDomainPtr dom)
     last.awaited = virConnectDomainEventRegisterAny(
                        virDomainGetConnect(dom), dom, VIR_DOMAIN_EVENT_ID_JOB_COMPLETED,
                        VIR_DOMAIN_EVENT_CALLBACK((void (*)(void))on_completed), NULL, NULL) >= 0;
+}
+
+void pace_record_resume(void)
+{
+    (void)pthread_mutex_lock(&last.mutex);
+    last.resumed_at = ocf_now_ms();
+    (void)pthread_mutex_unlock(&last.mutex);
 }
 
 void pace_take_last(struct pace *p, long ms)

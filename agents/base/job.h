@@ -38,6 +38,8 @@ void pace_read(struct pace *p, virTypedParameterPtr params, int n);
  */
 void pace_await_last(virDomainPtr dom);
 void pace_take_last(struct pace *p, long ms);
+/* Records that the target has resumed the guest now. libvirt's downtime ends when the VM arrives paused. */
+void pace_record_resume(void);
 
 /* Prints what the cluster learns of a move from: "migrated: total_ms=… downtime_ms=… …". */
 void pace_say_moved(const struct pace *p, long total_ms, unsigned long long line, bool packed);
@@ -56,8 +58,17 @@ enum job_end {
 /* L2: a watcher that has printed nothing for so long is itself blocked in a call to libvirt. */
 #define JOB_SILENT_MS 300000
 
+/* How to query and abort one kind of job. */
+struct job_driver {
+    int (*get_statistics)(virDomainPtr dom, virTypedParameterPtr *params, int *n); /* 0 or -1 */
+    void (*abort)(virDomainPtr dom); /* leaves the jobs of other programs alone */
+};
+
+extern const struct job_driver job_libvirt_save;
+
 /* How a job is watched. What is not needed is 0. */
 struct job_watch {
+    const struct job_driver *driver; /* NULL: libvirt's outgoing migration */
     long until;      /* ocf_now_ms(): aborted then, JOB_TIMED_OUT; a job that copies disks has none, … */
     long stalled_ms; /* … but must get on: aborted after so long without a byte, JOB_TIMED_OUT */
     unsigned long long later; /* bytes of memory, which libvirt counts only once the disks are copied */

@@ -545,7 +545,6 @@ void qemu_signal(const char *uuid, int sig)
 
 /* ---- libvirt's log of a QEMU process ---- */
 
-#define LOG_DIR        "/var/log/libvirt/qemu"
 #define LOG_MAX        (16u << 20) /* virtlogd begins another one after 2 MiB */
 #define SIGNAL_DELAY_S 2
 #define SHUT           ": shutting down, reason="
@@ -683,7 +682,7 @@ bool ending_tail(const char *name, char *out, size_t size, time_t *when)
     AUTO_CLOSE int fd = -1;
 
     if (strchr(name, '/') != NULL ||
-        snprintf(path, sizeof path, LOG_DIR "/%s.log", name) >= (int)sizeof path) {
+        snprintf(path, sizeof path, QEMU_LOG_DIR "/%s.log", name) >= (int)sizeof path) {
         return false;
     }
     fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
@@ -730,9 +729,9 @@ bool ending_whose(const char *root, const char *name, char uuid[QEMU_UUID_SIZE])
                  uuid_in(path, status_uuid, uuid);
 
     for (size_t i = 0; !found && i < sizeof older / sizeof *older; i++) {
-        found =
-            snprintf(path, sizeof path, "%s" LOG_DIR "/%s.log%s", root, name, older[i]) < (int)sizeof path &&
-            uuid_in(path, ending_uuid, uuid);
+        found = snprintf(path, sizeof path, "%s" QEMU_LOG_DIR "/%s.log%s", root, name, older[i]) <
+                    (int)sizeof path &&
+                uuid_in(path, ending_uuid, uuid);
     }
     return found;
 }

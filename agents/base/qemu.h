@@ -78,7 +78,8 @@ bool qemu_parse(const char *args, size_t len, struct qemu *q);
  * libvirt forgets a transient domain with its QEMU. vm/cause.h says why it has ended.
  */
 
-#define ENDING_TAIL 65536 /* from a life's end to its beginning, where all of QEMU's arguments stand */
+#define QEMU_LOG_DIR "/var/log/libvirt/qemu"
+#define ENDING_TAIL  65536 /* from a life's end to its beginning, where all of QEMU's arguments stand */
 
 /* The last lines of the log of a domain and when it was written last, in seconds. False when there is none.
  */

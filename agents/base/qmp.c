@@ -69,6 +69,15 @@ int qmp_call(const struct qmp *q, const char *command, struct json_object *args,
     return rc == RC_OK ? parse_qmp_reply(command, answer, result, e) : rc;
 }
 
+int qmp_call_domain(virDomainPtr dom, const char *command, struct json_object *args,
+                    struct json_object **result, struct err *e)
+{
+    struct qmp q;
+
+    qmp_init_for_domain(&q, dom);
+    return qmp_call(&q, command, args, result, e);
+}
+
 struct json_object *qmp_build_object(const char *name_type_pairs, ...)
 {
     struct json_object *o = json_object_new_object(), *value;

@@ -27,6 +27,9 @@ void qmp_init_for_domain(struct qmp *q, virDomainPtr dom);
  */
 int qmp_call(const struct qmp *q, const char *command, struct json_object *args, struct json_object **result,
              struct err *e);
+/* The same through libvirt. */
+int qmp_call_domain(virDomainPtr dom, const char *command, struct json_object *args,
+                    struct json_object **result, struct err *e);
 
 /*
  * Builds a JSON object from a list of "name:type" pairs. For example, "node:s count:i sound:b data:o"

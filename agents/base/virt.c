@@ -135,15 +135,10 @@ virDomainPtr virt_beside(virDomainPtr dom)
  */
 static bool is_incoming(virDomainPtr dom)
 {
-    virTypedParameterPtr params = NULL;
-    int n = 0, type = VIR_DOMAIN_JOB_NONE, op = -1;
+    int operation = virt_job_operation(dom);
 
-    if (virDomainGetJobStats(dom, &type, &params, &n, 0) < 0) {
-        return true;
-    }
-    (void)virTypedParamsGetInt(params, n, VIR_DOMAIN_JOB_OPERATION, &op);
-    virTypedParamsFree(params, n);
-    return op == VIR_DOMAIN_JOB_OPERATION_MIGRATION_IN;
+    return operation == VIR_DOMAIN_JOB_OPERATION_MIGRATION_IN ||
+           operation == VIR_DOMAIN_JOB_OPERATION_UNKNOWN;
 }
 
 static enum virt_state paused(virDomainPtr dom, int reason)
@@ -272,6 +267,47 @@ enum virt_state virt_state(virDomainPtr dom)
         return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN ? VIRT_ABSENT : VIRT_UNKNOWN;
     }
     return virt_state_of(dom, state, reason);
+}
+
+/* ---- jobs ---- */
+
+int virt_job_operation(virDomainPtr dom)
+{
+    virTypedParameterPtr params = NULL;
+    int n = 0, type = VIR_DOMAIN_JOB_NONE, operation = VIR_DOMAIN_JOB_OPERATION_UNKNOWN;
+
+    if (virDomainGetJobStats(dom, &type, &params, &n, 0) < 0) {
+        return VIR_DOMAIN_JOB_OPERATION_UNKNOWN;
+    }
+    (void)virTypedParamsGetInt(params, n, VIR_DOMAIN_JOB_OPERATION, &operation);
+    virTypedParamsFree(params, n);
+    return type == VIR_DOMAIN_JOB_NONE ? VIRT_NO_JOB : operation;
+}
+
+bool virt_abort_job(virDomainPtr dom, int operation)
+{
+    return virt_job_operation(dom) == operation && virDomainAbortJob(dom) == 0;
+}
+
+int virt_check_no_job(virDomainPtr dom, struct err *e)
+{
+    static const char *const names[] = {
+        [VIR_DOMAIN_JOB_OPERATION_MIGRATION_OUT] = "migration",
+        [VIR_DOMAIN_JOB_OPERATION_SAVE] = "save",
+        [VIR_DOMAIN_JOB_OPERATION_SNAPSHOT] = "snapshot",
+        [VIR_DOMAIN_JOB_OPERATION_DUMP] = "memory dump",
+        [VIR_DOMAIN_JOB_OPERATION_BACKUP] = "backup",
+    };
+    int operation = virt_job_operation(dom);
+    bool has_name = operation > 0 && (size_t)operation < sizeof names / sizeof *names;
+
+    if (operation == VIRT_NO_JOB || operation == VIR_DOMAIN_JOB_OPERATION_UNKNOWN) {
+        return RC_OK;
+    }
+    return err_set(e, RC_BUSY,
+                   "libvirt is running another program's %s on it; try again when that has ended "
+                   "(virsh domjobinfo %s)",
+                   has_name && names[operation] != NULL ? names[operation] : "job", virDomainGetName(dom));
 }
 
 /* ---- the guest agent ---- */

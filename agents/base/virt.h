@@ -96,6 +96,18 @@ enum virt_state virt_state(virDomainPtr dom);
 /* The same from libvirt's numbers, which the inventory gets for all domains at once. */
 enum virt_state virt_state_of(virDomainPtr dom, int state, int reason);
 
+/* ---- libvirt's job on a domain, such as a migration or a backup ---- */
+
+#define VIRT_NO_JOB (-1)
+
+/* Returns the job's virDomainJobOperation, or VIRT_NO_JOB. */
+int virt_job_operation(virDomainPtr dom);
+/* Aborts the job only if it is of this operation, because any other belongs to another program. Returns true
+ * if libvirt has accepted the abort. */
+bool virt_abort_job(virDomainPtr dom, int operation);
+/* Returns RC_BUSY if the domain has a job, which a migration or save would have to wait for. */
+int virt_check_no_job(virDomainPtr dom, struct err *e);
+
 /* ---- why a request to a guest's agent has failed ---- */
 
 /* In the XML of a running domain while something in the guest has the agent's channel open. */

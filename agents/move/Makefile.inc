@@ -2,6 +2,7 @@ libagents_a_SOURCES += \
 	agents/move/channel.c agents/move/channel.h \
 	agents/move/converge.c agents/move/converge.h \
 	agents/move/growing.c agents/move/growing.h \
+	agents/move/memory_stream.c agents/move/memory_stream.h \
 	agents/move/method.c agents/move/method.h \
 	agents/move/precopy.c agents/move/precopy.h \
 	agents/move/save_pace.c agents/move/save_pace.h \
@@ -19,6 +20,7 @@ agents_VirtualMachine_SOURCES += \
 	agents/move/delete.c \
 	agents/move/lanes.c agents/move/lanes.h \
 	agents/move/last_cycle.c agents/move/last_cycle.h \
+	agents/move/live_switch.c agents/move/live_switch.h \
 	agents/move/media.c agents/move/media.h \
 	agents/move/migrate.c \
 	agents/move/mirror.c agents/move/mirror.h \
@@ -36,10 +38,13 @@ agents_VirtualMachine_SOURCES += \
 	agents/move/restore.c \
 	agents/move/restore_pipe.c agents/move/restore_pipe.h \
 	agents/move/reuse.c agents/move/reuse.h \
+	agents/move/rom_check.c agents/move/rom_check.h \
 	agents/move/route.c agents/move/route.h \
-	agents/move/save.c \
+	agents/move/save.c agents/move/save.h \
 	agents/move/save_files.c agents/move/save_files.h \
 	agents/move/save_limit.c agents/move/save_limit.h \
+	agents/move/save_recovery.c \
+	agents/move/save_state.c \
 	agents/move/tls_rekey.c agents/move/tls_rekey.h \
 	agents/move/steer.c agents/move/steer.h \
 	agents/move/warm.c agents/move/warm.h

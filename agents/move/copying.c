@@ -50,12 +50,11 @@ static unsigned migration_flags(const struct copying *c)
     unsigned flags = VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER;
 
     flags |= c->stands_still ? 0 : VIR_MIGRATE_ABORT_ON_ERROR;
-    /* Resumed once the move is committed (C5). */
-    flags |= ocf_bool("migrate_paused") ? VIR_MIGRATE_PAUSED : 0;
+    /* C5: live_switch.h or the cluster resumes the VM. libvirt cannot combine that with post-copy. */
+    flags |= c->steer.may_post_copy ? VIR_MIGRATE_POSTCOPY : VIR_MIGRATE_PAUSED;
     /* The cluster knows that the storage is shared. */
     flags |= ocf_bool("migrate_unsafe") ? VIR_MIGRATE_UNSAFE : 0;
     flags |= c->steer.may_slow ? VIR_MIGRATE_AUTO_CONVERGE : 0;
-    flags |= c->steer.may_post_copy ? VIR_MIGRATE_POSTCOPY : 0;
     flags |= c->resumes ? post_copy_resume_flag() : 0;
     flags |= c->route.tls && c->method != METHOD_RDMA ? VIR_MIGRATE_TLS : 0;
     flags |= uses_tunnel(c) ? VIR_MIGRATE_TUNNELLED : 0;

@@ -13,7 +13,8 @@
 #include "common/rc.h"
 #include "base/files.h"
 
-#define MAGIC "clusterd-growing 1"
+#define MAGIC      "clusterd-growing 1"
+#define REFUSAL_AT ((off_t)2 * GROWING_BLOCK)
 /* The magic strings and header layout of a save file; see libvirt's src/qemu/qemu_saveimage.h. */
 #define HALF        "LibvirtQemudPart"
 #define WHOLE       "LibvirtQemudSave"
@@ -104,18 +105,29 @@ int growing_read_progress(const char *path, struct growing *g, struct err *e)
     return rc;
 }
 
-void growing_write_reader_reply(const char *progress_file_path, const char *save_id,
-                                enum growing_status reader_status, uint64_t bytes_read)
+void growing_write_reader_reply(const char *progress_file_path, const struct growing *reply,
+                                const char *refusal)
 {
-    _Alignas(GROWING_BLOCK) uint8_t block[GROWING_BLOCK];
+    _Alignas(GROWING_BLOCK) uint8_t block[GROWING_BLOCK] = {0};
     AUTO_CLOSE int fd = files_open(progress_file_path, O_WRONLY | O_DIRECT | O_NOFOLLOW | O_CLOEXEC);
-    struct growing reply = {.is = reader_status, .bytes = bytes_read};
 
-    if (fd >= 0) {
-        (void)snprintf(reply.tag, sizeof reply.tag, "%s", save_id);
-        growing_format_progress(&reply, block);
-        (void)!pwrite(fd, block, sizeof block, GROWING_BLOCK);
+    if (fd < 0) {
+        return;
     }
+    if (reply->is == GROWING_GIVEN_UP) {
+        (void)snprintf((char *)block, sizeof block, "%s", refusal);
+        (void)!pwrite(fd, block, sizeof block, REFUSAL_AT);
+    }
+    growing_format_progress(reply, block);
+    (void)!pwrite(fd, block, sizeof block, GROWING_BLOCK);
+}
+
+void growing_read_refusal(int progress_fd, char *out, size_t size)
+{
+    _Alignas(GROWING_BLOCK) char block[GROWING_BLOCK];
+    bool is_read = pread(progress_fd, block, sizeof block, REFUSAL_AT) == (ssize_t)sizeof block;
+
+    (void)snprintf(out, size, "%.*s", GROWING_BLOCK, is_read ? block : "no reason given");
 }
 
 bool growing_read_reply(int progress_fd, const char *save_id, struct growing *reply)

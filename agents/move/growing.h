@@ -4,7 +4,8 @@
  * In a separate progress file, the writer keeps a block with the number of bytes that have reached the
  * storage, and their checksum. The reader never reads further, because NFS writes pages in any order and a
  * hole would read as zeros. Both hosts bypass their page caches, which might be stale. In a second block,
- * the reader replies how much it has loaded. That reply affects only speed, not correctness.
+ * the reader replies how much it has loaded, and finally whether its QEMU has accepted the state. A third
+ * block has the reason for a refusal.
  */
 #ifndef CLUSTERD_AGENTS_GROWING_H
 #define CLUSTERD_AGENTS_GROWING_H
@@ -50,13 +51,15 @@ int growing_write_progress(int fd, const struct growing *g, struct err *e);
 /* Reads the progress block. Returns RC_OK, RC_NOT_FOUND, RC_IO, or RC_CORRUPT, which may occur briefly
  * during a write. */
 int growing_read_progress(const char *path, struct growing *g, struct err *e);
-/* Called by the reader, to tell the writer through the progress file that its QEMU is loading the memory
- * (GROWING_ON) and has got `bytes_read` of the file, or never will. Errors are ignored. */
-void growing_write_reader_reply(const char *progress_file_path, const char *save_id,
-                                enum growing_status reader_status, uint64_t bytes_read);
+/* Writes the reader's reply: its QEMU has got reply->bytes of the file (GROWING_ON), has accepted all of it
+ * (GROWING_WHOLE), or never will, because of `refusal` (GROWING_GIVEN_UP). Errors are ignored. */
+void growing_write_reader_reply(const char *progress_file_path, const struct growing *reply,
+                                const char *refusal);
 /* Reads the reply through the descriptor from growing_create_progress_file(). Returns false if this save has
- * no reply yet. A reader of an older release replies only once, with 0 bytes. */
+ * no reply yet. */
 bool growing_read_reply(int progress_fd, const char *save_id, struct growing *reply);
+/* Reads the reason that belongs to the reply GROWING_GIVEN_UP. */
+void growing_read_refusal(int progress_fd, char *out, size_t size);
 
 /* An incremental checksum. Over a whole file it equals the result of state_checksum(). */
 struct growing_sum;

@@ -22,6 +22,7 @@
 #include "vm/snapshots.h"
 #include "vm/vm.h"
 #include "move/copying.h"
+#include "move/live_switch.h"
 #include "move/media.h"
 #include "move/placeholder.h"
 
@@ -268,11 +269,12 @@ static int check_running(void)
     return ocf_fail(OCF_ERR_GENERIC, "%s; stop and start the VM to make live migration possible", e.msg);
 }
 
-static int check_method(void)
+static int prepare_transfer(void)
 {
     struct err e = ERR_INIT;
 
-    if (copying_check_migration_settings(&m.c, m.dom, &e) == RC_OK) {
+    if (virt_check_no_job(m.dom, &e) == RC_OK && copying_check_migration_settings(&m.c, m.dom, &e) == RC_OK &&
+        (ocf_bool("migrate_paused") || live_switch_prepare(m.c.route.uri, &e) == RC_OK)) {
         return OCF_SUCCESS;
     }
     ocf_say("begun: no");
@@ -349,6 +351,25 @@ static int say_firmware(void)
                           vm.name, e.msg);
 }
 
+static int finish_arrival(const char *source, const char *target, long began)
+{
+    struct err e = ERR_INIT;
+    int left;
+
+    if (!ocf_bool("migrate_paused") && live_switch_finish(&e) != RC_OK) {
+        return ocf_fail(OCF_ERR_GENERIC, "VM '%s' was migrated to %s, but may still be paused there: %s",
+                        vm.name, target, e.msg);
+    }
+    left = qemu_wait_end(vm.uuid, ocf_left_ms());
+    if (left != 0) {
+        return ocf_fail(OCF_ERR_GENERIC,
+                        "VM '%s' was migrated to %s, but its old QEMU process %d on %s has not exited (C4)",
+                        vm.name, target, left, source);
+    }
+    copying_print_stats(&m.c, began);
+    return say_firmware();
+}
+
 static int migrate_dom(const char *source, const char *target)
 {
     enum virt_state state = virt_state(m.dom);
@@ -357,7 +378,7 @@ static int migrate_dom(const char *source, const char *target)
     AUTO_FREE char *on_placeholders = NULL;
     long long remaining;
     enum job_end end;
-    int left, rc;
+    int rc;
 
     if (guest_has_failed(m.dom)) {
         ocf_say("begun: no");
@@ -378,7 +399,7 @@ static int migrate_dom(const char *source, const char *target)
     rc = check_running();
     rc = rc == OCF_SUCCESS ? check_target(source, target) : rc;
     rc = rc == OCF_SUCCESS ? check_target_cpu(target) : rc;
-    rc = rc == OCF_SUCCESS ? check_method() : rc;
+    rc = rc == OCF_SUCCESS ? prepare_transfer() : rc;
     if (rc == OCF_SUCCESS) {
         media_make_optional(m.dom);
         rc = plan_placeholders(target, &on_placeholders);
@@ -410,14 +431,7 @@ static int migrate_dom(const char *source, const char *target)
             return fail(end, here, source, target, remaining);
         }
     }
-    left = qemu_wait_end(vm.uuid, ocf_left_ms());
-    if (left != 0) {
-        return ocf_fail(OCF_ERR_GENERIC,
-                        "VM '%s' was migrated to %s, but its old QEMU process %d on %s has not exited (C4)",
-                        vm.name, target, left, source);
-    }
-    copying_print_stats(&m.c, began);
-    return say_firmware();
+    return finish_arrival(source, target, began);
 }
 
 static int prepare_migrate_to(struct action *a)
@@ -454,6 +468,7 @@ static int migrate_to(struct action *a)
     m.dom = a->dom;
     (void)vm_adopt(m.dom);
     rc = migrate_dom(ocf_meta("migrate_source"), ocf_meta("migrate_target"));
+    live_switch_abandon();
     if (rc == OCF_SUCCESS) {
         vm_say_gone(a->conn);
     }

@@ -3,41 +3,35 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <libvirt/libvirt-qemu.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/param.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include "base/bounded.h"
 #include "base/files.h"
 #include "base/ocf.h"
+#include "base/qmp.h"
 #include "base/virt.h"
 #include "common/cleanup.h"
-#include "common/json_access.h"
 #include "common/rc.h"
 #include "common/units.h"
 #include "move/growing.h"
+#include "move/memory_stream.h"
 #include "volume/volume.h"
 
 #define PROGRESS_DIR "/run/clusterd/precopy"
-#define SOCKET_PATH                                                                                          \
-    "/run/clusterd/replica/%s/memory" /* in a directory that replica.c's service creates for QEMU */
-#define POLL_MS     10
-#define STATUS_MS   50
-#define ADJUST_MS   1000
-#define CONNECT_MS  10000
-#define CANCEL_MS   3000
-#define STALL_MS    60000
-#define DOWNTIME_MS 300        /* QEMU's default */
-#define RATE_MIN    (2u << 20) /* bytes per second */
-#define PASSES_MAX  3          /* maximum save file size, in multiples of the VM's memory */
+#define POLL_MS      10
+#define STATUS_MS    50
+#define ADJUST_MS    1000
+#define STALL_MS     60000
+#define DOWNTIME_MS  300        /* QEMU's default */
+#define RATE_MIN     (2u << 20) /* bytes per second */
+#define PASSES_MAX   3          /* maximum save file size, in multiples of the VM's memory */
 
 /* ---- the progress file, shared with the replication service ---- */
 
@@ -103,50 +97,6 @@ void precopy_mark_ended(struct precopy *p)
     p->progress = NULL;
 }
 
-/* ---- QEMU ---- */
-
-/* Runs a QMP command. Unless status is NULL, it gets the "status" member of the result. */
-static int run_qmp_command(virDomainPtr dom, const char *command, const char *arguments, char status[32],
-                           struct err *e)
-{
-    AUTO_FREE char *text = NULL;
-    AUTO_JSON struct json_object *answer = NULL;
-    char request[512];
-    const char *member;
-
-    (void)snprintf(request, sizeof request, "{\"execute\":\"%s\",\"arguments\":{%s}}", command, arguments);
-    if (virDomainQemuMonitorCommand(dom, request, &text, 0) < 0) {
-        return err_set(e, RC_FAILED, "%s", virt_why());
-    }
-    answer = json_tokener_parse(text);
-    if (get_json(answer, "return") == NULL) {
-        member = get_text(get_json(answer, "error"), "desc");
-        return err_set(e, RC_FAILED, "QEMU rejected command '%s': %s", command,
-                       member != NULL ? member : "no reason given");
-    }
-    if (status != NULL) {
-        member = get_text(get_json(answer, "return"), "status");
-        (void)snprintf(status, 32, "%s", member != NULL ? member : "none");
-    }
-    return RC_OK;
-}
-
-static int set_pause_before_switchover(virDomainPtr dom, bool enable, struct err *e)
-{
-    char arguments[100];
-
-    (void)snprintf(arguments, sizeof arguments,
-                   "\"capabilities\":[{\"capability\":\"pause-before-switchover\",\"state\":%s}]",
-                   enable ? "true" : "false");
-    return run_qmp_command(dom, "migrate-set-capabilities", arguments, NULL, e);
-}
-
-static bool migration_has_ended(const char *status)
-{
-    return strcmp(status, "completed") == 0 || strcmp(status, "failed") == 0 ||
-           strcmp(status, "cancelled") == 0 || strcmp(status, "none") == 0;
-}
-
 /* QEMU's own pause at the end of the migration does not count: libvirt reports it with a different pause
  * reason. */
 bool precopy_is_paused_by_operator(virDomainPtr dom)
@@ -157,25 +107,12 @@ bool precopy_is_paused_by_operator(virDomainPtr dom)
            !virt_is_halted(dom);
 }
 
-void precopy_cancel(virDomainPtr dom)
-{
-    long until = ocf_now_ms() + CANCEL_MS;
-    char status[32];
-
-    while (run_qmp_command(dom, "migrate_cancel", "", NULL, NULL) == RC_OK &&
-           run_qmp_command(dom, "query-migrate", "", status, NULL) == RC_OK && !migration_has_ended(status) &&
-           ocf_now_ms() < until) {
-        ocf_sleep_ms(STATUS_MS);
-    }
-    (void)set_pause_before_switchover(dom, false, NULL);
-}
-
 /* ---- copying QEMU's migration stream to the save file ---- */
 
 struct stream {
     struct precopy *p;
-    int file, socket;
-    bool closed; /* QEMU has closed the socket */
+    int file, pipe;
+    bool closed; /* QEMU has closed the pipe */
     struct growing_sum *sum;
     uint8_t *chunk;
     uint64_t limit;      /* maximum file size */
@@ -187,86 +124,58 @@ struct stream {
  * and keeps QEMU's downtime estimate realistic. */
 static int limit_migration_bandwidth(const struct stream *t, struct err *e)
 {
-    char arguments[100];
-
-    (void)snprintf(arguments, sizeof arguments, "\"max-bandwidth\":%" PRIu64 ",\"downtime-limit\":%d",
-                   2 * t->rate, DOWNTIME_MS);
-    return run_qmp_command(t->p->dom, "migrate-set-parameters", arguments, NULL, e);
+    return qmp_call_domain(
+        t->p->dom, "migrate-set-parameters",
+        qmp_build_object("max-bandwidth:i downtime-limit:i", (int64_t)(2 * t->rate), (int64_t)DOWNTIME_MS),
+        NULL, e);
 }
 
 static int append_to_save_file(struct stream *t, const uint8_t *data, size_t len, struct err *e)
 {
-    for (size_t done = 0; done < len;) {
-        ssize_t n = write(t->file, data + done, len - done);
-
-        if (n < 0 && errno != EINTR) {
-            return err_set(e, RC_IO, "cannot write '%s': %s", t->p->file, strerror(errno));
-        }
-        done += n > 0 ? (size_t)n : 0;
+    if (files_write_all(t->file, data, len) < 0) {
+        return err_set(e, RC_IO, "cannot write '%s': %s", t->p->file, strerror(errno));
     }
     growing_checksum_add_data(t->sum, data, len);
     t->p->progress->written += len;
     return RC_OK;
 }
 
-/* Creates the save file and writes libvirt's save header, with the XML that libvirt would save. The
- * header's extra XML (libvirt's "cookie") holds the guest's actual CPU features. */
-static int write_save_header(struct stream *t, struct err *e)
+static int create_save_file(struct stream *t, struct err *e)
 {
-    AUTO_FREE char *xml = virDomainGetXMLDesc(t->p->dom, VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_INACTIVE |
-                                                             VIR_DOMAIN_XML_MIGRATABLE);
     CLEANUP(buf_fini) struct buf head = BUF_INIT;
+    int rc = memory_stream_build_header(t->p->dom, t->p->live, &head, e);
 
-    if (xml == NULL) {
-        return err_set(e, RC_FAILED, "cannot get the domain XML from libvirt: %s", virt_why());
+    if (rc != RC_OK) {
+        return rc;
     }
-    growing_build_save_file_header(xml, t->p->live->cpu_xml, &head);
     t->file = open(t->p->file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (t->file < 0) {
         return err_set(e, RC_IO, "cannot create '%s': %s", t->p->file, strerror(errno));
     }
-    return head.failed ? err_set(e, RC_NO_MEMORY, "out of memory")
-                       : append_to_save_file(t, head.data, head.len, e);
+    return append_to_save_file(t, head.data, head.len, e);
 }
 
-static int start_qemu_migration_to_socket(struct stream *t, struct err *e)
+static int begin_stream(struct stream *t, struct err *e)
 {
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-    AUTO_CLOSE int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    struct pollfd incoming = {listener, POLLIN, 0};
-    mode_t mask = umask(0); /* an open socket mode is safe: only QEMU's user can enter its directory */
-    char uri[sizeof address.sun_path + 32];
-    int rc = RC_OK;
+    int rc = limit_migration_bandwidth(t, e);
 
-    (void)snprintf(address.sun_path, sizeof address.sun_path, SOCKET_PATH, t->p->live->uuid);
-    (void)snprintf(uri, sizeof uri, "\"uri\":\"unix:%s\"", address.sun_path);
-    (void)unlink(address.sun_path);
-    if (listener < 0 || bind(listener, (struct sockaddr *)&address, sizeof address) < 0 ||
-        listen(listener, 1) < 0) {
-        rc = err_set(e, RC_IO, "cannot listen on '%s': %s", address.sun_path, strerror(errno));
+    if (rc != RC_OK) {
+        return rc;
     }
-    (void)umask(mask);
-    rc = rc == RC_OK ? set_pause_before_switchover(t->p->dom, true, e) : rc;
-    rc = rc == RC_OK ? limit_migration_bandwidth(t, e) : rc;
-    rc = rc == RC_OK ? run_qmp_command(t->p->dom, "migrate", uri, NULL, e) : rc;
-    if (rc == RC_OK && (poll(&incoming, 1, CONNECT_MS) != 1 ||
-                        (t->socket = accept4(listener, NULL, NULL, SOCK_CLOEXEC)) < 0)) {
-        rc = err_set(e, RC_FAILED, "QEMU did not connect to '%s'", address.sun_path);
-    }
-    (void)unlink(address.sun_path);
-    return rc;
+    t->pipe = memory_stream_begin(t->p->dom, true, e);
+    return t->pipe < 0 ? t->pipe : RC_OK;
 }
 
 /* Waits up to POLL_MS for data from QEMU, and appends it to the file. */
 static int read_memory_chunk_from_qemu(struct stream *t, struct err *e)
 {
-    struct pollfd readable = {t->socket, POLLIN, 0};
+    struct pollfd readable = {t->pipe, POLLIN, 0};
     ssize_t n;
 
     if (poll(&readable, 1, POLL_MS) != 1) {
         return RC_OK;
     }
-    n = read(t->socket, t->chunk, GROWING_CHUNK);
+    n = read(t->pipe, t->chunk, GROWING_CHUNK);
     t->closed = n == 0 || (n < 0 && errno != EINTR);
     return n > 0 ? append_to_save_file(t, t->chunk, (size_t)n, e) : RC_OK;
 }
@@ -332,9 +241,10 @@ static int adjust_transfer_rate(struct stream *t, struct err *e)
 
 /* Gets the migration status, and fails if an operator has paused the VM. The status is read first, so that
  * an operator's pause before the switchover is never missed. */
-static int read_migration_status(const struct stream *t, char status[32], struct err *e)
+static int read_migration_status(const struct stream *t, char status[MEMORY_STREAM_STATUS_SIZE],
+                                 struct err *e)
 {
-    int rc = run_qmp_command(t->p->dom, "query-migrate", "", status, e);
+    int rc = memory_stream_get_status(t->p->dom, status, e);
 
     return rc == RC_OK && precopy_is_paused_by_operator(t->p->dom)
                ? err_set(e, RC_REFUSED, "an operator paused the VM while its memory was being sent")
@@ -346,12 +256,12 @@ static int read_migration_status(const struct stream *t, char status[32], struct
 static int copy_memory_until_guest_paused(struct stream *t, struct err *e)
 {
     const struct precopy_progress *progress = t->p->progress;
-    char status[32] = "setup";
+    char status[MEMORY_STREAM_STATUS_SIZE] = "setup";
     long asked_ms = 0;
     int rc = RC_OK;
 
     while (rc == RC_OK && strcmp(status, "pre-switchover") != 0) {
-        if (t->closed || migration_has_ended(status)) {
+        if (t->closed || memory_stream_has_ended(status)) {
             return err_set(e, RC_FAILED,
                            "QEMU has stopped sending the memory; see /var/log/libvirt/qemu/%s.log",
                            t->p->live->name);
@@ -374,7 +284,6 @@ static int copy_memory_until_guest_paused(struct stream *t, struct err *e)
  * the other site has all their writes (H1). */
 static int copy_remaining_memory(struct stream *t, struct err *e)
 {
-    char status[32] = "";
     int rc;
 
     t->p->stopped = ocf_now_ms();
@@ -383,16 +292,14 @@ static int copy_remaining_memory(struct stream *t, struct err *e)
         true); /* Record the pause as clusterd's own, so that the VM is resumed if this process dies (W5). */
     t->p->progress->paused = true;
     rc = t->p->flush_disks(e);
-    rc = rc == RC_OK ? run_qmp_command(t->p->dom, "migrate-continue", "\"state\":\"pre-switchover\"", NULL, e)
+    rc = rc == RC_OK ? qmp_call_domain(t->p->dom, "migrate-continue",
+                                       qmp_build_object("state:s", "pre-switchover"), NULL, e)
                      : rc;
     while (rc == RC_OK && !t->closed) {
         rc = read_memory_chunk_from_qemu(t, e);
         rc = rc == RC_OK ? check_deadline(t, e) : rc;
     }
-    rc = rc == RC_OK ? run_qmp_command(t->p->dom, "query-migrate", "", status, e) : rc;
-    if (rc == RC_OK && strcmp(status, "completed") != 0) {
-        rc = err_set(e, RC_FAILED, "QEMU did not send all of the memory (migration status '%s')", status);
-    }
+    rc = rc == RC_OK ? memory_stream_check_complete(t->p->dom, e) : rc;
     if (rc == RC_OK && fsync(t->file) < 0) {
         rc = err_set(e, RC_IO, "cannot sync '%s': %s", t->p->file, strerror(errno));
     }
@@ -403,21 +310,21 @@ int precopy_run(struct precopy *p, struct err *e)
 {
     struct stream t = {.p = p,
                        .file = -1,
-                       .socket = -1,
+                       .pipe = -1,
                        .sum = growing_checksum_new(),
                        .chunk = malloc(GROWING_CHUNK),
                        .limit = PASSES_MAX * 1024ull * virDomainGetMaxMemory(p->dom),
                        .rate = RATE_MIN,
                        .adjusted_ms = ocf_now_ms(),
                        .moved_ms = ocf_now_ms()};
-    int rc = t.sum != NULL && t.chunk != NULL ? write_save_header(&t, e)
+    int rc = t.sum != NULL && t.chunk != NULL ? create_save_file(&t, e)
                                               : err_set(e, RC_NO_MEMORY, "out of memory");
 
-    rc = rc == RC_OK ? start_qemu_migration_to_socket(&t, e) : rc;
+    rc = rc == RC_OK ? begin_stream(&t, e) : rc;
     rc = rc == RC_OK ? copy_memory_until_guest_paused(&t, e) : rc;
     rc = rc == RC_OK ? copy_remaining_memory(&t, e) : rc;
-    if (t.socket >= 0) {
-        (void)close(t.socket);
+    if (t.pipe >= 0) {
+        (void)close(t.pipe);
     }
     if (t.file >= 0) {
         (void)close(t.file);
@@ -426,7 +333,7 @@ int precopy_run(struct precopy *p, struct err *e)
         p->bytes = p->progress->written;
         p->sum = growing_checksum_value(t.sum);
     } else {
-        precopy_cancel(p->dom);
+        memory_stream_cancel(p->dom);
     }
     growing_checksum_free(t.sum);
     free(t.chunk);

@@ -2,10 +2,10 @@
  * precopy.h - saves the memory of a running VM no faster than the replicator (the replication service,
  * replica/replica.c) sends it to another site (H1).
  *
- * QEMU migrates the VM into a socket, and the agent appends the stream to a libvirt save file. When little
- * is left, QEMU pauses the guest and waits with its disks still open, so that the last disk writes can be
- * replicated. libvirt's own save cannot be used: it neither waits at that point nor slows down for a slow
- * reader.
+ * QEMU migrates the VM into a pipe (memory_stream.h), and the agent appends the stream to a libvirt save
+ * file. When little is left, QEMU pauses the guest and waits with its disks still open, so that the last disk
+ * writes can be replicated. libvirt's own save cannot be used: it neither waits at that point nor slows down
+ * for a slow reader.
  */
 #ifndef CLUSTERD_AGENTS_PRECOPY_H
 #define CLUSTERD_AGENTS_PRECOPY_H
@@ -65,8 +65,5 @@ int precopy_run(struct precopy *p, struct err *e);
 void precopy_mark_ended(struct precopy *p);
 /* True if an operator has paused the guest. Neither site is then allowed to resume it. */
 bool precopy_is_paused_by_operator(virDomainPtr dom);
-/* Cancels a QEMU migration that was started without libvirt. QEMU then resumes the guest if it had paused
- * it. */
-void precopy_cancel(virDomainPtr dom);
 
 #endif

@@ -23,6 +23,7 @@
 
 #define POLL_MS   10
 #define REPLY_MS  25
+#define BEAT_MS   500
 #define SILENT_MS 30000 /* timeout for new data; long, because the source's sync can be slow */
 #define READ_MS   2000  /* how long data that the source reports as written can stay unreadable */
 #define FAILED    "failed: "
@@ -35,8 +36,9 @@ static struct {
     uint8_t *chunk;
     _Atomic uint64_t at; /* bytes of the save file read so far */
     struct state state;  /* once the source has completed it */
-    atomic_bool ended;
-} r = {.data = -1};
+    pthread_mutex_t replying;
+    struct growing reply; /* the last one */
+} r = {.data = -1, .replying = PTHREAD_MUTEX_INITIALIZER};
 
 /* ---- the file that records which saved state the paused QEMU has loaded ---- */
 
@@ -192,39 +194,78 @@ static int follow_save_file(struct err *e)
     return rc;
 }
 
-/* ---- the action ---- */
+/* ---- replies to the source ---- */
 
-/* Tells the source how much QEMU has loaded, so that the source does not run ahead. This is a thread of its
- * own, because the write can wait behind the source's. */
+/* Returns false if the final reply has already been given. */
+static bool reply(enum growing_status status, uint64_t loaded, const char *refusal)
+{
+    bool is_open;
+
+    (void)pthread_mutex_lock(&r.replying);
+    is_open = r.reply.is == GROWING_ON;
+    if (is_open) {
+        r.reply = (struct growing){.is = status, .beat = r.reply.beat + 1, .bytes = loaded};
+        (void)snprintf(r.reply.tag, sizeof r.reply.tag, "%s", f.tag);
+        growing_write_reader_reply(f.told, &r.reply, refusal);
+    }
+    (void)pthread_mutex_unlock(&r.replying);
+    return is_open;
+}
+
+/* Tells the source that this agent is alive, and how much QEMU has loaded, so that the source does not run
+ * ahead. This is a thread of its own, because the write can wait behind the source's. */
 static void *run_reply_thread(void *unused)
 {
     uint64_t replied = 0;
+    long due = 0;
 
-    while (!r.ended) {
-        if (restore_pipe_is_being_read() && r.at != replied) {
-            replied = r.at;
-            growing_write_reader_reply(f.told, f.tag, GROWING_ON, replied);
+    for (;; ocf_sleep_ms(REPLY_MS)) {
+        uint64_t loaded = restore_pipe_is_being_read() ? r.at : 0;
+
+        if (loaded == replied && ocf_now_ms() < due) {
+            continue;
         }
-        ocf_sleep_ms(REPLY_MS);
+        if (!reply(GROWING_ON, loaded, NULL)) {
+            return unused;
+        }
+        replied = loaded;
+        due = ocf_now_ms() + BEAT_MS;
     }
-    return unused;
+}
+
+/* ---- the action ---- */
+
+/* A reply would be lost before the source has created the progress file. clusterd cancels this action if the
+ * save fails before that. */
+static int await_progress_file(struct err *e)
+{
+    struct growing g;
+
+    while (growing_read_progress(f.told, &g, NULL) != RC_OK || strcmp(g.tag, f.tag) != 0) {
+        if (restore_pipe_check(e) != RC_OK) {
+            return e->rc;
+        }
+        ocf_sleep_ms(POLL_MS);
+    }
+    return RC_OK;
 }
 
 static int receive_memory(virConnectPtr conn, struct err *e)
 {
     pthread_t replier;
     bool refused;
-    int rc;
 
+    if (await_progress_file(e) != RC_OK ||
+        cpu_check_host_has_features(conn, ocf_get("cpu_features"), e) != RC_OK) {
+        return e->rc;
+    }
     r.sum = growing_checksum_new();
     r.chunk = aligned_alloc(GROWING_BLOCK, GROWING_CHUNK);
     if (r.sum == NULL || r.chunk == NULL || pthread_create(&replier, NULL, run_reply_thread, NULL) != 0) {
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
-    rc = restore_pipe_run(conn, NULL, follow_save_file, &refused, e);
-    r.ended = true;
-    (void)(rc == RC_OK ? pthread_detach(replier) : pthread_join(replier, NULL)); /* the guest is waiting */
-    return rc;
+    (void)pthread_detach(replier);
+    return restore_pipe_run(conn, NULL, follow_save_file, &refused, e);
 }
 
 /* Writes a file that records which saved state was received or, if `failure_reason` is set, why receiving
@@ -268,16 +309,16 @@ static int run_receive_memory_action(struct action *a)
         return rc;
     }
     action_record_action_in_lock_file();
-    rc = cpu_check_host_has_features(a->conn, ocf_get("cpu_features"), &e);
-    rc = rc == RC_OK ? receive_memory(a->conn, &e) : rc;
+    rc = receive_memory(a->conn, &e);
     if (rc == RC_OK && write_received_state_record(&r.state, NULL, &e) == RC_OK) {
+        (void)reply(GROWING_WHOLE, r.at, NULL); /* C6: the source may now stop its QEMU */
         return OCF_SUCCESS;
     }
     if (rc == RC_OK && virt_find(a->conn, vm.uuid, &dom) > 0) {
         action_roll_back_launch(dom);
     }
     (void)write_received_state_record(&r.state, e.msg, NULL);
-    growing_write_reader_reply(f.told, f.tag, GROWING_GIVEN_UP, 0);
+    (void)reply(GROWING_GIVEN_UP, 0, e.msg);
     return ocf_fail(OCF_ERR_GENERIC,
                     "cannot pre-copy the memory of running VM '%s' from the source node to this node: %s",
                     vm.name, e.msg);

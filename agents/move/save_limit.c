@@ -41,12 +41,14 @@ static bool can_finish_in_time(void *until, const struct pace *p)
     return false;
 }
 
-enum job_end save_limit_run(virDomainPtr dom, int (*save)(void *), long until)
+enum job_end save_limit_run(virDomainPtr dom, const struct job_driver *driver, int (*save)(void *), void *arg,
+                            long until)
 {
-    const struct job_watch watch = {.until = until, .gets_on = can_finish_in_time, .arg = &until};
+    const struct job_watch watch = {
+        .driver = driver, .until = until, .gets_on = can_finish_in_time, .arg = &until};
     long long remaining;
 
-    return job_run_watched(virt_beside(dom), save, NULL, &watch, &remaining);
+    return job_run_watched(virt_beside(dom), save, arg, &watch, &remaining);
 }
 
 const char *save_limit_why_aborted(void)

@@ -8,9 +8,10 @@
  * for QEMU's exit and for syncing the file. */
 long save_limit_deadline(virDomainPtr dom);
 
-/* Runs libvirt's save like job_run_watched(). Aborts it early if the storage is too slow to finish by
+/* Runs a save like job_run_watched(). Aborts it early if the storage is too slow to finish by
  * `until`, so that the guest is not paused in vain. */
-enum job_end save_limit_run(virDomainPtr dom, int (*save)(void *), long until);
+enum job_end save_limit_run(virDomainPtr dom, const struct job_driver *driver, int (*save)(void *), void *arg,
+                            long until);
 
 /* Returns the reason for a result of JOB_TIMED_OUT. */
 const char *save_limit_why_aborted(void);

@@ -2,8 +2,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <libxml/tree.h>
-#include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -13,66 +11,56 @@
 #include <unistd.h>
 
 #include "common/rc.h"
+#include "common/units.h"
 #include "domain/firmware.h"
 #include "domain/xpath.h"
-#include "domain/xml_read.h"
 #include "base/bounded.h"
+#include "base/files.h"
 #include "base/ocf.h"
-#include "base/qemu.h"
+#include "base/qmp.h"
 #include "base/virt.h"
-#include "vm/vm.h"
 #include "move/growing.h"
+#include "move/memory_stream.h"
 #include "move/save_limit.h"
 #include "move/save_pace.h"
 #include "move/save_watch.h"
 
-#define X(s)    ((const xmlChar *)(s))
-#define POLL_MS 10
-#define EXIT_MS 2000 /* how long to wait for QEMU to exit if libvirtd died after signalling it */
+#define POLL_MS        10
+#define ACCEPT_POLL_MS 2 /* the guest is paused */
 
-#define PAUSED_BACKLOG  (96u << 20)
-#define SLOW_MIB_S      32
-#define UNLIMITED_MIB_S ((unsigned long)(INT64_MAX >> 20)) /* libvirt's maximum */
-/* The save is slowed for at most this long while it waits for the target's reply, because a target that
- * runs an older release never replies. */
-#define SLOW_MAX_MS      3000
-#define TARGET_SILENT_MS 3000 /* a target that loads nothing for this long no longer slows the save */
-
-#if LIBVIR_CHECK_VERSION(8, 9, 0)
-#define UNDEFINE                                                                                             \
-    (VIR_DOMAIN_UNDEFINE_KEEP_NVRAM | VIR_DOMAIN_UNDEFINE_KEEP_TPM |                                         \
-     VIR_DOMAIN_UNDEFINE_SNAPSHOTS_METADATA | VIR_DOMAIN_UNDEFINE_CHECKPOINTS_METADATA)
-#else
-#define UNDEFINE                                                                                             \
-    (VIR_DOMAIN_UNDEFINE_KEEP_NVRAM | VIR_DOMAIN_UNDEFINE_SNAPSHOTS_METADATA |                               \
-     VIR_DOMAIN_UNDEFINE_CHECKPOINTS_METADATA)
-#endif
+#define PAUSED_BACKLOG   (96u << 20)
+#define SLOW_MIB_S       32
+#define UNLIMITED_MIB_S  ((unsigned long)(INT64_MAX >> 20)) /* libvirt's maximum */
+#define SLOW_MAX_MS      3000  /* how long the save is slowed until the target's QEMU reads */
+#define TARGET_IDLE_MS   3000  /* a target that loads nothing for this long no longer slows the save */
+#define TARGET_SILENT_MS 30000 /* its agent writes twice a second, but the storage can be slow */
 
 static struct {
-    virDomainPtr dom, beside, undefined; /* the domain, on one connection per thread (virt_beside()) */
+    virDomainPtr dom, beside; /* the domain, on one connection per thread (virt_beside()) */
     struct warm *w;
-    char *xml; /* the snapshot's XML */
-    atomic_bool begun, ended;
-    int told;
+    int file;
+    atomic_bool ended;
+    int told, replies; /* the progress file; the second descriptor stays open */
     struct growing g;
     struct save_watch watch;
-    atomic_bool failed;  /* reporting progress to the target failed; the save continues */
+    atomic_bool failed;  /* reporting progress to the target failed */
     atomic_long stopped; /* ocf_now_ms() when the guest paused; 0: it runs */
-    int qemu;            /* a pidfd */
 
     /* For the thread that sets the speed. */
-    atomic_uint pass; /* QEMU's pass over the memory; 0 before the first */
-    atomic_bool target_loads;
-    bool replied, suspended;
-    uint64_t loaded; /* bytes that the target has loaded, or 0 if unknown */
+    struct growing reply; /* the target's last one */
+    long replied_at, target_active_at;
+    struct err refusal; /* why the target cannot take the VM */
+    atomic_bool refused;
+    unsigned pass; /* QEMU's pass over the memory; 0 before the first */
+    bool suspended;
     unsigned downtime_ms;
-    long began, copying_since, target_active_at;
+    long began, copying_since;
     unsigned long speed; /* the current limit in MiB/s */
     struct save_pace pace;
-} t = {.told = -1, .qemu = -1, .speed = UNLIMITED_MIB_S};
+} t = {.told = -1, .replies = -1};
 
-/* QEMU aborts if it saves this controller while the completion of a request is still queued. A live migration
- * is safe, because libvirt has QEMU wait between the pause and the save. A live save has no such step. */
+/* QEMU aborts if it saves this controller while the completion of a request is still queued. A guest that was
+ * paused beforehand has none. */
 static bool has_pvscsi(const struct domain *live)
 {
     AUTO_XPATH xmlXPathObject *found =
@@ -83,9 +71,10 @@ static bool has_pvscsi(const struct domain *live)
 
 int warm_check_live_save_possible(const struct domain *live, struct err *e)
 {
-    if (has_pvscsi(live)) {
-        return err_set(e, RC_REFUSED,
-                       "the VM must be paused while its memory is saved, because it has a pvscsi controller");
+    if (t.told < 0) {
+        return err_set(
+            e, RC_REFUSED,
+            "the VM must be paused while its memory is saved, because direct I/O to its volume failed");
     }
     if (firmware_find_emulated_tpm(live) != NULL) {
         return err_set(e, RC_REFUSED,
@@ -128,49 +117,14 @@ static int on_lifecycle_event(virConnectPtr conn, virDomainPtr dom, int event, i
     return 0;
 }
 
-static void on_migration_iteration(virConnectPtr conn, virDomainPtr dom, int iteration, void *arg)
-{
-    (void)conn;
-    (void)dom;
-    (void)arg;
-    t.pass = (unsigned)iteration;
-}
-
-/* Opens a connection for each thread, and subscribes to the events for the guest's pause and the start of
- * the copy. */
-static void open_libvirt_connection_per_thread(virDomainPtr dom)
+/* Opens a connection for the thread that sets the speed, and subscribes to the guest's pause. */
+static void watch_for_pause(void)
 {
     (void)virt_run_events();
-    t.beside = virt_beside(dom);
-    t.undefined = virt_beside(dom);
+    t.beside = virt_beside(t.dom);
     (void)virConnectDomainEventRegisterAny(
         virDomainGetConnect(t.beside), t.beside, VIR_DOMAIN_EVENT_ID_LIFECYCLE,
         VIR_DOMAIN_EVENT_CALLBACK((void (*)(void))on_lifecycle_event), NULL, NULL);
-    (void)virConnectDomainEventRegisterAny(
-        virDomainGetConnect(t.beside), t.beside, VIR_DOMAIN_EVENT_ID_MIGRATION_ITERATION,
-        VIR_DOMAIN_EVENT_CALLBACK((void (*)(void))on_migration_iteration), NULL, NULL);
-}
-
-/* Waits up to `timeout_ms` milliseconds for QEMU to exit. Returns true if it has exited after a complete
- * save; later calls then return false. */
-static bool await_save_completion(int timeout_ms)
-{
-    struct pollfd p = {t.qemu, POLLIN, 0};
-
-    if (poll(&p, 1, timeout_ms) <= 0) {
-        return false;
-    }
-    (void)close(t.qemu);
-    t.qemu = -1;
-    /* libvirt logs the exit reason "from snapshot" only if the file is complete and the guest has not run
-     * since (S7). */
-    t.w->complete = ending_was(virDomainGetName(t.dom), "from snapshot", 0);
-    return t.w->complete;
-}
-
-static void finish_save_file_checksum(void)
-{
-    t.w->summed = save_watch_finish(&t.watch, &t.w->bytes, &t.w->sum);
 }
 
 static void *run_save_progress_thread(void *unused)
@@ -178,7 +132,6 @@ static void *run_save_progress_thread(void *unused)
     while (!t.ended) {
         bool advanced = save_watch_advance(&t.watch, t.stopped != 0);
 
-        t.begun = t.begun || t.watch.file >= 0;
         if (!t.failed && t.watch.failed) {
             t.failed = true;
             write_save_progress(GROWING_GIVEN_UP);
@@ -187,16 +140,91 @@ static void *run_save_progress_thread(void *unused)
             t.g.sum = growing_checksum_value(t.watch.sum);
             write_save_progress(GROWING_ON);
         }
-        if (await_save_completion(advanced ? 0 : POLL_MS) && t.target_loads && !t.failed) {
-            finish_save_file_checksum();
-            t.w->saved();
-            break;
+        if (!advanced) {
+            ocf_sleep_ms(t.stopped != 0 ? ACCEPT_POLL_MS : POLL_MS);
         }
     }
     return unused;
 }
 
+/* ---- the target's replies ---- */
+
+/* Updates t.reply. Fails if the target has refused the state, or its agent is not running. */
+static int read_target_reply(struct err *e)
+{
+    struct growing reply;
+    char reason[400];
+
+    if (growing_read_reply(t.replies, ocf_get("tag"), &reply)) {
+        if (reply.bytes != t.reply.bytes || reply.bytes + GROWING_HELD + GROWING_BLOCK >= t.watch.stored) {
+            t.target_active_at = ocf_now_ms();
+        }
+        t.replied_at = reply.beat != t.reply.beat ? ocf_now_ms() : t.replied_at;
+        t.reply = reply;
+    }
+    if (t.reply.is == GROWING_GIVEN_UP) {
+        growing_read_refusal(t.replies, reason, sizeof reason);
+        return err_set(e, RC_REFUSED, "the target node cannot load its state: %s", reason);
+    }
+    if (t.reply.is == GROWING_ON && ocf_now_ms() - t.replied_at > TARGET_SILENT_MS) {
+        return err_set(e, RC_UNREACHABLE, "the target node has not replied for %s",
+                       duration_text(TARGET_SILENT_MS).text);
+    }
+    return RC_OK;
+}
+
+static int await_target(bool (*is_ready)(void), struct err *e)
+{
+    while (read_target_reply(e) == RC_OK) {
+        if (is_ready()) {
+            return RC_OK;
+        }
+        if (bounded_cancelled()) {
+            return err_set(e, RC_FAILED, "the operation was cancelled");
+        }
+        if (ocf_now_ms() > t.w->until) {
+            return err_set(e, RC_TIMED_OUT, "the target node has not loaded its state in time");
+        }
+        ocf_sleep_ms(ACCEPT_POLL_MS);
+    }
+    return e->rc;
+}
+
+static bool target_has_replied(void)
+{
+    return t.reply.beat != 0;
+}
+
+static bool target_has_accepted(void)
+{
+    return t.reply.is == GROWING_WHOLE;
+}
+
+int warm_await_acceptance(struct err *e)
+{
+    return await_target(target_has_accepted, e);
+}
+
 /* ---- the speed ---- */
+
+/* libvirt's own call would make the pause look like an operator's. */
+static bool pause_guest(virDomainPtr dom)
+{
+    return qmp_call_domain(dom, "stop", NULL, NULL, NULL) == RC_OK;
+}
+
+static void read_pass(void)
+{
+    virTypedParameterPtr params = NULL;
+    unsigned long long pass = t.pass;
+    int n = 0;
+
+    if (memory_stream_driver.get_statistics(t.beside, &params, &n) == 0) {
+        (void)virTypedParamsGetULLong(params, n, VIR_DOMAIN_JOB_MEMORY_ITERATION, &pass);
+    }
+    virTypedParamsFree(params, n);
+    t.pass = (unsigned)pass;
+}
 
 /* Makes the save finish even if the guest dirties memory faster than the storage writes it: raises the
  * downtime limit, and finally pauses the guest. */
@@ -207,41 +235,26 @@ static void force_save_to_converge(uint64_t written)
     bool late = t.pass > 1 && ocf_now_ms() > t.began + (t.w->until - t.began) / 4;
 
     if (!t.suspended && (written > t.w->most || late)) {
-        t.suspended = virDomainSuspend(t.beside) == 0;
+        t.suspended = pause_guest(t.beside);
     } else if (downtime_ms != t.downtime_ms &&
                virDomainMigrateSetMaxDowntime(t.beside, downtime_ms, 0) == 0) {
         t.downtime_ms = downtime_ms;
     }
 }
 
-static void read_target_reply(int progress_fd)
-{
-    struct growing reply;
-
-    if (!growing_read_reply(progress_fd, ocf_get("tag"), &reply)) {
-        return;
-    }
-    if (reply.bytes != t.loaded || reply.bytes + GROWING_HELD + GROWING_BLOCK >= t.watch.stored) {
-        t.target_active_at = ocf_now_ms();
-    }
-    t.replied = true;
-    t.loaded = reply.bytes;
-    t.target_loads = reply.is == GROWING_ON;
-}
-
 /* Returns how much of the file the guest's pause would no longer have to wait for. */
 static uint64_t consumed_bytes(void)
 {
-    bool target_counts = t.loaded != 0 && ocf_now_ms() - t.target_active_at < TARGET_SILENT_MS;
+    bool target_counts = t.reply.bytes != 0 && ocf_now_ms() - t.target_active_at < TARGET_IDLE_MS;
 
-    return target_counts ? MIN(t.watch.stored, t.loaded + GROWING_HELD) : t.watch.stored;
+    return target_counts ? MIN(t.watch.stored, t.reply.bytes + GROWING_HELD) : t.watch.stored;
 }
 
 static unsigned long choose_speed(uint64_t written)
 {
     unsigned long speed;
 
-    if (t.failed || t.pass == 0) { /* libvirt clears a limit that is set before the copy */
+    if (t.failed) {
         return UNLIMITED_MIB_S;
     }
     if (t.stopped != 0) { /* the progress would otherwise wait behind all the unwritten memory */
@@ -250,7 +263,8 @@ static unsigned long choose_speed(uint64_t written)
     t.copying_since = t.copying_since != 0 ? t.copying_since : ocf_now_ms();
     speed = save_pace_choose_speed(&t.pace, ocf_now_ms(), written, consumed_bytes());
     /* A small VM would be saved before the target has started QEMU, and would stay paused until it has. */
-    return t.replied || ocf_now_ms() - t.copying_since > SLOW_MAX_MS ? speed : MIN(speed, SLOW_MIB_S);
+    return t.reply.bytes != 0 || ocf_now_ms() - t.copying_since > SLOW_MAX_MS ? speed
+                                                                              : MIN(speed, SLOW_MIB_S);
 }
 
 static void set_speed(unsigned long speed)
@@ -260,131 +274,88 @@ static void set_speed(unsigned long speed)
     }
 }
 
-/* A thread of its own, because the progress thread waits for the storage. It has its own descriptor for the
- * progress file, because that thread closes t.told when the save is complete. */
-static void *run_speed_thread(void *progress_fd)
+/* A thread of its own, because the progress thread waits for the storage. */
+static void *run_speed_thread(void *unused)
 {
     while (!t.ended) {
         uint64_t written = save_watch_written(&t.watch);
 
-        read_target_reply(*(int *)progress_fd);
+        if (read_target_reply(&t.refusal) != RC_OK && t.w->needs_target) {
+            t.refused = true;
+            break;
+        }
         set_speed(choose_speed(written));
-        if (!t.w->pause_first) {
+        if (t.stopped == 0) {
+            read_pass();
             force_save_to_converge(written);
         }
-        ocf_sleep_ms(t.stopped != 0 || t.pass == 0 ? POLL_MS : SAVE_PACE_MS);
-    }
-    set_speed(UNLIMITED_MIB_S);
-    return NULL;
-}
-
-/* ---- libvirt calls ---- */
-
-static int take_memory_snapshot(void *unused)
-{
-    unsigned flags = VIR_DOMAIN_SNAPSHOT_CREATE_HALT | VIR_DOMAIN_SNAPSHOT_CREATE_NO_METADATA |
-                     (t.w->pause_first ? 0 : VIR_DOMAIN_SNAPSHOT_CREATE_LIVE);
-    virDomainSnapshotPtr s = virDomainSnapshotCreateXML(t.dom, t.xml, flags);
-
-    (void)unused;
-    if (s == NULL) {
-        (void)snprintf(t.w->why, sizeof t.w->why, "%s", virt_why());
-        return -1;
-    }
-    (void)virDomainSnapshotFree(s);
-    return 0;
-}
-
-/*
- * A thread that undefines the domain, which was defined only so that the snapshot could start (S1).
- * libvirt queues the call until the snapshot ends, and then runs it even if the caller has died. The call
- * times out after 30 s, so it is repeated.
- */
-static void *run_undefine_domain_thread(void *unused)
-{
-    while (!t.begun && !t.ended) {
-        ocf_sleep_ms(POLL_MS);
-    }
-    while (virDomainUndefineFlags(t.undefined, UNDEFINE) < 0 && !t.ended) {
-        ocf_sleep_ms(POLL_MS);
+        ocf_sleep_ms(t.stopped != 0 ? POLL_MS : SAVE_PACE_MS);
     }
     return unused;
 }
 
-static int define_domain_temporarily(void)
-{
-    AUTO_FREE char *xml = virDomainGetXMLDesc(t.dom, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE);
-    AUTO_DOMAIN virDomainPtr defined =
-        xml != NULL ? virDomainDefineXML(virDomainGetConnect(t.dom), xml) : NULL;
+/* ---- QEMU's stream ---- */
 
-    if (defined == NULL) {
-        (void)snprintf(t.w->why, sizeof t.w->why, "%s", virt_why());
-        return -1;
+static int append_to_file(const void *data, size_t len, struct err *e)
+{
+    return files_write_all(t.file, data, len) == 0
+               ? RC_OK
+               : err_set(e, RC_IO, "cannot write '%s': %s", t.w->file, strerror(errno));
+}
+
+static int create_file(const struct domain *live, struct err *e)
+{
+    CLEANUP(buf_fini) struct buf head = BUF_INIT;
+
+    t.file = open(t.w->file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (t.file < 0) {
+        return err_set(e, RC_IO, "cannot create '%s': %s", t.w->file, strerror(errno));
     }
-    return 0;
-}
-
-/* Returns the XML for a snapshot of the memory only, without disks. Returns NULL if out of memory. */
-static char *build_memory_snapshot_xml(const struct domain *live, const char *file)
-{
-    AUTO_XML_DOC xmlDoc *doc = xmlNewDoc(X("1.0"));
-    xmlNode *root = xmlNewNode(NULL, X("domainsnapshot")), *memory, *disks;
-    AUTO_XML_TEXT xmlChar *text = NULL;
-    int len;
-
-    (void)xmlDocSetRootElement(doc, root);
-    memory = xmlNewChild(root, NULL, X("memory"), NULL);
-    (void)xmlNewProp(memory, X("snapshot"), X("external"));
-    (void)xmlNewProp(memory, X("file"), X(file));
-    disks = xmlNewChild(root, NULL, X("disks"), NULL);
-    for (size_t i = 0; i < live->n_disks; i++) {
-        xmlNode *disk = xmlNewChild(disks, NULL, X("disk"), NULL);
-
-        (void)xmlNewProp(disk, X("name"), X(live->disks[i].target));
-        (void)xmlNewProp(disk, X("snapshot"), X("no"));
+    if (memory_stream_build_header(t.dom, live, &head, e) != RC_OK) {
+        return e->rc;
     }
-    xmlDocDumpMemory(doc, &text, &len);
-    return text != NULL ? strdup((const char *)text) : NULL;
+    return append_to_file(head.data, head.len, e);
 }
 
-static bool prepare_warm_save(const struct domain *live)
+static int copy_pipe_to_file(int pipe, struct err *e)
 {
-    t.xml = build_memory_snapshot_xml(live, t.w->file);
-    save_watch_init(&t.watch, t.w->file);
-    (void)snprintf(t.w->why, sizeof t.w->why, "%s",
-                   t.told < 0 ? "the volume does not support direct I/O" : "out of memory");
-    return t.told >= 0 && t.xml != NULL && !t.watch.failed && define_domain_temporarily() == 0;
+    static uint8_t chunk[GROWING_CHUNK];
+
+    while (!t.refused) {
+        ssize_t n = read(pipe, chunk, sizeof chunk);
+
+        if (n == 0) {
+            return memory_stream_check_complete(t.dom, e);
+        }
+        if (n < 0 && errno != EINTR) {
+            return err_set(e, RC_IO, "cannot read the memory from QEMU: %s", strerror(errno));
+        }
+        if (n > 0 && append_to_file(chunk, (size_t)n, e) != RC_OK) {
+            return RC_IO;
+        }
+    }
+    *e = t.refusal;
+    return e->rc;
 }
 
-enum job_end warm_save_running_vm_memory(virDomainPtr dom, const struct domain *live, struct warm *w)
+/* Closing the pipe early makes QEMU cancel the stream. */
+static int stream_memory_to_file(void *error)
 {
-    AUTO_CLOSE int replies = fcntl(t.told, F_DUPFD_CLOEXEC, 0);
-    pthread_t teller, pacer, undefiner;
+    AUTO_CLOSE int pipe = memory_stream_begin(t.dom, false, error);
+
+    return pipe >= 0 && copy_pipe_to_file(pipe, error) == RC_OK ? 0 : -1;
+}
+
+static enum job_end run_stream_with_threads(struct err *e)
+{
     enum job_end end = JOB_FAILED;
-    bool told, paced, undefined;
+    pthread_t teller, pacer;
+    bool told = pthread_create(&teller, NULL, run_save_progress_thread, NULL) == 0;
+    bool paced = pthread_create(&pacer, NULL, run_speed_thread, NULL) == 0;
 
-    t.dom = dom;
-    t.w = w;
-    t.began = ocf_now_ms();
-    t.downtime_ms = SAVE_PACE_FIRST_DOWNTIME_MS;
-    if (!prepare_warm_save(live)) {
-        return JOB_FAILED;
-    }
-    open_libvirt_connection_per_thread(dom);
-    /* Watch for QEMU's exit, unless the QEMU log already ends with "from snapshot". Such a line is stale
-     * and would be mistaken for this save's: libvirtd died after logging it in an earlier save, and QEMU
-     * kept running (S7). */
-    if (!ending_was(virDomainGetName(dom), "from snapshot", 0)) {
-        t.qemu = bounded_pidfd(qemu_find(vm.uuid));
-    }
-    (void)virDomainMigrateSetMaxDowntime(dom, t.downtime_ms, 0);
-    told = pthread_create(&teller, NULL, run_save_progress_thread, NULL) == 0;
-    paced = pthread_create(&pacer, NULL, run_speed_thread, &replies) == 0;
-    undefined = pthread_create(&undefiner, NULL, run_undefine_domain_thread, NULL) == 0;
-    (void)snprintf(w->why, sizeof w->why, "cannot start a thread");
-    if (told && paced && undefined) {
-        t.stopped = w->pause_first ? ocf_now_ms() : 0;
-        end = save_limit_run(dom, take_memory_snapshot, w->until);
+    (void)err_set(e, RC_NO_MEMORY, "cannot start a thread");
+    if (told && paced) {
+        end = save_limit_run(t.dom, &memory_stream_driver, stream_memory_to_file, e, t.w->until);
     }
     t.ended = true;
     if (told) {
@@ -393,21 +364,51 @@ enum job_end warm_save_running_vm_memory(virDomainPtr dom, const struct domain *
     if (paced) {
         (void)pthread_join(pacer, NULL);
     }
-    if (undefined) {
-        (void)pthread_join(undefiner, NULL);
-    } else {
-        (void)virDomainUndefineFlags(dom, UNDEFINE);
+    return end;
+}
+
+static enum job_end save_memory(const struct domain *live, struct err *e)
+{
+    if (create_file(live, e) != RC_OK) {
+        return JOB_FAILED;
     }
-    if (end != JOB_DONE && t.qemu >= 0 && ending_was(virDomainGetName(dom), "from snapshot", 0)) {
-        (void)await_save_completion(EXIT_MS);
+    watch_for_pause();
+    if (t.w->needs_target && await_target(target_has_replied, e) != RC_OK) {
+        return JOB_FAILED;
     }
-    cleanup_close(&t.qemu);
+    (void)virDomainMigrateSetMaxDowntime(t.dom, t.downtime_ms, 0);
+    set_speed(SLOW_MIB_S);
+    if (t.w->pause_first || has_pvscsi(live)) {
+        t.stopped = ocf_now_ms();
+        if (!pause_guest(t.dom)) {
+            (void)err_set(e, RC_FAILED, "QEMU did not pause the guest");
+            return JOB_FAILED;
+        }
+    }
+    return run_stream_with_threads(e);
+}
+
+enum job_end warm_save_running_vm_memory(virDomainPtr dom, const struct domain *live, struct warm *w)
+{
+    struct err e = ERR_INIT;
+    enum job_end end;
+
+    t.dom = t.beside = dom;
+    t.w = w;
+    t.began = t.replied_at = ocf_now_ms();
+    t.downtime_ms = SAVE_PACE_FIRST_DOWNTIME_MS;
+    t.replies = fcntl(t.told, F_DUPFD_CLOEXEC, 0);
+    save_watch_init(&t.watch, w->file);
+    end = save_memory(live, &e);
+    (void)snprintf(w->why, sizeof w->why, "%s", e.msg);
     w->stopped = t.stopped;
-    if (end == JOB_DONE && !w->summed) {
-        finish_save_file_checksum();
-    } else if (end != JOB_DONE && t.suspended) {
-        (void)virDomainResume(dom); /* undo our pause, which would look like an operator's */
+    if (end == JOB_DONE) {
+        w->summed = save_watch_finish(&t.watch, &w->bytes, &w->sum);
+    } else {
+        memory_stream_cancel(dom);
     }
+    set_speed(UNLIMITED_MIB_S);
+    cleanup_close(&t.file);
     save_watch_fini(&t.watch);
     return end;
 }

@@ -1,10 +1,9 @@
 /*
  * warm.h - a warm (live) save: writes a VM's memory to its volume while the guest runs. The target reads
- * the file at the same time (restore.c), so the guest is paused only for the last changes.
+ * the file at the same time (receive.c), so the guest is paused only for the last changes.
  *
- * libvirt does this as a live memory snapshot that stops the VM, which requires a persistent definition.
- * The VM is defined only for the duration of the save, because a definition would let anyone start the VM
- * on this host (S1).
+ * The source's QEMU stays paused afterwards (memory_stream.h). It is stopped only when the target's QEMU has
+ * accepted the state, and can otherwise continue (C6).
  */
 #ifndef CLUSTERD_AGENTS_WARM_H
 #define CLUSTERD_AGENTS_WARM_H
@@ -25,30 +24,25 @@ struct warm {
         pause_first; /* the guest is paused for the whole save, but the target still reads at the same time */
     uint64_t most;   /* pause the guest once the file exceeds this size */
     long until;      /* deadline, in ocf_now_ms() time */
-    /*
-     * If the target is loading the memory, this is called as soon as QEMU has exited and the file is
-     * complete. That saves time, because libvirt's call does not return until 200 ms after it has
-     * signalled QEMU. The callback runs in another thread and must not call libvirt;
-     * warm_save_running_vm_memory() waits for it.
-     */
-    void (*saved)(void);
+    bool needs_target; /* the save fails unless the target loads it */
     /* Results. */
     char why[512];
-    bool complete; /* QEMU has exited and the file has all memory, even if libvirtd died afterwards */
-    long stopped;  /* ocf_now_ms() when the guest paused; 0: unknown */
-    bool summed;   /* `bytes` and `sum` hold the file's size and checksum */
+    long stopped; /* ocf_now_ms() when the guest paused; 0: unknown */
+    bool summed;  /* `bytes` and `sum` hold the file's size and checksum */
     uint64_t bytes;
     struct hash sum;
 };
 
-/* Checks that the VM can be saved live while the target loads it. Returns RC_OK, or RC_REFUSED with the
- * reason. */
+/* Checks that the target's QEMU can exist beside the VM's. Returns RC_OK, or RC_REFUSED with the reason. Call
+ * this after warm_write_save_status(). */
 int warm_check_live_save_possible(const struct domain *live, struct err *e);
 /*
- * Runs the save. On JOB_DONE, QEMU has exited and the file holds all memory. Otherwise, unless w->complete
- * is set, the VM normally still exists, possibly paused.
+ * Runs the save. On JOB_DONE, the file holds all memory, and the VM is paused with its disks closed.
+ * Otherwise the VM runs or can be resumed.
  */
 enum job_end warm_save_running_vm_memory(virDomainPtr dom, const struct domain *live, struct warm *w);
+/* After GROWING_WHOLE, waits until the target's QEMU has loaded the whole state. */
+int warm_await_acceptance(struct err *e);
 /*
  * Writes the save's status for the target to the progress file `progress_path`:
  * - GROWING_ON: the save begins; call this before warm_save_running_vm_memory();

@@ -230,6 +230,8 @@
       "'receive' loads that memory in advance, and 'restore' then uses it.")                                  \
     X(pause_first, OCF_BOOLEAN, "0", false, false, "with warm, pause the guest for the whole save",           \
       "The target node still loads the memory while it is being saved.")                                      \
+    X(needs_target, OCF_BOOLEAN, "0", false, false, "with warm, stop the VM only if the target accepts it",   \
+      "If 'receive' fails on the target node, 'save' fails too, and the VM stays on this node.")              \
     X(force, OCF_BOOLEAN, "0", false, false, "power off immediately",                                         \
       "Power the VM off without a guest shutdown.")                                                           \
     X(grace_ms, OCF_INTEGER, "0", false, false, "time for the guest to shut down, ms",                        \

@@ -206,7 +206,8 @@
     /* and what a VM uses of it: node, subject, index; text = features, or id = their known number; */       \
     /* level 8: neither if it uses none; num = 1 if it gets the CPU of each host */                          \
     X(EV_VM_PROCESSOR, "vm-processor", 'F', 6)                                                               \
-    /* a host's certificates: node, text = what is wrong; kv serials, tls=no */                              \
+    /* a host's certificates: node, text = what is wrong; kv serials, tls=no. Level 11: with kv              \
+       route=open|closed, it is instead about the route to the node `to` (node/routes.h) */                  \
     X(EV_NODE_CERTIFICATE, "node-certificate", 'F', 6)                                                       \
     /* what was done that a live migration ends: node, subject, id = its operation, text */                  \
     X(EV_VM_STEP, "vm-step", 'F', 6)                                                                         \

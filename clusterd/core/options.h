@@ -107,8 +107,8 @@
     X(quick_priority, 1, "none|low|medium|high", 1,                                                          \
       "a drain moves VMs of this priority or lower by quick migration (save and restore)")                   \
     X(live_arrival, 0, "direct|paused", 2,                                                                   \
-      "the point at which a live-migrated VM resumes on the target; direct: immediately, if disk image "     \
-      "locks are known to work between the nodes; paused: only after the source has stopped")                \
+      "the point at which a live-migrated VM resumes on the target; direct: once the source's QEMU is "      \
+      "killed, if disk image locks are known to work between the nodes; paused: only after it has exited")   \
     X(quick_method, 2, "cold|warm|auto|sequential", 6,                                                       \
       "when quick migration pauses the guest; cold: before saving its memory; warm: after saving most of "   \
       "it; auto: warm if the VM and its volume allow it; sequential: cold, and the target waits for the "    \
@@ -124,7 +124,7 @@
       "how live migration transfers memory: in a single stream, in parallel streams, compressed, or by "     \
       "RDMA")                                                                                                \
     X(migration_transport, 0, "auto|tls|plain|ssh", 6,                                                       \
-      "encryption of live migration traffic: TLS if available, always TLS, none, or an SSH tunnel")          \
+      "encryption of live migration traffic: TLS or else SSH, only TLS, none, or only the SSH tunnel")       \
     X(balance, 1, "off|ask|auto", 7,                                                                         \
       "when VMs wait for CPU or memory; ask: propose a live migration in the status; auto: perform it")      \
     X(power_saving, 0, "off|ask|auto", 7,                                                                    \
@@ -271,6 +271,9 @@
 #define QUICK_OVERLAP_LEVEL 8
 /* Of the present defaults (defaults.h), and of storage_loss=migrate. */
 #define DEFAULTS_LEVEL 11
+/* From this feature level on, neither end of a migration acts until the other end can no longer run the VM
+ * or has accepted it (C5, C6). */
+#define HANDOVER_LEVEL 11
 
 #define OPTION_TEXT_SIZE 256 /* any value as text, with its NUL */
 

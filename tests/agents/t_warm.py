@@ -40,7 +40,7 @@ def a_quick_migration_target_loads_memory_while_the_source_still_saves_it():
     vm = begun()
     before = vm.evidence()
     with receiving(vm) as (process, _):
-        answer = vm.ok(1, "save", warm="1")
+        answer = vm.ok(1, "save", warm="1", needs_target="1")
         expect(not [line for line in answer.out if line.startswith("cold:")], answer)
         received = vm.finish(process)
     expect(received.rc == 0, received)
@@ -61,7 +61,7 @@ def a_quick_migration_target_loads_a_paused_vms_memory_during_the_save():
     vm = begun()
     before = vm.evidence()
     with receiving(vm) as (process, _):
-        answer = vm.ok(1, "save", warm="1", pause_first="1")
+        answer = vm.ok(1, "save", warm="1", pause_first="1", needs_target="1")
         expect(not [line for line in answer.out if line.startswith("cold:")], answer)
         expect(vm.finish(process).rc == 0)
     expect("restored: while it was written" in vm.ok(2, "restore", warm="1").out)
@@ -73,7 +73,7 @@ def a_quick_migration_target_loads_a_paused_vms_memory_during_the_save():
 
 @test
 def a_quick_migration_saves_memory_at_32_mib_per_s_if_the_target_is_silent():
-    """Here the target never replies, like a node of an older release."""
+    """Without the parameter needs_target, the save does not wait for a reply."""
     vm = begun()
     unlimited = host(1).run("virsh", "migrate-getspeed", vm.name).stdout
     with vm.background(1, "save", warm="1") as (save, pid):
@@ -178,13 +178,37 @@ def cancelling_a_quick_migration_stops_the_qemu_on_the_target():
     vm.ok(1, "stop", **QUICK_STOP)
 
 
+@test
+def a_vm_stays_paused_on_the_source_if_the_target_fails_after_it_got_all_memory():
+    """C6, S8: the target's QEMU may have the disks open, so only the cluster resumes the source."""
+    vm = begun()
+    before = vm.evidence()
+    with receiving(vm) as (process, pid), vm.background(1, "save", warm="1", needs_target="1") as (save, _):
+        until("the target has a QEMU", lambda: host(2).run("pgrep", "qemu-system", check=False).stdout)
+        end_agents(2, "receive", "STOP", pid)
+        until("the state is complete", host(1).file(f"{vm.state}.meta").exists, 25)
+        vm.is_at(1, "paused")
+        vm.signal_qemu(2, "KILL")
+        end_agents(2, "receive", "CONT")
+        answer = vm.finish(save)
+        expect(vm.finish(process).rc == 1)
+    expect(answer.rc == 1 and "the target node cannot load its state" in answer.reason, answer)
+    expect(not host(1).file(f"{vm.state}.meta").exists(), "the saved state is void")
+    vm.is_at(1, "paused")
+    vm.ok(1, "resume")
+    until("its ticks go on", lambda: vm.evidence()["ticks"] > before["ticks"] + 50)
+    vm.kept_all(before)
+    vm.ok(1, "stop", **QUICK_STOP)
+
+
 def killed_save(vm, warm, late):
-    """Only libvirt knows of it, since its agent was killed with all its processes: at once, or when QEMU has ended."""
-    with vm.background(1, "save", warm=warm, CRM_meta_timeout="60000") as (agent, pid):
+    """Its agent is killed with all its processes: at once, or when QEMU has ended."""
+    with libvirt_hook_blocked("stopped") as exited, \
+            vm.background(1, "save", warm=warm, CRM_meta_timeout="60000") as (agent, _):
         if late:
+            until("its QEMU has ended", exited.exists, 60)
+        elif warm == "1":
             until("it is being written", lambda: host(1).file(f"{vm.state}.tmp").exists())
-            end_agents(1, "save", "STOP", pid)  # nsenter would stop, too
-            until("its QEMU has ended", lambda: vm.name not in host(1).run("virsh", "list", "--name").stdout, 60)
         else:  # the save must not finish before the next agent has aborted it
             host(1).run("sh", "-c", "until kill -STOP $(pidof libvirt_iohelper) 2>/dev/null; do :; done")
             until("the save has begun", lambda: "Unbounded" in host(1).run("virsh", "domjobinfo", vm.name).stdout)
@@ -215,7 +239,7 @@ def a_vm_keeps_running_if_the_agent_is_killed_halfway_through_saving_it():
 
 @test
 def a_vm_save_that_finished_after_its_agent_was_killed_can_be_restored():
-    """S7: the memory file still has its temporary name when the next agent starts."""
+    """S7: after a cold save, the memory file still has its temporary name when the next agent starts."""
     for warm in "10":
         vm = begun("busy1", memory=256, dirty=60)
         before = vm.evidence()

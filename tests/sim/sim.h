@@ -366,6 +366,8 @@ void world_tell_images(struct agent *a, int vm, struct images set);
 bool world_migrate_begin(struct agent *a);
 /* Its memory comes here while it is saved elsewhere. True: more of it is to come. */
 bool world_receives(struct agent *a);
+/* Writes the state, leaving the VM paused, and returns true for as long as the target may yet accept it. */
+bool world_save_awaits_target(struct agent *a);
 /* C5: what one of the two locks there is refused to the other. */
 bool world_locks_hold(unsigned volume, int a, int b);
 bool world_lock_taken(const struct agent *a); /* C5's proof: somebody holds it */

@@ -121,6 +121,52 @@ static void disks(struct agent *a)
     }
 }
 
+static void write_state(struct agent *a, enum q source)
+{
+    struct vm_world *w = &sim.vm[a->vm];
+
+    sim.stats.saves++;
+    tell_disks(a, a->vm);
+    memset(w->memory, 0, sizeof w->memory);
+    w->memory[0].image = w->image[a->host];
+    snprintf(w->memory[0].path, PATH_SIZE, "%s", a->state_file);
+    check_save(a);
+    world_set(a->vm, a->host, source);
+    w->file.tag = a->tag;
+    w->file.gen = w->disk_gen;
+}
+
+bool world_save_awaits_target(struct agent *a)
+{
+    const struct vm_world *w = &sim.vm[a->vm];
+
+    if (a->prepared) {
+        return w->accepted != a->tag && w->refused != a->tag && sim.now < a->wait_until;
+    }
+    if (a->again || w->q[a->host] != Q_RUNNING || w->refused == a->tag || !sim.hosts[a->host].libvirt ||
+        copy_is_mirrored(w) || !images_mounted(w, w->image[a->host], &sim.hosts[a->host]) ||
+        loss_holds(a->vm, a->host)) {
+        return false;
+    }
+    write_state(a, Q_PAUSED);
+    a->prepared = true;
+    a->wait_until = sim.now + 5 * SECOND;
+    return true;
+}
+
+/* C6: the source's QEMU is stopped only for a state that the target has accepted. */
+static void end_offered_save(struct agent *a)
+{
+    struct vm_world *w = &sim.vm[a->vm];
+
+    if (a->prepared && w->accepted == a->tag && w->q[a->host] == Q_PAUSED) {
+        world_set(a->vm, a->host, Q_NONE);
+        return;
+    }
+    w->file.tag = 0;
+    agent_failed(a, "the target has not accepted its state");
+}
+
 static void vm_save(struct agent *a)
 {
     struct vm_world *w = &sim.vm[a->vm];
@@ -130,6 +176,7 @@ static void vm_save(struct agent *a)
         return;
     }
     if (a->again) {
+        w->file.tag = w->file.tag == a->tag ? 0 : w->file.tag;
         agent_failed(a, "its agent was killed before it had begun");
         return;
     }
@@ -141,22 +188,18 @@ static void vm_save(struct agent *a)
         agent_failed(a, "a copy of its disks is at work");
         return;
     }
-    sim.stats.saves++;
-    tell_disks(a, a->vm);
-    memset(w->memory, 0, sizeof w->memory);
-    w->memory[0].image = w->image[a->host];
-    snprintf(w->memory[0].path, PATH_SIZE, "%s", a->state_file);
-    check_save(a);
-    world_set(a->vm, a->host, Q_NONE);
-    w->file.tag = a->tag;
-    w->file.gen = w->disk_gen;
+    if (a->prepared || (a->needs_target && w->q[a->host] == Q_RUNNING)) {
+        end_offered_save(a);
+    } else {
+        write_state(a, Q_NONE);
+    }
 }
 
 /* Its source is still at it. */
 static bool is_being_saved(const struct agent *a)
 {
     for (const struct agent *b = sim.agents; b != NULL; b = b->next) {
-        if (b->act == ACT_SAVE && b->tag == a->tag && !b->acted && b->phase != AP_LEFT) {
+        if (b->act == ACT_SAVE && b->tag == a->tag && !b->prepared && !b->acted && b->phase != AP_LEFT) {
             return true;
         }
     }
@@ -183,17 +226,20 @@ static void vm_receive(struct agent *a)
 {
     struct vm_world *w = &sim.vm[a->vm];
 
+    w->refused = a->tag;
     if (!a->prepared || w->q[a->host] != Q_INCOMING || w->life[a->host] != a->life) {
         agent_failed(a, "it may exist here already, or was ended");
         return;
     }
-    if (w->file.tag != a->tag || w->file.gen != w->disk_gen ||
+    if (w->file.tag != a->tag || w->file.gen != w->disk_gen || (chaos() && chance(100)) ||
         !images_mounted(w, w->memory[0].image, &sim.hosts[a->host])) {
-        agent_failed(a, "its source does not save it");
+        agent_failed(a, "its source does not save it, or QEMU cannot load the state");
         world_set(a->vm, a->host, Q_NONE);
         return;
     }
     sim.stats.received++;
+    w->accepted = a->tag;
+    w->refused = 0;
     w->image[a->host] = w->memory[0].image;
     world_set(a->vm, a->host, Q_PAUSED);
     w->restored[a->host] = w->file.tag;

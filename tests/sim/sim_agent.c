@@ -335,6 +335,10 @@ static void effect(struct agent *a)
         remove_agent(a); /* it is cancelled with its daemon, unless libvirt has just completed the save */
         return;
     }
+    if (a->act == ACT_SAVE && a->needs_target && world_save_awaits_target(a)) {
+        step(a, sim.now + between(10, 60) * MS);
+        return;
+    }
     if (a->act == ACT_TRY && world_lock_taken(a) != a->force && sim.now < a->wait_until) {
         step(a, sim.now + 20 * MS);
         return;
@@ -645,6 +649,9 @@ static void read_params(struct agent *a, const struct run_spec *spec)
     a->stays_paused = strcmp(param(spec, "stay_paused"), "1") == 0;
     a->arrives_paused = strcmp(param(spec, "migrate_paused"), "1") == 0;
     a->brings_volume = param(spec, "exclusive_volumes")[0] != '\0';
+    a->resumes_late = !a->arrives_paused && strcmp(param(spec, "migrate_post_copy"), "1") != 0 &&
+                      sim.hosts[a->host].level >= HANDOVER_LEVEL;
+    a->needs_target = strcmp(param(spec, "needs_target"), "1") == 0;
     a->warm = strcmp(param(spec, "warm"), "1") == 0;
     a->again = strcmp(param(spec, "again"), "1") == 0;
     a->reverts = strcmp(param(spec, "change"), "snapshot-revert") == 0;

@@ -60,8 +60,11 @@ void migrate_switch(struct agent *a)
         sim.stats.migrations_torn++;
         agent_failed(a, "the target's last answer was lost");
         world_set(a->vm, a->host, Q_PAUSED);
-        world_set(a->vm, a->target, a->arrives_paused ? Q_PAUSED : Q_RUNNING);
-        if (a->arrives_paused ||
+        world_set(a->vm, a->target, a->arrives_paused || a->resumes_late ? Q_PAUSED : Q_RUNNING);
+        if (a->resumes_late && chaos() && chance(300)) {
+            return; /* the source's libvirtd has died, and leaves both paused */
+        }
+        if (a->arrives_paused || a->resumes_late ||
             (!world_locks_hold(a->volume, a->host, a->target) && a->powers == sim.hosts[a->target].powers)) {
             world_set(a->vm, a->host, Q_RUNNING); /* libvirt resumes the source */
             agent_say(a, "stayed: yes\n");

@@ -321,8 +321,9 @@ struct vm_world {
     uint64_t locked_until; /* a dead host's image lock: the file server keeps it for a while (C7) */
     bool lied;      /* it ran on a host that was falsely reported to be off: from then on it may run twice */
     uint64_t saved; /* of the newest state: the tag of what is saved and not consumed; 0: nothing */
-    uint64_t unpacked; /* the tag that was restored last */
-    node_set claims;   /* of the newest state that any node has applied */
+    uint64_t unpacked;          /* the tag that was restored last */
+    uint64_t accepted, refused; /* the last save that the target of a quick migration has answered so */
+    node_set claims;            /* of the newest state that any node has applied */
     node_set stray; /* A16: it came there by a decision that is lost, and no inventory has told of it yet */
     bool known;     /* that state has it */
     node_set unmarked;     /* an operator started it there himself: no agent has marked it as clusterd's */
@@ -463,9 +464,11 @@ struct agent {
     bool stays;    /* it is to come no more */
     bool mistyped; /* N5: its fence device does not know the plug */
     bool force, arrives_paused, brings_volume, warm, again, torn;
-    uint64_t powers;  /* the target's, as it was decided: another boot of it may not have the locks that were
-                         proven */
-    bool target_dies; /* its target loses its power as it begins */
+    bool needs_target; /* a save that stops its QEMU only if the target accepts the state */
+    bool resumes_late; /* a live migration whose agent resumes the target after it has killed the source */
+    uint64_t powers;   /* the target's, as it was decided: another boot of it may not have the locks that were
+                          proven */
+    bool target_dies;  /* its target loses its power as it begins */
     bool launcher_dies; /* … or the daemon that launched it ends */
     bool endings;       /* it is to tell how VMs ended */
     bool detail;        /* … and why, and which were suspended by hand */

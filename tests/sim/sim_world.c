@@ -97,7 +97,8 @@ void world_host_died(struct host *h)
             sim.stats.migrations_torn++;
             sim.vm[a->vm].lost |= NODE_BIT(h->id + 1);
             world_set(a->vm, h->id, Q_NONE);
-            world_set(a->vm, a->target, a->arrives_paused ? Q_PAUSED : Q_RUNNING);
+            world_set(a->vm, a->target,
+                      a->arrives_paused || (a->resumes_late && chance(500)) ? Q_PAUSED : Q_RUNNING);
         }
     }
     agents_host_died(h);

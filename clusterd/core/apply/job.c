@@ -478,14 +478,16 @@ static void claim_enter(struct apply *a, struct vm *vm, uint32_t node)
 /*
  * C5, S6: until its end is known, a live migration leaves halves whose memory may be older than the disks:
  * the target's, when libvirt has resumed the source; the source's, when the target runs as soon as it has
- * all.
+ * all. From HANDOVER_LEVEL on, that needs post-copy; otherwise the source is killed first.
  */
 static void mark_halves(struct apply *a, struct vm *vm)
 {
     bool known = a->s->level >= 2; /* older nodes do not store it */
+    bool target_may_run_first = (a->e->flags & (EVF_PAUSED | EVF_WARM)) == 0 &&
+                                (a->s->level < HANDOVER_LEVEL || vm->set.post_copy != 0);
 
     vm_claim(vm, a->e->to)->half = known;
-    vm_claim(vm, a->e->node)->half = known && (a->e->flags & (EVF_PAUSED | EVF_WARM)) == 0;
+    vm_claim(vm, a->e->node)->half = known && target_may_run_first;
 }
 
 /* C1: the VM may exist there from now on, before any agent runs. */

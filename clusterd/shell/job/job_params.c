@@ -155,6 +155,9 @@ static void put_save_params(struct vm_call *c)
     if (job_has_flag(c, EVF_WARM) && c->st->opt.quick_method == QUICK_COLD) {
         params_put(&c->param, VM_PARAM(pause_first), "1");
     }
+    if (job_has_flag(c, EVF_WARM) && c->st->level >= HANDOVER_LEVEL) {
+        params_put(&c->param, VM_PARAM(needs_target), "1");
+    }
     params_put(&c->param, VM_PARAM(again), "%d", c->r->save_taken_over);
     put_last_replica_cycle_param(c);
 }
@@ -321,6 +324,7 @@ static void put_migrate_params(struct vm_call *c)
 {
     const struct shell_config *cfg = &c->js->base->cfg;
     const struct job *j = &c->r->job;
+    const struct claim *own = vm_claim(c->vm, j->node);
 
     put_host_files_checksum(c);
     route_put_params(c->js->runs, j->to, &c->param);
@@ -329,7 +333,9 @@ static void put_migrate_params(struct vm_call *c)
     params_put(&c->param, VM_PARAM(migrate_stop_max_ms), "%u", c->vm->set.migrate_downtime_ms);
     params_put(&c->param, VM_PARAM(migrate_line_kib_s), "%u",
                pace_recent_peak_bandwidth_kib_s(&c->st->node[cfg->self].pace));
-    params_put(&c->param, VM_PARAM(migrate_post_copy), "%d", c->vm->set.post_copy != 0);
+    /* C5: if the setting is newer than the job, the cluster does not expect the target to run first. */
+    params_put(&c->param, VM_PARAM(migrate_post_copy), "%d",
+               c->vm->set.post_copy != 0 && own != NULL && own->half);
     if (vm_guests_rule(c->vm) != NULL && !job_has_flag(c, EVF_LOSS)) {
         params_put(&c->param, VM_PARAM(heartbeat_ms), "%u", vm_guests_rule(c->vm)->heartbeat_ms);
     }
