@@ -14,6 +14,7 @@ const struct command node_commands[] = {
      .summary = "move all VMs off nodes, for maintenance",
      .details = "Running VMs are live-migrated. Quick migration (save and restore) is used if live migration "
                 "is not possible, or if the VM's priority is at or below the cluster option quick_priority. "
+                "If quick migration fails, live migration is tried. "
                 "Stopped VMs are assigned to another node. The node accepts no VMs until you resume it "
                 "(`clusterctl node resume NODE`).\n\n"
                 "VMs that cannot be moved stay on the node and are listed, and the exit status is 1. Run the "

@@ -282,6 +282,15 @@ static bool vm_is_stalled_on_unreachable_volume(const struct state *s, const str
     return false;
 }
 
+/* Whether the cluster has tried in vain to restore the VM's saved state, and keeps trying. */
+static bool vm_fails_to_restore(const struct state *s, const struct vm *vm)
+{
+    const struct op *o = state_op(s, vm->op);
+
+    return vm_is_saved(vm) && vm->wanted == WANT_RUNNING && vm->tries > 0 && vm->conflicts == 0 &&
+           vm->error[0] != '\0' && (o == NULL || o->recovery) && !vm_saved_state_is_refused(vm);
+}
+
 /* Returns true if the VM should be running but is not, or should leave a draining node, and no operation
  * is in progress for it. False for a VM on a lost node, which is reported with that node instead. */
 static bool vm_should_start_or_move_but_is_idle(const struct view *v, const struct vm *vm)
@@ -291,7 +300,7 @@ static bool vm_should_start_or_move_but_is_idle(const struct view *v, const stru
     if (vm->op != 0 || vm->job != 0 || strcmp(state, "unknown") == 0 || shutdown_is_active(v->s)) {
         return false;
     }
-    if (view_start_is_refused(vm) || vm_saved_state_is_refused(vm) ||
+    if (view_start_is_refused(vm) || vm_saved_state_is_refused(vm) || vm_fails_to_restore(v->s, vm) ||
         (vm->claims == 0 && view_image_is_deleted(vm))) {
         return false;
     }
@@ -348,6 +357,17 @@ static void report_refused_saved_state(const struct vm *vm, struct json_object *
     explain_suggest_cold_boot(vm, hint);
     view_put_problem(problems, PROBLEM_VM_CANNOT_RESTORE, vm->name, hint,
                      "VM '%s' cannot resume from its saved state: %s", vm->name, vm->saved.refusal);
+}
+
+static void report_failing_restore(const struct vm *vm, struct json_object *problems)
+{
+    char cold_boot[TEXT_SIZE], hint[TEXT_SIZE];
+
+    explain_suggest_cold_boot(vm, cold_boot);
+    text_format(hint, sizeof hint, "undo the change that the error names, and the VM resumes; or, %s",
+                cold_boot);
+    view_put_problem(problems, PROBLEM_VM_CANNOT_RESTORE, vm->name, hint,
+                     "VM '%s' cannot resume from its saved state on any node: %s", vm->name, vm->error);
 }
 
 static void report_locked_vm(const struct view *v, const struct vm *vm, struct json_object *problems)
@@ -545,7 +565,7 @@ static bool vm_has_outage(const struct view *v, const struct vm *vm)
 {
     return vm_should_start_or_move_but_is_idle(v, vm) || vm_waits_for_lock(vm) || vm->guest == GUEST_HANGS ||
            vm->check.state == CHECK_FAILED || node_unsure_of_vm(v, vm) != NULL || vm_is_frozen(vm) ||
-           vm_saved_state_is_refused(vm);
+           vm_saved_state_is_refused(vm) || vm_fails_to_restore(v->s, vm);
 }
 
 static void report_problems_of_vm(const struct view *v, struct waits *waits, const struct vm *vm,
@@ -568,6 +588,9 @@ static void report_problems_of_vm(const struct view *v, struct waits *waits, con
     }
     if (vm_saved_state_is_refused(vm)) {
         report_refused_saved_state(vm, problems);
+    }
+    if (vm_fails_to_restore(v->s, vm)) {
+        report_failing_restore(vm, problems);
     }
     if (vm_is_unmigratable_or_tied_to_hosts(v, vm)) {
         report_unmigratable_or_tied_vm(v, vm, problems);

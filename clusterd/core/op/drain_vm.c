@@ -40,7 +40,11 @@ enum op_kind vm_preferred_move_kind(const struct decide *d, const struct vm *vm)
     if (live_migration_has_no_target(d, vm->claim[0].node)) {
         return vm->set.migration == MIG_AUTO && vm_moves_saved(d->s, vm) ? OP_QUICK : OP_NONE;
     }
-    return vm->set.migration == MIG_AUTO && vm_prefers_quick_migration(d->s, vm) ? OP_QUICK : OP_LIVE;
+    if (vm->set.migration != MIG_AUTO || !vm_prefers_quick_migration(d->s, vm)) {
+        return OP_LIVE;
+    }
+    /* C6: live migration is safer than a save whose state no other QEMU can accept beforehand. */
+    return vm_moves_saved(d->s, vm) && !quick_can_overlap(d, vm) ? OP_LIVE : OP_QUICK;
 }
 
 /* Returns how many attempts the VM's preferred method gets. Each attempt uses a different target node. */
@@ -62,35 +66,59 @@ enum op_kind drain_requested_op_kind(const struct decide *d, const struct vm *vm
     return drain->mode == MIG_QUICK ? OP_QUICK : OP_LIVE;
 }
 
+static bool can_migrate_live_alone(const struct decide *d, const struct vm *vm)
+{
+    return vm->claim[0].obs == OBS_RUNNING && vm_stuck_live(vm) == NULL && vm_exclusive(d->s, vm) == NULL &&
+           member_live_migration_obstacle(d->s, vm) == NULL &&
+           !live_migration_has_no_target(d, vm->claim[0].node);
+}
+
 /* Whether the VM migrates live instead of by quick migration, because it cannot be saved and nothing rules
  * out a live migration. */
 static bool live_replaces_quick(const struct decide *d, const struct vm *vm)
 {
-    return !vm_moves_saved(d->s, vm) && vm->claim[0].obs == OBS_RUNNING && vm_stuck_live(vm) == NULL &&
-           vm_exclusive(d->s, vm) == NULL && member_live_migration_obstacle(d->s, vm) == NULL &&
-           !live_migration_has_no_target(d, vm->claim[0].node);
+    return !vm_moves_saved(d->s, vm) && can_migrate_live_alone(d, vm);
+}
+
+/* Returns the latest quick migration of the VM that has failed in this drain, or NULL. */
+static const struct op *find_failed_quick_migration(const struct decide *d, const struct vm *vm,
+                                                    const struct op *drain)
+{
+    for (unsigned i = d->s->ops; vm->tries > 0 && i-- > 0;) {
+        const struct op *o = &d->s->op[i];
+
+        if (o->parent == drain->id && o->kind == OP_QUICK && o->state == OPS_FAILED &&
+            strcmp(o->subject, vm->name) == 0) {
+            return o;
+        }
+    }
+    return NULL;
+}
+
+/* Whether the drain tries live migration, because a quick migration that no operator has asked for has failed
+ * and left the VM running. */
+static bool live_follows_failed_quick(const struct decide *d, const struct vm *vm, const struct op *drain)
+{
+    return drain->mode == MIG_AUTO && vm->set.migration == MIG_AUTO &&
+           find_failed_quick_migration(d, vm, drain) != NULL &&
+           drain_requested_op_kind(d, vm, drain) == OP_QUICK && can_migrate_live_alone(d, vm);
 }
 
 bool drain_moves_live(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     enum op_kind way = drain_requested_op_kind(d, vm, drain);
 
-    return way == OP_LIVE || (way == OP_QUICK && live_replaces_quick(d, vm));
+    return way == OP_LIVE || (way == OP_QUICK && live_replaces_quick(d, vm)) ||
+           live_follows_failed_quick(d, vm, drain);
 }
 
 /* Whether this drain has already saved the VM and had to restore it on the same node. The drain does not
- * try to migrate such a VM again. */
+ * save such a VM again. */
 static bool was_restored_on_source(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
-    for (unsigned i = 0; vm->tries > 0 && i < d->s->ops; i++) {
-        const struct op *o = &d->s->op[i];
+    const struct op *o = find_failed_quick_migration(d, vm, drain);
 
-        if (o->parent == drain->id && o->kind == OP_QUICK && o->state == OPS_FAILED && o->to == o->from &&
-            strcmp(o->subject, vm->name) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return o != NULL && o->to == o->from;
 }
 
 bool drain_vm_fails_to_start_anywhere(const struct decide *d, const struct vm *vm, const struct op *drain)
@@ -140,6 +168,9 @@ static enum op_kind drain_op_kind_if_savable(const struct decide *d, const struc
                            : drain_requested_op_kind(d, vm, drain);
     uint32_t tries = max_drain_attempts(d, vm, drain);
 
+    if (drain->phase != DRAIN_HOST_LATE && vm->tries < tries && live_follows_failed_quick(d, vm, drain)) {
+        return OP_LIVE;
+    }
     if (way != OP_NONE && vm->tries < tries) {
         return way;
     }
@@ -182,9 +213,13 @@ enum op_kind drain_choose_op_kind(const struct decide *d, const struct vm *vm, c
     if (drain->by_ms == 0 || vm_claim(vm, drain->node) == NULL) {
         return kind;
     }
-    return vm->leaves.way == WAY_STOP && drain_may_shut_down(d, vm, drain)              ? OP_STOP
-           : kind == OP_LIVE && vm->leaves.way == WAY_QUICK && vm_moves_saved(d->s, vm) ? OP_QUICK
-                                                                                        : kind;
+    if (vm->leaves.way == WAY_STOP && drain_may_shut_down(d, vm, drain)) {
+        return OP_STOP;
+    }
+    return kind == OP_LIVE && vm->leaves.way == WAY_QUICK && vm_moves_saved(d->s, vm) &&
+                   find_failed_quick_migration(d, vm, drain) == NULL
+               ? OP_QUICK
+               : kind;
 }
 
 node_set drain_failed_targets(const struct decide *d, const struct vm *vm, const struct op *drain)
@@ -432,6 +467,9 @@ static const char *migration_method_reason(const struct decide *d, const struct 
     if (kind != drain_op_kind_ignoring_deadline(d, vm, drain)) {
         return "because live migration would miss the drain deadline";
     }
+    if (kind == OP_LIVE && live_follows_failed_quick(d, vm, drain)) {
+        return "because quick migration failed";
+    }
     if (kind != drain_requested_op_kind(d, vm, drain)) {
         return kind == OP_QUICK            ? "because live migration failed"
                : member_must_not_pause(vm) ? "because the VM is in a guest cluster"
@@ -442,6 +480,9 @@ static const char *migration_method_reason(const struct decide *d, const struct 
     }
     if (vm->set.migration == MIG_AUTO && kind == OP_LIVE && vm_has_generation_id(vm)) {
         return "to keep the VM's generation ID";
+    }
+    if (vm->set.migration == MIG_AUTO && kind == OP_LIVE && vm_prefers_quick_migration(d->s, vm)) {
+        return "because quick migration would have to stop the VM before the target has accepted its state";
     }
     return vm->set.migration == MIG_AUTO ? "because of the VM's priority"
                                          : "because of the VM's migration setting";

@@ -174,7 +174,6 @@ bool exclusive_drain_can_migrate_live(const struct decide *d, const struct vm *v
     uint32_t from = vm->claim[0].node;
     const struct op *drain = decide_node_op(d, from, OP_DRAIN);
     enum migration_mode mode = drain != NULL ? drain->mode : MIG_AUTO;
-    bool wanted = mode == MIG_LIVE;
     struct volume_group g;
 
     if (d->s->level < EXCLUSIVE_MOVE_LEVEL || mode == MIG_QUICK || live_migration_has_no_target(d, from) ||
@@ -194,7 +193,6 @@ bool exclusive_drain_can_migrate_live(const struct decide *d, const struct vm *v
             (one->op != 0 && state_op(d->s, one->op)->kind != OP_LIVE)) {
             return false;
         }
-        wanted = wanted || one->set.migration == MIG_LIVE || !vm_prefers_quick_migration(d->s, one);
     }
-    return wanted;
+    return true;
 }

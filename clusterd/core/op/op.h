@@ -252,6 +252,8 @@ void together_handle_child_op_end(struct apply *a, const struct op *child_op, en
 
 /* quick.c: whether the VM could keep running during its save, for at least one target node. */
 bool quick_can_save_while_running(const struct decide *d, const struct vm *vm);
+/* Whether a target's QEMU is expected to be able to load the VM's state while the source's still exists. */
+bool quick_can_overlap(const struct decide *d, const struct vm *vm);
 /* fallback.c: returns the setting or option that would turn this live migration into a quick migration
  * after a failure, or NULL. `dirties_too_fast` means that the guest dirties its memory too fast. */
 const char *fallback_find_enabling_setting(const struct state *s, const struct vm *vm, const struct op *o,

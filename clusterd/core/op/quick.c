@@ -5,6 +5,7 @@
 #include "core/exclusive/exclusive_move.h"
 #include "core/guest/guest.h"
 #include "core/op/op.h"
+#include "core/vm/xml_facts.h"
 #include "core/volume/lock_test.h"
 
 static int check_quick_migration_allowed(struct apply *a, const struct vm *vm)
@@ -43,16 +44,28 @@ static bool target_might_read_stale_data(const struct state *s, const struct vm 
     return s->opt.quick_method != QUICK_WARM && !vm_locks_proven(s, vm, vm->claim[0].node, to);
 }
 
+/* Returns why the VM's QEMU must exit before another one can load its state, or NULL. */
+static const char *why_qemus_cannot_overlap(const struct state *s, const struct vm *vm)
+{
+    if (vm_exclusive(s, vm) != NULL) {
+        return "only one node at a time can mount the VM's volume";
+    }
+    if (vm->claim[0].obs != OBS_RUNNING) {
+        return "the VM was already paused";
+    }
+    if (vm_stuck_live(vm) != NULL) { /* its writes might stay in the host's page cache (C4) */
+        return vm_stuck_live(vm);
+    }
+    if (vm_device(s, vm) != NULL) {
+        return "the VM has a block device or network disk";
+    }
+    return xml_has_emulated_tpm(vm->xml) ? "only one node at a time can open the VM's TPM" : NULL;
+}
+
 /* Returns why no target could load the memory while it is being saved, or NULL. */
 static const char *why_every_target_must_wait(const struct state *s, const struct vm *vm)
 {
-    return is_sequential(s)                  ? "quick_method=cold"
-           : vm_exclusive(s, vm) != NULL     ? "only one node at a time can mount the VM's volume"
-           : vm->claim[0].obs != OBS_RUNNING ? "the VM was already paused"
-           /* Such a VM's writes might stay in the host's page cache, unseen by the target (C4). */
-           : vm_stuck_live(vm) != NULL ? vm_stuck_live(vm)
-           : vm_device(s, vm) != NULL  ? "the VM has a block device or network disk"
-                                       : NULL;
+    return is_sequential(s) ? "quick_method=cold" : why_qemus_cannot_overlap(s, vm);
 }
 
 static const char *why_target_must_wait(const struct state *s, const struct vm *vm, uint32_t to)
@@ -66,11 +79,11 @@ static const char *why_target_must_wait(const struct state *s, const struct vm *
     return why;
 }
 
-bool quick_can_save_while_running(const struct decide *d, const struct vm *vm)
+bool quick_can_overlap(const struct decide *d, const struct vm *vm)
 {
-    node_set to = vm->claims == 1 && !warm_save_disabled(d->s) ? d->open & ~NODE_BIT(vm->claim[0].node) : 0;
+    node_set to = vm->claims == 1 ? d->open & ~NODE_BIT(vm->claim[0].node) : 0;
 
-    if (to == 0 || why_every_target_must_wait(d->s, vm) != NULL) {
+    if (to == 0 || why_qemus_cannot_overlap(d->s, vm) != NULL) {
         return false;
     }
     for (; to != 0; to &= to - 1) {
@@ -81,7 +94,12 @@ bool quick_can_save_while_running(const struct decide *d, const struct vm *vm)
     return lock_test_is_expected_to_pass(d->s, vm);
 }
 
-/* A small cluster has usually tested its locks long before. A large one may do so only now. */
+bool quick_can_save_while_running(const struct decide *d, const struct vm *vm)
+{
+    return !warm_save_disabled(d->s) && quick_can_overlap(d, vm);
+}
+
+/* Without the test, the source would have to give up the VM before the target has accepted it (C6). */
 static bool waits_for_lock_test(struct decide *d, const struct vm *vm, uint32_t to)
 {
     return lock_test_is_expected_to_pass(d->s, vm) && why_every_target_must_wait(d->s, vm) == NULL &&

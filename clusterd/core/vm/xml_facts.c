@@ -37,6 +37,11 @@ bool xml_preallocates_memory(const char *xml)
            xml_scan_has(xml, "/domain/devices/interface@type", "hostdev");
 }
 
+bool xml_has_emulated_tpm(const char *xml)
+{
+    return contains(xml, "<tpm") && xml_scan_has(xml, "/domain/devices/tpm/backend@type", "emulator");
+}
+
 bool xml_uses_host_cpu(const char *xml, bool parse)
 {
     if (!contains(xml, "host-passthrough") && !contains(xml, "'maximum'") && !contains(xml, "\"maximum\"")) {

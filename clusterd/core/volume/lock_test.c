@@ -15,17 +15,14 @@ bool lock_test_is_large(const struct volume *v)
 
 bool lock_test_is_expected_to_pass(const struct state *s, const struct vm *vm)
 {
-    bool is_large = false;
-
     for (unsigned i = 0; i < vm->disks; i++) {
         const struct volume *v = vm_volume(s, vm->disk[i]);
 
         if (v == NULL || (vm_claim_set(vm) & v->unproven) != 0) {
             return false;
         }
-        is_large = is_large || lock_test_is_large(v);
     }
-    return is_large;
+    return true;
 }
 
 static bool needs_only_some_pairs(const struct state *s, const struct volume *v)

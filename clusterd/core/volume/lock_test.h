@@ -24,7 +24,7 @@ void lock_test_decide(struct decide *d, const struct volume *v);
 /* Returns true, with a note, if the VM's migration should wait for the test of these two nodes. In a large
  * cluster, it also starts that test. */
 bool lock_test_delays_migration(struct decide *d, const struct vm *vm, uint32_t from, uint32_t to);
-/* Whether the VM is on a large volume, and its node has not failed a test. */
+/* Whether all disks of the VM are on volumes on which its node has not failed a test. */
 bool lock_test_is_expected_to_pass(const struct state *s, const struct vm *vm);
 
 void lock_test_apply_result(struct apply *a, struct volume *v, const struct job *j);
