@@ -206,8 +206,7 @@
     /* and what a VM uses of it: node, subject, index; text = features, or id = their known number; */       \
     /* level 8: neither if it uses none; num = 1 if it gets the CPU of each host */                          \
     X(EV_VM_PROCESSOR, "vm-processor", 'F', 6)                                                               \
-    /* a host's certificates: node, text = what is wrong; kv serials, tls=no. Level 11: with kv              \
-       route=open|closed, it is instead about the route to the node `to` (node/routes.h) */                  \
+    /* a host's certificates: node, text = what is wrong; kv serials, tls=no */                              \
     X(EV_NODE_CERTIFICATE, "node-certificate", 'F', 6)                                                       \
     /* what was done that a live migration ends: node, subject, id = its operation, text */                  \
     X(EV_VM_STEP, "vm-step", 'F', 6)                                                                         \
@@ -310,7 +309,9 @@
     X(EV_SPLIT_KEPT, "split-kept", 'D', 10)       /* K11: id = the isolated nodes that are left running */   \
     X(EV_OUTAGE_OVER, "outage-over", 'D', 10)                                                                \
     /* K1: the announced defaults replace the values of the options that nobody has set */                   \
-    X(EV_DEFAULTS, "new-defaults", 'D', 11)
+    X(EV_DEFAULTS, "new-defaults", 'D', 11)                                                                  \
+    /* whether node can live-migrate to node `to` (node/routes.h): kv route=open|closed; text = why not */   \
+    X(EV_NODE_ROUTE, "node-route", 'F', 11)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"
@@ -348,6 +349,8 @@ enum event_kind {
 /* Level 10. */
 #define EVF_IGNORE_UPLINK 8192u  /* a migration, drain or failback may take VMs off their network */
 #define EVF_AFTER_CRASH   16384u /* EV_CMD_NODE_RESUME: the VMs that went down with the node return too */
+/* Level 11. */
+#define EVF_UNENCRYPTED 32768u /* OP_LEAVE, OP_ARRIVE: --unencrypted */
 
 /* What is known of one VM on one node (C3). Only OBS_ABSENT frees a claim. */
 enum obs_state {

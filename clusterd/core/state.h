@@ -18,6 +18,7 @@
 #include "common/subnet.h"
 #include "core/event.h"
 #include "core/kinds.h"
+#include "core/node/routes.h"
 #include "core/options.h"
 #include "core/op/pace.h"
 #include "core/tally.h"
@@ -228,6 +229,7 @@ struct node {
     bool ended;      /* NODE_UNCLEAN: it has had the time in which it ends its VMs itself (S2); level 6 */
     uint64_t booted; /* the entry that brought its boot id; level 6 */
     struct pace pace;
+    struct routes routes;
     bool home_later;    /* VMs that a drain took from it come home in the quiet hours */
     bool no_live;       /* live migration is switched off there: none leaves it live, and none comes so */
     uint64_t processor; /* what guests can have there (processor.h); 0: not known */

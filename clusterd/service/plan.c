@@ -176,6 +176,11 @@ static void add_migration_row(struct plan *p, const struct vm *vm, const struct 
     if (fallback != NULL) {
         text_format(otherwise, sizeof otherwise, "; if it fails, quick migration is used (%s)", fallback);
     }
+    if (kind == OP_LIVE && (p->s->node[e->node].routes.closed & NODE_BIT(e->to)) != 0) {
+        text_copy(limits.warning, sizeof limits.warning,
+                  "; the migration is expected to fail, because the nodes have no encrypted connection");
+        text_copy(limits.hint, sizeof limits.hint, "see the cause: clusterctl status");
+    }
     if (explains) {
         text_format(why, sizeof why, "%s%s%s; %s%s", m.reason, m.detail, otherwise, e->why, limits.warning);
     } else {

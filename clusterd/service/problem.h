@@ -67,6 +67,7 @@ enum severity {
     X(DRAINED_NODE_NEEDED, "drained-node-needed", RISK) /* no active node could restart VMs, but it could */ \
     X(DUPLICATE_HOST_UUID, "duplicate-host-uuid", RISK) /* libvirt refuses to migrate between the hosts */ \
     X(BAD_CERTIFICATE, "bad-certificate", RISK) \
+    X(NO_MIGRATION_ROUTE, "no-migration-route", RISK) /* neither TLS nor SSH reaches another node */ \
     /* Causes that involve several nodes or volumes (view_cause.h). */ \
     X(ZONE_DOWN, "zone-down", DOWN) \
     X(NODES_DOWN, "nodes-down", DOWN) \

@@ -410,7 +410,7 @@ static void report_certificate_problem(const struct node *n, struct json_object 
 /* Reports the nodes to which this node cannot live-migrate (core/node/routes.h). */
 static void report_closed_routes(const struct view *v, const struct node *n, struct json_object *problems)
 {
-    const struct routes *r = &n->pace.routes;
+    const struct routes *r = &n->routes;
     node_set closed = r->closed & view_nodes_online(v->s);
     char names[TEXT_SIZE];
 
@@ -418,10 +418,10 @@ static void report_closed_routes(const struct view *v, const struct node *n, str
         return;
     }
     view_put_problem(
-        problems, PROBLEM_BAD_CERTIFICATE, n->name,
+        problems, PROBLEM_NO_MIGRATION_ROUTE, n->name,
         "open TCP port 16514 between the nodes and test the certificates (clusterctl validate), or "
         "let root log in by SSH; until then, a drain uses quick migration where necessary",
-        "node '%s' has a connection or certificate problem that prevents live migration to %s%s%s", n->name,
+        "node '%s' has no encrypted connection for live migration to %s%s%s", n->name,
         view_names_text(v, closed, names, sizeof names), r->why[0] != '\0' ? ": " : "", r->why);
 }
 

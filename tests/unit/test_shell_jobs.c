@@ -1094,7 +1094,7 @@ static void a_route_closes_after_two_failed_tests_and_opens_after_one_success(vo
     kit_add_node(&k);
     k.sh->base.cfg.migration_uri = "";
     k.sh->replica.st->node[2].state = NODE_ONLINE;
-    routes = &k.sh->replica.st->node[1].pace.routes;
+    routes = &k.sh->replica.st->node[1].routes;
     end_route_test(&k, 30000, 1, "no_route: refused\n");
     assert_int_equal(routes->closed, 0);
     end_route_test(&k, 5000, 1, "no_route: refused\n");

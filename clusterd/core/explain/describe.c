@@ -533,7 +533,7 @@ static bool describe_node_event(const struct state *s, const struct event *e, ch
         text_format(out, size, "node '%s' reported its CPU features", name);
     } else if (e->kind == EV_NODE_OFFERS) {
         text_format(out, size, "node '%s' reported its machine types and other host features", name);
-    } else if (e->kind == EV_NODE_CERTIFICATE && event_get(e, "route") != NULL) {
+    } else if (e->kind == EV_NODE_ROUTE) {
         text_format(out, size, "live migration from node '%s' to node '%s': %s", name,
                     state_node(s, e->to) != NULL ? s->node[e->to].name : "?",
                     e->text != NULL ? e->text : "no longer known to fail");

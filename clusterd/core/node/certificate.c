@@ -32,9 +32,6 @@ int apply_node_certificate(struct apply *a)
             "a report about the certificates of node %u is ignored, because it did not come from that node",
             e->node);
     }
-    if (a->s->level >= ROUTES_LEVEL && event_get(e, "route") != NULL) {
-        return routes_apply_test_result(a);
-    }
     if (strlen(serials) >= sizeof n->serials || serials[strspn(serials, "0123456789abcdef ")] != '\0') {
         return reject(a, RC_BAD_INPUT, "node '%s' reported an invalid certificate serial number", n->name);
     }

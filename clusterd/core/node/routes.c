@@ -24,14 +24,20 @@ int routes_apply_test_result(struct apply *a)
 {
     const struct event *e = a->e;
     struct node *n = state_node(a->s, e->node);
+    const char *route = event_get(e, "route");
 
-    if (e->to == 0 || e->to > NODES_MAX || e->to == e->node) {
-        return reject(a, RC_BAD_INPUT, "node '%s' reported a route to an invalid node", n->name);
+    if (n == NULL || e->node != e->origin) {
+        return reject(a, RC_REFUSED,
+                      "a report about a route of node %u is ignored, because it did not come from that node",
+                      e->node);
     }
-    if (strcmp(event_get(e, "route"), "closed") == 0) {
-        close_route(&n->pace.routes, e->to, e->text != NULL ? e->text : "");
+    if (route == NULL || e->to == 0 || e->to > NODES_MAX || e->to == e->node) {
+        return reject(a, RC_BAD_INPUT, "node '%s' reported an invalid route", n->name);
+    }
+    if (strcmp(route, "closed") == 0) {
+        close_route(&n->routes, e->to, e->text != NULL ? e->text : "");
     } else {
-        open_route(&n->pace.routes, e->to);
+        open_route(&n->routes, e->to);
     }
     return 0;
 }
@@ -41,6 +47,6 @@ void routes_apply_migration_result(struct apply *a, const struct job *j)
     struct node *n = state_node(a->s, j->node);
 
     if (a->s->level >= ROUTES_LEVEL && n != NULL && event_get(a->e, "no_route") != NULL) {
-        close_route(&n->pace.routes, j->to, event_get(a->e, "no_route"));
+        close_route(&n->routes, j->to, event_get(a->e, "no_route"));
     }
 }

@@ -20,7 +20,7 @@ struct routes {
     char why[TEXT_SIZE]; /* of the first node in `closed`; empty: not reported yet */
 };
 
-/* Applies an EV_NODE_CERTIFICATE with the pair route=open or route=closed, which is about the node `to`. */
+/* Applies an EV_NODE_ROUTE. */
 int routes_apply_test_result(struct apply *a);
 /* Closes the route if the migration job has failed for lack of one. */
 void routes_apply_migration_result(struct apply *a, const struct job *j);

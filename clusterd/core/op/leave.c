@@ -59,13 +59,13 @@ static void list_undeletable_disks(const struct state *s, const struct vm *vm, c
 void external_record_unencrypted(const struct apply *a, struct op *o)
 {
     if (a->s->level >= UNENCRYPTED_LEVEL && event_get(a->e, "unencrypted") != NULL) {
-        o->flags |= EVF_FORCE;
+        o->flags |= EVF_UNENCRYPTED;
     }
 }
 
 bool external_op_is_unencrypted(const struct op *o)
 {
-    return o != NULL && (o->kind == OP_LEAVE || o->kind == OP_ARRIVE) && (o->flags & EVF_FORCE) != 0;
+    return o != NULL && (o->flags & EVF_UNENCRYPTED) != 0;
 }
 
 void external_record_encryption(const struct apply *a, struct op *o)

@@ -81,7 +81,7 @@ void live_migration_explain_exclusion(const struct node *n, char why[TEXT_SIZE])
 
 node_set live_migration_unreachable_nodes(const struct decide *d, uint32_t from)
 {
-    return d->s->node[from].pace.routes.closed & d->open;
+    return d->s->node[from].routes.closed & d->open;
 }
 
 bool live_migration_has_no_target(const struct decide *d, uint32_t from)

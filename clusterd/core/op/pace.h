@@ -11,7 +11,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/node/routes.h"
 #include "core/op/forecast.h"
 
 /* Statistics of the migrations that left a node. 0 means not measured. Feature level 6. */
@@ -28,7 +27,6 @@ struct pace {
     uint32_t unseen;
     /* Time from this node's loss until it was fenced. Recorded from feature level 7 on. */
     uint32_t fence_ms;
-    struct routes routes;
 };
 
 /* Statistics of a VM's own migrations and starts. 0 means not measured. */

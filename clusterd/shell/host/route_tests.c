@@ -33,7 +33,7 @@ void route_put_params(const struct runs *rs, uint32_t to, struct params *param)
 
 static const struct routes *own_routes(const struct route_tests *t)
 {
-    return &local_state_self(t->runs->local)->pace.routes;
+    return &local_state_self(t->runs->local)->routes;
 }
 
 /* Leaves out the nodes that cannot take part in a live migration for a reason that is already known. */
@@ -61,7 +61,7 @@ static void report_route(struct route_tests *t, uint32_t to, const char *why)
 {
     struct event e;
 
-    event_init(&e, EV_NODE_CERTIFICATE);
+    event_init(&e, EV_NODE_ROUTE);
     e.node = t->runs->base->cfg.self;
     e.to = to;
     if (event_put(&e, "route", why != NULL ? "closed" : "open") != 0 ||
@@ -192,7 +192,7 @@ static void route_tests_on_agent_done(void *module, struct run *r, const struct 
 }
 
 const struct probe route_tests_probe = {
-    .fact = EV_NODE_CERTIFICATE,
+    .fact = EV_NODE_ROUTE,
     .purpose = RUN_ROUTE_TEST,
     .one_at_a_time = true,
     .consider = route_tests_start_if_due,
