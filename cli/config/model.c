@@ -27,8 +27,9 @@ const struct config_part config_roles = {&role_type, "roles", "role", .optional 
 
 struct json_object *config_new(void)
 {
-    static const char *const parts[] = {"options", "volumes",  "fences",   "vms",   "rules", "alerts",
-                                        "sites",   "replicas", "networks", "vlans", "roles", "zones", "earlier_defaults"};
+    static const char *const parts[] = {"options", "volumes", "fences",          "vms",      "rules",
+                                        "alerts",  "sites",   "replicas",        "networks", "vlans",
+                                        "roles",   "zones",   "earlier_defaults"};
     struct json_object *model = json_object_new_object();
 
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {

@@ -1,10 +1,12 @@
 /*
  * config/model.h - a configuration as a JSON object, whether it comes from a file or from the cluster:
  *
- *   {"options": {KEY: VALUE},                                       of a cluster: those not at their default
- *    "earlier_defaults": {KEY: row of `option list`},                of an upgraded cluster (K1); not
- * exported "volumes", "fences", "alerts", "sites", "networks", "vlans", "roles": {NAME: OBJECT}, "replicas":
- * {VM: OBJECT}, "rules":   {"KIND VM…": OBJECT}, "zones":   {"node NAME", "volume NAME" or "witness": ZONE},
+ *   {"options": {KEY: VALUE},                                       of a cluster: those not at the default
+ *    "earlier_defaults": {KEY: row of `option list`},                of an upgraded cluster (K1)
+ *    "volumes", "fences", "alerts", "sites", "networks", "vlans", "roles": {NAME: OBJECT},
+ *    "replicas": {VM: OBJECT},
+ *    "rules":   {"KIND VM…": OBJECT},
+ *    "zones":   {"node NAME", "volume NAME" or "witness": ZONE},
  *    "witness": a volume's name, or a device's path;                 where there is one
  *    "origin":  {"manager": "pacemaker", "nodes": [NAME…], "resources": [ID…]},
  *                                               in a document made of Pacemaker's (import/released.c)
