@@ -57,7 +57,6 @@ libjson_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(QB_CFLAGS)
 
 include clusterd/journal/Makefile.inc
 include clusterd/core/Makefile.inc
-libcore_a_SOURCES += clusterd/core/defaults.c clusterd/core/defaults.h
 include clusterd/commands/Makefile.inc
 include clusterd/domain/Makefile.inc
 include clusterd/pki/Makefile.inc

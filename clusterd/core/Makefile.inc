@@ -70,6 +70,7 @@ libcore_a_SOURCES = \
 	clusterd/core/guest/turn.c \
 	clusterd/core/guest/uplink.c \
 	clusterd/core/kinds.c clusterd/core/kinds.h \
+	clusterd/core/defaults.c clusterd/core/defaults.h \
 	clusterd/core/level.c \
 	clusterd/core/load/apply.c \
 	clusterd/core/load/balance.c \

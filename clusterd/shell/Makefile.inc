@@ -18,6 +18,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/cluster/members.c clusterd/shell/cluster/members.h \
 	clusterd/shell/cluster/members_order.c \
 	clusterd/shell/cluster/power_off.c clusterd/shell/cluster/power_off.h \
+	clusterd/shell/cluster/quorum_alert.c clusterd/shell/cluster/quorum_alert.h \
 	clusterd/shell/cluster/survivor.c clusterd/shell/cluster/survivor.h \
 	clusterd/shell/cluster/witness_pulse.c clusterd/shell/cluster/witness_pulse.h \
 	clusterd/shell/cluster/self_stop.c clusterd/shell/cluster/self_stop.h \

@@ -292,6 +292,13 @@ static void init_acting_modules(struct shell *sh)
                                        .inventory = &sh->inventory,
                                        .outage = &sh->outage,
                                        .volumes = &sh->volumes};
+    sh->quorum_alert = (struct quorum_alert){.base = &sh->base,
+                                             .local = &sh->replica,
+                                             .presence = &sh->presence,
+                                             .status = &sh->status,
+                                             .runs = &sh->runs,
+                                             .outage = &sh->outage,
+                                             .self_stop = &sh->self_stop};
     sh->survivor = (struct survivor){.base = &sh->base,
                                      .local = &sh->replica,
                                      .presence = &sh->presence,
@@ -469,6 +476,7 @@ void shell_run_pending_work(struct shell *sh)
         remote_expire_requests(&sh->remote);
         self_stop_enforce_lease(&sh->self_stop);
         outage_track_quorum(&sh->outage);
+        quorum_alert_send_if_due(&sh->quorum_alert);
         power_off_if_due(&sh->power_off);
         departure_advance_shutdown(&sh->departure);
         status_log_no_quorum(&sh->status);

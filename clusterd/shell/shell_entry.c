@@ -301,6 +301,9 @@ static void dispatch_agent_result(struct shell *sh, struct run *r, const struct 
     case RUN_POWER_OFF:
         power_off_on_program_done(&sh->power_off, r, res);
         break;
+    case RUN_QUORUM_ALERT:
+        quorum_alert_on_program_done(&sh->quorum_alert, r, res);
+        break;
     case RUN_SELF_STOP:
         self_stop_on_agent_done(&sh->self_stop, r, res);
         break;

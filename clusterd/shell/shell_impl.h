@@ -36,6 +36,7 @@
 #include "shell/host/load.h"
 #include "shell/cluster/members.h"
 #include "shell/cluster/power_off.h"
+#include "shell/cluster/quorum_alert.h"
 #include "shell/host/networks.h"
 #include "shell/host/processors.h"
 #include "shell/base/progress.h"
@@ -99,6 +100,7 @@ struct shell {
     struct jobs jobs;
     struct fence_probe fence_probe;
     struct self_stop self_stop;
+    struct quorum_alert quorum_alert;
     struct watchdog watchdog;
     struct survivor survivor;
     struct witness_pulse witness_pulse;

@@ -539,6 +539,36 @@ static void with_scsi_fencing_a_lease_expires_if_a_live_coordinator_ignores_the_
     }
 }
 
+/* ---- the alert ---- */
+
+static void a_loss_of_quorum_is_reported_once_and_a_failed_delivery_is_retried(void **state)
+{
+    struct kit_run *r;
+    struct kit k;
+
+    (void)state;
+    kit_open(&k);
+    assert_int_equal(kit_command(&k, EV_CMD_ALERT_ADD, "ops", NULL, "program", "/bin/tell", NULL), 0);
+    assert_int_equal(
+        kit_command(&k, EV_CMD_ALERT_ADD, "vms", NULL, "program", "/bin/tell", "kind", "vm", NULL), 0);
+    shell_view(k.sh, 1, 1, false, 2);
+    kit_pass(&k, 3000);
+    assert_null(kit_find(&k, "alert")); /* it might be an ordinary change of the membership */
+    for (int code = 1; code >= 0; code--) {
+        kit_pass(&k, 4000);
+        r = kit_find(&k, "alert");
+        assert_non_null(r);
+        assert_string_equal(event_get(&r->param, "CLUSTERD_ALERT"), "ops");
+        assert_string_equal(event_get(&r->param, "CLUSTERD_CLASS"), "quorum");
+        assert_string_equal(event_get(&r->param, "CLUSTERD_SEVERITY"), "problem");
+        kit_end(&k, r, code, "");
+        assert_null(kit_find(&k, "alert"));
+    }
+    kit_pass(&k, 120000);
+    assert_null(kit_find(&k, "alert"));
+    kit_close(&k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -562,6 +592,7 @@ int main(void)
         cmocka_unit_test(a_restarted_daemon_resumes_the_countdown_to_stop_vms_after_quorum_loss),
         cmocka_unit_test(with_scsi_fencing_quorum_does_not_renew_the_lease_of_an_unclean_node),
         cmocka_unit_test(with_scsi_fencing_a_lease_expires_if_a_live_coordinator_ignores_the_heartbeats),
+        cmocka_unit_test(a_loss_of_quorum_is_reported_once_and_a_failed_delivery_is_retried),
     };
 
     return cmocka_run_group_tests_name("shell keep", tests, NULL, NULL);

@@ -1,4 +1,5 @@
 /* describe.c - describes each event in one line, for the log and the audit trail. */
+#include "core/defaults.h"
 #include "core/fence/disk_fence.h"
 #include "core/age.h"
 #include "core/core.h"
@@ -316,6 +317,7 @@ static const char *deadline_phrase(uint64_t kind)
         [DL_RELEASE_HOLD] = "time that VMs wait for the release of a fenced node's locks",
         [DL_RELEASE_RETRY] = "delay before the release of a fenced node's locks is retried",
         [DL_SHUTDOWN] = "a cluster shutdown has reached its deadline, or has waited long enough",
+        [DL_DEFAULTS] = "time between the announcement of new defaults and their use",
     };
 
     return kind < sizeof phrases / sizeof phrases[0] && phrases[kind] != NULL ? phrases[kind] : "no details";
@@ -632,6 +634,11 @@ static bool describe_cluster_event(const struct state *s, const struct event *e,
     } else if (e->kind == EV_OUTAGE_OVER) {
         text_format(out, size, "the outage is over after %s",
                     duration_text(age_ms(s, e->time_ms, s->outage.since_ms) / 1000 * 1000).text);
+    } else if (e->kind == EV_DEFAULTS) {
+        char values[TEXT_SIZE];
+
+        defaults_list_new_values(s, values);
+        text_format(out, size, "new defaults apply: %s", values[0] != '\0' ? values : "none");
     } else if (e->kind == EV_WITNESS_REMOVED) {
         text_format(out, size, "the witness was removed");
     } else if (e->kind == EV_VOLUME_SEEN && e->num == 0 && event_get(e, "latency_ms") != NULL) {

@@ -48,6 +48,7 @@ enum run_purpose {
     RUN_VLANS,        /* creates and deletes the bridges of the cluster's VLANs */
     RUN_LOCK_WATCH,   /* tests the locks that keep VMs from starting (C7) */
     RUN_POWER_OFF,    /* stops the remaining VMs and this host in a cluster shutdown (N11) */
+    RUN_QUORUM_ALERT, /* tells an alert that this node has lost quorum */
     RUN_HOST,         /* inspects this host for a client on any node (remote.h) */
 };
 
