@@ -10,6 +10,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "common/memory_time.h"
 #include "common/rc.h"
 #include "common/units.h"
 #include "domain/firmware.h"
@@ -21,6 +22,7 @@
 #include "base/virt.h"
 #include "move/growing.h"
 #include "move/memory_stream.h"
+#include "move/restore_pipe.h"
 #include "move/save_limit.h"
 #include "move/save_pace.h"
 #include "move/save_watch.h"
@@ -49,6 +51,7 @@ static struct {
     /* For the thread that sets the speed. */
     struct growing reply; /* the target's last one */
     long replied_at, target_active_at;
+    long patience_ms;   /* for a target that loads nothing; its QEMU may allocate all memory first */
     struct err refusal; /* why the target cannot take the VM */
     atomic_bool refused;
     unsigned pass; /* QEMU's pass over the memory; 0 before the first */
@@ -175,6 +178,9 @@ static int read_target_reply(struct err *e)
 
 static int await_target(bool (*is_ready)(void), struct err *e)
 {
+    long until = ocf_now_ms() + t.patience_ms;
+    uint64_t loaded = t.reply.bytes;
+
     while (read_target_reply(e) == RC_OK) {
         if (is_ready()) {
             return RC_OK;
@@ -182,7 +188,11 @@ static int await_target(bool (*is_ready)(void), struct err *e)
         if (bounded_cancelled()) {
             return err_set(e, RC_FAILED, "the operation was cancelled");
         }
-        if (ocf_now_ms() > t.w->until) {
+        if (t.reply.bytes != loaded) {
+            loaded = t.reply.bytes;
+            until = ocf_now_ms() + t.patience_ms;
+        }
+        if (ocf_now_ms() > MIN(until, t.w->until)) {
             return err_set(e, RC_TIMED_OUT, "the target node has not loaded its state in time");
         }
         ocf_sleep_ms(ACCEPT_POLL_MS);
@@ -193,6 +203,12 @@ static int await_target(bool (*is_ready)(void), struct err *e)
 static bool target_has_replied(void)
 {
     return t.reply.beat != 0;
+}
+
+/* The target can tell only after more than its pipe holds. */
+static bool target_qemu_reads(void)
+{
+    return t.reply.bytes != 0 || t.g.bytes < (uint64_t)4 * RESTORE_PIPE_SIZE;
 }
 
 static bool target_has_accepted(void)
@@ -364,6 +380,10 @@ static enum job_end run_stream_with_threads(struct err *e)
     if (paced) {
         (void)pthread_join(pacer, NULL);
     }
+    /* Until the target gets the end of the file, the guest can still resume without the cluster (S8). */
+    if (end == JOB_DONE && t.w->needs_target && await_target(target_qemu_reads, e) != RC_OK) {
+        return JOB_FAILED;
+    }
     return end;
 }
 
@@ -396,6 +416,7 @@ enum job_end warm_save_running_vm_memory(virDomainPtr dom, const struct domain *
     t.dom = t.beside = dom;
     t.w = w;
     t.began = t.replied_at = ocf_now_ms();
+    t.patience_ms = TARGET_SILENT_MS + (long)memory_slowest_ms(virDomainGetMaxMemory(dom) / 1024);
     t.downtime_ms = SAVE_PACE_FIRST_DOWNTIME_MS;
     t.replies = fcntl(t.told, F_DUPFD_CLOEXEC, 0);
     save_watch_init(&t.watch, w->file);

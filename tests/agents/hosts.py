@@ -187,9 +187,9 @@ def definition(answer):
 
 
 @contextlib.contextmanager
-def libvirt_hook_blocked(operation):
-    """libvirt on host 1 waits in this operation of its QEMU hook. Yields a file that exists from then on."""
-    hook, waits = host(1).file("/etc/libvirt/hooks/qemu.d/wait"), host(1).file("/run/hook-waits")
+def libvirt_hook_blocked(operation, number=1):
+    """libvirt on the host waits in this operation of its QEMU hook. Yields a file that exists from then on."""
+    hook, waits = host(number).file("/etc/libvirt/hooks/qemu.d/wait"), host(number).file("/run/hook-waits")
     hook.write_text(f'#!/bin/sh\n[ "$2" = {operation} ] && [ ! -e /run/hook-waits ] || exit 0\n'
                     'touch /run/hook-waits; while [ -e /run/hook-waits ]; do sleep 0.1; done\n')
     hook.chmod(0o755)

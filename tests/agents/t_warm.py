@@ -85,13 +85,20 @@ def a_quick_migration_saves_memory_at_32_mib_per_s_if_the_target_is_silent():
     vm.ok(1, "stop", **QUICK_STOP)
 
 
-def hold_save_until_target_loads(vm, exited):
+def target_has_loaded(progress):
+    """The bytes that its QEMU has loaded, by its last reply."""
+    words = progress.read_bytes()[REPLY_OFFSET:].split()
+    return int(words[5]) if len(words) > 5 else 0
+
+
+def hold_save_until_target_loads(vm, exited, then=lambda: None):
     """The save itself waits only 3 s for the target's QEMU, which needs longer to start on a busy machine."""
     memory, progress = (host(1).file(f"{vm.state}.{suffix}") for suffix in ("tmp", "told"))
     until("the save has begun", lambda: exited.exists() or (memory.exists() and memory.stat().st_size > 16 << 20), 60)
     vm.signal_qemu(1, "STOP", check=False)  # with a fast target, it may have exited
     try:
-        until("the target replies", lambda: any(progress.read_bytes()[REPLY_OFFSET:]), 25)
+        until("the target loads", lambda: target_has_loaded(progress), 25)
+        then()
     finally:
         vm.signal_qemu(1, "CONT", check=False)
 
@@ -184,8 +191,7 @@ def a_vm_stays_paused_on_the_source_if_the_target_fails_after_it_got_all_memory(
     vm = begun()
     before = vm.evidence()
     with receiving(vm) as (process, pid), vm.background(1, "save", warm="1", needs_target="1") as (save, _):
-        until("the target has a QEMU", lambda: host(2).run("pgrep", "qemu-system", check=False).stdout)
-        end_agents(2, "receive", "STOP", pid)
+        hold_save_until_target_loads(vm, host(1).file(f"{vm.state}.meta"), lambda: end_agents(2, "receive", "STOP", pid))
         until("the state is complete", host(1).file(f"{vm.state}.meta").exists, 25)
         vm.is_at(1, "paused")
         vm.signal_qemu(2, "KILL")
@@ -196,6 +202,23 @@ def a_vm_stays_paused_on_the_source_if_the_target_fails_after_it_got_all_memory(
     expect(not host(1).file(f"{vm.state}.meta").exists(), "the saved state is void")
     vm.is_at(1, "paused")
     vm.ok(1, "resume")
+    until("its ticks go on", lambda: vm.evidence()["ticks"] > before["ticks"] + 50)
+    vm.kept_all(before)
+    vm.ok(1, "stop", **QUICK_STOP)
+
+
+@test
+def a_vm_continues_on_the_source_if_the_target_qemu_never_starts():
+    """The target has not got the end of the file, so the source's agent may resume the VM."""
+    vm = begun()
+    before = vm.evidence()
+    with libvirt_hook_blocked("prepare", 2), receiving(vm) as (process, _):
+        answer = vm.fails(1, "save", "has not loaded its state in time", warm="1", needs_target="1",
+                          CRM_meta_timeout="12000")
+        expect(answer.reason.endswith("running"), answer)
+        host(2).file("/run/hook-waits").unlink()
+        expect(vm.finish(process).rc == 1)
+    vm.is_at(2, "absent")
     until("its ticks go on", lambda: vm.evidence()["ticks"] > before["ticks"] + 50)
     vm.kept_all(before)
     vm.ok(1, "stop", **QUICK_STOP)
