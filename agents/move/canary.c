@@ -68,13 +68,17 @@ static int migrate_canary(struct action *a, struct copying *c, const char *targe
     if (dom == NULL && virt_find(a->conn, vm.uuid, &dom) <= 0) {
         return err_set(&a->error, RC_FAILED, "the canary VM has stopped on the updated host");
     }
-    if (copying_check_migration_settings(c, dom, &a->error) != RC_OK) {
+    if (copying_prepare(c, dom, &a->error) != RC_OK) {
         return a->error.rc;
     }
     if (copying_migrate_with_retries(c, dom, target, ocf_now_ms() + ocf_left_ms() / 2, &remaining) !=
         JOB_DONE) {
         return err_set(&a->error, RC_FAILED, "cannot migrate the canary VM to node '%s': %s", target,
                        c->why[0] != '\0' ? c->why : "the migration timed out");
+    }
+    if (copying_await_resume(&a->error) != RC_OK) {
+        err_wrap(&a->error, "cannot resume the canary VM on node '%s'", target);
+        return a->error.rc;
     }
     there = vm_await_state_at(c->route.uri);
     if (there != VIRT_RUNNING) {

@@ -11,6 +11,7 @@
 #include "common/units.h"
 #include "base/ocf.h"
 #include "vm/vm.h"
+#include "move/live_switch.h"
 #include "move/memory_data.h"
 #include "move/tls_rekey.h"
 
@@ -185,7 +186,7 @@ static void init_convergence_control(struct copying *c, virDomainPtr dom, long d
     c->limit_mib = c->steer.share.mib;
 }
 
-int copying_check_migration_settings(struct copying *c, virDomainPtr dom, struct err *e)
+static int check_migration_settings(struct copying *c, virDomainPtr dom, struct err *e)
 {
     c->transport = transport_parse_migration_method(ocf_get("migrate_method"));
     if (c->transport == TRANSPORT_COUNT) {
@@ -197,6 +198,19 @@ int copying_check_migration_settings(struct copying *c, virDomainPtr dom, struct
         return RC_REFUSED;
     }
     return c->transport == TRANSPORT_RDMA ? transport_check_rdma_usable(dom, c->route.uri, e) : RC_OK;
+}
+
+int copying_prepare(struct copying *c, virDomainPtr dom, struct err *e)
+{
+    if (virt_check_no_job(dom, e) != RC_OK || check_migration_settings(c, dom, e) != RC_OK) {
+        return e->rc;
+    }
+    return ocf_bool("migrate_paused") ? RC_OK : live_switch_prepare(c->route.uri, e);
+}
+
+int copying_await_resume(struct err *e)
+{
+    return ocf_bool("migrate_paused") ? RC_OK : live_switch_finish(e);
 }
 
 /* Returns true if the host's CPUs are too busy for compression, which would multiply the downtime. Linux

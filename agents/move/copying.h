@@ -44,13 +44,15 @@ struct copying {
 /* Expands the %s in the URI parameter `param` to the node's name. Returns an OCF code. Defined in
  * migrate.c. */
 int migrate_fill_uri(const char *param, const char *node, char *out, size_t size);
-/* Checks that the agent parameter `migrate_method` is valid and usable for this VM and route. Call it
- * before copying_migrate_with_retries(). */
-int copying_check_migration_settings(struct copying *c, virDomainPtr dom, struct err *e);
+/* Checks that the agent parameter `migrate_method` is usable for this VM and route, and that the VM has no
+ * other job. Call it before copying_migrate_with_retries(). */
+int copying_prepare(struct copying *c, virDomainPtr dom, struct err *e);
 /* Live-migrates the VM to the node `target_node`, with the deadline `deadline_ms`. Returns how the last
  * attempt ended. *remaining_bytes gets the bytes that were still to be copied, or -1 if unknown. */
 enum job_end copying_migrate_with_retries(struct copying *c, virDomainPtr dom, const char *target_node,
                                           long deadline_ms, long long *remaining_bytes);
+/* After the VM has arrived, waits until it runs on the target, unless `migrate_paused` is set. */
+int copying_await_resume(struct err *e);
 /* Stops both copies of the VM after a failed post-copy migration (C5). */
 void copying_destroy_vm_on_both_hosts(struct copying *c);
 /* Prints the statistics of a successful migration that started at `began_ms`: "migrated: total_ms=…". */

@@ -273,8 +273,7 @@ static int prepare_transfer(void)
 {
     struct err e = ERR_INIT;
 
-    if (virt_check_no_job(m.dom, &e) == RC_OK && copying_check_migration_settings(&m.c, m.dom, &e) == RC_OK &&
-        (ocf_bool("migrate_paused") || live_switch_prepare(m.c.route.uri, &e) == RC_OK)) {
+    if (copying_prepare(&m.c, m.dom, &e) == RC_OK) {
         return OCF_SUCCESS;
     }
     ocf_say("begun: no");
@@ -356,7 +355,7 @@ static int finish_arrival(const char *source, const char *target, long began)
     struct err e = ERR_INIT;
     int left;
 
-    if (!ocf_bool("migrate_paused") && live_switch_finish(&e) != RC_OK) {
+    if (copying_await_resume(&e) != RC_OK) {
         return ocf_fail(OCF_ERR_GENERIC, "VM '%s' was migrated to %s, but may still be paused there: %s",
                         vm.name, target, e.msg);
     }
