@@ -642,7 +642,8 @@ void diff_make(struct changes *d, struct json_object *now, struct json_object *w
                struct json_object *states)
 {
     memset(d, 0, sizeof *d);
-    diff_rows(d, NULL, out_get(now, "options"), out_get(wanted, "options"), out_get(now, "earlier_defaults"), false);
+    diff_rows(d, NULL, out_get(now, "options"), out_get(wanted, "options"), out_get(now, "earlier_defaults"),
+              false);
     diff_volumes(d, out_get(now, "volumes"), out_get(wanted, "volumes"));
     diff_rows(d, NULL, out_get(now, "options"), out_get(wanted, "options"), NULL, true);
     diff_witness(d, now, wanted);

@@ -88,8 +88,8 @@ static struct json_object *new_object(struct loader *l, const xmlNode *n, const 
     return o;
 }
 
-/* A pair that options.h knows, written as the cluster has it ("03" is 3). A VM's setting at its default is left
- * out. An option is not, because an upgraded cluster may have another default (K1). */
+/* A pair that options.h knows, written as the cluster has it ("03" is 3). A VM's setting at its default is
+ * left out. An option is not, because an upgraded cluster may have another default (K1). */
 static void load_option(struct loader *l, const xmlNode *n, struct json_object *pairs, bool of_vm)
 {
     AUTO_ATTRIBUTE char *key = attribute(n, "name"), *value = attribute(n, "value");

@@ -49,7 +49,7 @@ const char *deadline_key(enum deadline_kind k)
                                        [DL_RELEASE_HOLD] = "hold",
                                        [DL_RELEASE_RETRY] = "release",
                                        [DL_SHUTDOWN] = "shutdown",
-[DL_DEFAULTS] = "defaults"};
+                                       [DL_DEFAULTS] = "defaults"};
 
     return (unsigned)k < sizeof keys / sizeof keys[0] && keys[k] != NULL ? keys[k] : "unknown";
 }

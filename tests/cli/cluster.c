@@ -1,6 +1,7 @@
 /*
  * cluster.c - a cluster of three hosts (and a fourth that may come) in one process, for tests of the command
- * line. `cluster DIR [new|old]`; new: host 3 is absent and nothing was created yet; old: the hosts need an upgrade.
+ * line. `cluster DIR [new|old]`; new: host 3 is absent and nothing was created yet; old: the hosts need an
+ * upgrade.
  *
  * Real are the shell, the journal, the core, the stores (SQLite, in DIR/node1 …), the commands and the IPC,
  * which clusterctl reaches at node1. Made up are the network between the hosts (always in order, no loss but

@@ -142,7 +142,9 @@ static void without_quorum_its_vms_end_in_time(void **state)
     (void)state;
     kit_add_vm(&k);
     kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
-    assert_int_equal(kit_command(&k, EV_CMD_OPTION_SET, "", NULL, "no_quorum", "stop", "no_quorum_timeout_ms", "10000", NULL), 0);
+    assert_int_equal(kit_command(&k, EV_CMD_OPTION_SET, "", NULL, "no_quorum", "stop", "no_quorum_timeout_ms",
+                                 "10000", NULL),
+                     0);
     shell_view(k.sh, 1, 1, false, 2);
     for (unsigned i = 0; i < 48 && kit_find(&k, "inventory") != NULL; i++) {
         kit_end(&k, kit_find(&k, "inventory"), 0, RUNS);
@@ -171,7 +173,9 @@ static void without_a_journal_its_vms_end_as_well(void **state)
     (void)state;
     kit_add_vm(&k);
     kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
-    assert_int_equal(kit_command(&k, EV_CMD_OPTION_SET, "", NULL, "no_quorum", "stop", "no_quorum_timeout_ms", "10000", NULL), 0);
+    assert_int_equal(kit_command(&k, EV_CMD_OPTION_SET, "", NULL, "no_quorum", "stop", "no_quorum_timeout_ms",
+                                 "10000", NULL),
+                     0);
     k.fsync_fails = true;
     (void)kit_command(&k, EV_CMD_OPTION_SET, "", NULL, "starts_per_node", "9", NULL);
     assert_int_equal(k.set_asides, 1);
