@@ -45,16 +45,15 @@ static bool log_confirms_arrival(void)
  * reason, which an earlier libvirtd wrote just before it died. */
 static int watch_qemu_log(void)
 {
-    AUTO_CLOSE int fd = inotify_init1(IN_CLOEXEC);
+    int fd = inotify_init1(IN_CLOEXEC);
     char path[PATH_MAX];
-    int watch = fd;
 
     (void)snprintf(path, sizeof path, QEMU_LOG_DIR "/%s.log", vm.name);
-    if (fd < 0 || inotify_add_watch(fd, path, IN_MODIFY) < 0 || log_confirms_arrival()) {
+    if (fd >= 0 && (inotify_add_watch(fd, path, IN_MODIFY) < 0 || log_confirms_arrival())) {
+        (void)close(fd);
         return -1;
     }
-    fd = -1;
-    return watch;
+    return fd;
 }
 
 /* Returns false if the migration has failed. */
