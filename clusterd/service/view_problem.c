@@ -364,8 +364,9 @@ static void report_failing_restore(const struct vm *vm, struct json_object *prob
     char cold_boot[TEXT_SIZE], hint[TEXT_SIZE];
 
     explain_suggest_cold_boot(vm, cold_boot);
-    text_format(hint, sizeof hint, "undo the change that the error names, and the VM resumes; or, %s",
-                cold_boot);
+    text_format(hint, sizeof hint,
+                "undo the change that /var/log/libvirt/qemu/%s.log names, and the VM resumes; or, %s",
+                vm->name, cold_boot);
     view_put_problem(problems, PROBLEM_VM_CANNOT_RESTORE, vm->name, hint,
                      "VM '%s' cannot resume from its saved state on any node: %s", vm->name, vm->error);
 }
