@@ -191,8 +191,9 @@ def a_vm_stays_paused_on_the_source_if_the_target_fails_after_it_got_all_memory(
     vm = begun()
     before = vm.evidence()
     with receiving(vm) as (process, pid), vm.background(1, "save", warm="1", needs_target="1") as (save, _):
-        hold_save_until_target_loads(vm, host(1).file(f"{vm.state}.meta"), lambda: end_agents(2, "receive", "STOP", pid))
-        until("the state is complete", host(1).file(f"{vm.state}.meta").exists, 25)
+        meta = host(1).file(f"{vm.state}.meta")
+        hold_save_until_target_loads(vm, meta, lambda: end_agents(2, "receive", "STOP", pid))
+        until("the state is complete", meta.exists, 25)
         vm.is_at(1, "paused")
         vm.signal_qemu(2, "KILL")
         end_agents(2, "receive", "CONT")
