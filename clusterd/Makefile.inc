@@ -12,6 +12,7 @@ libcommon_a_SOURCES = \
 	clusterd/common/disk_set.c clusterd/common/disk_set.h \
 	clusterd/common/err.c clusterd/common/err.h \
 	clusterd/common/hash.c clusterd/common/hash.h \
+	clusterd/common/backoff.h \
 	clusterd/common/free_space.h \
 	clusterd/common/ipc.h \
 	clusterd/common/memory_time.h \

@@ -480,8 +480,7 @@ int qemu_user(pid_t pid, uid_t *uid, gid_t *gid)
     return RC_IO;
 }
 
-/* A pidfd of the VM's QEMU (its pid in *pid), -1 when it has gone, or the scan's code (below -1). */
-static int open_qemu(const char *uuid, pid_t *pid)
+int qemu_open(const char *uuid, pid_t *pid)
 {
     int found = qemu_find(uuid), fd;
 
@@ -505,7 +504,7 @@ int qemu_wait_end(const char *uuid, long ms)
     for (;;) {
         long left = until - ocf_now_ms();
         pid_t pid;
-        AUTO_CLOSE int fd = open_qemu(uuid, &pid);
+        AUTO_CLOSE int fd = qemu_open(uuid, &pid);
         struct pollfd p = {fd, POLLIN, 0};
         int n;
 
@@ -533,13 +532,18 @@ int qemu_wait_end(const char *uuid, long ms)
     }
 }
 
+bool qemu_signal_opened(int pidfd, int sig)
+{
+    return syscall(SYS_pidfd_send_signal, pidfd, sig, NULL, 0u) == 0 || errno == ESRCH;
+}
+
 void qemu_signal(const char *uuid, int sig)
 {
     pid_t pid;
-    AUTO_CLOSE int fd = open_qemu(uuid, &pid);
+    AUTO_CLOSE int fd = qemu_open(uuid, &pid);
 
     if (fd >= 0) {
-        (void)syscall(SYS_pidfd_send_signal, fd, sig, NULL, 0u);
+        (void)qemu_signal_opened(fd, sig);
     }
 }
 

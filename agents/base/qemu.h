@@ -57,6 +57,10 @@ int qemu_user(pid_t pid, uid_t *uid, gid_t *gid);
 /* Waits until no QEMU of that VM is left, at most `ms`. Returns 0, the pid that is still there, or a negative
  * code. */
 int qemu_wait_end(const char *uuid, long ms);
+/* A pidfd of the VM's QEMU (its pid in *pid), -1 when it has gone, or the scan's code (below -1). */
+int qemu_open(const char *uuid, pid_t *pid);
+/* Signals the process of qemu_open(). Returns false, with errno, only if it exists and was not signalled. */
+bool qemu_signal_opened(int pidfd, int sig);
 /* Sends a signal to the QEMU of that VM if there is one; never to a process that only got its number. */
 void qemu_signal(const char *uuid, int sig);
 

@@ -10,11 +10,9 @@
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/inotify.h>
-#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "base/bounded.h"
 #include "base/job.h"
 #include "base/qemu.h"
 #include "base/virt.h"
@@ -80,7 +78,7 @@ static int kill_source_and_resume_target(struct err *e)
     AUTO_DOMAIN virDomainPtr dom = NULL;
 
     /* C5, S6: from here on, not even libvirt can resume the source. */
-    if (syscall(SYS_pidfd_send_signal, s.qemu, SIGKILL, NULL, 0U) < 0 && errno != ESRCH) {
+    if (!qemu_signal_opened(s.qemu, SIGKILL)) {
         return err_set(e, RC_FAILED, "cannot kill the source's QEMU: %s", strerror(errno));
     }
     dom = virDomainLookupByUUIDString(s.target, vm.uuid);
@@ -101,11 +99,13 @@ static void *run_switch_thread(void *unused)
 
 int live_switch_prepare(const char *target_uri, struct err *e)
 {
+    pid_t pid;
+
     (void)virt_run_events(); /* answers the target's keepalive messages */
     if (virt_open(target_uri, false, &s.target, e) != RC_OK) {
         return RC_UNREACHABLE;
     }
-    s.qemu = bounded_pidfd(qemu_find(vm.uuid));
+    s.qemu = qemu_open(vm.uuid, &pid);
     if (s.qemu < 0) {
         return err_set(e, RC_FAILED, "cannot find its QEMU process");
     }

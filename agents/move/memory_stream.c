@@ -12,6 +12,7 @@
 #include "base/virt.h"
 #include "common/cleanup.h"
 #include "common/json.h"
+#include "common/json_access.h"
 #include "common/rc.h"
 #include "move/growing.h"
 
@@ -47,7 +48,7 @@ static int check_no_block_job(virDomainPtr dom, struct err *e)
     AUTO_JSON struct json_object *jobs = NULL;
     int rc = qmp_call_domain(dom, "query-block-jobs", NULL, &jobs, e);
 
-    if (rc != RC_OK || !json_object_is_type(jobs, json_type_array) || json_object_array_length(jobs) == 0) {
+    if (rc != RC_OK || list_length(jobs) == 0) {
         return rc;
     }
     return err_set(e, RC_BUSY, "a block job (%s) is running on its disks; see virsh blockjob",

@@ -9,6 +9,7 @@
 #include "base/qmp.h"
 #include "common/cleanup.h"
 #include "common/json.h"
+#include "common/json_access.h"
 #include "common/rc.h"
 
 #define LIST_DIRECTORIES_S 10
@@ -66,11 +67,6 @@ static struct json_object *get_property(const struct check *c, const char *path,
     return value;
 }
 
-static size_t count(struct json_object *list)
-{
-    return json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
-}
-
 static int check_option_rom(const struct check *c, const char *device)
 {
     AUTO_JSON struct json_object *file = NULL;
@@ -93,7 +89,7 @@ static int check_option_roms(const struct check *c)
 
     (void)qmp_call_domain(c->dom, "qom-list", qmp_build_object("path:s", "/machine/peripheral"), &devices,
                           NULL);
-    for (size_t i = 0; i < count(devices) && rc == RC_OK; i++) {
+    for (size_t i = 0; i < list_length(devices) && rc == RC_OK; i++) {
         rc = check_option_rom(c, qmp_get_member_text(json_object_array_get_idx(devices, i), "name"));
     }
     return rc;
@@ -115,7 +111,7 @@ static int check_uefi(const struct check *c)
     AUTO_JSON struct json_object *nodes = NULL;
 
     (void)qmp_call_domain(c->dom, "query-named-block-nodes", qmp_build_object("flat:b", true), &nodes, NULL);
-    for (size_t i = 0; i < count(nodes); i++) {
+    for (size_t i = 0; i < list_length(nodes); i++) {
         struct json_object *node = json_object_array_get_idx(nodes, i);
 
         if (strcmp(qmp_get_member_text(node, "node-name"), "libvirt-pflash0-storage") == 0) {

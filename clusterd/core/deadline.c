@@ -1,4 +1,5 @@
 /* deadline.c - the times that the state waits for, and what follows when they are over (N2, L2). */
+#include "common/backoff.h"
 #include "core/alert/alert.h"
 #include "core/defaults.h"
 #include "core/fence/disk_fence.h"
@@ -52,16 +53,6 @@ const char *deadline_key(enum deadline_kind k)
                                        [DL_DEFAULTS] = "defaults"};
 
     return (unsigned)k < sizeof keys / sizeof keys[0] && keys[k] != NULL ? keys[k] : "unknown";
-}
-
-static uint32_t backoff_ms(uint32_t first, uint32_t tries, uint32_t max)
-{
-    uint64_t ms = first;
-
-    for (; tries > 1 && ms < max; tries--) {
-        ms *= 2;
-    }
-    return ms < max ? (uint32_t)ms : max;
 }
 
 /* The pause before a VM's next try, or the next look at it where it could not be seen. Tries never end: what

@@ -24,11 +24,6 @@ static const struct option_row *row_of(enum option_id id)
     return &option_rows(&count)[id];
 }
 
-static uint32_t *value_of(struct options *o, enum option_id id)
-{
-    return (uint32_t *)(void *)((char *)o + row_of(id)->offset);
-}
-
 /* ---- queries ---- */
 
 bool defaults_differ_by_level(const char *key)
@@ -66,7 +61,7 @@ void defaults_of_cluster(const struct state *s, struct options *out)
     options_init(out);
     for (size_t i = 0; i < CHANGES; i++) {
         if (s->level < DEFAULTS_LEVEL || defaults_will_change_option(s, changes[i].id)) {
-            *value_of(out, changes[i].id) = changes[i].old_value;
+            *option_number(row_of(changes[i].id), out) = changes[i].old_value;
         }
     }
 }
@@ -106,7 +101,7 @@ void defaults_init_first_level(struct options *o)
     options_init(o);
     o->startup_grace_ms = STARTUP_GRACE_1_MS; /* until level_raise() */
     for (size_t i = 0; i < CHANGES; i++) {
-        *value_of(o, changes[i].id) = changes[i].old_value;
+        *option_number(row_of(changes[i].id), o) = changes[i].old_value;
     }
 }
 
@@ -115,7 +110,7 @@ static void adopt_built_in_values(struct state *s)
 {
     for (size_t i = 0; i < CHANGES; i++) {
         if (!s->defaults.is_explicit[changes[i].id]) {
-            *value_of(&s->opt, changes[i].id) = row_of(changes[i].id)->dflt;
+            *option_number(row_of(changes[i].id), &s->opt) = row_of(changes[i].id)->dflt;
         }
     }
     s->defaults.due_ms = 0;
@@ -134,7 +129,8 @@ void defaults_handle_level_raise(struct apply *a, unsigned old_level)
         return;
     }
     for (size_t i = 0; i < CHANGES; i++) {
-        s->defaults.is_explicit[changes[i].id] = *value_of(&s->opt, changes[i].id) != changes[i].old_value;
+        s->defaults.is_explicit[changes[i].id] =
+            *option_number(row_of(changes[i].id), &s->opt) != changes[i].old_value;
     }
     s->defaults.due_ms = a->e->time_ms + NOTICE_MS;
 }

@@ -152,7 +152,7 @@ const struct option_row *vm_setting_rows(unsigned *n)
     return vm_table;
 }
 
-static uint32_t *field_of(const struct option_row *row, void *base)
+uint32_t *option_number(const struct option_row *row, void *base)
 {
     return (uint32_t *)(void *)((char *)base + row->offset);
 }
@@ -170,7 +170,7 @@ static void rows_init(const struct option_row *rows, unsigned n, void *base)
         } else if (rows[i].address || rows[i].volume) {
             memset(list_of(&rows[i], base), 0, rows[i].volume ? NAME_SIZE : SUBNET_ADDRESS);
         } else {
-            *field_of(&rows[i], base) = rows[i].dflt;
+            *option_number(&rows[i], base) = rows[i].dflt;
         }
     }
 }
@@ -252,7 +252,7 @@ static int hours_set(const struct option_row *row, void *base, const char *value
                        "invalid value '%s' for %s: expected a time range such as 22:00-04:00, or none", value,
                        row->key);
     }
-    *field_of(row, base) = HOURS(from, to);
+    *option_number(row, base) = HOURS(from, to);
     return 0;
 }
 
@@ -363,7 +363,7 @@ static int row_set(const struct option_row *row, void *base, const char *value, 
         return err_set(err, RC_USAGE, "invalid value '%s' for %s: expected an integer from %u to %u%s", value,
                        row->key, row->min, row->max, may_be_auto(row) ? ", or auto" : "");
     }
-    *field_of(row, base) = v;
+    *option_number(row, base) = v;
     return 0;
 }
 

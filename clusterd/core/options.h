@@ -349,6 +349,8 @@ int options_set(struct options *o, unsigned level, const char *key, const char *
 int option_volume_parse(const char *value, char name[NAME_SIZE], struct err *err);
 int vm_settings_set(struct vm_settings *s, unsigned level, const char *key, const char *value,
                     struct err *err);
+/* The value of a row that is a number, a choice or hours. `base` is the struct of options or settings. */
+uint32_t *option_number(const struct option_row *row, void *base);
 /* Writes a row's present value as text; OPTION_TEXT_SIZE is enough for any. */
 void option_text(const struct option_row *row, const void *base, char *out, size_t size);
 /* The next name of a list, from *at on, which moves behind it; false: there is none. */

@@ -7,7 +7,7 @@
  *
  * One VM, two nodes; a third decides and fences. The agent at the source may reach the target late, even in its next
  * boot. After the switch the source stands paused; the last answer may be lost (a partition between the two): then the
- * source resumes by itself; or its libvirt dies and leaves it paused. The target arrives paused, and the cluster
+ * source resumes automatically; or its libvirt dies and leaves it paused. The target arrives paused, and the cluster
  * resumes it. With -DLOCKS the image locks hold between the two nodes, and the source's agent resumes it sooner
  * (agents/move/switchover.c): once libvirt has confirmed the arrival, it kills its own QEMU, which exits later. With
  * -DPOST_COPY as well, libvirt resumes the target, so ONLY_S1 is checked.

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/backoff.h"
 #include "core/shutdown/shutdown.h"
 #include "shell/job/alerting.h"
 
@@ -67,7 +68,7 @@ static void record_failure(struct quorum_alert *q, struct quorum_delivery *d, co
 {
     base_log(q->base, LOG_L_WARNING, "alert '%s' could not report the loss of quorum: %s", alert, reason);
     if (++d->tries < ALERT_TRIES) {
-        d->due_ms = q->base->now + MIN((uint64_t)FIRST_RETRY_MS << (d->tries - 1), ALERT_PAUSE_MS);
+        d->due_ms = q->base->now + backoff_ms(FIRST_RETRY_MS, d->tries, ALERT_PAUSE_MS);
     }
 }
 

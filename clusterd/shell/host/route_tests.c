@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/backoff.h"
 #include "shell/run/agent_output.h"
 
 #define FIRST_MS     30000 /* after a node has joined, whose libvirtd may still be starting */
@@ -129,12 +130,11 @@ static uint64_t route_tests_next_wakeup_ms(const void *module)
 
 static void route_tests_start_if_due(void *module)
 {
-    static const char *const transports[] = {
-        [MEMORY_BY_ANY] = "auto", [MEMORY_BY_TLS] = "tls", [MEMORY_PLAIN] = "plain", [MEMORY_BY_SSH] = "ssh"};
     struct route_tests *t = module;
     struct run_spec spec = {.agent = "VirtualMachine", .action = "test-route", .timeout_ms = TIMEOUT_MS};
     struct params param = {0};
     uint64_t now = t->runs->base->now;
+    char transport[OPTION_TEXT_SIZE];
     struct run *r;
     uint32_t to;
 
@@ -147,7 +147,8 @@ static void route_tests_start_if_due(void *module)
     t->to[to].due_ms = now + ((t->closed & NODE_BIT(to)) != 0 ? RETRY_MAX_MS : INTERVAL_MS);
     t->rest_until_ms = now + REST_MS * (uint64_t)__builtin_popcountll(t->peers);
     route_put_params(t->runs, to, &param);
-    params_put(&param, VM_PARAM(migrate_transport), "%s", transports[t->transport]);
+    option_text(option_find("migration_transport"), &t->runs->local->st->opt, transport, sizeof transport);
+    params_put(&param, VM_PARAM(migrate_transport), "%s", transport);
     if (run_agent(t->runs, r, &spec, &param) != 0) {
         run_free(t->runs, r);
     }
@@ -160,7 +161,7 @@ static void record_failed_test(struct route_tests *t, uint32_t to, const char *w
     bool is_news = (known->closed & NODE_BIT(to)) == 0 ||
                    (node_set_first(known->closed) == to && strcmp(known->why, why) != 0);
 
-    t->to[to].due_ms = t->runs->base->now + MIN(RETRY_MS << MIN(failures - 1, 4u), RETRY_MAX_MS);
+    t->to[to].due_ms = t->runs->base->now + backoff_ms(RETRY_MS, failures, RETRY_MAX_MS);
     if (failures >= FAILURES && is_news) {
         report_route(t, to, why);
     }

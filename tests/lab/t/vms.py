@@ -7,7 +7,7 @@ from trial import Trial, check, timed_check, wait_until
 
 __all__ = ["Cluster", "check", "play_systemd", "timed_check", "wait_until"]
 
-TLS_SOCKET_IS_ACTIVE = "case $* in is-active*libvirtd-tls.socket) exit ;; esac"  # clusterd checks that by itself
+TLS_SOCKET_IS_ACTIVE = "case $* in is-active*libvirtd-tls.socket) exit ;; esac"  # clusterd checks that automatically
 
 
 def play_systemd(host, systemctl):
