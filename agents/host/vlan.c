@@ -131,6 +131,23 @@ static int check_vlan(struct json_object *links, const struct vlan *v, struct er
     return check_parent(links, v, e);
 }
 
+/* Also finds guests that are not the cluster's. They could enter the VLAN by tagging their frames. */
+static int check_parent_has_no_guests(struct json_object *links, const struct vlan *v, struct err *e)
+{
+    for (size_t i = 0; i < list_length(links); i++) {
+        struct json_object *link = json_object_array_get_idx(links, i);
+
+        if (member_is(link, "master", v->parent) && has_kind(link, "tun")) {
+            return err_set(
+                e, RC_REFUSED,
+                "the guest on port '%s' of bridge '%s' could enter the VLAN by tagging its frames; use a "
+                "parent that is not a bridge, or add --force if you trust all guests there",
+                get_text(link, "ifname"), v->parent);
+        }
+    }
+    return RC_OK;
+}
+
 int vlan_check_request(struct json_object *request, struct json_object *result, struct err *err)
 {
     const char *name = get_text(request, "vlan"), *id = get_text(request, "id");
@@ -147,10 +164,10 @@ int vlan_check_request(struct json_object *request, struct json_object *result, 
         return err->rc;
     }
     vlan_init(&v, name, id, parent);
-    if (check_vlan(links, &v, &obstacle) != RC_OK) {
+    if (check_vlan(links, &v, &obstacle) != RC_OK ||
+        (!get_bool(request, "force") && check_parent_has_no_guests(links, &v, &obstacle) != RC_OK)) {
         put_text(result, "obstacle", obstacle.msg);
     }
-    put_bool(result, "parent_is_bridge", has_kind(find_link(links, v.parent), "bridge"));
     return RC_OK;
 }
 

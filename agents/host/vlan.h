@@ -10,8 +10,8 @@
 #include "common/err.h"
 #include "common/json_access.h"
 
-/* The action `check-vlan`. The request is {"vlan", "id", "parent"}. The result has "obstacle" if this host
- * could not create the bridge. */
+/* The action `check-vlan`. The request is {"vlan", "id", "parent", "force"}. The result has "obstacle" if
+ * this host could not create the bridge or, without "force", if the parent has guests. */
 int vlan_check_request(struct json_object *request, struct json_object *result, struct err *err);
 /* `host vlans` reads a line "NAME ID PARENT" for each VLAN, creates what is missing, and deletes the unused
  * bridges of other VLANs. It prints "NAME=" for each VLAN, followed by the error if there is one. Returns the

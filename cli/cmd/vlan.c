@@ -42,16 +42,16 @@ static struct json_object *build_request(struct cli *c, const char *node_to_chec
     struct json_object *args = client_args("vlan", c->arg[0], "check", node_to_check, NULL);
 
     query_fields(c, &vlan_type, args);
+    put_bool(args, "force", cli_flag(c, "force"));
     return args;
 }
 
-static void check_node(struct cli *c, const char *node, bool *parent_is_bridge, struct errs *all)
+static void check_node(struct cli *c, const char *node, struct errs *all)
 {
     AUTO_JSON struct json_object *answer = NULL;
     struct err err = ERR_INIT;
     int rc = client_call(c, "network vlan add", build_request(c, node), &answer, &err);
 
-    *parent_is_bridge = *parent_is_bridge || out_bool(answer, "parent_is_bridge");
     if (rc != 0) {
         *errs_next(all) = err;
         (void)errs_keep(all, rc);
@@ -61,7 +61,7 @@ static void check_node(struct cli *c, const char *node, bool *parent_is_bridge, 
     }
 }
 
-static int check_online_nodes(struct cli *c, bool *parent_is_bridge)
+static int check_online_nodes(struct cli *c)
 {
     AUTO_JSON struct json_object *list = NULL;
     struct errs all = {.n = 0};
@@ -73,7 +73,7 @@ static int check_online_nodes(struct cli *c, bool *parent_is_bridge)
         struct json_object *node = json_object_array_get_idx(out_get(list, "nodes"), i);
 
         if (strcmp(out_text(node, "state"), "online") == 0) {
-            check_node(c, out_text(node, "name"), parent_is_bridge, &all);
+            check_node(c, out_text(node, "name"), &all);
         }
     }
     return all.n > 0 ? cli_fail_errs(c, &all, "cannot add VLAN '%s'", c->arg[0]) : rc;
@@ -104,24 +104,11 @@ static struct json_object *wait_for_bridges(struct cli *c, struct err *err)
     }
 }
 
-static void warn_about_parent_bridge(struct cli *c, struct json_object *vlan)
-{
-    struct json_object *vms = out_get(vlan, "vms_on_parent");
-
-    cli_warn(
-        c,
-        "warning: any guest on bridge '%s' can enter VLAN '%s' by tagging its frames (VMs on it: %s). To "
-        "prevent that, give VMs only VLAN bridges, or use a parent that is not a bridge; see "
-        "docs/networks.md",
-        out_text(vlan, "parent"), c->arg[0], out_length(vms) > 0 ? out_join(vms) : "none");
-}
-
 static int run_add(struct cli *c)
 {
     AUTO_JSON struct json_object *answer = NULL, *vlan = NULL;
     struct err err = ERR_INIT;
-    bool parent_is_bridge = false;
-    int rc = check_online_nodes(c, &parent_is_bridge);
+    int rc = check_online_nodes(c);
 
     if (rc != 0) {
         return rc;
@@ -132,9 +119,6 @@ static int run_add(struct cli *c)
     vlan = wait_for_bridges(c, &err);
     if (vlan == NULL) {
         return cli_fail(c, &err, "VLAN '%s' was added, but its state is unknown", c->arg[0]);
-    }
-    if (parent_is_bridge || out_length(out_get(vlan, "vms_on_parent")) > 0) {
-        warn_about_parent_bridge(c, vlan);
     }
     if (!c->no_wait && out_length(out_get(vlan, "missing_on")) > 0) {
         return cli_refuse(

@@ -131,6 +131,7 @@ static struct json_object *build_vm_add_args(struct cli *c, const struct additio
         put_bool(args, "install", true);
     }
     put_bool(args, "start", cli_flag(c, "start"));
+    put_bool(args, "force", cli_flag(c, "force"));
     return args;
 }
 

@@ -135,9 +135,6 @@ static int check_options(struct cli *c)
         return cli_refuse(c, RC_USAGE, NULL,
                           "--checksum, --vm, --configuration and properties do not apply to a warm import");
     }
-    if (cli_flag(c, "force") && !cli_flag(c, "cancel")) {
-        return cli_refuse(c, RC_USAGE, NULL, "--force applies only to --cancel");
-    }
     if (import_devices_wants_virtio(c) && (cli_flag(c, "bus") || c->args == 0)) {
         return cli_refuse(c, RC_USAGE, "if the guest has the drivers, use only --bus virtio",
                           "--virtio and --virt-v2v cannot be combined with --bus or a warm import");

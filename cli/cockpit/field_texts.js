@@ -111,7 +111,8 @@ export const FIELD_TEXTS = {
     "network vlan add": {
         "1": ["Name", "Of the bridge that VMs use.", "dmz"],
         "--id": ["VLAN ID", "1 to 4094"],
-        "--parent": ["Parent interface", "It carries the tagged frames on every node.", "br0"],
+        "--parent": ["Parent interface", "It carries the tagged frames on every node.", "bond1"],
+        "--force": ["Accept guests on the parent", "They can enter the VLAN by tagging their frames."],
     },
     "rule add": {"--possible": ["Allowed nodes"], "--preferred": ["Preferred nodes"]},
     "site add": {

@@ -29,8 +29,12 @@ static void warn_about_missing(struct cli *c, struct json_object *answer, const 
 
 int definition_check_request(struct cli *c, const char *command, struct json_object *args, struct err *err)
 {
-    AUTO_JSON struct json_object *answer = ask_node(c, command, args);
+    AUTO_JSON struct json_object *answer = NULL;
 
+    if (cli_flag(c, "force")) {
+        put_bool(args, "force", true);
+    }
+    answer = ask_node(c, command, args);
     if (!out_is_null(answer, "invalid")) {
         return err_set(err, RC_BAD_INPUT, "libvirt rejects the definition: %s", out_text(answer, "invalid"));
     }

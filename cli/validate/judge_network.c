@@ -226,30 +226,6 @@ static void check_hosts_have_same_bridges(const struct inspection *in, struct fi
     }
 }
 
-/* A bridge that does not filter VLANs passes all tagged frames, also those of a guest. */
-static void check_vlan_isolation(const struct inspection *in, struct findings *f)
-{
-    struct json_object *vlans = out_get(in->status, "vlans");
-
-    for (size_t i = 0; i < out_length(vlans); i++) {
-        struct json_object *vlan = json_object_array_get_idx(vlans, i), *vms = out_get(vlan, "vms_on_parent");
-        struct listing names = LISTING_INIT;
-
-        for (size_t k = 0; k < out_length(vms); k++) {
-            listing_add(&names, "%s", text_at(vms, k));
-        }
-        if (names.n > 0) {
-            findings_add(
-                f, WARNING, NULL, "VLANs",
-                "move these VMs to VLAN bridges, or give the VLAN a parent that is not a bridge; see "
-                "docs/networks.md",
-                "guests on bridge %s can enter VLAN %s by tagging their frames: %s",
-                judge_get_text_or_dash(vlan, "parent"), judge_get_text_or_dash(vlan, "name"),
-                listing_text(&names));
-        }
-    }
-}
-
 /* ---- each host ---- */
 
 static void check_stp_delays(const struct inspected *host, struct findings *f)
@@ -322,7 +298,6 @@ void judge_network(const struct inspection *in, struct findings *f)
         check_corosync_links(in, &in->host[i], f);
     }
     check_hosts_have_same_bridges(in, f);
-    check_vlan_isolation(in, f);
     judge_network_roles(in, f);
     net_paths_fini(&w);
 }

@@ -311,6 +311,14 @@ static int adapt_definition(struct clone *k, const char *name)
     if (rc != 0) {
         return fail(k, &err);
     }
+    for (unsigned i = 0; i < k->copy.n_devices; i++) {
+        const struct domain_device *dev = &k->copy.devices[i];
+
+        if (strcmp(dev->kind, "interface") == 0 &&
+            new_vm_check_network(k->c, cli_format("%s:%s", dev->type, dev->source).text) != 0) {
+            return RC_REFUSED;
+        }
+    }
     rc = prepare_interface_for_address(k);
     return rc != 0 ? rc : new_vm_place_firmware(&k->disks, &k->copy);
 }

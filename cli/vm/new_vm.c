@@ -133,7 +133,7 @@ static int choose_default_network(const struct new_disks *n, char out[NEW_VM_NET
         "cannot choose a network for VM '%s', because this host has no bridge or several", vm_name(n));
 }
 
-int new_vm_choose_network(const struct new_disks *n, const char *given, char out[NEW_VM_NETWORK_SIZE])
+static int find_network(const struct new_disks *n, const char *given, char out[NEW_VM_NETWORK_SIZE])
 {
     static const struct {
         const char *prefix;
@@ -158,6 +158,26 @@ int new_vm_choose_network(const struct new_disks *n, const char *given, char out
                       "to list the bridges: ip link show type bridge; for one that only other nodes have, "
                       "write bridge:NAME",
                       "this host has no bridge or libvirt network '%.100s'", out_clean(given));
+}
+
+int new_vm_check_network(struct cli *c, const char *network)
+{
+    AUTO_JSON struct json_object *answer = NULL;
+    struct json_object *args = client_args("network", network, NULL);
+    struct err err = ERR_INIT;
+
+    put_bool(args, "force", cli_flag(c, "force"));
+    if (client_call(c, "interface check", args, &answer, &err) != 0) {
+        return cli_fail(c, &err, "cannot connect a VM to '%s'", out_clean(network));
+    }
+    return 0;
+}
+
+int new_vm_choose_network(const struct new_disks *n, const char *given, char out[NEW_VM_NETWORK_SIZE])
+{
+    int rc = find_network(n, given, out);
+
+    return rc != 0 || out[0] == '\0' ? rc : new_vm_check_network(n->c, out);
 }
 
 /* ---- adding the VM ---- */

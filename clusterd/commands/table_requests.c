@@ -47,6 +47,8 @@ const struct command command_requests[] = {
     {.name = "disks target", .arg = {{.key = "volume", .type = ARG_VOLUME}, {.key = "near", .type = ARG_VM},
                                      {.key = "near_disk", .type = ARG_TEXT}, {.key = "any_level", .type = ARG_FLAG}}},
     {.name = "disks volumes"},
+    {.name = "interface check", /* is refused if a new interface on this network would be */
+     .arg = {{.key = "network", .type = ARG_TEXT, .needed = IN_REQUEST}, {.key = "force"}}},
     {.name = "disks pending",
      .arg = {{.key = "uuid", .type = ARG_TEXT, .needed = IN_REQUEST},
              {.key = "node", .type = ARG_NUMBER, .needed = IN_REQUEST},

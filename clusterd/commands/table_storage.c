@@ -131,10 +131,11 @@ const struct command network_commands[] = {
                 "on the VLAN, and clusterd changes only the interfaces that it has created.\n\n"
                 "The command is refused if an online node has an interface with that name, uses the VLAN "
                 "itself, or lacks the parent. The parent must not be a port of a bridge or bond; name that "
-                "bridge or bond instead. If the parent is a bridge, any guest on it can enter the VLAN by "
-                "tagging its frames. See docs/networks.md.",
+                "bridge or bond instead. A parent bridge with guests is refused, because they could enter "
+                "the VLAN by tagging their frames. See docs/networks.md.",
      .arg = {{.word = "NAME", .type = ARG_NAME, .key = "vlan", .needed = ALWAYS},
              {.fields = &vlan_type},
+             {.option = "force", .key = "force", .help = "accept a parent bridge that has guests"},
              {.key = "check", .type = ARG_NODE}}}, /* only asks this node */
     {.name = "network vlan remove",
      .summary = "delete the bridges of a VLAN that no VM uses",

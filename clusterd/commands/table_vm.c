@@ -38,12 +38,16 @@
      .help = "user data for cloud-init, instead of --user and --ssh-key"}, \
     {.option = "priority", .value = "P", .type = ARG_WORD, .choices = "high|medium|low|none", \
      .help = "VMs with a higher priority are restarted and migrated first"}, \
+    {.option = "force", .help = VLAN_PARENT_HELP}, \
     {.option = "start", .help = "start the new VM"}, \
     {.option = "dry-run", .help = "only check the free space, and show the disks and the domain XML"}
 
 #define TAG_OPTION(access) \
     {.option = "tag", .value = "TAG", .type = ARG_TEXT, .many = true, .level = (access), \
      .help = "select the VMs that have this tag, as far as your roles allow; if repeated, all of the tags"}
+
+/* See service/vlan_guests.h. */
+#define VLAN_PARENT_HELP "allow an interface on the parent bridge of a VLAN, whose guests can enter the VLAN"
 
 /* How `vm create` and `vm import` read their FILE. */
 #define SOURCE_OPTIONS \
@@ -174,7 +178,8 @@ const struct command vm_commands[] = {
              {.option = "warm", .help = "copy the VM while it keeps running (experimental)"},
              {.option = "finish", .value = "NAME", .type = ARG_NAME, .help = "complete this warm import"},
              {.option = "cancel", .value = "NAME", .type = ARG_NAME, .help = "cancel this warm import"},
-             {.option = "force", .help = "with --cancel: delete the copy even if the ESXi host fails"},
+             {.option = "force", .help = VLAN_PARENT_HELP "; with --cancel: delete the copy even if the "
+                                         "ESXi host fails"},
              {.option = "dry-run",
               .help = "only check the files and the free space, and show the disks and the domain XML"}}},
     {.name = "vm add",
@@ -224,6 +229,7 @@ const struct command vm_commands[] = {
              {.option = "host-cache",
               .help = "allow cache modes that use the host's page cache; the VM cannot be live-migrated, and "
                       "a host crash loses writes that the guest has not flushed"},
+             {.option = "force", .key = "force", .help = VLAN_PARENT_HELP},
              {.option = "start", .key = "start", .help = "start the VM after adding it"},
              {.key = "from_uri", .type = ARG_TEXT}, /* set by --from */
              {.key = "shared", .type = ARG_PAIRS}, /* images of an imported VM that are already on a volume */
@@ -291,6 +297,7 @@ const struct command vm_commands[] = {
               .help = "read the new domain XML from FILE instead of opening an editor ('-': standard input)"},
              {.option = "discard",
               .help = "drop the pending changes; this also works after a stop, until the VM has run with them"},
+             {.option = "force", .key = "force", .help = VLAN_PARENT_HELP},
              {.key = "confirm_memory", .type = ARG_FLAG}, /* set by --yes */
              {.key = "check", .type = ARG_FLAG}, /* see service/definition_check.h */
              /* hash of the definition that was edited, to detect a concurrent change */
@@ -562,6 +569,7 @@ const struct command vm_commands[] = {
               .help = "the emulated card (default: like the VM's first interface, or virtio)"},
              {.option = "mac", .value = "ADDRESS", .type = ARG_TEXT,
               .help = "the MAC address (default: generated)"},
+             {.option = "force", .help = VLAN_PARENT_HELP},
              {.option = "dry-run", .help = "only show the change"}}},
     {.name = "vm nic link",
      .summary = "connect or disconnect a VM's network interface",

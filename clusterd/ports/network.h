@@ -10,6 +10,8 @@
 #include "common/subnet.h"
 #include "common/wiring.h"
 
+#define BRIDGE_NAME_SIZE 16 /* IF_NAMESIZE */
+
 enum uplink { UPLINK_NONE, UPLINK_DOWN, UPLINK_UP };
 
 struct network_port {
@@ -23,6 +25,8 @@ struct network_port {
     /* Returns UPLINK_NONE if the network's bridge has no uplink (a port that is not a VM's), UPLINK_UP if
      * an uplink has a carrier, and otherwise UPLINK_DOWN. */
     enum uplink (*uplink)(void *ctx, const char *name);
+    /* Finds the bridge of a VM network. Returns false if it has none. */
+    bool (*bridge)(void *ctx, const char *name, char bridge[BRIDGE_NAME_SIZE]);
     /* Returns how long a VM that arrives on the network is unreachable because of STP. May be NULL. */
     uint32_t (*stp_delay_ms)(void *ctx, const char *name);
     /* `link_addresses` are this host's own, separated by commas. */

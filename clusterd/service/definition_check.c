@@ -4,10 +4,11 @@
 
 #include "common/cleanup.h"
 #include "common/units.h"
+#include "core/state_edit.h"
 #include "core/vm/images.h"
 #include "core/vm/last_run.h"
 #include "domain/adapt.h"
-#include "service/view_network.h"
+#include "service/vlan_guests.h"
 
 #define CHECK_MS 15000
 #define BRIDGE   "bridge:"
@@ -55,23 +56,48 @@ void definition_warn_about_capacity(const struct call *c, const struct vm *vm, s
 
 /* ---- VLANs ---- */
 
-void definition_warn_about_vlans(const struct call *c, const struct vm *vm, struct domain_vm *d)
+static unsigned count_interfaces(const struct domain *d, const struct domain_device *like)
 {
-    const struct state *s = c->view.s;
+    unsigned count = 0;
 
-    for (unsigned i = 0; i < s->vlans; i++) {
-        const struct vlan *vlan = s->vlan[i];
+    for (unsigned i = 0; i < d->n_devices; i++) {
+        const struct domain_device *dev = &d->devices[i];
 
-        if (vlan_parent_is_among(vlan, d->network, d->networks) &&
-            (vm == NULL || !vlan_parent_is_among(vlan, vm->network, vm->networks))) {
-            adapt_report_change(
-                &d->adapted,
-                "warning: on bridge '%s', the guest can enter VLAN '%s' and any other on that "
-                "bridge by tagging its frames; see docs/networks.md",
-                vlan->parent, vlan->name);
-            return;
+        count += strcmp(dev->kind, like->kind) == 0 && strcmp(dev->type, like->type) == 0 &&
+                 strcmp(dev->source, like->source) == 0;
+    }
+    return count;
+}
+
+static unsigned count_stored_interfaces(const char *xml, const struct domain_device *like)
+{
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+
+    return domain_load(xml, strlen(xml), "the VM's domain XML", &d, NULL) == 0 ? count_interfaces(&d, like)
+                                                                               : 0;
+}
+
+static bool had_interfaces(const struct vm *vm, const struct domain_device *like, unsigned count)
+{
+    return vm != NULL && (count <= count_stored_interfaces(vm->xml, like) ||
+                          (vm->next != NULL && count <= count_stored_interfaces(vm->next->xml, like)));
+}
+
+int definition_check_vlans(struct call *c, const struct vm *vm, const struct domain *d, struct err *err)
+{
+    for (unsigned i = 0; i < d->n_devices && c->view.s->vlans > 0; i++) {
+        const struct domain_device *dev = &d->devices[i];
+        char network[NAME_SIZE];
+
+        if (strcmp(dev->kind, "interface") != 0 || had_interfaces(vm, dev, count_interfaces(d, dev))) {
+            continue;
+        }
+        text_format(network, sizeof network, "%s:%s", dev->type, dev->source);
+        if (vlan_guests_check_network(c, network, err) != 0) {
+            return err->rc;
         }
     }
+    return 0;
 }
 
 /* ---- asking a node ---- */

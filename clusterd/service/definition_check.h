@@ -6,8 +6,8 @@
 
 /* Adds a warning to d->adapted if no node has the capacity for d. `vm` is NULL for a new VM. */
 void definition_warn_about_capacity(const struct call *c, const struct vm *vm, struct domain_vm *d);
-/* Likewise if d newly puts the VM on the parent bridge of a VLAN. */
-void definition_warn_about_vlans(const struct call *c, const struct vm *vm, struct domain_vm *d);
+/* Refuses an interface on the parent bridge of a VLAN, unless `vm` has had it (vlan_guests.h). */
+int definition_check_vlans(struct call *c, const struct vm *vm, const struct domain *d, struct err *err);
 
 /*
  * These answer a request with the member "check", which changes nothing. The answer is that of a node's

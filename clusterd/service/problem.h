@@ -138,6 +138,7 @@ enum severity {
     X(NETWORK_DOWN, "network-down", RISK) \
     X(NETWORK_MISSING, "network-missing", RISK) /* a node has no address in a migration network */ \
     X(VLAN_MISSING, "vlan-missing", RISK) \
+    X(VLAN_EXPOSED, "vlan-exposed", RISK) /* its parent bridge has guests */ \
     X(ALERT_FAILED, "alert-failed", RISK) \
     X(UPDATE_FAILED, "update-failed", RISK) /* a rolling update failed, or was cancelled during a host */ \
     X(DRILL_FAILED, "drill-failed", RISK) /* a drill failed, or was cancelled partway through a host */ \

@@ -2,6 +2,7 @@
 #include "service/view_network.h"
 
 #include "core/network/vlan.h"
+#include "service/vlan_guests.h"
 
 static int handle_network_list(struct call *c, struct json_object **result)
 {
@@ -32,11 +33,18 @@ static int handle_vlan_add(struct call *c, struct json_object **result)
 
     if (node == NULL) {
         (void)fill_subject(c, result);
-        return fill_fields(c, &vlan_type);
+        return fill_fields(c, &vlan_type) != 0 ? c->err->rc
+                                               : vlan_guests_check_parent(c, arg_text(c, "parent"));
     }
     shell_ask(c->ctx->shell, c->request, node->id, "check-vlan",
               json_object_to_json_string_ext(c->args, JSON_C_TO_STRING_PLAIN), CHECK_MS);
     return REQUEST_DEFERRED;
+}
+
+static int handle_interface_check(struct call *c, struct json_object **result)
+{
+    *result = json_object_new_object();
+    return vlan_guests_check_network(c, arg_text(c, "network"), c->err);
 }
 
 const struct handler network_handlers[] = {
@@ -46,5 +54,6 @@ const struct handler network_handlers[] = {
     {"network vlan list", EV_NONE, handle_vlan_list},
     {"network vlan add", EV_CMD_VLAN_ADD, handle_vlan_add},
     {"network vlan remove", EV_CMD_VLAN_REMOVE, fill_subject},
+    {"interface check", EV_NONE, handle_interface_check},
     {NULL, EV_NONE, NULL},
 };

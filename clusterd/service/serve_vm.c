@@ -436,6 +436,13 @@ static void check_writable_disks(struct call *c, const struct domain_vm *d, cons
     }
 }
 
+/* Whether the definition is that of a VM which already runs, or which returns from a backup or replica. */
+static bool is_existing_guest(const struct call *c, const struct domain_vm *d, const struct vm *edited_vm)
+{
+    return (d->runs && edited_vm == NULL && arg_get(c, "from_uri") == NULL) || arg_get(c, "saved") != NULL ||
+           strcmp(c->command->name, "replace commit") == 0;
+}
+
 /* Validates a domain XML, and collects all errors in c->all. `edited_vm` is the VM being edited, or NULL for
  * a new VM. */
 static int validate_vm_definition(struct call *c, struct domain_vm *d, const struct admission *in,
@@ -452,6 +459,9 @@ static int validate_vm_definition(struct call *c, struct domain_vm *d, const str
         (void)errs_keep(c->all, validate_vm_settings(c, errs_next(c->all)));
         (void)domain_check_volumes(d, in, c->all);
         check_writable_disks(c, d, edited_vm);
+        if (!is_existing_guest(c, d, edited_vm)) {
+            (void)errs_keep(c->all, definition_check_vlans(c, edited_vm, &d->domain, errs_next(c->all)));
+        }
         rc = c->all->n > 0 ? c->all->v[0].rc : 0;
     }
     if (rc == 0 && edited_vm == NULL) {
@@ -461,7 +471,6 @@ static int validate_vm_definition(struct call *c, struct domain_vm *d, const str
         add_domain_warnings(c, d, in);
         features_warn_missing(c, d);
         definition_warn_about_capacity(c, edited_vm, d);
-        definition_warn_about_vlans(c, edited_vm, d);
     }
     return rc;
 }

@@ -6,6 +6,7 @@
 #include "core/network/network.h"
 #include "core/network/vlan.h"
 #include "service/view_impl.h"
+#include "service/vlan_guests.h"
 
 /* Returns a node's state in the network: "up" or "down" for its link, "missing" if it has no address
  * there, or "unknown" until it has reported. */
@@ -49,34 +50,6 @@ struct json_object *view_networks(const struct view *v)
     return list;
 }
 
-bool vlan_parent_is_among(const struct vlan *vlan, char (*network)[NAME_SIZE], unsigned networks)
-{
-    static const char prefix[] = "bridge:";
-
-    for (unsigned i = 0; i < networks; i++) {
-        if (strncmp(network[i], prefix, strlen(prefix)) == 0 &&
-            strcmp(network[i] + strlen(prefix), vlan->parent) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static struct json_object *list_vms_on_parent(const struct state *s, const struct vlan *vlan)
-{
-    struct json_object *list = json_object_new_array();
-
-    for (unsigned i = 0; i < s->vms; i++) {
-        const struct vm *vm = s->vm[i];
-
-        if (vlan_parent_is_among(vlan, vm->network, vm->networks) ||
-            (vm->next != NULL && vlan_parent_is_among(vlan, vm->next->network, vm->next->networks))) {
-            append_text(list, vm->name);
-        }
-    }
-    return list;
-}
-
 struct json_object *view_vlans(const struct view *v)
 {
     struct json_object *list = json_object_new_array();
@@ -89,7 +62,7 @@ struct json_object *view_vlans(const struct view *v)
         view_put_fields(v, o, &vlan_type, vlan);
         view_put(o, "nodes", view_node_names(v, online & vlan->ready));
         view_put(o, "missing_on", view_node_names(v, online & ~vlan->ready));
-        view_put(o, "vms_on_parent", list_vms_on_parent(v->s, vlan));
+        view_put(o, "vms_on_parent", vlan_guests_list(v, vlan->parent));
         view_put_text(o, "error", (online & vlan->failed) != 0 ? vlan->error : NULL);
         append_json(list, o);
     }
@@ -155,6 +128,7 @@ void view_report_network_problems(const struct view *v, struct json_object *prob
     char names[512], text[TEXT_SIZE], hint[SUBNET_SIZE + 120];
 
     report_vlan_problems(v, problems);
+    vlan_guests_report_problems(v, problems);
     for (unsigned i = 0; i < v->s->networks; i++) {
         const struct network *n = v->s->network[i];
         node_set down = nodes_with_network_state(v, n, "down"),

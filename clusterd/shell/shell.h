@@ -125,6 +125,8 @@ void shell_set_address(struct shell *sh, const char *address);
 /* How long after its last contact with a majority this node begins to stop or pause its VMs (S2). */
 uint32_t shell_self_stop_ms(const struct shell *sh);
 struct wiring shell_wiring(const struct shell *sh);
+/* Finds the bridge of a VM network on this host. Returns false if it has none. */
+bool shell_find_bridge(const struct shell *sh, const char *network, char bridge[BRIDGE_NAME_SIZE]);
 /* A11: corosync has a quorum device of its own, corosync-qnetd. */
 bool shell_has_arbiter(const struct shell *sh);
 /* Returns 0 if this host could hold that floating address (canonical), or err says why not. */

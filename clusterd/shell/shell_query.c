@@ -144,6 +144,13 @@ uint32_t shell_self_stop_ms(const struct shell *sh)
                       lease_last_contact_ms(&sh->lease));
 }
 
+bool shell_find_bridge(const struct shell *sh, const char *network, char bridge[BRIDGE_NAME_SIZE])
+{
+    const struct network_port *port = &sh->base.cfg.networks;
+
+    return port->bridge != NULL && port->bridge(port->ctx, network, bridge);
+}
+
 struct wiring shell_wiring(const struct shell *sh)
 {
     const struct network_port *port = &sh->base.cfg.networks;

@@ -285,6 +285,12 @@ uint32_t shell_self_stop_ms(const struct shell *sh)
     return shell_state(sh)->opt.no_quorum_timeout_ms / 2;
 }
 
+bool shell_find_bridge(const struct shell *sh, const char *network, char bridge[BRIDGE_NAME_SIZE])
+{
+    (void)sh;
+    return sscanf(network, "network:on-%15s", bridge) == 1;
+}
+
 struct wiring shell_wiring(const struct shell *sh)
 {
     (void)sh;

@@ -151,20 +151,6 @@ static void test_packet_loss_and_missing_bridges_are_warnings(void **state)
     judged_fini(&j);
 }
 
-static void test_guests_on_the_parent_bridge_of_a_vlan_are_a_warning(void **state)
-{
-    struct judged j;
-
-    (void)state;
-    judged_init(&j, "{'node1': {}}",
-                "{'vlans': [{'name': 'lab', 'parent': 'bond1', 'vms_on_parent': []},"
-                "           {'name': 'dmz', 'parent': 'br0', 'vms_on_parent': ['web1']}]}",
-                judge_network);
-    assert_string_equal(judged_seen(&j, WARNING, NULL, "VLANs"),
-                        "guests on bridge br0 can enter VLAN dmz by tagging their frames: web1");
-    judged_fini(&j);
-}
-
 /* `cluster setup` opens these firewalls itself, so they must not keep it from starting. */
 static void test_closed_ports_are_only_a_warning_if_cluster_setup_will_open_them(void **state)
 {
@@ -343,7 +329,6 @@ int main(void)
         cmocka_unit_test(test_validate_passes_a_healthy_network),
         cmocka_unit_test(test_packet_loss_and_missing_bridges_are_warnings),
         cmocka_unit_test(test_closed_ports_are_only_a_warning_if_cluster_setup_will_open_them),
-        cmocka_unit_test(test_guests_on_the_parent_bridge_of_a_vlan_are_a_warning),
         cmocka_unit_test(test_a_closed_console_port_is_a_warning),
         cmocka_unit_test(test_validate_ignores_a_closed_console_port_on_a_host_with_an_older_release),
         cmocka_unit_test(test_validate_skips_dns_and_port_checks_that_need_an_unknown_host_address),

@@ -99,8 +99,9 @@ static bool find_bridge(const char *network, char bridge[IF_NAMESIZE])
     return false;
 }
 
-static bool find_bridge_of_vm_network(const char *vm_network, char bridge[IF_NAMESIZE])
+static bool find_bridge_of_vm_network(void *ctx, const char *vm_network, char bridge[IF_NAMESIZE])
 {
+    (void)ctx;
     return sscanf(vm_network, "bridge:%15s", bridge) == 1 ||
            (strncmp(vm_network, "network:", 8) == 0 && find_bridge(vm_network + 8, bridge));
 }
@@ -109,8 +110,7 @@ static uint32_t get_stp_delay_ms(void *ctx, const char *vm_network)
 {
     char bridge[IF_NAMESIZE];
 
-    (void)ctx;
-    return find_bridge_of_vm_network(vm_network, bridge)
+    return find_bridge_of_vm_network(ctx, vm_network, bridge)
                ? (uint32_t)carrier_stp_delay_ms(CARRIER_SYSFS, bridge)
                : 0;
 }
@@ -121,8 +121,7 @@ static enum uplink get_uplink_state(void *ctx, const char *vm_network)
         [CARRIER_UNWATCHED] = UPLINK_NONE, [CARRIER_DOWN] = UPLINK_DOWN, [CARRIER_UP] = UPLINK_UP};
     char bridge[IF_NAMESIZE];
 
-    (void)ctx;
-    if (!find_bridge_of_vm_network(vm_network, bridge)) {
+    if (!find_bridge_of_vm_network(ctx, vm_network, bridge)) {
         return UPLINK_NONE;
     }
     return states[carrier_below(CARRIER_SYSFS, bridge)];
@@ -133,6 +132,7 @@ void addresses_init_network_port(struct network_port *out)
     *out = (struct network_port){.find = find_host_address,
                                  .has = has_vm_network,
                                  .uplink = get_uplink_state,
+                                 .bridge = find_bridge_of_vm_network,
                                  .stp_delay_ms = get_stp_delay_ms,
                                  .wiring = addresses_find_wiring};
 }

@@ -121,7 +121,7 @@ static const struct field vlan_fields[] = {
              .help = "the VLAN ID, from 1 to 4094"}},
     {MEMBER(vlan, parent), .use = SETTING, .min = 1, .max = VLAN_NAME_SIZE - 1,
      .arg = {.option = "parent", .value = "INTERFACE", .type = ARG_TEXT, .key = "parent", .needed = ALWAYS,
-             .help = "the interface, bond or bridge that carries the tagged traffic on every node, such as br0"}},
+             .help = "the interface, bond or bridge that carries the tagged traffic on every node, such as bond1"}},
     {MEMBER(vlan, added)},
     {MEMBER(vlan, ready)},
     {MEMBER(vlan, failed)},

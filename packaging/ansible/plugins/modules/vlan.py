@@ -25,6 +25,10 @@ options:
   parent:
     description: The interface that carries the tagged frames on every node. Required for I(state=present).
     type: str
+  force:
+    description: Accept a parent bridge with guests, which can then enter the VLAN by tagging their frames.
+    type: bool
+    default: false
 extends_documentation_fragment: clusterd.cluster.common
 """
 
@@ -33,7 +37,7 @@ EXAMPLES = r"""
   clusterd.cluster.vlan:
     name: dmz
     id: 20
-    parent: br0
+    parent: bond1
 """
 
 RETURN = r"""
@@ -48,6 +52,7 @@ ARGUMENTS = {
     "state": {"type": "str", "choices": ["present", "absent"], "default": "present"},
     "id": {"type": "int"},
     "parent": {"type": "str"},
+    "force": {"type": "bool", "default": False},
 }
 KEYS = ("id", "parent")
 
@@ -66,7 +71,7 @@ def converge(task: Task) -> None:
                       "add a VLAN with another name, and move the VMs to it")
     task.show_difference(current, wanted)
     if wanted and not current:
-        task.change("network", "vlan", "add", name, *options(wanted))
+        task.change("network", "vlan", "add", name, *options({**wanted, "force": task.params["force"]}))
     elif current and not wanted:
         task.change("network", "vlan", "remove", name)
     task.result["vlan"] = find(task)
