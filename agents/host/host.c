@@ -138,6 +138,9 @@ int main(int argc, char **argv)
     if (argc == 2 && (strcmp(argv[1], "check-libvirtd") == 0 || strcmp(argv[1], "restart-libvirtd") == 0)) {
         return diagnose_and_restart_libvirtd(strcmp(argv[1], "restart-libvirtd") == 0);
     }
+    if (argc == 2 && strcmp(argv[1], "reset-libvirtd") == 0) {
+        return reset_libvirtd();
+    }
     if (argc == 3 && strcmp(argv[1], "update-task") == 0) {
         return update_run_named_task(argv[2]);
     }

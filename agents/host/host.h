@@ -73,6 +73,8 @@ int run_periodic_certificate_maintenance(void);
  * - failed: libvirtd still does not respond after a restart.
  */
 int diagnose_and_restart_libvirtd(bool may_restart);
+/* `host reset-libvirtd` restarts a libvirtd that responds but keeps a dead start, and prints likewise. */
+int reset_libvirtd(void);
 /* clusterd runs `host power-off` and `host wake-on-lan` for power saving (N7). wake_on_lan() reads a MAC
  * address from stdin. Both return the exit status. */
 int power_off_this_host(void);

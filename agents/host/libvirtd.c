@@ -330,9 +330,23 @@ static int restart_daemon(const struct daemon *d, struct err *err)
         (const char *const[]){"systemctl", "restart", "--no-block", d->service, NULL}, err);
 }
 
-int diagnose_and_restart_libvirtd(bool may_restart)
+/* `why` completes a sentence about the daemon. */
+static int restart_and_print_verdict(const struct daemon *d, const char *why)
 {
     struct err err = ERR_INIT;
+
+    if (restart_daemon(d, &err) != RC_OK) {
+        return print_verdict("failed", "%s %s and could not be restarted: %.200s", d->name, why, err.msg);
+    }
+    if (!libvirt_responds_within_ms(START_MS)) {
+        return print_verdict("failed", "%s was restarted, but did not respond within %s", d->name,
+                             duration_text(START_MS).text);
+    }
+    return print_verdict("restarted", "%s %s and was restarted; the VMs kept running", d->name, why);
+}
+
+int diagnose_and_restart_libvirtd(bool may_restart)
+{
     struct daemon d;
     char why[320];
 
@@ -343,15 +357,16 @@ int diagnose_and_restart_libvirtd(bool may_restart)
     if (should_skip_restart(&d, why, sizeof why)) {
         return print_verdict("left", "%s", why);
     }
-    if (!may_restart) {
-        return print_verdict("hung", "%s", "");
+    return may_restart ? restart_and_print_verdict(&d, "did not respond") : print_verdict("hung", "%s", "");
+}
+
+int reset_libvirtd(void)
+{
+    struct daemon d;
+
+    find_daemon(&d);
+    if (d.pid == 0) { /* an operator might have stopped it; its next start is enough */
+        return print_verdict("ok", "%s", "");
     }
-    if (restart_daemon(&d, &err) != RC_OK) {
-        return print_verdict("failed", "%s is hung and could not be restarted: %.250s", d.name, err.msg);
-    }
-    if (!libvirt_responds_within_ms(START_MS)) {
-        return print_verdict("failed", "%s was restarted, but did not respond within %s", d.name,
-                             duration_text(START_MS).text);
-    }
-    return print_verdict("restarted", "%s did not respond and was restarted; the VMs kept running", d.name);
+    return restart_and_print_verdict(&d, "kept a domain without a QEMU process");
 }

@@ -251,7 +251,10 @@ void inventory_print(const struct inventory *inv, bool detail, FILE *out)
 {
     size_t n = 0;
 
-    (void)fprintf(out, "libvirt: %s\n", inv->answered ? "ok" : "unreachable");
+    (void)fprintf(out, "libvirt: %s\n",
+                  !inv->answered                 ? "unreachable"
+                  : detail && inv->needs_restart ? "needs-restart"
+                                                 : "ok");
     for (size_t i = 0; i < inv->n; i++) {
         const struct inventory_vm *v = &inv->vms[i];
         enum virt_state state = settle(inv, v);

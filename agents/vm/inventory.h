@@ -42,6 +42,7 @@ struct inventory_vm {
 
 struct inventory {
     bool answered;
+    bool needs_restart;       /* libvirtd keeps a domain whose start has died (orphans.h) */
     char error[208];          /* " (libvirt's error)" if it returned one, otherwise "" */
     struct inventory_vm *vms; /* owned */
     size_t n;
@@ -65,7 +66,7 @@ int inventory_add_end(struct inventory *inv, const char *uuid, const char *name,
 /* True when libvirt and /proc disagree on some VM that no agent is at work on. */
 bool inventory_doubts(const struct inventory *inv);
 /*
- * libvirt: ok|unreachable
+ * libvirt: ok|unreachable|needs-restart   (the last only with `detail`; libvirt responds)
  * vm UUID STATE NAME pid=PID lock=free|held [rev=HEX] [marked] [autostart] [defined] [cause=WORD why=TEXT]
  *    [stopped] [sleeping] [blocked=PROGRESS]
  * end N

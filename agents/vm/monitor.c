@@ -293,6 +293,7 @@ static void take_orphan_starts(struct inventory *inv)
         struct inventory_vm *v = &inv->vms[i];
 
         if (v->seen.said == VIRT_STARTING && v->seen.pid == 0 && orphan_start_discard(v->name)) {
+            inv->needs_restart = true;
             v->seen.said = VIRT_ABSENT;
         }
     }

@@ -534,6 +534,7 @@ int inventory_parse_agent_result(struct inventory *inv, const struct run_result 
     }
     /* While libvirt restarts, its VMs are unknown, not absent. */
     inv->failed = rc != 0 || !found->reachable;
+    inv->libvirt_needs_restart = !inv->failed && found->needs_restart;
     return rc;
 }
 

@@ -22,9 +22,10 @@ struct inventory {
     struct writes *writes;
     struct outage *outage;
     struct stalls stalls;
-    bool again;        /* another inventory is requested */
-    bool deferred;     /* an inventory is requested, but waits while many VMs are being added */
-    bool failed;       /* the last inventory failed, as when libvirt does not respond */
+    bool again;                 /* another inventory is requested */
+    bool deferred;              /* an inventory is requested, but waits while many VMs are being added */
+    bool failed;                /* the last inventory failed, as when libvirt does not respond */
+    bool libvirt_needs_restart; /* as in the last listing */
     uint64_t asked_ms; /* when the pending inventory was requested, or 0 if it must run immediately */
     uint64_t index, term, due_ms, last_ms;
     uint32_t pause_ms;

@@ -59,7 +59,9 @@ static void start_libvirtd_health_check(struct libvirt_watch *w)
     }
     w->may_restart = w->held[0] == '\0' && w->base->now >= w->restart_ms;
     w->check_ms = w->base->now + w->local->st->opt.monitor_interval_ms;
-    spec.action = w->may_restart ? "restart-libvirtd" : "check-libvirtd";
+    spec.action = !w->may_restart                       ? "check-libvirtd"
+                  : w->inventory->libvirt_needs_restart ? "reset-libvirtd"
+                                                        : "restart-libvirtd";
     if (r != NULL && run_program(w->runs, r, &spec, &none) != 0) {
         run_free(w->runs, r);
     }
@@ -69,7 +71,7 @@ static void libvirt_watch_check_if_due(void *module)
 {
     struct libvirt_watch *w = module;
 
-    if (!w->inventory->failed) {
+    if (!w->inventory->failed && !w->inventory->libvirt_needs_restart) {
         w->check_ms = 0;
         if (local_state_self(w->local)->libvirt.health != LIBVIRT_OK &&
             !proposal_waits(w->proposals, EV_NODE_LIBVIRT)) {

@@ -1,6 +1,6 @@
 /*
- * libvirt_watch.h - restarts this host's libvirtd when it hangs, and reports the result (N6). The program
- * `host` does the work (agents/host/libvirtd.c).
+ * libvirt_watch.h - restarts this host's libvirtd when it hangs or keeps a dead start, and reports the
+ * result (N6). The program `host` does the work (agents/host/libvirtd.c).
  */
 #ifndef CLUSTERD_SHELL_LIBVIRT_WATCH_H
 #define CLUSTERD_SHELL_LIBVIRT_WATCH_H

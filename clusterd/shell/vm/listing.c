@@ -339,6 +339,8 @@ static bool parse_lines(const char *text, struct listing *list, unsigned *line_c
             }
         } else if (word_equals(line, (size_t)(end - line), "libvirt: ok")) {
             list->reachable = true;
+        } else if (word_equals(line, (size_t)(end - line), "libvirt: needs-restart")) {
+            list->reachable = list->needs_restart = true;
         } else if (!word_equals(line, (size_t)(end - line), "libvirt: unreachable")) {
             return false;
         }

@@ -30,7 +30,8 @@ struct listed_vm {
 };
 
 struct listing {
-    bool reachable; /* libvirt responds */
+    bool reachable;     /* libvirt responds */
+    bool needs_restart; /* libvirtd keeps a domain whose start has died, so that VM cannot start here */
     unsigned n;
     struct listed_vm *vm; /* owned; sorted by uuid */
 };
