@@ -259,6 +259,19 @@ static node_set find_nodes_that_can_read(const struct state *s, const struct vm 
     return nodes;
 }
 
+/* Such a node is about to be rebooted. A drained node that has never run VMs only votes. */
+static node_set find_nodes_in_maintenance(const struct state *s)
+{
+    node_set nodes = 0;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = state_node(s, id);
+
+        nodes |= n != NULL && n->mode != MODE_ACTIVE && n->has_run_vms ? NODE_BIT(id) : 0;
+    }
+    return nodes;
+}
+
 /* Prefers this node. If no node is suitable, the worker here explains why. */
 static uint32_t choose_worker_node(const struct call *c, const struct volume *v)
 {
@@ -270,7 +283,7 @@ static uint32_t choose_worker_node(const struct call *c, const struct volume *v)
     if (v == NULL || arg_flag(c, "here")) {
         return c->view.world.self;
     }
-    nodes = view_nodes_online(s) & volume_verified_nodes(v);
+    nodes = view_nodes_online(s) & volume_verified_nodes(v) & ~find_nodes_in_maintenance(s);
     if (!volume_has_files(v) && first_directory_volume(s) != NULL) {
         nodes &= volume_verified_nodes(first_directory_volume(s));
     }
@@ -325,11 +338,21 @@ static int handle_creation_exchange(struct call *c, struct json_object **result)
 
 static int handle_creation_begin(struct call *c, struct json_object **result)
 {
+    const struct node *n = arg_node(c, "node");
     int rc = fill_word(c, "command");
 
     (void)result;
+    if ((find_nodes_in_maintenance(c->view.s) & NODE_BIT(n->id)) != 0) {
+        (void)err_set(c->err, RC_REFUSED, "only node '%s' can do the work, but it is %s", n->name,
+                      node_mode_key(n->mode));
+        err_hint(c->err,
+                 "run the command on an active node that can read the source, or first run: "
+                 "clusterctl node resume %s",
+                 n->name);
+        return RC_REFUSED;
+    }
     text_copy(c->event.subject, sizeof c->event.subject, arg_text(c, "vm"));
-    c->event.node = arg_node(c, "node")->id;
+    c->event.node = n->id;
     return rc != 0 ? rc : fill_word(c, "order");
 }
 
