@@ -167,6 +167,19 @@ static int prepare_directory(struct cli *c, struct json_object *args)
     return rc;
 }
 
+/* The request replaces all of a site's settings, so it must repeat those that the user has omitted. */
+static void keep_omitted_settings(const struct cli *c, struct json_object *site, struct json_object *args)
+{
+    static const char *const keys[] = {"volume", "share", "prove", "moves"};
+
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        if (out_get(args, keys[i]) == NULL && !out_is_null(site, keys[i]) &&
+            !cli_flag(c, cli_format("no-%s", keys[i]).text)) {
+            put_json(args, keys[i], json_object_get(out_get(site, keys[i])));
+        }
+    }
+}
+
 static int run_site_accept(struct cli *c)
 {
     AUTO_JSON struct json_object *args = client_args("site", c->arg[0], NULL);
@@ -176,11 +189,16 @@ static int run_site_accept(struct cli *c)
     bool known; /* the site's certificate authority is known, so the site needs no pairing key */
     int rc;
 
+    if ((cli_flag(c, "prove") && cli_flag(c, "no-prove")) ||
+        (cli_flag(c, "moves") && cli_flag(c, "no-moves"))) {
+        return cli_refuse(c, RC_USAGE, NULL, "an option cannot be combined with its opposite");
+    }
     query_fields(c, &site_type, args);
     rc = prepare_directory(c, args);
     rc = rc != 0 ? rc : query_get(c, "site list", NULL, &list, "list the sites");
     site = find_site(list, c->arg[0]);
     known = !out_is_null(site, "authority");
+    keep_omitted_settings(c, site, args);
     if (rc == 0 && site != NULL && replica_devices_site_volumes_change(site, args)) {
         rc = refuse_if_replicas_on_devices(c, site);
     }

@@ -16,9 +16,11 @@ const struct command site_commands[] = {
                 "With --directory, a host that is in no cluster first becomes a one-node cluster named after "
                 "the host, as with `clusterctl cluster setup`. If that is interrupted, run the command again.\n\n"
                 "Run the command again for an existing site to change --volume, --share, --prove and "
-                "--moves. See docs/replicas.md.",
+                "--moves; omitted values stay. See docs/replicas.md.",
      .arg = {{.word = "NAME", .type = ARG_NAME, .key = "site", .needed = ALWAYS},
              {.fields = &site_type},
+             {.option = "no-prove", .help = "stop the boot tests"},
+             {.option = "no-moves", .help = "no longer allow the site to migrate VMs to this cluster"},
              {.option = "directory", .value = "DIRECTORY", .type = ARG_PATH,
               .help = "instead of --volume: store the replicas in DIRECTORY, and add it as a volume"},
              {.option = "force", .help = "with --directory: set up the host even if its validation fails"},

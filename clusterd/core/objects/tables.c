@@ -314,7 +314,7 @@ static const struct field site_fields[] = {
                      "(default: the site's current one, or else the first)"}},
     {MEMBER(site, share), .use = SETTING, .command = "site accept",
      .arg = {.option = "share", .value = "SIZE", .type = ARG_SIZE, .key = "share",
-             .help = "maximum space for the site's replicas, such as 500G (default: no limit)"}},
+             .help = "maximum space for the site's replicas, such as 500G, or 0 (default: no limit)"}},
     {MEMBER(site, prove), .use = SETTING, .command = "site accept",
      .arg = {.option = "prove", .key = "prove",
              .help = "test-boot a copy of each replica once a day, isolated from all networks"}},

@@ -67,7 +67,7 @@ class ReplicasOnDevices:
                    lambda: "quota" in str(paris.ctl("replica", "show", "off1")["text"]), 120, 1)
         check(not self.devices(), self.devices())
         paris.ctl("replica", "pause", "off1")
-        self.accept()
+        self.accept("--share", "0")
         carried = berlin.host("node1").file("/srv/vol1/carried.raw")
         carried.write_bytes(paris.host("node1").file("/srv/vol1/off1/disk.raw").read_bytes())
         berlin.ctl("replica", "seed", "off1", "--disk", "vda=/srv/vol1/carried.raw", node="node2", deadline_s=120)
@@ -109,7 +109,7 @@ class ReplicasOnDevices:
         proof = wait_until("a copy has booted", lambda: (self.received()["proof"].get("by") or
                            self.received()["proof"].get("error")) and self.received()["proof"], 400, 2)
         check(proof["by"] == "its guest agent", proof)
-        self.accept()
+        self.accept("--no-prove")
         berlin.ctl("replica", "test", "web1", deadline_s=180)
         self.wait_current(paris)
         berlin.note("the replica has grown, has passed a boot test, and is updated during another test")
