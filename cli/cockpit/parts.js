@@ -77,8 +77,16 @@ const WEIGHT = {
     draining: "busy", waking: "busy", asleep: "off", queued: "busy", waiting: "busy",
     ok: "good", receiving: "good", behind: "bad", unproven: "bad", new: "busy", copying: "busy",
     removing: "busy", partial: "bad", drained: "off", paused: "off", suspended: "off",
-    refused: "bad", overdue: "bad", damaged: "bad", "in progress": "busy",
+    refused: "bad", overdue: "bad", damaged: "bad", "in progress": "busy", frozen: "bad", hung: "bad",
+    sleeping: "off",
 };
+
+/**
+ * Returns the state to show for a VM. One whose guest does no work is not shown as running.
+ * @param {Vm} vm
+ */
+export const shownState = (vm) =>
+    (vm.state !== "running" ? vm.state : vm.condition || (vm.guest === "hangs" ? "hung" : vm.state));
 
 /**
  * Renders a state as an icon and clusterctl's name for it, so that states differ in more than their colour.

@@ -4,7 +4,7 @@ import {children, element} from "./dom.js";
 import {forecasts} from "./forecasts.js";
 import {hint} from "./hints.js";
 import {combined} from "./listing.js";
-import {link, place, size, state} from "./parts.js";
+import {link, place, shownState, size, state} from "./parts.js";
 import {picture} from "./picture.js";
 import {problems} from "./problems.js";
 import {everything, live} from "./state.js";
@@ -30,7 +30,7 @@ function counts() {
     /** @type {Map<string, number>} */
     const all = new Map();
 
-    live.vms.forEach((vm) => all.set(vm.state, (all.get(vm.state) || 0) + 1));
+    live.vms.forEach((vm) => all.set(shownState(vm), (all.get(shownState(vm)) || 0) + 1));
     return [...all].sort((a, b) => b[1] - a[1]).map(([word, n]) =>
         element("a", {href: `${place("vms")}?state=${word}`}, state(word), ` ${n.toLocaleString()}`));
 }

@@ -6,7 +6,7 @@ import {element} from "./dom.js";
 import {card, combined} from "./listing.js";
 import {watchLoad} from "./load.js";
 import {gently, when} from "./moments.js";
-import {counted, facts, link, memory, meter, size, state, tags} from "./parts.js";
+import {counted, facts, link, memory, meter, shownState, size, state, tags} from "./parts.js";
 import {may} from "./rights.js";
 import {live} from "./state.js";
 
@@ -19,7 +19,7 @@ const bad = (text) => element("span", {class: "bad"}, text);
 /** @param {Vm} vm @param {VmDetails|null} more null until the reply to `vm show` arrives */
 function overview(vm, more) {
     return facts([
-        ["State", element("span", {}, state(vm.state), vm.suspended && " (suspended by an operator)")],
+        ["State", element("span", {}, state(shownState(vm)), vm.suspended && " (suspended by an operator)")],
         ["Desired state", vm.wanted !== vm.state && vm.wanted],
         ["Node", vm.node && link("node", vm.node)],
         ["Owner", vm.owner !== vm.node && vm.owner && link("node", vm.owner)],

@@ -4,14 +4,14 @@ import {actions} from "./actions.js";
 import {call} from "./clusterctl.js";
 import {children, element} from "./dom.js";
 import {watchLoad} from "./load.js";
-import {link, memory, place, size, state, tags} from "./parts.js";
+import {link, memory, place, shownState, size, state, tags} from "./parts.js";
 import {live} from "./state.js";
 
 const AHEAD = 8; /* extra rows above and below the visible ones */
 
 /** The sort order of the states: those that need attention come first. */
-const STATES = ["failed", "unknown", "paused", "starting", "stopping", "saving", "restoring", "migrating", "running",
-    "saved", "stopped"];
+const STATES = ["failed", "unknown", "frozen", "hung", "paused", "starting", "stopping", "saving", "restoring",
+    "migrating", "sleeping", "running", "saved", "stopped"];
 const PRIORITIES = ["high", "medium", "low", "none"];
 
 /** @type {Map<string, Load>} of the running VMs, by name */
@@ -27,7 +27,7 @@ const addresses = (name) => usages.get(name)?.addresses || [];
 /** @type {{key: string, title: string, by: (vm: Vm) => string|number}[]} */
 const COLUMNS = [
     {key: "name", title: "VM", by: () => 0},
-    {key: "state", title: "State", by: (vm) => STATES.indexOf(vm.state)},
+    {key: "state", title: "State", by: (vm) => STATES.indexOf(shownState(vm))},
     {key: "node", title: "Node", by: (vm) => live.nodes.get(vm.node || vm.owner || "")?.id || 0},
     {key: "address", title: "IP address",
         by: (vm) => (addresses(vm.name)[0] || "").split(".").reduce((sum, part) =>
@@ -54,8 +54,7 @@ function note(vm) {
 
     return op ? `${op.kind}${op.to && op.to !== vm.node ? ` to ${op.to}` : ""}${
         op.progress === null ? "" : ` ${Math.round(op.progress * 100)} %`}`
-        : vm.condition || vm.error ||
-            (vm.guest === "hangs" ? "guest not responding" : vm.restart_needed ? "restart needed" : "");
+        : vm.error || (vm.guest === "hangs" ? "guest not responding" : vm.restart_needed ? "restart needed" : "");
 }
 
 /**
@@ -78,7 +77,7 @@ function row(name, chosen) {
             const text = note(vm);
 
             box.checked = chosen.has(name);
-            cells[1].replaceChildren(state(vm.suspended ? "suspended" : vm.state),
+            cells[1].replaceChildren(state(vm.suspended ? "suspended" : shownState(vm)),
                 text && element("span", {class: "note", title: text}, text));
             cells[2].replaceChildren(...vm.node ? [link("node", vm.node)]
                 : vm.owner ? ["(", link("node", vm.owner), ")"] : ["-"]); // a stopped VM's assigned node
@@ -229,12 +228,13 @@ export function vmTable(root, asked, node = "") {
         const words = asked.text.toLowerCase().split(/\s+/).filter(Boolean);
         const by = COLUMNS.find((c) => c.key === asked.column);
         const found = all.filter((vm) => words.every((w) =>
-            [vm.name, vm.node || vm.owner, vm.state, vm.tags, addresses(vm.name)].join(" ").toLowerCase().includes(w)));
+            [vm.name, vm.node || vm.owner, shownState(vm), vm.tags, addresses(vm.name)].join(" ").toLowerCase()
+                .includes(w)));
         /** @type {Map<string, number>} */
         const counts = new Map();
 
-        found.forEach((vm) => counts.set(vm.state, (counts.get(vm.state) || 0) + 1));
-        vms = found.filter((vm) => !asked.state || vm.state === asked.state);
+        found.forEach((vm) => counts.set(shownState(vm), (counts.get(shownState(vm)) || 0) + 1));
+        vms = found.filter((vm) => !asked.state || shownState(vm) === asked.state);
         if (by && by.key !== "name") {
             const keys = new Map(vms.map((vm) => [vm, by.by(vm)]));
 

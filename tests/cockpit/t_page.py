@@ -59,6 +59,14 @@ def test_the_overview_shows_how_many_failures_are_tolerated(page):
     page.see("Failover capacity: the VMs of any 2 nodes fit on the other nodes")
 
 
+def test_frozen_and_hung_vms_are_not_counted_as_running(page):
+    show(page, "broken")
+    for count in ("frozen 1", "hung 1", "running 20"):
+        page.see(count)
+    show(page, "broken", "/vms?state=frozen")
+    page.see("app15")
+
+
 def test_a_node_shows_where_its_vms_would_restart(page):
     show(page, "three", "/node/node2")
     card = page.card("If this node fails")

@@ -154,6 +154,8 @@ const scenes = {
         }
         Object.assign(vms[4], {state: "failed", error: "cannot start: image '/var/lib/clusterd/volumes/vol1/app5.qcow2' is missing"});
         Object.assign(vms[9], {state: "paused"});
+        Object.assign(vms[14], {condition: "frozen"});
+        Object.assign(vms[19], {guest: "hangs"});
         return aStatus(nodes, vms, [
             aVolume("vol1", ["node1", "node5"], {state: "partial", free_bytes: 6e10, error: "stale file handle"}),
             aVolume("backup", [], {state: "offline", error: "mount.nfs: Connection refused"}),
