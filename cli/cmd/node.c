@@ -353,7 +353,19 @@ static int refuse_if_zone_has_present_node(struct cli *c, struct json_object *qu
     return 0;
 }
 
-static int run_confirm(struct cli *c)
+static int query_power(struct cli *c)
+{
+    struct json_object *args;
+
+    if (c->args != 1 || cli_flag(c, "force")) {
+        return cli_refuse(c, RC_USAGE, NULL, "--query needs one node, and cannot be combined with --force");
+    }
+    args = client_args("node", c->arg[0], NULL);
+    query_option(c, "query", args);
+    return one(c, "node confirm-down", "verify the power-off of node", args);
+}
+
+static int confirm_nodes(struct cli *c)
 {
     AUTO_JSON struct json_object *quorum = NULL, *nodes = NULL;
     bool keeps_vms = false;
@@ -376,6 +388,11 @@ static int run_confirm(struct cli *c)
                      name_nodes(c, nodes).text, c->args == 1 ? "the node" : "a node",
                      keeps_vms ? " This host keeps its VMs running while it is isolated." : "");
     return rc != 0 ? rc : run_for_each_node(c, "confirm the power-off of node", nodes);
+}
+
+static int run_confirm(struct cli *c)
+{
+    return cli_flag(c, "query") ? query_power(c) : confirm_nodes(c);
 }
 
 static int run_sleep(struct cli *c)

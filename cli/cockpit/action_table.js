@@ -59,7 +59,7 @@ export const ACTIONS = {
         {command: "node fence", label: "Fence", follows: true, danger: true, omit: ["--zone"],
             can: (node) => ["online", "unclean"].includes(node.state)},
         {command: "node confirm-down", label: "Confirm power-off", title: "Confirm power-off of", danger: true,
-            omit: ["--zone"], can: (node) => ["unclean", "fencing"].includes(node.state)},
+            omit: ["--zone", "--query"], can: (node) => ["unclean", "fencing"].includes(node.state)},
     ],
     fences: [{command: "fence add", label: "Add fence device", button: "Add", primary: true,
         common: ["2", "--from-file"]}],

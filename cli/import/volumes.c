@@ -164,7 +164,7 @@ static void take_over_drbd_resource_with_remark(struct import *im, const char *d
     import_add_remark(
         im, REMARK_TO_DO, name,
         "after Pacemaker has stopped, replace its handlers (crm-fence-peer) with the DRBD settings in "
-        "docs/storage.md; then run on each host: drbdadm adjust all && systemctl enable drbd",
+        "docs/drbd.md; then run on each host: drbdadm adjust all && systemctl enable drbd",
         "clusterd promotes this DRBD resource, but the resource must start at boot and use clusterd's "
         "fence-peer handler; otherwise a VM could start from outdated data");
 }
@@ -211,7 +211,7 @@ static int check_drbd_resource_has_only_one_vm(const char *path, const char *vm_
                           "DRBD resource '%.*s' holds the disks of several VMs, which clusterd could start "
                           "on different hosts",
                           (int)(len - start), path + start);
-            err_hint(err, "give each VM its own DRBD resource; see docs/storage.md");
+            err_hint(err, "give each VM its own DRBD resource; see docs/drbd.md");
             return RC_REFUSED;
         }
     }
@@ -420,7 +420,7 @@ static void remark_on_needed_fstab_entry(struct import *im, struct json_object *
         import_add_remark(
             im, REMARK_TO_DO, get_text(filesystem_resource, "id"),
             "promote DRBD at boot on both hosts, and replace its handlers (crm-fence-peer) with the "
-            "DRBD settings in docs/storage.md; or give each VM its own DRBD resource",
+            "DRBD settings in docs/drbd.md; or give each VM its own DRBD resource",
             "'%s' is on dual-primary DRBD, which clusterd does not promote; without a working "
             "fence-peer handler, the two copies could diverge",
             out_text(p, "directory"));

@@ -130,7 +130,9 @@ const struct command node_commands[] = {
              {.option = "zone", .value = "ZONE", .type = ARG_NAME, .help = "confirm all nodes of this zone, each with the same checks"},
              {.option = "force", .key = "force",
               .help = "skip the checks that the node is off: do not query its fence devices, and ignore its "
-                      "heartbeat on the witness"}}},
+                      "heartbeat on the witness"},
+             {.option = "query", .key = "query",
+              .help = "change nothing; succeed only if the fence devices of an offline node report that it is off"}}},
     {.name = NULL},
 };
 

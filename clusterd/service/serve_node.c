@@ -1,5 +1,6 @@
 /* serve_node.c - handles the `node` requests. */
 #include "service/handler.h"
+#include "core/node/failure.h"
 #include "core/guest/guest.h"
 #include "core/node/zone.h"
 #include "core/op/op.h"
@@ -289,6 +290,17 @@ static int handle_run_host_agent_on_node(struct call *c, struct json_object **re
     return REQUEST_DEFERRED;
 }
 
+static int handle_node_confirm_down(struct call *c, struct json_object **result)
+{
+    if (arg_flag(c, "query") && c->view.s->level < POWER_QUERY_LEVEL) {
+        return refuse_level(c->err, "--query", POWER_QUERY_LEVEL, c->view.s->level);
+    }
+    if (arg_flag(c, "query") && event_put(&c->event, "query", "yes") != 0) {
+        return err_set(c->err, RC_NO_MEMORY, "out of memory");
+    }
+    return handle_drain_resume_or_fence_command(c, result);
+}
+
 const struct handler node_handlers[] = {
     {"node host", EV_NONE, handle_run_host_agent_on_node},
     {"node libvirt", EV_NONE, handle_node_libvirt_uri_query},
@@ -300,6 +312,6 @@ const struct handler node_handlers[] = {
     {"node add", EV_CMD_NODE_ADD, handle_node_add},
     {"node remove", EV_CMD_NODE_REMOVE, handle_node_remove},
     {"node fence", EV_CMD_NODE_FENCE, handle_drain_resume_or_fence_command},
-    {"node confirm-down", EV_CMD_NODE_CONFIRM_DOWN, handle_drain_resume_or_fence_command},
+    {"node confirm-down", EV_CMD_NODE_CONFIRM_DOWN, handle_node_confirm_down},
     {.name = NULL},
 };

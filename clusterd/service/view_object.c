@@ -37,6 +37,7 @@ static void put_node_details(const struct view *v, const struct node *n, struct 
     view_put(o, "takeover_ms", n->armed_ms != 0 ? json_object_new_int64(core_takeover_ms(v->s, n)) : NULL);
     view_put_int(o, "fence_tries", n->fence_tries);
     view_put_bool(o, "unsteady", n->unsteady);
+    view_put_bool(o, "declared_off", failure_has_stopped_host(n));
     view_put_text(o, "migration", n->no_live ? "off" : "auto");
     view_put_recent_and_long_term_load(o, view_node_load_series(v, n), true);
     if (core_explain_node(v->s, &v->world, n->name, &b) == 0 && !b.failed && b.len > 0) {

@@ -32,6 +32,11 @@ bool failure_lasts(const struct node *n)
            (n->state == NODE_OFFLINE && n->sleep.state == SLEEP_AWAKE && (n->fenced || n->error[0] != '\0'));
 }
 
+bool failure_has_stopped_host(const struct node *n)
+{
+    return n->state == NODE_OFFLINE && n->failure.lasts && n->failure.by != OFF_BY_RESERVATION;
+}
+
 const char *failure_key(enum off_by by)
 {
     return ways[by].key;

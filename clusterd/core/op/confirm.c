@@ -3,6 +3,7 @@
  *
  * An operator confirms this with `node confirm-down`, which is refused while the node shows signs of life
  * (N3). The cluster can also begin the operation, and then relies only on the node's fence devices (S3).
+ * With --query, the operation only reports whether those devices show an offline node as powered off.
  */
 #include "core/fence/disk_fence.h"
 #include "core/fence/lock_release.h"
@@ -13,12 +14,36 @@
 
 #include <string.h>
 
+#define CONFIRM_QUERY 8u /* in the phase, beside CONFIRM_OFF and the others */
+
+static int begin_power_query(struct apply *a, const struct node *n)
+{
+    struct op *o;
+
+    if (n->state != NODE_OFFLINE || node_may_come(a->s, n)) {
+        return reject(a, RC_REFUSED, "node '%s' is %s; only an offline node can be queried", n->name,
+                      node_state_key(a->s, n));
+    }
+    if (count_power_fences(a->s, n->id) == 0) {
+        return reject(a, RC_REFUSED, "node '%s' has no power fence device to query", n->name);
+    }
+    o = op_begin_node(a, n, OP_CONFIRM);
+    if (o == NULL) {
+        return a->out->rc;
+    }
+    o->phase = CONFIRM_QUERY;
+    return 0;
+}
+
 static int begin_confirm_down(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
 
     if (n == NULL) {
         return a->out->rc;
+    }
+    if (a->s->level >= POWER_QUERY_LEVEL && event_get(a->e, "query") != NULL) {
+        return begin_power_query(a, n);
     }
     if (n->state != NODE_UNCLEAN && n->state != NODE_GRACE && !node_may_come(a->s, n)) {
         (void)reject(a, RC_REFUSED, "node '%s' is %s; only a lost node can be confirmed down", n->name,
@@ -170,6 +195,23 @@ static void handle_power_status_result(struct apply *a, struct op *o, const stru
     }
 }
 
+/* D6: a node that has left the cluster may still run DRBD. The answer is not stored, because the host can be
+ * powered on without joining. */
+static void decide_power_query_step(struct decide *d, const struct op *o, const struct node *n)
+{
+    const struct fence_device *f = fence_device_after(d->s, o->node, o->tries);
+
+    if (n == NULL || n->state != NODE_OFFLINE) {
+        decide_op_end(d, o, OPS_FAILED, "the node is no longer offline");
+    } else if ((o->phase & CONFIRM_OFF) != 0) {
+        decide_op_end(d, o, OPS_DONE, "the node's fence devices report that it is powered off");
+    } else if (f == NULL) {
+        decide_op_end(d, o, OPS_FAILED, o->error);
+    } else if (!op_has_job(d->s, o->id)) {
+        fence_ask_status(d, o, f, n->id);
+    }
+}
+
 /* Queries the fence devices in turn, then confirms the node as down. Fails if the node shows signs of life
  * (N3). */
 static void decide_confirm_down_step(struct decide *d, const struct op *o)
@@ -179,6 +221,10 @@ static void decide_confirm_down_step(struct decide *d, const struct op *o)
     char why[TEXT_SIZE];
     struct event *e;
 
+    if ((o->phase & CONFIRM_QUERY) != 0) {
+        decide_power_query_step(d, o, n);
+        return;
+    }
     if (n == NULL || (n->state != NODE_UNCLEAN && n->state != NODE_GRACE && !node_may_come(d->s, n))) {
         decide_op_end(d, o, OPS_FAILED, "the node is no longer lost");
         return;
