@@ -16,6 +16,7 @@
 #include "common/units.h"
 
 #define BLOCK_LOCKS  "/run/clusterd/no-captures"
+#define CLONE_LOCKS  "/run/clusterd/clones"
 #define LOCK_STEP_MS 200   /* how often a wait for a lock checks whether the action was cancelled */
 #define JOB_MS       30000 /* a cancelled job stops within this time unless its disk hangs */
 #define JOB_POLL_MS  2
@@ -150,4 +151,14 @@ int captures_check_not_blocked(const char *uuid, struct err *e)
         return err_set(e, RC_BUSY, "another operation on the VM is in progress");
     }
     return RC_OK;
+}
+
+int captures_mark_as_clone(const char *uuid)
+{
+    return lock_take(CLONE_LOCKS, uuid, LOCK_STEP_MS, NULL);
+}
+
+bool captures_is_clone_running(const char *uuid)
+{
+    return lock_held(CLONE_LOCKS, uuid) == 1;
 }

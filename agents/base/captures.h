@@ -34,6 +34,11 @@ int captures_block(virDomainPtr dom, const char *uuid, long wait_ms, struct err 
 /* Returns RC_BUSY if captures_block() is in effect for the VM. */
 int captures_check_not_blocked(const char *uuid, struct err *e);
 
+/* A clone cannot resume, so an action that is not urgent lets it finish. The clone calls this before its
+ * capture, and closes the returned descriptor afterwards. */
+int captures_mark_as_clone(const char *uuid);
+bool captures_is_clone_running(const char *uuid);
+
 /* Cancels the block jobs of a capture, and waits until they have ended. */
 int captures_cancel_jobs(const struct qmp *q, struct err *e);
 /* A socket file alone might be left from an earlier QEMU process. */

@@ -13,13 +13,18 @@
 
 struct freeze {
     const char *uuid; /* of the VM */
-    bool held;        /* the last freeze succeeded */
+    /* Windows takes a freeze for a full backup, which breaks the differential backups of applications such as
+     * SQL Server. Without this, a Windows guest is left alone, and that is not a failure. */
+    bool includes_windows;
+    char failure[200]; /* why the last freeze failed, or "" */
+    long held_since_ms;
+    bool held; /* the last freeze succeeded */
     pid_t pid;
     int until; /* closing this pipe thaws the guest */
 };
 
 /* `ctx` is a struct freeze. With `should_freeze`, freezes the guest
- * and sets `held` on success. Otherwise thaws it. */
+ * and sets `held` or `failure`. Otherwise thaws it, and corrects both if the freeze has not lasted. */
 void freeze_or_thaw_guest(void *ctx, bool should_freeze);
 
 #endif

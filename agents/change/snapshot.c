@@ -261,7 +261,7 @@ static int snapshot_running_disks(const struct snapshot_change *s, bool *quiesce
 {
     const struct change *c = s->c;
     AUTO_JSON struct json_object *actions = json_object_new_array();
-    struct freeze freeze = {.uuid = vm.uuid, .pid = -1};
+    struct freeze freeze = {.uuid = vm.uuid, .includes_windows = ocf_bool("freeze_windows"), .pid = -1};
     struct qmp q;
     int rc;
 

@@ -8,8 +8,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
+#include "base/captures.h"
 #include "base/files.h"
 #include "domain/change.h"
 #include "domain/size.h"
@@ -251,6 +253,29 @@ static int check_disks_to_attach(void)
     return added.n_disks > 0 ? images_check_before_hotplug(&added) : OCF_SUCCESS;
 }
 
+/* ---- the disks to detach ---- */
+
+static bool detaches_disk(void)
+{
+    for (unsigned i = 0; i < changes.n; i++) {
+        if (changes.v[i].part == CHANGE_DISK && changes.v[i].is == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* QEMU would keep an unplugged disk open for a capture, which then fails. A backup or replication continues
+ * once *block is closed. */
+static int end_captures(struct action *a, int *block)
+{
+    if (captures_is_clone_running(vm.uuid)) {
+        return ocf_fail(OCF_ERR_GENERIC, "a clone is reading the VM's disks; try again when it has finished");
+    }
+    *block = captures_block(a->dom, vm.uuid, MIN(CAPTURE_WAIT_MS, ocf_left_ms() / 2), &a->error);
+    return *block < 0 ? ocf_fail_err(OCF_ERR_GENERIC, &a->error) : OCF_SUCCESS;
+}
+
 /* ---- applying all changes ---- */
 
 static bool change_memory(struct live_change *l, uint64_t mib)
@@ -313,12 +338,14 @@ static enum phase phase_of(const struct domain_change *c)
 static int run_live_update_action(struct action *a)
 {
     struct change_list left = {.more = 0};
+    AUTO_CLOSE int block = -1;
     bool any_applied = false;
 
     if (collect_disks_to_attach(a->dom, &a->error) != RC_OK) {
         return ocf_fail_err(OCF_ERR_GENERIC, &a->error);
     }
-    if (check_disks_to_attach() != OCF_SUCCESS) {
+    if (check_disks_to_attach() != OCF_SUCCESS ||
+        (detaches_disk() && end_captures(a, &block) != OCF_SUCCESS)) {
         ocf_say("refused: yes");
         return OCF_ERR_GENERIC;
     }

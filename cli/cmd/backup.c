@@ -41,21 +41,6 @@ static int resolve_directory(struct cli *c, const char *dir, char out[PATH_MAX])
     return 0;
 }
 
-/* Returns the entry of `volumes` (from `volume list`) that contains the file, or NULL. The entry is
- * borrowed. */
-static struct json_object *find_volume_containing_path(struct json_object *volumes, const char *path)
-{
-    for (size_t i = 0; i < out_length(volumes); i++) {
-        struct json_object *o = json_object_array_get_idx(volumes, i);
-        size_t len = strlen(out_text(o, "path"));
-
-        if (strncmp(path, out_text(o, "path"), len) == 0 && path[len] == '/') {
-            return o;
-        }
-    }
-    return NULL;
-}
-
 /* ---- vm backup ---- */
 
 static int64_t busy_wait_ms(const struct cli *c)
@@ -139,23 +124,13 @@ static struct json_object *build_backup_request(struct cli *c, struct json_objec
     return o;
 }
 
-/* Warns if the backup directory is on the system disk or on the VM's own volume. The operator is still
- * allowed to use that directory. */
-static void warn_about_backup_location(struct cli *c, const char *dir, struct json_object *volumes,
-                                       struct json_object *disks)
+static void warn_about_system_disk(struct cli *c, const char *dir)
 {
-    const char *volume = out_length(disks) > 0
-                             ? out_text(find_volume_containing_path(volumes, text_at(disks, 0)), "path")
-                             : "";
-    struct stat at, other;
+    struct stat at, root;
 
-    if (stat(dir, &at) == 0 && stat("/", &other) == 0 && at.st_dev == other.st_dev) {
+    if (stat(dir, &at) == 0 && stat("/", &root) == 0 && at.st_dev == root.st_dev) {
         cli_warn(c, "warning: '%s' is on this host's system disk; if that disk fails, the backup is lost",
                  dir);
-    } else if (stat(volume, &other) == 0 && at.st_dev == other.st_dev) {
-        cli_warn(
-            c, "warning: '%s' is on the same volume as the VM; if that volume fails, the backup is lost too",
-            dir);
     }
 }
 
@@ -188,8 +163,12 @@ static void print_backup_result(struct cli *c, struct json_object *result)
     if (!out_is_null(result, "damage")) {
         cli_warn(c, "%s: warning: %s", c->arg[0], out_text(result, "damage"));
     }
-    printf("%s: backup as of %s complete%s; '%s' on %s holds %lld recovery point%s\n", c->arg[0],
+    if (!out_is_null(result, "hint")) {
+        cli_warn(c, "hint: %s", out_text(result, "hint"));
+    }
+    printf("%s: backup as of %s %s%s; '%s' on %s holds %lld recovery point%s\n", c->arg[0],
            timestamp_format(out_int(result, "time_ms"), false).text,
+           out_length(out_get(result, "shortcomings")) > 0 ? "made, with shortcomings" : "complete",
            out_bool(result, "quiesced") ? " (file systems quiesced)" : "", out_text(result, "folder"),
            out_is_null(result, "node") ? "this host" : cli_format("node %s", out_text(result, "node")).text,
            (long long)out_int(result, "points"), out_int(result, "points") == 1 ? "" : "s");
@@ -197,7 +176,7 @@ static void print_backup_result(struct cli *c, struct json_object *result)
 
 /* Makes one backup attempt. Sets *should_retry if the VM was started meanwhile, so the caller should
  * retry. */
-static int try_backup(struct cli *c, struct json_object *volumes, const char *dir, bool *should_retry)
+static int try_backup(struct cli *c, const char *dir, bool *should_retry)
 {
     AUTO_JSON struct json_object *vm = NULL, *scratch = NULL, *request = NULL, *result = NULL;
     struct err err = ERR_INIT;
@@ -213,7 +192,7 @@ static int try_backup(struct cli *c, struct json_object *volumes, const char *di
     }
     advice_print_pending_changes(c, vm, "a backup");
     if (first) {
-        warn_about_backup_location(c, dir, volumes, out_get(vm, "disks"));
+        warn_about_system_disk(c, dir);
         advice_print_uncopied_files(c, vm);
     }
     request = build_backup_request(c, vm, dir, scratch);
@@ -242,15 +221,13 @@ static int check_keep_option(struct cli *c)
 
 static int back_up_on_this_host(struct cli *c)
 {
-    AUTO_JSON struct json_object *volumes = NULL;
     char dir[PATH_MAX];
     bool again = false;
     int rc = resolve_directory(c, cli_value(c, "to"), dir);
 
-    rc = rc != 0 ? rc : query_get(c, "volume list", NULL, &volumes, "list the volumes");
     if (rc == 0) {
         do {
-            rc = try_backup(c, out_get(volumes, "volumes"), dir, &again);
+            rc = try_backup(c, dir, &again);
             if (again) {
                 cli_note(c, "%s: the VM is starting; the backup continues once it is running", c->arg[0]);
             }

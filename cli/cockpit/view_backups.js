@@ -8,15 +8,16 @@ import {place, remark, state} from "./parts.js";
 
 const ROWS = 200;
 const REFRESH_MS = 10000;
-const STATES = ["damaged", "failed", "overdue", "never", "in progress", "not scheduled", "ok"];
+const STATES = ["damaged", "failed", "overdue", "shortcomings", "never", "in progress", "not scheduled", "ok"];
 
 /** @typedef {{name: string, backup?: VmDetails["backup"], state: string}} Backups */
 
 /** @param {VmDetails["backup"]} backup */
 function stateOf(backup) {
-    const {damage, node, error, overdue, next, last} = backup || {};
+    const {damage, node, error, overdue, next, last, shortcomings} = backup || {};
     const conditions = {
-        damaged: damage, "in progress": node, failed: error, overdue, "not scheduled": !next, never: !last,
+        damaged: damage, "in progress": node, failed: error, overdue, shortcomings: shortcomings?.length,
+        "not scheduled": !next, never: !last,
     };
 
     return Object.entries(conditions).find(([, holds]) => holds)?.[0] || "ok";
@@ -41,7 +42,8 @@ export const backups = tab("backups", "Backups", () => {
         key: ({name}) => name,
         columns: {
             VM: ({name}) => element("a", {class: "name", href: place("vm", name, "backups")}, element("bdi", {}, name)),
-            State: (vm) => [state(vm.state), remark(vm.backup?.damage || vm.backup?.error)],
+            State: (vm) => [state(vm.state),
+                remark(vm.backup?.damage || vm.backup?.error || vm.backup?.shortcomings?.[0]?.text)],
             "Last backup": ({backup}) => (backup?.last ? when(backup.last) : "-"),
             "Next backup": ({backup}) => (backup?.next ? when(backup.next) : "-"),
             Directory: ({backup}) => element("span", {class: "path"}, backup?.to || "-"),

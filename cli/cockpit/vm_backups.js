@@ -35,6 +35,7 @@ function schedule({settings, backup}) {
         ["Directory", backup?.to ?? settings.backup_to],
         ["Last backup", backup?.last && `${when(backup.last)}${backup.overdue ? " (overdue)" : ""}`],
         backup?.node ? ["In progress", `on node ${backup.node}`] : ["Next backup", backup?.next && when(backup.next)],
+        ["Shortcomings", backup?.shortcomings?.map(({text}) => text).join("; ")],
         ["Last error", backup?.error || backup?.request?.error],
     ]);
 }

@@ -168,12 +168,4 @@ void advice_print_backup_omissions(struct cli *c, const char *vm_name)
     }
     advice_print_pending_changes(c, vm, "a backup");
     print_uncopied_files(c, &d);
-    for (size_t i = 0; i < d.n_disks; i++) {
-        const char *why = domain_why_disk_is_untracked(&d.disks[i]);
-
-        if (why != NULL) {
-            cli_warn(c, "warning: backups omit disk %s, because it is %s. Back it up from inside a guest",
-                     out_clean(d.disks[i].target), why);
-        }
-    }
 }

@@ -106,13 +106,15 @@ static int cancel_and_fail(struct backup_wait *w, struct err *err)
 
 static struct json_object *copy_result(struct json_object *request, const char *node)
 {
-    static const char *const members[] = {"folder", "time_ms", "quiesced", "copied", "points", "deleted_ms"};
+    static const char *const members[] = {"folder", "time_ms",    "quiesced",    "copied",
+                                          "points", "deleted_ms", "shortcomings"};
     struct json_object *result = json_object_new_object();
 
     for (size_t i = 0; i < sizeof members / sizeof *members; i++) {
         put_json(result, members[i], json_object_get(out_get(request, members[i])));
     }
     put_text(result, "warning", get_text(request, "warning"));
+    put_text(result, "hint", get_text(request, "hint"));
     put_text(result, "node", node);
     return result;
 }
@@ -189,6 +191,7 @@ int cluster_backup_run(struct cli *c, struct json_object *plan, int64_t begin_ms
 void cluster_backup_print_status(struct json_object *backup)
 {
     struct json_object *request = out_get(backup, "request");
+    struct json_object *shortcomings = out_get(backup, "shortcomings");
 
     if (!out_is_null(backup, "last") || !out_is_null(backup, "next")) {
         printf("  backup       last %s",
@@ -207,6 +210,9 @@ void cluster_backup_print_status(struct json_object *backup)
     }
     if (!out_is_null(backup, "damage")) {
         printf("  backup       %s\n", out_text(backup, "damage"));
+    }
+    for (size_t i = 0; i < out_length(shortcomings); i++) {
+        printf("  backup       %s\n", out_text(json_object_array_get_idx(shortcomings, i), "text"));
     }
     if (request != NULL) {
         printf("  backup       requested to %s: %s\n", out_text(request, "to"),

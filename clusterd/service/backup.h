@@ -16,6 +16,9 @@ int64_t backup_attempt_time(const struct state *s, const struct vm *vm, int64_t 
  * this node. */
 bool backup_is_overdue(const struct state *s, const struct vm *vm, uint32_t self, int64_t now_ms);
 
+/* Whether the last scheduled backup succeeded without open shortcomings, and the next is not overdue. */
+bool backup_is_good(const struct state *s, const struct vm *vm, uint32_t self, int64_t now_ms);
+
 /* The member "backup" of `vm show`, or NULL if the VM has neither a directory nor a request. */
 struct json_object *view_backup(const struct view *v, const struct vm *vm);
 void view_backup_problems(const struct view *v, struct json_object *list);

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "core/shutdown/shutdown.h"
 #include "core/site/site.h"
 #include "core/state_edit.h"
 #include "core/vm/backup.h"
@@ -59,7 +60,7 @@ void backup_put_writer(const struct view *v, const struct vm *vm, struct json_ob
     put_int(o, "scheduled_ms", vm->backup.done_ms);
     put_text(o, "backup_to", backup_directory(v->s, vm));
     put_bool(o, "takes_reports", v->quorate && v->s->level >= BACKUP_POLICY_LEVEL);
-    put_bool(o, "cancelled", is_cancelled(vm->backup.op[BACKUP_LOCAL]));
+    put_bool(o, "cancelled", is_cancelled(vm->backup.op[BACKUP_LOCAL]) || shutdown_is_active(v->s));
     put_json(answer, "writer", o);
 }
 
@@ -165,8 +166,10 @@ void backup_put_work(const struct view *v, struct json_object *answer)
 {
     struct json_object *list = json_object_new_array();
 
-    if (v->quorate) { /* otherwise another node might be running the VMs */
-        list_work(v, view_now_ms(), list);
+    if (v->quorate) {                    /* otherwise another node might be running the VMs */
+        if (!shutdown_is_active(v->s)) { /* the hosts may be running on a battery */
+            list_work(v, view_now_ms(), list);
+        }
         view_put(answer, "local_backups", list_local_backups(v));
     }
     view_put(answer, "backups", list);
@@ -260,6 +263,9 @@ static int fill_details(struct call *c)
         if (rc != 0) {
             return rc;
         }
+    }
+    if (c->view.s->level >= SHORTCOMINGS_LEVEL && fill_word(c, "shortcomings") != 0) {
+        return RC_NO_MEMORY;
     }
     return fill_clock(c) != 0 ? RC_NO_MEMORY : fill_audit_text(c);
 }

@@ -393,7 +393,9 @@ static void add_vm_to_replication_work_list(const struct view *v, const struct v
     view_put(o, "memory", json_object_new_string(failover_includes_saved_memory(vm) ? vm->saved.path : ""));
     view_put(o, "error", json_object_new_string(vm_is_failing_over(vm) ? vm->error : ""));
     view_put_int(o, "memory_tag", failover_includes_saved_memory(vm) ? vm->saved.tag : 0);
-    view_put_bool(o, "no_freeze", vm->set.freeze == 0);
+    view_put_bool(o, "no_freeze", vm->set.freeze == FREEZE_NO);
+    view_put_bool(o, "freeze_windows", vm->set.freeze == FREEZE_YES);
+    view_put_text(o, "shortcomings", r->shortcomings);
     view_put_bool(o, "paused", r->paused);
     view_put_int(o, "sync", r->sync);
     view_put_int(o, "asked", r->asked);
@@ -475,6 +477,11 @@ static int handle_replica_report(struct call *c, struct json_object **result)
 
     if (arg_get(c, "known_as") != NULL) {
         return fill_word(c, "known_as");
+    }
+    if (arg_get(c, "shortcomings") != NULL) {
+        return c->view.s->level < SHORTCOMINGS_LEVEL
+                   ? refuse_level(c->err, "a report of shortcomings", SHORTCOMINGS_LEVEL, c->view.s->level)
+                   : fill_word(c, "shortcomings");
     }
     if ((arg_get(c, "state") != NULL) + (arg_get(c, "taken_over") != NULL) + (arg_get(c, "proven") != NULL) !=
         1) {

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/shortcomings_json.h"
 #include "common/units.h"
 #include "core/site/site.h"
 #include "core/state_edit.h"
@@ -148,6 +149,12 @@ bool backup_is_overdue(const struct state *s, const struct vm *vm, uint32_t self
            is_late_in_every_zone(&t, &schedule, limit_ms);
 }
 
+bool backup_is_good(const struct state *s, const struct vm *vm, uint32_t self, int64_t now_ms)
+{
+    return vm->backup.failed_ms == 0 && !backup_is_overdue(s, vm, self, now_ms) &&
+           !shortcomings_any_open(vm->backup.shortcomings, vm->set.accept_shortcomings);
+}
+
 /* ---- documents ---- */
 
 struct json_object *view_backup_points(const char *list)
@@ -176,8 +183,9 @@ static struct json_object *view_point_times(const char *list)
     return times;
 }
 
-static struct json_object *view_backup_request(const struct backup_request *r, const char *deleted)
+static struct json_object *view_backup_request(const struct vm *vm)
 {
+    const struct backup_request *r = vm->backup.request;
     struct json_object *o = json_object_new_object();
 
     view_put_id(o, "id", r->id);
@@ -189,8 +197,9 @@ static struct json_object *view_backup_request(const struct backup_request *r, c
     view_put_bool(o, "quiesced", r->quiesced);
     view_put_bool(o, "copied", r->copied);
     view_put_int(o, "points", r->points);
-    view_put(o, "deleted_ms", view_point_times(deleted));
+    view_put(o, "deleted_ms", view_point_times(vm->backup.deleted));
     put_text(o, "warning", r->warning[0] != '\0' ? r->warning : NULL);
+    shortcomings_put_json(o, r->shortcomings, vm->set.accept_shortcomings, vm->name);
     return o;
 }
 
@@ -212,8 +221,9 @@ struct json_object *view_backup(const struct view *v, const struct vm *vm)
     view_put_bool(o, "overdue", backup_is_overdue(v->s, vm, v->world.self, view_now_ms()));
     view_put_text(o, "error", b->error);
     put_text(o, "damage", b->damage[0] != '\0' ? b->damage : NULL);
+    shortcomings_put_json(o, b->shortcomings, vm->set.accept_shortcomings, vm->name);
     if (b->request != NULL) {
-        view_put(o, "request", view_backup_request(b->request, b->deleted));
+        view_put(o, "request", view_backup_request(vm));
     }
     return o;
 }
@@ -261,12 +271,45 @@ static void report_damaged_backups(const struct view *v, struct json_object *lis
     }
 }
 
+static const char *shortcomings_of(const struct vm *vm, enum problem code)
+{
+    if (code == PROBLEM_BACKUP_SHORTCOMING) {
+        return vm->backup.shortcomings;
+    }
+    return vm->replica != NULL && !vm->replica->taken_over ? vm->replica->shortcomings : "";
+}
+
+static void report_shortcomings(const struct view *v, enum problem code, const char *copy,
+                                struct json_object *list)
+{
+    char text[SHORTCOMINGS_SIZE], hint[SHORTCOMINGS_SIZE];
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < v->s->vms; i++) {
+        const struct vm *vm = v->s->vm[i];
+        const char *found = shortcomings_of(vm, code), *accepted = vm->set.accept_shortcomings;
+
+        if (shortcomings_any_open(found, accepted) && ++n <= VM_PROBLEMS_MAX) {
+            shortcomings_describe(found, accepted, text);
+            shortcomings_advise(found, accepted, vm->name, hint);
+            view_put_problem(list, code, vm->name, hint, "the %s of VM '%s' has shortcomings: %s", copy,
+                             vm->name, text);
+        }
+    }
+    if (n > VM_PROBLEMS_MAX) {
+        view_put_problem(list, code, NULL, NULL, "the %s of %u more VMs has shortcomings", copy,
+                         n - VM_PROBLEMS_MAX);
+    }
+}
+
 void view_backup_problems(const struct view *v, struct json_object *list)
 {
     int64_t now_ms = view_now_ms();
     unsigned n = 0;
 
     report_damaged_backups(v, list);
+    report_shortcomings(v, PROBLEM_BACKUP_SHORTCOMING, "last backup", list);
+    report_shortcomings(v, PROBLEM_REPLICA_SHORTCOMING, "replica", list);
     for (unsigned i = 0; i < v->s->vms; i++) {
         const struct vm *vm = v->s->vm[i];
 

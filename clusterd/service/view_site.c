@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/shortcomings_json.h"
 #include "core/site/site.h"
 
 /* Adds the number of VMs replicated to the site. Also adds the time since which all their replicas have
@@ -80,6 +81,7 @@ struct json_object *view_replica(const struct view *v, const struct vm *vm)
     view_put_fields(v, o, &replica_type, r);
     view_put_text(o, "disks", r->disks);
     view_put_bool(o, "asked", r->asked != 0);
+    shortcomings_put_json(o, r->shortcomings, vm->set.accept_shortcomings, vm->name);
     if (r->new_name_acknowledged) {
         view_put_text(o, "acknowledged_name", r->new_name);
     }

@@ -311,6 +311,10 @@ int cmd_replica_report(struct apply *a)
         r->new_name_acknowledged = strcmp(event_get(a->e, "known_as"), r->new_name) == 0;
         return 0;
     }
+    if (event_get(a->e, "shortcomings") != NULL && a->s->level >= SHORTCOMINGS_LEVEL) {
+        text_copy(r->shortcomings, sizeof r->shortcomings, event_get(a->e, "shortcomings"));
+        return 0;
+    }
     if (proven_ms != 0) {
         r->proven_ms = (int64_t)proven_ms;
         return 0;

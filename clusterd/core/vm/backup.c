@@ -145,8 +145,15 @@ static int record_start(struct apply *a, struct vm *vm)
     return backup_op_apply_report(a, vm, "running");
 }
 
-static void record_request_result(const struct event *e, struct backup_request *r, const char *error)
+static const char *reported_shortcomings(const struct apply *a)
 {
+    return a->s->level >= SHORTCOMINGS_LEVEL ? event_get(a->e, "shortcomings") : NULL;
+}
+
+static void record_request_result(const struct apply *a, struct backup_request *r, const char *error)
+{
+    const struct event *e = a->e;
+
     r->finished = true;
     text_copy(r->error, sizeof r->error, error);
     text_copy(r->folder, sizeof r->folder, event_get(e, "folder"));
@@ -154,6 +161,7 @@ static void record_request_result(const struct event *e, struct backup_request *
     r->points = (uint32_t)event_get_u64(e, "points", 0);
     r->quiesced = event_get(e, "quiesced") != NULL;
     r->copied = event_get(e, "copied") != NULL;
+    text_copy(r->shortcomings, sizeof r->shortcomings, reported_shortcomings(a));
 }
 
 static bool is_about_backup_to(const struct apply *a, const struct vm *vm)
@@ -207,7 +215,7 @@ static void record_result(struct apply *a, struct vm *vm, const char *error)
     struct vm_backup *b = &vm->backup;
 
     if (backup_open_request(vm) != NULL && b->request->id == a->e->id) {
-        record_request_result(a->e, b->request, error);
+        record_request_result(a, b->request, error);
     }
     if (!is_about_backup_to(a, vm) || has_flag(a, "by_operator") || (error != NULL && a->e->id != 0)) {
         return;
@@ -225,6 +233,7 @@ static void record_result(struct apply *a, struct vm *vm, const char *error)
             b->done_ms = time_of_report(a);
         }
         b->overdue = false;
+        text_copy(b->shortcomings, sizeof b->shortcomings, reported_shortcomings(a));
     }
 }
 

@@ -108,6 +108,7 @@ static void note_change(const struct apply *a, struct vm *vm, const struct optio
 
     if (moved) {
         memset(b->damage, 0, sizeof b->damage);
+        memset(b->shortcomings, 0, sizeof b->shortcomings);
         free(b->points);
         b->points = NULL;
         b->done_ms = 0;
