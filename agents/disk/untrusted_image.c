@@ -52,12 +52,12 @@ static const struct signature {
     const char *format; /* NULL: refused, because it would otherwise pass as a raw disk */
     const char *what, *remedy;
 } signatures[] = {
-    {MAGIC(0, "QFI\xfb\0\0\0\2"), .format = "qcow2"},
-    {MAGIC(0, "QFI\xfb\0\0\0\3"), .format = "qcow2"},
-    {MAGIC(0, "KDMV"), .format = "vmdk"},
-    {MAGIC(0, "vhdxfile"), .format = "vhdx"},
-    {MAGIC(0, "conectix"), .format = "vpc"},
-    {MAGIC(64, "\x7f\x10\xda\xbe"), .format = "vdi"},
+    {MAGIC(0, "QFI\xfb\0\0\0\2"), .format = "qcow2", .what = "a qcow2 image"},
+    {MAGIC(0, "QFI\xfb\0\0\0\3"), .format = "qcow2", .what = "a qcow2 image"},
+    {MAGIC(0, "KDMV"), .format = "vmdk", .what = "a VMDK image"},
+    {MAGIC(0, "vhdxfile"), .format = "vhdx", .what = "a VHDX image"},
+    {MAGIC(0, "conectix"), .format = "vpc", .what = "a VHD image"},
+    {MAGIC(64, "\x7f\x10\xda\xbe"), .format = "vdi", .what = "a VDI image"},
     {MAGIC(0, "COWD"), NULL, "one extent of a VMDK", "name the small .vmdk file that describes the disk"},
     {MAGIC(0, "\xbe\xba\xfe\xca\0\0\0\0"), NULL, "one extent of a VMDK",
      "name the small .vmdk file that describes the disk"},
@@ -130,6 +130,38 @@ static const struct signature *find_signature(const uint8_t *head)
     return NULL;
 }
 
+static bool is_vmdk_descriptor(const uint8_t *head)
+{
+    return strstr((const char *)head, "createType") != NULL;
+}
+
+int untrusted_image_identify(const char *path, const char **format, const char **what, struct err *e)
+{
+    AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    uint8_t head[HEAD_SIZE + 1] = {0}, footer[SECTOR] = {0};
+    off_t size = fd >= 0 ? lseek(fd, 0, SEEK_END) : -1;
+    const struct signature *s;
+
+    if (size < 0 || pread(fd, head, HEAD_SIZE, 0) < 0 ||
+        (size >= SECTOR && pread(fd, footer, SECTOR, size - SECTOR) < 0)) {
+        return err_set(e, RC_IO, "cannot read the image: %s", strerror(errno));
+    }
+    s = find_signature(head);
+    *format = NULL;
+    if (s != NULL) {
+        *what = s->what;
+        *format = s->format != NULL && strcmp(s->format, "qcow2") == 0 ? s->format : NULL;
+    } else if (is_vmdk_descriptor(head)) {
+        *what = "a VMDK image";
+    } else if (memcmp(footer, "conectix", 8) == 0) {
+        *what = "a VHD image";
+    } else {
+        *what = "a raw image";
+        *format = "raw";
+    }
+    return RC_OK;
+}
+
 /* `head` is NUL-terminated. */
 static int detect_format(struct layer *layer, const uint8_t *head, struct err *e)
 {
@@ -145,7 +177,7 @@ static int detect_format(struct layer *layer, const uint8_t *head, struct err *e
     if (s != NULL) {
         return reject_file_type(s->what, s->remedy, e);
     }
-    layer->format = strstr((const char *)head, "createType") != NULL ? "vmdk" : "raw";
+    layer->format = is_vmdk_descriptor(head) ? "vmdk" : "raw";
     return RC_OK;
 }
 

@@ -38,6 +38,9 @@ int untrusted_image_check_file(const struct untrusted_files *files, const struct
                                struct untrusted_image *out, struct err *e);
 /* Returns RC_BAD_INPUT, with the next step, if the name is that of a hypervisor's backup or configuration. */
 int untrusted_image_check_name(const char *name, struct err *e);
+/* Tells the type of a file or device by its first and last bytes. *what is a phrase such as "a VHDX image".
+ * *format is "raw" or "qcow2", or NULL for any other type. Both are static. */
+int untrusted_image_identify(const char *path, const char **format, const char **what, struct err *e);
 /* Has qemu-img check the consistency of each layer, and report the size that a guest sees. Returns RC_OK or
  * RC_BAD_INPUT. */
 int untrusted_image_examine(const struct untrusted_image *image, uint64_t *virtual_size, struct err *e);

@@ -6,6 +6,7 @@
  *
  *   open      opens the package "file" (source.h). The result is that of describe.h.
  *   medium    provides the ISO image "file" as a regular file. The result has its "path".
+ *   identify  tells the "format" of the image "file", and "what" it is (untrusted_image_identify())
  *   virtio    checks that the guest can be converted, and unless "dry_run" converts it if necessary or if
  *             "force" is set. The result is that of describe.h, with "converted".
  *   verify    verifies the manifest, while clusterctl copies the disks.
@@ -60,6 +61,19 @@ static int open_medium(struct json_object *request, struct json_object **result,
     return rc;
 }
 
+static int identify_image(struct json_object *request, struct json_object **result, struct err *e)
+{
+    const char *file = get_text(request, "file"), *format, *what;
+    int rc = untrusted_image_identify(file != NULL ? file : "", &format, &what, e);
+
+    if (rc == RC_OK) {
+        *result = json_object_new_object();
+        put_text(*result, "format", format);
+        put_text(*result, "what", what);
+    }
+    return rc;
+}
+
 static int prepare_for_virtio(struct json_object *request, struct json_object **result, struct err *e)
 {
     bool converts;
@@ -100,7 +114,7 @@ static void answer(const char *line)
         {"warm-lock", warm_lock},       {"warm-open", warm_open},
         {"warm-store", warm_store},     {"warm-copy", warm_copy},
         {"warm-finish", warm_finish},   {"warm-restore-source", warm_restore_source},
-        {"warm-remove", warm_remove},
+        {"warm-remove", warm_remove},   {"identify", identify_image},
     };
     AUTO_JSON struct json_object *request = json_tokener_parse(line);
     const char *step = get_text(request, "step");

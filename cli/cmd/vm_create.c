@@ -1,5 +1,4 @@
 /* vm_create.c - `vm create`: makes a new VM from a disk image, a template or an installation medium. */
-#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -16,11 +15,10 @@
 #include "vm/creation.h"
 #include "vm/disk_images.h"
 #include "vm/hardware.h"
-#include "vm/import_reader.h"
+#include "vm/image_file.h"
 #include "vm/new_vm.h"
 
-#define GIB                  (UINT64_C(1) << 30)
-#define ISO_SIGNATURE_OFFSET 32769
+#define GIB (UINT64_C(1) << 30)
 
 /* Windows has no virtio drivers of its own. */
 static const struct profile {
@@ -79,77 +77,24 @@ static void describe_machine(struct creation *v, struct json_object *image)
 
 /* ---- the image or medium ---- */
 
-static bool is_iso_image(const char *path)
-{
-    AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    char signature[6] = "";
-
-    return fd >= 0 && pread(fd, signature, sizeof signature - 1, ISO_SIGNATURE_OFFSET) > 0 &&
-           (strcmp(signature, "CD001") == 0 || strcmp(signature, "BEA01") == 0); /* ISO 9660 or UDF */
-}
-
-static int call_reader(struct creation *v, const char *location, struct json_object *request,
-                       struct json_object **result)
-{
-    struct err err = ERR_INIT;
-
-    if (import_reader_call(&v->reader, v->disks.c, request, result, &err) != 0) {
-        return cli_fail(v->disks.c, &err, "cannot use '%s'", import_reader_display_name(location).text);
-    }
-    return 0;
-}
-
-/* The caller owns *image (agents/import/describe.h), even after an error. */
-static int open_image(struct creation *v, const char *location, struct json_object **image)
-{
-    struct cli *c = v->disks.c;
-    struct json_object *request = import_reader_build_open(c, "open", location), *disks, *notes;
-    AUTO_JSON struct json_object *verified = NULL;
-    int rc;
-
-    put_bool(request, "base_image", true);
-    rc = call_reader(v, location, request, image);
-    if (rc != 0) {
-        return rc;
-    }
-    disks = get_json(*image, "disks");
-    if (out_length(disks) != 1 || out_is_null(json_object_array_get_idx(disks, 0), "source")) {
-        return cli_refuse(c, RC_BAD_INPUT, "to import the whole VM: clusterctl vm import FILE",
-                          "'%s' does not have exactly one disk image",
-                          import_reader_display_name(location).text);
-    }
-    notes = get_json(*image, "notes");
-    for (size_t i = 0; i < out_length(notes); i++) {
-        cli_warn(c, "%s: %s", c->arg[0], out_clean(text_at(notes, i)));
-    }
-    return cli_flag(c, "dry-run") ? 0
-                                  : call_reader(v, location, client_args("step", "verify", NULL), &verified);
-}
-
 static int add_disk_from_image(struct creation *v, const char *location)
 {
     struct spec_drive *drive;
     AUTO_JSON struct json_object *image = NULL;
-    struct json_object *disk;
     int rc;
 
-    if (is_iso_image(location)) {
+    if (image_file_is_iso(location)) {
         return cli_refuse(v->disks.c, RC_BAD_INPUT, "to install from it, use --iso instead of --image",
                           "'%s' is an ISO image, not a disk image", location);
     }
-    rc = open_image(v, location, &image);
+    rc = image_file_open(&v->reader, v->disks.c, location, &image);
     if (rc != 0) {
         return rc;
     }
     describe_machine(v, image);
     drive = spec_add_drive(&v->spec, v->profile->disk_bus, false);
     drive->boot_order = 1;
-    disk = json_object_array_get_idx(get_json(image, "disks"), 0);
-    (void)new_disks_add(&v->disks, &(struct disk_request){.kind = "image",
-                                                          .target = drive->target,
-                                                          .source = get_text(disk, "source"),
-                                                          .format = get_text(disk, "format"),
-                                                          .size = v->wanted.disk_bytes});
+    image_file_add_copy(&v->disks, image, drive->target, v->wanted.disk_bytes);
     return 0;
 }
 
@@ -162,13 +107,14 @@ static int add_empty_disk_and_medium(struct creation *v, const char *location)
     uint64_t size = v->wanted.disk_bytes != 0 ? v->wanted.disk_bytes : v->profile->defaults.disk_bytes;
     AUTO_JSON struct json_object *volumes = NULL;
     AUTO_JSON struct json_object *opened = NULL;
-    int rc = call_reader(v, location, import_reader_build_open(c, "medium", location), &opened);
+    int rc = image_file_call_reader(&v->reader, c, location, import_reader_build_open(c, "medium", location),
+                                    &opened);
 
     if (rc != 0) {
         return rc;
     }
     (void)snprintf(v->iso, sizeof v->iso, "%s", out_text(opened, "path"));
-    if (!is_iso_image(v->iso)) {
+    if (!image_file_is_iso(v->iso)) {
         return cli_refuse(c, RC_BAD_INPUT, "for a disk image, use --image instead of --iso",
                           "'%s' is not an ISO image", import_reader_display_name(location).text);
     }

@@ -14,8 +14,10 @@
 #include "request/client.h"
 #include "request/query.h"
 #include "device_edit.h"
+#include "vm/creation.h"
 #include "vm/disk_change.h"
 #include "vm/disk_images.h"
+#include "vm/image_file.h"
 #include "vm/new_vm.h"
 
 /* A file on one host's own disk would keep the VM from migrating and from restarting elsewhere. */
@@ -62,13 +64,50 @@ static void choose_target(const struct device_edit *e, struct spec_drive *drive)
              index <= 2 * DOMAIN_DISKS_MAX);
 }
 
+int vm_disk_add_check(struct cli *c)
+{
+    const char *image = cli_value(c, "image");
+
+    if (image == NULL && (c->args < 2 || cli_flag(c, "checksum") || cli_flag(c, "ignore-snapshots"))) {
+        return cli_refuse(c, RC_USAGE, "for example: clusterctl vm disk add web1 50G", "%s",
+                          c->args < 2 ? "missing argument: 'vm disk add' needs SIZE or --image"
+                                      : "--checksum and --ignore-snapshots need --image");
+    }
+    if (creation_image_is_template(image)) {
+        return cli_refuse(c, RC_NOT_FOUND, NULL, "there is no image file '%s'", image);
+    }
+    return creation_check_source(c, "use");
+}
+
+static int plan_new_disk(struct new_disks *disks, struct import_reader *reader, const char *target)
+{
+    struct cli *c = disks->c;
+    const char *location = cli_value(c, "image");
+    uint64_t size = c->args > 1 ? (uint64_t)cli_number(c, "SIZE") : 0;
+    AUTO_JSON struct json_object *image = NULL;
+    int rc;
+
+    if (location == NULL) {
+        (void)new_disks_add(disks, &(struct disk_request){.kind = "empty", .target = target, .size = size});
+        return 0;
+    }
+    if (image_file_is_iso(location)) {
+        return cli_refuse(c, RC_BAD_INPUT, "put it in a CD drive: clusterctl vm media insert VM FILE",
+                          "'%s' is an ISO image, not a disk image", location);
+    }
+    rc = image_file_open(reader, c, location, &image);
+    if (rc == 0) {
+        image_file_add_copy(disks, image, target, size);
+    }
+    return rc;
+}
+
 static int add_disk(struct device_edit *e)
 {
     struct cli *c = e->c;
+    CLEANUP(import_reader_fini) struct import_reader reader = {.pid = 0};
     CLEANUP(new_disks_fini) struct new_disks disks = NEW_DISKS_INIT;
     struct spec_drive drive = {.bus = cli_flag(c, "bus") ? cli_value(c, "bus") : spec_choose_bus(&e->d)};
-    struct disk_request disk = {
-        .kind = "empty", .target = drive.target, .size = (uint64_t)cli_number(c, "SIZE")};
     struct err err = ERR_INIT;
     int rc;
 
@@ -77,7 +116,10 @@ static int add_disk(struct device_edit *e)
     if (rc != 0) {
         return rc;
     }
-    (void)new_disks_add(&disks, &disk);
+    rc = plan_new_disk(&disks, &reader, drive.target);
+    if (rc != 0) {
+        return rc;
+    }
     rc = new_disks_create(&disks);
     if (rc != 0) {
         return rc;
@@ -86,16 +128,21 @@ static int add_disk(struct device_edit *e)
     return spec_attach_drive(e->draft, &drive, &err) == 0 ? device_edit_apply(e) : device_edit_fail(e, &err);
 }
 
-/* The format is never probed, because a guest can write a qcow2 header into its raw disk. */
-static int choose_format(struct cli *c, bool is_file, const char **format)
+/* The contents never choose the format, because a guest can write a qcow2 header into its raw disk. */
+static int choose_format(struct cli *c, const char *path, bool is_file, const char **format)
 {
     const char *suffix = strrchr(c->arg[1], '.');
+    int rc;
 
     *format = cli_value(c, "format");
     if (*format == NULL && (!is_file || (suffix != NULL && strcmp(suffix, ".raw") == 0))) {
         *format = "raw";
     } else if (*format == NULL && suffix != NULL && strcmp(suffix, ".qcow2") == 0) {
         *format = "qcow2";
+    }
+    rc = image_file_check_format(c, path, *format);
+    if (rc != 0) {
+        return rc;
     }
     return *format != NULL ? 0
                            : cli_refuse(c, RC_USAGE, "add --format qcow2 or --format raw",
@@ -154,7 +201,7 @@ static int attach_disk(struct device_edit *e)
     int rc = is_file ? find_file_on_volume(c, c->arg[1], path) : describe_source(e, c->arg[1], source);
 
     if (rc == 0) {
-        rc = choose_format(c, is_file, &drive.format);
+        rc = choose_format(c, is_file ? path : c->arg[1], is_file, &drive.format);
     }
     for (size_t i = 0; i < e->d.n_disks && rc == 0; i++) {
         if (strcmp(e->d.disks[i].source, is_file ? path : c->arg[1]) == 0) {
