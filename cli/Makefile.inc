@@ -192,6 +192,7 @@ libcli_a_SOURCES = \
 	cli/vm/backup_histories.c cli/vm/backup_histories.h \
 	cli/vm/cluster_backup.c cli/vm/cluster_backup.h \
 	cli/vm/disk_images.c cli/vm/disk_images.h \
+	cli/vm/image_file.c cli/vm/image_file.h \
 	cli/vm/draft.c cli/vm/draft.h \
 	cli/vm/external.c cli/vm/external.h \
 	cli/vm/from_host.c cli/vm/from_host.h \

@@ -16,6 +16,7 @@ libcommon_a_SOURCES = \
 	clusterd/common/free_space.h \
 	clusterd/common/ipc.h \
 	clusterd/common/memory_time.h \
+	clusterd/common/shortcomings.c clusterd/common/shortcomings.h \
 	clusterd/common/shutdown_time.h \
 	clusterd/common/name.c clusterd/common/name.h \
 	clusterd/common/net_disk.c clusterd/common/net_disk.h \
@@ -49,6 +50,7 @@ libjson_a_SOURCES = \
 	clusterd/common/process.c clusterd/common/process.h \
 	clusterd/common/progress_line.c clusterd/common/progress_line.h \
 	clusterd/common/pump.c clusterd/common/pump.h \
+	clusterd/common/shortcomings_json.c clusterd/common/shortcomings_json.h \
 	clusterd/common/uploads.c clusterd/common/uploads.h \
 	clusterd/common/json.c clusterd/common/json.h clusterd/common/json_access.h \
 	clusterd/common/new_disks.h \

@@ -17,6 +17,7 @@
 #include "common/json_access.h"
 #include "common/progress_line.h"
 #include "common/rc.h"
+#include "common/shortcomings_json.h"
 #include "common/units.h"
 #include "common/clock.h"
 #include "backup/history.h"
@@ -290,6 +291,7 @@ static int parse_backup_request(struct backup *b, struct json_object *request, s
     copy_json_string_member(b->vm.uuid, sizeof b->vm.uuid, request, "uuid");
     copy_json_string_member(b->vm.folder, sizeof b->vm.folder, request, "volume");
     b->vm.no_freeze = strcmp(message_get_text(get_json(request, "settings"), "freeze"), "no") == 0;
+    b->vm.freeze_windows = strcmp(message_get_text(get_json(request, "settings"), "freeze"), "yes") == 0;
     b->wait_ms = (int64_t)message_get_number(request, "wait_ms");
     b->to = (struct sender){.target = &backup_directory,
                             .work = &b->work,
@@ -361,9 +363,6 @@ static int run_backup_cycle(struct backup *b, struct err *e)
     } while (rc == RC_BUSY && check_vm_stayed_off(b, e) == RC_OK &&
              wait_before_busy_vm_retry(e, until, said));
     progress_line_erase(&now.line);
-    if (rc == RC_OK && now.news.omitted.rc != RC_OK) {
-        (void)fprintf(stderr, "%s: warning: the backup is incomplete: %s\n", now.name, now.news.omitted.msg);
-    }
     return rc;
 }
 
@@ -455,16 +454,22 @@ static void append_sentence(char *text, size_t size, const char *prefix, const c
     }
 }
 
-/* clusterctl names the omissions beforehand, but nobody sees that for a scheduled backup. */
+/* clusterctl names pending changes beforehand, but nobody sees that for a scheduled backup. */
 static void put_warning(const struct backup *b, struct json_object *result)
 {
-    char text[1024] = "";
+    const char *accepted = message_get_text(get_json(b->request, "settings"), "accept_shortcomings");
+    char text[1024] = "", shortcomings[SHORTCOMINGS_SIZE];
 
+    shortcomings_put_json(result, now.news.shortcomings, accepted, now.name);
+    if (get_json(b->request, "request") != NULL && now.news.shortcomings[0] != '\0') {
+        put_text(result, "shortcoming_list", now.news.shortcomings);
+    }
+    shortcomings_describe(now.news.shortcomings, accepted, shortcomings);
+    append_sentence(text, sizeof text, "the backup has shortcomings: ", shortcomings);
     append_sentence(text, sizeof text, "", b->history.warning);
     if (get_json(b->request, "request") != NULL && message_get_number(b->request, "request") == 0) {
         append_sentence(text, sizeof text, "the backup omits the VM's pending changes: ",
                         message_get_text(b->request, "pending"));
-        append_sentence(text, sizeof text, "the backup is incomplete: ", now.news.omitted.msg);
     }
     if (text[0] != '\0') {
         backup_report_put_text(result, "warning", text);

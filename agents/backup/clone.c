@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/captures.h"
 #include "base/freeze.h"
 #include "common/json_access.h"
 #include "common/rc.h"
@@ -25,6 +26,7 @@
 #define WRITE_MAX (1u << 20)
 
 struct clone {
+    bool freezes_windows;
     struct source source;
     const char *home; /* the volume for `scratch` */
     char scratch[64], scratch_path[PATH_MAX];
@@ -104,7 +106,8 @@ static int open_copy(struct clone *c, const struct new_disk *d, struct err *e)
 static int read_source(struct clone *c, struct err *e)
 {
     struct capture *capture = &c->source.capture;
-    struct freeze freeze = {.uuid = c->source.uuid};
+    struct freeze freeze = {.uuid = c->source.uuid, .includes_windows = c->freezes_windows};
+    AUTO_CLOSE int mark = captures_mark_as_clone(c->source.uuid);
     int rc, ended;
 
     capture->moment = capture->unmarked = c->source.keeper == NULL; /* a stopped VM does not write */
@@ -217,6 +220,7 @@ static int open_source(struct clone *c, struct json_object *request, const char 
              : source_open_running_vm(&c->source, message_get_text(vm, "uuid"), targets, c->scratch_path,
                                       false, e);
     c->source.agent = c->source.agent && strcmp(message_get_text(vm, "freeze"), "no") != 0;
+    c->freezes_windows = strcmp(message_get_text(vm, "freeze"), "yes") == 0;
     rc = rc == RC_OK ? marks_query_dirty_bitmaps(&c->source.qmp, &c->source.disks, e) : rc;
     return rc == RC_OK ? put_sizes(c, get_json(request, "disks"), e) : rc;
 }

@@ -108,7 +108,8 @@ static void drop_disks_not_in_backup(struct restore *r)
 
         if (k->below == 0 && k->writable && k->source_node != NULL &&
             find_backup_image_of_disk(r, k->target) == NULL) {
-            add_note(r, "disk %.64s is not in the backup and was left out of the restored VM", k->target);
+            add_note(r, "warning: disk %.64s is not in the backup and was left out of the restored VM",
+                     k->target);
             xml_remove_element(k->node);
         }
     }

@@ -25,6 +25,7 @@ libreplica_a_SOURCES = \
 	agents/replica/send/schedule.c agents/replica/send/schedule.h \
 	agents/replica/send/send.c agents/replica/send/send.h \
 	agents/replica/send/source.c agents/replica/send/source.h \
+	agents/replica/send/source_disks.c agents/replica/send/source_disks.h \
 	agents/replica/send/spool.c agents/replica/send/spool.h \
 	agents/replica/send/tasks.c agents/replica/send/tasks.h \
 	agents/replica/store/definition.c agents/replica/store/definition.h \

@@ -451,6 +451,19 @@ static void report_passed_boot_test(struct replicator *r, const struct schedule_
     (void)report_to_clusterd(r, "replica report", args);
 }
 
+static void report_shortcomings(struct replicator *r, const struct work_vm *vm, const char *list)
+{
+    struct json_object *args;
+
+    if (vm == NULL || strcmp(vm->shortcomings, list) == 0) {
+        return;
+    }
+    args = json_object_new_object();
+    put_text(args, "vm", vm->name);
+    put_text(args, "shortcomings", list);
+    (void)report_to_clusterd(r, "replica report", args);
+}
+
 /* `vm rename` waits for this report. */
 static void report_acknowledged_name(struct replicator *r, struct schedule_entry *t, const struct work_vm *vm)
 {
@@ -545,6 +558,7 @@ static void handle_finished_task(struct replicator *r, struct task *t)
         if (t->rc == RC_OK) { /* only a successful cycle is sure to have fetched the boot test result */
             turn->proven_ms = t->news.proven_ms;
             (void)snprintf(turn->unproven, sizeof turn->unproven, "%s", t->news.unproven);
+            report_shortcomings(r, vm, t->news.shortcomings);
         }
         schedule_record_cycle_result(turn, vm, t->rc, &t->news.err, age, t->begin, monotonic_ms());
         r->soon = r->soon || (vm != NULL && vm->wish != 0 && t->rc == RC_OK);

@@ -98,7 +98,8 @@ export const ACTIONS = {
     size: [{command: "vm set", label: "Resize", button: "Save", initial: vmSettings, common: ["memory=", "cpus="]}],
     boot: [{command: "vm boot-order", label: "Change order", title: "Change the boot order of", button: "Save"}],
     disks: [
-        {command: "vm disk add", label: "Add disk", title: "Add a disk to", button: "Add", common: ["--storage"]},
+        {command: "vm disk add", label: "Add disk", title: "Add a disk to", button: "Add",
+            common: ["2", "--image", "--storage"]},
         {command: "vm disk attach", label: "Attach disk", title: "Attach an existing disk to", button: "Attach"},
         {command: "vm media insert", label: "Insert medium", title: "Insert a medium into", button: "Insert",
             offers: mediumOffers},

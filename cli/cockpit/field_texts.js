@@ -92,7 +92,9 @@ export const FIELD_TEXTS = {
     "vm rename": {"2": ["New name"]},
     "vm remove": {"--disks": ["Delete its disks"]},
     "vm boot-order": {"2": ["Devices", "Disks and MAC addresses, in the order in which they are tried.", "sda vda"]},
-    "vm disk add": {"2": ["Size", "", "50G"], "--storage": ["Volume"]},
+    "vm disk add": {
+        "2": ["Size", "", "50G"], "--image": ["Image", "A file to convert."], "--storage": ["Volume"],
+    },
     "vm disk attach": {"2": ["Image", "A file or block device on a volume."]},
     "vm disk resize": {"3": ["New size", "Or the increase, such as +10G.", "50G"]},
     "vm disk limit": {

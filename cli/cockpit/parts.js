@@ -78,7 +78,7 @@ const WEIGHT = {
     ok: "good", receiving: "good", behind: "bad", unproven: "bad", new: "busy", copying: "busy",
     removing: "busy", partial: "bad", drained: "off", paused: "off", suspended: "off",
     refused: "bad", overdue: "bad", damaged: "bad", "in progress": "busy", frozen: "bad", hung: "bad",
-    sleeping: "off",
+    sleeping: "off", shortcomings: "bad",
 };
 
 /**

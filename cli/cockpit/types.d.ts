@@ -193,6 +193,7 @@ interface VmDetails extends Vm, VmUsage {
         schedule?: string | null;
         to?: string | null;
         damage?: string | null;
+        shortcomings?: {text: string}[];
         last: string | null; next: string | null; node: string | null; overdue: boolean; error: string | null;
         request?: {folder: string | null; error: string | null};
     };

@@ -15,7 +15,7 @@
 
 #define PER_VM_DRBD                                                                                          \
     "move each disk to its own DRBD resource, and use /dev/drbd/by-res/RESOURCE/0 in the domain XML; see "   \
-    "docs/storage.md"
+    "docs/drbd.md"
 #define BY_HAND "add the storage manually as described in docs/storage.md, then run: clusterctl vm add FILE"
 
 static const char *const lvm_agents[] = {"LVM-activate", "LVM", NULL};

@@ -36,7 +36,7 @@ static const struct creating_command {
 } commands[] = {
     {"vm create", 0, NONE, NONE, vm_create_check},
     {"vm clone", 1, 0, NONE, cloud_init_check_options},
-    {"vm disk add", 0, 0, NONE, NULL},
+    {"vm disk add", 0, 0, NONE, vm_disk_add_check},
     {"vm import", NONE, NONE, 0, vm_import_check},
     {"vm restore", NONE, NONE, 0, NULL},
     {"volume upload", NONE, NONE, 0, upload_check},

@@ -23,6 +23,7 @@ bool creation_image_is_template(const char *image);
 /* ---- the files in cmd/: the mistakes that need no operation to be found ---- */
 
 int vm_create_check(struct cli *c);
+int vm_disk_add_check(struct cli *c);
 int vm_import_check(struct cli *c);
 int upload_check(struct cli *c);
 

@@ -66,6 +66,7 @@ int new_disks_init(struct new_disks *n, struct cli *c, const char *vm_name, cons
     }
     clone_generate_uuid(id);
     id[NEW_DISKS_ID_LENGTH] = '\0';
+    id[0] = id[0] == '0' ? 'f' : id[0]; /* a small number would look like a replica's (common/store_path.h) */
     n->request = client_args("id", id, "vm", vm_name, "uuid", n->uuid, NULL);
     put_bool(n->request, "quiet", c->json || c->xml);
     put_bool(n->request, "dry_run", cli_flag(c, "dry-run"));

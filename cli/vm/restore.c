@@ -74,6 +74,11 @@ static int add_restored_vm(const struct new_disks *n)
     if (settings != NULL) {
         json_object_object_del(settings, "start_after");
     }
+    /* Before accept_shortcomings existed, the default of freeze was written "yes". */
+    if (settings != NULL && !json_object_object_get_ex(settings, "accept_shortcomings", NULL) &&
+        strcmp(out_text(settings, "freeze"), "yes") == 0) {
+        json_object_object_del(settings, "freeze");
+    }
     return arrival_add_vm_to_cluster(n->c, out_text(n->request, "vm"), n->result, settings);
 }
 

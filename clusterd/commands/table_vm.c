@@ -486,12 +486,15 @@ const struct command vm_commands[] = {
              {.option = "dry-run", .help = "only show which images would lose the snapshot"},
              {.key = "confirm_images", .type = ARG_FLAG}}},
     {.name = "vm disk add",
-     .summary = "create an empty disk and attach it to a VM",
-     .details = "SIZE is a size such as 50G. A running VM gets a virtio or SCSI disk immediately, and a SATA "
-                "disk at its next cold start.",
+     .summary = "give a VM an empty disk, or a copy of an image",
+     .details = "SIZE is a size such as 50G. With --image, it is optional and enlarges the copy. A running VM gets "
+                "a virtio or SCSI disk immediately, and a SATA disk at its next cold start.",
      .local = true,
      .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE},
-             {.word = "SIZE", .type = ARG_BYTES, .min = 1, .max = DISK_MAX, .needed = ON_LINE},
+             {.word = "SIZE", .type = ARG_BYTES, .min = 1, .max = DISK_MAX},
+             {.option = "image", .value = "FILE", .type = ARG_PATH,
+              .help = "a raw, qcow2, VMDK, VHDX, VHD or VDI image to convert, as for `clusterctl vm create`"},
+             SOURCE_OPTIONS,
              {.option = "storage", .value = "VOLUME", .type = ARG_VOLUME,
               .help = "the volume for the disk (default: that of the VM's first disk)"},
              {.option = "bus", .value = "BUS", .type = ARG_WORD, .choices = "virtio|scsi|sata",
@@ -500,7 +503,8 @@ const struct command vm_commands[] = {
     {.name = "vm disk attach",
      .summary = "attach an existing disk to a VM",
      .details = "IMAGE is a file on a volume, or a block device or Ceph image of a volume, such as one that "
-                "`clusterctl vm disk remove` has kept. It must not belong to another VM.",
+                "`clusterctl vm disk remove` has kept. It must not belong to another VM, a backup or a replica. "
+                "For formats other than raw and qcow2, use `clusterctl vm disk add VM --image FILE`.",
      .local = true,
      .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE},
              {.word = "IMAGE", .type = ARG_PATH, .needed = ON_LINE},

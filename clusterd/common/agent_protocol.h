@@ -277,6 +277,9 @@
       "The name of the snapshot or, for a resize, the disk's target, such as vda.")                           \
     X(freeze, OCF_BOOLEAN, "1", false, false, "freeze the guest's file systems for a snapshot",               \
       "If not set, the snapshot of a running VM is crash-consistent even if the guest runs an agent.")        \
+    X(freeze_windows, OCF_BOOLEAN, "0", false, false, "also freeze a Windows guest",                          \
+      "By default, Windows takes a freeze for a full backup, which breaks the guest's differential "          \
+      "backups.")                                                                                             \
     X(description, OCF_STRING, "", false, false, "description of a new snapshot",                             \
       "A text that is stored with the snapshot.")                                                             \
     X(size, OCF_STRING, "", false, false, "new size of a disk, in bytes",                                     \

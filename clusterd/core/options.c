@@ -105,6 +105,16 @@ static int validate_notes(const char *key, const char *value, struct err *err)
                    OPTION_TEXT_SIZE - 1);
 }
 
+static int validate_shortcomings(const char *key, const char *value, struct err *err)
+{
+    if (shortcomings_is_valid_setting(value)) {
+        return 0;
+    }
+    return err_set(err, RC_USAGE,
+                   "invalid value '%.200s' for %s: expected a comma-separated list of " SHORTCOMING_FORMS,
+                   value, key);
+}
+
 static const struct option_row vm_table[] = {
 #define X(field, dflt, min, max, level, help)                                                                \
     {#field, NULL, help, dflt, min, max, level, .offset = offsetof(struct vm_settings, field)},
@@ -433,6 +443,12 @@ int vm_settings_set(struct vm_settings *s, unsigned level, const char *key, cons
 
     if (strcmp(key, "storage_loss") == 0 && check_choice(level, key, value, err) != 0) {
         return RC_REFUSED;
+    }
+    if (level < FREEZE_AUTO_LEVEL && strcmp(key, "freeze") == 0) {
+        if (strcmp(value, "auto") == 0) {
+            return refuse_level(err, "freeze=auto", FREEZE_AUTO_LEVEL, level);
+        }
+        value = strcmp(value, "yes") == 0 ? "auto" : value;
     }
     if (level < BACKUP_POLICY_LEVEL && is_schedule && strpbrk(value, ",-") != NULL) {
         return refuse_level(err, "a list of weekdays", BACKUP_POLICY_LEVEL, level);

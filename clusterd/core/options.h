@@ -11,6 +11,7 @@
 #include "common/cluster_address.h"
 #include "common/err.h"
 #include "common/name.h"
+#include "common/shortcomings.h"
 #include "common/shutdown_time.h"
 
 #include <stdbool.h>
@@ -227,9 +228,9 @@
       "action when the VM's bridge loses its uplink on its node; default: use the cluster option")           \
     X(template, 0, "no|yes", 8,                                                                              \
       "whether the VM is a template, which never starts and from which VMs are cloned")                      \
-    X(freeze, 1, "no|yes", 10,                                                                               \
+    X(freeze, FREEZE_AUTO, "no|auto|yes", 10,                                                                \
       "whether the guest agent freezes the guest's file systems for backups, snapshots, clones and "         \
-      "replicas")                                                                                            \
+      "replicas; auto: unless the guest runs Windows")                                                       \
     X(displace, 1, "no|yes", 10, "whether the VM may be shut down to make room for a VM of higher priority")
 
 /* X(field, level, help) for lists of VMs; the field holds their names, with commas */
@@ -246,7 +247,14 @@
       "directory for the VM's backups, which must be mounted on every node; default: use the cluster "       \
       "option")                                                                                              \
     X(tags, 9, validate_tags, "labels for selecting VMs with --tag: NAME[,NAME], or none")                   \
-    X(notes, 9, validate_notes, "a line of free text about the VM, or none")
+    X(notes, 9, validate_notes, "a line of free text about the VM, or none")                                 \
+    X(accept_shortcomings, SHORTCOMINGS_LEVEL, validate_shortcomings,                                        \
+      "comma-separated shortcomings of the VM's backups and replica that are not "                           \
+      "problems: " SHORTCOMING_FORMS ", or none")
+
+enum freeze_setting { FREEZE_NO, FREEZE_AUTO, FREEZE_YES };
+/* Below this feature level, FREEZE_AUTO is written "yes". */
+#define FREEZE_AUTO_LEVEL 11
 
 #define BACKUP_KEEP_DEFAULT 7
 

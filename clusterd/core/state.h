@@ -494,6 +494,7 @@ struct vm_replica {
     char new_name[NAME_SIZE];
     int64_t new_name_ms;
     bool new_name_acknowledged;
+    char shortcomings[SHORTCOMINGS_SIZE]; /* of the last cycle; level 11 */
 };
 
 /* Where VMs may run. Hard: apart, together, possible owners. Soft: preferred owners, guests. */
@@ -571,8 +572,9 @@ struct backup_request {
     int64_t time_ms;
     uint32_t points;
     bool quiesced, copied;
-    char warning[TEXT_SIZE]; /* level 9 */
-    bool by_operator;        /* the user has only the role level `operate`; level 9 */
+    char warning[TEXT_SIZE];              /* level 9 */
+    bool by_operator;                     /* the user has only the role level `operate`; level 9 */
+    char shortcomings[SHORTCOMINGS_SIZE]; /* level 11 */
 };
 
 enum backup_origin { BACKUP_SCHEDULED, BACKUP_REQUESTED, BACKUP_LOCAL, BACKUP_ORIGINS };
@@ -606,6 +608,7 @@ struct vm_backup {
     /* Level 10. */
     uint64_t writer;           /* index of the event that added the VM; 0: it was added at a lower level */
     uint32_t chosen_retention; /* a bit for each enum retention_setting that `vm set` has named */
+    char shortcomings[SHORTCOMINGS_SIZE]; /* of the newest recovery point; level 11 */
 };
 
 /* C7: the lock that has refused the VM's last start (vm/lock_wait.h). Level 9. */

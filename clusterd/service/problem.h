@@ -130,9 +130,11 @@ enum severity {
     X(OVERLAY_LEFT_OVER, "overlay-left-over", INFO) /* an unused overlay whose backing file was modified */ \
     /* Other problems. */ \
     X(REPLICA_BEHIND, "replica-behind", RISK) /* replication lags or fails */ \
+    X(REPLICA_SHORTCOMING, "replica-shortcoming", RISK) \
     X(REPLICA_TEST_FAILED, "replica-test-failed", RISK) \
     X(BACKUP_FAILED, "backup-failed", RISK) /* the last scheduled backup */ \
     X(BACKUP_DAMAGED, "backup-damaged", RISK) \
+    X(BACKUP_SHORTCOMING, "backup-shortcoming", RISK) \
     X(BACKUP_OVERDUE, "backup-overdue", RISK) \
     X(SITE_FAILOVER_STUCK, "site-failover-stuck", DOWN) /* the VM waits for the other site's answer (H1) */ \
     X(NETWORK_DOWN, "network-down", RISK) \

@@ -540,15 +540,15 @@ static void add_backup_metrics(struct families *f)
     const struct state *s = f->v->s;
     int64_t now_ms = view_now_ms();
 
-    begin_metric_family(f, "clusterd_vm_backup_ok", "gauge",
-                        "0 if the VM's last scheduled backup failed or the next is overdue, otherwise 1. VMs "
-                        "without a backup schedule have no sample.");
+    begin_metric_family(
+        f, "clusterd_vm_backup_ok", "gauge",
+        "0 if the VM's last scheduled backup failed or has shortcomings that are not accepted, or "
+        "the next is overdue, otherwise 1. VMs without a backup schedule have no sample.");
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *vm = s->vm[i];
 
         if (backup_schedule_text(s, vm)[0] != '\0') {
-            add_sample(f, vm->backup.failed_ms == 0 && !backup_is_overdue(s, vm, f->v->world.self, now_ms),
-                       "vm", vm->name, NULL);
+            add_sample(f, backup_is_good(s, vm, f->v->world.self, now_ms), "vm", vm->name, NULL);
         }
     }
     begin_metric_family(f, "clusterd_vm_backup_timestamp_seconds", "gauge",

@@ -244,6 +244,14 @@ static void images_of_backups_are_recognized_by_their_paths(void **unused)
     assert_false(store_path_is_forbidden("/v/db-01234567-89ab-cdef-0123-456789abcdef/vda.qcow2", other));
     assert_false(store_path_is_forbidden("/v/db/vda.0.qcow2", other));
     assert_false(store_path_is_forbidden("rbd:vms/db", other));
+#define DEVICE "vm-db-vda-01234567-89ab-cdef-0123-456789abcdef"
+    assert_true(store_path_is_forbidden("rbd:vms/" DEVICE ".m1799163000-0", other));
+    assert_true(store_path_is_forbidden("/dev/san/" DEVICE ".m1799163000-712", other));
+    assert_true(store_path_is_forbidden(
+        "/dev/mapper/san-vm--db--vda--01234567--89ab--cdef--0123--456789abcdef.m1799163000--0", other));
+    assert_false(store_path_is_forbidden("/dev/san/" DEVICE ".m1799163000-0", own));
+    assert_false(store_path_is_forbidden("/dev/san/" DEVICE ".m1799163000-2882400001", other)); /* created */
+    assert_false(store_path_is_forbidden("rbd:vms/" DEVICE ".m3-4711", other));                 /* migrated */
 }
 
 static void an_existing_disk_in_a_backup_is_a_problem(void **unused)

@@ -46,6 +46,8 @@ static bool parse_vm_entry(struct json_object *o, struct work_vm *v)
     v->running = message_get_bool(o, "running");
     v->suspended = message_get_bool(o, "suspended");
     v->no_freeze = message_get_bool(o, "no_freeze");
+    v->freeze_windows = message_get_bool(o, "freeze_windows");
+    (void)snprintf(v->shortcomings, sizeof v->shortcomings, "%s", message_get_text(o, "shortcomings"));
     v->off = message_get_bool(o, "off");
     v->paused = message_get_bool(o, "paused");
     v->sync = message_get_number(o, "sync");

@@ -22,6 +22,8 @@
  *   "name", "uuid", "site", "running", "suspended", "priority"
  *   "off"          the VM is stopped, and nothing is using its disks
  *   "no_freeze"    its file systems must not be frozen
+ *   "freeze_windows"  they are frozen even if the guest runs Windows
+ *   "shortcomings" those of the replica that clusterd knows (common/shortcomings.h)
  *   "paused"       its replication is paused
  *   "sync"         increases when an operator requests an immediate cycle
  *   "asked"        the number of an open question whether the site has taken the VM over, or 0
@@ -72,6 +74,7 @@
 #include "common/guest_address.h"
 #include "common/name.h"
 #include "common/rate_hours.h"
+#include "common/shortcomings.h"
 #include "replica/protocol/wire.h"
 
 #define WORK_SITES_MAX 64
@@ -89,7 +92,9 @@ struct work_vm {
     char name[NAME_SIZE], known_as[NAME_SIZE], uuid[40], site[NAME_SIZE];
     bool acknowledged;
     bool running, off, paused, busy, ran, leaving;
-    bool no_freeze; /* the VM has the setting freeze=no */
+    bool no_freeze;      /* the VM has the setting freeze=no */
+    bool freeze_windows; /* it has freeze=yes */
+    char shortcomings[SHORTCOMINGS_SIZE];
     bool suspended; /* the guest is paused (whereas `paused` means that its replication is) */
     char memory[4096];
     uint64_t memory_tag;

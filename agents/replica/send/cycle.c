@@ -11,6 +11,7 @@
 #include "common/clock.h"
 #include "common/rc.h"
 #include "move/last_cycle.h"
+#include "replica/send/source_disks.h"
 #include "vm/image_marks.h"
 
 #define TAG_MAX 64
@@ -172,8 +173,9 @@ static int open_vm_and_run_cycle(struct cycle *c, struct err *e)
     int told;
 
     if (rc == RC_OK) { /* a backup omits shared and LUN disks instead of failing */
-        rc = source_check_no_shared_or_lun_disk(c->vm, vm->disks, c->to->backup ? &c->news->omitted : e);
-        rc = c->to->backup ? RC_OK : rc;
+        rc = c->to->backup
+                 ? source_disks_add_shortcomings(c->vm, c->to->site->folder, c->news->shortcomings, e)
+                 : source_check_no_shared_or_lun_disk(c->vm, vm->disks, e);
     }
     if (rc != RC_OK) {
         return rc;
@@ -208,6 +210,10 @@ static int open_vm_and_run_cycle(struct cycle *c, struct err *e)
     if (rc != RC_OK && c->to->backup &&
         source_qemu_has_exited(c->vm)) { /* as in a revert; the backup retries */
         return err_set(e, RC_BUSY, "the VM was stopped or restarted while its disks were being read");
+    }
+    if (rc != RC_OK && rc != RC_BUSY && definition == NULL && source_disks_were_unplugged(c->vm)) {
+        *e = (struct err)ERR_INIT;
+        return err_set(e, RC_BUSY, "a disk was unplugged while the VM's disks were being read");
     }
     c->figures.still = rc == RC_OK && still != 0 ? still : c->figures.still;
     if (rc == RC_OK && definition != NULL) {

@@ -23,13 +23,13 @@ struct cycle_status {
     /* A full copy is running, because this is the first cycle, the dirty bitmaps were lost, or a large
      * backlog of changes must be sent. */
     bool copying;
-    uint64_t bytes, of;       /* bytes read so far and in total, during a full copy */
-    int64_t point_ms;         /* time of the replica's newest complete point; 0 if unknown */
-    char known_as[NAME_SIZE]; /* the name that the site shows for the replica; empty if unknown */
-    int64_t proven_ms;        /* time of the last successful boot test; 0 if none or unknown */
-    char unproven[512];       /* why the last boot test failed; "" if it passed */
-    struct err err;           /* why the cycle failed */
-    struct err omitted;       /* if a backup had to leave out a disk, the reason */
+    uint64_t bytes, of;                   /* bytes read so far and in total, during a full copy */
+    int64_t point_ms;                     /* time of the replica's newest complete point; 0 if unknown */
+    char known_as[NAME_SIZE];             /* the name that the site shows for the replica; empty if unknown */
+    int64_t proven_ms;                    /* time of the last successful boot test; 0 if none or unknown */
+    char unproven[512];                   /* why the last boot test failed; "" if it passed */
+    struct err err;                       /* why the cycle failed */
+    char shortcomings[SHORTCOMINGS_SIZE]; /* of the recovery point that the cycle has made */
 };
 
 /*

@@ -98,7 +98,7 @@ static int finish_recovery_point(struct cycle *c, struct err *e)
 /* Writes to the spool all changes since the mark c->since, as they were at one instant on all disks. */
 static int capture_consistent_disk_changes(struct cycle *c, struct err *e)
 {
-    struct freeze freeze = {.uuid = c->to->vm->uuid};
+    struct freeze freeze = {.uuid = c->to->vm->uuid, .includes_windows = c->to->vm->freeze_windows};
     struct capture *k = &c->vm->capture;
     int rc, ended;
 
@@ -115,6 +115,9 @@ static int capture_consistent_disk_changes(struct cycle *c, struct err *e)
     }
     rc = cycle_build_delta_head(c, k->point, e);
     c->head.quiesced = freeze.held;
+    if (cycle_is_backup(c) && freeze.failure[0] != '\0') {
+        shortcomings_add(c->news->shortcomings, SHORTCOMING_NOT_FROZEN, freeze.failure);
+    }
     spool_begin_delta(&c->spool, &c->head);
     rc = rc == RC_OK ? capture_read_disks(k, spool_disk_range, c, e) : rc;
     ended = capture_end_disk_export(k, rc == RC_OK ? e : NULL);

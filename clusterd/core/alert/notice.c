@@ -52,6 +52,21 @@ static struct hash hash_backup_damage(const struct vm *vm)
     return hash_bytes((struct hash){0, 0}, text, strlen(text));
 }
 
+static const char *replica_shortcomings(const struct vm *vm)
+{
+    return vm->replica != NULL ? vm->replica->shortcomings : "";
+}
+
+/* Zero if none is open. */
+static struct hash hash_shortcomings(const struct vm *vm, const char *list)
+{
+    const struct hash none = {0, 0};
+    char names[SHORTCOMINGS_SIZE];
+
+    shortcomings_name(list, vm->set.accept_shortcomings, names);
+    return names[0] != '\0' ? hash_bytes(none, names, strlen(names)) : none;
+}
+
 static bool fence_device_is_failing(const struct state *s, const char *name)
 {
     const struct fence_device *f = state_fence(s, name);
@@ -94,6 +109,10 @@ void notice_capture_baseline(const struct apply *a, struct notice_baseline *b)
     b->backup_failed = vm != NULL && vm->backup.failed_ms != 0;
     b->backup_overdue = vm != NULL && vm->backup.overdue;
     b->backup_damage = hash_backup_damage(vm);
+    if (vm != NULL) {
+        b->backup_shortcomings = hash_shortcomings(vm, vm->backup.shortcomings);
+        b->replica_shortcomings = hash_shortcomings(vm, replica_shortcomings(vm));
+    }
     v = state_volume(a->s, b->subject);
     b->broken = v != NULL && v->error[0] != '\0';
     b->lost = v != NULL ? v->lost : 0;
@@ -336,6 +355,9 @@ static void fill_replica_notice(const struct event *e, const struct vm *vm, stru
 {
     const struct vm_replica *r = vm->replica;
 
+    if (event_get(e, "shortcomings") != NULL && event_get(e, "state") == NULL) {
+        return;
+    }
     if (event_get(e, "proven") != NULL) {
         return; /* a successful daily test boot needs no notice */
     }
@@ -372,6 +394,26 @@ static void fill_backup_notice(const struct notice_baseline *b, const struct vm 
                    vm->name);
     } else if (!failed && !vm->backup.overdue && (b->backup_failed || b->backup_overdue)) {
         set_notice(n, ALERT_VM | ALERT_PROBLEM, true, "the backup of VM '%s' is up to date again", vm->name);
+    }
+}
+
+/* Reports a change of the open shortcomings of a `copy`, after any bad news about the same entry. */
+static void fill_shortcomings_notice(const struct vm *vm, const char *copy, const char *list,
+                                     struct hash before, struct notice *n)
+{
+    char text[SHORTCOMINGS_SIZE], earlier[sizeof n->text];
+
+    if (hash_eq(before, hash_shortcomings(vm, list))) {
+        return;
+    }
+    text_copy(earlier, sizeof earlier, n->classes != 0 && !n->good ? n->text : "");
+    shortcomings_describe(list, vm->set.accept_shortcomings, text);
+    if (text[0] != '\0') {
+        set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "%s%sthe %s of VM '%s' has shortcomings: %s", earlier,
+                   earlier[0] != '\0' ? "; " : "", copy, vm->name, text);
+    } else if (earlier[0] == '\0') {
+        set_notice(n, ALERT_VM | ALERT_PROBLEM, true,
+                   "the shortcomings of the %s of VM '%s' are gone or accepted", copy, vm->name);
     }
 }
 
@@ -429,6 +471,8 @@ static void fill_vm_notice(const struct apply *a, const struct notice_baseline *
     } else if (o != NULL && o->state >= OPS_DONE && !op_is_part_of_group_migration(a->s, o)) {
         fill_vm_op_notice(a, vm, o, n);
     }
+    fill_shortcomings_notice(vm, "last backup", vm->backup.shortcomings, b->backup_shortcomings, n);
+    fill_shortcomings_notice(vm, "replica", replica_shortcomings(vm), b->replica_shortcomings, n);
 }
 
 /* Describes a node that has lost or regained access to a volume (D8). */

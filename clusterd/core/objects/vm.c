@@ -284,6 +284,9 @@ static void serialize_backup_request(struct codec *c, void *object)
         C_STR(c, r->warning);
         serialize_bool(c, &r->by_operator);
     }
+    if (c->level >= SHORTCOMINGS_LEVEL) {
+        C_STR(c, r->shortcomings);
+    }
 }
 
 static void serialize_optional_string(struct codec *c, char **text, size_t max)
@@ -472,6 +475,7 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, condition_ms), .level = 10},
     {MEMBER(vm, backup.writer), .level = 10},
     {MEMBER(vm, backup.chosen_retention), .level = 10},
+    {MEMBER(vm, backup.shortcomings), .level = SHORTCOMINGS_LEVEL},
     {MEMBER(vm, pace.scan_ms), .level = LARGE_VM_LEVEL},
     {MEMBER(vm, pace.exit_ms), .level = LARGE_VM_LEVEL},
     {MEMBER(vm, lost_from), .level = 10, .range = NODES_MAX + 1},
@@ -518,6 +522,7 @@ static const struct field replica_fields[] = {
     {MEMBER(vm_replica, new_name), .level = 9},
     {MEMBER(vm_replica, new_name_ms), .level = 9},
     {MEMBER(vm_replica, new_name_acknowledged), .level = 9},
+    {MEMBER(vm_replica, shortcomings), .level = SHORTCOMINGS_LEVEL},
 };
 const struct object_type replica_type = {"replica add", replica_fields, sizeof replica_fields / sizeof replica_fields[0]};
 

@@ -490,8 +490,10 @@ static void put_disk_change_params(struct vm_call *c)
     params_put(&c->param, VM_PARAM(change), "%s", disk_action_key(change->action));
     params_put(&c->param, VM_PARAM(change_name), "%s", change->name);
     params_put(&c->param, VM_PARAM(description), "%s", change->description);
-    if (c->vm->set.freeze == 0) {
+    if (c->vm->set.freeze == FREEZE_NO) {
         params_put(&c->param, VM_PARAM(freeze), "0");
+    } else if (c->vm->set.freeze == FREEZE_YES) {
+        params_put(&c->param, VM_PARAM(freeze_windows), "1");
     }
     params_put(&c->param, VM_PARAM(size), "%s%llu", change->relative ? "+" : "",
                (unsigned long long)change->bytes);

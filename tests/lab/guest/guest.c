@@ -7,7 +7,8 @@
  * At PORT it sends back what comes by TCP: the collector keeps a connection there (lablib/connection.py).
  * The power button ends the guest. Where it has a channel for a guest agent, a process answers there. After
  * its reply to "lab-hang" that process is stopped with the channel open, and the guest does nothing any more.
- * After "lab-slow-freeze" a freeze takes SLOW_S seconds.
+ * After "lab-slow-freeze" a freeze takes SLOW_S seconds. After "lab-fail-freeze" the next one fails. After
+ * "lab-windows" the agent names Windows as the OS.
  *
  * lab-guest NAME COLLECTOR PORT DIRTY-MIB-PER-SECOND DISKS PACE FULL-MIB
  * PACE: ticks and writes come so many times more seldom, where many guests share few processors.
@@ -253,15 +254,22 @@ static void suspend_to_ram(void)
 /* As qemu-guest-agent replies: "guest-sync" wants its number back. No file system is really frozen. */
 static void reply(int fd, const char *line)
 {
-    static bool slow, frozen, keeps_clock;
+    static bool slow, frozen, keeps_clock, fails, is_windows;
     const char *id = strstr(line, "\"id\":");
 
     slow = slow || strstr(line, "lab-slow-freeze") != NULL;
+    fails = fails || strstr(line, "lab-fail-freeze") != NULL;
+    is_windows = is_windows || strstr(line, "lab-windows") != NULL;
     keeps_clock = keeps_clock || strstr(line, "lab-keep-clock") != NULL;
     if (strstr(line, "guest-set-time") != NULL && !keeps_clock)
         set_clock(line);
     if (strstr(line, "guest-fsfreeze-status") != NULL) {
         dprintf(fd, "{\"return\": \"%s\"}\n", frozen ? "frozen" : "thawed");
+    } else if (strstr(line, "guest-get-osinfo") != NULL && is_windows) {
+        dprintf(fd, "{\"return\": {\"id\": \"mswindows\"}}\n");
+    } else if (strstr(line, "guest-fsfreeze-freeze") != NULL && fails) {
+        fails = false;
+        dprintf(fd, "{\"error\": {\"class\": \"GenericError\", \"desc\": \"fsfreeze hook has failed\"}}\n");
     } else if (strstr(line, "guest-fsfreeze-") != NULL) {
         frozen = strstr(line, "guest-fsfreeze-freeze") != NULL;
         sleep(frozen && slow ? SLOW_S : 0);
