@@ -5,7 +5,7 @@
 
 #include "common/cleanup.h"
 #include "common/rc.h"
-#include "domain/domain.h"
+#include "domain/qemu_disks.h"
 #include "replica/store/store_impl.h"
 
 static bool is_read(const struct source *s, const struct domain_disk *disk)
@@ -41,6 +41,11 @@ int source_disks_add_shortcomings(const struct source *s, const char *folder, ch
             shortcomings_add(list, SHORTCOMING_SAME_VOLUME, NULL);
         } else if (!is_read(s, disk) && disk->below == 0 && disk->writable && disk->source_node != NULL) {
             shortcomings_add(list, SHORTCOMING_OMITTED_DISK, disk->target);
+        }
+    }
+    for (struct qemu_disk disk = {.node = NULL}; qemu_disk_next(&d, &disk);) {
+        if (disk.writable) {
+            shortcomings_add(list, SHORTCOMING_OMITTED_DISK, "qemu-commandline");
         }
     }
     return RC_OK;
