@@ -33,6 +33,7 @@ static const struct ocf_param params[] = {VM_AGENT_PARAMS(OCF_PARAM, OCF_PARAM) 
     X(needs)                                                                                                 \
     X(needs_many)                                                                                            \
     X(images)                                                                                                \
+    X(switches)                                                                                              \
     X(sync)                                                                                                  \
     X(dump)                                                                                                  \
     X(test_route)                                                                                            \

@@ -22,8 +22,7 @@
 #include "base/ocf.h"
 #include "base/qemu.h"
 
-#define STAMPS      "/run/clusterd/stamps" /* has one link per volume, to this node's stamp file */
-#define KEEPERS     "/run/clusterd/disks"  /* each keeper locks the file VM_UUID.lock here */
+#define KEEPERS     "/run/clusterd/disks" /* each keeper locks the file VM_UUID.lock here */
 #define VOLUMES_MAX 64
 
 #define ANSWER_MS     6000 /* the longest that a hung volume delays a start */
@@ -62,14 +61,14 @@ static int take_disk_locks_in_all_stamp_files(const struct disk_locks *l, const 
                                               struct err *e)
 {
     long until = ocf_now_ms() + WAIT_MS;
-    DIR *d = opendir(STAMPS);
+    DIR *d = opendir(DISK_KEEPER_STAMPS);
     struct dirent *entry;
     int fd = RC_OK;
 
     while (d != NULL && fd != RC_BUSY && volumes < VOLUMES_MAX && (entry = readdir(d)) != NULL) {
         char *link = held[volumes].link, stamp[PATH_MAX] = "";
 
-        (void)snprintf(link, PATH_MAX, STAMPS "/%s", entry->d_name);
+        (void)snprintf(link, PATH_MAX, DISK_KEEPER_STAMPS "/%s", entry->d_name);
         fd = readlink(link, stamp, sizeof stamp - 1) > 0
                  ? take_locks_with_retry(l, stamp, powered_off_nodes, until, e)
                  : RC_NOT_FOUND;
@@ -251,7 +250,7 @@ int disk_keeper_start(const struct domain *d, enum disk_use use, const char *pow
     struct disk_locks l;
     int way[2], rc;
 
-    if (access(STAMPS, F_OK) != 0 || (has_keeper && use != DISK_RUNS)) {
+    if (access(DISK_KEEPER_STAMPS, F_OK) != 0 || (has_keeper && use != DISK_RUNS)) {
         return RC_OK;
     }
     disk_locks_list_for_domain(d, &l);
@@ -289,12 +288,12 @@ void disk_keeper_add_volume(const char *volume, const char *stamp_path)
 {
     char link[PATH_MAX], old[PATH_MAX] = "";
 
-    (void)snprintf(link, sizeof link, STAMPS "/%s", volume);
+    (void)snprintf(link, sizeof link, DISK_KEEPER_STAMPS "/%s", volume);
     if (readlink(link, old, sizeof old - 1) > 0 && strcmp(old, stamp_path) == 0) {
         return;
     }
     (void)unlink(link);
-    if (files_mkdirs(STAMPS, 0755, NULL) != RC_OK || symlink(stamp_path, link) < 0) {
+    if (files_mkdirs(DISK_KEEPER_STAMPS, 0755, NULL) != RC_OK || symlink(stamp_path, link) < 0) {
         ocf_say("note: cannot create '%s': %s; this volume cannot store the locks that stop two hosts from "
                 "using the same block device",
                 link, strerror(errno));
@@ -307,7 +306,7 @@ void disk_keeper_remove_volume(const char *volume)
     struct dirent *entry;
     DIR *d;
 
-    (void)snprintf(link, sizeof link, STAMPS "/%s", volume);
+    (void)snprintf(link, sizeof link, DISK_KEEPER_STAMPS "/%s", volume);
     d = unlink(link) == 0 ? opendir(KEEPERS) : NULL;
     while (d != NULL && (entry = readdir(d)) != NULL) {
         entry->d_name[strcspn(entry->d_name, ".")] = '\0';

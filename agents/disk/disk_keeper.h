@@ -12,6 +12,9 @@
 #include "common/err.h"
 #include "domain/domain.h"
 
+/* Has a link for each mounted volume of type `directory`, to this node's stamp file. */
+#define DISK_KEEPER_STAMPS "/run/clusterd/stamps"
+
 enum disk_use {
     DISK_STARTS,  /* the VM starts: its disks must not be in use by another VM */
     DISK_ARRIVES, /* live migration: both hosts use the disks for a while */

@@ -38,6 +38,7 @@
 #include "vm/definition.h"
 #include "vm/firmware_dir.h"
 #include "vm/image_marks.h"
+#include "vm/left_images.h"
 #include "vm/rbd_snapshots.h"
 #include "vm/vm.h"
 
@@ -630,6 +631,9 @@ static int copy_files_of_stopped_vm(struct action *a)
         rc = image_marks_check_successors(&vm.domain, &e); /* D2 */
     }
     if (rc == RC_OK) {
+        rc = left_images_check(&vm.domain, &e); /* D19: the copies would have no marker */
+    }
+    if (rc == RC_OK) {
         rc = rbd_snapshots_check_move(&vm.domain, &a->paths, &e);
     }
     rc = rc == RC_OK ? open_and_lock_original_files(&c, a->paths.v, a->paths.n, &vm.domain, &e) : rc;
@@ -638,6 +642,7 @@ static int copy_files_of_stopped_vm(struct action *a)
     if (rc == RC_OK) {
         uint64_t bytes = c.pace.copied + c.pace.unchanged;
 
+        left_images_unmark_copies(vm.uuid, &a->paths);
         ocf_say("copied: bytes=%" PRIu64 " ms=%ld shared=%" PRIu64 " unchanged=%" PRIu64, bytes,
                 ocf_now_ms() - began, c.pace.done > bytes ? c.pace.done - bytes : 0, c.pace.unchanged);
     } else {

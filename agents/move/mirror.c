@@ -19,6 +19,7 @@
 #include "vm/image_marks.h"
 #include "vm/rbd_snapshots.h"
 #include "vm/snapshots.h"
+#include "vm/switches.h"
 #include "vm/vm.h"
 #include "move/reuse.h"
 
@@ -254,6 +255,9 @@ static bool abort_block_copies(void)
         return false;
     }
     unmark_disks_that_stay();
+    if (!any_disk_uses_new_file()) {
+        switches_end_own(m.dom);
+    }
     return true;
 }
 
@@ -406,6 +410,7 @@ static int switch_disks_while_vm_paused(void)
         return rc;
     }
     switching = true;
+    switches_begin_own(m.dom);
     mark_switch_to_overlays();
     rc = exact_finish_copies_while_paused(&m, &why);
     if (rc == RC_OK && has_exact_copies(&m)) {

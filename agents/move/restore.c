@@ -27,6 +27,7 @@
 #include "vm/action.h"
 #include "vm/cpu.h"
 #include "vm/firmware.h"
+#include "vm/left_images.h"
 #include "vm/missing_media.h"
 #include "vm/tpm.h"
 #include "vm/vm.h"
@@ -403,6 +404,27 @@ static int prepare_local_definition(void)
     return rc == OCF_SUCCESS ? firmware_prepare_start(&vm.domain) : rc;
 }
 
+/* D19. A restore opens the images that the saved state names. They differ from the definition's if a switch
+ * could not be stored before the save. */
+static int check_saved_disks_were_not_left(virConnectPtr conn, const struct state *st, struct err *e)
+{
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+    AUTO_FREE char *saved = NULL;
+
+    if (*ocf_get("config") == '\0' || st->moved_ms != 0) { /* the latter gets the checks of a start */
+        return RC_OK;
+    }
+    if (vm_definition(&d, NULL) != RC_OK || left_images_check(&d, e) == RC_OK) {
+        return RC_OK;
+    }
+    domain_fini(&d);
+    saved = virDomainSaveImageGetXMLDesc(conn, f.file, 0);
+    if (saved == NULL || domain_load(saved, strlen(saved), "the saved state", &d, NULL) != RC_OK) {
+        return e->rc;
+    }
+    return left_images_check(&d, e);
+}
+
 static int prepare_definition_and_firmware(const struct state *st)
 {
     struct err e = ERR_INIT;
@@ -439,7 +461,8 @@ static int run_restore(struct action *a)
     if (rc == OCF_SUCCESS) {
         rc = vm_refuse_other_starters(a->conn);
     }
-    if (rc == OCF_SUCCESS && (known != RC_OK || check_saved_state_and_disks(&st, &e) != RC_OK)) {
+    if (rc == OCF_SUCCESS && (known != RC_OK || check_saved_state_and_disks(&st, &e) != RC_OK ||
+                              check_saved_disks_were_not_left(a->conn, &st, &e) != RC_OK)) {
         rc = refuse_saved_state(&e);
     }
     if (rc == OCF_SUCCESS && cpu_check_host_has_features(a->conn, ocf_get("cpu_features"), &e) != RC_OK) {

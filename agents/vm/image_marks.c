@@ -19,9 +19,8 @@
 #include "disk/image_set.h"
 #include "disk/rbd_image.h"
 #include "domain/snapshot.h"
+#include "vm/left_images.h"
 #include "volume/volume.h"
-
-#define DEFAULT_VOLUME_DIR "/var/lib/clusterd/volumes"
 
 #define REVERT_KEY "clusterd.revert" /* in the metadata of an RBD image */
 
@@ -238,13 +237,11 @@ static int compare_contents(const struct domain_disk *disk, const struct image_e
     return program_run_for_exit_status(args, environ, e);
 }
 
-/* Helper programs have no agent parameters. */
 static bool is_on_mounted_volume(const char *path)
 {
-    const char *volumes = *ocf_get("volume_dir") != '\0' ? ocf_get("volume_dir") : DEFAULT_VOLUME_DIR;
     char volume[PATH_MAX];
 
-    return volume_root_below(volumes, path, volume) && volume_is_mounted(volume);
+    return volume_root_below(volume_dir_or_default(), path, volume) && volume_is_mounted(volume);
 }
 
 /* A crash can also leave an overlay that is not yet a valid image. */
@@ -336,7 +333,7 @@ int image_marks_check_before_copy(const char *definition, struct err *e)
         image_marks_check_revert(&d, e) != RC_OK) {
         return e->rc;
     }
-    if (image_marks_check_successors(&d, e) != RC_OK) {
+    if (image_marks_check_successors(&d, e) != RC_OK || left_images_check(&d, e) != RC_OK) {
         err_hint(e, "first decide which image the VM uses; a start shows the choices: clusterctl vm start %s",
                  d.name);
         return e->rc;

@@ -43,7 +43,8 @@ int image_mark_successor(const char *image, const char *successor, const char *f
 /* Fails if the successor of one of a stopped VM's disks has, or may have, other contents than that disk. */
 int image_marks_check_successors(const struct domain *d, struct err *e);
 
-/* Both checks, for a backup, clone or replica of a stopped VM: the copy has no markers, and would start. */
+/* Both checks and that of left_images.h, for a backup, clone or replica of a stopped VM: the copy has no
+ * markers, and would start. */
 int image_marks_check_before_copy(const char *definition, struct err *e);
 
 #endif

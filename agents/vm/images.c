@@ -16,6 +16,7 @@
 #include "disk/image_set.h"
 #include "vm/action.h"
 #include "vm/image_marks.h"
+#include "vm/left_images.h"
 #include "vm/ownership.h"
 
 #define LIST_MAX    (16u << 20)
@@ -274,12 +275,13 @@ static bool image_blocks_start(const struct images_scan *c, size_t i, char why[R
     return image_differs_from_record(c, &c->files.v[i], why) || is_new_disk_in_backup(c, &c->files.v[i], why);
 }
 
-/* D2, D15. A change to the disks is how an unfinished revert is repeated or given up. */
+/* D2, D15, D19. A change to the disks is how an unfinished revert is repeated or given up. */
 static int check_markers(struct err *e)
 {
-    int rc = image_marks_check_successors(&vm.domain, e);
-
-    return rc == RC_OK && *ocf_get("change") == '\0' ? image_marks_check_revert(&vm.domain, e) : rc;
+    if (left_images_check(&vm.domain, e) != RC_OK || image_marks_check_successors(&vm.domain, e) != RC_OK) {
+        return e->rc;
+    }
+    return *ocf_get("change") == '\0' ? image_marks_check_revert(&vm.domain, e) : RC_OK;
 }
 
 /* Prints each reason not to start the VM, and returns their number. Copies the first reason to
@@ -346,6 +348,9 @@ static int check_and_accept_images(struct images_scan *c)
     if (check_images_before_start(c) != RC_OK || image_marks_remove(&vm.domain, MARK_MOVED, &c->e) != RC_OK) {
         return RC_FAILED;
     }
+    if (image_check_mode_is("confirmed") && left_images_unmark(&vm.domain, &c->e) != RC_OK) {
+        return RC_FAILED;
+    }
     /* Only a confirmed start gets here despite the marker of a revert. */
     return *ocf_get("change") == '\0' && image_check_mode_is("confirmed")
                ? image_marks_remove_revert(&vm.domain, &c->e)
@@ -366,7 +371,8 @@ static int check_hotplugged_images(struct images_scan *c, const struct domain *a
 
     if (read_recorded_image_list(c) != RC_OK ||
         image_set_collect_from_domain(added, ocf_get("volume_dir"), &c->files, &c->e) != RC_OK ||
-        image_marks_check_successors(added, &c->e) != RC_OK) {
+        image_marks_check_successors(added, &c->e) != RC_OK ||
+        left_images_check_hotplug(vm.uuid, added, &c->e) != RC_OK) {
         return RC_FAILED;
     }
     if (find_overlays(c, true) != RC_OK) {

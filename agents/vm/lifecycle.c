@@ -39,6 +39,7 @@
 #include "vm/installer_key.h"
 #include "vm/reopen.h"
 #include "vm/snapshots.h"
+#include "vm/switches.h"
 #include "vm/tpm.h"
 
 /* ---- I/O errors: a guest whose disk does not answer is paused until it does (REQ-C6) ---- */
@@ -591,6 +592,9 @@ static int resume(struct action *a)
     bool io_error = virt_has_io_error(a->dom);
     enum virt_state state = virt_state(a->dom);
 
+    if (ocf_bool("disks_moved")) {
+        switches_end_own(a->dom);
+    }
     if (ocf_bool("stay_paused") && state == VIRT_PAUSED) {
         spent();
         ocf_say("state: %s", virt_state_word(state));

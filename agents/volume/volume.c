@@ -13,6 +13,11 @@
 #include "common/rc.h"
 #include "volume/mounts.h"
 
+const char *volume_dir_or_default(void)
+{
+    return *ocf_get("volume_dir") != '\0' ? ocf_get("volume_dir") : "/var/lib/clusterd/volumes";
+}
+
 #define DIRECTORY_MODE 0711
 
 /* Whether a relative path leads out of its starting directory. A ".." alone does not mean that: libvirt

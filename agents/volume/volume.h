@@ -11,6 +11,8 @@
 /* Space that a save or a copy must leave free, because a full volume pauses all VMs that write to it. */
 #define VOLUME_RESERVE (64ull << 20)
 
+/* VOLUME_DIR, also for a helper program, which has no agent parameters. */
+const char *volume_dir_or_default(void);
 /* Writes the mount point of the volume that contains `path`. Returns false if the path is on no volume. */
 bool volume_root_of_path(const char *path, char out[PATH_MAX]);
 /* The same, with `volumes` as VOLUME_DIR. */

@@ -197,6 +197,7 @@ static void init_reporting_modules(struct shell *sh)
                                       .runs = &sh->runs,
                                       .follow = &sh->follow,
                                       .other_disks = &sh->other_disks};
+    sh->switches = (struct switches){.runs = &sh->runs};
     sh->firmware = (struct firmware){.base = &sh->base, .local = &sh->replica, .runs = &sh->runs};
     sh->writes = (struct writes){.base = &sh->base, .local = &sh->replica, .runs = &sh->runs};
     sh->volume_checks = (struct volume_checks){
@@ -468,6 +469,7 @@ void shell_run_pending_work(struct shell *sh)
         jobs_start(&sh->jobs);
         jobs_cancel(&sh->jobs);
         jobs_update_migration_bandwidth(&sh->jobs);
+        switches_check_if_due(&sh->switches);
         run_probes_of_stage(sh, BEFORE_INVENTORY);
         inventory_start_if_due(&sh->inventory);
         run_probes_of_stage(sh, AFTER_INVENTORY);
@@ -506,6 +508,7 @@ uint64_t shell_next_ms(const struct shell *sh)
         decider_next_wakeup_ms(&sh->decider),
         deadlines_next_wakeup_ms(&sh->deadlines),
         inventory_next_wakeup_ms(&sh->inventory),
+        switches_next_wakeup_ms(&sh->switches),
         probes_next_wakeup_ms(sh),
         fence_probe_next_wakeup_ms(&sh->fence_probe),
         volumes_next_wakeup_ms(&sh->volumes),

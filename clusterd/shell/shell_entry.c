@@ -211,6 +211,9 @@ static void handle_inventory_result(struct shell *sh, const struct run_result *r
     struct listing found = {0};
     int rc = inventory_parse_agent_result(&sh->inventory, res, &found);
 
+    if (!local_state_is_current(&sh->replica)) { /* in case libvirt's directory cannot be watched */
+        switches_request_check(&sh->switches);
+    }
     outage_record_inventory(&sh->outage, rc == 0 ? &found : NULL);
     self_stop_on_inventory(&sh->self_stop, rc == 0 ? &found : NULL);
     inventory_report_to_cluster(&sh->inventory, &found);
@@ -255,6 +258,9 @@ static void dispatch_agent_result(struct shell *sh, struct run *r, const struct 
         break;
     case RUN_FOLLOW:
         follow_on_comparison_done(&sh->follow, r, res);
+        break;
+    case RUN_SWITCHES:
+        switches_on_agent_done(&sh->switches, r, res);
         break;
     case RUN_FIRMWARE:
         firmware_on_copy_done(&sh->firmware, r, res);
@@ -385,6 +391,7 @@ void shell_run_line(struct shell *sh, uint64_t id, const char *line)
 void shell_look(struct shell *sh)
 {
     if (shell_begin_entry_point(sh)) {
+        switches_request_check(&sh->switches);
         inventory_request_refresh(&sh->inventory, false);
         shell_run_pending_work(sh);
     }

@@ -50,6 +50,7 @@
 #include "shell/cluster/watchdog.h"
 #include "shell/cluster/witness_pulse.h"
 #include "shell/vm/lock_watch.h"
+#include "shell/vm/switches.h"
 
 struct shell {
     struct base base;
@@ -75,6 +76,7 @@ struct shell {
     struct follow follow;
     struct other_disks other_disks;
     struct image_watch images;
+    struct switches switches;
     struct firmware firmware;
     struct writes writes;
     struct volume_checks volume_checks;

@@ -644,6 +644,12 @@ void effect_power_off(const struct agent *a);
 /* sim_marks.c */
 void marks_read_params(struct agent *a, const char *image_marks, const char *image_check);
 bool marks_have_newer_image(const struct vm_world *w, struct images set);
+bool marks_have_left_image(const struct vm_world *w, struct images set);
+void marks_bar_left_images(struct vm_world *w, int host);
+void marks_find_switches(struct agent *a);
+/* The host's daemon is about to learn of a disk switch. */
+void marks_expect_agent(struct host *h);
+void marks_host_died(struct host *h);
 void marks_remove_successors(struct vm_world *w, struct images set);
 bool marks_refuse_start(struct agent *a);
 /* Sometimes fills in a command that confirms a refused start. */

@@ -560,6 +560,7 @@ const struct action acts[ACTS] = {
     [ACT_DISKS] = {"VirtualMachine", "disks", 5, 40, false, disks},
     [ACT_NEEDS] = {"VirtualMachine", "needs", 5, 40, false, needs},
     [ACT_IMAGES] = {"VirtualMachine", "images", 5, 40, false, images},
+    [ACT_SWITCHES] = {"VirtualMachine", "switches", 5, 40, false, marks_find_switches},
     [ACT_SYNC] = {"VirtualMachine", "sync", 5, 40, false, loss_sync},
     [ACT_TEST_LOCKS] = {"VirtualMachine", "test-locks", 5, 40, false, locks_test},
     [ACT_RELEASE_LOCKS] = {"SharedVolume", "release-locks", 5, 100, false, locks_release},

@@ -213,7 +213,7 @@ void copy_files(struct agent *a)
     struct images set = a->defined;
     unsigned from, to;
 
-    if (marks_have_newer_image(w, set)) {
+    if (marks_have_newer_image(w, set) || marks_have_left_image(w, set)) {
         agent_failed(a, "an image has a marker");
         return;
     }

@@ -141,6 +141,7 @@ static void disk_moves(void)
             h->libvirt && chance(500)) {
             images_move(vm, h->id);
             if (chance(800) && daemon_enter(h)) {
+                marks_expect_agent(h);
                 shell_look(h->sh);
                 daemon_left(h);
             }

@@ -96,6 +96,7 @@ static struct shell_config configuration(struct host *h)
                              .migration_uri = "sim+tls://%s/",
                              .volume_dir = "/v",
                              .agent_lock_dir = "/l",
+                             .libvirt_run_dir = "/r",
                              .snapshot_entries = sim.snapshot_entries,
                              .arbiter = sim.qnetd.there,
                              .feature_level = h->level};
@@ -483,6 +484,7 @@ void host_crash(struct host *h)
     h->n_deferred = 0;
     h->shutdown_at = 0;
     h->shuts_down = h->reboots = h->upgrades = false;
+    marks_host_died(h);
     daemon_kill(h);
     world_host_died(h);
     lun_host_died(h);

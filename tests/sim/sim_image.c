@@ -130,6 +130,7 @@ void images_move(int vm, int host)
     for (unsigned i = 0; i < w->n_files; i++) {
         w->files[i].left |= w->files[i].disk == disk && i != w->image[host].of[disk];
     }
+    w->files[was].unmarked_on = NODE_BIT(host + 1);
     w->files[was].copy = w->files[was].moved = false; /* what is left of it is his */
     images_write(w, host);
     sim.stats.images_moved++;

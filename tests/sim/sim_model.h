@@ -177,6 +177,9 @@ struct host {
     bool observing;
     uint64_t observing_since;
     unsigned component; /* of the partition */
+    struct {            /* D19: this daemon learned of a disk switch then, and has not run the agent since */
+        uint64_t session, ms;
+    } switch_seen;
     struct {
         bool armed;
         uint64_t until_ms, petted_at; /* its lease, by the host's clock; 0: none */
@@ -271,15 +274,17 @@ enum q { Q_NONE, Q_RUNNING, Q_PAUSED, Q_INCOMING };
 struct image {
     char path[PATH_SIZE];
     unsigned disk, volume;
-    uint64_t gen;       /* what has been written to the disk, up to this count, is in it */
-    bool by_hand;       /* an operator has moved the disk there, and no definition names it yet */
-    bool copy;          /* the cluster has made it, */
-    bool half;          /* … and it is not whole yet; or never will be */
-    bool moved;         /* the cluster has moved the disk away from it */
-    bool gone;          /* it was deleted */
-    bool unannounced;   /* QEMU has switched to it without a marker beside the old image */
-    unsigned successor; /* the file that its marker names, or 0 */
-    bool left;          /* the VM was removed while it could not be deleted */
+    uint64_t gen;         /* what has been written to the disk, up to this count, is in it */
+    bool by_hand;         /* an operator has moved the disk there, and no definition names it yet */
+    bool copy;            /* the cluster has made it, */
+    bool half;            /* … and it is not whole yet; or never will be */
+    bool moved;           /* the cluster has moved the disk away from it */
+    bool gone;            /* it was deleted */
+    bool unannounced;     /* QEMU has switched to it without a marker beside the old image */
+    unsigned successor;   /* the file that its marker names, or 0 */
+    node_set unmarked_on; /* an operator has moved the disk away from it there, and it has no marker yet */
+    bool barred;          /* … and now it has one (D19) */
+    bool left;            /* the VM was removed while it could not be deleted */
 };
 
 /* By disk, the number of its file: as a QEMU has them open, or a definition names them. */
@@ -397,6 +402,7 @@ enum act {
     ACT_DISKS,
     ACT_NEEDS,
     ACT_IMAGES,
+    ACT_SWITCHES,
     ACT_SYNC,
     ACT_TEST_LOCKS,
     ACT_RELEASE_LOCKS,

@@ -31,6 +31,7 @@
     X(restores)                                                                                              \
     X(disk_changes)                                                                                          \
     X(marked_starts_refused)                                                                                 \
+    X(left_starts_refused)                                                                                   \
     X(half_reverts)                                                                                          \
     X(received)                                                                                              \
     X(received_taken)                                                                                        \

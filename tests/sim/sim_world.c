@@ -37,6 +37,7 @@ void world_set(int vm, int host, enum q q)
     trace("%s: QEMU of %s: %s -> %s", sim.hosts[host].name, w->name, q_name(old), q_name(q));
     if (q == Q_NONE) {
         loss_ended(vm, host);
+        marks_bar_left_images(w, host); /* libvirt's hook */
     }
     if (old == Q_NONE) {
         w->life[host] = ++sim.uids;

@@ -1,0 +1,44 @@
+/* The daemon has the agent mark the disk images that its VMs have left. See rule D19 in docs/dev/rules.md. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "tests/unit/shell_kit.h"
+
+static void a_node_without_quorum_marks_the_images_that_its_vms_have_left(void **state)
+{
+    struct journal_load load = kit_stored(3, FEATURE_LEVEL);
+    struct kit k;
+
+    (void)state;
+    assert_int_equal(kit_start_as(&k, 0, &load, NULL), 0);
+    k.sh->base.cfg.libvirt_run_dir = "/run/libvirt/qemu";
+    kit_pass(&k, 1000);
+    assert_false(local_state_is_current(&k.sh->replica));
+    shell_look(k.sh);
+    assert_non_null(kit_find(&k, "switches"));
+
+    shell_look(k.sh); /* the agent may have missed this change */
+    kit_end(&k, kit_find(&k, "switches"), 0, "");
+    kit_pass(&k, 1000);
+    assert_non_null(kit_find(&k, "switches"));
+
+    kit_end(&k, kit_find(&k, "switches"), 1, "");
+    kit_pass(&k, 6000);
+    assert_non_null(kit_find(&k, "switches"));
+    kit_end(&k, kit_find(&k, "switches"), 0, "");
+    kit_pass(&k, 6000);
+    assert_null(kit_find(&k, "switches"));
+    kit_close(&k);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_node_without_quorum_marks_the_images_that_its_vms_have_left),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
