@@ -13,6 +13,7 @@ libagents_a_SOURCES += \
 	agents/vm/image_marks.c agents/vm/image_marks.h \
 	agents/vm/installer_key.c agents/vm/installer_key.h \
 	agents/vm/inventory.c agents/vm/inventory.h \
+	agents/vm/left_images.c agents/vm/left_images.h \
 	agents/vm/stall.c agents/vm/stall.h \
 	agents/vm/rbd_snapshots.c agents/vm/rbd_snapshots.h \
 	agents/vm/snapshot_file.c agents/vm/snapshot_file.h \
@@ -48,6 +49,7 @@ agents_VirtualMachine_SOURCES += \
 	agents/vm/processors.c \
 	agents/vm/rbd_lock.c agents/vm/rbd_lock.h \
 	agents/vm/snapshots.c agents/vm/snapshots.h \
+	agents/vm/switches.c agents/vm/switches.h \
 	agents/vm/update.c \
 	agents/vm/vm.c agents/vm/vm.h
 EXTRA_DIST += agents/vm/README.md

@@ -6,9 +6,9 @@
  * all VMs whenever libvirt rewrites a status file, and the libvirt hook runs it when a VM stops. It needs
  * neither quorum nor an answer from libvirtd. It keeps these files in /run/clusterd/switches:
  *
- *     NAME.xml   the last XML, and the left disks whose markers are still missing; the hook writes the first
- * one NAME.seen  a checksum of the disks in the status file, once nothing is left to do for them NAME.own
- * exists while a storage migration switches the disks of the paused VM
+ *     NAME.xml   the last XML, and left disks that are not marked yet; the hook writes the first one
+ *     NAME.seen  a checksum of the disks in the status file, once nothing is left to do for them
+ *     NAME.own   exists while a storage migration switches the disks of the paused VM
  */
 #ifndef CLUSTERD_AGENTS_SWITCHES_H
 #define CLUSTERD_AGENTS_SWITCHES_H

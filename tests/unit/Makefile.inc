@@ -174,6 +174,11 @@ tests_unit_test_shell_images_SOURCES = tests/unit/test_shell_images.c tests/unit
 tests_unit_test_shell_images_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_shell_images_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/test_shell_switches
+tests_unit_test_shell_switches_SOURCES = tests/unit/test_shell_switches.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
+tests_unit_test_shell_switches_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_shell_switches_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/test_address
 tests_unit_test_address_SOURCES = tests/unit/test_address.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_address_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
