@@ -6,6 +6,7 @@
 #include "config/model.h"
 #include "vm/disk_images.h"
 #include "vm/reservations.h"
+#include "domain/qemu_disks.h"
 #include "import/import.h"
 #include "output/output.h"
 #include "replica/devices.h"
@@ -22,7 +23,8 @@
 #include <unistd.h>
 
 #define WITNESS_WAIT_MS 30000
-#define WITNESS_POLL_MS 50
+#define UPDATE_WAIT_MS  60000
+#define POLL_MS         50
 
 /* ---- export ---- */
 
@@ -275,6 +277,43 @@ static void check_definitions(struct cli *c, const struct changes *d)
     }
 }
 
+static void refuse_change(struct change *x, const struct err *err)
+{
+    (void)snprintf(x->refusal, sizeof x->refusal, "%.511s", err->msg);
+    (void)snprintf(x->hint, sizeof x->hint, "%.511s", err->hint);
+}
+
+static int refuse_new_qemu_disks(const char *old_xml, const char *new_xml, struct err *err)
+{
+    CLEANUP(domain_fini) struct domain stored = {.tree = NULL};
+    CLEANUP(domain_fini) struct domain edited = {.tree = NULL};
+    struct errs all = {.n = 0};
+
+    if (domain_load(old_xml, strlen(old_xml), "the definition", &stored, NULL) != 0 ||
+        domain_load(new_xml, strlen(new_xml), "the definition", &edited, NULL) != 0 ||
+        qemu_disks_refuse_new_writable(&edited, &stored, &all) == 0) {
+        return 0;
+    }
+    *err = all.v[0];
+    return err->rc;
+}
+
+/* The checks of `vm edit` that clusterd does not make itself. */
+static void check_edit(struct cli *c, struct change *x, struct json_object *now)
+{
+    const char *stored = get_text(out_get(out_get(now, "vms"), x->name), "xml");
+    AUTO_JSON struct json_object *as_added = client_args("xml", get_text(x->args, "xml"), NULL);
+    struct err err = ERR_INIT;
+
+    if (x->replaces_image) { /* D10 */
+        x->warnings = images_collect_staleness_warnings(c, as_added);
+    }
+    if (x->refusal[0] == '\0' && (refuse_new_qemu_disks(stored, get_text(x->args, "xml"), &err) != 0 ||
+                                  definition_check_request(c, x->command, x->args, &err) != 0)) {
+        refuse_change(x, &err);
+    }
+}
+
 /* Refuses what `site remove` and `site accept` refuse, because it would leave replicas on devices behind. */
 static void check_site_change(struct cli *c, struct change *x)
 {
@@ -291,8 +330,7 @@ static void check_site_change(struct cli *c, struct change *x)
         if (strcmp(out_text(site, "name"), x->name) == 0 &&
             (x->sign == '-' || replica_devices_site_volumes_change(site, x->args)) &&
             replica_devices_check_site_has_none(site, &err) != 0) {
-            (void)snprintf(x->refusal, sizeof x->refusal, "%.511s", err.msg);
-            (void)snprintf(x->hint, sizeof x->hint, "%.511s", err.hint);
+            refuse_change(x, &err);
         }
     }
 }
@@ -326,7 +364,10 @@ static int make_diff(struct cli *c, struct changes *d, bool apply)
     check_images(c, d);
     check_definitions(c, d);
     for (unsigned i = 0; i < d->n; i++) {
-        if (adds_vm(&d->v[i])) {
+        if (diff_edits_vm(&d->v[i])) {
+            check_edit(c, &d->v[i], now);
+        }
+        if (adds_vm(&d->v[i]) || diff_edits_vm(&d->v[i])) {
             check_reservations(&d->v[i], now);
         }
         check_site_change(c, &d->v[i]);
@@ -341,9 +382,9 @@ static const char *sign_word(char sign)
 
 static void print_change(const struct change *x)
 {
-    printf("%s%c%s %s %s%s%s\n", sign_word(x->sign)[0] == 'r' && x->sign == '-' ? colour(COLOUR_RED) : "",
+    printf("%s%c%s %s %s%s%s%s\n", sign_word(x->sign)[0] == 'r' && x->sign == '-' ? colour(COLOUR_RED) : "",
            x->sign, x->sign == '-' ? colour(COLOUR_NONE) : "", x->object, x->name, x->text[0] ? ": " : "",
-           x->text);
+           x->text, x->lowers_protection ? " (can lower protection)" : "");
     for (size_t i = 0; i < out_length(x->adapted); i++) {
         printf("    %s\n", out_clean(text_at(x->adapted, i)));
     }
@@ -367,6 +408,9 @@ static struct json_object *changes_document(const struct changes *d)
             client_args("change", sign_word(d->v[i].sign), "object", d->v[i].object, "name", d->v[i].name,
                         "text", d->v[i].text, "refused", d->v[i].refusal[0] ? d->v[i].refusal : NULL, NULL);
 
+        if (d->v[i].lowers_protection) {
+            put_bool(o, "lowers_protection", true);
+        }
         if (d->v[i].adapted != NULL) {
             put_json(o, "adapted", json_object_get(d->v[i].adapted));
         }
@@ -441,32 +485,47 @@ static void add_removals(struct json_object *list, const struct changes *d, cons
     for (unsigned i = 0; i < d->n; i++) {
         const struct change *x = &d->v[i];
         const char *name = strcmp(x->object, "rule") == 0 ? x->text : x->name; /* a rule's is a number */
-        char what[300];
 
         if (x->sign == '-' && x->replaced == replaced && (object == NULL || strcmp(x->object, object) == 0)) {
-            (void)snprintf(what, sizeof what, "%s %s%s", x->object, name,
-                           replaced ? " (and adds it again)" : "");
-            append_text(list, what);
+            append_text(list,
+                        cli_format("%s %s%s", x->object, name, replaced ? " (and adds it again)" : "").text);
         }
     }
 }
 
 /* What is lost for good stands first, and of that what hurts most. */
-static int confirm_removals(struct cli *c, const struct changes *d)
+static void list_removals(struct json_object *list, const struct changes *d)
 {
-    static const char *const objects[] = {"VM",   "replica", "fence device", "volume", "alert",
-                                          "site", "rule",    "role",         "VLAN"};
-    AUTO_JSON struct json_object *list = json_object_new_array();
-    int rc = 0;
+    static const char *const objects[] = {"VM",   "replica", "fence device", "witness", "volume", "alert",
+                                          "site", "rule",    "role",         "VLAN",    "network"};
 
     for (size_t i = 0; i < sizeof objects / sizeof objects[0]; i++) {
         add_removals(list, d, objects[i], false);
     }
     add_removals(list, d, NULL, true);
-    if (out_length(list) > 0) {
-        rc = cli_confirm(c, "This removes %s.", out_join(list));
+}
+
+/* One question for both, because without a terminal only the first question is shown. */
+static int confirm_losses(struct cli *c, const struct changes *d)
+{
+    AUTO_JSON struct json_object *removed = json_object_new_array(), *lowered = json_object_new_array();
+
+    list_removals(removed, d);
+    for (unsigned i = 0; i < d->n; i++) {
+        const struct change *x = &d->v[i];
+
+        if (x->lowers_protection) {
+            append_text(lowered, cli_format("%s %s (%s)", x->object, x->name, x->text).text);
+        }
     }
-    return rc;
+    if (out_length(lowered) == 0) {
+        return out_length(removed) > 0 ? cli_confirm(c, "This removes %s.", out_join(removed)) : 0;
+    }
+    if (out_length(removed) == 0) {
+        return cli_confirm(c, "This can lower protection: %s.", out_join(lowered));
+    }
+    return cli_confirm(c, "This removes %s. It can also lower protection: %s.", out_join(removed),
+                       out_join(lowered));
 }
 
 /* Before the first change, and before the removals: without a terminal only the first question is shown. */
@@ -483,14 +542,33 @@ static int confirm_images(struct cli *c, const struct changes *d)
 /* Until the removal of a witness is complete, the cluster takes no other one and keeps its volume. */
 static void await_witness_removal(struct cli *c)
 {
-    for (int64_t end = client_now_ms() + WITNESS_WAIT_MS; client_now_ms() < end;
-         client_pause(c, WITNESS_POLL_MS)) {
+    for (int64_t end = client_now_ms() + WITNESS_WAIT_MS; client_now_ms() < end; client_pause(c, POLL_MS)) {
         AUTO_JSON struct json_object *quorum = NULL;
         struct err err = ERR_INIT;
 
         if (client_call(c, "quorum", NULL, &quorum, &err) != 0 || out_is_null(quorum, "witness")) {
             return;
         }
+    }
+}
+
+/* A running VM takes no other command until its edit is applied. Says what remains for its next start. */
+static void await_vm_update(const struct batch *b, const char *name)
+{
+    for (int64_t end = client_now_ms() + UPDATE_WAIT_MS; client_now_ms() < end; client_pause(b->c, POLL_MS)) {
+        AUTO_JSON struct json_object *vm = NULL;
+        struct err err = ERR_INIT;
+
+        if (client_call(b->c, "vm show", client_args("vm", name, NULL), &vm, &err) != 0) {
+            return;
+        }
+        if (!out_is_null(vm, "operation")) {
+            continue;
+        }
+        if (!b->quiet && !out_is_null(vm, "next")) {
+            printf("    pending until the next cold start: %s\n", out_text(vm, "next"));
+        }
+        return;
     }
 }
 
@@ -550,6 +628,9 @@ static int apply(struct cli *c, struct changes *d)
         }
         witness_goes = witness_goes || strcmp(x->command, "quorum witness remove") == 0;
         sent += apply_group(&b, x, group_size(d, sent), &applied);
+        if (applied == sent && diff_edits_vm(x)) {
+            await_vm_update(&b, x->name);
+        }
     }
     if (applied < sent) {
         cli_note(c, "%u of %u changes were applied; fix the error and apply the file again to continue",
@@ -570,7 +651,7 @@ static int run_apply(struct cli *c)
     } else if (rc == 0) {
         rc = check_possible(c, &d);
         rc = rc != 0 ? rc : confirm_images(c, &d);
-        rc = rc != 0 ? rc : confirm_removals(c, &d);
+        rc = rc != 0 ? rc : confirm_losses(c, &d);
         rc = rc != 0 ? rc : apply(c, &d);
     }
     diff_fini(&d);

@@ -8,7 +8,6 @@
 #include "core/defaults.h"
 #include "output/output.h"
 #include "request/query.h"
-#include "request/advice.h"
 
 #define WHAT "read the cluster's configuration"
 
@@ -183,12 +182,10 @@ static int fetch_vm_into_model(struct cli *c, struct json_object *model, const c
     o = json_object_new_object();
     put_text(o, "wanted", out_text(vm, "wanted"));
     put_json(o, "settings", nondefault_vm_settings(out_get(vm, "settings")));
-    put_text(o, "xml", get_text(vm, "xml"));
+    put_text(o, "xml", get_text(vm, out_is_null(vm, "next_xml") ? "xml" : "next_xml"));
     put_json(out_get(model, "vms"), name, o);
     if (vm_states_out != NULL) {
         put_text(vm_states_out, name, out_text(vm, "state"));
-    } else {
-        advice_print_pending_changes(c, vm, "the export");
     }
     return 0;
 }

@@ -176,11 +176,28 @@ static struct json_object *with_related_pairs(struct json_object *args, const ch
     return args;
 }
 
-/* Each row's value in both; a key that a model does not have is at its default. vm NULL: options, and
- * `earlier_defaults` has the cluster's rows of those whose default is not the built-in one yet (K1). */
-static void diff_rows(struct changes *d, const char *vm, struct json_object *now, struct json_object *wanted,
-                      struct json_object *earlier_defaults, bool of_volumes)
+/* The model's settings of this VM, or its options if vm is NULL. */
+static struct json_object *values_in(struct json_object *model, const char *vm)
 {
+    return vm != NULL ? out_get(out_get(out_get(model, "vms"), vm), "settings") : out_get(model, "options");
+}
+
+/* A VM without its own value follows the cluster option of that name, if there is one. */
+static const char *value_in_effect(struct json_object *model, const char *vm, const char *key,
+                                   const char *value)
+{
+    const char *option = get_text(values_in(model, NULL), key);
+
+    return option != NULL && out_is_null(values_in(model, vm), key) ? option : value;
+}
+
+/* Each row's value in both; a key that a model does not have is at its default. vm NULL: the options. Some of
+ * an upgraded cluster's defaults are not the built-in ones yet (K1). */
+static void diff_rows(struct changes *d, const char *vm, struct json_object *now_model,
+                      struct json_object *wanted_model, bool of_volumes)
+{
+    struct json_object *now = values_in(now_model, vm), *wanted = values_in(wanted_model, vm);
+    struct json_object *earlier_defaults = vm == NULL ? out_get(now_model, "earlier_defaults") : NULL;
     struct options options;
     struct vm_settings settings;
     unsigned n;
@@ -219,7 +236,11 @@ static void diff_rows(struct changes *d, const char *vm, struct json_object *now
             say(c, "stays %s, instead of the announced default %s", a, out_text(earlier, "next_default"));
             continue;
         }
-        say(c, vm ? "%s: %s -> %s" : "%.0s%s -> %s", key, a, b);
+        say(c, vm ? "%s: %s -> %s" : "%.0s%s -> %s", key, a[0] ? a : "unset", b[0] ? b : "unset");
+        /* A number that the file omits is set to its default, whereas an empty text follows the option. */
+        c->lowers_protection =
+            option_change_is_guarded(&rows[i], value_in_effect(now_model, vm, key, a),
+                                     b[0] == '\0' ? value_in_effect(wanted_model, vm, key, b) : b);
     }
 }
 
@@ -300,6 +321,16 @@ static void network_add(struct changes *d, const char *name, struct json_object 
         out_text(n, "subnet"), out_text(n, "roles"));
 }
 
+/* An older file may bring back a password, a recipient or a right that was changed for a reason. */
+static struct change *add_or_replace(struct changes *d, bool replace, const char *object, const char *name,
+                                     const char *command, struct json_object *args)
+{
+    struct change *c = diff_change(d, replace ? '~' : '+', object, name, command, args);
+
+    c->lowers_protection = replace;
+    return c;
+}
+
 /* One that is there is replaced in one step: without it its nodes could not be fenced, or by half (S3). */
 static void fence_add(struct changes *d, const char *name, struct json_object *f, bool replace)
 {
@@ -309,7 +340,7 @@ static void fence_add(struct changes *d, const char *name, struct json_object *f
     if (replace) {
         put_bool(args, "replace", true);
     }
-    say(diff_change(d, replace ? '~' : '+', "fence device", name, "fence add", args), "%s for %s",
+    say(add_or_replace(d, replace, "fence device", name, "fence add", args), "%s for %s",
         out_text(f, "agent"), out_join(out_get(f, "nodes")));
 }
 
@@ -320,7 +351,7 @@ static void alert_add(struct changes *d, const char *name, struct json_object *a
         diff_with_fields(client_args("alert", name, NULL), &alert_type, "alert add", al);
 
     put_bool(args, "replace", replace);
-    say(diff_change(d, replace ? '~' : '+', "alert", name, "alert add", args), "%s for %s",
+    say(add_or_replace(d, replace, "alert", name, "alert add", args), "%s for %s",
         out_is_null(al, "mail") ? out_text(al, "program") : out_text(al, "mail"), out_text(args, "kinds"));
 }
 
@@ -360,7 +391,7 @@ static void role_add(struct changes *d, const char *name, struct json_object *r,
     struct json_object *args = diff_with_fields(client_args("role", name, NULL), &role_type, "role add", r);
 
     put_bool(args, "replace", replace);
-    say(diff_change(d, replace ? '~' : '+', "role", name, "role add", args), "%s on %s for group %s",
+    say(add_or_replace(d, replace, "role", name, "role add", args), "%s on %s for group %s",
         out_text(r, "level"), out_is_null(r, "vms") ? "all VMs" : out_text(r, "vms"), out_text(r, "group"));
 }
 
@@ -432,25 +463,6 @@ static void diff_wanted(struct changes *d, const char *name, const char *now, co
     }
 }
 
-/* The cluster has a domain as the file does, or as `vm add` would make it of that. */
-static bool same_domain(struct json_object *now, struct json_object *wanted)
-{
-    static const char *const forms[] = {"xml", "fitted", "fitted_earlier"};
-    bool same = false;
-
-    if (now == NULL || wanted == NULL) {
-        return false;
-    }
-    if (out_get(wanted, "unchanged") == NULL) { /* each rule and each start order asks again */
-        for (size_t i = 0; i < sizeof forms / sizeof *forms && !same; i++) {
-            same = out_get(wanted, forms[i]) != NULL &&
-                   config_same_domain(get_text(now, "xml"), get_text(wanted, forms[i]));
-        }
-        put_bool(wanted, "unchanged", same);
-    }
-    return out_bool(wanted, "unchanged");
-}
-
 /* Before any is added: a VM that only gets another name has the disks of one that is there. */
 static void diff_vms_removed(struct changes *d, struct json_object *now, struct json_object *wanted,
                              struct json_object *states)
@@ -462,25 +474,37 @@ static void diff_vms_removed(struct changes *d, struct json_object *now, struct 
 
         if (w == NULL) {
             vm_remove(d, name, states, "removed");
-        } else if (!same_domain(n, w)) {
-            vm_remove(d, name, states, "redefined");
-            say(&d->v[d->n - 1], "the domain XML in the file differs from the cluster's, so the VM is "
-                                 "removed and added again");
+        } else if (!diff_is_same_vm(n, w)) {
+            vm_remove(d, name, states, "replaced");
+            say(&d->v[d->n - 1],
+                "the file has another UUID for this name, so the VM is replaced by a new one");
             d->v[d->n - 1].replaced = true;
         }
     }
 }
 
-static void diff_vms(struct changes *d, struct json_object *now, struct json_object *wanted)
+/* Before the edits, because a setting such as host_cache decides which domain XML is accepted. */
+static void diff_vm_settings(struct changes *d, struct json_object *now, struct json_object *wanted)
+{
+    JSON_EACH(out_get(wanted, "vms"), it)
+    {
+        const char *name = json_object_iter_peek_name(&it);
+
+        if (!diff_vm_leaves(name, now, wanted)) {
+            diff_rows(d, name, now, wanted, false);
+        }
+    }
+}
+
+/* After the edits, which may release their disks. */
+static void diff_vms_added(struct changes *d, struct json_object *now, struct json_object *wanted)
 {
     JSON_EACH(wanted, it)
     {
         const char *name = json_object_iter_peek_name(&it);
-        struct json_object *w = json_object_iter_peek_value(&it), *n = out_get(now, name);
+        struct json_object *w = json_object_iter_peek_value(&it);
 
-        if (same_domain(n, w)) {
-            diff_rows(d, name, out_get(n, "settings"), out_get(w, "settings"), NULL, false);
-        } else {
+        if (!diff_is_same_vm(out_get(now, name), w)) {
             vm_add(d, name, w);
         }
     }
@@ -494,7 +518,7 @@ static struct json_object *order_left(const char *list, struct json_object *now,
     char name[NAME_SIZE];
 
     while (list_next(&list, name)) {
-        if (same_domain(out_get(now, name), out_get(wanted, name))) {
+        if (diff_is_same_vm(out_get(now, name), out_get(wanted, name))) {
             append_text(left, name);
         }
     }
@@ -523,7 +547,8 @@ static void diff_order(struct changes *d, struct json_object *now, struct json_o
     for (size_t i = 0; i < out_length(names); i++) {
         const char *name = text_at(names, i);
         struct json_object *w = out_get(wanted, name), *n = out_get(now, name);
-        AUTO_JSON struct json_object *left = order_left(same_domain(n, w) ? order_after(n) : "", now, wanted);
+        AUTO_JSON struct json_object *left =
+            order_left(diff_is_same_vm(n, w) ? order_after(n) : "", now, wanted);
         const char *from = json_object_get_string(left), *to = order_after(w);
 
         if (strcmp(from, to) != 0) {
@@ -546,7 +571,8 @@ static void diff_vms_wanted(struct changes *d, struct json_object *now, struct j
         struct json_object *w = out_get(wanted, name), *n = out_get(now, name);
         unsigned before = d->n;
 
-        diff_wanted(d, name, same_domain(n, w) ? out_text(n, "wanted") : "stopped", out_text(w, "wanted"));
+        diff_wanted(d, name, diff_is_same_vm(n, w) ? out_text(n, "wanted") : "stopped",
+                    out_text(w, "wanted"));
         if (d->n > before) {
             d->v[before].any_order = !spare && order_after(w)[0] == '\0';
         }
@@ -565,7 +591,7 @@ static bool rule_leaves(struct json_object *rule, struct json_object *now, struc
         struct json_object *n = out_get(out_get(now, "vms"), name),
                            *w = out_get(out_get(wanted, "vms"), name);
 
-        if (!same_domain(n, w)) {
+        if (!diff_is_same_vm(n, w)) {
             return true;
         }
     }
@@ -635,17 +661,16 @@ static void diff_rules_added(struct changes *d, struct json_object *now, struct 
 
 bool diff_vm_leaves(const char *name, struct json_object *now, struct json_object *wanted)
 {
-    return !same_domain(out_get(out_get(now, "vms"), name), out_get(out_get(wanted, "vms"), name));
+    return !diff_is_same_vm(out_get(out_get(now, "vms"), name), out_get(out_get(wanted, "vms"), name));
 }
 
 void diff_make(struct changes *d, struct json_object *now, struct json_object *wanted,
                struct json_object *states)
 {
     memset(d, 0, sizeof *d);
-    diff_rows(d, NULL, out_get(now, "options"), out_get(wanted, "options"), out_get(now, "earlier_defaults"),
-              false);
+    diff_rows(d, NULL, now, wanted, false);
     diff_volumes(d, out_get(now, "volumes"), out_get(wanted, "volumes"));
-    diff_rows(d, NULL, out_get(now, "options"), out_get(wanted, "options"), NULL, true);
+    diff_rows(d, NULL, now, wanted, true);
     diff_witness(d, now, wanted);
     /* Networks that go come first, for another may get their subnets. */
     diff_removed(d, now, wanted, &config_networks, "network", "network remove");
@@ -658,7 +683,9 @@ void diff_make(struct changes *d, struct json_object *now, struct json_object *w
     diff_zones(d, now, wanted);
     diff_replicas_removed(d, now, wanted);
     diff_vms_removed(d, out_get(now, "vms"), out_get(wanted, "vms"), states);
-    diff_vms(d, out_get(now, "vms"), out_get(wanted, "vms"));
+    diff_vm_settings(d, now, wanted);
+    diff_edits(d, out_get(now, "vms"), out_get(wanted, "vms"));
+    diff_vms_added(d, out_get(now, "vms"), out_get(wanted, "vms"));
     diff_order(d, out_get(now, "vms"), out_get(wanted, "vms"));
     diff_rules_added(d, now, wanted);
     diff_replicas(d, now, wanted);

@@ -12,7 +12,9 @@ struct change {
     char name[64];
     bool replaced;               /* '-': a '+' of the same object follows */
     bool any_order;              /* it may overtake adjacent changes with this flag and the same command */
-    char text[256];              /* what is new; may be empty */
+    bool lowers_protection;      /* or may do so, so it needs confirmation */
+    bool replaces_image;         /* an edit gives a disk another image (D10) */
+    char text[384];              /* what is new; may be empty */
     const char *command;         /* of the IPC; NULL: nothing can make this change (refusal says why) */
     struct json_object *args;    /* owned */
     struct json_object *adapted; /* owned; what a domain XML is changed in when it is added; NULL: nothing */
@@ -34,6 +36,7 @@ void diff_make(struct changes *d, struct json_object *now, struct json_object *w
 void diff_fini(struct changes *d);
 /* For messages: "VM 'web1'", "rule 'apart web1 web2'". */
 struct cli_text diff_subject(const struct change *x);
+bool diff_edits_vm(const struct change *x);
 
 /* ---- try.c ---- */
 
@@ -42,7 +45,7 @@ int config_try(struct cli *c, struct json_object *now, struct changes *d);
 /* Adds a fault for each object that an empty cluster with the file's nodes would refuse. */
 void config_try_alone(struct config_file *f);
 
-/* ---- shared by diff.c and diff_site.c ---- */
+/* ---- shared by diff.c, diff_edit.c and diff_site.c ---- */
 
 /* One more; args are taken over. Valid until the next one. */
 struct change *diff_change(struct changes *d, char sign, const char *object, const char *name,
@@ -53,6 +56,10 @@ struct json_object *diff_with_fields(struct json_object *args, const struct obje
 /* True if two objects differ in a SETTING that is an argument of the command. */
 bool diff_settings_differ(const struct object_type *type, const char *command, struct json_object *a,
                           struct json_object *b);
+/* diff_edit.c: the edits of the VMs that stay and whose domain XML differs. Both are {NAME: VM}. */
+void diff_edits(struct changes *d, struct json_object *now, struct json_object *wanted);
+/* Whether the cluster's VM and the file's VM, either of which may be NULL, are one VM. */
+bool diff_is_same_vm(struct json_object *now, struct json_object *wanted);
 /* Whether the VM is removed, maybe to be added again. */
 bool diff_vm_leaves(const char *name, struct json_object *now, struct json_object *wanted);
 /* The individual commands, each at its place: before VMs and volumes go, after VMs have come. */

@@ -40,6 +40,7 @@ static void diff_site_direction(struct changes *d, const char *site_name, struct
     (void)snprintf(c->text, sizeof c->text, "%s %s -> %s", direction_key,
                    member_text_or_default(current_site, direction_key, "none"),
                    member_text_or_default(wanted_site, direction_key, "none"));
+    c->lowers_protection = !out_is_null(current_site, direction_key);
     if (out_is_null(wanted_site, direction_key)) {
         (void)snprintf(
             c->refusal, sizeof c->refusal,
@@ -104,10 +105,39 @@ static bool replica_options_differ(struct json_object *current, struct json_obje
 static void diff_replica_pause_state(struct changes *d, const char *vm_name, struct json_object *current,
                                      struct json_object *wanted)
 {
-    if (member_differs(current, wanted, "paused")) {
-        (void)diff_change(d, '~', "replica", vm_name,
-                          out_is_null(wanted, "paused") ? "replica resume" : "replica pause",
-                          client_args("vm", vm_name, NULL));
+    bool pauses = !out_is_null(wanted, "paused");
+    struct change *c;
+
+    if (!member_differs(current, wanted, "paused")) {
+        return;
+    }
+    c = diff_change(d, '~', "replica", vm_name, pauses ? "replica pause" : "replica resume",
+                    client_args("vm", vm_name, NULL));
+    (void)snprintf(c->text, sizeof c->text, "%s", pauses ? "pause" : "resume");
+    c->lowers_protection = pauses && current != NULL;
+}
+
+static void note_weakening(struct change *c, struct cli_text what)
+{
+    size_t len = strlen(c->text);
+
+    (void)snprintf(c->text + len, sizeof c->text - len, ", %.100s", what.text);
+    c->lowers_protection = true;
+}
+
+/* Fewer recovery points, or fewer transfers. */
+static void mark_weaker_replica(struct change *c, struct json_object *current, struct json_object *wanted)
+{
+    if (out_int(wanted, "every_ms") > out_int(current, "every_ms")) {
+        note_weakening(c,
+                       cli_format("instead of every %s", duration_text(out_int(current, "every_ms")).text));
+    }
+    if (!out_is_null(wanted, "hours") && member_differs(current, wanted, "hours")) {
+        note_weakening(c, cli_format("only during %s", out_text(wanted, "hours")));
+    }
+    if (out_int(wanted, "points") < out_int(current, "points")) {
+        note_weakening(c, cli_format("points: %s -> %s", out_text(current, "points"),
+                                     member_text_or_default(wanted, "points", "0")));
     }
 }
 
@@ -140,6 +170,9 @@ void diff_replicas(struct changes *d, struct json_object *now, struct json_objec
                             n == NULL ? "replica add" : "replica set", args);
             (void)snprintf(c->text, sizeof c->text, "to %s every %s", out_text(w, "site"),
                            duration_text(out_int(w, "every_ms")).text);
+            if (n != NULL) {
+                mark_weaker_replica(c, n, w);
+            }
         }
         diff_replica_pause_state(d, name, n, w);
     }

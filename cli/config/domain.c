@@ -1,12 +1,14 @@
-/* domain.c - compares the domain XML of a configuration file with that of the cluster. */
+/* domain.c - compares a file's domain XML with the cluster's, and completes it from there. */
 #include "config/model.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include <libxml/c14n.h>
 #include <libxml/tree.h>
 #include <libxml/uri.h>
 
+#include "domain/adapt.h"
 #include "domain/addresses.h"
 #include "domain/domain.h"
 #include "domain/firmware.h"
@@ -121,13 +123,18 @@ static xmlNode *next_interface(xmlNode *n)
     return n;
 }
 
+static xmlNode *first_interface(xmlDoc *doc)
+{
+    xmlNode *devices = xml_child(xmlDocGetRootElement(doc), "devices", true);
+
+    return next_interface(devices != NULL ? devices->children : NULL);
+}
+
 /* Pairs the network interfaces of the two domains by position. If only one of a pair has a MAC address,
  * the cluster generated it, so the <mac> is removed from both. */
 static void drop_generated_macs(xmlDoc *domain_a, xmlDoc *domain_b)
 {
-    xmlNode *dx = xml_child(xmlDocGetRootElement(domain_a), "devices", true),
-            *dy = xml_child(xmlDocGetRootElement(domain_b), "devices", true);
-    xmlNode *a = next_interface(dx ? dx->children : NULL), *b = next_interface(dy ? dy->children : NULL);
+    xmlNode *a = first_interface(domain_a), *b = first_interface(domain_b);
 
     for (; a != NULL && b != NULL; a = next_interface(a->next), b = next_interface(b->next)) {
         xmlNode *mac_a = xml_child(a, "mac", true), *mac_b = xml_child(b, "mac", true);
@@ -186,4 +193,77 @@ bool config_same_domain(const char *a, const char *b)
     }
     return addresses_inherit(b, a, &with_addresses) == 0 && with_addresses != NULL &&
            are_same_domain(a, with_addresses);
+}
+
+bool config_same_uuid(const char *a, const char *b)
+{
+    CLEANUP(domain_fini) struct domain x = {.tree = NULL};
+    CLEANUP(domain_fini) struct domain y = {.tree = NULL};
+
+    return domain_load(a, strlen(a), "domain XML", &x, NULL) == 0 &&
+           domain_load(b, strlen(b), "domain XML", &y, NULL) == 0 &&
+           (x.uuid[0] == '\0' || y.uuid[0] == '\0' || strcmp(x.uuid, y.uuid) == 0);
+}
+
+/* ---- completing a file's domain XML ---- */
+
+static bool have_same_value(const xmlNode *a, const xmlNode *b, const char *path)
+{
+    AUTO_XML_TEXT xmlChar *x = xml_value_at_path(a, path);
+    AUTO_XML_TEXT xmlChar *y = xml_value_at_path(b, path);
+
+    return xmlStrcasecmp(x, y) == 0;
+}
+
+static bool has_mac_of(xmlDoc *doc, const xmlNode *interface)
+{
+    for (xmlNode *n = first_interface(doc); n != NULL; n = next_interface(n->next)) {
+        if (have_same_value(n, interface, "mac@address")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Gives the interface the first stored MAC address that its document does not use yet. */
+static void inherit_mac(xmlNode *interface, xmlDoc *stored, bool needs_same_source)
+{
+    AUTO_XML_TEXT xmlChar *address = xml_value_at_path(interface, "mac@address");
+
+    for (xmlNode *n = first_interface(stored); n != NULL && address == NULL; n = next_interface(n->next)) {
+        bool same_source =
+            have_same_value(n, interface, "source@bridge") && have_same_value(n, interface, "source@network");
+
+        if ((same_source || !needs_same_source) && !has_mac_of(interface->doc, n)) {
+            address = xml_value_at_path(n, "mac@address");
+        }
+    }
+    if (address != NULL) {
+        adapt_set_interface_mac(interface, (const char *)address);
+    }
+}
+
+static void inherit_macs(xmlDoc *doc, xmlDoc *stored, bool needs_same_source)
+{
+    for (xmlNode *n = first_interface(doc); n != NULL; n = next_interface(n->next)) {
+        inherit_mac(n, stored, needs_same_source);
+    }
+}
+
+char *config_complete_domain(const char *xml, const char *stored)
+{
+    AUTO_XML_DOC xmlDoc *doc = xml_read(xml, strlen(xml), "domain XML", NULL);
+    AUTO_XML_DOC xmlDoc *old = xml_read(stored, strlen(stored), "domain XML", NULL);
+
+    if (doc == NULL || old == NULL) {
+        abort(); /* both were parsed before */
+    }
+    normalize_uuid(doc);
+    if (find_uuid(doc) == NULL && find_uuid(old) != NULL) {
+        (void)xmlAddChild(xmlDocGetRootElement(doc), xmlDocCopyNode(find_uuid(old), doc, 1));
+    }
+    inherit_macs(doc, old, true);
+    inherit_macs(doc, old, false); /* an interface that moves to another network keeps its address */
+    machine_resolve_alias_as_in_stored_xml(doc, old);
+    return config_domain_text(xmlDocGetRootElement(doc));
 }

@@ -14,8 +14,10 @@
  *                                               in a file's only: "unfit", why `vm add` would refuse the xml;
  *                                               "fitted", what it would make of it, and "adapted", [TEXT…],
  *                                               what it would change; "fitted_earlier", what earlier
- *                                               releases made of it; "unchanged", the cached result of
- *                                               comparing it with the cluster's
+ *                                               releases made of it; "unchanged" and "same_uuid", the cached
+ *                                               results of comparing it with the cluster's
+ *
+ * A cluster's "xml" includes the VM's pending changes.
  *
  * An OBJECT has the IN_CONFIG fields of its type (core/objects/field.h). An attribute of the document is a
  * text, and is left out at its default; a flag is "yes". Child elements are [NAME…] or {KEY: VALUE}.
@@ -115,5 +117,10 @@ char *config_domain_text(struct _xmlNode *domain);
  * are white space, the spelling of the UUID, and what `vm add` fills in: the UUID, MAC addresses and the
  * version of the machine type. So are the generation ID, and device addresses that the file omits. */
 bool config_same_domain(const char *a, const char *b);
+/* False if both have a UUID, and these differ. */
+bool config_same_uuid(const char *a, const char *b);
+/* Returns a file's domain XML with what it omits and the cluster has filled into `stored`: the UUID, MAC
+ * addresses and the version of the machine type. The caller owns the result. */
+char *config_complete_domain(const char *xml, const char *stored);
 
 #endif

@@ -70,9 +70,9 @@ static void try_all_changes(struct attempt *a, struct changes *d)
         /* Skip a change to an object whose earlier change failed. If the trial state was built from a
          * configuration, also skip:
          * - starting, stopping or saving a VM (sign '>'), because that state has no running VMs;
-         * - removing a rule, because that state has different rule IDs. */
+         * - removing a rule or editing a VM, because that state has different rule IDs and domain XML. */
         if (out_get(a->failed, object.text) != NULL ||
-            (!a->real && (x->sign == '>' || (rule && x->sign == '-')))) {
+            (!a->real && (x->sign == '>' || (rule && x->sign == '-') || diff_edits_vm(x)))) {
             continue;
         }
         if ((x->refusal[0] != '\0' || !try_change_on_trial_state(a, x)) && !rule && x->sign != '~') {

@@ -55,6 +55,7 @@ static void set_label(struct changes *d, const char *key, const char *from, cons
         x = diff_change(d, '~', "volume", name + 1, "volume set", args);
     }
     (void)snprintf(x->text, sizeof x->text, "zone: %s -> %s", from, to);
+    x->lowers_protection = strcmp(from, "none") != 0;
 }
 
 /* A witness that is moved, and a volume that is removed, lose their labels. */

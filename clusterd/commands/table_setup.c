@@ -156,10 +156,11 @@ const struct command config_commands[] = {
                 "changed.\n\n"
                 "The differences are applied as individual commands, each recorded in the audit trail. This "
                 "is not atomic: after an interruption, run the command again to continue. Objects that are "
-                "not in FILE are removed, after confirmation.\n\n"
-                "If a VM's domain XML differs from that in FILE, stop the VM first, because it will be "
-                "removed and added again. Export the configuration again after a disk image has changed (a "
-                "snapshot, `virsh blockcopy`), because an older FILE refers to the old image.",
+                "not in FILE are removed, and omitted options and settings are reset. The command first asks "
+                "about removals, and about changes that can lower protection, such as a lower retention or "
+                "another no_quorum.\n\n"
+                "A VM whose domain XML differs is edited in place, as by `clusterctl vm edit`. If FILE has "
+                "another UUID for its name, the VM is replaced by a new one, and must be stopped.",
      .local = true,
      .arg = {{.word = "FILE", .type = ARG_FILE, .needed = ALWAYS},
              {.option = "dry-run", .help = "only show the differences"}}},

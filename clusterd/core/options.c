@@ -15,16 +15,16 @@ static int validate_backup_directory(const char *key, const char *value, struct 
 static bool list_is_valid(const char *value);
 
 static const struct option_row option_table[] = {
-#define X(field, dflt, min, max, level, help)                                                                \
-    {#field, NULL, help, dflt, min, max, level, .offset = offsetof(struct options, field)},
+#define X(field, dflt, min, max, level, ...)                                                                 \
+    {#field, NULL, dflt, min, max, level, .offset = offsetof(struct options, field), .help = __VA_ARGS__},
     OPTION_NUMBERS(X)
 #undef X
-#define X(field, dflt, choices, level, help)                                                                 \
-    {#field, choices, help, dflt, 0, 0, level, .offset = offsetof(struct options, field)},
+#define X(field, dflt, choices, level, ...)                                                                  \
+    {#field, choices, dflt, 0, 0, level, .offset = offsetof(struct options, field), .help = __VA_ARGS__},
         OPTION_WORDS(X)
 #undef X
-#define X(field, level, help)                                                                                \
-    {#field, NULL, help, 0, 0, 0, level, .offset = offsetof(struct options, field), .hours = true},
+#define X(field, level, text)                                                                                \
+    {#field, NULL, 0, 0, 0, level, .offset = offsetof(struct options, field), .hours = true, .help = text},
             OPTION_HOURS(X)
 #undef X
 #define X(field, since, text)                                                                                \
@@ -35,9 +35,9 @@ static const struct option_row option_table[] = {
     {.key = #field, .help = text, .level = since, .offset = offsetof(struct options, field), .volume = true},
                     OPTION_VOLUMES(X)
 #undef X
-#define X(field, since, function, text)                                                                      \
+#define X(field, since, function, ...)                                                                       \
     {.key = #field,                                                                                          \
-     .help = text,                                                                                           \
+     .help = __VA_ARGS__,                                                                                    \
      .level = since,                                                                                         \
      .offset = offsetof(struct options, field),                                                              \
      .validate = function,                                                                                   \
@@ -116,21 +116,21 @@ static int validate_shortcomings(const char *key, const char *value, struct err 
 }
 
 static const struct option_row vm_table[] = {
-#define X(field, dflt, min, max, level, help)                                                                \
-    {#field, NULL, help, dflt, min, max, level, .offset = offsetof(struct vm_settings, field)},
+#define X(field, dflt, min, max, level, ...)                                                                 \
+    {#field, NULL, dflt, min, max, level, .offset = offsetof(struct vm_settings, field), .help = __VA_ARGS__},
     VM_NUMBERS(X)
 #undef X
-#define X(field, dflt, choices, level, help)                                                                 \
-    {#field, choices, help, dflt, 0, 0, level, .offset = offsetof(struct vm_settings, field)},
+#define X(field, dflt, choices, level, ...)                                                                  \
+    {#field, choices, dflt, 0, 0, level, .offset = offsetof(struct vm_settings, field), .help = __VA_ARGS__},
         VM_WORDS(X)
 #undef X
-#define X(field, level, help)                                                                                \
-    {#field, NULL, help, 0, 0, 0, level, .offset = offsetof(struct vm_settings, field), .list = true},
+#define X(field, level, text)                                                                                \
+    {#field, NULL, 0, 0, 0, level, .offset = offsetof(struct vm_settings, field), .list = true, .help = text},
             VM_LISTS(X)
 #undef X
-#define X(field, since, function, text)                                                                      \
+#define X(field, since, function, ...)                                                                       \
     {.key = #field,                                                                                          \
-     .help = text,                                                                                           \
+     .help = __VA_ARGS__,                                                                                    \
      .level = since,                                                                                         \
      .offset = offsetof(struct vm_settings, field),                                                          \
      .validate = function},
@@ -233,6 +233,29 @@ static int number_parse(const char *text, uint32_t *out)
     }
     *out = (uint32_t)v;
     return 0;
+}
+
+bool option_change_is_guarded(const struct option_row *row, const char *from, const char *to)
+{
+    uint32_t old_value = 0, new_value = 0;
+
+    if (strcmp(from, to) == 0) {
+        return false;
+    }
+    switch (row->guard) {
+    case GUARD_CHANGE:
+        return true;
+    case GUARD_LOWER:
+        return number_parse(from, &old_value) != 0 || number_parse(to, &new_value) != 0 ||
+               new_value < old_value;
+    case GUARD_OFF:
+        return row->choices != NULL ? choice_find(row->choices, to) == 0 : strcmp(to, "0") == 0;
+    case GUARD_REPLACE:
+        return from[0] != '\0' && strcmp(from, "none") != 0;
+    case GUARD_NONE:
+        break;
+    }
+    return false;
 }
 
 /* "100M", for the one option that is a rate. */

@@ -285,11 +285,11 @@ static bool mac_is_in_use(const char *mac, const struct domain *d, const char *c
     return false;
 }
 
-static void set_interface_mac(struct domain *d, xmlNode *nic, const char *address)
+void adapt_set_interface_mac(xmlNode *nic, const char *address)
 {
     xmlNode *mac = xml_child(nic, "mac", true);
 
-    if (mac == NULL && (mac = xmlNewDocNode(d->tree, NULL, X("mac"), NULL)) != NULL) {
+    if (mac == NULL && (mac = xmlNewDocNode(nic->doc, NULL, X("mac"), NULL)) != NULL) {
         (void)(nic->children ? xmlAddPrevSibling(nic->children, mac) : xmlAddChild(nic, mac));
     }
     (void)xmlSetProp(mac, X("address"), X(address));
@@ -324,7 +324,7 @@ void adapt_assign_missing_macs(struct domain *d, const char *const *other_xmls, 
                            next >> 8 & 0xff, next & 0xff);
             next++;
         } while (mac_is_in_use(address, d, other_xmls, other_count));
-        set_interface_mac(d, nic, address);
+        adapt_set_interface_mac(nic, address);
         adapt_report_change(change_log,
                             "network card %u had no MAC address and was assigned the permanent address %s",
                             card, address);

@@ -98,6 +98,7 @@ void adapt_set_reboot_action_to_restart(struct domain *d, struct buf *change_log
  * made. If `random_start` is NULL, only reports that addresses will be assigned. */
 void adapt_assign_missing_macs(struct domain *d, const char *const *other_xmls, unsigned other_count,
                                const uint32_t *random_start, struct buf *change_log);
+void adapt_set_interface_mac(struct _xmlNode *nic, const char *address);
 /* If the XML is from a running domain (it has an id), removes the data that is valid only for that run on
  * that host, such as generated security labels. Trivial removals, such as the id, add no line to
  * `change_log`. */

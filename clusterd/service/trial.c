@@ -109,6 +109,22 @@ static void complete_witness_removal(struct state *s)
     }
 }
 
+/* Ends the update of a running VM, for which `config apply` waits. Its changes stay pending. */
+static void complete_vm_update(struct trial *t, const struct vm *vm)
+{
+    struct err err = ERR_INIT;
+    struct event e;
+
+    if (vm->op == 0) {
+        return;
+    }
+    event_init(&e, EV_OP_END);
+    e.id = vm->op;
+    e.num = OPS_DONE;
+    (void)plan_command(&t->plan, &e, &err);
+    event_fini(&e);
+}
+
 int trial_run_command(struct trial *t, const char *command, struct json_object *args, struct errs *all)
 {
     const struct handler *handler = handler_find(command);
@@ -129,8 +145,11 @@ int trial_run_command(struct trial *t, const char *command, struct json_object *
     rc = rc != 0 ? rc : handler->run(&c, &result);
     rc = rc != 0 ? rc : check_event_size(&c);
     rc = rc != 0 ? rc : plan_command(&t->plan, &c.event, &err);
-    if (rc == 0 && c.event.kind == EV_CMD_VM_ADD) {
+    if (rc == 0 && (c.event.kind == EV_CMD_VM_ADD || c.event.kind == EV_CMD_VM_EDIT)) {
         record_vm_disk_paths(t, state_vm(t->plan.s, c.event.subject));
+    }
+    if (rc == 0 && c.event.kind == EV_CMD_VM_EDIT) {
+        complete_vm_update(t, state_vm(t->plan.s, c.event.subject));
     }
     if (rc == 0 && c.event.kind == EV_CMD_WITNESS_REMOVE) {
         complete_witness_removal(t->plan.s);

@@ -115,10 +115,10 @@ void serialize_cpu_description(struct codec *c, struct processor *p)
 
 static void serialize_cluster_options(struct codec *c, struct options *o)
 {
-#define X(field, dflt, min, max, level, help) serialize_u32_since_level(c, &o->field, level);
+#define X(field, dflt, min, max, level, ...) serialize_u32_since_level(c, &o->field, level);
     OPTION_NUMBERS(X)
 #undef X
-#define X(field, dflt, choices, level, help) serialize_u32_since_level(c, &o->field, level);
+#define X(field, dflt, choices, level, ...) serialize_u32_since_level(c, &o->field, level);
     OPTION_WORDS(X)
 #undef X
 #define X(field, level, help) serialize_u32_since_level(c, &o->field, level);

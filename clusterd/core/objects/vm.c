@@ -18,16 +18,16 @@ static void serialize_vm_settings(struct codec *c, void *object)
 {
     struct vm_settings *set = &((struct vm *)object)->set;
 
-#define X(field, dflt, min, max, level, help) serialize_u32_since_level(c, &set->field, level);
+#define X(field, dflt, min, max, level, ...) serialize_u32_since_level(c, &set->field, level);
     VM_NUMBERS(X)
 #undef X
-#define X(field, dflt, choices, level, help) serialize_u32_since_level(c, &set->field, level);
+#define X(field, dflt, choices, level, ...) serialize_u32_since_level(c, &set->field, level);
     VM_WORDS(X)
 #undef X
 #define X(field, level, help) serialize_text_setting(c, set->field, level);
     VM_LISTS(X)
 #undef X
-#define X(field, level, validate, help) serialize_text_setting(c, set->field, level);
+#define X(field, level, validate, ...) serialize_text_setting(c, set->field, level);
     VM_TEXTS(X)
 #undef X
     if (set->priority > PRIO_HIGH || set->migration > MIG_NONE) {

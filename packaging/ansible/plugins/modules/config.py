@@ -19,12 +19,18 @@ options:
     type: path
   remove:
     description:
-      - Allow the removal of VMs, fence devices and other objects that the document lacks or redefines.
+      - Allow the removal of VMs, fence devices and other objects that the document lacks or replaces.
+      - Without this option, the task fails and changes nothing.
+    type: bool
+    default: false
+  lower_protection:
+    description:
+      - Allow changes that can lower protection, such as a lower backup retention or another value of a safety option.
       - Without this option, the task fails and changes nothing.
     type: bool
     default: false
   force:
-    description: Add a VM despite warnings, for example that its disk images may be outdated. This can lose data.
+    description: Add or edit a VM despite warnings, for example that its disk images may be outdated. This can lose data.
     type: bool
     default: false
 extends_documentation_fragment: clusterd.cluster.common
@@ -50,6 +56,7 @@ ARGUMENTS = {
     "content": {"type": "str", "no_log": True},
     "path": {"type": "path"},
     "remove": {"type": "bool", "default": False},
+    "lower_protection": {"type": "bool", "default": False},
     "force": {"type": "bool", "default": False},
 }
 SIGNS = {"add": "+", "remove": "-", "change": "~"}
@@ -71,15 +78,19 @@ def converge(task: Task) -> None:
     task.result["diff"] = {"prepared": "\n".join(map(describe, changes))}
     refusals = [f"{subject(one)}: {one['refused']}" for one in changes if one.get("refused")]
     removals = [subject(one) for one in changes if one["change"] == "remove"]
+    lowered = [f"{subject(one)} ({one['text']})" for one in changes if one.get("lowers_protection")]
     warnings = [f"{subject(one)}: {text}" for one in changes for text in one.get("warnings", [])]
     if refusals:
         raise Failure(f"the document cannot be applied: {'; '.join(refusals)}")
     if removals and not task.params["remove"]:
         raise Failure(f"the document would remove {', '.join(removals)}; to allow this, set 'remove: true'")
-    # --yes confirms outdated disk images as well as removals (D10).
+    # --yes also confirms lower protection, and outdated disk images (D10).
+    if lowered and not task.params["lower_protection"]:
+        raise Failure(f"the document can lower protection: {', '.join(lowered)}; "
+                      "to allow this, set 'lower_protection: true'")
     if warnings and not task.params["force"]:
         raise Failure(f"{'; '.join(warnings)}; to apply the document anyway, set 'force: true'")
-    task.change(*["--yes"] * bool(removals or warnings), "config", "apply", "--", path)
+    task.change(*["--yes"] * bool(removals or lowered or warnings), "config", "apply", "--", path)
 
 
 if __name__ == "__main__":
