@@ -68,6 +68,7 @@ libcli_a_SOURCES = \
 	cli/cmd/witness_place.c \
 	cli/config/cluster.c \
 	cli/config/diff.c cli/config/diff.h \
+	cli/config/diff_edit.c \
 	cli/config/diff_site.c \
 	cli/config/domain.c \
 	cli/config/domain_text.c \
