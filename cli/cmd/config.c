@@ -359,6 +359,9 @@ static int make_diff(struct cli *c, struct changes *d, bool apply)
         print_warnings(c, &f);
         config_complete_import(f.model, now);
         diff_make(d, now, f.model, states);
+        if (cli_flag(c, "force")) {
+            diff_allow_vlan_guests(d);
+        }
         rc = d->n > 0 ? config_try(c, now, d) : 0;
     }
     check_images(c, d);

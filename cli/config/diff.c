@@ -659,6 +659,18 @@ static void diff_rules_added(struct changes *d, struct json_object *now, struct 
     }
 }
 
+void diff_allow_vlan_guests(struct changes *d)
+{
+    for (unsigned i = 0; i < d->n; i++) {
+        struct change *x = &d->v[i];
+
+        if (diff_edits_vm(x) ||
+            (x->sign == '+' && (strcmp(x->object, "VM") == 0 || strcmp(x->object, "VLAN") == 0))) {
+            put_bool(x->args, "force", true);
+        }
+    }
+}
+
 bool diff_vm_leaves(const char *name, struct json_object *now, struct json_object *wanted)
 {
     return !diff_is_same_vm(out_get(out_get(now, "vms"), name), out_get(out_get(wanted, "vms"), name));

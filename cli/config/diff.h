@@ -37,6 +37,8 @@ void diff_fini(struct changes *d);
 /* For messages: "VM 'web1'", "rule 'apart web1 web2'". */
 struct cli_text diff_subject(const struct change *x);
 bool diff_edits_vm(const struct change *x);
+/* Lets the changes put guests on the parent bridge of a VLAN (service/vlan_guests.h). */
+void diff_allow_vlan_guests(struct changes *d);
 
 /* ---- try.c ---- */
 

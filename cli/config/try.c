@@ -91,6 +91,7 @@ static void build_trial_state(struct attempt *a, struct json_object *model, stru
         abort();
     }
     diff_make(d, empty, model, NULL);
+    diff_allow_vlan_guests(d); /* the cluster may have them already */
     try_all_changes(a, d);
 }
 

@@ -149,7 +149,8 @@ const struct command config_commands[] = {
      .details = "The file's domain XML first gets the same automatic changes that `clusterctl vm add` makes. "
                 "A file that was just applied therefore shows no differences.",
      .local = true,
-     .arg = {{.word = "FILE", .type = ARG_FILE, .needed = ALWAYS}}},
+     .arg = {{.word = "FILE", .type = ARG_FILE, .needed = ALWAYS},
+             {.option = "force", .help = "allow guests on the parent bridge of a VLAN, which they can then enter"}}},
     {.name = "config apply",
      .summary = "change the cluster to match a configuration file",
      .details = "All changes are first tried on a copy of the cluster state. If any is refused, nothing is "
@@ -163,6 +164,7 @@ const struct command config_commands[] = {
                 "another UUID for its name, the VM is replaced by a new one, and must be stopped.",
      .local = true,
      .arg = {{.word = "FILE", .type = ARG_FILE, .needed = ALWAYS},
+             {.option = "force", .help = "allow guests on the parent bridge of a VLAN, which they can then enter"},
              {.option = "dry-run", .help = "only show the differences"}}},
     {.name = NULL},
 };

@@ -30,7 +30,9 @@ options:
     type: bool
     default: false
   force:
-    description: Add or edit a VM despite warnings, for example that its disk images may be outdated. This can lose data.
+    description:
+      - Add or edit a VM despite warnings, for example that its disk images may be outdated. This can lose data.
+      - Allow guests on the parent bridge of a VLAN.
     type: bool
     default: false
 extends_documentation_fragment: clusterd.cluster.common
@@ -72,7 +74,8 @@ def describe(change: Json) -> str:
 
 def converge(task: Task) -> None:
     path = task.params["path"] or task.private_file(task.params["content"])
-    changes = task.result["changes"] = task.query("config", "diff", "--", path)["changes"]
+    arguments = [*["--force"] * task.params["force"], "--", path]
+    changes = task.result["changes"] = task.query("config", "diff", *arguments)["changes"]
     if not changes:
         return
     task.result["diff"] = {"prepared": "\n".join(map(describe, changes))}
@@ -90,7 +93,7 @@ def converge(task: Task) -> None:
                       "to allow this, set 'lower_protection: true'")
     if warnings and not task.params["force"]:
         raise Failure(f"{'; '.join(warnings)}; to apply the document anyway, set 'force: true'")
-    task.change(*["--yes"] * bool(removals or lowered or warnings), "config", "apply", "--", path)
+    task.change(*["--yes"] * bool(removals or lowered or warnings), "config", "apply", *arguments)
 
 
 if __name__ == "__main__":
