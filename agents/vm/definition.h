@@ -22,7 +22,7 @@
  */
 int vm_report_definition_changes(virDomainPtr dom, struct err *e);
 /* Like vm_report_definition_changes(), but uses only the given live XML, so it also works if the VM has
- * stopped or is paused. */
+ * stopped or is paused. Compares only the files, unless this process has compared the whole VM before. */
 int vm_report_changes_from_xml(const char *live_xml, struct err *e);
 /* Calls vm_report_definition_changes() just before the VM stops and can no longer be queried. Later calls do
  * nothing. A failure only prints a note. */

@@ -10,11 +10,14 @@
 #include <time.h>
 
 #include "base/files.h"
+#include "domain/admit.h"
 #include "domain/generation_id.h"
 #include "domain/restart.h"
+#include "domain/xml_read.h"
 #include "vm/action.h"
 #include "vm/blockers.h"
 #include "vm/definition.h"
+#include "vm/definition_verdict.h"
 #include "vm/firmware.h"
 #include "vm/snapshots.h"
 
@@ -58,6 +61,9 @@ static uint64_t settled_balloon_size_kib(void)
 
 /* ---- the comparison ---- */
 
+#define UNSTORED_SIZE 380 /* the cluster stores this many bytes */
+#define CHANGES_SHOWN 160
+
 /* Prints why the VM needs a restart to match definition d, and whether live migration is blocked until
  * then. `host_local_devices` lists the host-local devices that the running VM has but d lacks. */
 static int report_restart_reasons(const struct domain *d, const char *live_xml,
@@ -99,50 +105,211 @@ enum comparison {
     COMPARE_FOR_REVERT /* the XML has a new generation ID */
 };
 
+/* The running VM's migratable XML, as last read. It outlives the domain, because a stop may report again. */
+static char *settings_xml;
+
+static int read_settings(virDomainPtr dom, struct err *e)
+{
+    if (!ocf_bool("whole")) {
+        return RC_OK;
+    }
+    free(settings_xml);
+    settings_xml = virDomainGetXMLDesc(dom, VIR_DOMAIN_XML_MIGRATABLE | VIR_DOMAIN_XML_SECURE);
+    return settings_xml != NULL ? RC_OK : err_set(e, RC_FAILED, "cannot read the domain XML: %s", virt_why());
+}
+
+/* The definitions, with the running VM's changes. */
+struct update {
+    struct domain d, next;
+    char *old_xml, *old_next_xml;
+    struct follow f;
+};
+
+static void update_fini(struct update *u)
+{
+    domain_fini(&u->d);
+    domain_fini(&u->next);
+    free(u->old_xml);
+    free(u->old_next_xml);
+    follow_fini(&u->f);
+}
+
+static int make_update(struct update *u, const char *live_xml, enum comparison kind, struct err *e)
+{
+    int rc = definition_load(&u->d, &u->next, e);
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    u->f = (struct follow){.settings_xml = settings_xml,
+                           .whole = ocf_bool("whole"),
+                           .addresses = ocf_bool("store_addresses"),
+                           .generation_id = ocf_bool("store_addresses") || kind == COMPARE_FOR_REVERT,
+                           .balloon_kib = settled_balloon_size_kib,
+                           .same = files_same};
+    u->old_xml = strdup(u->d.xml);
+    u->old_next_xml = strdup(u->next.tree != NULL ? u->next.xml : "");
+    if (u->old_xml == NULL || u->old_next_xml == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    return domain_update_from_live(&u->d, u->next.tree != NULL ? &u->next : NULL, live_xml, &u->f, e);
+}
+
+/* An error that the old XML has too may be this host's, or a limit of the check. */
+static bool libvirt_objects_to_change(const char *old_xml, const char *xml, struct err *why)
+{
+    struct definition_verdict now, old;
+
+    if (strcmp(old_xml, xml) == 0) {
+        return false;
+    }
+    now = definition_ask_libvirt(virDomainGetConnect(compared), xml);
+    if (now.message[0] == '\0') {
+        return false;
+    }
+    old = definition_ask_libvirt(virDomainGetConnect(compared), old_xml);
+    if (old.message[0] != '\0' && (!now.invalid || strcmp(old.message, now.message) == 0)) {
+        return false;
+    }
+    (void)err_set(why, RC_REFUSED, "the VM could not start: %s", now.message);
+    return true;
+}
+
+static bool exceeds_cluster_limits(const struct domain *d, const char *old_xml, struct err *why)
+{
+    size_t disks = 0, networks = 0;
+
+    for (size_t i = 0; i < d->n_disks; i++) {
+        disks += d->disks[i].below == 0 && d->disks[i].source[0] != '\0';
+    }
+    for (size_t i = 0; i < d->n_devices; i++) {
+        networks += strcmp(d->devices[i].type, "network") == 0 || strcmp(d->devices[i].type, "bridge") == 0;
+    }
+    if (disks > ADMIT_DISKS_MAX || networks > ADMIT_NETWORKS_MAX) {
+        (void)err_set(why, RC_REFUSED, "a VM can have at most %d disks and %d network cards", ADMIT_DISKS_MAX,
+                      ADMIT_NETWORKS_MAX);
+    } else if (strlen(d->xml) > ADMIT_XML_MAX && strlen(d->xml) > strlen(old_xml)) {
+        (void)err_set(why, RC_REFUSED, "the definition would be larger than %d KiB", ADMIT_XML_MAX / 1024);
+    }
+    return why->rc != RC_OK;
+}
+
+/* A job that has only the XML reports the cluster's own move of the files, which must be stored (D2). */
+static bool can_store(const struct update *u, struct err *why)
+{
+    if (compared == NULL || u->f.changed.len == 0 || u->f.only_assigned) {
+        return true;
+    }
+    if (libvirt_objects_to_change(u->old_xml, u->d.xml, why)) {
+        return false;
+    }
+    if (u->f.settings_xml == NULL) {
+        return true;
+    }
+    if (u->next.tree != NULL && libvirt_objects_to_change(u->old_next_xml, u->next.xml, why)) {
+        const struct err cause = *why;
+
+        (void)err_set(why, RC_REFUSED, "with its pending changes, %s", cause.msg);
+        return false;
+    }
+    return !exceeds_cluster_limits(&u->d, u->old_xml, why);
+}
+
+static void print_update(const struct update *u)
+{
+    if (u->f.changed.len == 0) {
+        ocf_say("disks: as defined");
+        return;
+    }
+    ocf_say("moved: %.*s", (int)u->f.changed.len, (const char *)u->f.changed.data);
+    definition_report(&u->d, &u->next, &u->f);
+}
+
+/* The cluster stores a text of limited size, so that the list of changes must leave space for the reason. */
+static void print_unstored(const struct follow *f, const struct err *why)
+{
+    char refused[UNSTORED_SIZE] = "", text[UNSTORED_SIZE];
+
+    if (why->rc != RC_OK) {
+        (void)snprintf(refused, sizeof refused, "%.*s%s (%.200s)%s",
+                       (int)(f->changed.len < CHANGES_SHOWN ? f->changed.len : CHANGES_SHOWN),
+                       (const char *)f->changed.data, f->changed.len > CHANGES_SHOWN ? "..." : "", why->msg,
+                       f->unstored.len > 0 ? "; " : "");
+    }
+    if (snprintf(text, sizeof text, "%s%.*s", refused, (int)f->unstored.len,
+                 f->unstored.len > 0 ? (const char *)f->unstored.data : "") > 0) {
+        xml_printable(text);
+        ocf_say("unstored: %s", text);
+    }
+}
+
+/* The settings were refused, but newer writes exist only in the new images. If those are refused too, the
+ * markers beside the old images prevent a start from them (D10). */
+static int print_update_of_images(const char *live_xml, enum comparison kind, struct err *e)
+{
+    CLEANUP(update_fini) struct update u = {.old_xml = NULL};
+    struct err why = ERR_INIT;
+    int rc;
+
+    free(STEAL(settings_xml));
+    rc = make_update(&u, live_xml, kind, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    if (can_store(&u, &why)) {
+        print_update(&u);
+    } else if (kind == COMPARE_FOR_REVERT) {
+        return err_set(e, RC_REFUSED, "cannot store the changes to the running VM, because %s", why.msg);
+    } else {
+        ocf_say("disks: as defined");
+    }
+    return RC_OK;
+}
+
 /* Compares the live XML with the definition, and prints the result. `live_xml` is NULL if libvirt failed to
  * return it. */
 static int report_live_xml_differences(const char *live_xml, enum comparison kind, struct err *e)
 {
-    CLEANUP(follow_fini)
-    struct follow f = {.whole = ocf_bool("whole"),
-                       .addresses = ocf_bool("store_addresses"),
-                       .generation_id = ocf_bool("store_addresses") || kind == COMPARE_FOR_REVERT,
-                       .balloon_kib = settled_balloon_size_kib,
-                       .same = files_same};
-    CLEANUP(domain_fini) struct domain d = {.n_disks = 0};
-    CLEANUP(domain_fini) struct domain next = {.n_disks = 0};
+    CLEANUP(update_fini) struct update u = {.old_xml = NULL};
+    struct err why = ERR_INIT;
     int rc;
 
     if (live_xml == NULL) {
         return err_set(e, RC_FAILED, "cannot read the domain XML: %s", virt_why());
     }
-    rc = definition_load(&d, &next, e);
-    if (rc == RC_OK && kind != COMPARE_ON_TEMP_OVERLAY && strstr(live_xml, SWITCH_SUFFIX) != NULL &&
-        strstr(d.xml, SWITCH_SUFFIX) == NULL) {
+    rc = make_update(&u, live_xml, kind, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    if (kind != COMPARE_ON_TEMP_OVERLAY && strstr(live_xml, SWITCH_SUFFIX) != NULL &&
+        strstr(u.old_xml, SWITCH_SUFFIX) == NULL) {
         ocf_say("again: the VM is switching to new disk files"); /* nothing was written to the overlay (D2) */
         return RC_OK;
     }
-    d.host_cache = ocf_bool("host_cache");
-    if (rc == RC_OK) {
-        rc = domain_update_from_live(&d, next.tree != NULL ? &next : NULL, live_xml, &f, e);
+    u.d.host_cache = ocf_bool("host_cache");
+    if (u.f.whole && (rc = report_restart_reasons(&u.d, live_xml, &u.f.apart, e)) != RC_OK) {
+        return rc;
     }
-    if (rc == RC_OK && f.whole) {
-        rc = report_restart_reasons(&d, live_xml, &f.apart, e);
+    if (can_store(&u, &why)) {
+        print_update(&u);
+    } else {
+        rc = print_update_of_images(live_xml, kind, e);
     }
-    if (rc == RC_OK && !f.changed.len) {
-        ocf_say("disks: as defined");
-    } else if (rc == RC_OK) {
-        ocf_say("moved: %.*s", (int)f.changed.len, (const char *)f.changed.data);
-        definition_report(&d, &next, &f);
-    }
+    print_unstored(&u.f, &why);
     return rc;
 }
 
 int vm_report_definition_changes(virDomainPtr dom, struct err *e)
 {
-    AUTO_FREE char *live = virDomainGetXMLDesc(dom, 0);
-    bool runs = live != NULL && strstr(live, SWITCH_SUFFIX) != NULL && virt_state(dom) == VIRT_RUNNING;
+    AUTO_FREE char *live = NULL;
+    int rc = read_settings(dom, e); /* first, so that the live XML has the backing files of every new disk */
+    bool runs;
 
+    if (rc != RC_OK) {
+        return rc;
+    }
+    live = virDomainGetXMLDesc(dom, 0);
+    runs = live != NULL && strstr(live, SWITCH_SUFFIX) != NULL && virt_state(dom) == VIRT_RUNNING;
     if (runs) { /* reread the XML: either an operator resumed the VM, or its storage migration just ended */
         free(live);
         live = virDomainGetXMLDesc(dom, 0);
@@ -195,8 +362,11 @@ void vm_report_assigned_values(virDomainPtr dom, bool pending_is_applied)
 int vm_report_new_generation_id(virDomainPtr dom, struct err *e)
 {
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
-    int rc = dom != NULL ? vm_load_live(dom, &d, e) : vm_definition(&d, e);
+    int rc = dom != NULL ? read_settings(dom, e) : RC_OK;
 
+    if (rc == RC_OK) {
+        rc = dom != NULL ? vm_load_live(dom, &d, e) : vm_definition(&d, e);
+    }
     if (rc != RC_OK) {
         return rc;
     }

@@ -509,6 +509,7 @@ struct result_row {
     X(next_is, .to = TO_DEFINITION)    /* "done": the pending definition is in effect */                     \
     X(xml, .to = TO_SHELL)             /* a piece of the domain XML */                                       \
     X(assigned, .to = TO_SHELL)        /* only device addresses or the generation ID have changed */         \
+    X(unstored, .to = TO_SHELL)        /* changes to the running VM that the definition lacks */             \
     X(moved, .to = TO_SHELL)           /* describes how the definition has changed */                        \
     X(disks, .to = TO_SHELL)           /* ends the definition */                                             \
     X(next, .to = TO_SHELL)            /* marks the end of the pending definition's XML */                   \

@@ -6,12 +6,12 @@
 #include <string.h>
 
 #include "domain/machine.h"
+#include "domain/number_set.h"
 #include "domain/size.h"
 #include "domain/xml_read.h"
 #include "domain/xpath.h"
 
 #define X(text)           ((const xmlChar *)(text))
-#define SET_MAX           16384 /* libvirt's limit for CPU numbers */
 #define BASE_PAGE_KIB_MAX 64
 #define TSC_TOLERANCE     4000 /* KVM and libvirt accept a frequency that differs by one part in this many */
 
@@ -79,65 +79,21 @@ bool offers_machine_list_applies_to_domain(const char *offers, const struct doma
             offers_contain_key_value(offers, "arch", strcmp(d->arch, "i686") == 0 ? "x86_64" : d->arch));
 }
 
-/* ---- sets of numbers, such as "0-7,^3,12" ---- */
-
-struct set {
-    bool has[SET_MAX];
-};
-
-static bool read_number(const char **at, unsigned long *n)
-{
-    char *end;
-
-    *at += strspn(*at, " ");
-    if (**at < '0' || **at > '9') {
-        return false;
-    }
-    *n = strtoul(*at, &end, 10);
-    *at = end + strspn(end, " ");
-    return *n < SET_MAX;
-}
-
-static bool parse_number_set(const char *text, struct set *set)
-{
-    memset(set, 0, sizeof *set);
-    do {
-        unsigned long first, last;
-        bool excluded;
-
-        text += strspn(text, " ");
-        excluded = *text == '^';
-        text += excluded;
-        if (!read_number(&text, &first)) {
-            return false;
-        }
-        last = first;
-        if (*text == '-') {
-            text++;
-            if (!read_number(&text, &last) || last < first) {
-                return false;
-            }
-        }
-        memset(&set->has[first], !excluded, last - first + 1);
-    } while (*text++ == ',');
-    return text[-1] == '\0';
-}
-
 /* Returns true if the host's offer for `key` lacks at least one of the numbers in the set `wanted`. With
  * `only_if_all_missing`, returns true only if it lacks every one of them. Returns false for a malformed set,
  * which libvirt will report. */
 static bool host_set_lacks_wanted_numbers(const char *offers, const char *key, const char *wanted,
                                           bool only_if_all_missing)
 {
-    struct set want, have;
+    struct number_set want, have;
     char offered[OFFER_SIZE];
     unsigned present = 0, absent = 0;
 
-    if (!offers_next_value_for_key(&offers, key, offered) || !parse_number_set(offered, &have) ||
-        !parse_number_set(wanted, &want)) {
+    if (!offers_next_value_for_key(&offers, key, offered) || !number_set_parse(offered, &have) ||
+        !number_set_parse(wanted, &want)) {
         return false;
     }
-    for (unsigned i = 0; i < SET_MAX; i++) {
+    for (unsigned i = 0; i < NUMBER_SET_MAX; i++) {
         present += want.has[i] && have.has[i];
         absent += want.has[i] && !have.has[i];
     }

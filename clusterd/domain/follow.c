@@ -1,7 +1,5 @@
 #include "domain/follow_impl.h"
 
-#include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,22 +8,13 @@
 #include "domain/generation_id.h"
 #include "domain/xml_read.h"
 
-#define X(text)   ((const xmlChar *)(text))
-#define SAID_SIZE 600
+#define X(text) ((const xmlChar *)(text))
 
 /* ---- helpers for the follow_*.c files ---- */
 
-void follow_report_change(struct follow_context *c, const char *fmt, ...)
+xmlNode *follow_devices_element(const struct domain *d)
 {
-    char text[SAID_SIZE];
-    va_list ap;
-
-    va_start(ap, fmt);
-    (void)vsnprintf(text, sizeof text, fmt, ap);
-    va_end(ap);
-    xml_printable(text);
-    buf_raw(c->said, "; ", c->said->len > 0 ? 2 : 0);
-    buf_raw(c->said, text, strlen(text));
+    return xml_child(xmlDocGetRootElement(d->tree), "devices", true);
 }
 
 xmlChar *follow_get_attribute(const xmlNode *n, const char *attribute)
@@ -47,13 +36,16 @@ static bool is_filled_in_by_libvirt(const xmlNode *n)
 
 static void strip_runtime_data(xmlNode *n)
 {
-    (void)xmlUnsetProp(n, X("portid"));
-    if (!xmlStrEqual(n->name, X("controller"))) {
+    if (n->ns != NULL) { /* another tool's metadata */
+        return;
+    }
+    if (xml_is_named(n, "source") || xml_is_named(n, "backingStore") || xml_is_named(n, "dataStore")) {
+        (void)xmlUnsetProp(n, X("portid"));
         (void)xmlUnsetProp(n, X("index"));
     }
     for (xmlNode *child = n->children, *next; child != NULL; child = next) {
         next = child->next;
-        if (child->type == XML_ELEMENT_NODE && is_filled_in_by_libvirt(child)) {
+        if (child->type == XML_ELEMENT_NODE && child->ns == NULL && is_filled_in_by_libvirt(child)) {
             xml_remove_element(child);
         } else if (child->type == XML_ELEMENT_NODE) {
             strip_runtime_data(child);
@@ -89,26 +81,6 @@ void follow_replace_child_with_live(struct follow_context *c, const xmlNode *par
     xmlFreeNode(copy);
 }
 
-void follow_append_device(struct follow_context *c, const xmlNode *device)
-{
-    const xmlNode *devices = xml_child(xmlDocGetRootElement(c->into->tree), "devices", false);
-
-    c->edit.failed |= device == NULL;
-    if (devices != NULL && device != NULL) {
-        xml_edit_append(&c->edit, devices, device);
-    }
-}
-
-void follow_report_host_local_device(struct follow_context *c, const char *device_kind, const char *device_id)
-{
-    struct buf *b = &c->f->apart;
-
-    buf_raw(b, ", ", b->len > 0 ? 2 : 0);
-    buf_raw(b, device_kind, strlen(device_kind));
-    buf_raw(b, " ", *device_id ? 1 : 0);
-    buf_raw(b, device_id, strlen(device_id));
-}
-
 /* ---- updating the definitions ---- */
 
 void follow_fini(struct follow *f)
@@ -117,36 +89,39 @@ void follow_fini(struct follow *f)
     buf_fini(&f->images);
     buf_fini(&f->next_images);
     buf_fini(&f->apart);
+    buf_fini(&f->unstored);
+}
+
+/* Queues the edits for one kind of change. */
+typedef void follow_step(struct follow_context *c);
+
+static void follow_settings(struct follow_context *c)
+{
+    follow_live_setting_changes(c);
+    follow_live_memory_and_vcpu_changes(c);
+}
+
+static void follow_files(struct follow_context *c)
+{
+    follow_live_disk_changes(c);
+    follow_live_firmware_path_changes(c);
 }
 
 /* Applies the differences between the definition `baseline` and the running VM's XML `live` to the definition
  * `to_update`. *text gets the resulting XML, which the caller frees, or NULL if nothing has changed. */
-static int apply_live_changes(const struct domain *to_update, const struct domain *baseline,
-                              const struct domain *live, struct follow *f, struct buf *change_log,
-                              char **text)
+static bool apply_live_changes(follow_step *step, const struct domain *to_update,
+                               const struct domain *baseline, const struct domain *live, struct follow *f,
+                               char **text)
 {
-    struct follow_context c = {.into = to_update, .was = baseline, .now = live, .f = f, .said = change_log};
-    int rc = RC_OK;
+    struct follow_context c = {.into = to_update, .was = baseline, .now = live, .f = f, .said = &f->changed};
+    bool failed;
 
-    *text = NULL;
     xml_edit_init(&c.edit, to_update->xml, strlen(to_update->xml));
-    follow_live_disk_changes(&c);
-    follow_live_firmware_path_changes(&c);
-    if (f->whole) {
-        follow_live_interface_changes(&c);
-        follow_live_other_device_changes(&c);
-        follow_live_memory_and_vcpu_changes(&c);
-    }
-    if (c.edit.changes > 0) {
-        *text = xml_edit_apply(&c.edit);
-    }
-    if (c.edit.failed || change_log->failed || f->apart.failed || (c.edit.changes > 0 && *text == NULL)) {
-        free(*text);
-        *text = NULL;
-        rc = RC_NO_MEMORY;
-    }
+    step(&c);
+    *text = c.edit.changes > 0 ? xml_edit_apply(&c.edit) : NULL;
+    failed = c.edit.failed || (c.edit.changes > 0 && *text == NULL);
     xml_edit_fini(&c.edit);
-    return rc;
+    return !failed && !f->changed.failed && !f->apart.failed && !f->unstored.failed;
 }
 
 static int replace_domain_with_parsed_xml(struct domain *d, char *text, struct err *e)
@@ -227,54 +202,72 @@ int domain_store_assigned_values(struct domain *d, struct domain *pending, const
 
 /* ---- all changes ---- */
 
-static int update_current_and_pending_definition(struct domain *d, struct domain *pending,
-                                                 const struct domain *live, struct follow *f, struct err *e)
+static int update_both_definitions(follow_step *step, struct domain *d, struct domain *pending,
+                                   const struct domain *live, struct follow *f, struct err *e)
 {
-    struct follow again = {.whole = f->whole, .balloon_kib = f->balloon_kib, .same = f->same};
-    char *text, *next_text = NULL;
-    struct buf unsaid = BUF_INIT;
+    CLEANUP(follow_fini)
+    struct follow unreported = {.whole = f->whole, .balloon_kib = f->balloon_kib, .same = f->same};
+    AUTO_FREE char *text = NULL;
+    AUTO_FREE char *pending_text = NULL;
+    bool done;
     int rc;
 
     f->admitted = pending;
-    rc = apply_live_changes(d, d, live, f, &f->changed, &text);
+    done = apply_live_changes(step, d, d, live, f, &text) &&
+           (pending == NULL || apply_live_changes(step, pending, d, live, &unreported, &pending_text));
     f->admitted = NULL;
-    if (rc == RC_OK && pending != NULL) {
-        rc = apply_live_changes(pending, d, live, &again, &unsaid, &next_text);
+    if (!done) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
     }
-    buf_fini(&unsaid);
-    follow_fini(&again);
+    rc = replace_domain_with_parsed_xml(d, STEAL(text), e);
     if (rc != RC_OK) {
-        free(text);
-        return err_set(e, rc, "out of memory");
+        return rc;
     }
-    rc = replace_domain_with_parsed_xml(d, text, e);
-    if (next_text != NULL && rc == RC_OK) {
-        rc = replace_domain_with_parsed_xml(pending, next_text, e);
-    } else {
-        free(next_text);
+    return replace_domain_with_parsed_xml(pending, STEAL(pending_text), e);
+}
+
+static int update_settings(struct domain *d, struct domain *pending, const struct domain *live,
+                           struct follow *f, struct err *e)
+{
+    CLEANUP(domain_fini) struct domain settings = {.tree = NULL};
+    int rc = domain_load(f->settings_xml, strlen(f->settings_xml), "the running domain's XML", &settings, e);
+
+    if (rc != RC_OK) {
+        return rc;
     }
-    if (rc == RC_OK) {
-        rc = domain_store_assigned_values(d, pending, live, f, e);
+    if (!follow_apply_rules(&settings, live, d, pending, f)) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
     }
-    if (rc == RC_OK && f->changed.len > 0) {
-        follow_list_files_needed_to_start(d, live, f->whole, &f->images);
-        if (pending != NULL) {
-            follow_list_files_needed_to_start(pending, live, f->whole, &f->next_images);
-        }
-        rc = f->images.failed || f->next_images.failed ? err_set(e, RC_NO_MEMORY, "out of memory") : RC_OK;
+    return update_both_definitions(follow_settings, d, pending, &settings, f, e);
+}
+
+static int list_files_if_changed(const struct domain *d, const struct domain *pending,
+                                 const struct domain *live, struct follow *f, struct err *e)
+{
+    if (f->changed.len == 0) {
+        return RC_OK;
     }
-    return rc;
+    follow_list_files_needed_to_start(d, live, f->whole, &f->images);
+    if (pending != NULL) {
+        follow_list_files_needed_to_start(pending, live, f->whole, &f->next_images);
+    }
+    return f->images.failed || f->next_images.failed ? err_set(e, RC_NO_MEMORY, "out of memory") : RC_OK;
 }
 
 int domain_update_from_live(struct domain *d, struct domain *pending, const char *live_xml, struct follow *f,
                             struct err *e)
 {
-    struct domain now;
-    int rc = domain_load(live_xml, strlen(live_xml), "the running domain's XML", &now, e);
+    CLEANUP(domain_fini) struct domain live = {.tree = NULL};
+    int rc = domain_load(live_xml, strlen(live_xml), "the running domain's XML", &live, e);
 
-    if (rc == RC_OK) {
-        rc = update_current_and_pending_definition(d, pending, &now, f, e);
+    if (rc == RC_OK && f->settings_xml != NULL) {
+        rc = update_settings(d, pending, &live, f, e);
     }
-    domain_fini(&now);
-    return rc;
+    if (rc == RC_OK) {
+        rc = update_both_definitions(follow_files, d, pending, &live, f, e);
+    }
+    if (rc == RC_OK) {
+        rc = domain_store_assigned_values(d, pending, &live, f, e);
+    }
+    return rc == RC_OK ? list_files_if_changed(d, pending, &live, f, e) : rc;
 }

@@ -5,9 +5,9 @@
  * a disk another image, a device is attached, or a medium is ejected. The next cold start must include
  * these changes.
  *
- * The live XML is compared with the definition part by part. Disks are matched by target, and network
- * interfaces by MAC address. Of the values that libvirt filled in, only device addresses and the generation
- * ID are stored. Everything unchanged is preserved byte for byte.
+ * The whole XML is compared, apart from the exceptions in follow_rules.c. Of the values that libvirt filled
+ * in, only device addresses and the generation ID are stored. Everything unchanged is preserved byte for
+ * byte.
  */
 #ifndef CLUSTERD_DOMAIN_FOLLOW_H
 #define CLUSTERD_DOMAIN_FOLLOW_H
@@ -21,7 +21,10 @@
 typedef bool domain_same_file(const char *a, const char *b);
 
 struct follow {
-    bool whole;         /* if true, compare the whole domain; if false, only the disk images */
+    /* The running VM's migratable XML, which has few runtime data and nothing that an interface inherits from
+     * its network. If NULL, only the images and the firmware files are compared. */
+    const char *settings_xml;
+    bool whole;         /* if false, removable media are ignored */
     bool addresses;     /* also store the addresses that libvirt has assigned (addresses.h) */
     bool generation_id; /* also store the running VM's generation ID, which libvirt renews at a restore */
     /* Returns the memory balloon's size, or 0 while the size is changing. May be NULL. */
@@ -36,6 +39,7 @@ struct follow {
     struct buf images;
     struct buf next_images; /* output: the same list as `images`, for the pending definition */
     struct buf apart;       /* output: host-local devices, which are not added to the definition */
+    struct buf unstored;    /* output: the changes that are not stored, each with its reason */
     /* Internal: the pending definition, or NULL. A disk that was attached to the running VM is recorded as
      * <shareable/> only if the pending definition also marks it as shareable (S8). */
     const struct domain *admitted;

@@ -1,6 +1,5 @@
 /*
- * follow_disks.c - updates a definition for disks that have new images or media, or were attached or
- * detached.
+ * follow_disks.c - updates a definition for disks that have new images or media.
  */
 #include "domain/follow_impl.h"
 
@@ -10,11 +9,6 @@
 #include "domain/xml_read.h"
 
 #define X(text) ((const xmlChar *)(text))
-
-static bool is_cdrom_or_floppy(const struct domain_disk *k)
-{
-    return strcmp(k->device, "cdrom") == 0 || strcmp(k->device, "floppy") == 0;
-}
 
 /* ---- disks whose image or backing files have changed ---- */
 
@@ -39,6 +33,23 @@ static bool paths_name_same_image(const struct follow_context *c, const char *de
            (c->f->same && *defined_path && *live_path && c->f->same(defined_path, live_path));
 }
 
+static bool needs_secret(const struct domain_disk *image)
+{
+    return xml_child(image->source_node, "encryption", false) != NULL ||
+           xml_child(image->source_node, "auth", false) != NULL;
+}
+
+/* libvirt reads a backing chain from the images, but only the XML can say which secrets open them. */
+static bool chain_needs_secret(const struct domain *d, const struct domain_disk *disk)
+{
+    for (const struct domain_disk *k = disk + 1; k < d->disks + d->n_disks && k->below > 0; k++) {
+        if (needs_secret(k)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns true if the running VM's disk has another image or other backing files than the definition's
  * disk. Compares only the images that the definition names. A different path to the same file is not a
  * change. */
@@ -53,11 +64,11 @@ static bool backing_chain_has_changed(const struct follow_context *c, const stru
             return true;
         }
     }
-    return false;
+    return chain_needs_secret(c->now, live_disk) && !chain_needs_secret(c->was, defined_disk);
 }
 
-/* Updates the disk's type, source and format. The backing chain is updated only if the definition lists
- * one; otherwise libvirt reads it from the image. */
+/* Updates everything that describes the disk's images. The backing chain is stored only if the definition
+ * lists one, or if it needs a secret. */
 static void update_disk_source(struct follow_context *c, const struct domain_disk *disk_to_update,
                                const struct domain_disk *live_disk)
 {
@@ -67,9 +78,11 @@ static void update_disk_source(struct follow_context *c, const struct domain_dis
         xml_edit_set_attribute(&c->edit, disk_to_update->node, "type", live_disk->type);
     }
     follow_replace_child_with_live(c, disk_to_update->node, live_disk->node, "source");
-    /* Older XML has <auth> here instead of inside <source>. */
+    /* Older XML has these two here instead of inside <source>. */
+    follow_replace_child_with_live(c, disk_to_update->node, live_disk->node, "encryption");
     follow_replace_child_with_live(c, disk_to_update->node, live_disk->node, "auth");
-    if (xml_child(disk_to_update->node, "backingStore", false) != NULL) {
+    if (xml_child(disk_to_update->node, "backingStore", false) != NULL ||
+        chain_needs_secret(c->now, live_disk)) {
         follow_replace_child_with_live(c, disk_to_update->node, live_disk->node, "backingStore");
     }
     if (driver == NULL) {
@@ -90,6 +103,23 @@ static bool optional_disk_was_omitted_at_start(const struct follow_context *c, c
 
     xmlFree(policy);
     return left_out;
+}
+
+static const struct domain_disk *disk_of_element(const struct domain *d, const xmlNode *element)
+{
+    for (size_t i = 0; i < d->n_disks; i++) {
+        if (d->disks[i].node == element) {
+            return &d->disks[i];
+        }
+    }
+    return NULL;
+}
+
+bool follow_disk_was_omitted_at_start(const struct follow_context *c, const xmlNode *device)
+{
+    const struct domain_disk *disk = disk_of_element(c->was, device);
+
+    return disk != NULL && optional_disk_was_omitted_at_start(c, disk);
 }
 
 static void update_drive_medium_from_live(struct follow_context *c, const struct domain_disk *drive,
@@ -121,7 +151,7 @@ static void update_drive_medium_from_live(struct follow_context *c, const struct
  * on a temporary overlay, or it is a CD-ROM or floppy drive and only disk images are being compared. */
 static bool disk_changes_are_ignored(const struct follow_context *c, const struct domain_disk *disk)
 {
-    return disk->transient || (is_cdrom_or_floppy(disk) && !c->f->whole);
+    return disk->transient || (domain_disk_is_removable(disk) && !c->f->whole);
 }
 
 static void update_disk_from_live(struct follow_context *c, const struct domain_disk *baseline_disk,
@@ -130,18 +160,16 @@ static void update_disk_from_live(struct follow_context *c, const struct domain_
     const struct domain_disk *now = domain_disk(c->now, baseline_disk->target);
     const char *image = *baseline_disk->source ? baseline_disk->source : "empty";
 
-    if (disk_changes_are_ignored(c, baseline_disk) || (now == NULL && !c->f->whole) ||
-        ((now == NULL || !*now->source) && optional_disk_was_omitted_at_start(c, baseline_disk))) {
+    if (now == NULL || disk_changes_are_ignored(c, baseline_disk) ||
+        (!*now->source && optional_disk_was_omitted_at_start(c, baseline_disk)) ||
+        !backing_chain_has_changed(c, baseline_disk, now)) {
         return;
     }
-    if (now == NULL) {
-        follow_report_change(c, "disk %s detached: %s", baseline_disk->target, image);
-        xml_edit_remove(&c->edit, disk_to_update->node);
-    } else if (backing_chain_has_changed(c, baseline_disk, now) && is_cdrom_or_floppy(baseline_disk)) {
+    if (domain_disk_is_removable(baseline_disk)) {
         follow_report_change(c, *now->source ? "%s: %s -> %s" : "%s: %s ejected", baseline_disk->target,
                              image, now->source);
         update_drive_medium_from_live(c, disk_to_update, now);
-    } else if (backing_chain_has_changed(c, baseline_disk, now)) {
+    } else {
         bool other = strcmp(baseline_disk->source, now->source) != 0;
 
         follow_report_change(c, other ? "%s: %s -> %s" : "%s: %s for %s", baseline_disk->target,
@@ -172,80 +200,17 @@ static void force_safe_cache_mode_and_sharing(const struct follow_context *c, xm
     }
 }
 
-static bool element_is_scsi_with_index(const xmlNode *n, const char *element_name, const char *bus_attribute,
-                                       const xmlChar *index_or_null)
+void follow_adapt_attached_disk(const struct follow_context *c, xmlNode *copy, const xmlNode *live_disk)
 {
-    xmlChar *type = xmlStrEqual(n->name, X(element_name)) ? follow_get_attribute(n, bus_attribute) : NULL;
-    xmlChar *own = follow_get_attribute(n, "index");
-    bool is = type != NULL && xmlStrEqual(type, X("scsi")) &&
-              (index_or_null == NULL || xmlStrEqual(own, index_or_null));
+    const struct domain_disk *disk = disk_of_element(c->now, live_disk);
 
-    xmlFree(type);
-    xmlFree(own);
-    return is;
-}
-
-/* Returns the domain's SCSI controller with this index (NULL: any index), or NULL if there is none. */
-static const xmlNode *find_scsi_controller(const struct domain *d, const xmlChar *index_or_null)
-{
-    const xmlNode *devices = xml_child(xmlDocGetRootElement(d->tree), "devices", false);
-
-    for (const xmlNode *n = devices ? devices->children : NULL; n != NULL; n = n->next) {
-        if (n->type == XML_ELEMENT_NODE &&
-            element_is_scsi_with_index(n, "controller", "type", index_or_null)) {
-            return n;
-        }
+    if (disk == NULL) {
+        return;
     }
-    return NULL;
-}
-
-static bool has_scsi_disks(const struct domain *d)
-{
-    for (size_t i = 0; i < d->n_disks; i++) {
-        const xmlNode *target = xml_child(d->disks[i].node, "target", false);
-
-        if (target != NULL && element_is_scsi_with_index(target, "target", "bus", NULL)) {
-            return true;
-        }
+    if (!chain_needs_secret(c->now, disk)) {
+        xml_remove_first_child_named(copy, "backingStore");
     }
-    return false;
-}
-
-/* If a newly attached disk is the definition's first SCSI disk, copies its controller from the running VM
- * too. Otherwise libvirt would add a default controller of a different model. */
-static void add_scsi_controller_to_definition(struct follow_context *c, const xmlNode *disk)
-{
-    const xmlNode *target = xml_child(disk, "target", false), *now;
-    xmlChar *number = follow_get_attribute(xml_child(disk, "address", false), "controller");
-
-    now = target != NULL && number != NULL && element_is_scsi_with_index(target, "target", "bus", NULL)
-              ? find_scsi_controller(c->now, number)
-              : NULL;
-    if (now != NULL && find_scsi_controller(c->into, number) == NULL && !has_scsi_disks(c->into)) {
-        xmlNode *copy = follow_copy_without_runtime_data(now);
-
-        follow_append_device(c, copy);
-        xmlFreeNode(copy);
-    }
-    xmlFree(number);
-}
-
-static void add_disk_to_definition(struct follow_context *c, const struct domain_disk *live_disk)
-{
-    xmlNode *copy = follow_copy_without_runtime_data(live_disk->node),
-            *chain = copy ? xml_child(copy, "backingStore", false) : NULL;
-
-    if (chain != NULL) { /* libvirt reads the chain from the image */
-        xml_remove_element(chain);
-    }
-    if (copy != NULL) {
-        force_safe_cache_mode_and_sharing(c, copy, live_disk);
-        add_scsi_controller_to_definition(c, copy);
-    }
-    follow_report_change(c, "disk %s attached: %s", live_disk->target,
-                         *live_disk->source ? live_disk->source : "empty");
-    follow_append_device(c, copy);
-    xmlFreeNode(copy);
+    force_safe_cache_mode_and_sharing(c, copy, disk);
 }
 
 void follow_live_disk_changes(struct follow_context *c)
@@ -258,14 +223,6 @@ void follow_live_disk_changes(struct follow_context *c)
         /* If the pending definition has replaced or removed this disk, the owner's edit wins. */
         if (into != NULL && strcmp(into->source, disk->source) == 0) {
             update_disk_from_live(c, disk, into);
-        }
-    }
-    for (size_t i = 0; i < c->now->n_disks && c->f->whole; i++) {
-        const struct domain_disk *now = &c->now->disks[i];
-
-        if (now->below == 0 && domain_disk(c->was, now->target) == NULL &&
-            domain_disk(c->into, now->target) == NULL) {
-            add_disk_to_definition(c, now);
         }
     }
 }
@@ -305,7 +262,7 @@ void follow_list_files_needed_to_start(const struct domain *d, const struct doma
     for (size_t i = 0; i < d->n_disks; i++) {
         const struct domain_disk *disk = &d->disks[i], *end = live->disks + live->n_disks;
         const struct domain_disk *k =
-            disk->below == 0 && *disk->target && !is_cdrom_or_floppy(disk) && !disk->transient
+            disk->below == 0 && *disk->target && !domain_disk_is_removable(disk) && !disk->transient
                 ? domain_disk(live, disk->target)
                 : NULL;
 

@@ -16,7 +16,7 @@
 
 /* ---- memory ---- */
 
-uint64_t follow_memory_module_size_mib(const xmlNode *module)
+static uint64_t module_size_mib(const xmlNode *module)
 {
     const xmlNode *size = xml_child(xml_child(module, "target", false), "size", false);
     xmlChar *unit = follow_get_attribute(size, "unit"), *text = size ? xmlNodeGetContent(size) : NULL;
@@ -31,11 +31,11 @@ uint64_t follow_memory_module_size_mib(const xmlNode *module)
 
 static uint64_t total_memory_modules_mib(const struct domain *d)
 {
-    const xmlNode *devices = xml_child(xmlDocGetRootElement(d->tree), "devices", false);
+    const xmlNode *devices = follow_devices_element(d);
     uint64_t sum = 0;
 
     for (const xmlNode *n = xml_child(devices, "memory", false); n != NULL; n = n->next) {
-        sum += xmlStrEqual(n->name, X("memory")) ? follow_memory_module_size_mib(n) : 0;
+        sum += xmlStrEqual(n->name, X("memory")) ? module_size_mib(n) : 0;
     }
     return sum;
 }

@@ -187,24 +187,41 @@ static void append_escaped_text(struct buf *b, const char *text)
     }
 }
 
-static void put_attribute(struct buf *b, const char *name, const char *value)
+static void put_name(struct buf *b, const xmlChar *prefix, const xmlChar *name)
+{
+    if (prefix != NULL) {
+        append_string(b, (const char *)prefix);
+        append_string(b, ":");
+    }
+    append_string(b, (const char *)name);
+}
+
+static void put_attribute(struct buf *b, const xmlChar *prefix, const xmlChar *name, const xmlChar *value)
 {
     append_string(b, " ");
-    append_string(b, name);
+    put_name(b, prefix, name);
     append_string(b, "='");
-    append_escaped_text(b, value);
+    append_escaped_text(b, value != NULL ? (const char *)value : "");
     append_string(b, "'");
+}
+
+static const xmlChar *prefix_of(const xmlNs *ns)
+{
+    return ns != NULL ? ns->prefix : NULL;
 }
 
 static void put_element(struct buf *b, const xmlNode *n, unsigned max_depth)
 {
     append_string(b, "<");
-    append_string(b, (const char *)n->name);
+    put_name(b, prefix_of(n->ns), n->name);
+    for (const xmlNs *ns = n->nsDef; ns != NULL; ns = ns->next) {
+        put_attribute(b, ns->prefix != NULL ? X("xmlns") : NULL, ns->prefix != NULL ? ns->prefix : X("xmlns"),
+                      ns->href);
+    }
     for (const xmlAttr *a = n->properties; a != NULL; a = a->next) {
-        xmlChar *value = xmlNodeListGetString(n->doc, a->children, 1);
+        AUTO_XML_TEXT xmlChar *value = xmlNodeListGetString(n->doc, a->children, 1);
 
-        put_attribute(b, (const char *)a->name, value ? (const char *)value : "");
-        xmlFree(value);
+        put_attribute(b, prefix_of(a->ns), a->name, value);
     }
     if (n->children == NULL || max_depth == 0) {
         append_string(b, "/>");
@@ -219,7 +236,7 @@ static void put_element(struct buf *b, const xmlNode *n, unsigned max_depth)
         }
     }
     append_string(b, "</");
-    append_string(b, (const char *)n->name);
+    put_name(b, prefix_of(n->ns), n->name);
     append_string(b, ">");
 }
 
@@ -274,17 +291,39 @@ void xml_edit_remove(struct xml_edit *e, const xmlNode *element)
     }
 }
 
+/* Returns the text that replaces the "/>" at `from`, ready for another child and then the end tag. */
+static struct buf *expand_empty_element(struct xml_edit *e, const xmlNode *element, size_t from)
+{
+    struct buf *b;
+
+    for (size_t i = 0; i < e->changes; i++) {
+        b = &e->change[i].with;
+        if (e->change[i].from == from && e->change[i].to == from + 2 && !b->failed) {
+            b->len -= strlen("</>") + strlen((const char *)element->name);
+            return b;
+        }
+    }
+    b = queue_replacement(e, from, from + 2);
+    if (b != NULL) {
+        append_string(b, ">");
+    }
+    return b;
+}
+
 void xml_edit_append(struct xml_edit *e, const xmlNode *parent, const xmlNode *child)
 {
     const struct xml_place *at = find_element_text_position(e, parent), *first;
     bool open = at != NULL && at->close != at->end; /* the parent has an end tag */
     size_t from = at == NULL ? 0 : open ? whitespace_start(e, at->close) : at->end - 2, blanks;
-    struct buf *b = at ? queue_replacement(e, from, open ? from : at->end) : NULL;
+    struct buf *b;
 
+    if (at == NULL) {
+        return;
+    }
+    b = open ? queue_replacement(e, from, from) : expand_empty_element(e, parent, from);
     if (b == NULL) {
         return;
     }
-    append_string(b, open ? "" : ">");
     first = at + 1; /* the parent's first child, if it has one; its indentation is copied */
     if (first < e->place + e->places && first->begin < at->close) {
         blanks = whitespace_start(e, first->begin);
@@ -351,7 +390,7 @@ void xml_edit_set_attribute(struct xml_edit *e, const xmlNode *element, const ch
     }
     b = found || value != NULL ? queue_replacement(e, from, to) : NULL;
     if (b != NULL && value != NULL) {
-        put_attribute(b, name, value);
+        put_attribute(b, NULL, X(name), X(value));
     }
 }
 

@@ -137,7 +137,7 @@ static void follow(struct domain *d)
         }
     }
     for (int again = has_twins(d->xml) || has_twins(live) ? 2 : 0; again < 2; again++) {
-        struct follow f = {.whole = true};
+        struct follow f = {.whole = true, .settings_xml = live};
         struct err err = ERR_INIT;
         int rc = domain_update_from_live(d, NULL, live, &f, &err);
 

@@ -44,10 +44,11 @@ static void parse(const char *xml, struct domain *d)
 static void follow(struct domain *d, struct domain *next, const char *live, const char *says)
 {
     for (int again = 0; again < 2; again++) {
-        struct follow f = {.whole = true};
+        struct follow f = {.whole = true, .settings_xml = live};
         struct err e = ERR_INIT;
 
         assert_int_equal(domain_update_from_live(d, next, live, &f, &e), RC_OK);
+        assert_int_equal(f.unstored.len, 0);
         buf_u8(&f.changed, 0);
         assert_string_equal((char *)f.changed.data, again ? "" : says);
         follow_fini(&f);
@@ -121,18 +122,19 @@ static void a_virsh_change_alters_only_the_affected_lines_of_the_stored_xml(void
         {"03-inserted", "sda: empty -> " VOL "/b.iso", "",
          "<source file='" VOL "/b.iso' startupPolicy='optional'/>\n"},
         {"04-disk-detached", "disk vdb detached: " VOL "/h1/b.raw", DISK, ""},
-        {"05-card-attached", "network card 52:54:00:aa:00:01 attached: bridge br0", "", CARD("")},
-        {"06-link-down", "network card 52:54:00:aa:00:01: link is down", "", "<link state='down'/>\n"},
-        {"07-card-detached", "network card 52:54:00:aa:00:01 detached: bridge br0",
-         CARD("<link state='down'/>\n"), ""},
+        {"05-card-attached", "network card 52:54:00:aa:00:01 attached: br0", "", CARD("")},
+        {"06-link-down", "network card 52:54:00:aa:00:01: <link state='down'> added", "",
+         "<link state='down'/>\n"},
+        {"07-card-detached", "network card 52:54:00:aa:00:01 detached: br0", CARD("<link state='down'/>\n"),
+         ""},
         {"08-cpus", "cpus 1 -> 2", "<vcpu placement='static' current='1'>4</vcpu>\n",
          "<vcpu placement='static' current='2'>4</vcpu>\n"},
-        {"09-memory", "memory module attached: dimm 128 MiB 0",
+        {"09-memory", "memory module dimm attached",
          "<memory unit='MiB'>256</memory>\n<currentMemory unit='MiB'>256</currentMemory>\n",
          "<memory unit='MiB'>384</memory>\n<currentMemory unit='MiB'>384</currentMemory>\n"
          "<memory model='dimm'>\n<target>\n<size "
          "unit='KiB'>131072</size>\n<node>0</node>\n</target>\n</memory>\n"},
-        {"10-redirected", "redirected USB device attached: usb tcp", "",
+        {"10-redirected", "<redirdev> tcp attached", "",
          "<redirdev bus='usb' type='tcp'>\n<source mode='bind' host='127.0.0.1' service='4000' tls='no'/>\n"
          "<protocol type='raw'/>\n<address type='usb' bus='0' port='1'/>\n</redirdev>\n"},
     };
@@ -185,10 +187,10 @@ static void a_new_balloon_size_is_saved_as_current_memory_in_the_stored_xml(void
 
     (void)unused;
     for (size_t i = 0; i < sizeof table / sizeof *table; i++) {
-        struct follow f = {.whole = true, .balloon_kib = balloon};
+        char defined[512], runs[512];
+        struct follow f = {.whole = true, .settings_xml = runs, .balloon_kib = balloon};
         const char *becomes = table[i].becomes ? table[i].becomes : table[i].defined;
         struct err e = ERR_INIT;
-        char defined[512], runs[512];
         struct domain d;
 
         has_kib = table[i].has_kib;
@@ -213,7 +215,7 @@ static void a_hot_plugged_host_device_is_reported_but_not_stored(void **unused)
         HEAD "<devices><hostdev mode='subsystem' type='usb'><source><vendor id='0x1050'/>"
              "<product id='0x0407'/></source></hostdev></devices></domain>";
     char first[512], second[512], live[2048];
-    struct follow f = {.whole = true};
+    struct follow f = {.whole = true, .settings_xml = live};
     struct err e = ERR_INIT;
     struct domain d;
 
@@ -227,10 +229,12 @@ static void a_hot_plugged_host_device_is_reported_but_not_stored(void **unused)
     assert_int_equal(f.changed.len, 0);
     buf_u8(&f.apart, 0);
     assert_string_equal((char *)f.apart.data, "host device usb 1 3");
+    buf_u8(&f.unstored, 0);
+    assert_string_equal((char *)f.unstored.data, "host device usb 1 3 would tie the VM to this host");
     assert_string_equal(d.xml, defined);
     follow_fini(&f);
     (void)snprintf(live, sizeof live, HEAD "<devices/></domain>");
-    follow(&d, NULL, live, "host device detached: usb 0x1050 0x0407");
+    follow(&d, NULL, live, "host device usb 0x1050 0x0407 detached");
     domain_fini(&d);
 }
 
@@ -256,10 +260,10 @@ static void changes_to_a_running_vm_are_merged_into_the_xml_for_its_next_start(v
     (void)unused;
     for (size_t i = 0; i < sizeof table / sizeof *table; i++) {
         const char *const *const texts[] = {table[i].was, table[i].next, table[i].now, table[i].becomes};
-        struct follow f = {.whole = true};
+        char text[4][1024];
+        struct follow f = {.whole = true, .settings_xml = text[2]};
         struct err e = ERR_INIT;
         struct domain d, next;
-        char text[4][1024];
 
         for (int k = 0; k < 4; k++) {
             (void)snprintf(text[k], sizeof text[k], frame, texts[k][0], texts[k][1], texts[k][2],
@@ -276,6 +280,155 @@ static void changes_to_a_running_vm_are_merged_into_the_xml_for_its_next_start(v
     }
 }
 
+#define DEVICES(text) "<devices>" text "</devices>"
+#define NIC(rest)                                                                                            \
+    DEVICES("<interface type='bridge'><mac address='52:54:00:aa:00:01'/><source bridge='br0'/>" rest         \
+            "</interface>")
+#define VDA(rest)  DEVICES("<disk type='file'><source file='/v/a'/><target dev='vda'/>" rest "</disk>")
+#define OF_NIC     "network card 52:54:00:aa:00:01: "
+#define QUARANTINE "<filterref filter='quarantine'/>"
+#define MARK       "<c:mark xmlns:c='https://clusterd.invalid/xml/mark/1'/>"
+#define JOB(id)    "<b:job xmlns:b='urn:b' b:id='" id "'><b:mirror index='1'/></b:job>"
+
+/* `becomes` is the definition after the update; `next` and `next_becomes` may be NULL. */
+struct setting_case {
+    const char *defined, *runs, *says, *becomes, *next, *next_becomes;
+};
+
+static void check_setting_case(const struct setting_case *t)
+{
+    const char *const parts[] = {t->defined, t->runs, t->becomes, t->next, t->next_becomes};
+    struct domain d, next = {.tree = NULL};
+    char xml[5][2048];
+
+    for (int i = 0; i < 5; i++) {
+        (void)snprintf(xml[i], sizeof xml[i], HEAD "%s</domain>", parts[i] != NULL ? parts[i] : "");
+    }
+    parse(xml[0], &d);
+    if (t->next != NULL) {
+        parse(xml[3], &next);
+    }
+    follow(&d, t->next != NULL ? &next : NULL, xml[1], t->says);
+    assert_string_equal(d.xml, xml[2]);
+    if (t->next != NULL) {
+        assert_string_equal(next.xml, xml[4]);
+    }
+    domain_fini(&d);
+    domain_fini(&next);
+}
+
+#define STORED(from, to, text)                                                                               \
+    {                                                                                                        \
+        .defined = (from), .runs = (to), .says = (text), .becomes = (to)                                     \
+    }
+
+static void any_setting_of_a_running_vm_is_stored(void **unused)
+{
+    static const struct setting_case table[] = {
+        STORED("", "<iothreads>1</iothreads><iothreadids><iothread id='4'/></iothreadids>",
+               "<iothreads> added; <iothreadids> added"),
+        STORED("<iothreads>2</iothreads>",
+               "<iothreads>2</iothreads><iothreadids><iothread id='2'/><iothread id='3'/></iothreadids>",
+               "<iothreadids> added"),
+        STORED("<iothreads>1</iothreads>", "", "<iothreads> removed"),
+        STORED(NIC(""), NIC(QUARANTINE), OF_NIC "<filterref filter='quarantine'> added"),
+        STORED(NIC(QUARANTINE), NIC(""), OF_NIC "<filterref filter='quarantine'> removed"),
+        STORED(NIC("<bandwidth><inbound average='1' peak='2'/></bandwidth>"),
+               NIC("<bandwidth><inbound average='3'/></bandwidth>"), OF_NIC "<bandwidth> changed"),
+        STORED(VDA("<iotune/>"),
+               VDA("<iotune><read_iops_sec>1</read_iops_sec><write_iops_sec>2</write_iops_sec></iotune>"),
+               "disk vda: <iotune> changed"),
+        STORED("<cputune><vcpupin vcpu='1' cpuset='0'/></cputune>",
+               "<cputune><vcpupin vcpu='0' cpuset='0'/></cputune>", "<cputune> changed"),
+        STORED("<metadata>" JOB("1") "</metadata>", "<metadata>" JOB("01") "</metadata>",
+               "<metadata> changed"),
+        STORED(DEVICES("<graphics type='vnc' passwd='a'/>"), DEVICES("<graphics type='vnc' passwd='b'/>"),
+               "<graphics> vnc changed"),
+        STORED(DEVICES("<channel type='pty'><target name='a'/></channel>"),
+               DEVICES("<channel type='unix'><target name='b'/></channel>"), "<channel> unix b changed"),
+        STORED(DEVICES(""), DEVICES("<of_a_later_libvirt/>"), "<of_a_later_libvirt> attached"),
+        {.defined = "",
+         .runs = "<metadata>" MARK JOB("1") "</metadata>",
+         .says = "<metadata> added",
+         .becomes = "<metadata>" JOB("1") "</metadata>"},
+    };
+
+    (void)unused;
+    for (size_t i = 0; i < sizeof table / sizeof *table; i++) {
+        check_setting_case(&table[i]);
+    }
+}
+
+static void what_libvirt_and_the_agent_add_or_rewrite_is_not_a_change(void **unused)
+{
+    static const char *const table[][2] = {
+        {"", "<metadata>" MARK "</metadata><on_reboot>restart</on_reboot><cpu mode='custom'/>"},
+        {"<memtune><hard_limit unit='G'>1</hard_limit></memtune>",
+         "<memtune><hard_limit unit='KiB'>1048576</hard_limit></memtune>"},
+        {"<cputune><emulatorpin cpuset='0-3,^2'/></cputune>",
+         "<cputune><emulatorpin cpuset='0-1,3'/></cputune>"},
+        {"<iothreads>2</iothreads><iothreadids><iothread id='5'/></iothreadids>",
+         "<iothreads>2</iothreads><iothreadids><iothread id='5'/><iothread id='1'/></iothreadids>"},
+        {VDA("<iotune><read_iops_sec>0</read_iops_sec></iotune>"),
+         VDA("<driver name='qemu' type='raw' error_policy='stop' rerror_policy='stop'/><backingStore/>")},
+        {VDA("<unknown_to_this_libvirt/>"), VDA("")},
+        {NIC("<link state='up'/>"), NIC("<model type='rtl8139'/>")},
+        {DEVICES("<console type='pty'/><input type='mouse'/><tpm><backend type='emulator'/></tpm>"),
+         DEVICES("<serial type='pty'><target type='isa-serial'/></serial><input type='mouse' bus='ps2'/>"
+                 "<console type='pty'><target type='serial'/></console><watchdog model='itco'/>"
+                 "<tpm><backend type='external'/></tpm><memballoon model='virtio'/>")},
+    };
+
+    (void)unused;
+    for (size_t i = 0; i < sizeof table / sizeof *table; i++) {
+        check_setting_case(&(struct setting_case){
+            .defined = table[i][0], .runs = table[i][1], .says = "", .becomes = table[i][0]});
+    }
+}
+
+/* Only the migratable XML tells an interface's own settings from those of its network. */
+static void the_settings_of_a_libvirt_network_are_not_a_change(void **unused)
+{
+#define ON_LAN(type, source, rest)                                                                           \
+    HEAD DEVICES("<interface type='" type "'><mac address='52:54:00:aa:00:01'/><source network='lan'" source \
+                 "/>" rest "</interface>") "</domain>"
+    static const char settings[] = ON_LAN("network", "", "");
+    static const char live[] = ON_LAN("bridge", " portid='1' bridge='br0'", "<vlan><tag id='5'/></vlan>");
+    const char *const defined[] = {settings, live};
+
+    (void)unused;
+    for (size_t i = 0; i < 2; i++) {
+        struct follow f = {.whole = true, .settings_xml = settings};
+        struct domain d;
+
+        parse(defined[i], &d);
+        assert_int_equal(domain_update_from_live(&d, NULL, live, &f, NULL), RC_OK);
+        assert_string_equal(d.xml, defined[i]);
+        follow_fini(&f);
+        domain_fini(&d);
+    }
+}
+
+static void a_pending_edit_wins_only_for_the_values_that_it_changes(void **unused)
+{
+    static const struct setting_case table[] = {
+        {NIC(""), NIC(QUARANTINE), OF_NIC "<filterref filter='quarantine'> added", NIC(QUARANTINE),
+         NIC("<mtu size='9000'/>"), NIC("<mtu size='9000'/>" QUARANTINE)},
+        {NIC(""), NIC(QUARANTINE), OF_NIC "<filterref filter='quarantine'> added", NIC(QUARANTINE),
+         NIC("<filterref filter='own'/>"), NIC("<filterref filter='own'/>")},
+        {"<title>a</title>", "<title>b</title>", "<title> changed", "<title>b</title>", "<title>c</title>",
+         "<title>c</title>"},
+        {"", "<cputune><shares>5</shares></cputune>", "<cputune> added",
+         "<cputune><shares>5</shares></cputune>", "<cputune><quota>9</quota></cputune>",
+         "<cputune><quota>9</quota><shares>5</shares></cputune>"},
+    };
+
+    (void)unused;
+    for (size_t i = 0; i < sizeof table / sizeof *table; i++) {
+        check_setting_case(&table[i]);
+    }
+}
+
 static void one_sync_updates_the_stored_xml_even_after_several_changes_to_a_running_vm(void **unused)
 {
     static const char *const dumps[] = {"00-started",   "01-disk-attached", "02-ejected",
@@ -287,12 +440,13 @@ static void one_sync_updates_the_stored_xml_even_after_several_changes_to_a_runn
     for (size_t i = 0; i < sizeof dumps / sizeof *dumps; i++) {
         for (size_t k = 0; k < sizeof dumps / sizeof *dumps; k++) {
             char *defined = load("defined"), *first = load(dumps[i]), *then = load(dumps[k]);
-            struct follow f = {.whole = true};
+            struct follow f = {.whole = true, .settings_xml = first};
             struct err e = ERR_INIT;
             struct domain d;
 
             parse(defined, &d);
             assert_int_equal(domain_update_from_live(&d, NULL, first, &f, &e), RC_OK);
+            f.settings_xml = then;
             assert_int_equal(domain_update_from_live(&d, NULL, then, &f, &e), RC_OK);
             follow_fini(&f);
             follow(&d, NULL, then, "");
@@ -305,6 +459,12 @@ static void one_sync_updates_the_stored_xml_even_after_several_changes_to_a_runn
 #define DRIVE(type, format, source, rest)                                                                    \
     "<disk type='" type "'><driver cache='none' type='" format "'/>" source "<target dev='vda'/>" rest       \
     "</disk>"
+
+#define LUKS        "<encryption format='luks'><secret uuid='1'/></encryption>"
+#define LUKS_SOURCE "<source file='/v/a'>" LUKS "</source>"
+#define ON_LUKS                                                                                              \
+    DRIVE("file", "qcow2", "<source file='/v/s'/>",                                                          \
+          "<backingStore type='file'>" LUKS_SOURCE "</backingStore>")
 
 /* As in the released version, only disks that differ from the running VM's are changed. */
 static void the_stored_xml_gets_the_new_disk_source_after_a_snapshot_or_block_job(void **unused)
@@ -336,6 +496,11 @@ static void the_stored_xml_gets_the_new_disk_source_after_a_snapshot_or_block_jo
         {DRIVE("file", "raw", "<source file='/v/a'/>", ""),
          DRIVE("block", "raw", "<source dev='/dev/b'/>", ""), "vda: /v/a -> /dev/b",
          "image: /v/nvram\nimage: /dev/b\n", DRIVE("block", "raw", "<source dev='/dev/b'/>", "")},
+        /* The secret moves with the encrypted image, from either place. */
+        {DRIVE("file", "qcow2", "<source file='/v/a'/>", LUKS), ON_LUKS, "vda: /v/a -> /v/s",
+         "image: /v/nvram\nimage: /v/s\nbelow: /v/a\n", ON_LUKS},
+        {DRIVE("file", "raw", LUKS_SOURCE, ""), ON_LUKS, "vda: /v/a -> /v/s",
+         "image: /v/nvram\nimage: /v/s\nbelow: /v/a\n", ON_LUKS},
         /* Another medium, and what a <transient/> disk writes to, are no matter of the definition. */
         {"<disk type='file' device='cdrom'><source file='/v/a'/><target dev='vda'/></disk>",
          DRIVE("file", "raw", "<source file='/v/b'/>", ""), "", "", NULL},
@@ -403,6 +568,10 @@ int main(void)
         cmocka_unit_test(a_new_balloon_size_is_saved_as_current_memory_in_the_stored_xml),
         cmocka_unit_test(a_hot_plugged_host_device_is_reported_but_not_stored),
         cmocka_unit_test(changes_to_a_running_vm_are_merged_into_the_xml_for_its_next_start),
+        cmocka_unit_test(any_setting_of_a_running_vm_is_stored),
+        cmocka_unit_test(what_libvirt_and_the_agent_add_or_rewrite_is_not_a_change),
+        cmocka_unit_test(the_settings_of_a_libvirt_network_are_not_a_change),
+        cmocka_unit_test(a_pending_edit_wins_only_for_the_values_that_it_changes),
         cmocka_unit_test(one_sync_updates_the_stored_xml_even_after_several_changes_to_a_running_vm),
         cmocka_unit_test(the_stored_xml_gets_the_new_disk_source_after_a_snapshot_or_block_job),
         cmocka_unit_test(another_path_to_the_same_disk_image_is_not_reported_as_a_change),

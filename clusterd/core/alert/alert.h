@@ -94,6 +94,7 @@ struct notice_baseline {
     bool backup_failed, backup_overdue;
     struct hash backup_damage;
     struct hash backup_shortcomings, replica_shortcomings; /* the open ones */
+    struct hash unstored;                                  /* of the VM's changes that are not stored */
     uint32_t unproven; /* number of the site's replicas that failed their test boot */
     node_set lost;     /* nodes that have lost the volume */
     unsigned storage;  /* storage_health() */

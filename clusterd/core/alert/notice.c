@@ -52,6 +52,11 @@ static struct hash hash_backup_damage(const struct vm *vm)
     return hash_bytes((struct hash){0, 0}, text, strlen(text));
 }
 
+static struct hash hash_unstored_changes(const struct vm *vm)
+{
+    return hash_bytes((struct hash){0, 0}, vm->unstored, strlen(vm->unstored));
+}
+
 static const char *replica_shortcomings(const struct vm *vm)
 {
     return vm->replica != NULL ? vm->replica->shortcomings : "";
@@ -112,6 +117,7 @@ void notice_capture_baseline(const struct apply *a, struct notice_baseline *b)
     if (vm != NULL) {
         b->backup_shortcomings = hash_shortcomings(vm, vm->backup.shortcomings);
         b->replica_shortcomings = hash_shortcomings(vm, replica_shortcomings(vm));
+        b->unstored = hash_unstored_changes(vm);
     }
     v = state_volume(a->s, b->subject);
     b->broken = v != NULL && v->error[0] != '\0';
@@ -456,6 +462,9 @@ static void fill_vm_notice(const struct apply *a, const struct notice_baseline *
         set_notice_node(a->s, n, a->e->node);
         set_notice(n, ALERT_VM | ALERT_PROBLEM, false,
                    "VM '%s' will lose all data on disk %s when it stops: %s", vm->name, lost.target, why);
+    } else if (vm->unstored[0] != '\0' && !hash_eq(b->unstored, hash_unstored_changes(vm))) {
+        set_notice_node(a->s, n, a->e->node);
+        set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "%s", b->text);
     } else if (a->e->kind == EV_CMD_REPLICA_REPORT) {
         fill_replica_notice(a->e, vm, n);
     } else if (a->e->kind == EV_CMD_BACKUP_REPORT) {

@@ -365,9 +365,12 @@ static bool describe_op_job_or_timer_event(const struct state *s, const struct e
 /* Describes EV_VM_DISKS: the VM's definition was compared with the running VM, or updated to match it. */
 static void describe_vm_definition_event(const struct state *s, const struct event *e, char *out, size_t size)
 {
-    const char *restart = event_get(e, "restart");
+    const char *restart = event_get(e, "restart"), *unstored = event_get(e, "unstored");
 
-    if (event_get(e, "only_assigned") != NULL) {
+    if (unstored != NULL && unstored[0] != '\0') {
+        text_format(out, size, "VM '%s' on node '%s' has changes that are not stored: %s", e->subject,
+                    node_name(s, e->node), unstored);
+    } else if (event_get(e, "only_assigned") != NULL) {
         text_format(out, size, "the definition of VM '%s' now includes the values assigned on node '%s'",
                     e->subject, node_name(s, e->node));
     } else if (event_get(e, "memory_mib") != NULL && e->why[0] == '\0') {

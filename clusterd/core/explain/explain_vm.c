@@ -78,6 +78,9 @@ static void explain_pending_changes(const struct explanation *e, const struct vm
         explain_line(e, "the VM cannot fall back to its previous definition, because %s",
                      last_run_why_dropped(vm));
     }
+    if (vm->unstored[0] != '\0') {
+        explain_line(e, "changes that are not stored: %s", vm->unstored);
+    }
     if (vm->restart[0] != '\0') {
         explain_line(e, "restart needed: %s%s", vm->restart,
                      vm->stuck_live ? "; live migration is not possible until the VM is restarted" : "");

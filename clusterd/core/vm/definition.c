@@ -230,6 +230,7 @@ static void apply_pending_definition_if_stopped(const struct state *s, struct vm
         return;
     }
     memset(vm->restart, 0, sizeof vm->restart);
+    memset(vm->unstored, 0, sizeof vm->unstored);
     vm->stuck_live = vm->found = false;
     vm_set_runtime_migration_blocker(vm, NULL);
     /* Clear the mark that an operator suspended the VM, unless the VM should run: then only `vm start`
@@ -548,6 +549,9 @@ static int update_definition_from_running_vm(struct apply *a, struct vm *vm, boo
     if (covers_all_settings) {
         text_copy(vm->restart, sizeof vm->restart, event_get(e, "restart"));
         vm->stuck_live = event_get_u64(e, "stuck_live", 0) == 1;
+    }
+    if (a->s->level >= 11 && event_get(e, "unstored") != NULL) {
+        text_copy(vm->unstored, sizeof vm->unstored, event_get(e, "unstored"));
     }
     return 0;
 }

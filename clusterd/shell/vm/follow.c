@@ -19,8 +19,10 @@ static uint64_t matched_definition_key(const struct follow *d, const struct vm *
                                        struct hash definition_hash)
 {
     /* The feature level is included so that VMs are compared again at a higher level, which might record
-     * more details. So does the second comparison of a VM that was found running. */
-    const uint64_t parts[] = {vm_revision, d->local->st->level, vm->found};
+     * more details. So does the second comparison of a VM that was found running. A pending edit can contain,
+     * or conflict with, the changes that are not stored. */
+    const uint64_t parts[] = {vm_revision, d->local->st->level, vm->found,
+                              vm->unstored[0] != '\0' && vm->next != NULL ? vm->next->xml_hash.lo : 0};
     uint64_t key = hash_bytes(definition_hash, parts, sizeof parts).lo;
 
     return key != 0 ? key : 1;
@@ -155,12 +157,15 @@ static int parse_definitions_from_output(const char *output, struct event *defin
     return rc;
 }
 
-/* Returns true if `e` and the state disagree on whether and why the VM needs a restart to match its
- * definition, or if the VM has never been compared with its definition. */
-static bool need_for_vm_restart_changed(const struct vm *vm, const struct event *e)
+/* Returns true if `e` and the state disagree on why the VM needs a restart or on its changes that are not
+ * stored, or if the VM has never been compared with its definition. */
+static bool findings_have_changed(const struct vm *vm, const struct event *e)
 {
-    const char *restart = event_get(e, "restart");
+    const char *restart = event_get(e, "restart"), *unstored = event_get(e, "unstored");
 
+    if (unstored != NULL && strcmp(unstored, vm->unstored) != 0) {
+        return true;
+    }
     return vm->found || strcmp(restart ? restart : "", vm->restart) != 0 ||
            (event_get_u64(e, "stuck_live", 0) == 1) != vm->stuck_live;
 }
@@ -206,7 +211,7 @@ static int put_current_resources(struct event *e, const struct vm *vm)
 }
 
 /* Fills `e` with the VM's stored definition. This is used when the definition is unchanged, and the event
- * only updates whether the VM needs a restart. */
+ * only updates the findings of the comparison. */
 static int copy_definition_to_event(struct event *e, const struct vm *vm)
 {
     int rc = event_set_text(e, vm->xml);
@@ -236,7 +241,7 @@ static int propose_definition_changes(struct follow *d, struct run *r, const str
                                       struct event *definition_event, struct event *pending_edit_event)
 {
     const struct hash zero = {0, 0};
-    bool news = d->local->st->level >= 3 && need_for_vm_restart_changed(vm, definition_event);
+    bool news = d->local->st->level >= 3 && findings_have_changed(vm, definition_event);
     char hash[33];
     int rc = 0;
 
@@ -334,6 +339,22 @@ static void init_definition_event(const struct follow *d, const struct run *r, c
     snprintf(e->subject, sizeof e->subject, "%s", vm->name);
 }
 
+/* Most jobs compare only a part of the VM, so only the action `disks` can show that everything is stored. */
+static int put_unstored_changes(const struct state *st, const struct run *r, const struct vm *vm,
+                                const char *output, struct event *e)
+{
+    char text[TEXT_SIZE] = "";
+
+    if (st->level < 11) {
+        return 0;
+    }
+    if (output_find_value(output, RESULT_unstored, text, sizeof text) ||
+        (r->purpose == RUN_FOLLOW && vm->unstored[0] != '\0')) {
+        return event_put(e, "unstored", text);
+    }
+    return 0;
+}
+
 int follow_report_definition_changes(struct follow *d, struct run *r, const char *output)
 {
     const struct state *st = d->local->st;
@@ -348,6 +369,9 @@ int follow_report_definition_changes(struct follow *d, struct run *r, const char
     init_definition_event(d, r, vm, &e);
     init_definition_event(d, r, vm, &next);
     rc = parse_definitions_from_output(output, &e, &next);
+    if (rc == 0) {
+        rc = put_unstored_changes(st, r, vm, output, &e);
+    }
     if (rc == 0 && has_only_assigned_values(output, &e)) {
         rc = propose_assigned_values(d, r, vm, &e, &next);
     } else if (rc == 0) {
