@@ -23,6 +23,7 @@
 #include "disk/state.h"
 #include "vm/action.h"
 #include "vm/blockers.h"
+#include "vm/clock.h"
 #include "vm/definition.h"
 #include "vm/failed_guest.h"
 #include "vm/snapshots.h"
@@ -377,6 +378,7 @@ static int start_or_recover_save(struct action *a)
                         vm.name);
     }
     (void)vm_adopt(saving.dom);
+    clock_note_offset(saving.dom);
     vm_report_final_changes(saving.dom);
     media_make_optional(saving.dom);
     return save_domain();

@@ -11,6 +11,7 @@
 
 #include "common/hash.h"
 #include "vm/action.h"
+#include "vm/clock.h"
 
 #define PING_THREADS 5
 #define ANSWER_S     5
@@ -110,6 +111,9 @@ static void ping_guest_and_print_status(struct ping_queue *a, virConnectPtr conn
         printf("guest %s %s %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", uuid, word, disks, sent, picture);
         (void)fflush(stdout); /* so that finished results survive a timeout of the action */
         (void)pthread_mutex_unlock(&a->mutex);
+    }
+    if (word != NULL && strcmp(word, "answers") == 0) { /* most pauses come without notice */
+        clock_note_offset(dom);
     }
 }
 
