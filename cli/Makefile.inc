@@ -183,7 +183,7 @@ libcli_a_SOURCES = \
 	cli/view/drill_report.c cli/view/drill_report.h \
 	cli/view/update_text.c cli/view/update_text.h \
 	cli/vm/choices.c cli/vm/choices.h \
-	cli/vm/clone.c cli/vm/clone.h \
+	cli/vm/clone.c cli/vm/clone.h cli/vm/clone_links.c cli/vm/clone_links.h \
 	cli/vm/creation.c cli/vm/creation.h cli/vm/creation_follow.c \
 	cli/vm/restore.c cli/vm/restore.h \
 	cli/vm/cloud_init.c cli/vm/cloud_init.h \

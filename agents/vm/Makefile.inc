@@ -8,6 +8,7 @@ libagents_a_SOURCES += \
 	agents/vm/missing_media.c agents/vm/missing_media.h \
 	agents/vm/offers.c agents/vm/offers.h \
 	agents/vm/host_dependencies.c agents/vm/host_dependencies.h \
+	agents/vm/definition_verdict.c agents/vm/definition_verdict.h \
 	agents/vm/disk_defaults.c agents/vm/disk_defaults.h \
 	agents/vm/hotplug_disk.c agents/vm/hotplug_disk.h \
 	agents/vm/image_marks.c agents/vm/image_marks.h \

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "clone_links.h"
 #include "cloud_init.h"
 #include "common/image_list.h"
 #include "domain/clone.h"
@@ -318,6 +319,9 @@ static int adapt_definition(struct clone *k, const char *name)
             new_vm_check_network(k->c, cli_format("%s:%s", dev->type, dev->source).text) != 0) {
             return RC_REFUSED;
         }
+    }
+    if (!out_bool(k->vm, "template")) { /* a template never runs, and is made to be copied */
+        clone_disconnect_interfaces(k->c, &k->old, &k->copy, cli_flag(k->c, "address"));
     }
     rc = prepare_interface_for_address(k);
     return rc != 0 ? rc : new_vm_place_firmware(&k->disks, &k->copy);

@@ -766,6 +766,7 @@ struct vm {
     uint64_t left_by_failback; /* the last failback that could not return it */
     struct vm_shutdown shutdown;
     struct vm_room room;
+    char unstored[TEXT_SIZE]; /* level 11: changes to the running VM that its definition lacks, and why */
 
     /* Derived from the above and from the operation; neither written nor part of the digest. */
     struct rule **rule; /* owned array: the rules that name it, by id */

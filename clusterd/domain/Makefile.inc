@@ -19,8 +19,10 @@ libdomain_a_SOURCES = \
 	clusterd/domain/features.c clusterd/domain/features.h \
 	clusterd/domain/firmware.c clusterd/domain/firmware.h \
 	clusterd/domain/follow.c clusterd/domain/follow.h clusterd/domain/follow_impl.h \
-	clusterd/domain/follow_cards.c \
-	clusterd/domain/follow_devices.c \
+	clusterd/domain/follow_match.c \
+	clusterd/domain/follow_report.c \
+	clusterd/domain/follow_rules.c \
+	clusterd/domain/follow_settings.c \
 	clusterd/domain/follow_firmware.c \
 	clusterd/domain/follow_disks.c \
 	clusterd/domain/follow_size.c \
@@ -28,6 +30,7 @@ libdomain_a_SOURCES = \
 	clusterd/domain/mac.c clusterd/domain/mac.h \
 	clusterd/domain/machine.c clusterd/domain/machine.h \
 	clusterd/domain/needs.c clusterd/domain/needs.h \
+	clusterd/domain/number_set.c clusterd/domain/number_set.h \
 	clusterd/domain/qemu_disks.c clusterd/domain/qemu_disks.h \
 	clusterd/domain/read.c \
 	clusterd/domain/rename.c clusterd/domain/rename.h \

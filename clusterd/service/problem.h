@@ -109,6 +109,7 @@ enum severity {
     X(VM_CANNOT_MIGRATE, "vm-cannot-migrate", INFO) /* neither live nor quick migration is possible */ \
     X(VM_STATE_UNKNOWN, "vm-state-unknown", DOWN) /* its node responds, but cannot tell if it runs */ \
     X(VM_NEEDS_RESTART, "vm-needs-restart", INFO) \
+    X(VM_CHANGES_NOT_STORED, "vm-changes-not-stored", RISK) /* made to the running VM; a crash loses them */ \
     X(VM_CHANGES_FAILED, "vm-changes-failed", INFO) /* restarted without its pending changes (D16) */ \
     X(VM_ON_WRONG_STORAGE, "vm-on-wrong-storage", DOWN) /* its node has mounted the wrong storage */ \
     X(VM_IMAGE_OUTDATED, "vm-image-outdated", DOWN) /* an image is outdated, so the VM stays off (D10) */ \

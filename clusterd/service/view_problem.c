@@ -500,6 +500,17 @@ static void report_vm_needing_restart(const struct vm *vm, struct json_object *p
                      vm->stuck_live ? "; live migration is not possible until then" : "");
 }
 
+static void report_unstored_changes(const struct vm *vm, struct json_object *problems)
+{
+    char hint[TEXT_SIZE];
+
+    text_format(hint, sizeof hint,
+                "undo them with virsh, or add them to the definition: clusterctl vm edit %s", vm->name);
+    view_put_problem(problems, PROBLEM_VM_CHANGES_NOT_STORED, vm->name, hint,
+                     "VM '%s' has changes that are not stored, so a stop or crash would lose them: %s",
+                     vm->name, vm->unstored);
+}
+
 static void report_hung_guest(const struct vm *vm, struct json_object *problems)
 {
     char hint[TEXT_SIZE], since[32] = "?";
@@ -596,6 +607,9 @@ static void report_problems_of_vm(const struct view *v, struct waits *waits, con
     if (vm_is_unmigratable_or_tied_to_hosts(v, vm)) {
         report_unmigratable_or_tied_vm(v, vm, problems);
     }
+    if (vm->unstored[0] != '\0') {
+        report_unstored_changes(vm, problems);
+    }
     if (vm->restart[0] != '\0') {
         report_vm_needing_restart(vm, problems);
     }
@@ -612,7 +626,7 @@ static void report_problems_of_vm(const struct view *v, struct waits *waits, con
 
 static bool vm_has_minor_problem(const struct view *v, const struct vm *vm)
 {
-    return vm_is_unmigratable_or_tied_to_hosts(v, vm) || vm->restart[0] != '\0' ||
+    return vm_is_unmigratable_or_tied_to_hosts(v, vm) || vm->restart[0] != '\0' || vm->unstored[0] != '\0' ||
            runs_without_pending_changes(vm) || vm->condition != CONDITION_NORMAL;
 }
 

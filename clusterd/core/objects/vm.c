@@ -495,6 +495,7 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, room.plans), .level = 10},
     {MEMBER(vm, room.displaced_in), .level = 10},
     {MEMBER(vm, room.displaced_by), .level = 10, .use = IN_JSON, .name = "displaced_by"},
+    {MEMBER(vm, unstored), .level = 11},
 };
 const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};
 
