@@ -1,7 +1,10 @@
 #include "move/reuse.h"
 
 #include <fcntl.h>
+#include <linux/fs.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 
 #include "common/cleanup.h"
 #include "common/origin.h"
@@ -13,8 +16,9 @@
 #include "disk/copy_data.h"
 #include "disk/image_set.h"
 
-#define OFFERS_MAX 128
-#define USERS_MAX  (16u << 20)
+#define OFFERS_MAX  128
+#define USERS_MAX   (16u << 20)
+#define PROBE_BYTES (4 << 20) /* a multiple of every file system's block size */
 
 static struct offer {
     const char *from;
@@ -68,6 +72,19 @@ static bool kept_file_is_possibly_in_use(const struct origin *kept)
     return false;
 }
 
+static bool can_be_reflinked(const struct origin *kept)
+{
+    AUTO_CLOSE int from = open(kept->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW);
+    AUTO_CLOSE int to = -1;
+    const struct file_clone_range start = {
+        .src_fd = from, .src_length = kept->st.st_size > PROBE_BYTES ? PROBE_BYTES : 0}; /* 0: all */
+    char probe[PATH_MAX + 16];
+
+    (void)snprintf(probe, sizeof probe, "%s.XXXXXX", kept->path);
+    to = from >= 0 ? mkostemp(probe, O_CLOEXEC) : -1;
+    return to >= 0 && unlink(probe) == 0 && ioctl(to, FICLONERANGE, &start) == 0;
+}
+
 bool reuse_add_candidate_file(const char *source_image, const char *destination_path)
 {
     char volume[PATH_MAX];
@@ -75,6 +92,9 @@ bool reuse_add_candidate_file(const char *source_image, const char *destination_
 
     if (n_offers == OFFERS_MAX || !volume_root_of_path(destination_path, volume) ||
         !origin_find_kept_file(source_image, volume, &kept)) {
+        return false;
+    }
+    if (!ocf_bool("reuse") && (kept.obstacle != NULL || !can_be_reflinked(&kept))) {
         return false;
     }
     if (kept.obstacle == NULL && imagelock_is_used(kept.path) != 0) {
@@ -127,7 +147,7 @@ uint64_t reuse_kept_file_allocated_bytes(const char *source_image)
 {
     const struct offer *o = find_reuse_candidate(source_image);
 
-    return o != NULL ? copy_estimate_bytes_for_file(&o->kept.st) : 0;
+    return o != NULL && ocf_bool("reuse") ? copy_estimate_bytes_for_file(&o->kept.st) : 0;
 }
 
 /* Locks the file that an earlier migration kept, and renames it to `to`. Returns its descriptor, or -1.
@@ -157,14 +177,35 @@ static int lock_and_rename_kept_file(const struct offer *o, const char *to)
     return -1;
 }
 
+static bool reflink_kept_file(const struct offer *o, int to)
+{
+    AUTO_CLOSE int from = open(o->kept.path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW);
+
+    if (from >= 0 && ioctl(to, FICLONE, from) == 0) {
+        return true;
+    }
+    report_kept_file_not_reused(&o->kept, "cannot be reflinked: ", strerror(errno));
+    return false;
+}
+
 int reuse_kept_file_or_create_target(const char *from, const char *to, bool *reused, struct err *e)
 {
     const struct offer *o = find_reuse_candidate(from);
-    int fd = o != NULL ? lock_and_rename_kept_file(o, to) : -1;
+    int fd = o != NULL && ocf_bool("reuse") ? lock_and_rename_kept_file(o, to) : -1;
 
     *reused = fd >= 0;
-    fd = *reused ? fd : open(to, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
-    return fd >= 0 ? fd : err_set(e, RC_IO, "cannot create '%s': %s", to, strerror(errno));
+    if (*reused) {
+        return fd;
+    }
+    fd = open(to, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (fd < 0) {
+        return err_set(e, RC_IO, "cannot create '%s': %s", to, strerror(errno));
+    }
+    if (o != NULL && !ocf_bool("reuse")) {
+        /* A failed reflink may leave some blocks, which a plain copy would not overwrite with holes. */
+        *reused = reflink_kept_file(o, fd) || ftruncate(fd, 0) != 0;
+    }
+    return fd;
 }
 
 static bool path_of_kept_file_record(const char *image, char out[PATH_MAX])

@@ -1,10 +1,10 @@
 /*
- * reuse.h - when a disk moves back to its old volume, updates the file that --keep left there
+ * reuse.h - when a disk moves back to its old volume, starts from the file that --keep left there
  * (common/origin.h) instead of copying everything.
  *
- * The kept file is first renamed to the copy's new name. That destroys its old contents, so it is done
- * only if deleting the file would be safe too (D3). If the file cannot be reused, the action's exit reason
- * says why.
+ * The copy begins as a reflink of the kept file, which stays as it is. With the parameter `reuse`, the kept
+ * file itself is renamed to the copy's new name. That destroys its old contents, so it is done only if
+ * deleting the file would be safe too (D3). If the file cannot be reused, the action's exit reason says why.
  */
 #ifndef CLUSTERD_AGENTS_REUSE_H
 #define CLUSTERD_AGENTS_REUSE_H
@@ -21,9 +21,9 @@ void reuse_drop_candidate_file(const char *source_image, const char *reason);
 /* Gives up reusing all kept files if any of them is the backing file of another image. Call this after all
  * reuse_add_candidate_file() calls and before reuse_kept_file_or_create_target(). */
 void reuse_none_if_any_is_a_backing_file(void);
-/* Returns the space that the copy of this image saves by reusing its kept file. */
+/* Returns the space that the copy of this image saves by overwriting its kept file. */
 uint64_t reuse_kept_file_allocated_bytes(const char *source_image);
-/* Creates `to` by renaming the kept file, or else as an empty file. Returns its descriptor, or a negative
+/* Creates `to` from the kept file, or else as an empty file. Returns its descriptor, or a negative
  * error code. */
 int reuse_kept_file_or_create_target(const char *from, const char *to, bool *reused, struct err *e);
 /* If the parameter `keep` is set, records `old_image` as the kept file of `new_image`. From then on,

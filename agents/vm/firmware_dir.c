@@ -16,6 +16,7 @@
 #include "vm/action.h"
 #include "vm/definition.h"
 #include "vm/firmware.h"
+#include "vm/firmware_kept.h"
 #include "volume/imagelock.h"
 #include "volume/volume.h"
 
@@ -157,11 +158,19 @@ static void delete_snapshots(const char *dir)
     }
 }
 
+static int protect_kept_state(const char *from, const char *to, struct err *e)
+{
+    int rc = firmware_kept_mark(from, ocf_bool("keep"), e);
+
+    return rc == RC_OK ? firmware_kept_set_aside(to, e) : rc;
+}
+
 int firmware_dir_copy(const char *from, const char *to, struct err *e)
 {
-    int rc = copy_firmware_state(from, to, e);
-
-    return rc == RC_OK ? copy_snapshots(from, to, e) : rc;
+    if (protect_kept_state(from, to, e) != RC_OK || copy_firmware_state(from, to, e) != RC_OK) {
+        return e->rc;
+    }
+    return copy_snapshots(from, to, e);
 }
 
 /* ---- deleting the firmware directory ---- */
@@ -203,7 +212,7 @@ int firmware_dir_delete(const char *path, bool vm_is_removed, struct err *e)
     char place[FIRMWARE_PATH_SIZE];
     int used;
 
-    if (access(path, F_OK) < 0 && errno == ENOENT) {
+    if ((access(path, F_OK) < 0 && errno == ENOENT) || firmware_is_kept(path)) {
         return RC_OK;
     }
     in_the_way[0] = '\0';
@@ -291,6 +300,9 @@ int firmware_move_begin(virDomainPtr dom, char **target_xml, struct err *e)
     }
     rc = paths_read(&p, true, e);
     if (rc == RC_OK && find_firmware_dir_pair(&p, &from, &to)) {
+        if (protect_kept_state(from, to, e) != RC_OK) {
+            return e->rc;
+        }
         rc = build_migration_target_xml(dom, from, to, target_xml, e);
         (void)snprintf(made, sizeof made, "%s", *target_xml != NULL ? to : "");
         (void)snprintf(made_from, sizeof made_from, "%s", from);

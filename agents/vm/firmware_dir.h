@@ -10,14 +10,14 @@
 /* Returns true if path is this VM's firmware directory on any volume. */
 bool firmware_is_dir_of_current_vm(const char *path);
 /*
- * Copies the firmware state of the VM and of its snapshots, replacing any old files in `to`. Snapshot
- * metadata is not included; snapshots.h copies it.
+ * Copies the firmware state of the VM and of its snapshots, replacing any old files in `to` that are not
+ * kept. Snapshot metadata is not included; snapshots.h copies it.
  */
 int firmware_dir_copy(const char *from, const char *to, struct err *e);
 /*
- * Deletes a firmware directory and its contents, unless one of its files is in use. On the volume of the
- * VM's first disk, the snapshot metadata is kept unless the VM is being removed. Returns RC_OK (also if the
- * directory is missing), RC_BUSY or RC_IO.
+ * Deletes a firmware directory and its contents, unless it is kept or one of its files is in use. On the
+ * volume of the VM's first disk, the snapshot metadata is kept unless the VM is being removed. Returns RC_OK
+ * (also if the directory is missing), RC_BUSY or RC_IO.
  */
 int firmware_dir_delete(const char *path, bool vm_is_removed, struct err *e);
 

@@ -32,7 +32,7 @@ static bool image_has_internal_snapshots(const char *path)
     return whole && memcmp(header, "QFI\xfb", 4) == 0 && memcmp(header + 60, "\0\0\0\0", 4) != 0;
 }
 
-static void predict_file_copy_method(struct json_object *file, struct finding *out)
+static void predict_file_copy_method(struct json_object *file, bool may_overwrite, struct finding *out)
 {
     const char *path = out_text(file, "path");
     char volume[PATH_MAX];
@@ -43,7 +43,7 @@ static void predict_file_copy_method(struct json_object *file, struct finding *o
         return;
     }
     (void)snprintf(volume, sizeof volume, VOLUME_DIR "/%s", out_text(file, "to"));
-    if (!origin_find_kept_file(path, volume, &kept)) {
+    if (!origin_find_kept_file(path, volume, &kept) || (kept.obstacle != NULL && !may_overwrite)) {
         if (image_has_internal_snapshots(path)) {
             (void)snprintf(out->method, sizeof out->method,
                            "exact copy of the file, because '%.1000s' has internal snapshots", path);
@@ -54,6 +54,9 @@ static void predict_file_copy_method(struct json_object *file, struct finding *o
     if (kept.obstacle != NULL) {
         (void)snprintf(out->method, sizeof out->method, "full copy, because the kept file '%s' %s",
                        out->kept_file, kept.obstacle);
+    } else if (!may_overwrite) {
+        (void)snprintf(out->method, sizeof out->method,
+                       "the kept file '%s' stays, because --reuse is not given", out->kept_file);
     } else {
         (void)snprintf(out->method, sizeof out->method,
                        "compare with the kept file '%s' and write only the changes to it, unless something "
@@ -77,7 +80,7 @@ static void put_predicted_copy_method(struct json_object *file, const struct fin
 }
 
 /* Examines the files in a child process, because the storage may hang. */
-void copy_method_predict_for_plan_row(struct json_object *row)
+void copy_method_predict_for_plan_row(struct json_object *row, bool may_overwrite)
 {
     struct json_object *files = out_get(row, "files");
     size_t n = out_length(files), i = 0;
@@ -91,7 +94,7 @@ void copy_method_predict_for_plan_row(struct json_object *row)
     child = fork();
     if (child == 0) {
         do {
-            predict_file_copy_method(json_object_array_get_idx(files, i), &f);
+            predict_file_copy_method(json_object_array_get_idx(files, i), may_overwrite, &f);
         } while (write(ends[1], &f, sizeof f) == (ssize_t)sizeof f && ++i < n);
         _exit(0);
     }

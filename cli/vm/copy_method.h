@@ -5,6 +5,8 @@
 #ifndef CLI_COPY_METHOD_H
 #define CLI_COPY_METHOD_H
 
+#include <stdbool.h>
+
 struct json_object;
 
 /*
@@ -12,8 +14,8 @@ struct json_object;
  * "method" only in two cases:
  * - the file has internal snapshots;
  * - an earlier move with --keep left an old copy on the target volume. Then it also sets "kept_file", and
- *   "kept_bytes" if that copy can be reused.
+ *   "kept_bytes" if that copy will be overwritten.
  */
-void copy_method_predict_for_plan_row(struct json_object *row);
+void copy_method_predict_for_plan_row(struct json_object *row, bool may_overwrite);
 
 #endif

@@ -64,10 +64,10 @@ static void add_file_sizes_to_plan(struct json_object *plan)
     }
 }
 
-static void add_copy_methods_to_plan(struct json_object *plan)
+static void add_copy_methods_to_plan(const struct cli *c, struct json_object *plan)
 {
     for (size_t i = 0; i < out_length(plan); i++) {
-        copy_method_predict_for_plan_row(json_object_array_get_idx(plan, i));
+        copy_method_predict_for_plan_row(json_object_array_get_idx(plan, i), cli_flag(c, "reuse"));
     }
 }
 
@@ -292,7 +292,7 @@ int storage_print_migration_plan(struct cli *c, struct json_object *options)
     plan = out_get(result, "plan");
     room = out_get(result, "room");
     add_file_sizes_to_plan(plan);
-    add_copy_methods_to_plan(plan);
+    add_copy_methods_to_plan(c, plan);
     estimate_space_and_copy_time(plan, room);
     for (size_t i = 0; i < out_length(room); i++) {
         (void)refresh_volume_free_space(json_object_array_get_idx(room, i));
@@ -450,7 +450,7 @@ static struct json_object *find_volumes_lacking_space(struct cli *c, const char 
     }
     room = out_get(result, "room");
     add_file_sizes_to_plan(out_get(result, "plan"));
-    add_copy_methods_to_plan(out_get(result, "plan"));
+    add_copy_methods_to_plan(c, out_get(result, "plan"));
     collect_notes_on_leftover_files(out_get(result, "plan"), notes);
     estimate_space_and_copy_time(out_get(result, "plan"), room);
     for (size_t i = 0; i < out_length(room); i++) {

@@ -3,7 +3,7 @@
  * the old volume.
  *
  * The record is stored beside the new file. It only shows that nobody has changed the kept file, so that
- * it is safe to overwrite. A later migration back to the old volume still compares every block to find
+ * --reuse may overwrite it. A later migration back to the old volume still compares every block to find
  * what it must write.
  */
 #ifndef CLUSTERD_COMMON_ORIGIN_H

@@ -187,6 +187,10 @@ int fill_storage(struct call *c, const char *name)
     if (rc == 0 && arg_flag(c, "keep")) {
         rc = event_put(&c->event, "keep", "yes");
     }
+    if (rc == 0 && arg_flag(c, "reuse")) {
+        rc = c->view.s->level < REUSE_LEVEL ? refuse_level(c->err, "--reuse", REUSE_LEVEL, c->view.s->level)
+                                            : event_put(&c->event, "reuse", "yes");
+    }
     return rc != 0 ? rc : add_rate_limit_to_event(c);
 }
 

@@ -209,7 +209,7 @@ def internal_snapshots_survive_a_storage_migration_and_the_migration_back():
     host(1).file(moving.config).write_text(definition(answer), encoding="utf-8")
     kept = [old for old, _ in moving.pairs]
     moving.pairs = [(new, old + "-8") for old, new in moving.pairs]
-    back = moving.mirror(disk_users=f"{moving.folder}/paths")
+    back = moving.mirror(disk_users=f"{moving.folder}/paths", reuse="1")
     vda, vdb, copy = (new for _, new in moving.pairs)
     took = figures(back, "copied:")
     expect(took["unchanged"] > 50 * MIB and took["bytes"] - took["unchanged"] < 4 * MIB, took)

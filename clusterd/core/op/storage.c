@@ -647,6 +647,7 @@ static struct vm_copy *create_copy_plan(struct apply *a, const struct vm *vm)
     }
     c->tag = a->index;
     c->keep = event_get(a->e, "keep") != NULL;
+    c->reuse = a->s->level >= REUSE_LEVEL && event_get(a->e, "reuse") != NULL;
     c->quick = mode != NULL ? strcmp(mode, "quick") == 0
                             : vm->set.migration == MIG_QUICK && vm_guests_rule(vm) == NULL;
     c->limit = event_get_u64(a->e, "limit", 0);
