@@ -1,7 +1,7 @@
 /*
  * Tests how the time of the next backup is computed from a daily, weekly or interval schedule. A daylight
  * saving change must neither skip nor repeat a backup. A wrong clock must not stop backups, and other time
- * zones must not make them overdue.
+ * zones must not make them overdue. Also tests what makes a backup good, and what a shutdown does to it.
  */
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,6 +12,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/json_access.h"
 #include "service/backup.h"
 
 #define FORMAT "%Y-%m-%d %H:%M %z"
@@ -151,6 +152,50 @@ static void a_punctual_backup_in_another_time_zone_is_not_overdue(void **unused)
     assert_true(backup_is_overdue(&cluster, &web1, OTHER_NODE, NOW_MS + 8 * HOUR_MS));
 }
 
+static size_t count_work(void)
+{
+    const struct view v = {.s = &cluster, .world.self = OWN_NODE, .quorate = true};
+    AUTO_JSON struct json_object *answer = json_object_new_object();
+
+    backup_put_work(&v, answer);
+    return list_length(get_json(answer, "backups"));
+}
+
+static void a_cluster_shutdown_withdraws_a_running_backup(void **unused)
+{
+    struct vm *vms[] = {&web1};
+
+    (void)unused;
+    schedule_web1("every 1h");
+    cluster.vm = vms;
+    cluster.vms = 1;
+    web1.backup.node = OWN_NODE;
+    assert_int_equal(count_work(), 1);
+    cluster.shutdown.phase = SHUTDOWN_STOPPING;
+    assert_int_equal(count_work(), 0);
+}
+
+static void neither_a_guests_text_nor_a_full_list_hides_a_shortcoming(void **unused)
+{
+    char list[SHORTCOMINGS_SIZE] = "", disk[16], hint[SHORTCOMINGS_SIZE];
+
+    (void)unused;
+    shortcomings_add(list, SHORTCOMING_NOT_FROZEN, "failed,same-volume\n");
+    assert_string_equal(list, "not-frozen:failed;same-volume?");
+    for (unsigned i = 0; i < 64; i++) {
+        (void)snprintf(disk, sizeof disk, "sd%u", i);
+        shortcomings_add(list, SHORTCOMING_OMITTED_DISK, disk);
+    }
+    shortcomings_add(list, SHORTCOMING_UNENCRYPTED, "vda");
+    shortcomings_add(list, SHORTCOMING_SAME_VOLUME, NULL);
+    assert_true(shortcomings_any_open(list, "not-frozen,omitted-disk,unencrypted"));
+    assert_true(shortcomings_any_open(list, "not-frozen,omitted-disk,same-volume"));
+    assert_true(shortcomings_any_open(list, "not-frozen,omitted-disk:sd0,unencrypted,same-volume"));
+    shortcomings_advise(list, "same-volume", "web1", hint);
+    assert_true(shortcomings_is_valid_setting(strchr(hint, '=') + 1));
+    assert_false(shortcomings_any_open(list, strchr(hint, '=') + 1));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -162,6 +207,8 @@ int main(void)
         cmocka_unit_test(a_coordinators_clock_that_stays_ahead_does_not_repeat_backups_at_level_9),
         cmocka_unit_test(a_backup_with_a_future_time_becomes_overdue),
         cmocka_unit_test(a_punctual_backup_in_another_time_zone_is_not_overdue),
+        cmocka_unit_test(a_cluster_shutdown_withdraws_a_running_backup),
+        cmocka_unit_test(neither_a_guests_text_nor_a_full_list_hides_a_shortcoming),
     };
 
     setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1);
