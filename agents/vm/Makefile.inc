@@ -36,6 +36,7 @@ agents_VirtualMachine_SOURCES += \
 	agents/vm/failed_guest.c agents/vm/failed_guest.h \
 	agents/vm/firmware.c agents/vm/firmware.h \
 	agents/vm/firmware_dir.c agents/vm/firmware_dir.h \
+	agents/vm/firmware_kept.c agents/vm/firmware_kept.h \
 	agents/vm/app_answer.c agents/vm/app_answer.h agents/vm/app_checks.c \
 	agents/vm/guests.c \
 	agents/vm/load.c \

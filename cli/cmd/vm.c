@@ -588,6 +588,7 @@ static int migrate_options(struct cli *c, struct json_object *options)
     if (cli_flag(c, "keep")) {
         put_bool(options, "keep", true);
     }
+    query_option(c, "reuse", options);
     query_option(c, "limit", options);
     query_option(c, "unencrypted", options);
     query_option(c, "ignore-uplink", options);

@@ -96,6 +96,7 @@ const struct command command_requests[] = {
              {.key = "storage", .type = ARG_VOLUME, .level = ACCESS_VIEW},
              {.key = "disks", .type = ARG_PAIRS, .level = ACCESS_VIEW},
              {.key = "keep", .level = ACCESS_VIEW},
+             {.key = "reuse", .level = ACCESS_VIEW},
              {.key = "ignore_uplink", .level = ACCESS_VIEW},
              {.key = "limit", .type = ARG_RATE, .level = ACCESS_VIEW},
              {.key = "mode", .type = ARG_WORD, .choices = "live|quick", .level = ACCESS_VIEW}}},

@@ -437,6 +437,9 @@ const struct command vm_commands[] = {
               .help = "allow shutting down a VM that can be neither live-migrated nor saved, to start it on "
                       "the target node; --yes does not allow this"},
              {.option = "keep", .key = "keep", .help = "keep the old files of moved disks"},
+             {.option = "reuse", .key = "reuse",
+              .help = "write only the changes into the files that --keep has left on the target volume; they are "
+                      "lost even if the migration fails"},
              {.option = "ignore-uplink", .key = "ignore_uplink",
               .help = "also move VMs to a node where their network has no uplink"},
              {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit", .level = ACCESS_OPERATE,

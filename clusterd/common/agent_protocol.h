@@ -189,6 +189,9 @@
     X(keep, OCF_BOOLEAN, "0", false, false, "keep the old disks",                                             \
       "If set, the 'transfer' and 'hand_over' actions do not delete the old disks. The 'mirror' and "         \
       "'copy' actions record the old files, so that a move back can reuse them.")                             \
+    X(reuse, OCF_BOOLEAN, "0", false, false, "overwrite the files that were kept",                            \
+      "If set, the 'mirror' and 'copy' actions update the old files that 'keep' has left on the target "      \
+      "volume.")                                                                                              \
     X(unencrypted, OCF_BOOLEAN, "0", false, false, "allow an unencrypted migration with an external host",    \
       "If set, the 'hand_over', 'take_over' and 'transfer' actions send memory and disks unencrypted.")       \
     X(cluster_vm, OCF_STRING, "", false, false, "UUID of a VM that a cluster manages",                        \

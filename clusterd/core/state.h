@@ -421,6 +421,7 @@ struct vm_copy {
     bool unsettled;        /* D2: which files its QEMU has is not known: until then it is never resumed */
     bool begun;            /* an agent was told to copy them: there may be halves of copies */
     bool keep, quick;      /* the old files stay; it stands still for most of the copy */
+    bool reuse;            /* the copies may overwrite files that an earlier migration kept; level 11 */
     uint64_t limit;        /* bytes a second; 0: as the volume or the cluster has it */
     uint32_t agent_on;     /* D3: a node whose agent may still be at work on them; 0: none */
     uint32_t tries;        /* to settle, delete or bring after, that failed in a row */

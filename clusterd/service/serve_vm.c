@@ -702,6 +702,9 @@ static int handle_vm_migrate_to_external_host(struct call *c, struct json_object
 
 static int handle_vm_migrate(struct call *c, struct json_object **result)
 {
+    if (arg_flag(c, "reuse") && arg_get(c, "storage") == NULL && arg_get(c, "disks") == NULL) {
+        return err_set(c->err, RC_USAGE, "--reuse can only be used with --storage or --disk");
+    }
     if (arg_get(c, "to_host") != NULL) {
         return handle_vm_migrate_to_external_host(c, result);
     }

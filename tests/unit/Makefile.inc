@@ -19,7 +19,7 @@ tests_unit_test_forecast_LDADD = libcore.a libcommon.a $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/test_backup_schedule
 tests_unit_test_backup_schedule_SOURCES = tests/unit/test_backup_schedule.c
 tests_unit_test_backup_schedule_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
-tests_unit_test_backup_schedule_LDADD = $(tests_cli_test_command_LDADD)
+tests_unit_test_backup_schedule_LDADD = libservice.a libshell.a $(tests_cli_test_command_LDADD) $(ZSTD_LIBS)
 
 check_PROGRAMS += tests/unit/test_secret
 tests_unit_test_secret_SOURCES = tests/unit/test_secret.c

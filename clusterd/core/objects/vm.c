@@ -221,6 +221,9 @@ static void serialize_storage_migration(struct codec *c, void *object)
     serialize_u32(c, &v->tries);
     serialize_bool(c, &v->wait);
     C_STR(c, v->error);
+    if (c->level >= 11) {
+        serialize_bool(c, &v->reuse);
+    }
 }
 
 static void serialize_storage_target_disk_ids(struct codec *c, void *object)

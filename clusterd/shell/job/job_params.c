@@ -475,7 +475,7 @@ static void put_disk_copy_params(struct vm_call *c)
         params_put(&c->param, VM_PARAM(limit), "%llu",
                    (unsigned long long)copy_bandwidth_limit(c->st, c->vm->copy));
         params_put(&c->param, VM_PARAM(quick), "%d", c->vm->copy->quick);
-        params_put(&c->param, VM_PARAM(keep), "%d", c->vm->copy->keep && c->st->level >= TARGETS_LEVEL);
+        params_put(&c->param, VM_PARAM(reuse), "%d", c->vm->copy->reuse);
     }
 }
 
@@ -675,6 +675,8 @@ int job_run_vm_agent(struct jobs *js, struct run *r)
     if (list_files_to_move_or_delete(c.st, r, vm, &paths) ||
         list_files_of_removed_vm(find_disk_change(c.st, &r->job), vm, &paths)) {
         c.spec.paths = (const char *)paths.data;
+        params_put(&c.param, VM_PARAM(keep), "%d",
+                   vm->copy != NULL && vm->copy->keep && c.st->level >= TARGETS_LEVEL);
     }
     if (list_images_to_check(js, r, vm, &images, &c.param)) {
         c.spec.images = image_list_text(&images);
