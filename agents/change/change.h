@@ -42,9 +42,13 @@ int change_resize_disk(struct change *c);
 
 /* Gets the ID of the image's snapshot with this name, or "" if there is none. */
 int qcow2_find_snapshot(const char *path, const char *name, char id[SNAPSHOT_ID_SIZE], struct err *e);
+/* Fails if the image is encrypted, and this host cannot open it. The image may be in use. */
+int qcow2_check_passphrase(const struct domain_disk *disk, struct err *e);
 /* `option` is -c to create the snapshot, -a to apply it, or -d to delete it. */
-int qcow2_run_snapshot_command(const char *path, const char *option, const char *name, struct err *e);
+int qcow2_run_snapshot_command(const struct domain_disk *disk, const char *option, const char *name,
+                               struct err *e);
+int qcow2_resize(const struct domain_disk *disk, uint64_t size, struct err *e);
 /* Removes the image's dirty bitmaps, or with `only_damaged` those that a crash has left inconsistent. */
-int qcow2_remove_bitmaps(const char *path, bool only_damaged, struct err *e);
+int qcow2_remove_bitmaps(const struct domain_disk *disk, bool only_damaged, struct err *e);
 
 #endif

@@ -169,14 +169,15 @@ static int resize_in_qemu(const struct resize *r)
 
 static int resize_with_qemu_img(const struct resize *r)
 {
-    AUTO_FREE char *image = target_build_qemu_filename(r->disk->source, (struct slice){0, 0}, r->c->e);
-    const char *format = image_format(r->disk);
+    AUTO_FREE char *image = NULL;
+    struct err *e = r->c->e;
 
-    if (image == NULL ||
-        (strcmp(format, "qcow2") == 0 && qcow2_remove_bitmaps(image, true, r->c->e) != RC_OK)) {
-        return r->c->e->rc;
+    if (strcmp(image_format(r->disk), "qcow2") == 0) {
+        return qcow2_remove_bitmaps(r->disk, true, e) == RC_OK ? qcow2_resize(r->disk, r->new_size, e)
+                                                               : e->rc;
     }
-    return qemu_img_resize(image, format, r->new_size, false, r->c->e);
+    image = target_build_qemu_filename(r->disk->source, (struct slice){0, 0}, e);
+    return image != NULL ? qemu_img_resize(image, image_format(r->disk), r->new_size, false, e) : e->rc;
 }
 
 static int resize(struct resize *r)

@@ -19,33 +19,39 @@ static int qcow2_check(const struct domain_disk *disk, struct err *e)
     struct qcow2 header;
     int rc = qcow2_read_header(disk->source, &header, e);
 
-    if (rc == RC_OK && (header.encrypted || header.data_file)) {
-        return err_set(e, RC_REFUSED, "the image of disk %s %s, so the cluster cannot take snapshots of it",
-                       disk->target, header.encrypted ? "is encrypted" : "has an external data file");
+    if (rc != RC_OK) {
+        return rc;
     }
-    return rc == RC_OK ? change_check_space(disk->source, e) : rc;
+    if (header.data_file) {
+        return err_set(e, RC_REFUSED,
+                       "the image of disk %s has an external data file, so the cluster cannot take snapshots "
+                       "of it",
+                       disk->target);
+    }
+    /* A revert needs the passphrase after it has powered the VM off. */
+    return qcow2_check_passphrase(disk, e) == RC_OK ? change_check_space(disk->source, e) : e->rc;
 }
 
 static int qcow2_create(const struct domain_disk *disk, const char *name, struct err *e)
 {
-    return qcow2_run_snapshot_command(disk->source, "-c", name, e);
+    return qcow2_run_snapshot_command(disk, "-c", name, e);
 }
 
 static int qcow2_remove(const struct domain_disk *disk, const char *name, struct err *e)
 {
-    return qcow2_run_snapshot_command(disk->source, "-d", name, e);
+    return qcow2_run_snapshot_command(disk, "-d", name, e);
 }
 
 static int qcow2_remove_all_bitmaps(const struct domain_disk *disk, struct err *e)
 {
-    return qcow2_remove_bitmaps(disk->source, false, e);
+    return qcow2_remove_bitmaps(disk, false, e);
 }
 
 /* By its ID, because qemu-img would take a name that is a number for another snapshot's ID. */
 static int qcow2_revert(const struct domain_disk *disk, const char *name, const char *id, struct err *e)
 {
     (void)name;
-    return qcow2_run_snapshot_command(disk->source, "-a", id, e);
+    return qcow2_run_snapshot_command(disk, "-a", id, e);
 }
 
 const struct snapshot_driver qcow2_snapshot_driver = {

@@ -14,6 +14,7 @@
 #include "common/net_disk.h"
 #include "common/rc.h"
 #include "common/units.h"
+#include "domain/encryption.h"
 #include "domain/xml_read.h"
 #include "base/bounded.h"
 #include "base/files.h"
@@ -285,7 +286,6 @@ static void directory_of(const char *path, char out[PATH_MAX])
 static int check_qcow2_movable_live(const struct mirror *v, const struct qcow2 *q, struct err *e)
 {
     const char *has = q->snapshots > 0 ? "internal snapshots, which would be lost in a live storage migration"
-                      : q->encrypted   ? "encrypted contents, which cannot be copied while the VM is running"
                       : q->data_file ? "an external data file, which cannot be copied while the VM is running"
                                      : NULL;
 
@@ -452,10 +452,28 @@ static int create_target_file(struct mirrors *m, struct mirror *v, struct err *e
     return rc == RC_OK ? files_sync_folder(v->to, e) : rc;
 }
 
+/* QEMU's block copy writes what the guest sees. */
+static int check_disks_are_plain(const struct mirrors *m, struct err *e)
+{
+    for (size_t i = 0; i < m->n; i++) {
+        const struct domain_disk *k = domain_disk(&m->live, m->v[i].disk);
+
+        if (k != NULL && !m->v[i].switched && encryption_refuse_plain_copy(k, "a live copy", e) != RC_OK) {
+            err_hint(e, "stop the VM, then move the disk");
+            return RC_REFUSED;
+        }
+    }
+    return RC_OK;
+}
+
 int mirrors_create_target_files(struct mirrors *m, struct err *e)
 {
-    int rc = exact_choose_disks_to_byte_copy(m, e);
+    int rc = check_disks_are_plain(m, e);
 
+    if (rc != RC_OK) {
+        return rc;
+    }
+    rc = exact_choose_disks_to_byte_copy(m, e);
     for (size_t i = 0; i < m->backings; i++) {
         (void)reuse_add_candidate_file(m->backing[i].from, m->backing[i].to);
         m->pace.total += allocated_bytes(m->backing[i].from);

@@ -18,6 +18,7 @@
 #include "common/rc.h"
 #include "disk/image.h"
 #include "disk/image_set.h"
+#include "domain/encryption.h"
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
 #include "vm/reopen.h"
@@ -63,8 +64,7 @@ static int check_image_and_read_options(const struct domain_disk *k, struct stat
     if (qcow2 && qcow2_read_header(k->source, options, e) != RC_OK) {
         return RC_IO;
     }
-    if (xml_child(k->node, "encryption", true) != NULL ||
-        xml_child(k->source_node, "encryption", true) != NULL || options->encrypted) {
+    if (encryption_covers_disk(k) || options->encrypted) {
         return err_set(e, RC_REFUSED, "image '%s' is encrypted", k->source);
     }
     if (options->data_file) {

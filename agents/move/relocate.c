@@ -6,6 +6,7 @@
  * switches to the new file, and the guest is paused at that time. So after any failure, the definition
  * names files that have all of the guest's writes.
  */
+#include "domain/encryption.h"
 #include "move/relocate.h"
 
 #include <errno.h>
@@ -41,10 +42,15 @@ static int check_image_relocatable(const struct domain_disk *k, struct err *e)
     bool qcow2 = strcmp(format, "qcow2") == 0;
     int rc = qcow2 ? qcow2_read_header(k->source, &q, e) : RC_OK;
 
+    if (encryption_refuse_plain_copy(k, "its copy on the volume", e) != RC_OK) {
+        err_hint(e, "stop the VM, copy the images to a volume, and change their paths: virsh edit %s",
+                 vm.name);
+        return RC_REFUSED;
+    }
     if (rc == RC_OK && q.snapshots > 0) {
         rc = err_set(e, RC_REFUSED, "disk %s has internal snapshots, which would be lost", k->target);
         err_hint(e, "list them (qemu-img snapshot -U -l %s) and delete them first", k->source);
-    } else if (rc == RC_OK && (qcow2 ? q.encrypted || q.data_file : strcmp(format, "raw") != 0)) {
+    } else if (rc == RC_OK && (qcow2 ? q.data_file : strcmp(format, "raw") != 0)) {
         rc = err_set(e, RC_REFUSED, "disk %s is neither a raw image nor a plain qcow2 image", k->target);
         err_hint(e, "stop the VM and convert the disk first: qemu-img convert -O qcow2 %s NEW", k->source);
     }

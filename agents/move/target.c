@@ -18,6 +18,7 @@
 #include "disk/image.h"
 #include "disk/image_set.h"
 #include "disk/qemu_img.h"
+#include "domain/encryption.h"
 #include "volume/lvm.h"
 
 #define X(text) ((const xmlChar *)(text))
@@ -155,22 +156,26 @@ void target_deactivate_logical_volume(const char *disk, bool was_activated_here)
 }
 
 /* Refuses a qcow2 image with internal snapshots or encryption, which a raw copy cannot hold. */
-static int check_image_convertible_to_raw(const char *path, const char *format, struct err *e)
+static int check_image_convertible_to_raw(const struct domain_disk *k, struct err *e)
 {
     struct qcow2 q = {0};
     int rc;
 
-    if (strcmp(format, "qcow2") != 0 || path[0] != '/') {
+    if (strcmp(image_format(k), "qcow2") != 0) {
         return RC_OK;
     }
-    rc = qcow2_read_header(path, &q, e);
-    if (rc != RC_OK || (q.snapshots == 0 && !q.encrypted)) {
+    if (encryption_refuse_plain_copy(k, "its copy in raw format", e) != RC_OK) {
+        err_hint(e, "choose a volume that stores files, or clone the VM to this volume");
+        return RC_REFUSED;
+    }
+    rc = k->source[0] == '/' ? qcow2_read_header(k->source, &q, e) : RC_OK;
+    if (rc != RC_OK || q.snapshots == 0) {
         return rc;
     }
-    (void)err_set(e, RC_REFUSED, "'%s' has %s, which would be lost when the image is copied to raw format",
-                  path, q.snapshots > 0 ? "internal snapshots" : "encryption");
-    err_hint(e, q.snapshots > 0 ? "delete the snapshots first: clusterctl vm snapshot remove VM NAME"
-                                : "decrypt the image first");
+    (void)err_set(e, RC_REFUSED,
+                  "'%s' has internal snapshots, which would be lost when the image is copied to raw format",
+                  k->source);
+    err_hint(e, "delete the snapshots first: clusterctl vm snapshot remove VM NAME");
     return RC_REFUSED;
 }
 
@@ -179,7 +184,7 @@ int target_measure_offline_source(const struct domain_disk *k, uint64_t *bytes, 
     bool activated;
     int rc = target_activate_logical_volume(k->source, &activated, e);
 
-    rc = rc == RC_OK ? check_image_convertible_to_raw(k->source, image_format(k), e) : rc;
+    rc = rc == RC_OK ? check_image_convertible_to_raw(k, e) : rc;
     rc =
         rc == RC_OK ? target_get_virtual_size(k->source, disk_slice_range(k), image_format(k), bytes, e) : rc;
     target_deactivate_logical_volume(k->source, activated);

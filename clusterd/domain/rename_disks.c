@@ -35,13 +35,18 @@ static void point_disk_at_raw_copy(struct xml_edit *edit, const struct domain_di
     const xmlNode *below = xml_child(k->node, "backingStore", false),
                   *auth = xml_child(k->node, "auth", false);
     AUTO_XML_TEXT xmlChar *type = xmlGetNoNsProp(raw_copy_element, X("type"));
+    xmlNode *source = xmlCopyNode(xml_child(raw_copy_element, "source", false), 1);
 
-    edit->failed |= type == NULL;
+    /* A raw LUKS image is copied with its header. */
+    (void)xmlAddChild(source, xmlCopyNode(xml_child(k->source_node, "encryption", false), 1));
+    edit->failed |= type == NULL || source == NULL;
     if (edit->failed) {
+        xmlFreeNode(source);
         return;
     }
     xml_edit_set_attribute(edit, k->node, "type", (const char *)type);
-    xml_edit_replace(edit, k->source_node, xml_child(raw_copy_element, "source", false));
+    xml_edit_replace(edit, k->source_node, source);
+    xmlFreeNode(source);
     if (driver != NULL) {
         xml_edit_set_attribute(edit, driver, "type", "raw");
     }

@@ -179,14 +179,16 @@ static void disk_xml_is_rewritten_when_a_disk_moves_to_another_storage_type(void
         "<target dev='vda'/></disk>\n"
         "<disk type='network'><source protocol='nbd' name='b'><host name='storage'/></source>"
         "<auth username='old'/><target dev='vdb'/></disk>\n"
-        "<disk type='block'><source dev='/dev/vg/c'/><target dev='vdc'/></disk>\n"
+        "<disk type='block'><source dev='/dev/vg/c'><encryption format='luks'/></source><target "
+        "dev='vdc'/></disk>\n"
         "<disk type='file'><source file='/v/d'/><target dev='vdd'/></disk></devices></domain>";
     static const char *const wants =
         "<domain><devices>\n"
         "<disk type='block'><driver name='qemu' type='raw' cache='none'/><source dev='/dev/vg/a'/>"
         "<target dev='vda'/></disk>\n"
         "<disk type='file'><source file='/v/b.img'/><target dev='vdb'/></disk>\n"
-        "<disk type='file'><source file='/v/c.img'/><target dev='vdc'/></disk>\n"
+        "<disk type='file'><source file='/v/c.img'><encryption format='luks'/></source><target "
+        "dev='vdc'/></disk>\n"
         "<disk type='file'><source file='/w/d'/><target dev='vdd'/></disk></devices></domain>";
     struct err e = ERR_INIT;
     static const char *const copies = "<all><disk type='block'><source dev='/dev/vg/a'/></disk>"
