@@ -116,7 +116,7 @@ static int get_state(struct sender *s, struct replica_state *out, struct err *e)
     for (unsigned i = 0; newest != NULL && i < newest->disks; i++) {
         out->disk_size[i] = newest->disk[i].size;
     }
-    return rc;
+    return rc != RC_OK ? rc : store_get_disk_keys(&store, &out->keys, e);
 }
 
 /* Copies the delta file open as `source_fd` to `destination_path`, resuming at offset `resume_offset`. */
@@ -300,6 +300,10 @@ static int parse_backup_request(struct backup *b, struct json_object *request, s
                             .backup = true,
                             .alive = show_progress,
                             .between_batches = report_progress};
+    b->to.is_scheduled = get_json(request, "request") != NULL && message_get_number(request, "request") == 0;
+    b->work.encrypts = message_get_bool(get_json(request, "writer"), "encrypts");
+    copy_json_string_member(b->vm.accepted, sizeof b->vm.accepted, get_json(request, "settings"),
+                            "accept_shortcomings");
     b->by_operator = get_bool(request, "by_operator");
     complete_settings(request);
     b->to.definition = message_get_text(request, "definition");
@@ -457,7 +461,7 @@ static void append_sentence(char *text, size_t size, const char *prefix, const c
 /* clusterctl names pending changes beforehand, but nobody sees that for a scheduled backup. */
 static void put_warning(const struct backup *b, struct json_object *result)
 {
-    const char *accepted = message_get_text(get_json(b->request, "settings"), "accept_shortcomings");
+    const char *accepted = b->vm.accepted;
     char text[1024] = "", shortcomings[SHORTCOMINGS_SIZE];
 
     shortcomings_put_json(result, now.news.shortcomings, accepted, now.name);
@@ -466,8 +470,9 @@ static void put_warning(const struct backup *b, struct json_object *result)
     }
     shortcomings_describe(now.news.shortcomings, accepted, shortcomings);
     append_sentence(text, sizeof text, "the backup has shortcomings: ", shortcomings);
+    append_sentence(text, sizeof text, "encryption is impossible, because ", now.news.why_plain);
     append_sentence(text, sizeof text, "", b->history.warning);
-    if (get_json(b->request, "request") != NULL && message_get_number(b->request, "request") == 0) {
+    if (b->to.is_scheduled) {
         append_sentence(text, sizeof text, "the backup omits the VM's pending changes: ",
                         message_get_text(b->request, "pending"));
     }

@@ -48,8 +48,9 @@ int backup_list(struct json_object *request, struct json_object *result, struct 
 int backup_verify(struct json_object *request, struct json_object *result, struct err *e);
 /*
  * Restores a recovery point with new_disks_run_request(), whose request and result have more members here.
- * - Request: "folder" (the backup), "point", "force" (continue after damage), and "copy", which is true if
- *   "uuid" is not the original's. The disks are those of the point.
+ * - Request: "folder" (the backup), "point", "force" (continue after damage), "unencrypted" (consent to a
+ *   plain disk), and "copy", which is true if "uuid" is not the original's. The disks are those of
+ *   the point.
  * - Result: "xml", "settings", "said" (messages for the operator),
  *   "verified", and "damage": [{"disk", "offset", "length"}…].
  */

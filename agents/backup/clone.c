@@ -10,18 +10,18 @@
 #include "base/freeze.h"
 #include "common/json_access.h"
 #include "common/rc.h"
+#include "common/shortcomings.h"
+#include "backup/new_copy.h"
 #include "create/new_disks.h"
 #include "create/pending.h"
 #include "create/progress.h"
 #include "disk/image.h"
 #include "disk/image_set.h"
-#include "move/target.h"
 #include "replica/delta/disk.h"
 #include "replica/protocol/message.h"
 #include "replica/send/source.h"
 #include "replica/send/spool.h"
 #include "vm/image_marks.h"
-#include "volume/lvm.h"
 
 #define WRITE_MAX (1u << 20)
 
@@ -33,8 +33,9 @@ struct clone {
     struct {
         struct disk *disk;
         bool is_zero;
-    } copy[DELTA_DISKS_MAX]; /* in the order of source.disks */
-    uint64_t done, total;    /* bytes */
+        struct passphrase *passphrase; /* NULL for a plain copy */
+    } copy[DELTA_DISKS_MAX];           /* in the order of source.disks */
+    uint64_t done, total;              /* bytes */
     /* Adjacent blocks are collected here, because each write waits for qemu-nbd. */
     uint8_t data[WRITE_MAX];
     uint32_t length;
@@ -95,12 +96,9 @@ static int find_source_disk(const struct clone *c, const char *target)
 static int open_copy(struct clone *c, const struct new_disk *d, struct err *e)
 {
     int i = find_source_disk(c, d->target);
-    AUTO_FREE char *name =
-        target_build_qemu_filename(d->path, (struct slice){0, d->is_device ? d->source_size : 0}, e);
 
-    c->copy[i].is_zero = !lvm_is_volume_path(d->path);
     c->total += d->source_size;
-    return name != NULL ? disk_open(&c->copy[i].disk, name, true, e) : e->rc;
+    return new_copy_open(d, c->copy[i].passphrase, &c->copy[i].disk, &c->copy[i].is_zero, e);
 }
 
 static int read_source(struct clone *c, struct err *e)
@@ -204,9 +202,34 @@ static int put_sizes(const struct clone *c, struct json_object *disks, struct er
     return RC_OK;
 }
 
+/* Applies the rule of domain/encryption.h to one disk of the request. */
+static int choose_encryption(struct clone *c, struct json_object *vm, struct json_object *disk, struct err *e)
+{
+    const char *target = message_get_text(disk, "target"),
+               *accepted = message_get_text(vm, "accept_shortcomings");
+    int i = find_source_disk(c, target), rc;
+
+    if (i < 0 || !c->source.disks.disk[i].is_encrypted) {
+        return RC_OK;
+    }
+    rc = passphrase_read(&c->source.disks.disk[i].secret, &c->copy[i].passphrase, e);
+    if (rc == RC_OK) {
+        put_text(disk, "secret", c->copy[i].passphrase->secret);
+    }
+    if (rc != RC_DENIED) {
+        return rc;
+    }
+    if (!shortcomings_accept(accepted, SHORTCOMING_UNENCRYPTED, target)) {
+        return source_refuse_plain_copy(message_get_text(vm, "name"), accepted, target, e);
+    }
+    (void)fprintf(stderr, "warning: the copy of disk %s is not encrypted: %s\n", target, e->msg);
+    *e = (struct err)ERR_INIT;
+    return RC_OK;
+}
+
 static int open_source(struct clone *c, struct json_object *request, const char *targets, struct err *e)
 {
-    struct json_object *vm = get_json(request, "source_vm");
+    struct json_object *vm = get_json(request, "source_vm"), *disks = get_json(request, "disks");
     const char *definition = get_text(vm, "definition");
     int rc;
 
@@ -222,7 +245,10 @@ static int open_source(struct clone *c, struct json_object *request, const char 
     c->source.agent = c->source.agent && strcmp(message_get_text(vm, "freeze"), "no") != 0;
     c->freezes_windows = strcmp(message_get_text(vm, "freeze"), "yes") == 0;
     rc = rc == RC_OK ? marks_query_dirty_bitmaps(&c->source.qmp, &c->source.disks, e) : rc;
-    return rc == RC_OK ? put_sizes(c, get_json(request, "disks"), e) : rc;
+    for (size_t i = 0; i < list_length(disks) && rc == RC_OK; i++) {
+        rc = choose_encryption(c, vm, json_object_array_get_idx(disks, i), e);
+    }
+    return rc == RC_OK ? put_sizes(c, disks, e) : rc;
 }
 
 int clone_create_disks(struct json_object *request, struct json_object *result, struct err *e)
@@ -248,6 +274,9 @@ int clone_create_disks(struct json_object *request, struct json_object *result, 
         const struct new_disks_stream stream = {copy_disks, c, c->source.uuid, c->scratch, NULL};
 
         rc = new_disks_run_request(request, &stream, result, e);
+    }
+    for (size_t i = 0; i < DELTA_DISKS_MAX; i++) {
+        passphrase_free(c->copy[i].passphrase);
     }
     source_close(&c->source);
     free(c);

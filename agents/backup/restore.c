@@ -17,16 +17,16 @@
 #include "domain/spec.h"
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
-#include "move/target.h"
 #include "backup/history.h"
+#include "backup/new_copy.h"
 #include "backup/verify.h"
+#include "replica/delta/cipher.h"
 #include "replica/delta/disk.h"
 #include "replica/protocol/message.h"
 #include "replica/protocol/notes.h"
 #include "replica/store/definition.h"
 #include "replica/store/firmware_disks.h"
 #include "replica/store/store_sums.h"
-#include "volume/lvm.h"
 #include "volume/volume.h"
 
 #define RANGES_MAX 1000 /* per disk; the last range then covers all further damage */
@@ -47,6 +47,11 @@ struct restore {
     const char *replaces;            /* the present definition of the VM that gets the disks, or NULL */
     char old_definition[STORE_PATH]; /* where that definition is kept */
     struct domain domain;            /* the restored VM's definition */
+    /* By the index of the disk in the point. */
+    struct restore_key {
+        struct passphrase *passphrase; /* of the restored disk; NULL if that is plain */
+        struct cipher cipher;          /* of the backup; its label's check is "" if that is plain */
+    } key[DELTA_DISKS_MAX];
     struct buf said;
     struct json_object *damage;
 };
@@ -177,6 +182,7 @@ static int build_restored_definition(struct restore *r, struct err *e)
         return rc;
     }
     warn_about_missing_media(r);
+    cipher_remove_labels(r->domain.tree);
     generation_id_renew(r->domain.tree);
     restore_clear_firmware_paths(&r->domain); /* the firmware state goes next to the new disks */
     restore_set_disk_set_id(&r->domain, r->has_disk_set_id ? message_get_text(r->request, "id") : NULL);
@@ -203,6 +209,73 @@ static int put_new_disks_in_definition(struct restore *r, struct err *e)
         add_note(r, "disk %s is now '%s'", k->target, get_text(o, "path"));
     }
     return domain_renew(&r->domain) == RC_OK ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
+}
+
+/* ---- encryption ---- */
+
+static struct restore_key *key_of_disk(struct restore *r, const struct layer_disk *image)
+{
+    return &r->key[image - r->point->disk];
+}
+
+static int derive_key_of_backup(const struct cipher_label *label, struct cipher *out, struct err *e)
+{
+    AUTO_PASSPHRASE struct passphrase *passphrase = NULL;
+    int rc = passphrase_read(&label->secret, &passphrase, e);
+
+    return rc != RC_OK ? rc : cipher_derive_again(passphrase, label, out, e);
+}
+
+/* Without the passphrase, only a plain backup is readable, and only a plain disk can be made of it. */
+static int check_plain_disk_is_wanted(struct restore *r, const char *disk, struct err *e)
+{
+    if (!message_get_bool(r->request, "unencrypted")) {
+        err_wrap(e, "disk %s was encrypted, and the restored disk would not be encrypted", disk);
+        err_hint(e, "define that secret on every node, or add --unencrypted");
+        return e->rc = RC_REFUSED;
+    }
+    add_note(r, "warning: disk %s is no longer encrypted: %s", disk, e->msg);
+    *e = (struct err)ERR_INIT;
+    return RC_OK;
+}
+
+/* The disk gets the secret that it has in a replaced VM, or else the one that it had at the point. */
+static int find_keys_of_disk(struct restore *r, const struct domain_disk *now, const struct domain_disk *then,
+                             struct restore_key *key, struct err *e)
+{
+    struct cipher_label label;
+    bool has_label = cipher_find_label(r->xml, now->target, &label);
+    struct disk_secret secret;
+    int rc;
+
+    if (has_label && derive_key_of_backup(&label, &key->cipher, e) != RC_OK) {
+        err_wrap(e, "the backup of disk %s is encrypted", now->target);
+        return e->rc;
+    }
+    if (r->replaces == NULL || !encryption_find_secret(now, &secret)) {
+        secret = label.secret;
+        if (!has_label && (then == NULL || !encryption_find_secret(then, &secret))) {
+            return RC_OK;
+        }
+    }
+    rc = passphrase_read(&secret, &key->passphrase, e);
+    return rc == RC_DENIED ? check_plain_disk_is_wanted(r, now->target, e) : rc;
+}
+
+static int find_keys(struct restore *r, struct err *e)
+{
+    CLEANUP(domain_fini) struct domain point = {.tree = NULL};
+    int rc = domain_load(r->xml, strlen(r->xml), "the definition in the backup", &point, e);
+
+    for (size_t i = 0; i < r->domain.n_disks && rc == RC_OK; i++) {
+        const struct domain_disk *k = &r->domain.disks[i];
+        const struct layer_disk *image = k->below == 0 ? find_backup_image_of_disk(r, k->target) : NULL;
+
+        if (image != NULL) {
+            rc = find_keys_of_disk(r, k, domain_disk(&point, k->target), key_of_disk(r, image), e);
+        }
+    }
+    return rc;
 }
 
 /* ---- restoring the disks ---- */
@@ -242,7 +315,7 @@ static uint64_t estimate_data(const struct store *s, const struct layer_disk *im
     return bytes;
 }
 
-static struct json_object *list_disks_to_create(const struct restore *r)
+static struct json_object *list_disks_to_create(struct restore *r)
 {
     struct json_object *disks = json_object_new_array();
 
@@ -258,6 +331,9 @@ static struct json_object *list_disks_to_create(const struct restore *r)
         put_text(o, "target", k->target);
         put_bool(o, "read_only", !k->writable);
         put_bool(o, "raw", strcmp(k->format, "qcow2") != 0);
+        if (key_of_disk(r, image)->passphrase != NULL) {
+            put_text(o, "secret", key_of_disk(r, image)->passphrase->secret);
+        }
         message_put_number(o, "source_size", image->size);
         message_put_number(o, "data", estimate_data(&r->store, image));
         append_json(disks, o);
@@ -269,7 +345,7 @@ struct disk_copy {
     struct restore *restore;
     const struct layer_disk *from;
     struct disk *to;
-    bool needs_zeros;               /* a new logical volume holds the data of deleted ones */
+    bool is_zero;                   /* false for a new logical volume, which holds the data of deleted ones */
     uint64_t written;               /* the offset up to which the disk is complete */
     struct json_object *last_range; /* of damage; borrowed */
     unsigned ranges;
@@ -277,7 +353,7 @@ struct disk_copy {
 
 static int write_zeros_up_to(struct disk_copy *c, uint64_t end, struct err *e)
 {
-    while (c->needs_zeros && c->written < end) {
+    while (!c->is_zero && c->written < end) {
         uint64_t len = end - c->written < ZERO_STEP ? end - c->written : ZERO_STEP;
 
         if (disk_write_zeros(c->to, c->written, len, e) != RC_OK ||
@@ -298,13 +374,14 @@ static int advise_on_write_error(int rc, struct err *e)
     return rc;
 }
 
-static int write_data(void *copy, uint64_t offset, const void *data, uint32_t len, struct err *e)
+static int write_data(void *copy, uint64_t offset, void *data, uint32_t len, struct err *e)
 {
     struct disk_copy *c = copy;
-    int rc = write_zeros_up_to(c, offset, e);
+    const struct cipher *cipher = &key_of_disk(c->restore, c->from)->cipher;
 
-    if (rc != RC_OK) {
-        return rc;
+    if (write_zeros_up_to(c, offset, e) != RC_OK ||
+        (cipher->label.check[0] != '\0' && cipher_decrypt(cipher, offset, data, len, e) != RC_OK)) {
+        return e->rc;
     }
     c->written = offset + len;
     return advise_on_write_error(disk_begin_write(c->to, offset, data, len, e), e);
@@ -335,16 +412,12 @@ static void record_damage(void *copy, uint64_t offset, uint64_t len, const char 
 
 static int restore_disk_image(struct restore *r, const struct new_disk *d, struct err *e)
 {
-    struct disk_copy copy = {.restore = r,
-                             .from = layer_find_disk(r->point, d->target),
-                             .needs_zeros = lvm_is_volume_path(d->path)};
+    struct disk_copy copy = {.restore = r, .from = layer_find_disk(r->point, d->target)};
     const struct backup_reader reader = {write_data, r->force ? record_damage : NULL, progress_show_and_check,
                                          &copy};
-    AUTO_FREE char *name =
-        target_build_qemu_filename(d->path, (struct slice){0, d->is_device ? d->source_size : 0}, e);
     int rc;
 
-    if (name == NULL || disk_open_as(&copy.to, name, d->format, true, e) != RC_OK) {
+    if (new_copy_open(d, key_of_disk(r, copy.from)->passphrase, &copy.to, &copy.is_zero, e) != RC_OK) {
         return e->rc;
     }
     progress_begin_step("restoring disk %s", d->target);
@@ -535,10 +608,9 @@ static int create_disks(struct restore *r, struct err *e)
 {
     AUTO_JSON struct json_object *files = NULL;
     struct new_disks_stream stream = {.write = fill_new_disks, .ctx = r};
-    int rc = build_restored_definition(r, e);
 
-    if (rc != RC_OK) {
-        return rc;
+    if (build_restored_definition(r, e) != RC_OK || find_keys(r, e) != RC_OK) {
+        return e->rc;
     }
     if (!firmware_build_dir_path_on_volume(&r->domain, r->volume, r->name, r->domain.uuid, r->firmware_dir)) {
         return err_set(e, RC_REFUSED, "the VM's paths would be too long; choose a shorter name");
@@ -617,6 +689,9 @@ int backup_restore(struct json_object *request, struct json_object *result, stru
     rc = restore_from_recovery_point(r, message_get_number(request, "point"), e);
     if (rc == RC_OK) {
         describe_restored_vm(r, result);
+    }
+    for (size_t i = 0; i < DELTA_DISKS_MAX; i++) {
+        passphrase_free(r->key[i].passphrase);
     }
     json_object_put(r->damage);
     domain_fini(&r->domain);

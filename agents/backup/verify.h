@@ -10,8 +10,8 @@
 
 /* Each callback may be NULL. An error from one stops the reading. */
 struct backup_reader {
-    /* Gets the data in order, without the blocks of zeros. */
-    int (*on_data)(void *ctx, uint64_t offset, const void *data, uint32_t len, struct err *e);
+    /* Gets the data in order, without the blocks of zeros, and may overwrite it. */
+    int (*on_data)(void *ctx, uint64_t offset, void *data, uint32_t len, struct err *e);
     /* If set, reading continues after damage. An unknown range is reported as the whole disk. What can be
      * read of a damaged range still goes to on_data(). */
     void (*on_damage)(void *ctx, uint64_t offset, uint64_t len, const char *cause);

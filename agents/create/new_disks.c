@@ -15,6 +15,7 @@
 #include "common/units.h"
 #include "create/pending.h"
 #include "create/progress.h"
+#include "disk/luks.h"
 #include "move/target.h"
 #include "volume/lvm.h"
 #include "volume/volume.h"
@@ -89,6 +90,10 @@ static int plan(struct creation *c, struct json_object *request, struct err *e)
         if (get_bool(d->request, "raw")) {
             d->format = "raw";
         }
+        if (get_text(o, "secret") != NULL && strcmp(d->format, "raw") == 0) {
+            d->size += LUKS_HEADER_BYTES;
+            d->data = d->size; /* even zeros are encrypted */
+        }
         rc = rc == RC_OK ? choose_path(c, d, e) : rc;
     }
     return rc;
@@ -99,11 +104,15 @@ static int describe_disk(const struct new_disk *d, struct json_object *list, str
     xmlNode *described = target_build_disk_xml(d->path, (struct slice){0, 0}, e);
     xmlBuffer *text = xmlBufferCreate();
     struct json_object *o = json_object_new_object();
-    int rc = described == NULL ? e->rc
-             : text == NULL || xmlNodeDump(text, NULL, described, 0, 0) < 0
-                 ? err_set(e, RC_NO_MEMORY, "out of memory")
-                 : RC_OK;
+    int rc;
 
+    if (described != NULL && get_text(d->request, "secret") != NULL) {
+        encryption_set_secret(described, get_text(d->request, "secret"));
+    }
+    rc = described == NULL ? e->rc
+         : text == NULL || xmlNodeDump(text, NULL, described, 0, 0) < 0
+             ? err_set(e, RC_NO_MEMORY, "out of memory")
+             : RC_OK;
     put_text(o, "target", d->target);
     put_text(o, "path", d->path);
     put_text(o, "format", d->format);

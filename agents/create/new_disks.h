@@ -16,7 +16,7 @@
  *   file        an exact copy of the file "source", which is "path" on the volume or else an ISO image
  *   cloud-init  a NoCloud ISO image (cloud_init.h)
  *   stream      the caller writes "source_size" bytes, of which "data" are not zero. With "raw", a file is
- *               raw instead of qcow2.
+ *               raw instead of qcow2. With "secret", a UUID, the caller makes it a LUKS image.
  *
  * The result is {"disks": [{"target", "path", "format", "size", "source_xml"}…], "bytes": the space needed}.
  */

@@ -1,3 +1,4 @@
+#include "disk/luks.h"
 #include "replica/receive.h"
 
 #include <errno.h>
@@ -194,6 +195,48 @@ static void put_boot_test_result(struct json_object *answer, const char *folder)
     put_text(answer, "unproven", p.error);
 }
 
+/* `s` is NULL if there is no replica yet. */
+static int put_disk_keys(const struct store *s, struct json_object *answer, struct err *e)
+{
+    struct json_object *list = json_object_new_array();
+    struct disk_keys keys = {.disks = 0};
+
+    put_json(answer, "keys", list);
+    if (s != NULL && store_get_disk_keys(s, &keys, e) != RC_OK) {
+        return e->rc;
+    }
+    for (unsigned i = 0; i < keys.disks; i++) {
+        struct json_object *o = json_object_new_object();
+
+        put_text(o, "disk", keys.disk[i].name);
+        put_text(o, "check", keys.disk[i].check);
+        append_json(list, o);
+    }
+    return RC_OK;
+}
+
+/* Tells the primary site if a failover could not use the secret that it names. */
+static int put_decryption_obstacle(const struct request *q, bool is_on_devices, struct json_object *answer,
+                                   struct err *e)
+{
+    AUTO_PASSPHRASE struct passphrase *passphrase = NULL;
+    struct disk_secret secret = {.usage = ""};
+    struct err why = ERR_INIT;
+
+    if (q->secret[0] == '\0') {
+        return RC_OK;
+    }
+    memcpy(secret.uuid, q->secret, sizeof secret.uuid);
+    if (is_on_devices) {
+        put_text(answer, "cannot_decrypt", "replicas are stored on LVM or Ceph");
+    } else if (passphrase_read(&secret, &passphrase, &why) == RC_DENIED) {
+        put_text(answer, "cannot_decrypt", why.msg);
+    } else if (passphrase == NULL) {
+        return err_set(e, RC_BUSY, "%s", why.msg);
+    }
+    return RC_OK;
+}
+
 static int answer_replica_state_request(struct receiver *r, const struct request *q,
                                         struct json_object **answer, struct err *e)
 {
@@ -219,7 +262,14 @@ static int answer_replica_state_request(struct receiver *r, const struct request
             record_primary_site_report(&s, q);
         }
     }
-    return RC_OK;
+    if (!r->work.encrypts) {
+        return RC_OK;
+    }
+    if (put_disk_keys(rc == RC_OK ? &s : NULL, *answer, e) != RC_OK) {
+        return e->rc;
+    }
+    return put_decryption_obstacle(q, r->site->storage[0] != '\0' || (rc == RC_OK && store_is_on_devices(&s)),
+                                   *answer, e);
 }
 
 static void write_u64_little_endian(uint8_t *p, uint64_t v)

@@ -455,7 +455,7 @@ static void report_shortcomings(struct replicator *r, const struct work_vm *vm, 
 {
     struct json_object *args;
 
-    if (vm == NULL || strcmp(vm->shortcomings, list) == 0) {
+    if (vm == NULL || !r->work.encrypts || strcmp(vm->shortcomings, list) == 0) {
         return;
     }
     args = json_object_new_object();

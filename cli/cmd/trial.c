@@ -10,7 +10,7 @@
 #include "replica/devices.h"
 #include "replica/received.h"
 
-#define COPY_MS 1800000 /* timeout to create a test copy, including applying pending deltas */
+#define COPY_MS 172800000 /* to create a test copy; encrypted disks are copied in full */
 
 /* Writes the path of the test copy's directory to `out`: VOLUME/replica-tests/NAME, on the replica's
  * volume. */

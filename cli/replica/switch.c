@@ -12,6 +12,7 @@
 /* Time limit for one action of `replicas`, which might first have to write received changes into the disk
  * images. */
 #define CALL_MS        1800000
+#define TAKE_OVER_MS   172800000 /* encrypted disks are copied in full */
 #define BUSY_MS        120000 /* how long to retry while the replica is busy, for example receiving an update */
 #define BEAT_MS        400    /* poll interval; shorter than FAILOVER_REFRESH_MS */
 #define FIRST_REPLY_MS 20000  /* how long to wait for the primary site's first response */
@@ -25,7 +26,8 @@ int switch_run_action_retry_if_busy(struct cli *c, const char *action, struct js
 
     do {
         *err = (struct err)ERR_INIT;
-        rc = replicas_run_local_action(action, request, CALL_MS, result, err);
+        rc = replicas_run_local_action(
+            action, request, strcmp(action, "take-over") == 0 ? TAKE_OVER_MS : CALL_MS, result, err);
     } while (rc == RC_BUSY && client_now_ms() < until && (client_pause(c, BEAT_MS), true));
     return rc;
 }

@@ -9,6 +9,7 @@
 #include "cloud_init.h"
 #include "common/image_list.h"
 #include "domain/clone.h"
+#include "domain/encryption.h"
 #include "domain/firmware.h"
 #include "domain/size.h"
 #include "domain/xml_edit.h"
@@ -135,6 +136,7 @@ static int describe_original(struct clone *k)
     int64_t off_since = 0;
 
     put_text(source, "freeze", get_text(out_get(k->vm, "settings"), "freeze"));
+    put_text(source, "accept_shortcomings", get_text(out_get(k->vm, "settings"), "accept_shortcomings"));
     put_json(k->disks.request, "source_vm", source);
     if (k->runs && strcmp(out_text(k->vm, "node"), out_text(k->disks.place, "node_name")) != 0) {
         (void)err_set(&err, RC_REFUSED, "the VM runs on node '%s'", out_text(k->vm, "node"));
@@ -163,7 +165,8 @@ static bool has_only_image_files(const struct domain *d)
         const struct domain_disk *disk = &d->disks[i];
 
         is_copied = disk->below == 0 ? has_own_image(disk) : is_copied;
-        if (is_copied && (disk->file[0] == '\0' || xml_child(disk->source_node, "slices", true) != NULL)) {
+        if (is_copied && (disk->file[0] == '\0' || encryption_covers_disk(disk) ||
+                          xml_child(disk->source_node, "slices", true) != NULL)) {
             return false;
         }
     }
@@ -175,8 +178,11 @@ static int check_can_link(const struct clone *k, const struct domain_disk *disk)
     const char *home = out_text(k->disks.place, "home");
     struct err err = ERR_INIT;
 
-    if (!has_only_image_files(&k->old) ||
-        (strcmp(disk->format, "qcow2") != 0 && strcmp(disk->format, "raw") != 0 && disk->format[0] != '\0')) {
+    if (encryption_covers_disk(disk)) {
+        (void)encryption_refuse_plain_copy(disk, "a linked clone", &err);
+    } else if (!has_only_image_files(&k->old) ||
+               (strcmp(disk->format, "qcow2") != 0 && strcmp(disk->format, "raw") != 0 &&
+                disk->format[0] != '\0')) {
         (void)err_set(&err, RC_REFUSED, "--linked needs a template whose disks are qcow2 or raw files");
     } else if (!out_is_null(k->disks.place, "storage") || strncmp(disk->file, home, strlen(home)) != 0 ||
                disk->file[strlen(home)] != '/') {

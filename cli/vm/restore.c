@@ -57,6 +57,7 @@ int restore_create_disks(struct new_disks *n, struct json_object *backup, struct
     put_int(n->request, "point", out_int(point, "point"));
     put_bool(n->request, "copy", strcmp(n->uuid, out_text(backup, "uuid")) != 0);
     put_bool(n->request, "force", cli_flag(n->c, "force"));
+    put_bool(n->request, "unencrypted", cli_flag(n->c, "unencrypted"));
     rc = new_disks_create(n);
     notes = out_get(n->result, "said");
     for (size_t i = 0; i < out_length(notes) && !out_bool(n->request, "quiet"); i++) {

@@ -644,6 +644,8 @@ const struct command vm_commands[] = {
              {.option = "list", .help = "only list the recovery points and their images"},
              {.option = "verify", .root = true, .help = "only check all recovery points against their checksums"},
              {.option = "force", .help = "restore what is readable of a damaged backup, and name the damaged ranges"},
+             {.option = "unencrypted",
+              .help = "restore the plain backup of an encrypted disk to a plain disk, if its secret is missing"},
              {.option = "hand-over", .value = "VM", .type = ARG_VM, .root = true,
               .help = "only let this VM continue the backup history in DIR, instead of its present writer; asks "
                       "for confirmation"}}},

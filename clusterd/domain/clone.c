@@ -168,9 +168,6 @@ int clone_check_disk(const struct domain_disk *disk, struct err *e)
         why = "is a passed-through LUN";
     } else if (domain_disk_is_removable(disk)) {
         why = "holds a writable medium";
-    } else if (xml_child(disk->node, "encryption", true) != NULL ||
-               xml_child(disk->source_node, "encryption", true) != NULL) {
-        why = "is encrypted, and its copy would not be";
     }
     return why != NULL ? err_set(e, RC_REFUSED, "drive %s %s", disk->target, why) : RC_OK;
 }

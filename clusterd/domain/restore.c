@@ -16,7 +16,7 @@
 
 #define RESTORE_URI "https://clusterd.invalid/xml/restore/1" /* an XML namespace, never fetched */
 
-static xmlNode *find_metadata_element(const xmlDoc *domain, const char *uri)
+xmlNode *restore_find_metadata(const xmlDoc *domain, const char *uri)
 {
     xmlNode *metadata = xml_child(xmlDocGetRootElement(domain), "metadata", true);
 
@@ -28,7 +28,7 @@ static xmlNode *find_metadata_element(const xmlDoc *domain, const char *uri)
     return NULL;
 }
 
-static xmlNode *add_metadata_element(xmlDoc *domain, const char *uri, const char *prefix, const char *name)
+xmlNode *restore_add_metadata(xmlDoc *domain, const char *uri, const char *prefix, const char *name)
 {
     xmlNode *root = xmlDocGetRootElement(domain), *metadata = xml_child(root, "metadata", true), *n;
 
@@ -45,20 +45,20 @@ static xmlNode *add_metadata_element(xmlDoc *domain, const char *uri, const char
 void restore_read_id(const char *xml, char out[RESTORE_ID_SIZE])
 {
     AUTO_XML_DOC xmlDoc *doc = xml != NULL ? xml_read(xml, strlen(xml), "the definition", NULL) : NULL;
-    AUTO_XML_TEXT xmlChar *id = xmlGetNoNsProp(find_metadata_element(doc, RESTORE_URI), X("id"));
+    AUTO_XML_TEXT xmlChar *id = xmlGetNoNsProp(restore_find_metadata(doc, RESTORE_URI), X("id"));
 
     (void)snprintf(out, RESTORE_ID_SIZE, "%s", id != NULL ? (const char *)id : "");
 }
 
 void restore_set_id(xmlDoc *domain, const char *id)
 {
-    xmlNode *n = find_metadata_element(domain, RESTORE_URI);
+    xmlNode *n = restore_find_metadata(domain, RESTORE_URI);
 
     if (n != NULL) {
         xml_remove_element(n);
     }
     if (id[0] != '\0') {
-        (void)xmlSetProp(add_metadata_element(domain, RESTORE_URI, "clusterd-restore", "restore"), X("id"),
+        (void)xmlSetProp(restore_add_metadata(domain, RESTORE_URI, "clusterd-restore", "restore"), X("id"),
                          X(id));
     }
 }
@@ -81,7 +81,7 @@ char *restore_keep_id(const char *old_xml, const char *new_xml)
 
 static xmlNode *find_disk_set_element(const struct domain *d)
 {
-    return find_metadata_element(d->tree, DISK_SET_URI);
+    return restore_find_metadata(d->tree, DISK_SET_URI);
 }
 
 static bool rename_attribute(xmlNode *n, const char *from, const char *to)
@@ -114,7 +114,7 @@ static void set_disk_set_attribute(struct domain *d, const char *name, const cha
         return;
     }
     if (n == NULL) {
-        n = add_metadata_element(d->tree, DISK_SET_URI, DISK_SET_PREFIX, "set");
+        n = restore_add_metadata(d->tree, DISK_SET_URI, DISK_SET_PREFIX, "set");
     }
     (void)xmlSetProp(n, X(name), X(value));
 }

@@ -6,6 +6,11 @@
 
 #define RESTORE_ID_SIZE 40
 
+/* These handle the child of <metadata> that has the XML namespace `uri`. */
+struct _xmlNode *restore_find_metadata(const struct _xmlDoc *domain, const char *uri);
+struct _xmlNode *restore_add_metadata(struct _xmlDoc *domain, const char *uri, const char *prefix,
+                                      const char *name);
+
 /* The restore ID distinguishes a restored VM from the original, as the writer of backups. It is "" for other
  * VMs. */
 void restore_read_id(const char *xml, char out[RESTORE_ID_SIZE]);

@@ -193,7 +193,7 @@ static int copy_source_element(xmlNode *disk, xmlNode *after, const char *source
 
 int spec_set_drive_image(xmlNode *disk, const struct spec_drive *drive, struct err *e)
 {
-    static const char *const of_old_image[] = {"source", "backingStore", "mirror", "auth"};
+    static const char *const of_old_image[] = {"source", "backingStore", "mirror", "auth", "encryption"};
     xmlNode *driver = xml_child(disk, "driver", true);
 
     for (size_t i = 0; i < sizeof of_old_image / sizeof *of_old_image; i++) {

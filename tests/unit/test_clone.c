@@ -1,6 +1,6 @@
 /*
  * Tests the domain XML of cloned and newly created VMs. A clone does not inherit the original's name, UUID or
- * MAC addresses. Shared and encrypted disks cannot be cloned. Generated XML has escaped paths and unique disk
+ * MAC addresses. Shared disks cannot be cloned. Generated XML has escaped paths and unique disk
  * targets.
  */
 #include <setjmp.h>
@@ -67,14 +67,14 @@ static void a_clone_does_not_inherit_the_originals_name_uuid_or_mac_address(void
     }
 }
 
-static void cloning_a_shared_or_encrypted_disk_is_refused(void **unused)
+static void cloning_a_shared_disk_is_refused(void **unused)
 {
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
 
     (void)unused;
     load(original, &d);
     assert_int_equal(clone_check_disk(domain_disk(&d, "vda"), NULL), RC_REFUSED);
-    assert_int_equal(clone_check_disk(domain_disk(&d, "vdb"), NULL), RC_REFUSED);
+    assert_int_equal(clone_check_disk(domain_disk(&d, "vdb"), NULL), RC_OK);
     assert_int_equal(clone_check_disk(domain_disk(&d, "vdc"), NULL), RC_OK);
 }
 
@@ -103,7 +103,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_clone_does_not_inherit_the_originals_name_uuid_or_mac_address),
-        cmocka_unit_test(cloning_a_shared_or_encrypted_disk_is_refused),
+        cmocka_unit_test(cloning_a_shared_disk_is_refused),
         cmocka_unit_test(generated_domain_xml_has_escaped_disk_paths_and_unique_disk_targets)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -76,7 +77,9 @@ static int fail_nbd(const struct disk *d, const char *failed_verb, struct err *e
  * time. */
 #define KEEP_BUFFERS "export MALLOC_MMAP_THRESHOLD_=8388608 MALLOC_TRIM_THRESHOLD_=16777216; "
 
-static int start_qemu_nbd(struct disk *d, const char *format, struct err *e)
+/* `object` is the value of the option --object, or NULL. */
+static int start_qemu_nbd(struct disk *d, const char *name, const char *format, const char *object,
+                          struct err *e)
 {
     static const char script[] = KEEP_BUFFERS EXEC_IF_PARENT_ALIVE;
     char us[16];
@@ -92,7 +95,9 @@ static int start_qemu_nbd(struct disk *d, const char *format, struct err *e)
                                 format,
                                 "--allocation-depth",
                                 d->write ? "--discard=unmap" : "--read-only",
-                                d->path,
+                                name,
+                                object != NULL ? "--object" : NULL,
+                                object,
                                 NULL};
     int64_t size;
 
@@ -115,25 +120,23 @@ static int start_qemu_nbd(struct disk *d, const char *format, struct err *e)
     return size > 0 ? RC_OK : fail_nbd(d, "get the size of", e);
 }
 
-int disk_open(struct disk **out, const char *path, bool writable, struct err *e)
+static int open_image(struct disk **out, const char *path, const char *format, bool writable,
+                      const struct passphrase *p, struct err *e)
 {
-    return disk_open_as(out, path, format_of(path), writable, e);
-}
-
-int disk_open_as(struct disk **out, const char *path, const char *format, bool writable, struct err *e)
-{
+    AUTO_FREE char *name = p != NULL ? luks_build_qemu_filename(path, format, true) : strdup(path);
     struct disk *d = calloc(1, sizeof *d);
     struct stat st;
     int rc;
 
     *out = NULL;
-    if (d == NULL || (d->path = strdup(path)) == NULL) {
+    if (d == NULL || name == NULL || (d->path = strdup(path)) == NULL) {
         free(d);
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     d->write = writable;
     d->file = writable && stat(path, &st) == 0 && S_ISREG(st.st_mode) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
-    rc = start_qemu_nbd(d, format, e);
+    format = p != NULL && strcmp(format, "raw") == 0 ? "luks" : format;
+    rc = start_qemu_nbd(d, name, format, p != NULL ? p->object : NULL, e);
     if (rc != RC_OK) {
         d->write = false;
         (void)disk_close(d, NULL);
@@ -141,6 +144,49 @@ int disk_open_as(struct disk **out, const char *path, const char *format, bool w
     }
     *out = d;
     return RC_OK;
+}
+
+int disk_open(struct disk **out, const char *path, bool writable, struct err *e)
+{
+    return open_image(out, path, format_of(path), writable, NULL, e);
+}
+
+int disk_open_as(struct disk **out, const char *path, const char *format, bool writable, struct err *e)
+{
+    return open_image(out, path, format, writable, NULL, e);
+}
+
+/* qemu-img creates only files, so the header is made in memory and then copied. */
+static int write_luks_header(const char *image, const struct passphrase *p, struct err *e)
+{
+    static uint8_t header[LUKS_HEADER_BYTES + 1];
+    AUTO_CLOSE int fd = memfd_create("luks-header", MFD_CLOEXEC);
+    struct disk *d = NULL;
+    char path[64];
+
+    (void)snprintf(path, sizeof path, "/proc/%d/fd/%d", (int)getpid(), fd);
+    if (luks_create_image(path, "raw", 0, p, e) != RC_OK) {
+        return e->rc;
+    }
+    if (pread(fd, header, sizeof header, 0) != LUKS_HEADER_BYTES) {
+        return err_set(e, RC_FAILED, "qemu-img has created a LUKS header of an unexpected size");
+    }
+    if (disk_open_as(&d, image, "raw", true, e) != RC_OK ||
+        disk_write(d, 0, header, LUKS_HEADER_BYTES, e) != RC_OK) {
+        (void)disk_close(d, NULL);
+        return e->rc;
+    }
+    return disk_close(d, e);
+}
+
+int disk_create_encrypted(struct disk **out, const char *image, const char *format, uint64_t size,
+                          const struct passphrase *p, struct err *e)
+{
+    int rc = strcmp(format, "raw") == 0 ? write_luks_header(image, p, e)
+                                        : luks_create_image(image, format, size, p, e);
+
+    *out = NULL;
+    return rc != RC_OK ? rc : open_image(out, image, format, true, p, e);
 }
 
 /* Otherwise the storage would be idle until the sync. */

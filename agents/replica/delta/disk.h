@@ -12,12 +12,17 @@
 #include <stdint.h>
 
 #include "common/err.h"
+#include "disk/luks.h"
 
 struct disk;
 struct nbd_handle;
 
 int disk_open(struct disk **out, const char *path, bool writable, struct err *e);
 int disk_open_as(struct disk **out, const char *path, const char *format, bool writable, struct err *e);
+/* Turns an existing image into an empty LUKS image, and opens it for writing. A "qcow2" file gets the virtual
+ * size `size`. A "raw" image keeps its length, and reads as random data. */
+int disk_create_encrypted(struct disk **out, const char *image, const char *format, uint64_t size,
+                          const struct passphrase *p, struct err *e);
 int disk_write(struct disk *d, uint64_t offset, const void *data, uint32_t len, struct err *e);
 /* Like disk_write(), but does not wait. The next call, disk_sync() or disk_close() reports a failure. Until
  * then, the range must not be read or written. */

@@ -15,6 +15,7 @@
 #include "common/json_access.h"
 #include "common/rc.h"
 #include "common/clock.h"
+#include "replica/send/tasks.h"
 #include "replica/store/definition.h"
 #include "replica/store/firmware_disks.h"
 #include "replica/protocol/notes.h"
@@ -248,6 +249,7 @@ static int create_test_images_and_add_vm(const struct copy *c, struct err *e)
     int rc = store_open(&s, c->replica, false, e);
 
     if (rc == RC_OK) {
+        s.on_progress = task_reset_hang_timer;
         rc = store_create_test_copy(&s, 0, c->folder, &xml, e);
         store_close(&s);
     }

@@ -1,3 +1,4 @@
+#include "replica/delta/cipher.h"
 #include "replica/failover/compatibility.h"
 
 #include <stdio.h>
@@ -124,6 +125,11 @@ int compatibility_check_vm_can_resume(struct store *s, struct json_object *netwo
     int rc = image != NULL ? store_get_recovery_point_images(s, 0, image, &images, &raw, e)
                            : err_set(e, RC_NO_MEMORY, "out of memory");
 
+    if (rc == RC_OK && cipher_has_labels(raw)) {
+        rc = err_set(e, RC_REFUSED,
+                     "the VM would stay paused while the replica site copies its encrypted disks");
+        err_hint(e, "repeat the command without --live");
+    }
     rc = rc == RC_OK ? store_check_devices_allow_saved_state(s, e) : rc;
     rc = rc == RC_OK ? store_sanitize_definition(raw, image, images, &judged, e) : rc;
     if (rc == RC_OK && raw != NULL) {

@@ -18,7 +18,7 @@
 #include "common/rc.h"
 #include "common/state_files.h"
 #include "disk/state.h"
-#include "domain/domain.h"
+#include "domain/encryption.h"
 #include "move/precopy.h"
 #include "common/clock.h"
 #include "replica/protocol/notes.h"
@@ -591,7 +591,7 @@ static void seed_replica_from_old_disks(struct store *s, const char *xml)
         const struct domain_disk *disk = &dom.disks[i];
 
         if (disk->below == 0 && disk->writable && strcmp(disk->device, "disk") == 0 &&
-            !store_has_disk(s, disk->target)) {
+            !encryption_covers_disk(disk) && !store_has_disk(s, disk->target)) {
             seed_replica_from_old_disk(s, disk);
         }
     }

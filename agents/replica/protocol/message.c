@@ -216,6 +216,7 @@ int request_parse_from_message(struct json_object *m, struct request *r, struct 
     read_settings_and_failover_fields(m, r);
     r->pending =
         get_typed(m, "pending", json_type_int) != NULL ? (int64_t)message_get_number(m, "pending") : -1;
+    (void)snprintf(r->secret, sizeof r->secret, "%s", message_get_text(m, "secret"));
     if (name_valid(message_get_text(m, "known_as"))) {
         (void)snprintf(r->known_as, sizeof r->known_as, "%s", message_get_text(m, "known_as"));
     }

@@ -61,6 +61,7 @@ enum request_kind {
 struct request {
     enum request_kind kind;
     char vm[40], name[NAME_SIZE], disk[32];
+    char secret[40];                   /* a libvirt secret that a failover would need, or "" */
     char known_as[NAME_SIZE];          /* the name to show for the replica; empty: it does not change */
     uint64_t point, base, size, first; /* `first` is the first block whose checksum is requested */
     uint32_t part, points, count;

@@ -48,6 +48,7 @@ static bool parse_vm_entry(struct json_object *o, struct work_vm *v)
     v->no_freeze = message_get_bool(o, "no_freeze");
     v->freeze_windows = message_get_bool(o, "freeze_windows");
     (void)snprintf(v->shortcomings, sizeof v->shortcomings, "%s", message_get_text(o, "shortcomings"));
+    (void)snprintf(v->accepted, sizeof v->accepted, "%s", message_get_text(o, "accepted"));
     v->off = message_get_bool(o, "off");
     v->paused = message_get_bool(o, "paused");
     v->sync = message_get_number(o, "sync");
@@ -92,6 +93,7 @@ int work_parse_list(struct work *w, struct json_object *answer, struct err *e)
 
     memset(w, 0, sizeof *w);
     (void)copy_json_string_member(answer, "cluster", w->cluster, sizeof w->cluster);
+    w->encrypts = message_get_bool(answer, "encrypts");
     w->port = port > 0 && port <= UINT16_MAX ? (uint16_t)port : WIRE_PORT;
     for (size_t i = 0; i < list_length(sites) && w->sites < WORK_SITES_MAX; i++) {
         w->sites += parse_site_entry(json_object_array_get_idx(sites, i), &w->site[w->sites]);

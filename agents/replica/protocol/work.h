@@ -24,6 +24,7 @@
  *   "no_freeze"    its file systems must not be frozen
  *   "freeze_windows"  they are frozen even if the guest runs Windows
  *   "shortcomings" those of the replica that clusterd knows (common/shortcomings.h)
+ *   "accepted"     its setting accept_shortcomings
  *   "paused"       its replication is paused
  *   "sync"         increases when an operator requests an immediate cycle
  *   "asked"        the number of an open question whether the site has taken the VM over, or 0
@@ -94,7 +95,7 @@ struct work_vm {
     bool running, off, paused, busy, ran, leaving;
     bool no_freeze;      /* the VM has the setting freeze=no */
     bool freeze_windows; /* it has freeze=yes */
-    char shortcomings[SHORTCOMINGS_SIZE];
+    char shortcomings[SHORTCOMINGS_SIZE], accepted[SHORTCOMINGS_SIZE];
     bool suspended; /* the guest is paused (whereas `paused` means that its replication is) */
     char memory[4096];
     uint64_t memory_tag;
@@ -111,6 +112,7 @@ struct work_vm {
 struct work {
     char cluster[NAME_SIZE];
     uint16_t port;
+    bool encrypts; /* all nodes understand encrypted recovery points, and shortcomings */
     struct work_site site[WORK_SITES_MAX];
     unsigned sites;
     struct work_vm *vm; /* owned */

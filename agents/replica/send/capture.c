@@ -1,6 +1,5 @@
 #include "replica/send/capture.h"
 
-#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <libnbd.h>
@@ -20,84 +19,8 @@
 #include "common/rc.h"
 #include "common/clock.h"
 #include "replica/delta/disk.h"
+#include "replica/send/fleece.h"
 #include "volume/volume.h"
-
-/* ---- the fleecing image, which preserves the old contents of overwritten blocks ---- */
-
-/* During a point-in-time read, QEMU copies each block into a temporary qcow2 image before the guest
- * overwrites it. QEMU calls this "fleecing". */
-
-/* The layout of an empty qcow2 image, in 64 KiB clusters: the header, the refcount table, its first
- * refcount block, then the L1 table. */
-#define CLUSTER 65536u
-#define PER_L1  ((uint64_t)CLUSTER / 8 * CLUSTER) /* disk bytes covered by one L1 entry */
-#define L1_AT   (3 * CLUSTER)
-
-struct qcow2_header { /* see QEMU's docs/interop/qcow2.txt; all fields are big-endian */
-    uint32_t magic, version;
-    uint64_t backing_at;
-    uint32_t backing_len, cluster_bits;
-    uint64_t size;
-    uint32_t encryption, l1_size;
-    uint64_t l1_at, refs_at;
-    uint32_t refs_clusters, snapshots;
-    uint64_t snapshots_at, incompatible, compatible, autoclear;
-    uint32_t refcount_order, length;
-};
-
-_Static_assert(sizeof(struct qcow2_header) == 104, "the header of version 3");
-
-static int write_empty_qcow2(int fd, uint64_t size)
-{
-    uint64_t entries = (size + PER_L1 - 1) / PER_L1, l1_clusters = (entries * 8 + CLUSTER - 1) / CLUSTER;
-    uint64_t block_at = htobe64(2 * CLUSTER);
-    uint16_t refs[64];
-    struct qcow2_header h = {
-        .magic = htobe32(0x514649fb), /* "QFI\xfb" */
-        .version = htobe32(3),
-        .cluster_bits = htobe32(16),
-        .size = htobe64(size),
-        .l1_size = htobe32((uint32_t)entries),
-        .l1_at = htobe64(L1_AT),
-        .refs_at = htobe64(CLUSTER),
-        .refs_clusters = htobe32(1),
-        .refcount_order = htobe32(4),
-        .length = htobe32(sizeof h),
-    };
-
-    if (3 + l1_clusters > sizeof refs / sizeof *refs) {
-        errno = EFBIG;
-        return -1;
-    }
-    for (size_t i = 0; i < 3 + l1_clusters; i++) {
-        refs[i] = htobe16(1);
-    }
-    return ftruncate(fd, (off_t)((3 + l1_clusters) * CLUSTER)) == 0 &&
-                   pwrite(fd, &h, sizeof h, 0) == sizeof h &&
-                   pwrite(fd, &block_at, sizeof block_at, CLUSTER) == sizeof block_at &&
-                   pwrite(fd, refs, (3 + l1_clusters) * 2, 2 * CLUSTER) == (ssize_t)((3 + l1_clusters) * 2)
-               ? 0
-               : -1;
-}
-
-/*
- * Creates an empty qcow2 image of the disk's size, owned by QEMU's user. Running qemu-img would take
- * longer than the whole capture.
- */
-static int create_copy_before_write_image(const char *path, uint64_t size, uid_t uid, gid_t gid,
-                                          struct err *e)
-{
-    int rc = RC_OK;
-    AUTO_CLOSE int fd = -1;
-
-    (void)unlink(path);
-    fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (fd < 0 || write_empty_qcow2(fd, size) < 0 || fchown(fd, uid, gid) < 0) {
-        rc = err_set(e, RC_IO, "cannot create '%s': %s", path, strerror(errno));
-        (void)unlink(path);
-    }
-    return rc;
-}
 
 /* ---- helpers ---- */
 
@@ -228,24 +151,59 @@ static int tear_down_capture(struct capture *c, struct err *e)
 
 /* ---- starting a capture ---- */
 
+static int create_copy_before_write_image(const struct capture *c, const char *path, uint64_t size,
+                                          char *passphrase, struct err *e)
+{
+    int rc = RC_OK;
+    AUTO_CLOSE int fd = -1;
+
+    (void)unlink(path);
+    fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (fd < 0 || !fleece_write_image(fd, size, passphrase) || fchown(fd, c->uid, c->gid) < 0) {
+        rc = err_set(e, RC_IO, "cannot create '%s': %s", path, strerror(errno));
+        (void)unlink(path);
+    }
+    return rc;
+}
+
+/* QEMU needs the passphrase only to open the image. Nobody knows it afterwards. */
+static int add_encrypted_node(const struct capture *c, struct json_object *options, const char *passphrase,
+                              struct err *e)
+{
+    static const char id[] = CAPTURE_PREFIX "passphrase";
+    int rc;
+
+    put_json(options, "encrypt", qmp_build_object("format:s key-secret:s", "luks", id));
+    (void)qmp_call(c->qmp, "object-del", qmp_build_object("id:s", id), NULL, NULL); /* of a killed capture */
+    rc = qmp_call(c->qmp, "object-add", qmp_build_object("qom-type:s id:s data:s", "secret", id, passphrase),
+                  NULL, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    rc = qmp_call(c->qmp, "blockdev-add", json_object_get(options), NULL, e);
+    (void)qmp_call(c->qmp, "object-del", qmp_build_object("id:s", id), NULL, NULL);
+    return rc;
+}
+
 static int add_copy_before_write_image(const struct capture *c, const struct mark_disk *d, struct err *e)
 {
+    AUTO_JSON struct json_object *options = NULL;
     struct json_object *file, *cache;
-    char path[4096], node[64];
+    char path[4096], node[64], passphrase[FLEECE_PASSPHRASE_SIZE];
     int rc;
 
     capture_job_name(node, d);
     copy_before_write_image_path(c, d, path);
-    rc = create_copy_before_write_image(path, d->size, c->uid, c->gid, e);
+    rc = create_copy_before_write_image(c, path, d->size, d->is_encrypted ? passphrase : NULL, e);
     if (rc != RC_OK) {
         return rc;
     }
     file = qmp_build_object("driver:s filename:s", "file", path);
     cache = qmp_build_object("direct:b no-flush:b", false, true); /* this image need not survive a crash */
-    return qmp_call(c->qmp, "blockdev-add",
-                    qmp_build_object("driver:s node-name:s file:o backing:s cache:o", "qcow2", node, file,
-                                     d->node, cache),
-                    NULL, e);
+    options = qmp_build_object("driver:s node-name:s file:o backing:s cache:o", "qcow2", node, file, d->node,
+                               cache);
+    return d->is_encrypted ? add_encrypted_node(c, options, passphrase, e)
+                           : qmp_call(c->qmp, "blockdev-add", STEAL(options), NULL, e);
 }
 
 static int start_nbd_server(const struct capture *c, struct err *e)
@@ -508,10 +466,14 @@ struct pending_read {
 
 static int finish_read(struct capture_reader *r, unsigned disk, const struct pending_read *x, struct err *e)
 {
+    const struct cipher *cipher = r->c->disks->disk[disk].cipher;
     int rc = RC_OK;
 
     if (disk_await_command(r->nbd, x->cookie) < 0) {
         return fail_nbd_read(r, e);
+    }
+    if (cipher != NULL) {
+        rc = cipher_encrypt(cipher, x->offset, x->data, x->len, e);
     }
     for (size_t i = 0; i < x->len && rc == RC_OK; i += DELTA_BLOCK) {
         rc = pass_data_to_callback(r, disk, x->offset + i, x->data + i,

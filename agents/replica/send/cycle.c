@@ -67,7 +67,7 @@ static int find_changes_since_replica_point(struct cycle *c, bool *needs_bulk_co
     c->number =
         marks_newest_bitmap_number(k->disks) > c->number ? marks_newest_bitmap_number(k->disks) : c->number;
     c->base = c->since = c->there.newest;
-    rc = was_any_disk_resized(c) || c->there.must_compare || has_backup_other_sizes(c)
+    rc = was_any_disk_resized(c) || c->there.must_compare || c->has_new_key || has_backup_other_sizes(c)
              ? RC_NOT_FOUND
              : marks_merge_dirty_bitmaps(k->qmp, k->disks, c->since, e);
     *needs_bulk_copy = c->since == 0 || rc == RC_NOT_FOUND;
@@ -206,7 +206,10 @@ static int open_vm_and_run_cycle(struct cycle *c, struct err *e)
                        "nothing to replicate: the VM is still paused so that its memory can be saved, and "
                        "the other site already has all of its disk writes");
     }
-    rc = told == RC_OK ? cycle_run_on_opened_vm(c, e) : told;
+    rc = told == RC_OK ? cycle_choose_ciphers(c, e) : told;
+    if (rc == RC_OK) {
+        rc = cycle_run_on_opened_vm(c, e);
+    }
     if (rc != RC_OK && c->to->backup &&
         source_qemu_has_exited(c->vm)) { /* as in a revert; the backup retries */
         return err_set(e, RC_BUSY, "the VM was stopped or restarted while its disks were being read");
@@ -254,6 +257,7 @@ int cycle_run(struct sender *to, struct cycle_status *status, struct err *e)
     }
     firmware_disks_fini(&c->firmware);
     source_close(&vm);
+    explicit_bzero(c->cipher, sizeof c->cipher);
     free(c);
     return rc;
 }

@@ -30,6 +30,7 @@ struct cycle_status {
     char unproven[512];                   /* why the last boot test failed; "" if it passed */
     struct err err;                       /* why the cycle failed */
     char shortcomings[SHORTCOMINGS_SIZE]; /* of the recovery point that the cycle has made */
+    char why_plain[512]; /* why it holds an encrypted disk in plain form without consent, or "" */
 };
 
 /*

@@ -276,6 +276,9 @@ int cycle_run_bulk_copy(struct cycle *c, struct err *e)
             "the full copy of this VM's disks is waiting for the full copies of other VMs to finish");
     }
     c->base = c->there.coming > 0 ? c->there.coming : c->there.newest;
+    if (c->has_new_key && c->there.newest > 0) {
+        c->base = 0; /* new images, so that the old ones are deleted when their points expire */
+    }
     c->compare = c->base > 0;
     c->news->copying = true;
     for (int i = 0; i < ROUNDS && rc == RC_OK && left > c->large / 4; i++) {

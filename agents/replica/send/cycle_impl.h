@@ -23,6 +23,8 @@ struct cycle {
     uint64_t since;             /* the number of the mark that records the writes made after point `base` */
     uint64_t number;            /* the last number used for a point or mark */
     uint64_t bytes;             /* bytes sent */
+    struct cipher cipher[DELTA_DISKS_MAX]; /* the disks point to these */
+    bool has_new_key;                      /* the target holds a disk with another key, or with none */
     struct delta_head head;
     struct firmware_disks firmware; /* UEFI and TPM state, sent as extra disks after the real ones */
     bool compare;                   /* skip blocks that match the replica's checksums in sum[] */
@@ -43,6 +45,12 @@ static inline bool cycle_is_backup(const struct cycle *c)
 
 /* Runs the cycle once the VM's disks have been opened for reading (c->vm, see source.h). */
 int cycle_run_on_opened_vm(struct cycle *c, struct err *e);
+
+/* ---- cycle_cipher.c ---- */
+
+/* Chooses how each encrypted disk is stored, and adds the labels to the VM's definition. Call this once
+ * c->there is known. Returns RC_REFUSED if a plain copy lacks the operator's consent. */
+int cycle_choose_ciphers(struct cycle *c, struct err *e);
 
 /* ---- cycle_point.c ---- */
 

@@ -13,6 +13,7 @@
 #ifndef CLUSTERD_REPLICA_MARKS_H
 #define CLUSTERD_REPLICA_MARKS_H
 
+#include "replica/delta/cipher.h"
 #include "replica/delta/delta.h"
 #include "base/qmp.h"
 
@@ -34,6 +35,9 @@ struct mark_disk {
     bool no_file;    /* a block device or network disk; its bitmaps are not stored in it */
     /* The disk is read-only. Its stored bitmaps are ignored, because QEMU cannot change them. */
     bool read_only;
+    bool is_encrypted;
+    struct disk_secret secret;
+    const struct cipher *cipher; /* encrypts the blocks that a capture reads; NULL leaves them plain */
     /* Set by marks_query_dirty_bitmaps(). */
     char node[64]; /* QEMU's node name of the top image */
     uint64_t size;

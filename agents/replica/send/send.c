@@ -196,6 +196,24 @@ static int send_request_and_receive_reply(struct sender *s, struct json_object *
     return rc;
 }
 
+static void read_disk_keys(struct json_object *reply, struct replica_state *out)
+{
+    struct json_object *keys = get_typed(reply, "keys", json_type_array);
+
+    out->has_keys = keys != NULL;
+    for (size_t i = 0; i < list_length(keys) && i < DELTA_DISKS_MAX; i++, out->keys.disks++) {
+        struct json_object *o = json_object_array_get_idx(keys, i);
+
+        (void)snprintf(out->keys.disk[i].name, sizeof out->keys.disk->name, "%s",
+                       message_get_text(o, "disk"));
+        (void)snprintf(out->keys.disk[i].check, sizeof out->keys.disk->check, "%s",
+                       message_get_text(o, "check"));
+    }
+    (void)snprintf(out->cannot_decrypt, sizeof out->cannot_decrypt, "%s",
+                   out->has_keys ? message_get_text(reply, "cannot_decrypt")
+                                 : "the cluster is not fully upgraded");
+}
+
 int send_replica_state_request(struct sender *s, struct replica_state *out, struct err *e)
 {
     struct json_object *question = new_request_message_for_vm(s, "state");
@@ -207,6 +225,7 @@ int send_replica_state_request(struct sender *s, struct replica_state *out, stru
     }
     put_text(question, "address", s->vm->address);
     put_text(question, "known_as", s->vm->known_as);
+    put_text(question, "secret", s->secret);
     rc = send_request_and_receive_reply(s, question, "state", &m, NULL, NULL, e);
 
     *out = (struct replica_state){.there = message_get_bool(m, "there"),
@@ -217,6 +236,7 @@ int send_replica_state_request(struct sender *s, struct replica_state *out, stru
                                   .proven_ms = (int64_t)message_get_number(m, "proven")};
     (void)snprintf(out->unproven, sizeof out->unproven, "%s", message_get_text(m, "unproven"));
     (void)snprintf(out->known_as, sizeof out->known_as, "%s", message_get_text(m, "known_as"));
+    read_disk_keys(m, out);
     s->taken_over = out->taken_over;
     return rc;
 }

@@ -36,6 +36,8 @@ struct sender {
     const char *pki;
     const char *definition;    /* the VM's definition if it is stopped (source.h), or NULL if it runs */
     bool backup;               /* the target is a backup directory, not a site */
+    bool is_scheduled;         /* no operator has requested this backup */
+    const char *secret;        /* asks the site whether it could decrypt with this libvirt secret; or NULL */
     bool is_template;          /* its disks must not be opened for writing (D10) */
     bool precopy;              /* the VM's memory is being saved and sent while it runs (move/precopy.h) */
     struct wire *wire;         /* NULL if not connected */
@@ -57,6 +59,9 @@ struct replica_state { /* `there`: the replica exists; for the other fields see 
     bool there, taken_over;
     bool must_compare; /* all blocks, because the newest point of this backup has no checksums */
     uint64_t disk_size[DELTA_DISKS_MAX]; /* at the newest point of a backup */
+    bool has_keys;                       /* false if the site cannot hold encrypted disks yet */
+    struct disk_keys keys;
+    char cannot_decrypt[300]; /* why the site could not use the sender's `secret`, or "" */
     uint64_t newest, coming;
     uint32_t parts;
     char known_as[NAME_SIZE]; /* the name that the site shows for the replica; empty if unknown */

@@ -84,6 +84,14 @@ int source_check_no_shared_or_lun_disk(const struct source *s, const char *selec
     return rc;
 }
 
+int source_refuse_plain_copy(const char *vm, const char *accepted, const char *disk, struct err *e)
+{
+    err_wrap(e, "disk %s is encrypted, and its copy would not be encrypted", disk);
+    err_hint(e, "to accept a plain copy: clusterctl vm set %s accept_shortcomings=%s%sunencrypted:%s", vm,
+             accepted, accepted[0] != '\0' ? "," : "", disk);
+    return e->rc = RC_REFUSED;
+}
+
 static int add_disk_to_replication_list(struct source *s, const struct domain_disk *disk, struct err *e)
 {
     xmlNode *alias = xml_child(disk->node, "alias", true);
@@ -102,6 +110,7 @@ static int add_disk_to_replication_list(struct source *s, const struct domain_di
     s->disks.disks++;
     d->no_file = !is_file_backed_disk(disk);
     d->read_only = !disk->writable;
+    d->is_encrypted = encryption_find_secret(disk, &d->secret);
     (void)snprintf(d->name, sizeof d->name, "%s", disk->target);
     (void)snprintf(d->device, sizeof d->device, "%s", (const char *)name);
     xmlFree(name);

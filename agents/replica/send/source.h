@@ -38,6 +38,10 @@ void source_close(struct source *s);
  * shared. */
 int source_check_no_shared_or_lun_disk(const struct source *s, const char *selected_disks, struct err *e);
 
+/* Turns `e`, the reason why a copy of the disk cannot be encrypted, into a refusal that tells how to consent.
+ * `accepted` is the VM's setting accept_shortcomings. */
+int source_refuse_plain_copy(const char *vm, const char *accepted, const char *disk, struct err *e);
+
 /* ---- a stopped VM ---- */
 
 /*

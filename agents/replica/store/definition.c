@@ -7,6 +7,7 @@
 #include "domain/clone.h"
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
+#include "replica/delta/cipher.h"
 #include "replica/store/store_impl.h"
 
 #define X(text) ((const xmlChar *)(text))
@@ -414,6 +415,23 @@ static void sanitize_domain(xmlNode *domain, const struct placed_disk *disk, uns
     }
 }
 
+/* The secret is one that this site has used to create the image (store_cipher.c). */
+static void declare_luks_copies(xmlDoc *doc, const char *received_xml)
+{
+    xmlNode *devices = xml_child(xmlDocGetRootElement(doc), "devices", true);
+    struct cipher_label label;
+
+    for (xmlNode *n = xmlFirstElementChild(devices); n != NULL; n = xmlNextElementSibling(n)) {
+        char target[128];
+
+        get_attribute(xml_child(n, "target", true), "dev", target);
+        if (is_element_named(n, "disk") && cipher_find_label(received_xml, target, &label)) {
+            encryption_set_secret(n, label.secret.uuid);
+        }
+    }
+    cipher_remove_labels(doc);
+}
+
 int store_sanitize_definition(const char *xml, const struct placed_disk *disk, unsigned disk_count,
                               char **out, struct err *e)
 {
@@ -431,6 +449,7 @@ int store_sanitize_definition(const char *xml, const struct placed_disk *disk, u
         rc = err_set(e, RC_BAD_INPUT, "the other site sent something that is not a domain XML");
     } else {
         sanitize_domain(root, disk, disk_count);
+        declare_luks_copies(doc, xml);
         if (text != NULL && xmlNodeDump(text, doc, root, 0, 0) >= 0) {
             *out = strdup((const char *)xmlBufferContent(text));
         }

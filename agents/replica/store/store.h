@@ -164,6 +164,17 @@ int store_compute_block_checksums(struct store *s, const char *disk, uint64_t fi
                                   struct block_sum *out, struct err *e);
 struct block_sum compute_block_checksum(const void *data, size_t len);
 
+/* The keys of the disks that the next delta will be applied to (delta/cipher.h). Disks that were only seeded
+ * are not listed. */
+struct disk_keys {
+    struct {
+        char name[32];
+        char check[33]; /* "" for a plain disk */
+    } disk[DELTA_DISKS_MAX];
+    unsigned disks;
+};
+int store_get_disk_keys(const struct store *s, struct disk_keys *out, struct err *e);
+
 /*
  * Creates a test copy of a point (0 for the newest) as overlays in `folder` (H3). *xml receives the VM's
  * definition with those overlays as its disks, and is owned by the caller.

@@ -300,7 +300,7 @@ static int apply_delta_file(struct layer_writer *w, int fd, struct err *e)
 
 /* ---- applying all pending deltas ---- */
 
-static void pending_delta_path(const struct store *s, const struct pending_delta *w, char path[STORE_PATH])
+void store_pending_delta_path(const struct store *s, const struct pending_delta *w, char path[STORE_PATH])
 {
     store_format_file_path(s, path, "%" PRIu64 ".%" PRIu32 ".%" PRIu64 ".delta", w->point, w->part, w->bytes);
 }
@@ -313,7 +313,7 @@ int store_check_pending_deltas(const struct store *s, struct err *e)
     for (unsigned i = 0; i < s->has->waitings; i++) {
         AUTO_CLOSE int fd = -1;
 
-        pending_delta_path(s, &s->has->waiting[i], path);
+        store_pending_delta_path(s, &s->has->waiting[i], path);
         fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
         if (fd >= 0 && delta_verify_file(fd, &head, NULL) == RC_BAD_INPUT) {
             return err_set(e, RC_CORRUPT, "'%s' is damaged", path);
@@ -328,7 +328,7 @@ static int apply_pending_delta(struct layer_writer *w, const struct pending_delt
     int rc;
     AUTO_CLOSE int fd = -1;
 
-    pending_delta_path(w->s, delta, path);
+    store_pending_delta_path(w->s, delta, path);
     fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0) {
         return err_set(e, RC_IO, "cannot open '%s': %s", path, strerror(errno));

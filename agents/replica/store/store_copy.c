@@ -13,6 +13,7 @@
 #include "common/cleanup.h"
 #include "common/rc.h"
 #include "disk/image.h"
+#include "replica/delta/cipher.h"
 #include "replica/delta/disk.h"
 #include "replica/store/store_impl.h"
 #include "volume/imagelock.h"
@@ -76,6 +77,19 @@ int store_get_recovery_point_images(struct store *s, uint64_t point, struct plac
     return *xml != NULL ? RC_OK : err_set(e, RC_NOT_FOUND, "the recovery point contains no VM definition");
 }
 
+/* Creates the image that a VM writes to: an overlay of `backing`, which names the image `d`, or for an
+ * encrypted disk a full copy. */
+static int create_image_for_vm(const struct store *s, const struct layer *l, const struct layer_disk *d,
+                               const char *backing, const char *path, struct err *e)
+{
+    struct cipher_label label;
+
+    if (cipher_find_label(store_domain_xml_for_layer(s, l), d->name, &label)) {
+        return store_create_luks_copy(s, d, &label, path, e);
+    }
+    return image_create(path, d->size, backing, e);
+}
+
 /* ---- test copies ---- */
 
 static void test_image_path(const char *folder, const char *disk, char path[STORE_PATH])
@@ -127,7 +141,7 @@ static int create_test_overlays(struct store *s, const struct layer *l, const ch
         to[i].name = l->disk[i].name;
         test_image_path(folder, to[i].name, to[i].path);
         store_image_path(s, &l->disk[i], below);
-        rc = image_create(to[i].path, l->disk[i].size, below, e);
+        rc = create_image_for_vm(s, l, &l->disk[i], below, to[i].path, e);
         rc = rc == RC_OK ? put_overlay_directly_on_device(s, l, &l->disk[i], to[i].path, e) : rc;
     }
     rc = rc == RC_OK ? store_sanitize_definition(from, to, l->disks, out_xml, e) : rc;
@@ -231,16 +245,17 @@ static int create_failover_overlays(struct store *s, const struct layer *base_la
                                     struct err *e)
 {
     char path[STORE_PATH], below[STORE_PATH];
+    struct cipher_label label;
     int rc = RC_OK;
 
     own->disks = base_layer->disks;
     for (unsigned i = 0; i < base_layer->disks && rc == RC_OK; i++) {
         own->disk[i] = base_layer->disk[i];
-        own->disk[i].below = true;
+        own->disk[i].below = !cipher_find_label(own->xml, own->disk[i].name, &label);
         own->disk[i].image = s->has->image++;
         store_image_path(s, &own->disk[i], path);
         store_backing_name(s, &base_layer->disk[i], below);
-        rc = image_create(path, base_layer->disk[i].size, below, e);
+        rc = create_image_for_vm(s, base_layer, &base_layer->disk[i], below, path, e);
     }
     return rc;
 }
@@ -388,8 +403,9 @@ static bool recovery_point_images_are_missing(const struct store *s)
     return false;
 }
 
-/* Recreates overlays that a storage migration has deleted. Their backing recovery point is still here. */
-static int recreate_missing_overlays(const struct store *s, const struct layer *failover_layer, struct err *e)
+/* Recreates overlays that a storage migration has deleted. Their backing recovery point is still here.
+ * A LUKS copy cannot take deltas, so an empty overlay replaces it too. */
+static int recreate_missing_overlays(struct store *s, struct layer *failover_layer, struct err *e)
 {
     const struct layer *l = store_find_layer_for_point(s, failover_layer->at.point);
     char path[STORE_PATH], below[STORE_PATH];
@@ -397,9 +413,14 @@ static int recreate_missing_overlays(const struct store *s, const struct layer *
 
     for (unsigned i = 0; i < failover_layer->disks && rc == RC_OK; i++) {
         const struct layer_disk *base = layer_find_disk(l, failover_layer->disk[i].name);
+        bool is_luks_copy = !failover_layer->disk[i].below;
 
+        if (is_luks_copy) {
+            failover_layer->disk[i].below = true;
+            failover_layer->disk[i].image = s->has->image++;
+        }
         store_image_path(s, &failover_layer->disk[i], path);
-        if (base != NULL && access(path, F_OK) < 0 && errno == ENOENT) {
+        if (base != NULL && (is_luks_copy || (access(path, F_OK) < 0 && errno == ENOENT))) {
             store_backing_name(s, base, below);
             rc = image_create(path, failover_layer->disk[i].size, below, e);
         }

@@ -5,19 +5,20 @@
 #include "common/net_disk.h"
 #include "replica/store/store.h"
 
-#define STORE_VERSION 2
-/* The version of a replica without devices, which older releases can also read. */
-#define STORE_VERSION_FILES 1
-#define STORE_STORAGE_SIZE  128
-#define STORE_ACTIVE_MAX    (2 * DELTA_DISKS_MAX)
-#define STORE_DEVICE_SUFFIX ".device"
-#define STORE_LAYERS_MAX    272 /* earlier versions read no more */
-#define STORE_WAITING_MAX   64
-#define STORE_TESTS_MAX     8
-#define STORE_PATH          4096
-#define STORE_INDEX_FILE    "replica.json"
-#define STORE_LOCK_FILE     "store.lock"
-#define STORE_FOLDER_MODE   0711 /* QEMU runs as a different user */
+/* An index gets the lowest version that describes it, so that older releases can read it if possible. */
+#define STORE_VERSION         3 /* with encrypted disks */
+#define STORE_VERSION_DEVICES 2
+#define STORE_VERSION_FILES   1
+#define STORE_STORAGE_SIZE    128
+#define STORE_ACTIVE_MAX      (2 * DELTA_DISKS_MAX)
+#define STORE_DEVICE_SUFFIX   ".device"
+#define STORE_LAYERS_MAX      272 /* earlier versions read no more */
+#define STORE_WAITING_MAX     64
+#define STORE_TESTS_MAX       8
+#define STORE_PATH            4096
+#define STORE_INDEX_FILE      "replica.json"
+#define STORE_LOCK_FILE       "store.lock"
+#define STORE_FOLDER_MODE     0711 /* QEMU runs as a different user */
 
 /* A backup's directory may have one of these suffixes, followed by a number (backup_history.h). */
 #define STORE_HISTORY ".history-"
@@ -187,11 +188,21 @@ uint64_t store_dir_bytes(const char *folder);
 int store_get_recovery_point_images(struct store *s, uint64_t point, struct placed_disk *images,
                                     unsigned *image_count, const char **xml, struct err *e);
 
+/* ---- store_cipher.c ---- */
+struct cipher_label;
+/* Checks that this host has the passphrases and the space for LUKS copies of the newest point, which must
+ * exist. */
+int store_check_can_decrypt(struct store *s, struct err *e);
+/* Creates `path` as a qcow2 image with LUKS that holds the disk's contents. */
+int store_create_luks_copy(const struct store *s, const struct layer_disk *d,
+                           const struct cipher_label *label, const char *path, struct err *e);
+
 /* ---- store_move.c ---- */
 /* Gets the new location of a replica that has moved out of `old_dir`. Returns false if it has not moved. */
 bool store_find_moved_dir(const char *old_dir, char new_dir[STORE_PATH]);
 
 /* ---- store_apply.c ---- */
+void store_pending_delta_path(const struct store *s, const struct pending_delta *w, char path[STORE_PATH]);
 /* Returns RC_CORRUPT if a pending delta is damaged. */
 int store_check_pending_deltas(const struct store *s, struct err *e);
 /* Applies all pending deltas to the images. */

@@ -12,6 +12,7 @@
 #include "common/json_access.h"
 #include "common/name.h"
 #include "common/rc.h"
+#include "replica/delta/cipher.h"
 #include "replica/protocol/message.h"
 #include "replica/store/store_impl.h"
 
@@ -319,13 +320,23 @@ static void put_failover_state(const struct store *s, struct json_object *doc)
     put_number(doc, "limit", s->terms.limit);
 }
 
+static unsigned index_version(const struct store *s)
+{
+    for (unsigned i = 0; i < s->has->layers; i++) {
+        if (cipher_has_labels(s->has->layer[i]->xml)) {
+            return STORE_VERSION;
+        }
+    }
+    return store_is_on_devices(s) ? STORE_VERSION_DEVICES : STORE_VERSION_FILES;
+}
+
 static struct json_object *serialize_index(const struct store *s)
 {
     const struct store_index *h = s->has;
     struct json_object *doc = json_object_new_object(), *layers = json_object_new_array(),
                        *tests = json_object_new_array();
 
-    put_number(doc, "version", store_is_on_devices(s) ? STORE_VERSION : STORE_VERSION_FILES);
+    put_number(doc, "version", index_version(s));
     if (store_is_on_devices(s)) {
         put_text(doc, "storage", h->storage);
         put_text(doc, "secret", h->secret);

@@ -237,6 +237,11 @@ int store_request_failover(struct store *s, struct err *e)
     if (s->points == 0) {
         return err_set(e, RC_NOT_FOUND, "the replica of VM '%s' has no complete recovery point yet", s->name);
     }
+    /* The primary site must not stop a VM that this site cannot start. */
+    rc = store_check_can_decrypt(s, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
     ms = (uint64_t)realtime_ms();
     delete_received_memory(s);
     s->wish = ms > s->wish ? ms : s->wish + 1; /* request numbers must always increase */
