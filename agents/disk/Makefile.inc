@@ -7,6 +7,7 @@ libagents_a_SOURCES += \
 	agents/disk/image_length.c agents/disk/image_length.h \
 	agents/disk/image_neighbours.c agents/disk/image_neighbours.h \
 	agents/disk/image_set.c agents/disk/image_set.h \
+	agents/disk/luks.c agents/disk/luks.h \
 	agents/disk/untrusted_files.c agents/disk/untrusted_files.h \
 	agents/disk/untrusted_image.c agents/disk/untrusted_image.h \
 	agents/disk/declared_encoding.c agents/disk/declared_encoding.h \

@@ -2,6 +2,7 @@
 
 noinst_LIBRARIES += libreplica.a
 libreplica_a_SOURCES = \
+	agents/replica/delta/cipher.c agents/replica/delta/cipher.h \
 	agents/replica/delta/delta.c agents/replica/delta/delta.h \
 	agents/replica/delta/delta_format.h \
 	agents/replica/delta/disk.c agents/replica/delta/disk.h \
@@ -20,7 +21,8 @@ libreplica_a_SOURCES = \
 	agents/replica/send/cycle.c agents/replica/send/cycle.h \
 	agents/replica/send/cycle_bulk.c agents/replica/send/cycle_impl.h \
 	agents/replica/send/cycle_point.c agents/replica/send/cycle_send.c \
-	agents/replica/send/cycle_space.c \
+	agents/replica/send/cycle_cipher.c agents/replica/send/cycle_space.c \
+	agents/replica/send/fleece.c agents/replica/send/fleece.h \
 	agents/replica/send/marks.c agents/replica/send/marks.h \
 	agents/replica/send/schedule.c agents/replica/send/schedule.h \
 	agents/replica/send/send.c agents/replica/send/send.h \
@@ -35,7 +37,7 @@ libreplica_a_SOURCES = \
 	agents/replica/store/store_bulk.c agents/replica/store/store_bulk.h \
 	agents/replica/store/store_copy.c agents/replica/store/store_index.c \
 	agents/replica/store/store_move.c agents/replica/store/store_seed.c \
-	agents/replica/store/store_device.c \
+	agents/replica/store/store_cipher.c agents/replica/store/store_device.c \
 	agents/replica/store/store_impl.h \
 	agents/replica/store/store_sums.c agents/replica/store/store_sums.h \
 	agents/replica/store/store_switchover.c \

@@ -18,8 +18,9 @@ static const struct {
     [SHORTCOMING_OMITTED_DISK] = {"omitted-disk", true, "disk ",
                                   " is omitted, because QEMU cannot track all writes to it",
                                   "back up a shared disk or passed-through LUN from inside a guest"},
-    [SHORTCOMING_UNENCRYPTED] = {"unencrypted", true, "the copy of encrypted disk ", " is not encrypted",
-                                 "keep the copy on encrypted storage"},
+    [SHORTCOMING_UNENCRYPTED] =
+        {"unencrypted", true, "the copy of encrypted disk ", " is not encrypted",
+         "define the disk's libvirt secret on every node; a plain replica must also be deleted at its site"},
     [SHORTCOMING_SAME_VOLUME] = {"same-volume", false, "",
                                  "it is on the same volume as the VM, and would be lost with that volume",
                                  "back up to other storage"},
@@ -109,6 +110,14 @@ bool shortcomings_is_valid_setting(const char *accepted)
         }
     }
     return true;
+}
+
+bool shortcomings_accept(const char *accepted, enum shortcoming_kind kind, const char *disk)
+{
+    struct shortcoming s = {.kind = kind};
+
+    (void)snprintf(s.detail, sizeof s.detail, "%s", disk);
+    return covers(accepted, &s);
 }
 
 bool shortcomings_next_open(const char **at, const char *accepted, struct shortcoming *out)

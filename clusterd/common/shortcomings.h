@@ -31,6 +31,7 @@ struct shortcoming {
 /* `detail` may be NULL, and may come from a guest. If the list is nearly full, it gets only the kind. */
 void shortcomings_add(char list[SHORTCOMINGS_SIZE], enum shortcoming_kind kind, const char *detail);
 bool shortcomings_is_valid_setting(const char *accepted);
+bool shortcomings_accept(const char *accepted, enum shortcoming_kind kind, const char *disk);
 /* Reads the next open shortcoming of the list at *at, and moves *at behind it. */
 bool shortcomings_next_open(const char **at, const char *accepted, struct shortcoming *out);
 bool shortcomings_any_open(const char *list, const char *accepted);

@@ -16,6 +16,7 @@ libdomain_a_SOURCES = \
 	clusterd/domain/clone.c clusterd/domain/clone.h \
 	clusterd/domain/consoles.c clusterd/domain/consoles.h \
 	clusterd/domain/domain.h \
+	clusterd/domain/encryption.c clusterd/domain/encryption.h \
 	clusterd/domain/features.c clusterd/domain/features.h \
 	clusterd/domain/firmware.c clusterd/domain/firmware.h \
 	clusterd/domain/follow.c clusterd/domain/follow.h clusterd/domain/follow_impl.h \

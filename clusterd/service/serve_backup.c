@@ -60,6 +60,7 @@ void backup_put_writer(const struct view *v, const struct vm *vm, struct json_ob
     put_int(o, "scheduled_ms", vm->backup.done_ms);
     put_text(o, "backup_to", backup_directory(v->s, vm));
     put_bool(o, "takes_reports", v->quorate && v->s->level >= BACKUP_POLICY_LEVEL);
+    put_bool(o, "encrypts", v->s->level >= SHORTCOMINGS_LEVEL);
     put_bool(o, "cancelled", is_cancelled(vm->backup.op[BACKUP_LOCAL]) || shutdown_is_active(v->s));
     put_json(answer, "writer", o);
 }

@@ -396,6 +396,7 @@ static void add_vm_to_replication_work_list(const struct view *v, const struct v
     view_put_bool(o, "no_freeze", vm->set.freeze == FREEZE_NO);
     view_put_bool(o, "freeze_windows", vm->set.freeze == FREEZE_YES);
     view_put_text(o, "shortcomings", r->shortcomings);
+    view_put_text(o, "accepted", vm->set.accept_shortcomings);
     view_put_bool(o, "paused", r->paused);
     view_put_int(o, "sync", r->sync);
     view_put_int(o, "asked", r->asked);
@@ -437,6 +438,7 @@ static int handle_replication_work_query(struct call *c, struct json_object **re
     view_put(*result, "vms", vms);
     view_put_text(*result, "cluster", c->view.cluster);
     view_put_int(*result, "port", c->ctx->replica_port);
+    view_put_bool(*result, "encrypts", s->level >= SHORTCOMINGS_LEVEL);
     backup_put_work(&c->view, *result);
     return 0;
 }

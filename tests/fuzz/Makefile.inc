@@ -196,6 +196,12 @@ tests_fuzz_fuzz_replica_message_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(FUZZ_FLAG
 tests_fuzz_fuzz_replica_message_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_replica_message_LDADD = libreplica.a libcommon.a $(JSON_LIBS)
 
+noinst_PROGRAMS += tests/fuzz/fuzz_cipher_labels
+tests_fuzz_fuzz_cipher_labels_SOURCES = tests/fuzz/fuzz_cipher_labels.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_cipher_labels_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS) $(FUZZ_FLAGS)
+tests_fuzz_fuzz_cipher_labels_LDFLAGS = $(FUZZ_FLAGS)
+tests_fuzz_fuzz_cipher_labels_LDADD = libreplica.a libdomain.a libcommon.a $(XML_LIBS) $(GNUTLS_LIBS)
+
 noinst_PROGRAMS += tests/fuzz/fuzz_delta
 tests_fuzz_fuzz_delta_SOURCES = tests/fuzz/fuzz_delta.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_delta_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)

@@ -6,7 +6,7 @@ tests_replica_test_delta_LDADD = libreplica.a libcommon.a $(CMOCKA_LIBS) $(XXHAS
 check_PROGRAMS += tests/replica/test_capture
 tests_replica_test_capture_SOURCES = tests/replica/test_capture.c tests/replica/machine.c tests/replica/machine.h
 tests_replica_test_capture_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS) $(VIRT_CFLAGS)
-tests_replica_test_capture_LDADD = libreplica.a libagents.a libcommon.a $(CMOCKA_LIBS) $(replica_libs)
+tests_replica_test_capture_LDADD = libreplica.a libagents.a libdomain.a libcommon.a $(CMOCKA_LIBS) $(replica_libs)
 
 check_PROGRAMS += tests/replica/test_message
 tests_replica_test_message_SOURCES = tests/replica/test_message.c
@@ -35,6 +35,11 @@ tests_replica_test_line_LDFLAGS = -Wl,--wrap=nanosleep
 tests_replica_test_line_LDADD = libreplica.a libagents.a libdomain.a libpki.a libcommon.a $(CMOCKA_LIBS) $(replica_libs)
 
 store_test_libs = libreplica.a libagents.a libdomain.a libcommon.a $(CMOCKA_LIBS) $(replica_libs)
+
+check_PROGRAMS += tests/replica/test_cipher
+tests_replica_test_cipher_SOURCES = tests/replica/test_cipher.c
+tests_replica_test_cipher_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_replica_test_cipher_LDADD = $(store_test_libs)
 
 check_PROGRAMS += tests/replica/test_store
 tests_replica_test_store_SOURCES = tests/replica/test_store.c tests/replica/model.c tests/replica/model.h
@@ -73,7 +78,7 @@ tests_replica_test_address_LDADD = $(store_test_libs)
 check_PROGRAMS += tests/replica/test_adapt
 tests_replica_test_adapt_SOURCES = tests/replica/test_adapt.c
 tests_replica_test_adapt_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS)
-tests_replica_test_adapt_LDADD = libreplica.a libdomain.a libcommon.a $(CMOCKA_LIBS) $(JSON_LIBS) $(XML_LIBS)
+tests_replica_test_adapt_LDADD = libreplica.a libdomain.a libcommon.a $(CMOCKA_LIBS) $(JSON_LIBS) $(XML_LIBS) $(GNUTLS_LIBS)
 
 check_PROGRAMS += tests/replica/test_cycle
 tests_replica_test_cycle_SOURCES = tests/replica/test_cycle.c tests/replica/machine.c tests/replica/machine.h
