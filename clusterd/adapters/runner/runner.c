@@ -188,7 +188,7 @@ static void build_fence(struct run *run, const struct run_spec *spec)
     run->spec.input = g_string_free(in, FALSE);
     /* N1: a query that outlives its daemon switches nothing, so the next daemon need not wait for it. */
     run->spec.lock_path = strcmp(spec->action, "status") != 0 ? g_strdup(run->r->lock_path) : NULL;
-    g_ptr_array_add(run->spec.env, g_strdup(STANDBY_ENV));
+    standby_add_fence_env(&run->spec);
 }
 
 static void add_ocf_param(GPtrArray *env, const char *key, const char *value)

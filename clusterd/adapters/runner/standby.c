@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "common/fence_env.h"
+
 struct standby {
     const char *keeper, *lock_path;
     GQueue waiting; /* the waiting agents (struct waiter), oldest first */
@@ -83,6 +85,15 @@ static unsigned count_standby_agents(const struct standby *sb, const char *path)
     return n;
 }
 
+void standby_add_fence_env(struct program_spec *spec)
+{
+    static const char *const env[] = {FENCE_ENV};
+
+    for (size_t i = 0; i < G_N_ELEMENTS(env); i++) {
+        g_ptr_array_add(spec->env, g_strdup(env[i]));
+    }
+}
+
 /* Starts one waiting agent. A failure is not reported, because the fence job then starts the agent itself
  * and reports the error. */
 static bool start_standby_agent(struct standby *sb, const char *path)
@@ -95,7 +106,7 @@ static bool start_standby_agent(struct standby *sb, const char *path)
     spec.action = g_strdup(path);
     spec.lock_path = g_strdup(sb->lock_path);
     spec.later = true;
-    g_ptr_array_add(spec.env, g_strdup(STANDBY_ENV));
+    standby_add_fence_env(&spec);
     *w = (struct waiter){.sb = sb, .path = g_strdup(path)};
     w->p = program_start(&spec, ignore_agent_output_line, on_standby_agent_exit, w, NULL);
     program_spec_fini(&spec);

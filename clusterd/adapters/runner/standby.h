@@ -15,10 +15,10 @@
  * restart_grace_ms to return before its node is fenced. */
 #define STANDBY_MS 30000
 
-/* Keeps a Python agent's deprecation warnings from being mistaken for the reason of its failure. */
-#define STANDBY_ENV "PYTHONWARNINGS=ignore"
-
 struct standby;
+
+/* Adds the environment of a fence agent, which is the same whether it is started early or not. */
+void standby_add_fence_env(struct program_spec *spec);
 
 /* Both paths are borrowed. */
 struct standby *standby_new(const char *keeper_path, const char *lock_path);
