@@ -183,40 +183,71 @@ static void warn_of_unfenceable_nodes(struct cli *c, struct json_object *old)
     }
 }
 
-/* After a failed test, looks for an IPMI cipher suite that works. Returns true if it has found one. */
-static bool suggest_cipher(struct cli *c, struct json_object *pairs, struct json_object *test)
+static void advise_on_rejected_login(struct cli *c)
 {
-    AUTO_JSON struct json_object *device = read_device(c);
-    struct json_object *nodes = out_get(device, out_is_null(device, "failing") ? "nodes" : "failing");
-    const char *agent = cli_value(c, "agent"), *cipher = NULL;
-    enum cipher_finding finding;
-    char program[sizeof FENCE_DIR + NAME_SIZE];
+    cli_note(
+        c,
+        "%s: check the user name, password and privilege level before you try again, because more failed "
+        "logins might lock the BMC's account",
+        c->arg[0]);
+}
 
-    (void)snprintf(program, sizeof program, FENCE_DIR "/%s", agent);
-    if (out_length(nodes) == 0 || access(program, X_OK) != 0 ||
-        !fence_cipher_might_help(agent, pairs, text_at(nodes, 0), out_text(test, "error"))) {
+/* Returns true if it has found an IPMI cipher suite that works. */
+static bool search_cipher(struct cli *c, struct json_object *pairs, const char *node)
+{
+    char program[sizeof FENCE_DIR + NAME_SIZE];
+    const char *cipher = NULL;
+    enum cipher_finding finding;
+
+    (void)snprintf(program, sizeof program, FENCE_DIR "/%s", cli_value(c, "agent"));
+    if (access(program, X_OK) != 0) {
+        cli_note(c, "%s: cannot try other ciphers, because '%s' is not installed on this host", c->arg[0],
+                 program);
         return false;
     }
     cli_note(c, "%s: trying other IPMI ciphers from this host", c->arg[0]);
-    finding = fence_cipher_search(program, pairs, text_at(nodes, 0), &cipher);
+    finding = fence_cipher_search(program, pairs, node, &cipher);
     if (finding == CIPHER_WORKS) {
         cli_note(c, "%s: the BMC answers with cipher %s; repeat the command with --replace and cipher=%s",
                  c->arg[0], cipher, cipher);
     } else if (finding == CIPHER_LOGIN_REJECTED) {
-        cli_note(c,
-                 "%s: the BMC rejected the user name, password or privilege level; further attempts might "
-                 "lock the account",
-                 c->arg[0]);
+        cli_note(c, "%s: the BMC accepts cipher %s, but rejected the login", c->arg[0], cipher);
+        advise_on_rejected_login(c);
     } else {
-        cli_note(c, "%s: no other cipher helps; check the address, and that IPMI over LAN is enabled",
-                 c->arg[0]);
+        cli_note(c, "%s: no other cipher helps", c->arg[0]);
     }
     return finding == CIPHER_WORKS;
 }
 
+/* Logs in again only with --find-cipher. Returns true if that has found the cause. */
+static bool explain_ipmi_error(struct cli *c, struct json_object *pairs, const char *error)
+{
+    AUTO_JSON struct json_object *device = read_device(c);
+    struct json_object *nodes = out_get(device, out_is_null(device, "failing") ? "nodes" : "failing");
+
+    if (strstr(error, FENCE_LOGIN_REJECTED) != NULL) {
+        advise_on_rejected_login(c);
+        return false;
+    }
+    if (out_length(nodes) == 0 ||
+        !fence_cipher_might_help(cli_value(c, "agent"), pairs, text_at(nodes, 0), error)) {
+        return false;
+    }
+    if (cli_flag(c, "find-cipher")) {
+        return search_cipher(c, pairs, text_at(nodes, 0));
+    }
+    if (strstr(error, FENCE_CIPHER_REFUSED) == NULL) {
+        cli_note(c, "%s: check the password, the address, and that IPMI over LAN is enabled", c->arg[0]);
+    }
+    cli_note(c, "%s: to try other IPMI ciphers, repeat the command with --replace and --find-cipher",
+             c->arg[0]);
+    return false;
+}
+
 static void explain_failed_test(struct cli *c, struct json_object *pairs, struct json_object *tests)
 {
-    if (out_length(tests) > 0 && suggest_cipher(c, pairs, json_object_array_get_idx(tests, 0))) {
+    if (out_length(tests) > 0 &&
+        explain_ipmi_error(c, pairs, out_text(json_object_array_get_idx(tests, 0), "error"))) {
         return;
     }
     cli_note(c,

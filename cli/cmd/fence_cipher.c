@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 
 #include "common/cleanup.h"
+#include "common/fence_env.h"
 #include "common/process.h"
 #include "core/fence/fence.h"
 #include "fence_agent.h"
@@ -41,7 +42,8 @@ bool fence_cipher_might_help(const char *agent, struct json_object *parameters, 
         return false;
     }
     return fence_uses_ipmitool(agent) && uses_lanplus(agent, value_for_node(parameters, "lanplus", node)) &&
-           (strstr(error, FENCE_NO_STATUS) != NULL || strstr(error, "Connection timed out") != NULL);
+           (strstr(error, FENCE_CIPHER_REFUSED) != NULL || strstr(error, FENCE_NO_STATUS) != NULL ||
+            strstr(error, "Connection timed out") != NULL);
 }
 
 /* Returns a file with the agent's input, or -1. Of two lines with one name, the agent uses the last. */
@@ -82,7 +84,7 @@ static bool shows_rejected_login(int log)
 static enum cipher_finding query(const char *program, struct json_object *parameters, const char *node,
                                  const char *cipher)
 {
-    const char *argv[] = {"timeout", "--kill-after=1", DEADLINE_S, program, NULL};
+    const char *argv[] = {"timeout", "--kill-after=1", DEADLINE_S, "env", FENCE_ENV, program, NULL};
     AUTO_CLOSE int in = write_query(parameters, node, cipher);
     AUTO_CLOSE int log = memfd_create("fence-agent", MFD_CLOEXEC);
     int status;

@@ -5,6 +5,10 @@
 
 #include "cli.h"
 
+/* Parts of the errors of agents/fence/fencing.py. */
+#define FENCE_LOGIN_REJECTED "the BMC rejected the user name"
+#define FENCE_CIPHER_REFUSED "the BMC does not accept the cipher"
+
 enum cipher_finding { CIPHER_NONE_WORKS, CIPHER_WORKS, CIPHER_LOGIN_REJECTED };
 
 /* Whether another cipher suite might cure `error`, which the agent gave with these parameters (KEY or

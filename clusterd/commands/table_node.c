@@ -264,6 +264,9 @@ const struct command fence_commands[] = {
                       "because all users can see a command line"},
              {.option = "replace", .key = "replace",
               .help = "if a device of this name already exists, replace it in one step"},
+             {.option = "find-cipher",
+              .help = "if the test of an IPMI device fails, try the ciphers 17 and 3; this can cost one more "
+                      "failed login"},
              {.option = "force", .help = "skip the check of the agent's parameters"}}},
     {.name = "fence test",
      .summary = "query a fence device for the power state of its nodes, without fencing",

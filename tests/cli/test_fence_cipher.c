@@ -1,4 +1,4 @@
-/* After a failed test, `fence add` searches for an IPMI cipher suite without locking the BMC's account. */
+/* `fence add --find-cipher` searches for an IPMI cipher suite without locking the BMC's account. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -87,6 +87,8 @@ static void only_ipmi_2_devices_that_do_not_answer_are_searched(void **state)
     (void)state;
     assert_true(might_help("fence_ipmilan", "{'lanplus':'1'}", FENCE_NO_STATUS));
     assert_true(might_help("fence_ilo5", "{}", "Connection timed out"));
+    assert_true(might_help("fence_ilo5", "{}", FENCE_CIPHER_REFUSED));
+    assert_false(might_help("fence_ilo5", "{}", FENCE_LOGIN_REJECTED));
     assert_false(might_help("fence_ipmilan", "{}", FENCE_NO_STATUS));
     assert_false(might_help("fence_ilo5_ssh", "{}", FENCE_NO_STATUS));
     assert_false(might_help("fence_ilo5", "{}", "the device reports this online node as powered off"));
