@@ -313,7 +313,6 @@ static int check_uefi_variables_exist(const struct domain *d, struct err *e)
 static int require_or_create_tpm_state(const struct domain *d, const char *dir, struct err *e)
 {
     char folder[FIRMWARE_PATH_SIZE], state[PATH_MAX];
-    int rc;
 
     if (find_tpm_state(dir, state)) {
         return RC_OK;
@@ -321,8 +320,10 @@ static int require_or_create_tpm_state(const struct domain *d, const char *dir, 
     if (!firmware_dir_from_path(dir, folder) || !has_never_started_marker(folder)) {
         return refuse_missing_files("its TPM keys", dir, folder, e);
     }
-    rc = files_mkdirs(dir, 0700, e);
-    return rc == RC_OK ? tpm_create_state(d, dir, e) : rc;
+    if (files_mkdirs(dir, 0700, e) != RC_OK || files_sync_folder(dir, e) != RC_OK) {
+        return RC_IO;
+    }
+    return tpm_create_state(d, dir, e);
 }
 
 /*
@@ -605,7 +606,10 @@ void firmware_mark_started(void)
 
     if (started_from[0] != '\0') {
         (void)snprintf(path, sizeof path, "%s/new", started_from);
-        (void)unlink(path);
+        /* If a crash brought the marker back, a host's older files could replace the VM's state. */
+        if (unlink(path) == 0) {
+            (void)files_sync_folder(path, &(struct err)ERR_INIT);
+        }
         firmware_enable_synchronous_writes(firmware_variables_path(&vm.domain));
     }
 }

@@ -128,6 +128,9 @@ static void exec_as_user(const char *const *args, struct owner who, int control_
     if (!redirect_descriptors(null, control_socket, log_fd) || chdir("/") < 0 || !switch_user(who)) {
         _exit(126);
     }
+    if (setenv("LD_PRELOAD", CLUSTERD_TPM_SYNC_LIBRARY, 1) < 0) { /* tpm_sync.c */
+        _exit(126);
+    }
     (void)execvp(args[0], (char *const *)(uintptr_t)args);
     _exit(127);
 }

@@ -5,6 +5,8 @@
  * when QEMU closes the connection. The VM counts as stopped only once swtpm has exited too (C4): qemu.h
  * counts a remaining emulator as a process of the VM.
  *
+ * swtpm does not sync its state, so it runs with the library of tpm_sync.c.
+ *
  * Only one emulator writes the state at a time, because a VM has one claim (C1). In a live migration, the
  * target's emulator does not touch the state until the guest has paused on the source. swtpm's own lock on
  * the state is an extra safeguard.
