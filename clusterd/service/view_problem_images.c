@@ -35,14 +35,15 @@ bool view_image_is_deleted(const struct vm *vm)
 
 static void report_deleted_image(const struct vm *vm, struct json_object *problems)
 {
-    char hint[NAME_SIZE + 160];
+    char hint[2 * NAME_SIZE + 256];
     struct image_entry entry;
 
     if (vm->claims == 0 && find_deleted_image(vm, &entry)) {
         (void)snprintf(hint, sizeof hint,
-                       "put the file back, or replace the VM with a backup: clusterctl vm remove %s; then: "
-                       "clusterctl vm restore DIR",
-                       vm->name);
+                       "put the file back (a rescue might have saved it as %s-%s.rescued* on the volume), or "
+                       "replace the VM with a "
+                       "backup: clusterctl vm remove %s; then: clusterctl vm restore DIR",
+                       vm->name, entry.target, vm->name);
         view_put_problem(problems, PROBLEM_VM_IMAGE_DELETED, vm->name, hint,
                          "VM '%s' cannot start: image '%s' of disk %s was deleted", vm->name, entry.path,
                          entry.target);
@@ -52,23 +53,20 @@ static void report_deleted_image(const struct vm *vm, struct json_object *proble
 static void report_vm_running_from_deleted_image(const struct view *v, const struct vm *vm,
                                                  struct json_object *problems)
 {
-    char why[TEXT_SIZE], backup[TEXT_SIZE], copy[TEXT_SIZE], hint[4 * TEXT_SIZE];
+    char why[TEXT_SIZE], core_hint[TEXT_SIZE], hint[4 * TEXT_SIZE];
     struct image_entry lost;
 
     if (!vm_holds_last_copy_of_image(v->s, vm, &lost) ||
-        !last_copy_describe_data_loss_risk(v->s, vm, why, backup)) {
+        !last_copy_describe_data_loss_risk(v->s, vm, why, core_hint)) {
         return;
     }
-    if (vm_volume(v->s, lost.path) != NULL) {
-        (void)snprintf(copy, sizeof copy, CLUSTERD_RESCUE_PROGRAM " %s", vm->name);
-    } else {
-        (void)snprintf(copy, sizeof copy, "virsh blockcopy %s %s /var/tmp/%s-%s.rescued --wait --pivot",
-                       vm->name, lost.target, vm->name, lost.target);
-    }
-    (void)snprintf(hint, sizeof hint,
-                   "%s; then copy the disk to a new file while the VM runs: %s; or, to discard the data: "
-                   "clusterctl vm stop --force %s",
-                   backup, copy, vm->name);
+    (void)snprintf(
+        hint, sizeof hint,
+        "the disk is copied to a new file automatically if its volume has enough free space; if this problem "
+        "stays, back up the VM on node '%s' to other storage: clusterctl vm backup %s --to DIR; then see why "
+        "the copy fails: " CLUSTERD_RESCUE_PROGRAM " %s; or, to discard the data: "
+        "clusterctl vm stop --force %s",
+        v->s->node[vm->images.lost_on].name, vm->name, vm->name, vm->name);
     view_put_problem(problems, PROBLEM_VM_HOLDS_LAST_COPY, vm->name, hint,
                      "VM '%s' will lose all data on disk %s when it stops: %s", vm->name, lost.target, why);
 }

@@ -194,6 +194,24 @@ static void stopping_a_vm_is_aborted_if_its_open_disk_image_has_been_deleted(voi
     kit_close(&k);
 }
 
+static void a_failed_rescue_of_a_deleted_image_is_repeated_after_a_pause(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    stop(&k);
+    kit_end(&k, kit_find(&k, "stop"), 1, "record: " LOST "\nrecorded: running\n");
+    kit_end(&k, kit_find(&k, "inventory"), 0, RUNS);
+    kit_pass(&k, 1000);
+    assert_non_null(kit_find(&k, "rescue-disks"));
+    kit_end(&k, kit_find(&k, "rescue-disks"), 1, "");
+    kit_pass(&k, 10000);
+    assert_null(kit_find(&k, "rescue-disks"));
+    kit_pass(&k, 11000);
+    assert_non_null(kit_find(&k, "rescue-disks"));
+    kit_close(&k);
+}
+
 static void resetting_the_recorded_image_metadata_of_a_volume_skips_running_vms(void **state)
 {
     struct kit k;
@@ -219,6 +237,7 @@ int main(void)
         cmocka_unit_test(a_vm_start_does_not_reuse_a_backing_file_scan_older_than_its_request),
         cmocka_unit_test(vms_started_by_one_command_share_one_scan_for_qcow2_overlays),
         cmocka_unit_test(stopping_a_vm_is_aborted_if_its_open_disk_image_has_been_deleted),
+        cmocka_unit_test(a_failed_rescue_of_a_deleted_image_is_repeated_after_a_pause),
         cmocka_unit_test(resetting_the_recorded_image_metadata_of_a_volume_skips_running_vms),
     };
 

@@ -29,6 +29,7 @@ enum run_purpose {
     RUN_FOLLOW,       /* compares a running VM with its definition */
     RUN_IMAGES,       /* records a VM's image files (D10, D11) */
     RUN_SWITCHES,     /* marks the images that this host's VMs have left (D19) */
+    RUN_RESCUE,       /* copies a running VM's deleted images to new files (D11) */
     RUN_FIRMWARE,     /* copies a new VM's UEFI variables and TPM state to its volume */
     RUN_PLACES,       /* checks a VM's host dependencies */
     RUN_SYNC,         /* flushes a stopped VM's last writes to its volumes (C4) */
