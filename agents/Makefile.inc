@@ -10,6 +10,7 @@ dist_pkglibexec_SCRIPTS = agents/drbd-fence-peer
 noinst_LIBRARIES += libagents.a
 # These are also in libjson.a, which not every agent links.
 libagents_a_SOURCES = clusterd/common/process.c clusterd/common/progress_line.c
+libagents_a_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_TPM_SYNC_LIBRARY='"$(pkglibexecdir)/tpm-sync.so"'
 libagents_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS) $(VIRT_CFLAGS) $(XXHASH_CFLAGS) -pthread
 
 agents_VirtualMachine_SOURCES = agents/VirtualMachine.c agents/details.c
@@ -27,6 +28,12 @@ agents_mail_LDADD = libagents.a
 # Keeps prestarted fence agents waiting until the decision to fence is committed.
 pkglibexec_PROGRAMS += agents/fence-keeper
 agents_fence_keeper_SOURCES = agents/fence_keeper.c
+
+# Loaded by the fence agents, to keep passwords out of the process list.
+fencepythondir = $(pkgdatadir)/fence
+dist_fencepython_DATA = agents/fence/fencing.py
+EXTRA_DIST += clusterd/common/fence_env.h
+fence_env = -DCLUSTERD_FENCE_PYTHON_DIR='"$(fencepythondir)"'
 
 include agents/base/Makefile.inc
 include agents/volume/Makefile.inc

@@ -28,6 +28,7 @@ static const struct ocf_param params[] = {VM_AGENT_PARAMS(OCF_PARAM, OCF_PARAM) 
     X(disks)                                                                                                 \
     X(update)                                                                                                \
     X(mirror)                                                                                                \
+    X(rescue)                                                                                                \
     X(relocate)                                                                                              \
     X(settle)                                                                                                \
     X(needs)                                                                                                 \

@@ -217,7 +217,7 @@ libcli_a_SOURCES = \
 	cli/vm/user_data.h \
 	cli/vm/storage.c cli/vm/storage.h
 nodist_libcli_a_SOURCES = cli/configuration_rng.h
-libcli_a_CPPFLAGS = $(clusterctl_CPPFLAGS)
+libcli_a_CPPFLAGS = $(clusterctl_CPPFLAGS) $(fence_env)
 libcli_a_CFLAGS = $(clusterctl_CFLAGS)
 
 # The helper that generates the HTML report for `validate --html`.

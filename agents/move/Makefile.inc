@@ -35,6 +35,7 @@ agents_VirtualMachine_SOURCES += \
 	agents/move/placeholder_plan.c \
 	agents/move/receive.c agents/move/receive.h \
 	agents/move/relocate.c agents/move/relocate.h \
+	agents/move/rescue.c agents/move/rescue.h agents/move/rescue_job.c \
 	agents/move/restore.c \
 	agents/move/restore_pipe.c agents/move/restore_pipe.h \
 	agents/move/reuse.c agents/move/reuse.h \

@@ -172,6 +172,7 @@ struct copy_file {
     bool folder;           /* this entry is the VM's firmware directory, not a file */
     bool image;            /* a disk image or backing file, but not a removable medium */
     bool below;            /* a backing file, which other VMs are allowed to read */
+    bool written;          /* the VM writes to it */
     bool made;             /* this process created the copy */
     bool bare; /* the source or target is a block device or network disk: see copy_disk_with_qemu_img() */
     const struct domain_disk *disk; /* if `bare`: the disk to copy; NULL for a backing file (merged) */
@@ -291,6 +292,7 @@ static int plan_backing_files_of_copies(struct copy_files *c, const struct domai
         if (f != NULL) {
             f->image = !domain_disk_is_removable(k); /* a move back must not rename a library's image */
             f->below = depth > 0;
+            f->written = depth == 0 && k->writable;
             (void)snprintf(f->leads_to, sizeof f->leads_to, "%s", below != NULL ? below->to : b.backing);
         }
         (void)snprintf(image, sizeof image, "%s", b.backing);
@@ -388,15 +390,17 @@ static int open_and_lock_original_files(struct copy_files *c, const char *const 
 
 /* ---- copying ---- */
 
-/* Gives the copy the original's owner, mode and timestamps, and syncs it. */
+/* Gives the copy the original's owner, mode and timestamps, and syncs it. Others lose their access to a
+ * writable image, unless that might be how QEMU writes to it. */
 static int copy_file_attributes(const struct copy_file *f, struct err *e)
 {
     const struct timespec times[2] = {f->st.st_atim, f->st.st_mtim};
+    bool is_private = f->written && (f->st.st_mode & S_IWOTH) == 0;
 
     if (fchown(f->out, f->st.st_uid, f->st.st_gid) < 0 && errno != EPERM) {
         return err_set(e, RC_IO, "cannot set the owner of '%s': %s", f->to, strerror(errno));
     }
-    (void)fchmod(f->out, f->st.st_mode & 07777);
+    (void)fchmod(f->out, f->st.st_mode & (is_private ? 07770 : 07777));
     (void)futimens(f->out, times);
     return fsync(f->out) == 0 ? RC_OK : err_set(e, RC_IO, "cannot write '%s': %s", f->to, strerror(errno));
 }

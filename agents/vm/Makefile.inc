@@ -54,4 +54,11 @@ agents_VirtualMachine_SOURCES += \
 	agents/vm/switches.c agents/vm/switches.h \
 	agents/vm/update.c \
 	agents/vm/vm.c agents/vm/vm.h
+
+# Preloaded into swtpm, which has no sanitizers.
+pkglibexec_PROGRAMS += agents/vm/tpm-sync.so
+agents_vm_tpm_sync_so_SOURCES = agents/vm/tpm_sync.c
+agents_vm_tpm_sync_so_CFLAGS = $(AM_CFLAGS) -fPIC -fno-sanitize=all
+agents_vm_tpm_sync_so_LINK = $(CC) $(AM_CFLAGS) $(CFLAGS) $(LDFLAGS) -fno-sanitize=all -shared -o $@
+
 EXTRA_DIST += agents/vm/README.md

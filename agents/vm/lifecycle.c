@@ -230,6 +230,7 @@ static int start(struct action *a)
         }
         firmware_mark_started();
         virt_mark(dom);
+        vm_take_images(dom);
     }
     if (needs_key) {
         installer_key_press(dom, &vm.domain);

@@ -364,6 +364,7 @@ static int run_live_update_action(struct action *a)
             }
         }
     }
+    vm_take_images(a->dom); /* for the new disks */
     change_list_append_omitted_count(&left, changes.more);
     if (*left.text && any_applied) { /* D16: a fallback must keep the changes that were applied */
         vm_report_final_changes(a->dom);

@@ -47,7 +47,7 @@ libadapters_a_SOURCES = \
 	clusterd/common/netlink.c clusterd/common/netlink.h
 libadapters_a_CFLAGS = $(AM_CFLAGS) $(GLIB_CFLAGS) $(QB_CFLAGS) $(SQLITE_CFLAGS) \
 	$(CPG_CFLAGS) $(QUORUM_CFLAGS) $(CMAP_CFLAGS) $(VOTEQUORUM_CFLAGS)
-libadapters_a_CPPFLAGS = $(AM_CPPFLAGS) $(clusterd_paths)
+libadapters_a_CPPFLAGS = $(AM_CPPFLAGS) $(clusterd_paths) $(fence_env)
 clusterd_paths = -DCLUSTERD_STATE_DIR='"$(localstatedir)/lib/clusterd"' -DCLUSTERD_RUN_DIR='"$(runstatedir)/clusterd"' \
 	-DCLUSTERD_CONF_FILE='"$(sysconfdir)/clusterd/clusterd.conf"' -DCLUSTERD_OCF_ROOT='"$(ocfrootdir)"' \
 	-DCLUSTERD_AGENT_DIR='"$(ocfrootdir)/resource.d/clusterd"' -DCLUSTERD_HOST_PROGRAM='"$(pkglibexecdir)/host"' \

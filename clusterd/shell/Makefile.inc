@@ -76,6 +76,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/vm/follow.c clusterd/shell/vm/follow.h \
 	clusterd/shell/vm/guests.c clusterd/shell/vm/guests.h \
 	clusterd/shell/vm/images.c clusterd/shell/vm/images.h \
+	clusterd/shell/vm/rescue.c clusterd/shell/vm/rescue.h \
 	clusterd/shell/vm/inventory.c clusterd/shell/vm/inventory.h \
 	clusterd/shell/vm/libvirt_watch.c clusterd/shell/vm/libvirt_watch.h \
 	clusterd/shell/vm/listing.c clusterd/shell/vm/listing.h \

@@ -19,6 +19,7 @@ static const struct probe_row {
     {&vlans_probe, offsetof(struct shell, vlans), BEFORE_INVENTORY},
     {&places_probe, offsetof(struct shell, places), BEFORE_INVENTORY},
     {&images_probe, offsetof(struct shell, images), BEFORE_INVENTORY},
+    {&rescue_probe, offsetof(struct shell, rescue), BEFORE_INVENTORY},
     {&networks_probe, offsetof(struct shell, networks), BEFORE_INVENTORY},
     {&libvirt_watch_probe, offsetof(struct shell, libvirt_watch), AFTER_INVENTORY},
     {&guests_probe, offsetof(struct shell, guests), AFTER_INVENTORY},
@@ -198,6 +199,7 @@ static void init_reporting_modules(struct shell *sh)
                                       .follow = &sh->follow,
                                       .other_disks = &sh->other_disks};
     sh->switches = (struct switches){.runs = &sh->runs};
+    sh->rescue = (struct rescue){.base = &sh->base, .local = &sh->replica, .runs = &sh->runs};
     sh->firmware = (struct firmware){.base = &sh->base, .local = &sh->replica, .runs = &sh->runs};
     sh->writes = (struct writes){.base = &sh->base, .local = &sh->replica, .runs = &sh->runs};
     sh->volume_checks = (struct volume_checks){

@@ -287,6 +287,7 @@ static void dispatch_agent_result(struct shell *sh, struct run *r, const struct 
         break;
     case RUN_PLACES:
     case RUN_IMAGES:
+    case RUN_RESCUE:
     case RUN_GUESTS:
     case RUN_APP_CHECKS:
     case RUN_CERTIFICATES:

@@ -29,6 +29,7 @@
 #include "shell/job/fence_probe.h"
 #include "shell/vm/guests.h"
 #include "shell/vm/images.h"
+#include "shell/vm/rescue.h"
 #include "shell/job/job_params.h"
 #include "shell/job/job_result.h"
 #include "shell/job/jobs.h"
@@ -77,6 +78,7 @@ struct shell {
     struct other_disks other_disks;
     struct image_watch images;
     struct switches switches;
+    struct rescue rescue;
     struct firmware firmware;
     struct writes writes;
     struct volume_checks volume_checks;

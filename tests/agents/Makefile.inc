@@ -135,8 +135,8 @@ tests_agents_test_guest_agent_SOURCES = tests/agents/test_guest_agent.c
 tests_agents_test_guest_agent_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(VIRT_CFLAGS)
 tests_agents_test_guest_agent_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS) $(VIRT_LIBS)
 
-TESTS += tests/agents/drbd tests/agents/processors tests/agents/sources
-EXTRA_DIST += tests/agents/drbd tests/agents/processors tests/agents/sources
+TESTS += tests/agents/drbd tests/agents/fence-passwords tests/agents/processors tests/agents/sources
+EXTRA_DIST += tests/agents/drbd tests/agents/fence-passwords tests/agents/processors tests/agents/sources
 
 check_PROGRAMS += tests/agents/test_drill
 tests_agents_test_drill_SOURCES = tests/agents/test_drill.c tests/agents/folder.c tests/agents/folder.h \

@@ -356,6 +356,8 @@ void images_list_disks_of_other_vms(const struct state *s, const struct vm *vm, 
 
 /* ---- the last copy of a deleted image (D11) ---- */
 
+#define RESCUE_LEVEL 11 /* all nodes rescue a deleted image (shell/vm/rescue.h); alerts store the hint */
+
 bool vm_holds_last_copy_of_image(const struct state *s, const struct vm *vm, struct image_entry *lost)
 {
     const struct claim *c = vm->images.lost_on != 0 ? vm_claim(vm, vm->images.lost_on) : NULL;
@@ -385,6 +387,13 @@ bool last_copy_describe_data_loss_risk(const struct state *s, const struct vm *v
     text_format(why, TEXT_SIZE,
                 "image '%.200s' was deleted or replaced, and only the running VM still has its data (D11)",
                 lost.path);
+    if (s->level >= RESCUE_LEVEL) {
+        text_format(
+            hint, TEXT_SIZE,
+            "wait until node '%s' has copied the disk to a new file, and watch with: clusterctl status",
+            s->node[vm->images.lost_on].name);
+        return true;
+    }
     text_format(hint, TEXT_SIZE,
                 "to save the data, back up the VM on node '%s': clusterctl vm backup %s --to %s",
                 s->node[vm->images.lost_on].name, vm->name, v != NULL ? v->path : "/var/tmp");
