@@ -14,10 +14,12 @@
 #include "common/store_path.h"
 #include "base/files.h"
 #include "disk/image_set.h"
+#include "domain/snapshot.h"
 #include "vm/action.h"
 #include "vm/image_marks.h"
 #include "vm/left_images.h"
 #include "vm/ownership.h"
+#include "vm/unmarked.h"
 
 #define LIST_MAX    (16u << 20)
 #define SKEW_NS     UINT64_C(5000000000) /* tolerance for file times, which each host sets by its own clock */
@@ -275,10 +277,28 @@ static bool image_blocks_start(const struct images_scan *c, size_t i, char why[R
     return image_differs_from_record(c, &c->files.v[i], why) || is_new_disk_in_backup(c, &c->files.v[i], why);
 }
 
-/* D2, D15, D19. A change to the disks is how an unfinished revert is repeated or given up. */
-static int check_markers(struct err *e)
+/* D19, for the left disks that the record lists because they have no marker. */
+static int check_recorded_switches(const struct images_scan *c, struct err *e)
 {
-    if (left_images_check(&vm.domain, e) != RC_OK || image_marks_check_successors(&vm.domain, e) != RC_OK) {
+    for (size_t i = 0; i + 1 < c->given.n; i++) {
+        const struct image_entry *left = &c->given.v[i].entry, *successor = &c->given.v[i + 1].entry;
+
+        for (size_t k = 0; k < vm.domain.n_disks && left->kind == IMAGE_LEFT; k++) {
+            const struct domain_disk *disk = &vm.domain.disks[k];
+
+            if (disk_is_writable_image(disk) && left_image_is_same(disk->source, left->path)) {
+                return left_image_refuse(disk->target, successor->path, successor->target, e);
+            }
+        }
+    }
+    return RC_OK;
+}
+
+/* D2, D15, D19. A change to the disks is how an unfinished revert is repeated or given up. */
+static int check_markers(const struct images_scan *c, struct err *e)
+{
+    if (check_recorded_switches(c, e) != RC_OK || left_images_check(&vm.domain, e) != RC_OK ||
+        image_marks_check_successors(&vm.domain, e) != RC_OK) {
         return e->rc;
     }
     return *ocf_get("change") == '\0' ? image_marks_check_revert(&vm.domain, e) : RC_OK;
@@ -322,7 +342,7 @@ static int check_images_before_start(struct images_scan *c)
     if (rc != RC_OK) {
         return rc;
     }
-    marker.rc = check_markers(&marker);
+    marker.rc = check_markers(c, &marker);
     if (marker.rc == RC_TIMED_OUT) { /* the start is retried, and needs no confirmation */
         return err_set(&c->e, RC_IO, "%s", marker.msg);
     }
@@ -570,6 +590,19 @@ static void record_obsolete_overlays(struct images_scan *c, int pid)
     }
 }
 
+/* Keeps the recorded switches (D19) for as long as this host lists any. The inventory updates them. */
+static void keep_recorded_switches(struct images_scan *c)
+{
+    CLEANUP(buf_fini) struct buf list = BUF_INIT;
+    bool has_unmarked_disks = *unmarked_read(vm.domain.name, &list) != '\0';
+
+    for (size_t i = 0; i < c->given.n && has_unmarked_disks; i++) {
+        if (image_is_of_switch(&c->given.v[i].entry)) {
+            add_image_to_record(c, &c->given.v[i].entry, c->given.v[i].entry.kind);
+        }
+    }
+}
+
 /* The other overlays are recorded as obsolete, or belong to a snapshot that is being taken. */
 static void print_overlay_that_blocks_next_start(const struct images_scan *c)
 {
@@ -599,6 +632,7 @@ static int report_running_vm_images(struct images_scan *c, bool only_if_image_lo
     if (rc == RC_OK) {
         ownership_repair(&vm.domain, ownership_get_user(pid));
         record_obsolete_overlays(c, pid);
+        keep_recorded_switches(c);
         print_overlay_that_blocks_next_start(c);
         rc = print_image_record(c, "running");
     }
@@ -650,8 +684,9 @@ static int record_images_of_stopped_vm(struct images_scan *c)
     for (size_t i = 0; i < c->given.n && rc == RC_OK; i++) {
         const struct image_entry *before = &c->given.v[i].entry;
         struct image_file now = c->given.v[i];
-        int error =
-            image_was_used_by_vm(before) || before->mtime_ns == 0 ? image_read_inode_and_mtime(&now) : 0;
+        bool has_new_time =
+            image_was_used_by_vm(before) || (before->mtime_ns == 0 && !image_is_of_switch(before));
+        int error = has_new_time ? image_read_inode_and_mtime(&now) : 0;
 
         if (error != 0 && error != ENOENT) {
             rc = err_set(&c->e, RC_IO, "cannot read image '%s': %s", before->path, strerror(error));

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/image_list.h"
 #include "common/rc.h"
 #include "common/start_profile.h"
 
@@ -25,6 +26,9 @@ void inventory_init(struct inventory *inv)
 
 void inventory_fini(struct inventory *inv)
 {
+    for (size_t i = 0; i < inv->n; i++) {
+        free(inv->vms[i].left);
+    }
     free(inv->vms);
     inventory_init(inv);
 }
@@ -164,6 +168,23 @@ int inventory_add_end(struct inventory *inv, const char *uuid, const char *name,
     return RC_OK;
 }
 
+int inventory_add_unmarked(struct inventory *inv, const char *list)
+{
+    char uuid[QEMU_UUID_SIZE];
+    struct image_entry first;
+    struct inventory_vm *v;
+
+    if (!image_list_is_valid(list) || !image_list_parse_next_entry(&list, &first) ||
+        !qemu_uuid(first.path, uuid)) {
+        return RC_OK;
+    }
+    v = entry(inv, uuid);
+    if (v != NULL && v->left == NULL) {
+        v->left = strdup(list);
+    }
+    return v != NULL && v->left != NULL ? RC_OK : RC_NO_MEMORY;
+}
+
 static enum virt_state settle(const struct inventory *inv, const struct inventory_vm *v)
 {
     struct inventory_seen s = v->seen;
@@ -247,6 +268,15 @@ static void print_condition(const struct inventory_vm *v, FILE *out)
     }
 }
 
+static void print_left_disks(const struct inventory_vm *v, FILE *out)
+{
+    struct image_entry unused;
+
+    for (const char *at = v->left, *entry = at; image_list_parse_next_entry(&at, &unused); entry = at) {
+        (void)fprintf(out, "image %.*s\n", (int)(at - entry), entry);
+    }
+}
+
 void inventory_print(const struct inventory *inv, bool detail, FILE *out)
 {
     size_t n = 0;
@@ -259,7 +289,7 @@ void inventory_print(const struct inventory *inv, bool detail, FILE *out)
         const struct inventory_vm *v = &inv->vms[i];
         enum virt_state state = settle(inv, v);
 
-        if (state == VIRT_ABSENT && !v->autostart && !v->defined &&
+        if (state == VIRT_ABSENT && !v->autostart && !v->defined && v->left == NULL &&
             !(v->ended && (detail || v->cause.kind == CAUSE_SHUTDOWN))) {
             continue;
         }
@@ -279,6 +309,7 @@ void inventory_print(const struct inventory *inv, bool detail, FILE *out)
         }
         print_condition(v, out);
         (void)fputc('\n', out);
+        print_left_disks(v, out);
         n++;
     }
     (void)fprintf(out, "end %zu\n", n);

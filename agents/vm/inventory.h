@@ -38,6 +38,7 @@ struct inventory_vm {
     struct stall stall;
     char lock_holder[64]; /* "PID (ACTION)" of the agent that holds its lock; may be empty */
     struct inventory_seen seen;
+    char *left; /* owned; an image list (unmarked.h), or NULL */
 };
 
 struct inventory {
@@ -63,12 +64,15 @@ int inventory_add_answer(struct inventory *inv, const char *text, size_t len);
 int inventory_add_qemu(struct inventory *inv, const struct qemu *q);
 int inventory_add_lock(struct inventory *inv, const char *uuid, const char *holder);
 int inventory_add_end(struct inventory *inv, const char *uuid, const char *name, const struct cause *c);
+/* `list` is as in unmarked.h. */
+int inventory_add_unmarked(struct inventory *inv, const char *list);
 /* True when libvirt and /proc disagree on some VM that no agent is at work on. */
 bool inventory_doubts(const struct inventory *inv);
 /*
  * libvirt: ok|unreachable|needs-restart   (the last only with `detail`; libvirt responds)
  * vm UUID STATE NAME pid=PID lock=free|held [rev=HEX] [marked] [autostart] [defined] [cause=WORD why=TEXT]
  *    [stopped] [sleeping] [blocked=PROGRESS]
+ * [image ENTRY]…      on request, the disks that this VM has left and that have no marker; it may be absent
  * end N
  *
  * What is absent is not listed, but for a VM whose guest has shut itself down, where that was asked (its

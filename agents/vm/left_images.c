@@ -380,6 +380,14 @@ static int read_marker_of_disk(const char *uuid, const struct domain_disk *disk,
     return disk_is_rbd(disk) ? read_rbd_marker(uuid, disk, text, e) : RC_OK;
 }
 
+int left_image_refuse(const char *target, const char *successor, const char *format, struct err *e)
+{
+    return err_set(e, RC_REFUSED,
+                   "the VM has switched disk %s to '%.200s' (format %.16s), so the old image lacks the later "
+                   "writes",
+                   target, successor, format);
+}
+
 static int check_disk(const char *uuid, const struct domain_disk *disk, bool only_in_same_drive,
                       struct err *e)
 {
@@ -408,10 +416,7 @@ static int check_disk(const char *uuid, const struct domain_disk *disk, bool onl
             "later writes",
             disk->target, disk->source);
     }
-    return err_set(e, RC_REFUSED,
-                   "the VM has switched disk %s to '%.200s' (format %.16s), so the old image lacks the later "
-                   "writes",
-                   disk->target, successor, format);
+    return left_image_refuse(disk->target, successor, format, e);
 }
 
 static int check_disks(const char *uuid, const struct domain *d, bool only_in_same_drive, struct err *e)

@@ -31,6 +31,8 @@ int left_images_unmark(const struct domain *d, struct err *e);
  * sources and destinations in turns. */
 void left_images_unmark_copies(const char *uuid, const struct paths *pairs);
 
+/* Sets the error for a start from a left image. */
+int left_image_refuse(const char *target, const char *successor, const char *format, struct err *e);
 /* Returns RC_REFUSED if the VM has left one of d's disks, or RC_TIMED_OUT if Ceph does not answer. */
 int left_images_check(const struct domain *d, struct err *e);
 /* The same for disks that are about to be hot-plugged. A left image is allowed as an additional disk, but not

@@ -13,6 +13,7 @@
 #include "vm/failed_guest.h"
 #include "vm/inventory.h"
 #include "vm/orphans.h"
+#include "vm/unmarked.h"
 
 /* What is left for libvirt to answer in; the rest is for /proc and for saying so. */
 #define SPARE_MS 300
@@ -272,6 +273,26 @@ static int take_endings(struct inventory *inv)
     return rc;
 }
 
+/* D19. This follows libvirt's answer, because the hook stores these lists before libvirt drops a stopped VM.
+ */
+static int take_unmarked_disks(struct inventory *inv)
+{
+    AUTO_CLOSEDIR DIR *dir = ocf_bool("unmarked") ? opendir(SWITCHES_DIR) : NULL;
+    CLEANUP(buf_fini) struct buf list = BUF_INIT;
+    struct dirent *de;
+    int rc = RC_OK;
+
+    while (dir != NULL && rc == RC_OK && (de = readdir(dir)) != NULL) {
+        char *suffix = strrchr(de->d_name, '.');
+
+        if (suffix != NULL && strcmp(suffix, UNMARKED_SUFFIX) == 0) {
+            *suffix = '\0';
+            rc = inventory_add_unmarked(inv, unmarked_read(de->d_name, &list));
+        }
+    }
+    return rc;
+}
+
 /* Marks the VMs that libvirt is migrating without an agent. The migration is aborted only if the cluster
  * has asked about that VM, which it does when it finds the VM's state unknown. */
 static void take_orphan_migrations(struct inventory *inv)
@@ -365,6 +386,7 @@ static int take(struct inventory *inv)
     if (rc == RC_OK) {
         take_orphan_starts(inv);
         take_stalls(inv);
+        rc = take_unmarked_disks(inv);
     }
     return rc == RC_OK ? take_endings(inv) : rc;
 }

@@ -13,8 +13,8 @@
 #include "vm/action.h"
 #include "vm/image_marks.h"
 #include "vm/left_images.h"
+#include "vm/unmarked.h"
 
-#define STATE_DIR    "/run/clusterd/switches" /* also in agents/qemu.d/clusterd */
 #define LOCK_WAIT_MS 5000
 #define CHILDREN_MAX 32
 
@@ -28,7 +28,7 @@ struct sample {
 
 static const char *state_path(const char *name, const char *suffix, char out[PATH_MAX])
 {
-    (void)snprintf(out, PATH_MAX, STATE_DIR "/%s%s", name, suffix);
+    (void)snprintf(out, PATH_MAX, SWITCHES_DIR "/%s%s", name, suffix);
     return out;
 }
 
@@ -152,8 +152,11 @@ static int compare_with_last_xml(struct sample *s, struct err *e)
         has_switched = has_switched || successor != NULL;
         if (successor != NULL && mark_left_image(s, &last.disks[i], successor, e) != RC_OK) {
             unmarked[n++] = &last.disks[i];
-            rc = e->rc;
+            rc = e->rc == RC_NOT_FOUND ? rc : e->rc; /* without a place for the marker, a retry is useless */
         }
+    }
+    if (unmarked_store(&s->now, unmarked, n, e) != RC_OK) {
+        rc = e->rc;
     }
     /* A VM that runs without a switch may have been started from a left image with virsh. */
     if ((has_switched || s->runs) && left_images_unmark(&s->now, e) != RC_OK) {
@@ -174,7 +177,8 @@ static int compare_stopped_vm(struct err *e)
         return e->rc;
     }
     (void)snprintf(vm.name, sizeof vm.name, "%s", s.now.name);
-    lock = lock_take(STATE_DIR, s.name, LOCK_WAIT_MS, NULL); /* this is the last chance, so it is optional */
+    lock =
+        lock_take(SWITCHES_DIR, s.name, LOCK_WAIT_MS, NULL); /* this is the last chance, so it is optional */
     s.in_own_switch = has_state(s.name, ".own");
     rc = compare_with_last_xml(&s, e);
     domain_fini(&s.now);
@@ -215,7 +219,7 @@ static bool has_unseen_disks(const char *name)
 static int compare_running_vm(struct sample *s, struct err *e)
 {
     CLEANUP(buf_fini) struct buf file = BUF_INIT;
-    AUTO_CLOSE int lock = lock_take(STATE_DIR, s->name, LOCK_WAIT_MS, e);
+    AUTO_CLOSE int lock = lock_take(SWITCHES_DIR, s->name, LOCK_WAIT_MS, e);
     bool was_in_own_switch = has_state(s->name, ".own");
     const char *status = virt_read_status_file(s->name, &file);
     const char *xml = strstr(status, "<domain "), *end = strstr(status, "</domstatus>");

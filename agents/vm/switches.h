@@ -6,9 +6,10 @@
  * all VMs whenever libvirt rewrites a status file, and the libvirt hook runs it when a VM stops. It needs
  * neither quorum nor an answer from libvirtd. It keeps these files in /run/clusterd/switches:
  *
- *     NAME.xml   the last XML, and left disks that are not marked yet; the hook writes the first one
- *     NAME.seen  a checksum of the disks in the status file, once nothing is left to do for them
- *     NAME.own   exists while a storage migration switches the disks of the paused VM
+ * - NAME.xml: the last XML, plus the left disks that have no marker. The hook writes the first one.
+ * - NAME.seen: a checksum of the disks in the status file, once nothing is left to do for them.
+ * - NAME.left: the left disks that have no marker, for the cluster (unmarked.h). It outlasts the VM.
+ * - NAME.own: exists while a storage migration switches the disks of the paused VM.
  */
 #ifndef CLUSTERD_AGENTS_SWITCHES_H
 #define CLUSTERD_AGENTS_SWITCHES_H

@@ -5,8 +5,10 @@
 #include <string.h>
 
 static const char *const kinds[IMAGE_KINDS] = {
-    [IMAGE_DISK] = "disk",   [IMAGE_BACKING] = "backing", [IMAGE_LOST] = "lost", [IMAGE_OVERLAY] = "overlay",
-    [IMAGE_KNOWN] = "known", [IMAGE_OTHER] = "other",     [IMAGE_SKIP] = "skip", [IMAGE_VM] = "vm"};
+    [IMAGE_DISK] = "disk",          [IMAGE_BACKING] = "backing", [IMAGE_LOST] = "lost",
+    [IMAGE_OVERLAY] = "overlay",    [IMAGE_KNOWN] = "known",     [IMAGE_OTHER] = "other",
+    [IMAGE_SKIP] = "skip",          [IMAGE_VM] = "vm",           [IMAGE_LEFT] = "left",
+    [IMAGE_SUCCESSOR] = "successor"};
 
 static int hex_digit_value(char c)
 {

@@ -33,6 +33,9 @@ enum image_kind {
     /* A file that might be an overlay of one of the VM's disks. It is not reported, and never blocks a
      * start. */
     IMAGE_KNOWN,
+    /* A disk that the VM has left, and that has no marker (D19). From feature level 11. */
+    IMAGE_LEFT,
+    IMAGE_SUCCESSOR, /* follows IMAGE_LEFT: the image that the VM has switched to; TARGET is its format */
     /* The remaining kinds appear only in input for the agent, never in a VM's stored list: */
     IMAGE_OTHER, /* a disk of another VM, which might be an overlay */
     IMAGE_SKIP,  /* a disk of another VM that is known not to be an overlay */
@@ -66,6 +69,10 @@ const char *image_list_text(const struct buf *b);
 static inline bool image_was_used_by_vm(const struct image_entry *entry)
 {
     return entry->kind <= IMAGE_LOST;
+}
+static inline bool image_is_of_switch(const struct image_entry *entry)
+{
+    return entry->kind == IMAGE_LEFT || entry->kind == IMAGE_SUCCESSOR;
 }
 /* Whether a start failed because of images that might be outdated, which the operator can override. Such a
  * reason ends with IMAGE_RULE. */

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 #include <cmocka.h>
 
 #include "tests/unit/shell_kit.h"
@@ -34,10 +35,33 @@ static void a_node_without_quorum_marks_the_images_that_its_vms_have_left(void *
     kit_close(&k);
 }
 
+#define LEFT "left,vda,0,0,/dev/vg/old;successor,raw,0,0,/dev/vg/new;"
+
+static void a_vm_restarts_only_after_its_record_lists_a_left_disk_without_a_marker(void **state)
+{
+    static const char stopped[] =
+        "libvirt: ok\nvm " UUID " absent web pid=0 lock=free\n"
+        "image left,vda,0,0,/dev/vg/old;\nimage successor,raw,0,0,/dev/vg/new;\nend 1\n";
+    struct kit k;
+
+    (void)state;
+    kit_add_vm(&k);
+    kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
+    for (int i = 0; i < 10 && kit_find(&k, "start") == NULL; i++) {
+        shell_look(k.sh);
+        kit_pass(&k, 1200);
+        kit_end(&k, kit_find(&k, "inventory"), 0, stopped);
+    }
+    assert_non_null(kit_find(&k, "start"));
+    assert_non_null(strstr(kit_find(&k, "start")->images, LEFT));
+    kit_close(&k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_node_without_quorum_marks_the_images_that_its_vms_have_left),
+        cmocka_unit_test(a_vm_restarts_only_after_its_record_lists_a_left_disk_without_a_marker),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

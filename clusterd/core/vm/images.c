@@ -18,12 +18,23 @@ static bool find_image_entry_of_kind(const char *record, enum image_kind kind, s
     return false;
 }
 
+static bool record_is_valid(const struct state *s, const char *text)
+{
+    struct image_entry entry;
+
+    if (strlen(text) > IMAGE_RECORD_MAX || !image_list_is_valid(text)) {
+        return false;
+    }
+    return s->level >= LEFT_IMAGES_LEVEL || !(find_image_entry_of_kind(text, IMAGE_LEFT, &entry) ||
+                                              find_image_entry_of_kind(text, IMAGE_SUCCESSOR, &entry));
+}
+
 static int set_vm_image_record(struct apply *a, struct vm *vm, const char *text)
 {
     char *record;
 
     text = text != NULL ? text : "";
-    if (strlen(text) > IMAGE_RECORD_MAX || !image_list_is_valid(text)) {
+    if (!record_is_valid(a->s, text)) {
         return reject(a, RC_BAD_INPUT, "the list of disk images of VM '%s' is malformed", vm->name);
     }
     record = strdup(text);

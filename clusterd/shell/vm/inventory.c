@@ -5,6 +5,8 @@
 
 #include "core/state_edit.h"
 #include "core/vm/condition.h"
+#include "core/vm/images.h"
+#include "shell/vm/left_report.h"
 
 #define MIN_INTERVAL_MS 100  /* minimum interval of requested inventories */
 #define BUSY_DELAY_MS   1000 /* delay of an inventory while VM jobs run; their results report most changes */
@@ -88,6 +90,9 @@ void inventory_start(struct inventory *inv)
     params_put(&param, VM_PARAM(detail), "1");
     if (inv->local->st->level >= CONDITION_LEVEL) {
         params_put(&param, VM_PARAM(conditions), "1");
+    }
+    if (inv->local->st->level >= LEFT_IMAGES_LEVEL) {
+        params_put(&param, VM_PARAM(unmarked), "1");
     }
     if (lease_is_expired(inv->lease)) { /* self-fencing cannot wait for a hung libvirt (S2) */
         uint32_t least = local_state_last_known(inv->local)->opt.no_quorum_timeout_ms / 10;
@@ -241,6 +246,9 @@ static enum obs_state vm_state_to_report(const struct inventory *inv, const stru
     if (vm->changed > inv->index || vm_is_being_worked_on(inv, vm) || has_unflushed_writes(inv, list, vm)) {
         return OBS_UNKNOWN;
     }
+    if (listing_obs(list, vm->uuid) == OBS_ABSENT && left_report_is_due(inv->local, list, vm)) { /* D19 */
+        return OBS_UNKNOWN;
+    }
     return listing_obs(list, vm->uuid);
 }
 
@@ -381,6 +389,9 @@ static int collect_vm_states(struct inventory *inv, const struct listing *list, 
         waits = obs != OBS_UNKNOWN && (vm->unseen & NODE_BIT(inv->base->cfg.self)) != 0 &&
                 firmware_copy_is_pending(inv->firmware, vm);
         flush_writes_if_vm_stopped(inv, list, vm);
+        if (left_report_is_due(inv->local, list, vm)) {
+            left_report_propose(inv->proposals, list, vm);
+        }
         obs = waits ? OBS_UNKNOWN : obs;
         if (obs == OBS_ABSENT && c != NULL && c->obs != OBS_ABSENT && report_stop_cause(inv, list, vm) &&
             (vm->unseen & NODE_BIT(inv->base->cfg.self)) == 0) {

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/image_list.h"
 #include "common/rc.h"
 #include "core/event.h"
 
@@ -12,6 +13,7 @@ void listing_fini(struct listing *list)
 {
     for (unsigned i = 0; i < list->n; i++) {
         free(list->vm[i].why);
+        buf_fini(&list->vm[i].left);
     }
     free(list->vm);
     memset(list, 0, sizeof *list);
@@ -294,6 +296,19 @@ static bool parse_vm_line(const char *at, const char *end, struct listed_vm *vm,
     return word_equals(w, len, "lock=free");
 }
 
+/* Parses an entry of the preceding VM's left disks. */
+static bool parse_left_line(const char *at, const char *end, struct listed_vm *vm, bool *no_memory)
+{
+    struct image_entry entry;
+
+    if (!image_list_parse_next_entry(&at, &entry) || at != end + 1 || !image_is_of_switch(&entry)) {
+        return false;
+    }
+    image_list_add(&vm->left, &entry);
+    *no_memory = vm->left.failed;
+    return !vm->left.failed && vm->left.len < IMAGE_RECORD_MAX;
+}
+
 static bool parse_vm_or_end_line(struct listing *list, unsigned *vm_capacity, const char *line,
                                  const char *line_end, bool *saw_end_line, bool *no_memory)
 {
@@ -302,6 +317,9 @@ static bool parse_vm_or_end_line(struct listing *list, unsigned *vm_capacity, co
     if (starts_with(line, line_end, "end ")) {
         *saw_end_line = true;
         return parse_decimal(line + 4, (size_t)(line_end - line) - 4, &n) && n == list->n;
+    }
+    if (starts_with(line, line_end, "image ")) {
+        return list->n > 0 && parse_left_line(line + 6, line_end, &list->vm[list->n - 1], no_memory);
     }
     if (!starts_with(line, line_end, "vm ") || list->n >= EVENT_KV_MAX) {
         return false;

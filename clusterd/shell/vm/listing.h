@@ -26,7 +26,8 @@ struct listed_vm {
     /* Why an absent VM stopped; listed only on request. Empty if the cause is unknown or a cluster job
      * stopped it. */
     char cause[NAME_SIZE];
-    char *why; /* owned; describes `cause`, or why the state is unknown; or NULL */
+    char *why;       /* owned; describes `cause`, or why the state is unknown; or NULL */
+    struct buf left; /* an image list of the disks that it has left, and that have no marker (D19) */
 };
 
 struct listing {
