@@ -4,11 +4,13 @@ A set of disks is {target: Disk}. The UEFI variables count as the disk FIRMWARE.
 the test writes."""
 
 import dataclasses
+import json
 import os
 import threading
 import xml.etree.ElementTree as ET
 
 from changing import check
+from encrypted import KEY
 
 FIRMWARE = "firmware"
 BACKUPS = "/srv/vol2/backups"
@@ -34,9 +36,15 @@ done"""
 class Disk:
     data: bytes
     identity: object = dataclasses.field(default_factory=object)  # a later disk can have the same target
+    is_encrypted: bool = False
 
     def written(self, offset, data):
-        return Disk(self.data[:offset] + data + self.data[offset + len(data):], self.identity)
+        return dataclasses.replace(self, data=self.data[:offset] + data + self.data[offset + len(data):])
+
+    def is_readable_in(self, content):
+        """Only the random parts count, because the test's writes repeat one byte."""
+        samples = (self.data[offset:offset + 64] for offset in range(4096, len(self.data), 65536))
+        return any(sample in content for sample in samples if len(set(sample)) > 32)
 
 
 @dataclasses.dataclass
@@ -49,10 +57,14 @@ class Vm:
     points: list = dataclasses.field(default_factory=list)  # sets of disks, oldest first
     history: str = None  # the directory of the points
     replicated: bool = False
+    overlaid: set = dataclasses.field(default_factory=set)  # targets that may have an external snapshot
     old_files: dict = dataclasses.field(default_factory=dict)  # saved definitions, by the name and paths in them
 
     def drives(self):
         return sorted(set(self.disks) - {FIRMWARE})
+
+    def is_encrypted(self):
+        return any(disk.is_encrypted for disk in self.disks.values())
 
     def part_of_snapshot(self, name):
         """The disks of the snapshot that the VM still has."""
@@ -74,11 +86,38 @@ def pair_with_images(disks, paths):
     return [(paths[target], "", disk) for target, disk in disks.items()]
 
 
+def backing_chain(host, path):
+    """What qemu-img says of the image and of each backing file."""
+    return json.loads(host.run("qemu-img", "info", "-U", "--backing-chain", "--output=json", path).stdout)
+
+
+def decrypt(host, path, snapshot, target):
+    """An external snapshot's overlay is plain, above an encrypted backing file."""
+    chain, options = backing_chain(host, path), []
+    check(any(image.get("encrypted") for image in chain), f"{path} is not encrypted")
+    if snapshot:  # as in READ_IMAGES
+        chain[0]["filename"] = f"{target}.qcow2"
+        host.run("sh", "-ec", 'cp "$0" "$1"; dd if=/dev/zero of="$1" bs=8 seek=11 count=1 conv=notrunc', path,
+                 chain[0]["filename"])
+    for depth, image in enumerate(chain):
+        words = [f"driver={image['format']}", f"file.filename={image['filename']}"]
+        if image.get("encrypted"):
+            words.append("key-secret=key" if image["format"] == "luks" else "encrypt.key-secret=key")
+        options += ["backing." * depth + word for word in words]
+    if snapshot:
+        host.run("qemu-img", "snapshot", *KEY, "--image-opts", "-a", snapshot, ",".join(options), deadline_s=120)
+    host.run("qemu-img", "convert", "-U", *KEY, "--image-opts", "-O", "raw", ",".join(options), target, deadline_s=120)
+
+
 def compare_images(host, images):
     """IMAGES has (path, snapshot or "", Disk)."""
     copy = f"/run/image-{threading.get_ident()}"
-    host.run("sh", "-ec", READ_IMAGES, copy, *(word for image in images for word in image[:2]), deadline_s=120)
+    images = sorted(images, key=lambda image: image[2].is_encrypted)
+    host.run("sh", "-ec", READ_IMAGES, copy,
+             *(word for image in images if not image[2].is_encrypted for word in image[:2]), deadline_s=120)
     for number, (path, snapshot, disk) in enumerate(images):
+        if disk.is_encrypted:
+            decrypt(host, path, snapshot, f"{copy}-{number}")
         seen = host.file(f"{copy}-{number}").read_bytes()
         if seen != disk.data:
             raise AssertionError(f"{path} {snapshot} has {len(seen)} bytes, and the model {len(disk.data)}; "
@@ -111,10 +150,13 @@ def list_points(site, vm):
 
 
 def compare_points(site, vm):
-    """The firmware state of a point is compared when it is restored."""
+    """The firmware state of a point, and its encrypted disks, are compared when it is restored."""
     listed, images = list_points(site, vm), []
     check(len(listed) == len(vm.points), f"{vm.name} must have {len(vm.points)} recovery points: {listed}")
     for point, disks in zip(listed, vm.points, strict=True):
         images += pair_with_images({target: disk for target, disk in disks.items() if target != FIRMWARE},
                                    {os.path.basename(path).split(".")[0]: path for path in point["images"]})
-    compare_images(site.host("node1"), images)
+    host = site.host("node1")
+    for path, _, disk in images:
+        check(not (disk.is_encrypted and disk.is_readable_in(host.file(path).read_bytes())), f"{path} is plain")
+    compare_images(host, [image for image in images if not image[2].is_encrypted])
