@@ -52,6 +52,7 @@ agents_VirtualMachine_SOURCES += \
 	agents/vm/rbd_lock.c agents/vm/rbd_lock.h \
 	agents/vm/snapshots.c agents/vm/snapshots.h \
 	agents/vm/switches.c agents/vm/switches.h \
+	agents/vm/unmarked.c agents/vm/unmarked.h \
 	agents/vm/update.c \
 	agents/vm/vm.c agents/vm/vm.h
 

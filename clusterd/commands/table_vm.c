@@ -73,7 +73,7 @@ const struct command vm_commands[] = {
      .details = "The stored domain XML tracks changes to the running VM: attached devices, media, memory, "
                 "vCPUs, and disk images changed by a snapshot or `virsh blockcommit --pivot`. A change is "
                 "stored within a second, provided that the node has quorum. If the VM crashes before that, "
-                "it restarts with its previous definition.",
+                "it restarts with its previous definition, but never from a disk that it has left.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS, .level = ACCESS_VIEW},
              {.option = "domain", .key = "xml",
               .help = "print only the domain XML; with --json or --xml, add the domain XML to the normal "

@@ -165,6 +165,8 @@
       "The 'update' action then leaves a new memory size pending.")                                           \
     X(image_marks, OCF_BOOLEAN, "0", false, false, "write marker files beside the images",                    \
       "A snapshot revert or disk switch that is interrupted then prevents a start from outdated images.")     \
+    X(unmarked, OCF_BOOLEAN, "0", false, false, "list the left disks that have no marker",                    \
+      "The 'inventory' action then lists the disks that a VM has left and that no shared storage records.")   \
     X(disks_moved, OCF_BOOLEAN, "0", false, false, "the VM has just switched to new disk files",              \
       "The 'resume' action then also updates the paths in libvirt's snapshot metadata.")                      \
     X(remote_uri, OCF_STRING, NULL, false, false, "libvirt URI of a host outside the cluster",                \
