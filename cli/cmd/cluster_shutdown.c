@@ -54,6 +54,13 @@ static void print_stops(struct json_object *stops)
                    out_bool(stop, "measured") ? "" : " (not measured)");
     }
     table_print(t, 0);
+    for (size_t i = 0; i < out_length(stops); i++) {
+        struct json_object *stop = json_object_array_get_idx(stops, i);
+
+        if (!out_is_null(stop, "why")) {
+            printf("%s: %s\n", out_text(stop, "vm"), out_text(stop, "why"));
+        }
+    }
 }
 
 static void print_plan(struct json_object *document)

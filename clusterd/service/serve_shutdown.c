@@ -35,6 +35,9 @@ static struct json_object *planned_stop(const struct state *s, const struct vm *
     put_int(o, "begins_ms", (int64_t)f->begin_ms);
     put_int(o, "takes_ms", (int64_t)f->takes_ms);
     put_bool(o, "measured", f->measured);
+    if (s->shutdown.save && shutdown_protects_generation_id(s, vm)) {
+        put_text(o, "why", "it is not saved, because a restore would change its generation ID");
+    }
     return o;
 }
 

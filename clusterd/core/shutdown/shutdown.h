@@ -68,6 +68,9 @@ void shutdown_filter_notice(const struct apply *a, const struct op *vm_op, struc
 
 /* Chooses the VMs that --save saves: by priority, as long as time and space last. */
 void shutdown_plan_saves(struct state *s);
+/* Whether the VM is not saved, because its restore would renew its generation ID. Domain controllers that all
+ * see a new ID together stop replicating. */
+bool shutdown_protects_generation_id(const struct state *s, const struct vm *vm);
 /* Returns how long the job may still take, counted from the last entry, or UINT32_MAX. */
 uint32_t shutdown_job_limit_ms(const struct state *s, struct vm *vm, enum job_kind kind);
 /* Shortens the timeouts of running jobs to that limit. */

@@ -11,6 +11,8 @@
 #define RESCUE_MS      660000
 #define STOP_MARGIN_MS 10000 /* a guest may need twice its measured time, plus this */
 
+#define GENERATION_ID_LEVEL 11
+
 enum shutdown_timer { TIMER_DEADLINE, TIMER_WAIT };
 
 /* ---- what a VM needs ---- */
@@ -62,10 +64,15 @@ static int64_t time_left_ms(const struct state *s)
 
 /* ---- saves ---- */
 
+bool shutdown_protects_generation_id(const struct state *s, const struct vm *vm)
+{
+    return s->level >= GENERATION_ID_LEVEL && vm_has_generation_id(vm) && !vm->suspended;
+}
+
 static bool can_be_saved(const struct state *s, const struct vm *vm)
 {
     return vm->claims == 1 && vm->wanted == WANT_RUNNING && vm->saved.tag == 0 && vm_savable(s, vm) &&
-           !place_has_rule(vm, RULE_GUESTS); /* G1 */
+           !shutdown_protects_generation_id(s, vm) && !place_has_rule(vm, RULE_GUESTS); /* G1 */
 }
 
 /* The saves share the volume's bandwidth. They may use half of the time, so that a VM whose save fails can
