@@ -77,9 +77,10 @@ const struct command cluster_commands[] = {
                 "VMs. See docs/power-failures.md.",
      .arg = {{.option = "by", .value = "DURATION", .type = ARG_DURATION, .key = "by_ms",
               .help = "have the hosts off within this time, such as 5m, and kill the guests that are too slow "
-                      "(default: each VM gets its stop_timeout_ms)"},
+                      "(default: each guest gets as long as in `clusterctl vm stop`)"},
              {.option = "save", .key = "save",
-              .help = "save the VMs instead, as far as time and space allow; guest clusters are shut down"},
+              .help = "save the VMs instead, as far as time and space allow; guest clusters, and running VMs "
+                      "with a generation ID, are shut down"},
              {.option = "dry-run", .help = "only show the order and the time needed"}}},
     {.name = "cluster create",
      .summary = "create the cluster even though some nodes in corosync.conf are offline",

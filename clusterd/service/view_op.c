@@ -1,5 +1,6 @@
 /* view_op.c - builds the JSON documents for operations. */
 #include "core/op/disk_change.h"
+#include "core/op/stop_wait.h"
 #include "service/view_impl.h"
 
 #include <stdio.h>
@@ -323,12 +324,17 @@ static void put_vms_blocking_drain_and_hints(const struct view *v, const struct 
     core_waits_free(waits);
 }
 
-/* Adds what a VM's operation is waiting for, or null while a job is running. */
+/* Adds what a VM's operation is waiting for. While a job runs, that can only be a writing guest. */
 static void put_operation_wait_reason(const struct view *v, const struct op *op, struct json_object *o)
 {
     const struct vm *vm = state_vm(v->s, op->subject);
+    char text[TEXT_SIZE];
     struct waits *waits;
 
+    if (vm != NULL && vm->op == op->id && stop_wait_describe(v->s, vm, op, text)) {
+        view_put_text(o, "waits", text);
+        return;
+    }
     if (vm == NULL || vm->op != op->id || vm->job != 0) {
         view_put_text(o, "waits", NULL);
         return;

@@ -644,6 +644,7 @@ static void read_params(struct agent *a, const struct run_spec *spec)
     const char *target = param(spec, a->act == ACT_MIGRATE ? "CRM_meta_migrate_target" : "host");
 
     a->force = strcmp(param(spec, "force"), "1") == 0;
+    a->spares_writing = strcmp(param(spec, "spare_writing"), "1") == 0;
     a->endings = param(spec, "ended")[0] != '\0';
     a->detail = strcmp(param(spec, "detail"), "1") == 0;
     a->stays_paused = strcmp(param(spec, "stay_paused"), "1") == 0;

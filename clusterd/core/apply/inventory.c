@@ -1,5 +1,6 @@
 /* inventory.c - applies inventories, in which a node reports the state of its VMs (C3). */
 #include "core/fence/disk_fence.h"
+#include "core/op/stop_wait.h"
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
 #include "core/site/site.h"
@@ -10,7 +11,8 @@
 
 bool vm_shut_down(struct vm *vm, uint64_t op)
 {
-    if (vm->wanted == WANT_RUNNING && vm->op == op && pending_definition_end_install(vm)) {
+    if (vm->wanted == WANT_RUNNING && vm->op == op &&
+        (pending_definition_end_install(vm) || stop_wait_expects_power_off(vm))) {
         return true;
     }
     if (vm->wanted != WANT_RUNNING || vm->op != op || vm->set.on_guest_shutdown != 0) {
@@ -53,10 +55,13 @@ void vm_count_restart(struct apply *a, struct vm *vm)
 static void handle_unexpected_vm_stop(struct apply *a, const struct node *n, struct vm *vm,
                                       const char *reported_state)
 {
-    if (vm->wanted != WANT_RUNNING ||
-        (strcmp(reported_state, "shutdown") == 0 &&
+    if (vm->wanted != WANT_RUNNING) {
+        stop_wait_clear(vm);
+        return;
+    }
+    if ((strcmp(reported_state, "shutdown") == 0 &&
          vm_shut_down_between_jobs(a->s, vm, n->id, vm_move_waits(a->s, vm))) ||
-        vm->op != 0) {
+        vm->op != 0 || stop_wait_expects_power_off(vm)) {
         return;
     }
     tally_record_vm_outage_start(a, vm);

@@ -16,6 +16,7 @@
 #include "core/network/network.h"
 #include "core/op/disk_change.h"
 #include "core/op/op.h"
+#include "core/op/stop_wait.h"
 #include "core/op/storage_firmware.h"
 #include "core/vm/processor.h"
 #include "core/rolling/drill.h"
@@ -29,21 +30,22 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define QUICK_JOB_MS 30000u /* resume, reset, probe, mounts: seconds at most */
-#define MOUNT_MS     120000u
-#define LOSS_MIB_S   50                        /* of memory that a slow network moves in a second */
-#define COPY_MS      (UINT32_C(10) * 86400000) /* disks: as long as it goes on; agents take no more than 10^9 */
+#define QUICK_JOB_MS   30000u /* resume, reset, probe, mounts: seconds at most */
+#define FORCED_STOP_MS 90000u
+#define MOUNT_MS       120000u
+#define LOSS_MIB_S     50                        /* of memory that a slow network moves in a second */
+#define COPY_MS        (UINT32_C(10) * 86400000) /* disks: as long as it goes on; agents take no more than 10^9 */
 
 #define ALLOWANCE_MIN_MS 10000 /* the timeouts already leave this much */
 #define ALLOWANCE_MAX_MS 86400000
 
-static uint32_t job_timeout_ms(const struct state *s, enum job_time time, const struct vm *vm)
+static uint32_t job_timeout_ms(const struct state *s, enum job_time time, const struct vm *vm, bool forced)
 {
     switch (time) {
     case TIME_START:
         return vm->set.start_timeout_ms;
-    case TIME_STOP:
-        return vm->set.stop_timeout_ms;
+    case TIME_STOP: /* a short time for the guest must not cut off the kill on a busy host */
+        return MAX(vm->set.stop_timeout_ms, forced && s->level >= STOP_WAIT_LEVEL ? FORCED_STOP_MS : 0);
     case TIME_MOVE:
         return vm->set.migrate_timeout_ms;
     case TIME_COPY:
@@ -733,7 +735,8 @@ int apply_job(struct apply *a)
     j->op = row->subject == OF_VM ? vm->op : e->id;
     j->loss = row->bars_node || kind == JOB_ALERT ? e->index : 0;
     j->flags = e->flags;
-    j->timeout_ms = job_timeout_ms(a->s, time, vm) + large_vm_allowance_ms(a->s, kind, vm);
+    j->timeout_ms =
+        job_timeout_ms(a->s, time, vm, (e->flags & EVF_FORCE) != 0) + large_vm_allowance_ms(a->s, kind, vm);
     j->timeout_ms = loss_move_ms(a->s, vm, bounded_ms(a->s, e->node, j->timeout_ms));
     within = event_get_u64(e, "within_ms", j->timeout_ms);
     if ((e->flags & EVF_FORCE) == 0) {
@@ -741,6 +744,9 @@ int apply_job(struct apply *a)
     }
     j->timeout_ms = within < j->timeout_ms ? (uint32_t)within : j->timeout_ms;
     text_copy(j->subject, sizeof j->subject, e->subject);
+    if (row->subject == OF_VM) {
+        stop_wait_record_job(vm, j);
+    }
     if (event_get(e, "network") != NULL) {
         text_copy(j->network, sizeof j->network, event_get(e, "network"));
         network_record_on_op(a->s, j->op, j->network);

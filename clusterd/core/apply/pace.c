@@ -35,10 +35,12 @@ void pace_learn_fence(struct apply *a, struct node *n)
     }
 }
 
-/* A guest that had to be killed would have needed longer, perhaps its whole timeout. */
+/* A guest that had to be killed or waited for has needed at least its whole timeout. */
 static void learn_stop(const struct apply *a, struct vm *vm, const struct op *o)
 {
-    uint32_t ms = event_get(a->e, "killed") != NULL ? vm->set.stop_timeout_ms : job_duration_ms(a, o);
+    bool was_slow =
+        event_get(a->e, "killed") != NULL || (vm->stop_wait.op == o->id && vm->stop_wait.rounds > 0);
+    uint32_t ms = was_slow ? vm->set.stop_timeout_ms : job_duration_ms(a, o);
 
     vm->pace.stop_ms = ms != 0 ? ms : 1;
 }

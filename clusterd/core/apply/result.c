@@ -19,6 +19,7 @@
 #include "core/network/network.h"
 #include "core/op/disk_change.h"
 #include "core/op/op.h"
+#include "core/op/stop_wait.h"
 #include "core/rolling/drill.h"
 #include "core/vm/processor.h"
 #include "core/vm/last_run.h"
@@ -406,7 +407,7 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
         return;
     }
     if (copy_result(a, vm, j) || images_handle_job_result(a, vm, j) ||
-        resume_handle_crashed_guest(a, vm, j)) {
+        resume_handle_crashed_guest(a, vm, j) || stop_wait_record_job_result(a, vm, j)) {
         return;
     }
     why = vm_failure(a, vm, j);

@@ -1,5 +1,6 @@
 /* vm.c - the fields of a VM and of its replica (field.h). A VM's settings have their table in options.h. */
 #include "core/codec/codec.h"
+#include "core/op/stop_wait.h"
 #include "core/vm/backup.h"
 #include "core/vm/images.h"
 #include "core/vm/processor.h"
@@ -499,6 +500,8 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, room.displaced_in), .level = 10},
     {MEMBER(vm, room.displaced_by), .level = 10, .use = IN_JSON, .name = "displaced_by"},
     {MEMBER(vm, unstored), .level = 11},
+    {MEMBER(vm, stop_wait.op), .level = STOP_WAIT_LEVEL},
+    {MEMBER(vm, stop_wait.rounds), .level = STOP_WAIT_LEVEL},
 };
 const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};
 

@@ -31,3 +31,11 @@ enum cancel_effect cancel_effect_on_job(const struct state *s, const struct job 
                ? CANCEL_INTERRUPTS
                : CANCEL_AWAITS_STEP;
 }
+
+bool cancel_shutdown_is_overtaken(const struct state *s, const struct job *j)
+{
+    const struct vm *vm = j->kind == JOB_STOP ? state_vm(s, j->subject) : NULL;
+    const struct op *o = vm != NULL && vm->op != j->op ? state_op(s, vm->op) : NULL;
+
+    return o != NULL && o->kind == OP_STOP && (o->flags & ~j->flags & EVF_FORCE) != 0;
+}

@@ -16,5 +16,7 @@ enum cancel_effect {
 };
 
 enum cancel_effect cancel_effect_on_job(const struct state *s, const struct job *j);
+/* Whether the job waits for a guest to shut down, although a forced stop has replaced its operation. */
+bool cancel_shutdown_is_overtaken(const struct state *s, const struct job *j);
 
 #endif

@@ -5,6 +5,7 @@
 #include "core/vm/images.h"
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
+#include "core/op/stop_wait.h"
 #include "core/vm/processor.h"
 #include "core/rolling/drill.h"
 
@@ -16,7 +17,8 @@
 enum op_kind vm_preferred_move_kind(const struct decide *d, const struct vm *vm)
 {
     if (vm->fixed[0] != '\0' || vm_cpu_rules_out_all_targets(d->s, vm, d->open) ||
-        vm_holds_last_copy_of_image(d->s, vm, NULL) || freeze_blocks_vm(d->s, vm)) {
+        vm_holds_last_copy_of_image(d->s, vm, NULL) || freeze_blocks_vm(d->s, vm) ||
+        stop_wait_left_vm_running(vm)) {
         return OP_NONE;
     }
     if (!vm->suspended && vm->set.migration != MIG_NONE && vm_stuck_live(vm) == NULL &&
@@ -149,6 +151,9 @@ bool drain_may_shut_down(const struct decide *d, const struct vm *vm, const stru
     if (freeze_blocks_vm(d->s, vm)) { /* the shutdown would end in a kill */
         return false;
     }
+    if (stop_wait_is_over(vm) && drain->phase == DRAIN_HOST_STAYS && drain->by_ms == 0) {
+        return false;
+    }
     if (rolling_owns_drain(d->s, drain) && !rolling_may_stop_vm(d->s, vm)) { /* N8 */
         return false;
     }
@@ -261,6 +266,9 @@ const char *why_vm_cannot_leave_node(const struct decide *d, const struct vm *vm
     }
     if (vm_is_frozen(vm)) {
         return condition_text(vm->condition);
+    }
+    if (stop_wait_is_over(vm)) {
+        return "its guest was asked to shut down, but has kept running and writing";
     }
     if (vm->fixed[0] != '\0') {
         return vm->fixed;

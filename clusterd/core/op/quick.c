@@ -5,6 +5,7 @@
 #include "core/exclusive/exclusive_move.h"
 #include "core/guest/guest.h"
 #include "core/op/op.h"
+#include "core/op/stop_wait.h"
 #include "core/vm/xml_facts.h"
 #include "core/volume/lock_test.h"
 
@@ -12,6 +13,11 @@ static int check_quick_migration_allowed(struct apply *a, const struct vm *vm)
 {
     if (check_savable(a, vm) != 0 || member_check_pause_allowed(a, vm, "moved by quick migration") != 0) {
         return a->out->rc;
+    }
+    if (stop_wait_left_vm_running(vm)) {
+        (void)reject(a, RC_REFUSED, "VM '%s' should be stopped, so it would not be restored", vm->name);
+        advise(a, "to keep it running: clusterctl vm start %s", vm->name);
+        return RC_REFUSED;
     }
     return vm_moves_saved(a->s, vm)
                ? 0

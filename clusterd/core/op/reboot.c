@@ -1,6 +1,7 @@
 /* reboot.c - `vm reboot`: shuts the guest down and starts the VM again, which applies its pending changes. */
 #include "core/op/disk_change.h"
 #include "core/op/op.h"
+#include "core/op/stop_wait.h"
 #include "core/placement/impl.h"
 #include "core/vm/images.h"
 #include "core/vm/readiness.h"
@@ -101,7 +102,7 @@ static void decide_vm_reboot_step(struct decide *d, const struct vm *vm, const s
                     why);
         decide_op_failed(d, o, text);
     } else {
-        (void)decide_emit_job(d, vm, JOB_STOP, o->from, "a reboot of the VM was requested");
+        (void)stop_wait_decide_shutdown(d, vm, o, o->from, "a reboot of the VM was requested");
     }
 }
 

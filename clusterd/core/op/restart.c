@@ -5,6 +5,7 @@
 #include "common/ipc.h"
 #include "core/vm/images.h"
 #include "core/op/op.h"
+#include "core/op/stop_wait.h"
 
 /* Rejects the command unless the operator has confirmed the restart with --restart. This runs after all
  * other checks, so the operator is asked to confirm only a restart that can happen. */
@@ -31,7 +32,7 @@ static void emit_shutdown_job(struct decide *d, const struct vm *vm, const struc
         return;
     }
     text_format(text, sizeof text, "shutting down the VM to start it on another node; %.300s", why);
-    e = decide_emit_job(d, vm, JOB_STOP, o->from, text);
+    e = stop_wait_decide_shutdown(d, vm, o, o->from, text);
     if (e != NULL) {
         e->to = to; /* reserves the capacity */
     }

@@ -2,6 +2,7 @@
 #include "core/vm/condition.h"
 #include "core/vm/images.h"
 #include "core/op/op.h"
+#include "core/op/stop_wait.h"
 #include "core/op/storage_firmware.h"
 #include "core/room/room.h"
 #include "core/shutdown/shutdown.h"
@@ -58,6 +59,21 @@ static bool stop_kills_frozen_vm(const struct apply *a, const struct vm *vm, con
     return o->kind != OP_STORAGE && vm->abroad == ABROAD_NO && vm->claim[0].placeholders == PLACEHOLDERS_NONE;
 }
 
+/* Whether this forced stop replaces operation `o`, which waits for the guest to shut down. */
+static bool stop_overtakes_shutdown(const struct apply *a, const struct vm *vm, const struct op *o)
+{
+    const struct job *j = state_job(a->s, vm->job);
+
+    if (a->s->level < STOP_WAIT_LEVEL || (a->e->flags & (EVF_FORCE | EVF_SAVE)) != EVF_FORCE) {
+        return false;
+    }
+    if (j != NULL && j->kind == JOB_STOP && (j->flags & EVF_FORCE) != 0) {
+        return false;
+    }
+    return (o->kind == OP_STOP || op_row(o->kind)->restarts) && (o->flags & EVF_FORCE) == 0 &&
+           (j == NULL || j->kind == JOB_STOP || j->kind == JOB_PROBE);
+}
+
 static bool stop_replaces_op(const struct apply *a, const struct vm *vm, const struct op *o)
 {
     /* Asking the operator to cancel a migration that a drain or failback has queued would not help, because
@@ -66,7 +82,7 @@ static bool stop_replaces_op(const struct apply *a, const struct vm *vm, const s
 
     return (vm->job == 0 && (o->kind == OP_START || queued_by_parent)) ||
            stop_cancels_running_start(a, vm, o) || stop_cancels_storage_migration(a, vm, o) ||
-           stop_kills_frozen_vm(a, vm, o);
+           stop_kills_frozen_vm(a, vm, o) || stop_overtakes_shutdown(a, vm, o);
 }
 
 static int refuse_to_shut_down_frozen_vm(struct apply *a, const struct vm *vm)
@@ -133,14 +149,19 @@ static void revert_wanted_state_after_stop(struct vm *vm, bool cancelled)
 {
     if (cancelled && vm->claims != 0) {
         vm_set_wanted_running(vm);
+        stop_wait_clear(vm);
     }
 }
 
 /* The agent announces a kill before it knows that QEMU has exited. */
 static void handle_vm_stop_end(struct apply *a, const struct op *o)
 {
+    struct vm *vm = state_vm(a->s, o->subject);
+
     if (o->state != OPS_DONE) {
         state_op(a->s, o->id)->warning[0] = '\0';
+    } else if (vm != NULL) {
+        stop_wait_clear(vm);
     }
 }
 
@@ -148,9 +169,6 @@ static const char *stop_job_reason(const struct state *s, const struct op *o)
 {
     const struct op *parent = state_op(s, o->parent);
 
-    if (o->tries != 0) {
-        return "the previous stop attempt failed; forcing the VM off";
-    }
     if ((o->flags & EVF_CHECK) != 0 || shutdown_owns_op(s, o) || room_owns_op(s, o)) {
         return o->why;
     }
@@ -159,10 +177,23 @@ static const char *stop_job_reason(const struct state *s, const struct op *o)
                : "a stop of the VM was requested";
 }
 
+/* A failed attempt does not show that the guest is idle, unless its agent has announced a kill. */
+static bool failure_leads_to_force(const struct state *s, const struct vm *vm, const struct op *o)
+{
+    return o->tries != 0 && (o->warning[0] != '\0' || !stop_wait_applies(s, vm, o));
+}
+
+static void decide_forced_stop(struct decide *d, const struct vm *vm, const char *why)
+{
+    struct event *e = decide_emit_job(d, vm, JOB_STOP, vm->claim[0].node, why);
+
+    if (e != NULL) {
+        e->flags = EVF_FORCE;
+    }
+}
+
 static void decide_vm_stop_step(struct decide *d, const struct vm *vm, const struct op *o)
 {
-    struct event *e;
-
     if (vm->claims == 0) {
         if (vm->saved.tag != 0 && (vm->saved.consumed || (o->flags & EVF_FORCE) != 0)) {
             decide_emit_vm(d, vm, EV_VOID,
@@ -174,11 +205,12 @@ static void decide_vm_stop_step(struct decide *d, const struct vm *vm, const str
         }
     } else if (op_is_spent(o)) {
         decide_op_failed(d, o, "");
+    } else if (failure_leads_to_force(d->s, vm, o)) {
+        decide_forced_stop(d, vm, "the previous stop attempt failed; forcing the VM off");
+    } else if ((o->flags & EVF_FORCE) != 0) {
+        decide_forced_stop(d, vm, stop_job_reason(d->s, o));
     } else {
-        e = decide_emit_job(d, vm, JOB_STOP, vm->claim[0].node, stop_job_reason(d->s, o));
-        if (e != NULL) {
-            e->flags = o->tries ? EVF_FORCE : o->flags & EVF_FORCE;
-        }
+        (void)stop_wait_decide_shutdown(d, vm, o, vm->claim[0].node, stop_job_reason(d->s, o));
     }
 }
 

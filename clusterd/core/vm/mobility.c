@@ -16,6 +16,7 @@
 #include "core/volume/lost_path.h"
 #include "core/op/disk_change.h"
 #include "core/op/op.h"
+#include "core/op/stop_wait.h"
 #include "core/rolling/drill.h"
 #include "core/room/room.h"
 #include "core/site/site.h"
@@ -308,7 +309,7 @@ static bool owner_soon(const struct decide *d, const struct vm *vm)
 static bool priority_allows_restart(const struct vm *vm)
 {
     return vm->set.priority != PRIO_NONE || vm_is_saved(vm) || vm->shutdown.restarts ||
-           vm->room.displaced_in != 0;
+           vm->room.displaced_in != 0 || stop_wait_expects_power_off(vm);
 }
 
 bool vm_comes_back(const struct vm *vm)
@@ -483,6 +484,11 @@ static void without_op(struct decide *d, const struct vm *vm)
     if (vm->wanted == WANT_RUNNING && c->obs == OBS_PAUSED && !vm->wait &&
         (vm_is_halted(vm) || !decide_paused(d)) && !vm_may_be_at_site(vm)) {
         (void)decide_emit_begin(d, vm, OP_START, 0, c->node, c->node, why_resumed(vm));
+    } else if (stop_wait_left_vm_running(vm)) {
+        decide_note(d,
+                    "the guest was asked to shut down, but has kept running and writing; to power it off: "
+                    "clusterctl vm stop --force %s",
+                    vm->name);
     } else if ((vm->wanted == WANT_STOPPED || vm->wanted == WANT_SAVED) && !vm->wait) {
         struct event *e =
             decide_emit_begin(d, vm, OP_STOP, 0, c->node, 0, "the VM is running but should be stopped");
@@ -625,9 +631,10 @@ static void go_without(struct decide *d, const struct vm *vm, const struct op *o
 
     vm_why_unheard(d, node, why);
     if (o != NULL && o->kind == OP_STOP && runs != NULL && !o->cancel && o->tries == 0) {
-        (void)decide_emit_job(d, vm, JOB_STOP, runs->node,
-                              "stopping the VM on the node where it is known to run, without waiting for "
-                              "another node that cannot report whether it has a copy");
+        (void)stop_wait_decide_shutdown(
+            d, vm, o, runs->node,
+            "stopping the VM on the node where it is known to run, without waiting for "
+            "another node that cannot report whether it has a copy");
     } else if (o != NULL && o->kind == OP_STOP && decide_ready(d, vm->claim[0].node)) {
         decide_vm_op(d, vm, o);
     } else if (o != NULL) {
@@ -666,6 +673,9 @@ void decide_vm(struct decide *d, const struct vm *vm)
                         ? "the %s task on node '%s' is in progress, but the node cannot report the result: %s"
                         : "the %s action on node '%s' is in progress",
                     job_noun(j->kind), decide_node_name(d, j->node), mute);
+        if (mute == NULL && o != NULL && stop_wait_describe(d->s, vm, o, text)) {
+            decide_note(d, "%s", text);
+        }
         if (mute == NULL && vm_is_frozen(vm) && !frozen_vm_must_be_killed(d->s, vm)) {
             decide_to_leave_frozen_vm(d, vm, NULL);
         }

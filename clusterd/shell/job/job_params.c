@@ -134,6 +134,9 @@ static void put_stop_params(struct vm_call *c)
     if (job_has_flag(c, EVF_FORCE)) {
         params_put(&c->param, VM_PARAM(force), "1");
     }
+    if (job_has_flag(c, EVF_PATIENT)) {
+        params_put(&c->param, VM_PARAM(spare_writing), "1");
+    }
 }
 
 /* If the VM moves to another site with its memory, its last writes must arrive there before its QEMU exits

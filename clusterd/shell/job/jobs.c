@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "core/exclusive/exclusive_move.h"
+#include "core/op/cancel.h"
 #include "core/guest/guest.h"
 #include "core/rolling/rolling.h"
 #include "core/vm/condition.h"
@@ -316,6 +317,8 @@ static void abort_job_if_futile(struct jobs *js, struct run *r)
         abort_job(js, r, "the deadline of the cluster shutdown leaves no more time");
     } else if (vm != NULL && job_delays_kill(js, r, vm)) {
         abort_job(js, r, "the VM is frozen, and a forced stop was requested");
+    } else if (cancel_shutdown_is_overtaken(st, &r->job)) {
+        abort_job(js, r, "a forced stop was requested");
     } else if (o != NULL && job_row(r->job.kind)->time == TIME_COPY && o->state >= OPS_DONE) {
         abort_job(js, r, "its operation has ended");
     }

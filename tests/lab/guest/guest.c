@@ -8,7 +8,8 @@
  * The power button ends the guest. Where it has a channel for a guest agent, a process answers there. After
  * its reply to "lab-hang" that process is stopped with the channel open, and the guest does nothing any more.
  * After "lab-slow-freeze" a freeze takes SLOW_S seconds. After "lab-fail-freeze" the next one fails. After
- * "lab-windows" the agent names Windows as the OS.
+ * "lab-windows" the agent names Windows as the OS. After "lab-update" the guest ignores its power button, and
+ * "lab-power-off" ends it.
  *
  * lab-guest NAME COLLECTOR PORT DIRTY-MIB-PER-SECOND DISKS PACE FULL-MIB
  * PACE: ticks and writes come so many times more seldom, where many guests share few processors.
@@ -279,6 +280,8 @@ static void reply(int fd, const char *line)
     }
 }
 
+#define UPDATING "/updating"
+
 /* Each request is a line. */
 static void agent(const char *path)
 {
@@ -295,6 +298,10 @@ static void agent(const char *path)
         reply(fd, line);
         if (strstr(line, "lab-sleep") != NULL)
             suspend_to_ram();
+        if (strstr(line, "lab-update") != NULL)
+            (void)mkdir(UPDATING, 0700);
+        if (strstr(line, "lab-power-off") != NULL)
+            reboot(RB_POWER_OFF);
         if (strstr(line, "lab-hang") != NULL) { /* libvirt has its reply, and so suspects nothing */
             *hangs = true;
             raise(SIGSTOP);
@@ -401,7 +408,8 @@ static void power_button(int fd)
 {
     struct input_event event;
 
-    if (read(fd, &event, sizeof(event)) == sizeof(event) && event.type == EV_KEY && event.code == KEY_POWER) {
+    if (read(fd, &event, sizeof(event)) == sizeof(event) && event.type == EV_KEY && event.code == KEY_POWER &&
+        access(UPDATING, F_OK) != 0) {
         fprintf(stderr, "lab-guest: power button\n");
         sync();
         reboot(RB_POWER_OFF);
