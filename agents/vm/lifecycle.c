@@ -34,6 +34,7 @@
 #include "vm/disk_defaults.h"
 #include "vm/failed_guest.h"
 #include "vm/firmware.h"
+#include "vm/guest_writes.h"
 #include "vm/image_marks.h"
 #include "vm/images.h"
 #include "vm/installer_key.h"
@@ -336,12 +337,34 @@ static int fail_undead(int pid)
                     vm.name, pid);
 }
 
+/* Whether the VM must be left running. dom is NULL if libvirt does not answer. */
+static bool is_spared(virDomainPtr dom)
+{
+    enum virt_state state = dom != NULL ? virt_state(dom) : VIRT_UNKNOWN;
+
+    if (!ocf_bool("spare_writing") || ocf_bool("force") || state == VIRT_PAUSED || state == VIRT_CRASHED) {
+        return false;
+    }
+    return guest_may_be_writing(dom) && qemu_find(vm.uuid) != 0;
+}
+
+static int fail_spared(void)
+{
+    ocf_say("writing: yes");
+    return ocf_fail(OCF_ERR_GENERIC,
+                    "the guest has not shut down yet, and keeps running because it is still writing");
+}
+
 /* A libvirtd that hangs must not keep the VM alive (S2). That nothing of it comes back only libvirtd can say.
  */
 static int end_without_libvirt(void)
 {
-    int pid = end_by_signal();
+    int pid;
 
+    if (is_spared(NULL)) {
+        return fail_spared();
+    }
+    pid = end_by_signal();
     return pid ? fail_undead(pid) : OCF_SUCCESS;
 }
 
@@ -362,6 +385,9 @@ static bool shut_down(virDomainPtr dom, long until)
         }
         if (bounded_cancelled() || virt_state(dom) != VIRT_RUNNING) {
             break; /* a paused guest hears nothing, and must not be resumed for it (S7) */
+        }
+        if (ocf_bool("spare_writing")) {
+            guest_writes_sample(dom);
         }
         action_record_action_in_lock_file();
         if (virt_is_sleeping(dom)) {
@@ -392,11 +418,12 @@ static void power_off(virDomainPtr dom)
 static char *last_xml; /* of the VM that is being stopped; owned */
 
 /* One try through libvirt. OCF_SUCCESS: it is gone; OCF_NOT_RUNNING: it is not, or libvirt went away: try
- * again. */
+ * again; OCF_ERR_GENERIC: it is spared. */
 static int stop_in(virConnectPtr conn, long until)
 {
     AUTO_DOMAIN virDomainPtr dom = NULL;
     int found = virt_find(conn, vm.uuid, &dom);
+    bool spared = found < 0 && is_spared(NULL);
 
     if (found > 0) {
         last_xml = last_xml ? last_xml : virDomainGetXMLDesc(dom, 0);
@@ -405,8 +432,14 @@ static int stop_in(virConnectPtr conn, long until)
             snapshots_save_before_stop(dom);
         }
         if (!shut_down(dom, until) && !bounded_cancelled()) {
-            power_off(dom);
+            spared = is_spared(dom);
+            if (!spared) {
+                power_off(dom);
+            }
         }
+    }
+    if (spared) {
+        return ocf_now_ms() >= until ? OCF_ERR_GENERIC : OCF_NOT_RUNNING;
     }
     if (found == 0 || ocf_now_ms() >= until) {
         (void)end_by_signal();
@@ -441,17 +474,19 @@ static int stop(struct action *a)
     long until = ocf_now_ms() + (ocf_bool("force") ? 0 : grace_ms());
     int rc = OCF_NOT_RUNNING;
 
-    while (rc != OCF_SUCCESS && ocf_left_ms() > 0 && !bounded_cancelled()) {
+    while (rc == OCF_NOT_RUNNING && ocf_left_ms() > 0 && !bounded_cancelled()) {
         virConnectPtr conn;
 
         (void)err_set(&a->error, RC_FAILED, "libvirt still lists the VM");
         if (virt_open(ocf_get("hypervisor"), false, &conn, &a->error) == RC_OK) {
             rc = stop_in(conn, until);
             (void)virConnectClose(conn);
+        } else if (ocf_now_ms() >= until && is_spared(NULL)) {
+            rc = OCF_ERR_GENERIC;
         } else if (ocf_now_ms() >= until) {
             (void)end_by_signal();
         }
-        if (rc != OCF_SUCCESS) {
+        if (rc == OCF_NOT_RUNNING) {
             ocf_sleep_ms(RETRY_MS); /* libvirtd may be restarting */
         }
     }
@@ -460,6 +495,9 @@ static int stop(struct action *a)
     }
     free(last_xml);
     last_xml = NULL;
+    if (rc == OCF_ERR_GENERIC) {
+        return fail_spared();
+    }
     return rc == OCF_SUCCESS ? rc : fail_stop(a->error.msg);
 }
 
@@ -472,6 +510,9 @@ static int prepare_stop(struct action *a)
     a->row.last_resort.ms = ocf_bool("force") ? ocf_left_ms() - soon : force_ms() / 2;
     /* S2: neither must an agent that hangs, such as a migration towards a host that was cut off. */
     a->row.last_resort.without_lock = ocf_bool("force");
+    if (ocf_bool("spare_writing")) {
+        guest_writes_sample(NULL); /* also for the last resort, which runs in this process */
+    }
     return OCF_SUCCESS;
 }
 

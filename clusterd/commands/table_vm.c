@@ -350,7 +350,10 @@ const struct command vm_commands[] = {
     {.name = "vm stop", .level = ACCESS_OPERATE,
      .summary = "shut down VMs",
      .details = "The guest is asked to shut down. If it does not do so within the VM setting "
-                "stop_timeout_ms, the VM is powered off.",
+                "stop_timeout_ms, the VM is powered off.\n\n"
+                "While that setting is at its default, a guest that is still writing to its disks gets up to "
+                "30 minutes. The command then fails and leaves it running; a later power-off still completes "
+                "the stop. --force ends this wait.",
      .arg = {{.word = "VM…|--all", .type = ARG_VM, .many = true, .key = "vm", .needed = IN_REQUEST,
               .level = ACCESS_OPERATE},
              {.option = "all", .level = ACCESS_OPERATE,
@@ -365,7 +368,7 @@ const struct command vm_commands[] = {
                       "state"}}},
     {.name = "vm reboot", .level = ACCESS_OPERATE,
      .summary = "shut a VM down and start it again",
-     .details = "The guest is shut down as by `clusterctl vm stop`. The new start applies the VM's pending "
+     .details = "The guest is shut down as by `clusterctl vm stop`, which waits while it writes. The new start applies the VM's pending "
                 "changes, on the same node if possible. The command first checks that the VM can start, and "
                 "otherwise leaves it running.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS, .level = ACCESS_OPERATE},

@@ -242,6 +242,9 @@
     X(grace_ms, OCF_INTEGER, "0", false, false, "time for the guest to shut down, ms",                        \
       "How long the 'stop' action waits for the guest to shut down before it powers the VM off. If the "      \
       "value is 0 or exceeds the action's timeout, the action waits as long as the timeout allows.")          \
+    X(spare_writing, OCF_BOOLEAN, "0", false, false, "do not power off a guest that still writes",            \
+      "If the guest has written to its disks within a minute of the end of its time to shut down, the "       \
+      "'stop' action fails and leaves it running.")                                                           \
     X(host_cache, OCF_BOOLEAN, "0", false, false, "allow the host's page cache",                              \
       "If set, the VM's disks may use any cache mode except 'unsafe', including those that use the host's "   \
       "page cache. Such a VM cannot be live-migrated. After it stops, its host must flush the cached "        \
@@ -478,6 +481,7 @@ struct result_row {
     X(domain_type, .to = TO_JOB, .level = 8) /* N9: "kvm" or "qemu", for the canary of a drill */            \
     X(refused, .to = TO_JOB, .level = 10)    /* why an update or a restore can succeed on no node */         \
     X(killed, .to = TO_JOB, .level = 10)     /* why a stop had to force the VM off */                        \
+    X(writing, .to = TO_JOB, .level = 11)    /* a stop has left the guest running: it still writes */        \
     X(no_route, .to = TO_JOB | TO_SHELL, .level = 11) /* why no route leads to the migration's target */     \
     X(encryption, .to = TO_JOB, .level = 11) /* of a migration with an external host: tls, ssh or plain */   \
     X(state, .to = TO_SHELL)                 /* the VM's state after the action */                           \

@@ -134,6 +134,7 @@ libcore_a_SOURCES = \
 	clusterd/core/op/slots.c \
 	clusterd/core/op/start.c \
 	clusterd/core/op/stop.c \
+	clusterd/core/op/stop_wait.c clusterd/core/op/stop_wait.h \
 	clusterd/core/op/storage.c \
 	clusterd/core/op/storage_firmware.c clusterd/core/op/storage_firmware.h \
 	clusterd/core/op/storage_next.c \

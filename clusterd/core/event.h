@@ -351,6 +351,7 @@ enum event_kind {
 #define EVF_AFTER_CRASH   16384u /* EV_CMD_NODE_RESUME: the VMs that went down with the node return too */
 /* Level 11. */
 #define EVF_UNENCRYPTED 32768u /* OP_LEAVE, OP_ARRIVE: --unencrypted */
+#define EVF_PATIENT     65536u /* JOB_STOP: a guest that is still writing is not forced off (op/stop_wait.h) */
 
 /* What is known of one VM on one node (C3). Only OBS_ABSENT frees a claim. */
 enum obs_state {

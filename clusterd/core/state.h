@@ -399,6 +399,12 @@ struct vm_stop {
     int64_t time_ms; /* wall clock */
 };
 
+/* A guest that was asked to shut down, and has been left running because it was still writing. Level 11. */
+struct vm_stop_wait {
+    uint64_t op;     /* that asked it; 0: none since the VM's last cold start */
+    uint32_t rounds; /* that operation's stop jobs that have ended this way */
+};
+
 /* D2, D3: where a file of a VM that moves belongs now. */
 enum copied {
     COPIED_NOT,   /* from: what there is at `to` may be half a copy */
@@ -738,6 +744,7 @@ struct vm {
     char cpu_model[NAME_SIZE]; /* … and the model that the cluster has given it; empty: its definition's */
     struct vm_images images;   /* level 7 */
     struct vm_stop stop;
+    struct vm_stop_wait stop_wait;
     char machine[NAME_SIZE]; /* the machine type of its last cold start; empty: not known */
     char **lacks_why;        /* owned; by node, for those in `lacks`; NULL, or NULL for one: lacks_what */
     node_set lacks_feature;  /* those in `lacks` that lack only a feature of domain/features.h */

@@ -469,7 +469,7 @@ struct agent {
     bool off;      /* it is to come, and to be off */
     bool stays;    /* it is to come no more */
     bool mistyped; /* N5: its fence device does not know the plug */
-    bool force, arrives_paused, brings_volume, warm, again, torn;
+    bool force, spares_writing, arrives_paused, brings_volume, warm, again, torn;
     bool needs_target; /* a save that stops its QEMU only if the target accepts the state */
     bool resumes_late; /* a live migration whose agent resumes the target after it has killed the source */
     uint64_t powers;   /* the target's, as it was decided: another boot of it may not have the locks that were
