@@ -10,7 +10,7 @@
 #define UUID_PATTERN     "-xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"
 #define REPLICAS         "/replicas/"
 #define TIME_DIGITS      10
-#define IMAGE_NUMBER_MAX (1ul << 20)
+#define IMAGE_NUMBER_MAX (1L << 20)
 #define DEVICE_NAME_SIZE 512
 
 /* Returns the end of the path from the slash before its last `count` components, or "" if it has fewer. */
@@ -83,7 +83,7 @@ static bool is_replica_suffix(const char *text)
     }
     number = text + 3 + TIME_DIGITS;
     return number[0] != '\0' && number[strspn(number, DIGITS)] == '\0' &&
-           strtoul(number, NULL, 10) < IMAGE_NUMBER_MAX;
+           strtol(number, NULL, 10) < IMAGE_NUMBER_MAX;
 }
 
 /* The device mapper's name for a logical volume doubles its hyphens. */

@@ -365,7 +365,7 @@ static bool describe_op_job_or_timer_event(const struct state *s, const struct e
 /* Describes EV_VM_DISKS: the VM's definition was compared with the running VM, or updated to match it. */
 static void describe_vm_definition_event(const struct state *s, const struct event *e, char *out, size_t size)
 {
-    const char *restart = event_get(e, "restart"), *unstored = event_get(e, "unstored");
+    const char *restart = event_get(e, "restart"), *unstored = event_get(e, "not_stored");
 
     if (unstored != NULL && unstored[0] != '\0') {
         text_format(out, size, "VM '%s' on node '%s' has changes that are not stored: %s", e->subject,

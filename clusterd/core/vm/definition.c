@@ -550,8 +550,8 @@ static int update_definition_from_running_vm(struct apply *a, struct vm *vm, boo
         text_copy(vm->restart, sizeof vm->restart, event_get(e, "restart"));
         vm->stuck_live = event_get_u64(e, "stuck_live", 0) == 1;
     }
-    if (a->s->level >= 11 && event_get(e, "unstored") != NULL) {
-        text_copy(vm->unstored, sizeof vm->unstored, event_get(e, "unstored"));
+    if (a->s->level >= 11 && event_get(e, "not_stored") != NULL) {
+        text_copy(vm->unstored, sizeof vm->unstored, event_get(e, "not_stored"));
     }
     return 0;
 }

@@ -161,7 +161,7 @@ static int parse_definitions_from_output(const char *output, struct event *defin
  * stored, or if the VM has never been compared with its definition. */
 static bool findings_have_changed(const struct vm *vm, const struct event *e)
 {
-    const char *restart = event_get(e, "restart"), *unstored = event_get(e, "unstored");
+    const char *restart = event_get(e, "restart"), *unstored = event_get(e, "not_stored");
 
     if (unstored != NULL && strcmp(unstored, vm->unstored) != 0) {
         return true;
@@ -350,7 +350,7 @@ static int put_unstored_changes(const struct state *st, const struct run *r, con
     }
     if (output_find_value(output, RESULT_unstored, text, sizeof text) ||
         (r->purpose == RUN_FOLLOW && vm->unstored[0] != '\0')) {
-        return event_put(e, "unstored", text);
+        return event_put(e, "not_stored", text);
     }
     return 0;
 }
