@@ -16,6 +16,10 @@ import shlex
 import subprocess
 import sys
 import tempfile
+from collections.abc import Callable
+from typing import Any
+
+Result = tuple[int, str, str]  # a program's status, output and error output
 
 IPMITOOL = "/usr/bin/ipmitool"
 PROBE_S = 3
@@ -33,14 +37,14 @@ SNMP_CONFIG_PATH = "/etc/snmp:/usr/share/snmp:/root/.snmp"
 
 
 @functools.cache
-def private_file(text):
+def private_file(text: str) -> str:
     """Returns the path of a file in memory that only root can open, and that disappears with the agent."""
     fd = os.memfd_create("secret")
     os.write(fd, os.fsencode(text))
     return f"/proc/{os.getpid()}/fd/{fd}"
 
 
-def split_option(words, option):
+def split_option(words: list[str], option: str) -> tuple[list[str], str | None]:
     """Returns the words without the option and its value, and that value or None. Each option has a value."""
     for i in range(0, len(words) - 1, 2):
         if words[i] == option:
@@ -51,7 +55,7 @@ def split_option(words, option):
 # ---- ipmitool ----
 
 @functools.cache
-def reaches_ipmitool(launcher, password_options):
+def reaches_ipmitool(launcher: tuple[str, ...], password_options: tuple[str, ...]) -> bool:
     """Whether ipmitool receives a password in this way. sudo drops the environment, and an operator's own program
     might run ipmitool on another host, or not at all. With -V, ipmitool exits without contacting the BMC."""
     if launcher == (IPMITOOL,):
@@ -64,7 +68,7 @@ def reaches_ipmitool(launcher, password_options):
     return done.returncode == 0 and b" version " in done.stdout and b"password" not in done.stderr
 
 
-def move_kg_to_environment(arguments, env):
+def move_kg_to_environment(arguments: list[str], env: dict[str, str]) -> list[str]:
     """ipmitool reads this key from the environment as a string, which cannot contain a zero byte."""
     rest, digits = split_option(arguments, "-y")
     try:
@@ -77,7 +81,7 @@ def move_kg_to_environment(arguments, env):
     return ["-K", *rest]
 
 
-def hide_ipmi_password(words, env):
+def hide_ipmi_password(words: list[str], env: dict[str, str]) -> list[str] | None:
     """Returns the command without its password, or None if that is impossible. Adds to env."""
     launcher, arguments = tuple(words[:words.index("-I")]), words[words.index("-I"):]
     arguments, password = split_option(arguments, "-P")
@@ -91,7 +95,7 @@ def hide_ipmi_password(words, env):
     return None
 
 
-def explain_ipmi_failure(stderr):
+def explain_ipmi_failure(stderr: str) -> None:
     """The agent has one error for all failures. clusterd shows the first error that is logged."""
     for phrases, meaning in IPMI_FAILURES:
         if any(phrase in stderr for phrase in phrases):
@@ -99,11 +103,12 @@ def explain_ipmi_failure(stderr):
             return
 
 
-def run_command(original, options, command, timeout=None, env=None, log_command=None, **more):
-    words = shlex.split(command) if "--ipmitool-path" in options else []
+def run_command(original: Callable[..., Result], options: dict[str, Any], command: str, timeout: Any = None,
+                env: dict[str, str] | None = None, log_command: str | None = None, **more: Any) -> Result:
+    given = shlex.split(command) if "--ipmitool-path" in options else []
     private_env = dict(os.environ if env is None else env)
     try:
-        words = hide_ipmi_password(words, private_env) if "-I" in words else None
+        words = hide_ipmi_password(given, private_env) if "-I" in given else None
     except OSError:
         words = None
     if words is None:
@@ -118,7 +123,7 @@ def run_command(original, options, command, timeout=None, env=None, log_command=
 
 # ---- the SNMP tools ----
 
-def move_snmp_secrets_to_config(words):
+def move_snmp_secrets_to_config(words: list[str]) -> tuple[list[str], str]:
     """Returns the command without its secrets, and the text of an snmp.conf that has them."""
     start = words.index("-Oeqn") + 1
     arguments, config = words[start:], ""
@@ -130,7 +135,7 @@ def move_snmp_secrets_to_config(words):
     return words[:start] + arguments, config
 
 
-def frun(original, command, *args, **more):
+def frun(original: Callable[..., Any], command: str, *args: Any, **more: Any) -> Any:
     if not command.startswith(SNMP_TOOLS) or " -Oeqn " not in command or more.get("env") is not None:
         return original(command, *args, **more)
     try:
@@ -146,14 +151,15 @@ def frun(original, command, *args, **more):
 
 # ---- the library ----
 
-def replace_this_module_with_library():
+def replace_this_module_with_library() -> None:
     here = os.path.dirname(__file__)
     spec = importlib.machinery.PathFinder.find_spec(__name__, [path for path in sys.path if path != here])
-    if spec is None:
+    if spec is None or spec.loader is None:
         raise ModuleNotFoundError(f"No module named '{__name__}'", name=__name__)
     library = sys.modules[__name__] = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(library)
-    for wrapper in run_command, frun:
+    wrappers: list[Callable[..., Any]] = [run_command, frun]
+    for wrapper in wrappers:
         if hasattr(library, wrapper.__name__):
             setattr(library, wrapper.__name__, functools.partial(wrapper, getattr(library, wrapper.__name__)))
 
