@@ -21,8 +21,9 @@ static uint64_t matched_definition_key(const struct follow *d, const struct vm *
     /* The feature level is included so that VMs are compared again at a higher level, which might record
      * more details. So does the second comparison of a VM that was found running. A pending edit can contain,
      * or conflict with, the changes that are not stored. */
+    const bool differs = vm->unstored[0] != '\0' || vm->stuck_live;
     const uint64_t parts[] = {vm_revision, d->local->st->level, vm->found,
-                              vm->unstored[0] != '\0' && vm->next != NULL ? vm->next->xml_hash.lo : 0};
+                              differs && vm->next != NULL ? vm->next->xml_hash.lo : 0};
     uint64_t key = hash_bytes(definition_hash, parts, sizeof parts).lo;
 
     return key != 0 ? key : 1;
