@@ -243,6 +243,8 @@ static void print_unstored(const struct follow *f, const struct err *why)
     }
 }
 
+/* NOLINTBEGIN(clang-analyzer-unix.Malloc): the analyzer overlooks that CLEANUP() frees the update. */
+
 /* The settings were refused, but newer writes exist only in the new images. If those are refused too, the
  * markers beside the old images prevent a start from them (D10). */
 static int print_update_of_images(const char *live_xml, enum comparison kind, struct err *e)
@@ -298,6 +300,7 @@ static int report_live_xml_differences(const char *live_xml, enum comparison kin
     print_unstored(&u.f, &why);
     return rc;
 }
+/* NOLINTEND(clang-analyzer-unix.Malloc) */
 
 int vm_report_definition_changes(virDomainPtr dom, struct err *e)
 {

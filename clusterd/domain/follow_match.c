@@ -209,6 +209,7 @@ static bool attributes_differ(const struct follow_context *c, const xmlNode *def
     return names != NULL;
 }
 
+/* NOLINTBEGIN(clang-analyzer-unix.Malloc): the analyzer overlooks that CLEANUP() frees the pairs. */
 static bool elements_differ(struct follow_context *c, xmlNode *defined, xmlNode *live)
 {
     CLEANUP(follow_pairs_fini) struct follow_pairs children = {.n = 0};
@@ -238,6 +239,7 @@ static bool elements_differ(struct follow_context *c, xmlNode *defined, xmlNode 
     }
     return false;
 }
+/* NOLINTEND(clang-analyzer-unix.Malloc) */
 
 /* ---- pairing the children of two elements ---- */
 

@@ -17,12 +17,13 @@
 #define WITH_CONTENTS(path) path "/descendant-or-self::*", path "//@*"
 #define CONTENTS(path)      path "//*", path "//@*"
 
-/* Devices that libvirt changes in place. It can only attach and detach the others. */
-#define UPDATABLE "self::disk or self::interface or self::graphics or self::memballoon"
+/* Devices that libvirt can attach and detach, but not change in place. */
+#define NOT_UPDATABLE "devices/*[not(self::disk or self::interface or self::graphics or self::memballoon)]"
 
 /* All paths are relative to <domain>. */
 
 /* clang-format off */
+/* NOLINTBEGIN(bugprone-suspicious-missing-comma): the macros join string literals. */
 static const char *const runtime_data[] = {
     "metadata/*[starts-with(namespace-uri(), 'https://clusterd.invalid/')]",
     "devices/disk/target/@tray",
@@ -86,7 +87,7 @@ static const char *const defaults[] = {
 };
 
 static const char *const filled_in[] = {
-    CONTENTS("devices/*[not(" UPDATABLE ")]"),
+    CONTENTS(NOT_UPDATABLE),
     "numatune/memory/@*[name()='placement' or .='strict']",
     "devices/controller",
     "devices/memballoon[not(stats)]",
@@ -122,7 +123,7 @@ static const char *const removable[] = {
     NULL,
 };
 
-static const char *const atomic[] = {"devices/*[not(" UPDATABLE ")]", "metadata/*", NULL};
+static const char *const atomic[] = {NOT_UPDATABLE, "metadata/*", NULL};
 
 static const char *const significant[] = {"devices/*", "devices/disk/readonly", "metadata/*", NULL};
 
@@ -135,6 +136,7 @@ static const char *const host_devices[] = {
 
 /* Their images do not outlive the QEMU process. */
 static const char *const temporary_disks[] = {"devices/disk[transient or source/@fdgroup]", NULL};
+/* NOLINTEND(bugprone-suspicious-missing-comma) */
 /* clang-format on */
 
 static const struct {

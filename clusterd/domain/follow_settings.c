@@ -139,19 +139,20 @@ static void merge_children(struct follow_context *c, xmlNode *was, xmlNode *now,
     }
     for (size_t i = 0; i < changes.n; i++) {
         const struct follow_pair *p = &changes.v[i];
-        xmlNode *target =
-            into == was || p->defined == NULL ? p->defined : find_counterpart(&edits, p->defined);
+        xmlNode *target;
 
-        if (!p->differs || follow_is_marked(p->defined, MARK_UNCHANGED) ||
-            (p->defined != NULL && target == NULL)) {
+        if (!p->differs || follow_is_marked(p->defined, MARK_UNCHANGED)) {
             continue;
         }
-        if (p->other == NULL) {
-            remove_element(c, p->defined, target);
-        } else if (p->defined != NULL) {
-            change_element(c, p->defined, p->other, target);
-        } else {
+        if (p->defined == NULL) {
             add_element(c, p->other, into, &edits);
+            continue;
+        }
+        target = into == was ? p->defined : find_counterpart(&edits, p->defined);
+        if (target != NULL && p->other != NULL) {
+            change_element(c, p->defined, p->other, target);
+        } else if (target != NULL) {
+            remove_element(c, p->defined, target);
         }
     }
 }
