@@ -30,9 +30,10 @@ static int fail_missing_secret(const char *name, const char *fault, struct err *
 
 static int wrap_value(const char *uuid, const void *value, size_t len, struct passphrase **out, struct err *e)
 {
-    AUTO_FREE struct passphrase *p = calloc(1, sizeof *p + len);
+    struct passphrase *p = calloc(1, sizeof *p + len);
 
     if (p == NULL || (p->fd = process_input_file(value, len)) < 0) {
+        free(p);
         return err_set(e, RC_FAILED, "cannot hold a passphrase in memory: %s", strerror(errno));
     }
     (void)snprintf(p->secret, sizeof p->secret, "%s", uuid);
@@ -40,7 +41,7 @@ static int wrap_value(const char *uuid, const void *value, size_t len, struct pa
                    p->fd);
     memcpy(p->value, value, len);
     p->len = len;
-    *out = STEAL(p);
+    *out = p;
     return RC_OK;
 }
 

@@ -19,13 +19,14 @@
 static void stored_points_stay_readable(void **unused)
 {
     static uint8_t data[2 * DELTA_BLOCK + 512];
-    AUTO_FREE struct passphrase *p = calloc(1, sizeof *p + 6);
+    struct passphrase *p = calloc(1, sizeof *p + 6);
     struct cipher c;
 
     (void)unused;
     assert_non_null(p);
     memcpy(p->value, "secret", p->len = 6);
     assert_int_equal(cipher_derive(p, "uuid/vda", &c, NULL), RC_OK);
+    free(p);
     assert_string_equal(c.label.check, "af64208b706dd54692c5e9acbfae91b6");
 
     memset(data + DELTA_BLOCK, 'x', DELTA_BLOCK + 512);

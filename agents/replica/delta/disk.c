@@ -120,23 +120,23 @@ static int start_qemu_nbd(struct disk *d, const char *name, const char *format, 
     return size > 0 ? RC_OK : fail_nbd(d, "get the size of", e);
 }
 
-static int open_image(struct disk **out, const char *path, const char *format, bool writable,
-                      const struct passphrase *p, struct err *e)
+/* `name` is the image `path` with its options for qemu-nbd. */
+static int open_image(struct disk **out, const char *path, const char *name, const char *format,
+                      const char *object, bool writable, struct err *e)
 {
-    AUTO_FREE char *name = p != NULL ? luks_build_qemu_filename(path, format, true) : strdup(path);
     struct disk *d = calloc(1, sizeof *d);
     struct stat st;
     int rc;
 
     *out = NULL;
-    if (d == NULL || name == NULL || (d->path = strdup(path)) == NULL) {
+    if (d == NULL || (d->path = strdup(path)) == NULL) {
         free(d);
-        return err_set(e, RC_NO_MEMORY, "out of memory");
+        (void)err_set(e, RC_NO_MEMORY, "out of memory");
+        return RC_NO_MEMORY;
     }
     d->write = writable;
     d->file = writable && stat(path, &st) == 0 && S_ISREG(st.st_mode) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
-    format = p != NULL && strcmp(format, "raw") == 0 ? "luks" : format;
-    rc = start_qemu_nbd(d, name, format, p != NULL ? p->object : NULL, e);
+    rc = start_qemu_nbd(d, name, format, object, e);
     if (rc != RC_OK) {
         d->write = false;
         (void)disk_close(d, NULL);
@@ -148,12 +148,12 @@ static int open_image(struct disk **out, const char *path, const char *format, b
 
 int disk_open(struct disk **out, const char *path, bool writable, struct err *e)
 {
-    return open_image(out, path, format_of(path), writable, NULL, e);
+    return disk_open_as(out, path, format_of(path), writable, e);
 }
 
 int disk_open_as(struct disk **out, const char *path, const char *format, bool writable, struct err *e)
 {
-    return open_image(out, path, format, writable, NULL, e);
+    return open_image(out, path, path, format, NULL, writable, e);
 }
 
 /* qemu-img creates only files, so the header is made in memory and then copied. */
@@ -182,11 +182,16 @@ static int write_luks_header(const char *image, const struct passphrase *p, stru
 int disk_create_encrypted(struct disk **out, const char *image, const char *format, uint64_t size,
                           const struct passphrase *p, struct err *e)
 {
-    int rc = strcmp(format, "raw") == 0 ? write_luks_header(image, p, e)
-                                        : luks_create_image(image, format, size, p, e);
+    AUTO_FREE char *name = luks_build_qemu_filename(image, format, true);
+    bool is_raw = strcmp(format, "raw") == 0;
+    int rc;
 
     *out = NULL;
-    return rc != RC_OK ? rc : open_image(out, image, format, true, p, e);
+    if (name == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    rc = is_raw ? write_luks_header(image, p, e) : luks_create_image(image, format, size, p, e);
+    return rc != RC_OK ? rc : open_image(out, image, name, is_raw ? "luks" : format, p->object, true, e);
 }
 
 /* Otherwise the storage would be idle until the sync. */
