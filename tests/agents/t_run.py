@@ -71,6 +71,23 @@ def a_stop_with_a_6_second_timeout_waits_over_4_seconds_before_killing_qemu():
 
 
 @test
+def a_stop_spares_only_a_writing_guest_even_if_libvirtd_hangs():
+    vm = Vm("g1").fresh(1)
+    vm.booted()
+    with hung_libvirtd(1):
+        answer = vm.fails(1, "stop", "still writing", CRM_meta_timeout="6000", spare_writing="1")
+    expect("writing: yes" in answer.out and vm.line(1)[4] != "pid=0", answer)
+    vm.ok(1, "stop", **QUICK_STOP)
+    config = f"{VOLUME}/g1/idle.xml"
+    host(1).file(config).write_text(re.sub("<(kernel|initrd|cmdline)>.*</\\1>", "", vm.text()), encoding="utf-8")
+    vm.ok(1, "start", config=config)
+    with hung_libvirtd(1):
+        answer = vm(1, "stop", CRM_meta_timeout="6000", spare_writing="1")
+    expect("writing: yes" not in answer.out, answer)
+    until("the idle guest is off", lambda: vm.line(1) is None or vm.line(1)[4] == "pid=0")
+
+
+@test
 def adopting_a_vm_started_by_libvirt_removes_its_persistent_definition():
     """S1: else its host would start it again at its next boot, when it runs elsewhere."""
     vm = Vm("g1")

@@ -617,7 +617,7 @@ static void draw_times(struct agent *a, uint64_t hold_us)
         a->effect_us = a->force ? between(20, 120) * MS : a->effect_us;
         /* The guest does not listen: ended by force in time. */
         if ((!a->force && chance(200)) || a->effect_us + 100 * MS > a->timeout_ms * MS) {
-            a->effect_us = late;
+            a->effect_us = late < 4 * SECOND ? late : 4 * SECOND; /* the default timeout outlasts a run */
         }
     } else if (chaos() && a->act == ACT_INVENTORY && chance(100)) {
         a->done_us = between(5 * MS, 6 * SECOND); /* what it has seen is old when it is told */

@@ -419,6 +419,7 @@
 {"job stop: a stop of the VM was requested|job stop: shutting down the VM, because its node is being drained", false},
 {"job stop: stopping the VM on the node where it is known to run, without waiting for another node that cannot report whether it has a copy", true},
 {"job stop: the previous stop attempt failed; forcing the VM off", true},
+{"job stop: the guest is still writing, *", true},
 {"job activate: volume _ should be online on every node", false},
 {"job rejected: volume _ cannot be activated while this node starts a VM on it or copies its disks (D#)", true},
 {"job deactivate: volume _ is being removed", false},

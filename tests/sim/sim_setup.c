@@ -174,7 +174,9 @@ void setup_vm(struct event *e, int i)
     event_put(e, "priority", priorities[chance(50) ? 3 : draw(3)]);
     event_put(e, "start", chance(850) ? "1" : "0");
     event_put(e, "start_timeout_ms", "4000");
-    event_put(e, "stop_timeout_ms", "4000");
+    if (sim.mixed_builds || chance(500)) { /* only the default waits for a writing guest */
+        event_put(e, "stop_timeout_ms", "4000");
+    }
     event_put(e, "migrate_timeout_ms", "8000");
     /* Level 1 takes for a crash what the cluster itself has ended; it lasts until all members have come. */
     event_put(e, "restart_limit", sim.mixed_builds || sim.creates ? "1000" : "2");
