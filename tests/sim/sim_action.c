@@ -321,7 +321,7 @@ static void vm_resume(struct agent *a)
 
 static void vm_stop(struct agent *a)
 {
-    if (a->spares_writing && sim.vm[a->vm].q[a->host] == Q_RUNNING && chaos() && chance(200)) {
+    if (a->spares_writing && sim.vm[a->vm].q[a->host] == Q_RUNNING && chaos() && chance(500)) {
         agent_say(a, "writing: yes\n");
         agent_failed(a, "the guest is still writing");
         return;
