@@ -170,17 +170,17 @@ static int compare_with_last_xml(struct sample *s, struct err *e)
 static int compare_stopped_vm(struct err *e)
 {
     struct sample s = {.name = vm.name};
-    AUTO_CLOSE int lock = -1;
-    int rc;
+    int lock, rc;
 
     if (vm_definition(&s.now, e) != RC_OK) {
         return e->rc;
     }
     (void)snprintf(vm.name, sizeof vm.name, "%s", s.now.name);
     lock =
-        lock_take(SWITCHES_DIR, s.name, LOCK_WAIT_MS, NULL); /* this is the last chance, so it is optional */
+        lock_take(SWITCHES_DIR, s.name, LOCK_WAIT_MS, NULL); /* optional, because this is the last chance */
     s.in_own_switch = has_state(s.name, ".own");
     rc = compare_with_last_xml(&s, e);
+    cleanup_close(&lock);
     domain_fini(&s.now);
     return rc;
 }

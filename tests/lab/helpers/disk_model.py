@@ -4,6 +4,7 @@ A set of disks is {target: Disk}. The UEFI variables count as the disk FIRMWARE.
 the test writes."""
 
 import dataclasses
+import hashlib
 import json
 import os
 import threading
@@ -30,6 +31,7 @@ while [ $# -gt 0 ]; do
     qemu-img convert -U -O raw "$image" "$0-$n"
     n=$((n + 1)); shift 2
 done"""
+decrypted = {}  # by the snapshot and the checksums of the files
 
 
 @dataclasses.dataclass(frozen=True)
@@ -91,10 +93,19 @@ def backing_chain(host, path):
     return json.loads(host.run("qemu-img", "info", "-U", "--backing-chain", "--output=json", path).stdout)
 
 
-def decrypt(host, path, snapshot, target):
-    """An external snapshot's overlay is plain, above an encrypted backing file."""
-    chain, options = backing_chain(host, path), []
+def read_encrypted(host, path, snapshot):
+    """Unlocking an image takes seconds, so unchanged files are decrypted only once."""
+    chain = backing_chain(host, path)
     check(any(image.get("encrypted") for image in chain), f"{path} is not encrypted")
+    key = (snapshot, *(hashlib.sha256(host.file(image["filename"]).read_bytes()).digest() for image in chain))
+    if key not in decrypted:
+        decrypted[key] = decrypt(host, chain, snapshot)
+    return decrypted[key]
+
+
+def decrypt(host, chain, snapshot):
+    """An external snapshot's overlay is plain, above an encrypted backing file."""
+    path, target, options = chain[0]["filename"], f"/run/decrypted-{threading.get_ident()}", []
     if snapshot:  # as in READ_IMAGES
         chain[0]["filename"] = f"{target}.qcow2"
         host.run("sh", "-ec", 'cp "$0" "$1"; dd if=/dev/zero of="$1" bs=8 seek=11 count=1 conv=notrunc', path,
@@ -107,6 +118,7 @@ def decrypt(host, path, snapshot, target):
     if snapshot:
         host.run("qemu-img", "snapshot", *KEY, "--image-opts", "-a", snapshot, ",".join(options), deadline_s=120)
     host.run("qemu-img", "convert", "-U", *KEY, "--image-opts", "-O", "raw", ",".join(options), target, deadline_s=120)
+    return host.file(target).read_bytes()
 
 
 def compare_images(host, images):
@@ -116,9 +128,7 @@ def compare_images(host, images):
     host.run("sh", "-ec", READ_IMAGES, copy,
              *(word for image in images if not image[2].is_encrypted for word in image[:2]), deadline_s=120)
     for number, (path, snapshot, disk) in enumerate(images):
-        if disk.is_encrypted:
-            decrypt(host, path, snapshot, f"{copy}-{number}")
-        seen = host.file(f"{copy}-{number}").read_bytes()
+        seen = read_encrypted(host, path, snapshot) if disk.is_encrypted else host.file(f"{copy}-{number}").read_bytes()
         if seen != disk.data:
             raise AssertionError(f"{path} {snapshot} has {len(seen)} bytes, and the model {len(disk.data)}; "
                                  f"they differ from byte {len(os.path.commonprefix([seen, disk.data]))}")
