@@ -1,5 +1,6 @@
 # One non-recursive makefile; each directory adds its own fragment.
-AM_CPPFLAGS = -I$(top_srcdir)/clusterd -I$(top_srcdir)/agents -I$(top_srcdir) -D_GNU_SOURCE
+AM_CPPFLAGS = -I$(top_srcdir)/clusterd -I$(top_srcdir)/agents -I$(top_srcdir) -D_GNU_SOURCE \
+	$(GLIB_CFLAGS) $(MOUNT_CFLAGS)
 AM_CFLAGS = -std=gnu11 $(WARN_CFLAGS)
 ARFLAGS = cr
 

@@ -27,6 +27,9 @@ AC_DEFUN([CLUSTERD_NEED],
     [AC_MSG_ERROR([$2 was not found: install the Debian package $3])])])
 
 CLUSTERD_NEED([GLIB], [glib-2.0 >= 2.66], [libglib2.0-dev])
+CLUSTERD_NEED([MOUNT], [mount >= 2.38], [libmount-dev])
+dnl Any program may use these two, and loads them only if it does.
+LIBS="$LIBS -Wl,--as-needed $GLIB_LIBS $MOUNT_LIBS"
 CLUSTERD_NEED([QB], [libqb >= 2.0], [libqb-dev])
 CLUSTERD_NEED([CPG], [libcpg], [libcpg-dev])
 CLUSTERD_NEED([QUORUM], [libquorum >= 3.1], [libquorum-dev])

@@ -13,6 +13,7 @@ libcommon_a_SOURCES = \
 	clusterd/common/err.c clusterd/common/err.h \
 	clusterd/common/hash.c clusterd/common/hash.h \
 	clusterd/common/backoff.h \
+	clusterd/common/file_io.h \
 	clusterd/common/free_space.h \
 	clusterd/common/ipc.h \
 	clusterd/common/memory_time.h \

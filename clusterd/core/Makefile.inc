@@ -71,6 +71,7 @@ libcore_a_SOURCES = \
 	clusterd/core/guest/uplink.c \
 	clusterd/core/kinds.c clusterd/core/kinds.h \
 	clusterd/core/defaults.c clusterd/core/defaults.h \
+	clusterd/core/legacy.h \
 	clusterd/core/level.c \
 	clusterd/core/load/apply.c \
 	clusterd/core/load/balance.c \
@@ -191,6 +192,7 @@ libcore_a_SOURCES = \
 	clusterd/core/tally.c clusterd/core/tally.h \
 	clusterd/core/timing.c clusterd/core/timing.h \
 	clusterd/core/transition.c clusterd/core/transition.h \
+	clusterd/core/upgrade.c clusterd/core/upgrade.h \
 	clusterd/core/vm/backup.c clusterd/core/vm/backup.h \
 	clusterd/core/vm/backup_op.c clusterd/core/vm/backup_op.h \
 	clusterd/core/vm/backup_settings.c \

@@ -34,9 +34,10 @@ struct loads;
 struct world {
     const struct loads *loads; /* borrowed (load.h); NULL: nothing is measured */
     uint32_t self;
-    unsigned level;   /* the highest feature level that this build knows (A13) */
-    node_set present; /* their clusterd is in the group and speaks */
-    node_set ring;    /* their corosync is in the ring */
+    unsigned level;     /* the highest feature level that this build knows (A13) */
+    node_set present;   /* their clusterd is in the group and speaks */
+    node_set connected; /* their clusterd is in the group, even if it hangs or only observes */
+    node_set ring;      /* their corosync is in the ring */
     /* They are there and cannot do their part, which may last: core_ailment(). */
     node_set stopped;   /* node.stopped, and their corosync is there, or was a moment ago */
     node_set observing; /* their clusterd does nothing (A15); not present */

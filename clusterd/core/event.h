@@ -26,11 +26,7 @@
 #define EVENT_VALUE_MAX 4096        /* bytes of one value */
 #define EVENT_FORMAT    1           /* version of the encoding */
 
-/* What this build can do (A13). 1: the main job. 2: rules, capacity, disarm, node remove. 3: definitions that
- * change while the VM runs, and why it ended. 4: disks that
- * move, and VMs that come from hosts outside of the cluster or go there. 5: alerts. 6: a disk witness, hosts
- * that reset themselves, guests that hang, an order of starts, replicas at other sites. 7: volumes, disk
- * images and fence devices are verified. 8: guests that get their host's CPU; no_quorum=keep. */
+/* What this build can do (A13). docs/dev/data-formats.md gives the level of each release. */
 #ifndef FEATURE_LEVEL
 #define FEATURE_LEVEL 11
 #endif
@@ -311,7 +307,9 @@
     /* K1: the announced defaults replace the values of the options that nobody has set */                   \
     X(EV_DEFAULTS, "new-defaults", 'D', 11)                                                                  \
     /* whether node can live-migrate to node `to` (node/routes.h): kv route=open|closed; text = why not */   \
-    X(EV_NODE_ROUTE, "node-route", 'F', 11)
+    X(EV_NODE_ROUTE, "node-route", 'F', 11)                                                                  \
+    /* A13: leaves a level below OLDEST_LEVEL; num = the new level, id = the nodes whose clusterd runs */    \
+    X(EV_UPGRADE, "upgrade", 'D', 11)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"
@@ -409,5 +407,11 @@ const char *event_key(enum event_kind k);
 char event_who(enum event_kind k);
 /* The feature level that the cluster must have before this kind is proposed (A13); 0 outside the list. */
 unsigned event_level(enum event_kind k);
+
+/* Such an event is valid before the cluster has its level. */
+static inline bool event_raises_level(enum event_kind kind)
+{
+    return kind == EV_LEVEL || kind == EV_UPGRADE;
+}
 
 #endif

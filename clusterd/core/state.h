@@ -18,6 +18,7 @@
 #include "common/subnet.h"
 #include "core/event.h"
 #include "core/kinds.h"
+#include "core/legacy.h"
 #include "core/node/routes.h"
 #include "core/options.h"
 #include "core/op/pace.h"
@@ -1347,7 +1348,7 @@ struct state {
     bool look_all;             /* … or all of them, and the nodes */
     bool look_nodes;           /* the nodes and volumes once more */
     uint64_t looked_term;      /* of the last look; another term looks at all … */
-    unsigned char looked[160]; /* … and so does another struct world */
+    unsigned char looked[168]; /* … and so does another struct world */
     uint64_t room;             /* grows when something was given back that a VM may wait for */
     struct vm_list subset[VM_SUBSETS];
     struct vm_list on[NODES_MAX + 1];
@@ -1500,11 +1501,12 @@ struct state *state_decode(const void *data, size_t len, struct err *err);
 /* The digest covers every field (S5, A14). Zeros: out of memory. */
 struct hash state_digest(const struct state *s);
 
-/*
- * A13: a text that core_apply() writes into the state is part of the digest, so all versions must agree on
- * it. Up to feature level 6 it has the wording of the releases, which must never change.
- */
-#define WORDING(s, current, released) ((s)->level >= 7 ? (current) : (released))
+/* A13: true in a new cluster and in one of an old release, until the level has risen. Meanwhile, clusterd
+ * joins and keeps its lease, but decides nothing else, runs no job and accepts no command. */
+static inline bool state_awaits_upgrade(const struct state *s)
+{
+    return s->level < OLDEST_LEVEL;
+}
 
 /* A state as it follows "is" in a message, where "fencing" and "unknown" would mislead. Static storage. */
 const char *node_state_text(const struct state *s, const struct node *n);

@@ -317,6 +317,7 @@ struct journal_event {
             uint64_t index; /* at most the commit mark */
             uint64_t size;
             struct hash digest;
+            bool renew_witness; /* also replace this node's journal copy on the witness */
         } taken;
         struct {
             uint64_t index, offset; /* as asked for; data NULL: it is not there any more */

@@ -482,6 +482,7 @@ int jsnap_taken(struct journal *j, const struct journal_event *event)
     s.digest = event->taken.digest;
     j->snapshot = s;
     j->snapshot_asked = 0;
+    j->wit.oldest_wanted = event->taken.renew_witness ? s.index : j->wit.oldest_wanted;
     j->bytes_since = jlog_bytes(&j->log, s.index, j->commit);
     if (s.index > j->log.prev_index + j->config.tail_entries) {
         j->store.trim_to = s.index - j->config.tail_entries;

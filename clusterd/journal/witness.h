@@ -220,6 +220,7 @@ struct jwitness {
     struct wit_copy copy;
     struct wit_copy grown; /* The value that `copy` gets once the current batch has been written. */
     uint64_t gens;
+    uint64_t oldest_wanted; /* a copy that begins with an earlier snapshot is replaced */
     /* The index of the last entry in this node's journal copy when the last read of the headers began. It
      * is 0 if this node's header did not refer to that copy yet. */
     uint64_t wrote;

@@ -106,8 +106,11 @@ static bool is_worth_compacting(const struct journal *j)
 {
     const struct jwitness *w = &j->wit;
 
-    return w->copy.end > SMALL_COPY && wit_own_header_points_to_current_copy(w) &&
-           !jwitness_is_needed_for_majority(j) && w->copy.end > 2 * wit_new_copy_size(j, j->snapshot.index);
+    if (!wit_own_header_points_to_current_copy(w) || jwitness_is_needed_for_majority(j)) {
+        return false;
+    }
+    return (w->copy.snapshot.index < w->oldest_wanted && w->copy.snapshot.index < j->snapshot.index) ||
+           (w->copy.end > SMALL_COPY && w->copy.end > 2 * wit_new_copy_size(j, j->snapshot.index));
 }
 
 void wit_write_next_part_of_journal_copy(struct journal *j)

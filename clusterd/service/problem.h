@@ -23,7 +23,7 @@ enum severity {
     X(NO_QUORUM, "no-quorum", DOWN) \
     X(SELF_FENCING, "self-fencing", DOWN) /* without quorum, this node stops or pauses its VMs, or resets */ \
     X(NODE_REMOVED, "node-removed", INFO) /* this node was removed from the cluster */ \
-    X(CLUSTER_STARTING, "cluster-starting", INFO) /* below feature level 2; later node-awaited */ \
+    X(CLUSTER_STARTING, "cluster-starting", INFO) /* a new cluster has not raised its feature level */ \
     X(STATE_MISMATCH, "state-mismatch", RISK) /* the replicated state differs between nodes (A14) */ \
     X(HISTORY_UNWRITABLE, "history-unwritable", RISK) /* this node cannot write its event history */ \
     X(NO_WITNESS, "no-witness", RISK) /* two nodes without a tie-breaker */ \
@@ -39,6 +39,7 @@ enum severity {
     X(HA_PAUSED, "ha-paused", RISK) /* by `clusterctl disarm` */ \
     X(LOW_FAILOVER_CAPACITY, "low-failover-capacity", RISK) /* less than the option spare_nodes asks for */ \
     X(MIXED_VERSIONS, "mixed-versions", INFO) /* an older clusterd keeps the feature level from rising */ \
+    X(UPGRADE_INCOMPLETE, "upgrade-incomplete", RISK) /* VMs are not managed until the level rises (A13) */ \
     X(DEFAULTS_WILL_CHANGE, "defaults-will-change", INFO) /* after an upgrade (K1) */ \
     X(ADDRESS_UNASSIGNED, "address-unassigned", DOWN) /* the floating address cannot be assigned */ \
     /* Nodes. */ \

@@ -2,6 +2,7 @@
  * view_problem.c - lists the problems that `clusterctl status` reports, each with a hint. Node and volume
  * problems are in view_problem_node.c and view_problem_volume.c.
  */
+#include "core/upgrade.h"
 #include "core/defaults.h"
 #include "core/fence/lock_release.h"
 #include "core/node/isolation.h"
@@ -200,7 +201,7 @@ static void report_disarmed_cluster(const struct view *v, struct json_object *pr
                      p->by[0] ? p->by : "root", since, until[0] ? ", until " : "", until);
 }
 
-/* Reports nodes whose older version keeps the feature level from rising (A13). */
+/* Reports nodes whose older version keeps the feature level from rising, or keeps them from joining (A13). */
 static void report_mixed_versions(const struct view *v, struct json_object *problems)
 {
     node_set old = 0;
@@ -219,7 +220,12 @@ static void report_mixed_versions(const struct view *v, struct json_object *prob
 
         old |= n != NULL && n->feature_level < newest ? NODE_BIT(id) : 0;
     }
-    if (newest > v->s->level && old != 0) {
+    if (upgrade_outdated_nodes(v->s) != 0) {
+        view_put_problem(problems, PROBLEM_MIXED_VERSIONS, v->cluster,
+                         "install this version of clusterd there, and then start it",
+                         "%s last ran an older clusterd version, which cannot join at feature level %u",
+                         view_names_text(v, upgrade_outdated_nodes(v->s), names, sizeof names), v->s->level);
+    } else if (newest > v->s->level && old != 0 && !state_awaits_upgrade(v->s)) {
         view_put_problem(problems, PROBLEM_MIXED_VERSIONS, v->cluster,
                          "upgrade clusterd on those nodes; the feature level then rises automatically",
                          "new features are not available yet: the cluster stays at feature level %u instead "
@@ -683,16 +689,6 @@ static void report_vm_problems(const struct view *v, struct json_object *problem
 }
 
 /* Returns true if any node is not online. */
-static bool any_node_not_online(const struct state *s)
-{
-    for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        if (state_node(s, id) != NULL && state_node(s, id)->state != NODE_ONLINE) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Reports daemons that are reachable but cannot join. The state may show such a node as offline, or not at
  * all. */
 static void report_nodes_unable_to_join(const struct view *v, struct json_object *problems)
@@ -799,11 +795,12 @@ struct json_object *view_problems(const struct view *v)
                          "%s; this status is from before the removal", v->problem);
     } else if (!v->quorate) {
         report_no_quorum(v, list);
-    } else if (v->s->startup && v->s->level < 2 &&
-               any_node_not_online(v->s)) { /* for later levels, see report_node_absent_since_start() */
-        view_put_problem(list, PROBLEM_CLUSTER_STARTING, v->cluster,
-                         "to see which nodes are missing: clusterctl node list",
-                         "the cluster has just started and is waiting for the remaining nodes to join");
+    } else if (state_awaits_upgrade(v->s)) {
+        struct err why = ERR_INIT;
+
+        (void)upgrade_describe_wait(v->s, &v->world, &why);
+        view_put_problem(list, v->s->vms == 0 ? PROBLEM_CLUSTER_STARTING : PROBLEM_UPGRADE_INCOMPLETE,
+                         v->cluster, why.hint, "%s", why.msg);
     }
     if (v->shell != NULL && shell_alarm(v->shell)[0] != '\0') {
         view_put_problem(list, PROBLEM_STATE_MISMATCH, v->cluster,

@@ -269,8 +269,7 @@ static void suggest_spare_vote(const struct view *v, const struct journal_status
     if (witness_is_missing(j)) {
         text_format(hint, size, "bring %s back online, or repair the witness: clusterctl quorum witness",
                     names);
-    } else if (v->s->witness.index == 0 && v->s->level >= STAND_IN_LEVEL &&
-               __builtin_popcountll(v->world.members & ~unable) >= 2 &&
+    } else if (v->s->witness.index == 0 && __builtin_popcountll(v->world.members & ~unable) >= 2 &&
                (v->shell == NULL || !shell_has_arbiter(v->shell))) {
         text_format(hint, size, "bring %s back online, or add a witness: clusterctl quorum witness add %s",
                     names, volume != NULL ? volume : "VOLUME");

@@ -336,9 +336,6 @@ static void report_migration_step(struct shell *sh, const struct run *r, const c
 {
     const struct event e = {.kind = EV_VM_STEP, .id = r->job.op};
 
-    if (sh->replica.st->level < event_level(EV_VM_STEP)) {
-        return;
-    }
     if (propose_event_about_subject(&sh->proposals, r->job.subject, &e, text) != 0) {
         base_log(&sh->base, LOG_L_WARNING, "VM '%s': %s", r->job.subject, text);
     }
@@ -448,6 +445,9 @@ static int submit_command(struct shell *sh, uint64_t client_request_id, struct e
         err_hint(err, "decide which of the two nodes has the wrong cluster state, then run on that node: "
                       "systemctl restart clusterd");
         return RC_REFUSED;
+    }
+    if (status_check_upgraded(&sh->status, err) != 0) {
+        return err->rc;
     }
     if (event_level(e->kind) > sh->replica.st->level) {
         /* Refuse before proposing, because an older node could not even decode the entry (A13). */

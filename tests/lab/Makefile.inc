@@ -42,3 +42,7 @@ EXTRA_DIST += tests/lab/standin/record tests/lab/standin/recorded
 EXTRA_DIST += tests/lab/README.md tests/lab/lab tests/lab/run tests/lab/tour \
 	tests/lab/host/boot tests/lab/host/lvm tests/lab/guest/firmware tests/lab/guest/init tests/lab/lablib tests/lab/t \
 	tests/lab/helpers
+
+# Debian has no static libmount.
+static_programs = tests/lab/lab-guest tests/lab/lab-qemu
+$(static_programs): LIBS =

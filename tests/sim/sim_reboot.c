@@ -223,7 +223,7 @@ static const struct host *healthy_coordinator_with_witness(void)
         lead = local_state_is_coordinator(&s->sh->replica) ? s : lead;
         staying++;
     }
-    if (lead == NULL || staying < 2 || lead->sh->replica.st->level < STAND_IN_LEVEL) {
+    if (lead == NULL || staying < 2 || state_awaits_upgrade(lead->sh->replica.st)) {
         return NULL;
     }
     return (lead->sh->presence.group | NODE_BIT(sim.reboot.host + 1)) == sim.members ? lead : NULL;

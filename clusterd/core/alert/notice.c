@@ -566,7 +566,7 @@ static void fill_defaults_notice(const struct apply *a, const struct notice_base
 
     if (a->e->kind == EV_DEFAULTS) {
         set_notice(n, ALERT_PROBLEM, true, "%s", b->text);
-    } else if (a->e->kind == EV_LEVEL && defaults_are_announced(a->s)) {
+    } else if (event_raises_level(a->e->kind) && defaults_are_announced(a->s)) {
         defaults_list_new_values(a->s, new_values);
         defaults_list_old_values(a->s, old_values);
         set_notice(n, ALERT_PROBLEM, false,

@@ -28,6 +28,7 @@
 #include "core/vm/last_run.h"
 #include "core/volume/lock_test.h"
 #include "core/shutdown/shutdown.h"
+#include "core/upgrade.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -173,16 +174,16 @@ int level_raise(struct apply *a, unsigned level)
     *a->s = *as_written;
     *as_written = old;
     state_free(as_written);
-    if (a->s->level < 2) {
+    if (LEGACY_BELOW(a->s, 2)) {
         level_halves(a->s);
     }
-    if (a->s->level < 2 && a->s->opt.startup_grace_ms == STARTUP_GRACE_1_MS) {
+    if (LEGACY_BELOW(a->s, 2) && a->s->opt.startup_grace_ms == STARTUP_GRACE_1_MS) {
         struct options now;
 
         options_init(&now);
         a->s->opt.startup_grace_ms = now.startup_grace_ms;
     }
-    if (a->s->level < FENCE_VERIFY_LEVEL && level >= FENCE_VERIFY_LEVEL) {
+    if (LEGACY_BELOW(a->s, 7) && level >= 7) {
         fence_init_verified_from_keys(a->s);
     }
     if (a->s->startup) { /* whoever has not come yet keeps its time */
@@ -192,25 +193,6 @@ int level_raise(struct apply *a, unsigned level)
     defaults_handle_level_raise(a, old.level);
     processor_record_host_cpu_for_all_vms(a->s);
     return 0;
-}
-
-static int apply_level(struct apply *a)
-{
-    if (a->e->num <= a->s->level || a->e->num > FEATURE_LEVEL) {
-        return reject(a, RC_REFUSED,
-                      "the new feature level must be higher than the current level (%u), and no higher than "
-                      "this clusterd supports (%u)",
-                      a->s->level, FEATURE_LEVEL);
-    }
-    for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        const struct node *n = state_node(a->s, id);
-
-        if (n != NULL && n->feature_level < a->e->num) { /* it went back since this was decided */
-            return reject(a, RC_REFUSED, "node '%s' supports only feature level %u (A13)", n->name,
-                          n->feature_level);
-        }
-    }
-    return level_raise(a, (unsigned)a->e->num);
 }
 
 /*
@@ -403,6 +385,7 @@ static int dispatch(struct apply *a)
     static int (*const kinds[EV_COUNT])(struct apply *) = {
         [EV_OPEN] = apply_open,
         [EV_LEVEL] = apply_level,
+        [EV_UPGRADE] = apply_upgrade,
         [EV_NODE_UP] = apply_node_up,
         [EV_NODE_LOST] = apply_node_lost,
         [EV_NODE_LEFT] = apply_node_left,
@@ -497,7 +480,8 @@ void core_apply(struct state *s, const struct event *e, uint64_t term, uint64_t 
         (void)reject(&a, RC_BAD_INPUT, "the event has a node ID above the maximum of %d", NODES_MAX);
     } else if (!admit(&a)) {
         return;
-    } else if (event_level(e->kind) > s->level && e->kind != EV_LEVEL && e->kind != EV_QUORUM_FORCED) {
+    } else if (event_level(e->kind) > s->level && !event_raises_level(e->kind) &&
+               e->kind != EV_QUORUM_FORCED) {
         out->rc = refuse_level(&out->err, event_key(e->kind), event_level(e->kind), s->level);
     } else {
         touch_subjects(&a);

@@ -15,6 +15,7 @@
 #include "core/vm/last_run.h"
 #include "core/volume/lock_test.h"
 #include "core/shutdown/shutdown.h"
+#include "core/upgrade.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -96,7 +97,7 @@ struct event *decide_emit(struct decide *d, enum event_kind kind, const char *wh
 
     /* A13: an older node could not read it. */
     if (d->out == NULL || d->rc != 0 || d->out->n >= DECISIONS_MAX ||
-        (event_level(kind) > d->s->level && kind != EV_LEVEL)) {
+        (event_level(kind) > d->s->level && !event_raises_level(kind))) {
         return NULL;
     }
     if (d->out->n == d->out->cap) {
@@ -318,32 +319,6 @@ void decide_emit_assign(struct decide *d, const struct vm *vm, uint32_t to, uint
 
 /* ---- the cluster itself, and operations that are no VM's ---- */
 
-/* A13: raised only when every member has reported that it can; but who may never come keeps nobody waiting,
- * and is told what to install if it does. */
-static void decide_level(struct decide *d)
-{
-    node_set members = d->w->members & ~d->w->unborn;
-    unsigned level = d->w->level;
-
-    for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        const struct node *n = state_node(d->s, id);
-        unsigned known = n != NULL ? n->feature_level : 0;
-
-        if ((members & NODE_BIT(id)) != 0 && known < level) {
-            level = known;
-        }
-    }
-    if (level > d->s->level && members != 0 && !rolling_blocks_feature_level_raise(d->s)) {
-        struct event *e =
-            decide_emit(d, EV_LEVEL, "all %d nodes run a version that supports feature level %u (A13)",
-                        __builtin_popcountll(members), level);
-
-        if (e != NULL) {
-            e->num = level;
-        }
-    }
-}
-
 static void decide_ops(struct decide *d)
 {
     for (unsigned i = 0; i < d->s->ops; i++) {
@@ -444,7 +419,7 @@ static void decide_witness(struct decide *d)
 
 static void look_at_nodes(struct decide *d)
 {
-    decide_level(d);
+    upgrade_decide_level(d);
     decide_lists(d);
     decide_witness(d);
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -515,10 +490,23 @@ static void look_at_vms(struct decide *d, struct vm *const *vm, unsigned n)
     }
 }
 
+static int decide_only_level(const struct state *s, const struct world *w, struct decisions *out)
+{
+    struct decide d;
+
+    decide_init(&d, s, w, out);
+    upgrade_decide_level(&d);
+    decide_fini(&d);
+    return d.rc;
+}
+
 int core_decide_all(const struct state *s, const struct world *w, struct decisions *out)
 {
     struct decide d;
 
+    if (state_awaits_upgrade(s)) {
+        return decide_only_level(s, w, out);
+    }
     decide_init(&d, s, w, out);
     d.all = true;
     look_at_nodes(&d);
@@ -564,6 +552,9 @@ int core_decide(struct state *s, const struct world *w, struct decisions *out)
     unsigned before = out->n;
     struct decide d;
 
+    if (state_awaits_upgrade(s)) {
+        return decide_only_level(s, w, out);
+    }
     decide_init(&d, s, w, out);
     d.all = looks_anew(s, w);
     if (d.all) {

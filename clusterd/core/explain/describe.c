@@ -617,7 +617,7 @@ static bool describe_cluster_event(const struct state *s, const struct event *e,
     if (e->kind == EV_OPEN) {
         text_format(out, size, "term %llu started; the coordinator is node %u", (unsigned long long)e->num,
                     e->origin);
-    } else if (e->kind == EV_LEVEL) {
+    } else if (event_raises_level(e->kind)) {
         text_format(out, size, "the cluster's feature level was raised to %llu", (unsigned long long)e->num);
     } else if (e->kind == EV_QUORUM_FORCED) {
         describe_forced_quorum(s, e, out, size);

@@ -28,11 +28,16 @@ const struct node *local_state_own_node_of_this_boot(const struct local_state *r
     return n != NULL && strcmp(n->boot, r->base->cfg.boot) == 0 ? n : NULL;
 }
 
+bool local_state_may_act(const struct local_state *r)
+{
+    return local_state_self(r) != NULL && local_state_is_current(r) && !state_awaits_upgrade(r->st);
+}
+
 bool local_state_has_joined(const struct local_state *r)
 {
     const struct node *n = local_state_self(r);
 
-    return n != NULL && (n->state == NODE_ONLINE || n->state == NODE_JOINING) && local_state_is_current(r);
+    return local_state_may_act(r) && (n->state == NODE_ONLINE || n->state == NODE_JOINING);
 }
 
 bool local_state_is_current(const struct local_state *r)

@@ -52,7 +52,10 @@ const struct node *local_state_self(const struct local_state *r);
 /* Returns this node's entry in the last known state if that describes the current boot, even if it is from
  * an earlier daemon. Otherwise returns NULL. */
 const struct node *local_state_own_node_of_this_boot(const struct local_state *r);
-/* Returns true if the state is current, and has this daemon as joining or online. */
+/* Returns true if the state is current, has this daemon's session, and does not await an upgrade (A13). Only
+ * then may this node run jobs and report on its host. */
+bool local_state_may_act(const struct local_state *r);
+/* Returns true if, in addition, this node is joining or online. */
 bool local_state_has_joined(const struct local_state *r);
 /* Returns true if the state is up to date, so that jobs are allowed to start (C2): the term's OPEN entry
  * is committed, the coordinator was in contact within the election timeout, and all entries known to be

@@ -223,6 +223,7 @@ static void compute_presence_and_health(struct presence *p, struct world *w)
 {
     w->present = w->stopped = w->observing = w->blind = w->slow = w->unstored = w->late = w->barred = 0;
     w->ring = p->ring;
+    w->connected = p->group;
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         node_set bit = NODE_BIT(id);
 

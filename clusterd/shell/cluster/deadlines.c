@@ -1,5 +1,7 @@
 #include "shell/cluster/deadlines.h"
 
+#include "core/upgrade.h"
+
 #include <stdlib.h>
 
 #include "core/decide/decide.h"
@@ -266,12 +268,25 @@ static bool postpone_until_ring_works(const struct deadlines *dl, struct deadlin
     return true;
 }
 
+static bool deadlines_are_running(const struct deadlines *dl)
+{
+    return local_state_is_coordinator(dl->local) && !dl->digest->disputed &&
+           !state_awaits_upgrade(dl->local->st);
+}
+
+/* Returns the nodes whose grace period keeps being extended. Their hosts are not fenced for a crash loop, a
+ * full disk, an outdated clusterd (A13), or the daemon restart that fixes them (A15). */
+static node_set nodes_spared_from_fencing(const struct state *s, const struct world *w)
+{
+    return w->observing | w->unstored | (upgrade_outdated_nodes(s) & w->ring);
+}
+
 bool deadlines_propose_expired(struct deadlines *dl)
 {
     struct world world;
     bool some = false;
 
-    if (!local_state_is_coordinator(dl->local) || dl->digest->disputed) {
+    if (!deadlines_are_running(dl)) {
         return false;
     }
     if (dl->term != dl->local->term || dl->index != dl->local->applied) {
@@ -284,10 +299,8 @@ bool deadlines_propose_expired(struct deadlines *dl)
         struct event e;
         uint64_t index;
 
-        if (w->kind == DL_GRACE && ((world.observing | world.unstored) & NODE_BIT(w->id)) != 0) {
-            /* The node is in observer mode or cannot write its journal. Keep extending its grace period,
-             * so that the host is not fenced for a crash loop, a full disk, or the daemon restart that
-             * fixes them (A15). */
+        if (w->kind == DL_GRACE &&
+            (nodes_spared_from_fencing(dl->local->st, &world) & NODE_BIT(w->id)) != 0) {
             w->due_ms = dl->base->now + dl->local->st->opt.restart_grace_ms;
             w->expired_ms = 0;
             continue;
@@ -325,8 +338,7 @@ uint64_t deadlines_next_wakeup_ms(const struct deadlines *dl)
 {
     uint64_t next = NEVER;
 
-    for (unsigned i = 0; i < dl->watches && local_state_is_coordinator(dl->local) && !dl->digest->disputed;
-         i++) {
+    for (unsigned i = 0; i < dl->watches && deadlines_are_running(dl); i++) {
         next = dl->watched[i].due_ms < next ? dl->watched[i].due_ms : next;
     }
     return next;

@@ -25,17 +25,13 @@ static void append_last_contact_to_reason(const struct decider *dc, struct event
     uint64_t heard = e->node <= NODES_MAX ? dc->presence->peer[e->node].heard_ms : 0;
     size_t len = strlen(e->why);
 
-    if (heard != 0 && dc->local->st->level >= TRAIL_FIELDS_LEVEL) {
-        (void)event_put(e, "reason", e->why);
-        (void)event_putf(e, "silent_ms", "%llu", (unsigned long long)(dc->base->now - heard));
+    if (heard == 0) {
+        return;
     }
-    if (heard != 0) {
-        /* released wording: up to level 6, an older clusterctl may parse this text for its recoveries */
-        (void)snprintf(e->why + len, sizeof e->why - len,
-                       WORDING(dc->local->st, "; the last contact with the node was %.2f s earlier",
-                               "; it was last heard %.2f s before"),
-                       (double)(dc->base->now - heard) / 1000);
-    }
+    (void)event_put(e, "reason", e->why);
+    (void)event_putf(e, "silent_ms", "%llu", (unsigned long long)(dc->base->now - heard));
+    (void)snprintf(e->why + len, sizeof e->why - len, "; the last contact with the node was %.2f s earlier",
+                   (double)(dc->base->now - heard) / 1000);
 }
 
 /* If the event begins a storage migration, adds the VM's removable media, which the core does not know. */
@@ -44,7 +40,7 @@ static int add_media_to_storage_migration(const struct decider *dc, struct event
     const struct state *s = dc->local->st;
     const struct vm *vm = e->kind == EV_OP_BEGIN && e->num == OP_STORAGE ? state_vm(s, e->subject) : NULL;
 
-    if (vm == NULL || s->level < FILE_LIST_LEVEL || dc->base->p.domain.add_media == NULL) {
+    if (vm == NULL || dc->base->p.domain.add_media == NULL) {
         return 0;
     }
     return dc->base->p.domain.add_media(e, vm->xml);
@@ -86,7 +82,7 @@ static bool is_ready_to_decide(const struct decider *dc)
  * applied. Optimization thus never delays a recovery. */
 static uint64_t next_optimization_ms(const struct decider *dc)
 {
-    return is_ready_to_decide(dc) && !dc->dirty && !dc->base->leaving && dc->local->st->level >= LOAD_LEVEL
+    return is_ready_to_decide(dc) && !dc->dirty && !dc->base->leaving && !state_awaits_upgrade(dc->local->st)
                ? dc->optimize_ms
                : NEVER;
 }

@@ -46,16 +46,14 @@ static bool own_node_is_online_or_joining(const struct departure *dp)
  */
 static enum event_kind choose_departure_event(const struct departure *dp, bool deadline_is_near)
 {
-    bool can_stop = dp->local->st->level >= event_level(EV_NODE_STOPPED);
-
     if (!own_node_is_online_or_joining(dp)) {
         return EV_NONE;
     }
-    if ((!deadline_is_near || !can_stop) && !node_holds_vms(dp->local->st, dp->base->cfg.self) &&
+    if (!deadline_is_near && !node_holds_vms(dp->local->st, dp->base->cfg.self) &&
         !node_holds_mounts(dp->local->st, dp->base->cfg.self)) {
         return EV_NODE_LEFT;
     }
-    return can_stop ? EV_NODE_STOPPED : EV_NONE;
+    return EV_NODE_STOPPED;
 }
 
 /* Returns true if the other present nodes need this node's vote for a majority. Only a coordinator can

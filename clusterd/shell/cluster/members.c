@@ -5,7 +5,6 @@
 
 #define MEMBERS_RETRY_MS 200
 #define LISTS_RETRY_MS   10000 /* retry delay if writing or reporting corosync's node list fails */
-#define ARBITER_LEVEL    6
 
 /* ---- the journal's members ---- */
 
@@ -101,7 +100,7 @@ static bool witness_is_configured(const struct members *ms)
 static void update_witness_stand_in(const struct members *ms)
 {
     const struct state *st = ms->local->st;
-    struct journal_stand_in stand_in = {.allowed = st->level >= STAND_IN_LEVEL && witness_is_configured(ms)};
+    struct journal_stand_in stand_in = {.allowed = !state_awaits_upgrade(st) && witness_is_configured(ms)};
 
     for (uint32_t id = 1; id <= NODES_MAX && stand_in.allowed; id++) {
         const struct node *n = state_node(st, id);
@@ -136,9 +135,8 @@ static void add_or_remove_arbiter_member(struct members *ms)
     struct journal_event ev = {.member = {JOURNAL_ARBITER_ID}};
 
     (void)local_state_count_votes(ms->local, 0, &votes);
-    wanted = ms->base->cfg.arbiter && ms->local->st->witness.index == 0 && votes % 2 == 0 &&
-             ms->local->st->level >= ARBITER_LEVEL;
-    if (wanted != has) {
+    wanted = ms->base->cfg.arbiter && ms->local->st->witness.index == 0 && votes % 2 == 0;
+    if (wanted != has && !state_awaits_upgrade(ms->local->st)) {
         ev.type = wanted ? JOURNAL_EV_MEMBER_ADD : JOURNAL_EV_MEMBER_REMOVE;
         ms->change_ms = ms->base->now + MEMBERS_RETRY_MS;
         (void)driver_feed(ms->driver, &ev, NULL);
@@ -234,7 +232,7 @@ static bool corosync_counts_witness(const struct members *ms)
         voters += m->v[i].kind == JOURNAL_NODE && (m->v[i].votes > 0 || m->v[i].rests);
         votes = votes || (m->v[i].kind == JOURNAL_WITNESS && m->v[i].votes > 0);
     }
-    if (voters % 2 != 0 && ms->local->st->level >= STAND_IN_LEVEL) {
+    if (voters % 2 != 0 && !state_awaits_upgrade(ms->local->st)) {
         return false;
     }
     return votes || (witness_is_configured(ms) && voters > 0 && voters % 2 == 0);

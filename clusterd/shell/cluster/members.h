@@ -10,7 +10,6 @@
 #include "shell/consensus/proposals.h"
 #include "shell/consensus/status.h"
 
-#define STAND_IN_LEVEL    10  /* from this level on, the witness votes in place of a node that is off (A17) */
 #define MEMBERS_EXPECT_MS 600 /* wait before lowering expected votes, as corosync can report quorum late */
 
 struct members {

@@ -6,8 +6,6 @@
 
 #include "common/units.h"
 
-#define ALIVE_LEVEL 7
-
 /* ---- creation (A10) ---- */
 
 static int explain_create_refusal(const struct members *ms, int rc, struct err *err)
@@ -68,27 +66,6 @@ int members_create_cluster(struct members *ms, struct err *err)
 }
 
 /* ---- forced quorum (A16) ---- */
-
-/* Checks that a surviving node's version can read the forced quorum event (A13). */
-static int check_survivor_feature_level(const struct members *ms, uint32_t node_id, struct err *err)
-{
-    unsigned needed = event_level(EV_QUORUM_FORCED);
-    const struct node *n = state_node(ms->local->st, node_id);
-    unsigned known = node_id == ms->base->cfg.self ? ms->base->cfg.feature_level
-                     : n != NULL                   ? n->feature_level
-                                                   : needed;
-    char name[NAME_SIZE];
-
-    if (known >= needed) {
-        return 0;
-    }
-    (void)err_set(err, RC_REFUSED,
-                  "%s supports only feature level %u, but forcing quorum requires level %u (A13)",
-                  status_node_name(ms->status, node_id, name), known, needed);
-    err_hint(err, "upgrade clusterd on that node, or power the node off so that it is evicted with the other "
-                  "absent nodes; then run: clusterctl quorum force");
-    return RC_REFUSED;
-}
 
 /* Sets the error for a present voter whose vote does not count. */
 static int explain_uncounted_voter(const struct members *ms, const struct journal_peer_status *p,
@@ -188,8 +165,6 @@ static int check_can_force_quorum(const struct members *ms, const struct journal
                           status_node_name(ms->status, id, name));
             err_hint(err, "on that node, run: clusterctl quorum force");
             return RC_REFUSED;
-        } else if (check_survivor_feature_level(ms, id, err) != 0) {
-            return RC_REFUSED;
         }
     }
     return *to_evict != 0
@@ -261,17 +236,17 @@ static int start_forced_quorum(struct members *ms, const struct journal_status *
     return 0;
 }
 
-/* Refuses to evict nodes that show signs of life if the feature level is below ALIVE_LEVEL. At those
- * levels, every evicted node counts as powered off (A16). */
+/* Before an upgrade, refuses to evict nodes that show signs of life. Old feature levels count every evicted
+ * node as powered off (A16). */
 static int check_can_evict_live_nodes(const struct members *ms, node_set alive, struct err *err)
 {
-    if (alive == 0 || ms->local->st->level >= ALIVE_LEVEL) {
+    if (alive == 0 || !state_awaits_upgrade(ms->local->st)) {
         return 0;
     }
     (void)err_set(err, RC_REFUSED,
                   "forcing quorum without nodes that may still be running requires cluster feature level %u, "
                   "but the cluster is at level %u (A16)",
-                  ALIVE_LEVEL, ms->local->st->level);
+                  OLDEST_LEVEL, ms->local->st->level);
     err_hint(err, "power those nodes off, wait until the storage has released their locks, then run: "
                   "clusterctl quorum force");
     return RC_REFUSED;

@@ -140,7 +140,7 @@ void survivor_yield_if_degraded(struct survivor *s)
     bool is_split;
 
     s->presence->survivor_unclear = s->presence->degraded_too = false;
-    if (st->level < SURVIVOR_LEVEL || st->witness.index == 0) {
+    if (state_awaits_upgrade(st) || st->witness.index == 0) {
         return;
     }
     rivals = find_rivals(s);

@@ -87,13 +87,13 @@ static bool must_announce_self_fence_time(const struct watchdog *w, const struct
     if (self == NULL || (self->state != NODE_ONLINE && self->state != NODE_JOINING)) {
         return false;
     }
-    if (self->armed_ms == wanted_ms || w->local->st->level < event_level(EV_NODE_ARMED)) {
+    if (self->armed_ms == wanted_ms) {
         return false;
     }
     if (w->base->leaving || w->base->now < w->again_ms) {
         return false;
     }
-    if (proposal_waits(w->proposals, EV_NODE_ARMED) || !local_state_is_current(w->local)) {
+    if (proposal_waits(w->proposals, EV_NODE_ARMED) || !local_state_may_act(w->local)) {
         return false;
     }
     if (wanted_ms == 0) {

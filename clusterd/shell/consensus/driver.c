@@ -35,7 +35,8 @@ static void apply_event(struct driver *d, const struct event *e, const struct jo
 /* Returns the feature level that a node needs to apply this entry (A13). */
 static unsigned required_feature_level(const struct event *e)
 {
-    return e->kind == EV_LEVEL && e->num > event_level(e->kind) ? (unsigned)e->num : event_level(e->kind);
+    return event_raises_level(e->kind) && e->num > event_level(e->kind) ? (unsigned)e->num
+                                                                        : event_level(e->kind);
 }
 
 /* Applies a term's OPEN entry. Its payload is the coordinator's node ID and session, followed by an
@@ -90,9 +91,12 @@ static void apply_data_entry(struct driver *d, const struct journal_entry *entry
 
 static void apply_entries_up_to(struct driver *d, uint64_t index)
 {
+    unsigned level;
+
     if (d->local->rebuild) {
         (void)local_state_replace(d->local, state_new(), 0);
     }
+    level = d->local->st->level;
     while (!d->base->failed && d->local->applied < index) {
         const struct journal_entry *entry = journal_entry_at(d->local->j, d->local->applied + 1);
 
@@ -111,6 +115,10 @@ static void apply_entries_up_to(struct driver *d, uint64_t index)
             d->local->listener.changed(d->local->listener.ctx, false); /* the members have changed */
         }
         d->local->applied++;
+    }
+    if (!d->base->failed && d->local->st->level > level) {
+        /* A13: from now on, nobody has to replay this node's entries of the earlier levels. */
+        persist_take_snapshot(d->persist, true);
     }
 }
 
@@ -194,7 +202,7 @@ static void run_journal_action(struct driver *d, const struct journal_action *a)
         on_cluster_joined(d, a);
         break;
     case JOURNAL_TAKE_SNAPSHOT:
-        persist_take_snapshot(d->persist);
+        persist_take_snapshot(d->persist, false);
         break;
     case JOURNAL_READ_SNAPSHOT:
         persist_queue_snapshot_part(d->persist, a->read.index, a->read.offset, a->read.len);

@@ -99,7 +99,7 @@ void persist_write_journal(struct persist *ps, const struct journal_persist *p)
     queue_io_result_for_journal(ps, &ev);
 }
 
-void persist_take_snapshot(struct persist *ps)
+void persist_take_snapshot(struct persist *ps, bool renew_witness)
 {
     struct journal_event ev = {.type = JOURNAL_EV_SNAPSHOT_TAKEN};
     struct journal_snapshot s;
@@ -129,6 +129,7 @@ void persist_take_snapshot(struct persist *ps)
     ev.taken.index = s.index;
     ev.taken.size = s.size;
     ev.taken.digest = s.digest;
+    ev.taken.renew_witness = renew_witness;
     queue_io_result_for_journal(ps, &ev);
 out:
     buf_fini(&blob);
@@ -146,7 +147,7 @@ int persist_read_snapshot_part(struct persist *ps, uint64_t index, uint64_t offs
                  "alarm: the snapshot of the cluster state (at change %llu) is corrupt on disk; taking a new "
                  "snapshot; check this host's disk",
                  (unsigned long long)index);
-        persist_take_snapshot(ps);
+        persist_take_snapshot(ps, false);
     }
     return rc;
 }

@@ -26,7 +26,7 @@ void persist_fini(struct persist *ps);
 /* Loads the store's contents at startup. Returns 0, or sets err if they cannot be used. */
 int persist_load_journal_at_startup(struct persist *ps, const struct journal_load *load, struct err *err);
 void persist_write_journal(struct persist *ps, const struct journal_persist *p);
-void persist_take_snapshot(struct persist *ps);
+void persist_take_snapshot(struct persist *ps, bool renew_witness);
 void persist_queue_snapshot_part(struct persist *ps, uint64_t index, uint64_t offset, size_t len);
 /* Copies a part of the stored snapshot. Fails if the snapshot is gone or damaged; a damaged one is
  * replaced by a new snapshot. */

@@ -176,7 +176,7 @@ static void withdraw_command(struct proposals *q, struct proposal *p)
 {
     struct event old, e;
 
-    if (q->local->st->level < event_level(EV_WITHDRAWN) || event_decode(&old, p->data, p->len, NULL) != 0) {
+    if (event_decode(&old, p->data, p->len, NULL) != 0) {
         return;
     }
     event_init(&e, EV_WITHDRAWN);
@@ -292,20 +292,17 @@ static void propose_node_up_if_needed(struct proposals *q)
 static void propose_node_address_if_changed(struct proposals *q)
 {
     const struct node *n = local_state_self(q->local);
-    /* Huge pages are reported here and not in propose_node_up_if_needed(), because the feature level might
-     * reach 8 only after the session is announced. */
-    uint64_t hugepages_mib = q->local->st->level >= 8 ? q->base->cfg.hugepages_mib : 0;
+    uint64_t hugepages_mib = q->base->cfg.hugepages_mib;
     struct event e;
 
     if (n == NULL || q->base->cfg.address[0] == '\0') {
         return;
     }
     if (strcmp(n->address, q->base->cfg.address) == 0 && n->hugepages_mib == hugepages_mib &&
-        (n->userspace == q->base->cfg.userspace || q->local->st->level < 3)) {
+        n->userspace == q->base->cfg.userspace) {
         return;
     }
-    if (q->local->st->level < event_level(EV_NODE_ADDRESS) || !local_state_is_current(q->local) ||
-        q->base->leaving || proposal_waits(q, EV_NODE_ADDRESS)) {
+    if (!local_state_may_act(q->local) || q->base->leaving || proposal_waits(q, EV_NODE_ADDRESS)) {
         return;
     }
     event_init(&e, EV_NODE_ADDRESS);

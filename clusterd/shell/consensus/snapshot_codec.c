@@ -8,9 +8,8 @@
 #include "core/event.h"
 #include "journal/journal.h"
 
-#define COMPRESSED_SNAPSHOT_LEVEL 9
-#define COMPRESS_FROM             (1u << 20)
-#define ZSTD_FASTEST              1
+#define COMPRESS_FROM (1u << 20)
+#define ZSTD_FASTEST  1
 
 static void compress_snapshot(unsigned level, struct buf *snapshot)
 {
@@ -33,7 +32,7 @@ void snapshot_encode(const struct state *s, struct buf *out)
 {
     state_encode(s, out);
     /* One above the maximum stays as it is, and the caller refuses it. */
-    if (!out->failed && s->level >= COMPRESSED_SNAPSHOT_LEVEL && out->len >= COMPRESS_FROM &&
+    if (!out->failed && !LEGACY_BELOW(s, 9) && out->len >= COMPRESS_FROM &&
         out->len <= JOURNAL_SNAPSHOT_MAX) {
         compress_snapshot(s->level, out);
     }
@@ -64,7 +63,7 @@ struct state *snapshot_decode(const uint8_t *data, size_t len, struct err *err)
     rd_init(&r, data, len);
     level = rd_u32(&r);
     /* An uncompressed snapshot has its election term here, which stays far below zstd's magic number. */
-    if (level < COMPRESSED_SNAPSHOT_LEVEL || level > FEATURE_LEVEL || rd_u32(&r) != ZSTD_MAGICNUMBER) {
+    if (level > FEATURE_LEVEL || rd_u32(&r) != ZSTD_MAGICNUMBER) {
         return state_decode(data, len, err);
     }
     return decode_frame(data + sizeof level, len - sizeof level, err);

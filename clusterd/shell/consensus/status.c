@@ -1,5 +1,7 @@
 #include "shell/consensus/status.h"
 
+#include "core/upgrade.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -98,6 +100,28 @@ bool status_has_quorum(const struct status *s, char *why, size_t size)
     return false;
 }
 
+int status_check_upgraded(const struct status *s, struct err *err)
+{
+    struct world w;
+
+    if (!state_awaits_upgrade(s->local->st)) {
+        return 0;
+    }
+    presence_get_cluster_health(s->presence, &w);
+    return upgrade_describe_wait(s->local->st, &w, err);
+}
+
+/* The first check is not logged, because every new cluster awaits its upgrade for a moment. */
+static void log_unfinished_upgrade(struct status *s)
+{
+    struct err err = ERR_INIT;
+
+    s->upgrade_looks = status_check_upgraded(s, &err) != 0 ? s->upgrade_looks + 1 : 0;
+    if (s->upgrade_looks == 2) {
+        base_log(s->base, LOG_L_ERROR, "alarm: %s; %s", err.msg, err.hint);
+    }
+}
+
 void status_log_no_quorum(struct status *s)
 {
     char why[JOURNAL_TEXT_MAX];
@@ -108,6 +132,7 @@ void status_log_no_quorum(struct status *s)
     s->look_ms = s->base->now + WAITS_MS;
     if (status_has_quorum(s, why, sizeof why)) {
         s->why[0] = '\0';
+        log_unfinished_upgrade(s);
     } else if (strcmp(why, s->why) != 0) {
         memcpy(s->why, why, sizeof why);
         base_log(s->base, LOG_L_NOTICE, "no quorum: %s", why);

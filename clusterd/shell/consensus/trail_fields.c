@@ -87,7 +87,7 @@ static void put_node_lost(const struct state *s, const struct event *e, struct h
 {
     const char *reason = event_get(e, "reason");
 
-    if (s->level < TRAIL_FIELDS_LEVEL) { /* only the text has the last contact */
+    if (LEGACY_BELOW(s, 9)) { /* only the text has the last contact */
         row->fields[0] = '\0';
         return;
     }

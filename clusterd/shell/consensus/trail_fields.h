@@ -21,8 +21,6 @@
 #include "core/state.h"
 #include "ports/ports.h"
 
-#define TRAIL_FIELDS_LEVEL 9 /* EV_NODE_LOST has the pairs "silent_ms" and "reason" */
-
 /* `s` is the state before the event. */
 void trail_set_fields(const struct state *s, const struct event *e, struct history_row *row);
 /* Adds `off_by` and `off_nodes` if the event has declared nodes off (core/node/failure.h), or `still_lost` if

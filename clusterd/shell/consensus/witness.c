@@ -7,7 +7,6 @@
 #include "common/units.h"
 
 #define BLOCK        4096
-#define REPORT_LEVEL 9
 #define RETRY_MS     250
 #define RETRY_MAX_MS 5000 /* the longest delay before a recovered witness is used again */
 
@@ -310,7 +309,7 @@ void witness_report_if_due(struct witness_link *w, struct outbox *outbox)
     }
     log_new_fault(w);
     if (w->base->now < w->report_ms || r.mark.incarnation == 0 || !journal_is_open(w->local->j) ||
-        w->local->st->level < REPORT_LEVEL) {
+        state_awaits_upgrade(w->local->st)) {
         return;
     }
     w->report_ms = w->base->now + JOURNAL_WITNESS_REPORT_MS + 5 * journal_slack_ms(w->local->j);

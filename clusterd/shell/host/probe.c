@@ -3,8 +3,7 @@
 bool probe_may_run(const struct probe *p, const struct runs *rs)
 {
     return rs->local->st->level >= event_level(p->fact) && !rs->base->leaving && !rs->awaits_vlans &&
-           !(p->one_at_a_time && runs_any_with_purpose(rs, p->purpose)) &&
-           local_state_self(rs->local) != NULL && local_state_is_current(rs->local);
+           !(p->one_at_a_time && runs_any_with_purpose(rs, p->purpose)) && local_state_may_act(rs->local);
 }
 
 void probe_run_if_allowed(const struct probe *p, struct runs *rs, void *module)

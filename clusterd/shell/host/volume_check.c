@@ -222,7 +222,7 @@ void volume_checks_run_if_due(struct volume_checks *vc)
     if (vc->base->leaving) { /* hung storage must not delay the daemon's exit (N2) */
         runs_cancel_by_purpose(vc->runs, RUN_VERIFY);
     }
-    if (vc->base->leaving || local_state_self(vc->local) == NULL || !local_state_is_current(vc->local)) {
+    if (vc->base->leaving || !local_state_may_act(vc->local)) {
         return;
     }
     if (vc->checks < st->volumes) {
@@ -254,7 +254,7 @@ void volume_checks_run_if_due(struct volume_checks *vc)
 
 uint64_t volume_checks_next_wakeup_ms(const struct volume_checks *vc)
 {
-    return vc->checks > 0 && local_state_is_current(vc->local) ? vc->next_ms : NEVER;
+    return vc->checks > 0 && local_state_may_act(vc->local) ? vc->next_ms : NEVER;
 }
 
 /* For each volume of the VM `vm_name`, makes a check due now: the announcement of a new nonce if

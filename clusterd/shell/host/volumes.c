@@ -134,7 +134,7 @@ static void start_volume_check(struct volumes *vs, const struct volume *v)
 
 static bool is_ready_to_check_volumes(const struct volumes *vs)
 {
-    return !vs->base->leaving && local_state_self(vs->local) != NULL && local_state_is_current(vs->local);
+    return !vs->base->leaving && local_state_may_act(vs->local);
 }
 
 bool volumes_have_failed_without_quorum(const struct volumes *vs)

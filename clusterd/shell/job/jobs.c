@@ -160,8 +160,7 @@ static void start_memory_preload(struct jobs *js, const struct job *j)
 
 void jobs_start(struct jobs *js)
 {
-    if (!local_state_is_current(js->local) || local_state_self(js->local) == NULL ||
-        lease_is_expired(js->lease) || js->digest->disputed) {
+    if (!local_state_may_act(js->local) || lease_is_expired(js->lease) || js->digest->disputed) {
         return;
     }
     for (unsigned i = 0; i < js->local->st->jobs && !js->base->failed; i++) {

@@ -183,7 +183,7 @@ static bool may_start_inventory(const struct inventory *inv)
         (inv->base->leaving && !departure_needs_inventory(inv))) {
         return false;
     }
-    if (local_state_self(inv->local) == NULL || !local_state_is_current(inv->local)) {
+    if (!local_state_may_act(inv->local)) {
         return false;
     }
     return !proposal_waits(inv->proposals, EV_INVENTORY) && !proposal_waits(inv->proposals, EV_VM_ENDED) &&
@@ -461,8 +461,7 @@ static void propose_inventory(struct inventory *inv, const struct listing *list)
     struct event e;
     bool differs = false, open = false;
 
-    if (local_state_self(inv->local) == NULL || inv->term != inv->local->st->term ||
-        !local_state_is_current(inv->local)) {
+    if (!local_state_may_act(inv->local) || inv->term != inv->local->st->term) {
         schedule_or_reset_inventory_retry(inv, false);
         return;
     }
@@ -509,8 +508,8 @@ static void report_leftover_fence_agent_exit(struct inventory *inv)
         waited_for = waited_for ||
                      (j->node == inv->base->cfg.self && j->orphan && j->session != inv->base->cfg.session);
     }
-    if (!waited_for || local_state_self(inv->local) == NULL || !local_state_is_current(inv->local) ||
-        st->level < 2 || inv->base->p.run.fence_orphans(inv->base->p.run.ctx)) {
+    if (!waited_for || !local_state_may_act(inv->local) || st->level < 2 ||
+        inv->base->p.run.fence_orphans(inv->base->p.run.ctx)) {
         return;
     }
     event_init(&e, EV_INVENTORY);
