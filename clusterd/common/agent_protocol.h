@@ -450,7 +450,7 @@ struct result_row {
     X(lock, .to = TO_JOB)                 /* C5: test of a volume's file locks: held, granted or refused */  \
     X(conflict, .to = TO_JOB)             /* C7: disk access failed: image-lock, disk-lock or io-error */    \
     X(begun, .to = TO_JOB | TO_SHELL)     /* C1: "no" if the action has changed nothing */                   \
-    X(ran, .to = TO_JOB, .level = 9)      /* D16: "no" if a start failed before the guest ran */             \
+    X(ran, .to = TO_JOB)                  /* D16: "no" if a start failed before the guest ran */             \
     X(switched, .to = TO_JOB)             /* C5: "no" if the VM never ran on the target */                   \
     X(left, .to = TO_JOB | TO_DEFINITION) /* definition changes that wait for the VM's next start */         \
     X(copied, .to = TO_JOB)               /* statistics of a disk copy */                                    \
@@ -472,16 +472,16 @@ struct result_row {
     X(owner, .to = TO_JOB)                   /* D9: the other cluster that owns the storage */               \
     X(has_nonce, .to = TO_JOB)               /* D9: the volume can store a nonce */                          \
     X(storage_id, .to = TO_JOB)              /* D9: LVM UUID or Ceph fsid */                                 \
-    X(busy, .to = TO_JOB, .level = 6, .size = 8) /* a live migration did not converge */                     \
-    X(stayed, .to = TO_JOB, .level = 7)          /* the migration failed; the VM runs on the source */       \
-    X(checked, .to = TO_JOB, .level = 7, .repeats = true) /* D12: ID:PATH of a target disk found empty */    \
-    X(unfinished, .to = TO_JOB, .level = 7)               /* the volume check did not finish */              \
-    X(latency_ms, .to = TO_JOB, .level = 7)               /* latency of a synced write to a volume */        \
-    X(update, .to = TO_JOB, .level = 7)      /* N8: "none" (no updates), or "reboot" (required) */           \
-    X(domain_type, .to = TO_JOB, .level = 8) /* N9: "kvm" or "qemu", for the canary of a drill */            \
-    X(refused, .to = TO_JOB, .level = 10)    /* why an update or a restore can succeed on no node */         \
-    X(killed, .to = TO_JOB, .level = 10)     /* why a stop had to force the VM off */                        \
-    X(writing, .to = TO_JOB, .level = 11)    /* a stop has left the guest running: it still writes */        \
+    X(busy, .to = TO_JOB, .size = 8)         /* a live migration did not converge */                         \
+    X(stayed, .to = TO_JOB)                  /* the migration failed; the VM runs on the source */           \
+    X(checked, .to = TO_JOB, .repeats = true) /* D12: ID:PATH of a target disk found empty */                \
+    X(unfinished, .to = TO_JOB)               /* the volume check did not finish */                          \
+    X(latency_ms, .to = TO_JOB)               /* latency of a synced write to a volume */                    \
+    X(update, .to = TO_JOB)                   /* N8: "none" (no updates), or "reboot" (required) */          \
+    X(domain_type, .to = TO_JOB)              /* N9: "kvm" or "qemu", for the canary of a drill */           \
+    X(refused, .to = TO_JOB)                  /* why an update or a restore can succeed on no node */        \
+    X(killed, .to = TO_JOB)                   /* why a stop had to force the VM off */                       \
+    X(writing, .to = TO_JOB, .level = 11)     /* a stop has left the guest running: it still writes */       \
     X(no_route, .to = TO_JOB | TO_SHELL, .level = 11) /* why no route leads to the migration's target */     \
     X(encryption, .to = TO_JOB, .level = 11) /* of a migration with an external host: tls, ssh or plain */   \
     X(state, .to = TO_SHELL)                 /* the VM's state after the action */                           \
@@ -493,15 +493,15 @@ struct result_row {
     X(own, .to = TO_HOST)   /* describes the VM's first dependency outside the volumes */                    \
     X(fixed, .to = TO_HOST) /* why the VM can neither migrate live nor be saved */                           \
     /* The device or setting that prevents a running VM's migration, from the action `disks`.           */   \
-    X(blocker, .to = TO_HOST | TO_SHELL, .level = 8, .stored_as = "fixed")                                   \
-    X(unnamed, .to = TO_HOST)              /* a file that the VM has open was deleted or replaced */         \
-    X(lacks, .to = TO_SHELL)               /* the resource that the host lacks */                            \
-    X(feature, .to = TO_HOST, .level = 7)  /* the host lacks a hardware or QEMU feature that the VM needs */ \
-    X(unopened, .to = TO_HOST, .level = 9) /* the VM runs elsewhere, so its images were not read */          \
-    X(backing, .to = TO_HOST, .level = 9, .repeats = true) /* a backing file outside the volumes */          \
-    X(unfit, .to = TO_HOST, .level = 9)                    /* this and the next two: enum start_finding */   \
-    X(missing, .to = TO_HOST, .level = 9)                                                                    \
-    X(empty_drive, .to = TO_HOST, .level = 9)                                                                \
+    X(blocker, .to = TO_HOST | TO_SHELL, .stored_as = "fixed")                                               \
+    X(unnamed, .to = TO_HOST)  /* a file that the VM has open was deleted or replaced */                     \
+    X(lacks, .to = TO_SHELL)   /* the resource that the host lacks */                                        \
+    X(feature, .to = TO_HOST)  /* the host lacks a hardware or QEMU feature that the VM needs */             \
+    X(unopened, .to = TO_HOST) /* the VM runs elsewhere, so its images were not read */                      \
+    X(backing, .to = TO_HOST, .repeats = true) /* a backing file outside the volumes */                      \
+    X(unfit, .to = TO_HOST)                    /* this and the next two: enum start_finding */               \
+    X(missing, .to = TO_HOST)                                                                                \
+    X(empty_drive, .to = TO_HOST)                                                                            \
     X(base_image, .to = TO_SHELL)  /* a backing file of a VM that is off */                                  \
     X(unfit_cpu, .to = TO_SHELL)   /* like `unfit`, unless the cluster chooses the CPU model */              \
     X(fingerprint, .to = TO_SHELL) /* changes if the result of `processors` might have changed */            \
@@ -546,7 +546,7 @@ struct result_row {
     /* Result of SharedVolume's `monitor`: another node's heartbeat file says so about this host (K4). */    \
     X(declared_down, .to = TO_SHELL)                                                                         \
     /* C8: this host's identity at a volume's file server (common/storage_client.h). */                      \
-    X(storage_client, .to = TO_JOB, .level = 9)                                                              \
+    X(storage_client, .to = TO_JOB)                                                                          \
     /* Result of `test-locks`: a disk that has no conflicting lock (C7). */                                  \
     X(unlocked, .to = TO_SHELL)                                                                              \
     /* Results of `host storage`: the members of struct host_storage (N10). */                               \

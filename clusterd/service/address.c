@@ -11,9 +11,8 @@ int address_check_option_is_in_host_subnet(struct call *c)
     char address[SUBNET_ADDRESS];
     int rc;
 
-    /* Leave it to the core to reject an invalid address, or a feature level that is too low. */
-    if (given == NULL || c->view.s->level < CLUSTER_ADDRESS_LEVEL ||
-        cluster_address_parse(given, address, NULL) != 0 || address[0] == '\0') {
+    /* Leave it to the core to reject an invalid address. */
+    if (given == NULL || cluster_address_parse(given, address, NULL) != 0 || address[0] == '\0') {
         return 0;
     }
     rc = shell_check_address(c->ctx->shell, address, c->err);

@@ -102,13 +102,12 @@ int definition_check_vlans(struct call *c, const struct vm *vm, const struct dom
 
 /* ---- asking a node ---- */
 
-/* Prefers the VM's node, which sees its exclusive volumes. Only this node is known not to be an older
- * version until the feature level has risen. */
+/* Prefers the VM's node, which sees its exclusive volumes. */
 static uint32_t choose_node(const struct view *v, const struct vm *vm)
 {
     const struct node *n = vm != NULL ? state_node(v->s, vm->owner) : NULL;
 
-    if (v->s->level >= LAST_RUN_LEVEL && n != NULL && n->state == NODE_ONLINE &&
+    if (n != NULL && n->state == NODE_ONLINE &&
         (vm_nodes_with_volumes_online(v->s, vm) & NODE_BIT(n->id)) != 0) {
         return n->id;
     }

@@ -88,17 +88,13 @@ static const char *describe_firmware_move_method(const struct plan *p, const str
         strstr(vm->xml, inside) == NULL) {
         return NULL;
     }
-    if (p->s->level >= STORAGE_FIRMWARE_LEVEL && (o->to == 0 || o->to == vm->claim[0].node)) {
-        decide_init(&d, p->s, &p->world, NULL);
-        storage_firmware_explain_method(&d, vm, out);
-        decide_fini(&d);
-        return out;
+    if (o->to != 0 && o->to != vm->claim[0].node) {
+        return "the UEFI variables and TPM state move with the live migration, because QEMU keeps them open";
     }
-    return o->to != 0 && o->to != vm->claim[0].node
-               ? "the UEFI variables and TPM state move with the live migration, because QEMU keeps them open"
-               : "the UEFI variables and TPM state move only at the next live migration or stop, because "
-                 "QEMU "
-                 "keeps them open; to move them now, add --to NODE";
+    decide_init(&d, p->s, &p->world, NULL);
+    storage_firmware_explain_method(&d, vm, out);
+    decide_fini(&d);
+    return out;
 }
 
 /* Only a disk's <slice> is copied, so its size limits the "data_bytes" that the client measures. */

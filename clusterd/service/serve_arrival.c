@@ -15,8 +15,6 @@
 #include "core/volume/default_volume.h"
 #include "core/volume/storage_driver.h"
 
-#define SHARED_LEVEL 7 /* the first feature level that imports a disk without copying it */
-
 /* Extracts HOST from a URI such as "qemu+ssh://user@HOST:22/system". */
 static void extract_host_from_uri(const char *uri, char out[NAME_SIZE])
 {
@@ -127,7 +125,7 @@ int arriving_init(struct arriving *from, struct call *c, struct admission *in)
             c->err, RC_IO,
             "cannot generate unique file names for the VM's disks: the kernel returned no random numbers");
     }
-    if (arg_get(c, "shared") != NULL && c->view.s->level >= SHARED_LEVEL) {
+    if (arg_get(c, "shared") != NULL) {
         from->arrival.shared = find_image_path_on_cluster_volume;
         from->arrival.context = c;
     }

@@ -59,7 +59,7 @@ void backup_put_writer(const struct view *v, const struct vm *vm, struct json_ob
     view_put_int(o, "added", vm->backup.writer);
     put_int(o, "scheduled_ms", vm->backup.done_ms);
     put_text(o, "backup_to", backup_directory(v->s, vm));
-    put_bool(o, "takes_reports", v->quorate && v->s->level >= BACKUP_POLICY_LEVEL);
+    put_bool(o, "takes_reports", view_allows_work(v));
     put_bool(o, "encrypts", v->s->level >= SHORTCOMINGS_LEVEL);
     put_bool(o, "cancelled", is_cancelled(vm->backup.op[BACKUP_LOCAL]) || shutdown_is_active(v->s));
     put_json(answer, "writer", o);
@@ -167,7 +167,7 @@ void backup_put_work(const struct view *v, struct json_object *answer)
 {
     struct json_object *list = json_object_new_array();
 
-    if (v->quorate) {                    /* otherwise another node might be running the VMs */
+    if (view_allows_work(v)) {
         if (!shutdown_is_active(v->s)) { /* the hosts may be running on a battery */
             list_work(v, view_now_ms(), list);
         }
@@ -195,7 +195,7 @@ void backup_report_overdue(struct shell *shell)
     struct view v;
 
     view_init(&v, shell);
-    for (unsigned i = 0; v.quorate && i < v.s->vms && n < OVERDUE_REPORTS_MAX; i++) {
+    for (unsigned i = 0; view_allows_work(&v) && i < v.s->vms && n < OVERDUE_REPORTS_MAX; i++) {
         const struct vm *vm = v.s->vm[i];
 
         if (must_report_overdue(&v, vm)) {
@@ -246,7 +246,7 @@ static int fill_clock(struct call *c)
     char now[24];
 
     text_format(now, sizeof now, "%" PRId64, view_now_ms());
-    return c->view.s->level >= BACKUP_CLOCK_LEVEL ? event_put(&c->event, "clock_ms", now) : 0;
+    return event_put(&c->event, "clock_ms", now);
 }
 
 static int fill_details(struct call *c)
@@ -283,9 +283,7 @@ static int handle_backup_report(struct call *c, struct json_object **result)
     rc = rc != 0 ? rc : fill_number(c, "points");
     rc = rc != 0 ? rc : fill_flag(c, "quiesced");
     rc = rc != 0 ? rc : fill_flag(c, "copied");
-    if (rc == 0 && c->view.s->level >= BACKUP_DAMAGE_LEVEL) {
-        rc = fill_details(c);
-    }
+    rc = rc != 0 ? rc : fill_details(c);
     return rc != 0 || arg_text(c, "text") == NULL ? rc : event_set_text(&c->event, arg_text(c, "text"));
 }
 
@@ -317,14 +315,12 @@ static int fill_count(struct call *c)
 
 static int handle_vm_backup(struct call *c, struct json_object **result)
 {
-    int rc = c->view.s->level < BACKUP_LEVEL
-                 ? refuse_level(c->err, "a backup through the cluster", BACKUP_LEVEL, c->view.s->level)
-                 : check_backup_arguments(c);
+    int rc = check_backup_arguments(c);
 
     rc = rc != 0 ? rc : fill_subject(c, result);
     rc = rc != 0 ? rc : fill_directory(c);
     rc = rc != 0 ? rc : fill_count(c);
-    if (rc == 0 && c->view.s->level >= BACKUP_POLICY_LEVEL && !access_allows(c, ACCESS_ADMIN, NULL)) {
+    if (rc == 0 && !access_allows(c, ACCESS_ADMIN, NULL)) {
         rc = event_put(&c->event, "by_operator", "yes");
     }
     return rc != 0 ? rc : fill_flag(c, "cancel");
@@ -339,7 +335,7 @@ static bool is_local_backup(const struct view *v, const struct vm *vm, const cha
     if (to == NULL) {
         return false;
     }
-    if (!v->quorate || v->s->level < BACKUP_LEVEL) {
+    if (!view_allows_work(v)) {
         return true;
     }
     return strcmp(to, backup_directory(v->s, vm)) != 0 &&
@@ -379,9 +375,6 @@ static int handle_backup_points(struct call *c, struct json_object **result)
 
     if (vm == NULL) {
         return refuse_unknown(c, "VM", arg_text(c, "vm"));
-    }
-    if (c->view.s->level < BACKUP_POLICY_LEVEL) {
-        return refuse_level(c->err, "--list", BACKUP_POLICY_LEVEL, c->view.s->level);
     }
     *result = answer_wrap("points", view_backup_points(vm->backup.points));
     return 0;

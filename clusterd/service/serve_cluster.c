@@ -163,12 +163,6 @@ static int handle_option_set(struct call *c, struct json_object **result)
     int rc = fill_pairs(c, "set", "");
 
     (void)result;
-    /* K1: level 1 cannot record the choice, so the first rise would replace it with the default. */
-    if (rc == 0 && c->view.s->level == 1 && event_get(&c->event, "no_quorum") != NULL) {
-        (void)err_set(c->err, RC_BUSY, "no_quorum cannot be set until all nodes have joined the new cluster");
-        err_hint(c->err, "to see which nodes are missing: clusterctl status");
-        return RC_BUSY;
-    }
     if (rc != 0 || arg_flag(c, "force")) {
         return rc;
     }

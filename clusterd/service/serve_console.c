@@ -40,13 +40,6 @@ static int check_other_node(const struct state *s, const struct node *n, struct 
         err_hint(err, "to see what the cluster is waiting for: clusterctl explain node %s", n->name);
         return RC_UNREACHABLE;
     }
-    if (n->feature_level < CONSOLE_LEVEL) {
-        (void)err_set(err, RC_UNREACHABLE,
-                      "the VM's node '%s' runs an older clusterd, which cannot relay consoles", n->name);
-        err_hint(err, "upgrade clusterd on that node and open TCP port %d there, or migrate the VM",
-                 CONSOLE_PORT);
-        return RC_UNREACHABLE;
-    }
     return 0;
 }
 

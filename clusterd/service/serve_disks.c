@@ -70,20 +70,15 @@ static int select_disk(struct selection *s, const struct domain_disk *disk)
 /* Only a new snapshot needs all disks to hold snapshots: others may have been attached since. */
 static int select_disks_for_snapshot(struct selection *s, enum disk_action action)
 {
-    const unsigned level = s->c->view.s->level;
     int rc = action == SNAPSHOT_ADD ? snapshot_check_domain(&s->d, s->c->err) : 0;
 
     for (size_t i = 0; i < s->d.n_disks && rc == 0; i++) {
         const struct domain_disk *disk = &s->d.disks[i];
-        bool is_rbd = disk_takes_rbd_snapshots(disk);
 
-        if (action == SNAPSHOT_ADD && is_rbd && level < RBD_SNAPSHOT_LEVEL) {
-            return refuse_level(s->c->err, "a snapshot on Ceph", RBD_SNAPSHOT_LEVEL, level);
-        }
         if (action == SNAPSHOT_ADD && disk_is_writable_image(disk) && check_disk_stays(s, disk) != 0) {
             return RC_REFUSED;
         }
-        if (disk_takes_qcow2_snapshots(disk) || (is_rbd && level >= RBD_SNAPSHOT_LEVEL)) {
+        if (disk_takes_qcow2_snapshots(disk) || disk_takes_rbd_snapshots(disk)) {
             rc = select_disk(s, disk);
         }
     }
@@ -249,9 +244,6 @@ static int fill_disk_change(struct selection *s, struct call *c, enum disk_actio
     if (s->vm == NULL) {
         return refuse_unknown(c, "VM", arg_text(c, "vm"));
     }
-    if (c->view.s->level < event_level(EV_CMD_VM_DISK_CHANGE)) {
-        return refuse_level(c->err, "this command", event_level(EV_CMD_VM_DISK_CHANGE), c->view.s->level);
-    }
     c->event.kind = EV_CMD_VM_DISK_CHANGE;
     text_copy(c->event.subject, sizeof c->event.subject, s->vm->name);
     rc = domain_load(s->vm->xml, strlen(s->vm->xml), "the VM's definition", &s->d, c->err);
@@ -378,9 +370,6 @@ static int handle_snapshot_list(struct call *c, struct json_object **result)
 
     if (vm == NULL) {
         return refuse_unknown(c, "VM", arg_text(c, "vm"));
-    }
-    if (c->view.s->level < event_level(EV_CMD_VM_DISK_CHANGE)) {
-        return refuse_level(c->err, "this command", event_level(EV_CMD_VM_DISK_CHANGE), c->view.s->level);
     }
     if (vm->disks == 0) {
         *result = answer_wrap("snapshots", json_object_new_array());

@@ -48,7 +48,7 @@ static int require_fence_level_for_second_device(struct call *c)
 static int handle_fence_add(struct call *c, struct json_object **result)
 {
     const char *agent = arg_text(c, "agent");
-    int rc = 0;
+    int rc;
 
     (void)fill_subject(c, result);
     if (strncmp(agent, "fence_", 6) != 0 || !name_valid(agent)) {
@@ -57,10 +57,6 @@ static int handle_fence_add(struct call *c, struct json_object **result)
                          "clusterctl fence agents");
         return RC_USAGE;
     }
-    /* D7: below this level, the cluster would take the agent's success for a power-off. */
-    if (fence_kind(agent) != FENCE_POWER && c->view.s->level < 6) {
-        return refuse_level(c->err, agent, 6, c->view.s->level);
-    }
     c->event.num = arg_number(c, "level", 1);
     if (c->event.num < 1 || c->event.num > 9) {
         return err_set(c->err, RC_USAGE, "the level of fence device '%s' must be from 1 to 9",
@@ -68,9 +64,8 @@ static int handle_fence_add(struct call *c, struct json_object **result)
     }
     if (arg_flag(c, "replace")) {
         c->event.flags |= EVF_FORCE;
-        rc = c->view.s->level < 2 ? refuse_level(c->err, "replace", 2, c->view.s->level) : 0;
     }
-    rc = rc != 0 ? rc : require_fence_level_for_second_device(c);
+    rc = require_fence_level_for_second_device(c);
     rc = rc != 0 ? rc : fill_fields(c, &fence_type);
     return rc != 0 ? rc : fill_pairs(c, "set", "param.");
 }

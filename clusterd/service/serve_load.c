@@ -133,9 +133,6 @@ static int handle_node_sleep(struct call *c, struct json_object **result)
     char why[TEXT_SIZE];
 
     (void)result;
-    if (s->level < LOAD_LEVEL) { /* an older node would treat `node sleep` as a plain drain (A13) */
-        return refuse_level(c->err, "node sleep", LOAD_LEVEL, s->level);
-    }
     /* Even if the storage could spare the host now, it would stay degraded while the host sleeps (N10). */
     if ((n->storage.report.serves & SERVES_CHECKED) != 0 && !arg_flag(c, "ignore_storage")) {
         (void)err_set(c->err, RC_REFUSED, "the node runs %s, and the storage would be degraded without it",

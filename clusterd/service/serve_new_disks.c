@@ -212,27 +212,25 @@ static int handle_disks_target(struct call *c, struct json_object **result)
     if (!c->view.quorate || self == NULL) {
         return refuse_without_quorum(c);
     }
-    if (s->level < NEW_DISKS_LEVEL && !arg_flag(c, "any_level")) {
-        return refuse_level(c->err, "creating disks", NEW_DISKS_LEVEL, s->level);
-    }
     if (!shell_is_up_to_date(c->ctx->shell)) {
         return err_set(c->err, RC_BUSY, "this node is still joining the cluster");
+    }
+    if (state_awaits_upgrade(s)) {
+        (void)err_set(c->err, RC_BUSY, "the cluster has not finished its upgrade");
+        err_hint(c->err, "to see what it is waiting for: clusterctl status");
+        return RC_BUSY;
     }
     v = choose_volume(c);
     home = v != NULL && check_volume(c, v) == 0 ? choose_home_volume(c, v) : NULL;
     if (home == NULL) {
         return c->err->rc;
     }
-    if (s->level < NEW_DISKS_LEVEL && (home != v || volume_is_exclusive(v))) {
-        return refuse_level(c->err, "restoring to this type of volume", NEW_DISKS_LEVEL, s->level);
-    }
     *result = answer_wrap("volume", json_object_new_string(v->name));
     put_text(*result, "home", home->path);
     if (home != v) {
         put_storage_access(s, v, *result);
     }
-    put_bool(*result, "old_level", s->level < NEW_DISKS_LEVEL);
-    put_bool(*result, "disk_sets", s->level >= DISK_SET_LEVEL);
+    put_bool(*result, "disk_sets", true); /* for the programs of 1.2.0 */
     put_int(*result, "node", self->id);
     put_text(*result, "node_name", self->name);
     put_text(*result, "boot", self->boot);
@@ -296,9 +294,8 @@ static uint32_t choose_worker_node(const struct call *c, const struct volume *v)
 
 static int check_workers_can_run(struct call *c)
 {
-    if (c->view.s->level < op_row(OP_CREATE)->since || !c->ctx->runs_workers) {
-        (void)err_set(c->err, RC_DENIED, "it requires root, unless the cluster has feature level %u",
-                      op_row(OP_CREATE)->since);
+    if (!c->ctx->runs_workers) {
+        (void)err_set(c->err, RC_DENIED, "it requires root, because this daemon starts no workers");
         err_hint(c->err, "run the command again with sudo");
         return RC_DENIED;
     }
@@ -363,7 +360,7 @@ static int handle_disks_volumes(struct call *c, struct json_object **result)
     const struct state *s = c->view.s;
     struct json_object *paths = json_object_new_array();
 
-    for (unsigned i = 0; i < s->volumes && s->level >= NEW_DISKS_LEVEL; i++) {
+    for (unsigned i = 0; i < s->volumes && !state_awaits_upgrade(s); i++) {
         if (volume_has_files(s->volume[i]) && is_usable_here(&c->view, s->volume[i])) {
             append_text(paths, s->volume[i]->path);
         }
@@ -387,7 +384,7 @@ static int handle_disks_pending(struct call *c, struct json_object **result)
     }
     *result = answer_wrap("used", json_object_new_boolean(used));
     put_bool(*result, "abandoned",
-             !used && c->view.quorate && v != NULL && is_usable_here(&c->view, v) &&
+             !used && view_allows_work(&c->view) && v != NULL && is_usable_here(&c->view, v) &&
                  shell_knows_creator_has_ended(c->ctx->shell, &creator));
     if (v != NULL && !volume_has_files(v)) {
         put_storage_access(s, v, *result);

@@ -43,9 +43,6 @@ static int handle_node_show(struct call *c, struct json_object **result)
 static int handle_node_set(struct call *c, struct json_object **result)
 {
     (void)result;
-    if (get_json(arg_get(c, "set"), "zone") != NULL && c->view.s->level < ZONE_LEVEL) {
-        return refuse_level(c->err, "zone", ZONE_LEVEL, c->view.s->level);
-    }
     c->event.node = arg_node(c, "node")->id;
     return fill_pairs(c, "set", "");
 }
@@ -59,7 +56,7 @@ int fill_by(struct call *c)
 
 void fill_ignore_uplink(struct call *c)
 {
-    if (arg_flag(c, "ignore_uplink") && c->view.s->level >= UPLINK_GUARD_LEVEL) { /* lower levels always do */
+    if (arg_flag(c, "ignore_uplink")) {
         c->event.flags |= EVF_IGNORE_UPLINK;
     }
 }
@@ -72,9 +69,6 @@ static int fill_after_crash(struct call *c)
     if (arg_get(c, "failback") == NULL || strcmp(arg_text(c, "failback"), "no") == 0) {
         return err_set(c->err, RC_USAGE, "--after-crash requires --failback now or --failback later");
     }
-    if (c->view.s->level < FAILBACK_LEVEL) {
-        return refuse_level(c->err, "--after-crash", FAILBACK_LEVEL, c->view.s->level);
-    }
     c->event.flags |= EVF_AFTER_CRASH;
     return 0;
 }
@@ -86,7 +80,7 @@ static int fill_end_at_boot(struct call *c)
     bool goes_down = arg_get(c, "until") != NULL && blocked != NULL && strcmp(blocked, "shutdown") == 0;
     int rc = fill_word(c, "until");
 
-    if (rc != 0 || !goes_down || c->view.s->level < SHUTDOWN_LEVEL) {
+    if (rc != 0 || !goes_down) {
         return rc;
     }
     return event_put(&c->event, "await_others", "yes");
@@ -106,15 +100,12 @@ static int handle_drain_resume_or_fence_command(struct call *c, struct json_obje
     if (c->event.kind == EV_CMD_NODE_DRAIN) {
         c->adapted = view_storage_drain_warnings(&c->view, NODE_BIT(c->event.node));
     }
-    if (arg_nodes(c, "with") != 0 && c->view.s->level >= ZONE_LEVEL &&
+    if (arg_nodes(c, "with") != 0 &&
         event_putf(&c->event, "with", "%llu", (unsigned long long)arg_nodes(c, "with")) != 0) {
         return RC_NO_MEMORY;
     }
     if ((rc = fill_by(c)) != 0 || (rc = fill_word(c, "mode")) != 0 || (rc = fill_word(c, "blocked")) != 0) {
         return rc;
-    }
-    if (arg_get(c, "until_ms") != NULL && c->view.s->level < 8) { /* older nodes would ignore it */
-        return refuse_level(c->err, "--until", 8, c->view.s->level);
     }
     if (arg_get(c, "until_ms") != NULL && arg_get(c, "at_ms") == NULL) {
         rc = event_put(&c->event, "at_ms", "0"); /* as soon as possible */

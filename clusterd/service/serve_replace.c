@@ -10,9 +10,6 @@ static int handle_replace_check(struct call *c, struct json_object **result)
     const struct state *s = c->view.s;
     const struct vm *vm = state_vm_by_uuid(s, arg_text(c, "uuid"));
 
-    if (s->level < event_level(EV_CMD_VM_REPLACE)) {
-        return refuse_level(c->err, "--replace", event_level(EV_CMD_VM_REPLACE), s->level);
-    }
     if (vm == NULL) {
         (void)err_set(c->err, RC_NOT_FOUND, "no VM of this cluster has the backup's UUID %.36s",
                       arg_text(c, "uuid"));

@@ -59,9 +59,6 @@ static int handle_role_mine(struct call *c, struct json_object **result)
 
 static int handle_role_add(struct call *c, struct json_object **result)
 {
-    if (c->view.s->level < ROLES_FEATURE_LEVEL) {
-        return refuse_level(c->err, "a role", ROLES_FEATURE_LEVEL, c->view.s->level);
-    }
     (void)fill_subject(c, result);
     c->event.flags = arg_flag(c, "replace") ? EVF_FORCE : 0;
     return fill_fields(c, &role_type);

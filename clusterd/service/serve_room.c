@@ -74,9 +74,6 @@ static int handle_make_room_dry_run(struct call *c, struct json_object **result)
     struct decide d;
     unsigned count;
 
-    if (c->view.s->level < ROOM_LEVEL) {
-        return refuse_level(c->err, "make-room", ROOM_LEVEL, c->view.s->level);
-    }
     room_propose(&d, c->view.s, &c->view.world);
     step = room_steps(&d, &count);
     list = json_object_new_array();

@@ -115,10 +115,6 @@ static int add_index_volume_to_event(struct call *c)
     if (disks == NULL || volume_has_files(disks) || !storage_has_capabilities(disks, STORAGE_CREATE)) {
         return 0;
     }
-    if (s->level < REPLICA_DEVICES_LEVEL) {
-        return refuse_level(c->err, "site accept with an LVM or Ceph volume", REPLICA_DEVICES_LEVEL,
-                            s->level);
-    }
     index = given != NULL ? state_volume(s, given)
                           : default_index_volume(s, state_site(s, c->event.subject), disks);
     if (index == NULL) {
@@ -428,8 +424,7 @@ static int handle_replication_work_query(struct call *c, struct json_object **re
     for (unsigned i = 0; i < s->sites; i++) {
         add_site_to_replication_work_list(&c->view, s->site[i], sites);
     }
-    /* Without quorum no VMs are listed, because another node might be running them. */
-    for (unsigned i = 0; i < s->vms && c->view.quorate; i++) {
+    for (unsigned i = 0; i < s->vms && view_allows_work(&c->view); i++) {
         if (s->vm[i]->replica != NULL && vm_replicating_node(s, s->vm[i]) == c->view.world.self) {
             add_vm_to_replication_work_list(&c->view, s->vm[i], vms);
         }
@@ -502,15 +497,11 @@ static int handle_replica_report(struct call *c, struct json_object **result)
     return rc != 0 || arg_text(c, "text") == NULL ? rc : event_set_text(&c->event, arg_text(c, "text"));
 }
 
-/* Checks that the VM can migrate live to another site. If vm is NULL, checks only the cluster's feature
- * level. */
+/* Checks that the VM can migrate live to another site. vm is NULL at the receiving site. */
 static int check_live_migration_to_site(struct call *c, const struct vm *vm)
 {
     const struct state *s = c->view.s;
 
-    if (s->level < REPLICA_LIVE_LEVEL) {
-        return refuse_level(c->err, "--to-site --live", REPLICA_LIVE_LEVEL, s->level);
-    }
     if (vm != NULL && vm->claims > 0 && (vm->wanted == WANT_PAUSED || vm->claim[0].obs == OBS_PAUSED)) {
         (void)err_set(c->err, RC_REFUSED, "VM '%s' is paused, and only a running VM can be migrated live",
                       vm->name);

@@ -88,9 +88,6 @@ static int parse_disk_target_into_event(struct call *c, const char *text)
     if (rc != 0 || device == NULL) {
         return rc != 0 ? rc : add_target_volume_to_event(c, name);
     }
-    if (c->view.s->level < TARGETS_LEVEL) {
-        return refuse_level(c->err, "--disk DISK=VOLUME:DEVICE", TARGETS_LEVEL, c->view.s->level);
-    }
     if (strlen(++device) >= PATH_SIZE) {
         return err_set(c->err, RC_USAGE, "the name of the target disk on volume '%s' is too long", name);
     }
@@ -180,9 +177,7 @@ int fill_storage(struct call *c, const char *name)
     } else {
         rc = add_disk_moves_to_event(c, vm, disks);
     }
-    if (rc == 0 && c->view.s->level >= FILE_LIST_LEVEL) {
-        rc = storage_add_media_to_event(&c->event, vm->xml);
-    }
+    rc = rc != 0 ? rc : storage_add_media_to_event(&c->event, vm->xml);
     rc = rc != 0 ? rc : fill_word(c, "mode");
     if (rc == 0 && arg_flag(c, "keep")) {
         rc = event_put(&c->event, "keep", "yes");

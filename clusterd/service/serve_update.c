@@ -42,20 +42,10 @@ int fill_start_time(struct call *c)
     if (arg_get(c, "at_ms") == NULL) {
         return 0;
     }
-    if (c->view.s->level < ROLLING_LEVEL) { /* an older coordinator would ignore --at and drain immediately */
-        return refuse_level(c->err, "--at", ROLLING_LEVEL, c->view.s->level);
-    }
     if (arg_number(c, "at_ms", 0) / 1000 + 60 < (uint64_t)time(NULL)) {
         return err_set(c->err, RC_USAGE, "the start time (--at) is in the past");
     }
     return fill_number(c, "at_ms");
-}
-
-static int check_ignore_storage_level(const struct call *c)
-{
-    return arg_flag(c, "ignore_storage") && c->view.s->level < HOST_STORAGE_LEVEL
-               ? refuse_level(c->err, "--ignore-storage", HOST_STORAGE_LEVEL, c->view.s->level)
-               : 0;
 }
 
 static int handle_rolling_update(struct call *c, struct json_object **result)
@@ -73,9 +63,6 @@ static int handle_rolling_update(struct call *c, struct json_object **result)
     }
     if (arg_number(c, "boot_ms", BOOT_MIN_MS) < BOOT_MIN_MS) {
         return err_set(c->err, RC_USAGE, "--boot-timeout must be at least one second");
-    }
-    if (check_ignore_storage_level(c) != 0) {
-        return c->err->rc;
     }
     if (arg_flag(c, "ignore_storage") && event_put(&c->event, "ignore_storage", "yes") != 0) {
         return err_set(c->err, RC_NO_MEMORY, "out of memory");
@@ -308,9 +295,6 @@ static int plan_update_or_drill(struct call *c, enum event_kind kind, struct jso
     struct decide d;
     int rc;
 
-    if (check_ignore_storage_level(c) != 0) {
-        return c->err->rc;
-    }
     decide_init(&d, c->view.s, &c->view.world, NULL);
     view_put_text(o, "obstacle", rolling_cluster_is_not_ready(&d, true, why) ? why : NULL);
     decide_fini(&d);

@@ -179,7 +179,7 @@ static bool is_new_writable_disk(const struct call *c, const struct vm *vm, cons
 
 static int add_new_disks_to_event(struct call *c, const struct vm *vm, const struct domain_vm *d)
 {
-    for (unsigned i = 0; i < d->disks && c->view.s->level >= DISK_OWNER_LEVEL; i++) {
+    for (unsigned i = 0; i < d->disks; i++) {
         if (is_new_writable_disk(c, vm, &d->disk[i]) &&
             event_put(&c->event, NEW_DISK_KEY, d->disk[i].path) != 0) {
             return err_set(c->err, RC_BAD_INPUT, "the domain XML of VM '%s' is too large", d->name);
@@ -279,9 +279,6 @@ static int refuse_disk_used_by_other_vm(const struct call *c, const char *vm_nam
     const struct state *s = c->view.s;
     const char *path = disk->path;
 
-    if (disk->shared && s->level < GUESTS_LEVEL) {
-        return refuse_level(err, "<shareable/>", GUESTS_LEVEL, s->level);
-    }
     if (c->disks != NULL && !json_object_object_get_ex(c->disks, path, NULL)) {
         return 0;
     }
@@ -319,8 +316,7 @@ static int admission_init(struct admission *in, const struct call *c)
                              .volume = volume,
                              .volumes = s->volumes,
                              .other = other,
-                             .others = vms,
-                             .has_old_nodes = s->level < FIRMWARE_LEVEL};
+                             .others = vms};
     if (volume == NULL || other == NULL) {
         return err_set(c->err, RC_NO_MEMORY, "out of memory");
     }
@@ -549,7 +545,7 @@ int fill_definition(struct call *c, const struct vm *of, const char *xml, size_t
         return err_set(c->err, RC_NO_MEMORY, "out of memory");
     }
     rc = admission_init(&in, c);
-    in.installs = of == NULL && arg_flag(c, "install") && c->view.s->level >= 3;
+    in.installs = of == NULL && arg_flag(c, "install");
     rc = rc != 0 || of != NULL ? rc : arriving_init(&from, c, &in);
     in.keeps_itco = of != NULL && (strstr(of->xml, "'itco'") != NULL || strstr(of->xml, "\"itco\"") != NULL);
     in.host_cache = in.host_cache || (of != NULL && of->set.host_cache != 0);
@@ -581,7 +577,7 @@ static int handle_vm_add(struct call *c, struct json_object **result)
     if (rc == 0 && arg_flag(c, "check")) {
         return definition_ask_node(c, NULL);
     }
-    rc = rc == 0 && c->view.s->level >= IMAGES_LEVEL ? fill_word(c, "images") : rc;
+    rc = rc != 0 ? rc : fill_word(c, "images");
     rc = rc != 0 ? rc : fill_word(c, "linked_to");
     return rc != 0 || arg_number(c, "saved", 0) == 0 ? rc : fill_number(c, "saved");
 }
@@ -669,12 +665,10 @@ static int handle_vm_start_or_migrate(struct call *c, struct json_object **resul
     if (arg_flag(c, "confirm_images") && event_put(&c->event, "confirm_images", "yes") != 0) {
         return err_set(c->err, RC_NO_MEMORY, "out of memory");
     }
-    if (fill_word(c, "method") != 0 ||
-        (arg_get(c, "method") != NULL && c->view.s->level < event_level(EV_VM_STEP))) {
-        return c->err->rc != 0 ? c->err->rc
-                               : refuse_level(c->err, "--method", event_level(EV_VM_STEP), c->view.s->level);
+    if (fill_word(c, "method") != 0 || fill_number(c, "requested_at") != 0) {
+        return RC_NO_MEMORY;
     }
-    return fill_number(c, "requested_at") != 0 ? RC_NO_MEMORY : fill_word(c, "mode");
+    return fill_word(c, "mode");
 }
 
 /* Handles a migration to an external host. */

@@ -64,7 +64,7 @@ static int check_memory_reduction(struct call *c, const struct vm *vm)
         return RC_USAGE;
     }
     if (2 * new_mib >= old_mib || (vm->claims == 0 && vm->saved.tag == 0) || arg_flag(c, "confirm_memory") ||
-        was_confirmed || c->view.s->level < LAST_RUN_LEVEL) {
+        was_confirmed) {
         return 0;
     }
     return event_put(&c->event, "unconfirmed", "1") == 0 ? 0 : err_set(c->err, RC_NO_MEMORY, "out of memory");

@@ -160,11 +160,6 @@ static int handle_volume_add(struct call *c, struct json_object **result)
 
 static int add_source_to_event(struct call *c, const char *source)
 {
-    if (c->view.s->level < VOLUME_SOURCE_LEVEL) {
-        (void)err_set(c->err, RC_REFUSED, "not all nodes can change the source of a volume yet");
-        err_hint(c->err, LEVEL_HINT);
-        return RC_REFUSED;
-    }
     return path_is_normalized(source) ? event_put(&c->event, "source", source)
                                       : refuse_source_path(c, source);
 }
@@ -177,8 +172,7 @@ static int add_setting_to_event(struct call *c, const char *key, const char *val
         return add_source_to_event(c, value);
     }
     if (strcmp(key, "zone") == 0) {
-        return c->view.s->level >= ZONE_LEVEL ? event_put(&c->event, key, value)
-                                              : refuse_level(c->err, key, ZONE_LEVEL, c->view.s->level);
+        return event_put(&c->event, key, value);
     }
     if (strcmp(key, "limit") != 0) {
         (void)err_set(c->err, RC_USAGE, "'%s' is not a volume setting", key);

@@ -93,6 +93,11 @@ static void put_votes_that_can_be_lost(struct json_object *o, const struct view 
     view_put_text(o, "outlook", text);
 }
 
+bool view_allows_work(const struct view *v)
+{
+    return v->quorate && !state_awaits_upgrade(v->s);
+}
+
 struct json_object *view_cluster(const struct view *v)
 {
     struct json_object *o = json_object_new_object();

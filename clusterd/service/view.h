@@ -25,6 +25,9 @@ struct view {
 };
 
 void view_init(struct view *v, const struct shell *sh);
+/* Whether programs may back up, replicate or clean up disks. Without quorum, another node might be running
+ * the VMs. While the state awaits its upgrade, the cluster would not record the results. */
+bool view_allows_work(const struct view *v);
 
 struct json_object *view_status(const struct view *v);
 /* The same for who has had it: {"stamp"} alone while nothing has changed after that stamp, else with

@@ -105,9 +105,7 @@ int64_t backup_attempt_time(const struct state *s, const struct vm *vm, int64_t 
     if (!read_schedule(s, vm, &schedule)) {
         return 0;
     }
-    /* At a lower level, results get the coordinator's time. If its clock were ahead and they were ignored,
-     * the backup would be repeated until all older points had been pruned. */
-    t = read_past_times(&vm->backup, s->level < BACKUP_CLOCK_LEVEL ? later(now_ms, s->time_ms) : now_ms);
+    t = read_past_times(&vm->backup, now_ms);
     if (t.failed_ms > t.skipped_ms) {
         return t.failed_ms + at_most_one_period(&schedule, RETRY_MS);
     }

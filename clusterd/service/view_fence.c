@@ -7,8 +7,7 @@
 #include "core/fence/verify.h"
 #include "service/view_impl.h"
 
-/* Adds the nodes for which the fence device is "verified" and "unverified". Below feature level
- * FENCE_VERIFY_LEVEL, verification is not recorded, so both lists can be empty. A failing device also gets
+/* Adds the nodes for which the fence device is "verified" and "unverified". A failing device also gets
  * "failing" and "error". */
 void view_put_fence_verification(const struct view *v, const struct fence_device *f, struct json_object *o)
 {
@@ -108,9 +107,7 @@ static void report_unverified_fence_device(const struct view *v, const struct fe
 /* Reports unusable fence devices early, before a host is lost. */
 void view_report_fence_problems(const struct view *v, struct json_object *problems)
 {
-    const char *first = NULL;
-    char names[400], hint[160];
-    size_t len = 0;
+    char hint[160];
 
     for (unsigned i = 0; i < v->s->fences; i++) {
         const struct fence_device *f = v->s->fence[i];
@@ -126,14 +123,6 @@ void view_report_fence_problems(const struct view *v, struct json_object *proble
         } else if (f->error[0] != '\0' && f->failing == 0) {
             view_put_problem(problems, PROBLEM_FENCE_DEVICE_FAILED, f->name, hint,
                              "fence device '%s' failed its last test: %s", f->name, f->error);
-        } else if (!f->tested && v->s->level >= 2 && v->s->level < FENCE_VERIFY_LEVEL && len < sizeof names) {
-            first = first != NULL ? first : f->name;
-            len += (size_t)snprintf(names + len, sizeof names - len, "%s%s", len > 0 ? ", " : "", f->name);
         }
-    }
-    if (first != NULL) {
-        (void)snprintf(hint, sizeof hint, "clusterctl fence test %s", first);
-        view_put_problem(problems, PROBLEM_FENCE_DEVICE_UNVERIFIED, first, hint,
-                         "these fence devices were never tested and may fail when a node is lost: %s", names);
     }
 }

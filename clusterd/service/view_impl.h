@@ -85,7 +85,7 @@ void view_replica_problems(const struct view *v, struct json_object *list);
 
 /* view_outage.c: what a total loss of the cluster network would do, as a list of groups of nodes. */
 struct json_object *view_network_outage(const struct view *v, const struct wiring *wiring);
-const char *view_keep_hint(const struct state *s);
+#define KEEP_HINT "to keep them running: clusterctl option set no_quorum=keep"
 #define SECOND_LINK_HINT                                                                                     \
     "add a second corosync link, such as a direct cable: clusterctl cluster link add SUBNET"
 #define TIMED_STOP_HINT                                                                                      \

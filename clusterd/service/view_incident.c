@@ -205,8 +205,7 @@ static void put_condition(struct json_object *o, const struct incident_outcome *
     view_put(o, "if_reachable", surviving);
 }
 
-static const char *remedy(const struct state *s, enum incident incident,
-                          const struct incident_outcome *outcome)
+static const char *remedy(enum incident incident, const struct incident_outcome *outcome)
 {
     const enum incident_effect effect = outcome->effect;
 
@@ -226,8 +225,7 @@ static const char *remedy(const struct state *s, enum incident incident,
     if (effect == EFFECT_RESTART_EITHER || effect == EFFECT_TAKEOVER) {
         return SECOND_LINK_HINT;
     }
-    return effect == EFFECT_STOP || effect == EFFECT_PAUSE || effect == EFFECT_RESET ? view_keep_hint(s)
-                                                                                     : NULL;
+    return effect == EFFECT_STOP || effect == EFFECT_PAUSE || effect == EFFECT_RESET ? KEEP_HINT : NULL;
 }
 
 static struct json_object *row_to_json(const struct view *v, enum incident incident, const struct row *r)
@@ -245,7 +243,7 @@ static struct json_object *row_to_json(const struct view *v, enum incident incid
     view_put(o, "start_ms", outcome->start_ms != 0 ? json_object_new_int64(outcome->start_ms) : NULL);
     view_put(o, "reset_ms", outcome->reset_ms != 0 ? json_object_new_int64(outcome->reset_ms) : NULL);
     put_description(o, outcome);
-    view_put_text(o, "hint", remedy(v->s, incident, outcome));
+    view_put_text(o, "hint", remedy(incident, outcome));
     return o;
 }
 

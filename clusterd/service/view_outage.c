@@ -17,9 +17,6 @@ enum prediction {
     PREDICTIONS
 };
 
-#define KEEP_HINT    "to keep them running: clusterctl option set no_quorum=keep"
-#define UPGRADE_HINT "to keep them running, upgrade all nodes, then run: clusterctl option set no_quorum=keep"
-
 static const struct {
     const char *action; /* for programs: the value of no_quorum that the node would follow, or "takeover" */
     const char *text, *hint;
@@ -114,13 +111,8 @@ static struct json_object *prediction_to_json(const struct view *v, enum predict
     view_put(o, "nodes", view_node_names(v, nodes));
     view_put_text(o, "action", predictions[p].action);
     view_put_text(o, "text", predictions[p].text);
-    view_put_text(o, "hint", v->s->level >= KEEP_LEVEL ? predictions[p].hint : UPGRADE_HINT);
+    view_put_text(o, "hint", predictions[p].hint);
     return o;
-}
-
-const char *view_keep_hint(const struct state *s)
-{
-    return s->level >= KEEP_LEVEL ? KEEP_HINT : UPGRADE_HINT;
 }
 
 struct json_object *view_network_outage(const struct view *v, const struct wiring *wiring)

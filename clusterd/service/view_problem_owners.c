@@ -1,5 +1,5 @@
 /* view_problem_owners.c - reports a VM that writes to an image of another VM, a backup or a replica (S8,
- * D10). No command assigns such an image, but earlier releases did. */
+ * D10). LEGACY: no command assigns such an image, but releases before 1.2.0 did. */
 #include "service/view_impl.h"
 
 #include <string.h>

@@ -213,8 +213,8 @@ unsigned view_witness_advice(const struct view *v, char *text, size_t size, char
         nodes = count_voting_nodes(j);
     }
     free(j);
-    if ((v->shell != NULL && shell_has_arbiter(v->shell)) || v->s->witness.index != 0 ||
-        v->s->level < event_level(EV_CMD_WITNESS_ADD) || nodes == 0 || nodes % 2 != 0) {
+    if ((v->shell != NULL && shell_has_arbiter(v->shell)) || v->s->witness.index != 0 || nodes == 0 ||
+        nodes % 2 != 0) {
         return 0;
     }
     (void)snprintf(

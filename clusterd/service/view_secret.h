@@ -1,6 +1,6 @@
 /*
- * view_secret.h - masks secrets in responses to read-only users. Events and errors recorded by an older
- * version might contain secrets.
+ * view_secret.h - masks secrets in responses to read-only users. LEGACY: events and errors that 0.1.0 has
+ * recorded might contain secrets.
  */
 #ifndef CLUSTERD_SERVICE_VIEW_SECRET_H
 #define CLUSTERD_SERVICE_VIEW_SECRET_H

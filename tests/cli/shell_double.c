@@ -58,6 +58,7 @@ static void node_comes(uint32_t id)
     e.node = id;
     (void)event_putf(&e, "name", "node%u", id);
     (void)event_put(&e, "boot", "b");
+    (void)event_putf(&e, "feature_level", "%d", FEATURE_LEVEL);
     (void)event_put(&e, "memory_mib", "4096");
     put(&e, id);
     node_speaks(id);
@@ -101,6 +102,7 @@ static void build(void)
 
     state = state_new();
     state->term = 1;
+    state->level = FEATURE_LEVEL;
     for (uint32_t id = 1; id <= 3; id++) {
         node_comes(id);
     }
@@ -116,6 +118,7 @@ static void build(void)
     (void)event_put(&e, "param.password", "secret");
     put(&e, 1);
     state->volume[0]->online = 7; /* as the agents' results would have made it */
+    state->fence[0]->verified = NODE_BIT(2);
     vm_runs();
     state_encode(state, &snapshot);
 }

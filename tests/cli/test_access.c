@@ -49,7 +49,7 @@ static const struct right {
     {"status", ACCESS_VIEW, ""},
     {"status news", ACCESS_VIEW, "after"},
     {"vm list", ACCESS_VIEW, "node"},
-    {"vm migrate plan", ACCESS_VIEW, "vms to storage disks keep limit ignore_uplink mode=live|quick"},
+    {"vm migrate plan", ACCESS_VIEW, "vms to storage disks keep reuse limit ignore_uplink mode=live|quick"},
     {"vm show", ACCESS_VIEW, "vm brief"},
     {"volume list", ACCESS_VIEW, "available"},
     {"volume show", ACCESS_VIEW, "volume"},
@@ -189,7 +189,6 @@ static int setup(void **unused)
 {
     (void)unused;
     double_reset();
-    double_state()->level = FEATURE_LEVEL;
     (void)add_vm("db1", 2, "vol1", 512);
     succeeds(ROOT, "role add", "{'role': 'admin', 'group': 'admins', 'level': 'admin'}");
     succeeds(ROOT, "role add", "{'role': 'web', 'group': 'webops', 'level': 'operate', 'vms': 'mail,web*'}");
@@ -350,7 +349,7 @@ static void a_changed_role_applies_to_the_next_request(void **unused)
     assert_int_equal(ask(DB_OPERATOR, "vm list", "{}"), RC_DENIED);
 }
 
-static void adding_a_role_is_refused_if_there_are_too_many_or_the_cluster_is_too_old(void **unused)
+static void adding_a_role_is_refused_if_there_are_too_many(void **unused)
 {
     char args[100];
 
@@ -359,10 +358,6 @@ static void adding_a_role_is_refused_if_there_are_too_many_or_the_cluster_is_too
         (void)snprintf(args, sizeof args, "{'role': 'r%u', 'group': 'g', 'level': 'view'}", i);
         assert_int_equal(ask(ROOT, "role add", args), i < ROLES_MAX ? 0 : RC_REFUSED);
     }
-    double_reset();
-    double_state()->level = ROLES_FEATURE_LEVEL - 1;
-    assert_int_equal(ask(ROOT, "role add", args), RC_REFUSED);
-    assert_int_equal(double_event.kind, EV_NONE);
 }
 
 static void secrets_are_masked_for_all_but_admins(void **unused)
@@ -556,7 +551,7 @@ int main(void)
         T(unknown_or_malformed_arguments_do_not_bypass_the_access_check),
         T(access_to_a_renamed_vm_is_decided_by_its_new_name),
         T(a_changed_role_applies_to_the_next_request),
-        T(adding_a_role_is_refused_if_there_are_too_many_or_the_cluster_is_too_old),
+        T(adding_a_role_is_refused_if_there_are_too_many),
         T(secrets_are_masked_for_all_but_admins),
         T(migrating_a_vm_needs_permission_for_all_vms_that_must_be_colocated_with_it),
         T(migrating_a_guest_cluster_member_needs_permission_for_all_member_vms),

@@ -322,26 +322,25 @@ static void domains_that_people_have_are_adapted(void **unused)
     }
 }
 
-/* clusterctl sends `saved` for every replica and backup; 0 means without memory. */
-/* D7 */
-static void a_disk_fence_device_needs_level_6(void **unused)
+static void no_disk_work_is_handed_out_until_the_state_is_upgraded(void **unused)
 {
-    static const char args[] =
-        "\"fence\":\"san\",\"agent\":\"fence_scsi\",\"nodes\":[\"node1\"],\"level\":\"2\"";
-
     (void)unused;
-    double_state()->level = 5;
-    assert_int_equal(command("fence add", args), RC_REFUSED);
-    assert_non_null(strstr(at("error/message"), "requires feature level 6"));
-    double_state()->level = 6;
-    assert_int_equal(command("fence add", args), REQUEST_DEFERRED);
+    assert_int_equal(command("vm backup", "\"vm\":\"web1\",\"to\":\"/srv/backups\""), REQUEST_DEFERRED);
+    assert_int_equal(command("replica work", ""), 0);
+    assert_string_equal(at("result/backups/0/name"), "web1");
+    assert_int_equal(command("disks volumes", ""), 0);
+    assert_string_not_equal(at("result/volumes/0"), "null");
+    double_state()->level = 9;
+    assert_int_equal(command("replica work", ""), 0);
+    assert_string_equal(at("result/backups/0"), "null");
+    assert_int_equal(command("disks volumes", ""), 0);
+    assert_string_equal(at("result/volumes/0"), "null");
+    assert_int_equal(command("disks target", ""), RC_BUSY);
 }
 
-/* D15: an agent of level 8 would repeat an interrupted revert without the RBD disk, and then start the VM. */
-static void a_snapshot_on_ceph_needs_level_9(void **unused)
+static void a_snapshot_includes_a_disk_on_ceph(void **unused)
 {
     (void)unused;
-    double_state()->level = 8;
     assert_int_equal(command("volume add", "\"volume\":\"ceph\",\"type\":\"network\",\"source\":\"rbd:vms\""),
                      REQUEST_DEFERRED);
     assert_int_equal(command("vm add",
@@ -350,13 +349,11 @@ static void a_snapshot_on_ceph_needs_level_9(void **unused)
                              "<driver type='raw' cache='none'/><source protocol='rbd' name='vms/web9'/>"
                              "<target dev='vda'/></disk></devices></domain>\""),
                      REQUEST_DEFERRED);
-    assert_int_equal(command("vm snapshot add", "\"vm\":\"web9\""), RC_REFUSED);
-    assert_non_null(strstr(at("error/message"), "requires feature level 9"));
-    double_state()->level = 9;
     assert_int_equal(command("vm snapshot add", "\"vm\":\"web9\""), REQUEST_DEFERRED);
     assert_string_equal(event_get(&double_event, "disk"), "rbd:vms/web9");
 }
 
+/* clusterctl sends `saved` for every replica and backup; 0 means without memory. */
 static void only_new_vms_get_the_newest_machine_type(void **unused)
 {
     static const char *const cases[][4] = {
@@ -375,7 +372,6 @@ static void only_new_vms_get_the_newest_machine_type(void **unused)
         const char *type;
 
         (void)setup(unused);
-        double_state()->level = FEATURE_LEVEL;
         for (uint32_t id = 1; id <= 3; id++) {
             double_state()->node[id].offers =
                 processor_find_or_add(double_state(), "machine=q35 machine=pc-q35-7.1 machine=pc-q35-7.2", "")
@@ -538,7 +534,6 @@ static void an_operation_without_progress_is_a_problem(void **unused)
     assert_false(status_says("no progress"));
 
     double_reset();
-    double_state()->level = FEATURE_LEVEL;
     assert_int_equal(command("update", "\"at_ms\":4000000000000"), REQUEST_DEFERRED);
     assert_false(status_says("has not started"));
     state_op(double_state(), double_applied.op)->at_ms =
@@ -889,8 +884,8 @@ int main(void)
         cmocka_unit_test_setup(images_of_backups_are_recognized_by_their_paths, setup),
         cmocka_unit_test_setup(an_existing_disk_in_a_backup_is_a_problem, setup),
         cmocka_unit_test_setup(domains_that_people_have_are_adapted, setup),
-        cmocka_unit_test_setup(a_disk_fence_device_needs_level_6, setup),
-        cmocka_unit_test_setup(a_snapshot_on_ceph_needs_level_9, setup),
+        cmocka_unit_test_setup(no_disk_work_is_handed_out_until_the_state_is_upgraded, setup),
+        cmocka_unit_test_setup(a_snapshot_includes_a_disk_on_ceph, setup),
         cmocka_unit_test_setup(only_new_vms_get_the_newest_machine_type, setup),
         cmocka_unit_test_setup(all_that_keeps_a_domain_out_is_told, setup),
         cmocka_unit_test_setup(documents_have_the_contracts_members, setup),

@@ -52,7 +52,6 @@ static int set_up(void **state)
     vm->xml = strdup("<domain><devices><graphics type='spice'/><graphics type='vnc'/></devices></domain>");
     vm->claim[0].node = 2;
     node2 = state_node(double_state(), 2);
-    node2->feature_level = CONSOLE_LEVEL;
     text_copy(node2->address, sizeof node2->address, "10.0.0.2,10.1.0.2");
     *state = node2;
     return 0;
@@ -77,13 +76,6 @@ static void a_console_request_is_addressed_to_the_node_that_runs_the_vm(void **s
 }
 
 /* RC_UNREACHABLE makes `vm console` fall back to virsh. */
-static void a_console_is_refused_if_the_vms_node_runs_an_older_clusterd(void **state)
-{
-    ((struct node *)*state)->feature_level = CONSOLE_LEVEL - 1;
-    assert_int_equal(open_screen(), RC_UNREACHABLE);
-    assert_non_null(strstr(message, "'node2' runs an older clusterd"));
-}
-
 static void a_console_is_refused_if_the_vms_node_is_unreachable(void **state)
 {
     ((struct node *)*state)->state = NODE_UNCLEAN;
@@ -95,7 +87,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(a_console_request_is_addressed_to_the_node_that_runs_the_vm, set_up),
-        cmocka_unit_test_setup(a_console_is_refused_if_the_vms_node_runs_an_older_clusterd, set_up),
         cmocka_unit_test_setup(a_console_is_refused_if_the_vms_node_is_unreachable, set_up),
     };
 

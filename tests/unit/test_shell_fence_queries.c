@@ -70,6 +70,22 @@ static const struct fence_device *verified_bmc(struct kit *k)
     return f;
 }
 
+static void no_device_is_queried_until_the_state_is_upgraded(void **state)
+{
+    struct state *st;
+    struct kit k;
+
+    (void)state;
+    (void)verified_bmc(&k);
+    st = k.sh->replica.st;
+    st->level = st->node[2].feature_level = 9;
+    assert_int_equal(answer_for(&k, 2 * INTERVAL_MS, ON), 0);
+    assert_int_equal(st->level, 9);
+    st->level = st->node[2].feature_level = FEATURE_LEVEL;
+    assert_int_equal(answer_for(&k, INTERVAL_MS, ON), 1);
+    kit_close(&k);
+}
+
 static void a_working_device_is_queried_at_the_interval_without_a_journal_entry(void **state)
 {
     uint64_t index;
@@ -193,6 +209,7 @@ static void a_regular_query_is_cancelled_for_fencing_and_a_failing_device_is_tri
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(no_device_is_queried_until_the_state_is_upgraded),
         cmocka_unit_test(a_working_device_is_queried_at_the_interval_without_a_journal_entry),
         cmocka_unit_test(a_device_is_failing_from_its_second_failure_until_it_answers),
         cmocka_unit_test(a_device_is_queried_soon_after_its_node_has_returned),

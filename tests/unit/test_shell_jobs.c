@@ -73,7 +73,7 @@ static void a_fence_agent_is_told_its_target(void **state)
     kit_close(&k);
 }
 
-/* S1: below feature level 2 a device's parameters do not follow a node that has another name now. */
+/* S1: in a state that was raised from feature level 1, a device's parameters may have a node's old name. */
 static void a_fence_agent_without_a_target_is_not_begun(void **state)
 {
     const struct op *o;
@@ -168,15 +168,15 @@ static void the_table_selects_results_for_the_journal(void **state)
 {
     const char *output =
         "transport: tls\nbusy: too long for it\nbegun: yes\nbehind: a\nbegun: no\nstate: absent\n"
-        "unlisted: 1\nbehind: b\nlock: \nown: /x\nfiles: 7\n";
+        "unlisted: 1\nbehind: b\nlock: \nown: /x\nfiles: 7\nwriting: yes\n";
     struct event e = {0};
 
     (void)state;
-    assert_int_equal(output_copy(output, TO_JOB, 6, &e), 0);
+    assert_int_equal(output_copy(output, TO_JOB, 11, &e), 0);
+    expect_pairs(&e, "behind=a behind=b begun=no writing=yes transport=tls ");
+    assert_int_equal(output_copy(output, TO_JOB, 10, &e), 0); /* A13 */
     expect_pairs(&e, "behind=a behind=b begun=no transport=tls ");
-    assert_int_equal(output_copy(output, TO_JOB, 5, &e), 0); /* A13 */
-    expect_pairs(&e, "behind=a behind=b begun=no ");
-    assert_int_equal(output_copy(output, TO_HOST, 6, &e), 0);
+    assert_int_equal(output_copy(output, TO_HOST, 10, &e), 0);
     expect_pairs(&e, "files=7 own=/x ");
     assert_int_equal(line_copy_result_to_event("image: /a", 9, TO_DEFINITION, &e), 0);
     assert_int_equal(line_copy_result_to_event("begun: no", 9, TO_DEFINITION, &e), 0);

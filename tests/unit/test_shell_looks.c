@@ -401,11 +401,6 @@ static void a_running_blocker_comes_and_goes(void **state)
 
     (void)state;
     running(&k);
-    k.sh->replica.st->level = 7;
-    kit_end(&k, begin_look(&k), 0, REV);
-    kit_end(&k, kit_find(&k, "disks"), 0, blocked);
-    assert_string_equal(web(&k)->fixed, "");
-    k.sh->replica.st->level = 8;
     for (int i = 0; i < 2; i++) { /* the second check confirms that the state has it */
         kit_end(&k, begin_look(&k), 0, REV);
         kit_end(&k, kit_find(&k, "disks"), 0, blocked);
@@ -432,10 +427,10 @@ static void a_disk_move_during_a_level_change_is_noticed(void **state)
 
     (void)state;
     running(&k);
-    k.sh->replica.st->level = 7;
+    k.sh->replica.st->level = 10;
     kit_end(&k, begin_look(&k), 0, REV);
     kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\n");
-    k.sh->replica.st->level = 8;
+    k.sh->replica.st->level = 11;
     hash = web(&k)->xml_hash.lo;
     (void)snprintf(changed, sizeof changed,
                    "libvirt: ok\nvm " UUID " running web pid=3 lock=free rev=%llx\nend 1\n",
@@ -635,25 +630,26 @@ static void a_bridge_that_goes_is_seen(void **state)
     kit_close(&k);
 }
 
-/* Older nodes would clear a blocker that they do not know. Stored VMs are checked when the level rises. */
-static void a_blocker_is_reported_from_level_8(void **state)
+/* A daemon relies on the reports of its predecessor, unless that has run below feature level 10. */
+static void vms_are_checked_again_after_an_upgrade(void **state)
 {
-    struct event raise = {.kind = EV_LEVEL, .num = 8};
-    struct kit k;
+    for (unsigned level = 9; level <= 10; level++) {
+        struct kit k;
 
-    (void)state;
-    assert_int_equal(kit_start_as(&k, 7, NULL, NULL), 0);
-    kit_settle(&k);
-    k.needs = "blocker: it has invtsc\nneeds: 1\n";
-    assert_int_equal(
-        kit_command(&k, EV_CMD_VM_ADD, "web", "<domain/>", "uuid", UUID, "memory_mib", "64", NULL), 0);
-    kit_pass(&k, 5000);
-    assert_string_equal(web(&k)->fixed, "");
-    k.sh->replica.st->level = 8;
-    places_probe.applied(&k.sh->places, &raise);
-    kit_pass(&k, 5000);
-    assert_string_equal(web(&k)->fixed, "it has invtsc");
-    kit_close(&k);
+        (void)state;
+        kit_open(&k);
+        assert_int_equal(
+            kit_command(&k, EV_CMD_VM_ADD, "web", "<domain/>", "uuid", UUID, "memory_mib", "64", NULL), 0);
+        kit_pass(&k, 20000);
+        k.needs = "blocker: it has invtsc\nneeds: 1\n";
+        k.sh->places.began = false; /* as after a restart */
+        k.sh->replica.st->level = level;
+        places_probe.applied(&k.sh->places, &(struct event){.kind = EV_NODE_UP});
+        k.sh->replica.st->level = FEATURE_LEVEL; /* as by a snapshot */
+        kit_pass(&k, 5000);
+        assert_string_equal(web(&k)->fixed, level == 9 ? "it has invtsc" : "");
+        kit_close(&k);
+    }
 }
 
 /* A host's report is hourly, but not while it keeps a VM off the host. */
@@ -697,23 +693,6 @@ static void cpus_are_reported(void **state)
     assert_string_equal(processor_find(k.sh->replica.st, web(&k)->processor)->features, "avx2 phys-bits=46");
     cluster_cpu_flags(k.sh->replica.st, flags);
     assert_string_equal(flags, "md-clear mds-no phys-bits=46");
-    kit_close(&k);
-}
-
-/* A13: an older node would take the address bits for a feature that it lacks. */
-static void address_bits_wait_for_the_feature_level(void **state)
-{
-    struct journal_load load = kit_stored(1, HOST_CPU_LEVEL - 1);
-    const struct state *s;
-    struct kit k;
-
-    (void)state;
-    assert_int_equal(kit_start_as(&k, HOST_CPU_LEVEL - 1, &load, NULL), 0);
-    kit_settle(&k);
-    k.processors = "features: avx2 phys-bits=46 vmx\nhost: yes\nend: yes\n";
-    kit_pass(&k, 10000);
-    s = k.sh->replica.st;
-    assert_string_equal(processor_find(s, s->node[1].processor)->features, "avx2 vmx");
     kit_close(&k);
 }
 
@@ -831,10 +810,9 @@ int main(void)
         cmocka_unit_test(storage_that_is_away_is_tried_seldom),
         cmocka_unit_test(storage_that_was_never_away_is_no_news),
         cmocka_unit_test(a_bridge_that_goes_is_seen),
-        cmocka_unit_test(a_blocker_is_reported_from_level_8),
+        cmocka_unit_test(vms_are_checked_again_after_an_upgrade),
         cmocka_unit_test(a_repaired_host_is_soon_reported),
         cmocka_unit_test(cpus_are_reported),
-        cmocka_unit_test(address_bits_wait_for_the_feature_level),
         cmocka_unit_test(checks_wait_while_many_vms_are_added),
         cmocka_unit_test(one_agent_checks_many_vms),
     };

@@ -97,7 +97,7 @@ static void a_node_that_ignores_a_remote_request_is_reported_as_running_an_old_v
     assert_int_equal(k.answer_rc, 1);
     kit_pass(&k, REMOTE_HEARD_MS);
     assert_int_equal(k.answer_rc, RC_TIMED_OUT);
-    assert_non_null(strstr(k.answer_err.msg, "too old for this request"));
+    assert_non_null(strstr(k.answer_err.msg, "is not responding"));
     kit_close(&k);
 }
 

@@ -18,7 +18,8 @@ static void report_address_state(struct address *a, const char *error)
     struct event e;
 
     if ((known != NULL && strncmp(known->error, error, sizeof known->error - 1) == 0) ||
-        local_state_self(a->local) == NULL || proposal_waits(a->proposals, EV_CLUSTER_ADDRESS)) {
+        local_state_self(a->local) == NULL || state_awaits_upgrade(a->local->st) ||
+        proposal_waits(a->proposals, EV_CLUSTER_ADDRESS)) {
         return;
     }
     event_init(&e, EV_CLUSTER_ADDRESS);

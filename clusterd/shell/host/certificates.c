@@ -132,7 +132,6 @@ static void certificates_on_agent_done(void *module, struct run *r, const struct
 }
 
 const struct probe certificates_probe = {
-    .fact = EV_NODE_CERTIFICATE,
     .purpose = RUN_CERTIFICATES,
     .one_at_a_time = true,
     .consider = certificates_check_if_due,

@@ -119,7 +119,6 @@ static void load_watch_fini(void *module)
 }
 
 const struct probe load_probe = {
-    .fact = EV_BALANCE_RESULT, /* never proposed; only sets the feature level that sampling requires */
     .purpose = RUN_LOAD,
     .one_at_a_time = true,
     .consider = load_start_sampling_if_due,

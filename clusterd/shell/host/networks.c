@@ -76,7 +76,6 @@ static uint64_t networks_next_wakeup_ms(const void *module)
 }
 
 const struct probe networks_probe = {
-    .fact = EV_NODE_NETWORKS,
     .consider = networks_check_if_due,
     .next_ms = networks_next_wakeup_ms,
 };

@@ -2,8 +2,8 @@
 
 bool probe_may_run(const struct probe *p, const struct runs *rs)
 {
-    return rs->local->st->level >= event_level(p->fact) && !rs->base->leaving && !rs->awaits_vlans &&
-           !(p->one_at_a_time && runs_any_with_purpose(rs, p->purpose)) && local_state_may_act(rs->local);
+    return !rs->base->leaving && !rs->awaits_vlans && local_state_may_act(rs->local) &&
+           !(p->one_at_a_time && runs_any_with_purpose(rs, p->purpose));
 }
 
 void probe_run_if_allowed(const struct probe *p, struct runs *rs, void *module)

@@ -13,9 +13,6 @@
 /* A probe's settings and callbacks. `module` points to the probe's own data. Of the callbacks, only
  * consider and next_ms are required. */
 struct probe {
-    /* The kind of event that the probe proposes. The probe runs only once the cluster's feature level
-     * supports that kind (A13). */
-    enum event_kind fact;
     enum run_purpose purpose; /* identifies the probe's programs (runs.h); used only if `done` is set */
     bool one_at_a_time;       /* the probe is not called while one of its programs runs */
 

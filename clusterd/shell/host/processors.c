@@ -27,10 +27,7 @@ static bool vm_cpu_features_are_unknown(const struct processors *p, const struct
 {
     const struct claim *c = local_claim_if_vm_is_idle(p, vm);
 
-    if (c == NULL || (c->obs != OBS_RUNNING && c->obs != OBS_PAUSED)) {
-        return false;
-    }
-    return p->local->st->level >= HOST_CPU_LEVEL ? vm->cpu_claim == 0 : vm->processor == 0;
+    return c != NULL && (c->obs == OBS_RUNNING || c->obs == OBS_PAUSED) && vm->cpu_claim == 0;
 }
 
 static bool has_unknown_machine_type(const struct processors *p, const struct vm *vm)
@@ -142,17 +139,14 @@ static void processors_on_event_applied(void *module, const struct event *e)
     struct processors *p = module;
     bool is_vm_report = e->kind == EV_VM_MACHINE || e->kind == EV_VM_PROCESSOR;
 
-    if (e->kind == EV_LEVEL) {
-        schedule_full_check_within(p, PROCESSORS_FIRST_MS);
-    } else if (e->node == p->base->cfg.self && (e->kind == EV_NODE_OFFERS || (is_vm_report && p->more))) {
+    if (e->node == p->base->cfg.self && (e->kind == EV_NODE_OFFERS || (is_vm_report && p->more))) {
         schedule_full_check_within(p, SOON_MS);
     } else if ((e->kind == EV_VM_HOST && e->node == p->base->cfg.self && event_get(e, "feature") != NULL) ||
                (e->kind == EV_CMD_VM_ADD && event_get(e, "lacks") != NULL) ||
                ((e->kind == EV_NODE_PROCESSOR || e->kind == EV_INVENTORY) && host_uuid_is_duplicate(p))) {
         schedule_full_check_within(p, RETRY_MS);
     }
-    if ((e->kind == EV_JOB_RESULT || e->kind == EV_INVENTORY || e->kind == EV_LEVEL) &&
-        p->look_ms > p->base->now + SOON_MS) {
+    if ((e->kind == EV_JOB_RESULT || e->kind == EV_INVENTORY) && p->look_ms > p->base->now + SOON_MS) {
         p->look_ms = p->base->now + SOON_MS;
     }
 }
@@ -180,7 +174,7 @@ static void report_host_cpu_and_uuid(struct processors *p, const char *features,
     const struct processor *was = self != NULL ? processor_find(p->local->st, self->processor) : NULL;
     struct event e;
 
-    if (p->local->st->level < 10 || strlen(uuid) != UUID_SIZE - 1) {
+    if (strlen(uuid) != UUID_SIZE - 1) {
         uuid = "";
     }
     event_init(&e, EV_NODE_PROCESSOR);
@@ -204,14 +198,14 @@ static void report_vm_cpu_features(struct processors *p, uint64_t check_start_in
     bool uses_none = l->features[0] == '\0';
     struct event e;
 
-    if (!vm_cpu_features_are_unknown(p, vm) || (uses_none && st->level < HOST_CPU_LEVEL)) {
+    if (!vm_cpu_features_are_unknown(p, vm)) {
         return;
     }
     event_init(&e, EV_VM_PROCESSOR);
     e.node = p->base->cfg.self;
     e.index = check_start_index;
     e.id = uses_none ? 0 : processor_hash_features_and_models(l->features, "");
-    e.num = l->host_cpu && st->level >= HOST_CPU_LEVEL;
+    e.num = l->host_cpu;
     snprintf(e.subject, sizeof e.subject, "%s", vm->name);
     propose_feature_report(p, &e, uses_none || processor_find(st, e.id) != NULL ? NULL : l->features);
     event_fini(&e);
@@ -229,8 +223,7 @@ static void report_host_capabilities(struct processors *p, const char *offers)
     }
     event_init(&e, EV_NODE_OFFERS);
     e.node = p->base->cfg.self;
-    if (st->level >= event_level(e.kind) && local_state_self(p->local) != NULL &&
-        strcmp(node_reported_host_features(st, e.node), offers) != 0) {
+    if (local_state_self(p->local) != NULL && strcmp(node_reported_host_features(st, e.node), offers) != 0) {
         propose_feature_report(p, &e, offers[0] != '\0' ? offers : NULL);
     }
     event_fini(&e);
@@ -262,19 +255,6 @@ static void append_space_separated(char *to, size_t size, const char *words)
     (void)snprintf(to + at, size - at, "%s%s", at > 0 ? " " : "", words);
 }
 
-/* Appends `words` to l->features. Below feature level HOST_CPU_LEVEL, omits words of the form name=number,
- * because other nodes would mistake them for missing features (A13). */
-static void append_cpu_features(const struct processors *p, struct lists *l, const char *words)
-{
-    char word[NAME_SIZE];
-
-    for (int len = 0; sscanf(words, " %63s%n", word, &len) == 1; words += len) {
-        if (p->local->st->level >= HOST_CPU_LEVEL || strchr(word, '=') == NULL) {
-            append_space_separated(l->features, sizeof l->features, word);
-        }
-    }
-}
-
 static void handle_agent_output_line(struct processors *p, uint64_t check_start_index, const char *line,
                                      struct lists *l)
 {
@@ -282,7 +262,7 @@ static void handle_agent_output_line(struct processors *p, uint64_t check_start_
     const char *value;
 
     if ((value = line_value_for_key(line, &len, RESULT_features)) != NULL) {
-        append_cpu_features(p, l, value);
+        append_space_separated(l->features, sizeof l->features, value);
     } else if (line_value_for_key(line, &len, RESULT_host_cpu) != NULL) {
         l->host_cpu = true;
     } else if ((value = line_value_for_key(line, &len, RESULT_models)) != NULL) {
@@ -339,7 +319,6 @@ static void processors_on_agent_done(void *module, struct run *r, const struct r
 }
 
 const struct probe processors_probe = {
-    .fact = EV_NODE_PROCESSOR,
     .purpose = RUN_PROCESSORS,
     .one_at_a_time = true,
     .consider = processors_check_if_due,

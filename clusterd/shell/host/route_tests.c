@@ -193,7 +193,6 @@ static void route_tests_on_agent_done(void *module, struct run *r, const struct 
 }
 
 const struct probe route_tests_probe = {
-    .fact = EV_NODE_ROUTE,
     .purpose = RUN_ROUTE_TEST,
     .one_at_a_time = true,
     .consider = route_tests_start_if_due,

@@ -337,7 +337,6 @@ static void start_tests_on_agent_done(void *module, struct run *r, const struct 
 }
 
 const struct probe start_tests_probe = {
-    .fact = EV_NODE_START_TEST,
     .purpose = RUN_START_TEST,
     .consider = start_tests_run_if_due,
     .next_ms = start_tests_next_wakeup_ms,

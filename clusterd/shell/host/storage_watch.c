@@ -89,14 +89,14 @@ static void check_if_due(void *module)
 }
 
 /* N10: a check that has failed or hung means no. The host still serves what it has served before. */
-static int put_failed_check(const struct node *self, bool is_ceph_client, const struct run_result *res,
-                            struct event *e)
+static int put_failed_check(const struct state *s, const struct node *self, bool is_ceph_client,
+                            const struct run_result *res, struct event *e)
 {
     const char *why = res->timed_out ? "the storage check has timed out"
                                      : "the storage check has failed; see: journalctl -u clusterd";
     const struct host_storage *known = &self->storage.report;
 
-    if (output_copy(res->output, TO_STORAGE, HOST_STORAGE_LEVEL, e) != 0) {
+    if (output_copy(res->output, TO_STORAGE, s->level, e) != 0) {
         return RC_NO_MEMORY;
     }
     if (event_get(e, "serves") == NULL &&
@@ -127,7 +127,7 @@ static void report_result(struct storage_watch *w, const struct node *self, cons
     event_init(&e, EV_NODE_STORAGE);
     e.node = self->id;
     e.index = w->index;
-    rc = failed ? put_failed_check(self, (w->circumstances & USES_CEPH) != 0, res, &e)
+    rc = failed ? put_failed_check(s, self, (w->circumstances & USES_CEPH) != 0, res, &e)
                 : output_copy(res->output, TO_STORAGE, s->level, &e);
     if (rc == 0 && storage_read_report(&e, &report) &&
         (storage_report_is_news(s, self, &report) ||
@@ -150,7 +150,6 @@ static void on_check_done(void *module, struct run *r, const struct run_result *
 }
 
 const struct probe storage_watch_probe = {
-    .fact = EV_NODE_STORAGE,
     .purpose = RUN_STORAGE,
     .one_at_a_time = true,
     .consider = check_if_due,

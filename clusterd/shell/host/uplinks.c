@@ -39,7 +39,7 @@ static void report_stp_delay_if_changed(const struct survey *s)
     const struct node_uplinks *known = &s->self->uplinks;
     struct event report = {.kind = EV_NODE_STP, .num = s->found.delay_ms};
 
-    if (s->u->local->st->level < event_level(EV_NODE_STP) || proposal_waits(s->u->proposals, EV_NODE_STP) ||
+    if (proposal_waits(s->u->proposals, EV_NODE_STP) ||
         (strcmp(s->found.delayed, known->delayed) == 0 && s->found.delay_ms == known->delay_ms)) {
         return;
     }
@@ -162,7 +162,6 @@ static void uplinks_fini(void *module)
 }
 
 const struct probe uplinks_probe = {
-    .fact = EV_NODE_UPLINKS,
     .consider = uplinks_check_if_due,
     .next_ms = uplinks_next_wakeup_ms,
     .fini = uplinks_fini,

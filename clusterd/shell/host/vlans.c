@@ -116,7 +116,6 @@ static void on_done(void *module, struct run *r, const struct run_result *res)
 }
 
 const struct probe vlans_probe = {
-    .fact = EV_NODE_VLANS,
     .purpose = RUN_VLANS,
     .one_at_a_time = true,
     .consider = apply_if_due,

@@ -38,9 +38,6 @@ void volume_checks_put_params(struct volume_checks *vc, const struct volume *v, 
 {
     bool accepted = job != NULL && identity_job_may_adopt_storage(v, job);
 
-    if (vc->local->st->level < IDENTITY_LEVEL) {
-        return;
-    }
     put_cluster_id(vc, VOLUME_PARAM(cluster_id), param);
     params_put(param, VOLUME_PARAM(cluster), "%s", vc->base->cfg.cluster);
     if (accepted) {

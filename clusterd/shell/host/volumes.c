@@ -116,8 +116,7 @@ static void start_volume_check(struct volumes *vs, const struct volume *v)
 {
     struct run *r;
 
-    if (!volume_is_online_here(vs, v) || volume_has_running_agent(vs, v, RUN_VOLUME) ||
-        vs->local->st->level < event_level(EV_VOLUME_SEEN)) {
+    if (!volume_is_online_here(vs, v) || volume_has_running_agent(vs, v, RUN_VOLUME)) {
         return;
     }
     r = run_new(vs->runs, RUN_VOLUME);
@@ -275,7 +274,7 @@ static bool needs_latency_check(const struct volumes *vs, const struct volume *v
         return false;
     }
     now_ms = vs->base->p.clock.wall_ms(vs->base->p.clock.ctx);
-    if (st->level < 7 || st->opt.start_latency_ms == 0 || st->opt.starts_per_volume == 0) {
+    if (st->opt.start_latency_ms == 0 || st->opt.starts_per_volume == 0) {
         return false;
     }
     if (!volume_has_files(v) || now_ms < v->starts_ms || now_ms - v->starts_ms >= 2 * BOOT_MS) {
@@ -364,8 +363,7 @@ void volumes_on_event_applied(struct volumes *vs, const struct event *e, const s
     }
     if ((e->kind == EV_VOLUME_SEEN && e->num != 0) || (e->kind == EV_DEADLINE && e->num == DL_LOSS)) {
         vs->seek_ms = 0;
-    } else if ((e->kind == EV_INVENTORY && e->node == vs->base->cfg.self && lists_paused_vm(e)) ||
-               (e->kind == EV_LEVEL && e->num >= IDENTITY_LEVEL)) {
+    } else if (e->kind == EV_INVENTORY && e->node == vs->base->cfg.self && lists_paused_vm(e)) {
         vs->look_ms = 0;
     }
 }
@@ -395,7 +393,7 @@ static bool has_changes_to_report(const struct volumes *vs, const struct volume 
 {
     uint64_t size = event_get_u64(e, "size_bytes", v->size_bytes);
 
-    if (vs->local->st->level >= 6 && volume_luns_differ(v, vs->base->cfg.self, event_get(e, "luns"))) {
+    if (volume_luns_differ(v, vs->base->cfg.self, event_get(e, "luns"))) {
         return true;
     }
     if (v->lost != 0 && (v->written & NODE_BIT(vs->base->cfg.self)) == 0) {
@@ -439,15 +437,15 @@ void volumes_on_monitor_done(struct volumes *vs, struct run *r, const struct run
         vs->down_after = r->down_after;
     }
     if (volume_is_online_here(vs, v) && res->started && !r->cancelled) {
-        if (!works && !r->monitor_repeated &&
-            !(res->timed_out && vs->local->st->level >= 6)) { /* a timed-out check is not repeated */
+        if (!works && !r->monitor_repeated && !res->timed_out) { /* a timed-out check is not repeated */
             r->monitor_repeated = true;
             if (run_volume_monitor_action(vs, r, v) == 0) {
                 return;
             }
         }
         run_copy_output_to_result_event(vs->runs, r, res);
-        if (keeps_vms_without_quorum(vs)) { /* a report would be outdated by the time it is committed */
+        /* A report would be outdated by the time it is committed, or would precede the upgrade (A13). */
+        if (keeps_vms_without_quorum(vs) || state_awaits_upgrade(vs->local->st)) {
             vs->failed_ms = works ? vs->failed_ms : vs->base->now;
             vs->look_ms = works ? vs->look_ms : 0;
         } else if (!works) {

@@ -57,9 +57,6 @@ static enum standing standing_of(const struct state *s, const struct fence_devic
     if ((f->verified & bit) == 0 && !fence_has_keys(s, f)) {
         return UNVERIFIED;
     }
-    if (s->level < FENCE_HEALTH_LEVEL) {
-        return NOT_QUERIED;
-    }
     if ((f->failing & bit) != 0) {
         return FAILING;
     }
@@ -185,7 +182,7 @@ static uint64_t collect_due_queries(const struct jobs *js, struct fence_schedule
 
 static bool is_ready_to_query_devices(const struct jobs *js)
 {
-    return js->local->st->level >= FENCE_VERIFY_LEVEL && !js->base->leaving && js->presence->quorate &&
+    return !state_awaits_upgrade(js->local->st) && !js->base->leaving && js->presence->quorate &&
            journal_is_open(js->local->j) && local_state_self(js->local) != NULL;
 }
 
@@ -394,9 +391,6 @@ static bool answer_changes_cluster_state(const struct state *s, const struct fen
     }
     if (answer == FENCE_SAYS_OFF) {
         return fence_has_keys(s, f) || ((~(f->said_off | f->refuted | f->cut) | f->failed_once) & bit) != 0;
-    }
-    if (s->level < FENCE_HEALTH_LEVEL) {
-        return f->error[0] == '\0';
     }
     return (f->failing & bit) == 0 ||
            ((f->rejected & bit) != 0) != fence_error_might_be_rejected_login(f, error);

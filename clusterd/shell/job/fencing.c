@@ -81,7 +81,7 @@ int fencing_run_agent_action(struct jobs *js, struct run *r, const char *action)
         return RC_NOT_FOUND;
     }
     if (fence_is_message(f->agent)) {
-        return RC_USAGE; /* SBD only leaves a message, so it is never trusted at any feature level (N5) */
+        return RC_USAGE; /* SBD only leaves a message, so it is never trusted (N5) */
     }
     target = r->purpose == RUN_OWN_KEY ? js->base->cfg.self : r->job.to;
     if (!put_fence_params(f, local_state_node_name(js->local, target), &param) &&

@@ -72,10 +72,8 @@ static void put_cluster_options_for_job(struct vm_call *c)
  * (D1). */
 static void put_host_files_checksum(struct vm_call *c)
 {
-    if (c->st->level >= event_level(EV_VM_HOST)) {
-        params_put(&c->param, VM_PARAM(files), "%llu",
-                   (unsigned long long)(c->vm->files != NULL ? c->vm->files[c->js->base->cfg.self] : 0));
-    }
+    params_put(&c->param, VM_PARAM(files), "%llu",
+               (unsigned long long)(c->vm->files != NULL ? c->vm->files[c->js->base->cfg.self] : 0));
 }
 
 /* Returns true if any locks that the node still has on the VM's disks are stale, because it is known to be
@@ -601,7 +599,7 @@ static bool list_images_to_check(const struct jobs *js, struct run *r, const str
                  vm->claim[0].node == self && !vm->claim[0].half &&
                  (vm_nodes_with_volumes_online(st, vm) & NODE_BIT(self)) != 0;
 
-    if (st->level < IMAGES_LEVEL || (!starts && !stops)) {
+    if (!starts && !stops) {
         return false;
     }
     images_list_recorded_files(vm, b);
@@ -668,8 +666,7 @@ int job_run_vm_agent(struct jobs *js, struct run *r)
     }
     volume_checks_put_vm_params(js->volumes->checks, vm, r->job.kind, &c.param);
     put_cluster_options_for_job(&c);
-    if (c.st->level >= IMAGE_MARKS_LEVEL &&
-        (r->job.kind == JOB_MIRROR || r->job.kind == JOB_SETTLE || r->job.kind == JOB_CHANGE_DISKS)) {
+    if (r->job.kind == JOB_MIRROR || r->job.kind == JOB_SETTLE || r->job.kind == JOB_CHANGE_DISKS) {
         params_put(&c.param, VM_PARAM(image_marks), "1");
     }
     if (put_by_kind[r->job.kind] != NULL) {
@@ -678,8 +675,7 @@ int job_run_vm_agent(struct jobs *js, struct run *r)
     if (list_files_to_move_or_delete(c.st, r, vm, &paths) ||
         list_files_of_removed_vm(find_disk_change(c.st, &r->job), vm, &paths)) {
         c.spec.paths = (const char *)paths.data;
-        params_put(&c.param, VM_PARAM(keep), "%d",
-                   vm->copy != NULL && vm->copy->keep && c.st->level >= TARGETS_LEVEL);
+        params_put(&c.param, VM_PARAM(keep), "%d", vm->copy != NULL && vm->copy->keep);
     }
     if (list_images_to_check(js, r, vm, &images, &c.param)) {
         c.spec.images = image_list_text(&images);
@@ -706,7 +702,7 @@ static bool guest_could_have_stopped_during_job(const struct jobs *js, const str
         kind == JOB_RESUME) {
         return true;
     }
-    if (js->local->st->level < STOP_CAUSES_LEVEL || c == NULL || kind == JOB_STOP) {
+    if (c == NULL || kind == JOB_STOP) {
         return false;
     }
     if (kind == JOB_START) {

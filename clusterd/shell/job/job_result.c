@@ -98,18 +98,17 @@ static void handle_job_action_result(struct jobs *js, struct run *r, const struc
         snprintf(r->reason, sizeof r->reason, "%s", fencing_status_error(res));
     }
     /* Fence agents first query the power, and succeed with this line if there is nothing to do. */
-    if (r->job.kind == JOB_POWER_ON && r->code == 0 && js->local->st->level >= 8 &&
-        strstr(res->output, "Success: Already ON") != NULL) {
+    if (r->job.kind == JOB_POWER_ON && r->code == 0 && strstr(res->output, "Success: Already ON") != NULL) {
         base_add_event_field(js->base, &r->result, "already_on", "yes");
     }
     run_copy_output_to_result_event(js->runs, r, res);
     log_agent_output(js, r, res->output);
     /* D16: the agent did not run, or it has refused the configuration before it called libvirt. */
-    if (r->job.kind == JOB_START && js->local->st->level >= LAST_RUN_LEVEL &&
-        (!res->started || r->code == CODE_NOT_CONFIGURED) && event_get(&r->result, "ran") == NULL) {
+    if (r->job.kind == JOB_START && (!res->started || r->code == CODE_NOT_CONFIGURED) &&
+        event_get(&r->result, "ran") == NULL) {
         base_add_event_field(js->base, &r->result, "ran", "no");
     }
-    if (r->job.kind == JOB_VOLUME_LOOK && (!res->started || res->timed_out) && js->local->st->level >= 7) {
+    if (r->job.kind == JOB_VOLUME_LOOK && (!res->started || res->timed_out)) {
         base_add_event_field(js->base, &r->result, "unfinished", "yes");
     }
     if (res->started && !res->timed_out && res->code != 0 &&
@@ -145,14 +144,12 @@ static void handle_job_action_result(struct jobs *js, struct run *r, const struc
 
 /* Some jobs stop the VM themselves, at least when they fail, and the host would attribute that stop to an
  * operator. After these, the cause of a stop is relevant only if it lies in the guest. */
-static bool stop_cause_is_relevant_to_job(const struct state *s, const struct job *job,
-                                          const struct listed_vm *stopped_vm)
+static bool stop_cause_is_relevant_to_job(const struct job *job, const struct listed_vm *stopped_vm)
 {
     bool can_stop_vm = job->kind == JOB_SAVE || job->kind == JOB_FINISH_SAVE || job->kind == JOB_RESUME ||
                        job->kind == JOB_START || job->kind == JOB_HAND_OVER;
 
-    return !can_stop_vm || strcmp(stopped_vm->cause, "internal-error") == 0 ||
-           (s->level >= STOP_CAUSES_LEVEL && stopped_vm->shut_down);
+    return !can_stop_vm || strcmp(stopped_vm->cause, "internal-error") == 0 || stopped_vm->shut_down;
 }
 
 /* Returns true if an incoming VM never arrived: it was never seen running here, and the host knows no
@@ -180,7 +177,7 @@ static void handle_vm_state_check_result(struct jobs *js, struct run *r, const s
         if (list.reachable && listing_vm_was_shut_down(&list, r->uuid)) {
             base_add_event_field(js->base, &r->result, "ended", "shutdown");
         }
-        if (list.reachable && js->local->st->level >= 8 && listing_vm_was_sent(&list, r->uuid)) {
+        if (list.reachable && listing_vm_was_sent(&list, r->uuid)) {
             base_add_event_field(js->base, &r->result, "sent", "yes");
         }
         if (list.reachable && vm != NULL &&
@@ -189,8 +186,7 @@ static void handle_vm_state_check_result(struct jobs *js, struct run *r, const s
             listing_vm_is_suspended(&list, r->uuid)) {
             base_add_event_field(js->base, &r->result, "suspended", "yes");
         }
-        if (end != NULL && js->local->st->level >= 3 &&
-            stop_cause_is_relevant_to_job(js->local->st, &r->job, end) &&
+        if (end != NULL && stop_cause_is_relevant_to_job(&r->job, end) &&
             !vm_never_arrived(vm, js->base->cfg.self, end)) {
             base_add_event_field(js->base, &r->result, "cause", "%s", end->cause);
             base_add_event_field(js->base, &r->result, "why", "%s", end->why);
@@ -201,9 +197,6 @@ static void handle_vm_state_check_result(struct jobs *js, struct run *r, const s
         listing_fini(&list);
     }
     if (r->job.kind == JOB_PROBE) {
-        if (js->local->st->level < 2 && vm != NULL && vm->changed > r->job.id) {
-            obs = OBS_UNKNOWN; /* the VM changed meanwhile; at feature level 1 the core misses that (C1) */
-        }
         r->code = obs == OBS_UNKNOWN ? 1 : 0;
         text_copy(r->reason, sizeof r->reason, obs == OBS_UNKNOWN ? why_unknown : "");
     }

@@ -353,9 +353,8 @@ static void fail_expired_request(struct remote *rm, struct outgoing_request *q)
     } else if (q->heard) {
         (void)err_set(&err, RC_TIMED_OUT, "timed out waiting for that node to reply");
     } else {
-        (void)err_set(&err, RC_TIMED_OUT,
-                      "clusterd on that node is not responding; it is hung or too old for this request");
-        err_hint(&err, "install the same version of clusterd on that node as on this one");
+        (void)err_set(&err, RC_TIMED_OUT, "clusterd on that node is not responding");
+        err_hint(&err, "check its log on that node: journalctl -u clusterd");
     }
     fail_request(rm, q, &err);
 }

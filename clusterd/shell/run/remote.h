@@ -1,9 +1,9 @@
 /*
  * remote.h - runs the `host` program (agents/host/host.h) on another node, for a local client.
  *
- * The other node acknowledges the request immediately (an older clusterd does not), and returns the
- * program's output in pieces. Nothing is stored in the journal, so no quorum is needed. Only actions that
- * inspect a host, or talk to the worker of a creation, are allowed.
+ * The other node acknowledges the request immediately, and returns the program's output in pieces. Nothing is
+ * stored in the journal, so no quorum is needed. Only actions that inspect a host, or talk to the worker of a
+ * creation, are allowed.
  */
 #ifndef CLUSTERD_SHELL_REMOTE_H
 #define CLUSTERD_SHELL_REMOTE_H

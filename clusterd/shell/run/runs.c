@@ -136,14 +136,12 @@ const struct vm_next *run_get_pending_vm_edit(const struct vm *vm)
     return vm->next != NULL && vm->next->after == AFTER_NOTHING ? vm->next : NULL;
 }
 
-void run_put_xml_comparison_params(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
+void run_put_xml_comparison_params(struct run *r, const struct vm *vm, struct run_spec *spec,
                                    struct params *param)
 {
-    if (rs->local->st->level >= 3) {
-        params_put(param, VM_PARAM(whole), "1");
-    }
+    params_put(param, VM_PARAM(whole), "1");
     /* For a VM that was added while it ran, addresses would count as a difference from the given XML. */
-    if (rs->local->st->level >= ADDRESSES_LEVEL && !vm->found) {
+    if (!vm->found) {
         params_put(param, VM_PARAM(store_addresses), "1");
     }
     if (vm->set.host_cache != 0) {
@@ -173,7 +171,7 @@ int run_vm_agent_with_spec(struct runs *rs, struct run *r, const struct vm *vm, 
     snprintf(r->uuid, sizeof r->uuid, "%s", vm->uuid);
     params_put(param, VM_PARAM(uuid), "%s", vm->uuid);
     /* An action that stops the VM reports its final definition. */
-    run_put_xml_comparison_params(rs, r, vm, spec, param);
+    run_put_xml_comparison_params(r, vm, spec, param);
     return run_agent(rs, r, spec, param);
 }
 

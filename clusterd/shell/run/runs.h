@@ -8,8 +8,6 @@
 #include "shell/base/local_state.h"
 #include "shell/run/params.h"
 
-#define ADDRESSES_LEVEL 9 /* from which definitions store the addresses that libvirt assigns */
-
 /* Maximum number of VMs in `touched`. If more runs finish during an inventory, every VM is treated as
  * possibly changed. */
 #define TOUCHED_MAX 32
@@ -130,7 +128,7 @@ const struct vm_next *run_get_pending_vm_edit(const struct vm *vm);
 /* Adds the parameters that make the agent compare the running VM with its stored definition (follow.h). If
  * an edited definition awaits the VM's next start, the agent receives that too, so that it can apply the
  * differences that it finds to both. */
-void run_put_xml_comparison_params(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
+void run_put_xml_comparison_params(struct run *r, const struct vm *vm, struct run_spec *spec,
                                    struct params *param);
 /* Runs the VirtualMachine agent for one VM, and sets r->uuid and r->id. */
 int run_vm_agent(struct runs *rs, struct run *r, const struct vm *vm, const char *action, uint32_t timeout_ms,

@@ -276,7 +276,6 @@ static void app_checks_on_agent_done(void *module, struct run *r, const struct r
 }
 
 const struct probe app_checks_probe = {
-    .fact = EV_VM_CHECK,
     .purpose = RUN_APP_CHECKS,
     .one_at_a_time = true,
     .consider = app_checks_run_if_due,

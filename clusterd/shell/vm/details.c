@@ -265,7 +265,6 @@ static void on_agent_done(void *module, struct run *r, const struct run_result *
 }
 
 const struct probe details_probe = {
-    .fact = EV_CMD_VM_REBOOT, /* never proposed; only sets the feature level that the message requires */
     .purpose = RUN_DETAILS,
     .one_at_a_time = true,
     .consider = ask_about_due_vms,

@@ -59,7 +59,7 @@ static void start_definition_comparison(struct follow *d, const struct vm *vm, u
         return;
     }
     r->rev = vm_revision;
-    run_put_xml_comparison_params(d->runs, r, vm, &spec, &param);
+    run_put_xml_comparison_params(r, vm, &spec, &param);
     run_read_only_vm_agent(d->runs, r, vm, &spec, &param);
 }
 
@@ -67,9 +67,6 @@ static void start_definition_comparison(struct follow *d, const struct vm *vm, u
  * may crash meanwhile. */
 void follow_compare_changed_vms(struct follow *d, const struct listing *list)
 {
-    if (d->local->st->level < event_level(EV_VM_DISKS)) {
-        return;
-    }
     drop_records_of_absent_vms(d, list);
     for (unsigned i = 0; i < list->n; i++) {
         const struct vm *vm = list->vm[i].rev != 0 ? state_vm_by_uuid(d->local->st, list->vm[i].uuid) : NULL;
@@ -242,7 +239,7 @@ static int propose_definition_changes(struct follow *d, struct run *r, const str
                                       struct event *definition_event, struct event *pending_edit_event)
 {
     const struct hash zero = {0, 0};
-    bool news = d->local->st->level >= 3 && findings_have_changed(vm, definition_event);
+    bool news = findings_have_changed(vm, definition_event);
     char hash[33];
     int rc = 0;
 
@@ -321,7 +318,7 @@ static int propose_assigned_values(struct follow *d, struct run *r, const struct
     if (rc == 0 && vm->next != NULL) {
         rc = event_put(pending_edit_event, "left", vm->next->left);
     }
-    if (rc == 0 && d->local->st->level >= ADDRESSES_LEVEL) {
+    if (rc == 0) {
         rc = event_put(definition_event, "only_assigned", "1");
     }
     if (rc == 0) {
@@ -364,7 +361,7 @@ int follow_report_definition_changes(struct follow *d, struct run *r, const char
     struct event e, next;
     int rc;
 
-    if (vm == NULL || st->level < event_level(EV_VM_DISKS)) {
+    if (vm == NULL) {
         return RC_NOT_FOUND;
     }
     init_definition_event(d, r, vm, &e);
@@ -399,8 +396,7 @@ static void report_vm_snapshot_problem(struct follow *d, const struct run *r, co
     event_init(&e, EV_VM_SNAPSHOTS);
     e.node = d->base->cfg.self;
     snprintf(e.subject, sizeof e.subject, "%s", r->job.subject);
-    if (d->local->st->level < event_level(e.kind) || event_set_text(&e, said) != 0 ||
-        propose_event(d->proposals, &e, 0) != 0) {
+    if (event_set_text(&e, said) != 0 || propose_event(d->proposals, &e, 0) != 0) {
         base_log(d->base, LOG_L_WARNING, "VM '%s': %s", r->job.subject, said);
     }
     event_fini(&e);
@@ -435,7 +431,7 @@ static bool report_migration_blocker(struct follow *d, const struct run *r, cons
     char text[TEXT_SIZE] = "";
 
     (void)output_find_value(output, RESULT_blocker, text, sizeof text);
-    if (d->local->st->level < event_level(e.kind) || strcmp(text, vm->blocker) == 0) {
+    if (strcmp(text, vm->blocker) == 0) {
         return true;
     }
     if (vm->claims == 1 &&

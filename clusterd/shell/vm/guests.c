@@ -175,8 +175,7 @@ static void guests_on_event_applied(void *module, const struct event *e)
 {
     struct guests *g = module;
 
-    if ((e->kind == EV_JOB_RESULT || e->kind == EV_INVENTORY || e->kind == EV_LEVEL ||
-         e->kind == EV_OP_END) &&
+    if ((e->kind == EV_JOB_RESULT || e->kind == EV_INVENTORY || e->kind == EV_OP_END) &&
         g->look_ms > g->base->now + SOON_MS) {
         g->look_ms = g->base->now + SOON_MS;
     }
@@ -277,7 +276,6 @@ static void guests_on_agent_done(void *module, struct run *r, const struct run_r
 }
 
 const struct probe guests_probe = {
-    .fact = EV_VM_GUEST,
     .purpose = RUN_GUESTS,
     .one_at_a_time = true,
     .consider = guests_check_if_due,

@@ -236,9 +236,7 @@ static void propose_image_list_if_changed(struct image_watch *im, const struct r
     char refusal[TEXT_SIZE] = "";
     struct event e;
 
-    if (im->local->st->level >= NEXT_REFUSAL_LEVEL) {
-        (void)output_find_value(output, RESULT_next_refusal, refusal, sizeof refusal);
-    }
+    (void)output_find_value(output, RESULT_next_refusal, refusal, sizeof refusal);
     if (vm->images.learned && vm->images.launches == 0 && vm->images.sealed == has_final_mtimes &&
         strcmp(vm->images.record, image_list) == 0 && strcmp(vm->images.next_refusal, refusal) == 0) {
         return;
@@ -293,7 +291,7 @@ void images_on_agent_done(struct image_watch *im, const struct run *r, const str
         schedule_image_check_soon(im);
     }
     /* Ignore the image list that a failed start printed, because QEMU might not have opened those files. */
-    if (r->purpose == RUN_JOB && res->started && im->local->st->level >= IMAGES_LEVEL &&
+    if (r->purpose == RUN_JOB && res->started &&
         (!job_row(r->job.kind)->brings_up || (res->code == 0 && !res->timed_out))) {
         (void)report_image_list_from_output(im, r, res->output);
     }
@@ -331,7 +329,6 @@ static void images_on_check_done(void *module, struct run *r, const struct run_r
 }
 
 const struct probe images_probe = {
-    .fact = EV_VM_IMAGES,
     .purpose = RUN_IMAGES,
     .consider = images_check_if_due,
     .next_ms = images_next_wakeup_ms,

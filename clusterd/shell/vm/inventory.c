@@ -88,9 +88,7 @@ void inventory_start(struct inventory *inv)
     inv->term = inv->local->st->term;
     inv->last_ms = inv->base->now;
     params_put(&param, VM_PARAM(detail), "1");
-    if (inv->local->st->level >= CONDITION_LEVEL) {
-        params_put(&param, VM_PARAM(conditions), "1");
-    }
+    params_put(&param, VM_PARAM(conditions), "1");
     if (inv->local->st->level >= LEFT_IMAGES_LEVEL) {
         params_put(&param, VM_PARAM(unmarked), "1");
     }
@@ -262,16 +260,12 @@ static void flush_writes_if_vm_stopped(struct inventory *inv, const struct listi
     }
 }
 
-/* Returns true if the VM has stopped unexpectedly and the agent must be asked why. Below feature level 3,
- * it is asked only if the answer determines how the cluster reacts. */
+/* Returns true if the VM has stopped unexpectedly and the agent must be asked why. */
 static bool stop_cause_is_needed(const struct inventory *inv, const struct listing *list, const struct vm *vm)
 {
     const struct claim *c = vm_claim(vm, inv->base->cfg.self);
 
-    return c != NULL && c->obs != OBS_ABSENT && vm_state_to_report(inv, list, vm) == OBS_ABSENT &&
-           (inv->local->st->level >= 3 ||
-            (vm->wanted == WANT_RUNNING && vm->op == vm_move_waits(inv->local->st, vm) &&
-             vm->set.on_guest_shutdown == 0));
+    return c != NULL && c->obs != OBS_ABSENT && vm_state_to_report(inv, list, vm) == OBS_ABSENT;
 }
 
 /* Stores in inv->ended the VMs for which the next inventory must ask why they stopped. Returns false if
@@ -307,9 +301,6 @@ static bool report_stop_cause(struct inventory *inv, const struct listing *list,
     bool for_quorum;
     struct event e;
 
-    if (inv->local->st->level < 3) {
-        return false;
-    }
     /* The agent names no cause if this node ordered the stop. */
     for_quorum = end == NULL && !listing_vm_was_shut_down(list, vm->uuid) &&
                  outage_take_stop_reason(inv->outage, vm->uuid, why);
@@ -350,14 +341,12 @@ static void adopt_from_libvirt(struct inventory *inv, const struct vm *vm)
     }
 }
 
-static const char *reported_vm_state_name(const struct inventory *inv, const struct listing *list,
-                                          const struct vm *vm, enum obs_state obs)
+static const char *reported_vm_state_name(const struct listing *list, const struct vm *vm, enum obs_state obs)
 {
-    unsigned level = obs == OBS_PAUSED ? inv->local->st->level : 0;
-
-    return level >= 3 && listing_vm_is_suspended(list, vm->uuid)                         ? "suspended"
-           : level >= NO_QUORUM_LEVEL && listing_vm_paused_for_no_quorum(list, vm->uuid) ? "halted"
-                                                                                         : obs_key(obs);
+    if (obs == OBS_PAUSED && listing_vm_is_suspended(list, vm->uuid)) {
+        return "suspended";
+    }
+    return obs == OBS_PAUSED && listing_vm_paused_for_no_quorum(list, vm->uuid) ? "halted" : obs_key(obs);
 }
 
 /* Returns true if neither the state nor libvirt has the VM on this node, as for most VMs in a large
@@ -399,11 +388,10 @@ static int collect_vm_states(struct inventory *inv, const struct listing *list, 
         }
         if (obs != OBS_ABSENT && (obs != OBS_UNKNOWN || c != NULL || waits || copies ||
                                   listing_obs(list, vm->uuid) != OBS_ABSENT)) {
-            rc = event_put(e, vm->uuid, reported_vm_state_name(inv, list, vm, obs));
+            rc = event_put(e, vm->uuid, reported_vm_state_name(list, vm, obs));
         } else if (obs == OBS_ABSENT && c != NULL && listing_vm_was_shut_down(list, vm->uuid)) {
             rc = event_put(e, vm->uuid, "shutdown");
-        } else if (obs == OBS_ABSENT && c != NULL && inv->local->st->level >= 8 &&
-                   listing_vm_was_sent(list, vm->uuid)) {
+        } else if (obs == OBS_ABSENT && c != NULL && listing_vm_was_sent(list, vm->uuid)) {
             rc = event_put(e, vm->uuid, "sent");
         }
         if (rc != 0) {
@@ -508,7 +496,7 @@ static void report_leftover_fence_agent_exit(struct inventory *inv)
         waited_for = waited_for ||
                      (j->node == inv->base->cfg.self && j->orphan && j->session != inv->base->cfg.session);
     }
-    if (!waited_for || !local_state_may_act(inv->local) || st->level < 2 ||
+    if (!waited_for || !local_state_may_act(inv->local) ||
         inv->base->p.run.fence_orphans(inv->base->p.run.ctx)) {
         return;
     }

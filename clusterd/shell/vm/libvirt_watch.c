@@ -153,7 +153,6 @@ static void libvirt_watch_on_agent_done(void *module, struct run *r, const struc
 }
 
 const struct probe libvirt_watch_probe = {
-    .fact = EV_NODE_LIBVIRT,
     .purpose = RUN_LIBVIRT,
     .one_at_a_time = true,
     .consider = libvirt_watch_check_if_due,

@@ -94,7 +94,6 @@ static void report_unlocked_vms(void *module, struct run *r, const struct run_re
 }
 
 const struct probe lock_watch_probe = {
-    .fact = EV_VM_UNLOCKED,
     .purpose = RUN_LOCK_WATCH,
     .one_at_a_time = true,
     .consider = test_locks_if_due,

@@ -182,8 +182,7 @@ void outage_track_quorum(struct outage *o)
         return;
     }
     /* A host that has just booted has not lost anything while it waited for the others. */
-    if (o->unreported && (o->had_quorum || o->vms > 0) &&
-        o->local->st->level >= event_level(EV_QUORUM_OUTAGE)) {
+    if (o->unreported && (o->had_quorum || o->vms > 0)) {
         report_outage(o);
     }
     o->unreported = false;

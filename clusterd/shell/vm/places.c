@@ -151,7 +151,7 @@ static void list_vm_if_elsewhere(const struct places *p, const struct vm *vm, st
     const char *at = vm->readiness.host_backing;
     struct image_entry entry;
 
-    if (p->local->st->level < READINESS_LEVEL || (vm_claim_set(vm) & ~NODE_BIT(p->base->cfg.self)) == 0) {
+    if ((vm_claim_set(vm) & ~NODE_BIT(p->base->cfg.self)) == 0) {
         return;
     }
     image_list_add_path(list, IMAGE_VM, vm->uuid);
@@ -295,6 +295,9 @@ static void init_checked_definitions_once(struct places *p)
     for (unsigned i = 0; i < p->local->st->vms && !p->began; i++) {
         mark_definition_checked(p, p->local->st->vm[i]);
     }
+    if (!p->began && p->has_old_reports) {
+        queue_all_vms_for_check(p);
+    }
     p->began = true;
 }
 
@@ -425,7 +428,7 @@ static bool report_contradicts_own_result(const struct places *p, const struct v
     const node_set both = NODE_BIT(self) | NODE_BIT(reporter);
     const node_set failing = nodes_that_cannot_start(vm) & ~vm->lacks_feature & both;
 
-    if (p->local->st->level < READINESS_LEVEL || vm->claims == 0) {
+    if (vm->claims == 0) {
         return false;
     }
     return (failing != 0 && failing != both) || (vm->files != NULL && vm->files[self] != vm->files[reporter]);
@@ -454,7 +457,7 @@ static void places_check_dependencies_if_due(void *module)
     if (p->base->now >= p->look_ms) {
         p->look_ms = p->base->now + CHECK_INTERVAL_MS;
         /* Not at startup, when libvirt might still be starting its networks. */
-        if (p->rounds > 0 && p->routine_left == 0 && st->level >= READINESS_LEVEL) {
+        if (p->rounds > 0 && p->routine_left == 0) {
             p->routine_left = st->vms;
         }
         p->rounds++;
@@ -487,6 +490,10 @@ static void places_on_event_applied(void *module, const struct event *e)
      * journal snapshot. */
     const bool all = st->touched_all || st->touched_cluster;
 
+    /* LEGACY: releases before 1.2.0 have reported less. The level may then rise by an event or a snapshot. */
+    if (state_awaits_upgrade(st) && st->vms > 0) {
+        p->has_old_reports = true;
+    }
     if (p->began && (e->kind == EV_LEVEL || (e->kind == EV_NODE_OFFERS && e->node == p->base->cfg.self))) {
         queue_all_vms_for_check(p);
         return;
@@ -538,30 +545,11 @@ static bool parse_dependencies_into_event(const struct run_result *res, unsigned
         e->num = 1;
         rc = event_set_text(e, lacks);
     }
-    if (rc == 0 && level >= READINESS_LEVEL && vm->set.cpu != CPU_CLUSTER &&
+    if (rc == 0 && vm->set.cpu != CPU_CLUSTER &&
         output_find_value(res->output, RESULT_unfit_cpu, value, sizeof value)) {
         rc = event_put(e, "unfit", value);
     }
     return whole && rc == 0 && output_copy(res->output, TO_HOST, level, e) == 0;
-}
-
-/* Replaces the event's "fixed" text (why the VM can neither migrate live nor be saved) with the stored
- * one, while the feature level is below 7. Older nodes word it differently, so old and new nodes would
- * otherwise overwrite each other's text at every check. Returns false if memory runs out. */
-static bool keep_stored_migration_blocker_text(const struct state *st, const struct vm *vm, struct event *e)
-{
-    for (unsigned i = 0; st->level < 7 && vm->fixed[0] != '\0' && i < e->kvs; i++) {
-        if (strcmp(e->kv[i].key, "fixed") == 0) {
-            char *stored = strdup(vm->fixed);
-
-            if (stored == NULL) {
-                return false;
-            }
-            free(e->kv[i].value);
-            e->kv[i].value = stored;
-        }
-    }
-    return true;
 }
 
 /* Reports a failed check, because the cluster waits for each node's report on a new VM's block devices
@@ -615,8 +603,7 @@ static void handle_vm_dependency_result(struct places *p, const struct run *r, c
     e.index = r->index;
     snprintf(e.subject, sizeof e.subject, "%s", vm->name);
     if (!res->started || res->timed_out || res->code != 0 ||
-        !parse_dependencies_into_event(res, p->local->st->level, vm, &e) ||
-        !keep_stored_migration_blocker_text(p->local->st, vm, &e)) {
+        !parse_dependencies_into_event(res, p->local->st->level, vm, &e)) {
         base_log(p->base, LOG_L_WARNING,
                  "cannot check whether this host has the files, devices and networks that VM '%s' needs: %s",
                  vm->name, res->reason);
@@ -695,7 +682,6 @@ static void places_on_agent_done(void *module, struct run *r, const struct run_r
 }
 
 const struct probe places_probe = {
-    .fact = EV_VM_HOST,
     .purpose = RUN_PLACES,
     .consider = places_check_dependencies_if_due,
     .next_ms = places_next_wakeup_ms,

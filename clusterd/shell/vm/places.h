@@ -50,7 +50,8 @@ struct places {
     struct places_batch routine;
     unsigned routine_left; /* how many of the state's VMs this minute's routine check has yet to consider */
     struct bridges bridges;
-    bool began; /* the definitions that existed at startup have been added to `known` */
+    bool began;           /* the definitions that existed at startup have been added to `known` */
+    bool has_old_reports; /* LEGACY: this daemon has found VMs below feature level 10 */
 };
 
 extern const struct probe places_probe;

@@ -108,7 +108,6 @@ static void rescue_fini(void *module)
 }
 
 const struct probe rescue_probe = {
-    .fact = EV_VM_IMAGES,
     .purpose = RUN_RESCUE,
     .one_at_a_time = true,
     .consider = rescue_next_vm_if_due,
