@@ -4,6 +4,7 @@
 #include <glib.h>
 #include <grp.h>
 
+#include "common/clock.h"
 #include "common/ipc.h"
 #include "core/role.h"
 #include "service/directory.h"
@@ -32,11 +33,6 @@ void identity_free(struct identity *id)
     }
 }
 
-static int64_t now_ms(void)
-{
-    return g_get_monotonic_time() / 1000;
-}
-
 static bool peer_is_in_group(const struct ipc_peer *peer, gid_t gid)
 {
     for (size_t i = 0; i < peer->groups; i++) {
@@ -51,7 +47,7 @@ static bool peer_is_in_group(const struct ipc_peer *peer, gid_t gid)
 static bool find_groups(struct identity *id, const struct shell *sh, const struct ipc_peer *peer)
 {
     const struct state *s = sh != NULL ? shell_state(sh) : NULL;
-    const int64_t now = now_ms();
+    const int64_t now = monotonic_ms();
     bool awaited = false;
     unsigned n = 0;
 
@@ -78,7 +74,7 @@ static bool find_user(struct identity *id, uid_t uid, char name[LOGIN_SIZE])
     if (login_find_local_user(uid, name)) {
         return false;
     }
-    user = directory_find_user(id->directory, uid, now_ms());
+    user = directory_find_user(id->directory, uid, monotonic_ms());
     if (user.found) {
         (void)g_strlcpy(name, user.user, LOGIN_SIZE);
     }

@@ -1,5 +1,6 @@
 #include "service/login.h"
 
+#include <glib.h>
 #include <pwd.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -10,18 +11,10 @@
 
 static unsigned long login_uid(pid_t pid)
 {
-    char path[40], text[16] = "0";
-    FILE *f;
+    g_autofree char *path = g_strdup_printf("/proc/%d/loginuid", (int)pid);
+    g_autofree char *text = NULL;
 
-    (void)snprintf(path, sizeof path, "/proc/%d/loginuid", (int)pid);
-    f = fopen(path, "re");
-    if (f != NULL) {
-        if (fgets(text, sizeof text, f) == NULL) {
-            text[0] = '\0';
-        }
-        (void)fclose(f);
-    }
-    return strtoul(text, NULL, 10);
+    return g_file_get_contents(path, &text, NULL, NULL) ? strtoul(text, NULL, 10) : 0;
 }
 
 /* Avoids getpwuid(), which could block the main loop while it waits for an LDAP server. */

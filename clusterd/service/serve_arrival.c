@@ -1,6 +1,7 @@
 /* serve_arrival.c - handles a `vm add` request that imports a VM from an external host (H1). */
 #include "service/handler.h"
 
+#include <glib.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,26 +16,14 @@
 #include "core/volume/default_volume.h"
 #include "core/volume/storage_driver.h"
 
-/* Extracts HOST from a URI such as "qemu+ssh://user@HOST:22/system". */
-static void extract_host_from_uri(const char *uri, char out[NAME_SIZE])
-{
-    const char *at = strstr(uri, "://"), *user;
-    size_t n;
-
-    at = at != NULL ? at + 3 : "";
-    n = strcspn(at, "/");
-    user = memchr(at, '@', n);
-    at = user != NULL ? user + 1 : at;
-    (void)snprintf(out, NAME_SIZE, "%.*s", (int)strcspn(at, ":/"), at);
-}
-
 /* Refuses a source host that is a node of this cluster, because its VMs can be added without a migration. */
 static int check_host_is_external(struct call *c, const char *uri)
 {
-    char host[NAME_SIZE];
+    g_autofree char *host = NULL;
 
-    extract_host_from_uri(uri, host);
-    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+    (void)g_uri_split(uri, G_URI_FLAGS_PARSE_RELAXED | G_URI_FLAGS_ENCODED, NULL, NULL, &host, NULL, NULL,
+                      NULL, NULL, NULL);
+    for (uint32_t id = 1; host != NULL && id <= NODES_MAX; id++) {
         const struct node *n = state_node(c->view.s, id);
 
         if (n != NULL && strcasecmp(n->name, host) == 0) {

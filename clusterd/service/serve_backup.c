@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/clock.h"
 #include "core/shutdown/shutdown.h"
 #include "core/site/site.h"
 #include "core/state_edit.h"
@@ -169,7 +170,7 @@ void backup_put_work(const struct view *v, struct json_object *answer)
 
     if (view_allows_work(v)) {
         if (!shutdown_is_active(v->s)) { /* the hosts may be running on a battery */
-            list_work(v, view_now_ms(), list);
+            list_work(v, realtime_ms(), list);
         }
         view_put(answer, "local_backups", list_local_backups(v));
     }
@@ -185,7 +186,7 @@ static bool must_report_overdue(const struct view *v, const struct vm *vm)
 {
     return !vm->backup.overdue &&
            (v->s->coordinator == v->world.self || vm_replicating_node(v->s, vm) == v->world.self) &&
-           backup_is_overdue(v->s, vm, v->world.self, view_now_ms());
+           backup_is_overdue(v->s, vm, v->world.self, realtime_ms());
 }
 
 void backup_report_overdue(struct shell *shell)
@@ -245,7 +246,7 @@ static int fill_clock(struct call *c)
 {
     char now[24];
 
-    text_format(now, sizeof now, "%" PRId64, view_now_ms());
+    text_format(now, sizeof now, "%" PRId64, realtime_ms());
     return event_put(&c->event, "clock_ms", now);
 }
 

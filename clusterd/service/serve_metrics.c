@@ -7,6 +7,7 @@
  * A node's counters cover only the time when it was the coordinator, so their sum over all nodes is the
  * cluster's total.
  */
+#include "common/clock.h"
 #include "core/fence/verify.h"
 #include "core/node/failure.h"
 #include "core/node/zone.h"
@@ -538,7 +539,7 @@ static uint64_t metric_volume_missing_node_count(const struct volume *vol, node_
 static void add_backup_metrics(struct families *f)
 {
     const struct state *s = f->v->s;
-    int64_t now_ms = view_now_ms();
+    int64_t now_ms = realtime_ms();
 
     begin_metric_family(
         f, "clusterd_vm_backup_ok", "gauge",

@@ -1,5 +1,6 @@
 #include "service/trial.h"
 
+#include <glib.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -45,11 +46,6 @@ static struct trial *trial_new(struct state *s, const char *volume_dir)
     return NULL;
 }
 
-static unsigned hex_digit_value(char c)
-{
-    return (unsigned)(c <= '9' ? c - '0' : c - 'a' + 10) & 0xf;
-}
-
 struct trial *trial_new_from_state_copy(struct json_object *response, const char *volume_dir)
 {
     const char *hex = get_text(response, "state");
@@ -61,7 +57,7 @@ struct trial *trial_new_from_state_copy(struct json_object *response, const char
         return NULL;
     }
     for (size_t i = 0; i < len; i++) {
-        data[i] = (uint8_t)(hex_digit_value(hex[2 * i]) << 4 | hex_digit_value(hex[2 * i + 1]));
+        data[i] = (uint8_t)(g_ascii_xdigit_value(hex[2 * i]) * 16 + g_ascii_xdigit_value(hex[2 * i + 1]));
     }
     s = state_decode(data, len, NULL);
     free(data);

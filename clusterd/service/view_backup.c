@@ -5,6 +5,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/clock.h"
 #include "common/shortcomings_json.h"
 #include "common/units.h"
 #include "core/site/site.h"
@@ -214,9 +215,9 @@ struct json_object *view_backup(const struct view *v, const struct vm *vm)
     view_put_text(o, "to", backup_directory(v->s, vm));
     view_put_int(o, "keep_at_least", backup_least_points(v->s, vm));
     view_put_time(o, "last", b->done_ms);
-    view_put_time(o, "next", backup_attempt_time(v->s, vm, view_now_ms()));
+    view_put_time(o, "next", backup_attempt_time(v->s, vm, realtime_ms()));
     view_put(o, "node", view_node_name(v, backup_running_on(v->s, vm)));
-    view_put_bool(o, "overdue", backup_is_overdue(v->s, vm, v->world.self, view_now_ms()));
+    view_put_bool(o, "overdue", backup_is_overdue(v->s, vm, v->world.self, realtime_ms()));
     view_put_text(o, "error", b->error);
     put_text(o, "damage", b->damage[0] != '\0' ? b->damage : NULL);
     shortcomings_put_json(o, b->shortcomings, vm->set.accept_shortcomings, vm->name);
@@ -302,7 +303,7 @@ static void report_shortcomings(const struct view *v, enum problem code, const c
 
 void view_backup_problems(const struct view *v, struct json_object *list)
 {
-    int64_t now_ms = view_now_ms();
+    int64_t now_ms = realtime_ms();
     unsigned n = 0;
 
     report_damaged_backups(v, list);

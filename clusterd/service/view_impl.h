@@ -32,8 +32,6 @@ struct json_object *view_node_name(const struct view *v, uint32_t id);
 struct json_object *view_node_names(const struct view *v, node_set set);
 /* The nodes that are there, and lack it. */
 node_set volume_missing(const struct state *s, const struct volume *vol);
-/* The wall clock, in milliseconds since 1970. */
-int64_t view_now_ms(void);
 /* "node1, node2" of a set. Returns out. */
 const char *view_names_text(const struct view *v, node_set set, char *out, size_t size);
 enum severity view_problem_severity(struct json_object *problem);

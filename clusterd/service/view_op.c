@@ -1,11 +1,11 @@
 /* view_op.c - builds the JSON documents for operations. */
+#include "common/clock.h"
 #include "core/op/disk_change.h"
 #include "core/op/stop_wait.h"
 #include "service/view_impl.h"
 
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "core/op/storage_firmware.h"
 #include "core/state_edit.h"
@@ -57,14 +57,12 @@ static void put_copy_progress(const struct view *v, const struct op *op, struct 
     uint64_t remaining = 0, total = 0, rate = 0;
     bool known = op->state == OPS_RUNNING && op->id != v->s->rolling.op && v->shell != NULL &&
                  shell_progress_bytes(v->shell, op->id, &remaining, &total, &rate);
-    struct timespec now;
 
-    (void)clock_gettime(CLOCK_REALTIME, &now);
     view_put(o, "done_bytes", known ? json_object_new_uint64(total - remaining) : NULL);
     view_put(o, "total_bytes", known ? json_object_new_uint64(total) : NULL);
     view_put(o, "bytes_per_s", known && rate != 0 ? json_object_new_uint64(rate) : NULL);
     view_put_time(o, "expected_end",
-                  known && rate != 0 ? (now.tv_sec + (int64_t)(remaining / rate)) * 1000 : 0);
+                  known && rate != 0 ? (realtime_ms() / 1000 + (int64_t)(remaining / rate)) * 1000 : 0);
 }
 
 /* Adds a migration's current pass over the VM's memory (the iteration number), its dirty page rate, and

@@ -1,5 +1,6 @@
 #include "service/view_impl.h"
 
+#include <glib.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -51,37 +52,11 @@ void view_put_bool(struct json_object *o, const char *key, bool value)
     put_member_with_constant_key(o, key, json_object_new_boolean(value));
 }
 
-/* Returns the length of the UTF-8 character at p, or 0 if it is invalid. */
-static size_t utf8_character_length(const unsigned char *p)
-{
-    size_t n;
-
-    if (p[0] < 0x80) {
-        return 1;
-    }
-    if (p[0] < 0xc2 || p[0] >= 0xf5) { /* not the first byte of a UTF-8 character */
-        return 0;
-    }
-    if ((p[0] == 0xe0 && p[1] < 0xa0) || (p[0] == 0xf0 && p[1] < 0x90)) { /* overlong encoding */
-        return 0;
-    }
-    if ((p[0] == 0xed && p[1] > 0x9f) || (p[0] == 0xf4 && p[1] > 0x8f)) { /* a surrogate, or above U+10FFFF */
-        return 0;
-    }
-    n = p[0] < 0xe0 ? 2 : p[0] < 0xf0 ? 3 : 4;
-    for (size_t i = 1; i < n; i++) {
-        if ((p[i] & 0xc0) != 0x80) {
-            return 0;
-        }
-    }
-    return n;
-}
-
 /* Replaces invalid UTF-8 and control characters with '?'. Agent output is arbitrary and may be cut in the
  * middle of a character. */
 struct json_object *view_text(const char *text, size_t len)
 {
-    unsigned char *copy;
+    char *copy;
     struct json_object *o;
     size_t plain = 0;
 
@@ -91,21 +66,17 @@ struct json_object *view_text(const char *text, size_t len)
     if (plain == len) { /* fast path for printable ASCII */
         return json_object_new_string_len(text, (int)len);
     }
-    copy = malloc(len + 4);
+    copy = malloc(len);
     if (copy == NULL) {
         return json_object_new_string("(out of memory)");
     }
-    memcpy(copy, text, len);
-    memset(copy + len, 0, 4);
-    for (size_t i = 0, n; i < len; i += n) {
-        n = utf8_character_length(copy + i);
-        if (n == 0 || i + n > len || (copy[i] < 0x20 && copy[i] != '\n' && copy[i] != '\t') ||
-            copy[i] == 0x7f) {
-            n = 1;
-            copy[i] = '?';
-        }
+    for (size_t i = 0; i < len; i++) {
+        copy[i] = g_ascii_iscntrl(text[i]) && text[i] != '\n' && text[i] != '\t' ? '?' : text[i];
     }
-    o = json_object_new_string_len((const char *)copy, (int)len);
+    for (const char *at = copy; !g_utf8_validate_len(at, (size_t)(copy + len - at), &at);) {
+        copy[at - copy] = '?';
+    }
+    o = json_object_new_string_len(copy, (int)len);
     free(copy);
     return o;
 }
@@ -313,14 +284,6 @@ node_set view_nodes_online(const struct state *s)
         }
     }
     return set;
-}
-
-int64_t view_now_ms(void)
-{
-    struct timespec now;
-
-    (void)clock_gettime(CLOCK_REALTIME, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
 struct json_object *view_name_list(const char *list)

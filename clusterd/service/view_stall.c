@@ -2,12 +2,12 @@
  * view_stall.c - reports operations that make no progress, and what a cancelled operation still waits for
  * (L2).
  */
+#include "common/clock.h"
 #include "core/vm/condition.h"
 #include "service/view_impl.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <time.h>
 
 #include "common/units.h"
 #include "core/op/cancel.h"
@@ -134,11 +134,8 @@ struct scan {
 
 static struct scan begin_stall_scan(const struct state *s)
 {
-    struct scan scan = {0, 0};
-    struct timespec now;
+    struct scan scan = {.now_ms = realtime_ms()};
 
-    (void)clock_gettime(CLOCK_REALTIME, &now);
-    scan.now_ms = (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
     for (unsigned i = 0; i < s->ops; i++) {
         scan.turn_ms = later_time(scan.turn_ms, s->op[i].ended_ms);
     }

@@ -363,6 +363,43 @@ static void an_old_look_at_disks_tells_nothing(void **state)
     kit_close(&k);
 }
 
+/* The agent breaks its lines anywhere between two bytes. */
+static void a_character_may_span_two_lines_of_xml(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    running(&k);
+    kit_end(&k, begin_look(&k), 0, REV);
+    kit_end(&k, kit_find(&k, "disks"), 0, "image: " BASE "\nxml: <a>+%C3\nxml: %A4</a>\ndisks: 10 bytes\n");
+    assert_string_equal(web(&k)->xml, "<a>+\xc3\xa4</a>");
+    kit_close(&k);
+}
+
+static int parse_stopped_vm(const char *uuid, const char *why, struct listing *list)
+{
+    char text[200];
+
+    snprintf(text, sizeof text, "libvirt: ok\nvm %s absent web pid=0 lock=free why=%s\nend 1\n", uuid, why);
+    return listing_parse(text, list, NULL);
+}
+
+static void an_inventory_has_only_canonical_uuids_and_printable_reasons(void **state)
+{
+    static const char *const bad[] = {"a%", "a%2", "%zz", "%00", "%01", "%0A", "%1b", "%1F"};
+    struct listing list;
+
+    (void)state;
+    assert_int_equal(parse_stopped_vm(UUID, "a%20+%25%FF%7f", &list), 0);
+    assert_string_equal(list.vm[0].why, "a +%\xff\x7f");
+    listing_fini(&list);
+    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
+        assert_int_equal(parse_stopped_vm(UUID, bad[i], &list), RC_BAD_INPUT);
+    }
+    assert_int_equal(parse_stopped_vm("00000000-0000-4000-8000-00000000000A", "a", &list), RC_BAD_INPUT);
+    assert_int_equal(parse_stopped_vm("00000000-0000-4000-80000-0000000000a", "a", &list), RC_BAD_INPUT);
+}
+
 /* What it was given is in its definition, and counts for its place. Why it cannot move is known without that.
  */
 static void the_whole_definition_follows(void **state)
@@ -802,6 +839,8 @@ int main(void)
         cmocka_unit_test(an_old_look_at_disks_tells_nothing),
         cmocka_unit_test(the_whole_definition_follows),
         cmocka_unit_test(a_running_blocker_comes_and_goes),
+        cmocka_unit_test(a_character_may_span_two_lines_of_xml),
+        cmocka_unit_test(an_inventory_has_only_canonical_uuids_and_printable_reasons),
         cmocka_unit_test(a_disk_move_during_a_level_change_is_noticed),
         cmocka_unit_test(the_next_definition_follows_too),
         cmocka_unit_test(an_edit_during_a_comparison_is_kept),

@@ -1,6 +1,6 @@
 #include "shell/vm/follow.h"
 
-#include <ctype.h>
+#include <glib.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -84,24 +84,12 @@ void follow_compare_changed_vms(struct follow *d, const struct listing *list)
 /* Appends text, decoding %XX escapes. Returns false for an invalid escape or a NUL byte. */
 static bool append_percent_decoded(struct buf *b, const char *text, size_t len)
 {
-    for (size_t i = 0; i < len; i++) {
-        char hex[3] = "", c = text[i];
+    g_autofree char *plain = g_uri_unescape_segment(text, text + len, NULL);
 
-        if (c == '%') {
-            if (i + 2 >= len || !isxdigit((unsigned char)text[i + 1]) ||
-                !isxdigit((unsigned char)text[i + 2])) {
-                return false;
-            }
-            memcpy(hex, text + i + 1, 2);
-            c = (char)strtoul(hex, NULL, 16);
-            i += 2;
-        }
-        if (c == '\0') {
-            return false;
-        }
-        buf_raw(b, &c, 1);
+    if (plain != NULL) {
+        buf_raw(b, plain, strlen(plain));
     }
-    return true;
+    return plain != NULL;
 }
 
 /* Moves the collected XML into the event. `reported_size` is the XML's size in bytes as the agent reported

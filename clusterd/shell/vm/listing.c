@@ -1,6 +1,7 @@
 #include "shell/vm/listing.h"
 
 #include <ctype.h>
+#include <glib.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +13,7 @@
 void listing_fini(struct listing *list)
 {
     for (unsigned i = 0; i < list->n; i++) {
-        free(list->vm[i].why);
+        g_free(list->vm[i].why);
         buf_fini(&list->vm[i].left);
     }
     free(list->vm);
@@ -123,21 +124,6 @@ static bool word_equals(const char *w, size_t len, const char *expected)
     return len == strlen(expected) && memcmp(w, expected, len) == 0;
 }
 
-static bool uuid_valid(const char *w, size_t len)
-{
-    if (len != 36) {
-        return false;
-    }
-    for (size_t i = 0; i < len; i++) {
-        bool dash = i == 8 || i == 13 || i == 18 || i == 23;
-
-        if (dash ? w[i] != '-' : !((w[i] >= '0' && w[i] <= '9') || (w[i] >= 'a' && w[i] <= 'f'))) {
-            return false;
-        }
-    }
-    return true;
-}
-
 /* Parses a decimal number of at most nine digits. */
 static bool parse_decimal(const char *w, size_t len, unsigned *out)
 {
@@ -184,44 +170,26 @@ static bool parse_hex(const char *w, size_t len, uint64_t *out)
     return true;
 }
 
-/* Decodes %XX escapes into `text`, which has len + 1 bytes. Returns false for an invalid escape. */
-static bool decode_percent_escapes(const char *w, size_t len, char *text)
-{
-    uint64_t byte;
-    size_t n = 0;
-
-    for (size_t i = 0; i < len; i++) {
-        text[n++] = w[i];
-        if (w[i] == '%') {
-            if (len - i < 3 || !parse_hex(w + i + 1, 2, &byte) || byte < ' ') {
-                return false;
-            }
-            text[n - 1] = (char)byte;
-            i += 2;
-        }
-    }
-    text[n] = '\0';
-    return true;
-}
-
 /* Parses the cause of a stop: "cause=WORD" or "why=TEXT". */
-static bool parse_stop_cause(const char *w, size_t len, struct listed_vm *vm, bool *no_memory)
+static bool parse_stop_cause(const char *w, size_t len, struct listed_vm *vm)
 {
+    static const char controls[] =
+        "\1\2\3\4\5\6\a\b\t\n\v\f\r\16\17\20\21\22\23\24\25\26\27\30\31\32\33\34\35\36\37";
+
     if (len > 6 && len - 6 < sizeof vm->cause && memcmp(w, "cause=", 6) == 0) {
         memcpy(vm->cause, w + 6, len - 6);
         vm->cause[len - 6] = '\0';
         return true;
     }
     if (len > 4 && memcmp(w, "why=", 4) == 0 && vm->why == NULL) {
-        vm->why = malloc(len - 4 + 1);
-        *no_memory = vm->why == NULL;
-        return vm->why != NULL && decode_percent_escapes(w + 4, len - 4, vm->why);
+        vm->why = g_uri_unescape_segment(w + 4, w + len, controls);
+        return vm->why != NULL;
     }
     return false;
 }
 
 /* Parses the optional words at the end of a VM's line. */
-static bool parse_optional_vm_fields(const char *at, const char *end, struct listed_vm *vm, bool *no_memory)
+static bool parse_optional_vm_fields(const char *at, const char *end, struct listed_vm *vm)
 {
     const char *w;
     size_t len;
@@ -241,7 +209,7 @@ static bool parse_optional_vm_fields(const char *at, const char *end, struct lis
             vm->blocked = true;
         } else if (len > 4 && memcmp(w, "rev=", 4) == 0 && parse_hex(w + 4, len - 4, &vm->rev)) {
             continue;
-        } else if (!parse_stop_cause(w, len, vm, no_memory)) {
+        } else if (!parse_stop_cause(w, len, vm)) {
             return false;
         }
     }
@@ -257,17 +225,18 @@ static bool starts_with(const char *line, const char *end, const char *prefix)
 
 /* Parses "UUID STATE NAME pid=PID lock=free|held [rev=HEX] [marked] [autostart] [defined] [cause=WORD
  * why=TEXT] [stopped] [sleeping] [blocked=HEX]". */
-static bool parse_vm_line(const char *at, const char *end, struct listed_vm *vm, bool *no_memory)
+static bool parse_vm_line(const char *at, const char *end, struct listed_vm *vm)
 {
     const char *w;
     size_t len;
     unsigned pid;
 
-    if (!next_word(&at, end, &w, &len) || !uuid_valid(w, len)) {
+    if (!next_word(&at, end, &w, &len) || len != 36) {
         return false;
     }
     memcpy(vm->uuid, w, len);
-    if (!next_word(&at, end, &w, &len)) {
+    if (!g_uuid_string_is_valid(vm->uuid) || strpbrk(vm->uuid, "ABCDEF") != NULL ||
+        !next_word(&at, end, &w, &len)) {
         return false;
     }
     vm->shut_down = word_equals(w, len, "shutdown");
@@ -286,7 +255,7 @@ static bool parse_vm_line(const char *at, const char *end, struct listed_vm *vm,
         !next_word(&at, end, &w, &len)) {
         return false;
     }
-    if (!parse_optional_vm_fields(at, end, vm, no_memory)) {
+    if (!parse_optional_vm_fields(at, end, vm)) {
         return false;
     }
     if (word_equals(w, len, "lock=held")) {
@@ -337,7 +306,7 @@ static bool parse_vm_or_end_line(struct listing *list, unsigned *vm_capacity, co
     }
     memset(&list->vm[list->n], 0, sizeof list->vm[0]);
     /* list->n is incremented even if parsing fails, so that listing_fini() frees the entry's `why` text. */
-    return parse_vm_line(line + 3, line_end, &list->vm[list->n++], no_memory);
+    return parse_vm_line(line + 3, line_end, &list->vm[list->n++]);
 }
 
 static bool parse_lines(const char *text, struct listing *list, unsigned *line_count, bool *no_memory)
