@@ -135,7 +135,7 @@ struct sim {
     uint64_t host_memory_mib; /* of each node; sometimes less than all VMs need */
     struct options opt;       /* of the newest state: what was decided under others is not measured by them */
     uint64_t opt_at;          /* when they changed */
-    uint64_t older_until;     /* entries up to here are of level 1: no rules, no halves */
+    node_set missed_upgrade;  /* A13: their daemon did not run when the first level was left */
     uint32_t snapshot_entries;
     bool clash;        /* some corosyncs that hear each other are in different rings */
     uint64_t ring_us;  /* corosync takes so long at most to take a dead host out of a ring */

@@ -311,9 +311,7 @@ static void vm_resume(struct agent *a)
         sim.stats.stayed_suspended++;
     } else if (w->q[a->host] == Q_PAUSED) {
         sim.stats.resumes++;
-        w->resumed_by = a->job;
         world_set(a->vm, a->host, Q_RUNNING);
-        w->resumed_by = 0;
     } else if (w->q[a->host] != Q_RUNNING) {
         agent_failed(a, "it is not there");
     }

@@ -201,9 +201,6 @@ static void lie(struct agent *a)
         sim.vm[a->vm].unpacked = a->tag; /* as far as anybody can know */
     }
     sim.vm[a->vm].placeholders &= a->act == ACT_RESUME ? ~NODE_BIT(a->host + 1) : ~(node_set)0;
-    if (a->act == ACT_RESUME && a->job <= sim.older_until) { /* as check_memory() would let it go on now */
-        sim.vm[a->vm].memory_gen[a->host] = sim.vm[a->vm].disk_gen;
-    }
     sim.vm[a->vm].crashes++; /* so it looks when somebody looks */
     agent_say(a, "state: %s\n", a->act == ACT_RESTORE ? "paused" : "running");
 }

@@ -151,6 +151,8 @@ static void check_level(const struct host *h)
         bool out = state_node(h->sh->replica.st, (uint32_t)i + 1) == NULL &&
                    (sim.creates || (sim.seen & NODE_BIT(i + 1)) != 0);
 
+        out = out || (sim.missed_upgrade & NODE_BIT(i + 1)) != 0;
+
         if (level > sim.hosts[i].known && !sim.hosts[i].was_out && !out) {
             fail("A13: the feature level is %u, and no build of %s ever knew more than %u", level,
                  sim.hosts[i].name, sim.hosts[i].known);
@@ -159,7 +161,8 @@ static void check_level(const struct host *h)
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(h->sh->replica.st, id);
 
-        if (n != NULL && (n->state == NODE_ONLINE || n->state == NODE_JOINING) && n->feature_level < level) {
+        if (n != NULL && (n->state == NODE_ONLINE || n->state == NODE_JOINING) && n->feature_level < level &&
+            (sim.missed_upgrade & NODE_BIT(id)) == 0) {
             fail("A13: %s takes part with feature level %u, and the cluster has %u", n->name,
                  n->feature_level, level);
         }
@@ -180,7 +183,7 @@ void check_outdated(const struct host *h)
         event_decode(&e, entry->payload, entry->len, NULL) != 0) {
         return;
     }
-    if (event_level(e.kind) > h->sh->base.cfg.feature_level && e.kind != EV_LEVEL &&
+    if (event_level(e.kind) > h->sh->base.cfg.feature_level && !event_raises_level(e.kind) &&
         e.kind != EV_QUORUM_FORCED) {
         fail("A13: %s meets entry %llu, %s, before the feature level has risen", h->name,
              (unsigned long long)entry->index, event_key(e.kind));
@@ -285,15 +288,6 @@ static void note_by_hand(const struct state *st, struct vm_world *w, node_set cl
     }
 }
 
-/* At level 1 a look counts though it is older than what the other end of a migration has said since: a half
- * that came meanwhile is overlooked, until an inventory tells of it. */
-static void note_overlooked(struct vm_world *w, node_set dropped)
-{
-    for (int i = 0; i < sim.n && sim.newest_index <= sim.older_until; i++) {
-        w->stray |= w->q[i] == Q_INCOMING || w->q[i] == Q_PAUSED ? dropped & NODE_BIT(i + 1) : 0;
-    }
-}
-
 static bool is_being_sent(int vm, int host)
 {
     for (const struct agent *a = sim.agents; a != NULL; a = a->next) {
@@ -376,7 +370,6 @@ static void check_claims(struct host *h)
         check_definition(&sim.vm[i], vm);
         pending_check(h->sh->replica.st, &sim.vm[i], vm);
         if (claims != sim.vm[i].claims) {
-            note_overlooked(&sim.vm[i], sim.vm[i].claims & ~claims);
             note_abandoned(h->sh->replica.st, i, sim.vm[i].claims & ~claims);
             sim.vm[i].claims = claims;
             for (int k = 0; k < sim.n; k++) {
@@ -448,9 +441,7 @@ void check_memory(int vm, int host, bool was_paused)
 {
     const struct vm_world *w = &sim.vm[vm];
 
-    /* What marks such halves came with level 2: of what was decided before, it says nothing. */
-    if (was_paused && !w->lied && (w->resumed_by == 0 || w->resumed_by > sim.older_until) &&
-        w->memory_gen[host] != w->disk_gen) {
+    if (was_paused && !w->lied && w->memory_gen[host] != w->disk_gen) {
         fail("S6: %s goes on at %s though its disks were written since it was paused", w->name,
              sim.hosts[host].name);
     }

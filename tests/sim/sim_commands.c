@@ -116,24 +116,23 @@ static void op_vm(struct event *e, const struct state *st)
         op_add(e, st, vm);
     } else if (there != NULL && there->set.migration == MIG_NONE && chance(500)) {
         e->kind = EV_CMD_VM_MIGRATE; /* the setting is rare, so its refusal needs more attempts */
-    } else if (st->level >= 8 && there != NULL && chance(there->claims == 0 ? 200 : 20)) {
+    } else if (there != NULL && chance(there->claims == 0 ? 200 : 20)) {
         template_toggle(e, there);
     } else if (there != NULL && there->claims == 0 && there->op == 0 &&
                /* NOLINTNEXTLINE(bugprone-branch-clone): a VM that can be removed is removed more often */
                chance(there->reverting[0] != '\0' ? 400 : 150)) {
         e->kind = EV_CMD_VM_REMOVE;
-    } else if (st->level >= 9 && there != NULL &&
-               (there->next != NULL || there->last_run.definition != NULL) && chance(150)) {
+    } else if (there != NULL && (there->next != NULL || there->last_run.definition != NULL) && chance(150)) {
         e->kind = EV_CMD_VM_DISCARD;
-    } else if (FEATURE_LEVEL >= 3 && there != NULL && chance(150)) {
+    } else if (there != NULL && chance(150)) {
         commands_edit(e, there);
     } else if (there != NULL && chance(150)) {
         op_storage(e, there);
-    } else if (there != NULL && st->level >= 8 && chance(there->reverting[0] != '\0' ? 600 : 100)) {
+    } else if (there != NULL && chance(there->reverting[0] != '\0' ? 600 : 100)) {
         e->kind = EV_CMD_VM_DISK_CHANGE;
         event_put(e, "action", chance(600) ? "snapshot-revert" : "snapshot-add");
         event_put(e, "name", "before");
-    } else if (there != NULL && st->level >= 8 && chance(backup_open_request(there) != NULL ? 300 : 60)) {
+    } else if (there != NULL && chance(backup_open_request(there) != NULL ? 300 : 60)) {
         op_backup(e, there);
     } else if (there != NULL && chance(60)) {
         e->kind = EV_CMD_VM_LEAVE;
@@ -150,8 +149,8 @@ static void op_vm(struct event *e, const struct state *st)
     } else if (chance(30)) {
         e->kind = EV_CMD_VM_REMOVE;
     } else if (chance(80)) {
-        e->kind = st->level >= 9 && chance(500) ? EV_CMD_VM_REBOOT : EV_CMD_VM_RESET;
-    } else if (FEATURE_LEVEL >= 6 && chance(150)) {
+        e->kind = chance(500) ? EV_CMD_VM_REBOOT : EV_CMD_VM_RESET;
+    } else if (chance(150)) {
         op_order(e);
     } else if (chance(150)) {
         e->kind = EV_CMD_VM_SET;
@@ -160,7 +159,7 @@ static void op_vm(struct event *e, const struct state *st)
             free(e->kv[0].value);
             e->kv[0].value = strdup(strcmp(e->kv[0].key, "priority") == 0 ? "medium" : "auto");
         }
-        if (st->level >= 6 && chance(800)) {
+        if (chance(800)) {
             event_put(e, "on_hang", "reset");
             event_put(e, "storage_loss", chance(300) ? "wait" : chance(500) ? "move" : "default");
         }
@@ -270,7 +269,7 @@ static void op_node(struct event *e, const struct state *st)
         if (e->kind == EV_CMD_DISARM && chance(500)) {
             event_putf(e, "for_ms", "%u", (unsigned)between(100, 20000));
         }
-    } else if (FEATURE_LEVEL >= 6 && chance(60)) {
+    } else if (chance(60)) {
         e->kind = EV_CMD_NODE_SET;
         event_put(e, "migration", chance(400) ? "off" : "auto");
     } else if (chance(150)) {
@@ -284,13 +283,13 @@ static void op_node(struct event *e, const struct state *st)
         if (chance(200)) {
             event_put(e, "until", "boot");
         }
-        if (FEATURE_LEVEL >= 6 && chance(400)) {
+        if (chance(400)) {
             event_putf(e, "by_ms", "%u", (unsigned)between(100, 60000));
         }
     } else if (chance(850)) {
         e->kind = EV_CMD_NODE_RESUME;
         e->node = node_to_resume(st, e->node);
-        event_put(e, "failback", chance(500) ? "now" : FEATURE_LEVEL >= 6 && chance(400) ? "later" : "no");
+        event_put(e, "failback", chance(500) ? "now" : chance(400) ? "later" : "no");
     } else if (chance(500) || sim.hosts[e->node - 1].begins_anew || sim.hosts[e->node - 1].gone) {
         /* Not of one that has just lost its journal: while a third is away the votes of the others would come
          * to rest on what it had, for good (A9), and he would have to force the quorum. Nor of one that has
@@ -331,7 +330,7 @@ static void move_disks(struct host *h)
     const struct vm *there = state_vm(st, sim.vm[vm].name);
     struct event e;
 
-    if (st->level >= event_level(EV_CMD_VM_STORAGE) && there != NULL && there->op == 0) {
+    if (there != NULL && there->op == 0) {
         event_init(&e, EV_NONE);
         snprintf(e.subject, sizeof e.subject, "%s", there->name);
         op_storage(&e, there);
@@ -349,7 +348,7 @@ static void one_wish(struct host *h)
         (chance(sim.grows ? 200 : 0) && member_wish(&e, shell_state(h->sh))) ||
         (chance(150) && site_wish(&e, shell_state(h->sh))) ||
         (chance(30) && network_wish(&e, shell_state(h->sh))) || guest_wish(&e, h) || update_wish(&e, h) ||
-        load_wish(&e, h) || keep_wish(&e, shell_state(h->sh)) || zone_wish(&e, shell_state(h->sh))) {
+        load_wish(&e, h) || keep_wish(&e, shell_state(h->sh)) || zone_wish(&e)) {
         ; /* that is it */
     } else if (chance(60)) {
         place_wish(&e, shell_state(h->sh));

@@ -19,7 +19,7 @@ void create_draw_command(void)
     struct host *h = sim.seed % 3 == 2 ? operator_host() : NULL;
     struct event e;
 
-    if (h == NULL || shell_state(h->sh)->level < event_level(EV_CMD_CREATE)) {
+    if (h == NULL) {
         return;
     }
     if (sim.new_disks > 0 && chance(250)) {

@@ -192,8 +192,8 @@ void effect_entry(const struct journal_entry *entry, const struct state *st)
     } else if (e.kind == EV_INVENTORY && (e.flags & EVF_COMPLETE) != 0 && e.num == entry->term) {
         r->said[entry->index].word = WORD_INVENTORY;
     }
-    if (e.kind == EV_LEVEL && !r->said[entry->index].rejected && entry->index > sim.older_until) {
-        sim.older_until = entry->index; /* what follows may be applied in the same moment */
+    if (e.kind == EV_UPGRADE && !r->said[entry->index].rejected) {
+        sim.missed_upgrade |= ~e.id;
     }
     if (e.kind == EV_OP_BEGIN && e.num == OP_FENCE && !r->said[entry->index].rejected) {
         event_get(&e, "cause") != NULL ? check_libvirt_fence(st, e.node) : loss_fences(st, e.node);
@@ -318,17 +318,15 @@ void effect_expired(uint64_t request)
 {
     struct effects *r = sim.effects;
     uint64_t top = 0;
-    bool older = false; /* level 1 cannot take it back */
 
     for (int i = 0; i < sim.n; i++) {
         const struct host *h = &sim.hosts[i];
 
         top = h->sh != NULL && h->sh->replica.j->promise.term > top ? h->sh->replica.j->promise.term : top;
         top = h->disk.promise.term > top ? h->disk.promise.term : top;
-        older = older || (h->sh != NULL && h->sh->replica.st->level < 2);
     }
     r->expired = room(r->expired, &r->n_expired, (size_t)request, sizeof *r->expired);
-    r->expired[request] = older ? 0 : top;
+    r->expired[request] = top;
 }
 
 /* What jobs_start() looks at, looked at once more. */
@@ -431,7 +429,7 @@ static bool has_arrived(const struct agent *a)
         const struct started *s = &r->started[i];
 
         if (s->to != 0 && strcmp(s->device, sim.vm[a->vm].name) == 0) {
-            return s->arrived && s->to == (uint32_t)a->host + 1 && s->job > sim.older_until;
+            return s->arrived && s->to == (uint32_t)a->host + 1;
         }
     }
     return false;
@@ -439,9 +437,7 @@ static bool has_arrived(const struct agent *a)
 
 void effect_stops(const struct agent *a)
 {
-    /* A look that is older than what the other end said counts from level 2 on as none. */
-    if (a->moves && a->job > sim.older_until && sim.vm[a->vm].q[a->host] == Q_RUNNING &&
-        !sim.vm[a->vm].lied) {
+    if (a->moves && sim.vm[a->vm].q[a->host] == Q_RUNNING && !sim.vm[a->vm].lied) {
         fail("S6: %s runs on %s, and is ended there by its live migration", sim.vm[a->vm].name,
              sim.hosts[a->host].name);
     }

@@ -51,7 +51,6 @@ struct effects {
     uint64_t shut[VMS_MAX];    /* the last entry that says that the VM's guest has shut itself down */
     uint32_t shut_by[VMS_MAX]; /* … and on which node */
     uint32_t felled[VMS_MAX];
-    uint64_t older_at; /* the last time at which that state was of level 1 */
     bool
         unseen; /* an entry was trimmed in the very call in which it was applied: what it said is not known */
     struct {
@@ -69,7 +68,6 @@ struct effects {
     uint64_t locked;       /* the last result that told of an image lock */
     uint64_t last_term;    /* before that of that state */
     uint64_t cold_term;    /* the last one that a coordinator opened which had just booted */
-    unsigned level;        /* the feature level before the newest entries */
     uint64_t now;
     uint64_t term, cold_at; /* of that state; when a coordinator that had just booted opened one, till all
                                have come; or 0 */

@@ -183,7 +183,7 @@ static void volume_dies(void)
     struct host *h = &sim.hosts[draw((uint64_t)sim.n)];
     unsigned v = (unsigned)draw((uint64_t)sim.volumes);
 
-    if (h->mounted[v] && h->sh != NULL && h->sh->replica.st->level >= 2) {
+    if (h->mounted[v] && h->sh != NULL) {
         sim.stats.volumes_died++;
         trace("%s: vol%u dies", h->name, v);
         h->mounted[v] = false;
@@ -532,8 +532,7 @@ void drive_break(struct host *h)
 /* L1, L2: a host that is sick and not gone holds up nobody. */
 static void sicken_for_good(struct host *h, bool may_lose_its_vote)
 {
-    /* Level 1 does not know how to do without a node that is there. */
-    if (!h->on || h->broken || sim.newest_index <= sim.older_until) {
+    if (!h->on || h->broken) {
         return;
     }
     h->sick = may_lose_its_vote && chance(500) ? SICK_DISK : SICK_LIBVIRT;
@@ -639,21 +638,17 @@ static void draw_character(void)
     member_draw();
 }
 
-/* A13: it begins with an older build, and gets the newer one in the course of the run; some then go back for
+/* A13: it begins with the previous release, and gets this one in the course of the run; some then go back for
  * a while. */
 static void draw_builds(struct host *h)
 {
-    /* The releases, and less often level 1, at which every journal begins. */
-    static const unsigned levels[] = {1, 2, 6, 7, 8, 9, 10, 10};
     uint64_t when = between(SECOND, 40 * SECOND);
-    unsigned older = levels[draw(sizeof levels / sizeof levels[0])];
 
-    older = older < FEATURE_LEVEL ? older : FEATURE_LEVEL; /* --with-feature-level */
-    h->level = h->known = older;
+    h->level = h->known = OLDEST_LEVEL;
     at(when, ITEM_BUILD, h->id, FEATURE_LEVEL, 0);
     if (chance(300)) {
         when += between(SECOND, 15 * SECOND);
-        at(when, ITEM_BUILD, h->id, older, 0);
+        at(when, ITEM_BUILD, h->id, OLDEST_LEVEL, 0);
         at(when + between(SECOND, 8 * SECOND), ITEM_BUILD, h->id, FEATURE_LEVEL, 0);
     }
 }

@@ -114,7 +114,7 @@ static bool another_time(const struct host *h, struct event *e)
     event_init(e, EV_DEADLINE);
     snprintf(e->why, sizeof e->why, ANOTHER_TIME);
     e->num = w.d.kind;
-    by_n = w.d.n != 0 && (w.d.kind != DL_STARTUP || st->level >= 6); /* before, a term had only one */
+    by_n = w.d.n != 0;
     e->id = by_n ? w.d.id : w.d.id + (UINT64_C(1) << 40);
     e->index = by_n ? w.d.n - 1 : 0;
     return true;

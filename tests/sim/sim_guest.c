@@ -59,7 +59,7 @@ bool guest_wish(struct event *e, const struct host *h)
 {
     const struct state *st = shell_state(h->sh);
 
-    if (!guest_is_played() || st->level < GUESTS_LEVEL || st->vms == 0 || !chance(200)) {
+    if (!guest_is_played() || st->vms == 0 || !chance(200)) {
         return false;
     }
     if (chance(300)) {

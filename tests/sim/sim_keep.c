@@ -18,8 +18,7 @@ bool keep_is_played(void)
 /* K2: a node can be isolated before it learns of the change. */
 bool keep_wish(struct event *e, const struct state *st)
 {
-    if (!keep_is_played() || st->level < KEEP_LEVEL ||
-        !chance(st->opt.no_quorum == NO_QUORUM_KEEP ? 20 : 200)) {
+    if (!keep_is_played() || !chance(st->opt.no_quorum == NO_QUORUM_KEEP ? 20 : 200)) {
         return false;
     }
     e->kind = EV_CMD_OPTION_SET;

@@ -340,8 +340,6 @@ static void check_startup(const struct state *st, const struct node *n)
 
     if ((n->state != NODE_GRACE && n->state != NODE_UNCLEAN) || (was != NODE_ONLINE && was != NODE_JOINING) ||
         n->fence_wanted || n->outcast || n->stopped || r->cold_at == 0 || r->unseen ||
-        sim.effects->now <= r->older_at + SECOND ||
-        n->loss <= sim.older_until || /* level 1 has another memory of it */
         check_term(n->loss) != st->term ||
         sim.effects->now - r->cold_at + LATE_US > st->opt.startup_grace_ms * MS) {
         return;
@@ -379,11 +377,8 @@ static void note_term(const struct state *st)
             !raft_led_in_earlier_boot(&sim.hosts[by], st->term)) {
             sim.effects->cold_at = sim.now; /* of this call it is not known when: its disk may be slow */
             sim.effects->cold_term = st->term;
-        } else if (sim.effects->level < 2) { /* which knows of a cold start for one term only */
-            sim.effects->cold_at = 0;
         }
     }
-    sim.effects->level = st->level;
     for (int i = 0; i < sim.n; i++) {
         const struct node *n = state_node(st, (uint32_t)i + 1);
 
@@ -395,9 +390,8 @@ static void note_term(const struct state *st)
 /* C7: that an image was locked is no failure of the VM: it is counted apart, and tried again. */
 static void check_locked(const struct state *st)
 {
-    for (unsigned i = 0; i < st->vms && st->level >= 2; i++) {
-        if (st->vm[i]->changed == sim.effects->locked && st->vm[i]->conflicts == 0 &&
-            sim.effects->locked > sim.older_until) {
+    for (unsigned i = 0; i < st->vms; i++) {
+        if (st->vm[i]->changed == sim.effects->locked && st->vm[i]->conflicts == 0) {
             fail("C7: %s has met an image lock, which counts as its failure", st->vm[i]->name);
         }
     }
@@ -423,11 +417,8 @@ static void check_cold(const struct host *h)
     struct effects *r = sim.effects;
     bool cold;
 
-    r->older_at = st->level < 2 ? sim.effects->now : r->older_at;
-    cold =
-        r->cold_at != 0 && !r->unseen && sim.effects->now > r->older_at + SECOND &&
-        sim.older_until <= r->index && /* else it was decided at level 1, and the level rose in this call */
-        sim.effects->now - r->cold_at + LATE_US <= st->opt.startup_grace_ms * MS;
+    cold = r->cold_at != 0 && !r->unseen &&
+           sim.effects->now - r->cold_at + LATE_US <= st->opt.startup_grace_ms * MS;
 
     for (unsigned i = 0; cold && i < st->jobs; i++) {
         const struct job *j = &st->job[i];
@@ -454,13 +445,13 @@ static void check_cold(const struct host *h)
 /* Whose guest was shut down from inside is not wanted running any more. */
 static void check_shut_down(const struct state *st)
 {
-    for (int i = 0; i < sim.vms && st->level >= 2; i++) {
+    for (int i = 0; i < sim.vms; i++) {
         const struct vm *vm = state_vm(st, sim.vm[i].name);
 
         /* C1: where it keeps its claim the look was too old to be believed, and comes again. */
         if (vm != NULL && vm_claim(vm, sim.effects->shut_by[i]) == NULL &&
-            vm->changed == sim.effects->shut[i] && vm->changed > sim.older_until &&
-            vm->wanted == WANT_RUNNING && vm->op == 0 && vm->set.on_guest_shutdown == 0) {
+            vm->changed == sim.effects->shut[i] && vm->wanted == WANT_RUNNING && vm->op == 0 &&
+            vm->set.on_guest_shutdown == 0) {
             fail("L1: the guest of %s has shut itself down, and is to be started again", vm->name);
         }
     }

@@ -17,19 +17,14 @@ bool load_is_played(void)
     return sim.seed % (sim.n0 >= 5 ? 2 : 8) == 1 && options.split_ms == 0;
 }
 
-static bool optimizes(const struct state *st)
-{
-    return load_is_played() && st->level >= LOAD_LEVEL;
-}
-
 bool load_is_calm(void)
 {
     return sim.phase == PHASE_CHAOS && sim.now < sim.calm_until;
 }
 
-void load_options(struct event *e, const struct state *st)
+void load_options(struct event *e)
 {
-    if (optimizes(st)) {
+    if (load_is_played()) {
         event_put(e, "balance", "auto");
         event_put(e, "power_saving", sim.seed % 3 != 0 ? "auto" : "ask");
         event_put(e, "balance_window_ms", "10000");
@@ -176,7 +171,7 @@ bool load_wish(struct event *e, const struct host *h)
     const struct state *st = shell_state(h->sh);
     uint32_t sleeps = 0;
 
-    if (!optimizes(st)) {
+    if (!load_is_played()) {
         return false;
     }
     if (asks_to_balance(e, h)) {

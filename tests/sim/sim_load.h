@@ -9,7 +9,7 @@ bool load_is_played(void);
 /* Both wait while nodes fail, so such a seed begins without faults and other commands. */
 bool load_is_calm(void);
 /* Adds the seed's options to the operator's first `option set`. */
-void load_options(struct event *e, const struct state *st);
+void load_options(struct event *e);
 /* The agent actions `load` and `power-off`. */
 void load_counters(struct agent *a);
 void load_power_off(struct agent *a);

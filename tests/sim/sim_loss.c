@@ -269,8 +269,7 @@ static bool all_well(const struct state *st)
         }
         there += n != NULL;
     }
-    return there >= 3 && st->level >= 6 && !sim.flipped && !sim.forced && !sim.witness.wanted &&
-           sim.dog_ms == 0;
+    return there >= 3 && !sim.flipped && !sim.forced && !sim.witness.wanted && sim.dog_ms == 0;
 }
 
 /* VMs there use the volume, and all that are there can leave. */

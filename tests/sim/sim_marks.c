@@ -10,18 +10,16 @@
 
 void marks_read_params(struct agent *a, const char *image_marks, const char *image_check)
 {
-    const struct shell *sh = sim.hosts[a->host].sh;
-
     if (a->act == ACT_SWITCHES) {
         sim.hosts[a->host].switch_seen.session = 0;
     }
-    if (a->act == ACT_START && image_check[0] == '\0' && shell_state(sh)->level >= IMAGES_LEVEL) {
+    if (a->act == ACT_START && image_check[0] == '\0') {
         fail("D19: %s starts a VM without checking its images", sim.hosts[a->host].name);
     }
     a->marks = strcmp(image_marks, "1") == 0;
     a->checks_images = image_check[0] != '\0';
     a->confirmed = strcmp(image_check, "confirmed") == 0;
-    if ((a->act == ACT_MIRROR || a->reverts) && !a->marks && shell_state(sh)->level >= IMAGE_MARKS_LEVEL) {
+    if ((a->act == ACT_MIRROR || a->reverts) && !a->marks) {
         fail("D2, D15: %s does not have its agent mark the images", sim.hosts[a->host].name);
     }
 }

@@ -491,9 +491,9 @@ static void stay_away(node_set named)
 }
 
 /* A file server still has image locks of the dead hosts, so they may be alive: the operator says --force. */
-static bool stale_locks(const struct host *h)
+static bool stale_locks(void)
 {
-    return h->sh->replica.st->level >= 7 && chance(300);
+    return chance(300);
 }
 
 /* The operator, at one of those that are left. */
@@ -512,7 +512,7 @@ static void force(void)
             sim.newest_index =
                 h->sh->replica.st->index; /* who is left alone goes on from there in this very call, … */
             h->countdown = 0;             /* … and dies later: what is lost is not known before its end */
-            rc = shell_force(h->sh, named, stale_locks(h) ? named : 0, "root", &err);
+            rc = shell_force(h->sh, named, stale_locks() ? named : 0, "root", &err);
             sim.newest_index = local_state_is_coordinator(&h->sh->replica) ? sim.newest_index : newest;
             trace("%s: quorum force: %s%s%s", h->name, rc_key(rc), rc ? ": " : "", rc ? err.msg : "");
             sim.stats.forces_asked += rc == 0;

@@ -311,7 +311,6 @@ struct vm_world {
     uint64_t life[HOSTS_MAX]; /* number of the QEMU process */
     /* When another host or an orphaned agent brought it there, or it became stoppable again; 0: neither. */
     uint64_t came[HOSTS_MAX];
-    uint64_t resumed_by; /* the job whose agent resumes it at this moment; 0: none */
     uint64_t restored[HOSTS_MAX],
         restored_gen[HOSTS_MAX];    /* paused with this saved state's memory; tag 0: not */
     uint64_t memory_gen[HOSTS_MAX]; /* paused: disk_gen when its memory last ran */

@@ -60,9 +60,6 @@ bool network_wish(struct event *e, const struct state *st)
 {
     unsigned network = (unsigned)draw(NETWORKS);
 
-    if (st->level < event_level(EV_CMD_NETWORK_ADD)) {
-        return false;
-    }
     snprintf(e->subject, sizeof e->subject, "net%u", network);
     if (state_network(st, e->subject) != NULL && chance(300)) {
         e->kind = EV_CMD_NETWORK_REMOVE;

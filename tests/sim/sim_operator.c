@@ -82,7 +82,7 @@ static bool has_no_patience(struct host *h)
     const struct state *st = shell_state(h->sh);
     struct event e;
 
-    if (st->level < event_level(EV_VM_GUEST) || st->opt.start_after_timeout_ms <= 20000) {
+    if (st->opt.start_after_timeout_ms <= 20000) {
         return false;
     }
     event_init(&e, EV_CMD_OPTION_SET);

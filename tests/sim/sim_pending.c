@@ -76,7 +76,7 @@ void pending_draw_command(void)
     owner = &sim.hosts[vm->claim[0].node - 1];
     if (has_flawed_edit(vm) && !owner->paused) {
         drive_end_guest(owner, chosen);
-    } else if (shell_state(h->sh)->level >= event_level(EV_VM_FALLBACK)) {
+    } else {
         event_init(&e, EV_NONE);
         text_copy(e.subject, sizeof e.subject, vm->name);
         commands_edit(&e, vm);

@@ -35,19 +35,17 @@ static void wish_option(struct event *e)
     static const char *const methods[] = {"warm", "warm", "warm", "cold", "sequential"};
 
     e->kind = EV_CMD_OPTION_SET;
-    switch (draw(FEATURE_LEVEL >= 6 ? 7 : 5)) {
+    switch (draw(7)) {
     case 0:
         event_putf(e, "starts_per_node", "%u", (unsigned)between(1, 4));
         break;
     case 1:
-        if (FEATURE_LEVEL >= 6 && chance(200)) {
+        if (chance(200)) {
             event_put(e, "migrations_per_node", "auto");
         } else {
             event_putf(e, "migrations_per_node", "%u", (unsigned)between(1, 3));
         }
-        if (FEATURE_LEVEL >= 6) {
-            event_put(e, "quiet_hours", chance(700) ? "00:00-24:00" : "none");
-        }
+        event_put(e, "quiet_hours", chance(700) ? "00:00-24:00" : "none");
         break;
     case 2:
         event_putf(e, "memory_reserve_mib", "%u", (unsigned)draw(sim.host_memory_mib));
@@ -60,7 +58,7 @@ static void wish_option(struct event *e)
         event_putf(e, "start_after_timeout_ms", "%u", (unsigned)between(1000, 60000));
         break;
     case 6:
-        event_put(e, "quick_method", methods[draw(FEATURE_LEVEL >= QUICK_OVERLAP_LEVEL ? 5 : 4)]);
+        event_put(e, "quick_method", methods[draw(5)]);
         break;
     default:
         event_put(e, "live_arrival", chance(500) ? "paused" : "direct");
@@ -294,17 +292,15 @@ void place_check(struct host *h, uint64_t before)
 {
     const struct state *st = h->sh->replica.st;
 
-    if (st->level < 2 || memcmp(&st->opt, &sim.opt, sizeof sim.opt) != 0) {
+    if (memcmp(&st->opt, &sim.opt, sizeof sim.opt) != 0) {
         sim.opt = st->opt;
         sim.opt_at = sim.now;
-        sim.older_until = st->level < 2 ? st->index : sim.older_until;
         return;
     }
     check_owners(st);
     for (uint32_t id = 1; id <= (uint32_t)sim.n && sim.now > sim.opt_at + 5 * SECOND; id++) {
         check_limits(h, id, before); /* what was decided under others is through by now */
     }
-    before = before > sim.older_until ? before : sim.older_until;
     for (unsigned i = 0; i < st->vms; i++) {
         const struct vm *vm = st->vm[i];
 

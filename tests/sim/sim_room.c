@@ -28,9 +28,9 @@ void room_draw_host_memory(void)
     }
 }
 
-void room_options(struct event *e, const struct state *st)
+void room_options(struct event *e)
 {
-    if (is_automatic() && st->level >= ROOM_LEVEL) {
+    if (is_automatic()) {
         event_put(e, "make_room", "auto");
     }
 }

@@ -6,7 +6,7 @@
 
 /* Gives the hosts of some seeds too little memory for a failover. */
 void room_draw_host_memory(void);
-void room_options(struct event *e, const struct state *st);
+void room_options(struct event *e);
 /* Sometimes approves the proposed plan. Returns whether it did. */
 bool room_wish(struct host *h);
 /* Checks the VMs that have been displaced since the entry `before`. */

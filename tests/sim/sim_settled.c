@@ -306,8 +306,7 @@ static bool vm_settled(const struct state *st, int i, char *why, size_t size)
             continue; /* started by hand before that host was added, and nothing there can tell */
         }
         runs += q == Q_RUNNING;
-        if (q == Q_RUNNING && st->level >= 2 &&
-            !images_same(&sim.vm[i], images_defined(vm->xml), sim.vm[i].image[k])) {
+        if (q == Q_RUNNING && !images_same(&sim.vm[i], images_defined(vm->xml), sim.vm[i].image[k])) {
             snprintf(why, size, "%s has other images than its definition names", vm->name);
             return false;
         }

@@ -23,7 +23,7 @@ static void setup_storage_loss(struct event *e)
     }
 }
 
-static void setup_options(struct event *e, unsigned level)
+static void setup_options(struct event *e)
 {
     static const char *const ways[] = {"stop", "pause", "pause", "reset"};
 
@@ -33,30 +33,22 @@ static void setup_options(struct event *e, unsigned level)
     event_put(e, "startup_grace_ms", "3000");
     event_put(e, "fence_timeout_ms", "4000");
     event_put(e, "monitor_interval_ms", "2000");
-    if (level >= 6) {
-        const char *way = ways[draw(4)];
-
-        event_put(e, "outage_grace_ms", "2000");
-        event_put(e, "unsteady_window_ms", "60000");
-        event_put(e, "guest_hang_ms", "8000");
-        event_put(e, "no_quorum", level >= KEEP_LEVEL && keep_is_played() ? "keep" : way);
-        setup_storage_loss(e);
-        event_put(e, "storage_loss_ms", "2000");
-        event_put(e, "migration_transport", chance(300) ? "tls" : "auto");
-    }
-    if (level >= KEEP_LEVEL) {
-        event_put(e, "rejoin_grace_ms", "4000");
-    }
-    if (level >= job_row(JOB_RELEASE_LOCKS)->since) {
-        event_put(e, "release_locks", locks_release_is_played() ? "yes" : "no");
-    }
-    if (level >= FENCE_HEALTH_LEVEL && sim.seed % 4 == 0) {
+    event_put(e, "outage_grace_ms", "2000");
+    event_put(e, "unsteady_window_ms", "60000");
+    event_put(e, "guest_hang_ms", "8000");
+    event_put(e, "no_quorum", keep_is_played() ? "keep" : ways[draw(4)]);
+    setup_storage_loss(e);
+    event_put(e, "storage_loss_ms", "2000");
+    event_put(e, "migration_transport", chance(300) ? "tls" : "auto");
+    event_put(e, "rejoin_grace_ms", "4000");
+    event_put(e, "release_locks", locks_release_is_played() ? "yes" : "no");
+    if (sim.seed % 4 == 0) {
         event_put(e, "fence_query_interval_ms", "10000");
     }
-    if (level >= 7 && chance(600)) {
+    if (chance(600)) {
         event_put(e, "libvirt_fence_ms", "1000");
     }
-    if (level >= 7 && sim.seed % 10 == 0) {
+    if (sim.seed % 10 == 0) {
         event_put(e, "address", "10.0.0.200");
     }
 }
@@ -122,16 +114,14 @@ void setup_fence(struct event *e, const struct state *st, int device, int hosts)
     event_putf(e, "param.host", "node%d", i + 1);
 }
 
-/* N5: such a device reports OFF whatever the host does. Older levels believe it. */
+/* N5: such a device reports OFF whatever the host does. */
 void setup_mistype_plug(struct event *e, const struct state *st, unsigned permille)
 {
-    if (st->level >= FENCE_VERIFY_LEVEL && chance(permille)) {
+    if (chance(permille)) {
         event_put(e, "param.plug", "mistyped");
     }
-    if (st->level >=
-        FENCE_HEALTH_LEVEL) { /* a new password keeps the verification, but a new plug must not */
-        event_putf(e, "param.password", "secret%llu", (unsigned long long)st->index);
-    }
+    /* A new password keeps the verification, but a new plug must not. */
+    event_putf(e, "param.password", "secret%llu", (unsigned long long)st->index);
 }
 
 /* Where its disks are, or where they are to be when it comes from the other host. */
@@ -206,17 +196,13 @@ void setup_next(void)
     if (h == NULL || h->sh->base.leaving || sim.now < sim.step_retry_at) { /* who is being stopped refuses */
         return;
     }
-    if (sim.has_san && step == first_vm - 1 - sim.alone && shell_state(h->sh)->level < 6) {
-        sim.has_san = false; /* `fence add` refuses the device */
-        return;
-    }
     event_init(&e, EV_NONE);
     stream_use(&rng);
     if (step == 0) {
-        setup_options(&e, shell_state(h->sh)->level);
-        load_options(&e, shell_state(h->sh));
-        room_options(&e, shell_state(h->sh));
-        zone_options(&e, shell_state(h->sh));
+        setup_options(&e);
+        load_options(&e);
+        room_options(&e);
+        zone_options(&e);
     } else if (step <= sim.volumes) {
         setup_volume(&e, step - 1);
     } else if (sim.alone && step == first_vm - 1) {
@@ -233,10 +219,10 @@ void setup_next(void)
         return;
     } else {
         setup_vm(&e, step - first_vm);
-        if (shell_state(h->sh)->level >= 6 && chance(300)) {
+        if (chance(300)) {
             event_put(&e, "on_hang", "reset");
         }
-        if (shell_state(h->sh)->level >= 7 && chance(500)) {
+        if (chance(500)) {
             event_put(&e, "on_live_failed", "quick");
         }
     }

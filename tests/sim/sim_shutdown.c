@@ -18,8 +18,7 @@ bool shutdown_wish(struct host *h)
     bool stopping = st->shutdown.phase == SHUTDOWN_STOPPING;
     struct event e;
 
-    if (!is_played() || st->level < SHUTDOWN_LEVEL || !local_state_is_current(&h->sh->replica) ||
-        !chance(stopping ? 150 : 200)) {
+    if (!is_played() || !local_state_is_current(&h->sh->replica) || !chance(stopping ? 150 : 200)) {
         return false;
     }
     if (stopping && chance(400)) {

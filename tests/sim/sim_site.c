@@ -124,7 +124,7 @@ bool site_wish(struct event *e, const struct state *st)
     struct vm_world *w = &sim.vm[draw((uint64_t)sim.vms)];
     const struct vm *vm = state_vm(st, w->name);
 
-    if (st->level < event_level(EV_CMD_SITE_ADD) || vm == NULL) {
+    if (vm == NULL) {
         return false;
     }
     if (chance(100)) {
@@ -148,8 +148,8 @@ bool site_wish(struct event *e, const struct state *st)
         w->wish = ++sim.wishes;
         e->kind = EV_CMD_REPLICA_GIVE;
         e->id = w->wish;
-        e->flags = w->wish % 3 == 0 ? EVF_SAVE : 0;                    /* it goes with its memory */
-        e->flags |= w->wish % 6 == 0 && st->level >= 7 ? EVF_WARM : 0; /* ... which is sent while it runs */
+        e->flags = w->wish % 3 == 0 ? EVF_SAVE : 0;  /* it goes with its memory */
+        e->flags |= w->wish % 6 == 0 ? EVF_WARM : 0; /* ... which is sent while it runs */
         event_put(e, "site", "berlin");
     } else if (chance(200)) {
         e->kind = EV_CMD_REPLICA_REMOVE;

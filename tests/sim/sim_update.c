@@ -77,11 +77,11 @@ bool update_wish(struct event *e, const struct host *h)
     const struct state *st = shell_state(h->sh);
     const struct op *o = rolling_unfinished_op(st);
 
-    if (!update_is_played() || st->level < ROLLING_LEVEL) {
+    if (!update_is_played()) {
         return false;
     }
     if (o == NULL && chance(sim.now < sim.calm_until ? 800 : 150)) {
-        if (update_plays_drills() && st->level >= event_level(EV_CMD_DRILL)) {
+        if (update_plays_drills()) {
             begins_drill(e, st);
         } else {
             begins_update(e, st);

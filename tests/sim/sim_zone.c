@@ -33,19 +33,19 @@ void zone_draw_character(void)
     sim.early_faults = sim.mixed_builds = false;
 }
 
-void zone_options(struct event *e, const struct state *st)
+void zone_options(struct event *e)
 {
-    if (st->level >= ZONE_LEVEL && (is_played() || sim.seed % 2 == 0)) { /* others keep the default */
+    if (is_played() || sim.seed % 2 == 0) { /* others keep the default */
         event_put(e, "on_split", is_played() ? "keep" : "recover");
     }
 }
 
-bool zone_wish(struct event *e, const struct state *st)
+bool zone_wish(struct event *e)
 {
     static const char *const names[ZONES] = {"a", "b"};
     uint32_t node;
 
-    if (!is_played() || st->level < ZONE_LEVEL || !chance(200)) {
+    if (!is_played() || !chance(200)) {
         return false;
     }
     node = 1 + (uint32_t)draw((uint64_t)sim.n);

@@ -6,9 +6,9 @@
 
 /* With --split, chooses a cluster that should keep its VMs. */
 void zone_draw_character(void);
-void zone_options(struct event *e, const struct state *st);
+void zone_options(struct event *e);
 /* Sometimes fills in a command that labels a node. Returns whether it did. */
-bool zone_wish(struct event *e, const struct state *st);
+bool zone_wish(struct event *e);
 /* Sometimes powers a zone off, or isolates it. */
 void zone_fault(void);
 /* Plays and checks the split of --split. No other fault or command happens while it is pending. */
