@@ -89,8 +89,6 @@ AM_CONDITIONAL([NOVNC], [test -n "$NOVNC_DIR"])
 
 AC_ARG_ENABLE([sanitizers], [AS_HELP_STRING([--enable-sanitizers], [build with ASAN and UBSAN])])
 AC_ARG_ENABLE([fuzzers], [AS_HELP_STRING([--enable-fuzzers], [build the fuzzers (requires clang)])])
-AC_ARG_WITH([feature-level], [AS_HELP_STRING([--with-feature-level=N],
-  [build with an older feature level, to test rolling upgrades])])
 AC_ARG_ENABLE([coverage], [AS_HELP_STRING([--enable-coverage], [build with gcov coverage instrumentation])])
 AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [treat compiler warnings as errors])])
 AM_CONDITIONAL([FUZZERS], [test "x$enable_fuzzers" = xyes])
@@ -113,7 +111,6 @@ AS_IF([test "x$enable_sanitizers" = xyes],
   [WARN_CFLAGS="$WARN_CFLAGS -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer"
    LDFLAGS="$LDFLAGS -fsanitize=address,undefined"])
 AS_IF([test "x$enable_fuzzers" = xyes], [WARN_CFLAGS="$WARN_CFLAGS -fsanitize=fuzzer-no-link"])
-AS_IF([test -n "$with_feature_level"], [CPPFLAGS="$CPPFLAGS -DFEATURE_LEVEL=$with_feature_level"])
 AS_IF([test "x$enable_coverage" = xyes], [WARN_CFLAGS="$WARN_CFLAGS --coverage"; LDFLAGS="$LDFLAGS --coverage"])
 AC_SUBST([WARN_CFLAGS])
 

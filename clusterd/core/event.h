@@ -27,9 +27,7 @@
 #define EVENT_FORMAT    1           /* version of the encoding */
 
 /* What this build can do (A13). docs/dev/data-formats.md gives the level of each release. */
-#ifndef FEATURE_LEVEL
 #define FEATURE_LEVEL 11
-#endif
 
 /* X(kind, key in the audit trail, who, feature level since which it exists: A13). New ones go to the end: a
  * kind's number is what stands in the journal. */

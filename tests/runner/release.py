@@ -17,8 +17,8 @@ PREPARATIONS_S = 5 * 60  # mostly the build of the previous release
 
 # These run two at a time. The default list has more: a failover, fencing, a partition, a drain and migrations.
 LAB_TESTS = """
-    upgrade-level-10
-    forecast-mixed forecast-storage-network forecast-watchdog-two
+    upgrade-beside-older upgrade-level-10 upgrade-stopped
+    forecast-storage-network forecast-watchdog-two
     failover-stale-lock
     vm-restart-checks vm-restart-random vm-pending vm-same-hardware
     backup-damage backup-markers backup-policy backup-replace backup-restore

@@ -196,6 +196,7 @@ static void take_snapshot(struct node *n)
     }
     check_snapshot(n, &s);
     ev.taken.index = n->core.applied;
+    ev.taken.renew_witness = n->core.applied % 4 == 0;
     s.size = ev.taken.size = b.len;
     s.digest = ev.taken.digest = hash_bytes(zero, b.data, b.len);
     disk_snapshot(&n->disk, &s, b.data);

@@ -179,6 +179,11 @@ tests_unit_test_shell_switches_SOURCES = tests/unit/test_shell_switches.c tests/
 tests_unit_test_shell_switches_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_shell_switches_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/test_shell_upgrade
+tests_unit_test_shell_upgrade_SOURCES = tests/unit/test_shell_upgrade.c tests/unit/shell_kit.c tests/unit/shell_kit.h
+tests_unit_test_shell_upgrade_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_shell_upgrade_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/test_address
 tests_unit_test_address_SOURCES = tests/unit/test_address.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_address_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

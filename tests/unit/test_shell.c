@@ -525,7 +525,7 @@ static void the_store_is_set_aside_after_a_failed_snapshot_fsync(void **state)
     (void)state;
     kit_open(&k);
     k.fsync_fails = true;
-    persist_take_snapshot(&k.sh->persist);
+    persist_take_snapshot(&k.sh->persist, false);
     assert_false(k.fsync_fails);
     (void)kit_command(&k, EV_CMD_OPTION_SET, "", NULL, "starts_per_node", "9", NULL);
     assert_int_equal(k.set_asides, 1);
@@ -535,24 +535,19 @@ static void the_store_is_set_aside_after_a_failed_snapshot_fsync(void **state)
 /* ------------------------------------------------------------------------------------------- feature level
  */
 
-/* A13: the level rises by itself; commands of a later one are refused before anything is proposed. */
+/* A13: a new cluster rises to the level of its build. */
 static void the_level_rises_with_the_builds(void **state)
 {
     struct kit k;
-    uint64_t index;
 
     (void)state;
     kit_open(&k);
     assert_int_equal(shell_state(k.sh)->level, FEATURE_LEVEL);
     assert_int_equal(kit_command(&k, EV_CMD_DISARM, "", NULL, NULL), 0);
     kit_close(&k);
-    assert_int_equal(kit_start_as(&k, 1, NULL, NULL), 0);
+    assert_int_equal(kit_start_as(&k, OLDEST_LEVEL, NULL, NULL), 0);
     kit_settle(&k);
-    index = shell_state(k.sh)->index;
-    assert_int_equal(shell_state(k.sh)->level, 1);
-    assert_int_equal(kit_command(&k, EV_CMD_DISARM, "", NULL, NULL), RC_REFUSED);
-    assert_non_null(strstr(k.answer_err.msg, "requires feature level 2"));
-    assert_int_equal(shell_state(k.sh)->index, index); /* no older node has to read it */
+    assert_int_equal(shell_state(k.sh)->level, OLDEST_LEVEL);
     kit_close(&k);
 }
 
@@ -579,16 +574,16 @@ static void an_older_build_stops_at_a_newer_entry(void **state)
     uint64_t index;
 
     (void)state;
-    assert_int_equal(kit_start_as(&k, 1, NULL, NULL), 0);
+    assert_int_equal(kit_start_as(&k, OLDEST_LEVEL, NULL, NULL), 0);
     kit_settle(&k);
     event_init(&e, EV_LEVEL);
     e.origin = 1;
-    e.num = 2;
+    e.num = FEATURE_LEVEL;
     assert_int_equal(driver_propose_event(&k.sh->driver, &e, &index), 0);
     kit_pass(&k, 100);
     assert_true(shell_may_exit(k.sh));
     assert_true(shell_outdated(k.sh));
-    assert_int_equal(shell_state(k.sh)->level, 1);
+    assert_int_equal(shell_state(k.sh)->level, OLDEST_LEVEL);
     assert_int_equal(shell_state(k.sh)->index, index - 1);
     assert_int_equal(k.set_asides, 0);
     kit_close(&k);
@@ -627,7 +622,7 @@ static void an_older_build_does_not_start_on_a_newer_store(void **state)
             l.entries[0] = (struct journal_entry){.term = 1, .index = 2, .format = JOURNAL_FORMAT + 1};
             l.n_entries = 1;
         }
-        assert_int_equal(kit_start_as(&k, newer_entry ? 0 : 1, &l, &err), RC_REFUSED);
+        assert_int_equal(kit_start_as(&k, newer_entry ? 0 : OLDEST_LEVEL, &l, &err), RC_REFUSED);
         assert_non_null(strstr(err.hint, "upgrade clusterd on this node"));
         assert_int_equal(k.set_asides, 0);
     }

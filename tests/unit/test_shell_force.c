@@ -59,7 +59,7 @@ static void forcing_quorum_records_the_index_of_the_last_known_journal_entry(voi
 }
 
 /* A16: below level 7 the claims of an evicted node would be released although it is alive. */
-static void evicting_a_running_node_by_forced_quorum_requires_cluster_feature_level_7(void **state)
+static void evicting_a_running_node_by_forced_quorum_waits_for_the_upgrade(void **state)
 {
     struct journal_load l = kit_stored(2, 6);
     struct err err = ERR_INIT;
@@ -70,7 +70,7 @@ static void evicting_a_running_node_by_forced_quorum_requires_cluster_feature_le
     shell_view(k.sh, 1, 1, false, 2);
     kit_pass(&k, 1000);
     assert_int_equal(shell_force(k.sh, NODE_BIT(2), NODE_BIT(2), "root", &err), RC_REFUSED);
-    assert_non_null(strstr(err.msg, "requires cluster feature level 7"));
+    assert_non_null(strstr(err.msg, "requires cluster feature level 10"));
     assert_int_equal(shell_force(k.sh, NODE_BIT(2), 0, "root", &err), 0);
     kit_close(&k);
 }
@@ -112,45 +112,14 @@ static void forcing_quorum_can_evict_a_node_with_the_maximum_node_id(void **stat
     kit_close(&k);
 }
 
-/* A13, A16: a survivor of an older build could not read that the quorum was forced, and would stop. */
-static void forcing_quorum_is_refused_if_a_surviving_node_runs_too_old_a_version(void **state)
-{
-    struct jmsg m = {
-        .type = JMSG_HELLO, .cluster.lo = 12, .from = 2, .incarnation = 12, .session = 99, .term = 1};
-    struct err err = ERR_INIT;
-    struct buf b = BUF_INIT;
-    struct kit k;
-
-    (void)state;
-    for (unsigned level = 1; level <= 2; level++) {
-        struct journal_load l = kit_stored(5, FEATURE_LEVEL);
-
-        assert_int_equal(kit_start_as(&k, 0, &l, NULL), 0);
-        shell_view(k.sh, 3, 3, false, 2);
-        k.sh->replica.st->node[2] = (struct node){.id = 2, .name = "old", .feature_level = level};
-        m.held_term = m.held_index = m.hello.last_term = m.hello.last_index = 1;
-        m.hello.flags = HELLO_SEARCHING;
-        buf_reset(&b);
-        jmsg_write(&b, &m);
-        shell_message(k.sh, 2, b.data, b.len);
-        err = (struct err)ERR_INIT;
-        assert_int_equal(shell_force(k.sh, NODE_BIT(3) | NODE_BIT(4) | NODE_BIT(5), 0, "root", &err),
-                         level == 1 ? RC_REFUSED : 0);
-        assert_true(level == 2 || strstr(err.msg, "feature level 1") != NULL);
-        kit_close(&k);
-    }
-    buf_fini(&b);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(forcing_quorum_needs_confirmation_even_for_an_absent_non_voting_node),
         cmocka_unit_test(forcing_quorum_records_the_index_of_the_last_known_journal_entry),
-        cmocka_unit_test(evicting_a_running_node_by_forced_quorum_requires_cluster_feature_level_7),
+        cmocka_unit_test(evicting_a_running_node_by_forced_quorum_waits_for_the_upgrade),
         cmocka_unit_test(an_evicted_node_cannot_rejoin_until_it_has_rebooted),
         cmocka_unit_test(forcing_quorum_can_evict_a_node_with_the_maximum_node_id),
-        cmocka_unit_test(forcing_quorum_is_refused_if_a_surviving_node_runs_too_old_a_version),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

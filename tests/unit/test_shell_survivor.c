@@ -68,15 +68,11 @@ static void in_a_split_a_node_without_uplink_or_storage_lets_a_healthy_peer_take
         enum uplink uplink;
         enum node_state peer;
         node_set lost_volume, fit;
-        unsigned level;
         bool yields;
     } cases[] = {
-        {UPLINK_DOWN, NODE_ONLINE, 0, PEER, SURVIVOR_LEVEL, true},
-        {UPLINK_UP, NODE_ONLINE, NODE_BIT(1), PEER, SURVIVOR_LEVEL, true},
-        {UPLINK_UP, NODE_ONLINE, 0, PEER, SURVIVOR_LEVEL, false},
-        {UPLINK_DOWN, NODE_ONLINE, 0, 0, SURVIVOR_LEVEL, false},
-        {UPLINK_DOWN, NODE_UNCLEAN, 0, PEER, SURVIVOR_LEVEL, false},
-        {UPLINK_DOWN, NODE_ONLINE, 0, PEER, SURVIVOR_LEVEL - 1, false},
+        {UPLINK_DOWN, NODE_ONLINE, 0, PEER, true},   {UPLINK_UP, NODE_ONLINE, NODE_BIT(1), PEER, true},
+        {UPLINK_UP, NODE_ONLINE, 0, PEER, false},    {UPLINK_DOWN, NODE_ONLINE, 0, 0, false},
+        {UPLINK_DOWN, NODE_UNCLEAN, 0, PEER, false},
     };
 
     (void)state;
@@ -84,7 +80,6 @@ static void in_a_split_a_node_without_uplink_or_storage_lets_a_healthy_peer_take
         struct kit k;
 
         begin_split(&k, cases[i].uplink, cases[i].fit);
-        k.sh->replica.st->level = cases[i].level;
         k.sh->replica.st->node[2].state = cases[i].peer;
         k.sh->replica.st->volume[0]->lost = cases[i].lost_volume;
         assert_int_equal(yields_after(&k, 0), cases[i].yields);

@@ -157,7 +157,7 @@ static void on_cluster_joined(struct driver *d, const struct journal_action *a)
     if (status->cluster.lo != d->cluster.lo || status->cluster.hi != d->cluster.hi) {
         d->cluster = status->cluster;
         d->local->job_mark = 0;
-        d->local->replayed = 0; /* entry indexes are also valid only within one cluster */
+        d->local->replayed = d->local->term = 0; /* so are entry indexes and terms */
     } else if (journal_members(d->local->j)->forced > d->persist->forced_term && d->local->job_mark > 0) {
         /* A forced quorum discarded committed entries, so job IDs were reused (A16). This daemon cannot
          * tell which jobs it has already started, but a new daemon has started none (C2). */

@@ -11,15 +11,17 @@ SOURCE = pathlib.Path(__file__).resolve().parents[3]
 BUILD = pathlib.Path(os.environ.get("LAB_BUILD", SOURCE / "build/run")).resolve()
 TRIXIE = pathlib.Path("/var/cache/clusterd-roots/trixie")
 CURRENT_LEVEL = int(re.search(r"#define FEATURE_LEVEL (\d+)", (SOURCE / "clusterd/core/event.h").read_text("utf-8"))[1])
-RELEASED = "c52f9d1"  # the first release, with feature level 2
-LEVEL_6 = "4088aa94"  # a release from before the stored texts were reworded
+LEVEL_6 = "4088aa94"
 LEVEL_7 = "3d94991f"
-LEVEL_8 = "be71953e"
 LEVEL_9 = "27472658"
 LEVEL_10 = "c5e12064"
 PLACE = "/var/lib/clusterd/older"
 DAEMON = {"clusterd/clusterd": "/usr/sbin/clusterd"}
 AGENTS = {f"agents/{name}": f"/usr/lib/ocf/resource.d/clusterd/{name}" for name in ("VirtualMachine", "SharedVolume")}
+
+PROGRAMS = {**DAEMON, **AGENTS, "clusterctl": "/usr/sbin/clusterctl",
+            "clusterd/witness": "/usr/libexec/clusterd/witness",
+            "agents/fence-keeper": "/usr/libexec/clusterd/fence-keeper"}
 
 
 def skip(why):
@@ -39,11 +41,6 @@ def build(name, targets, *options, source=SOURCE):
     return tree
 
 
-def build_level_1():
-    """Today's daemon, limited to feature level 1."""
-    return build("level1", DAEMON, "--with-feature-level=1")
-
-
 def released_source(commit):
     """The sources of a release. Skips the test if this clone lacks the commit."""
     git = ["git", "-c", "safe.directory=*", "-C", SOURCE]
@@ -60,7 +57,7 @@ def released_source(commit):
 
 def build_released(commit):
     """The daemon, the agents and clusterctl of a release."""
-    return build(f"released-{commit}", [*DAEMON, *AGENTS, "clusterctl"], "CFLAGS=-O0", source=released_source(commit))
+    return build(f"released-{commit}", PROGRAMS, "CFLAGS=-O0", source=released_source(commit))
 
 
 def trixie_root():

@@ -1,7 +1,10 @@
-"""Upgrades a released version to this one, node by node while VMs run. Checks that both versions work together, that
-each clusterctl works with each daemon, and that a node can be downgraded (A13)."""
+"""Clusters of a released version, and their upgrade to this one while VMs run (A13)."""
 
+import contextlib
 import json
+import shutil
+import sqlite3
+import tempfile
 import time
 
 import older
@@ -35,11 +38,11 @@ def move(t, one, target, ask):
     t.moved(one, since, target, gap_ms=GAP_MS)
 
 
-def from_release(t, tree, level):
-    """tree: the build of the release; level: its feature level."""
+def replace_cluster(t, tree, files):
+    """The lab's cluster is created again, with these files of a release's build."""
+    t.ctl("disarm")  # no watchdog may reset a host meanwhile
     for host in t.lab.hosts:
-        older.install(host, tree, FILES)
-        older.put(host, tree, "clusterctl")
+        older.install(host, tree, files)
         older.forget(host)
     t.host("node1").run("rm", "-r", "/srv/vol1/.clusterd")  # it says that the volume belongs to the forgotten cluster
     for host in t.lab.hosts:
@@ -47,6 +50,48 @@ def from_release(t, tree, level):
     cluster.configure(t.lab)
     t.wait_nodes("online")
     t.wait_volume()
+
+
+def level_of(t, ask="node1"):
+    return t.status(ask)["cluster"]["feature_level"]
+
+
+def problems(t, ask="node1"):
+    return {problem["code"]: problem for problem in t.status(ask)["problems"]}
+
+
+def log_of(host):
+    return (host.dir / "log/clusterd.log").read_text(encoding="utf-8", errors="replace")
+
+
+def snapshot_of(host):
+    """Reads a copy of the journal, because the daemon locks it."""
+    with tempfile.TemporaryDirectory() as copy:
+        for path in host.file("/var/lib/clusterd").glob("clusterd.db*"):
+            shutil.copy(path, copy)
+        with contextlib.closing(sqlite3.connect(f"{copy}/clusterd.db")) as db:
+            return b"".join(data for data, in db.execute("SELECT data FROM blob ORDER BY idx DESC LIMIT 1"))
+
+
+def wait_for_snapshots(hosts):
+    """A snapshot's first number is its feature level."""
+    wait_until("each node has a snapshot of the current level",
+               lambda: all(int.from_bytes(snapshot_of(host)[:4], "little") == older.CURRENT_LEVEL for host in hosts), 10)
+
+
+def check_undisturbed(vms):
+    for one in vms:
+        seen = one.evidence()
+        check(seen["lives"] == 1, f"{one.name} was never restarted: {seen}")
+        check(one.hosts() and seen["longest_gap_ms"] < GAP_MS, f"{one.name} has kept running: {seen}")
+
+
+def from_release(t, tree, level):
+    """Upgrades node by node. Checks that both versions work together, that each clusterctl works with each daemon, and
+    that a node can be downgraded until the level rises. tree: the build of the release; level: its feature level."""
+    replace_cluster(t, tree, FILES)
+    for host in t.lab.hosts:
+        older.put(host, tree, "clusterctl")
     web1, web2 = vms = [t.add("web1", node="node1"), t.add("web2", node="node2")]
     for one in vms:
         one.wait_boots(1)
@@ -71,11 +116,7 @@ def from_release(t, tree, level):
     t.wait_nodes("online", ask="node3")
     check(t.leader("node3") != "node2", "today's version leads, a released one follows")
     check("result" in inspect(node3, "node1"), "nodes of this version answer each other")
-    if level == 2:
-        check("too old for this request" in inspect(node3, "node2")["error"]["message"],
-              "one that cannot is named as such")
-    else:
-        check("result" in inspect(node3, "node2"), "the release answers this version")
+    check("result" in inspect(node3, "node2"), "the release answers this version")
     move(t, web1, "node1", ask="node2")
     old_ctl(t.host("node2"), "option", "set", "migrations_per_node=3")
     t.same_everywhere([host.name for host in t.lab.hosts])
@@ -94,6 +135,7 @@ def from_release(t, tree, level):
         t.wait_nodes("online", ask="node1")
     wait_until("the level has risen", lambda: t.status()["cluster"]["feature_level"] == older.CURRENT_LEVEL, 10)
     t.same_everywhere([host.name for host in t.lab.hosts])
+    wait_for_snapshots(t.lab.hosts)
     wait_until("the volume has a nonce", lambda: t.ctl("volume", "show", "vol1")["nonce"] > 0, 30)
     wait_until("volumes and fence devices are verified, and the new defaults are announced",
                lambda: [problem["code"] for problem in t.status()["problems"]] == ["defaults-will-change"], 30)
