@@ -1,7 +1,5 @@
 /*
- * conf_text.h - the syntax of clusterd.conf: lines of `key = value`, in the forms that editors produce.
- *
- * clusterd(8) lists the accepted forms. Bytes that are not UTF-8 are kept, because paths may contain them.
+ * conf_text.h - the syntax of clusterd.conf: lines of `key = value` in UTF-8, as clusterd(8) describes.
  */
 #ifndef CLUSTERD_ADAPTERS_CONF_TEXT_H
 #define CLUSTERD_ADAPTERS_CONF_TEXT_H

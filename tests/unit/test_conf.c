@@ -135,17 +135,11 @@ static void editor_forms_are_read(void **state)
         size_t len;
     } forms[] = {
         FORM("\xef\xbb\xbf# settings\r\nlog_level = debug\r\nlog_file = /a b\r\n"),
-        FORM("\xef\xbb\xbflog_level = debug\n\xef\xbb\xbflog_file = /a b"),
-        FORM("# settings\rlog_level = debug\rlog_file = /a b\r"),
-        FORM("# settings\xe2\x80\xa8log_level = debug\xc2\x85log_file = /a b"),
+        FORM("\xef\xbb\xbflog_level = debug\nlog_file = /a b"),
         FORM("log_level = \"debug\" ; why\nlog_file = '/a b'# it's here\n"),
         FORM("; why\n\tLog-Level\t=\tDEBUG#why\nLOG_FILE=/a b# why = \"x\n"),
-        FORM("log_level\xc2\xa0=\xc2\xa0"
-             "debug\nlog_file = /a b\xc2\xa0\xe2\x80\x8b\n"),
-        FORM("log_level = \xe2\x80\x98"
-             "debug\xe2\x80\x99\nlog_file = \xe2\x80\x9e/a b\xe2\x80\x9c\n"),
-        FORM("# B\xfcro\x85\nlog_level =\xa0"
-             "debug\nlog_file = \x93/a b\x94\n"),
+        FORM("# B\xfcro\x85\x1b\nlog_level = 'debug' ; \x93x\x94\nlog_file = /a b "
+             "#\xc2\xa0\xe2\x80\x9c\xff\n"),
         FORM("log_level = debug\nlog_file = /a b\nlog_level = debug\n"),
     };
     struct conf c;
@@ -163,32 +157,40 @@ static void editor_forms_are_read(void **state)
 }
 
 /* UTF-16 and UTF-32, in both byte orders, with and without a byte order mark. */
-static void wide_encodings_are_read(void **state)
+static void wide_encodings_are_refused(void **state)
 {
-    static const char text[] = "# a\r\nmemory_mib = 4096\r\n# b\r\n", appended[] = "log_level = info \n";
+    static const char text[] = "\ufeff# a\r\nwatchdog = /dev/watchdog\r\n";
+    static const char *const encodings[] = {"UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE"};
     struct conf c;
     struct err err;
 
     (void)state;
-    for (unsigned form = 0; form < 8; form++) {
-        size_t width = form & 1 ? 4 : 2, len = 0;
-        char wide[256];
+    for (size_t i = 0; i < 2 * G_N_ELEMENTS(encodings); i++) {
+        size_t len = 0;
+        g_autofree char *wide =
+            g_convert(i % 2 == 0 ? text : strchr(text, '#'), -1, encodings[i / 2], "UTF-8", NULL, &len, NULL);
 
-        for (int i = form & 2 ? -1 : 0; i < (int)strlen(text); i++) {
-            uint32_t code = i < 0 ? 0xfeff : (uint32_t)text[i];
-
-            for (size_t byte = 0; byte < width; byte++) {
-                wide[len++] = (char)(code >> 8 * (form & 4 ? width - 1 - byte : byte));
-            }
-        }
-        assert_int_equal(load(wide, len, &c, &err), 0);
-        assert_int_equal(c.memory_mib, 4096);
-        assert_int_equal(load(wide, len - 1, &c, &err), RC_BAD_INPUT);
-        /* ASCII that is appended to the last comment must not disappear in it. */
-        memcpy(wide + len - 2 * width, appended, sizeof appended);
-        assert_int_equal(load(wide, len - 2 * width + strlen(appended), &c, &err), RC_BAD_INPUT);
-        assert_non_null(strstr(err.msg, "line 3"));
+        assert_int_equal(load(wide, len, &c, &err), RC_BAD_INPUT);
+        assert_non_null(
+            strstr(err.msg, "line 1: the line contains a NUL byte, so the file is UTF-16, UTF-32"));
+        assert_non_null(strstr(err.hint, "UTF-8"));
     }
+}
+
+static void misleading_characters_are_refused(void **state)
+{
+    (void)state;
+    refused("\n# a\rwatchdog = /dev/watchdog\r", "line 2", "line ending U+000D");
+    refused("# a\xc2\x85watchdog = /dev/watchdog\n", "line 1", "line ending U+0085");
+    refused("; a\u2028watchdog = /dev/watchdog\n", "line 1", "line ending U+2028");
+    refused("run_dir = /b\xfcro\n", "line 1", "not valid UTF-8");
+    refused("run_dir = '/a#\xfc'\n", "line 1", "not valid UTF-8");
+    refused("log_file = \u201c/a\u201d\n", "line 1", "column 12 has the typographic quote U+201C");
+    refused("log_file = \"/a\u201d # 5\"\n", "line 1", "typographic quote U+201D");
+    refused("log_file = `/a`\n", "line 1", "typographic quote U+0060");
+    refused("watchdog = /dev/watchdog\u00a0\n", "line 1", "column 25 has the invisible character U+00A0");
+    refused("log\u200b_file = /a\n", "line 1", "column 4 has the invisible character U+200B");
+    refused("\n\ufefflog_file = /a\n", "line 2", "invisible character U+FEFF");
 }
 
 static void values_are_kept(void **state)
@@ -198,18 +200,16 @@ static void values_are_kept(void **state)
     struct err err;
 
     (void)state;
-    (void)snprintf(
-        text, sizeof text,
-        "#%03000d\nmigration_uri = \"qemu+tcp://%%s/system\"\nlog_file = '/a#b'\nwatchdog = \"\"\n"
-        "hypervisor = qemu:///system?a=1;b=2\nstate_dir = /Bob's/voil\xc3\xa0\nrun_dir = /b\xfcro\n",
-        0);
+    (void)snprintf(text, sizeof text,
+                   "#%03000d\nmigration_uri = \"qemu+tcp://%%s/system\"\nlog_file = '/a#b'\nwatchdog = \"\"\n"
+                   "hypervisor = qemu:///system?a=1;b=2\nstate_dir = /Bob's/voil\xc3\xa0\n",
+                   0);
     assert_int_equal(load(text, strlen(text), &c, &err), 0);
     assert_string_equal(c.migration_uri, "qemu+tcp://%s/system");
     assert_string_equal(c.log_file, "/a#b");
     assert_string_equal(c.watchdog, "");
     assert_string_equal(c.hypervisor, "qemu:///system?a=1;b=2");
     assert_string_equal(c.state_dir, "/Bob's/voil\xc3\xa0");
-    assert_string_equal(c.run_dir, "/b\xfcro");
 }
 
 /* Released versions accept both forms, so an upgrade must not stop the daemon or move its journal. */
@@ -235,7 +235,7 @@ static void foreign_syntax_is_refused(void **state)
     struct err err;
 
     (void)state;
-    refused("\r[node2]\rmemory_mib = 100\r", "line 2", "section header");
+    refused("\n[node2]\nmemory_mib = 100\n", "line 2", "section header");
     refused("log_file = \"/a\n", "line 1", "no closing quote");
     refused("log_file = /a\"\n", "line 1", "no opening quote");
     refused("log_file = \"/a\" b\n", "line 1", "after the closing quote");
@@ -244,10 +244,6 @@ static void foreign_syntax_is_refused(void **state)
     refused("watchdog = /dev/watchdog;\n", "line 1", "trailing");
     refused("watchdog = /dev/watchdog crash_limit = 3\n", "line 1", "own line");
     refused("log_file == /a\n", "line 1", "another '='");
-    refused("log_file = /a\xc2\xa0"
-            "b\n",
-            "line 1", "U+00A0 after '/a'");
-    refused("log\xe2\x80\x8b_file = /a\n", "line 1", "U+200B after 'log'");
     assert_int_equal(load(nul, sizeof nul - 1, &c, &err), RC_BAD_INPUT);
     assert_non_null(strstr(err.msg, "line 2: the line contains a NUL byte"));
 }
@@ -307,7 +303,8 @@ int main(void)
         cmocka_unit_test(settings_are_taken),
         cmocka_unit_test(mistakes_are_named),
         cmocka_unit_test(editor_forms_are_read),
-        cmocka_unit_test(wide_encodings_are_read),
+        cmocka_unit_test(wide_encodings_are_refused),
+        cmocka_unit_test(misleading_characters_are_refused),
         cmocka_unit_test(values_are_kept),
         cmocka_unit_test(ambiguous_lines_are_reported),
         cmocka_unit_test(foreign_syntax_is_refused),
