@@ -1,10 +1,10 @@
 #include "disk/declared_encoding.h"
 
+#include <glib.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
-
-#include "domain/xml_read.h"
 
 #define WESTERN "windows-1252"
 
@@ -48,9 +48,8 @@ static bool is_really_utf8(const char *encoding, const char *text)
     for (const char *p = text; *p != '\0'; p++) {
         has_long_sequence = has_long_sequence || (unsigned char)*p >= 0xe0;
     }
-    return xmlCheckUTF8((const unsigned char *)text) != 0 &&
-           (has_long_sequence || strcasestr(encoding, "-125") != NULL ||
-            strcasestr(encoding, "8859") != NULL);
+    return g_utf8_validate(text, -1, NULL) && (has_long_sequence || strcasestr(encoding, "-125") != NULL ||
+                                               strcasestr(encoding, "8859") != NULL);
 }
 
 char *declared_encoding_decode(const char *declared, const char *text, size_t *len)
@@ -58,8 +57,11 @@ char *declared_encoding_decode(const char *declared, const char *text, size_t *l
     const char *encoding = name_for_iconv(declared);
     bool is_wide =
         strncasecmp(encoding, "UTF-", 4) == 0; /* then the declaration itself would be unreadable */
-    char *decoded =
-        is_wide || is_really_utf8(encoding, text) ? NULL : xml_convert_to_utf8(encoding, text, len);
+    char *decoded = NULL;
+    gssize size = (gssize)*len;
 
-    return decoded != NULL ? decoded : xml_convert_to_utf8("UTF-8", text, len);
+    if (!is_wide && !is_really_utf8(encoding, text)) {
+        decoded = g_convert(text, size, "UTF-8", encoding, NULL, len, NULL);
+    }
+    return decoded != NULL ? decoded : g_convert(text, size, "UTF-8", "UTF-8", NULL, len, NULL);
 }

@@ -1,5 +1,6 @@
 #include "import/vmx.h"
 
+#include <glib.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -30,24 +31,13 @@ static void vmx_fini(struct vmx *vmx)
 
 /* ---- the text ---- */
 
-static const char *detect_utf16(const char *text, size_t len)
-{
-    if (strncmp(text, "\xff\xfe", 2) == 0 || strncmp(text, "\xfe\xff", 2) == 0) {
-        return "UTF-16";
-    }
-    if (len >= 2 && (text[0] == '\0') != (text[1] == '\0')) {
-        return text[0] == '\0' ? "UTF-16BE" : "UTF-16LE";
-    }
-    return NULL;
-}
-
 static int decode(struct vmx *vmx, const char *text, size_t len, struct err *e)
 {
-    const char *utf16 = detect_utf16(text, len);
+    const char *utf16 = xml_utf16_name(text, len);
     char declared[DECLARED_ENCODING_SIZE];
 
     declared_encoding_find(text, ".encoding", declared);
-    vmx->text = utf16 != NULL ? xml_convert_to_utf8(utf16, text, &len)
+    vmx->text = utf16 != NULL ? g_convert(text, (gssize)len, "UTF-8", utf16, NULL, &len, NULL)
                               : declared_encoding_decode(declared, text, &len);
     if (vmx->text == NULL) {
         (void)err_set(e, RC_BAD_INPUT, "the file is not valid %s", declared[0] != '\0' ? declared : "text");
@@ -59,7 +49,7 @@ static int decode(struct vmx *vmx, const char *text, size_t len, struct err *e)
     }
     if (len == 0 || strlen(vmx->text) != len) {
         (void)err_set(e, RC_BAD_INPUT, len == 0 ? "the file is empty" : "the file contains a NUL byte");
-        err_hint(e, "copy the file again");
+        err_hint(e, "copy the file again, or save it as UTF-8");
         return RC_BAD_INPUT;
     }
     return RC_OK;

@@ -1,10 +1,8 @@
 #include "domain/xml_read.h"
 
-#include <iconv.h>
+#include <glib.h>
 #include <limits.h>
-#include <stdint.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -151,6 +149,7 @@ xmlDoc *xml_read(const char *text, size_t len, const char *what, struct err *err
 
     if (len == 0 || len > INT_MAX || memchr(text, '\0', len) != NULL) {
         (void)err_set(err, RC_BAD_INPUT, len == 0 ? "the %s is empty" : "the %s contains a NUL byte", what);
+        err_hint(err, "%s", len == 0 ? "" : "save the file as UTF-8");
         return NULL;
     }
     doc = xml_tree(text, len, "UTF-8", &fault);
@@ -165,9 +164,9 @@ xmlDoc *xml_read(const char *text, size_t len, const char *what, struct err *err
 /* The value of encoding="…" in the XML declaration, with its quotes, the word and the blanks before; NULL:
  * there is none.
  */
-static char *declared(char *text, size_t *len, char name[32])
+static char *declared(const char *text, size_t *len, char name[32])
 {
-    char *end = strncmp(text, "<?xml", 5) == 0 ? strstr(text, "?>") : NULL;
+    char *end = g_str_has_prefix(text, "<?xml") ? strstr(text, "?>") : NULL;
     char *at = end ? strstr(text, "encoding") : NULL, *value, *behind;
 
     if (at == NULL || at > end || (value = strpbrk(at, "'\"")) == NULL || value > end ||
@@ -182,56 +181,40 @@ static char *declared(char *text, size_t *len, char name[32])
     return at;
 }
 
-/* What a text begins with in UTF-16, with a mark or without; NULL: in something else. */
-static const char *is_utf16(const char *text, size_t len, size_t *mark)
+static size_t mark_length(const char *utf8)
 {
-    *mark = len >= 2 && (memcmp(text, "\xff\xfe", 2) == 0 || memcmp(text, "\xfe\xff", 2) == 0) ? 2 : 0;
-    if (len >= 2 && (memcmp(text, "\xff\xfe", 2) == 0 || memcmp(text, "<\0", 2) == 0)) {
-        return "UTF-16LE";
-    }
-    return len >= 2 && (memcmp(text, "\xfe\xff", 2) == 0 || memcmp(text, "\0<", 2) == 0) ? "UTF-16BE" : NULL;
+    return g_str_has_prefix(utf8, "\ufeff") ? strlen("\ufeff") : 0;
 }
 
-char *xml_convert_to_utf8(const char *from, const char *text, size_t *len)
+const char *xml_utf16_name(const char *text, size_t len)
 {
-    iconv_t cd = iconv_open("UTF-8", from);
-    size_t in_left = *len, size = 4 * *len, out_left = size;
-    char *out = cd != (iconv_t)-1 ? malloc(size + 1) : NULL, *to = out, *in = (char *)(uintptr_t)text;
+    xmlCharEncoding found = xmlDetectCharEncoding((const unsigned char *)text, (int)MIN(len, 4));
 
-    if (out != NULL && iconv(cd, &in, &in_left, &to, &out_left) != (size_t)-1 && in_left == 0) {
-        *len = size - out_left;
-        out[*len] = '\0';
-    } else {
-        free(out);
-        out = NULL;
-    }
-    if (cd != (iconv_t)-1) {
-        (void)iconv_close(cd);
-    }
-    return out;
+    return found == XML_CHAR_ENCODING_UTF16LE   ? "UTF-16LE"
+           : found == XML_CHAR_ENCODING_UTF16BE ? "UTF-16BE"
+                                                : NULL;
 }
 
 char *xml_to_utf8(const char *text, size_t *len)
 {
     char name[32] = "", *out, *at;
-    size_t mark, n;
-    const char *from = is_utf16(text, *len, &mark);
+    const char *from = xml_utf16_name(text, *len);
+    size_t n;
 
     if (from == NULL) {
-        mark = strncmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
-        if (memchr(text, '\0', *len) != NULL || declared((char *)(uintptr_t)text + mark, &n, name) == NULL ||
+        if (memchr(text, '\0', *len) != NULL || declared(text + mark_length(text), &n, name) == NULL ||
             strcasecmp(name, "UTF-8") == 0) {
             return NULL;
         }
         /* Editors save a file as UTF-8 without updating its declaration, which libvirt would believe. */
-        from = xmlCheckUTF8((const unsigned char *)text) != 0 ? "UTF-8" : name;
+        from = mark_length(text) > 0 || g_utf8_validate(text, -1, NULL) ? "UTF-8" : name;
     }
-    n = *len - mark;
-    out = xml_convert_to_utf8(from, text + mark, &n);
+    out = g_convert(text, (gssize)*len, "UTF-8", from, NULL, &n, NULL);
     if (out == NULL) {
         return NULL;
     }
-    *len = n;
+    *len = n - mark_length(out);
+    memmove(out, out + mark_length(out), *len + 1);
     at = declared(out, &n, name);
     if (at != NULL) {
         memmove(at, at + n, *len - (size_t)(at + n - out) + 1);

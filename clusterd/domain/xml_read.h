@@ -36,9 +36,8 @@ xmlDoc *xml_read(const char *text, size_t len, const char *what, struct err *err
  * byte order mark or its XML declaration says; the declaration then names none. NULL: it is in UTF-8 and
  * declares nothing else, or nothing says what it is in. */
 char *xml_to_utf8(const char *text, size_t *len);
-/* Converts any text, and updates *len. The caller owns the result. NULL if the text is not in that encoding.
- */
-char *xml_convert_to_utf8(const char *from, const char *text, size_t *len);
+/* Returns "UTF-16LE" or "UTF-16BE" if libxml2 finds that byte order mark or XML declaration, or NULL. */
+const char *xml_utf16_name(const char *text, size_t len);
 
 /* The first child element of that name; NULL: there is none, or no parent. plain: only one that is in no
  * namespace. */

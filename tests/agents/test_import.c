@@ -62,7 +62,7 @@ static void a_vmx_is_parsed_regardless_of_encoding_line_endings_and_case(void **
         "tr '\\n' '\\r'",
         "printf '\\357\\273\\277'; cat",
         "iconv -f UTF-8 -t UTF-16",
-        "iconv -f UTF-8 -t UTF-16BE",
+        "(printf '\\357\\273\\277'; cat) | iconv -f UTF-8 -t UTF-16BE",
         "sed s/UTF-8/windows-1252/ | iconv -f UTF-8 -t windows-1252",
         "sed s/UTF-8/windows-1252/",
         "cat; head -c 9 /dev/zero",
