@@ -1,6 +1,7 @@
 #include "import/esxi.h"
 
 #include <fcntl.h>
+#include <glib.h>
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
@@ -33,11 +34,10 @@ struct command {
 static void quote_words(const char *const *words, struct buf *out)
 {
     for (; *words != NULL; words++) {
-        buf_u8(out, '\'');
-        for (const char *p = *words; *p != '\0'; p++) {
-            buf_raw(out, *p == '\'' ? "'\\''" : p, *p == '\'' ? 4 : 1);
-        }
-        buf_raw(out, "' ", 2);
+        g_autofree char *quoted = g_shell_quote(*words);
+
+        buf_raw(out, quoted, strlen(quoted));
+        buf_u8(out, ' ');
     }
     buf_u8(out, 0);
 }

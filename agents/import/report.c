@@ -1,21 +1,13 @@
 #include "import/report.h"
 
 #include <stdarg.h>
-#include <time.h>
 
+#include "common/clock.h"
 #include "common/rc.h"
 
-#define PROGRESS_INTERVAL_S 5
+#define PROGRESS_INTERVAL_MS 5000
 
-static time_t last_line;
-
-static time_t now(void)
-{
-    struct timespec t;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &t);
-    return t.tv_sec;
-}
+static int64_t last_line;
 
 static void print_line(const char *key, struct json_object *value)
 {
@@ -24,7 +16,7 @@ static void print_line(const char *key, struct json_object *value)
     put_json(line, key, value);
     (void)puts(json_object_to_json_string_ext(line, JSON_C_TO_STRING_NOSLASHESCAPE));
     (void)fflush(stdout);
-    last_line = now();
+    last_line = monotonic_ms();
 }
 
 void report_progress(const char *format, ...)
@@ -32,8 +24,8 @@ void report_progress(const char *format, ...)
     char text[512];
     va_list ap;
 
-    last_line = last_line != 0 ? last_line : now();
-    if (now() - last_line < PROGRESS_INTERVAL_S) {
+    last_line = last_line != 0 ? last_line : monotonic_ms();
+    if (monotonic_ms() - last_line < PROGRESS_INTERVAL_MS) {
         return;
     }
     va_start(ap, format);

@@ -1,9 +1,9 @@
 #include "import/warm.h"
 
 #include <string.h>
-#include <time.h>
 
 #include "base/files.h"
+#include "common/clock.h"
 #include "common/name.h"
 #include "common/rc.h"
 #include "common/units.h"
@@ -357,14 +357,6 @@ static int make_pass(const struct esxi_vm *vm, struct err *e)
     return copy_layers(false, e);
 }
 
-static int64_t now_ms(void)
-{
-    struct timespec t;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &t);
-    return t.tv_sec * 1000 + t.tv_nsec / 1000000;
-}
-
 int warm_copy(struct json_object *request, struct json_object **result, struct err *e)
 {
     int64_t took_ms = INT64_MAX;
@@ -373,10 +365,10 @@ int warm_copy(struct json_object *request, struct json_object **result, struct e
 
     (void)request;
     for (unsigned i = 0; rc == RC_OK && i < PASSES_MAX && took_ms > SHORT_PASS_MS; i++) {
-        int64_t began = now_ms();
+        int64_t began = monotonic_ms();
 
         rc = make_pass(&vm, e);
-        took_ms = now_ms() - began;
+        took_ms = monotonic_ms() - began;
     }
     if (rc == RC_OK) {
         *result = json_object_new_object();
