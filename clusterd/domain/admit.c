@@ -358,7 +358,7 @@ static int adapt_domain(struct domain_vm *vm, const struct admission *in, struct
     bool ran = firmware_undo_external_tpm(d); /* true if the XML is from a running cluster VM with a TPM */
     int rc = 0;
 
-    if (!in->as_level_6) { /* releases up to feature level 6 did not make these changes */
+    if (!in->as_level_6) { /* LEGACY: 0.1.0 stored definitions without the changes under this flag */
         drop_root_namespace_prefix(d, &vm->adapted);
         adapt_trim_whitespace(d, &vm->adapted);
         mac_normalize_notation(d, &vm->adapted);
@@ -380,7 +380,7 @@ static int adapt_domain(struct domain_vm *vm, const struct admission *in, struct
     if (!in->as_level_6 && !in->keeps_itco) {
         drop_implicit_watchdog(d, &vm->adapted);
     }
-    if (!in->first && !in->has_old_nodes) {
+    if (!in->first) {
         adapt_make_local_media_optional(d, in->volume_dir, &vm->adapted);
     }
     /* Not for the definition of an installer's first boot, which must stop when the guest reboots. */
@@ -428,9 +428,6 @@ static int assign_firmware_state_paths(struct domain_vm *vm, const struct admiss
     size_t before = vm->adapted.len;
     char folder[FIRMWARE_PATH_SIZE];
 
-    if (in->has_old_nodes) {
-        return 0;
-    }
     if (firmware_choose_dir(&vm->domain, vm->name, vm->uuid, in->volume_dir, folder) ||
         choose_fallback_firmware_dir(in, vm, folder)) {
         firmware_assign_paths_in_dir(&vm->domain, vm->name, folder, in->volume_dir, true, &vm->adapted);

@@ -230,7 +230,7 @@ static bool is_read_only_host_file(const struct admission *in, const struct doma
 {
     size_t n = strlen(in->volume_dir);
 
-    return !in->has_old_nodes && !k->writable && path[0] == '/' && !path_is_on_device_volume(in, path) &&
+    return !k->writable && path[0] == '/' && !path_is_on_device_volume(in, path) &&
            (strncmp(path, in->volume_dir, n) != 0 || path[n] != '/');
 }
 
@@ -374,10 +374,9 @@ void admit_disks(struct domain_vm *vm, const struct admission *in, struct errs *
         }
     }
     /* Errors about the UEFI variables and TPM state usually follow from a refused disk, because these
-     * files are placed on the first disk's volume. So omit them after a disk error, unless nodes with an
-     * older version prevent that automatic placement. */
+     * files are placed on the first disk's volume. So omit them after a disk error. */
     causes = all->n - causes;
-    for (size_t i = 0; i < 2 && (causes == 0 || in->has_old_nodes); i++) {
+    for (size_t i = 0; i < 2 && causes == 0; i++) {
         *errs_next(all) = firmware[i];
         (void)errs_keep(all, firmware[i].rc);
     }

@@ -127,8 +127,6 @@ static void add_qemu_commandline_disk_needs(struct needs_collector *t)
         if (need != NULL) {
             need->format = strcmp(k.format, "raw") == 0 ? "raw" : "";
             need->writable = k.writable;
-            /* Do not require identical read-only images on all hosts: nodes with an older version report
-             * no checksum of them, and could then never run the VM. */
             need->any_copy = !k.writable;
         }
     }
@@ -150,8 +148,7 @@ static void add_firmware_kernel_and_emulator_needs(struct needs_collector *t)
     (void)add_need(t, root, NEED_EMULATOR, "the VM's emulator", t->d->emulator);
 }
 
-/* Adds a data file whose contents are allowed to differ between hosts. Nodes with an older version report
- * no checksum of such files, so requiring identical contents would exclude those nodes. */
+/* Adds a data file whose contents are allowed to differ between hosts. */
 static void add_data_file_need(struct needs_collector *t, xmlNode *n, const char *description,
                                const char *path)
 {

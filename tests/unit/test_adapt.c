@@ -238,10 +238,6 @@ static void uefi_and_tpm_state_move_to_the_first_disks_volume(void **unused)
                "/v/mine.fd</nvram></os>" DISK(NONE, VOLUMES "/v/a") "</domain>");
     stays(HEAD "<os><loader type='pflash' stateless='yes'/></os>" DISK(NONE, VOLUMES "/v/a") "</domain>");
     refused(HEAD "<os firmware='efi'/></domain>", "no file in which to store its UEFI variables");
-    assert_int_not_equal(admit_xml(HEAD "<os firmware='efi'/>" DISK(NONE, VOLUMES "/v/a") "</domain>",
-                                   (struct admission){.has_old_nodes = true}),
-                         0);
-    domain_vm_fini(&d);
 }
 
 static void every_form_of_an_empty_cd_drive_is_accepted(void **unused)
@@ -367,11 +363,11 @@ static void libvirts_runtime_attributes_are_removed_from_the_domain_xml(void **u
     /* Also what goes is looked at before. */
     assert_int_equal(
         admit_xml(LIVE "<devices><disk type='file'>" NONE "<source file='" VOLUMES
-                       "/v/a'/><backingStore><source file='/base'/></backingStore></disk></devices></domain>",
-                  (struct admission){.has_old_nodes = true}),
+                       "/v/a'/><backingStore><source file='base'/></backingStore></disk></devices></domain>",
+                  (struct admission){0}),
         RC_REFUSED);
     domain_vm_fini(&d);
-    assert_non_null(strstr(all.v[0].msg, "'/base' is not on a shared volume"));
+    assert_non_null(strstr(all.v[0].msg, "'base' is not on a shared volume"));
 }
 
 static void every_reason_for_refusing_a_domain_xml_is_listed(void **unused)
@@ -433,7 +429,8 @@ static void domain_xml_in_utf16_or_latin1_is_converted_to_utf8(void **unused)
     (void)unused;
     CONVERTS("\xff\xfe<\0a\0/\0>\0", "<a/>");
     CONVERTS("\xfe\xff\0<\0a\0/\0>", "<a/>");
-    CONVERTS("<\0a\0>\0\xe4\0", "<a>\xc3\xa4");
+    CONVERTS("\0<\0?\0x\0?\0>\0\xe4", "<?x?>\xc3\xa4");
+    CONVERTS("<\0a\0>\0\xe4\0", NULL); /* neither a byte order mark nor a declaration */
     CONVERTS("<?xml version='1.0' encoding='ISO-8859-1'?><a>\xe4</a>",
              "<?xml version='1.0'?><a>\xc3\xa4</a>");
     CONVERTS("<?xml version='1.0' encoding='ISO-8859-1'?><a/>", "<?xml version='1.0'?><a/>");

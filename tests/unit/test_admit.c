@@ -194,14 +194,9 @@ static void disks_must_lie_on_shared_volumes(void **unused)
             RC_REFUSED, "network disk 'rbd:' does not belong to any cluster volume", "rbd:POOL");
     refused(HEAD MEMORY "<devices><disk type='file'/></devices></domain>", RC_BAD_INPUT, "has no <source>",
             "");
-    /* What is only read may lie on hosts, if the cluster can tie a VM to them. */
+    /* What is only read may lie on hosts. */
     assert_int_equal(parse(based), 0);
     domain_vm_fini(&d);
-    assert_int_equal(domain_admit(&d, based, strlen(based),
-                                  &(struct admission){.volume_dir = VOLUMES, .has_old_nodes = true}, &all),
-                     RC_REFUSED);
-    domain_vm_fini(&d);
-    assert_non_null(strstr(all.v[0].msg, "backing file '/base' is not on a shared volume"));
     refused(HEAD MEMORY "<os firmware='efi'><type>hvm</type></os></domain>", RC_REFUSED, "UEFI", "<nvram>");
 }
 
