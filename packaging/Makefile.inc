@@ -1,4 +1,6 @@
 EXTRA_DIST += debian packaging/deb tests/packaging/build tests/packaging/run
+TESTS += tests/packaging/preinst
+EXTRA_DIST += tests/packaging/preinst
 
 # Firewall service definitions with the ports that must be open between the hosts.
 ufwdir = $(sysconfdir)/ufw/applications.d
