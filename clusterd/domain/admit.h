@@ -35,9 +35,6 @@ struct admission {
     const struct domain_arrival *arrival; /* it comes from a host outside of the cluster; NULL: it does not */
     const char *const *other;             /* the XMLs of the VMs that are there, for new MAC addresses */
     unsigned others;
-    /* Nodes of an earlier version take part, which cannot keep UEFI's variables and a TPM on a
-     * volume, nor tie a VM to hosts that have its files. */
-    bool has_old_nodes;
     bool host_cache; /* the VM's owner accepts a cache mode that writes through the host's page cache */
     bool first;      /* of several documents the first, by which the VM is installed; else the last */
     bool installs;   /* that is taken, too: nothing need be said of it */

@@ -16,7 +16,6 @@
 
 #include "domain/domain.h"
 
-#define FIRMWARE_LEVEL     3 /* the first feature level that stores firmware state on volumes */
 #define FIRMWARE_PATH_SIZE 256
 #define FIRMWARE_FOLDER    "/firmware/" /* relative to a volume */
 #define FIRMWARE_VARIABLES "/variables.fd"
