@@ -257,9 +257,7 @@ static int report_missing_replies(struct cli *c, const struct asked *nodes, unsi
 
         if (storage_reported_by_node(&nodes[i]) == NULL) {
             cli_warn(c, "warning: the storage of node '%s' is not listed: %s", nodes[i].host,
-                     nodes[i].result == NULL ? out_clean(nodes[i].err.msg)
-                     : facts == NULL         ? "its clusterd version is too old"
-                                             : out_text(facts, "error"));
+                     nodes[i].result == NULL ? out_clean(nodes[i].err.msg) : out_text(facts, "error"));
         }
     }
     return 0;
@@ -277,7 +275,6 @@ int available_list_unused_storage(struct cli *c)
     if (rc != 0) {
         return rc;
     }
-    /* An older daemon refuses this request. */
     (void)client_call(c, "volume list", json_tokener_parse("{\"available\": true}"), &use, NULL);
     request = build_storage_query(c, volumes, out_get(use, "used_disks"));
     nodes = calloc((size_t)n + 1, sizeof *nodes);

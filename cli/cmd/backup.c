@@ -236,7 +236,7 @@ static int back_up_on_this_host(struct cli *c)
     return rc;
 }
 
-/* Asks which node makes the backup. *plan is NULL if an older clusterd leaves it to this host. */
+/* Asks which node makes the backup. */
 static int plan_backup(struct cli *c, struct json_object **plan)
 {
     const char *to = cli_value(c, "to");
@@ -250,11 +250,6 @@ static int plan_backup(struct cli *c, struct json_object **plan)
     rc = client_call(c, "vm backup plan",
                      client_args("vm", c->arg[0], "to", to != NULL && to[0] != '/' ? dir : to, NULL), plan,
                      &err);
-    if (rc == RC_USAGE && to != NULL && !cli_flag(c, "dry-run")) {
-        json_object_put(*plan);
-        *plan = NULL;
-        return 0;
-    }
     return rc != 0 ? cli_fail(c, &err, "cannot back up VM '%s'", c->arg[0]) : 0;
 }
 
@@ -289,7 +284,7 @@ static int back_up_one_vm(struct cli *c)
     if (rc != 0 || cli_flag(c, "dry-run")) {
         return rc != 0 ? rc : print_backup_plan(c, plan);
     }
-    if (plan == NULL || out_bool(plan, "local")) {
+    if (out_bool(plan, "local")) {
         return back_up_on_this_host(c);
     }
     advice_print_backup_omissions(c, c->arg[0]);

@@ -233,7 +233,7 @@ static void check_images(struct cli *c, struct changes *d)
     free(harmless);
 }
 
-/* Only warns, because an export of an earlier release may have such a VM, and must still apply. */
+/* LEGACY: only warns, because an export of 0.1.0 may have such a VM, and must still apply. */
 static void check_reservations(struct change *x, struct json_object *now)
 {
     CLEANUP(domain_fini) struct domain wanted = {.tree = NULL};

@@ -44,9 +44,7 @@ static struct json_object *ask(struct cli *c, struct json_object *args, const ch
     *rc = query_get(c, "events", json_object_get(args), &result, "read the events");
     if (*rc == 0) {
         list = json_object_get(out_get(result, "events"));
-        *more = json_object_object_get_ex(result, "more", NULL) ? out_int(result, "more")
-                : out_length(list) == PAGE                      ? index_at(list, 0) /* an older clusterd */
-                                                                : 0;
+        *more = out_int(result, "more");
     }
     json_object_put(result);
     json_object_object_del(args, key);

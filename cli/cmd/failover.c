@@ -15,7 +15,6 @@
 #include "replica/received.h"
 #include "replica/switch.h"
 #include "request/wait.h"
-#include "common/disk_set.h"
 #include "common/units.h"
 #include "domain/firmware.h"
 
@@ -234,15 +233,6 @@ static void report_new_disk_location(struct cli *c, const char *name, struct jso
              name, out_text(replica, "folder"), name);
 }
 
-static bool cluster_has_disk_sets(struct cli *c)
-{
-    AUTO_JSON struct json_object *quorum = NULL;
-    struct err err = ERR_INIT;
-
-    return client_call(c, "quorum", NULL, &quorum, &err) == 0 &&
-           out_int(quorum, "feature_level") >= DISK_SET_LEVEL;
-}
-
 /* Fails the replica over to this site, and adds its VM to this cluster. `handover` is the primary site's
  * handover, if there was one. `existing_vm` is this cluster's existing VM of the same name, which is removed,
  * or NULL. */
@@ -260,7 +250,7 @@ static int take_over_vm_from_replica(struct cli *c, struct json_object *replica,
 
     if (rc == 0) {
         replica_devices_prepare_failover(c, replica, args);
-        put_bool(args, "disk_sets", cluster_has_disk_sets(c));
+        put_bool(args, "disk_sets", true);
     }
     set_signals_ignored(true);
     put_int(args, "wish", handover->wish);

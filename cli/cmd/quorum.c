@@ -35,21 +35,6 @@ static void print_members(struct json_object *list)
     table_print(t, 0);
 }
 
-static void print_network_outage(struct json_object *groups)
-{
-    if (out_length(groups) > 0) {
-        printf("\nIf the whole cluster network fails:\n");
-    }
-    for (size_t i = 0; i < out_length(groups); i++) {
-        struct json_object *group = json_object_array_get_idx(groups, i);
-
-        printf("  on %s: %s\n", out_join(out_get(group, "nodes")), out_text(group, "text"));
-        if (!out_is_null(group, "hint")) {
-            printf("  hint: %s\n", out_text(group, "hint"));
-        }
-    }
-}
-
 static void print_wiring(struct json_object *wiring)
 {
     static const char *const notes[][3] = {
@@ -106,7 +91,7 @@ static void print_votes(struct json_object *q)
     }
     if (!out_is_null(q, "next_loss") && out_bool(q, "armed")) {
         printf("%s\n", out_text(q, "next_loss"));
-    } else if (!out_is_null(q, "outlook")) { /* a daemon that is not upgraded yet has none */
+    } else if (!out_is_null(q, "outlook")) {
         printf("%s\n", out_text(q, "outlook"));
     }
     if (!out_is_null(q, "advice")) {
@@ -132,8 +117,6 @@ static void print_quorum(struct json_object *q)
         print_forecasts(out_get(q, "forecasts"));
         print_forecasts(out_get(q, "zone_forecasts"));
         print_wiring(out_get(q, "wiring"));
-    } else if (out_bool(q, "quorate")) { /* the daemon is not upgraded yet */
-        print_network_outage(out_get(q, "network_outage"));
     }
 }
 

@@ -37,7 +37,6 @@ static void print_cluster(struct json_object *cluster)
     }
 }
 
-/* An older clusterd sends no severity. */
 static enum colour problem_colour(struct json_object *problem)
 {
     const char *severity = out_text(problem, "severity");

@@ -417,8 +417,7 @@ static void put_request_index(struct cli *c, struct json_object *options)
 {
     AUTO_JSON struct json_object *quorum = NULL;
 
-    if (geteuid() == 0 && client_call(c, "quorum", NULL, &quorum, NULL) == 0 &&
-        out_int(quorum, "feature_level") >= 8) {
+    if (geteuid() == 0 && client_call(c, "quorum", NULL, &quorum, NULL) == 0) {
         put_int(options, "requested_at", out_int(quorum, "index"));
     }
 }
@@ -469,7 +468,7 @@ static int run_start(struct cli *c)
         put_request_index(c, options);
     }
     json_object_put(list);
-    if (cli_flag(c, "use-spare")) { /* a clusterd of an older version does not know it */
+    if (cli_flag(c, "use-spare")) {
         put_bool(options, "use_spare", true);
     }
     if (cli_flag(c, "force")) {

@@ -408,20 +408,6 @@ static int confirm_possibly_outdated_images(struct cli *c, const struct addition
     return images_confirm_stale_disk_use(c, a->name, reasons);
 }
 
-static int send_vm_add_request(struct cli *c, struct json_object *args, struct json_object **answer,
-                               struct err *err)
-{
-    int rc = client_call(c, "vm add", json_object_get(args), answer, err);
-
-    /* An older clusterd rejects the member "shared". Retry without it; all disks are then copied. */
-    if (rc == RC_USAGE && out_get(args, "shared") != NULL) {
-        json_object_object_del(args, "shared");
-        json_object_put(*answer);
-        rc = client_call(c, "vm add", json_object_get(args), answer, err);
-    }
-    return rc;
-}
-
 static int run_vm_add(struct cli *c)
 {
     struct addition *a = calloc(1, sizeof *a);
@@ -459,7 +445,7 @@ static int run_vm_add(struct cli *c)
         if (rc != 0) {
             json_object_put(args);
         } else {
-            rc = is_xml ? send_vm_add_request(c, args, &answer, &err) : a->seen.v[0].rc;
+            rc = is_xml ? client_call(c, "vm add", json_object_get(args), &answer, &err) : a->seen.v[0].rc;
             json_object_put(args);
             rc = rc == 0 ? report_add_and_wait_for_vm(c, a, answer) : report_add_failure(c, a, &err, answer);
             if (rc == RC_REFUSED) {

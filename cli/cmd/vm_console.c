@@ -175,11 +175,9 @@ static int run_session_in_virsh(struct cli *c, struct json_object *vm)
     return rc;
 }
 
-/* RC_USAGE is the answer of a local clusterd that is older than this program. */
 static bool can_use_virsh_after(const struct cli *c, struct json_object *vm, int rc)
 {
-    return (rc == RC_UNREACHABLE || rc == RC_USAGE) && geteuid() == 0 && !cli_flag(c, "stdio") &&
-           !out_is_null(vm, "node");
+    return rc == RC_UNREACHABLE && geteuid() == 0 && !cli_flag(c, "stdio") && !out_is_null(vm, "node");
 }
 
 static int run_vm_console_command(struct cli *c)

@@ -222,7 +222,7 @@ static int run_add(struct cli *c)
         return rc;
     }
     query_fields(c, &volume_type, args);
-    if (c->args > 1) { /* an older daemon knows no agents */
+    if (c->args > 1) {
         put_json(args, "agents", STEAL(agents));
     }
     if (cli_flag(c, "force")) {

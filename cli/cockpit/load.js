@@ -30,8 +30,8 @@ const FIGURES = [
 ];
 
 /**
- * Runs `clusterctl load` now and periodically. A failure gives an empty document: older daemons lack the command,
- * and the page reports a lost daemon elsewhere.
+ * Runs `clusterctl load` now and periodically. A failure gives an empty document, because the page reports a
+ * lost daemon elsewhere.
  * @param {string[]} words
  * @param {(document: any) => void} show
  * @returns {() => void} stops the polling

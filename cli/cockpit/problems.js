@@ -17,12 +17,9 @@ const ANNOUNCED_MAX = 6;
 
 /** @typedef {Problem & {consequences: Problem[]}} Cause */
 
-/** @param {Problem} p from an older clusterd has no severity */
-const severityOf = (p) => p.severity || "risk";
-
 /** Returns the severity of the worst problem, or "" if there is none. */
 export function worstSeverity() {
-    return GROUPS.find(({severity}) => live.problems.some((p) => severityOf(p) === severity))?.severity || "";
+    return GROUPS.find(({severity}) => live.problems.some((p) => p.severity === severity))?.severity || "";
 }
 
 /**
@@ -130,7 +127,7 @@ function group({severity, title, first}) {
         element: section,
         /** @param {Cause[]} all */
         draw(all) {
-            const mine = all.filter((p) => severityOf(p) === severity);
+            const mine = all.filter((p) => p.severity === severity);
 
             section.hidden = mine.length === 0;
             count.textContent = String(mine.length);

@@ -11,7 +11,7 @@ let user = "";
 
 /** Asks for the user's roles, and returns whether they have changed. */
 export async function loadRights() {
-    const mine = await call("role", "mine").catch(() => // clusterd is unreachable, or too old to have roles
+    const mine = await call("role", "mine").catch(() => // clusterd is unreachable
         ({user: "", grants: [{level: administrativeAccess.allowed === false ? "view" : "admin", vms: null}]}));
     const hasChanged = JSON.stringify(grants) !== JSON.stringify(mine.grants);
 

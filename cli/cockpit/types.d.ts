@@ -52,9 +52,9 @@ interface Cluster {
     outlook: string | null;
     /** Describes whether there is enough capacity to restart the VMs of lost nodes. */
     room: string | null;
-    /** What the balancer or power saving proposes, and the command for it. An older clusterd omits them. */
-    advice?: string | null;
-    advice_hint?: string | null;
+    /** What the balancer or power saving proposes, and the command for it. */
+    advice: string | null;
+    advice_hint: string | null;
     problem: string | null;
 }
 
@@ -69,10 +69,9 @@ interface Load {
 }
 
 interface Problem {
-    /** The kind of problem, such as "no-fence-device". An older clusterd omits it. */
-    code?: string;
-    /** An older clusterd omits it. */
-    severity?: "down" | "risk" | "info";
+    /** The kind of problem, such as "no-fence-device". */
+    code: string;
+    severity: "down" | "risk" | "info";
     /** Only a cause has an ID and an impact. Its consequences have that ID as their `cause`. */
     id?: string;
     impact?: string;

@@ -39,14 +39,11 @@ function counts() {
 const step = (title, text, place) =>
     element("li", {}, element("p", {}, element("strong", {}, title), " ", text), offer(place));
 
-/** @param {Problem} p an older clusterd sends no code, so its hint identifies the problem */
-const isUnfenced = (p) => (p.code ? p.code === "no-fence-device" : p.hint?.startsWith("clusterctl fence add"));
-
 /** Returns the next steps that `clusterctl cluster setup` prints, as long as the cluster has no VMs. */
 function next() {
     return live.vms.size ? [] : [element("h2", {}, "Next steps"),
         element("ol", {},
-            live.problems.some(isUnfenced) &&
+            live.problems.some(({code}) => code === "no-fence-device") &&
                 step("Add a fence device for each node.",
                     "Without one, the VMs of a lost node cannot restart automatically on another node.", "fences"),
             !live.volumes.size && step("Add a volume for VM disks.",

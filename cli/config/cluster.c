@@ -106,7 +106,6 @@ static int fetch_config_section(struct cli *c, struct json_object *model, const 
 {
     AUTO_JSON struct json_object *result = NULL;
     struct json_object *args = json_object_new_object(), *list;
-    struct err err = ERR_INIT;
     char command[NAME_SIZE];
     int rc;
 
@@ -114,9 +113,9 @@ static int fetch_config_section(struct cli *c, struct json_object *model, const 
     if (part->secrets) {
         put_bool(args, "secrets", true);
     }
-    rc = client_call(c, command, args, &result, &err);
-    if (rc != 0 && !(rc == RC_USAGE && part->optional)) {
-        return cli_fail(c, &err, "cannot " WHAT);
+    rc = query_get(c, command, args, &result, WHAT);
+    if (rc != 0) {
+        return rc;
     }
     list = out_get(result, part->list);
     for (size_t i = 0; i < out_length(list); i++) {
@@ -125,8 +124,7 @@ static int fetch_config_section(struct cli *c, struct json_object *model, const 
     return 0;
 }
 
-/* Adds the witness's location to the configuration, unless the witness is being removed. An older daemon's
- * reply has no witness. */
+/* Adds the witness's location to the configuration, unless the witness is being removed. */
 static int fetch_witness_into_model(struct cli *c, struct json_object *model)
 {
     AUTO_JSON struct json_object *result = NULL;
@@ -166,16 +164,11 @@ static int fetch_vm_into_model(struct cli *c, struct json_object *model, const c
 {
     AUTO_JSON struct json_object *vm = NULL;
     struct json_object *args = client_args("vm", name, NULL), *o;
-    struct err err = ERR_INIT;
-    int rc = 0;
+    int rc;
 
     put_bool(args, "xml", true);
     put_bool(args, "brief", true);
-    if (client_call(c, "vm show", json_object_get(args), &vm, &err) != 0) {
-        json_object_object_del(args, "brief"); /* retry without "brief", which an older daemon refuses */
-        rc = query_get(c, "vm show", json_object_get(args), &vm, WHAT);
-    }
-    json_object_put(args);
+    rc = query_get(c, "vm show", args, &vm, WHAT);
     if (rc != 0) {
         return rc;
     }

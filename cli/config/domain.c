@@ -34,7 +34,7 @@ static void make_namespace_uris_absolute(xmlNs *ns)
     }
 }
 
-/* Removes whitespace-only text between nodes. `config export` of earlier releases dropped such text, so it
+/* Removes whitespace-only text between nodes. LEGACY: `config export` of 0.1.0 dropped such text, so it
  * must not count as a difference. */
 /* NOLINTNEXTLINE(misc-no-recursion): libxml2 limits the depth of a document */
 static void remove_blank_text_nodes(xmlNode *n)

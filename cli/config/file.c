@@ -277,7 +277,7 @@ static void keep_fitted(const struct domain_vm *d, struct json_object *vm)
     }
 }
 
-/* The cluster may have stored the VM as an earlier release adapted it. */
+/* LEGACY: the cluster may have stored the VM as 0.1.0 adapted it. */
 static void keep_fitted_earlier(struct admission in, const char *text, struct json_object *vm)
 {
     struct domain_vm *d = calloc(1, sizeof *d);

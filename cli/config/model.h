@@ -13,8 +13,8 @@
  *    "vms":     {NAME: {"wanted", "settings": {KEY: VALUE}, "uuid", "xml"}}}
  *                                               in a file's only: "unfit", why `vm add` would refuse the xml;
  *                                               "fitted", what it would make of it, and "adapted", [TEXT…],
- *                                               what it would change; "fitted_earlier", what earlier
- *                                               releases made of it; "unchanged" and "same_uuid", the cached
+ *                                               what it would change; "fitted_earlier" (LEGACY), what
+ *                                               0.1.0 made of it; "unchanged" and "same_uuid", the cached
  *                                               results of comparing it with the cluster's
  *
  * A cluster's "xml" includes the VM's pending changes.
@@ -41,7 +41,7 @@ struct config_part {
     const struct object_type *type;
     const char *list;    /* its key in the model and in `OBJECT list`, and its XML element: "volumes" */
     const char *element; /* of each object, and the first word of its commands: "volume" */
-    bool optional;       /* older versions do not know it: they have none, and an empty list is not written */
+    bool optional;       /* an empty list is not written */
     bool secrets;        /* `OBJECT list` masks values unless it is asked for them */
     const char *first;   /* "a,b": attributes that are written before the others, which are in table order */
     const char *group;   /* the first words of its commands, if they differ from `element` */

@@ -187,7 +187,7 @@ static struct json_object *copy_model_without_removed_rules(struct json_object *
 }
 
 /* Builds the trial state from the cluster's node list and current configuration. This is needed when the
- * daemon is too old to send a copy of its state, or the state is too large for a reply. */
+ * state is too large for a reply. */
 static int build_trial_state_from_cluster_config(struct cli *c, struct attempt *a,
                                                  struct json_object *current_model, const struct changes *d)
 {

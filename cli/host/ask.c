@@ -79,11 +79,6 @@ static void set_error_from_exit_status(struct run *r, int status)
         (void)err_set(e, RC_NOT_FOUND,
                       "clusterd is not installed on %s: install the clusterd package on that host",
                       r->asked->host);
-    } else if (r->asked->way == ASK_SSH && WIFEXITED(status) &&
-               WEXITSTATUS(status) == rc_exit_status(RC_USAGE)) {
-        (void)err_set(e, RC_FAILED, "the clusterd version on %s is too old to report host information",
-                      r->asked->host);
-        err_hint(e, "upgrade clusterd on that host to the version that this host runs");
     } else {
         (void)err_set(e, RC_FAILED, "no response from %s: %s", r->asked->host, why);
     }

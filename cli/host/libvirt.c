@@ -143,8 +143,7 @@ bool libvirt_is_uri(const char *node_or_uri)
 }
 
 /* Has the agent find a URI that reaches the node's libvirt, and stores it as "uri" in `uri_and_agent`. The
- * agent tries URIs built from the node's addresses, and the "uri" already in `uri_and_agent`, which works
- * with all clusterd versions. */
+ * agent tries URIs built from the node's addresses, and the "uri" already in `uri_and_agent`. */
 static int choose_reachable_libvirt_uri(struct cli *c, struct json_object *uri_and_agent, const char *node)
 {
     int err = memfd_create("reason", MFD_CLOEXEC), out = -1, status = -1;

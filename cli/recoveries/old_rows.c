@@ -28,7 +28,7 @@ enum phrase {
 
 #define WORDINGS 2
 
-/* released wording */
+/* released wording; LEGACY: the texts that 1.1.0 and earlier have stored */
 static const char *const phrases[PHRASES][WORDINGS] = {
     [REJECTED] = {" - rejected: "},
     [SAME_BOOT] = {" is up again"},

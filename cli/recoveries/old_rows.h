@@ -1,4 +1,4 @@
-/* old_rows.h - reads the audit trail rows of releases that wrote only text. */
+/* old_rows.h - LEGACY: reads the audit trail rows of 1.0.0 and earlier, which wrote only text. */
 #ifndef CLI_RECOVERIES_OLD_ROWS_H
 #define CLI_RECOVERIES_OLD_ROWS_H
 
@@ -8,7 +8,7 @@
 /* Returns the fields that clusterd/shell/consensus/trail_fields.h describes, and for a fence job and its
  * result also "fenced_node" if the text names it. The caller owns the result. */
 struct json_object *old_row_parse_fields(const char *kind, const char *text, const char *why);
-/* Such a row of version 1.1 has fields, but they do not say that a node was declared off. */
+/* LEGACY: such a row of 1.1.0 has fields, but they do not say that a node was declared off. */
 bool old_row_is_watchdog_takeover(const char *kind, struct json_object *fields, const char *why);
 
 #endif

@@ -296,12 +296,12 @@ static void record_fencing_begin(struct recoveries *r, const struct row *e)
 }
 
 /* Returns the recovery of the lost node that a fencing result belongs to, or NULL. `fence_device` is the
- * fence device, and `agent_node` is the node that ran its agent. Rows of older versions name only these two,
+ * fence device, and `agent_node` is the node that ran its agent. LEGACY: rows of 0.1.0 name only these two,
  * so the oldest unconfirmed loss that matches both is chosen. */
 static struct recovery *find_loss_for_fence_result(const struct recoveries *r, const struct row *e,
                                                    const char *fence_device, const char *agent_node)
 {
-    /* Use e->node only if it differs from `agent_node`: in rows of older versions, it is the node that ran
+    /* Use e->node only if it differs from `agent_node`: in those rows, it is the node that ran
      * the fence agent, not the fenced node. */
     if (e->node[0] != '\0' && strcmp(e->node, agent_node) != 0) {
         return find_latest_node_loss(r, e->node);
@@ -604,7 +604,7 @@ void recoveries_add_row(struct recoveries *r, struct json_object *event)
                     .op = strtoull(member_text_or_empty(event, "op"), NULL, 10)};
     AUTO_JSON struct json_object *parsed = NULL;
 
-    if (e.fields == NULL || old_row_is_watchdog_takeover(e.kind, e.fields, e.why)) {
+    if (e.fields == NULL || old_row_is_watchdog_takeover(e.kind, e.fields, e.why)) { /* LEGACY */
         parsed = old_row_parse_fields(e.kind, member_text_or_empty(event, "text"), e.why);
         e.fields = parsed;
     }

@@ -51,7 +51,7 @@ struct recovery {
     int64_t confirmed_ms;
     int64_t back_ms; /* when the node rejoined */
     enum recovery_how how;
-    char off_by[16];           /* the exact way (core/node/failure.h); empty in older rows */
+    char off_by[16];           /* the exact way (core/node/failure.h); LEGACY: empty up to 1.1.0 */
     unsigned fences;           /* fencing attempts */
     int64_t fence_ms;          /* when the last fencing attempt began */
     char error[RECOVERY_TEXT]; /* the error of the last failed fencing attempt */

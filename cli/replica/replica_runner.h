@@ -19,9 +19,9 @@ int replica_runner_run_action(struct cli *c, const char *action, struct json_obj
                               bool (*should_continue)(struct cli *c), struct json_object **result,
                               struct err *err);
 
-/* The most recovery points that a replica keeps; equals STORE_KEEP_MAX in agents/replica/store/store.h. A
- * larger number is reduced instead of refused, because earlier releases accepted up to REPLICA_POINTS_MAX
- * (without keeping that many). */
+/* The most recovery points that a replica keeps; equals STORE_KEEP_MAX in agents/replica/store/store.h.
+ * LEGACY: a larger number is reduced instead of refused, because 0.1.0 accepted and stored up to
+ * REPLICA_POINTS_MAX (without keeping that many). */
 #define POINTS_KEPT_MAX     255
 #define POINTS_LIMIT_TEXT   "a replica can keep at most %d recovery points"
 #define POINTS_REDUCED_TEXT POINTS_LIMIT_TEXT ", so that number is used instead"

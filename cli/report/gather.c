@@ -118,11 +118,9 @@ static struct json_object *build_request(const struct gathering *g, const struct
 static void note_failure(struct host *h, const struct asked *asked)
 {
     const struct err earlier = h->err;
-    bool is_old = asked->err.rc == RC_USAGE;
 
-    (void)err_set(&h->err, asked->err.rc, "%s%s%s", earlier.msg, earlier.rc != 0 ? "; " : "",
-                  is_old ? "its version of clusterd is too old for a report" : asked->err.msg);
-    if (is_old || asked->err.rc == RC_UNREACHABLE || (asked->way == ASK_SSH && asked->err.rc != RC_FAILED)) {
+    (void)err_set(&h->err, asked->err.rc, "%s%s%s", earlier.msg, earlier.rc != 0 ? "; " : "", asked->err.msg);
+    if (asked->err.rc == RC_UNREACHABLE || (asked->way == ASK_SSH && asked->err.rc != RC_FAILED)) {
         h->may_use[asked->way] = false;
     }
 }

@@ -404,8 +404,7 @@ int names_check_arguments_exist(struct cli *c)
         return 0;
     }
     names = names_fetch_existing(c, a->type, &err);
-    /* If the VMs cannot be listed, `vm start` reports one error instead of one per name, as it did in
-     * earlier releases. */
+    /* If the VMs cannot be listed, `vm start` reports one error instead of one per name. */
     if (names == NULL && strcmp(c->command->name, "vm start") == 0) {
         return cli_fail(c, &err, "cannot list the VMs");
     }

@@ -42,7 +42,7 @@ int permission_check_vms(struct cli *c, struct json_object *names, bool chooses_
     put_json(args, "vms", json_object_get(names));
     put_bool(args, "place", chooses_nodes);
     if (client_call(c, "vm access", args, &result, &err) != RC_DENIED) {
-        return 0; /* the requests themselves report any other error, and an older daemon has no roles */
+        return 0; /* the requests themselves report any other error */
     }
     if (cli_flag(c, "all")) {
         err_hint(&err, "name your VMs instead of using --all; to see which these are: clusterctl role mine");

@@ -82,7 +82,6 @@ static int set_cluster_address_option(struct cli *c, const char *address)
     struct json_object *args = json_object_new_object();
     AUTO_JSON struct json_object *result = NULL;
 
-    setup_wait_for_feature_level(c, CLUSTER_ADDRESS_LEVEL);
     put_json(args, "set", client_args("address", address, NULL));
     return query_get(c, "option set", args, &result, "set the address of the running cluster");
 }

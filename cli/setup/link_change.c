@@ -52,10 +52,6 @@ static int send_requests(struct change *ch, const char *action, unsigned hosts)
             continue;
         }
         ch->err = ch->asked[i].err;
-        if (ch->err.rc == RC_USAGE) {
-            (void)err_set(&ch->err, RC_REFUSED, "clusterd is too old for this command");
-            err_hint(&ch->err, "upgrade all hosts first: clusterctl update");
-        }
         err_wrap(&ch->err, "%s", ch->asked[i].host);
         return ch->err.rc;
     }

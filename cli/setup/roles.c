@@ -94,9 +94,6 @@ int setup_roles_add_cluster_networks(struct cli *c, struct json_object *network_
 {
     int rc = 0;
 
-    if (out_length(network_add_requests) > 0) {
-        setup_wait_for_feature_level(c, NETWORKS_LEVEL);
-    }
     for (size_t i = 0; i < out_length(network_add_requests) && rc == 0; i++) {
         AUTO_JSON struct json_object *result = NULL;
 

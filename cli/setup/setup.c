@@ -161,8 +161,8 @@ static int configure_cluster(struct cli *c, struct setup *s)
     }
     cli_note(c, "waiting for quorum");
     rc = setup_wait_for_nodes_and_quorum(c, &s->plan, &quorum);
-    if (rc == 0 && s->plan.empty) {
-        setup_wait_for_feature_level(c, 2); /* the defaults come with the first rise (K1) */
+    if (rc == 0) {
+        setup_wait_for_feature_level(c, 10);
     }
     rc = rc != 0 ? rc : setup_address_set_and_wait_until_held(c);
     rc = rc != 0 ? rc : setup_roles_add_cluster_networks(c, s->new_networks);

@@ -44,7 +44,7 @@ int setup_set_extra_trusted_ca_on_hosts(struct cli *c, const struct setup_plan *
 int setup_wait_for_nodes_and_quorum(struct cli *c, const struct setup_plan *plan,
                                     struct json_object **quorum);
 /* Waits up to 30 s until the cluster has at least this feature level. A new cluster raises its level
- * shortly after it has quorum. */
+ * shortly after it has quorum, and refuses commands until then. */
 void setup_wait_for_feature_level(struct cli *c, unsigned level);
 /* Prints the result of the setup and the next steps. */
 void setup_print_result(struct cli *c, const struct setup_plan *plan, const struct inspection *in,

@@ -173,13 +173,8 @@ static bool list_has_name(struct json_object *list, const char *name)
 
 static bool is_quorum_or_fencing_problem(struct json_object *problem)
 {
-    const char *code = judge_get_text_or_dash(problem, "code"),
-               *text = judge_get_text_or_dash(problem, "text");
+    const char *code = judge_get_text_or_dash(problem, "code");
 
-    if (out_is_null(problem, "code")) { /* an older clusterd */
-        return strncmp(text, "no quorum", strlen("no quorum")) == 0 ||
-               strncmp(text, "no fence device", strlen("no fence device")) == 0;
-    }
     return strcmp(code, "no-quorum") == 0 || strcmp(code, "no-cluster") == 0 ||
            strcmp(code, "no-fence-device") == 0;
 }

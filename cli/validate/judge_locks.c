@@ -142,11 +142,7 @@ bool judge_mount_locks(const struct inspection *in, const char *host, const char
         return false;
     }
     if (!storage_client_parse(judge_get_text_or_dash(mount_facts, "client"), &m.client)) {
-        m.client.lease_s = (unsigned)out_int(mount_facts, "lease_s");
-        return m.client.lease_s <= LEASE_SHORT_S ||
-               warn_of_delay(
-                   &m, "its version of clusterd does not support their release",
-                   "upgrade clusterd on every host, then run: clusterctl option set release_locks=yes");
+        return true;
     }
     return (!storage_client_is_nfs4(&m.client) || check_nfs_client(&m)) && check_release(&m);
 }

@@ -55,17 +55,6 @@ static const struct firewall *firewall_of(const struct inspected *host)
     return f;
 }
 
-/* An older release neither tests the console port nor listens on it. */
-static bool knows_console_port(const struct net_paths *w, const struct inspected *host)
-{
-    for (size_t i = 0; i < w->n; i++) {
-        if (w->path[i].from == host && !out_is_null(out_get(w->path[i].tried, "ports"), "console")) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Reports the ports on this host that other hosts cannot reach. Returns true if there are any. */
 static bool report_unreachable_host_ports(const struct inspection *in, const struct net_paths *w,
                                           const struct inspected *host, struct findings *f)
@@ -76,9 +65,6 @@ static bool report_unreachable_host_ports(const struct inspection *in, const str
     bool is_vital = false;
 
     for (size_t p = 0; host->probed != NULL && p < sizeof openings / sizeof *openings; p++) {
-        if (strcmp(openings[p].port, "console") == 0 && !knows_console_port(w, host)) {
-            continue;
-        }
         for (unsigned i = 0; i < in->hosts; i++) {
             /* Skip a connecting host that did not report its addresses, because the other hosts then did
              * not listen for its test connections. */

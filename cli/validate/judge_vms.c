@@ -13,9 +13,6 @@
  * a node or a volume can have the same name as a VM. */
 static bool problem_is_about_vm(struct json_object *problem)
 {
-    if (out_is_null(problem, "code")) { /* an older clusterd */
-        return strncmp(judge_get_text_or_dash(problem, "text"), "VM ", 3) == 0;
-    }
     return strncmp(judge_get_text_or_dash(problem, "code"), "vm-", 3) == 0;
 }
 

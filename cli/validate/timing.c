@@ -237,7 +237,7 @@ static void check_send_join_setting(const struct inspection *in, const struct ri
     char remedy[200];
 
     if (corosync_advice->proposed.send_join == 0 || max_timeout_across_hosts(in, "join_ms", 0) == 0) {
-        return; /* send_join is not needed, or the nodes are too old to report join_ms */
+        return; /* send_join is not needed, or corosync is not running */
     }
     (void)snprintf(remedy, sizeof remedy,
                    "on all hosts, set join: %u and send_join: %u in the totem section of corosync.conf, then "

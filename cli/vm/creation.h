@@ -10,8 +10,8 @@
 
 /* Whether the parsed command is for creation_run(). */
 bool creation_is_command(const struct cli *c);
-/* Calls the handler in this process if it is the worker, or if root runs it and the cluster cannot. Otherwise
- * hands `words`, the command line, to a worker. */
+/* Calls the handler in this process if it is the worker, or for root if the command changes nothing or no
+ * worker can start, as without quorum. Otherwise hands `words`, the command line, to a worker. */
 int creation_run(struct cli *c, const struct cli_handler *handler, struct json_object *words);
 /* Whether the location, which may be NULL, is an HTTP or HTTPS address. */
 bool creation_is_download(const char *location);

@@ -160,7 +160,6 @@ struct json_object *images_collect_staleness_warnings(struct cli *c, struct json
     if (geteuid() != 0) { /* the agent could not read the images */
         add_reason(reasons, "only root can check whether its disks hold the latest data");
     }
-    /* An older daemon rejects this request. It has recorded no images, so the check is skipped. */
     if (client_call(c, "vm images", client_args("uuid", d.uuid, NULL), &last, &err) == 0 &&
         images_rewrite_paths_to_volumes(c, &d) == 0 && domain_renew(&d) == 0) {
         output = libvirt_check_images(c, "add", d.xml, get_text(last, "images"), out_bool(last, "sealed"));

@@ -94,9 +94,6 @@ static struct cli_text find_owner_of_uuid(struct vm_import *im, const char *uuid
     if (out_find(replicas, "uuid", uuid) != NULL) {
         return cli_format("the replica '%s'", out_text(out_find(replicas, "uuid", uuid), "vm"));
     }
-    if (!get_bool(im->disks.place, "disk_sets") && new_vm_firmware_dir_exists(&im->disks, uuid)) {
-        return cli_format("a removed VM, whose firmware directory is still on the volume");
-    }
     return (struct cli_text){""};
 }
 

@@ -36,9 +36,6 @@ static int ask_for_place(struct new_disks *n, const char *volume, const char *ne
     struct json_object *args =
         client_args("volume", volume, "near", near_vm, "near_disk", n->near_disk, NULL);
 
-    if (n->is_restore) { /* it is older than the feature level that the other commands need */
-        put_bool(args, "any_level", true);
-    }
     return client_call(n->c, "disks target", args, &n->place, err);
 }
 

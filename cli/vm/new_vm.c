@@ -182,11 +182,13 @@ int new_vm_choose_network(const struct new_disks *n, const char *given, char out
 
 /* ---- adding the VM ---- */
 
-bool new_vm_firmware_dir_exists(const struct new_disks *n, const char *uuid)
+/* Whether a removed VM with the same name and UUID has left its firmware state or snapshot list. */
+static bool firmware_dir_exists(const struct new_disks *n)
 {
     char dir[FIRMWARE_PATH_SIZE];
 
-    (void)disk_set_format_firmware_dir(dir, sizeof dir, out_text(n->place, "home"), NULL, vm_name(n), uuid);
+    (void)disk_set_format_firmware_dir(dir, sizeof dir, out_text(n->place, "home"), NULL, vm_name(n),
+                                       n->uuid);
     return access(dir, F_OK) == 0;
 }
 
@@ -331,7 +333,7 @@ int new_vm_define(struct new_disks *n, struct domain_spec *spec, struct domain *
     if (xml == NULL || domain_load(xml, strlen(xml), "the new definition", d, &err) != 0) {
         return fail(n, &err);
     }
-    if (get_bool(n->place, "disk_sets") && new_vm_firmware_dir_exists(n, n->uuid)) { /* a repeated import */
+    if (firmware_dir_exists(n)) { /* a repeated import */
         restore_set_disk_set_id(d, out_text(n->request, "id"));
         if (domain_renew(d) != 0) {
             return cli_refuse(n->c, RC_NO_MEMORY, NULL, "out of memory");

@@ -34,8 +34,6 @@ int new_vm_add_defined(struct new_disks *n, const struct domain *d);
 
 /* ---- the last steps of new_vm_create(), for a VM with another definition ---- */
 
-/* Whether a removed VM with the same name and this UUID has left its firmware state or snapshot list. */
-bool new_vm_firmware_dir_exists(const struct new_disks *n, const char *uuid);
 /* Points the VM's UEFI variables and TPM state to the volume for its files. */
 int new_vm_place_firmware(const struct new_disks *n, struct domain *d);
 /* Returns a `vm add` request, which has the settings in its member "set". */

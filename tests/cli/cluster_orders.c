@@ -24,7 +24,7 @@
  *   load N CPU READY [THROTTLED]  percent of a CPU for each VM on host N; all hosts report load
  *   lacks N     host N finds no new volume's storage; 0: all do
  *   late N      host N's volume agents do not finish; 0: they do again
- *   unknown REQUEST…   the daemon does not know this request, like an older one
+ *   unknown REQUEST…   the daemon does not know this request
  *   upgrade N   host N boots with the present release      later MS   the wall clocks advance
  *   die  at the next request, before it is answered
  *   quit

@@ -85,8 +85,8 @@ static void test_every_problem_of_a_broken_cluster_is_reported(void **state)
                                           "'fences': [{'name': 'bmc', 'nodes': ['node1'], "
                                           "'test': {'state': 'failed', 'error': 'wrong password'}}, "
                                           "{'name': 'pdu', 'nodes': ['node1'], 'untested': 'no quorum'}], "
-                                          "'problems': [{'about': 'prod', 'text': 'no quorum: x'}, {'about': "
-                                          "'prod', 'text': 'no fence device reaches node2'}, "
+                                          "'problems': [{'about': 'prod', 'code': 'no-quorum'}, {'about': "
+                                          "'prod', 'code': 'no-fence-device'}, "
                                           "{'about': 'bmc', 'text': 'never tested'}, "
                                           "{'about': 'prod', 'text': 'it is paused', 'hint': 'arm'}]}",
         judge_cluster);
@@ -109,16 +109,16 @@ static void test_vms_that_no_other_node_could_run_are_reported(void **state)
     struct judged j;
 
     (void)state;
-    judged_init(
-        &j, HOSTS,
-        "{'nodes': [{}, {}], 'vms': ["
-        "{'name': 'free', 'owner': 'node1'}, {'name': 'big', 'owner': 'node1'}, "
-        "{'name': 'tied', 'owner': 'node2'}], "
-        "'problems': [{'about': 'tied', 'text': 'VM tied can run on node2 only', 'hint': 'move it'}], "
-        "'plans': {'node1': [{'vm': 'free', 'refused': false}, "
-        "{'vm': 'big', 'refused': true, 'why': 'no node has 64 GiB free'}], "
-        "'node2': [{'vm': 'tied', 'refused': true, 'why': 'said already'}]}}",
-        judge_vms);
+    judged_init(&j, HOSTS,
+                "{'nodes': [{}, {}], 'vms': ["
+                "{'name': 'free', 'owner': 'node1'}, {'name': 'big', 'owner': 'node1'}, "
+                "{'name': 'tied', 'owner': 'node2'}], "
+                "'problems': [{'about': 'tied', 'code': 'vm-tied-to-host', "
+                "'text': 'VM tied can run on node2 only', 'hint': 'move it'}], "
+                "'plans': {'node1': [{'vm': 'free', 'refused': false}, "
+                "{'vm': 'big', 'refused': true, 'why': 'no node has 64 GiB free'}], "
+                "'node2': [{'vm': 'tied', 'refused': true, 'why': 'said already'}]}}",
+                judge_vms);
     assert_int_equal(j.f.count[WARNING], 2);
     assert_string_equal(judged_seen(&j, WARNING, NULL, "VM"),
                         "VM 'big' would block a drain of node 'node1': no node has 64 GiB free");

@@ -183,23 +183,6 @@ static void test_a_closed_console_port_is_a_warning(void **state)
     judged_fini(&j);
 }
 
-static void test_validate_ignores_a_closed_console_port_on_a_host_with_an_older_release(void **state)
-{
-    static const char hosts[] =
-        "{'node1': {'network': {'addresses': [{'address': '10.0.0.1', 'network': '10.0.0.0/24'}]},"
-        "           'probed': {'peers': [{'name': 'node2', 'address': '10.0.0.2', 'sent': 40, 'received': 40,"
-        "                                 'ports': {" OPEN_OLD ", 'console': 'refused'}}]}},"
-        " 'node2': {'network': {'addresses': [{'address': '10.0.0.2', 'network': '10.0.0.0/24'}]},"
-        "           'probed': {'peers': [{'name': 'node1', 'address': '10.0.0.1', 'sent': 40, 'received': 40,"
-        "                                 'ports': {" OPEN_OLD "}}]}}}";
-    struct judged j;
-
-    (void)state;
-    judged_init(&j, hosts, NULL, judge_network);
-    assert_non_null(judged_seen(&j, PASSED, NULL, "ports"));
-    judged_fini(&j);
-}
-
 /* An overloaded host does not report its addresses, so the others neither know it nor listen for it. */
 static void test_validate_skips_dns_and_port_checks_that_need_an_unknown_host_address(void **state)
 {
@@ -330,7 +313,6 @@ int main(void)
         cmocka_unit_test(test_packet_loss_and_missing_bridges_are_warnings),
         cmocka_unit_test(test_closed_ports_are_only_a_warning_if_cluster_setup_will_open_them),
         cmocka_unit_test(test_a_closed_console_port_is_a_warning),
-        cmocka_unit_test(test_validate_ignores_a_closed_console_port_on_a_host_with_an_older_release),
         cmocka_unit_test(test_validate_skips_dns_and_port_checks_that_need_an_unknown_host_address),
         cmocka_unit_test(test_validate_fails_if_a_corosync_link_is_down),
         cmocka_unit_test(test_validate_passes_if_each_network_carries_the_traffic_assigned_to_it),

@@ -12,6 +12,7 @@
 #define VOL1              "/var/lib/clusterd/volumes/vol1"
 #define GOOD              "'size': 1000000000000, 'free': 500000000000, 'write_us': 400, 'write_worst_us': 900"
 #define MOUNT(path, more) "{'path': '" path "', 'type': 'nfs4', 'from': 'nas:/srv', " more "}"
+#define NFS_CLIENT(words) "'client': 'nfs4.2 " words " 10.0.0.9 2049 Linux NFSv4.2 one'"
 #define HOST(mounts)      "{'volumes': {'mounts': [" mounts "], 'fstab': []}}"
 #define FSTAB(options)                                                                                       \
     "{'volumes': {'mounts': [], 'fstab': [{'path': '/mnt', 'type': 'nfs4', 'options': '" options "'}]}}"
@@ -66,30 +67,33 @@ static void test_every_storage_problem_is_reported_in_one_run(void **state)
     judged_init(
         &j,
         "{'soft': " HOST(MOUNT(
-            VOL1, GOOD
-            ", 'options': 'rw,soft,local_lock=all', 'lease_s': 90")) ", "
-                                                                     "'squashed': " HOST(MOUNT(
-                                                                         VOL1,
-                                                                         "'size': 100, 'free': 1, "
-                                                                         "'write_error': 'Permission "
-                                                                         "denied'")) ", "
-                                                                                     "'slow': " HOST(MOUNT(
-                                                                                         VOL1,
-                                                                                         "'write_us': 30000, "
-                                                                                         "'write_worst_us': "
-                                                                                         "50000")) ", "
-                                                                                                   "'hangs':"
-                                                                                                   " " HOST(MOUNT(
-                                                                                                       VOL1,
-                                                                                                       "'erro"
-                                                                                                       "r': "
-                                                                                                       "'it "
-                                                                                                       "does "
-                                                                                                       "not "
-                                                                                                       "answe"
-                                                                                                       "r'")) ", "
-                                                                                                              "'without': " HOST(
-                                                                                                                  "") ", 'silent': {'volumes': {'error': 'it did not answer in time'}}}",
+            VOL1,
+            GOOD ", 'options': 'rw,soft,local_lock=all', " NFS_CLIENT(
+                "kerberos 90"))) ", "
+                                 "'squashed': " HOST(MOUNT(
+                                     VOL1,
+                                     "'size': 100, 'free': 1, "
+                                     "'write_error': 'Permission "
+                                     "denied'")) ", "
+                                                 "'slow': " HOST(MOUNT(
+                                                     VOL1,
+                                                     "'write_us': 30000, "
+                                                     "'write_worst_us': "
+                                                     "50000")) ", "
+                                                               "'hangs':"
+                                                               " " HOST(MOUNT(
+                                                                   VOL1,
+                                                                   "'erro"
+                                                                   "r': "
+                                                                   "'it "
+                                                                   "does "
+                                                                   "not "
+                                                                   "answe"
+                                                                   "r'")) ", "
+                                                                          "'without': " HOST(
+                                                                              "") ", 'silent': {'volumes': "
+                                                                                  "{'error': 'it did not "
+                                                                                  "answer in time'}}}",
         "{'volumes': [{'name': 'vol1', 'path': '" VOL1
         "', 'nodes': ['soft', 'slow'], 'locks_proven': false}, "
         "{'name': 'vol2', 'path': '/var/lib/clusterd/volumes/vol2', 'error': 'no such folder'}]}",
@@ -108,8 +112,6 @@ static void test_every_storage_problem_is_reported_in_one_run(void **state)
                         "the volume is not mounted on any host: no such folder");
     judged_fini(&j);
 }
-
-#define NFS_CLIENT(words) "'client': 'nfs4.2 " words " 10.0.0.9 2049 Linux NFSv4.2 one'"
 
 static void test_validate_warns_if_a_fenced_hosts_storage_locks_could_not_be_released(void **state)
 {

@@ -44,9 +44,9 @@ def test_a_status_change_keeps_existing_elements_and_the_focus(page):
     run(page, "window.kept = [...document.querySelectorAll('.nodes > li')];"
               "document.querySelector('.menu summary').focus()")
     run(page, "stand.change({nodes: {set: [{...stand.status.nodes[1], state: 'unclean'}], gone: []},"
-              " problems: [{about: 'node2', text: \"node 'node2' is lost\", hint: 'look at it'}]})")
+              " problems: [{severity: 'risk', about: 'node2', text: \"node 'node2' is lost\", hint: 'look at it'}]})")
     page.see("node2\nunclean", ".nodes")
-    page.see("At risk")  # an older clusterd sends no severity
+    page.see("At risk")
     page.see("Look at it")
     assert run(page, "return kept.every((li) => li.isConnected) && document.activeElement.localName === 'summary'")
     run(page, "stand.change({nodes: {set: [], gone: ['node2']}, problems: []})")
@@ -76,13 +76,12 @@ def test_the_last_status_is_shown_while_clusterd_is_unreachable(page):
 
 
 def test_next_steps_find_the_fence_problem_by_code(page):
-    """By its hint only if clusterd is older and sends no code."""
     show(page, "empty")
     page.see("Add a fence device", ".next")
-    problem = {"about": "prod", "text": "another problem", "hint": "clusterctl fence add --help"}
+    problem = {"severity": "risk", "about": "prod", "text": "another problem", "hint": "clusterctl fence add --help"}
     run(page, "stand.change({problems: [arguments[0]]})", {**problem, "code": "another-code"})
     page.until("no such step", lambda: "Add a fence device" not in page.text(".next"))
-    run(page, "stand.change({problems: [arguments[0]]})", problem)
+    run(page, "stand.change({problems: [arguments[0]]})", {**problem, "code": "no-fence-device"})
     page.see("Add a fence device", ".next")
 
 

@@ -22,7 +22,7 @@ static const struct db_kind history_kind = {
               "CREATE INDEX history_node ON history (node) WHERE node <> ''",
 };
 
-/* The format number stays, because earlier versions name the columns that they read and write. */
+/* LEGACY: files of 1.0.0 and earlier lack the column, but have the same format number. */
 static int add_fields_column(struct history *h)
 {
     int64_t exists = 0;

@@ -15,7 +15,7 @@
 #define MARK_BLOCK  4096
 #define MARK_BYTES  80 /* of a slot: what encode() writes, checksum included */
 
-/* The witness's part follows with a checksum of its own. Older versions ignore it, and write zeros there. */
+/* The witness's part follows with a checksum of its own. LEGACY: 1.0.0 and earlier wrote zeros there. */
 #define WITNESS_BYTES 16
 
 static void encode_witness(struct buf *b, const struct journal_witness_mark *v)

@@ -53,7 +53,7 @@ function aStatus(nodes, vms, volumes = [], operations = [], problems = [], clust
         cluster: {
             name: "prod", quorate: there >= needed, coordinator: there >= needed ? nodes[0].name : null, term: 4, index: 912,
             armed: true, disarmed_by: null, disarmed_since: null, disarmed_until: null, votes: there,
-            expected_votes: nodes.length, quorum: needed, can_lose: Math.max(0, there - needed), feature_level: 6,
+            expected_votes: nodes.length, quorum: needed, can_lose: Math.max(0, there - needed), feature_level: 11,
             outlook: there === needed ? "losing one more vote would lose quorum"
                 : there === needed + 1 ? "the cluster can lose one more vote" : `the cluster can lose ${there - needed} more votes`,
             room: "the VMs of any 2 nodes fit on the other nodes, but losing 2 nodes would lose quorum",
@@ -226,7 +226,7 @@ const scenes = {
 
         status.vms = names.map((name, i) => aVm(name, `node${1 + i % 3}`, {memory_mib: 20000, error: i ? null : "<b>bold</b>",
             check: {probe: "http://app/", state: "failed", answer: "<marquee>503</marquee>"}}));
-        status.problems = names.map((name) => ({about: name, text: `VM '${name}' needs a restart: <script>alert(2)</script>`,
+        status.problems = names.map((name) => ({severity: "risk", about: name, text: `VM '${name}' needs a restart: <script>alert(2)</script>`,
             hint: `clusterctl vm stop ${name}`}));
         return aStatus(status.nodes, status.vms, status.volumes, [
             anOperation(5, "live-migrate", {vm: names[0], from: "node1", to: "node3", progress: 0.1})], status.problems);
