@@ -8,9 +8,8 @@
 #include <unistd.h>
 
 #include "domain/xml_read.h"
+#include "common/file_io.h"
 #include "common/units.h"
-
-#define FIRST_BYTES 65536
 
 static int too_big(struct cli *c, const char *path, size_t max, const char *what, long long size)
 {
@@ -21,33 +20,13 @@ static int too_big(struct cli *c, const char *path, size_t max, const char *what
 
 char *read_all(int fd, size_t max, size_t *len)
 {
-    char *data = NULL, *more;
-    size_t size = 0;
-    ssize_t n = 1;
+    struct buf data = BUF_INIT;
 
-    *len = 0;
-    while (n != 0) {
-        if (*len == size && size <= max) {
-            size = size == 0 ? FIRST_BYTES : 2 * size;
-            size = size < max + 1 ? size : max + 1;
-            more = realloc(data, size + 1);
-            if (more == NULL) {
-                break;
-            }
-            data = more;
-        }
-        n = read(fd, data + *len, size - *len);
-        if (n < 0 && errno != EINTR) {
-            break;
-        }
-        *len += n > 0 ? (size_t)n : 0;
+    if (!file_read_bounded(fd, max, &data)) {
+        buf_fini(&data);
     }
-    if (n != 0) {
-        free(data);
-        return NULL;
-    }
-    data[*len] = '\0';
-    return data;
+    *len = data.len;
+    return (char *)data.data;
 }
 
 static char *read_local_file(struct cli *c, const char *path, size_t max, const char *what, size_t *len)

@@ -17,8 +17,7 @@ char *read_xml(struct cli *c, const char *path, size_t max, const char *what, si
 
 /* The last line of a file in memory that has a program's standard error; "": it is empty. */
 void read_last_line(int fd, char *out, size_t size);
-/* What comes out of a descriptor: up to max + 1 bytes, so that one too many shows, and a NUL behind them;
- * owned by the caller. NULL: errno. */
+/* Returns the bytes of file_read_bounded(), which the caller frees, or NULL with errno set. */
 char *read_all(int fd, size_t max, size_t *len);
 
 #endif

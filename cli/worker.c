@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "common/creation.h"
+#include "common/file_io.h"
 #include "common/rc.h"
 
 #define ANSWER_MINUTES 10
@@ -98,8 +99,7 @@ static bool provide_file(const struct worker *w, const char *key, const char *va
     }
     fd = memfd_create(key, MFD_CLOEXEC); /* it stays open until the worker exits */
     (void)snprintf(copy, sizeof copy, "/proc/%d/fd/%d", (int)getpid(), fd);
-    return fd >= 0 && write(fd, text, strlen(text)) == (ssize_t)strlen(text) &&
-           setenv(variable, copy, 1) == 0;
+    return fd >= 0 && file_write_all(fd, text, strlen(text)) && setenv(variable, copy, 1) == 0;
 }
 
 /* The worker has inherited clusterd's protection from the out-of-memory killer. That killer must choose the

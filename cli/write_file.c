@@ -5,13 +5,13 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "common/file_io.h"
+
 static bool write_and_close(int fd, const void *data, size_t len)
 {
-    FILE *f = fd < 0 ? NULL : fdopen(fd, "w");
-    bool good =
-        f != NULL && fwrite(data, 1, len, f) == len && fflush(f) == 0 && (fsync(fd) == 0 || errno == EINVAL);
+    bool good = fd >= 0 && file_write_all(fd, data, len) && (fsync(fd) == 0 || errno == EINVAL);
 
-    return f != NULL && fclose(f) == 0 && good;
+    return fd >= 0 && close(fd) == 0 && good;
 }
 
 int write_private_file(struct cli *c, const char *path, const void *data, size_t len)

@@ -1,4 +1,5 @@
 /* alert.c - the `alert` commands, which manage notifications about cluster events. */
+#include "common/clock.h"
 #include "cli.h"
 #include "request/client.h"
 #include "output/output.h"
@@ -83,7 +84,7 @@ static struct json_object *fetch_alert(struct cli *c)
 static int run_alert_test(struct cli *c)
 {
     const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
-    int64_t until = client_now_ms() + TEST_MS;
+    int64_t until = monotonic_ms() + TEST_MS;
     AUTO_JSON struct json_object *result = NULL, *document = NULL;
     int rc = query_get(c, "alert test", client_args("alert", c->arg[0], NULL), &result, "test the alert");
     char what[128];
@@ -97,7 +98,7 @@ static int run_alert_test(struct cli *c)
         if (out_int(o, "waiting") == 0) {
             break;
         }
-        if (!out_is_null(o, "error") || client_now_ms() > until) {
+        if (!out_is_null(o, "error") || monotonic_ms() > until) {
             (void)snprintf(what, sizeof what, "alert '%.64s' could not be delivered", c->arg[0]);
             rc = cli_refuse(c, RC_FAILED, "clusterd retries the delivery automatically", "%s: %s", what,
                             out_is_null(o, "error") ? "timed out waiting for the test event to be sent"

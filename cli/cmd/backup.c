@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "replica/arrival.h"
 #include "cli.h"
 #include "request/advice.h"
@@ -78,11 +79,11 @@ static bool is_vm_still_stopped(struct cli *c)
 /* Waits until the VM is either running or stopped, and returns its description in *vm. Refuses a saved VM. */
 static int wait_until_vm_running_or_stopped(struct cli *c, struct json_object **vm)
 {
-    int64_t until = client_now_ms() + START_MS;
+    int64_t until = monotonic_ms() + START_MS;
     int rc = fetch_vm_with_xml(c, vm);
 
     while (rc == 0 && out_is_null(*vm, "node") && !is_vm_stopped_and_idle(*vm)) {
-        if (client_now_ms() > until) {
+        if (monotonic_ms() > until) {
             return cli_refuse(
                 c, RC_BUSY,
                 cli_format("see what the VM is waiting for: clusterctl explain vm %s", c->arg[0]).text,

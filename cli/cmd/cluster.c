@@ -1,5 +1,6 @@
 /* cluster.c - how a cluster comes to be, and grows. */
 #include "cli.h"
+#include "core/legacy.h"
 #include "output/output.h"
 #include "request/query.h"
 #include "setup/setup.h"
@@ -51,6 +52,7 @@ static int run_create(struct cli *c)
     if (rc != 0) {
         return rc;
     }
+    setup_wait_for_feature_level(c, OLDEST_LEVEL);
     if (!output_document(c, q, NULL)) {
         printf("created an empty cluster on %" PRId64
                " of %zu nodes; the other nodes join when they come online\n",

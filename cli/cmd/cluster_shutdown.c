@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/process.h"
 #include "common/shutdown_time.h"
 #include "common/units.h"
@@ -120,8 +121,8 @@ static int send_request(struct cli *c, int64_t began_ms, struct json_object **re
     int64_t by_ms = cli_number(c, "by"), patience_ms = by_ms != 0 ? MIN(by_ms / 6, ELECTION_MS) : ELECTION_MS;
     int rc = client_call(c, "cluster shutdown", request_args(c, by_ms), result, err);
 
-    while (cluster_is_out_of_reach(rc) && client_now_ms() - began_ms < patience_ms) {
-        int64_t left_ms = MAX(by_ms - (client_now_ms() - began_ms) - RETRY_MS, SHUTDOWN_BY_MIN_MS);
+    while (cluster_is_out_of_reach(rc) && monotonic_ms() - began_ms < patience_ms) {
+        int64_t left_ms = MAX(by_ms - (monotonic_ms() - began_ms) - RETRY_MS, SHUTDOWN_BY_MIN_MS);
 
         client_pause(c, RETRY_MS);
         *err = (struct err)ERR_INIT;
@@ -134,13 +135,13 @@ static int shut_down(struct cli *c)
 {
     AUTO_JSON struct json_object *result = NULL;
     struct err err = ERR_INIT;
-    int64_t began_ms = client_now_ms(), by_ms = cli_number(c, "by");
+    int64_t began_ms = monotonic_ms(), by_ms = cli_number(c, "by");
     int64_t stop_ms = began_ms + by_ms - (int64_t)shutdown_reserve_ms((uint64_t)by_ms);
     int rc = send_request(c, began_ms, &result, &err);
     struct batch b;
 
     if (cluster_is_out_of_reach(rc)) {
-        return shut_down_this_host(c, &err, by_ms != 0 ? MAX(stop_ms - client_now_ms(), 1) : 0);
+        return shut_down_this_host(c, &err, by_ms != 0 ? MAX(stop_ms - monotonic_ms(), 1) : 0);
     }
     if (rc != 0) {
         return cli_fail(c, &err, "cannot " WHAT);

@@ -1,4 +1,5 @@
 /* config.c - the whole configuration as one XML document. */
+#include "common/clock.h"
 #include "cli.h"
 #include "request/advice.h"
 #include "request/client.h"
@@ -257,7 +258,7 @@ static void check_reservations(struct change *x, struct json_object *now)
 /* Only warns, for the same reason. Each check runs a program, so a large import is checked only in part. */
 static void check_definitions(struct cli *c, const struct changes *d)
 {
-    const int64_t until = client_now_ms() + DEFINITION_CHECKS_MS;
+    const int64_t until = monotonic_ms() + DEFINITION_CHECKS_MS;
     unsigned unchecked = 0;
 
     for (unsigned i = 0; i < d->n; i++) {
@@ -266,7 +267,7 @@ static void check_definitions(struct cli *c, const struct changes *d)
         if (!adds_vm(&d->v[i])) {
             continue;
         }
-        if (client_now_ms() > until) {
+        if (monotonic_ms() > until) {
             unchecked++;
         } else if (definition_check_request(c, "vm add", d->v[i].args, &err) != 0) {
             cli_warn(c, "warning: VM '%s' cannot start: %s", d->v[i].name, err.msg);
@@ -545,7 +546,7 @@ static int confirm_images(struct cli *c, const struct changes *d)
 /* Until the removal of a witness is complete, the cluster takes no other one and keeps its volume. */
 static void await_witness_removal(struct cli *c)
 {
-    for (int64_t end = client_now_ms() + WITNESS_WAIT_MS; client_now_ms() < end; client_pause(c, POLL_MS)) {
+    for (int64_t end = monotonic_ms() + WITNESS_WAIT_MS; monotonic_ms() < end; client_pause(c, POLL_MS)) {
         AUTO_JSON struct json_object *quorum = NULL;
         struct err err = ERR_INIT;
 
@@ -558,7 +559,7 @@ static void await_witness_removal(struct cli *c)
 /* A running VM takes no other command until its edit is applied. Says what remains for its next start. */
 static void await_vm_update(const struct batch *b, const char *name)
 {
-    for (int64_t end = client_now_ms() + UPDATE_WAIT_MS; client_now_ms() < end; client_pause(b->c, POLL_MS)) {
+    for (int64_t end = monotonic_ms() + UPDATE_WAIT_MS; monotonic_ms() < end; client_pause(b->c, POLL_MS)) {
         AUTO_JSON struct json_object *vm = NULL;
         struct err err = ERR_INIT;
 

@@ -2,6 +2,7 @@
  * failover.c - `replica failover` and `replica failback`: run another site's VMs here, from their
  * replicas.
  */
+#include <glib.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,18 +16,11 @@
 #include "replica/received.h"
 #include "replica/switch.h"
 #include "request/wait.h"
+#include "common/clock.h"
 #include "common/units.h"
 #include "domain/firmware.h"
 
 #define ALIVE_MS 600000 /* a site that sent data this recently might still be up */
-
-static int64_t now_ms(void)
-{
-    struct timespec now;
-
-    (void)clock_gettime(CLOCK_REALTIME, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
 
 static void format_local_time(int64_t ms, char *out, size_t size)
 {
@@ -50,7 +44,7 @@ static bool vm_runs_from_replica(struct json_object *vm, struct json_object *rep
     for (size_t i = 0; i < out_length(disks); i++) { /* the list begins with any firmware state */
         const char *disk = text_at(disks, i);
 
-        if (strncmp(disk, folder, strlen(folder)) == 0 && disk[strlen(folder)] == '/') {
+        if (g_str_has_prefix(disk, folder) && disk[strlen(folder)] == '/') {
             return true;
         }
     }
@@ -86,12 +80,13 @@ static void format_data_loss(struct json_object *replica, int64_t chosen_point_m
     }
     if (since == chosen_point_ms) {
         (void)snprintf(out, size, " (%s unsent at the last contact, %s ago)",
-                       size_text((uint64_t)pending).text, duration_text(now_ms() - heard).text);
+                       size_text((uint64_t)pending).text, duration_text(realtime_ms() - heard).text);
     } else if (since > 0 && heard > since &&
-               now_ms() > chosen_point_ms) { /* the report predates the point: extrapolate its write rate */
+               realtime_ms() >
+                   chosen_point_ms) { /* the report predates the point: extrapolate its write rate */
         (void)snprintf(out, size, " (about %s, estimated from the VM's earlier write rate)",
                        size_text((uint64_t)((double)pending / (double)(heard - since) *
-                                            (double)(now_ms() - chosen_point_ms)))
+                                            (double)(realtime_ms() - chosen_point_ms)))
                            .text);
     }
 }
@@ -102,13 +97,13 @@ static int confirm_data_loss(struct failover *f, struct json_object *replica, st
 {
     struct json_object *points = out_get(replica, "points");
     int64_t newest = out_int(json_object_array_get_idx(points, out_length(points) - 1), "time_ms");
-    int64_t lost = now_ms() - out_int(point, "time_ms");
+    int64_t lost = realtime_ms() - out_int(point, "time_ms");
     char when[64], bytes[100], alive[100] = "", text[720];
     int rc;
 
-    if (now_ms() - newest < ALIVE_MS) {
+    if (realtime_ms() - newest < ALIVE_MS) {
         (void)snprintf(alive, sizeof alive, " That site was still sending data %s ago and may be up.",
-                       duration_text(now_ms() - newest).text);
+                       duration_text(realtime_ms() - newest).text);
     }
     format_local_time(out_int(point, "time_ms"), when, sizeof when);
     format_data_loss(replica, out_int(point, "time_ms"), newest, bytes, sizeof bytes);
@@ -467,7 +462,7 @@ static int start_failed_over_vm(struct failover *f, const char *name)
     }
     if (rc == 0) {
         cli_note(c, "%s: resumed at this site with its memory; downtime %.1f s", name,
-                 (double)(now_ms() - f->still_ms) / 1e3);
+                 (double)(realtime_ms() - f->still_ms) / 1e3);
     } else if (saved_state_restore_failed(c, name)) {
         cli_note(c,
                  "%s: the saved state cannot be restored at this site, so the VM boots as it would after a "

@@ -10,6 +10,7 @@
 #include "request/wait.h"
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "core/fence/fence.h"
 
 #include <inttypes.h>
@@ -259,14 +260,14 @@ static void explain_failed_test(struct cli *c, struct json_object *pairs, struct
 /* Whether it works, and how fast, is said at once. It is added all the same: the device may come later. */
 static void try_out(struct cli *c, struct json_object *pairs)
 {
-    int64_t begin_ms = client_now_ms(), took_ms;
+    int64_t begin_ms = monotonic_ms(), took_ms;
     struct batch b;
 
     batch_init(&b, c, "test fence device");
     (void)batch_send(&b, "fence test", c->arg[0], client_args("fence", c->arg[0], NULL));
     if (batch_finish(&b, false, NULL) != 0) {
         explain_failed_test(c, pairs, b.ops);
-    } else if ((took_ms = client_now_ms() - begin_ms) > SLOW_MS) {
+    } else if ((took_ms = monotonic_ms() - begin_ms) > SLOW_MS) {
         cli_note(c,
                  "%s took %" PRId64
                  " s to respond; fencing needs several requests, so a slow device delays failover%s",

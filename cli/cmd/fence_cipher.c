@@ -1,5 +1,6 @@
 #include "fence_cipher.h"
 
+#include <glib.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -31,7 +32,7 @@ static bool uses_lanplus(const char *agent, const char *lanplus)
     if (lanplus != NULL) {
         return fence_agent_value_is_true(lanplus);
     }
-    return strncmp(agent, "fence_ilo", strlen("fence_ilo")) == 0 || strcmp(agent, "fence_ipmilanplus") == 0;
+    return g_str_has_prefix(agent, "fence_ilo") || strcmp(agent, "fence_ipmilanplus") == 0;
 }
 
 bool fence_cipher_might_help(const char *agent, struct json_object *parameters, const char *node,

@@ -1,5 +1,6 @@
 #include "parameters.h"
 
+#include <glib.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -44,7 +45,7 @@ static int read_parameter_from_file(struct cli *c, const char *key, const char *
     if (text == NULL) {
         return RC_BAD_INPUT;
     }
-    skip = strncmp(text, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0 ? strlen(BYTE_ORDER_MARK) : 0;
+    skip = g_str_has_prefix(text, BYTE_ORDER_MARK) ? strlen(BYTE_ORDER_MARK) : 0;
     line = strcspn(text + skip, "\r\n");
     if (line == 0 || skip + line + strspn(text + skip + line, "\r\n") != len) {
         rc = cli_refuse(c, RC_BAD_INPUT, "the file must contain only the parameter's value, on a single line",

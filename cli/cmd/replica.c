@@ -8,6 +8,7 @@
 #include "request/advice.h"
 #include "request/client.h"
 #include "core/site/site.h"
+#include "common/clock.h"
 #include "common/guest_address.h"
 #include "common/rate_hours.h"
 #include "domain/domain.h"
@@ -22,11 +23,8 @@
 /* Formats the time elapsed since `moment_ms` (milliseconds since 1970). Returns "-" if that is 0. */
 static struct unit_text age_text(int64_t moment_ms)
 {
-    struct timespec now;
-    int64_t ms;
+    int64_t ms = realtime_ms() - moment_ms;
 
-    (void)clock_gettime(CLOCK_REALTIME, &now);
-    ms = (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000 - moment_ms;
     return moment_ms > 0 ? duration_text(ms > 0 ? ms : 0) : (struct unit_text){"-"};
 }
 

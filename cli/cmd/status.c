@@ -1,4 +1,5 @@
 /* status.c - the whole cluster at a glance: what is wrong stands first. */
+#include "common/clock.h"
 #include "changes.h"
 #include "cli.h"
 #include "request/client.h"
@@ -264,13 +265,13 @@ static int print_changes(struct cli *c)
     while (good && rc != RC_DENIED && !is_left(&ch, (int)ms)) {
         struct json_object *news = NULL, *args = json_object_new_object();
         struct err err = ERR_INIT;
-        int64_t before = client_now_ms();
+        int64_t before = monotonic_ms();
 
         if (ch.stamp != NULL) {
             put_json(args, "after", json_object_get(ch.stamp));
         }
         rc = client_call(c, "status news", args, &news, &err);
-        ms = (client_now_ms() - before) * CHANGES_SHARE;
+        ms = (monotonic_ms() - before) * CHANGES_SHARE;
         ms = ms < CHANGES_MS ? CHANGES_MS : ms > CHANGES_MS_MAX ? CHANGES_MS_MAX : ms;
         good = rc == 0 ? take_news(&ch, news) : take_error(&ch, &err);
         json_object_put(news);

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "common/clock.h"
 #include "host/ask.h"
 #include "cli.h"
 #include "request/client.h"
@@ -167,12 +168,12 @@ static unsigned poll_package_lists(const struct update *u, struct errs *errors)
 
 static int collect_package_lists_from_hosts(const struct update *u)
 {
-    int64_t until_ms = client_now_ms() + LIST_MS;
+    int64_t until_ms = monotonic_ms() + LIST_MS;
     struct errs all = {.n = 0};
     unsigned pending;
 
     while ((pending = poll_package_lists(u, &all)) > 0 && all.n == 0) {
-        if (client_now_ms() >= until_ms) {
+        if (monotonic_ms() >= until_ms) {
             return cli_refuse(u->c, RC_TIMED_OUT, NULL,
                               "cannot plan the update: timed out listing the packages");
         }
@@ -312,7 +313,7 @@ static int plan_and_run_update(struct update *u)
 static int run_rolling_update(struct cli *c)
 {
     const char *program = cli_value(c, "run");
-    struct update u = {.c = c, .list = client_now_ms(), .packages = json_object_new_object()};
+    struct update u = {.c = c, .list = monotonic_ms(), .packages = json_object_new_object()};
     uint32_t random;
     int rc = query_window(c, &u.start_ms, &u.until_ms);
 

@@ -18,6 +18,8 @@
 
 #include "cli.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/file_io.h"
 #include "common/free_space.h"
 #include "common/progress_line.h"
 #include "common/units.h"
@@ -181,10 +183,10 @@ static int create_output(struct upload *u, struct err *e)
 /* Sets *len to 0 at the end of the input. */
 static int read_chunk(struct upload *u, char *data, size_t *len, struct err *e)
 {
-    const int64_t until_ms = client_now_ms() + SILENT_MS;
+    const int64_t until_ms = monotonic_ms() + SILENT_MS;
     struct pollfd input = {.fd = u->input, .events = POLLIN};
 
-    while (!client_was_interrupted() && client_now_ms() < until_ms) {
+    while (!client_was_interrupted() && monotonic_ms() < until_ms) {
         ssize_t n = read(u->input, data, CHUNK);
 
         if (n >= 0) {
@@ -210,14 +212,10 @@ static int write_chunk(struct upload *u, const char *data, size_t len, struct er
 {
     const uint64_t before = u->done;
 
-    while (u->done < before + len) {
-        ssize_t n = write(u->output, data + (u->done - before), before + len - u->done);
-
-        if (n < 0 && errno != EINTR) {
-            return fail_to_write(u, e);
-        }
-        u->done += n > 0 ? (uint64_t)n : 0;
+    if (!file_write_all(u->output, data, len)) {
+        return fail_to_write(u, e);
     }
+    u->done += len;
     if (before / SYNC_BYTES == u->done / SYNC_BYTES) {
         return 0;
     }

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/clock.h"
 #include "cli.h"
 #include "core/network/vlan.h"
 #include "output/output.h"
@@ -83,7 +84,7 @@ static int check_online_nodes(struct cli *c)
  * is up. Returns NULL after an error. */
 static struct json_object *wait_for_bridges(struct cli *c, struct err *err)
 {
-    const int64_t until_ms = client_now_ms() + (c->timeout_ms >= 0 ? c->timeout_ms : READY_WAIT_MS);
+    const int64_t until_ms = monotonic_ms() + (c->timeout_ms >= 0 ? c->timeout_ms : READY_WAIT_MS);
 
     for (;; client_pause(c, POLL_MS)) {
         AUTO_JSON struct json_object *list = NULL;
@@ -98,7 +99,7 @@ static struct json_object *wait_for_bridges(struct cli *c, struct err *err)
             return NULL;
         }
         if (c->no_wait || out_length(out_get(vlan, "missing_on")) == 0 || !out_is_null(vlan, "error") ||
-            client_now_ms() >= until_ms) {
+            monotonic_ms() >= until_ms) {
             return json_object_get(vlan);
         }
     }

@@ -13,6 +13,7 @@
 #include "read_file.h"
 #include "request/wait.h"
 
+#include "common/clock.h"
 #include "domain/admit.h"
 #include "domain/qemu_disks.h"
 #include "request/definition_check.h"
@@ -186,14 +187,14 @@ static int put_import_options(struct cli *c, const struct addition *a, struct js
  */
 static struct json_object *fetch_vm_once_adopted(struct cli *c, const struct addition *a)
 {
-    int64_t until = client_now_ms() + (a->runs && !is_external_import(c) ? TAKE_OVER_MS : 0);
+    int64_t until = monotonic_ms() + (a->runs && !is_external_import(c) ? TAKE_OVER_MS : 0);
     struct json_object *vm = NULL;
     struct err err = ERR_INIT;
 
     for (;;) {
         int rc = client_call(c, "vm show", client_args("vm", a->name, NULL), &vm, &err);
 
-        if (rc != 0 || client_now_ms() >= until ||
+        if (rc != 0 || monotonic_ms() >= until ||
             (!out_is_null(vm, "node") && !out_bool(vm, "taking_over"))) {
             return vm;
         }

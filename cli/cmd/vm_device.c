@@ -1,5 +1,6 @@
 /* vm_device.c - `vm disk add|attach|remove`, `vm media insert|eject` and `vm nic add|remove`. */
 #include <errno.h>
+#include <glib.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -155,7 +156,7 @@ static const struct domain_disk *find_disk_in_same_pool(const struct domain *d, 
     char pool[NET_DISK_SIZE], other[NET_DISK_SIZE];
 
     for (size_t i = 0; i < d->n_disks && net_disk_derive_volume_source(image, pool); i++) {
-        if (strncmp(d->disks[i].source, "rbd:", strlen("rbd:")) == 0 &&
+        if (g_str_has_prefix(d->disks[i].source, "rbd:") &&
             net_disk_derive_volume_source(d->disks[i].source, other) && strcmp(pool, other) == 0) {
             return &d->disks[i];
         }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/clock.h"
 #include "cli.h"
 #include "output/output.h"
 #include "request/client.h"
@@ -33,7 +34,7 @@ static bool has_site_acknowledged(struct cli *c)
 
 static int rename_with_replica(struct cli *c, struct err *err)
 {
-    const int64_t until_ms = client_now_ms() + (c->timeout_ms >= 0 ? c->timeout_ms : SITE_WAIT_MS);
+    const int64_t until_ms = monotonic_ms() + (c->timeout_ms >= 0 ? c->timeout_ms : SITE_WAIT_MS);
     int rc = send_rename(c, c->arg[1], true, err);
 
     if (rc != 0) {
@@ -41,7 +42,7 @@ static int rename_with_replica(struct cli *c, struct err *err)
     }
     cli_note(c, "%s: waiting for the replica site to acknowledge the new name", c->arg[0]);
     client_catch_signal(SIGINT);
-    while (!client_was_interrupted() && client_now_ms() < until_ms && !has_site_acknowledged(c)) {
+    while (!client_was_interrupted() && monotonic_ms() < until_ms && !has_site_acknowledged(c)) {
         client_pause(c, POLL_MS);
     }
     rc = client_was_interrupted() ? err_set(err, RC_FAILED, "interrupted")

@@ -1,5 +1,6 @@
 #include "config/model.h"
 
+#include <glib.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -189,42 +190,37 @@ static void load_fields(struct json_object *o, const struct object_type *type, x
     }
 }
 
-/* As `fence add` would take it: refused only there, it would leave nodes without the device that they had. */
-static void check_fence(struct loader *l, const xmlNode *n, const char *agent, struct json_object *nodes,
-                        struct json_object *parameters)
+int config_check_fence(const char *agent, struct json_object *nodes, struct json_object *parameters,
+                       struct err *err)
 {
-    const char **node = calloc(out_length(nodes) + 1, sizeof *node);
-    struct err err = ERR_INIT;
-    struct event e; /* for its pairs */
+    g_autofree const char **node = g_new0(const char *, out_length(nodes) + 1);
+    CLEANUP(event_fini) struct event e; /* for its pairs */
 
-    if (node == NULL) {
-        abort();
-    }
+    event_init(&e, EV_CMD_FENCE_ADD);
     for (size_t i = 0; i < out_length(nodes); i++) {
         node[i] = text_at(nodes, i);
     }
-    event_init(&e, EV_CMD_FENCE_ADD);
     JSON_EACH(parameters, it)
     {
         (void)event_put(&e, json_object_iter_peek_name(&it),
                         json_object_get_string(json_object_iter_peek_value(&it)));
     }
-    if (fence_check(agent, node, (unsigned)out_length(nodes), e.kv, e.kvs, &err) != 0) {
-        fail_with(l, n, &err);
-    }
-    event_fini(&e);
-    free(node);
+    return fence_check(agent, node, (unsigned)out_length(nodes), e.kv, e.kvs, err);
 }
 
 static void finish_fence(struct loader *l, xmlNode *fence, struct json_object *o)
 {
+    struct err err = ERR_INIT;
     char level[24] = "1";
 
     if (!out_is_null(o, "level")) {
         (void)snprintf(level, sizeof level, "%ld", strtol(out_text(o, "level"), NULL, 10)); /* "01" is 1 */
     }
     put_text(o, "level", level);
-    check_fence(l, fence, out_text(o, "agent"), out_get(o, "nodes"), out_get(o, "parameters"));
+    /* If only `fence add` refused it, nodes would be left without the device that they had. */
+    if (config_check_fence(out_text(o, "agent"), out_get(o, "nodes"), out_get(o, "parameters"), &err) != 0) {
+        fail_with(l, fence, &err);
+    }
 }
 
 /* S8: `vm add` would refuse it, when `config apply` has taken others out to add them anew. */

@@ -82,6 +82,9 @@ struct config_file {
 /* Reads a file (file.c); config_file_fini() in any case. Returns 0, also if the file has faults, or the code
  * of a printed error. */
 int config_read(struct cli *c, const char *path, struct config_file *f);
+/* Checks a fence device as `fence add` does (S1, S3). */
+int config_check_fence(const char *agent, struct json_object *nodes, struct json_object *parameters,
+                       struct err *err);
 void config_file_fini(struct config_file *f);
 /* The model of a file without faults (owned by the caller); NULL with the errors printed. */
 struct json_object *config_from_file(struct cli *c, const char *path);

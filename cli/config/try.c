@@ -4,6 +4,7 @@
  */
 #include "config/diff.h"
 
+#include <glib.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -118,8 +119,7 @@ static void collect_nodes_in_zones(struct json_object *names, struct json_object
     {
         const char *key = json_object_iter_peek_name(&it), *name = key + strlen("node ");
 
-        if (strncmp(key, "node ", strlen("node ")) == 0 && out_length(names) <= NODES_MAX &&
-            !list_has(names, name)) {
+        if (g_str_has_prefix(key, "node ") && out_length(names) <= NODES_MAX && !list_has(names, name)) {
             append_text(names, name);
         }
     }

@@ -2,6 +2,7 @@
  */
 #include "config/diff.h"
 
+#include <glib.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -47,7 +48,7 @@ static void set_label(struct changes *d, const char *key, const char *from, cons
     put_json(args, "set", client_args("zone", to, NULL));
     if (name == NULL) {
         x = diff_change(d, '~', "witness", "zone", "quorum witness set", args);
-    } else if (strncmp(key, "node ", strlen("node ")) == 0) {
+    } else if (g_str_has_prefix(key, "node ")) {
         put_text(args, "node", name + 1);
         x = diff_change(d, '~', "node", name + 1, "node set", args);
     } else {
@@ -64,7 +65,7 @@ static bool keeps_label(const char *key, struct json_object *now, struct json_ob
     if (strcmp(key, "witness") == 0) {
         return json_object_equal(out_get(now, "witness"), out_get(wanted, "witness"));
     }
-    return strncmp(key, "volume ", strlen("volume ")) != 0 ||
+    return !g_str_has_prefix(key, "volume ") ||
            out_get(out_get(wanted, "volumes"), key + strlen("volume ")) != NULL;
 }
 

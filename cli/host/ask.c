@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/helper_reply.h"
 #include "common/process.h"
 #include "request/client.h"
@@ -159,7 +160,7 @@ void ask_hosts_in_parallel(const char *action, struct asked *asked, unsigned n, 
     unsigned open = 0;
 
     login_ssh_hosts(asked, n); /* first, so that typing a password does not count against the timeout */
-    until = client_now_ms() + timeout_ms;
+    until = monotonic_ms() + timeout_ms;
     for (unsigned i = 0; i < n; i++) {
         if (run == NULL || p == NULL) {
             (void)err_set(&asked[i].err, RC_NO_MEMORY, "out of memory");
@@ -172,7 +173,7 @@ void ask_hosts_in_parallel(const char *action, struct asked *asked, unsigned n, 
         p[i] = (struct pollfd){.fd = run[i].pid > 0 ? run[i].out : -1, .events = POLLIN};
         open += run[i].pid > 0;
     }
-    while (open > 0 && (left = until - client_now_ms()) > 0) {
+    while (open > 0 && (left = until - monotonic_ms()) > 0) {
         if (poll(p, n, (int)left) < 0 && errno != EINTR) {
             break;
         }

@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/file_io.h"
 #include "common/process.h"
 #include "request/client.h"
 #include "common/buf.h"
@@ -270,8 +271,7 @@ static int pass_text_as_file(const char *env_variable, const char *text)
     char path[40];
 
     (void)snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
-    if (fd >= 0 &&
-        (write(fd, text, strlen(text)) != (ssize_t)strlen(text) || setenv(env_variable, path, 1) != 0)) {
+    if (fd >= 0 && (!file_write_all(fd, text, strlen(text)) || setenv(env_variable, path, 1) != 0)) {
         (void)close(fd);
         return -1;
     }

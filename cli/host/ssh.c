@@ -1,8 +1,8 @@
 #include "ssh.h"
 
+#include "common/clock.h"
 #include "common/process.h"
 #include "output/output.h"
-#include "request/client.h"
 #include "common/rc.h"
 #include "read_file.h"
 #include "worker.h"
@@ -105,7 +105,7 @@ static void finish_login(struct login *l, const char *host, int64_t deadline_ms,
     int status = 0;
     pid_t ended;
 
-    while ((ended = waitpid(l->pid, &status, WNOHANG)) == 0 && client_now_ms() < deadline_ms) {
+    while ((ended = waitpid(l->pid, &status, WNOHANG)) == 0 && monotonic_ms() < deadline_ms) {
         (void)poll(NULL, 0, POLL_MS);
     }
     if (ended == 0) {
@@ -144,7 +144,7 @@ static bool has_terminal(void)
 void ssh_login(const char *const *hosts, unsigned n, struct err *error_per_host)
 {
     struct login *l = calloc(n, sizeof *l);
-    int64_t until = client_now_ms() + LOGIN_MS;
+    int64_t until = monotonic_ms() + LOGIN_MS;
     int rc;
 
     for (unsigned i = 0; i < n; i++) {
@@ -165,7 +165,7 @@ void ssh_login(const char *const *hosts, unsigned n, struct err *error_per_host)
     }
     for (unsigned i = 0; l != NULL && i < n; i++) {
         if (error_per_host[i].rc == RC_DENIED && has_terminal() && start_login(&l[i], hosts[i], true) == 0) {
-            finish_login(&l[i], hosts[i], client_now_ms() + TYPING_MS, &error_per_host[i]);
+            finish_login(&l[i], hosts[i], monotonic_ms() + TYPING_MS, &error_per_host[i]);
         }
     }
     free(l);

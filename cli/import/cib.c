@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/err.h"
+#include "common/file_io.h"
 #include "common/rc.h"
 #include "domain/xml_read.h"
 
@@ -117,34 +118,6 @@ struct json_object *cib_hash_table_to_json(GHashTable *table)
 }
 
 /* ---- reading the input ---- */
-
-/* Returns all of standard input, NUL-terminated, or NULL if it cannot be read or is too long. */
-static char *read_all_stdin(size_t *len)
-{
-    size_t size = 1u << 16;
-    char *text = malloc(size + 1), *more;
-    ssize_t n = 1;
-
-    *len = 0;
-    while (text != NULL && n > 0 && *len <= TEXT_MAX) {
-        if (*len == size) {
-            size *= 2;
-            more = realloc(text, size + 1);
-            if (more == NULL) {
-                break;
-            }
-            text = more;
-        }
-        n = read(STDIN_FILENO, text + *len, size - *len);
-        *len += n > 0 ? (size_t)n : 0;
-    }
-    if (text == NULL || n != 0) {
-        free(text);
-        return NULL;
-    }
-    text[*len] = '\0';
-    return text;
-}
 
 /* Decompresses bzip2 data, which Pacemaker uses for its saved scheduler inputs. Frees `packed`. */
 static char *decompress_bzip2(char *packed, size_t *len, struct err *err)
@@ -323,11 +296,16 @@ int main(void)
 {
     struct json_object *answer = json_object_new_object(), *facts = NULL, *error;
     struct err err = ERR_INIT;
+    struct buf input = BUF_INIT;
     size_t len;
     char *text;
 
     (void)alarm(DEADLINE_S);
-    text = read_all_stdin(&len);
+    if (!file_read_bounded(STDIN_FILENO, TEXT_MAX, &input) || input.len > TEXT_MAX) {
+        buf_fini(&input);
+    }
+    text = (char *)input.data;
+    len = input.len;
     if (text == NULL) {
         (void)err_set(&err, RC_BAD_INPUT, "the file cannot be read, or is larger than 256 MiB");
     } else if (len > 3 && memcmp(text, "BZh", 3) == 0) {

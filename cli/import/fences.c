@@ -217,32 +217,6 @@ static bool is_device_valid_in_config_file(const char *agent, struct json_object
     return err->rc == 0;
 }
 
-/* Checks the device as `fence add` does (S1, S3). */
-static bool device_passes_fence_add_checks(const char *agent, struct json_object *nodes,
-                                           struct json_object *parameters, struct err *err)
-{
-    const char **node = calloc(out_length(nodes) + 1, sizeof *node);
-    struct event e;
-    int rc;
-
-    if (node == NULL) {
-        abort();
-    }
-    for (size_t i = 0; i < out_length(nodes); i++) {
-        node[i] = text_at(nodes, i);
-    }
-    event_init(&e, EV_CMD_FENCE_ADD);
-    JSON_EACH(parameters, it)
-    {
-        (void)event_put(&e, json_object_iter_peek_name(&it),
-                        json_object_get_string(json_object_iter_peek_value(&it)));
-    }
-    rc = fence_check(agent, node, (unsigned)out_length(nodes), e.kv, e.kvs, err);
-    event_fini(&e);
-    free(node);
-    return rc == 0;
-}
-
 static void add_fence_device_to_model(struct import *im, const char *device_id, const char *agent, int level,
                                       struct json_object *nodes, struct json_object *parameters)
 {
@@ -252,7 +226,7 @@ static void add_fence_device_to_model(struct import *im, const char *device_id, 
     char name[64], text[16];
 
     if (!is_device_valid_in_config_file(agent, own, &err) ||
-        !device_passes_fence_add_checks(agent, nodes, own, &err)) {
+        config_check_fence(agent, nodes, own, &err) != 0) {
         import_add_remark(im, REMARK_LEFT_OUT, device_id, err.hint[0] != '\0' ? err.hint : NULL, "%s",
                           err.msg);
         json_object_put(own);

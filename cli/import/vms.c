@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glib.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -326,7 +327,7 @@ static const char *find_vm_exclusive_volume(struct import *im, const struct doma
     {
         (void)snprintf(prefix, sizeof prefix, VOLUME_DIR "/%s/", json_object_iter_peek_name(&it));
         for (unsigned i = 0; i < d->disks; i++) {
-            if (strncmp(d->disk[i].path, prefix, strlen(prefix)) == 0) {
+            if (g_str_has_prefix(d->disk[i].path, prefix)) {
                 return json_object_iter_peek_name(&it);
             }
         }

@@ -1,6 +1,7 @@
 /* volumes.c - creates volumes for the storage that holds the imported VMs' disks. */
 #include "import.h"
 
+#include <glib.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -175,7 +176,7 @@ static size_t device_directory_length(const char *path, const char **remedy)
 {
     const char *slash = strchr(path + (strncmp(path, "/dev/disk/", 10) == 0 ? 10 : 5), '/');
 
-    if (strncmp(path, DRBD_BY_RES, strlen(DRBD_BY_RES)) == 0) {
+    if (g_str_has_prefix(path, DRBD_BY_RES)) {
         return strlen(DRBD_BY_RES) - 1;
     }
     if (strncmp(path, "/dev/drbd", 9) == 0) {

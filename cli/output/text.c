@@ -1,9 +1,11 @@
 /* text.c - reads members of JSON documents, and formats them as text. */
 #include "output/output.h"
 
+#include "common/clock.h"
 #include "common/rate.h"
 #include "common/units.h"
 
+#include <glib.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -109,30 +111,11 @@ const char *out_clean(const char *text)
 }
 
 /* Returns the length of the UTF-8 character here, or 0 if it is invalid in UTF-8 or XML. */
-static size_t measure_character(const unsigned char *at)
+static size_t measure_character(const char *at)
 {
-    static const uint32_t lowest[] = {0, 0, 0x80, 0x800, 0x10000};
-    size_t length = 0;
-    uint32_t code;
+    const gunichar code = g_utf8_get_char_validated(at, -1);
 
-    while (length < 5 && (at[0] & 0x80 >> length) != 0) {
-        length++;
-    }
-    if (length < 2 || length > 4) {
-        return length == 0;
-    }
-    code = at[0] & 0x7fu >> length;
-    for (size_t i = 1; i < length; i++) {
-        if ((at[i] & 0xc0) != 0x80) {
-            return 0;
-        }
-        code = code << 6 | (at[i] & 0x3fu);
-    }
-    if (code < lowest[length] || code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff) ||
-        (code | 1) == 0xffff) {
-        return 0;
-    }
-    return length;
+    return g_unichar_validate(code) && (code | 1) != 0xffff ? (size_t)g_unichar_to_utf8(code, NULL) : 0;
 }
 
 const char *out_utf8(const char *text)
@@ -140,7 +123,7 @@ const char *out_utf8(const char *text)
     char *copy = NULL;
 
     for (size_t i = 0; text[i] != '\0';) {
-        const size_t length = measure_character((const unsigned char *)text + i);
+        const size_t length = measure_character(text + i);
 
         if (length == 0 && copy == NULL) {
             copy = memcpy(allocate_temporary_string(strlen(text) + 1), text, strlen(text) + 1);
@@ -171,11 +154,6 @@ const char *out_join(struct json_object *list)
     return out_clean(out);
 }
 
-static bool ends_with(const char *text, const char *end)
-{
-    return strlen(text) >= strlen(end) && strcmp(text + strlen(text) - strlen(end), end) == 0;
-}
-
 const char *out_setting(const char *key, const char *value)
 {
     char *end, *out;
@@ -185,9 +163,9 @@ const char *out_setting(const char *key, const char *value)
     if (*end != '\0' || n <= 0 || n > UINT32_MAX) {
         return value;
     }
-    if (ends_with(key, "_ms") && n >= 1000) {
+    if (g_str_has_suffix(key, "_ms") && n >= 1000) {
         t = duration_text(n);
-    } else if (ends_with(key, "_mib") && n >= 1024) {
+    } else if (g_str_has_suffix(key, "_mib") && n >= 1024) {
         t = mib_text((uint64_t)n);
     } else if (strcmp(key, "storage_limit") == 0) {
         rate_text((uint64_t)n, t.text, sizeof t.text);
@@ -229,12 +207,9 @@ const char *out_when(const char *text)
 
 const char *out_lasted(const char *from, const char *to)
 {
-    struct timespec now;
-    int64_t ms;
+    int64_t ms = (to ? out_time_ms(to) : realtime_ms()) - out_time_ms(from);
     char *out = allocate_temporary_string(40);
 
-    (void)clock_gettime(CLOCK_REALTIME, &now);
-    ms = (to ? out_time_ms(to) : (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000) - out_time_ms(from);
     if (ms < 0 || out_time_ms(from) == 0) {
         return "-";
     }

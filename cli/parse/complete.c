@@ -7,6 +7,7 @@
 #include "request/names.h"
 #include "output/output.h"
 
+#include <glib.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -16,7 +17,7 @@ static void print_completion_if_prefix_matches(const char *word, const char *typ
     char full[128];
 
     (void)snprintf(full, sizeof full, "%s%s", leading_dashes, word);
-    if (strncmp(full, typed_prefix, strlen(typed_prefix)) == 0) {
+    if (g_str_has_prefix(full, typed_prefix)) {
         printf("%s\n", full);
     }
 }

@@ -4,6 +4,7 @@
 
 #include <assert.h>
 #include <ctype.h>
+#include <glib.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -110,17 +111,6 @@ void help_level(const struct command *m, char *out, size_t size)
     append_format(out, size, ".");
 }
 
-/* Returns the number of characters in `len` bytes of UTF-8. */
-static size_t utf8_width(const char *text, size_t len)
-{
-    size_t shown = 0;
-
-    for (size_t i = 0; i < len; i++) {
-        shown += ((unsigned char)text[i] & 0xc0) != 0x80;
-    }
-    return shown;
-}
-
 /* Prints the first paragraph of `text`, word-wrapped. The cursor is at `current_column`, and further lines
  * begin at `indent`. Each line but the last ends with `continuation_suffix`. Returns a pointer to the
  * paragraph's end in `text`. */
@@ -128,7 +118,7 @@ static const char *print_wrapped(const char *text, size_t indent, size_t current
                                  const char *continuation_suffix)
 {
     for (bool first = true; *text != '\0' && *text != '\n'; first = false) {
-        size_t word = strcspn(text, " \n"), shown = utf8_width(text, word);
+        size_t word = strcspn(text, " \n"), shown = (size_t)g_utf8_strlen(text, (gssize)word);
 
         if (!first && current_column + 1 + shown + strlen(continuation_suffix) > COLUMNS) {
             printf("%s\n%*s", continuation_suffix, (int)indent, "");
@@ -147,7 +137,7 @@ static const char *print_wrapped(const char *text, size_t indent, size_t current
 
 static void print_help_entry(const char *label, const char *description, size_t indent)
 {
-    size_t column = 2 + utf8_width(label, strlen(label));
+    size_t column = 2 + (size_t)g_utf8_strlen(label, -1);
 
     printf("  %s", label);
     if (column + 2 > indent) {
@@ -301,7 +291,7 @@ void help_subcommands(const struct command *first, unsigned n)
 static void print_command_details(const char *text)
 {
     while (text != NULL && *text != '\0') {
-        bool example = strncmp(text, "clusterctl ", strlen("clusterctl ")) == 0;
+        bool example = g_str_has_prefix(text, "clusterctl ");
 
         printf("\n%s", example ? "  " : "");
         text = example ? print_wrapped(text, 6, 2, " \\") : print_wrapped(text, 0, 0, "");

@@ -3,6 +3,7 @@
 #include "core/options.h"
 
 #include <ctype.h>
+#include <glib.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -25,7 +26,7 @@ static void print_troff_escaped_text(const char *text)
             printf("\\(ga");
         } else if (*text == '\\') {
             printf("\\e");
-        } else if (strncmp(text, "…", strlen("…")) == 0) {
+        } else if (g_str_has_prefix(text, "…")) {
             printf("...");
             text += strlen("…") - 1;
         } else {

@@ -6,6 +6,7 @@
 #include "recoveries/old_rows.h"
 
 #include <ctype.h>
+#include <glib.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -647,7 +648,7 @@ void recoveries_add_waiting_vm(struct recoveries *r, const char *vm, const char 
     if (p != NULL) {
         p->state = p->state == RECOVERED_FAILED ? p->state : RECOVERED_WAITING;
         /* A VM with priority=none is never restarted automatically. */
-        p->closed = strncmp(wait_reason, NO_RESTART, strlen(NO_RESTART)) == 0;
+        p->closed = g_str_has_prefix(wait_reason, NO_RESTART);
         copy_without_rule_citations(p->error, sizeof p->error, wait_reason);
     }
 }

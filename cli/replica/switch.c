@@ -7,6 +7,7 @@
 #include "output/output.h"
 #include "request/query.h"
 #include "received.h"
+#include "common/clock.h"
 #include "common/units.h"
 
 /* Time limit for one action of `replicas`, which might first have to write received changes into the disk
@@ -21,14 +22,14 @@
 int switch_run_action_retry_if_busy(struct cli *c, const char *action, struct json_object *request,
                                     struct json_object **result, struct err *err)
 {
-    int64_t until = client_now_ms() + BUSY_MS;
+    int64_t until = monotonic_ms() + BUSY_MS;
     int rc;
 
     do {
         *err = (struct err)ERR_INIT;
         rc = replicas_run_local_action(
             action, request, strcmp(action, "take-over") == 0 ? TAKE_OVER_MS : CALL_MS, result, err);
-    } while (rc == RC_BUSY && client_now_ms() < until && (client_pause(c, BEAT_MS), true));
+    } while (rc == RC_BUSY && monotonic_ms() < until && (client_pause(c, BEAT_MS), true));
     return rc;
 }
 
@@ -70,7 +71,7 @@ static int check_handover_reply(struct handover_request *a, struct json_object *
                                 struct switch_handover *out)
 {
     const char *state = out_text(answer, "state"), *said = out_text(answer, "said");
-    int64_t now = client_now_ms();
+    int64_t now = monotonic_ms();
 
     if (out_int(answer, "said_ms") != a->said_ms) {
         a->said_ms = out_int(answer, "said_ms");
@@ -180,7 +181,7 @@ int switch_request_vm_handover(struct cli *c, struct json_object *replica, struc
     a.request = client_args("folder", out_text(replica, "folder"), NULL);
     put_bool(a.request, "memory", cli_flag(c, "live"));
     put_bool(a.request, "precopy", cli_flag(c, "pre-copy"));
-    a.begun = client_now_ms();
+    a.begun = monotonic_ms();
     rc = switch_run_action_retry_if_busy(c, "wish", a.request, &answer, &err);
     if (rc != 0) {
         rc = cli_fail(c, &err, "cannot ask the primary site to hand over VM '%s'", a.name);

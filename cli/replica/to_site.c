@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "request/client.h"
+#include "common/clock.h"
 #include "common/units.h"
 #include "output/output.h"
 #include "request/query.h"
@@ -201,7 +202,7 @@ static bool replica_state_is(const struct site_move *l, const char *state)
 static int await_site_migration_outcome(const struct site_move *l, struct json_object **result,
                                         struct err *err)
 {
-    int64_t until = client_now_ms() + OUTCOME_MS;
+    int64_t until = monotonic_ms() + OUTCOME_MS;
     bool leaving;
 
     client_pause(l->c, POLL_MS);
@@ -210,7 +211,7 @@ static int await_site_migration_outcome(const struct site_move *l, struct json_o
         cli_note(l->c, "%s: %s; waiting for site '%s' to report whether it has taken over the VM", l->name,
                  err->msg, l->site);
     }
-    while (leaving && client_now_ms() < until) {
+    while (leaving && monotonic_ms() < until) {
         client_pause(l->c, POLL_MS);
         leaving = replica_state_is(l, "leaving");
     }

@@ -3,7 +3,6 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdarg.h>
-#include <time.h>
 
 #include "common/call.h"
 #include "names.h"
@@ -24,14 +23,6 @@ int client_call(struct cli *c, const char *command, struct json_object *args, st
         names_add_hint_to_error(c, err);
     }
     return rc;
-}
-
-int64_t client_now_ms(void)
-{
-    struct timespec t;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &t);
-    return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
 }
 
 static volatile sig_atomic_t interrupted;

@@ -16,8 +16,6 @@ int client_call(struct cli *c, const char *command, struct json_object *args, st
 void client_pause(struct cli *c, int ms);
 /* Gives up its place; for who waits by itself. */
 void client_rest(struct cli *c);
-/* Of a clock that nobody sets. */
-int64_t client_now_ms(void);
 /* From now on, this signal only interrupts the current wait, and makes client_was_interrupted() true. */
 void client_catch_signal(int number);
 bool client_was_interrupted(void);

@@ -5,8 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client.h"
 #include "common/agent_protocol.h"
+#include "common/clock.h"
 #include "common/units.h"
 #include "output/output.h"
 
@@ -186,7 +186,7 @@ static void print_state_change(struct progress *p, struct json_object *op, const
 static void print_message_once(struct progress *p, const char *indent, const char *subject, const char *label,
                                const char *text, int64_t delay_ms)
 {
-    int64_t now = client_now_ms(), since;
+    int64_t now = monotonic_ms(), since;
     char key[600];
 
     (void)snprintf(key, sizeof key, "%.64s %s: %.500s", subject, label, text);
@@ -312,7 +312,7 @@ static struct json_object *operation_to_draw(struct json_object *op)
 /* Without a bar, periodically prints a line with the progress of a long copy. */
 static void print_copy_progress(struct progress *p, struct json_object *op)
 {
-    int64_t now = client_now_ms();
+    int64_t now = monotonic_ms();
     char what[256], copied[128];
 
     p->told_ms = p->told_ms == 0 ? now : p->told_ms;

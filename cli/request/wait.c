@@ -1,6 +1,7 @@
 #include "wait.h"
 
 #include <errno.h>
+#include <glib.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,6 +11,7 @@
 
 #include "client.h"
 #include "common/call.h"
+#include "common/clock.h"
 #include "common/ipc.h"
 #include "names.h"
 #include "outcome.h"
@@ -114,8 +116,8 @@ static int query_tolerating_daemon_restart(struct watch *w, const char *command,
     int rc = client_call(w->b->c, command, args, result, err);
 
     if (rc == RC_UNREACHABLE || rc == RC_TIMED_OUT) {
-        w->lost_ms = w->lost_ms ? w->lost_ms : client_now_ms();
-        return client_now_ms() - w->lost_ms < LOST_MAX_MS ? 0 : rc;
+        w->lost_ms = w->lost_ms ? w->lost_ms : monotonic_ms();
+        return monotonic_ms() - w->lost_ms < LOST_MAX_MS ? 0 : rc;
     }
     w->lost_ms = 0;
     return rc;
@@ -284,8 +286,7 @@ static bool can_obtain_confirmation(const struct batch *b)
  */
 static bool confirm_moving_vm_by_restart(struct batch *b, const struct err *refusal)
 {
-    if (strncmp(refusal->hint, IPC_RESTART_HINT, strlen(IPC_RESTART_HINT)) != 0 || b->c->yes ||
-        !can_obtain_confirmation(b)) {
+    if (!g_str_has_prefix(refusal->hint, IPC_RESTART_HINT) || b->c->yes || !can_obtain_confirmation(b)) {
         return false;
     }
     return cli_confirm(
@@ -388,10 +389,10 @@ unsigned batch_send_group(struct batch *b, struct batch_request *r, unsigned n)
     unsigned sent = 0;
 
     n = geteuid() != 0 && n > USER_GROUP_MAX ? USER_GROUP_MAX : n;
-    if (n > 1 && !interrupted && client_now_ms() >= b->watch->groups_ms) {
+    if (n > 1 && !interrupted && monotonic_ms() >= b->watch->groups_ms) {
         record_sent_requests(b, n);
         sent = send_request_group(b, r, n, &err);
-        b->watch->groups_ms = sent < n ? client_now_ms() + GROUPS_PAUSE_MS : 0;
+        b->watch->groups_ms = sent < n ? monotonic_ms() + GROUPS_PAUSE_MS : 0;
     }
     for (unsigned i = 0; i < sent; i++) {
         AUTO_JSON struct json_object *result = NULL;
@@ -424,10 +425,10 @@ static int resend_refused_requests(struct watch *w, struct err *err)
     struct json_object *entries = b->later, *result = NULL, *vms;
     int rc;
 
-    if (out_length(entries) == 0 || client_now_ms() < w->again_ms) {
+    if (out_length(entries) == 0 || monotonic_ms() < w->again_ms) {
         return 0;
     }
-    w->again_ms = client_now_ms() + AGAIN_MS;
+    w->again_ms = monotonic_ms() + AGAIN_MS;
     rc = query_tolerating_daemon_restart(w, "vm list", NULL, &result, err);
     if (result == NULL) {
         return rc;
@@ -488,7 +489,7 @@ static int report_stopped_waiting(struct watch *w, const char *why)
  * operation. */
 static int poll_interval_ms(const struct watch *w)
 {
-    int64_t ms = (client_now_ms() - w->begin_ms) / 40;
+    int64_t ms = (monotonic_ms() - w->begin_ms) / 40;
 
     return (int)(ms < POLL_MIN_MS ? POLL_MIN_MS : ms > POLL_MAX_MS ? POLL_MAX_MS : ms);
 }
@@ -500,7 +501,7 @@ static int watch_operations(struct watch *w)
     int rc;
 
     for (;;) {
-        bool last = interrupted || (w->deadline_ms >= 0 && client_now_ms() >= w->deadline_ms);
+        bool last = interrupted || (w->deadline_ms >= 0 && monotonic_ms() >= w->deadline_ms);
 
         rc = resend_refused_requests(w, &err);
         rc = rc != 0 ? rc : poll_operations(w, last ? SIZE_MAX : POLLED_MAX, &running, &err);
@@ -566,7 +567,7 @@ int batch_finish(struct batch *b, bool several, struct json_object *extra)
     struct watch *w = b->watch;
 
     close_group_send_connections(w);
-    w->begin_ms = client_now_ms();
+    w->begin_ms = monotonic_ms();
     w->deadline_ms = b->c->timeout_ms < 0 ? -1 : w->begin_ms + b->c->timeout_ms;
     if (b->c->no_wait) {
         outcome_print_submitted(b);

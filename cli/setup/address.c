@@ -1,6 +1,7 @@
 #include "address.h"
 
 #include "request/client.h"
+#include "common/clock.h"
 #include "common/cluster_address.h"
 #include "output/output.h"
 #include "request/query.h"
@@ -105,7 +106,7 @@ static int wait_until_address_assigned(struct cli *c, int64_t deadline_ms)
             return 0;
         }
         client_pause(c, POLL_MS);
-    } while (client_now_ms() < deadline_ms);
+    } while (monotonic_ms() < deadline_ms);
     return cli_refuse(c, RC_TIMED_OUT, "check the address: clusterctl status",
                       "timed out: the cluster is running, but no node holds its address yet");
 }
@@ -121,5 +122,5 @@ int setup_address_set_and_wait_until_held(struct cli *c)
     }
     (void)cluster_address_parse(given, address, NULL);
     rc = set_cluster_address_option(c, given);
-    return rc != 0 || address[0] == '\0' ? rc : wait_until_address_assigned(c, client_now_ms() + WAIT_MS);
+    return rc != 0 || address[0] == '\0' ? rc : wait_until_address_assigned(c, monotonic_ms() + WAIT_MS);
 }

@@ -5,6 +5,7 @@
 
 #include "host/ask.h"
 #include "request/client.h"
+#include "common/clock.h"
 #include "common/units.h"
 #include "output/output.h"
 #include "validate/cluster.h"
@@ -83,12 +84,12 @@ static bool read_watchdog_reset_wait_times(struct forecast *f, struct cli *c, co
 void forecast_init(struct forecast *f, struct cli *c, const struct inspection *in)
 {
     AUTO_JSON struct json_object *answer = NULL;
-    int64_t until = client_now_ms() + ARMING_MS, no_quorum_ms;
+    int64_t until = monotonic_ms() + ARMING_MS, no_quorum_ms;
 
     *f = (struct forecast){.quorum = {.holds = true}};
     read_corosync_timeouts(f);
     find_slowest_power_fence_device(f, c);
-    while (!read_watchdog_reset_wait_times(f, c, in) && client_now_ms() < until) {
+    while (!read_watchdog_reset_wait_times(f, c, in) && monotonic_ms() < until) {
         client_pause(c, POLL_MS);
     }
     (void)client_call(c, "option list", NULL, &answer, NULL);

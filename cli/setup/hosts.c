@@ -1,6 +1,7 @@
 /* hosts.c - validates and configures the hosts of a cluster setup, and waits for them to join. */
 #include "setup.h"
 
+#include "common/clock.h"
 #include "advice.h"
 #include "host/ask.h"
 #include "request/client.h"
@@ -206,7 +207,7 @@ static bool needs_cluster_create_command(const struct setup_plan *plan, struct j
 
 int setup_wait_for_nodes_and_quorum(struct cli *c, const struct setup_plan *plan, struct json_object **quorum)
 {
-    int64_t begin = client_now_ms(), until = begin + (c->timeout_ms >= 0 ? c->timeout_ms : WAIT_MS);
+    int64_t begin = monotonic_ms(), until = begin + (c->timeout_ms >= 0 ? c->timeout_ms : WAIT_MS);
     bool created = false;
     struct err err = ERR_INIT;
     char names[512] = "";
@@ -219,13 +220,13 @@ int setup_wait_for_nodes_and_quorum(struct cli *c, const struct setup_plan *plan
             list_absent_nodes(plan, *quorum, names, sizeof names) == 0 && out_bool(*quorum, "quorate")) {
             return 0;
         }
-        if (!created && client_now_ms() - begin > ALONE_MS && needs_cluster_create_command(plan, *quorum)) {
+        if (!created && monotonic_ms() - begin > ALONE_MS && needs_cluster_create_command(plan, *quorum)) {
             AUTO_JSON struct json_object *answer = NULL;
 
             created = client_call(c, "cluster create", NULL, &answer, &err) == 0;
         }
         client_pause(c, POLL_MS);
-    } while (client_now_ms() < until);
+    } while (monotonic_ms() < until);
     if (*quorum == NULL) {
         return cli_fail(c, &err, "the hosts are configured, but clusterd is not responding on this host");
     }
@@ -242,7 +243,7 @@ int setup_wait_for_nodes_and_quorum(struct cli *c, const struct setup_plan *plan
 
 void setup_wait_for_feature_level(struct cli *c, unsigned level)
 {
-    for (int64_t until = client_now_ms() + LEVEL_MS; client_now_ms() < until; client_pause(c, POLL_MS)) {
+    for (int64_t until = monotonic_ms() + LEVEL_MS; monotonic_ms() < until; client_pause(c, POLL_MS)) {
         AUTO_JSON struct json_object *quorum = NULL;
 
         if (client_call(c, "quorum", NULL, &quorum, NULL) == 0 && out_int(quorum, "feature_level") >= level) {

@@ -1,6 +1,7 @@
 /* join.c - `cluster join`: adds a host to a running cluster as a node, then configures the host. */
 #include "setup.h"
 
+#include "common/clock.h"
 #include "host/ask.h"
 #include "request/client.h"
 #include "output/output.h"
@@ -39,7 +40,7 @@ static bool node_is_cluster_member(struct cli *c, const char *name)
 static int add_node_to_cluster_and_wait(struct cli *c, const struct setup_plan *plan)
 {
     const struct setup_node *new = &plan->node[plan->nodes - 1];
-    int64_t until = client_now_ms() + MEMBER_MS;
+    int64_t until = monotonic_ms() + MEMBER_MS;
     struct json_object *result = NULL;
     struct err err = ERR_INIT;
     char address[SETUP_LINKS * sizeof new->address[0]] = "";
@@ -58,7 +59,7 @@ static int add_node_to_cluster_and_wait(struct cli *c, const struct setup_plan *
         return cli_fail(c, &err, "cannot add node '%s'", new->name);
     }
     while (!node_is_cluster_member(c, new->name)) {
-        if (client_now_ms() >= until) {
+        if (monotonic_ms() >= until) {
             return cli_refuse(
                 c, RC_TIMED_OUT, "check for problems (clusterctl status), then repeat the command",
                 "timed out waiting for all nodes to add '%s' to their corosync.conf", new->name);

@@ -5,6 +5,7 @@
  */
 #include <stdio.h>
 
+#include "common/clock.h"
 #include "host/ask.h"
 #include "link_plan.h"
 #include "output/output.h"
@@ -166,9 +167,9 @@ static int reconfigure(struct change *ch, bool all_timers)
     if (draft_files(ch, all_timers) != 0 || write_files(ch, false) != 0 || reload_corosync(ch) != 0) {
         return ch->err.rc;
     }
-    until = client_now_ms() + (ch->cli->timeout_ms >= 0 ? ch->cli->timeout_ms : CONNECT_MS);
+    until = monotonic_ms() + (ch->cli->timeout_ms >= 0 ? ch->cli->timeout_ms : CONNECT_MS);
     while (verify_hosts(ch, all_timers) != 0) {
-        if (client_now_ms() >= until) {
+        if (monotonic_ms() >= until) {
             return ch->err.rc;
         }
         client_pause(ch->cli, POLL_MS);

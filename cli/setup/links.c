@@ -1,10 +1,10 @@
 #include "links.h"
 
 #include "common/rc.h"
+#include "common/subnet.h"
 #include "output/output.h"
 #include "validate/ring.h"
 
-#include <arpa/inet.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,25 +13,15 @@
 #define HEARTBEAT_RANK 8
 
 struct network {
-    int family;
-    uint8_t bytes[16];
-    unsigned prefix;
+    struct subnet subnet;
     unsigned rank; /* networks with a higher rank become corosync's first links */
 };
 
-static bool parse_ip_address(const char *text, struct network *out)
+/* `facts` describes one address of a host. */
+static bool parse_network_of_address(struct json_object *facts, struct network *out)
 {
-    memset(out->bytes, 0, sizeof out->bytes);
-    out->family = strchr(text, ':') != NULL ? AF_INET6 : AF_INET;
-    return inet_pton(out->family, text, out->bytes) == 1;
-}
-
-static bool network_contains(const struct network *n, const struct network *address)
-{
-    unsigned whole = n->prefix / 8, rest = n->prefix % 8;
-
-    return n->family == address->family && memcmp(n->bytes, address->bytes, whole) == 0 &&
-           (rest == 0 || (n->bytes[whole] ^ address->bytes[whole]) >> (8 - rest) == 0);
+    return subnet_parse(cli_format("%s/%s", out_text(facts, "address"), out_text(facts, "prefix")).text,
+                        &out->subnet);
 }
 
 static struct json_object *host_addresses(const struct inspected *host)
@@ -43,12 +33,11 @@ static struct json_object *host_addresses(const struct inspected *host)
 static const char *host_address_in_network(const struct inspected *host, const struct network *n)
 {
     struct json_object *list = host_addresses(host);
-    struct network a;
 
     for (size_t i = 0; i < out_length(list); i++) {
         const char *text = out_text(json_object_array_get_idx(list, i), "address");
 
-        if (parse_ip_address(text, &a) && network_contains(n, &a)) {
+        if (subnet_contains_text(&n->subnet, text)) {
             return text;
         }
     }
@@ -79,17 +68,14 @@ static bool connects_all_hosts(const struct network *n, const struct inspection 
 static unsigned rank_network_as_first_link(const struct network *n, struct json_object *local_address_facts,
                                            const struct inspection *in)
 {
-    struct network reached;
-
     for (unsigned i = 0; i < in->hosts; i++) {
         struct json_object *facts = judge_get_host_topic_facts(&in->host[i], "membership");
 
-        if (!out_is_null(facts, "reached_at") && parse_ip_address(out_text(facts, "reached_at"), &reached) &&
-            network_contains(n, &reached)) {
+        if (subnet_contains_text(&n->subnet, out_text(facts, "reached_at"))) {
             return 3;
         }
     }
-    return out_bool(local_address_facts, "default_route") ? 2 : n->family == AF_INET;
+    return out_bool(local_address_facts, "default_route") ? 2 : !n->subnet.six;
 }
 
 /* Whether the interface is a host-internal bridge for VMs or containers, which other hosts cannot reach. */
@@ -118,10 +104,10 @@ static int compare_networks_by_rank(const void *a, const void *b)
     return (int)((const struct network *)b)->rank - (int)((const struct network *)a)->rank;
 }
 
-static bool network_is_in_list(const struct network *list, unsigned n, const struct network *network)
+static bool address_is_in_list(const struct network *list, unsigned n, const char *address)
 {
     for (unsigned i = 0; i < n; i++) {
-        if (network_contains(&list[i], network)) {
+        if (subnet_contains_text(&list[i].subnet, address)) {
             return true;
         }
     }
@@ -164,11 +150,8 @@ static unsigned choose_best_networks_shared_by_hosts(const struct inspection *in
         struct json_object *a = json_object_array_get_idx(list, i);
         struct network *new = &out[n];
 
-        new->prefix = (unsigned)out_int(a, "prefix");
-        if (parse_ip_address(out_text(a, "address"), new) &&
-            new->prefix <= (new->family == AF_INET ? 32 : 128) &&
-            !is_internal_bridge(out_text(a, "interface")) && !network_is_in_list(out, n, new) &&
-            connects_all_hosts(new, in)) {
+        if (parse_network_of_address(a, new) && !is_internal_bridge(out_text(a, "interface")) &&
+            !address_is_in_list(out, n, out_text(a, "address")) && connects_all_hosts(new, in)) {
             new->rank = rank_address_by_network_role(out_text(a, "address"), in) +
                         rank_network_as_first_link(new, a, in);
             n++;
@@ -183,23 +166,13 @@ static unsigned choose_best_networks_shared_by_hosts(const struct inspection *in
 static int parse_and_check_networks(const char *text, const struct inspection *in, struct network *out,
                                     unsigned *n, struct err *err)
 {
-    char one[64];
-
     for (*n = 0; *text != '\0'; (*n)++) {
         size_t len = strcspn(text, ",");
-        char *slash, *end = one;
 
-        (void)snprintf(one, sizeof one, "%.*s", (int)len, text);
-        slash = strchr(one, '/');
-        if (slash != NULL) {
-            *slash++ = '\0';
-        }
         if (*n == SETUP_LINKS) {
             return err_set(err, RC_BAD_INPUT, "too many networks: corosync supports at most %d", SETUP_LINKS);
         }
-        if (slash == NULL || !parse_ip_address(one, &out[*n]) ||
-            (out[*n].prefix = (unsigned)strtoul(slash, &end, 10)) > (out[*n].family == AF_INET ? 32 : 128) ||
-            end == slash || *end != '\0') {
+        if (!subnet_parse(cli_format("%.*s", (int)len, text).text, &out[*n].subnet)) {
             return err_set(err, RC_BAD_INPUT, "'%.*s' is not a valid network (for example 10.0.0.0/24)",
                            (int)len, text);
         }
@@ -243,7 +216,7 @@ static bool build_link_from_ssh_addresses(struct setup_plan *plan, const struct 
 int setup_choose_corosync_links(struct setup_plan *plan, const char *networks, const struct inspection *in,
                                 unsigned local_host_index, struct err *err)
 {
-    struct network n[SETUP_LINKS + 1] = {{0}};
+    struct network n[SETUP_LINKS + 1] = {{.rank = 0}};
     int rc = 0;
 
     if (networks != NULL) {
@@ -274,17 +247,20 @@ static bool find_network_of_address(const struct inspected *host, const char *ad
         struct json_object *a = json_object_array_get_idx(list, i);
 
         if (strcmp(out_text(a, "address"), address) == 0) {
-            out->prefix = (unsigned)out_int(a, "prefix");
-            return parse_ip_address(address, out) && out->prefix <= 128;
+            return parse_network_of_address(a, out);
         }
     }
     return false;
 }
 
+static bool is_ip_address(const char *text)
+{
+    return subnet_parse(cli_format("%s/0", text).text, &(struct subnet){0});
+}
+
 static int set_link_addresses_from_option(struct setup_plan *plan, const char *address_list,
                                           struct setup_node *new_node, struct err *err)
 {
-    struct network n;
     unsigned links = 0;
 
     for (; *address_list != '\0' && links < SETUP_LINKS; links++) {
@@ -292,7 +268,7 @@ static int set_link_addresses_from_option(struct setup_plan *plan, const char *a
 
         (void)snprintf(new_node->address[links], sizeof new_node->address[links], "%.*s", (int)len,
                        address_list);
-        if (!parse_ip_address(new_node->address[links], &n)) {
+        if (!is_ip_address(new_node->address[links])) {
             return err_set(err, RC_BAD_INPUT, "'%.*s' is not a valid IP address", (int)len, address_list);
         }
         address_list += len + (address_list[len] == ',');
@@ -314,7 +290,7 @@ int setup_choose_joining_node_links(struct setup_plan *plan, const char *address
         return set_link_addresses_from_option(plan, address_list, new, err);
     }
     for (unsigned k = 0; k < plan->links; k++) {
-        struct network n = {.family = 0};
+        struct network n = {.rank = 0};
         const char *own = find_network_of_address(&in->host[0], local_node->address[k], &n)
                               ? host_address_in_network(&in->host[1], &n)
                               : NULL;

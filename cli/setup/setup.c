@@ -2,6 +2,7 @@
 
 #include "address.h"
 #include "core/event.h"
+#include "core/legacy.h"
 #include "host/ask.h"
 #include "next.h"
 #include "output/output.h"
@@ -162,7 +163,7 @@ static int configure_cluster(struct cli *c, struct setup *s)
     cli_note(c, "waiting for quorum");
     rc = setup_wait_for_nodes_and_quorum(c, &s->plan, &quorum);
     if (rc == 0) {
-        setup_wait_for_feature_level(c, 10);
+        setup_wait_for_feature_level(c, OLDEST_LEVEL);
     }
     rc = rc != 0 ? rc : setup_address_set_and_wait_until_held(c);
     rc = rc != 0 ? rc : setup_roles_add_cluster_networks(c, s->new_networks);

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "common/clock.h"
 #include "request/client.h"
 #include "domain/xml_read.h"
 #include "output/output.h"
@@ -96,13 +97,13 @@ static void refresh_unverified_fence_nodes(struct cli *c, struct json_object *fe
 
 static void test_fences(struct cli *c, struct json_object *fences)
 {
-    int64_t until = client_now_ms() + FENCES_MS;
+    int64_t until = monotonic_ms() + FENCES_MS;
     bool running = true;
 
     for (size_t i = 0; i < out_length(fences); i++) {
         start_fence_device_test(c, json_object_array_get_idx(fences, i));
     }
-    while (running && client_now_ms() < until) {
+    while (running && monotonic_ms() < until) {
         running = false;
         for (size_t i = 0; i < out_length(fences); i++) {
             running |= poll_fence_device_test(c, json_object_array_get_idx(fences, i));
@@ -131,9 +132,9 @@ struct json_object *cluster_test_fences(struct cli *c)
 static struct json_object *fetch_drain_plans(struct cli *c, struct json_object *nodes)
 {
     struct json_object *all = json_object_new_object();
-    int64_t until = client_now_ms() + PLANS_MS;
+    int64_t until = monotonic_ms() + PLANS_MS;
 
-    for (size_t i = 0; i < out_length(nodes) && client_now_ms() < until; i++) {
+    for (size_t i = 0; i < out_length(nodes) && monotonic_ms() < until; i++) {
         struct json_object *node = json_object_array_get_idx(nodes, i), *args, *names, *result = NULL;
         struct err err = ERR_INIT;
 
@@ -185,11 +186,11 @@ static void record_vm_cpu_model(struct json_object *models, const char *vm, cons
 static void fetch_vm_cpu_models_and_stop_timeouts(struct cli *c, struct inspection *in)
 {
     struct json_object *vms = out_get(in->status, "vms");
-    int64_t until = client_now_ms() + MODELS_MS;
+    int64_t until = monotonic_ms() + MODELS_MS;
 
     in->models = json_object_new_object();
     in->stops = json_object_new_object();
-    for (size_t i = 0; i < out_length(vms) && client_now_ms() < until; i++) {
+    for (size_t i = 0; i < out_length(vms) && monotonic_ms() < until; i++) {
         const char *vm = judge_get_text_or_dash(json_object_array_get_idx(vms, i), "name");
         struct json_object *args = client_args("vm", vm, NULL), *result = NULL;
         struct err err = ERR_INIT;

@@ -1,6 +1,7 @@
 /* judge_names.c - checks that each host has a valid, unique name that the other hosts can resolve. */
 #include "judge.h"
 
+#include <glib.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -15,7 +16,7 @@ static const char *reported_host_name(const struct inspected *host)
 
 bool judge_is_valid_node_name(const char *name)
 {
-    return name_valid(name) && strncmp(name, "localhost", strlen("localhost")) != 0;
+    return name_valid(name) && !g_str_has_prefix(name, "localhost");
 }
 
 static void judge_host_name(const struct inspection *in, const struct inspected *host, struct findings *f)

@@ -1,6 +1,7 @@
 /* judge_volumes.c - checks that all hosts have the same storage, and that it is suitable for VMs. */
 #include "judge.h"
 
+#include <glib.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -43,7 +44,7 @@ static struct json_object *find_volume_source_on_host(const struct inspected *ho
 
 static const char *volume_name_from_path(const char *path)
 {
-    return strncmp(path, VOLUME_PREFIX, strlen(VOLUME_PREFIX)) == 0 ? path + strlen(VOLUME_PREFIX) : path;
+    return g_str_has_prefix(path, VOLUME_PREFIX) ? path + strlen(VOLUME_PREFIX) : path;
 }
 
 static bool has_mount_option(const char *options, const char *option)

@@ -13,6 +13,7 @@
 
 #include <libxml/tree.h>
 
+#include "common/file_io.h"
 #include "common/process.h"
 #include "output/output.h"
 #include "read_file.h"
@@ -28,7 +29,7 @@ static bool write_document_as_xml(struct json_object *document, int fd)
     bool good;
 
     xmlDocDumpMemoryEnc(doc, &text, &size, "UTF-8");
-    good = text != NULL && write(fd, text, (size_t)size) == size && lseek(fd, 0, SEEK_SET) == 0;
+    good = text != NULL && file_write_all(fd, text, (size_t)size) && lseek(fd, 0, SEEK_SET) == 0;
     xmlFree(text);
     xmlFreeDoc(doc);
     return good;

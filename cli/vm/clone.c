@@ -1,12 +1,14 @@
 #include "clone.h"
 
 #include <libxml/tree.h>
+#include <glib.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "clone_links.h"
 #include "cloud_init.h"
+#include "common/clock.h"
 #include "common/image_list.h"
 #include "domain/clone.h"
 #include "domain/encryption.h"
@@ -114,7 +116,7 @@ static int load_original(struct clone *k)
  * stopped only after all nodes have reported that they do not run it (C1). */
 static int wait_until_idle(const struct clone *k, int64_t *off_since, struct err *err)
 {
-    for (int64_t until = client_now_ms() + IDLE_MS; client_now_ms() < until; client_pause(k->c, POLL_MS)) {
+    for (int64_t until = monotonic_ms() + IDLE_MS; monotonic_ms() < until; client_pause(k->c, POLL_MS)) {
         AUTO_JSON struct json_object *state = NULL;
         int rc = client_call(k->c, "replica scratch", client_args("vm", k->original, NULL), &state, err);
 
@@ -184,7 +186,7 @@ static int check_can_link(const struct clone *k, const struct domain_disk *disk)
                (strcmp(disk->format, "qcow2") != 0 && strcmp(disk->format, "raw") != 0 &&
                 disk->format[0] != '\0')) {
         (void)err_set(&err, RC_REFUSED, "--linked needs a template whose disks are qcow2 or raw files");
-    } else if (!out_is_null(k->disks.place, "storage") || strncmp(disk->file, home, strlen(home)) != 0 ||
+    } else if (!out_is_null(k->disks.place, "storage") || !g_str_has_prefix(disk->file, home) ||
                disk->file[strlen(home)] != '/') {
         (void)err_set(&err, RC_REFUSED,
                       "a linked clone must be on the volume of all of its template's disks");

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <libxml/xmlstring.h>
+#include <glib.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -50,7 +51,7 @@ bool cloud_init_is_drive(const struct domain_disk *disk)
 
 static const char *skip_byte_order_mark(const char *text)
 {
-    return strncmp(text, BOM, strlen(BOM)) == 0 ? text + strlen(BOM) : text;
+    return g_str_has_prefix(text, BOM) ? text + strlen(BOM) : text;
 }
 
 static bool is_user_name(const char *name)

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/progress_line.h"
 #include "common/units.h"
 #include "output/output.h"
@@ -149,16 +150,16 @@ static int poll_backup(struct backup_wait *w, int64_t begin_ms, struct json_obje
     }
     if (!out_is_null(backup, "node")) {
         put_text(w->plan, "node", out_text(backup, "node")); /* the VM may have moved */
-        w->until_ms = client_now_ms() + begin_ms;
+        w->until_ms = monotonic_ms() + begin_ms;
         print_progress(w, vm);
     }
-    return client_was_interrupted() || client_now_ms() > w->until_ms ? cancel_and_fail(w, err) : 0;
+    return client_was_interrupted() || monotonic_ms() > w->until_ms ? cancel_and_fail(w, err) : 0;
 }
 
 static int wait_for_backup(struct cli *c, struct json_object *plan, int64_t begin_ms,
                            struct json_object **result)
 {
-    struct backup_wait w = {.c = c, .plan = plan, .until_ms = client_now_ms() + begin_ms};
+    struct backup_wait w = {.c = c, .plan = plan, .until_ms = monotonic_ms() + begin_ms};
     struct err err = ERR_INIT;
     int rc;
 

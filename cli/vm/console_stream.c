@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
+#include "common/clock.h"
 #include "output/output.h"
 #include "request/client.h"
 
@@ -95,7 +96,7 @@ int console_stream_open(struct cli *c, enum console_kind kind, bool force, struc
 
 struct json_object *console_stream_wait_for_vm(struct cli *c, const char *node)
 {
-    for (int64_t deadline = client_now_ms() + MOVED_MS;; client_pause(c, POLL_MS)) {
+    for (int64_t deadline = monotonic_ms() + MOVED_MS;; client_pause(c, POLL_MS)) {
         AUTO_JSON struct json_object *vm = NULL;
         struct err err = ERR_INIT;
 
@@ -103,7 +104,7 @@ struct json_object *console_stream_wait_for_vm(struct cli *c, const char *node)
             return NULL;
         }
         if (out_is_null(vm, "operation") || strcmp(out_text(vm, "node"), node) != 0 ||
-            client_now_ms() >= deadline) {
+            monotonic_ms() >= deadline) {
             return STEAL(vm);
         }
     }

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glib.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -77,11 +78,6 @@ static const char *name_of_vm(const struct cli *c)
 
 /* ---- the source ---- */
 
-static bool has_prefix(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 bool creation_image_is_template(const char *image)
 {
     struct stat st;
@@ -112,7 +108,7 @@ static const char *find_local_source(const struct cli *c)
     const char *path = find_source(c);
 
     if (path == NULL || creation_is_download(path) ||
-        (has_prefix(path, VOLUME_DIR "/") && strstr(path, "/..") == NULL)) {
+        (g_str_has_prefix(path, VOLUME_DIR "/") && strstr(path, "/..") == NULL)) {
         return NULL;
     }
     return path;
@@ -199,7 +195,7 @@ static void name_own_descriptor(const char *path, struct json_object *words)
 
     if (is_dash || strcmp(path, "/dev/stdin") == 0) {
         number = "0";
-    } else if (has_prefix(path, "/dev/fd/") || has_prefix(path, "/proc/self/fd/")) {
+    } else if (g_str_has_prefix(path, "/dev/fd/") || g_str_has_prefix(path, "/proc/self/fd/")) {
         number = strrchr(path, '/') + 1;
     } else {
         return;

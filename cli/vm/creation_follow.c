@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/clock.h"
 #include "common/creation.h"
 #include "domain/clone.h"
 #include "host/ssh.h"
@@ -63,7 +64,7 @@ static int exchange(const struct follower *f, const char *step, struct json_obje
                     struct json_object **result, struct err *err)
 {
     AUTO_JSON struct json_object *request = args != NULL ? args : json_object_new_object();
-    const int64_t until = client_now_ms() + BUSY_MS;
+    const int64_t until = monotonic_ms() + BUSY_MS;
 
     put_text(request, "node", f->node);
     put_text(request, "id", f->id);
@@ -76,7 +77,7 @@ static int exchange(const struct follower *f, const char *step, struct json_obje
             json_object_put(*result);
             *result = STEAL(reply);
         }
-        if (rc != RC_FAILED || client_now_ms() > until) {
+        if (rc != RC_FAILED || monotonic_ms() > until) {
             return rc;
         }
     }
@@ -205,10 +206,10 @@ static void show_progress(struct follower *f)
     }
     if (f->bar.bar) {
         progress_draw(&f->bar, f->op);
-    } else if (client_now_ms() - f->logged_ms >= LOG_MS) {
+    } else if (monotonic_ms() - f->logged_ms >= LOG_MS) {
         cli_note(f->c, "%s: %.0f %% (operation %" PRId64 ")", out_text(f->op, "vm"),
                  100 * json_object_get_double(out_get(f->op, "progress")), out_int(f->op, "id"));
-        f->logged_ms = client_now_ms();
+        f->logged_ms = monotonic_ms();
     }
 }
 
@@ -222,12 +223,12 @@ static bool is_operation_open(const struct follower *f)
 /* Returns when it is time to ask for output. */
 static void watch_operation(struct follower *f)
 {
-    const int64_t until = client_now_ms() + OUTPUT_MS;
+    const int64_t until = monotonic_ms() + OUTPUT_MS;
 
     if (!is_operation_open(f)) {
         pause_for(f->c, OUTPUT_MS / 4);
     }
-    while (is_operation_open(f) && !interrupted && client_now_ms() < until) {
+    while (is_operation_open(f) && !interrupted && monotonic_ms() < until) {
         AUTO_JSON struct json_object *op = NULL;
         int rc;
 
@@ -244,7 +245,7 @@ static void watch_operation(struct follower *f)
 /* Returns when the worker has exited. Otherwise sets `err` or f->refusal. */
 static void follow(struct follower *f, struct err *err)
 {
-    for (int64_t until = client_now_ms() + SILENCE_MS; client_now_ms() < until;) {
+    for (int64_t until = monotonic_ms() + SILENCE_MS; monotonic_ms() < until;) {
         watch_operation(f);
         if (interrupted && !cancel(f, err)) {
             (void)print_new_output(f, &(struct err)ERR_INIT); /* it may have just finished */
@@ -272,7 +273,7 @@ static void follow(struct follower *f, struct err *err)
             (void)cancel(f, err);
             return;
         }
-        until = client_now_ms() + SILENCE_MS;
+        until = monotonic_ms() + SILENCE_MS;
     }
 }
 
@@ -326,7 +327,7 @@ int creation_send_and_follow(struct cli *c, const struct creation_order *order)
 {
     /* A second Ctrl-C terminates this process immediately. */
     const struct sigaction action = {.sa_handler = on_interrupt, .sa_flags = (int)SA_RESETHAND};
-    struct follower f = {.c = c, .node = order->node, .logged_ms = client_now_ms()};
+    struct follower f = {.c = c, .node = order->node, .logged_ms = monotonic_ms()};
     struct err err = ERR_INIT;
     int rc;
 

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "request/client.h"
+#include "common/clock.h"
 #include "common/image_list.h"
 #include "config/model.h"
 #include "domain/adapt.h"
@@ -226,7 +227,7 @@ void images_bulk_check_for_staleness(struct cli *c, struct json_object *add_requ
     struct screening s = {.others = NULL};
     struct err err = ERR_INIT;
     size_t n = out_length(add_requests);
-    int64_t said_ms = client_now_ms();
+    int64_t said_ms = monotonic_ms();
     char *output = NULL;
 
     if (n >= SCREEN_MIN && geteuid() == 0 && client_call(c, "volume list", NULL, &volumes, &err) == 0) {
@@ -235,9 +236,9 @@ void images_bulk_check_for_staleness(struct cli *c, struct json_object *add_requ
     for (size_t i = 0; i < n && s.volumes != NULL; i++) {
         has_no_warnings[i] =
             append_vm_disks_for_bulk_check(c, &s, json_object_array_get_idx(add_requests, i), i, &list);
-        if (client_now_ms() >= said_ms + PROGRESS_MS) {
+        if (monotonic_ms() >= said_ms + PROGRESS_MS) {
             cli_note(c, "checking the disks of new VMs: %zu of %zu", i + 1, n);
-            said_ms = client_now_ms();
+            said_ms = monotonic_ms();
         }
     }
     if (s.others != NULL) {

@@ -6,26 +6,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/file_io.h"
 #include "common/process.h"
 
 /* Like git, treats $VISUAL and $EDITOR as shell commands, which may have arguments and quotes. */
 static const char command[] =
     "e=${VISUAL:-$EDITOR}; [ \"$e\" ] || { e=editor; command -v editor >/dev/null || e=vi; }; "
     "eval \"$e \\\"\\$1\\\"\"";
-
-static bool write_all(int fd, const char *text)
-{
-    for (size_t left = strlen(text); left > 0;) {
-        ssize_t n = write(fd, text, left);
-
-        if (n < 0 && errno != EINTR) {
-            return false;
-        }
-        text += n > 0 ? n : 0;
-        left -= n > 0 ? (size_t)n : 0;
-    }
-    return true;
-}
 
 int draft_init(struct draft *d, struct cli *c, const char *file_name_prefix, const char *text)
 {
@@ -36,7 +23,7 @@ int draft_init(struct draft *d, struct cli *c, const char *file_name_prefix, con
     if (n > 0 && (size_t)n < sizeof d->path) {
         fd = mkstemps(d->path, (int)strlen(".xml")); /* mode 0600, because it may contain passwords */
     }
-    if (fd < 0 || !write_all(fd, text) || close(fd) != 0) {
+    if (fd < 0 || !file_write_all(fd, text, strlen(text)) || close(fd) != 0) {
         return cli_refuse(c, RC_IO, "set TMPDIR to a writable directory", "cannot write '%s': %s", d->path,
                           strerror(errno));
     }

@@ -7,6 +7,7 @@
 
 #include "request/client.h"
 #include "common/agent_protocol.h"
+#include "common/clock.h"
 #include "common/units.h"
 #include "external.h"
 #include "host/libvirt.h"
@@ -101,7 +102,7 @@ static struct json_object *run_vm_migration(struct cli *c, int64_t *took_ms, str
     struct display display = {.op = op};
     const struct libvirt_run run = {
         .agent = agent.text, .action = "transfer", .params = params, .line = show_progress, .arg = &display};
-    int64_t began = client_now_ms();
+    int64_t began = monotonic_ms();
     struct json_object *report;
 
     *err = (struct err)ERR_INIT;
@@ -111,7 +112,7 @@ static struct json_object *run_vm_migration(struct cli *c, int64_t *took_ms, str
     report = libvirt_run_agent_for_report(&run, err);
     progress_erase_bar(&display.progress);
     progress_fini(&display.progress);
-    *took_ms = client_now_ms() - began;
+    *took_ms = monotonic_ms() - began;
     return report;
 }
 

@@ -1,6 +1,7 @@
 #include "import_networks.h"
 
 #include <ctype.h>
+#include <glib.h>
 #include <string.h>
 
 #include "output/output.h"
@@ -32,12 +33,9 @@ static const char *match_mapping(const char *text, const char *old_network)
 /* The name comes from a stranger, and the operator may paste it into a shell. */
 static struct cli_text quote_for_shell(const char *name)
 {
-    struct cli_text quoted = {"'"};
+    g_autofree char *quoted = g_shell_quote(name);
 
-    for (; *name != '\0'; name++) {
-        quoted = *name == '\'' ? cli_format("%s'\\''", quoted.text) : cli_format("%s%c", quoted.text, *name);
-    }
-    return cli_format("%s'", quoted.text);
+    return cli_format("%s", quoted);
 }
 
 static struct cli_text list_networks(struct json_object *nics)

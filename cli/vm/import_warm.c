@@ -1,6 +1,7 @@
 #include "import_warm.h"
 
 #include <fnmatch.h>
+#include <glib.h>
 #include <string.h>
 
 #include "common/units.h"
@@ -323,7 +324,7 @@ static int copy_changes(struct vm_import *im, const struct warm *w, const char *
 
 int import_warm_copy(struct vm_import *im, const char *uri)
 {
-    const char *slash = strncmp(uri, SCHEME, strlen(SCHEME)) == 0 ? strchr(uri + strlen(SCHEME), '/') : NULL;
+    const char *slash = g_str_has_prefix(uri, SCHEME) ? strchr(uri + strlen(SCHEME), '/') : NULL;
     CLEANUP(warm_fini) struct warm w = {0};
     struct cli_text host;
     char name[NAME_SIZE];

@@ -3,10 +3,12 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <net/if.h>
+#include <glib.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/disk_set.h"
 #include "common/units.h"
 #include "config/model.h"
@@ -81,8 +83,8 @@ static struct json_object *list_bridges(void)
     const struct dirent *entry;
 
     while (dir != NULL && (entry = readdir(dir)) != NULL) {
-        if (is_bridge_here(entry->d_name) && strncmp(entry->d_name, "virbr", strlen("virbr")) != 0 &&
-            strncmp(entry->d_name, "docker", strlen("docker")) != 0) {
+        if (is_bridge_here(entry->d_name) && !g_str_has_prefix(entry->d_name, "virbr") &&
+            !g_str_has_prefix(entry->d_name, "docker")) {
             append_text(bridges, cli_format("bridge:%.*s", IF_NAMESIZE, entry->d_name).text);
         }
     }
@@ -280,12 +282,12 @@ int new_vm_add(struct new_disks *n, struct json_object *request)
 /* In a new cluster, the domain type and the machine type would otherwise be guesses. */
 static void wait_for_host_features(struct new_disks *n)
 {
-    const int64_t until = client_now_ms() + FEATURES_MS;
+    const int64_t until = monotonic_ms() + FEATURES_MS;
 
     if (!out_bool(n->place, "features_known")) {
         cli_note(n->c, "%s: waiting for the nodes to report their features", vm_name(n));
     }
-    while (!out_bool(n->place, "features_known") && client_now_ms() < until) {
+    while (!out_bool(n->place, "features_known") && monotonic_ms() < until) {
         struct json_object *place = NULL;
 
         client_pause(n->c, POLL_MS);

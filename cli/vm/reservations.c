@@ -1,6 +1,6 @@
 #include "reservations.h"
 
-#include <fcntl.h>
+#include <glib.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,21 +8,15 @@
 
 #include "common/cleanup.h"
 #include "common/rc.h"
-#include "read_file.h"
-
-#define FILE_MAX (64 << 20)
 
 static bool file_contains(const char *root, const char *path, const char *text)
 {
-    char full_path[PATH_MAX];
-    AUTO_CLOSE int fd = -1;
-    AUTO_FREE char *content = NULL;
-    size_t len = 0;
+    g_autofree char *full_path = g_strconcat(root, path, NULL);
+    g_autofree char *content = NULL;
+    size_t len;
 
-    (void)snprintf(full_path, sizeof full_path, "%s%s", root, path);
-    fd = open(full_path, O_RDONLY | O_CLOEXEC);
-    content = fd >= 0 ? read_all(fd, FILE_MAX, &len) : NULL;
-    return content != NULL && memmem(content, len, text, strlen(text)) != NULL;
+    return g_file_get_contents(full_path, &content, &len, NULL) &&
+           memmem(content, len, text, strlen(text)) != NULL;
 }
 
 static bool is_multipath_device(const char *root, const char *device)

@@ -1,6 +1,7 @@
 #include "ssh_keys.h"
 
 #include <fnmatch.h>
+#include <glib.h>
 #include <string.h>
 
 #include "common/buf.h"
@@ -18,19 +19,12 @@
 /* Decodes one word. Returns the number of bytes, or 0 if it is invalid. */
 static size_t decode_base64(const char *text, uint8_t out[ENCODED_MAX])
 {
-    size_t digits = strspn(text, BASE64), padded = digits + strspn(text + digits, "="), len = 0;
-    unsigned bits = 0;
+    size_t digits = strspn(text, BASE64), padded = digits + strspn(text + digits, "=");
 
     if (digits > ENCODED_MAX || padded != (digits + 3) / 4 * 4 || padded != strcspn(text, BLANKS)) {
         return 0;
     }
-    for (size_t i = 0; i < digits; i++) {
-        bits = (bits & 0xff) << 6 | (unsigned)strcspn(BASE64, (char[]){text[i], '\0'});
-        if (i % 4 != 0) {
-            out[len++] = (uint8_t)(bits >> (6 - 2 * (i % 4)));
-        }
-    }
-    return len;
+    return g_base64_decode_step(text, padded, out, &(int){0}, &(unsigned){0});
 }
 
 /* A type that is not listed here has at least two. */
@@ -221,5 +215,5 @@ bool ssh_keys_is_literal(const char *value)
     const char *space = strchr(value, ' ');
 
     return space != NULL && memchr(value, '/', (size_t)(space - value)) == NULL &&
-           strncmp(space, " AAAA", strlen(" AAAA")) == 0;
+           g_str_has_prefix(space, " AAAA");
 }

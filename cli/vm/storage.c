@@ -1,5 +1,6 @@
 #include "storage.h"
 
+#include <glib.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -76,7 +77,7 @@ static bool moves_rbd_image(struct json_object *vm_plan)
     struct json_object *files = out_get(vm_plan, "files");
 
     for (size_t i = 0; i < out_length(files); i++) {
-        if (strncmp(out_text(json_object_array_get_idx(files, i), "path"), "rbd:", strlen("rbd:")) == 0) {
+        if (g_str_has_prefix(out_text(json_object_array_get_idx(files, i), "path"), "rbd:")) {
             return true;
         }
     }
