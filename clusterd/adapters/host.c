@@ -1,5 +1,6 @@
 #include "adapters/host.h"
 
+#include "common/clock.h"
 #include "common/rc.h"
 
 #include <errno.h>
@@ -85,16 +86,13 @@ int host_write_name(const char *dir, const char *name, struct err *err)
 int host_boot_id(char out[40], struct err *err)
 {
     static const char path[] = "/proc/sys/kernel/random/boot_id";
-    FILE *f = fopen(path, "re");
-    bool ok = f && fgets(out, 40, f);
+    g_autofree char *text = NULL;
+    g_autoptr(GError) error = NULL;
 
-    if (f) {
-        (void)fclose(f);
+    if (!g_file_get_contents(path, &text, NULL, &error)) {
+        return err_set(err, RC_IO, "cannot read the boot ID: %s", error->message);
     }
-    if (!ok) {
-        return err_set(err, RC_IO, "cannot read '%s': %s", path, strerror(errno));
-    }
-    out[strcspn(out, "\n")] = '\0';
+    (void)g_strlcpy(out, g_strchomp(text), 40);
     return 0;
 }
 
@@ -112,20 +110,14 @@ uint64_t host_random(void)
 
 static uint64_t now_ms(void *ctx)
 {
-    struct timespec t;
-
     (void)ctx;
-    (void)clock_gettime(CLOCK_BOOTTIME, &t);
-    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+    return (uint64_t)clock_ms(CLOCK_BOOTTIME);
 }
 
 static int64_t wall_ms(void *ctx)
 {
-    struct timespec t;
-
     (void)ctx;
-    (void)clock_gettime(CLOCK_REALTIME, &t);
-    return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
+    return realtime_ms();
 }
 
 static unsigned minute(void *ctx)

@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glib.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <linux/watchdog.h>
@@ -261,19 +262,12 @@ static int negotiate_timeout(struct watchdog_device *w, struct err *err)
     return 0;
 }
 
-/* Returns the first line of a sysfs file without its newline, or "" if the file cannot be read. */
-static const char *read_sysfs_line(const char *file, char *out, int size)
+/* Gets the only line of a sysfs file without its newline, or "" if the file cannot be read. */
+static void read_sysfs_line(const char *file, char *out, size_t size)
 {
-    FILE *f = fopen(file, "re");
+    g_autofree char *text = NULL;
 
-    if (f == NULL || fgets(out, size, f) == NULL) {
-        out[0] = '\0';
-    }
-    if (f != NULL) {
-        (void)fclose(f);
-    }
-    out[strcspn(out, "\n")] = '\0';
-    return out;
+    (void)g_strlcpy(out, g_file_get_contents(file, &text, NULL, NULL) ? g_strchomp(text) : "", size);
 }
 
 /* Returns true if the driver has `nowayout` set. For /dev/watchdog, reads the setting of watchdog0, which
@@ -284,7 +278,7 @@ static bool driver_cannot_be_disarmed(const struct watchdog_device *w)
     const char *name = realpath(w->path, path) != NULL ? strrchr(path, '/') + 1 : "";
 
     (void)snprintf(file, sizeof file, CLASS "%s%s/nowayout", name, strcmp(name, "watchdog") == 0 ? "0" : "");
-    (void)read_sysfs_line(is_ipmi(w) ? WATCHDOG_IPMI_PARAMETERS "nowayout" : file, value, sizeof value);
+    read_sysfs_line(is_ipmi(w) ? WATCHDOG_IPMI_PARAMETERS "nowayout" : file, value, sizeof value);
     return value[0] == '1' || value[0] == 'Y';
 }
 
@@ -294,7 +288,7 @@ static const char *ipmi_action_warning(void)
 {
     char action[32];
 
-    (void)read_sysfs_line(WATCHDOG_IPMI_PARAMETERS "action", action, sizeof action);
+    read_sysfs_line(WATCHDOG_IPMI_PARAMETERS "action", action, sizeof action);
     return strcmp(action, "reset") == 0 || strcmp(action, "power_cycle") == 0 ||
                    strcmp(action, "power_off") == 0
                ? ""
@@ -305,17 +299,10 @@ static const char *ipmi_action_warning(void)
  * later resumes without noticing (W4). */
 static bool host_is_virtual(void)
 {
-    FILE *f = fopen("/proc/cpuinfo", "re");
-    char line[4096];
-    bool found = false;
+    g_autofree char *text = NULL;
 
-    while (f != NULL && !found && fgets(line, sizeof line, f) != NULL) {
-        found = strncmp(line, "flags", 5) == 0 && strstr(line, " hypervisor") != NULL;
-    }
-    if (f != NULL) {
-        (void)fclose(f);
-    }
-    return found;
+    return g_file_get_contents("/proc/cpuinfo", &text, NULL, NULL) &&
+           g_regex_match_simple("^flags.* hypervisor", text, G_REGEX_MULTILINE | G_REGEX_RAW, 0);
 }
 
 static void decide_if_fencing_can_use_watchdog(struct watchdog_device *w, bool trusted_by_config)

@@ -1,6 +1,7 @@
 #include "common/carrier.h"
 
 #include <dirent.h>
+#include <glib.h>
 #include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -11,7 +12,6 @@
 #include "common/cleanup.h"
 
 #define LOWER     "lower_"
-#define LINE_SIZE 32
 #define DEPTH_MAX 8 /* the kernel's limit for stacked devices */
 
 /* What a device's carrier says about the cable. Of several devices, only those with the best evidence count,
@@ -35,27 +35,34 @@ static bool has_attribute(const char *sysfs, const char *device, const char *att
     return access(path, F_OK) == 0;
 }
 
-static bool read_attribute(const char *sysfs, const char *device, const char *attribute, char line[LINE_SIZE])
+/* Returns the attribute's text, which the caller frees, or NULL. */
+static char *read_attribute(const char *sysfs, const char *device, const char *attribute)
 {
-    char path[PATH_MAX];
-    AUTO_FCLOSE FILE *f = NULL;
+    g_autofree char *path = g_build_filename(sysfs, device, attribute, NULL);
+    char *text = NULL;
 
-    (void)snprintf(path, sizeof path, "%s/%s/%s", sysfs, device, attribute);
-    f = fopen(path, "re");
-    return f != NULL && fgets(line, LINE_SIZE, f) != NULL;
+    (void)g_file_get_contents(path, &text, NULL, NULL);
+    return text;
 }
 
 static bool attribute_begins_with(const char *sysfs, const char *device, const char *attribute,
                                   const char *prefix)
 {
-    char line[LINE_SIZE];
+    g_autofree char *text = read_attribute(sysfs, device, attribute);
 
-    return read_attribute(sysfs, device, attribute, line) && strncmp(line, prefix, strlen(prefix)) == 0;
+    return text != NULL && g_str_has_prefix(text, prefix);
+}
+
+static long read_number(const char *sysfs, const char *device, const char *attribute, long fallback)
+{
+    g_autofree char *text = read_attribute(sysfs, device, attribute);
+
+    return text != NULL ? strtol(text, NULL, 10) : fallback;
 }
 
 static bool is_guest_port(const char *sysfs, const char *device)
 {
-    return strncmp(device, "vnet", strlen("vnet")) == 0 || strncmp(device, "veth", strlen("veth")) == 0 ||
+    return g_str_has_prefix(device, "vnet") || g_str_has_prefix(device, "veth") ||
            has_attribute(sysfs, device, "tun_flags");
 }
 
@@ -80,7 +87,7 @@ static const char *next_lower_device(DIR *dir)
     const struct dirent *entry;
 
     while (dir != NULL && (entry = readdir(dir)) != NULL) {
-        if (strncmp(entry->d_name, LOWER, strlen(LOWER)) == 0) {
+        if (g_str_has_prefix(entry->d_name, LOWER)) {
             return entry->d_name + strlen(LOWER);
         }
     }
@@ -138,7 +145,6 @@ static long read_speed(const char *sysfs, const char *device, unsigned depth)
 {
     AUTO_CLOSEDIR DIR *dir = open_device(sysfs, device, depth);
     const char *lower = next_lower_device(dir);
-    char line[LINE_SIZE];
     long fastest = -1;
 
     if (is_guest_port(sysfs, device)) {
@@ -146,7 +152,7 @@ static long read_speed(const char *sysfs, const char *device, unsigned depth)
     }
     /* A bond reports the sum of its active ports. */
     if (lower == NULL || has_attribute(sysfs, device, "device") || has_attribute(sysfs, device, "bonding")) {
-        return read_attribute(sysfs, device, "speed", line) ? strtol(line, NULL, 10) : -1;
+        return read_number(sysfs, device, "speed", -1);
     }
     for (; lower != NULL; lower = next_lower_device(dir)) {
         long speed = read_speed(sysfs, lower, depth + 1);
@@ -159,13 +165,6 @@ static long read_speed(const char *sysfs, const char *device, unsigned depth)
 long carrier_speed(const char *sysfs, const char *interface)
 {
     return read_speed(sysfs, interface, 0);
-}
-
-static long read_number(const char *sysfs, const char *device, const char *attribute, long fallback)
-{
-    char line[LINE_SIZE];
-
-    return read_attribute(sysfs, device, attribute, line) ? strtol(line, NULL, 10) : fallback;
 }
 
 static long read_own_bond_delay(const char *sysfs, const char *bond)

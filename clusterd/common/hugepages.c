@@ -1,5 +1,6 @@
 #include "common/hugepages.h"
 
+#include <glib.h>
 #include <glob.h>
 #include <limits.h>
 #include <stdio.h>
@@ -10,17 +11,10 @@
  * overflow, because the kernel accepts any number as the overcommit limit. */
 static uint64_t read_page_count(const char *pool_directory, const char *file)
 {
-    char path[PATH_MAX], line[32];
-    uint64_t pages;
-    FILE *stream;
+    g_autofree char *path = g_build_filename(pool_directory, file, NULL);
+    g_autofree char *text = NULL;
+    uint64_t pages = g_file_get_contents(path, &text, NULL, NULL) ? strtoull(text, NULL, 10) : 0;
 
-    (void)snprintf(path, sizeof path, "%s/%s", pool_directory, file);
-    stream = fopen(path, "re");
-    if (stream == NULL) {
-        return 0;
-    }
-    pages = fgets(line, sizeof line, stream) != NULL ? strtoull(line, NULL, 10) : 0;
-    (void)fclose(stream);
     return pages < UINT_MAX ? pages : UINT_MAX;
 }
 

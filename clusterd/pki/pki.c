@@ -388,9 +388,7 @@ bool pki_fingerprint(const char *pem, char out[PKI_FINGERPRINT])
               gnutls_x509_crt_get_fingerprint(m.cert, GNUTLS_DIG_SHA256, sum, &size) == 0;
 
     out[0] = '\0';
-    for (size_t i = 0; is && i < size; i++) {
-        (void)snprintf(out + 2 * i, 3, "%02x", sum[i]);
-    }
+    is = is && gnutls_hex_encode(&(gnutls_datum_t){sum, sizeof sum}, out, &(size_t){PKI_FINGERPRINT}) == 0;
     cert_and_key_fini(&m);
     return is;
 }

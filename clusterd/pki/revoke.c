@@ -49,8 +49,6 @@ bool pki_format_certificate_serials(const char *cert, char out[PKI_SERIALS_SIZE]
  * the list. */
 static bool next_serial(const char **cursor, unsigned char serial[SERIAL_BYTES], size_t *size)
 {
-    static const char digits[] = "0123456789abcdef";
-
     for (;;) {
         const char *word = *cursor + strspn(*cursor, " ");
         size_t n = strcspn(word, " ");
@@ -59,12 +57,9 @@ static bool next_serial(const char **cursor, unsigned char serial[SERIAL_BYTES],
         if (n == 0) {
             return false;
         }
-        if (n % 2 == 0 && n / 2 <= SERIAL_BYTES && strspn(word, digits) >= n) {
-            for (size_t i = 0; i < n / 2; i++) {
-                serial[i] = (unsigned char)((strchr(digits, word[2 * i]) - digits) * 16 +
-                                            (strchr(digits, word[2 * i + 1]) - digits));
-            }
-            *size = n / 2;
+        *size = SERIAL_BYTES;
+        if (n % 2 == 0 && n / 2 <= SERIAL_BYTES && strspn(word, "0123456789abcdef") >= n &&
+            gnutls_hex2bin(word, n, serial, size) == 0) {
             return true;
         }
     }

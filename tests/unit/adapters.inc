@@ -110,7 +110,7 @@ tests_unit_test_watchdog_LDADD = libadapters.a libcommon.a $(CMOCKA_LIBS) $(GLIB
 check_PROGRAMS += tests/unit/test_watchdog_drivers
 tests_unit_test_watchdog_drivers_SOURCES = tests/unit/test_watchdog_drivers.c
 tests_unit_test_watchdog_drivers_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_test_watchdog_drivers_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=ioctl,--wrap=fopen
+tests_unit_test_watchdog_drivers_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=ioctl,--wrap=g_file_get_contents
 tests_unit_test_watchdog_drivers_LDADD = $(tests_unit_test_watchdog_LDADD)
 check_PROGRAMS += tests/unit/test_witness_disk
 tests_unit_test_witness_disk_SOURCES = tests/unit/test_witness_disk.c

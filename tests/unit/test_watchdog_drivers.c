@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <linux/watchdog.h>
+#include <glib.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdatomic.h>
@@ -26,12 +27,13 @@ static struct conf conf = {.watchdog = "/dev/null", .watchdog_timeout_ms = TIMEO
 static char dir[] = "/tmp/test_watchdog_drivers.XXXXXX";
 static struct watchdog_info driver;
 static char action[32]; /* the module parameter of ipmi_watchdog */
+static const char *cpuinfo = "processor\t: 0\nflags\t\t: fpu vme\nbugs\t\t: hypervisor\n";
 static atomic_int seconds;
 static int pretimeout_s;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker chooses these names */
 int __wrap_ioctl(int fd, unsigned long request, void *argument);
-FILE *__wrap_fopen(const char *path, const char *mode);
+gboolean __wrap_g_file_get_contents(const char *path, char **text, gsize *length, GError **error);
 
 int __wrap_ioctl(int fd, unsigned long request, void *argument)
 {
@@ -50,13 +52,14 @@ int __wrap_ioctl(int fd, unsigned long request, void *argument)
     return 0;
 }
 
-/* There is no other file, so this host is not a virtual machine. */
-FILE *__wrap_fopen(const char *path, const char *mode)
+gboolean __wrap_g_file_get_contents(const char *path, char **text, gsize *length, GError **error)
 {
-    (void)mode;
-    return strcmp(path, "/sys/module/ipmi_watchdog/parameters/action") == 0
-               ? fmemopen(action, strlen(action), "r")
-               : NULL;
+    (void)length;
+    (void)error;
+    *text = strcmp(path, "/sys/module/ipmi_watchdog/parameters/action") == 0 ? g_strdup(action)
+            : strcmp(path, "/proc/cpuinfo") == 0                             ? g_strdup(cpuinfo)
+                                                                             : NULL;
+    return *text != NULL;
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
@@ -90,6 +93,16 @@ static void the_ipmi_watchdog_is_trusted_only_if_its_action_resets_the_host(void
     assert_true(is_trusted((struct watchdog_info){.identity = "IPMI"}, "power_cycle"));
     assert_false(is_trusted((struct watchdog_info){.identity = "IPMI"}, "none"));
     assert_false(is_trusted((struct watchdog_info){.identity = "without magic close"}, "reset"));
+}
+
+static void the_watchdog_of_a_virtual_host_is_not_trusted(void **state)
+{
+    const char *physical = cpuinfo;
+
+    (void)state;
+    cpuinfo = "processor\t: 0\nflags\t\t: fpu hypervisor vme\n";
+    assert_false(is_trusted((struct watchdog_info){.identity = "IPMI"}, "reset"));
+    cpuinfo = physical;
 }
 
 static void wait_for_timeout(int wanted)
@@ -156,6 +169,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_ipmi_watchdog_is_trusted_only_if_its_action_resets_the_host),
+        cmocka_unit_test(the_watchdog_of_a_virtual_host_is_not_trusted),
         cmocka_unit_test(the_hpe_watchdog_does_not_fire_before_its_timeout),
         cmocka_unit_test(the_itco_watchdog_is_assumed_to_reset_the_host_after_twice_its_timeout),
     };

@@ -131,11 +131,6 @@ static bool plain_name(const char *s)
     return n > 0 && n < NAME_SIZE && s[n] == '\0' && s[0] != '.';
 }
 
-static bool is_uuid(const char *s)
-{
-    return strlen(s) == 36 && strspn(s, "0123456789abcdefABCDEF-") == 36;
-}
-
 /* A document for the agent: complete or not there at all, readable by root only (it may hold passwords). */
 static char *write_document(struct runner *r, const char *uuid, const char *end, const char *xml,
                             char **refused)
@@ -143,7 +138,7 @@ static char *write_document(struct runner *r, const char *uuid, const char *end,
     char *dir = g_strdup_printf("%s/vms", r->c.run_dir), *path = g_strdup_printf("%s/%s%s", dir, uuid, end);
     GError *error = NULL;
 
-    if (!is_uuid(uuid)) {
+    if (!g_uuid_string_is_valid(uuid)) {
         *refused = g_strdup_printf("'%.64s' is not a UUID", uuid);
     } else if (mkdir(dir, 0700) < 0 && errno != EEXIST) {
         *refused = g_strdup_printf("cannot create directory '%s': %s", dir, g_strerror(errno));
@@ -257,7 +252,7 @@ static void build_ocf(struct run *run, const struct run_spec *spec)
 
         if (path) {
             add_ocf_param(env, "config", path);
-        } else if (is_uuid(spec->xml_uuid) && strcmp(spec->action, "start") != 0 &&
+        } else if (g_uuid_string_is_valid(spec->xml_uuid) && strcmp(spec->action, "start") != 0 &&
                    strcmp(spec->action, "test-start") != 0) {
             g_clear_pointer(&run->refused, g_free); /* S2: what ends a VM needs its UUID only, and no room */
         }
