@@ -22,11 +22,10 @@ static int compare_counters_by_uuid(const void *a, const void *b)
 
 static bool parse_vm_line(const char *line, struct vm_counters *v)
 {
-    v->throttled_us = 0; /* older agents do not print it */
     return sscanf(line,
                   "vm %39s %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64,
                   v->uuid, &v->pid, &v->cpu_us, &v->ready_us, &v->swap_kib, &v->disk_bytes, &v->network_bytes,
-                  &v->throttled_us) >= 7;
+                  &v->throttled_us) == 8;
 }
 
 bool load_counters_parse(const char *output, struct load_counters *c)
