@@ -48,7 +48,7 @@ void load_counters(struct agent *a)
             w->ready_us += busy ? 3 * us / 2 : 0;
         }
         if (w->q[a->host] != Q_NONE) {
-            agent_say(a, "vm %s %llu %llu %llu 0 0 0\n", w->uuid, (unsigned long long)w->life[a->host],
+            agent_say(a, "vm %s %llu %llu %llu 0 0 0 0\n", w->uuid, (unsigned long long)w->life[a->host],
                       (unsigned long long)w->cpu_us, (unsigned long long)w->ready_us);
         }
     }
