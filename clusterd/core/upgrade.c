@@ -23,9 +23,15 @@ static node_set known_nodes(const struct state *s)
     return ~nodes_below(s, ~(node_set)0, 0);
 }
 
+/* A node that is being added is known, but has not reported any level. */
+static node_set announced_nodes(const struct state *s)
+{
+    return ~nodes_below(s, ~(node_set)0, 1);
+}
+
 node_set upgrade_outdated_nodes(const struct state *s)
 {
-    return nodes_below(s, known_nodes(s), s->level);
+    return nodes_below(s, announced_nodes(s), s->level);
 }
 
 /* The members whose running clusterd might not understand EV_UPGRADE, and would exit on reading it. */
@@ -119,7 +125,7 @@ int apply_upgrade(struct apply *a)
 
 int upgrade_describe_wait(const struct state *s, const struct world *w, struct err *err)
 {
-    node_set older = older_daemons(s, w) & known_nodes(s);
+    node_set older = older_daemons(s, w) & announced_nodes(s);
     char names[TEXT_SIZE / 2] = "";
 
     if (older == 0) {
