@@ -124,7 +124,7 @@ static bool unit_choose(struct decide *d, struct unit *u)
 }
 
 /* Moves a unit that this round put on a node aside, and what it displaces, up to `depth` of them. */
-static bool make_room(struct decide *d, struct unit *u, unsigned before, unsigned depth)
+static bool place_by_shifting_others(struct decide *d, struct unit *u, unsigned before, unsigned depth)
 {
     for (node_set left = u->nodes; left != 0; left &= left - 1) {
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
@@ -145,7 +145,7 @@ static bool make_room(struct decide *d, struct unit *u, unsigned before, unsigne
         if (unit_fits(d, u, node)) {
             place_put_unit(d, u, node);
             u->locked = true;
-            if (make_room(d, v, before, depth - 1)) {
+            if (place_by_shifting_others(d, v, before, depth - 1)) {
                 v->choice.ground = GROUND_ASIDE;
                 u->locked = false;
                 return true;
@@ -219,7 +219,7 @@ static void look_back(struct decide *d, unsigned at)
         return;
     }
     d->steps_max = d->steps + STEPS_UNIT;
-    if (make_room(d, u, at, CHAIN_MAX)) {
+    if (place_by_shifting_others(d, u, at, CHAIN_MAX)) {
         u->choice.ground = GROUND_ASIDE;
         u->left_out = false;
         return;
