@@ -220,8 +220,7 @@ bool wit_fail(struct journal *j, const char *fmt, ...)
 /*
  * Every failed I/O ends here, and discards all that was read from the disk.
  *
- * A12: it also begins a new copy, because a failed write may have reached the disk. Version 0.1.0 does not
- * read a batch twice, and would miss other entries that are written in its place.
+ * A12: it also begins a new copy, because a failed write may have reached the disk.
  */
 void jwitness_handle_disk_opened(struct journal *j, const struct journal_event *event)
 {

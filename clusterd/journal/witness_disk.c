@@ -132,7 +132,7 @@ void wit_encode_header(struct buf *b, const struct wit_head *h)
     b->failed = b->failed || members.failed;
     buf_blob(b, members.data, members.len);
     buf_fini(&members);
-    buf_blob(b, h->note.data, h->note.len); /* in place of padding, which older versions ignore */
+    buf_blob(b, h->note.data, h->note.len);
     pad_block_and_append_hash(b);
 }
 
@@ -159,7 +159,7 @@ static bool decode_copy_descriptor(struct rd *r, struct wit_copy *c)
     return c->end % WIT_BLOCK == 0 && c->end >= wit_round_up_to_block_size(c->snapshot.size);
 }
 
-/* An older version's padding reads as an empty note. */
+/* LEGACY: 0.1.0 wrote padding here, which reads as an empty note. */
 static bool decode_note(struct rd *r, struct journal_witness_note *note)
 {
     size_t len = 0;
