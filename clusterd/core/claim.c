@@ -51,7 +51,7 @@ static void record_source_can_no_longer_send_vm(struct apply *a, struct vm *vm, 
         if (n == NULL || n->state != NODE_OFFLINE) {
             /* Note that the VM may have arrived now: the target might have rebooted and then received the
              * VM, without the journal knowing yet (N1). */
-            c->arrived = !vm_runs_on_source && a->s->level >= 7 ? a->index : c->arrived;
+            c->arrived = !vm_runs_on_source && !LEGACY_BELOW(a->s, 7) ? a->index : c->arrived;
             continue; /* the target's next report, or its fencing, resolves the claim */
         }
         if (vm_runs_on_source) {
@@ -59,7 +59,7 @@ static void record_source_can_no_longer_send_vm(struct apply *a, struct vm *vm, 
         } else {
             /* Treat it as lost: it might have booted and received the VM. Its new boot ID must then not
              * release this claim (C1). */
-            c->arrived = a->s->level >= 8 ? a->index : c->arrived;
+            c->arrived = LEGACY_BELOW(a->s, 8) ? c->arrived : a->index;
             node_lose_again(a, n);
         }
     }
@@ -73,7 +73,7 @@ bool claim_record_arrival(const struct state *s, struct vm *vm, uint32_t source,
         }
         vm->claim[i].half = false;
         /* D4: the VM has new firmware files there, and its definition may still name the old ones. */
-        if (s->level >= 7 && vm->copy != NULL && copy_has_postponed_files(vm->copy)) {
+        if (!LEGACY_BELOW(s, 7) && vm->copy != NULL && copy_has_postponed_files(vm->copy)) {
             vm->copy->unsettled = true;
         }
         return true;
@@ -92,7 +92,7 @@ bool claim_may_be_received(const struct state *s, const struct vm *vm, uint32_t 
 {
     const struct claim *c = &vm->claim[0];
 
-    if (s->level < QUICK_WARM_LEVEL || vm->claims != 1 || c->node != node) {
+    if (LEGACY_BELOW(s, 6) || vm->claims != 1 || c->node != node) {
         return false;
     }
     if (!c->half || c->halted || c->from != 0) {
@@ -185,7 +185,7 @@ void claim_seen(struct apply *a, struct vm *vm, struct claim *c, enum obs_state 
  */
 static void reset_failure_counters(const struct state *s, struct vm *vm)
 {
-    if (s->level < 2) {
+    if (LEGACY_BELOW(s, 2)) {
         return;
     }
     vm->tries = vm->conflicts = 0;
@@ -231,7 +231,7 @@ bool node_drop_claims(struct apply *a, uint32_t node, uint64_t since)
 
 void node_keep_claims_of_failed_migrations(struct apply *a, uint32_t node)
 {
-    for (unsigned i = 0; i < a->s->vms && a->s->level >= 9; i++) {
+    for (unsigned i = 0; i < a->s->vms && !LEGACY_BELOW(a->s, 9); i++) {
         struct claim *c = vm_claim(a->s->vm[i], node);
 
         if (c != NULL && c->half && c->from == 0 && c->obs == OBS_UNKNOWN && a->s->vm[i]->owner != node) {

@@ -99,14 +99,14 @@ static uint32_t job_deadline_ms(const struct state *s, const struct job *j)
  * Storage that is away for hours is away from all nodes: were each to try every ten seconds, that alone would
  * keep a large cluster busy. So the first does, and the others more seldom; once it is there, all follow.
  */
-static void volume_deadlines(const struct state *s, const struct volume *v,
-                             void (*cb)(void *ctx, const struct deadline *d), void *ctx)
+static void volume_deadlines(const struct volume *v, void (*cb)(void *ctx, const struct deadline *d),
+                             void *ctx)
 {
     uint32_t ms = 0;
 
     for (uint32_t id = 1; id <= NODES_MAX && v->wait != 0; id++) {
         if ((v->wait & NODE_BIT(id)) != 0) {
-            ms = s->level >= 2 ? ms + VOLUME_PAUSE_MS : VOLUME_PAUSE_MS;
+            ms += VOLUME_PAUSE_MS;
             cb(ctx, &(struct deadline){DL_VOLUME, name_hash(v->name) ^ id, 0, ms});
         }
     }
@@ -160,7 +160,7 @@ static void vm_deadlines(const struct state *s, void (*cb)(void *ctx, const stru
 /* L1: whoever waits at night may shorten the option: then another time is waited for. */
 static uint64_t startup_n(const struct state *s)
 {
-    return s->level >= 6 ? s->opt.startup_grace_ms : 0;
+    return LEGACY_BELOW(s, 6) ? 0 : s->opt.startup_grace_ms;
 }
 
 void core_deadlines(const struct state *s, void (*cb)(void *ctx, const struct deadline *d), void *ctx)
@@ -192,7 +192,7 @@ void core_deadlines(const struct state *s, void (*cb)(void *ctx, const struct de
     for (unsigned i = 0; i < s->volumes; i++) {
         uint32_t ms = order_volume_start_delay_ms(s, s->volume[i]);
 
-        volume_deadlines(s, s->volume[i], cb, ctx);
+        volume_deadlines(s->volume[i], cb, ctx);
         loss_for_each_deadline(s, s->volume[i], cb, ctx);
         if (ms != 0) {
             cb(ctx,
@@ -207,8 +207,7 @@ void core_deadlines(const struct state *s, void (*cb)(void *ctx, const struct de
     for (unsigned i = 0; i < s->alerts; i++) {
         if (s->alert[i]->wait) {
             uint32_t tries = s->alert[i]->tries;
-            uint32_t ms = tries == 0 && s->level >= OUTAGE_LEVEL ? s->opt.mail_interval_ms
-                                                                 : backoff_ms(2000, tries, ALERT_PAUSE_MS);
+            uint32_t ms = tries == 0 ? s->opt.mail_interval_ms : backoff_ms(2000, tries, ALERT_PAUSE_MS);
 
             cb(ctx, &(struct deadline){DL_ALERT, name_hash(s->alert[i]->name), tries, ms});
         }
@@ -314,7 +313,7 @@ static int apply_startup_timeout(struct apply *a)
         return reject(a, RC_REFUSED,
                       "the timer is obsolete, because a coordinator was elected after it was set");
     }
-    if (a->s->level >= 6 && a->e->index != startup_n(a->s)) {
+    if (!LEGACY_BELOW(a->s, 6) && a->e->index != startup_n(a->s)) {
         return reject(a, RC_REFUSED,
                       "the timer is obsolete, because startup_grace_ms has changed since the timer was set");
     }

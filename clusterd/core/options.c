@@ -9,6 +9,7 @@
 #include "common/rc.h"
 #include "common/time_of_day.h"
 #include "core/event.h"
+#include "core/legacy.h"
 
 static int validate_backup_schedule(const char *key, const char *value, struct err *err);
 static int validate_backup_directory(const char *key, const char *value, struct err *err);
@@ -400,92 +401,101 @@ static int row_set(const struct option_row *row, void *base, const char *value, 
     return 0;
 }
 
-static int rows_set(const struct option_row *rows, unsigned n, void *base, unsigned level, const char *what,
-                    const char *hint, const char *key, const char *value, struct err *err)
+/* KEY=VALUE, in a cluster at this feature level. */
+struct assignment {
+    const char *key, *value;
+    unsigned level;
+};
+
+static int rows_set(const struct option_row *rows, unsigned n, void *base, const char *what, const char *hint,
+                    const struct assignment *as, struct err *err)
 {
     char known[640] = "memory, cpus, "; /* these two are in its definition */
     size_t len = hint != NULL ? 0 : strlen(known);
 
     for (unsigned i = 0; i < n; i++) {
-        if (strcmp(rows[i].key, key) == 0 && rows[i].level > level) {
-            return refuse_level(err, key, rows[i].level, level);
+        if (strcmp(rows[i].key, as->key) == 0 && rows[i].level > as->level) {
+            return refuse_level(err, as->key, rows[i].level, as->level);
         }
-        if (strcmp(rows[i].key, key) == 0) {
-            return row_set(&rows[i], base, value, err);
+        if (strcmp(rows[i].key, as->key) == 0) {
+            return row_set(&rows[i], base, as->value, err);
         }
     }
     for (unsigned i = 0; i < n && len < sizeof known; i++) {
         len += (size_t)snprintf(known + len, sizeof known - len, "%s%s", i ? ", " : "", rows[i].key);
     }
-    (void)err_set(err, RC_USAGE, "'%s' is not a %s", key, what);
+    (void)err_set(err, RC_USAGE, "'%s' is not a %s", as->key, what);
     err_hint(err, "%s%s", hint != NULL ? hint : "valid settings: ", hint != NULL ? "" : known);
     return RC_USAGE;
 }
 
-#define SHORT_HOUR_LEVEL 9
-
-/* A13: a choice that came later than its option. An older node would take it for another one. */
-static int check_choice(unsigned level, const char *key, const char *value, struct err *err)
+static bool assigns(const struct assignment *as, const char *key, const char *value)
 {
-    bool newer =
-        strcmp(key, "no_quorum") == 0 && (strcmp(value, "pause") == 0 || strcmp(value, "reset") == 0);
+    return strcmp(as->key, key) == 0 && strcmp(as->value, value) == 0;
+}
 
-    if (strcmp(key, "migrations_per_node") == 0 && strcmp(value, "auto") == 0 && level < MOVES_AUTO_LEVEL) {
-        return refuse_level(err, "migrations_per_node=auto", MOVES_AUTO_LEVEL, level);
+/* A13: refuses a value that needs a higher feature level than its option. */
+static int check_choice(const struct assignment *as, struct err *err)
+{
+    if (assigns(as, "storage_loss", "migrate") && as->level < DEFAULTS_LEVEL) {
+        return refuse_level(err, "storage_loss=migrate", DEFAULTS_LEVEL, as->level);
     }
-    if (strcmp(key, "no_quorum") == 0 && strcmp(value, "keep") == 0 && level < KEEP_LEVEL) {
-        return refuse_level(err, "no_quorum=keep", KEEP_LEVEL, level);
+    if (assigns(as, "migrations_per_node", "auto") && LEGACY_BELOW(as, 6)) {
+        return refuse_level(err, "migrations_per_node=auto", 6, as->level);
     }
-    if (strcmp(key, "quick_method") == 0 && strcmp(value, "sequential") == 0 && level < QUICK_OVERLAP_LEVEL) {
-        return refuse_level(err, "quick_method=sequential", QUICK_OVERLAP_LEVEL, level);
+    if ((assigns(as, "no_quorum", "pause") || assigns(as, "no_quorum", "reset")) && LEGACY_BELOW(as, 6)) {
+        return refuse_level(err, as->value, 6, as->level);
     }
-    if (strcmp(key, "storage_loss") == 0 && strcmp(value, "migrate") == 0 && level < DEFAULTS_LEVEL) {
-        return refuse_level(err, "storage_loss=migrate", DEFAULTS_LEVEL, level);
+    if (assigns(as, "no_quorum", "keep") && LEGACY_BELOW(as, 8)) {
+        return refuse_level(err, "no_quorum=keep", 8, as->level);
     }
-    if (strcmp(key, "quiet_hours") == 0 && time_of_day_has_short_hour(value) && level < SHORT_HOUR_LEVEL) {
+    if (assigns(as, "quick_method", "sequential") && LEGACY_BELOW(as, 8)) {
+        return refuse_level(err, "quick_method=sequential", 8, as->level);
+    }
+    if (strcmp(as->key, "quiet_hours") == 0 && time_of_day_has_short_hour(as->value) && LEGACY_BELOW(as, 9)) {
         return err_set(err, RC_USAGE,
-                       "invalid value '%s' for %s: write each hour with two digits, as in 22:00-04:00", value,
-                       key);
+                       "invalid value '%s' for %s: write each hour with two digits, as in 22:00-04:00",
+                       as->value, as->key);
     }
-    return newer && level < NO_QUORUM_LEVEL ? refuse_level(err, value, NO_QUORUM_LEVEL, level) : 0;
+    return 0;
 }
 
 int options_set(struct options *o, unsigned level, const char *key, const char *value, struct err *err)
 {
-    int rc = check_choice(level, key, value, err);
+    const struct assignment as = {key, value, level};
+    int rc = check_choice(&as, err);
 
     return rc != 0 ? rc
-                   : rows_set(option_table, ROWS(option_table), o, level, "cluster option",
-                              "list the options: clusterctl option list", key, value, err);
+                   : rows_set(option_table, ROWS(option_table), o, "cluster option",
+                              "list the options: clusterctl option list", &as, err);
 }
 
 int vm_settings_set(struct vm_settings *s, unsigned level, const char *key, const char *value,
                     struct err *err)
 {
-    bool is_schedule = strcmp(key, "backup") == 0;
+    struct assignment as = {key, value, level};
 
-    if (strcmp(key, "storage_loss") == 0 && check_choice(level, key, value, err) != 0) {
+    if (strcmp(key, "storage_loss") == 0 && check_choice(&as, err) != 0) {
         return RC_REFUSED;
     }
-    if (level < FREEZE_AUTO_LEVEL && strcmp(key, "freeze") == 0) {
-        if (strcmp(value, "auto") == 0) {
-            return refuse_level(err, "freeze=auto", FREEZE_AUTO_LEVEL, level);
+    if (level < FREEZE_AUTO_LEVEL && assigns(&as, "freeze", "auto")) {
+        return refuse_level(err, "freeze=auto", FREEZE_AUTO_LEVEL, level);
+    }
+    if (level < FREEZE_AUTO_LEVEL && assigns(&as, "freeze", "yes")) {
+        as.value = "auto";
+    }
+    if (LEGACY_BELOW(&as, 9)) {
+        if (strcmp(key, "backup") == 0 && strpbrk(value, ",-") != NULL) {
+            return refuse_level(err, "a list of weekdays", 9, level);
         }
-        value = strcmp(value, "yes") == 0 ? "auto" : value;
-    }
-    if (level < BACKUP_POLICY_LEVEL && is_schedule && strpbrk(value, ",-") != NULL) {
-        return refuse_level(err, "a list of weekdays", BACKUP_POLICY_LEVEL, level);
-    }
-    if (level >= BACKUP_POLICY_LEVEL && is_schedule && strcmp(value, "none") == 0) {
+    } else if (assigns(&as, "backup", "none")) {
         memset(s->backup, 0, sizeof s->backup);
         memcpy(s->backup, "none", sizeof "none"); /* unlike an empty one, it overrides the cluster option */
         return 0;
+    } else if (assigns(&as, "backup", "default") || assigns(&as, "backup_to", "default")) {
+        as.value = "";
     }
-    if (level >= BACKUP_POLICY_LEVEL && (is_schedule || strcmp(key, "backup_to") == 0) &&
-        strcmp(value, "default") == 0) {
-        value = "";
-    }
-    return rows_set(vm_table, ROWS(vm_table), s, level, "VM setting", NULL, key, value, err);
+    return rows_set(vm_table, ROWS(vm_table), s, "VM setting", NULL, &as, err);
 }
 
 void option_text(const struct option_row *row, const void *base, char *out, size_t size)

@@ -26,7 +26,8 @@ enum option_guard { GUARD_NONE, GUARD_CHANGE, GUARD_LOWER, GUARD_OFF, GUARD_REPL
 #define ASK_IF_TURNED_OFF .guard = GUARD_OFF     /* to 0, or to the first choice */
 #define ASK_IF_REPLACED   .guard = GUARD_REPLACE /* a text that is set is changed or removed */
 
-/* X(field, default, min, max, level, help) for numbers; level: the feature level since which it exists (A13)
+/* X(field, default, min, max, level, help) for numbers; level: the feature level since which it exists (A13).
+ * LEGACY: a level up to 10 describes the snapshots and entries of earlier releases.
  */
 #define OPTION_NUMBERS(X)                                                                                    \
     X(no_quorum_timeout_ms, 30000, 5000, 3600000, 1,                                                         \
@@ -97,14 +98,14 @@ enum option_guard { GUARD_NONE, GUARD_CHANGE, GUARD_LOWER, GUARD_OFF, GUARD_REPL
     X(network_loss_ms, 30000, 10000, 3600000, 7,                                                             \
       "with network_loss=move, the delay between a bridge losing its uplink and the migration of its VMs, "  \
       "in milliseconds")                                                                                     \
-    X(rejoin_grace_ms, 120000, 0, 86400000, KEEP_LEVEL,                                                      \
+    X(rejoin_grace_ms, 120000, 0, 86400000, 8,                                                               \
       "with no_quorum=keep, the delay before fencing a node that is slow to return after an outage or "      \
       "still "                                                                                               \
       "writes to the witness, in milliseconds; 0: no delay",                                                 \
       ASK_IF_LOWERED)                                                                                        \
     X(starts_per_volume_max, 256, 0, 65536, 8,                                                               \
       "limit to which starts_per_volume can rise while a file volume stays fast; 0: it never rises")         \
-    X(parallel_backups, 2, 1, 256, BACKUP_LEVEL, "maximum simultaneous scheduled backups in the cluster")    \
+    X(parallel_backups, 2, 1, 256, 8, "maximum simultaneous scheduled backups in the cluster")               \
     X(start_test_interval_ms, 86400000, 0, 2592000000, 10,                                                   \
       "interval at which each node tests that it can start a VM, in milliseconds; 0: no tests",              \
       ASK_IF_TURNED_OFF)                                                                                     \
@@ -179,21 +180,18 @@ enum option_guard { GUARD_NONE, GUARD_CHANGE, GUARD_LOWER, GUARD_OFF, GUARD_REPL
 
 /* X(field, level, help) for IP addresses; the field holds the canonical text, empty for none */
 #define OPTION_ADDRESSES(X)                                                                                  \
-    X(address, CLUSTER_ADDRESS_LEVEL,                                                                        \
-      "floating IP address that the coordinator holds, for Cockpit, metrics and SSH, or none")
+    X(address, 7, "floating IP address that the coordinator holds, for Cockpit, metrics and SSH, or none")
 
-#define DEFAULT_VOLUME_LEVEL 7
 /* X(field, level, help) for names of volumes; the field is empty for none */
 #define OPTION_VOLUMES(X)                                                                                    \
-    X(default_volume, DEFAULT_VOLUME_LEVEL,                                                                  \
-      "volume for new VMs, disks and replicas if the command names no volume, or none")
+    X(default_volume, 7, "volume for new VMs, disks and replicas if the command names no volume, or none")
 
 /* X(field, level, validate, help), like VM_TEXTS */
 #define OPTION_TEXTS(X)                                                                                      \
-    X(backup, BACKUP_POLICY_LEVEL, validate_backup_schedule,                                                 \
+    X(backup, 9, validate_backup_schedule,                                                                   \
       "backup schedule of VMs without their own: " BACKUP_SCHEDULE_FORMS ", or none", ASK_IF_REPLACED)       \
-    X(backup_to, BACKUP_POLICY_LEVEL, validate_backup_directory,                                             \
-      "backup directory of VMs without their own, or none", ASK_IF_REPLACED)
+    X(backup_to, 9, validate_backup_directory, "backup directory of VMs without their own, or none",         \
+      ASK_IF_REPLACED)
 
 #define START_TIMEOUT_DEFAULT_MS 120000
 #define VM_NUMBERS(X)                                                                                        \
@@ -218,12 +216,12 @@ enum option_guard { GUARD_NONE, GUARD_CHANGE, GUARD_LOWER, GUARD_OFF, GUARD_REPL
     X(check_grace_ms, 120000, 0, 86400000, 7,                                                                \
       "time after a start or migration in which failures of the application check are ignored, in "          \
       "milliseconds")                                                                                        \
-    X(backup_keep, BACKUP_KEEP_DEFAULT, 1, 255, BACKUP_LEVEL,                                                \
-      "number of recovery points to keep in backup_to", ASK_IF_LOWERED)                                      \
-    X(backup_keep_weekly, 0, 0, 254, BACKUP_POLICY_LEVEL,                                                    \
-      "number of earlier weeks whose last recovery point is also kept", ASK_IF_LOWERED)                      \
-    X(backup_keep_monthly, 0, 0, 254, BACKUP_POLICY_LEVEL,                                                   \
-      "number of earlier months whose last recovery point is also kept", ASK_IF_LOWERED)
+    X(backup_keep, BACKUP_KEEP_DEFAULT, 1, 255, 8, "number of recovery points to keep in backup_to",         \
+      ASK_IF_LOWERED)                                                                                        \
+    X(backup_keep_weekly, 0, 0, 254, 9, "number of earlier weeks whose last recovery point is also kept",    \
+      ASK_IF_LOWERED)                                                                                        \
+    X(backup_keep_monthly, 0, 0, 254, 9, "number of earlier months whose last recovery point is also kept",  \
+      ASK_IF_LOWERED)
 #define VM_WORDS(X)                                                                                          \
     X(priority, 2, "none|low|medium|high", 1,                                                                \
       "VMs of higher priority are restarted and migrated first; none: never restarted automatically",        \
@@ -278,10 +276,10 @@ enum option_guard { GUARD_NONE, GUARD_CHANGE, GUARD_LOWER, GUARD_OFF, GUARD_REPL
 /* X(field, level, validate, help) for texts; the field is empty for none. options.c has the functions. */
 #define VM_TEXTS(X)                                                                                          \
     X(check, 7, validate_app_check, "application check: " APP_CHECK_FORMS ", or none", ASK_IF_REPLACED)      \
-    X(backup, BACKUP_LEVEL, validate_backup_schedule,                                                        \
+    X(backup, 8, validate_backup_schedule,                                                                   \
       "backup schedule: " BACKUP_SCHEDULE_FORMS ", or none; default: use the cluster option",                \
       ASK_IF_REPLACED)                                                                                       \
-    X(backup_to, BACKUP_LEVEL, validate_backup_directory,                                                    \
+    X(backup_to, 8, validate_backup_directory,                                                               \
       "directory for the VM's backups, which must be mounted on every node; default: use the cluster "       \
       "option",                                                                                              \
       ASK_IF_REPLACED)                                                                                       \
@@ -298,25 +296,12 @@ enum freeze_setting { FREEZE_NO, FREEZE_AUTO, FREEZE_YES };
 
 #define BACKUP_KEEP_DEFAULT 7
 
-#define BACKUP_LEVEL 8 /* of scheduled backups, and of `vm backup` through the cluster */
-/* Of cluster-wide defaults, lists of weekdays, retention rules, and backups in `ops list`. */
-#define BACKUP_POLICY_LEVEL 9
-
 /* migrations_per_node=auto: clusterd chooses by what it has measured. */
-#define MOVES_AUTO       0
-#define MOVES_AUTO_LEVEL 6
+#define MOVES_AUTO 0
 
-/* The default of startup_grace_ms below feature level 2: too short for servers that test their memory. */
+/* LEGACY: the default of startup_grace_ms below level 2, too short for servers that test their memory. */
 #define STARTUP_GRACE_1_MS 30000u
 
-/* The feature level since which no_quorum may be more than "stop". */
-#define NO_QUORUM_LEVEL 6
-/* The feature level of no_quorum=keep (K1). */
-#define KEEP_LEVEL 8
-/* The feature level from which a degraded coordinator yields to a healthy node (K10). */
-#define SURVIVOR_LEVEL 9
-/* From this feature level on, the target of a quick migration loads the memory during a cold save too. */
-#define QUICK_OVERLAP_LEVEL 8
 /* Of the present defaults (defaults.h), and of storage_loss=migrate. */
 #define DEFAULTS_LEVEL 11
 /* From this feature level on, neither end of a migration acts until the other end can no longer run the VM

@@ -8,11 +8,10 @@
 #include "core/objects/field.h"
 #include "core/state.h"
 
-#define ROLES_FEATURE_LEVEL 8
-#define ROLES_MAX           128
-#define ROLE_GROUP_SIZE     256
-#define ROLE_VMS_SIZE       2048
-#define ROLE_LEVELS         "view|operate|admin"
+#define ROLES_MAX       128
+#define ROLE_GROUP_SIZE 256
+#define ROLE_VMS_SIZE   2048
+#define ROLE_LEVELS     "view|operate|admin"
 
 /* The position in ROLE_LEVELS. Unlike in enum access_level, zero grants the least. */
 enum role_level { ROLE_LEVEL_VIEW, ROLE_LEVEL_OPERATE, ROLE_LEVEL_ADMIN, ROLE_LEVEL_COUNT };

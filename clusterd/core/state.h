@@ -270,7 +270,6 @@ enum vm_wanted { WANT_STOPPED, WANT_RUNNING, WANT_SAVED, WANT_PAUSED };
 enum priority { PRIO_NONE, PRIO_LOW, PRIO_MEDIUM, PRIO_HIGH };
 enum live_arrival { ARRIVE_DIRECT, ARRIVE_PAUSED }; /* the option's choices */
 enum quick_method { QUICK_COLD, QUICK_WARM, QUICK_AUTO, QUICK_SEQUENTIAL };
-#define QUICK_WARM_LEVEL 6
 enum no_quorum { NO_QUORUM_STOP, NO_QUORUM_PAUSE, NO_QUORUM_RESET, NO_QUORUM_KEEP };
 enum on_split { SPLIT_RECOVER, SPLIT_KEEP };
 enum vm_cpu { CPU_DEFINITION, CPU_CLUSTER };              /* the setting's */
@@ -556,7 +555,7 @@ enum vm_condition {
 
 /* D10, D11: the image files that a VM last ran on (images.h). */
 struct vm_images {
-    char *record;            /* owned; common/image_list.h; NULL: an older version has added the VM */
+    char *record;            /* owned; common/image_list.h; NULL: LEGACY, added below level 7 */
     bool learned;            /* a node has reported the record */
     bool sealed;             /* it has the times of the files after the VM stopped */
     uint32_t launches;       /* since that report, which may have opened the files */
@@ -614,7 +613,7 @@ struct vm_backup {
     char *points;                         /* the list of recovery points after the last backup */
     char *deleted;                        /* the list of those that `request` deleted */
     /* Level 10. */
-    uint64_t writer;           /* index of the event that added the VM; 0: it was added at a lower level */
+    uint64_t writer;           /* index of the event that added the VM; 0: LEGACY, added below level 10 */
     uint32_t chosen_retention; /* a bit for each enum retention_setting that `vm set` has named */
     char shortcomings[SHORTCOMINGS_SIZE]; /* of the newest recovery point; level 11 */
 };
@@ -790,7 +789,7 @@ struct vm {
     uint32_t start_profile;
     uint64_t start_profile_xml;
     bool has_backing_files; /* according to its image record */
-    bool parse_xml;         /* the cluster has XML_FACTS_LEVEL (vm/xml_facts.h) */
+    bool parse_xml;         /* LEGACY: false below level 9 (vm/xml_facts.h) */
     uint64_t
         directories;  /* of its disks, as a Bloom filter: two VMs that share one have its bits in common */
     uint64_t walked;  /* the last entry that followed start_after by way of it, in vain (order.c) */
@@ -924,7 +923,7 @@ struct fence_device {
     node_set wait;   /* … and pause before the next (deadline DL_KEY) */
     node_set cut;    /* are cut off, and have not booted since */
     /* Level 7, N5 (fence/verify.h). */
-    uint64_t added;       /* the entry that brought these settings; 0: an older level */
+    uint64_t added;       /* the entry that brought these settings; 0: LEGACY, below level 7 */
     node_set verified;    /* it has reported ON for these nodes while they were up */
     node_set said_off;    /* it has reported OFF while they counted as up, … */
     uint64_t said_off_at; /* … the last time by this entry */

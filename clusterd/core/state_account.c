@@ -33,8 +33,8 @@ uint32_t node_vcpus(const struct state *s, const struct node *n)
 {
     uint64_t cpus = n->cpus > s->opt.cpu_reserve ? n->cpus - s->opt.cpu_reserve : 0;
 
-    if (s->level < 2 || s->opt.cpu_overcommit_percent == 0) {
-        return UINT32_MAX; /* A13: an older node would count otherwise */
+    if (LEGACY_BELOW(s, 2) || s->opt.cpu_overcommit_percent == 0) {
+        return UINT32_MAX;
     }
     cpus = cpus * s->opt.cpu_overcommit_percent / 100;
     return cpus < UINT32_MAX ? (uint32_t)cpus : UINT32_MAX;
@@ -120,7 +120,7 @@ void state_account_vm(struct state *s, struct vm *vm)
     uint32_t cpus = vm->reserved_cpus;
 
     spend(s, vm, true);
-    vm->parse_xml = s->level >= XML_FACTS_LEVEL;
+    vm->parse_xml = !LEGACY_BELOW(s, 9);
     vm->reserved_on = reserves_on(vm, o);
     vm->reserved_mib = vm->memory_mib + s->opt.vm_overhead_mib;
     vm->reserved_huge_mib = vm_huge_mib(vm);
@@ -349,7 +349,7 @@ void state_touch(struct state *s, struct vm *vm)
 void state_touch_cluster(struct state *s)
 {
     s->touched_cluster = true;
-    s->touched_all = s->touched_all || s->level < 7; /* A13: releases run definitions_settle() on all VMs */
+    s->touched_all = s->touched_all || LEGACY_BELOW(s, 7); /* definitions_settle() ran on all VMs */
 }
 
 bool state_all_touched_since(const struct state *s, uint64_t index)

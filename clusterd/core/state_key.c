@@ -46,7 +46,7 @@ const char *guest_key(const struct vm *vm)
 /* Online, and not by what was known before all hosts lost their power. */
 static bool node_is_here(const struct state *s, const struct node *n)
 {
-    return n->state != NODE_ONLINE || s->level < 2 || !s->startup || node_has_come(s, n);
+    return n->state != NODE_ONLINE || LEGACY_BELOW(s, 2) || !s->startup || node_has_come(s, n);
 }
 
 const char *node_state_key(const struct state *s, const struct node *n)

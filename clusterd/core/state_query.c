@@ -43,7 +43,7 @@ const struct node *node_barred_by(const struct state *s, const struct node *n)
 
 bool node_has_come(const struct state *s, const struct node *n)
 {
-    return n->inventory_term >= (s->level >= 2 ? s->cold.term : s->term);
+    return n->inventory_term >= (LEGACY_BELOW(s, 2) ? s->term : s->cold.term);
 }
 
 unsigned state_fences_of(const struct state *s, uint32_t node)
@@ -58,7 +58,7 @@ unsigned state_fences_of(const struct state *s, uint32_t node)
 
 bool node_may_come(const struct state *s, const struct node *n)
 {
-    return s->level >= 2 && s->startup &&
+    return !LEGACY_BELOW(s, 2) && s->startup &&
            (n->state == NODE_ONLINE
                 ? !node_has_come(s, n)
                 : (n->state == NODE_UNCLEAN || n->stopped) && n->loss < s->cold.index && !n->fence_wanted);
@@ -146,7 +146,7 @@ bool node_holds_mounts(const struct state *s, uint32_t node)
 
 uint64_t vm_move_waits(const struct state *s, const struct vm *vm)
 {
-    const struct op *o = s->level >= 2 && vm->op ? state_op(s, vm->op) : NULL;
+    const struct op *o = !LEGACY_BELOW(s, 2) && vm->op ? state_op(s, vm->op) : NULL;
 
     return o != NULL && o->state == OPS_QUEUED && op_row(o->kind)->moves ? o->id : 0;
 }
@@ -294,12 +294,12 @@ bool vm_prefers_quick_migration(const struct state *s, const struct vm *vm)
 
 bool job_reports_suspension(const struct state *s, enum job_kind kind)
 {
-    return s->level >= 9 && (kind == JOB_CHANGE_DISKS || kind == JOB_UPDATE);
+    return !LEGACY_BELOW(s, 9) && (kind == JOB_CHANGE_DISKS || kind == JOB_UPDATE);
 }
 
 bool vm_moves_saved(const struct state *s, const struct vm *vm)
 {
-    return vm_savable(s, vm) && (s->level < 2 || vm->unseen == 0) && !member_must_not_pause(vm);
+    return vm_savable(s, vm) && (LEGACY_BELOW(s, 2) || vm->unseen == 0) && !member_must_not_pause(vm);
 }
 
 bool vm_uses_page_cache(const struct vm *vm)
@@ -336,9 +336,9 @@ bool node_may_fence(const struct state *s, uint32_t node, uint32_t target)
 {
     const struct node *n = state_node(s, node);
 
-    return n != NULL && node != target && (s->level < 2 || !node_is_leaving(s, n)) &&
+    return n != NULL && node != target && (LEGACY_BELOW(s, 2) || !node_is_leaving(s, n)) &&
            (n->state == NODE_ONLINE ||
-            (n->state == NODE_JOINING && (s->level >= 2 || n->inventory_term == s->term)));
+            (n->state == NODE_JOINING && (!LEGACY_BELOW(s, 2) || n->inventory_term == s->term)));
 }
 
 uint32_t vm_where(const struct state *s, const struct vm *vm)

@@ -199,6 +199,13 @@ static uint64_t good_code(const struct rig *r, const struct job *j)
     return j->kind == JOB_FENCE_STATUS ? 2 : 0;
 }
 
+void end_job_well(struct rig *r, const struct job *j)
+{
+    end_job(r, j, good_code(r, j), good_end(j, state_vm(r->s, j->subject)), NULL,
+            j->kind == JOB_TAKE_OVER ? "comes" : NULL);
+    settle(r);
+}
+
 void play_well(struct rig *r, char **w, unsigned n)
 {
     (void)w, (void)n;
@@ -208,9 +215,7 @@ void play_well(struct rig *r, char **w, unsigned n)
         for (unsigned k = 1; k < r->s->jobs && j->kind == JOB_LOCK_HOLD; k++) {
             j = &r->s->job[k]; /* who holds a lock does so while the others try */
         }
-        end_job(r, j, good_code(r, j), good_end(j, state_vm(r->s, j->subject)), NULL,
-                j->kind == JOB_TAKE_OVER ? "comes" : NULL);
-        settle(r);
+        end_job_well(r, j);
     }
 }
 

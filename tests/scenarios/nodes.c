@@ -206,6 +206,11 @@ void verb_witnessed(struct rig *r, char **w, unsigned n)
     r->w.witnessed = parse_nodes(w, n);
 }
 
+void verb_connected(struct rig *r, char **w, unsigned n)
+{
+    r->w.connected = parse_nodes(w, n);
+}
+
 void verb_straggling(struct rig *r, char **w, unsigned n)
 {
     r->w.straggling = parse_nodes(w, n);

@@ -59,6 +59,7 @@ void verb_beating(struct rig *r, char **w, unsigned n);
 void verb_fading(struct rig *r, char **w, unsigned n);
 void verb_impaired(struct rig *r, char **w, unsigned n);
 void verb_witnessed(struct rig *r, char **w, unsigned n);
+void verb_connected(struct rig *r, char **w, unsigned n);
 void verb_straggling(struct rig *r, char **w, unsigned n);
 void verb_members(struct rig *r, char **w, unsigned n);
 void verb_up(struct rig *r, char **w, unsigned n);
@@ -70,6 +71,8 @@ void verb_lose(struct rig *r, char **w, unsigned n);
 void play_end(struct rig *r, char **w, unsigned n);
 void play_well(struct rig *r, char **w, unsigned n);
 void play_deadline(struct rig *r, char **w, unsigned n);
+/* The job succeeds, and the core decides. */
+void end_job_well(struct rig *r, const struct job *j);
 
 /* ---- load.c: the same ---- */
 void play_load(struct rig *r, char **w, unsigned n);

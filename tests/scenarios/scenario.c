@@ -377,6 +377,7 @@ static const struct verb {
     {"fading", 0, verb_fading, false},
     {"impaired", 0, verb_impaired, false},
     {"witnessed", 0, verb_witnessed, false},
+    {"connected", 0, verb_connected, false},
     {"straggling", 0, verb_straggling, false},
     {"night", 0, verb_night, false},
     {"day", 0, verb_day, false},

@@ -86,7 +86,7 @@ static struct vm web1;
 
 static void schedule_web1(const char *text)
 {
-    cluster = (struct state){.level = BACKUP_CLOCK_LEVEL};
+    cluster = (struct state){.level = FEATURE_LEVEL};
     cluster.node[OWN_NODE] = (struct node){.id = OWN_NODE, .state = NODE_ONLINE};
     web1 = (struct vm){.owner = OWN_NODE,
                        .claims = 1,
@@ -115,17 +115,6 @@ static void a_stored_time_in_the_future_does_not_delay_a_backup(void **unused)
         web1.backup.done_ms = NOW_MS;
         assert_false(is_due());
     }
-}
-
-static void a_coordinators_clock_that_stays_ahead_does_not_repeat_backups_at_level_9(void **unused)
-{
-    (void)unused;
-    schedule_web1("every 1h");
-    cluster.level = 9;
-    cluster.time_ms = web1.backup.done_ms = FUTURE_MS;
-    assert_false(is_due());
-    cluster.time_ms = NOW_MS;
-    assert_true(is_due());
 }
 
 static void a_backup_with_a_future_time_becomes_overdue(void **unused)
@@ -204,7 +193,6 @@ int main(void)
         cmocka_unit_test(no_backup_is_repeated_when_summer_time_ends),
         cmocka_unit_test(invalid_schedules_are_refused),
         cmocka_unit_test(a_stored_time_in_the_future_does_not_delay_a_backup),
-        cmocka_unit_test(a_coordinators_clock_that_stays_ahead_does_not_repeat_backups_at_level_9),
         cmocka_unit_test(a_backup_with_a_future_time_becomes_overdue),
         cmocka_unit_test(a_punctual_backup_in_another_time_zone_is_not_overdue),
         cmocka_unit_test(a_cluster_shutdown_withdraws_a_running_backup),

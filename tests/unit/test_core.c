@@ -58,6 +58,7 @@ static void node_comes(struct state *s, uint32_t id, const char *boot)
     event_putf(&e, "name", "n%u", id);
     event_put(&e, "boot", boot);
     event_put(&e, "memory_mib", "4096");
+    event_putf(&e, "feature_level", "%d", FEATURE_LEVEL);
     assert_int_equal(fact(s, &e, id).rc, 0);
     says_what_it_runs(s, id);
 }
@@ -102,6 +103,7 @@ static struct state *cluster(void)
     struct event e;
 
     memset(seqs, 0, sizeof seqs);
+    s->level = FEATURE_LEVEL;
     s->term = 1;
     node_comes(s, 1, "boot1");
     node_comes(s, 2, "boot2");
@@ -159,7 +161,6 @@ static void a_lock_conflict_is_not_the_vms_failure(void **unused)
     unsigned tries = 0;
 
     (void)unused;
-    s->level = 2;
     for (; vm->tries == 0 && tries < 100; tries++) {
         assert_int_equal(job(s, JOB_START, 1, 0).rc, 0);
         event_init(&e, EV_JOB_RESULT);
@@ -269,6 +270,7 @@ static void only_the_fence_of_this_loss_counts(void **unused)
     e.node = 2;
     event_put(&e, "name", "n2");
     event_put(&e, "boot", "boot2");
+    event_putf(&e, "feature_level", "%d", FEATURE_LEVEL);
     assert_int_equal(fact(s, &e, 2).rc, 0);
     assert_int_equal(s->node[2].state, NODE_JOINING);
     assert_int_equal(lost(s, 2).rc, 0);
@@ -290,6 +292,7 @@ static void a_new_boot_proves_that_the_old_vms_are_gone(void **unused)
     e.node = 2;
     event_put(&e, "name", "n2");
     event_put(&e, "boot", "boot2b");
+    event_putf(&e, "feature_level", "%d", FEATURE_LEVEL);
     assert_int_equal(fact(s, &e, 2).rc, 0);
     assert_int_equal(state_vm(s, "web1")->claims, 0);
     state_free(s);
@@ -475,7 +478,6 @@ static void the_digest_covers_every_field(void **unused)
     struct hash before;
 
     (void)unused;
-    s->level = FEATURE_LEVEL;
     r->kind = RULE_OWNERS;
     r->vm = calloc(1, sizeof(struct vm *));
     r->vm[r->vms++] = vm;
@@ -490,19 +492,21 @@ static void the_digest_covers_every_field(void **unused)
     FILL(vm->name), FILL(vm->uuid), FILL(vm->saved.path), FILL(vm->error);
     FILL(vm->set.start_after), FILL(vm->set.check), FILL(vm->unclear_why);
     FILL(vm->set.backup), FILL(vm->set.backup_to), FILL(vm->set.tags), FILL(vm->set.notes);
+    FILL(vm->set.accept_shortcomings);
     FILL(vm->restart), FILL(vm->end.cause), FILL(vm->end.text), FILL(vm->lacks_what), FILL(vm->tied);
     FLIP(s, vm, struct vm, END(struct vm, name), END(struct vm, uuid), FIELD(struct vm, xml),
          GAP(struct vm, cpus, disks), FIELD(struct vm, disks), FIELD(struct vm, networks),
          FIELD(struct vm, disk), FIELD(struct vm, network), GAP(struct vm, networks, disk),
          END(struct vm, set.start_after), END(struct vm, set.check), END(struct vm, set.backup),
          END(struct vm, set.backup_to), END(struct vm, set.tags), END(struct vm, set.notes),
-         GAP(struct vm, home, claim), GAP(struct vm, claim[0].node, claim[0].index),
-         GAP(struct vm, claim[0].ran, claim[0].arrived), GAP(struct vm, claim[1].node, claim[1].index),
-         GAP(struct vm, claim[1].ran, claim[1].arrived), GAP(struct vm, claim[2].node, claim[2].index),
-         GAP(struct vm, claim[2].ran, claim[2].arrived), GAP(struct vm, claim[3].node, claim[3].index),
-         GAP(struct vm, claim[3].ran, claim[3].arrived), FIELD(struct vm, claims),
-         GAP(struct vm, claims, saved), END(struct vm, saved.path), GAP(struct vm, saved.path, open_save),
-         GAP(struct vm, open_save.node, op), GAP(struct vm, ended, tries), END(struct vm, unclear_why),
+         END(struct vm, set.accept_shortcomings), GAP(struct vm, home, claim),
+         GAP(struct vm, claim[0].node, claim[0].index), GAP(struct vm, claim[0].ran, claim[0].arrived),
+         GAP(struct vm, claim[1].node, claim[1].index), GAP(struct vm, claim[1].ran, claim[1].arrived),
+         GAP(struct vm, claim[2].node, claim[2].index), GAP(struct vm, claim[2].ran, claim[2].arrived),
+         GAP(struct vm, claim[3].node, claim[3].index), GAP(struct vm, claim[3].ran, claim[3].arrived),
+         FIELD(struct vm, claims), GAP(struct vm, claims, saved), END(struct vm, saved.path),
+         GAP(struct vm, saved.path, open_save), GAP(struct vm, open_save.node, op),
+         GAP(struct vm, ended, tries), END(struct vm, unclear_why),
          GAP(struct vm, restarts, restart_since_ms), END(struct vm, error), GAP(struct vm, error, restart),
          END(struct vm, restart), GAP(struct vm, suspended, end), GAP(struct vm, end.node, end.cause),
          END(struct vm, end.cause), END(struct vm, end.text), GAP(struct vm, end.text, lacks),
@@ -604,7 +608,6 @@ static void alerts_survive_in_a_snapshot(void **unused)
     struct buf b = BUF_INIT;
 
     (void)unused;
-    s->level = FEATURE_LEVEL;
     FILL(al->name), FILL(al->program), FILL(al->recipient), FILL(al->error);
     assert_int_equal(state_add_alert(s, al), 0);
     assert_int_equal(state_add_notice(s, n), 0);
@@ -634,7 +637,6 @@ static void roles_survive_in_a_snapshot(void **unused)
     struct buf b = BUF_INIT;
 
     (void)unused;
-    s->level = FEATURE_LEVEL;
     FILL(r->name), FILL(r->group), FILL(r->vms);
     assert_int_equal(state_add_role(s, r), 0);
     FLIP(s, r, struct role, END(struct role, name), END(struct role, group), END(struct role, vms));
@@ -655,7 +657,6 @@ static void notices_are_bounded(void **unused)
     struct event e;
 
     (void)unused;
-    s->level = FEATURE_LEVEL;
     for (uint64_t i = 0; i < NOTICES_MAX + 6; i++) {
         event_init(&e, i == 0 ? EV_CMD_ALERT_ADD : EV_CMD_ALERT_TEST);
         e.origin = 1;
@@ -714,7 +715,6 @@ static void what_is_refused_by_level_and_pause(void **unused)
     struct event e;
 
     (void)unused;
-    s->level = FEATURE_LEVEL;
     event_init(&e, EV_NODE_UP);
     e.origin = e.node = 2;
     e.session = 4711;
@@ -763,7 +763,6 @@ static void the_level_rises_only_after_an_update(void **unused)
     struct event e;
 
     (void)unused;
-    s->level = FEATURE_LEVEL;
     for (uint32_t id = 1; id <= 3; id++) {
         s->node[id].feature_level = FEATURE_LEVEL + 1;
     }
@@ -788,7 +787,6 @@ static void a_pause_holds_a_recovery_that_had_begun(void **unused)
     struct event e;
 
     (void)unused;
-    s->level = FEATURE_LEVEL;
     event_init(&e, EV_OP_BEGIN);
     e.num = OP_START;
     snprintf(e.subject, sizeof e.subject, "web1");
@@ -811,7 +809,8 @@ static void a_new_level_begins_alike_everywhere(void **unused)
     struct event e;
 
     (void)unused;
-    s->level = 1;
+    s->level = s->node[1].feature_level = 1;
+    s->opt.startup_grace_ms = STARTUP_GRACE_1_MS;
     s->disarm.index = 5; /* nothing of level 1 says so */
     state_encode(s, &b);
     given = state_decode(b.data, b.len, NULL);
@@ -891,7 +890,6 @@ static void a_late_announcement_is_refused_whatever_its_session(void **unused)
     struct event e;
 
     (void)unused;
-    s->level = 2;
     for (unsigned i = 0; i < sizeof others / sizeof others[0]; i++) {
         event_init(&e, EV_NODE_UP);
         e.node = e.origin = 1;
@@ -899,7 +897,7 @@ static void a_late_announcement_is_refused_whatever_its_session(void **unused)
         e.seq = 1;
         event_put(&e, "name", "n1");
         event_put(&e, "boot", "late");
-        event_put(&e, "feature_level", "2");
+        event_putf(&e, "feature_level", "%d", FEATURE_LEVEL);
         event_put(&e, "after", others[i]);
         assert_int_equal(event_get_u64(&e, "after", 0), i == 0 ? UINT64_MAX : 0);
         assert_int_equal(put(s, &e).rc, RC_REFUSED);
@@ -913,7 +911,6 @@ static const struct fence_device *pdu_is_added(struct state *s)
 {
     struct event e;
 
-    s->level = 2;
     event_init(&e, EV_CMD_FENCE_ADD);
     snprintf(e.subject, sizeof e.subject, "pdu");
     event_put(&e, "agent", "fence_apc");
@@ -932,7 +929,7 @@ static void node_is_called(struct state *s, uint32_t id, const char *name)
     e.node = id;
     event_put(&e, "name", name);
     event_put(&e, "boot", "next");
-    event_put(&e, "feature_level", "2");
+    event_putf(&e, "feature_level", "%d", FEATURE_LEVEL);
     assert_int_equal(fact(s, &e, id).rc, 0);
 }
 
@@ -987,7 +984,6 @@ static void a_fact_about_a_node_comes_from_that_node(void **unused)
         bool own = i % 2 == 1;
         struct event e;
 
-        s->level = 2;
         state_volume(s, "vol1")->online = NODE_BIT(2);
         event_init(&e, facts[i / 2]);
         e.node = 2;
@@ -1023,6 +1019,7 @@ static void a_result_comes_from_the_session_that_has_the_job(void **unused)
     e.seq = 1;
     event_put(&e, "name", "n1");
     event_put(&e, "boot", "boot1");
+    event_putf(&e, "feature_level", "%d", FEATURE_LEVEL);
     assert_int_equal(put(s, &e).rc, 0);
     event_init(&e, EV_JOB_RESULT);
     e.id = fence;
@@ -1095,7 +1092,6 @@ static void what_ended_for_want_of_quorum_has_not_crashed(void **unused)
         struct vm *vm = state_vm(s, "web1");
         struct event e;
 
-        s->level = FEATURE_LEVEL;
         vm->claims = 1;
         vm->claim[0].node = vm->owner = 1;
         state_node(s, 1)->inventory_term = s->term;

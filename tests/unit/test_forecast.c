@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "core/op/forecast.h"
-#include "core/op/pace.h"
+#include "core/state.h"
 
 #define MIB 1024u
 #define LINE                                                                                                 \
@@ -150,6 +150,8 @@ static void a_slow_link_gets_one_migration_at_a_time(void **unused)
     assert_int_equal(pace_best_parallelism(&(struct pace){.begin_ms = 1}), 2);
 }
 
+static const struct state current = {.level = FEATURE_LEVEL};
+
 static void finished_migrations_and_vm_saves_update_the_throughput_estimates(void **unused)
 {
     struct pace n = {0};
@@ -159,30 +161,32 @@ static void finished_migrations_and_vm_saves_update_the_throughput_estimates(voi
     (void)unused;
     pace_get_bandwidth(&n, &l);
     assert_int_equal(l.kib_s, GUESS_KIB_S);
-    pace_record_migration(&n, &v, 512, "total_ms=5000", 5000, 0, 7); /* an older agent */
+    pace_record_migration(&current, &n, &v, 512, "total_ms=5000", 5000, 0); /* no figures */
     assert_int_equal(n.line_kib_s, 0);
-    pace_record_migration(
-        &n, &v, 512, "total_ms=5400 bytes=524288000 rate_mib_s=100 dirty_mib_s=0 downtime_ms=80", 5500, 0, 7);
+    pace_record_migration(&current, &n, &v, 512,
+                          "total_ms=5400 bytes=524288000 rate_mib_s=100 dirty_mib_s=0 downtime_ms=80", 5500,
+                          0);
     assert_int_equal(n.line_kib_s, 100 * MIB);
     assert_int_equal(n.begin_ms, 500);
     assert_int_equal(v.kib, 500 * MIB);
     assert_int_equal(v.still_ms, 80);
-    pace_record_migration(&n, &v, 512, "total_ms=5400 bytes=524288000 rate_mib_s=50.0 dirty_mib_s=10.5",
-                          10500, 1, 7);
+    pace_record_migration(&current, &n, &v, 512,
+                          "total_ms=5400 bytes=524288000 rate_mib_s=50.0 dirty_mib_s=10.5", 10500, 1);
     assert_int_equal(n.line_kib_s, 100 * MIB); /* two at once, with half of it each */
     assert_int_equal(n.one_kib_s, 100 * MIB);
-    pace_record_migration(&n, &v, 512, "total_ms=5400 bytes=524288000 rate_mib_s=100.0 line_mib_s=110.0",
-                          5500, 0, 7);
+    pace_record_migration(&current, &n, &v, 512,
+                          "total_ms=5400 bytes=524288000 rate_mib_s=100.0 line_mib_s=110.0", 5500, 0);
     for (int i = 1; i < 10; i++) {
         /* What is packed shows the speed of CPUs. */
         assert_int_equal(pace_recent_peak_bandwidth_kib_s(&n), 110 * MIB);
-        pace_record_migration(
-            &n, &v, 512, "total_ms=5400 bytes=52428800 rate_mib_s=10.0 line_mib_s=0.0 packed=1", 5500, 0, 7);
+        pace_record_migration(&current, &n, &v, 512,
+                              "total_ms=5400 bytes=52428800 rate_mib_s=10.0 line_mib_s=0.0 packed=1", 5500,
+                              0);
     }
     assert_in_range(v.kib, 480 * MIB, 500 * MIB);
     assert_int_equal(pace_recent_peak_bandwidth_kib_s(&n), 0); /* the next one measures it again */
-    pace_record_save(&n, &v, 512, "bytes=524288000 save_ms=3000 fsync_ms=1000 checksum_ms=1000", 7);
-    pace_record_restore(&n, &v, 512, "checksum_ms=500 restore_ms=1500", 7);
+    pace_record_save(&current, &n, &v, 512, "bytes=524288000 save_ms=3000 fsync_ms=1000 checksum_ms=1000");
+    pace_record_restore(&current, &n, &v, 512, "checksum_ms=500 restore_ms=1500");
     assert_int_equal(n.save_kib_s, 100 * MIB);
     assert_in_range(n.restore_kib_s, 200 * MIB, 250 * MIB);
 }
@@ -194,12 +198,12 @@ static void the_data_size_of_a_compressed_migration_is_estimated_from_its_durati
     struct vm_pace v = {0};
 
     (void)unused;
-    pace_record_migration(
-        &n, &v, 512, "total_ms=30000 bytes=52428800 rate_mib_s=2.0 line_mib_s=10.0 packed=1", 30000, 0, 7);
+    pace_record_migration(&current, &n, &v, 512,
+                          "total_ms=30000 bytes=52428800 rate_mib_s=2.0 line_mib_s=10.0 packed=1", 30000, 0);
     assert_int_equal(n.line_kib_s, 10 * MIB);
     assert_in_range(v.kib, 240 * MIB, 260 * MIB);
-    pace_record_migration(&n, &v, 512, "total_ms=30000 bytes=52428800 rate_mib_s=2.0 line_mib_s=0.0 packed=1",
-                          30000, 0, 7);
+    pace_record_migration(&current, &n, &v, 512,
+                          "total_ms=30000 bytes=52428800 rate_mib_s=2.0 line_mib_s=0.0 packed=1", 30000, 0);
     assert_int_equal(n.line_kib_s, 10 * MIB);
     assert_in_range(v.kib, 240 * MIB, 260 * MIB);
 }
@@ -211,33 +215,34 @@ static void the_bandwidth_estimate_adapts_when_migrations_get_faster_or_slower(v
     struct vm_pace v = {0};
 
     (void)unused;
-    pace_record_migration(&n, &v, 512, "bytes=524288000 rate_mib_s=100", 5500, 0, 7);
-    pace_record_migration(&n, &v, 512, "bytes=524288000 rate_mib_s=70", 7500, 0, 7);
+    pace_record_migration(&current, &n, &v, 512, "bytes=524288000 rate_mib_s=100", 5500, 0);
+    pace_record_migration(&current, &n, &v, 512, "bytes=524288000 rate_mib_s=70", 7500, 0);
     assert_int_equal(n.line_kib_s, 90 * MIB);
     pace_record_aborted_migration(
-        &n, "bytes=104857600 dirty_mib_s=5.0 rate_mib_s=10.0 line_mib_s=12.0 packed=0", 1, 7);
+        &current, &n, "bytes=104857600 dirty_mib_s=5.0 rate_mib_s=10.0 line_mib_s=12.0 packed=0", 1);
     assert_int_equal(n.line_kib_s, 20 * MIB);
     assert_int_equal(n.one_kib_s, 90 * MIB); /* it was not alone */
-    pace_record_aborted_migration(&n, "bytes=104857600 rate_mib_s=2.0 packed=1", 0, 7);
-    pace_record_aborted_migration(&n, "bytes=1048576 rate_mib_s=2.0", 0, 7); /* too little to tell */
-    pace_record_aborted_migration(&n, NULL, 0, 7); /* a job of another kind has failed */
+    pace_record_aborted_migration(&current, &n, "bytes=104857600 rate_mib_s=2.0 packed=1", 0);
+    pace_record_aborted_migration(&current, &n, "bytes=1048576 rate_mib_s=2.0", 0); /* too little to tell */
+    pace_record_aborted_migration(&current, &n, NULL, 0); /* a job of another kind has failed */
     assert_int_equal(n.unseen, 1);
     assert_int_equal(n.line_kib_s, 20 * MIB);
-    pace_record_migration(&n, &v, 512, "bytes=524288000 rate_mib_s=1000", 500, 0, 7);
+    pace_record_migration(&current, &n, &v, 512, "bytes=524288000 rate_mib_s=1000", 500, 0);
     assert_int_equal(n.line_kib_s, 1000 * MIB);
 }
 
 static void a_migration_of_terabytes_is_recorded_with_its_full_size(void **unused)
 {
+    static const struct state level_6 = {.level = 6};
     static const char said[] = "bytes=3298534883328 rate_mib_s=3000.0";
     struct pace n = {0};
     struct vm_pace now = {0}, before = {0};
 
     (void)unused;
-    pace_record_migration(&n, &now, 512, said, 1100000, 0, 7);
+    pace_record_migration(&current, &n, &now, 512, said, 1100000, 0);
     assert_int_equal(now.kib, 3ull << 30);
-    pace_record_migration(&n, &before, 512, said, 1100000, 0, 6);
-    assert_int_equal(before.kib, 329853488332 / 1024); /* as released nodes read it */
+    pace_record_migration(&level_6, &n, &before, 512, said, 1100000, 0);
+    assert_int_equal(before.kib, 329853488332 / 1024); /* LEGACY: as 0.1.0 read it */
 }
 
 static void looking_up_a_migration_statistic_does_not_match_a_partial_key_name(void **unused)

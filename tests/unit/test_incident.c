@@ -19,8 +19,7 @@
     } while (0)
 
 /* With BMCs, watchdogs and a witness, all on one switch. */
-static const struct incident_facts two_hosts = {.level = 9,
-                                                .policy = NO_QUORUM_KEEP,
+static const struct incident_facts two_hosts = {.policy = NO_QUORUM_KEEP,
                                                 .voters = 2,
                                                 .present = 2,
                                                 .quorum = 2,
@@ -28,7 +27,6 @@ static const struct incident_facts two_hosts = {.level = 9,
                                                 .witness_votes = true,
                                                 .fate = {FATE_LOST, FATE_LOST, FATE_LOST, FATE_LOST},
                                                 .timed = true,
-                                                .untimed_when_alone = true,
                                                 .detection_ms = 2000,
                                                 .self_stop_ms = 15000,
                                                 .reset_ms = 41000,
@@ -102,7 +100,7 @@ static void a_bond_is_predicted_to_survive_cable_loss_but_not_always_switch_loss
     assert_true(o[0].effect == EFFECT_STOP_TIMED && o[1].effect == EFFECT_NONE);
 }
 
-static void predicted_failover_times_depend_on_the_cluster_feature_level(void **unused)
+static void a_witness_on_its_own_path_decides_each_network_failure(void **unused)
 {
     struct incident_facts f = two_hosts;
 
@@ -111,11 +109,6 @@ static void predicted_failover_times_depend_on_the_cluster_feature_level(void **
     EXPECT(f, INCIDENT_CABLE, EFFECT_RESTART, 3500);
     EXPECT(f, INCIDENT_SWITCH, EFFECT_TAKEOVER, 122000);
     EXPECT(f, INCIDENT_NAS_WITH_HOST_OFF, EFFECT_KEEPS_WITHOUT_QUORUM, 0);
-    f.level = 8;
-    f.untimed_when_alone = false;
-    EXPECT(f, INCIDENT_CABLE, EFFECT_RESTART_EITHER, 123500);
-    EXPECT(f, INCIDENT_SWITCH, EFFECT_TAKEOVER, 2000);
-    EXPECT(f, INCIDENT_NAS_WITH_HOST_OFF, EFFECT_STOP_TIMED, 15000);
 }
 
 static void the_predicted_outcome_of_quorum_loss_depends_on_the_no_quorum_policy(void **unused)
@@ -123,7 +116,6 @@ static void the_predicted_outcome_of_quorum_loss_depends_on_the_no_quorum_policy
     struct incident_facts f = two_hosts;
 
     (void)unused;
-    f.untimed_when_alone = false;
     f.policy = NO_QUORUM_RESET;
     EXPECT(f, INCIDENT_SWITCH, EFFECT_RESET, 15000);
     f.policy = NO_QUORUM_PAUSE;
@@ -169,7 +161,7 @@ int main(void)
         cmocka_unit_test(no_restart_is_predicted_for_vms_that_no_surviving_node_can_run),
         cmocka_unit_test(both_outcomes_are_predicted_if_a_switch_failure_might_cut_off_the_witness),
         cmocka_unit_test(a_bond_is_predicted_to_survive_cable_loss_but_not_always_switch_loss),
-        cmocka_unit_test(predicted_failover_times_depend_on_the_cluster_feature_level),
+        cmocka_unit_test(a_witness_on_its_own_path_decides_each_network_failure),
         cmocka_unit_test(the_predicted_outcome_of_quorum_loss_depends_on_the_no_quorum_policy),
         cmocka_unit_test(three_hosts_in_maintenance_are_predicted_like_two_with_a_witness),
         cmocka_unit_test(two_host_failover_is_predicted_only_with_a_working_witness_or_qnetd)};

@@ -61,15 +61,13 @@ static void store_entry(struct kit *k, const struct event *e)
 
 /* ---- K1 ---- */
 
-static void running_vms_without_quorum_is_the_default_and_needs_all_nodes_to_support_it(void **state)
+static void running_vms_without_quorum_is_the_default(void **state)
 {
     struct options o;
 
     (void)state;
     options_init(&o);
     assert_int_equal(o.no_quorum, NO_QUORUM_KEEP);
-    assert_int_not_equal(options_set(&o, KEEP_LEVEL - 1, "no_quorum", "keep", NULL), 0);
-    assert_int_equal(options_set(&o, KEEP_LEVEL, "no_quorum", "keep", NULL), 0);
 }
 
 /* ---- K2 ---- */
@@ -572,7 +570,7 @@ static void a_loss_of_quorum_is_reported_once_and_a_failed_delivery_is_retried(v
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(running_vms_without_quorum_is_the_default_and_needs_all_nodes_to_support_it),
+        cmocka_unit_test(running_vms_without_quorum_is_the_default),
         cmocka_unit_test(a_node_is_assumed_to_use_the_old_quorum_loss_timeout_until_it_acks_the_new),
         cmocka_unit_test(a_node_with_scsi_fencing_stops_its_vms_on_quorum_loss_despite_policy_keep),
         cmocka_unit_test(a_node_running_vms_without_quorum_writes_a_heartbeat_file_to_storage),

@@ -70,7 +70,7 @@ const struct notice *alert_next_notice(const struct state *s, const struct alert
 
 bool alert_combines_notices(const struct state *s, const struct alert *al)
 {
-    return s->level >= OUTAGE_LEVEL && s->opt.mail_interval_ms != 0 && al->program[0] == '\0';
+    return !LEGACY_BELOW(s, 10) && s->opt.mail_interval_ms != 0 && al->program[0] == '\0';
 }
 
 const struct notice *alert_last_notice_of_job(const struct state *s, const struct alert *al)

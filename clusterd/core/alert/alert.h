@@ -6,7 +6,7 @@
  * continues the delivery. A notice is sent once, but might be repeated if a node is lost before it reports
  * the program's result.
  *
- * From OUTAGE_LEVEL, a mail carries all queued notices, and the next one waits for mail_interval_ms.
+ * A mail carries all queued notices, and the next one waits for mail_interval_ms.
  *
  * The set of entries that cause a notice must not change without a new feature level, like any other
  * effect of an event (A13).
@@ -20,8 +20,7 @@
 #define ALERTS_MAX 32
 /* Maximum length of the queue. If it overflows, the oldest notice is dropped and counted as missed. */
 #define NOTICES_MAX     1000
-#define NOTICES_MAX_OLD 100 /* below OUTAGE_LEVEL */
-#define OUTAGE_LEVEL    10
+#define NOTICES_MAX_OLD 100 /* LEGACY: below level 10 */
 /* From this level, the class `quorum` includes the return of quorum. */
 #define QUORUM_ALERT_LEVEL 11
 /* The maximum number of attempts to send one notice; with the delays between them, they take two hours.

@@ -53,7 +53,7 @@ int notice_add(struct apply *a, const struct notice *n)
         return 0;
     }
     outage_note_notice(a, n);
-    if (s->notices >= (s->level >= OUTAGE_LEVEL ? NOTICES_MAX : NOTICES_MAX_OLD)) {
+    if (s->notices >= (LEGACY_BELOW(s, 10) ? NOTICES_MAX_OLD : NOTICES_MAX)) {
         drop_oldest_notice(s);
     }
     kept = malloc(sizeof *kept);

@@ -44,9 +44,8 @@ void decide_alert_jobs(struct decide *d)
 
 void decide_vm_down_alert(struct decide *d, const struct vm *vm, const char *why)
 {
-    bool wanted = d->s->alerts > 0 || d->s->level >= READINESS_LEVEL;
     bool expected = vm->shutdown.restarts && d->s->shutdown.phase != SHUTDOWN_NONE; /* storage boots too */
-    struct event *e = wanted && !expected && !vm->told_down ? decide_emit(d, EV_VM_DOWN, "%s", why) : NULL;
+    struct event *e = !expected && !vm->told_down ? decide_emit(d, EV_VM_DOWN, "%s", why) : NULL;
 
     if (e != NULL) {
         text_copy(e->subject, sizeof e->subject, vm->name);

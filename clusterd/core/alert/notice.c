@@ -293,7 +293,7 @@ static void fill_fence_notice(const struct apply *a, const struct notice_baselin
 /* Every way of declaring a node off gives the same kind of notice. A forced quorum has its own. */
 static void fill_failure_notice(const struct apply *a, const struct notice_baseline *b, struct notice *n)
 {
-    for (uint32_t id = 1; id <= NODES_MAX && a->s->level >= FAILURE_LEVEL; id++) {
+    for (uint32_t id = 1; id <= NODES_MAX && !LEGACY_BELOW(a->s, 10); id++) {
         const struct node *node = &a->s->node[id];
 
         if (node->failure.index == a->index && a->e->kind != EV_QUORUM_FORCED) {

@@ -13,7 +13,7 @@ void outage_note_notice(struct apply *a, const struct notice *n)
     bool is_loss = n->event == EV_NODE_LOST || n->event == EV_NODE_ISOLATED || n->event == EV_VM_DOWN ||
                    (n->event == EV_DEADLINE && a->e->num == DL_GRACE) || (v != NULL && v->lost != 0);
 
-    if (a->s->level < OUTAGE_LEVEL || a->s->outage.index != 0 || !is_loss || n->good ||
+    if (LEGACY_BELOW(a->s, 10) || a->s->outage.index != 0 || !is_loss || n->good ||
         (n->classes & ALERT_PROBLEM) == 0) {
         return;
     }

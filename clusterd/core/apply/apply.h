@@ -69,7 +69,7 @@ bool vm_shut_down(struct vm *vm, uint64_t op);
 /* From this level, a guest's shutdown counts during any operation, and a stop reports a kill. */
 #define STOP_CAUSES_LEVEL 10
 /* Calls vm_shut_down() for a guest that has shut down on `node` between two jobs. `op` is the only operation
- * during which that counts below STOP_CAUSES_LEVEL. */
+ * during which that counts below level 10 (LEGACY). */
 bool vm_shut_down_between_jobs(const struct state *s, struct vm *vm, uint32_t node, uint64_t op);
 
 /* It ended by itself, or hangs: that counts for its restart_limit, within the window. */
@@ -189,7 +189,8 @@ int apply_job_overdue(struct apply *a);
 /* S2: as a rule its node had no quorum, and has ended it; cli/recoveries/recoveries.c reads that. */
 #define ENDED_UNHEARD(s)      WORDING(s, ENDED_UNHEARD_CURRENT, ENDED_UNHEARD_OLD)
 #define ENDED_UNHEARD_CURRENT "the VM had stopped by the time its node was reachable again"
-#define ENDED_UNHEARD_OLD     "it had ended when its node was heard again" /* released wording */
+/* released wording; LEGACY, of 0.1.0 */
+#define ENDED_UNHEARD_OLD "it had ended when its node was heard again"
 
 /* deadline.c */
 int apply_deadline(struct apply *a);

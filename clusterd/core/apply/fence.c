@@ -58,9 +58,9 @@ static int check_params(struct apply *a, const struct fence_device *f)
             node[nodes++] = a->s->node[id].name;
         }
     }
-    if (a->s->level >= 2) {
-        a->out->rc =
-            fence_check(a->s->level >= 6 ? f->agent : "", node, nodes, f->param, f->params, &a->out->err);
+    if (!LEGACY_BELOW(a->s, 2)) {
+        a->out->rc = fence_check(LEGACY_BELOW(a->s, 6) ? "" : f->agent, node, nodes, f->param, f->params,
+                                 &a->out->err);
     }
     return a->out->rc;
 }
@@ -70,7 +70,7 @@ void fence_note(struct apply *a, const char *device, const char *error)
 {
     struct fence_device *f = state_fence(a->s, device);
 
-    if (f != NULL && a->s->level >= 2) {
+    if (f != NULL && !LEGACY_BELOW(a->s, 2)) {
         f->tested = true;
         text_copy(f->error, sizeof f->error, error);
     }
@@ -83,7 +83,7 @@ static bool is_at_work(const struct state *s, const struct fence_device *f)
         const struct job *j = &s->job[i];
         const struct fence_device *first = j->kind == JOB_FENCE ? state_fence(s, j->subject) : NULL;
 
-        if (first == f || (s->level >= 2 && first != NULL && first->level == f->level &&
+        if (first == f || (!LEGACY_BELOW(s, 2) && first != NULL && first->level == f->level &&
                            (f->nodes & NODE_BIT(j->to)) != 0)) {
             return true;
         }
@@ -122,9 +122,9 @@ int cmd_fence_add(struct apply *a)
         return reject(a, RC_USAGE, "fence device '%s' needs the list of nodes that it can fence (--nodes)",
                       a->e->subject);
     }
-    if (old != NULL && (a->s->level < 2 || (a->e->flags & EVF_FORCE) == 0)) {
+    if (old != NULL && (LEGACY_BELOW(a->s, 2) || (a->e->flags & EVF_FORCE) == 0)) {
         (void)reject(a, RC_REFUSED, "fence device '%s' already exists", a->e->subject);
-        if (a->s->level >= 2) {
+        if (!LEGACY_BELOW(a->s, 2)) {
             advise(a, "to replace it, repeat the command with --replace");
         }
         return RC_REFUSED;

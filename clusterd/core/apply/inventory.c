@@ -28,7 +28,7 @@ bool vm_shut_down_between_jobs(const struct state *s, struct vm *vm, uint32_t no
     bool requested = o != NULL && (o->kind == OP_STOP || op_row(o->kind)->restarts);
 
     /* The target of a failed migration may report the end of an earlier run there. */
-    if (s->level < STOP_CAUSES_LEVEL || requested || node != vm->owner) {
+    if (LEGACY_BELOW(s, 10) || requested || node != vm->owner) {
         return vm_shut_down(vm, op);
     }
     vm_forget_incomplete_save(vm);
@@ -40,7 +40,7 @@ void vm_count_restart(struct apply *a, struct vm *vm)
     int64_t gone = a->e->time_ms - vm->restart_since_ms; /* time since the restart window began */
 
     if (gone > (int64_t)vm->set.restart_window_ms ||
-        (gone < 0 && a->s->level >= 2)) { /* the clock was set back, so the window's age is unknown */
+        (gone < 0 && !LEGACY_BELOW(a->s, 2))) { /* the clock was set back, so the window's age is unknown */
         vm->restart_since_ms = a->e->time_ms;
         vm->restarts = 0;
     }
@@ -65,11 +65,11 @@ static void handle_unexpected_vm_stop(struct apply *a, const struct node *n, str
         return;
     }
     tally_record_vm_outage_start(a, vm);
-    if (a->s->level >= 2) { /* the VM did start, so reset the earlier failures */
+    if (!LEGACY_BELOW(a->s, 2)) { /* the VM did start, so reset the earlier failures */
         vm->tries = vm->conflicts = 0;
         vm->wait = false;
     }
-    if (a->s->level >= 2 && (n->inventory_term != a->s->term || (a->e->flags & EVF_FORCE) != 0)) {
+    if (!LEGACY_BELOW(a->s, 2) && (n->inventory_term != a->s->term || (a->e->flags & EVF_FORCE) != 0)) {
         text_copy(vm->error, sizeof vm->error, ENDED_UNHEARD(a->s));
         return;
     }
@@ -86,7 +86,7 @@ static void handle_unexpected_vm_stop(struct apply *a, const struct node *n, str
  */
 static bool was_running_only_here(const struct apply *a, const struct vm *vm, const struct claim *c)
 {
-    if (a->s->level < 3 || vm->claims != 1) {
+    if (LEGACY_BELOW(a->s, 3) || vm->claims != 1) {
         return false;
     }
     if (!c->ran || c->half || c->from != 0) {
@@ -109,9 +109,8 @@ static bool was_running_only_here(const struct apply *a, const struct vm *vm, co
 /* An administrator has suspended the VM if no cluster operation can have paused it. */
 static bool is_suspended_by_admin(const struct apply *a, const struct vm *vm, const struct claim *c)
 {
-    return was_running_only_here(a, vm, c) &&
-           (vm->op == vm_move_waits(a->s, vm) ||
-            (a->s->level >= REPLICA_LIVE_LEVEL && vm_is_failing_over_live(a->s, vm)));
+    return was_running_only_here(a, vm, c) && (vm->op == vm_move_waits(a->s, vm) ||
+                                               (!LEGACY_BELOW(a->s, 7) && vm_is_failing_over_live(a->s, vm)));
 }
 
 void record_suspension_found_by_job(const struct apply *a, struct vm *vm, const struct job *j)
@@ -129,7 +128,7 @@ static bool was_paused_by_quorum_loss(const char *reported_state)
 }
 
 /* Converts a VM's state in an inventory to enum obs_state. Two more words count as paused: "suspended" by
- * an administrator (from feature level 3), and "halted" because quorum was lost (from feature level 6). */
+ * an administrator, and "halted" because quorum was lost. */
 static enum obs_state parse_reported_state(const char *reported_state)
 {
     return strcmp(reported_state, "suspended") == 0 || was_paused_by_quorum_loss(reported_state)
@@ -141,7 +140,8 @@ static void update_claim_from_inventory(struct apply *a, struct node *n, struct 
                                         const char *reported_state)
 {
     enum obs_state obs;
-    bool ran = c->obs == OBS_RUNNING, outdated = a->s->level >= 6 && a->e->kind == EV_INVENTORY && c->ran;
+    bool ran = c->obs == OBS_RUNNING,
+         outdated = !LEGACY_BELOW(a->s, 6) && a->e->kind == EV_INVENTORY && c->ran;
 
     if (reported_state == NULL) {
         if ((a->e->flags & EVF_COMPLETE) == 0) {
@@ -149,7 +149,8 @@ static void update_claim_from_inventory(struct apply *a, struct node *n, struct 
         }
         reported_state = "absent";
     }
-    if (a->s->level >= 8 && strcmp(reported_state, "sent") == 0) { /* absent after a complete migration */
+    if (!LEGACY_BELOW(a->s, 8) &&
+        strcmp(reported_state, "sent") == 0) { /* absent after a complete migration */
         (void)claim_record_arrival(a->s, vm, n->id, 0);
         reported_state = "absent";
     }
@@ -166,14 +167,14 @@ static void update_claim_from_inventory(struct apply *a, struct node *n, struct 
         }
         if (ran) {
             handle_unexpected_vm_stop(a, n, vm, reported_state);
-        } else if (a->s->level >= 2 && strcmp(reported_state, "shutdown") == 0) {
+        } else if (!LEGACY_BELOW(a->s, 2) && strcmp(reported_state, "shutdown") == 0) {
             /* The guest shut itself down before the cluster had seen it running. */
             (void)vm_shut_down_between_jobs(a->s, vm, n->id, vm_move_waits(a->s, vm));
         }
     } else if (obs == OBS_RUNNING) {
         /* Keep the count of failed attempts on a draining node, because the drain needs it to limit its
          * attempts (L2). */
-        if (a->s->level < 2 || n->mode != MODE_DRAINING) {
+        if (LEGACY_BELOW(a->s, 2) || n->mode != MODE_DRAINING) {
             vm->tries = vm->conflicts = 0;
             vm->error[0] = '\0';
         }
@@ -220,15 +221,15 @@ static void claim_unexpected_vm(struct apply *a, struct node *n, struct vm *vm, 
         return;
     }
     raise_unexpected_vm_alarm(a, n, vm, reported_state);
-    taken = vm->owner == 0 && (obs == OBS_RUNNING || (obs == OBS_PAUSED && a->s->level >= 2));
+    taken = vm->owner == 0 && (obs == OBS_RUNNING || (obs == OBS_PAUSED && !LEGACY_BELOW(a->s, 2)));
     if (taken) {
         vm->suspended = vm->claims == 0 && strcmp(reported_state, "suspended") == 0;
         /* Adopt a VM that ran before it was added, even if a full disk paused it (REQ-F7). */
         vm->owner = n->id;
         vm_set_wanted_running(vm);
-        vm->found = a->s->level >= 3;
+        vm->found = !LEGACY_BELOW(a->s, 3);
     }
-    if (a->s->level >= 3 && obs == OBS_RUNNING) {
+    if (!LEGACY_BELOW(a->s, 3) && obs == OBS_RUNNING) {
         vm->error[0] = '\0'; /* the VM left its old node, but did not fail */
     }
     a->s->room++; /* place waiting VMs again: this node now has less capacity */
@@ -238,7 +239,8 @@ static void claim_unexpected_vm(struct apply *a, struct node *n, struct vm *vm, 
     c->halted = was_paused_by_quorum_loss(reported_state);
     /* C5, W5: mark a paused copy as never to be resumed. The VM might have run elsewhere since the copy
      * was paused, for example by a failed migration. */
-    c->half = !taken && (c->halted || (obs == OBS_PAUSED && vm->abroad == ABROAD_NO && a->s->level >= 7));
+    c->half =
+        !taken && (c->halted || (obs == OBS_PAUSED && vm->abroad == ABROAD_NO && !LEGACY_BELOW(a->s, 7)));
     c->superseded = n->declared_down && !taken && vm->owner != 0;
     claim_seen(a, vm, c, obs);
     vm->changed = a->index;
@@ -395,12 +397,12 @@ int apply_inventory(struct apply *a)
         n->fence_wait = n->fence_wait && !node_has_come(a->s, n);
         node_drop_orphans(a, n->id, n->session);
         node_try_online(a, n);
-        if (a->s->level >= 2) {
+        if (!LEGACY_BELOW(a->s, 2)) {
             /* Check here too whether all nodes have arrived after a cluster start. After a new election,
              * nodes that joined earlier send only an inventory. */
             startup_try_end(a->s);
         }
-    } else if (a->s->level >= 2) {
+    } else if (!LEGACY_BELOW(a->s, 2)) {
         node_drop_orphans(a, n->id, n->session);
     }
     return 0;

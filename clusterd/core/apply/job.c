@@ -65,7 +65,7 @@ static uint32_t job_timeout_ms(const struct state *s, enum job_time time, const 
 /* Returns the time that a job gets on top of its timeout, because the VM's memory is large. */
 static uint32_t large_vm_allowance_ms(const struct state *s, enum job_kind kind, const struct vm *vm)
 {
-    uint64_t ms = vm != NULL && s->level >= LARGE_VM_LEVEL ? memory_slowest_ms(vm->memory_mib) : 0;
+    uint64_t ms = vm != NULL && !LEGACY_BELOW(s, 10) ? memory_slowest_ms(vm->memory_mib) : 0;
     bool applies = kind == JOB_STOP || kind == JOB_RESUME; /* they free the memory, or delete a saved state */
 
     if (ms < ALLOWANCE_MIN_MS) {
@@ -119,15 +119,15 @@ static int check_place(struct apply *a, const struct vm *vm, uint32_t node)
                       "node '%s' has not registered its reservation key with fence device '%s' (D7)",
                       a->s->node[node].name, f->name);
     }
-    if (a->s->level >= 2 && a->s->node[node].mode == MODE_DRAINED && !drill_admits_vm(a->s, vm, node)) {
+    if (!LEGACY_BELOW(a->s, 2) && a->s->node[node].mode == MODE_DRAINED && !drill_admits_vm(a->s, vm, node)) {
         return reject(a, RC_REFUSED, "node '%s' is drained", a->s->node[node].name);
     }
-    if (a->s->level >= 7 && together_child_op_must_not_start(a->s, vm, state_op(a->s, vm->op))) {
+    if (!LEGACY_BELOW(a->s, 7) && together_child_op_must_not_start(a->s, vm, state_op(a->s, vm->op))) {
         return reject(a, RC_REFUSED,
                       "cannot migrate VM '%s': another VM in its 'together' rule could not be migrated",
                       vm->name);
     }
-    if (a->s->level >= 2 && place_barred(a->s, &a->s->used, vm, node, why) != BAR_NONE) {
+    if (!LEGACY_BELOW(a->s, 2) && place_barred(a->s, &a->s->used, vm, node, why) != BAR_NONE) {
         return reject(a, RC_REFUSED, "VM '%s' cannot be placed on node '%s': %s", vm->name,
                       a->s->node[node].name, why);
     }
@@ -291,8 +291,8 @@ static int check_save(struct apply *a, const struct vm *vm)
     if (check_savable(a, vm) != 0 || (e->flags & EVF_WARM) == 0) {
         return a->out->rc;
     }
-    if (a->s->level < QUICK_WARM_LEVEL) {
-        a->out->rc = refuse_level(&a->out->err, "quick_method=warm", QUICK_WARM_LEVEL, a->s->level);
+    if (LEGACY_BELOW(a->s, 6)) {
+        a->out->rc = refuse_level(&a->out->err, "quick_method=warm", 6, a->s->level);
         return a->out->rc;
     }
     if (e->to == e->node || check_executor(a, e->to) != 0) {
@@ -327,7 +327,7 @@ static int check_migrate(struct apply *a, const struct vm *vm)
 
 static int check_resume(struct apply *a, const struct vm *vm)
 {
-    if (a->s->level >= 2 && vm_is_found_paused(a->s, vm) && vm->unseen != 0) {
+    if (!LEGACY_BELOW(a->s, 2) && vm_is_found_paused(a->s, vm) && vm->unseen != 0) {
         return reject_unseen(a, vm);
     }
     if (saved_usable(vm)) {
@@ -351,7 +351,7 @@ static int check_copy(struct apply *a, const struct vm *vm)
     const struct volume *v = copy_find_unverified_volume(a->s, vm, a->e->node);
 
     /* D9: the VM would go on from files that only a copy of the volume has. */
-    if (a->s->level >= IDENTITY_LEVEL && a->e->num != JOB_SETTLE && v != NULL) {
+    if (!LEGACY_BELOW(a->s, 7) && a->e->num != JOB_SETTLE && v != NULL) {
         return reject(a, RC_REFUSED,
                       "node '%s' has not confirmed that it sees the shared storage of volume '%s' (D9)",
                       a->s->node[a->e->node].name, v->name);
@@ -397,7 +397,7 @@ static int check_arrival(struct apply *a, const struct vm *vm)
         return a->out->rc;
     }
     /* Where it may have come already it is asked for, whatever rule or VM has come since. */
-    return (a->e->flags & EVF_STAYS) != 0 || (a->s->level >= 5 && vm->claims != 0)
+    return (a->e->flags & EVF_STAYS) != 0 || (!LEGACY_BELOW(a->s, 5) && vm->claims != 0)
                ? check_has_disks(a, vm, a->e->node)
                : check_place(a, vm, a->e->node);
 }
@@ -484,7 +484,7 @@ static void claim_enter(struct apply *a, struct vm *vm, uint32_t node)
  */
 static void mark_halves(struct apply *a, struct vm *vm)
 {
-    bool known = a->s->level >= 2; /* older nodes do not store it */
+    bool known = !LEGACY_BELOW(a->s, 2);
     bool target_may_run_first = (a->e->flags & (EVF_PAUSED | EVF_WARM)) == 0 &&
                                 (a->s->level < HANDOVER_LEVEL || vm->set.post_copy != 0);
 

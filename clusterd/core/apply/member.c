@@ -37,8 +37,8 @@ int apply_node_address(struct apply *a)
         return reject(a, RC_BAD_INPUT, "node %u did not report a valid address", a->e->node);
     }
     text_copy(n->address, sizeof n->address, address);
-    n->userspace = a->s->level >= 3 ? event_get_u64(a->e, "userspace", 0) : 0;
-    n->hugepages_mib = a->s->level >= 8 ? event_get_u64(a->e, "hugepages_mib", 0) : 0;
+    n->userspace = LEGACY_BELOW(a->s, 3) ? 0 : event_get_u64(a->e, "userspace", 0);
+    n->hugepages_mib = LEGACY_BELOW(a->s, 8) ? 0 : event_get_u64(a->e, "hugepages_mib", 0);
     return 0;
 }
 
@@ -84,12 +84,10 @@ int apply_node_forgotten(struct apply *a)
 int apply_quorum_forced(struct apply *a)
 {
     bool off = event_get(a->e, "off") != NULL;
-    unsigned level = event_level(EV_QUORUM_FORCED);
-    node_set may_have = 0, alive = a->s->level >= 7 ? event_get_u64(a->e, "alive", 0) : 0;
+    node_set may_have = 0, alive = LEGACY_BELOW(a->s, 7) ? 0 : event_get_u64(a->e, "alive", 0);
 
-    /* It cannot be refused: the journal goes on already. All that are left know this level (shell_force()).
-     */
-    if (a->s->level < level && level_raise(a, level) != 0) {
+    /* It cannot be refused: the journal goes on already. So it brings the level that it needs. */
+    if (LEGACY_BELOW(a->s, 2) && level_raise(a, 2) != 0) {
         return a->out->rc;
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {

@@ -65,7 +65,7 @@ void node_drop_jobs(struct apply *a, uint32_t node, bool orphan_fences)
  */
 static void try_again(struct apply *a)
 {
-    for (unsigned i = 0; i < a->s->vms && a->s->level >= 2; i++) {
+    for (unsigned i = 0; i < a->s->vms && !LEGACY_BELOW(a->s, 2); i++) {
         struct vm *vm = a->s->vm[i];
 
         if (vm->claims == 0 && vm->wait && vm->wanted == WANT_RUNNING) {
@@ -190,7 +190,7 @@ static int check_announcement(struct apply *a, const char *name, const char *boo
     }
     n = &a->s->node[e->node];
     /* N1, A1: no order of delivery is relied upon: an earlier boot's word that comes late proves nothing. */
-    if (a->s->level >= 2 && event_get(e, "after") != NULL &&
+    if (!LEGACY_BELOW(a->s, 2) && event_get(e, "after") != NULL &&
         event_get_u64(e, "after", ~n->session) != n->session) {
         return reject(a, RC_REFUSED, "node '%s' sent an outdated join request", name);
     }
@@ -210,7 +210,7 @@ static int check_announcement(struct apply *a, const char *name, const char *boo
  */
 static void blame_launches(struct apply *a, const struct node *n)
 {
-    for (unsigned i = 0; i < a->s->jobs && a->s->level >= 2 && node_has_come(a->s, n); i++) {
+    for (unsigned i = 0; i < a->s->jobs && !LEGACY_BELOW(a->s, 2) && node_has_come(a->s, n); i++) {
         const struct job *j = &a->s->job[i];
         struct vm *vm = j->node == n->id && job_row(j->kind)->brings_up ? state_vm(a->s, j->subject) : NULL;
 
@@ -227,7 +227,7 @@ static void blame_launches(struct apply *a, const struct node *n)
 /* S1: "plug.node3=3" goes on saying it of this node, and not of another one that takes the name over. */
 static int take_name(struct apply *a, struct node *n, const char *name)
 {
-    bool other = n->id != 0 && strcmp(n->name, name) != 0 && a->s->level >= 2;
+    bool other = n->id != 0 && strcmp(n->name, name) != 0 && !LEGACY_BELOW(a->s, 2);
 
     for (unsigned i = 0; i < a->s->fences && other; i++) {
         if (fence_rename(a->s->fence[i], n->name, name) != 0) {
@@ -242,7 +242,7 @@ static int take_name(struct apply *a, struct node *n, const char *name)
  * For what may run there it is none (C1): the node says what it has. */
 static bool is_soft_reboot(const struct apply *a, const struct node *n)
 {
-    return a->s->level >= 3 && n->userspace != 0 && event_get_u64(a->e, "userspace", 0) > n->userspace;
+    return !LEGACY_BELOW(a->s, 3) && n->userspace != 0 && event_get_u64(a->e, "userspace", 0) > n->userspace;
 }
 
 /* What it says of itself, and nothing of its last session. */
@@ -261,7 +261,7 @@ static void take_announcement(const struct apply *a, struct node *n, bool new_bo
     n->memory_mib = event_get_u64(e, "memory_mib", 0);
     n->cpus = (uint32_t)event_get_u64(e, "cpus", 1);
     n->feature_level = level;
-    n->userspace = a->s->level >= 3 ? event_get_u64(e, "userspace", 0) : 0;
+    n->userspace = LEGACY_BELOW(a->s, 3) ? 0 : event_get_u64(e, "userspace", 0);
     n->inventory_term = 0;
     n->loss = 0;
     n->ended = false;
@@ -307,7 +307,7 @@ int apply_node_up(struct apply *a)
     }
     n = &a->s->node[e->node];
     new_boot = strcmp(n->boot, boot) != 0;
-    evicted = a->s->level >= 7 && n->outcast && n->state != NODE_OFFLINE;
+    evicted = !LEGACY_BELOW(a->s, 7) && n->outcast && n->state != NODE_OFFLINE;
     if (n->id != 0 && n->fence_wanted && !new_boot) {
         if (node_has_others(a->s, n->id)) {
             return reject(a, RC_REFUSED, "node '%s' cannot rejoin, because a request to fence it is pending",
@@ -368,7 +368,7 @@ int apply_node_up(struct apply *a)
     }
     /* D5: a node that is being removed had no volume mounted, and gets no job that could mount or check one.
      */
-    if (a->s->level < 8 || !node_is_leaving(a->s, n)) {
+    if (LEGACY_BELOW(a->s, 8) || !node_is_leaving(a->s, n)) {
         exclusive_assume_held_by_node(a->s, n->id);
     }
     return 0;
@@ -427,7 +427,7 @@ int apply_node_left(struct apply *a)
         }
     }
     /* D3: an agent of an earlier daemon may yet write files that nobody would delete any more. */
-    if (a->s->level >= 6 && copy_find_vm_with_agent_on(a->s, n->id) != NULL) {
+    if (!LEGACY_BELOW(a->s, 6) && copy_find_vm_with_agent_on(a->s, n->id) != NULL) {
         return reject(a, RC_REFUSED, "node '%s' may still be carrying out tasks for the cluster", n->name);
     }
     if (node_holds_mounts(a->s, n->id)) {

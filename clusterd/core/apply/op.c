@@ -118,8 +118,9 @@ uint32_t home_of(const struct state *s, const struct vm *vm, uint32_t node)
 {
     const struct node *home = state_node(s, vm->home);
 
-    return home != NULL && (home->mode != MODE_ACTIVE || s->node[node].until_boot) && s->level >= 2 ? home->id
-                                                                                                    : node;
+    return home != NULL && (home->mode != MODE_ACTIVE || s->node[node].until_boot) && !LEGACY_BELOW(s, 2)
+               ? home->id
+               : node;
 }
 
 int apply_op_begin(struct apply *a)
@@ -129,7 +130,7 @@ int apply_op_begin(struct apply *a)
     const struct op_row *row = op_row(e->num);
     struct op *o, *parent = e->id ? state_op(a->s, e->id) : NULL;
 
-    if (row->driver->decided != NULL && a->s->level >= 2) {
+    if (row->driver->decided != NULL && !LEGACY_BELOW(a->s, 2)) {
         return row->driver->decided(a);
     }
     if (vm == NULL || vm->op != 0 || vm->job != 0) {
@@ -153,9 +154,9 @@ int apply_op_begin(struct apply *a)
     if (e->num == OP_START && vm->wanted != WANT_RUNNING) { /* L2: it may be another VM of that name, too */
         return reject(a, RC_REFUSED, "the desired state of VM '%s' is no longer 'running'", vm->name);
     }
-    if ((e->flags & EVF_CHECK) != 0 && a->s->level >= GUESTS_LEVEL
+    if ((e->flags & EVF_CHECK) != 0 && !LEGACY_BELOW(a->s, 7)
             ? app_check_begin_recovery(a, vm) != 0
-            : e->num == OP_RESET && a->s->level >= 6 && guest_reset(a, vm) != 0) {
+            : e->num == OP_RESET && !LEGACY_BELOW(a->s, 6) && guest_reset(a, vm) != 0) {
         return a->out->rc;
     }
     if (parent != NULL && parent->kind == OP_DRAIN) {
@@ -207,7 +208,7 @@ static bool failed_uncounted(const struct state *s, const struct vm *vm, const s
 {
     const struct op *parent = state_op(s, o->parent);
 
-    return s->level >= 7 && end == OPS_FAILED && o->tries == 0 &&
+    return !LEGACY_BELOW(s, 7) && end == OPS_FAILED && o->tries == 0 &&
            (o->kind == OP_LIVE || o->kind == OP_QUICK) && parent != NULL && parent->kind == OP_DRAIN &&
            vm_claim(vm, parent->node) != NULL;
 }
@@ -263,7 +264,7 @@ static void part_is_cancelled(const struct state *s, struct vm *vm, const struct
 {
     const struct op *parent = state_op(s, o->parent);
 
-    if (s->level >= 2 && vm != NULL && vm->op == o->id && parent != NULL) {
+    if (!LEGACY_BELOW(s, 2) && vm != NULL && vm->op == o->id && parent != NULL) {
         if (parent->kind == OP_RESUME) {
             failback_give_up_vm(s, vm, parent);
         }

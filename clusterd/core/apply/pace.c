@@ -29,7 +29,7 @@ void pace_learn_fence(struct apply *a, struct node *n)
 {
     int64_t ms = a->e->time_ms - n->lost_ms[0];
 
-    if (a->s->level >= 7 && n->fence_tries == 0 && !n->fence_wanted && n->patience == PATIENCE_NONE &&
+    if (!LEGACY_BELOW(a->s, 7) && n->fence_tries == 0 && !n->fence_wanted && n->patience == PATIENCE_NONE &&
         ms > 0 && ms <= a->s->opt.fence_timeout_ms) {
         n->pace.fence_ms = (uint32_t)ms;
     }
@@ -51,28 +51,28 @@ void pace_learn(struct apply *a, struct vm *vm, const struct job *j)
     struct pace *p = &a->s->node[j->node].pace;
     bool limited = o != NULL && o->limit != 0; /* a rate-limited migration does not measure the link */
 
-    if (a->s->level < 6) {
+    if (LEGACY_BELOW(a->s, 6)) {
         return;
     }
     if (a->e->num != 0) {
         if (!limited) {
-            pace_record_aborted_migration(p, event_get(a->e, "tried"), count_parallel_migrations(a->s, j),
-                                          a->s->level);
+            pace_record_aborted_migration(a->s, p, event_get(a->e, "tried"),
+                                          count_parallel_migrations(a->s, j));
         }
         return;
     }
-    if (j->kind == JOB_START && a->s->level >= 7) {
+    if (j->kind == JOB_START && !LEGACY_BELOW(a->s, 7)) {
         vm->pace.start_ms = job_duration_ms(a, o);
     }
-    if (j->kind == JOB_STOP && (j->flags & EVF_FORCE) == 0 && o != NULL && a->s->level >= SHUTDOWN_LEVEL) {
+    if (j->kind == JOB_STOP && (j->flags & EVF_FORCE) == 0 && o != NULL && !LEGACY_BELOW(a->s, 10)) {
         learn_stop(a, vm, o);
     }
     if (j->kind == JOB_MIGRATE) {
         const char *said = event_get(a->e, "migrated");
 
         if (!limited) {
-            pace_record_migration(p, &vm->pace, vm->memory_mib, said, job_duration_ms(a, o),
-                                  count_parallel_migrations(a->s, j), a->s->level);
+            pace_record_migration(a->s, p, &vm->pace, vm->memory_mib, said, job_duration_ms(a, o),
+                                  count_parallel_migrations(a->s, j));
         }
         if (o != NULL) {
             o->stood_ms = (uint32_t)pace_parse_number(said, "downtime_ms");
@@ -81,9 +81,9 @@ void pace_learn(struct apply *a, struct vm *vm, const struct job *j)
         return;
     }
     if (j->kind == JOB_SAVE) {
-        pace_record_save(p, &vm->pace, vm->memory_mib, event_get(a->e, "saved"), a->s->level);
+        pace_record_save(a->s, p, &vm->pace, vm->memory_mib, event_get(a->e, "saved"));
     } else if (j->kind == JOB_RESTORE) {
-        pace_record_restore(p, &vm->pace, vm->memory_mib, event_get(a->e, "restored"), a->s->level);
+        pace_record_restore(a->s, p, &vm->pace, vm->memory_mib, event_get(a->e, "restored"));
     } else if (j->kind != JOB_RESUME) {
         return;
     }

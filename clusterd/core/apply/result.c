@@ -30,12 +30,12 @@
 
 static void op_avoid_node_of_failed_job(const struct state *s, struct op *o, const struct job *j)
 {
-    if (s->level >= STOP_CAUSES_LEVEL && j->kind == JOB_STOP && op_row(o->kind)->restarts) {
+    if (!LEGACY_BELOW(s, 10) && j->kind == JOB_STOP && op_row(o->kind)->restarts) {
         return; /* a failed stop does not show that the VM cannot start there */
     }
     o->tried |= NODE_BIT(j->kind == JOB_MIGRATE ? j->to : j->node);
     /* L2: where it has failed no place is kept for it; two such VMs would bar each other's. */
-    o->to = s->level >= 2 && op_row(o->kind)->starts && o->to == j->node ? 0 : o->to;
+    o->to = !LEGACY_BELOW(s, 2) && op_row(o->kind)->starts && o->to == j->node ? 0 : o->to;
 }
 
 /* An operation that brings a VM up tries one node after the other: for the VM that is one try. */
@@ -46,7 +46,7 @@ static void op_failed_try(const struct state *s, struct vm *vm, struct op *o, co
 
     text_copy(vm->error, sizeof vm->error, why);
     resume_count_failure(s, vm, j);
-    vm->tries += s->level < 2 || !its || !job_row(j->kind)->brings_up || o->tries == 0;
+    vm->tries += LEGACY_BELOW(s, 2) || !its || !job_row(j->kind)->brings_up || o->tries == 0;
     if (its) {
         o->tries++;
         op_avoid_node_of_failed_job(s, o, j);
@@ -68,7 +68,7 @@ static void result_migrate(struct apply *a, struct vm *vm, const struct job *j)
 {
     struct claim *to = vm_claim(vm, j->to), *from = vm_claim(vm, j->node);
     const struct node *n = state_node(a->s, j->to);
-    const bool explains_failure = a->s->level >= 2 && a->e->num != 0;
+    const bool explains_failure = !LEGACY_BELOW(a->s, 2) && a->e->num != 0;
 
     routes_apply_migration_result(a, j);
     if (event_get(a->e, "network") != NULL) { /* another one than was decided on */
@@ -79,7 +79,7 @@ static void result_migrate(struct apply *a, struct vm *vm, const struct job *j)
             to->obs = (j->flags & EVF_PAUSED) != 0 ? OBS_PAUSED : OBS_RUNNING;
             to->from = 0;
             to->half = false;
-            to->arrived = a->s->level >= 2 ? a->index : 0;
+            to->arrived = LEGACY_BELOW(a->s, 2) ? 0 : a->index;
             processor_record_vm_host_cpu(a->s, vm, to);
         }
         vm->owner = j->to;
@@ -92,7 +92,7 @@ static void result_migrate(struct apply *a, struct vm *vm, const struct job *j)
     } else if (explains_failure && result_says_no(a->e, "switched") && from != NULL) {
         from->half = false; /* the target's half never ran; whether it is gone has yet to be seen */
     }
-    if (explains_failure && a->s->level < STOP_CAUSES_LEVEL && a->e->obs == OBS_ABSENT &&
+    if (explains_failure && LEGACY_BELOW(a->s, 10) && a->e->obs == OBS_ABSENT &&
         event_get(a->e, "ended") != NULL) {
         (void)vm_shut_down(vm, j->op); /* a move is no reason for a guest to shut down */
     }
@@ -124,7 +124,7 @@ static void result_restore(const struct apply *a, struct vm *vm, const struct jo
 static void result_runs(const struct state *s, struct vm *vm)
 {
     const struct op *o = state_op(s, vm->op);
-    bool failed = s->level >= 2 && o != NULL && o->tries > 0 && op_row(o->kind)->moves;
+    bool failed = !LEGACY_BELOW(s, 2) && o != NULL && o->tries > 0 && op_row(o->kind)->moves;
 
     vm->tries = failed ? vm->tries : 0;
     vm->conflicts = 0;
@@ -140,8 +140,8 @@ static bool is_lock_conflict(const struct apply *a, const struct vm *vm, const s
     if (vm->last_run.lost && vm_lock_is_on_new_disk(a->s, vm)) {
         return false; /* D16: the VM falls back instead of waiting */
     }
-    return a->s->level >= 2 && event_get(a->e, "conflict") != NULL && vm->conflicts < LOCK_CONFLICTS_MAX &&
-           job_row(j->kind)->brings_up;
+    return !LEGACY_BELOW(a->s, 2) && event_get(a->e, "conflict") != NULL &&
+           vm->conflicts < LOCK_CONFLICTS_MAX && job_row(j->kind)->brings_up;
 }
 
 /*
@@ -153,13 +153,14 @@ static bool is_io_error(const struct apply *a, const struct job *j)
 {
     const char *conflict = event_get(a->e, "conflict");
 
-    return a->s->level >= 2 && j->kind == JOB_RESUME && conflict != NULL && strcmp(conflict, "io-error") == 0;
+    return !LEGACY_BELOW(a->s, 2) && j->kind == JOB_RESUME && conflict != NULL &&
+           strcmp(conflict, "io-error") == 0;
 }
 
 /* Whether the guest has shut down during the job, which did not ask for that. */
 static bool guest_shut_down_during_job(const struct apply *a, const struct job *j)
 {
-    if (a->s->level < STOP_CAUSES_LEVEL || j->kind == JOB_STOP || j->kind == JOB_PROBE) {
+    if (LEGACY_BELOW(a->s, 10) || j->kind == JOB_STOP || j->kind == JOB_PROBE) {
         return false;
     }
     return a->e->obs == OBS_ABSENT && event_get(a->e, "ended") != NULL;
@@ -214,7 +215,7 @@ static const char *vm_failure(const struct apply *a, const struct vm *vm, const 
  * migration does, because it can still return to the node that has saved the VM. */
 static bool fail_start_if_saved_state_is_refused(struct apply *a, struct vm *vm, const struct job *j)
 {
-    const char *why = j->kind == JOB_RESTORE && a->s->level >= 10 ? event_get(a->e, "refused") : NULL;
+    const char *why = j->kind == JOB_RESTORE && !LEGACY_BELOW(a->s, 10) ? event_get(a->e, "refused") : NULL;
     struct op *o = state_op(a->s, vm->op);
 
     if (why == NULL || o == NULL || o->kind != OP_START || !vm_is_saved(vm) || vm->claims != 0) {
@@ -235,7 +236,7 @@ static void vm_job_failed(struct apply *a, struct vm *vm, const struct job *j, c
     if (fail_start_if_saved_state_is_refused(a, vm, j)) {
         return;
     }
-    if (j->kind == JOB_MIGRATE && a->s->level >= 2) {
+    if (j->kind == JOB_MIGRATE && !LEGACY_BELOW(a->s, 2)) {
         text_format(text, sizeof text, "migrate from node '%s' to node '%s': %s", a->s->node[j->node].name,
                     a->s->node[j->to].name, why);
     } else {
@@ -246,7 +247,7 @@ static void vm_job_failed(struct apply *a, struct vm *vm, const struct job *j, c
         return;
     }
     if (io_error && o != NULL &&
-        (o->id == j->op || a->s->level < 3)) { /* else that one has taken its place */
+        (o->id == j->op || LEGACY_BELOW(a->s, 3))) { /* else that one has taken its place */
         op_finish(a, o, OPS_FAILED, text);
     }
     if (io_error || is_lock_conflict(a, vm, j)) {
@@ -264,12 +265,12 @@ static void vm_job_failed(struct apply *a, struct vm *vm, const struct job *j, c
 
 static void result_probe(struct apply *a, struct vm *vm, enum obs_state seen, bool late)
 {
-    if (a->s->level >= 2 && !late && a->e->obs == OBS_ABSENT && event_get(a->e, "ended") != NULL) {
+    if (!LEGACY_BELOW(a->s, 2) && !late && a->e->obs == OBS_ABSENT && event_get(a->e, "ended") != NULL) {
         (void)vm_shut_down_between_jobs(a->s, vm, a->e->node, 0);
     }
     vm->wait = seen == OBS_UNKNOWN; /* look again, but not in a busy loop */
-    vm->unclear_looks += vm->wait && a->s->level >= 2;
-    if (vm->wait && a->s->level >= 8) {
+    vm->unclear_looks += vm->wait && !LEGACY_BELOW(a->s, 2);
+    if (vm->wait && !LEGACY_BELOW(a->s, 8)) {
         text_copy(vm->unclear_why, sizeof vm->unclear_why, a->e->text != NULL ? a->e->text : "");
     }
 }
@@ -278,7 +279,7 @@ static void result_probe(struct apply *a, struct vm *vm, enum obs_state seen, bo
  * what has ended it before explains nothing any more. */
 static void result_end(struct apply *a, struct vm *vm, const struct job *j)
 {
-    const char *cause = a->s->level >= 3 && a->e->obs == OBS_ABSENT ? event_get(a->e, "cause") : NULL;
+    const char *cause = !LEGACY_BELOW(a->s, 3) && a->e->obs == OBS_ABSENT ? event_get(a->e, "cause") : NULL;
 
     if (cause != NULL) {
         vm_note_end(a, vm, cause, event_get(a->e, "why"));
@@ -301,7 +302,7 @@ static const char *why_killed(const struct apply *a, const struct op *o, const s
 {
     bool shuts_down = (o->kind == OP_STOP && (o->flags & EVF_FORCE) == 0) || op_row(o->kind)->restarts;
 
-    if (a->s->level < STOP_CAUSES_LEVEL || j->kind != JOB_STOP || !shuts_down || o->warning[0] != '\0') {
+    if (LEGACY_BELOW(a->s, 10) || j->kind != JOB_STOP || !shuts_down || o->warning[0] != '\0') {
         return NULL;
     }
     if ((j->flags & EVF_FORCE) != 0 && o->kind == OP_STOP && o->tries > 0) {
@@ -320,7 +321,7 @@ static void store_op_results(struct apply *a, const struct job *j)
         text_copy(o->warning, sizeof o->warning, killed);
     }
     if (o != NULL && j->kind == JOB_START && op_row(o->kind)->restarts && o->warning[0] != '\0' &&
-        a->s->level >= STOP_CAUSES_LEVEL && event_get(a->e, "warning") != NULL) {
+        !LEGACY_BELOW(a->s, 10) && event_get(a->e, "warning") != NULL) {
         size_t len = strlen(o->warning);
 
         text_format(o->warning + len, sizeof o->warning - len, "; %s", event_get(a->e, "warning"));
@@ -338,14 +339,14 @@ static void store_op_results(struct apply *a, const struct job *j)
 /* A stop may have replaced the job's operation (op/stop.c). */
 static bool was_replaced(const struct state *s, const struct vm *vm, const struct job *j)
 {
-    return s->level >= CONDITION_LEVEL && vm->op != j->op;
+    return !LEGACY_BELOW(s, 10) && vm->op != j->op;
 }
 
 static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
 {
     /* C1: something has changed since this look was decided, say the other end has spoken: it may be older.
      */
-    bool late = a->s->level >= 2 && j->kind == JOB_PROBE && vm->changed > j->id;
+    bool late = !LEGACY_BELOW(a->s, 2) && j->kind == JOB_PROBE && vm->changed > j->id;
     enum obs_state seen = left_there(a, vm, j);
     struct claim *c;
     const char *why;
@@ -368,7 +369,7 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
     } else if (j->kind == JOB_WAKE && a->e->num == 0) {
         condition_forget(vm);
     }
-    if (a->s->level >= 8 && !late && event_get(a->e, "sent") != NULL) {
+    if (!LEGACY_BELOW(a->s, 8) && !late && event_get(a->e, "sent") != NULL) {
         (void)claim_record_arrival(a->s, vm, j->node, 0);
     }
     open_save_record_job_end(vm, j, seen);
@@ -398,7 +399,7 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
     if (a->e->obs == OBS_RUNNING && vm->claims == 1) {
         vm->owner = j->node;
     }
-    if (j->kind == JOB_UPDATE && a->s->level >= DISK_OWNER_LEVEL && event_get(a->e, "refused") != NULL) {
+    if (j->kind == JOB_UPDATE && !LEGACY_BELOW(a->s, 10) && event_get(a->e, "refused") != NULL) {
         definition_handle_refused_update(a, vm, j);
         return;
     }
@@ -480,7 +481,7 @@ static void result_fence_status(struct apply *a, const struct job *j, enum power
 static bool late_success(struct apply *a)
 {
     const struct event *e = a->e;
-    const char *memory = a->s->level >= 2 ? event_get(e, "memory") : NULL;
+    const char *memory = LEGACY_BELOW(a->s, 2) ? NULL : event_get(e, "memory");
     const struct node *n = state_node(a->s, e->node);
     struct vm *vm = state_vm(a->s, e->subject);
 
@@ -587,7 +588,7 @@ int apply_job_overdue(struct apply *a)
         if (c != NULL) {
             claim_seen(a, vm, c, OBS_UNKNOWN);
         }
-        if (gone.kind == JOB_PROBE && a->s->level >= 2) {
+        if (gone.kind == JOB_PROBE && !LEGACY_BELOW(a->s, 2)) {
             vm->unclear_looks++; /* that is no failure of the VM */
         } else if (copy_result(a, vm, &gone)) {
             return 0;

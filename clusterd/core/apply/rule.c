@@ -296,8 +296,8 @@ static int rule_fill(struct apply *a, struct rule *r)
         return reject(a, RC_USAGE, "'%.63s' is not a valid rule type; use apart, together, guests or owners",
                       kind ? kind : "");
     }
-    if (r->kind == RULE_GUESTS && a->s->level < GUESTS_LEVEL) {
-        return a->out->rc = refuse_level(&a->out->err, "rule add guests", GUESTS_LEVEL, a->s->level);
+    if (r->kind == RULE_GUESTS && LEGACY_BELOW(a->s, 7)) {
+        return a->out->rc = refuse_level(&a->out->err, "rule add guests", 7, a->s->level);
     }
     r->vm = calloc(RULE_VMS_MAX, sizeof(struct vm *));
     if (r->vm == NULL) {

@@ -17,10 +17,11 @@ int settings_take(struct apply *a, struct vm_settings *set)
 
     for (unsigned i = 0; i < e->kvs; i++) {
         if (!definition_has_key(e->kv[i].key) && strcmp(e->kv[i].key, "start") != 0 &&
-            (a->s->level < IMAGES_LEVEL || strcmp(e->kv[i].key, "images") != 0) &&
-            (a->s->level < 9 || e->kind != EV_CMD_VM_EDIT || strcmp(e->kv[i].key, "unconfirmed") != 0) &&
-            (a->s->level < 7 || e->kind != EV_CMD_VM_ADD || strcmp(e->kv[i].key, "lacks") != 0) &&
-            (a->s->level < 8 || e->kind != EV_CMD_VM_ADD || strcmp(e->kv[i].key, "linked_to") != 0) &&
+            (LEGACY_BELOW(a->s, 7) || strcmp(e->kv[i].key, "images") != 0) &&
+            (LEGACY_BELOW(a->s, 9) || e->kind != EV_CMD_VM_EDIT ||
+             strcmp(e->kv[i].key, "unconfirmed") != 0) &&
+            (LEGACY_BELOW(a->s, 7) || e->kind != EV_CMD_VM_ADD || strcmp(e->kv[i].key, "lacks") != 0) &&
+            (LEGACY_BELOW(a->s, 8) || e->kind != EV_CMD_VM_ADD || strcmp(e->kv[i].key, "linked_to") != 0) &&
             (a->s->level < UNENCRYPTED_LEVEL || e->kind != EV_CMD_VM_ADD ||
              strcmp(e->kv[i].key, "unencrypted") != 0) &&
             strcmp(e->kv[i].key, "wanted") != 0) {
@@ -83,7 +84,7 @@ int cmd_vm_add(struct apply *a)
     if (!definition_is_whole(e)) {
         return reject(a, RC_BAD_INPUT, "the definition of VM '%s' is incomplete or invalid", e->subject);
     }
-    if (event_get(e, "from_uri") != NULL && a->s->level < op_row(OP_ARRIVE)->since) {
+    if (event_get(e, "from_uri") != NULL && LEGACY_BELOW(a->s, 4)) {
         a->out->rc =
             refuse_level(&a->out->err, op_row(OP_ARRIVE)->word, op_row(OP_ARRIVE)->since, a->s->level);
         return a->out->rc;
@@ -144,7 +145,7 @@ int cmd_vm_add(struct apply *a)
 /* Operations name their VM, so a new VM of the same name would inherit these failures. */
 void vm_clear_failed_nodes(struct state *s, const struct vm *vm)
 {
-    for (unsigned i = 0; i < s->ops && s->level >= 7; i++) {
+    for (unsigned i = 0; i < s->ops && !LEGACY_BELOW(s, 7); i++) {
         if (op_row(s->op[i].kind)->subject == OF_VM && strcmp(s->op[i].subject, vm->name) == 0) {
             s->op[i].tried = 0;
         }
@@ -280,7 +281,7 @@ int apply_void(struct apply *a)
     }
     vm->saved.tag = 0;
     vm->saved.consumed = false;
-    if (a->s->level < 2) {
+    if (LEGACY_BELOW(a->s, 2)) {
         vm->saved.path[0] = '\0'; /* else whoever starts it deletes the file */
     }
     vm->changed = a->index;

@@ -32,12 +32,12 @@ int check_shared(struct apply *a, const struct volume *v)
 
 void volume_set_error_node(const struct state *s, struct volume *v, uint32_t node)
 {
-    v->error_node = s->level >= 8 ? node : 0;
+    v->error_node = LEGACY_BELOW(s, 8) ? 0 : node;
 }
 
 bool volume_may_linger(const struct state *s, const struct volume *v)
 {
-    return s->level >= 2 && !volume_is_new(s, v);
+    return !LEGACY_BELOW(s, 2) && !volume_is_new(s, v);
 }
 
 void volume_forget(struct volume *v, uint32_t node)
@@ -67,7 +67,7 @@ static void note_luns(struct apply *a, struct volume *v, uint32_t node)
 {
     const char *luns = event_get(a->e, "luns");
 
-    if (a->s->level >= 6 && volume_luns_differ(v, node, luns)) {
+    if (!LEGACY_BELOW(a->s, 6) && volume_luns_differ(v, node, luns)) {
         volume_record_luns(v, node, luns);
         state_touch(a->s, NULL);
     }
@@ -106,7 +106,7 @@ int apply_volume_seen(struct apply *a)
         v->written |= v->lost != 0 ? NODE_BIT(e->node) : 0;
         return 0;
     }
-    if (a->s->level >= IDENTITY_LEVEL && event_get(e, "different") != NULL) {
+    if (!LEGACY_BELOW(a->s, 7) && event_get(e, "different") != NULL) {
         identity_mark_different(a, v, e->node);
         return 0;
     }
@@ -151,14 +151,14 @@ static void result_volume(struct apply *a, struct volume *v, const struct job *j
     }
     if (a->e->num != 0) {
         v->wait |= bit;
-        v->failed |= j->kind == JOB_VOLUME_START && a->s->level >= 2 ? bit : 0;
+        v->failed |= j->kind == JOB_VOLUME_START && !LEGACY_BELOW(a->s, 2) ? bit : 0;
         v->online |= v->removing && volume_may_linger(a->s, v) ? bit : 0;
         text_format(v->error, sizeof v->error, "%s on node '%s': %s", job_error_name(a->s, j),
                     a->s->node[j->node].name, a->e->text ? a->e->text : "no reason given");
         volume_set_error_node(a->s, v, j->node);
-        if (event_get(a->e, "dead") != NULL && a->s->level >= 6) {
+        if (event_get(a->e, "dead") != NULL && !LEGACY_BELOW(a->s, 6)) {
             volume_mark_stale_mount(a, v, j->node);
-        } else if (a->s->level < IDENTITY_LEVEL || !identity_event_shows_other_storage(a->e)) {
+        } else if (LEGACY_BELOW(a->s, 7) || !identity_event_shows_other_storage(a->e)) {
             start_failed(a, v, j);
         }
         if (j->kind == JOB_VOLUME_STOP) {
@@ -169,10 +169,10 @@ static void result_volume(struct apply *a, struct volume *v, const struct job *j
     if ((v->wait & ~bit) == 0) {
         v->error[0] = '\0'; /* else another node's */
     }
-    if (v->online == 0 && a->s->level >= 2) {
+    if (v->online == 0 && !LEGACY_BELOW(a->s, 2)) {
         v->wait = v->failed = 0; /* the storage is there again: for the others too */
     }
-    if (j->kind == JOB_VOLUME_START && (v->failed & bit) != 0 && a->s->level >= 8) {
+    if (j->kind == JOB_VOLUME_START && (v->failed & bit) != 0 && !LEGACY_BELOW(a->s, 8)) {
         v->wait &= ~v->failed; /* the other nodes probably failed for the same reason, so they retry now */
     }
     v->failed &= ~bit;
@@ -212,7 +212,7 @@ void volume_job_overdue(struct apply *a, const struct job *j)
     } else if (v != NULL) {
         v->busy &= ~NODE_BIT(j->node);
         v->wait |= NODE_BIT(j->node);
-        v->failed |= j->kind == JOB_VOLUME_START && a->s->level >= 2 ? NODE_BIT(j->node) : 0;
+        v->failed |= j->kind == JOB_VOLUME_START && !LEGACY_BELOW(a->s, 2) ? NODE_BIT(j->node) : 0;
         text_format(v->error, sizeof v->error, "%s on node '%s': %s", job_error_name(a->s, j),
                     a->s->node[j->node].name, JOB_SILENT(a->s));
         volume_set_error_node(a->s, v, j->node);

@@ -89,16 +89,15 @@ static int check_exclusive_source(struct apply *a, const char *source, char cano
 
 static const struct type {
     const char *word;
-    unsigned level;    /* the feature level that this type needs */
     const char *alone; /* the event key that only this volume type accepts, or NULL */
     const char *refuse;
     /* `out` gets the canonical source. */
     int (*check)(struct apply *a, const char *source, char out[PATH_SIZE]);
 } types[] = {
-    {"directory", 0, NULL, NULL, check_directory_source},
-    {"device", 6, NULL, NULL, check_device_source},
-    {"network", 6, "secret", "--secret applies only to volumes of type network", check_network_source},
-    {"exclusive", 6, "agents", "--agent applies only to volumes of type exclusive", check_exclusive_source},
+    {"directory", NULL, NULL, check_directory_source},
+    {"device", NULL, NULL, check_device_source},
+    {"network", "secret", "--secret applies only to volumes of type network", check_network_source},
+    {"exclusive", "agents", "--agent applies only to volumes of type exclusive", check_exclusive_source},
 };
 
 static int check_volume_type_and_source(struct apply *a, const char *type_name, const char *source,
@@ -114,16 +113,14 @@ static int check_volume_type_and_source(struct apply *a, const char *type_name, 
                       "'%s' is not a valid volume type; use directory, device, network or exclusive",
                       type_name);
     }
-    if (a->s->level < type->level) {
+    if (LEGACY_BELOW(a->s, 6) && strcmp(type_name, "directory") != 0) {
         (void)reject(a, RC_REFUSED, "not all nodes support volumes of type %s yet", type_name);
         advise(a, "upgrade clusterd on all nodes; to see their versions: clusterctl node list");
         return RC_REFUSED;
     }
-    for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
-        /* Reject a parameter that belongs to another volume type. If the cluster's feature level is too
-         * low for that type, ignore the parameter, as older versions do (S5). */
-        if (&types[i] != type && a->s->level >= types[i].level && types[i].alone != NULL &&
-            event_get(a->e, types[i].alone) != NULL) {
+    for (size_t i = 0; i < sizeof types / sizeof *types && !LEGACY_BELOW(a->s, 6); i++) {
+        /* Reject a parameter that belongs to another volume type. */
+        if (&types[i] != type && types[i].alone != NULL && event_get(a->e, types[i].alone) != NULL) {
             return reject(a, RC_USAGE, "%s", types[i].refuse);
         }
     }
@@ -182,7 +179,7 @@ int cmd_volume_add(struct apply *a)
         text_copy(v->agents, sizeof v->agents, event_get(a->e, "agents"));
         exclusive_assume_mounted_on_all_nodes(a->s, v);
     }
-    if ((a->e->flags & EVF_FORCE) != 0 && a->s->level >= IDENTITY_LEVEL) {
+    if ((a->e->flags & EVF_FORCE) != 0 && !LEGACY_BELOW(a->s, 7)) {
         v->id.accepted = ~(node_set)0; /* accept the storage even if another cluster owns it (D9) */
     }
     if (state_add_volume(a->s, v) != 0) {
@@ -273,8 +270,8 @@ static int change_source(struct apply *a, struct volume *v, const char *source)
 int cmd_volume_set(struct apply *a)
 {
     struct volume *v = state_volume(a->s, a->e->subject);
-    const char *source = a->s->level >= VOLUME_SOURCE_LEVEL ? event_get(a->e, "source") : NULL;
-    const char *zone = a->s->level >= ZONE_LEVEL ? event_get(a->e, "zone") : NULL;
+    const char *source = LEGACY_BELOW(a->s, 10) ? NULL : event_get(a->e, "source");
+    const char *zone = LEGACY_BELOW(a->s, 10) ? NULL : event_get(a->e, "zone");
     char label[NAME_SIZE];
     bool sets_limit = (source == NULL && zone == NULL) || event_get(a->e, "limit") != NULL;
 

@@ -4,7 +4,7 @@
 
 void serialize_removed_vms(struct codec *c, struct state *s)
 {
-    if (c->level < IMAGES_LEVEL) {
+    if (LEGACY_BELOW(c, 7)) {
         return;
     }
     s->removeds = serialize_bounded_uint(c, s->removeds, REMOVED_KEPT + 1);

@@ -44,7 +44,7 @@ void serialize_op(struct codec *c, struct op *o)
     C_STR(c, o->by);
     C_STR(c, o->why);
     C_STR(c, o->error);
-    if (c->level >= 6) {
+    if (!LEGACY_BELOW(c, 6)) {
         serialize_u64(c, &o->limit);
         C_STR(c, o->network);
         serialize_i64(c, &o->by_ms);
@@ -53,10 +53,10 @@ void serialize_op(struct codec *c, struct op *o)
         serialize_i64(c, &o->job_ms);
         serialize_u32(c, &o->stood_ms);
     }
-    if (c->level >= ROLLING_LEVEL) {
+    if (!LEGACY_BELOW(c, 7)) {
         serialize_i64(c, &o->at_ms);
     }
-    if (c->level >= 8) {
+    if (!LEGACY_BELOW(c, 8)) {
         serialize_i64(c, &o->until_ms);
     }
     if (o->kind == OP_CREATE) {
@@ -86,7 +86,7 @@ void serialize_job(struct codec *c, struct job *j)
     serialize_u32(c, &j->timeout_ms);
     serialize_bool(c, &j->orphan);
     C_STR(c, j->subject);
-    if (c->level >= 6) {
+    if (!LEGACY_BELOW(c, 6)) {
         C_STR(c, j->network);
     }
 }
@@ -169,7 +169,7 @@ void serialize_cluster_wide_state(struct codec *c, struct state *s)
     serialize_i64(c, &s->time_ms);
     serialize_node_id(c, &s->coordinator);
     serialize_bool(c, &s->startup);
-    if (c->level >= 2) {
+    if (!LEGACY_BELOW(c, 2)) {
         serialize_u64(c, &s->cold.term);
         serialize_u64(c, &s->cold.index);
         serialize_u64(c, &s->listed);
@@ -177,7 +177,7 @@ void serialize_cluster_wide_state(struct codec *c, struct state *s)
         serialize_u64(c, &s->lingering);
         serialize_disarm(c, &s->disarm);
     }
-    if (c->level >= 6) {
+    if (!LEGACY_BELOW(c, 6)) {
         serialize_u64(c, &s->witness.index);
         serialize_i64(c, &s->witness.since_ms);
         C_STR(c, s->witness.volume);
@@ -187,22 +187,22 @@ void serialize_cluster_wide_state(struct codec *c, struct state *s)
         C_STR(c, s->revoked);
     }
     serialize_cluster_options(c, &s->opt);
-    if (c->level >= CLUSTER_ADDRESS_LEVEL) {
+    if (!LEGACY_BELOW(c, 7)) {
         C_STR(c, s->opt.address);
         serialize_u64(c, &s->address.term);
         C_STR(c, s->address.error);
     }
-    if (c->level >= DEFAULT_VOLUME_LEVEL) {
+    if (!LEGACY_BELOW(c, 7)) {
         C_STR(c, s->opt.default_volume);
     }
-    if (c->level >= BACKUP_POLICY_LEVEL) {
+    if (!LEGACY_BELOW(c, 9)) {
         C_STR(c, s->opt.backup);
         C_STR(c, s->opt.backup_to);
     }
-    if (c->level >= ROLLING_LEVEL) {
+    if (!LEGACY_BELOW(c, 7)) {
         c_fields(c, &rolling_type, &s->rolling);
     }
-    if (c->level >= SHUTDOWN_LEVEL) {
+    if (!LEGACY_BELOW(c, 10)) {
         serialize_shutdown(c, &s->shutdown);
         C_STR(c, s->witness.zone);
         serialize_u64(c, &s->outage.index);

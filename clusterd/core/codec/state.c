@@ -2,9 +2,9 @@
  * codec/state.c - the state as bytes, for snapshots and digests.
  *
  * A state is written as its feature level has it (A13), and the level is the format's number: what a later
- * level added has that level in its row (objects/field.h), or stands behind `c->level >= N`. So a node of an
- * older build reads what a newer one writes for as long as the level is not raised, and the digests of both
- * are the same.
+ * level added has that level in its row (objects/field.h), or stands behind a test of `c->level`. So a node
+ * of an older build reads what a newer one writes for as long as the level is not raised, and the digests of
+ * both are the same.
  */
 #include "core/codec/codec.h"
 #include "core/network/vlan.h"
@@ -55,7 +55,7 @@ static void encode(const struct state *s, struct buf *b, struct hash *digest)
     for (unsigned i = 0; i < s->jobs; i++) {
         serialize_job(&c, &s->job[i]);
     }
-    if (c.level >= 2) {
+    if (!LEGACY_BELOW(&c, 2)) {
         buf_u32(b, s->rules);
         for (unsigned i = 0; i < s->rules; i++) {
             c_fields(&c, &rule_type, s->rule[i]);
@@ -64,7 +64,7 @@ static void encode(const struct state *s, struct buf *b, struct hash *digest)
             }
         }
     }
-    if (c.level >= 5) {
+    if (!LEGACY_BELOW(&c, 5)) {
         buf_u32(b, s->alerts);
         for (unsigned i = 0; i < s->alerts; i++) {
             c_fields(&c, &alert_type, s->alert[i]);
@@ -74,7 +74,7 @@ static void encode(const struct state *s, struct buf *b, struct hash *digest)
             serialize_notice(&c, s->notice[i]);
         }
     }
-    if (c.level >= 6) {
+    if (!LEGACY_BELOW(&c, 6)) {
         buf_u32(b, s->sites);
         for (unsigned i = 0; i < s->sites; i++) {
             c_fields(&c, &site_type, s->site[i]);
@@ -88,13 +88,13 @@ static void encode(const struct state *s, struct buf *b, struct hash *digest)
             c_fields(&c, &network_type, s->network[i]);
         }
     }
-    if (c.level >= ROLES_FEATURE_LEVEL) {
+    if (!LEGACY_BELOW(&c, 8)) {
         buf_u32(b, s->roles);
         for (unsigned i = 0; i < s->roles; i++) {
             c_fields(&c, &role_type, s->role[i]);
         }
     }
-    if (c.level >= VLAN_LEVEL) {
+    if (!LEGACY_BELOW(&c, 9)) {
         buf_u32(b, s->vlans);
         for (unsigned i = 0; i < s->vlans; i++) {
             c_fields(&c, &vlan_type, s->vlan[i]);
@@ -234,7 +234,7 @@ static bool read_rule_vms(struct state *s, struct codec *c, struct rule *r)
 
 static void read_rules(struct state *s, struct codec *c)
 {
-    unsigned n = c->level >= 2 ? read_count(c->r) : 0;
+    unsigned n = LEGACY_BELOW(c, 2) ? 0 : read_count(c->r);
 
     for (unsigned i = 0; i < n && !c->r->bad; i++) {
         struct rule *r = read_object(c, &rule_type, sizeof *r);
@@ -249,7 +249,7 @@ static void read_rules(struct state *s, struct codec *c)
 
 static void read_alerts(struct state *s, struct codec *c)
 {
-    unsigned n = c->level >= 5 ? read_count(c->r) : 0;
+    unsigned n = LEGACY_BELOW(c, 5) ? 0 : read_count(c->r);
 
     for (unsigned i = 0; i < n && !c->r->bad; i++) {
         struct alert *al = read_object(c, &alert_type, sizeof *al);
@@ -259,7 +259,7 @@ static void read_alerts(struct state *s, struct codec *c)
             c->r->bad = true;
         }
     }
-    n = c->level >= 5 ? read_count(c->r) : 0;
+    n = LEGACY_BELOW(c, 5) ? 0 : read_count(c->r);
     for (unsigned i = 0; i < n && !c->r->bad; i++) {
         struct notice *t = calloc(1, sizeof *t);
 
@@ -278,7 +278,7 @@ static void read_alerts(struct state *s, struct codec *c)
 
 static void read_sites(struct state *s, struct codec *c)
 {
-    unsigned n = c->level >= 6 ? read_count(c->r) : 0;
+    unsigned n = LEGACY_BELOW(c, 6) ? 0 : read_count(c->r);
 
     for (unsigned i = 0; i < n && !c->r->bad; i++) {
         struct site *site = read_object(c, &site_type, sizeof *site);
@@ -292,7 +292,7 @@ static void read_sites(struct state *s, struct codec *c)
 
 static void read_networks(struct state *s, struct codec *c)
 {
-    unsigned n = c->level >= 6 ? read_count(c->r) : 0;
+    unsigned n = LEGACY_BELOW(c, 6) ? 0 : read_count(c->r);
 
     for (unsigned i = 0; i < n && !c->r->bad; i++) {
         struct network *net = read_object(c, &network_type, sizeof *net);
@@ -307,7 +307,7 @@ static void read_networks(struct state *s, struct codec *c)
 
 static void read_roles(struct state *s, struct codec *c)
 {
-    unsigned n = c->level >= ROLES_FEATURE_LEVEL ? read_count(c->r) : 0;
+    unsigned n = LEGACY_BELOW(c, 8) ? 0 : read_count(c->r);
 
     for (unsigned i = 0; i < n && !c->r->bad; i++) {
         struct role *r = read_object(c, &role_type, sizeof *r);
@@ -322,7 +322,7 @@ static void read_roles(struct state *s, struct codec *c)
 
 static void read_vlans(struct state *s, struct codec *c)
 {
-    unsigned n = c->level >= VLAN_LEVEL ? read_count(c->r) : 0;
+    unsigned n = LEGACY_BELOW(c, 9) ? 0 : read_count(c->r);
 
     for (unsigned i = 0; i < n && !c->r->bad; i++) {
         struct vlan *v = read_object(c, &vlan_type, sizeof *v);
@@ -337,7 +337,7 @@ static void read_vlans(struct state *s, struct codec *c)
 
 static void read_processors(struct state *s, struct codec *c)
 {
-    unsigned n = c->level >= 6 ? read_count(c->r) : 0;
+    unsigned n = LEGACY_BELOW(c, 6) ? 0 : read_count(c->r);
 
     for (unsigned i = 0; i < n && !c->r->bad; i++) {
         struct processor read = {0};

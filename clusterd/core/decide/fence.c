@@ -34,7 +34,7 @@ static const struct fence_device *first_device_of_unfinished_level(const struct 
     return best;
 }
 
-/* D7: below feature level 6, any successful fence job counts as a power-off. */
+/* D7, LEGACY: below feature level 6, any successful fence job counts as a power-off. */
 static bool level_would_pass_for_power_off(const struct state *s, uint32_t node, uint32_t fence_level)
 {
     const struct fence_device *f = state_fence_next(s, node, fence_level, "");
@@ -42,7 +42,7 @@ static bool level_would_pass_for_power_off(const struct state *s, uint32_t node,
     while (f != NULL && fence_kind(f->agent) != FENCE_POWER) {
         f = state_fence_next(s, node, fence_level, f->name);
     }
-    return f == NULL && s->level < 6;
+    return f == NULL && LEGACY_BELOW(s, 6);
 }
 
 /* Like first_device_of_unfinished_level(), but skips such levels, and those with an unverified device, whose
@@ -164,7 +164,7 @@ static void explain_watchdog_wait(struct decide *d, const struct node *n)
  * quorum or power. If so, records the reason for `explain`. */
 static bool node_is_in_rejoin_grace_period(struct decide *d, const struct node *n)
 {
-    if (d->s->startup && n->loss < d->s->cold.index && d->s->level >= 2) {
+    if (d->s->startup && n->loss < d->s->cold.index) {
         decide_note(d, "the node was already lost before the cluster restarted; it will be fenced unless it "
                        "joins within startup_grace_ms");
     } else if ((d->w->coming & NODE_BIT(n->id)) != 0) {
@@ -202,9 +202,9 @@ static void explain_unfenceable_node(struct decide *d, const struct node *n)
                     n->name);
     } else {
         decide_note(d,
-                    "the node is lost and has no fence device%s; bring it back online, or power it off and "
+                    "the node is lost and has no fence device; bring it back online, or power it off and "
                     "then run: clusterctl node confirm-down %s",
-                    state_fences_of(d->s, n->id) > 0 ? " that cuts the power" : "", n->name);
+                    n->name);
     }
 }
 
@@ -330,9 +330,6 @@ const char *decide_unheard(const struct decide *d, uint32_t node)
                    ? "fencing has blocked the node's access to the shared disks, but the node may still "
                      "be running"
                    : NULL;
-    }
-    if (first_device_of_verified_level(d->s, node, 0) == NULL && d->s->level < 6) {
-        return "the node is lost and has no fence device that cuts the power";
     }
     if (d->s->disarm.index != 0 && !n->fence_wanted) {
         return fencing_paused;

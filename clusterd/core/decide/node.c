@@ -33,7 +33,7 @@ const char *core_ailment(const struct world *w, uint32_t node)
 /* It has not been heard since the cold start. */
 static bool is_booting(const struct state *s, const struct node *n)
 {
-    return n->state == NODE_GRACE ? s->level >= 2 && n->loss < s->cold.index : !node_has_come(s, n);
+    return n->state == NODE_GRACE ? n->loss < s->cold.index : !node_has_come(s, n);
 }
 
 /* Says why the cluster does not wait, or no longer waits, for a node outside the membership. */
@@ -162,7 +162,7 @@ static void ask_the_power(struct decide *d, const struct node *n)
 static bool is_left_on(const struct state *s, const struct vm *vm, uint32_t node)
 {
     const struct op *o = state_op(s, vm->op);
-    bool failed = s->level >= 7 && o == NULL && vm->wanted == WANT_RUNNING && !vm_comes_back(vm);
+    bool failed = o == NULL && vm->wanted == WANT_RUNNING && !vm_comes_back(vm);
 
     return vm_claim(vm, node) != NULL || (o != NULL && o->from == node) || (vm->owner == node && !failed);
 }

@@ -8,8 +8,6 @@
 
 #include <string.h>
 
-#define HOLDER_UNMOUNTS_LEVEL 10 /* an unmount is rejected on a node that cannot have the volume mounted */
-
 void exclusive_assume_mounted_on_all_nodes(const struct state *s, struct volume *v)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -78,7 +76,7 @@ static int check_volume_can_be_unmounted(struct apply *a, const struct volume *v
                       v->name, node);
     }
     /* Only holders retry a failed unmount. Any other node could never mount the volume again. */
-    if (a->s->level >= HOLDER_UNMOUNTS_LEVEL && (v->held & NODE_BIT(a->e->node)) == 0) {
+    if (!LEGACY_BELOW(a->s, 10) && (v->held & NODE_BIT(a->e->node)) == 0) {
         return reject(a, RC_REFUSED, "exclusive volume '%s' is not mounted on node '%s'", v->name, node);
     }
     return 0;
@@ -103,7 +101,7 @@ int check_exclusive_job(struct apply *a, const struct volume *v)
 
 bool exclusive_may_retry_stop(const struct state *s, const struct volume *v, uint32_t node)
 {
-    return s->level >= 7 && v != NULL && (v->unsure & NODE_BIT(node)) != 0;
+    return !LEGACY_BELOW(s, 7) && v != NULL && (v->unsure & NODE_BIT(node)) != 0;
 }
 
 void exclusive_record_job_start(struct volume *v, enum job_kind kind, uint32_t node)
@@ -148,7 +146,7 @@ static void record_unmounted(struct volume *v, uint32_t node)
  * is being removed or the node is drained. */
 static bool should_repeat_mount_check(const struct apply *a, const struct volume *v, const struct job *j)
 {
-    return a->s->level >= 7 && j->kind == JOB_VOLUME_LOOK && !v->removing &&
+    return !LEGACY_BELOW(a->s, 7) && j->kind == JOB_VOLUME_LOOK && !v->removing &&
            a->s->node[j->node].mode == MODE_ACTIVE &&
            (a->e->kind == EV_DEADLINE || event_get(a->e, "unfinished") != NULL);
 }

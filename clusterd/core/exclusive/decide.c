@@ -279,7 +279,7 @@ static const char *why_volume_must_leave_node(const struct decide *d, const stru
     struct volume_group g;
     node_set failed, held;
 
-    volume_group_collect(d->s, d->s->level >= EXCLUSIVE_MOVE_LEVEL ? v : NULL, &g);
+    volume_group_collect(d->s, v, &g);
     for (unsigned i = 0; i < g.volumes; i++) {
         if (exclusive_find_vm_using_volume(d->s, g.volume[i], node) != NULL) {
             return NULL;

@@ -200,7 +200,7 @@ static const char *live_migration_obstacle(const struct state *s, const struct v
     if (has_firmware_on_exclusive_volume(s, vm)) {
         return "stores UEFI variables or TPM state on the volume, which both nodes would have to open";
     }
-    if (s->level >= FILE_LIST_LEVEL && has_non_disk_file_on_volume_group(g, vm)) {
+    if (!LEGACY_BELOW(s, 8) && has_non_disk_file_on_volume_group(g, vm)) {
         return "uses a file on the volume that is not a disk, such as a kernel or a log";
     }
     if (vm->claim[0].obs == OBS_PAUSED) {

@@ -16,8 +16,7 @@
 
 #include "core/exclusive/exclusive.h"
 
-#define EXCLUSIVE_MOVE_LEVEL 7
-#define VOLUME_GROUP_MAX     64
+#define VOLUME_GROUP_MAX 64
 
 /* ---- exclusive_group.c ---- */
 

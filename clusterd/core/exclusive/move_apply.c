@@ -14,7 +14,7 @@ int exclusive_check_migrate_command(struct apply *a, const struct vm *vm, enum m
     if (v == NULL) {
         return 0;
     }
-    if (a->s->level < EXCLUSIVE_MOVE_LEVEL) {
+    if (LEGACY_BELOW(a->s, 7)) {
         return refuse_vm_bound_to_exclusive_volume(a, vm, v);
     }
     if (vm_is_on_placeholders(vm)) {
@@ -35,7 +35,7 @@ bool exclusive_event_moves_volume_with_vm(const struct apply *a, const struct vm
 {
     const struct event *e = a->e;
 
-    return a->s->level >= EXCLUSIVE_MOVE_LEVEL && vm->claims != 0 &&
+    return !LEGACY_BELOW(a->s, 7) && vm->claims != 0 &&
            (e->kind == EV_CMD_VM_MIGRATE ||
             (e->kind == EV_JOB && e->num == JOB_MIGRATE && (e->flags & EVF_VOLUME) != 0));
 }
@@ -126,7 +126,7 @@ void exclusive_record_mount_failure(struct apply *a, const struct volume *v, uin
 {
     struct volume_group g;
 
-    volume_group_collect(a->s, a->s->level >= EXCLUSIVE_MOVE_LEVEL ? v : NULL, &g);
+    volume_group_collect(a->s, LEGACY_BELOW(a->s, 7) ? NULL : v, &g);
     for (unsigned i = 0; i < a->s->vms; i++) {
         struct vm *vm = a->s->vm[i];
         struct claim *c = vm_claim(vm, node);

@@ -12,7 +12,7 @@
 
 bool exclusive_any_vm_is_in_transit(const struct state *s)
 {
-    for (unsigned i = 0; i < s->vms && s->level >= EXCLUSIVE_MOVE_LEVEL; i++) {
+    for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *vm = s->vm[i];
 
         if (vm_is_on_placeholders(vm) ||
@@ -359,7 +359,7 @@ node_set exclusive_allowed_target_nodes(const struct decide *d, const struct vm 
     bool leaves = vm_migration_moves_its_volume(d, vm);
     uint32_t node;
 
-    if (d->s->level < EXCLUSIVE_MOVE_LEVEL || !leaves || v->online == 0 || v->held != v->online) {
+    if (!leaves || v->online == 0 || v->held != v->online) {
         return 0;
     }
     node = exclusive_destination_node(d, v);

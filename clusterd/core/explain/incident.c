@@ -134,7 +134,7 @@ static struct incident_outcome cable_fails(struct supposition *s)
         return isolated(s);
     }
     can_win = isolated_node_can_win(s);
-    uplink_counts = can_win ? !f->has_qnetd && f->level >= SURVIVOR_LEVEL : exchanges_notes(s);
+    uplink_counts = can_win ? !f->has_qnetd : exchanges_notes(s);
     if (uplink_counts && !survives(s, LIFELINE_VM_UPLINK)) {
         return o; /* K9, K10 */
     }
@@ -161,7 +161,7 @@ static struct incident_outcome switch_reboots(struct supposition *s)
     if (host_is_lost(f, f->fence_ms).after_ms == 0 || !isolated_node_can_win(s)) {
         return isolated(s);
     }
-    if (exchanges_notes(s) && (f->level >= SURVIVOR_LEVEL || survives(s, LIFELINE_VM_UPLINK))) {
+    if (exchanges_notes(s)) {
         if (f->keeps_on_split && f->vms_down > 0) {
             return outcome(EFFECT_KEEPS_WITHOUT_QUORUM, 0); /* K11 */
         }
@@ -176,7 +176,8 @@ static struct incident_outcome nas_reboots(const struct incident_facts *f, unsig
     if (nodes >= f->quorum || !have_quorum(f, nodes)) {
         return outcome(EFFECT_IO_WAITS, 0);
     }
-    return without_quorum(f, f->timed && !(nodes == 1 && f->present > 1 && f->untimed_when_alone));
+    /* K7: with no_quorum=keep, the last node is not timed. */
+    return without_quorum(f, f->timed && !(nodes == 1 && f->present > 1 && f->policy == NO_QUORUM_KEEP));
 }
 
 static struct incident_outcome suppose(struct supposition *s, enum incident incident)

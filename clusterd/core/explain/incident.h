@@ -23,7 +23,6 @@ enum lifeline_fate { FATE_UNKNOWN, FATE_LOST, FATE_SURVIVES };
 #define INCIDENT_NEVER UINT32_MAX
 
 struct incident_facts {
-    unsigned level;
     enum no_quorum policy;
     bool paused;              /* high availability is paused (N4) */
     unsigned voters, present; /* nodes with a vote, and those of them that are online */
@@ -36,9 +35,8 @@ struct incident_facts {
     unsigned vms_restarting, vms_down; /* of the node, according to core_forecast_restarts() */
     bool witness_works, witness_votes, has_qnetd;
     enum lifeline_fate fate[LIFELINES];
-    bool has_spare_cable;    /* the link is a bond, whose cables might lead to one switch */
-    bool timed;              /* see node_is_timed() */
-    bool untimed_when_alone; /* K7 */
+    bool has_spare_cable; /* the link is a bond, whose cables might lead to one switch */
+    bool timed;           /* see node_is_timed() */
 
     /* From the incident. */
     uint32_t detection_ms;

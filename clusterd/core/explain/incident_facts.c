@@ -77,15 +77,11 @@ void incident_read_state(const struct state *s, const struct node *n, struct inc
     lock_release_forecast(s, n, &locks);
     f->lock_ms = locks.lease_ms;
     f->lock_time_unknown = locks.kept != 0 && locks.lease_ms == 0;
-    f->level = s->level;
     f->policy = (enum no_quorum)s->opt.no_quorum;
     f->keeps_on_split = s->opt.on_split == SPLIT_KEEP;
     f->paused = s->disarm.index != 0;
     f->others_drained = others_are_drained(s, n);
     f->timed = node_is_timed(s, n);
-    /* An upgraded node withdraws its watchdog on its own, but a disk fence depends on all nodes. */
-    f->untimed_when_alone = f->policy == NO_QUORUM_KEEP &&
-                            (node_has_disk_fence(s, n->id) ? s->level : n->feature_level) >= LAST_NODE_LEVEL;
     f->reset_ms = n->armed_ms;
     f->fence_ms = has_power_fence ? outlook_estimate_fence_ms(s, n) : INCIDENT_NEVER;
     f->unpowered_fence_ms = unpowered_fence_ms(s, n);

@@ -9,12 +9,12 @@
 
 bool fence_blocks_disks(const struct state *s, const struct fence_device *f)
 {
-    return s->level >= 6 && fence_kind(f->agent) != FENCE_POWER;
+    return !LEGACY_BELOW(s, 6) && fence_kind(f->agent) != FENCE_POWER;
 }
 
 bool fence_has_keys(const struct state *s, const struct fence_device *f)
 {
-    return s->level >= 6 && fence_kind(f->agent) == FENCE_KEYS;
+    return !LEGACY_BELOW(s, 6) && fence_kind(f->agent) == FENCE_KEYS;
 }
 
 unsigned count_power_fences(const struct state *s, uint32_t node)

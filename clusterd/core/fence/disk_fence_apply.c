@@ -87,7 +87,7 @@ bool disk_fence_apply_job_result(struct apply *a, struct node *n, const struct j
  * does a node without clusterd. */
 static bool might_never_stop_vms(const struct state *s, const struct node *n)
 {
-    return s->level >= KEEP_LEVEL && (n->outcast || n->unattended || node_max_stop_ms(s, n) == NEVER_STOPS);
+    return !LEGACY_BELOW(s, 8) && (n->outcast || n->unattended || node_max_stop_ms(s, n) == NEVER_STOPS);
 }
 
 bool disk_fence_timer_runs(const struct state *s, const struct node *n)

@@ -117,7 +117,7 @@ void fence_record_failure(struct apply *a, struct fence_device *f, uint32_t node
     node_set affected = fence_nodes_affected_by_error(f, node, error);
     node_set confirmed = is_conclusive || (f->failed_once & NODE_BIT(node)) != 0 ? affected : 0;
 
-    if (a->s->level < FENCE_HEALTH_LEVEL || affected == 0 || fence_is_message(f->agent)) {
+    if (LEGACY_BELOW(a->s, 10) || affected == 0 || fence_is_message(f->agent)) {
         return;
     }
     if (f->failed_once == 0 || (f->failing == 0 && confirmed != 0)) {

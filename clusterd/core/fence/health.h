@@ -12,8 +12,6 @@
 
 #include "core/apply/apply.h"
 
-#define FENCE_HEALTH_LEVEL 10
-
 /* Whether all of the device's nodes are reached through one address and account, as with a PDU. */
 bool fence_has_one_login(const struct fence_device *f);
 /* Whether an agent's error might mean that the device has rejected the login. Most agents give the same

@@ -11,7 +11,6 @@
 #include "core/apply/apply.h"
 #include "core/decide/decide.h"
 
-#define LOCK_RELEASE_LEVEL 9
 /* Without a witness, a host that might keep its VMs gets this long after its loss to write to a volume. */
 #define LOCK_RELEASE_WATCH_MS 2000
 

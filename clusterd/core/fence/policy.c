@@ -22,7 +22,7 @@ static bool is_last_node_in_service(const struct state *s, uint32_t node)
 
 bool node_is_timed_by_disk_fence(const struct state *s, uint32_t node)
 {
-    bool last_node_keeps = s->level >= LAST_NODE_LEVEL && s->opt.no_quorum == NO_QUORUM_KEEP;
+    bool last_node_keeps = !LEGACY_BELOW(s, 9) && s->opt.no_quorum == NO_QUORUM_KEEP; /* K7 */
 
     return node_has_disk_fence(s, node) && !(last_node_keeps && is_last_node_in_service(s, node));
 }
@@ -77,7 +77,7 @@ static void remember_if_lenient(struct apply *a, struct node *n, struct node_pol
 
 void policies_remember_lenient(struct apply *a, const struct policies *before)
 {
-    for (uint32_t id = 1; id <= NODES_MAX && a->s->level >= KEEP_LEVEL; id++) {
+    for (uint32_t id = 1; id <= NODES_MAX && !LEGACY_BELOW(a->s, 8); id++) {
         if (state_node(a->s, id) != NULL) {
             remember_if_lenient(a, &a->s->node[id], before->of[id]);
         }

@@ -10,8 +10,7 @@
 
 #include "core/apply/apply.h"
 
-#define NEVER_STOPS     UINT32_MAX
-#define LAST_NODE_LEVEL 9 /* from this level on, the last node keeps its VMs despite a disk fence (K7) */
+#define NEVER_STOPS UINT32_MAX
 /* A disk fence waits this much longer, because the node's last contact might be later than it seems (W2). */
 #define ENDED_MARGIN_MS 5000
 

@@ -36,11 +36,10 @@ void core_takeover_parts(const struct state *s, const struct node *n, char *out,
                    duration_text(clock_drift_margin_ms(n)).text);
 }
 
-/* Lists the parts of the self-fencing time, like core_takeover_parts(), but in the old wording. The text
- * is stored in the cluster state, so it must not change up to feature level 6 (A13). */
+/* Like core_takeover_parts(), but in the wording that the state has below level 7. */
 static void format_self_fence_time_in_old_wording(const struct node *n, char *out, size_t size)
 {
-    /* released wording */
+    /* released wording; LEGACY, of 0.1.0 */
     (void)snprintf(
         out, size,
         "%.1f s in which it has ended its VMs, %.1f s of its watchdog, %.1f s for clocks that differ",
@@ -107,7 +106,7 @@ int deadline_self_fence(struct apply *a)
                       "the expired watchdog timer is ignored, because it was started for an earlier failure "
                       "of the node");
     }
-    if (a->s->level >= 7) {
+    if (!LEGACY_BELOW(a->s, 7)) {
         core_takeover_parts(a->s, n, parts, sizeof parts);
     } else {
         format_self_fence_time_in_old_wording(n, parts, sizeof parts);

@@ -34,8 +34,9 @@ bool volume_client_differs(const struct state *s, const struct volume *v, uint32
 {
     char line[STORAGE_CLIENT_SIZE];
 
+    (void)s;
     merge_report(v, node, reported, line);
-    return s->level >= LOCK_RELEASE_LEVEL && strcmp(line, v->client[node]) != 0;
+    return strcmp(line, v->client[node]) != 0;
 }
 
 static void set_client(struct volume *v, uint32_t node, const char *line)
@@ -48,7 +49,7 @@ void volume_record_client(const struct apply *a, struct volume *v, uint32_t node
 {
     char line[STORAGE_CLIENT_SIZE];
 
-    if (a->s->level >= LOCK_RELEASE_LEVEL) {
+    if (!LEGACY_BELOW(a->s, 9)) {
         merge_report(v, node, event_get(a->e, "storage_client"), line);
         set_client(v, node, line);
     }

@@ -9,7 +9,7 @@
 
 bool fence_is_verified(const struct state *s, const struct fence_device *f, uint32_t node)
 {
-    return s->level < FENCE_VERIFY_LEVEL || (f->verified & NODE_BIT(node)) != 0;
+    return LEGACY_BELOW(s, 7) || (f->verified & NODE_BIT(node)) != 0;
 }
 
 node_set fence_unverified_nodes(const struct state *s, const struct fence_device *f)
@@ -111,7 +111,7 @@ node_set fence_nodes_known_running(const struct state *s)
 static bool status_is_current(const struct state *s, const struct fence_device *f, uint32_t node,
                               uint64_t queried_after_index)
 {
-    return s->level >= FENCE_VERIFY_LEVEL && node != 0 &&
+    return !LEGACY_BELOW(s, 7) && node != 0 &&
            (f->nodes & fence_nodes_known_running(s) & NODE_BIT(node)) != 0 &&
            queried_after_index >= f->added && queried_after_index >= s->node[node].booted &&
            !fence_is_message(f->agent);
@@ -144,7 +144,7 @@ static void record_failed_query(struct apply *a, struct fence_device *f, uint32_
     char text[TEXT_SIZE];
 
     fence_record_failure(a, f, node, error, false);
-    if (a->s->level < FENCE_HEALTH_LEVEL || !fence_is_verified(a->s, f, node)) {
+    if (LEGACY_BELOW(a->s, 10) || !fence_is_verified(a->s, f, node)) {
         text_format(text, sizeof text, "node '%s': %.300s", a->s->node[node].name, error);
         fence_note(a, f->name, text);
     }
@@ -173,7 +173,7 @@ int apply_fence_status_report(struct apply *a)
         record_failed_query(a, f, e->to, e->text != NULL ? e->text : NO_REASON(a->s));
         return 0;
     }
-    if (e->num == FENCE_SAYS_OFF && fence_has_keys(a->s, f) && a->s->level >= FENCE_HEALTH_LEVEL) {
+    if (e->num == FENCE_SAYS_OFF && fence_has_keys(a->s, f) && !LEGACY_BELOW(a->s, 10)) {
         record_missing_key(a, f, e->to);
         return 0;
     }
@@ -214,8 +214,8 @@ void fence_revoke_verification(struct state *s, uint32_t node)
     }
 }
 
-/* Marks a device as verified for each node that has registered a reservation key with it. Older versions
- * recorded no other evidence that a device works, so all other devices must be queried. */
+/* Marks a device as verified for each node that has registered a reservation key with it. Below level 7,
+ * there is no other evidence that a device works, so all other devices must be queried. */
 void fence_init_verified_from_keys(struct state *s)
 {
     for (unsigned i = 0; i < s->fences; i++) {
@@ -263,7 +263,7 @@ static bool params_are_subset(const struct state *s, const struct fence_device *
         const char *x = fence_param_value_for_node(f, key, len, node),
                    *y = fence_param_value_for_node(other, key, len, node);
 
-        if (s->level >= FENCE_HEALTH_LEVEL && fence_key_is_password(key)) {
+        if (!LEGACY_BELOW(s, 10) && fence_key_is_password(key)) {
             continue;
         }
         if (x != NULL && (y == NULL || strcmp(x, y) != 0)) {
@@ -275,7 +275,7 @@ static bool params_are_subset(const struct state *s, const struct fence_device *
 
 void fence_inherit_verification(struct apply *a, struct fence_device *f, const struct fence_device *old)
 {
-    if (a->s->level < FENCE_VERIFY_LEVEL) {
+    if (LEGACY_BELOW(a->s, 7)) {
         return;
     }
     f->added = a->index;

@@ -15,10 +15,7 @@
 
 #include "core/apply/apply.h"
 
-#define FENCE_VERIFY_LEVEL 7
-
-/* Whether the device's OFF report can be trusted for this node. Below feature level FENCE_VERIFY_LEVEL,
- * every device counts as verified. */
+/* Whether the device's OFF report can be trusted for this node. */
 bool fence_is_verified(const struct state *s, const struct fence_device *f, uint32_t node);
 /* Returns the device's nodes for which its OFF report does not count. */
 node_set fence_unverified_nodes(const struct state *s, const struct fence_device *f);
@@ -48,7 +45,7 @@ void fence_record_status(struct apply *a, struct fence_device *f, uint32_t node,
 void fence_inherit_verification(struct apply *a, struct fence_device *f, const struct fence_device *old);
 /* Revokes the verification of a node's devices, because the fenced node returned without having rebooted. */
 void fence_revoke_verification(struct state *s, uint32_t node);
-/* Initializes the verifications when the cluster reaches FENCE_VERIFY_LEVEL. */
+/* LEGACY: initializes the verifications when the cluster rises from below level 7. */
 void fence_init_verified_from_keys(struct state *s);
 /* Returns why a finished fence job does not confirm the fencing, or NULL if it does. */
 const char *fence_job_failure_reason(const struct apply *a, const struct job *j, char out[TEXT_SIZE]);

@@ -8,8 +8,6 @@
 #include "core/apply/apply.h"
 #include "core/decide/decide.h"
 
-#define GUESTS_LEVEL 7
-
 /* ---- members.c: where the members of a guest cluster run, and the limit on their pauses ---- */
 
 #define HEARTBEAT_MS     1000 /* default heartbeat interval of a guest cluster (a `guests` rule) */
@@ -94,9 +92,6 @@ void app_checks_decide_recovery(struct decide *d);
 int app_check_begin_recovery(struct apply *a, struct vm *vm);
 
 /* ---- uplink.c: a VM's network has no connection on one node ---- */
-
-/* From this feature level on, no planned move goes from a working uplink to a lost one. */
-#define UPLINK_GUARD_LEVEL 10
 
 int apply_node_uplinks(struct apply *a);
 int apply_node_stp(struct apply *a);

@@ -14,9 +14,6 @@
 #define SWITCH_MS         100
 #define PAUSED_ARRIVAL_MS 400
 
-/* Below this level, a migration after a failed lock test is accepted, and then fails. */
-#define FAILED_LOCKS_LEVEL 8
-
 #define RETRY_MS 600000 /* delay before retrying a failed move of a member to another node */
 
 const struct rule *vm_guests_rule(const struct vm *vm)
@@ -160,10 +157,11 @@ static bool is_always_paused_after_migration(const struct state *s, const struct
     return vm->shared != 0 || vm_device(s, vm) != NULL;
 }
 
-/* Whether the test of a volume's image locks has failed between the VM's node and all others (C5). */
+/* Whether the test of a volume's image locks has failed between the VM's node and all others (C5). Below
+ * level 8, such a migration was accepted, and then failed. */
 static bool has_failed_lock_test(const struct state *s, const struct vm *vm)
 {
-    for (unsigned i = 0; s->level >= FAILED_LOCKS_LEVEL && vm->claims != 0 && i < vm->disks; i++) {
+    for (unsigned i = 0; !LEGACY_BELOW(s, 8) && vm->claims != 0 && i < vm->disks; i++) {
         const struct volume *v = vm_volume(s, vm->disk[i]);
         uint32_t node = vm->claim[0].node;
 

@@ -130,7 +130,7 @@ static bool may_lose_network(const struct decide *d, const struct vm *vm)
 static const char *find_network_working_only_on_source(const struct state *s, const struct vm *vm,
                                                        uint32_t from, uint32_t to)
 {
-    if (s->level < UPLINK_GUARD_LEVEL || s->node[to].uplinks.lost[0] == '\0') {
+    if (s->node[to].uplinks.lost[0] == '\0') {
         return NULL;
     }
     for (unsigned i = 0; i < vm->networks; i++) {

@@ -8,7 +8,7 @@ void balance_record_migration_start(struct apply *a, struct op *o)
 {
     struct node *n = state_node(a->s, o->from);
 
-    if ((o->flags & EVF_BALANCE) == 0 || a->s->level < LOAD_LEVEL || n == NULL || o->kind != OP_LIVE) {
+    if ((o->flags & EVF_BALANCE) == 0 || LEGACY_BELOW(a->s, 7) || n == NULL || o->kind != OP_LIVE) {
         return;
     }
     o->mode = MIG_LIVE; /* so that it never falls back to a quick migration */
@@ -23,7 +23,7 @@ void balance_record_migration_end(struct apply *a, struct vm *vm, const struct o
 {
     struct node *n = state_node(a->s, o->from);
 
-    if (a->s->level < LOAD_LEVEL || !op_row(o->kind)->moves) {
+    if (LEGACY_BELOW(a->s, 7) || !op_row(o->kind)->moves) {
         return;
     }
     vm->moved_ms = a->e->time_ms; /* also for manual migrations, so the balancer won't undo them */

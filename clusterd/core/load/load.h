@@ -10,7 +10,6 @@
 
 #include "core/state.h"
 
-#define LOAD_LEVEL     7
 #define LOAD_STEPS_MAX 60
 #define LOAD_VMS_MAX   1024 /* most VMs in one sample */
 /* The long-term average spans this many times balance_window_ms. With the default window, that is one

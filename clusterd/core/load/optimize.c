@@ -126,9 +126,9 @@ int core_decide_optimizations(const struct state *s, const struct world *w, stru
     unsigned before = out->n;
     struct advice advice;
     struct decide d;
-    int rc = s->level >= GUESTS_LEVEL ? decide_reactions_to_guest_problems(s, w, out) : 0;
+    int rc = decide_reactions_to_guest_problems(s, w, out);
 
-    if (s->level < LOAD_LEVEL || rc != 0 || out->n > before) {
+    if (rc != 0 || out->n > before) {
         return rc;
     }
     power_recommend_sleep_or_wake(s, w, &advice);

@@ -180,7 +180,7 @@ static const char *best_network_for_job(const struct state *s, const struct job 
 void networks_reassign_migrations(struct state *s)
 {
     /* Reassign the newest job first, because it has the least data to resend. */
-    for (unsigned i = s->level >= RESPREAD_LEVEL ? s->jobs : 0; i-- > 0;) {
+    for (unsigned i = LEGACY_BELOW(s, 7) ? 0 : s->jobs; i-- > 0;) {
         struct job *j = &s->job[i];
         char own[sizeof j->network];
 

@@ -8,7 +8,6 @@
 #include "core/objects/field.h"
 #include "core/state.h"
 
-#define VLAN_LEVEL     9
 #define VLANS_MAX      256
 #define VLAN_ID_MAX    4094
 #define VLAN_NAME_SIZE 16 /* of a network interface in Linux */

@@ -27,7 +27,7 @@ void failure_record(struct apply *a, struct node *n, enum off_by by)
 
 bool failure_lasts(const struct node *n)
 {
-    /* Below FAILURE_LEVEL, only these remain after a restart of clusterd. */
+    /* LEGACY: 1.1.0 and earlier stored no record of a failure, only these signs of one. */
     return n->failure.lasts ||
            (n->state == NODE_OFFLINE && n->sleep.state == SLEEP_AWAKE && (n->fenced || n->error[0] != '\0'));
 }

@@ -7,7 +7,6 @@
 
 #include "core/apply/apply.h"
 
-#define FAILURE_LEVEL     10             /* below it, the record is not stored */
 #define POWER_QUERY_LEVEL 11             /* of `node confirm-down --query` */
 #define BY_FORCED_QUORUM  "quorum force" /* as the user of an OP_CONFIRM */
 

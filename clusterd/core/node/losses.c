@@ -18,7 +18,7 @@
 
 void losses_record_node_loss(struct apply *a, struct node *n)
 {
-    if (a->s->level >= 6) {
+    if (!LEGACY_BELOW(a->s, 6)) {
         memmove(&n->lost_ms[1], &n->lost_ms[0], sizeof n->lost_ms - sizeof n->lost_ms[0]);
         n->lost_ms[0] = a->e->time_ms;
     }
@@ -107,8 +107,8 @@ static bool start_outage_grace(struct decide *d, const struct node *n)
 
 bool losses_delay_fencing(struct decide *d, const struct node *n)
 {
-    if (d->s->level < 6 || d->s->opt.outage_grace_ms == 0 || n->fence_wanted || n->outcast ||
-        n->given_up != 0 || (n->patience != PATIENCE_RUNS && !start_outage_grace(d, n))) {
+    if (d->s->opt.outage_grace_ms == 0 || n->fence_wanted || n->outcast || n->given_up != 0 ||
+        (n->patience != PATIENCE_RUNS && !start_outage_grace(d, n))) {
         return false;
     }
     decide_note(d, "at least half of the nodes were lost simultaneously, which may be a network failure; "

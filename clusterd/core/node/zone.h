@@ -8,8 +8,6 @@
 
 #include "core/apply/apply.h"
 
-#define ZONE_LEVEL 10
-
 /* Returns no nodes for the name "". */
 node_set zone_nodes(const struct state *s, const char *zone);
 /* Iterates over the zones that have nodes. Pass NULL to get the first one. Returns NULL at the end. */

@@ -39,7 +39,8 @@ struct field {
     /* MEMBER() sets storage, offset and size. */
     enum field_storage storage;
     uint32_t offset, size;
-    /* The feature level that added the field (A13), or 0 if the object type has always had it. */
+    /* The feature level that added the field (A13), or 0 if the object type has always had it. LEGACY: a
+     * level up to 10 describes the snapshots and entries of earlier releases. */
     unsigned level;
     /* For a stored enum, count or node ID, the value must be less than this. 0 means no limit. */
     unsigned range;

@@ -89,21 +89,21 @@ static void serialize_claims(struct codec *c, void *object)
         serialize_u64(c, &vm->claim[i].index);
         C_ENUM(c, vm->claim[i].obs, enum obs_state, OBS_COUNT);
         serialize_node_id(c, &vm->claim[i].from);
-        if (c->level >= 2) {
+        if (!LEGACY_BELOW(c, 2)) {
             serialize_bool(c, &vm->claim[i].half);
             serialize_bool(c, &vm->claim[i].ran);
             serialize_u64(c, &vm->claim[i].arrived);
         }
-        if (c->level >= 6) {
+        if (!LEGACY_BELOW(c, 6)) {
             serialize_bool(c, &vm->claim[i].halted);
             serialize_bool(c, &vm->claim[i].unflushed);
         }
-        if (c->level >= 7) {
+        if (!LEGACY_BELOW(c, 7)) {
             serialize_u32(c, &vm->claim[i].stale_resumes);
             C_ENUM(c, vm->claim[i].placeholders, enum placeholders, PLACEHOLDERS_COUNT);
             serialize_u32(c, &vm->claim[i].mounts_failed);
         }
-        if (c->level >= 8) {
+        if (!LEGACY_BELOW(c, 8)) {
             serialize_u32(c, &vm->claim[i].failed_resumes);
             serialize_bool(c, &vm->claim[i].superseded);
         }
@@ -140,7 +140,7 @@ static void serialize_optional_definition(struct codec *c, struct vm_next **defi
     serialize_hash(c, &d->based_on);
     C_STR(c, d->left);
     serialize_u32(c, &d->after);
-    if (c->level >= 7) {
+    if (!LEGACY_BELOW(c, 7)) {
         serialize_u64(c, &d->shared);
         serialize_u64(c, &d->reserved);
     }
@@ -208,7 +208,7 @@ static void serialize_storage_migration(struct codec *c, void *object)
         C_STR(c, v->file[i].from);
         C_STR(c, v->file[i].to);
         v->file[i].is = serialize_bounded_uint(c, v->file[i].is, COPIED_ENDS);
-        if (c->level >= 8) {
+        if (!LEGACY_BELOW(c, 8)) {
             serialize_bool(c, &v->file[i].keep);
         }
     }
@@ -284,7 +284,7 @@ static void serialize_backup_request(struct codec *c, void *object)
     serialize_u32(c, &r->points);
     serialize_bool(c, &r->quiesced);
     serialize_bool(c, &r->copied);
-    if (c->level >= BACKUP_DAMAGE_LEVEL) {
+    if (!LEGACY_BELOW(c, 9)) {
         C_STR(c, r->warning);
         serialize_bool(c, &r->by_operator);
     }
@@ -408,14 +408,14 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, pace.still_ms), .level = 6},
     {MEMBER(vm, processor), .level = 6},
     {MEMBER(vm, cpu_model), .level = 6},
-    {.codec = serialize_last_used_disk_images, .level = IMAGES_LEVEL},
-    {MEMBER(vm, images.learned), .level = IMAGES_LEVEL},
-    {MEMBER(vm, images.sealed), .level = IMAGES_LEVEL},
-    {MEMBER(vm, images.launches), .level = IMAGES_LEVEL},
-    {MEMBER(vm, images.changed), .level = IMAGES_LEVEL},
-    {MEMBER(vm, images.lost_on), .level = IMAGES_LEVEL, .range = NODES_MAX + 1},
-    {MEMBER(vm, images.lost_claim), .level = IMAGES_LEVEL},
-    {MEMBER(vm, images.refusal), .level = IMAGES_LEVEL},
+    {.codec = serialize_last_used_disk_images, .level = 7},
+    {MEMBER(vm, images.learned), .level = 7},
+    {MEMBER(vm, images.sealed), .level = 7},
+    {MEMBER(vm, images.launches), .level = 7},
+    {MEMBER(vm, images.changed), .level = 7},
+    {MEMBER(vm, images.lost_on), .level = 7, .range = NODES_MAX + 1},
+    {MEMBER(vm, images.lost_claim), .level = 7},
+    {MEMBER(vm, images.refusal), .level = 7},
     {MEMBER(vm, stop.by), .level = 7},
     {MEMBER(vm, stop.time_ms), .level = 7},
     {MEMBER(vm, machine), .level = 7},
@@ -438,50 +438,50 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, check.with_others), .level = 7},
     {MEMBER(vm, check.answer), .level = 7},
     {MEMBER(vm, check_avoids), .level = 7, .range = NODES_MAX + 1},
-    {MEMBER(vm, cpu_claim), .level = HOST_CPU_LEVEL},
-    {MEMBER(vm, has_host_cpu), .level = HOST_CPU_LEVEL},
+    {MEMBER(vm, cpu_claim), .level = 8},
+    {MEMBER(vm, has_host_cpu), .level = 8},
     {MEMBER(vm, blocker), .level = 8},
     {MEMBER(vm, fixed_by_blocker), .level = 8},
     {MEMBER(vm, open_save.job), .level = 8},
     {MEMBER(vm, open_save.node), .level = 8, .range = NODES_MAX + 1},
     {MEMBER(vm, unclear_why), .level = 8},
     {MEMBER(vm, reverting), .level = 8},
-    {MEMBER(vm, backup.since_ms), .level = BACKUP_LEVEL},
-    {MEMBER(vm, backup.done_ms), .level = BACKUP_LEVEL},
-    {MEMBER(vm, backup.began_ms), .level = BACKUP_LEVEL},
-    {MEMBER(vm, backup.failed_ms), .level = BACKUP_LEVEL},
-    {MEMBER(vm, backup.node), .level = BACKUP_LEVEL, .range = NODES_MAX + 1},
-    {MEMBER(vm, backup.overdue), .level = BACKUP_LEVEL},
-    {MEMBER(vm, backup.error), .level = BACKUP_LEVEL},
-    {.codec = serialize_backup_request, .level = BACKUP_LEVEL},
+    {MEMBER(vm, backup.since_ms), .level = 8},
+    {MEMBER(vm, backup.done_ms), .level = 8},
+    {MEMBER(vm, backup.began_ms), .level = 8},
+    {MEMBER(vm, backup.failed_ms), .level = 8},
+    {MEMBER(vm, backup.node), .level = 8, .range = NODES_MAX + 1},
+    {MEMBER(vm, backup.overdue), .level = 8},
+    {MEMBER(vm, backup.error), .level = 8},
+    {.codec = serialize_backup_request, .level = 8},
     {.codec = serialize_readiness, .level = 9},
     {MEMBER(vm, lock.met_on), .level = 9, .range = NODES_MAX + 1},
     {MEMBER(vm, lock.lost_node), .level = 9, .range = NODES_MAX + 1},
     {MEMBER(vm, lock.reports), .level = 9},
     {MEMBER(vm, lock.disk), .level = 9},
-    {MEMBER(vm, pending.unconfirmed), .level = LAST_RUN_LEVEL},
-    {MEMBER(vm, pending.ends_install), .level = LAST_RUN_LEVEL},
-    {MEMBER(vm, pending.fallback), .level = LAST_RUN_LEVEL, .range = FALLBACK_STATES},
-    {MEMBER(vm, pending.failure), .level = LAST_RUN_LEVEL},
-    {.codec = serialize_last_run_definition, .level = LAST_RUN_LEVEL},
-    {MEMBER(vm, last_run.own_disks), .level = LAST_RUN_LEVEL},
-    {MEMBER(vm, last_run.files_ran), .level = LAST_RUN_LEVEL},
-    {MEMBER(vm, last_run.owner), .level = LAST_RUN_LEVEL, .range = NODES_MAX + 1},
-    {MEMBER(vm, last_run.disk_only_on), .level = LAST_RUN_LEVEL, .range = NODES_MAX + 1},
-    {MEMBER(vm, last_run.start), .level = LAST_RUN_LEVEL},
-    {MEMBER(vm, last_run.start_failed), .level = LAST_RUN_LEVEL},
-    {MEMBER(vm, last_run.lost), .level = LAST_RUN_LEVEL},
-    {MEMBER(vm, last_run.dropped), .level = LAST_RUN_LEVEL, .range = DROP_REASONS},
-    {MEMBER(vm, backup.damage), .level = BACKUP_DAMAGE_LEVEL},
-    {MEMBER(vm, backup.skipped_ms), .level = BACKUP_POLICY_LEVEL},
-    {.codec = serialize_backup_ops_and_points, .level = BACKUP_POLICY_LEVEL},
+    {MEMBER(vm, pending.unconfirmed), .level = 9},
+    {MEMBER(vm, pending.ends_install), .level = 9},
+    {MEMBER(vm, pending.fallback), .level = 9, .range = FALLBACK_STATES},
+    {MEMBER(vm, pending.failure), .level = 9},
+    {.codec = serialize_last_run_definition, .level = 9},
+    {MEMBER(vm, last_run.own_disks), .level = 9},
+    {MEMBER(vm, last_run.files_ran), .level = 9},
+    {MEMBER(vm, last_run.owner), .level = 9, .range = NODES_MAX + 1},
+    {MEMBER(vm, last_run.disk_only_on), .level = 9, .range = NODES_MAX + 1},
+    {MEMBER(vm, last_run.start), .level = 9},
+    {MEMBER(vm, last_run.start_failed), .level = 9},
+    {MEMBER(vm, last_run.lost), .level = 9},
+    {MEMBER(vm, last_run.dropped), .level = 9, .range = DROP_REASONS},
+    {MEMBER(vm, backup.damage), .level = 9},
+    {MEMBER(vm, backup.skipped_ms), .level = 9},
+    {.codec = serialize_backup_ops_and_points, .level = 9},
     {MEMBER(vm, condition), .level = 10, .range = CONDITIONS},
     {MEMBER(vm, condition_ms), .level = 10},
     {MEMBER(vm, backup.writer), .level = 10},
     {MEMBER(vm, backup.chosen_retention), .level = 10},
     {MEMBER(vm, backup.shortcomings), .level = SHORTCOMINGS_LEVEL},
-    {MEMBER(vm, pace.scan_ms), .level = LARGE_VM_LEVEL},
-    {MEMBER(vm, pace.exit_ms), .level = LARGE_VM_LEVEL},
+    {MEMBER(vm, pace.scan_ms), .level = 10},
+    {MEMBER(vm, pace.exit_ms), .level = 10},
     {MEMBER(vm, lost_from), .level = 10, .range = NODES_MAX + 1},
     {MEMBER(vm, left_by_failback), .level = 10},
     {MEMBER(vm, pace.stop_ms), .level = 10},

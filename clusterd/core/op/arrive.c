@@ -68,7 +68,7 @@ void apply_vm_import_result(struct apply *a, struct vm *vm)
         memset(vm->abroad_uri, 0, sizeof vm->abroad_uri);
         memset(vm->abroad_text, 0, sizeof vm->abroad_text);
         vm_reset_failures(vm); /* forget the failed attempts to fetch the VM */
-        if (a->s->level >= 7) {
+        if (!LEGACY_BELOW(a->s, 7)) {
             /* Schedule deletion of the agent's list of images (D3). */
             external_schedule_old_file_deletion(a, vm);
         }

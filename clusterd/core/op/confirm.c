@@ -183,7 +183,7 @@ static void handle_power_status_result(struct apply *a, struct op *o, const stru
                             "fence device '%s' says that node '%s' is on"),
                     j->subject, a->s->node[j->to].name);
         record_device_answer(a, o, j, CONFIRM_ON, text);
-    } else if (a->s->level >= FENCE_VERIFY_LEVEL &&
+    } else if (!LEGACY_BELOW(a->s, 7) &&
                (f == NULL || j->id < f->added || !fence_is_verified(a->s, f, j->to))) {
         text_format(text, sizeof text,
                     "fence device '%s' reports OFF, but is not trusted: it has not reported ON for node '%s' "

@@ -126,7 +126,7 @@ int create_apply_commit(struct apply *a, int (*command)(struct apply *a))
     struct op *o;
     int rc;
 
-    if (id == 0 || a->s->level < op_row(OP_CREATE)->since) {
+    if (id == 0 || LEGACY_BELOW(a->s, 9)) {
         return command(a);
     }
     if (require_running_creation(a) == NULL) {

@@ -72,7 +72,7 @@ void drain_start(struct apply *a, struct node *n, const struct op *o, bool until
             cancel_storage_migration(a, a->s->vm[i]);
         }
     }
-    for (unsigned i = 0; i < a->s->volumes && a->s->level >= 8; i++) { /* retry failed unmounts now */
+    for (unsigned i = 0; i < a->s->volumes && !LEGACY_BELOW(a->s, 8); i++) { /* retry failed unmounts now */
         a->s->volume[i]->wait &= ~(a->s->volume[i]->unsure & NODE_BIT(n->id));
     }
 }
@@ -95,7 +95,7 @@ static void start_scheduled_drain(struct apply *a, struct op *o, const char *why
 
     if (o->until_ms != 0 && a->e->time_ms >= o->until_ms) {
         why_too_late = "the maintenance window ended before the drain could start";
-    } else if (o->until_ms != 0 && a->s->level >= 9) {
+    } else if (o->until_ms != 0 && !LEGACY_BELOW(a->s, 9)) {
         why_too_late = NULL; /* a late start is fine within the window */
     }
     if (why_too_late != NULL || n == NULL || n->op != 0 ||
@@ -114,11 +114,11 @@ static void start_scheduled_drain(struct apply *a, struct op *o, const char *why
 static int schedule_drain(struct apply *a, const struct node *n)
 {
     uint64_t at_ms = event_get_u64(a->e, "at_ms", 0);
-    uint64_t until_ms = a->s->level >= 8 ? event_get_u64(a->e, "until_ms", 0) : 0;
+    uint64_t until_ms = LEGACY_BELOW(a->s, 8) ? 0 : event_get_u64(a->e, "until_ms", 0);
     struct op *o;
 
-    if (a->s->level < ROLLING_LEVEL) {
-        a->out->rc = refuse_level(&a->out->err, "--at", ROLLING_LEVEL, a->s->level);
+    if (LEGACY_BELOW(a->s, 7)) {
+        a->out->rc = refuse_level(&a->out->err, "--at", 7, a->s->level);
         return a->out->rc;
     }
     if (event_get(a->e, "until") != NULL || at_ms > INT64_MAX / 2 || a->s->scheduled >= SCHEDULED_MAX) {
@@ -163,7 +163,7 @@ static int begin_requested_drain(struct apply *a)
     if ((a->e->flags & EVF_SLEEP) != 0) {
         return sleep_begin_node_drain(a);
     }
-    if (by != 0 && a->s->level < 6) {
+    if (by != 0 && LEGACY_BELOW(a->s, 6)) {
         a->out->rc = refuse_level(&a->out->err, "--by", 6, a->s->level);
         return a->out->rc;
     }
@@ -176,11 +176,11 @@ static int begin_requested_drain(struct apply *a)
     /* A drained node can be drained again in only two cases: to make a drain with --until-boot permanent,
      * or if a VM was started there manually (L1). */
     if (n->mode == MODE_DRAINED && (!n->until_boot || until != NULL) &&
-        (a->s->level < 2 || !node_holds_vms(a->s, n->id))) {
+        (LEGACY_BELOW(a->s, 2) || !node_holds_vms(a->s, n->id))) {
         return reject(a, RC_REFUSED, "node '%s' is already drained", n->name);
     }
     old = state_op(a->s, n->op);
-    if (old != NULL && until != NULL && a->s->level >= 2 &&
+    if (old != NULL && until != NULL && !LEGACY_BELOW(a->s, 2) &&
         (old->kind == OP_DRAIN || old->kind == OP_RESUME)) {
         op_finish(a, old, OPS_CANCELLED,
                   WORDING(a->s, "the node's host is shutting down",
@@ -193,7 +193,7 @@ static int begin_requested_drain(struct apply *a)
                (unsigned long long)n->op);
         return RC_REFUSED;
     }
-    if (until != NULL && a->s->level < 2) {
+    if (until != NULL && LEGACY_BELOW(a->s, 2)) {
         a->out->rc = refuse_level(&a->out->err, "--until-boot", 2, a->s->level);
         return a->out->rc;
     }
@@ -204,7 +204,7 @@ static int begin_requested_drain(struct apply *a)
     read_drain_settings(a->e, o, a->e->time_ms);
     o->phase = until != NULL && strcmp(o->blocked, "shutdown") == 0 ? DRAIN_HOST_DOWN : DRAIN_HOST_STAYS;
     drain_start(a, n, o, until != NULL);
-    if (o->phase == DRAIN_HOST_DOWN && a->s->level >= SHUTDOWN_LEVEL) {
+    if (o->phase == DRAIN_HOST_DOWN && !LEGACY_BELOW(a->s, 10)) {
         cancel_incoming_migrations(a, n);
         if (event_get(a->e, "await_others") != NULL) {
             await_other_hosts(a, n);
@@ -291,7 +291,7 @@ int deadline_drain(struct apply *a)
 /* Whether a stopped VM can stay assigned to the drained node if no other node can take it. */
 static bool stopped_vm_may_stay(const struct state *s, const struct vm *vm, const struct op *drain)
 {
-    if (s->level >= 9 && vm->wanted != WANT_RUNNING && (drain->flags & EVF_SLEEP) == 0) {
+    if (!LEGACY_BELOW(s, 9) && vm->wanted != WANT_RUNNING && (drain->flags & EVF_SLEEP) == 0) {
         return true;
     }
     return rolling_owns_drain(s, drain) && (rolling_may_stop_vm(s, vm) || !vm_comes_back(vm));
@@ -303,7 +303,7 @@ int apply_node_drained(struct apply *a)
     struct op *o = n != NULL ? state_op(a->s, n->op) : NULL;
     /* Whether stopped VMs can stay assigned to the node. They can if its host is going down. They also can
      * if the drain operation has already finished, because such VMs have failed since. */
-    bool down = o != NULL ? o->phase != DRAIN_HOST_STAYS : a->s->level >= 7;
+    bool down = o != NULL ? o->phase != DRAIN_HOST_STAYS : !LEGACY_BELOW(a->s, 7);
 
     if (n == NULL || n->mode != MODE_DRAINING) {
         return reject(a, RC_REFUSED, "node %u is not being drained", a->e->node);

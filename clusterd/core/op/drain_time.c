@@ -128,7 +128,7 @@ static void forecast_drain(struct decide *d, const struct op *drain, struct vm *
  * VMs have begun to move. */
 static bool needs_forecast(const struct state *s, const struct op *drain)
 {
-    return s->level >= 6 && drain->phase == DRAIN_HOST_STAYS && (drain->flags & EVF_LOSS) == 0 &&
+    return drain->phase == DRAIN_HOST_STAYS && (drain->flags & EVF_LOSS) == 0 &&
            (drain->by_ms != 0 || !has_child_ops(s, drain));
 }
 

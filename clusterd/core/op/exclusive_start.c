@@ -113,10 +113,6 @@ uint32_t exclusive_live_migration_target(struct decide *d, const struct vm *vm, 
 
     volume_group_collect(d->s, vm_exclusive(d->s, vm), &g);
     to = group_migration_target(d, &g, vm->claim[0].node);
-    if (d->s->level < EXCLUSIVE_MOVE_LEVEL) {
-        decide_op_failed(d, o, "not all nodes support live migration on an exclusive volume yet");
-        return 0;
-    }
     if (group_cannot_leave_live(d, &g, vm, to != 0, why)) {
         decide_op_failed(d, o, why);
         return 0;
@@ -176,7 +172,7 @@ bool exclusive_drain_can_migrate_live(const struct decide *d, const struct vm *v
     enum migration_mode mode = drain != NULL ? drain->mode : MIG_AUTO;
     struct volume_group g;
 
-    if (d->s->level < EXCLUSIVE_MOVE_LEVEL || mode == MIG_QUICK || live_migration_has_no_target(d, from) ||
+    if (mode == MIG_QUICK || live_migration_has_no_target(d, from) ||
         exclusive_prevents_live_migration(d->s, vm, MIG_AUTO, NULL)) {
         return false;
     }

@@ -27,7 +27,7 @@ void failback_record_lost_node(const struct state *s, struct vm *vm, uint32_t no
     const struct node *earlier = state_node(s, vm->lost_from);
 
     /* If the VM's refuge fails too, the VM still belongs on the first node. */
-    if (s->level >= FAILBACK_LEVEL && vm->claims == 0 && (earlier == NULL || earlier->state == NODE_ONLINE)) {
+    if (!LEGACY_BELOW(s, 10) && vm->claims == 0 && (earlier == NULL || earlier->state == NODE_ONLINE)) {
         vm->lost_from = node;
     }
 }
@@ -59,7 +59,7 @@ void failback_include_crashed_vms(struct state *s, const struct node *n)
 
 void failback_give_up_vm(const struct state *s, struct vm *vm, const struct op *resume)
 {
-    if (s->level >= FAILBACK_LEVEL) {
+    if (!LEGACY_BELOW(s, 10)) {
         vm->left_by_failback = resume->id;
     } else {
         vm->home = 0;
@@ -92,20 +92,12 @@ const char *failback_obstacle(const struct decide *d, const struct vm *vm)
     return NULL;
 }
 
-/* Below FAILBACK_LEVEL, such a VM gets no operation. From that level on it gets one that fails with the
- * reason. */
-static bool is_skipped_silently(const struct decide *d, const struct vm *vm)
-{
-    return d->s->level < FAILBACK_LEVEL && vm->claims != 0 &&
-           (failback_obstacle(d, vm) != NULL || vm_find_network_without_uplink(d->s, vm, vm->home) != NULL);
-}
-
 bool failback_fails_blocked_migration(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct op *parent = o->state == OPS_QUEUED && !o->cancel ? state_op(d->s, o->parent) : NULL;
     const char *obstacle;
 
-    if (d->s->level < FAILBACK_LEVEL || parent == NULL || parent->kind != OP_RESUME || vm->home == 0) {
+    if (parent == NULL || parent->kind != OP_RESUME || vm->home == 0) {
         return false;
     }
     obstacle = failback_obstacle(d, vm);
@@ -120,10 +112,6 @@ void failback_vm(struct decide *d, const struct vm *vm, const struct op *resume)
     const struct place p = {.prefer = resume->node, .need_room = vm->claims != 0};
     bool soon = false, fits;
     char why[TEXT_SIZE], text[TEXT_SIZE];
-
-    if (is_skipped_silently(d, vm)) {
-        return;
-    }
     fits = vm->plan == resume->node || place_fits(d, vm, resume->node, &p, &soon, why);
     if (!fits) {
         decide_note(d, "the VM should fail back to node '%s', but %s", decide_node_name(d, resume->node),
@@ -171,8 +159,7 @@ static bool is_left(const struct decide *d, const struct vm *vm, const struct op
     if (vm_state_stays_unresolved(vm) || (vm_comes_back(vm) && vm_cannot_start_now(d, vm))) {
         return true;
     }
-    return vm->op == 0 &&
-           (vm->left_by_failback == resume->id || vm_unheard(d, vm) != 0 || is_skipped_silently(d, vm));
+    return vm->op == 0 && (vm->left_by_failback == resume->id || vm_unheard(d, vm) != 0);
 }
 
 static void append_name(char names[NAMES_SIZE], const char *name)
@@ -204,7 +191,7 @@ void failback_decide_end(struct decide *d, const struct op *resume)
         append_name(names, vm->name);
         left++;
     }
-    if (left == 0 || d->s->level < FAILBACK_LEVEL) {
+    if (left == 0) {
         decide_op_end(d, resume, OPS_DONE, "all VMs that could fail back have returned to the node");
         return;
     }

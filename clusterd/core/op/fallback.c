@@ -4,15 +4,12 @@
 
 #include <string.h>
 
-/* Below this feature level, only a VM that dirties its memory too fast falls back to quick migration. */
-#define FALLBACK_LEVEL 7
-
 /* Returns the name of the most specific setting or option that requests quick migration after a failed
  * live migration, or NULL. `dirties_too_fast` means that the guest dirties its memory too fast. */
 static const char *setting_requesting_fallback(const struct state *s, const struct vm *vm,
                                                const struct op *parent, bool dirties_too_fast)
 {
-    if (s->level >= FALLBACK_LEVEL && parent != NULL && strcmp(parent->blocked, "quick") == 0) {
+    if (!LEGACY_BELOW(s, 7) && parent != NULL && strcmp(parent->blocked, "quick") == 0) {
         return "--blocked quick";
     }
     if (dirties_too_fast && vm->set.on_busy == VM_BUSY_STAY) {
@@ -43,8 +40,8 @@ const char *fallback_find_enabling_setting(const struct state *s, const struct v
         !vm_moves_saved(s, vm)) {
         return NULL;
     }
-    if (s->level >= FALLBACK_LEVEL && ((parent != NULL && parent_op_forbids_fallback(parent)) ||
-                                       vm_find_volume_lost_on_node(s, vm, o->from) != NULL)) {
+    if (!LEGACY_BELOW(s, 7) && ((parent != NULL && parent_op_forbids_fallback(parent)) ||
+                                vm_find_volume_lost_on_node(s, vm, o->from) != NULL)) {
         return NULL;
     }
     return setting_requesting_fallback(s, vm, parent, dirties_too_fast);
@@ -79,7 +76,7 @@ bool fallback_try_quick_migration(struct apply *a, const struct vm *vm, const st
     }
     o->kind = OP_QUICK; /* the save waits until the VM's claim on the target is released (S1) */
     o->to = o->to != 0 ? o->to : j->to;
-    if (a->s->level >= FALLBACK_LEVEL) {
+    if (!LEGACY_BELOW(a->s, 7)) {
         text_format(o->why, sizeof o->why, "live migration failed, so quick migration is used (%s): %.300s",
                     cause, error);
     } else {

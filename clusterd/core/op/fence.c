@@ -43,7 +43,7 @@ static int reject_unverified_fencing(struct apply *a, const struct node *n)
 /* The committed loss ends the node's lease, so its watchdog fences it (W1, K11). */
 static bool watchdog_will_fence(const struct state *s, const struct node *n)
 {
-    return s->level >= ZONE_LEVEL && n->armed_ms != 0;
+    return !LEGACY_BELOW(s, 10) && n->armed_ms != 0;
 }
 
 static int begin_requested_fence(struct apply *a)
@@ -97,7 +97,7 @@ static int begin_automatic_fence(struct apply *a)
     if (n == NULL) {
         return a->out->rc;
     }
-    if (a->s->level >= event_level(EV_NODE_LIBVIRT) && event_get(a->e, "cause") != NULL) {
+    if (!LEGACY_BELOW(a->s, 7) && event_get(a->e, "cause") != NULL) {
         return begin_fence_for_hung_libvirt(a, n);
     }
     if (drain == NULL || (drain->flags & a->e->flags & EVF_LOSS) == 0 ||

@@ -32,7 +32,7 @@ static void fail_fence_test(struct apply *a, struct op *o, const struct job *j, 
 
     o->tries++;
     text_format(text, sizeof text, "node '%s': %s", a->s->node[j->to].name, why);
-    op_finish(a, o, OPS_FAILED, a->s->level >= 2 ? text : why);
+    op_finish(a, o, OPS_FAILED, LEGACY_BELOW(a->s, 2) ? why : text);
 }
 
 /* Handles the status from a disk fence device, for which ON means that the node can write to the disks
@@ -76,7 +76,7 @@ static void handle_fence_test_power_status(struct apply *a, struct op *o, const 
     }
     if (power == POWER_UNKNOWN) {
         fail_fence_test(a, o, j, error);
-    } else if (a->s->level < 2) {
+    } else if (LEGACY_BELOW(a->s, 2)) {
         op_finish(a, o, OPS_DONE, NULL);
     } else if (f != NULL && fence_blocks_disks(a->s, f)) {
         handle_disk_fence_status(a, o, j, power);

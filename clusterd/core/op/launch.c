@@ -186,7 +186,7 @@ bool vm_cannot_start_now(const struct decide *d, const struct vm *vm)
 /* Nothing else changes the desired state during an operation, except a drill for its canary. */
 static bool guest_shut_down_during_op(const struct state *s, const struct vm *vm, const struct op *o)
 {
-    return s->level >= STOP_CAUSES_LEVEL && vm->wanted == WANT_STOPPED && !drill_owns_op(s, o);
+    return vm->wanted == WANT_STOPPED && !drill_owns_op(s, o);
 }
 
 void decide_step_to_get_vm_running(struct decide *d, const struct vm *vm, const struct op *o)

@@ -37,7 +37,7 @@ static bool is_undeletable_disk(const struct state *s, const char *disk)
 {
     const struct volume *v = vm_volume(s, disk);
 
-    return s->level >= TARGETS_LEVEL && v != NULL && !storage_has_capabilities(v, STORAGE_FILES) &&
+    return !LEGACY_BELOW(s, 7) && v != NULL && !storage_has_capabilities(v, STORAGE_FILES) &&
            !(storage_has_capabilities(v, STORAGE_CREATE) && disk_name_is_cluster_generated(disk));
 }
 
@@ -151,8 +151,7 @@ static int check_vm_can_leave_cluster(struct apply *a, const struct vm *vm)
                (unsigned long long)vm_guests_rule(vm)->id);
         return RC_REFUSED;
     }
-    if (a->s->level < TARGETS_LEVEL &&
-        vm_device(a->s, vm) != NULL) { /* an older agent would not check a non-file disk (A13) */
+    if (LEGACY_BELOW(a->s, 7) && vm_device(a->s, vm) != NULL) {
         (void)reject(a, RC_REFUSED,
                      "disk '%.200s' of VM '%s' is not an image file, and only image files can be migrated to "
                      "a host outside the cluster",
@@ -244,12 +243,12 @@ void external_record_files_deleted(struct apply *a, struct vm *vm)
         return;
     }
     o->phase |= DELETED;
-    if (a->s->level >= TARGETS_LEVEL && stays != NULL) {
+    if (!LEGACY_BELOW(a->s, 7) && stays != NULL) {
         size_t used = strlen(vm->abroad_text);
 
         text_format(vm->abroad_text + used, sizeof vm->abroad_text - used, "; not deleted: %s", stays);
     }
-    if (a->s->level >= FILE_LIST_LEVEL && stays != NULL) { /* the command prints this as a note */
+    if (!LEGACY_BELOW(a->s, 8) && stays != NULL) { /* the command prints this as a note */
         size_t used = strlen(o->why);
 
         text_format(o->why + used, sizeof o->why - used, "%san old file was not deleted: %s",
@@ -414,7 +413,7 @@ static uint32_t choose_node_to_delete_old_files(const struct decide *d, const st
     const struct volume *v;
 
     node = node != 0 || *node_ready_soon ? node : choose_node_to_contact_external_host(d, vm);
-    v = node != 0 && d->s->level >= IDENTITY_LEVEL ? copy_find_unverified_volume(d->s, vm, node) : NULL;
+    v = node != 0 ? copy_find_unverified_volume(d->s, vm, node) : NULL;
     if (v == NULL) {
         return node;
     }

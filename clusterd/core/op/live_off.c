@@ -21,10 +21,10 @@ int cmd_node_set(struct apply *a)
     if (a->e->kvs == 1 && event_get(a->e, "wake") != NULL) {
         return sleep_set_wake_method(a, n, event_get(a->e, "wake"));
     }
-    if (a->e->kvs == 1 && event_get(a->e, "default_volume") != NULL && a->s->level >= DEFAULT_VOLUME_LEVEL) {
+    if (a->e->kvs == 1 && event_get(a->e, "default_volume") != NULL && !LEGACY_BELOW(a->s, 7)) {
         return default_volume_set(a, n, event_get(a->e, "default_volume"));
     }
-    if (a->e->kvs == 1 && event_get(a->e, "zone") != NULL && a->s->level >= ZONE_LEVEL) {
+    if (a->e->kvs == 1 && event_get(a->e, "zone") != NULL && !LEGACY_BELOW(a->s, 10)) {
         return zone_set_for_node(a, n, event_get(a->e, "zone"));
     }
     if (a->e->kvs != 1 || value == NULL || (strcmp(value, "auto") != 0 && strcmp(value, "off") != 0)) {

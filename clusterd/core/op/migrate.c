@@ -30,7 +30,7 @@ struct migrate_method migrate_choose_method(const struct state *s, const struct 
     if (vm->claims == 0) {
         return make_migration_method(OP_MOVE, "the VM is stopped", "");
     }
-    if (vm->fixed[0] != '\0' && s->level >= op_row(OP_RESTART)->since) {
+    if (vm->fixed[0] != '\0' && !LEGACY_BELOW(s, 7)) {
         return make_migration_method(OP_RESTART, "the VM cannot be live-migrated or saved: ", vm->fixed);
     }
     if (vm_stuck_live(vm) != NULL) {
@@ -65,7 +65,7 @@ enum op_kind migrate_op_kind(const struct state *s, const struct vm *vm, enum mi
  * --blocked shutdown. */
 static bool may_migrate_by_restart(const struct apply *a, const struct vm *vm)
 {
-    return a->s->level >= op_row(OP_RESTART)->since && migrate_requested_mode(a->e) == MIG_AUTO &&
+    return !LEGACY_BELOW(a->s, 7) && migrate_requested_mode(a->e) == MIG_AUTO &&
            vm->claim[0].obs == OBS_RUNNING && vm_exclusive(a->s, vm) == NULL &&
            !together_vm_needs_group_move(a->s, state_vm(a->s, a->e->subject), a->e->to);
 }
@@ -177,7 +177,7 @@ int migrate_begin(struct apply *a)
     if (a->e->to != 0 && a->e->to == from) {
         return reject(a, RC_REFUSED, "VM '%s' is already on node '%s'", vm->name, a->s->node[from].name);
     }
-    if (limit != 0 && a->s->level < 6) {
+    if (limit != 0 && LEGACY_BELOW(a->s, 6)) {
         a->out->rc = refuse_level(&a->out->err, "limit", 6, a->s->level);
         return a->out->rc;
     }
@@ -197,7 +197,7 @@ int migrate_begin(struct apply *a)
     }
     o->from = from;
     o->to = a->e->to;
-    if (a->s->level >= event_level(EV_VM_STEP) && kind == OP_LIVE) {
+    if (!LEGACY_BELOW(a->s, 6) && kind == OP_LIVE) {
         migrate_record_method(a, o);
     }
     o->limit = limit;

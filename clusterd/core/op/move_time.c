@@ -28,7 +28,7 @@ uint32_t move_time_save_or_restore_ms(const struct state *s, const struct vm *vm
 
 uint32_t move_time_exit_ms(const struct state *s, const struct vm *vm)
 {
-    if (s->level < LARGE_VM_LEVEL || vm->memory_mib < LARGE_VM_MIB) {
+    if (LEGACY_BELOW(s, 10) || vm->memory_mib < LARGE_VM_MIB) {
         return 0;
     }
     if (vm->pace.exit_ms != 0) {

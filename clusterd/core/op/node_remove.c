@@ -5,8 +5,6 @@
 
 #include <string.h>
 
-#define COPY_AGENT_LEVEL 10 /* a removal waits until the node's copy agents have exited */
-
 /* Rejects the removal while a VM, a mounted exclusive volume or a job might still be on the node (C1). */
 static int check_node_is_empty(struct apply *a, const struct node *n)
 {
@@ -55,7 +53,7 @@ static int check_copy_agents_have_exited(struct apply *a, const struct node *n)
 {
     const struct vm *vm = copy_find_vm_with_agent_on(a->s, n->id);
 
-    if (vm == NULL || a->s->level < COPY_AGENT_LEVEL) {
+    if (vm == NULL || LEGACY_BELOW(a->s, 10)) {
         return 0;
     }
     (void)reject(a, RC_REFUSED,

@@ -402,10 +402,6 @@ void resume_cancel_scheduled(struct apply *a, const struct node *n, const char *
 
 /* ---- failback.c ---- */
 
-/* From this feature level on, a VM that a failback leaves keeps its original node, and VMs can return after a
- * crash. */
-#define FAILBACK_LEVEL 10
-
 /* Whether any VM has the node as its original node and has not failed back yet. */
 bool failback_has_vms(const struct state *s, const struct node *n);
 /* Records that the VM went down with the node. */

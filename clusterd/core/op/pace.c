@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "common/units.h"
+#include "core/state.h"
 
 #define LANES_UNKNOWN 2           /* migrations to run in parallel while the bandwidth is unknown */
 #define MEASURE_EVERY 10          /* measure the link's bandwidth at least once in this many migrations */
@@ -61,15 +62,14 @@ uint64_t pace_parse_number(const char *statistics, const char *key)
     return parse_thousandths(find_number_after_key(statistics, key)) / 1000;
 }
 
-/* Returns the agent's "bytes" figure in KiB. pace_parse_number() truncates values above 1.67 TiB. Below
- * feature level 7 it must still be used, so that all nodes compute the same state. */
-static uint64_t parse_sent_kib(const char *statistics, unsigned feature_level)
+/* Returns the agent's "bytes" figure in KiB. */
+static uint64_t parse_sent_kib(const struct state *s, const char *statistics)
 {
     const char *at = find_number_after_key(statistics, "bytes");
     uint64_t bytes = 0;
 
-    if (feature_level < 7) {
-        return pace_parse_number(statistics, "bytes") / 1024;
+    if (LEGACY_BELOW(s, 7)) {
+        return pace_parse_number(statistics, "bytes") / 1024; /* truncates values above 1.67 TiB */
     }
     for (; at != NULL && *at >= '0' && *at <= '9' && bytes < UINT64_MAX / 100; at++) {
         bytes = bytes * 10 + (uint64_t)(*at - '0');
@@ -132,12 +132,11 @@ static void record_memory_overhead(struct vm_pace *vm, uint64_t memory_mib, cons
     }
 }
 
-void pace_record_migration(struct pace *node_pace, struct vm_pace *vm, uint64_t memory_mib,
-                           const char *statistics, uint32_t took_ms, unsigned other_migrations,
-                           unsigned feature_level)
+void pace_record_migration(const struct state *s, struct pace *node_pace, struct vm_pace *vm,
+                           uint64_t memory_mib, const char *statistics, uint32_t took_ms,
+                           unsigned other_migrations)
 {
-    uint64_t kib = parse_sent_kib(statistics, feature_level),
-             rate = parse_rate_kib_s(statistics, "rate_mib_s");
+    uint64_t kib = parse_sent_kib(s, statistics), rate = parse_rate_kib_s(statistics, "rate_mib_s");
     uint64_t dirty = parse_rate_kib_s(statistics, "dirty_mib_s"),
              still = pace_parse_number(statistics, "downtime_ms");
     uint64_t peak = parse_rate_kib_s(statistics, "line_mib_s"), bandwidth, sent_ms, again;
@@ -146,7 +145,7 @@ void pace_record_migration(struct pace *node_pace, struct vm_pace *vm, uint64_t 
     if (still != 0) {
         update_average(&vm->still_ms, still);
     }
-    if (feature_level >= LARGE_VM_LEVEL && kib != 0) {
+    if (!LEGACY_BELOW(s, 10) && kib != 0) {
         record_memory_overhead(vm, memory_mib, statistics, &kib, &took_ms);
     }
     if (kib == 0 || rate == 0) {
@@ -169,10 +168,10 @@ void pace_record_migration(struct pace *node_pace, struct vm_pace *vm, uint64_t 
     update_bandwidth(node_pace, kib, peak, rate, other_migrations);
 }
 
-void pace_record_aborted_migration(struct pace *node_pace, const char *statistics, unsigned other_migrations,
-                                   unsigned feature_level)
+void pace_record_aborted_migration(const struct state *s, struct pace *node_pace, const char *statistics,
+                                   unsigned other_migrations)
 {
-    uint64_t kib = parse_sent_kib(statistics, feature_level);
+    uint64_t kib = parse_sent_kib(s, statistics);
 
     if (kib != 0 && pace_parse_number(statistics, "packed") == 0) {
         update_bandwidth(node_pace, kib, parse_rate_kib_s(statistics, "line_mib_s"),
@@ -181,15 +180,15 @@ void pace_record_aborted_migration(struct pace *node_pace, const char *statistic
 }
 
 /* Saving or restoring such a VM does not measure the storage. */
-static bool is_large_and_mostly_empty(uint64_t data_kib, uint64_t memory_mib, unsigned feature_level)
+static bool is_large_and_mostly_empty(const struct state *s, uint64_t data_kib, uint64_t memory_mib)
 {
-    return feature_level >= LARGE_VM_LEVEL && memory_mib >= LARGE_VM_MIB && data_kib < memory_mib * 1024 / 4;
+    return !LEGACY_BELOW(s, 10) && memory_mib >= LARGE_VM_MIB && data_kib < memory_mib * 1024 / 4;
 }
 
-void pace_record_save(struct pace *node_pace, struct vm_pace *vm, uint64_t memory_mib, const char *statistics,
-                      unsigned feature_level)
+void pace_record_save(const struct state *s, struct pace *node_pace, struct vm_pace *vm, uint64_t memory_mib,
+                      const char *statistics)
 {
-    uint64_t kib = parse_sent_kib(statistics, feature_level);
+    uint64_t kib = parse_sent_kib(s, statistics);
     uint64_t ms = pace_parse_number(statistics, "save_ms") + pace_parse_number(statistics, "fsync_ms") +
                   pace_parse_number(statistics, "checksum_ms");
     uint32_t kib_s = node_pace->save_kib_s != 0 ? node_pace->save_kib_s : GUESS_DISK_KIB_S;
@@ -198,19 +197,19 @@ void pace_record_save(struct pace *node_pace, struct vm_pace *vm, uint64_t memor
         return;
     }
     update_average(&vm->kib, kib);
-    if (!is_large_and_mostly_empty(kib, memory_mib, feature_level)) {
+    if (!is_large_and_mostly_empty(s, kib, memory_mib)) {
         update_average(&node_pace->save_kib_s, kib * 1000 / ms);
     } else if (vm->scan_ms == 0) {
         vm->scan_ms = (uint32_t)excess(parse_ms(statistics, "save_ms"), kib * 1000 / kib_s);
     }
 }
 
-void pace_record_restore(struct pace *node_pace, const struct vm_pace *vm, uint64_t memory_mib,
-                         const char *statistics, unsigned feature_level)
+void pace_record_restore(const struct state *s, struct pace *node_pace, const struct vm_pace *vm,
+                         uint64_t memory_mib, const char *statistics)
 {
     uint64_t ms = pace_parse_number(statistics, "checksum_ms") + pace_parse_number(statistics, "restore_ms");
 
-    if (vm->kib != 0 && ms != 0 && !is_large_and_mostly_empty(vm->kib, memory_mib, feature_level)) {
+    if (vm->kib != 0 && ms != 0 && !is_large_and_mostly_empty(s, vm->kib, memory_mib)) {
         update_average(&node_pace->restore_kib_s, (uint64_t)vm->kib * 1000 / ms);
     }
 }

@@ -13,6 +13,8 @@
 
 #include "core/op/forecast.h"
 
+struct state;
+
 /* Statistics of the migrations that left a node. 0 means not measured. Feature level 6. */
 struct pace {
     uint32_t line_kib_s;  /* total bandwidth of simultaneous live migrations */
@@ -34,16 +36,14 @@ struct vm_pace {
     uint32_t kib, dirty_kib_s;
     uint32_t still_ms; /* downtime of a live migration */
     uint32_t start_ms; /* Duration of a cold start, until QEMU runs. Recorded from feature level 7 on. */
-    /* From LARGE_VM_LEVEL on. */
+    /* Level 10. */
     uint32_t scan_ms; /* time that a migration or save spends on empty memory, which `kib` excludes */
     uint32_t exit_ms; /* time that QEMU needs to exit after a live migration */
     uint32_t stop_ms; /* duration of the guest's last shutdown */
 };
 
-/* From this feature level on, forecasts and timeouts allow for the time that a large VM's memory costs even
- * if it is empty. */
-#define LARGE_VM_LEVEL 10
-#define LARGE_VM_MIB   4096
+/* Forecasts and timeouts allow for the time that the memory of so large a VM costs even if it is empty. */
+#define LARGE_VM_MIB 4096
 
 /* Defaults for figures that have not been measured. */
 #define GUESS_KIB_S       (110 * 1024) /* a 1 Gbit/s link */
@@ -54,23 +54,22 @@ struct vm_pace {
 
 /*
  * Records a successful live migration. `statistics` is the agent's statistics ("total_ms=… bytes=…
- * rate_mib_s=… dirty_mib_s=… downtime_ms=…"); figures may be missing. took_ms is the job's duration,
- * `other_migrations` the number of other migrations that left the node at the same time, and `feature_level`
- * the cluster's feature level.
+ * rate_mib_s=… dirty_mib_s=… downtime_ms=…"); figures may be missing. took_ms is the job's duration, and
+ * `other_migrations` the number of other migrations that left the node at the same time.
  */
-void pace_record_migration(struct pace *node_pace, struct vm_pace *vm, uint64_t memory_mib,
-                           const char *statistics, uint32_t took_ms, unsigned other_migrations,
-                           unsigned feature_level);
+void pace_record_migration(const struct state *s, struct pace *node_pace, struct vm_pace *vm,
+                           uint64_t memory_mib, const char *statistics, uint32_t took_ms,
+                           unsigned other_migrations);
 /* Records the bandwidth of an aborted live migration. `statistics` is "bytes=… rate_mib_s=… …". */
-void pace_record_aborted_migration(struct pace *node_pace, const char *statistics, unsigned other_migrations,
-                                   unsigned feature_level);
+void pace_record_aborted_migration(const struct state *s, struct pace *node_pace, const char *statistics,
+                                   unsigned other_migrations);
 /* These update the statistics from the agent's figures for a save ("bytes=… save_ms=… fsync_ms=…
  * checksum_ms=…") and for a restore ("checksum_ms=… restore_ms=…"). A restore reports no size, so vm->kib
  * is used. */
-void pace_record_save(struct pace *node_pace, struct vm_pace *vm, uint64_t memory_mib, const char *statistics,
-                      unsigned feature_level);
-void pace_record_restore(struct pace *node_pace, const struct vm_pace *vm, uint64_t memory_mib,
-                         const char *statistics, unsigned feature_level);
+void pace_record_save(const struct state *s, struct pace *node_pace, struct vm_pace *vm, uint64_t memory_mib,
+                      const char *statistics);
+void pace_record_restore(const struct state *s, struct pace *node_pace, const struct vm_pace *vm,
+                         uint64_t memory_mib, const char *statistics);
 /* Returns the number after "KEY=" in an agent's statistics, or 0 if the key is missing. */
 uint64_t pace_parse_number(const char *statistics, const char *key);
 /* Sets the bandwidths in *capacity to the measured values, or to the default. */

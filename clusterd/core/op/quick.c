@@ -27,19 +27,10 @@ static int check_quick_migration_allowed(struct apply *a, const struct vm *vm)
                         a->s->node[(uint32_t)__builtin_ctzll(vm->unseen) + 1].name, vm->name);
 }
 
-/* Whether the guest is paused for the whole save. A warm save needs QUICK_WARM_LEVEL, because older nodes
- * ignore the claim that it creates on the target node. */
+/* Whether the guest is paused for the whole save. */
 static bool warm_save_disabled(const struct state *s)
 {
-    return s->opt.quick_method == QUICK_COLD || s->opt.quick_method == QUICK_SEQUENTIAL ||
-           s->level < QUICK_WARM_LEVEL;
-}
-
-/* Below QUICK_OVERLAP_LEVEL, an agent that the target reads from would let the guest run. */
-static bool is_sequential(const struct state *s)
-{
-    return s->opt.quick_method == QUICK_SEQUENTIAL ||
-           (warm_save_disabled(s) && s->level < QUICK_OVERLAP_LEVEL);
+    return s->opt.quick_method == QUICK_COLD || s->opt.quick_method == QUICK_SEQUENTIAL;
 }
 
 /* Whether the target node might read outdated disk data after a save during which the VM kept running.
@@ -71,7 +62,7 @@ static const char *why_qemus_cannot_overlap(const struct state *s, const struct 
 /* Returns why no target could load the memory while it is being saved, or NULL. */
 static const char *why_every_target_must_wait(const struct state *s, const struct vm *vm)
 {
-    return is_sequential(s) ? "quick_method=cold" : why_qemus_cannot_overlap(s, vm);
+    return s->opt.quick_method == QUICK_SEQUENTIAL ? "quick_method=cold" : why_qemus_cannot_overlap(s, vm);
 }
 
 static const char *why_target_must_wait(const struct state *s, const struct vm *vm, uint32_t to)

@@ -10,10 +10,10 @@
 
 /* ---- beginning and finishing the operation ---- */
 
-/* Rejects `--failback later` unless the feature level allows it and quiet_hours is set. */
+/* Rejects `--failback later` unless quiet_hours is set. */
 static int check_deferred_failback_allowed(struct apply *a)
 {
-    if (a->s->level < 6) {
+    if (LEGACY_BELOW(a->s, 6)) {
         a->out->rc = refuse_level(&a->out->err, "--failback later", 6, a->s->level);
     } else if (a->s->opt.quiet_hours == 0) {
         (void)reject(a, RC_REFUSED, "--failback later needs quiet hours, but none are configured");
@@ -39,7 +39,7 @@ void resume_node(const struct apply *a, struct node *n, bool keep_failback_pendi
  * --until-boot, or to cancel that failback with --failback no. */
 static bool active_node_has_failback(const struct apply *a, const struct node *n, bool moves_vms)
 {
-    bool cancels = a->s->level >= FAILBACK_LEVEL && event_get(a->e, "failback") != NULL;
+    bool cancels = !LEGACY_BELOW(a->s, 10) && event_get(a->e, "failback") != NULL;
 
     if (n->op != 0 || (!moves_vms && !cancels)) {
         return false;
@@ -89,7 +89,7 @@ static int begin_node_resume(struct apply *a)
     if (node_is_leaving(a->s, n)) {
         return reject(a, RC_REFUSED, "node '%s' is being removed", n->name);
     }
-    if (now && a->s->level >= 2 && (n->state == NODE_OFFLINE || n->state == NODE_UNCLEAN)) {
+    if (now && !LEGACY_BELOW(a->s, 2) && (n->state == NODE_OFFLINE || n->state == NODE_UNCLEAN)) {
         (void)reject(a, RC_REFUSED, "VMs cannot fail back to node '%s' yet, because the node is %s", n->name,
                      node_state_text(a->s, n));
         advise(a,
@@ -143,7 +143,7 @@ static int begin_deferred_failback(struct apply *a)
     return 0;
 }
 
-/* Below FAILBACK_LEVEL, cancels the pending failback of the VMs that have not returned to the node. The
+/* Below level 10, cancels the pending failback of the VMs that have not returned to the node. The
  * exception is an operation that the cluster itself cancelled, as when the host shuts down: those VMs can
  * still fail back later. */
 static void handle_node_resume_end(struct apply *a, const struct op *o)

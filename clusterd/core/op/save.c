@@ -29,8 +29,8 @@ static void revert_wanted_state_after_save(struct vm *vm, bool cancelled)
  * migration to another site. That migration pauses the guest from within QEMU, so it cannot be the cause. */
 void save_record_operator_suspend(const struct apply *a, struct vm *vm, enum obs_state observed_state)
 {
-    if (a->s->level >= REPLICA_LIVE_LEVEL && vm_is_failing_over_live(a->s, vm) &&
-        observed_state == OBS_PAUSED && event_get(a->e, "suspended") != NULL) {
+    if (!LEGACY_BELOW(a->s, 7) && vm_is_failing_over_live(a->s, vm) && observed_state == OBS_PAUSED &&
+        event_get(a->e, "suspended") != NULL) {
         vm->suspended = true;
     }
 }

@@ -15,13 +15,11 @@
 
 #include <string.h>
 
-#define WAKE_PAUSE_MS      15000  /* between power-on attempts, which a host ignores while shutting down */
-#define WAKE_PAUSED        1u     /* in op->phase: waiting for WAKE_PAUSE_MS */
-#define WAKE_SENT          2u     /* in op->phase: a power-on job has succeeded */
-#define WAKE_OFFLINE       4u     /* in op->phase: the node was fenced or shut down, and is not asleep */
-#define OVERDUE_MS         300000 /* a host that takes longer to join is no longer counted on */
-#define OUTLET_LEVEL       8
-#define WAKE_OFFLINE_LEVEL 9
+#define WAKE_PAUSE_MS 15000  /* between power-on attempts, which a host ignores while shutting down */
+#define WAKE_PAUSED   1u     /* in op->phase: waiting for WAKE_PAUSE_MS */
+#define WAKE_SENT     2u     /* in op->phase: a power-on job has succeeded */
+#define WAKE_OFFLINE  4u     /* in op->phase: the node was fenced or shut down, and is not asleep */
+#define OVERDUE_MS    300000 /* a host that takes longer to join is no longer counted on */
 
 bool fence_switches_outlets(const struct fence_device *f)
 {
@@ -44,7 +42,7 @@ bool sleep_can_wake(const struct state *s, const struct node *n)
     const struct fence_device *f;
 
     for (uint32_t i = 0; (f = fence_device_after(s, n->id, i)) != NULL; i++) {
-        if (s->level < OUTLET_LEVEL || !fence_switches_outlets(f)) {
+        if (LEGACY_BELOW(s, 8) || !fence_switches_outlets(f)) {
             return true;
         }
     }
@@ -112,8 +110,8 @@ int sleep_set_wake_method(struct apply *a, struct node *n, const char *value)
 {
     const char *mac = strcmp(value, "fence") == 0 ? "" : value;
 
-    if (a->s->level < LOAD_LEVEL) {
-        a->out->rc = refuse_level(&a->out->err, "wake", LOAD_LEVEL, a->s->level);
+    if (LEGACY_BELOW(a->s, 7)) {
+        a->out->rc = refuse_level(&a->out->err, "wake", 7, a->s->level);
         return a->out->rc;
     }
     if (mac == value && !is_mac_address(mac)) {
@@ -259,7 +257,7 @@ void sleep_handle_job_end(struct apply *a, const struct job *j, const char *fail
     if (j->kind == JOB_POWER_OFF || o == NULL || o->kind != OP_WAKE || o->state >= OPS_DONE) {
         return;
     }
-    if (failure == NULL && a->s->level >= OUTLET_LEVEL && event_get(a->e, "already_on") != NULL) {
+    if (failure == NULL && !LEGACY_BELOW(a->s, 8) && event_get(a->e, "already_on") != NULL) {
         handle_power_already_on(a, o, j);
     } else {
         o->phase |= failure == NULL ? WAKE_SENT : 0;
@@ -302,7 +300,7 @@ static int begin_node_wake(struct apply *a)
         return a->out->rc;
     }
     /* S3: not an unclean node, whose fencing must first confirm that it is off. */
-    if (a->s->level >= WAKE_OFFLINE_LEVEL && a->e->kind == EV_CMD_NODE_WAKE && n->state == NODE_OFFLINE &&
+    if (!LEGACY_BELOW(a->s, 9) && a->e->kind == EV_CMD_NODE_WAKE && n->state == NODE_OFFLINE &&
         n->sleep.state == SLEEP_AWAKE && n->op == 0) {
         return begin_power_on_of_offline_node(a, n);
     }
@@ -342,7 +340,7 @@ void sleep_handle_node_up(struct apply *a, struct node *n, bool new_boot)
     }
     if (o != NULL && o->kind == OP_WAKE && (o->phase & WAKE_SENT) != 0) {
         n->sleep.verified = true;
-    } else if (o != NULL && o->kind == OP_WAKE && o->error[0] != '\0' && a->s->level >= OUTLET_LEVEL) {
+    } else if (o != NULL && o->kind == OP_WAKE && o->error[0] != '\0' && !LEGACY_BELOW(a->s, 8)) {
         n->sleep.verified = false; /* somebody else has powered the host on */
     }
     op_end_of_node(a, n->id, OP_WAKE, OPS_DONE, NULL);

@@ -18,7 +18,7 @@ int vm_begin_start_op(struct apply *a, struct vm *vm, uint32_t to)
         return a->out->rc;
     }
     o->to = to;
-    if (a->s->level >= IMAGES_LEVEL) {
+    if (!LEGACY_BELOW(a->s, 7)) {
         o->phase |= vm->wanted != WANT_RUNNING ? START_WAS_OFF : 0;
         o->phase |= event_get(a->e, "confirm_images") != NULL ? START_CONFIRMED : 0;
         memset(vm->images.refusal, 0, sizeof vm->images.refusal);

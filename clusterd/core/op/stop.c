@@ -34,7 +34,7 @@ static int check_vm_stop_allowed(struct apply *a, const struct vm *vm)
  * that the cluster knows whether there is a VM to stop (C1). */
 static bool stop_cancels_running_start(const struct apply *a, const struct vm *vm, const struct op *o)
 {
-    return a->s->level >= 3 && o->kind == OP_START && vm->job != 0 && (a->e->flags & EVF_SAVE) == 0;
+    return !LEGACY_BELOW(a->s, 3) && o->kind == OP_START && vm->job != 0 && (a->e->flags & EVF_SAVE) == 0;
 }
 
 /* Whether this stop cancels a storage migration, which could take hours. The copy is aborted first, and
@@ -135,7 +135,7 @@ static int begin_vm_stop(struct apply *a)
         return a->out->rc;
     }
     o->from = vm->claims ? vm->claim[0].node : 0;
-    if (a->s->level >= 7 && (vm->claims != 0 || vm->wanted != WANT_STOPPED)) {
+    if (!LEGACY_BELOW(a->s, 7) && (vm->claims != 0 || vm->wanted != WANT_STOPPED)) {
         text_copy(vm->stop.by, sizeof vm->stop.by, a->e->by);
         vm->stop.time_ms = a->e->time_ms;
     }

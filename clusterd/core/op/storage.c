@@ -49,7 +49,7 @@ static const char *target_disk_after_volume_arg(const struct apply *a, unsigned 
 {
     const struct event *e = a->e;
 
-    return a->s->level >= TARGETS_LEVEL && volume_pair_index + 1 < e->kvs &&
+    return !LEGACY_BELOW(a->s, 7) && volume_pair_index + 1 < e->kvs &&
                    strcmp(e->kv[volume_pair_index + 1].key, "target") == 0
                ? e->kv[volume_pair_index + 1].value
                : NULL;
@@ -115,7 +115,7 @@ static int check_target_volume(struct apply *a, const struct vm *vm, const char 
 
 bool storage_is_pending_disk(const struct state *s, const struct vm *vm, const char *path)
 {
-    return s->level >= LAST_RUN_LEVEL && vm_disk_is_only_pending(vm, path) && !copy_vm_has_file(s, vm, path);
+    return !LEGACY_BELOW(s, 9) && vm_disk_is_only_pending(vm, path) && !copy_vm_has_file(s, vm, path);
 }
 
 /* Checks that the volumes and disks in the command exist, and that each volume has enough free space. In
@@ -268,7 +268,7 @@ static const struct volume *find_firmware_dir_and_first_disk_volume(const struct
         /* Use the firmware directory whose move an earlier migration postponed. An open CD-ROM image is
          * postponed in the same way, so skip entries that are among the VM's disks. */
         if (vm->copy->file[i].is == COPIED_LATER &&
-            (s->level < STORAGE_FIRMWARE_LEVEL || !disks_have(vm->disk, vm->disks, vm->copy->file[i].from))) {
+            (LEGACY_BELOW(s, 7) || !disks_have(vm->disk, vm->disks, vm->copy->file[i].from))) {
             text_copy(firmware_dir, PATH_SIZE, vm->copy->file[i].from);
         }
     }
@@ -373,7 +373,7 @@ static bool event_has_pair(const struct event *e, const char *key, const char *v
 
 static bool is_removable_medium(const struct state *s, const struct event *e, const char *path)
 {
-    return s->level >= FILE_LIST_LEVEL && event_has_pair(e, "medium", path);
+    return !LEGACY_BELOW(s, 8) && event_has_pair(e, "medium", path);
 }
 
 static bool file_is_sent_to_other_volume(const struct state *s, const struct event *e, const char *path)
@@ -440,7 +440,7 @@ static bool plan_leaves_any_file(const struct apply *a, const struct vm *vm, cha
     struct vm_files files;
 
     copy_list_vm_files(a->s, vm, &files);
-    for (unsigned i = 0; a->s->level >= FILE_LIST_LEVEL && i < files.n; i++) {
+    for (unsigned i = 0; !LEGACY_BELOW(a->s, 8) && i < files.n; i++) {
         if (storage_leaves_file(a->s, a->e, vm, files.path[i], why)) {
             return true;
         }
@@ -552,7 +552,7 @@ static int check_volumes_mounted_on_one_node(struct apply *a, const struct vm_co
 {
     const struct volume *first = NULL;
 
-    for (unsigned i = 0; a->s->level >= TARGETS_LEVEL && i < a->s->volumes; i++) {
+    for (unsigned i = 0; !LEGACY_BELOW(a->s, 7) && i < a->s->volumes; i++) {
         const struct volume *v = a->s->volume[i];
 
         if (!storage_has_capabilities(v, STORAGE_HAND_OVER) || v->online == 0 ||
@@ -579,9 +579,8 @@ static int check_volumes_mounted_on_one_node(struct apply *a, const struct vm_co
 static bool firmware_left_behind(const struct state *s, const struct vm *vm, const char *firmware_dir,
                                  const struct volume *to)
 {
-    return s->level >= STORAGE_FIRMWARE_LEVEL && to != NULL && volume_has_files(to) &&
-           firmware_dir[0] != '\0' && disks_contain_path(vm->disk, vm->disks, firmware_dir) &&
-           !path_is_below(firmware_dir, to->path);
+    return !LEGACY_BELOW(s, 7) && to != NULL && volume_has_files(to) && firmware_dir[0] != '\0' &&
+           disks_contain_path(vm->disk, vm->disks, firmware_dir) && !path_is_below(firmware_dir, to->path);
 }
 
 static int refuse_nothing_to_move(struct apply *a, const struct vm *vm)
@@ -685,7 +684,7 @@ static struct op *begin_storage_migration(struct apply *a)
     o->from = vm->claims ? vm->claim[0].node : vm->owner;
     o->to = a->e->to;
     o->phase |= plan_leaves_any_file(a, vm, why) ? STORAGE_PARTIAL : 0;
-    o->limit = a->s->level >= 6 ? event_get_u64(a->e, "limit", 0) : 0;
+    o->limit = LEGACY_BELOW(a->s, 6) ? 0 : event_get_u64(a->e, "limit", 0);
     return o;
 }
 

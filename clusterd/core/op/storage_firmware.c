@@ -317,7 +317,7 @@ static bool vm_is_off_original_node(const struct vm *vm, const struct op *o)
 
 bool storage_firmware_decide_step(struct decide *d, const struct vm *vm, const struct op *o)
 {
-    const struct vm_copied *f = d->s->level >= STORAGE_FIRMWARE_LEVEL ? pending_firmware_dir(d->s, vm) : NULL;
+    const struct vm_copied *f = pending_firmware_dir(d->s, vm);
     bool begun = (o->phase & (FIRMWARE_SENT | FIRMWARE_SAVED)) != 0;
     char reason[TEXT_SIZE] = "", why[TEXT_SIZE];
 
@@ -358,7 +358,7 @@ bool storage_firmware_record_job_start(struct apply *a, struct vm *vm, struct op
 {
     const struct vm_copied *f = pending_firmware_dir(a->s, vm);
 
-    if (a->s->level < STORAGE_FIRMWARE_LEVEL) {
+    if (LEGACY_BELOW(a->s, 7)) {
         return false;
     }
     if (kind == JOB_COPY || (a->e->flags & EVF_FOLLOWS) != 0) {
@@ -387,7 +387,7 @@ void storage_firmware_handle_op_end(struct apply *a, const struct op *o)
 {
     const struct vm *vm = state_vm(a->s, o->subject);
 
-    if (a->s->level >= STORAGE_FIRMWARE_LEVEL && o->state == OPS_DONE && vm != NULL && vm->claims != 0 &&
+    if (!LEGACY_BELOW(a->s, 7) && o->state == OPS_DONE && vm != NULL && vm->claims != 0 &&
         (pending_firmware_dir(a->s, vm) != NULL || vm_is_off_original_node(vm, o))) {
         set_op_note(state_op(a->s, o->id), a->e->why);
     }

@@ -11,8 +11,6 @@
 
 #include "core/op/op.h"
 
-#define STORAGE_FIRMWARE_LEVEL 7
-
 /* Bits in op->phase of OP_STORAGE for the steps that have begun. Each step is tried once (L2). */
 #define FIRMWARE_SENT     0x100u /* the live migration to another node */
 #define FIRMWARE_RETURNED 0x200u /* the live migration back */

@@ -93,7 +93,7 @@ bool op_is_part_of_group_migration(const struct state *s, const struct op *o)
 static const struct volume *exclusive_volume_that_must_move(const struct state *s, struct vm *vm, uint32_t to)
 {
     struct vm *group[RULE_VMS_MAX];
-    unsigned n = s->level >= EXCLUSIVE_MOVE_LEVEL ? place_group(vm, group) : 0;
+    unsigned n = LEGACY_BELOW(s, 7) ? 0 : place_group(vm, group);
 
     for (unsigned i = 0; i < n; i++) {
         uint32_t at = vm_current_or_assigned_node(group[i]);
@@ -109,7 +109,7 @@ static const struct volume *exclusive_volume_that_must_move(const struct state *
 bool together_vm_needs_group_move(const struct state *s, struct vm *vm, uint32_t to)
 {
     struct vm *group[RULE_VMS_MAX];
-    unsigned n = s->level >= op_row(OP_TOGETHER)->since ? place_group(vm, group) : 1;
+    unsigned n = LEGACY_BELOW(s, 6) ? 1 : place_group(vm, group);
 
     if (exclusive_volume_that_must_move(s, vm, to) != NULL) {
         return exclusive_list_vms_moving_with(s, vm, group) > 1;

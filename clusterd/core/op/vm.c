@@ -23,8 +23,7 @@ int check_vm_not_busy(struct apply *a, const struct vm *vm)
     const struct op *o = state_op(a->s, vm->op);
 
     if (o != NULL) {
-        /* volume_drain_record_vm_refusal() stores this text in the state, which must be identical on all
-         * versions. So WORDING() keeps the old text at older feature levels. */
+        /* volume_drain_record_vm_refusal() stores this text in the state, hence WORDING(). */
         (void)reject(a, RC_REFUSED,
                      WORDING(a->s, "VM '%s' is busy with a '%s' operation (ID %llu)",
                              "VM '%s' is busy: %s since operation %llu"),
@@ -37,8 +36,7 @@ int check_vm_not_busy(struct apply *a, const struct vm *vm)
     return 0;
 }
 
-/* Computes the memory in use on each node as feature level 1 did, ignoring what queued operations have
- * reserved. All versions must reach the same result (A13). */
+/* LEGACY: the memory in use on each node, without what queued operations have reserved. */
 static void compute_usage_as_feature_level_1(const struct state *s, struct usage *u)
 {
     *u = s->used;
@@ -113,7 +111,7 @@ int refuse_vm_bound_to_exclusive_volume(struct apply *a, const struct vm *vm, co
                  "VM '%s' is stored on exclusive volume '%s', which is mounted only on node '%s'", vm->name,
                  v->name, on);
     user = exclusive_find_vm_using_volume(a->s, v, node_set_first(v->online));
-    if (a->s->level >= EXCLUSIVE_MOVE_LEVEL && user != NULL && user->claims != 0) {
+    if (!LEGACY_BELOW(a->s, 7) && user != NULL && user->claims != 0) {
         advise(
             a,
             "to move the volume and all its VMs, migrate a running one: clusterctl vm migrate %s --to NODE",
@@ -152,7 +150,7 @@ int check_vm_target_node(struct apply *a, const struct vm *vm, uint32_t id)
     if (check_node_accepts_vms(a, id) != 0) {
         return a->out->rc;
     }
-    if (a->s->level < 2) {
+    if (LEGACY_BELOW(a->s, 2)) {
         compute_usage_as_feature_level_1(a->s, &u);
     }
     bar = place_barred(a->s, &u, vm, id, why);

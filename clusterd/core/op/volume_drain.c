@@ -106,12 +106,12 @@ static void handle_volume_drain_end(struct apply *a, const struct op *o)
 /* ---- moving each VM ---- */
 
 /* Whether the VM's disks have moved, but its open firmware files need a separate live migration (D4). From
- * STORAGE_FIRMWARE_LEVEL on, the storage migration moves them itself. */
+ * level 7 on, the storage migration moves them itself. */
 static bool only_firmware_remains(const struct state *s, const struct vm *vm, const struct volume *v)
 {
     bool later = false;
 
-    for (unsigned i = 0; s->level < STORAGE_FIRMWARE_LEVEL && vm->copy != NULL && i < vm->copy->files; i++) {
+    for (unsigned i = 0; LEGACY_BELOW(s, 7) && vm->copy != NULL && i < vm->copy->files; i++) {
         later =
             later || (vm->copy->file[i].is == COPIED_LATER && path_is_below(vm->copy->file[i].from, v->path));
     }
@@ -156,13 +156,6 @@ static void begin_moving_vm_off_volume(struct decide *d, const struct vm *vm, co
     uint32_t from = vm->claims != 0 ? vm->claim[0].node : vm->owner;
     struct vm_files files;
     struct event *e;
-
-    if (vm->claims != 0 && only_firmware_remains(d->s, vm, v)) {
-        (void)decide_emit_begin(
-            d, vm, OP_LIVE, drain->id, from, 0,
-            "a live migration is needed to move the VM's open firmware files to the new volume (D4)");
-        return;
-    }
     e = decide_emit_begin(d, vm, OP_STORAGE, drain->id, from, 0, "the VM's volume is being drained");
     if (e == NULL) {
         return;

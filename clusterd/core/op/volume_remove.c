@@ -27,7 +27,7 @@ static int check_no_vm_uses_volume(struct apply *a, const struct volume *v)
             return RC_REFUSED;
         }
     }
-    for (unsigned i = 0; a->s->level >= FILE_LIST_LEVEL && i < a->s->vms; i++) {
+    for (unsigned i = 0; !LEGACY_BELOW(a->s, 8) && i < a->s->vms; i++) {
         const struct vm *vm = a->s->vm[i];
 
         if (copy_definition_has_path(vm, v->path)) { /* such as a kernel, which no drain moves (L1) */
@@ -172,7 +172,7 @@ static void decide_volume_remove_step(struct decide *d, const struct op *o)
     const struct volume *v = state_volume(d->s, o->subject);
     char why[TEXT_SIZE];
 
-    for (uint32_t id = 1; id <= NODES_MAX && v != NULL && d->s->level >= 2; id++) {
+    for (uint32_t id = 1; id <= NODES_MAX && v != NULL; id++) {
         const char *ails = core_ailment(d->w, id);
 
         if ((v->online & NODE_BIT(id)) != 0 && !decide_ready(d, id) && ails != NULL) {

@@ -212,7 +212,7 @@ static uint64_t host_files_checksum_after_report(const struct vm *vm, const stru
 static const char *reported_migration_blocker(const struct state *s, const struct vm *vm,
                                               const struct event *e)
 {
-    if (s->level >= READINESS_LEVEL && event_get(e, "unopened") != NULL) {
+    if (!LEGACY_BELOW(s, 9) && event_get(e, "unopened") != NULL) {
         return vm_definition_migration_blocker(vm);
     }
     return event_text_or_empty(e, "fixed");
@@ -223,11 +223,11 @@ bool vm_host_differs(const struct state *s, const struct vm *vm, const struct ev
     uint64_t files = vm->files != NULL ? vm->files[e->node] : 0;
     bool lacks = (vm->lacks & NODE_BIT(e->node)) != 0;
 
-    if (s->level >= 7 && lacks && e->text != NULL &&
+    if (lacks && e->text != NULL &&
         strncmp(missing_resource_reason(vm, e->node), e->text, TEXT_SIZE - 1) != 0) {
         return true;
     }
-    if (s->level >= READINESS_LEVEL && readiness_report_differs(s, vm, e)) {
+    if (readiness_report_differs(s, vm, e)) {
         return true;
     }
     return files != reported_host_files_checksum(e) || lacks != (e->num != 0) ||
@@ -326,7 +326,7 @@ int apply_vm_host(struct apply *a)
     vm->lacks &= ~NODE_BIT(e->node);
     vm->lacks |= e->num != 0 ? NODE_BIT(e->node) : 0;
     vm->lacks_feature &= ~NODE_BIT(e->node);
-    if (a->s->level >= 7 && e->num != 0 &&
+    if (!LEGACY_BELOW(a->s, 7) && e->num != 0 &&
         !record_missing_resource(vm, e->node, e->text, event_get(e, "feature") != NULL)) {
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
@@ -338,7 +338,7 @@ int apply_vm_host(struct apply *a)
     }
     text_copy(blocker, sizeof blocker, reported_migration_blocker(a->s, vm, e));
     vm_set_definition_migration_blocker(vm, blocker);
-    return a->s->level >= READINESS_LEVEL ? readiness_apply_report(a, vm) : 0;
+    return LEGACY_BELOW(a->s, 9) ? 0 : readiness_apply_report(a, vm);
 }
 
 void vm_host_starts(struct vm *vm, uint32_t node)

@@ -66,7 +66,7 @@ static uint32_t own_free_vcpus(const struct state *s, const struct usage *u, con
 
 bool place_within_vm_limit(const struct state *s, uint32_t vms)
 {
-    return vms <= NODE_VMS_MAX || s->level < 8; /* A13: an older node would decide otherwise */
+    return vms <= NODE_VMS_MAX || LEGACY_BELOW(s, 8);
 }
 
 static enum place_bar barred(const struct state *s, const struct usage *u, const struct vm *vm, uint32_t node,

@@ -146,7 +146,7 @@ static bool moves_with_group(const struct state *s, const struct vm *vm, struct 
     const struct op *part = state_op(s, vm->op);
 
     for (unsigned i = 0; i < n && op_is_part_of_group_migration(s, part); i++) {
-        if (s->level < 7 || strcmp(group[i]->name, state_op(s, part->parent)->subject) == 0) {
+        if (LEGACY_BELOW(s, 7) || strcmp(group[i]->name, state_op(s, part->parent)->subject) == 0) {
             return true;
         }
     }

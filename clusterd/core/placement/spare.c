@@ -399,7 +399,7 @@ static unsigned exclusive_volume_position(const struct state *s, const struct vm
 static void add_vm_to_simulation(struct spare_search *r, struct vm *vm, uint32_t node)
 {
     struct failover_item it = describe_vm_for_simulation(r, vm, node);
-    const struct vm_next *pending = vm->claims != 0 ? vm_restart_definition(r->d.s, vm) : NULL;
+    const struct vm_next *pending = vm->claims != 0 ? vm_restart_definition(vm) : NULL;
 
     if (pending != NULL) {
         it.mib = pending->memory_mib + r->d.s->opt.vm_overhead_mib;

@@ -187,8 +187,7 @@ static int begin_rolling_update(struct apply *a)
     }
     a->s->rolling = (struct rolling){.op = o->id, .hosts = hosts & wanted, .drill = drill};
     read_rolling_update_settings(e, &a->s->rolling);
-    a->s->rolling.ignores_storage =
-        a->s->level >= HOST_STORAGE_LEVEL && event_get(e, "ignore_storage") != NULL;
+    a->s->rolling.ignores_storage = !LEGACY_BELOW(a->s, 9) && event_get(e, "ignore_storage") != NULL;
     for (unsigned i = 0; i < e->kvs; i++) {
         struct vm *vm = strcmp(e->kv[i].key, "vm") == 0 ? state_vm(a->s, e->kv[i].value) : NULL;
 

@@ -16,9 +16,6 @@
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
 
-/* From this level on, the witness counts as a vote, and a silent fence device gets the step's whole time. */
-#define DRILL_WITNESS_LEVEL 9
-
 #define DRILL_DEVICES_IN_DOUBT "a drill shut the host down, but has not seen its power devices follow"
 
 /* ---- drill_checks.c ---- */

@@ -85,7 +85,7 @@ static bool has_too_few_votes(const struct state *s, char why[TEXT_SIZE])
 {
     bool has_witness = s->witness.index != 0 && !s->witness.removing;
 
-    if (s->level < DRILL_WITNESS_LEVEL) {
+    if (LEGACY_BELOW(s, 9)) {
         text_format(why, TEXT_SIZE, "a drill needs %d nodes, so that the others keep quorum", VOTES_MIN);
         return count_nodes(s) < VOTES_MIN;
     }

@@ -86,7 +86,7 @@ static bool device_might_return(const struct apply *a, const struct op *o)
 {
     const struct rolling *u = &a->s->rolling;
 
-    return a->s->level >= DRILL_WITNESS_LEVEL && a->e->time_ms - u->drill.event_ms < rolling_patience_ms(u) &&
+    return !LEGACY_BELOW(a->s, 9) && a->e->time_ms - u->drill.event_ms < rolling_patience_ms(u) &&
            o->tries <= rolling_patience_ms(u) / QUERY_PAUSE_MS;
 }
 
@@ -95,7 +95,7 @@ static void handle_unanswered_query(const struct apply *a, struct op *o, struct 
 {
     struct rolling *u = &a->s->rolling;
 
-    if (o->tries == 0 && a->s->level >= DRILL_WITNESS_LEVEL) {
+    if (o->tries == 0 && !LEGACY_BELOW(a->s, 9)) {
         u->drill.event_ms = a->e->time_ms;
     }
     if (++o->tries < QUERY_TRIES || device_might_return(a, o)) {

@@ -17,7 +17,6 @@
 #include "core/apply/apply.h"
 #include "core/decide/decide.h"
 
-#define ROLLING_LEVEL     7
 #define ROLLING_SETTLE_MS 120000
 #define ROLLING_BOOT_MS   1200000
 

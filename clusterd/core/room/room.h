@@ -12,12 +12,11 @@
 
 #include "core/op/op.h"
 
-#define ROOM_LEVEL     10
 #define ROOM_PLANS_MAX 3 /* for one VM, until it runs or an operator starts it (L2) */
 
 static inline enum optimize_mode room_mode(const struct state *s)
 {
-    return s->level >= ROOM_LEVEL ? (enum optimize_mode)s->opt.make_room : OPTIMIZE_OFF;
+    return LEGACY_BELOW(s, 10) ? OPTIMIZE_OFF : (enum optimize_mode)s->opt.make_room;
 }
 
 /* L3: without an operator's approval, a plan displaces only VMs below this priority. */

@@ -16,7 +16,6 @@
 #include "common/shutdown_time.h"
 #include "core/op/op.h"
 
-#define SHUTDOWN_LEVEL    10
 #define SHUTDOWN_ORDER_MS 900000 /* the order to power off lapses after this time */
 #define SHUTDOWN_STOPS    3      /* stop operations for one VM, after which it is left to its host (L2) */
 

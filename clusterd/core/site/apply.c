@@ -157,7 +157,7 @@ static int check_volume_can_store_replicas(struct apply *a, const struct volume 
 {
     const char *index_volume = event_get(a->e, "index_volume");
 
-    if (a->s->level < REPLICA_DEVICES_LEVEL) {
+    if (LEGACY_BELOW(a->s, 8)) {
         return check_has_files(a, v) != 0 ? a->out->rc : check_shared(a, v);
     }
     if (volume_has_files(v) && index_volume != NULL) {

@@ -61,8 +61,7 @@ uint32_t vm_replicating_node(const struct state *s, const struct vm *vm)
 {
     uint32_t where = vm->claims > 0 ? vm_where(s, vm) : vm->owner;
     uint32_t usual = node_id_is_online(s, where) ? where : s->coordinator;
-    node_set able =
-        vm->claims == 0 && s->level >= REPLICA_ANY_DISK_LEVEL ? vm_nodes_with_volumes_online(s, vm) : 0;
+    node_set able = vm->claims == 0 && !LEGACY_BELOW(s, 7) ? vm_nodes_with_volumes_online(s, vm) : 0;
 
     if (usual != 0 && (able & NODE_BIT(usual)) != 0) {
         return usual;
@@ -125,7 +124,7 @@ static int read_replica_settings(struct apply *a, struct vm_replica *r)
     return 0;
 }
 
-/* Rejects a VM with a block device, a network disk or an exclusive volume, as older releases do (A13). */
+/* Rejects a VM with a block device, a network disk or an exclusive volume. LEGACY: below level 7. */
 static int check_disks_are_shared_files(struct apply *a, const struct vm *vm)
 {
     const struct volume *exclusive = vm_exclusive(a->s, vm);
@@ -136,10 +135,9 @@ static int check_disks_are_shared_files(struct apply *a, const struct vm *vm)
     }
     (void)reject(
         a, RC_REFUSED,
-        "cannot replicate VM '%s': its volume '%s' can be replicated only at feature level %d, but the "
+        "cannot replicate VM '%s': its volume '%s' can be replicated only at feature level 7, but the "
         "cluster is at level %u",
-        vm->name, (disk != NULL ? vm_volume(a->s, disk) : exclusive)->name, REPLICA_ANY_DISK_LEVEL,
-        a->s->level);
+        vm->name, (disk != NULL ? vm_volume(a->s, disk) : exclusive)->name, a->s->level);
     advise(a, LEVEL_HINT);
     return RC_REFUSED;
 }
@@ -185,7 +183,7 @@ static int check_replica_add(struct apply *a, const struct vm *vm)
         return reject(a, RC_REFUSED, "VM '%s' may be on host '%s' outside the cluster (H1)", vm->name,
                       vm->abroad_uri);
     }
-    if (a->s->level < REPLICA_ANY_DISK_LEVEL && check_disks_are_shared_files(a, vm) != 0) {
+    if (LEGACY_BELOW(a->s, 7) && check_disks_are_shared_files(a, vm) != 0) {
         return a->out->rc;
     }
     return disks != NULL && strlen(disks) >= TARGETS_SIZE
@@ -307,7 +305,7 @@ int cmd_replica_report(struct apply *a)
     if (taken_over != NULL) {
         return apply_takeover_report(a, vm, strcmp(taken_over, "1") == 0);
     }
-    if (event_get(a->e, "known_as") != NULL && a->s->level >= event_level(EV_CMD_VM_RENAME)) {
+    if (event_get(a->e, "known_as") != NULL && !LEGACY_BELOW(a->s, 9)) {
         r->new_name_acknowledged = strcmp(event_get(a->e, "known_as"), r->new_name) == 0;
         return 0;
     }
@@ -337,7 +335,7 @@ int cmd_replica_report(struct apply *a)
 
 void replicas_mark_unconfirmed(struct apply *a)
 {
-    for (unsigned i = 0; i < a->s->vms && a->s->level >= 6; i++) {
+    for (unsigned i = 0; i < a->s->vms && !LEGACY_BELOW(a->s, 6); i++) {
         struct vm_replica *r = a->s->vm[i]->replica;
 
         if (r != NULL && r->asked == 0 && !r->taken_over) {
@@ -351,7 +349,7 @@ void replicas_clear_possible_failover_mark(struct apply *a, const struct node *n
     unsigned count;
     struct vm *const *asked = state_subset(a->s, VMS_ASKED, &count);
 
-    for (unsigned i = 0; i < count && a->s->level >= 6; i++) {
+    for (unsigned i = 0; i < count && !LEGACY_BELOW(a->s, 6); i++) {
         struct vm_replica *r = asked[i]->replica;
 
         if (r != NULL && r->asked > n->booted && !vm_is_failing_over(asked[i])) {

@@ -16,13 +16,10 @@
 
 #include "core/apply/apply.h"
 
-#define REPLICA_EVERY_MIN_MS   10000
-#define REPLICA_EVERY_MAX_MS   86400000
-#define REPLICA_EVERY_MS       300000 /* default replication interval */
-#define REPLICA_POINTS_MAX     500
-#define REPLICA_ANY_DISK_LEVEL 7 /* below this level, only files on shared file systems are replicated */
-#define REPLICA_LIVE_LEVEL     7 /* the level for live failover; older nodes would pause the VM */
-#define REPLICA_DEVICES_LEVEL  8 /* the level for storing replicas on LVM and Ceph */
+#define REPLICA_EVERY_MIN_MS 10000
+#define REPLICA_EVERY_MAX_MS 86400000
+#define REPLICA_EVERY_MS     300000 /* default replication interval */
+#define REPLICA_POINTS_MAX   500
 /* The directory for temporary replication files on the host's own disk, used if no volume is suitable. No
  * volume can have this path, but the AppArmor rules for volumes match it. */
 #define REPLICA_LOCAL_SCRATCH "/var/lib/clusterd/volumes/.local"

@@ -187,7 +187,7 @@ void copy_committed(struct apply *a, struct vm *vm)
 {
     const struct job *j = state_job(a->s, vm->job);
 
-    if (a->s->level >= 7 && j != NULL && j->kind == JOB_COPY && vm->copy != NULL &&
+    if (!LEGACY_BELOW(a->s, 7) && j != NULL && j->kind == JOB_COPY && vm->copy != NULL &&
         all_disks_have_moved(vm)) {
         update_status_of_remaining_files(a, vm, JOB_COPY);
     }
@@ -245,8 +245,7 @@ static void note_undeleted_file(struct apply *a, const struct vm *vm, const stru
     const char *stays = event_get(a->e, "stays");
     struct op *o = state_op(a->s, vm->op);
 
-    if (a->s->level >= FILE_LIST_LEVEL && stays != NULL && o != NULL && o->id == j->op &&
-        o->kind == OP_STORAGE) {
+    if (!LEGACY_BELOW(a->s, 8) && stays != NULL && o != NULL && o->id == j->op && o->kind == OP_STORAGE) {
         o->phase |= FIRMWARE_NOTED;
         text_format(o->why, sizeof o->why, "an old file was not deleted: %s", stays);
     }
@@ -265,7 +264,7 @@ static void mark_phase_of_job_op(struct state *s, const struct vm *vm, const str
  * inventory shows whether that process is gone (D3). */
 static bool agent_child_might_still_run(const struct apply *a)
 {
-    return a->s->level >= 7 && a->e->num != 0 && a->e->obs == OBS_UNKNOWN;
+    return !LEGACY_BELOW(a->s, 7) && a->e->num != 0 && a->e->obs == OBS_UNKNOWN;
 }
 
 bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
@@ -285,7 +284,7 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
     if (c == NULL) {
         return true;
     }
-    if (a->s->level >= FILE_LIST_LEVEL && (j->kind == JOB_MIRROR || j->kind == JOB_COPY)) {
+    if (!LEGACY_BELOW(a->s, 8) && (j->kind == JOB_MIRROR || j->kind == JOB_COPY)) {
         mark_phase_of_job_op(a->s, vm, j, STORAGE_REPORTED);
     }
     if (a->e->num != 0) {

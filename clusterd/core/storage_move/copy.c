@@ -9,8 +9,6 @@
 #include "core/volume/storage_driver.h"
 #include "core/vm/xml_facts.h"
 
-#define NEWER_CLAIM_LEVEL 8
-
 /* Returns the length of a file name without the suffix that an earlier storage migration added, such as
  * ".m4-123" or ".m4-123-5". */
 static size_t length_without_migration_tag(const char *name, size_t len)
@@ -146,7 +144,7 @@ bool copy_path_is_deletable(const struct state *s, const char *path)
         return false;
     }
     return (storage_has_capabilities(v, STORAGE_FILES) || storage_has_capabilities(v, STORAGE_ACTIVATE) ||
-            (s->level >= TARGETS_LEVEL && disk_name_is_cluster_generated(path))) &&
+            (!LEGACY_BELOW(s, 7) && disk_name_is_cluster_generated(path))) &&
            !copy_path_is_in_use(s, path);
 }
 
@@ -159,7 +157,7 @@ bool copy_definition_has_path(const struct vm *vm, const char *path)
 static bool might_have_postponed_file_open(const struct state *s, const struct vm *vm,
                                            const struct claim *claim)
 {
-    bool is_newer = s->level >= NEWER_CLAIM_LEVEL && claim->index > vm->copy->tag;
+    bool is_newer = !LEGACY_BELOW(s, 8) && claim->index > vm->copy->tag;
 
     for (unsigned i = 0; i < vm->copy->files; i++) {
         const struct vm_copied *f = &vm->copy->file[i];
@@ -177,7 +175,7 @@ bool copy_might_have_files_open_on_volume(const struct state *s, const struct vm
     const struct vm_copy *c = vm->copy;
     const struct claim *claim = vm_claim(vm, node);
 
-    return s->level >= TARGETS_LEVEL && copy_involves_volume(c, v) &&
+    return !LEGACY_BELOW(s, 7) && copy_involves_volume(c, v) &&
            (c->agent_on == node ||
             (claim != NULL && (c->unsettled || might_have_postponed_file_open(s, vm, claim))));
 }

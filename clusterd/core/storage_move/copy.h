@@ -9,10 +9,7 @@
 #include "core/state.h"
 
 #define COPY_TAG_SIZE 64
-#define TARGETS_LEVEL 7  /* from this level on, disks can move to Ceph and into existing disks */
 #define REUSE_LEVEL   11 /* of --reuse */
-/* From this level on, a storage migration knows the VM's removable media and all of its backing files. */
-#define FILE_LIST_LEVEL 8
 
 /* The files that a VM has on volumes, each once. */
 struct vm_files {

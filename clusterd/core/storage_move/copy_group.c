@@ -125,7 +125,7 @@ int check_groups(struct apply *a, const struct vm *vm)
 
 static int refuse_full_volume_group(struct apply *a, const struct volume *v)
 {
-    /* released wording */
+    /* released wording; LEGACY, of 0.1.0 */
     (void)reject(a, RC_REFUSED, "volume '%s' has no room for a logical volume: 0 of %llu MiB are free",
                  v->name, (unsigned long long)(v->size_bytes >> 20));
     advise(a, "free up space in the LVM volume group (lvremove, vgextend), or choose another volume: "
@@ -138,27 +138,27 @@ static int refuse_full_volume_group(struct apply *a, const struct volume *v)
  * versions (A13). */
 int check_takes_disks(struct apply *a, const struct volume *v)
 {
-    /* released wording */
+    /* released wording; LEGACY, of 0.1.0 */
     const char *released = strcmp(v->type, "network") == 0 ? "a server's disks" : volume_has(v);
 
     if (storage_has_capabilities(v, STORAGE_ACTIVATE)) {
-        /* The stored free space might be outdated, so from feature level 7 on a volume group that seems
-         * full is accepted, and the agent checks the space. */
-        if (v->free_bytes != 0 || (v->size_bytes != 0 && a->s->level >= TARGETS_LEVEL)) {
+        /* The stored free space might be outdated, so a volume group that seems full is accepted,
+         * and the agent checks the space. */
+        if (v->free_bytes != 0 || (v->size_bytes != 0 && !LEGACY_BELOW(a->s, 7))) {
             return 0;
         }
         if (v->size_bytes != 0) {
             return refuse_full_volume_group(a, v);
         }
     } else if (storage_has_capabilities(v, STORAGE_FILES) ||
-               (storage_has_capabilities(v, STORAGE_CREATE) && a->s->level >= TARGETS_LEVEL)) {
+               (storage_has_capabilities(v, STORAGE_CREATE) && !LEGACY_BELOW(a->s, 7))) {
         return 0;
     }
     (void)reject(a, RC_REFUSED,
                  WORDING(a->s, "the cluster cannot create disks on volume '%s', because the volume holds %s",
                          "volume '%s' has %s, and the cluster can make none there"),
                  v->name, WORDING(a->s, volume_has(v), released));
-    if (a->s->level >= TARGETS_LEVEL && storage_has_capabilities(v, STORAGE_COPY_INTO)) {
+    if (!LEGACY_BELOW(a->s, 7) && storage_has_capabilities(v, STORAGE_COPY_INTO)) {
         advise(a, "name an existing, empty disk as the target: clusterctl vm migrate VM --disk vda=%s:DEVICE",
                v->name);
         return RC_REFUSED;

@@ -118,7 +118,7 @@ static bool target_disk_is_in_use(const struct state *s, const struct vm *vm, co
 
 bool copy_named_target_disk_is_in_use(const struct state *s, const struct vm *vm, char why[TEXT_SIZE])
 {
-    for (unsigned i = 0; s->level >= TARGETS_LEVEL && i < vm->copy->files; i++) {
+    for (unsigned i = 0; !LEGACY_BELOW(s, 7) && i < vm->copy->files; i++) {
         const struct vm_copied *f = &vm->copy->file[i];
 
         if (f->is == COPIED_NOT && disk_is_user_named_device_or_network(f->to) &&
@@ -132,7 +132,7 @@ bool copy_named_target_disk_is_in_use(const struct state *s, const struct vm *vm
 int check_not_a_target(struct apply *a, const struct vm *vm, const char *path)
 {
     for (unsigned i = 0;
-         a->s->level >= TARGETS_LEVEL && disk_is_user_named_device_or_network(path) && i < a->s->vms; i++) {
+         !LEGACY_BELOW(a->s, 7) && disk_is_user_named_device_or_network(path) && i < a->s->vms; i++) {
         const struct vm *other = a->s->vm[i];
 
         for (unsigned k = 0; other != vm && other->copy != NULL && k < other->copy->files; k++) {
@@ -249,7 +249,7 @@ static void record_overwritable_target(struct state *s, struct vm *vm, const cha
 
 void copy_remember_targets(struct apply *a, struct vm *vm)
 {
-    for (unsigned i = 0; a->s->level >= TARGETS_LEVEL && i < a->e->kvs; i++) {
+    for (unsigned i = 0; !LEGACY_BELOW(a->s, 7) && i < a->e->kvs; i++) {
         const char *value = a->e->kv[i].value, *colon = strchr(value, ':');
         char id[24];
 

@@ -9,7 +9,7 @@
 
 static bool has_recorded_backing_files(const struct state *s, const struct vm *vm)
 {
-    return s->level >= FILE_LIST_LEVEL && images_record_has_backing_files(vm);
+    return !LEGACY_BELOW(s, 8) && images_record_has_backing_files(vm);
 }
 
 static void add_file_once(struct vm_files *files, const char *path)
@@ -27,7 +27,7 @@ void copy_list_vm_files(const struct state *s, const struct vm *vm, struct vm_fi
 
     out->n = 0;
     for (unsigned i = 0; i < vm->disks; i++) {
-        if (s->level >= FILE_LIST_LEVEL) {
+        if (!LEGACY_BELOW(s, 8)) {
             add_file_once(out, vm->disk[i]);
         } else {
             text_copy(out->path[out->n++], PATH_SIZE, vm->disk[i]);

@@ -34,7 +34,7 @@ unsigned backup_free_slots(const struct state *s, int64_t now_ms)
 
 static bool has_flag(const struct apply *a, const char *key)
 {
-    return a->s->level >= BACKUP_POLICY_LEVEL && event_get(a->e, key) != NULL;
+    return !LEGACY_BELOW(a->s, 9) && event_get(a->e, key) != NULL;
 }
 
 /* ---- `vm backup` ---- */
@@ -199,10 +199,11 @@ static int record_warnings_and_points(struct apply *a, struct vm *vm)
     return replace_list(a, &b->points, "list");
 }
 
-/* Returns the time of the report on its sender's clock. The event's own time is the coordinator's. */
+/* Returns the time of the report on its sender's clock. The event's own time is the coordinator's. The sender
+ * decides when the next backup is due, so another node's wrong clock neither delays nor repeats it. */
 static int64_t time_of_report(const struct apply *a)
 {
-    uint64_t ms = a->s->level >= BACKUP_CLOCK_LEVEL ? event_get_u64(a->e, "clock_ms", 0) : 0;
+    uint64_t ms = LEGACY_BELOW(a->s, 10) ? 0 : event_get_u64(a->e, "clock_ms", 0);
 
     return ms != 0 && ms < INT64_MAX / 2 ? (int64_t)ms : a->e->time_ms;
 }
@@ -228,8 +229,7 @@ static void record_result(struct apply *a, struct vm *vm, const char *error)
         int64_t began_ms = b->began_ms + (time_of_report(a) - a->e->time_ms);
 
         b->done_ms = point_ms > began_ms ? point_ms : began_ms;
-        if (a->s->level >= BACKUP_CLOCK_LEVEL &&
-            b->done_ms > time_of_report(a)) { /* the clock was set back */
+        if (!LEGACY_BELOW(a->s, 10) && b->done_ms > time_of_report(a)) { /* the clock was set back */
             b->done_ms = time_of_report(a);
         }
         b->overdue = false;
@@ -268,7 +268,7 @@ int cmd_backup_report(struct apply *a)
         return 0;
     }
     if (strcmp(state, "done") == 0) {
-        if (a->s->level >= BACKUP_DAMAGE_LEVEL && record_warnings_and_points(a, vm) != 0) {
+        if (!LEGACY_BELOW(a->s, 9) && record_warnings_and_points(a, vm) != 0) {
             return a->out->rc;
         }
         record_result(a, vm, NULL);

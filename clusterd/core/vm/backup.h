@@ -13,11 +13,6 @@
 
 #include "core/state.h"
 
-#define BACKUP_DAMAGE_LEVEL 9 /* from which the cluster records damage and warnings */
-/* From this level on, done_ms and failed_ms are on the clock of the node that made the backup. That node
- * decides when the next one is due, so another node's wrong clock neither delays nor repeats it. */
-#define BACKUP_CLOCK_LEVEL 10
-
 struct apply;
 
 int cmd_vm_backup(struct apply *a);

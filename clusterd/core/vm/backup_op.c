@@ -10,7 +10,7 @@ int backup_op_begin(struct apply *a, struct vm *vm, enum backup_origin origin)
 {
     struct backup_op *o;
 
-    if (a->s->level < BACKUP_POLICY_LEVEL) {
+    if (LEGACY_BELOW(a->s, 9)) {
         return 0;
     }
     o = calloc(1, sizeof *o);

@@ -2,7 +2,7 @@
  * backup_op.h - the records by which backups are listed, awaited and cancelled like operations.
  *
  * They are not in the table of operations, because a VM has one operation at a time, and a backup must delay
- * none. Nothing is recorded below BACKUP_POLICY_LEVEL.
+ * none.
  */
 #ifndef CLUSTERD_CORE_VM_BACKUP_OP_H
 #define CLUSTERD_CORE_VM_BACKUP_OP_H

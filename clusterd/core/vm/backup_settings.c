@@ -8,9 +8,7 @@
 #include "core/op/op.h"
 #include "core/site/site.h"
 
-#define POINTS_MAX             255
-#define CHOSEN_RETENTION_LEVEL 10
-#define WRITER_LEVEL           10
+#define POINTS_MAX 255
 
 static const char *schedule_from(const struct options *o, const struct vm_settings *set)
 {
@@ -96,7 +94,7 @@ int backup_check_options(struct apply *a, const struct options *o)
 
 void backup_note_new_vm(const struct apply *a, struct vm *vm)
 {
-    vm->backup.writer = a->s->level >= WRITER_LEVEL ? a->index : 0;
+    vm->backup.writer = LEGACY_BELOW(a->s, 10) ? 0 : a->index;
     vm->backup.since_ms = backup_directory(a->s, vm)[0] != '\0' ? a->e->time_ms : 0;
 }
 
@@ -143,7 +141,7 @@ void backup_note_settings(const struct apply *a, struct vm *vm, const struct vm_
     static const char *const keys[RETENTION_SETTINGS] = {"backup_keep", "backup_keep_weekly",
                                                          "backup_keep_monthly"};
 
-    for (unsigned i = 0; i < RETENTION_SETTINGS && a->s->level >= CHOSEN_RETENTION_LEVEL; i++) {
+    for (unsigned i = 0; i < RETENTION_SETTINGS && !LEGACY_BELOW(a->s, 10); i++) {
         if (event_get(a->e, keys[i]) != NULL) {
             vm->backup.chosen_retention |= 1u << i;
         }

@@ -10,8 +10,6 @@
 #include "core/apply/apply.h"
 #include "core/decide/decide.h"
 
-#define CONDITION_LEVEL 10
-
 int apply_vm_condition(struct apply *a);
 void condition_forget(struct vm *vm);
 

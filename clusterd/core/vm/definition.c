@@ -92,7 +92,7 @@ int definition_check(struct apply *a, const struct vm_next *d)
     for (unsigned i = 0; i < d->disks; i++) {
         const struct volume *v = vm_volume(a->s, d->disk[i]);
 
-        if (v != NULL && v->removing && a->s->level >= 2) {
+        if (v != NULL && v->removing && !LEGACY_BELOW(a->s, 2)) {
             (void)reject(a, RC_REFUSED, "disk '%.200s' of VM '%s' is on volume '%s', which is being removed",
                          d->disk[i], a->e->subject, v->name);
             advise(a, "put the disk on another volume, or cancel the removal: clusterctl ops list, then "
@@ -195,7 +195,7 @@ static bool all_disks_are_on_volumes(const struct state *s, char (*disk)[PATH_SI
 void definition_forget_missing_resources(const struct state *s, struct vm *vm)
 {
     vm_host_doubt(vm, vm->lacks);
-    if (s->level >= LAST_RUN_LEVEL) {
+    if (!LEGACY_BELOW(s, 9)) {
         vm->lacks = 0;
     }
 }
@@ -270,7 +270,7 @@ void definitions_settle(struct apply *a)
 {
     unsigned n = a->s->touched_all ? a->s->vms : a->s->touches;
 
-    for (unsigned i = 0; i < n && a->s->level >= 3; i++) {
+    for (unsigned i = 0; i < n && !LEGACY_BELOW(a->s, 3); i++) {
         struct vm *vm = a->s->touched_all ? a->s->vm[i] : a->s->touched[i];
 
         last_run_settle(a->s, vm);
@@ -278,7 +278,7 @@ void definitions_settle(struct apply *a)
         copy_release_targets(a->s, vm);
     }
     last_run_check_released_disks(a->s);
-    if (a->s->level >= TARGETS_LEVEL && n > 0) {
+    if (!LEGACY_BELOW(a->s, 7) && n > 0) {
         unsigned listed;
         struct vm *const *with_targets = state_subset(a->s, VMS_TARGETS, &listed);
 
@@ -316,7 +316,7 @@ static int store_edit(struct apply *a, struct vm *vm, struct vm_next *d)
     if (update == NULL) {
         return a->out->rc;
     }
-    if (a->s->level >= DISK_OWNER_LEVEL && !had_pending) {
+    if (!LEGACY_BELOW(a->s, 10) && !had_pending) {
         update->phase = UPDATE_IS_ONLY_CHANGE;
     }
     return 0;
@@ -577,7 +577,7 @@ int apply_vm_disks(struct apply *a)
     const struct event *e = a->e;
     struct vm *vm = require_vm(a);
     const struct claim *c = vm != NULL ? vm_claim(vm, e->node) : NULL;
-    bool whole = a->s->level >= 3 && event_get_u64(e, "memory_mib", 0) != 0;
+    bool whole = !LEGACY_BELOW(a->s, 3) && event_get_u64(e, "memory_mib", 0) != 0;
 
     if (vm == NULL) {
         return a->out->rc;
@@ -601,7 +601,7 @@ int apply_vm_disks(struct apply *a)
         return a->out->rc;
     }
     copy_committed(a, vm);
-    for (unsigned i = 0; i < vm->disks && a->s->level >= 2; i++) {
+    for (unsigned i = 0; i < vm->disks && !LEGACY_BELOW(a->s, 2); i++) {
         const struct volume *v = vm_volume(a->s, vm->disk[i]);
         char why[TEXT_SIZE];
 

@@ -56,7 +56,7 @@ static int check_new_disk(struct apply *a, const char *path, bool shareable)
 
 int disk_owner_check_event(struct apply *a, const struct vm_next *definition)
 {
-    for (unsigned i = 0; i < a->e->kvs && a->s->level >= DISK_OWNER_LEVEL; i++) {
+    for (unsigned i = 0; i < a->e->kvs && !LEGACY_BELOW(a->s, 10); i++) {
         const struct kv *pair = &a->e->kv[i];
 
         if (strcmp(pair->key, NEW_DISK_KEY) == 0 &&

@@ -10,8 +10,7 @@
 
 #include "core/apply/apply.h"
 
-#define DISK_OWNER_LEVEL 10
-#define NEW_DISK_KEY     "new_disk"
+#define NEW_DISK_KEY "new_disk"
 
 /* Whether the VM has the disk now or from its next start. */
 bool vm_has_or_will_have_disk(const struct vm *vm, const char *path);

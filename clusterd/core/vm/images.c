@@ -74,7 +74,7 @@ int apply_vm_images_report(struct apply *a)
     if (set_vm_image_record(a, vm, e->text) != 0) {
         return a->out->rc;
     }
-    if (a->s->level >= NEXT_REFUSAL_LEVEL) {
+    if (!LEGACY_BELOW(a->s, 10)) {
         const char *refusal = event_get(e, "start_refusal");
 
         text_copy(vm->images.next_refusal, sizeof vm->images.next_refusal, refusal != NULL ? refusal : "");
@@ -104,7 +104,7 @@ void images_describe_report_event(const struct event *e, char *out, size_t size)
 
 int images_init_record_of_added_vm(struct apply *a, struct vm *vm)
 {
-    return a->s->level >= IMAGES_LEVEL ? set_vm_image_record(a, vm, event_get(a->e, "images")) : 0;
+    return LEGACY_BELOW(a->s, 7) ? 0 : set_vm_image_record(a, vm, event_get(a->e, "images"));
 }
 
 static void drop_removed_vm_record(struct state *s, unsigned i)
@@ -169,7 +169,7 @@ static enum image_kind kind_in_new_definition(const struct apply *a, const struc
         !disks_have(vm->disk, vm->disks, entry->path)) {
         return IMAGE_KNOWN;
     }
-    if (a->s->level < IMAGE_ROLES_LEVEL || (entry->kind != IMAGE_DISK && entry->kind != IMAGE_BACKING)) {
+    if (LEGACY_BELOW(a->s, 10) || (entry->kind != IMAGE_DISK && entry->kind != IMAGE_BACKING)) {
         return entry->kind;
     }
     if (event_has_pair(a->e, "below", entry->path)) {
@@ -484,7 +484,7 @@ static bool job_launches_vm(enum job_kind kind)
 
 void images_count_vm_launch(const struct apply *a, struct vm *vm, enum job_kind kind)
 {
-    if (a->s->level >= IMAGES_LEVEL && job_launches_vm(kind)) {
+    if (!LEGACY_BELOW(a->s, 7) && job_launches_vm(kind)) {
         vm->images.launches++;
         vm->images.changed = a->index;
     }
@@ -520,7 +520,7 @@ bool images_handle_job_result(struct apply *a, struct vm *vm, const struct job *
     struct op *o = vm->op == j->op ? state_op(a->s, j->op) : NULL;
     char why[TEXT_SIZE], hint[TEXT_SIZE];
 
-    if (a->s->level < IMAGES_LEVEL) {
+    if (LEGACY_BELOW(a->s, 7)) {
         return false;
     }
     if (job_launches_vm(j->kind)) {

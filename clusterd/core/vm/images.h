@@ -12,11 +12,7 @@
 #include "common/image_list.h"
 #include "core/state.h"
 
-#define IMAGES_LEVEL       7
-#define IMAGE_MARKS_LEVEL  9 /* all agents read and remove the markers of agents/vm/image_marks.h */
-#define NEXT_REFUSAL_LEVEL 10
-#define LEFT_IMAGES_LEVEL  11 /* records can have IMAGE_LEFT and IMAGE_SUCCESSOR */
-#define IMAGE_ROLES_LEVEL  10 /* a new definition updates which recorded files are backing files */
+#define LEFT_IMAGES_LEVEL 11 /* records can have IMAGE_LEFT and IMAGE_SUCCESSOR */
 
 struct apply;
 struct decide;

@@ -10,12 +10,12 @@
 #include "core/vm/lock_wait.h"
 #include "core/vm/template.h"
 
-const struct vm_next *vm_restart_definition(const struct state *s, const struct vm *vm)
+const struct vm_next *vm_restart_definition(const struct vm *vm)
 {
     if (!vm_next_counts(vm) || vm->next->after != AFTER_NOTHING) {
         return NULL;
     }
-    return s->level < LAST_RUN_LEVEL || vm->pending.ends_install ? vm->next : NULL;
+    return vm->pending.ends_install ? vm->next : NULL;
 }
 
 /* ---- keeping the definition ---- */
@@ -73,7 +73,7 @@ void last_run_keep(const struct state *s, struct vm *vm)
 {
     struct vm_last_run *last = &vm->last_run;
 
-    if (s->level < LAST_RUN_LEVEL || vm->pending.ends_install) { /* an installer would erase the disks */
+    if (LEGACY_BELOW(s, 9) || vm->pending.ends_install) { /* an installer would erase the disks */
         return;
     }
     if (vm->files_ran == FILE_DELETED) {
@@ -220,7 +220,7 @@ void last_run_settle(const struct state *s, struct vm *vm)
 {
     bool runs = vm->claims > 0 && vm->claim[0].ran;
 
-    if (s->level < LAST_RUN_LEVEL) {
+    if (LEGACY_BELOW(s, 9)) {
         return;
     }
     if (runs) {

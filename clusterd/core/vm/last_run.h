@@ -11,14 +11,12 @@
 
 #include "core/state.h"
 
-#define LAST_RUN_LEVEL 9
-
 struct apply;
 struct decide;
 
 /* Returns the pending definition of a running VM if an automatic restart would depend on it. Returns NULL if
  * the restart can use the current definition, at least as a fallback. */
-const struct vm_next *vm_restart_definition(const struct state *s, const struct vm *vm);
+const struct vm_next *vm_restart_definition(const struct vm *vm);
 /* Whether the VM is off, and an automatic restart is allowed to use the definition that it last ran with. */
 bool vm_may_fall_back(const struct state *s, const struct vm *vm);
 /* Whether the definition that the VM last ran with has a disk that other VMs can now take. */

@@ -5,20 +5,18 @@
 /* L2: if the test cannot see the lock that refuses QEMU, the VM must not be started every two seconds. */
 #define FALSE_REPORTS_MAX 3
 
-#define NEW_DISK_LEVEL 10
-
 bool vm_lock_is_on_new_disk(const struct state *s, const struct vm *vm)
 {
     const struct vm_next *last = vm->last_run.definition;
 
-    return s->level >= NEW_DISK_LEVEL && vm->lock.met_on != 0 && last != NULL &&
+    return !LEGACY_BELOW(s, 10) && vm->lock.met_on != 0 && last != NULL &&
            disks_have(vm->disk, vm->disks, vm->lock.disk) &&
            !disks_have(last->disk, last->disks, vm->lock.disk);
 }
 
 void lock_wait_record_lost_node(const struct state *s, struct vm *vm, uint32_t node)
 {
-    if (s->level >= event_level(EV_VM_UNLOCKED) && vm->claims == 0 && vm->wanted == WANT_RUNNING) {
+    if (!LEGACY_BELOW(s, 9) && vm->claims == 0 && vm->wanted == WANT_RUNNING) {
         vm->lock = (struct vm_lock){.lost_node = node};
     }
 }
@@ -43,7 +41,7 @@ void lock_wait_record_job_result(struct apply *a, struct vm *vm, const struct jo
 {
     const char *conflict = event_get(a->e, "conflict");
 
-    if (a->s->level < event_level(EV_VM_UNLOCKED) || !job_row(j->kind)->brings_up) {
+    if (LEGACY_BELOW(a->s, 9) || !job_row(j->kind)->brings_up) {
         return;
     }
     if (a->e->num == 0) {

@@ -319,7 +319,7 @@ bool vm_comes_back(const struct vm *vm)
            !vm_may_be_at_site(vm) && vm->reverting[0] == '\0' && !vm_saved_state_is_refused(vm);
 }
 
-/* The feature level may have risen since the text was stored, so both wordings count. */
+/* LEGACY: 0.1.0 stored the old wording, which a raised state still has. */
 static bool ended_unheard(const struct vm *vm)
 {
     return strcmp(vm->error, ENDED_UNHEARD_CURRENT) == 0 || strcmp(vm->error, ENDED_UNHEARD_OLD) == 0;
@@ -327,10 +327,7 @@ static bool ended_unheard(const struct vm *vm)
 
 static void place_and_restart(struct decide *d, const struct vm *vm)
 {
-    /* cli/recoveries/recoveries.c parses this, also on nodes that run an older version. */
-    const char *wanted =
-        WORDING(d->s, "the VM should be running but is not running on any node (desired state: running)",
-                "it is wanted running and exists nowhere (its claims are empty)");
+    const char *wanted = "the VM should be running but is not running on any node (desired state: running)";
     const struct place p = {.need_room = true};
     char why[TEXT_SIZE], text[TEXT_SIZE];
     bool soon = false, slot;
@@ -357,7 +354,7 @@ static void place_and_restart(struct decide *d, const struct vm *vm)
         slot = decide_may_start(d, vm, node);
         text_format(
             text, sizeof text, "%s%s%s%s%s%s", wanted, ended_unheard(vm) ? "; " : "",
-            ended_unheard(vm) ? ENDED_UNHEARD(d->s) : "",
+            ended_unheard(vm) ? ENDED_UNHEARD_CURRENT : "",
             vm->suspended && vm->saved.tag == 0 ? "; the VM was suspended, but its memory state is lost" : "",
             slot ? "" : "; ", slot ? "" : why);
         place_take(d, vm, node);

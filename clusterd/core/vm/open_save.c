@@ -47,7 +47,7 @@ void open_save_record_job_start(const struct apply *a, struct vm *vm, enum job_k
         open_save_forget(vm);
     }
     /* A save for another site is valid only together with its last replication cycle (H1). */
-    if (kind == JOB_SAVE && job_row(JOB_FINISH_SAVE)->since <= a->s->level && !vm_is_failing_over(vm)) {
+    if (kind == JOB_SAVE && !LEGACY_BELOW(a->s, 8) && !vm_is_failing_over(vm)) {
         vm->open_save = (struct open_save){.job = a->index, .node = a->e->node};
     }
     if (kind == JOB_FINISH_SAVE && vm->saved.path[0] == '\0') {

@@ -348,11 +348,10 @@ static uint32_t count_running_starts(const struct state *s, const struct volume 
     return n;
 }
 
-/* Returns starts_per_volume, or 0 for no limit. There is no limit below feature level 6, where starts are
- * not counted (A13). */
+/* Returns starts_per_volume, or 0 for no limit. */
 static uint32_t configured_start_limit(const struct state *s)
 {
-    return s->level >= 6 ? s->opt.starts_per_volume : 0;
+    return LEGACY_BELOW(s, 6) ? 0 : s->opt.starts_per_volume;
 }
 
 uint32_t order_volume_start_limit(const struct state *s, const struct volume *v)
@@ -371,7 +370,7 @@ uint32_t order_volume_start_limit(const struct state *s, const struct volume *v)
  * single write has little effect. */
 static uint32_t next_throttle_level(const struct state *s, const struct volume *v, uint64_t latency_ms)
 {
-    uint32_t limit_ms = s->level >= 7 && configured_start_limit(s) != 0 ? s->opt.start_latency_ms : 0;
+    uint32_t limit_ms = !LEGACY_BELOW(s, 7) && configured_start_limit(s) != 0 ? s->opt.start_latency_ms : 0;
 
     if (limit_ms != 0 && latency_ms > limit_ms) {
         return v->slow + (v->slow < VOLUME_SLOW_MAX);
@@ -431,7 +430,7 @@ static void begin_start_count_window(struct apply *a, struct volume *v)
 
 void order_count_start(struct apply *a, const struct vm *vm)
 {
-    for (unsigned i = 0; a->s->level >= 6 && i < vm->disks; i++) {
+    for (unsigned i = 0; !LEGACY_BELOW(a->s, 6) && i < vm->disks; i++) {
         struct volume *v = (struct volume *)(uintptr_t)volume_if_first_vm_disk_on_it(a->s, vm, i);
 
         if (v != NULL && start_window_remaining_ms(a->s, v) == 0) {

@@ -226,7 +226,7 @@ static unsigned node_vm_hosting_rank(const struct state *s, const struct node *n
      * maintenance. */
     bool only_votes = n->mode == MODE_DRAINED && !n->has_run_vms;
 
-    if (s->level < HOST_CPU_LEVEL) {
+    if (LEGACY_BELOW(s, 8)) {
         return 0;
     }
     return (only_votes ? 0 : 2) + (lacks_kvm ? 0 : 1);
@@ -397,7 +397,7 @@ int apply_node_cpu_report(struct apply *a)
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
     n->processor = p->id;
-    if (a->s->level >= 10) {
+    if (!LEGACY_BELOW(a->s, 10)) {
         text_copy(n->host_uuid, sizeof n->host_uuid, event_get(e, "host_uuid"));
     }
     processors_update_compatibility(a->s);
@@ -465,12 +465,12 @@ int apply_vm_cpu_report(struct apply *a)
                       vm->name, e->node);
     }
     p = e->text != NULL ? processor_find_or_add(a->s, e->text, "") : processor_find(a->s, e->id);
-    uses_none = a->s->level >= HOST_CPU_LEVEL && e->text == NULL && e->id == 0;
+    uses_none = !LEGACY_BELOW(a->s, 8) && e->text == NULL && e->id == 0;
     if (p == NULL && !uses_none) {
         return reject(a, RC_REFUSED, "the CPU features of VM '%s' are unknown", vm->name);
     }
     vm->processor = p != NULL ? p->id : 0;
-    if (a->s->level >= HOST_CPU_LEVEL) {
+    if (!LEGACY_BELOW(a->s, 8)) {
         vm->cpu_claim = vm->claim[0].index;
         vm->has_host_cpu = e->num != 0;
     }
@@ -512,7 +512,7 @@ void processor_record_vm_host_cpu(struct state *s, struct vm *vm, const struct c
 {
     struct node *n = state_node(s, c->node);
 
-    if (s->level < HOST_CPU_LEVEL || n == NULL || !vm_might_have_run_on_claim(vm, c)) {
+    if (LEGACY_BELOW(s, 8) || n == NULL || !vm_might_have_run_on_claim(vm, c)) {
         return;
     }
     n->has_run_vms = true;

@@ -1,6 +1,6 @@
 /*
  * processor.h - the CPU features that nodes offer and that VMs use. A running or saved VM moves only to a
- * node that has every feature that its guest may have seen (REQ-L9, level 6). From level 7 on, the node must
+ * node that has every feature that its guest may have seen (REQ-L9). The node must
  * also have the VM's machine type.
  *
  * A list of features is long, and most nodes and VMs share one of a few, so each list is stored once.
@@ -14,9 +14,6 @@
  * CPU compatibility for it; only QEMU on the migration's target does. */
 #define PROCESSORS_MAX 256
 #define CPU_FLAGS_SIZE 1024
-/* This feature level changes three things. A host-passthrough VM's features are reported again after each
- * move. Feature lists can contain words of the form NAME=N. cpu=cluster ignores nodes that run no VMs. */
-#define HOST_CPU_LEVEL 8
 
 struct processor {
     uint64_t id; /* hash of `features` and `models` */

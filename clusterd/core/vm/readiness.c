@@ -207,7 +207,7 @@ int core_decide_readiness_alerts(struct state *s, const struct world *w, struct 
     struct alert_round round = {.position = {0, 0}};
     int rc;
 
-    if (s->level < READINESS_LEVEL || s->alerts == 0) {
+    if (s->alerts == 0) {
         return 0;
     }
     decide_init(&round.d, s, w, out);

@@ -10,8 +10,6 @@
 
 #include "core/apply/apply.h"
 
-#define READINESS_LEVEL 9
-
 /* ---- the findings in EV_VM_HOST ---- */
 
 bool readiness_report_differs(const struct state *s, const struct vm *vm, const struct event *e);

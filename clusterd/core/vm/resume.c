@@ -4,7 +4,6 @@
 
 #include "core/op/op.h"
 
-#define RESUME_LIMIT_LEVEL 8
 #define FAILED_RESUMES_MAX 30   /* about five minutes, with the delays between the attempts */
 #define IO_ERRORS_MAX      1440 /* a day, at one attempt a minute: repairing storage takes time */
 
@@ -12,7 +11,7 @@ void resume_count_failure(const struct state *s, struct vm *vm, const struct job
 {
     struct claim *c = vm_claim(vm, j->node);
 
-    if (s->level >= RESUME_LIMIT_LEVEL && j->kind == JOB_RESUME && c != NULL) {
+    if (!LEGACY_BELOW(s, 8) && j->kind == JOB_RESUME && c != NULL) {
         c->failed_resumes++;
     }
 }
@@ -49,8 +48,8 @@ bool resume_handle_crashed_guest(struct apply *a, struct vm *vm, const struct jo
     bool stops_failed_guests = j->kind == JOB_RESUME || j->kind == JOB_SAVE || j->kind == JOB_MIGRATE;
     struct op *o = state_op(a->s, j->op);
 
-    if (a->s->level < RESUME_LIMIT_LEVEL || !stops_failed_guests || a->e->obs != OBS_ABSENT ||
-        cause == NULL || strcmp(cause, "internal-error") != 0 || vm->wanted != WANT_RUNNING) {
+    if (LEGACY_BELOW(a->s, 8) || !stops_failed_guests || a->e->obs != OBS_ABSENT || cause == NULL ||
+        strcmp(cause, "internal-error") != 0 || vm->wanted != WANT_RUNNING) {
         return false;
     }
     vm_count_restart(a, vm);

@@ -1,15 +1,13 @@
 /*
  * xml_facts.h - all that the core reads from domain XML.
  *
- * Older versions search the text, and so also match comments and descriptions. All nodes must agree (A13), so
- * these functions do the same unless `parse` is set, which needs XML_FACTS_LEVEL. `xml` may be NULL.
+ * `xml` may be NULL. LEGACY: 1.0.0 and earlier searched the text, and so also matched comments and
+ * descriptions. These functions do the same unless `parse` is set, which it is from level 9 on.
  */
 #ifndef CLUSTERD_CORE_XML_FACTS_H
 #define CLUSTERD_CORE_XML_FACTS_H
 
 #include <stdbool.h>
-
-#define XML_FACTS_LEVEL 9
 
 bool xml_uses_huge_pages(const char *xml, bool parse);
 /* Whether the memory is shared or in a file, and so gets no transparent huge pages by default. */

@@ -8,8 +8,6 @@
 #include "core/storage_move/copy.h"
 #include "core/volume/storage_driver.h"
 
-#define DEFAULT_ANY_VOLUME_LEVEL 9 /* from which LVM and Ceph can be the default */
-
 const char *default_volume(const struct state *s, uint32_t node)
 {
     const struct node *n = state_node(s, node);
@@ -46,7 +44,7 @@ const struct volume *lvm_lock_volume(const struct state *s, const struct volume 
     if (site != NULL) {
         return site_directory_volume(s, site);
     }
-    return s->level >= NEW_DISKS_LEVEL ? first_directory_volume(s) : NULL;
+    return LEGACY_BELOW(s, 8) ? NULL : first_directory_volume(s);
 }
 
 bool volume_can_create_disks(const struct volume *v)
@@ -75,9 +73,8 @@ int default_volume_check_new_value(struct apply *a, const char *old_name, const 
         advise(a, "choose a directory volume, an LVM volume group or a Ceph pool: clusterctl volume list");
         return RC_REFUSED;
     }
-    if (!volume_has_files(v) && a->s->level < DEFAULT_ANY_VOLUME_LEVEL) {
-        return a->out->rc = refuse_level(&a->out->err, "default_volume on LVM or Ceph",
-                                         DEFAULT_ANY_VOLUME_LEVEL, a->s->level);
+    if (!volume_has_files(v) && LEGACY_BELOW(a->s, 9)) {
+        return a->out->rc = refuse_level(&a->out->err, "default_volume on LVM or Ceph", 9, a->s->level);
     }
     return 0;
 }

@@ -9,8 +9,6 @@
 
 #include "core/apply/apply.h"
 
-#define HOST_STORAGE_LEVEL 9
-
 /* ---- host_storage.c ---- */
 
 /* Returns false if the event has a value that is out of range. */

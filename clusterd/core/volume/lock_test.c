@@ -6,7 +6,6 @@
 #include "core/volume/volume_identity.h"
 
 #define SMALL_NODES_MAX 16
-#define LATE_TRY_LEVEL  9
 
 bool lock_test_is_large(const struct volume *v)
 {
@@ -251,7 +250,7 @@ bool lock_test_delays_migration(struct decide *d, const struct vm *vm, uint32_t 
  * round. A round's first try always counts, so the test ends also where locks do not work. */
 static bool came_after_release(const struct state *s, const struct volume *v, const struct job *j)
 {
-    return s->level >= LATE_TRY_LEVEL && (j->flags & EVF_HELD) != 0 && !v->holding && v->refused != 0;
+    return !LEGACY_BELOW(s, 9) && (j->flags & EVF_HELD) != 0 && !v->holding && v->refused != 0;
 }
 
 static void mark_failed(struct apply *a, struct volume *v, uint32_t node)

@@ -22,7 +22,7 @@ void volume_mark_lost(struct apply *a, struct volume *v, uint32_t node)
 {
     node_set bit = NODE_BIT(node);
 
-    if (a->s->level < 6 || volume_is_exclusive(v) || v->removing) {
+    if (LEGACY_BELOW(a->s, 6) || volume_is_exclusive(v) || v->removing) {
         return;
     }
     if ((v->lost & bit) != 0) {
@@ -159,7 +159,7 @@ void loss_for_each_deadline(const struct state *s, const struct volume *v,
  * not prevent that (D8, L1). */
 static void forget_failed_migrations(struct apply *a, uint32_t node)
 {
-    for (unsigned i = 0; i < a->s->vms && a->s->level >= 9; i++) {
+    for (unsigned i = 0; i < a->s->vms && !LEGACY_BELOW(a->s, 9); i++) {
         struct vm *vm = a->s->vm[i];
 
         if (vm->tries > 0 && vm->claims == 1 && vm->claim[0].node == node &&
@@ -212,7 +212,7 @@ void loss_record_failed_resume(struct apply *a, struct vm *vm, uint32_t node)
 {
     struct claim *c = vm_claim(vm, node);
 
-    if (a->s->level < 7 || c == NULL) {
+    if (LEGACY_BELOW(a->s, 7) || c == NULL) {
         return;
     }
     if (event_get(a->e, "dead") == NULL || vm_find_volume_lost_on_node(a->s, vm, node) != NULL) {
@@ -390,7 +390,7 @@ bool loss_allows_node_drain_or_fence(const struct state *s, const struct node *n
         text_format(why, TEXT_SIZE, "the node is %s", node_state_text(s, n));
     } else if (!node_can_be_safely_fenced(s, n, why)) {
         return false;
-    } else if (for_fence_step && s->level < EXCLUSIVE_MOVE_LEVEL && node_holds_mounts(s, n->id)) {
+    } else if (for_fence_step && LEGACY_BELOW(s, 7) && node_holds_mounts(s, n->id)) {
         text_format(why, TEXT_SIZE, "an exclusive volume may be mounted on the node (D5)");
     } else {
         for (unsigned i = 0; i < s->vms; i++) {

@@ -51,7 +51,7 @@ static bool live_migration_is_worth_trying(const struct state *s, const struct v
         vm->set.migration == MIG_QUICK || tries >= LIVE_TRIES) {
         return false;
     }
-    if (s->level >= EXCLUSIVE_MOVE_LEVEL && vm_exclusive(s, vm) != NULL) {
+    if (vm_exclusive(s, vm) != NULL) {
         return false; /* without its storage, it cannot migrate with an exclusive volume (D13) */
     }
     return c->obs != OBS_UNKNOWN || (tries == 0 && vm->unclear_looks < UNCLEAR_LOOKS_STOP);
@@ -397,7 +397,7 @@ static bool node_can_be_drained_and_fenced(struct decide *d, const struct vm *st
 {
     const struct node *n = &d->s->node[drain->node];
     const struct op fence = {.kind = OP_DRAIN, .id = HYPOTHETICAL_ID, .node = n->id, .blocked = "shutdown"};
-    bool volumes_move = d->s->level >= EXCLUSIVE_MOVE_LEVEL, possible;
+    bool possible;
 
     if (!quorum_holds_without_node(d, n->id, why) ||
         operator_cancelled_loss_drain(d->s, stalled_vm, n->id, why) ||
@@ -406,9 +406,9 @@ static bool node_can_be_drained_and_fenced(struct decide *d, const struct vm *st
     }
     /* Pretend that the node is being drained, because only then does placement allow an exclusive volume
      * to move to another node. */
-    d->assumed = volumes_move ? &fence : NULL;
+    d->assumed = &fence;
     possible = vms_fit_elsewhere(d, n->id, vm_must_leave_after_loss, false, why);
-    d->assumed = volumes_move ? drain : NULL;
+    d->assumed = drain;
     possible = possible && vms_with_storage_can_leave_node(d, drain, other_vms_remain, why);
     d->assumed = NULL;
     return possible;

@@ -19,7 +19,7 @@ bool identity_report_adds_nonce_flag_or_id(const struct volume *v, const struct 
 
 void identity_record_report(struct apply *a, struct volume *v)
 {
-    if (a->s->level < IDENTITY_LEVEL) {
+    if (LEGACY_BELOW(a->s, 7)) {
         return;
     }
     if (!v->id.has_nonce && event_get(a->e, "has_nonce") != NULL) {
@@ -92,7 +92,7 @@ void identity_record_volume_job_result(struct apply *a, struct volume *v, const 
 {
     node_set bit = NODE_BIT(j->node), different = v->id.different & bit;
 
-    if (a->s->level < IDENTITY_LEVEL) {
+    if (LEGACY_BELOW(a->s, 7)) {
         return;
     }
     if (a->e->num == 0 && (v->online & bit) != 0) {

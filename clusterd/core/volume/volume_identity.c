@@ -5,13 +5,11 @@
 #include "core/exclusive/exclusive_move.h"
 #include "core/op/op.h"
 
-#define MOUNTED_FLAG_LEVEL 9
-
 /* The first mount sets has_nonce. The size is not enough, because CephFS reports 0 while it has no manager.
  */
 bool volume_is_new(const struct state *s, const struct volume *v)
 {
-    return v->size_bytes == 0 && (s->level < MOUNTED_FLAG_LEVEL || !v->id.has_nonce);
+    return v->size_bytes == 0 && (LEGACY_BELOW(s, 9) || !v->id.has_nonce);
 }
 
 node_set volume_verified_nodes(const struct volume *v)
@@ -96,7 +94,7 @@ bool vm_storage_is_same_on_both_nodes(const struct state *s, const struct vm *vm
             return false;
         }
     }
-    return s->level >= IDENTITY_LEVEL;
+    return true;
 }
 
 bool vm_has_different_storage_on_node(const struct state *s, const struct vm *vm, uint32_t node)
@@ -124,7 +122,7 @@ static bool job_opens_files(const struct job *j, const struct vm *vm, const stru
 
 const struct vm *volume_find_vm_opening_files(const struct state *s, const struct volume *v, uint32_t node)
 {
-    for (unsigned i = 0; i < s->jobs && s->level >= IDENTITY_LEVEL && v->id.has_nonce; i++) {
+    for (unsigned i = 0; i < s->jobs && !LEGACY_BELOW(s, 7) && v->id.has_nonce; i++) {
         const struct job *j = &s->job[i];
         const struct vm *vm =
             j->node == node && job_row(j->kind)->subject == OF_VM ? state_vm(s, j->subject) : NULL;
@@ -140,7 +138,7 @@ const struct volume *copy_find_unmounted_job_volume(const struct state *s, const
 {
     const struct vm *vm = j->kind == JOB_MIRROR || j->kind == JOB_COPY ? state_vm(s, j->subject) : NULL;
 
-    for (unsigned i = 0; vm != NULL && i < s->volumes && s->level >= IDENTITY_LEVEL; i++) {
+    for (unsigned i = 0; vm != NULL && i < s->volumes; i++) {
         const struct volume *v = s->volume[i];
 
         if (v->id.has_nonce && (v->online & NODE_BIT(j->node)) == 0 && job_opens_files(j, vm, v)) {

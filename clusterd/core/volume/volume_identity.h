@@ -16,9 +16,6 @@
 
 #include "core/apply/apply.h"
 
-#define IDENTITY_LEVEL      7
-#define VOLUME_SOURCE_LEVEL 10 /* `volume set source=` */
-
 /* What an EV_VOLUME_NONCE reports, in its `num`. Stored in the journal: add new values at the end. */
 enum nonce_step {
     NONCE_ANNOUNCE, /* the node will write the next nonce */
@@ -96,7 +93,7 @@ void describe_nonce_event(const struct event *e, const char *node_name, char *ou
 /* ---- volume_accept.c ---- */
 
 /* Whether e, the result of a volume's `monitor` action, reports something that the state lacks: that the
- * volume has a nonce, or its storage ID. Older versions did not record these. */
+ * volume has a nonce, or its storage ID. LEGACY: a state from below level 7 lacks both. */
 bool identity_report_adds_nonce_flag_or_id(const struct volume *v, const struct event *e);
 /* Whether j is a mount job that follows an operator's `volume accept` for its node, so that whatever
  * storage it finds becomes the volume's correct storage. */
