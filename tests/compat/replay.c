@@ -11,30 +11,10 @@
 
 #include "core/alert/alert.h"
 #include "core/core.h"
+#include "journal_file.h"
 
 #define RELEASED_LEVEL 6
 #define WATCHER        "replay" /* an alert for everything, so that its notices are in the digest */
-
-static void die(const char *what, const char *path)
-{
-    (void)fprintf(stderr, "replay: %s %s\n", what, path);
-    exit(2);
-}
-
-static void read_journal(const char *path, struct buf *b)
-{
-    FILE *f = fopen(path, "r");
-    char block[4096];
-    size_t len;
-
-    if (f == NULL) {
-        die("cannot open", path);
-    }
-    while ((len = fread(block, 1, sizeof block, f)) > 0) {
-        buf_raw(b, block, len);
-    }
-    (void)fclose(f);
-}
 
 /* The command takes no index or sequence number of its own, because later entries refer to those. */
 static void add_watcher(struct state *s, uint32_t origin)
@@ -92,24 +72,16 @@ static void print_state(const struct state *s)
 static void replay(const char *path, uint64_t state_at)
 {
     struct state *s = state_new();
-    struct buf journal = BUF_INIT;
-    struct rd r;
+    struct journal_file file;
+    uint64_t term, index;
+    struct applied out;
+    struct event e;
 
-    read_journal(path, &journal);
-    for (rd_init(&r, journal.data, journal.len); rd_left(&r) > 0;) {
-        uint64_t term = rd_u64(&r), index = rd_u64(&r);
-        struct err err = ERR_INIT;
-        struct applied out;
-        struct event e;
-        size_t len;
-        const uint8_t *data = rd_blob(&r, &len);
-
-        if (s == NULL || r.bad) {
-            die("cannot read", path);
-        }
-        if (event_decode(&e, data, len, &err) != 0) { /* some scenarios send nonsense on purpose */
-            continue;
-        }
+    if (s == NULL) {
+        abort();
+    }
+    journal_file_open(&file, path);
+    while (journal_file_next(&file, &term, &index, &e)) {
         core_apply(s, &e, term, index, &out);
         if (state_at == 0) {
             printf("%s %llu %s %08x\n", path, (unsigned long long)index, event_key(e.kind),
@@ -120,7 +92,7 @@ static void replay(const char *path, uint64_t state_at)
         watch(s, e.origin);
         event_fini(&e);
     }
-    buf_fini(&journal);
+    journal_file_close(&file);
     state_free(s);
 }
 
