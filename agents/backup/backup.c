@@ -26,7 +26,6 @@
 #include "backup/verify.h"
 #include "replica/send/cycle.h"
 #include "replica/protocol/message.h"
-#include "replica/protocol/notes.h"
 #include "replica/send/source.h"
 #include "replica/store/store.h"
 #include "replica/store/store_impl.h"
@@ -503,8 +502,7 @@ static int add_recovery_point(struct backup *b, struct json_object *result, stru
     }
     put_warning(b, result);
     put_text(result, "damage", b->history.damage[0] != '\0' ? b->history.damage : NULL);
-    return notes_save_vm_settings(b->site.folder, get_json(b->request, "settings"),
-                                  e); /* for earlier versions */
+    return RC_OK;
 }
 
 static int extend_deadline(double fraction, struct err *e)

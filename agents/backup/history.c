@@ -95,14 +95,14 @@ static int record_writer(const char *folder, const struct history_writer *w, str
     put_text(o, "cluster_id", w->cluster_id);
     put_text(o, "restore_id", w->id);
     put_int(o, "since_ms", time_after_other_histories(folder, w->uuid));
-    return w->cluster_id[0] != '\0' ? write_json_file(folder, WRITER_FILE, o, e) : RC_OK;
+    return write_json_file(folder, WRITER_FILE, o, e);
 }
 
 enum ownership { OWNER_UNKNOWN, OWNER_SELF, OWNER_OTHER };
 
 static enum ownership compare_writer(struct json_object *recorded, const struct history_writer *w)
 {
-    if (message_get_text(recorded, "cluster_id")[0] == '\0' || w->cluster_id[0] == '\0') {
+    if (message_get_text(recorded, "cluster_id")[0] == '\0') {
         return OWNER_UNKNOWN;
     }
     if (strcmp(message_get_text(recorded, "cluster_id"), w->cluster_id) != 0 ||
@@ -151,9 +151,6 @@ int history_hand_over(const char *folder, const struct history_writer *w, struct
     }
     if (strncmp(store_history_suffix(folder), STORE_DAMAGED, strlen(STORE_DAMAGED)) == 0) {
         return err_set(e, RC_REFUSED, "the history is damaged, so no backup is added to it");
-    }
-    if (w->cluster_id[0] == '\0') {
-        return err_set(e, RC_REFUSED, "clusterd on this node has not been restarted since its upgrade");
     }
     return record_writer(folder, w, e);
 }
@@ -214,7 +211,7 @@ static void note_damaged_history(struct history_choice *choice, const char *fold
     }
 }
 
-/* For a history without a recorded writer. */
+/* For a history without a recorded writer. LEGACY: 1.0.0 and earlier recorded none. */
 static int consider_adoption(struct search *s, const char *folder, struct err *e)
 {
     CLEANUP(store_close) struct store store = STORE_INIT;

@@ -5,7 +5,7 @@
  * therefore records its writer, and no other VM changes it. A damaged history is renamed, and is never
  * written again.
  *
- * The cluster state identifies a VM by the event that added it. A VM that was added below feature level 10
+ * The cluster state identifies a VM by the event that added it. LEGACY: a VM that 1.1.0 or earlier added
  * has its restore ID instead (domain/restore.h), which may be empty.
  */
 #ifndef CLUSTERD_BACKUP_HISTORY_H
@@ -18,7 +18,7 @@
 
 struct history_writer {
     const char *name, *uuid;          /* of the VM; borrowed from the request */
-    const char *cluster, *cluster_id; /* "" while this node's services are still an earlier version */
+    const char *cluster, *cluster_id; /* likewise */
     char id[RESTORE_ID_SIZE];         /* distinguishes the cluster's VMs with this UUID */
     int64_t made_ms[2];               /* times of recovery points that the VM is known to have made */
 };

@@ -43,7 +43,6 @@ struct restore {
     struct json_object *request, *result; /* of new_disks_run_request(); borrowed */
     const char *name, *volume;            /* the volume is that for the VM's files */
     bool copy, force;
-    bool has_disk_set_id;            /* common/disk_set.h */
     const char *replaces;            /* the present definition of the VM that gets the disks, or NULL */
     char old_definition[STORE_PATH]; /* where that definition is kept */
     struct domain domain;            /* the restored VM's definition */
@@ -185,7 +184,7 @@ static int build_restored_definition(struct restore *r, struct err *e)
     cipher_remove_labels(r->domain.tree);
     generation_id_renew(r->domain.tree);
     restore_clear_firmware_paths(&r->domain); /* the firmware state goes next to the new disks */
-    restore_set_disk_set_id(&r->domain, r->has_disk_set_id ? message_get_text(r->request, "id") : NULL);
+    restore_set_disk_set_id(&r->domain, r->copy ? NULL : message_get_text(r->request, "id"));
     return domain_renew(&r->domain) == RC_OK ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
 }
 
@@ -510,13 +509,13 @@ static int restore_firmware(struct restore *r, struct err *e)
     return store_restore_firmware(r->firmware, r->firmware_count, &r->domain, volume_dir, e);
 }
 
-/* D14: without a new UUID or disk set ID, the paths could soon belong to another restore. */
+/* D14: the paths contain a new UUID or disk set ID, so they never belong to another restore. */
 static struct json_object *list_new_firmware_files(const struct restore *r)
 {
     struct json_object *files = json_object_new_array();
     char path[FIRMWARE_PATH_SIZE + 64];
 
-    for (unsigned i = 0; i < r->point->disks && (r->copy || r->has_disk_set_id); i++) {
+    for (unsigned i = 0; i < r->point->disks; i++) {
         const char *file = firmware_disk_state_file_name(r->point->disk[i].name);
 
         if (file != NULL) {
@@ -644,7 +643,7 @@ static void describe_restored_vm(struct restore *r, struct json_object *result)
     struct json_object *settings = json_object_get(r->store.has->settings);
     char newer[STORE_PATH];
 
-    if (settings == NULL) {
+    if (settings == NULL) { /* LEGACY: 1.0.0 and earlier wrote only this file */
         settings = notes_read_json_file(r->store.folder, NOTES_SETTINGS);
     }
     if (settings == NULL && !r->copy && r->replaces == NULL) {
@@ -683,7 +682,6 @@ int backup_restore(struct json_object *request, struct json_object *result, stru
     r->volume = message_get_text(get_json(request, "place"), "home");
     r->copy = message_get_bool(request, "copy");
     r->replaces = get_text(request, "replaces");
-    r->has_disk_set_id = !r->copy && message_get_bool(get_json(request, "place"), "disk_sets");
     r->force = message_get_bool(request, "force");
     r->damage = json_object_new_array();
     rc = restore_from_recovery_point(r, message_get_number(request, "point"), e);

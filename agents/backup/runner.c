@@ -109,14 +109,12 @@ static struct json_object *build_success_report(struct json_object *work, struct
             put_json(report, members[i], json_object_get(get_json(result, members[i])));
         }
     }
-    if (get_json(work, "writer") != NULL) { /* an earlier version of clusterd would refuse these */
-        put_text(report, "warning", get_text(result, "warning"));
-        put_text(report, "damage", get_text(result, "damage"));
-        put_text(report, "shortcomings", get_text(result, "shortcoming_list"));
-        put_text(report, "list", get_text(result, "list"));
-        put_deleted_points(report, get_json(result, "deleted_ms"));
-        put_bool(report, "by_operator", get_bool(work, "by_operator"));
-    }
+    put_text(report, "warning", get_text(result, "warning"));
+    put_text(report, "damage", get_text(result, "damage"));
+    put_text(report, "shortcomings", get_text(result, "shortcoming_list"));
+    put_text(report, "list", get_text(result, "list"));
+    put_deleted_points(report, get_json(result, "deleted_ms"));
+    put_bool(report, "by_operator", get_bool(work, "by_operator"));
     return report;
 }
 

@@ -19,7 +19,7 @@ struct backup_reader {
     void *ctx;
 };
 
-/* False if an earlier version made the point, so that only the structure of its images can be checked. */
+/* LEGACY: false if 1.0.0 or earlier made the point. Then only the structure of its images can be checked. */
 bool backup_has_checksums(const struct layer *l);
 /* Reads one disk of a complete point. */
 int backup_read_disk(const struct store *s, const struct layer *l, const struct layer_disk *d,

@@ -127,8 +127,7 @@ static int read_state(struct snapshot_change *s)
 {
     struct err *e = s->c->e;
 
-    /* D15: without this parameter, some node would not heed the marker of an unfinished revert. */
-    s->with_ceph = ocf_bool("image_marks") && has_rbd_disk(s->c->d);
+    s->with_ceph = has_rbd_disk(s->c->d);
     if (!snapshots_file_path(&vm.domain, ocf_get("volume_dir"), s->path)) {
         s->path[0] = '\0';
     }
@@ -366,9 +365,6 @@ static int check_snapshot_can_be_added(const struct snapshot_change *s)
         err_hint(c->e, "choose another name, or remove it: clusterctl vm snapshot remove %s %s", vm.name,
                  c->name);
         return RC_REFUSED;
-    }
-    if (rc == RC_OK && !s->with_ceph && has_rbd_disk(c->d)) {
-        return err_set(c->e, RC_REFUSED, "a snapshot on Ceph requires feature level %u", RBD_SNAPSHOT_LEVEL);
     }
     for (size_t i = 0; i < s->disks && rc == RC_OK; i++) {
         rc = driver_of(s->disk[i])->check(s->disk[i], c->e);

@@ -222,7 +222,7 @@ static int watch_conditions(void *creation, struct err *e)
     AUTO_JSON struct json_object *place = NULL;
     int rc = check_space_for_files(c, 0, e);
 
-    if (rc == RC_OK && !get_bool(c->place, "old_level")) {
+    if (rc == RC_OK) {
         rc = ask_clusterd("disks target", "volume", get_text(c->place, "volume"), &place, e);
     }
     rc = rc == RC_OK ? check_source_stayed_off(c, e) : rc;

@@ -129,16 +129,17 @@ int drill_run_named_step(const char *step)
     AUTO_FREE char *disk = read_request_line();
     AUTO_FREE char *boots = read_request_line();
     AUTO_FREE char *uuids = read_request_line();
-    AUTO_FREE char *servers = read_request_line(); /* an older clusterd sends none */
-    uint32_t known_servers = servers != NULL ? (uint32_t)strtoul(servers, NULL, 10) : 0;
+    AUTO_FREE char *servers = read_request_line();
+    bool is_complete = disk != NULL && boots != NULL && uuids != NULL && servers != NULL;
     struct err err = ERR_INIT;
     int rc = err_set(&err, RC_USAGE, "invalid step or request");
 
-    for (size_t i = 0; i < sizeof steps / sizeof *steps && disk != NULL && boots != NULL && uuids != NULL;
-         i++) {
+    for (size_t i = 0; i < sizeof steps / sizeof *steps && is_complete; i++) {
         if (strcmp(step, steps[i].name) == 0 && disk[0] == '/') {
-            rc = steps[i].run(
-                &(struct request){disk, uuids, (uint32_t)strtoul(boots, NULL, 10), known_servers}, &err);
+            const struct request r = {disk, uuids, (uint32_t)strtoul(boots, NULL, 10),
+                                      (uint32_t)strtoul(servers, NULL, 10)};
+
+            rc = steps[i].run(&r, &err);
         }
     }
     if (rc != 0) {

@@ -91,8 +91,8 @@ static bool disk_uses_temporary_overlay(const struct domain_disk *k, const char 
            strcmp(k->source + strlen(destination_path), SWITCH_SUFFIX) == 0;
 }
 
-/* A medium cannot move, because the guest would see a media change. The cluster lists one only below feature
- * level 8. Skipping it would make this agent's list of files differ from the cluster's (D2). */
+/* A medium cannot move, because the guest would see a media change. Skipping it would make this agent's list
+ * of files differ from the cluster's (D2). LEGACY: only a migration that began under 0.1.0 lists one. */
 static int refuse_removable_medium(const struct domain_disk *k, struct err *e)
 {
     (void)err_set(e, RC_REFUSED, "the medium in drive %s cannot move while the VM is running", k->target);

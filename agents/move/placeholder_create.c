@@ -30,7 +30,7 @@
 /* From this version on, libvirt opens a writable raw image read-write immediately. */
 #define RAW_OPEN_RW 9010000
 
-enum { CLUSTER_BITS_MIN = 9, CLUSTER_BITS_DEFAULT = 16, CLUSTER_BITS_MAX = 21 };
+enum { CLUSTER_BITS_MIN = 9, CLUSTER_BITS_MAX = 21 };
 
 /* Returns the path relative to the directory, or NULL if the path is not inside it. */
 static const char *path_relative_to_dir(const char *directory, const char *path)
@@ -198,12 +198,10 @@ static mode_t placeholder_mode(const xmlNode *image)
 }
 
 /* The placeholder needs the real image's cluster size and subclusters. QEMU keeps the placeholder's alignment
- * for discarding and zeroing, and aborts on a request that does not suit the real image. A source with an
- * older version sends neither attribute. */
+ * for discarding and zeroing, and aborts on a request that does not suit the real image. */
 static int format_qcow2_placeholder(int fd, const xmlNode *image, struct err *e)
 {
-    const char *bits_text = placeholder_attribute(image, "cluster_bits");
-    unsigned long bits = *bits_text != '\0' ? strtoul(bits_text, NULL, 10) : CLUSTER_BITS_DEFAULT;
+    unsigned long bits = strtoul(placeholder_attribute(image, "cluster_bits"), NULL, 10);
     const struct qcow2 options = {.size = strtoull(placeholder_attribute(image, "bytes"), NULL, 10),
                                   .version = 3,
                                   .cluster_bits = (unsigned)bits,

@@ -50,7 +50,6 @@ replica_libs = $(JSON_LIBS) $(GNUTLS_LIBS) $(VIRT_LIBS) -lvirt-qemu $(XML_LIBS) 
 # The helper through which `clusterctl replica` accesses the replicas on this host's volumes.
 pkglibexec_PROGRAMS += agents/replica/replicas
 agents_replica_replicas_SOURCES = agents/replica/replicas.c
-agents_replica_replicas_CPPFLAGS = $(libbackup_a_CPPFLAGS)
 agents_replica_replicas_CFLAGS = $(libreplica_a_CFLAGS)
 agents_replica_replicas_LDADD = libreplica.a libagents.a libdomain.a libpki.a libjson.a libcommon.a $(replica_libs)
 

@@ -3,11 +3,9 @@
  * replica`. protocol/actions.h describes how it is called.
  */
 #include <dirent.h>
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/files.h"
 #include "common/cleanup.h"
@@ -176,7 +174,7 @@ static int put_adapted_definition(struct json_object *request, struct json_objec
         generation_id_renew(d.tree);
     }
     /* After a failback, NAME-UUID may still hold the firmware state of the disks that a restore replaced. */
-    (void)restore_set_disk_set_active(&d, get_bool(request, "disk_sets"));
+    (void)restore_set_disk_set_active(&d, !is_test_copy);
     renewed = serialize_domain_xml(d.tree, err);
     if (renewed == NULL) {
         return err->rc;
@@ -290,8 +288,7 @@ static void choose_home_volume(const struct store *s, struct json_object *reques
 /* Takes the VM over, so that it belongs to this site (H1, H2). The action can be repeated.
  * - Request: "folder" (the replica), "point", "networks" ({OLD: NEW}), and "wish" (the number of the
  *   planned failover request, or 0 for a forced failover). For a replica on LVM or Ceph, "home" is the
- *   path of the volume on which the cluster keeps the saved state of a VM without files. "disk_sets" is
- *   true from DISK_SET_LEVEL on.
+ *   path of the volume on which the cluster keeps the saved state of a VM without files.
  * - Result: "xml", "settings", and "saved" (the ID of the saved memory, if the VM is to resume from it). */
 static int take_over_replica(struct json_object *request, struct json_object *result, struct err *err)
 {
@@ -524,27 +521,7 @@ static const struct helper_action actions[] = {{"look", list_replicas_and_statis
                                                {"unwish", withdraw_failover_request},
                                                {NULL, NULL}};
 
-/* During an upgrade, the service or a clusterctl of version 1.1.0 may still ask this program for the actions
- * of the program `disks`. */
-static bool is_disks_action(const char *name)
-{
-    static const char *const moved[] = {"backup",    "backups",      "restore",     "verify",
-                                        "hand-over", "create-disks", "settle-disks"};
-
-    for (size_t i = 0; i < sizeof moved / sizeof *moved; i++) {
-        if (strcmp(name, moved[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 int main(int argc, char **argv)
 {
-    if (argc == 2 && is_disks_action(argv[1])) {
-        (void)execl(CLUSTERD_DISKS_PROGRAM, CLUSTERD_DISKS_PROGRAM, argv[1], (char *)NULL);
-        (void)fprintf(stderr, "cannot run '%s': %s\n", CLUSTERD_DISKS_PROGRAM, strerror(errno));
-        return 1;
-    }
     return actions_main("replicas", actions, argc, argv);
 }

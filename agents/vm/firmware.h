@@ -42,7 +42,7 @@ int firmware_prepare_restore(const struct domain *d);
 int firmware_build_restore_xml(virConnectPtr conn, const char *saved_state_path, char **xml);
 /*
  * Lets QEMU and swtpm, which run as other users, enter the VM's firmware directory and its parent
- * VOLUME/firmware. Earlier releases created both with mode 0700 when they stored a snapshot list.
+ * VOLUME/firmware. LEGACY: 0.1.0 created both with mode 0700 when it stored a snapshot list.
  */
 void firmware_repair_dir_permissions(const char *folder);
 /* Returns true if the definition has UEFI variables or TPM state in a host-local directory. */

@@ -329,8 +329,8 @@ static unsigned print_image_problems_blocking_start(const struct images_scan *c,
 }
 
 /* Checks the images before a start. With image_check=first, does not search the disks' directories for
- * overlays: the VM last ran under an older clusterd, which did not record the harmless overlays that block
- * commits leave behind. */
+ * overlays: the cluster has no record of the harmless overlays that block commits leave behind. LEGACY: the
+ * first two releases of 0.1.0 kept no record of any VM. */
 static int check_images_before_start(struct images_scan *c)
 {
     char first[REASON_SIZE], more[32] = "";

@@ -230,7 +230,6 @@ static void say_dependencies(const struct domain_needs *needs, struct host_depen
     if (needs->fixed != NULL || p->fixed != NULL) {
         ocf_say("fixed: %s", needs->fixed != NULL ? needs->fixed : p->fixed);
     } else if (needs->blocker != NULL) {
-        /* Not as "fixed": older nodes do not know these, and would clear the report in every round. */
         ocf_say("blocker: %s", needs->blocker);
     }
 }

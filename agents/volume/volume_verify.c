@@ -135,8 +135,8 @@ void verify_release_owner_on_stop(const char *root)
     }
 }
 
-/* Writes the next nonce. Also writes the owner file, which is missing if an older version added the
- * volume. */
+/* Writes the next nonce. Also writes a missing owner file. LEGACY: the first two releases of 0.1.0 wrote
+ * none. */
 static int renew_nonce(const struct volume_id *v, bool *volume_is_full, struct err *e)
 {
     struct volume_owner owner;

@@ -887,7 +887,7 @@ static void make_two_points_without_checksums(void)
     json_object_put(STEAL(s.has->settings));
     assert_int_equal(store_save_index(&s, NULL), RC_OK);
     store_close(&s);
-    shell("rm $F/*.sums $F/writer.json");
+    shell("rm $F/*.sums $F/writer.json; echo '{\"priority\": \"high\"}' >$F/settings.json");
 }
 
 static void a_backup_chain_without_checksums_can_be_restored_and_extended(void **state)

@@ -20,8 +20,7 @@
 #define FAILOVER_STATUS_SIZE  400
 #define FAILOVER_REFRESH_MS   500 /* the operator's command rewrites its file at least this often */
 
-/* How a planned failover moves a running VM. Older versions of clusterd treat FAILOVER_PRECOPY as
- * FAILOVER_MEMORY. */
+/* How a planned failover moves a running VM. */
 enum failover_method {
     FAILOVER_SHUTDOWN,
     FAILOVER_MEMORY,  /* paused, then sent with its memory */

@@ -52,9 +52,7 @@ enum request_kind {
     REQUEST_GIVE,   /* reports the progress of a failover */
     REQUEST_MEMORY, /* offers the VM's saved memory */
     REQUEST_COME,   /* asks to migrate the VM, for an operator at the primary site */
-    /* Like REQUEST_COME, but the memory is sent while the VM runs. It is a separate type so that a site
-     * with an older version refuses it. */
-    REQUEST_COME_LIVE,
+    REQUEST_COME_LIVE, /* the same, but the memory is sent while the VM runs */
     REQUEST_MEMORY_PART /* offers the memory saved so far, while the VM runs */
 };
 

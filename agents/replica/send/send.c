@@ -511,10 +511,6 @@ int send_migration_request(struct sender *s, const char *network_map, bool dry_r
     put_text(m, "networks", network_map);
     put_bool(m, "dry", dry_run);
     rc = send_request_and_receive_reply(s, m, "said", &answer, NULL, NULL, e);
-    if (rc == RC_USAGE && use_precopy) {
-        rc = err_set(e, RC_REFUSED, "the clusterd version at site '%s' does not support --live", s->vm->site);
-        err_hint(e, "upgrade that site, or omit --live");
-    }
     while (rc == RC_OK && !message_get_bool(answer, "came")) {
         if (message_get_text(answer, "text")[0] != '\0') {
             say(message_get_text(answer, "text"));

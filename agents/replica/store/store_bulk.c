@@ -31,7 +31,7 @@ struct store_bulk {
     struct store store;
     unsigned disk_index;
     struct disk *disk;
-    struct sums_writer *sums; /* NULL if an earlier version began the point */
+    struct sums_writer *sums; /* LEGACY: NULL if 1.0.0 or earlier began the point */
     uint64_t unsynced;
     uint8_t stored[RUN_MAX];
     uint8_t data[]; /* of both batches */

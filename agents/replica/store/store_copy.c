@@ -385,7 +385,7 @@ static int check_images_unused(const struct store *s, const struct layer *failov
     return RC_OK;
 }
 
-/* A storage migration takes the backing files along, unless the cluster is below feature level 8. */
+/* A storage migration takes the backing files along. */
 static bool recovery_point_images_are_missing(const struct store *s)
 {
     char path[STORE_PATH];
@@ -403,8 +403,8 @@ static bool recovery_point_images_are_missing(const struct store *s)
     return false;
 }
 
-/* Recreates overlays that a storage migration has deleted. Their backing recovery point is still here.
- * A LUKS copy cannot take deltas, so an empty overlay replaces it too. */
+/* Recreates overlays that a storage migration has deleted. LEGACY: those of 0.1.0 left the backing recovery
+ * point here. A LUKS copy cannot take deltas, so an empty overlay replaces it too. */
 static int recreate_missing_overlays(struct store *s, struct layer *failover_layer, struct err *e)
 {
     const struct layer *l = store_find_layer_for_point(s, failover_layer->at.point);

@@ -5,14 +5,14 @@
 #include "common/net_disk.h"
 #include "replica/store/store.h"
 
-/* An index gets the lowest version that describes it, so that older releases can read it if possible. */
+/* An index gets the lowest version that describes it, so that 1.2.0 can read it if possible. */
 #define STORE_VERSION         3 /* with encrypted disks */
 #define STORE_VERSION_DEVICES 2
 #define STORE_VERSION_FILES   1
 #define STORE_STORAGE_SIZE    128
 #define STORE_ACTIVE_MAX      (2 * DELTA_DISKS_MAX)
 #define STORE_DEVICE_SUFFIX   ".device"
-#define STORE_LAYERS_MAX      272 /* earlier versions read no more */
+#define STORE_LAYERS_MAX      272 /* 1.2.0 reads no more */
 #define STORE_WAITING_MAX     64
 #define STORE_TESTS_MAX       8
 #define STORE_PATH            4096
