@@ -10,6 +10,7 @@ dist_pkglibexec_SCRIPTS = agents/drbd-fence-peer
 noinst_LIBRARIES += libagents.a
 # These are also in libjson.a, which not every agent links.
 libagents_a_SOURCES = clusterd/common/process.c clusterd/common/progress_line.c
+libagents_a_SOURCES += clusterd/common/mount_table.c clusterd/common/mount_table.h
 libagents_a_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_TPM_SYNC_LIBRARY='"$(pkglibexecdir)/tpm-sync.so"'
 libagents_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS) $(VIRT_CFLAGS) $(XXHASH_CFLAGS) -pthread
 

@@ -86,7 +86,7 @@ int image_read_inode_and_mtime(struct image_file *file)
 /* ---- the files of a definition ---- */
 
 struct walk {
-    struct mount_table mounts;
+    struct volume_mounts mounts;
     struct image_set *out;
     const char *target;
     struct err *e;
@@ -144,7 +144,7 @@ int image_set_collect_from_domain(const struct domain *d, const char *volume_dir
 {
     struct walk w = {.out = out, .e = e};
     bool writable = false;
-    int rc = mount_table_init(&w.mounts, 0, volume_dir);
+    int rc = volume_mounts_read(&w.mounts, volume_dir);
 
     if (rc != RC_OK) {
         (void)err_set(e, rc, "cannot read the mount table of this host");
@@ -160,7 +160,7 @@ int image_set_collect_from_domain(const struct domain *d, const char *volume_dir
             rc = add_disk_and_backing_chain(&w, disk, xml_child(disk->node, "backingStore", d->tidy) != NULL);
         }
     }
-    mount_table_fini(&w.mounts);
+    volume_mounts_fini(&w.mounts);
     return rc;
 }
 

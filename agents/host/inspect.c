@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <libvirt/libvirt.h>
-#include <mntent.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +14,7 @@
 
 #include "base/virt.h"
 #include "common/cleanup.h"
+#include "common/mount_table.h"
 #include "common/rc.h"
 #include "common/start_profile.h"
 #include "common/watchdog_driver.h"
@@ -294,17 +294,14 @@ static void inspect_watchdog(struct json_object *request, struct json_object *fa
 
 static void put_network_mounts(struct json_object *facts)
 {
+    CLEANUP(mount_table_fini) struct mount_table table = {.n = 0};
     struct json_object *list = json_object_new_array();
-    FILE *f = setmntent("/proc/self/mounts", "r");
-    const struct mntent *m;
 
-    while (f != NULL && (m = getmntent(f)) != NULL) {
-        if (netmount_is(m->mnt_type)) {
-            append_text(list, m->mnt_dir);
+    (void)mount_table_read(&table, MOUNTINFO);
+    for (size_t i = 0; i < table.n; i++) {
+        if (netmount_is(table.mount[i].type)) {
+            append_text(list, table.mount[i].point);
         }
-    }
-    if (f != NULL) {
-        (void)endmntent(f);
     }
     put_json(facts, "folders", list);
 }

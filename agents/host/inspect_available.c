@@ -10,13 +10,13 @@
  * the unused disks that belong to a volume, in the same form.
  */
 #include <limits.h>
-#include <mntent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/statvfs.h>
 
 #include "base/files.h"
+#include "common/mount_table.h"
 #include "host/host.h"
 #include "host/read.h"
 #include "volume/mounts.h"
@@ -98,23 +98,22 @@ static int64_t filesystem_size(const char *path)
 
 static void find_unused_shared_mounts(struct search *s)
 {
-    FILE *in = setmntent("/proc/self/mounts", "re");
-    const struct mntent *m;
+    CLEANUP(mount_table_fini) struct mount_table table = {.n = 0};
 
-    while (in != NULL && (m = getmntent(in)) != NULL) {
-        if (netmount_is(m->mnt_type) && strncmp(m->mnt_dir, VOLUMES, strlen(VOLUMES)) != 0 &&
-            !is_used_by_cluster(s, m->mnt_dir, true)) {
+    (void)mount_table_read(&table, MOUNTINFO);
+    for (size_t i = 0; i < table.n; i++) {
+        const struct mount_entry *m = &table.mount[i];
+
+        if (netmount_is(m->type) && strncmp(m->point, VOLUMES, strlen(VOLUMES)) != 0 &&
+            !is_used_by_cluster(s, m->point, true)) {
             /* Identify a cluster file system by its type, because its device might have a different name
              * on each host. */
-            const char *identity = m->mnt_fsname[0] == '/' ? m->mnt_type : m->mnt_fsname;
+            const char *identity = m->source[0] == '/' ? m->type : m->source;
 
-            put_text(add_available_storage_entry(s->found, "mount", m->mnt_dir, identity,
-                                                 filesystem_size(m->mnt_dir)),
-                     "from", m->mnt_fsname);
+            put_text(add_available_storage_entry(s->found, "mount", m->point, identity,
+                                                 filesystem_size(m->point)),
+                     "from", m->source);
         }
-    }
-    if (in != NULL) {
-        (void)endmntent(in);
     }
 }
 

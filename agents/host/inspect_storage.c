@@ -23,6 +23,7 @@
 #include "base/files.h"
 #include "base/ocf.h"
 #include "common/cleanup.h"
+#include "common/mount_table.h"
 #include "common/rc.h"
 #include "host/host.h"
 #include "host/read.h"
@@ -380,30 +381,19 @@ static bool is_served_by_this_host(const char *options)
     return found;
 }
 
-/* Describes the mount that contains `path`. Of several mounts on one directory, the last one counts. */
 static void describe_mount_containing_path(const char *path, struct json_object *facts)
 {
-    FILE *in = setmntent("/proc/self/mounts", "re");
-    size_t best = 0;
-    struct mntent *m;
+    CLEANUP(mount_table_fini) struct mount_table table = {.n = 0};
+    const struct mount_entry *m;
 
-    while (in != NULL && (m = getmntent(in)) != NULL) {
-        size_t len = strcmp(m->mnt_dir, "/") == 0 ? 0 : strlen(m->mnt_dir);
-
-        if (strncmp(path, m->mnt_dir, len) != 0 || (path[len] != '/' && path[len] != '\0') || len < best) {
-            continue;
-        }
-        best = len;
-        put_text(facts, "type", m->mnt_type);
-        put_text(facts, "from", m->mnt_fsname);
-        put_text(facts, "options", m->mnt_opts);
-        put_bool(facts, "network", netmount_is(m->mnt_type));
-        put_bool(facts, "own",
-                 is_served_by_this_host(m->mnt_opts) ||
-                     storage_is_served_here("", m->mnt_type, m->mnt_fsname));
-    }
-    if (in != NULL) {
-        (void)endmntent(in);
+    (void)mount_table_read(&table, MOUNTINFO);
+    m = mount_table_find_containing(&table, path);
+    if (m != NULL) {
+        put_text(facts, "type", m->type);
+        put_text(facts, "from", m->source);
+        put_text(facts, "options", m->options);
+        put_bool(facts, "network", netmount_is(m->type));
+        put_bool(facts, "own", is_served_by_this_host(m->options) || storage_is_served_here("", m->type, m->source));
     }
 }
 

@@ -106,7 +106,7 @@ static int check_mount_point_unused(const char *path, struct err *e)
     if (files_mkdirs(path, 0755, e) != RC_OK) {
         return RC_IO;
     }
-    if (mount_table_init(&s, 0, ocf_get("volume_dir")) != RC_OK) {
+    if (mount_table_read(&s, MOUNTINFO) != RC_OK) {
         return err_set(e, RC_IO, "cannot read its mount table");
     }
     mounts_resolve(path, real, sizeof real);

@@ -276,11 +276,11 @@ static int add_volume_element(xmlNode *list, const char *mount_point, const char
 {
     CLEANUP(mount_table_fini) struct mount_table s = {.n = 0};
     xmlNode *n = xmlNewChild(list, NULL, X("volume"), NULL);
-    const struct mount_table_entry *own;
+    const struct mount_entry *own;
     struct device_facts facts;
     int rc;
 
-    if (mount_table_init(&s, 0, ocf_get("volume_dir")) != RC_OK) {
+    if (mount_table_read(&s, MOUNTINFO) != RC_OK) {
         return err_set(e, RC_IO, "cannot read the mount table of this host");
     }
     own = mount_table_find_by_mount_point(&s, mount_point);

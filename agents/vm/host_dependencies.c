@@ -37,7 +37,7 @@
 
 struct dependency_check {
     struct host_dependencies *out;
-    struct mount_table mounts;
+    struct volume_mounts mounts;
     struct buf known, used; /* old and new checksum cache: lines "DEV INODE SIZE MTIME CTIME SUM" */
     int running;
     struct host_backing *backing;
@@ -483,7 +483,7 @@ int host_dependencies_check(const struct domain_needs *needs, const char *volume
                             struct host_dependencies *out, struct err *e)
 {
     struct dependency_check l = {.out = out, .running = qemu_pid, .backing = backing, .e = e};
-    int rc = mount_table_init(&l.mounts, 0, volume_dir);
+    int rc = volume_mounts_read(&l.mounts, volume_dir);
 
     memset(out, 0, sizeof *out);
     if (rc != RC_OK) {
@@ -499,6 +499,6 @@ int host_dependencies_check(const struct domain_needs *needs, const char *volume
     }
     buf_fini(&l.known);
     buf_fini(&l.used);
-    mount_table_fini(&l.mounts);
+    volume_mounts_fini(&l.mounts);
     return rc;
 }

@@ -42,14 +42,14 @@ struct marker {
 /* Returns whether the image is a file on a volume. */
 static bool get_common_name(const char *source, char name[PATH_MAX])
 {
-    CLEANUP(mount_table_fini) struct mount_table mounts = {.n = 0};
+    CLEANUP(volume_mounts_fini) struct volume_mounts mounts = {.table.n = 0};
     char real[PATH_MAX];
 
     if (disk_is_device_or_network(source) || realpath(source, real) == NULL) {
         (void)snprintf(name, PATH_MAX, "%s", source);
         return false;
     }
-    if (mount_table_init(&mounts, 0, volume_dir_or_default()) == 0 &&
+    if (volume_mounts_read(&mounts, volume_dir_or_default()) == 0 &&
         mount_table_map_path_to_volume(&mounts, real, name)) {
         return true;
     }

@@ -408,7 +408,7 @@ int vm_check_needs(void)
 
 /* The other host opens the disk by its name: that has to lead to the file that QEMU has open here, and to the
  * same one there. */
-static int check_open(const struct mount_table *mounts, int pid, const struct domain_disk *k)
+static int check_open(const struct volume_mounts *mounts, int pid, const struct domain_disk *k)
 {
     char real[PATH_MAX];
     struct stat st;
@@ -434,13 +434,13 @@ static int check_open(const struct mount_table *mounts, int pid, const struct do
 
 int vm_check_moves(const struct domain *live)
 {
-    CLEANUP(mount_table_fini) struct mount_table mounts = {.n = 0};
+    CLEANUP(volume_mounts_fini) struct volume_mounts mounts = {.table.n = 0};
     int pid = qemu_find(vm.uuid), rc = OCF_SUCCESS;
 
     if (*ocf_get("files") == '\0' || pid <= 0) {
         return OCF_SUCCESS;
     }
-    if (mount_table_init(&mounts, 0, ocf_get("volume_dir")) != RC_OK) {
+    if (volume_mounts_read(&mounts, ocf_get("volume_dir")) != RC_OK) {
         rc = ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot read the mount table of this host", vm.name);
     }
     for (size_t i = 0; i < live->n_disks && rc == OCF_SUCCESS; i++) {

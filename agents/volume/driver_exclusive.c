@@ -359,8 +359,8 @@ static bool try_unmount_bypassing_ocf_agent(const struct volume *v, const struct
 {
     const char *const args[] = {"umount", "--", v->path, NULL};
     CLEANUP(mount_table_fini) struct mount_table s = {.n = 0};
-    const struct mount_table_entry *own =
-        mount_table_init(&s, 0, v->path) == RC_OK ? mount_table_find_by_mount_point(&s, v->path) : NULL;
+    const struct mount_entry *own =
+        mount_table_read(&s, MOUNTINFO) == RC_OK ? mount_table_find_by_mount_point(&s, v->path) : NULL;
 
     return strcmp(last_agent->name, FILESYSTEM) == 0 && own != NULL &&
            mount_table_find_same_device(&s, own) == NULL && program_run(args, NULL) == RC_OK &&

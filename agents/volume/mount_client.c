@@ -5,6 +5,7 @@
 #include <sys/xattr.h>
 
 #include "common/cleanup.h"
+#include "common/mount_table.h"
 #include "volume/ceph_blocklist.h"
 #include "volume/ceph_tool.h"
 #include "volume/mounts.h"
@@ -128,28 +129,40 @@ static void identify_ceph_client(const struct mount_entry *m, const char *path, 
         ceph_has_keyring(c->access) || ceph_has_keyring("admin") ? OBSTACLE_NONE : OBSTACLE_NO_KEYRING;
 }
 
+/* Returns NULL for the root file system. */
+static const struct mount_entry *find_mount(struct mount_table *table, const char *path)
+{
+    const struct mount_entry *m;
+
+    (void)mount_table_read(table, MOUNTINFO);
+    m = mount_table_find_containing(table, path);
+    return m != NULL && strcmp(m->point, "/") != 0 ? m : NULL;
+}
+
 bool mount_is_cephfs(const char *path)
 {
-    struct mount_entry m;
+    CLEANUP(mount_table_fini) struct mount_table table = {.n = 0};
+    const struct mount_entry *m = find_mount(&table, path);
 
-    return mounts_find_entry(path, &m) && strcmp(m.type, "ceph") == 0;
+    return m != NULL && strcmp(m->type, "ceph") == 0;
 }
 
 bool mount_client_describe(const char *path, char out[STORAGE_CLIENT_SIZE])
 {
     struct storage_client other = {CLIENT_OTHER, OBSTACLE_PROTOCOL, 0, "-", "-", "-"}, c = other;
-    struct mount_entry m;
+    CLEANUP(mount_table_fini) struct mount_table table = {.n = 0};
+    const struct mount_entry *m = find_mount(&table, path);
 
-    if (!mounts_find_entry(path, &m)) {
+    if (m == NULL) {
         return false;
     }
-    if (strcmp(m.type, "nfs4") == 0 || strcmp(m.type, "nfs") == 0) {
-        identify_nfs_client(&m, path, &c);
-    } else if (strcmp(m.type, "ceph") == 0) {
-        identify_ceph_client(&m, path, &c);
-    } else if (strncmp(m.type, "fuse.ceph", strlen("fuse.ceph")) == 0) {
+    if (strcmp(m->type, "nfs4") == 0 || strcmp(m->type, "nfs") == 0) {
+        identify_nfs_client(m, path, &c);
+    } else if (strcmp(m->type, "ceph") == 0) {
+        identify_ceph_client(m, path, &c);
+    } else if (strncmp(m->type, "fuse.ceph", strlen("fuse.ceph")) == 0) {
         c.lease_s = CEPH_AUTOCLOSE_S;
-    } else if (strcmp(m.type, "cifs") != 0 && strcmp(m.type, "smb3") != 0) {
+    } else if (strcmp(m->type, "cifs") != 0 && strcmp(m->type, "smb3") != 0) {
         return false;
     }
     storage_client_format(&c, out);

@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <dirent.h>
 #include <fcntl.h>
+#include <libmount.h>
 #include <limits.h>
 #include <mntent.h>
 #include <stdio.h>
@@ -11,64 +12,11 @@
 #include <unistd.h>
 
 #include "base/program.h"
-#include "common/buf.h"
 #include "common/cleanup.h"
+#include "common/mount_table.h"
 #include "common/rc.h"
 
-#define MOUNTINFO_MAX (16u << 20)
-#define NAMED_MAX     8
-
-void mounts_unescape(char *s)
-{
-    char *to = s;
-
-    for (; *s; s++) {
-        if (s[0] == '\\' && s[1] >= '0' && s[1] <= '3' && s[2] >= '0' && s[2] <= '7' && s[3] >= '0' &&
-            s[3] <= '7') {
-            *to++ = (char)((s[1] - '0') << 6 | (s[2] - '0') << 3 | (s[3] - '0'));
-            s += 3;
-        } else {
-            *to++ = *s;
-        }
-    }
-    *to = '\0';
-}
-
-/* The fifth field of a line of mountinfo is the mount point. */
-static bool line_is(const char *line, size_t len, const char *path)
-{
-    const char *p = line, *end = line + len, *stop;
-    char point[PATH_MAX];
-
-    for (int field = 1; field < 5 && p; field++) {
-        p = memchr(p, ' ', (size_t)(end - p));
-        p = p ? p + 1 : NULL;
-    }
-    if (!p) {
-        return false;
-    }
-    stop = memchr(p, ' ', (size_t)(end - p));
-    if (!stop || (size_t)(stop - p) >= sizeof point) {
-        return false;
-    }
-    memcpy(point, p, (size_t)(stop - p));
-    point[stop - p] = '\0';
-    mounts_unescape(point);
-    return strcmp(point, path) == 0;
-}
-
-bool mounts_find(const char *mountinfo, const char *path)
-{
-    while (*mountinfo) {
-        size_t len = strcspn(mountinfo, "\n");
-
-        if (line_is(mountinfo, len, path)) {
-            return true;
-        }
-        mountinfo += len + (mountinfo[len] == '\n');
-    }
-    return false;
-}
+#define NAMED_MAX 8
 
 void mounts_resolve(const char *path, char *out, size_t size)
 {
@@ -83,34 +31,16 @@ void mounts_resolve(const char *path, char *out, size_t size)
     }
 }
 
-int mounts_read(const char *mountinfo, struct buf *out)
-{
-    AUTO_CLOSE int fd = open(mountinfo, O_RDONLY | O_CLOEXEC);
-    char chunk[8192];
-    ssize_t n = -1;
-
-    while (fd >= 0 && out->len < MOUNTINFO_MAX && (n = read(fd, chunk, sizeof chunk)) > 0) {
-        buf_raw(out, chunk, (size_t)n);
-    }
-    buf_u8(out, 0);
-    if (n != 0) {
-        return RC_IO;
-    }
-    return out->failed ? RC_NO_MEMORY : RC_OK;
-}
-
 int mounts_at(const char *path)
 {
-    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    CLEANUP(mount_table_fini) struct mount_table table = {.n = 0};
+    const struct mount_entry *m;
 
-    return mounts_read("/proc/self/mountinfo", &b) == RC_OK ? mounts_find((const char *)b.data, path) : RC_IO;
-}
-
-static bool below(const char *file, const char *path)
-{
-    size_t n = strlen(path);
-
-    return strncmp(file, path, n) == 0 && (file[n] == '/' || file[n] == '\0');
+    if (mount_table_read(&table, MOUNTINFO) != RC_OK) {
+        return RC_IO;
+    }
+    m = mount_table_find_containing(&table, path);
+    return m != NULL && strcmp(m->point, path) == 0;
 }
 
 static bool link_below(int dir, const char *name, const char *path)
@@ -119,7 +49,7 @@ static bool link_below(int dir, const char *name, const char *path)
     ssize_t n = readlinkat(dir, name, to, sizeof to - 1);
 
     to[n > 0 ? n : 0] = '\0';
-    return n > 0 && below(to, path);
+    return n > 0 && path_below_directory(to, path) != NULL;
 }
 
 static bool any_link_below(int dir, const char *folder, const char *path)
@@ -209,28 +139,7 @@ static size_t covers(const char *point, const char *path)
 {
     size_t n = strlen(point);
 
-    return n > 1 && strncmp(path, point, n) == 0 && (path[n] == '/' || path[n] == '\0') ? n : 0;
-}
-
-bool mounts_find_entry(const char *path, struct mount_entry *out)
-{
-    FILE *in = setmntent("/proc/self/mounts", "re");
-    const struct mntent *m;
-    size_t most = 0;
-
-    while (in != NULL && (m = getmntent(in)) != NULL) {
-        size_t n = covers(m->mnt_dir, path);
-
-        if (n > 0 && n >= most) { /* a later mount hides an earlier one */
-            most = n;
-            (void)snprintf(out->type, sizeof out->type, "%s", m->mnt_type);
-            (void)snprintf(out->options, sizeof out->options, "%s", m->mnt_opts);
-        }
-    }
-    if (in != NULL) {
-        (void)endmntent(in);
-    }
-    return most > 0;
+    return n > 1 && path_below_directory(path, point) != NULL ? n : 0;
 }
 
 static bool needs_network(const struct mntent *m)
@@ -244,6 +153,7 @@ static bool is_ours(const struct mntent *m)
            !hasmntopt(m, "x-systemd.automount");
 }
 
+/* libmount would skip a line that has a comment in place of its last two fields. */
 static bool find_fstab_entry(const char *fstab, const char *path, bool with_local, struct netmount *out)
 {
     FILE *in = setmntent(fstab, "re");
@@ -374,8 +284,9 @@ long netmount_lease(const char *path)
 
     while (in != NULL && fgets(line, sizeof line, in) != NULL) {
         if (sscanf(line, "device %*s mounted on %4095s with", at) == 1) {
-            mounts_unescape(at);
-            n = covers(at, path);
+            AUTO_FREE char *point = mnt_unmangle(at);
+
+            n = point != NULL ? covers(point, path) : 0;
             if (n > most) {
                 most = n;
                 lease = 0;

@@ -10,7 +10,6 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-#include "common/buf.h"
 #include "common/err.h"
 
 /*
@@ -19,19 +18,8 @@
  * too small.
  */
 void mounts_resolve(const char *path, char *out, size_t size);
-/* Appends the text of a mountinfo file and a NUL. RC_OK, RC_IO or RC_NO_MEMORY. */
-int mounts_read(const char *mountinfo, struct buf *out);
 /* Whether something is mounted at that very path, as mounts_resolve() writes it: 1, 0, or RC_IO. */
 int mounts_at(const char *path);
-/* The same for the text of a mountinfo file. */
-bool mounts_find(const char *mountinfo, const char *path);
-struct mount_entry {
-    char type[32], options[1024];
-};
-/* Finds the mount that contains path. Returns false for the root file system. */
-bool mounts_find_entry(const char *path, struct mount_entry *out);
-/* Undoes the kernel's escapes (\040 for a space) in place. */
-void mounts_unescape(char *s);
 /*
  * Names the processes that have a file, folder or mapping below path, as "NAME (PID), …"; how many there are.
  * They are those of this mount namespace's paths.

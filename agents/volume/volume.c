@@ -8,8 +8,6 @@
 
 #include "base/files.h"
 #include "base/ocf.h"
-#include "common/buf.h"
-#include "common/cleanup.h"
 #include "common/rc.h"
 #include "volume/mounts.h"
 
@@ -101,142 +99,56 @@ void volume_remove_empty_dirs(const char *path)
 
 /* ---- finding a file's volume through the mount table ---- */
 
-/* Terminates and unescapes the line's next field in place. Returns NULL after the last field. */
-static char *next_mountinfo_field(char **at)
+const struct mount_entry *mount_table_find_by_mount_point(const struct mount_table *s, const char *path)
 {
-    char *begin = *at, *end = begin != NULL ? strpbrk(begin, " \n") : NULL;
-
-    *at = end != NULL && *end == ' ' ? end + 1 : NULL;
-    if (end != NULL) {
-        *end = '\0';
-        mounts_unescape(begin);
-    }
-    return end != NULL ? begin : NULL;
-}
-
-/* Parses one mountinfo line: "36 35 98:0 /root /point options ... - type ..." */
-static bool parse_mountinfo_line(char *line, struct mount_table_entry *m)
-{
-    const char *id = next_mountinfo_field(&line), *parent = next_mountinfo_field(&line), *word;
-
-    m->dev = next_mountinfo_field(&line);
-    m->root = next_mountinfo_field(&line);
-    m->point = next_mountinfo_field(&line);
-    do { /* skip the optional fields, up to the "-" that ends them */
-        word = next_mountinfo_field(&line);
-    } while (word != NULL && strcmp(word, "-") != 0);
-    word = next_mountinfo_field(&line);
-    m->type = word != NULL ? word : "";
-    m->id = id != NULL ? (int)strtol(id, NULL, 10) : 0;
-    return parent != NULL && m->dev != NULL && m->root != NULL && m->point != NULL;
-}
-
-int mount_table_parse(struct mount_table *s, const char *mountinfo, const char *volume_dir)
-{
-    size_t lines = 1;
-
-    *s = (struct mount_table){.text = strdup(mountinfo)};
-    for (const char *p = mountinfo; *p; p++) {
-        lines += *p == '\n';
-    }
-    s->mount = calloc(lines, sizeof *s->mount);
-    if (s->text == NULL || s->mount == NULL) {
-        return RC_NO_MEMORY;
-    }
-    for (char *line = s->text, *next; *line; line = next) {
-        next = line + strcspn(line, "\n");
-        next += *next == '\n';
-        s->n += parse_mountinfo_line(line, &s->mount[s->n]);
-    }
-    if (realpath(volume_dir, s->volumes) == NULL) {
-        (void)snprintf(s->volumes, sizeof s->volumes, "%s", volume_dir);
-    }
-    return RC_OK;
-}
-
-int mount_table_init(struct mount_table *s, int pid, const char *volume_dir)
-{
-    CLEANUP(buf_fini) struct buf b = BUF_INIT;
-    char path[64];
-    int rc;
-
-    *s = (struct mount_table){.n = 0};
-    (void)snprintf(path, sizeof path, pid > 0 ? "/proc/%d/mountinfo" : "/proc/self/mountinfo", pid);
-    rc = mounts_read(path, &b);
-    return rc == RC_OK ? mount_table_parse(s, (const char *)b.data, volume_dir) : rc;
-}
-
-void mount_table_fini(struct mount_table *s)
-{
-    free(s->text);
-    free(s->mount);
-    *s = (struct mount_table){.n = 0};
-}
-
-const struct mount_table_entry *mount_table_find_by_mount_point(const struct mount_table *s, const char *path)
-{
+    const struct mount_entry *m;
     char real[PATH_MAX];
 
     mounts_resolve(path, real, sizeof real);
-    for (size_t i = s->n; i-- > 0;) {
-        if (strcmp(s->mount[i].point, real) == 0) {
+    m = mount_table_find_containing(s, real);
+    return m != NULL && strcmp(m->point, real) == 0 ? m : NULL;
+}
+
+const struct mount_entry *mount_table_find_same_device(const struct mount_table *s,
+                                                             const struct mount_entry *m)
+{
+    for (size_t i = 0; i < s->n; i++) {
+        if (s->mount[i].dev == m->dev && strcmp(s->mount[i].point, m->point) != 0) {
             return &s->mount[i];
         }
     }
     return NULL;
 }
 
-const struct mount_table_entry *mount_table_find_same_device(const struct mount_table *s,
-                                                             const struct mount_table_entry *m)
+int volume_mounts_read(struct volume_mounts *s, const char *volume_dir)
 {
-    for (size_t i = 0; i < s->n; i++) {
-        if (strcmp(s->mount[i].dev, m->dev) == 0 && strcmp(s->mount[i].point, m->point) != 0) {
-            return &s->mount[i];
-        }
+    if (realpath(volume_dir, s->volumes) == NULL) {
+        (void)snprintf(s->volumes, sizeof s->volumes, "%s", volume_dir);
     }
-    return NULL;
+    return mount_table_read(&s->table, MOUNTINFO);
 }
 
-/* Returns the part of `path` below `folder`: "" if both are equal, NULL if the path is outside. */
-static const char *path_relative_to_directory(const char *path, const char *folder)
+void volume_mounts_fini(struct volume_mounts *s)
 {
-    size_t n = strcmp(folder, "/") == 0 ? 0 : strlen(folder);
-
-    return strncmp(path, folder, n) == 0 && (path[n] == '/' || path[n] == '\0') ? path + n : NULL;
+    mount_table_fini(&s->table);
 }
 
-/* Returns the mount that contains a path: the one with the longest mount point, and among those the
- * topmost. */
-static const struct mount_table_entry *find_mount_containing_path(const struct mount_table *s,
-                                                                  const char *path)
-{
-    const struct mount_table_entry *found = NULL;
-
-    for (size_t i = 0; i < s->n; i++) {
-        if (path_relative_to_directory(path, s->mount[i].point) != NULL &&
-            (found == NULL || strlen(s->mount[i].point) >= strlen(found->point))) {
-            found = &s->mount[i];
-        }
-    }
-    return found;
-}
-
-bool mount_table_map_path_to_volume(const struct mount_table *s, const char *path,
+bool mount_table_map_path_to_volume(const struct volume_mounts *s, const char *path,
                                     char path_on_volume[PATH_MAX])
 {
-    const struct mount_table_entry *m = find_mount_containing_path(s, path);
+    const struct mount_entry *m = mount_table_find_containing(&s->table, path);
     char inner[PATH_MAX];
 
     if (m == NULL || snprintf(inner, sizeof inner, "%s%s", strcmp(m->root, "/") == 0 ? "" : m->root,
-                              path_relative_to_directory(path, m->point)) >= (int)sizeof inner) {
+                              path_below_directory(path, m->point)) >= (int)sizeof inner) {
         return false;
     }
-    for (size_t i = s->n; i-- > 0;) {
-        const struct mount_table_entry *v = &s->mount[i];
-        const char *name = path_relative_to_directory(v->point, s->volumes),
-                   *below = path_relative_to_directory(inner, v->root);
+    for (size_t i = s->table.n; i-- > 0;) {
+        const struct mount_entry *v = &s->table.mount[i];
+        const char *name = path_below_directory(v->point, s->volumes),
+                   *below = path_below_directory(inner, v->root);
 
-        if (name != NULL && name[0] == '/' && strchr(name + 1, '/') == NULL && strcmp(v->dev, m->dev) == 0 &&
+        if (name != NULL && name[0] == '/' && strchr(name + 1, '/') == NULL && v->dev == m->dev &&
             below != NULL) {
             return path_on_volume == NULL ||
                    snprintf(path_on_volume, PATH_MAX, "%s%s", v->point, below) < PATH_MAX;

@@ -7,6 +7,7 @@
 #include <stddef.h>
 
 #include "common/err.h"
+#include "common/mount_table.h"
 
 /* Space that a save or a copy must leave free, because a full volume pauses all VMs that write to it. */
 #define VOLUME_RESERVE (64ull << 20)
@@ -41,36 +42,26 @@ void volume_remove_empty_dirs(const char *path);
  * and its path within that file system.
  */
 
-/* The mounts of a process, as its mountinfo shows them. */
-struct mount_table {
-    char *text; /* owned */
-    struct mount_table_entry {
-        int id;
-        const char *dev, *root, *point; /* device ("8:1"), mounted subtree, mount point */
-        const char *type;               /* the file system type, such as "ext4", or "" if unknown */
-    } * mount;                          /* owned; in mount order */
-    size_t n;
+struct volume_mounts {
+    struct mount_table table;
     char volumes[PATH_MAX]; /* VOLUME_DIR, without symbolic links */
 };
 
-/* Reads /proc/PID/mountinfo; pid 0 means this process. Returns 0, RC_IO or RC_NO_MEMORY. Always call
- * mount_table_fini() afterwards. */
-int mount_table_init(struct mount_table *s, int pid, const char *volume_dir);
-/* Like mount_table_init(), but parses the given mountinfo text. */
-int mount_table_parse(struct mount_table *s, const char *mountinfo, const char *volume_dir);
-void mount_table_fini(struct mount_table *s);
+/* Returns RC_OK or RC_IO. Always call volume_mounts_fini() afterwards. */
+int volume_mounts_read(struct volume_mounts *s, const char *volume_dir);
+void volume_mounts_fini(struct volume_mounts *s);
 /* Returns the topmost mount at exactly this path, or NULL. */
-const struct mount_table_entry *mount_table_find_by_mount_point(const struct mount_table *s,
+const struct mount_entry *mount_table_find_by_mount_point(const struct mount_table *s,
                                                                 const char *path);
 /* Returns a mount of the same file system as `m` at another path, or NULL. */
-const struct mount_table_entry *mount_table_find_same_device(const struct mount_table *s,
-                                                             const struct mount_table_entry *m);
+const struct mount_entry *mount_table_find_same_device(const struct mount_table *s,
+                                                             const struct mount_entry *m);
 
 /*
  * Whether the file is on a volume. `path` must not contain symbolic links. `path_on_volume`, if not NULL,
  * receives the file's path below VOLUME_DIR/NAME.
  */
-bool mount_table_map_path_to_volume(const struct mount_table *s, const char *path,
+bool mount_table_map_path_to_volume(const struct volume_mounts *s, const char *path,
                                     char path_on_volume[PATH_MAX]);
 
 #endif

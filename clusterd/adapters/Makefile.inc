@@ -43,6 +43,7 @@ libadapters_a_SOURCES = \
 	clusterd/adapters/watchdog.c clusterd/adapters/watchdog.h \
 	clusterd/adapters/witness_disk.c clusterd/adapters/witness_disk.h \
 	clusterd/common/carrier.c clusterd/common/carrier.h \
+	clusterd/common/mount_table.c \
 	clusterd/common/route.c clusterd/common/route.h \
 	clusterd/common/netlink.c clusterd/common/netlink.h
 libadapters_a_CFLAGS = $(AM_CFLAGS) $(GLIB_CFLAGS) $(QB_CFLAGS) $(SQLITE_CFLAGS) \

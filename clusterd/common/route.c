@@ -1,12 +1,10 @@
 #include "common/route.h"
 
-#include <mntent.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "common/cleanup.h"
 #include "common/netlink.h"
-
-#define MOUNT_LINE_SIZE 8192
 
 struct carrier_ports route_to_address(const char *address)
 {
@@ -20,10 +18,10 @@ struct carrier_ports route_to_address(const char *address)
 
 /* NFS and SMB have the option addr=ADDRESS. CephFS has mon_addr=ADDRESS:PORT/..., or like GlusterFS a source
  * that begins with ADDRESS: or [ADDRESS]:. Of several servers, the first stands for all. */
-static void find_server(const struct mntent *m, char out[SUBNET_ADDRESS])
+static void find_server(const struct mount_entry *m, char out[SUBNET_ADDRESS])
 {
-    const char *option = strstr(m->mnt_opts, ",addr="), *monitors = strstr(m->mnt_opts, ",mon_addr=");
-    const char *text = monitors != NULL ? strchr(monitors, '=') + 1 : m->mnt_fsname, *ends = ":,/";
+    const char *option = strstr(m->options, ",addr="), *monitors = strstr(m->options, ",mon_addr=");
+    const char *text = monitors != NULL ? strchr(monitors, '=') + 1 : m->source, *ends = ":,/";
 
     if (option != NULL) {
         text = strchr(option, '=') + 1;
@@ -37,23 +35,16 @@ static void find_server(const struct mntent *m, char out[SUBNET_ADDRESS])
 
 struct carrier_ports route_to_storage(const char *mounts, const char *path)
 {
-    char line[MOUNT_LINE_SIZE], server[SUBNET_ADDRESS] = "";
-    FILE *in = setmntent(mounts, "re");
-    size_t longest = 0;
-    struct mntent m;
+    CLEANUP(mount_table_fini) struct mount_table table = {.n = 0};
+    const struct mount_entry *m;
+    char server[SUBNET_ADDRESS];
 
-    if (in == NULL) {
+    (void)mount_table_read(&table, mounts);
+    m = mount_table_find_containing(&table, path);
+    if (m == NULL) {
         return (struct carrier_ports){0};
     }
-    while (getmntent_r(in, &m, line, sizeof line) != NULL) {
-        size_t len = strlen(m.mnt_dir);
-
-        if (len >= longest && strncmp(path, m.mnt_dir, len) == 0 && (path[len] == '/' || path[len] == '\0')) {
-            longest = len;
-            find_server(&m, server);
-        }
-    }
-    (void)endmntent(in);
+    find_server(m, server);
     return route_to_address(server);
 }
 

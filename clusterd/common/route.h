@@ -8,14 +8,13 @@
 #define CLUSTERD_COMMON_ROUTE_H
 
 #include "common/carrier.h"
+#include "common/mount_table.h"
 #include "common/wiring.h"
-
-#define ROUTE_MOUNTS "/proc/self/mounts"
 
 /* Takes a numeric address. For one of this host's own addresses, returns the ports of its interface. */
 struct carrier_ports route_to_address(const char *address);
 /* Returns the ports that lead to the server of the file system that contains `path`. They are unknown for a
- * block device, and if the mount shows no server address. `mounts` is ROUTE_MOUNTS, except in tests. */
+ * block device, and if the mount shows no server address. `mounts` is MOUNTINFO, except in tests. */
 struct carrier_ports route_to_storage(const char *mounts, const char *path);
 enum route_sharing route_compare(const struct carrier_ports *a, const struct carrier_ports *b);
 

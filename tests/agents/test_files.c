@@ -18,6 +18,7 @@
 #include "agents/volume/disk_id.h"
 #include "agents/volume/mounts.h"
 #include "agents/disk/state.h"
+#include "common/mount_table.h"
 #include "common/rc.h"
 #include "tests/agents/folder.h"
 
@@ -293,16 +294,27 @@ static void mount_points_and_the_processes_that_use_them_are_found(void **unused
 {
     static const char info[] = "22 1 254:0 / / rw - ext4 /dev/vda rw\n"
                                "30 22 7:0 / /srv/a\\040b rw - ext4 /dev/loop0 rw\n"
-                               "31 22 7:0 /x /srv/vol1 rw - ext4 /dev/loop0 rw\n";
+                               "31 22 7:0 /x /srv/vol1 rw - ext4 /dev/loop0 rw\n"
+                               "32 31 0:9 / /srv/vol1 ro shared:1 - tmpfs  rw,size=4k\n"
+                               "33 22 0:8 / /srv/none rw - tmpfs none rw\n"
+                               "1 2 3\n";
+    struct mount_table t;
     char who[256];
 
     (void)unused;
-    assert_true(mounts_find(info, "/srv/a b"));
-    assert_true(mounts_find(info, "/srv/vol1"));
-    assert_false(mounts_find(info, "/srv/vol"));
-    assert_false(mounts_find(info, "/x"));
-    assert_false(mounts_find("", "/"));
-    assert_false(mounts_find("1 2 3", "/"));
+    put("mountinfo", info);
+    assert_int_equal(mount_table_read(&t, in_dir("mountinfo")), RC_OK);
+    assert_int_equal(t.n, 5);
+    assert_string_equal(mount_table_find_containing(&t, "/srv/a b/c")->point, "/srv/a b");
+    assert_string_equal(mount_table_find_containing(&t, "/srv/vol1")->options, "ro,size=4k");
+    assert_string_equal(mount_table_find_containing(&t, "/srv/vol1")->source, "");
+    assert_string_equal(mount_table_find_containing(&t, "/srv/none")->source, "none");
+    assert_string_equal(mount_table_find_containing(&t, "/srv/vol10")->point, "/");
+    assert_string_equal(mount_table_find_containing(&t, "/x")->point, "/");
+    mount_table_fini(&t);
+    assert_int_equal(mount_table_read(&t, "/nonexistent"), RC_IO);
+    assert_null(mount_table_find_containing(&t, "/"));
+    mount_table_fini(&t);
     assert_int_equal(mounts_at("/"), 1);
     assert_int_equal(mounts_at(dir), 0);
     assert_int_equal(chdir(dir), 0);
@@ -319,7 +331,7 @@ static void the_agent_retries_a_mount_only_if_fstab_lists_it_as_a_network_mount(
                                "nas:/c /mnt/two\\040words glusterfs defaults,_netdev 0 0\n"
                                "/dev/sdb /srv ext4 defaults 0 0\n"
                                "/dev/sdc /san/ xfs _netdev 0 0\n"
-                               "nas:/d /by/hand nfs noauto 0 0\n";
+                               "nas:/d /by/hand nfs noauto # a comment\n";
     const char *fstab = in_dir("fstab");
     FILE *out = fopen(fstab, "w");
     struct netmount m;

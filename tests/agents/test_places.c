@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/files.h"
 #include "common/rc.h"
 #include "agents/disk/image.h"
 #include "agents/vm/host_dependencies.h"
@@ -285,10 +286,13 @@ static void a_file_is_recognized_as_on_a_shared_volume_even_via_another_mount_po
                                  "3 1 0:9 /export/images /v/images rw - nfs server:/export rw\n"
                                  "4 3 8:2 / /v/images/cache rw - ext4 /dev/sdb rw\n";
     char place[PATH_MAX];
-    struct mount_table s;
+    struct volume_mounts s = {.volumes = "/v"};
 
     (void)unused;
-    assert_int_equal(mount_table_parse(&s, mounts, "/v"), RC_OK);
+    (void)snprintf(place, sizeof place, "%s/mountinfo", host);
+    assert_int_equal(files_replace(place, mounts, strlen(mounts), 0600, NULL), RC_OK);
+    assert_int_equal(mount_table_read(&s.table, place), RC_OK);
+    assert_int_equal(unlink(place), 0);
     assert_true(mount_table_map_path_to_volume(&s, "/v/images/a", place));
     assert_true(
         mount_table_map_path_to_volume(&s, "/srv/nfs vol1/images/a/b", place)); /* by the volume's source */
@@ -298,7 +302,7 @@ static void a_file_is_recognized_as_on_a_shared_volume_even_via_another_mount_po
                                                 NULL)); /* a host's own disk lies over that folder */
     assert_false(mount_table_map_path_to_volume(&s, "/v/other/a", NULL));
     assert_false(mount_table_map_path_to_volume(&s, "/etc/passwd", NULL));
-    mount_table_fini(&s);
+    volume_mounts_fini(&s);
 }
 
 #define QEMU_ARGS(option, value)                                                                             \

@@ -39,7 +39,7 @@ static enum route_sharing compare_links(const struct carrier_ports *link, unsign
 
 struct wiring addresses_find_wiring(void *ctx, const char *link_addresses, const char *witness_path)
 {
-    struct carrier_ports link[LINKS_MAX], witness = route_to_storage(ROUTE_MOUNTS, witness_path);
+    struct carrier_ports link[LINKS_MAX], witness = route_to_storage(MOUNTINFO, witness_path);
     unsigned n = find_working_links(link_addresses, link);
     struct wiring w = {.links = compare_links(link, n), .witness = n > 0 ? ROUTE_SEPARATE : ROUTE_UNKNOWN};
 
