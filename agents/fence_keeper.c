@@ -26,6 +26,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/file_io.h"
+
 #define NOT_STARTED 127 /* the shell's "command not found" status */
 
 static void print_errno(const char *what, const char *path)
@@ -69,25 +71,11 @@ static ssize_t read_agent_parameters_from_stdin(char input[PIPE_BUF])
     return len > 0 && input[len - 1] == '\0' ? (ssize_t)len - 1 : -1;
 }
 
-static bool write_all(int fd, const char *data, size_t len)
-{
-    while (len > 0) {
-        ssize_t n = write(fd, data, len);
-
-        if (n < 0 && errno != EINTR) {
-            return false;
-        }
-        data += n > 0 ? n : 0;
-        len -= n > 0 ? (size_t)n : 0;
-    }
-    return true;
-}
-
 static pid_t restart_agent_with_parameters(const char *path, const char *input, size_t len)
 {
     int file = memfd_create("fence-input", MFD_CLOEXEC);
 
-    if (file < 0 || !write_all(file, input, len) || lseek(file, 0, SEEK_SET) < 0) {
+    if (file < 0 || !file_write_all(file, input, len) || lseek(file, 0, SEEK_SET) < 0) {
         print_errno("cannot create the input file for", path);
         return -1;
     }
@@ -132,7 +120,7 @@ int main(int argc, char **argv)
     }
     if (agent < 0 || waitpid(agent, NULL, WNOHANG) != 0) {
         agent = restart_agent_with_parameters(argv[1], input, (size_t)len);
-    } else if (write_all(way[1], input, (size_t)len)) {
+    } else if (file_write_all(way[1], input, (size_t)len)) {
         (void)shutdown(way[1], SHUT_WR);
     } else {
         (void)kill(agent, SIGKILL); /* the write failed; it must not act on partial input */

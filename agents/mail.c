@@ -8,6 +8,7 @@
  * The environment variable `sendmail` selects another sendmail-compatible program, such as msmtp.
  */
 #include <errno.h>
+#include <glib.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -39,20 +40,6 @@ static char *find_sendmail(void)
     return NULL;
 }
 
-static void write_base64(FILE *f, const unsigned char *in, size_t len)
-{
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-    for (size_t i = 0; i < len; i += 3) {
-        unsigned left = (unsigned)(len - i), bits = (unsigned)in[i] << 16;
-
-        bits |= left > 1 ? (unsigned)in[i + 1] << 8 : 0;
-        bits |= left > 2 ? in[i + 2] : 0;
-        (void)fprintf(f, "%c%c%c%c", digits[bits >> 18], digits[bits >> 12 & 63],
-                      left > 1 ? digits[bits >> 6 & 63] : '=', left > 2 ? digits[bits & 63] : '=');
-    }
-}
-
 /* Writes text as RFC 2047 encoded words. No word may split a UTF-8 character. */
 static void write_rfc2047_encoded_text(FILE *f, const char *text)
 {
@@ -60,15 +47,15 @@ static void write_rfc2047_encoded_text(FILE *f, const char *text)
 
     while (left > 0) {
         size_t len = left < WORD_BYTES ? left : WORD_BYTES;
+        g_autofree char *word = NULL;
 
         while (len < left && len > 1 && ((unsigned char)text[len] & 0xC0) == 0x80) {
             len--;
         }
-        (void)fputs("=?UTF-8?B?", f);
-        write_base64(f, (const unsigned char *)text, len);
+        word = g_base64_encode((const unsigned char *)text, len);
         text += len;
         left -= len;
-        (void)fputs(left > 0 ? "?=\n " : "?=", f);
+        (void)fprintf(f, "=?UTF-8?B?%s?=%s", word, left > 0 ? "\n " : "");
     }
 }
 

@@ -13,6 +13,8 @@
 #include <unistd.h>
 
 #include "base/ocf.h"
+#include "common/clock.h"
+#include "common/file_io.h"
 #include "common/units.h"
 
 #define ASK_MAX (4u << 20)
@@ -140,19 +142,6 @@ static bool spawn(struct bounded_child *c, int (*fn)(void), enum bounded_late la
     return true;
 }
 
-static void pass_on(int to, const char *data, size_t len)
-{
-    while (len) {
-        ssize_t n = write(to, data, len);
-
-        if (n < 0 && errno != EINTR) {
-            return;
-        }
-        data += n > 0 ? n : 0;
-        len -= n > 0 ? (size_t)n : 0;
-    }
-}
-
 /* Takes what is there: into b, or on to our own stream when b is NULL. Closes *fd (and sets it to -1) at its
  * end. True: there was something. */
 static bool take(int *fd, int to, struct buf *b)
@@ -164,7 +153,7 @@ static bool take(int *fd, int to, struct buf *b)
     while (*fd >= 0 && (n = read(*fd, chunk, sizeof chunk)) > 0) {
         heard = true;
         if (!b) {
-            pass_on(to, chunk, (size_t)n);
+            (void)file_write_all(to, chunk, (size_t)n);
         } else if (b->len < ASK_MAX) {
             buf_raw(b, chunk, (size_t)n);
         }
@@ -176,21 +165,21 @@ static bool take(int *fd, int to, struct buf *b)
     return heard;
 }
 
-/* Hears the child until `until` (ocf_now_ms). True when it has ended; its status is then in *status. */
+/* Hears the child until `until` (monotonic_ms). True when it has ended; its status is then in *status. */
 static bool hear(struct bounded_child *c, long until, struct buf *b, int *status)
 {
     bool ended = false;
 
     while (!ended && !called_off) {
         struct pollfd p[3] = {{c->pidfd, POLLIN, 0}, {c->out, POLLIN, 0}, {c->err, POLLIN, 0}};
-        long left = until - ocf_now_ms();
+        long left = until - monotonic_ms();
 
         if (poll(p, 3, left > 0 ? (int)left : 0) == 0 && left <= 0) {
             return false;
         }
         ended = waitpid(c->pid, status, WNOHANG) == c->pid;
         if (take(&c->out, STDOUT_FILENO, b) && silence_ms > 0 && b == NULL) {
-            until = ocf_now_ms() + silence_ms;
+            until = monotonic_ms() + silence_ms;
         }
         (void)take(&c->err, STDERR_FILENO, NULL);
     }
@@ -235,7 +224,7 @@ static int give_up(struct bounded_child *c, enum bounded_late late, const char *
                          ocf_action(), hangs, duration_text(ms).text, (int)c->pid, hangs);
     }
     (void)kill(c->pid, SIGKILL);
-    (void)hear(c, ocf_now_ms() + KILL_MS, NULL,
+    (void)hear(c, monotonic_ms() + KILL_MS, NULL,
                &status); /* one that hangs in the kernel outlives even this */
     return ocf_fail(OCF_ERR_GENERIC, "%s: %s did not respond within %s; check %s", ocf_action(), hangs,
                     duration_text(ms).text, hangs);
@@ -243,7 +232,7 @@ static int give_up(struct bounded_child *c, enum bounded_late late, const char *
 
 int bounded_run(int (*fn)(void), enum bounded_late late, const char *hangs, const struct bounded_last *last)
 {
-    long until = ocf_now_ms() + (silence_ms > 0 ? silence_ms : ocf_left_ms());
+    long until = monotonic_ms() + (silence_ms > 0 ? silence_ms : ocf_left_ms());
     struct bounded_child c;
     bool ended;
     int status = 0, said = OCF_SUCCESS, rc;
@@ -276,7 +265,7 @@ int bounded_run(int (*fn)(void), enum bounded_late late, const char *hangs, cons
 
 bool bounded_begin(struct bounded_child *c, int (*fn)(void), long ms)
 {
-    c->until = ocf_now_ms() + ms;
+    c->until = monotonic_ms() + ms;
     return spawn(c, fn, BOUNDED_KILL);
 }
 
@@ -287,7 +276,7 @@ int bounded_end(struct bounded_child *c, struct buf *out)
 
     if (!ended) {
         (void)kill(c->pid, SIGKILL);
-        (void)hear(c, ocf_now_ms() + KILL_MS, out, &status);
+        (void)hear(c, monotonic_ms() + KILL_MS, out, &status);
     }
     release(c);
     return ended && !out->failed && WIFEXITED(status) ? WEXITSTATUS(status) : -1;

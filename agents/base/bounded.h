@@ -63,7 +63,7 @@ struct bounded_child {
     pid_t pid;
     int pidfd;
     int out, err; /* ends to read from, non-blocking */
-    long until;   /* ocf_now_ms() */
+    long until;   /* monotonic_ms() */
 };
 
 /* bounded_ask() in two steps, so that several children work at the same time: what they write before

@@ -11,6 +11,7 @@
 #include "base/files.h"
 #include "base/ocf.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/json_access.h"
 #include "common/rc.h"
 #include "common/units.h"
@@ -64,11 +65,11 @@ static int send_cancel_to_jobs(const struct qmp *q, struct err *e)
 
 int captures_cancel_jobs(const struct qmp *q, struct err *e)
 {
-    long until = ocf_now_ms() + JOB_MS;
+    long until = monotonic_ms() + JOB_MS;
     int left;
 
     while ((left = send_cancel_to_jobs(q, e)) > 0) {
-        if (ocf_now_ms() > until) {
+        if (monotonic_ms() > until) {
             return err_set(e, RC_TIMED_OUT,
                            "timed out waiting for QEMU to stop its backup job; a disk may be hanging");
         }
@@ -112,11 +113,11 @@ static int remove_killed_capture(virDomainPtr dom, const char *uuid, struct err 
 /* Returns the descriptor of the capture lock, or an error code. */
 static int await_end_of_capture(const char *uuid, long wait_ms, struct err *e)
 {
-    long began = ocf_now_ms();
+    long began = monotonic_ms();
     int fd;
 
     while ((fd = lock_take(CAPTURE_LOCKS, uuid, LOCK_STEP_MS, e)) == RC_BUSY) {
-        long waited = ocf_now_ms() - began;
+        long waited = monotonic_ms() - began;
 
         if (waited >= wait_ms || bounded_cancelled()) {
             (void)err_set(e, RC_BUSY, "a backup, clone or replication is still reading the disks after %s",

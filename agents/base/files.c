@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <glib.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +16,8 @@
 
 #include "base/ocf.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/file_io.h"
 #include "common/net_disk.h"
 #include "common/rc.h"
 #include "common/units.h"
@@ -48,31 +51,20 @@ int files_mkdirs(const char *path, mode_t mode, struct err *e)
     return RC_OK;
 }
 
-/* The folder that it is in. */
-static void folder_of(const char *path, char dir[PATH_MAX])
-{
-    const char *slash = strrchr(path, '/');
-
-    (void)snprintf(dir, PATH_MAX, "%.*s", slash == NULL || slash == path ? 1 : (int)(slash - path),
-                   slash == NULL ? "." : path);
-}
-
 void files_look_anew(const char *path)
 {
-    char dir[PATH_MAX];
+    g_autofree char *dir = g_path_get_dirname(path);
     struct statx st;
 
-    folder_of(path, dir);
     (void)statx(AT_FDCWD, dir, AT_STATX_FORCE_SYNC, STATX_BASIC_STATS, &st);
 }
 
 int files_open_shared(const char *path, int flags, mode_t mode)
 {
-    char dir[PATH_MAX];
+    g_autofree char *dir = g_path_get_dirname(path);
     struct statfs fs;
     int fd;
 
-    folder_of(path, dir);
     if ((flags & O_DIRECT) != 0 || statfs(dir, &fs) < 0 || fs.f_type != NFS_SUPER_MAGIC) {
         return open(path, flags, mode);
     }
@@ -93,28 +85,6 @@ int files_open(const char *path, int flags)
         fd = files_open_shared(path, flags, 0);
     }
     return fd;
-}
-
-static int read_fd(int fd, size_t size, struct buf *out)
-{
-    char chunk[16384];
-    ssize_t n;
-
-    while (out->len <= size && (n = read(fd, chunk, sizeof chunk)) != 0) {
-        if (n < 0 && errno != EINTR) {
-            return -1;
-        }
-        if (n > 0) {
-            buf_raw(out, chunk, (size_t)n);
-        }
-    }
-    buf_u8(out, 0);
-    if (out->failed) {
-        errno = ENOMEM;
-        return -1;
-    }
-    out->len--;
-    return 0;
 }
 
 int files_read(const char *path, size_t max, struct buf *out, struct err *e)
@@ -138,7 +108,7 @@ int files_read(const char *path, size_t max, struct buf *out, struct err *e)
         return err_set(e, RC_BAD_INPUT, "'%s' is too large (%lld bytes; the limit is %s)", path,
                        (long long)st.st_size, size_text(max).text);
     }
-    if (read_fd(fd, max, out) < 0) {
+    if (!file_read_bounded(fd, max, out)) {
         return err_set(e, RC_IO, "cannot read '%s': %s", path, strerror(errno));
     }
     if (out->len > max) {
@@ -148,22 +118,22 @@ int files_read(const char *path, size_t max, struct buf *out, struct err *e)
     return RC_OK;
 }
 
-int files_write_all(int fd, const void *bytes, size_t len)
+size_t read_start_of_file(const char *directory, const char *name, char *out, size_t size)
 {
-    const char *data = bytes;
+    g_autofree char *path = g_strconcat(directory, directory[0] != '\0' ? "/" : "", name, NULL);
+    AUTO_FCLOSE FILE *f = fopen(path, "re");
+    size_t len = f != NULL ? fread(out, 1, size - 1, f) : 0;
 
-    while (len) {
-        ssize_t n = write(fd, data, len);
+    out[len] = '\0';
+    return len;
+}
 
-        if (n < 0 && errno != EINTR) {
-            return -1;
-        }
-        if (n > 0) {
-            data += n;
-            len -= (size_t)n;
-        }
-    }
-    return 0;
+bool read_first_line_of_file(const char *path, char *out, size_t size)
+{
+    size_t len = read_start_of_file("", path, out, size);
+
+    out[strcspn(out, "\n")] = '\0';
+    return len > 0;
 }
 
 void files_remove_directory(const char *path)
@@ -179,10 +149,9 @@ void files_remove_directory(const char *path)
 
 int files_sync_folder(const char *path, struct err *e)
 {
-    char dir[PATH_MAX];
+    g_autofree char *dir = g_path_get_dirname(path);
     AUTO_CLOSE int fd = -1;
 
-    folder_of(path, dir);
     fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0 || fsync(fd) < 0) {
         return err_set(e, RC_IO, "cannot sync directory '%s': %s", dir, strerror(errno));
@@ -209,7 +178,7 @@ int files_replace(const char *path, const void *data, size_t len, mode_t mode, s
     if (fd < 0) {
         return err_set(e, RC_IO, "cannot create '%s': %s", tmp, strerror(errno));
     }
-    if (files_write_all(fd, data, len) < 0 || fsync(fd) < 0) {
+    if (!file_write_all(fd, data, len) || fsync(fd) < 0) {
         rc = err_set(e, RC_IO, "cannot write '%s': %s", tmp, strerror(errno));
     }
     if (close(fd) < 0 && rc == RC_OK) {
@@ -267,7 +236,7 @@ static void holder(int fd, char *out, size_t size)
 
 static int wait_for(int fd, const char *path, long wait_ms, struct err *e)
 {
-    long until = ocf_now_ms() + wait_ms;
+    long until = monotonic_ms() + wait_ms;
     struct flock l = whole(F_WRLCK);
     char who[128];
 
@@ -275,7 +244,7 @@ static int wait_for(int fd, const char *path, long wait_ms, struct err *e)
         if (errno != EAGAIN && errno != EACCES && errno != EINTR) {
             return err_set(e, RC_IO, "cannot lock '%s': %s", path, strerror(errno));
         }
-        if (ocf_now_ms() >= until) {
+        if (monotonic_ms() >= until) {
             holder(fd, who, sizeof who);
             (void)err_set(e, RC_BUSY, "another agent action is in progress: lock file '%s' is held by %s%s",
                           path, *who ? "process " : "an unknown process", who);

@@ -34,14 +34,17 @@ int files_open(const char *path, int flags);
  * len. RC_NOT_FOUND, RC_DENIED, RC_BAD_INPUT (too large, not a regular file) or RC_IO.
  */
 int files_read(const char *path, size_t max, struct buf *out, struct err *e);
+/* For small local files, as in /proc and /sys. Reads what fits, adds a NUL, and returns the length, which is
+ * 0 after an error. `directory` may be "". */
+size_t read_start_of_file(const char *directory, const char *name, char *out, size_t size);
+/* The same up to the first newline. Returns false if the file is empty or cannot be read. */
+bool read_first_line_of_file(const char *path, char *out, size_t size);
 /*
  * Replaces a file: PATH.tmp, fsync, rename, fsync of the folder. On error nothing is left. One writer at a
  * time (the callers hold a lock); the temporary name is fixed so that a writer that was killed leaves at most
  * one behind.
  */
 int files_replace(const char *path, const void *data, size_t len, mode_t mode, struct err *e);
-/* Returns 0, or -1 with errno. */
-int files_write_all(int fd, const void *bytes, size_t len);
 /* Copies a file of at most max bytes, with its times, by files_replace(). */
 int files_copy(const char *from, const char *to, size_t max, struct err *e);
 /* Removes a directory and the files in it, if it has no subdirectory. */

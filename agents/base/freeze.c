@@ -13,6 +13,7 @@
 #include "base/qemu.h"
 #include "base/virt.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/rc.h"
 
 #define LOCKS        "/run/clusterd/freezes"
@@ -70,9 +71,9 @@ static bool thaw_guest(const char *uuid)
 
 static void retry_thawing_guest(const char *uuid)
 {
-    long until = ocf_now_ms() + THAW_MS, pause_ms = 500;
+    long until = monotonic_ms() + THAW_MS, pause_ms = 500;
 
-    while (!thaw_guest(uuid) && qemu_find(uuid) != 0 && ocf_now_ms() < until) {
+    while (!thaw_guest(uuid) && qemu_find(uuid) != 0 && monotonic_ms() < until) {
         ocf_sleep_ms(pause_ms);
         pause_ms = pause_ms * 2 < PAUSE_MAX_MS ? pause_ms * 2 : PAUSE_MAX_MS;
     }
@@ -160,7 +161,7 @@ static void await_outcome(struct freeze *f, int result_fd)
                        FREEZE_MS / 1000);
     } else if (read(result_fd, &o, sizeof o) == sizeof o) {
         f->held = o.held;
-        f->held_since_ms = ocf_now_ms();
+        f->held_since_ms = monotonic_ms();
         memcpy(f->failure, o.failure, sizeof f->failure);
     }
 }
@@ -200,7 +201,7 @@ void freeze_or_thaw_guest(void *ctx, bool should_freeze)
         (void)snprintf(f->failure, sizeof f->failure, "cannot run the process that freezes the guest");
         start_guest_freeze_process(f);
     } else if (f->pid > 0) {
-        if (f->held && ocf_now_ms() - f->held_since_ms >= HOLD_MS) {
+        if (f->held && monotonic_ms() - f->held_since_ms >= HOLD_MS) {
             f->held = false;
             (void)snprintf(f->failure, sizeof f->failure,
                            "the guest was thawed after %d s, before QEMU had "

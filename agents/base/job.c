@@ -8,6 +8,7 @@
 #include "base/bounded.h"
 #include "base/ocf.h"
 #include "base/virt.h"
+#include "common/clock.h"
 
 #define LOOK_MS 100
 #define SAY_MS  500
@@ -112,7 +113,7 @@ static void count(virTypedParameterPtr params, int n, struct progress *p, unsign
     *remaining += left;
     if (gone + processed > p->gone) {
         p->gone = gone + processed;
-        p->moved_ms = ocf_now_ms();
+        p->moved_ms = monotonic_ms();
     }
 }
 
@@ -123,21 +124,21 @@ static void say_progress(virDomainPtr dom, const struct job_watch *w, struct pro
     int n = 0;
     double fraction;
 
-    if (ocf_now_ms() - p->said_ms < SAY_MS || driver_of(w)->get_statistics(dom, &params, &n) < 0) {
+    if (monotonic_ms() - p->said_ms < SAY_MS || driver_of(w)->get_statistics(dom, &params, &n) < 0) {
         return;
     }
     count(params, n, p, &total, &remaining);
     pace_read(&p->pace, params, n);
     p->stands = w->gets_on != NULL && !w->gets_on(w->arg, &p->pace);
     virTypedParamsFree(params, n);
-    if (p->gone == 0 && w->preparing != NULL && ocf_now_ms() - p->moved_ms > PREPARING_CHECK_MS &&
+    if (p->gone == 0 && w->preparing != NULL && monotonic_ms() - p->moved_ms > PREPARING_CHECK_MS &&
         w->preparing(w->arg)) {
-        p->moved_ms = ocf_now_ms();
+        p->moved_ms = monotonic_ms();
     }
     if (!total) {
         return;
     }
-    p->said_ms = ocf_now_ms();
+    p->said_ms = monotonic_ms();
     p->remaining = (long long)remaining;
     fraction = 1.0 - (double)remaining / (double)total;
     p->fraction = fraction > p->fraction ? fraction : p->fraction;
@@ -179,8 +180,8 @@ static enum job_end must_end(const struct job_watch *w, const struct progress *p
     if (w->lost != NULL && w->lost(w->arg)) {
         return JOB_FAILED;
     }
-    return p->stands || (w->until != 0 && ocf_now_ms() >= w->until) ||
-                   (w->stalled_ms != 0 && ocf_now_ms() - p->moved_ms > w->stalled_ms)
+    return p->stands || (w->until != 0 && monotonic_ms() >= w->until) ||
+                   (w->stalled_ms != 0 && monotonic_ms() - p->moved_ms > w->stalled_ms)
                ? JOB_TIMED_OUT
                : JOB_DONE;
 }
@@ -188,8 +189,10 @@ static enum job_end must_end(const struct job_watch *w, const struct progress *p
 enum job_end job_run_watched(virDomainPtr dom, int (*call)(void *), void *arg, const struct job_watch *w,
                              long long *remaining)
 {
-    struct progress p = {
-        .said_ms = ocf_now_ms() - SAY_MS / 2, .moved_ms = ocf_now_ms(), .later = w->later, .remaining = -1};
+    struct progress p = {.said_ms = monotonic_ms() - SAY_MS / 2,
+                         .moved_ms = monotonic_ms(),
+                         .later = w->later,
+                         .remaining = -1};
     enum job_end why = JOB_DONE;
     long free_at = 0;
     pthread_t thread;
@@ -204,16 +207,16 @@ enum job_end job_run_watched(virDomainPtr dom, int (*call)(void *), void *arg, c
     while (!ended_soon(&j)) {
         if (why == JOB_DONE) {
             why = must_end(w, &p);
-            free_at = ocf_now_ms() + (why == JOB_FAILED ? 0 : FREE_MS);
+            free_at = monotonic_ms() + (why == JOB_FAILED ? 0 : FREE_MS);
         }
         if (why == JOB_DONE) {
             say_progress(dom, w, &p);
             continue;
         }
         /* First: an abort makes QEMU flush over the dead link, and it answers no command while it waits. */
-        if (w->free != NULL && ocf_now_ms() >= free_at) {
+        if (w->free != NULL && monotonic_ms() >= free_at) {
             w->free(w->arg);
-            free_at = ocf_now_ms() + FREE_MS;
+            free_at = monotonic_ms() + FREE_MS;
         }
         driver_of(w)->abort(dom); /* again and again: the call may not have begun its job yet */
     }
@@ -270,7 +273,7 @@ static struct {
     pthread_cond_t came;
     bool awaited, done;
     struct pace pace;
-    long paused_at;  /* ocf_now_ms(); 0: the guest has not been paused */
+    long paused_at;  /* monotonic_ms(); 0: the guest has not been paused */
     long resumed_at; /* likewise, on the target */
 } last = {.mutex = PTHREAD_MUTEX_INITIALIZER, .came = PTHREAD_COND_INITIALIZER};
 
@@ -294,7 +297,7 @@ static int on_lifecycle_event(virConnectPtr conn, virDomainPtr dom, int event, i
     (void)arg;
     if (event == VIR_DOMAIN_EVENT_SUSPENDED) {
         (void)pthread_mutex_lock(&last.mutex);
-        last.paused_at = detail == VIR_DOMAIN_EVENT_SUSPENDED_MIGRATED ? ocf_now_ms() : 0;
+        last.paused_at = detail == VIR_DOMAIN_EVENT_SUSPENDED_MIGRATED ? monotonic_ms() : 0;
         (void)pthread_mutex_unlock(&last.mutex);
     }
     return 0;
@@ -343,13 +346,13 @@ void pace_await_last(virDomainPtr dom)
 void pace_record_resume(void)
 {
     (void)pthread_mutex_lock(&last.mutex);
-    last.resumed_at = ocf_now_ms();
+    last.resumed_at = monotonic_ms();
     (void)pthread_mutex_unlock(&last.mutex);
 }
 
 void pace_take_last(struct pace *p, long ms)
 {
-    long exited_at = ocf_now_ms();
+    long exited_at = monotonic_ms();
     struct timespec until;
     int rc = 0;
 

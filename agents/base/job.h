@@ -69,7 +69,7 @@ extern const struct job_driver job_libvirt_save;
 /* How a job is watched. What is not needed is 0. */
 struct job_watch {
     const struct job_driver *driver; /* NULL: libvirt's outgoing migration */
-    long until;      /* ocf_now_ms(): aborted then, JOB_TIMED_OUT; a job that copies disks has none, … */
+    long until;      /* monotonic_ms(): aborted then, JOB_TIMED_OUT; a job that copies disks has none, … */
     long stalled_ms; /* … but must get on: aborted after so long without a byte, JOB_TIMED_OUT */
     unsigned long long later; /* bytes of memory, which libvirt counts only once the disks are copied */
     bool (*lost)(void *arg);  /* the other side does not answer any more: it is freed at once, and fails */

@@ -2,6 +2,7 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <glib.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -10,6 +11,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/clock.h"
 #include "config.h"
 
 static const struct ocf_agent *agent;
@@ -99,14 +101,6 @@ bool ocf_bool(const char *name)
     return boolean(ocf_get(name)) == 1;
 }
 
-long ocf_now_ms(void)
-{
-    struct timespec t;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &t);
-    return t.tv_sec * 1000 + t.tv_nsec / 1000000;
-}
-
 long ocf_timeout_ms(void)
 {
     return timeout_ms;
@@ -117,7 +111,7 @@ long ocf_left_ms(void)
     long margin = timeout_ms / 8;
 
     margin = margin < 200 ? 200 : margin > 1000 ? 1000 : margin;
-    return started_ms + timeout_ms - margin - ocf_now_ms();
+    return started_ms + timeout_ms - margin - monotonic_ms();
 }
 
 void ocf_sleep_ms(long ms)
@@ -219,21 +213,9 @@ static int check_values(void)
 
 static void put_escaped(const char *s)
 {
-    for (; *s; s++) {
-        switch (*s) {
-        case '<':
-            (void)fputs("&lt;", stdout);
-            break;
-        case '&':
-            (void)fputs("&amp;", stdout);
-            break;
-        case '"':
-            (void)fputs("&quot;", stdout);
-            break;
-        default:
-            (void)putchar(*s);
-        }
-    }
+    g_autofree char *escaped = g_markup_escape_text(s, -1);
+
+    (void)fputs(escaped, stdout);
 }
 
 static void put_desc(const char *element, const char *text)
@@ -316,7 +298,7 @@ int ocf_main(const struct ocf_agent *self, int argc, char **argv)
     int rc;
 
     agent = self;
-    started_ms = ocf_now_ms();
+    started_ms = monotonic_ms();
     if (argc != 2) {
         return usage(stderr, OCF_ERR_ARGS);
     }

@@ -73,8 +73,6 @@ bool ocf_bool(const char *name);
 /* OCF's own meta attributes (OCF_RESKEY_CRM_meta_name); "" when unset. */
 const char *ocf_meta(const char *name);
 
-/* Milliseconds of CLOCK_MONOTONIC. */
-long ocf_now_ms(void);
 /* The action's whole time-out (OCF_RESKEY_CRM_meta_timeout, or the table's), in ms. */
 long ocf_timeout_ms(void);
 /* What is left until the action must have answered: a little before its time-out, so that its reason is

@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <glib.h>
 #include <limits.h>
 #include <poll.h>
 #include <stdio.h>
@@ -19,6 +20,8 @@
 #include "base/ocf.h"
 #include "common/buf.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/file_io.h"
 #include "common/rc.h"
 
 #define ARGS_MAX      (2u << 20) /* more than the kernel lets a process have */
@@ -30,16 +33,13 @@ static char likely_pid_file[PATH_MAX];
 
 bool qemu_uuid(const char *s, char out[QEMU_UUID_SIZE])
 {
-    for (int i = 0; i < QEMU_UUID_SIZE - 1; i++) {
-        bool dash = i == 8 || i == 13 || i == 18 || i == 23;
-
-        if (dash ? s[i] != '-' : !isxdigit((unsigned char)s[i])) {
-            return false;
-        }
-        out[i] = (char)tolower((unsigned char)s[i]);
+    if (!g_uuid_string_is_valid(s)) {
+        return false;
     }
-    out[QEMU_UUID_SIZE - 1] = '\0';
-    return s[QEMU_UUID_SIZE - 1] == '\0';
+    for (int i = 0; i < QEMU_UUID_SIZE; i++) {
+        out[i] = g_ascii_tolower(s[i]);
+    }
+    return true;
 }
 
 /* libvirt writes "guest=NAME,debug-threads=on" with commas of the name doubled; by hand it may be just
@@ -100,18 +100,9 @@ bool qemu_parse(const char *args, size_t len, struct qemu *q)
 static int slurp(int dir, const char *name, struct buf *b)
 {
     AUTO_CLOSE int fd = openat(dir, name, O_RDONLY | O_CLOEXEC);
-    char chunk[8192];
-    ssize_t n = 0;
 
     buf_reset(b);
-    if (fd < 0) {
-        return -1;
-    }
-    while (b->len < ARGS_MAX && (n = read(fd, chunk, sizeof chunk)) > 0) {
-        buf_raw(b, chunk, (size_t)n);
-    }
-    errno = b->failed ? ENOMEM : errno;
-    return n < 0 || b->failed ? -1 : 0;
+    return fd >= 0 && file_read_bounded(fd, ARGS_MAX, b) ? 0 : -1;
 }
 
 /* A number among the fields of /proc/PID/stat, which count from 1; 0 when it cannot be read. */
@@ -122,8 +113,7 @@ static unsigned long long stat_field(int dir, int field, struct buf *b)
     if (slurp(dir, "stat", b) < 0) {
         return 0;
     }
-    buf_u8(b, 0);
-    at = b->failed ? NULL : strrchr((const char *)b->data, ')'); /* the name, the second, may hold anything */
+    at = strrchr((const char *)b->data, ')'); /* the name, the second, may hold anything */
     for (int i = 2; at && i < field; i++) {
         at = strchr(at + 1, ' ');
     }
@@ -333,10 +323,6 @@ static bool get_by_pid_file(const char *uuid, struct qemu *out)
     if (likely_pid_file[0] == '\0' || slurp(AT_FDCWD, likely_pid_file, &b) < 0) {
         return false;
     }
-    buf_u8(&b, 0);
-    if (b.failed) {
-        return false;
-    }
     out->pid = (pid_t)strtol((const char *)b.data, NULL, 10);
     (void)snprintf(process, sizeof process, "/proc/%d", (int)out->pid);
     return look(AT_FDCWD, process, &b, out) == 1 && !out->exits && strcmp(out->uuid, uuid) == 0;
@@ -344,7 +330,7 @@ static bool get_by_pid_file(const char *uuid, struct qemu *out)
 
 int qemu_get(const char *uuid, struct qemu *out)
 {
-    const long until = ocf_now_ms() + BLIND_MS;
+    const long until = monotonic_ms() + BLIND_MS;
     struct qemu *list, likely;
     int n;
 
@@ -353,7 +339,7 @@ int qemu_get(const char *uuid, struct qemu *out)
         return 1;
     }
     /* Another VM's QEMU can be unidentifiable for a moment while it exits. */
-    while ((n = qemu_scan_in("/proc", uuid, &list)) == RC_IO && ocf_now_ms() < until) {
+    while ((n = qemu_scan_in("/proc", uuid, &list)) == RC_IO && monotonic_ms() < until) {
         ocf_sleep_ms(BLIND_POLL_MS);
     }
     if (n > 0) {
@@ -429,7 +415,6 @@ int qemu_with_file(const char *path, struct qemu *out)
 
 time_t qemu_began(pid_t pid)
 {
-    struct timespec up = {0, 0};
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     unsigned long long ticks;
     char path[64];
@@ -438,8 +423,7 @@ time_t qemu_began(pid_t pid)
     (void)snprintf(path, sizeof path, "/proc/%d", (int)pid);
     dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     ticks = dir >= 0 ? stat_field(dir, 22, &b) : 0; /* since the boot */
-    (void)clock_gettime(CLOCK_BOOTTIME, &up);
-    return ticks ? time(NULL) - up.tv_sec + (time_t)(ticks / (unsigned long long)sysconf(_SC_CLK_TCK)) : 0;
+    return ticks ? ending_boot_time() + (time_t)(ticks / (unsigned long long)sysconf(_SC_CLK_TCK)) : 0;
 }
 
 unsigned long long qemu_memory(pid_t pid)
@@ -451,8 +435,7 @@ unsigned long long qemu_memory(pid_t pid)
 
     (void)snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
     if (slurp(AT_FDCWD, path, &b) == 0) {
-        buf_u8(&b, 0);
-        for (size_t i = 0; i < sizeof keys / sizeof *keys && !b.failed; i++) {
+        for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
             const char *at = strstr((const char *)b.data, keys[i]);
 
             kib += at != NULL ? strtoull(at + strlen(keys[i]), NULL, 10) : 0;
@@ -469,9 +452,8 @@ int qemu_user(pid_t pid, uid_t *uid, gid_t *gid)
 
     (void)snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
     if (slurp(AT_FDCWD, path, &b) == 0) {
-        buf_u8(&b, 0);
-        user = b.failed ? NULL : strstr((const char *)b.data, "\nUid:");
-        group = b.failed ? NULL : strstr((const char *)b.data, "\nGid:");
+        user = strstr((const char *)b.data, "\nUid:");
+        group = strstr((const char *)b.data, "\nGid:");
     }
     if (user != NULL && group != NULL && sscanf(user, " Uid: %*u %*u %*u %u", uid) == 1 &&
         sscanf(group, " Gid: %*u %*u %*u %u", gid) == 1) {
@@ -499,10 +481,10 @@ int qemu_open(const char *uuid, pid_t *pid)
 
 int qemu_wait_end(const char *uuid, long ms)
 {
-    long until = ocf_now_ms() + ms;
+    long until = monotonic_ms() + ms;
 
     for (;;) {
-        long left = until - ocf_now_ms();
+        long left = until - monotonic_ms();
         pid_t pid;
         AUTO_CLOSE int fd = qemu_open(uuid, &pid);
         struct pollfd p = {fd, POLLIN, 0};
@@ -742,8 +724,5 @@ bool ending_whose(const char *root, const char *name, char uuid[QEMU_UUID_SIZE])
 
 time_t ending_boot_time(void)
 {
-    struct timespec up = {0, 0};
-
-    (void)clock_gettime(CLOCK_BOOTTIME, &up);
-    return time(NULL) - up.tv_sec;
+    return time(NULL) - clock_ms(CLOCK_BOOTTIME) / 1000;
 }

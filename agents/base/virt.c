@@ -1,5 +1,6 @@
 #include "base/virt.h"
 
+#include <glib.h>
 #include <libvirt/virterror.h>
 #include <limits.h>
 #include <pthread.h>
@@ -237,17 +238,13 @@ bool virt_is_held(virDomainPtr dom)
 
 bool virt_never_switched(const char *why)
 {
-    static const char end[] = "failed due to I/O error";
-    size_t n = strlen(why);
-
     /*
      * The source's libvirt gives a migration up when a disk's error pauses the VM
      * (VIR_MIGRATE_ABORT_ON_ERROR); the target's would say "migration in". Its reason is replaced by that of
      * the target's QEMU where that has ended first, for want of the rest. A text that is translated proves
      * nothing.
      */
-    return (strstr(why, "migration out") != NULL && n >= sizeof end - 1 &&
-            strcmp(why + n - (sizeof end - 1), end) == 0) ||
+    return (strstr(why, "migration out") != NULL && g_str_has_suffix(why, "failed due to I/O error")) ||
            strstr(why, "load of migration failed") != NULL;
 }
 

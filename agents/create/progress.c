@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/ocf.h"
+#include "common/clock.h"
 #include "common/creation.h"
 #include "common/progress_line.h"
 #include "common/rc.h"
@@ -44,7 +45,7 @@ void progress_init(const char *vm_name, bool quiet, int (*watch)(void *ctx, stru
     now.parent = getppid();
     now.watch = watch;
     now.ctx = ctx;
-    now.watched_ms = ocf_now_ms();
+    now.watched_ms = monotonic_ms();
     for (size_t i = 0; i < sizeof cancelling / sizeof *cancelling; i++) {
         (void)sigaction(cancelling[i], &action, NULL);
     }
@@ -69,9 +70,9 @@ bool progress_report_to_operation(double fraction)
     const char *fd = getenv(CREATION_PROGRESS_FD);
     static long reported_ms;
 
-    if (fd != NULL && (ocf_now_ms() - reported_ms >= REPORT_MS || fraction >= 1)) {
+    if (fd != NULL && (monotonic_ms() - reported_ms >= REPORT_MS || fraction >= 1)) {
         (void)dprintf((int)strtol(fd, NULL, 10), "progress: %.6f\n", fraction);
-        reported_ms = ocf_now_ms();
+        reported_ms = monotonic_ms();
     }
     return fd != NULL;
 }
@@ -107,13 +108,13 @@ int progress_check(struct err *e)
     if (now.stopped.rc == RC_OK && is_cancelled()) {
         (void)err_set(&now.stopped, RC_FAILED, "the command was cancelled");
     }
-    if (now.stopped.rc == RC_OK && now.watch != NULL && ocf_now_ms() - now.watched_ms >= WATCH_MS) {
+    if (now.stopped.rc == RC_OK && now.watch != NULL && monotonic_ms() - now.watched_ms >= WATCH_MS) {
         struct err problem = ERR_INIT;
 
         if (now.watch(now.ctx, &problem) != RC_OK) {
             now.stopped = problem;
         }
-        now.watched_ms = ocf_now_ms();
+        now.watched_ms = monotonic_ms();
     }
     if (now.stopped.rc != RC_OK && e != NULL) {
         *e = now.stopped;

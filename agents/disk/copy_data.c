@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/bounded.h"
+#include "common/clock.h"
 #include "common/rc.h"
 #include "common/units.h"
 #include "base/ocf.h"
@@ -55,7 +56,7 @@ void copy_print_progress(const struct copy_pace *p, uint64_t done)
 
 static void report_progress(struct copy_pace *p)
 {
-    long now = ocf_now_ms();
+    long now = monotonic_ms();
 
     if (now - p->said_ms >= PROGRESS_MS) {
         p->said_ms = now;
@@ -68,7 +69,7 @@ static void report_progress(struct copy_pace *p)
 static void throttle_copy(struct copy_pace *p)
 {
     for (;;) {
-        long now = ocf_now_ms();
+        long now = monotonic_ms();
         uint64_t copied = p->copied - p->began_at;
         uint64_t may = p->limit / 1000 * (uint64_t)(now - p->began_ms) +
                        p->limit % 1000 * (uint64_t)(now - p->began_ms) / 1000;
@@ -284,7 +285,7 @@ int copy_file_contents(struct copy_pace *p, int from_fd, const char *from_name, 
     int rc = RC_OK;
 
     if (p->began_ms == 0) {
-        p->began_ms = ocf_now_ms();
+        p->began_ms = monotonic_ms();
     }
     if (fstat(from_fd, &st) < 0) {
         return err_set(e, RC_IO, "cannot access '%s': %s", from_name, strerror(errno));
@@ -410,7 +411,7 @@ int copy_changed_blocks_in_range(struct copy_pace *p, const struct copy_pair *f,
     size_t chunk = chunk_size_for_rate_limit(p) / BLOCK * BLOCK;
     int rc = RC_OK;
 
-    p->began_ms = p->began_ms != 0 ? p->began_ms : ocf_now_ms();
+    p->began_ms = p->began_ms != 0 ? p->began_ms : monotonic_ms();
     end = align_up_for_direct_io(end);
     for (at = at / COPY_ALIGN * COPY_ALIGN; rc == RC_OK && at < end; at += chunk) {
         uint64_t from = next_data_offset(f->from, at), to = next_data_offset(f->to, at);

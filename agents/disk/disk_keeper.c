@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/bounded.h"
+#include "common/clock.h"
 #include "common/hash.h"
 #include "common/rc.h"
 #include "disk/disk_lock.h"
@@ -49,7 +50,7 @@ static int take_locks_with_retry(const struct disk_locks *l, const char *stamp_p
     int fd;
 
     while ((fd = disk_locks_take(l, stamp_path, powered_off_nodes, e)) == RC_BUSY &&
-           ocf_now_ms() < deadline_ms) {
+           monotonic_ms() < deadline_ms) {
         ocf_sleep_ms(20);
     }
     return fd;
@@ -60,7 +61,7 @@ static int take_locks_with_retry(const struct disk_locks *l, const char *stamp_p
 static int take_disk_locks_in_all_stamp_files(const struct disk_locks *l, const char *powered_off_nodes,
                                               struct err *e)
 {
-    long until = ocf_now_ms() + WAIT_MS;
+    long until = monotonic_ms() + WAIT_MS;
     DIR *d = opendir(DISK_KEEPER_STAMPS);
     struct dirent *entry;
     int fd = RC_OK;
@@ -105,7 +106,7 @@ static void wait_for_qemu_exit(const char *uuid, int sighup_fd, long start_deadl
     struct signalfd_siginfo info;
     int pid;
 
-    while ((pid = qemu_find(uuid)) != 0 || ocf_now_ms() < start_deadline_ms) {
+    while ((pid = qemu_find(uuid)) != 0 || monotonic_ms() < start_deadline_ms) {
         struct pollfd p[] = {{sighup_fd, POLLIN, 0}, {pid > 0 ? bounded_pidfd(pid) : -1, POLLIN, 0}};
 
         start_deadline_ms = pid > 0 ? 0 : start_deadline_ms;
@@ -140,7 +141,7 @@ keeper_main(const char *uuid, const struct disk_locks *l, enum disk_use use, con
             int answer_fd)
 {
     struct err e = ERR_INIT;
-    long until = use == DISK_RUNS ? 0 : ocf_now_ms() + QEMU_START_MS; /* computed before any I/O can hang */
+    long until = use == DISK_RUNS ? 0 : monotonic_ms() + QEMU_START_MS; /* computed before any I/O can hang */
     char all[DISK_SET_HASH_SIZE];
     sigset_t hup;
     int hangup, own;
@@ -194,12 +195,12 @@ static void spawn_keeper(const char *uuid, const struct disk_locks *l, enum disk
  * VM. */
 static int read_keeper_answer(int fd, struct err *e)
 {
-    long until = ocf_now_ms() + ANSWER_MS;
+    long until = monotonic_ms() + ANSWER_MS;
     struct pollfd p = {fd, POLLIN, 0};
     char text[sizeof e->msg];
     ssize_t n = 0;
 
-    for (long left = ANSWER_MS; left > 0 && p.revents == 0; left = until - ocf_now_ms()) {
+    for (long left = ANSWER_MS; left > 0 && p.revents == 0; left = until - monotonic_ms()) {
         (void)poll(&p, 1, (int)left);
     }
     if (p.revents == 0) {
@@ -227,10 +228,10 @@ static void signal_keeper(const char *uuid, int sig)
 
 void disk_keeper_stop(const char *uuid)
 {
-    long until = ocf_now_ms() + END_MS;
+    long until = monotonic_ms() + END_MS;
 
     signal_keeper(uuid, SIGTERM);
-    while (lock_held(KEEPERS, uuid) == 1 && ocf_now_ms() < until) {
+    while (lock_held(KEEPERS, uuid) == 1 && monotonic_ms() < until) {
         ocf_sleep_ms(5);
     }
 }

@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <glib.h>
 #include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -148,9 +149,7 @@ static bool is_stamp_file_of_listed_node(const char *stamp_file_name, const char
 
 static bool is_stamp_file_name(const char *name)
 {
-    size_t len = strlen(name);
-
-    return len > strlen(STAMP) && strcmp(name + len - strlen(STAMP), STAMP) == 0;
+    return g_str_has_suffix(name, STAMP) && strcmp(name, STAMP) != 0;
 }
 
 static int check_disks_not_locked_elsewhere(const struct disk_locks *l, const char *own_stamp_path,

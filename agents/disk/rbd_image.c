@@ -7,6 +7,7 @@
 
 #include "base/bounded.h"
 #include "base/ocf.h"
+#include "common/clock.h"
 #include "common/json_access.h"
 #include "common/rc.h"
 #include "domain/xml_read.h"
@@ -192,7 +193,7 @@ static size_t count_mirror_daemons(const struct domain_disk *disk, struct json_o
 int rbd_image_wait_for_clients(const struct domain_disk *disk, size_t allowed, struct err *e)
 {
     const char *const args[] = {"rbd", "status", "--format", "json", "--", rbd_image_name(disk), NULL};
-    long until = ocf_now_ms() + CLIENT_END_MS;
+    long until = monotonic_ms() + CLIENT_END_MS;
 
     for (;;) {
         AUTO_JSON struct json_object *status = NULL;
@@ -203,7 +204,7 @@ int rbd_image_wait_for_clients(const struct domain_disk *disk, size_t allowed, s
         if (rc != RC_OK || clients <= allowed || clients - count_mirror_daemons(disk, watchers) <= allowed) {
             return rc;
         }
-        if (ocf_now_ms() >= until || bounded_cancelled()) {
+        if (monotonic_ms() >= until || bounded_cancelled()) {
             (void)err_set(e, RC_BUSY, "another Ceph client has the image of disk %s open", disk->target);
             err_hint(e, "find the client and stop it: rbd status %s", rbd_image_name(disk));
             return RC_BUSY;

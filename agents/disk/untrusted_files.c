@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
+#include <glib.h>
 #include <libgen.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,23 +14,11 @@
 #include "common/rc.h"
 
 /* The length of the printable UTF-8 character at p, or 0. */
-static size_t printable_length(const unsigned char *p)
+static size_t printable_length(const char *p)
 {
-    size_t len = *p >= 0xf0 ? 4 : *p >= 0xe0 ? 3 : 2;
+    gunichar c = g_utf8_get_char_validated(p, -1);
 
-    if (*p < 0x80) {
-        return *p >= ' ' && *p != 0x7f;
-    }
-    if (*p < 0xc2 || *p > 0xf4 || ((*p == 0xc2 || *p == 0xe0) && p[1] < 0xa0) ||
-        (*p == 0xed && p[1] > 0x9f) || (*p == 0xf0 && p[1] < 0x90) || (*p == 0xf4 && p[1] > 0x8f)) {
-        return 0;
-    }
-    for (size_t i = 1; i < len; i++) {
-        if ((p[i] & 0xc0) != 0x80) {
-            return 0;
-        }
-    }
-    return len;
+    return g_unichar_validate(c) && !g_unichar_iscntrl(c) ? (size_t)g_unichar_to_utf8(c, NULL) : 0;
 }
 
 struct printable printable(const char *text)
@@ -37,7 +26,7 @@ struct printable printable(const char *text)
     struct printable out = {""};
 
     for (size_t at = 0; text[at] != '\0' && at + 4 < sizeof out.text;) {
-        size_t len = printable_length((const unsigned char *)text + at);
+        size_t len = printable_length(text + at);
 
         if (len == 0) {
             out.text[at++] = '?';

@@ -318,13 +318,7 @@ static void find_cert_problem(char *out, size_t size)
 /* Reads the revoked serial numbers, which clusterd writes to stdin as one line. */
 static void read_revoked_serials_from_stdin(char *out, size_t size)
 {
-    size_t len = 0;
-    ssize_t n;
-
-    while (len + 1 < size && (n = read(STDIN_FILENO, out + len, size - 1 - len)) > 0) {
-        len += (size_t)n;
-    }
-    out[len] = '\0';
+    out[fread(out, 1, size - 1, stdin)] = '\0';
     out[strcspn(out, "\n")] = '\0';
 }
 

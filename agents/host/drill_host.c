@@ -1,4 +1,5 @@
 /* drill_host.c - checks that a drill may take this host down, and crashes its kernel (N9). */
+#include "base/files.h"
 #include "host/drill.h"
 
 #include <errno.h>

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/file_io.h"
 #include "common/helper_reply.h"
 #include "common/json.h"
 #include "common/rc.h"
@@ -99,20 +100,11 @@ int print_and_release_json(struct json_object *value)
 /* Parses stdin as a JSON object, which the caller owns. Returns NULL and sets err on failure. */
 static struct json_object *read_request(struct err *err)
 {
-    struct json_tokener *t = json_tokener_new();
+    CLEANUP(buf_fini) struct buf text = BUF_INIT;
     struct json_object *o = NULL;
-    static char text[REQUEST_MAX];
-    size_t len = 0;
-    ssize_t n;
 
-    while (len < sizeof text && (n = read(STDIN_FILENO, text + len, sizeof text - len)) > 0) {
-        len += (size_t)n;
-    }
-    if (t != NULL && len > 0 && len < sizeof text) {
-        o = json_tokener_parse_ex(t, text, (int)len);
-    }
-    if (t != NULL) {
-        json_tokener_free(t);
+    if (file_read_bounded(STDIN_FILENO, REQUEST_MAX, &text) && text.len < REQUEST_MAX) {
+        o = json_tokener_parse((const char *)text.data);
     }
     if (!json_object_is_type(o, json_type_object)) {
         json_object_put(o);

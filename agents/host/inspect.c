@@ -14,6 +14,7 @@
 
 #include "base/virt.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/mount_table.h"
 #include "common/rc.h"
 #include "common/start_profile.h"
@@ -210,12 +211,10 @@ static void inspect_clocks(struct json_object *request, struct json_object *fact
                                            "openntpd.service", "ptp4l.service",   NULL};
     struct json_object *units = json_object_new_object();
     struct timex t = {0};
-    struct timespec now;
     int state = adjtimex(&t);
 
     (void)request;
-    (void)clock_gettime(CLOCK_REALTIME, &now);
-    put_int(facts, "now_ms", (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000);
+    put_int(facts, "now_ms", realtime_ms());
     put_bool(facts, "synchronized", state >= 0 && state != TIME_ERROR && (t.status & STA_UNSYNC) == 0);
     read_systemd_unit_states(services, units);
     put_json(facts, "services", units);

@@ -110,9 +110,9 @@ static void find_unused_shared_mounts(struct search *s)
              * on each host. */
             const char *identity = m->source[0] == '/' ? m->type : m->source;
 
-            put_text(add_available_storage_entry(s->found, "mount", m->point, identity,
-                                                 filesystem_size(m->point)),
-                     "from", m->source);
+            put_text(
+                add_available_storage_entry(s->found, "mount", m->point, identity, filesystem_size(m->point)),
+                "from", m->source);
         }
     }
 }

@@ -2,7 +2,7 @@
 #include <arpa/inet.h>
 #include <corosync/cmap.h>
 #include <dirent.h>
-#include <gnutls/crypto.h>
+#include <glib.h>
 #include <gnutls/gnutls.h>
 #include <gnutls/x509.h>
 #include <ifaddrs.h>
@@ -139,15 +139,12 @@ static void put_corosync_conf(struct json_object *facts)
 /* Stores a hash of the file, so that hosts can be compared without revealing its contents. */
 static void put_file_digest(struct json_object *facts, const char *key, const char *path)
 {
-    uint8_t digest[32];
-    char text[2 * 16 + 1];
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
 
-    if (files_read(path, COROSYNC_MAX, &b, NULL) == RC_OK &&
-        gnutls_hash_fast(GNUTLS_DIG_SHA256, b.data, b.len, digest) == 0) {
-        for (unsigned i = 0; i < 16; i++) {
-            (void)snprintf(text + (size_t)2 * i, 3, "%02x", digest[i]);
-        }
+    if (files_read(path, COROSYNC_MAX, &b, NULL) == RC_OK) {
+        g_autofree char *text = g_compute_checksum_for_data(G_CHECKSUM_SHA256, b.data, b.len);
+
+        text[32] = '\0'; /* half of the hash */
         put_text(facts, key, text);
     }
 }

@@ -1,5 +1,6 @@
 /* inspect_exposure.c - finds images on a volume that users other than root, QEMU and swtpm can read. */
 #include <ftw.h>
+#include <glib.h>
 #include <grp.h>
 #include <pwd.h>
 #include <string.h>
@@ -84,7 +85,7 @@ static int count_if_image_readable_by_untrusted(const char *path, const struct s
     const char *suffix = strrchr(path + at->base, '.'), *why;
     bool hidden = at->level > 0 && path[at->base] == '.';
 
-    if (monotonic_us() > walk.until_us) {
+    if (g_get_monotonic_time() > walk.until_us) {
         return FTW_STOP;
     }
     if (type == FTW_D) {
@@ -107,7 +108,7 @@ struct json_object *inspect_volume_image_permissions(const char *volume)
     read_settings_from_file("/etc/libvirt/qemu.conf", keys, settings);
     walk.facts = json_object_new_object();
     walk.settings = settings;
-    walk.until_us = monotonic_us() + WALK_US;
+    walk.until_us = g_get_monotonic_time() + WALK_US;
     (void)nftw(volume, count_if_image_readable_by_untrusted, OPEN_MAX_DIRS,
                FTW_PHYS | FTW_MOUNT | FTW_ACTIONRETVAL);
     return walk.facts;

@@ -2,6 +2,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <glib.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,6 +21,7 @@
 #include "base/virt.h"
 #include "common/buf.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/rc.h"
 #include "host/configure.h"
 #include "host/host.h"
@@ -317,15 +319,13 @@ static void put_hugepages(struct json_object *facts)
 static int64_t time_block_write(int fd, size_t block_number)
 {
     static const char block[4096];
-    struct timespec from, to;
+    const int64_t begun_us = g_get_monotonic_time();
 
-    (void)clock_gettime(CLOCK_MONOTONIC, &from);
     if (pwrite(fd, block, sizeof block, (off_t)(block_number * sizeof block)) != sizeof block ||
         fsync(fd) != 0) {
         return -1;
     }
-    (void)clock_gettime(CLOCK_MONOTONIC, &to);
-    return (to.tv_sec - from.tv_sec) * 1000000 + (to.tv_nsec - from.tv_nsec) / 1000;
+    return g_get_monotonic_time() - begun_us;
 }
 
 /* Returns the median time of several synced writes in µs, or -1 if unknown. O_TMPFILE leaves no file
@@ -605,7 +605,7 @@ void inspect_cpus(struct json_object *request, struct json_object *facts)
 {
     struct bounded_child child;
     bool begun;
-    long until = ocf_now_ms() + LOOK_MS;
+    long until = monotonic_ms() + LOOK_MS;
     char kvm[256];
 
     (void)request;
@@ -614,6 +614,6 @@ void inspect_cpus(struct json_object *request, struct json_object *facts)
     test_kvm(kvm, sizeof kvm);
     put_text(facts, "kvm", kvm);
     has_kvm = strcmp(kvm, "works") == 0;
-    begun = bounded_begin(&child, print_cpu_models_and_machine_types, until - ocf_now_ms());
+    begun = bounded_begin(&child, print_cpu_models_and_machine_types, until - monotonic_ms());
     put_json(facts, "guests", begun ? read_child_json(&child) : NULL);
 }

@@ -11,6 +11,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "base/files.h"
 #include "common/carrier.h"
 #include "common/cleanup.h"
 #include "common/netlink.h"

@@ -6,6 +6,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <glib.h>
 #include <ifaddrs.h>
 #include <limits.h>
 #include <mntent.h>
@@ -23,6 +24,7 @@
 #include "base/files.h"
 #include "base/ocf.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/mount_table.h"
 #include "common/rc.h"
 #include "host/host.h"
@@ -64,7 +66,7 @@ static bool is_volume;
 static void measure_synced_write_latency(int fd, struct json_object *facts)
 {
     static const char block[WRITE_BYTES];
-    int64_t took[WRITES], begun = monotonic_us(), last = begun;
+    int64_t took[WRITES], begun = g_get_monotonic_time(), last = begun;
     int n = 0;
 
     while (n < WRITES && last - begun < WRITES_US) {
@@ -73,7 +75,7 @@ static void measure_synced_write_latency(int fd, struct json_object *facts)
             put_text(facts, "write_error", strerror(errno));
             return;
         }
-        took[n] = monotonic_us() - last;
+        took[n] = g_get_monotonic_time() - last;
         last += took[n++];
     }
     qsort(took, (size_t)n, sizeof *took, compare_int64);
@@ -393,7 +395,8 @@ static void describe_mount_containing_path(const char *path, struct json_object 
         put_text(facts, "from", m->source);
         put_text(facts, "options", m->options);
         put_bool(facts, "network", netmount_is(m->type));
-        put_bool(facts, "own", is_served_by_this_host(m->options) || storage_is_served_here("", m->type, m->source));
+        put_bool(facts, "own",
+                 is_served_by_this_host(m->options) || storage_is_served_here("", m->type, m->source));
     }
 }
 
@@ -506,7 +509,7 @@ static int watch_volume_for_node_activity(void)
     static struct stamp stamp[NODES];
     struct json_object *signs;
     size_t n = list_length(nodes) < NODES ? list_length(nodes) : NODES, silent = n;
-    long until = ocf_now_ms() + WATCH_MS;
+    long until = monotonic_ms() + WATCH_MS;
     char directory[PATH_MAX + 16];
 
     (void)snprintf(directory, sizeof directory, "%s/.clusterd", get_text_member_of_watched_volume("source"));
@@ -514,7 +517,7 @@ static int watch_volume_for_node_activity(void)
         return 1;
     }
     signs = json_object_new_array();
-    while (silent > 0 && ocf_now_ms() < until) {
+    while (silent > 0 && monotonic_ms() < until) {
         for (size_t i = 0; i < n; i++) {
             if (!stamp[i].alive) {
                 check_stamp_file_for_activity(string_or_empty(json_object_array_get_idx(nodes, i)), &stamp[i],

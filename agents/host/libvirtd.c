@@ -10,10 +10,12 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/files.h"
 #include "base/ocf.h"
 #include "base/program.h"
 #include "base/qemu.h"
 #include "base/virt.h"
+#include "common/clock.h"
 #include "common/rc.h"
 #include "common/units.h"
 #include "host/configure.h"
@@ -69,7 +71,7 @@ static int query_domain_states(void)
 
 static bool libvirt_responds_within_ms(long ms)
 {
-    for (long until = ocf_now_ms() + ms; ms > 0; ms = until - ocf_now_ms()) {
+    for (long until = monotonic_ms() + ms; ms > 0; ms = until - monotonic_ms()) {
         CLEANUP(buf_fini) struct buf unused = BUF_INIT;
 
         if (bounded_ask(query_domain_states, ms, &unused) == 0) {
@@ -179,7 +181,7 @@ static long process_cpu_time_ms(pid_t pid)
  */
 static bool is_daemon_slow_but_working(pid_t pid)
 {
-    long began = ocf_now_ms(), used = process_cpu_time_ms(pid);
+    long began = monotonic_ms(), used = process_cpu_time_ms(pid);
     int active = 0;
 
     for (int i = 0; i < SAMPLES; i++) {
@@ -187,7 +189,7 @@ static bool is_daemon_slow_but_working(pid_t pid)
         ocf_sleep_ms(SAMPLE_MS);
     }
     return active >= ACTIVE_SAMPLES &&
-           (process_cpu_time_ms(pid) - used) * 100 < (ocf_now_ms() - began) * LOOP_PERCENT;
+           (process_cpu_time_ms(pid) - used) * 100 < (monotonic_ms() - began) * LOOP_PERCENT;
 }
 
 /* Checks only QEMU's main thread, which serves the monitor. The other threads routinely wait for disks. */

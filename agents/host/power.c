@@ -2,6 +2,7 @@
 #include "host/host.h"
 
 #include <errno.h>
+#include <glib.h>
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netinet/ether.h>
@@ -64,10 +65,10 @@ static bool is_shutdown_inhibited(struct err *err)
 
 void power_await_inhibitors(long wait_ms)
 {
-    int64_t until_us = monotonic_us() + wait_ms * INT64_C(1000);
+    int64_t until_us = g_get_monotonic_time() + wait_ms * INT64_C(1000);
     struct err ignored = ERR_INIT;
 
-    while (is_shutdown_inhibited(&ignored) && monotonic_us() < until_us) {
+    while (is_shutdown_inhibited(&ignored) && g_get_monotonic_time() < until_us) {
         (void)usleep(PAUSE_US);
     }
 }

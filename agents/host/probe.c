@@ -9,6 +9,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <glib.h>
 #include <netdb.h>
 #include <poll.h>
 #include <pthread.h>
@@ -18,6 +19,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/rc.h"
 #include "host/host.h"
 
@@ -27,24 +29,6 @@
 #define TRIES       (PROBE_PORTS + 1) /* tests per peer address: one for the pings, and one for each port */
 
 static const char *const port_name[PROBE_PORTS] = {"corosync", "libvirt", "migration", "console"};
-
-static int64_t read_clock(clockid_t clock, int64_t units_per_second)
-{
-    struct timespec t;
-
-    (void)clock_gettime(clock, &t);
-    return (int64_t)t.tv_sec * units_per_second + t.tv_nsec / (1000000000 / units_per_second);
-}
-
-int64_t probe_monotonic_ms(void)
-{
-    return read_clock(CLOCK_MONOTONIC, 1000);
-}
-
-int64_t probe_wall_clock_us(void)
-{
-    return read_clock(CLOCK_REALTIME, 1000000);
-}
 
 /* ---- name resolution ---- */
 
@@ -103,7 +87,7 @@ static struct json_object *collect_name_lookups(struct names *all, int64_t until
         const struct gaicb *one = all->list[i];
         int64_t left;
 
-        while (gai_error(all->list[i]) == EAI_INPROGRESS && (left = until_ms - probe_monotonic_ms()) > 0) {
+        while (gai_error(all->list[i]) == EAI_INPROGRESS && (left = until_ms - monotonic_ms()) > 0) {
             struct timespec t = {.tv_sec = left / 1000, .tv_nsec = left % 1000 * 1000000};
 
             (void)gai_suspend(&one, 1, &t);
@@ -197,7 +181,7 @@ static void answer_datagram(const struct listener *l, int fd)
     struct probe_message n;
 
     if (recvfrom(fd, &n, sizeof n, 0, &from.any, &size) == sizeof n && n.id == l->p->id) {
-        n.clock_us = probe_wall_clock_us();
+        n.clock_us = g_get_real_time();
         (void)sendto(fd, &n, sizeof n, 0, &from.any, size);
     }
 }
@@ -212,7 +196,7 @@ static void accept_peer(struct listener *l, int listen_fd, enum probe_port port)
     if (fd < 0) {
         return;
     }
-    n.clock_us = probe_wall_clock_us();
+    n.clock_us = g_get_real_time();
     if (port == PORT_MIGRATION && l->guests < PEER_CONNECTIONS &&
         send(fd, &n, sizeof n, MSG_NOSIGNAL) == sizeof n) {
         l->from[l->guests] = from;
@@ -250,7 +234,7 @@ static bool all_peers_finished(const struct listener *l)
 
 static void serve_peer_probes(struct listener *l)
 {
-    while (probe_monotonic_ms() < l->p->until_ms && !(l->p->ended && all_peers_finished(l))) {
+    while (monotonic_ms() < l->p->until_ms && !(l->p->ended && all_peers_finished(l))) {
         unsigned doors = l->doors, guests = l->guests;
 
         if (poll(l->fd, doors + guests, TURN_MS) <= 0) {
@@ -441,7 +425,7 @@ int probe_network_to_peers(struct json_object *request, struct json_object *resu
 
     raise_file_limit();
     seconds = seconds < 1 ? SECONDS : seconds > SECONDS_MAX ? SECONDS_MAX : seconds;
-    p.until_ms = probe_monotonic_ms() + seconds * 1000;
+    p.until_ms = monotonic_ms() + seconds * 1000;
     rc = prepare_test_of_each_peer_address(&p, peers, err);
     if (rc == RC_OK) {
         l = listener_open(&p, get_typed(self, "addresses", json_type_array),

@@ -81,9 +81,6 @@ struct probe_message {
 /* Sets path->interface and path->mtu. */
 void path_find_interface(struct path *path);
 
-int64_t probe_monotonic_ms(void);
-int64_t probe_wall_clock_us(void); /* wall-clock time */
-
 /* Sends ICMP echo requests, which need no listener on the peer and disturb no service. */
 void probe_path_with_pings(const struct probe *p, struct path *path);
 /* Tests a port repeatedly until it is open or the deadline has passed. */

@@ -1,6 +1,7 @@
 /* probe_path.c - tests the network path to one address of another host: route, pings and ports. */
 #include <arpa/inet.h>
 #include <errno.h>
+#include <glib.h>
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netinet/icmp6.h>
@@ -17,6 +18,7 @@
 #include <linux/icmp.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/console.h"
 #include "host/probe.h"
 #include "host/read.h"
@@ -173,7 +175,7 @@ static int send_ping(struct ping_round *r, unsigned sequence_number, size_t byte
         echo.head.checksum = compute_icmp_checksum(r->packet, len);
         memcpy(r->packet, &echo, sizeof echo);
     }
-    r->sent_us[sequence_number] = monotonic_us();
+    r->sent_us[sequence_number] = g_get_monotonic_time();
     return send(r->fd, r->packet, len, MSG_DONTWAIT) < 0 ? errno : 0;
 }
 
@@ -191,7 +193,7 @@ static void receive_ping_reply(struct ping_round *r)
     memcpy(&echo, packet + head, sizeof echo);
     number = ntohs(echo.head.un.echo.sequence);
     if (echo.id == r->id && number <= WARM_UP && r->took_us[number] == 0) {
-        r->took_us[number] = monotonic_us() - r->sent_us[number] + 1;
+        r->took_us[number] = g_get_monotonic_time() - r->sent_us[number] + 1;
     }
 }
 
@@ -210,7 +212,7 @@ static void receive_replies_until(struct ping_round *r, int64_t until_us)
     struct pollfd p = {.fd = r->fd, .events = POLLIN};
     int64_t left;
 
-    while ((left = until_us - monotonic_us()) > 0 && !all_pings_answered(r)) {
+    while ((left = until_us - g_get_monotonic_time()) > 0 && !all_pings_answered(r)) {
         if (poll(&p, 1, (int)(left / 1000) + 1) > 0) {
             receive_ping_reply(r);
         }
@@ -225,7 +227,7 @@ static void ping_until_first_reply(struct ping_round *r)
         if (send_ping(r, WARM_UP, SMALL_BYTES) != 0) {
             return;
         }
-        receive_replies_until(r, monotonic_us() + (int64_t)EACH_MS * 1000);
+        receive_replies_until(r, g_get_monotonic_time() + (int64_t)EACH_MS * 1000);
     }
 }
 
@@ -264,7 +266,7 @@ void probe_path_with_pings(const struct probe *p, struct path *path)
     } else {
         ping_until_first_reply(&r);
     }
-    next = monotonic_us();
+    next = g_get_monotonic_time();
     for (unsigned i = 0; i < SMALL + FULL && path->pings.error == 0; i++) {
         path->pings.error = send_ping(&r, i, i < SMALL ? SMALL_BYTES : full);
         *(i < SMALL ? &path->pings.sent : &path->pings.full_sent) += 1;
@@ -287,7 +289,7 @@ void probe_path_with_pings(const struct probe *p, struct path *path)
 static bool wait_for_fd(int fd, short events, int64_t until_ms)
 {
     struct pollfd p = {.fd = fd, .events = events};
-    int64_t left = until_ms - probe_monotonic_ms();
+    int64_t left = until_ms - monotonic_ms();
 
     return left > 0 && poll(&p, 1, (int)left) > 0;
 }
@@ -296,7 +298,7 @@ static bool wait_for_fd(int fd, short events, int64_t until_ms)
 static void update_clock_offset(struct path *path, int64_t request_sent_us, const struct probe_message *reply)
 {
     static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* the UDP and TCP threads both update path */
-    int64_t delay = probe_wall_clock_us() - request_sent_us + 1;
+    int64_t delay = g_get_real_time() - request_sent_us + 1;
 
     (void)pthread_mutex_lock(&mutex);
     if (path->delay_us == 0 || delay < path->delay_us) {
@@ -341,8 +343,8 @@ void probe_corosync_udp_port(const struct probe *p, struct path *path)
     if (fd < 0 || connect(fd, &to.any, address_size(&to)) != 0) {
         error = errno;
     }
-    while (fd >= 0 && answers < ANSWERS && probe_monotonic_ms() < p->until_ms) {
-        int64_t asked = probe_wall_clock_us(), next = probe_monotonic_ms() + AGAIN_MS;
+    while (fd >= 0 && answers < ANSWERS && monotonic_ms() < p->until_ms) {
+        int64_t asked = g_get_real_time(), next = monotonic_ms() + AGAIN_MS;
         struct probe_message n;
 
         error = exchange_datagram(fd, p->id, &n, next);
@@ -379,7 +381,7 @@ static int connect_once_to_peer_port(const struct probe *p, struct path *path, e
 {
     union address to = address_with_port(&path->to, port);
     int fd = socket(to.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    int64_t asked = probe_wall_clock_us();
+    int64_t asked = g_get_real_time();
     int error = fd < 0 ? errno : connect_socket_with_deadline(fd, &to, p->until_ms);
     struct probe_message n;
 
@@ -397,10 +399,10 @@ void probe_tcp_port(const struct probe *p, struct path *path, enum probe_port po
 {
     int error = ETIMEDOUT;
 
-    while (error != 0 && probe_monotonic_ms() < p->until_ms) {
+    while (error != 0 && monotonic_ms() < p->until_ms) {
         error = connect_once_to_peer_port(p, path, port);
         if (error != 0) {
-            (void)wait_for_fd(-1, 0, probe_monotonic_ms() + AGAIN_MS);
+            (void)wait_for_fd(-1, 0, monotonic_ms() + AGAIN_MS);
         }
     }
     path->port[port] = error == 0 ? "open" : port_state_from_errno(error);

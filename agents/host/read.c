@@ -13,6 +13,7 @@
 #include "base/ocf.h"
 #include "common/buf.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/rc.h"
 
 #define OUTPUT_MS    6000 /* time limit per program; a busy host can be slow to load one */
@@ -28,18 +29,6 @@ struct json_object *read_child_json(struct bounded_child *child)
         said = out.failed ? NULL : json_tokener_parse((const char *)out.data);
     }
     return said;
-}
-
-bool read_first_line_of_file(const char *path, char *out, size_t size)
-{
-    AUTO_FCLOSE FILE *f = fopen(path, "re");
-    bool is = f != NULL && fgets(out, (int)size, f) != NULL;
-
-    if (!is) {
-        out[0] = '\0';
-    }
-    out[strcspn(out, "\n")] = '\0';
-    return is;
 }
 
 int64_t read_number_from_file(const char *path)
@@ -64,11 +53,11 @@ static int exec_program(void)
     return 127;
 }
 
-static long until; /* ocf_now_ms() after which no program runs; 0 for no limit */
+static long until; /* monotonic_ms() after which no program runs; 0 for no limit */
 
 void read_set_program_time_limit(long ms)
 {
-    until = ocf_now_ms() + ms;
+    until = monotonic_ms() + ms;
 }
 
 static struct json_object *slow;
@@ -111,8 +100,8 @@ bool read_is_program_installed(const char *name)
 
 int read_program_output_and_status(const char *const *args, struct buf *out)
 {
-    long ms = until == 0 ? OUTPUT_MS : until - ocf_now_ms();
-    long began = ocf_now_ms();
+    long ms = until == 0 ? OUTPUT_MS : until - monotonic_ms();
+    long began = monotonic_ms();
     int status;
 
     program = args;
@@ -125,7 +114,7 @@ int read_program_output_and_status(const char *const *args, struct buf *out)
     if (!read_is_program_installed(args[0])) {
         return RC_NOT_FOUND;
     }
-    if (status >= 0 || ocf_now_ms() - began < ms) {
+    if (status >= 0 || monotonic_ms() - began < ms) {
         return RC_FAILED;
     }
     record_timed_out_program(args[0]);
@@ -250,14 +239,6 @@ void read_clusterd_settings(const char *const *keys, struct json_object *o)
     if (!b.failed) {
         parse_settings((char *)b.data, keys, o);
     }
-}
-
-int64_t monotonic_us(void)
-{
-    struct timespec t;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &t);
-    return (int64_t)t.tv_sec * 1000000 + t.tv_nsec / 1000;
 }
 
 int compare_int64(const void *a, const void *b)

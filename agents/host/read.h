@@ -9,9 +9,6 @@
 /* Waits for a child and parses its output as JSON, owned by the caller. Returns NULL if the child failed
  * or timed out. */
 struct json_object *read_child_json(struct bounded_child *child);
-/* Reads the first line of a file, without the newline. Returns false and sets `out` to "" if there is
- * none. */
-bool read_first_line_of_file(const char *path, char *out, size_t size);
 /* Returns the number at the start of a file, or -1 if there is none. */
 int64_t read_number_from_file(const char *path);
 /* Sets a total time limit for all programs that this process runs from now on. After it, no program is
@@ -42,8 +39,6 @@ void read_settings_from_file(const char *path, const char *const *keys, struct j
 /* Like read_settings_from_file(), for clusterd.conf as the daemon parses it. */
 void read_clusterd_settings(const char *const *keys, struct json_object *o);
 
-/* Microseconds of CLOCK_MONOTONIC. */
-int64_t monotonic_us(void);
 /* Comparisons for qsort() and json_object_array_sort(). */
 int compare_int64(const void *a, const void *b);
 int compare_json_text(const void *a, const void *b);

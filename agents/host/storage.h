@@ -40,9 +40,6 @@ void storage_limit_tolerance(struct host_storage *report, uint32_t tolerance);
 
 /* ---- storage_servers.c ---- */
 
-/* Reads the start of the file DIRECTORY + NAME, and appends a NUL. Returns its length, or 0 if it is
- * unreadable. */
-size_t read_start_of_file(const char *directory, const char *name, char *out, size_t size);
 bool any_path_matches(const char *root, const char *pattern);
 
 /* Sets `serves` and `servers`. The servers in `expected` count even if they are not running. */

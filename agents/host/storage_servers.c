@@ -1,4 +1,5 @@
 /* storage_servers.c - finds the storage servers on this host. */
+#include "base/files.h"
 #include "host/storage.h"
 
 #include <glob.h>
@@ -29,19 +30,6 @@ static const struct server {
     {"an NVMe target", SERVES_UNCHECKED, "", "/sys/kernel/config/nvmet/subsystems/*"},
 };
 #define SERVERS (sizeof servers / sizeof *servers)
-
-size_t read_start_of_file(const char *directory, const char *name, char *out, size_t size)
-{
-    char path[PATH_MAX];
-    AUTO_FCLOSE FILE *f = NULL;
-    size_t len;
-
-    (void)snprintf(path, sizeof path, "%s%s", directory, name);
-    f = fopen(path, "re");
-    len = f != NULL ? fread(out, 1, size - 1, f) : 0;
-    out[len] = '\0';
-    return len;
-}
 
 bool any_path_matches(const char *root, const char *pattern)
 {

@@ -5,6 +5,7 @@
  * therefore has its own copy of the indexes and its own downloads in APT_DIR, where neither `apt update` nor
  * `apt clean` affects them.
  */
+#include <glib.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -41,13 +42,13 @@ int apt_refresh_host_indexes(struct err *err)
 {
     /* By default, apt-get reports success even if it could not reach a repository. */
     static const char *const update[] = {"apt-get", "update", "--quiet", "--error-on=any", NULL};
-    int64_t until_us = monotonic_us() + LOCK_WAIT_US;
+    int64_t until_us = g_get_monotonic_time() + LOCK_WAIT_US;
     int rc;
 
     set_noninteractive_apt_environment();
     /* apt has no option to wait for the lock on its indexes. */
     while ((rc = task_run_program(update, err)) != 0 && strstr(err->msg, "Could not get lock") != NULL &&
-           monotonic_us() < until_us) {
+           g_get_monotonic_time() < until_us) {
         (void)sleep(1);
     }
     return rc;

@@ -8,6 +8,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <glib.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -104,12 +105,12 @@ static int read_task_result_or_register_task(const char *name, const char *id, s
 int task_start_and_await_result(const char *name, const char *id, struct json_object *request, long wait_ms,
                                 struct json_object *result, struct err *err)
 {
-    int64_t until_us = monotonic_us() + wait_ms * INT64_C(1000), start_us = 0;
+    int64_t until_us = g_get_monotonic_time() + wait_ms * INT64_C(1000), start_us = 0;
     struct err not_started = ERR_INIT;
     unsigned starts = 0;
     int rc = files_mkdirs(UPDATE_DIR, 0700, err);
 
-    while (rc == 0 && monotonic_us() < until_us) {
+    while (rc == 0 && g_get_monotonic_time() < until_us) {
         struct err busy = ERR_INIT;
         int lock = lock_take(UPDATE_DIR, name, 0, &busy);
 
@@ -125,11 +126,11 @@ int task_start_and_await_result(const char *name, const char *id, struct json_ob
             }
             rc = 0;
         }
-        if (lock >= 0 && monotonic_us() >= start_us) {
+        if (lock >= 0 && g_get_monotonic_time() >= start_us) {
             if (starts++ == START_TRIES) {
                 return err_set(err, RC_FAILED, "cannot start a process for the update: %s", not_started.msg);
             }
-            start_us = monotonic_us() +
+            start_us = g_get_monotonic_time() +
                        (start_task_process(name, &not_started) == 0 ? START_MS : POLL_MS) * INT64_C(1000);
         }
         (void)usleep(POLL_MS * 1000);

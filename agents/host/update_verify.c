@@ -2,6 +2,7 @@
  * update_verify.c - checks that an updated host has lost nothing that VMs need, and that `validate` finds
  * no new problem.
  */
+#include <glib.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -189,14 +190,14 @@ static int compare_with_pre_update_state(struct json_object *before, struct err 
 int verify_host_has_not_regressed(long retry_for_ms, struct err *err)
 {
     AUTO_JSON struct json_object *before = update_load_state_file(RECORD);
-    int64_t until_us =
-        monotonic_us() + (retry_for_ms < PATIENCE_MAX_MS ? retry_for_ms : PATIENCE_MAX_MS) * INT64_C(1000);
+    int64_t until_us = g_get_monotonic_time() +
+                       (retry_for_ms < PATIENCE_MAX_MS ? retry_for_ms : PATIENCE_MAX_MS) * INT64_C(1000);
     int rc;
 
     if (before == NULL) {
         return err_set(err, RC_FAILED, "the record of the host's state before the update is missing");
     }
-    while ((rc = compare_with_pre_update_state(before, err)) != 0 && monotonic_us() < until_us) {
+    while ((rc = compare_with_pre_update_state(before, err)) != 0 && g_get_monotonic_time() < until_us) {
         (void)sleep(PAUSE_S);
     }
     return rc;

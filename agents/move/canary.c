@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/clock.h"
 #include "domain/canary.h"
 #include "move/copying.h"
 #include "vm/action.h"
@@ -71,7 +72,7 @@ static int migrate_canary(struct action *a, struct copying *c, const char *targe
     if (copying_prepare(c, dom, &a->error) != RC_OK) {
         return a->error.rc;
     }
-    if (copying_migrate_with_retries(c, dom, target, ocf_now_ms() + ocf_left_ms() / 2, &remaining) !=
+    if (copying_migrate_with_retries(c, dom, target, monotonic_ms() + ocf_left_ms() / 2, &remaining) !=
         JOB_DONE) {
         return err_set(&a->error, RC_FAILED, "cannot migrate the canary VM to node '%s': %s", target,
                        c->why[0] != '\0' ? c->why : "the migration timed out");

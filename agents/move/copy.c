@@ -15,6 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/err.h"
 #include "common/image_list.h"
 #include "common/net_disk.h"
@@ -628,7 +629,7 @@ static int copy_files_of_stopped_vm(struct action *a)
 {
     struct copy_files c = {.v = NULL};
     struct err e = ERR_INIT;
-    long began = ocf_now_ms();
+    long began = monotonic_ms();
     int rc = check_vm_stopped(&e);
 
     if (rc == RC_OK) {
@@ -648,7 +649,7 @@ static int copy_files_of_stopped_vm(struct action *a)
 
         left_images_unmark_copies(vm.uuid, &a->paths);
         ocf_say("copied: bytes=%" PRIu64 " ms=%ld shared=%" PRIu64 " unchanged=%" PRIu64, bytes,
-                ocf_now_ms() - began, c.pace.done > bytes ? c.pace.done - bytes : 0, c.pace.unchanged);
+                monotonic_ms() - began, c.pace.done > bytes ? c.pace.done - bytes : 0, c.pace.unchanged);
     } else {
         remove_created_file_copies(&c);
     }

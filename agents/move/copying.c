@@ -7,6 +7,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/rc.h"
 #include "common/units.h"
 #include "base/ocf.h"
@@ -349,7 +350,7 @@ static bool prepare_retry_if_possible(struct copying *c, enum job_end attempt_re
     if (attempt_result != JOB_FAILED && !stalled) {
         return false;
     }
-    if (c->steer.switched || ocf_now_ms() >= deadline_ms) {
+    if (c->steer.switched || monotonic_ms() >= deadline_ms) {
         return false;
     }
     if (vm_state_afterwards() != VIRT_RUNNING || vm_state_at(c->route.uri) != VIRT_ABSENT) {
@@ -469,6 +470,6 @@ void copying_print_stats(struct copying *c, long began_ms)
     if (c->steer.switched) { /* the source went on copying after the guest had left it */
         c->steer.pace.exit_ms = 0;
     }
-    pace_say_moved(&c->steer.pace, ocf_now_ms() - began_ms, c->link_rate,
+    pace_say_moved(&c->steer.pace, monotonic_ms() - began_ms, c->link_rate,
                    method_compresses_all_pages(c->method));
 }

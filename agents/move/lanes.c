@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/ocf.h"
+#include "common/clock.h"
 
 #define ANSWER_MS 2000
 /* libvirt's TLS port, to probe a network; a refused connection counts as reachable. */
@@ -78,13 +79,13 @@ static bool probe_socket_has_answered(int fd)
 /* Waits until the preferred network answers, all probes finish, or ANSWER_MS has passed. */
 static void await_network_probes(const struct lanes *l, struct pollfd *probe_sockets, bool *reachable)
 {
-    long until = ocf_now_ms() + ANSWER_MS;
+    long until = monotonic_ms() + ANSWER_MS;
     unsigned open = 0;
 
     for (unsigned i = 0; i + 1 < l->n; i++) {
         open += probe_sockets[i].fd >= 0;
     }
-    for (long left = ANSWER_MS; open > 0 && !reachable[0] && left > 0; left = until - ocf_now_ms()) {
+    for (long left = ANSWER_MS; open > 0 && !reachable[0] && left > 0; left = until - monotonic_ms()) {
         if (poll(probe_sockets, l->n - 1, (int)left) <= 0) {
             continue;
         }

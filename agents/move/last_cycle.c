@@ -7,6 +7,7 @@
 
 #include "common/buf.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/json.h"
 #include "common/rc.h"
 #include "base/bounded.h"
@@ -51,7 +52,7 @@ static void read_cycle_stats(const char *replication_dir, struct cycle_stats *fi
 
 static bool should_keep_waiting(long deadline_ms)
 {
-    return !bounded_cancelled() && ocf_now_ms() < deadline_ms;
+    return !bounded_cancelled() && monotonic_ms() < deadline_ms;
 }
 
 int last_cycle_await_replica_catch_up(const char *replication_dir, long deadline_ms, struct err *e)
@@ -117,7 +118,7 @@ int last_cycle_write_request_file(const char *replication_dir, const char *save_
 int last_cycle_pause_vm_and_replicate(virDomainPtr dom, const char *replication_dir, const char *save_id,
                                       struct err *e)
 {
-    long now = ocf_now_ms(), third = ocf_left_ms() / 3;
+    long now = monotonic_ms(), third = ocf_left_ms() / 3;
     int rc = last_cycle_await_replica_catch_up(replication_dir, now + third, e);
 
     if (rc != RC_OK) {
@@ -125,7 +126,7 @@ int last_cycle_pause_vm_and_replicate(virDomainPtr dom, const char *replication_
     }
     rc = last_cycle_write_request_file(replication_dir, save_id, e);
     rc = rc == RC_OK ? pause_for_last_cycle(dom, e) : rc;
-    now = ocf_now_ms();
+    now = monotonic_ms();
     rc = rc == RC_OK ? await_last_replication_cycle(replication_dir, strtoull(save_id, NULL, 10),
                                                     now + (third < PAUSE_MAX_MS ? third : PAUSE_MAX_MS), e)
                      : rc;
@@ -140,6 +141,6 @@ int last_cycle_request_and_await(const char *replication_dir, const char *save_i
     int rc = last_cycle_write_request_file(replication_dir, save_id, e);
 
     return rc == RC_OK ? await_last_replication_cycle(replication_dir, strtoull(save_id, NULL, 10),
-                                                      ocf_now_ms() + PAUSE_MAX_MS, e)
+                                                      monotonic_ms() + PAUSE_MAX_MS, e)
                        : rc;
 }

@@ -11,6 +11,7 @@
 #include "base/qmp.h"
 #include "base/virt.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/json.h"
 #include "common/json_access.h"
 #include "common/rc.h"
@@ -122,12 +123,12 @@ int memory_stream_check_complete(virDomainPtr dom, struct err *e)
 
 void memory_stream_cancel(virDomainPtr dom)
 {
-    long until = ocf_now_ms() + CANCEL_MS;
+    long until = monotonic_ms() + CANCEL_MS;
     char status[MEMORY_STREAM_STATUS_SIZE];
 
     while (qmp_call_domain(dom, "migrate_cancel", NULL, NULL, NULL) == RC_OK &&
            memory_stream_get_status(dom, status, NULL) == RC_OK && !memory_stream_has_ended(status) &&
-           ocf_now_ms() < until) {
+           monotonic_ms() < until) {
         ocf_sleep_ms(POLL_MS);
     }
     (void)set_waits_when_paused(dom, false, NULL);

@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/rc.h"
 #include "common/units.h"
 #include "base/job.h"
@@ -372,7 +373,7 @@ static int finish_arrival(const char *source, const char *target, long began)
 static int migrate_dom(const char *source, const char *target)
 {
     enum virt_state state = virt_state(m.dom);
-    long began = ocf_now_ms();
+    long began = monotonic_ms();
     time_t since = time(NULL);
     AUTO_FREE char *on_placeholders = NULL;
     long long remaining;
@@ -409,7 +410,7 @@ static int migrate_dom(const char *source, const char *target)
         return rc;
     }
     m.c.xml = on_placeholders != NULL ? on_placeholders : m.xml;
-    end = copying_migrate_with_retries(&m.c, m.dom, target, ocf_now_ms() + ocf_left_ms() - reserve_ms(),
+    end = copying_migrate_with_retries(&m.c, m.dom, target, monotonic_ms() + ocf_left_ms() - reserve_ms(),
                                        &remaining);
     if (end != JOB_DONE) {
         enum virt_state here = vm_state_afterwards();
@@ -506,13 +507,13 @@ static void say_figures(virDomainPtr dom)
  * or unknown. */
 static enum virt_state arrival(virConnectPtr conn, virDomainPtr *dom)
 {
-    long until = ocf_now_ms() + ocf_left_ms() / 2;
+    long until = monotonic_ms() + ocf_left_ms() / 2;
 
     for (;;) {
         int found = virt_find(conn, vm.uuid, dom);
         enum virt_state state = found > 0 ? virt_state(*dom) : found == 0 ? VIRT_ABSENT : VIRT_UNKNOWN;
 
-        if (state != VIRT_INCOMING || ocf_now_ms() >= until) {
+        if (state != VIRT_INCOMING || monotonic_ms() >= until) {
             return state;
         }
         (void)virDomainFree(*dom);

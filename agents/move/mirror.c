@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/clock.h"
 #include "common/net_disk.h"
 #include "common/rc.h"
 #include "base/ocf.h"
@@ -61,12 +62,12 @@ static bool find_conflicting_job(char out[300])
 
 static int await_conflicting_jobs(void)
 {
-    long until = ocf_now_ms() + OTHERS_MS;
+    long until = monotonic_ms() + OTHERS_MS;
     bool said = false;
     char held[300];
 
     while (find_conflicting_job(held)) {
-        if (ocf_now_ms() >= until || bounded_cancelled()) {
+        if (monotonic_ms() >= until || bounded_cancelled()) {
             return err_set(&why, RC_BUSY, "%s", held);
         }
         if (!said) {
@@ -229,10 +230,10 @@ static bool all_disks_use_new_files(void)
  * queried. */
 static bool poll_jobs_while(bool (*condition)(void), long interval_ms)
 {
-    long until = ocf_now_ms() + END_MS;
+    long until = monotonic_ms() + END_MS;
     int rc;
 
-    while ((rc = mirrors_refresh_job_states(&m, &why)) == RC_OK && condition() && ocf_now_ms() < until) {
+    while ((rc = mirrors_refresh_job_states(&m, &why)) == RC_OK && condition() && monotonic_ms() < until) {
         ocf_sleep_ms(interval_ms);
     }
     return rc == RC_OK && !condition();
@@ -435,12 +436,12 @@ static void record_old_files_for_reuse(void)
 
 static int move_disks(void)
 {
-    long began = ocf_now_ms(), stopped;
+    long began = monotonic_ms(), stopped;
     bool ran = virt_state(m.dom) != VIRT_PAUSED, suspended = false;
     int rc = copy_disks_while_vm_runs();
 
     mirrors_remove_bandwidth_limit(&m); /* no bandwidth limit during the pause */
-    stopped = ocf_now_ms();
+    stopped = monotonic_ms();
     if (rc == RC_OK && (ran || virt_state(m.dom) != VIRT_PAUSED)) {
         suspended = virDomainSuspend(m.dom) == 0;
         rc = suspended ? RC_OK : err_set(&why, RC_FAILED, "cannot pause the VM: %s", virt_why());
@@ -455,7 +456,7 @@ static int move_disks(void)
     ocf_say("state: %s", virt_state_word(virt_state(m.dom)));
     ocf_say("copied: bytes=%llu ms=%ld stopped_ms=%ld unchanged=%" PRIu64,
             mirrors_total_bytes_written(&m) + m.pace.copied + m.pace.unchanged, stopped - began,
-            ocf_now_ms() - stopped, m.pace.unchanged);
+            monotonic_ms() - stopped, m.pace.unchanged);
     return OCF_SUCCESS;
 }
 

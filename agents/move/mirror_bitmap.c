@@ -2,6 +2,7 @@
  * mirror_bitmap.c - tracks the guest's writes while the agent copies an image itself (mirror_exact.c). It
  * uses a dirty bitmap, which it reads through QEMU's NBD server.
  */
+#include "common/clock.h"
 #include "move/mirror.h"
 
 #include <libnbd.h>
@@ -70,7 +71,7 @@ int bitmap_start_tracking_writes(const struct mirrors *m, const char *block_node
  * it stops it soon after noticing that this agent holds the VM's lock. */
 static int start_qemu_nbd_server(const struct mirrors *m, long wait_ms, struct err *e)
 {
-    long until = ocf_now_ms() + wait_ms;
+    long until = monotonic_ms() + wait_ms;
     char path[PATH_SIZE];
 
     for (;;) {
@@ -86,7 +87,7 @@ static int start_qemu_nbd_server(const struct mirrors *m, long wait_ms, struct e
         if (strstr(attempt.msg, "already running") == NULL) {
             return err_set(e, rc, "%s", attempt.msg);
         }
-        if (ocf_now_ms() >= until || bounded_cancelled()) {
+        if (monotonic_ms() >= until || bounded_cancelled()) {
             return err_set(e, RC_BUSY, "a backup is using QEMU's NBD server; retry after the backup");
         }
         ocf_sleep_ms(RETRY_MS);

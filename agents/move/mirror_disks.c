@@ -4,6 +4,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <glib.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/net_disk.h"
 #include "common/rc.h"
 #include "common/units.h"
@@ -231,7 +233,7 @@ static void refresh_block_copy_state(struct mirrors *m, struct mirror *v, const 
 /* Reconnects after a restart of libvirtd. The block jobs keep running, and the new libvirtd finds them. */
 static int reconnect_libvirt(struct mirrors *m, struct err *e)
 {
-    long until = ocf_now_ms() + LIBVIRT_MS;
+    long until = monotonic_ms() + LIBVIRT_MS;
     struct err ignored = ERR_INIT;
     virConnectPtr new;
     virDomainPtr dom;
@@ -253,7 +255,7 @@ static int reconnect_libvirt(struct mirrors *m, struct err *e)
             }
         }
         ocf_sleep_ms(POLL_MS);
-    } while (ocf_now_ms() < until);
+    } while (monotonic_ms() < until);
     return err_set(e, RC_UNREACHABLE, "libvirtd stopped responding");
 }
 
@@ -275,11 +277,6 @@ int mirrors_refresh_job_states(struct mirrors *m, struct err *e)
 }
 
 /* ---- the new files: sparse, with the options of the old ones ---- */
-
-static void directory_of(const char *path, char out[PATH_MAX])
-{
-    (void)snprintf(out, PATH_MAX, "%.*s", (int)(strrchr(path, '/') - path), path);
-}
 
 /* ---- checks ---- */
 
@@ -360,13 +357,13 @@ static unsigned long long space_needed_for_disk(const struct mirrors *m, const s
  * full volume pauses every VM that writes to it. */
 static int check_free_space(const struct mirrors *m, const struct mirror *moving_disk, struct err *e)
 {
-    char folder[PATH_MAX], other[PATH_MAX];
+    g_autofree char *folder = g_path_get_dirname(moving_disk->to);
     unsigned long long need = 0, room;
     int rc;
 
-    directory_of(moving_disk->to, folder);
     for (size_t i = 0; i < m->n; i++) {
-        directory_of(m->v[i].to, other);
+        g_autofree char *other = g_path_get_dirname(m->v[i].to);
+
         need += !m->v[i].switched && is_same_volume(folder, other) ? space_needed_for_disk(m, &m->v[i]) : 0;
     }
     rc = volume_check_space(folder, need, &room);

@@ -9,6 +9,7 @@
  * whose shallow block copy has nothing to do. The guest never runs on the overlay, so the old file has
  * every write (D2).
  */
+#include "common/clock.h"
 #include "move/mirror.h"
 
 #include <fcntl.h>
@@ -228,17 +229,17 @@ int exact_copy_changes_until_caught_up(struct mirrors *m, struct err *e)
 
     while (has_exact_copies(m) && !ocf_bool("quick")) {
         uint64_t before = m->pace.total, written;
-        long began = ocf_now_ms();
+        long began = monotonic_ms();
         int rc = copy_changed_ranges_of_all_disks(m, e);
 
         written = m->pace.total - before;
-        if (rc != RC_OK || written <= SMALL || ocf_now_ms() - began <= SHORT_MS) {
+        if (rc != RC_OK || written <= SMALL || monotonic_ms() - began <= SHORT_MS) {
             return rc;
         }
         if (written < least) {
             least = written - written / 8;
-            better_ms = ocf_now_ms();
-        } else if (ocf_now_ms() - better_ms > ocf_int("stall_ms")) {
+            better_ms = monotonic_ms();
+        } else if (monotonic_ms() - better_ms > ocf_int("stall_ms")) {
             return mirrors_fail_guest_writes_too_fast(written, e);
         }
     }
@@ -340,7 +341,7 @@ int exact_finish_copies_while_paused(struct mirrors *m, struct err *e)
  * is ready. */
 static int remove_overlay(struct mirrors *m, const struct mirror *v, struct err *e)
 {
-    long until = ocf_now_ms() + UNDO_MS;
+    long until = monotonic_ms() + UNDO_MS;
     virDomainBlockJobInfo job;
     int rc = RC_OK;
 
@@ -351,7 +352,7 @@ static int remove_overlay(struct mirrors *m, const struct mirror *v, struct err 
             (void)virDomainBlockCommit(m->dom, v->disk, NULL, NULL, 0,
                                        VIR_DOMAIN_BLOCK_COMMIT_ACTIVE | VIR_DOMAIN_BLOCK_COMMIT_SHALLOW);
         }
-        if (ocf_now_ms() >= until) {
+        if (monotonic_ms() >= until) {
             return err_set(e, RC_TIMED_OUT, "cannot remove the temporary overlay '%s' from disk %s: %s",
                            v->overlay, v->disk, virt_why());
         }

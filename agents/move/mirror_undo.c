@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/clock.h"
 #include "common/json.h"
 #include "common/rc.h"
 #include "domain/xml_read.h"
@@ -135,7 +136,7 @@ static int switch_disk(const struct mirrors *m, const struct qmp *q, const struc
 {
     /* The files are equal while the VM stays paused for the switch, but somebody may have resumed it. */
     const char *sync = virt_state(m->dom) == VIRT_PAUSED ? "none" : "top";
-    long until = ocf_now_ms() + SWITCH_MS;
+    long until = monotonic_ms() + SWITCH_MS;
     char id[NODE_SIZE + 16];
     bool exists;
     int rc;
@@ -151,7 +152,7 @@ static int switch_disk(const struct mirrors *m, const struct qmp *q, const struc
                                        qmp_get_member_text(to, "node-name"), sync),
                       NULL, e);
     }
-    for (exists = true; rc == RC_OK && exists && ocf_now_ms() < until; ocf_sleep_ms(POLL_MS)) {
+    for (exists = true; rc == RC_OK && exists && monotonic_ms() < until; ocf_sleep_ms(POLL_MS)) {
         rc = complete_job_if_ready(q, id, &exists, e);
     }
     return rc;

@@ -2,6 +2,7 @@
  * mirror_watch.c - monitors running block copies: reports progress, applies the bandwidth limit and
  * detects stalls.
  */
+#include "common/clock.h"
 #include "move/mirror.h"
 
 #include <inttypes.h>
@@ -39,7 +40,7 @@ static struct {
 
 static void update_progress(const struct mirrors *m)
 {
-    long now = ocf_now_ms();
+    long now = monotonic_ms();
     double fraction;
 
     p.left = p.total = 0;
@@ -90,7 +91,7 @@ static void adjust_speed_limit(const struct mirrors *m)
         return;
     }
     written = mirrors_total_bytes_written(m);
-    fair = limit * (unsigned long long)(ocf_now_ms() - p.began_ms + BURST_MS) / 1000;
+    fair = limit * (unsigned long long)(monotonic_ms() - p.began_ms + BURST_MS) / 1000;
     /*
      * `fair` is the number of bytes that the configured limit allows so far. After QEMU's limit was
      * lowered, raise it only when `fair` covers one more BUFFER per disk. Each raise wakes a throttled
@@ -177,9 +178,9 @@ static bool copies_are_ready_for_switch(const struct mirrors *m, bool guest_paus
 static long poll_interval_ms(void)
 {
     unsigned long long done = p.total - p.left;
-    double half = done > 0 ? (double)(ocf_now_ms() - p.began_ms) * (double)p.left / (double)done / 2 : 0;
+    double half = done > 0 ? (double)(monotonic_ms() - p.began_ms) * (double)p.left / (double)done / 2 : 0;
 
-    if (ocf_int("limit") > 0 || half > POLL_MS || ocf_now_ms() - p.better_ms > BURST_MS) {
+    if (ocf_int("limit") > 0 || half > POLL_MS || monotonic_ms() - p.better_ms > BURST_MS) {
         return POLL_MS;
     }
     return half > NEAR_MS ? (long)half : NEAR_MS;
@@ -190,7 +191,7 @@ int mirrors_wait_until_copies_ready(struct mirrors *m, bool guest_paused, struct
     int rc;
 
     if (p.began_ms == 0) {
-        p.began_ms = ocf_now_ms();
+        p.began_ms = monotonic_ms();
         p.speed = (unsigned long long)ocf_int("limit");
     }
     p.better_ms = 0;
@@ -210,7 +211,7 @@ int mirrors_wait_until_copies_ready(struct mirrors *m, bool guest_paused, struct
         if (!guest_paused) {
             adjust_speed_limit(m);
         }
-        if (ocf_now_ms() - p.better_ms > ocf_int("stall_ms")) {
+        if (monotonic_ms() - p.better_ms > ocf_int("stall_ms")) {
             return set_copy_stalled_error(e);
         }
         ocf_sleep_ms(guest_paused ? SWITCH_MS : poll_interval_ms());

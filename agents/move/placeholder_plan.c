@@ -2,6 +2,7 @@
  * placeholder_plan.c - on the source: checks that the exclusive volumes can move, and lists the
  * placeholders to create.
  */
+#include "common/clock.h"
 #include "move/placeholder.h"
 
 #include <dirent.h>
@@ -236,10 +237,11 @@ static int check_only_migratable_vms_use_volume(virConnectPtr conn, const char *
 
 static int await_only_migratable_vms_on_volume(virConnectPtr conn, const char *volume, struct err *e)
 {
-    long until = ocf_now_ms() + USERS_WAIT_MS;
+    long until = monotonic_ms() + USERS_WAIT_MS;
     int rc;
 
-    while ((rc = check_only_migratable_vms_use_volume(conn, volume, e)) == RC_BUSY && ocf_now_ms() < until) {
+    while ((rc = check_only_migratable_vms_use_volume(conn, volume, e)) == RC_BUSY &&
+           monotonic_ms() < until) {
         ocf_sleep_ms(USERS_POLL_MS);
     }
     return rc;

@@ -18,6 +18,8 @@
 #include "base/qmp.h"
 #include "base/virt.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/file_io.h"
 #include "common/rc.h"
 #include "common/units.h"
 #include "move/growing.h"
@@ -132,7 +134,7 @@ static int limit_migration_bandwidth(const struct stream *t, struct err *e)
 
 static int append_to_save_file(struct stream *t, const uint8_t *data, size_t len, struct err *e)
 {
-    if (files_write_all(t->file, data, len) < 0) {
+    if (!file_write_all(t->file, data, len)) {
         return err_set(e, RC_IO, "cannot write '%s': %s", t->p->file, strerror(errno));
     }
     growing_checksum_add_data(t->sum, data, len);
@@ -185,7 +187,7 @@ static int check_deadline(const struct stream *t, struct err *e)
     if (bounded_cancelled()) {
         return err_set(e, RC_FAILED, "the operation was cancelled");
     }
-    return ocf_now_ms() < t->p->until
+    return monotonic_ms() < t->p->until
                ? RC_OK
                : err_set(e, RC_TIMED_OUT,
                          "timed out sending the memory; to allow more time: clusterctl vm set %s "
@@ -200,7 +202,7 @@ static int check_transfer_abort_conditions(const struct stream *t, struct err *e
     if (t->p->progress->cancelled) {
         return err_set(e, RC_REFUSED, "the other site has cancelled the migration");
     }
-    if (ocf_now_ms() - t->moved_ms > STALL_MS) {
+    if (monotonic_ms() - t->moved_ms > STALL_MS) {
         return err_set(e, RC_TIMED_OUT, "the other site has received no memory for %s",
                        duration_text(STALL_MS).text);
     }
@@ -223,7 +225,7 @@ static int check_transfer_abort_conditions(const struct stream *t, struct err *e
 static int adjust_transfer_rate(struct stream *t, struct err *e)
 {
     uint64_t sent = t->p->progress->sent;
-    long now = ocf_now_ms();
+    long now = monotonic_ms();
     uint64_t rate = (sent - t->sent) * 1000 / (uint64_t)(now - t->adjusted_ms);
     int rc;
 
@@ -271,11 +273,11 @@ static int copy_memory_until_guest_paused(struct stream *t, struct err *e)
         } else {
             ocf_sleep_ms(POLL_MS);
         }
-        if (rc == RC_OK && ocf_now_ms() - asked_ms >= STATUS_MS) {
-            asked_ms = ocf_now_ms();
+        if (rc == RC_OK && monotonic_ms() - asked_ms >= STATUS_MS) {
+            asked_ms = monotonic_ms();
             rc = read_migration_status(t, status, e);
         }
-        rc = rc == RC_OK && ocf_now_ms() - t->adjusted_ms >= ADJUST_MS ? adjust_transfer_rate(t, e) : rc;
+        rc = rc == RC_OK && monotonic_ms() - t->adjusted_ms >= ADJUST_MS ? adjust_transfer_rate(t, e) : rc;
     }
     return rc;
 }
@@ -286,7 +288,7 @@ static int copy_remaining_memory(struct stream *t, struct err *e)
 {
     int rc;
 
-    t->p->stopped = ocf_now_ms();
+    t->p->stopped = monotonic_ms();
     (void)virt_note_halt(
         t->p->dom,
         true); /* Record the pause as clusterd's own, so that the VM is resumed if this process dies (W5). */
@@ -315,8 +317,8 @@ int precopy_run(struct precopy *p, struct err *e)
                        .chunk = malloc(GROWING_CHUNK),
                        .limit = PASSES_MAX * 1024ull * virDomainGetMaxMemory(p->dom),
                        .rate = RATE_MIN,
-                       .adjusted_ms = ocf_now_ms(),
-                       .moved_ms = ocf_now_ms()};
+                       .adjusted_ms = monotonic_ms(),
+                       .moved_ms = monotonic_ms()};
     int rc = t.sum != NULL && t.chunk != NULL ? create_save_file(&t, e)
                                               : err_set(e, RC_NO_MEMORY, "out of memory");
 

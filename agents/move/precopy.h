@@ -42,11 +42,11 @@ struct precopy {
     const struct domain *live;
     const char *file; /* must not exist */
     uint64_t tag;
-    long until; /* deadline, in ocf_now_ms() time */
+    long until; /* deadline, in monotonic_ms() time */
     /* Called while the guest is paused. Must return RC_OK only when the other site has all disk writes. */
     int (*flush_disks)(struct err *e);
     /* Results: */
-    long stopped; /* ocf_now_ms() when the guest was paused */
+    long stopped; /* monotonic_ms() when the guest was paused */
     uint64_t bytes;
     struct hash sum;
     struct precopy_progress *progress;

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/rc.h"
 #include "base/files.h"
 #include "base/ocf.h"
@@ -93,11 +94,11 @@ static ssize_t read_next_memory_chunk(uint64_t end_offset, struct err *e)
     uint64_t left = end_offset - r.at;
     size_t want = left < GROWING_CHUNK ? (size_t)left : GROWING_CHUNK;
     size_t whole = (want + GROWING_BLOCK - 1) / GROWING_BLOCK * GROWING_BLOCK;
-    long until = ocf_now_ms() + READ_MS;
+    long until = monotonic_ms() + READ_MS;
     ssize_t n;
 
     while ((n = pread(r.data, r.chunk, whole, (off_t)r.at)) < (ssize_t)want) {
-        if (n < 0 || ocf_now_ms() > until) {
+        if (n < 0 || monotonic_ms() > until) {
             return err_set(e, RC_IO, "cannot read the saved memory: %s",
                            n < 0 ? strerror(errno)
                                  : "this node can read only part of the data that the source node wrote to "
@@ -161,7 +162,7 @@ static int finish_receiving_memory(const struct growing *g, ssize_t last_chunk_l
 
 static int follow_save_file(struct err *e)
 {
-    long heard = ocf_now_ms();
+    long heard = monotonic_ms();
     uint64_t beat = 0;
     struct growing g;
     ssize_t last = 0;
@@ -172,7 +173,7 @@ static int follow_save_file(struct err *e)
         uint64_t before = r.at;
 
         if (known == RC_OK && strcmp(g.tag, f.tag) == 0) {
-            heard = g.beat != beat ? ocf_now_ms() : heard;
+            heard = g.beat != beat ? monotonic_ms() : heard;
             beat = g.beat;
             rc = g.is == GROWING_GIVEN_UP
                      ? err_set(
@@ -184,7 +185,7 @@ static int follow_save_file(struct err *e)
             }
         }
         if (rc == RC_OK && r.at == before) {
-            rc = ocf_now_ms() - heard > SILENT_MS
+            rc = monotonic_ms() - heard > SILENT_MS
                      ? err_set(e, RC_UNREACHABLE,
                                "the source node stopped reporting its progress in saving the VM's memory")
                      : restore_pipe_check(e);
@@ -222,14 +223,14 @@ static void *run_reply_thread(void *unused)
     for (;; ocf_sleep_ms(REPLY_MS)) {
         uint64_t loaded = restore_pipe_is_being_read() ? r.at : 0;
 
-        if (loaded == replied && ocf_now_ms() < due) {
+        if (loaded == replied && monotonic_ms() < due) {
             continue;
         }
         if (!reply(GROWING_ON, loaded, NULL)) {
             return unused;
         }
         replied = loaded;
-        due = ocf_now_ms() + BEAT_MS;
+        due = monotonic_ms() + BEAT_MS;
     }
 }
 

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/captures.h"
+#include "common/clock.h"
 #include "common/units.h"
 #include "disk/copy_data.h"
 #include "disk/image.h"
@@ -224,12 +225,12 @@ static bool uses_lost_file(const struct rescue *r, const struct domain *live, co
 /* Waits while another process holds the VM's lock in this directory, which has its own deadlines. */
 static int wait_for_lock(const char *directory, const char *name, struct err *e)
 {
-    long said_ms = ocf_now_ms();
+    long said_ms = monotonic_ms();
     int fd;
 
     while ((fd = lock_take(directory, name, POLL_MS, e)) == RC_BUSY && !bounded_cancelled()) {
-        if (ocf_now_ms() - said_ms > STALL_MS / 2) {
-            said_ms = ocf_now_ms();
+        if (monotonic_ms() - said_ms > STALL_MS / 2) {
+            said_ms = monotonic_ms();
             ocf_say("waits: %s", e->msg);
         }
     }

@@ -1,4 +1,5 @@
 /* rescue_job.c - the block copy that moves a disk from its deleted image to a new file. */
+#include "common/clock.h"
 #include "move/rescue.h"
 
 #include <errno.h>
@@ -139,10 +140,10 @@ static void print_progress(const struct rescue *r)
     static long said_ms;
     virDomainBlockJobInfo info;
 
-    if (ocf_now_ms() - said_ms >= PROGRESS_MS &&
+    if (monotonic_ms() - said_ms >= PROGRESS_MS &&
         virDomainGetBlockJobInfo(r->dom, r->lost->target, &info, 0) == 1 && info.cur != done) {
         done = info.cur;
-        said_ms = ocf_now_ms();
+        said_ms = monotonic_ms();
         ocf_say("progress: %.2f", (double)info.cur / (double)(info.end + 1));
     }
 }

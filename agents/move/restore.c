@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/rc.h"
 #include "domain/rename.h"
 #include "domain/xml_edit.h"
@@ -92,12 +93,12 @@ static int report_damage(const char *what, struct err *e)
 
 static int verify_whole_file(struct err *e)
 {
-    long began = ocf_now_ms();
+    long began = monotonic_ms();
     struct hash sum;
     uint64_t bytes;
     int rc = state_checksum(f.file, &bytes, &sum, e);
 
-    m.checksum_ms = ocf_now_ms() - began;
+    m.checksum_ms = monotonic_ms() - began;
     return rc == RC_OK && !hash_eq(sum, m.state->checksum) ? report_damage("checksum", e) : rc;
 }
 
@@ -362,7 +363,7 @@ static int restore_vm_from_save_file(virConnectPtr conn, const struct state *st)
 
 static int lock_disks_and_restore_vm(virConnectPtr conn, const struct state *st)
 {
-    long began = ocf_now_ms();
+    long began = monotonic_ms();
     enum virt_state state = VIRT_UNKNOWN;
     AUTO_DOMAIN virDomainPtr dom = NULL;
     int rc = vm_lock_disks();
@@ -389,7 +390,7 @@ static int lock_disks_and_restore_vm(virConnectPtr conn, const struct state *st)
                         "VM '%s': the restore %s and was rolled back; the saved state is unchanged", vm.name,
                         state != VIRT_PAUSED ? "did not leave the VM paused" : "was cancelled");
     }
-    ocf_say("restored: checksum_ms=%ld restore_ms=%ld", m.checksum_ms, ocf_now_ms() - began);
+    ocf_say("restored: checksum_ms=%ld restore_ms=%ld", m.checksum_ms, monotonic_ms() - began);
     return OCF_SUCCESS;
 }
 

@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/rc.h"
 #include "common/units.h"
 #include "base/bounded.h"
@@ -101,7 +102,7 @@ static int check_not_stalled(long last_read_ms, struct err *e)
 {
     /* Before its first read, QEMU may allocate all of the VM's memory. Only the action's timeout limits that.
      */
-    if (restore_pipe_is_being_read() && ocf_now_ms() - last_read_ms > STALL_MS) {
+    if (restore_pipe_is_being_read() && monotonic_ms() - last_read_ms > STALL_MS) {
         return err_set(e, RC_TIMED_OUT,
                        "the restore stalled: libvirt has not read any of the VM's saved memory for %s",
                        duration_text(STALL_MS).text);
@@ -111,7 +112,7 @@ static int check_not_stalled(long last_read_ms, struct err *e)
 
 static int write_pipe(const uint8_t *data, size_t len, struct err *e)
 {
-    long read_at = ocf_now_ms();
+    long read_at = monotonic_ms();
     int rc = RC_OK;
 
     while (len > 0 && rc == RC_OK && r.state != RESTORE_DONE) { /* QEMU need not read its trailer */
@@ -121,7 +122,7 @@ static int write_pipe(const uint8_t *data, size_t len, struct err *e)
         if (n > 0) {
             data += n;
             len -= (size_t)n;
-            read_at = ocf_now_ms();
+            read_at = monotonic_ms();
         }
         rc = check_not_stalled(read_at, e);
     }
@@ -141,7 +142,7 @@ static bool poll_pipe_was_opened(void)
  * libvirt 11.2, twice in later versions. libvirt then creates the domain and passes the open pipe to QEMU. */
 static int begin_restore(struct err *e)
 {
-    long began = ocf_now_ms();
+    long began = monotonic_ms();
     int rc = RC_OK;
 
     r.state = RESTORE_RUNNING;
@@ -183,7 +184,7 @@ int restore_pipe_write(const uint8_t *data, size_t len, struct err *e)
  * written to the pipe in full before QEMU starts to read. */
 static int await_empty_pipe(struct err *e)
 {
-    long began = ocf_now_ms();
+    long began = monotonic_ms();
     int unread = 0, rc = RC_OK;
 
     if (r.state == RESTORE_NOT_BEGUN) {

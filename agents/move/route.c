@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/rc.h"
 #include "pki/pki.h"
 #include "base/ocf.h"
@@ -102,7 +103,7 @@ int route_find_reachable(enum channel channel, const char *addresses, const char
 {
     struct route routes[ROUTES_MAX];
     unsigned n = list_allowed_routes(channel, addresses, fallback_uri, routes, err);
-    long until = ocf_now_ms() + timeout_ms;
+    long until = monotonic_ms() + timeout_ms;
     char why[sizeof err->msg] = "";
     size_t len = 0;
 
@@ -110,7 +111,7 @@ int route_find_reachable(enum channel channel, const char *addresses, const char
         return RC_REFUSED;
     }
     for (unsigned i = 0; i < n; i++) {
-        long share = (until - ocf_now_ms()) / (long)(n - i);
+        long share = (until - monotonic_ms()) / (long)(n - i);
         struct err e = ERR_INIT;
 
         *route = routes[i];

@@ -2,6 +2,7 @@
  * save.c - the source's side of a quick migration (C6, S7): saves a VM's memory to a file. restore.c is
  * the target's side.
  */
+#include <glib.h>
 #include <limits.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -12,6 +13,7 @@
 #include <unistd.h>
 
 #include "common/buf.h"
+#include "common/clock.h"
 #include "common/rc.h"
 #include "common/units.h"
 #include "base/bounded.h"
@@ -88,10 +90,8 @@ static unsigned long long vm_memory_bytes(void)
  * *room gets the free bytes. A full volume would pause every VM that writes to it. */
 static bool has_free_space(unsigned long long needed_bytes, unsigned long long *free_bytes)
 {
-    char folder[PATH_MAX];
+    g_autofree char *folder = g_path_get_dirname(saving.files.file);
 
-    (void)snprintf(folder, sizeof folder, "%.*s",
-                   (int)(strrchr(saving.files.file, '/') - saving.files.file) + 1, saving.files.file);
     return volume_check_space(folder, needed_bytes, free_bytes) != RC_REFUSED;
 }
 
@@ -148,7 +148,7 @@ static int save_vm_warm(void)
 {
     unsigned long long used = vm_memory_bytes(), room = 0;
     struct err e = ERR_INIT;
-    long began = ocf_now_ms();
+    long began = monotonic_ms();
     enum job_end end;
 
     saving.warm = (struct warm){.file = saving.files.tmp,
@@ -162,7 +162,7 @@ static int save_vm_warm(void)
         saving.warm.pause_first = true;
     }
     end = warm_save_running_vm_memory(saving.dom, &saving.live, &saving.warm);
-    saving.save_ms = ocf_now_ms() - began;
+    saving.save_ms = monotonic_ms() - began;
     if (end != JOB_DONE || offer_state_to_target(&e) != RC_OK) {
         (void)snprintf(saving.why, sizeof saving.why, "%s", end != JOB_DONE ? saving.warm.why : e.msg);
         return abandon_warm_save(end != JOB_DONE ? end : JOB_FAILED);
@@ -213,7 +213,7 @@ static enum job_end save_memory_while_paused(void)
 
     save_watch_init(&w.watch, saving.files.tmp);
     watched = pthread_create(&watcher, NULL, run_watch_thread, &w) == 0;
-    saving.warm.stopped = saving.state.was_running ? ocf_now_ms() : 0;
+    saving.warm.stopped = saving.state.was_running ? monotonic_ms() : 0;
     end = save_limit_run(saving.dom, &job_libvirt_save, call_libvirt_save, NULL,
                          save_limit_deadline(saving.dom));
     w.ended = true;
@@ -248,7 +248,7 @@ static int run_precopy(struct precopy *p, struct err *e)
     const char *folder = ocf_get("last_cycle");
     int rc = precopy_create_progress_file(p, e);
 
-    rc = rc == RC_OK ? last_cycle_await_replica_catch_up(folder, ocf_now_ms() + ocf_left_ms() / 3, e) : rc;
+    rc = rc == RC_OK ? last_cycle_await_replica_catch_up(folder, monotonic_ms() + ocf_left_ms() / 3, e) : rc;
     /* Tag "0": only QEMU's own pause can trigger the last cycle (H1). */
     rc = rc == RC_OK ? last_cycle_write_request_file(folder, "0", e) : rc;
     rc = rc == RC_OK ? precopy_run(p, e) : rc;
@@ -271,14 +271,14 @@ static int save_vm_by_precopy(time_t save_start_time)
                         .live = &saving.live,
                         .file = saving.files.tmp,
                         .tag = strtoull(saving.files.tag, NULL, 10),
-                        .until = ocf_now_ms() + ocf_left_ms() * 9 / 10,
+                        .until = monotonic_ms() + ocf_left_ms() * 9 / 10,
                         .flush_disks = replicate_last_disk_writes};
-    long began = ocf_now_ms();
+    long began = monotonic_ms();
     struct err e = ERR_INIT;
     int rc = run_precopy(&p, &e);
 
     precopy_mark_ended(&p);
-    saving.save_ms = ocf_now_ms() - began;
+    saving.save_ms = monotonic_ms() - began;
     if (rc == RC_OK) {
         return save_commit_and_report();
     }
@@ -294,7 +294,7 @@ static int save_vm_by_precopy(time_t save_start_time)
 static int save_vm_cold(time_t save_start_time)
 {
     struct err e = ERR_INIT;
-    long began = ocf_now_ms();
+    long began = monotonic_ms();
     enum job_end end;
 
     if (*ocf_get("last_cycle") &&
@@ -304,7 +304,7 @@ static int save_vm_cold(time_t save_start_time)
     }
     (void)snprintf(saving.why, sizeof saving.why, "cannot start a thread");
     end = save_memory_while_paused();
-    saving.save_ms = ocf_now_ms() - began;
+    saving.save_ms = monotonic_ms() - began;
     return end == JOB_DONE ? save_commit_and_report() : handle_failed_save(end, save_start_time);
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/ocf.h"
 #include "base/virt.h"
+#include "common/clock.h"
 #include "common/memory_time.h"
 #include "common/units.h"
 #include "move/memory_data.h"
@@ -19,7 +20,7 @@ long save_limit_deadline(virDomainPtr dom)
     long left = ocf_left_ms();
     long reserve = SYNC_MS + (long)memory_slowest_ms(virDomainGetMaxMemory(dom) / 1024);
 
-    return ocf_now_ms() + left - MIN(reserve, left / 4);
+    return monotonic_ms() + left - MIN(reserve, left / 4);
 }
 
 static bool can_finish_in_time(void *until, const struct pace *p)
@@ -30,7 +31,7 @@ static bool can_finish_in_time(void *until, const struct pace *p)
         return true;
     }
     need_ms = meter_data_left_ms(&p->meter, memory_data_of_vm(vm.uuid));
-    if (ocf_now_ms() + (long)need_ms <= *(long *)until) {
+    if (monotonic_ms() + (long)need_ms <= *(long *)until) {
         return true;
     }
     (void)snprintf(

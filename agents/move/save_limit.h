@@ -4,7 +4,7 @@
 
 #include "base/job.h"
 
-/* Returns the deadline for writing the memory, in ocf_now_ms() time. The rest of the action's time is kept
+/* Returns the deadline for writing the memory, in monotonic_ms() time. The rest of the action's time is kept
  * for QEMU's exit and for syncing the file. */
 long save_limit_deadline(virDomainPtr dom);
 

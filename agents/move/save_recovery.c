@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/rc.h"
 #include "base/bounded.h"
 #include "base/ocf.h"
@@ -130,12 +131,12 @@ bool save_abort_own(virDomainPtr dom)
 
 static void abort_own_save_and_wait(virDomainPtr dom)
 {
-    long until = ocf_now_ms() + ocf_left_ms() / 2;
+    long until = monotonic_ms() + ocf_left_ms() / 2;
 
     do {
         (void)save_abort_own(dom);
         ocf_sleep_ms(SAVE_POLL_MS);
-    } while (virt_job_operation(dom) == VIR_DOMAIN_JOB_OPERATION_SAVE && ocf_now_ms() < until);
+    } while (virt_job_operation(dom) == VIR_DOMAIN_JOB_OPERATION_SAVE && monotonic_ms() < until);
 }
 
 /* Recovers from an interrupted save when the VM still exists, and deletes the save's files. Resumes the VM

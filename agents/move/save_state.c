@@ -7,6 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/rc.h"
 #include "base/bounded.h"
 #include "base/files.h"
@@ -111,18 +112,18 @@ static int check_not_cancelled(struct err *e)
 
 int save_sync_and_checksum(struct err *e)
 {
-    long t = ocf_now_ms();
+    long t = monotonic_ms();
     int rc = sync_file(saving.files.tmp, e);
 
-    saving.fsync_ms = ocf_now_ms() - t;
-    t = ocf_now_ms();
+    saving.fsync_ms = monotonic_ms() - t;
+    t = monotonic_ms();
     if (saving.warm.summed) { /* the checksum was computed during the save */
         saving.state.bytes = saving.warm.bytes;
         saving.state.checksum = saving.warm.sum;
     } else if (rc == RC_OK) {
         rc = state_checksum(saving.files.tmp, &saving.state.bytes, &saving.state.checksum, e);
     }
-    saving.checksum_ms = ocf_now_ms() - t;
+    saving.checksum_ms = monotonic_ms() - t;
     return rc;
 }
 
@@ -146,7 +147,7 @@ static int write_save_metadata(struct err *e)
 
 int save_commit_files(struct err *e)
 {
-    long t = ocf_now_ms();
+    long t = monotonic_ms();
 
     saving.state.n_disks = 0;
     if (state_look_at_disks(&saving.live, &saving.state, e) != RC_OK || check_not_cancelled(e) != RC_OK) {
@@ -162,7 +163,7 @@ int save_commit_files(struct err *e)
         return e->rc;
     }
     save_tell_target(true);
-    saving.fsync_ms += ocf_now_ms() - t;
+    saving.fsync_ms += monotonic_ms() - t;
     return RC_OK;
 }
 
@@ -170,7 +171,7 @@ int save_report_state(void)
 {
     char still[40];
 
-    (void)snprintf(still, sizeof still, " still_ms=%ld", ocf_now_ms() - saving.warm.stopped);
+    (void)snprintf(still, sizeof still, " still_ms=%ld", monotonic_ms() - saving.warm.stopped);
     ocf_say("saved: bytes=%llu save_ms=%ld fsync_ms=%ld checksum_ms=%ld%s",
             (unsigned long long)saving.state.bytes, saving.save_ms, saving.fsync_ms, saving.checksum_ms,
             saving.warm.stopped != 0 ? still : "");

@@ -9,6 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/files.h"
+#include "common/clock.h"
 #include "common/json.h"
 #include "common/rc.h"
 #include "common/units.h"
@@ -46,11 +48,9 @@ static bool set_migration_bandwidth(virDomainPtr dom, unsigned long mib_per_seco
  * during a migration. Returns false if clusterd has sent no list since the migration began. */
 static bool read_network_update(struct lanes *networks)
 {
-    AUTO_CLOSE int fd = open(ocf_get("told"), O_RDONLY | O_CLOEXEC);
     char text[8192];
-    ssize_t n = fd >= 0 ? read(fd, text, sizeof text - 1) : 0;
 
-    text[n > 0 ? n : 0] = '\0';
+    (void)read_start_of_file("", ocf_get("told"), text, sizeof text);
     lanes_parse_network_list(networks, text);
     return networks->n > 1;
 }
@@ -232,7 +232,7 @@ static bool apply_converge_step(struct steer *s, const struct converge_next *nex
     case CONVERGE_POST_COPY:
         if (virDomainMigrateStartPostCopy(s->dom, 0) == 0) {
             s->switched = true;
-            s->post_copy_moved = ocf_now_ms();
+            s->post_copy_moved = monotonic_ms();
             /* clusterd searches this message for "(post-copy)" */
             report_convergence_step(
                 next, "the VM now runs on the target node while its remaining memory is copied (post-copy)");
@@ -288,7 +288,7 @@ static void scale_downtime_limit(struct steer *s, const struct pace *p)
 
 static struct converge_facts collect_converge_facts(const struct steer *s, unsigned long long bytes_left)
 {
-    long time_ms = s->until - ocf_now_ms();
+    long time_ms = s->until - monotonic_ms();
 
     return (struct converge_facts){.pass = s->pass,
                                    .left = bytes_left,
@@ -372,7 +372,7 @@ static bool judge_first_pass(struct steer *s, const struct pace *p)
 bool steer_running_migration(void *arg, const struct pace *p)
 {
     struct steer *s = arg;
-    long now = ocf_now_ms(), since_ms = now - s->looked;
+    long now = monotonic_ms(), since_ms = now - s->looked;
     unsigned long long left;
     bool gets_on;
 
@@ -430,9 +430,9 @@ bool post_copy_is_stalled(void *steer)
     }
     if (virDomainGetJobInfo(s->dom, &job) == 0 && job.memProcessed > s->post_copy_sent) {
         s->post_copy_sent = job.memProcessed;
-        s->post_copy_moved = ocf_now_ms();
+        s->post_copy_moved = monotonic_ms();
     }
-    return ocf_now_ms() - s->post_copy_moved > POST_COPY_STALL_MS;
+    return monotonic_ms() - s->post_copy_moved > POST_COPY_STALL_MS;
 }
 
 void post_copy_pause_if_stalled(void *steer)
@@ -493,7 +493,7 @@ bool post_copy_await_resumable(struct steer *s, const char *target_uri, char *wh
         if (here != VIRT_CRASHED && here != VIRT_UNKNOWN) {
             return false; /* post-copy never began, or QEMU finished without libvirt */
         }
-        if (bounded_cancelled() || ocf_now_ms() >= s->until || post_copy_is_stalled(s)) {
+        if (bounded_cancelled() || monotonic_ms() >= s->until || post_copy_is_stalled(s)) {
             return fail_with_reason(
                 why, size, "the interrupted post-copy migration could not be resumed before the timeout");
         }

@@ -29,7 +29,7 @@ void bandwidth_share_init_and_apply(struct share *s, const struct lanes *l, virD
 
 struct steer {
     virDomainPtr dom;
-    long until; /* deadline, in ocf_now_ms() time */
+    long until; /* deadline, in monotonic_ms() time */
     uint32_t stop_ms, stop_max_ms;
     bool may_slow, may_post_copy;
     bool may_pack; /* a restart with memory compression is allowed */
@@ -42,7 +42,7 @@ struct steer {
     struct share share;      /* bandwidth share */
     /* Private state. */
     /* When the migration began, when the current pass began, and when the statistics were last read, in
-     * ocf_now_ms() time. */
+     * monotonic_ms() time. */
     long began, pass_began, looked;
     struct pace pace;
     /* `pass` is the last pass over the memory for which converge_decide_next_step() was called.
@@ -60,7 +60,7 @@ struct steer {
     bool asked;                        /* the dirty rate measurement was started */
     unsigned long long dirty;          /* dirty rate in bytes per second; 0: not known yet */
     unsigned long long post_copy_sent; /* bytes sent so far */
-    long post_copy_moved;              /* ocf_now_ms() when post_copy_sent last grew */
+    long post_copy_moved;              /* monotonic_ms() when post_copy_sent last grew */
     char why[300];                     /* why the migration was aborted, or "" */
 };
 

@@ -10,6 +10,8 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "common/clock.h"
+#include "common/file_io.h"
 #include "common/memory_time.h"
 #include "common/rc.h"
 #include "common/units.h"
@@ -46,7 +48,7 @@ static struct {
     struct growing g;
     struct save_watch watch;
     atomic_bool failed;  /* reporting progress to the target failed */
-    atomic_long stopped; /* ocf_now_ms() when the guest paused; 0: it runs */
+    atomic_long stopped; /* monotonic_ms() when the guest paused; 0: it runs */
 
     /* For the thread that sets the speed. */
     struct growing reply; /* the target's last one */
@@ -115,7 +117,7 @@ static int on_lifecycle_event(virConnectPtr conn, virDomainPtr dom, int event, i
     (void)detail;
     (void)arg;
     if (event == VIR_DOMAIN_EVENT_SUSPENDED || event == VIR_DOMAIN_EVENT_RESUMED) {
-        t.stopped = event == VIR_DOMAIN_EVENT_SUSPENDED ? ocf_now_ms() : 0;
+        t.stopped = event == VIR_DOMAIN_EVENT_SUSPENDED ? monotonic_ms() : 0;
     }
     return 0;
 }
@@ -160,16 +162,16 @@ static int read_target_reply(struct err *e)
 
     if (growing_read_reply(t.replies, ocf_get("tag"), &reply)) {
         if (reply.bytes != t.reply.bytes || reply.bytes + GROWING_HELD + GROWING_BLOCK >= t.watch.stored) {
-            t.target_active_at = ocf_now_ms();
+            t.target_active_at = monotonic_ms();
         }
-        t.replied_at = reply.beat != t.reply.beat ? ocf_now_ms() : t.replied_at;
+        t.replied_at = reply.beat != t.reply.beat ? monotonic_ms() : t.replied_at;
         t.reply = reply;
     }
     if (t.reply.is == GROWING_GIVEN_UP) {
         growing_read_refusal(t.replies, reason, sizeof reason);
         return err_set(e, RC_REFUSED, "the target node cannot load its state: %s", reason);
     }
-    if (t.reply.is == GROWING_ON && ocf_now_ms() - t.replied_at > TARGET_SILENT_MS) {
+    if (t.reply.is == GROWING_ON && monotonic_ms() - t.replied_at > TARGET_SILENT_MS) {
         return err_set(e, RC_UNREACHABLE, "the target node has not replied for %s",
                        duration_text(TARGET_SILENT_MS).text);
     }
@@ -178,7 +180,7 @@ static int read_target_reply(struct err *e)
 
 static int await_target(bool (*is_ready)(void), struct err *e)
 {
-    long until = ocf_now_ms() + t.patience_ms;
+    long until = monotonic_ms() + t.patience_ms;
     uint64_t loaded = t.reply.bytes;
 
     while (read_target_reply(e) == RC_OK) {
@@ -190,9 +192,9 @@ static int await_target(bool (*is_ready)(void), struct err *e)
         }
         if (t.reply.bytes != loaded) {
             loaded = t.reply.bytes;
-            until = ocf_now_ms() + t.patience_ms;
+            until = monotonic_ms() + t.patience_ms;
         }
-        if (ocf_now_ms() > MIN(until, t.w->until)) {
+        if (monotonic_ms() > MIN(until, t.w->until)) {
             return err_set(e, RC_TIMED_OUT, "the target node has not loaded its state in time");
         }
         ocf_sleep_ms(ACCEPT_POLL_MS);
@@ -248,7 +250,7 @@ static void force_save_to_converge(uint64_t written)
 {
     unsigned downtime_ms = save_pace_choose_downtime(&t.pace, t.pass, written);
     /* The first pass always makes progress, and a pause would not shorten it. */
-    bool late = t.pass > 1 && ocf_now_ms() > t.began + (t.w->until - t.began) / 4;
+    bool late = t.pass > 1 && monotonic_ms() > t.began + (t.w->until - t.began) / 4;
 
     if (!t.suspended && (written > t.w->most || late)) {
         t.suspended = pause_guest(t.beside);
@@ -261,7 +263,7 @@ static void force_save_to_converge(uint64_t written)
 /* Returns how much of the file the guest's pause would no longer have to wait for. */
 static uint64_t consumed_bytes(void)
 {
-    bool target_counts = t.reply.bytes != 0 && ocf_now_ms() - t.target_active_at < TARGET_IDLE_MS;
+    bool target_counts = t.reply.bytes != 0 && monotonic_ms() - t.target_active_at < TARGET_IDLE_MS;
 
     return target_counts ? MIN(t.watch.stored, t.reply.bytes + GROWING_HELD) : t.watch.stored;
 }
@@ -276,11 +278,11 @@ static unsigned long choose_speed(uint64_t written)
     if (t.stopped != 0) { /* the progress would otherwise wait behind all the unwritten memory */
         return written > t.watch.stored + PAUSED_BACKLOG ? SLOW_MIB_S : UNLIMITED_MIB_S;
     }
-    t.copying_since = t.copying_since != 0 ? t.copying_since : ocf_now_ms();
-    speed = save_pace_choose_speed(&t.pace, ocf_now_ms(), written, consumed_bytes());
+    t.copying_since = t.copying_since != 0 ? t.copying_since : monotonic_ms();
+    speed = save_pace_choose_speed(&t.pace, monotonic_ms(), written, consumed_bytes());
     /* A small VM would be saved before the target has started QEMU, and would stay paused until it has. */
-    return t.reply.bytes != 0 || ocf_now_ms() - t.copying_since > SLOW_MAX_MS ? speed
-                                                                              : MIN(speed, SLOW_MIB_S);
+    return t.reply.bytes != 0 || monotonic_ms() - t.copying_since > SLOW_MAX_MS ? speed
+                                                                                : MIN(speed, SLOW_MIB_S);
 }
 
 static void set_speed(unsigned long speed)
@@ -314,7 +316,7 @@ static void *run_speed_thread(void *unused)
 
 static int append_to_file(const void *data, size_t len, struct err *e)
 {
-    return files_write_all(t.file, data, len) == 0
+    return file_write_all(t.file, data, len)
                ? RC_OK
                : err_set(e, RC_IO, "cannot write '%s': %s", t.w->file, strerror(errno));
 }
@@ -399,7 +401,7 @@ static enum job_end save_memory(const struct domain *live, struct err *e)
     (void)virDomainMigrateSetMaxDowntime(t.dom, t.downtime_ms, 0);
     set_speed(SLOW_MIB_S);
     if (t.w->pause_first || has_pvscsi(live)) {
-        t.stopped = ocf_now_ms();
+        t.stopped = monotonic_ms();
         if (!pause_guest(t.dom)) {
             (void)err_set(e, RC_FAILED, "QEMU did not pause the guest");
             return JOB_FAILED;
@@ -415,7 +417,7 @@ enum job_end warm_save_running_vm_memory(virDomainPtr dom, const struct domain *
 
     t.dom = t.beside = dom;
     t.w = w;
-    t.began = t.replied_at = ocf_now_ms();
+    t.began = t.replied_at = monotonic_ms();
     t.patience_ms = TARGET_SILENT_MS + (long)memory_slowest_ms(virDomainGetMaxMemory(dom) / 1024);
     t.downtime_ms = SAVE_PACE_FIRST_DOWNTIME_MS;
     t.replies = fcntl(t.told, F_DUPFD_CLOEXEC, 0);

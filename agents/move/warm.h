@@ -23,11 +23,11 @@ struct warm {
     bool
         pause_first; /* the guest is paused for the whole save, but the target still reads at the same time */
     uint64_t most;   /* pause the guest once the file exceeds this size */
-    long until;      /* deadline, in ocf_now_ms() time */
+    long until;      /* deadline, in monotonic_ms() time */
     bool needs_target; /* the save fails unless the target loads it */
     /* Results. */
     char why[512];
-    long stopped; /* ocf_now_ms() when the guest paused; 0: unknown */
+    long stopped; /* monotonic_ms() when the guest paused; 0: unknown */
     bool summed;  /* `bytes` and `sum` hold the file's size and checksum */
     uint64_t bytes;
     struct hash sum;

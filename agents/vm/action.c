@@ -12,6 +12,7 @@
 #include "base/captures.h"
 #include "base/files.h"
 #include "base/program.h"
+#include "common/clock.h"
 #include "vm/images.h"
 #include "vm/ownership.h"
 #include "volume/volume_id.h"
@@ -142,7 +143,7 @@ static int run_and_pass_files_on(struct action *a)
 /* QEMU before 9.0 would wake the guest in the last step of a migration or save, which can then hang. */
 static int wake_guest_before_transfer(virDomainPtr dom)
 {
-    long until = ocf_now_ms() + WAKE_MS;
+    long until = monotonic_ms() + WAKE_MS;
 
     if (dom == NULL || !virt_is_sleeping(dom)) {
         return OCF_SUCCESS;
@@ -150,7 +151,7 @@ static int wake_guest_before_transfer(virDomainPtr dom)
     if (virDomainPMWakeup(dom, 0) < 0) {
         return vm_fail("wake");
     }
-    while (virt_is_sleeping(dom) && ocf_now_ms() < until) {
+    while (virt_is_sleeping(dom) && monotonic_ms() < until) {
         ocf_sleep_ms(POLL_MS);
     }
     return OCF_SUCCESS;
@@ -246,13 +247,13 @@ void action_record_vm_stop_cause(const char *cause)
  */
 static int fail_if_pending_shutdown_completes(void)
 {
-    long until = ocf_now_ms() + ocf_left_ms() / 2;
+    long until = monotonic_ms() + ocf_left_ms() / 2;
     char note[128];
     struct qemu q;
     time_t noted;
 
     while (lock_last(ocf_get("lock_dir"), vm.uuid, note, sizeof note, &noted) && strstr(note, "(stop)") &&
-           labs(time(NULL) - noted) < SHUTDOWN_WAIT_S && ocf_now_ms() < until) {
+           labs(time(NULL) - noted) < SHUTDOWN_WAIT_S && monotonic_ms() < until) {
         int found = qemu_get(vm.uuid, &q);
 
         if (found == 0) {

@@ -17,6 +17,7 @@
 #include "base/files.h"
 #include "base/qmp.h"
 #include "common/app_check.h"
+#include "common/clock.h"
 #include "common/json_access.h"
 #include "vm/action.h"
 #include "vm/app_answer.h"
@@ -74,14 +75,12 @@ static void write_note(const char *uuid, const char *topic, const char *text)
     }
 }
 
-static bool read_note(const char *uuid, const char *topic, char *text, int size)
+static bool read_note(const char *uuid, const char *topic, char *text, size_t size)
 {
     char path[PATH_MAX];
-    AUTO_FCLOSE FILE *f = NULL;
 
     note_path(uuid, topic, path);
-    f = fopen(path, "re");
-    return f != NULL && fgets(text, size, f) != NULL;
+    return read_start_of_file("", path, text, size) > 0;
 }
 
 /* ---- over the network ---- */
@@ -116,7 +115,7 @@ static bool is_routed(const char *address)
 static int await_socket(int fd, short events, long deadline_ms)
 {
     struct pollfd p = {.fd = fd, .events = events};
-    long ms = deadline_ms - ocf_now_ms();
+    long ms = deadline_ms - monotonic_ms();
     socklen_t size = sizeof(int);
     int error = 0;
 
@@ -155,7 +154,7 @@ static struct result probe_http(int fd, const struct app_check *check, const cha
 static struct result probe_address(const struct app_check *check, const char *address)
 {
     const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV, .ai_socktype = SOCK_STREAM};
-    long until = ocf_now_ms() + APP_CHECK_MS;
+    long until = monotonic_ms() + APP_CHECK_MS;
     char port[8], where[SUBNET_ADDRESS + 16];
     struct addrinfo *to = NULL;
     AUTO_CLOSE int fd = -1;
@@ -306,7 +305,7 @@ static struct result run_check_program_in_guest(virDomainPtr dom, const char *uu
     }
     (void)snprintf(note, sizeof note, "%lld %s", pid, check->target);
     write_note(uuid, "program", note);
-    for (long until = ocf_now_ms() + APP_CHECK_MS; ocf_now_ms() < until;) {
+    for (long until = monotonic_ms() + APP_CHECK_MS; monotonic_ms() < until;) {
         AUTO_JSON json_object *status = NULL;
         json_object *code = NULL;
 

@@ -5,6 +5,7 @@
 #include "base/bounded.h"
 #include "base/ocf.h"
 #include "base/virt.h"
+#include "common/clock.h"
 #include "common/rc.h"
 
 #define KIB_OF_MIB 1024
@@ -25,7 +26,7 @@ int balloon_resize(virDomainPtr dom, uint64_t old_mib, uint64_t new_mib, long de
     if (set_target(dom, new_mib) < 0) {
         return err_set(e, RC_FAILED, "%s", virt_why());
     }
-    for (changed_ms = ocf_now_ms(); ocf_now_ms() < changed_ms + STALL_MS; ocf_sleep_ms(POLL_MS)) {
+    for (changed_ms = monotonic_ms(); monotonic_ms() < changed_ms + STALL_MS; ocf_sleep_ms(POLL_MS)) {
         uint64_t actual = virt_memory_stat(dom, VIR_DOMAIN_MEMORY_STAT_ACTUAL_BALLOON) / KIB_OF_MIB;
 
         if (actual == new_mib || (!shrinks && actual > new_mib)) {
@@ -33,9 +34,9 @@ int balloon_resize(virDomainPtr dom, uint64_t old_mib, uint64_t new_mib, long de
         }
         if (actual != 0 && actual != mib) {
             mib = actual;
-            changed_ms = ocf_now_ms();
+            changed_ms = monotonic_ms();
         }
-        if (ocf_now_ms() >= deadline_ms || bounded_cancelled()) {
+        if (monotonic_ms() >= deadline_ms || bounded_cancelled()) {
             return err_set(e, RC_BUSY,
                            "the guest has not finished the change, and has %" PRIu64 " MiB so far", mib);
         }

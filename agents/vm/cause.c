@@ -14,6 +14,7 @@
 #include "base/qemu.h"
 #include "common/buf.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/rc.h"
 
 #define GUESTS_LIST "/var/lib/libvirt/libvirt-guests"
@@ -393,11 +394,8 @@ enum kernlog_verdict kernlog_find_qemu_crash_on_host(const char *domain_name, ti
                                                      size_t size)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
-    struct timespec up = {0, 0};
-    long long now_us;
+    const long long now_us = monotonic_ms() / 1000 * 1000000; /* whole seconds, like time() */
 
-    (void)clock_gettime(CLOCK_MONOTONIC, &up);
-    now_us = (long long)up.tv_sec * 1000000;
     read_qemu_kernel_log_records(&b);
     return b.failed ? KERNLOG_NOTHING
                     : kernlog_find_qemu_crash((const char *)b.data, domain_name,

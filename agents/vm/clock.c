@@ -1,5 +1,6 @@
 #include "vm/clock.h"
 
+#include <glib.h>
 #include <libvirt/libvirt-qemu.h>
 #include <math.h>
 #include <stdio.h>
@@ -29,10 +30,7 @@ bool clock_is_settable(virDomainPtr dom)
 
 static double host_time_s(void)
 {
-    struct timespec now;
-
-    (void)clock_gettime(CLOCK_REALTIME, &now);
-    return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
+    return (double)g_get_real_time() / G_USEC_PER_SEC;
 }
 
 /* ---- a deliberate offset ---- */

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/files.h"
+#include "common/clock.h"
 #include "domain/firmware.h"
 #include "vm/action.h"
 #include "vm/definition.h"
@@ -162,7 +163,7 @@ static int create_firmware_dir(const char *folder, struct err *e)
  * holds the lock, or is -1 if there is no marker. */
 static int lock_never_started_marker(const char *folder, int *fd, struct err *e)
 {
-    long until = ocf_now_ms() + LOCK_MS;
+    long until = monotonic_ms() + LOCK_MS;
     struct flock l = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
     char path[PATH_MAX];
 
@@ -172,7 +173,7 @@ static int lock_never_started_marker(const char *folder, int *fd, struct err *e)
         return errno == ENOENT ? RC_OK : err_set(e, RC_IO, "cannot open '%s': %s", path, strerror(errno));
     }
     while (fcntl(*fd, F_OFD_SETLK, &l) < 0) {
-        if (ocf_now_ms() >= until) {
+        if (monotonic_ms() >= until) {
             (void)close(*fd);
             return err_set(e, RC_BUSY, "'%s' is locked by another host", path);
         }

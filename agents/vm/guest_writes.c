@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/files.h"
+#include "common/clock.h"
 #include "domain/domain.h"
 #include "vm/action.h"
 
@@ -55,7 +56,7 @@ static void update_counter(struct counter *c, long long bytes)
         return;
     }
     if (c->bytes >= 0 && bytes != c->bytes) {
-        busy_until_ms = ocf_now_ms() + IDLE_MS;
+        busy_until_ms = monotonic_ms() + IDLE_MS;
     }
     c->bytes = bytes;
 }
@@ -84,7 +85,7 @@ static bool may_have_network_disk(void)
 bool guest_may_be_writing(virDomainPtr dom)
 {
     guest_writes_sample(dom);
-    if (ocf_now_ms() < busy_until_ms) {
+    if (monotonic_ms() < busy_until_ms) {
         return true;
     }
     return !by_libvirt.answers && (!by_kernel.answers || may_have_network_disk());

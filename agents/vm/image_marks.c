@@ -12,6 +12,7 @@
 #include "base/ocf.h"
 #include "base/program.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/json_access.h"
 #include "common/net_disk.h"
 #include "common/rc.h"
@@ -71,9 +72,9 @@ bool image_mark_exists(const char *image, const char *mark)
 
 void image_mark_wait_until_closed(const char *image)
 {
-    long until = ocf_now_ms() + CLOSE_WAIT_MS;
+    long until = monotonic_ms() + CLOSE_WAIT_MS;
 
-    while (image_mark_exists(image, IMAGE_OPEN_MARK) && ocf_now_ms() < until && !bounded_cancelled()) {
+    while (image_mark_exists(image, IMAGE_OPEN_MARK) && monotonic_ms() < until && !bounded_cancelled()) {
         ocf_sleep_ms(CLOSE_POLL_MS);
     }
 }
@@ -227,7 +228,7 @@ int image_mark_successor(const char *image, const char *successor, const char *f
 static int compare_contents(const struct domain_disk *disk, const struct image_entry *successor,
                             long deadline_ms, struct err *e)
 {
-    long left_s = (deadline_ms - ocf_now_ms()) / 1000;
+    long left_s = (deadline_ms - monotonic_ms()) / 1000;
     char limit[24];
     const char *const args[] = {
         "timeout",         limit,        "qemu-img",      "compare", "-U", "-f", image_format(disk), "-F",
@@ -314,7 +315,7 @@ static int check_successors_of_disk(const struct domain_disk *disk, long deadlin
 
 int image_marks_check_successors(const struct domain *d, struct err *e)
 {
-    long deadline_ms = ocf_now_ms() + COMPARE_MS;
+    long deadline_ms = monotonic_ms() + COMPARE_MS;
     int rc = RC_OK;
 
     for (size_t i = 0; i < d->n_disks && rc == RC_OK; i++) {

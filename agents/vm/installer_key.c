@@ -6,6 +6,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "domain/firmware.h"
 #include "domain/spec.h"
 #include "vm/action.h"
@@ -28,11 +29,11 @@ bool installer_key_is_needed(const struct domain *d)
 void installer_key_press(virDomainPtr dom, const struct domain *d)
 {
     const struct domain_disk *drive = spec_find_by_serial(d, SPEC_INSTALLER_SERIAL);
-    const long started = ocf_now_ms();
+    const long started = monotonic_ms();
     long idle_at = LONG_MAX;
     long long bytes_read = 0;
 
-    while (ocf_now_ms() < idle_at && ocf_left_ms() > RESERVE_MS && !bounded_cancelled()) {
+    while (monotonic_ms() < idle_at && ocf_left_ms() > RESERVE_MS && !bounded_cancelled()) {
         unsigned key = KEY_SPACE;
         virDomainBlockStatsStruct stats;
 
@@ -42,7 +43,7 @@ void installer_key_press(virDomainPtr dom, const struct domain *d)
         }
         if (stats.rd_bytes > bytes_read) {
             bytes_read = stats.rd_bytes;
-            idle_at = ocf_now_ms() + MAX(IDLE_MS, ocf_now_ms() - started); /* longer on a slow host */
+            idle_at = monotonic_ms() + MAX(IDLE_MS, monotonic_ms() - started); /* longer on a slow host */
         }
         if (bytes_read > 0 && virDomainSendKey(dom, VIR_KEYCODE_SET_LINUX, 0, &key, 1, 0) < 0) {
             return;

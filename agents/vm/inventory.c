@@ -1,5 +1,6 @@
 #include "vm/inventory.h"
 
+#include <glib.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -205,18 +206,9 @@ bool inventory_doubts(const struct inventory *inv)
 
 static void put_text(const char *name, FILE *out)
 {
-    if (!*name) {
-        (void)fputc('-', out);
-    }
-    for (; *name; name++) {
-        unsigned char c = (unsigned char)*name;
+    g_autofree char *escaped = g_uri_escape_string(name, "!\"#$&'()*+,/:;<=>?@[\\]^`{|}", FALSE);
 
-        if (c > ' ' && c < 0x7f && c != '%') {
-            (void)fputc(c, out);
-        } else {
-            (void)fprintf(out, "%%%02X", c);
-        }
-    }
+    (void)fputs(*name != '\0' ? escaped : "-", out);
 }
 
 static const char *state_word(const struct inventory_vm *v, enum virt_state state)

@@ -12,6 +12,7 @@
 #include "base/bounded.h"
 #include "base/files.h"
 #include "base/ocf.h"
+#include "common/file_io.h"
 #include "common/hash.h"
 #include "common/json_access.h"
 #include "common/net_disk.h"
@@ -205,7 +206,7 @@ static int read_shared_marker(void)
     if (read_marker(&shared, &text, NULL) != RC_OK) {
         return OCF_ERR_GENERIC;
     }
-    return files_write_all(STDOUT_FILENO, text.data, text.len) == 0 ? OCF_SUCCESS : OCF_ERR_GENERIC;
+    return file_write_all(STDOUT_FILENO, text.data, text.len) ? OCF_SUCCESS : OCF_ERR_GENERIC;
 }
 
 static int write_shared_marker(void)

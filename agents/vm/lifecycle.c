@@ -378,7 +378,7 @@ static bool shut_down(virDomainPtr dom, long until)
     static const unsigned ways[] = {VIR_DOMAIN_SHUTDOWN_DEFAULT, VIR_DOMAIN_SHUTDOWN_ACPI_POWER_BTN};
     unsigned asked = 0;
 
-    for (long left = until - ocf_now_ms(); left > 0; left = until - ocf_now_ms()) {
+    for (long left = until - monotonic_ms(); left > 0; left = until - monotonic_ms()) {
         if (virt_is_held(dom) && !bounded_cancelled()) {
             ocf_sleep_ms(RETRY_MS); /* somebody takes a snapshot: it hears us a moment later */
             continue;
@@ -439,12 +439,12 @@ static int stop_in(virConnectPtr conn, long until)
         }
     }
     if (spared) {
-        return ocf_now_ms() >= until ? OCF_ERR_GENERIC : OCF_NOT_RUNNING;
+        return monotonic_ms() >= until ? OCF_ERR_GENERIC : OCF_NOT_RUNNING;
     }
-    if (found == 0 || ocf_now_ms() >= until) {
+    if (found == 0 || monotonic_ms() >= until) {
         (void)end_by_signal();
     }
-    for (long end = ocf_now_ms() + RETRY_MS; ocf_now_ms() < end; ocf_sleep_ms(CONFIRM_MS)) {
+    for (long end = monotonic_ms() + RETRY_MS; monotonic_ms() < end; ocf_sleep_ms(CONFIRM_MS)) {
         if (vm_is_gone(conn) != 0) {
             break;
         }
@@ -471,7 +471,7 @@ static int fail_stop(const char *libvirt)
 
 static int stop(struct action *a)
 {
-    long until = ocf_now_ms() + (ocf_bool("force") ? 0 : grace_ms());
+    long until = monotonic_ms() + (ocf_bool("force") ? 0 : grace_ms());
     int rc = OCF_NOT_RUNNING;
 
     while (rc == OCF_NOT_RUNNING && ocf_left_ms() > 0 && !bounded_cancelled()) {
@@ -481,9 +481,9 @@ static int stop(struct action *a)
         if (virt_open(ocf_get("hypervisor"), false, &conn, &a->error) == RC_OK) {
             rc = stop_in(conn, until);
             (void)virConnectClose(conn);
-        } else if (ocf_now_ms() >= until && is_spared(NULL)) {
+        } else if (monotonic_ms() >= until && is_spared(NULL)) {
             rc = OCF_ERR_GENERIC;
-        } else if (ocf_now_ms() >= until) {
+        } else if (monotonic_ms() >= until) {
             (void)end_by_signal();
         }
         if (rc == OCF_NOT_RUNNING) {
@@ -540,7 +540,7 @@ const struct action_row action_stop = {
 /* It was paused by an I/O error: only its next writes show whether there is room again. */
 static int watch_writes(virDomainPtr dom)
 {
-    for (long until = ocf_now_ms() + WRITES_MS; ocf_now_ms() < until && !bounded_cancelled();
+    for (long until = monotonic_ms() + WRITES_MS; monotonic_ms() < until && !bounded_cancelled();
          ocf_sleep_ms(CONFIRM_MS)) {
         if (virt_has_io_error(dom)) {
             ocf_say("conflict: io-error");

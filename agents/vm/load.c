@@ -6,6 +6,8 @@
  */
 #include <ctype.h>
 #include <dirent.h>
+#include <fcntl.h>
+#include <glib.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdarg.h>
@@ -15,6 +17,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/file_io.h"
 #include "vm/action.h"
 
 #define FILE_MAX   (16u << 20)
@@ -24,21 +27,16 @@
  * file cannot be read. */
 static __attribute__((format(printf, 2, 3))) const char *read_file_text(struct buf *b, const char *fmt, ...)
 {
-    char path[PATH_MAX], chunk[4096];
-    AUTO_FCLOSE FILE *f = NULL;
+    char path[PATH_MAX];
+    AUTO_CLOSE int fd = -1;
     va_list ap;
-    size_t n;
 
     va_start(ap, fmt);
     (void)vsnprintf(path, sizeof path, fmt, ap);
     va_end(ap);
     buf_reset(b);
-    f = fopen(path, "re");
-    while (f != NULL && b->len < FILE_MAX && (n = fread(chunk, 1, sizeof chunk, f)) > 0) {
-        buf_raw(b, chunk, n);
-    }
-    buf_u8(b, 0);
-    return b->failed ? "" : (const char *)b->data;
+    fd = open(path, O_RDONLY | O_CLOEXEC);
+    return fd >= 0 && file_read_bounded(fd, FILE_MAX, b) ? (const char *)b->data : "";
 }
 
 /* Skips `words_to_skip` words of the text and returns the number that follows, or 0 if there is none. */
@@ -214,15 +212,13 @@ static void print_host_usage_counters(struct buf *scratch)
     static const unsigned busy[] = {1, 2, 3, 6, 7};
     const char *stat = read_file_text(scratch, "/proc/stat");
     uint64_t ticks = 0, stall_us;
-    struct timespec now;
+    const uint64_t now_us = (uint64_t)g_get_monotonic_time();
 
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
     for (size_t i = 0; i < sizeof busy / sizeof *busy; i++) {
         ticks += number_after_words(stat, busy[i]);
     }
     stall_us = number_after_words(text_after(read_file_text(scratch, "/proc/pressure/memory"), "total="), 0);
-    printf("host %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n",
-           (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000, ticks_to_us(ticks), stall_us,
+    printf("host %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", now_us, ticks_to_us(ticks), stall_us,
            number_after_words(text_after(read_file_text(scratch, "/proc/meminfo"), "\nMemAvailable:"), 0));
 }
 

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "base/files.h"
+#include "common/clock.h"
 #include "common/hash.h"
 #include "vm/action.h"
 #include "vm/cause.h"
@@ -225,7 +226,7 @@ static void take_revisions(struct inventory *inv)
         }
         v->rev = v->seen.locked ? revision_during_migration(v->name) : 0; /* an agent is at work */
         v->rev = v->rev ? v->rev : revision(ocf_get("libvirt_run_dir"), v->name, ".xml");
-        v->rev = v->rev ? v->rev : (uint64_t)ocf_now_ms() / 60000 + 1;
+        v->rev = v->rev ? v->rev : (uint64_t)monotonic_ms() / 60000 + 1;
         v->rev += 3 * revision(SNAPSHOTS, v->name, "") + 5 * revision(CHECKPOINTS, v->name, "");
     }
 }

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/files.h"
 #include "common/hash.h"
 #include "common/hugepages.h"
 #include "domain/features.h"
@@ -38,18 +39,9 @@ static void append_feature(const char *value, void *ctx)
 /* Returns the file's first line, or "" if it cannot be read or does not fit. */
 static const char *read_first_line(const char *directory, const char *file, char line[OFFER_SIZE])
 {
-    char path[PATH_MAX];
-    FILE *f;
+    size_t len = read_start_of_file(directory, file, line, OFFER_SIZE), end = strcspn(line, "\n");
 
-    (void)snprintf(path, sizeof path, "%s/%s", directory, file);
-    f = fopen(path, "re");
-    if (f == NULL || fgets(line, OFFER_SIZE, f) == NULL || strchr(line, '\n') == NULL) {
-        line[0] = '\0';
-    }
-    if (f != NULL) {
-        (void)fclose(f);
-    }
-    line[strcspn(line, "\n")] = '\0';
+    line[end < len ? end : 0] = '\0';
     return line;
 }
 

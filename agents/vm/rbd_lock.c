@@ -5,6 +5,7 @@
 
 #include "base/ocf.h"
 #include "common/buf.h"
+#include "common/clock.h"
 #include "common/json.h"
 #include "common/rc.h"
 #include "disk/rbd_image.h"
@@ -89,13 +90,13 @@ static int blocklist_with_retries(const struct domain_disk *k, long retry_until_
 
     do {
         rc = blocklist_disk_lock_holders(k, e);
-    } while (rc == RC_TIMED_OUT && ++attempts < ATTEMPTS && ocf_now_ms() < retry_until_ms);
+    } while (rc == RC_TIMED_OUT && ++attempts < ATTEMPTS && monotonic_ms() < retry_until_ms);
     return rc;
 }
 
 int rbd_locks_break(const struct domain *d, long retry_ms, struct err *e)
 {
-    long retry_until_ms = ocf_now_ms() + retry_ms;
+    long retry_until_ms = monotonic_ms() + retry_ms;
     int rc = RC_OK;
 
     for (size_t i = 0; i < d->n_disks && rc == RC_OK; i++) {

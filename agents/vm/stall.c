@@ -1,29 +1,15 @@
 #include "vm/stall.h"
 
-#include <fcntl.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "common/cleanup.h"
+#include "base/files.h"
 
 #define TEXT_MAX 16384 /* `status` has masks of all CPUs and NUMA nodes */
-
-static void read_text(const char *process, const char *name, char text[TEXT_MAX])
-{
-    char path[PATH_MAX];
-    AUTO_CLOSE int fd = -1;
-    ssize_t n;
-
-    (void)snprintf(path, sizeof path, "%s/%s", process, name);
-    fd = open(path, O_RDONLY | O_CLOEXEC);
-    n = fd >= 0 ? read(fd, text, TEXT_MAX - 1) : 0;
-    text[n > 0 ? n : 0] = '\0';
-}
 
 /* Gets the main thread's state, and the CPU time of all threads. */
 static bool read_state(const char *process, char *state, uint64_t *cpu_ticks)
@@ -32,7 +18,7 @@ static bool read_state(const char *process, char *state, uint64_t *cpu_ticks)
     const char *end;
     uint64_t user, system;
 
-    read_text(process, "stat", text);
+    (void)read_start_of_file(process, "stat", text, sizeof text);
     end = strrchr(text, ')');
     if (end == NULL || sscanf(end, ") %c %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %" SCNu64 " %" SCNu64, state,
                               &user, &system) != 3) {
@@ -48,7 +34,7 @@ static bool sleeps_outside_main_loop(const char *process)
 {
     char function[TEXT_MAX];
 
-    read_text(process, "wchan", function);
+    (void)read_start_of_file(process, "wchan", function, sizeof function);
     return strstr(function, "futex") != NULL || strstr(function, "pipe") != NULL ||
            strstr(function, "freezer") != NULL;
 }
@@ -60,7 +46,7 @@ static uint64_t count_sleeps(const char *process)
     char text[TEXT_MAX];
     const char *at;
 
-    read_text(process, "status", text);
+    (void)read_start_of_file(process, "status", text, sizeof text);
     at = strstr(text, key);
     return at != NULL ? strtoull(at + sizeof key - 1, NULL, 10) : 0;
 }

@@ -13,6 +13,7 @@
 
 #include "base/captures.h"
 #include "base/files.h"
+#include "common/clock.h"
 #include "domain/change.h"
 #include "domain/size.h"
 #include "domain/xml_read.h"
@@ -290,7 +291,7 @@ static bool change_memory(struct live_change *l, uint64_t mib)
         return false;
     }
     return balloon_resize(l->dom, domain_get_memory_and_vcpus(&vm.domain).current_mib, mib,
-                          ocf_now_ms() + ocf_left_ms() - SPARE_MS, &e) == RC_OK ||
+                          monotonic_ms() + ocf_left_ms() - SPARE_MS, &e) == RC_OK ||
            leave_pending(l, e.msg);
 }
 

@@ -10,6 +10,7 @@
 #include "base/files.h"
 #include "base/ocf.h"
 #include "base/qemu.h"
+#include "common/clock.h"
 #include "common/err.h"
 #include "common/rc.h"
 #include "common/units.h"
@@ -147,12 +148,13 @@ enum virt_state vm_state_at(const char *uri)
 
 enum virt_state vm_await_state_at(const char *uri)
 {
-    long left = ocf_left_ms() / 2 - ASK_MS, until = ocf_now_ms() + (left < RESTART_MS ? left : RESTART_MS);
+    long left = ocf_left_ms() / 2 - ASK_MS, until = monotonic_ms() + (left < RESTART_MS ? left : RESTART_MS);
     enum virt_state state;
 
     for (;;) {
         state = vm_state_at(uri);
-        if ((state != VIRT_UNKNOWN && state != VIRT_SAVING) || ocf_now_ms() >= until || bounded_cancelled()) {
+        if ((state != VIRT_UNKNOWN && state != VIRT_SAVING) || monotonic_ms() >= until ||
+            bounded_cancelled()) {
             return state;
         }
         ocf_sleep_ms(LOOK_MS);

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/sysmacros.h>
 
+#include "base/files.h"
 #include "common/cleanup.h"
 
 /* ---- the LUNs below a block device ---- */
@@ -24,14 +25,7 @@ struct luns {
 /* Reads the first line of a sysfs file. The result is "" if the file cannot be read. */
 static void read_first_sysfs_line(const char *dir, const char *name, char out[256])
 {
-    char path[PATH_MAX + 32];
-    AUTO_FCLOSE FILE *f = NULL;
-
-    (void)snprintf(path, sizeof path, "%s/%s", dir, name);
-    f = fopen(path, "re");
-    if (f == NULL || fgets(out, 256, f) == NULL) {
-        out[0] = '\0';
-    }
+    (void)read_start_of_file(dir, name, out, 256);
     out[strcspn(out, "\n")] = '\0';
 }
 

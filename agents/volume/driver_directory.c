@@ -9,6 +9,7 @@
 
 #include "base/files.h"
 #include "base/ocf.h"
+#include "common/clock.h"
 #include "common/rc.h"
 #include "volume/driver.h"
 #include "volume/mounts.h"
@@ -156,12 +157,12 @@ static int bind_mount_source(const struct volume *v)
  * retries. */
 static int unmount_closing_disk_lock_files(const struct volume *v)
 {
-    long until = ocf_now_ms() + UNMOUNT_RETRY_MS;
+    long until = monotonic_ms() + UNMOUNT_RETRY_MS;
     int rc = umount2(v->path, UMOUNT_NOFOLLOW);
 
     if (rc < 0 && errno == EBUSY) {
         v->leave_locks(v->name);
-        while ((rc = umount2(v->path, UMOUNT_NOFOLLOW)) < 0 && errno == EBUSY && ocf_now_ms() < until) {
+        while ((rc = umount2(v->path, UMOUNT_NOFOLLOW)) < 0 && errno == EBUSY && monotonic_ms() < until) {
             (void)poll(NULL, 0, 10);
         }
     }

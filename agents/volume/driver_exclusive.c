@@ -20,6 +20,7 @@
 #include "base/ocf.h"
 #include "base/program.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/ocf_agents.h"
 #include "common/rc.h"
 #include "volume/driver.h"
@@ -192,11 +193,11 @@ static int report_agent_failure(const struct volume *v, const struct link *agent
  * that. */
 static bool is_device_released(const struct volume *v)
 {
-    long until = ocf_now_ms() + RELEASE_MS;
+    long until = monotonic_ms() + RELEASE_MS;
     int fd;
 
     while ((fd = open(v->source, O_RDONLY | O_EXCL | O_CLOEXEC)) < 0 && errno == EBUSY &&
-           ocf_now_ms() < until) {
+           monotonic_ms() < until) {
         ocf_sleep_ms(RELEASE_TRY);
     }
     if (fd >= 0) {
@@ -219,10 +220,10 @@ static int fail_device_in_use(const struct volume *v)
 static int run_monitor_action_with_deadline(const struct volume *v, const struct agent_chain *l,
                                             const struct link *agent, long deadline_ms, struct err *e)
 {
-    long ms = deadline_ms - ocf_now_ms();
+    long ms = deadline_ms - monotonic_ms();
     int code = ms > 0 ? run_ocf_agent_action(v, l, agent, "monitor", ms, e) : TIMED_OUT;
 
-    if (code != TIMED_OUT && (code != -1 || ocf_now_ms() < deadline_ms)) {
+    if (code != TIMED_OUT && (code != -1 || monotonic_ms() < deadline_ms)) {
         return code;
     }
     ocf_say("note: the monitor action of agent %s was too slow and was skipped", agent->name);
@@ -421,7 +422,7 @@ static int monitor_exclusive_volume(const struct volume *v)
     /* If the volume is mounted, the write test below shows that it works, so slow OCF agents are cut short
      * at a deadline. Otherwise wait for them, because only they can confirm that the volume is released
      * (D5). */
-    long until = mounts_at(v->path) == 1 ? ocf_now_ms() + ocf_left_ms() / 2 : 0;
+    long until = mounts_at(v->path) == 1 ? monotonic_ms() + ocf_left_ms() / 2 : 0;
     struct agent_chain l;
     int rc = parse_agent_chain(v, &l);
 

@@ -17,6 +17,7 @@
 #include "base/files.h"
 #include "base/ocf.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/rc.h"
 #include "volume/disk_id.h"
 #include "volume/down_notice.h"
@@ -134,11 +135,11 @@ static void print_storage_client(const struct volume *v)
 
 int filesystem_check_writable(const struct volume *v)
 {
-    long begin_ms = ocf_now_ms();
+    long begin_ms = monotonic_ms();
     int rc = write_and_read_back_test_file(v);
 
     if (rc == OCF_SUCCESS) {
-        ocf_say("latency_ms: %ld", ocf_now_ms() - begin_ms);
+        ocf_say("latency_ms: %ld", monotonic_ms() - begin_ms);
         print_luns(v);
         print_storage_client(v);
         verify_report_that_volume_has_nonce();
@@ -184,7 +185,7 @@ static int open_lock_test_file(const struct volume *v, int *fd)
 /* Waits until `ms` have passed, SIGTERM arrives, or standard input is closed (if it is a pipe or socket). */
 static void wait_while_holding_lock(long ms)
 {
-    long until = ocf_now_ms() + ms;
+    long until = monotonic_ms() + ms;
     struct pollfd in = {STDIN_FILENO, POLLIN, 0};
     struct stat st;
     char c;
@@ -192,7 +193,7 @@ static void wait_while_holding_lock(long ms)
     if (fstat(STDIN_FILENO, &st) < 0 || (!S_ISFIFO(st.st_mode) && !S_ISSOCK(st.st_mode))) {
         in.fd = -1;
     }
-    for (long left = ms; left > 0 && !bounded_cancelled(); left = until - ocf_now_ms()) {
+    for (long left = ms; left > 0 && !bounded_cancelled(); left = until - monotonic_ms()) {
         if (poll(&in, 1, left > 100 ? 100 : (int)left) > 0 && read(STDIN_FILENO, &c, 1) <= 0) {
             return;
         }
@@ -202,12 +203,12 @@ static void wait_while_holding_lock(long ms)
 int filesystem_hold_test_lock(const struct volume *v)
 {
     int fd = -1, rc = open_lock_test_file(v, &fd), got;
-    long until = ocf_now_ms() + TAKE_MS;
+    long until = monotonic_ms() + TAKE_MS;
 
     if (rc != OCF_SUCCESS) {
         return rc;
     }
-    while ((got = imagelock_take(fd)) == 0 && ocf_now_ms() < until) {
+    while ((got = imagelock_take(fd)) == 0 && monotonic_ms() < until) {
         (void)poll(NULL, 0, 5); /* another node's lock-try may hold the lock briefly */
     }
     if (got < 0) {
@@ -229,7 +230,7 @@ int filesystem_try_test_lock(const struct volume *v)
 {
     int fd = -1, rc = open_lock_test_file(v, &fd), got;
     const char *want = ocf_get("want");
-    long until = ocf_now_ms() + (*want != '\0' ? ocf_int("hold_ms") : 0);
+    long until = monotonic_ms() + (*want != '\0' ? ocf_int("hold_ms") : 0);
 
     if (rc != OCF_SUCCESS) {
         return rc;
@@ -239,7 +240,7 @@ int filesystem_try_test_lock(const struct volume *v)
         if (got < 0) {
             return filesystem_fail_with_errno(v, OCF_ERR_GENERIC, "lock the test file in", v->path);
         }
-        if (*want == '\0' || strcmp(want, got ? "granted" : "refused") == 0 || ocf_now_ms() > until) {
+        if (*want == '\0' || strcmp(want, got ? "granted" : "refused") == 0 || monotonic_ms() > until) {
             break;
         }
         if (got && imagelock_drop(fd) < 0) {

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/xattr.h>
 
+#include "base/files.h"
 #include "common/cleanup.h"
 #include "common/mount_table.h"
 #include "volume/ceph_blocklist.h"
@@ -14,16 +15,6 @@
 #define NFS_IDENTIFIER   "/sys/fs/nfs/net/nfs_client/identifier"
 #define IDENTIFIER_SIZE  64  /* the kernel uses no more */
 #define CEPH_AUTOCLOSE_S 300 /* the default of session_autoclose */
-
-static void read_first_line(const char *path, char *out, size_t size)
-{
-    AUTO_FCLOSE FILE *in = fopen(path, "re");
-
-    if (in == NULL || fgets(out, (int)size, in) == NULL) {
-        out[0] = '\0';
-    }
-    out[strcspn(out, "\n")] = '\0';
-}
 
 /* Returns what follows `prefix` in the first mount option that begins with it, or NULL. */
 static const char *find_option(const struct mount_entry *m, const char *prefix)
@@ -52,9 +43,9 @@ static void compute_nfs_owner(const struct mount_entry *m, const char *host, str
     char id[IDENTIFIER_SIZE];
     const char *slash;
 
-    read_first_line(NFS_IDENTIFIER, id, sizeof id);
+    (void)read_first_line_of_file(NFS_IDENTIFIER, id, sizeof id);
     if (id[0] == '\0' || strcmp(id, "(null)") == 0) {
-        read_first_line(NFS_PARAMETERS "nfs4_unique_id", id, sizeof id);
+        (void)read_first_line_of_file(NFS_PARAMETERS "nfs4_unique_id", id, sizeof id);
     }
     slash = id[0] != '\0' ? "/" : "";
     if (c->protocol == CLIENT_NFS40 && find_option(m, "migration") == NULL) {
@@ -69,7 +60,7 @@ static enum client_obstacle find_nfs_obstacle(const struct mount_entry *m, const
 {
     char recovers[4];
 
-    read_first_line(NFS_PARAMETERS "recover_lost_locks", recovers, sizeof recovers);
+    (void)read_first_line_of_file(NFS_PARAMETERS "recover_lost_locks", recovers, sizeof recovers);
     if (strcmp(recovers, "N") != 0) {
         return OBSTACLE_RECOVERS_LOCKS; /* a released host that still runs would go on writing */
     }
@@ -117,7 +108,7 @@ static void identify_ceph_client(const struct mount_entry *m, const char *path, 
     (void)getxattr(path, "ceph.cluster_fsid", fsid, sizeof fsid - 1);
     (void)getxattr(path, "ceph.client_id", id, sizeof id - 1);
     (void)snprintf(file, sizeof file, "/sys/kernel/debug/ceph/%s.%s/status", fsid, id);
-    read_first_line(file, status, sizeof status);
+    (void)read_first_line_of_file(file, status, sizeof status);
     if (!ceph_parse_client_status(status, address)) {
         c->obstacle = OBSTACLE_UNIDENTIFIED;
         return;

@@ -10,6 +10,7 @@
 
 #include "base/ocf.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/rc.h"
 #include "volume/nfs_reply.h"
 
@@ -50,7 +51,7 @@ static int fail_with_errno(struct connection *c, const char *action)
 static bool wait_for_socket(const struct connection *c, short event)
 {
     struct pollfd p = {.fd = c->fd, .events = event};
-    long left = c->until_ms - ocf_now_ms();
+    long left = c->until_ms - monotonic_ms();
 
     errno = ETIMEDOUT;
     return left > 0 && poll(&p, 1, (int)left) == 1;
@@ -266,7 +267,7 @@ static int release_with_session(struct connection *c)
 
 int nfs_release_client(const struct storage_client *client, long timeout_ms, struct err *e)
 {
-    struct connection c = {.client = client, .e = e, .fd = -1, .until_ms = ocf_now_ms() + timeout_ms};
+    struct connection c = {.client = client, .e = e, .fd = -1, .until_ms = monotonic_ms() + timeout_ms};
     int rc = connect_to_server(&c);
 
     if (rc == RC_OK) {

@@ -7,6 +7,7 @@
 #include "base/files.h"
 #include "base/ocf.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/rc.h"
 #include "volume/ceph_blocklist.h"
 #include "volume/driver.h"
@@ -52,10 +53,10 @@ static int print_heartbeat_time(void)
 static int read_time(int (*print)(void), int64_t *ms)
 {
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
-    long until = ocf_now_ms() + SILENCE_MS;
+    long until = monotonic_ms() + SILENCE_MS;
 
     if (bounded_ask(print, SILENCE_MS, &out) != 0 || out.len < sizeof *ms) {
-        return ocf_now_ms() >= until ? RC_TIMED_OUT : RC_IO;
+        return monotonic_ms() >= until ? RC_TIMED_OUT : RC_IO;
     }
     memcpy(ms, out.data, sizeof *ms);
     return RC_OK;
@@ -75,7 +76,7 @@ int release_check_node_is_silent(const struct volume *v, const char *node, long 
 
         if (first_ms < 0) {
             first_ms = written_ms;
-            begun_ms = ocf_now_ms();
+            begun_ms = monotonic_ms();
         }
         if (written_ms != first_ms) {
             return ocf_fail(
@@ -84,7 +85,7 @@ int release_check_node_is_silent(const struct volume *v, const char *node, long 
                 "controls that host (K4)",
                 node, v->name);
         }
-        watched_ms = ocf_now_ms() - begun_ms;
+        watched_ms = monotonic_ms() - begun_ms;
         if (watched_ms >= min_ms && (now_ms - written_ms >= SILENCE_MS || watched_ms >= SILENCE_MS)) {
             return OCF_SUCCESS;
         }

@@ -10,13 +10,14 @@
 
 #include "base/ocf.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 
 #define ATTEMPTS_MAX 64
 
 static bool poll_until(int fd, short events, long deadline_ms)
 {
     struct pollfd p = {fd, events, 0};
-    long left = deadline_ms - ocf_now_ms();
+    long left = deadline_ms - monotonic_ms();
     int n = left > 0 ? poll(&p, 1, (int)left) : 0;
 
     if (n == 0) {
@@ -94,7 +95,7 @@ static int race_wait_for_winner(struct race *r, long deadline_ms)
     int winner = -1;
 
     while (winner < 0 && r->pending > 0) {
-        long left = deadline_ms - ocf_now_ms();
+        long left = deadline_ms - monotonic_ms();
 
         if (poll(r->attempt, r->attempts, left > 0 ? (int)left : 0) <= 0) {
             r->why = strerror(ETIMEDOUT);
@@ -134,7 +135,7 @@ static bool receive_greeting(int fd, const char *greeting, long deadline_ms, cha
 /* Ends the race. The time for resolving the names does not count, because one slow name could use it up. */
 static bool race_is_won(struct race *r, const char *greeting, long timeout_ms, char why[256])
 {
-    long until = ocf_now_ms() + timeout_ms;
+    long until = monotonic_ms() + timeout_ms;
     AUTO_CLOSE int fd = race_wait_for_winner(r, until);
 
     race_fini(r); /* the other connections might occupy the server's slots for clients */

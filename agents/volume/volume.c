@@ -110,7 +110,7 @@ const struct mount_entry *mount_table_find_by_mount_point(const struct mount_tab
 }
 
 const struct mount_entry *mount_table_find_same_device(const struct mount_table *s,
-                                                             const struct mount_entry *m)
+                                                       const struct mount_entry *m)
 {
     for (size_t i = 0; i < s->n; i++) {
         if (s->mount[i].dev == m->dev && strcmp(s->mount[i].point, m->point) != 0) {

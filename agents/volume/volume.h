@@ -51,11 +51,10 @@ struct volume_mounts {
 int volume_mounts_read(struct volume_mounts *s, const char *volume_dir);
 void volume_mounts_fini(struct volume_mounts *s);
 /* Returns the topmost mount at exactly this path, or NULL. */
-const struct mount_entry *mount_table_find_by_mount_point(const struct mount_table *s,
-                                                                const char *path);
+const struct mount_entry *mount_table_find_by_mount_point(const struct mount_table *s, const char *path);
 /* Returns a mount of the same file system as `m` at another path, or NULL. */
 const struct mount_entry *mount_table_find_same_device(const struct mount_table *s,
-                                                             const struct mount_entry *m);
+                                                       const struct mount_entry *m);
 
 /*
  * Whether the file is on a volume. `path` must not contain symbolic links. `path_on_volume`, if not NULL,

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/ocf.h"
+#include "common/clock.h"
 #include "common/rc.h"
 #include "volume/driver.h"
 #include "volume/volume_id.h"
@@ -151,7 +152,7 @@ static int renew_nonce(const struct volume_id *v, bool *volume_is_full, struct e
 int verify_nonce(const char *root)
 {
     const struct volume_id v = volume_id_from_agent_parameters(root);
-    long until = ocf_now_ms() + AWAIT_MS;
+    long until = monotonic_ms() + AWAIT_MS;
     struct err e = ERR_INIT;
     uint64_t nonce;
     bool full = false;
@@ -178,7 +179,7 @@ int verify_nonce(const char *root)
                          "value was read back");
         }
     }
-    while (rc == RC_OK && nonce < get_u64_agent_parameter("await_nonce") && ocf_now_ms() < until) {
+    while (rc == RC_OK && nonce < get_u64_agent_parameter("await_nonce") && monotonic_ms() < until) {
         ocf_sleep_ms(POLL_MS);
         rc = nonce_read(&v, &nonce, &e);
     }

@@ -18,6 +18,7 @@
 #include "agents/volume/imagelock.h"
 #include "agents/base/ocf.h"
 #include "agents/disk/state.h"
+#include "common/clock.h"
 #include "common/rc.h"
 #include "domain/rename.h"
 #include "domain/xml_read.h"
@@ -106,12 +107,12 @@ static void blocks_of_zeros_become_holes_in_the_copied_file(void **unused)
 static void a_copy_obeys_its_bandwidth_limit(void **unused)
 {
     struct copy_pace pace = {.limit = 10 * MIB};
-    long began = ocf_now_ms();
+    long began = monotonic_ms();
 
     (void)unused;
     make("dd if=/dev/urandom of=$V/p bs=1M count=10 status=none");
     assert_int_equal(copy(path_in(vol, "p"), path_in(dir, "p"), &pace), RC_OK);
-    assert_true(ocf_now_ms() - began >= 900);
+    assert_true(monotonic_ms() - began >= 900);
     make("cmp $V/p $D/p");
 }
 

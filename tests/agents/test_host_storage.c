@@ -1,6 +1,7 @@
 /* A host that also serves Ceph or DRBD storage may be stopped only if the storage stays available without it
  * (N10). The tests check this decision against recorded command output. The output comes from DRBD 8.4, and
  * from node2 of a three-host Ceph 16 cluster. */
+#include "base/files.h"
 #include "folder.h"
 
 #include <stdio.h>
@@ -176,11 +177,11 @@ static void the_ceph_noout_flag_is_set_or_cleared_only_on_request(void **unused)
 
 static void ask_drbd(const char *name, size_t at_most)
 {
-    char events[2048];
+    char events[2048], file[64];
 
+    (void)snprintf(file, sizeof file, "drbd-%s", name);
     report = (struct host_storage){.serves = SERVES_DRBD, .tolerance = TOLERANCE_UNLIMITED};
-    assert_true(
-        read_start_of_file(RECORDINGS "/drbd-", name, events, at_most != 0 ? at_most : sizeof events) > 0);
+    assert_true(read_start_of_file(RECORDINGS, file, events, at_most != 0 ? at_most : sizeof events) > 0);
     storage_check_drbd(events, &report);
 }
 

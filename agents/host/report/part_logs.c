@@ -1,5 +1,6 @@
 /* part_logs.c - where a host's logs are: in systemd's journal, in files of their own, or in syslog. */
 #include <fcntl.h>
+#include <glib.h>
 #include <glob.h>
 #include <inttypes.h>
 #include <string.h>
@@ -122,12 +123,12 @@ static void add_qemu_logs(struct part *p, struct log *log)
 {
     g_autoptr(GRegex) own = g_regex_new("^[\\d :.-]{23}\\+0000: (starting up libvirt|shutting down, reason=)",
                                         G_REGEX_RAW | G_REGEX_MULTILINE, 0, NULL);
-    int64_t until_us = monotonic_us() + (int64_t)QEMU_LOGS_MS * 1000;
+    int64_t until_us = g_get_monotonic_time() + (int64_t)QEMU_LOGS_MS * 1000;
     glob_t found = {0};
     size_t i = 0;
 
     (void)glob(QEMU_LOGS "*.log", 0, NULL, &found);
-    for (; i < found.gl_pathc && monotonic_us() < until_us; i++) {
+    for (; i < found.gl_pathc && g_get_monotonic_time() < until_us; i++) {
         const char *name = found.gl_pathv[i] + strlen(QEMU_LOGS);
         g_autofree char *label = g_strdup_printf("%.*s: ", (int)(strlen(name) - strlen(".log")), name);
         struct log_text text = {.format = LOG_FORMAT_QEMU, .label = label};

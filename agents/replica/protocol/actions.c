@@ -4,6 +4,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/cleanup.h"
+#include "common/file_io.h"
 #include "common/helper_reply.h"
 #include "common/json_access.h"
 #include "common/rc.h"
@@ -12,16 +14,12 @@
 
 static struct json_object *read_request(struct err *err)
 {
-    static char request[REQUEST_MAX];
+    CLEANUP(buf_fini) struct buf text = BUF_INIT;
     struct json_object *o = NULL;
-    size_t len = 0;
-    ssize_t n;
 
-    while (len < sizeof request - 1 &&
-           (n = read(STDIN_FILENO, request + len, sizeof request - 1 - len)) > 0) {
-        len += (size_t)n;
+    if (file_read_bounded(STDIN_FILENO, REQUEST_MAX, &text) && text.len < REQUEST_MAX) {
+        o = json_tokener_parse((const char *)text.data);
     }
-    o = len < sizeof request - 1 ? json_tokener_parse(request) : NULL;
     if (!json_object_is_type(o, json_type_object)) {
         json_object_put(o);
         o = NULL;

@@ -1,5 +1,6 @@
 #include "replica/protocol/message.h"
 
+#include <glib.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -134,17 +135,7 @@ static const struct kind_row {
 /* Accepts only lower case, as libvirt writes UUIDs, so that each VM has exactly one directory name. */
 static bool is_uuid(const char *text)
 {
-    if (strlen(text) != 36) {
-        return false;
-    }
-    for (unsigned i = 0; i < 36; i++) {
-        bool dash = i == 8 || i == 13 || i == 18 || i == 23;
-
-        if (dash ? text[i] != '-' : strchr("0123456789abcdef", text[i]) == NULL) {
-            return false;
-        }
-    }
-    return true;
+    return g_uuid_string_is_valid(text) && strpbrk(text, "ABCDEF") == NULL;
 }
 
 static bool is_valid_disk_name(const char *text)

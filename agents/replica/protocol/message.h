@@ -48,11 +48,11 @@ enum request_kind {
     REQUEST_OFFER,
     REQUEST_DATA,
     REQUEST_SUMS,
-    REQUEST_WISHES, /* polls for failover requests (H1) */
-    REQUEST_GIVE,   /* reports the progress of a failover */
-    REQUEST_MEMORY, /* offers the VM's saved memory */
-    REQUEST_COME,   /* asks to migrate the VM, for an operator at the primary site */
-    REQUEST_COME_LIVE, /* the same, but the memory is sent while the VM runs */
+    REQUEST_WISHES,     /* polls for failover requests (H1) */
+    REQUEST_GIVE,       /* reports the progress of a failover */
+    REQUEST_MEMORY,     /* offers the VM's saved memory */
+    REQUEST_COME,       /* asks to migrate the VM, for an operator at the primary site */
+    REQUEST_COME_LIVE,  /* the same, but the memory is sent while the VM runs */
     REQUEST_MEMORY_PART /* offers the memory saved so far, while the VM runs */
 };
 

@@ -1,6 +1,6 @@
 #include "replica/protocol/work.h"
 
-#include <gnutls/crypto.h>
+#include <glib.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -140,14 +140,10 @@ const struct work_site *work_find_site_by_ca_fingerprint(const struct work *w, c
 
 const struct work_site *work_find_unpaired_site_by_secret(const struct work *w, const char *secret)
 {
-    unsigned char sum[32];
-    char hash[WIRE_FINGERPRINT] = "";
+    g_autofree char *hash = g_compute_checksum_for_string(G_CHECKSUM_SHA256, secret, -1);
 
-    if (secret[0] == '\0' || gnutls_hash_fast(GNUTLS_DIG_SHA256, secret, strlen(secret), sum) != 0) {
+    if (secret[0] == '\0') {
         return NULL;
-    }
-    for (size_t i = 0; i < sizeof sum; i++) {
-        (void)snprintf(hash + 2 * i, 3, "%02x", sum[i]);
     }
     for (unsigned i = 0; i < w->sites; i++) {
         if (w->site[i].peer[0] == '\0' && strcmp(w->site[i].secret_hash, hash) == 0) {

@@ -16,6 +16,7 @@
 #include "base/files.h"
 #include "base/ocf.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/rc.h"
 #include "common/units.h"
 #include "replica/store/store_impl.h"
@@ -82,13 +83,13 @@ static uint64_t get_and_increase_site_usage(const struct store *s, uint64_t adde
     static uint64_t takes;
     static long next_ms;
     char site[STORE_PATH];
-    long now = ocf_now_ms();
+    long now = monotonic_ms();
 
     store_site_dir(s->folder, site);
     if (strcmp(site, counted) != 0 || now >= next_ms) {
         takes = store_dir_bytes(site);
         (void)snprintf(counted, sizeof counted, "%s", site);
-        next_ms = ocf_now_ms();
+        next_ms = monotonic_ms();
         next_ms += LEAST_MS + (next_ms - now) * PART_OF_TIME;
     }
     takes += added_bytes;
