@@ -40,12 +40,8 @@ static virDomainPtr start_canary(virConnectPtr conn, struct err *e)
     bool kvm = capabilities != NULL && strstr(capabilities, "<domain type='kvm'") != NULL;
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
     virDomainPtr dom;
-    char xml[128];
 
-    (void)snprintf(xml, sizeof xml, "<domain type='%s'><os><type>hvm</type></os></domain>",
-                   kvm ? "kvm" : "qemu");
-    if (domain_load(xml, strlen(xml), "the canary's definition", &d, NULL) != RC_OK ||
-        canary_from_domain(&d, CANARY_NAME, vm.uuid, "") != RC_OK) {
+    if (canary_new(&d, kvm ? "kvm" : "qemu", CANARY_NAME, vm.uuid) != RC_OK) {
         (void)err_set(e, RC_NO_MEMORY, "out of memory");
         return NULL;
     }

@@ -1,8 +1,11 @@
 #include "domain/canary.h"
 
+#include <glib.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "common/canary_xml.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 #include "common/start_profile.h"
 #include "domain/firmware.h"
@@ -11,7 +14,15 @@
 #include "domain/xml_read.h"
 
 #define X(text)    ((const xmlChar *)(text))
-#define MEMORY_MIB "32"
+#define MEMORY_MIB 32
+
+int canary_new(struct domain *d, const char *type, const char *name, const char *uuid)
+{
+    g_autofree char *xml = g_strdup_printf(CANARY_XML("%s", "%s", "<os><type>hvm</type></os>", ""), type,
+                                           name, uuid, MEMORY_MIB);
+
+    return domain_load(xml, strlen(xml), "the canary's definition", d, NULL);
+}
 
 static void keep_only_profile(xmlNode *element, const char *parent_path)
 {
@@ -77,9 +88,30 @@ static bool adapt_devices(xmlNode *devices)
             return false;
         }
     }
-    return add_element(devices, "controller", "type", "usb", NULL) &&
-           xmlSetProp(devices->last, X("model"), X("none")) != NULL &&
-           add_element(devices, "memballoon", "model", "none", NULL);
+    return true;
+}
+
+static bool copy_children(xmlNode *to, const xmlNode *from)
+{
+    return xmlAddChildList(to, xmlDocCopyNodeList(to->doc, from->children)) != NULL;
+}
+
+/* Adds what all canaries have, apart from <os>. */
+static bool add_common_parts(xmlNode *root, const char *name, const char *uuid)
+{
+    CLEANUP(domain_fini) struct domain plain = {.tree = NULL};
+    xmlNode *from;
+
+    if (canary_new(&plain, "qemu", name, uuid) != RC_OK) {
+        return false;
+    }
+    from = xmlDocGetRootElement(plain.tree);
+    if (!copy_children(xml_child(root, "devices", true), xml_child(from, "devices", true))) {
+        return false;
+    }
+    xml_remove_first_child_named(from, "devices");
+    xml_remove_first_child_named(from, "os");
+    return copy_children(root, from);
 }
 
 static bool set_variables(struct domain *d, const char *path)
@@ -102,9 +134,7 @@ int canary_from_domain(struct domain *d, const char *name, const char *uuid, con
     if (xml_child(root, "devices", true) == NULL && !add_element(root, "devices", NULL, NULL, NULL)) {
         return RC_NO_MEMORY;
     }
-    if (!adapt_devices(xml_child(root, "devices", true)) || !add_element(root, "name", NULL, NULL, name) ||
-        !add_element(root, "uuid", NULL, NULL, uuid) ||
-        !add_element(root, "memory", "unit", "MiB", MEMORY_MIB)) {
+    if (!adapt_devices(xml_child(root, "devices", true)) || !add_common_parts(root, name, uuid)) {
         return RC_NO_MEMORY;
     }
     if (domain_renew(d) != RC_OK) {

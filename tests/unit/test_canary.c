@@ -29,6 +29,8 @@ static void check_canary(const char *xml, const char *wanted, const char *unwant
     assert_string_equal(d.name, START_TEST_NAME);
     assert_string_equal(d.uuid, START_TEST_UUID);
     assert_string_equal(d.memory.text, "32");
+    assert_non_null(strstr(d.xml, "<controller type=\"usb\" model=\"none\"/>"));
+    assert_non_null(strstr(d.xml, "<memballoon model=\"none\"/>"));
     domain_fini(&d);
 }
 
