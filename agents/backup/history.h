@@ -18,7 +18,7 @@
 
 struct history_writer {
     const char *name, *uuid;          /* of the VM; borrowed from the request */
-    const char *cluster, *cluster_id; /* likewise */
+    const char *cluster, *cluster_id; /* borrowed from the request */
     char id[RESTORE_ID_SIZE];         /* distinguishes the cluster's VMs with this UUID */
     int64_t made_ms[2];               /* times of recovery points that the VM is known to have made */
 };

@@ -460,29 +460,6 @@ static int verify_firmware(struct restore *r, struct err *e)
     return RC_OK;
 }
 
-/* `vm remove` keeps the firmware state and the snapshot list of the disks that it keeps, in the directory
- * that a restored VM without a disk set ID needs. */
-static int move_old_firmware_aside(struct restore *r, const char *dir, struct err *e)
-{
-    char aside[FIRMWARE_PATH_SIZE + 16];
-    unsigned n = 0;
-
-    if (rmdir(dir) == 0 || errno == ENOENT) {
-        return RC_OK;
-    }
-    do {
-        (void)snprintf(aside, sizeof aside, "%.*s.kept-%u", FIRMWARE_PATH_SIZE - 1, dir, ++n);
-    } while (access(aside, F_OK) == 0);
-    if (rename(dir, aside) < 0) {
-        return err_set(e, RC_IO, "cannot rename '%s': %s", dir, strerror(errno));
-    }
-    add_note(r,
-             "the firmware state and snapshot list of the removed VM are now in '%s'; to use its disks "
-             "again, rename that directory back",
-             aside);
-    return files_sync_folder(aside, e);
-}
-
 static int restore_firmware(struct restore *r, struct err *e)
 {
     CLEANUP(buf_fini) struct buf ignored = BUF_INIT;
@@ -495,10 +472,6 @@ static int restore_firmware(struct restore *r, struct err *e)
         if (domain_renew(&r->domain) != RC_OK) {
             return err_set(e, RC_NO_MEMORY, "out of memory");
         }
-    }
-    rc = move_old_firmware_aside(r, r->firmware_dir, e);
-    if (rc != RC_OK) {
-        return rc;
     }
     /* Otherwise only `vm add` lets a VM create the firmware state that it has never had. */
     if (r->replaces != NULL && r->firmware_count == 0 &&

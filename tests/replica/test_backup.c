@@ -489,7 +489,6 @@ static void a_vm_is_restored_with_its_original_uuid_and_mac_or_with_new_ones(voi
 {
     struct json_object *same, *copy;
     const char *xml;
-    struct buf b = BUF_INIT;
 
     (void)state;
     guest_writes(0, 3, 1000, 3000);
@@ -504,28 +503,23 @@ static void a_vm_is_restored_with_its_original_uuid_and_mac_or_with_new_ones(voi
     xml = json_object_get_string(json_object_object_get(same, "xml"));
     assert_non_null(strstr(xml, UUID));
     assert_non_null(strstr(xml, "52:54:00:00:00:01"));
-    assert_int_equal(files_read(VOLUME "/firmware/" RESTORED "-" UUID "/variables.fd", 100, &b, NULL), RC_OK);
-    assert_string_equal((const char *)b.data, "boot order 2");
+    shell("grep -qx 'boot order 2' " VOLUME "/firmware/" RESTORED "-*-" UUID "/variables.fd");
     xml = json_object_get_string(json_object_object_get(copy, "xml"));
     assert_null(strstr(xml, UUID));
     assert_null(strstr(xml, "52:54:00:00:00:01"));
     assert_non_null(strstr(xml, "<link state=\"down\"/>"));
-    buf_fini(&b);
     (void)json_object_put(same);
     (void)json_object_put(copy);
 }
 
-static void a_restore_sets_existing_firmware_state_aside_instead_of_overwriting_it(void **state)
+static void a_restore_never_overwrites_existing_firmware_state(void **state)
 {
     (void)state;
     backup_ok(1);
-    for (int i = 1; i <= 3; i++) {
-        json_object_put(restore(RESTORED, ""));
-        shell("cd " VOLUME "/firmware/" RESTORED "-" UUID
-              " && [ ! -e snapshots ] && echo %d | tee snapshots >variables.fd",
-              i);
-    }
-    shell("[ $(cat " VOLUME "/firmware/" RESTORED "*.kept-*/* | tr -dc 0-9) = 1122 ]");
+    json_object_put(restore(RESTORED, ""));
+    shell("cd " VOLUME "/firmware/" RESTORED "-*-" UUID " && echo 7 | tee snapshots >variables.fd");
+    json_object_put(restore(RESTORED, ""));
+    shell("[ $(cat " VOLUME "/firmware/" RESTORED "-*/* | tr -dc 0-9) = 771 ]");
 }
 
 /* ---- damage ---- */
@@ -930,8 +924,7 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup_teardown(a_killed_backup_damages_no_recovery_point, setup, teardown),
         cmocka_unit_test_setup_teardown(a_vm_is_restored_with_its_original_uuid_and_mac_or_with_new_ones,
                                         setup, teardown),
-        cmocka_unit_test_setup_teardown(
-            a_restore_sets_existing_firmware_state_aside_instead_of_overwriting_it, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_restore_never_overwrites_existing_firmware_state, setup, teardown),
         cmocka_unit_test_setup_teardown(restoring_a_damaged_backup_either_fails_or_returns_the_original_data,
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(a_forced_restore_reports_the_damaged_ranges_and_restores_the_rest,
