@@ -23,7 +23,7 @@ char *restore_keep_id(const char *old_xml, const char *new_xml);
 void restore_set_disk_set_id(struct domain *d, const char *id);
 /*
  * An inactive ID is kept, but does not change the name of the firmware directory. Replicas and backups get
- * the ID that way: a cluster below DISK_SET_LEVEL would use NAME-UUID, and look elsewhere after its upgrade.
+ * the ID that way, and a failover activates it.
  * Returns true if the definition has changed.
  */
 bool restore_set_disk_set_active(struct domain *d, bool is_active);

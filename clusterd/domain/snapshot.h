@@ -11,9 +11,6 @@
 
 #include "domain/domain.h"
 
-/* Agents of lower levels would revert only the qcow2 disks of a snapshot, and ignore the markers in Ceph. */
-#define RBD_SNAPSHOT_LEVEL 9
-
 /* The texts are owned, and are "" where the XML has none. */
 struct snapshot {
     struct _xmlDoc *tree;
