@@ -12,8 +12,6 @@
 
 #define NETWORK_LIMIT_MIN (UINT64_C(1) << 20) /* libvirt's limits are in whole MiB/s */
 
-#define NETWORKS_LEVEL 6
-
 /* The names of the bits in enum network_role, lowest bit first. */
 #define NETWORK_ROLES "migration|storage|clients|heartbeat|management"
 enum network_role {
