@@ -1,7 +1,9 @@
 #include "adapters/corosync/nodelist.h"
 
 #include "adapters/corosync/device_section.h"
+#include "common/cleanup.h"
 #include "common/conf_section.h"
+#include "common/file_io.h"
 #include "common/rc.h"
 #include "core/state.h"
 
@@ -175,25 +177,15 @@ const char *nodelist_refuses(const char *addresses, const char *old)
 
 static char *read_all(const char *path, struct stat *st, struct err *err)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    char *text = NULL;
-    ssize_t n = -1;
+    AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC);
+    struct buf text = BUF_INIT;
+    bool is_read = fd >= 0 && fstat(fd, st) == 0 && file_read_bounded(fd, FILE_MAX, &text);
 
-    if (fd >= 0 && fstat(fd, st) == 0 && st->st_size < FILE_MAX) {
-        text = malloc((size_t)st->st_size + 1);
-        n = text != NULL ? read(fd, text, (size_t)st->st_size) : -1;
+    if (!is_read || text.len >= FILE_MAX) {
+        (void)err_set(err, RC_IO, "cannot read '%s': %s", path, strerror(is_read ? EFBIG : errno));
+        buf_fini(&text);
     }
-    if (n != st->st_size || n < 0) {
-        (void)err_set(err, RC_IO, "cannot read '%s': %s", path, strerror(errno));
-        free(text);
-        text = NULL;
-    } else {
-        text[n] = '\0';
-    }
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    return text;
+    return (char *)text.data;
 }
 
 /* An operator may save the file while ours waits for the disk: his stays, and the caller tries again. */
