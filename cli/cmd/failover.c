@@ -245,7 +245,6 @@ static int take_over_vm_from_replica(struct cli *c, struct json_object *replica,
 
     if (rc == 0) {
         replica_devices_prepare_failover(c, replica, args);
-        put_bool(args, "disk_sets", true);
     }
     set_signals_ignored(true);
     put_int(args, "wish", handover->wish);

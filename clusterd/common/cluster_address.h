@@ -7,7 +7,6 @@
 #include "common/err.h"
 #include "common/subnet.h"
 
-#define CLUSTER_ADDRESS_LEVEL      7
 #define CLUSTER_ADDRESS_LIFETIME_S 6 /* the kernel removes the address this long after its last renewal */
 
 #define CLUSTER_ADDRESS_HINT                                                                                 \

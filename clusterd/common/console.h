@@ -13,7 +13,6 @@
 #include "common/name.h"
 
 #define CONSOLE_PORT        5413
-#define CONSOLE_LEVEL       8    /* nodes of this feature level listen on CONSOLE_PORT */
 #define CONSOLE_LINE_SIZE   8192 /* enough for any struct err, even if JSON escapes every character */
 #define CONSOLE_SOCKET_SIZE 16   /* the name of an abstract Unix socket, without its leading NUL */
 #define CONSOLE_OPEN_S      60   /* the longest time until the reply */

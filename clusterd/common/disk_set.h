@@ -12,7 +12,6 @@
 
 #include "common/name.h"
 
-#define DISK_SET_LEVEL   9
 #define DISK_SET_ID_SIZE 9 /* eight hexadecimal digits */
 #define DISK_SET_PREFIX  "clusterd-disks"
 #define DISK_SET_URI     "https://clusterd.invalid/xml/disks/1" /* an XML namespace, never fetched */

@@ -2,8 +2,7 @@
 #ifndef CLUSTERD_COMMON_NEW_DISKS_H
 #define CLUSTERD_COMMON_NEW_DISKS_H
 
-#define NEW_DISKS_LEVEL 8
-#define NEW_DISKS_MAX   64
+#define NEW_DISKS_MAX 64
 
 #define NEW_DISKS_ID_LENGTH 8 /* hexadecimal digits; they are part of each file's name */
 

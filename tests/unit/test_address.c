@@ -221,7 +221,7 @@ static void the_floating_ip_and_a_node_address_must_differ(void **unused)
     kit_add_node(&k);
     assert_int_equal(set(&k, "10.0.0.2"), RC_REFUSED);
     assert_string_equal(k.answer_err.msg, "10.0.0.2 is already an address of node 'other'");
-    assert_int_equal(options_set(&old, CLUSTER_ADDRESS_LEVEL - 1, "address", "10.0.0.9", NULL), RC_REFUSED);
+    assert_int_equal(options_set(&old, 6, "address", "10.0.0.9", NULL), RC_REFUSED); /* LEGACY */
     kit_close(&k);
 }
 
