@@ -167,7 +167,7 @@ static const struct handler *find_handler_for_request(struct call *c, struct jso
 /* The worker of a creation adds its operation to every request. */
 static void take_creation_argument(struct call *c)
 {
-    if (c->ctx->uid == 0 && c->view.s->level >= op_row(OP_CREATE)->since) {
+    if (c->ctx->uid == 0) {
         c->creation = json_object_get_uint64(get_json(c->args, "creation"));
         json_object_object_del(c->args, "creation");
     }
