@@ -3,7 +3,7 @@
 #include <ctype.h>
 #include <dirent.h>
 #include <fcntl.h>
-#include <libmount.h>
+#include <libmount/libmount.h>
 #include <limits.h>
 #include <mntent.h>
 #include <stdio.h>

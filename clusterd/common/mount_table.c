@@ -1,7 +1,7 @@
 #include "common/mount_table.h"
 
 #include <glib.h>
-#include <libmount.h>
+#include <libmount/libmount.h>
 #include <string.h>
 
 #include "common/rc.h"
