@@ -87,7 +87,7 @@ void node_become(struct apply *a, struct node *n, enum node_state st)
         n->absent_ms = a->e->time_ms;
     }
     lock_release_on_node_state(n, st);
-    n->unattended = a->s->level >= STOP_CAUSES_LEVEL && st == NODE_UNCLEAN && (n->stopped || n->unattended);
+    n->unattended = !LEGACY_BELOW(a->s, 10) && st == NODE_UNCLEAN && (n->stopped || n->unattended);
     n->state = st;
     n->stopped = n->left_running = false;
     n->patience = PATIENCE_NONE;
@@ -128,8 +128,8 @@ static int apply_open(struct apply *a)
     /* A coordinator that has itself just booted has seen no loss: the others may be booting as well, and are
      * so in the next term, too, until all have come or their time is over (below level 2 that was forgotten).
      */
-    a->s->startup = (a->s->startup && a->s->level >= 2) || cold;
-    a->s->opened_ms = a->s->level >= 6 ? a->e->time_ms : 0;
+    a->s->startup = (a->s->startup && !LEGACY_BELOW(a->s, 2)) || cold;
+    a->s->opened_ms = LEGACY_BELOW(a->s, 6) ? 0 : a->e->time_ms;
     if (cold) {
         a->s->cold = (struct cold_start){a->s->term, a->index};
         replicas_mark_unconfirmed(a);
@@ -183,13 +183,13 @@ int level_raise(struct apply *a, unsigned level)
         options_init(&now);
         a->s->opt.startup_grace_ms = now.startup_grace_ms;
     }
-    if (LEGACY_BELOW(a->s, 7) && level >= 7) {
-        fence_init_verified_from_keys(a->s);
-    }
     if (a->s->startup) { /* whoever has not come yet keeps its time */
         a->s->cold = (struct cold_start){a->s->term, a->index};
     }
     a->s->level = level;
+    if (LEGACY_BELOW(&old, 7) && !LEGACY_BELOW(a->s, 7)) {
+        fence_init_verified_from_keys(a->s);
+    }
     defaults_handle_level_raise(a, old.level);
     processor_record_host_cpu_for_all_vms(a->s);
     return 0;
@@ -341,7 +341,7 @@ static bool is_lock_test_of_large_volume(const struct state *s, uint64_t kind, c
     const struct volume *v = kind == JOB_LOCK_HOLD || kind == JOB_LOCK_TRY ? state_volume(s, volume) : NULL;
 
     return v != NULL && lock_test_is_large(v) && !v->removing &&
-           s->level >= 7; /* see state_touch_cluster() */
+           !LEGACY_BELOW(s, 7); /* see state_touch_cluster() */
 }
 
 static void touch_subjects(struct apply *a)

@@ -66,8 +66,6 @@ void vm_note_end(struct apply *a, struct vm *vm, const char *cause, const char *
 /* Its guest has shut itself down, while no operation but that one (0: none) was at work on it: from now on it
  * is wanted stopped, if its owner's word counts. Returns whether. */
 bool vm_shut_down(struct vm *vm, uint64_t op);
-/* From this level, a guest's shutdown counts during any operation, and a stop reports a kill. */
-#define STOP_CAUSES_LEVEL 10
 /* Calls vm_shut_down() for a guest that has shut down on `node` between two jobs. `op` is the only operation
  * during which that counts below level 10 (LEGACY). */
 bool vm_shut_down_between_jobs(const struct state *s, struct vm *vm, uint32_t node, uint64_t op);

@@ -17,8 +17,7 @@
 /* ---- the recorded clients (storage_clients.c) ---- */
 
 /* `reported` is the volume agent's result `storage_client`, or NULL. */
-bool volume_client_differs(const struct state *s, const struct volume *v, uint32_t node,
-                           const char *reported);
+bool volume_client_differs(const struct volume *v, uint32_t node, const char *reported);
 void volume_record_client(const struct apply *a, struct volume *v, uint32_t node);
 void node_forget_storage_clients(struct state *s, uint32_t node);
 /* If not, `why` gets the reason, or "" if no server keeps locks of the node for this volume. */

@@ -30,11 +30,10 @@ static void merge_report(const struct volume *v, uint32_t node, const char *repo
     storage_client_format(&now, out);
 }
 
-bool volume_client_differs(const struct state *s, const struct volume *v, uint32_t node, const char *reported)
+bool volume_client_differs(const struct volume *v, uint32_t node, const char *reported)
 {
     char line[STORAGE_CLIENT_SIZE];
 
-    (void)s;
     merge_report(v, node, reported, line);
     return strcmp(line, v->client[node]) != 0;
 }

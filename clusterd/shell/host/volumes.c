@@ -399,7 +399,7 @@ static bool has_changes_to_report(const struct volumes *vs, const struct volume 
     if (v->lost != 0 && (v->written & NODE_BIT(vs->base->cfg.self)) == 0) {
         return true; /* proves that the storage is still writable (D8) */
     }
-    if (volume_client_differs(vs->local->st, v, vs->base->cfg.self, event_get(e, "storage_client"))) {
+    if (volume_client_differs(v, vs->base->cfg.self, event_get(e, "storage_client"))) {
         return true;
     }
     if (identity_report_adds_nonce_flag_or_id(v, e)) {
