@@ -477,7 +477,7 @@ def files_in_use(vm, files):
 
 
 # Statistics of replicas, and markers of left disks (D19), which stay until the VM's next disk switch.
-RECORDS = ("/.clusterd/replica/", "/.clusterd/left/")
+BOOKKEEPING = ("/.clusterd/replica/", "/.clusterd/left/")
 
 
 def check_files(vm, site):
@@ -486,7 +486,7 @@ def check_files(vm, site):
         check(path in files and files[path].read_bytes() == data, f"{path} was deleted or changed")
     files = vm.site.files()
     used = {path for one in (vm, *vm.others) if one.site is vm.site for path in files_in_use(one, files)}
-    left = {path for path in files if path not in used and not any(place in path for place in RECORDS)}
+    left = {path for path in files if path not in used and not any(place in path for place in BOOKKEEPING)}
     left -= {*vm.foreign, *with_link_targets({path for path in left if path in vm.told}, files)}
     check(not left, f"left over: {sorted(left)}")
     left = vm.site.devices() - set(vm.show()["disks"])
