@@ -61,6 +61,6 @@ agents_VirtualMachine_SOURCES += \
 pkglibexec_PROGRAMS += agents/vm/tpm-sync.so
 agents_vm_tpm_sync_so_SOURCES = agents/vm/tpm_sync.c
 agents_vm_tpm_sync_so_CFLAGS = $(AM_CFLAGS) -fPIC -fno-sanitize=all
-agents_vm_tpm_sync_so_LINK = $(CC) $(CFLAGS) $(LDFLAGS) -fno-sanitize=all -shared -o $@
+agents_vm_tpm_sync_so_LINK = $(CC) $(CFLAGS) $(LDFLAGS:-no-pie=) -fno-sanitize=all -shared -o $@
 
 EXTRA_DIST += agents/vm/README.md
