@@ -43,6 +43,8 @@
 #include "vm/switches.h"
 #include "vm/tpm.h"
 
+#define OWNER_RESTORED_MS 500
+
 /* ---- I/O errors: a guest whose disk does not answer is paused until it does (REQ-C6) ---- */
 
 #define BLOCK_BYTES 4096
@@ -190,6 +192,23 @@ static int prepare_launch(virConnectPtr conn)
     return rc == OCF_SUCCESS ? firmware_prepare_start(&vm.domain) : rc;
 }
 
+/*
+ * A backup or replication of the stopped VM ends for this start. Its libvirt, on another host, gives the
+ * images back to their owner just after QEMU has released their locks, and can so undo what this host's
+ * libvirt has set. The second attempt sets the owner again.
+ */
+static virDomainPtr create_domain(virConnectPtr conn)
+{
+    virDomainPtr dom = virDomainCreateXML(conn, vm.domain.xml, 0);
+
+    if (dom != NULL || strstr(virt_why(), "Could not open") == NULL ||
+        strstr(virt_why(), "Permission denied") == NULL) {
+        return dom;
+    }
+    ocf_sleep_ms(OWNER_RESTORED_MS);
+    return virDomainCreateXML(conn, vm.domain.xml, 0);
+}
+
 static int start(struct action *a)
 {
     int found, rc = vm_refuse_other_starters(a->conn);
@@ -222,7 +241,7 @@ static int start(struct action *a)
         }
         needs_key = installer_key_is_needed(&vm.domain);
         action_record_action_in_lock_file();
-        dom = virDomainCreateXML(a->conn, vm.domain.xml, 0);
+        dom = create_domain(a->conn);
         if (!dom) {
             rc = fail_creation(a->conn);
             tpm_stop_if_unused(vm.uuid);
