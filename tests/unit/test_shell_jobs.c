@@ -573,6 +573,27 @@ static void a_definition_follows_its_disks(void **state)
     kit_close(&k);
 }
 
+/* S6: the job's report is not in the state yet, because this node cannot reach the coordinator. */
+static void an_earlier_comparison_does_not_undo_the_report_of_a_job(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    kit_add_vm(&k);
+    kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
+    look(&k, REV("1f"));
+    assert_int_equal(kit_command(&k, EV_CMD_VM_STOP, "web", NULL, NULL), 0);
+    k.sh->replica.coordinator = 0;
+    kit_end(&k, kit_find(&k, "stop"), 1, "image: /v/c\nxml: <c/>\ndisks: 4 bytes\nstate: running\n");
+    assert_string_equal(state_vm(shell_state(k.sh), "web")->xml, "<domain/>");
+    kit_end(&k, kit_find(&k, "disks"), 0, MOVED);
+    k.sh->replica.coordinator = 1;
+    kit_pass(&k, 100);
+    assert_string_equal(state_vm(shell_state(k.sh), "web")->xml, "<c/>");
+    assert_non_null(kit_find(&k, "disks"));
+    kit_close(&k);
+}
+
 /* The agent repeats the disks that it was given, which a job may be moving (S6). */
 static void addresses_keep_the_resources_and_wait_for_jobs(void **state)
 {
@@ -1161,6 +1182,7 @@ int main(void)
         cmocka_unit_test(a_lock_conflict_is_told),
         cmocka_unit_test(what_a_migration_has_brought_is_told),
         cmocka_unit_test(a_definition_follows_its_disks),
+        cmocka_unit_test(an_earlier_comparison_does_not_undo_the_report_of_a_job),
         cmocka_unit_test(a_virsh_change_is_noticed_although_a_migration_has_begun),
         cmocka_unit_test(addresses_keep_the_resources_and_wait_for_jobs),
         cmocka_unit_test(garbage_is_no_definition),

@@ -39,14 +39,14 @@ static void drop_records_of_absent_vms(struct follow *d, const struct listing *l
     }
 }
 
-static bool definition_is_being_compared(const struct follow *d, const struct vm *vm)
+static struct run *find_running_comparison(const struct follow *d, const struct vm *vm)
 {
-    for (const struct run *r = d->runs->first; r != NULL; r = r->next) {
+    for (struct run *r = d->runs->first; r != NULL; r = r->next) {
         if (r->purpose == RUN_FOLLOW && strcmp(r->job.subject, vm->name) == 0) {
-            return true;
+            return r;
         }
     }
-    return false;
+    return NULL;
 }
 
 static void start_definition_comparison(struct follow *d, const struct vm *vm, uint64_t vm_revision)
@@ -73,7 +73,7 @@ void follow_compare_changed_vms(struct follow *d, const struct listing *list)
         const struct claim *c = vm != NULL ? vm_claim(vm, d->base->cfg.self) : NULL;
 
         if (c != NULL && (c->obs == OBS_RUNNING || list->vm[i].obs == OBS_RUNNING) &&
-            !definition_is_being_compared(d, vm) &&
+            find_running_comparison(d, vm) == NULL &&
             noted_get_vm_value(&d->settled, vm->uuid) !=
                 matched_definition_key(d, vm, list->vm[i].rev, vm->xml_hash)) {
             start_definition_comparison(d, vm, list->vm[i].rev);
@@ -341,6 +341,17 @@ static int put_unstored_changes(const struct state *st, const struct run *r, con
     return 0;
 }
 
+/* S6: a comparison that is running may have seen the VM before the job changed it, such as between two
+ * pivots. Its report would undo the job's if it ended before that one is committed. */
+static void outdate_running_comparison(struct follow *d, const struct vm *vm)
+{
+    struct run *r = find_running_comparison(d, vm);
+
+    if (r != NULL) {
+        r->xml_hash = (struct hash){0, 0};
+    }
+}
+
 int follow_report_definition_changes(struct follow *d, struct run *r, const char *output)
 {
     const struct state *st = d->local->st;
@@ -355,6 +366,9 @@ int follow_report_definition_changes(struct follow *d, struct run *r, const char
     init_definition_event(d, r, vm, &e);
     init_definition_event(d, r, vm, &next);
     rc = parse_definitions_from_output(output, &e, &next);
+    if (r->purpose != RUN_FOLLOW && e.text != NULL) {
+        outdate_running_comparison(d, vm);
+    }
     if (rc == 0) {
         rc = put_unstored_changes(st, r, vm, output, &e);
     }
