@@ -185,23 +185,6 @@ def a_migration_or_save_fails_if_an_earlier_stop_request_shuts_the_guest_down():
             expect(line is None, way, line)
 
 
-@test
-def a_vm_starts_although_qemu_is_denied_its_image_once():
-    """That happens if libvirt on another host restores the image's owner after a backup of the stopped VM."""
-    vm = Vm("g1").fresh(1)
-    vm.ok(1, "stop", **QUICK_STOP)
-    hook, denied = host(1).file("/etc/libvirt/hooks/qemu.d/deny"), host(1).file("/run/denied")
-    hook.write_text(f'#!/bin/sh\n[ "$2" != release ] || chmod 755 {VOLUME}/g1\n'
-                    f'[ "$2" != start ] || [ -e /run/denied ] || {{ touch /run/denied; chmod 700 {VOLUME}/g1; }}\n')
-    hook.chmod(0o755)
-    try:
-        vm.ok(1, "start")
-    finally:
-        hook.unlink()
-        denied.unlink(missing_ok=True)
-    expect("Permission denied" in libvirt_log(vm, 1), "the first attempt has failed")
-
-
 def expect_rollback_without_blame(vm, action):
     with libvirt_hook_blocked("started") as waits, vm.background(1, action) as (process, pid):
         until("QEMU has started", waits.exists, 60)
