@@ -1,4 +1,4 @@
-"""The downtime of each migration method within a cluster, for the table in docs/migration.md."""
+"""The downtime of each migration method within a cluster, for the table in docs/limits.md."""
 
 import time
 
