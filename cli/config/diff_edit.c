@@ -76,8 +76,8 @@ static void describe_changes(struct change *c, const struct domain *stored, cons
 
         change_list_add(&list, v->text, "");
         c->lowers_protection |= (v->part == CHANGE_DISK || v->part == CHANGE_CARD) && v->is == NULL;
-        c->replaces_image |=
-            v->part == CHANGE_DISK && v->was != NULL && v->is != NULL && !domain_has_device(stored, v->is, true);
+        c->replaces_image |= v->part == CHANGE_DISK && v->was != NULL && v->is != NULL &&
+                             !domain_has_device(stored, v->is, true);
     }
     change_list_append_omitted_count(&list, all->more);
     c->lowers_protection |= c->replaces_image || all->more > 0;

@@ -75,8 +75,8 @@ def snapshot_of(host):
 
 def wait_for_snapshots(hosts):
     """A snapshot's first number is its feature level."""
-    wait_until("each node has a snapshot of the current level",
-               lambda: all(int.from_bytes(snapshot_of(host)[:4], "little") == older.CURRENT_LEVEL for host in hosts), 10)
+    wait_until("each node has a snapshot of the current level", lambda: all(
+        int.from_bytes(snapshot_of(host)[:4], "little") == older.CURRENT_LEVEL for host in hosts), 10)
 
 
 def check_undisturbed(vms):
