@@ -48,25 +48,28 @@ static bool is_request_handled(const struct handled_requests *a, uint64_t reques
     return false;
 }
 
-/* Reports to the operator at the replica site why the failover request was refused. */
-static int send_failover_refusal(struct sender *to, const struct failover_request *w,
-                                 const struct err *refusal_reason, struct err *e)
+/* Tells the replica site why the failover request was refused or, with NULL, that it was accepted. Without
+ * that, this site would count as down while a replication cycle takes long to open the VM's disks. */
+static int answer_failover_request(struct sender *to, const struct failover_request *w,
+                                   const struct err *refusal, struct err *e)
 {
     const struct work_vm *none = to->vm;
     struct work_vm vm = *none;
-    char text[FAILOVER_STATUS_SIZE];
+    char text[FAILOVER_STATUS_SIZE] = "";
+    const struct failover_report report = {.wish = w->number, .refused = refusal != NULL, .text = text};
     enum failover_outcome said;
     int rc;
 
     (void)snprintf(vm.uuid, sizeof vm.uuid, "%.39s", w->uuid);
     (void)snprintf(vm.name, sizeof vm.name, "%.39s", w->uuid); /* the replica site finds the VM by its UUID */
-    (void)snprintf(text, sizeof text, "%.250s%s%.130s", refusal_reason->msg,
-                   refusal_reason->hint[0] != '\0' ? "; " : "", refusal_reason->hint);
+    if (refusal != NULL) {
+        (void)snprintf(text, sizeof text, "%.250s%s%.130s", refusal->msg,
+                       refusal->hint[0] != '\0' ? "; " : "", refusal->hint);
+    }
     to->vm = &vm;
-    rc = send_failover_report(to, &(struct failover_report){.wish = w->number, .refused = true, .text = text},
-                              &said, e);
+    rc = send_failover_report(to, &report, &said, e);
     to->vm = none;
-    return rc;
+    return rc == RC_BUSY && refusal == NULL ? RC_OK : rc;
 }
 
 /* Returns false if `rc` is a temporary error, such as lost quorum. The failover request then stays
@@ -97,7 +100,7 @@ static int handle_failover_request(struct sender *to, const struct daemon *daemo
         return RC_OK;
     }
     handled->wish[handled->next++ % FAILOVER_REQUESTS_MAX] = w->number;
-    return rc == RC_OK ? RC_OK : send_failover_refusal(to, w, &why, e);
+    return answer_failover_request(to, w, rc == RC_OK ? NULL : &why, e);
 }
 
 int switchover_poll_failover_requests(struct sender *to, const struct daemon *daemon, struct err *e)
