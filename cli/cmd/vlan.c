@@ -43,7 +43,9 @@ static struct json_object *build_request(struct cli *c, const char *node_to_chec
     struct json_object *args = client_args("vlan", c->arg[0], "check", node_to_check, NULL);
 
     query_fields(c, &vlan_type, args);
-    put_bool(args, "force", cli_flag(c, "force"));
+    if (cli_flag(c, "force")) { /* 1.2.0 does not know this argument */
+        put_bool(args, "force", true);
+    }
     return args;
 }
 

@@ -132,7 +132,9 @@ static struct json_object *build_vm_add_args(struct cli *c, const struct additio
         put_bool(args, "install", true);
     }
     put_bool(args, "start", cli_flag(c, "start"));
-    put_bool(args, "force", cli_flag(c, "force"));
+    if (cli_flag(c, "force")) { /* 1.2.0 does not know this argument */
+        put_bool(args, "force", true);
+    }
     return args;
 }
 

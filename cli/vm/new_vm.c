@@ -168,7 +168,9 @@ int new_vm_check_network(struct cli *c, const char *network)
     struct json_object *args = client_args("network", network, NULL);
     struct err err = ERR_INIT;
 
-    put_bool(args, "force", cli_flag(c, "force"));
+    if (cli_flag(c, "force")) { /* 1.2.0 does not know this argument */
+        put_bool(args, "force", true);
+    }
     if (client_call(c, "interface check", args, &answer, &err) != 0) {
         return cli_fail(c, &err, "cannot connect a VM to '%s'", out_clean(network));
     }
