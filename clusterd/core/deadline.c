@@ -388,8 +388,8 @@ int apply_deadline(struct apply *a)
         return apply_lock_release_timeout(a, n);
     case DL_SHUTDOWN:
         return apply_shutdown_timeout(a);
-    case DL_DEFAULTS:
-        return 0;
+    case DL_DEFAULTS: /* it only advances the state's time */
+        return a->e->id == 0 ? 0 : reject(a, RC_BAD_INPUT, "unknown kind of timer");
     default:
         return reject(a, RC_BAD_INPUT, "unknown kind of timer");
     }
