@@ -105,7 +105,7 @@ static void want_all(void)
 /* The largest cluster, with every VM waiting to start. */
 static void build_cluster(void)
 {
-    build_nodes(NODES, 2);
+    build_nodes(NODES, FEATURE_LEVEL);
     option("starts_per_node", "256");
     add_vms(VMS);
     add_rules();
