@@ -96,7 +96,7 @@ static void add_guest(unsigned i)
 
 static void build(const char *policy)
 {
-    build_nodes(hosts, FEATURE_LEVEL);
+    build_nodes(hosts);
     option("starts_per_volume", "0");
     option("balance", "auto");
     option("power_saving", strcmp(policy, "power") == 0 ? "auto" : "off");

@@ -105,8 +105,9 @@ static void want_all(void)
 /* The largest cluster, with every VM waiting to start. */
 static void build_cluster(void)
 {
-    build_nodes(NODES, FEATURE_LEVEL);
+    build_nodes(NODES);
     option("starts_per_node", "256");
+    option("starts_per_volume", "0"); /* it limits starts by the clock */
     add_vms(VMS);
     add_rules();
     want_all();
@@ -414,7 +415,7 @@ static void measure_steps(unsigned vms, double us[STEPS])
 {
     struct event open = make(EV_OPEN, "");
 
-    build_nodes(NODES, FEATURE_LEVEL);
+    build_nodes(NODES);
     option("starts_per_volume", "0"); /* it limits starts by the clock */
     (void)apply_us();
     add_vms(vms);

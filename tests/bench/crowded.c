@@ -100,7 +100,7 @@ void crowded_build(const struct crowd *c)
 
     random_state = c->seed;
     is_slow = crowded_draw(3) == 0 && c->has_obstacles;
-    build_nodes(c->nodes, FEATURE_LEVEL);
+    build_nodes(c->nodes);
     option("starts_per_volume", "0");
     for (uint32_t id = 1; id <= c->nodes; id++) {
         s->node[id].pace.line_kib_s = is_slow ? 0 : FAST_LINK_KIB_S;

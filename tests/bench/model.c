@@ -189,13 +189,13 @@ void option(const char *key, const char *value)
     fact(&e, 1);
 }
 
-void build_nodes(uint32_t nodes, unsigned level)
+void build_nodes(uint32_t nodes)
 {
     struct event e;
     unsigned ignored;
 
     s = state_new();
-    s->level = level;
+    s->level = FEATURE_LEVEL;
     memset(&w, 0, sizeof w);
     e = make(EV_OPEN, "");
     e.origin = 1;
@@ -208,7 +208,7 @@ void build_nodes(uint32_t nodes, unsigned level)
     }
     w.ring = w.members = w.present;
     w.self = 1;
-    w.level = level;
+    w.level = FEATURE_LEVEL;
     for (unsigned v = 0; v < 4; v++) {
         char name[16];
 
@@ -226,6 +226,7 @@ void build_nodes(uint32_t nodes, unsigned level)
         (void)event_put(&e, "agent", "fence_ipmilan");
         (void)event_putf(&e, "nodes", "%u", id);
         fact(&e, 1);
+        state_fence(s, name)->verified = NODE_BIT(id); /* N5 */
     }
     (void)settle(&ignored);
     jobs_end(OBS_UNKNOWN);

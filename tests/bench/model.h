@@ -32,6 +32,6 @@ unsigned take(struct decisions *d);
 double settle(unsigned *decided);
 void jobs_end(enum obs_state obs);
 /* A new state with online nodes, four volumes and fence devices. */
-void build_nodes(uint32_t nodes, unsigned level);
+void build_nodes(uint32_t nodes);
 
 #endif
