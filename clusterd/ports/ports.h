@@ -43,17 +43,39 @@ struct history_filter {
     bool recoveries;       /* those that tell how losses went; of the others only before_index counts then */
     unsigned limit; /* the newest `limit` rows of those (the oldest behind after_index), oldest first */
     uint64_t *more; /* may be NULL; gets the index from which to go on, or 0 when all were looked at */
+    /* If not NULL, history_read() may return STORE_LATER. It then delivers the rows later, and finally calls
+     * this with its result. The filter must stay valid until then. */
+    void (*done)(void *cb_ctx, int rc);
+};
+
+/*
+ * persist(), snapshot(), set_aside() and load() either return their result, or return STORE_LATER and pass it
+ * to shell_store_done(): never from inside a call, and as late as the disk will have it.
+ *
+ * A store that returns STORE_LATER copies its input first, including the entries, and does not use the output
+ * arguments. It carries out and answers all calls in their order. One persist() and one snapshot() can be
+ * unanswered at the same time; set_aside() and load() are always alone. After a failed fsync, it fails the
+ * other unanswered call without writing (A4). snapshot_read() always returns its result, and sees a new
+ * snapshot at the latest when that is answered.
+ */
+#define STORE_LATER 1
+
+struct store_result {
+    int rc;
+    bool fsync_failed;
+    struct err err;
+    struct journal_load load; /* of load(); whoever filled it ends it with journal_load_fini() */
 };
 
 struct store_port {
     void *ctx;
-    /* One transaction, then the mark in its own file; on the disk when it returns 0 (A4, A6). The entries
+    /* One transaction, then the mark in its own file; on the disk if the result is 0 (A4, A6). The entries
      * first..last are read from j (journal_entry_at). RC_IO: nothing of it may be relied upon; *fsync_failed
      * says that the store must be set aside (A4, A10). */
     int (*persist)(void *ctx, const struct journal *j, const struct journal_persist *p, bool *fsync_failed,
                    struct err *err);
     /* Stores a snapshot (JOURNAL_TAKE_SNAPSHOT: s->size bytes of blob, digest set) in place of the one
-     * before; on the disk when it returns 0. Errors as for persist. */
+     * before; on the disk if the result is 0. Errors as for persist. */
     int (*snapshot)(void *ctx, const struct journal_snapshot *s, const uint8_t *blob, bool *fsync_failed,
                     struct err *err);
     /* Copies len bytes at offset of the stored snapshot at `index`. RC_NOT_FOUND: that snapshot is not there;

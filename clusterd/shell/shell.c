@@ -502,7 +502,7 @@ uint64_t shell_next_ms(const struct shell *sh)
 {
     const uint64_t due[] = {
         sh->driver.journal_ms,
-        sh->persist.reload_ms,
+        persist_next_wakeup_ms(&sh->persist),
         witness_next_wakeup_ms(&sh->witness),
         sh->outbox.retry_ms,
         sh->trail.trim_ms,

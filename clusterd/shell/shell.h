@@ -52,6 +52,8 @@ void shell_witness_opened(struct shell *sh, uint64_t size, const struct err *err
 /* What was asked of it is done; data: what was read. err->rc is not 0: it failed, and nothing is known of
  * what a write has left. */
 void shell_witness_done(struct shell *sh, const uint8_t *data, const struct err *err);
+/* The result of the oldest unanswered call of the store that returned STORE_LATER (ports.h). */
+void shell_store_done(struct shell *sh, const struct store_result *r);
 /* Something happened to VMs outside our jobs (libvirt's events): look soon. */
 void shell_look(struct shell *sh);
 /* Time passes: call at the time that shell_next_ms named, or earlier. */

@@ -395,6 +395,17 @@ void shell_look(struct shell *sh)
     }
 }
 
+/* ---- the store ---- */
+
+void shell_store_done(struct shell *sh, const struct store_result *r)
+{
+    if (shell_begin_entry_point(sh)) {
+        persist_on_store_result(&sh->persist, r);
+        driver_deliver_io_results(&sh->driver); /* the journal must know the result before any reload */
+        shell_run_pending_work(sh);
+    }
+}
+
 /* ---- the witness ---- */
 
 void shell_witness_opened(struct shell *sh, uint64_t size, const struct err *err)

@@ -1,5 +1,6 @@
 #include "shell/consensus/persist.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,6 +24,9 @@ void persist_fini(struct persist *ps)
         persist_io_result_fini(&ps->answer[i]);
     }
     free(ps->answer);
+    for (unsigned i = 0; i < ps->calls; i++) {
+        state_free(ps->call[i].installed);
+    }
 }
 
 static void queue_io_result_for_journal(struct persist *ps, const struct journal_event *ev)
@@ -39,6 +43,18 @@ static void queue_io_result_for_journal(struct persist *ps, const struct journal
         ps->answers_cap = cap;
     }
     ps->answer[ps->answers++] = *ev;
+}
+
+static void await_result(struct persist *ps, const struct store_call *call)
+{
+    assert(ps->calls < STORE_CALLS_MAX);
+    ps->call[ps->calls++] = *call;
+}
+
+/* Returns true if a call other than a write is unanswered. */
+static bool awaits_more_than_a_write(const struct persist *ps)
+{
+    return ps->calls > 1 || (ps->calls == 1 && ps->call[0].kind != STORE_WRITE);
 }
 
 /* ---- writing ---- */
@@ -61,77 +77,115 @@ static struct state *decode_snapshot(struct persist *ps, const struct journal_sn
     return st;
 }
 
-void persist_write_journal(struct persist *ps, const struct journal_persist *p)
+/* A6: only here does the journal learn that entries or a vote are stored, and may acknowledge them. */
+static void finish_write(struct persist *ps, struct store_call *call, const struct store_result *r)
 {
-    struct journal_event ev = {.type = JOURNAL_EV_PERSISTED};
-    struct err err = ERR_INIT;
-    struct state *fresh = NULL;
-    bool fsync_failed = false;
-    int rc = RC_IO;
-
-    if (p->install != NULL && (fresh = decode_snapshot(ps, p->install, p->blob)) == NULL) {
-        return; /* an unreadable snapshot is not stored */
-    }
-    if (ps->is_void) {
-        fsync_failed = true;
-        err_set(&err, RC_IO, "an earlier fsync failed");
-    } else {
-        rc = ps->base->p.store.persist(ps->base->p.store.ctx, ps->local->j, p, &fsync_failed, &err);
-    }
     ps->error[0] = '\0';
-    if (rc != 0) {
-        snprintf(ps->error, sizeof ps->error, "the journal cannot be written: %s%s%s", err.msg,
-                 err.hint[0] ? "; " : "", err.hint);
+    if (r->rc != 0) {
+        snprintf(ps->error, sizeof ps->error, "the journal cannot be written: %s%s%s", r->err.msg,
+                 r->err.hint[0] ? "; " : "", r->err.hint);
         base_log(ps->base, LOG_L_ERROR, "%s", ps->error);
     }
-    if (fsync_failed) {
+    if (r->fsync_failed) {
         lease_remember_members(ps->lease);
     }
-    ev.persisted.seq = p->seq;
-    ev.persisted.result = rc == 0        ? JOURNAL_PERSIST_OK
-                          : fsync_failed ? JOURNAL_FSYNC_FAILED
-                                         : JOURNAL_PERSIST_FAILED;
-    if (rc == 0 && fresh != NULL) {
-        (void)local_state_replace(ps->local, fresh, p->install->index);
+    call->ev.persisted.result = r->rc == 0        ? JOURNAL_PERSIST_OK
+                                : r->fsync_failed ? JOURNAL_FSYNC_FAILED
+                                                  : JOURNAL_PERSIST_FAILED;
+    if (r->rc == 0 && call->installed != NULL) {
+        (void)local_state_replace(ps->local, call->installed, call->installed_index);
     } else {
-        state_free(fresh);
+        state_free(call->installed);
     }
-    queue_io_result_for_journal(ps, &ev);
+    queue_io_result_for_journal(ps, &call->ev);
+}
+
+static void finish_write_to_void_store(struct persist *ps, struct store_call *call)
+{
+    struct store_result r = {.fsync_failed = true};
+
+    r.rc = err_set(&r.err, RC_IO, "an earlier fsync failed");
+    finish_write(ps, call, &r);
+}
+
+void persist_write_journal(struct persist *ps, const struct journal_persist *p)
+{
+    const struct store_port *store = &ps->base->p.store;
+    struct store_call call = {.kind = STORE_WRITE,
+                              .ev = {.type = JOURNAL_EV_PERSISTED, .persisted = {.seq = p->seq}}};
+    struct store_result r = {0};
+
+    if (p->install != NULL) {
+        call.installed = decode_snapshot(ps, p->install, p->blob);
+        call.installed_index = p->install->index;
+        if (call.installed == NULL) {
+            return; /* an unreadable snapshot is not stored */
+        }
+    }
+    if (ps->is_void) {
+        finish_write_to_void_store(ps, &call);
+        return;
+    }
+    r.rc = store->persist(store->ctx, ps->local->j, p, &r.fsync_failed, &r.err);
+    if (r.rc == STORE_LATER) {
+        await_result(ps, &call);
+    } else {
+        finish_write(ps, &call, &r);
+    }
+}
+
+static void finish_snapshot(struct persist *ps, const struct store_call *call, const struct store_result *r)
+{
+    if (r->rc != 0) {
+        base_log(ps->base, LOG_L_ERROR, "cannot write the journal snapshot: %s", r->err.msg);
+        ps->is_void = ps->is_void || r->fsync_failed;
+    } else {
+        queue_io_result_for_journal(ps, &call->ev);
+    }
+}
+
+static void store_snapshot(struct persist *ps, struct journal_snapshot *s, const struct buf *blob,
+                           bool renew_witness)
+{
+    const struct store_port *store = &ps->base->p.store;
+    struct store_call call = {.kind = STORE_SNAPSHOT, .ev = {.type = JOURNAL_EV_SNAPSHOT_TAKEN}};
+    struct store_result r = {0};
+
+    s->size = blob->len;
+    s->digest = hash_bytes((struct hash){0, 0}, blob->data, blob->len);
+    call.ev.taken.index = s->index;
+    call.ev.taken.size = s->size;
+    call.ev.taken.digest = s->digest;
+    call.ev.taken.renew_witness = renew_witness;
+    r.rc = store->snapshot(store->ctx, s, blob->data, &r.fsync_failed, &r.err);
+    base_update_time(ps->base); /* this took time, so the last contact may be stale (C2) */
+    if (r.rc == STORE_LATER) {
+        await_result(ps, &call);
+    } else {
+        finish_snapshot(ps, &call, &r);
+    }
 }
 
 void persist_take_snapshot(struct persist *ps, bool renew_witness)
 {
-    struct journal_event ev = {.type = JOURNAL_EV_SNAPSHOT_TAKEN};
     struct journal_snapshot s;
     struct buf blob = BUF_INIT;
-    struct err err = ERR_INIT;
-    bool fsync_failed = false;
-    int rc;
 
-    if (ps->local->rebuild || !journal_snapshot_describe(ps->local->j, ps->local->applied, &s)) {
+    if (awaits_more_than_a_write(ps)) { /* the journal asks again if it still needs one */
+        ps->renewal_waits = ps->renewal_waits || renew_witness;
+        return;
+    }
+    if (ps->is_void || ps->local->rebuild ||
+        !journal_snapshot_describe(ps->local->j, ps->local->applied, &s)) {
         return;
     }
     snapshot_encode(ps->local->st, &blob);
     if (blob.failed || blob.len > JOURNAL_SNAPSHOT_MAX) {
         base_log(ps->base, LOG_L_ERROR, "cannot take a journal snapshot: %s",
                  blob.failed ? "out of memory" : "the cluster state is too large");
-        goto out;
+    } else {
+        store_snapshot(ps, &s, &blob, renew_witness);
     }
-    s.size = blob.len;
-    s.digest = hash_bytes((struct hash){0, 0}, blob.data, blob.len);
-    rc = ps->base->p.store.snapshot(ps->base->p.store.ctx, &s, blob.data, &fsync_failed, &err);
-    base_update_time(ps->base); /* the write took time, so the last contact may be stale (C2) */
-    if (rc != 0) {
-        base_log(ps->base, LOG_L_ERROR, "cannot write the journal snapshot: %s", err.msg);
-        ps->is_void = ps->is_void || fsync_failed;
-        goto out;
-    }
-    ev.taken.index = s.index;
-    ev.taken.size = s.size;
-    ev.taken.digest = s.digest;
-    ev.taken.renew_witness = renew_witness;
-    queue_io_result_for_journal(ps, &ev);
-out:
     buf_fini(&blob);
 }
 
@@ -196,7 +250,6 @@ static int load_into_journal(struct persist *ps, const struct journal_load *load
         }
         (void)local_state_replace(ps->local, fresh, load->snapshot.index);
     }
-    ps->is_void = false;
     queue_io_result_for_journal(ps, &ev);
     return 0;
 }
@@ -242,49 +295,127 @@ static void remember_term_of_forced_quorum(struct persist *ps)
     ps->forced_term = forced > ps->forced_term ? forced : ps->forced_term;
 }
 
-bool persist_move_journal_aside(struct persist *ps, const char *why)
+static void finish_set_aside(struct persist *ps, const struct store_result *r)
 {
-    struct err err = ERR_INIT;
+    if (r->rc != 0) {
+        schedule_retry_after_disk_error(ps, "moved aside", &r->err);
+        return;
+    }
+    ps->aside_why[0] = '\0';
+    ps->is_void = false;
+    ps->local->rebuild = true;
+    ps->reload_ms = ps->base->now;
+}
+
+static void start_set_aside(struct persist *ps)
+{
+    const struct store_port *store = &ps->base->p.store;
+    struct store_result r = {0};
 
     remember_term_of_forced_quorum(ps);
     base_log(ps->base, LOG_L_ERROR, "alarm: moving the journal aside and starting with an empty one: %s",
-             why);
-    if (ps->base->p.store.set_aside(ps->base->p.store.ctx, why, &err) != 0) {
-        if (why != ps->aside_why) {
-            snprintf(ps->aside_why, sizeof ps->aside_why, "%s", why);
-        }
-        schedule_retry_after_disk_error(ps, "moved aside", &err);
-        return false;
+             ps->aside_why);
+    r.rc = store->set_aside(store->ctx, ps->aside_why, &r.err);
+    if (r.rc == STORE_LATER) {
+        await_result(ps, &(struct store_call){.kind = STORE_SET_ASIDE});
+    } else {
+        finish_set_aside(ps, &r);
     }
-    ps->aside_why[0] = '\0';
-    ps->local->rebuild = true;
-    ps->reload_ms = ps->base->now;
-    return true;
 }
 
-void persist_reload_journal_if_due(struct persist *ps)
+void persist_move_journal_aside(struct persist *ps, const char *why)
 {
-    struct journal_load load;
-    struct err err = ERR_INIT;
+    snprintf(ps->aside_why, sizeof ps->aside_why, "%s", why);
+    ps->reload_ms = ps->base->now;
+    if (ps->calls == 0) {
+        start_set_aside(ps);
+    }
+}
+
+static void finish_load(struct persist *ps, const struct store_result *r)
+{
     int rc;
 
-    if (ps->base->now < ps->reload_ms ||
-        (ps->aside_why[0] != '\0' && !persist_move_journal_aside(ps, ps->aside_why))) {
-        return;
+    if (ps->aside_why[0] != '\0') {
+        return; /* A14: the journal was discarded while it was being read */
     }
-    ps->reload_ms = NEVER;
-    remember_term_of_forced_quorum(ps); /* loading may set a damaged store aside */
-    memset(&load, 0, sizeof load);
-    rc = ps->base->p.store.load(ps->base->p.store.ctx, &load, &err);
-    if (rc == RC_IO) {
-        schedule_retry_after_disk_error(ps, "read", &err);
-    } else if (rc != 0) {
-        base_fail_fatally(ps->base, "the journal cannot be read: %s", err.msg);
-    } else if ((rc = load_into_journal(ps, &load)) != 0) {
+    if (r->rc == RC_IO) {
+        schedule_retry_after_disk_error(ps, "read", &r->err);
+    } else if (r->rc != 0) {
+        base_fail_fatally(ps->base, "the journal cannot be read: %s", r->err.msg);
+    } else if ((rc = load_into_journal(ps, &r->load)) != 0) {
         base_fail_fatally(ps->base, "the journal cannot be used: %s", rc_key(rc));
     } else if (ps->reload_pause_ms != 0) {
         ps->reload_pause_ms = 0;
         ps->error[0] = '\0'; /* reading works again; the next write reports any write error */
     }
-    journal_load_fini(&load);
+}
+
+static void start_load(struct persist *ps)
+{
+    const struct store_port *store = &ps->base->p.store;
+    struct store_result r = {0};
+
+    ps->reload_ms = NEVER;
+    remember_term_of_forced_quorum(ps); /* loading may set a damaged store aside */
+    r.rc = store->load(store->ctx, &r.load, &r.err);
+    if (r.rc == STORE_LATER) {
+        await_result(ps, &(struct store_call){.kind = STORE_LOAD});
+    } else {
+        finish_load(ps, &r);
+        journal_load_fini(&r.load);
+    }
+}
+
+uint64_t persist_next_wakeup_ms(const struct persist *ps)
+{
+    return ps->calls == 0 ? ps->reload_ms : NEVER;
+}
+
+void persist_reload_journal_if_due(struct persist *ps)
+{
+    if (ps->base->now < persist_next_wakeup_ms(ps)) {
+        return;
+    }
+    if (ps->aside_why[0] != '\0') {
+        start_set_aside(ps);
+    } else if (ps->is_void) { /* A4: reading it could show data that never reached the disk */
+        lease_remember_members(ps->lease);
+        persist_move_journal_aside(ps, "the fsync of a snapshot failed");
+    }
+    if (ps->aside_why[0] == '\0') {
+        start_load(ps);
+    }
+}
+
+/* ---- late results ---- */
+
+void persist_on_store_result(struct persist *ps, const struct store_result *r)
+{
+    struct store_call call = ps->call[0];
+
+    assert(ps->calls > 0);
+    memmove(ps->call, ps->call + 1, --ps->calls * sizeof call);
+    switch (call.kind) {
+    case STORE_WRITE:
+        if (ps->is_void) {
+            finish_write_to_void_store(ps, &call); /* A4: it waited behind a snapshot whose fsync failed */
+        } else {
+            finish_write(ps, &call, r);
+        }
+        break;
+    case STORE_SNAPSHOT:
+        finish_snapshot(ps, &call, r);
+        break;
+    case STORE_SET_ASIDE:
+        finish_set_aside(ps, r);
+        break;
+    case STORE_LOAD:
+        finish_load(ps, r);
+        break;
+    }
+    if (ps->renewal_waits) {
+        ps->renewal_waits = false;
+        persist_take_snapshot(ps, true);
+    }
 }
