@@ -50,6 +50,10 @@ struct world {
     node_set beating; /* out of the ring, and their heartbeat on the witness moves: cut off, and alive (N3) */
     node_set fading;  /* out of the ring so briefly that it is not known yet whether they are `beating` */
     node_set impaired; /* `beating`, but they have lost an uplink or volume, or are stopping VMs (K9) */
+    /* Isolated and healthy until their heartbeat on the witness stopped, less than restart_grace_ms ago (K8).
+     * `lapse_index` is the last entry that was applied before a node became `lapsed`. */
+    node_set lapsed;
+    uint64_t lapse_index;
     node_set
         straggling;     /* not steadily back since an outage of the whole cluster, for rejoin_grace_ms (K8) */
     node_set witnessed; /* they write to the witness, and could get its vote */
@@ -174,7 +178,8 @@ struct spare_case {
     unsigned enough;  /* the search ends at this many nodes; 0: it does not */
     bool by_priority;
     /* Instead of counting nodes, simulate the loss of each zone, or of these nodes together. `without` and
-     * `lost` then describe the worst loss, and with `failing`, `vms` counts the VMs of those nodes. */
+     * `lost` then describe the worst loss, and with `failing`, `vms` and `without` count only those nodes'
+     * VMs. */
     bool by_zone;
     node_set failing;
 };

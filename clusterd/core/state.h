@@ -1347,7 +1347,7 @@ struct state {
     bool look_all;             /* … or all of them, and the nodes */
     bool look_nodes;           /* the nodes and volumes once more */
     uint64_t looked_term;      /* of the last look; another term looks at all … */
-    unsigned char looked[168]; /* … and so does another struct world */
+    unsigned char looked[216]; /* … and so does another struct world */
     uint64_t room;             /* grows when something was given back that a VM may wait for */
     struct vm_list subset[VM_SUBSETS];
     struct vm_list on[NODES_MAX + 1];

@@ -513,10 +513,18 @@ static void simulate_zone_losses(struct spare_search *r)
 
 static void simulate_joint_loss(struct spare_search *r, node_set failing)
 {
-    (void)simulate_loss_of_nodes(r, failing);
-    for (unsigned i = 0; i < r->items; i++) {
-        r->out->vms += r->item[i].on != 0 && (failing & NODE_BIT(r->item[i].on)) != 0;
+    const struct usage before = r->d.used;
+
+    place_vms_of_lost_nodes(r, failing, &before);
+    for (unsigned i = 0; i < r->moves; i++) {
+        const struct failover_item *it = r->moved[i];
+
+        if (it->on != 0 && (failing & NODE_BIT(it->on)) != 0) { /* K11: not those of other lost nodes */
+            r->out->vms++;
+            r->out->without += it->to == 0;
+        }
     }
+    undo_placement(r, &before);
 }
 
 static void simulate_case(struct spare_search *r, const struct spare_case *what)
