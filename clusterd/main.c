@@ -19,6 +19,7 @@
 #include "adapters/corosync/recheck.h"
 #include "adapters/runner/runner.h"
 #include "adapters/store/store.h"
+#include "adapters/store/worker.h"
 #include "adapters/ticker.h"
 #include "adapters/watch.h"
 #include "adapters/witness_disk.h"
@@ -45,7 +46,10 @@
 
 #define COROSYNC_RETRY_MS 1000
 #define COROSYNC_TRIES    5 /* then it is not just starting, and whoever started us shall not wait for it */
-#define HISTORY_FLUSH_MS  500
+#define STORE_OPEN_MS     5000 /* a slower disk is awaited in observer mode, which answers heartbeats */
+#define STORE_REOPEN_MS   200
+#define STORE_CLOSE_MS    5000
+#define EVENTS_READ_MS    10000
 #define EXIT_OUTDATED     78 /* A13: the unit begins no other try, a newer version is to be installed first */
 
 #define LIBVIRT_STATE_DIR                                                                                    \
@@ -61,7 +65,7 @@ struct daemon {
     struct corosync_info info;
     bool info_is_inherited; /* from the previous daemon; corosync has not confirmed it yet */
     struct ports ports;
-    struct store *store;
+    struct store_worker *store;
     struct corosync *corosync;
     struct recheck recheck;
     struct members *members;
@@ -78,7 +82,7 @@ struct daemon {
     struct request_ctx command;
     GMainLoop *loop;
     struct ticker *ticker;
-    guint flush, backup_check;
+    guint backup_check;
     struct err waits; /* why corosync cannot be used yet, … */
     unsigned tries;   /* … and how often it was looked at */
     bool leaving;
@@ -95,24 +99,14 @@ struct daemon {
 
 /* ---- the shell's ports that are ours ---- */
 
-static gboolean on_flush(gpointer ctx)
+static void on_store_done(void *ctx, const struct store_result *r)
 {
-    struct daemon *d = ctx;
-
-    if (store_flush(d->store)) {
-        return G_SOURCE_CONTINUE;
-    }
-    d->flush = 0;
-    return G_SOURCE_REMOVE;
+    shell_store_done(((struct daemon *)ctx)->shell, r);
 }
 
-static void on_history_pending(void *ctx)
+static void on_store_opened(void *ctx)
 {
-    struct daemon *d = ctx;
-
-    if (!d->flush) {
-        d->flush = g_timeout_add(HISTORY_FLUSH_MS, on_flush, d);
-    }
+    observer_retry_soon(&((struct daemon *)ctx)->observer);
 }
 
 static void on_store_says(void *ctx, const char *text)
@@ -121,12 +115,19 @@ static void on_store_says(void *ctx, const char *text)
     log_error("%s", text);
 }
 
+static void send_answer(void *ctx, uint64_t request, struct json_object *answer)
+{
+    struct daemon *d = ctx;
+
+    ipc_answer(d->ipc, request, json_object_to_json_string_ext(answer, JSON_C_TO_STRING_PLAIN));
+}
+
 static void on_answer(void *ctx, uint64_t request, int rc, const struct err *err, uint64_t op)
 {
     struct daemon *d = ctx;
     struct json_object *answer = request_answer(&d->command, request, rc, err, op);
 
-    ipc_answer(d->ipc, request, json_object_to_json_string_ext(answer, JSON_C_TO_STRING_PLAIN));
+    send_answer(d, request, answer);
     (void)json_object_put(answer);
 }
 
@@ -311,7 +312,7 @@ static void on_request(void *ctx, const char *data, size_t len, uint64_t request
     answer = handle(ctx, data, len, request);
 
     if (answer) {
-        ipc_answer(d->ipc, request, json_object_to_json_string_ext(answer, JSON_C_TO_STRING_PLAIN));
+        send_answer(d, request, answer);
         (void)json_object_put(answer);
     }
 }
@@ -400,12 +401,18 @@ static int make_parts(struct daemon *d, struct err *err)
                                    .ctx = d};
     struct witness_disk_config witness = {
         .program = CLUSTERD_WITNESS_PROGRAM, .opened = on_witness_opened, .done = on_witness_done, .ctx = d};
+    struct store_worker_config store = {.dir = d->conf.state_dir,
+                                        .read_wait_ms = EVENTS_READ_MS,
+                                        .done = on_store_done,
+                                        .opened = on_store_opened,
+                                        .say = on_store_says,
+                                        .ctx = d};
 
-    d->store = store_new(d->conf.state_dir, on_store_says, on_history_pending, d);
+    d->store = store_worker_new(&store, err);
     if (!d->store) {
-        return err_set(err, RC_NO_MEMORY, "out of memory");
+        return err->rc;
     }
-    store_port(d->store, &d->ports.store);
+    store_worker_port(d->store, &d->ports.store);
     d->runner = runner_new(&runner, err);
     if (!d->runner) {
         return err->rc;
@@ -454,8 +461,8 @@ static int make_shell(struct daemon *d, struct err *err)
 
     watchdog_init_port_callbacks(
         d->watchdog, &d->ports.watchdog); /* its lease may have grown while this daemon observed */
-    rc = d->ports.store.load(d->ports.store.ctx, &load, err);
-
+    rc =
+        store_worker_open(d->store, d->observer.unread.rc != 0 ? STORE_REOPEN_MS : STORE_OPEN_MS, &load, err);
     if (rc) {
         d->outdated = rc == RC_REFUSED;
         return rc;
@@ -487,6 +494,8 @@ static int take_part(struct daemon *d, struct err *err)
     }
     d->command.shell = d->shell;
     d->command.store = &d->ports.store;
+    d->command.answer = send_answer;
+    d->command.answer_ctx = d;
     d->command.volume_dir = d->volume_dir;
     d->command.replica_port = d->conf.replica_port != 0 ? d->conf.replica_port : REPLICA_PORT;
     (void)snprintf(d->vm_agent, sizeof d->vm_agent, "%s/VirtualMachine", d->conf.agent_dir);
@@ -643,21 +652,21 @@ static void finish(struct daemon *d)
     ticker_free(d->ticker);
     watch_free(d->watch);
     consoles_free(d->consoles);
+    store_worker_stop(d->store);
     shell_free(d->shell);
     witness_disk_free(d->witness);
     members_free(d->members);
     corosync_free(d->corosync);
     runner_free(d->runner);
-    if (d->flush) {
-        (void)g_source_remove(d->flush);
-    }
     if (d->status == 0 || d->status == EXIT_OUTDATED) {
         observer_fini(&d->observer);
     }
-    store_free(d->store);
     watchdog_close(d->watchdog);
     floating_free(d->floating);
     ipc_free(d->ipc);
+    if (!store_worker_free(d->store, STORE_CLOSE_MS)) {
+        log_warning("exiting without closing the journal, because the system disk is slow or hung");
+    }
     identity_free(d->identity);
     g_main_loop_unref(d->loop);
 }
@@ -704,9 +713,11 @@ int main(int argc, char **argv)
     (void)signal(SIGCHLD, SIG_DFL); /* ignored by our parent, it would hide how agents end */
     (void)umask(0022);
     if (prepare(&d, &err)) {
+        log_close();
         return command_line_fail(&err);
     }
     open_watchdog(&d);
+    host_keep_code_in_memory();
     d.loop = g_main_loop_new(NULL, FALSE);
     (void)g_unix_signal_add(SIGTERM, on_term, &d);
     (void)g_unix_signal_add(SIGINT, on_term, &d);

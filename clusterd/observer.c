@@ -101,6 +101,11 @@ void observer_wait_for_disk(struct observer *o, const struct err *journal_error)
     enter_observer_mode(o, STORE_RETRY_MS);
 }
 
+void observer_retry_soon(struct observer *o)
+{
+    o->until_ms = now_ms(o);
+}
+
 void observer_fini(struct observer *o)
 {
     if (o->crashes_path[0]) {

@@ -34,6 +34,8 @@ bool observer_init(struct observer *o, const struct conf *conf, const char *boot
 void observer_renew_watchdog_on_pulse(struct observer *o, const void *message, size_t len);
 /* Enters observer mode because the journal is unreadable, until it is time to retry. */
 void observer_wait_for_disk(struct observer *o, const struct err *journal_error);
+/* Ends that wait early, because the disk has answered. */
+void observer_retry_soon(struct observer *o);
 /* Sets err to the reason for observer mode, as reported to clients. */
 void observer_describe_reason(const struct observer *o, struct err *err);
 /* Records a clean exit of the daemon. */

@@ -16,6 +16,7 @@ libadapters_a_SOURCES = \
 	clusterd/adapters/crashes.c clusterd/adapters/crashes.h \
 	clusterd/adapters/host.c clusterd/adapters/host.h \
 	clusterd/adapters/log.c clusterd/adapters/log.h \
+	clusterd/adapters/log_writer.c clusterd/adapters/log_writer.h \
 	clusterd/adapters/net/addresses.c clusterd/adapters/net/addresses.h \
 	clusterd/adapters/net/wiring.c clusterd/common/wiring.h \
 	clusterd/adapters/net/floating.c clusterd/adapters/net/floating.h \
@@ -27,6 +28,7 @@ libadapters_a_SOURCES = \
 	clusterd/adapters/runner/runner.c clusterd/adapters/runner/runner.h \
 	clusterd/adapters/runner/standby.c clusterd/adapters/runner/standby.h \
 	clusterd/adapters/runner/alert_input.c clusterd/adapters/runner/alert_input.h \
+	clusterd/adapters/slow_call.c clusterd/adapters/slow_call.h \
 	clusterd/adapters/store/db.c clusterd/adapters/store/db.h \
 	clusterd/adapters/store/history.c clusterd/adapters/store/history.h \
 	clusterd/adapters/store/history_read.c \
@@ -36,6 +38,9 @@ libadapters_a_SOURCES = \
 	clusterd/adapters/store/store_history.c \
 	clusterd/adapters/store/store_impl.h \
 	clusterd/adapters/store/store_read.c \
+	clusterd/adapters/store/worker.c clusterd/adapters/store/worker.h \
+	clusterd/adapters/store/worker_history.c \
+	clusterd/adapters/store/worker_impl.h \
 	clusterd/adapters/ticker.c clusterd/adapters/ticker.h \
 	clusterd/adapters/userspace.c \
 	clusterd/adapters/watch.c clusterd/adapters/watch.h \

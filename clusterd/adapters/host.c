@@ -7,10 +7,12 @@
 #include <fcntl.h>
 #include <glib.h>
 #include <limits.h>
+#include <link.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/mman.h>
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -24,6 +26,12 @@ static int set_mode(const char *path, unsigned mode)
     return stat(path, &st) == 0 && (st.st_mode & 07777) == mode ? 0 : chmod(path, mode);
 }
 
+/* On a frozen file system, mkdir() waits even if the directory exists. */
+static bool make_dir_unless_present(const char *path, unsigned mode)
+{
+    return access(path, F_OK) == 0 || mkdir(path, mode) == 0 || errno == EEXIST;
+}
+
 int host_make_dir(const char *path, unsigned mode, struct err *err)
 {
     char part[PATH_MAX];
@@ -31,12 +39,12 @@ int host_make_dir(const char *path, unsigned mode, struct err *err)
     (void)snprintf(part, sizeof part, "%s", path);
     for (char *slash = strchr(part + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
         *slash = '\0';
-        if (mkdir(part, 0755) < 0 && errno != EEXIST) {
+        if (!make_dir_unless_present(part, 0755)) {
             return err_set(err, RC_IO, "cannot create directory '%s': %s", part, strerror(errno));
         }
         *slash = '/';
     }
-    if ((mkdir(path, mode) < 0 && errno != EEXIST) || set_mode(path, mode) < 0) {
+    if (!make_dir_unless_present(path, mode) || set_mode(path, mode) < 0) {
         return err_set(err, RC_IO, "cannot create directory '%s': %s", path, strerror(errno));
     }
     return 0;
@@ -94,6 +102,28 @@ int host_boot_id(char out[40], struct err *err)
     }
     (void)g_strlcpy(out, g_strchomp(text), 40);
     return 0;
+}
+
+/* Larger segments are tables that clusterd does not use, such as those of ICU, which libxml2 links. */
+#define LOCKED_DATA_MAX (4u << 20)
+
+static int lock_segments(struct dl_phdr_info *object, size_t size G_GNUC_UNUSED, void *ctx G_GNUC_UNUSED)
+{
+    for (unsigned i = 0; i < object->dlpi_phnum; i++) {
+        const ElfW(Phdr) *segment = &object->dlpi_phdr[i];
+
+        if (segment->p_type == PT_LOAD &&
+            ((segment->p_flags & PF_X) || segment->p_filesz <= LOCKED_DATA_MAX)) {
+            /* NOLINTNEXTLINE(performance-no-int-to-ptr): the loader gives addresses as numbers */
+            (void)mlock((const void *)(object->dlpi_addr + segment->p_vaddr), segment->p_filesz);
+        }
+    }
+    return 0;
+}
+
+void host_keep_code_in_memory(void)
+{
+    (void)dl_iterate_phdr(lock_segments, NULL);
 }
 
 uint64_t host_random(void)

@@ -18,6 +18,9 @@ int host_boot_id(char out[40], struct err *err);
 /* Which userspace of this boot runs, from 1: `systemctl soft-reboot` begins the next one, and the boot's id
  * stays. 0: systemd does not say. Asked over D-Bus. */
 uint64_t host_userspace(void);
+/* Locks the program and its libraries in memory, if permitted. A page that the kernel has dropped would have
+ * to be read from the system disk, which may hang. */
+void host_keep_code_in_memory(void);
 /* Not 0. */
 uint64_t host_random(void);
 void host_clock_port(struct clock_port *out);

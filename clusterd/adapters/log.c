@@ -1,8 +1,12 @@
 #include "adapters/log.h"
 
+#include "adapters/log_writer.h"
+#include "adapters/slow_call.h"
 #include "common/rc.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <glib.h>
 #include <glob.h>
 #include <qb/qbdefs.h>
 #include <qb/qblog.h>
@@ -10,6 +14,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <syslog.h>
@@ -18,6 +24,11 @@
 #define LOG_NAME          "clusterd"
 #define LOG_LINE_MAX      1024
 #define LOG_BLACKBOX_SIZE (128 * 1024)
+#define LOG_CLOSE_MS      2000
+#define LOG_DUMP_MS       200
+
+static struct log_writer *writer; /* of the log file or standard error; NULL with the system's log */
+static struct slow_call *dump;    /* the last dump of the blackbox, or NULL */
 
 /* Our own lines down to `priority`, the libraries' only when something is wrong. */
 static void enable(int32_t target, int priority)
@@ -62,19 +73,36 @@ static void syslog_write(int32_t target, struct qb_log_callsite *cs, struct time
     }
 }
 
+static void file_write(int32_t target, struct qb_log_callsite *cs, struct timespec *when, const char *text)
+{
+    char line[LOG_LINE_MAX + 1] = "";
+
+    qb_log_target_format(target, cs, when, text, line);
+    log_writer_add(writer, line);
+}
+
+static int open_file(const char *file)
+{
+    int fd = open(file, O_WRONLY | O_APPEND | O_CLOEXEC); /* O_CREAT would wait on a frozen file system */
+
+    return fd >= 0 || errno != ENOENT ? fd : open(file, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0666);
+}
+
 /* 0, or the errno of a file that cannot be opened, with nothing changed. */
 static int open_target(const char *file, bool foreground, int priority)
 {
     int32_t target;
 
-    if (file[0]) {
-        target = qb_log_file_open(file);
-        if (target < 0) {
-            return -target;
+    if (file[0] || (foreground && !getenv("JOURNAL_STREAM"))) {
+        int fd = file[0] ? open_file(file) : fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+
+        if (fd < 0 && file[0]) {
+            return errno;
         }
-        qb_log_format_set(target, "%T [%p] %b");
-    } else if (foreground && !getenv("JOURNAL_STREAM")) {
-        target = QB_LOG_STDERR;
+        writer = fd >= 0 ? log_writer_new(fd) : NULL;
+    }
+    if (writer) {
+        target = qb_log_custom_open(file_write, NULL, NULL, NULL);
         qb_log_format_set(target, "%T [%p] %b");
     } else {
         target = qb_log_custom_open(syslog_write, NULL, NULL, NULL); /* systemd's journal keeps the levels */
@@ -120,18 +148,79 @@ void log_open(const char *file, bool foreground, int priority)
 void log_close(void)
 {
     qb_log_fini();
+    if (dump) {
+        (void)slow_call_wait(dump, LOG_CLOSE_MS);
+    }
+    g_clear_pointer(&dump, slow_call_free);
+    log_writer_free(g_steal_pointer(&writer), LOG_CLOSE_MS);
+}
+
+/* ---- the blackbox ---- */
+
+struct blackbox_copy {
+    char path[PATH_MAX];
+    int memory; /* a file in memory that holds the blackbox; the copy closes it */
+    int error;
+};
+
+static void copy_blackbox(void *ctx)
+{
+    struct blackbox_copy *c = ctx;
+    int fd = open(c->path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    ssize_t n = fd >= 0 ? 1 : -1;
+
+    while (n > 0) {
+        n = sendfile(fd, c->memory, NULL, LOG_BLACKBOX_SIZE);
+    }
+    c->error = n < 0 ? errno : 0;
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    (void)close(c->memory);
+}
+
+/* Returns 0 or an errno value. */
+static int start_dump(const char *path)
+{
+    struct blackbox_copy c = {.memory = memfd_create("blackbox", MFD_CLOEXEC)};
+    char name[32];
+    ssize_t n;
+
+    if (c.memory < 0) {
+        return errno;
+    }
+    (void)snprintf(name, sizeof name, "/proc/self/fd/%d", c.memory);
+    n = qb_log_blackbox_write_to_file(name);
+    if (n < 0) {
+        (void)close(c.memory);
+        return (int)-n;
+    }
+    (void)g_strlcpy(c.path, path, sizeof c.path);
+    dump = slow_call_start(copy_blackbox, &c, sizeof c);
+    return 0;
 }
 
 void log_dump(const char *path)
 {
-    ssize_t n = qb_log_blackbox_write_to_file(path);
+    const struct blackbox_copy *copy;
+    int error = 0;
 
-    if (n < 0) {
-        log_error("cannot write the blackbox (debug trace) to '%s': %s", path, strerror((int)-n));
+    if (!dump || slow_call_wait(dump, 0)) {
+        g_clear_pointer(&dump, slow_call_free);
+        error = start_dump(path);
+    }
+    copy = dump ? slow_call_wait(dump, LOG_DUMP_MS) : NULL;
+    error = copy ? copy->error : error;
+    if (error) {
+        log_error("cannot write the blackbox (debug trace) to '%s': %s", path, strerror(error));
+    } else if (!copy) {
+        log_warning("still writing the blackbox (debug trace) to '%s', because the disk is slow", path);
     } else {
         log_notice("wrote the blackbox (debug trace) to '%s'; read it with qb-blackbox", path);
     }
 }
+
+/* ---- lines ---- */
 
 void log_write(int priority, const char *fmt, ...)
 {

@@ -1,6 +1,6 @@
 /*
  * log.h - the daemon's log: libqb's, with levels by name. Only the adapters and main log; the core and the
- * shell hand their lines to client_port.log.
+ * shell hand their lines to client_port.log. Logging never waits for a disk.
  */
 #ifndef CLUSTERD_ADAPTERS_LOG_H
 #define CLUSTERD_ADAPTERS_LOG_H
@@ -16,6 +16,7 @@
  * levels, in memory, written to a file by log_dump(). A file that cannot be written (a file system that has
  * turned read-only) is said in the system's log, which is used instead: no host is fenced for it. */
 void log_open(const char *file, bool foreground, int priority);
+/* Waits a few seconds at most for unwritten lines. */
 void log_close(void);
 void log_dump(const char *path);
 void log_write(int priority, const char *fmt, ...) __attribute__((format(printf, 2, 3)));

@@ -1,6 +1,6 @@
 /*
  * watchdog.h - holds and feeds the host's watchdog device (W6). A separate thread feeds the device,
- * because a hung disk may block the main loop. The thread knows only when its lease expires (W1).
+ * because the main loop may stall. The thread knows only when its lease expires (W1).
  *
  * The lease is also stored in a file in the run directory. A daemon that restarts within the lease
  * continues feeding. A daemon that starts later does not open the device, because opening also feeds it.

@@ -137,6 +137,25 @@ struct json_object *request_answer(struct request_ctx *ctx, uint64_t request_id,
     return success_response(result);
 }
 
+static void mask_secrets_unless_admin(const struct call *c, struct json_object *result)
+{
+    if (c->view.read_only) {
+        view_mask_secrets(&c->view, result, arg_text(c, "search"));
+    }
+}
+
+void request_answer_deferred_query(const struct call *c, int rc, struct json_object *result)
+{
+    struct json_object *answer;
+
+    if (rc == 0) {
+        mask_secrets_unless_admin(c, result);
+    }
+    answer = rc == 0 ? success_response(result) : request_error(rc, c->err);
+    c->ctx->answer(c->ctx->answer_ctx, c->request, answer);
+    json_object_put(answer);
+}
+
 /* Sets c->command and returns its handler. Returns NULL and sets c->err if the request is invalid. */
 static const struct handler *find_handler_for_request(struct call *c, struct json_object *request)
 {
@@ -215,8 +234,8 @@ static int dispatch_request(struct call *c, struct json_object *request, uint64_
     }
     event_init(&c->event, handler->kind);
     rc = handler->run(c, result);
-    if (rc == 0 && c->view.read_only) {
-        view_mask_secrets(&c->view, *result, arg_text(c, "search"));
+    if (rc == 0) {
+        mask_secrets_unless_admin(c, *result);
     }
     if (rc == 0 && handler->kind != EV_NONE) {
         rc = submit_command_event_to_shell(c, request_id);

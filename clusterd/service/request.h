@@ -21,6 +21,9 @@ struct request_ctx {
     const struct store_port *store; /* borrowed; the audit trail */
     const char *volume_dir;         /* borrowed; /var/lib/clusterd/volumes */
     unsigned replica_port;          /* where this cluster's nodes take replicas */
+    /* Sends the answer to a query that waited for the store. NULL if the store always answers at once. */
+    void (*answer)(void *ctx, uint64_t request_id, struct json_object *answer);
+    void *answer_ctx;
     /* The client; the server sets these before each call (identity.h). */
     char by[NAME_SIZE]; /* "root@node1" */
     uid_t uid;
@@ -45,13 +48,18 @@ int storage_add_media_to_event(struct event *e, const char *xml);
 struct json_object *request_parse(const void *data, size_t len, struct err *err);
 
 /* Carries a request out. 0: *answer is ready (owned by the caller). REQUEST_DEFERRED: it was handed to the
- * shell, and comes later through client_port.answer under request_id (perhaps before this call returns). */
+ * shell, and comes later through client_port.answer under request_id (perhaps before this call returns); or
+ * it waits for the store, and comes through ctx->answer. */
 int request_handle(struct request_ctx *ctx, struct json_object *request, uint64_t request_id,
                    struct json_object **answer);
 
 /* The JSON answer to a deferred command, made from what client_port.answer was told. Owned by the caller. */
 struct json_object *request_answer(struct request_ctx *ctx, uint64_t request_id, int rc,
                                    const struct err *err, uint64_t op);
+
+/* For a handler that returned REQUEST_DEFERRED: sends `result` (taken over), or c->err if rc is not 0. */
+struct call;
+void request_answer_deferred_query(const struct call *c, int rc, struct json_object *result);
 
 /* {"rc": …, "error": {…}}; owned by the caller. */
 struct json_object *request_error(int rc, const struct err *err);

@@ -1,6 +1,7 @@
 /* serve_ops.c - handles the `ops` and `events` requests. */
 #include "service/handler.h"
 
+#include <glib.h>
 #include <inttypes.h>
 
 #include "core/state_edit.h"
@@ -71,46 +72,104 @@ static int handle_ops_cancel_pause_or_resume(struct call *c, struct json_object 
     return event_put(&c->event, "cancel", "yes");
 }
 
-static void append_history_event_json(void *list, const struct history_row *row)
+/* ---- events ---- */
+
+/* A read of the audit trail. It outlives its call if the store answers later. */
+struct events_query {
+    struct request_ctx *ctx;
+    uint64_t request;
+    bool read_only;
+    struct json_object *args; /* a reference, which keeps the filter's texts alive */
+    struct history_filter filter;
+    uint64_t more;
+    struct json_object *list;
+};
+
+static void free_events_query(struct events_query *q)
 {
-    append_json(list, view_event(row));
+    json_object_put(q->args);
+    json_object_put(q->list);
+    g_free(q);
+}
+
+static void append_event(void *ctx, const struct history_row *row)
+{
+    const struct events_query *q = ctx;
+
+    if (q->filter.recoveries) {
+        view_append_event_with_fields(q->list, row);
+    } else {
+        append_json(q->list, view_event(row));
+    }
+}
+
+static int make_events_result(struct call *c, const struct events_query *q, int rc,
+                              struct json_object **result)
+{
+    const struct history_filter *f = &q->filter;
+
+    if (rc == RC_TIMED_OUT) {
+        (void)err_set(c->err, rc,
+                      "the event history cannot be read on this node: its system disk is slow or hung");
+        err_hint(c->err, "run the command on another node");
+        return rc;
+    }
+    if (rc != 0) {
+        return err_set(c->err, rc, "the event history cannot be read on this node");
+    }
+    /* A removed node may still have events, so an unknown name is refused only if there are none. */
+    if (f->node != NULL && state_node_by_name(c->view.s, f->node) == NULL && f->after_index == 0 &&
+        f->before_index == 0 && json_object_array_length(q->list) == 0) {
+        return refuse_unknown_node(c, f->node);
+    }
+    *result = answer_wrap("events", json_object_get(q->list));
+    put_json(*result, "more", q->more != 0 ? json_object_new_int64((int64_t)q->more) : NULL);
+    return 0;
+}
+
+static void on_events_read(void *ctx, int rc)
+{
+    struct events_query *q = ctx;
+    struct err err = ERR_INIT;
+    struct call c = {.ctx = q->ctx, .request = q->request, .args = q->args, .err = &err};
+    struct json_object *result = NULL;
+
+    view_init(&c.view, q->ctx->shell);
+    c.view.read_only = q->read_only;
+    rc = make_events_result(&c, q, rc, &result);
+    request_answer_deferred_query(&c, rc, result);
+    free_events_query(q);
 }
 
 static int handle_event_history_query(struct call *c, struct json_object **result)
 {
-    struct json_object *list = json_object_new_array();
-    uint64_t more = 0;
-    struct history_filter f = {.after_index = arg_number(c, "after_index", 0),
-                               .before_index = arg_number(c, "before_index", 0),
-                               .since_ms = (int64_t)arg_number(c, "since_ms", 0),
-                               .vm = arg_text(c, "vm"),
-                               .node = arg_text(c, "node"),
-                               .search = arg_text(c, "search"),
-                               .recoveries =
-                                   arg_flag(c, "recoveries") && arg_number(c, "after_index", 0) == 0,
-                               .more = &more,
-                               .limit = (unsigned)arg_number(c, "limit", EVENTS_LIMIT)};
+    struct events_query *q = g_new(struct events_query, 1);
+    uint64_t limit = arg_number(c, "limit", 0);
     int rc;
 
-    if (f.limit == 0 || f.limit > EVENTS_LIMIT) {
-        f.limit = EVENTS_LIMIT;
+    *q = (struct events_query){
+        .ctx = c->ctx,
+        .request = c->request,
+        .read_only = c->view.read_only,
+        .args = json_object_get(c->args),
+        .filter = {.after_index = arg_number(c, "after_index", 0),
+                   .before_index = arg_number(c, "before_index", 0),
+                   .since_ms = (int64_t)arg_number(c, "since_ms", 0),
+                   .vm = arg_text(c, "vm"),
+                   .node = arg_text(c, "node"),
+                   .search = arg_text(c, "search"),
+                   .recoveries = arg_flag(c, "recoveries") && arg_number(c, "after_index", 0) == 0,
+                   .limit = limit == 0 || limit > EVENTS_LIMIT ? EVENTS_LIMIT : (unsigned)limit,
+                   .more = &q->more,
+                   .done = on_events_read},
+        .list = json_object_new_array()};
+    rc = c->ctx->store->history_read(c->ctx->store->ctx, &q->filter, append_event, q);
+    if (rc == STORE_LATER) {
+        return REQUEST_DEFERRED;
     }
-    rc = c->ctx->store->history_read(c->ctx->store->ctx, &f,
-                                     f.recoveries ? view_append_event_with_fields : append_history_event_json,
-                                     list);
-    if (rc != 0) {
-        json_object_put(list);
-        return err_set(c->err, rc, "the event history cannot be read on this node");
-    }
-    /* A removed node may still have events, so an unknown name is refused only if there are none. */
-    if (f.node != NULL && state_node_by_name(c->view.s, f.node) == NULL && f.after_index == 0 &&
-        f.before_index == 0 && json_object_array_length(list) == 0) {
-        json_object_put(list);
-        return refuse_unknown_node(c, f.node);
-    }
-    *result = answer_wrap("events", list);
-    put_json(*result, "more", more != 0 ? json_object_new_int64((int64_t)more) : NULL);
-    return 0;
+    rc = make_events_result(c, q, rc, result);
+    free_events_query(q);
+    return rc;
 }
 
 const struct handler ops_handlers[] = {

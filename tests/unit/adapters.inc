@@ -15,6 +15,14 @@ check_PROGRAMS += tests/unit/test_store_io
 tests_unit_test_store_io_SOURCES = tests/unit/test_store_io.c
 tests_unit_test_store_io_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(SQLITE_CFLAGS)
 tests_unit_test_store_io_LDADD = $(store_tests_ldadd)
+check_PROGRAMS += tests/unit/test_store_worker
+tests_unit_test_store_worker_SOURCES = tests/unit/test_store_worker.c
+tests_unit_test_store_worker_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(SQLITE_CFLAGS) $(GLIB_CFLAGS)
+tests_unit_test_store_worker_LDADD = $(store_tests_ldadd) $(GLIB_LIBS)
+check_PROGRAMS += tests/unit/test_log
+tests_unit_test_log_SOURCES = tests/unit/test_log.c
+tests_unit_test_log_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(GLIB_CFLAGS)
+tests_unit_test_log_LDADD = libadapters.a libcommon.a $(CMOCKA_LIBS) $(GLIB_LIBS) $(QB_LIBS)
 check_PROGRAMS += tests/unit/test_history
 tests_unit_test_history_SOURCES = tests/unit/test_history.c
 tests_unit_test_history_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(SQLITE_CFLAGS)
@@ -51,7 +59,7 @@ check_PROGRAMS += tests/unit/test_members
 tests_unit_test_members_SOURCES = tests/unit/test_members.c
 tests_unit_test_members_LDFLAGS = -Wl,--wrap=votequorum_initialize,--wrap=votequorum_getinfo \
 	-Wl,--wrap=votequorum_setexpected,--wrap=votequorum_finalize \
-	-Wl,--wrap=program_start,--wrap=program_free,--wrap=g_timeout_add
+	-Wl,--wrap=program_start,--wrap=program_free,--wrap=g_timeout_add,--wrap=g_thread_try_new
 tests_unit_test_members_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(GLIB_CFLAGS) $(VOTEQUORUM_CFLAGS)
 tests_unit_test_members_LDADD = libadapters.a libcommon.a $(CMOCKA_LIBS) $(GLIB_LIBS) $(QB_LIBS) \
 	$(VOTEQUORUM_LIBS) $(COROSYNC_LIBS)

@@ -9,7 +9,9 @@
 #include <glib.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -19,6 +21,7 @@
 static struct votequorum_info quorum;
 static char *tools; /* of each one that was started: "-H", "-R", or "look" */
 static unsigned failures;
+static bool has_threads;
 static void (*tool_ends)(void *ctx, const struct run_result *res, bool gone);
 static void *tool_ctx;
 
@@ -32,6 +35,8 @@ struct program *__wrap_program_start(const struct program_spec *s, void (*line)(
 void __wrap_program_free(struct program *p);
 guint __real_g_timeout_add(guint ms, GSourceFunc fn, gpointer ctx);
 guint __wrap_g_timeout_add(guint ms, GSourceFunc fn, gpointer ctx);
+GThread *__real_g_thread_try_new(const char *name, GThreadFunc fn, gpointer ctx, GError **error);
+GThread *__wrap_g_thread_try_new(const char *name, GThreadFunc fn, gpointer ctx, GError **error);
 
 cs_error_t __wrap_votequorum_initialize(votequorum_handle_t *h, votequorum_callbacks_t *callbacks)
 {
@@ -94,6 +99,12 @@ guint __wrap_g_timeout_add(guint ms, GSourceFunc fn, gpointer ctx)
     return __real_g_timeout_add(ms / FASTER, fn, ctx);
 }
 
+/* Without threads, the file is written at once, and the tests do not depend on the disk's speed. */
+GThread *__wrap_g_thread_try_new(const char *name, GThreadFunc fn, gpointer ctx, GError **error)
+{
+    return has_threads ? __real_g_thread_try_new(name, fn, ctx, error) : NULL;
+}
+
 static struct member_port port;
 
 static int setup(void **state)
@@ -135,6 +146,13 @@ static void pass(guint ms)
     }
 }
 
+/* The first call starts the write, and the second one gets its result. */
+static bool writes(const struct member_node *node, unsigned nodes, bool witness, bool all, bool lead)
+{
+    assert_false(port.members(port.ctx, node, nodes, witness, all, lead));
+    return port.members(port.ctx, node, nodes, witness, all, lead);
+}
+
 /* A9: of four nodes' votes three rest, and one of those nodes is there with its corosync alone. */
 static void corosync_expects_no_fewer_votes_than_are_there(void **state)
 {
@@ -170,7 +188,7 @@ static void a_new_address_is_read_though_a_tool_cannot_be_started(void **state)
     struct run_result res = {.output = "nodelist.node.0.nodeid (u32) = 1\n"};
 
     (void)state;
-    assert_true(port.members(port.ctx, &node, 1, false, true, true));
+    assert_true(writes(&node, 1, false, true, true));
     pass(1000);
     assert_string_equal(tools, "look ");
     failures = 1;
@@ -190,10 +208,10 @@ static void all_read_what_all_have_written(void **state)
                                  "nodelist.node.0.nodeid (u32) = 1\nnodelist.node.1.nodeid (u32) = 2\n"};
 
     (void)state;
-    assert_true(port.members(port.ctx, node, 2, false, false, true));
+    assert_true(writes(node, 2, false, false, true));
     pass(3000);
     assert_null(tools);
-    assert_true(port.members(port.ctx, node, 2, false, true, true));
+    assert_true(writes(node, 2, false, true, true));
     pass(1000);
     tool_ends(tool_ctx, &res, true);
     assert_string_equal(tools, "look -R ");
@@ -205,11 +223,34 @@ static void a_list_that_cannot_be_written_is_not_there(void **state)
     const struct member_node node = {1, "node1", "10.0.0.1"};
 
     assert_int_equal(unlink(*state), 0);
-    assert_false(port.members(port.ctx, &node, 1, false, true, true));
+    assert_false(writes(&node, 1, false, true, true));
     pass(15000);
     assert_null(tools); /* nor is corosync to read it */
     assert_true(g_file_set_contents(*state, "nodelist {\n}\n", -1, NULL));
-    assert_true(port.members(port.ctx, &node, 1, false, true, true));
+    assert_true(writes(&node, 1, false, true, true));
+}
+
+/* Opening a named pipe waits like a hung disk. The list that was asked for first is outdated by then. */
+static void a_hung_disk_blocks_nobody(void **state)
+{
+    const struct member_node node[] = {{1, "node1", "10.0.0.1"}, {2, "node2", "10.0.0.2"}};
+    g_autofree char *text = NULL;
+    FILE *pipe;
+
+    assert_int_equal(unlink(*state), 0);
+    assert_int_equal(mkfifo(*state, 0600), 0);
+    has_threads = true;
+    assert_false(port.members(port.ctx, node, 1, false, true, true));
+    has_threads = false;
+    assert_false(port.members(port.ctx, node, 2, false, true, true));
+    pipe = fopen(*state, "we");
+    assert_true(g_file_set_contents(*state, "nodelist {\n}\n", -1, NULL));
+    assert_int_equal(fclose(pipe), 0);
+    while (!port.members(port.ctx, node, 2, false, true, true)) {
+        g_usleep(1000);
+    }
+    assert_true(g_file_get_contents(*state, &text, NULL, NULL));
+    assert_non_null(strstr(text, "10.0.0.2"));
 }
 
 /* corosync does not take the list, however often it is asked. */
@@ -220,7 +261,7 @@ static void new_members_are_tried_anew(void **state)
     unsigned asked = 0;
 
     (void)state;
-    assert_true(port.members(port.ctx, node, 1, false, true, false));
+    assert_true(writes(node, 1, false, true, false));
     for (pass(3000); tools != NULL; pass(3000)) {
         g_clear_pointer(&tools, g_free);
         tool_ends(tool_ctx, &res, true); /* it was looked at … */
@@ -231,7 +272,7 @@ static void new_members_are_tried_anew(void **state)
         }
     }
     assert_in_range(asked, 2, 100);
-    assert_true(port.members(port.ctx, node, 2, false, true, false));
+    assert_true(writes(node, 2, false, true, false));
     pass(3000);
     tool_ends(tool_ctx, &res, true);
     assert_string_equal(tools, "look -R ");
@@ -244,7 +285,7 @@ static void the_witness_is_read_as_well(void **state)
     struct run_result res = {.output = "nodelist.node.0.nodeid (u32) = 1\n"};
 
     assert_true(g_file_set_contents(*state, "quorum {\n}\nnodelist {\n}\n", -1, NULL));
-    assert_true(port.members(port.ctx, &node, 1, true, true, false));
+    assert_true(writes(&node, 1, true, true, false));
     pass(3000);
     tool_ends(tool_ctx, &res, true);
     assert_string_equal(tools, "look -R ");
@@ -265,6 +306,7 @@ int main(void)
         T(a_new_address_is_read_though_a_tool_cannot_be_started),
         T(all_read_what_all_have_written),
         T(a_list_that_cannot_be_written_is_not_there),
+        T(a_hung_disk_blocks_nobody),
         T(new_members_are_tried_anew),
         T(the_witness_is_read_as_well),
     };

@@ -5,6 +5,7 @@
 #include "adapters/corosync/nodelist.h"
 #include "adapters/runner/program.h"
 #include "adapters/corosync/quorum_device.h"
+#include "adapters/slow_call.h"
 #include "common/rc.h"
 #include "core/state.h"
 
@@ -20,6 +21,7 @@
 #define FOLLOW_MS 2500
 #define TURN_MS   500   /* between two nodes: if all asked at once, n corosyncs would each reload n times */
 #define AGAIN_MS  10000 /* the file could not be written, or a tool not be started */
+#define WRITE_MS  50    /* the file is still being written */
 #define TRIES_MAX 20
 
 /* corosync's own tools: it may stop for a DNS server's time-out when it reads its file, and we must not (S2).
@@ -32,7 +34,8 @@ struct members {
     uint32_t self;
     char name[NODES_MAX + 1][NAME_SIZE], address[NODES_MAX + 1][ADDRESS_SIZE];
     node_set wanted;
-    bool witness; /* corosync is to count one */
+    bool witness;            /* corosync is to count one */
+    struct slow_call *write; /* of the file, with a struct file_update; NULL: none */
     unsigned tries;
     bool removed;
     bool all;          /* every node has written the members into its file */
@@ -163,28 +166,76 @@ static void on_stopped(void *ctx, const struct run_result *res, bool gone)
 
 /* ---- the file ---- */
 
-static bool write_list(struct members *m)
-{
-    struct member_node node[NODES_MAX];
-    struct err err = ERR_INIT;
-    unsigned nodes = 0;
+struct file_update {
+    char path[PATH_MAX];
+    char name[NODES_MAX + 1][NAME_SIZE], address[NODES_MAX + 1][ADDRESS_SIZE];
+    node_set wanted;
+    bool witness;
     bool changed;
+    struct err err;
+};
+
+static void update_file(void *ctx)
+{
+    struct file_update *u = ctx;
+    struct member_node node[NODES_MAX];
+    unsigned nodes = 0;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        if ((m->wanted & NODE_BIT(id)) != 0) {
-            node[nodes++] = (struct member_node){id, m->name[id], m->address[id]};
+        if ((u->wanted & NODE_BIT(id)) != 0) {
+            node[nodes++] = (struct member_node){id, u->name[id], u->address[id]};
         }
     }
-    if (nodelist_update(m->path, node, nodes, m->witness, &changed, &err) != 0) {
-        log_error("%s", err.msg);
+    u->err.rc = nodelist_update(u->path, node, nodes, u->witness, &u->changed, &u->err);
+}
+
+static void start_write(struct members *m)
+{
+    g_autofree struct file_update *u = g_new0(struct file_update, 1);
+
+    memcpy(u->path, m->path, sizeof u->path);
+    memcpy(u->name, m->name, sizeof u->name);
+    memcpy(u->address, m->address, sizeof u->address);
+    u->wanted = m->wanted;
+    u->witness = m->witness;
+    m->write = slow_call_start(update_file, u, sizeof *u);
+}
+
+static bool is_still_wanted(const struct members *m, const struct file_update *u)
+{
+    return u->wanted == m->wanted && u->witness == m->witness &&
+           memcmp(u->name, m->name, sizeof u->name) == 0 &&
+           memcmp(u->address, m->address, sizeof u->address) == 0;
+}
+
+/* Returns true once the file has the wanted list. A thread writes it, so it takes more than one call. */
+static bool write_list(struct members *m)
+{
+    const struct file_update *u;
+    bool is_outdated, is_written;
+
+    if (!m->write) {
+        start_write(m);
         return false;
     }
-    m->unread = m->unread || (changed && m->lead); /* the ids may be the same, and an address another one */
-    if (changed) {
-        log_notice("updated '%s' with the current cluster members%s", m->path,
-                   m->witness ? " and the witness as quorum device" : "");
+    u = slow_call_wait(m->write, 0);
+    if (!u) {
+        return false;
     }
-    return true;
+    if (u->err.rc != 0) {
+        log_error("%s", u->err.msg);
+    } else if (u->changed) {
+        m->unread = m->unread || m->lead; /* the ids may be the same, and an address another one */
+        log_notice("updated '%s' with the current cluster members%s", m->path,
+                   u->witness ? " and the witness as quorum device" : "");
+    }
+    is_outdated = !is_still_wanted(m, u);
+    is_written = u->err.rc == 0 && !is_outdated;
+    g_clear_pointer(&m->write, slow_call_free);
+    if (is_outdated) {
+        start_write(m);
+    }
+    return is_written;
 }
 
 static gboolean on_timer(gpointer ctx)
@@ -195,7 +246,7 @@ static gboolean on_timer(gpointer ctx)
     if (m->tool) {
         schedule(m, FOLLOW_MS);
     } else if (m->removed && !write_list(m)) {
-        schedule(m, AGAIN_MS);
+        schedule(m, m->write ? WRITE_MS : AGAIN_MS);
     } else if (m->removed) {
         tool_start(m, CFGTOOL, "-H", on_stopped);
     } else if (m->all) {
@@ -299,6 +350,7 @@ void members_free(struct members *m)
 {
     if (m != NULL) {
         unschedule(m);
+        g_clear_pointer(&m->write, slow_call_free);
         program_free(m->tool);
         quorum_device_free(m->device);
     }

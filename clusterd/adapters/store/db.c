@@ -260,16 +260,25 @@ static int reserve_wal(const struct db *db, struct err *err)
     return rc;
 }
 
+/* Domain XMLs and fence parameters hold passwords. SQLite gives its other files the mode of this one. umask()
+ * would affect the other threads too. */
+static bool create_private_file(const char *path)
+{
+    int fd = open(path, O_RDONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+    return fd >= 0 ? close(fd) == 0 : errno == EEXIST;
+}
+
 int db_open(struct db *db, const struct db_kind *kind, const char *path, struct err *err)
 {
-    mode_t mask = umask(0077); /* domain XMLs and fence parameters hold passwords */
     int code, rc;
 
     *db = (struct db){.kind = kind};
     (void)snprintf(db->path, sizeof db->path, "%s", path);
-    code =
-        sqlite3_open_v2(path, &db->h, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, NULL);
-    (void)umask(mask);
+    if (!create_private_file(path)) {
+        return err_set(err, RC_IO, "cannot create '%s': %s", path, strerror(errno));
+    }
+    code = sqlite3_open_v2(path, &db->h, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL);
     if (code == SQLITE_OK) {
         (void)sqlite3_extended_result_codes(db->h, 1);
         (void)sqlite3_busy_timeout(db->h, DB_BUSY_MS);

@@ -133,16 +133,23 @@ static int insert(struct history *h, const struct history_row *row)
     return db_run(h->insert);
 }
 
-/* What says in the trail that rows are missing, in the place of the first of them. */
-static void describe_gap(const struct history *h, struct history_row *row)
+void history_describe_gap(const struct history_gap *gap, const char *why, struct history_row *row)
 {
-    *row = h->gap;
+    *row = gap->first;
     row->vm[0] = row->node[0] = row->fields[0] = '\0';
     row->op = 0;
     (void)snprintf(row->kind, sizeof row->kind, "missing");
     (void)snprintf(row->text, sizeof row->text, "events %llu to %llu were not recorded on this node",
-                   (unsigned long long)h->gap.index, (unsigned long long)h->gap_last);
-    (void)snprintf(row->why, sizeof row->why, "%s", h->error);
+                   (unsigned long long)gap->first.index, (unsigned long long)gap->last);
+    (void)snprintf(row->why, sizeof row->why, "%s", why);
+}
+
+void history_extend_gap(struct history_gap *gap, const struct history_row *row)
+{
+    if (gap->last == 0) {
+        gap->first = *row;
+    }
+    gap->last = row->index;
 }
 
 static int insert_all(struct history *h)
@@ -150,8 +157,8 @@ static int insert_all(struct history *h)
     int code = db_exec(&h->db, "BEGIN IMMEDIATE");
     unsigned rows = h->pendings;
 
-    if (h->gap_last != 0) { /* it came after them */
-        describe_gap(h, &h->pending[rows++]);
+    if (h->gap.last != 0) { /* it came after them */
+        history_describe_gap(&h->gap, h->error, &h->pending[rows++]);
     }
     for (unsigned i = 0; i < rows && code == SQLITE_OK; i++) {
         code = insert(h, &h->pending[i]);
@@ -184,7 +191,7 @@ int history_flush(struct history *h, struct err *err)
         return rc;
     }
     h->pendings = 0;
-    h->gap_last = 0;
+    h->gap.last = 0;
     h->error[0] = '\0';
     return 0;
 }
@@ -207,8 +214,7 @@ int history_add(struct history *h, const struct history_row *row, struct err *er
     if (h->pendings == HISTORY_PENDING_MAX) {
         rc = history_flush(h, err);
         if (rc) {
-            h->gap = h->gap_last == 0 ? *row : h->gap;
-            h->gap_last = row->index;
+            history_extend_gap(&h->gap, row);
             return rc;
         }
     }

@@ -14,7 +14,17 @@
 
 #define HISTORY_DB          "history.db"
 #define HISTORY_PENDING_MAX 64
-#define HISTORY_LOOKS_MAX   2000 /* rows that one read searches: some milliseconds, for the daemon waits */
+#define HISTORY_LOOKS_MAX   2000 /* rows that one read searches: some milliseconds, for commits wait */
+
+/* Rows that found no room among the waiting ones. */
+struct history_gap {
+    struct history_row first;
+    uint64_t last; /* index of the last of them; 0: there are none */
+};
+
+void history_extend_gap(struct history_gap *gap, const struct history_row *row);
+/* Makes the row that says so, in the place of the first of them. */
+void history_describe_gap(const struct history_gap *gap, const char *why, struct history_row *row);
 
 struct history {
     char dir[PATH_MAX];
@@ -22,9 +32,8 @@ struct history {
     sqlite3_stmt *insert;
     struct history_row *pending; /* HISTORY_PENDING_MAX of them, and one */
     unsigned pendings;
-    char error[TEXT_SIZE];       /* why the last write failed; empty: it did not */
-    struct history_row gap;      /* the first that found no room among the waiting ones */
-    uint64_t gap_last;           /* index of the last of them; 0: none */
+    char error[TEXT_SIZE]; /* why the last write failed; empty: it did not */
+    struct history_gap gap;
     struct journal_uuid cluster; /* whose trail it is, as far as history_belongs() was told */
 };
 

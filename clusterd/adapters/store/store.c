@@ -223,13 +223,19 @@ static int do_install(struct store *st, struct change *c, const struct journal_p
     return do_snapshot(st, c, p->install, p->blob);
 }
 
-static int do_append(struct store *st, struct change *c, const struct journal *j,
-                     const struct journal_persist *p)
+/* Where the entries of a write are: in the journal, or else in an array that begins with the first of them.
+ */
+struct entries {
+    const struct journal *j;
+    const struct journal_entry *copy;
+};
+
+static int do_append(struct store *st, struct change *c, struct entries from, const struct journal_persist *p)
 {
     int code = SQLITE_OK;
 
     for (uint64_t i = p->first; i <= p->last && code == SQLITE_OK; i++) {
-        const struct journal_entry *e = journal_entry_at(j, i);
+        const struct journal_entry *e = from.j ? journal_entry_at(from.j, i) : &from.copy[i - p->first];
 
         if (!e || i != c->last + 1) {
             return SQLITE_MISUSE; /* A4: the store refuses gaps */
@@ -260,7 +266,7 @@ static int do_trim(struct store *st, struct change *c, uint64_t to)
     return code != SQLITE_OK ? code : rows_run_index(&st->rows, SQL_ENTRY_TRIM, to);
 }
 
-static int do_persist(struct store *st, struct change *c, const struct journal *j,
+static int do_persist(struct store *st, struct change *c, struct entries from,
                       const struct journal_persist *p)
 {
     struct buf b = BUF_INIT;
@@ -280,7 +286,7 @@ static int do_persist(struct store *st, struct change *c, const struct journal *
         c->last = p->truncate_from - 1;
     }
     if (code == SQLITE_OK && p->first) {
-        code = do_append(st, c, j, p);
+        code = do_append(st, c, from, p);
     }
     if (code == SQLITE_OK && p->trim_to > c->meta.prev_index) {
         code = do_trim(st, c, p->trim_to);
@@ -360,10 +366,9 @@ static int note_mark(struct store *st, const struct journal_mark *m, bool *fsync
     return 0;
 }
 
-static int store_persist(void *ctx, const struct journal *j, const struct journal_persist *p,
-                         bool *fsync_failed, struct err *err)
+static int write_change(struct store *st, struct entries from, const struct journal_persist *p,
+                        bool *fsync_failed, struct err *err)
 {
-    struct store *st = ctx;
     struct change c;
     int rc = begin(st, &c, err), code;
 
@@ -379,7 +384,7 @@ static int store_persist(void *ctx, const struct journal *j, const struct journa
     }
     code = rows_run(&st->rows, SQL_BEGIN);
     if (code == SQLITE_OK) {
-        code = do_persist(st, &c, j, p);
+        code = do_persist(st, &c, from, p);
     }
     rc = finish(st, &c, code, fsync_failed, err);
     if (rc) {
@@ -387,6 +392,18 @@ static int store_persist(void *ctx, const struct journal *j, const struct journa
     }
     store_history_follows(st);
     return note_mark(st, &p->mark, fsync_failed, err);
+}
+
+static int store_persist(void *ctx, const struct journal *j, const struct journal_persist *p,
+                         bool *fsync_failed, struct err *err)
+{
+    return write_change(ctx, (struct entries){.j = j}, p, fsync_failed, err);
+}
+
+int store_persist_copy(struct store *st, const struct journal_entry *entries, const struct journal_persist *p,
+                       bool *fsync_failed, struct err *err)
+{
+    return write_change(st, (struct entries){.copy = entries}, p, fsync_failed, err);
 }
 
 static int store_snapshot(void *ctx, const struct journal_snapshot *s, const uint8_t *blob,

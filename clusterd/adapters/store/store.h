@@ -6,6 +6,8 @@
  * promise, commit mark, base; the snapshot's description), `entry`, `blob` (the snapshot). Each row carries a
  * checksum over all its columns, so that damage which SQLite's own check cannot see is found at the next
  * load.
+ *
+ * Every function waits for the disk. The daemon therefore uses the store through worker.h.
  */
 #ifndef CLUSTERD_ADAPTERS_STORE_H
 #define CLUSTERD_ADAPTERS_STORE_H
@@ -26,6 +28,9 @@ struct store *store_new(const char *dir, void (*say)(void *ctx, const char *text
 void store_free(struct store *st);
 /* Fills the table of functions; its ctx is st. */
 void store_port(struct store *st, struct store_port *out);
+/* Like the port's persist(), with the entries p->first to p->last in an array. */
+int store_persist_copy(struct store *st, const struct journal_entry *entries, const struct journal_persist *p,
+                       bool *fsync_failed, struct err *err);
 /* Writes the waiting rows of the audit trail. True: they still wait, try again later. */
 bool store_flush(struct store *st);
 

@@ -3,7 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/backoff.h"
+
 #define MEMBERS_RETRY_MS 200
+#define LISTS_WRITE_MS   20    /* first wait for corosync's node list to be written */
 #define LISTS_RETRY_MS   10000 /* retry delay if writing or reporting corosync's node list fails */
 
 /* ---- the journal's members ---- */
@@ -293,10 +296,12 @@ static void sync_corosync_nodelist(struct members *ms)
     if (!hash_eq(h, ms->told)) {
         if (!ms->base->p.member.members(ms->base->p.member.ctx, list, n, witness, all,
                                         journal_is_coordinator(ms->local->j))) {
-            ms->lists_ms = ms->base->now + LISTS_RETRY_MS;
+            ms->told = (struct hash){0, 0}; /* the file may have either list */
+            ms->lists_ms = ms->base->now + backoff_ms(LISTS_WRITE_MS, ++ms->unwritten, LISTS_RETRY_MS);
             return;
         }
         ms->told = h;
+        ms->unwritten = 0;
     }
     report_nodelist_written(ms);
 }

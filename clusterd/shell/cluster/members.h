@@ -27,6 +27,7 @@ struct members {
     struct hash told;       /* hash of the node list last written to corosync.conf */
     uint64_t seen;          /* the applied index when corosync's node list was last checked */
     uint64_t lists_ms;      /* when to retry writing corosync's node list, or NEVER */
+    uint32_t unwritten;     /* calls in a row after which that list was not written yet */
     node_set admitted;      /* the nodes that are allowed to get a vote in the journal (A16) */
     uint64_t admitted_term; /* the term in which `admitted` was passed to the journal */
 };
