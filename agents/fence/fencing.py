@@ -29,6 +29,9 @@ IPMI_FAILURES = (
     (("RAKP 2 HMAC", "unauthorized name", "unauthorized role", "invalid role", "Invalid user name",
       "Set Session Privilege Level to"), "the BMC rejected the user name, password or privilege level"),
     (("no matching cipher suite", " algorithm"), "the BMC does not accept the cipher"),
+    # No login was sent yet, so clusterd may repeat the query soon (clusterd/core/fence/health.c).
+    (("Get Auth Capabilities command failed\n", "Error issuing Get Channel Authentication Capabilities"),
+     "the BMC does not answer; check its address, and that IPMI over LAN is enabled"),
 )
 
 SNMP_TOOLS = ("/usr/bin/snmpget", "/usr/bin/snmpset", "/usr/bin/snmpwalk")

@@ -50,7 +50,11 @@ static void report_failing_fence_device(const struct view *v, const struct fence
     const char *cause = "", *check = "the device's address, power and network";
     char names[150], effect[300] = "", hint[600];
 
-    if ((f->rejected & nodes) != 0) {
+    if ((f->rejected & nodes) != 0 && fence_error_might_be_outage(f->query_error)) {
+        cause =
+            "; it may have rejected the login, so the delay between queries doubles from an hour to a day";
+        check = "the device's network, user name and password";
+    } else if ((f->rejected & nodes) != 0) {
         cause = "; it may have rejected the login, so it is now queried only daily";
         check = "the device's user name and password";
     }

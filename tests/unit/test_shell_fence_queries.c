@@ -14,7 +14,9 @@
 #define HOUR_MS     3600000
 #define ON          ""
 #define TIMEOUT     "Connection timed out"
-#define REJECTED    "Unable to connect/login to fencing device"
+#define REJECTED    "the BMC rejected the user name, password or privilege level"
+#define UNCLEAR     "Unable to connect/login to fencing device"
+#define SILENT      "the BMC does not answer; check its address, and that IPMI over LAN is enabled"
 
 /* Ends the running query with this error. */
 static void answer(struct kit *k, const char *error)
@@ -155,6 +157,71 @@ static void a_device_that_rejects_the_login_twice_is_queried_daily(void **state)
     kit_close(&k);
 }
 
+/* Ends the running query without moving the clock back. */
+static void end_query(struct kit *k, const char *error)
+{
+    struct run_result res = {.started = true, .code = 1, .output = ""};
+    struct run *r = k->sh->runs.first;
+
+    while (r->purpose != RUN_FENCE_PROBE) {
+        r = r->next;
+    }
+    kit_find(k, "status")->over = true;
+    snprintf(res.reason, sizeof res.reason, "%s", error);
+    fence_probe_on_agent_done(&k->sh->fence_probe, r, &res);
+}
+
+static void an_error_that_may_be_an_outage_or_a_wrong_login_is_retried_ever_more_rarely(void **state)
+{
+    char hours[64] = "";
+    struct kit k;
+
+    (void)state;
+    (void)verified_bmc(&k);
+    assert_int_equal(answer_for(&k, 4 * INTERVAL_MS, UNCLEAR), 2);
+    for (unsigned hour = 0; hour < 80; hour++) {
+        if (query_is_due_after(&k, hour)) {
+            text_append(hours, sizeof hours, " %u", hour);
+            end_query(&k, UNCLEAR);
+        }
+    }
+    assert_string_equal(hours, " 1 3 7 15 31 55 79");
+    kit_close(&k);
+}
+
+static void a_bmc_that_does_not_answer_is_queried_again_soon(void **state)
+{
+    const struct fence_device *f;
+    struct kit k;
+
+    (void)state;
+    f = verified_bmc(&k);
+    assert_int_equal(answer_for(&k, INTERVAL_MS + RETRY_MS, SILENT), 2);
+    assert_int_equal(f->failing, NODE_BIT(2));
+    assert_int_equal(answer_for(&k, RETRY_MS, ON), 1);
+    assert_int_equal(f->failing, 0);
+    kit_close(&k);
+}
+
+static void neither_an_election_nor_an_absence_of_the_node_restarts_a_long_delay(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    (void)verified_bmc(&k);
+    assert_int_equal(answer_for(&k, 4 * INTERVAL_MS, REJECTED), 2);
+    k.sh->presence.quorate = false;
+    assert_false(query_is_due_after(&k, 10));
+    k.sh->presence.quorate = true;
+    assert_false(query_is_due_after(&k, 11));
+    k.sh->presence.group &= ~NODE_BIT(2);
+    assert_false(query_is_due_after(&k, 12));
+    k.sh->presence.group |= NODE_BIT(2);
+    assert_false(query_is_due_after(&k, 23));
+    assert_true(query_is_due_after(&k, 24));
+    kit_close(&k);
+}
+
 static void an_unverified_device_that_rejects_the_login_is_not_queried_every_minute(void **state)
 {
     struct kit k;
@@ -214,6 +281,9 @@ int main(void)
         cmocka_unit_test(a_device_is_failing_from_its_second_failure_until_it_answers),
         cmocka_unit_test(a_device_is_queried_soon_after_its_node_has_returned),
         cmocka_unit_test(a_device_that_rejects_the_login_twice_is_queried_daily),
+        cmocka_unit_test(an_error_that_may_be_an_outage_or_a_wrong_login_is_retried_ever_more_rarely),
+        cmocka_unit_test(a_bmc_that_does_not_answer_is_queried_again_soon),
+        cmocka_unit_test(neither_an_election_nor_an_absence_of_the_node_restarts_a_long_delay),
         cmocka_unit_test(an_unverified_device_that_rejects_the_login_is_not_queried_every_minute),
         cmocka_unit_test(a_rejected_login_is_not_repeated_for_the_other_outlets_of_a_pdu),
         cmocka_unit_test(a_regular_query_is_cancelled_for_fencing_and_a_failing_device_is_tried),

@@ -44,6 +44,12 @@ bool fence_error_might_be_rejected_login(const struct fence_device *f, const cha
     return fence_uses_ipmitool(f->agent) && strstr(error, FENCE_NO_STATUS) != NULL;
 }
 
+bool fence_error_might_be_outage(const char *error)
+{
+    return strstr(error, FENCE_NO_STATUS) != NULL || strstr(error, "Unable to connect/login") != NULL ||
+           strstr(error, "Couldn't get power information") != NULL;
+}
+
 node_set fence_nodes_affected_by_error(const struct fence_device *f, uint32_t node, const char *error)
 {
     if (fence_has_one_login(f) && fence_error_might_be_rejected_login(f, error)) {

@@ -17,6 +17,8 @@ bool fence_has_one_login(const struct fence_device *f);
 /* Whether an agent's error might mean that the device has rejected the login. Most agents give the same
  * message for some other failures. */
 bool fence_error_might_be_rejected_login(const struct fence_device *f, const char *error);
+/* Whether such an error is one that agents also give if they cannot reach the device. */
+bool fence_error_might_be_outage(const char *error);
 /* Returns the nodes for which the device fails if a query about `node` ends with this error. */
 node_set fence_nodes_affected_by_error(const struct fence_device *f, uint32_t node, const char *error);
 

@@ -19,10 +19,12 @@
 #define PAUSE_MAX_MS  60000 /* PAUSE_MS doubles with each query, up to this limit */
 #define RETRY_SHARE   30    /* a failed query is repeated after this fraction of the interval */
 
+#define UNCLEAR_MS 3600000 /* first delay if a device is either unreachable or rejects the login */
+
 #define NO_ANSWER 1 /* in EV_FENCE_SEEN */
 
 /* What the cluster knows about a device for one node. This decides how often it is queried. */
-enum standing { NOT_QUERIED, UNVERIFIED, STEADY, FAILED_ONCE, FAILING, REJECTED };
+enum standing { NOT_QUERIED, UNVERIFIED, STEADY, FAILED_ONCE, FAILING, MAYBE_REJECTED, REJECTED };
 
 struct target {
     enum standing standing;
@@ -51,8 +53,11 @@ static enum standing standing_of(const struct state *s, const struct fence_devic
         (fence_has_keys(s, f) && (f->keyed & bit) == 0)) {
         return NOT_QUERIED;
     }
+    if ((f->rejected & f->failing & bit) != 0) {
+        return fence_error_might_be_outage(f->query_error) ? MAYBE_REJECTED : REJECTED;
+    }
     if ((f->rejected & bit) != 0) {
-        return (f->failing & bit) != 0 ? REJECTED : FAILED_ONCE;
+        return FAILED_ONCE;
     }
     if ((f->verified & bit) == 0 && !fence_has_keys(s, f)) {
         return UNVERIFIED;
@@ -61,6 +66,11 @@ static enum standing standing_of(const struct state *s, const struct fence_devic
         return FAILING;
     }
     return (f->failed_once & bit) != 0 ? FAILED_ONCE : STEADY;
+}
+
+static bool might_lock_account(enum standing standing)
+{
+    return standing == MAYBE_REJECTED || standing == REJECTED;
 }
 
 static uint64_t retry_ms(const struct state *s)
@@ -80,6 +90,8 @@ static uint64_t pause_ms(const struct state *s, const struct target *t)
         return MIN(retry_ms(s) << MIN(t->rounds, 8), s->opt.fence_query_interval_ms);
     case STEADY:
         return s->opt.fence_query_interval_ms;
+    case MAYBE_REJECTED:
+        return MIN((uint64_t)UNCLEAR_MS << MIN(t->rounds, 8), DAY_MS);
     case REJECTED:
     case NOT_QUERIED:
     default:
@@ -112,13 +124,13 @@ static void reschedule(const struct jobs *js, struct fence_schedule *p, const st
     uint64_t now = js->base->now;
 
     t->standing = standing;
-    if (p->added != f->added && standing != REJECTED) {
+    if (p->added != f->added && !might_lock_account(standing)) {
         t->rounds = 0;
         set_due(p, node, now + FIRST_MS);
     } else if (standing != before) {
         t->rounds = 0;
         set_due(p, node, now + first_pause_ms(s, t, before));
-    } else if (p->query_turn != f->query_turn && standing != UNVERIFIED && standing != REJECTED) {
+    } else if (p->query_turn != f->query_turn && standing != UNVERIFIED && !might_lock_account(standing)) {
         set_due(p, node, now + retry_ms(s)); /* another node takes over, and begins a new round */
     }
     t->due_ms = MIN(t->due_ms, now + pause_ms(s, t)); /* the interval might have been shortened */
@@ -155,8 +167,13 @@ static uint64_t collect_due_queries(const struct jobs *js, struct fence_schedule
     for (node_set left = f->nodes; left != 0; left &= left - 1) {
         uint32_t id = node_set_first(left);
         struct target *t = &p->target[id];
+        enum standing standing = standing_of(s, f, id, running);
 
-        reschedule(js, p, f, id, standing_of(s, f, id, running));
+        if (standing == NOT_QUERIED && might_lock_account(t->standing) && (f->rejected & NODE_BIT(id)) != 0) {
+            p->todo &= ~NODE_BIT(id);
+            continue; /* the node's return does not restart the long delay */
+        }
+        reschedule(js, p, f, id, standing);
         if (t->standing == NOT_QUERIED) {
             continue;
         }
@@ -346,8 +363,9 @@ void fence_probe_query_due_devices(struct fence_probe *fp)
     bool may = is_ready_to_query_devices(js);
 
     cancel_unneeded_queries(js, !may);
-    if (!may) {
-        fence_probe_fini(fp);
+    if (!may) { /* the schedules are kept, or each election would restart them */
+        fp->next_ms = NEVER;
+        fp->group = 0;
         return;
     }
     for (unsigned i = 0; i < s->fences; i++) {
@@ -391,6 +409,10 @@ static bool answer_changes_cluster_state(const struct state *s, const struct fen
     }
     if (answer == FENCE_SAYS_OFF) {
         return fence_has_keys(s, f) || ((~(f->said_off | f->refuted | f->cut) | f->failed_once) & bit) != 0;
+    }
+    if ((f->rejected & bit) != 0 && fence_error_might_be_outage(f->query_error) &&
+        !fence_error_might_be_outage(error)) {
+        return true;
     }
     return (f->failing & bit) == 0 ||
            ((f->rejected & bit) != 0) != fence_error_might_be_rejected_login(f, error);
