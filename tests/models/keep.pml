@@ -10,6 +10,9 @@
  * Invariant (K11): until X is declared lost, prompt answers keep its VM running, however long the split lasts. Time is
  * stored as ages, so the search covers every duration.
  *
+ * Invariant (K8): X is not declared lost for its silence, and keeps its VM, if no gap in its heartbeats is longer than
+ * GAP. A gap is a stall of the witness or a restart of X's daemon, which inherits the lease.
+ *
  * Answers pass through the witness. X can read an answer any number of times, however late, as from a stale copy of
  * the disk. After a forced quorum, the evicted voters go on answering X. lease.pml covers clock drift and elections.
  *
@@ -20,6 +23,8 @@
  *   BUG_SLOT     X runs while its slot on the witness shows no eviction, as with sbd
  *   BUG_EXPIRES  an isolated node gets answers only for a limited time
  *   BUG_EVICTED  the deadline runs for an evicted node
+ *   BUG_NO_GRACE the first missing heartbeat makes X lost
+ *   BUG_RESTART  a restarted daemon begins a new lease
  *
  * @holds
  * @breaks -DBUG_FORGET
@@ -28,9 +33,12 @@
  * @breaks -DBUG_SLOT
  * @breaks -DBUG_EVICTED
  * @breaks -DBUG_EXPIRES
+ * @breaks -DBUG_NO_GRACE
+ * @breaks -DBUG_RESTART
  */
-#define SHORT 2
-#define LONG 4
+#define GAP 1
+#define SHORT 3
+#define LONG 5
 #define NEVER 9
 #define CHANGES 3
 #define NONE 255
@@ -50,14 +58,20 @@ byte acknowledged = NONE;  /* an acknowledgement that is not committed yet */
 byte lease_age;            /* ticks since it sent its newest answered heartbeat, up to LONG */
 byte answer_age = LONG;    /* the same for the answer on X's copy of the witness */
 bool running = true;
-bool prompt = true; /* no tick has passed without a heartbeat that X sent and whose answer it read */
-bool beat;          /* in this tick */
+bool prompt = true; /* never have more than GAP ticks passed without a heartbeat whose answer X read */
+byte silence;       /* ticks that have ended since such a heartbeat, up to SHORT */
 byte isolated;      /* ticks, up to LONG */
 
 #ifdef BUG_EXPIRES
 #define ANSWERS (!lost && isolated < LONG)
 #else
 #define ANSWERS (!lost)
+#endif
+
+#ifdef BUG_NO_GRACE
+#define GRACE 1
+#else
+#define GRACE (GAP + 1)
 #endif
 
 #ifdef BUG_FORGET
@@ -89,13 +103,13 @@ active proctype world()
         if :: lease_age >= policy[learned] -> running = false :: else fi;
         if :: TIMER_RUNS && waited < LONG -> waited++ :: else fi;
         if :: isolated < LONG -> isolated++ :: else fi;
-        prompt = prompt && beat;
-        beat = false;
+        if :: silence < SHORT -> silence++ :: else fi;
+        prompt = prompt && silence <= GAP + 1;
         assert(!(TIMER_RUNS && waited >= DEADLINE && running)); /* S3 */
         assert(lost || !prompt || running)                      /* K11 */
     }
     /* -- heartbeats -- */
-    :: d_step { beat = true; if :: ANSWERS -> answer_age = 0; lease_age = 0 :: else fi }
+    :: d_step { silence = 0; if :: ANSWERS -> answer_age = 0; lease_age = 0 :: else fi }
     :: d_step { !lost || evicted -> answer_age = 0 }
     :: d_step { answer_age < LONG ->
 #ifdef BUG_REPLAY
@@ -106,6 +120,9 @@ active proctype world()
     }
 #ifdef BUG_SLOT
     :: d_step { lease_age = 0 } /* a stale copy of the witness never shows the eviction */
+#endif
+#ifdef BUG_RESTART
+    :: d_step { silence > 0 -> lease_age = 0 }
 #endif
     /* -- the policy -- */
     :: d_step { changes < CHANGES -> change_policy(SHORT) }
@@ -122,7 +139,8 @@ active proctype world()
         acknowledged = NONE
     }
     /* -- the loss -- */
-    :: d_step { !lost -> lost = true }
+    :: d_step { !lost && silence > GRACE -> lost = true; assert(!prompt) /* K8 */ }
+    :: d_step { !lost -> lost = true } /* by an operator, or because its VMs fit elsewhere */
     :: d_step { !lost -> lost = true; evicted = true }
     od
 }

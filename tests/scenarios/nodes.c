@@ -189,11 +189,19 @@ void verb_coming(struct rig *r, char **w, unsigned n)
 void verb_beating(struct rig *r, char **w, unsigned n)
 {
     r->w.beating = parse_nodes(w, n);
+    r->w.lapsed &= ~r->w.beating;
 }
 
 void verb_fading(struct rig *r, char **w, unsigned n)
 {
     r->w.fading = parse_nodes(w, n);
+}
+
+void verb_lapsed(struct rig *r, char **w, unsigned n)
+{
+    r->w.lapsed = parse_nodes(w, n);
+    r->w.beating &= ~r->w.lapsed;
+    r->w.lapse_index = r->s->index;
 }
 
 void verb_impaired(struct rig *r, char **w, unsigned n)

@@ -57,6 +57,7 @@ void play_ails(struct rig *r, char **w, unsigned n);
 void verb_coming(struct rig *r, char **w, unsigned n);
 void verb_beating(struct rig *r, char **w, unsigned n);
 void verb_fading(struct rig *r, char **w, unsigned n);
+void verb_lapsed(struct rig *r, char **w, unsigned n);
 void verb_impaired(struct rig *r, char **w, unsigned n);
 void verb_witnessed(struct rig *r, char **w, unsigned n);
 void verb_connected(struct rig *r, char **w, unsigned n);

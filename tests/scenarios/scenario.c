@@ -375,6 +375,7 @@ static const struct verb {
     {"beating", 0, verb_beating, false},
     {"explain", 2, explain, false},
     {"fading", 0, verb_fading, false},
+    {"lapsed", 0, verb_lapsed, false},
     {"impaired", 0, verb_impaired, false},
     {"witnessed", 0, verb_witnessed, false},
     {"connected", 0, verb_connected, false},

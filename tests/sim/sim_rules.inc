@@ -168,6 +168,7 @@
 {"node-awaited rejected: node # does not need a grace period to rejoin: it is no longer lost, or it has already been given one", true},
 {"node-isolated node: the node has not rejoined since the cluster regained quorum*", false},
 {"node-isolated node: the node is unreachable, but still writes its heartbeat to the witness*", true},
+{"node-isolated node: the node is unreachable, but wrote its heartbeat to the witness until a moment ago*", true},
 {"node-isolated rejected: *", true},
 {"vm-blocker rejected: *", true},
 {"job stop: the node was declared down while it kept this copy of the VM running (K#)", true},

@@ -197,6 +197,59 @@ static void a_node_with_rare_heartbeats_counts_as_using_the_witness(void **state
     kit_close(&k);
 }
 
+/* Isolates node 2, which writes to the witness for three more seconds. */
+static const struct node *isolate_node_that_writes(struct kit *k)
+{
+    const struct node *n = two_nodes(k);
+
+    node2_heartbeat_ms = k->now;
+    shell_view(k->sh, 1, 1, true, 3);
+    for (unsigned ms = 0; ms < 3000; ms += 100) {
+        node2_heartbeat_ms = k->now;
+        kit_pass(k, 100);
+    }
+    assert_true(node_is_isolated(n));
+    return n;
+}
+
+/* K8. In the second case, it is this node that loses the witness. */
+static void an_isolated_node_is_lost_only_restart_grace_ms_after_its_last_heartbeat(void **state)
+{
+    (void)state;
+    for (int own_path_fails = 0; own_path_fails <= 1; own_path_fails++) {
+        struct kit k;
+        const struct node *n = isolate_node_that_writes(&k);
+
+        for (int gap = 0; gap < 2; gap++) {
+            node2_heartbeat_ms = k.now;
+            kit_pass(&k, 1000);
+            node2_heartbeat_ms = own_path_fails ? 0 : node2_heartbeat_ms;
+            kit_pass(&k, 13000);
+            assert_true(node_is_isolated(n));
+        }
+        kit_pass(&k, 2100);
+        assert_int_equal(n->state, NODE_UNCLEAN);
+        node2_heartbeat_ms = 0;
+        kit_close(&k);
+    }
+}
+
+/* K9 */
+static void an_isolated_node_that_has_rebooted_is_lost_although_its_heartbeat_resumes(void **state)
+{
+    struct kit k;
+    const struct node *n = isolate_node_that_writes(&k);
+
+    (void)state;
+    kit_pass(&k, 5000);
+    k.sh->presence.rebooted = NODE_BIT(2);
+    node2_heartbeat_ms = k.now;
+    kit_pass(&k, 1100);
+    assert_int_equal(n->state, NODE_UNCLEAN);
+    node2_heartbeat_ms = 0;
+    kit_close(&k);
+}
+
 static void two_nodes_and_a_device(struct kit *k)
 {
     two_nodes(k);
@@ -450,6 +503,8 @@ int main(void)
         cmocka_unit_test(a_node_that_loses_quorum_cancels_its_fence_agent),
         cmocka_unit_test(a_node_reported_as_off_stays_unclean_if_it_still_writes_to_the_witness),
         cmocka_unit_test(a_node_with_rare_heartbeats_counts_as_using_the_witness),
+        cmocka_unit_test(an_isolated_node_is_lost_only_restart_grace_ms_after_its_last_heartbeat),
+        cmocka_unit_test(an_isolated_node_that_has_rebooted_is_lost_although_its_heartbeat_resumes),
         cmocka_unit_test(missed_heartbeats_prespawn_fence_agents_but_do_not_trigger_fencing),
         cmocka_unit_test(the_delay_before_prespawning_fence_agents_grows_with_the_heartbeat_interval),
         cmocka_unit_test(no_fence_agent_is_prespawned_while_fencing_is_disabled),

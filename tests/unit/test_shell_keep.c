@@ -433,6 +433,18 @@ static void a_node_with_a_failed_volume_marks_itself_as_degraded_on_the_witness_
     kit_close(&k);
 }
 
+static void a_node_says_on_the_witness_that_its_host_has_rebooted(void **state)
+{
+    struct kit k;
+    struct state *st = start_isolated(&k);
+
+    (void)state;
+    assert_int_equal(own_note(&k).data[0], 0); /* only its daemon is new */
+    (void)snprintf(st->node[1].boot, sizeof st->node[1].boot, "earlier");
+    assert_int_equal(own_note(&k).data[0], NOTE_REBOOTED);
+    kit_close(&k);
+}
+
 /* ---- a slow witness ---- */
 
 static void a_newly_elected_coordinator_does_not_renew_its_lease_if_it_was_declared_lost(void **state)
@@ -586,6 +598,7 @@ int main(void)
         cmocka_unit_test(a_restarted_daemon_extends_the_watchdog_deadline_on_a_heartbeat_reply),
         cmocka_unit_test(after_an_outage_a_node_counts_as_rejoined_after_30_s_of_connection),
         cmocka_unit_test(a_node_with_a_failed_volume_marks_itself_as_degraded_on_the_witness_disk),
+        cmocka_unit_test(a_node_says_on_the_witness_that_its_host_has_rebooted),
         cmocka_unit_test(a_newly_elected_coordinator_does_not_renew_its_lease_if_it_was_declared_lost),
         cmocka_unit_test(a_restarted_daemon_resumes_the_countdown_to_stop_vms_after_quorum_loss),
         cmocka_unit_test(with_scsi_fencing_quorum_does_not_renew_the_lease_of_an_unclean_node),

@@ -6,6 +6,8 @@
 #include "core/node/losses.h"
 #include <sys/param.h>
 
+#define KEPT_QUERY_LEVEL 11 /* an isolated node's fence devices can be queried after rejoin_grace_ms too */
+
 static bool waits_for_isolated_nodes(const struct state *s)
 {
     return s->opt.no_quorum == NO_QUORUM_KEEP &&
@@ -18,13 +20,19 @@ bool node_is_keeping_straggler(const struct state *s, const struct world *w, con
         return false;
     }
     /* A timed node keeps its VMs only while it reaches the witness (K5). */
-    return !node_is_timed(s, n) || (w->beating & NODE_BIT(n->id)) != 0;
+    return !node_is_timed(s, n) || ((w->beating | w->lapsed) & NODE_BIT(n->id)) != 0;
 }
 
 /* Whether the witness shows that the node is running and can serve its VMs (K9). */
 static bool is_healthy_on_witness(const struct world *w, const struct node *n)
 {
     return (w->beating & ~w->impaired & NODE_BIT(n->id)) != 0;
+}
+
+/* A short gap in the heartbeats changes nothing (K8). */
+static bool counts_as_healthy(const struct world *w, const struct node *n)
+{
+    return is_healthy_on_witness(w, n) || (w->lapsed & NODE_BIT(n->id)) != 0;
 }
 
 /* A VM on an exclusive volume cannot be placed before the fence, so it is assumed to fit. */
@@ -88,7 +96,7 @@ bool split_forecast(const struct state *s, const struct world *w, node_set nodes
         return false;
     }
     out->vms = sp.vms;
-    out->stay_down = MIN(sp.without, sp.vms); /* `without` includes the VMs of nodes that are already lost */
+    out->stay_down = sp.without;
     out->keeps = s->opt.on_split == SPLIT_KEEP && out->stay_down > 0;
     return true;
 }
@@ -97,7 +105,8 @@ node_set split_isolated_nodes(const struct state *s, const struct world *w)
 {
     node_set nodes = 0;
 
-    for (node_set left = (w->beating | w->fading) & ~w->impaired & ~w->present; left != 0; left &= left - 1) {
+    for (node_set left = (w->beating | w->fading | w->lapsed) & ~w->impaired & ~w->present; left != 0;
+         left &= left - 1) {
         const struct node *n = state_node(s, node_set_first(left));
 
         if (n != NULL && n->state != NODE_OFFLINE && n->state != NODE_UNCLEAN && !n->outcast) {
@@ -167,7 +176,7 @@ int apply_split_kept(struct apply *a)
 /* Whether the wait continues after rejoin_grace_ms. */
 static bool extends_wait(struct decide *d, const struct node *n)
 {
-    if (!is_healthy_on_witness(d->w, n) || !fencing_would_only_stop_vms(d, n)) {
+    if (!counts_as_healthy(d->w, n) || !fencing_would_only_stop_vms(d, n)) {
         return false;
     }
     d->nodes_wait = true; /* a change to any VM might free capacity */
@@ -178,15 +187,21 @@ static bool extends_wait(struct decide *d, const struct node *n)
     return true;
 }
 
-bool isolation_delays_loss(struct decide *d, const struct node *n)
+static const char *reason_to_wait(const struct world *w, const struct node *n)
 {
-    bool running = is_healthy_on_witness(d->w, n);
-    const char *reason = running ? "the node is unreachable, but still writes its heartbeat to the witness"
-                                 : "the node has not rejoined since the cluster regained quorum";
-
-    if (!waits_for_isolated_nodes(d->s) || n->outcast) {
-        return false;
+    if (is_healthy_on_witness(w, n)) {
+        return "the node is unreachable, but still writes its heartbeat to the witness";
     }
+    if ((w->lapsed & NODE_BIT(n->id)) != 0) {
+        return "the node is unreachable, but wrote its heartbeat to the witness until a moment ago";
+    }
+    return "the node has not rejoined since the cluster regained quorum";
+}
+
+static bool waits_for_node(struct decide *d, const struct node *n)
+{
+    const char *reason = reason_to_wait(d->w, n);
+
     if (node_is_isolated(n) && split_keeps_node(d, n)) {
         decide_note(
             d,
@@ -198,7 +213,7 @@ bool isolation_delays_loss(struct decide *d, const struct node *n)
     if (node_is_isolated(n) && n->patience == PATIENCE_OVER) {
         return extends_wait(d, n);
     }
-    if (!running && !node_is_keeping_straggler(d->s, d->w, n)) {
+    if (!counts_as_healthy(d->w, n) && !node_is_keeping_straggler(d->s, d->w, n)) {
         if ((d->w->fading & NODE_BIT(n->id)) != 0) {
             decide_note(d, "checking whether the node still writes its heartbeat to the witness");
         }
@@ -207,8 +222,35 @@ bool isolation_delays_loss(struct decide *d, const struct node *n)
     decide_note(d, "%s; waiting up to rejoin_grace_ms before it is fenced", reason);
     if (!node_is_isolated(n)) {
         emit_node_isolated(d, n, reason);
-    } else if (((d->w->beating | d->w->fading | d->w->ring) & NODE_BIT(n->id)) == 0) {
-        losses_query_power_status(d, n);
+    } else if (((d->w->beating | d->w->fading | d->w->lapsed | d->w->ring) & NODE_BIT(n->id)) == 0) {
+        losses_query_power_status(d, n, n->loss);
+    }
+    return true;
+}
+
+/* L1: a host that is off need not be waited for. Its fence devices are asked once for each gap. */
+static void check_lapsed_node(struct decide *d, const struct node *n)
+{
+    decide_note(
+        d, "the isolated node's heartbeat on the witness has stopped; waiting up to restart_grace_ms for it "
+           "to resume, because clusterd may be restarting or the witness may have stalled (K8)");
+    if ((d->w->fading & NODE_BIT(n->id)) == 0 && isolation_allows_power_query(d->s, n)) {
+        losses_query_power_status(d, n, MAX(n->loss, d->w->lapse_index));
+    }
+}
+
+bool isolation_allows_power_query(const struct state *s, const struct node *n)
+{
+    return node_is_isolated(n) && (n->patience == PATIENCE_RUNS || s->level >= KEPT_QUERY_LEVEL);
+}
+
+bool isolation_delays_loss(struct decide *d, const struct node *n)
+{
+    if (!waits_for_isolated_nodes(d->s) || n->outcast || !waits_for_node(d, n)) {
+        return false;
+    }
+    if ((d->w->lapsed & NODE_BIT(n->id)) != 0) {
+        check_lapsed_node(d, n);
     }
     return true;
 }

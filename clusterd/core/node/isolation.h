@@ -16,6 +16,8 @@
 bool node_is_keeping_straggler(const struct state *s, const struct world *w, const struct node *n);
 /* Whether to wait instead of declaring the absent node lost. Begins the wait if necessary. */
 bool isolation_delays_loss(struct decide *d, const struct node *n);
+/* Whether the node is isolated, and the cluster may ask its fence devices whether it is off. */
+bool isolation_allows_power_query(const struct state *s, const struct node *n);
 int apply_node_isolated(struct apply *a);
 
 /* K11: what fencing isolated nodes together would do to their VMs, without displacing any other. */

@@ -59,7 +59,7 @@ int apply_outage_grace_start(struct apply *a)
     return 0;
 }
 
-void losses_query_power_status(struct decide *d, const struct node *n)
+void losses_query_power_status(struct decide *d, const struct node *n, uint64_t since)
 {
     struct event *e;
 
@@ -69,7 +69,8 @@ void losses_query_power_status(struct decide *d, const struct node *n)
     for (unsigned i = 0; i < d->s->ops; i++) {
         const struct op *o = &d->s->op[i];
 
-        if (o->kind == OP_CONFIRM && o->node == n->id && o->id > n->loss) {
+        if (o->kind == OP_CONFIRM && o->node == n->id && o->id > n->loss &&
+            (o->id > since || o->state < OPS_DONE)) {
             return;
         }
     }
@@ -114,7 +115,7 @@ bool losses_delay_fencing(struct decide *d, const struct node *n)
     decide_note(d, "at least half of the nodes were lost simultaneously, which may be a network failure; "
                    "fencing of this node is delayed by outage_grace_ms so that it can rejoin");
     if (n->patience == PATIENCE_RUNS) {
-        losses_query_power_status(d, n);
+        losses_query_power_status(d, n, n->loss);
     }
     return true;
 }

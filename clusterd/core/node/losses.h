@@ -9,8 +9,9 @@
 void losses_record_node_loss(struct apply *a, struct node *n);
 /* Whether to delay fencing, because the node was lost together with half of the cluster and might rejoin. */
 bool losses_delay_fencing(struct decide *d, const struct node *n);
-/* Queries the node's fence devices, once per loss. A node that is powered off needs no grace period (L1). */
-void losses_query_power_status(struct decide *d, const struct node *n);
+/* Queries the node's fence devices, once after the entry `since`. A node that is powered off needs no grace
+ * period (L1). */
+void losses_query_power_status(struct decide *d, const struct node *n, uint64_t since);
 int apply_outage_grace_start(struct apply *a);
 /* losses_count_recent() counts the node's losses within unsteady_window_ms. losses_decide_node_unstable()
  * marks the node as unstable if there were too many. */

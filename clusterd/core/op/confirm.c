@@ -10,6 +10,7 @@
 #include "core/fence/policy.h"
 #include "core/fence/verify.h"
 #include "core/node/failure.h"
+#include "core/node/isolation.h"
 #include "core/op/op.h"
 
 #include <string.h>
@@ -56,7 +57,7 @@ static int begin_confirm_down(struct apply *a)
 /* Whether the cluster is waiting for the node to join or rejoin, instead of fencing it. */
 static bool cluster_awaits_node_join(const struct state *s, const struct node *n)
 {
-    return node_may_come(s, n) || n->patience == PATIENCE_RUNS;
+    return node_may_come(s, n) || n->patience == PATIENCE_RUNS || isolation_allows_power_query(s, n);
 }
 
 /* Begins the cluster's own check of whether the node is already off (S3, L1). Only the reports of the

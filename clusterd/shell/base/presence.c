@@ -188,9 +188,37 @@ static uint64_t max_heartbeat_age_ms(const struct journal_witness_status *s)
     return (3 * s->interval_ms > BEAT_MS ? 3 * s->interval_ms : BEAT_MS) + s->takeover_ms;
 }
 
+/*
+ * K8: finds the isolated nodes whose heartbeat has stopped only recently. Their daemon may be restarting, or
+ * a path to the witness may have stalled, including this node's. Every node tracks this, because such a stall
+ * can pass the witness's vote to the other side of a split.
+ */
+static void find_lapsed_heartbeats(struct presence *p, const struct journal_witness_status *s, node_set unfit,
+                                   struct world *w)
+{
+    const struct state *st = p->local->st;
+    node_set lapsed = 0;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        uint64_t gone = p->peer[id].gone_ms, *last = &p->peer[id].isolated_beat_ms;
+
+        if (gone == 0 || (w->beating & NODE_BIT(id)) != 0) {
+            *last = gone != 0 ? s->beat_ms[id] : 0;
+            continue;
+        }
+        if (*last == 0 && st->witness.index != 0 && node_is_isolated(&st->node[id])) {
+            *last = gone; /* this daemon has just started, and has seen no heartbeat yet */
+        }
+        lapsed |= *last != 0 && p->base->now < *last + st->opt.restart_grace_ms ? NODE_BIT(id) & ~unfit : 0;
+    }
+    w->lapse_index = (lapsed & ~w->lapsed) != 0 ? p->local->applied : w->lapse_index;
+    w->lapsed = lapsed;
+}
+
 /* Finds the nodes that write to the witness, and those that still do so after leaving the ring (A12). */
 static void check_witness_heartbeats(struct presence *p, struct world *w)
 {
+    const node_set unfit = (p->degraded_too ? 0 : p->degraded) | p->stopping | p->rebooted;
     struct journal_witness_status s;
 
     journal_witness_status(p->local->j, &s);
@@ -207,7 +235,8 @@ static void check_witness_heartbeats(struct presence *p, struct world *w)
         }
     }
     w->fading &= ~w->beating;
-    w->impaired = w->beating & ((p->degraded_too ? 0 : p->degraded) | p->stopping);
+    w->impaired = w->beating & unfit;
+    find_lapsed_heartbeats(p, &s, unfit, w);
 }
 
 /* Returns true during quiet_hours, by this host's local time. */

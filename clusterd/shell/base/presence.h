@@ -50,14 +50,16 @@ struct presence {
         uint64_t said_ms[HEALTH_PROBLEMS]; /* when its current daemon last reported each problem, or 0 */
         /* Since when the node has been present without reporting its VMs, or 0. */
         uint64_t unsaid_ms;
-        uint64_t responsive_ms; /* when it last had no report of an unresponsive libvirt */
-        uint64_t gone_ms;       /* when it left the ring; 0 while it is in the ring */
-        int64_t gone_wall_ms;   /* gone_ms in wall clock time, for display */
-        struct err *refusal;    /* owned; why its last EV_NODE_UP was rejected, or NULL */
+        uint64_t responsive_ms;    /* when it last had no report of an unresponsive libvirt */
+        uint64_t gone_ms;          /* when it left the ring; 0 while it is in the ring */
+        int64_t gone_wall_ms;      /* gone_ms in wall clock time, for display */
+        uint64_t isolated_beat_ms; /* its last witness heartbeat while it was `beating`, or 0 */
+        struct err *refusal;       /* owned; why its last EV_NODE_UP was rejected, or NULL */
     } peer[NODES_MAX + 1];
     node_set writing; /* nodes whose heartbeat on the witness advances (A12) */
-    /* By their notes on the witness, these nodes have lost an uplink or volume, or are stopping VMs (K9). */
-    node_set degraded, stopping;
+    /* By their notes on the witness, these nodes have lost an uplink or volume, are stopping VMs, or have
+     * rebooted (K9). */
+    node_set degraded, stopping, rebooted;
     /* K10: this node is no healthier than the degraded ones; and it does not know yet whether it must yield.
      */
     bool degraded_too, survivor_unclear;

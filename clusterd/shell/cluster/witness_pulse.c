@@ -27,6 +27,7 @@ static void read_note(struct witness_pulse *wp, uint32_t node, const struct jour
 
     wp->presence->degraded = (wp->presence->degraded & ~bit) | ((flags & NOTE_DEGRADED) != 0 ? bit : 0);
     wp->presence->stopping = (wp->presence->stopping & ~bit) | ((flags & NOTE_STOPPING) != 0 ? bit : 0);
+    wp->presence->rebooted = (wp->presence->rebooted & ~bit) | ((flags & NOTE_REBOOTED) != 0 ? bit : 0);
     wp->survivor->fit_nodes = (wp->survivor->fit_nodes & ~bit) | ((flags & NOTE_FIT) != 0 ? bit : 0);
     rd_init(&r, note->data, note->len);
     (void)rd_u8(&r);
@@ -50,6 +51,12 @@ static void read_new_notes(struct witness_pulse *wp)
     }
 }
 
+/* K9: a quick reboot leaves only a short gap in the heartbeats, like a restart of the daemon. */
+static bool has_not_joined_since_boot(const struct witness_pulse *wp)
+{
+    return wp->local->applied >= wp->local->replayed && local_state_own_node_of_this_boot(wp->local) == NULL;
+}
+
 static uint8_t own_note_flags(struct witness_pulse *wp)
 {
     if (journal_is_open(wp->local->j)) {
@@ -60,7 +67,8 @@ static uint8_t own_note_flags(struct witness_pulse *wp)
     }
     return (
         uint8_t)((wp->uplink_lost || volumes_have_failed_without_quorum(wp->volumes) ? NOTE_DEGRADED : 0) |
-                 (self_stop_is_stopping_vms(wp->self_stop) ? NOTE_STOPPING : 0));
+                 (self_stop_is_stopping_vms(wp->self_stop) ? NOTE_STOPPING : 0) |
+                 (has_not_joined_since_boot(wp) ? NOTE_REBOOTED : 0));
 }
 
 static void renew_own_note(struct witness_pulse *wp)

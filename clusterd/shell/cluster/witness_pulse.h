@@ -16,6 +16,7 @@
 #define NOTE_DEGRADED 1u /* an uplink or a volume of this node has failed */
 #define NOTE_STOPPING 2u /* this node is stopping its VMs */
 #define NOTE_FIT      4u /* this node could take over all VMs; written with every no_quorum policy */
+#define NOTE_REBOOTED 8u /* this host has not joined since it booted, so none of its VMs runs */
 
 struct witness_pulse {
     struct base *base;
