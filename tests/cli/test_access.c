@@ -371,6 +371,58 @@ static void secrets_are_masked_for_all_but_admins(void **unused)
     }
 }
 
+static struct {
+    const struct history_filter *filter;
+    void (*cb)(void *ctx, const struct history_row *row);
+    void *ctx;
+} late_read;
+
+static int read_history_later(void *ctx, const struct history_filter *f,
+                              void (*cb)(void *cb_ctx, const struct history_row *row), void *cb_ctx)
+{
+    (void)ctx;
+    late_read.filter = f;
+    late_read.cb = cb;
+    late_read.ctx = cb_ctx;
+    return STORE_LATER;
+}
+
+static void take_late_answer(void *ctx, uint64_t request_id, struct json_object *late)
+{
+    (void)ctx;
+    assert_int_equal(request_id, 5);
+    json_object_put(answer);
+    answer = json_object_get(late);
+}
+
+/* The daemon has one context for all clients, and root may use it while the store reads. */
+static void late_events_are_masked_for_the_user_who_asked(void **unused)
+{
+    static const struct store_port store = {.history_read = read_history_later};
+    const struct history_row row = {.index = 9, .kind = "fence", .text = "the login: with secret"};
+
+    (void)unused;
+    for (int user = 0; user < NOBODY; user++) {
+        struct json_object *request = json_tokener_parse("{'command': 'events', 'args': {'node': 'node2'}}");
+        struct json_object *none;
+        struct request_ctx ctx = double_ctx();
+
+        ctx.store = &store;
+        ctx.answer = take_late_answer;
+        ctx.uid = user == ROOT ? 0 : 1000;
+        ctx.groups = users[user].groups;
+        put_int(request, "v", IPC_VERSION);
+        assert_int_equal(request_handle(&ctx, request, 5, &none), REQUEST_DEFERRED);
+        json_object_put(request);
+        ctx.uid = 0;
+        late_read.cb(late_read.ctx, &row);
+        late_read.filter->done(late_read.ctx, 0);
+        assert_non_null(strstr(json_object_to_json_string(answer), "the login"));
+        assert_int_equal(strstr(json_object_to_json_string(answer), "with secret") != NULL,
+                         users[user].level == ACCESS_ADMIN);
+    }
+}
+
 /* ---- effects on other VMs ---- */
 
 static void assert_web1_is_tied_to(const char *vm)
@@ -553,6 +605,7 @@ int main(void)
         T(a_changed_role_applies_to_the_next_request),
         T(adding_a_role_is_refused_if_there_are_too_many),
         T(secrets_are_masked_for_all_but_admins),
+        T(late_events_are_masked_for_the_user_who_asked),
         T(migrating_a_vm_needs_permission_for_all_vms_that_must_be_colocated_with_it),
         T(migrating_a_guest_cluster_member_needs_permission_for_all_member_vms),
         T(migrating_a_vm_on_a_single_host_volume_needs_permission_for_all_vms_on_it),
