@@ -359,14 +359,14 @@ void pace_take_last(struct pace *p, long ms)
     if (!last.awaited) {
         return;
     }
-    (void)clock_gettime(CLOCK_REALTIME, &until);
+    (void)clock_gettime(CLOCK_MONOTONIC, &until);
     until.tv_sec += ms / 1000;
     until.tv_nsec += ms % 1000 * 1000000L;
     until.tv_sec += until.tv_nsec / 1000000000L;
     until.tv_nsec %= 1000000000L;
     (void)pthread_mutex_lock(&last.mutex);
     while (!last.done && rc == 0) {
-        rc = pthread_cond_timedwait(&last.came, &last.mutex, &until);
+        rc = pthread_cond_clockwait(&last.came, &last.mutex, CLOCK_MONOTONIC, &until);
     }
     if (last.done) {
         take_final_statistics(p, exited_at);

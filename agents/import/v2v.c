@@ -6,6 +6,7 @@
 
 #include "base/program.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/rc.h"
 #include "common/units.h"
 #include "domain/spec.h"
@@ -13,7 +14,7 @@
 #include "import/scratch.h"
 
 #define WINDOWS_DRIVERS "/usr/share/virtio-win"
-#define DEADLINE_S      7200
+#define DEADLINE_MS     7200000
 #define CHANGES_BYTES   (UINT64_C(1) << 30) /* a new initramfs or drivers, and a generous margin */
 
 struct overlay {
@@ -21,7 +22,7 @@ struct overlay {
     char path[PATH_MAX];
 };
 
-static time_t started;
+static int64_t started_ms;
 static char first_error[256]; /* general advice follows it in virt-v2v's output */
 
 bool v2v_is_needed(const struct package *p)
@@ -122,8 +123,8 @@ static bool on_v2v_output(const char *output)
         (void)snprintf(first_error, sizeof first_error, "%.*s", (int)strcspn(error, "\n"), error);
     }
     report_progress("converting the guest with virt-v2v: running for %s",
-                    duration_text((time(NULL) - started) * 1000).text);
-    return time(NULL) - started < DEADLINE_S;
+                    duration_text(monotonic_ms() - started_ms).text);
+    return monotonic_ms() - started_ms < DEADLINE_MS;
 }
 
 static int run_v2v(const char *domain_path, struct err *e)
@@ -133,14 +134,13 @@ static int run_v2v(const char *domain_path, struct err *e)
 
     /* Otherwise libguestfs would start a domain in this host's libvirt. */
     (void)setenv("LIBGUESTFS_BACKEND", "direct", 0);
-    started = time(NULL);
+    started_ms = monotonic_ms();
     rc = program_run_with_progress(args, on_v2v_output, e);
     if (rc == RC_OK) {
         return RC_OK;
     }
-    if (time(NULL) - started >= DEADLINE_S) {
-        rc = err_set(e, RC_TIMED_OUT, "virt-v2v has not finished after %s",
-                     duration_text(DEADLINE_S * 1000L).text);
+    if (monotonic_ms() - started_ms >= DEADLINE_MS) {
+        rc = err_set(e, RC_TIMED_OUT, "virt-v2v has not finished after %s", duration_text(DEADLINE_MS).text);
     } else if (first_error[0] != '\0') {
         (void)err_set(e, rc, "virt-v2v failed: %s", printable(first_error).text);
     }
