@@ -55,11 +55,17 @@ static const struct {
     const char *name;
     int (*run)(void);
 } tasks[] = {
-    {"renew", renew_host_cert_at_startup}, {"certificates", run_periodic_certificate_maintenance},
-    {"storage", storage_run_check},        {"vlans", vlan_apply_all},
-    {"create", creation_run_job},          {"power-off", power_off_this_host},
-    {"stop-vms", local_stop_vms},          {"shut-down", local_stop_vms_and_host},
-    {"rescue-disks", local_rescue_disks},  {"wake-on-lan", wake_on_lan},
+    {"renew", renew_host_cert_at_startup},
+    {"certificates", run_periodic_certificate_maintenance},
+    {"storage", storage_run_check},
+    {"vlans", vlan_apply_all},
+    {"create", creation_run_job},
+    {"power-off", power_off_this_host},
+    {"stop-vms", local_stop_vms},
+    {"shut-down", local_stop_vms_and_host},
+    {"rescue-disks", local_rescue_disks},
+    {"wake-on-lan", wake_on_lan},
+    {"prepare-shut-down", local_prepare_shut_down},
 };
 
 /* Only root can open the lock file. Other users run without it, so they cannot block a setup. */

@@ -84,6 +84,7 @@ int wake_on_lan(void);
  * did. `host rescue-disks` reads the name of a VM whose images were deleted (D11). All return the exit
  * status. */
 int local_stop_vms(void);
+int local_prepare_shut_down(void); /* like `host shut-down`, but the host stays on */
 int local_stop_vms_and_host(void);
 int local_rescue_disks(void);
 /* Runs `systemctl VERB`, where VERB is "reboot" or "poweroff". If a program inhibits the shutdown, retries

@@ -8,7 +8,9 @@
 #include "host/host.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <glib.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -37,6 +39,8 @@
 #define OVERTIME_MS    5000  /* after the deadline, for the last kills */
 #define RESCUE_MS      1200000
 #define INHIBITORS_MS  300000
+#define DELAY_LOCK_MS  500
+#define SETTINGS_MS    20000 /* to read the journal, unless that is more than a quarter of the time */
 #define POLL_US        50000
 
 static const char agent[] = CLUSTERD_OCF_DIR "/VirtualMachine";
@@ -132,21 +136,38 @@ static void take_settings(struct local_stop *s, struct json_object *vm)
     g->start_after = g_strsplit(start_after != NULL ? start_after : "", ",", -1);
 }
 
+static void *read_journal(void *results)
+{
+    struct knowledge *k = g_new(struct knowledge, 1);
+
+    knowledge_init(k, false);
+    g_async_queue_push(results, k);
+    g_async_queue_unref(results);
+    return NULL;
+}
+
+/* A thread reads the journal, because its disk may hang. */
 static void read_settings(struct local_stop *s)
 {
-    struct knowledge k;
+    g_autoptr(GAsyncQueue) results = g_async_queue_new();
+    int64_t wait_ms = CLAMP((s->deadline_ms - monotonic_ms()) / 4, SHUTDOWN_STOP_MIN_MS, SETTINGS_MS);
+    g_autofree struct knowledge *k = NULL;
     struct json_object *vms;
 
-    knowledge_init(&k, false);
-    vms = get_json(k.dump, "vms");
+    g_thread_unref(g_thread_new("journal", read_journal, g_async_queue_ref(results)));
+    k = g_async_queue_timeout_pop(results, (guint64)wait_ms * 1000);
+    vms = k != NULL ? get_json(k->dump, "vms") : NULL;
     if (vms == NULL) {
         printf("cannot read the VMs' order and timeouts, so they all stop simultaneously, within %s: %s\n",
-               duration_text(STOP_TIMEOUT_DEFAULT_MS).text, k.err.msg);
+               duration_text(STOP_TIMEOUT_DEFAULT_MS).text,
+               k != NULL ? k->err.msg : "the journal could not be read in time");
     }
     for (size_t i = 0; i < list_length(vms); i++) {
         take_settings(s, json_object_array_get_idx(vms, i));
     }
-    knowledge_fini(&k);
+    if (k != NULL) {
+        knowledge_fini(k);
+    }
 }
 
 static char *find_lock_dir(void)
@@ -404,6 +425,40 @@ int local_stop_vms(void)
     return stop_local_vms(begin_action(), false) ? 0 : 1;
 }
 
+int local_prepare_shut_down(void)
+{
+    return stop_local_vms(begin_action(), true) ? 0 : 1;
+}
+
+/* Asks logind to delay the shutdown briefly. systemd would otherwise kill the client that waits for the
+ * result, and its ssh or Cockpit session. The power-off goes ahead if that does not work. */
+static void delay_end_of_sessions(void)
+{
+    static const char *const command[] = {"systemd-inhibit",
+                                          "--what=shutdown",
+                                          "--mode=delay",
+                                          "--who=clusterd",
+                                          "--why=reporting the result of the cluster shutdown",
+                                          "sh",
+                                          "-c",
+                                          "echo; exec sleep 2",
+                                          NULL};
+    int ends[2];
+    pid_t pid;
+
+    if (pipe2(ends, O_CLOEXEC) != 0) {
+        return;
+    }
+    (void)process_start(&(struct process){.argv = command,
+                                          .stdio = {PROCESS_NULL, ends[1], PROCESS_NULL},
+                                          .new_session = true,
+                                          .close_other_fds = true},
+                        &pid);
+    (void)close(ends[1]);
+    (void)poll(&(struct pollfd){.fd = ends[0], .events = POLLIN}, 1, DELAY_LOCK_MS);
+    (void)close(ends[0]);
+}
+
 int local_stop_vms_and_host(void)
 {
     static const char *const power_off[] = {"systemctl", "--no-block", "--check-inhibitors=no", "poweroff",
@@ -414,6 +469,9 @@ int local_stop_vms_and_host(void)
     (void)stop_local_vms(deadline_ms, true);
     if (monotonic_ms() < deadline_ms) {
         power_await_inhibitors((long)MIN(deadline_ms - monotonic_ms(), INHIBITORS_MS));
+    }
+    if (monotonic_ms() < deadline_ms) {
+        delay_end_of_sessions();
     }
     (void)files_replace(DONE_FILE, "", 0, 0600, &err);
     if (program_run(power_off, &err) != RC_OK) {

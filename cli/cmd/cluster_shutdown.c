@@ -75,6 +75,11 @@ static void print_plan(struct json_object *document)
     printf("time needed: %s (%s for the VMs, and %s to power off %s)\n",
            duration_text(vms_ms + hosts_ms).text, duration_text(vms_ms).text, duration_text(hosts_ms).text,
            out_join(out_get(plan, "hosts")));
+    if (!out_is_null(plan, "warning")) {
+        printf("warning: %s\n", out_text(plan, "warning"));
+    } else if (out_length(out_get(plan, "unreachable")) > 0) {
+        printf("warning: these hosts cannot be reached: %s\n", out_join(out_get(plan, "unreachable")));
+    }
     if (out_bool(plan, "stays_paused")) {
         printf("high availability is paused, so the VMs will start again only after: clusterctl arm\n");
     }
@@ -113,6 +118,34 @@ static int shut_down_this_host(struct cli *c, struct err *why, int64_t stop_ms)
     return cli_fail(c, why, "cannot " WHAT);
 }
 
+/* A host that cannot write its journal takes no commands, but it follows a shutdown that began on another
+ * host. It must then stay on like the others. Returns false if no shutdown powers the host off in time.
+ * stop_ms is the monotonic time by which the VMs must have stopped, or 0. */
+static bool await_running_shutdown(struct cli *c, int64_t stop_ms, int *rc)
+{
+    for (;;) {
+        AUTO_JSON struct json_object *host = NULL;
+        struct err err = ERR_INIT;
+        int64_t left_ms = stop_ms - monotonic_ms();
+
+        if (client_call(c, "cluster shutdown host", NULL, &host, &err) != 0 || !out_bool(host, "follows")) {
+            return false;
+        }
+        if (out_bool(host, "ended")) {
+            cli_note(c, "this host has followed the shutdown that was begun on another host");
+            *rc = out_is_null(host, "error") ? 0
+                                             : cli_refuse(c, RC_FAILED, POWER_OFF_HINT, "cannot " WHAT ": %s",
+                                                          out_text(host, "error"));
+            return true;
+        }
+        if (stop_ms != 0 && (left_ms <= 0 || out_is_null(host, "stop_in_ms") ||
+                             out_int(host, "stop_in_ms") > left_ms + ELECTION_MS)) {
+            return false;
+        }
+        client_pause(c, RETRY_MS);
+    }
+}
+
 /* ---- the command ---- */
 
 /* Repeating the request is harmless, because it joins a shutdown that has begun. */
@@ -140,6 +173,9 @@ static int shut_down(struct cli *c)
     int rc = send_request(c, began_ms, &result, &err);
     struct batch b;
 
+    if (rc == RC_NO_QUORUM && await_running_shutdown(c, by_ms != 0 ? stop_ms : 0, &rc)) {
+        return rc;
+    }
     if (cluster_is_out_of_reach(rc)) {
         return shut_down_this_host(c, &err, by_ms != 0 ? MAX(stop_ms - monotonic_ms(), 1) : 0);
     }
@@ -151,6 +187,23 @@ static int shut_down(struct cli *c)
     rc = batch_finish(&b, false, NULL);
     batch_fini(&b);
     return rc;
+}
+
+/* With --yes, the operation gives the same warning, and no time is lost on a daemon that does not answer. */
+static int confirm(struct cli *c)
+{
+    AUTO_JSON struct json_object *document = NULL;
+    struct err ignored = ERR_INIT;
+    const char *warning;
+
+    if (!c->yes) {
+        (void)client_call(c, "cluster shutdown plan", request_args(c, 0), &document, &ignored);
+    }
+    warning = get_text(out_get(document, "shutdown"), "warning");
+    if (warning != NULL) {
+        return cli_confirm(c, "This stops all VMs and powers off all hosts, but %s.", warning);
+    }
+    return cli_confirm(c, "This stops all VMs and powers off all hosts.");
 }
 
 int run_cluster_shutdown(struct cli *c)
@@ -166,6 +219,6 @@ int run_cluster_shutdown(struct cli *c)
         return query_print(c, "cluster shutdown plan", request_args(c, by_ms), NULL, print_plan,
                            "plan the shutdown");
     }
-    rc = cli_confirm(c, "This stops all VMs and powers off all hosts.");
+    rc = confirm(c);
     return rc != 0 ? rc : shut_down(c);
 }

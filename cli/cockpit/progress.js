@@ -26,6 +26,7 @@ function row(op) {
         element("span", {class: "what"}, describe(op)), " ", state(op.state),
         part !== null && element("progress", {value: part, "aria-label": describe(op)}, `${Math.round(part * 100)} %`),
         op.ended && ` after ${seconds(Date.parse(op.ended) - Date.parse(op.started))}`,
+        op.warning && element("p", {}, `Warning: ${op.warning}`),
         op.error && element("p", {}, op.error));
 }
 

@@ -268,6 +268,7 @@ interface Operation {
     started: string;
     ended: string | null;
     error: string | null;
+    warning?: string | null;
     scheduled?: string;
     /** For a rolling update: its current step, and what that step waits for. */
     activity?: string;

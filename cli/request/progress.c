@@ -274,6 +274,18 @@ static void print_rolling_update_activity(struct progress *p, struct json_object
     }
 }
 
+/* This host may power off before the operation has ended, so a warning cannot wait until then. */
+static void print_shutdown_activity(struct progress *p, struct json_object *op)
+{
+    if (!out_is_null(op, "warning")) {
+        print_message_once(p, "", "cluster", "warning", out_text(op, "warning"), 0);
+    }
+    if (!out_is_null(op, "activity")) {
+        print_message_once(p, "", "cluster", "step", out_text(op, "activity"), 0);
+    }
+    (void)fflush(stdout);
+}
+
 void progress_print_operation_changes(struct progress *p, struct json_object *op)
 {
     struct json_object *parts = out_get(op, "operations");
@@ -288,6 +300,8 @@ void progress_print_operation_changes(struct progress *p, struct json_object *op
     }
     if (progress_op_is_rolling_update(op)) {
         print_rolling_update_activity(p, op);
+    } else if (strcmp(out_text(op, "kind"), "cluster-shutdown") == 0 && !progress_operation_has_ended(op)) {
+        print_shutdown_activity(p, op);
     }
     print_blocked_vms(p, op);
     print_blocked_vm_hints(p, op);

@@ -83,6 +83,7 @@ const struct command command_requests[] = {
              {.key = "zone", .type = ARG_NAME, .level = ACCESS_VIEW}}}, /* whose power fails */
     {.name = "state copy"}, /* see service/trial.h */
     {.name = "cluster shutdown plan", .arg = {{.key = "by_ms", .type = ARG_DURATION}, {.key = "save"}}},
+    {.name = "cluster shutdown host"},
     {.name = "node drain plan", .level = ACCESS_VIEW,
      .arg = {{.key = "nodes", .type = ARG_NODES, .needed = IN_REQUEST, .level = ACCESS_VIEW},
              {.key = "by_ms", .type = ARG_DURATION, .level = ACCESS_VIEW},

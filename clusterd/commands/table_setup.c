@@ -73,6 +73,8 @@ const struct command cluster_commands[] = {
                 "automatically. Asks for confirmation.\n\n"
                 "Repeating the command joins the running shutdown, and can only shorten its deadline. Until "
                 "the hosts are ordered to power off, `clusterctl ops cancel` ends it and restarts the VMs.\n\n"
+                "If a host cannot be reached, cannot power off or does not confirm that it does, the command "
+                "names it and fails, but only after this host has tried to power off.\n\n"
                 "Without quorum or clusterd, the command needs root, and shuts down only this host and its "
                 "VMs. See docs/power-failures.md.",
      .arg = {{.option = "by", .value = "DURATION", .type = ARG_DURATION, .key = "by_ms",

@@ -11,6 +11,8 @@
 #define SHUTDOWN_RESERVE_MAX_MS 40000
 #define SHUTDOWN_STOP_MIN_MS    1000 /* with less time, a VM is killed instead of shut down */
 
+#define POWER_OFF_HINT "run on each of these hosts that is still on: systemctl poweroff"
+
 /* The last part of the time, in which the remaining VMs are killed and the host powers off. */
 static inline uint64_t shutdown_reserve_ms(uint64_t by_ms)
 {

@@ -24,6 +24,7 @@ libcore_a_SOURCES = \
 	clusterd/core/apply/witness.c \
 	clusterd/core/check.c \
 	clusterd/core/claim.c \
+	clusterd/core/clock_step.c clusterd/core/clock_step.h \
 	clusterd/core/codec/codec.h \
 	clusterd/core/codec/field.c \
 	clusterd/core/codec/images.c \

@@ -290,7 +290,8 @@
      */                                                                                                      \
     X(EV_NODE_STP, "node-stp", 'F', 10)                                                                      \
     X(EV_CMD_SHUTDOWN, "cluster-shutdown", 'C', 10) /* N11: kv by_ms; flag save */                           \
-    /* id = the shutdown's operation, num = the next enum shutdown_phase */                                  \
+    /* id = the shutdown's operation, num = the next enum shutdown_phase; level 11: index = the unreachable  \
+     * hosts */                                                                                              \
     X(EV_SHUTDOWN_STEP, "shutdown-step", 'D', 10)                                                            \
     /* an empty node is gone after a cluster shutdown: node, id = its session */                             \
     X(EV_SHUTDOWN_HOST_OFF, "shutdown-host-off", 'D', 10)                                                    \
@@ -307,7 +308,11 @@
     /* whether node can live-migrate to node `to` (node/routes.h): kv route=open|closed; text = why not */   \
     X(EV_NODE_ROUTE, "node-route", 'F', 11)                                                                  \
     /* A13: leaves a level below OLDEST_LEVEL; num = the new level, id = the nodes whose clusterd runs */    \
-    X(EV_UPGRADE, "upgrade", 'D', 11)
+    X(EV_UPGRADE, "upgrade", 'D', 11)                                                                        \
+    /* num = how far the wall clock has jumped, as a signed number of ms (clock_step.h) */                   \
+    X(EV_CLOCK_STEP, "clock-step", 'D', 11)                                                                  \
+    /* N11: node, id = the shutdown's operation, text = why */                                               \
+    X(EV_POWER_OFF_FAILED, "power-off-failed", 'F', 11)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"

@@ -69,6 +69,7 @@ libservice_a_SOURCES = \
 	clusterd/service/view_outage.c \
 	clusterd/service/view_quorum.c \
 	clusterd/service/view_secret.c clusterd/service/view_secret.h \
+	clusterd/service/view_shutdown.c \
 	clusterd/service/view_site.c \
 	clusterd/service/view_spare.c \
 	clusterd/service/view_zone.c clusterd/service/view_zone.h \

@@ -45,13 +45,15 @@ static struct json_object *describe_plan(const struct view *v, const struct stat
                                          const struct stop_forecast *forecast)
 {
     struct json_object *plan = json_object_new_object(), *stops = json_object_new_array();
+    node_set unreachable = shutdown_unreachable_hosts(s, &v->world);
+    char text[TEXT_SIZE];
     uint64_t end_ms = 0;
     uint32_t steps = 1;
 
     for (uint32_t step = 1; step <= steps; step++) {
         for (unsigned i = 0; i < s->vms; i++) {
             steps = MAX(steps, forecast[i].step);
-            if (forecast[i].step == step) {
+            if (forecast[i].step == step && (unreachable & NODE_BIT(s->vm[i]->claim[0].node)) == 0) {
                 append_json(stops, planned_stop(s, s->vm[i], &forecast[i]));
                 end_ms = MAX(end_ms, forecast[i].begin_ms + forecast[i].takes_ms);
             }
@@ -61,7 +63,11 @@ static struct json_object *describe_plan(const struct view *v, const struct stat
     put_int(plan, "hosts_ms",
             s->shutdown.off_ms != 0 ? s->shutdown.off_ms - s->shutdown.stop_ms : SHUTDOWN_RESERVE_MAX_MS);
     put_bool(plan, "stays_paused", s->shutdown.earlier.index != 0);
-    put_json(plan, "hosts", view_node_names(v, s->shutdown.hosts));
+    put_json(plan, "hosts", view_node_names(v, s->shutdown.hosts & v->world.present));
+    put_json(plan, "unreachable", view_node_names(v, unreachable | (s->shutdown.hosts & ~v->world.present)));
+    if (unreachable != 0) {
+        put_text(plan, "warning", shutdown_describe_unreachable(s, unreachable, text));
+    }
     put_json(plan, "stops", stops);
     return plan;
 }
@@ -99,8 +105,15 @@ static int handle_shutdown_dry_run(struct call *c, struct json_object **result)
     return rc;
 }
 
+static int handle_shutdown_of_host(struct call *c, struct json_object **result)
+{
+    *result = view_shutdown_of_host(&c->view);
+    return 0;
+}
+
 const struct handler shutdown_handlers[] = {
     {"cluster shutdown", EV_CMD_SHUTDOWN, handle_shutdown},
     {"cluster shutdown plan", EV_NONE, handle_shutdown_dry_run},
+    {"cluster shutdown host", EV_NONE, handle_shutdown_of_host},
     {.name = NULL},
 };

@@ -76,6 +76,12 @@ void view_update_problem(const struct view *v, struct json_object *list);
 /* view_drill.c: the results of the current or last drill. */
 struct json_object *view_drill(const struct view *v, const struct op *op);
 
+/* view_shutdown.c: adds to a cluster shutdown's operation what the hosts have reported. */
+void view_shutdown(const struct view *v, const struct op *op, struct json_object *o);
+/* The same for a host whose state may lack the operation. */
+struct json_object *view_shutdown_of_host(const struct view *v);
+void view_shutdown_problems(const struct view *v, struct json_object *list);
+
 /* view_alert.c */
 void view_alert_problems(const struct view *v, struct json_object *list);
 /* view_site.c */

@@ -405,6 +405,8 @@ struct json_object *view_operation(const struct view *v, const struct op *op, bo
     }
     if (op->kind == OP_ROLLING || op->kind == OP_DRILL) {
         view_update(v, op, o, full);
+    } else if (op->kind == OP_SHUTDOWN) {
+        view_shutdown(v, op, o);
     } else if (op->kind == OP_TOGETHER) {
         view_together(v, op, o, full);
     } else if (full && op->kind == OP_DRAIN) {

@@ -23,6 +23,8 @@ libshell_a_SOURCES = \
 	clusterd/shell/cluster/witness_pulse.c clusterd/shell/cluster/witness_pulse.h \
 	clusterd/shell/cluster/self_stop.c clusterd/shell/cluster/self_stop.h \
 	clusterd/shell/cluster/watchdog.c clusterd/shell/cluster/watchdog.h \
+	clusterd/shell/cluster/shutdown_messages.c clusterd/shell/cluster/shutdown_messages.h \
+	clusterd/shell/consensus/cluster_clock.c clusterd/shell/consensus/cluster_clock.h \
 	clusterd/shell/consensus/counts.c clusterd/shell/consensus/counts.h \
 	clusterd/shell/consensus/digest.c clusterd/shell/consensus/digest.h \
 	clusterd/shell/consensus/driver.c clusterd/shell/consensus/driver.h \

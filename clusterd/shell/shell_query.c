@@ -12,6 +12,11 @@ bool shell_may_exit(const struct shell *sh)
     return sh->departure.may_exit || sh->base.failed;
 }
 
+const struct power_off *shell_power_off(const struct shell *sh)
+{
+    return &sh->power_off;
+}
+
 int shell_check_address(const struct shell *sh, const char *address, struct err *err)
 {
     const struct address_port *port = &sh->base.p.address;

@@ -7,6 +7,8 @@
 #include "core/shutdown/shutdown.h"
 #include "sim_operator.h"
 
+#define CONFIRM_MS 10000 /* a host waits at least this long for another one */
+
 static bool is_played(void)
 {
     return sim.seed % 8 == 6;
@@ -44,12 +46,65 @@ static bool runs_vm_that_counts_as_stopped(const struct host *h, const struct st
            vm != NULL && vm->claims == 0 && vm->unseen == 0;
 }
 
+/* For each host, the last boot that a committed shutdown has covered, and the last that was ordered off. */
+static struct {
+    char covered[sizeof sim.hosts[0].boot], ordered[sizeof sim.hosts[0].boot];
+} committed[NODES_MAX];
+
+static void record_committed_orders(const struct state *st)
+{
+    for (int i = 0; i < sim.n && shutdown_is_active(st); i++) {
+        if ((st->shutdown.hosts & NODE_BIT(i + 1)) == 0) {
+            continue;
+        }
+        text_copy(committed[i].covered, sizeof committed[i].covered, st->node[i + 1].boot);
+        if (st->shutdown.phase == SHUTDOWN_POWER_OFF) {
+            text_copy(committed[i].ordered, sizeof committed[i].ordered, st->node[i + 1].boot);
+        }
+    }
+}
+
+/* The host acts on a message, because its own state is behind. */
+static void check_order_by_message(const struct host *h)
+{
+    if (strcmp(committed[h->id].covered, h->boot) != 0) {
+        fail("N11: %s obeys a message, although no committed shutdown covers its present boot", h->name);
+    }
+    if (h->sh->power_off.own.ordered_ms != 0 && strcmp(committed[h->id].ordered, h->boot) != 0) {
+        fail("N11: %s obeys an order to power off that is not committed", h->name);
+    }
+}
+
+static void check_others_have_stopped_vms(const struct host *h)
+{
+    const struct power_off *p = &h->sh->power_off;
+    uint64_t now = h->sh->base.now;
+
+    if (p->own.ordered_ms == 0 || p->own.result_ms != 0 || p->own.report.stage != HOST_READY ||
+        now >= p->own.ordered_ms + CONFIRM_MS || (p->own.deadline_ms != 0 && now >= p->own.deadline_ms)) {
+        return;
+    }
+    for (int i = 0; i < sim.n; i++) {
+        if ((p->own.order.hosts & NODE_BIT(i + 1)) != 0 && p->own.cleared_ms == now &&
+            power_off_report_of(p, (uint32_t)i + 1)->stage == HOST_STOPS_VMS &&
+            now < p->peer[i + 1].heard_ms + CONFIRM_MS) {
+            fail("N11: %s powers off while %s still stops its VMs", h->name, sim.hosts[i].name);
+        }
+    }
+}
+
 void shutdown_check_power_off(const struct host *h)
 {
     const struct state *st = h->sh->replica.st;
+    const struct shutdown_order *order = &h->sh->power_off.own.order;
     const struct node *n = &st->node[h->id + 1];
     bool booted_since = strcmp(n->boot, h->boot) != 0 || n->booted > st->shutdown.since;
 
+    check_others_have_stopped_vms(h);
+    if (order->term != st->term || order->index != st->index) {
+        check_order_by_message(h);
+        return;
+    }
     if (!shutdown_is_active(st) || (booted_since && h->asked_to_shut_down != h->powers)) {
         fail("N11: %s powers off, although no shutdown was ordered in its present boot", h->name);
     }
@@ -58,6 +113,12 @@ void shutdown_check_power_off(const struct host *h)
             fail("N11: %s powers off while it runs %s, which counts as stopped", h->name, sim.vm[i].name);
         }
     }
+}
+
+/* It only takes time. */
+void shutdown_prepare(struct agent *a)
+{
+    (void)a;
 }
 
 /* VMs that are still here end with the host. */
@@ -73,6 +134,7 @@ void shutdown_power_off(struct agent *a)
 
 void shutdown_check_jobs(const struct state *st)
 {
+    record_committed_orders(st);
     for (unsigned i = 0; i < st->jobs && shutdown_is_active(st); i++) {
         const struct job *j = &st->job[i];
 

@@ -10,6 +10,7 @@ bool shutdown_wish(struct host *h);
 void shutdown_check_power_off(const struct host *h);
 /* The agent action `shut-down`. */
 void shutdown_power_off(struct agent *a);
+void shutdown_prepare(struct agent *a);
 /* Checks that no VM is started or migrated during a shutdown. */
 void shutdown_check_jobs(const struct state *st);
 

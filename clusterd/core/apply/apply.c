@@ -1,6 +1,7 @@
 #include "core/fence/lock_release.h"
 #include "core/network/address.h"
 #include "core/alert/alert.h"
+#include "core/clock_step.h"
 #include "core/defaults.h"
 #include "core/node/certificate.h"
 #include "core/fence/policy.h"
@@ -456,6 +457,8 @@ static int dispatch(struct apply *a)
         [EV_ROLLING_STEP] = apply_rolling_step,
         [EV_SHUTDOWN_STEP] = apply_shutdown_step,
         [EV_SHUTDOWN_HOST_OFF] = apply_shutdown_host_off,
+        [EV_POWER_OFF_FAILED] = apply_power_off_failure,
+        [EV_CLOCK_STEP] = apply_clock_step,
         [EV_ROOM_RELEASED] = apply_room_released,
     };
     enum event_kind kind = a->e->kind;

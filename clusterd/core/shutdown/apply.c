@@ -39,42 +39,82 @@ void shutdown_enter_phase(struct apply *a, enum shutdown_phase phase)
 
 /* ---- the result ---- */
 
-static bool was_killed(const struct vm *vm)
+static bool was_killed(const struct vm *vm, node_set hosts)
 {
+    (void)hosts;
     return vm->shutdown.killed;
 }
 
-static bool may_still_run(const struct vm *vm)
+static bool may_run_on(const struct vm *vm, node_set hosts)
 {
-    return vm->claims != 0;
+    for (unsigned i = 0; i < vm->claims; i++) {
+        if ((hosts & NODE_BIT(vm->claim[i].node)) != 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
-/* Appends "LABEL: a, b and 3 more" to `out`, unless no VM matches. */
-static void append_vm_names(const struct state *s, bool (*matches)(const struct vm *vm), const char *label,
-                            char *out, size_t size)
+struct names {
+    char text[NAMES_SIZE];
+    unsigned more; /* those that did not fit */
+};
+
+static void add_name(struct names *names, const char *name)
 {
-    char names[NAMES_SIZE] = "";
-    unsigned more = 0;
+    size_t len = strlen(names->text);
+
+    if (names->more > 0 || len + strlen(name) + sizeof ", " > sizeof names->text) {
+        names->more++;
+    } else {
+        text_format(names->text + len, sizeof names->text - len, "%s%s", len > 0 ? ", " : "", name);
+    }
+}
+
+/* Appends "LABEL: a, b and 3 more" to `out`, unless there are no names. */
+static void append_names(const struct names *names, const char *label, char *out, size_t size)
+{
+    if (names->text[0] != '\0') {
+        text_format(out + strlen(out), size - strlen(out), "%s%s: %s", out[0] != '\0' ? "; " : "", label,
+                    names->text);
+    }
+    if (names->more > 0) {
+        text_format(out + strlen(out), size - strlen(out), " and %u more", names->more);
+    }
+}
+
+static void append_vm_names(const struct state *s, bool (*matches)(const struct vm *vm, node_set hosts),
+                            node_set hosts, const char *label, char *out, size_t size)
+{
+    struct names names = {.more = 0};
 
     for (unsigned i = 0; i < s->vms; i++) {
-        size_t len = strlen(names);
+        if (matches(s->vm[i], hosts)) {
+            add_name(&names, s->vm[i]->name);
+        }
+    }
+    append_names(&names, label, out, size);
+}
 
-        if (!matches(s->vm[i])) {
-            continue;
-        }
-        if (more > 0 || len + strlen(s->vm[i]->name) + sizeof ", " > sizeof names) {
-            more++;
-        } else {
-            text_format(names + len, sizeof names - len, "%s%s", len > 0 ? ", " : "", s->vm[i]->name);
-        }
+const char *shutdown_describe_unreachable(const struct state *s, node_set hosts, char out[TEXT_SIZE])
+{
+    struct names names = {.more = 0};
+
+    for (node_set left = hosts; left != 0; left &= left - 1) {
+        add_name(&names, s->node[node_set_first(left)].name);
     }
-    if (names[0] != '\0') {
-        text_format(out + strlen(out), size - strlen(out), "%s%s: %s", out[0] != '\0' ? "; " : "", label,
-                    names);
-    }
-    if (more > 0) {
-        text_format(out + strlen(out), size - strlen(out), " and %u more", more);
-    }
+    out[0] = '\0';
+    append_names(&names, "these hosts cannot be reached", out, TEXT_SIZE);
+    append_vm_names(s, may_run_on, hosts, "they may still run these VMs", out, TEXT_SIZE);
+    return out;
+}
+
+/* Returns the unreachable hosts that an order to power off names. */
+static node_set hosts_missed_by_order(const struct apply *a)
+{
+    bool is_order = a->e->kind == EV_SHUTDOWN_STEP && a->e->num == SHUTDOWN_POWER_OFF;
+
+    return is_order && a->s->level >= SHUTDOWN_REPORTS_LEVEL ? a->e->index : 0;
 }
 
 void shutdown_handle_vm_op_end(const struct state *s, struct vm *vm, const struct op *o)
@@ -100,10 +140,10 @@ void shutdown_handle_end(struct apply *a, const struct op *o)
 {
     struct op *own = state_op(a->s, o->id);
 
-    append_vm_names(a->s, was_killed, "these VMs were killed", own->warning, sizeof own->warning);
+    append_vm_names(a->s, was_killed, 0, "these VMs were killed", own->warning, sizeof own->warning);
     if (a->s->shutdown.phase == SHUTDOWN_POWER_OFF) {
-        append_vm_names(a->s, may_still_run, "these VMs are left to their hosts", own->warning,
-                        sizeof own->warning);
+        append_vm_names(a->s, may_run_on, ~hosts_missed_by_order(a), "these VMs are left to their hosts",
+                        own->warning, sizeof own->warning);
     } else if (a->s->shutdown.phase == SHUTDOWN_STOPPING) {
         shutdown_enter_phase(a, SHUTDOWN_STARTING);
     }
@@ -155,7 +195,11 @@ int apply_shutdown_step(struct apply *a)
     if (e->num == SHUTDOWN_POWER_OFF) {
         order_power_off(a->s);
     }
-    if (o != NULL && o->state < OPS_DONE) {
+    if (o != NULL && o->state < OPS_DONE && hosts_missed_by_order(a) != 0) {
+        char why[TEXT_SIZE];
+
+        op_finish(a, o, OPS_FAILED, shutdown_describe_unreachable(a->s, hosts_missed_by_order(a), why));
+    } else if (o != NULL && o->state < OPS_DONE) {
         op_finish(a, o, e->num == SHUTDOWN_POWER_OFF ? OPS_DONE : OPS_FAILED,
                   "the hosts lost quorum or power before all VMs were recorded as stopped");
     }
@@ -193,6 +237,13 @@ int apply_shutdown_host_off(struct apply *a)
                       "node %u has rejoined or is not empty, so it does not count as off (N11)", a->e->node);
     }
     node_down(a, n, false);
+    return 0;
+}
+
+/* The entry is for the audit trail. It may be committed only when the other hosts have booted again. */
+int apply_power_off_failure(struct apply *a)
+{
+    (void)a;
     return 0;
 }
 

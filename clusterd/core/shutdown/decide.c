@@ -116,6 +116,16 @@ bool shutdown_decide_vm(struct decide *d, const struct vm *vm)
 
 /* ---- hosts ---- */
 
+node_set shutdown_unreachable_hosts(const struct state *s, const struct world *w)
+{
+    node_set hosts = 0;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        hosts |= s->node[id].id != 0 && node_holds_vms(s, id) ? NODE_BIT(id) : 0;
+    }
+    return hosts & ~w->present & ~NODE_BIT(w->self);
+}
+
 bool shutdown_decide_absent_node(struct decide *d, const struct node *n)
 {
     const struct shutdown *sd = &d->s->shutdown;
@@ -166,7 +176,7 @@ static bool hosts_have_rebooted(const struct decide *d)
 
 /* ---- phases ---- */
 
-static void emit_step(struct decide *d, enum shutdown_phase phase, const char *why)
+static struct event *emit_step(struct decide *d, enum shutdown_phase phase, const char *why)
 {
     struct event *e = decide_emit(d, EV_SHUTDOWN_STEP, "%s", why);
 
@@ -174,6 +184,14 @@ static void emit_step(struct decide *d, enum shutdown_phase phase, const char *w
         e->id = d->s->shutdown.op;
         e->num = phase;
     }
+    return e;
+}
+
+/* A host that cannot write its journal learns of no job. It gets the order to power off as a message, and the
+ * other hosts then wait for its VMs (shell/cluster/power_off.h). */
+static bool awaits_order_by_message(const struct decide *d, uint32_t node)
+{
+    return d->s->level >= SHUTDOWN_REPORTS_LEVEL && (d->w->unstored & d->w->present & NODE_BIT(node)) != 0;
 }
 
 /* Whether the hosts must stay on for this VM, because they may serve its storage. */
@@ -182,7 +200,7 @@ static bool waits_for_vm(const struct decide *d, const struct vm *vm)
     if (shutdown_will_stop_vm(d, vm) || (vm->claims == 0 && shutdown_owns_op(d->s, state_op(d->s, vm->op)))) {
         return true;
     }
-    if (d->s->shutdown.waited) {
+    if (d->s->shutdown.waited || (vm->claims == 1 && awaits_order_by_message(d, vm->claim[0].node))) {
         return false;
     }
     return vm->op != 0 || (vm->claims != 0 && shutdown_node_acts_alone(d->s, vm->claim[0].node));
@@ -196,7 +214,7 @@ static bool has_work_left(const struct decide *d)
         }
     }
     for (unsigned i = 0; i < d->s->jobs && !d->s->shutdown.waited; i++) {
-        if (shutdown_waits_for_job(d->s, &d->s->job[i])) {
+        if (shutdown_waits_for_job(d->s, &d->s->job[i]) && !awaits_order_by_message(d, d->s->job[i].node)) {
             return true;
         }
     }
@@ -211,6 +229,21 @@ static bool any_vm_may_run(const struct state *s)
         }
     }
     return false;
+}
+
+static void emit_order(struct decide *d)
+{
+    node_set unreachable = shutdown_unreachable_hosts(d->s, d->w);
+    char text[TEXT_SIZE];
+    struct event *e =
+        emit_step(d, SHUTDOWN_POWER_OFF,
+                  unreachable != 0       ? shutdown_describe_unreachable(d->s, unreachable, text)
+                  : any_vm_may_run(d->s) ? "the cluster cannot stop the remaining VMs, so their hosts do that"
+                                         : "all VMs have stopped");
+
+    if (e != NULL && d->s->level >= SHUTDOWN_REPORTS_LEVEL) {
+        e->index = unreachable;
+    }
 }
 
 static bool is_stuck_joining(const struct decide *d, uint32_t node)
@@ -228,9 +261,7 @@ static void decide_power_off(struct decide *d)
     if ((running & sd->hosts) == 0 || has_work_left(d) || (d->out->n > 0 && !sd->waited)) {
         return;
     }
-    emit_step(d, SHUTDOWN_POWER_OFF,
-              any_vm_may_run(d->s) ? "the cluster cannot stop the remaining VMs, so their hosts do that"
-                                   : "all VMs have stopped");
+    emit_order(d);
 }
 
 static bool any_vm_awaits_restart(const struct state *s)

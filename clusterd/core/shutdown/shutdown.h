@@ -19,6 +19,8 @@
 #define SHUTDOWN_ORDER_MS 900000 /* the order to power off lapses after this time */
 #define SHUTDOWN_STOPS    3      /* stop operations for one VM, after which it is left to its host (L2) */
 
+#define SHUTDOWN_REPORTS_LEVEL 11 /* hosts report to each other, and are named if they stay on */
+
 /* Whether VMs are being stopped or hosts powered off. */
 static inline bool shutdown_is_active(const struct state *s)
 {
@@ -50,6 +52,9 @@ const char *shutdown_phase_text(enum shutdown_phase phase);
 void shutdown_enter_phase(struct apply *a, enum shutdown_phase phase);
 int apply_shutdown_step(struct apply *a);
 int apply_shutdown_host_off(struct apply *a);
+int apply_power_off_failure(struct apply *a);
+/* Names these hosts and their VMs. Returns out. */
+const char *shutdown_describe_unreachable(const struct state *s, node_set hosts, char out[TEXT_SIZE]);
 /* Whether the node has no VM, exclusive volume or job that would need fencing if the node disappeared. */
 bool shutdown_node_is_empty(const struct state *s, const struct node *n);
 /* These reject an operation or a job of a VM that must not begin during a shutdown. */
@@ -95,6 +100,8 @@ void shutdown_forecast(const struct state *s, struct stop_forecast *out);
 
 /* ---- decide.c ---- */
 
+/* Returns the hosts that no order reaches, and that may run VMs. */
+node_set shutdown_unreachable_hosts(const struct state *s, const struct world *w);
 /* Whether the shutdown can still be expected to stop the VM. */
 bool shutdown_will_stop_vm(const struct decide *d, const struct vm *vm);
 /* These return true if nothing else is to be decided about the VM or the node. */

@@ -24,6 +24,8 @@ enum shell_message_type {
                     u32 */
     SHELL_WITNESS, /* level 9: u8 format, u64 incarnation, u64 header number, u8 repair needed (A12) */
     SHELL_DETAILS, /* level 9: u8 format, then for each VM its UUID and lines as strings (vm/details.h) */
+    SHELL_SHUTDOWN_ORDER,  /* level 11: u8 format, struct shutdown_order (cluster/shutdown_messages.h) */
+    SHELL_SHUTDOWN_REPORT, /* level 11: u8 format, struct shutdown_report */
 };
 #define SHELL_MESSAGE_FORMAT 1
 

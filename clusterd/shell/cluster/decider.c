@@ -56,7 +56,6 @@ static void propose_decisions(struct decider *dc, struct decisions *d)
         e->origin = dc->base->cfg.self;
         e->session = dc->base->cfg.session;
         e->seq = 0;
-        e->time_ms = dc->base->p.clock.wall_ms(dc->base->p.clock.ctx);
         if (e->kind == EV_NODE_LOST) {
             append_last_contact_to_reason(dc, e);
         }
@@ -131,6 +130,9 @@ static bool make_decisions(struct decider *dc)
 
 bool decider_make_due_decisions(struct decider *dc)
 {
+    if (is_ready_to_decide(dc)) { /* optimization compares the wall clock with times in the state */
+        driver_record_clock_step(dc->driver, &dc->decided);
+    }
     request_review_if_due(dc);
     return make_decisions(dc);
 }

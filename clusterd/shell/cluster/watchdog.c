@@ -23,7 +23,7 @@ static uint64_t max_feed_time_after_heartbeat(const struct watchdog *w)
     const struct node *n = local_state_own_node_of_this_boot(w->local);
     uint64_t bound = NO_LIMIT, asked;
 
-    if (n != NULL && n->armed_ms != 0) {
+    if (n != NULL && n->armed_ms != 0 && !power_off_knows_watchdog_is_disarmed(w->power_off)) {
         bound = n->armed_ms - n->watchdog_ms;
     }
     if (w->asked_ms != 0 && proposal_waits(w->proposals, EV_NODE_ARMED)) {

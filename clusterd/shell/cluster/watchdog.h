@@ -13,6 +13,7 @@
 #define CLUSTERD_SHELL_WATCHDOG_H
 
 #include "shell/consensus/proposals.h"
+#include "shell/cluster/power_off.h"
 #include "shell/cluster/self_stop.h"
 
 struct watchdog {
@@ -21,6 +22,7 @@ struct watchdog {
     struct pulse *pulse;
     struct lease *lease;
     struct proposals *proposals;
+    struct power_off *power_off;
     struct self_stop *self_stop;
     uint32_t asked_ms; /* the self-fencing time that was last proposed */
     uint64_t again_ms; /* earliest time to propose a self-fencing time again */

@@ -9,9 +9,10 @@ from keeping import start_without_os
 from vms import check, play_systemd, wait_until
 
 WANTED = "/run/poweroff-wanted"
+BROKEN = "/run/poweroff-fails"
 SYSTEMCTL = f"""#!/bin/sh
 case $* in
-*poweroff) : >{WANTED} ;;
+*poweroff) if [ -e {BROKEN} ]; then echo "Failed to power off system" >&2; exit 1; fi; : >{WANTED} ;;
 is-system-running) if [ -e {WANTED} ]; then echo stopping; else echo running; fi ;;
 *) exit 1 ;;
 esac
@@ -50,6 +51,13 @@ class Systemd:
     def wait_all_off(self, deadline_s=120):
         wait_until("all hosts are off", lambda: not any(one.is_alive() for one in self.threads), deadline_s)
         check(not self.t.lab.running_hosts(), "no host is running")
+
+
+def shut_down(t, name, *options):
+    """Runs the command on that host to its end. Returns its exit status and all its output."""
+    said = t.host(name).run("clusterctl", "--yes", "cluster", "shutdown", *options, check=False, deadline_s=200)
+    t.note(f"{name}: status {said.returncode}\n{said.stdout}{said.stderr}")
+    return said.returncode, said.stdout + said.stderr
 
 
 def start_chain(t, nodes, timeout_ms):
