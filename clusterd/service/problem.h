@@ -36,6 +36,7 @@ enum severity {
     X(UNSAFE_QUORUM_SETTING, "unsafe-quorum-setting", RISK) /* corosync's quorum is not a majority (A10) */ \
     X(NO_WATCHDOG, "no-watchdog", RISK) /* no_quorum=reset needs a watchdog */ \
     X(SHUTTING_DOWN, "shutting-down", RISK) /* by `clusterctl cluster shutdown` */ \
+    X(POWER_OFF_FAILED, "power-off-failed", RISK) /* a host stays on in a cluster shutdown (N11) */ \
     X(HA_PAUSED, "ha-paused", RISK) /* by `clusterctl disarm` */ \
     X(LOW_FAILOVER_CAPACITY, "low-failover-capacity", RISK) /* less than the option spare_nodes asks for */ \
     X(MIXED_VERSIONS, "mixed-versions", INFO) /* an older clusterd keeps the feature level from rising */ \

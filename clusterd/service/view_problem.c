@@ -817,6 +817,7 @@ struct json_object *view_problems(const struct view *v)
     report_self_fencing(v, list);
     report_nodes_without_watchdog(v, list);
     report_disarmed_cluster(v, list);
+    view_shutdown_problems(v, list);
     view_spare_problem(v, list);
     view_spare_zone_problem(v, list);
     report_mixed_versions(v, list);

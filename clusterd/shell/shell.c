@@ -105,6 +105,7 @@ static void on_event_applied(void *ctx, const struct event *e, const struct appl
     intake_on_event_applied(&sh->intake, e, a);
     decider_on_event_applied(&sh->decider, e, a);
     proposals_on_event_applied(&sh->proposals, e, a);
+    power_off_on_event_applied(&sh->power_off, e, a);
     digest_applied(&sh->digest, e);
     if (e->kind == EV_VM_STEP && a->rc == 0) {
         progress_record_migration_step(&sh->progress, e->id, e->text != NULL ? e->text : "");
@@ -320,6 +321,7 @@ static void init_acting_modules(struct shell *sh)
                                      .pulse = &sh->pulse,
                                      .lease = &sh->lease,
                                      .proposals = &sh->proposals,
+                                     .power_off = &sh->power_off,
                                      .self_stop = &sh->self_stop};
     sh->decider = (struct decider){.base = &sh->base,
                                    .local = &sh->replica,
@@ -351,7 +353,12 @@ static void init_acting_modules(struct shell *sh)
                                    .status = &sh->status,
                                    .members = &sh->members};
     sh->address = (struct address){.base = &sh->base, .local = &sh->replica, .proposals = &sh->proposals};
-    sh->power_off = (struct power_off){.base = &sh->base, .local = &sh->replica, .runs = &sh->runs};
+    sh->power_off = (struct power_off){.base = &sh->base,
+                                       .local = &sh->replica,
+                                       .presence = &sh->presence,
+                                       .outbox = &sh->outbox,
+                                       .proposals = &sh->proposals,
+                                       .runs = &sh->runs};
     sh->departure = (struct departure){.base = &sh->base,
                                        .local = &sh->replica,
                                        .presence = &sh->presence,
@@ -482,7 +489,9 @@ void shell_run_pending_work(struct shell *sh)
         outage_track_quorum(&sh->outage);
         quorum_alert_send_if_due(&sh->quorum_alert);
         power_off_if_due(&sh->power_off);
-        departure_advance_shutdown(&sh->departure);
+        if (!power_off_delays_exit(&sh->power_off)) {
+            departure_advance_shutdown(&sh->departure);
+        }
         status_log_no_quorum(&sh->status);
         members_sync_with_state(&sh->members);
         arbiter_advance_tie_break(&sh->arbiter);

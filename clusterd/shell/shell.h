@@ -79,6 +79,8 @@ void shell_ask(struct shell *sh, uint64_t request, uint32_t node, const char *ac
  * shell_may_exit turns true; VMs that run keep running. */
 void shell_leave(struct shell *sh);
 bool shell_may_exit(const struct shell *sh);
+/* How far the hosts are in a cluster shutdown (cluster/power_off.h). */
+const struct power_off *shell_power_off(const struct shell *sh);
 /* A13: it ended because the cluster's data are of a newer version: to begin again would change nothing. */
 bool shell_outdated(const struct shell *sh);
 

@@ -112,6 +112,10 @@ static bool dispatch_shell_message(struct shell *sh, uint32_t from, uint8_t type
         return load_on_message(&sh->load, from, r);
     case SHELL_DETAILS:
         return details_on_message(&sh->details, r);
+    case SHELL_SHUTDOWN_ORDER:
+        return power_off_on_order(&sh->power_off, r);
+    case SHELL_SHUTDOWN_REPORT:
+        return power_off_on_report(&sh->power_off, from, r);
     case SHELL_DIGEST:
         return digest_on_message(&sh->digest, from, r);
     default:

@@ -258,6 +258,12 @@ const char *shell_vms_end(const struct shell *sh)
     return NULL;
 }
 
+const struct power_off *shell_power_off(const struct shell *sh)
+{
+    (void)sh;
+    return NULL;
+}
+
 const struct err *shell_odd_quorum(const struct shell *sh)
 {
     (void)sh;

@@ -576,6 +576,7 @@ const struct action acts[ACTS] = {
     [ACT_RESTART_LIBVIRTD] = {"host", "restart-libvirtd", 5, 1000, false, check_libvirtd},
     [ACT_LOAD] = {"VirtualMachine", "load", 5, 40, false, load_counters},
     [ACT_POWER_OFF] = {"host", "power-off", 5, 400, false, load_power_off},
+    [ACT_PREPARE_SHUT_DOWN] = {"host", "prepare-shut-down", 5, 4000, false, shutdown_prepare},
     [ACT_SHUT_DOWN] = {"host", "shut-down", 5, 400, false, shutdown_power_off},
     [ACT_UPDATE_PREPARE] = {"host", "update-prepare", 5, 400, false, update_prepare},
     [ACT_UPDATE_RECORD] = {"host", "update-record", 5, 400, false, update_check},

@@ -710,7 +710,8 @@ static int runner_run(void *ctx, const struct run_spec *spec)
     a->vm = a->target = -1;
     /* One that copies may take as long as it likes, and gives up when it gets no further for a minute. */
     a->timeout_ms = act == ACT_MIRROR || act == ACT_COPY || act == ACT_HAND_OVER || act == ACT_TAKE_OVER ||
-                            act == ACT_SHUT_DOWN || (act >= ACT_UPDATE_PREPARE && act <= ACT_CANARY)
+                            act == ACT_SHUT_DOWN || act == ACT_PREPARE_SHUT_DOWN ||
+                            (act >= ACT_UPDATE_PREPARE && act <= ACT_CANARY)
                         ? 60000
                         : spec->timeout_ms;
     snprintf(a->serial, sizeof a->serial, "%s", spec->serial ? spec->serial : "");
@@ -720,7 +721,7 @@ static int runner_run(void *ctx, const struct run_spec *spec)
     draw_times(a, hold_us);
     draw_fault(a, number);
     a->bars_node = spec->bars_node;
-    if (act == ACT_SHUT_DOWN) {
+    if (act == ACT_SHUT_DOWN || act == ACT_PREPARE_SHUT_DOWN) {
         shutdown_check_power_off(h);
     }
     if (act == ACT_CREATE) {

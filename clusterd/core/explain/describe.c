@@ -1,4 +1,5 @@
 /* describe.c - describes each event in one line, for the log and the audit trail. */
+#include "core/clock_step.h"
 #include "core/defaults.h"
 #include "core/fence/disk_fence.h"
 #include "core/age.h"
@@ -627,6 +628,11 @@ static bool describe_cluster_event(const struct state *s, const struct event *e,
                                                                       : "done");
     } else if (e->kind == EV_SHUTDOWN_STEP && e->num < SHUTDOWN_PHASES) {
         text_format(out, size, "cluster shutdown: %s", shutdown_phase_text((enum shutdown_phase)e->num));
+    } else if (e->kind == EV_POWER_OFF_FAILED) {
+        text_format(out, size, "node '%s' could not power off: %s", node_name(s, e->node),
+                    e->text != NULL ? e->text : "?");
+    } else if (e->kind == EV_CLOCK_STEP) {
+        clock_step_describe(e, out, size);
     } else if (e->kind == EV_CMD_MAKE_ROOM) {
         text_format(out, size, "make-room");
     } else if (e->kind == EV_ROOM_RELEASED) {

@@ -18,6 +18,7 @@ static void apply_event(struct driver *d, const struct event *e, const struct jo
         base_fail_fatally(d->base, "out of memory");
         return;
     }
+    cluster_clock_on_event_applied(&d->clock, d->local, e);
     if (!a.duplicate) {
         trail_write_history_row(d->trail, e, entry, &a, &row);
     }
@@ -291,7 +292,7 @@ bool driver_has_pending_work(const struct driver *d)
     return d->persist->answers > 0 || d->witness->news.type != 0 || d->unsettled;
 }
 
-int driver_propose_event(struct driver *d, const struct event *e, uint64_t *index)
+static int append_event(struct driver *d, const struct event *e, uint64_t *index)
 {
     struct journal_event ev = {.type = JOURNAL_EV_PROPOSE, .more = true};
     struct journal_actions out;
@@ -309,6 +310,42 @@ int driver_propose_event(struct driver *d, const struct event *e, uint64_t *inde
     *index = out.index;
     buf_fini(&b);
     return rc;
+}
+
+static int accept_clock_reading(struct driver *d, const struct clock_reading *r, uint64_t *index)
+{
+    const struct event step = {.kind = EV_CLOCK_STEP,
+                               .origin = d->base->cfg.self,
+                               .session = d->base->cfg.session,
+                               .time_ms = r->wall_ms,
+                               .num = (uint64_t)r->step_ms};
+    uint64_t at = *index;
+    int rc = r->step_ms != 0 ? append_event(d, &step, &at) : 0;
+
+    if (rc == 0) {
+        cluster_clock_accept(&d->clock, d->local, r);
+        *index = at;
+    }
+    return rc;
+}
+
+void driver_record_clock_step(struct driver *d, uint64_t *index)
+{
+    struct clock_reading r = cluster_clock_read(&d->clock, d->local);
+
+    (void)accept_clock_reading(d, &r, index);
+}
+
+int driver_propose_event(struct driver *d, const struct event *e, uint64_t *index)
+{
+    struct clock_reading r = cluster_clock_read(&d->clock, d->local);
+    struct event stamped = *e;
+    int rc;
+
+    *index = 0;
+    rc = accept_clock_reading(d, &r, index);
+    stamped.time_ms = r.wall_ms;
+    return rc != 0 ? rc : append_event(d, &stamped, index);
 }
 
 void driver_resign_as_coordinator(struct driver *d)

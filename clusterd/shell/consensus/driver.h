@@ -5,6 +5,7 @@
 #ifndef CLUSTERD_SHELL_DRIVER_H
 #define CLUSTERD_SHELL_DRIVER_H
 
+#include "shell/consensus/cluster_clock.h"
 #include "shell/consensus/persist.h"
 #include "shell/consensus/trail.h"
 #include "shell/consensus/witness.h"
@@ -16,6 +17,7 @@ struct driver {
     struct trail *trail;
     struct persist *persist;
     struct witness_link *witness;
+    struct cluster_clock clock;
     struct buf open_data;        /* payload of this node's OPEN entries */
     uint64_t journal_ms;         /* when the journal's timers must next run */
     bool unsettled;              /* new entries are unwritten until driver_run_journal_timers() runs */
@@ -35,9 +37,11 @@ void driver_deliver_io_results(struct driver *d);
 void driver_run_journal_timers(struct driver *d);
 /* Returns true if driver_deliver_io_results() or driver_run_journal_timers() has work to do. */
 bool driver_has_pending_work(const struct driver *d);
-/* Appends an event to the journal, and sets *index to its position. Returns an error such as RC_BUSY if
- * the journal cannot take it now. */
+/* Appends an event to the journal, with the present time, and sets *index to its position. Returns an error
+ * such as RC_BUSY if the journal cannot take it now. */
 int driver_propose_event(struct driver *d, const struct event *e, uint64_t *index);
+/* If the wall clock has jumped, appends an entry that says so, and sets *index to its position. */
+void driver_record_clock_step(struct driver *d, uint64_t *index);
 /* Resigns if this node is the coordinator, so that the others need not wait for a timeout. */
 void driver_resign_as_coordinator(struct driver *d);
 /* Sets the journal aside because this node's state is wrong (A14). The state is then copied from the other
