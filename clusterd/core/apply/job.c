@@ -39,13 +39,21 @@
 #define ALLOWANCE_MIN_MS 10000 /* the timeouts already leave this much */
 #define ALLOWANCE_MAX_MS 86400000
 
+/* A short time for the guest must not cut off the kill on a busy host. */
+static uint32_t shortest_stop_ms(const struct vm *vm, bool forced)
+{
+    uint64_t guest_ms = vm->set.stop_timeout_ms - stop_force_ms(vm->set.stop_timeout_ms);
+
+    return forced ? FORCED_STOP_MS : (uint32_t)(guest_ms + stop_force_ms(STOP_TIMEOUT_DEFAULT_MS));
+}
+
 static uint32_t job_timeout_ms(const struct state *s, enum job_time time, const struct vm *vm, bool forced)
 {
     switch (time) {
     case TIME_START:
         return vm->set.start_timeout_ms;
-    case TIME_STOP: /* a short time for the guest must not cut off the kill on a busy host */
-        return MAX(vm->set.stop_timeout_ms, forced && s->level >= STOP_WAIT_LEVEL ? FORCED_STOP_MS : 0);
+    case TIME_STOP:
+        return MAX(vm->set.stop_timeout_ms, s->level >= STOP_WAIT_LEVEL ? shortest_stop_ms(vm, forced) : 0);
     case TIME_MOVE:
         return vm->set.migrate_timeout_ms;
     case TIME_COPY:
