@@ -785,6 +785,11 @@ struct vm {
     uint64_t reserved_huge_mib; /* the part of it that is in huge pages */
     uint32_t reserved_cpus;
     uint32_t held_on; /* the node where a plan holds that much for it; 0: none */
+    /* From start_after (order.c): the VM whose higher priority it inherits, or NULL; the longest chain of VMs
+     * that start after it; and a hash of this VM's settings from which both were derived. */
+    const struct vm *ahead_of;
+    uint32_t dependents_depth;
+    uint64_t order_hash;
     /* The cache of vm_start_profile(), and the xml_hash that it is valid for. */
     uint32_t start_profile;
     uint64_t start_profile_xml;
@@ -803,15 +808,10 @@ struct vm {
     uint64_t inventoried; /* index of the last inventory that was asked about it */
     uint32_t plan;        /* where the round of decisions that runs will put it; 0: nothing (placement.c) */
     uint32_t unit;        /* its unit in that round, from 1; 0: it is not placed in it */
-    /* In that round: a more important VM that starts after it, so it starts with that one's priority. NULL:
-     * there is none (order.c). */
-    const struct vm *ahead_of;
     const struct vm *stops_after; /* in that round: a VM that depends on it and stops first, or NULL */
-    /* In that round, by room/search.c: the target of its step; whether it is shut down instead; and the
-     * highest priority of the VMs that depend on it. */
+    /* In that round, by room/search.c: the target of its step, and whether it is shut down instead. */
     uint32_t room_planned_on;
     bool is_to_be_displaced;
-    uint32_t needed_by;
     struct stop_chain chain; /* the VMs that stop after it, … */
     uint64_t chain_index;    /* … as computed for this entry (shutdown/time.c) */
     /* In that round, of one on a node that is being drained: how it goes, when it has left, counted from now,

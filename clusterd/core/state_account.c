@@ -2,6 +2,7 @@
  * state_account.c - what is derived from the state: what is spoken for on each node, who is where, who waits,
  * and whom core_decide has to look at. It follows what an entry has touched.
  */
+#include "core/op/op.h"
 #include "core/op/storage_firmware.h"
 #include "core/vm/images.h"
 #include "core/vm/processor.h"
@@ -284,6 +285,7 @@ void state_account(struct state *s)
         s->vm[i]->looked_at = false;
     }
     prune_lists(s, gone);
+    order_inherit_priorities(s);
     account_cluster(s);
     s->node_ops = s->scheduled = s->ended = 0;
     for (unsigned i = 0; i < s->ops; i++) {
@@ -304,7 +306,7 @@ bool state_accounts(const struct state *s)
         if (vm->reserved_on != reserves_on(vm, vm->op ? state_op(s, vm->op) : NULL) ||
             vm->on != (vm_claim_set(vm) | vm->unseen) || vm->subsets != subsets_of(vm) ||
             vm->held_on != holds_on(vm) || vm->has_backing_files != images_record_has_backing_files(vm) ||
-            vm->directories != images_directory_filter(vm)) {
+            vm->directories != images_directory_filter(vm) || order_is_outdated(vm)) {
             return false;
         }
         hold(&u.held, vm, 1);
@@ -371,6 +373,7 @@ void state_touch_begin(struct state *s)
 void state_touch_end(struct state *s)
 {
     node_set gone = 0;
+    bool order_changed = false;
 
     if (s->touched_all) {
         state_account(s);
@@ -380,8 +383,13 @@ void state_touch_end(struct state *s)
         state_account_vm(s, s->touched[i]);
         gone |= list_vm(s, s->touched[i]);
         state_look_at(s, s->touched[i], true);
+        order_changed = order_changed || order_is_outdated(s->touched[i]);
     }
     prune_lists(s, gone);
+    if (order_changed) {
+        order_inherit_priorities(s);
+        s->room++;
+    }
     if (s->touched_cluster) {
         account_cluster(s);
     }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/guest/guest.h"
+#include "core/op/op.h"
 #include "core/volume/storage_driver.h"
 
 const struct node *state_measured(const struct state *s, uint32_t id)
@@ -289,7 +290,7 @@ bool vm_has_generation_id(const struct vm *vm)
 /* libvirt renews the generation ID at each restore, which the guest takes for a rollback. */
 bool vm_prefers_quick_migration(const struct state *s, const struct vm *vm)
 {
-    return vm->set.priority <= s->opt.quick_priority && !vm_has_generation_id(vm);
+    return order_priority(vm) <= s->opt.quick_priority && !vm_has_generation_id(vm);
 }
 
 bool job_reports_suspension(const struct state *s, enum job_kind kind)

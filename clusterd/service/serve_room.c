@@ -16,7 +16,7 @@ static struct json_object *step_to_json(const struct view *v, const struct room_
     struct json_object *o = json_object_new_object();
 
     view_put_text(o, "vm", step->vm->name);
-    view_put_text(o, "priority", priority_key((enum priority)step->vm->set.priority));
+    view_put_text(o, "priority", priority_key((enum priority)order_priority(step->vm)));
     view_put_int(o, "memory_mib", step->vm->memory_mib);
     view_put_text(o, "action", step->from != 0 && step->to != 0 ? "migrate" : room_action_key(step->action));
     view_put(o, "from", view_node_name(v, step->from));

@@ -44,6 +44,18 @@ static bool depends_on(const struct vm *vm, const struct vm *first)
     return false;
 }
 
+static uint32_t inherited_priority(const struct vm *vm)
+{
+    uint32_t priority = vm->set.priority;
+
+    for (unsigned i = 0; i < s->vms; i++) {
+        if (s->vm[i]->set.priority > priority && depends_on(s->vm[i], vm)) {
+            priority = s->vm[i]->set.priority;
+        }
+    }
+    return priority;
+}
+
 /* The node's most memory during the plan if the VM stayed. */
 static uint64_t peak_mib_if_spared(const struct vm *spared)
 {
@@ -79,11 +91,9 @@ static void check_displacement(const struct vm *vm)
     unsigned running = 0;
 
     EXPECT(vm->set.displace != 0, vm);
-    EXPECT(vm->set.priority < state_vm(s, vm->room.serves)->set.priority, vm);
+    EXPECT(vm->set.priority < inherited_priority(state_vm(s, vm->room.serves)), vm);
     EXPECT(peak_mib_if_spared(vm) > host_mib, vm);
-    for (unsigned i = 0; i < s->vms; i++) {
-        EXPECT(s->vm[i]->set.priority <= vm->set.priority || !depends_on(s->vm[i], vm), vm);
-    }
+    EXPECT(inherited_priority(vm) == vm->set.priority, vm);
     for (unsigned i = 0; guests != NULL && i < guests->vms; i++) {
         running += guests->vm[i]->claims != 0 && guests->vm[i]->room.action != ROOM_DISPLACE;
     }

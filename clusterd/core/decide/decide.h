@@ -56,6 +56,7 @@ struct unit {
     struct vm **vm; /* borrowed from decide.member */
     unsigned vms;
     uint32_t priority, cpus;
+    uint32_t dependents_depth; /* the highest of its VMs that are down */
     uint64_t mib, huge_mib;
     int64_t demand; /* of CPU time (load.h) */
     int32_t starts; /* how many of its VMs need a start */
@@ -113,8 +114,6 @@ struct decide {
     struct expected expected;
     bool by_memory; /* only free memory decides between nodes */
     bool planned;
-    struct vm *const *round; /* borrowed: the VMs that it has looked at; NULL before */
-    unsigned round_n;
 
     enum {
         SPLIT_UNDECIDED,

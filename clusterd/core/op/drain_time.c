@@ -54,8 +54,8 @@ static int compare_leave_order(const void *a, const void *b)
     if ((x->job != 0) != (y->job != 0)) {
         return x->job != 0 ? -1 : 1;
     }
-    return x->set.priority != y->set.priority ? (x->set.priority > y->set.priority ? -1 : 1)
-                                              : strcmp(x->name, y->name);
+    return order_priority(x) != order_priority(y) ? (order_priority(x) > order_priority(y) ? -1 : 1)
+                                                  : strcmp(x->name, y->name);
 }
 
 static unsigned list_vms_in_leave_order(const struct state *s, uint32_t node, struct vm **out)

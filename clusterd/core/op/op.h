@@ -183,13 +183,15 @@ void order_reserve_start_on_volumes(const struct decide *d, const struct vm *vm)
 bool order_note_why_start_waits(struct decide *d, const struct vm *vm);
 /* Appends a remark to `why` if the VM starts although a VM in its start_after list is not running. */
 void order_append_unmet_dependency_note(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
-/* order_inherit_priorities() passes the start priority of each of the n VMs on to the VMs in its
- * start_after setting, for one round of decisions. order_reset_priorities() undoes that. */
-void order_inherit_priorities(const struct state *s, struct vm *const *vm, unsigned n);
-void order_reset_priorities(const struct state *s, struct vm *const *vm, unsigned n);
-/* order_priority() returns the VM's start priority, which may be inherited. order_append_priority_reason()
- * appends the reason for an inherited priority to `why`. */
+/* Derives vm->ahead_of and vm->dependents_depth for all VMs. That is due if any VM is outdated. */
+void order_inherit_priorities(struct state *s);
+bool order_is_outdated(const struct vm *vm);
+/* order_priority() returns the VM's priority, which may be inherited. Use it wherever VMs compete;
+ * set.priority only says whether a VM restarts. core_apply() must use order_applied_priority() instead.
+ * order_append_priority_reason() appends the reason for an inherited priority to `why`. */
+#define INHERITED_PRIORITY_LEVEL 11
 uint32_t order_priority(const struct vm *vm);
+uint32_t order_applied_priority(const struct state *s, const struct vm *vm);
 void order_append_priority_reason(const struct vm *vm, char why[TEXT_SIZE]);
 /* Sets vm->stops_after at the start of a round of decisions, while the cluster or any host shuts down. */
 void order_plan_stops(const struct decide *d);

@@ -1,11 +1,11 @@
 /*
  * placement/plan.c - all VMs that need a place in a round of decisions are placed together: first those that
- * are down, by priority, then the largest first, each where it is best (preferred owner, where it was, its
- * rating, lowest id). VMs that rules keep together are one unit; one that has ended goes without the
- * others if need be (L1). A unit that fits nowhere makes those placed before it in this round move aside,
- * within bounds: chains of up to CHAIN_MAX, each unit one step further; and where the round has at most
- * EXACT_UNITS units, every assignment of them. So who stays without a place is the last in that order; and
- * before a VM stays down, moves that have not begun give way.
+ * are down, by priority, then by start order, then the largest first, each where it is best (preferred owner,
+ * where it was, its rating, lowest id). VMs that rules keep together are one unit; one that has ended goes
+ * without the others if need be (L1). A unit that fits nowhere makes those placed before it in this round
+ * move aside, within bounds: chains of up to CHAIN_MAX, each unit one step further; and where the round has
+ * at most EXACT_UNITS units, every assignment of them. So who stays without a place is the last in that
+ * order; and before a VM stays down, moves that have not begun give way.
  */
 #include "core/guest/guest.h"
 #include "core/load/load.h"
@@ -17,6 +17,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define CHAIN_MAX   3
 #define EXACT_UNITS 12
@@ -239,6 +240,9 @@ static int unit_cmp(const void *a, const void *b)
     if (x->priority != y->priority) {
         return x->priority > y->priority ? -1 : 1;
     }
+    if (x->dependents_depth != y->dependents_depth) { /* no VM takes the place of one that it needs */
+        return x->dependents_depth > y->dependents_depth ? -1 : 1;
+    }
     if (x->mib != y->mib) {
         return x->mib > y->mib ? -1 : 1;
     }
@@ -282,7 +286,10 @@ static void unit_join(struct decide *d, struct unit *u, struct vm *vm)
     u->preferred |= place_preferred(vm);
     u->asked = p.prefer != 0 ? p.prefer : u->asked;
     u->ruled |= vm->rules > 0;
-    u->down |= is_down(d, vm);
+    if (is_down(d, vm)) {
+        u->down = true;
+        u->dependents_depth = MAX(u->dependents_depth, vm->dependents_depth);
+    }
 }
 
 static void unit_begin(struct unit *u, struct vm **member)
@@ -702,9 +709,6 @@ bool place_plan(struct decide *d, struct vm *const *vm, unsigned n)
         return false;
     }
     d->planned = true;
-    d->round = vm;
-    d->round_n = n;
-    order_inherit_priorities(d->s, vm, n);
     for (unsigned i = 0; i < n; i++) {
         if (vm[i]->unit == 0 && !decide_stuck(d, vm[i]) && decide_needs_place(d, vm[i], &p)) {
             to_be_placed(d, vm[i]);
@@ -736,7 +740,6 @@ void place_forget(struct decide *d)
     for (unsigned i = 0; i < d->placed_n; i++) {
         d->placed[i]->plan = d->placed[i]->unit = 0;
     }
-    order_reset_priorities(d->s, d->round, d->round_n);
     free(d->placed);
     free(d->member);
     free(d->unit);

@@ -3,8 +3,8 @@
  * The same simulation forecasts the restart of each VM.
  *
  * The failure of each node, and in small clusters of each set of nodes, is simulated. The VMs are placed
- * as in a recovery: by priority, then by size, each on the best node that its rules, its volumes and the
- * free capacity allow. If one does not fit after a single loss, the recovery's own search reassigns the
+ * as in a recovery: by priority, start order and size, each on the best node that its rules, its volumes and
+ * the free capacity allow. If one does not fit after a single loss, the recovery's own search reassigns the
  * others. A real recovery differs in two ways:
  * VMs in a 'together' rule are placed as one, and a VM that is already down may displace others.
  * Load is ignored here; a recovery also ignores it if a VM would otherwise stay down (rating_places_all()
@@ -31,7 +31,7 @@
 struct failover_item {
     struct vm *vm;
     uint64_t mib, huge_mib;
-    uint32_t cpus, priority;
+    uint32_t cpus, priority, depth;
     unsigned at;       /* the VM's position in name order, to break ties in sorting */
     bool ruled;        /* a placement rule names the VM; if none does, `vm` need not be read */
     node_set nodes;    /* nodes that could take the VM */
@@ -71,6 +71,7 @@ static int compare_by_placement_order(const void *a, const void *b)
     const struct failover_item *x = a, *y = b;
 
     return x->priority != y->priority ? (x->priority > y->priority ? -1 : 1)
+           : x->depth != y->depth     ? (x->depth > y->depth ? -1 : 1)
            : x->mib != y->mib         ? (x->mib > y->mib ? -1 : 1)
            : x->cpus != y->cpus       ? (x->cpus > y->cpus ? -1 : 1)
                                       : (x->at > y->at) - (x->at < y->at);
@@ -166,7 +167,7 @@ static void reassign_vms(struct spare_search *r, node_set lost)
                                    .nodes = has_place ? 0 : it->nodes & ~lost & r->mounted_on[it->volume],
                                    .preferred = place_preferred(it->vm),
                                    .ruled = it->ruled,
-                                   .displaces_below = it->priority};
+                                   .displaces_below = order_applied_priority(r->d.s, it->vm)};
         r->unit[i].room_nodes = r->unit[i].nodes;
         place_unit(&r->d, i);
     }
@@ -365,7 +366,7 @@ static bool tolerates_n_node_losses(struct spare_search *r, unsigned n)
     return false;
 }
 
-/* Returns the node where the VM runs or is queued to start, or 0. */
+/* Returns the node where the VM runs, is queued to start, or gets room from a plan; or 0. */
 static uint32_t vm_current_node(const struct state *s, const struct vm *vm)
 {
     uint32_t where = vm_where(s, vm);
@@ -380,7 +381,8 @@ static struct failover_item describe_vm_for_simulation(const struct spare_search
                                   .mib = place_need_mib(r->d.s, vm),
                                   .huge_mib = vm->reserved_huge_mib,
                                   .cpus = vm->cpus,
-                                  .priority = vm->set.priority,
+                                  .priority = order_priority(vm),
+                                  .depth = vm->dependents_depth,
                                   .at = r->items,
                                   .ruled = vm->rules > 0,
                                   .on = node};

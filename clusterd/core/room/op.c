@@ -118,7 +118,8 @@ static int check_displacement(struct apply *a, const struct room_step *step)
     bool approved = a->e->kind == EV_CMD_MAKE_ROOM || room_mode(a->s) == OPTIMIZE_AUTO;
 
     if (!approved || serves->claims != 0 || serves->wanted != WANT_RUNNING ||
-        vm->set.priority >= serves->set.priority || !room_vm_can_be_displaced(a->s, vm)) {
+        order_applied_priority(a->s, vm) >= order_applied_priority(a->s, serves) ||
+        !room_vm_can_be_displaced(a->s, vm)) {
         return reject(a, RC_REFUSED, "VM '%s' may not be shut down to make room for VM '%s' (L3)", vm->name,
                       serves->name);
     }

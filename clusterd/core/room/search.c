@@ -72,21 +72,6 @@ bool room_vm_can_be_displaced(const struct state *s, const struct vm *vm)
            vm_find_volume_lost_on_node(s, vm, vm->claim[0].node) == NULL;
 }
 
-/* Records in the VM's dependencies, recursively, that a VM of this priority needs them. */
-static void mark_dependencies(const struct state *s, const struct vm *vm, uint32_t priority)
-{
-    char name[NAME_SIZE];
-
-    for (const char *at = vm->set.start_after; list_next(&at, name);) {
-        struct vm *first = state_vm(s, name);
-
-        if (first != NULL && first->needed_by < priority) {
-            first->needed_by = priority;
-            mark_dependencies(s, first, priority);
-        }
-    }
-}
-
 static struct demand demand_of(const struct vm *vm)
 {
     return (struct demand){(int64_t)vm->reserved_mib, (int64_t)vm->reserved_huge_mib, vm->reserved_cpus, 1};
@@ -120,7 +105,7 @@ static void list_residents(struct room_search *r, uint32_t node)
         struct vm *vm = on[i];
 
         if (vm->claims == 1 && vm->claim[0].node == node && vm->op == 0 && vm->unit == 0) {
-            bool displaceable = vm->set.priority < PRIO_HIGH && vm->needed_by <= vm->set.priority &&
+            bool displaceable = vm->set.priority < PRIO_HIGH && vm->ahead_of == NULL &&
                                 room_vm_can_be_displaced(d->s, vm) && could_start_again(d, vm);
 
             r->resident[end++] = (struct resident){
@@ -591,7 +576,9 @@ bool room_search_place(struct decide *d, const struct unit *u)
     r->below = MIN(u->displaces_below, r->limit);
     r->serves = u->vm[0];
     for (unsigned i = 1; i < u->vms; i++) {
-        r->serves = u->vm[i]->set.priority > r->serves->set.priority ? u->vm[i] : r->serves;
+        if (order_applied_priority(d->s, u->vm[i]) > order_applied_priority(d->s, r->serves)) {
+            r->serves = u->vm[i];
+        }
     }
     best = find_best_attempt(r, preferred, need);
     if (preferred != nodes && (best.method == NULL || best.displaced_mib > 0)) {
@@ -736,14 +723,6 @@ bool room_search_begin(struct decide *d)
     }
     r->d = d;
     r->limit = PRIO_HIGH;
-    for (unsigned i = 0; i < s->vms; i++) {
-        s->vm[i]->needed_by = PRIO_NONE;
-    }
-    for (unsigned i = 0; i < s->vms; i++) {
-        if (s->vm[i]->wanted == WANT_RUNNING) {
-            mark_dependencies(s, s->vm[i], s->vm[i]->set.priority);
-        }
-    }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         list_residents(r, id);
     }

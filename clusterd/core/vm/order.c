@@ -1,7 +1,7 @@
 /*
  * order.c - decides when a VM may cold-start: after the VMs in its start_after setting, and within the
- * start limits of its volumes. A restore waits for neither. A VM inherits the start priority of the VMs
- * that depend on it.
+ * start limits of its volumes. A restore waits for neither. A VM inherits the priority of the VMs
+ * that depend on it and should be running.
  *
  * No VM waits for a VM that will not start: one that was stopped deliberately, is not restarted
  * automatically, or fits on no node. Other waits are limited by start_after_timeout_ms (L1, L2).
@@ -203,40 +203,59 @@ uint32_t order_priority(const struct vm *vm)
     return vm->ahead_of != NULL ? vm->ahead_of->set.priority : vm->set.priority;
 }
 
-/* Gives the VM's dependencies, recursively, at least the priority of VM `dependent`. With `dependent` NULL,
- * undoes that. */
-static void raise_dependency_priority(const struct state *s, const struct vm *vm, const struct vm *dependent)
+uint32_t order_applied_priority(const struct state *s, const struct vm *vm)
+{
+    return s->level >= INHERITED_PRIORITY_LEVEL ? order_priority(vm) : vm->set.priority;
+}
+
+/* Passes the priority of VM `dependent` on to the VM's dependencies, recursively. */
+static void pass_priority_on(const struct state *s, const struct vm *vm, const struct vm *dependent,
+                             uint32_t depth)
 {
     const char *at = vm->set.start_after;
     char name[NAME_SIZE];
 
     while (list_next(&at, name)) {
         struct vm *first = state_vm(s, name);
+        bool inherits = first != NULL && order_priority(first) < dependent->set.priority;
 
-        if (first != NULL && (dependent == NULL ? first->ahead_of != NULL
-                                                : first->claims == 0 && is_expected_to_run(s, first) &&
-                                                      order_priority(first) < dependent->set.priority)) {
-            first->ahead_of = dependent;
-            raise_dependency_priority(s, first, dependent);
+        if (inherits || (first != NULL && first->dependents_depth < depth)) {
+            first->ahead_of = inherits ? dependent : first->ahead_of;
+            first->dependents_depth = MAX(first->dependents_depth, depth);
+            pass_priority_on(s, first, dependent, MIN(depth + 1, CHAIN_MAX));
         }
     }
 }
 
-void order_inherit_priorities(const struct state *s, struct vm *const *vm, unsigned n)
+static uint64_t hash_order_settings(const struct vm *vm)
 {
-    for (unsigned i = 0; i < n; i++) {
-        if (start_after_applies(s, vm[i]) && is_expected_to_run(s, vm[i])) {
-            raise_dependency_priority(s, vm[i], vm[i]);
-        }
+    bool has_dependencies = vm->set.start_after[0] != '\0';
+
+    if (!has_dependencies && vm->dependents_depth == 0) {
+        return 0;
     }
+    return name_hash(vm->set.start_after) ^ (uint64_t)vm->set.priority << 1 ^
+           (has_dependencies && vm->wanted == WANT_RUNNING);
 }
 
-void order_reset_priorities(const struct state *s, struct vm *const *vm, unsigned n)
+bool order_is_outdated(const struct vm *vm)
 {
-    for (unsigned i = 0; i < n; i++) {
-        if (vm[i]->set.start_after[0] != '\0') {
-            raise_dependency_priority(s, vm[i], NULL);
+    return vm->order_hash != hash_order_settings(vm);
+}
+
+void order_inherit_priorities(struct state *s)
+{
+    for (unsigned i = 0; i < s->vms; i++) {
+        s->vm[i]->ahead_of = NULL;
+        s->vm[i]->dependents_depth = 0;
+    }
+    for (unsigned i = 0; i < s->vms; i++) {
+        if (s->vm[i]->wanted == WANT_RUNNING) {
+            pass_priority_on(s, s->vm[i], s->vm[i], 1);
         }
+    }
+    for (unsigned i = 0; i < s->vms; i++) {
+        s->vm[i]->order_hash = hash_order_settings(s->vm[i]);
     }
 }
 
