@@ -11,6 +11,7 @@
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
+#include "core/room/room.h"
 #include "core/shutdown/shutdown.h"
 
 #include <string.h>
@@ -50,7 +51,8 @@ const char *deadline_key(enum deadline_kind k)
                                        [DL_RELEASE_HOLD] = "hold",
                                        [DL_RELEASE_RETRY] = "release",
                                        [DL_SHUTDOWN] = "shutdown",
-                                       [DL_DEFAULTS] = "defaults"};
+                                       [DL_DEFAULTS] = "defaults",
+                                       [DL_REBOOT] = "reboot"};
 
     return (unsigned)k < sizeof keys / sizeof keys[0] && keys[k] != NULL ? keys[k] : "unknown";
 }
@@ -151,6 +153,7 @@ static void vm_deadlines(const struct state *s, void (*cb)(void *ctx, const stru
                                        backoff_ms(2000, vm->copy->tries, COPY_PAUSE_MS)});
         }
         turn_list_deadlines(vm, cb, ctx);
+        room_list_deadlines(vm, cb, ctx);
         if (vm->op != 0 && order_find_awaited_dependency(s, NULL, vm) != NULL) {
             cb(ctx, &(struct deadline){DL_ORDER, vm->op, 0, s->opt.start_after_timeout_ms});
         }
@@ -388,6 +391,8 @@ int apply_deadline(struct apply *a)
         return apply_lock_release_timeout(a, n);
     case DL_SHUTDOWN:
         return apply_shutdown_timeout(a);
+    case DL_REBOOT:
+        return apply_host_reboot_timeout(a);
     case DL_DEFAULTS: /* it only advances the state's time */
         return a->e->id == 0 ? 0 : reject(a, RC_BAD_INPUT, "unknown kind of timer");
     default:

@@ -661,6 +661,7 @@ struct vm_room {
     /* The plan that shut the VM down, and for which VM. Cleared when the VM runs again. */
     uint64_t displaced_in;
     char displaced_by[NAME_SIZE];
+    uint32_t awaited_host; /* level 11: the node whose shutdown stopped the VM, while it may be rebooting */
 };
 
 /* D10: a VM that was removed may be added again with older disks. */

@@ -319,6 +319,7 @@ static const char *deadline_phrase(uint64_t kind)
         [DL_RELEASE_RETRY] = "delay before the release of a fenced node's locks is retried",
         [DL_SHUTDOWN] = "a cluster shutdown has reached its deadline, or has waited long enough",
         [DL_DEFAULTS] = "time between the announcement of new defaults and their use",
+        [DL_REBOOT] = "time for a host to reboot, before other VMs are shut down for its VMs",
     };
 
     return kind < sizeof phrases / sizeof phrases[0] && phrases[kind] != NULL ? phrases[kind] : "no details";

@@ -499,6 +499,7 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, room.plans), .level = 10},
     {MEMBER(vm, room.displaced_in), .level = 10},
     {MEMBER(vm, room.displaced_by), .level = 10, .use = IN_JSON, .name = "displaced_by"},
+    {MEMBER(vm, room.awaited_host), .level = 11, .range = NODES_MAX + 1},
     {MEMBER(vm, unstored), .level = 11},
     {MEMBER(vm, stop_wait.op), .level = STOP_WAIT_LEVEL},
     {MEMBER(vm, stop_wait.rounds), .level = STOP_WAIT_LEVEL},

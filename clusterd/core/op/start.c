@@ -29,6 +29,7 @@ int vm_begin_start_op(struct apply *a, struct vm *vm, uint32_t to)
     vm->suspended = false;
     vm->conflicts = 0;
     vm->room.plans = 0;
+    vm->room.awaited_host = 0;
     resume_reset_failure_counts(vm);
     vm->restarts = vm->nodes_lost_in_start = 0;
     return 0;

@@ -9,8 +9,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/units.h"
 #include "core/load/optimize.h"
 #include "core/placement/impl.h"
+#include "core/rolling/rolling.h"
+
+#define AWAITED_HOST_LEVEL 11
+#define HOST_REBOOT_MS     900000 /* a host that takes longer was probably powered off */
 
 const struct op *room_running_op(const struct state *s)
 {
@@ -42,7 +47,46 @@ node_set room_nodes_to_avoid(const struct decide *d, const struct vm *vm)
     return vm->held_on != 0 || (vm->claims == 0 && vm->changed < d->room_op->id) ? d->room_op->tried : 0;
 }
 
-void room_explain_down_vm(const struct vm *vm, char why[TEXT_SIZE])
+/* ---- VMs that wait for their host ---- */
+
+static bool awaits_reboot(const struct state *s, const struct vm *vm)
+{
+    const struct node *host = state_node(s, vm->room.awaited_host);
+
+    return host != NULL && host->mode != MODE_ACTIVE;
+}
+
+bool room_vm_awaits_its_host(const struct state *s, const struct vm *vm)
+{
+    /* An update has its own deadlines, and ends if a node is lost. */
+    return awaits_reboot(s, vm) || (rolling_running_op(s) != NULL && rolling_may_stop_vm(s, vm));
+}
+
+void room_list_deadlines(const struct vm *vm, void (*cb)(void *ctx, const struct deadline *d), void *ctx)
+{
+    if (vm->room.awaited_host != 0) {
+        cb(ctx, &(struct deadline){DL_REBOOT, name_hash(vm->name), vm->room.awaited_host, HOST_REBOOT_MS});
+    }
+}
+
+int apply_host_reboot_timeout(struct apply *a)
+{
+    unsigned n;
+    struct vm *const *timed = state_subset(a->s, VMS_TIMED, &n);
+
+    for (unsigned i = 0; i < n; i++) {
+        if (timed[i]->room.awaited_host != 0 && name_hash(timed[i]->name) == a->e->id) {
+            state_touch(a->s, timed[i]);
+            timed[i]->room.awaited_host = 0;
+            return 0;
+        }
+    }
+    return reject(a, RC_REFUSED, "the timer is obsolete, because its operation no longer waits for it");
+}
+
+/* ---- explanations ---- */
+
+void room_explain_down_vm(const struct state *s, const struct vm *vm, char why[TEXT_SIZE])
 {
     char text[TEXT_SIZE];
 
@@ -54,6 +98,12 @@ void room_explain_down_vm(const struct vm *vm, char why[TEXT_SIZE])
     } else if (vm->room.plans >= ROOM_PLANS_MAX && vm->held_on == 0) {
         text_format(text, sizeof text, "making room has failed (to try again: clusterctl vm start %s); %s",
                     vm->name, why);
+        text_copy(why, TEXT_SIZE, text);
+    } else if (room_mode(s) == OPTIMIZE_AUTO && awaits_reboot(s, vm) && place_held_on(vm) == 0) {
+        text_format(text, sizeof text,
+                    "host '%s' gets %s to reboot before any VM is displaced (to do that now: clusterctl "
+                    "make-room); %s",
+                    s->node[vm->room.awaited_host].name, duration_text(HOST_REBOOT_MS).text, why);
         text_copy(why, TEXT_SIZE, text);
     }
 }
@@ -226,8 +276,13 @@ int room_check_op_begin(struct apply *a, const struct vm *vm, const struct op *p
 
 void room_handle_op_begin(struct apply *a, struct vm *vm, struct op *o)
 {
+    const struct op *parent = state_op(a->s, o->parent);
     struct vm_room *room = &vm->room;
 
+    if (a->s->level >= AWAITED_HOST_LEVEL && o->kind == OP_STOP && parent != NULL &&
+        parent->kind == OP_DRAIN && parent->phase != DRAIN_HOST_STAYS) {
+        room->awaited_host = parent->node;
+    }
     if (room->action == ROOM_ARRIVE && o->to == room->to && op_row(o->kind)->moves) {
         room->action = ROOM_NONE; /* the drain's migration reserves the capacity now */
     }
@@ -250,6 +305,7 @@ void room_handle_op_end(struct apply *a, struct vm *vm, const struct op *o)
 
     if (vm->claims != 0 || vm->wanted != WANT_RUNNING) {
         vm->room.displaced_in = 0;
+        vm->room.awaited_host = 0;
         memset(vm->room.displaced_by, 0, sizeof vm->room.displaced_by);
     }
     if (o->state == OPS_DONE) {

@@ -112,26 +112,26 @@ static bool drain_may_rearrange(const struct decide *d, const struct vm *vm)
 /* Returns the nodes where the VM is expected to run if it had room, or none if no plan may serve it. */
 static node_set nodes_worth_a_plan(const struct decide *d, const struct vm *vm)
 {
-    if (vm->op != 0 || vm->room.plans >= ROOM_PLANS_MAX) {
+    if (vm->op != 0 || vm->room.plans >= ROOM_PLANS_MAX || vm == drill_canary(d->s)) {
         return 0;
     }
     if (vm->claims != 0) {
         return drain_may_rearrange(d, vm) ? d->open : 0;
     }
-    if (vm->tries >= DRAIN_TRIES || vm->images.refusal[0] != '\0') {
+    if (vm->tries >= DRAIN_TRIES || vm->images.refusal[0] != '\0' || place_back(d, vm, vm->owner, 0) != 0) {
         return 0;
     }
     return place_restart_nodes(d, vm) & ~vm_nodes_without_uplink(d, vm);
 }
 
-static void prepare_unit(const struct decide *d, struct unit *u)
+static void prepare_unit(const struct decide *d, struct unit *u, bool approved)
 {
     u->room_nodes = avoid_if_possible(u->nodes, d->unsteady);
     u->displaces_below = PRIO_NONE;
     for (unsigned i = 0; i < u->vms; i++) {
         u->room_nodes &= nodes_worth_a_plan(d, u->vm[i]);
-        if (u->vm[i]->claims == 0) {
-            u->displaces_below = MAX(u->displaces_below, u->vm[i]->set.priority);
+        if (u->vm[i]->claims == 0 && (approved || !room_vm_awaits_its_host(d->s, u->vm[i]))) {
+            u->displaces_below = MAX(u->displaces_below, order_applied_priority(d->s, u->vm[i]));
         }
     }
     if (u->room_nodes != 0 && u->down && u->choice.node == 0 &&
@@ -159,7 +159,7 @@ void room_plan_round(struct decide *d, bool approved)
         return;
     }
     for (unsigned i = 0; i < d->units; i++) {
-        prepare_unit(d, &d->unit[i]);
+        prepare_unit(d, &d->unit[i], approved);
         wanted = wanted || (d->unit[i].choice.node == 0 && d->unit[i].room_nodes != 0);
     }
     if (wanted && room_search_begin(d)) {

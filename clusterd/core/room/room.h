@@ -91,8 +91,14 @@ bool room_delays_return(const struct decide *d, const struct vm *vm);
 /* A VM that was waiting when the plan began gets nothing on the plan's nodes but its own step, because other
  * steps count on what becomes free. Returns those nodes, or none for any other VM. */
 node_set room_nodes_to_avoid(const struct decide *d, const struct vm *vm);
-/* Adds to `why`, the reason why a VM is down, that the VM was displaced or that no more plans serve it. */
-void room_explain_down_vm(const struct vm *vm, char why[TEXT_SIZE]);
+/* Whether a host's shutdown or an update has stopped the VM, and that host is expected back. Only an operator
+ * can then displace other VMs for it (L3). */
+bool room_vm_awaits_its_host(const struct state *s, const struct vm *vm);
+/* List and apply the timer DL_REBOOT, which limits that wait. */
+void room_list_deadlines(const struct vm *vm, void (*cb)(void *ctx, const struct deadline *d), void *ctx);
+int apply_host_reboot_timeout(struct apply *a);
+/* Adds to `why`, the reason why a VM is down, that the VM was displaced or why no plan serves it. */
+void room_explain_down_vm(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
 /* Adds to `why`, the reason why an operator's start has found no node, that a plan might still start the VM.
  */
 void room_explain_failed_start(const struct decide *d, const struct vm *vm, const struct op *o,

@@ -339,7 +339,7 @@ static void place_and_restart(struct decide *d, const struct vm *vm)
         text_format(why, sizeof why, "no other node can take the VM, so it starts on its previous node");
     }
     if (node == 0) {
-        room_explain_down_vm(vm, why);
+        room_explain_down_vm(d->s, vm, why);
         decide_note(d, "%s", why);
         if (!soon) {
             decide_vm_down_alert(d, vm, why);
@@ -404,7 +404,7 @@ static void recover(struct decide *d, const struct vm *vm)
     } else if (room_delays_return(d, vm)) {
         text_format(why, sizeof why, "operation %llu is still making room",
                     (unsigned long long)d->room_op->id);
-        room_explain_down_vm(vm, why);
+        room_explain_down_vm(d->s, vm, why);
         decide_note(d, "%s", why);
     } else if (vm->unit == 0 && owner_soon(d, vm)) {
         decide_note(d, "waiting for the VM's previous node '%s', which is expected to be ready shortly",
