@@ -5,6 +5,8 @@
 #include "core/guest/guest.h"
 #include "core/exclusive/exclusive.h"
 #include "core/op/op.h"
+#include "core/placement/impl.h"
+#include "core/rolling/rolling.h"
 
 #include <string.h>
 
@@ -92,27 +94,85 @@ const char *failback_obstacle(const struct decide *d, const struct vm *vm)
     return NULL;
 }
 
+bool failback_op_is_refusal(const struct state *s, const struct op *o)
+{
+    const struct op *parent = o->to == 0 && o->state == OPS_QUEUED ? state_op(s, o->parent) : NULL;
+
+    return parent != NULL && parent->kind == OP_RESUME;
+}
+
 bool failback_fails_blocked_migration(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct op *parent = o->state == OPS_QUEUED && !o->cancel ? state_op(d->s, o->parent) : NULL;
     const char *obstacle;
 
-    if (parent == NULL || parent->kind != OP_RESUME || vm->home == 0) {
+    if (parent == NULL || parent->kind != OP_RESUME) {
         return false;
     }
-    obstacle = failback_obstacle(d, vm);
+    obstacle = o->to == 0 ? o->why : vm->home != 0 ? failback_obstacle(d, vm) : NULL;
     if (obstacle != NULL) {
         decide_op_failed(d, o, obstacle);
     }
     return obstacle != NULL;
 }
 
+/* Whether a VM has its place on another node, but has not begun to migrate there. */
+static bool any_vm_is_about_to_leave(const struct decide *d, uint32_t node)
+{
+    unsigned n;
+    struct vm *const *on = state_on(d->s, node, &n);
+
+    for (unsigned i = 0; i < n; i++) {
+        if (on[i]->claims == 1 && on[i]->claim[0].node == node && place_occupied(on[i]) != NODE_BIT(node)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool fits_on_original_node(const struct decide *d, const struct vm *vm, bool *soon,
+                                  char why[TEXT_SIZE])
+{
+    const struct place p = {.need_room = vm->claims != 0};
+
+    if (vm->plan == vm->home) {
+        return true;
+    }
+    if (place_is_deferred(d, vm)) {
+        return place_of(d, vm, &p, soon, why) != 0;
+    }
+    if (!place_fits(d, vm, vm->home, &p, soon, why)) {
+        *soon = *soon || (p.need_room && any_vm_is_about_to_leave(d, vm->home));
+        return false;
+    }
+    text_format(why, TEXT_SIZE, "the other VMs of its together rule cannot return with it");
+    return vm->unit == 0 || d->unit[vm->unit - 1].vms == 1;
+}
+
+/* A VM that cannot return gets an operation too, which reports the reason. That operation has no target,
+ * because a target would reserve capacity that the other VMs need. */
+static void begin_migration(struct decide *d, const struct vm *vm, const struct op *resume,
+                            const char *refusal)
+{
+    bool is_quick = vm_preferred_move_kind(d, vm) == OP_QUICK && vm_moves_saved(d->s, vm);
+    char why[TEXT_SIZE] = "failback to the VM's original node";
+
+    if (refusal != NULL) {
+        text_format(why, sizeof why, "cannot fail back to node '%s': %.400s",
+                    decide_node_name(d, resume->node), refusal);
+    } else {
+        place_take(d, vm, resume->node);
+    }
+    (void)decide_emit_begin(d, vm, is_quick ? OP_QUICK : OP_LIVE, resume->id, vm->claim[0].node,
+                            refusal == NULL ? resume->node : 0, why);
+}
+
 void failback_vm(struct decide *d, const struct vm *vm, const struct op *resume)
 {
-    const struct place p = {.prefer = resume->node, .need_room = vm->claims != 0};
-    bool soon = false, fits;
+    const char *obstacle = failback_obstacle(d, vm);
     char why[TEXT_SIZE], text[TEXT_SIZE];
-    fits = vm->plan == resume->node || place_fits(d, vm, resume->node, &p, &soon, why);
+    bool soon = false, fits = fits_on_original_node(d, vm, &soon, why);
+
     if (!fits) {
         decide_note(d, "the VM should fail back to node '%s', but %s", decide_node_name(d, resume->node),
                     why);
@@ -121,9 +181,7 @@ void failback_vm(struct decide *d, const struct vm *vm, const struct op *resume)
         }
     }
     if (vm->claims != 0) {
-        (void)decide_emit_begin(
-            d, vm, vm_preferred_move_kind(d, vm) == OP_QUICK && vm_moves_saved(d->s, vm) ? OP_QUICK : OP_LIVE,
-            resume->id, vm->claim[0].node, resume->node, "failback to the VM's original node");
+        begin_migration(d, vm, resume, obstacle != NULL || fits ? obstacle : why);
     } else if (fits) {
         decide_emit_assign(
             d, vm, resume->node, resume->id,

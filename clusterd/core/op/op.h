@@ -421,6 +421,8 @@ const char *failback_obstacle(const struct decide *d, const struct vm *vm);
 /* Fails the VM's operation if it is a failback's migration that has such an obstacle, and then returns true.
  */
 bool failback_fails_blocked_migration(struct decide *d, const struct vm *vm, const struct op *o);
+/* Whether the operation only reports why its VM cannot fail back. */
+bool failback_op_is_refusal(const struct state *s, const struct op *o);
 /* Ends the failback once no VM is left to try. It fails if any VM has not returned. */
 void failback_decide_end(struct decide *d, const struct op *resume);
 /* Begins the node's postponed failback (--failback later) during the quiet hours. */
