@@ -216,6 +216,7 @@ static bool release_claim_of_down_node(struct apply *a, struct vm *vm, uint32_t 
     reset_failure_counters(a->s, vm);
     lock_wait_record_lost_node(a->s, vm, node);
     failback_record_lost_node(a->s, vm, node);
+    start_handle_lost_node(a->s, vm);
     return brought;
 }
 

@@ -1026,6 +1026,8 @@ enum drain_phase {
 /* D10: the VM was not wanted running before; the operator has confirmed its images as they are. */
 #define START_WAS_OFF   2u
 #define START_CONFIRMED 4u
+/* Level 11: the operator has named the node, so no other one is tried. */
+#define START_ON_NODE 8u
 
 /* D15: what an OP_DISK_CHANGE does (op/disk_change.h). */
 enum disk_action { SNAPSHOT_ADD, SNAPSHOT_REVERT, SNAPSHOT_REMOVE, DISK_RESIZE, DISKS_DELETE, DISK_ACTIONS };

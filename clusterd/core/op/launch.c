@@ -2,6 +2,7 @@
  * launch.c - starts a VM or restores its saved state, on behalf of every operation that leaves the VM
  * running.
  */
+#include "core/guest/guest.h"
 #include "core/load/optimize.h"
 #include "core/op/op.h"
 #include "core/rolling/drill.h"
@@ -110,6 +111,33 @@ static bool waits_for_sleeping_node(struct decide *d, const struct vm *vm, const
     return node != 0;
 }
 
+/* Starts the VM on the node that the operator named, or nowhere. It waits for a libvirtd that is restarting,
+ * until that counts as hung (L2). */
+static void launch_on_named_node(struct decide *d, const struct vm *vm, const struct op *o)
+{
+    const struct place p = {.need_room = true};
+    char reason[TEXT_SIZE], why[TEXT_SIZE];
+    bool soon = false;
+
+    if (o->to == 0) { /* the attempt there has failed */
+        decide_op_failed(d, o, "");
+        return;
+    }
+    if (place_fits(d, vm, o->to, &p, &soon, reason)) {
+        text_format(why, sizeof why, "node '%s' was requested and can take the VM",
+                    decide_node_name(d, o->to));
+        uplink_warn_if_lost(d->s, vm, o->to, why);
+        decide_launch_on_node(d, vm, o->to, why);
+        return;
+    }
+    text_format(why, sizeof why, "node '%s': %.400s", decide_node_name(d, o->to), reason);
+    if (soon || ((d->w->slow & NODE_BIT(o->to)) != 0 && d->s->node[o->to].libvirt.health != LIBVIRT_HUNG)) {
+        decide_note(d, "%s", why);
+    } else {
+        decide_op_end(d, o, OPS_FAILED, why);
+    }
+}
+
 /* Chooses a node and starts the VM there. The VM must have no claims. */
 static void launch_inactive_vm(struct decide *d, const struct vm *vm, const struct op *o)
 {
@@ -142,6 +170,10 @@ static void launch_inactive_vm(struct decide *d, const struct vm *vm, const stru
     }
     if (drill_owns_op(d->s, o)) {
         drill_decide_canary_launch(d, vm, o);
+        return;
+    }
+    if (start_has_named_node(o)) {
+        launch_on_named_node(d, vm, o);
         return;
     }
     if (vm->unit == 0 && o->to != 0 && !decide_may_start(d, vm, o->to)) {

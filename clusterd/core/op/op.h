@@ -86,8 +86,12 @@ void vm_reset_failures(struct vm *vm);
 /* Sets the desired state to running. */
 void vm_set_wanted_running(struct vm *vm);
 
-/* start.c: begins a start operation, preferably on node `to` (0: any node). */
+/* start.c: begins a start operation on node `to` (0: any node). */
 int vm_begin_start_op(struct apply *a, struct vm *vm, uint32_t to);
+/* Whether the operation is a start that may use only the node that the operator named. That ends if the node
+ * goes down during the start, because the VM then fails over like any other. */
+bool start_has_named_node(const struct op *o);
+void start_handle_lost_node(const struct state *s, const struct vm *vm);
 
 /* save.c: marks the VM as suspended by an operator, if a job's result shows that it was paused through
  * libvirt during a live migration to another site. */

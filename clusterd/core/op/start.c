@@ -10,6 +10,8 @@
 
 #include <string.h>
 
+#define START_ON_NODE_LEVEL 11
+
 int vm_begin_start_op(struct apply *a, struct vm *vm, uint32_t to)
 {
     struct op *o = vm_begin_op(a, vm, OP_START);
@@ -24,6 +26,9 @@ int vm_begin_start_op(struct apply *a, struct vm *vm, uint32_t to)
         memset(vm->images.refusal, 0, sizeof vm->images.refusal);
     }
     memset(vm->saved.refusal, 0, sizeof vm->saved.refusal);
+    if (a->s->level >= START_ON_NODE_LEVEL && a->e->kind == EV_CMD_VM_START && a->e->to != 0) {
+        o->phase |= START_ON_NODE;
+    }
     vm_reset_failures(vm);
     vm_set_wanted_running(vm);
     vm->suspended = false;
@@ -110,6 +115,32 @@ static void revert_wanted_state_after_start(struct vm *vm, bool cancelled)
     }
 }
 
+bool start_has_named_node(const struct op *o)
+{
+    return o->kind == OP_START && (o->phase & START_ON_NODE) != 0;
+}
+
+void start_handle_lost_node(const struct state *s, const struct vm *vm)
+{
+    struct op *o = state_op(s, vm->op);
+
+    if (o != NULL && start_has_named_node(o)) {
+        o->phase &= ~START_ON_NODE;
+    }
+}
+
+/* A VM that was off stays off if the named node could not start it. A recovery would start it elsewhere. */
+static void handle_vm_start_end(struct apply *a, const struct op *o)
+{
+    const uint32_t both = START_ON_NODE | START_WAS_OFF;
+    struct vm *vm = state_vm(a->s, o->subject);
+
+    if (vm != NULL && o->state == OPS_FAILED && (o->phase & both) == both && vm->claims == 0) {
+        revert_wanted_state_after_start(vm, true);
+        vm->wait = false;
+    }
+}
+
 static void decide_vm_start_step(struct decide *d, const struct vm *vm, const struct op *o)
 {
     if (vm->condition != CONDITION_SLEEPING || vm->claim[0].obs != OBS_RUNNING || op_is_automatic(o)) {
@@ -124,4 +155,5 @@ static void decide_vm_start_step(struct decide *d, const struct vm *vm, const st
 const struct op_driver op_start = {.command = EV_CMD_VM_START,
                                    .begin = begin_requested_vm_start,
                                    .undone = revert_wanted_state_after_start,
+                                   .ended = handle_vm_start_end,
                                    .next_of_vm = decide_vm_start_step};

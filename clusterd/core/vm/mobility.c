@@ -525,8 +525,8 @@ static bool op_needs_place(const struct decide *d, const struct vm *vm, const st
 {
     bool off = vm->claims == 0;
 
-    if (o->cancel || vm->unseen != 0 || drill_owns_op(d->s, o) ||
-        (o->recovery && d->s->disarm.index != 0 && !vm_is_saved(vm))) {
+    if (o->cancel || vm->unseen != 0 || drill_owns_op(d->s, o) || start_has_named_node(o) ||
+        failback_op_is_refusal(d->s, o) || (o->recovery && d->s->disarm.index != 0 && !vm_is_saved(vm))) {
         return false;
     }
     p->prefer = o->to;
