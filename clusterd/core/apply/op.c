@@ -118,6 +118,9 @@ uint32_t home_of(const struct state *s, const struct vm *vm, uint32_t node)
 {
     const struct node *home = state_node(s, vm->home);
 
+    if (home != NULL && failback_is_pending(s, home)) {
+        return home->id;
+    }
     return home != NULL && (home->mode != MODE_ACTIVE || s->node[node].until_boot) && !LEGACY_BELOW(s, 2)
                ? home->id
                : node;

@@ -383,7 +383,7 @@ static bool load_is_stable(const struct decide *d)
 }
 
 /* Picks a node to power off from the three that have the least VM memory to migrate. Never picks the
- * coordinator, or a host that serves storage (N10). */
+ * coordinator, a host that serves storage (N10), or one that VMs will fail back to. */
 static void recommend_node_to_power_off(const struct decide *d, struct advice *out)
 {
     const struct state *s = d->s;
@@ -395,7 +395,7 @@ static void recommend_node_to_power_off(const struct decide *d, struct advice *o
         const struct node *n = &s->node[node_set_first(left)];
 
         if (n->sleep.verified && n->id != s->coordinator && sleep_can_wake(s, n) &&
-            n->storage.report.serves == 0) {
+            n->storage.report.serves == 0 && !failback_is_pending(s, n)) {
             nodes |= NODE_BIT(n->id);
         }
     }

@@ -10,7 +10,8 @@
 
 #include <string.h>
 
-#define NAMES_SIZE 280 /* for the VMs that the operation's error names */
+#define PENDING_FAILBACK_LEVEL 11
+#define NAMES_SIZE             280 /* for the VMs that the operation's error names */
 
 /* ---- what the VMs remember ---- */
 
@@ -22,6 +23,14 @@ bool failback_has_vms(const struct state *s, const struct node *n)
         }
     }
     return false;
+}
+
+bool failback_is_pending(const struct state *s, const struct node *n)
+{
+    const struct op *o = state_op(s, n->op);
+
+    return s->level >= PENDING_FAILBACK_LEVEL && (n->home_later || (o != NULL && o->kind == OP_RESUME)) &&
+           failback_has_vms(s, n);
 }
 
 void failback_record_lost_node(const struct state *s, struct vm *vm, uint32_t node)
@@ -200,6 +209,11 @@ void failback_decide_deferred_start(struct decide *d, const struct node *n)
 
     if (!n->home_later || n->mode != MODE_ACTIVE || n->op != 0 || !d->w->quiet || !decide_ready(d, n->id) ||
         !failback_has_vms(d->s, n)) {
+        return;
+    }
+    /* An update or drill would time out waiting for the failback. A cluster shutdown would make it fail. */
+    if (rolling_running_op(d->s) != NULL || d->s->shutdown.phase != SHUTDOWN_NONE) {
+        d->nodes_wait = true;
         return;
     }
     e = decide_emit(d, EV_OP_BEGIN,

@@ -425,6 +425,8 @@ const char *failback_obstacle(const struct decide *d, const struct vm *vm);
 /* Fails the VM's operation if it is a failback's migration that has such an obstacle, and then returns true.
  */
 bool failback_fails_blocked_migration(struct decide *d, const struct vm *vm, const struct op *o);
+/* Whether an operator has requested a failback to the node, which is running or waits for the quiet hours. */
+bool failback_is_pending(const struct state *s, const struct node *n);
 /* Whether the operation only reports why its VM cannot fail back. */
 bool failback_op_is_refusal(const struct state *s, const struct op *o);
 /* Ends the failback once no VM is left to try. It fails if any VM has not returned. */

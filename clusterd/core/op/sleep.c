@@ -15,6 +15,8 @@
 
 #include <string.h>
 
+#define SLEEP_REFUSAL_LEVEL 11
+
 #define WAKE_PAUSE_MS 15000  /* between power-on attempts, which a host ignores while shutting down */
 #define WAKE_PAUSED   1u     /* in op->phase: waiting for WAKE_PAUSE_MS */
 #define WAKE_SENT     2u     /* in op->phase: a power-on job has succeeded */
@@ -135,6 +137,12 @@ int sleep_begin_node_drain(struct apply *a)
     if (a->s->opt.power_saving == OPTIMIZE_OFF) {
         (void)reject(a, RC_REFUSED, "power saving is turned off");
         advise(a, "turn it on: clusterctl option set power_saving=ask");
+        return RC_REFUSED;
+    }
+    if (a->s->level >= SLEEP_REFUSAL_LEVEL && rolling_running_op(a->s) != NULL) {
+        (void)reject(a, RC_REFUSED, "a %s is running, and needs all nodes", rolling_title(a->s));
+        advise(a, "wait for the operation, or cancel it: clusterctl ops cancel %llu",
+               (unsigned long long)a->s->rolling.op);
         return RC_REFUSED;
     }
     if (n->state != NODE_ONLINE || n->mode != MODE_ACTIVE || n->op != 0) {

@@ -415,10 +415,6 @@ uint32_t place_best(const struct decide *d, node_set nodes, node_set preferred, 
         nodes = member_least_crowded_nodes(vm, nodes);
         *ground = GROUND_GUESTS;
     }
-    if (vm->claims != 0 && !d->by_memory && (nodes & d->to_update) != 0 && (nodes & ~d->to_update) != 0) {
-        *ground = GROUND_UPDATED; /* REQ-F11: there it need not move again */
-        nodes &= ~d->to_update;
-    }
     if (was != 0 &&
         (host_has_ended_it(d->s, vm, was) ||
          (vm->restarts >= CRASHES_THERE &&
@@ -437,6 +433,11 @@ uint32_t place_best(const struct decide *d, node_set nodes, node_set preferred, 
         zone_least_crowded_nodes(d->s, vm, nodes) != nodes) { /* L1: no VM stays down for it */
         nodes = zone_least_crowded_nodes(d->s, vm, nodes);
         *ground = *ground == GROUND_PREFERRED ? *ground : GROUND_ZONE;
+    }
+    /* REQ-F11: there it need not move again. Rules come first, because no VM fails back after an update. */
+    if (vm->claims != 0 && !d->by_memory && (nodes & d->to_update) != 0 && (nodes & ~d->to_update) != 0) {
+        *ground = GROUND_UPDATED;
+        nodes &= ~d->to_update;
     }
     if (was != 0 && (nodes & NODE_BIT(was)) != 0) {
         *ground = *ground == GROUND_PREFERRED ? *ground : GROUND_WAS;

@@ -371,7 +371,10 @@ static uint32_t vm_current_node(const struct state *s, const struct vm *vm)
 {
     uint32_t where = vm_where(s, vm);
 
-    return where != 0 ? where : vm->claims > 0 ? vm->claim[0].node : vm->queued;
+    if (vm->claims == 0) {
+        return vm->queued != 0 ? vm->queued : vm->held_on;
+    }
+    return where != 0 ? where : vm->claim[0].node;
 }
 
 static struct failover_item describe_vm_for_simulation(const struct spare_search *r, struct vm *vm,
@@ -556,12 +559,24 @@ static void search_fini(struct spare_search *r)
     free(r->unit);
 }
 
+/* What a plan has freed is not available to the VMs of a lost node. */
+static void count_held_capacity_as_used(struct usage *u)
+{
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        u->mib[id] += u->held.mib[id];
+        u->cpus[id] += u->held.cpus[id];
+        u->vms[id] += u->held.vms[id];
+    }
+    memset(&u->held, 0, sizeof u->held);
+}
+
 /* Collects the nodes, and all VMs but what->vm. Returns 0 or RC_NO_MEMORY; call search_fini() in both cases.
  */
 static int search_init(struct spare_search *r, const struct state *s, const struct world *w,
                        const struct spare_case *what)
 {
     decide_init(&r->d, s, w, NULL);
+    count_held_capacity_as_used(&r->d.used);
     r->d.by_memory = true;
     r->d.open &= ~what->without;
     r->item = malloc((s->vms + 1) * sizeof *r->item);

@@ -214,7 +214,7 @@ static int unpause_update_for_cancel(struct apply *a, struct op *o)
 static void return_to_service(const struct apply *a, struct node *n)
 {
     if (n->update.held) {
-        resume_node(a, n, false);
+        resume_node(a, n, failback_is_pending(a->s, n));
     }
     n->update.changed = false;
 }
@@ -299,6 +299,7 @@ static int begin_drain(struct apply *a, struct node *n)
 {
     const struct rolling *u = &a->s->rolling;
     bool in_service = n->mode == MODE_ACTIVE || n->until_boot;
+    bool fails_back_later = failback_is_pending(a->s, n);
     struct op *o;
 
     if (n->op != 0 || n->state != NODE_ONLINE || n->sleep.state != SLEEP_AWAKE) {
@@ -312,6 +313,7 @@ static int begin_drain(struct apply *a, struct node *n)
     o->mode = u->drill.on ? MIG_LIVE : MIG_AUTO;
     text_copy(o->blocked, sizeof o->blocked, u->blocked[0] != '\0' ? u->blocked : "wait");
     drain_start(a, n, o, false);
+    n->home_later = fails_back_later;
     n->update.held = n->update.held || in_service; /* resume it later, unless already drained */
     return 0;
 }

@@ -405,7 +405,7 @@ void rolling_decide_next_step(struct decide *d, const struct op *o)
     } else if (u->outcome == STEP_FAILED && row->job != JOB_NONE) {
         step_fail(&t, "step '%s' failed on node '%s': %s", row->word, t.n->name, u->error);
     } else if (o->cancel && !canary_vm_is_on_host(u)) {
-        decide_op_end(d, o, OPS_CANCELLED, "cancelled by the operator");
+        decide_op_failed(d, o, "");
     } else if ((!u->paused || canary_vm_is_on_host(u)) && !step_waits_for_storage(&t)) {
         steps[u->step](&t);
     }

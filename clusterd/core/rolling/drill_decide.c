@@ -11,7 +11,11 @@
 
 static void end_with_failure(const struct step_context *t, const char *why)
 {
-    decide_op_end(t->d, t->o, strcmp(why, CANCELLED) == 0 ? OPS_CANCELLED : OPS_FAILED, why);
+    if (strcmp(why, CANCELLED) == 0) {
+        decide_op_failed(t->d, t->o, why); /* that also names a cluster shutdown as the cause */
+    } else {
+        decide_op_end(t->d, t->o, OPS_FAILED, why);
+    }
 }
 
 /* A failed power-on is not repeated, and a device that never reported OFF cannot power the host on. */

@@ -13,6 +13,7 @@
 #include <sys/param.h>
 
 #include "common/units.h"
+#include "core/load/optimize.h"
 #include "core/shutdown/shutdown.h"
 
 #define CHAIN_MAX 20 /* longest chain of start_after dependencies */
@@ -161,6 +162,12 @@ static bool start_after_applies(const struct state *s, const struct vm *vm)
     return o == NULL || (o->kind == OP_START && o->state == OPS_QUEUED && (o->phase & START_WAITED) == 0);
 }
 
+static bool may_start_soon(const struct decide *d, const struct vm *vm)
+{
+    return vm_unheard(d, vm) == 0 &&
+           (!vm_cannot_start_now(d, vm) || power_find_sleeping_node_for_vm(d, vm) != 0);
+}
+
 const struct vm *order_find_awaited_dependency(const struct state *s, const struct decide *d,
                                                const struct vm *vm)
 {
@@ -171,7 +178,7 @@ const struct vm *order_find_awaited_dependency(const struct state *s, const stru
         const struct vm *first = state_vm(s, name);
 
         if (first != NULL && !vm_is_running_and_ready(s, first) && is_expected_to_run(s, first) &&
-            (d == NULL || (!vm_cannot_start_now(d, first) && vm_unheard(d, first) == 0))) {
+            (d == NULL || may_start_soon(d, first))) {
             return first;
         }
     }
