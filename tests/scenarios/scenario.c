@@ -4,6 +4,7 @@
  * A scenario is a text of one fact a line (see tests/scenarios/README.md); its golden trace stands beside it.
  * After each fact the core decides until it has nothing more to do, as the coordinator would.
  */
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +12,7 @@
 #include "core/defaults.h"
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
+#include "core/rolling/drill.h"
 #include "rig.h"
 #include "rows.h"
 
@@ -314,6 +316,65 @@ static void verb_repeat(struct rig *r, char **w, unsigned n)
     r->repeats = false;
 }
 
+static void __attribute__((format(printf, 2, 3))) play_quietly(struct rig *r, const char *format, ...)
+{
+    char line[160] = "quietly ";
+    va_list ap;
+
+    va_start(ap, format);
+    (void)vsnprintf(line + strlen(line), sizeof line - strlen(line), format, ap);
+    va_end(ap);
+    play_line(r, line);
+}
+
+/* Ends the first job well, and does to the host what that job does. */
+static void play_host_job(struct rig *r)
+{
+    const struct job j = r->s->job[r->s->jobs > 1 && r->s->job[0].kind == JOB_LOCK_HOLD];
+    uint32_t host = r->s->rolling.node;
+
+    if (j.kind == JOB_FENCE_STATUS) {
+        play_quietly(r, "end fence-status %d absent", (r->w.present & NODE_BIT(j.to)) != 0 ? 0 : 2);
+        return;
+    }
+    r->quiet = true;
+    end_job_well(r, &j);
+    if (j.kind == JOB_DRILL_SHUTDOWN || j.kind == JOB_HOST_REBOOT) {
+        play_quietly(r, "say %u node-left", host);
+    }
+    if (j.kind == JOB_DRILL_SHUTDOWN || j.kind == JOB_HOST_REBOOT || j.kind == JOB_DRILL_CRASH) {
+        play_quietly(r, "gone %u", host);
+    }
+    if (j.kind == JOB_POWER_ON || j.kind == JOB_HOST_REBOOT) {
+        play_quietly(r, "up %u", j.kind == JOB_POWER_ON ? j.to : host);
+        play_quietly(r, "inventory %u", j.kind == JOB_POWER_ON ? j.to : host);
+    }
+}
+
+/* advance [STEP]: the update or drill goes well until it reaches that step, or ends; not printed. */
+static void verb_advance(struct rig *r, char **w, unsigned n)
+{
+    const char *step = n > 0 ? w[0] : "";
+
+    r->repeats = true;
+    while (rolling_running_op(r->s) != NULL && strcmp(rolling_table[r->s->rolling.step].word, step) != 0) {
+        const struct vm *canary = drill_canary(r->s);
+
+        if (r->s->jobs > 0) {
+            play_host_job(r);
+        } else if (canary != NULL && (canary->unseen & r->w.present) != 0) {
+            play_quietly(r, "inventory %u same", node_set_first(canary->unseen & r->w.present));
+        } else {
+            play_quietly(r, "deadline update");
+        }
+    }
+    r->repeats = false;
+    if (rolling_running_op(r->s) == NULL) {
+        printf("      the %s has %s%s\n", rolling_noun(r->s),
+               r->s->rolling.error[0] != '\0' ? "failed: " : "succeeded", r->s->rolling.error);
+    }
+}
+
 static void verb_hold(struct rig *r, char **w, unsigned n)
 {
     (void)w, (void)n;
@@ -383,6 +444,7 @@ static const struct verb {
     {"night", 0, verb_night, false},
     {"day", 0, verb_day, false},
     {"repeat", 2, verb_repeat, false},
+    {"advance", 0, verb_advance, false},
     {"load", 1, play_load, false},
     {"advice", 0, play_advice, false},
     {"where", 1, play_where, false},

@@ -493,6 +493,8 @@
 {"op-begin live-migrate: failback to the VM's original node", false},
 {"op-begin live-migrate: the node is being drained, and the VM is moved by live migration*", false},
 {"op-begin quick-migrate: failback to the VM's original node", false},
+{"op-begin *-migrate: cannot fail back to node _: *|op-end operation: cannot fail back to node _: *", true},
+{"deadline: reboot timer expired *|node-drain rejected: a * is running, and needs all nodes", true},
 {"op-begin quick-migrate: the node is being drained, and the VM is moved by quick migration*", false},
 {"op-begin rejected: VM _ is busy or no longer exists", true},
 {"op-begin rejected: the desired state of VM _ is no longer _", true},

@@ -88,7 +88,7 @@ static void plan_saves_on_volume(struct state *s, const struct volume *v, bool i
             struct vm *vm = s->vm[i];
             bool wanted = is_first_plan ? s->shutdown.save || vm->suspended : vm->shutdown.saves;
 
-            if (!wanted || (int)vm->set.priority != priority || vm_home_volume(s, vm) != v) {
+            if (!wanted || (int)order_applied_priority(s, vm) != priority || vm_home_volume(s, vm) != v) {
                 continue;
             }
             vm->shutdown.saves = can_be_saved(s, vm) && vm->memory_mib << 20 <= bytes && save_ms(s, vm) <= ms;
