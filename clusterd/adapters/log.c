@@ -151,7 +151,7 @@ void log_close(void)
     if (dump) {
         (void)slow_call_wait(dump, LOG_CLOSE_MS);
     }
-    g_clear_pointer(&dump, slow_call_free);
+    slow_call_free(g_steal_pointer(&dump));
     log_writer_free(g_steal_pointer(&writer), LOG_CLOSE_MS);
 }
 
@@ -206,7 +206,7 @@ void log_dump(const char *path)
     int error = 0;
 
     if (!dump || slow_call_wait(dump, 0)) {
-        g_clear_pointer(&dump, slow_call_free);
+        slow_call_free(g_steal_pointer(&dump));
         error = start_dump(path);
     }
     copy = dump ? slow_call_wait(dump, LOG_DUMP_MS) : NULL;

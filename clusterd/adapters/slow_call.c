@@ -22,7 +22,9 @@ static void clear_call(gpointer ctx)
 
 void slow_call_free(struct slow_call *c)
 {
-    g_atomic_rc_box_release_full(c, clear_call);
+    if (c != NULL) {
+        g_atomic_rc_box_release_full(c, clear_call);
+    }
 }
 
 static gpointer run_call(gpointer ctx)

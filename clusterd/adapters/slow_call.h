@@ -10,7 +10,7 @@ struct slow_call;
 struct slow_call *slow_call_start(void (*run)(void *data), const void *data, size_t size);
 /* Returns the data as `run` has left them (borrowed), or NULL if it has not returned after wait_ms. */
 const void *slow_call_wait(struct slow_call *c, unsigned wait_ms);
-/* Does not wait: an unfinished call continues. */
+/* Does not wait: an unfinished call continues. NULL is legal. */
 void slow_call_free(struct slow_call *c);
 
 #endif

@@ -231,7 +231,7 @@ static bool write_list(struct members *m)
     }
     is_outdated = !is_still_wanted(m, u);
     is_written = u->err.rc == 0 && !is_outdated;
-    g_clear_pointer(&m->write, slow_call_free);
+    slow_call_free(g_steal_pointer(&m->write));
     if (is_outdated) {
         start_write(m);
     }
@@ -350,7 +350,7 @@ void members_free(struct members *m)
 {
     if (m != NULL) {
         unschedule(m);
-        g_clear_pointer(&m->write, slow_call_free);
+        slow_call_free(g_steal_pointer(&m->write));
         program_free(m->tool);
         quorum_device_free(m->device);
     }

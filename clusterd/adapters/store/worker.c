@@ -256,7 +256,9 @@ static void clear_write(struct disk_job *job)
 {
     struct write_job *write = (struct write_job *)job;
 
-    g_clear_pointer(&write->entries, g_array_unref);
+    if (write->entries != NULL) {
+        g_array_unref(write->entries);
+    }
     g_bytes_unref(write->blob);
 }
 
