@@ -568,6 +568,7 @@ static int prepare_incoming_vm(struct action *a)
     char state[FIRMWARE_PATH_SIZE];
     int rc = vm_definition(&vm.domain, &a->error);
 
+    rc = rc == RC_OK ? vm_check_host_stays_up(&a->error) : rc;
     rc = rc == RC_OK ? arrivals_check_vm_volumes_verified(vm.domain.xml, &a->error) : rc; /* D9 */
     if (rc == RC_OK && firmware_undo_external_tpm(&vm.domain)) {
         (void)snprintf(vm.name, sizeof vm.name, "%s", vm.domain.name);

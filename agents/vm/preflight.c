@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/program.h"
 #include "common/err.h"
 #include "common/image_list.h"
 #include "domain/domain.h"
@@ -378,9 +379,24 @@ static int check_needs(void)
     return rc == RC_OK ? still_so(&p) : ocf_fail_err(OCF_ERR_GENERIC, &e);
 }
 
+/* drain-on-shutdown creates the file. systemd has the last word, because the file survives a soft reboot. */
+int vm_check_host_stays_up(struct err *e)
+{
+    static const char *const is_up[] = {"sh", "-c", "[ \"$(systemctl is-system-running)\" != stopping ]",
+                                        NULL};
+
+    if (access("/run/clusterd/host-stopping", F_OK) != 0 || program_run_with_timeout(is_up, 5, e) == RC_OK) {
+        return RC_OK;
+    }
+    return err_set(e, RC_REFUSED, "this host is shutting down");
+}
+
 static int check_before_launch(char ejected[MISSING_MEDIA_SIZE])
 {
-    int rc = storage_probe_vm_files();
+    struct err e = ERR_INIT;
+    int rc = vm_check_host_stays_up(&e) == RC_OK
+                 ? storage_probe_vm_files()
+                 : ocf_fail(OCF_ERR_GENERIC, "cannot start VM '%s': %s", vm.name, e.msg);
 
     if (rc != OCF_SUCCESS) {
         return rc;

@@ -106,6 +106,8 @@ bool vm_adopt(virDomainPtr dom);
  */
 int vm_check_needs(void);
 int vm_check_moves(const struct domain *live);
+/* Fails with RC_REFUSED while this host is shutting down, because the VM would lose its power. */
+int vm_check_host_stays_up(struct err *e);
 
 /* ---- lock_disks.c ---- */
 

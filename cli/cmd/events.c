@@ -82,6 +82,7 @@ static struct json_object *collect(struct cli *c, struct json_object *args, bool
 
 static int print_events(struct cli *c, struct json_object *list, int64_t *after)
 {
+    client_rest(c);
     if (c->xml) {
         AUTO_JSON struct json_object *document = json_object_new_object();
 

@@ -273,9 +273,9 @@ static int print_changes(struct cli *c)
         rc = client_call(c, "status news", args, &news, &err);
         ms = (monotonic_ms() - before) * CHANGES_SHARE;
         ms = ms < CHANGES_MS ? CHANGES_MS : ms > CHANGES_MS_MAX ? CHANGES_MS_MAX : ms;
+        client_rest(c);
         good = rc == 0 ? take_news(&ch, news) : take_error(&ch, &err);
         json_object_put(news);
-        client_rest(c);
     }
     forget(&ch);
     return rc == RC_DENIED ? rc : good ? 0 : RC_IO;

@@ -1,5 +1,6 @@
 /* output.c - prints errors, confirmation prompts and documents as text, JSON or XML. */
 #include "output/output.h"
+#include "common/call.h"
 #include "worker.h"
 
 #include <stdarg.h>
@@ -9,6 +10,12 @@
 #include <unistd.h>
 
 static struct json_object *notices; /* of cli_warn(), until a document is printed */
+
+/* Output blocks for as long as nobody reads it, and clusterd accepts only a limited number of clients. */
+static void release_daemon(const struct cli *c)
+{
+    call_disconnect(c->client);
+}
 
 struct json_object *output_error(const struct err *err, const char *msg)
 {
@@ -44,6 +51,7 @@ static int report_error(struct cli *c, const struct err *err, const char *msg)
         (void)output_document(c, document, NULL);
         return err->rc;
     }
+    release_daemon(c);
     (void)fflush(stdout);
     (void)fprintf(stderr, "clusterctl: %s\n", out_clean(msg));
     if (err->hint[0] != '\0') {
@@ -242,6 +250,7 @@ int cli_confirm(struct cli *c, const char *fmt, ...)
     } else if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
         rc = fail_confirmation_without_terminal(c, &err, msg, question);
     } else {
+        release_daemon(c);
         (void)fprintf(stderr, "%s Continue? [y/N] ", out_clean(question));
         if (fgets(answer, sizeof answer, stdin) == NULL || (answer[0] != 'y' && answer[0] != 'Y')) {
             rc = cli_refuse(c, RC_REFUSED, NULL, "not confirmed; nothing was changed");
@@ -256,6 +265,9 @@ bool output_document(const struct cli *c, struct json_object *document, const ch
 {
     AUTO_JSON struct json_object *pending = c->collected == NULL ? STEAL(notices) : NULL;
 
+    if (c->collected == NULL) {
+        release_daemon(c); /* also for the caller's text output */
+    }
     if (c->collected != NULL) {
         append_json(c->collected, json_object_get(document));
     } else if (c->json) {

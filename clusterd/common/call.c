@@ -10,6 +10,7 @@
 #include <qb/qbipcc.h>
 
 #include "common/buf.h"
+#include "common/clock.h"
 #include "common/ipc.h"
 #include "common/rc.h"
 
@@ -23,6 +24,7 @@ struct client {
     qb_ipcc_connection_t *connection; /* NULL: not connected */
     char *piece;                      /* IPC_PIECE_MAX bytes */
     struct buf answer;
+    int64_t asked_ms; /* when the last request was sent */
 };
 
 static int report_unreachable(struct err *err, int error)
@@ -139,6 +141,9 @@ static int ensure_client_is_connected(struct client **client, struct err *err)
         (void)err_set(err, RC_NO_MEMORY, "out of memory");
         return RC_NO_MEMORY;
     }
+    if (monotonic_ms() - (*client)->asked_ms > IPC_REUSE_MS) {
+        call_disconnect(*client);
+    }
     return (*client)->connection != NULL ? 0 : client_connect(*client, err);
 }
 
@@ -190,6 +195,7 @@ static int send_request_text(struct client *client, const char *text, size_t len
                        IPC_MESSAGE_MAX);
     }
     buf_reset(&client->answer);
+    client->asked_ms = monotonic_ms();
     n = qb_ipcc_sendv(client->connection, iov, 2);
     return n < 0 ? report_request_not_sent(client, n, err) : 0;
 }

@@ -1,6 +1,7 @@
 #include "service/ipc.h"
 
 #include "adapters/log.h"
+#include "common/clock.h"
 #include "common/ipc.h"
 #include "common/rc.h"
 
@@ -32,6 +33,8 @@ struct client {
     guint retry;
     unsigned retries;
     guint drop; /* ID of the GLib idle callback that will disconnect the client, or 0 */
+    bool evicted;
+    int64_t active_ms; /* when it last connected, sent a request, or accepted a part of a response */
 };
 
 #define STRANGER ((uid_t)-1) /* any user who is not admitted */
@@ -44,9 +47,63 @@ struct ipc {
     int ready;           /* the descriptor that libqb is dispatching */
     GHashTable *owners;  /* descriptor of a user other than root -> that user's ID, or STRANGER */
     GHashTable *pending; /* request -> struct client */
+    GHashTable *clients; /* the set of all struct client */
     unsigned root_clients;
     uint64_t requests;
 };
+
+/* ---- disconnecting ---- */
+
+static gboolean disconnect_client_from_idle_callback(gpointer data)
+{
+    struct client *cl = data;
+
+    cl->drop = 0;
+    if (cl->evicted) {
+        log_info("disconnected an idle client of user ID %u to make room for a new one",
+                 (unsigned)cl->peer.uid);
+    }
+    qb_ipcs_disconnect(cl->c);
+    return G_SOURCE_REMOVE;
+}
+
+/* Disconnects from an idle callback, because libqb still uses the connection after the request handler
+ * returns. */
+static void schedule_disconnect(struct client *cl)
+{
+    if (!cl->drop) {
+        cl->drop = g_idle_add_full(G_PRIORITY_DEFAULT, disconnect_client_from_idle_callback, cl, NULL);
+    }
+}
+
+/* Evicts the idle clients of one user, or with STRANGER those of all users but root. The refused client
+ * retries, and then finds room. */
+static void evict_idle_clients(const struct ipc *ipc, uid_t user)
+{
+    GHashTableIter i;
+    gpointer key;
+
+    g_hash_table_iter_init(&i, ipc->clients);
+    while (g_hash_table_iter_next(&i, &key, NULL)) {
+        struct client *cl = key;
+        bool competes = user == STRANGER ? cl->peer.uid != 0 : cl->peer.uid == user;
+
+        if (competes && !cl->drop && cl->flight == 0 && monotonic_ms() - cl->active_ms >= IPC_IDLE_MS) {
+            cl->evicted = true;
+            schedule_disconnect(cl);
+        }
+    }
+}
+
+/* A client only looks idle if the daemon itself was too busy to serve it. */
+static void record_activity(struct client *cl)
+{
+    cl->active_ms = monotonic_ms();
+    if (cl->evicted) {
+        g_clear_handle_id(&cl->drop, g_source_remove);
+        cl->evicted = false;
+    }
+}
 
 /* ---- running libqb on the GLib loop; its callbacks get no context, so only one server can exist ---- */
 
@@ -122,6 +179,9 @@ static bool reserve_socket(int fd)
         admitted += GPOINTER_TO_UINT(other) != STRANGER;
     }
     if (own >= IPC_USER_MAX || (owner != STRANGER && admitted >= IPC_ADMITTED_MAX)) {
+        if (owner != STRANGER) {
+            evict_idle_clients(the_ipc, own >= IPC_USER_MAX ? owner : STRANGER);
+        }
         return false;
     }
     (void)g_hash_table_insert(the_ipc->owners, GINT_TO_POINTER(fd), GUINT_TO_POINTER(owner));
@@ -212,8 +272,12 @@ static int32_t on_connection_accept(qb_ipcs_connection_t *c, uid_t uid, gid_t gi
 
     (void)c, (void)gid;
     uid = get_peer_credentials(the_ipc->ready).uid; /* as for requests; libqb passes the real user ID */
+    if (uid == 0 && the_ipc->root_clients >= IPC_ROOT_MAX) {
+        evict_idle_clients(the_ipc, 0);
+        return -EAGAIN;
+    }
     if (uid == 0) {
-        return the_ipc->root_clients < IPC_ROOT_MAX ? 0 : -EAGAIN;
+        return 0;
     }
     rc = admit_peer(the_ipc->ready);
     if (rc == -EACCES) {
@@ -235,6 +299,8 @@ static void on_connection_created(qb_ipcs_connection_t *c)
         cl->ipc->root_clients++;
     }
     g_queue_init(&cl->out);
+    record_activity(cl);
+    (void)g_hash_table_add(cl->ipc->clients, cl);
     qb_ipcs_context_set(c, cl);
 }
 
@@ -257,6 +323,7 @@ static int32_t on_connection_closed(qb_ipcs_connection_t *c)
             (void)g_source_remove(cl->drop);
         }
         g_queue_clear_full(&cl->out, (GDestroyNotify)g_bytes_unref);
+        (void)g_hash_table_remove(cl->ipc->clients, cl);
         cl->ipc->root_clients -= cl->peer.uid == 0;
         g_free(cl->peer.group);
         g_free(cl);
@@ -268,24 +335,6 @@ static int32_t on_connection_closed(qb_ipcs_connection_t *c)
 static void on_connection_destroyed(qb_ipcs_connection_t *c)
 {
     (void)c;
-}
-
-static gboolean disconnect_client_from_idle_callback(gpointer data)
-{
-    struct client *cl = data;
-
-    cl->drop = 0;
-    qb_ipcs_disconnect(cl->c);
-    return G_SOURCE_REMOVE;
-}
-
-/* Disconnects from an idle callback, because libqb still uses the connection after the request handler
- * returns. */
-static void schedule_disconnect(struct client *cl)
-{
-    if (!cl->drop) {
-        cl->drop = g_idle_add_full(G_PRIORITY_DEFAULT, disconnect_client_from_idle_callback, cl, NULL);
-    }
 }
 
 /* ---- responses ---- */
@@ -320,6 +369,7 @@ static bool flush_responses(struct client *cl)
         }
         g_bytes_unref(g_queue_pop_head(&cl->out));
         cl->retries = 0;
+        record_activity(cl);
     }
     if (n == -EAGAIN && ++cl->retries <= IPC_RETRIES_MAX) {
         return true;
@@ -392,9 +442,10 @@ static int32_t on_client_request(qb_ipcs_connection_t *c, void *data, size_t siz
     struct ipc *ipc = the_ipc;
     uint64_t id, *request;
 
-    if (!cl || cl->drop) {
+    if (!cl || (cl->drop && !cl->evicted)) {
         return 0;
     }
+    record_activity(cl);
     if (size < sizeof *head || head->id != IPC_REQUEST_ID || head->size < (int32_t)sizeof *head ||
         (size_t)head->size > size || cl->flight >= (cl->peer.uid == 0 ? IPC_PENDING_MAX : 1)) {
         log_info("disconnected a client that sent an invalid request or too many requests at a time");
@@ -429,6 +480,7 @@ struct ipc *ipc_new(const struct ipc_config *c, struct err *err)
     ipc->c = *c;
     ipc->polls = g_hash_table_new(g_direct_hash, g_direct_equal);
     ipc->owners = g_hash_table_new(g_direct_hash, g_direct_equal);
+    ipc->clients = g_hash_table_new(g_direct_hash, g_direct_equal);
     ipc->pending = g_hash_table_new_full(g_int64_hash, g_int64_equal, g_free, NULL);
     the_ipc = ipc;
     ipc->service = qb_ipcs_create(c->name, 0, QB_IPC_SOCKET, &handlers);
@@ -458,6 +510,7 @@ void ipc_free(struct ipc *ipc)
         qb_ipcs_destroy(ipc->service);
     }
     g_hash_table_destroy(ipc->pending);
+    g_hash_table_destroy(ipc->clients);
     g_hash_table_destroy(ipc->owners);
     g_hash_table_destroy(ipc->polls);
     the_ipc = NULL;

@@ -5,6 +5,9 @@
  * Root may connect, and the users that `admit` accepts. Everything is bounded: clients, requests in flight
  * and answers that a client does not fetch (then it is dropped). Answers may come later; a client that went
  * away meanwhile is nobody's concern.
+ *
+ * Root has connections of its own. When the connections run out, idle clients and those that do not fetch
+ * their answer are evicted. A client that waits for the daemon never is.
  */
 #ifndef CLUSTERD_SERVICE_IPC_H
 #define CLUSTERD_SERVICE_IPC_H

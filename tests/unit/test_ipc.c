@@ -425,6 +425,70 @@ static int times_out_while_connecting(void)
     return poll(&peer, 1, 0) == 1 ? 0 : 3;
 }
 
+/* Retries as clusterctl does. */
+static bool is_soon(const char *who)
+{
+    for (int ms = 0; ms < 3 * IPC_IDLE_MS; ms += 100) {
+        if (is(who)) {
+            return true;
+        }
+        (void)usleep(100000);
+    }
+    return false;
+}
+
+static bool is_connected(qb_ipcc_connection_t *c)
+{
+    size_t n;
+
+    return ask(c, "who", 3, &n) != NULL;
+}
+
+/* Takes all of this user's connections. The first waits for the daemon, and the others send `request`, or
+ * nothing if it is NULL. */
+static int stuck_clients_make_room(const char *who, const char *request)
+{
+    qb_ipcc_connection_t *waiting = connect_here(), *stuck = NULL, *next;
+
+    if (waiting == NULL || send_request(waiting, "never", 5) < 0) {
+        return 1;
+    }
+    while ((next = connect_here()) != NULL) {
+        stuck = next;
+        if (request != NULL && send_request(stuck, request, strlen(request)) < 0) {
+            return 2;
+        }
+    }
+    if (stuck == NULL || !is_soon(who)) {
+        return 3;
+    }
+    (void)qb_ipcc_recv(waiting, answer_buf, sizeof answer_buf, 100);
+    return qb_ipcc_is_connected(waiting) ? 0 : 4;
+}
+
+static int idle_roots(void)
+{
+    return stuck_clients_make_room("root", NULL);
+}
+
+static int roots_that_fetch_nothing(void)
+{
+    return stuck_clients_make_room("root", "long 3000000");
+}
+
+static int idle_users(void)
+{
+    return become(61000, LOOKERS) ? stuck_clients_make_room("looks", NULL) : 9;
+}
+
+static int idles_while_there_is_room(void)
+{
+    qb_ipcc_connection_t *c = connect_here();
+
+    (void)usleep((IPC_IDLE_MS + 200) * 1000);
+    return c != NULL && is("root") && is_connected(c) ? 0 : 1;
+}
+
 /* ---- here: the server's loop while the client runs ---- */
 
 static pid_t begin(int (*client)(void))
@@ -548,6 +612,15 @@ static void users_lock_out_neither_each_other_nor_root(void **state)
     finish(begin(crowds_leave_room));
 }
 
+static void stuck_clients_are_evicted_only_to_make_room(void **state)
+{
+    (void)state;
+    finish(begin(idle_roots));
+    finish(begin(roots_that_fetch_nothing));
+    finish(begin(idle_users));
+    finish(begin(idles_while_there_is_room));
+}
+
 static void many_at_once(void **state)
 {
     pid_t pid[20];
@@ -578,6 +651,7 @@ int main(void)
         T(the_login_user_is_known),
         T(bounds_hold),
         T(users_lock_out_neither_each_other_nor_root),
+        T(stuck_clients_are_evicted_only_to_make_room),
         T(many_at_once),
         T(a_timed_out_connection_is_closed),
     };
