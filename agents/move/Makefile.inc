@@ -20,6 +20,7 @@ agents_VirtualMachine_SOURCES += \
 	agents/move/delete.c \
 	agents/move/lanes.c agents/move/lanes.h \
 	agents/move/last_cycle.c agents/move/last_cycle.h \
+	clusterd/common/packet_path.c clusterd/common/packet_path.h \
 	agents/move/live_switch.c agents/move/live_switch.h \
 	agents/move/media.c agents/move/media.h \
 	agents/move/migrate.c \

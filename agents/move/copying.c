@@ -1,5 +1,6 @@
 #include "move/copying.h"
 
+#include <glib.h>
 #include <libvirt/virterror.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -335,6 +336,31 @@ static bool switch_to_newly_assigned_network(struct copying *c)
     return c->steer.changes_network;
 }
 
+static bool switch_to_next_network(struct copying *c, const char *symptom)
+{
+    char fault[LANE_FAULT_SIZE];
+
+    if (!lanes_have_untried_network(&c->lanes)) {
+        return false;
+    }
+    return lanes_switch_to_next_network(&c->lanes,
+                                        lanes_find_fault(&c->lanes, fault) != LANE_WORKS ? fault : symptom);
+}
+
+void copying_describe_network_faults(const struct copying *c, char *out, size_t size)
+{
+    char fault[LANE_FAULT_SIZE];
+
+    out[0] = '\0';
+    if (lanes_find_fault(&c->lanes, fault) != LANE_WORKS) {
+        lanes_describe_current_network(&c->lanes, fault, out, size);
+    }
+    if (out[0] != '\0' && c->lanes.passed[0] != '\0') {
+        (void)g_strlcat(out, "; ", size);
+        (void)g_strlcat(out, c->lanes.passed, size);
+    }
+}
+
 /* Prepares another attempt, if there should be one, and then returns true. It runs without post-copy, with
  * another transfer method, or on another network. A failed attempt is retried only if it has not switched
  * to post-copy, and the VM is running here and absent on the target (C5). */
@@ -369,7 +395,7 @@ static bool prepare_retry_if_possible(struct copying *c, enum job_end attempt_re
     if (!stalled && fall_back_to_next_method(c)) {
         return true;
     }
-    return lanes_switch_to_next_network(&c->lanes, stalled ? "stopped transferring data" : c->why);
+    return switch_to_next_network(c, stalled ? "stopped transferring data" : c->why);
 }
 
 /* Resumes a post-copy migration after a network failure (C5). Each failed attempt moves on to the next
@@ -425,11 +451,14 @@ enum job_end copying_migrate_with_retries(struct copying *c, virDomainPtr dom, c
     pace_await_last(beside);
     choose_memory_copy_method(c, dom);
     lanes_parse_network_list(&c->lanes, c->data_uri[0] == '\0' ? ocf_get("migration_networks") : "");
+    lanes_set_route_address(&c->lanes, c->data_uri[0] != '\0' && !uses_tunnel(c) ? c->data_uri : c->route.uri,
+                            ocf_get("node_addresses"));
     adapt_to_tunnel(c);
     lanes_put_reachable_networks_first(&c->lanes);
     do {
         watch.stalled_ms = lanes_have_untried_network(&c->lanes) ? stalled_ms : 0;
         init_convergence_control(c, beside, deadline_ms);
+        c->steer.stalled_ms = watch.stalled_ms == 0 ? stalled_ms : 0;
         end = job_run_watched(beside, call_libvirt_migrate, c, &watch, remaining_bytes);
         if (!method_compresses_all_pages(c->method) && c->steer.pace.meter.link_peak_rate != 0) {
             c->link_rate = c->steer.pace.meter.link_peak_rate;

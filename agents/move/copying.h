@@ -51,6 +51,10 @@ int copying_prepare(struct copying *c, virDomainPtr dom, struct err *e);
  * attempt ended. *remaining_bytes gets the bytes that were still to be copied, or -1 if unknown. */
 enum job_end copying_migrate_with_retries(struct copying *c, virDomainPtr dom, const char *target_node,
                                           long deadline_ms, long long *remaining_bytes);
+/* After a failed migration, tests its network. Lists the faults of all networks that were tried, or writes
+ * "".
+ */
+void copying_describe_network_faults(const struct copying *c, char *out, size_t size);
 /* After the VM has arrived, waits until it runs on the target, unless `migrate_paused` is set. */
 int copying_await_resume(struct err *e);
 /* Stops both copies of the VM after a failed post-copy migration (C5). */

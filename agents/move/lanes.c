@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <glib.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +11,9 @@
 #include <unistd.h>
 
 #include "base/ocf.h"
+#include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/packet_path.h"
 
 #define ANSWER_MS 2000
 /* libvirt's TLS port, to probe a network; a refused connection counts as reachable. */
@@ -45,6 +48,18 @@ void lanes_parse_network_list(struct lanes *l, const char *text)
     }
     l->lane[l->n++] = (struct lane){.mib = (unsigned long)ocf_int("migrate_bandwidth")};
     memcpy(l->assigned, l->lane[0].name, sizeof l->assigned);
+}
+
+void lanes_set_route_address(struct lanes *l, const char *uri, const char *node_addresses)
+{
+    g_autofree char *host = NULL, *first = g_strndup(node_addresses, strcspn(node_addresses, ","));
+    const char *address;
+
+    (void)g_uri_split(uri, G_URI_FLAGS_NONE, NULL, NULL, &host, NULL, NULL, NULL, NULL, NULL);
+    address = host != NULL && g_hostname_is_ip_address(host) ? host : first;
+    if (g_hostname_is_ip_address(address)) {
+        (void)g_strlcpy(l->lane[l->n - 1].address, address, sizeof l->lane->address);
+    }
 }
 
 /* ---- probing the networks ---- */
@@ -100,13 +115,55 @@ static void await_network_probes(const struct lanes *l, struct pollfd *probe_soc
     }
 }
 
+static bool lane_is_reachable(const struct lane *lane)
+{
+    AUTO_CLOSE int fd = start_network_probe(lane);
+    struct pollfd p = {.fd = fd, .events = POLLOUT};
+
+    return fd >= 0 && poll(&p, 1, ANSWER_MS) == 1 && probe_socket_has_answered(fd);
+}
+
+enum lane_fault lanes_find_fault(const struct lanes *l, char out[LANE_FAULT_SIZE])
+{
+    const struct lane *lane = lanes_current_network(l);
+    struct packet_path path = packet_path_probe(lane->address);
+    char loss[80];
+
+    if (path.verdict == PACKETS_LARGE_LOST) {
+        packet_path_describe_loss(&path, loss, sizeof loss);
+        (void)snprintf(out, LANE_FAULT_SIZE, "%s (check the MTU of the switch ports)", loss);
+        return LANE_DROPS_LARGE_PACKETS;
+    }
+    if (lane->address[0] == '\0' || path.largest != 0 || lane_is_reachable(lane)) {
+        return LANE_WORKS;
+    }
+    (void)snprintf(out, LANE_FAULT_SIZE, "gets no reply from %s", lane->address);
+    return LANE_UNREACHABLE;
+}
+
+static void describe_network(const struct lane *lane, const char *why, char *out, size_t size)
+{
+    if (lane->name[0] != '\0') {
+        (void)g_snprintf(out, size, "network '%s' %s", lane->name, why);
+    } else {
+        (void)g_snprintf(out, size, "the corosync network %s", why);
+    }
+}
+
+void lanes_describe_current_network(const struct lanes *l, const char *why, char *out, size_t size)
+{
+    describe_network(lanes_current_network(l), why, out, size);
+}
+
 static void record_skipped_network(struct lanes *l, const struct lane *lane, const char *why)
 {
-    size_t len = strlen(l->passed);
+    size_t len;
 
-    (void)snprintf(l->passed + len, sizeof l->passed - len, "%s%s%s%s%s", len > 0 ? "; " : "",
-                   lane->name[0] != '\0' ? "network '" : "the corosync network", lane->name,
-                   lane->name[0] != '\0' ? "' " : " ", why);
+    if (l->passed[0] != '\0') {
+        (void)g_strlcat(l->passed, "; ", sizeof l->passed);
+    }
+    len = strlen(l->passed);
+    describe_network(lane, why, l->passed + len, sizeof l->passed - len);
 }
 
 void lanes_put_reachable_networks_first(struct lanes *l)
@@ -204,6 +261,7 @@ void lanes_replace_network_list(struct lanes *l, const struct lanes *new_list)
 
     record_skipped_network(l, lanes_current_network(l), "was replaced during the migration");
     memcpy(next.passed, l->passed, sizeof next.passed);
+    memcpy(next.lane[next.n - 1].address, l->lane[l->n - 1].address, sizeof next.lane->address);
     next.changes = l->changes + 1;
     *l = next;
     lanes_put_reachable_networks_first(l);

@@ -12,7 +12,7 @@
 struct lane {
     /* The network's name, or "" for the route that is used to reach libvirt. */
     char name[64];
-    char address[46];  /* the other node's address on this network */
+    char address[46];  /* the other node's address on this network; for that route, it may be "" */
     unsigned long mib; /* bandwidth limit in MiB/s; 0: unlimited */
 };
 
@@ -42,6 +42,17 @@ int lanes_add_tls_destination(const struct lanes *l, const struct route *route, 
 bool lanes_have_untried_network(const struct lanes *l); /* true if untried networks remain */
 /* Records why the current network failed, and advances to the next one. Returns false if none is left. */
 bool lanes_switch_to_next_network(struct lanes *l, const char *why);
+/* Sets the address of the last entry to the host in `uri`. For a host name, takes the first of the node's
+ * comma-separated corosync addresses instead. */
+void lanes_set_route_address(struct lanes *l, const char *uri, const char *node_addresses);
+
+enum lane_fault { LANE_WORKS, LANE_UNREACHABLE, LANE_DROPS_LARGE_PACKETS };
+#define LANE_FAULT_SIZE 160
+/* Tests the current network, for up to 3 s. Describes a fault in `out`, as in "drops packets of 9000 bytes…".
+ * Migrations can work despite LANE_DROPS_LARGE_PACKETS, so use it only to explain one that does not. */
+enum lane_fault lanes_find_fault(const struct lanes *l, char out[LANE_FAULT_SIZE]);
+/* Writes "network 'NAME' WHY" about the current network. */
+void lanes_describe_current_network(const struct lanes *l, const char *why, char *out, size_t size);
 /* Leaves only the route that is used to reach libvirt, and records why. */
 void lanes_skip_migration_networks(struct lanes *l, const char *why);
 /* Replaces the networks with a new list from clusterd. */

@@ -100,10 +100,16 @@ static int fail(enum job_end end, enum virt_state here, const char *source, cons
                 long long remaining)
 {
     enum virt_state there;
-    char what[600];
+    char what[600], faults[200] = "";
     int pid;
 
-    if (end == JOB_TIMED_OUT && m.c.steer.why[0] != '\0') {
+    if (here == VIRT_RUNNING && end != JOB_CANCELLED && m.c.steer.why[0] == '\0') {
+        copying_describe_network_faults(&m.c, faults, sizeof faults);
+    }
+    if (faults[0] != '\0') {
+        (void)snprintf(what, sizeof what, "failed (%.80s): %s", end == JOB_TIMED_OUT ? "timed out" : m.c.why,
+                       faults);
+    } else if (end == JOB_TIMED_OUT && m.c.steer.why[0] != '\0') {
         (void)snprintf(what, sizeof what, "was aborted: %s", m.c.steer.why);
     } else if (end == JOB_TIMED_OUT) { /* it has only been too slow */
         (void)snprintf(what, sizeof what, "timed out after %s (memory left to copy: %s)",
@@ -125,7 +131,8 @@ static int fail(enum job_end end, enum virt_state here, const char *source, cons
         pace_say_tried(&m.c.steer.pace, m.c.link_rate, method_compresses_all_pages(m.c.method));
     }
     if (here == VIRT_RUNNING) {
-        bool busy = end == JOB_TIMED_OUT && m.c.steer.pace.pass > 0;
+        bool busy =
+            end == JOB_TIMED_OUT && m.c.steer.pace.pass > 0 && !m.c.steer.network_failed && faults[0] == '\0';
 
         ocf_say("stayed: yes");
         if (busy && ocf_int("heartbeat_ms") != 0) {

@@ -1,12 +1,14 @@
 #include "move/route.h"
 
 #include <arpa/inet.h>
+#include <glib.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "common/clock.h"
+#include "common/packet_path.h"
 #include "common/rc.h"
 #include "pki/pki.h"
 #include "base/ocf.h"
@@ -97,6 +99,26 @@ static unsigned list_allowed_routes(enum channel channel, const char *addresses,
     return n;
 }
 
+/* Returns true and sets err if a path drops large packets, such as those with a TLS certificate. */
+static bool report_lost_large_packets(const char *addresses, struct err *err)
+{
+    g_auto(GStrv) list = g_strsplit(addresses, ",", ROUTES_MAX);
+    char loss[80];
+
+    for (char **address = list; *address != NULL; address++) {
+        struct packet_path path = packet_path_probe(*address);
+
+        if (path.verdict == PACKETS_LARGE_LOST) {
+            packet_path_describe_loss(&path, loss, sizeof loss);
+            (void)err_set(err, RC_UNREACHABLE, "cannot reach libvirt at %s, probably because the path %s",
+                          *address, loss);
+            err_hint(err, PACKET_LOSS_HINT);
+            return true;
+        }
+    }
+    return false;
+}
+
 int route_find_reachable(enum channel channel, const char *addresses, const char *fallback_uri,
                          long timeout_ms, struct route *route, enum virt_state *vm_state_there,
                          struct err *err)
@@ -105,6 +127,7 @@ int route_find_reachable(enum channel channel, const char *addresses, const char
     unsigned n = list_allowed_routes(channel, addresses, fallback_uri, routes, err);
     long until = monotonic_ms() + timeout_ms;
     char why[sizeof err->msg] = "";
+    bool was_silent = false;
     size_t len = 0;
 
     if (n == 0) {
@@ -112,16 +135,21 @@ int route_find_reachable(enum channel channel, const char *addresses, const char
     }
     for (unsigned i = 0; i < n; i++) {
         long share = (until - monotonic_ms()) / (long)(n - i);
+        long began = monotonic_ms(), limit = MIN(share, ROUTE_MS);
         struct err e = ERR_INIT;
 
         *route = routes[i];
-        if (vm_ask(route->uri, share < ROUTE_MS ? share : ROUTE_MS, vm_state_there, &e) == RC_OK) {
+        if (vm_ask(route->uri, limit, vm_state_there, &e) == RC_OK) {
             channel_apply_to_route(channel, route);
             return RC_OK;
         }
+        was_silent = was_silent || monotonic_ms() - began > limit / 2;
         len += (size_t)snprintf(why + len, sizeof why - len, "%s'%s' (%s)", i > 0 ? " or at " : "",
                                 route->uri, extract_cause(e.msg));
         len = len < sizeof why ? len : sizeof why - 1;
+    }
+    if (was_silent && report_lost_large_packets(addresses, err)) {
+        return RC_UNREACHABLE;
     }
     if (channel == CHANNEL_TLS) {
         (void)err_set(err, RC_UNREACHABLE, "cannot reach libvirt (migration_transport=tls) at %.440s", why);

@@ -369,6 +369,27 @@ static bool judge_first_pass(struct steer *s, const struct pace *p)
     return apply_convergence_steps_for_pass(s, meter_data_left(&p->meter, memory_data_of_vm(vm.uuid)));
 }
 
+/* On a network that drops large packets, libvirt's small keepalive messages still arrive. The migration would
+ * then wait until its timeout. */
+static bool is_stalled_by_packet_loss(struct steer *s, const struct pace *p, long now)
+{
+    char fault[LANE_FAULT_SIZE];
+
+    if (s->sent_at == 0 || p->sent != s->pace.sent) {
+        s->sent_at = now;
+    }
+    if (s->stalled_ms == 0 || s->switched || now - s->sent_at < s->stalled_ms) {
+        return false;
+    }
+    s->sent_at = now;
+    if (steer_target_is_starting(s) || lanes_find_fault(s->share.lanes, fault) != LANE_DROPS_LARGE_PACKETS) {
+        return false;
+    }
+    lanes_describe_current_network(s->share.lanes, fault, s->why, sizeof s->why);
+    s->network_failed = true;
+    return true;
+}
+
 bool steer_running_migration(void *arg, const struct pace *p)
 {
     struct steer *s = arg;
@@ -376,6 +397,9 @@ bool steer_running_migration(void *arg, const struct pace *p)
     unsigned long long left;
     bool gets_on;
 
+    if (is_stalled_by_packet_loss(s, p, now)) {
+        return false;
+    }
     record_migration_statistics(s, p, now);
     update_bandwidth_share(&s->share, s->dom);
     s->looked = now;

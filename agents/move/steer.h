@@ -40,7 +40,10 @@ struct steer {
     bool changes_network;    /* aborted because clusterd assigned another network */
     struct lanes told;       /* clusterd's latest list of networks */
     struct share share;      /* bandwidth share */
+    long stalled_ms;         /* after this long without data, the network is tested; 0: never */
+    bool network_failed;     /* aborted because that test found a fault */
     /* Private state. */
+    long sent_at; /* monotonic_ms() when data was last sent, or the network was last tested */
     /* When the migration began, when the current pass began, and when the statistics were last read, in
      * monotonic_ms() time. */
     long began, pass_began, looked;
