@@ -22,7 +22,41 @@
 struct network_summary {
     struct listing unreached, lossy, slow, cut;
     int64_t sent, received, median_us, worst_us, mtu;
+    const struct inspected *suspect[2]; /* the hosts that are in all pairs of `cut`, or NULL */
 };
+
+/* Names the two hosts in a fixed order, so that the pair is listed only once: a reply is as large as its
+ * request, so both hosts report the loss. */
+static void add_path_that_drops_large_packets(struct network_summary *s, const struct net_path *w)
+{
+    const struct inspected *pair[2] = {w->from < w->to ? w->from : w->to, w->from < w->to ? w->to : w->from};
+
+    for (unsigned i = 0; i < 2; i++) {
+        if (s->cut.n == 0) {
+            s->suspect[i] = pair[i];
+        } else if (s->suspect[i] != w->from && s->suspect[i] != w->to) {
+            s->suspect[i] = NULL;
+        }
+    }
+    listing_add(&s->cut, "%s and %s", pair[0]->host, pair[1]->host);
+}
+
+static void report_lost_large_packets(struct network_summary *s, const char *network, struct findings *f)
+{
+    const struct inspected *only = s->suspect[0] == NULL   ? s->suspect[1]
+                                   : s->suspect[1] == NULL ? s->suspect[0]
+                                                           : NULL;
+    char remedy[320];
+
+    (void)snprintf(
+        remedy, sizeof remedy,
+        "the likely cause is a lower MTU on %s%s; set the same MTU on all hosts and switches of this "
+        "network, for example: ip link set DEVICE mtu 1500",
+        only != NULL ? "the switch port or interface of " : "a switch port or an interface",
+        only != NULL ? only->host : "");
+    findings_add(f, FAILED, NULL, network, remedy,
+                 "full-size packets (%" PRId64 " bytes) are lost between %s", s->mtu, listing_text(&s->cut));
+}
 
 static void add_path_to_network_summary(struct network_summary *s, const struct net_path *w)
 {
@@ -46,9 +80,7 @@ static void add_path_to_network_summary(struct network_summary *s, const struct 
         listing_add(&s->slow, "%s to %s %.1f ms", from, to, (double)median / 1000);
     }
     if (received > 0 && out_int(w->tried, "full_sent") > 0 && out_int(w->tried, "full_received") == 0) {
-        /* Full-size packets are lost. Name the two hosts in a fixed order, so that the pair is listed only
-         * once: a reply is as large as its request, so both hosts report the loss. */
-        listing_add(&s->cut, "%s and %s", w->from < w->to ? from : to, w->from < w->to ? to : from);
+        add_path_that_drops_large_packets(s, w);
     }
 }
 
@@ -65,11 +97,7 @@ static void add_network_findings(struct network_summary *s, const char *network,
                      "no packets get through from %s", listing_text(&s->unreached));
     }
     if (s->cut.n > 0) {
-        findings_add(f, FAILED, NULL, network,
-                     "set the same MTU on all hosts and switches of this network, for example: ip link set "
-                     "DEVICE mtu 1500",
-                     "full-size packets (%" PRId64 " bytes) are lost between %s", s->mtu,
-                     listing_text(&s->cut));
+        report_lost_large_packets(s, network, f);
     }
     if (s->lossy.n > 0) {
         findings_add(f, lost_much ? FAILED : WARNING, NULL, network,

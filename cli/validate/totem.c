@@ -5,6 +5,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/packet_path.h"
+
 #define TOKEN_MS 1000 /* minimum token timeout; longer than the pauses of a busy host */
 #define NODE_MS  3    /* allowance for one node to handle the token */
 /* How many rotations of the token around all nodes must fit into the token timeout. With this many, a
@@ -17,8 +19,6 @@
 #define JOIN_MS         50 /* corosync's default */
 #define RETRANSMITS_MAX 30
 
-#define ETHERNET_MTU 1500
-#define SMALLEST_MTU 576
 #define HEADER_BYTES 150    /* overhead per packet: IPv6, UDP, knet and its encryption */
 #define PACKETS      48     /* Ethernet packets needed for a corosync message of the default size */
 #define WINDOW_BYTES 256000 /* corosync.conf(5), window_size */
@@ -79,18 +79,21 @@ static void derive_join_timeouts(struct totem *t, unsigned nodes, const struct t
 }
 
 /*
- * Derives corosync's message size (netmtu) and window sizes. knet discovers the path MTU and splits each
- * message into packets, and one lost packet loses the whole message. So netmtu limits a message to as many
- * packets as it has on Ethernet, or to one packet on a lossy link. The node count is ignored, because
- * netmtu cannot be changed while corosync runs and nodes are added.
+ * Derives corosync's packet size (knet_mtu), message size (netmtu) and window sizes. The packets stay small
+ * even on a jumbo link, because one port that drops them would block the whole ring.
+ *
+ * knet splits each message into packets, and one lost packet loses the whole message. So netmtu limits a
+ * message to as many packets as it has on Ethernet, or to one packet on a lossy link. The node count is
+ * ignored, because netmtu cannot be changed while corosync runs and nodes are added.
  */
 static void derive_mtu_and_window_sizes(struct totem *t, const struct totem_network *network)
 {
-    unsigned mtu = network->mtu == 0 ? ETHERNET_MTU : MAX(network->mtu, SMALLEST_MTU);
+    unsigned mtu = network->mtu == 0 ? PACKET_ETHERNET : MAX(network->mtu, PACKET_MIN);
     bool lossy = network->loss_percent > 0;
 
-    if (lossy || mtu < ETHERNET_MTU) {
-        t->netmtu = (lossy ? 1 : PACKETS) * (MIN(mtu, ETHERNET_MTU) - HEADER_BYTES);
+    t->knet_mtu = MIN(mtu, PACKET_SAFE);
+    if (lossy || mtu < PACKET_ETHERNET) {
+        t->netmtu = (lossy ? 1 : PACKETS) * (t->knet_mtu - HEADER_BYTES);
     }
     if (t->netmtu != 0 && WINDOW_BYTES / t->netmtu > WINDOW) {
         t->window_size = MIN(WINDOW_BYTES / t->netmtu, WINDOW_MAX);
@@ -132,6 +135,7 @@ void totem_write_settings(const struct totem *t, unsigned link_count, struct buf
                              t->token_retransmits_before_loss_const);
     write_setting_if_nonzero(out, "join", t->join);
     write_setting_if_nonzero(out, "send_join", t->send_join);
+    write_setting_if_nonzero(out, "knet_mtu", t->knet_mtu);
     write_setting_if_nonzero(out, "netmtu", t->netmtu);
     write_setting_if_nonzero(out, "window_size", t->window_size);
     write_setting_if_nonzero(out, "max_messages", t->max_messages);

@@ -35,7 +35,7 @@ struct totem_network {
 struct totem {
     unsigned token, token_coefficient, token_retransmits_before_loss_const;
     unsigned join, send_join;
-    unsigned netmtu, window_size, max_messages;
+    unsigned knet_mtu, netmtu, window_size, max_messages;
     unsigned knet_ping_interval, knet_ping_timeout;
 
     unsigned timeout_ms; /* the token timeout that results for this node count */

@@ -96,6 +96,7 @@ static void setup_plans_a_new_cluster_and_its_corosync_conf_for_unconfigured_hos
     " knet_pong_count: " #pongs " }"
 #define LINK(timeout)      SECTION(0, timeout, 1)
 #define TWO_LINKS(timeout) SECTION(0, timeout, 45) SECTION(1, timeout, 45)
+#define SAFE               " knet_mtu: 1280"
 #define LARGE(join)        " join: " #join " send_join: 40"
 
 static void totem_settings_are_derived_from_network_measurements_and_node_count(void **unused)
@@ -106,36 +107,42 @@ static void totem_settings_are_derived_from_network_measurements_and_node_count(
         unsigned timeout_ms;
         const char *text;
     } rows[] = {
-        {1, 1, NETWORK(0, 0, 0), 1000, " token: 1000 token_coefficient: 20" LINK(2000)},
-        {2, 1, NETWORK(200, 0, 1500), 1000, " token: 1000 token_coefficient: 20" LINK(2000)},
-        {3, 2, NETWORK(200, 0, 9000), 1020, " token: 1000 token_coefficient: 20" TWO_LINKS(400)},
-        {16, 1, NETWORK(200, 0, 1500), 1280, " token: 1000 token_coefficient: 20" LINK(2000)},
-        {32, 1, NETWORK(200, 0, 1500), 1600, " token: 1000 token_coefficient: 20" LARGE(130) LINK(2000)},
-        {64, 2, NETWORK(200, 0, 1500), 2240, " token: 1000 token_coefficient: 20" LARGE(130) TWO_LINKS(400)},
-        {3, 1, NETWORK(5000, 0, 1500), 1030, " token: 1000 token_coefficient: 30" LINK(2000)},
-        {64, 2, NETWORK(5000, 0, 1500), 2860, " token: 1000 token_coefficient: 30" LARGE(130) TWO_LINKS(400)},
-        {2, 2, NETWORK(50000, 0, 1500), 1250, " token: 1250 token_coefficient: 140 join: 100" TWO_LINKS(500)},
-        {16, 1, NETWORK(50000, 0, 1500), 3210, " token: 1250 token_coefficient: 140 join: 100" LINK(2000)},
-        {64, 1, NETWORK(50000, 0, 1500), 9930, " token: 1250 token_coefficient: 140" LARGE(180) LINK(2000)},
-        {3, 1, NETWORK(200, 0, 1280), 1020, " token: 1000 token_coefficient: 20 netmtu: 54240" LINK(2000)},
+        {1, 1, NETWORK(0, 0, 0), 1000, " token: 1000 token_coefficient: 20" SAFE LINK(2000)},
+        {2, 1, NETWORK(200, 0, 1500), 1000, " token: 1000 token_coefficient: 20" SAFE LINK(2000)},
+        {3, 2, NETWORK(200, 0, 9000), 1020, " token: 1000 token_coefficient: 20" SAFE TWO_LINKS(400)},
+        {16, 1, NETWORK(200, 0, 1500), 1280, " token: 1000 token_coefficient: 20" SAFE LINK(2000)},
+        {32, 1, NETWORK(200, 0, 1500), 1600, " token: 1000 token_coefficient: 20" LARGE(130) SAFE LINK(2000)},
+        {64, 2, NETWORK(200, 0, 1500), 2240,
+         " token: 1000 token_coefficient: 20" LARGE(130) SAFE TWO_LINKS(400)},
+        {3, 1, NETWORK(5000, 0, 1500), 1030, " token: 1000 token_coefficient: 30" SAFE LINK(2000)},
+        {64, 2, NETWORK(5000, 0, 1500), 2860,
+         " token: 1000 token_coefficient: 30" LARGE(130) SAFE TWO_LINKS(400)},
+        {2, 2, NETWORK(50000, 0, 1500), 1250,
+         " token: 1250 token_coefficient: 140 join: 100" SAFE TWO_LINKS(500)},
+        {16, 1, NETWORK(50000, 0, 1500), 3210,
+         " token: 1250 token_coefficient: 140 join: 100" SAFE LINK(2000)},
+        {64, 1, NETWORK(50000, 0, 1500), 9930,
+         " token: 1250 token_coefficient: 140" LARGE(180) SAFE LINK(2000)},
+        {3, 1, NETWORK(200, 0, 1280), 1020,
+         " token: 1000 token_coefficient: 20 knet_mtu: 1280 netmtu: 54240" LINK(2000)},
         {3,
          1,
          {.round_trip_us = 200, .uses_lacp = true},
          3020,
-         " token: 3000 token_coefficient: 20" LINK(2000)},
+         " token: 3000 token_coefficient: 20" SAFE LINK(2000)},
         {3,
          2,
          {.round_trip_us = 200, .uses_lacp = true},
          1020,
-         " token: 1000 token_coefficient: 20" TWO_LINKS(400)},
-        {2, 1, {.bond_delay_ms = 3000}, 4500, " token: 4500 token_coefficient: 20" LINK(2000)},
-        {2, 2, {.bond_delay_ms = 3000}, 1000, " token: 1000 token_coefficient: 20" TWO_LINKS(400)},
+         " token: 1000 token_coefficient: 20" SAFE TWO_LINKS(400)},
+        {2, 1, {.bond_delay_ms = 3000}, 4500, " token: 4500 token_coefficient: 20" SAFE LINK(2000)},
+        {2, 2, {.bond_delay_ms = 3000}, 1000, " token: 1000 token_coefficient: 20" SAFE TWO_LINKS(400)},
         {3, 2, NETWORK(200, 2, 9000), 2520,
          " token: 2500 token_coefficient: 20 token_retransmits_before_loss_const: 14"
-         " netmtu: 1350 window_size: 189 max_messages: 63" TWO_LINKS(1000)},
+         " knet_mtu: 1280 netmtu: 1130 window_size: 226 max_messages: 75" TWO_LINKS(1000)},
         {3, 1, NETWORK(200, 60, 68), 2520,
          " token: 2500 token_coefficient: 20 token_retransmits_before_loss_const: 30"
-         " netmtu: 426 window_size: 300 max_messages: 100" LINK(2000)},
+         " knet_mtu: 576 netmtu: 426 window_size: 300 max_messages: 100" LINK(2000)},
     };
 
     (void)unused;
