@@ -16,6 +16,7 @@
 #include "adapters/log.h"
 #include "adapters/corosync/last_info.h"
 #include "adapters/corosync/members.h"
+#include "adapters/corosync/packet_watch.h"
 #include "adapters/corosync/recheck.h"
 #include "adapters/runner/runner.h"
 #include "adapters/store/store.h"
@@ -69,6 +70,7 @@ struct daemon {
     struct corosync *corosync;
     struct recheck recheck;
     struct members *members;
+    struct packet_watch *packets;
     struct witness_disk *witness;
     struct floating *floating;
     struct runner *runner;
@@ -180,6 +182,22 @@ static void on_rechecked(void *ctx, int rc, const struct corosync_info *now, con
     memcpy(d->info.address, now->address, sizeof d->info.address); /* a reload can add or remove a link */
     if (d->shell) {
         shell_set_address(d->shell, now->address);
+    }
+}
+
+static const struct state *on_state_wanted(void *ctx)
+{
+    const struct daemon *d = ctx;
+
+    return d->shell ? shell_state(d->shell) : NULL;
+}
+
+static void on_packet_problems(void *ctx, const struct packet_problems *problems)
+{
+    const struct daemon *d = ctx;
+
+    if (d->shell) {
+        shell_set_packet_problems(d->shell, problems);
     }
 }
 
@@ -422,6 +440,8 @@ static int make_parts(struct daemon *d, struct err *err)
     corosync_port(d->corosync, &d->ports.msg);
     d->members = members_new(d->conf.corosync_conf, d->info.self);
     members_port(d->members, &d->ports.member);
+    d->packets = packet_watch_new(&(struct packet_watch_config){d->conf.corosync_conf, d->info.self,
+                                                                on_state_wanted, on_packet_problems, d});
     d->witness = witness_disk_new(&witness);
     witness_disk_init_port_callbacks(d->witness, &d->ports.witness);
     d->floating = floating_new(d->info.name);
@@ -655,6 +675,7 @@ static void finish(struct daemon *d)
     store_worker_stop(d->store);
     shell_free(d->shell);
     witness_disk_free(d->witness);
+    packet_watch_free(d->packets);
     members_free(d->members);
     corosync_free(d->corosync);
     runner_free(d->runner);

@@ -70,6 +70,8 @@ static void stamp_add_unjournaled_status(struct hash *h, const struct shell *sh,
     stamp_add_text(h, shell_trail_error(sh));
     stamp_add_number(h, shell_slow_ring_ms(sh));
     stamp_add_text(h, shell_odd_quorum(sh) != NULL ? shell_odd_quorum(sh)->msg : "");
+    stamp_add_text(h, shell_packet_problems(sh)->lost.msg);
+    stamp_add_text(h, shell_packet_problems(sh)->unlimited.msg);
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct err *refusal = shell_refusal(sh, id);
 

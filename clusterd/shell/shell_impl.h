@@ -16,6 +16,7 @@
 #ifndef CLUSTERD_SHELL_SHELL_IMPL_H
 #define CLUSTERD_SHELL_SHELL_IMPL_H
 
+#include "ports/packets.h"
 #include "shell/host/address.h"
 #include "shell/vm/app_checks.h"
 #include "shell/cluster/arbiter.h"
@@ -56,6 +57,7 @@
 struct shell {
     struct base base;
     struct err later_odd_quorum;
+    struct packet_problems packets;
     struct outbox outbox;
     struct local_state replica;
     struct progress progress;

@@ -270,6 +270,14 @@ const struct err *shell_odd_quorum(const struct shell *sh)
     return NULL;
 }
 
+const struct packet_problems *shell_packet_problems(const struct shell *sh)
+{
+    static const struct packet_problems none;
+
+    (void)sh;
+    return &none;
+}
+
 bool shell_is_removed(const struct shell *sh)
 {
     (void)sh;

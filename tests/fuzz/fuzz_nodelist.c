@@ -8,6 +8,7 @@
 
 #include "adapters/corosync/device_section.h"
 #include "adapters/corosync/nodelist.h"
+#include "adapters/corosync/packet_limit.h"
 #include "host/link_edit.h"
 
 static const struct member_node members[] = {
@@ -52,6 +53,23 @@ static void edit_link_twice(const char *text, bool remove)
     buf_fini(&twice);
 }
 
+/* The daemon repeats this edit every 20 s. */
+static void limit_packets_twice(const char *text)
+{
+    const struct packet_setting size = {PACKET_SAFE, PACKET_ETHERNET};
+    struct buf once = BUF_INIT, twice = BUF_INIT;
+    struct err err = ERR_INIT;
+
+    if (packet_limit_edit_conf(text, &size, &once, &err) == 0) {
+        buf_u8(&once, 0);
+        (void)packet_limit_edit_conf((const char *)once.data, &size, &twice, &err);
+        buf_u8(&twice, 0);
+        assert(err.rc == 0 && strcmp((const char *)once.data, (const char *)twice.data) == 0);
+    }
+    buf_fini(&once);
+    buf_fini(&twice);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char *text = malloc(size + 1);
@@ -73,6 +91,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     edit_link_twice(text, false);
     edit_link_twice(text, true);
+    limit_packets_twice(text);
     free(text);
     return 0;
 }

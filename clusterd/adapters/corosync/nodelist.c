@@ -1,23 +1,16 @@
 #include "adapters/corosync/nodelist.h"
 
+#include "adapters/corosync/conf_file.h"
 #include "adapters/corosync/device_section.h"
-#include "common/cleanup.h"
 #include "common/conf_section.h"
-#include "common/file_io.h"
 #include "common/rc.h"
 #include "core/state.h"
 
 #include <arpa/inet.h>
-#include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
-#define FILE_MAX  (1 << 20)
 #define LINKS_MAX 8 /* corosync.conf(5) */
 
 /* ---- the text ---- */
@@ -175,76 +168,30 @@ const char *nodelist_refuses(const char *addresses, const char *old)
 
 /* ---- the file ---- */
 
-static char *read_all(const char *path, struct stat *st, struct err *err)
-{
-    AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC);
-    struct buf text = BUF_INIT;
-    bool is_read = fd >= 0 && fstat(fd, st) == 0 && file_read_bounded(fd, FILE_MAX, &text);
-
-    if (!is_read || text.len >= FILE_MAX) {
-        (void)err_set(err, RC_IO, "cannot read '%s': %s", path, strerror(is_read ? EFBIG : errno));
-        buf_fini(&text);
-    }
-    return (char *)text.data;
-}
-
-/* An operator may save the file while ours waits for the disk: his stays, and the caller tries again. */
-static bool is_as_read(const char *path, const struct stat *st)
-{
-    struct stat now;
-
-    return stat(path, &now) == 0 && now.st_ino == st->st_ino && now.st_size == st->st_size &&
-           now.st_mtim.tv_sec == st->st_mtim.tv_sec && now.st_mtim.tv_nsec == st->st_mtim.tv_nsec;
-}
-
-/* Beside it, with its owner and mode, then in its place: corosync reads the old one or the new one. */
-static int replace(const char *path, const struct stat *st, const struct buf *b, struct err *err)
-{
-    char fresh[PATH_MAX], dir[PATH_MAX], *slash;
-    int fd, dirfd, rc = 0;
-
-    (void)snprintf(fresh, sizeof fresh, "%.4000s.clusterd", path);
-    (void)snprintf(dir, sizeof dir, "%.4000s", path);
-    slash = strrchr(dir, '/');
-    if (slash != NULL) {
-        *slash = '\0';
-    }
-    fd = open(fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, st->st_mode & 0777);
-    if (fd < 0 || write(fd, b->data, b->len) != (ssize_t)b->len || fchmod(fd, st->st_mode & 0777) < 0 ||
-        fchown(fd, st->st_uid, st->st_gid) < 0 || fsync(fd) < 0) {
-        rc = err_set(err, RC_IO, "cannot write '%s': %s", path, strerror(errno));
-    } else if (!is_as_read(path, st)) {
-        rc = err_set(err, RC_BUSY, "cannot update '%s' because another program is modifying it", path);
-    } else if (rename(fresh, path) < 0) {
-        rc = err_set(err, RC_IO, "cannot write '%s': %s", path, strerror(errno));
-    }
-    if (rc != 0) {
-        (void)unlink(fresh);
-    }
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    dirfd = open(slash != NULL && dir[0] ? dir : "/", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (dirfd >= 0) {
-        (void)fsync(dirfd); /* what is lost here is written again at the next start */
-        (void)close(dirfd);
-    }
-    return rc;
-}
+struct wanted {
+    const char *path;
+    const struct member_node *node;
+    unsigned nodes;
+    bool witness;
+};
 
 /* Its nodelist first, then its quorum device. */
-static int edit_all(const char *text, const struct member_node *node, unsigned nodes, bool witness,
-                    struct buf *out, struct err *err)
+static int edit_all(const char *text, const void *wanted, struct buf *out, struct err *err)
 {
+    const struct wanted *w = wanted;
+    struct err why = ERR_INIT;
     struct buf b = BUF_INIT;
-    int rc = nodelist_edit(text, node, nodes, &b, err);
+    int rc = nodelist_edit(text, w->node, w->nodes, &b, &why);
 
     buf_u8(&b, 0);
     if (rc == 0 && b.failed) {
-        rc = err_set(err, RC_NO_MEMORY, "out of memory");
+        rc = err_set(&why, RC_NO_MEMORY, "out of memory");
     }
     if (rc == 0) {
-        rc = device_section_set_disk_witness((const char *)b.data, witness, out, err);
+        rc = device_section_set_disk_witness((const char *)b.data, w->witness, out, &why);
+    }
+    if (rc != 0) {
+        (void)err_set(err, rc, "cannot update '%s' with the current cluster members: %s", w->path, why.msg);
     }
     buf_fini(&b);
     return rc;
@@ -253,30 +200,14 @@ static int edit_all(const char *text, const struct member_node *node, unsigned n
 int nodelist_update(const char *path, const struct member_node *node, unsigned nodes, bool witness,
                     bool *changed, struct err *err)
 {
-    struct buf b = BUF_INIT;
-    struct err why = ERR_INIT;
-    struct stat st = {0};
-    char *text = read_all(path, &st, err);
-    int rc = text != NULL ? edit_all(text, node, nodes, witness, &b, &why) : RC_IO;
-
-    *changed = false;
-    if (text != NULL && rc != 0) {
-        (void)err_set(err, rc, "cannot update '%s' with the current cluster members: %s", path, why.msg);
-    } else if (rc == 0 && (b.len != strlen(text) || memcmp(b.data, text, b.len) != 0)) {
-        *changed = true;
-        rc = replace(path, &st, &b, err);
-    }
-    free(text);
-    buf_fini(&b);
-    return rc;
+    return conf_file_edit(path, edit_all, &(struct wanted){path, node, nodes, witness}, changed, err);
 }
 
 bool nodelist_has_witness(const char *path)
 {
     struct buf without = BUF_INIT;
     struct err err = ERR_INIT;
-    struct stat st;
-    char *text = read_all(path, &st, &err);
+    char *text = conf_file_read(path, &err);
     bool found = text != NULL && device_section_set_disk_witness(text, false, &without, &err) == 0 &&
                  without.len < strlen(text);
 

@@ -58,6 +58,7 @@ FAST = """  transport: knet
 # On two cores many hosts cannot pass a token in 300 ms, nor lock 200 MB each, as real-time scheduling does.
 # A node sends at most 17 frames per token rotation, and rotations are slow here, so the frames are large.
 LARGE = """  transport: udpu
+  # clusterd: large packets accepted
   netmtu: 8982
   window_size: 150
   token: {token}
