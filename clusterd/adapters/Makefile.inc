@@ -5,12 +5,16 @@ libadapters_a_SOURCES = \
 	clusterd/adapters/conf.c clusterd/adapters/conf.h \
 	clusterd/adapters/conf_text.c clusterd/adapters/conf_text.h \
 	clusterd/adapters/consoles.c clusterd/adapters/consoles.h \
+	clusterd/adapters/corosync/conf_file.c clusterd/adapters/corosync/conf_file.h \
 	clusterd/adapters/corosync/corosync.c clusterd/adapters/corosync/corosync.h \
 	clusterd/adapters/corosync/corosync_info.c \
 	clusterd/adapters/corosync/device_section.c clusterd/adapters/corosync/device_section.h \
 	clusterd/adapters/corosync/last_info.c clusterd/adapters/corosync/last_info.h \
 	clusterd/adapters/corosync/members.c clusterd/adapters/corosync/members.h \
 	clusterd/adapters/corosync/nodelist.c clusterd/adapters/corosync/nodelist.h \
+	clusterd/adapters/corosync/packet_limit.c clusterd/adapters/corosync/packet_limit.h \
+	clusterd/adapters/corosync/packet_watch.c clusterd/adapters/corosync/packet_watch.h \
+	clusterd/common/packet_path.c clusterd/ports/packets.h \
 	clusterd/adapters/corosync/quorum_device.c clusterd/adapters/corosync/quorum_device.h \
 	clusterd/adapters/corosync/recheck.c clusterd/adapters/corosync/recheck.h \
 	clusterd/adapters/crashes.c clusterd/adapters/crashes.h \

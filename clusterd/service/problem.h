@@ -34,6 +34,8 @@ enum severity {
     X(WITNESS_UNREACHABLE, "witness-unreachable", RISK) /* this node or another cannot access the witness */ \
     X(SLOW_FAILURE_DETECTION, "slow-failure-detection", RISK) /* corosync's token timeout is too long */ \
     X(UNSAFE_QUORUM_SETTING, "unsafe-quorum-setting", RISK) /* corosync's quorum is not a majority (A10) */ \
+    X(LARGE_PACKETS_LOST, "large-packets-lost", RISK) /* on a link from this node to another */ \
+    X(UNSAFE_PACKET_SIZE, "unsafe-packet-size", RISK) /* corosync sends jumbo frames */ \
     X(NO_WATCHDOG, "no-watchdog", RISK) /* no_quorum=reset needs a watchdog */ \
     X(SHUTTING_DOWN, "shutting-down", RISK) /* by `clusterctl cluster shutdown` */ \
     X(POWER_OFF_FAILED, "power-off-failed", RISK) /* a host stays on in a cluster shutdown (N11) */ \

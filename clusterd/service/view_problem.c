@@ -164,6 +164,19 @@ static void report_unsafe_quorum_setting(const struct view *v, struct json_objec
     }
 }
 
+static void report_large_packets(const struct view *v, struct json_object *problems)
+{
+    const struct packet_problems *p = v->shell != NULL ? shell_packet_problems(v->shell) : NULL;
+
+    if (p != NULL && p->lost.rc != 0) {
+        view_put_problem(problems, PROBLEM_LARGE_PACKETS_LOST, v->cluster, p->lost.hint, "%s", p->lost.msg);
+    }
+    if (p != NULL && p->unlimited.rc != 0) {
+        view_put_problem(problems, PROBLEM_UNSAFE_PACKET_SIZE, v->cluster, p->unlimited.hint, "%s",
+                         p->unlimited.msg);
+    }
+}
+
 static void report_cluster_shutdown(const struct view *v, struct json_object *problems, const char *since)
 {
     const struct shutdown *sd = &v->s->shutdown;
@@ -758,6 +771,9 @@ static void report_no_quorum(const struct view *v, struct json_object *problems)
     }
     if (v->world.present == 0) {
         text_copy(hint, sizeof hint, "check corosync on this host: systemctl status corosync");
+    } else if (v->shell != NULL && shell_packet_problems(v->shell)->blocks_ring) {
+        text_format(hint, sizeof hint, "the likely cause is a link that drops large packets: %.400s",
+                    shell_packet_problems(v->shell)->lost.hint);
     } else if (v->world.beating != 0) {
         text_format(hint, sizeof hint,
                     "repair the network to %s, which still %s to the witness; do not force quorum",
@@ -814,6 +830,7 @@ struct json_object *view_problems(const struct view *v)
     view_spare_vote_problem(v, list);
     report_slow_failure_detection(v, list);
     report_unsafe_quorum_setting(v, list);
+    report_large_packets(v, list);
     report_self_fencing(v, list);
     report_nodes_without_watchdog(v, list);
     report_disarmed_cluster(v, list);

@@ -18,6 +18,7 @@
 #define CLUSTERD_SHELL_H
 
 #include "core/core.h"
+#include "ports/packets.h"
 #include "ports/ports.h"
 #include "shell/base/settings.h"
 
@@ -124,6 +125,9 @@ uint32_t shell_ring_ms(const struct shell *sh);
 const struct err *shell_odd_quorum(const struct shell *sh);
 /* Records the same for settings that corosync has loaded since the shell was created; rc 0: they are safe. */
 void shell_set_later_odd_quorum(struct shell *sh, const struct err *problem);
+/* What this host knows about large packets on its links. Borrowed. */
+const struct packet_problems *shell_packet_problems(const struct shell *sh);
+void shell_set_packet_problems(struct shell *sh, const struct packet_problems *problems);
 /* Replaces this node's corosync addresses, after a link was added or removed. */
 void shell_set_address(struct shell *sh, const char *address);
 /* How long after its last contact with a majority this node begins to stop or pause its VMs (S2). */

@@ -93,6 +93,16 @@ const struct err *shell_odd_quorum(const struct shell *sh)
     return sh->later_odd_quorum.rc != 0 ? &sh->later_odd_quorum : NULL;
 }
 
+const struct packet_problems *shell_packet_problems(const struct shell *sh)
+{
+    return &sh->packets;
+}
+
+void shell_set_packet_problems(struct shell *sh, const struct packet_problems *problems)
+{
+    sh->packets = *problems;
+}
+
 void shell_set_later_odd_quorum(struct shell *sh, const struct err *problem)
 {
     sh->later_odd_quorum = *problem;

@@ -94,6 +94,11 @@ tests_unit_test_link_edit_SOURCES = tests/unit/test_link_edit.c agents/host/link
 tests_unit_test_link_edit_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_link_edit_LDADD = libcommon.a $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/test_packet_limit
+tests_unit_test_packet_limit_SOURCES = tests/unit/test_packet_limit.c
+tests_unit_test_packet_limit_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_packet_limit_LDADD = libadapters.a libcommon.a $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/test_nodelist
 tests_unit_test_nodelist_SOURCES = tests/unit/test_nodelist.c
 tests_unit_test_nodelist_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

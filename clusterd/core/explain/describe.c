@@ -243,11 +243,12 @@ static void describe_job_result(const struct state *s, const struct event *e, ch
         text_format(out + len, size - len, "%s the guest OS has shut down without a request from the cluster",
                     text != NULL ? ";" : ":");
     }
-    if (event_get(e, "network") != NULL && event_get(e, "passed") != NULL) {
+    if (event_get(e, "passed") != NULL) {
+        const char *network = event_get(e, "network");
         size_t len = strlen(out);
 
-        text_format(out + len, size - len, "; migration used network '%s': %s", event_get(e, "network"),
-                    event_get(e, "passed"));
+        text_format(out + len, size - len, "; migration used network '%s': %s",
+                    network != NULL ? network : "corosync", event_get(e, "passed"));
     }
     if (event_get(e, "transport") != NULL) {
         size_t len = strlen(out);

@@ -87,7 +87,8 @@ bool status_has_quorum(const struct status *s, char *why, size_t size)
     if (presence_corosync_delivery_is_stuck(s->presence)) {
         snprintf(why, size,
                  "corosync has quorum but delivers no messages; check that the nodelist in "
-                 "/etc/corosync/corosync.conf is the same on all nodes");
+                 "/etc/corosync/corosync.conf is the same on all nodes, and that no link drops large "
+                 "packets");
         return false;
     }
     status = malloc(sizeof *status);
