@@ -5,6 +5,7 @@ libjournal_a_SOURCES = \
 	clusterd/journal/arbiter.c clusterd/journal/journal.c clusterd/journal/election.c \
 	clusterd/journal/force.c clusterd/journal/load.c clusterd/journal/log.c \
 	clusterd/journal/message.c clusterd/journal/replication.c clusterd/journal/snapshot.c \
+	clusterd/journal/slow_disk.c \
 	clusterd/journal/status.c clusterd/journal/store.c clusterd/journal/timing.c clusterd/journal/voters.c \
 	clusterd/journal/witness.c clusterd/journal/witness.h \
 	clusterd/journal/witness_attempt.c clusterd/journal/witness_copy.c clusterd/journal/witness_disk.c \

@@ -10,6 +10,7 @@
 
 #include <string.h>
 
+#define SLOW_TURNS    3 /* a slow node waits as if so many more nodes were ahead of it (A18) */
 #define PATIENT_TERMS 5 /* in vain: from then on it waits as long as before */
 
 /* The other's log is better than ours / as good. */
@@ -91,7 +92,7 @@ void jelect_hello(struct journal *j)
     m.hello.last_term = jlog_last_term(&j->log);
     m.hello.last_index = jlog_last(&j->log);
     m.hello.configured = j->configured_hash;
-    m.hello.flags = j->lost ? HELLO_LOST : 0;
+    m.hello.flags = (j->lost ? HELLO_LOST : 0) | jdisk_report_flags(j);
     if (j->role == JOURNAL_SEARCH || j->role == JOURNAL_CANDIDATE) {
         m.hello.flags |= HELLO_SEARCHING;
         if (jvoters_may_stand(j) && j->now_ms >= j->hold_ms) {
@@ -134,6 +135,21 @@ static bool has_turn(const struct journal *j, unsigned ahead)
     return ahead <= 1 || j->now_ms >= j->fallback_ms + (ahead - 1) * patience_ms(j) / 2;
 }
 
+/* Returns true if the other node should stand before this one. `better` compares its log with this node's. */
+static bool is_ahead(const struct journal *j, const struct jpeer *p, int better, bool is_voter)
+{
+    if (!p->willing || (is_voter && p->disk.write_ms != 0 && !j->disk.is_slow)) {
+        return false;
+    }
+    return better > 0 || (better == 0 && (p->node < j->config.node || !is_voter));
+}
+
+/* A new term would void a vote that is still being stored, and could not be stored soon either. */
+static bool waits_for_own_disk(const struct journal *j)
+{
+    return j->vote_due || jdisk_write_is_late(j);
+}
+
 /* A3: the best log stands at once when all voters in the view were heard, any grantable one after a while. */
 void jelect_consider(struct journal *j)
 {
@@ -141,13 +157,12 @@ void jelect_consider(struct journal *j)
     unsigned votes = 0, ahead = 0; /* ahead: the nodes that should stand before this one */
 
     if (j->role != JOURNAL_SEARCH || (!voter && !jvoters_learns(j)) || !j->quorate ||
-        j->now_ms < j->hold_ms) {
+        j->now_ms < j->hold_ms || waits_for_own_disk(j)) {
         return;
     }
     for (size_t i = 0; i < j->members.n; i++) {
         const struct journal_member *m = &j->members.v[i];
         const struct jpeer *p = journal_peer_find(j, m->node);
-        bool first;
         int better;
 
         if (m->node == j->config.node) {
@@ -173,12 +188,10 @@ void jelect_consider(struct journal *j)
         if (better <= 0) {
             votes += m->votes;
         }
-        first = p->node < j->config.node;
-        if (p->willing && (better > 0 || (better == 0 && (first || !voter)))) {
-            ahead++;
-        }
+        ahead += is_ahead(j, p, better, voter);
     }
     may = votes >= jvoters_majority(&j->members) && (ahead == 0 || voter);
+    ahead += jdisk_lets_others_stand_first(j) ? SLOW_TURNS : 0;
     if (may && ((ahead == 0 && all && !j->yielded && voter) || (fallback && has_turn(j, ahead)))) {
         jelect_stand(j, j->promise.term + 1);
     } else if (fallback && !may) {
@@ -383,6 +396,7 @@ void jelect_on_stand(struct journal *j, const struct jmsg *m)
         compare_log(m->stand.last_term, m->stand.last_index, &j->log) >= 0) {
         j->promise = (struct journal_promise){m->term, m->from, m->incarnation};
         set_fallback(j, patience_ms(j), 2 * patience_ms(j));
+        j->fallback_ms += jtime_slow_disks_ms(j);
         j->yielded = true; /* let it win */
     }
     if (m->term == j->promise.term && j->promise.node == m->from &&
@@ -496,7 +510,8 @@ static bool is_vote_split(struct journal *j)
 
 static uint64_t candidate_deadline_ms(const struct journal *j)
 {
-    return j->candidate_ms + (!j->stand_due && jwitness_is_relied_on(j) ? wit_election_ms(j) : 0);
+    return j->candidate_ms + jtime_slow_disks_ms(j) +
+           (!j->stand_due && jwitness_is_relied_on(j) ? wit_election_ms(j) : 0);
 }
 
 void jelect_timers(struct journal *j)

@@ -4,7 +4,8 @@
  * Who owns what: journal.c the step and the actions; load.c and store.c what was and what is (to be) on the
  * disk; log.c the entries; voters.c the members; election.c views, HELLO, STAND and VOTE; replication.c
  * APPEND and ACK; snapshot.c first creation and snapshots; message.c the bytes; status.c the looking;
- * timing.c the intervals and timeouts; witness.h, with its files, the disk witness.
+ * timing.c the intervals and timeouts; slow_disk.c the nodes' own disks; witness.h, with its files, the disk
+ * witness.
  */
 #ifndef CLUSTERD_JOURNAL_INTERNAL_H
 #define CLUSTERD_JOURNAL_INTERNAL_H
@@ -59,7 +60,7 @@ enum jmsg_type {
 };
 
 /* Flags: knows no coordinator; would stand; its journal was set aside once, so nothing is created without a
- * word. */
+ * word. The other bits report a slow disk (slow_disk.c). */
 enum { HELLO_SEARCHING = 1, HELLO_WILLING = 2, HELLO_LOST = 4 };
 
 /* 0: it stays. NOW: it was coordinator, and has let itself go: nothing holds it any more. */
@@ -159,6 +160,8 @@ struct jpeer {
     uint64_t recall_ms;        /* do not RECALL it again before */
     bool foreign;              /* its last message was of another cluster */
     bool alarmed;              /* its committed history differs from ours: said once */
+    struct journal_disk disk;  /* as it has reported */
+    uint64_t unreported_ms;    /* so long it has spoken since */
 };
 
 enum jfeed { FEED_LIVE, FEED_LOG, FEED_SNAPSHOT }; /* by multicast alone; by directed entries; by chunks */
@@ -200,6 +203,18 @@ struct jstore {
     } flying;
 };
 
+/* A18: the speed of this node's disk. */
+struct jdisk {
+    uint64_t write_ms, last_write_ms; /* the time that the outstanding write has taken, and the one before */
+    uint64_t ended_ms;                /* when that one ended */
+    uint64_t late_total_ms;           /* the time of the recent late writes; each quick one reduces it */
+    uint64_t late_at_ms;              /* when a write was last seen to be late */
+    bool is_slow;
+    uint64_t report_ms;    /* the next report is due */
+    uint64_t hand_over_ms; /* do not hand the role over before */
+    uint64_t needed_ms;    /* the time for a write on the slowest disk that a commit or election needs */
+};
+
 /*
  * What one message may say by mistake, and would then last: a well-formed one whose bytes were damaged on its
  * way. It counts once it was said twice; each of these is said again and again by who means it. A line is a
@@ -216,7 +231,7 @@ enum jdoubt {
 struct journal {
     struct journal_config config;
     uint64_t configured_hash, rng, now_ms;
-    uint64_t stood_ms;    /* so long this daemon lately stood still to wait for its disk, … */
+    uint64_t stood_ms;    /* so long this daemon lately waited for its disk, … */
     uint64_t stood_at_ms; /* … and when */
     struct {
         uint64_t ms, confirmed_ms;      /* the longest recent delay, and when a similar one was last seen */
@@ -246,6 +261,7 @@ struct journal {
     struct journal_members members; /* effective: of the last CONFIG in the log, else the snapshot's (A9) */
     uint64_t members_index;         /* of that entry */
     struct jstore store;
+    struct jdisk disk;
 
     /* A16. line: of the committed set; above: the highest that was heard of (both 0: never forced). */
     uint64_t line, above, line_ms;
@@ -377,10 +393,34 @@ uint64_t jtime_delay_ms(const struct journal *j);
 /* Extends a timeout only for slow disks. It is for the witness, which needs no messages: a node that waited
  * longer for that vote would have to stop its VMs meanwhile. */
 uint64_t jtime_allow_disk_ms(const struct journal *j, uint64_t ms);
+/* What an election or a commit is allowed in addition, because it needs a slow disk (A18). */
+uint64_t jtime_slow_disks_ms(const struct journal *j);
 /* A8: the coordinator resigns if it has no commit, or no answers, for this long. */
 uint64_t jtime_commit_ms(const struct journal *j);
 /* The interval of periodic messages that every node sends: H in a small cluster, longer in a large one. */
 uint64_t jtime_round_ms(const struct journal *j);
+
+/* slow_disk.c */
+/* Each step begins with jdisk_time_write(), then sets the clock, and then calls jdisk_update(). */
+void jdisk_time_write(struct journal *j, uint64_t elapsed_ms);
+void jdisk_update(struct journal *j);
+void jdisk_note_write_ended(struct journal *j);
+/* These two judge only the outstanding write. */
+bool jdisk_write_is_late(const struct journal *j);
+bool jdisk_write_hangs(const struct journal *j);
+/* It is time to write although nothing has changed. */
+bool jdisk_test_is_due(const struct journal *j);
+uint8_t jdisk_report_flags(const struct journal *j);
+void jdisk_report_if_due(struct journal *j);
+/* Call it before p->heard_ms is updated. */
+void jdisk_note_message(const struct journal *j, struct jpeer *p, const struct jmsg *m);
+bool jdisk_is_slow(const struct journal *j, uint32_t node);
+bool jdisk_any_is_slow(const struct journal *j);
+/* This coordinator is slow, and takes no proposals, so that a quick voter can catch up and take over. */
+bool jdisk_is_handing_over(const struct journal *j);
+void jdisk_hand_over_if_due(struct journal *j);
+/* This node is slow, and a voter in the view is not. */
+bool jdisk_lets_others_stand_first(const struct journal *j);
 
 /* store.c */
 /* Emits a PERSIST if there is something to store and none is under way. */

@@ -269,6 +269,7 @@ struct journal *journal_new(const struct journal_config *config)
     set_default(&c->election_ms, JOURNAL_ELECTION_MS);
     set_default(&c->heartbeat_ms, c->election_ms < 400 ? c->election_ms / 4 : 100);
     set_default(&c->commit_ms, c->election_ms > 400 ? 5 * c->election_ms : 2000);
+    set_default(&c->disk_recovery_ms, 30 * c->commit_ms);
     set_default(&c->snapshot_entries, 4096);
     set_default(&c->tail_entries, 512);
     set_default(&c->message_bytes, JOURNAL_MESSAGE_MAX);
@@ -333,6 +334,7 @@ static int on_start(struct journal *j)
         return RC_USAGE;
     }
     j->loaded = false;
+    j->disk.ended_ms = j->now_ms;
     if (j->bad_store[0] != '\0') {
         journal_say(j, JOURNAL_SET_ASIDE, "%s", j->bad_store);
         return RC_OK;
@@ -514,6 +516,7 @@ static void on_message(struct journal *j, const struct journal_event *event)
     }
     p = journal_peer(j, m.from);
     if (p != NULL) {
+        jdisk_note_message(j, p, &m);
         p->heard_ms = j->now_ms;
         jelect_session(p, m.session);
         p->ends = m.ends;
@@ -552,7 +555,7 @@ static int on_propose(struct journal *j, const struct journal_event *event)
     if (!journal_is_open(j)) {
         return RC_NO_QUORUM;
     }
-    if (!jrepl_has_room(j)) {
+    if (!jrepl_has_room(j) || jdisk_is_handing_over(j)) {
         return RC_BUSY;
     }
     rc = jrepl_append(j, JOURNAL_DATA, event->propose.payload, event->propose.len);
@@ -643,11 +646,13 @@ static void flush(struct journal *j, bool more)
     if (!journal_active(j)) {
         return;
     }
+    jdisk_hand_over_if_due(j);
     jelect_flush(j);
     jforce_committed(j);
     jvoters_drive(j);
     jrepl_flush(j, more);
     jsnap_flush(j);
+    jdisk_report_if_due(j);
     if (!more) {
         jstore_flush(j);
         jwitness_start_due_io(j);

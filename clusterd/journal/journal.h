@@ -1,7 +1,7 @@
 /*
  * journal.h - the replicated journal: Raft as a pure step function.
  *
- * docs/dev/journal.md explains it, docs/dev/rules.md lists its rules (A1 to A17). They are Raft's: Ongaro and
+ * docs/dev/journal.md explains it, docs/dev/rules.md lists its rules (A1 to A18). They are Raft's: Ongaro and
  * Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014; Ongaro's thesis for membership and
  * snapshots. The journal does no I/O and has no clock, no globals, no log: everything it may know arrives in
  * an event, everything it wants done leaves as an action. Time is milliseconds of any monotonic clock of this
@@ -155,6 +155,7 @@ struct journal_config {
     uint32_t heartbeat_ms;     /* H: a coordinator appends at least this often; 0 → 100, at most E / 4 */
     uint32_t commit_ms;        /* N: a coordinator that cannot commit for so long resigns (A8); 0 → 2000, at
                                   least 5 E */
+    uint32_t disk_recovery_ms; /* a slow disk is healthy after so long without a slow write; 0 → 30 N */
     uint32_t snapshot_entries; /* a snapshot is wanted after so many entries; 0 → 4096 */
     uint64_t snapshot_bytes;   /* … or so many bytes of payload; 0 → 16 MiB */
     uint32_t tail_entries;     /* entries kept before a snapshot, for members that lag a little; 0 → 512 */
@@ -429,8 +430,8 @@ struct journal_actions {
  *   FORCE: there is a coordinator, this node has no vote, a survivor has a better log, one that is given up
  * is here, or there is nothing to be forced; RC_BUSY: a survivor has not been heard.
  * - RC_NO_QUORUM: PROPOSE, MEMBER_*: the term is not open (yet); CREATE: corosync has no quorum.
- * - RC_BUSY: PROPOSE: too much is under way; MEMBER_*: another change is not committed yet; CREATE: a node in
- * the view has not said yet what it has. Try again a little later.
+ * - RC_BUSY: PROPOSE: too much is under way, or the role is being handed over; MEMBER_*: another change is
+ * not committed yet; CREATE: a node in the view has not said yet what it has. Try again a little later.
  * MEMBER_LEAVES: those who stay would be no majority without it yet; their set is being changed.
  * - RC_NOT_FOUND: MEMBER_REMOVE, _REST: no such member. (MEMBER_ADD of one is 0, and nothing happens.)
  * Except for RC_NO_MEMORY the actions are to be carried out in any case: the timers run before each event.
@@ -442,6 +443,8 @@ int journal_step(struct journal *j, const struct journal_event *event, struct jo
 
 /* The entry, NULL when it is not (or no longer) in memory. Borrowed until the next step. */
 const struct journal_entry *journal_entry_at(const struct journal *j, uint64_t index);
+/* The index of the newest snapshot, even if it is not stored yet. */
+uint64_t journal_snapshot_index(const struct journal *j);
 /* True while this node has a coordinator of an open term (A2) and is in a quorate view. The coordinator may
  * be silent for a while: see journal_heard_lately(). */
 bool journal_is_open(const struct journal *j);
@@ -454,9 +457,19 @@ void journal_hold_candidacy(struct journal *j, uint64_t until_ms);
  * on these values. */
 struct journal_stand_in {
     bool allowed;
-    uint64_t off; /* bit n - 1: node n is known to be off, or its daemon was stopped */
+    bool for_slow_disks; /* also in place of nodes whose disks are slow (A18) */
+    uint64_t off;        /* bit n - 1: node n is known to be off, or its daemon cannot take part */
 };
 void journal_set_stand_in(struct journal *j, struct journal_stand_in stand_in);
+/* A18: what is known of a present node's disk. No safety depends on these values. */
+struct journal_disk {
+    uint64_t write_ms; /* about so long a write takes; 0: the disk is not slow */
+    bool is_hung;      /* it is so slow that the node is no help to a majority */
+};
+struct journal_disk journal_disk_of(const struct journal *j, uint32_t node);
+/* The write_ms of the slowest disk that the present voters need for a majority, apart from node `without`.
+ * 0: they need no slow disk, or have no majority. */
+uint64_t journal_majority_write_ms(const struct journal *j, uint32_t without);
 /* When the coordinator was last heard, this node's clock (at the coordinator: the send time of the newest
  * append that a majority of votes has answered). 0: never. It is heard while the store fails, too. S2 and W1
  * build on it. */
@@ -552,6 +565,7 @@ struct journal_peer_status {
     uint64_t match; /* coordinator only: acknowledged up to here */
     bool lagging;   /* coordinator only: being fed entries or a snapshot */
     bool ahead;     /* its log is better than ours (A16: force there) */
+    struct journal_disk disk;
 };
 
 struct journal_status {

@@ -543,6 +543,7 @@ bool jrepl_follow(struct journal *j, const struct jmsg *m)
     j->role = JOURNAL_FOLLOWER;
     j->coordinator = m->from;
     j->coordinator_session = m->session;
+    j->disk.hand_over_ms = 0;
     j->stand_due = false;
     j->ack_due = j->opened = false;
     j->matched = 0;
@@ -713,6 +714,11 @@ void jrepl_on_append(struct journal *j, const struct jmsg *m)
         jelect_note(p, m, m->append.commit); /* it commits nothing that it does not have on its own disk */
     }
     jrepl_mark(j, m);
+    if (jdisk_write_hangs(j)) { /* A18: entries would pile up in memory, so it only answers */
+        j->ack_due = j->ack_due || (m->append.stamp != 0 && !overheard);
+        j->ack_stamp = m->append.stamp != 0 && !overheard ? m->append.stamp : j->ack_stamp;
+        return;
+    }
     if ((overheard && !takes_entries_for_others(j, last)) || !unpack(j, m)) {
         return;
     }

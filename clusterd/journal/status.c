@@ -9,6 +9,11 @@ const struct journal_entry *journal_entry_at(const struct journal *j, uint64_t i
     return jlog_at(&j->log, index);
 }
 
+uint64_t journal_snapshot_index(const struct journal *j)
+{
+    return j->snapshot.index;
+}
+
 bool journal_is_coordinator(const struct journal *j)
 {
     return j->role == JOURNAL_LEADER;
@@ -75,9 +80,10 @@ static void peer_status(const struct journal *j, const struct journal_member *m,
 
     memset(s, 0, sizeof *s);
     s->member = *m;
+    s->disk = journal_disk_of(j, m->node);
     if (m->node == j->config.node) {
         s->present = true;
-        s->counted = m->incarnation == j->incarnation && journal_active(j);
+        s->counted = m->incarnation == j->incarnation && journal_active(j) && !s->disk.is_hung;
         s->match = j->store.durable;
         return;
     }
@@ -101,6 +107,7 @@ static void peer_status(const struct journal *j, const struct journal_member *m,
     if (j->role == JOURNAL_FOLLOWER && m->node == j->coordinator) {
         s->counted = true;
     }
+    s->counted = s->counted && !s->disk.is_hung;
 }
 
 /* A node that the first creation waits for. */
@@ -222,6 +229,8 @@ static void status_why(const struct journal *j, struct journal_status *s)
                        "until missing nodes return; to list those, run on that node: clusterctl quorum",
                        (unsigned)waits_with(j, recent_ms));
         return;
+    } else if (j->role == JOURNAL_FOLLOWER && jdisk_write_is_late(j)) {
+        why = "this node is waiting for a write to its system disk, which is slow or hangs";
     } else if (!j->quorate && jwitness_is_needed_for_majority(j)) { /* its disk is reached from both sides */
         why = "corosync has no quorum because the witness has not voted for this partition";
     } else if (!j->quorate) {

@@ -91,7 +91,7 @@ void jstore_flush(struct journal *j)
     struct journal_action *a;
 
     if (s->busy || (!s->identity && !s->install && s->truncate_from == 0 && s->stored == last &&
-                    jstore_promised(j) && same_mark(&mark, &s->mark))) {
+                    jstore_promised(j) && same_mark(&mark, &s->mark) && !jdisk_test_is_due(j))) {
         return;
     }
     a = journal_act(j, JOURNAL_PERSIST);
@@ -160,6 +160,7 @@ int jstore_persisted(struct journal *j, uint64_t seq, enum journal_persisted res
         return RC_USAGE;
     }
     s->busy = false;
+    jdisk_note_write_ended(j);
     if (result != JOURNAL_PERSIST_OK) {
         store_failed(j, result == JOURNAL_FSYNC_FAILED);
         return RC_OK;

@@ -15,6 +15,9 @@
 #define DISK_WAIT_MAX     5
 #define DISK_WAIT_KEPT_MS 10000 /* the disk latency estimate expires after this long without a write */
 
+/* Two nodes write one after the other, and each first finishes the write that it has begun. */
+#define SLOW_WRITES_ALLOWED 4
+
 #define DELAYS_ALLOWED 4 /* message delays that a timeout allows for: STAND, VOTE, APPEND and one spare */
 #define DELAY_MAX_MS   15000
 #define DELAY_HALF_MS  10000 /* half-life of the message delay estimate, unless the delay recurs */
@@ -62,6 +65,11 @@ uint64_t journal_allow_ms(const struct journal *j, uint64_t ms)
     return jtime_allow_disk_ms(j, ms) + DELAYS_ALLOWED * jtime_delay_ms(j);
 }
 
+uint64_t jtime_slow_disks_ms(const struct journal *j)
+{
+    return SLOW_WRITES_ALLOWED * j->disk.needed_ms;
+}
+
 /*
  * Returns the commit deadline: how long the coordinator waits for a majority before it resigns.
  *
@@ -76,7 +84,7 @@ uint64_t jtime_commit_ms(const struct journal *j)
 {
     bool stalled = j->now_ms <= j->stall.seen_ms + journal_allow_ms(j, j->config.election_ms);
 
-    return journal_allow_ms(j, j->config.commit_ms) + jwitness_extra_wait_ms(j) +
+    return journal_allow_ms(j, j->config.commit_ms) + jwitness_extra_wait_ms(j) + jtime_slow_disks_ms(j) +
            (stalled && !jvoters_departure_pending(j) ? j->stall.ring_ms : 0);
 }
 
@@ -114,14 +122,15 @@ void jtime_note_delay(struct journal *j, uint64_t ms)
 }
 
 /*
- * Postpones the election timeouts by the time that this node waited for its own disk. The daemon's only
- * thread might have blocked on the disk while incoming messages queued up, so that time must not count as
- * the other nodes' silence. Also updates the disk latency estimate, which decays over the next few writes,
- * or expires if there are none.
+ * Postpones the election timeouts by the time that this node waited for its own disk. Its request or its
+ * vote could not be sent meanwhile, so that time must not count as the other nodes' silence. Also updates the
+ * disk latency estimate, which decays over the next few writes, or expires if there are none.
  */
-static void postpone_timeouts_by_own_disk_wait(struct journal *j, const struct journal_event *event)
+static void postpone_timeouts_by_own_disk_wait(struct journal *j, const struct journal_event *event,
+                                               uint64_t elapsed_ms)
 {
-    uint64_t stood = event->now_ms > j->now_ms ? event->now_ms - j->now_ms : 0;
+    bool was_longer = event->type == JOURNAL_EV_PERSISTED && j->disk.write_ms > elapsed_ms;
+    uint64_t stood = was_longer ? j->disk.write_ms : elapsed_ms;
     uint64_t most = DISK_WAIT_MAX * (uint64_t)j->config.election_ms;
 
     if (event->type != JOURNAL_EV_PERSISTED && event->type != JOURNAL_EV_SNAPSHOT_TAKEN &&
@@ -139,10 +148,12 @@ static void postpone_timeouts_by_own_disk_wait(struct journal *j, const struct j
 
 void jtime_advance(struct journal *j, const struct journal_event *event)
 {
-    postpone_timeouts_by_own_disk_wait(j, event);
-    if (event->now_ms > j->now_ms) {
-        j->now_ms = event->now_ms;
-    }
+    uint64_t elapsed_ms = event->now_ms > j->now_ms ? event->now_ms - j->now_ms : 0;
+
+    jdisk_time_write(j, elapsed_ms);
+    postpone_timeouts_by_own_disk_wait(j, event, elapsed_ms);
+    j->now_ms += elapsed_ms;
     jtime_note_delay(j, event->delay_ms);
     track_time_without_messages(j, event);
+    jdisk_update(j);
 }

@@ -19,6 +19,9 @@
  * A17: with a witness, votes are also suspended so that the cluster survives one more failure. The witness
  * gets its vote first. Three nodes thus go from {1, 2, 3} through {1, 2, 3, W} to {1, 2, W}, and each of
  * these lists has a majority without any one node. {1, 2} would need both after a power failure.
+ *
+ * A18: the witness takes the place of a node with a slow disk in the same way, so that a failover does not
+ * wait for that disk.
  */
 #include "journal/internal.h"
 
@@ -213,6 +216,7 @@ static bool change_allowed(const struct journal *j)
 }
 
 static bool witness_is_to_stand_in(const struct journal *j);
+static bool is_too_slow_to_vote(const struct journal *j, uint32_t node);
 
 /* A12: the witness votes while the nodes' votes are even in number: else a majority would only need one more.
  */
@@ -272,7 +276,8 @@ static bool member_due(struct journal *j, const struct journal_member *old, stru
         return false;
     }
     if (old->votes == 0 && peer->leaves_ms == 0 && peer->ends == 0 && p != NULL && jrepl_live(j, p) &&
-        p->feed == FEED_LIVE && p->match >= j->commit && is_admitted(j, old)) {
+        p->feed == FEED_LIVE && p->match >= j->commit && is_admitted(j, old) &&
+        !is_too_slow_to_vote(j, old->node)) {
         wanted->votes = 1; /* it has caught up */
         wanted->rests = false;
         return true;
@@ -336,7 +341,7 @@ static enum going member_going(const struct journal *j, uint32_t node)
     if (node == j->config.node) {
         return j->leaves_ms != 0 ? GOING_LEAVES : GOING_STAYS;
     }
-    if (p == NULL || !p->present || is_overdue(j, p->heard_ms) || cannot_store(j, node)) {
+    if (p == NULL || !p->present || p->disk.is_hung || is_overdue(j, p->heard_ms) || cannot_store(j, node)) {
         return GOING_AWAY;
     }
     return p->leaves_ms != 0 || p->ends == ENDS_NOW ? GOING_LEAVES : GOING_STAYS;
@@ -379,8 +384,16 @@ static bool has_departed(const struct journal *j, uint32_t node)
     return (is_off || leaves_since(j, node) != 0) && member_going(j, node) != GOING_STAYS;
 }
 
+/* A slow coordinator keeps its vote until it has handed its role over. */
+static bool is_replaceably_slow(const struct journal *j, uint32_t node)
+{
+    return j->stand_in.for_slow_disks && node != j->config.node && jdisk_is_slow(j, node) &&
+           !has_departed(j, node);
+}
+
 struct node_votes {
     unsigned all, staying, departed;
+    unsigned quick, slow; /* `quick` are staying too, and `slow` are not departed */
 };
 
 static struct node_votes count_node_votes(const struct journal *j)
@@ -389,16 +402,21 @@ static struct node_votes count_node_votes(const struct journal *j)
 
     for (const struct journal_member *m = j->members.v; m < j->members.v + j->members.n; m++) {
         if (m->kind == JOURNAL_NODE && m->votes > 0) {
+            bool stays = member_going(j, m->node) == GOING_STAYS;
+
             votes.all++;
-            votes.staying += member_going(j, m->node) == GOING_STAYS;
+            votes.staying += stays;
             votes.departed += has_departed(j, m->node);
+            votes.quick += stays && !jdisk_is_slow(j, m->node);
+            votes.slow += is_replaceably_slow(j, m->node);
         }
     }
     return votes;
 }
 
 /* Returns the voter whose vote is suspended first: an absent one, or else the one that asked to leave first.
- * That one may have been free to go, and be gone already, when another began to leave. */
+ * That one may have been free to go, and be gone already, when another began to leave. A slow
+ * one comes last. */
 static uint32_t first_to_rest(const struct journal *j, bool only_departed)
 {
     uint64_t first = UINT64_MAX;
@@ -409,6 +427,10 @@ static uint32_t first_to_rest(const struct journal *j, bool only_departed)
         uint64_t since = going == GOING_AWAY ? 0 : leaves_since(j, m->node);
         bool may_rest = only_departed ? has_departed(j, m->node) : going != GOING_STAYS;
 
+        if (!may_rest && only_departed && is_replaceably_slow(j, m->node)) {
+            may_rest = true;
+            since = UINT64_MAX - 1;
+        }
         if (m->votes > 0 && may_rest && since < first) {
             first = since;
             found = m->node;
@@ -442,17 +464,39 @@ static bool has_spare_vote(unsigned staying, unsigned all)
     return staying > (all + 1) / 2;
 }
 
-/* A17: one more failure would cost quorum, but not without the votes of the departed nodes. */
+static bool gains_spare_vote(unsigned staying, unsigned all, unsigned suspended)
+{
+    return !has_spare_vote(staying, all) && has_spare_vote(staying, all - suspended);
+}
+
+/* A17: one more failure would cost quorum, but not without the votes of the departed nodes. Or it would make
+ * each commit wait for a slow disk, but not without the votes of the slow nodes either (A18). */
 static bool spare_vote_needs_rest(const struct journal *j)
 {
     struct node_votes votes;
 
-    if (!witness_can_stand_in(j) || (j->stand_in.off == 0 && !somebody_leaves(j))) {
+    if (!witness_can_stand_in(j) || (j->stand_in.off == 0 && !somebody_leaves(j) && !jdisk_any_is_slow(j))) {
         return false;
     }
     votes = count_node_votes(j);
-    return !has_spare_vote(votes.staying, votes.all) &&
-           has_spare_vote(votes.staying, votes.all - votes.departed);
+    return gains_spare_vote(votes.staying, votes.all, votes.departed) ||
+           gains_spare_vote(votes.quick, votes.all, votes.departed + votes.slow);
+}
+
+/* A18: a slow vote is better than none if the witness fails, or if one of the last two quick nodes leaves.
+ * After a crash it stays suspended, because the failover would otherwise depend on that disk. */
+static bool is_too_slow_to_vote(const struct journal *j, uint32_t node)
+{
+    struct node_votes votes;
+
+    if (journal_disk_of(j, node).is_hung) {
+        return true;
+    }
+    if (!is_replaceably_slow(j, node) || !witness_can_stand_in(j)) {
+        return false;
+    }
+    votes = count_node_votes(j);
+    return votes.all >= 2 && (votes.quick >= 2 || !somebody_leaves(j));
 }
 
 /* A17: a vote is about to be suspended, so the witness must get or keep its own. */

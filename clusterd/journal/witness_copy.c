@@ -78,7 +78,9 @@ bool wit_commit_needs_witness(const struct journal *j)
         const struct journal_member *m = &j->members.v[i];
 
         for (size_t k = 0; m->kind == JOURNAL_NODE && k < j->n_progress; k++) {
-            votes += j->progress[k].node == m->node && jrepl_live(j, &j->progress[k]) ? m->votes : 0;
+            const struct jprogress *p = &j->progress[k];
+
+            votes += p->node == m->node && jrepl_live(j, p) && !jdisk_is_slow(j, p->node) ? m->votes : 0;
         }
         votes += m->node == j->config.node ? m->votes : 0;
     }

@@ -17,6 +17,7 @@ tests_sim_jsim_SOURCES = \
 	tests/sim/jsim_pair_storage.c \
 	tests/sim/jsim_raft.c \
 	tests/sim/jsim_range.c \
+	tests/sim/jsim_slow.c \
 	tests/sim/jsim_stand_in.c \
 	tests/sim/jsim_witness.c
 tests_sim_jsim_LDADD = libjournal.a libcommon.a

@@ -282,8 +282,7 @@ static void draw_large(void)
     sim.rng = rng;
 }
 
-/* So is this. All disks are slow, or some, and the daemons wait for them in their only thread, as the shell
- * does. */
+/* So is this. All disks are slow, or some. */
 static void draw_slow(void)
 {
     uint64_t rng = sim.rng;
@@ -292,6 +291,7 @@ static void draw_slow(void)
     sim.stand_ms = chance(60) ? (unsigned)(100 + draw(600)) : 0;
     sim.client_every_ms += 3 * sim.stand_ms; /* each message costs its receiver an fsync */
     sim.slow_nodes = chance(500) ? ~0U : (unsigned)draw(2U << NODES_MAX);
+    sim.disks_block = chance(300);
     sim.rng = rng;
 }
 
@@ -463,6 +463,11 @@ bool run_seed(uint64_t seed)
     if (!converges(committed) || sim.stand_ms > 0) {
         return !sim.failed;
     }
-    return leave_all() && converges(committed) && witness_takes_turns() &&
-           stand_in_goes_through_maintenance();
+    if (!leave_all() || !converges(committed)) {
+        return false;
+    }
+    if (seed % 3 == 0) {
+        return slow_disks_cost_only_their_hosts() && converges(committed);
+    }
+    return witness_takes_turns() && stand_in_goes_through_maintenance();
 }

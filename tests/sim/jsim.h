@@ -42,6 +42,7 @@ struct disk {
     struct journal_load old; /* an earlier state of the store, for the fault `shortened` */
     bool has_old;
     uint64_t full_until, slow_until, hung_until; /* it refuses; takes its time; does not answer */
+    uint64_t write_ms;                           /* each fsync takes this long, until further notice */
 };
 
 struct node {
@@ -182,6 +183,8 @@ struct item {
     X(set_aside)                                                                                             \
     X(reloads)                                                                                               \
     X(resigned)                                                                                              \
+    X(slow_disks)                                                                                            \
+    X(slow_failovers)                                                                                        \
     X(stand_ins)                                                                                             \
     X(cold_starts)                                                                                           \
     X(leaves)                                                                                                \
@@ -247,7 +250,8 @@ struct sim {
     bool removes_nodes;
 
     bool large;          /* its snapshots are */
-    unsigned stand_ms;   /* about so long a daemon stands still for each fsync, to the end; 0: it does not */
+    unsigned stand_ms;   /* about so long each fsync takes, to the end; 0: it is quick */
+    bool disks_block;    /* the daemon does nothing else meanwhile, as in 1.2.0 */
     unsigned slow_nodes; /* a bit for each whose disk does that */
     /* The checks. */
     struct history truth, lost; /* lost: what it was when the quorum was forced (A16) */
@@ -376,6 +380,9 @@ bool leave_all(void);         /* until one is there; then all come back. False: 
 struct node *anyone(bool up, const struct node *but);
 bool may_leave(const struct node *n);
 void ends_in_order(struct node *n);
+
+/* jsim_slow.c */
+bool slow_disks_cost_only_their_hosts(void); /* false: the run has failed */
 
 /* jsim_stand_in.c */
 struct journal_stand_in stand_in_as_told_by_shell(void);

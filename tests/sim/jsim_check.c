@@ -113,7 +113,7 @@ static void check_changes(const struct node *n, uint64_t commit)
 
 static uint64_t commit_limit_ms(const struct node *n)
 {
-    return journal_allow_ms(n->j, COMMIT_MS) + witness_allowance_ms(n) + 10;
+    return journal_allow_ms(n->j, COMMIT_MS) + witness_allowance_ms(n) + jtime_slow_disks_ms(n->j) + 10;
 }
 
 /* A8, S2: a coordinator does not take an answer for newer than its question, nor stays without any. */
@@ -174,6 +174,7 @@ static void check_stands(struct node *n)
         const struct jpeer *p = journal_peer_find(j, m->node);
         bool stands = m->votes > 0 && m->node != n->id && jelect_heard(j, p) && !p->empty &&
                       p->incarnation == m->incarnation && p->searching && p->willing &&
+                      (p->disk.write_ms == 0 || j->disk.is_slow) &&
                       p->hello_ms < j->now_ms; /* a step looks at the time first */
 
         if (stands && (p->last_term != term    ? p->last_term > term

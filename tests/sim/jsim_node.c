@@ -23,6 +23,7 @@ static void start(struct node *n)
     struct journal_config c = {.node = n->id, .open_data = "boot", .open_len = 4};
 
     c.seed = draw64();
+    c.disk_recovery_ms = 6000;
     c.snapshot_entries = (uint32_t)(8 + draw(64)) + (sim.large ? 300 : 0);
     c.snapshot_entries = sim.snapshot_entries != 0 ? sim.snapshot_entries : c.snapshot_entries;
     c.tail_entries = (uint32_t)(1 + draw(16));
@@ -233,8 +234,9 @@ static void schedule_write(struct node *n)
         bool promised = w->p.promise.term == n->disk.now.mark.term;
 
         delay += (sim.stand_ms / 2 + draw(sim.stand_ms)) * (promised ? 1 : 2);
-        n->stands_until = sim.now + delay;
+        n->stands_until = sim.disks_block ? sim.now + delay : 0;
     }
+    delay += n->disk.write_ms * (w->p.promise.term == n->disk.now.mark.term ? 1 : 2);
     push_node(n, ITEM_WRITTEN, delay);
 }
 

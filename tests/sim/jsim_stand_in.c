@@ -23,7 +23,8 @@ static bool is_allowed(void)
 
 struct journal_stand_in stand_in_as_told_by_shell(void)
 {
-    struct journal_stand_in stand_in = {.allowed = is_allowed(), .off = sim.off};
+    struct journal_stand_in stand_in = {
+        .allowed = is_allowed(), .for_slow_disks = is_allowed(), .off = sim.off};
 
     /* While faults happen, every host that is down counts as fenced. */
     for (unsigned i = 0; i < sim.n && !sim.planned; i++) {

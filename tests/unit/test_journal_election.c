@@ -661,7 +661,7 @@ static void a3_each_term_in_vain_makes_more_patient(void **unused)
     kit_end(&k);
 }
 
-static void a_cluster_at_rest_writes_nothing(void **unused)
+static void a_cluster_at_rest_writes_only_to_test_its_disks_every_10_s(void **unused)
 {
     struct kit k;
     struct jlog l;
@@ -676,7 +676,7 @@ static void a_cluster_at_rest_writes_nothing(void **unused)
         kit_ack(&k, 2, 1, 1);
         kit_forget(&k);
     }
-    assert_int_equal(k.persists, before);
+    assert_int_equal(k.persists, before + 1);
     kit_end(&k);
 
     kit_begin(&k, 1, 3);
@@ -689,7 +689,7 @@ static void a_cluster_at_rest_writes_nothing(void **unused)
         kit_append(&k, 3, 1, &l, 1, 1, 1);
         kit_forget(&k);
     }
-    assert_int_equal(k.persists, before);
+    assert_int_equal(k.persists, before + 1);
     jlog_fini(&l);
     kit_end(&k);
 }
@@ -726,7 +726,7 @@ int main(void)
         cmocka_unit_test(a3_a_candidate_waits_for_the_votes_from_when_it_asks),
         cmocka_unit_test(a3_no_two_wait_alike),
         cmocka_unit_test(a3_each_term_in_vain_makes_more_patient),
-        cmocka_unit_test(a_cluster_at_rest_writes_nothing),
+        cmocka_unit_test(a_cluster_at_rest_writes_only_to_test_its_disks_every_10_s),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

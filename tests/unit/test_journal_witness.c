@@ -596,7 +596,9 @@ static void an_absent_node_keeps_its_vote_unless_it_is_off_and_the_level_allows_
     static const struct {
         struct journal_stand_in stand_in;
         bool is_suspended;
-    } cases[] = {{{true, 1 << 2}, true}, {{true, 1 << 1}, false}, {{false, 1 << 2}, false}};
+    } cases[] = {{{.allowed = true, .off = 1 << 2}, true},
+                 {{.allowed = true, .off = 1 << 1}, false},
+                 {{.off = 1 << 2}, false}};
 
     (void)unused;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -683,6 +685,72 @@ static void a_node_whose_vote_the_witness_took_can_force_quorum(void **unused)
     end(&b);
 }
 
+/* ---- the witness stands in for a slow node (A18) ---- */
+
+static void report_slow_node_3(struct bench *b)
+{
+    struct jmsg m = kit_from(&b->k, 3, JMSG_HELLO, 0, b->k.j->promise.term);
+
+    m.hello.flags = 6 << 3; /* a write takes 3 s */
+    kit_hear(&b->k, &m);
+}
+
+static void all_answer_and_node_3_is_slow(struct bench *b)
+{
+    report_slow_node_3(b);
+    all_answer(b);
+}
+
+static void only_nodes_answer_and_node_3_is_slow(struct bench *b)
+{
+    report_slow_node_3(b);
+    nodes_answer(b);
+}
+
+static bool node_3_votes(const struct bench *b)
+{
+    return jvoters_has_vote(b->k.j, 3);
+}
+
+static void begin_with_slow_node_3(struct bench *b)
+{
+    begin_with_nodes(b, 3, (struct journal_stand_in){.allowed = true, .for_slow_disks = true});
+    assert_true(run_until(b, all_answer_and_node_3_is_slow, node_3_is_suspended));
+    assert_true(witness_votes(b));
+    assert_false(run_until(b, all_answer_and_node_3_is_slow, node_3_votes));
+}
+
+static void a_slow_node_has_no_vote_even_after_a_crash_until_it_recovers(void **unused)
+{
+    struct bench b;
+
+    (void)unused;
+    begin_with_slow_node_3(&b);
+    kit_view(&b.k, true, 2, 1U, 3U);
+    journal_set_stand_in(b.k.j,
+                         (struct journal_stand_in){.allowed = true, .for_slow_disks = true, .off = 1 << 1});
+    assert_false(run_until(&b, all_answer_and_node_3_is_slow, node_3_votes));
+    assert_true(run_until(&b, all_answer, node_3_votes));
+    end(&b);
+}
+
+static void a_slow_node_votes_again_if_the_witness_fails_or_a_quick_node_leaves(void **unused)
+{
+    struct bench b;
+
+    (void)unused;
+    begin_with_slow_node_3(&b);
+    assert_true(run_until(&b, only_nodes_answer_and_node_3_is_slow, node_3_votes));
+    end(&b);
+    begin_with_slow_node_3(&b);
+    for (unsigned i = 0; kit_change(&b.k, JOURNAL_EV_MEMBER_LEAVES, 2) == RC_BUSY; i++) {
+        assert_true(i < 100);
+        all_answer_and_node_3_is_slow(&b);
+    }
+    assert_true(node_3_votes(&b) && witness_votes(&b) && kit_member(&b.k, 2)->rests);
+    end(&b);
+}
+
 /* Polls a node's header every 100 ms for this long, and returns whether the node still counts as running. */
 static bool poll_header(struct journal *j, struct wit_peer *p, uint64_t beat, uint64_t for_ms)
 {
@@ -737,6 +805,8 @@ int main(void)
         cmocka_unit_test(a_vote_is_not_restored_between_two_suspensions),
         cmocka_unit_test(the_witness_never_becomes_the_only_voter),
         cmocka_unit_test(a_node_whose_vote_the_witness_took_can_force_quorum),
+        cmocka_unit_test(a_slow_node_has_no_vote_even_after_a_crash_until_it_recovers),
+        cmocka_unit_test(a_slow_node_votes_again_if_the_witness_fails_or_a_quick_node_leaves),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

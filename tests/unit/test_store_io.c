@@ -211,6 +211,32 @@ static void every_failed_fsync_is_told_apart(void **state)
     shim_off();
 }
 
+/* A18: an idle node tests its disk in this way, so SQLite must not skip the write. */
+static void a_write_that_changes_nothing_reaches_the_disk(void **state)
+{
+    struct model *m = model_new(3);
+    struct err err = ERR_INIT;
+    struct store_port port;
+    struct store *st;
+    bool fsync_failed = false;
+    uint8_t *blob;
+
+    (void)state;
+    shim_on();
+    st = start_store(&port);
+    model_step(m, &blob);
+    persist_well(&port, m);
+    m->p.install = NULL;
+    m->p.first = m->p.last = m->p.truncate_from = m->p.trim_to = 0;
+    shim_sync_only = true;
+    shim_countdown = 0;
+    assert_int_equal(port.persist(port.ctx, &m->j, &m->p, &fsync_failed, &err), RC_IO);
+    assert_true(fsync_failed);
+    store_free(st);
+    model_fini(m);
+    shim_off();
+}
+
 static bool fsync_breaks;
 static int folders_left = -1; /* 0: the next fsync of a folder fails */
 
@@ -508,6 +534,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(every_failed_write_is_clean),
         T(every_failed_fsync_is_told_apart),
+        T(a_write_that_changes_nothing_reaches_the_disk),
         T(a_failed_fsync_of_the_mark_is_told),
         T(a_promise_is_marked_before_it_is_told),
         T(a_mark_that_waits_is_written_at_the_end),

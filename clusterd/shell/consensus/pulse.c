@@ -32,11 +32,12 @@ static node_set nodes_lost_by_event(const struct event *e)
 }
 
 /* Returns the nodes that an entry which is stored but not applied might declare lost. That entry might be
- * committed already, so their heartbeats are not answered (W1, K6). */
+ * committed already, so their heartbeats are not answered (W1, K6). A snapshot that is still being written
+ * has replaced such entries, but not yet the state. */
 static node_set nodes_lost_by_unapplied_entries(const struct pulse *p)
 {
     const struct journal_entry *entry;
-    node_set lost = 0;
+    node_set lost = journal_snapshot_index(p->local->j) > p->local->applied ? ALL_NODES : 0;
 
     for (uint64_t i = p->local->applied + 1; (entry = journal_entry_at(p->local->j, i)) != NULL; i++) {
         struct event e;
