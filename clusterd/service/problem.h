@@ -63,6 +63,8 @@ enum severity {
     X(DAEMON_LOST, "daemon-lost", DOWN) /* only clusterd exited; the node will be fenced */ \
     X(DAEMON_STOPPED, "daemon-stopped", RISK) /* clusterd was stopped on purpose */ \
     X(DAEMON_OBSERVING, "daemon-observing", RISK) /* in observer mode after repeated crashes (A15) */ \
+    X(DAEMON_SILENT, "daemon-silent", RISK) /* it hangs, while its corosync runs */ \
+    X(JOURNAL_SLOW, "journal-slow", RISK) /* its system disk is slow (A18) */ \
     X(JOURNAL_UNWRITABLE, "journal-unwritable", RISK) \
     X(LIBVIRT_UNRESPONSIVE, "libvirt-unresponsive", DOWN) \
     X(DRAIN_INCOMPLETE, "drain-incomplete", INFO) \

@@ -107,7 +107,7 @@ static void add_local_metrics(struct families *f, bool is_coordinator)
         add_gauge(f, "clusterd_votes_expected", "Total number of votes of all cluster members.", j->votes);
         add_gauge(f, "clusterd_votes_needed", "Number of votes needed for quorum.", j->quorum);
         add_gauge(f, "clusterd_votes_spare", "Number of votes that can be lost without losing quorum.",
-                  j->present_votes > j->quorum ? j->present_votes - j->quorum : 0);
+                  view_spare_votes(f->v, j));
     }
     add_gauge(f, "clusterd_journal_applied_index",
               "Index of the last entry that this node has applied from the journal (the log of cluster state "
@@ -276,6 +276,33 @@ static void add_node_failure_times(struct families *f)
     }
 }
 
+static void add_node_disk_metrics(struct families *f)
+{
+    node_set nodes = f->v->journal != NULL ? f->v->world.members : 0;
+
+    begin_metric_family(
+        f, "clusterd_node_slow_write_seconds", "gauge",
+        "Time that a write takes on the node's system disk if that disk is slow, otherwise 0.");
+    for (node_set left = nodes; left != 0; left &= left - 1) {
+        const struct node *n = state_node(f->v->s, node_set_first(left));
+
+        if (n != NULL) {
+            struct json_object *seconds = json_seconds(journal_disk_of(f->v->journal, n->id).write_ms);
+
+            view_put_text(add_sample_with_name_suffix(f, NULL, seconds), "node", n->name);
+        }
+    }
+    begin_metric_family(f, "clusterd_node_journal_unwritable", "gauge",
+                        "1 if the node's system disk is full, has failed or hangs.");
+    for (node_set left = nodes; left != 0; left &= left - 1) {
+        const struct node *n = state_node(f->v->s, node_set_first(left));
+
+        if (n != NULL) {
+            add_sample(f, (f->v->world.unstored & NODE_BIT(n->id)) != 0, "node", n->name, NULL);
+        }
+    }
+}
+
 static void add_node_metrics(struct families *f)
 {
     static const char *const states[] = {"online",         "joining",     "awaited",
@@ -305,6 +332,7 @@ static void add_node_metrics(struct families *f)
     add_node_gauge(f, "clusterd_node_failed",
                    "1 if the node has failed, was declared off, and has not returned.", metric_node_failed);
     add_node_failure_times(f);
+    add_node_disk_metrics(f);
     add_node_gauge(f, "clusterd_node_vms", "Number of VMs that are running, or may be running, on the node.",
                    metric_node_vm_count);
     add_node_gauge(f, "clusterd_node_drill_timestamp_seconds",

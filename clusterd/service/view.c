@@ -13,12 +13,29 @@
 
 unsigned view_present_votes(const struct view *v, const struct journal_status *j)
 {
+    unsigned votes = 0;
+
     for (const struct journal_peer_status *p = j->peers; p < j->peers + j->n_peers; p++) {
-        if (!v->quorate && !j->quorate && p->member.kind == JOURNAL_WITNESS && p->present && !p->anew) {
-            return j->present_votes - p->member.votes;
-        }
+        bool is_undecided = !v->quorate && !j->quorate && p->member.kind == JOURNAL_WITNESS;
+
+        votes += view_member_can_vote(v, p) && !p->anew && !is_undecided ? p->member.votes : 0;
     }
-    return j->present_votes;
+    return votes;
+}
+
+bool view_member_can_vote(const struct view *v, const struct journal_peer_status *p)
+{
+    node_set unable = v->world.observing | v->world.unstored | v->world.silent;
+
+    return p->present && !p->disk.is_hung &&
+           (p->member.node > NODES_MAX || (unable & NODE_BIT(p->member.node)) == 0);
+}
+
+unsigned view_spare_votes(const struct view *v, const struct journal_status *j)
+{
+    unsigned votes = view_present_votes(v, j);
+
+    return votes > j->quorum ? votes - j->quorum : 0;
 }
 
 /* Appends the vote counts to the reason why there is no quorum. */

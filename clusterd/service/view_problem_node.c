@@ -117,6 +117,36 @@ static void report_unresponsive_libvirt(const struct view *v, const struct node 
                      n->libvirt.text, outlook);
 }
 
+#define CHECK_DISK_HINT "check that host's system disk (dmesg, iostat -x 1)"
+
+static struct journal_disk disk_of(const struct view *v, const struct node *n)
+{
+    return v->journal != NULL ? journal_disk_of(v->journal, n->id) : (struct journal_disk){0};
+}
+
+static void report_slow_disk(const struct view *v, const struct node *n, struct json_object *problems)
+{
+    bool delays_all = journal_majority_write_ms(v->journal, 0) != 0;
+    char hint[300];
+
+    text_format(hint, sizeof hint, CHECK_DISK_HINT "; to move its VMs away: clusterctl node drain %s",
+                n->name);
+    view_put_problem(problems, PROBLEM_JOURNAL_SLOW, n->name, hint,
+                     "the system disk of node '%s' is slow: a write has taken about %s; %s", n->name,
+                     view_whole_seconds((uint32_t)disk_of(v, n).write_ms).text,
+                     delays_all ? "every command and failover waits for a slow disk"
+                                : "the node gets VMs only if no other node can run them");
+}
+
+static void report_silent_daemon(const struct node *n, struct json_object *problems)
+{
+    view_put_problem(problems, PROBLEM_DAEMON_SILENT, n->name,
+                     CHECK_DISK_HINT " and its load, then run there: systemctl status clusterd",
+                     "clusterd on node '%s' seems to hang: it sends nothing, although its corosync runs; "
+                     "unless it recovers, the host is %s",
+                     n->name, n->armed_ms != 0 ? "reset by its watchdog" : "declared lost");
+}
+
 /* Reports a node that is reachable but unhealthy. */
 static void report_unhealthy_node(const struct view *v, const struct node *n, struct json_object *problems)
 {
@@ -132,6 +162,10 @@ static void report_unhealthy_node(const struct view *v, const struct node *n, st
         problem = PROBLEM_DAEMON_OBSERVING;
         hint = "on that host, find and fix the cause (journalctl -u clusterd), then run: systemctl restart "
                "clusterd";
+    } else if ((v->world.unstored & bit) != 0 && disk_of(v, n).is_hung) {
+        problem = PROBLEM_JOURNAL_UNWRITABLE;
+        hint = "its writes do not finish; " CHECK_DISK_HINT
+               "; until it is repaired, the host's VMs cannot be migrated";
     } else if ((v->world.unstored & bit) != 0) {
         problem = PROBLEM_JOURNAL_UNWRITABLE;
         hint = "on that host, free some space in /var/lib/clusterd or repair the disk (journalctl -u "
@@ -492,6 +526,9 @@ static void report_additional_node_problems(const struct view *v, const struct n
     if (n->outcast && n->state == NODE_UNCLEAN && (v->world.present & bit) != 0) {
         report_evicted_node(n, problems);
     }
+    if (disk_of(v, n).write_ms != 0 && (v->world.unstored & bit) == 0) {
+        report_slow_disk(v, n, problems);
+    }
     if (n->unsteady) {
         report_unstable_node(v, n, problems);
     }
@@ -526,6 +563,8 @@ static void report_most_serious_node_problem(const struct view *v, const struct 
         report_shut_down_node(v, n, problems);
     } else if (core_ailment(&v->world, n->id) != NULL) {
         report_unhealthy_node(v, n, problems);
+    } else if ((v->world.silent & v->world.present & bit) != 0) {
+        report_silent_daemon(n, problems);
     } else if (is_absent_since_quorum_loss(v, n)) {
         view_put_problem(
             problems, PROBLEM_NODE_AWAITED, n->name,

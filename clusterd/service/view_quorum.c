@@ -44,6 +44,8 @@ static struct json_object *quorum_member_to_json(const struct view *v, const str
     view_put_int(o, "votes", p->member.votes);
     view_put_bool(o, "present", p->present);
     view_put_bool(o, "counted", p->counted);
+    view_put_bool(o, "can_vote", view_member_can_vote(v, p));
+    view_put_bool(o, "slow_disk", p->disk.write_ms != 0);
     view_put_bool(o, "catching_up", p->lagging);
     view_put_bool(o, "cut_off", !is_witness(p) && (v->world.beating & NODE_BIT(p->member.node)) != 0);
     view_put_bool(o, "keeps_vms", node != NULL && node_might_keep_vms(v->s, node));
@@ -114,7 +116,7 @@ static unsigned list_present_voters(const struct view *v, const struct journal_s
         const struct journal_peer_status *p = &j->peers[i];
         const struct node *node = is_witness(p) ? NULL : state_node(v->s, p->member.node);
 
-        if (p->member.votes == 0 || !p->present || at >= size) {
+        if (p->member.votes == 0 || !view_member_can_vote(v, p) || at >= size) {
             continue;
         }
         at += (size_t)snprintf(out + at, size - at, "%s%s", n++ > 0 ? ", " : "",
@@ -157,7 +159,7 @@ node_set view_far_from_witness(const struct view *v)
 
 static void put_failure_tolerance(struct json_object *o, const struct view *v, const struct journal_status *j)
 {
-    unsigned spare = j->present_votes > j->quorum ? j->present_votes - j->quorum : 0, n;
+    unsigned spare = view_spare_votes(v, j), n;
     node_set far = nodes_not_reaching_witness(v, j);
     char names[600], text[1200] = "";
 
@@ -226,20 +228,13 @@ unsigned view_witness_advice(const struct view *v, char *text, size_t size, char
     return nodes;
 }
 
-/* Returns the nodes whose clusterd is absent or cannot vote. Sets *votes to the other members' votes. */
-static node_set nodes_unable_to_vote(const struct view *v, const struct journal_status *j, unsigned *votes)
+/* Returns the nodes whose clusterd is absent or cannot vote. */
+static node_set nodes_unable_to_vote(const struct view *v, const struct journal_status *j)
 {
-    node_set unable = v->world.observing | v->world.unstored;
+    node_set unable = 0;
 
-    *votes = 0;
     for (const struct journal_peer_status *p = j->peers; p < j->peers + j->n_peers; p++) {
-        node_set bit = is_witness(p) ? 0 : NODE_BIT(p->member.node);
-
-        if (!p->present) {
-            unable |= bit;
-        } else if ((unable & bit) == 0) {
-            *votes += p->member.votes;
-        }
+        unable |= is_witness(p) || view_member_can_vote(v, p) ? 0 : NODE_BIT(p->member.node);
     }
     return unable;
 }
@@ -281,8 +276,8 @@ static void suggest_spare_vote(const struct view *v, const struct journal_status
 static void report_no_spare_vote(const struct view *v, const struct journal_status *j,
                                  struct json_object *list)
 {
-    unsigned votes;
-    node_set unable = nodes_unable_to_vote(v, j, &votes);
+    unsigned votes = view_present_votes(v, j);
+    node_set unable = nodes_unable_to_vote(v, j);
     char hint[TEXT_SIZE + 400];
 
     /* With all members present, two nodes without a witness have their own problem. */

@@ -67,7 +67,7 @@ static unsigned tolerated_node_losses(const struct view *v, const struct journal
     if (v->journal == NULL || j == NULL) {
         return UINT_MAX;
     }
-    spare = j->present_votes > j->quorum ? j->present_votes - j->quorum : 0;
+    spare = view_spare_votes(v, j);
     return spare == 0 && view_half_goes_on(v) ? 1 : spare;
 }
 

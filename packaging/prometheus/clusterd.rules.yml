@@ -84,6 +84,24 @@ groups:
           summary: 'clusterd is not responding on {{ $labels.instance }}'
           description: 'VMs that stop on that host are not restarted. Check the service on that host: systemctl status clusterd'
 
+      - alert: ClusterdSystemDiskSlow
+        expr: max by (cluster, node) (clusterd_node_slow_write_seconds) > 0 unless on (cluster, node) clusterd_node_journal_unwritable == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The system disk of node {{ $labels.node }} of cluster {{ $labels.cluster }} is slow: a write takes {{ $value }} s'
+          description: 'Check the disk on that host. For the effect on a failover, run: clusterctl quorum'
+
+      - alert: ClusterdJournalUnwritable
+        expr: max by (cluster, node) (clusterd_node_journal_unwritable) == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Node {{ $labels.node }} of cluster {{ $labels.cluster }} cannot write its journal: it cannot vote, and its VMs cannot be managed'
+          description: 'Free up space in /var/lib/clusterd on that host, or repair its system disk. For details, run: clusterctl status'
+
       - alert: ClusterdMetricsStale
         expr: time() - node_textfile_mtime_seconds{file=~"(.*/)?clusterd.prom"} > 120
         for: 1m

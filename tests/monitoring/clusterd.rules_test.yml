@@ -255,3 +255,27 @@ tests:
       - {eval_time: 15m, alertname: ClusterdVmDown}
       - {eval_time: 15m, alertname: ClusterdNodeLost}
       - {eval_time: 15m, alertname: ClusterdNodeOff}
+
+  - name: a system disk becomes slow, and then hangs
+    interval: 1m
+    input_series:
+      - {series: 'clusterd_node_slow_write_seconds{cluster="c",node="node1"}', values: '0x20'}
+      - {series: 'clusterd_node_slow_write_seconds{cluster="c",node="node2"}', values: '0 3x9 15x9'}
+      - {series: 'clusterd_node_journal_unwritable{cluster="c",node="node2"}', values: '0x10 1x9'}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: ClusterdSystemDiskSlow}
+      - eval_time: 5m
+        alertname: ClusterdSystemDiskSlow
+        exp_alerts:
+          - exp_labels: {cluster: c, node: node2, severity: warning}
+            exp_annotations:
+              summary: 'The system disk of node node2 of cluster c is slow: a write takes 3 s'
+              description: 'Check the disk on that host. For the effect on a failover, run: clusterctl quorum'
+      - {eval_time: 15m, alertname: ClusterdSystemDiskSlow}
+      - eval_time: 15m
+        alertname: ClusterdJournalUnwritable
+        exp_alerts:
+          - exp_labels: {cluster: c, node: node2, severity: critical}
+            exp_annotations:
+              summary: 'Node node2 of cluster c cannot write its journal: it cannot vote, and its VMs cannot be managed'
+              description: 'Free up space in /var/lib/clusterd on that host, or repair its system disk. For details, run: clusterctl status'

@@ -202,6 +202,9 @@ static void fill_node_notice(const struct apply *a, const struct notice_baseline
 
         set_notice(n, ALERT_NODE | ALERT_PROBLEM | class, true, "%s", b->text);
     }
+    if (node != NULL && a->e->kind == EV_NODE_SLOW_DISK) {
+        set_notice(n, ALERT_NODE | ALERT_PROBLEM, !node->slow_disk, "%s", b->text);
+    }
     if (node != NULL && a->e->kind == EV_NODE_START_TEST) {
         set_notice(n, ALERT_NODE | ALERT_PROBLEM, a->e->kvs == 0, "%s", b->text);
     }

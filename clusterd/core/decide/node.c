@@ -4,6 +4,7 @@
 #include "core/node/hung_libvirt.h"
 #include "core/node/isolation.h"
 #include "core/node/losses.h"
+#include "core/node/slow_disk.h"
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
 #include "core/shutdown/shutdown.h"
@@ -233,6 +234,7 @@ void decide_node(struct decide *d, const struct node *n)
     decide_lost(d, n);
     decide_given_up(d, n);
     losses_decide_node_unstable(d, n);
+    slow_disk_decide_change(d, n);
     decide_fence(d, n);
     decide_lock_release(d, n);
     decide_node_drain_on_storage_loss(d, n);

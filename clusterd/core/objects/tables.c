@@ -372,6 +372,7 @@ static const struct field node_fields[] = {
     {.codec = serialize_node_loss_times, .level = 6},
     {MEMBER(node, patience), .level = 6, .range = PATIENCES},
     {MEMBER(node, unsteady), .level = 6},
+    {MEMBER(node, slow_disk), .level = 11},
     {MEMBER(node, armed_ms), .level = 6},
     {MEMBER(node, watchdog_ms), .level = 6},
     {MEMBER(node, ended), .level = 6},

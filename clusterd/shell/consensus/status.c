@@ -37,8 +37,9 @@ static void describe_missing_votes(const struct status *s, const struct journal_
                           j->quorum);
     for (size_t i = 0; i < j->n_peers && at < size; i++) {
         if (j->peers[i].member.votes > 0 && !j->peers[i].counted && !j->peers[i].anew) {
-            at += (size_t)snprintf(why + at, size - at, "%s%s", between,
-                                   status_node_name(s, j->peers[i].member.node, name));
+            at += (size_t)snprintf(why + at, size - at, "%s%s%s", between,
+                                   status_node_name(s, j->peers[i].member.node, name),
+                                   j->peers[i].disk.is_hung ? " (its system disk hangs)" : "");
             between = ", ";
         }
     }
