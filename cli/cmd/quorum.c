@@ -30,6 +30,9 @@ static void print_members(struct json_object *list)
         table_cell(t, "%s",
                    out_bool(o, "catching_up") ? "catching up"
                    : out_bool(o, "cut_off")   ? "unreachable, but still running (it writes to the witness)"
+                   : out_bool(o, "present") && !out_bool(o, "can_vote")
+                       ? "cannot vote (see clusterctl status)"
+                   : out_bool(o, "slow_disk") ? "slow system disk"
                                               : "");
     }
     table_print(t, 0);

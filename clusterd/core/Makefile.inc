@@ -92,6 +92,7 @@ libcore_a_SOURCES = \
 	clusterd/core/node/isolation.c clusterd/core/node/isolation.h \
 	clusterd/core/node/zone.c clusterd/core/node/zone.h \
 	clusterd/core/node/losses.c clusterd/core/node/losses.h \
+	clusterd/core/node/slow_disk.c clusterd/core/node/slow_disk.h \
 	clusterd/core/node/start_test.c clusterd/core/node/start_test.h \
 	clusterd/core/objects/argument.h \
 	clusterd/core/objects/field.c clusterd/core/objects/field.h \

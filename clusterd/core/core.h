@@ -42,6 +42,8 @@ struct world {
     node_set stopped;   /* node.stopped, and their corosync is there, or was a moment ago */
     node_set observing; /* their clusterd does nothing (A15); not present */
     node_set unstored;  /* it cannot write its journal, so it learns of nothing */
+    node_set slow_disk; /* their system disk is slow or hung (A18); only `unstored` makes that an ailment */
+    node_set silent;    /* `connected`, but their clusterd has sent nothing for some seconds */
     node_set blind;     /* their libvirt does not answer */
     node_set slow;      /* `blind` for less than LIBVIRT_SLOW_MS: queued migrations wait for them */
     node_set late;    /* what they run is not known in this term, after a long time (lost: after a moment) */

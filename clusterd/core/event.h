@@ -312,7 +312,9 @@
     /* num = how far the wall clock has jumped, as a signed number of ms (clock_step.h) */                   \
     X(EV_CLOCK_STEP, "clock-step", 'D', 11)                                                                  \
     /* N11: node, id = the shutdown's operation, text = why */                                               \
-    X(EV_POWER_OFF_FAILED, "power-off-failed", 'F', 11)
+    X(EV_POWER_OFF_FAILED, "power-off-failed", 'F', 11)                                                      \
+    /* A18: node; num = 1: its system disk is slow, 0: no longer */                                          \
+    X(EV_NODE_SLOW_DISK, "node-slow-disk", 'D', 11)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"

@@ -225,6 +225,7 @@ struct node {
     int64_t lost_ms[LOSSES_KEPT]; /* wall clock of its last losses, the newest first; 0: there were no more */
     enum patience patience;
     bool unsteady;   /* it was lost again and again: it gets VMs only where no other node can take them */
+    bool slow_disk;  /* as the last EV_NODE_SLOW_DISK said; level 11 */
     bool unattended; /* NODE_UNCLEAN: its clusterd was stopped before, so nothing stops its VMs (D7); level 10
                       */
     bool ended;      /* NODE_UNCLEAN: it has had the time in which it ends its VMs itself (S2); level 6 */

@@ -53,6 +53,10 @@ struct json_object *view_status_of(const struct view *v, struct json_object *vms
 /* The votes that count for this node. Without quorum, the witness is reachable but may have voted elsewhere.
  */
 unsigned view_present_votes(const struct view *v, const struct journal_status *j);
+/* Returns false if the member is absent, or its daemon or disk keeps it from storing entries. */
+bool view_member_can_vote(const struct view *v, const struct journal_peer_status *p);
+/* Returns how many of the present votes can be lost without loss of quorum. */
+unsigned view_spare_votes(const struct view *v, const struct journal_status *j);
 
 /* view_problem.c: all that is wrong, as a list. */
 struct json_object *view_problems(const struct view *v);

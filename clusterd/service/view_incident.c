@@ -10,7 +10,8 @@
 #include "core/volume/host_storage.h"
 #include "shell/cluster/members.h"
 
-#define FAILOVER_IOS 20 /* on the witness, to commit the loss, the fencing and a start */
+#define FAILOVER_WRITES 16 /* on a slow system disk, for an election and the same commits */
+#define FAILOVER_IOS    20 /* on the witness, to commit the loss, the fencing and a start */
 
 static const struct {
     const char *key, *title;
@@ -103,7 +104,7 @@ static struct incident_facts read_cluster_facts(const struct view *v, const stru
             f.witness_votes = p->member.votes > 0;
         } else if (p->member.kind == JOURNAL_NODE && p->member.votes > 0) {
             f.voters++;
-            present |= p->present ? NODE_BIT(p->member.node) : 0;
+            present |= view_member_can_vote(v, p) ? NODE_BIT(p->member.node) : 0;
         } else if (p->member.rests) {
             f.vote_is_suspended = true;
         }
@@ -278,6 +279,8 @@ struct json_object *view_incident_forecasts(const struct view *v, const struct j
     cluster = read_cluster_facts(v, j, wiring);
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         of_node[id] = cluster;
+        of_node[id].lacks_vote = (cluster.present_nodes & NODE_BIT(id)) == 0;
+        of_node[id].disk_ms = (uint32_t)journal_majority_write_ms(v->journal, id) * FAILOVER_WRITES;
         of_node[id].storage_needs_host = (needed & NODE_BIT(id)) != 0;
         if (state_node(v->s, id) != NULL) {
             incident_read_state(v->s, &v->s->node[id], &of_node[id]);

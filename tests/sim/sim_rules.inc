@@ -173,6 +173,7 @@
 {"vm-blocker rejected: *", true},
 {"job stop: the node was declared down while it kept this copy of the VM running (K#)", true},
 {"node-policy rejected: *", true},
+{"node-slow-disk*", true},
 {"node-unsteady node: node _ was lost # time*", false},
 {"node-unsteady rejected: the request to mark node # as unstable is obsolete: the node is already marked, or its failure count was reset", true},
 {"op-begin checking: checking whether node _ is already powered off; if it is, its VMs can be recovered without waiting for it to rejoin (L#)", false},

@@ -310,6 +310,23 @@ static void a_node_does_not_answer_heartbeats_from_peers_that_are_declared_lost(
     }
 }
 
+/* W1: the snapshot has replaced the entry that declared the peer lost, but not yet the state. */
+static void a_node_answers_no_heartbeats_while_it_writes_a_received_snapshot(void **state)
+{
+    struct kit k;
+    struct journal *j;
+
+    (void)state;
+    start_isolated(&k);
+    store_entry(&k, &(struct event){.kind = EV_NODE_LOST, .node = 3, .num = 1});
+    j = k.sh->replica.j;
+    j->snapshot.index = jlog_last(&j->log) + 10;
+    jlog_reset(&j->log, j->snapshot.index, 1, j->snapshot.chain);
+    receive_heartbeats(&k);
+    assert_int_equal(k.sh->pulse.answered[3].sent_ms, 0);
+    kit_close(&k);
+}
+
 /* Returns the note that this node would write to a witness. */
 static struct journal_witness_note own_note(struct kit *k)
 {
@@ -593,6 +610,7 @@ int main(void)
         cmocka_unit_test(a_heartbeat_reply_to_a_previous_daemon_process_does_not_renew_the_lease),
         cmocka_unit_test(lease_renewal_needs_replies_from_a_majority_with_the_same_member_list),
         cmocka_unit_test(a_node_does_not_answer_heartbeats_from_peers_that_are_declared_lost),
+        cmocka_unit_test(a_node_answers_no_heartbeats_while_it_writes_a_received_snapshot),
         cmocka_unit_test(an_old_heartbeat_on_the_witness_disk_does_not_replace_a_newer_network_one),
         cmocka_unit_test(a_rebooted_node_writes_no_heartbeat_replies_to_disk_until_it_has_rejoined),
         cmocka_unit_test(a_restarted_daemon_extends_the_watchdog_deadline_on_a_heartbeat_reply),

@@ -13,6 +13,7 @@
 #include "core/vm/images.h"
 #include "core/node/isolation.h"
 #include "core/node/losses.h"
+#include "core/node/slow_disk.h"
 #include "core/node/start_test.h"
 #include "core/vm/lock_wait.h"
 #include "core/vm/processor.h"
@@ -325,6 +326,7 @@ static const enum reach reaches[EV_COUNT] = {
     [EV_CMD_VLAN_REMOVE] = REACH_NAMED,
     [EV_NODE_VLANS] = REACH_NAMED,
     [EV_NODE_STP] = REACH_NAMED,
+    [EV_NODE_SLOW_DISK] = REACH_NAMED,
     [EV_NODE_START_TEST] = REACH_CLUSTER,
     [EV_CLUSTER_ADDRESS] = REACH_NAMED,
     [EV_BALANCE_RESULT] = REACH_NAMED,
@@ -430,6 +432,7 @@ static int dispatch(struct apply *a)
         [EV_NODE_START_TEST] = apply_node_start_test,
         [EV_NODE_STORAGE] = apply_node_storage,
         [EV_NODE_AWAITED] = apply_outage_grace_start,
+        [EV_NODE_SLOW_DISK] = apply_node_slow_disk,
         [EV_NODE_UNSTEADY] = apply_node_unsteady,
         [EV_NODE_ARMED] = apply_node_armed,
         [EV_NODE_ISOLATED] = apply_node_isolated,

@@ -520,6 +520,9 @@ static bool describe_node_event(const struct state *s, const struct event *e, ch
         text_format(out, size, "node '%s' is lost; fencing is delayed to give the node time to rejoin", name);
     } else if (e->kind == EV_NODE_UNSTEADY) {
         text_format(out, size, "node '%s' is unstable: it was lost repeatedly", name);
+    } else if (e->kind == EV_NODE_SLOW_DISK) {
+        text_format(out, size, "the system disk of node '%s' is %s", name,
+                    e->num != 0 ? "slow" : "no longer slow");
     } else if (e->kind == EV_NODE_STOPPED) {
         text_format(out, size, "clusterd on node '%s' was stopped; its VMs keep running", name);
     } else if (e->kind == EV_NODE_ARMED) {

@@ -35,7 +35,7 @@ static bool have_quorum(const struct incident_facts *f, unsigned nodes)
 /* A11: with corosync-qnetd, half of the nodes continue after they have powered the others off. */
 static bool others_continue(const struct incident_facts *f, uint32_t fence_ms)
 {
-    unsigned others = f->present - 1;
+    unsigned others = f->present - !f->lacks_vote;
 
     return have_quorum(f, others) || (f->has_qnetd && 2 * others == f->voters && fence_ms != INCIDENT_NEVER);
 }
@@ -81,7 +81,7 @@ static struct incident_outcome host_is_lost(const struct incident_facts *f, uint
     if (f->paused || ms == INCIDENT_NEVER) {
         return outcome(f->paused ? EFFECT_DOWN_PAUSED : EFFECT_DOWN_UNFENCED, 0);
     }
-    ms += f->detection_ms + (f->present == f->quorum ? f->witness_ms : 0);
+    ms += f->detection_ms + f->disk_ms + (f->present == f->quorum ? f->witness_ms : 0);
     if (f->lock_time_unknown) {
         return restart(f, EFFECT_RESTART_AFTER_UNKNOWN_LOCK, ms);
     }
@@ -252,6 +252,7 @@ struct group_outcome incident_forecast_group(const struct incident_facts *facts,
     struct group_outcome o = {.needs_fence_devices = fence_ms != INCIDENT_NEVER};
 
     f.present = facts->present + 1 - group->voters;
+    f.lacks_vote = false;
     f.witness_works = facts->witness_works && group->others_reach_witness;
     o.keeps_quorum = others_continue(&f, fence_ms);
     o.own = host_is_lost(&f, fence_ms);

@@ -30,6 +30,7 @@ struct incident_facts {
     unsigned quorum;
     bool keeps_on_split;               /* on_split=keep (K11) */
     bool vote_is_suspended;            /* a node is off, and `voters` does not count it (A9, A17) */
+    bool lacks_vote;                   /* `present` does not count this node */
     bool others_drained;               /* no other node would take VMs */
     bool storage_needs_host;           /* the storage stops without the node (N10) */
     unsigned vms_restarting, vms_down; /* of the node, according to core_forecast_restarts() */
@@ -47,6 +48,7 @@ struct incident_facts {
     uint32_t unpowered_fence_ms; /* by a power device that works while the host has no power */
     uint32_t timeout_ms;         /* by a watchdog or a disk fence */
 
+    uint32_t disk_ms;    /* what slow system disks add to a failover (A18) */
     uint32_t witness_ms; /* what the witness's I/O adds to a failover that needs its vote */
     uint32_t rejoin_grace_ms, start_ms;
     uint32_t lock_ms; /* how long the storage keeps the locks of a host that it no longer reaches */

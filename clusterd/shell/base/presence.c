@@ -9,6 +9,7 @@
 #define LATE_MS      30000 /* time allowed for a present node to report its VMs; normally it takes a second */
 #define BACK_MS      5000  /* like LATE_MS, for a lost node that returns: shorter, as its VMs might be down */
 #define SILENT_MS    60000 /* silence until a daemon counts as absent; longer than a disk hang and reset */
+#define QUIET_MS     10000 /* silence, while other messages arrive, until a daemon is reported as silent */
 #define HELD_MS      1500  /* a longer gap between messages means that a ring is forming */
 #define PROOF_MS     250   /* after such a gap, delay of the next own message, which tests the ring (S2) */
 #define DEAF_MS      3000  /* silence beyond corosync's ring timeout until its delivery counts as stuck */
@@ -35,11 +36,12 @@ static bool condition_has_lasted_long_enough(const struct presence *p, uint64_t 
 static void send_health_report(struct presence *p, bool libvirt_unresponsive, bool journal_unwritable)
 {
     uint8_t text[] = {SHELL_AILS, SHELL_MESSAGE_FORMAT, 0};
+    struct journal_disk disk = journal_disk_of(p->local->j, p->base->cfg.self);
 
     if (condition_has_lasted_long_enough(p, &p->blind_ms, libvirt_unresponsive)) {
         text[2] |= 1u << AIL_BLIND;
     }
-    if (condition_has_lasted_long_enough(p, &p->unstored_ms, journal_unwritable)) {
+    if (condition_has_lasted_long_enough(p, &p->unstored_ms, journal_unwritable || disk.is_hung)) {
         text[2] |= 1u << AIL_UNSTORED;
     }
     /* If no coordinator is in contact, send the report even without a problem. Its delivery shows that
@@ -58,16 +60,29 @@ static bool has_reported_problem(const struct presence *p, uint32_t node, enum h
     return ms != 0 && p->base->now < ms + UNHEALTHY_MS;
 }
 
-/* Returns true if the node's daemon has been silent for SILENT_MS. Only a daemon that sends messages
- * counts as present (A2), and a healthy one sends many per second. */
-static bool node_daemon_is_silent(const struct presence *p, uint32_t node)
+static uint64_t silent_since_ms(const struct presence *p, uint32_t node)
 {
     uint64_t heard = p->peer[node].heard_ms, came = p->peer[node].came_ms;
 
     heard = heard > came ? heard : came;
     heard = heard > p->base->awake_ms ? heard : p->base->awake_ms;
-    heard = heard > p->formed_ms ? heard : p->formed_ms;
-    return node != p->base->cfg.self && p->base->now >= heard + SILENT_MS;
+    return heard > p->formed_ms ? heard : p->formed_ms;
+}
+
+/* Returns true if the node's daemon has been silent for SILENT_MS. Only a daemon that sends messages
+ * counts as present (A2), and a healthy one sends many per second. */
+static bool node_daemon_is_silent(const struct presence *p, uint32_t node)
+{
+    return node != p->base->cfg.self && p->base->now >= silent_since_ms(p, node) + SILENT_MS;
+}
+
+/* Counts only the time in which corosync has delivered other messages. */
+static bool node_daemon_seems_silent(const struct presence *p, uint32_t node)
+{
+    uint64_t since = silent_since_ms(p, node);
+
+    since = since > p->steady_ms ? since : p->steady_ms;
+    return node != p->base->cfg.self && p->word_ms >= since + journal_allow_ms(p->local->j, QUIET_MS);
 }
 
 /* Returns true if a present node has taken too long to join or to report its VMs in this term (C3, N1). */
@@ -251,6 +266,7 @@ static bool in_quiet_hours(const struct presence *p)
 static void compute_presence_and_health(struct presence *p, struct world *w)
 {
     w->present = w->stopped = w->observing = w->blind = w->slow = w->unstored = w->late = w->barred = 0;
+    w->slow_disk = w->silent = 0;
     w->ring = p->ring;
     w->connected = p->group;
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -271,6 +287,8 @@ static void compute_presence_and_health(struct presence *p, struct world *w)
             w->slow |= bit;
         }
         w->unstored |= has_reported_problem(p, id, AIL_UNSTORED) ? bit : 0;
+        w->slow_disk |= journal_disk_of(p->local->j, id).write_ms != 0 ? bit : 0;
+        w->silent |= node_daemon_seems_silent(p, id) ? bit : 0;
         if (has_reported_problem(p, id, AIL_OBSERVING)) {
             w->observing |= bit; /* a daemon in observer mode does not count as present */
         } else if (!node_daemon_is_silent(p, id)) {
@@ -293,6 +311,9 @@ static void log_health_changes(struct presence *p, const struct world *w)
 
         if (ails != NULL && ails != core_ailment(&p->world, id) && (w->stopped & NODE_BIT(id)) == 0) {
             base_log(p->base, LOG_L_ERROR, "alarm: node %u is unhealthy: %s", id, ails);
+        }
+        if ((w->slow_disk & ~p->world.slow_disk & NODE_BIT(id)) != 0) {
+            base_log(p->base, LOG_L_WARNING, "the system disk of node %u is slow", id);
         }
         if ((p->group & NODE_BIT(id)) != 0 && ((w->present | w->observing) & NODE_BIT(id)) == 0 &&
             (p->world.present & NODE_BIT(id)) != 0) {

@@ -104,11 +104,14 @@ static void update_witness_stand_in(const struct members *ms)
 {
     const struct state *st = ms->local->st;
     struct journal_stand_in stand_in = {.allowed = !state_awaits_upgrade(st) && witness_is_configured(ms)};
+    const struct world *w = &ms->presence->world;
+    const node_set unable = w->unstored | w->observing | w->silent;
 
+    stand_in.for_slow_disks = departure_may_suspend_votes(ms->local, ms->base->cfg.self);
     for (uint32_t id = 1; id <= NODES_MAX && stand_in.allowed; id++) {
         const struct node *n = state_node(st, id);
 
-        if (n != NULL && (n->state == NODE_OFFLINE || n->stopped) &&
+        if (n != NULL && (n->state == NODE_OFFLINE || n->stopped || (unable & NODE_BIT(id)) != 0) &&
             departure_may_suspend_votes(ms->local, id)) {
             stand_in.off |= NODE_BIT(id);
         }
