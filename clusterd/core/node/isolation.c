@@ -255,6 +255,13 @@ bool isolation_delays_loss(struct decide *d, const struct node *n)
     return true;
 }
 
+void isolation_begin_after_takeover(struct decide *d, const struct node *n)
+{
+    if (d->w->lapsed != 0 && counts_as_healthy(d->w, n)) {
+        (void)isolation_delays_loss(d, n);
+    }
+}
+
 int apply_node_isolated(struct apply *a)
 {
     struct node *n = state_node(a->s, a->e->node);

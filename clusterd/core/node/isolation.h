@@ -16,6 +16,12 @@
 bool node_is_keeping_straggler(const struct state *s, const struct world *w, const struct node *n);
 /* Whether to wait instead of declaring the absent node lost. Begins the wait if necessary. */
 bool isolation_delays_loss(struct decide *d, const struct node *n);
+/*
+ * For a node that is awaited anyway, because quorum has just returned. If a heartbeat has lapsed, this side
+ * has probably taken over in a split. The other side's nodes are then marked as isolated immediately, so that
+ * the VMs of a host that is off can restart without waiting for their inventories.
+ */
+void isolation_begin_after_takeover(struct decide *d, const struct node *n);
 /* Whether the node is isolated, and the cluster may ask its fence devices whether it is off. */
 bool isolation_allows_power_query(const struct state *s, const struct node *n);
 int apply_node_isolated(struct apply *a);
