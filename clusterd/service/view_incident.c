@@ -8,6 +8,7 @@
 #include "core/apply/apply.h"
 #include "core/explain/incident.h"
 #include "core/volume/host_storage.h"
+#include "service/view_takeover.h"
 #include "shell/cluster/members.h"
 
 #define FAILOVER_WRITES 16 /* on a slow system disk, for an election and the same commits */
@@ -50,6 +51,8 @@ static const struct {
     [EFFECT_RESTART_AFTER_UNKNOWN_LOCK] =
         {"restart", "its VMs restart elsewhere only when the storage has dropped the host's locks, after ",
          " at the earliest"},
+    [EFFECT_RESTART_ON_ISOLATED_SIDE] =
+        {"restart", "the isolated side takes over, and restarts the host's VMs within about ", ""},
     [EFFECT_RESTART_EITHER] = {"takeover",
                                "either host may be fenced; its VMs restart on the other within about ", ""},
     [EFFECT_TAKEOVER] = {"takeover", "after about ",
@@ -91,6 +94,7 @@ static struct incident_facts read_cluster_facts(const struct view *v, const stru
 {
     struct incident_facts f = {.quorum = j->quorum,
                                .has_qnetd = shell_has_arbiter(v->shell),
+                               .isolated_side_takes_over = view_takeover_side(v) != 0,
                                .has_spare_cable = wiring->bonded,
                                .detection_ms = shell_ring_ms(v->shell),
                                .self_stop_ms = shell_self_stop_ms(v->shell)};
@@ -137,6 +141,25 @@ static void count_vm(void *ctx, const struct restart_forecast *f)
 
     of_node[f->from].vms_restarting += f->to != 0;
     of_node[f->from].vms_down += f->to == 0;
+}
+
+/* Returns false if memory runs out. */
+static bool count_vms(const struct view *v, struct incident_facts *of_node)
+{
+    struct err err = ERR_INIT;
+    struct plan p;
+    int rc;
+
+    if (view_takeover_side(v) == 0) {
+        return core_forecast_restarts(v->s, &v->world, count_vm, of_node) == 0;
+    }
+    if (plan_init(&p, v, &err) != 0) {
+        return false;
+    }
+    view_assume_takeover(v, &p);
+    rc = core_forecast_restarts(p.s, &p.world, count_vm, of_node);
+    plan_fini(&p);
+    return rc == 0;
 }
 
 static void add_outcome(struct rows *rows, const struct incident_outcome *o, uint32_t node)
@@ -286,7 +309,7 @@ struct json_object *view_incident_forecasts(const struct view *v, const struct j
             incident_read_state(v->s, &v->s->node[id], &of_node[id]);
         }
     }
-    if (core_forecast_restarts(v->s, &v->world, count_vm, of_node) != 0) {
+    if (!count_vms(v, of_node)) {
         return list;
     }
     for (enum incident incident = 0; incident < INCIDENTS && cluster.present != 0; incident++) {

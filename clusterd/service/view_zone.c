@@ -9,6 +9,7 @@
 #include "core/node/zone.h"
 #include "service/plan.h"
 #include "service/view_impl.h"
+#include "service/view_takeover.h"
 
 #define VMS_NAMED      5
 #define ZONE_TEXT_SIZE 1200
@@ -173,6 +174,7 @@ static void forecast_fates(const struct view *v, const struct failure *f, const 
         list_fates(v, f, o, NULL, fates);
         return;
     }
+    view_assume_takeover(v, &p);
     lose_volumes_at(p.s, f->nodes);
     (void)failover_predict(p.s, &p.world, f->nodes & view_nodes_online(v->s),
                            o->own.after_ms - o->own.start_ms,

@@ -154,6 +154,26 @@ static void two_host_failover_is_predicted_only_with_a_working_witness_or_qnetd(
     EXPECT(f, INCIDENT_NAS_WITH_HOST_OFF, EFFECT_IO_WAITS, 0);
 }
 
+/* Two rooms of two hosts, during a split. */
+static void the_isolated_side_is_predicted_to_take_over_if_it_has_half_of_the_votes(void **unused)
+{
+    const struct group_facts room = {.voters = 2, .others_reach_witness = true};
+    struct incident_facts f = two_hosts;
+
+    (void)unused;
+    f.voters = 4;
+    f.quorum = 3;
+    f.restart_grace_ms = 15000;
+    EXPECT(f, INCIDENT_CRASH, EFFECT_DOWN_WITHOUT_QUORUM, 0);
+    f.isolated_side_takes_over = true;
+    EXPECT(f, INCIDENT_CRASH, EFFECT_RESTART_ON_ISOLATED_SIDE, 18500);
+    EXPECT(f, INCIDENT_POWER_LOSS, EFFECT_RESTART_ON_ISOLATED_SIDE, 61000);
+    assert_true(incident_forecast_group(&f, &room).keeps_quorum);
+    assert_false(incident_forecast_group(&f, &(struct group_facts){.voters = 2}).keeps_quorum);
+    f.vms_down = 1;
+    EXPECT(f, INCIDENT_CRASH, EFFECT_DOWN_NO_NODE, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -164,6 +184,7 @@ int main(void)
         cmocka_unit_test(a_witness_on_its_own_path_decides_each_network_failure),
         cmocka_unit_test(the_predicted_outcome_of_quorum_loss_depends_on_the_no_quorum_policy),
         cmocka_unit_test(three_hosts_in_maintenance_are_predicted_like_two_with_a_witness),
+        cmocka_unit_test(the_isolated_side_is_predicted_to_take_over_if_it_has_half_of_the_votes),
         cmocka_unit_test(two_host_failover_is_predicted_only_with_a_working_witness_or_qnetd)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);

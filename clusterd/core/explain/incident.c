@@ -37,6 +37,9 @@ static bool others_continue(const struct incident_facts *f, uint32_t fence_ms)
 {
     unsigned others = f->present - !f->lacks_vote;
 
+    if (f->isolated_side_takes_over && f->witness_works) {
+        return true;
+    }
     return have_quorum(f, others) || (f->has_qnetd && 2 * others == f->voters && fence_ms != INCIDENT_NEVER);
 }
 
@@ -82,6 +85,10 @@ static struct incident_outcome host_is_lost(const struct incident_facts *f, uint
         return outcome(f->paused ? EFFECT_DOWN_PAUSED : EFFECT_DOWN_UNFENCED, 0);
     }
     ms += f->detection_ms + f->disk_ms + (f->present == f->quorum ? f->witness_ms : 0);
+    if (f->isolated_side_takes_over) {
+        ms += f->restart_grace_ms; /* K8: that side sees only that the heartbeat has stopped */
+        return restart(f, EFFECT_RESTART_ON_ISOLATED_SIDE, f->lock_ms > ms ? f->lock_ms : ms);
+    }
     if (f->lock_time_unknown) {
         return restart(f, EFFECT_RESTART_AFTER_UNKNOWN_LOCK, ms);
     }

@@ -29,6 +29,7 @@ struct incident_facts {
     node_set present_nodes;
     unsigned quorum;
     bool keeps_on_split;               /* on_split=keep (K11) */
+    bool isolated_side_takes_over;     /* if this side of a split loses a node, and the witness works */
     bool vote_is_suspended;            /* a node is off, and `voters` does not count it (A9, A17) */
     bool lacks_vote;                   /* `present` does not count this node */
     bool others_drained;               /* no other node would take VMs */
@@ -50,7 +51,7 @@ struct incident_facts {
 
     uint32_t disk_ms;    /* what slow system disks add to a failover (A18) */
     uint32_t witness_ms; /* what the witness's I/O adds to a failover that needs its vote */
-    uint32_t rejoin_grace_ms, start_ms;
+    uint32_t rejoin_grace_ms, restart_grace_ms, start_ms;
     uint32_t lock_ms; /* how long the storage keeps the locks of a host that it no longer reaches */
     bool lock_time_unknown;
 };
@@ -67,6 +68,7 @@ enum incident_effect {
     EFFECT_RESTART_AFTER_TIMEOUT,
     EFFECT_RESTART_AFTER_LOCK,
     EFFECT_RESTART_AFTER_UNKNOWN_LOCK,
+    EFFECT_RESTART_ON_ISOLATED_SIDE,
     EFFECT_RESTART_EITHER, /* the tie-break does not know whose cable has failed */
     EFFECT_TAKEOVER,       /* one host gets the third vote, and declares the other lost */
     EFFECT_DOWN_UNFENCED,

@@ -87,5 +87,6 @@ void incident_read_state(const struct state *s, const struct node *n, struct inc
     f->unpowered_fence_ms = unpowered_fence_ms(s, n);
     f->timeout_ms = timeout_ms(s, n);
     f->rejoin_grace_ms = s->opt.rejoin_grace_ms;
+    f->restart_grace_ms = s->opt.restart_grace_ms;
     f->start_ms = mean_start_ms(s, n);
 }
