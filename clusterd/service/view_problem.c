@@ -10,6 +10,7 @@
 #include "core/vm/lock_wait.h"
 #include "service/address.h"
 #include "service/view_cause.h"
+#include "service/view_cold_start.h"
 #include "service/view_fence.h"
 #include "service/backup.h"
 #include "service/view_host_storage.h"
@@ -763,7 +764,8 @@ static void describe_fate_of_this_side(const struct view *v, char out[TEXT_SIZE]
 
 static void report_no_quorum(const struct view *v, struct json_object *problems)
 {
-    char names[400], fate[TEXT_SIZE], hint[TEXT_SIZE + 200] = "to see the votes: clusterctl quorum";
+    char names[400], fate[TEXT_SIZE], cold_start[COLD_START_TEXT_SIZE];
+    char hint[COLD_START_TEXT_SIZE] = "to see the votes: clusterctl quorum";
     node_set asleep = 0;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -779,6 +781,8 @@ static void report_no_quorum(const struct view *v, struct json_object *problems)
                     "repair the network to %s, which still %s to the witness; do not force quorum",
                     view_names_text(v, v->world.beating, names, sizeof names),
                     (v->world.beating & (v->world.beating - 1)) == 0 ? "writes" : "write");
+    } else if (view_advise_on_cold_start(v, cold_start)) {
+        text_copy(hint, sizeof hint, cold_start);
     } else if (asleep != 0) {
         text_format(hint, sizeof hint,
                     "power on the hosts that are only asleep to save power, because the cluster cannot wake "
