@@ -164,6 +164,17 @@ static int send_request(struct cli *c, int64_t began_ms, struct json_object **re
     return rc;
 }
 
+/* While votes are suspended, not every majority of the hosts can start the cluster again (A17). */
+static void warn_of_suspended_votes(struct cli *c)
+{
+    AUTO_JSON struct json_object *quorum = NULL;
+    struct err ignored = ERR_INIT;
+
+    if (client_call(c, "quorum", NULL, &quorum, &ignored) == 0 && !out_is_null(quorum, "cold_start")) {
+        cli_warn(c, "warning: %s", out_text(quorum, "cold_start"));
+    }
+}
+
 static int shut_down(struct cli *c)
 {
     AUTO_JSON struct json_object *result = NULL;
@@ -182,6 +193,7 @@ static int shut_down(struct cli *c)
     if (rc != 0) {
         return cli_fail(c, &err, "cannot " WHAT);
     }
+    warn_of_suspended_votes(c);
     batch_init(&b, c, WHAT);
     batch_add(&b, NULL, out_get(result, "operation"));
     rc = batch_finish(&b, false, NULL);
@@ -216,6 +228,7 @@ int run_cluster_shutdown(struct cli *c)
                           duration_text(SHUTDOWN_BY_MIN_MS).text, duration_text(SHUTDOWN_BY_MAX_MS).text);
     }
     if (cli_flag(c, "dry-run")) {
+        warn_of_suspended_votes(c);
         return query_print(c, "cluster shutdown plan", request_args(c, by_ms), NULL, print_plan,
                            "plan the shutdown");
     }

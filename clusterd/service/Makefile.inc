@@ -64,6 +64,7 @@ libservice_a_SOURCES = \
 	clusterd/service/view_problem_volume.c \
 	clusterd/service/view_put.c \
 	clusterd/service/view_cause.c clusterd/service/view_cause.h \
+	clusterd/service/view_cold_start.c clusterd/service/view_cold_start.h \
 	clusterd/service/view_impact.c \
 	clusterd/service/view_incident.c \
 	clusterd/service/view_outage.c \
@@ -72,6 +73,7 @@ libservice_a_SOURCES = \
 	clusterd/service/view_shutdown.c \
 	clusterd/service/view_site.c \
 	clusterd/service/view_spare.c \
+	clusterd/service/view_takeover.c clusterd/service/view_takeover.h \
 	clusterd/service/view_zone.c clusterd/service/view_zone.h \
 	clusterd/service/view_stall.c \
 	clusterd/service/view_problem_images.c clusterd/service/view_problem_owners.c \

@@ -9,6 +9,7 @@
 #include "core/explain/outlook.h"
 #include "service/plan.h"
 #include "service/view_impl.h"
+#include "service/view_takeover.h"
 #include "service/view_zone.h"
 
 static struct json_object *step_to_json(const struct view *v, const struct room_step *step)
@@ -182,6 +183,7 @@ static bool keeps_quorum_without(const struct view *v, node_set nodes)
     int lost = __builtin_popcountll(v->world.present & nodes);
 
     return lost <= json_object_get_int(get_json(cluster, "can_lose")) ||
+           (view_takeover_side(v) != 0 && (view_takeover_side(v) & nodes) == 0) ||
            (view_half_goes_on(v) && 2 * lost <= __builtin_popcountll(v->world.present));
 }
 
@@ -209,6 +211,9 @@ static int handle_explain_node_loss(struct call *c, struct json_object **result)
 
     if (rc != 0) {
         return rc;
+    }
+    if ((v->world.present & nodes) != 0) {
+        view_assume_takeover(v, &p);
     }
     view_lose_volumes_of_zone(p.s, zone != NULL ? zone : "");
     all.vms = json_object_new_array();

@@ -8,6 +8,8 @@
 
 #include "common/units.h"
 #include "core/fence/policy.h"
+#include "service/view_cold_start.h"
+#include "service/view_takeover.h"
 #include "service/view_zone.h"
 #include "shell/cluster/members.h"
 
@@ -190,6 +192,7 @@ static void put_failure_tolerance(struct json_object *o, const struct view *v, c
         view_storage_caveat(v, spare == 0 && view_half_goes_on(v) ? 1 : spare, text + strlen(text),
                             sizeof text - strlen(text));
     }
+    view_describe_takeover(v, text, sizeof text);
     view_put_text(o, "next_loss", text);
 }
 
@@ -310,7 +313,7 @@ struct json_object *view_quorum(const struct view *v)
     struct json_object *o = view_cluster(v), *list = json_object_new_array();
     struct journal_status *j = calloc(1, sizeof *j);
     struct wiring wiring = v->shell != NULL ? shell_wiring(v->shell) : (struct wiring){0};
-    char advice[200] = "", hint[NAME_SIZE + 64] = "";
+    char advice[200] = "", hint[NAME_SIZE + 64] = "", cold_start[COLD_START_TEXT_SIZE];
 
     if (j != NULL && v->journal != NULL) {
         journal_status(v->journal, j);
@@ -330,6 +333,8 @@ struct json_object *view_quorum(const struct view *v)
         put_failure_tolerance(o, v, j);
     }
     (void)view_witness_advice(v, advice, sizeof advice, hint, sizeof hint);
+    view_describe_cold_start(v, cold_start);
+    view_put_text(o, "cold_start", cold_start);
     view_put_text(o, "advice", advice);
     view_put_text(o, "hint", hint);
     free(j);

@@ -76,6 +76,7 @@ static void decide_lost(struct decide *d, const struct node *n)
     if (!ring && (d->w->coming & NODE_BIT(n->id)) != 0) { /* in the ring, DL_GRACE gives it that time */
         decide_note(d,
                     "quorum has just been restored; waiting up to restart_grace_ms for the node to rejoin");
+        isolation_begin_after_takeover(d, n);
         return;
     }
     if (n->stopped && (d->w->stopped & NODE_BIT(n->id)) != 0) {
