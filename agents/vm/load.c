@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/statvfs.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -21,6 +22,7 @@
 #include "vm/action.h"
 
 #define FILE_MAX   (16u << 20)
+#define FREE_MIN   (4u << 20)
 #define PF_KTHREAD 0x00200000 /* the kernel thread bit in the flags of /proc/PID/stat */
 
 /* Reads the file whose path is given printf-style. The text is valid until b is reused, and is "" if the
@@ -206,6 +208,20 @@ static void print_vm_usage_counters(struct buf *scratch, const struct qemu *q, u
            vm_network_traffic_bytes(scratch, q->name, proc_net_dev_text), capped);
 }
 
+/* libvirt needs these directories to start a VM. */
+static void print_full_directories(void)
+{
+    static const char *const paths[] = {"/run", "/var/lib/libvirt", "/var/log"};
+    struct statvfs fs;
+
+    for (size_t i = 0; i < G_N_ELEMENTS(paths); i++) {
+        if (statvfs(paths[i], &fs) == 0 && fs.f_blocks != 0 &&
+            ((uint64_t)fs.f_bfree * fs.f_frsize < FREE_MIN || (fs.f_files != 0 && fs.f_ffree == 0))) {
+            printf("full %s\n", paths[i]);
+        }
+    }
+}
+
 static void print_host_usage_counters(struct buf *scratch)
 {
     /* user, nice, system, irq and softirq in the "cpu" line. */
@@ -249,6 +265,7 @@ static int run_report_load_action(struct action *a)
         }
     }
     free(vhost_ticks);
+    print_full_directories();
     print_host_usage_counters(&b);
     return fflush(stdout) == 0 ? OCF_SUCCESS : OCF_ERR_GENERIC;
 }
@@ -258,6 +275,7 @@ const struct action_row action_load = {
     .timeout_s = 20,
     .description =
         "prints counters for each running VM (vm UUID PID CPU_US READY_US SWAP_KIB DISK_BYTES "
-        "NETWORK_BYTES THROTTLED_US), then for the host (host TIME_US CPU_US MEMORY_STALL_US AVAILABLE_KIB).",
+        "NETWORK_BYTES THROTTLED_US), then libvirt's directories that are full (full PATH), then counters "
+        "for the host (host TIME_US CPU_US MEMORY_STALL_US AVAILABLE_KIB).",
     .run = run_report_load_action,
 };

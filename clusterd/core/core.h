@@ -48,6 +48,8 @@ struct world {
     node_set slow;      /* `blind` for less than LIBVIRT_SLOW_MS: queued migrations wait for them */
     node_set late;    /* what they run is not known in this term, after a long time (lost: after a moment) */
     node_set barred;  /* a fence agent may still act against them, after a long time (node_barred_by()) */
+    node_set starved; /* programs cannot start there, or take far too long; they are a last resort for VMs */
+    node_set full;    /* a file system that libvirt needs is full; they are a last resort too */
     node_set coming;  /* their clusterd is absent since all had lost quorum, and may just be a little late */
     node_set beating; /* out of the ring, and their heartbeat on the witness moves: cut off, and alive (N3) */
     node_set fading;  /* out of the ring so briefly that it is not known yet whether they are `beating` */

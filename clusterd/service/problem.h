@@ -57,6 +57,7 @@ enum severity {
     X(NODE_CANNOT_JOIN, "node-cannot-join", RISK) \
     X(NODE_IN_OTHER_CLUSTER, "node-in-other-cluster", RISK) \
     X(NODE_EVICTED, "node-evicted", RISK) /* evicted by a forced quorum; the node must reboot (A16) */ \
+    X(NODE_EXHAUSTED, "node-exhausted", RISK) /* out of CPU time, memory, processes or local disk space */ \
     X(NODE_UNSTABLE, "node-unstable", RISK) /* lost repeatedly */ \
     X(NODE_UNRESPONSIVE, "node-unresponsive", RISK) /* has not reported its VMs for a long time */ \
     X(NODE_ADD_BLOCKED, "node-add-blocked", INFO) /* a node's outdated corosync.conf delays `node add` */ \

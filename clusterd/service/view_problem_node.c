@@ -83,6 +83,24 @@ static void report_lost_node(const struct view *v, const struct node *n, struct 
                      wait, waiting_vms_text(waiting, vms));
 }
 
+static void report_exhausted_node(const struct view *v, const struct node *n, struct json_object *problems)
+{
+    if ((v->world.starved & NODE_BIT(n->id)) != 0) {
+        view_put_problem(
+            problems, PROBLEM_NODE_EXHAUSTED, n->name, "on that host, run: top; systemctl status clusterd",
+            "node '%s' seems to be out of CPU time, memory or processes: programs start slowly or not "
+            "at all; it gets VMs only if no other node can run them",
+            n->name);
+    } else if ((v->world.full & NODE_BIT(n->id)) != 0) {
+        view_put_problem(
+            problems, PROBLEM_NODE_EXHAUSTED, n->name,
+            "free up space or inodes on that host: df /run /var/lib/libvirt /var/log",
+            "the system disk or /run of node '%s' is full, so libvirt may fail to start VMs; the node "
+            "gets VMs only if no other node can run them",
+            n->name);
+    }
+}
+
 /* Reports a node that was lost repeatedly, in addition to any problem with its current state. */
 static void report_unstable_node(const struct view *v, const struct node *n, struct json_object *problems)
 {
@@ -535,6 +553,7 @@ static void report_additional_node_problems(const struct view *v, const struct n
     if (n->certificate[0] != '\0') {
         report_certificate_problem(n, problems);
     }
+    report_exhausted_node(v, n, problems);
     report_closed_routes(v, n, problems);
     if (start_test_has_failed(v->s, n) && n->state == NODE_ONLINE && n->mode == MODE_ACTIVE) {
         report_failed_start_test(v, n, problems);

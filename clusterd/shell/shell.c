@@ -465,6 +465,7 @@ void shell_run_pending_work(struct shell *sh)
         driver_run_journal_timers(&sh->driver);
         driver_deliver_io_results(&sh->driver);
         witness_pulse_exchange_notes(&sh->witness_pulse);
+        sh->presence.exhausted = load_exhausted_resources(&sh->load);
         if (presence_refresh_if_due(&sh->presence, sh->inventory.failed, sh->persist.error[0] != '\0')) {
             decider_wake(&sh->decider);
         }

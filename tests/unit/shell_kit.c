@@ -351,7 +351,8 @@ static void tell_needs(struct kit *k)
                            &(struct run_result){.started = true, .output = k->processors});
         } else if (!k->run[i].over &&
                    (strcmp(k->run[i].action, "processors") == 0 || strcmp(k->run[i].action, "images") == 0 ||
-                    strcmp(k->run[i].action, "load") == 0 || strcmp(k->run[i].action, "certificates") == 0 ||
+                    (strcmp(k->run[i].action, "load") == 0 && !k->holds_load) ||
+                    strcmp(k->run[i].action, "certificates") == 0 ||
                     strcmp(k->run[i].action, "storage") == 0)) {
             k->run[i].over = true;
             shell_run_done(k->sh, k->run[i].id, &nothing);

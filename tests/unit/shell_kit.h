@@ -50,6 +50,7 @@ struct kit {
     bool unread;                  /* … and corosync was to wait with it once */
     unsigned expects;             /* votes that corosync was told to expect; 0: it was not */
     uint32_t ring_ms;             /* as message_port says */
+    bool holds_load;              /* the test ends the `load` actions itself */
     const char *processors;       /* what the next `processors` actions print; NULL: nothing */
     const char *needs;       /* what the next looks at VMs say that they take from this host; NULL: nothing */
     bool silent;             /* corosync delivers nothing */

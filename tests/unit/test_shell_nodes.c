@@ -164,6 +164,38 @@ static void what_lasts_ails_a_node(void **state)
     kit_close(&k);
 }
 
+static void read_load(struct kit *k, unsigned takes_ms, const char *output)
+{
+    for (unsigned ms = 0; kit_find(k, "load") == NULL; ms += 50) {
+        assert_true(ms <= 30000);
+        kit_pass(k, 50);
+    }
+    kit_pass(k, takes_ms);
+    kit_end(k, kit_find(k, "load"), 0, output);
+    kit_pass(k, 9000 - takes_ms); /* until just before the next reading can be due */
+}
+
+static void an_exhausted_host_says_so_until_it_has_recovered(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    kit_open(&k);
+    k.holds_load = true;
+    read_load(&k, 2000, "host 1 0 0 0\n");
+    assert_int_equal(seen(&k).starved | seen(&k).full, 0);
+    read_load(&k, 6000, "host 2 0 0 0\n");
+    assert_int_equal(seen(&k).starved, 1);
+    read_load(&k, 2000, "host 3 0 0 0\n");
+    assert_int_equal(seen(&k).starved, 1);
+    read_load(&k, 100, "full /run\nhost 4 0 0 0\n");
+    assert_int_equal(seen(&k).starved, 0);
+    assert_int_equal(seen(&k).full, 1);
+    read_load(&k, 100, "host 5 0 0 0\n");
+    assert_int_equal(seen(&k).full, 0);
+    kit_close(&k);
+}
+
 /* C3: it has announced itself, and does not say what it runs. */
 static void a_node_that_never_gets_ready_is_late(void **state)
 {
@@ -467,6 +499,7 @@ int main(void)
         cmocka_unit_test(a_daemon_that_was_stopped_is_not_fenced),
         cmocka_unit_test(a_silent_daemon_is_lost),
         cmocka_unit_test(what_lasts_ails_a_node),
+        cmocka_unit_test(an_exhausted_host_says_so_until_it_has_recovered),
         cmocka_unit_test(a_node_that_never_gets_ready_is_late),
         cmocka_unit_test(a_node_that_may_still_be_fenced_is_barred),
         cmocka_unit_test(after_a_loss_of_quorum_the_others_get_time),

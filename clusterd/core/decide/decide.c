@@ -56,7 +56,7 @@ void decide_init(struct decide *d, const struct state *s, const struct world *w,
         d->releasing = n->locks.holds_starts ? id : d->releasing;
         if (n->id != 0 && n->mode == MODE_ACTIVE && decide_ready(d, id) && core_ailment(w, id) == NULL) {
             d->open |= NODE_BIT(id);
-            d->unsteady |= n->unsteady ? NODE_BIT(id) : w->slow_disk & NODE_BIT(id);
+            d->unsteady |= n->unsteady ? NODE_BIT(id) : (w->slow_disk | w->starved | w->full) & NODE_BIT(id);
             d->total.mib[id] = node_memory_mib(s, n);
             d->total.cpus[id] = node_vcpus(s, n);
         }

@@ -15,7 +15,9 @@ static void set_remark_on_ranked_node(const struct decide *d, const struct vm *v
     text_format(r->remark, sizeof r->remark, "%s",
                 vm_claim(vm, r->node) != NULL                ? "current node"
                 : (d->w->slow_disk & NODE_BIT(r->node)) != 0 ? "last resort: the node's system disk is slow"
-                : (d->unsteady & NODE_BIT(r->node)) != 0     ? "last resort: the node was lost repeatedly"
+                : ((d->w->starved | d->w->full) & NODE_BIT(r->node)) != 0
+                    ? "last resort: a resource is exhausted"
+                : (d->unsteady & NODE_BIT(r->node)) != 0         ? "last resort: the node was lost repeatedly"
                 : (place_preferred(vm) & NODE_BIT(r->node)) != 0 ? "preferred owner"
                 : vm->owner == r->node                           ? "previous node"
                 : r->rating.short_of_memory                      ? "short of memory"

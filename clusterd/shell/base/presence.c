@@ -35,8 +35,8 @@ static bool condition_has_lasted_long_enough(const struct presence *p, uint64_t 
 
 static void send_health_report(struct presence *p, bool libvirt_unresponsive, bool journal_unwritable)
 {
-    uint8_t text[] = {SHELL_AILS, SHELL_MESSAGE_FORMAT, 0};
     struct journal_disk disk = journal_disk_of(p->local->j, p->base->cfg.self);
+    uint8_t text[] = {SHELL_AILS, SHELL_MESSAGE_FORMAT, (uint8_t)p->exhausted};
 
     if (condition_has_lasted_long_enough(p, &p->blind_ms, libvirt_unresponsive)) {
         text[2] |= 1u << AIL_BLIND;
@@ -266,7 +266,7 @@ static bool in_quiet_hours(const struct presence *p)
 static void compute_presence_and_health(struct presence *p, struct world *w)
 {
     w->present = w->stopped = w->observing = w->blind = w->slow = w->unstored = w->late = w->barred = 0;
-    w->slow_disk = w->silent = 0;
+    w->slow_disk = w->silent = w->starved = w->full = 0;
     w->ring = p->ring;
     w->connected = p->group;
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -289,6 +289,8 @@ static void compute_presence_and_health(struct presence *p, struct world *w)
         w->unstored |= has_reported_problem(p, id, AIL_UNSTORED) ? bit : 0;
         w->slow_disk |= journal_disk_of(p->local->j, id).write_ms != 0 ? bit : 0;
         w->silent |= node_daemon_seems_silent(p, id) ? bit : 0;
+        w->starved |= has_reported_problem(p, id, AIL_STARVED) ? bit : 0;
+        w->full |= has_reported_problem(p, id, AIL_FULL) ? bit : 0;
         if (has_reported_problem(p, id, AIL_OBSERVING)) {
             w->observing |= bit; /* a daemon in observer mode does not count as present */
         } else if (!node_daemon_is_silent(p, id)) {

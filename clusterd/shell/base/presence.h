@@ -14,6 +14,8 @@ enum health_problem { /* health problems that a node reports every second while 
                       AIL_OBSERVING,
                       AIL_BLIND,
                       AIL_UNSTORED,
+                      AIL_STARVED,
+                      AIL_FULL,
                       HEALTH_PROBLEMS
 };
 
@@ -69,6 +71,7 @@ struct presence {
     /* Since when libvirt has been unresponsive, and since when the journal has been unwritable. Each is 0
      * while this node does not have that problem. */
     uint64_t blind_ms, unstored_ms;
+    unsigned exhausted; /* what this host has run out of, as bits of enum health_problem */
 };
 
 void presence_fini(struct presence *p);

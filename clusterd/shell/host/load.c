@@ -1,6 +1,14 @@
 #include "shell/host/load.h"
 
+#include <sys/param.h>
+
 #include "common/cleanup.h"
+#include "shell/base/presence.h"
+
+/* A reading waits for neither libvirt nor a volume, and normally takes some milliseconds. */
+#define STARVED_MS   5000
+#define RECOVERED_MS 1000
+#define RECHECK_MS   10000 /* the interval of readings while a resource is exhausted */
 
 void load_update_table_clocks(struct load_watch *w)
 {
@@ -64,17 +72,24 @@ bool load_has_expired_sample(struct load_watch *w)
     return (before & ~w->measured) != 0;
 }
 
+unsigned load_exhausted_resources(const struct load_watch *w)
+{
+    return (w->is_starved ? 1u << AIL_STARVED : 0) | (w->counters.is_full ? 1u << AIL_FULL : 0);
+}
+
 static uint64_t load_next_wakeup_ms(const void *module)
 {
     const struct load_watch *w = module;
+    uint32_t interval_ms = load_sample_interval_ms(&w->local->st->opt);
 
-    return w->read_ms + load_sample_interval_ms(&w->local->st->opt);
+    return w->read_ms + (load_exhausted_resources(w) != 0 ? MIN(interval_ms, RECHECK_MS) : interval_ms);
 }
 
 static void load_start_sampling_if_due(void *module)
 {
     struct load_watch *w = module;
-    struct run_spec spec = {.agent = "VirtualMachine", .action = "load", .timeout_ms = AGENT_LOOK_MS};
+    struct run_spec spec = {
+        .agent = "VirtualMachine", .action = "load", .urgent = true, .timeout_ms = AGENT_LOOK_MS};
     struct run *r = w->base->now >= load_next_wakeup_ms(w) ? run_new(w->runs, RUN_LOAD) : NULL;
     struct params param = {0};
 
@@ -105,6 +120,8 @@ static void load_on_agent_done(void *module, struct run *r, const struct run_res
         send_sample(w, &sample);
     }
     w->failing = !read;
+    w->is_starved = !r->cancelled && (!res->started || w->base->now - w->read_ms >=
+                                                           (w->is_starved ? RECOVERED_MS : STARVED_MS));
     load_counters_fini(&w->counters);
     w->counters = now;
     run_free(w->runs, r);

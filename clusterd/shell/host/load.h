@@ -17,6 +17,7 @@ struct load_watch {
     struct load_counters counters; /* from the last reading */
     uint64_t read_ms;              /* when the last reading began */
     bool failing;
+    bool is_starved; /* programs cannot start on this host, or take far too long */
 };
 
 extern const struct probe load_probe;
@@ -25,6 +26,8 @@ extern const struct probe load_probe;
 void load_update_table_clocks(struct load_watch *w);
 /* Whether a node's load has become unknown since the last call. */
 bool load_has_expired_sample(struct load_watch *w);
+/* Returns what this host has run out of, as bits of enum health_problem. */
+unsigned load_exhausted_resources(const struct load_watch *w);
 /* Handles a SHELL_LOAD message. Returns false if it is malformed. */
 bool load_on_message(struct load_watch *w, uint32_t from, struct rd *r);
 

@@ -39,6 +39,8 @@ bool load_counters_parse(const char *output, struct load_counters *c)
         (void)snprintf(text, sizeof text, "%.*s", (int)(len < LINE_SIZE ? len : LINE_SIZE), line);
         if (c->vms < LOAD_VMS_MAX && parse_vm_line(text, &c->vm[c->vms])) {
             c->vms++;
+        } else if (strncmp(text, "full ", 5) == 0) {
+            c->is_full = true;
         } else if (sscanf(text, "host %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64, &c->time_us, &c->cpu_us,
                           &c->stall_us, &c->available_kib) == 4) { /* the "host" line comes last */
             qsort(c->vm, c->vms, sizeof *c->vm, compare_counters_by_uuid);

@@ -15,6 +15,7 @@ struct load_counters {
     uint64_t cpu_us, stall_us, available_kib;
     struct vm_counters *vm; /* owned, sorted by uuid */
     unsigned vms;
+    bool is_full; /* a file system that libvirt needs is full */
 };
 
 void load_counters_fini(struct load_counters *c);
