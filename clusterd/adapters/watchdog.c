@@ -12,6 +12,7 @@
 #include <limits.h>
 #include <linux/watchdog.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -41,6 +42,7 @@ struct watchdog_device {
     atomic_bool ends;
     atomic_int error; /* errno of the last keepalive */
     pthread_t thread;
+    sem_t wake; /* ends the thread's pause, because the main loop waits for its end */
 };
 
 static const char *driver_identity_string(const struct watchdog_device *w)
@@ -135,13 +137,14 @@ static void *run_feeder_thread(void *ctx)
 
     while (!atomic_load(&w->ends)) {
         uint64_t now = w->clock.now_ms(w->clock.ctx), until = atomic_load(&w->until_ms);
-        uint32_t pause_ms;
+        gint64 next_us;
 
         if (now < until) {
             feed_device(w, until - now);
         }
-        pause_ms = w->wait_ms / FEEDS_PER_TIMEOUT;
-        (void)nanosleep(&(struct timespec){pause_ms / 1000, pause_ms % 1000 * 1000000L}, NULL);
+        next_us = g_get_monotonic_time() + w->wait_ms / FEEDS_PER_TIMEOUT * G_TIME_SPAN_MILLISECOND;
+        (void)sem_clockwait(&w->wake, CLOCK_MONOTONIC,
+                            &(struct timespec){next_us / G_USEC_PER_SEC, next_us % G_USEC_PER_SEC * 1000});
     }
     return NULL;
 }
@@ -149,13 +152,16 @@ static void *run_feeder_thread(void *ctx)
 static int start_feeder(struct watchdog_device *w)
 {
     atomic_store(&w->ends, false);
+    (void)sem_init(&w->wake, 0, 0);
     return pthread_create(&w->thread, NULL, run_feeder_thread, w);
 }
 
 static void stop_feeder(struct watchdog_device *w)
 {
     if (!atomic_exchange(&w->ends, true)) {
+        (void)sem_post(&w->wake);
         (void)pthread_join(w->thread, NULL);
+        (void)sem_destroy(&w->wake);
     }
 }
 
