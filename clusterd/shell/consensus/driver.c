@@ -240,8 +240,8 @@ int driver_feed(struct driver *d, struct journal_event *ev, struct journal_actio
         ev->now_ms - d->journal_ms > ev->delay_ms) {
         ev->delay_ms = ev->now_ms - d->journal_ms; /* this daemon was busy or did not get the CPU */
     }
-    d->unsettled = d->unsettled || ev->more;
     rc = journal_step(d->local->j, ev, out);
+    d->unsettled = d->unsettled || (ev->more && rc != RC_BUSY); /* a refused proposal leaves no work */
     if (rc == RC_NO_MEMORY) {
         base_fail_fatally(d->base, "out of memory");
         return rc;

@@ -362,6 +362,7 @@ bool proposals_flush(struct proposals *q)
     if (q->sent_term != q->local->term || q->base->now >= next_resend_ms(q)) {
         q->sent_term = q->local->term;
         q->sent_seq = 0;
+        q->sent_ms = own ? q->base->now : q->sent_ms; /* even if a busy journal takes none of them */
     }
     for (struct proposal *p = q->queue; p != NULL && (p->seq < q->queue->seq + WINDOW || !known);
          p = p->next) {
