@@ -17,6 +17,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
 TOKEN = re.compile(r'\s+|//[^\n]*|/\*.*?\*/|("(?:\\.|[^"\\])*"|\'(?:\\.|[^\'\\])*\'|\.?\d(?:[eEpP][+-]|[\w.])*|\w+'
                    r'|->|\+\+|--|<<=|>>=|<<|>>|&&|\|\||[-+*/%&|^=!<>]=|.)', re.S)
+BINARY_OPERATORS = {"&&", "||", "|", "^", "/", "%", "==", "!=", "<", "<=", ">", ">=", "<<", ">>"}
 NOT_COPIED = {".git", "build", "autom4te.cache", "__pycache__", ".deps"}
 
 
@@ -82,7 +83,7 @@ def place(text, change):
     code = tokens(text[where[0]:where[1]])
     all_words, before, old = [m.group() for m in code], words(change.context), words(change.old)
     wanted = before + old
-    if not before and old[0] in ("&&", "||"):
+    if old and (old[0] in BINARY_OPERATORS or old[-1] in BINARY_OPERATORS):
         return None, "an operator is no expression that could be exchanged: %s" % " ".join(change.old.split())
     if old and old[-1] not in (";", "}") and not change.new.strip():
         return None, "nothing stands in the place of the expression %s" % " ".join(change.old.split())
