@@ -7,6 +7,7 @@
 #include "sim_lease.h"
 #include "sim_load.h"
 #include "sim_guest.h"
+#include "sim_sick.h"
 #include "sim_update.h"
 #include "sim_zone.h"
 
@@ -203,7 +204,7 @@ static bool waits(struct host *h, const struct item *it)
 {
     return (it->type == ITEM_QUORUM || it->type == ITEM_AGENT || it->type == ITEM_CLEAN ||
             it->type == ITEM_DAEMON || it->type == ITEM_OBSERVE || it->type == ITEM_LIST ||
-            it->type == ITEM_WITNESS_DONE) &&
+            it->type == ITEM_WITNESS_DONE || it->type == ITEM_DISK) &&
            host_defers(h, it);
 }
 
@@ -216,6 +217,7 @@ static void look(void)
     guest_look();
     san_look();
     zone_look();
+    sick_look();
     at(sim.now + 50 * MS, ITEM_LOOK, 0, 0, 0);
 }
 
@@ -253,6 +255,7 @@ static void handle(const struct item *it)
     case ITEM_LIST:          nodelist_look(h); break;
     case ITEM_WITNESS:       lun_happens(h, it->a); break;
     case ITEM_WITNESS_DONE:  lun_answers(h, it->a); break;
+    case ITEM_DISK:          disk_answers(h, it->a); break;
     case ITEM_DOG:           dog_look(h); break;
     case ITEM_LOOK:          look(); break;
     }
@@ -267,6 +270,7 @@ void sim_begin(uint64_t seed, bool traced)
     stream_use(NULL);
     sim.trace = traced;
     check_init();
+    sick_init();
 }
 
 void sim_advance(void)

@@ -19,6 +19,7 @@
  *   sim_operator.c  the operator: setup (sim_setup.c), commands (sim_commands.c), repairs (sim_repair.c)
  *   sim_member.c    … and what he wants of who belongs to the cluster
  *   sim_fault.c  the faults, and their end
+ *   sim_sick.c   one sick host among healthy ones, with sim_clock.c
  *   sim_check.c  what must be true after every step;
  *   sim_raft.c   … of the journal's logs
  *   sim_effect.c  … of decisions, and of what is done about them
@@ -38,7 +39,7 @@
 /* ----------------------------------------------------------------------------------------------------- all
  */
 
-enum phase { PHASE_SETUP, PHASE_CHAOS, PHASE_LIVENESS, PHASE_REBOOT, PHASE_PATH, PHASE_DONE };
+enum phase { PHASE_SETUP, PHASE_CHAOS, PHASE_LIVENESS, PHASE_REBOOT, PHASE_SICK, PHASE_PATH, PHASE_DONE };
 
 /* A planned reboot, once all is well. */
 enum beside { BESIDE_NOTHING, BESIDE_LEAVES, BESIDE_DIES }; /* another one */
@@ -198,6 +199,7 @@ extern struct sim_options {
     uint64_t events;    /* the faults last for so many */
     uint64_t chaos_ms;  /* … or for so long */
     uint64_t split_ms;  /* the zones are split for so long before the faults begin (sim_zone.c) */
+    const char *sick;   /* a pattern of sim_sick.c's parts, of which one replaces the random faults */
     bool keeps;         /* of faults, commands and agents' faults only those in keep happen */
     uint64_t *keep;     /* sorted; as in sim.happened */
     size_t n_keep;
@@ -286,9 +288,11 @@ int net_send(struct host *h, const void *data, size_t len);
 void net_join(struct host *h);
 /* How late the fault of slow messages has made deliveries since that time. */
 uint64_t net_delay_us(uint64_t since);
-void net_leave(struct host *h); /* its daemon is gone */
-void net_gone(struct host *h);  /* its corosync is gone */
-void net_changed(void);         /* who reaches whom */
+void net_leave(struct host *h);   /* its daemon is gone */
+void net_gone(struct host *h);    /* its corosync is gone */
+void net_changed(void);           /* who reaches whom */
+void net_disturb(struct host *h); /* its ring breaks, and forms again */
+void net_release_held(void);      /* the rings that were blocked deliver again */
 void net_reform(void);
 void net_clash(void);
 void net_stall_ends(struct host *h);
@@ -298,8 +302,9 @@ void net_quorum(struct host *h, uint64_t ring);
 bool net_reaches(const struct host *a, const struct host *b);
 
 /* sim_disk.c */
-void disk_fini(struct disk *d);
-void disk_daemon_died(struct host *h); /* what it had not synced is lost */
+void disk_fini(struct host *h);
+void disk_answers(struct host *h, uint64_t session); /* the oldest call of that daemon */
+void disk_daemon_died(struct host *h);               /* what it had not synced is lost */
 void disk_wipe(struct host *h);
 void disk_tear(struct host *h); /* some of it is lost or damaged, in a way that is noticed (A10) */
 struct store_port disk_port(struct host *h);
@@ -662,8 +667,8 @@ void raft_init(void);
 void raft_fini(void);
 uint64_t raft_stored_at(uint64_t term, uint64_t index); /* when the first disk had the entry, or 0 */
 bool raft_led_in_earlier_boot(const struct host *h, uint64_t term);
-void raft_stored(const struct host *h, const struct journal_persist *p); /* its disk has it */
-void raft_step(struct host *h);                                          /* after each call into its shell */
+void raft_stored(const struct host *h, const struct journal_entry *entries, size_t n); /* on its disk */
+void raft_step(struct host *h); /* after each call into its shell */
 
 /* ---- sim_template.c ---- */
 

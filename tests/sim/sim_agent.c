@@ -8,6 +8,7 @@
 #include "sim_action.h"
 #include "sim_pending.h"
 #include "sim_shutdown.h"
+#include "sim_sick.h"
 
 #define SPARE_US (300 * MS) /* before its time is over an agent stops waiting for libvirt, and answers */
 
@@ -738,6 +739,7 @@ static int runner_run(void *ctx, const struct run_spec *spec)
         check_needed(h, a->vm);
         check_asked(h, a);
     }
+    sick_check_agent(a);
     while (*end != NULL) {
         end = &(*end)->next;
     }

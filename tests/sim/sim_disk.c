@@ -2,7 +2,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "sim.h"
+#include "sim_sick.h"
+
+/* A call of the store port, with copies of its input. */
+struct disk_call {
+    struct disk_call *next;
+    void (*run)(struct host *h, const struct disk_call *call, struct store_result *r);
+    struct journal_persist p;
+    struct journal_entry *entries; /* owned, payloads too */
+    size_t n;
+    struct journal_snapshot snapshot;
+    uint8_t *blob; /* owned */
+};
 
 static void entries_drop(struct disk *d, size_t from, size_t to)
 {
@@ -17,11 +28,6 @@ static void disk_clear(struct disk *d)
     free(d->v);
     free(d->blob);
     memset(d, 0, sizeof *d);
-}
-
-void disk_fini(struct disk *d)
-{
-    disk_clear(d);
 }
 
 static void *copy(const void *data, size_t len)
@@ -74,8 +80,10 @@ static void disk_trim(struct disk *d, uint64_t to)
     d->n -= drop;
 }
 
-static void disk_transaction(struct disk *d, const struct journal *j, const struct journal_persist *p)
+static void disk_transaction(struct disk *d, const struct disk_call *call)
 {
+    const struct journal_persist *p = &call->p;
+
     if (p->install != NULL) {
         entries_drop(d, 0, d->n);
         d->n = 0;
@@ -93,8 +101,8 @@ static void disk_transaction(struct disk *d, const struct journal *j, const stru
     if (p->truncate_from != 0) {
         disk_truncate(d, p->truncate_from);
     }
-    for (uint64_t i = p->first; i != 0 && i <= p->last; i++) {
-        disk_append(d, journal_entry_at(j, i));
+    for (size_t i = 0; i < call->n; i++) {
+        disk_append(d, &call->entries[i]);
     }
     d->commit = p->commit;
     disk_trim(d, p->trim_to);
@@ -151,92 +159,70 @@ void disk_tear(struct host *h)
     trace("%s: its journal is damaged", h->name);
 }
 
-void disk_daemon_died(struct host *h)
-{
-    mark_flush(&h->disk, false);
-    sim.stats.marks_lost += h->disk.mark_due_at != 0;
-    h->disk.mark_due_at = 0;
-}
+/* ---- what the calls do ---- */
 
-/* The daemon waits for it in its only thread. */
-static void slow(struct host *h)
+static bool is_void(const struct host *h)
 {
-    if (sim.fsync_us > 0 && sim.phase != PHASE_SETUP) {
-        sim.stats.slow_fsyncs++;
-        h->stall_us += between(sim.fsync_us / 2, sim.fsync_us * 3 / 2);
-    }
-    if (h->disk_slow_until > sim.now) {
-        sim.stats.slow_fsyncs++;
-        h->stall_us += chance(50) ? between(150 * MS, 3 * SECOND) : between(MS, 150 * MS);
-    }
+    return h->disk.void_session == h->session;
 }
 
 /* A4: its store is void from now on. A new daemon does not know. */
-static bool fsync_fails(struct host *h, bool snapshot, bool *fsync_failed, struct err *err)
+static bool fsync_fails(struct host *h, bool snapshot, struct store_result *r)
 {
-    if (!h->fsync_fails || h->fsync_of_snapshot != snapshot || member_vote_rests() || member_leaves()) {
-        return false; /* may_lose_a_store(): it may be this very write that lets one rest, or the next */
+    if (!is_void(h)) {
+        if (!h->fsync_fails || h->fsync_of_snapshot != snapshot || member_vote_rests() || member_leaves()) {
+            return false; /* may_lose_a_store(): it may be this very write that lets one rest, or the next */
+        }
+        h->fsync_fails = false;
+        h->disk.void_session = h->session;
+        sim.stats.fsync_failed++;
     }
-    h->fsync_fails = false;
-    h->disk.void_session = h->sh != NULL ? h->sh->base.cfg.session : 0;
-    sim.stats.fsync_failed++;
-    *fsync_failed = true;
-    (void)err_set(err, RC_IO, "simulated fsync failure");
+    r->fsync_failed = true;
+    r->rc = err_set(&r->err, RC_IO, "simulated fsync failure");
     return true;
 }
 
-static int disk_persist(void *ctx, const struct journal *j, const struct journal_persist *p,
-                        bool *fsync_failed, struct err *err)
+static void run_persist(struct host *h, const struct disk_call *call, struct store_result *r)
 {
-    struct host *h = ctx;
     bool was_dying = h->dying, happens = daemon_effect(h);
 
     sim.stats.crashes_in_commit += h->dying && !was_dying;
     if (!happens) {
-        return err_set(err, RC_IO, "dead");
+        r->rc = err_set(&r->err, RC_IO, "dead");
+        return;
     }
-    slow(h);
-    if (h->sh != NULL && h->disk.void_session == h->sh->base.cfg.session) {
-        fail("A4: %s writes to its store after a failed fsync", h->name);
-    }
-    if (fsync_fails(h, false, fsync_failed, err)) {
-        return RC_IO;
+    if (fsync_fails(h, false, r)) {
+        return;
     }
     if (h->disk.closed) {
-        return err_set(err, RC_IO, "the store is closed");
+        r->rc = err_set(&r->err, RC_IO, "the store is closed");
+        return;
     }
     if (h->disk_bad_until > sim.now) {
         sim.stats.write_failed++;
         if (chance(250)) { /* one cannot know */
-            disk_transaction(&h->disk, j, p);
+            disk_transaction(&h->disk, call);
         }
-        return err_set(err, RC_IO, "simulated disk full");
+        r->rc = err_set(&r->err, RC_IO, "simulated disk full");
+        return;
     }
-    disk_transaction(&h->disk, j, p);
-    raft_stored(h, p);
+    disk_transaction(&h->disk, call);
+    raft_stored(h, call->entries, call->n);
     if (daemon_effect(h)) {
-        mark_note(&h->disk, &p->mark);
+        mark_note(&h->disk, &call->p.mark);
     }
-    return 0;
 }
 
-static int disk_snapshot(void *ctx, const struct journal_snapshot *s, const uint8_t *blob, bool *fsync_failed,
-                         struct err *err)
+static void run_snapshot(struct host *h, const struct disk_call *call, struct store_result *r)
 {
-    struct host *h = ctx;
-
     if (!daemon_effect(h) || h->disk_bad_until > sim.now || h->disk.closed) {
-        return err_set(err, RC_IO, "simulated disk full");
+        r->rc = err_set(&r->err, RC_IO, "simulated disk full");
+    } else if (!fsync_fails(h, true, r)) {
+        sim.stats.snapshots++;
+        free(h->disk.blob);
+        h->disk.snapshot = call->snapshot;
+        h->disk.blob = copy(call->blob, call->snapshot.size);
     }
-    slow(h);
-    if (fsync_fails(h, true, fsync_failed, err)) {
-        return RC_IO;
-    }
-    sim.stats.snapshots++;
-    free(h->disk.blob);
-    h->disk.snapshot = *s;
-    h->disk.blob = copy(blob, s->size);
-    return 0;
 }
 
 static int disk_snapshot_read(void *ctx, uint64_t index, uint64_t offset, void *out, size_t len)
@@ -286,19 +272,203 @@ int disk_load(void *ctx, struct journal_load *out, struct err *err)
     return 0;
 }
 
-static int disk_set_aside(void *ctx, const char *why, struct err *err)
+static void run_load(struct host *h, const struct disk_call *call, struct store_result *r)
 {
-    struct host *h = ctx;
+    (void)call;
+    r->rc = disk_load(h, &r->load, &r->err);
+}
 
-    (void)err;
-    trace("%s: journal set aside: %s", h->name, why);
+static void run_set_aside(struct host *h, const struct disk_call *call, struct store_result *r)
+{
+    (void)call, (void)r;
     if (daemon_effect(h)) {
         sim.stats.set_asides++;
         disk_clear(&h->disk);
         h->disk.lost = h->disk.closed = true;
         member_begins_anew(h);
     }
-    return 0;
+}
+
+/* ---- when they do it ---- */
+
+static struct disk_call *call_new(void (*run)(struct host *, const struct disk_call *, struct store_result *))
+{
+    struct disk_call *call = calloc(1, sizeof *call);
+
+    call->run = run;
+    return call;
+}
+
+static void call_free(struct disk_call *call)
+{
+    for (size_t i = 0; i < call->n; i++) {
+        free((void *)(uintptr_t)call->entries[i].payload);
+    }
+    free(call->entries);
+    free(call->blob);
+    free(call);
+}
+
+/* How much longer than a healthy disk it takes for one call. */
+static uint64_t delay_us(const struct host *h)
+{
+    uint64_t us = sick_fsync_us(h);
+
+    if (sim.fsync_us > 0 && sim.phase != PHASE_SETUP) {
+        sim.stats.slow_fsyncs++;
+        us += between(sim.fsync_us / 2, sim.fsync_us * 3 / 2);
+    }
+    if (h->disk_slow_until > sim.now) {
+        sim.stats.slow_fsyncs++;
+        us += chance(50) ? between(150 * MS, chance(200) ? 30 * SECOND : 3 * SECOND) : between(MS, 150 * MS);
+    }
+    return us;
+}
+
+static void begin_oldest_call(struct host *h)
+{
+    uint64_t us = delay_us(h);
+
+    h->disk_late_until = us > 0 ? sim.now + us : h->disk_late_until;
+    if (us > SECOND) {
+        trace("%s: its disk takes %llu ms", h->name, (unsigned long long)(us / MS));
+    }
+    at(sim.now + us + between(100, 2 * MS), ITEM_DISK, h->id, h->session, 0);
+}
+
+/* Takes the call over. The previous release waits for its disk in its only thread. */
+static void submit(struct host *h, struct disk_call *call, struct store_result *r)
+{
+    struct disk_call **end = &h->disk_calls;
+
+    if (h->sh == NULL || h->sh->base.cfg.feature_level < FEATURE_LEVEL) {
+        h->stall_us += delay_us(h);
+        call->run(h, call, r);
+        call_free(call);
+        return;
+    }
+    r->rc = STORE_LATER;
+    if (h->dying) {
+        call_free(call);
+        return;
+    }
+    while (*end != NULL) {
+        end = &(*end)->next;
+    }
+    *end = call;
+    if (h->disk_calls == call) {
+        begin_oldest_call(h);
+    }
+}
+
+void disk_answers(struct host *h, uint64_t session)
+{
+    struct disk_call *call = h->disk_calls;
+    struct store_result r = {0};
+
+    if (session != h->session || !daemon_enter(h)) {
+        return;
+    }
+    h->disk_calls = call->next;
+    call->run(h, call, &r);
+    call_free(call);
+    if (h->disk_calls != NULL) {
+        begin_oldest_call(h);
+    }
+    if (!h->dying) {
+        shell_store_done(h->sh, &r);
+    }
+    journal_load_fini(&r.load);
+    daemon_left(h);
+}
+
+static void drop_calls(struct host *h)
+{
+    for (struct disk_call *call; (call = h->disk_calls) != NULL;) {
+        h->disk_calls = call->next;
+        call_free(call);
+    }
+}
+
+void disk_daemon_died(struct host *h)
+{
+    drop_calls(h);
+    h->disk_late_until = 0;
+    mark_flush(&h->disk, false);
+    sim.stats.marks_lost += h->disk.mark_due_at != 0;
+    h->disk.mark_due_at = 0;
+}
+
+void disk_fini(struct host *h)
+{
+    drop_calls(h);
+    disk_clear(&h->disk);
+}
+
+/* ---- the port ---- */
+
+static int submit_write(struct host *h, struct disk_call *call, bool *fsync_failed, struct err *err)
+{
+    struct store_result r = {0};
+
+    if (is_void(h) && !h->dying) {
+        fail("A4: %s writes to its store after a failed fsync", h->name);
+    }
+    submit(h, call, &r);
+    *fsync_failed = r.fsync_failed;
+    *err = r.err;
+    return r.rc;
+}
+
+static int disk_persist(void *ctx, const struct journal *j, const struct journal_persist *p,
+                        bool *fsync_failed, struct err *err)
+{
+    struct disk_call *call = call_new(run_persist);
+
+    call->p = *p;
+    call->n = p->first != 0 && p->last >= p->first ? p->last - p->first + 1 : 0;
+    call->entries = calloc(call->n + 1, sizeof *call->entries);
+    for (size_t i = 0; i < call->n; i++) {
+        call->entries[i] = *journal_entry_at(j, p->first + i);
+        call->entries[i].payload = copy(call->entries[i].payload, call->entries[i].len);
+    }
+    if (p->install != NULL) {
+        call->snapshot = *p->install;
+        call->p.install = &call->snapshot;
+        call->p.blob = call->blob = copy(p->blob, p->install->size);
+    }
+    return submit_write(ctx, call, fsync_failed, err);
+}
+
+static int disk_snapshot(void *ctx, const struct journal_snapshot *s, const uint8_t *blob, bool *fsync_failed,
+                         struct err *err)
+{
+    struct disk_call *call = call_new(run_snapshot);
+
+    call->snapshot = *s;
+    call->blob = copy(blob, s->size);
+    return submit_write(ctx, call, fsync_failed, err);
+}
+
+static int disk_reload(void *ctx, struct journal_load *out, struct err *err)
+{
+    struct store_result r = {0};
+
+    submit(ctx, call_new(run_load), &r);
+    *out = r.load;
+    *err = r.err;
+    return r.rc;
+}
+
+static int disk_set_aside(void *ctx, const char *why, struct err *err)
+{
+    struct host *h = ctx;
+    struct store_result r = {0};
+
+    (void)err;
+    trace("%s: journal set aside: %s", h->name, why);
+    submit(h, call_new(run_set_aside), &r);
+    return r.rc;
 }
 
 static int disk_history_add(void *ctx, const struct history_row *row)
@@ -331,7 +501,7 @@ struct store_port disk_port(struct host *h)
                                .persist = disk_persist,
                                .snapshot = disk_snapshot,
                                .snapshot_read = disk_snapshot_read,
-                               .load = disk_load,
+                               .load = disk_reload,
                                .set_aside = disk_set_aside,
                                .history_add = disk_history_add,
                                .history_trim = disk_history_trim,

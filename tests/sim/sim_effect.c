@@ -10,6 +10,7 @@
 
 #include "journal/internal.h"
 #include "sim_effect.h"
+#include "sim_sick.h"
 
 void effect_init(void)
 {
@@ -202,6 +203,7 @@ void effect_entry(const struct journal_entry *entry, const struct state *st)
     note_power(&e, entry->index);
     note_arrival(&e, entry->index);
     check_over(&e, entry);
+    clock_check_event(&e);
     note_shut_down(&e, entry->index);
     request = strchr(e.by, '#');
     if (request != NULL) {

@@ -586,6 +586,10 @@ void drive_liveness(void)
         }
         host_build(h, FEATURE_LEVEL);
     }
+    if (options.sick != NULL) {
+        sim.loses = false;
+        return;
+    }
     /* Nor while somebody leaves: the vote of one who is away may rest for it, by an entry that only those
      * have who would be missing. */
     if (member_leaves()) {
@@ -632,7 +636,7 @@ static void draw_character(void)
     sim.n = options.nodes > 0 ? options.nodes : sim.n;
     sim.fsync_us = chance(50) ? between(100 * MS, 200 * MS) : 0;
     sim.vms = options.vms > 0 ? options.vms : sim.vms;
-    sim.chaos_us = options.chaos_ms > 0 ? options.chaos_ms * MS : sim.chaos_us;
+    sim.chaos_us = options.chaos_ms > 0 || options.sick != NULL ? options.chaos_ms * MS : sim.chaos_us;
     room_draw_host_memory();
     zone_draw_character();
     member_draw();
@@ -669,7 +673,7 @@ void drive_init(void)
     uint64_t alone = stream(STREAM_CHARACTER, 9);
 
     stream_use(&dog);
-    sim.dog_ms = chance(400) ? between(2000, 10000) : 0;
+    sim.dog_ms = chance(options.sick != NULL ? 800 : 400) ? between(2000, 10000) : 0;
     stream_use(&ring);
     sim.ring_us = chance(100) ? between(2 * SECOND, 15 * SECOND) : 1200 * MS;
     stream_use(&rng);

@@ -7,6 +7,8 @@
 #include "sim_network.h"
 #include "sim_lease.h"
 
+#define BUSY_TICKS_MAX 500
+
 static const char *const levels[] = {"error", "warning", "notice", "info", "debug"};
 
 uint64_t host_clock_ms(const struct host *h)
@@ -319,6 +321,10 @@ void host_tick(struct host *h)
         return;
     }
     when = next > host_clock_ms(h) ? (next - h->clock_base) * MS : sim.now + 50;
+    h->busy_ticks = next <= host_clock_ms(h) && sim.phase == PHASE_SICK ? h->busy_ticks + 1 : 0;
+    if (h->busy_ticks > BUSY_TICKS_MAX) {
+        fail("L4: the daemon of %s does not sleep", h->name);
+    }
     if (h->ends_at != 0) {
         when = h->ends_at > sim.now ? h->ends_at : sim.now;
     }
@@ -333,7 +339,8 @@ void host_tick(struct host *h)
 
 bool host_defers(struct host *h, const struct item *it)
 {
-    bool daemons = it->type == ITEM_TICK || it->type == ITEM_QUORUM || it->type == ITEM_WITNESS_DONE;
+    bool daemons = it->type == ITEM_TICK || it->type == ITEM_QUORUM || it->type == ITEM_WITNESS_DONE ||
+                   it->type == ITEM_DISK;
 
     if (!h->paused && !(daemons && h->daemon_paused)) {
         return false;
@@ -509,6 +516,6 @@ void host_fini(struct host *h)
 {
     shell_free(h->sh);
     net_fini(h);
-    disk_fini(&h->disk);
+    disk_fini(h);
     free(h->deferred);
 }

@@ -1,5 +1,6 @@
 /* Live migration. */
 #include "sim_action.h"
+#include "sim_sick.h"
 
 static bool target_ready(const struct agent *a)
 {
@@ -8,7 +9,7 @@ static bool target_ready(const struct agent *a)
 
     return t->on && !t->paused && t->libvirt && alone_target_fits(a) && sim.now >= sim.transfer_cut_until &&
            (a->brings_volume || !loss_hides_images(w, &w->image[a->host], t)) &&
-           (sim.migration_apart || s->component == t->component);
+           !sick_stalls_migration(s, t) && (sim.migration_apart || s->component == t->component);
 }
 
 bool world_migrate_begin(struct agent *a)

@@ -42,6 +42,7 @@ enum item_type {
     ITEM_LIST,         /* corosync's list of nodes is compared; a: the daemon's session */
     ITEM_WITNESS,      /* something happens on the witness's disk; a: the request */
     ITEM_WITNESS_DONE, /* … whose daemon hears of it */
+    ITEM_DISK,         /* the system disk finishes a call; a: the daemon's session */
     ITEM_DOG,          /* a watchdog is petted, or bites; a: the host's power count */
     ITEM_LOOK,         /* checks that need time */
 };
@@ -201,15 +202,17 @@ struct host {
     struct net net;
     struct witness_way witness;
     struct disk disk;
-    uint64_t disk_bad_until;     /* writes fail */
-    uint64_t disk_slow_until;    /* they take their time */
-    uint64_t stall_us;           /* that its daemon waits for the disk in this very call */
-    bool stalling;               /* it waits */
-    uint64_t quorum_wrong_until; /* its votequorum counts wrongly */
-    uint64_t ring_seq;           /* the highest that its corosync has stored */
-    bool ring_torn;              /* that is lost at its next start */
-    bool fsync_fails;            /* the next one, */
-    bool fsync_of_snapshot;      /* … of a snapshot that this node takes, or of its journal */
+    struct disk_call *disk_calls; /* owned; the unanswered ones, oldest first */
+    uint64_t disk_late_until;     /* the end of the last call that took long */
+    uint64_t disk_bad_until;      /* writes fail */
+    uint64_t disk_slow_until;     /* they take their time */
+    uint64_t stall_us;            /* that its daemon waits for the disk in this very call */
+    bool stalling;                /* it waits */
+    uint64_t quorum_wrong_until;  /* its votequorum counts wrongly */
+    uint64_t ring_seq;            /* the highest that its corosync has stored */
+    bool ring_torn;               /* that is lost at its next start */
+    bool fsync_fails;             /* the next one, */
+    bool fsync_of_snapshot;       /* … of a snapshot that this node takes, or of its journal */
     uint64_t clock_base;
     uint64_t load_at, cpu_us;    /* when its load was last read; the CPU time that it has used */
     uint64_t asked_to_shut_down; /* N11: the last of its `powers` in which an operator asked it for that */
@@ -242,6 +245,7 @@ struct host {
     bool daemon_paused, inside;
     uint64_t woke_at;          /* its daemon, from a pause */
     uint64_t tick_at, ends_at; /* ends_at: it may exit, and has by then; 0: it goes on */
+    unsigned busy_ticks;       /* calls in a row after which it had more work at once */
     unsigned countdown;        /* effects until it dies; 0: not armed */
     enum death death;          /* what then dies; while `dying` its ports have no effect */
     bool dying;

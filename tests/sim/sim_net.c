@@ -12,6 +12,7 @@
 #include "journal/internal.h"
 #include "sim.h"
 #include "sim_lease.h"
+#include "sim_sick.h"
 
 bool net_reaches(const struct host *a, const struct host *b)
 {
@@ -187,7 +188,7 @@ static void send(struct host *h, struct message *m)
 {
     struct net *net = &h->net;
 
-    if (net->ring->broken) {
+    if (net->ring->broken || sick_blocks_ring(net->ring, m->len)) {
         keep(&net->held, &net->n_held, &net->cap_held, m);
     } else {
         order(h, m);
@@ -440,6 +441,15 @@ void net_changed(void)
     at(sim.now + (lost ? between(300 * MS, sim.ring_us) : between(30 * MS, 400 * MS)), ITEM_REFORM, 0, 0, 0);
 }
 
+void net_disturb(struct host *h)
+{
+    if (h->net.ring != NULL && !h->net.ring->broken) {
+        trace("%s: its ring breaks", h->name);
+        lose(h->net.ring);
+        at(sim.now + between(300 * MS, sim.ring_us), ITEM_REFORM, 0, 0, 0);
+    }
+}
+
 /* Has any of those who come out of ring r into `group` got this message? */
 static bool somebody_has(const struct ring *r, node_set group, uint64_t seq)
 {
@@ -505,6 +515,15 @@ static void release(struct host *h)
         message_put(h->net.held[i]);
     }
     h->net.n_held = 0;
+}
+
+void net_release_held(void)
+{
+    for (int i = 0; i < sim.n; i++) {
+        if (sim.hosts[i].net.ring != NULL && !sim.hosts[i].net.ring->broken) {
+            release(&sim.hosts[i]);
+        }
+    }
 }
 
 static void heal(struct ring *r)

@@ -72,20 +72,19 @@ void raft_fini(void)
 }
 
 /* Log matching: a (term, index) is used once (A4), and the chain makes equal entries equal histories. */
-void raft_stored(const struct host *h, const struct journal_persist *p)
+void raft_stored(const struct host *h, const struct journal_entry *entries, size_t n)
 {
     static const struct hash none;
 
-    for (uint64_t i = p->first; i != 0 && i <= p->last; i++) {
-        const struct journal_entry *e = journal_entry_at(h->sh->replica.j, i);
-        struct slot *s = slot_of(e->term, i);
+    for (const struct journal_entry *e = entries; e < entries + n; e++) {
+        struct slot *s = slot_of(e->term, e->index);
 
         if (hash_eq(s->chain, none)) {
             s->chain = e->chain;
             s->stored_at = sim.now;
         } else if (!hash_eq(s->chain, e->chain)) {
             fail("log matching: %s stores another entry of term %llu at %llu", h->name,
-                 (unsigned long long)e->term, (unsigned long long)i);
+                 (unsigned long long)e->term, (unsigned long long)e->index);
         }
     }
 }

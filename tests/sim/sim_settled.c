@@ -7,6 +7,7 @@
 #include "core/exclusive/exclusive_move.h"
 #include "journal/internal.h"
 #include "sim_load.h"
+#include "sim_sick.h"
 
 #define ENTRIES_MAX 500 /* in a second; in a large cluster a few for each thing that there is */
 #define CONVERGE_US                                                                                          \
@@ -450,6 +451,18 @@ static uint64_t converge_limit_us(void)
     return CONVERGE_US + (sim.turn_delayed_settling ? TURN_OVERDUE_US : 0);
 }
 
+/* All has settled, and the seed may go on with a planned reboot, a lost volume or a sick host. */
+static bool last_phase_begins(void)
+{
+    char why[512];
+
+    if (sim.loss_last || sick_has_begun()) {
+        return false;
+    }
+    return (options.sick == NULL && (reboot_begins() || loss_begins(agreed(why, sizeof why)))) ||
+           sick_begins();
+}
+
 void check_look(void)
 {
     char why[512];
@@ -465,7 +478,7 @@ void check_look(void)
         return;
     }
     if (check_converged(why, sizeof why) || no_majority()) {
-        if (!sim.loss_last && (reboot_begins() || loss_begins(agreed(why, sizeof why)))) {
+        if (last_phase_begins()) {
             return;
         }
         sim.stats.converged_ms = (sim.now - sim.healed_at) / MS;

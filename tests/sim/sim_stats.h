@@ -56,6 +56,14 @@
 
 /* Faults, and what only they bring about: one that 1,000 seeds never reach makes the run fail. */
 #define FAULTS(X)                                                                                            \
+    X(sick_slow_disks)                                                                                       \
+    X(sick_hung_disks)                                                                                       \
+    X(sick_ports)                                                                                            \
+    X(rings_blocked)                                                                                         \
+    X(sick_links)                                                                                            \
+    X(sick_with_crash)                                                                                       \
+    X(clocks_stepped_forward)                                                                                \
+    X(clocks_stepped_back)                                                                                   \
     X(holes)                                                                                                 \
     X(holes_passed)                                                                                          \
     X(self_only)                                                                                             \
