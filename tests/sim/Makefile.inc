@@ -61,6 +61,8 @@ simulated_world = \
 	tests/sim/sim_room.c tests/sim/sim_room.h \
 	tests/sim/sim_zone.c tests/sim/sim_zone.h \
 	tests/sim/sim_shutdown.c tests/sim/sim_shutdown.h \
+	tests/sim/sim_sick.c tests/sim/sim_sick.h tests/sim/sim_clock.c \
+	clusterd/adapters/corosync/packet_limit.c clusterd/common/packet_path.c \
 	tests/sim/sim_site.c \
 	tests/sim/sim_effect.c tests/sim/sim_effect.h \
 	tests/sim/sim_keep.c \

@@ -9,7 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "sim.h"
+#include "sim_sick.h"
 
 #define FAILURES_MAX 20   /* that are printed */
 #define SHRINKS_MAX  3    /* … and of those so many shrunk */
@@ -140,6 +140,9 @@ void print_options(void)
     }
     if (options.split_ms > 0) {
         printf(" --split %llu", (unsigned long long)options.split_ms);
+    }
+    if (options.sick != NULL) {
+        printf(" --sick '%s'", options.sick);
     }
     if (options.keeps) {
         printf(" --keep ");
@@ -312,7 +315,8 @@ static int run_range(struct range *g)
 {
     uint64_t seeds = g->last - g->first + 1;
     bool plain = options.nodes == 0 && options.vms == 0 && options.events == 0 && options.chaos_ms == 0 &&
-                 !options.keeps && !options.first_only && !options.witness && !options.forced_quorum;
+                 !options.keeps && !options.first_only && !options.witness && !options.forced_quorum &&
+                 options.sick == NULL;
     unsigned missing;
 
     printf("seeds %llu to %llu", (unsigned long long)g->first, (unsigned long long)g->last);
@@ -358,6 +362,9 @@ static int usage(void)
         "  --forced-quorum         a majority is lost, and the operator forces the quorum\n"
         "  --events N, --chaos MS  the faults last for so many events, for so long\n"
         "  --split MS              two full zones are first split for so long, and no VM may stop\n"
+        "  --sick PATTERN          no random faults, but one sick part: slow-disk, hung-disk, "
+        "large-messages,\n"
+        "                          one-way-link or clock-step\n"
         "  --keep LIST             of faults f1, commands c1 and agents' faults a1 only these (or none)\n");
     return 2;
 }
@@ -408,6 +415,9 @@ static bool parse_value(struct args *a, const char *name, const char *value)
     } else if (strcmp(name, "--split") == 0) {
         options.split_ms = n;
         options.witness = true;
+    } else if (strcmp(name, "--sick") == 0) {
+        options.sick = value;
+        ok = sick_pattern_matches_a_part(value);
     } else if (strcmp(name, "--keep") == 0) {
         ok = parse_keep(value);
     } else if (strcmp(name, "--jobs") == 0) {
