@@ -135,6 +135,13 @@ static bool has_turn(const struct journal *j, unsigned ahead)
     return ahead <= 1 || j->now_ms >= j->fallback_ms + (ahead - 1) * patience_ms(j) / 2;
 }
 
+/* A18: a candidate is silent until it has stored its term. Slow nodes would all stand meanwhile, and split
+ * the vote, so each of them leaves that time to the ones before it. */
+static uint64_t slow_turns_ms(const struct journal *j, unsigned ahead)
+{
+    return j->disk.is_slow ? (ahead + 1) * jtime_slow_disks_ms(j) / 2 : 0;
+}
+
 /* Returns true if the other node should stand before this one. `better` compares its log with this node's. */
 static bool is_ahead(const struct journal *j, const struct jpeer *p, int better, bool is_voter)
 {
@@ -153,7 +160,7 @@ static bool waits_for_own_disk(const struct journal *j)
 /* A3: the best log stands at once when all voters in the view were heard, any grantable one after a while. */
 void jelect_consider(struct journal *j)
 {
-    bool fallback = j->now_ms >= j->fallback_ms, all = true, voter = jvoters_may_stand(j), may;
+    bool all = true, voter = jvoters_may_stand(j), may, fallback;
     unsigned votes = 0, ahead = 0; /* ahead: the nodes that should stand before this one */
 
     if (j->role != JOURNAL_SEARCH || (!voter && !jvoters_learns(j)) || !j->quorate ||
@@ -191,6 +198,7 @@ void jelect_consider(struct journal *j)
         ahead += is_ahead(j, p, better, voter);
     }
     may = votes >= jvoters_majority(&j->members) && (ahead == 0 || voter);
+    fallback = j->now_ms >= j->fallback_ms + (may ? slow_turns_ms(j, ahead) : 0);
     ahead += jdisk_lets_others_stand_first(j) ? SLOW_TURNS : 0;
     if (may && ((ahead == 0 && all && !j->yielded && voter) || (fallback && has_turn(j, ahead)))) {
         jelect_stand(j, j->promise.term + 1);

@@ -71,7 +71,7 @@ static void judge_own_disk(struct journal *j)
     if (jdisk_write_is_late(j)) {
         d->late_at_ms = j->now_ms;
         d->is_slow = d->is_slow || d->late_total_ms + d->write_ms >= SLOW_MS(j);
-    } else if (j->now_ms > d->late_at_ms + j->config.disk_recovery_ms) {
+    } else if (d->last_write_ms < LATE_MS(j) && j->now_ms > d->late_at_ms + j->config.disk_recovery_ms) {
         d->is_slow = false;
     }
 }
@@ -112,6 +112,9 @@ void jdisk_note_message(const struct journal *j, struct jpeer *p, const struct j
 {
     unsigned report = m->type == JMSG_HELLO ? m->hello.flags >> REPORT_SHIFT : 0;
 
+    if (m->type == JMSG_STAND) {
+        return; /* a candidate sends no reports */
+    }
     p->unreported_ms =
         m->type == JMSG_HELLO ? 0 : p->unreported_ms + MIN(j->now_ms - p->heard_ms, REPORT_MS(j));
     if (m->type == JMSG_HELLO || p->unreported_ms > 5 * REPORT_MS(j)) {

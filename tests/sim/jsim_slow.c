@@ -125,6 +125,11 @@ static void all_disks_are_slow(void)
     }
     work_for(NOTICE_MS + WRITES_MAX * write_ms);
     await_slow_commit(write_ms);
+    if (sim.n > 2 && !sim.failed && node_coordinator() != NULL) {
+        node_crash(node_coordinator(), true);
+        net_reform(draw(500));
+        await_slow_commit(write_ms);
+    }
     check_is_steady(NOTICE_MS);
 }
 
