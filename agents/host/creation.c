@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/files.h"
+#include "common/clock.h"
 #include "common/creation.h"
 #include "common/json_access.h"
 #include "common/process.h"
@@ -20,8 +21,8 @@
 #define FROM_USER    "from-user" /* exists if anyone but root has written a part of the order */
 #define INTERRUPTED  "interrupted"
 #define NO_OPERATION "0"
-#define UNPOLLED_S   15   /* a worker without an operation ends this long after its client */
-#define KEEP_S       3600 /* for the files of a client that has died */
+#define UNPOLLED_MS  15000 /* a worker without an operation ends this long after its client */
+#define KEEP_S       3600  /* for the files of a client that has died */
 
 /* All functions work in the creation's directory. The worker holds a flock() on it. */
 
@@ -122,9 +123,29 @@ static int start_worker(int directory, const char *op, pid_t *pid)
 }
 
 /* Runs the worker, and interrupts it as Ctrl-C would when nobody waits for its result any more. */
+struct last_poll {
+    struct timespec mtime;
+    int64_t seen_ms;
+};
+
+/* Each poll of the client touches the directory. Only the change counts, because the wall clock may jump. */
+static bool client_has_stopped_polling(struct last_poll *last)
+{
+    struct stat st;
+
+    if (stat(".", &st) < 0 || st.st_nlink == 0) {
+        return true;
+    }
+    if (st.st_mtim.tv_sec != last->mtime.tv_sec || st.st_mtim.tv_nsec != last->mtime.tv_nsec) {
+        *last = (struct last_poll){st.st_mtim, monotonic_ms()};
+    }
+    return monotonic_ms() - last->seen_ms > UNPOLLED_MS;
+}
+
 static int supervise_worker(int directory, const char *op)
 {
     const pid_t parent = getppid();
+    struct last_poll polled = {.seen_ms = monotonic_ms()};
     bool was_interrupted = false;
     sigset_t awaited;
     int status = 0;
@@ -142,7 +163,7 @@ static int supervise_worker(int directory, const char *op)
     while (waitpid(worker, &status, WNOHANG) == 0) {
         bool is_cancelled = sigtimedwait(&awaited, NULL, &(struct timespec){.tv_sec = 1}) == SIGTERM;
         bool is_abandoned =
-            strcmp(op, NO_OPERATION) == 0 ? is_unused_for(".", UNPOLLED_S) : getppid() != parent;
+            strcmp(op, NO_OPERATION) == 0 ? client_has_stopped_polling(&polled) : getppid() != parent;
 
         if ((is_cancelled || is_abandoned) && !was_interrupted) {
             (void)files_replace(INTERRUPTED, "", 0, 0600, NULL);

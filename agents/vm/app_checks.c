@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -343,7 +344,8 @@ static bool guest_agent_is_connected(virDomainPtr dom)
     return xml != NULL && strstr(xml, GUEST_AGENT_CONNECTED) != NULL;
 }
 
-/* Returns when the guest agent was first seen to have disconnected, or 0 if it is connected or never was. */
+/* Returns when the guest agent was first seen to have disconnected, in monotonic seconds, or 0 if it is
+ * connected or never was. */
 static long long track_guest_agent(virDomainPtr dom, const char *uuid)
 {
     char note[32];
@@ -356,7 +358,7 @@ static long long track_guest_agent(virDomainPtr dom, const char *uuid)
         return 0;
     }
     if (strcmp(note, "connected") == 0) {
-        (void)snprintf(note, sizeof note, "%lld", (long long)time(NULL));
+        (void)snprintf(note, sizeof note, "%lld", (long long)monotonic_ms() / 1000);
         write_note(uuid, "agent", note);
     }
     return strtoll(note, NULL, 10);
@@ -385,16 +387,32 @@ static void watch_for_shutdown(virDomainPtr dom, const char *uuid)
     }
 }
 
+/* Converts the log's time to monotonic seconds. That is done only once, because the wall clock may jump. */
+static long long track_power_button(const char *uuid, time_t logged)
+{
+    long long pressed = MAX(monotonic_ms() / 1000 - MAX(time(NULL) - logged, 0), 0);
+    char note[48], *rest = note;
+
+    if (read_note(uuid, "button", note, sizeof note) && strtoll(note, &rest, 10) == logged) {
+        return strtoll(rest, NULL, 10);
+    }
+    (void)snprintf(note, sizeof note, "%lld %lld", (long long)logged, pressed);
+    write_note(uuid, "button", note);
+    return pressed;
+}
+
 /* Returns for how many seconds the guest seems to have been shutting down, or -1. */
 static long long seconds_in_shutdown(virDomainPtr dom, const char *uuid)
 {
-    long long since = track_guest_agent(dom, uuid), now = time(NULL);
+    long long since = track_guest_agent(dom, uuid), now = monotonic_ms() / 1000;
     char log[128];
     time_t written;
 
     if (ending_tail(virDomainGetName(dom), log, sizeof log, &written) &&
-        strstr(log, POWER_BUTTON_TRACE) != NULL && written > since) {
-        since = written;
+        strstr(log, POWER_BUTTON_TRACE) != NULL) {
+        long long pressed = track_power_button(uuid, written);
+
+        since = MAX(since, pressed);
     }
     return since == 0 || since > now ? -1 : now - since;
 }
