@@ -20,6 +20,7 @@
 #define WHAT        "shut down the cluster"
 #define ELECTION_MS 10000 /* a cluster that has only lost its coordinator has another one by then */
 #define RETRY_MS    500
+#define POLL_MS     200
 
 static struct json_object *request_args(const struct cli *c, int64_t by_ms)
 {
@@ -142,7 +143,7 @@ static bool await_running_shutdown(struct cli *c, int64_t stop_ms, int *rc)
                              out_int(host, "stop_in_ms") > left_ms + ELECTION_MS)) {
             return false;
         }
-        client_pause(c, RETRY_MS);
+        client_pause(c, POLL_MS);
     }
 }
 

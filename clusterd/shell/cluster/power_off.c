@@ -126,7 +126,9 @@ static void follow_order(struct power_off *p)
 
     if (local_state_is_current(p->local)) {
         p->current_ms = now;
-        p->told.node = now < p->told_ms + BEHIND_MS ? p->told.node : 0;
+        if (p->told.op == 0 && now >= p->told_ms + BEHIND_MS) {
+            p->told.node = 0; /* it would outrank the entries of a cluster that is created later */
+        }
     }
     o = newest_order(p);
     if (o.op != own->order.op) {
@@ -445,8 +447,12 @@ bool power_off_delays_exit(const struct power_off *p)
     if (p->base->now + LEAVE_MS * 3 / 4 >= p->base->leave_ms) {
         return false;
     }
-    return own->switcher != NULL || (own->report.has_client && own->report.stage == HOST_GOES_OFF &&
-                                     p->base->now < own->result_ms + UINT64_C(2) * CLIENT_MS);
+    if (own->switcher != NULL) {
+        return true;
+    }
+    /* A host that does not follow the journal refuses the command, but its client may still be waiting. */
+    return (own->report.has_client || is_told(p)) && own->report.stage == HOST_GOES_OFF &&
+           p->base->now < own->result_ms + UINT64_C(3) * CLIENT_MS;
 }
 
 bool power_off_knows_watchdog_is_disarmed(const struct power_off *p)
