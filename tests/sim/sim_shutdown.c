@@ -14,6 +14,18 @@ static bool is_played(void)
     return sim.seed % 8 == 6;
 }
 
+/* That host learns of the shutdown only by messages. */
+static void fill_disk_of_another_host(const struct host *h)
+{
+    struct host *other = &sim.hosts[draw((uint64_t)sim.n)];
+    uint64_t until = sim.now + between(5 * SECOND, 30 * SECOND);
+
+    if (other != h && other->disk_bad_until < until) {
+        trace("%s: its disk is full as the cluster shuts down", other->name);
+        other->disk_bad_until = until;
+    }
+}
+
 bool shutdown_wish(struct host *h)
 {
     const struct state *st = shell_state(h->sh);
@@ -31,6 +43,9 @@ bool shutdown_wish(struct host *h)
         e.flags = chance(300) ? EVF_SAVE : 0;
         event_putf(&e, "by_ms", "%u", chance(600) ? (unsigned)between(SHUTDOWN_BY_MIN_MS, 40000) : 0);
         h->asked_to_shut_down = h->powers;
+        if (!stopping && chance(700)) {
+            fill_disk_of_another_host(h);
+        }
     }
     operator_asks(h, &e);
     return true;

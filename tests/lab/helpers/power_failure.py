@@ -29,7 +29,12 @@ class Systemd:
         self.obeys.set()
         self.asked, self.threads = {}, []
         for host in t.lab.running_hosts():
-            play_systemd(host, SYSTEMCTL)
+            if t.lab.stand_in:  # play_systemd() would hide the stand-in's libraries in /usr/lib
+                host.run("sh", "-ec", "mkdir -p /run/systemd/system /run/usr/bin; cat >/run/usr/bin/systemctl; "
+                         "chmod +x /run/usr/bin/systemctl; "
+                         "mount -t overlay -o ro,lowerdir=/run/usr/bin:/usr/bin bin /usr/bin", input=SYSTEMCTL)
+            else:
+                play_systemd(host, SYSTEMCTL)
             self.threads.append(threading.Thread(target=self._serve, args=(host, host.pid()), daemon=True))
             self.threads[-1].start()
 
