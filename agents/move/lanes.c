@@ -131,7 +131,7 @@ enum lane_fault lanes_find_fault(const struct lanes *l, char out[LANE_FAULT_SIZE
 
     if (path.verdict == PACKETS_LARGE_LOST) {
         packet_path_describe_loss(&path, loss, sizeof loss);
-        (void)snprintf(out, LANE_FAULT_SIZE, "%s (check the MTU of the switch ports)", loss);
+        (void)snprintf(out, LANE_FAULT_SIZE, "%s (check the ports' MTU)", loss);
         return LANE_DROPS_LARGE_PACKETS;
     }
     if (lane->address[0] == '\0' || path.largest != 0 || lane_is_reachable(lane)) {

@@ -1,6 +1,7 @@
 """Helpers for tests in which the migration network fails while memory is being sent."""
 
 import concurrent.futures
+import json
 import time
 
 from large_packets import filter_ports, larger_than, wait_named
@@ -14,12 +15,16 @@ def events(t):
     return t.host("node1").run("clusterctl", "events", "--vm", "web1").stdout
 
 
-def during_copy(t, link, source, command, fault):
-    """Runs the command, and causes the fault when memory is being sent on the link. Returns the answer."""
-    before = link.sent(source)
+def sent_mib(host, interface):
+    return json.loads(host.run("ip", "-s", "-j", "link", "show", interface).stdout)[0]["stats64"]["tx"]["bytes"] >> 20
+
+
+def during_copy(t, interface, source, command, fault):
+    """Runs the command, and causes the fault when memory is being sent on the interface. Returns the answer."""
+    before = sent_mib(source, interface)
     with concurrent.futures.ThreadPoolExecutor() as pool:
         answer = pool.submit(t.ctl, *command, check=False, deadline_s=200)
-        wait_until("memory is being sent", lambda: link.sent(source) > before + 2, 60)
+        wait_until("memory is being sent", lambda: sent_mib(source, interface) > before + 2, 60)
         fault()
         began = time.monotonic()
     t.note(f"{' '.join(command)} has ended {time.monotonic() - began:.0f} s after the fault")
@@ -32,7 +37,7 @@ def survive(t, link, web1, drain, fault, cause):
         node["state"] == "up" for node in t.ctl("network", "list")["networks"][0]["nodes"]), 60)
     known, since = len(events(t)), time.time()
     command = ("node", "drain", source.name) if drain else ("vm", "migrate", "web1", "--to", target.name)
-    answer = during_copy(t, link, source, command, lambda: fault(link.port(target), target))
+    answer = during_copy(t, link.name, source, command, lambda: fault(link.port(target), target))
     check(answer["operation"]["state"] == "done", answer)
     t.moved(web1, since, target.name, gap_ms=5000)
     said = events(t)[known:]
@@ -45,15 +50,19 @@ def survive(t, link, web1, drain, fault, cause):
         t.ctl("node", "resume", source.name)
 
 
-def prepare(t):
-    """Returns a slow migration network between the two hosts, and a VM on node1."""
-    link = Link(t.lab, "fast", 9)
-    t.ctl("network", "add", "fast", "--subnet", "10.9.0.0/24", "--role", "migration", "--limit", "4M")
+def add_vm(t):
     t.wait_volume(2)
     wait_until("image locks are proven", lambda: t.ctl("volume", "show", "vol1").get("locks_proven"), 60)
     web1 = t.add("web1", node="node1")
     web1.wait_boots(1)
-    return link, web1
+    return web1
+
+
+def prepare(t):
+    """Returns a slow migration network between the two hosts, and a VM on node1."""
+    link = Link(t.lab, "fast", 9)
+    t.ctl("network", "add", "fast", "--subnet", "10.9.0.0/24", "--role", "migration", "--limit", "4M")
+    return link, add_vm(t)
 
 
 def survive_each_fault(t, link, web1, drain):
