@@ -59,7 +59,7 @@ unsigned packet_size_below(unsigned size)
 static int open_socket(const char *address, bool v6)
 {
     const struct addrinfo numeric = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_RAW};
-    const int whole = v6 ? IPV6_PMTUDISC_DO : IP_PMTUDISC_DO;
+    const int whole = IP_PMTUDISC_DO; /* equals IPV6_PMTUDISC_DO */
     struct addrinfo *to = NULL;
     int fd;
 
@@ -104,7 +104,7 @@ static uint16_t icmp_checksum(const struct echo *echo)
 static void send_ping(struct pinger *p, unsigned size)
 {
     size_t len = size - (p->v6 ? IP6_HEADER : sizeof(struct iphdr));
-    g_autofree struct echo *echo = g_malloc0(len);
+    struct echo *echo = g_malloc0(len);
 
     *echo = (struct echo){.type = p->v6 ? ICMP6_ECHO_REQUEST : ICMP_ECHO,
                           .id = (uint16_t)p->token,
@@ -113,6 +113,7 @@ static void send_ping(struct pinger *p, unsigned size)
                           .size = size};
     echo->checksum = p->v6 ? 0 : icmp_checksum(echo); /* the kernel computes that of ICMPv6 */
     (void)send(p->fd, echo, len, 0);
+    g_free(echo);
 }
 
 static void receive_reply(struct pinger *p)
