@@ -15,6 +15,8 @@ SLOW_START_S = 15
 
 
 def processor(_, host):
+    """corosync gets the real-time priority that it has on real hosts, and that stand-in labs turn off."""
+    host.run("sh", "-c", "chrt --all-tasks --rr --pid 50 $(pidof corosync)")
     return host.cgroup.limited({"cpu.cfs_period_us": "200000", "cpu.cfs_quota_us": "1000"},
                                {"cpu.max": ("1000 200000", "max")})
 

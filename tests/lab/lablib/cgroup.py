@@ -95,6 +95,8 @@ class Cgroup:
         def move(pids: Iterable[int | str], target: pathlib.Path) -> None:
             for pid in pids:
                 with contextlib.suppress(ProcessLookupError):
+                    if "cpu.cfs_quota_us" in limits and os.sched_getscheduler(int(pid)) == os.SCHED_RR:
+                        continue  # as in version 2, a CPU quota does not apply to real-time processes
                     (target / "cgroup.procs").write_text(str(pid), encoding="ascii")
 
         def emptied() -> bool:
