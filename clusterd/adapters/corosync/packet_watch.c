@@ -138,8 +138,7 @@ static char *get_node_text(const struct watcher *w, const char *prefix, unsigned
     g_autofree char *key = g_strdup_printf("%s.%u.%s", prefix, index, name);
     char *text = NULL;
 
-    (void)cmap_get_string(w->config, key, &text);
-    return text;
+    return cmap_get_string(w->config, key, &text) == CS_OK ? text : NULL;
 }
 
 static void disconnect(struct watcher *w)
