@@ -216,7 +216,7 @@ static void print_full_directories(void)
 
     for (size_t i = 0; i < G_N_ELEMENTS(paths); i++) {
         if (statvfs(paths[i], &fs) == 0 && fs.f_blocks != 0 &&
-            ((uint64_t)fs.f_bfree * fs.f_frsize < FREE_MIN || (fs.f_files != 0 && fs.f_ffree == 0))) {
+            ((uint64_t)fs.f_bavail * fs.f_frsize < FREE_MIN || (fs.f_files != 0 && fs.f_ffree == 0))) {
             printf("full %s\n", paths[i]);
         }
     }
