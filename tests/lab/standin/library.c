@@ -486,6 +486,13 @@ int virDomainMemoryStats(virDomainPtr dom, virDomainMemoryStatPtr stats, unsigne
     return 2;
 }
 
+/* The guest does no I/O. */
+int virDomainBlockStats(virDomainPtr dom, const char *disk, virDomainBlockStatsPtr stats, size_t size)
+{
+    *stats = (virDomainBlockStatsStruct){0};
+    return 0;
+}
+
 /* ---- a domain's life ---- */
 
 virDomainPtr virDomainCreateXML(virConnectPtr conn, const char *xmlDesc, unsigned int flags)
