@@ -214,7 +214,8 @@ int files_copy(const char *from, const char *to, size_t max, struct err *e)
 
 /* ---- locks ---- */
 
-#define POLL_MS 20
+#define NOTE_SIZE 160
+#define POLL_MS   20
 
 static struct flock whole(short type)
 {
@@ -282,8 +283,9 @@ int lock_take(const char *dir, const char *name, long wait_ms, struct err *e)
 
 void lock_note(int fd, const char *what)
 {
-    char text[128];
-    int n = snprintf(text, sizeof text, "%d (%s)\n", (int)getpid(), what);
+    char text[NOTE_SIZE];
+    int n = snprintf(text, sizeof text, "%d (%s)\n%lld\n", (int)getpid(), what,
+                     (long long)(clock_ms(CLOCK_BOOTTIME) / 1000));
 
     if (ftruncate(fd, 0) < 0 || pwrite(fd, text, (size_t)n, 0) < 0) {
         return; /* the lock stands without it */
@@ -306,6 +308,22 @@ bool lock_last(const char *dir, const char *name, char *what, size_t size, time_
     holder(fd, what, size);
     *when = st.st_mtime;
     return true;
+}
+
+time_t lock_note_time(const char *dir, const char *name, time_t modified)
+{
+    CLEANUP(buf_fini) struct buf text = BUF_INIT;
+    g_autofree char *path = g_strdup_printf("%s/%s.lock", dir, name);
+    long long uptime_s;
+
+    if (files_read(path, NOTE_SIZE, &text, NULL) != RC_OK) {
+        return modified;
+    }
+    buf_u8(&text, 0);
+    if (text.failed || sscanf((const char *)text.data, "%*[^\n] %lld", &uptime_s) != 1) {
+        return modified; /* LEGACY: 1.2.0 noted no uptime */
+    }
+    return time(NULL) - (time_t)(clock_ms(CLOCK_BOOTTIME) / 1000 - uptime_s);
 }
 
 int lock_held(const char *dir, const char *name)

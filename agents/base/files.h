@@ -71,6 +71,8 @@ int lock_take(const char *dir, const char *name, long wait_ms, struct err *e);
 void lock_note(int fd, const char *what);
 /* What the last holder has noted, and when. False (and "") when there is no lock of that name. */
 bool lock_last(const char *dir, const char *name, char *what, size_t size, time_t *when);
+/* Corrects lock_last()'s time for any step that the wall clock has made since. */
+time_t lock_note_time(const char *dir, const char *name, time_t modified);
 /* 1 held by somebody, 0 free, RC_IO when that cannot be told. */
 int lock_held(const char *dir, const char *name);
 

@@ -253,9 +253,14 @@ static int fail_if_pending_shutdown_completes(void)
     time_t noted;
 
     while (lock_last(ocf_get("lock_dir"), vm.uuid, note, sizeof note, &noted) && strstr(note, "(stop)") &&
-           labs(time(NULL) - noted) < SHUTDOWN_WAIT_S && monotonic_ms() < until) {
-        int found = qemu_get(vm.uuid, &q);
+           monotonic_ms() < until) {
+        int found;
 
+        noted = lock_note_time(ocf_get("lock_dir"), vm.uuid, noted);
+        if (labs(time(NULL) - noted) >= SHUTDOWN_WAIT_S) {
+            break;
+        }
+        found = qemu_get(vm.uuid, &q);
         if (found == 0) {
             ocf_say("begun: no");
             return ocf_fail(OCF_ERR_GENERIC,

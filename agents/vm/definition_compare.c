@@ -2,11 +2,9 @@
  * definition_compare.c - the action `disks`: compares a running VM with its definition, and prints an
  * updated definition if they differ.
  */
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <time.h>
 
 #include "base/files.h"
@@ -38,12 +36,10 @@ static uint64_t read_balloon_size_kib(void)
  * not loaded yet. */
 static bool balloon_driver_might_be_missing(uint64_t balloon_kib)
 {
-    char path[PATH_MAX];
-    struct stat st;
+    struct qemu q;
 
-    return balloon_kib >= virDomainGetMaxMemory(compared) &&
-           snprintf(path, sizeof path, "%s/%s.pid", ocf_get("libvirt_run_dir"), vm.name) < PATH_MAX &&
-           stat(path, &st) == 0 && time(NULL) < st.st_mtime + FULL_S;
+    return balloon_kib >= virDomainGetMaxMemory(compared) && qemu_get(vm.uuid, &q) > 0 &&
+           time(NULL) < qemu_began(q.pid) + FULL_S;
 }
 
 /* Returns the balloon's size, or 0 if it is unknown or still changing. libvirt rewrites the VM's status

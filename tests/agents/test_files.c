@@ -195,6 +195,8 @@ static void checking_whether_a_file_lock_is_held_neither_takes_nor_releases_the_
     assert_int_equal(lock_held(locks, "x"), 1);
     assert_int_equal(lock_take(locks, "x", 30, &e), RC_BUSY);
     assert_non_null(strstr(e.msg, "(start)"));
+    assert_in_range(time(NULL) - lock_note_time(locks, "x", time(NULL) - 3600) + 1, 0,
+                    30); /* the clock has jumped */
     (void)close(fd);
     assert_int_equal(lock_held(locks, "x"), 0);
 }
