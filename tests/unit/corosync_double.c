@@ -274,6 +274,25 @@ cs_error_t cmap_initialize(cmap_handle_t *h)
     return dead ? CS_ERR_LIBRARY : CS_OK;
 }
 
+/* Without statistics, the daemon leaves the packet size alone. */
+cs_error_t cmap_initialize_map(cmap_handle_t *h, cmap_map_t map)
+{
+    (void)h, (void)map;
+    return CS_ERR_NOT_SUPPORTED;
+}
+
+cs_error_t cmap_get_uint64(cmap_handle_t h, const char *key, uint64_t *out)
+{
+    (void)h, (void)key, (void)out;
+    return CS_ERR_NOT_EXIST;
+}
+
+cs_error_t cmap_set_uint32(cmap_handle_t h, const char *key, uint32_t value)
+{
+    (void)h, (void)key, (void)value;
+    return CS_ERR_ACCESS;
+}
+
 cs_error_t cmap_finalize(cmap_handle_t h)
 {
     (void)h;
