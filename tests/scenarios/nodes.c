@@ -152,8 +152,10 @@ void play_there(struct rig *r, char **w, unsigned n)
 /* ails N WHAT: that of it, and nothing else; ails N: nothing any more */
 void play_ails(struct rig *r, char **w, unsigned n)
 {
-    static const char *const whats[] = {"unstored", "blind", "late", "barred", "slow", "slow-disk"};
-    node_set *sets[] = {&r->w.unstored, &r->w.blind, &r->w.late, &r->w.barred, &r->w.slow, &r->w.slow_disk},
+    static const char *const whats[] = {"unstored", "blind",     "late",    "barred",
+                                        "slow",     "slow-disk", "starved", "full"};
+    node_set *sets[] = {&r->w.unstored, &r->w.blind,     &r->w.late,    &r->w.barred,
+                        &r->w.slow,     &r->w.slow_disk, &r->w.starved, &r->w.full},
              bit = NODE_BIT(node_id(w[0]));
     bool known = n < 2;
 
