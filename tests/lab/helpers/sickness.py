@@ -58,7 +58,8 @@ def between(host, begin, end):
 
 def filled(host, directory):
     return between(host, f"cd {directory}; fallocate -l $(df -B1 --output=avail . | tail -1) ballast1; "
-                         "cat /dev/zero >ballast2; dd if=/dev/zero of=ballast3 bs=512; true", f"rm {directory}/ballast?")
+                         "cat /dev/zero >ballast2; dd if=/dev/zero of=ballast3 bs=512; true",
+                   f"rm {directory}/ballast?")
 
 
 def full_disk(_, host):
@@ -170,7 +171,8 @@ class Ward(Cluster):
             self.check_undisturbed([dead, *healthy], since)
             crashed = time.monotonic()
             self.host(dead).crash()
-            wait_until(f"the VM of {dead} runs elsewhere", lambda: self.running().get(f"on-{dead}", dead) != dead, 120, 1)
+            wait_until(f"the VM of {dead} runs elsewhere", lambda: self.running().get(f"on-{dead}", dead) != dead,
+                       120, 1)
             self.note(f"its VM runs on {self.running()[f'on-{dead}']}, {time.monotonic() - crashed:.0f} s after "
                       f"the crash of {dead}")
             self.check_undisturbed(healthy, since)
