@@ -61,6 +61,7 @@ libservice_a_SOURCES = \
 	clusterd/service/view_details.c clusterd/service/view_details.h \
 	clusterd/service/view_disk_locks.c \
 	clusterd/service/view_problem_rules.c \
+	clusterd/service/view_problem_vm.c \
 	clusterd/service/view_problem_volume.c \
 	clusterd/service/view_put.c \
 	clusterd/service/view_cause.c clusterd/service/view_cause.h \

@@ -138,6 +138,7 @@ bool view_disk_locks_proven(const struct state *s, node_set nodes);
 bool view_volume_is_unreachable(const struct state *s, const struct volume *vol);
 /* Whether a VM that has a disk on the volume is paused against its desired state while the volume is full. */
 bool view_vm_is_paused_by_full_volume(const struct vm *vm, const struct volume *vol);
+void view_vm_problems(const struct view *v, struct json_object *problems);
 void view_volume_problems(const struct view *v, struct json_object *list);
 
 /* view_problem_rules.c */
