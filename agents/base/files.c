@@ -227,12 +227,17 @@ static struct flock whole(short type)
     return l;
 }
 
-static void holder(int fd, char *out, size_t size)
+/* Copies the holder from a lock's note. Returns the uptime at which it was written, or -1. */
+static long long read_note(int fd, char *holder, size_t size)
 {
-    ssize_t n = pread(fd, out, size - 1, 0);
+    char note[NOTE_SIZE] = "";
+    long long uptime_s;
 
-    out[n > 0 ? n : 0] = '\0';
-    out[strcspn(out, "\n")] = '\0';
+    if (pread(fd, note, sizeof note - 1, 0) < 0) {
+        note[0] = '\0';
+    }
+    (void)snprintf(holder, size, "%.*s", (int)strcspn(note, "\n"), note);
+    return sscanf(note, "%*[^\n] %lld", &uptime_s) == 1 ? uptime_s : -1;
 }
 
 static int wait_for(int fd, const char *path, long wait_ms, struct err *e)
@@ -246,7 +251,7 @@ static int wait_for(int fd, const char *path, long wait_ms, struct err *e)
             return err_set(e, RC_IO, "cannot lock '%s': %s", path, strerror(errno));
         }
         if (monotonic_ms() >= until) {
-            holder(fd, who, sizeof who);
+            (void)read_note(fd, who, sizeof who);
             (void)err_set(e, RC_BUSY, "another agent action is in progress: lock file '%s' is held by %s%s",
                           path, *who ? "process " : "an unknown process", who);
             err_hint(e, "wait for that process to exit, or terminate it");
@@ -292,38 +297,24 @@ void lock_note(int fd, const char *what)
     }
 }
 
-bool lock_last(const char *dir, const char *name, char *what, size_t size, time_t *when)
+bool lock_last(const char *dir, const char *name, char *what, size_t size, struct lock_time *when)
 {
-    char path[4096];
+    g_autofree char *path = g_strdup_printf("%s/%s.lock", dir, name);
+    AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    long long uptime_s;
     struct stat st;
-    AUTO_CLOSE int fd = -1;
 
     *what = '\0';
-    if (snprintf(path, sizeof path, "%s/%s.lock", dir, name) < (int)sizeof path) {
-        fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-    }
     if (fd < 0 || fstat(fd, &st) != 0) {
         return false;
     }
-    holder(fd, what, size);
-    *when = st.st_mtime;
+    uptime_s = read_note(fd, what, size);
+    if (when != NULL) {
+        when->modified = st.st_mtime;
+        when->corrected = uptime_s < 0 ? st.st_mtime /* LEGACY: 1.2.0 noted no uptime */
+                                       : time(NULL) - (time_t)(clock_ms(CLOCK_BOOTTIME) / 1000 - uptime_s);
+    }
     return true;
-}
-
-time_t lock_note_time(const char *dir, const char *name, time_t modified)
-{
-    CLEANUP(buf_fini) struct buf text = BUF_INIT;
-    g_autofree char *path = g_strdup_printf("%s/%s.lock", dir, name);
-    long long uptime_s;
-
-    if (files_read(path, NOTE_SIZE, &text, NULL) != RC_OK) {
-        return modified;
-    }
-    buf_u8(&text, 0);
-    if (text.failed || sscanf((const char *)text.data, "%*[^\n] %lld", &uptime_s) != 1) {
-        return modified; /* LEGACY: 1.2.0 noted no uptime */
-    }
-    return time(NULL) - (time_t)(clock_ms(CLOCK_BOOTTIME) / 1000 - uptime_s);
 }
 
 int lock_held(const char *dir, const char *name)

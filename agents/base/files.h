@@ -69,10 +69,12 @@ bool files_init_raw_image(int fd, uint64_t bytes);
 int lock_take(const char *dir, const char *name, long wait_ms, struct err *e);
 /* Writes who holds it ("PID (WHAT)") into the file. It stands there until the next one does: lock_last(). */
 void lock_note(int fd, const char *what);
-/* What the last holder has noted, and when. False (and "") when there is no lock of that name. */
-bool lock_last(const char *dir, const char *name, char *what, size_t size, time_t *when);
-/* Corrects lock_last()'s time for any step that the wall clock has made since. */
-time_t lock_note_time(const char *dir, const char *name, time_t modified);
+struct lock_time {
+    time_t modified;  /* comparable with the times of other files */
+    time_t corrected; /* for any step that the wall clock has made since, so comparable with time() */
+};
+/* What the last holder has noted, and when (unless NULL). False (and "") if no lock has that name. */
+bool lock_last(const char *dir, const char *name, char *what, size_t size, struct lock_time *when);
 /* 1 held by somebody, 0 free, RC_IO when that cannot be told. */
 int lock_held(const char *dir, const char *name);
 

@@ -216,8 +216,7 @@ static int read_keeper_answer(int fd, struct err *e)
 static void signal_keeper(const char *uuid, int sig)
 {
     char note[128];
-    time_t since;
-    long pid = lock_held(KEEPERS, uuid) == 1 && lock_last(KEEPERS, uuid, note, sizeof note, &since)
+    long pid = lock_held(KEEPERS, uuid) == 1 && lock_last(KEEPERS, uuid, note, sizeof note, NULL)
                    ? strtol(note, NULL, 10)
                    : 0;
 
@@ -240,9 +239,8 @@ void disk_keeper_stop(const char *uuid)
 static bool keeper_has_different_disks(const char *uuid, const struct disk_locks *l)
 {
     char note[128], all[DISK_SET_HASH_SIZE];
-    time_t since;
 
-    return lock_last(KEEPERS, uuid, note, sizeof note, &since) && strstr(note, hash_disk_set(l, all)) == NULL;
+    return lock_last(KEEPERS, uuid, note, sizeof note, NULL) && strstr(note, hash_disk_set(l, all)) == NULL;
 }
 
 int disk_keeper_start(const struct domain *d, enum disk_use use, const char *powered_off_nodes, struct err *e)

@@ -250,14 +250,13 @@ static int fail_if_pending_shutdown_completes(void)
     long until = monotonic_ms() + ocf_left_ms() / 2;
     char note[128];
     struct qemu q;
-    time_t noted;
+    struct lock_time noted;
 
     while (lock_last(ocf_get("lock_dir"), vm.uuid, note, sizeof note, &noted) && strstr(note, "(stop)") &&
            monotonic_ms() < until) {
         int found;
 
-        noted = lock_note_time(ocf_get("lock_dir"), vm.uuid, noted);
-        if (labs(time(NULL) - noted) >= SHUTDOWN_WAIT_S) {
+        if (labs(time(NULL) - noted.corrected) >= SHUTDOWN_WAIT_S) {
             break;
         }
         found = qemu_get(vm.uuid, &q);
@@ -268,7 +267,7 @@ static int fail_if_pending_shutdown_completes(void)
                             "earlier stop request",
                             vm.name, ocf_action());
         }
-        if (found < 0 || qemu_began(q.pid) >= noted) {
+        if (found < 0 || qemu_began(q.pid) >= noted.corrected) {
             break; /* the stop was for an earlier QEMU process */
         }
         ocf_sleep_ms(POLL_MS);

@@ -250,11 +250,10 @@ bool cause_find_why_vm_stopped(const char *lock_dir, const char *uuid, const cha
 {
     char log[ENDING_TAIL], last[128];
     time_t ended = 0, noted, began;
+    struct lock_time when;
 
     set_cause(c, CAUSE_UNKNOWN);
-    if (!lock_last(lock_dir, uuid, last, sizeof last, &noted)) {
-        noted = ending_boot_time();
-    }
+    noted = lock_last(lock_dir, uuid, last, sizeof last, &when) ? when.modified : ending_boot_time();
     if (!ending_tail(name, log, sizeof log, &ended)) {
         return true;
     }

@@ -247,9 +247,8 @@ static int take_locks(struct inventory *inv)
         de->d_name[QEMU_UUID_SIZE - 1] = '\0';
         if (qemu_uuid(de->d_name, uuid) && lock_held(ocf_get("lock_dir"), uuid) != 0) {
             char holder[64];
-            time_t since;
 
-            (void)lock_last(ocf_get("lock_dir"), uuid, holder, sizeof holder, &since);
+            (void)lock_last(ocf_get("lock_dir"), uuid, holder, sizeof holder, NULL);
             rc = inventory_add_lock(inv, uuid, holder); /* not readable counts as held */
         }
     }

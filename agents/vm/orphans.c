@@ -18,9 +18,8 @@ bool orphan_migration_exists(const char *uuid, const char *name)
 {
     CLEANUP(buf_fini) struct buf status = BUF_INIT;
     char last_action[128];
-    time_t noted;
 
-    if (!lock_last(ocf_get("lock_dir"), uuid, last_action, sizeof last_action, &noted) ||
+    if (!lock_last(ocf_get("lock_dir"), uuid, last_action, sizeof last_action, NULL) ||
         strstr(last_action, "(migrate_to)") == NULL) {
         return false;
     }

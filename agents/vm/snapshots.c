@@ -127,10 +127,9 @@ static void format_snapshot_lock_name(char out[QEMU_UUID_SIZE + 16])
 static bool is_metadata_loaded_into_libvirt(const struct snapshot_sync *s)
 {
     char name[QEMU_UUID_SIZE + 16], note[128];
-    time_t when;
 
     format_snapshot_lock_name(name);
-    return lock_last(ocf_get("lock_dir"), name, note, sizeof note, &when) && strstr(note, s->life) != NULL;
+    return lock_last(ocf_get("lock_dir"), name, note, sizeof note, NULL) && strstr(note, s->life) != NULL;
 }
 
 static int take_snapshot_metadata_lock(struct snapshot_sync *s, long timeout_ms, struct err *e)

@@ -182,7 +182,10 @@ static void a_vm_snapshot_list_round_trips_and_is_refused_if_corrupt(void **unus
 
 static void checking_whether_a_file_lock_is_held_neither_takes_nor_releases_the_lock(void **unused)
 {
+    const struct timespec before_step[2] = {[1].tv_sec = time(NULL) - 3600}; /* the clock has jumped since */
     const char *locks = in_dir("locks/deep");
+    struct lock_time noted;
+    char note[64];
     struct err e = ERR_INIT;
     int fd;
 
@@ -195,8 +198,10 @@ static void checking_whether_a_file_lock_is_held_neither_takes_nor_releases_the_
     assert_int_equal(lock_held(locks, "x"), 1);
     assert_int_equal(lock_take(locks, "x", 30, &e), RC_BUSY);
     assert_non_null(strstr(e.msg, "(start)"));
-    assert_in_range(time(NULL) - lock_note_time(locks, "x", time(NULL) - 3600) + 1, 0,
-                    30); /* the clock has jumped */
+    assert_int_equal(futimens(fd, before_step), 0);
+    assert_true(lock_last(locks, "x", note, sizeof note, &noted));
+    assert_int_equal(noted.modified, before_step[1].tv_sec);
+    assert_in_range(time(NULL) - noted.corrected + 1, 0, 30);
     (void)close(fd);
     assert_int_equal(lock_held(locks, "x"), 0);
 }
